@@ -465,8 +465,7 @@ func TestValueWithoutEncodingIsNamed(t *testing.T) {
 
 // dyn lists the types that the program's interface values may hold.
 var dyn = []*runner.DynType{
-	{Name: "ptr Node",
-		Is:  func(v any) bool { _, ok := v.(*Node); return ok },
+	{Name: "ptr Node", Zero: (*Node)(nil),
 		Enc: func(e *runner.Enc, v any) { runner.EncPtr(e, v.(*Node), encNode) },
 		Dec: func(d *runner.Dec) any { return runner.DecPtr(d, decNode) }},
 }

@@ -104,22 +104,7 @@ func (e *Enc) dynamic(v any) bool {
 }
 
 // dynOf returns the element of Program.Dyn for the type of v, or nil if there is none.
-func (p *Program) dynOf(v any) *DynType {
-	tb := p.tables()
-	ty := reflect.TypeOf(v)
-	if d, ok := tb.byType.Load(ty); ok {
-		return d.(*DynType)
-	}
-	var found *DynType
-	for _, d := range p.Dyn {
-		if d.Is(v) {
-			found = d
-			break
-		}
-	}
-	tb.byType.Store(ty, found)
-	return found
-}
+func (p *Program) dynOf(v any) *DynType { return p.tables().byType[reflect.TypeOf(v)] }
 
 // Any reads an interface value.
 func (d *Dec) Any() any {

@@ -70,7 +70,7 @@ func spin() {
 	var b int64
 	for {
 		if b--; b < 0 {
-			b = t.Take()
+			b += t.Take()
 		}
 	}
 }
@@ -157,8 +157,7 @@ func TestRootErrorWhoseMethodFails(t *testing.T) {
 	for how, want := range map[string]string{"fine": "Application: fine", "spin": ranAway, "panic": "Panic: no text"} {
 		fn := &runner.Func{Name: "Run", Results: 2, HasError: true}
 		fn.New = func() runner.Frame { return &failing{script{fn: fn}, how} }
-		p := &runner.Program{Funcs: []*runner.Func{fn}, Dyn: []*runner.DynType{{Name: "badError",
-			Is:  func(v any) bool { _, ok := v.(badError); return ok },
+		p := &runner.Program{Funcs: []*runner.Func{fn}, Dyn: []*runner.DynType{{Name: "badError", Zero: badError{},
 			Enc: func(e *runner.Enc, v any) { e.String(v.(badError).how) },
 			Dec: func(d *runner.Dec) any { return badError{d.String()} },
 		}}}
@@ -256,7 +255,7 @@ func TestStepsOfLoops(t *testing.T) {
 			var b int64
 			for range n {
 				if b--; b < 0 {
-					b = t.Take()
+					b += t.Take()
 				}
 			}
 			t.Budget += b

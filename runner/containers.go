@@ -1,5 +1,8 @@
 // This file encodes and decodes slices, arrays, maps and pointers. See share.go for memory that is reached by several
 // paths.
+//
+// Go compiles a generic function anew for each program and each type of element. So the generic functions here only touch the
+// elements, and leave the rest to methods of Enc and Dec, which are compiled once.
 
 package runner
 
@@ -13,9 +16,9 @@ import (
 // EncList writes a slice. It distinguishes nil from empty. In a graph, slices of the same array still share it after
 // decoding.
 func EncList[T any](e *Enc, xs []T, elem func(*Enc, T)) {
-	encSlice(e, xs, func(e *Enc, all []T) {
-		e.Array(len(all))
-		for _, x := range all {
+	e.slice(anySlice{unsafe.SliceData(xs), len(xs), cap(xs)}, func(base unsafe.Pointer, n int) {
+		e.Array(n)
+		for _, x := range unsafe.Slice((*T)(base), n) {
 			elem(e, x)
 		}
 	})
@@ -24,8 +27,9 @@ func EncList[T any](e *Enc, xs []T, elem func(*Enc, T)) {
 // EncVars is like [EncList], but elem gets a pointer to the element in the slice. It is for elements that contain
 // arrays, which other slices may refer to.
 func EncVars[T any](e *Enc, xs []T, elem func(*Enc, *T)) {
-	encSlice(e, xs, func(e *Enc, all []T) {
-		e.Array(len(all))
+	e.slice(anySlice{unsafe.SliceData(xs), len(xs), cap(xs)}, func(base unsafe.Pointer, n int) {
+		e.Array(n)
+		all := unsafe.Slice((*T)(base), n)
 		for i := range all {
 			elem(e, &all[i])
 		}
@@ -36,52 +40,65 @@ func EncVars[T any](e *Enc, xs []T, elem func(*Enc, *T)) {
 // array. all is the slice of the whole array. The caller must then write the elements.
 func EncArray[T any](e *Enc, all []T) {
 	if size := unsafe.Sizeof(*new(T)); e.Graph && len(all) > 0 && size > 0 {
-		e.home(window{unsafe.Pointer(unsafe.SliceData(all)), elemOf[T](e)}, uintptr(len(all))*size, tagHome)
+		e.home(e.windowAt(&all[0]), uintptr(len(all))*size, tagHome)
 	}
 	e.Array(len(all))
 }
 
 // Bytes writes a slice of bytes as a byte string. It distinguishes nil from empty.
 func (e *Enc) Bytes(b []byte) {
-	encSlice(e, b, func(e *Enc, all []byte) {
-		e.head(majorBytes, uint64(len(all)))
-		e.bytes(all...)
+	e.slice(anySlice{unsafe.SliceData(b), len(b), cap(b)}, func(base unsafe.Pointer, n int) {
+		e.head(majorBytes, uint64(n))
+		e.bytes(unsafe.Slice((*byte)(base), n)...)
 	})
 }
 
-func encSlice[T any](e *Enc, xs []T, array func(*Enc, []T)) {
+// anySlice is a slice of any type. Unlike a slice in an interface value, it needs no allocation.
+type anySlice struct {
+	first    any // pointer to the first element; a nil pointer for a nil slice
+	len, cap int
+}
+
+// elem returns the type of the elements.
+func (xs anySlice) elem() reflect.Type { return reflect.TypeOf(xs.first).Elem() }
+
+// An arrayWriter writes the n elements that begin at base.
+type arrayWriter func(base unsafe.Pointer, n int)
+
+// slice writes a slice.
+func (e *Enc) slice(xs anySlice, array arrayWriter) {
 	e.enter()
-	switch {
-	case xs == nil:
+	switch base := reflect.ValueOf(xs.first).UnsafePointer(); {
+	case base == nil:
 		e.Nil()
-	case !e.Graph || cap(xs) == 0 || unsafe.Sizeof(*new(T)) == 0:
-		array(e, xs)
+	case !e.Graph || xs.cap == 0 || xs.elem().Size() == 0:
+		array(base, xs.len)
 	default:
-		encShared(e, xs, array)
+		e.sharedSlice(xs, array)
 	}
 	e.leave()
 }
 
-// encShared writes a slice in a graph, where other slices may share its array.
-func encShared[T any](e *Enc, xs []T, array func(*Enc, []T)) {
-	size, w := unsafe.Sizeof(*new(T)), window{unsafe.Pointer(unsafe.SliceData(xs)), elemOf[T](e)}
-	extent, reach := len(xs), len(xs)
+// sharedSlice writes a slice in a graph, where other slices may share its array.
+func (e *Enc) sharedSlice(xs anySlice, array arrayWriter) {
+	size, w := xs.elem().Size(), e.windowAt(xs.first)
+	extent, reach := xs.len, xs.len
 	if !e.clip {
-		extent = cap(xs)
+		extent = xs.cap
 	}
-	if !e.clip || e.isPlain(reflect.TypeFor[T]()) {
-		reach = cap(xs)
+	if !e.clip || e.isPlain(xs.elem()) {
+		reach = xs.cap
 	}
 	switch {
 	case e.share.scan:
 		e.looked += sharedItem
 		if e.share.covered(w, uintptr(extent)*size, uintptr(reach)*size, true) {
-			array(e, xs[:extent])
+			array(w.base, extent)
 		}
 	case extent == 0 && e.share.span(w) == nil: // nothing else is in its room
-		array(e, xs)
+		array(w.base, 0)
 	default:
-		encWindow(e, xs, extent, array)
+		e.window(xs, extent, array)
 	}
 }
 
@@ -105,19 +122,19 @@ func (e *Enc) isPlain(t reflect.Type) bool {
 	return plain
 }
 
-// encWindow writes a slice in a graph: the array that contains it, or a reference to that array, and then the offset,
+// window writes a slice in a graph: the array that contains it, or a reference to that array, and then the offset,
 // length and capacity of the slice. It omits these three if the slice is simply the whole array.
-func encWindow[T any](e *Enc, xs []T, extent int, array func(*Enc, []T)) {
-	base, size := unsafe.Pointer(unsafe.SliceData(xs)), unsafe.Sizeof(*new(T))
-	sp := e.share.span(window{base, elemOf[T](e)})
+func (e *Enc) window(xs anySlice, extent int, array arrayWriter) {
+	size, w := xs.elem().Size(), e.windowAt(xs.first)
+	sp := e.share.span(w)
 	if sp == nil {
 		e.fail("memory that was not there when the encoding began")
 	}
-	offset, total := int((uintptr(base)-sp.lo)/size), int((sp.hi-sp.lo)/size)
+	offset, total := int((uintptr(w.base)-sp.lo)/size), int((sp.hi-sp.lo)/size)
 	if e.clip {
-		extent = min(cap(xs), total-offset)
+		extent = min(xs.cap, total-offset)
 	}
-	part := sp.isHome || offset != 0 || len(xs) != total || extent != total
+	part := sp.isHome || offset != 0 || xs.len != total || extent != total
 	if part {
 		e.tag(tagWindow)
 		e.Array(4)
@@ -134,11 +151,11 @@ func encWindow[T any](e *Enc, xs []T, extent int, array func(*Enc, []T)) {
 			sp.number = e.share.number()
 			e.tag(tagShareable)
 		}
-		array(e, unsafe.Slice((*T)(sp.base), total))
+		array(sp.base, total)
 	}
 	if part {
 		e.Uint(uint64(offset))
-		e.Uint(uint64(len(xs)))
+		e.Uint(uint64(xs.len))
 		e.Uint(uint64(extent))
 	}
 }
@@ -178,11 +195,7 @@ func EncMap[K comparable, V any](e *Enc, m map[K]V, key func(*Enc, K), value fun
 		case mayPoint(reflect.TypeFor[K]()):
 			encPairs(e, m, key, value)
 		default:
-			e.Map(len(m))
-			for _, p := range sortedPairs(e, m, key) {
-				e.bytes(p.key...)
-				value(e, p.value)
-			}
+			encEntries(e, m, key, value)
 		}
 	}
 	e.leave()
@@ -210,57 +223,65 @@ func encPairs[K comparable, V any](e *Enc, m map[K]V, key func(*Enc, K), value f
 	}
 }
 
-// pair is a map entry with an encoded key.
-type pair[V any] struct {
-	key   []byte
-	value V
+// encEntries writes a map in the order of its encoded keys.
+func encEntries[K comparable, V any](e *Enc, m map[K]V, key func(*Enc, K), value func(*Enc, V)) {
+	e.Map(len(m))
+	keys, values := make([]encodedKey, 0, len(m)), make([]V, 0, len(m))
+	aside := newEnc(e.p)
+	aside.limit, aside.depth = e.limit, e.depth
+	for k, v := range m {
+		start := len(aside.buf)
+		key(aside, k)
+		keys, values = append(keys, encodedKey{aside.buf[start:], len(values)}), append(values, v)
+	}
+	sortKeys(keys, func(i, j int) int { return compareVars(&values[i], &values[j], comparison{}) })
+	for _, k := range keys {
+		e.bytes(k.bytes...)
+		value(e, values[k.entry])
+	}
 }
 
-func sortedPairs[K comparable, V any](e *Enc, m map[K]V, key func(*Enc, K)) []pair[V] {
-	pairs := make([]pair[V], 0, len(m))
-	keys := newEnc(e.p)
-	keys.limit, keys.depth = e.limit, e.depth
-	for k, v := range m {
-		start := len(keys.buf)
-		key(keys, k)
-		pairs = append(pairs, pair[V]{keys.buf[start:len(keys.buf):len(keys.buf)], v})
-	}
-	slices.SortFunc(pairs, func(a, b pair[V]) int {
-		if c := bytes.Compare(a.key, b.key); c != 0 {
+// encodedKey is the key of a map entry.
+type encodedKey struct {
+	bytes []byte
+	entry int // number of the entry
+}
+
+// sortKeys sorts keys by their bytes. NaN keys have the same bytes, but are different keys: compare orders their entries.
+func sortKeys(keys []encodedKey, compare func(i, j int) int) {
+	slices.SortFunc(keys, func(a, b encodedKey) int {
+		if c := bytes.Compare(a.bytes, b.bytes); c != 0 {
 			return c
 		}
-		return compareVars(&a.value, &b.value, comparison{}) // NaN keys have the same encoding, but are different keys
+		return compare(a.entry, b.entry)
 	})
-	return pairs
 }
 
 // DecList reads a slice that [EncList] wrote.
 func DecList[T any](d *Dec, elem func(*Dec) T) []T {
-	return decSlice(d, func(d *Dec, keep func([]T)) {
-		n := d.count(majorArray, 1)
-		all := make([]T, n, d.reserve(n, unsafe.Sizeof(*new(T))))
+	return d.slice([]T(nil), func(keep func(any)) {
+		all := make([]T, d.reserve(d.count(majorArray, 1), unsafe.Sizeof(*new(T))))
 		keep(all)
 		for i := range all {
 			all[i] = elem(d)
 		}
-	})
+	}).([]T)
 }
 
 // DecVars reads a slice that [EncVars] wrote.
 func DecVars[T any](d *Dec, elem func(*Dec, *T)) []T {
-	return decSlice(d, func(d *Dec, keep func([]T)) {
+	return d.slice([]T(nil), func(keep func(any)) {
 		start := d.i
-		n := d.count(majorArray, 1)
-		d.reserve(n, unsafe.Sizeof(*new(T)))
-		all := remade(d, start, func() []T { return make([]T, n) })
+		all := make([]T, d.reserve(d.count(majorArray, 1), unsafe.Sizeof(*new(T))))
 		if d.made != nil {
+			all = d.remade(start, all).([]T)
 			clear(all) // filled by an earlier reading
 		}
 		keep(all)
 		for i := range all {
 			elem(d, &all[i])
 		}
-	})
+	}).([]T)
 }
 
 // DecArray reads the head of an array that [EncArray] wrote. all is the slice of the whole array variable. The caller must
@@ -276,7 +297,7 @@ func DecArray[T any](d *Dec, all []T) {
 
 // Bytes reads a byte string, or nil.
 func (d *Dec) Bytes() []byte {
-	return decSlice(d, func(d *Dec, keep func([]byte)) {
+	return d.slice([]byte(nil), func(keep func(any)) {
 		if d.peek()&0xe0 == majorArray { // written as an array of bytes with a home, which the program no longer has
 			all := make([]byte, d.Array())
 			for i := range all {
@@ -288,39 +309,40 @@ func (d *Dec) Bytes() []byte {
 		n := d.count(majorBytes, 1)
 		d.reserve(n, 1)
 		keep(append(make([]byte, 0, n), d.take(n)...))
-	})
+	}).([]byte)
 }
 
-// decSlice reads a slice in any form that encSlice writes. It calls array to read the array that contains the slice. That
-// function must allocate the array and pass it to keep before it reads the elements, because these may refer to the
-// array.
-func decSlice[T any](d *Dec, array func(d *Dec, keep func([]T))) []T {
+// An arrayReader reads an array. It must allocate the array, and pass a slice of all of it to keep before it reads the elements, because
+// these may refer to the array.
+type arrayReader func(keep func(all any))
+
+// slice reads a slice in any form that [Enc.slice] writes. The result has the type of zero, which is a nil slice.
+func (d *Dec) slice(zero any, array arrayReader) any {
 	if d.Nil() {
-		return nil
+		return zero
 	}
 	d.enter()
 	defer d.leave()
 	if !d.isTag(tagWindow) {
-		return decArray(d, array)
+		return d.wholeArray(zero, array)
 	}
 	d.tag()
 	d.ArrayOf(4)
-	inside := d.isTag(tagHome)
-	var all []T
-	if inside {
-		all = decHome(d, array)
+	var all reflect.Value
+	if d.isTag(tagHome) {
+		all = reflect.ValueOf(d.homeArray(zero, array))
 	} else {
-		all = decArray(d, array)
+		all = reflect.ValueOf(d.wholeArray(zero, array))
 	}
 	offset, length, capacity := d.Uint(), d.Uint(), d.Uint()
-	if inside && all == nil {
-		return nil
+	if all.IsNil() { // the array comes later
+		return zero
 	}
-	total := uint64(len(all))
+	total := uint64(all.Len())
 	if offset > total || capacity > total-offset || length > capacity {
 		d.fail("window %d:%d:%d of an array of %d", offset, length, capacity, total)
 	}
-	return all[offset : offset+length : offset+capacity]
+	return all.Slice3(int(offset), int(offset+length), int(offset+capacity)).Interface()
 }
 
 // home records an array that is a variable inside another value, such as a field of type [4]int, as the slice of the whole
@@ -332,10 +354,10 @@ func (d *Dec) home(n uint64, all any) {
 	d.homes[n] = all
 }
 
-// decHome reads a reference to an array that is a variable inside another value, and returns this array. If the array
-// comes later in the input, the first reading ends with errLater, and the second one gets nil; see the top of dec.go. If
-// the program no longer has the field with the array, decHome calls the function array to read it.
-func decHome[T any](d *Dec, array func(d *Dec, keep func([]T))) []T {
+// homeArray reads a reference to an array that is a variable inside another value, and returns this array. If the array
+// comes later in the input, the first reading ends with errLater, and the second one gets zero; see the top of dec.go. If
+// the program no longer has the field with the array, homeArray calls the function array to read it.
+func (d *Dec) homeArray(zero any, array arrayReader) any {
 	d.tag()
 	n := d.Uint()
 	if _, known := d.homes[n]; !known {
@@ -344,54 +366,60 @@ func decHome[T any](d *Dec, array func(d *Dec, keep func([]T))) []T {
 		case lost: // its field no longer exists: the array now belongs to the slices alone
 			end, shared := d.i, len(d.shared)
 			d.i = start
-			array(d, func(all []T) { d.home(n, all) })
+			array(func(all any) { d.home(n, all) })
 			if d.i = end; len(d.shared) != shared {
 				d.fail("a slice of an array that comes later, in a field that is no more")
 			}
 		case d.runs == 1:
 			panic(errLater)
 		case d.runs == 2:
-			return nil
+			return zero
 		default:
 			d.fail("a slice of an array that is not there")
 		}
 	}
-	all, ok := sliceOf[T](d.homes[n])
-	if p, isField := pointerTo[T](d.homes[n]); isField {
-		all, ok = unsafe.Slice(p, 1), true
+	home := d.homes[n]
+	if field := reflect.ValueOf(home); field.Kind() == reflect.Pointer {
+		home = reflect.SliceAt(field.Type().Elem(), field.UnsafePointer(), 1).Interface()
 	}
-	if !ok {
+	all := convert(home, zero)
+	if all == nil {
 		d.fail("a slice of an array of another type")
 	}
 	return all
 }
 
-func decArray[T any](d *Dec, array func(d *Dec, keep func([]T))) []T {
-	var all []T
+// wholeArray reads an array that only slices refer to, or a reference to one. It returns a slice with the type of zero.
+func (d *Dec) wholeArray(zero any, array arrayReader) (all any) {
 	d.shareable(
 		func(slot int) {
-			array(d, func(xs []T) { all = xs; d.define(slot, xs) })
+			array(func(xs any) { all = xs; d.define(slot, xs) })
 		},
-		func(old any) bool { xs, ok := sliceOf[T](old); all = xs; return ok })
+		func(old any) bool { all = convert(old, zero); return all != nil })
 	return all
 }
 
 // DecPtr reads a pointer that [EncPtr] wrote. It allocates the variable before it calls fill, so that the variable may
 // contain pointers to itself.
 func DecPtr[T any](d *Dec, fill func(*Dec, *T)) *T {
+	return d.pointer((*T)(nil), func(p any) { fill(d, p.(*T)) }).(*T)
+}
+
+// pointer reads a pointer. The result has the type of zero, which is a nil pointer.
+func (d *Dec) pointer(zero any, fill func(p any)) (p any) {
 	if d.Nil() {
-		return nil
+		return zero
 	}
 	d.enter()
-	var p *T
 	d.shareable(
 		func(slot int) {
-			d.reserve(1, unsafe.Sizeof(*p))
-			p = New[T](d)
+			ty := reflect.TypeOf(zero).Elem()
+			d.reserve(1, ty.Size())
+			p = d.variable(reflect.New(ty).Interface())
 			d.define(slot, p)
-			fill(d, p)
+			fill(p)
 		},
-		func(old any) bool { q, ok := pointerTo[T](old); p = q; return ok })
+		func(old any) bool { p = convert(old, zero); return p != nil })
 	d.leave()
 	return p
 }

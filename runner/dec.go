@@ -19,6 +19,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"reflect"
 	"time"
 	"unicode/utf8"
 )
@@ -52,7 +53,7 @@ type Dec struct {
 // place is a position in the input together with a type.
 type place struct {
 	at int
-	of uintptr // what typeOf returns for the type
+	of reflect.Type
 }
 
 // errLater means that a slice refers to an array that comes later in the input.
@@ -128,26 +129,25 @@ func (d *Dec) run(read func(*Dec)) (err error) {
 
 // New returns a pointer to a new zero variable for the value that is read next. If the input is read three times, the third
 // reading gets the same variable as the second, set to zero again.
-func New[T any](d *Dec) *T {
-	if d.made == nil {
-		return new(T)
+func New[T any](d *Dec) *T { return d.variable(new(T)).(*T) }
+
+// variable does the work of [New]. p is a pointer to a new variable.
+func (d *Dec) variable(p any) any {
+	if d.made != nil {
+		p = d.remade(d.i, p)
+		reflect.ValueOf(p).Elem().SetZero()
 	}
-	p := remade(d, d.i, func() *T { return new(T) })
-	*p = *new(T)
 	return p
 }
 
-// remade returns the result of the function make. If the input is read three times, the third reading gets the value that
-// the second one made for the same position and type.
-func remade[T any](d *Dec, at int, make func() T) T {
-	if d.made == nil {
-		return make()
-	}
-	key := place{at, typeOf[T]()}
+// remade returns the memory for the value at a position of an input that is read three times. The second reading gets fresh, a new
+// pointer or slice. The third one gets what the second one got for the same position and type.
+func (d *Dec) remade(at int, fresh any) any {
+	key := place{at, reflect.TypeOf(fresh)}
 	if d.made[key] == nil {
-		d.made[key] = make()
+		d.made[key] = fresh
 	}
-	return d.made[key].(T)
+	return d.made[key]
 }
 
 func (d *Dec) enter() {

@@ -60,7 +60,7 @@
 // continuation and returns the result of t.Call, t.Invoke, t.Create, t.Delete or t.Exists. When it continues, it
 // finds the frame of the callee in t.Ret, releases it with t.Free, and gets the state of its entity anew from t.Self.
 // At its end Step returns [Return]. A plain function with an unwind edge calls t.Caught in a deferred function and
-// restores t.Depth.
+// restores t.Depth. Simple invocations can do without a suspension; see [Thread.BeginInvocation].
 //
 // Steps bound the running time; one step takes at most about 50 ns. The driver charges for each frame that it starts,
 // by size, and for what crosses an invocation, by encoded length. Generated code charges for the rest:

@@ -69,10 +69,8 @@ func (t *Thread) returned() bool {
 			t.Free(top.f)
 		}
 	}
-	*top = slot{}
-	t.stack = t.stack[:n]
+	t.pop()
 	t.Ret = f
-	t.Depth = t.depth()
 	return n == 0
 }
 

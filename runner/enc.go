@@ -69,7 +69,7 @@ type Enc struct {
 	looked int                 // cost of the first pass, in items
 	clip   bool                // drop the room behind slices, except where other slices have elements
 	depth  int                 // of nesting
-	alike  map[uintptr]uintptr // see elemOf
+	alike  map[uintptr]uintptr // see windowAt
 	share  sharing
 	plain  map[reflect.Type]bool // results of isPlain
 	pages  *pageWriter           // set if large lists and maps are written in pages

@@ -60,7 +60,7 @@ func libraryErrors(t *testing.T) map[string]error {
 }
 
 func TestLibraryErrorsKeepTypeAndText(t *testing.T) {
-	p := &Program{Dyn: []*DynType{{Name: "refusing", Zero: refusing{}, Is: func(v any) bool { _, ok := v.(refusing); return ok }}}}
+	p := &Program{Dyn: []*DynType{{Name: "refusing", Zero: refusing{}}}}
 	for name, err := range libraryErrors(t) {
 		b, fault := p.Encode(true, func(e *Enc) { e.Array(2); e.Any(err); e.Any(err) })
 		require.NoError(t, fault, name)

@@ -16,7 +16,7 @@ func EncInner[T any](e *Enc, p *T, to func(*Enc, *T), list func(*Enc, []T)) {
 	if size := unsafe.Sizeof(*p); p == nil || !e.Graph || size == 0 {
 		EncPtr(e, p, to)
 		return
-	} else if w := (window{unsafe.Pointer(p), elemOf[T](e)}); e.share.scan {
+	} else if w := e.windowAt(p); e.share.scan {
 		e.enter()
 		e.looked += sharedItem
 		if e.share.covered(w, size, size, false) {
@@ -91,7 +91,7 @@ func decInner[T any](d *Dec, n int, list func(*Dec) []T) []T {
 // nothing unless a pointer to the field is part of the encoding.
 func EncField[T any](e *Enc, p *T) {
 	if size := unsafe.Sizeof(*p); e.Graph && size > 0 {
-		e.home(window{unsafe.Pointer(p), elemOf[T](e)}, size, tagField)
+		e.home(e.windowAt(p), size, tagField)
 	}
 }
 

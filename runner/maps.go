@@ -25,7 +25,7 @@ func SortedKeys[K cmp.Ordered, V any](t *Thread, m map[K]V) []K {
 	}
 	paySorting(t, keys)
 	if hasIntKeys(reflect.TypeFor[K]()) {
-		slices.SortFunc(keys, CompareKeys)
+		sort.Slice(keys, func(i, j int) bool { return CompareKeys(keys[i], keys[j]) < 0 }) // slices.SortFunc would be compiled for each K
 	} else {
 		slices.Sort(keys)
 	}

@@ -98,7 +98,6 @@ func (f *Func) IsRecorded(err *Error) bool {
 type DynType struct {
 	Name string
 	Zero any // a zero value of the type; for a pointer type a typed nil
-	Is   func(v any) bool
 	Enc  func(e *Enc, v any)
 	Dec  func(d *Dec) any
 }

@@ -59,10 +59,10 @@ func decThing(d *Dec, x *thing) {
 // things returns a program that declares the types thing and *thing.
 func things() *Program {
 	return &Program{Dyn: []*DynType{
-		{Name: "thing", Zero: thing{}, Is: func(v any) bool { _, ok := v.(thing); return ok },
+		{Name: "thing", Zero: thing{},
 			Enc: func(e *Enc, v any) { x := v.(thing); encThing(e, &x) },
 			Dec: func(d *Dec) any { var x thing; decThing(d, &x); return x }},
-		{Name: "ptr thing", Zero: (*thing)(nil), Is: func(v any) bool { _, ok := v.(*thing); return ok },
+		{Name: "ptr thing", Zero: (*thing)(nil),
 			Enc: func(e *Enc, v any) { EncPtr(e, v.(*thing), encThing) },
 			Dec: func(d *Dec) any { return DecPtr(d, decThing) }},
 	}}

@@ -46,7 +46,7 @@ const sharedItem = 32
 // address as its first element.
 type window struct {
 	base unsafe.Pointer
-	elem uintptr // typeOf the element type
+	elem uintptr // number of the element type; see windowAt
 }
 
 // span is a range of memory that a slice, or several overlapping slices, cover.
@@ -61,45 +61,35 @@ type span struct {
 	home   uint64  // number of the array, from 1; 0 until it is needed
 }
 
-// typeOf returns a number that identifies the type T.
-func typeOf[T any]() uintptr { return reflect.ValueOf(reflect.TypeFor[T]()).Pointer() }
+// typeNumber returns a number that identifies a type.
+func typeNumber(t reflect.Type) uintptr { return reflect.ValueOf(t).Pointer() }
 
-// elemOf returns the number that identifies the type T in a window. Types between which the program converts pointers have
-// the same number: a pointer to a variable of one type may point into a slice of the other.
-func elemOf[T any](e *Enc) uintptr {
-	n := typeOf[T]()
-	if same, ok := e.alike[n]; ok {
-		return same
+// windowAt returns the window that begins at the variable to which p points. Types between which the program converts pointers have
+// the same number in it: a pointer to a variable of one type may point into a slice of the other.
+func (e *Enc) windowAt(p any) window {
+	v := reflect.ValueOf(p)
+	w := window{v.UnsafePointer(), typeNumber(v.Type().Elem())}
+	if same, ok := e.alike[w.elem]; ok {
+		w.elem = same
 	}
-	return n
+	return w
 }
 
-// pointerTo returns x as a pointer of type *T. x may also be a pointer that the program can convert to this type.
-func pointerTo[T any](x any) (*T, bool) {
-	if p, ok := x.(*T); ok {
-		return p, true
+// convert returns the pointer or slice x with the type of zero. It returns nil unless the types are the same, or the program can convert
+// pointers to the elements of one into pointers to those of the other.
+func convert(x, zero any) any {
+	v, to := reflect.ValueOf(x), reflect.TypeOf(zero)
+	switch {
+	case v.Kind() != to.Kind():
+		return nil
+	case v.Type() == to:
+		return x
+	case !reflect.PointerTo(v.Type().Elem()).ConvertibleTo(reflect.PointerTo(to.Elem())):
+		return nil
+	case v.Kind() == reflect.Pointer:
+		return reflect.NewAt(to.Elem(), v.UnsafePointer()).Interface()
 	}
-	v := reflect.ValueOf(x)
-	if !v.IsValid() || v.Kind() != reflect.Pointer || !v.CanConvert(reflect.TypeFor[*T]()) {
-		return nil, false
-	}
-	return v.Convert(reflect.TypeFor[*T]()).Interface().(*T), true
-}
-
-// sliceOf returns x as a slice of type []T. The elements of x may also have a type that [pointerTo] accepts.
-func sliceOf[T any](x any) ([]T, bool) {
-	if list, ok := x.([]T); ok {
-		return list, true
-	}
-	v := reflect.ValueOf(x)
-	if !v.IsValid() || v.Kind() != reflect.Slice || v.Cap() == 0 {
-		return nil, false
-	}
-	first, ok := pointerTo[T](v.Slice(0, 1).Index(0).Addr().Interface())
-	if !ok {
-		return nil, false
-	}
-	return unsafe.Slice(first, v.Cap())[:v.Len()], true
+	return reflect.SliceAt(to.Elem(), v.UnsafePointer(), v.Cap()).Slice(0, v.Len()).Convert(to).Interface()
 }
 
 func (s *sharing) begin() {

@@ -91,15 +91,18 @@ func (cs *entities) forget() {
 
 // entry returns an entity as the transaction sees it. It loads the entity on first use.
 func (t *Thread) entry(ty *EntityType, key string) *entry {
-	if c := t.entities.last; c != nil && c.key == key && c.ty == ty {
-		return c
+	if t.entities.loaded(ty, key) == nil {
+		t.entities.last = t.load(ty, key)
 	}
-	c := t.entities.of[ty.ID][key]
-	if c == nil {
-		c = t.load(ty, key)
+	return t.entities.last
+}
+
+// loaded returns the entry of an entity, or nil if the transaction has not touched it yet. It keeps the result in cs.last.
+func (cs *entities) loaded(ty *EntityType, key string) *entry {
+	if c := cs.last; c == nil || c.ty != ty || c.key != key {
+		cs.last = cs.of[ty.ID][key]
 	}
-	t.entities.last = c
-	return c
+	return cs.last
 }
 
 // load loads an entity that the transaction touches for the first time.

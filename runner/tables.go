@@ -19,8 +19,8 @@ type tables struct {
 	files      []string    // names of the user's files
 	funcs      []funcFacts // by Func.ID
 	byName     map[string]*Func
-	dyn        map[string]*DynType
-	byType     sync.Map                   // cache of Program.dynOf: reflect.Type → *DynType
+	dyn        map[string]*DynType        // Program.Dyn by name
+	byType     map[reflect.Type]*DynType  // and by type; of several names for a type, the first counts
 	known      map[reflect.Type]knownType // by type
 	knownNames map[string]knownType       // the same, by name in encodings
 	named      map[string]error           // error variables by name, of the program and of the standard library
@@ -70,8 +70,9 @@ func newTables(p *Program) *tables {
 			panic(fmt.Sprintf("program %s: entity type %s has ID %d at index %d", p.ID, ty.Name, ty.ID, i))
 		}
 	}
-	for _, d := range p.Dyn {
-		tb.dyn[d.Name] = d
+	tb.byType = map[reflect.Type]*DynType{}
+	for _, d := range slices.Backward(p.Dyn) {
+		tb.dyn[d.Name], tb.byType[reflect.TypeOf(d.Zero)] = d, d
 	}
 	tb.types = namedTypes(p.Dyn)
 	tb.alike = joinAlike(p.Alike)
@@ -99,7 +100,7 @@ func (p *Program) alike() map[uintptr]uintptr {
 func joinAlike(pairs [][2]reflect.Type) map[uintptr]uintptr {
 	same := map[uintptr]uintptr{}
 	number := func(t reflect.Type) uintptr {
-		n := reflect.ValueOf(t).Pointer()
+		n := typeNumber(t)
 		if same[n] == 0 {
 			same[n] = n
 		}

@@ -56,7 +56,7 @@ const (
 
 // slot is a frame on a thread's stack.
 type slot struct {
-	f     Frame
+	f     Frame // nil after BeginInvocation
 	fn    *Func
 	self  *object // the state that the frame works on; nil for a nil receiver and outside entities
 	home  *entry  // the entity that the frame runs at; nil outside entities
@@ -197,6 +197,34 @@ func (t *Thread) Invoke(f Frame, ty *EntityType, key string) Op {
 	return Invoking
 }
 
+// BeginInvocation is a shortcut for [Thread.Invoke] that needs no frame. fn must be a method that does not suspend. If the result is not nil, it
+// is the state of the entity: the caller must call the plain function of fn with it, and then [Thread.EndInvocation]. This has the same effects and
+// charges as Invoke. If the result is nil, nothing has happened, and the caller must use Invoke.
+//
+// The shortcut is for entities that the request has loaded already, if nothing must be copied or measured.
+func (t *Thread) BeginInvocation(fn *Func, key string) any {
+	if facts := &t.facts.funcs[fn.ID]; facts.args || facts.results || t.mode != directly {
+		return nil
+	}
+	c := t.entities.loaded(fn.Entity, key)
+	if c == nil || c.obj == nil {
+		return nil
+	}
+	t.countInvocation()
+	t.trace.begin(fn.Name, fn.Entity.Name, key)
+	if fn.Writes && !c.obj.dirty {
+		t.beforeWrite(c.obj)
+	}
+	t.push(nil, fn, c.obj, c, true)
+	return c.obj.state
+}
+
+// EndInvocation ends the invocation that [Thread.BeginInvocation] has begun.
+func (t *Thread) EndInvocation() {
+	t.trace.end(false)
+	t.pop()
+}
+
 // copied returns the frame that the callee runs: a copy if the arguments must be copied, otherwise f itself. It charges for
 // encoding the arguments, and releases f if it was copied.
 func (t *Thread) copied(f Frame, fn *Func) Frame {
@@ -297,6 +325,14 @@ func (t *Thread) push(f Frame, fn *Func, self *object, home *entry, entry bool) 
 	s.f, s.fn, s.self, s.home, s.entry, s.depth = f, fn, self, home, entry, depth
 }
 
+// pop removes the top frame from the stack.
+func (t *Thread) pop() {
+	n := len(t.stack) - 1
+	t.stack[n] = slot{}
+	t.stack = t.stack[:n]
+	t.Depth = t.depth()
+}
+
 func (t *Thread) checkDepth(fn *Func) {
 	if t.Depth+t.facts.funcs[fn.ID].units > t.limits.Depth {
 		t.tooDeep()
@@ -305,7 +341,7 @@ func (t *Thread) checkDepth(fn *Func) {
 
 func (t *Thread) countInvocation() {
 	if t.invocations++; t.invocations > t.limits.Invocations {
-		t.stop(exceeded("invocations", int64(t.limits.Invocations)))
+		t.tooManyInvocations()
 	}
 }
 
@@ -316,9 +352,12 @@ func (t *Thread) leave(ev Event) {
 	t.out = ev
 }
 
-// stop ends the request with a panic. In a method that the standard library called, the stop is also recorded for
-// Guard, because the library may recover the panic.
-func (t *Thread) stop(s Stop) {
+// stop ends the request with a panic.
+func (t *Thread) stop(s Stop) { panic(t.beginStop(s)) }
+
+// beginStop returns the value with which the caller must panic to end the request. In a method that the standard library called, the stop is
+// also recorded for Guard, because the library may recover the panic.
+func (t *Thread) beginStop(s Stop) any {
 	t.stopping = true
 	if s.at == "" && t.facts != nil { // a callback has no program; Guard adds the position of the library call
 		s.at = t.place(false)
@@ -327,9 +366,9 @@ func (t *Thread) stop(s Stop) {
 		noteStop(s)
 	}
 	if t.called {
-		panic(abortPanic{s})
+		return abortPanic{s}
 	}
-	panic(s)
+	return s
 }
 
 // Stopping reports whether a Stop is unwinding the Go stack. Deferred functions of generated code then return without

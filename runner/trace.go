@@ -30,8 +30,13 @@ const MaxSpans = 100
 
 // begin opens a span. It does nothing if t is nil.
 func (t *Trace) begin(name, typ, key string) {
+	if t != nil { // apart from the rest, so that it is inlined
+		t.open(name, typ, key)
+	}
+}
+
+func (t *Trace) open(name, typ, key string) {
 	switch {
-	case t == nil:
 	case len(t.Spans) == MaxSpans:
 		t.Dropped++
 		t.Skipped++
@@ -41,10 +46,16 @@ func (t *Trace) begin(name, typ, key string) {
 	}
 }
 
-// end closes the open span that began last.
+// end closes the open span that began last. It does nothing if t is nil.
 func (t *Trace) end(failed bool) {
+	if t != nil {
+		t.close(failed)
+	}
+}
+
+func (t *Trace) close(failed bool) {
 	switch {
-	case t == nil || t.Open == 0:
+	case t.Open == 0:
 	case t.Skipped > 0:
 		t.Skipped--
 	default:

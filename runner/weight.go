@@ -24,7 +24,9 @@ func SameText[S ~string](t *Thread, a, b S) bool {
 // weighed is the number of bytes that can be compared or hashed in one step, if they are not in the processor's cache.
 const weighed = moved / 2
 
-// weigh charges for reading bytes.
+// weigh charges for reading bytes. It is not inlined, so that its callers are.
+//
+//go:noinline
 func (t *Thread) weigh(bytes int) { t.Spend(int64(bytes / weighed)) }
 
 // Compared returns the number of bytes that a library call reads if it compares or hashes v. The cost of the call depends

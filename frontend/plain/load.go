@@ -57,12 +57,7 @@ const sfcPath = "github.com/stateful-entities/sfc"
 // load loads the packages that match the patterns, and those of the same module that they import. The folder dir belongs to the
 // module. outside has the import paths of packages whose functions run outside of the program.
 func load(dir string, tests bool, patterns, outside []string) (*source, error) {
-	ps, err := packages.Load(&packages.Config{
-		Dir:   dir,
-		Tests: tests,
-		Mode: packages.NeedName | packages.NeedFiles | packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesInfo |
-			packages.NeedImports | packages.NeedDeps | packages.NeedModule | packages.NeedCompiledGoFiles | packages.NeedForTest,
-	}, patterns...)
+	ps, err := loadTyped(dir, tests, patterns)
 	if err != nil {
 		return nil, err
 	}
@@ -92,6 +87,19 @@ func load(dir string, tests bool, patterns, outside []string) (*source, error) {
 	s.findWaiting()
 	sort.Slice(s.roots, func(i, j int) bool { return s.roots[i].ID < s.roots[j].ID })
 	return s, nil
+}
+
+// loadTyped loads the packages that match the patterns. These, and the packages of the module that they import, have syntax and types.
+func loadTyped(dir string, tests bool, patterns []string) ([]*packages.Package, error) {
+	config := &packages.Config{Dir: dir, Tests: tests, Mode: packages.LoadSyntax | packages.NeedModule | packages.NeedForTest}
+	ps, err := packages.Load(config, patterns...)
+	for p := range packages.Postorder(ps) {
+		if len(p.Errors) > 0 || p.Module != nil && p.Module.Main && p.PkgPath != sfcPath && !slices.Contains(ps, p) {
+			config.Mode |= packages.NeedDeps // takes seconds more, because it checks the standard library, too
+			return packages.Load(config, patterns...)
+		}
+	}
+	return ps, err
 }
 
 // reach sets s.all to the packages of the module that ps contains or imports, and s.hasSfc if package sfc is among the

@@ -25,8 +25,8 @@ type codec struct {
 	t     *ir.Type
 	state bool // the form for states
 	fn    *fun // if set, this is the codec of a closure's captured variables
-	fill  bool // put_T and fill_T are used
 
+	value, fill     bool // enc_T and dec_T are used, and put_T and fill_T
 	written, filled bool // enc_T and dec_T have been written, and put_T and fill_T
 }
 
@@ -69,10 +69,17 @@ func (g *gen) inPlace(t *ir.Type) bool {
 }
 
 // encFunc, decFunc, putFunc and fillFunc return the names of the functions in a codec.
-func (g *gen) encFunc(t *ir.Type, state bool) string  { return "enc_" + g.codecFor(t, state).id }
-func (g *gen) decFunc(t *ir.Type, state bool) string  { return "dec_" + g.codecFor(t, state).id }
+func (g *gen) encFunc(t *ir.Type, state bool) string  { return "enc_" + g.byValue(t, state).id }
+func (g *gen) decFunc(t *ir.Type, state bool) string  { return "dec_" + g.byValue(t, state).id }
 func (g *gen) putFunc(t *ir.Type, state bool) string  { return "put_" + g.filling(t, state).id }
 func (g *gen) fillFunc(t *ir.Type, state bool) string { return "fill_" + g.filling(t, state).id }
+
+// byValue is like codecFor, and records that enc_T and dec_T are used.
+func (g *gen) byValue(t *ir.Type, state bool) *codec {
+	c := g.codecFor(t, state)
+	c.value = true
+	return c
+}
 
 // filling is like codecFor, and records that put_T and fill_T are used.
 func (g *gen) filling(t *ir.Type, state bool) *codec {
@@ -85,7 +92,7 @@ func (g *gen) filling(t *ir.Type, state bool) *codec {
 func (g *gen) cloCodec(fn *fun) *codec {
 	key := "closure " + fn.f.Name
 	if g.codecs[key] == nil {
-		g.codecs[key] = &codec{id: g.global.pick(fn.clo(), codecPrefixes...), fn: fn, written: true, fill: true}
+		g.codecs[key] = &codec{id: g.global.pick(fn.clo(), codecPrefixes...), fn: fn, fill: true}
 	}
 	return g.codecs[key]
 }
@@ -156,14 +163,14 @@ func (g *gen) writeCodecs() {
 	for {
 		keys := slices.DeleteFunc(slices.Sorted(maps.Keys(g.codecs)), func(key string) bool {
 			c := g.codecs[key]
-			return c.written && (c.filled || !c.fill)
+			return c.written == c.value && c.filled == c.fill
 		})
 		if len(keys) == 0 {
 			break
 		}
 		for _, key := range keys {
 			c := g.codecs[key]
-			if !c.written {
+			if c.value && !c.written {
 				c.written = true
 				g.writeValueCodec(f, c)
 			}

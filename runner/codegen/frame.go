@@ -71,7 +71,7 @@ func (w *body) keptLocals() []*ir.Local {
 func (g *gen) writeFrame(w *body, out *file) {
 	fn := w.fn
 	out.linef("// %s is a call of %s.", fn.frame(), fn.f.Name)
-	out.linef("type %s struct {\npc int", fn.frame())
+	out.linef("type %s struct {\n_ [0]func()\npc int", fn.frame()) // a type that cannot be compared needs no code for ==
 	if len(w.edges) > 0 && w.form == stepping {
 		out.lines("unw int // unwind edge in force, 0 for none")
 	}
@@ -94,7 +94,6 @@ func (g *gen) writeFrame(w *body, out *file) {
 		results = append(results, fmt.Sprintf("&f.r%d", i))
 	}
 	out.lines("}\n")
-	out.linef("var %s runner.Func\n", fn.desc())
 	if fn.made {
 		g.writeMaker(w, out)
 	}

@@ -84,8 +84,8 @@ func knownToRunner(t *ir.Type) bool {
 }
 
 // writeProgram writes the function Program of the generated package. Its first call sets the package variables and the
-// descriptors of types and functions. The descriptors cannot be set where they are declared, because they and the functions
-// refer to each other.
+// descriptors of entity types. These cannot be set where they are declared, because they and the functions refer to each other.
+// All other descriptors are set where they are declared, so that the Go compiler makes data of them instead of code.
 func (g *gen) writeProgram() {
 	f := g.file("program.go")
 	g.use(f, runnerPath)
@@ -100,14 +100,8 @@ func (g *gen) writeProgram() {
 	for i, e := range g.p.Entities {
 		g.writeEntity(f, i, e)
 	}
-	var funcs []string
-	for _, fn := range g.order {
-		if fn.framed {
-			g.writeFunc(f, len(funcs), fn)
-			funcs = append(funcs, "&"+fn.desc())
-		}
-	}
-	f.linef("p := &runner.Program{ID: %q, Name: %q, Version: %d, Hash: %q}", g.p.ID, g.p.Name, g.p.Version, g.hash)
+	funcs, dyn := g.global.pick("funcs"), g.global.pick("dynTypes")
+	f.linef("p := &runner.Program{ID: %q, Name: %q, Version: %d, Hash: %q, Funcs: %s, Dyn: %s}", g.p.ID, g.p.Name, g.p.Version, g.hash, funcs, dyn)
 	if len(g.p.Entities) > 0 {
 		f.lines("p.Types = []*runner.EntityType{")
 		for _, e := range g.p.Entities {
@@ -115,10 +109,7 @@ func (g *gen) writeProgram() {
 		}
 		f.lines("}")
 	}
-	if len(funcs) > 0 {
-		f.linef("p.Funcs = []*runner.Func{\n%s,\n}", strings.Join(funcs, ",\n"))
-	}
-	g.writeDyn(f)
+	dynTypes := g.dynDescriptors(f)
 	g.writeAlike(f)
 	g.writeTypeNames(f)
 	for _, v := range g.p.Vars {
@@ -130,6 +121,8 @@ func (g *gen) writeProgram() {
 	for _, e := range g.p.Entities {
 		f.linef("\nvar %s runner.EntityType", g.descID(e.Name))
 	}
+	g.writeFuncs(f, funcs)
+	f.linef("\nvar %s = []*runner.DynType{\n%s\n}", dyn, strings.Join(dynTypes, "\n"))
 }
 
 // joinAlike makes all types between which the program converts pointers share one name in g.storage. The program may take a pointer
@@ -223,8 +216,20 @@ func (g *gen) indexes(f *file, e *ir.Entity) (list []string) {
 	return list
 }
 
+// writeFuncs writes the descriptors of the functions that have frames, and a variable with the given name that lists them.
+func (g *gen) writeFuncs(f *file, name string) {
+	var list []string
+	for _, fn := range g.order {
+		if fn.framed {
+			g.writeFunc(f, len(list), fn)
+			list = append(list, "&"+fn.desc()+",\n")
+		}
+	}
+	f.linef("\nvar %s = []*runner.Func{\n%s}", name, strings.Join(list, ""))
+}
+
 func (g *gen) writeFunc(f *file, id int, fn *fun) {
-	f.linef("%s = runner.Func{\nName: %q,\nID: %d,", fn.desc(), fn.f.Name, id)
+	f.linef("\nvar %s = runner.Func{\nName: %q,\nID: %d,", fn.desc(), fn.f.Name, id)
 	if fn.f.Self != "" && fn.f.Entity != "" {
 		f.linef("Entity: &%s,", g.descID(fn.f.Entity))
 	}
@@ -277,28 +282,31 @@ func (g *gen) writeFunc(f *file, id int, fn *fun) {
 		f.linef("File: %q,\nLine: %d,", fn.f.File, fn.f.At)
 	}
 	f.linef("New: func() runner.Frame { return new(%s) },", fn.frame())
-	f.linef("Zero: func(f runner.Frame) { *f.(*%s) = %s{} },\n}", fn.frame(), fn.frame())
+	if fn.made {
+		f.linef("Zero: func(f runner.Frame) { *f.(*%s) = %s{} },", fn.frame(), fn.frame())
+	}
+	f.lines("}")
 }
 
-// writeDyn writes the list Program.Dyn: the types from dynTypes, and the types that represent closures and functions in func
+// dynDescriptors returns the elements of Program.Dyn: the types from dynTypes, and the types that represent closures and functions in func
 // values. If there are functions that wait, so that variables may outlive an upgrade, the name of a closure contains a hash of its body: the
 // next program may have another function literal with the same number.
-func (g *gen) writeDyn(f *file) {
+func (g *gen) dynDescriptors(f *file) []string {
 	types := g.dynTypes()
 	waits := slices.ContainsFunc(g.p.Funcs, func(f *ir.Func) bool { return f.Outside != "" })
 	var lines []string
-	entry := func(name, typ, zero, enc, dec string) {
-		lines = append(lines, fmt.Sprintf("{\nName: %q,\nZero: %s,\nIs: func(v any) bool { _, ok := v.(%s); return ok },\nEnc: func(e *runner.Enc, v any) { %s },\nDec: func(d *runner.Dec) any { %s },\n},", name, zero, typ, enc, dec))
+	entry := func(name, zero, enc, dec string) {
+		lines = append(lines, fmt.Sprintf("{\nName: %q,\nZero: %s,\nEnc: func(e *runner.Enc, v any) { %s },\nDec: func(d *runner.Dec) any { %s },\n},", name, zero, enc, dec))
 	}
 	for _, t := range types {
 		if t.Kind == ir.FuncKind {
 			ft := g.fnType(t)
 			ft.needBox = true
-			entry(t.String(), ft.boxed, ft.boxed+"{}", fmt.Sprintf("e.Any(v.(%s).F)", ft.boxed), fmt.Sprintf("v, _ := d.Any().(%s); return %s{F: v}", ft.id, ft.boxed))
+			entry(t.String(), ft.boxed+"{}", fmt.Sprintf("e.Any(v.(%s).F)", ft.boxed), fmt.Sprintf("v, _ := d.Any().(%s); return %s{F: v}", ft.id, ft.boxed))
 			continue
 		}
 		typ := g.goType(f, t)
-		entry(t.String(), typ, "*new("+typ+")", fmt.Sprintf("%s(e, v.(%s))", g.encFunc(t, true), typ), fmt.Sprintf("return %s(d)", g.decFunc(t, true)))
+		entry(t.String(), "*new("+typ+")", fmt.Sprintf("%s(e, v.(%s))", g.encFunc(t, true), typ), fmt.Sprintf("return %s(d)", g.decFunc(t, true)))
 	}
 	for _, fn := range g.order {
 		if fn.closure {
@@ -308,14 +316,12 @@ func (g *gen) writeDyn(f *file) {
 			if waits {
 				name += " " + g.facts.BodyHash(fn.f)
 			}
-			entry(name, typ, "("+typ+")(nil)", fmt.Sprintf("runner.EncPtr(e, v.(%s), put_%s)", typ, c.id), fmt.Sprintf("return runner.DecPtr(d, fill_%s)", c.id))
+			entry(name, "("+typ+")(nil)", fmt.Sprintf("runner.EncPtr(e, v.(%s), put_%s)", typ, c.id), fmt.Sprintf("return runner.DecPtr(d, fill_%s)", c.id))
 		}
 		if fn.value {
 			typ := "fv_" + fn.id
-			entry("func "+fn.f.Name, typ, typ+"{}", "e.Nil()", fmt.Sprintf("d.Nil(); return %s{}", typ))
+			entry("func "+fn.f.Name, typ+"{}", "e.Nil()", fmt.Sprintf("d.Nil(); return %s{}", typ))
 		}
 	}
-	if len(lines) > 0 {
-		f.linef("p.Dyn = []*runner.DynType{\n%s\n}", strings.Join(lines, "\n"))
-	}
+	return lines
 }

@@ -4,6 +4,7 @@ package codegen
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
@@ -29,13 +30,7 @@ func (w *body) term(i int, b *ir.Block) {
 		w.use(w.out, runnerPath)
 		w.out.same("runner.Rethrow("+w.home(t.Slot)+")", `panic("unreachable")`)
 	case *ir.Invoke:
-		to := w.funcs[t.Method]
-		first := []string{"t"}
-		if to.onDraft && to.suspends() {
-			first = append(first, "nil")
-		}
-		w.suspend(t.At, split, fmt.Sprintf("t.Invoke(%s(%s), &%s, %s)", to.maker(), w.args(first, t.Args), w.descID(to.f.Entity), w.refText(t.On)))
-		w.resume(t.At, split, t.Into, []*fun{to})
+		w.invoke(split, t)
 		w.jump(i, t.Then)
 	case *ir.Create:
 		w.create(split, t)
@@ -56,6 +51,63 @@ func (w *body) term(i int, b *ir.Block) {
 	default:
 		w.fail(w.fn.f, w.line, "unknown terminator %T", t)
 	}
+}
+
+// invoke writes an invocation of a method of another entity.
+func (w *body) invoke(split int, t *ir.Invoke) {
+	to := w.funcs[t.Method]
+	if w.hasShortcut(to) {
+		w.invokeByShortcut(split, t)
+		return
+	}
+	first := []string{"t"}
+	if to.onDraft && to.suspends() {
+		first = append(first, "nil")
+	}
+	w.suspend(t.At, split, w.invocation(to, w.args(first, t.Args), w.refText(t.On)))
+	w.resume(t.At, split, t.Into, []*fun{to})
+}
+
+// invocation returns a call of runner.Thread.Invoke. args has the arguments for the maker of the frame.
+func (w *body) invocation(to *fun, args, key string) string {
+	return fmt.Sprintf("t.Invoke(%s(%s), &%s, %s)", to.maker(), args, w.descID(to.f.Entity), key)
+}
+
+// hasShortcut reports whether runner.Thread.BeginInvocation can accept a method, and its arguments and results are small enough for the
+// stack.
+func (w *body) hasShortcut(to *fun) bool {
+	signature := ir.FuncType(to.f)
+	return !to.suspends() && to.f.Self != "" && !slices.ContainsFunc(slices.Concat(signature.Params, signature.Results), func(t *ir.Type) bool {
+		text := ir.FindType(w.p, t, false, func(t *ir.Type) bool { return t.Kind == ir.String })
+		return text != nil || ir.HasPointers(w.p, t) || w.sizeOf(t) > 64
+	})
+}
+
+// invokeByShortcut writes an invocation that calls the plain function of the method if the runner allows it, and suspends otherwise.
+func (w *body) invokeByShortcut(split int, t *ir.Invoke) {
+	to, after := w.funcs[t.Method], w.marks.pick(fmt.Sprintf("after%d", split))
+	w.out.same("{")
+	var names []string
+	args := ""
+	for _, p := range to.f.Params {
+		x := w.temp()
+		w.out.same("var " + x + " " + w.goType(w.out, p.Type))
+		names, args = append(names, x), args+", "+x
+	}
+	if len(names) > 0 {
+		w.stmt(t.At, strings.Join(names, ", ")+" = "+w.args(nil, t.Args))
+	}
+	key, state := w.temp(), w.temp()
+	w.stmt(t.At, key+" := "+w.refText(t.On),
+		fmt.Sprintf("if %s, _ := t.BeginInvocation(&%s, %s).(*%s); %[1]s != nil {", state, to.desc(), key, w.types[to.f.Entity]),
+		fmt.Sprintf("%s%s(t, %s%s)", w.assign(t.Into), to.id, state, args))
+	w.out.same("t.EndInvocation()")
+	w.payVariables(w.out) // as if Step began again, so that all drivers count the same steps
+	w.out.same("goto "+after, "}")
+	w.suspend(t.At, split, w.invocation(to, "t"+args, key))
+	w.out.same("}")
+	w.resume(t.At, split, t.Into, []*fun{to})
+	w.out.same(after + ":")
 }
 
 // refText returns a string expression for the key of a reference.
