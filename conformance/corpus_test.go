@@ -164,11 +164,14 @@ func isPure(text string) bool {
 
 // runCorpus returns what becomes of each program.
 func runCorpus(t *testing.T, programs []corpusProgram, pauses bool) []string {
-	dir := newModule(t, "cases")
+	var dirs []string
+	for range programs {
+		dirs = append(dirs, newModule(t, "program")) // as for a package main, the import path is the name: some texts show it
+	}
 	imports := &serialImporter{from: importer.ForCompiler(token.NewFileSet(), "source", nil)}
 	code, failed := make([]variant, len(programs)), make([]error, len(programs))
 	twoAtOnce(len(programs), func(i int) {
-		program, err := compileMain(dir, imports, programs[i], pauses)
+		program, err := compileMain(dirs[i], imports, programs[i], pauses)
 		if err == nil {
 			code[i], err = generate(programs[i].name(), program)
 		}
@@ -217,13 +220,10 @@ func compileMain(dir string, importer types.Importer, p corpusProgram, pauses bo
 		if err != nil {
 			return nil, err
 		}
-		if err := os.MkdirAll(filepath.Join(dir, p.name()), 0o755); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, "main.go"), []byte(text), 0o600); err != nil {
 			return nil, err
 		}
-		if err := os.WriteFile(filepath.Join(dir, p.name(), "main.go"), []byte(text), 0o600); err != nil {
-			return nil, err
-		}
-		r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./" + p.name()})
+		r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "."})
 		if err == nil {
 			return r.Program, nil
 		}

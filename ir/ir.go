@@ -155,7 +155,8 @@ type Edge struct {
 }
 
 // A TypeDef declares a named type. Exactly one of Is, Struct, Iface and Empty is set. The anonymous struct and
-// interface types of the source are declared too, with Alias set.
+// interface types of the source are declared too, with Alias set. Such a struct type lists the methods of its embedded
+// fields if the program converts it to an interface.
 type TypeDef struct {
 	Name    string      `ir:"name,key"`    // Line; money.Amount for a type of another package; Pair[int] for an instance
 	Package string      `ir:"package,opt"` // import path, if it is not the package of the program
@@ -186,9 +187,10 @@ type FieldDef struct {
 // The name of an unexported method of another package begins with that package, as in q.node. Otherwise two packages
 // could have different methods of the same name. The same holds for the methods of interfaces.
 type Method struct {
-	Name    string `ir:"name,key"`
-	Func    string `ir:"func,short"`
-	Pointer bool   `ir:"pointer,opt"`
+	Name     string `ir:"name,key"`
+	Func     string `ir:"func,short"`
+	Pointer  bool   `ir:"pointer,opt"`
+	Promoted bool   `ir:"promoted,opt"` // Func calls the method of an embedded field; not set for entity types
 }
 
 // A Sig is a method of an interface type.

@@ -290,7 +290,7 @@ func ConcreteTypes(p *Program) []*Type {
 		list = append(list, RefType(e.Name))
 	}
 	for _, d := range p.Types {
-		if !d.IsInterface() && !d.Alias && p.Entity(d.Name) == nil {
+		if !d.IsInterface() && (!d.Alias || len(d.Methods) > 0) && p.Entity(d.Name) == nil {
 			list = append(list, NamedType(d.Name), PtrType(NamedType(d.Name)))
 		}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // maxTypeDepth is the maximum nesting of types. It prevents recursive functions from overflowing the stack.
-const maxTypeDepth = 64
+const maxTypeDepth = 300
 
 // typeWords are the keywords of the type syntax, besides the basic types.
 var typeWords = []string{"list", "array", "map", "ptr", "ref", "func"}

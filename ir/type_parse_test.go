@@ -50,8 +50,8 @@ func TestParseTypeRefusesWithTheText(t *testing.T) {
 		"Pair[int":                      `unclosed bracket`,
 		"a]":                            `unexpected "]"`,
 		"a\nb":                          `control or invalid character`,
-		strings.Repeat("list ", 100):    `nested deeper than 64`,
-		strings.Repeat("func(", 100000): `nested deeper than 64`,
+		strings.Repeat("list ", 400):    `nested deeper than 300`,
+		strings.Repeat("func(", 100000): `nested deeper than 300`,
 	} {
 		_, err := ParseType(text)
 		require.ErrorContains(t, err, want)

@@ -42,6 +42,14 @@ func NeverHolds(t *Thread, x any, face, typ string) {
 	panic(RuntimeError{"interface conversion: " + face + " is " + is + ", not " + typ})
 }
 
+// NotNil returns p. If p is nil, it panics with a run-time error that has the given text.
+func NotNil[T any](p *T, text RuntimeText) *T {
+	if p == nil {
+		panic(text)
+	}
+	return p
+}
+
 // errorInSourceNames returns r, the value of a Go panic, unless r is a run-time error that names a generated type. It then
 // returns an error with the same message, but with the name that the type has in the source program.
 func (p *Program) errorInSourceNames(r any) any {

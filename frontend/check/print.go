@@ -74,6 +74,11 @@ type printing struct {
 	checked map[*ast.CallExpr]bool
 }
 
+// decodes reports whether the call decodes JSON into its argument.
+func (p *printing) decodes() bool {
+	return strings.HasPrefix(p.name, "json.Unmarshal") || strings.HasSuffix(p.name, "Decode")
+}
+
 // format checks the arguments of a call that has a format. args contains the format and the arguments after it. Usually
 // each argument is checked for its own verb. All arguments are checked for any verb if the format is not constant or
 // numbers its arguments, as in %[2]d, or if the call passes a slice with "...".
@@ -134,7 +139,7 @@ func (s *shown) report() {
 	case s.reference != nil && p.b.self != nil && p.b.named(a) == p.b.self && s.path == "":
 		name := s.reference.Obj.Name()
 		d = p.refuse("SF1309", p.b, a, "gives "+p.name+" a whole "+name, "the state of an entity is read and written by its own methods, field by field")
-		if strings.HasPrefix(p.name, "json.Unmarshal") || strings.HasSuffix(p.name, "Decode") {
+		if p.decodes() {
 			d.WithHelp("decode into a struct of its own type, and set the fields from that")
 		} else {
 			d.WithHelp("give it a struct with the fields that it should show, as in `struct{ Total int }{%s.Total}`", p.b.self.Name())
@@ -143,8 +148,12 @@ func (s *shown) report() {
 		d = p.refuse("SF1309", p.b, a, "gives "+p.name+" "+s.words("a reference to "+s.reference.Obj.Name()), "it would look inside an entity that may be elsewhere").
 			WithHelp("use its key (`.Key()`), or what its methods say")
 	case s.name != "":
-		d = p.refuse("SF1510", p.b, a, "gives "+p.name+" "+s.words(s.name), "it may show the name of the type, which is another one in the generated program").
-			WithHelp("use a constant format without %%T and %%#v, or a text of your own")
+		d = p.refuse("SF1510", p.b, a, "gives "+p.name+" "+s.words(s.name), "it may show the name of the type, which is another one in the generated program")
+		if p.decodes() {
+			d.WithHelp("declare the type: `type name struct { … }`")
+		} else {
+			d.WithHelp("use a constant format without %%T and %%#v, or a text of your own")
+		}
 	case s.address != "":
 		d = p.refuse("SF1308", p.b, a, "gives "+p.name+" "+s.words(s.address), "it would show an address, which differs from run to run").
 			WithHelp("print the fields that you mean, or give the type a String method")
@@ -317,6 +326,19 @@ func (s *shown) showsName(t types.Type, path string) bool {
 	return false
 }
 
+// showsGivenName reports whether the call may show that t has a name in the generated program, but none in the source, and records this
+// as a finding. A struct type gets a name if it has methods and is converted to an interface. The errors of decoding JSON show names, too.
+func (s *shown) showsGivenName(t types.Type, path string) bool {
+	u, ok := source.Deref(t).(*types.Struct)
+	if !ok || s.verb != 'T' && s.verb != '#' && s.verb != anyVerb && !s.decodes() || types.NewMethodSet(types.NewPointer(u)).Len() == 0 {
+		return false
+	}
+	if slices.ContainsFunc(s.boxes, func(x box) bool { return types.Identical(source.Deref(x.typ), u) }) {
+		s.name, s.path = article(s.typeName(u)), path
+	}
+	return s.found()
+}
+
 // look searches a value of type t, as fmt and encoding/json look through it. At depth 0, fmt prints what a pointer to a
 // struct, slice, array or map points to; deeper, it prints the address.
 func (s *shown) look(t types.Type, depth int, path string) {
@@ -337,7 +359,7 @@ func (s *shown) look(t types.Type, depth int, path string) {
 		s.instance(p, depth, path)
 		return
 	}
-	if s.speaks(t) || s.showsName(t, path) {
+	if s.showsGivenName(t, path) || s.speaks(t) || s.showsName(t, path) {
 		return
 	}
 	switch u := t.Underlying().(type) {

@@ -19,6 +19,7 @@ type prepared struct {
 	emit    func(args []ir.Expr, into []string) // emits the call; into names the variables for its results
 	recover bool                                // the callee may call recover
 	face    bool                                // the receiver is an interface value, which must not be nil
+	method  *ast.SelectorExpr                   // the method of that interface value, if the call names it
 	names   *namedArgs                          // arguments that are replaced by the names of their types
 
 	deferred bool // recover returns the panic of the function around a literal that is called; see inline
@@ -98,6 +99,9 @@ func (f *fn) run(p *prepared, into []string) []string {
 		for _, t := range p.results {
 			into = append(into, f.temp(t))
 		}
+	}
+	if p.method != nil {
+		f.checkDirect(p.method, args[0])
 	}
 	p.emit(args, into)
 	return into

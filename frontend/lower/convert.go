@@ -58,9 +58,6 @@ func (f *fn) convert(op operand, e ast.Expr, from, to types.Type, mark int) oper
 		from = types.Default(from)
 		f.namelessIterator(from, e)
 		f.boxes(from, e)
-		if s, ok := source.Deref(from).(*types.Struct); ok && types.NewMethodSet(types.NewPointer(s)).Len() > 0 {
-			f.report("SF1511", e, "declare the type: `type name struct { … }`", "a struct type without a name would lose its embedded methods in an interface")
-		}
 		box := func() ir.Expr { return &ir.Box{X: op(), To: it} }
 		if f.copiedToBox(e, from) {
 			return f.seq(mark, it, box)

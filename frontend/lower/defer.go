@@ -136,6 +136,12 @@ func (f *fn) deferredCall(e *ast.CallExpr) func() {
 func (f *fn) prepareDeferred(e *ast.CallExpr) *prepared {
 	p := f.prepare(e)
 	p.deferred = true
+	if emit := p.emit; p.method != nil {
+		p.emit = func(args []ir.Expr, into []string) {
+			f.checkDirect(p.method, args[0])
+			emit(args, into)
+		}
+	}
 	if p.invokes != nil && f.recovers(p.invokes) {
 		f.report("SF1511", e, "defer a function literal that recovers, and tells the other entity", "%s recovers, but a panic does not leave its entity", p.invokes.Name())
 	}

@@ -15,9 +15,12 @@ import (
 // the receiver recv, and calls m on the field. path leads from recv to m. en is the entity type that recv points to, or
 // nil if recv is another type. The first time, promoted declares the wrapper and queues its body.
 func (c *compiler) promoted(recv types.Type, en *source.Entity, m *types.Func, path []int) string {
-	base := c.names.nameOf(source.Deref(recv).(*types.Named))
+	base, home := c.names.definition(source.Deref(recv), nil).Name, c.Main.Types
+	if t, ok := source.Deref(recv).(*types.Named); ok {
+		home = t.Obj().Pkg()
+	}
 	name := base + "." + m.Name()
-	if home := source.Deref(recv).(*types.Named).Obj().Pkg(); !m.Exported() && m.Pkg() != home {
+	if !m.Exported() && m.Pkg() != home {
 		name = base + "." + c.names.pkg(m.Pkg()) + "." + m.Name()
 	}
 	if c.funcs[name] != nil {

@@ -169,7 +169,7 @@ func (c *compiler) runsHere(m *types.Func, e ast.Node) string {
 // compiler would call the method directly; see devirtualized.
 func (f *fn) prepareFace(p *prepared, x operand, t types.Type, m *types.Func, sig *types.Signature, e *ast.CallExpr) *prepared {
 	it := f.typ(t, e)
-	if sel, ok := ast.Unparen(e.Fun).(*ast.SelectorExpr); ok && f.devirtualized(sel.X) {
+	if p.method, _ = ast.Unparen(e.Fun).(*ast.SelectorExpr); p.method != nil && f.devirtualized(p.method.X) {
 		x = f.seq(len(f.pending), it, x)
 	}
 	p.recover, p.face = true, true

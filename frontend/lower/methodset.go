@@ -18,35 +18,41 @@ import (
 // boxes records that the program converts values of type t to interfaces. Then all methods of t, and of the types inside
 // t, can be called through interfaces, and must be in the program.
 func (c *compiler) boxes(t types.Type, n ast.Node) {
+	if s, ok := source.Deref(t).(*types.Struct); ok {
+		c.bindAll(s, n)
+	}
+	c.boxNamed(t, n)
+}
+
+// boxNamed completes the method sets of the named types of the program among t and the types inside t.
+func (c *compiler) boxNamed(t types.Type, n ast.Node) {
 	if c.boxed.Set(t, true) != nil {
 		return
 	}
 	if u, ok := types.Unalias(t).(*types.Named); ok {
-		c.boxNamed(u, n)
+		if !types.IsInterface(u) && c.Declares(u.Obj()) {
+			c.names.declared(u, n)
+			c.bindAll(u, n)
+		}
 		if c.EntityOf(u) != nil || c.Package[u.Obj().Pkg()] == nil {
 			return
 		}
 	}
-	source.EachPart(t, func(part types.Type) { c.boxes(part, n) })
+	source.EachPart(t, func(part types.Type) { c.boxNamed(part, n) })
 }
 
-// boxNamed adds all methods of t to the method set of t, if t is a type of the program and no interface.
-func (c *compiler) boxNamed(t *types.Named, n ast.Node) {
-	if types.IsInterface(t) || !c.Declares(t.Obj()) {
-		return
-	}
-	set := types.NewMethodSet(types.NewPointer(t))
-	c.names.declared(t, n)
-	for i := range set.Len() {
-		c.bindOnce(t, set.At(i), n)
+// bindAll adds all methods of t to its method set. t is a named type of the program, or a struct type without a name.
+func (c *compiler) bindAll(t types.Type, n ast.Node) {
+	for sel := range types.NewMethodSet(types.NewPointer(t)).Methods() {
+		c.bindOnce(t, sel, n)
 	}
 }
 
 // bindOnce adds the method that sel selects to the method set of t, unless it is there already. It leaves out library
 // methods that are not allowed, and records them for checkUnbound.
-func (c *compiler) bindOnce(t *types.Named, sel *types.Selection, n ast.Node) {
+func (c *compiler) bindOnce(t types.Type, sel *types.Selection, n ast.Node) {
 	m := sel.Obj().(*types.Func)
-	def := c.names.declared(t, n)
+	def := c.names.definition(t, n)
 	if mentionsChan(m.Signature()) { // no interface of the program can have this method
 		return
 	}
@@ -113,7 +119,7 @@ func (c *compiler) methodName(m *types.Func) string {
 }
 
 // bind returns the entry of the method m in the method set of t. path leads from t to the method.
-func (c *compiler) bind(t *types.Named, m *types.Func, path []int, n ast.Node) *ir.Method {
+func (c *compiler) bind(t types.Type, m *types.Func, path []int, n ast.Node) *ir.Method {
 	viaPtr := types.NewMethodSet(t).Lookup(m.Pkg(), m.Name()) == nil
 	out := &ir.Method{Name: c.methodName(m), Pointer: viaPtr}
 	switch e := c.EntityOf(t); {
@@ -121,13 +127,13 @@ func (c *compiler) bind(t *types.Named, m *types.Func, path []int, n ast.Node) *
 		out.Pointer = true
 		out.Func = c.entityMethod(e, m, n)
 	case len(path) == 1:
-		out.Func = c.funcName(m, source.TypeArgs(t))
+		out.Func = c.funcName(m, source.TypeArgs(t.(*types.Named)))
 	default:
-		recv := types.Type(t)
+		recv := t
 		if viaPtr {
 			recv = types.NewPointer(t)
 		}
-		out.Func = c.promoted(recv, nil, m, path)
+		out.Func, out.Promoted = c.promoted(recv, nil, m, path), true
 	}
 	return out
 }

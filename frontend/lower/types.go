@@ -78,6 +78,15 @@ func (n *typeNames) declared(t *types.Named, at ast.Node) *ir.TypeDef {
 	return def
 }
 
+// definition returns the declaration of a named type, or of a struct type without a name.
+func (n *typeNames) definition(t types.Type, at ast.Node) *ir.TypeDef {
+	if t, ok := t.(*types.Named); ok {
+		return n.declared(t, at)
+	}
+	n.anonymous(t, at)
+	return n.known.At(t).(*named).def
+}
+
 func (n *typeNames) enter(t types.Type, def *ir.TypeDef) {
 	d := &named{def, t}
 	n.known.Set(t, d)
@@ -198,7 +207,7 @@ var basicKinds = map[types.BasicKind]ir.Kind{
 
 // maxTypeDepth is the largest depth to which types without names may be nested, as in [][]map[string][]int. The limit of
 // the verifier is a little higher.
-const maxTypeDepth = 60
+const maxTypeDepth = 296
 
 // typ returns the type of the IR for a Go type. A type that programs cannot have is reported at the node.
 func (c *compiler) typ(t types.Type, at ast.Node) *ir.Type {

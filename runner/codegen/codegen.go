@@ -99,6 +99,7 @@ type gen struct {
 
 	weighers map[string]string // type → function that charges for comparing its strings
 	weighing []string          // lines of these functions
+	aliases  []string          // declarations of deeply nested types; see deepType
 
 	sliced map[string]bool // element types of arrays that the program slices, or to whose elements it takes pointers
 	inner  map[string]bool // types of the fields and elements whose address the program takes

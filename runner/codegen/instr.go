@@ -404,6 +404,9 @@ func (w *body) faceCase(t *ir.Type, name, bound string, args []string) oneCase {
 	recv := bound
 	if t.Kind == ir.PtrKind && m.Params[0].Type.Kind != ir.PtrKind {
 		recv = "*" + bound
+		if text := w.nilReceiver(w.p.Type(t.Elem.Name), name); text != "" {
+			recv = fmt.Sprintf("*%s(%s, %q)", w.runner("NotNil"), bound, text)
+		}
 	}
 	all := strings.Join(append([]string{"t", recv}, args...), ", ")
 	if to.suspends() {

@@ -6,6 +6,9 @@ package codegen
 import (
 	"cmp"
 	"fmt"
+	"go/token"
+	"path"
+	"slices"
 	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
@@ -16,23 +19,95 @@ import (
 func (g *gen) writeTypeNames(f *file) {
 	var lines []string
 	for _, d := range g.p.Types {
-		if d.Alias {
+		if isAlias(d) {
 			continue
 		}
 		generated := PackageName(g.p) + "." + g.types[d.Name]
-		if shown := g.shownPackage(d) + "." + g.shownName(d); shown != generated {
+		if shown := g.shownType(ir.NamedType(d.Name)); shown != generated {
 			lines = append(lines, fmt.Sprintf("%q: %q,", generated, shown))
 		}
 	}
 	for _, e := range g.p.Entities {
-		d := g.p.Type(e.Name)
-		lines = append(lines, fmt.Sprintf("%q: %q,", PackageName(g.p)+"."+g.refID(e.Name), "*"+g.shownPackage(d)+"."+g.shownName(d)))
+		lines = append(lines, fmt.Sprintf("%q: %q,", PackageName(g.p)+"."+g.refID(e.Name), g.shownType(ir.RefType(e.Name))))
 	}
 	if len(lines) > 0 {
 		f.lines("p.Names = map[string]string{")
 		f.lines(lines...)
 		f.lines("}")
 	}
+}
+
+// shownType returns the text that Go prints for a type, outside of type arguments. outer holds the types without names around t,
+// because in an invalid program such a type may contain itself.
+func (g *gen) shownType(t *ir.Type, outer ...*ir.TypeDef) string {
+	return ir.Spell(t, func(t *ir.Type) string {
+		switch t.Kind {
+		case ir.Host:
+			return ir.Spelled(g.p, t)
+		case ir.RefKind:
+			return "*" + g.shownType(ir.NamedType(t.Name))
+		case ir.NamedKind:
+			d := g.p.Type(t.Name)
+			if d.Alias {
+				return g.shownLiteral(d, outer)
+			}
+			return g.shownPackage(d) + "." + g.shownName(d)
+		}
+		return g.shownArgument(t)
+	})
+}
+
+// shownLiteral returns the text that Go prints for a struct or interface type without a name, such as struct { shop.Line; n int }.
+func (g *gen) shownLiteral(d *ir.TypeDef, outer []*ir.TypeDef) string {
+	if slices.Contains(outer, d) {
+		return d.Name
+	}
+	outer = append(outer, d)
+	kind, parts := "struct", []string(nil)
+	for _, f := range d.Struct {
+		text := g.shownType(f.Type, outer...)
+		if !f.Embedded {
+			text = f.Name + " " + text
+		}
+		if tag, _, _ := strings.Cut(" "+f.Tag, ` package:"`); len(tag) > 1 { // the frontend adds the package
+			text += fmt.Sprintf(" %q", tag[1:])
+		}
+		parts = append(parts, text)
+	}
+	for _, m := range d.Iface {
+		name := m.Name
+		if !token.IsExported(name) && !strings.Contains(name, ".") {
+			name = g.p.Name + "." + name
+		}
+		kind, parts = "interface", append(parts, name+strings.TrimPrefix(g.shownType(m.Type, outer...), "func"))
+	}
+	if parts == nil {
+		return d.Empty + " {}"
+	}
+	return kind + " { " + strings.Join(parts, "; ") + " }"
+}
+
+// nilReceiver returns the text of Go's panic when the method name of d, which has a value receiver, is called through an interface that
+// holds a nil pointer. It returns "" for a promoted method, for which the text is that of any other nil pointer.
+func (g *gen) nilReceiver(d *ir.TypeDef, name string) string {
+	if slices.ContainsFunc(d.Methods, func(m *ir.Method) bool { return m.Name == name && m.Promoted }) {
+		return ""
+	}
+	typ, _, generic := strings.Cut(g.shownName(d), "[")
+	if generic {
+		typ += "[...]"
+	}
+	dir, last := path.Split(g.shownPath(d))
+	pkg := dir + strings.ReplaceAll(last, ".", "%2e") // as in the names of the linker
+	return fmt.Sprintf("value method %s.%s.%s called using nil *%[2]s pointer", pkg, typ, name[strings.IndexByte(name, '.')+1:])
+}
+
+// shownPath returns the import path of the package that declares a type. That of a command is main.
+func (g *gen) shownPath(d *ir.TypeDef) string {
+	if d.Package == "" && g.p.Name == "main" {
+		return "main"
+	}
+	return cmp.Or(d.Package, g.p.ID)
 }
 
 // shownPackage returns the name of the package that declares a type.
@@ -69,15 +144,8 @@ func (g *gen) shownArgument(t *ir.Type) string {
 	case ir.RefKind:
 		return "*" + g.shownArgument(ir.NamedType(t.Name))
 	case ir.NamedKind:
-		path := g.p.ID
-		if g.p.Name == "main" {
-			path = "main"
-		}
 		d := g.p.Type(t.Name)
-		if d.Package != "" {
-			path = d.Package
-		}
-		return path + "." + g.shownName(d)
+		return g.shownPath(d) + "." + g.shownName(d)
 	}
 	return ""
 }

@@ -19,6 +19,9 @@ func (g *gen) goType(f *file, t *ir.Type) string {
 	if t.Kind == ir.ListKind && t.Elem.Kind == ir.U8 {
 		return "[]byte" // go vet requires this spelling for methods like MarshalJSON
 	}
+	if levels(t) > maxLevels {
+		return g.deepType(t)
+	}
 	return ir.Spell(t, func(t *ir.Type) string {
 		switch t.Kind {
 		case ir.RefKind:
@@ -39,6 +42,33 @@ func (g *gen) goType(f *file, t *ir.Type) string {
 		}
 		return ""
 	})
+}
+
+// maxLevels is the number of levels up to which types are written out. When Go's compiler infers type arguments, it crashes if it has to
+// compare two types down to their 50th level. It does not compare them if both are the same alias.
+const maxLevels = 16
+
+// levels returns how deeply lists, arrays, maps and pointers are nested in t.
+func levels(t *ir.Type) int {
+	if t == nil || t.Elem == nil {
+		return 0
+	}
+	return 1 + max(levels(t.Key), levels(t.Elem))
+}
+
+// deepType returns an alias for t, which has more than maxLevels levels. It declares the alias on first use.
+func (g *gen) deepType(t *ir.Type) string {
+	key := "deep " + t.String()
+	if g.types[key] == "" {
+		f, outer := g.file("types.go"), *t
+		outer.Elem = ir.NamedType(g.goType(f, t.Elem))
+		if t.Key != nil {
+			outer.Key = ir.NamedType(g.goType(f, t.Key))
+		}
+		g.types[key] = g.global.pick("type_alias_" + strconv.Itoa(len(g.aliases)))
+		g.aliases = append(g.aliases, "type "+g.types[key]+" = "+ir.Spell(&outer, func(part *ir.Type) string { return part.Name }))
+	}
+	return g.types[key]
 }
 
 // hostName splits the name of something in the standard library, such as go:strings.Builder or go:slices.Sort[list
@@ -128,6 +158,7 @@ func (g *gen) writeTypes() {
 	}
 	g.writeFnTypes(f)
 	f.lines(g.weighing...)
+	f.lines(g.aliases...)
 }
 
 // writeRef declares the reference type of an entity type. In the source program, a reference is a pointer to the entity.
@@ -235,7 +266,7 @@ func (g *gen) resultTypes(f *file, results []*ir.Type, typeText func(*file, *ir.
 // writeType declares a type and its methods.
 func (g *gen) writeType(f *file, d *ir.TypeDef) {
 	eq := " "
-	if d.Alias {
+	if isAlias(d) {
 		eq = " = "
 	}
 	head := "type " + g.types[d.Name] + eq
@@ -257,10 +288,14 @@ func (g *gen) writeType(f *file, d *ir.TypeDef) {
 			f.lines(head + g.goType(f, d.Is) + "\n")
 		}
 	}
-	if g.p.Entity(d.Name) == nil && !d.Alias && !d.IsInterface() {
+	if g.p.Entity(d.Name) == nil && !d.IsInterface() {
 		g.writeMethods(f, d)
 	}
 }
+
+// isAlias reports whether the generated type for d is an alias. A struct type without a name is none if it has methods. Go would promote
+// other methods than in the source program, since generated types declare their promoted methods, and not all fields stay embedded.
+func isAlias(d *ir.TypeDef) bool { return d.Alias && len(d.Methods) == 0 }
 
 // hostInterface reports whether d is an interface that methods of the host library have as parameters. The generated package
 // uses the type itself, so that the same values implement io.WriterTo as in the source program.
