@@ -327,13 +327,14 @@ func (s *shown) showsName(t types.Type, path string) bool {
 }
 
 // showsGivenName reports whether the call may show that t has a name in the generated program, but none in the source, and records this
-// as a finding. A struct type gets a name if it has methods and is converted to an interface. The errors of decoding JSON show names, too.
+// as a finding. A struct type gets a name if it has methods and is converted to an interface, or if one method hides another.
+// The errors of decoding JSON show names, too.
 func (s *shown) showsGivenName(t types.Type, path string) bool {
 	u, ok := source.Deref(t).(*types.Struct)
 	if !ok || s.verb != 'T' && s.verb != '#' && s.verb != anyVerb && !s.decodes() || types.NewMethodSet(types.NewPointer(u)).Len() == 0 {
 		return false
 	}
-	if slices.ContainsFunc(s.boxes, func(x box) bool { return types.Identical(source.Deref(x.typ), u) }) {
+	if source.HidesMethod(u) || slices.ContainsFunc(s.boxes, func(x box) bool { return types.Identical(source.Deref(x.typ), u) }) {
 		s.name, s.path = article(s.typeName(u)), path
 	}
 	return s.found()

@@ -21,11 +21,12 @@ func (c *compiler) boxes(t types.Type, n ast.Node) {
 	if s, ok := source.Deref(t).(*types.Struct); ok {
 		c.bindAll(s, n)
 	}
-	c.boxNamed(t, n)
+	c.boxParts(t, n)
 }
 
-// boxNamed completes the method sets of the named types of the program among t and the types inside t.
-func (c *compiler) boxNamed(t types.Type, n ast.Node) {
+// boxParts completes the method sets of t and of the types inside t. For a struct type without a name, Go promotes the methods in the
+// generated program, unless one hides another: there, both would be at the same depth.
+func (c *compiler) boxParts(t types.Type, n ast.Node) {
 	if c.boxed.Set(t, true) != nil {
 		return
 	}
@@ -38,7 +39,10 @@ func (c *compiler) boxNamed(t types.Type, n ast.Node) {
 			return
 		}
 	}
-	source.EachPart(t, func(part types.Type) { c.boxNamed(part, n) })
+	if s, ok := types.Unalias(t).(*types.Struct); ok && source.HidesMethod(s) {
+		c.bindAll(s, n)
+	}
+	source.EachPart(t, func(part types.Type) { c.boxParts(part, n) })
 }
 
 // bindAll adds all methods of t to its method set. t is a named type of the program, or a struct type without a name.

@@ -122,3 +122,16 @@ func (l *Program) LibraryBase(t types.Type) types.Type {
 // Place returns a syntax node at the position of o. It is used to report o when the syntax tree of its declaration is not
 // available.
 func Place(o types.Object) ast.Node { return &ast.Ident{NamePos: o.Pos(), Name: o.Name()} }
+
+// HidesMethod reports whether a method that s gets from one embedded field hides a deeper one of another field.
+func HidesMethod(s *types.Struct) bool {
+	for sel := range types.NewMethodSet(types.NewPointer(s)).Methods() {
+		for i := range s.NumFields() {
+			f, m := s.Field(i), sel.Obj()
+			if other, _, _ := types.LookupFieldOrMethod(f.Type(), true, m.Pkg(), m.Name()); other != nil && f.Embedded() && i != sel.Index()[0] {
+				return true
+			}
+		}
+	}
+	return false
+}
