@@ -4,7 +4,6 @@ package conformance_test
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -104,7 +103,7 @@ var (
 
 // buildGenerated builds one executable with all variants. It omits those that do not compile and returns their
 // errors.
-func buildGenerated(t testing.TB, variants []variant, build func(ctx context.Context, dir, exe string) ([]byte, error)) generated {
+func buildGenerated(t testing.TB, variants []variant, build module.Builder) generated {
 	dir := newModule(t, "generated")
 	g := generated{path: filepath.Join(dir, "all-programs"), failed: map[string]string{}}
 	for _, v := range variants {
@@ -117,7 +116,7 @@ func buildGenerated(t testing.TB, variants []variant, build func(ctx context.Con
 	}
 	for {
 		writeMain(t, dir, variants, g.failed)
-		text, err := build(t.Context(), dir, g.path)
+		text, err := build(t.Context(), dir, g.path, "-trimpath") // the build cache then serves other checkouts, too
 		if err == nil {
 			return g
 		}

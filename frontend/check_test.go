@@ -124,6 +124,7 @@ func sortedNames[V any](m map[string]V) []string {
 
 // TestDiagnostics checks that each case yields exactly the diagnostics in its file want.
 func TestDiagnostics(t *testing.T) {
+	t.Parallel()
 	cases := diagCases(t)
 	files := map[string]string{}
 	for name, a := range cases {
@@ -348,6 +349,7 @@ var table = map[string]int{}
 // TestEveryRefusedConstructIsFoundEverywhere puts each construct into a method, into a helper two calls deep, and into
 // a function literal.
 func TestEveryRefusedConstructIsFoundEverywhere(t *testing.T) {
+	t.Parallel()
 	places := map[string]string{
 		"method":  "func (t *T) M() {\n\t%s\n}",
 		"helper":  "func (t *T) M() { one() }\nfunc one() { two() }\nfunc two() {\n\t%s\n}",

@@ -19,6 +19,7 @@ import (
 // Each program under alias/testdata/differ gives other answers, or other final states, when arguments and results are
 // copied: its calls.txt shows it. It must be refused, by the analysis or because a call cannot carry what it needs.
 func TestProgramsThatDifferAreRefused(t *testing.T) {
+	t.Parallel()
 	caught := 0
 	for name, dir := range unpack(t, "alias/testdata/differ") {
 		_, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "."})
@@ -41,6 +42,7 @@ func TestProgramsThatDifferAreRefused(t *testing.T) {
 
 // Each program under alias/testdata/same gives the same answers and states with sharing and with copying.
 func TestProgramsThatAgreeAreAccepted(t *testing.T) {
+	t.Parallel()
 	for name, dir := range unpack(t, "alias/testdata/same") {
 		_, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "."})
 		if err == nil {

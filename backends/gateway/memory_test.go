@@ -70,6 +70,7 @@ func TestSlowClients(t *testing.T) {
 		{"header", 5, 3 << 18, "GET /v1/Account/ann HTTP/1.1\r\nHost: x\r\n" + strings.Repeat("a:\r\n", 4000)},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel() // it waits for most of the time
 			h := NewHandler(gatewaytest.Program(), nil, large{size: size})
 			h.memory = newMemory(1 << 20)
 			l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -107,7 +108,7 @@ func TestSlowClients(t *testing.T) {
 				require.Equal(t, http.StatusTooManyRequests, resp.StatusCode)
 				refused++
 				return false
-			}, time.Minute, 10*time.Millisecond)
+			}, time.Minute, time.Second) // each attempt encodes a large response
 			require.NotZero(t, refused)
 			_, err = io.Copy(io.Discard, bufio.NewReader(slow[0]))
 			t.Log("refused:", refused, "the slow client:", err)

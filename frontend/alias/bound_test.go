@@ -21,6 +21,7 @@ import (
 // TestWorkGrowsWithTheProgram checks that four times as much ordinary code takes about four times the work, and that 5,000
 // lines take a small part of the limit.
 func TestWorkGrowsWithTheProgram(t *testing.T) {
+	t.Parallel()
 	small, large := ordinary(12), ordinary(48)
 	require.GreaterOrEqual(t, strings.Count(large, "\n"), 5000)
 	findings, few := alias.Checked(accepted(t, small))
@@ -35,6 +36,7 @@ func TestWorkGrowsWithTheProgram(t *testing.T) {
 // TestTangledProgramsAreFollowed analyzes programs that are too complex if all chains of calls are distinguished: functions
 // that call each other, recover, and link shared memory. The second attempt must accept them.
 func TestTangledProgramsAreFollowed(t *testing.T) {
+	t.Parallel()
 	for _, n := range []int{3, 4} {
 		source := tangled(n)
 		findings, units := alias.Checked(accepted(t, source))
@@ -48,6 +50,7 @@ func TestTangledProgramsAreFollowed(t *testing.T) {
 // TestLongFunctionsAreFollowed analyzes a function of 500 lines with a hundred calls to another entity. All of them use a list
 // that grows between the calls.
 func TestLongFunctionsAreFollowed(t *testing.T) {
+	t.Parallel()
 	findings, units := alias.Checked(accepted(t, long(100)))
 	assert.Empty(t, findings)
 	t.Logf("%d units", units)
@@ -57,6 +60,7 @@ func TestLongFunctionsAreFollowed(t *testing.T) {
 // TestWhatIsTooTangledIsRefused checks that a program which is too complex for both attempts is rejected, always at the same
 // place.
 func TestWhatIsTooTangledIsRefused(t *testing.T) {
+	t.Parallel()
 	dir := module(t, tangled(10))
 	var first string
 	for range 2 {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -21,18 +22,26 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// libraryAPI returns the packages of the table, type-checked from the source of the installed Go.
+// libraryAPI returns the packages of the table, as the installed Go declares them.
 func libraryAPI(t testing.TB) []*types.Package {
 	t.Helper()
-	imp := importer.ForCompiler(token.NewFileSet(), "source", nil)
-	var ps []*types.Package
-	for _, path := range table().order {
-		p, err := imp.Import(path)
-		require.NoError(t, err, path)
-		ps = append(ps, p)
-	}
+	ps, err := checkedLibrary()
+	require.NoError(t, err)
 	return ps
 }
+
+// checkedLibrary type-checks the packages of the table from their source, once for all tests.
+var checkedLibrary = sync.OnceValues(func() (ps []*types.Package, err error) {
+	imp := importer.ForCompiler(token.NewFileSet(), "source", nil)
+	for _, path := range table().order {
+		p, err := imp.Import(path)
+		if err != nil {
+			return nil, err
+		}
+		ps = append(ps, p)
+	}
+	return ps, nil
+})
 
 // exported calls f with every exported function, type and variable of a package, and every method of its types.
 func exported(p *types.Package, f func(name string, o types.Object)) {

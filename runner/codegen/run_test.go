@@ -235,7 +235,7 @@ func build(t *testing.T, list []*script) string {
 	out, err := vet.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	exe := filepath.Join(dir, "driver")
-	out, err = module.Build(t.Context(), dir, exe)
+	out, err = module.Build(t.Context(), dir, exe, "-trimpath")
 	require.NoError(t, err, "%s", out)
 	return exe
 }

@@ -5,6 +5,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -32,8 +33,12 @@ func TestMemoryOfRecovery(t *testing.T) {
 		}
 		require.NoError(t, b.Commit(pebble.Sync))
 		copied := t.TempDir()
-		require.NoError(t, os.CopyFS(copied, os.DirFS(dir)))
+		err := os.CopyFS(copied, os.DirFS(dir))
 		require.NoError(t, e.Close())
+		if errors.Is(err, os.ErrNotExist) { // the database has deleted a file meanwhile
+			continue
+		}
+		require.NoError(t, err)
 		logs, err := filepath.Glob(filepath.Join(copied, Folder, "*"+logSuffix))
 		require.NoError(t, err)
 		inLogs = 0
