@@ -310,3 +310,25 @@ func TestReadOnlyFollowsInvokes(t *testing.T) {
 	assert.Empty(t, x.Func("Restock").Effects, "but does nothing to state itself")
 	assert.False(t, x.Func("NewItem").ReadOnly, "it creates")
 }
+
+// TestEffectsPassThroughChainsOfCalls checks that a write is found behind any number of calls, and that it does not count for other methods.
+func TestEffectsPassThroughChainsOfCalls(t *testing.T) {
+	for n := 1; n <= 2*maxMemoryRounds; n++ {
+		for _, cycle := range []bool{false, true} {
+			text := calling + "  f0: {params: [{xs: list int}], blocks: {b0: {do: [{clear: xs}], end: {return: []}}}}\n"
+			for i := 1; i <= n; i++ {
+				calls := fmt.Sprintf("{call: f%d, args: [xs]}", i-1)
+				if cycle && i < n {
+					calls += fmt.Sprintf(", {call: f%d, args: [xs]}", i+1)
+				}
+				text += fmt.Sprintf("  f%d: {params: [{xs: list int}], blocks: {b0: {do: [%s], end: {return: []}}}}\n", i, calls)
+			}
+			text += fmt.Sprintf("  A.Clear: {entity: A, self: a, blocks: {b0: {do: [{call: f%d, args: [{field: [a, xs]}]}], end: {return: []}}}}\n", n)
+			p, err := Decode([]byte(text), "p.yaml")
+			require.NoError(t, err)
+			x := Analyze(p)
+			require.Equal(t, Writes, x.Func("A.Clear").Effects, "%d calls, cycle: %t", n, cycle)
+			require.Equal(t, Reads, x.Func("A.Key").Effects, "%d calls, cycle: %t", n, cycle)
+		}
+	}
+}

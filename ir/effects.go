@@ -79,26 +79,49 @@ func changesMore(f *Func) bool {
 	return false
 }
 
-// maxMemoryRounds is the number of rounds after which findMemories gives up. It then assumes that every function writes.
+// maxMemoryRounds is the number of rounds after which findMemories gives up. It then assumes that each function writes whose
+// summary may still change.
 const maxMemoryRounds = 20
 
 // findMemories computes the memory summary of every function. The summary of a function depends on those of the functions
-// that it calls, and functions may be recursive. So findMemories works in rounds, until a round changes no summary.
+// that it calls, and functions may be recursive. So findMemories works in rounds, until no summary is stale.
 func (x *Facts) findMemories(p *Program) {
-	summaries := map[string]string{}
+	order := x.graph.calleesFirst(p.Funcs)
 	for round, changed := 0, true; changed; round++ {
 		changed = false
-		for _, f := range slices.Backward(p.Funcs) {
+		for _, f := range order {
+			facts := x.funcs[f.Name]
+			if facts.memory != nil && !facts.memory.stale() {
+				continue
+			}
 			m := newMemory(x, f)
 			if round >= maxMemoryRounds {
 				m.giveUp()
 			}
-			x.funcs[f.Name].memory = m
-			if s := m.summary(); s != summaries[f.Name] {
-				summaries[f.Name], changed = s, true
-			}
+			m.summarize()
+			facts.memory, changed = m, true
 		}
 	}
+}
+
+// calleesFirst returns the functions in an order in which each one comes after those that it calls, except for recursion.
+func (g *callGraph) calleesFirst(funcs []*Func) (order []*Func) {
+	seen := map[string]bool{}
+	var visit func(f *Func)
+	visit = func(f *Func) {
+		if seen[f.Name] {
+			return
+		}
+		seen[f.Name] = true
+		for _, c := range g.out[f.Name] {
+			visit(c.to)
+		}
+		order = append(order, f)
+	}
+	for _, f := range funcs {
+		visit(f)
+	}
+	return order
 }
 
 // LateAssignments returns the instructions that assign a package variable and are not in the init function of the program p, or in a

@@ -90,16 +90,18 @@ type memory struct {
 	s       *Scope
 	outside *region            // what neither the call allocates nor the caller passes: states, package variables
 	vars    map[string]*region // region of each variable itself
+	callees map[*Func]*memory  // the summaries from which this one was computed; nil for a function that had none yet
 
 	params   []*region // what the arguments point to
 	captures []*region // the captured variables themselves
 	results  []*region // what the results point to
+	text     string    // see summarize
 }
 
 // newMemory finds the regions of the function f, and what f reads and writes there. For the functions that f calls, it
 // uses the summaries that have been computed so far.
 func newMemory(x *Facts, f *Func) *memory {
-	m := &memory{x: x, s: x.graph.scopes[f.Name], outside: &region{}, vars: map[string]*region{}}
+	m := &memory{x: x, s: x.graph.scopes[f.Name], outside: &region{}, vars: map[string]*region{}, callees: map[*Func]*memory{}}
 	m.outside.to = m.outside
 	for _, l := range f.Params {
 		m.params = append(m.params, m.variable(l.Name).load())
@@ -115,6 +117,22 @@ func newMemory(x *Facts, f *Func) *memory {
 	}
 	WalkExprs(f, m.reads)
 	return m
+}
+
+// callee returns the present summary of a function that is called, or nil if it has none yet.
+func (m *memory) callee(f *Func) *memory {
+	m.callees[f] = m.x.funcs[f.Name].memory
+	return m.callees[f]
+}
+
+// stale reports whether the summary of a callee has changed since m was computed.
+func (m *memory) stale() bool {
+	for f, used := range m.callees {
+		if used == nil || used.text != m.x.funcs[f.Name].memory.text {
+			return true
+		}
+	}
+	return false
 }
 
 // variable returns the region of a variable.
@@ -376,7 +394,7 @@ func (m *memory) given(args []*region) *region {
 // point to, and cells is the region of the captured variables. If elsewhere is set, f runs on another entity. Then the
 // states that f reads and writes do not count as read and written by the caller.
 func (m *memory) call(f *Func, args []*region, cells *region, elsewhere bool) []*region {
-	of := m.x.funcs[f.Name].memory
+	of := m.callee(f)
 	if of == nil {
 		return nil
 	}
@@ -442,35 +460,34 @@ func (m *memory) giveUp() {
 // behind them is merged into one region. This keeps summaries finite.
 const maxPointerChain = 4
 
-// summary returns a text for the summary of a function. Summaries with the same effects have the same text.
-func (m *memory) summary() string {
-	var b strings.Builder
-	numbers := map[*region]int{}
-	note := func(r *region) {
-		for depth := 0; ; depth++ {
+// summarize joins the regions of the summary that lie behind more than maxPointerChain pointers, and sets m.text. This text contains all that
+// callers can find in the summary: summaries with the same text mean the same.
+func (m *memory) summarize() {
+	roots := slices.Concat([]*region{m.outside}, m.params, m.captures, m.results)
+	seen := map[*region]bool{}
+	for _, r := range roots {
+		for depth := 0; r != nil && !seen[r.find()]; depth, r = depth+1, r.find().to {
 			if depth == maxPointerChain {
 				r.all()
 			}
+			seen[r.find()] = true
+		}
+	}
+	var b strings.Builder
+	numbers := map[*region]int{}
+	for _, r := range roots {
+		for ; r != nil; r = r.to {
 			r = r.find()
-			n, known := numbers[r]
-			if !known {
-				n = len(numbers)
-				numbers[r] = n
-			}
-			b.WriteString(strconv.Itoa(n))
-			if known || r.to == nil {
+			if n, known := numbers[r]; known {
+				b.WriteString(strconv.Itoa(n))
 				break
 			}
+			numbers[r] = len(numbers)
 			fmt.Fprintf(&b, "%t%t>", r.read, r.written)
-			r = r.to
 		}
 		b.WriteByte(';')
 	}
-	note(m.outside)
-	for _, r := range slices.Concat(m.params, m.captures, m.results) {
-		note(r)
-	}
-	return b.String()
+	m.text = b.String()
 }
 
 // quiet reports whether the function leaves the memory of its parameters and captures alone: it does not write there, and

@@ -64,7 +64,7 @@ func (m *memory) effects(x *Extern, exprs []Expr, args []*region, result *region
 // part of its own arguments to them.
 func (m *memory) callBacks(c *CallExtern, args []*region, result *region) {
 	for _, back := range m.x.graph.callees(m.s, c) {
-		of := m.x.funcs[back.to.Name].memory
+		of := m.callee(back.to)
 		if of == nil {
 			continue
 		}
