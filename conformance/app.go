@@ -45,18 +45,12 @@ func CompileApp() (*ir.Program, error) {
 	return compile(dir, "./app")
 }
 
-// compile compiles a package of the module in dir. It also verifies, normalizes and analyzes the program. The results of
-// the analysis are stored in the program, for example which functions can suspend.
+// compile compiles a package of the module in dir.
 func compile(dir, pattern string) (*ir.Program, error) {
 	r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: pattern})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", pattern, err)
 	}
-	if err := ir.Verify(r.Program); err != nil {
-		return nil, fmt.Errorf("%s: %w", pattern, err)
-	}
-	ir.Normalize(r.Program)
-	ir.Complete(r.Program)
 	return r.Program, nil
 }
 

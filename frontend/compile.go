@@ -42,7 +42,7 @@ type Options struct {
 
 // A Result is a program that was accepted.
 type Result struct {
-	Program  *ir.Program
+	Program  *ir.Program // normalized, completed and verified
 	Warnings diag.List
 	Omitted  []Omission // exported functions and methods that clients cannot request
 }

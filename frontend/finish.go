@@ -160,7 +160,7 @@ func (f *finisher) source(name string) string {
 // rank sets the rank of each entity type, its place in the lock order. Types of the previous program keep their ranks.
 // New types follow, callers before callees unless they call each other.
 func (f *finisher) rank(previous *ir.Program) {
-	ranks := ir.Analyze(f.IR).Ranks
+	ranks := ir.Ranks(f.IR)
 	old := map[string]int{}
 	next := 0
 	if previous != nil {

@@ -91,6 +91,13 @@ func Analyze(p *Program) *Facts {
 	return x
 }
 
+// Ranks returns the field Ranks of the result of [Analyze], without the work for the other facts.
+func Ranks(p *Program) map[string]int {
+	x := &Facts{graph: newCallGraph(p)}
+	x.findEdges(p)
+	return ranks(p, x.Edges)
+}
+
 // Complete analyzes a program and stores the results in it, for example in Func.Suspends and Program.Edges. It replaces
 // older results there. But if all entity types already have different ranks, these ranks stay the same.
 func Complete(p *Program) *Facts {

@@ -102,7 +102,7 @@ func eachName(v reflect.Value, visit func(f *fieldShape, name *string)) {
 // lock in the same order.
 func Hash(p *Program) string {
 	c := cloneProgram(p)
-	ranks := Analyze(c).Ranks
+	ranks := Ranks(c)
 	for _, e := range c.Entities {
 		e.Rank = ranks[e.Name]
 	}

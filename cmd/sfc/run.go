@@ -235,7 +235,7 @@ func (p *prepared) serve(ctx context.Context, stdout, stderr io.Writer) error {
 }
 
 // pollEvery is the interval at which watch looks for changed files.
-const pollEvery = 300 * time.Millisecond
+const pollEvery = 100 * time.Millisecond
 
 // watch runs the program and restarts it whenever a source file changes. If the new version does not compile, or cannot
 // read the states of the running version, the running version continues.

@@ -85,12 +85,12 @@ func load(arg string, before func(*source) (earlier, error)) (*source, error) {
 			return nil, err
 		}
 	}
-	if !s.isIR {
-		if err := s.compile(old.program); err != nil {
-			return nil, err
-		}
+	if s.isIR {
+		err = s.verify()
+	} else {
+		err = s.compile(old.program)
 	}
-	if err := s.verify(); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	return s, s.follows(old)
