@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,8 +15,17 @@ import (
 	"github.com/stateful-entities/sfc/internal/module"
 )
 
+// counting matches the statements and calls of generated code that count steps, depth and memory, with what is left without them.
+var counting = map[string]string{
+	`if steps--; steps < 0 \{[^}]*\}`:        ``,
+	`t\.(?:Spend|Charge|Enter|Up)(\(.*\))\n`: "_ = $1\n",
+	`runner\.Weighed\(t, `:                   `(`,
+	`runner\.SameText\(t, ([^,]*),`:          `($1 ==`,
+}
+
 // BenchmarkGeneratedCode measures the functions of package speed in turns as plain Go and as generated code, and reports the ratio of the
-// medians. For Calls, it also reports the time of one call to another entity.
+// medians. The metric uncounted is the same ratio for generated code that counts neither steps nor memory. For calls to another entity, it reports
+// the time of one.
 func BenchmarkGeneratedCode(b *testing.B) {
 	r, err := frontend.Compile(frontend.Options{Dir: "speed"})
 	require.NoError(b, err)
@@ -24,6 +34,10 @@ func BenchmarkGeneratedCode(b *testing.B) {
 	dir := newModule(b, "generated")
 	for name, text := range v.files {
 		write(b, filepath.Join(dir, v.name, name), string(text))
+		for pattern, rest := range counting {
+			text = regexp.MustCompile(pattern).ReplaceAll(text, []byte(rest))
+		}
+		write(b, filepath.Join(dir, "uncounted", name), string(text))
 	}
 	write(b, filepath.Join(dir, "main.go"), speedMain)
 	exe := filepath.Join(dir, "measure")
@@ -32,8 +46,8 @@ func BenchmarkGeneratedCode(b *testing.B) {
 	text, err = exec.Command(exe).Output()
 	require.NoError(b, err)
 	var rows []struct {
-		Name        string
-		Ratio, Call float64
+		Name                   string
+		Ratio, Uncounted, Call float64
 	}
 	require.NoError(b, json.Unmarshal(text, &rows))
 	require.NotEmpty(b, rows)
@@ -45,6 +59,7 @@ func BenchmarkGeneratedCode(b *testing.B) {
 				return
 			}
 			b.ReportMetric(row.Ratio, "ratio")
+			b.ReportMetric(row.Uncounted, "uncounted")
 		})
 	}
 }
@@ -64,21 +79,22 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 
 	generated "generated/speed"
+	uncounted "generated/uncounted"
 )
 
 const rounds = 21
 
 type row struct {
-	Name  string
-	Ratio float64
-	Call  float64 // nanoseconds of a call to another entity
+	Name             string
+	Ratio, Uncounted float64
+	Call             float64 // nanoseconds of a call to another entity
 }
 
-func main() {
-	program := generated.Program()
+// requests returns a function that runs a request, and returns its result if that is a number.
+func requests(program *runner.Program) func(name, args string) int {
 	codec, memory := jsonvalue.For(program), runner.NewMemory(program)
 	limits := runner.Limits{Steps: 1 << 50, Bytes: 1 << 50, Invocations: 1 << 40}.OrDefault()
-	run := func(name, args string) int {
+	return func(name, args string) int {
 		for _, f := range program.Funcs {
 			if f.Name == name {
 				frame, err := codec.Frame([]byte(args), f)
@@ -98,6 +114,10 @@ func main() {
 		}
 		panic(name)
 	}
+}
+
+func main() {
+	run, runUncounted := requests(generated.Program()), requests(uncounted.Program())
 	var rows []row
 	for _, x := range []struct {
 		name  string
@@ -111,20 +131,23 @@ func main() {
 		if want, got := x.plain(x.n), run(x.name, args); got != want {
 			panic(fmt.Sprintf("%s returns %d, plain Go %d", x.name, got, want))
 		}
-		var a, b []time.Duration
+		var a, b, c []time.Duration
 		for range rounds {
 			a = append(a, took(func() { x.plain(x.n) }))
 			b = append(b, took(func() { run(x.name, args) }))
+			c = append(c, took(func() { runUncounted(x.name, args) }))
 		}
-		rows = append(rows, row{Name: x.name, Ratio: median(b) / median(a)})
+		rows = append(rows, row{Name: x.name, Ratio: median(b) / median(a), Uncounted: median(c) / median(a)})
 	}
 	run("NewCounter", "[\"c\"]")
 	const calls = 1_000_000
-	var all []time.Duration
-	for range rounds {
-		all = append(all, took(func() { run("Calls", fmt.Sprintf("[\"c\", %d]", calls)) }))
+	for _, name := range []string{"Calls", "SuspendingCalls"} {
+		var all []time.Duration
+		for range rounds {
+			all = append(all, took(func() { run(name, fmt.Sprintf("[\"c\", %d]", calls)) }))
+		}
+		rows = append(rows, row{Name: name, Call: median(all) / calls})
 	}
-	rows = append(rows, row{Name: "Calls", Call: median(all) / calls})
 	_ = json.NewEncoder(os.Stdout).Encode(rows)
 }
 

@@ -1,7 +1,4 @@
 // This file enforces the limits of a request.
-//
-// Generated code calls the methods here in its innermost loops. They are small enough to be inlined, and they call other functions only
-// in the operand of a panic. The Go compiler then knows that no call returns into the loop, and keeps its variables in registers.
 
 package runner
 
@@ -40,23 +37,28 @@ func (l Limits) OrDefault() Limits {
 // quantum is the largest number of steps that [Thread.Take] charges at once.
 const quantum = 4096
 
-// Take charges for up to 4096 steps of a function's loops in advance. It returns their number, which is at
-// least 1. The function counts these down in a local variable, and adds the unused ones to Budget when it returns. If
+// Take charges for up to 4096 steps of a function's loops in advance. It returns how many of them are left after the
+// current step. The function counts these down in a local variable, and adds the unused ones to Budget when it returns. If
 // a panic ends the function, the unused steps stay charged, so a program cannot escape the limit by recovering from panics
 // in a loop.
-func (t *Thread) Take() (n int64) {
-	if n = min(t.Budget, quantum); n <= 0 {
-		panic(t.outOfSteps())
+//
+// Loops are faster if Take is not inlined, because the Go compiler takes a branch with a call for a rare one.
+//
+//go:noinline
+func (t *Thread) Take() int64 {
+	n := min(t.Budget, quantum)
+	if n <= 0 {
+		t.outOfSteps()
 	}
 	t.Budget -= n
-	return
+	return n - 1
 }
 
 // Spend subtracts steps from those that the request has left, and stops the request if they are too few. It must be called
 // before the work is done.
 func (t *Thread) Spend(steps int64) {
 	if steps < 0 || steps > t.Budget {
-		panic(t.outOfSteps())
+		t.outOfSteps()
 	}
 	t.Budget -= steps
 }
@@ -65,7 +67,7 @@ func (t *Thread) Spend(steps int64) {
 // It must be called before the allocation. A negative number comes from an overflow, and also stops the request.
 func (t *Thread) Charge(bytes int64) {
 	if bytes < 0 || bytes > t.bytes {
-		panic(t.outOfMemory())
+		t.outOfMemory()
 	}
 	t.bytes -= bytes
 }
@@ -84,7 +86,7 @@ func (t *Thread) Enter(units int) {
 func (t *Thread) refuse(units int) {
 	t.Depth -= units
 	if t.Budget < 0 {
-		panic(t.outOfSteps())
+		t.outOfSteps()
 	}
 	t.tooDeep()
 }
@@ -92,16 +94,13 @@ func (t *Thread) refuse(units int) {
 // Up subtracts units from the depth of calls. A function that has called Enter calls Up before it returns.
 func (t *Thread) Up(units int) { t.Depth -= units }
 
-// outOfSteps and outOfMemory return the value of the panic that stops the request.
-//
-//go:noinline
-func (t *Thread) outOfSteps() any {
+// outOfSteps and the following methods stop the request. They are apart from their callers, so that these are small enough to be inlined.
+func (t *Thread) outOfSteps() {
 	t.Budget = 0
-	return t.beginStop(exceeded("steps", t.limits.Steps))
+	t.stop(exceeded("steps", t.limits.Steps))
 }
 
-//go:noinline
-func (t *Thread) outOfMemory() any { return t.beginStop(exceeded("bytes allocated", t.limits.Bytes)) }
+func (t *Thread) outOfMemory() { t.stop(exceeded("bytes allocated", t.limits.Bytes)) }
 
 func (t *Thread) tooDeep() { t.stop(exceeded("depth of calls", int64(t.limits.Depth))) }
 

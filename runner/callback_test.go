@@ -70,7 +70,7 @@ func spin() {
 	var b int64
 	for {
 		if b--; b < 0 {
-			b += t.Take()
+			b = t.Take()
 		}
 	}
 }
@@ -255,7 +255,7 @@ func TestStepsOfLoops(t *testing.T) {
 			var b int64
 			for range n {
 				if b--; b < 0 {
-					b += t.Take()
+					b = t.Take()
 				}
 			}
 			t.Budget += b

@@ -352,12 +352,9 @@ func (t *Thread) leave(ev Event) {
 	t.out = ev
 }
 
-// stop ends the request with a panic.
-func (t *Thread) stop(s Stop) { panic(t.beginStop(s)) }
-
-// beginStop returns the value with which the caller must panic to end the request. In a method that the standard library called, the stop is
-// also recorded for Guard, because the library may recover the panic.
-func (t *Thread) beginStop(s Stop) any {
+// stop ends the request with a panic. In a method that the standard library called, the stop is also recorded for
+// Guard, because the library may recover the panic.
+func (t *Thread) stop(s Stop) {
 	t.stopping = true
 	if s.at == "" && t.facts != nil { // a callback has no program; Guard adds the position of the library call
 		s.at = t.place(false)
@@ -366,9 +363,9 @@ func (t *Thread) beginStop(s Stop) any {
 		noteStop(s)
 	}
 	if t.called {
-		return abortPanic{s}
+		panic(abortPanic{s})
 	}
-	return s
+	panic(s)
 }
 
 // Stopping reports whether a Stop is unwinding the Go stack. Deferred functions of generated code then return without

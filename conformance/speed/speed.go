@@ -147,3 +147,20 @@ func Calls(c *Counter, n int) int {
 	}
 	return sum
 }
+
+// AddOrPass adds d to the counter next, or to c if next is nil.
+func (c *Counter) AddOrPass(d int, next *Counter) int {
+	if next != nil {
+		return next.Add(d)
+	}
+	return c.Add(d)
+}
+
+// SuspendingCalls makes n calls to a method that may call another entity, and so needs a frame.
+func SuspendingCalls(c *Counter, n int) int {
+	sum := 0
+	for i := range n {
+		sum = c.AddOrPass(i, nil)
+	}
+	return sum
+}

@@ -563,7 +563,7 @@ func (w *body) goTo(i int, to string) {
 	if w.place[to] <= i {
 		if w.steps == prepaid {
 			w.out.same("if steps--; steps < 0 {")
-			w.stmt(w.lastLine(), "steps += t.Take()")
+			w.stmt(w.lastLine(), "steps = t.Take()")
 			w.out.same("}")
 		} else {
 			w.stmt(w.lastLine(), "t.Spend(1)")
