@@ -29,7 +29,8 @@ import (
 var documents = []string{"README.md", "docs/effects.md", "docs/clients.md", "docs/operations.md", "docs/backends.md"}
 
 func TestDocumentsTellTheTruth(t *testing.T) {
-	for _, name := range sample.Of(t, documents, 1) {
+	sample.Slow(t)
+	for _, name := range documents {
 		t.Run(name, func(t *testing.T) {
 			text, err := os.ReadFile(name)
 			require.NoError(t, err)

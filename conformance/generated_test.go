@@ -4,6 +4,7 @@ package conformance_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -103,7 +104,7 @@ var (
 
 // buildGenerated builds one executable with all variants. It omits those that do not compile and returns their
 // errors.
-func buildGenerated(t testing.TB, variants []variant, build module.Builder) generated {
+func buildGenerated(t testing.TB, variants []variant, build func(ctx context.Context, dir, exe string) ([]byte, error)) generated {
 	dir := newModule(t, "generated")
 	g := generated{path: filepath.Join(dir, "all-programs"), failed: map[string]string{}}
 	for _, v := range variants {
@@ -116,7 +117,7 @@ func buildGenerated(t testing.TB, variants []variant, build module.Builder) gene
 	}
 	for {
 		writeMain(t, dir, variants, g.failed)
-		text, err := build(t.Context(), dir, g.path, "-trimpath") // the build cache then serves other checkouts, too
+		text, err := build(t.Context(), dir, g.path)
 		if err == nil {
 			return g
 		}

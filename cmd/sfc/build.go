@@ -232,8 +232,8 @@ func fingerprint(b *backends.Bundle) string {
 }
 
 // goBuild compiles the generated Go module in the folder dir, and writes the executable to exe. The error contains the
-// output of the Go compiler.
-func goBuild(ctx context.Context, build module.Builder, dir, exe string) error {
+// output of the Go compiler. build is [module.Build] or [module.BuildQuickly].
+func goBuild(ctx context.Context, build func(ctx context.Context, dir, exe string) ([]byte, error), dir, exe string) error {
 	out, err := build(ctx, dir, exe)
 	if ctx.Err() != nil {
 		return ctx.Err()

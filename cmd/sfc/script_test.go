@@ -39,8 +39,12 @@ func TestScripts(t *testing.T) {
 		}
 		caches[name] = strings.TrimSpace(string(out))
 	}
+	files := append(scripts(t, "*.txtar"), sample.Of(t, scripts(t, "builds", "*.txtar"), 1)...)
+	if sample.All() { // each of these takes more than half a minute of processor time
+		files = append(files, scripts(t, "long", "*.txtar")...)
+	}
 	testscript.Run(t, testscript.Params{
-		Files: append(scripts(t, "*.txtar"), sample.Of(t, scripts(t, "builds", "*.txtar"), 3)...),
+		Files: files,
 		Setup: func(env *testscript.Env) error {
 			for name, value := range caches {
 				env.Setenv(name, value)

@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 func TestQueryAndBackup(t *testing.T) {
@@ -159,6 +161,7 @@ func TestIDsOfClients(t *testing.T) {
 
 // TestLeavesDeadConnections cuts the connection of a client silently, as a firewall does that has forgotten it.
 func TestLeavesDeadConnections(t *testing.T) {
+	sample.Slow(t)
 	t.Parallel() // it waits for most of the time
 	server := answering(false, func(l Line) string { return `"result":` + string(l.Arguments) })
 	defer server.Close()

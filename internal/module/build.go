@@ -12,34 +12,30 @@ import (
 	"strings"
 )
 
-// A Builder is [Build] or [BuildQuickly].
-type Builder func(ctx context.Context, dir, exe string, flags ...string) ([]byte, error)
-
 // Build builds the main package in the folder dir of a bundle, a Go module that sfc has generated. It writes the
-// executable to exe, and returns the output of the Go command. flags are further flags of go build.
+// executable to exe, and returns the output of the Go command.
 //
 // Everything that the bundle imports is compiled with the usual flags, so that the build cache has it already if sfc was built on this
 // machine. The bundle itself gets no debug information, which would take a tenth of the time for the compiler, and nearly half of it for the
 // linker.
-func Build(ctx context.Context, dir, exe string, flags ...string) ([]byte, error) {
-	return build(ctx, dir, exe, "-dwarf=false", flags)
+func Build(ctx context.Context, dir, exe string) ([]byte, error) {
+	return build(ctx, dir, exe, "-dwarf=false")
 }
 
 // BuildQuickly is like Build, but saves a quarter of the compiler's time. The program is slower, because the compiler does not inline its
 // functions.
-func BuildQuickly(ctx context.Context, dir, exe string, flags ...string) ([]byte, error) {
-	return build(ctx, dir, exe, "-dwarf=false -l", flags)
+func BuildQuickly(ctx context.Context, dir, exe string) ([]byte, error) {
+	return build(ctx, dir, exe, "-dwarf=false -l")
 }
 
-// build builds a bundle. gcflags are flags for the compiler, which hold only for the packages of the bundle.
-func build(ctx context.Context, dir, exe, gcflags string, flags []string) ([]byte, error) {
+// build builds a bundle with flags for the compiler, which hold only for the packages of the bundle.
+func build(ctx context.Context, dir, exe, flags string) ([]byte, error) {
 	root, overlay, err := inOneFolder(dir)
 	if err != nil {
 		return nil, err
 	}
 	defer os.Remove(overlay)
-	args := []string{"build", "-overlay", overlay, "-gcflags=./...=" + gcflags, "-ldflags=-w", "-o", exe}
-	cmd := goCommand(ctx, root, append(args, flags...)...)
+	cmd := goCommand(ctx, root, "build", "-overlay", overlay, "-gcflags=./...="+flags, "-ldflags=-w", "-o", exe, ".")
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" { // the compiler spends a quarter of its time on garbage collection otherwise
 		cmd.Env = append(cmd.Env, "GOGC=off", "GOMEMLIMIT=1GiB")
 	}

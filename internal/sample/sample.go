@@ -36,6 +36,14 @@ func Heavy(t testing.TB) {
 	}
 }
 
+// Slow skips a test that takes many seconds and has no cases to choose from, unless [All] returns true or the race detector is on.
+func Slow(t testing.TB) {
+	t.Helper()
+	if !All() && !race {
+		t.Skip("takes many seconds; SFC_ALL=1 runs it, as .ci/run does")
+	}
+}
+
 // NotForRaces skips a test under the race detector. why is the reason, for the log.
 func NotForRaces(t testing.TB, why string) {
 	t.Helper()

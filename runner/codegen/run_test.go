@@ -230,12 +230,13 @@ func build(t *testing.T, list []*script) string {
 		}
 	}
 	write("main.go", fmt.Sprintf(driver, imports.String(), table.String()))
-	vet := exec.Command("go", "vet", "-trimpath", "./...") // -trimpath: the build cache serves the next folder, too
+	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -trimpath") // the build cache then serves the next folder, too
+	vet := exec.Command("go", "vet", "./...")
 	vet.Dir = dir
 	out, err := vet.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	exe := filepath.Join(dir, "driver")
-	out, err = module.Build(t.Context(), dir, exe, "-trimpath")
+	out, err = module.Build(t.Context(), dir, exe)
 	require.NoError(t, err, "%s", out)
 	return exe
 }

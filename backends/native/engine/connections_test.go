@@ -24,6 +24,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
 	"github.com/stateful-entities/sfc/internal/child"
 	"github.com/stateful-entities/sfc/internal/openfiles"
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -52,6 +53,7 @@ func TestIdleConnections(t *testing.T) {
 		os.Args = []string{"served", "--listen", "127.0.0.1:0", "--data", dir}
 		gateway.Main(Target(gatewaytest.Program(), gatewaytest.Text(), runner.Limits{}))
 	}
+	sample.Slow(t)
 	const few = 256 // descriptors of the program
 	dir := t.TempDir()
 	c, at, log := serve(t, fmt.Sprintf(`ulimit -n %d && exec "$0" "$@"`, few), dir)

@@ -15,6 +15,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 var peakMemory = regexp.MustCompile(`VmHWM:\s+(\d+) kB`)
@@ -22,6 +24,7 @@ var peakMemory = regexp.MustCompile(`VmHWM:\s+(\d+) kB`)
 // TestMemoryOfRecovery starts a program on the folder of one that was killed right after a very large transaction. If the start
 // needed much more memory than the transaction, the program might run, but not start again.
 func TestMemoryOfRecovery(t *testing.T) {
+	sample.Slow(t)
 	const batch = 120 << 20
 	left, inLogs := "", int64(0)
 	for left == "" { // until the folder is copied before the batch is flushed from the log to a table

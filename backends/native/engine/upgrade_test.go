@@ -283,6 +283,7 @@ func run(e *engine.Engine, line string) any {
 }
 
 func TestUpgrades(t *testing.T) {
+	sample.Slow(t)
 	t.Parallel()
 	sample.Run(t, map[string]func(*testing.T){"states": upgradeStates, "pages": upgradePages, "processes": upgradeProcesses}, 1)
 }
