@@ -5,6 +5,7 @@ package ir
 import (
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -220,6 +221,11 @@ func (d *differ) dynamic(t *Type) {
 		d.note(true, "is gone")
 		return
 	}
+	if d.renumbered(t) {
+		d.note(true, "would be taken for another type, because types without a name of their own are stored by their order in the program: "+
+			"give the types that you have added names that no other type has, and keep the others")
+		return
+	}
 	faces := d.interfaces
 	d.seen = map[string]bool{}
 	d.types(t, t, inState)
@@ -229,6 +235,44 @@ func (d *differ) dynamic(t *Type) {
 			return
 		}
 	}
+}
+
+// renumbered reports whether the text of t, under which its values are stored in interfaces, may mean another type in the new program.
+// Struct types without a name, and local types with the same name, differ by a number, as in struct$2. An edit elsewhere can change it.
+func (d *differ) renumbered(t *Type) bool {
+	if t == nil {
+		return false
+	}
+	old := d.old.Type(t.Name)
+	if t.Kind != NamedKind || old == nil {
+		return d.renumbered(t.Key) || d.renumbered(t.Elem)
+	}
+	text := unnumbered(d.old, old)
+	return slices.ContainsFunc(d.new.Types, func(now *TypeDef) bool {
+		if !strings.Contains(old.Name+now.Name, "$") || unnumbered(d.new, now) != text {
+			return false
+		}
+		before := d.old.Type(now.Name)
+		return before == nil || unnumbered(d.old, before) != text
+	})
+}
+
+// typeNumber matches the number in the name of a type.
+var typeNumber = regexp.MustCompile(`\$\d+`)
+
+// unnumbered returns a text with the name and the structure of a declared type, but without the numbers in names.
+func unnumbered(p *Program, def *TypeDef) string {
+	text := def.Name
+	if def.Is != nil {
+		text += " " + Spelled(p, def.Is)
+	}
+	for _, f := range def.Struct {
+		text += fmt.Sprintf("; %s %s %q %t", f.Name, Spelled(p, f.Type), f.Tag, f.Embedded)
+	}
+	for _, m := range def.Iface {
+		text += "; " + m.Name + " " + Spelled(p, m.Type)
+	}
+	return typeNumber.ReplaceAllString(text, "")
 }
 
 // types compares an old type with a new one.

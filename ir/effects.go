@@ -79,8 +79,8 @@ func changesMore(f *Func) bool {
 	return false
 }
 
-// maxMemoryRounds is the number of rounds after which findMemories gives up. It then assumes that each function writes whose
-// summary may still change.
+// maxMemoryRounds is the number of rounds after which findMemories gives up. If the summary of a function is still
+// stale then, findMemories assumes that the function writes.
 const maxMemoryRounds = 20
 
 // findMemories computes the memory summary of every function. The summary of a function depends on those of the functions

@@ -36,7 +36,7 @@ func Heavy(t testing.TB) {
 	}
 }
 
-// Slow skips a test that takes many seconds and has no cases to choose from, unless [All] returns true or the race detector is on.
+// Slow skips a test that takes many seconds, unless [All] returns true or the race detector is on.
 func Slow(t testing.TB) {
 	t.Helper()
 	if !All() && !race {
