@@ -70,7 +70,6 @@ func TestSlowClients(t *testing.T) {
 		{"header", 5, 3 << 18, "GET /v1/Account/ann HTTP/1.1\r\nHost: x\r\n" + strings.Repeat("a:\r\n", 4000)},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			t.Parallel() // it waits for most of the time
 			h := NewHandler(gatewaytest.Program(), nil, large{size: size})
 			h.memory = newMemory(1 << 20)
 			l, err := net.Listen("tcp", "127.0.0.1:0")

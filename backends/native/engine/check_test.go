@@ -73,7 +73,6 @@ func TestCheckReadsWholeFolders(t *testing.T) {
 // TestCheckFindsFlippedBits flips bits in the files of a folder. If Check accepts the folder, the engine must be able
 // to read all of it.
 func TestCheckFindsFlippedBits(t *testing.T) {
-	t.Parallel()
 	dir := t.TempDir()
 	e := open(t, dir, Options{})
 	counters(t, e)

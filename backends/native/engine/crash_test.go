@@ -80,7 +80,6 @@ func (c *crasher) MaybeError(op errorfs.Op) error {
 // with its response, the states must match a replay of the history, and repeating all requests must not apply any of them
 // twice. Every second run begins with the disk that a crash of the previous run left.
 func TestCrashes(t *testing.T) {
-	t.Parallel()
 	seed, total, wanted := sample.Seed(t), 0, int(500*sample.Effort())
 	var left *crash
 	for round := uint64(0); total < wanted; round++ {
@@ -252,7 +251,6 @@ func TestSyncErrorStopsForGood(t *testing.T) {
 // TestFlippedBits damages each file of a data folder, one bit at a time. The engine must refuse the folder, stop at
 // the first read, or have lost nothing: it must never return another answer than before.
 func TestFlippedBits(t *testing.T) {
-	t.Parallel()
 	dir := t.TempDir()
 	e := open(t, dir, Options{})
 	for i := range 200 {

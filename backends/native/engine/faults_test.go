@@ -156,7 +156,6 @@ func (d *disk) halfOfRequests(t *testing.T, e *Engine, half int) {
 // TestDiskFaults makes one operation fail per run, at seeded places. The engine must stop, say what failed and what
 // to do, and not retry. When the disk works again, nothing may be missing.
 func TestDiskFaults(t *testing.T) {
-	t.Parallel()
 	rng := rand.New(rand.NewPCG(20260103, 1))
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) { // the same places in each run
 		ops := kinds[kind]
@@ -279,7 +278,6 @@ func (deafFolder) SyncData() error { return nil }
 // after the syncs. Nothing may be missing. With a file system that ignores syncs of folders something must be
 // missing, which shows that the syncs are needed.
 func TestRenamesAndFolders(t *testing.T) {
-	t.Parallel()
 	r := &renames{fs: crashable(), ledger: &ledger{acked: map[string]string{}}}
 	run := func(fs vfs.FS) {
 		d := &disk{fs: r.fs, ledger: r.ledger}

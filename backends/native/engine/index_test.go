@@ -44,7 +44,6 @@ func (s *view) each(from, end []byte, f func(key, value []byte)) error {
 
 // TestIndexedQueries compares queries that use an index with the same queries without.
 func TestIndexedQueries(t *testing.T) {
-	t.Parallel()
 	r := rand.New(rand.NewPCG(sample.Seed(t), 1))
 	dir := t.TempDir()
 	e := open(t, dir, Options{Cache: 2 << 10})

@@ -17,7 +17,6 @@ import (
 // TestMissingFilesAreMissed removes or truncates each file of a data folder. The engine must refuse the folder and
 // say what to do, or have lost nothing. The log of a killed process may be truncated, since a crash does that.
 func TestMissingFilesAreMissed(t *testing.T) {
-	t.Parallel()
 	const requests = 8
 	for _, clean := range []bool{true, false} {
 		dir := killed(t, requests, 1, true)

@@ -284,7 +284,6 @@ func run(e *engine.Engine, line string) any {
 
 func TestUpgrades(t *testing.T) {
 	sample.Slow(t)
-	t.Parallel()
 	sample.Run(t, map[string]func(*testing.T){"states": upgradeStates, "pages": upgradePages, "processes": upgradeProcesses}, 1)
 }
 

@@ -70,7 +70,6 @@ func newestLog(t *testing.T, dir string) (path string, text []byte) {
 // block and of several, of short records and of records that span blocks. All of its requests are known to be on
 // disk.
 func TestDamagedLogsAreRefused(t *testing.T) {
-	t.Parallel()
 	for _, c := range []struct {
 		requests, atOnce int
 		again            bool
@@ -105,7 +104,6 @@ func TestDamagedLogsAreRefused(t *testing.T) {
 // TestTornLogsAreRead truncates the newest log anywhere, as crashes do, with or without a later part. The engine
 // records the synced length every second; if less than that is left, the log is damaged.
 func TestTornLogsAreRead(t *testing.T) {
-	t.Parallel()
 	dir := killed(t, 8, 1, true)
 	path, whole := newestLog(t, dir)
 	synced, err := guardedLogs(vfs.Default, filepath.Join(dir, Folder))
