@@ -29,7 +29,7 @@ import (
 var documents = []string{"README.md", "docs/effects.md", "docs/clients.md", "docs/operations.md", "docs/backends.md"}
 
 func TestDocumentsTellTheTruth(t *testing.T) {
-	sample.Slow(t)
+	sample.Slow(t, "it builds and starts the programs of the documents, for more than a minute")
 	for _, name := range documents {
 		t.Run(name, func(t *testing.T) {
 			text, err := os.ReadFile(name)

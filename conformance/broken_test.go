@@ -182,7 +182,7 @@ func TestBrokenTargetsAreCaught(t *testing.T) {
 
 // TestTargetsMayPromiseLess checks that a target does not fail tests of features that it does not promise.
 func TestTargetsMayPromiseLess(t *testing.T) {
-	sample.Slow(t)
+	sample.Slow(t, "it builds one more target, and runs the suite on it")
 	good := conformance.NewProcess(modestBackend{})
 	defer func() { require.NoError(t, good.Close()) }()
 	report := conformance.Run(t, good.With("modest", "--fault", broken.Modest), conformance.Options{

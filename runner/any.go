@@ -94,7 +94,7 @@ func (e *Enc) known(v any) bool {
 
 // dynamic writes v if its type is in Program.Dyn, and reports whether it did.
 func (e *Enc) dynamic(v any) bool {
-	d := e.p.dynOf(v)
+	d := e.p.tables().byType[reflect.TypeOf(v)]
 	if d == nil {
 		return false
 	}
@@ -102,9 +102,6 @@ func (e *Enc) dynamic(v any) bool {
 	d.Enc(e, v)
 	return true
 }
-
-// dynOf returns the element of Program.Dyn for the type of v, or nil if there is none.
-func (p *Program) dynOf(v any) *DynType { return p.tables().byType[reflect.TypeOf(v)] }
 
 // Any reads an interface value.
 func (d *Dec) Any() any {

@@ -20,7 +20,7 @@ import (
 // TestLargeEntityUnderKills lets clients append numbers to one list while the program is killed several times. Each number must be in the list once, at the
 // place that its request has returned.
 func TestLargeEntityUnderKills(t *testing.T) {
-	sample.Slow(t)
+	sample.Slow(t, "it builds a program, and kills it several times under load")
 	sample.NotForRaces(t, "it sees nothing of the target's processes")
 	const clients, kills = 16, 4
 	each := max(50, int(1500*sample.Effort())) // of each client

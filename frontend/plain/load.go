@@ -90,6 +90,7 @@ func load(dir string, tests bool, patterns, outside []string) (*source, error) {
 }
 
 // loadTyped loads the packages that match the patterns. These, and the packages of the module that they import, have syntax and types.
+// Mostly the patterns name all of them. If not, or if there are errors, loadTyped loads everything again from source.
 func loadTyped(dir string, tests bool, patterns []string) ([]*packages.Package, error) {
 	config := &packages.Config{Dir: dir, Tests: tests, Mode: packages.LoadSyntax | packages.NeedModule | packages.NeedForTest}
 	ps, err := packages.Load(config, patterns...)

@@ -161,7 +161,7 @@ func TestIDsOfClients(t *testing.T) {
 
 // TestLeavesDeadConnections cuts the connection of a client silently, as a firewall does that has forgotten it.
 func TestLeavesDeadConnections(t *testing.T) {
-	sample.Slow(t)
+	sample.Slow(t, "it waits 15 s until the client gives up the connection")
 	t.Parallel() // it waits for most of the time
 	server := answering(false, func(l Line) string { return `"result":` + string(l.Arguments) })
 	defer server.Close()

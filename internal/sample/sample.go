@@ -36,11 +36,12 @@ func Heavy(t testing.TB) {
 	}
 }
 
-// Slow skips a test that takes many seconds, unless [All] returns true or the race detector is on.
-func Slow(t testing.TB) {
+// Slow skips a test for which the five minutes of go test have no room. why says what takes the time. Both stages of .ci/run still run the
+// test: Slow does nothing if [All] returns true, or under the race detector.
+func Slow(t testing.TB, why string) {
 	t.Helper()
 	if !All() && !race {
-		t.Skip("takes many seconds; SFC_ALL=1 runs it, as .ci/run does")
+		t.Skip(why + "; SFC_ALL=1 runs it, as .ci/run does")
 	}
 }
 

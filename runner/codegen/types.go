@@ -293,8 +293,8 @@ func (g *gen) writeType(f *file, d *ir.TypeDef) {
 	}
 }
 
-// isAlias reports whether the generated type for d is an alias. A struct type without a name is none if it has methods. Go would promote
-// other methods than in the source program, since generated types declare their promoted methods, and not all fields stay embedded.
+// isAlias reports whether the generated type for d is an alias. A struct type without a name gets a defined type if it has methods. For an alias,
+// Go would promote other methods than in the source program, since generated types declare their promoted methods, and not all fields stay embedded.
 func isAlias(d *ir.TypeDef) bool { return d.Alias && len(d.Methods) == 0 }
 
 // hostInterface reports whether d is an interface that methods of the host library have as parameters. The generated package

@@ -304,7 +304,7 @@ func TestSubmitAgain(t *testing.T) {
 
 // TestControls checks that TestDepositsCountOnce fails if an invariant of the package is broken on purpose.
 func TestControls(t *testing.T) {
-	sample.Slow(t)
+	sample.Slow(t, "it builds and runs tests of this package again for each defect")
 	controls := []struct{ name, file, text, by string }{
 		{"the older owner can still write", "shard.go", `o.Kafka.Writer(fmt.Sprintf("%s-%d", o.Names.Log, number)`, `o.Kafka.Writer(rand.Text()`},
 		{"the position is not written with the effects", "log.go", "records := []kafka.Record{s.record(keyPosition, s.position.text())}\n\tfor _, name := range slices.Sorted(maps.Keys(s.changed))", "records := []kafka.Record{}\n\tfor _, name := range slices.Sorted(maps.Keys(s.changed))"},

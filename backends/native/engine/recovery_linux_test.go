@@ -24,7 +24,7 @@ var peakMemory = regexp.MustCompile(`VmHWM:\s+(\d+) kB`)
 // TestMemoryOfRecovery starts a program on the folder of one that was killed right after a very large transaction. If the start
 // needed much more memory than the transaction, the program might run, but not start again.
 func TestMemoryOfRecovery(t *testing.T) {
-	sample.Slow(t)
+	sample.Slow(t, "it writes, copies and recovers 120 MiB")
 	const batch = 120 << 20
 	left, inLogs := "", int64(0)
 	for left == "" { // until the folder is copied before the batch is flushed from the log to a table

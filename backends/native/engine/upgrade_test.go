@@ -283,7 +283,7 @@ func run(e *engine.Engine, line string) any {
 }
 
 func TestUpgrades(t *testing.T) {
-	sample.Slow(t)
+	sample.Slow(t, "it builds many versions of a program")
 	sample.Run(t, map[string]func(*testing.T){"states": upgradeStates, "pages": upgradePages, "processes": upgradeProcesses}, 1)
 }
 
