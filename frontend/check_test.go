@@ -20,13 +20,16 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/tools/go/packages"
 
-	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/library"
+	"github.com/stateful-entities/sfc/frontend/lower"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 var updateDiag = flag.Bool("update-diag", false, "record what the golden cases of testdata/diag give now")
+
+func TestMain(m *testing.M) { sample.Main(m) }
 
 // A testModule is a module in a temporary folder, with a folder for each case. All packages are loaded at once.
 type testModule struct {
@@ -53,7 +56,8 @@ func newTestModule(t *testing.T, files map[string]string) *testModule {
 		all[name] = text
 	}
 	m.write(t, all)
-	full, err := packages.Load(&packages.Config{Mode: packages.LoadSyntax | packages.NeedModule, Dir: m.dir}, append([]string{"./..."}, library.Compiled...)...)
+	config := &packages.Config{Mode: packages.LoadSyntax | packages.NeedModule, Dir: m.dir, ParseFile: source.ParseFile}
+	full, err := packages.Load(config, append([]string{"./..."}, library.Compiled...)...)
 	require.NoError(t, err)
 	for _, p := range full {
 		require.Empty(t, p.Errors)
@@ -81,15 +85,19 @@ func (m *testModule) outside() (paths []string) {
 	return paths
 }
 
-// check returns what package check reports about the package in a folder of the module.
-func (m *testModule) check(t *testing.T, folder string) diag.List {
+// result returns what [Compile] returns for the package in a folder of the module. It saves the time for loading the package again, unless
+// functions of the library must be compiled, too.
+func (m *testModule) result(t *testing.T, folder string) (*Result, error) {
 	t.Helper()
 	root := m.pkgs["example.com/app/"+folder]
 	require.NotNil(t, root, folder)
 	l, err := source.Arrange(root, slices.Collect(maps.Values(m.pkgs)))
 	require.NoError(t, err)
-	l.Outside = m.outside()
-	return check.Check(l, source.FindSurface(l)).Diags
+	o, callbacks := Options{Dir: m.dir, Pattern: "./" + folder, Outside: m.outside()}, map[lower.LibraryCall]bool{}
+	if r, err := compile(o, l, callbacks); len(callbacks) == 0 {
+		return r, err
+	}
+	return Compile(o)
 }
 
 func (m *testModule) plain(t *testing.T, folder string, l diag.List) string {
@@ -180,14 +188,10 @@ func (m *testModule) compile(t *testing.T, folder string) string {
 	return m.plain(t, folder, m.findings(t, folder))
 }
 
-// findings returns what package check reports about the package in a folder of the module. If it accepts the package,
-// findings compiles the package and returns what that reports. Most cases do not need the second step, which takes longer.
+// findings returns the errors and warnings about the package in a folder of the module.
 func (m *testModule) findings(t *testing.T, folder string) diag.List {
 	t.Helper()
-	if l := m.check(t, folder); l.Refused() {
-		return l
-	}
-	r, err := Compile(Options{Dir: m.dir, Pattern: "./" + folder, Outside: m.outside()})
+	r, err := m.result(t, folder)
 	if err != nil {
 		return diag.Of(err)
 	}
@@ -271,7 +275,7 @@ func TestCgoIsRefused(t *testing.T) {
 	root := m.pkgs["example.com/app/app"]
 	root.GoFiles = append(root.GoFiles, file) // as `go list` does if there is a C compiler
 	assert.Equal(t, "c.go:3:8: package app uses cgo: there is no Go body to compile, and C can do anything (SF1206)\n\thelp: write it in Go, or use the standard library\n",
-		m.plain(t, "app", m.check(t, "app")))
+		m.compile(t, "app"))
 }
 
 // refusedConstructs are statements that no request may reach, with the codes of their diagnostics.

@@ -67,20 +67,20 @@ func Compile(o Options) (*Result, error) {
 	callbacks := map[lower.LibraryCall]bool{}
 	for {
 		known := len(callbacks)
-		r, err := compile(o, config, root, callbacks)
+		l, err := source.Load(config, root, o.Pure, libraryPackages(callbacks))
+		if err != nil {
+			return nil, err
+		}
+		r, err := compile(o, l, callbacks)
 		if len(callbacks) == known {
 			return r, err
 		}
 	}
 }
 
-// compile compiles the package root. callbacks contains the library calls whose callee is compiled from its source. If there
+// compile compiles the program l. callbacks contains the library calls whose callee is compiled from its source. If there
 // must be more of them, compile adds them, and its results mean nothing.
-func compile(o Options, config packages.Config, root *packages.Package, callbacks map[lower.LibraryCall]bool) (*Result, error) {
-	l, err := source.Load(config, root, o.Pure, libraryPackages(callbacks))
-	if err != nil {
-		return nil, err
-	}
+func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool) (*Result, error) {
 	l.Outside = o.Outside
 	clients := source.FindSurface(l)
 	checked := check.Check(l, clients)

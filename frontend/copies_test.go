@@ -1,10 +1,9 @@
 // This file tests the analysis of copies with programs that are known to behave unlike plain Go, and with programs that
 // are known not to.
 
-package frontend_test
+package frontend
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,7 +11,6 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/internal/diag"
 )
 
@@ -21,8 +19,7 @@ import (
 func TestProgramsThatDifferAreRefused(t *testing.T) {
 	t.Parallel()
 	caught := 0
-	for name, dir := range unpack(t, "alias/testdata/differ") {
-		_, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "."})
+	for name, err := range compileAll(t, "alias/testdata/differ") {
 		if err == nil {
 			t.Errorf("%s: accepted, but copying shows", name)
 			continue
@@ -43,8 +40,7 @@ func TestProgramsThatDifferAreRefused(t *testing.T) {
 // Each program under alias/testdata/same gives the same answers and states with sharing and with copying.
 func TestProgramsThatAgreeAreAccepted(t *testing.T) {
 	t.Parallel()
-	for name, dir := range unpack(t, "alias/testdata/same") {
-		_, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "."})
+	for name, err := range compileAll(t, "alias/testdata/same") {
 		if err == nil {
 			continue
 		}
@@ -57,31 +53,23 @@ func TestProgramsThatAgreeAreAccepted(t *testing.T) {
 	}
 }
 
-// unpack writes each archive of a folder as a module of its own. It returns a map from the archives' names to the modules'
-// folders.
-func unpack(t *testing.T, folder string) map[string]string {
+// compileAll compiles each archive of a folder. It returns the errors by the names of the archives, and nil for those that are accepted.
+func compileAll(t *testing.T, folder string) map[string]error {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(folder, "*.txtar"))
+	archives, err := filepath.Glob(filepath.Join(folder, "*.txtar"))
 	require.NoError(t, err)
-	require.NotEmpty(t, files)
-	out := map[string]string{}
-	for _, file := range files {
+	require.NotEmpty(t, archives)
+	files, errs := map[string]string{}, map[string]error{}
+	for _, file := range archives {
 		a, err := txtar.ParseFile(file)
 		require.NoError(t, err)
 		name := strings.TrimSuffix(filepath.Base(file), ".txtar")
-		dir := filepath.Join(t.TempDir(), name)
-		write(t, dir, "go.mod", "module example.com/"+name+"\n\ngo 1.26\n")
-		for _, f := range a.Files {
-			write(t, dir, f.Name, string(f.Data))
-		}
-		out[name] = dir
+		addFiles(files, name+"/", a)
+		errs[name] = nil
 	}
-	return out
-}
-
-func write(t *testing.T, dir, name, text string) {
-	t.Helper()
-	path := filepath.Join(dir, name)
-	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
-	require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
+	m := newTestModule(t, files)
+	for name := range errs {
+		_, errs[name] = m.result(t, name)
+	}
+	return errs
 }

@@ -1,47 +1,96 @@
 // This file tests that the names of types in the IR let ir.Diff judge edits of the source.
 
-package frontend_test
+package frontend
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// TestStoredValuesKeepTheirTypes checks that an edit is refused if a value in an interface would be read as one of another type.
+// TestStoredValuesKeepTheirTypes checks that the name under which NewS stores a value in an interface still means the same type after an edit, or
+// else that the edit is refused.
 func TestStoredValuesKeepTheirTypes(t *testing.T) {
 	const (
-		entity  = "package p\n//sfc:entity\ntype S struct { k string; x any }\nfunc (s *S) Key() string { return s.k }\n"
+		entity = "package p\nimport `encoding/json`\ntype _ json.Number\n" +
+			"//sfc:entity\ntype S struct { k string; x any }\nfunc (s *S) Key() string { return s.k }\n"
 		unnamed = "func NewS() *S { return &S{`s`, struct{ N int }{7}} }\n"
 		inMap   = "func NewS() *S { return &S{`s`, map[int]struct{ N int }{}} }\n"
 		local   = "func NewS() *S { type T struct{ N int }; return &S{`s`, T{7}} }\n"
+		generic = "func g[X any]() any { type T struct{ N int }; return T{} }\nfunc NewS() *S { return &S{`s`, g[int]()} }\n"
 		wider   = "func A() any { return struct{ N, Y int }{} }\n"
+		twin    = "func A() any { type T struct{ N int }; return T{} }\n"
+		marshal = "func J() { json.Marshal(struct{ J int }{}) }\n"
 	)
-	for _, c := range []struct {
+	cases := []struct {
 		name, old, new string
 		refused        bool
 	}{
-		{"added before", unnamed, wider + unnamed, true},
-		{"in a map", inMap, wider + inMap, true},
-		{"local type", local, "func A() any { type T struct{ N int }; return T{} }\n" + local, true},
-		{"added with a name", unnamed, "func A() any { type U struct{ N, Y int }; return U{} }\n" + unnamed, false},
-		{"new field", unnamed, "func NewS() *S { return &S{`s`, struct{ N, Y int }{}} }\n", false},
-	} {
+		{"added before", unnamed, wider + unnamed, false},
+		{"in a map", inMap, wider + inMap, false},
+		{"local type added", local, twin + local, false},
+		{"local types change places", local + twin, twin + local, false},
+		{"local type is hidden by another", local, strings.Replace(local, "{ type", "{ { type T struct{ Y int }; _ = any(T{}) }; type", 1), true},
+		{"declared type of the same name", local, "type T struct{ N int }\nfunc A() any { return T{} }\n" + local, false},
+		{"another instance", generic, "func A() any { return g[bool]() }\n" + generic, false},
+		{"new field of a local type", local, strings.NewReplacer("N int", "N, Y int", "{7}", "{}").Replace(local), false},
+		{"new field makes another type", unnamed, "func NewS() *S { return &S{`s`, struct{ N, Y int }{}} }\n", true},
+		{"new field of a type in a map", inMap, strings.Replace(inMap, "N int", "N, Y int", 1), true},
+		{"new field of a type for JSON", unnamed + marshal, unnamed + strings.Replace(marshal, "J int", "J, K int", 1), false},
+	}
+	files := map[string]string{}
+	for i, c := range cases {
+		files[fmt.Sprint("old", i, "/p.go")], files[fmt.Sprint("new", i, "/p.go")] = entity+c.old, entity+c.new
+	}
+	m := newTestModule(t, files)
+	for i, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			compile := func(text string) *ir.Program {
-				dir := t.TempDir()
-				write(t, dir, "go.mod", "module p\n\ngo 1.26\n")
-				write(t, dir, "p.go", entity+text)
-				r, err := frontend.Compile(frontend.Options{Dir: dir})
-				require.NoError(t, err)
-				return r.Program
-			}
-			changes := ir.Diff(compile(c.old), compile(c.new))
+			old, new := m.program(t, fmt.Sprint("old", i)), m.program(t, fmt.Sprint("new", i))
+			changes := ir.Diff(old, new)
 			require.Equal(t, c.refused, slices.ContainsFunc(changes, func(c ir.Change) bool { return !c.Compatible }), "%v", changes)
+			if !c.refused {
+				require.Equal(t, boxedIn(t, old, "NewS", "g[int]"), boxedIn(t, new, "NewS", "g[int]"))
+			}
 		})
 	}
+}
+
+// TestPackagesOfOneName checks that an edit is refused after which a stored name would mean a type of another package.
+func TestPackagesOfOneName(t *testing.T) {
+	const entity = "\n//sfc:entity\ntype S struct { k string; x any }\nfunc (s *S) Key() string { return s.k }\nfunc NewS() *S { return &S{`s`, b.T{}} }\n"
+	m := newTestModule(t, map[string]string{
+		"a/m/m.go": "package m\ntype T struct{ N int }\n",
+		"b/m/m.go": "package m\ntype T struct{ N int }\n",
+		"old/p.go": "package p\nimport b `example.com/app/b/m`" + entity,
+		"new/p.go": "package p\nimport (a `example.com/app/a/m`; b `example.com/app/b/m`)" + entity + "func A() any { return a.T{} }\n",
+	})
+	require.Contains(t, fmt.Sprint(ir.Diff(m.program(t, "old"), m.program(t, "new"))), "type m.T behind an interface in state: is gone")
+}
+
+// program compiles the package in a folder of the module, which must be accepted. All such programs have the same id.
+func (m *testModule) program(t *testing.T, folder string) *ir.Program {
+	r, err := m.result(t, folder)
+	require.NoError(t, err)
+	r.Program.ID = "p"
+	return r.Program
+}
+
+// boxedIn returns the types that the named functions convert to interfaces.
+func boxedIn(t *testing.T, p *ir.Program, funcs ...string) (names []string) {
+	for _, f := range p.Funcs {
+		ir.WalkExprs(f, func(x ir.Expr) {
+			if b, ok := x.(*ir.Box); ok && slices.Contains(funcs, f.Name) {
+				boxed, err := ir.NewScope(p, f).TypeOf(b.X)
+				require.NoError(t, err)
+				names = append(names, boxed.String())
+			}
+		})
+	}
+	require.NotEmpty(t, names)
+	return names
 }

@@ -5,7 +5,6 @@ package ir
 import (
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -194,36 +193,68 @@ func (d *differ) boxed() {
 	if len(d.interfaces) == 0 {
 		return
 	}
-	done := map[string]bool{}
+	var waiting []*Type
 	for _, f := range d.old.Funcs {
-		s := NewScope(d.old, f)
+		s, lent := NewScope(d.old, f), lentBoxes(d.old, f)
 		WalkExprs(f, func(x Expr) {
-			b, ok := x.(*Box)
-			if !ok {
-				return
+			if b, ok := x.(*Box); ok {
+				// Clients can put values of the declared types into interfaces, too. Only local types, and those without names, have an @.
+				if t, err := s.TypeOf(b.X); err == nil && !(lent[b] && strings.Contains(t.String(), "@")) {
+					waiting = append(waiting, t)
+				}
 			}
-			t, err := s.TypeOf(b.X)
-			if err != nil || done[t.String()] {
-				return
-			}
-			done[t.String()] = true
-			d.at("type "+Spelled(d.old, t)+" behind an interface in state", func() { d.dynamic(t) })
 		})
+	}
+	// A type that is compared may contain further interfaces, so that more types fit.
+	done := map[string]bool{}
+	for known := 0; known < len(d.interfaces); {
+		known = len(d.interfaces)
+		for _, t := range waiting {
+			fits := func(face [2]*Type) bool { return Implements(d.old, t, face[0]) }
+			// A value of the library can wrap an error, whatever interface it is in.
+			if !done[t.String()] && (slices.ContainsFunc(d.interfaces, fits) || Implements(d.old, t, Basic(Error))) {
+				done[t.String()] = true
+				d.at("type "+Spelled(d.old, t)+" behind an interface in state", func() { d.dynamic(t) })
+			}
+		}
 	}
 }
 
+// lentBoxes returns the conversions to interfaces in f that are arguments of package json, as in json.Marshal(x). It does not store them.
+func lentBoxes(p *Program, f *Func) map[*Box]bool {
+	lent := map[*Box]bool{}
+	for step := range f.Steps() {
+		if call, ok := step.(*CallExtern); ok {
+			if x := p.Extern(call.Extern); x != nil && strings.HasPrefix(x.Name, "go:encoding/json.") {
+				for _, arg := range call.Args {
+					if b, ok := arg.(*Box); ok {
+						lent[b] = true
+					}
+				}
+			}
+		}
+	}
+	return lent
+}
+
+// lost reports whether the new program lacks a declared type that is part of t. It also does if the name now means a type of another package,
+// because the program has two packages of the same name.
+func (d *differ) lost(t *Type) bool {
+	if t == nil {
+		return false
+	}
+	if t.Kind != NamedKind {
+		return d.lost(t.Key) || d.lost(t.Elem)
+	}
+	old, now := d.old.Type(t.Name), d.new.Type(t.Name)
+	return now == nil || old != nil && old.Package != now.Package &&
+		slices.ContainsFunc(d.new.Types, func(other *TypeDef) bool { return other.Package == old.Package })
+}
+
+// dynamic compares the old and the new version of a type whose values may be stored in an interface.
 func (d *differ) dynamic(t *Type) {
-	base := t
-	for base.Kind == PtrKind || base.Kind == ListKind {
-		base = base.Elem
-	}
-	if base.Kind == NamedKind && d.new.Type(base.Name) == nil {
+	if d.lost(t) {
 		d.note(true, "is gone")
-		return
-	}
-	if d.renumbered(t) {
-		d.note(true, "would be taken for another type, because types without a name of their own are stored by their order in the program: "+
-			"give the types that you have added names that no other type has, and keep the others")
 		return
 	}
 	faces := d.interfaces
@@ -235,44 +266,6 @@ func (d *differ) dynamic(t *Type) {
 			return
 		}
 	}
-}
-
-// renumbered reports whether the text of t, under which its values are stored in interfaces, may mean another type in the new program.
-// Struct types without a name, and local types with the same name, differ by a number, as in struct$2. An edit elsewhere can change it.
-func (d *differ) renumbered(t *Type) bool {
-	if t == nil {
-		return false
-	}
-	old := d.old.Type(t.Name)
-	if t.Kind != NamedKind || old == nil {
-		return d.renumbered(t.Key) || d.renumbered(t.Elem)
-	}
-	text := unnumbered(d.old, old)
-	return slices.ContainsFunc(d.new.Types, func(now *TypeDef) bool {
-		if !strings.Contains(old.Name+now.Name, "$") || unnumbered(d.new, now) != text {
-			return false
-		}
-		before := d.old.Type(now.Name)
-		return before == nil || unnumbered(d.old, before) != text
-	})
-}
-
-// typeNumber matches the number in the name of a type.
-var typeNumber = regexp.MustCompile(`\$\d+`)
-
-// unnumbered returns a text with the name and the structure of a declared type, but without the numbers in names.
-func unnumbered(p *Program, def *TypeDef) string {
-	text := def.Name
-	if def.Is != nil {
-		text += " " + Spelled(p, def.Is)
-	}
-	for _, f := range def.Struct {
-		text += fmt.Sprintf("; %s %s %q %t", f.Name, Spelled(p, f.Type), f.Tag, f.Embedded)
-	}
-	for _, m := range def.Iface {
-		text += "; " + m.Name + " " + Spelled(p, m.Type)
-	}
-	return typeNumber.ReplaceAllString(text, "")
 }
 
 // types compares an old type with a new one.

@@ -94,6 +94,9 @@ func (s *speller) spell(t *Type) string {
 
 func (s *speller) declared(name string) string {
 	d := s.p.Type(name)
+	if d != nil && d.Local != "" && strings.Contains(name, "@") { // a local type
+		return Instance(d.Local, ", ", s.spell)
+	}
 	if d == nil || !d.Alias || s.open[name] {
 		return Instance(name, ", ", s.spell)
 	}

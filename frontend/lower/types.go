@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"go/ast"
 	"go/types"
+	"hash/crc32"
 	"slices"
 	"strings"
 
@@ -16,12 +17,17 @@ import (
 )
 
 // typeNames holds the declared types of a program, each with a unique name.
+//
+// A value in an interface is stored with the name of its type. So a name must not depend on which other types the program has, or on their
+// order: after an edit, it would mean another type.
 type typeNames struct {
 	c     *compiler
 	known typeutil.Map              // *named, by type
 	order []*named                  // in the order of their declaration
 	pkgs  map[*types.Package]string // names of the packages
 	taken map[string]bool           // names in use; those of packages have the prefix "package "
+
+	instance map[*types.TypeName][]types.Type // for a type that a generic function declares, the type arguments of the function
 }
 
 // A named is a Go type and its declaration in the program.
@@ -31,7 +37,7 @@ type named struct {
 }
 
 func newTypeNames(c *compiler) *typeNames {
-	n := &typeNames{c: c, pkgs: map[*types.Package]string{}, taken: map[string]bool{}}
+	n := &typeNames{c: c, pkgs: map[*types.Package]string{}, taken: map[string]bool{}, instance: map[*types.TypeName][]types.Type{}}
 	for _, p := range c.Packages {
 		n.pkg(p.Types)
 	}
@@ -94,7 +100,8 @@ func (n *typeNames) enter(t types.Type, def *ir.TypeDef) {
 }
 
 // name sets the name of the declaration def. An entity type has the name that clients use, and other types have their name
-// in Go. If such a type is from another package, that package's name is put before it.
+// in Go. If such a type is from another package, that package's name is put before it. A type that a function declares also
+// has a suffix.
 func (n *typeNames) name(def *ir.TypeDef, t *types.Named) {
 	obj := t.Obj()
 	shown := obj.Name() + n.arguments(source.TypeArgs(t))
@@ -107,14 +114,48 @@ func (n *typeNames) name(def *ir.TypeDef, t *types.Named) {
 	if obj.Pkg() != n.c.Main.Types {
 		def.Package = obj.Pkg().Path()
 	}
-	base := def.Name
-	for i := 1; n.taken[def.Name]; i++ {
-		def.Name = fmt.Sprintf("%s$%d", base, i)
+	if obj.Parent() != obj.Pkg().Scope() {
+		def.Name += suffix(n.owner(obj))
 	}
-	n.taken[def.Name] = true
+	def.Name = n.take(def.Name)
 	if last := def.Name[strings.LastIndexByte(def.Name, '.')+1:]; last != shown {
 		def.Local = shown
 	}
+}
+
+// take returns name, with a number if it is in use already.
+func (n *typeNames) take(name string) string {
+	free := name
+	for i := 1; n.taken[free]; i++ {
+		free = fmt.Sprintf("%s$%d", name, i)
+	}
+	n.taken[free] = true
+	return free
+}
+
+// suffix returns a short hash of a text, such as "@5c1e09a2", for the name of a type.
+func suffix(text string) string {
+	return fmt.Sprintf("@%08x", crc32.ChecksumIEEE([]byte(text)))
+}
+
+// owner returns a text that tells a local type from others of its name: the function that declares it, with its type arguments. If that is not
+// enough, the text also has the structure of the type.
+func (n *typeNames) owner(obj *types.TypeName) string {
+	text, alike := "", 0
+	for f, declared := range n.c.Funcs {
+		if d := declared.Decl; d.Pos() <= obj.Pos() && obj.Pos() < d.End() && f.Name() != "init" {
+			text = strings.Replace(f.FullName(), f.Pkg().Path(), "", 1) + n.arguments(n.instance[obj])
+			for node := range ast.Preorder(d) {
+				if spec, ok := node.(*ast.TypeSpec); ok && spec.Name.Name == obj.Name() {
+					alike++
+				}
+			}
+		}
+	}
+	if alike != 1 {
+		text += types.TypeString(obj.Type().Underlying(), (*types.Package).Name)
+	}
+	return text
 }
 
 // arguments returns the type arguments of an instance in brackets, as in "[int,string]". It returns "" if there are
@@ -177,24 +218,29 @@ func (n *typeNames) methods(u *types.Interface, at ast.Node) []*ir.Sig {
 	return list
 }
 
-// anonymous declares an anonymous struct or interface type, as an alias with a new name.
+// anonymous declares an anonymous struct or interface type, as an alias whose name depends on its structure, such as struct@5c1e09a2.
 func (n *typeNames) anonymous(t types.Type, at ast.Node) *ir.Type {
 	if d, ok := n.known.At(t).(*named); ok {
 		return ir.NamedType(d.def.Name)
 	}
-	kind := "struct"
+	def := &ir.TypeDef{Alias: true}
+	n.fill(def, t, at)
+	if d, ok := n.known.At(t).(*named); ok { // a type that t refers to has declared it meanwhile
+		return ir.NamedType(d.def.Name)
+	}
+	kind, structure := "struct", ""
 	if types.IsInterface(t) {
 		kind = "interface"
 	}
-	name := kind
-	for i := 1; name == kind || n.taken[name]; i++ {
-		name = fmt.Sprintf("%s$%d", kind, i)
+	for _, f := range def.Struct {
+		structure += fmt.Sprintf("%s %s %q %t;", f.Name, f.Type, f.Tag, f.Embedded)
 	}
-	n.taken[name] = true
-	def := &ir.TypeDef{Name: name, Alias: true}
+	for _, m := range def.Iface {
+		structure += fmt.Sprintf("%s %s;", m.Name, m.Type)
+	}
+	def.Name = n.take(kind + suffix(structure))
 	n.enter(t, def)
-	n.fill(def, t, at)
-	return ir.NamedType(name)
+	return ir.NamedType(def.Name)
 }
 
 var basicKinds = map[types.BasicKind]ir.Kind{
@@ -342,6 +388,7 @@ func instantiate(c *compiler, t *types.Named, targs []types.Type) *types.Named {
 // being lowered.
 type substitution struct {
 	c     *compiler
+	targs []types.Type
 	args  map[*types.TypeParam]types.Type
 	local map[*types.TypeName]*types.Named // the types that the function declares: each instance has its own
 }
@@ -416,6 +463,7 @@ func (s substitution) named(t *types.Named) types.Type {
 		}
 		if s.local[obj] == nil {
 			s.local[obj] = types.NewNamed(types.NewTypeName(obj.Pos(), obj.Pkg(), obj.Name(), nil), nil, nil)
+			s.c.names.instance[s.local[obj].Obj()] = s.targs
 			s.local[obj].SetUnderlying(s.apply(t.Underlying()))
 		}
 		return s.local[obj]

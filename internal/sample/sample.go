@@ -6,10 +6,20 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"testing"
 )
+
+// Main runs the tests of a package that allocate much and keep little, and exits. Unless GOGC is set, it lets the heap grow to five times
+// what is in use, which saves a fifth of the time.
+func Main(m *testing.M) {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(400)
+	}
+	os.Exit(m.Run())
+}
 
 // Seed returns the number in the environment variable SFC_SEED, or a random one, and logs it.
 func Seed(t testing.TB) uint64 {
