@@ -493,7 +493,7 @@ func (w *body) mapSet(in *ir.MapSet) {
 		m = w.temp()
 		lines = append(lines, m+" := "+w.expr(in.Map))
 	}
-	w.stmt(in.At, append(lines, fmt.Sprintf("%s := len(%s)", n, m), m+assign, fmt.Sprintf("t.Charge(int64(len(%s)-%s) * %d)", m, n, size), "}")...)
+	w.stmt(in.At, append(lines, fmt.Sprintf("%s := len(%s)", n, m), m+assign, fmt.Sprintf("if len(%s) > %s {", m, n), fmt.Sprintf("t.Charge(%d)", size), "}", "}")...)
 }
 
 // isInteger reports whether k is the kind of an integer type. In m[k] += x * y with floats, some machines would not round the product.
