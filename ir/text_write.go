@@ -5,7 +5,6 @@ package ir
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -17,67 +16,82 @@ const width = 120
 
 // A writer writes a tree of nodes as YAML or as JSON.
 type writer struct {
-	b       *bytes.Buffer
-	quote   func(string) string
-	json    bool
-	written map[*node]string // results of oneLine
+	b     []byte
+	quote func(b []byte, s string) []byte // appends s
+	json  bool
 }
 
 func writeYAML(n *node) []byte {
-	w := &writer{b: &bytes.Buffer{}, quote: quoteYAML, written: map[*node]string{}}
+	w := &writer{quote: appendYAML}
 	w.block(n, 0)
-	return w.b.Bytes()
+	return w.b
 }
 
 func writeJSON(n *node) []byte {
-	w := &writer{b: &bytes.Buffer{}, quote: quoteJSON, json: true, written: map[*node]string{}}
+	w := &writer{quote: appendJSON, json: true}
 	w.broken(n, 0)
-	w.b.WriteByte('\n')
-	return w.b.Bytes()
+	return append(w.b, '\n')
 }
 
-// label returns what stands before the item i of a list or mapping: its key and a colon, or nothing in a list.
-func (w *writer) label(n *node, i int) string {
+func (w *writer) write(s string) { w.b = append(w.b, s...) }
+
+// label writes what stands before the item i of a list or mapping: its key and a colon, or nothing in a list.
+func (w *writer) label(n *node, i int) {
 	switch {
 	case n.kind != mapNode:
-		return ""
+		return
 	case n.keys[i].word && !w.json:
-		return n.keys[i].text + ": "
+		w.write(n.keys[i].text)
+	default:
+		w.b = w.quote(w.b, n.keys[i].text)
 	}
-	return w.quote(n.keys[i].text) + ": "
+	w.write(": ")
 }
 
-// oneLine returns a node as one line of text.
-func (w *writer) oneLine(n *node) string {
-	if s, ok := w.written[n]; ok {
-		return s
+// brackets returns what stands around the items of a list or mapping.
+func brackets(n *node) (open, end string) {
+	if n.kind == mapNode {
+		return "{", "}"
 	}
-	var parts []string
-	for i, item := range n.items {
-		parts = append(parts, w.label(n, i)+w.oneLine(item))
-	}
-	s := n.text
+	return "[", "]"
+}
+
+// oneLine writes a node as one line of text.
+func (w *writer) oneLine(n *node) {
 	switch n.kind {
 	case nullNode:
-		s = "null"
+		w.write("null")
 	case textNode:
-		s = w.quote(n.text)
-	case listNode:
-		s = "[" + strings.Join(parts, ", ") + "]"
-	case mapNode:
-		s = "{" + strings.Join(parts, ", ") + "}"
+		w.b = w.quote(w.b, n.text)
+	case listNode, mapNode:
+		open, end := brackets(n)
+		w.write(open)
+		for i, item := range n.items {
+			if i > 0 {
+				w.write(", ")
+			}
+			w.label(n, i)
+			w.oneLine(item)
+		}
+		w.write(end)
+	default:
+		w.write(n.text)
 	}
-	w.written[n] = s
-	return s
 }
 
-// breaks reports whether n must be written on several lines. used is the number of bytes that precede n on its first
+// fits writes n as one line and returns true, unless n must be written on several lines. used is the number of bytes that precede n on its first
 // line.
-func (w *writer) breaks(n *node, used int) bool {
-	if len(n.items) == 0 || n.layout == line {
+func (w *writer) fits(n *node, used int) bool {
+	if w.mustBreak(n) {
 		return false
 	}
-	return w.mustBreak(n) || (w.json || n.kind == mapNode) && used+len(w.oneLine(n)) > width
+	start := len(w.b)
+	w.oneLine(n)
+	if len(n.items) > 0 && n.layout != line && (w.json || n.kind == mapNode) && used+len(w.b)-start > width {
+		w.b = w.b[:start]
+		return false
+	}
+	return true
 }
 
 // mustBreak reports whether a node is written on several lines even if it is short. This is so if the node, or a node
@@ -91,64 +105,65 @@ func (w *writer) mustBreak(n *node) bool {
 
 // block writes a YAML mapping or list with one item on each line.
 func (w *writer) block(n *node, indent int) {
-	pad := strings.Repeat(" ", indent)
 	for i, item := range n.items {
-		head := pad + w.label(n, i)
+		start := len(w.b)
+		w.write(strings.Repeat(" ", indent))
+		w.label(n, i)
 		switch {
 		case n.kind == listNode:
-			fmt.Fprintf(w.b, "%s- %s\n", pad, w.oneLine(item))
-		case w.breaks(item, len(head)):
-			fmt.Fprintf(w.b, "%s\n", strings.TrimSuffix(head, " "))
+			w.write("- ")
+			w.oneLine(item)
+		case !w.fits(item, len(w.b)-start):
+			w.b[len(w.b)-1] = '\n' // in place of the space after the colon
 			w.block(item, indent+2)
-		default:
-			fmt.Fprintf(w.b, "%s%s\n", head, w.oneLine(item))
+			continue
 		}
+		w.write("\n")
 	}
 }
 
 // broken writes a node as JSON, on several lines if necessary.
 func (w *writer) broken(n *node, indent int) {
-	if !w.breaks(n, indent) {
-		w.b.WriteString(w.oneLine(n))
+	if w.fits(n, indent) {
 		return
 	}
-	open, end := "[", "]"
-	if n.kind == mapNode {
-		open, end = "{", "}"
-	}
-	pad := strings.Repeat(" ", indent)
-	w.b.WriteString(open + "\n")
+	open, end := brackets(n)
+	pad := "\n" + strings.Repeat(" ", indent+2)
+	w.write(open)
 	for i, item := range n.items {
-		w.b.WriteString(pad + "  " + w.label(n, i))
-		w.broken(item, indent+2)
-		if i < len(n.items)-1 {
-			w.b.WriteByte(',')
+		if i > 0 {
+			w.write(",")
 		}
-		w.b.WriteByte('\n')
+		w.write(pad)
+		w.label(n, i)
+		w.broken(item, indent+2)
 	}
-	w.b.WriteString(pad + end)
+	w.write(pad[:1+indent] + end)
 }
 
 // plainYAML matches strings that need no quotes in YAML, not even inside of [] and {}. The exceptions are in notPlain.
-var plainYAML = regexp.MustCompile(`^[A-Za-z_$/][A-Za-z0-9_$./:()*+-]*( [A-Za-z0-9_$./()][A-Za-z0-9_$./:()*+-]*)*$`)
+var plainYAML = regexp.MustCompile(`^[A-Za-z_$/][A-Za-z0-9_$@./:()*+-]*( [A-Za-z0-9_$./()][A-Za-z0-9_$@./:()*+-]*)*$`)
 
 // notPlain matches strings that need quotes although plainYAML matches them: words such as "no", which some YAML parsers
 // do not read as a string, and strings with a colon that would end a key.
 var notPlain = regexp.MustCompile(`^(?i:yes|no|on|off|true|false|null|nan|inf|infinity)$|:( |$)`)
 
-func quoteYAML(s string) string {
+func appendYAML(b []byte, s string) []byte {
 	if plainYAML.MatchString(s) && !notPlain.MatchString(s) {
-		return s
+		return append(b, s...)
 	}
-	return strings.ReplaceAll(strconv.Quote(s), "\ufffd", `\ufffd`) // YAML has the escapes of Go
+	return append(b, strings.ReplaceAll(strconv.Quote(s), "\ufffd", `\ufffd`)...) // YAML has the escapes of Go
 }
 
-func quoteJSON(s string) string {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
+func appendJSON(b []byte, s string) []byte {
+	if !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' }) { // nearly all are names
+		return append(append(append(b, '"'), s...), '"')
+	}
+	out := bytes.NewBuffer(b)
+	enc := json.NewEncoder(out)
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(s); err != nil {
 		panic(err) // cannot happen: every string has a JSON form
 	}
-	return strings.TrimSuffix(b.String(), "\n")
+	return bytes.TrimSuffix(out.Bytes(), []byte("\n"))
 }

@@ -24,6 +24,9 @@ import (
 )
 
 func main() {
+	if os.Getenv("GOGC") == "" { // the compiler keeps little of what it allocates
+		debug.SetGCPercent(300)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	code := run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
 	stop()

@@ -27,12 +27,14 @@
 package codegen
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -179,14 +181,18 @@ func PackageName(p *ir.Program) string {
 	return p.Name
 }
 
+// output returns the text of all files. It formats them at the same time, because this takes longer than generating them.
 func (g *gen) output() (map[string][]byte, error) {
-	out := map[string][]byte{}
-	for _, name := range slices.Sorted(maps.Keys(g.files)) {
-		text, err := g.files[name].text(g.header(), PackageName(g.p))
-		if err != nil {
-			return nil, err
-		}
-		out[name] = text
+	names := slices.Sorted(maps.Keys(g.files))
+	texts, errs := make([][]byte, len(names)), make([]error, len(names))
+	var all sync.WaitGroup
+	for i, name := range names {
+		all.Go(func() { texts[i], errs[i] = g.files[name].text(g.header(), PackageName(g.p)) })
 	}
-	return out, nil
+	all.Wait()
+	out := map[string][]byte{}
+	for i, name := range names {
+		out[name] = texts[i]
+	}
+	return out, cmp.Or(errs...)
 }
