@@ -18,6 +18,8 @@ import (
 
 var someCases = flag.String("cases", "", "test only the language cases and examples whose names match this regular expression")
 
+func TestMain(m *testing.M) { sample.Main(m) }
+
 // TestGeneratedProgramsEqualPlainGo tests the main promise of the project: accepted programs behave as plain Go.
 func TestGeneratedProgramsEqualPlainGo(t *testing.T) {
 	sample.NotForRaces(t, "the programs are other processes")

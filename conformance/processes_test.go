@@ -36,7 +36,11 @@ var faultyStarts = map[string]func(*ir.Start) []ir.Instr{
 func TestFaultsOfProcessesAreCaught(t *testing.T) {
 	sample.NotForRaces(t, "the programs are other processes")
 	const test = "processes/once"
-	for _, fault := range sample.Of(t, slices.Sorted(maps.Keys(faultyStarts)), 1) {
+	faults := slices.Sorted(maps.Keys(faultyStarts))
+	if !sample.All() { // the suite waits half a minute for a lost timer
+		faults = slices.DeleteFunc(faults, func(name string) bool { return name == "loses timers" })
+	}
+	for _, fault := range sample.Of(t, faults, 1) {
 		t.Run(fault, func(t *testing.T) {
 			target := conformance.NewProcess(faultyProcesses{change: faultyStarts[fault]})
 			defer func() { require.NoError(t, target.Close()) }()

@@ -15,8 +15,11 @@ import (
 	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
 )
+
+func TestMain(m *testing.M) { sample.Main(m) }
 
 // TestWorkGrowsWithTheProgram checks that four times as much ordinary code takes about four times the work, and that 5,000
 // lines take a small part of the limit.

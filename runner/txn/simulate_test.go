@@ -164,6 +164,8 @@ func TestManyClients(t *testing.T) {
 	t.Logf("%d requests, %.1f messages each, %d crashes", requests, float64(messages)/float64(requests), crashes)
 }
 
+func TestMain(m *testing.M) { sample.Main(m) }
+
 // TestRandomScenarios explores small random programs in the way of TestEveryOrder.
 func TestRandomScenarios(t *testing.T) {
 	n := 20
