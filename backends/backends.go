@@ -41,6 +41,8 @@ type Options struct {
 	Target map[string]string // the target's own options from sfc.yaml
 	// Outside has the options from sfc.yaml of the packages in ir.Program.Outside, by import path. Only Timeout and Parallel are set.
 	Outside map[string]gateway.Outside
+	// Traces says whether the program can send traces. Without that, it builds faster.
+	Traces bool
 	// Library is the import path of a package to generate instead of a program, or empty. The package is at the root
 	// of the bundle and belongs to the module that imports it, so GoMod, GoSum and Module are not used.
 	Library string

@@ -56,6 +56,7 @@ type request struct {
 	GoMod    string            `json:"goMod"`
 	GoSum    string            `json:"goSum"`
 	Library  string            `json:"library"`
+	Traces   bool              `json:"traces"`
 }
 
 // answer is the JSON that an executable writes if its argument is lower. It contains either files or problems.

@@ -87,7 +87,7 @@ func TestBackendInGo(t *testing.T) {
 	p := program(t)
 	o := backends.Options{
 		Tool: "sfc v1", GoMod: []byte("module sfc.bundle\n"), GoSum: []byte("x v1 h1:1\n"), Module: "sfc.bundle",
-		Limits: runner.Limits{Depth: 7}, Target: map[string]string{"color": "red"}, Library: "example.com/lib",
+		Limits: runner.Limits{Depth: 7}, Target: map[string]string{"color": "red"}, Library: "example.com/lib", Traces: true,
 	}
 	direct, err := quick{}.Lower(p, withDefaults(o))
 	require.NoError(t, err)

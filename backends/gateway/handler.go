@@ -18,7 +18,6 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway/page"
-	"github.com/stateful-entities/sfc/backends/gateway/tracing"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/folder"
 	"github.com/stateful-entities/sfc/internal/near"
@@ -47,8 +46,8 @@ type Handler struct {
 	metrics  *metrics
 	last     lastRequests
 	started  time.Time
-	traces   *tracing.Exporter // nil: none
-	stopping context.Context   // ends when the program begins to stop
+	traces   Exporter
+	stopping context.Context // ends when the program begins to stop
 
 	processes ProcessExecutor // exec, if it runs processes; nil otherwise
 	clock     *Clock          // nil: the clock of the machine
@@ -71,7 +70,7 @@ func NewHandler(p *runner.Program, openAPI []byte, exec Executor) *Handler {
 		types: map[string]*runner.EntityType{}, funcs: map[string]*runner.Func{},
 		methods: map[string]map[string]*runner.Func{}, metrics: newMetrics(),
 		reading: make(chan struct{}, (runtime.GOMAXPROCS(0)+1)/2), stopping: context.Background(), program: p,
-		backups: make(chan struct{}, maxBackups), free: folder.Free,
+		backups: make(chan struct{}, maxBackups), free: folder.Free, traces: noExporter{},
 	}
 	h.processes, _ = exec.(ProcessExecutor)
 	for _, t := range p.Types {
@@ -314,14 +313,14 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, f *runner.Func, k
 	if !permit(w, r, f.Name) {
 		return
 	}
-	end, traced := h.metrics.begin(f.Name), h.traces.Begin(r, f.Name)
-	req := Request{Func: f, Key: key, Caller: callerOf(r), Trace: h.page || traced != nil}
+	end, endTrace := h.metrics.begin(f.Name), h.traces.Begin(r, f.Name)
+	req := Request{Func: f, Key: key, Caller: callerOf(r), Trace: h.page || endTrace != nil}
 	resp := h.run(r, &req, prepare)
 	began, took := end(resp.Err)
 	h.last.add(h, &req, &resp, began, took)
-	traced.End(tracing.End{
-		ID: resp.ID, Entity: req.Entity(), Err: resp.Err, Trace: resp.Trace, Committed: len(resp.Changed) > 0, Answered: began.Add(took),
-	})
+	if endTrace != nil {
+		endTrace(&req, resp, began.Add(took))
+	}
 	h.respond(w, r, resp)
 }
 

@@ -22,7 +22,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/stateful-entities/sfc/backends/gateway/tracing"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -37,6 +36,8 @@ type Target struct {
 	Defaults map[string]string      // values of those flags if the command line does not set them
 	Outside  []Outside              // packages whose functions processes call outside of the program
 	Open     func(Options) (Executor, error)
+	// Traces returns an exporter of traces, as tracing.New does. If it is nil, the program refuses to start when [TracesWanted] returns true.
+	Traces func(program, target string) (Exporter, error)
 	// Wrap returns a handler that may change the requests to the API, which the handler api serves, and the responses. The
 	// conformance suite uses it to create faulty targets. Wrap may be nil.
 	Wrap func(api http.Handler) http.Handler
@@ -175,7 +176,7 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	if err != nil {
 		return err
 	}
-	traces, err := tracing.New(t.Program.Name, t.Name)
+	traces, err := openExporter(t)
 	if err != nil {
 		return err
 	}

@@ -79,7 +79,7 @@ func (s *source) fits(target backends.Backend) (*module.Module, error) {
 func (s *source) options(target backends.Backend) backends.Options {
 	o := backends.Options{
 		Tool: "sfc " + module.Version(), Limits: runner.Limits(s.config.Limits), Target: s.config.Targets[target.Name()],
-		Outside: map[string]gateway.Outside{},
+		Outside: map[string]gateway.Outside{}, Traces: s.traces,
 	}
 	for path, x := range s.config.Outside {
 		o.Outside[path] = gateway.Outside{Timeout: x.Timeout, Parallel: x.Parallel}
@@ -140,6 +140,7 @@ const stamp = ".built"
 // the generated code has not changed since it was last compiled, build does not compile it again. Several processes may call build at the
 // same time.
 func (s *source) build(ctx context.Context, target backends.Backend, talk io.Writer) (string, error) {
+	s.traces, _ = gateway.TracesWanted() // the program has the same environment, and reports an error in it
 	bundle, err := s.lower(target)
 	if err != nil {
 		return "", err
@@ -168,6 +169,10 @@ func (s *source) build(ctx context.Context, target backends.Backend, talk io.Wri
 	if current && !module.LinksFolders(bundle.Files["go.mod"]) { // the Go command knows whether code in other folders has changed
 		return exe, nil
 	}
+	what := fmt.Sprintf("sfc: compiling %s for %s in %s", s.program.ID, target.Name(), relative(dir))
+	if _, err := os.Stat(exe); err != nil {
+		what += " (the first time takes longest)"
+	}
 	// Without the stamp, an executable counts as out of date. So one that is written just before sfc is killed is not taken for an older one.
 	if err := os.Remove(filepath.Join(dir, stamp)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", err
@@ -175,7 +180,7 @@ func (s *source) build(ctx context.Context, target backends.Backend, talk io.Wri
 	if !current {
 		_ = os.Remove(exe) // it may be a part that an interrupted build has left, which the Go command would take for the whole
 	}
-	work := progress.Start(talk, fmt.Sprintf("sfc: compiling %s for %s in %s (the first time takes longest)", s.program.ID, target.Name(), relative(dir)), nil)
+	work := progress.Start(talk, what, nil)
 	err = goBuild(ctx, compile, dir, exe)
 	work.Stop()
 	if err != nil {

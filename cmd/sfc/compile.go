@@ -99,6 +99,7 @@ func compileBundle(c *cli.Context, arg string) error {
 		return err
 	}
 	s.setOptions(to, options)
+	s.traces = true
 	dir, next := c.String("output"), "`go build` in %s makes the program, sfc.bundle"
 	var bundle *backends.Bundle
 	if c.Bool("library") {

@@ -28,6 +28,7 @@ type source struct {
 	dir      string // absolute path of the folder with the package or IR file
 	isIR     bool
 	quick    bool // build it quickly, because it changes again soon
+	traces   bool // the executable can send traces
 
 	listed func(files map[string][]string) // as in [frontend.Options]
 }

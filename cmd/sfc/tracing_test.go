@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	trace "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
@@ -26,7 +25,7 @@ func collect(t *testing.T) (endpoint string, spans chan []*trace.Span) {
 	spans = make(chan []*trace.Span, 100)
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
-		var batch collector.ExportTraceServiceRequest
+		var batch trace.TracesData // has the fields of a request to a collector, whose package would import gRPC
 		if err != nil || proto.Unmarshal(body, &batch) != nil {
 			http.Error(w, "not a batch of spans", http.StatusBadRequest)
 			return

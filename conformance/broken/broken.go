@@ -64,12 +64,6 @@ func (s *settings) define(fs *flag.FlagSet) {
 	fs.DurationVar(&s.horizon, "horizon", 24*time.Hour, "how long responses are kept")
 }
 
-// Main runs the server of a program and does not return. text is the program's IR as JSON; limits apply to each
-// request.
-func Main(p *runner.Program, text []byte, limits runner.Limits) {
-	gateway.Main(Target(p, text, limits))
-}
-
 // Target returns the faulty target for a program.
 func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target {
 	var s settings

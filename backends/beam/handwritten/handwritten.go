@@ -36,14 +36,14 @@ const (
 	accounts = "accounts" // newest states of the accounts
 )
 
-// Main serves the accounts over HTTP and does not return. The gateway uses p only to find the methods of accounts and
+// Target describes the accounts to the gateway. The gateway uses p only to find the methods of accounts and
 // their parameters; it never runs the generated code in p.
-func Main(p *runner.Program, text []byte, limits runner.Limits) {
+func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target {
 	s := &gatewaykafka.Settings{}
-	gateway.Main(gateway.Target{
+	return gateway.Target{
 		Name: "beam", Program: p, IR: text, Limits: limits, Flags: func(fs *flag.FlagSet) { s.Flags(fs) },
 		Open: func(o gateway.Options) (gateway.Executor, error) { return open(s, o) },
-	})
+	}
 }
 
 // open starts a Kafka broker in this process, the shards, the pipeline and the gateway's executor. They run until the

@@ -1,6 +1,6 @@
 // This file defines the target's flags and the entry point of generated programs.
 
-// Package pipeline is the runtime of the target beam. A generated program calls [Main], which runs a gateway and an
+// Package pipeline is the runtime of the target beam. A generated program serves its [Target]: a gateway and an
 // Apache Beam pipeline.
 //
 // The entities are divided into shards (package shard). Shards read requests from Kafka and write answers to it, so the
@@ -30,12 +30,6 @@ import (
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 	"github.com/stateful-entities/sfc/runner"
 )
-
-// Main runs a generated program. text is the program's IR as JSON, and limits apply to each request. Main does not
-// return.
-func Main(p *runner.Program, text []byte, limits runner.Limits) {
-	gateway.Main(Target(p, text, limits))
-}
 
 // settings are the values of the target's own flags.
 type settings struct {

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -21,25 +20,18 @@ import (
 	api "go.opentelemetry.io/otel/trace"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// An Exporter sends traces. A nil Exporter sends none.
-type Exporter struct {
+// An exporter implements [gateway.Exporter].
+type exporter struct {
 	provider *trace.TracerProvider
 	tracer   api.Tracer
 }
 
-// New returns an exporter for a program, or nil if the environment names no collector. OTEL_TRACES_EXPORTER=otlp means the collector at
-// its default address on this machine.
-func New(program, target string) (*Exporter, error) {
-	named := os.Getenv("OTEL_EXPORTER_OTLP_ENDPOINT") != "" || os.Getenv("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT") != ""
-	switch to := os.Getenv("OTEL_TRACES_EXPORTER"); {
-	case os.Getenv("OTEL_SDK_DISABLED") == "true" || to == "none" || to == "" && !named:
-		return nil, nil
-	case to != "" && to != "otlp":
-		return nil, fmt.Errorf("OTEL_TRACES_EXPORTER: want otlp or none, got %q", to)
-	}
+// New returns an exporter for a program that runs on a target. It is the value for [gateway.Target.Traces].
+func New(program, target string) (gateway.Exporter, error) {
 	ctx := context.Background()
 	client, err := otlptracehttp.New(ctx)
 	if err != nil {
@@ -52,14 +44,11 @@ func New(program, target string) (*Exporter, error) {
 		return nil, fmt.Errorf("OTEL_RESOURCE_ATTRIBUTES: %w", err)
 	}
 	provider := trace.NewTracerProvider(trace.WithBatcher(client), trace.WithResource(about))
-	return &Exporter{provider, provider.Tracer("github.com/stateful-entities/sfc")}, nil
+	return &exporter{provider, provider.Tracer("github.com/stateful-entities/sfc")}, nil
 }
 
 // Close sends the traces that have not been sent yet.
-func (x *Exporter) Close() error {
-	if x == nil {
-		return nil
-	}
+func (x *exporter) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	if err := x.provider.Shutdown(ctx); err != nil {
@@ -68,70 +57,53 @@ func (x *Exporter) Close() error {
 	return nil
 }
 
-// A Request is a request whose trace may be exported. If it is nil, the request is not sampled.
-type Request struct {
-	exporter *Exporter
-	ctx      context.Context // of the span
-	span     api.Span
-}
-
-// Begin returns the trace of a request that has just arrived. If the client sends the header traceparent (W3C Trace Context), the trace
-// continues the client's one. name is the requested function.
-func (x *Exporter) Begin(r *http.Request, name string) *Request {
-	if x == nil {
-		return nil
-	}
+// Begin begins the trace of a request. If the client sends the header traceparent (W3C Trace Context), the trace continues the client's one.
+func (x *exporter) Begin(r *http.Request, name string) func(*gateway.Request, gateway.Response, time.Time) {
 	ctx := propagation.TraceContext{}.Extract(r.Context(), propagation.HeaderCarrier(r.Header))
 	ctx, span := x.tracer.Start(ctx, name, api.WithSpanKind(api.SpanKindServer))
 	if !span.IsRecording() {
 		return nil
 	}
-	return &Request{x, ctx, span}
+	return (&request{x, ctx, span}).end
 }
 
-// An End is how a request ended.
-type End struct {
-	ID, Entity string
-	Err        *sfc.Error
-	Trace      *runner.Trace // what the request did; nil if that is not known
-	Committed  bool          // whether the request has changed entities
-	Answered   time.Time     // when the response arrived from the executor
+// A request is a request whose trace is exported.
+type request struct {
+	exporter *exporter
+	ctx      context.Context // of the span
+	span     api.Span
 }
 
-// End ends the trace. It contains a span for the request, with one for what the program did, in which each call to an entity has its own, and
+// end ends the trace. It contains a span for the request, with one for what the program did, in which each call to an entity has its own, and
 // one for the commit.
-func (r *Request) End(e End) {
-	if r == nil {
-		return
+func (r *request) end(req *gateway.Request, resp gateway.Response, answered time.Time) {
+	r.span.SetAttributes(attribute.String("sfc.request", resp.ID))
+	if entity := req.Entity(); entity != "" {
+		r.span.SetAttributes(attribute.String("sfc.entity", entity))
 	}
-	r.span.SetAttributes(attribute.String("sfc.request", e.ID))
-	if e.Entity != "" {
-		r.span.SetAttributes(attribute.String("sfc.entity", e.Entity))
+	if resp.Err != nil {
+		r.span.SetAttributes(attribute.String("error.type", resp.Err.Code))
+		r.span.SetStatus(codes.Error, short(resp.Err.Message))
 	}
-	if e.Err != nil {
-		r.span.SetAttributes(attribute.String("error.type", e.Err.Code))
-		r.span.SetStatus(codes.Error, short(e.Err.Message))
-	}
-	if e.Trace != nil && len(e.Trace.Spans) > 0 {
-		r.calls(e)
-		if e.Committed {
-			r.add(r.ctx, runner.Span{Name: "commit", Start: e.Trace.Spans[0].End, End: max(e.Trace.Spans[0].End, e.Answered.UnixNano())}, nil)
+	if t := resp.Trace; t != nil && len(t.Spans) > 0 {
+		r.calls(t, resp.Err)
+		if len(resp.Changed) > 0 {
+			r.add(r.ctx, runner.Span{Name: "commit", Start: t.Spans[0].End, End: max(t.Spans[0].End, answered.UnixNano())}, nil)
 		}
 	}
 	r.span.End()
 }
 
-// calls adds a span for each one of the trace.
-func (r *Request) calls(e End) {
-	t := e.Trace
+// calls adds a span for each one of the trace. failure is the error of the request, or nil.
+func (r *request) calls(t *runner.Trace, failure *sfc.Error) {
 	within := make([]context.Context, len(t.Spans))
 	for i, s := range t.Spans {
 		parent := r.ctx
 		if s.Parent >= 0 {
 			parent = within[s.Parent]
 		}
-		s.Failed = s.Failed || i == 0 && e.Err != nil
-		err := e.Err
+		s.Failed = s.Failed || i == 0 && failure != nil
+		err := failure
 		if s.Parent >= 0 && !t.Spans[s.Parent].Failed { // the caller has recovered
 			err = nil
 		}
@@ -143,7 +115,7 @@ func (r *Request) calls(e End) {
 }
 
 // add adds a span that has ended, and returns the context for the spans in it. err is the error that ended it, if that is known.
-func (r *Request) add(parent context.Context, s runner.Span, err *sfc.Error) context.Context {
+func (r *request) add(parent context.Context, s runner.Span, err *sfc.Error) context.Context {
 	ctx, span := r.exporter.tracer.Start(parent, s.Name, api.WithTimestamp(time.Unix(0, s.Start)))
 	if s.Key != "" {
 		span.SetAttributes(attribute.String("sfc.entity", s.Type+"/"+s.Key))

@@ -31,12 +31,6 @@ const Waiting = 1024
 // maxKept is how long the arguments and results of all records may be together, in bytes.
 const maxKept = 256 << 20
 
-// Main runs the server of a generated program and does not return. text is the program's IR as JSON; limits apply to
-// each request.
-func Main(p *runner.Program, text []byte, limits runner.Limits) {
-	gateway.Main(Target(p, text, limits))
-}
-
 // Target returns the description of a program on the target local.
 func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target {
 	var chaos bool

@@ -1,7 +1,7 @@
 // This file opens and closes an engine, and stops it when the disk fails.
 
 // Package engine is the transactional storage engine and executor of the target native. Generated programs call
-// [Main]; Go programs that embed an engine call [Open].
+// [Target]; Go programs that embed an engine call [Open].
 //
 // One goroutine, the executor, runs requests one after another on decoded entities in memory (executor.go, store.go).
 // Each request is a transaction, and no two overlap: the order of execution is a serial order, so strict

@@ -12,12 +12,6 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// Main runs the server of a generated program and does not return. text is the program's IR as JSON; limits apply to
-// each request.
-func Main(p *runner.Program, text []byte, limits runner.Limits) {
-	gateway.Main(Target(p, text, limits))
-}
-
 // Target returns the description of a program on the target native. If the engine fails, the process exits. Clients
 // then do not know the outcome of their pending requests. When the program runs again, they can repeat these requests
 // with the same ids.

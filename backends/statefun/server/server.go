@@ -1,6 +1,6 @@
 // This file defines the target's flags and the entry point of generated programs.
 
-// Package server is the runtime of the target statefun. A generated program calls [Main]. It consists of a gateway, the
+// Package server is the runtime of the target statefun. A generated program serves its [Target]. It consists of a gateway, the
 // function server and an engine, which run in one process or in separate ones.
 package server
 
@@ -15,12 +15,6 @@ import (
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/runner"
 )
-
-// Main runs a generated program. text is the program's IR as JSON, and limits apply to each request. Main does not
-// return.
-func Main(p *runner.Program, text []byte, limits runner.Limits) {
-	gateway.Main(Target(p, text, limits))
-}
 
 // settings are the values of the target's own flags.
 type settings struct {

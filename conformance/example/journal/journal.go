@@ -26,14 +26,8 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// Main runs the server of a program and does not return. text is the program's IR as JSON; limits apply to each
-// request.
-func Main(p *runner.Program, text []byte, limits runner.Limits) {
-	gateway.Main(Target(p, text, limits))
-}
-
-// Target describes a program to package gateway, which implements the command line, HTTP and JSON. The parameters are
-// those of [Main].
+// Target describes a program to package gateway, which implements the command line, HTTP and JSON. text is the program's IR as
+// JSON, and limits apply to each request.
 func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target {
 	var queue int
 	return gateway.Target{
