@@ -39,7 +39,7 @@ import (
 //	refused SF1308     the compiler refuses it
 //	fails              anything else; a comment says why
 //
-// A comment begins with #. The flag -update-expected writes the file anew, and keeps the comments.
+// A comment begins with #. If its first word is long, the program is in no sample. The flag -update-expected writes the file anew, and keeps the comments.
 const corpusFile = "corpus.txt"
 
 // A corpusProgram is a program in one file that has one thread and uses nothing of the machine.
@@ -58,15 +58,16 @@ func (p corpusProgram) name() string {
 func TestCorpus(t *testing.T) {
 	sample.NotForRaces(t, "the programs are other processes")
 	all := corpus(t)
+	expected, comments := readCorpusFile(t)
 	var programs []corpusProgram
 	if *someCases != "" {
 		some := regexp.MustCompile(*someCases)
 		programs = slices.DeleteFunc(slices.Clone(all), func(p corpusProgram) bool { return !some.MatchString(p.path) })
 	} else {
-		programs = sample.Of(t, all, 15)
+		long := func(p corpusProgram) bool { return !sample.All() && strings.HasPrefix(comments[p.path], " # long") }
+		programs = sample.Of(t, slices.DeleteFunc(slices.Clone(all), long), 15)
 	}
 	plain, paused := runCorpus(t, programs, false), runCorpus(t, programs, true)
-	expected, comments := readCorpusFile(t)
 	for i, p := range programs {
 		got := plain[i] + ", " + paused[i]
 		if want := expected[p.path]; got != want && !*updateExpected {
@@ -184,10 +185,16 @@ func runCorpus(t *testing.T, programs []corpusProgram, pauses bool) []string {
 		}
 	}
 	g := buildGenerated(t, variants, module.BuildQuickly)
-	process := startProcess(t, g.path)
-	var all []string
-	for i, p := range programs {
-		err := failed[i]
+	idle := make(chan *process, 2)
+	for range cap(idle) {
+		p := startProcess(t, g.path)
+		p.patience = 15 * time.Minute // some programs make hundreds of millions of calls
+		idle <- p
+	}
+	all := make([]string, len(programs))
+	twoAtOnce(len(programs), func(i int) {
+		p, process, err := programs[i], <-idle, failed[i]
+		defer func() { idle <- process }()
 		if err == nil && g.failed[p.name()] != "" {
 			err = errors.New(g.failed[p.name()])
 		}
@@ -203,8 +210,8 @@ func runCorpus(t *testing.T, programs []corpusProgram, pauses bool) []string {
 			}
 			t.Logf("%s, pauses %v: %v", p.path, pauses, err)
 		}
-		all = append(all, verdict)
-	}
+		all[i] = verdict
+	})
 	return all
 }
 
@@ -249,15 +256,18 @@ func (s *serialImporter) Import(path string) (*types.Package, error) {
 // refusal matches the code of a refusal.
 var refusal = regexp.MustCompile(`SF1\d\d\d`)
 
+// chaosBytes is how much of a program's frames is encoded at most. Without this limit, a program with millions of calls would take hours.
+const chaosBytes = 64 << 20
+
 // runMain runs the method Main of a program. It returns an error unless the program prints what it should.
 func runMain(t *testing.T, programs *process, p corpusProgram, pauses bool) error {
 	requests := []driver.Request{
-		{Op: "start", Driver: "direct", Limits: runner.Limits{Steps: 1 << 40, Depth: 1 << 20, Bytes: 1 << 40, State: 1 << 30}},
+		{Op: "start", Driver: "direct", Limits: runner.Limits{Steps: 1 << 40, Depth: 1 << 20, Bytes: 1 << 40, State: 1 << 30, Invocations: 1 << 40, Message: 1 << 30}},
 		{Op: "call", Function: "NewProgram", Args: []json.RawMessage{json.RawMessage(`"main"`)}},
 		{Op: "call", Function: "Program.Main", Key: "main"},
 	}
 	if pauses {
-		requests[0].Driver, requests[0].Limits.Invocations, requests[0].Limits.Message = "chaos", 30_000, 1<<30 // each of them encodes all frames
+		requests[0].Driver, requests[0].ChaosBytes = "chaos", chaosBytes
 		requests = slices.Insert(requests, 1, driver.Request{Op: "call", Function: "NewPause", Args: []json.RawMessage{json.RawMessage(`"pause"`)}})
 	}
 	var a answer

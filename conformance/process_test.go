@@ -5,6 +5,7 @@ package conformance_test
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -39,6 +40,8 @@ type parameter struct {
 // A process is a running executable. If it exits, or is killed because it does not answer, the next request starts it
 // again, so that one faulty program does not hide the results of the others.
 type process struct {
+	patience time.Duration // replaces the constant, unless it is 0
+
 	path string
 	cmd  *exec.Cmd // nil if it is not running
 	in   io.WriteCloser
@@ -94,7 +97,7 @@ func (p *process) try(t testing.TB, l line) (answer, error) {
 		require.NoError(t, p.start())
 	}
 	running := p.cmd.Process
-	late := time.AfterFunc(patience, func() { _ = running.Kill() })
+	late := time.AfterFunc(cmp.Or(p.patience, patience), func() { _ = running.Kill() })
 	defer late.Stop()
 	text, err := json.Marshal(l)
 	require.NoError(t, err)

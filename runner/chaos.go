@@ -17,6 +17,9 @@ func (t *Thread) shake() {
 	for _, c := range t.entities.order {
 		t.shakeAt(c)
 	}
+	if t.unshaken < 0 {
+		t.mode = directly
+	}
 }
 
 func (t *Thread) shakeAt(c *entry) {
@@ -34,6 +37,7 @@ func (t *Thread) shakeAt(c *entry) {
 		committed = c.obj.state
 	}
 	b, err := t.prog.encodeRecord(&t.enc, r)
+	t.unshaken -= int64(len(b))
 	if err == nil {
 		r, err = t.prog.decodeRecord(b, c)
 	}

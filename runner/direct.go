@@ -2,7 +2,11 @@
 
 package runner
 
-import "io"
+import (
+	"cmp"
+	"io"
+	"math"
+)
 
 // A Call describes a request: the function, its arguments, and the entity if the function is a method.
 type Call struct {
@@ -18,6 +22,8 @@ type Call struct {
 	Trace  *Trace // receives the trace of the request; nil: none
 	// NilReference is set if Func is a method that a process calls on a nil reference. It then has a nil receiver, as in Go.
 	NilReference bool
+	// ChaosBytes is the number of bytes after whose encoding [Chaos] goes on like [Direct]. 0 means that it never does.
+	ChaosBytes int64
 
 	within *Thread       // the process that makes the request, if arguments and results belong to its memory; they are not copied then
 	do     func(*Thread) // what a process does in place of a call; nil: run Frame
@@ -38,7 +44,7 @@ func runDirect(p *Program, w Store, l Limits, c Call, m mode) Outcome {
 	t := threads.Get().(*Thread)
 	t.begin(l, &c, m)
 	t.entities.store = w
-	t.trace = c.Trace
+	t.trace, t.unshaken = c.Trace, cmp.Or(c.ChaosBytes, math.MaxInt64)
 	if c.within != nil {
 		t.handed = c.within.handed
 	}

@@ -29,6 +29,7 @@ type Thread struct {
 	mode     mode
 	process  *waitingProcess // inProcess
 	watch    watched         // Chaos: the state that the next Step must not write
+	unshaken int64           // Chaos: bytes that it may still encode
 	stack    []slot
 	base     int // depth below the bottom frame: in mode byMessage, that of its callers
 	entities entities

@@ -10,7 +10,7 @@
 //	sfc-backend-NAME lower        with a request on standard input:
 //	← {"protocol": "sfc-backend/v1", "program": {the IR, verified and complete}, "tool": "sfc v1.2.3",
 //	   "limits": {"steps": …, "depth": …, "bytes": …, "invocations": …, "entities": …, "state": …, "message": …},
-//	   "options": {those of sfc.yaml}, "module": "sfc.bundle", "goMod": …, "goSum": …, "library": ""}
+//	   "options": {those of sfc.yaml}, "module": "sfc.bundle", "goMod": …, "goSum": …, "library": "", "traces": true}
 //	→ {"protocol": "sfc-backend/v1", "files": {"main.go": "package main…"}, "binary": {"logo.png": base64}}
 //	→ {"protocol": "sfc-backend/v1", "problems": [{"message": …, "file": …, "line": 0, "col": 0, "help": […]}]}
 //

@@ -23,16 +23,17 @@ import (
 
 // A Request is one line of input.
 type Request struct {
-	Op       string            `json:"op"` // call, advance, states, or start (create an empty world for the program)
-	Program  string            `json:"program"`
-	Driver   string            `json:"driver"` // for start: direct, chaos or messages
-	Seed     uint64            `json:"seed"`   // for start: determines the order of messages
-	Limits   runner.Limits     `json:"limits"` // for start: zero fields mean the defaults
-	Function string            `json:"function"`
-	Key      string            `json:"key"`
-	Args     []json.RawMessage `json:"args"`
-	ID       string            `json:"id"`
-	Time     time.Time         `json:"time"` // for advance: what the clock shows from now on
+	Op         string            `json:"op"` // call, advance, states, or start (create an empty world for the program)
+	Program    string            `json:"program"`
+	Driver     string            `json:"driver"`     // for start: direct, chaos or messages
+	Seed       uint64            `json:"seed"`       // for start: determines the order of messages
+	Limits     runner.Limits     `json:"limits"`     // for start: zero fields mean the defaults
+	ChaosBytes int64             `json:"chaosBytes"` // for start: as in runner.Call
+	Function   string            `json:"function"`
+	Key        string            `json:"key"`
+	Args       []json.RawMessage `json:"args"`
+	ID         string            `json:"id"`
+	Time       time.Time         `json:"time"` // for advance: what the clock shows from now on
 }
 
 // An Answer is one line of output. If no field is set, the request succeeded without results.
@@ -147,7 +148,10 @@ func start(r Request, program func() *runner.Program) (*world, error) {
 	case "direct":
 		w.run = func(l runner.Limits, c runner.Call) runner.Outcome { return runner.Direct(p, m, l, c) }
 	case "chaos":
-		w.run = func(l runner.Limits, c runner.Call) runner.Outcome { return runner.Chaos(p, m, l, c) }
+		w.run = func(l runner.Limits, c runner.Call) runner.Outcome {
+			c.ChaosBytes = r.ChaosBytes
+			return runner.Chaos(p, m, l, c)
+		}
 	case "messages":
 		s := runner.NewMessages(p, r.Seed)
 		w.store, w.run = s, s.Run
