@@ -23,8 +23,8 @@ var counting = map[string]string{
 	`runner\.SameText\(t, ([^,]*),`:          `($1 ==`,
 }
 
-// BenchmarkGeneratedCode measures the functions of package speed in turns as plain Go and as generated code, and reports the ratio of the
-// medians. The metric uncounted is the same ratio for generated code that counts neither steps nor memory. For calls to another entity, it reports
+// BenchmarkGeneratedCode measures the functions of package speed in turns as plain Go and as generated code, and reports the median of the
+// ratios. The metric uncounted is the same ratio for generated code that counts neither steps nor memory. For calls to another entity, it reports
 // the time of one.
 func BenchmarkGeneratedCode(b *testing.B) {
 	r, err := frontend.Compile(frontend.Options{Dir: "speed"})
@@ -82,7 +82,7 @@ import (
 	uncounted "generated/uncounted"
 )
 
-const rounds = 21
+const rounds = 101
 
 type row struct {
 	Name             string
@@ -131,18 +131,17 @@ func main() {
 		if want, got := x.plain(x.n), run(x.name, args); got != want {
 			panic(fmt.Sprintf("%s returns %d, plain Go %d", x.name, got, want))
 		}
-		var a, b, c []time.Duration
+		var with, without []float64
 		for range rounds {
-			a = append(a, took(func() { x.plain(x.n) }))
-			b = append(b, took(func() { run(x.name, args) }))
-			c = append(c, took(func() { runUncounted(x.name, args) }))
+			counted, base := took(func() { run(x.name, args) }), took(func() { x.plain(x.n) })
+			with, without = append(with, counted/base), append(without, took(func() { runUncounted(x.name, args) })/base)
 		}
-		rows = append(rows, row{Name: x.name, Ratio: median(b) / median(a), Uncounted: median(c) / median(a)})
+		rows = append(rows, row{Name: x.name, Ratio: median(with), Uncounted: median(without)})
 	}
 	run("NewCounter", "[\"c\"]")
 	const calls = 1_000_000
 	for _, name := range []string{"Calls", "SuspendingCalls"} {
-		var all []time.Duration
+		var all []float64
 		for range rounds {
 			all = append(all, took(func() { run(name, fmt.Sprintf("[\"c\", %d]", calls)) }))
 		}
@@ -151,15 +150,15 @@ func main() {
 	_ = json.NewEncoder(os.Stdout).Encode(rows)
 }
 
-func took(do func()) time.Duration {
+// took returns the time that a function takes, in nanoseconds.
+func took(do func()) float64 {
 	begin := time.Now()
 	do()
-	return time.Since(begin)
+	return float64(time.Since(begin))
 }
 
-// median returns the median in nanoseconds.
-func median(all []time.Duration) float64 {
+func median(all []float64) float64 {
 	slices.Sort(all)
-	return float64(all[len(all)/2])
+	return all[len(all)/2]
 }
 `

@@ -173,6 +173,36 @@ func (g *gen) toHost(t *ir.Type, expr string) string {
 	return fmt.Sprintf("%s(t, %s)", ft.toGo, expr)
 }
 
+// literalBefore returns the func literal that arg, an argument of a library call, is known to be, or nil. This is so if the literal is made
+// right before the call. It also returns nil if the literal takes or returns functions, which would need conversions of their own.
+func (w *body) literalBefore(call *ir.CallExtern, arg ir.Expr) *fun {
+	name, isName := arg.(*ir.Name)
+	at := slices.Index(w.block.Do, ir.Instr(call))
+	if !isName || at < 1 {
+		return nil
+	}
+	made, ok := w.block.Do[at-1].(*ir.Closure)
+	if !ok || made.Into != name.Name || w.typeOf(w.fn, arg).Kind != ir.FuncKind {
+		return nil
+	}
+	literal, extern := w.funcs[made.Func], w.p.Extern(call.Extern)
+	t := ir.FuncType(literal.f)
+	isFunc := func(t *ir.Type) bool { return w.underlying(t).Kind == ir.FuncKind }
+	if !slices.ContainsFunc(extern.Params, t.Equal) || slices.ContainsFunc(slices.Concat(t.Params, t.Results), isFunc) {
+		return nil
+	}
+	return literal
+}
+
+// literalToHost is like toHost for a value that is known to be a certain func literal. The Go compiler can inline the literal's body then,
+// which makes sorting a tenth faster.
+func (w *body) literalToHost(literal *fun, expr string) string {
+	t := ir.FuncType(literal.f)
+	call := fmt.Sprintf("l.Call(%s)", strings.Join(append([]string{"t"}, argNames(t)...), ", "))
+	return fmt.Sprintf("func(l *%[1]s) %s { return func%s { %s } }(%s.(*%[1]s))",
+		literal.clo(), w.hostType(w.out, t), w.signature(w.out, t, true, w.hostType), returning(t, call), expr)
+}
+
 // fromHost returns the text that converts expr, a value from the standard library, to type t. Only a Go func needs a
 // conversion: it becomes a func value. If the Go func is nil, the func value is not nil, but panics when it is called.
 func (g *gen) fromHost(t *ir.Type, expr string) string {

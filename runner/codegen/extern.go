@@ -92,7 +92,9 @@ func (w *body) externCall(in *ir.CallExtern, x *ir.Extern, args []string, steps,
 	hosted := make([]string, len(args))
 	for i, a := range args {
 		hosted[i] = a
-		if i < len(x.Params) {
+		if literal := w.literalBefore(in, in.Args[i]); literal != nil {
+			hosted[i] = w.literalToHost(literal, a)
+		} else if i < len(x.Params) {
 			hosted[i] = w.toHost(x.Params[i], a)
 		}
 	}
