@@ -25,6 +25,7 @@ func TestStoredValuesKeepTheirTypes(t *testing.T) {
 		generic = "func g[X any]() any { type T struct{ N int }; return T{} }\nfunc NewS() *S { return &S{`s`, g[int]()} }\n"
 		wider   = "func A() any { return struct{ N, Y int }{} }\n"
 		twin    = "func A() any { type T struct{ N int }; return T{} }\n"
+		block   = "{ type T struct{ N int }; _ = any(T{}) }; "
 		marshal = "func J() { json.Marshal(struct{ J int }{}) }\n"
 	)
 	cases := []struct {
@@ -36,6 +37,8 @@ func TestStoredValuesKeepTheirTypes(t *testing.T) {
 		{"local type added", local, twin + local, false},
 		{"local types change places", local + twin, twin + local, false},
 		{"local type is hidden by another", local, strings.Replace(local, "{ type", "{ { type T struct{ Y int }; _ = any(T{}) }; type", 1), true},
+		{"equal local type in the same function", local, strings.Replace(local, "{ type", "{ "+block+"type", 1), true},
+		{"third equal local type", strings.Replace(local, "{ type", "{ "+block+"type", 1), strings.Replace(local, "{ type", "{ "+block+block+"type", 1), true},
 		{"declared type of the same name", local, "type T struct{ N int }\nfunc A() any { return T{} }\n" + local, false},
 		{"another instance", generic, "func A() any { return g[bool]() }\n" + generic, false},
 		{"new field of a local type", local, strings.NewReplacer("N int", "N, Y int", "{7}", "{}").Replace(local), false},
@@ -62,14 +65,14 @@ func TestStoredValuesKeepTheirTypes(t *testing.T) {
 
 // TestPackagesOfOneName checks that an edit is refused after which a stored name would mean a type of another package.
 func TestPackagesOfOneName(t *testing.T) {
-	const entity = "\n//sfc:entity\ntype S struct { k string; x any }\nfunc (s *S) Key() string { return s.k }\nfunc NewS() *S { return &S{`s`, b.T{}} }\n"
+	const entity = "\n//sfc:entity\ntype S struct { k string; x any }\nfunc (s *S) Key() string { return s.k }\nfunc NewS() *S { return &S{`s`, struct{ T b.T }{}} }\n"
 	m := newTestModule(t, map[string]string{
 		"a/m/m.go": "package m\ntype T struct{ N int }\n",
 		"b/m/m.go": "package m\ntype T struct{ N int }\n",
 		"old/p.go": "package p\nimport b `example.com/app/b/m`" + entity,
-		"new/p.go": "package p\nimport (a `example.com/app/a/m`; b `example.com/app/b/m`)" + entity + "func A() any { return a.T{} }\n",
+		"new/p.go": "package p\nimport (a `example.com/app/a/m`; b `example.com/app/b/m`)" + entity + "func A() any { return struct{ T a.T }{} }\n",
 	})
-	require.Contains(t, fmt.Sprint(ir.Diff(m.program(t, "old"), m.program(t, "new"))), "type m.T behind an interface in state: is gone")
+	require.Contains(t, fmt.Sprint(ir.Diff(m.program(t, "old"), m.program(t, "new"))), "type struct{T m.T} behind an interface in state: could be taken for another type")
 }
 
 // program compiles the package in a folder of the module, which must be accepted. All such programs have the same id.

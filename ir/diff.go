@@ -237,24 +237,42 @@ func lentBoxes(p *Program, f *Func) map[*Box]bool {
 	return lent
 }
 
-// lost reports whether the new program lacks a declared type that is part of t. It also does if the name now means a type of another package,
-// because the program has two packages of the same name.
+// lost reports whether the new program lacks a declared type that the text of t names.
 func (d *differ) lost(t *Type) bool {
 	if t == nil {
 		return false
 	}
-	if t.Kind != NamedKind {
-		return d.lost(t.Key) || d.lost(t.Elem)
-	}
+	return t.Kind == NamedKind && d.new.Type(t.Name) == nil || d.lost(t.Key) || d.lost(t.Elem)
+}
+
+// ambiguous reports whether the name of a declared type may mean another type in the new program. The frontend numbers what it cannot
+// tell apart otherwise: packages of the same name, as in money2.Amount, and equal local types of one function, as in T@5c1e09a2$1.
+func (d *differ) ambiguous(t *Type) bool {
 	old, now := d.old.Type(t.Name), d.new.Type(t.Name)
-	return now == nil || old != nil && old.Package != now.Package &&
-		slices.ContainsFunc(d.new.Types, func(other *TypeDef) bool { return other.Package == old.Package })
+	if t.Kind != NamedKind || old == nil || now == nil {
+		return false
+	}
+	if old.Package != now.Package {
+		return slices.ContainsFunc(d.new.Types, func(other *TypeDef) bool { return other.Package == old.Package })
+	}
+	first, _, _ := strings.Cut(t.Name, "$")
+	for i := 1; strings.Contains(first, "@"); i++ {
+		twin := fmt.Sprintf("%s$%d", first, i)
+		if before, after := d.old.Type(twin), d.new.Type(twin); before == nil || after == nil {
+			return before != after
+		}
+	}
+	return false
 }
 
 // dynamic compares the old and the new version of a type whose values may be stored in an interface.
 func (d *differ) dynamic(t *Type) {
 	if d.lost(t) {
 		d.note(true, "is gone")
+		return
+	}
+	if part := FindType(d.old, t, true, d.ambiguous); part != nil {
+		d.note(true, "could be taken for another type, because the number of types called %s has changed: give a new type, or its package, another name", Spelled(d.old, part))
 		return
 	}
 	faces := d.interfaces

@@ -64,7 +64,7 @@ func (s *settings) define(fs *flag.FlagSet) {
 	fs.DurationVar(&s.horizon, "horizon", 24*time.Hour, "how long responses are kept")
 }
 
-// Target returns the faulty target for a program.
+// Target returns the faulty target for a program. text is the program's IR as JSON, and limits apply to each request.
 func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target {
 	var s settings
 	var f *Fault

@@ -388,7 +388,7 @@ func instantiate(c *compiler, t *types.Named, targs []types.Type) *types.Named {
 // being lowered.
 type substitution struct {
 	c     *compiler
-	targs []types.Type
+	targs []types.Type // the values of args, in the order of the parameters
 	args  map[*types.TypeParam]types.Type
 	local map[*types.TypeName]*types.Named // the types that the function declares: each instance has its own
 }

@@ -36,7 +36,7 @@ const (
 	accounts = "accounts" // newest states of the accounts
 )
 
-// Target describes the accounts to the gateway. The gateway uses p only to find the methods of accounts and
+// Target describes the accounts to the gateway, which uses p only to find the methods of accounts and
 // their parameters; it never runs the generated code in p.
 func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target {
 	s := &gatewaykafka.Settings{}

@@ -31,7 +31,7 @@ const Waiting = 1024
 // maxKept is how long the arguments and results of all records may be together, in bytes.
 const maxKept = 256 << 20
 
-// Target returns the description of a program on the target local.
+// Target returns the description of a program on the target local. text is the program's IR as JSON, and limits apply to each request.
 func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target {
 	var chaos bool
 	var horizon time.Duration
