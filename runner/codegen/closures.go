@@ -174,7 +174,7 @@ func (g *gen) toHost(t *ir.Type, expr string) string {
 }
 
 // literalBefore returns the func literal that arg, an argument of a library call, is known to be, or nil. This is so if the literal is made
-// right before the call. It also returns nil if the literal takes or returns functions, which would need conversions of their own.
+// right before the call. It also returns nil if the library does not take the literal as a Go func, or if it takes or returns functions itself.
 func (w *body) literalBefore(call *ir.CallExtern, arg ir.Expr) *fun {
 	name, isName := arg.(*ir.Name)
 	at := slices.Index(w.block.Do, ir.Instr(call))
@@ -188,7 +188,7 @@ func (w *body) literalBefore(call *ir.CallExtern, arg ir.Expr) *fun {
 	literal, extern := w.funcs[made.Func], w.p.Extern(call.Extern)
 	t := ir.FuncType(literal.f)
 	isFunc := func(t *ir.Type) bool { return w.underlying(t).Kind == ir.FuncKind }
-	if !slices.ContainsFunc(extern.Params, t.Equal) || slices.ContainsFunc(slices.Concat(t.Params, t.Results), isFunc) {
+	if !slices.ContainsFunc(extern.Params, t.Equal) || isTypeArgument(extern, t) || slices.ContainsFunc(slices.Concat(t.Params, t.Results), isFunc) {
 		return nil
 	}
 	return literal
@@ -197,10 +197,15 @@ func (w *body) literalBefore(call *ir.CallExtern, arg ir.Expr) *fun {
 // literalToHost is like toHost for a value that is known to be a certain func literal. The Go compiler can inline the literal's body then,
 // which makes sorting a tenth faster.
 func (w *body) literalToHost(literal *fun, expr string) string {
-	t := ir.FuncType(literal.f)
+	return w.asGoFunc(ir.FuncType(literal.f), "*"+literal.clo(), expr+".(*"+literal.clo()+")")
+}
+
+// asGoFunc returns the text of a Go func that calls the func value expr, and converts neither arguments nor results. t is the type of expr in the
+// program, and goType the one in generated code.
+func (w *body) asGoFunc(t *ir.Type, goType, expr string) string {
 	call := fmt.Sprintf("l.Call(%s)", strings.Join(append([]string{"t"}, argNames(t)...), ", "))
-	return fmt.Sprintf("func(l *%[1]s) %s { return func%s { %s } }(%s.(*%[1]s))",
-		literal.clo(), w.hostType(w.out, t), w.signature(w.out, t, true, w.hostType), returning(t, call), expr)
+	return fmt.Sprintf("func(l %s) func%s { return func%s { %s } }(%s)",
+		goType, w.signature(w.out, t, false, w.goType), w.signature(w.out, t, true, w.goType), returning(t, call), expr)
 }
 
 // fromHost returns the text that converts expr, a value from the standard library, to type t. Only a Go func needs a

@@ -95,7 +95,7 @@ func (w *body) externCall(in *ir.CallExtern, x *ir.Extern, args []string, steps,
 		if literal := w.literalBefore(in, in.Args[i]); literal != nil {
 			hosted[i] = w.literalToHost(literal, a)
 		} else if i < len(x.Params) {
-			hosted[i] = w.toHost(x.Params[i], a)
+			hosted[i] = w.toGeneric(x, x.Params[i], a)
 		}
 	}
 	if x.Variadic && len(hosted) > 0 {
@@ -116,7 +116,11 @@ func (w *body) externCall(in *ir.CallExtern, x *ir.Extern, args []string, steps,
 	for i, r := range x.Results {
 		v := w.temp()
 		temps = append(temps, v)
-		carry = append(carry, w.fromHost(r, v))
+		if isTypeArgument(x, r) { // see toGeneric
+			carry = append(carry, v)
+		} else {
+			carry = append(carry, w.fromHost(r, v))
+		}
 		left = append(left, "_")
 		if i < len(in.Into) {
 			left[i] = w.target(in.Into[i])
@@ -126,6 +130,28 @@ func (w *body) externCall(in *ir.CallExtern, x *ir.Extern, args []string, steps,
 	w.charge(in.At, "t.Spend", steps.ofResult(temps[0], args))
 	w.charge(in.At, "t.Charge", bytes.ofResult(temps[0], args))
 	w.stmt(in.At, strings.Join(left, ", ")+" = "+strings.Join(carry, ", "), "}")
+}
+
+// toGeneric is like toHost for an argument of x. If x is generic, and a type argument is a func type, x takes values of this type as they are. It
+// also passes them to its callbacks as they are.
+func (w *body) toGeneric(x *ir.Extern, t *ir.Type, expr string) string {
+	opaque := func(part *ir.Type) bool { return w.underlying(part).Kind == ir.FuncKind && isTypeArgument(x, part) }
+	switch {
+	case opaque(t):
+		return expr
+	case t.Kind == ir.FuncKind && slices.ContainsFunc(slices.Concat(t.Params, t.Results), opaque):
+		return w.asGoFunc(t, w.fnType(t).id, expr)
+	}
+	return w.toHost(t, expr)
+}
+
+// isTypeArgument reports whether t is one of the type arguments of x.
+func isTypeArgument(x *ir.Extern, t *ir.Type) (is bool) {
+	ir.Instance(x.Name, "", func(argument *ir.Type) string {
+		is = is || argument.Equal(t)
+		return ""
+	})
+	return is
 }
 
 // hostCall returns the text of a call to the library function or method x, or to the function that replaces x in package

@@ -145,6 +145,9 @@ func (g *gen) shownArgument(t *ir.Type) string {
 		return "*" + g.shownArgument(ir.NamedType(t.Name))
 	case ir.NamedKind:
 		d := g.p.Type(t.Name)
+		if d.Alias {
+			return g.shownLiteral(d, nil)
+		}
 		return g.shownPath(d) + "." + g.shownName(d)
 	}
 	return ""
