@@ -17,7 +17,7 @@ import (
 // else that the edit is refused.
 func TestStoredValuesKeepTheirTypes(t *testing.T) {
 	const (
-		entity = "package p\nimport `encoding/json`\ntype _ json.Number\n" +
+		entity = "package p\nimport (`encoding/json`; `fmt`; `sort`)\ntype _ json.Number; type _ fmt.Stringer; type _ sort.IntSlice\n" +
 			"//sfc:entity\ntype S struct { k string; x any }\nfunc (s *S) Key() string { return s.k }\n"
 		unnamed = "func NewS() *S { return &S{`s`, struct{ N int }{7}} }\n"
 		inMap   = "func NewS() *S { return &S{`s`, map[int]struct{ N int }{}} }\n"
@@ -26,8 +26,13 @@ func TestStoredValuesKeepTheirTypes(t *testing.T) {
 		wider   = "func A() any { return struct{ N, Y int }{} }\n"
 		twin    = "func A() any { type T struct{ N int }; return T{} }\n"
 		block   = "{ type T struct{ N int }; _ = any(T{}) }; "
+		lends   = "type row struct{}\nfunc L(n int) string { sort.Slice([]row{}, func(i, j int) bool { return i < j }); return fmt.Sprint(struct{ A int }{}) }\n"
 		marshal = "func J() { json.Marshal(struct{ J int }{}) }\n"
 	)
+	twins := func(first, second string) string {
+		const block = "{ type T int; if n == N { return &S{`s`, T(5)} } }; "
+		return "func NewS(n int) *S { " + strings.Replace(block, "N", first, 1) + strings.Replace(block, "N", second, 1) + "return nil }\n"
+	}
 	cases := []struct {
 		name, old, new string
 		refused        bool
@@ -39,6 +44,9 @@ func TestStoredValuesKeepTheirTypes(t *testing.T) {
 		{"local type is hidden by another", local, strings.Replace(local, "{ type", "{ { type T struct{ Y int }; _ = any(T{}) }; type", 1), true},
 		{"equal local type in the same function", local, strings.Replace(local, "{ type", "{ "+block+"type", 1), true},
 		{"third equal local type", strings.Replace(local, "{ type", "{ "+block+"type", 1), strings.Replace(local, "{ type", "{ "+block+block+"type", 1), true},
+		{"equal local types change places", twins("1", "2"), twins("2", "1"), true},
+		{"edit beside equal local types", twins("1", "2"), wider + twins("1", "2"), false},
+		{"types for the library alone", unnamed + lends, unnamed + strings.NewReplacer("row", "line", "A int", "A, B int").Replace(lends), false},
 		{"declared type of the same name", local, "type T struct{ N int }\nfunc A() any { return T{} }\n" + local, false},
 		{"another instance", generic, "func A() any { return g[bool]() }\n" + generic, false},
 		{"new field of a local type", local, strings.NewReplacer("N int", "N, Y int", "{7}", "{}").Replace(local), false},
@@ -65,14 +73,14 @@ func TestStoredValuesKeepTheirTypes(t *testing.T) {
 
 // TestPackagesOfOneName checks that an edit is refused after which a stored name would mean a type of another package.
 func TestPackagesOfOneName(t *testing.T) {
-	const entity = "\n//sfc:entity\ntype S struct { k string; x any }\nfunc (s *S) Key() string { return s.k }\nfunc NewS() *S { return &S{`s`, struct{ T b.T }{}} }\n"
+	const entity = "\n//sfc:entity\ntype S struct { k string; x any }\nfunc (s *S) Key() string { return s.k }\nfunc NewS() *S { return &S{`s`, Tag[b.T]{}} }\ntype Tag[X any] struct{}\n"
 	m := newTestModule(t, map[string]string{
 		"a/m/m.go": "package m\ntype T struct{ N int }\n",
 		"b/m/m.go": "package m\ntype T struct{ N int }\n",
 		"old/p.go": "package p\nimport b `example.com/app/b/m`" + entity,
-		"new/p.go": "package p\nimport (a `example.com/app/a/m`; b `example.com/app/b/m`)" + entity + "func A() any { return struct{ T a.T }{} }\n",
+		"new/p.go": "package p\nimport (a `example.com/app/a/m`; b `example.com/app/b/m`)" + entity + "func A() any { return Tag[a.T]{} }\n",
 	})
-	require.Contains(t, fmt.Sprint(ir.Diff(m.program(t, "old"), m.program(t, "new"))), "type struct{T m.T} behind an interface in state: could be taken for another type")
+	require.Contains(t, fmt.Sprint(ir.Diff(m.program(t, "old"), m.program(t, "new"))), "type Tag[m.T] behind an interface in state: could be taken for another type")
 }
 
 // program compiles the package in a folder of the module, which must be accepted. All such programs have the same id.

@@ -15,6 +15,8 @@ type Change struct {
 	What       string `json:"what"`
 	Compatible bool   `json:"compatible"` // old states can be read, and requests are answered as before
 	Clients    bool   `json:"-"`          // it affects clients, and not stored states
+	// Stored is the text of a type, if the change matters only where a value of this type is stored in an interface. Otherwise it is empty.
+	Stored string `json:"-"`
 }
 
 // String returns "where: what".
@@ -79,6 +81,7 @@ type differ struct {
 	old, new   *Program
 	where      []string // path to the current place
 	clients    bool     // sets Change.Clients
+	stored     string   // sets Change.Stored
 	changes    []Change
 	interfaces [][2]*Type              // interface types that occur in states: the old and the new one
 	seen       map[string]bool         // pairs of declared types that have been compared, or are being compared
@@ -125,7 +128,7 @@ func (d *differ) at(where string, compare func()) {
 }
 
 func (d *differ) note(breaking bool, format string, args ...any) {
-	d.changes = append(d.changes, Change{strings.Join(d.where, ", "), fmt.Sprintf(format, args...), !breaking, d.clients})
+	d.changes = append(d.changes, Change{strings.Join(d.where, ", "), fmt.Sprintf(format, args...), !breaking, d.clients, d.stored})
 }
 
 func (d *differ) fine(where, format string, args ...any) {
@@ -186,104 +189,6 @@ func keyText(p *Program, e *Entity) string {
 	})
 	c.Results[0].Type = Basic(Any) // the kinds are compared by the caller
 	return string(writeJSON((&encoder{p: p, meaning: true}).fields(reflect.ValueOf(c).Elem(), shapes[reflect.TypeFor[Func]()])))
-}
-
-// boxed compares the old and the new version of each concrete type whose values may be stored in an interface in a state.
-func (d *differ) boxed() {
-	if len(d.interfaces) == 0 {
-		return
-	}
-	var waiting []*Type
-	for _, f := range d.old.Funcs {
-		s, lent := NewScope(d.old, f), lentBoxes(d.old, f)
-		WalkExprs(f, func(x Expr) {
-			if b, ok := x.(*Box); ok {
-				// Clients can put values of the declared types into interfaces, too. Only local types, and those without names, have an @.
-				if t, err := s.TypeOf(b.X); err == nil && !(lent[b] && strings.Contains(t.String(), "@")) {
-					waiting = append(waiting, t)
-				}
-			}
-		})
-	}
-	// A type that is compared may contain further interfaces, so that more types fit.
-	done := map[string]bool{}
-	for known := 0; known < len(d.interfaces); {
-		known = len(d.interfaces)
-		for _, t := range waiting {
-			fits := func(face [2]*Type) bool { return Implements(d.old, t, face[0]) }
-			// A value of the library can wrap an error, whatever interface it is in.
-			if !done[t.String()] && (slices.ContainsFunc(d.interfaces, fits) || Implements(d.old, t, Basic(Error))) {
-				done[t.String()] = true
-				d.at("type "+Spelled(d.old, t)+" behind an interface in state", func() { d.dynamic(t) })
-			}
-		}
-	}
-}
-
-// lentBoxes returns the conversions to interfaces in f that are arguments of package json, as in json.Marshal(x). It does not store them.
-func lentBoxes(p *Program, f *Func) map[*Box]bool {
-	lent := map[*Box]bool{}
-	for step := range f.Steps() {
-		if call, ok := step.(*CallExtern); ok {
-			if x := p.Extern(call.Extern); x != nil && strings.HasPrefix(x.Name, "go:encoding/json.") {
-				for _, arg := range call.Args {
-					if b, ok := arg.(*Box); ok {
-						lent[b] = true
-					}
-				}
-			}
-		}
-	}
-	return lent
-}
-
-// lost reports whether the new program lacks a declared type that the text of t names.
-func (d *differ) lost(t *Type) bool {
-	if t == nil {
-		return false
-	}
-	return t.Kind == NamedKind && d.new.Type(t.Name) == nil || d.lost(t.Key) || d.lost(t.Elem)
-}
-
-// ambiguous reports whether the name of a declared type may mean another type in the new program. The frontend numbers what it cannot
-// tell apart otherwise: packages of the same name, as in money2.Amount, and equal local types of one function, as in T@5c1e09a2$1.
-func (d *differ) ambiguous(t *Type) bool {
-	old, now := d.old.Type(t.Name), d.new.Type(t.Name)
-	if t.Kind != NamedKind || old == nil || now == nil {
-		return false
-	}
-	if old.Package != now.Package {
-		return slices.ContainsFunc(d.new.Types, func(other *TypeDef) bool { return other.Package == old.Package })
-	}
-	first, _, _ := strings.Cut(t.Name, "$")
-	for i := 1; strings.Contains(first, "@"); i++ {
-		twin := fmt.Sprintf("%s$%d", first, i)
-		if before, after := d.old.Type(twin), d.new.Type(twin); before == nil || after == nil {
-			return before != after
-		}
-	}
-	return false
-}
-
-// dynamic compares the old and the new version of a type whose values may be stored in an interface.
-func (d *differ) dynamic(t *Type) {
-	if d.lost(t) {
-		d.note(true, "is gone")
-		return
-	}
-	if part := FindType(d.old, t, true, d.ambiguous); part != nil {
-		d.note(true, "could be taken for another type, because the number of types called %s has changed: give a new type, or its package, another name", Spelled(d.old, part))
-		return
-	}
-	faces := d.interfaces
-	d.seen = map[string]bool{}
-	d.types(t, t, inState)
-	for _, face := range faces {
-		if Implements(d.old, t, face[0]) && IsInterface(d.new, face[1]) && !Implements(d.new, t, face[1]) {
-			d.note(true, "does not implement %s any more", Spelled(d.new, face[1]))
-			return
-		}
-	}
 }
 
 // types compares an old type with a new one.
@@ -420,8 +325,10 @@ func (d *differ) gone(fd *FieldDef, from *TypeDef, m mode) {
 		d.note(false, "is dropped")
 	case from.Alias:
 		d.note(true, "is gone, and its values would be lost: give the struct type a name, and say //sfc:drop %s above it, or //sfc:was %s above the field that takes them", fd.Name, fd.Name)
+	case strings.Contains(from.Name[strings.LastIndexByte(from.Name, ']')+1:], "@"):
+		d.note(true, "is gone, and its values would be lost: keep the field, because //sfc:was and //sfc:drop do not apply to local types")
 	default:
-		d.note(true, "is gone, and its values would be lost: say //sfc:was %s above the field that takes them, or //sfc:drop %s above type %s", fd.Name, fd.Name, from.Name)
+		d.note(true, "is gone, and its values would be lost: say //sfc:was %s above the field that takes them, or //sfc:drop %s above type %s", fd.Name, fd.Name, Spelled(d.new, NamedType(from.Name)))
 	}
 }
 

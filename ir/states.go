@@ -11,11 +11,16 @@ import (
 // CheckStates returns an error unless the last program in versions can correctly read the states that the others have
 // stored. versions contains versions of the same program in ascending order. entities names the entity types that have
 // stored states.
-func CheckStates(versions []*Program, entities []string) error {
+//
+// holds reports whether a state that versions[i] has stored may have a value of the type with the given text in an interface. If holds is nil, any state may.
+func CheckStates(versions []*Program, entities []string, holds func(i int, text string) bool) error {
 	now := versions[len(versions)-1]
 	faults := misread(versions, entities)
-	for _, old := range versions[:len(versions)-1] {
+	for i, old := range versions[:len(versions)-1] {
 		for _, c := range Diff(old, now) {
+			if !c.Compatible && c.Stored != "" && holds != nil && !holds(i, c.Stored) {
+				continue
+			}
 			ty, isState := strings.CutPrefix(c.Where, "entity type ")
 			ty, _, _ = strings.Cut(ty, ", ")
 			if !c.Compatible && !c.Clients && (isState && slices.Contains(entities, ty) || !isState && len(entities) > 0) {

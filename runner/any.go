@@ -3,6 +3,7 @@
 package runner
 
 import (
+	"bytes"
 	"fmt"
 	"reflect"
 	"strings"
@@ -27,6 +28,14 @@ func (e *Enc) Any(v any) {
 func (e *Enc) named(name string) {
 	e.Array(2)
 	e.String(name)
+}
+
+// MayHold reports whether an encoding may contain an interface value whose dynamic type has the given name. It can return true
+// without reason, if a string contains the same bytes.
+func MayHold(encoding []byte, name string) bool {
+	e := &Enc{limit: maxEncoded}
+	e.named(name)
+	return bytes.Contains(encoding, e.buf)
 }
 
 // knownType describes a type that the runner can encode in an interface value although Program.Dyn does not list it, such as

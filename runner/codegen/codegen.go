@@ -57,7 +57,7 @@ func Generate(p *ir.Program, opts Options) (map[string][]byte, error) {
 		types:   map[string]string{},
 		funcs:   map[string]*fun{},
 		varID:   map[string]string{},
-		dyn:     map[string]*ir.Type{},
+		dyn:     slices.DeleteFunc(ir.DynamicTypes(p), ir.BuiltIn),
 		codecs:  map[string]*codec{},
 		fnTypes: map[string]*fnType{},
 
@@ -88,16 +88,16 @@ type gen struct {
 	opts    Options
 	hash    string
 	facts   *ir.Facts
-	global  *names              // identifiers of the package's declarations
-	files   map[string]*file    // by file name
-	imports map[string]string   // import path → identifier
-	types   map[string]string   // declared type → identifier; also the keys "ref T", "desc T" and "self T" for an entity type T
-	funcs   map[string]*fun     // by name in the program
-	order   []*fun              // in the order of the program
-	varID   map[string]string   // package variable → identifier
-	dyn     map[string]*ir.Type // types that interface values may hold, by text
-	codecs  map[string]*codec   // by type and form
-	fnTypes map[string]*fnType  // by func type
+	global  *names             // identifiers of the package's declarations
+	files   map[string]*file   // by file name
+	imports map[string]string  // import path → identifier
+	types   map[string]string  // declared type → identifier; also the keys "ref T", "desc T" and "self T" for an entity type T
+	funcs   map[string]*fun    // by name in the program
+	order   []*fun             // in the order of the program
+	varID   map[string]string  // package variable → identifier
+	dyn     []*ir.Type         // types that interface values may hold, except those that the runner knows
+	codecs  map[string]*codec  // by type and form
+	fnTypes map[string]*fnType // by func type
 
 	weighers map[string]string // type → function that charges for comparing its strings
 	weighing []string          // lines of these functions

@@ -580,7 +580,6 @@ func (w *body) convertFunc(e ir.Expr, from, to *ir.Type) code {
 // box wraps it in a struct, because Go would otherwise convert a nil func to a nil interface.
 func (w *body) box(e *ir.Box) code {
 	t := w.typeOf(w.fn, e.X)
-	w.noteDyn(t)
 	x := w.typed(e.X).s
 	if t.Kind == ir.FuncKind {
 		ft := w.fnType(t)

@@ -533,7 +533,6 @@ func (w *body) keys(in *ir.Keys) {
 }
 
 func (w *body) assert(in *ir.Assert) {
-	w.noteDyn(in.Type)
 	x := w.code(in.X).in(operandPrec)
 	if in.Type.Kind == ir.FuncKind {
 		ft := w.fnType(in.Type)

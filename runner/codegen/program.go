@@ -14,75 +14,6 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// noteDyn records a type that an interface value may hold.
-func (g *gen) noteDyn(t *ir.Type) {
-	if u := g.underlying(t); u.Kind == ir.PanicKind || ir.IsInterface(g.p, t) {
-		return
-	}
-	g.dyn[t.String()] = t
-}
-
-// dynTypes returns the types that Program.Dyn must list: all that interface values may hold, except those that the runner
-// knows. These are the types that the program converts to an interface or names in a type assertion, all types with
-// methods, and all references. If clients can send interface values as arguments, they may choose any declared type, so
-// dynTypes includes all of these.
-func (g *gen) dynTypes() []*ir.Type {
-	open := g.takesInterfaces()
-	for _, d := range g.p.Types {
-		if d.IsInterface() || d.Alias || g.p.Entity(d.Name) != nil || len(d.Methods) == 0 && !open {
-			continue
-		}
-		g.noteDyn(ir.NamedType(d.Name))
-		if g.underlying(ir.NamedType(d.Name)).Kind != ir.PtrKind {
-			g.noteDyn(ir.PtrType(ir.NamedType(d.Name)))
-		}
-	}
-	for _, e := range g.p.Entities {
-		g.noteDyn(ir.RefType(e.Name))
-	}
-	for _, x := range g.p.Externs {
-		if strings.HasPrefix(x.Name, "go:encoding/json.") { // package json decodes these into a value of type any
-			g.noteDyn(ir.ListType(ir.Basic(ir.Any)))
-			g.noteDyn(ir.MapType(ir.Basic(ir.String), ir.Basic(ir.Any)))
-		}
-	}
-	var list []*ir.Type
-	for _, key := range slices.Sorted(maps.Keys(g.dyn)) {
-		if t := g.dyn[key]; !knownToRunner(t) {
-			list = append(list, t)
-		}
-	}
-	return list
-}
-
-// takesInterfaces reports whether the arguments of a request may contain interface values.
-func (g *gen) takesInterfaces() bool {
-	holds := func(l *ir.Local) bool {
-		return ir.FindType(g.p, l.Type, true, func(t *ir.Type) bool { return ir.IsInterface(g.p, t) }) != nil
-	}
-	return slices.ContainsFunc(g.order, func(fn *fun) bool {
-		return fn.f.Exported && slices.ContainsFunc(fn.f.Params, holds)
-	})
-}
-
-// knownToRunner reports whether Program.Dyn can omit a type, because the runner has a codec for it. This is so for basic
-// types, times, durations and some types of the standard library.
-func knownToRunner(t *ir.Type) bool {
-	host := t
-	if t.Kind == ir.PtrKind {
-		host = t.Elem
-	}
-	if host.Kind == ir.Host {
-		switch host.Name {
-		case "go:time.Location", "go:encoding/binary.bigEndian", "go:encoding/binary.littleEndian",
-			"go:unicode.RangeTable", "go:hash/crc32.Table", "go:log/slog.Attr", "go:log/slog.Value", "go:math/rand/v2.PCG", "go:math/rand/v2.ChaCha8":
-			return true
-		}
-		return false
-	}
-	return t.Kind >= ir.Bool && t.Kind <= ir.String || t.Kind == ir.Time || t.Kind == ir.Duration
-}
-
 // writeProgram writes the function Program of the generated package. Its first call sets the package variables and the
 // descriptors of entity types. These cannot be set where they are declared, because they and the functions refer to each other.
 // All other descriptors are set where they are declared, so that the Go compiler makes data of them instead of code.
@@ -292,7 +223,7 @@ func (g *gen) writeFunc(f *file, id int, fn *fun) {
 // values. If there are functions that wait, so that variables may outlive an upgrade, the name of a closure contains a hash of its body: the
 // next program may have another function literal with the same number.
 func (g *gen) dynDescriptors(f *file) []string {
-	types := g.dynTypes()
+	types := g.dyn
 	waits := slices.ContainsFunc(g.p.Funcs, func(f *ir.Func) bool { return f.Outside != "" })
 	var lines []string
 	entry := func(name, zero, enc, dec string) {

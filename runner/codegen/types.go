@@ -366,7 +366,7 @@ func (g *gen) givenToJSON(name string) bool {
 		return false
 	}
 	isNamed := func(t *ir.Type) bool { return t.Kind == ir.NamedKind && t.Name == name }
-	return slices.ContainsFunc(g.dynTypes(), func(t *ir.Type) bool { return ir.FindType(g.p, t, true, isNamed) != nil })
+	return slices.ContainsFunc(g.dyn, func(t *ir.Type) bool { return ir.FindType(g.p, t, true, isNamed) != nil })
 }
 
 // writeMethods declares the Go methods of a type. Generated code calls the plain functions instead; the methods are

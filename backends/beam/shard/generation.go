@@ -189,12 +189,12 @@ func (s *submission) adopt(c *kafka.Client, n Names, text []byte) error {
 			s.Types = append(s.Types, e.Name)
 		}
 	}
-	if err := ir.CheckStates(versions, s.Types); err == nil {
+	if err := ir.CheckStates(versions, s.Types, nil); err == nil {
 		return nil
 	}
 	some, err := typesWithEntities(c, n, s.Shards) // slow if there are many, but rarely necessary
 	if err != nil {
 		return err
 	}
-	return ir.CheckStates(versions, some)
+	return ir.CheckStates(versions, some, nil)
 }

@@ -4,6 +4,7 @@ package engine
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
@@ -51,6 +52,9 @@ type stored struct {
 	IR      json.RawMessage `json:"ir"`
 	// Params identifies the parameters of each function. Only the newest program has it.
 	Params map[string]params `json:"params,omitempty"`
+	// Absent has types of which no state held a value in an interface after this program had been replaced. Later programs may store values
+	// of other types under the same names.
+	Absent []string `json:"absent,omitempty"`
 
 	program *ir.Program // IR, decoded
 }
@@ -163,7 +167,21 @@ func replace(db *pebble.DB, b *pebble.Batch, before, now *stored, log *slog.Logg
 			tell(s, now, log)
 		}
 	}
-	if err := ir.CheckStates(programs, entities); err != nil {
+	var failed error
+	refusal := ir.CheckStates(programs, entities, func(i int, name string) bool {
+		s := all[i]
+		if slices.Contains(s.Absent, name) {
+			return false
+		}
+		found, err := holdsType(db, name)
+		if err == nil && !found {
+			s.Absent, s.Params = append(s.Absent, name), nil
+			err = put(b, olderKey(s.Number), s)
+		}
+		failed = cmp.Or(failed, err)
+		return found
+	})
+	if err := cmp.Or(failed, refusal); err != nil {
 		return err
 	}
 	processes, err := hasKeys(db, []byte{prefixProcess}, []byte{prefixProcess + 1})
@@ -273,6 +291,18 @@ func storedTypes(db *pebble.DB, programs []*stored) ([]string, error) {
 
 func hasEntities(db *pebble.DB, ty string) (bool, error) {
 	return hasKeys(db, typePrefix(ty), typeEnd(ty))
+}
+
+// holdsType reports whether a state may have a value of the named type in an interface. It reads all states. Pages contain no interfaces.
+func holdsType(db *pebble.DB, name string) (found bool, err error) {
+	it, err := db.NewIter(&pebble.IterOptions{LowerBound: []byte{prefixEntity}, UpperBound: []byte{prefixEntity + 1}})
+	if err != nil {
+		return false, err
+	}
+	for ok := it.First(); ok && !found; ok = it.Next() {
+		found = runner.MayHold(it.Value(), name)
+	}
+	return found, errors.Join(it.Error(), it.Close())
 }
 
 // hasKeys reports whether the database has keys in [from, end).

@@ -284,7 +284,61 @@ func run(e *engine.Engine, line string) any {
 
 func TestUpgrades(t *testing.T) {
 	sample.Slow(t, "it builds many versions of a program")
-	sample.Run(t, map[string]func(*testing.T){"states": upgradeStates, "pages": upgradePages, "processes": upgradeProcesses}, 1)
+	sample.Run(t, map[string]func(*testing.T){"states": upgradeStates, "pages": upgradePages, "interfaces": upgradeInterfaces, "processes": upgradeProcesses}, 1)
+}
+
+// upgradeInterfaces changes types whose values may be in an interface in a state. An upgrade must be refused exactly if such a value is there.
+func upgradeInterfaces(t *testing.T) {
+	const first = `package app
+
+//sfc:entity
+type User struct {
+	name string
+	V    any
+}
+
+type Old struct{ N int }
+
+func NewUser(name string) *User { return &User{name: name} }
+func (u *User) Key() string     { return u.name }
+func (u *User) Put()            { u.V = Old{7} }
+func (u *User) List()           { u.V = []int{1} }
+func (u *User) IsOld() bool     { _, ok := u.V.(Old); return ok }
+`
+	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(first) }
+	const fromClient = "func (u *User) Set(v any) { u.V = v }\n"
+	exe := upgrades(t, map[string]string{
+		"first":         first,
+		"renamed":       with("N int", "M int"),
+		"edited":        with("N int", "M int", "Old{7}", "Old{8}"),
+		"reads":         with("Old{7}", "7"),
+		"readsRenamed":  with("Old{7}", "7", "N int", "M int"),
+		"listless":      with("[]int{1}", "1"),
+		"client":        with("Old{7}", "7") + fromClient,
+		"clientRenamed": with("Old{7}", "7", "N int", "M int") + fromClient,
+	})
+	const create, put, get = `1 NewUser - ["ann"]`, `2 User.Put ann []`, `get User ann`
+	for name, c := range map[string]struct {
+		runs [][]string // each a version and its requests
+		want string     // in the output of the last
+	}{
+		"stored":               {[][]string{{"first", create, put}, {"renamed"}}, "type Old behind an interface in state, field N: is gone"},
+		"stored only later":    {[][]string{{"first", create}, {"renamed", put}, {"edited", get}}, `"V":{"M":7}`},
+		"stored by an earlier": {[][]string{{"first", create, put}, {"reads"}, {"readsRenamed"}}, "field N: is gone"},
+		"still read":           {[][]string{{"first", create, put}, {"reads", get}}, `"V":{"N":7}`},
+		"unreadable":           {[][]string{{"first", create, `2 User.List ann []`}, {"listless"}}, "keep a type assertion to it, as in `_, ok := v.([]int)`"},
+		"another is stored":    {[][]string{{"first", create, put}, {"listless", get}}, `"V":{"N":7}`},
+		"sent by a client":     {[][]string{{"client", create, `2 User.Set ann [{"$type":"Old","$value":{"N":2}}]`}, {"clientRenamed"}}, "field N: is gone"},
+	} {
+		data, out := filepath.Join(t.TempDir(), "data"), []byte(nil)
+		for _, run := range c.runs {
+			require.NotContains(t, string(out), "refused", name)
+			var err error
+			out, err = exec.Command(exe, append([]string{run[0], data}, run[1:]...)...).CombinedOutput()
+			require.NoError(t, err, "%s: %s", name, out)
+		}
+		require.Contains(t, string(out), c.want, name)
+	}
 }
 
 // upgradePages changes fields that are stored in pages: one gets another name, one is dropped, and the elements of one get pointers, so that it can no longer

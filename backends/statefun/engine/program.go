@@ -46,7 +46,7 @@ func (s *store) adopt(text []byte) error {
 			}
 		}
 	}
-	if err := ir.CheckStates(versions, entities); err != nil {
+	if err := ir.CheckStates(versions, entities, nil); err != nil {
 		return err
 	}
 	return s.db.Set(fmt.Appendf(nil, "p%08d", number), text, s.sync)

@@ -1,0 +1,102 @@
+// This file compares the types of values that are stored in interfaces. Such a value is stored with the text of its type.
+
+package ir
+
+import (
+	"slices"
+	"strings"
+)
+
+// boxed compares the old and the new version of each concrete type whose values may be stored in an interface in a state.
+func (d *differ) boxed() {
+	if len(d.interfaces) == 0 {
+		return
+	}
+	waiting, storable, readable := storableTypes(d.old), storableTypes(d.new), DynamicTypes(d.new)
+	// A type that is compared may contain further interfaces, so that more types fit.
+	for known := 0; known < len(d.interfaces); {
+		known = len(d.interfaces)
+		waiting = slices.DeleteFunc(waiting, func(t *Type) bool {
+			fits := func(face [2]*Type) bool { return Implements(d.old, t, face[0]) }
+			// A value of the library can wrap an error, whatever interface it is in.
+			if !slices.ContainsFunc(d.interfaces, fits) && !Implements(d.old, t, Basic(Error)) {
+				return false
+			}
+			d.stored = t.String()
+			d.at("type "+Spelled(d.old, t)+" behind an interface in state", func() { d.dynamic(t, storable, readable) })
+			return true
+		})
+	}
+	d.stored = ""
+}
+
+// dynamic compares the old and the new version of the type t. The new program may store values of the types in storable, and can read those in readable.
+func (d *differ) dynamic(t *Type, storable, readable []*Type) {
+	switch {
+	case d.lost(t):
+		d.note(true, "is gone")
+		return
+	case FindType(d.old, t, true, d.ambiguous) != nil:
+		d.note(true, "could be taken for another type, because packages, or local types of one function, have the same name: rename the new package, or leave that function as it was")
+		return
+	case BuiltIn(t), isHost(d.old, t):
+	case !slices.ContainsFunc(readable, t.Equal):
+		d.note(true, "is gone from the types that interfaces hold: keep a type assertion to it, as in `_, ok := v.(%s)`", Spelled(d.old, t))
+		return
+	case !slices.ContainsFunc(storable, t.Equal): // later versions must still be compared with the old one
+		d.note(false, "is not stored any more")
+	}
+	faces := d.interfaces
+	d.seen = map[string]bool{}
+	d.types(t, t, inState)
+	for _, face := range faces {
+		if Implements(d.old, t, face[0]) && IsInterface(d.new, face[1]) && !Implements(d.new, t, face[1]) {
+			d.note(true, "does not implement %s any more", Spelled(d.new, face[1]))
+			return
+		}
+	}
+}
+
+// lost reports whether the new program lacks a declared type that the text of t names.
+func (d *differ) lost(t *Type) bool {
+	if t == nil {
+		return false
+	}
+	return t.Kind == NamedKind && d.new.Type(t.Name) == nil || d.lost(t.Key) || d.lost(t.Elem)
+}
+
+// ambiguous reports whether the name of a declared type may mean another type in the new program. The frontend numbers what it cannot
+// tell apart otherwise: packages of the same name, as in money2.Amount, and equal local types of one function, as in T@5c1e09a2$1.
+func (d *differ) ambiguous(t *Type) (is bool) {
+	if t == nil {
+		return false
+	}
+	old, now := d.old.Type(t.Name), d.new.Type(t.Name)
+	if t.Kind != NamedKind || old == nil || now == nil {
+		return d.ambiguous(t.Key) || d.ambiguous(t.Elem)
+	}
+	if old.Package != now.Package {
+		return slices.ContainsFunc(d.new.Types, func(other *TypeDef) bool { return other.Package == old.Package })
+	}
+	if first, _, _ := strings.Cut(t.Name, "$"); strings.Contains(first, "@") && (d.old.Type(first+"$1") != nil || d.new.Type(first+"$1") != nil) {
+		return !slices.Equal(bodiesWith(d.old, first), bodiesWith(d.new, first))
+	}
+	Instance(t.Name, "", func(argument *Type) string {
+		is = is || d.ambiguous(argument)
+		return ""
+	})
+	return is
+}
+
+// bodiesWith returns the hashes of the functions that put a type whose text contains name into an interface, or assert it.
+func bodiesWith(p *Program, name string) (hashes []string) {
+	facts := Analyze(p)
+	for _, f := range p.Funcs {
+		set := typeSet{p, map[string]*Type{}}
+		set.addUsed(f)
+		if slices.ContainsFunc(set.sorted(), func(t *Type) bool { return strings.Contains(t.String(), name) }) {
+			hashes = append(hashes, facts.BodyHash(f))
+		}
+	}
+	return hashes
+}
