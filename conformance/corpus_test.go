@@ -39,7 +39,8 @@ import (
 //	refused SF1308     the compiler refuses it
 //	fails              anything else; a comment says why
 //
-// A comment begins with #. If its first word is long, the program is in no sample. The flag -update-expected writes the file anew, and keeps the comments.
+// A comment begins with #. If its first word is long, the program is in no sample. If it is longest, the second run takes about a minute, and is
+// made only if the flag -cases selects the program. The flag -update-expected writes the file anew, and keeps the comments.
 const corpusFile = "corpus.txt"
 
 // A corpusProgram is a program in one file that has one thread and uses nothing of the machine.
@@ -67,9 +68,15 @@ func TestCorpus(t *testing.T) {
 		long := func(p corpusProgram) bool { return !sample.All() && strings.HasPrefix(comments[p.path], " # long") }
 		programs = sample.Of(t, slices.DeleteFunc(slices.Clone(all), long), 15)
 	}
-	plain, paused := runCorpus(t, programs, false), runCorpus(t, programs, true)
+	longest := func(p corpusProgram) bool { return *someCases == "" && strings.HasPrefix(comments[p.path], " # longest") }
+	pausing := slices.DeleteFunc(slices.Clone(programs), longest)
+	plain, paused := runCorpus(t, programs, false), runCorpus(t, pausing, true)
 	for i, p := range programs {
-		got := plain[i] + ", " + paused[i]
+		_, second, _ := strings.Cut(expected[p.path], ", ")
+		if at := slices.Index(pausing, p); at >= 0 {
+			second = paused[at]
+		}
+		got := plain[i] + ", " + second
 		if want := expected[p.path]; got != want && !*updateExpected {
 			t.Errorf("%s\n  %s says: %s\n  it is now:   %s", p.path, corpusFile, want, got)
 		}
