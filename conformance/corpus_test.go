@@ -68,7 +68,9 @@ func TestCorpus(t *testing.T) {
 		long := func(p corpusProgram) bool { return !sample.All() && strings.HasPrefix(comments[p.path], " # long") }
 		programs = sample.Of(t, slices.DeleteFunc(slices.Clone(all), long), 15)
 	}
-	longest := func(p corpusProgram) bool { return *someCases == "" && strings.HasPrefix(comments[p.path], " # longest") }
+	longest := func(p corpusProgram) bool {
+		return *someCases == "" && strings.HasPrefix(comments[p.path], " # longest")
+	}
 	pausing := slices.DeleteFunc(slices.Clone(programs), longest)
 	plain, paused := runCorpus(t, programs, false), runCorpus(t, pausing, true)
 	for i, p := range programs {
