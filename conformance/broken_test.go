@@ -141,6 +141,7 @@ const (
 )
 
 func TestBrokenTargetsAreCaught(t *testing.T) {
+	sample.Slow(t, "it builds a target, and runs tests of the suite on it for each fault")
 	good := conformance.NewProcess(brokenBackend{})
 	defer func() { require.NoError(t, good.Close()) }()
 	chosen := sample.Of(t, convictions, len(convictions)/20)

@@ -72,7 +72,8 @@ func stale(t *runner.Thread) any {
 
 // TestSeededFaultsAreFound builds the faulty programs as one executable.
 func TestSeededFaultsAreFound(t *testing.T) {
-	faults := sample.Of(t, faults, 2)
+	sample.NotForRaces(t, "the programs are other processes")
+	sample.Slow(t, "it builds programs for each fault")
 	needed := map[string]bool{}
 	for _, f := range faults {
 		for _, name := range f.cases {

@@ -35,12 +35,9 @@ var faultyStarts = map[string]func(*ir.Start) []ir.Instr{
 
 func TestFaultsOfProcessesAreCaught(t *testing.T) {
 	sample.NotForRaces(t, "the programs are other processes")
+	sample.Slow(t, "it builds a target for each fault, and waits half a minute for a lost timer")
 	const test = "processes/once"
-	faults := slices.Sorted(maps.Keys(faultyStarts))
-	if !sample.All() { // the suite waits half a minute for a lost timer
-		faults = slices.DeleteFunc(faults, func(name string) bool { return name == "loses timers" })
-	}
-	for _, fault := range sample.Of(t, faults, 1) {
+	for _, fault := range slices.Sorted(maps.Keys(faultyStarts)) {
 		t.Run(fault, func(t *testing.T) {
 			target := conformance.NewProcess(faultyProcesses{change: faultyStarts[fault]})
 			defer func() { require.NoError(t, target.Close()) }()

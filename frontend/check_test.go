@@ -57,6 +57,7 @@ func newTestModule(t *testing.T, files map[string]string) *testModule {
 	}
 	m.write(t, all)
 	config := &packages.Config{Mode: packages.LoadSyntax | packages.NeedModule, Dir: m.dir, ParseFile: source.ParseFile}
+	config.BuildFlags = []string{"-trimpath"} // loading compiles the packages; this lets the build cache serve them in the next folder, too
 	full, err := packages.Load(config, append([]string{"./..."}, library.Compiled...)...)
 	require.NoError(t, err)
 	for _, p := range full {
@@ -232,7 +233,7 @@ func record(t *testing.T, name string, a *txtar.Archive, got string) {
 }
 
 // raisedElsewhere lists codes that have no golden case. Either cmd/sfc reports them, which has its own tests, or they
-// need a large program (alias/bound_test.go).
+// need a large program (work_test.go).
 var raisedElsewhere = map[string]bool{"SF0005": true, "SF1003": true, "SF1406": true}
 
 // TestEveryCodeHasACase checks that each code for a refused source has a golden case.

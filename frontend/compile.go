@@ -45,6 +45,7 @@ type Result struct {
 	Program  *ir.Program // normalized, completed and verified
 	Warnings diag.List
 	Omitted  []Omission // exported functions and methods that clients cannot request
+	work     int        // that package alias has done, for tests
 }
 
 // An Omission is an exported function or method that clients cannot request.
@@ -100,5 +101,5 @@ func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool)
 	if err := f.Diags.Err(); err != nil {
 		return nil, err
 	}
-	return &Result{Program: f.IR, Warnings: f.Diags, Omitted: clients.Omitted}, nil
+	return &Result{Program: f.IR, Warnings: f.Diags, Omitted: clients.Omitted, work: f.work}, nil
 }

@@ -20,6 +20,7 @@ import (
 // of the findings refuses the program, checkCopies also adds those of Checker.Confirm.
 func (f *finisher) checkCopies() {
 	r := alias.Check(f.IR, f.PlainHost)
+	f.work = r.Work
 	var l diag.List
 	for _, found := range r.Findings {
 		d := copyDiagnostic(finding{found, f})

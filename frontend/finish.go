@@ -23,6 +23,7 @@ type finisher struct {
 	checked   *check.Checker
 	facts     *ir.Facts
 	callbacks map[lower.LibraryCall]bool // library calls whose callee is compiled from its source
+	work      int                        // that package alias has done, as in alias.Report
 }
 
 // finish completes the program and checks it. previous is the previous version of the program, or nil.

@@ -169,7 +169,11 @@ func (v visitor) watch(target string) {
 
 // TestPage has a visit to each page.
 func TestPage(t *testing.T) {
-	sample.Run(t, map[string]func(*testing.T){"native": visitNative, "statefun": visitStatefun, "processes": visitProcesses, "chat": visitChat}, 1)
+	sample.Slow(t, "it builds a program and starts a browser for each page")
+	t.Run("chat", visitChat)
+	t.Run("native", visitNative)
+	t.Run("processes", visitProcesses)
+	t.Run("statefun", visitStatefun)
 }
 
 func visitNative(t *testing.T) {

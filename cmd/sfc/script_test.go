@@ -39,9 +39,9 @@ func TestScripts(t *testing.T) {
 		}
 		caches[name] = strings.TrimSpace(string(out))
 	}
-	files := append(scripts(t, "*.txtar"), sample.Of(t, scripts(t, "builds", "*.txtar"), 1)...)
-	if sample.All() { // each of these takes more than half a minute of processor time
-		files = append(files, scripts(t, "long", "*.txtar")...)
+	files := scripts(t, "*.txtar")
+	if sample.All() { // these build programs, which takes up to a minute for each script
+		files = append(files, scripts(t, "builds", "*.txtar")...)
 	}
 	testscript.Run(t, testscript.Params{
 		Files: files,

@@ -63,7 +63,8 @@ func tree(spans []*trace.Span, parent []byte, indent string) string {
 }
 
 func TestTraces(t *testing.T) {
-	for _, target := range sample.Of(t, []string{"native", "statefun"}, 1) {
+	sample.Slow(t, "it builds a program with the exporter for each target")
+	for _, target := range []string{"native", "statefun"} {
 		t.Run(target, func(t *testing.T) {
 			endpoint, spans := collect(t)
 			t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", endpoint)

@@ -7,19 +7,30 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-// Some returns a function for [conformance.Options].Only. It selects n random tests of those that wanted selects, or all of them if
-// [sample.All] returns true.
+// long has the tests that take 5 to 90 seconds on some target. Most others take less than one.
+var long = []string{
+	"atomicity/limit", "bounds/all_at_once", "bounds/entities", "bounds/expired", "bounds/hostile_clients", "bounds/invocations",
+	"durability/kill", "durability/kill_again", "durability/order", "processes/once",
+	"strict/audits", "strict/list_append", "strict/phantoms", "strict/register_transactions",
+}
+
+// Some returns a function for [conformance.Options].Only. It selects n random tests of those that wanted selects, but none that takes
+// long. If [sample.All] returns true, it selects all that wanted selects.
 func Some(t testing.TB, n int, wanted func(conformance.Test) bool) func(conformance.Test) bool {
-	var names []string
+	var all, names []string
 	for _, x := range conformance.Tests() {
-		if wanted(x) {
+		all = append(all, x.Name)
+		if wanted(x) && (sample.All() || !slices.Contains(long, x.Name)) {
 			names = append(names, x.Name)
 		}
 	}
+	require.Subset(t, all, long)
 	names = sample.Of(t, names, n)
 	return func(x conformance.Test) bool { return slices.Contains(names, x.Name) }
 }

@@ -112,9 +112,9 @@ const (
 // that leads to it. These separate analyses are called instances. When there are maxInstances of them, or maxForFunction of one
 // function, one further instance of the function stands for all other chains.
 //
-// If the precise attempt takes more than preciseWork, Check makes a second attempt, which analyzes every function only once.
+// If the precise attempt takes more than PreciseWork, Check makes a second attempt, which analyzes every function only once.
 // That is faster but less precise, so it may find differences that do not exist. If it finds any, Check makes another precise
-// attempt, of up to thoroughWork, and reports what that finds. If the second attempt takes more than coarseWork, the program
+// attempt, of up to thoroughWork, and reports what that finds. If the second attempt takes more than CoarseWork, the program
 // is rejected with TooLarge.
 //
 // Work is counted in units (see numbering), not in time, so that the result does not depend on the machine. Ordinary
@@ -123,27 +123,27 @@ const (
 	maxInstances   = 3000
 	maxForFunction = 32
 
-	preciseWork  = 15_000_000
-	coarseWork   = 40_000_000
+	PreciseWork  = 15_000_000
+	CoarseWork   = 40_000_000
 	thoroughWork = 80_000_000
 )
 
 // A Report is the result of an analysis.
 type Report struct {
 	Findings []Finding // sorted by place; empty if the program is accepted
+	Work     int       // of all attempts, in the units of PreciseWork
 	a        *analysis
-	units    int // of work, in all attempts
 }
 
 // Check analyzes the program p, which must have passed ir.Verify, and reports what it finds. plain contains the names of
 // the library types whose values contain no pointers.
 func Check(p *ir.Program, plain map[string]bool) *Report {
 	types := &types{p: p, leavesOf: map[string][]leaf{}, plain: plain}
-	a := newAnalysis(p, types, maxInstances, preciseWork)
+	a := newAnalysis(p, types, maxInstances, PreciseWork)
 	fs, ok := a.attempt()
 	units := a.work
 	if !ok {
-		a = newAnalysis(p, types, 0, coarseWork)
+		a = newAnalysis(p, types, 0, CoarseWork)
 		fs, ok = a.attempt()
 		units += a.work
 	}
@@ -158,7 +158,7 @@ func Check(p *ir.Program, plain map[string]bool) *Report {
 		fs = []Finding{a.tooLarge()}
 	}
 	a.limit = math.MaxInt // Given takes little work
-	return &Report{distinct(fs), a, units}
+	return &Report{distinct(fs), units, a}
 }
 
 // Given returns the dynamic types of the interface values that may reach the library function extern, as the argument for

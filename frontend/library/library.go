@@ -286,6 +286,9 @@ func (t *externTable) wholePackage(pkg string) (Row, bool) {
 	return Row{}, false
 }
 
+// Packages returns the import paths of the packages that the table covers.
+func Packages() []string { return slices.Clone(table().order) }
+
 // splitExtern splits a name such as "math/rand/v2.Rand.IntN" into the path of the package and the name in it.
 func splitExtern(name string) (pkg, rest string) {
 	dir, base := path.Split(name)

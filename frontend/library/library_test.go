@@ -4,8 +4,6 @@ package library
 
 import (
 	"fmt"
-	"go/importer"
-	"go/token"
 	"go/types"
 	"regexp"
 	"slices"
@@ -16,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/tools/go/packages"
 
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/ir"
@@ -25,22 +24,21 @@ import (
 // libraryAPI returns the packages of the table, as the installed Go declares them.
 func libraryAPI(t testing.TB) []*types.Package {
 	t.Helper()
-	ps, err := checkedLibrary()
+	ps, err := loadedLibrary()
 	require.NoError(t, err)
 	return ps
 }
 
-// checkedLibrary type-checks the packages of the table from their source, once for all tests.
-var checkedLibrary = sync.OnceValues(func() (ps []*types.Package, err error) {
-	imp := importer.ForCompiler(token.NewFileSet(), "source", nil)
-	for _, path := range table().order {
-		p, err := imp.Import(path)
-		if err != nil {
-			return nil, err
+// loadedLibrary loads the types of the packages of the table, once for all tests.
+var loadedLibrary = sync.OnceValues(func() (ps []*types.Package, err error) {
+	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedTypes}, Packages()...)
+	for _, p := range loaded {
+		if len(p.Errors) > 0 {
+			return nil, p.Errors[0]
 		}
-		ps = append(ps, p)
+		ps = append(ps, p.Types)
 	}
-	return ps, nil
+	return ps, err
 })
 
 // exported calls f with every exported function, type and variable of a package, and every method of its types.
@@ -319,9 +317,8 @@ func TestLookupType(t *testing.T) {
 
 // TestExternNames tests the names that functions have in the table.
 func TestExternNames(t *testing.T) {
-	imp := importer.ForCompiler(token.NewFileSet(), "source", nil)
-	p, err := imp.Import("strings")
-	require.NoError(t, err)
+	all := libraryAPI(t)
+	p := all[slices.IndexFunc(all, func(p *types.Package) bool { return p.Path() == "strings" })]
 	assert.Equal(t, "strings.Fields", NameOf(p.Scope().Lookup("Fields").(*types.Func)))
 	builder := p.Scope().Lookup("Builder").Type().(*types.Named)
 	var names []string

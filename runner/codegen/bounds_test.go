@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/frontend"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // limit matches the name of the limit in an outcome.
@@ -31,6 +32,7 @@ func endless(t *testing.T) *script {
 		}
 	}
 	require.Greater(t, len(s.requests), 80)
+	s.requests = sample.Of(t, s.requests, 20)
 	return s
 }
 
@@ -42,5 +44,7 @@ func requireBounds(t *testing.T, exe string, s *script) {
 			seen[limit.FindString(got)]++
 		}
 	}
-	assert.Subset(t, slices.Collect(maps.Keys(seen)), []string{"steps", "bytes allocated", "levels of nesting", "depth of calls"})
+	if sample.All() {
+		assert.Subset(t, slices.Collect(maps.Keys(seen)), []string{"steps", "bytes allocated", "levels of nesting", "depth of calls"})
+	}
 }

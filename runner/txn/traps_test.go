@@ -37,7 +37,8 @@ func TestTrapsAreFound(t *testing.T) {
 	for _, trap := range traps {
 		bend.Once(t, trap.file, trap.rule)
 	}
-	for _, trap := range sample.Of(t, traps, 1) {
+	sample.Slow(t, "it builds and runs tests of this package again for each trap")
+	for _, trap := range traps {
 		t.Run(trap.name, func(t *testing.T) {
 			out, err := bend.Test(t, trap.file, trap.rule, trap.not, "^TestEveryOrder$")
 			require.Error(t, err, "the checker finds nothing")

@@ -1,10 +1,9 @@
-// This file tests that the analysis stays within its limits, which are counted in units of work.
+// This file tests that the analysis of copies stays within its limits, which are counted in units of work.
 
-package alias_test
+package frontend
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,14 +11,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/internal/diag"
-	"github.com/stateful-entities/sfc/internal/sample"
-	"github.com/stateful-entities/sfc/ir"
 )
-
-func TestMain(m *testing.M) { sample.Main(m) }
 
 // TestWorkGrowsWithTheProgram checks that four times as much ordinary code takes about four times the work, and that 5,000
 // lines take a small part of the limit.
@@ -27,10 +21,7 @@ func TestWorkGrowsWithTheProgram(t *testing.T) {
 	t.Parallel()
 	small, large := ordinary(12), ordinary(48)
 	require.GreaterOrEqual(t, strings.Count(large, "\n"), 5000)
-	findings, few := alias.Checked(accepted(t, small))
-	assert.Empty(t, findings)
-	findings, many := alias.Checked(accepted(t, large))
-	assert.Empty(t, findings)
+	few, many := workFor(t, small), workFor(t, large)
 	t.Logf("%d lines: %d units, %d lines: %d units", strings.Count(small, "\n"), few, strings.Count(large, "\n"), many)
 	assert.Less(t, many, 5*few, "work grows faster than the program")
 	assert.Less(t, many, alias.PreciseWork/5)
@@ -42,9 +33,8 @@ func TestTangledProgramsAreFollowed(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{3, 4} {
 		source := tangled(n)
-		findings, units := alias.Checked(accepted(t, source))
+		units := workFor(t, source)
 		t.Logf("%d lines: %d units", strings.Count(source, "\n"), units)
-		assert.Empty(t, findings)
 		assert.Greater(t, units, alias.PreciseWork, "no program for this test: the first attempt did it")
 		assert.Less(t, units, alias.PreciseWork+alias.CoarseWork)
 	}
@@ -54,8 +44,7 @@ func TestTangledProgramsAreFollowed(t *testing.T) {
 // that grows between the calls.
 func TestLongFunctionsAreFollowed(t *testing.T) {
 	t.Parallel()
-	findings, units := alias.Checked(accepted(t, long(100)))
-	assert.Empty(t, findings)
+	units := workFor(t, long(100))
 	t.Logf("%d units", units)
 	assert.Less(t, units, alias.PreciseWork)
 }
@@ -64,10 +53,10 @@ func TestLongFunctionsAreFollowed(t *testing.T) {
 // place.
 func TestWhatIsTooTangledIsRefused(t *testing.T) {
 	t.Parallel()
-	dir := module(t, tangled(10))
+	m := newTestModule(t, map[string]string{"app/app.go": tangled(10)})
 	var first string
 	for range 2 {
-		_, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "."})
+		_, err := m.result(t, "app")
 		found := diag.Of(err)
 		require.Len(t, found, 1)
 		assert.Equal(t, "SF1406", found[0].Code)
@@ -81,19 +70,13 @@ func TestWhatIsTooTangledIsRefused(t *testing.T) {
 	}
 }
 
-func accepted(t *testing.T, source string) *ir.Program {
+// workFor returns the units of work that the analysis takes for a program. The program must be accepted without warnings.
+func workFor(t *testing.T, source string) int {
 	t.Helper()
-	r, err := frontend.Compile(frontend.Options{Dir: module(t, source), Pattern: "."})
+	r, err := newTestModule(t, map[string]string{"app/app.go": source}).result(t, "app")
 	require.NoError(t, err)
-	return r.Program
-}
-
-func module(t *testing.T, source string) string {
-	t.Helper()
-	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/app\n\ngo 1.26\n"), 0o644))
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "app.go"), []byte(source), 0o644))
-	return dir
+	assert.Empty(t, r.Warnings)
+	return r.work
 }
 
 // tangled returns a program with n functions that call each other, recover, and link their arguments, and with n entities that

@@ -1,51 +1,67 @@
-// This file compiles a call to every function that the table allows.
+// This file compiles a call to every function that the table of package library allows.
 
-package library_test
+package frontend
 
 import (
 	"fmt"
+	"go/token"
 	"go/types"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/tools/go/packages"
 
-	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/frontend/library"
 )
 
 // TestEveryAllowedFunctionCompiles compiles a program that calls each allowed function with parameters of its own
 // types.
 func TestEveryAllowedFunctionCompiles(t *testing.T) {
+	t.Parallel()
+	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedTypes}, library.Packages()...)
+	require.NoError(t, err)
 	files := map[string]string{}
 	count := 0
-	for _, p := range library.API(t) {
+	for _, l := range loaded {
+		require.Empty(t, l.Errors)
+		p := l.Types
 		w := &callWriter{lib: p, imports: map[string]string{p.Path(): p.Name()}}
-		library.Exported(p, func(name string, o types.Object) {
-			f, ok := o.(*types.Func)
-			if row := library.Lookup(name); ok && row.Allowed && !row.Iter && p.Path() != "context" && name != "time.Sleep" { // only processes may sleep
-				w.call(name, f, row)
+		for _, f := range exportedFuncs(p) {
+			name := library.NameOf(f)
+			if row := library.Lookup(name); row.Allowed && !row.Iter && p.Path() != "context" && name != "time.Sleep" { // only processes may sleep
+				w.call(f, row)
 			}
-		})
+		}
 		if w.n > 0 {
-			files[strings.ReplaceAll(p.Path(), "/", "_")+".go"] = w.file()
+			files["calls/"+strings.ReplaceAll(p.Path(), "/", "_")+".go"] = w.file()
 			count += w.n
 		}
 	}
 	assert.Greater(t, count, 600)
-	dir, err := filepath.Abs("calls") // it exists only in the overlay
-	require.NoError(t, err)
-	overlay := map[string][]byte{}
-	for name, text := range files {
-		overlay[filepath.Join(dir, name)] = []byte(text)
+	t.Logf("%d functions", count)
+	assert.Empty(t, newTestModule(t, files).compile(t, "calls"))
+}
+
+// exportedFuncs returns the exported functions of a package, and the exported methods of its exported types.
+func exportedFuncs(p *types.Package) (funcs []*types.Func) {
+	for _, name := range slices.DeleteFunc(p.Scope().Names(), func(name string) bool { return !token.IsExported(name) }) {
+		switch o := p.Scope().Lookup(name).(type) {
+		case *types.Func:
+			funcs = append(funcs, o)
+		case *types.TypeName:
+			if named, ok := o.Type().(*types.Named); ok {
+				funcs = slices.AppendSeq(funcs, named.Methods())
+				if i, ok := named.Underlying().(*types.Interface); ok {
+					funcs = slices.AppendSeq(funcs, i.ExplicitMethods())
+				}
+			}
+		}
 	}
-	r, err := frontend.Compile(frontend.Options{Dir: ".", Pattern: "./calls", Overlay: overlay})
-	require.NoError(t, err)
-	assert.Empty(t, r.Warnings)
+	return slices.DeleteFunc(funcs, func(f *types.Func) bool { return !f.Exported() })
 }
 
 // A callWriter writes functions that call those of one package.
@@ -76,7 +92,7 @@ func (w *callWriter) typ(t types.Type) string {
 
 // call writes `func F_Name(a0 T0, …) (R0, …) { return lib.Name(a0, …) }`; a generic function is called at int, []int or
 // map[int]int.
-func (w *callWriter) call(name string, f *types.Func, row library.Row) {
+func (w *callWriter) call(f *types.Func, row library.Row) {
 	sig := f.Signature()
 	callee, ok := w.lib.Name()+"."+f.Name(), true
 	if sig.TypeParams().Len() > 0 {
@@ -123,9 +139,8 @@ func (w *callWriter) call(name string, f *types.Func, row library.Row) {
 	if len(results) > 0 {
 		call = "return " + call
 	}
-	_, rest := library.Split(name)
-	fmt.Fprintf(&w.body, "func F_%s_%s(%s) (%s) { %s }\n", strings.ReplaceAll(strings.ReplaceAll(w.lib.Path(), "/", "_"), ".", "_"),
-		strings.ReplaceAll(rest, ".", "_"), strings.Join(params, ", "), strings.Join(results, ", "), call)
+	name := strings.NewReplacer("/", "_", ".", "_").Replace(library.NameOf(f))
+	fmt.Fprintf(&w.body, "func F_%s(%s) (%s) { %s }\n", name, strings.Join(params, ", "), strings.Join(results, ", "), call)
 	w.n++
 }
 
