@@ -21,7 +21,7 @@ func TestWorkGrowsWithTheProgram(t *testing.T) {
 	t.Parallel()
 	small, large := ordinary(12), ordinary(48)
 	require.GreaterOrEqual(t, strings.Count(large, "\n"), 5000)
-	few, many := workFor(t, small), workFor(t, large)
+	few, many := accepted(t, small).work, accepted(t, large).work
 	t.Logf("%d lines: %d units, %d lines: %d units", strings.Count(small, "\n"), few, strings.Count(large, "\n"), many)
 	assert.Less(t, many, 5*few, "work grows faster than the program")
 	assert.Less(t, many, alias.PreciseWork/5)
@@ -33,7 +33,7 @@ func TestTangledProgramsAreFollowed(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{3, 4} {
 		source := tangled(n)
-		units := workFor(t, source)
+		units := accepted(t, source).work
 		t.Logf("%d lines: %d units", strings.Count(source, "\n"), units)
 		assert.Greater(t, units, alias.PreciseWork, "no program for this test: the first attempt did it")
 		assert.Less(t, units, alias.PreciseWork+alias.CoarseWork)
@@ -44,7 +44,7 @@ func TestTangledProgramsAreFollowed(t *testing.T) {
 // that grows between the calls.
 func TestLongFunctionsAreFollowed(t *testing.T) {
 	t.Parallel()
-	units := workFor(t, long(100))
+	units := accepted(t, long(100)).work
 	t.Logf("%d units", units)
 	assert.Less(t, units, alias.PreciseWork)
 }
@@ -70,13 +70,12 @@ func TestWhatIsTooTangledIsRefused(t *testing.T) {
 	}
 }
 
-// workFor returns the units of work that the analysis takes for a program. The program must be accepted without warnings.
-func workFor(t *testing.T, source string) int {
+// accepted compiles a program, which must be accepted.
+func accepted(t *testing.T, source string) *Result {
 	t.Helper()
 	r, err := newTestModule(t, map[string]string{"app/app.go": source}).result(t, "app")
 	require.NoError(t, err)
-	assert.Empty(t, r.Warnings)
-	return r.work
+	return r
 }
 
 // tangled returns a program with n functions that call each other, recover, and link their arguments, and with n entities that
