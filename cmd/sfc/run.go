@@ -29,6 +29,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/near"
+	"github.com/stateful-entities/sfc/ir"
 )
 
 func runCommand() *cli.Command {
@@ -119,19 +120,20 @@ func givenOptions(c *cli.Context, to backends.Backend) ([]string, error) {
 
 // A session is one execution of the command `sfc run`.
 type session struct {
-	c      *cli.Context
-	arg    string
-	listen string // where the program serves
-	talk   io.Writer
-	runs   atomic.Bool                     // for --watch: the program in the bundle's folder is running
-	listed func(files map[string][]string) // for --watch: as in [frontend.Options]
+	c       *cli.Context
+	arg     string
+	listen  string // where the program serves
+	talk    io.Writer
+	running atomic.Pointer[ir.Program]      // for --watch: the version that is running, or nil
+	listed  func(files map[string][]string) // for --watch: as in [frontend.Options]
 }
 
 // A prepared is a program that is ready to start.
 type prepared struct {
-	exe   string
-	args  []string
-	clear func() error // called before the start, when no earlier program runs; may be nil
+	program *ir.Program
+	exe     string
+	args    []string
+	clear   func() error // called before the start, when no earlier program runs; may be nil
 }
 
 // prepare compiles the program and builds its executable. With --watch, an earlier version may be running. The new
@@ -156,7 +158,10 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 	}
 	s, err := load(r.arg, func(s *source) (earlier, error) {
 		s.listed = r.listed
-		return earlierIn(s.bundleDir(to), r.runs.Load() && durable && !r.c.Bool("fresh"))
+		if running := r.running.Load(); running != nil { // the bundle's folder may have a later version, whose build has failed
+			return earlier{program: running, states: durable && !r.c.Bool("fresh")}, nil
+		}
+		return earlierIn(s.bundleDir(to), false)
 	})
 	if err != nil {
 		return nil, err
@@ -169,7 +174,7 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &prepared{exe: exe, args: []string{"--listen", r.listen}}
+	p := &prepared{program: s.program, exe: exe, args: []string{"--listen", r.listen}}
 	data := filepath.Join(s.work(), s.name(), "data", to.Name())
 	if r.c.IsSet("data") {
 		data = r.c.String("data")
@@ -322,10 +327,10 @@ func (r *session) root() (string, error) {
 func (r *session) start(ctx context.Context, p *prepared) (stop func() error) {
 	inner, cancel := context.WithCancel(ctx)
 	ended := make(chan error, 1)
-	r.runs.Store(true)
+	r.running.Store(p.program)
 	go func() {
 		err := p.serve(inner, r.c.App.Writer, r.talk)
-		r.runs.Store(false)
+		r.running.Store(nil)
 		if err != nil && inner.Err() == nil {
 			report(err, diag.Plain, r.c.App.Writer, r.talk)
 			fmt.Fprintln(r.talk, "sfc: the program has ended; waiting for a change")
