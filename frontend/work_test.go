@@ -13,6 +13,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // TestWorkGrowsWithTheProgram checks that four times as much ordinary code takes about four times the work, and that 5,000
@@ -53,6 +54,7 @@ func TestLongFunctionsAreFollowed(t *testing.T) {
 // place.
 func TestWhatIsTooTangledIsRefused(t *testing.T) {
 	t.Parallel()
+	sample.Slow(t, "it takes the analysis to its limits twice")
 	m := newTestModule(t, map[string]string{"app/app.go": tangled(10)})
 	var first string
 	for range 2 {

@@ -23,6 +23,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/child"
 	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 const shop = `package shop
@@ -135,6 +136,7 @@ func buildShop(t *testing.T) string {
 // have been called at least once for each order, and never twice at the same time. At the end, two hung calls take all the room of the
 // bank, and nothing else waits.
 func TestCallsOutside(t *testing.T) {
+	sample.Slow(t, "it builds a program, and kills it several times")
 	exe, dir := buildShop(t), t.TempDir()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // lonely is a module that does not import package sfc.
@@ -213,6 +214,7 @@ func TestOverlayLetsTestsMeetAWorld(t *testing.T) {
 }
 
 func TestExamplesPassTheirTestsInAWorld(t *testing.T) {
+	sample.Slow(t, "it builds and runs the tests of all examples again")
 	config, err := module.ReadConfig("../..")
 	require.NoError(t, err)
 	file, remove, err := Overlay("../..", []string{"./examples/..."}, slices.Collect(maps.Keys(config.Outside)))
