@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // candidatesAtOnce is the number of programs that are built together.
@@ -207,6 +209,7 @@ func (s *syntax) without(statement ast.Stmt) []edit {
 
 // TestReducerFindsTheCause reduces a program as if two of its statements made it fail together with one of the requests.
 func TestReducerFindsTheCause(t *testing.T) {
+	sample.Slow(t, "it type-checks hundreds of programs")
 	cause := []string{"cause(s.h)", "s.h = 1234"}
 	r := newReducer(func(ps []program) []bool {
 		fails := make([]bool, len(ps))

@@ -32,6 +32,7 @@ func TestWorkGrowsWithTheProgram(t *testing.T) {
 // that call each other, recover, and link shared memory. The second attempt must accept them.
 func TestTangledProgramsAreFollowed(t *testing.T) {
 	t.Parallel()
+	sample.Slow(t, "it takes the first attempt of the analysis to its limit")
 	for _, n := range []int{3, 4} {
 		source := tangled(n)
 		units := accepted(t, source).work
@@ -45,6 +46,7 @@ func TestTangledProgramsAreFollowed(t *testing.T) {
 // that grows between the calls.
 func TestLongFunctionsAreFollowed(t *testing.T) {
 	t.Parallel()
+	sample.Slow(t, "the analysis takes seconds")
 	units := accepted(t, long(100)).work
 	t.Logf("%d units", units)
 	assert.Less(t, units, alias.PreciseWork)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -68,7 +69,7 @@ func TestPagesEqualPlainValues(t *testing.T) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	p := &runner.Program{Types: []*runner.EntityType{shelfType}}
 	paged := map[bool]int{}
-	for range 200 {
+	for range int(200 * sample.Effort()) {
 		m := runner.NewMemory(p)
 		m.PageSize = 1 + r.IntN(30)
 		items, names := []int{}, map[string]int{}

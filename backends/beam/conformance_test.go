@@ -11,17 +11,17 @@ import (
 	// Bundles link with it: the import makes Go's test cache notice its changes.
 	_ "github.com/stateful-entities/sfc/backends/beam/pipeline"
 	"github.com/stateful-entities/sfc/conformance"
-	"github.com/stateful-entities/sfc/conformance/conformancetest"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // TestConformance uses several shards, so that transactions cross them.
 func TestConformance(t *testing.T) {
 	sample.NotForRaces(t, "it sees nothing of the target's processes")
+	sample.Slow(t, "it links a program with Beam")
 	target := conformance.NewProcess(beam.Backend{})
 	defer func() { require.NoError(t, target.Close()) }()
 	conformance.Run(t, target.With("beam", "--partitions=4"), conformance.Options{
-		Only:   conformancetest.Some(t, 3, conformance.Quick),
+		Only:   conformance.Quick,
 		Effort: 0.25, // a transaction over several shards takes ten times as long as one within a shard
 	})
 }

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 func add(list string, v int) Step                { return Step{List: list, Append: v} }
@@ -334,6 +336,7 @@ func TestMutationsOfLongHistoriesAreFound(t *testing.T) {
 
 // TestManyLosses checks a history in which most acknowledged appends are never read. The check must finish quickly.
 func TestManyLosses(t *testing.T) {
+	sample.Slow(t, "it checks a history of thousands of anomalies")
 	rnd := rand.New(rand.NewPCG(seed, 4))
 	ops := serial(rnd, load{ops: 10_000, clients: 16, lists: 8, longest: 4})
 	for i := range ops {

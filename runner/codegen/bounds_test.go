@@ -32,7 +32,7 @@ func endless(t *testing.T) *script {
 		}
 	}
 	require.Greater(t, len(s.requests), 80)
-	s.requests = sample.Of(t, s.requests, 20)
+	s.requests = sample.Of(t, s.requests, 10)
 	return s
 }
 

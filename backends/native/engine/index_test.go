@@ -55,7 +55,7 @@ func TestIndexedQueries(t *testing.T) {
 	}
 	ops := []string{"==", "<", "<=", ">", ">="}
 	compare := func() {
-		for range 200 {
+		for range int(200 * sample.Effort()) {
 			sel := gateway.Selection{Type: "Account", Limit: 1 + r.IntN(60)}
 			n := func() int { return r.IntN(400) - 10 } // with all values of the last byte
 			switch r.IntN(4) {
