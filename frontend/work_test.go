@@ -20,6 +20,7 @@ import (
 // lines take a small part of the limit.
 func TestWorkGrowsWithTheProgram(t *testing.T) {
 	t.Parallel()
+	sample.Slow(t, "it compiles 7,000 lines")
 	small, large := ordinary(12), ordinary(48)
 	require.GreaterOrEqual(t, strings.Count(large, "\n"), 5000)
 	few, many := accepted(t, small).work, accepted(t, large).work

@@ -77,7 +77,9 @@ func TestZipfianFollowsTheLaw(t *testing.T) {
 	upTo := map[float64]int{1e2: 0, 1e4: 0, 1e6: 0, 1e8: 0}
 	for range draws {
 		rank := z.rank(r.Float64())
-		require.Less(t, rank, uint64(ycsbItems))
+		if rank >= ycsbItems { // require would take most of the time
+			t.Fatalf("rank %d is out of range", rank)
+		}
 		counts[min(rank, 2)]++
 		for bound := range upTo {
 			if float64(rank) < bound {

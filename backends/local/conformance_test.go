@@ -19,15 +19,12 @@ func TestConformance(t *testing.T) {
 	defer func() { require.NoError(t, target.Close()) }()
 	report := conformance.Run(t, target, conformance.Options{Only: conformancetest.Some(t, 10, conformance.Quick), Effort: sample.Effort()})
 	require.Zero(t, report.Core.Skipped, "the target promises all of the core set")
-}
 
-// TestGeneratedClientPassesTheCoreSet sends the requests as generated clients do.
-func TestGeneratedClientPassesTheCoreSet(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the target's processes")
-	target := conformance.NewProcess(local.Backend{})
-	target.Stream = true
-	defer func() { require.NoError(t, target.Close()) }()
-	core := func(x conformance.Test) bool { return x.Set == conformance.Core && conformance.Quick(x) }
-	report := conformance.Run(t, target, conformance.Options{Only: conformancetest.Some(t, 5, core), Effort: sample.Effort()})
-	require.Zero(t, report.Core.Skipped, "the target promises all of the core set")
+	t.Run("as generated clients send requests", func(t *testing.T) {
+		streaming := target.With(target.Name())
+		streaming.Stream = true
+		core := func(x conformance.Test) bool { return x.Set == conformance.Core && conformance.Quick(x) }
+		report := conformance.Run(t, streaming, conformance.Options{Only: conformancetest.Some(t, 5, core), Effort: sample.Effort()})
+		require.Zero(t, report.Core.Skipped, "the target promises all of the core set")
+	})
 }

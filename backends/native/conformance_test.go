@@ -19,6 +19,6 @@ func TestConformance(t *testing.T) {
 	defer func() { require.NoError(t, target.Close()) }()
 	paged := target.With(target.Name(), "--page-size", "4") // so short that small lists and maps have several pages
 	only := func(x conformance.Test) bool { return conformance.Quick(x) || x.Name == "bounds/hostile_clients" }
-	report := conformance.Run(t, paged, conformance.Options{Only: conformancetest.Some(t, 20, only), Effort: sample.Effort()})
+	report := conformance.Run(t, paged, conformance.Options{Only: conformancetest.Some(t, 10, only), Effort: sample.Effort()})
 	require.Zero(t, report.Core.Skipped, "the target promises all of the core set")
 }

@@ -13,8 +13,8 @@ import (
 )
 
 func TestConformance(t *testing.T) {
-	sample.Slow(t, "it builds one more target")
 	target := conformance.NewProcess(backend{})
 	defer func() { require.NoError(t, target.Close()) }()
+	sample.Slow(t, "it builds one more target")
 	conformance.Run(t, target, conformance.Options{Only: conformancetest.Some(t, 5, conformance.Quick), Effort: sample.Effort()})
 }

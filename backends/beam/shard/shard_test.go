@@ -197,6 +197,7 @@ func TestDepositsCountOnce(t *testing.T) {
 // TestLogIsShortened checks that shards keep their logs short if the broker does not compact them, that the rest of a
 // log still contains the whole state, and that expired answers leave the memory.
 func TestLogIsShortened(t *testing.T) {
+	t.Parallel() // it mostly waits
 	h := newHarness(t, 1, func(o *Options) { o.Shorten, o.Horizon = true, 300*time.Millisecond })
 	require.Nil(t, h.ask("open", "NewAccount", "", `["a", 0]`).Err)
 	const big = 100_000 // length of an answer, whose characters take six bytes each
@@ -256,6 +257,7 @@ func TestTracesOfOldRequestsGo(t *testing.T) {
 // TestNewestSubmissionOwnsTheShards checks that a shard cannot be opened for an older submission of the program, and
 // that a program is refused if it cannot read the stored states.
 func TestNewestSubmissionOwnsTheShards(t *testing.T) {
+	t.Parallel() // it mostly waits
 	h := newHarness(t, 2, nil)
 	require.Nil(t, h.ask("open", "NewAccount", "", `["a", 7]`).Err)
 	h.close()
@@ -284,6 +286,7 @@ func TestNewestSubmissionOwnsTheShards(t *testing.T) {
 }
 
 func TestSubmitAgain(t *testing.T) {
+	t.Parallel() // it mostly waits
 	h := newHarness(t, 2, nil)
 	defer h.close()
 	again := func(mine Generation) (Generation, error) {

@@ -9,10 +9,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // TestPageIsBuiltFromItsSources builds the page again. If it fails, run `npm ci && npm run build` in the folder web.
 func TestPageIsBuiltFromItsSources(t *testing.T) {
+	sample.Slow(t, "it installs packages with npm")
 	if _, err := exec.LookPath("npm"); err != nil {
 		t.Skip("npm is not installed: only it can build the page, and programs need no more than the built files")
 	}
