@@ -176,7 +176,7 @@ func (r *Report) Grown() []Finding {
 	var out []Finding
 	for _, in := range f.a.insts {
 		for _, w := range in.events {
-			if w.behindLength && w.mem && f.inEntity(w.o) && len(places[w.o.class]) > 1 && !f.alone(w.o) {
+			if w.behindLength && w.mem && f.inEntity(w.o) && len(places[w.o.class]) > 1 {
 				out = append(out, Finding{Kind: Grown, At: in.place(w.at)})
 			}
 		}
