@@ -28,12 +28,11 @@ import (
 
 // Options are the arguments of [Compile].
 type Options struct {
-	Dir      string            // working directory of the go command; "" means the current one
-	Pattern  string            // the package, as for go build; "" means "."
-	Previous *ir.Program       // the program before this change, or nil; version number and lock order continue from it
-	Overlay  map[string][]byte // from absolute paths of files to contents that replace them
-	Pure     []string          // import paths of packages of other modules that are compiled like the program's own
-	Outside  []string          // import paths of packages whose functions processes call as they are
+	Dir      string      // working directory of the go command; "" means the current one
+	Pattern  string      // the package, as for go build; "" means "."
+	Previous *ir.Program // the program before this change, or nil; version number and lock order continue from it
+	Pure     []string    // import paths of packages of other modules that are compiled like the program's own
+	Outside  []string    // import paths of packages whose functions processes call as they are
 
 	// Listed is called before the program's files are read, with the places where they are: patterns by folder, as for [io/fs.Glob], where a
 	// folder stands for all files in it. It may be nil.
@@ -57,7 +56,7 @@ type Omission = source.Omission
 // If a library function calls back code that reaches another entity, that function must be compiled too. This shows only in
 // the finished program, so Compile then starts again.
 func Compile(o Options) (*Result, error) {
-	config := packages.Config{Dir: o.Dir, Overlay: o.Overlay}
+	config := packages.Config{Dir: o.Dir}
 	root, err := source.List(config, o.Pattern)
 	if err != nil {
 		return nil, err

@@ -18,7 +18,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
-	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -60,7 +59,7 @@ func (l large) State(context.Context, *runner.EntityType, string) (json.RawMessa
 // Other clients are then refused, but only until the gateway has disconnected the slow ones.
 func TestSlowClients(t *testing.T) {
 	const size = 16 << 20 // more than the buffers of a connection
-	cases := []struct {
+	for _, tc := range []struct {
 		name    string
 		clients int
 		used    int64 // what they take at least
@@ -69,9 +68,9 @@ func TestSlowClients(t *testing.T) {
 		{"response", 1, 1 << 20, "GET /v1/Account/ann HTTP/1.1\r\nHost: x\r\n\r\n"},
 		{"request", 1, 3<<20 - 4, fmt.Sprintf("POST /v1/Account/ann/Deposit HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", 1<<20, strings.Repeat(" ", 1<<20-1))},
 		{"header", 5, 3 << 18, "GET /v1/Account/ann HTTP/1.1\r\nHost: x\r\n" + strings.Repeat("a:\r\n", 4000)},
-	}
-	for _, tc := range sample.Of(t, cases, 1) { // each waits for five seconds
+	} {
 		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel() // it mostly waits
 			h := NewHandler(gatewaytest.Program(), nil, large{size: size})
 			h.memory = newMemory(1 << 20)
 			l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -131,7 +131,7 @@ const (
 // A Report is the result of an analysis.
 type Report struct {
 	Findings []Finding // sorted by place; empty if the program is accepted
-	Work     int       // of all attempts, in the units of PreciseWork
+	Work     int       // units of work that all attempts took together
 	a        *analysis
 }
 

@@ -52,7 +52,7 @@ type Program struct {
 }
 
 // List finds the package that pattern names, and all that it imports, but does not read their code. pattern is as for go build; "" means the
-// package in the working directory. config has the working directory, and the contents of files that differ from those on disk. An error is a
+// package in the working directory. config has the working directory. An error is a
 // [diag.List], and may contain errors of Go's own tools.
 func List(config packages.Config, pattern string) (*packages.Package, error) {
 	if pattern == "" {

@@ -24,7 +24,6 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
-	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/internal/scratch"
 )
 
@@ -48,7 +47,7 @@ type fault struct {
 	mu    sync.Mutex
 	seen  int
 	path  string       // of the operation that failed
-	again []errorfs.Op // later changes of the same file; Pebble may still ask how much room its folder has
+	again []errorfs.Op // later operations on the same file
 }
 
 func (f *fault) String() string { return "fault" }
@@ -56,7 +55,7 @@ func (f *fault) String() string { return "fault" }
 func (f *fault) MaybeError(op errorfs.Op) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.path == op.Path && op.Kind.ReadOrWrite() == errorfs.OpIsWrite && op.Kind != errorfs.OpFileClose {
+	if f.path == op.Path && op.Kind != errorfs.OpFileClose && op.Kind != errorfs.OpGetDiskUsage { // Pebble may still ask how much room there is
 		f.again = append(f.again, op)
 	}
 	if !slices.Contains(f.kinds, op.Kind) || !strings.HasPrefix(op.Path, "data") {
@@ -162,7 +161,10 @@ func TestDiskFaults(t *testing.T) {
 		ops := kinds[kind]
 		total := work(t, &fault{kinds: ops}).fault.seen
 		require.NotZero(t, total, kind)
-		ns := rng.Perm(total)[:min(total, int(16*sample.Effort()))]
+		ns := rng.Perm(total)
+		if len(ns) > 12 {
+			ns = ns[:12]
+		}
 		t.Logf("%s: %d operations", kind, total)
 		for i, n := range ns {
 			with := syscall.EIO
