@@ -41,6 +41,7 @@ type harness struct {
 }
 
 // newHarness starts a broker, a gateway and an owner for each shard. adapt may change the options of the shards.
+// It sets the ranks of the entity types of gatewaytest, so its callers must not run in parallel.
 func newHarness(t *testing.T, shards int, adapt func(*Options)) *harness {
 	b, err := kafka.StartBroker(nil)
 	require.NoError(t, err)
@@ -197,7 +198,6 @@ func TestDepositsCountOnce(t *testing.T) {
 // TestLogIsShortened checks that shards keep their logs short if the broker does not compact them, that the rest of a
 // log still contains the whole state, and that expired answers leave the memory.
 func TestLogIsShortened(t *testing.T) {
-	t.Parallel() // it mostly waits
 	h := newHarness(t, 1, func(o *Options) { o.Shorten, o.Horizon = true, 300*time.Millisecond })
 	require.Nil(t, h.ask("open", "NewAccount", "", `["a", 0]`).Err)
 	const big = 100_000 // length of an answer, whose characters take six bytes each
@@ -257,7 +257,6 @@ func TestTracesOfOldRequestsGo(t *testing.T) {
 // TestNewestSubmissionOwnsTheShards checks that a shard cannot be opened for an older submission of the program, and
 // that a program is refused if it cannot read the stored states.
 func TestNewestSubmissionOwnsTheShards(t *testing.T) {
-	t.Parallel() // it mostly waits
 	h := newHarness(t, 2, nil)
 	require.Nil(t, h.ask("open", "NewAccount", "", `["a", 7]`).Err)
 	h.close()
@@ -286,7 +285,6 @@ func TestNewestSubmissionOwnsTheShards(t *testing.T) {
 }
 
 func TestSubmitAgain(t *testing.T) {
-	t.Parallel() // it mostly waits
 	h := newHarness(t, 2, nil)
 	defer h.close()
 	again := func(mine Generation) (Generation, error) {

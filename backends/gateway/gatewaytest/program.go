@@ -155,7 +155,8 @@ func (f *frame) Dec(d *runner.Dec) {
 	}
 }
 
-// Program returns the program as a new runner.Program.
+// Program returns the program as a new runner.Program. As in generated code, its entity types are package variables, which
+// all results share. So tests that change them must not run in parallel.
 func Program() *runner.Program {
 	p := &runner.Program{ID: "example.com/bank", Name: "bank", Version: 1, Hash: "by hand", Types: []*runner.EntityType{accountType, counterType}}
 	add := func(fn runner.Func, make func() *frame) {
