@@ -180,7 +180,7 @@ func (f *facts) after(w *event, e *edge) bool {
 		return true
 	}
 	return cached(f.afters, afterKey{x, w.at, w.val, w.o, w.in}, func() bool {
-		return f.afterUp(w, x, w.in, w.at, w.val, map[upKey]bool{})
+		return f.afterUp(w, x, w.in, w.at, w.val, map[use]bool{})
 	})
 }
 
@@ -194,8 +194,8 @@ type afterKey struct {
 	in *instance
 }
 
-// An upKey identifies a call to afterUp: it stands for an operation of an instance that uses the pointer v.
-type upKey struct {
+// A use is an operation of an instance that uses the pointer v.
+type use struct {
 	in *instance
 	at *op
 	v  *value
@@ -204,8 +204,8 @@ type upKey struct {
 // afterUp does the work of after if the program writes through a pointer that it did not load from memory. It reports
 // whether the object of the pointer v may have existed before the crossing x. It looks first in the instance that uses v,
 // and then in the callers that passed v to it. at is the operation that uses v, and in is its instance.
-func (f *facts) afterUp(w *event, x *crossing, in *instance, at *op, v *value, seen map[upKey]bool) bool {
-	k := upKey{in, at, v}
+func (f *facts) afterUp(w *event, x *crossing, in *instance, at *op, v *value, seen map[use]bool) bool {
+	k := use{in, at, v}
 	if seen[k] {
 		return false
 	}

@@ -35,11 +35,12 @@ type facts struct {
 	afters   map[afterKey]bool      // results of after
 	calls    map[[2]*instance][]*op // results of callsTo
 	cut      *objects               // the lists that cutShort looks for; computed on demand
+	steadies map[chainOf]bool       // results of steady
 	shared   *objects               // the lists that may be in several places; see alone
 }
 
 func (a *analysis) facts() *facts {
-	f := &facts{a: a, writes: map[*object][]*event{}, holders: map[*object][]site{}, started: map[*object]*crossing{}, afters: map[afterKey]bool{}, calls: map[[2]*instance][]*op{}, liveAt: map[site]*objects{}, families: map[*object]*objects{}}
+	f := &facts{a: a, writes: map[*object][]*event{}, holders: map[*object][]site{}, started: map[*object]*crossing{}, afters: map[afterKey]bool{}, steadies: map[chainOf]bool{}, calls: map[[2]*instance][]*op{}, liveAt: map[site]*objects{}, families: map[*object]*objects{}}
 	roots := &set{}
 	for _, o := range a.objects {
 		if o.kind == entity || o.kind == global {

@@ -43,7 +43,7 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 			}
 		}
 	}
-	shared, elements := &set{}, &set{}
+	shared, elements, inside := &set{}, &set{}, &set{}
 	for _, e := range r.effects {
 		arg := a.all(in, o.args[e.Arg])
 		switch e.Kind {
@@ -67,10 +67,23 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 		case 'r':
 			shared.add(reach(arg))
 		case 'e':
-			elements.add(arg)
+			if len(o.dsts) > 0 && a.sameElements(o.args[e.Arg], o.dsts[0]) {
+				elements.add(arg)
+			} else { // such as the iterator of slices.Collect, or the list of lists of slices.Concat
+				inside.add(reach(arg))
+			}
 		}
 	}
-	a.libraryResults(in, o, shared, elements)
+	a.libraryResults(in, o, shared, elements, inside)
+}
+
+// sameElements reports whether v and w are both lists or both maps, and differ at most in the names of their types.
+func (a *analysis) sameElements(v, w *value) bool {
+	if v == nil || w == nil {
+		return false
+	}
+	s := a.types.shape(v.typ)
+	return (s == listShape || s == mapShape) && a.types.identical(v.typ, w.typ)
 }
 
 // fillAt applies a write of the library to the memory that p refers to. The library may store any pointer of src there, so
@@ -116,9 +129,9 @@ func (a *analysis) ownWriter(p pointer) bool {
 }
 
 // libraryResults sets the results of the library call o. A result may be one of the pointers in shared, or new memory that
-// contains such pointers. If the pointers in elements refer to lists or maps, the new memory may also contain their
-// elements.
-func (a *analysis) libraryResults(in *instance, o *op, shared, elements *set) {
+// contains such pointers. The new memory may also contain the pointers in inside, and the elements of the lists or maps that
+// the pointers in elements refer to.
+func (a *analysis) libraryResults(in *instance, o *op, shared, elements, inside *set) {
 	for i, v := range o.dsts {
 		if v == nil {
 			continue
@@ -129,17 +142,14 @@ func (a *analysis) libraryResults(in *instance, o *op, shared, elements *set) {
 			a.put(in, v, l.path, a.fitting(shared, l.typ))
 			if n.kind == library || n.box {
 				a.putMem(n, "", shared)
-				a.putMem(n, "", reach(elements))
+				a.putMem(n, "", inside)
 				continue
 			}
 			a.fill(n, shared)
-			a.contents(one(pointer{o: n}), elements)
-			for p := range elements.all() { // elements of maps
-				for _, part := range []string{"{k}", "{v}"} {
-					for rest, s := range p.o.under(p.path + part) {
-						a.putMem(n, part+rest, s)
-						a.putMem(n, "[]"+rest, s)
-					}
+			a.fill(n, inside)
+			for p := range elements.all() {
+				for rest, s := range p.o.under(p.path) {
+					a.putMem(n, rest, s)
 				}
 			}
 			for _, x := range a.inner(n.typ) {

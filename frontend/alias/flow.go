@@ -364,7 +364,7 @@ func (a *analysis) step(in *instance, o *op) {
 	switch o.kind {
 	case opAlloc:
 		n := a.fresh(in, o, o.typ)
-		n.form = variable
+		n.form, n.allocatedAt = variable, site{in, o}
 		a.store(in, one(pointer{o: n}), "", o.args[0], o.typ)
 		a.put(in, o.dst, "", one(pointer{o: n}))
 	case opList:

@@ -35,6 +35,14 @@ type value struct {
 	def *op // nil for parameters, captured cells and the method's own receiver
 }
 
+// definition returns the operation that defines v, or nil if there is none. v is nil for an operand without pointers, such as a nil slice.
+func definition(v *value) *op {
+	if v == nil {
+		return nil
+	}
+	return v.def
+}
+
 // An opKind is what an operation does with pointers.
 type opKind uint8
 
@@ -129,6 +137,7 @@ type form struct {
 	in       *numbering
 	ways     map[way]*intsets.Sparse // results of entered, in live.go
 	spans    map[span]bool           // results of aliveSince, in live.go
+	appended map[*value][]operand    // result of appenders
 }
 
 // A builder builds the form of one function.

@@ -141,14 +141,8 @@ func (f *form) follows(a, b, def *op) bool {
 	return f.entered(way{a, def}).Has(b.block.index) && !(holds(b.block, def) && def.index < b.index)
 }
 
-// reachesEnd reports whether the function can run from the operation a to the end of block k without running the operation
-// def.
-func (f *form) reachesEnd(a *op, k *block, def *op) bool {
-	if a.block == k && !behind(def, a) {
-		return true
-	}
-	return f.entered(way{a, def}).Has(k.index) && !holds(k, def)
-}
+// end returns a position behind the last operation of k. A phi uses its operands there.
+func (k *block) end() *op { return &op{block: k, index: len(k.ops)} }
 
 // A span is the key under which aliveSince caches a result. It contains the arguments.
 type span struct {
@@ -177,32 +171,25 @@ func (f *form) aliveSince(x, u *op, v *value) bool {
 // linkSince does the work of aliveSince, which caches the results. seen contains the values that have been followed
 // already.
 func (f *form) linkSince(x, u *op, v *value, seen map[*value]bool) bool {
-	if v == nil || seen[v] {
+	if v == nil {
 		return false
 	}
-	seen[v] = true
 	f.in.spend(1)
-	if f.follows(x, u, v.def) {
+	d := v.def
+	if f.follows(x, u, d) {
 		return true
 	}
-	d := v.def
-	if d == nil {
-		return false // a parameter; afterUp checks the callers
+	if d == nil || seen[v] {
+		return false // for a parameter, afterUp checks the callers
 	}
+	seen[v] = true
 	back := func(vs ...*value) bool {
 		return slices.ContainsFunc(vs, func(w *value) bool { return f.linkSince(x, d, w, seen) })
 	}
 	switch d.kind {
 	case opPhi:
 		for i, w := range d.args {
-			if w == nil {
-				continue
-			}
-			p := d.block.preds[i]
-			if f.reachesEnd(x, p, w.def) {
-				return true
-			}
-			if w.def != nil && len(p.ops) > 0 && f.linkSince(x, p.ops[len(p.ops)-1], w, seen) {
+			if f.linkSince(x, d.block.preds[i].end(), w, seen) {
 				return true
 			}
 		}
