@@ -5,12 +5,9 @@ package beam_test
 import (
 	"testing"
 
-	"github.com/stretchr/testify/require"
-
 	"github.com/stateful-entities/sfc/backends/beam"
-	// Bundles link with it: the import makes Go's test cache notice its changes.
-	_ "github.com/stateful-entities/sfc/backends/beam/pipeline"
 	"github.com/stateful-entities/sfc/conformance"
+	"github.com/stateful-entities/sfc/conformance/conformancetest"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
@@ -18,8 +15,7 @@ import (
 func TestConformance(t *testing.T) {
 	sample.NotForRaces(t, "it sees nothing of the target's processes")
 	sample.Slow(t, "it links a program with Beam")
-	target := conformance.NewProcess(beam.Backend{})
-	defer func() { require.NoError(t, target.Close()) }()
+	target := conformancetest.NewProcess(t, beam.Backend{})
 	conformance.Run(t, target.With("beam", "--partitions=4"), conformance.Options{
 		Only:   conformance.Quick,
 		Effort: 0.25, // a transaction over several shards takes ten times as long as one within a shard

@@ -13,12 +13,11 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/stretchr/testify/require"
-
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/backends/beam"
 	"github.com/stateful-entities/sfc/backends/beam/flink"
 	"github.com/stateful-entities/sfc/conformance"
+	"github.com/stateful-entities/sfc/conformance/conformancetest"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
@@ -30,8 +29,7 @@ func TestKillsOnFlink(t *testing.T) {
 	if err := engines.Installed("kafka", "beam"); err != nil {
 		t.Skip(err)
 	}
-	target := conformance.NewProcess(beam.Backend{})
-	t.Cleanup(func() { require.NoError(t, target.Close()) })
+	target := conformancetest.NewProcess(t, beam.Backend{})
 	conformance.Run(t, &apart{Process: target, t: t}, conformance.Options{
 		Effort: 4. / 20, // one round for each part
 		Only:   func(x conformance.Test) bool { return x.Name == "durability/kill" },

@@ -70,7 +70,6 @@ func TestSlowClients(t *testing.T) {
 		{"header", 5, 3 << 18, "GET /v1/Account/ann HTTP/1.1\r\nHost: x\r\n" + strings.Repeat("a:\r\n", 4000)},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			t.Parallel() // it mostly waits
 			h := NewHandler(gatewaytest.Program(), nil, large{size: size})
 			h.memory = newMemory(1 << 20)
 			l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -107,12 +106,23 @@ func TestSlowClients(t *testing.T) {
 				}
 				require.Equal(t, http.StatusTooManyRequests, resp.StatusCode)
 				refused++
+				age(h.memory, patience)
 				return false
-			}, time.Minute, time.Second) // each attempt encodes a large response
+			}, time.Minute, 100*time.Millisecond) // each attempt encodes a large response
 			require.NotZero(t, refused)
 			_, err = io.Copy(io.Discard, bufio.NewReader(slow[0]))
 			t.Log("refused:", refused, "the slow client:", err)
 		})
+	}
+}
+
+// age lets the requests that wait for their clients seem to have waited longer, by d.
+func age(m *memory, d time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for e := m.slow.Front(); e != nil; e = e.Next() {
+		s := e.Value.(*share)
+		s.since = s.since.Add(-d)
 	}
 }
 

@@ -15,8 +15,7 @@ import (
 
 func TestConformance(t *testing.T) {
 	sample.NotForRaces(t, "it sees nothing of the target's processes")
-	target := conformance.NewProcess(local.Backend{})
-	defer func() { require.NoError(t, target.Close()) }()
+	target := conformancetest.NewProcess(t, local.Backend{})
 	report := conformance.Run(t, target, conformance.Options{Only: conformancetest.Some(t, 10, conformance.Quick), Effort: sample.Effort()})
 	require.Zero(t, report.Core.Skipped, "the target promises all of the core set")
 

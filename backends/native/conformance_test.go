@@ -15,8 +15,7 @@ import (
 
 func TestConformance(t *testing.T) {
 	sample.NotForRaces(t, "it sees nothing of the target's processes")
-	target := conformance.NewProcess(native.Backend{})
-	defer func() { require.NoError(t, target.Close()) }()
+	target := conformancetest.NewProcess(t, native.Backend{})
 	paged := target.With(target.Name(), "--page-size", "4") // so short that small lists and maps have several pages
 	only := func(x conformance.Test) bool { return conformance.Quick(x) || x.Name == "bounds/hostile_clients" }
 	report := conformance.Run(t, paged, conformance.Options{Only: conformancetest.Some(t, 10, only), Effort: sample.Effort()})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/native"
 	"github.com/stateful-entities/sfc/conformance"
+	"github.com/stateful-entities/sfc/conformance/conformancetest"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
@@ -24,8 +25,7 @@ func TestLargeEntityUnderKills(t *testing.T) {
 	sample.NotForRaces(t, "it sees nothing of the target's processes")
 	const clients, kills = 16, 4
 	each := max(50, int(1500*sample.Effort())) // of each client
-	target := conformance.NewProcess(native.Backend{})
-	defer func() { require.NoError(t, target.Close()) }()
+	target := conformancetest.NewProcess(t, native.Backend{})
 	service, err := target.Start(t.Context(), conformance.Settings{})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, service.Stop()) }()

@@ -21,6 +21,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/statefun"
 	"github.com/stateful-entities/sfc/conformance"
+	"github.com/stateful-entities/sfc/conformance/conformancetest"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
@@ -28,8 +29,7 @@ import (
 // request. The engine would otherwise restart for ever.
 func TestClientsCannotStopTheEngine(t *testing.T) {
 	sample.Heavy(t)
-	target := conformance.NewProcess(statefun.Backend{})
-	defer func() { require.NoError(t, target.Close()) }()
+	target := conformancetest.NewProcess(t, statefun.Backend{})
 	t.Run("local", func(t *testing.T) { tryToStop(t, target) })
 	t.Run("flink", func(t *testing.T) {
 		needEngines(t)

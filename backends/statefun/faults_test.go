@@ -32,6 +32,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/statefun/flink"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/conformance"
+	"github.com/stateful-entities/sfc/conformance/conformancetest"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/sample"
@@ -314,8 +315,7 @@ func startLocal(t *testing.T, o flink.Options, functions string, program *ir.Pro
 // part fails under load. The control undoes acknowledged requests on purpose, and the suite must report that.
 func TestFaults(t *testing.T) {
 	sample.Heavy(t)
-	target := conformance.NewProcess(statefun.Backend{})
-	t.Cleanup(func() { require.NoError(t, target.Close()) })
+	target := conformancetest.NewProcess(t, statefun.Backend{})
 	victims := []string{"engine", "functions", "network", "gateway", "broker"}
 	options := func(t *testing.T, test string, effort float64) conformance.Options {
 		return conformance.Options{

@@ -17,6 +17,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/statefun/flink"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/conformance"
+	"github.com/stateful-entities/sfc/conformance/conformancetest"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
@@ -50,8 +51,7 @@ func TestRoles(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, kafka.Close()) })
 
-	target := conformance.NewProcess(statefun.Backend{})
-	t.Cleanup(func() { require.NoError(t, target.Close()) })
+	target := conformancetest.NewProcess(t, statefun.Backend{})
 	address := freeAddress(t)
 	start := func(role string, args ...string) conformance.Service {
 		args = append(args, "--role="+role, "--engine=remote", "--kafka="+broker)

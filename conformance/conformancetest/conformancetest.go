@@ -1,4 +1,4 @@
-// This file chooses the tests of the suite for a run.
+// This file prepares a target for the suite, and chooses the tests for a run.
 
 // Package conformancetest helps Go tests that run the conformance suite on a target.
 package conformancetest
@@ -9,9 +9,24 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/conformance"
+	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
+
+// NewProcess returns the target of a backend, and closes it when the test ends.
+//
+// The target's programs link with packages that the test does not import. Go's test cache notices their changes only because NewProcess
+// looks at all source files of the module. Importing them would add seconds to linking the test.
+func NewProcess(t testing.TB, b backends.Backend) *conformance.Process {
+	own, err := module.Find(".")
+	require.NoError(t, err)
+	module.Changed(module.Sources(own.Dir))
+	target := conformance.NewProcess(b)
+	t.Cleanup(func() { require.NoError(t, target.Close()) })
+	return target
+}
 
 // long has the tests that take 5 to 90 seconds on some target. Most others take less than one.
 var long = []string{

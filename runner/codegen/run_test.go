@@ -265,7 +265,7 @@ func TestGeneratedProgramsGiveTheRightAnswers(t *testing.T) {
 	for _, s := range list {
 		for _, how := range []string{"direct", "chaos", "messages"} {
 			t.Run(s.name+"/"+how, func(t *testing.T) {
-				got := drive(t, exe, s, how, 5_000_000)
+				got := drive(t, exe, s, how, 1_000_000)
 				for i, r := range s.requests {
 					assert.Equal(t, s.want[i], got[i], "request %d: %s", i, r)
 				}
