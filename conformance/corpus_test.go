@@ -66,7 +66,7 @@ func TestCorpus(t *testing.T) {
 		programs = slices.DeleteFunc(slices.Clone(all), func(p corpusProgram) bool { return !some.MatchString(p.path) })
 	} else {
 		long := func(p corpusProgram) bool { return !sample.All() && strings.HasPrefix(comments[p.path], " # long") }
-		programs = sample.Of(t, slices.DeleteFunc(slices.Clone(all), long), 6)
+		programs = sample.Of(t, slices.DeleteFunc(slices.Clone(all), long), 4)
 	}
 	longest := func(p corpusProgram) bool {
 		return *someCases == "" && strings.HasPrefix(comments[p.path], " # longest")

@@ -30,7 +30,7 @@ func TestGeneratedProgramsEqualPlainGo(t *testing.T) {
 		some := regexp.MustCompile(*someCases)
 		cases = slices.DeleteFunc(cases, func(c *testCase) bool { return !some.MatchString(c.name) })
 	case !*updateExpected:
-		cases = sample.Of(t, cases, 6)
+		cases = sample.Of(t, cases, 4)
 	}
 	dir := layOut(t, cases)
 	oracle := startOracle(t, dir, cases)

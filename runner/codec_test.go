@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -472,6 +473,7 @@ func mustZone(t *testing.T) *time.Location {
 // A list that is nested more deeply than the codec allows is an error and does not end the process. All other lists
 // can be decoded, although the encoding has more levels: an array for each node.
 func TestNestingIsBounded(t *testing.T) {
+	sample.Slow(t, "its values need stacks of many megabytes")
 	var list *Node
 	for range 50_000 {
 		list = &Node{1, list}

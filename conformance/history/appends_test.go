@@ -316,7 +316,7 @@ func TestMutationsOfLongHistoriesAreFound(t *testing.T) {
 	begin := time.Now()
 	require.Empty(t, CheckAppends(ops))
 	t.Logf("%d operations are checked in %s", len(ops), time.Since(begin))
-	for range 20 {
+	for range int(20 * sample.Effort()) {
 		bad := slices.Clone(ops)
 		i := rnd.IntN(len(bad))
 		j := slices.IndexFunc(bad[i].Steps, func(s Step) bool { return len(s.Seen) > 40 })

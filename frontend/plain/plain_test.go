@@ -424,7 +424,7 @@ func TestProcessesInTests(t *testing.T) {
 	file, remove, err := Overlay(dir, []string{"."}, nil)
 	require.NoError(t, err)
 	defer func() { require.NoError(t, remove()) }()
-	c := exec.Command("go", "test", "-vet=off", "-count=20", "-overlay", file, ".")
+	c := exec.Command("go", "test", "-vet=off", "-trimpath", "-count=20", "-overlay", file, ".") // the build cache then serves the next folder, too
 	c.Dir = dir
 	text, err := c.CombinedOutput()
 	require.NoError(t, err, "%s", text)

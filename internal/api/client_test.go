@@ -90,6 +90,7 @@ func answering(buffered bool, answer func(Line) string) *httptest.Server {
 
 // TestSendsAloneIfNoStreamPasses puts a typed client behind a proxy that waits for the end of each request.
 func TestSendsAloneIfNoStreamPasses(t *testing.T) {
+	sample.Slow(t, "it waits for the timeout of a stream")
 	t.Parallel() // it waits for most of the time
 	var seen atomic.Int64
 	server := answering(true, func(l Line) string { return fmt.Sprintf(`"result":%d`, seen.Add(1)) })

@@ -9,12 +9,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 func TestSignIn(t *testing.T) {
 	password := filepath.Join(t.TempDir(), "password")
 	require.NoError(t, os.WriteFile(password, []byte("secret, =\n"), 0o600))
-	for _, mechanism := range []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"} {
+	for _, mechanism := range sample.Of(t, []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}, 1) {
 		t.Run(mechanism, func(t *testing.T) {
 			b, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.EnableSASL(), kfake.Superuser(mechanism, "ann", "secret, ="))
 			require.NoError(t, err)

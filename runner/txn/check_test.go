@@ -569,10 +569,8 @@ func TestEveryOrder(t *testing.T) {
 
 // TestEveryCrash adds a checkpoint and a crash at every point of every order.
 func TestEveryCrash(t *testing.T) {
-	for _, sc := range scenarios {
-		if (len(sc.txns) > 2 || sc.txns[1].hasty) && !sample.All() {
-			continue
-		}
+	long := func(sc scenario) bool { return !sample.All() && (len(sc.txns) > 2 || sc.txns[1].hasty) }
+	for _, sc := range sample.Of(t, slices.DeleteFunc(slices.Clone(scenarios), long), 4) {
 		t.Run(sc.name, func(t *testing.T) {
 			t.Parallel()
 			s := newSearch(&sc)

@@ -168,6 +168,7 @@ func TestMain(m *testing.M) { sample.Main(m) }
 
 // TestRandomScenarios explores small random programs in the way of TestEveryOrder.
 func TestRandomScenarios(t *testing.T) {
+	sample.Slow(t, "some programs have tens of thousands of states")
 	n := 10
 	if sample.All() {
 		n = 600

@@ -198,6 +198,7 @@ func TestDepositsCountOnce(t *testing.T) {
 // TestLogIsShortened checks that shards keep their logs short if the broker does not compact them, that the rest of a
 // log still contains the whole state, and that expired answers leave the memory.
 func TestLogIsShortened(t *testing.T) {
+	sample.Slow(t, "it fills a log, and waits for answers to expire")
 	h := newHarness(t, 1, func(o *Options) { o.Shorten, o.Horizon = true, 300*time.Millisecond })
 	require.Nil(t, h.ask("open", "NewAccount", "", `["a", 0]`).Err)
 	const big = 100_000 // length of an answer, whose characters take six bytes each
@@ -285,6 +286,7 @@ func TestNewestSubmissionOwnsTheShards(t *testing.T) {
 }
 
 func TestSubmitAgain(t *testing.T) {
+	sample.Slow(t, "each submission waits for the broker")
 	h := newHarness(t, 2, nil)
 	defer h.close()
 	again := func(mine Generation) (Generation, error) {

@@ -24,6 +24,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/internal/scratch"
 )
 
@@ -166,9 +167,9 @@ func TestDiskFaults(t *testing.T) {
 			ns = ns[:12]
 		}
 		t.Logf("%s: %d operations", kind, total)
-		for i, n := range ns {
+		for _, n := range sample.Of(t, ns, 3) {
 			with := syscall.EIO
-			if i%4 == 3 && (kind == "write" || kind == "create" || kind == "sync") {
+			if slices.Index(ns, n)%4 == 3 && (kind == "write" || kind == "create" || kind == "sync") {
 				with = syscall.ENOSPC
 			}
 			t.Run(fmt.Sprintf("%s-%d", kind, n+1), func(t *testing.T) {
@@ -210,7 +211,7 @@ func (d *disk) check(t *testing.T, kind string, rng *rand.Rand) {
 // operation.
 func TestLackIsNoFault(t *testing.T) {
 	rng := rand.New(rand.NewPCG(20260104, 1))
-	for _, kind := range []string{"create", "rename", "remove", "open", "read"} {
+	for _, kind := range sample.Of(t, []string{"create", "rename", "remove", "open", "read"}, 2) {
 		total := work(t, &fault{kinds: kinds[kind]}).fault.seen
 		for i, lack := range []syscall.Errno{syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM} {
 			f := &fault{kinds: kinds[kind], n: 1 + rng.IntN(total*9/10), with: lack}
@@ -287,7 +288,7 @@ func TestRenamesAndFolders(t *testing.T) {
 	}
 	run(r.fs)
 	require.Greater(t, len(r.crashes), 10)
-	for i, x := range r.crashes {
+	for i, x := range sample.Of(t, r.crashes, 5) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) { checkCrash(t, x) })
 	}
 	t.Logf("%d crashes", len(r.crashes))

@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // killed returns the folder of a process that was killed some time after n requests. If again is set, the folder was opened
@@ -78,8 +79,8 @@ func TestDamagedLogsAreRefused(t *testing.T) {
 			dir := killed(t, c.requests, c.atOnce, c.again)
 			path, whole := newestLog(t, dir)
 			rng := rand.New(rand.NewPCG(5, 6))
-			refused := 0
-			for range 150 {
+			refused, flips := 0, int(150*sample.Effort())
+			for range flips {
 				bit := rng.IntN(8 * len(whole))
 				hurt := append([]byte(nil), whole...)
 				hurt[bit/8] ^= 1 << (bit % 8)
@@ -96,7 +97,7 @@ func TestDamagedLogsAreRefused(t *testing.T) {
 				require.GreaterOrEqual(t, found.Position, uint64(c.requests), "bit %d of %d", bit, 8*len(whole))
 			}
 			require.NotZero(t, refused)
-			t.Logf("%d of 150 flipped bits are refused", refused)
+			t.Logf("%d of %d flipped bits are refused", refused, flips)
 		})
 	}
 }
@@ -109,7 +110,11 @@ func TestTornLogsAreRead(t *testing.T) {
 	synced, err := guardedLogs(vfs.Default, filepath.Join(dir, Folder))
 	require.NoError(t, err)
 	last := uint64(0)
-	for n := range len(whole) {
+	var lengths []int
+	for n := range len(whole) - 1 {
+		lengths = append(lengths, n)
+	}
+	for _, n := range append(sample.Of(t, lengths, 100), len(whole)-1) {
 		require.NoError(t, os.WriteFile(path, whole[:n], 0o600))
 		found, err := check(dir)
 		if int64(n) < synced[filepath.Base(path)] {

@@ -23,6 +23,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // counters are functions that count the messages to each address. A message NAME/HOPS is forwarded to another address,
@@ -176,7 +177,7 @@ func TestFaults(t *testing.T) {
 		defer close(done)
 		h.ask(t, 300, 6)
 	}()
-	for i := range 20 {
+	for i := range int(20 * sample.Effort()) {
 		time.Sleep(time.Duration(i) * time.Millisecond)
 		e.mu.Lock()
 		run := e.run

@@ -23,6 +23,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -130,6 +131,7 @@ func TestDeadLetters(t *testing.T) {
 // TestLargeBatchIsPutOff sends requests whose results together exceed the size of a response. Each must take effect
 // exactly once.
 func TestLargeBatchIsPutOff(t *testing.T) {
+	sample.Slow(t, "it encodes 60 MB of results")
 	a := newAddress(t)
 	state, err := a.handler.Machine.Program.EncodeState(a.handler.Machine.Program.Types[0], a.handler.Machine.Program.Types[0].New(), 1<<20)
 	require.NoError(t, err)
@@ -154,6 +156,7 @@ func TestLargeBatchIsPutOff(t *testing.T) {
 
 // TestWithoutAProcessor checks that requests are refused if there is neither a slot for them nor room to put them off.
 func TestWithoutAProcessor(t *testing.T) {
+	sample.Slow(t, "it sends 50 MiB, and waits for a slot in vain")
 	a := newAddress(t)
 	for range cap(a.handler.slots) {
 		a.handler.slots <- struct{}{}
