@@ -26,7 +26,7 @@ func TestRandomProgramsEqualPlainGo(t *testing.T) {
 // TestRandomProcessesEqualPlainGo does the same for programs whose processes sleep. They are fewer, because each has a package
 // of its own: a call of a func value waits if any function of its type in the package does.
 func TestRandomProcessesEqualPlainGo(t *testing.T) {
-	testRandom(t, uint64(math.Round(float64(*randomCount)/20*sample.Effort())), 1, randomProcesses)
+	testRandom(t, uint64(math.Ceil(float64(*randomCount)/20*sample.Effort())), 1, randomProcesses)
 }
 
 // testRandom tests programs, with a number of them in each package.

@@ -72,6 +72,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	plain "github.com/stateful-entities/sfc/conformance/speed"
@@ -126,15 +127,17 @@ func main() {
 	}{
 		{"Loop", 5_000_000, plain.Loop}, {"Sieve", 2_000_000, plain.Sieve}, {"Recursion", 30, plain.Recursion},
 		{"Strings", 100_000, plain.Strings}, {"Maps", 500_000, plain.Maps}, {"Sorting", 30_000, plain.Sorting}, {"JSON", 10_000, plain.JSON},
+		{"Sorting/indirect", 30_000, plain.SortingIndirectly}, // the same generated code beside other plain Go
 	} {
+		name, _, _ := strings.Cut(x.name, "/")
 		args := fmt.Sprintf("[%d]", x.n)
-		if want, got := x.plain(x.n), run(x.name, args); got != want {
+		if want, got := x.plain(x.n), run(name, args); got != want {
 			panic(fmt.Sprintf("%s returns %d, plain Go %d", x.name, got, want))
 		}
 		var with, without []float64
 		for range rounds {
-			counted, base := took(func() { run(x.name, args) }), took(func() { x.plain(x.n) })
-			with, without = append(with, counted/base), append(without, took(func() { runUncounted(x.name, args) })/base)
+			counted, base := took(func() { run(name, args) }), took(func() { x.plain(x.n) })
+			with, without = append(with, counted/base), append(without, took(func() { runUncounted(name, args) })/base)
 		}
 		rows = append(rows, row{Name: x.name, Ratio: median(with), Uncounted: median(without)})
 	}

@@ -80,6 +80,7 @@ func compileAll(t *testing.T, folder string) map[string]error {
 const bodyPrelude = `package p
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 )
@@ -92,6 +93,10 @@ type B struct {
 }
 
 type H struct{ X []int }
+
+type E struct{ h *H }
+
+func (E) Error() string { return "" }
 
 func NewB(id string) *B  { return &B{id: id} }
 func (b *B) Key() string { return b.id }
@@ -126,7 +131,9 @@ func (b *B) add(v int)   { b.x = append(b.x, v) }
 func (b *B) set(l []int) { b.x = l }
 func add(p *[]int, v int) { *p = append(*p, v) }
 func byNothing(a, b *H) int { return 0 }
-func count(m map[int]int) int { return len(slices.Collect(maps.Keys(m))) }
+
+// useImports is there for the bodies that do not use these packages.
+func useImports(m map[int]int) string { return fmt.Sprint(slices.Collect(maps.Keys(m))) }
 
 func (b *B) Run(c *B) int {
 `
@@ -156,22 +163,29 @@ func TestVariantsOfOneMethod(t *testing.T) {
 		"eitherVariable":  {"SF1405", "x := c.Room(); y := x; for i, p := range []*[]int{&x, &y} { add(p, i+1) }; return x[0]"},
 		"afterBranch":     {"SF1405", "return c.Fork(make([]int, 0, 4)) }; func (b *B) Fork(l []int) int { var out [][]int; for i := range 2 { v := l; if i > 5 { v = nil }; v = append(v, i+1); out = append(out, v) }; return out[0][0]"},
 		"inOneLoop":       {"SF1405", "return c.Fork(make([]int, 0, 4)) }; func (b *B) Fork(l []int) int { x, y := l, l; for range 2 { x = append(x, 1); y = append(y, 2) }; return x[0]"},
+		"severalHolders":  {"SF1405", "var hs []*H; for range 2 { hs = append(hs, &H{}) }; l := c.Room(); for _, h := range hs { h.X = l }; for i, h := range hs { h.X = append(h.X, i+1) }; return hs[0].X[0]"},
+		"inserted":        {"SF1405", "l := c.Room(); first := slices.Insert(l, 0, 1); _ = slices.Insert(l, 0, 2); return first[0]"},
+		"writtenAfter":    {"SF1405", "return c.Fork(make([]int, 1, 4)) }; func (b *B) Fork(l []int) int { longer := append(l, 1); longer[0] = 2; return l[0]"},
 
-		"collected":      {"SF1401", fmt.Sprintf(write, "slices.Collect(slices.Values(ps))")},
-		"sorted":         {"SF1401", fmt.Sprintf(write, "slices.SortedFunc(slices.Values(ps), byNothing)")},
-		"appendedSeq":    {"SF1401", fmt.Sprintf(write, "slices.AppendSeq([]*H(nil), slices.Values(ps))")},
-		"chunked":        {"SF1401", fmt.Sprintf(write, "slices.Collect(slices.Chunk(ps, 1))[0]")},
-		"collectedMap":   {"SF1401", fmt.Sprintf(write, "maps.Collect(slices.All(ps))")},
-		"joinedPointers": {"SF1401", "h := &H{}; c.Write([]*H{h}); return len(h.X) }; func (b *B) Write(ps []*H) { slices.Concat(ps, nil)[0].X = []int{1, 2}"},
+		"appendedInPlace": {"SF1401", "ps := c.Kept(); to := make([]*H, 1); _ = slices.AppendSeq(to[:0], slices.Values(ps)); to[0].X = []int{1, 2}; return len(c.Kept()[0].X)"},
+		"unwrapped":       {"SF1401", `fmt.Errorf("%w", E{c.Kept()[0]}).(interface{ Unwrap() error }).Unwrap().(E).h.X = []int{1, 2}; return len(c.Kept()[0].X)`},
+		"collected":       {"SF1401", fmt.Sprintf(write, "slices.Collect(slices.Values(ps))")},
+		"sorted":          {"SF1401", fmt.Sprintf(write, "slices.SortedFunc(slices.Values(ps), byNothing)")},
+		"appendedSeq":     {"SF1401", fmt.Sprintf(write, "slices.AppendSeq([]*H(nil), slices.Values(ps))")},
+		"chunked":         {"SF1401", fmt.Sprintf(write, "slices.Collect(slices.Chunk(ps, 1))[0]")},
+		"collectedMap":    {"SF1401", fmt.Sprintf(write, "maps.Collect(slices.All(ps))")},
+		"joinedPointers":  {"SF1401", "h := &H{}; c.Write([]*H{h}); return len(h.X) }; func (b *B) Write(ps []*H) { slices.Concat(ps, nil)[0].X = []int{1, 2}"},
 
-		"window":      {"", "b.x = c.Room(); for i := range 9 { b.add(i); if len(b.x) > 3 { b.x = b.x[1:] } }; return len(b.x)"},
-		"filtered":    {"", "b.x = c.Room(); all := b.x; b.x = nil; for _, v := range all { b.add(v) }; return len(b.x)"},
-		"deleted":     {"", "b.x = c.Room(); b.add(1); b.x = slices.DeleteFunc(b.x, func(v int) bool { return v < len(b.y) }); return len(b.x)"},
-		"refreshed":   {"", "for i := range 3 { b.x = c.Room(); b.add(i) }; return len(b.x)"},
-		"captured":    {"", "var out [][]int; for range 3 { l := c.Room(); add := func(v int) { l = append(l, v) }; add(1); add(2); out = append(out, l) }; return len(out)"},
-		"byPointer":   {"", "h := &H{c.Room()}; for i := range 3 { add(&h.X, i) }; return len(h.X)"},
-		"readAfter":   {"", "return c.Grow(c.Room()) }; func (b *B) Grow(l []int) int { out := l; for i := range 9 { if i%2 == 0 { continue }; out = append(out, i) }; return len(l) + len(out)"},
-		"appendToNil": {"", "m := map[int][]int{0: c.Room()}; m[0] = append(m[0], 1); var l []int; l = append(l, 2); return len([][]int{l})"},
+		"window":          {"", "b.x = c.Room(); for i := range 9 { b.add(i); if len(b.x) > 3 { b.x = b.x[1:] } }; return len(b.x)"},
+		"filtered":        {"", "b.x = c.Room(); all := b.x; b.x = nil; for _, v := range all { b.add(v) }; return len(b.x)"},
+		"deleted":         {"", "b.x = c.Room(); b.add(1); b.x = slices.DeleteFunc(b.x, func(v int) bool { return v < len(b.y) }); return len(b.x)"},
+		"refreshed":       {"", "for i := range 3 { b.x = c.Room(); b.add(i) }; return len(b.x)"},
+		"captured":        {"", "var out [][]int; for range 3 { l := c.Room(); add := func(v int) { l = append(l, v) }; add(1); add(2); out = append(out, l) }; return len(out)"},
+		"byPointer":       {"", "h := &H{c.Room()}; for i := range 3 { add(&h.X, i) }; return len(h.X)"},
+		"capturedAndKept": {"", "l := c.Room(); for k := range maps.Keys(map[int]int{1: 1}) { l = append(l, k) }; b.x = l; return len(l)"},
+		"insertedBack":    {"", "b.x = c.Room(); for i := range 3 { b.add(i); b.x = slices.Insert(b.x, 0, i) }; return len(b.x)"},
+		"readAfter":       {"", "return c.Grow(c.Room()) }; func (b *B) Grow(l []int) int { out := l; for i := range 9 { if i%2 == 0 { continue }; out = append(out, i) }; return len(l) + len(out)"},
+		"appendToNil":     {"", "m := map[int][]int{0: c.Room()}; m[0] = append(m[0], 1); var l []int; l = append(l, 2); return len([][]int{l})"},
 	}
 	files := map[string]string{}
 	for name, c := range cases {

@@ -19,7 +19,7 @@ import (
 //	s0    may write behind the length of slice 0, as append does
 //	k1>0  keeps argument 1, or memory that it reaches, inside argument 0
 //	r0    a result may be argument 0, or share any memory that it reaches
-//	e0    stores the elements of argument 0 in the result, which is new memory, and in the arguments of earlier w effects;
+//	e0    stores the elements of argument 0 in the result, which is new memory, and in the arguments of earlier w and s effects;
 //	      if the result has another type than the argument, anything that the argument reaches counts as an element
 //
 // A function without effects only reads its arguments, and its results share no memory with them.

@@ -316,13 +316,14 @@ func TestMutationsOfLongHistoriesAreFound(t *testing.T) {
 	begin := time.Now()
 	require.Empty(t, CheckAppends(ops))
 	t.Logf("%d operations are checked in %s", len(ops), time.Since(begin))
-	for range int(20 * sample.Effort()) {
+	for left := int(20 * sample.Effort()); left > 0; {
 		bad := slices.Clone(ops)
 		i := rnd.IntN(len(bad))
 		j := slices.IndexFunc(bad[i].Steps, func(s Step) bool { return len(s.Seen) > 40 })
 		if j < 0 {
 			continue
 		}
+		left--
 		bad[i].Steps = slices.Clone(bad[i].Steps)
 		s := &bad[i].Steps[j]
 		s.Seen = s.Seen[:len(s.Seen)-30]

@@ -91,6 +91,24 @@ func Sorting(n int) int {
 	return list[0].Price + list[n/2].Price
 }
 
+// SortingIndirectly is like Sorting, but has one more call between sort.Sort and the methods of the list, as generated code has.
+func SortingIndirectly(n int) int {
+	list := items(n)
+	slices.SortFunc(list, func(a, b item) int { return a.Price - b.Price })
+	sort.Sort(&indirect{list, byName.Less, byName.Swap})
+	return list[0].Price + list[n/2].Price
+}
+
+type indirect struct {
+	list byName
+	less func(byName, int, int) bool
+	swap func(byName, int, int)
+}
+
+func (x *indirect) Len() int           { return len(x.list) }
+func (x *indirect) Swap(i, j int)      { x.swap(x.list, i, j) }
+func (x *indirect) Less(i, j int) bool { return x.less(x.list, i, j) }
+
 type byName []item
 
 func (l byName) Len() int      { return len(l) }

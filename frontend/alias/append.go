@@ -1,12 +1,15 @@
 // This file decides which appends show that a slice is a copy.
 //
 // append(xs, v) writes behind the length of xs. If xs was cut from a longer slice, as in ys[:1],
-// that overwrites elements of ys and counts like any other write. Otherwise it can be observed only if another append writes
-// to the same place. So it counts only if there is another append to the array.
+// that overwrites elements of ys and counts like any other write. Otherwise it shows whether the array had room only if another
+// append writes to the same place, or if an element changes while both the shorter and the longer slice are in use.
 
 package alias
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // collides looks for two appends that show whether the recipient's slice is a copy. After
 //
@@ -21,8 +24,17 @@ func (f *facts) collides(e *edge, taken *objects) *event {
 		return nil
 	}
 	places := map[chain]bool{}
+	var library *event // a function such as slices.Insert, which gets the last use of its slice
+	forked := false    // some append leaves the shorter slice in use
 	for w := range f.writesTo(taken) {
-		if w.at.kind != opAppend {
+		if w.at.kind != opAppend && !w.behindLength {
+			continue
+		}
+		if f.changesBoth(w) {
+			return w
+		}
+		if w.at.kind != opAppend && !w.in.f.liveAfter(w.at)[w.val] {
+			library = w
 			continue
 		}
 		c, ok := f.chain(w)
@@ -30,13 +42,32 @@ func (f *facts) collides(e *edge, taken *objects) *event {
 			if f.repeats(w) {
 				return w
 			}
-			c = chain{at: w.at}
+			c, forked = chain{at: w.at}, forked || w.in.f.liveAfter(w.at)[w.val]
 		}
 		if places[c] = true; len(places) > 1 {
 			return w
 		}
 	}
+	if forked {
+		return library
+	}
 	return nil
+}
+
+// changesBoth reports whether an element may be written after the append w, while a local variable still has the shorter slice. After
+//
+//	longer := append(xs, 1)
+//	longer[0] = 2
+//
+// xs[0] is 2 only if xs had spare capacity.
+func (f *facts) changesBoth(w *event) bool {
+	if w.mem || !w.behindLength || !f.liveObjects(w.in, w.at).has(w.o) {
+		return false
+	}
+	after := func(at *op) bool { return at == w.at || w.in.f.follows(w.at, at, nil) }
+	return slices.ContainsFunc(f.writes[w.o], func(u *event) bool {
+		return !u.behindLength && (u.in == w.in && after(u.at) || slices.ContainsFunc(f.callsTo(w.in, u.in), after))
+	})
 }
 
 // repeats reports whether the append w may run more than once on the same concrete object.

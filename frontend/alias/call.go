@@ -62,7 +62,7 @@ func (a *analysis) callInterface(in *instance, o *op) {
 		a.receive(callee, p)
 	}
 	if opaque { // a method of a library type
-		a.libraryCall(in, o, &row{uses: ir.AnyUse})
+		a.libraryCall(in, o, &row{effects: []ir.Effect{{Kind: 'r'}}, uses: ir.AnyUse}) // Unwrap, for example, returns a part of its receiver
 	}
 }
 

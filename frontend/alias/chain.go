@@ -87,7 +87,8 @@ func (f *facts) ownSlice(w *event, v *value, sources map[*value]bool) bool {
 	return false
 }
 
-// forks reports whether the slice that phi takes from predecessor i may also be appended to on another way, as xs is in the second round of
+// forks reports whether the slice that phi takes from predecessor i may be appended to a second time, through another variable or in a later
+// iteration. That happens to xs in
 //
 //	for i := range 2 {
 //		ys := xs
@@ -99,12 +100,14 @@ func (f *form) forks(phi *op, i int) bool {
 	v := phi.args[i]
 	return slices.ContainsFunc(f.appenders()[v], func(u operand) bool {
 		switch {
-		case u.of.kind == opAppend:
-			return f.follows(phi, u.of, v.def) && v != phi.dst
-		case u.of != phi && u.of.block == phi.block && u.index == i:
+		case u.of.kind == opPhi && u.of != phi && u.of.block == phi.block && u.index == i:
 			return true
+		case v == phi.dst: // an iteration that leaves the variable as it is
+			return false
+		case u.of.kind == opAppend:
+			return f.follows(phi, u.of, v.def)
 		}
-		return f.follows(phi, u.of.block.preds[u.index].end(), v.def) && v != phi.dst
+		return f.follows(phi, u.of.block.preds[u.index].end(), v.def)
 	})
 }
 
@@ -173,7 +176,8 @@ func firstStore(at *op) *op {
 	return nil
 }
 
-// samePlace reports whether the append at stores its result where it has its operand from. from and to are the pointers.
+// samePlace reports whether the append at stores its result in the place from which it has loaded its slice. from and to are the
+// pointers of the load and the store.
 func samePlace(from, to *value, at *op) bool {
 	x, y := definition(from), definition(to)
 	return from == to || x != nil && y != nil && x.kind == opFieldPtr && y.kind == opFieldPtr && x.name == y.name && (x.args[0] == y.args[0] || storesBack(at))
@@ -232,17 +236,32 @@ func (f *facts) steady(c chain, o *object) bool {
 	search := rewind{f, chainOf{c, o}, map[use]bool{}}
 	return !slices.ContainsFunc(stores, func(s site) bool {
 		v := s.at.args[len(s.at.args)-1]
-		return !state && f.refills(made, s, v, o) || search.outdated(s.in, s.at, v)
+		return !state && f.refills(c.holder, s, v, o) || search.outdated(s.in, s.at, v)
 	})
 }
 
-// refills reports whether the store s may put the same concrete list o into two of the variables that made allocates. v is
+// refills reports whether the store s may put the same concrete list o into two of the objects that holder stands for. v is
 // the value that it stores.
-func (f *facts) refills(made, s site, v *value, o *object) bool {
-	if _, waits := f.waiting(o, made.in); waits || f.state.has(o) {
-		return true
+func (f *facts) refills(holder *object, s site, v *value, o *object) bool {
+	made := holder.allocatedAt
+	if moves(s.in, s.at, v) && v.def.kind != opAppend {
+		return false
 	}
-	return made.in.f.follows(made.at, made.at, nil) && (s.in != made.in || s.in.f.aliveSince(made.at, s.at, v))
+	if f.once(made, map[site]bool{}) && !f.state.has(holder) { // each invocation has one holder
+		received := v.def == nil && len(s.in.incoming) == 0 || v.def != nil && v.def.kind == opInvoke
+		return !received && f.state.has(o)
+	}
+	_, waits := f.waiting(o, s.in)
+	return s != made || waits || f.state.has(o) || f.liveObjects(s.in, s.at).has(o) // unless only the new holder has the list
+}
+
+// once reports whether the operation of s runs at most once in an invocation. seen has the operations that it leads to.
+func (f *facts) once(s site, seen map[site]bool) bool {
+	if seen[s] || s.in.back[s.at] || s.in.f.follows(s.at, s.at, nil) || len(s.in.incoming) > 1 {
+		return false
+	}
+	seen[s] = true
+	return len(s.in.incoming) == 0 || f.once(s.in.incoming[0], seen)
 }
 
 // isState reports whether o is the state of an entity, and not one of several objects that belong to an entity.

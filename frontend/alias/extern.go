@@ -47,7 +47,7 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 	for _, e := range r.effects {
 		arg := a.all(in, o.args[e.Arg])
 		switch e.Kind {
-		case 'w':
+		case 'w', 's':
 			for p := range unboxed(arg).all() {
 				a.fillAt(p, src)
 			}
