@@ -164,6 +164,7 @@ func TestVariantsOfOneMethod(t *testing.T) {
 		"afterBranch":     {"SF1405", "return c.Fork(make([]int, 0, 4)) }; func (b *B) Fork(l []int) int { var out [][]int; for i := range 2 { v := l; if i > 5 { v = nil }; v = append(v, i+1); out = append(out, v) }; return out[0][0]"},
 		"inOneLoop":       {"SF1405", "return c.Fork(make([]int, 0, 4)) }; func (b *B) Fork(l []int) int { x, y := l, l; for range 2 { x = append(x, 1); y = append(y, 2) }; return x[0]"},
 		"severalHolders":  {"SF1405", "var hs []*H; for range 2 { hs = append(hs, &H{}) }; l := c.Room(); for _, h := range hs { h.X = l }; for i, h := range hs { h.X = append(h.X, i+1) }; return hs[0].X[0]"},
+		"writtenInField":  {"SF1405", "return c.Fork(make([]int, 1, 4)) }; func (b *B) Fork(l []int) int { b.x = l; b.add(1); b.x[0] = 2; return l[0]"},
 		"inserted":        {"SF1405", "l := c.Room(); first := slices.Insert(l, 0, 1); _ = slices.Insert(l, 0, 2); return first[0]"},
 		"writtenAfter":    {"SF1405", "return c.Fork(make([]int, 1, 4)) }; func (b *B) Fork(l []int) int { longer := append(l, 1); longer[0] = 2; return l[0]"},
 
@@ -184,6 +185,7 @@ func TestVariantsOfOneMethod(t *testing.T) {
 		"byPointer":       {"", "h := &H{c.Room()}; for i := range 3 { add(&h.X, i) }; return len(h.X)"},
 		"capturedAndKept": {"", "l := c.Room(); for k := range maps.Keys(map[int]int{1: 1}) { l = append(l, k) }; b.x = l; return len(l)"},
 		"insertedBack":    {"", "b.x = c.Room(); for i := range 3 { b.add(i); b.x = slices.Insert(b.x, 0, i) }; return len(b.x)"},
+		"inStruct":        {"", "h := H{c.Room()}; h.X = append(h.X, 1); h.X[0]++; return h.X[0]"},
 		"readAfter":       {"", "return c.Grow(c.Room()) }; func (b *B) Grow(l []int) int { out := l; for i := range 9 { if i%2 == 0 { continue }; out = append(out, i) }; return len(l) + len(out)"},
 		"appendToNil":     {"", "m := map[int][]int{0: c.Room()}; m[0] = append(m[0], 1); var l []int; l = append(l, 2); return len([][]int{l})"},
 	}

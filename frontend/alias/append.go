@@ -61,12 +61,41 @@ func (f *facts) collides(e *edge, taken *objects) *event {
 //
 // xs[0] is 2 only if xs had spare capacity.
 func (f *facts) changesBoth(w *event) bool {
-	if w.mem || !w.behindLength || !f.liveObjects(w.in, w.at).has(w.o) {
+	if !w.behindLength {
 		return false
 	}
-	after := func(at *op) bool { return at == w.at || w.in.f.follows(w.at, at, nil) }
-	return slices.ContainsFunc(f.writes[w.o], func(u *event) bool {
-		return !u.behindLength && (u.in == w.in && after(u.at) || slices.ContainsFunc(f.callsTo(w.in, u.in), after))
+	here := site{w.in, w.at}
+	for _, o := range w.at.block.ops[w.at.index:] { // in r.xs = append(r.xs, v), the old struct r is in use until it is replaced
+		if o.kind == opUpdate && o.args[1] == here.at.dst {
+			here.at = o
+		}
+	}
+	kept := f.inVariable(here, w.o) || !w.mem && f.liveObjects(here.in, here.at).has(w.o)
+	if kept && f.writtenFrom(site{w.in, w.at}, w.o) {
+		return true
+	}
+	f.a.spend(len(f.holders[w.o]))
+	return slices.ContainsFunc(f.holders[w.o], func(h site) bool {
+		return during(h.in, h.at, w.in) && f.inVariable(h, w.o) && f.writtenFrom(h, w.o)
+	})
+}
+
+// inVariable reports whether a local variable that is used after the operation of s may refer to o itself.
+func (f *facts) inVariable(s site, o *object) bool {
+	for v := range s.in.f.liveAfter(s.at) {
+		if f.refersTo(s.in, v, o) {
+			return true
+		}
+	}
+	return false
+}
+
+// writtenFrom reports whether an element of the list o may be written during the operation of s, or later in the same call.
+func (f *facts) writtenFrom(s site, o *object) bool {
+	after := func(at *op) bool { return at == s.at || s.in.f.follows(s.at, at, nil) }
+	f.a.spend(len(f.writes[o]))
+	return slices.ContainsFunc(f.writes[o], func(u *event) bool {
+		return !u.behindLength && (u.in == s.in && after(u.at) || slices.ContainsFunc(f.callsTo(s.in, u.in), after))
 	})
 }
 
