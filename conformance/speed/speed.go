@@ -91,18 +91,20 @@ func Sorting(n int) int {
 	return list[0].Price + list[n/2].Price
 }
 
-// SortingIndirectly is like Sorting, but has one more call between sort.Sort and the methods of the list, as generated code has.
+// SortingIndirectly is like Sorting, but the library reaches each function of the program through one more call, as in generated code.
 func SortingIndirectly(n int) int {
 	list := items(n)
-	slices.SortFunc(list, func(a, b item) int { return a.Price - b.Price })
-	sort.Sort(&indirect{list, byName.Less, byName.Swap})
+	x := &indirect{func(a, b item) int { return a.Price - b.Price }, list, byName.Less, byName.Swap}
+	slices.SortFunc(list, func(a, b item) int { return x.compare(a, b) })
+	sort.Sort(x)
 	return list[0].Price + list[n/2].Price
 }
 
 type indirect struct {
-	list byName
-	less func(byName, int, int) bool
-	swap func(byName, int, int)
+	compare func(a, b item) int
+	list    byName
+	less    func(byName, int, int) bool
+	swap    func(byName, int, int)
 }
 
 func (x *indirect) Len() int           { return len(x.list) }
