@@ -158,7 +158,7 @@ func (d *disk) halfOfRequests(t *testing.T, e *Engine, half int) {
 // to do, and not retry. When the disk works again, nothing may be missing.
 func TestDiskFaults(t *testing.T) {
 	rng := rand.New(rand.NewPCG(20260103, 1))
-	for _, kind := range slices.Sorted(maps.Keys(kinds)) { // the same places in each run
+	for _, kind := range slices.Sorted(maps.Keys(kinds)) { // so that the places depend only on the seeds
 		ops := kinds[kind]
 		total := work(t, &fault{kinds: ops}).fault.seen
 		require.NotZero(t, total, kind)
@@ -202,7 +202,8 @@ func (d *disk) check(t *testing.T, kind string, rng *rand.Rand) {
 	} else {
 		require.Contains(t, said[0], "check the disk, then start again")
 	}
-	if kind != "read" && kind != "open" { // several goroutines may do so at the same time
+	// Several goroutines may read or open a file, or sync the database's folder, before the engine has noticed that one of them failed.
+	if kind != "read" && kind != "open" && path != d.fs.PathJoin("data", Folder) {
 		require.Empty(t, again, "nothing is tried again on %s", path)
 	}
 }
