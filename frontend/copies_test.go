@@ -5,6 +5,7 @@ package frontend
 
 import (
 	"fmt"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -194,12 +195,30 @@ func TestVariantsOfOneMethod(t *testing.T) {
 		files[name+"/p.go"] = bodyPrelude + c.body + "\n}\n"
 	}
 	m := newTestModule(t, files)
-	for name, c := range cases {
+	var refused []string
+	for _, name := range sortedNames(cases) {
 		_, err := m.result(t, name)
-		if c.code == "" {
+		if code := cases[name].code; code == "" {
 			assert.NoError(t, err, name)
 		} else {
-			assert.ErrorContains(t, err, c.code, name)
+			assert.ErrorContains(t, err, code, name)
+			refused = append(refused, name)
 		}
 	}
+	assert.Equal(t, strings.Join(refused, " 2\n")+" 2\n", runVariants(t, m, refused))
+}
+
+// runVariants runs the method Run of each named package as plain Go. It returns a line with the name and the answer for each.
+func runVariants(t *testing.T, m *testModule, names []string) string {
+	var imports, calls strings.Builder
+	for _, name := range names {
+		fmt.Fprintf(&imports, "import %s \"example.com/app/%[1]s\"\n", name)
+		fmt.Fprintf(&calls, "println(%q, %[1]s.NewB(\"b\").Run(%[1]s.NewB(\"c\")))\n", name)
+	}
+	m.write(t, map[string]string{"main.go": fmt.Sprintf("package main\n%sfunc main() {\n%s}\n", &imports, &calls)})
+	run := exec.Command("go", "run", "-trimpath", ".")
+	run.Dir = m.dir
+	out, err := run.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	return string(out)
 }

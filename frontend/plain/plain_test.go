@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -424,7 +425,8 @@ func TestProcessesInTests(t *testing.T) {
 	file, remove, err := Overlay(dir, []string{"."}, nil)
 	require.NoError(t, err)
 	defer func() { require.NoError(t, remove()) }()
-	c := exec.Command("go", "test", "-vet=off", "-trimpath", "-count=20", "-overlay", file, ".") // the build cache then serves the next folder, too
+	trim := fmt.Sprint("-trimpath=", !sample.All()) // lets the build cache serve the next folder, too; users do not set it
+	c := exec.Command("go", "test", "-vet=off", trim, "-count=20", "-overlay", file, ".")
 	c.Dir = dir
 	text, err := c.CombinedOutput()
 	require.NoError(t, err, "%s", text)
