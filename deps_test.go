@@ -35,7 +35,7 @@ var rules = []rule{
 	{"runner", []string{"", "runner"}},
 	{"runner/codegen", []string{"", "ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
-	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "backends/gateway"}},
+	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "internal/textfile", "backends/gateway"}},
 	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/topics", "backends/gateway"}},
 	{"internal", []string{"", "ir", "internal"}},
 	{"conformance", []string{"", "ir", "runner", "frontend", "backends", "internal", "conformance"}},
