@@ -197,6 +197,11 @@ type Method struct {
 type Sig struct {
 	Name string `ir:"name,key"`
 	Type *Type  `ir:"type,short"` // a func type
+
+	// Package is the import path of an unexported method. [Decode] moves it into the name.
+	//
+	// Deprecated: The name of an unexported method of another package begins with that package; see [Method].
+	Package string `ir:"package,opt"`
 }
 
 // An Entity declares an entity type. Its state is the struct type of the same name.
