@@ -23,7 +23,7 @@ type rule struct {
 // The order of the rules does not matter.
 var rules = []rule{
 	{"", nil}, // package sfc
-	{"ir", nil},
+	{"ir", []string{"internal/textfile"}},
 	{"internal/diag", nil},
 	{"frontend", []string{"ir", "internal/diag", "internal/near", "frontend"}},
 	{"frontend/library", nil}, // the steps, each of which knows those before it

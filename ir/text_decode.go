@@ -16,11 +16,21 @@ import (
 )
 
 // Decode reads a program from its text. The text is JSON if the file has the extension .json, or if it has an unknown
-// extension and the text begins with a brace. Otherwise it is YAML.
+// extension and the text begins with a brace. Otherwise it is YAML. It may be in UTF-8, UTF-16 or UTF-32, with a byte order mark, and with
+// any ends of lines. A program that an earlier release of sfc has written is returned in the present form.
 //
 // Decode checks only the structure: keys, the kinds of values, and literals. Use [Verify] to check the program
 // itself. Errors are of type [Problems] and have positions in the file.
 func Decode(data []byte, filename string) (*Program, error) {
+	p, err := decode(data, filename)
+	if err == nil {
+		upgrade(p)
+	}
+	return p, err
+}
+
+// decode is like [Decode], but returns the program as the text has it.
+func decode(data []byte, filename string) (*Program, error) {
 	root, problem := readText(data, filename)
 	if problem != nil {
 		return nil, Problems{problem}

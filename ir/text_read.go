@@ -15,12 +15,18 @@ import (
 	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/stateful-entities/sfc/internal/textfile"
 )
 
 // readText parses a text as JSON or YAML; see [Decode] for the choice between them.
 func readText(data []byte, filename string) (*node, *Problem) {
+	data, err := textfile.Decode(data)
+	if err != nil {
+		return nil, &Problem{File: filename, Line: 1, Col: 1, Message: err.Error()}
+	}
 	if !utf8.Valid(data) {
-		return nil, &Problem{File: filename, Line: 1 + bytes.Count(validPrefix(data), []byte("\n")), Col: 1, Message: "the text is not UTF-8"}
+		return nil, &Problem{File: filename, Line: 1 + bytes.Count(validPrefix(data), []byte("\n")), Col: 1, Message: "the text is not UTF-8: save it as UTF-8"}
 	}
 	switch filepath.Ext(filename) {
 	case ".json":

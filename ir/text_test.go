@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/textfile/saved"
 )
 
 // roundTrip writes and reads a program in both formats, and checks that nothing changes.
@@ -20,7 +22,7 @@ func roundTrip(t *testing.T, p *Program) {
 	for _, format := range []string{YAML, JSON} {
 		text, err := Encode(p, format)
 		require.NoError(t, err)
-		back, err := Decode(text, "p."+format)
+		back, err := decode(text, "p."+format)
 		require.NoError(t, err, string(text))
 		assertSame(t, p, back)
 		again, err := Encode(back, format)
@@ -41,6 +43,21 @@ func assertSame(t *testing.T, want, got *Program) {
 // program makes a program of one function with one block.
 func program(instrs []Instr, end Term) *Program {
 	return &Program{IR: Version, ID: "p", Name: "p", Version: 1, Funcs: []*Func{{Name: "f", Blocks: []*Block{{Name: "b0", Do: instrs, End: end}}}}}
+}
+
+func TestTextIsReadAsEditorsSaveIt(t *testing.T) {
+	want := program([]Instr{&Eval{X: &Lit{Basic(String), "é\r\n\ufeff😀"}}}, &Return{})
+	for _, format := range []string{YAML, JSON} {
+		text, err := Encode(want, format)
+		require.NoError(t, err)
+		for form, data := range saved.Forms(string(text)) {
+			for _, file := range []string{"p." + format, "p"} {
+				got, err := Decode(data, file)
+				require.NoError(t, err, "%s in %s", format, form)
+				assertSame(t, want, got)
+			}
+		}
+	}
 }
 
 func TestLiteralsKeepTheirValue(t *testing.T) {
