@@ -1,0 +1,130 @@
+// This file runs programs on the data folders and backups that releases have written on the target native.
+
+package released
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/backends/native/engine"
+	"github.com/stateful-entities/sfc/internal/backup"
+	"github.com/stateful-entities/sfc/internal/calls"
+	"github.com/stateful-entities/sfc/internal/child"
+	"github.com/stateful-entities/sfc/internal/sample"
+)
+
+var nativeSamples = []stored{{"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}}
+
+// TestNative opens each sample with the program in each of its forms, checks the values, and lets the processes go on.
+func TestNative(t *testing.T) {
+	sample.NotForRaces(t, "the program is another process")
+	exe := build(t, nativeSamples)
+	for _, s := range nativeSamples {
+		check := map[string]func(*testing.T, start){"kinds": checkKinds, "orders": checkOrders}[s.program]
+		for name, c := range map[string]struct {
+			fill     func(t *testing.T, dir string)
+			programs []string // all but the last only open the folder
+		}{
+			"folder":              {s.folder, []string{s.fromSource()}},
+			"backup":              {s.restore, []string{s.fromSource()}},
+			"IR":                  {s.folder, []string{s.fromIR()}},
+			"library":             {s.folder, []string{s.library()}},
+			"IR then source":      {s.folder, []string{s.fromIR(), s.fromSource()}},
+			"library then source": {s.folder, []string{s.library(), s.fromSource()}},
+		} {
+			t.Run(s.String()+"/"+name, func(t *testing.T) {
+				dir := filepath.Join(t.TempDir(), "data")
+				c.fill(t, dir)
+				last := len(c.programs) - 1
+				for _, program := range c.programs[:last] {
+					s.serve(t, exe, program, dir, func(*calls.Client) {})
+				}
+				check(t, func(use func(*calls.Client)) { s.serve(t, exe, c.programs[last], dir, use) })
+			})
+		}
+	}
+}
+
+// A start runs a program on a folder while the function use sends it requests.
+type start func(use func(*calls.Client))
+
+func checkKinds(t *testing.T, start start) {
+	start(func(c *calls.Client) {
+		play(t, c, "kinds/check.txt")
+		record, err := c.Recorded(t.Context(), "add")
+		require.NoError(t, err)
+		assert.Regexp(t, `"arguments":\{"s":\{.*"Side":3.*\},"times":\[1,1\]\}`, string(record.Body))
+	})
+	start(func(c *calls.Client) { play(t, c, "kinds/again.txt") })
+}
+
+func checkOrders(t *testing.T, start start) {
+	start(func(c *calls.Client) {
+		list, err := c.Processes(t.Context(), 0, false)
+		require.NoError(t, err)
+		var waits []string
+		for _, p := range list.Processes {
+			waits = append(waits, p.Waits+p.Code)
+		}
+		require.Equal(t, []string{"Panic", "Panic", "", "", "", "", "", "time.Sleep", "time.Sleep", "bank.Charge"}, waits)
+
+		play(t, c, "orders/prepare.txt")
+		a, err := c.ResumeProcesses(t.Context())
+		require.NoError(t, err)
+		require.Empty(t, a.Detail)
+		for id := range uint64(2) {
+			a, err := c.ChangeProcess(t.Context(), id+1, "retry")
+			require.NoError(t, err)
+			require.Empty(t, a.Detail)
+		}
+		play(t, c, "orders/check.txt")
+
+		list, err = c.Processes(t.Context(), 0, false)
+		require.NoError(t, err)
+		assert.Empty(t, list.Processes)
+	})
+}
+
+// folder copies the data folder of the sample to dir.
+func (s stored) folder(t *testing.T, dir string) { s.extract(t, "data", dir) }
+
+// restore restores the backup of the sample to dir, as sfc restore does.
+func (s stored) restore(t *testing.T, dir string) {
+	check := func(folder string, _ *backup.List) error {
+		return engine.Check(folder, func(int64) {}, func(*engine.Contents) error { return nil })
+	}
+	require.NoError(t, backup.Restore(bytes.NewReader(s.read(t, "backup.tar")), dir, func(*backup.List) {}, check))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, engine.HeldFile), nil, 0o600))
+}
+
+// serve runs a program of exe on the folder dir while use sends it requests, and then kills it. Its clock stands at the time at which the
+// sample was written.
+func (s stored) serve(t *testing.T, exe, program, dir string, use func(*calls.Client)) {
+	cmd, said := exec.Command(exe, "--listen", "127.0.0.1:0", "--data", dir, "--virtual-clock"), &child.Tail{}
+	cmd.Env, cmd.Stderr = append(os.Environ(), "PROGRAM="+program, "NOW="+strings.TrimSpace(string(s.read(t, "time")))), said
+	running, err := child.Serve(t.Context(), cmd)
+	require.NoError(t, err, "%s", said)
+	defer func() { assert.EqualError(t, running.End(syscall.SIGKILL), "signal: killed", "%s", said) }()
+	use(calls.NewClient(running.URL, ""))
+}
+
+// play sends the requests of a script in testdata, and checks the answers.
+func play(t *testing.T, c *calls.Client, name string) {
+	text, err := os.ReadFile(filepath.Join("testdata", name))
+	require.NoError(t, err)
+	script, err := calls.Parse(name, text)
+	require.NoError(t, err)
+	failures, err := calls.Run(t.Context(), script, c.Do, nil)
+	require.NoError(t, err)
+	for _, f := range failures {
+		t.Error(f)
+	}
+}

@@ -1,0 +1,58 @@
+#!/usr/bin/env bash
+# usage: write.sh RELEASE PROGRAM
+# Builds sfc at the commit RELEASE, lets it run PROGRAM (a folder beside this script) on the target native, and keeps what it has
+# written as RELEASE/PROGRAM.zip. A sample is written once: when a test fails on it, the fault is in the code.
+set -euo pipefail
+release=$1 program=$2 here=$(cd "$(dirname "$0")" && pwd) tmp=$(mktemp -d) pid=
+trap '[ -z "$pid" ] || kill -9 "$pid"; rm -rf "$tmp"' EXIT
+export SFC_MODULE=${CHECKOUT:-$tmp/checkout} SFC_ENDPOINT=http://127.0.0.1:${PORT:-8484}
+if [ ! -d "$SFC_MODULE" ]; then
+  mkdir "$SFC_MODULE"
+  git -C "$here/../../.." archive "$release" | tar -x -C "$SFC_MODULE"
+fi
+go build -C "$SFC_MODULE" -o "$tmp/sfc" ./cmd/sfc
+PATH=$tmp:$PATH
+
+mkdir "$tmp/samples"
+cd "$tmp/samples"
+cp -r "$here/$program" "$SFC_MODULE/go.sum" .
+[ ! -d "$program/bank" ] || cp "$here/sfc.yaml" .
+sed 's#^module .*#module example.com/samples#' "$SFC_MODULE/go.mod" >go.mod
+go mod edit -require github.com/stateful-entities/sfc@v0.0.0 -replace "github.com/stateful-entities/sfc=$SFC_MODULE"
+
+# play runs the program on the folder data, and sends it the requests of a script.
+play() {
+  sfc compile --target=native -o bundle "./$program"
+  go build -C bundle -o "$tmp/program" .
+  "$tmp/program" --data data --listen "${SFC_ENDPOINT#http://}" >"$tmp/log" &
+  pid=$!
+  until grep -q '^listening' "$tmp/log"; do kill -0 "$pid"; sleep 0.1; done
+  sfc call -f "$program/$1"
+  sleep 1 # the processes go on until they wait
+}
+
+# crash kills the program, so that the folder has a log to replay.
+crash() {
+  kill -9 "$pid"
+  wait "$pid" || true
+  pid=
+}
+
+if [ -f "$program/earlier.txt" ]; then
+  # Only the first release accepted a field that is gone without a directive, and a struct type without a name that grows.
+  [ "$release" != d2c7477 ] || sed -i -e 's#// in version 1: ##' -e '/since version 2/d' "$program/$program.go"
+  play earlier.txt
+  crash
+  cp "$here/$program/$program.go" "$program"
+  rm -r bundle
+fi
+play write.txt
+sfc backup -o backup.tar
+date -u -d '1 second' +%Y-%m-%dT%H:%M:%SZ >time
+crash
+sfc compile --target=native --library -o "r$release/$program/library" "./$program"
+sfc compile --emit=ir --format=yaml "./$program" >program.yaml
+mv "r$release/$program/library" library
+mkdir -p "$here/$release"
+rm -f "$here/$release/$program.zip"
+zip -qrX9 "$here/$release/$program.zip" data backup.tar time library program.yaml
