@@ -1,6 +1,6 @@
 // This file is for systems that cannot end child processes together with this one.
 
-//go:build !linux
+//go:build !linux && !windows
 
 package child
 
