@@ -5,7 +5,9 @@ package diag
 import (
 	"encoding/json"
 	"io"
+	"net/url"
 	"path/filepath"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -57,7 +59,7 @@ func (p *printer) locations(pos Position) []object {
 	if pos.File == "" {
 		return []object{}
 	}
-	place := object{"artifactLocation": object{"uri": filepath.ToSlash(p.rel(pos).File)}}
+	place := object{"artifactLocation": object{"uri": uri(p.rel(pos).File)}}
 	if pos.Line > 0 {
 		region := object{"startLine": pos.Line}
 		for name, column := range map[string]int{"startColumn": pos.Col, "endColumn": pos.EndCol} {
@@ -68,6 +70,15 @@ func (p *printer) locations(pos Position) []object {
 		place["region"] = region
 	}
 	return []object{{"physicalLocation": place}}
+}
+
+// uri returns the URI reference of a file (RFC 3986): a relative one, or one with the scheme file.
+func uri(file string) string {
+	u := url.URL{Path: filepath.ToSlash(file)}
+	if filepath.IsAbs(file) {
+		u.Scheme, u.Path = "file", "/"+strings.TrimPrefix(u.Path, "/") // on Windows, a path begins with its drive
+	}
+	return u.String()
 }
 
 // characters converts a column of a line from bytes to characters.
