@@ -4,10 +4,10 @@ package gateway
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync"
 	"time"
 
@@ -22,14 +22,19 @@ const (
 	discoveryPause   = 5 * time.Second // after a failure, until the next attempt
 )
 
+// fetchFailed is how the error of a verifier begins if it has not got the keys. Package oidc wraps no error that would tell.
+const fetchFailed = "failed to verify signature: fetching keys"
+
 // An issuer signs JSON Web Tokens (RFC 7519) for its users. It publishes its keys as OpenID Connect Discovery 1.0 describes.
 type issuer struct {
 	url, audience string
 
 	mu       sync.Mutex
-	verifier *oidc.IDTokenVerifier // nil until the issuer has said where its keys are
+	provider *oidc.Provider        // nil until the issuer has said where its keys are
 	failure  *sfc.Error            // of the last attempt to learn it
 	again    time.Time             // when the next attempt may be made
+	verifier *oidc.IDTokenVerifier // keeps the keys that it has fetched; nil until there is a provider
+	keys     keyTransport
 }
 
 // subject returns the subject of a token. It returns an error unless the issuer has signed the token for the audience, and the
@@ -40,6 +45,9 @@ func (x *issuer) subject(ctx context.Context, token string) (string, *sfc.Error)
 		return "", fail
 	}
 	verified, err := verifier.Verify(ctx, token)
+	if err != nil && strings.HasPrefix(err.Error(), fetchFailed) {
+		return "", Errorf("Unavailable", "tokens cannot be verified: %.300v", err)
+	}
 	if err != nil {
 		return "", Errorf("Unauthenticated", "token of %s: %v", x.url, err)
 	}
@@ -54,29 +62,22 @@ func (x *issuer) subject(ctx context.Context, token string) (string, *sfc.Error)
 func (x *issuer) discover() (*oidc.IDTokenVerifier, *sfc.Error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.verifier != nil || time.Now().Before(x.again) {
-		return x.verifier, x.failure
+	if x.provider == nil {
+		if time.Now().Before(x.again) {
+			return nil, x.failure
+		}
+		provider, err := oidc.NewProvider(oidc.ClientContext(context.Background(), &http.Client{Timeout: discoveryTimeout}), x.url)
+		if err != nil {
+			x.failure, x.again = Errorf("Unavailable", "tokens cannot be verified: %v", err), time.Now().Add(discoveryPause)
+			return nil, x.failure
+		}
+		x.provider, x.keys.limit = provider, rate.NewLimiter(rate.Every(discoveryPause), 1)
 	}
-	client := &http.Client{Timeout: discoveryTimeout, Transport: limitedTransport{rate.NewLimiter(rate.Every(discoveryPause), 2)}}
-	provider, err := oidc.NewProvider(oidc.ClientContext(context.Background(), client), x.url)
-	if err != nil {
-		x.failure, x.again = Errorf("Unavailable", "tokens cannot be verified: %v", err), time.Now().Add(discoveryPause)
-		return nil, x.failure
+	if x.verifier == nil || x.keys.expire() { // a verifier never forgets a key, but a new one knows none
+		client := &http.Client{Timeout: discoveryTimeout, Transport: &x.keys}
+		x.verifier = x.provider.VerifierContext(oidc.ClientContext(context.Background(), client), &oidc.Config{ClientID: x.audience})
 	}
-	x.verifier, x.failure = provider.Verifier(&oidc.Config{ClientID: x.audience}), nil
 	return x.verifier, nil
-}
-
-// A limitedTransport limits how often the program asks an issuer. The verifier asks for the issuer's keys whenever a token names a key
-// that it does not know, and clients can invent such names.
-type limitedTransport struct{ limit *rate.Limiter }
-
-// RoundTrip sends a request unless there were too many.
-func (t limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if !t.limit.Allow() {
-		return nil, errors.New("its keys were read a moment ago")
-	}
-	return http.DefaultTransport.RoundTrip(r)
 }
 
 // newIssuer returns the issuer with the given URL and audience. It returns nil if the text is no
