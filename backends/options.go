@@ -5,13 +5,12 @@ package backends
 import (
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/topics"
+	"github.com/stateful-entities/sfc/internal/option"
 )
 
 // Values describes the options of a target: which values each of them takes.
@@ -56,12 +55,7 @@ func Word(words ...string) Value {
 
 // WithKafka adds the options that all targets with Kafka have. It returns v.
 func (v Values) WithKafka() Values {
-	maps.Copy(v, Values{
-		"changes": Word("true", "false"), "horizon": Duration("48h"), "kafka": Anything, "kafka-ca": Anything,
-		"kafka-mechanism": Word("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"), "kafka-password-file": Anything,
-		"kafka-security": Word("plaintext", "ssl", "sasl_plaintext", "sasl_ssl"), "kafka-user": Anything,
-		"partitions": Number(topics.MaxPartitions), "queue": Number(math.MaxInt32), "timeout": Duration("30s"),
-	})
+	maps.Copy(v, option.Checks[Value](append(option.Set{option.BeamKafka.Option}, option.Kafka...)))
 	return v
 }
 

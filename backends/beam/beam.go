@@ -6,11 +6,11 @@ package beam
 
 import (
 	_ "embed"
-	"math"
 	"slices"
 	"strings"
 
 	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/internal/topics"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -44,10 +44,7 @@ func (b Backend) FeaturesWith(options []string) backends.Features {
 // Options returns the names of the target's options. Each is also a flag of the generated program.
 func (Backend) Options() []string { return options.Names() }
 
-var options = backends.Values{
-	"engine": backends.Word("local"), "job-server": backends.Anything, "memory": backends.Number(math.MaxInt64),
-	"parallelism": backends.Number(math.MaxInt16), "runner": backends.Word("prism", "flink"),
-}.WithKafka()
+var options backends.Values = option.Checks[backends.Value](option.Beam)
 
 //go:embed files/README.md
 var readme string

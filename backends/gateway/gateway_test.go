@@ -223,7 +223,7 @@ func TestUsage(t *testing.T) {
 		text string
 	}{
 		{[]string{"--lisen", "x"}, 2, "lisen"}, {[]string{"x"}, 2, `unexpected argument "x"`}, {[]string{"-h"}, 0, "token-file"},
-		{[]string{"--request-memory", "0"}, 2, "want at least 1 MiB, got 0"},
+		{[]string{"--request-memory", "0"}, 2, `"0" for flag -request-memory: want a number of MiB`},
 		{[]string{"--listen", "0.0.0.0:0"}, 1, "--insecure"}, {[]string{"--token-file", "/nowhere"}, 1, "token file"},
 	} {
 		var out, log bytes.Buffer

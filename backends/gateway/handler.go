@@ -21,6 +21,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/folder"
 	"github.com/stateful-entities/sfc/internal/near"
+	"github.com/stateful-entities/sfc/internal/textfile"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
@@ -336,6 +337,9 @@ func (h *Handler) run(r *http.Request, req *Request, prepare func(*Request) *sfc
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, req.Deadline)
 		defer cancel()
+		if h.clock != nil { // the deadline is a time of machines, which ctx enforces; the executor would compare it with the virtual clock
+			req.Deadline = time.Time{}
+		}
 	}
 	resp := h.exec.Call(ctx, *req)
 	if h.clock != nil {
@@ -382,7 +386,7 @@ func (h *Handler) respond(w http.ResponseWriter, r *http.Request, resp Response)
 // prepare returns a function that reads the id, the deadline and the arguments from the HTTP request r.
 func (h *Handler) prepare(w http.ResponseWriter, r *http.Request) func(*Request) *sfc.Error {
 	return func(req *Request) *sfc.Error {
-		if fail := requestID(r, req); fail != nil {
+		if fail := h.requestID(r, req); fail != nil {
 			return fail
 		}
 		if fail := req.setDeadline("header "+HeaderDeadline, r.Header.Get(HeaderDeadline)); fail != nil {
@@ -431,8 +435,14 @@ func (h *Handler) body(w http.ResponseWriter, r *http.Request) (body []byte, fai
 		share.waitForClient(func() { io.Copy(io.Discard, from) }) // many clients read no response before they have sent everything
 		return nil, fail
 	}
+	if err == nil {
+		body, err = textfile.UTF8(body)
+	}
 	if err != nil {
 		return nil, Errorf("InvalidArgument", "the body cannot be read: %v", err)
+	}
+	if len(body) > h.limits.Message { // UTF-8 can be longer than UTF-16
+		return nil, h.bodyTooLong()
 	}
 	return body, nil
 }
@@ -442,16 +452,20 @@ func (h *Handler) bodyTooLong() *sfc.Error {
 }
 
 // requestID sets the id of req to the one that the client sent, or to a new one if the client sent none.
-func requestID(r *http.Request, req *Request) *sfc.Error {
+func (h *Handler) requestID(r *http.Request, req *Request) *sfc.Error {
 	ids := r.Header.Values(HeaderID)
 	if len(ids) == 0 {
 		req.ID = api.NewID(time.Now())
 		return nil
 	}
-	if fail := CheckID(ids[0]); fail != nil || len(ids) > 1 {
+	id, fail := h.meantID(r.Context(), ids[0])
+	if fail != nil {
+		return fail
+	}
+	if CheckID(id) != nil || len(ids) > 1 {
 		return Errorf("InvalidArgument", "header %s: want one id of 1 to %d visible characters", HeaderID, maxID)
 	}
-	req.ID, req.Client = ids[0], true
+	req.ID, req.Client = id, true
 	return nil
 }
 

@@ -10,6 +10,8 @@ import (
 	"runtime"
 	"sync"
 	"time"
+
+	"github.com/stateful-entities/sfc/internal/option"
 )
 
 // Clients can make a program use much memory: with many requests at the same time, with arguments whose values are larger
@@ -33,7 +35,7 @@ type memory struct {
 }
 
 // defaultMemory is the default limit, in bytes.
-const defaultMemory = 256 << 20
+var defaultMemory = option.RequestMemory.Default << 20
 
 // Shares of up to smallShare bytes may use a quarter more than the limit. So small requests are served even if large ones
 // take all of the memory.

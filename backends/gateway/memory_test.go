@@ -131,7 +131,7 @@ func age(m *memory, d time.Duration) {
 func TestResultWithoutMemory(t *testing.T) {
 	h := NewHandler(gatewaytest.Program(), nil, large{size: 1 << 20})
 	other := &share{of: h.memory}
-	require.NoError(t, other.take(defaultMemory))
+	require.NoError(t, other.take(int(defaultMemory)))
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest("POST", "/v1/Account/ann/Balance", nil))
 	require.Equal(t, http.StatusServiceUnavailable, w.Code)
@@ -160,6 +160,6 @@ func TestLongErrorWithoutMemory(t *testing.T) {
 	}
 	require.Greater(t, len(ask()), 1<<20)
 	other := &share{of: h.memory}
-	require.NoError(t, other.take(defaultMemory))
+	require.NoError(t, other.take(int(defaultMemory)))
 	require.Less(t, len(ask()), 1000)
 }

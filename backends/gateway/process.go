@@ -12,6 +12,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/textfile"
 )
 
 // A ProcessExecutor is an [Executor] that runs processes: calls that requests start with go statements and time.AfterFunc.
@@ -119,6 +120,9 @@ func (h *Handler) advance(w http.ResponseWriter, r *http.Request) {
 	}
 	var move struct{ Advance string }
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 1024))
+	if err == nil {
+		body, err = textfile.UTF8(body)
+	}
 	if err == nil {
 		err = json.Unmarshal(body, &move)
 	}

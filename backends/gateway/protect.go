@@ -3,6 +3,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/backends/gateway/page"
+	"github.com/stateful-entities/sfc/internal/textfile"
 )
 
 // readCertificate returns the TLS configuration for HTTPS. If both file names are empty, it returns nil, and the
@@ -23,9 +25,15 @@ func readCertificate(cert, key string) (*tls.Config, error) {
 	case cert == "" || key == "":
 		return nil, errors.New("--tls-cert and --tls-key belong together")
 	}
-	pair, err := tls.LoadX509KeyPair(cert, key)
+	var pair tls.Certificate
+	certPEM, certErr := textfile.Read(cert)
+	keyPEM, keyErr := textfile.Read(key)
+	err := cmp.Or(certErr, keyErr)
+	if err == nil {
+		pair, err = tls.X509KeyPair(certPEM, keyPEM)
+	}
 	if err != nil {
-		return nil, fmt.Errorf("certificate %q with key %q: %w", cert, key, err)
+		return nil, fmt.Errorf("certificate %q with key %q, both in PEM: %w", cert, key, err)
 	}
 	return &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12}, nil
 }

@@ -258,7 +258,8 @@ func (h *Handler) isInternal(entity string) bool {
 
 // recorded serves GET /v1/requests/{id}: the original response together with the record.
 func (h *Handler) recorded(w http.ResponseWriter, r *http.Request, id string) {
-	if fail := CheckID(id); fail != nil {
+	id, fail := h.meantID(r.Context(), id)
+	if fail = cmp.Or(fail, CheckID(id)); fail != nil {
 		writeProblem(w, fail, "")
 		return
 	}

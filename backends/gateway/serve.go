@@ -10,18 +10,20 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"math"
+	"maps"
 	"net"
 	"net/http"
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -33,7 +35,7 @@ type Target struct {
 	IR       []byte                 // the program's IR as JSON
 	Limits   runner.Limits          // of each request; zero fields mean the defaults
 	Flags    func(fs *flag.FlagSet) // defines the target's own flags; may be nil
-	Defaults map[string]string      // values of those flags if the command line does not set them
+	Defaults map[string]string      // values of those flags if neither the command line nor their variables SFC_* set them
 	Outside  []Outside              // packages whose functions processes call outside of the program
 	Open     func(Options) (Executor, error)
 	// Traces returns an exporter of traces, as tracing.New does. If it is nil, the program refuses to start when [TracesWanted] returns true.
@@ -81,37 +83,57 @@ func parse(t Target, args []string, stderr io.Writer) (flags, error) {
 	var f flags
 	fs := flag.NewFlagSet(t.Program.Name, flag.ContinueOnError)
 	fs.SetOutput(stderr)
-	fs.StringVar(&f.listen, "listen", "127.0.0.1:8484", "`host:port` to serve on; port 0 picks a free one")
-	fs.StringVar(&f.data, "data", "", "`folder` for what outlives the process")
-	fs.StringVar(&f.tokenFile, "token-file", "", "`file` with bearer tokens, one a line; without it nobody is asked who they are")
-	fs.StringVar(&f.tlsCert, "tls-cert", "", "`file` with the certificate chain to serve HTTPS with, in PEM")
-	fs.StringVar(&f.tlsKey, "tls-key", "", "`file` with the certificate's key, in PEM")
-	fs.StringVar(&f.origins, "allow-origin", "", "`origins` whose web pages may use the API, separated by commas")
-	fs.Int64Var(&f.memory, "request-memory", defaultMemory>>20, "memory for all requests and responses together, in `MiB`")
-	fs.BoolVar(&f.insecure, "insecure", false, "serve beyond this machine without tokens or HTTPS")
-	fs.BoolVar(&f.page, "page", true, "serve a page at / for people, which shows the program, its entities and requests")
-	fs.BoolVar(&f.virtual, "virtual-clock", false, "for tests: time stands still until a client moves it by POST /clock")
+	option.Listen.Flag(fs, &f.listen)
+	option.Data.Flag(fs, &f.data)
+	option.TokenFile.Flag(fs, &f.tokenFile)
+	option.TLSCert.Flag(fs, &f.tlsCert)
+	option.TLSKey.Flag(fs, &f.tlsKey)
+	option.AllowOrigin.Flag(fs, &f.origins)
+	option.RequestMemory.Flag(fs, &f.memory)
+	option.Insecure.Flag(fs, &f.insecure)
+	option.Page.Flag(fs, &f.page)
+	option.VirtualClock.Flag(fs, &f.virtual)
 	if t.Flags != nil {
 		t.Flags(fs)
 	}
-	for name, value := range t.Defaults {
-		if err := fs.Set(name, value); err != nil {
-			fmt.Fprintf(stderr, "option %s of target %s: %v\n", name, t.Name, err)
-			return f, err
-		}
-	}
+	fs.VisitAll(func(x *flag.Flag) { x.Usage += " [$" + option.Variable(x.Name) + "]" })
 	if err := fs.Parse(args); err != nil {
 		return f, err
 	}
-	if f.memory < 1 || f.memory > math.MaxInt64>>20 {
-		fmt.Fprintf(stderr, "--request-memory: want at least 1 MiB, got %d\n", f.memory)
-		return f, errors.New("usage")
+	if err := setOthers(fs, t); err != nil {
+		fmt.Fprintln(stderr, err)
+		return f, err
 	}
 	if fs.NArg() > 0 {
 		fmt.Fprintf(stderr, "unexpected argument %q\n", fs.Arg(0))
 		return f, errors.New("usage")
 	}
 	return f, nil
+}
+
+// setOthers sets the flags that the command line has not set: from their environment variables unless these are empty, or else from
+// t.Defaults.
+func setOthers(fs *flag.FlagSet, t Target) error {
+	set := map[string]bool{}
+	fs.Visit(func(x *flag.Flag) { set[x.Name] = true })
+	var errs []error
+	fs.VisitAll(func(x *flag.Flag) {
+		if value := os.Getenv(option.Variable(x.Name)); value != "" && !set[x.Name] {
+			set[x.Name] = true
+			if err := fs.Set(x.Name, value); err != nil {
+				errs = append(errs, fmt.Errorf("%s: %w, got %q", option.Variable(x.Name), err, value))
+			}
+		}
+	})
+	for _, name := range slices.Sorted(maps.Keys(t.Defaults)) {
+		if set[name] {
+			continue
+		}
+		if err := fs.Set(name, t.Defaults[name]); err != nil {
+			errs = append(errs, fmt.Errorf("option %s of target %s: %w", name, t.Name, err))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // Main runs a program with the arguments of the process and then exits. The exit code is 0 after SIGINT or SIGTERM, 2
@@ -187,6 +209,7 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	logged := newLogWriter(stderr)
 	defer logged.Close()
 	log := slog.New(slog.NewTextHandler(logged, nil))
+	warnOfProtocol(log)
 	m := newMetrics()
 	var clock *Clock
 	if f.virtual {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/textfile"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -62,8 +63,8 @@ func (h *Handler) serveStream(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	s := &stream{
-		handler: h, request: r.WithContext(ctx), cancel: cancel, w: w, control: http.NewResponseController(w), lines: bufio.NewReaderSize(r.Body, 64<<10),
-		token: make(chan struct{}, 1), slots: make(chan struct{}, maxStreamed),
+		handler: h, request: r.WithContext(ctx), cancel: cancel, w: w, control: http.NewResponseController(w),
+		lines: bufio.NewReaderSize(textfile.NewReader(r.Body), 64<<10), token: make(chan struct{}, 1), slots: make(chan struct{}, maxStreamed),
 	}
 	s.conn, _ = r.Context().Value(connectionKey{}).(*connection)
 	s.next, s.spare = &batch{share: s.share()}, &batch{share: s.share()}
@@ -144,6 +145,7 @@ func (s *stream) read(share *share) []byte {
 			s.interrupt()
 		}
 		text, err := s.handler.readLine(s.lines, share)
+		text = bytes.TrimLeft(text, textfile.Mark)
 		if fail := (*sfc.Error)(nil); errors.As(err, &fail) {
 			var refused reply
 			writeProblem(&refused, fail, idIn(text))
@@ -152,6 +154,11 @@ func (s *stream) read(share *share) []byte {
 		}
 		if err == io.EOF {
 			_ = s.control.SetReadDeadline(time.Time{}) // package http reads on, to find out whether the client is gone
+		} else if errors.Is(err, textfile.ErrDamaged) { // the requests before it go on
+			var refused reply
+			writeProblem(&refused, Errorf("InvalidArgument", "the body cannot be read: %v", err), idIn(text))
+			s.send(refused.text, share)
+			return nil
 		} else if err != nil {
 			if !errors.Is(err, os.ErrDeadlineExceeded) {
 				s.cancel() // the client is gone

@@ -8,12 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/textfile"
 )
 
 // A Token lets clients in that show it.
@@ -49,7 +49,7 @@ func ReadTokens(file string) ([]Token, error) {
 	if file == "" {
 		return nil, nil
 	}
-	text, err := os.ReadFile(file)
+	text, err := textfile.Read(file)
 	if err != nil {
 		return nil, fmt.Errorf("token file: %w", err)
 	}
@@ -77,6 +77,13 @@ func ReadTokens(file string) ([]Token, error) {
 // newToken returns the token that a line of a token file describes.
 func newToken(words []string) (t Token, err error) {
 	t.Secret = words[0]
+	// A comment that is not recognized as one would be a token that anybody can guess.
+	if i := strings.IndexFunc(t.Secret, func(r rune) bool { return !unicode.IsGraphic(r) }); i >= 0 {
+		return t, fmt.Errorf("the token has the invisible character %U: delete it", []rune(t.Secret[i:])[0])
+	}
+	if !strings.ContainsFunc(t.Secret, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }) {
+		return t, fmt.Errorf("%q is not a token, since it has no letter or digit: a comment begins with #", t.Secret)
+	}
 	if len(words) > 1 {
 		t.Name, t.Scope = words[1], words[2:]
 	}

@@ -5,8 +5,10 @@ package gateway
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"os"
+	"strings"
 	"time"
 )
 
@@ -32,6 +34,18 @@ func TracesWanted() (bool, error) {
 		return false, fmt.Errorf("OTEL_TRACES_EXPORTER: want otlp or none, got %q", to)
 	}
 	return true, nil
+}
+
+// warnOfProtocol logs a warning if the environment wants traces in a protocol that the exporter does not speak. The program still starts,
+// because such variables are often set for all services of a cluster.
+func warnOfProtocol(log *slog.Logger) {
+	name := "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL"
+	if os.Getenv(name) == "" {
+		name = "OTEL_EXPORTER_OTLP_PROTOCOL"
+	}
+	if wanted, _ := TracesWanted(); wanted && os.Getenv(name) != "" && !strings.EqualFold(os.Getenv(name), "http/protobuf") {
+		log.Warn(name+" is not supported: traces are sent as http/protobuf, so name the collector's port for HTTP, usually 4318", "got", os.Getenv(name))
+	}
 }
 
 // openExporter returns the exporter of a program. It sends nothing if the environment names no collector.

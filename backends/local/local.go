@@ -4,9 +4,8 @@
 package local
 
 import (
-	"math"
-
 	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -29,7 +28,7 @@ func (Backend) Features() backends.Features {
 // Options returns the names of the target's options. Each is also a flag of the generated program.
 func (Backend) Options() []string { return options.Names() }
 
-var options = backends.Values{"horizon": backends.Duration("48h"), "queue": backends.Number(math.MaxInt32)}
+var options backends.Values = option.Checks[backends.Value](option.Local)
 
 // Lower generates a Go module. It contains a main package, the compiled program as another package, and the program's
 // IR as a file that the main package embeds. If o.Library is set, Lower generates a package to import instead, without

@@ -5,9 +5,8 @@
 package native
 
 import (
-	"math"
-
 	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -30,10 +29,7 @@ func (Backend) Features() backends.Features {
 // Options returns the names of the target's options. Each is also a flag of the generated program.
 func (Backend) Options() []string { return options.Names() }
 
-var options = backends.Values{
-	"cache": backends.Number(math.MaxInt32), "history": backends.Number(math.MaxInt32),
-	"horizon": backends.Duration("48h"), "queue": backends.Number(math.MaxInt32), "page-size": backends.Number(math.MaxInt32),
-}
+var options backends.Values = option.Checks[backends.Value](option.Native)
 
 // Lower generates a Go module. It contains a main package, the compiled program as another package, and the program's
 // IR as a file that the main package embeds. The engine stores the IR beside the data, and compares later versions of

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -45,20 +46,20 @@ func addFiles(b *backends.Bundle, p *ir.Program, options map[string]string) erro
 	m := module.New(p.ID, types)
 	c := cluster{
 		Program: p.Name, Brokers: cmp.Or(options["kafka"], module.Brokers), URL: cmp.Or(options["functions-url"], module.FunctionsURL),
-		Partitions: cmp.Or(options["partitions"], "4"), User: options["kafka-user"], CA: options["kafka-ca"], JAAS: jaas,
+		Partitions: cmp.Or(options["partitions"], option.Partitions.Preset), User: options["kafka-user"], CA: options["kafka-ca"], JAAS: jaas,
 	}
 	if u, err := url.Parse(c.URL); err == nil {
 		c.Port = cmp.Or(u.Port(), "8000")
 	}
-	security := strings.ToUpper(cmp.Or(options["kafka-security"], "plaintext"))
-	mechanism := cmp.Or(options["kafka-mechanism"], "PLAIN")
+	security := strings.ToUpper(cmp.Or(options["kafka-security"], option.KafkaSecurity.Default))
+	mechanism := strings.ToUpper(cmp.Or(options["kafka-mechanism"], option.KafkaMechanism.Default))
 	c.SignIn = strings.HasPrefix(security, "SASL_")
 	c.Login = "org.apache.kafka.common.security.plain.PlainLoginModule"
 	if mechanism != "PLAIN" {
 		c.Login = "org.apache.kafka.common.security.scram.ScramLoginModule"
 	}
 	b.Files["module.yaml"] = []byte(m.YAML(c.URL, c.Brokers, clientProperties(security, mechanism, c.CA)...))
-	interval, err := time.ParseDuration(cmp.Or(options["interval"], "50ms"))
+	interval, err := time.ParseDuration(cmp.Or(options["interval"], option.Interval.Preset))
 	if err != nil {
 		return err
 	}

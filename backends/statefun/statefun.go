@@ -6,10 +6,9 @@ package statefun
 
 import (
 	"fmt"
-	"net/url"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/backends/statefun/module"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -32,18 +31,7 @@ func (Backend) Features() backends.Features {
 // Options returns the names of the target's options. Each is also a flag of the generated program.
 func (Backend) Options() []string { return options.Names() }
 
-var options = backends.Values{
-	"engine": backends.Word("local", "flink", "remote"), "functions": backends.Anything, "functions-url": functionsURL,
-	"interval": backends.Duration("200ms"),
-}.WithKafka()
-
-// functionsURL accepts the URLs at which a cluster can find the functions.
-func functionsURL(given string) (want string) {
-	if u, err := url.Parse(given); err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" {
-		return ""
-	}
-	return "a URL like " + module.FunctionsURL
-}
+var options backends.Values = option.Checks[backends.Value](option.StateFun)
 
 // Lower generates a Go module. It contains a main package, the compiled program as another package, and the program's
 // IR as a file that the main package embeds. It also contains the configuration of a Flink cluster, and a README.md

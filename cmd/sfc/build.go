@@ -96,7 +96,7 @@ func (s *source) setOptions(target backends.Backend, options map[string]string) 
 	s.config.Targets = all
 }
 
-// checkOptions returns an error if sfc.yaml has an unknown target or option.
+// checkOptions returns an error if sfc.yaml has an unknown target or option, or a value that the target refuses.
 func (s *source) checkOptions() error {
 	for _, name := range sortedNames(s.config.Targets) {
 		to, err := target(name)
@@ -106,6 +106,9 @@ func (s *source) checkOptions() error {
 		for _, option := range sortedNames(s.config.Targets[name]) {
 			if !slices.Contains(to.Options(), option) {
 				return diag.List{diag.New("SF3003", s.config.Place("targets", name, option), "target %s has no option %q%s", name, option, near.Hint(option, to.Options()))}
+			}
+			if err := checkOption(name, option, s.config.Targets[name][option]); err != nil {
+				return diag.List{diag.New("SF1003", s.config.Place("targets", name, option), "%v", err)}
 			}
 		}
 	}

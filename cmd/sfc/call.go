@@ -91,7 +91,11 @@ func readScript(name string, stdin io.Reader) ([]*calls.Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	return calls.Parse(name, text)
+	script, err := calls.Parse(name, text)
+	if err == nil && len(script) == 0 {
+		err = fmt.Errorf("%s has no request, so it checks nothing: write one on each line, such as `User/alice Deposit 5 => null`", name)
+	}
+	return script, err
 }
 
 func reportScript(c *cli.Context, name string, n int, failures []*calls.Failure, asJSON bool) error {

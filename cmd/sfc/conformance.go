@@ -163,6 +163,9 @@ func readToken(file string) (string, error) {
 			return t.Secret, nil
 		}
 	}
+	if len(tokens) > 0 {
+		err = fmt.Errorf("token file %q names only an issuer: want a token that it has signed", file)
+	}
 	return "", err
 }
 

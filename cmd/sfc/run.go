@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"net"
 	"os"
 	"os/exec"
@@ -16,9 +15,7 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
-	"strings"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -28,30 +25,20 @@ import (
 	"github.com/stateful-entities/sfc/internal/child"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
-	"github.com/stateful-entities/sfc/internal/near"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/ir"
 )
 
 func runCommand() *cli.Command {
 	return &cli.Command{
 		Name: "run", Usage: "run a package (or an IR file) on a target", ArgsUsage: "[package | file.yaml]",
-		Flags: append([]cli.Flag{
+		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "target", Usage: "`name` of the target", Value: defaultTarget, EnvVars: []string{"SFC_TARGET"}},
-			&cli.StringFlag{Name: "listen", Usage: "`host:port` to serve on; port 0 picks a free one", Value: "127.0.0.1:8484", EnvVars: []string{"SFC_LISTEN"}},
-			&cli.StringFlag{Name: "data", Usage: "`folder` for what outlives the process", EnvVars: []string{"SFC_DATA"}},
 			&cli.BoolFlag{Name: "fresh", Usage: "start from nothing: forget what lies in .sfc"},
 			&cli.BoolFlag{Name: "watch", Usage: "build and start again when a file changes"},
-			&cli.StringFlag{Name: "token-file", Usage: "`file` with the bearer tokens that are let in", EnvVars: []string{"SFC_TOKEN_FILE"}},
-			&cli.StringFlag{Name: "tls-cert", Usage: "`file` with the certificate chain to serve HTTPS with, in PEM", EnvVars: []string{"SFC_TLS_CERT"}},
-			&cli.StringFlag{Name: "tls-key", Usage: "`file` with the certificate's key, in PEM", EnvVars: []string{"SFC_TLS_KEY"}},
-			&cli.StringFlag{Name: "allow-origin", Usage: "`origins` whose web pages may use the API, separated by commas", EnvVars: []string{"SFC_ALLOW_ORIGIN"}},
-			&cli.StringFlag{Name: "request-memory", Usage: "memory for all requests and responses together, in `MiB`", EnvVars: []string{"SFC_REQUEST_MEMORY"}},
-			&cli.BoolFlag{Name: "insecure", Usage: "serve other machines without tokens or HTTPS"},
-			&cli.BoolFlag{Name: "page", Usage: "serve a page at / for people, which shows the program, its entities and requests", Value: true},
-			&cli.BoolFlag{Name: "hold", Usage: "let no process go on until sfc ps resume"},
-			&cli.BoolFlag{Name: "virtual-clock", Usage: "for tests: time stands still until a client moves it, by a line such as advance 15m in a script"},
-			&cli.BoolFlag{Name: "chaos", Usage: "for tests: encode, drop and decode everything at each suspension", Hidden: true},
-		}, optionFlags()...),
+			&cli.BoolFlag{Name: option.Hold.Name, Usage: option.Hold.Help},
+			&cli.BoolFlag{Name: option.Chaos.Name, Usage: option.Chaos.Help, Hidden: true},
+		}, each(option.Program, programFlag), optionFlags()),
 		Action: func(c *cli.Context) error {
 			arg, err := onePackage(c)
 			if err != nil {
@@ -60,7 +47,7 @@ func runCommand() *cli.Command {
 			if _, _, err := net.SplitHostPort(c.String("listen")); err != nil {
 				return usage("--listen: want host:port, got %q", c.String("listen"))
 			}
-			if c.Bool("fresh") && c.IsSet("data") {
+			if c.Bool("fresh") && c.String("data") != "" {
 				return usage("--fresh forgets what lies in .sfc; a folder given with --data is yours to empty")
 			}
 			r := &session{c: c, arg: arg, listen: c.String("listen"), talk: c.App.ErrWriter}
@@ -74,48 +61,6 @@ func runCommand() *cli.Command {
 			return p.serve(c.Context, c.App.Writer, r.talk)
 		},
 	}
-}
-
-// optionFlags returns flags for the options of all targets. Flags take precedence over sfc.yaml.
-func optionFlags() []cli.Flag {
-	of := map[string][]string{}
-	for _, b := range targets() {
-		for _, option := range b.Options() {
-			of[option] = append(of[option], b.Name())
-		}
-	}
-	var flags []cli.Flag
-	for _, option := range slices.Sorted(maps.Keys(of)) {
-		flags = append(flags, &cli.StringFlag{Name: option, Usage: "`value` of this option of target " + strings.Join(of[option], ", "), Category: "Options of targets, as in sfc.yaml"})
-	}
-	return flags
-}
-
-// optionsOf returns the options that the command line sets for a target. It returns an error if the command line sets an
-// option that this target does not have.
-func optionsOf(c *cli.Context, to backends.Backend) (map[string]string, error) {
-	set := map[string]string{}
-	for _, flag := range optionFlags() {
-		name := flag.Names()[0]
-		if !c.IsSet(name) {
-			continue
-		}
-		if !slices.Contains(to.Options(), name) {
-			return nil, usage("target %s has no option %q%s", to.Name(), "--"+name, near.Hint(name, to.Options()))
-		}
-		set[name] = c.String(name)
-	}
-	return set, nil
-}
-
-// givenOptions returns the options from optionsOf as arguments for the target's program, such as "--engine", "flink".
-func givenOptions(c *cli.Context, to backends.Backend) ([]string, error) {
-	options, err := optionsOf(c, to)
-	var args []string
-	for _, name := range sortedNames(options) {
-		args = append(args, "--"+name, options[name])
-	}
-	return args, err
 }
 
 // A session is one execution of the command `sfc run`.
@@ -151,7 +96,11 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 	if err != nil {
 		return nil, err
 	}
-	features := backends.FeaturesWith(to, options)
+	shared, err := programArguments(r.c)
+	if err != nil {
+		return nil, err
+	}
+	features := backends.FeaturesWith(to, slices.Concat(options, variableOptions(to)))
 	durable := features.Has(backends.Durable)
 	if r.c.Bool("hold") && !(durable && features.Has(backends.Processes)) {
 		return nil, usage("--hold: the target %s has no processes that outlive it", to.Name())
@@ -174,29 +123,21 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &prepared{program: s.program, exe: exe, args: []string{"--listen", r.listen}}
+	p := &prepared{program: s.program, exe: exe, args: append(shared, "--listen", r.listen)}
 	data := filepath.Join(s.work(), s.name(), "data", to.Name())
-	if r.c.IsSet("data") {
+	if r.c.String("data") != "" {
 		data = r.c.String("data")
 	}
-	if r.c.IsSet("data") || durable {
+	if r.c.String("data") != "" || durable {
 		p.args = append(p.args, "--data", data)
 	}
 	p.args = append(p.args, options...)
 	if r.c.Bool("fresh") {
 		p.clear = func() error { return forget(to, data) }
 	}
-	for _, flag := range []string{"insecure", "hold", "virtual-clock", "chaos"} {
-		if r.c.Bool(flag) {
-			p.args = append(p.args, "--"+flag)
-		}
-	}
-	if !r.c.Bool("page") {
-		p.args = append(p.args, "--page=false")
-	}
-	for _, flag := range []string{"token-file", "tls-cert", "tls-key", "allow-origin", "request-memory"} {
-		if value := r.c.String(flag); value != "" {
-			p.args = append(p.args, "--"+flag, value)
+	for _, name := range []string{option.Hold.Name, option.Chaos.Name} { // false overrides the variable
+		if r.c.Bool(name) || r.c.IsSet(name) && option.Targets[to.Name()].Find(name) != nil {
+			p.args = append(p.args, fmt.Sprintf("--%s=%t", name, r.c.Bool(name)))
 		}
 	}
 	return p, nil
@@ -222,7 +163,11 @@ func (p *prepared) serve(ctx context.Context, stdout, stderr io.Writer) error {
 	}
 	cmd := exec.CommandContext(ctx, p.exe, p.args...)
 	cmd.Stdout, cmd.Stderr = stdout, stderr
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	var killed bool
+	cmd.Cancel = func() (err error) {
+		killed, err = child.Terminate(cmd.Process)
+		return err
+	}
 	cmd.WaitDelay = stopTime
 	runtime.LockOSThread() // the program would end with the thread
 	defer runtime.UnlockOSThread()
@@ -231,7 +176,7 @@ func (p *prepared) serve(ctx context.Context, stdout, stderr io.Writer) error {
 	var exit *exec.ExitError
 	exited := errors.As(err, &exit)
 	switch {
-	case err == nil, ctx.Err() != nil && !exited:
+	case err == nil, killed, ctx.Err() != nil && !exited:
 		return nil
 	case exited && exit.ExitCode() > 0:
 		return errReported // it has printed the reason

@@ -94,6 +94,9 @@ func load(arg string, before func(*source) (earlier, error)) (*source, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s.module != nil && !s.isIR {
+		s.warnings = append(s.warnings, s.module.Unread(s.dir)...)
+	}
 	return s, s.follows(old)
 }
 

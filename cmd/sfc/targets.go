@@ -18,6 +18,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/statefun"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/near"
+	"github.com/stateful-entities/sfc/internal/option"
 )
 
 // defaultTarget is the target of `sfc run`.
@@ -97,6 +98,11 @@ func writeTargets(c *cli.Context, list []backends.Backend) error {
 		fmt.Fprintf(w, "%s\t%s\n\tpromises %s\n", b.Name(), b.Doc(), featureList(b.Features()))
 		if options := b.Options(); len(options) > 0 {
 			fmt.Fprintf(w, "\toptions %s\n", strings.Join(options, ", "))
+		}
+		for _, o := range option.Targets[b.Name()] {
+			if c.NArg() == 1 && !o.FlagOnly {
+				fmt.Fprintf(w, "\t  %s\n", describeOption(o))
+			}
 		}
 		if file := executable(b); file != "" {
 			fmt.Fprintf(w, "\tis %s\n", file)

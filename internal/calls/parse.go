@@ -33,9 +33,11 @@ import (
 	"fmt"
 	"strings"
 	"time"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/textfile"
 )
 
 // A Request is one line of a script.
@@ -77,12 +79,16 @@ type Error struct {
 
 func (e *Error) Error() string { return fmt.Sprintf("%s:%d: %s", e.File, e.Line, e.Why) }
 
-// Parse parses a script. The error joins an *Error for each invalid line.
-func Parse(file string, text []byte) ([]*Request, error) {
+// Parse parses a script, in any form that [textfile.Decode] reads. The error joins an *Error for each invalid line.
+func Parse(file string, data []byte) ([]*Request, error) {
+	text, err := textfile.Decode(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
 	var requests []*Request
 	var errs []error
 	for i, line := range strings.Split(string(text), "\n") {
-		r, err := parseLine(strings.TrimSuffix(line, "\r"))
+		r, err := parseLine(line)
 		if err != nil {
 			errs = append(errs, &Error{file, i + 1, err.Error()})
 		}
@@ -96,10 +102,10 @@ func Parse(file string, text []byte) ([]*Request, error) {
 
 // parseLine parses one line. It returns nil if the line is empty or has only a comment.
 func parseLine(line string) (*Request, error) {
-	if !utf8.ValidString(line) {
-		return nil, errors.New("the line is not valid UTF-8")
-	}
 	s := &scanner{rest: line}
+	if !s.blank() && !utf8.ValidString(line) {
+		return nil, errors.New("the line is not valid UTF-8: save the file in that encoding")
+	}
 	id, err := s.id()
 	if err != nil {
 		return nil, err
@@ -233,7 +239,7 @@ type scanner struct{ rest string }
 
 // blank skips spaces, and reports whether nothing or only a comment is left.
 func (s *scanner) blank() bool {
-	s.rest = strings.TrimLeft(s.rest, " \t")
+	s.rest = strings.TrimLeftFunc(s.rest, unicode.IsSpace)
 	return s.rest == "" || s.rest[0] == '#'
 }
 
@@ -275,7 +281,7 @@ func (s *scanner) word() (Word, error) {
 			return Word{}, fmt.Errorf("invalid JSON in %s: %v", s.rest, err)
 		}
 		s.rest = s.rest[d.InputOffset():]
-		if s.rest != "" && !strings.ContainsRune(" \t", rune(s.rest[0])) {
+		if s.rest != "" && strings.IndexFunc(s.rest, unicode.IsSpace) != 0 {
 			return Word{}, fmt.Errorf("want a space after %s", raw)
 		}
 		var b bytes.Buffer

@@ -12,7 +12,10 @@ import (
 	"os/exec"
 	"runtime"
 	"strings"
+	"syscall"
 	"time"
+
+	"github.com/stateful-entities/sfc/internal/option"
 )
 
 const (
@@ -28,8 +31,10 @@ type Program struct {
 }
 
 // Serve starts a program that serves the HTTP API, and waits until it listens. On Linux, the process is killed when this
-// process ends.
+// process ends. The program does not get the variables of options, such as SFC_TOKEN_FILE or SFC_DATA: they are meant for the user's
+// service, not for a copy that is tested or measured.
 func Serve(ctx context.Context, cmd *exec.Cmd) (*Program, error) {
+	cmd.Env = option.Without(cmd.Environ())
 	line, ended, err := start(cmd)
 	if err != nil {
 		return nil, err
@@ -50,13 +55,23 @@ func Serve(ctx context.Context, cmd *exec.Cmd) (*Program, error) {
 }
 
 // End sends a signal to the process and waits until it has ended. It returns the result of [exec.Cmd.Wait]. If the process
-// takes too long, End kills it.
+// takes too long, End kills it. SIGTERM stands for [Terminate], so it works on Windows, too.
 func (p *Program) End(s os.Signal) error {
-	if err := p.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	var killed bool
+	var err error
+	if s == syscall.SIGTERM {
+		killed, err = Terminate(p.Process)
+	} else {
+		err = p.Signal(s)
+	}
+	if err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return err
 	}
 	select {
 	case err := <-p.ended:
+		if killed {
+			return nil
+		}
 		return err
 	case <-time.After(stopTime):
 		_ = p.Kill() // it may have ended meanwhile

@@ -8,10 +8,11 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/IBM/sarama"
+
+	"github.com/stateful-entities/sfc/internal/textfile"
 )
 
 // Security describes how to connect to the brokers. Protocol and Mechanism have the same values as in Kafka's own
@@ -50,7 +51,7 @@ func (s Security) roots() (*x509.CertPool, error) {
 	if s.CA == "" {
 		return nil, nil
 	}
-	text, err := os.ReadFile(s.CA)
+	text, err := textfile.Read(s.CA)
 	if err != nil {
 		return nil, err
 	}
@@ -65,11 +66,11 @@ func (s Security) signIn(c *sarama.Config) error {
 	if s.User == "" || s.PasswordFile == "" {
 		return errors.New("signing in to Kafka needs a user and a file with the password")
 	}
-	password, err := os.ReadFile(s.PasswordFile)
+	password, err := textfile.Read(s.PasswordFile)
 	if err != nil {
 		return err
 	}
-	c.Net.SASL.Enable, c.Net.SASL.User, c.Net.SASL.Password = true, s.User, strings.TrimRight(string(password), "\r\n")
+	c.Net.SASL.Enable, c.Net.SASL.User, c.Net.SASL.Password = true, s.User, strings.TrimRight(string(password), "\n")
 	c.Net.SASL.Mechanism = sarama.SASLMechanism(cmp.Or(strings.ToUpper(s.Mechanism), sarama.SASLTypePlaintext))
 	mechanism, ok := mechanisms[c.Net.SASL.Mechanism]
 	if !ok && c.Net.SASL.Mechanism != sarama.SASLTypePlaintext {

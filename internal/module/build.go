@@ -75,21 +75,12 @@ func inOneFolder(dir string) (root, overlay string, err error) {
 	return root, f.Name(), json.NewEncoder(f).Encode(map[string]any{"Replace": replace})
 }
 
-// goCommand returns a command that runs go in the folder dir of a generated module. It ignores go.work files.
-func goCommand(ctx context.Context, dir string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "go", args...)
+// goCommand returns a command that runs go with the given verb in the folder dir of a generated module. It ignores go.work files, and the
+// flags -mod and -modfile in GOFLAGS, which are meant for the user's module. The command line overrides them whether they come from the
+// environment or from `go env -w`.
+func goCommand(ctx context.Context, dir, verb string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "go", append([]string{verb, "-mod=readonly", "-modfile="}, args...)...)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "GOWORK=off", "GOFLAGS="+goFlags())
+	cmd.Env = append(os.Environ(), "GOWORK=off")
 	return cmd
-}
-
-// goFlags returns the user's GOFLAGS without -mod, since generated modules have no vendor folder.
-func goFlags() string {
-	var kept []string
-	for _, f := range strings.Fields(os.Getenv("GOFLAGS")) {
-		if !strings.HasPrefix(strings.TrimLeft(f, "-"), "mod=") {
-			kept = append(kept, f)
-		}
-	}
-	return strings.Join(kept, " ")
 }

@@ -5,7 +5,6 @@ package module
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -14,8 +13,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"gopkg.in/yaml.v3"
 
 	"github.com/stateful-entities/sfc/internal/diag"
 )
@@ -74,25 +71,24 @@ func problem(at diag.Position, format string, args ...any) error {
 // ReadConfig reads sfc.yaml in the folder of a module. If there is no such file, it returns an empty Config. An error in the file is a [diag.List].
 func ReadConfig(dir string) (*Config, error) {
 	start := diag.Position{File: filepath.Join(dir, ConfigName), Line: 1, Col: 1}
-	text, err := os.ReadFile(start.File)
+	if err := checkNames(dir); err != nil {
+		return nil, err
+	}
+	data, err := os.ReadFile(start.File)
 	if errors.Is(err, fs.ErrNotExist) {
 		return &Config{}, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	var file yaml.Node
-	if err := yaml.Unmarshal(text, &file); err != nil {
-		message := strings.TrimPrefix(err.Error(), "yaml: ")
-		if _, err := fmt.Sscanf(message, "line %d:", &start.Line); err == nil {
-			_, message, _ = strings.Cut(message, ": ")
-		}
-		return nil, problem(start, "%s", message)
+	file, err := oneDocument(data, start)
+	if err != nil {
+		return nil, err
 	}
 	c := &Config{places: map[string]diag.Position{}}
-	if len(file.Content) > 0 {
+	if file != nil {
 		check := &configCheck{file: start.File, places: c.places}
-		check.value(file.Content[0], reflect.TypeFor[Config](), nil)
+		check.value(file, reflect.TypeFor[Config](), nil)
 		if err := check.found.Err(); err != nil {
 			return nil, err
 		}

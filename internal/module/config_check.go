@@ -16,9 +16,10 @@ import (
 
 // A configCheck compares a configuration file with the type Config.
 type configCheck struct {
-	file   string
-	places map[string]diag.Position // of the keys that were seen
-	found  diag.List
+	file    string
+	places  map[string]diag.Position // of the keys that were seen
+	found   diag.List
+	aliases []*yaml.Node // whose values are being checked
 }
 
 func (c *configCheck) at(n *yaml.Node) diag.Position {
@@ -41,6 +42,12 @@ func (c *configCheck) refuse(n *yaml.Node, path []string, want string) {
 // value checks that n can be a value of type t. path leads to it.
 func (c *configCheck) value(n *yaml.Node, t reflect.Type, path []string) {
 	if n.Kind == yaml.AliasNode {
+		if slices.Contains(c.aliases, n) {
+			c.found.Add(diag.New("SF1003", c.at(n), "the anchor %q contains itself", n.Value))
+			return
+		}
+		c.aliases = append(c.aliases, n)
+		defer func() { c.aliases = c.aliases[:len(c.aliases)-1] }()
 		n = n.Alias
 	}
 	switch {
@@ -87,10 +94,11 @@ func (c *configCheck) mapping(n *yaml.Node, t reflect.Type, path []string) {
 			}
 		}
 	}
+	here := map[string]diag.Position{} // without the merged keys, which these may override
 	for i := 0; i < len(n.Content); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		if key.Tag == "!!merge" {
-			c.value(value, t, path)
+			c.merge(value, t, path)
 			continue
 		}
 		inner := append(slices.Clone(path), key.Value)
@@ -99,13 +107,24 @@ func (c *configCheck) mapping(n *yaml.Node, t reflect.Type, path []string) {
 			of = t.Elem()
 		}
 		place := strings.Join(inner, "\x00")
-		if first, twice := c.places[place]; twice {
+		if first, twice := here[key.Value]; twice {
 			c.found.Add(diag.New("SF1003", c.at(key), "key %q already defined at line %d", key.Value, first.Line))
 		} else if of == nil {
 			c.found.Add(diag.New("SF1003", c.at(key), "there is no key %q here%s", key.Value, near.HintOrList(key.Value, slices.Values(names))))
 		} else {
-			c.places[place] = c.at(key)
+			c.places[place], here[key.Value] = c.at(key), c.at(key)
 			c.value(value, of, inner)
 		}
+	}
+}
+
+// merge checks the value of the key <<, which is a mapping or a list of them.
+func (c *configCheck) merge(n *yaml.Node, t reflect.Type, path []string) {
+	merged := []*yaml.Node{n}
+	if n.Kind == yaml.SequenceNode {
+		merged = n.Content
+	}
+	for _, m := range merged {
+		c.value(m, t, path)
 	}
 }

@@ -6,11 +6,15 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"unicode/utf16"
 	"unicode/utf8"
 )
+
+// ErrDamaged is wrapped by the error for a text that is not valid in the encoding with which it begins.
+var ErrDamaged = errors.New("the text is damaged")
 
 // NewReader returns a reader of the text in r, in UTF-8 and with LF at the ends of lines. A byte order mark becomes [Mark], which
 // the caller removes from the beginning of each line. The reader passes a line on without waiting for more, so r may be a connection.
@@ -129,5 +133,5 @@ func (r *wideReader) character() (rune, error) {
 			return c, err
 		}
 	}
-	return 0, fmt.Errorf("the text begins as UTF-%d, but has the invalid character % x: save it as UTF-8", 8*r.width, b)
+	return 0, fmt.Errorf("%w: it begins as UTF-%d, but has the invalid character % x: save it as UTF-8", ErrDamaged, 8*r.width, b)
 }

@@ -24,10 +24,10 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -61,14 +61,14 @@ const engineLocal = "local"
 // flags defines the target's flags.
 func (s *settings) flags(fs *flag.FlagSet) {
 	s.all = fs
-	fs.StringVar(&s.role, "role", roleAll, "`part` of the application that this process is: all, or gateway, for one more beside a pipeline")
-	fs.StringVar(&s.runner, "runner", runnerPrism, "what runs the pipeline: prism, within this process, or flink")
-	fs.StringVar(&s.engine, "engine", "", "local: start Kafka as a child process, and Flink if that is the runner, with their data in --data")
-	fs.StringVar(&s.Brokers, "kafka", "", "`brokers`, host:port with commas between; without them and --engine Kafka is imitated in memory, and nothing outlives this process")
-	fs.StringVar(&s.jobServer, "job-server", "", "`host:port` of the job server of Beam that has a Flink run the pipeline")
-	fs.IntVar(&s.parallelism, "parallelism", 1, "how many tasks of Flink run the shards")
+	option.BeamRole.Flag(fs, &s.role)
+	option.Runner.Flag(fs, &s.runner)
+	option.BeamEngine.Flag(fs, &s.engine)
+	option.BeamKafka.Flag(fs, &s.Brokers)
+	option.JobServer.Flag(fs, &s.jobServer)
+	option.Parallelism.Flag(fs, &s.parallelism)
 	s.Settings.Flags(fs)
-	fs.Int64Var(&s.memory, "memory", 4<<30, "`bytes` of entities and answers that one worker keeps: beyond it refuses to take more")
+	option.Memory.Flag(fs, &s.memory)
 }
 
 // given reports whether the command line sets the flag with this name.
@@ -77,25 +77,13 @@ func (s *settings) given(name string) (yes bool) {
 	return yes
 }
 
-// check returns an error if a value is invalid or if flags contradict each other.
+// check returns an error if flags contradict each other.
 func (s *settings) check() error {
-	if s.runner != runnerPrism && s.runner != runnerFlink {
-		return fmt.Errorf("--runner: want prism or flink, got %q", s.runner)
-	}
-	if s.engine != "" && s.engine != engineLocal {
-		return fmt.Errorf("--engine: want local or nothing, got %q", s.engine)
-	}
-	if s.parallelism < 1 {
-		return fmt.Errorf("--parallelism: want 1 or more, got %d", s.parallelism)
-	}
-	if s.role != roleAll && s.role != roleGateway {
-		return fmt.Errorf("--role: want all or gateway, got %q", s.role)
-	}
 	if s.role == roleGateway {
 		if s.Brokers == "" {
 			return errors.New("--role=gateway: name the Kafka of the pipeline with --kafka")
 		}
-		return s.Settings.Check()
+		return nil
 	}
 	local, flink := s.engine == engineLocal, s.runner == runnerFlink
 	switch {
@@ -106,7 +94,7 @@ func (s *settings) check() error {
 	case !flink && s.jobServer != "":
 		return errors.New("--job-server is where Flink is asked to run the pipeline: add --runner=flink")
 	}
-	return s.Settings.Check()
+	return nil
 }
 
 // Target returns what package gateway needs to run a program on the target beam. text is the program's IR as JSON, and

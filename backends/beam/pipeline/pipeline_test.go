@@ -3,7 +3,9 @@
 package pipeline
 
 import (
+	"cmp"
 	"flag"
+	"io"
 	"strings"
 	"testing"
 
@@ -27,15 +29,15 @@ func TestFlagsGoTogether(t *testing.T) {
 		"--job-server=j:1 --kafka=k:1":                   "add --runner=flink",
 		"--role=gateway --kafka=k:1":                     "",
 		"--role=gateway":                                 "name the Kafka",
-		"--role=pipeline":                                "want all or gateway",
-		"--runner=spark":                                 "want prism or flink",
+		"--role=pipeline":                                "want all, gateway",
+		"--runner=spark":                                 "want prism, flink",
 		"--engine=flink":                                 "want local",
-		"--engine=local --runner=flink --parallelism=0":  "want 1 or more",
+		"--engine=local --runner=flink --parallelism=0":  "want 1 to 32767",
 	} {
 		s, fs := &settings{}, flag.NewFlagSet("", flag.ContinueOnError)
 		s.flags(fs)
-		require.NoError(t, fs.Parse(strings.Fields(args)))
-		if err := s.check(); refusal == "" {
+		fs.SetOutput(io.Discard)
+		if err := cmp.Or(fs.Parse(strings.Fields(args)), s.check()); refusal == "" {
 			require.NoError(t, err, args)
 		} else {
 			require.ErrorContains(t, err, refusal, args)

@@ -3,17 +3,16 @@
 package kafka
 
 import (
+	"cmp"
 	"encoding/json"
-	"errors"
 	"flag"
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/internal/kafka"
-	"github.com/stateful-entities/sfc/internal/topics"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -32,27 +31,21 @@ type Settings struct {
 
 // Flags defines the flags for all settings except Brokers, whose flag depends on the target.
 func (s *Settings) Flags(fs *flag.FlagSet) {
-	fs.StringVar(&s.Security.Protocol, "kafka-security", "plaintext", "`protocol` of connections to them: plaintext, ssl, sasl_plaintext or sasl_ssl")
-	fs.StringVar(&s.Security.CA, "kafka-ca", "", "`file` with the certificates that sign theirs, in PEM, if the system does not know them")
-	fs.StringVar(&s.Security.Mechanism, "kafka-mechanism", "PLAIN", "`mechanism` of signing in to them: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512")
-	fs.StringVar(&s.Security.User, "kafka-user", "", "`name` to sign in to them with")
-	fs.StringVar(&s.Security.PasswordFile, "kafka-password-file", "", "`file` with the password")
-	fs.IntVar(&s.Partitions, "partitions", 4, "of each topic that is made: at most as many workers of the engine read requests")
-	fs.DurationVar(&s.Horizon, "horizon", 24*time.Hour, "how long responses are kept by their request's id")
-	fs.DurationVar(&s.Timeout, "timeout", 30*time.Second, "how long a request waits for its answer")
-	fs.IntVar(&s.Queue, "queue", 4096, "how many requests may wait")
-	fs.BoolVar(&s.Changes, "changes", true, "write each committed state to a topic of Kafka, for other programs")
+	option.KafkaSecurity.Flag(fs, &s.Security.Protocol)
+	option.KafkaCA.Flag(fs, &s.Security.CA)
+	option.KafkaMechanism.Flag(fs, &s.Security.Mechanism)
+	option.KafkaUser.Flag(fs, &s.Security.User)
+	option.KafkaPasswordFile.Flag(fs, &s.Security.PasswordFile)
+	option.Partitions.Flag(fs, &s.Partitions)
+	option.Horizon.Flag(fs, &s.Horizon)
+	option.Timeout.Flag(fs, &s.Timeout)
+	option.Queue.Flag(fs, &s.Queue)
+	option.Changes.Flag(fs, &s.Changes)
 }
 
-// Check returns an error if a value is out of range.
+// Check returns an error if a value is out of range. The flags accept no such values.
 func (s *Settings) Check() error {
-	if s.Partitions < 1 || s.Partitions > topics.MaxPartitions {
-		return fmt.Errorf("--partitions: want 1 to %d, got %d", topics.MaxPartitions, s.Partitions)
-	}
-	if s.Horizon <= 0 || s.Timeout <= 0 || s.Queue < 1 {
-		return errors.New("--horizon, --timeout and --queue: want more than nothing")
-	}
-	return nil
+	return cmp.Or(option.Partitions.Validate(s.Partitions), option.Horizon.Validate(s.Horizon), option.Timeout.Validate(s.Timeout), option.Queue.Validate(s.Queue))
 }
 
 // Connect connects to the brokers.

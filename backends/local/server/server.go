@@ -8,7 +8,6 @@ import (
 	"context"
 	"encoding/json"
 	"flag"
-	"fmt"
 	"log/slog"
 	"time"
 
@@ -17,16 +16,17 @@ import (
 	"github.com/stateful-entities/sfc/backends/gateway/where"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
 // Horizon is the default time for which responses are kept. If a client repeats a request after that, the request is
 // refused as Expired.
-const Horizon = 24 * time.Hour
+const Horizon = option.DefaultHorizon
 
 // Waiting is the default number of requests that may wait. Further requests are refused as Overloaded.
-const Waiting = 1024
+const Waiting = option.DefaultLocalQueue
 
 // maxKept is how long the arguments and results of all records may be together, in bytes.
 const maxKept = 256 << 20
@@ -34,21 +34,17 @@ const maxKept = 256 << 20
 // Target returns the description of a program on the target local. text is the program's IR as JSON, and limits apply to each request.
 func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target {
 	var chaos bool
-	var horizon time.Duration
-	var waiting int
+	horizon, waiting := Horizon, Waiting
 	return gateway.Target{
 		Name: "local", Program: p, IR: text, Limits: limits,
 		Flags: func(fs *flag.FlagSet) {
-			fs.BoolVar(&chaos, "chaos", false, "for tests: encode, drop and decode everything at each suspension")
-			fs.DurationVar(&horizon, "horizon", Horizon, "how long responses are kept by their request's id")
-			fs.IntVar(&waiting, "queue", Waiting, "how many requests may wait")
+			option.Chaos.Flag(fs, &chaos)
+			option.Horizon.Flag(fs, &horizon)
+			option.LocalQueue.Flag(fs, &waiting)
 		},
 		Open: func(o gateway.Options) (gateway.Executor, error) {
 			if o.Data != "" {
 				o.Log.Warn("the target local keeps nothing: --data is not used", "data", o.Data)
-			}
-			if horizon <= 0 || waiting < 1 {
-				return nil, fmt.Errorf("--horizon and --queue: want more than nothing, got %v and %d", horizon, waiting)
 			}
 			w := newEngine(p, o.Limits, o.Log, waiting)
 			w.transactor.Chaos, w.horizon = chaos, horizon
@@ -229,20 +225,21 @@ func (w *Engine) earlier(r gateway.Request, arguments []byte, now time.Time) *ga
 		same := rec.request.Func == r.Func && rec.request.Key == r.Key && bytes.Equal(rec.arguments, arguments)
 		return &gateway.Earlier{Response: rec.Response, Same: same, Caller: rec.Caller, Expired: rec.gone}
 	}
-	if made, ok := api.MadeAt(r.ID); ok && r.Client && (now.Sub(made) > w.horizon || !made.After(w.deleted)) {
+	if made, ok := api.MadeAt(r.ID); ok && r.Client && w.virtual == nil && (now.Sub(made) > w.horizon || !made.After(w.deleted)) {
 		return &gateway.Earlier{Expired: true}
 	}
 	return nil
 }
 
 // forget deletes the records that are older than the horizon, and the oldest ones while all of them take more than maxKept. It keeps the
-// ids that clients chose, so that these requests never run again. Ids with a time in them show that themselves.
+// ids that clients chose, so that these requests never run again. Ids with a time in them show that themselves, except under a
+// virtual clock: their time is that of a machine, and says nothing about their age by that clock.
 func (w *Engine) forget(now time.Time) {
 	for len(w.order) > 0 && (now.Sub(w.order[0].Time) > w.horizon || w.kept > maxKept) {
 		rec := w.order[0]
 		w.order = w.order[1:]
 		w.kept -= rec.size()
-		if at, made := api.MadeAt(rec.ID); !rec.request.Client || made && !at.After(now) {
+		if at, made := api.MadeAt(rec.ID); w.virtual == nil && (!rec.request.Client || made && !at.After(now)) {
 			delete(w.records, rec.ID)
 			for _, t := range []time.Time{rec.Time, at} {
 				if t.After(w.deleted) && !t.After(now) {

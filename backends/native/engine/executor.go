@@ -376,7 +376,8 @@ func (x *executor) trim(g *group) error {
 			break
 		}
 		g.deletes = append(g.deletes, historyKey(x.first))
-		if at, made := x.oldest.madeAt(); made && !at.After(x.lastTime) {
+		// The time in an id is that of a machine. It says nothing about the id's age by a virtual clock, so the id must stay.
+		if at, made := x.oldest.madeAt(); made && x.e.options.virtual == nil && !at.After(x.lastTime) {
 			g.deletes = append(g.deletes, requestKey(x.oldest.ID))
 			x.newestDeleted = latest(x.newestDeleted, at)
 		}

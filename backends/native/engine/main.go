@@ -5,10 +5,9 @@ package engine
 import (
 	"errors"
 	"flag"
-	"fmt"
-	"math"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -22,22 +21,17 @@ func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target
 	return gateway.Target{
 		Name: "native", Program: p, IR: text, Limits: limits,
 		Flags: func(fs *flag.FlagSet) {
-			fs.BoolVar(&o.Chaos, "chaos", false, "for tests: encode, drop and decode everything at each suspension")
-			fs.BoolVar(&o.Hold, "hold", false, "let no process go on until `sfc ps resume`")
-			fs.DurationVar(&o.Horizon, "horizon", defaultHorizon, "how long responses are kept by their request's id")
-			fs.Uint64Var(&o.HistoryCount, "history", defaultHistory, "how many responses are kept at most")
-			fs.Int64Var(&cacheMiB, "cache", defaultCache>>20, "memory for entities, in `MiB`")
-			fs.IntVar(&o.Queue, "queue", defaultQueue, "how many requests may wait")
-			fs.IntVar(&o.PageSize, "page-size", defaultPageSize, "`bytes` of the pages in which large lists and maps of entities are stored")
+			option.Chaos.Flag(fs, &o.Chaos)
+			option.Hold.Flag(fs, &o.Hold)
+			option.Horizon.Flag(fs, &o.Horizon)
+			option.History.Flag(fs, &o.HistoryCount)
+			option.Cache.Flag(fs, &cacheMiB)
+			option.Queue.Flag(fs, &o.Queue)
+			option.PageSize.Flag(fs, &o.PageSize)
 		},
 		Open: func(g gateway.Options) (gateway.Executor, error) {
 			if g.Data == "" {
 				return nil, errors.New("the target native keeps its state in a folder: add --data FOLDER")
-			}
-			const most = math.MaxInt64 >> 20
-			if o.Horizon <= 0 || o.HistoryCount < 1 || cacheMiB < 1 || cacheMiB > most || o.Queue < 1 || o.PageSize < 1 {
-				return nil, fmt.Errorf("--horizon, --history, --cache, --queue and --page-size: want more than nothing and at most %d MiB, got %v, %d, %d, %d and %d",
-					int64(most), o.Horizon, o.HistoryCount, cacheMiB, o.Queue, o.PageSize)
 			}
 			o.Cache, o.Limits, o.Log, o.Metrics, o.Outside = cacheMiB<<20, g.Limits, g.Log, g.Metrics, g.Outside
 			if o.virtual = g.Clock; g.Clock != nil {

@@ -13,18 +13,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// Defaults of Options.
+// Defaults of the options that have no flag.
 const (
-	defaultQueue    = 4096
-	defaultGroup    = 1024
-	defaultCache    = 256 << 20
-	defaultBlocks   = 64 << 20
-	defaultPageSize = 1 << 10
-	defaultHorizon  = 24 * time.Hour
-	defaultHistory  = 10_000_000
+	defaultGroup  = 1024
+	defaultBlocks = 64 << 20
 )
 
 // Options configure an engine. A zero field means its default; negative values are refused.
@@ -68,13 +64,13 @@ type Options struct {
 
 func (o Options) orDefault() Options {
 	o.Limits = o.Limits.OrDefault()
-	o.Queue = cmp.Or(o.Queue, defaultQueue)
+	o.Queue = cmp.Or(o.Queue, option.Queue.Default)
 	o.Group = cmp.Or(o.Group, defaultGroup)
-	o.Cache = cmp.Or(o.Cache, defaultCache)
+	o.Cache = cmp.Or(o.Cache, option.Cache.Default<<20)
 	o.Blocks = cmp.Or(o.Blocks, defaultBlocks)
-	o.PageSize = cmp.Or(o.PageSize, defaultPageSize)
-	o.Horizon = cmp.Or(o.Horizon, defaultHorizon)
-	o.HistoryCount = cmp.Or(o.HistoryCount, defaultHistory)
+	o.PageSize = cmp.Or(o.PageSize, option.PageSize.Default)
+	o.Horizon = cmp.Or(o.Horizon, option.Horizon.Default)
+	o.HistoryCount = cmp.Or(o.HistoryCount, option.History.Default)
 	if o.Clock == nil {
 		o.Clock = time.Now
 	}

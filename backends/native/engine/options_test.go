@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -30,9 +29,7 @@ func TestOptionsThatBoundNothing(t *testing.T) {
 		fs := flag.NewFlagSet("bundle", flag.ContinueOnError)
 		fs.SetOutput(io.Discard)
 		target.Flags(fs)
-		require.NoError(t, fs.Parse(args))
-		_, err := target.Open(gateway.Options{Data: t.TempDir()})
-		require.ErrorContains(t, err, "want more than nothing", "%v", args)
+		require.ErrorContains(t, fs.Parse(args), args[0][1:]+": want ", "%v", args)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/stateful-entities/sfc/internal/option"
 )
 
 // Limits for what StateFun, the functions and Kafka send to each other. If a response of the functions exceeds
@@ -24,8 +26,8 @@ const MinInterval = 50 * time.Millisecond
 
 // Default addresses of Kafka and of the functions.
 const (
-	Brokers      = "127.0.0.1:9092"
-	FunctionsURL = "http://127.0.0.1:8000/"
+	Brokers      = option.DefaultBrokers
+	FunctionsURL = option.DefaultFunctionsURL
 )
 
 // YAML returns the file module.yaml, which tells StateFun the URL of the functions, the Kafka brokers, and the topics

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
-	"github.com/stateful-entities/sfc/backends/statefun/module"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -42,29 +42,25 @@ const (
 
 // flags defines the target's flags.
 func (s *settings) flags(fs *flag.FlagSet) {
-	fs.StringVar(&s.role, "role", roleAll, "`part` of the application that this process is: gateway, functions, or all")
-	fs.StringVar(&s.engine, "engine", engineLocal, "what runs the functions: local, within this process; flink, as child processes; remote, a cluster that is there")
-	fs.StringVar(&s.Brokers, "kafka", module.Brokers, "`brokers` of a remote engine, host:port with commas between")
+	option.StateFunRole.Flag(fs, &s.role)
+	option.StateFunEngine.Flag(fs, &s.engine)
+	option.StateFunKafka.Flag(fs, &s.Brokers)
 	s.Settings.Flags(fs)
-	fs.StringVar(&s.functions, "functions", "127.0.0.1:0", "`host:port` to serve the functions on, which the engine calls")
-	fs.String("functions-url", module.FunctionsURL, "`URL` at which a remote engine finds the functions: it stands in module.yaml")
-	fs.DurationVar(&s.interval, "interval", 5*time.Millisecond, "how long answers wait for a checkpoint")
-	fs.BoolVar(&s.chaos, "chaos", false, "for tests: messages arrive in random order")
+	option.Functions.Flag(fs, &s.functions)
+	option.FunctionsURL.Flag(fs, new(string)) // only for the files of a cluster
+	option.Interval.Flag(fs, &s.interval)
+	option.StateFunChaos.Flag(fs, &s.chaos)
 }
 
-// check returns an error if a value is invalid or if flags contradict each other.
+// check returns an error if flags contradict each other.
 func (s *settings) check() error {
 	switch {
-	case s.role != roleAll && s.role != roleGateway && s.role != roleFunctions:
-		return fmt.Errorf("--role: want gateway, functions or all, got %q", s.role)
-	case s.engine != engineLocal && s.engine != engineFlink && s.engine != engineRemote:
-		return fmt.Errorf("--engine: want local, flink or remote, got %q", s.engine)
 	case s.role != roleAll && s.engine != engineRemote:
 		return fmt.Errorf("--role=%s is a part of an application on a remote engine: add --engine=remote and --kafka", s.role)
-	case s.interval < 0 || s.interval >= s.Timeout:
+	case s.interval >= s.Timeout:
 		return fmt.Errorf("--interval: want less than --timeout, which is %s, got %s: answers leave with checkpoints", s.Timeout, s.interval)
 	}
-	return s.Settings.Check()
+	return nil
 }
 
 // Target returns what package gateway needs to run a program on the target statefun. text is the program's IR as JSON,
