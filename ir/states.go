@@ -32,7 +32,7 @@ func CheckStates(versions []*Program, entities []string, holds func(i int, text 
 		return nil
 	}
 	slices.Sort(faults)
-	return fmt.Errorf("version %d of program %q cannot read the states in it: %s: start a version that can, give another folder with --data, or delete them with `sfc run --fresh`",
+	return fmt.Errorf("version %d of program %q cannot read the states in it: %s: nothing was changed: start a version that can, or edit this one",
 		now.Version, now.ID, strings.Join(slices.Compact(faults), "; "))
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/typenames"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -35,6 +36,7 @@ func compatCommand() *cli.Command {
 			if older.program.ID != newer.program.ID {
 				return diag.List{diag.New("SF2005", diag.Position{}, "the old program is %q, the new one is %q", older.program.ID, newer.program.ID)}
 			}
+			typenames.Upgrade(older.program, newer.program)
 			return reportChanges(c, ir.Diff(older.program, newer.program), ir.ProcessFaults(older.program, newer.program))
 		},
 	}

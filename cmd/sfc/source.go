@@ -14,6 +14,7 @@ import (
 	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/typenames"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -139,6 +140,7 @@ func (s *source) follows(old earlier) error {
 		return diag.List{diag.New("SF2005", diag.Position{}, "the program before is %q, this one is %q", old.program.ID, s.program.ID)}
 	}
 	var l diag.List
+	typenames.Upgrade(old.program, s.program)
 	for _, c := range ir.Diff(old.program, s.program) {
 		d := diag.New("SF2004", diag.Position{}, "%s", c)
 		switch {

@@ -21,7 +21,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-var nativeSamples = []stored{{"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}}
+var nativeSamples = []stored{{"d2c7477", "kinds"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}}
 
 // TestNative opens each sample with the program in each of its forms, checks the values, and lets the processes go on.
 func TestNative(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/runner"
 )
 
 // An Entry is the record of a request in the history. Every request that ran has one, with two exceptions: requests for
@@ -37,8 +38,20 @@ func (x *Entry) response() gateway.Response {
 // isFor reports whether the request t repeats the request of the entry. Both must have the same function, entity and
 // arguments. If the parameters of the function have changed since the entry was written, the arguments cannot be
 // compared, and isFor ignores them.
-func (x *Entry) isFor(t *task, s *stored) bool {
-	return x.Function == t.Func.Name && x.Key == t.Key && (bytes.Equal(x.Arguments, t.arguments) || !s.reads(x))
+func (x *Entry) isFor(t *task, p *runner.Program, s *stored) bool {
+	if x.Function != t.Func.Name || x.Key != t.Key {
+		return false
+	}
+	if bytes.Equal(x.Arguments, t.arguments) || !s.reads(x) {
+		return true
+	}
+	// Another release may have encoded the same values in another way.
+	frame, err := p.DecodeFrame(t.Func, x.Arguments)
+	if err != nil {
+		return false
+	}
+	again, err := p.NewEncoder().Arguments(frame)
+	return err == nil && bytes.Equal(again, t.arguments)
 }
 
 // reads reports whether the program s, which is the current one, can decode the arguments of an entry.

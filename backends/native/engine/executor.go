@@ -229,7 +229,7 @@ func (x *executor) answer(t *task) (gateway.Response, error) {
 	}
 	var before *gateway.Earlier
 	if entry != nil {
-		before = &gateway.Earlier{Response: entry.response(), Expired: entry.Position == 0, Same: entry.isFor(t, x.e.stored), Caller: entry.Caller}
+		before = &gateway.Earlier{Response: entry.response(), Expired: entry.Position == 0, Same: entry.isFor(t, x.e.program, x.e.stored), Caller: entry.Caller}
 	}
 	if resp, runs := t.Admit(before, now); !runs {
 		return resp, nil

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/stateful-entities/sfc/internal/typenames"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -100,21 +101,21 @@ func checkSchema(db *pebble.DB, p *runner.Program, text []byte, held bool, log *
 	}
 	if before != nil {
 		now.Number = before.Number + 1
-		if err := replace(db, b, before, now, log); err != nil {
+		if err := replace(db, b, p, before, now, log); err != nil {
 			return nil, err
 		}
 		if err := now.adopt(db, b, p, held, before); err != nil {
 			return nil, err
 		}
 	}
-	now.Params = paramsOf(now, before)
-	if err := put(b, keyProgram, now); err != nil {
-		return nil, err
-	}
 	if before == nil {
+		now.Params = paramsOf(now, nil)
 		if err := b.Set(keyAdopted, number(uint64(now.Number)), nil); err != nil {
 			return nil, err
 		}
+	}
+	if err := put(b, keyProgram, now); err != nil {
+		return nil, err
 	}
 	if err := b.Commit(pebble.Sync); err != nil || before != nil {
 		return now, err
@@ -146,8 +147,9 @@ func (s *stored) adopt(db *pebble.DB, b *pebble.Batch, p *runner.Program, held b
 
 // replace checks whether a new program can replace the previous one. It returns an error if the new program cannot read
 // the stored states, and logs what has changed. If the form of states has changed, replace adds a record of the
-// previous program to the batch b, because later programs must be compared with that program too.
-func replace(db *pebble.DB, b *pebble.Batch, before, now *stored, log *slog.Logger) error {
+// previous program to the batch b, because later programs must be compared with that program too. It also adds the migration of what the
+// first release has stored (migrate.go). p is the generated code of now.
+func replace(db *pebble.DB, b *pebble.Batch, p *runner.Program, before, now *stored, log *slog.Logger) error {
 	if err := before.decode(); err != nil {
 		return err
 	}
@@ -163,17 +165,23 @@ func replace(db *pebble.DB, b *pebble.Batch, before, now *stored, log *slog.Logg
 	programs := make([]*ir.Program, len(all))
 	for i, s := range all {
 		programs[i] = s.program
-		if s != now {
-			tell(s, now, log)
-		}
 	}
+	m, err := newMigration(p, all, typenames.Upgrade(programs...))
+	if err != nil {
+		return err
+	}
+	allowFormerDrops(all, entities)
+	for _, s := range all[:len(all)-1] {
+		tell(s, now, log)
+	}
+	now.Params = paramsOf(now, before)
 	var failed error
 	refusal := ir.CheckStates(programs, entities, func(i int, name string) bool {
 		s := all[i]
 		if slices.Contains(s.Absent, name) {
 			return false
 		}
-		found, err := holdsType(db, name)
+		found, err := holdsType(db, m.storedAs(i, name))
 		if err == nil && !found {
 			s.Absent, s.Params = append(s.Absent, name), nil
 			err = put(b, olderKey(s.Number), s)
@@ -182,6 +190,9 @@ func replace(db *pebble.DB, b *pebble.Batch, before, now *stored, log *slog.Logg
 		return found
 	})
 	if err := cmp.Or(failed, refusal); err != nil {
+		return err
+	}
+	if err := m.write(db, b, log); err != nil {
 		return err
 	}
 	processes, err := hasKeys(db, []byte{prefixProcess}, []byte{prefixProcess + 1})
@@ -293,14 +304,14 @@ func hasEntities(db *pebble.DB, ty string) (bool, error) {
 	return hasKeys(db, typePrefix(ty), typeEnd(ty))
 }
 
-// holdsType reports whether a state may have a value of the named type in an interface. It reads all states. Pages contain no interfaces.
-func holdsType(db *pebble.DB, name string) (found bool, err error) {
+// holdsType reports whether a state may have a value of one of the named types in an interface. It reads all states. Pages contain no interfaces.
+func holdsType(db *pebble.DB, names []string) (found bool, err error) {
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: []byte{prefixEntity}, UpperBound: []byte{prefixEntity + 1}})
 	if err != nil {
 		return false, err
 	}
 	for ok := it.First(); ok && !found; ok = it.Next() {
-		found = runner.MayHold(it.Value(), name)
+		found = mayHold(it.Value(), names)
 	}
 	return found, errors.Join(it.Error(), it.Close())
 }
@@ -325,11 +336,45 @@ func paramsOf(now, before *stored) map[string]params {
 	types := typesOf(now.program)
 	for _, f := range now.program.Funcs {
 		form := formOf(now.program, f, types)
-		if old, ok := all[f.Name]; f.Exported && (!ok || old.Form != form) {
+		old, ok := all[f.Name]
+		switch {
+		case !f.Exported:
+		case ok && (old.Form == form || sameParams(before.program, now.program, f)):
+			all[f.Name] = params{form, old.Since}
+		default:
 			all[f.Name] = params{form, now.Number}
 		}
 	}
 	return all
+}
+
+// sameParams reports whether the function f of the program now encodes its arguments as it did in the program before. Unlike [formOf], it
+// ignores the types that the arguments cannot contain, and those that only one program has: which of these a program declares depends on the
+// release that has compiled it.
+func sameParams(before, now *ir.Program, f *ir.Func) bool {
+	old := before.Func(f.Name)
+	if old == nil || !old.Exported || !slices.EqualFunc(old.Params, f.Params, func(a, b *ir.Local) bool { return a.Name == b.Name && a.Type.Equal(b.Type) }) {
+		return false
+	}
+	seen := map[string]bool{}
+	var changed func(t *ir.Type) bool
+	changed = func(t *ir.Type) bool {
+		if t == nil || seen[t.String()] {
+			return false
+		}
+		seen[t.String()] = true
+		if ir.IsInterface(now, t) && slices.ContainsFunc(now.Types, func(d *ir.TypeDef) bool {
+			return now.Entity(d.Name) == nil && changed(ir.NamedType(d.Name))
+		}) {
+			return true
+		}
+		was, is := before.Type(t.Name), now.Type(t.Name)
+		if t.Kind != ir.NamedKind || was == nil || is == nil {
+			return changed(t.Key) || changed(t.Elem)
+		}
+		return typeForm(was) != typeForm(is) || changed(is.Is) || slices.ContainsFunc(is.Struct, func(f *ir.FieldDef) bool { return changed(f.Type) })
+	}
+	return !slices.ContainsFunc(f.Params, func(l *ir.Local) bool { return changed(l.Type) })
 }
 
 // formOf returns a hash of the names and types of a function's parameters. Unless all these types are plain, the hash
@@ -362,12 +407,18 @@ func plain(t *ir.Type) bool {
 
 // typesOf returns a text with those parts of a program's declared types that affect the encoding of values.
 func typesOf(p *ir.Program) []byte {
-	var b bytes.Buffer
+	var b []byte
 	for _, t := range p.Types {
-		fmt.Fprintf(&b, "%s = %s %d\n", t.Name, t.Is, len(t.Iface))
-		for _, f := range t.Struct {
-			fmt.Fprintf(&b, "\t%s %s\n", f.Name, f.Type)
-		}
+		b = append(b, typeForm(t)...)
 	}
-	return b.Bytes()
+	return b
+}
+
+// typeForm returns a text with those parts of a declared type that affect the encoding of values.
+func typeForm(t *ir.TypeDef) string {
+	text := fmt.Sprintf("%s = %s %d\n", t.Name, t.Is, len(t.Iface))
+	for _, f := range t.Struct {
+		text += fmt.Sprintf("\t%s %s\n", f.Name, f.Type)
+	}
+	return text
 }
