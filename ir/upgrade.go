@@ -19,6 +19,42 @@ func upgrade(p *Program) {
 	for _, x := range p.Externs {
 		upgradeCosts(p, x)
 	}
+	upgradeEffects(p)
+}
+
+// upgradeEffects corrects the functions that are stated to only read, if they may write through a call. Releases differ in what they can
+// prove of calls, and the effects are derived, so they are not part of the meaning. For a function without calls, [Verify] still reports
+// the error.
+func upgradeEffects(p *Program) {
+	var stated []*Func
+	for _, f := range p.Funcs {
+		if f.Effects == Reads && hasCalls(f) {
+			f.Effects, stated = "", append(stated, f)
+		}
+	}
+	if stated == nil {
+		return
+	}
+	var facts *Facts
+	if Verify(p) == nil { // Analyze needs a valid program
+		facts = Analyze(p)
+	}
+	for _, f := range stated {
+		if f.Effects = Reads; facts != nil && facts.Func(f.Name).Effects == Writes {
+			f.Effects = Writes
+		}
+	}
+}
+
+// hasCalls reports whether f calls a function or method.
+func hasCalls(f *Func) bool {
+	for step := range f.Steps() {
+		switch step.(type) {
+		case *Call, *CallInterface, *CallFunc, *CallExtern, *Invoke:
+			return true
+		}
+	}
+	return false
 }
 
 // qualifyMethods puts the package before the names of the unexported methods of other packages. The first release had it in
