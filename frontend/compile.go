@@ -37,6 +37,9 @@ type Options struct {
 	// Listed is called before the program's files are read, with the places where they are: patterns by folder, as for [io/fs.Glob], where a
 	// folder stands for all files in it. It may be nil.
 	Listed func(files map[string][]string)
+
+	// Overlay maps the absolute paths of Go files to contents that replace them.
+	Overlay map[string][]byte
 }
 
 // A Result is a program that was accepted.
@@ -56,7 +59,7 @@ type Omission = source.Omission
 // If a library function calls back code that reaches another entity, that function must be compiled too. This shows only in
 // the finished program, so Compile then starts again.
 func Compile(o Options) (*Result, error) {
-	config := packages.Config{Dir: o.Dir}
+	config := packages.Config{Dir: o.Dir, Overlay: o.Overlay}
 	root, err := source.List(config, o.Pattern)
 	if err != nil {
 		return nil, err

@@ -103,6 +103,7 @@ func Ranks(p *Program) map[string]int {
 func Complete(p *Program) *Facts {
 	x := Analyze(p)
 	p.Edges = x.Edges
+	setTwins(p)
 	for _, e := range p.Entities {
 		e.Rank = x.Ranks[e.Name]
 	}

@@ -17,6 +17,9 @@ type Change struct {
 	Clients    bool   `json:"-"`          // it affects clients, and not stored states
 	// Stored is the text of a type, if the change matters only where a value of this type is stored in an interface. Otherwise it is empty.
 	Stored string `json:"-"`
+
+	// Deprecated: Breaking is the opposite of Compatible.
+	Breaking bool `json:"-"`
 }
 
 // String returns "where: what".
@@ -128,7 +131,7 @@ func (d *differ) at(where string, compare func()) {
 }
 
 func (d *differ) note(breaking bool, format string, args ...any) {
-	d.changes = append(d.changes, Change{strings.Join(d.where, ", "), fmt.Sprintf(format, args...), !breaking, d.clients, d.stored})
+	d.changes = append(d.changes, Change{strings.Join(d.where, ", "), fmt.Sprintf(format, args...), !breaking, d.clients, d.stored, breaking})
 }
 
 func (d *differ) fine(where, format string, args ...any) {

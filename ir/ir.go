@@ -236,6 +236,11 @@ type Extern struct {
 	Steps       string  `ir:"steps,opt"`    // cost in steps; "": in proportion to the texts, lists and maps among the arguments
 	Bytes       string  `ir:"bytes,opt"`    // memory that it allocates
 	Replacement string  `ir:"twin,opt"`     // function of package runner that runs in its place
+
+	// Twin is a copy of Replacement, which [Complete] makes.
+	//
+	// Deprecated: Use Replacement.
+	Twin string
 }
 
 // An Outside is a package of the host whose functions processes call as they are, outside of the program. Func.Outside names these

@@ -361,6 +361,9 @@ func (v *verifier) interfaceSigs(d *TypeDef) {
 
 func (v *verifier) extern(x *Extern) {
 	v.in(x, func() {
+		if x.Twin != "" && x.Replacement == "" {
+			v.fail("the field Twin is only for reading: set Replacement")
+		}
 		if !IsHostName(x.Name) {
 			v.fail("an extern's name begins with its host: go:strings.Fields")
 		}

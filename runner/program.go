@@ -100,6 +100,9 @@ type DynType struct {
 	Zero any // a zero value of the type; for a pointer type a typed nil
 	Enc  func(e *Enc, v any)
 	Dec  func(d *Dec) any
+
+	// Deprecated: Is is ignored: Zero identifies the type.
+	Is func(v any) bool
 }
 
 // A Sentinel is a package variable of type error.

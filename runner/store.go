@@ -147,7 +147,7 @@ func (t *Thread) beforeWrite(o *object) {
 	}
 	o.dirty = true
 	if !o.created && t.entities.store != nil {
-		t.entities.store.SaveUndo(o.entry.ty, o.entry.key, o.state)
+		saveUndo(t.entities.store, o.entry.ty, o.entry.key, o.state)
 	}
 }
 

@@ -81,7 +81,7 @@ func (h *Handler) list(w http.ResponseWriter, r *http.Request, ty *runner.Entity
 		writeProblem(w, fail, "")
 		return
 	}
-	cut, err := h.exec.Query(r.Context(), sel)
+	cut, err := snapshot(r.Context(), h.exec, sel)
 	if err != nil {
 		writeProblem(w, asError(err), "")
 		return
@@ -170,7 +170,7 @@ func (h *Handler) query(w http.ResponseWriter, r *http.Request) {
 		writeProblem(w, fail, "")
 		return
 	}
-	cut, err := h.exec.Query(r.Context(), selections...)
+	cut, err := snapshot(r.Context(), h.exec, selections...)
 	if err != nil {
 		writeProblem(w, asError(err), "")
 		return

@@ -83,6 +83,11 @@ type Snapshot struct {
 	Answer   `json:"-"` // without Value
 	Position uint64     `json:"position"`
 	Select   []Found    `json:"select"` // by selection
+
+	// Deprecated: Entities has the field Entities of each element of Select.
+	Entities [][]Entity `json:"-"`
+	// Deprecated: More and Next have the field Next of each element of Select.
+	More, Next []string `json:"-"`
 }
 
 // A Found is the result for one selection.
@@ -160,6 +165,7 @@ func (c *Client) Query(ctx context.Context, selections ...Selection) (s Snapshot
 	if err := json.Unmarshal(s.Body, &s); err != nil || len(s.Select) != len(selections) {
 		return s, c.foreign(s.Status, s.Body)
 	}
+	SetFormerFields(&s)
 	return s, nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
@@ -23,6 +24,7 @@ func Memory(ctx context.Context, p *runner.Program, m *runner.Memory, position u
 		}
 		cut.Select = append(cut.Select, picker.Found)
 	}
+	api.SetFormerFields(cut)
 	return cut, nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/gateway/where"
+	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -40,6 +41,7 @@ func (e *Engine) Query(ctx context.Context, selections ...gateway.Selection) (*g
 			}
 			cut.Select = append(cut.Select, picker.Found)
 		}
+		api.SetFormerFields(cut)
 		return nil
 	})
 	return cut, err

@@ -49,6 +49,8 @@ type Executor struct {
 	// Store returns the store in which a request runs, given the executor's own. The conformance suite uses it to
 	// create faulty targets. If it is nil, requests run in the executor's own store.
 	Store func(r gateway.Request, own runner.Store) runner.Store
+	// Deprecated: Use Store.
+	World func(r gateway.Request, own runner.World) runner.World
 
 	program    *runner.Program
 	log        *slog.Logger
@@ -132,6 +134,9 @@ func (x *Executor) Call(ctx context.Context, r gateway.Request) gateway.Response
 	}
 	x.store.changes = nil
 	w := runner.Store(x.store)
+	if x.World != nil {
+		w = x.World(r, x.store)
+	}
 	if x.Store != nil {
 		w = x.Store(r, w)
 	}
