@@ -1,5 +1,5 @@
 # This table says what entity code may use of the standard library. library.go reads it; the type Row there describes
-# costs in full, ir.Effect describes effects.
+# costs in full, ir.Effect describes effects. effects_test.go calls each function, and compares what it does with its row.
 #
 # A row under `allow` holds for all its names: functions, or methods written as Type.Method.
 #   effects  what the function does with its arguments. Nothing means that it only reads them, and that its results share
@@ -310,7 +310,7 @@ packages:
       - {names: Buffer.String, steps: len(0)/32, bytes: len(0)}
       - {names: Buffer.Bytes, effects: r0}
       - {names: Buffer.Reset Buffer.Truncate Buffer.UnreadByte Buffer.UnreadRune Buffer.ReadByte Buffer.ReadRune, effects: w0}
-      - {names: Buffer.Grow, effects: w0, steps: len(0)/64+arg(1)/64, bytes: 2*len(0)+arg(1)}
+      - {names: Buffer.Grow, effects: b0, steps: len(0)/64+arg(1)/64, bytes: 2*len(0)+arg(1)}
       - {names: Buffer.WriteByte Buffer.WriteRune, effects: b0, bytes: "8"}
       - {names: Buffer.Write Buffer.WriteString, effects: b0, bytes: 2*len(1)}
       - {names: Buffer.Next, effects: w0 r0}
@@ -318,7 +318,7 @@ packages:
       - {names: ToLowerSpecial ToUpperSpecial ToTitleSpecial, steps: len(1), bytes: 4*len(1)}
       - {names: Buffer.Read, effects: w0 w1}
       - {names: Buffer.ReadBytes Buffer.ReadString, effects: w0, steps: result/8, bytes: result}
-      - {names: Buffer.ReadFrom, effects: w0 W1, calls: true, twin: ReadFrom}
+      - {names: Buffer.ReadFrom, effects: W0 W1, calls: true, twin: ReadFrom}
       - {names: Buffer.WriteTo, effects: w0 b1, calls: true, steps: len(0)/8, bytes: 4*len(0)}
       - {names: NewReader, effects: r0, steps: "0", bytes: "64"}
       - {names: Reader.Len Reader.Size, steps: "0"}
@@ -396,7 +396,7 @@ packages:
       - {names: Number.Float64 Number.Int64, bytes: len(0)+64}
       - {names: RawMessage.MarshalJSON, effects: r0, steps: "0"}
       - {names: RawMessage.UnmarshalJSON, effects: W0, bytes: 2*len(1)}
-      - {names: Marshaler.MarshalJSON, calls: true}
+      - {names: Marshaler.MarshalJSON, effects: r0, calls: true}
       - {names: Unmarshaler.UnmarshalJSON, effects: W0, calls: true, twin: UnmarshalJSON}
       - {names: Compact HTMLEscape, effects: b0, steps: len(1)/2, bytes: 8*len(1)}
       - {names: Indent, effects: b0, steps: len(1)/2, bytes: 8*len(1), twin: Indent}
@@ -471,7 +471,7 @@ packages:
 
   - path: crypto/hmac
     allow:
-      - {names: New, calls: true, twin: NewHMAC, steps: len(1)/8+64, bytes: "1024"}
+      - {names: New, effects: W0 r0, calls: true, twin: NewHMAC, steps: len(1)/8+64, bytes: "1024"}
       - {names: Equal}
 
   - path: regexp
@@ -554,7 +554,7 @@ packages:
     allow:
       - {names: Text, steps: "16", bytes: "32"}
       - {names: Read, effects: w0, steps: len(0)/16+16}
-      - {names: Int, calls: true, steps: len(1)+16, bytes: 4*len(1)+64}
+      - {names: Int, effects: W0, calls: true, steps: len(1)+16, bytes: 4*len(1)+64}
     refuse:
       - {names: Prime, why: 'its time has no bound that is known before the call', instead: 'draw with rand.Int, and test the number with ProbablyPrime'}
     vars: Reader
