@@ -30,7 +30,7 @@ var rules = []rule{
 	{"frontend/source", []string{"internal/diag", "frontend/library"}},
 	{"frontend/check", []string{"ir", "internal/diag", "internal/near", "frontend/library", "frontend/source", "frontend/alias"}},
 	{"frontend/lower", []string{"ir", "internal/diag", "frontend/library", "frontend/source", "frontend/check"}},
-	{"frontend/alias", []string{"ir"}},
+	{"frontend/alias", []string{"ir", "frontend/library"}},
 	{"frontend/plain", []string{"", "internal/diag"}},
 	{"runner", []string{"", "runner"}},
 	{"runner/codegen", []string{"", "ir"}},

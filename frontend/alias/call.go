@@ -61,6 +61,9 @@ func (a *analysis) callInterface(in *instance, o *op) {
 		callee := a.apply(in, o, f, nil, nil, append([]*value{nil}, o.args[1:]...), false)
 		a.receive(callee, p)
 	}
+	for _, r := range a.libraryMethods(in, o) {
+		a.libraryCall(in, o, r)
+	}
 	if opaque { // a method of a library type
 		a.libraryCall(in, o, &row{effects: []ir.Effect{{Kind: 'r'}}, uses: ir.AnyUse}) // Unwrap, for example, returns a part of its receiver
 	}

@@ -221,7 +221,7 @@ func (f *facts) afterUp(w *event, x *crossing, in *instance, at *op, v *value, s
 	}
 	for _, site := range in.incoming {
 		for _, arg := range site.at.args {
-			for p := range f.a.all(site.in, arg).all() {
+			for p := range unboxed(f.a.all(site.in, arg)).all() {
 				if p.o == w.o && (p.mem || f.afterUp(w, x, site.in, site.at, arg, seen)) {
 					return true
 				}

@@ -100,6 +100,23 @@ func (f *facts) collect(in *instance, o *op) {
 			f.writes[p.o] = append(f.writes[p.o], e)
 		}
 	}
+	apply := func(r *row) {
+		for _, e := range r.effects {
+			arg, s := o.args[e.Arg], f.a.argument(in, o, e.Arg)
+			switch e.Kind {
+			case 'w', 'p':
+				add(arg, unboxed(s), false, false)
+			case 'W':
+				add(arg, changeable(open(s)), false, true)
+			case 'b':
+				add(arg, f.a.buffers(s), false, true)
+			case 's':
+				add(arg, s, true, false)
+			case 'k':
+				add(o.args[e.Into], unboxed(f.a.argument(in, o, e.Into)), false, false)
+			}
+		}
+	}
 	switch o.kind {
 	case opStore, opMapSet, opMapDel, opClear, opListCopy:
 		add(o.args[0], f.a.get(in, o.args[0], ""), false, false)
@@ -112,24 +129,23 @@ func (f *facts) collect(in *instance, o *op) {
 		if o.name == "Read" && len(o.args) == 2 && o.args[1] != nil && o.args[1].typ.Equal(ir.ListType(ir.Basic(ir.U8))) {
 			add(o.args[1], f.a.get(in, o.args[1], ""), false, false)
 		}
+		for _, r := range f.a.libraryMethods(in, o) {
+			apply(r)
+		}
 	case opExtern:
-		for _, e := range f.a.row(o.name).effects {
-			arg := o.args[e.Arg]
-			switch e.Kind {
-			case 'w', 'p':
-				add(arg, unboxed(f.a.all(in, arg)), false, false)
-			case 'W':
-				add(arg, open(f.a.all(in, arg)), false, true)
-			case 'b':
-				add(arg, f.a.buffers(f.a.all(in, arg)), false, true)
-			case 's':
-				add(arg, f.a.all(in, arg), true, false)
-			case 'k':
-				to := o.args[e.Into]
-				add(to, unboxed(f.a.all(in, to)), false, false)
-			}
+		apply(f.a.row(o.name))
+	}
+}
+
+// changeable returns s without the interface values in variables of the library: reading from rand.Reader changes nothing.
+func changeable(s *set) *set {
+	out := &set{}
+	for p := range s.all() {
+		if p.o.kind != global || !p.o.opaque {
+			out.put(p)
 		}
 	}
+	return out
 }
 
 // changing matches the methods of writers, readers and random sources that change them.

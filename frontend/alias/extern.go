@@ -45,7 +45,7 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 	}
 	shared, elements, inside := &set{}, &set{}, &set{}
 	for _, e := range r.effects {
-		arg := a.all(in, o.args[e.Arg])
+		arg := a.argument(in, o, e.Arg)
 		switch e.Kind {
 		case 'w', 's':
 			for p := range unboxed(arg).all() {
@@ -60,7 +60,7 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 			}
 		case 'k':
 			kept := reach(arg)
-			for p := range a.all(in, o.args[e.Into]).all() {
+			for p := range a.argument(in, o, e.Into).all() {
 				a.fillAt(p, kept)
 				a.putMem(p.o, p.path, kept) // the argument may be of a library type, whose fields are not known
 			}
@@ -75,6 +75,17 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 		}
 	}
 	a.libraryResults(in, o, shared, elements, inside)
+}
+
+// loaded reports whether v may contain a pointer that was loaded from memory. An interface value takes this mark from its contents, and
+// [unboxed] gives it back. Otherwise sort.Slice(a.list, less) would look like a write to a list that the function has just made.
+func (a *analysis) loaded(in *instance, v *value) bool {
+	for p := range a.all(in, v).all() {
+		if p.mem {
+			return true
+		}
+	}
+	return false
 }
 
 // sameElements reports whether v and w are both lists or both maps, and differ at most in the names of their types.

@@ -379,7 +379,7 @@ func (a *analysis) step(in *instance, o *op) {
 		n := a.fresh(in, o, o.typ)
 		n.box, n.boxedAt = true, in.place(o)
 		a.store(in, one(pointer{o: n}), "", o.args[0], o.typ)
-		a.put(in, o.dst, "", one(pointer{o: n}))
+		a.put(in, o.dst, "", one(pointer{o: n, mem: a.loaded(in, o.args[0])}))
 	case opClosure, opFunc:
 		a.closure(in, o)
 	case opGlobal:

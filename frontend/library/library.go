@@ -108,6 +108,18 @@ const (
 // "io.EOF". If the table has no row for it, Lookup returns one that refuses it, with a reason.
 func Lookup(name string) Row { return table().lookup(name) }
 
+// Methods returns the rows of the allowed methods with the given name, of all types, in the order of their full names.
+func Methods(name string) []Row {
+	var rows []Row
+	for full, r := range table().rows {
+		if _, rest := splitExtern(full); r.Allowed && strings.HasSuffix(rest, "."+name) {
+			rows = append(rows, r)
+		}
+	}
+	slices.SortFunc(rows, func(a, b Row) int { return cmp.Compare(a.Name, b.Name) })
+	return rows
+}
+
 // LookupType returns how values of a type of the standard library, such as "strings.Builder", are stored. If the result is
 // SaveRefused, the row contains the reason.
 func LookupType(name string) (Save, Row) {
