@@ -114,7 +114,7 @@ func New(x float64) float64 { return x }
 	files, err = TypeScript(api, "client")
 	require.NoError(t, err)
 	module := string(files["client.js"])
-	for _, part := range []string{"async then_(x, options)", "async close(results_, transport_, refer_, ctx, err, r, options)", "async close(all = '', options)", "floats(await "} {
+	for _, part := range []string{"async then_(x, options)", "async close(results_, transport_, refer_, ctx, err, r, options)", "async close(all = '', options)", "conform(await "} {
 		require.Contains(t, module, part)
 	}
 	require.Contains(t, string(files["client.d.ts"]), "export interface Date_ {")

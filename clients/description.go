@@ -61,6 +61,10 @@ type schema struct {
 	Additional json.RawMessage `json:"additionalProperties"` // false, or the schema of the values
 	AllOf      []*schema
 	OneOf      []*schema
+	Omitted    []string           `json:"x-sfc-omitted"` // properties that values may lack
+	Hidden     map[string]*schema `json:"x-sfc-hidden"`  // further properties, which values have only within states
+	Pair       []*schema          `json:"x-sfc-pair"`    // the value is an entry of a map, with these two items
+	Custom     bool               `json:"x-sfc-custom"`  // a marshaler of the program may write the value instead
 }
 
 // values returns the schema of the values of an object that stands for a map, or nil.
@@ -70,6 +74,19 @@ func (s *schema) values() *schema {
 		return nil
 	}
 	return v
+}
+
+// fields returns the properties of an object that stands for a struct, the hidden ones included.
+func (s *schema) fields() map[string]*schema {
+	all := map[string]*schema{}
+	maps.Copy(all, s.Hidden)
+	maps.Copy(all, s.Properties)
+	return all
+}
+
+// isFloat reports whether the values are floating-point numbers.
+func (s *schema) isFloat() bool {
+	return s.Type == "number" || len(s.OneOf) > 0 && s.OneOf[0].Type == "number"
 }
 
 // An operation is what a path of the API does.

@@ -240,6 +240,8 @@ func (w *goWriter) typeOf(s *schema) string {
 		switch s.Format {
 		case "byte":
 			return "[]byte"
+		case "json": // a pointer with the option string; null leaves it empty
+			return "string"
 		case "date-time":
 			w.imports["time"] = true
 			return "time.Time"

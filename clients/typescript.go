@@ -3,6 +3,7 @@
 package clients
 
 import (
+	"cmp"
 	_ "embed"
 	"encoding/json"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 )
@@ -81,8 +83,8 @@ export class Client {
 `)
 	fmt.Fprint(&w.types, `
 /**
- * Sends requests to the program. Those that are made at the same time travel together. An integer that a number cannot hold exactly arrives as a bigint,
- * and NaN and infinities as strings.
+ * Sends requests to the program. Those that are made at the same time travel together. An integer of 64 bits arrives as a number, unless
+ * that could not hold it exactly: then it is a bigint. A float is always a number.
  */
 export class Client {
   /** The endpoint is a URL such as http://127.0.0.1:8484. Without one, it is the program that has served the page. */
@@ -99,6 +101,7 @@ export class Client {
 	fmt.Fprint(&w.code, "}\n")
 	fmt.Fprint(&w.types, "}\n")
 	w.declareAll(w.names, w.declare)
+	w.shapes()
 }
 
 // camel returns a name of the program as JavaScript spells names of methods: buyItem for BuyItem, httpGet for HTTPGet.
@@ -139,7 +142,7 @@ export class %s {
 
 // reserved are words that cannot be names of parameters in modules, besides those that Go has, too.
 var reserved = strings.Fields(`arguments await catch class debugger delete do enum eval export extends false finally function implements in instanceof let
-	new null private protected public static super this throw true try typeof void while with yield options results transport refer floats undefined`)
+	new null private protected public static super this throw true try typeof void while with yield options results transport refer conform undefined`)
 
 // function writes a method that sends a request. key is JavaScript text.
 func (w *tsWriter) function(name, key string, f *function) {
@@ -185,46 +188,63 @@ func (w *tsWriter) function(name, key string, f *function) {
 	fmt.Fprintf(&w.types, "  /** Calls %s. */\n  %s(%s): Promise<%s>\n", f.name, name, strings.Join(types, ", "), result)
 }
 
-// wrap returns text for the value of an expression, with references in place of keys. Keys within other values remain keys.
+// wrap returns text for the value of an expression, with the declared types: floats are numbers, and references are in place of keys. Keys
+// within other values remain keys.
 func (w *tsWriter) wrap(expression string, s *schema) string {
-	if integers, numbers := w.numbersIn(s, map[string]bool{}); numbers && !integers {
-		return "floats(" + expression + ")"
-	}
-	if s.Entity == "" && (s.Items == nil || s.Items.Entity == "") {
-		return expression
-	}
 	entity := s.Entity
-	if entity == "" {
+	if s.Items != nil {
 		entity = s.Items.Entity
 	}
-	return fmt.Sprintf("refer(this[transport], %s, %s, %s)", w.names["ref "+entity], quoted(entity), expression)
+	if entity != "" {
+		return fmt.Sprintf("refer(this[transport], %s, %s, %s)", w.names["ref "+entity], quoted(entity), expression)
+	}
+	if shape := shapeOf(s); shape != "" {
+		return fmt.Sprintf("conform(%s, %s)", expression, shape)
+	}
+	return expression
 }
 
-// numbersIn reports whether values contain integers that may be beyond those of numbers, and other numbers. seen has the types that contain s.
-func (w *tsWriter) numbersIn(s *schema, seen map[string]bool) (integers, numbers bool) {
-	if s.Ref != "" {
-		if seen[s.Ref] || w.program.types[s.Ref] == nil {
-			return false, false
+// shapeOf returns the shape of values, as the function conform in transport.js takes it. It returns "" if they arrive as they are declared.
+func shapeOf(s *schema) string {
+	parts := s.fields()
+	for i, p := range s.Pair {
+		parts[strconv.Itoa(i)] = p
+	}
+	var list []string
+	for _, name := range slices.Sorted(maps.Keys(parts)) {
+		if shape := shapeOf(parts[name]); shape != "" {
+			list = append(list, fmt.Sprintf("[%s, %s]", quoted(name), shape))
 		}
-		seen[s.Ref] = true
-		return w.numbersIn(w.program.types[s.Ref], seen)
 	}
-	if s.Type == "" && len(s.AllOf) == 0 && len(s.OneOf) == 0 {
-		return true, true // anything
+	switch each := cmp.Or(s.Items, s.values()); {
+	case s.Custom:
+	case s.Ref != "":
+		return quoted(path.Base(s.Ref))
+	case len(s.AllOf) == 1:
+		return shapeOf(s.AllOf[0])
+	case s.isFloat():
+		return "Number"
+	case len(list) > 0:
+		return "[" + strings.Join(list, ", ") + "]"
+	case each != nil:
+		if shape := shapeOf(each); shape != "" {
+			return "{ each: " + shape + " }"
+		}
 	}
-	integers, numbers = s.Type == "integer" && strings.HasSuffix(s.Format, "64"), s.Type == "number"
-	parts := slices.Concat(s.AllOf, s.OneOf, slices.Collect(maps.Values(s.Properties)))
-	if s.Items != nil {
-		parts = append(parts, s.Items)
+	return ""
+}
+
+// shapes writes the shapes of the types that have names.
+func (w *tsWriter) shapes() {
+	fmt.Fprintln(&w.code)
+	for _, ref := range slices.Sorted(maps.Keys(w.names)) {
+		if s := w.program.types[ref]; s != nil && shapeOf(s) != "" {
+			fmt.Fprintf(&w.code, "shapes.set(%s, %s)\n", quoted(path.Base(ref)), shapeOf(s))
+		}
 	}
-	if v := s.values(); v != nil {
-		parts = append(parts, v)
+	for _, e := range w.entities {
+		fmt.Fprintf(&w.code, "shapes.set(%s, %s)\n", quoted("state of "+e.name), shapeOf(e.state))
 	}
-	for _, p := range parts {
-		i, n := w.numbersIn(p, seen)
-		integers, numbers = integers || i, numbers || n
-	}
-	return integers, numbers
 }
 
 // result returns the type of a result.
@@ -243,29 +263,34 @@ func (w *tsWriter) argument(s *schema) string {
 	switch {
 	case s.Entity != "":
 		return w.names["ref "+s.Entity] + " | " + w.typeOf(s)
-	case s.Items != nil && s.Type == "array":
+	case s.Items != nil && s.Type == "array" && s.Pair == nil:
 		return listOf(w.argument(s.Items)) + orNull(s)
 	case s.Type == "string" && s.Format == "date-time":
 		return "Date | string"
-	case s.Type == "integer" && strings.HasSuffix(s.Format, "64"):
-		return "number | bigint" + orNull(s)
 	}
 	return w.typeOf(s)
 }
 
 // declare declares a type of the program.
 func (w *tsWriter) declare(name string, s *schema) {
-	if s.Type != "object" || s.values() != nil {
+	if s.Type != "object" || s.values() != nil || s.Custom {
 		fmt.Fprintf(&w.types, "\n/** A type of the program. */\nexport type %s = %s\n", name, w.typeOf(s))
 		return
 	}
 	fmt.Fprintf(&w.types, "\n/** The JSON form of a struct of the program. */\nexport interface %s {\n", name)
-	for _, field := range slices.Sorted(maps.Keys(s.Properties)) {
+	fields := s.fields()
+	for _, field := range slices.Sorted(maps.Keys(fields)) {
 		name := field
 		if !token.IsIdentifier(field) && !token.IsKeyword(field) {
 			name = quoted(field)
 		}
-		fmt.Fprintf(&w.types, "  %s: %s\n", name, w.typeOf(s.Properties[field]))
+		if s.Hidden[field] != nil {
+			fmt.Fprint(&w.types, "  /** Only within a state. */\n")
+		}
+		if s.Hidden[field] != nil || slices.Contains(s.Omitted, field) {
+			name += "?"
+		}
+		fmt.Fprintf(&w.types, "  %s: %s\n", name, w.typeOf(fields[field]))
 	}
 	fmt.Fprint(&w.types, "}\n")
 }
@@ -287,6 +312,12 @@ func orNull(s *schema) string {
 // typeOf returns the TypeScript type of values with the given schema.
 func (w *tsWriter) typeOf(s *schema) string {
 	switch {
+	case s.Custom:
+		return "any"
+	case len(s.Pair) == 2:
+		return "[" + w.typeOf(s.Pair[0]) + ", " + w.typeOf(s.Pair[1]) + "]"
+	case s.Type == "integer" && strings.HasSuffix(s.Format, "64"):
+		return "number | bigint" + orNull(s)
 	case s.Ref != "":
 		if w.names[s.Ref] == "" {
 			w.names[s.Ref] = unique(w.taken, exported(strings.TrimSuffix(path.Base(s.Ref), ".value")))
@@ -294,13 +325,13 @@ func (w *tsWriter) typeOf(s *schema) string {
 		return w.names[s.Ref]
 	case len(s.AllOf) == 1:
 		return w.typeOf(s.AllOf[0]) + " | null"
-	case len(s.OneOf) > 0 && s.OneOf[0].Type == "number":
+	case s.isFloat():
 		return "number"
 	}
 	switch s.Type {
 	case "boolean", "string":
 		return s.Type + orNull(s)
-	case "integer", "number":
+	case "integer":
 		return "number" + orNull(s)
 	case "array":
 		return listOf(w.typeOf(s.Items)) + orNull(s)

@@ -3,12 +3,15 @@
 package gateway
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"go/token"
 	"reflect"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -29,11 +32,20 @@ const ErrorsKey = "x-sfc-errors"
 // CreatesKey is the name of an extension of OpenAPI: the entity type that a constructor creates.
 const CreatesKey = "x-sfc-creates"
 
+// Extensions of schemas. They say what OpenAPI cannot, or only at the price of refusing valid arguments.
+const (
+	omittedKey = "x-sfc-omitted" // names of the properties that results and states may lack
+	hiddenKey  = "x-sfc-hidden"  // schemas of the unexported fields, which the value has only within a state
+	pairKey    = "x-sfc-pair"    // schemas of the key and the value in an entry of a map
+	customKey  = "x-sfc-custom"  // true if a marshaler with a pointer receiver writes those values that are addressable
+)
+
 // OpenAPI returns the description of a program's API as JSON.
 func OpenAPI(p *ir.Program) ([]byte, error) {
 	d := &describer{p: p, schemas: object{}, paths: object{}}
 	d.fixed()
 	d.processes()
+	d.inState = true
 	for _, e := range p.Entities {
 		if e.Internal {
 			continue
@@ -42,6 +54,7 @@ func OpenAPI(p *ir.Program) ([]byte, error) {
 			return nil, err
 		}
 	}
+	d.inState = false
 	for _, f := range p.Funcs {
 		if !f.Exported {
 			continue
@@ -74,6 +87,7 @@ func errorVars(p *ir.Program) []string {
 }
 
 type describer struct {
+	inState        bool // whether the types are parts of states, which show unexported fields at every depth
 	p              *ir.Program
 	schemas, paths object
 }
@@ -435,7 +449,7 @@ func (d *describer) schema(t *ir.Type) (object, error) {
 		}
 		return key, nil
 	case ir.ListKind:
-		if ir.Underlying(d.p, t.Elem).Kind == ir.U8 {
+		if ir.Underlying(d.p, t.Elem).Kind == ir.U8 && !d.marshals(t.Elem) {
 			return object{"type": "string", "format": "byte", "nullable": true}, nil
 		}
 		return d.list(t, object{"type": "array", "nullable": true})
@@ -463,8 +477,10 @@ func (d *describer) mapping(t *ir.Type) (object, error) {
 	switch k := ir.Underlying(d.p, t.Key); {
 	case text != nil:
 	case slices.Contains([]ir.Kind{ir.Bool, ir.F32, ir.F64, ir.ArrayKind, ir.NamedKind, ir.Any, ir.Error, ir.PtrKind}, k.Kind):
-		pair := object{"type": "array", "items": object{}, "minItems": 2, "maxItems": 2}
-		return object{"type": "array", "items": pair, "nullable": true}, nil
+		key, keyErr := d.schema(t.Key)
+		value, err := d.schema(t.Elem)
+		pair := object{"type": "array", "items": object{}, "minItems": 2, "maxItems": 2, pairKey: []object{key, value}}
+		return object{"type": "array", "items": pair, "nullable": true}, cmp.Or(keyErr, err)
 	}
 	values, err := d.schema(t.Elem)
 	return object{"type": "object", "additionalProperties": values, "nullable": true}, err
@@ -494,7 +510,11 @@ func (d *describer) named(t *ir.Type) (object, error) {
 			return object{"nullable": true, "description": "pointers and nothing else"}, nil
 		}
 	default:
-		return d.schema(u)
+		s, err := d.schema(u)
+		if err == nil && d.marshals(t) {
+			s[customKey] = true
+		}
+		return s, err
 	}
 	// The suffix distinguishes the schema of values from that of states: values contain only exported fields.
 	name := componentName(id) + ".value"
@@ -504,9 +524,20 @@ func (d *describer) named(t *ir.Type) (object, error) {
 		if err != nil {
 			return nil, err
 		}
+		if d.marshals(t) {
+			s[customKey] = true
+		}
 		d.schemas[name] = s
 	}
 	return object{"$ref": "#/components/schemas/" + name}, nil
+}
+
+// marshals reports whether t, or a pointer to it, has a marshaler.
+func (d *describer) marshals(t *ir.Type) bool {
+	return slices.ContainsFunc([]string{"MarshalJSON", "MarshalText"}, func(name string) bool {
+		m, _ := ir.MethodOf(d.p, &ir.Type{Kind: ir.PtrKind, Elem: t}, name)
+		return m != nil
+	})
 }
 
 // pointsToItself reports whether the pointer type u leads only to further pointers, as in type P *P. The JSON of such a
@@ -521,52 +552,85 @@ func (d *describer) pointsToItself(u *ir.Type) bool {
 	return u != nil && u.Kind == ir.PtrKind
 }
 
-// structSchema returns the schema of a struct. It includes unexported fields only if all is true. Like package
-// encoding/json, it replaces an embedded struct with the fields of that struct. If a name occurs twice, the outer field
-// counts.
+// structSchema returns the schema of a struct. Unexported fields are among its properties only if all is true.
 func (d *describer) structSchema(t *ir.Type, all bool) (object, error) {
 	if _, ok := ir.Fields(d.p, t); !ok {
 		return nil, fmt.Errorf("%s is not a struct", t)
 	}
-	properties, seen := object{}, map[string]bool{}
-	for level := []*ir.Type{t}; len(level) > 0; {
-		var next []*ir.Type
-		for _, t := range level {
-			name := ir.Underlying(d.p, t).Name
-			if seen[name] {
+	properties, hidden, omitted := object{}, object{}, []string{}
+	for _, f := range d.jsonFields(t) {
+		into := properties
+		if first, _ := utf8.DecodeRuneInString(f.Name); !all && !unicode.IsUpper(first) && d.embedded(f.FieldDef) == nil {
+			if into = hidden; !d.inState {
 				continue
 			}
-			seen[name] = true
-			fields, _ := ir.Fields(d.p, t)
+		}
+		schema, err := d.schema(f.Type)
+		if err != nil {
+			return nil, err
+		}
+		if slices.Contains(f.options, "string") && d.isQuotable(f.Type) {
+			schema = object{"type": "string", "description": "a value of JSON within a text"}
+			if f.Type.Kind == ir.PtrKind {
+				schema["nullable"], schema["format"] = true, "json"
+			}
+		}
+		into[f.name] = schema
+		if f.behindPointer || slices.Contains(f.options, "omitempty") || slices.Contains(f.options, "omitzero") {
+			omitted = append(omitted, f.name)
+		}
+	}
+	s := object{"type": "object", "properties": properties}
+	if len(hidden) > 0 {
+		s[hiddenKey] = hidden
+	}
+	if len(omitted) > 0 {
+		s[omittedKey] = omitted
+	}
+	return s, nil
+}
+
+// A jsonField is a field of a struct, or of a struct that is embedded in it.
+type jsonField struct {
+	*ir.FieldDef
+	name          string   // in JSON
+	tagged        bool     // whether the name is from the tag
+	options       []string // of the tag
+	behindPointer bool     // whether it is in a struct that is embedded by a pointer
+}
+
+// jsonFields returns the fields of a struct, unexported ones included. Like package encoding/json, it replaces an embedded struct with its
+// fields. Of several with one name the outermost counts, or among these the one with a tag; if that does not decide, none does.
+func (d *describer) jsonFields(t *ir.Type) (found []jsonField) {
+	taken, seen := map[string]bool{}, map[string]bool{} // names of fields and of structs, on the levels above
+	for level := []jsonField{{FieldDef: &ir.FieldDef{Type: t}}}; len(level) > 0; {
+		var here, next []jsonField
+		for _, outer := range level {
+			fields, _ := ir.Fields(d.p, outer.Type)
 			for _, f := range fields {
 				tag := reflect.StructTag(f.Tag).Get("json")
 				name, options, _ := strings.Cut(tag, ",")
 				if inner := d.embedded(f); inner != nil && name == "" {
-					next = append(next, inner)
-					continue
+					next = append(next, jsonField{FieldDef: &ir.FieldDef{Type: inner}, behindPointer: outer.behindPointer || f.Type.Kind == ir.PtrKind})
+				} else if tag != "-" && f.Name != "_" && !taken[cmp.Or(name, f.Name)] {
+					here = append(here, jsonField{f, cmp.Or(name, f.Name), name != "", strings.Split(options, ","), outer.behindPointer})
 				}
-				if exported := f.Name[0] >= 'A' && f.Name[0] <= 'Z'; tag == "-" || !all && !exported {
-					continue
-				}
-				if name == "" {
-					name = f.Name
-				}
-				if properties[name] != nil {
-					continue
-				}
-				schema, err := d.schema(f.Type)
-				if err != nil {
-					return nil, err
-				}
-				if slices.Contains(strings.Split(options, ","), "string") && d.isQuotable(f.Type) {
-					schema = object{"type": "string", "description": "a value of JSON within a text"}
-				}
-				properties[name] = schema
+			}
+			seen[ir.Underlying(d.p, outer.Type).Name] = true
+		}
+		rivals := map[string][]jsonField{}
+		for _, f := range here {
+			rivals[f.name], taken[f.name] = append(rivals[f.name], f), true
+		}
+		for _, f := range here {
+			all := rivals[f.name]
+			if tagged := slices.DeleteFunc(slices.Clone(all), func(g jsonField) bool { return !g.tagged }); len(all) == 1 || f.tagged && len(tagged) == 1 {
+				found = append(found, f)
 			}
 		}
-		level = next
+		level = slices.DeleteFunc(next, func(f jsonField) bool { return seen[ir.Underlying(d.p, f.Type).Name] })
 	}
-	return object{"type": "object", "properties": properties}, nil
+	return found
 }
 
 // isQuotable reports whether the option "string" in the tag of a field applies to its type, as in encoding/json.
@@ -576,7 +640,7 @@ func (d *describer) isQuotable(t *ir.Type) bool {
 	}
 	k := ir.Underlying(d.p, t).Kind
 	_, integer := integers[k]
-	return integer || k == ir.Bool || k == ir.String || k == ir.F32 || k == ir.F64
+	return (integer || k == ir.Bool || k == ir.String || k == ir.F32 || k == ir.F64) && !d.marshals(t)
 }
 
 // embedded returns the struct type that f embeds by value or by pointer, or nil.

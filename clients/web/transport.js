@@ -59,9 +59,12 @@ function newID(ahead = 0) {
 // Integers that a number cannot hold travel as texts with this mark while JSON is written or read.
 const mark = `${newID()} `
 
-/** Returns a value as JSON. Integers are written with all digits. NaN and infinities become the texts that the program expects. */
+/** Returns a request as JSON. Integers are written with all digits. NaN and infinities become the texts that the program expects. */
 function encode(value) {
-  const text = JSON.stringify(value, (_, v) => {
+  const text = JSON.stringify(value, function (key, v) {
+    if (v === null && Object.prototype.toString.call(this[key]) === '[object Date]') { // the program would take null for the year 1
+      throw new TypeError(`invalid Date in ${Array.isArray(this) ? `element ${key}` : `field "${key}"`} of the arguments of ${value.method}`)
+    }
     if (typeof v === 'bigint') return mark + v
     if (typeof v !== 'number' || Number.isSafeInteger(v)) return v
     if (Number.isInteger(v)) return mark + BigInt(v)
@@ -78,11 +81,24 @@ function decode(text) {
   return JSON.parse(exact, (_, v) => typeof v === 'string' && v.startsWith(mark) ? BigInt(v.slice(mark.length)) : v)
 }
 
-/** Returns a value that contains no integers beyond those of numbers, but numbers that look like them. */
-function floats(value) {
-  if (typeof value === 'bigint') return Number(value)
-  if (typeof value !== 'object' || value === null) return value
-  for (const [key, v] of Object.entries(value)) value[key] = floats(v)
+/** The shapes of the program's types and states, by their names. */
+const shapes = new Map()
+
+/**
+ * Returns a decoded value with the types that are declared for it. JSON alone does not tell a large float from an integer, and has no form for NaN,
+ * infinities and cycles. The shape is Number for a float, { each } for a list or map, a list of [name, shape] for a struct or pair, or a name in
+ * shapes. outer has the objects and arrays around the value.
+ */
+function conform(value, shape, outer = []) {
+  while (typeof shape === 'string') shape = shapes.get(shape)
+  if (shape === undefined || value === null) return value
+  if (shape === Number) return Number(typeof value === 'string' ? value.replace('Inf', 'Infinity') : value)
+  if (typeof value.$cycle === 'number' && shape.each !== Number) return outer.at(-value.$cycle) ?? value
+  outer.push(value)
+  for (const [name, part] of shape.each ? Object.keys(value).map(key => [key, shape.each]) : shape) {
+    if (Object.hasOwn(value, name)) value[name] = conform(value[name], part, outer)
+  }
+  outer.pop()
   return value
 }
 
@@ -202,7 +218,7 @@ class Transport {
   /** Returns the committed state of an entity. */
   async state(type, key, { signal } = {}) {
     const path = this.#path(type, key)
-    return repeat(signal, async () => decode(await (await this.#fetch(path, { signal })).text()).state)
+    return repeat(signal, async () => conform(decode(await (await this.#fetch(path, { signal })).text()).state, `state of ${type}`))
   }
 
   /** Yields the committed states of an entity, until the signal aborts or the caller stops. */
@@ -217,7 +233,7 @@ class Transport {
           last = text
           const answer = decode(text)
           if (answer.code) throw new ProgramError(answer)
-          yield answer.state
+          yield conform(answer.state, `state of ${type}`)
         }
       } catch (error) {
         if (signal?.aborted) return

@@ -51,12 +51,12 @@ export class RoomRef {
    */
   watch(options?: { signal?: AbortSignal }): AsyncGenerator<RoomState | null, void>
   /** Calls Room.Say. */
-  say(who: string, text: string, options?: Options): Promise<number>
+  say(who: string, text: string, options?: Options): Promise<number | bigint>
 }
 
 /**
- * Sends requests to the program. Those that are made at the same time travel together. An integer that a number cannot hold exactly arrives as a bigint,
- * and NaN and infinities as strings.
+ * Sends requests to the program. Those that are made at the same time travel together. An integer of 64 bits arrives as a number, unless
+ * that could not hold it exactly: then it is a bigint. A float is always a number.
  */
 export class Client {
   /** The endpoint is a URL such as http://127.0.0.1:8484. Without one, it is the program that has served the page. */
@@ -76,7 +76,7 @@ export interface RoomState {
 /** The JSON form of a struct of the program. */
 export interface Message {
   At: string
-  Number: number
+  Number: number | bigint
   Text: string
   Who: string
 }
