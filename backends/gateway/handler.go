@@ -447,6 +447,8 @@ func (h *Handler) body(w http.ResponseWriter, r *http.Request) (body []byte, fai
 	return body, nil
 }
 
+var errNotUTF8 = Errorf("InvalidArgument", "the body is not valid UTF-8: send it in that encoding")
+
 func (h *Handler) bodyTooLong() *sfc.Error {
 	return Errorf("LimitExceeded", "the body passes %d bytes", h.limits.Message)
 }

@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/api"
@@ -183,6 +184,9 @@ func (h *Handler) selections(w http.ResponseWriter, r *http.Request) ([]Selectio
 	body, fail := h.body(w, r)
 	if fail != nil {
 		return nil, fail
+	}
+	if !utf8.Valid(body) { // package json would replace the bytes
+		return nil, errNotUTF8
 	}
 	var q struct {
 		Select selectionList `json:"select"`

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode/utf8"
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/api"
@@ -239,6 +240,9 @@ func (s *stream) serve(w http.ResponseWriter, text []byte, share *share) {
 		return
 	}
 	f, fail := h.function(r, x.Method)
+	if strings.ContainsRune(x.Key, utf8.RuneError) && !utf8.Valid(text) { // package json has replaced bytes, so that different keys would be one
+		fail = errNotUTF8
+	}
 	if fail == nil && f.Entity != nil {
 		fail = checkKey(f.Entity, x.Key)
 	}

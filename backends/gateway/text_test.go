@@ -94,3 +94,16 @@ func TestFormsOfBodies(t *testing.T) {
 		require.Contains(t, request(h, http.MethodPost, path, "\xff\xfe[\x003").Body.String(), "it begins as UTF-16")
 	}
 }
+
+func TestKeysInWindows1252AreRefused(t *testing.T) {
+	h := NewHandler(gatewaytest.Program(), nil, &echo{})
+	for path, body := range map[string]string{
+		"/v1/requests": `{"id":"a","method":"Account.Balance","key":"KEY"}`, "/query": `{"select":[{"type":"Account","key":"KEY"}]}`,
+	} {
+		answer := func(key string) string {
+			return request(h, http.MethodPost, path, strings.Replace(body, "KEY", key, 1)).Body.String()
+		}
+		require.Contains(t, answer("zo\xe9"), "not valid UTF-8")
+		require.NotContains(t, answer("zo\uFFFD"), "not valid UTF-8")
+	}
+}

@@ -72,7 +72,9 @@ func (c *configCheck) value(n *yaml.Node, t reflect.Type, path []string) {
 		}
 	default:
 		var number int64
-		if err := n.Decode(&number); err != nil || n.Tag != "!!int" || number < 1 {
+		if n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 {
+			c.refuse(n, path, "a whole number above 0, without quotes")
+		} else if err := n.Decode(&number); err != nil || n.Tag != "!!int" || number < 1 {
 			c.refuse(n, path, "a whole number above 0")
 		}
 	}

@@ -53,6 +53,9 @@ func (m *Module) Unread(dir string) (warnings diag.List) {
 	return warnings
 }
 
+// wrongSpace matches a tab in the indentation of a line, and a no-break space before any comment or quoted text.
+var wrongSpace = regexp.MustCompile(`^ *(\t)|^[^#"']*(\x{a0})`)
+
 // oneDocument returns the only YAML document in data that is not empty, or nil if there is none. at is the beginning of the file.
 func oneDocument(data []byte, at diag.Position) (found *yaml.Node, err error) {
 	text, err := textfile.Decode(data)
@@ -78,8 +81,11 @@ func oneDocument(data []byte, at diag.Position) (found *yaml.Node, err error) {
 			if _, err := fmt.Sscanf(message, "line %d:", &at.Line); err == nil {
 				_, message, _ = strings.Cut(message, ": ")
 			}
-			if lines := bytes.Split(text, []byte("\n")); at.Line <= len(lines) && bytes.HasPrefix(bytes.TrimLeft(lines[at.Line-1], " "), []byte("\t")) {
-				message = "the line is indented with a tab: YAML wants spaces"
+			for i, line := range bytes.Split(text, []byte("\n")) { // package yaml often reports a later line than that with the cause
+				if m := wrongSpace.FindSubmatch(line); m != nil && i < at.Line {
+					at.Line, message = i+1, fmt.Sprintf("the line has %+q where YAML wants plain spaces", string(m[1])+string(m[2]))
+					break
+				}
 			}
 			return nil, problem(at, "%s", message)
 		case len(document.Content) == 0 || document.Content[0].Tag == "!!null":

@@ -43,9 +43,11 @@ func TestSettingsThatWouldNotBeRead(t *testing.T) {
 		{[]string{"sfc.yaml.txt", valid}, `does not read "sfc.yaml.txt"`},
 		{[]string{ConfigName, valid, ".sfc.yaml", valid}, `does not read ".sfc.yaml"`},
 		{[]string{ConfigName, valid + "---\nlimits: {depth: 5}\n"}, "a second YAML document"},
-		{[]string{ConfigName, valid + "limits:\n\tdepth: 5\n"}, "indented with a tab"},
+		{[]string{ConfigName, valid + "limits:\n\tdepth: 5\n"}, `"\t" where YAML wants plain spaces`},
+		{[]string{ConfigName, "sfc:\u00a0v1\nlimits: {}\n"}, `"\u00a0" where YAML wants plain spaces`},
 		{[]string{ConfigName, valid + "pure: [caf\xe9]\n"}, "not valid UTF-8"},
 		{[]string{ConfigName, valid + "limits: &a {<<: *a}\n"}, "contains itself"},
+		{[]string{ConfigName, valid + "limits: {depth: '5'}\n"}, "without quotes"},
 	} {
 		_, err := ReadConfig(folderWith(t, tc.files...))
 		require.ErrorContains(t, err, tc.want)
