@@ -142,6 +142,12 @@ func (d *Dec) value(name string) any {
 	if dyn := d.p.tables().dyn[name]; dyn != nil {
 		return dyn.Dec(d)
 	}
+	switch name { // the first release took these types from the library; a program that declares them must get its own
+	case "go:hex.InvalidByteError", "go:base64.CorruptInputError", "go:url.EscapeError", "go:url.InvalidHostError":
+		if dyn := d.p.tables().dyn[strings.TrimPrefix(name, "go:")]; dyn != nil {
+			return dyn.Dec(d)
+		}
+	}
 	if v, ok := d.hidden(name); ok {
 		return v
 	}

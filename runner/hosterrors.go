@@ -3,10 +3,13 @@
 package runner
 
 import (
+	"encoding/base64"
+	"encoding/hex"
 	"encoding/json"
 	"math"
 	"math/big"
 	"net/netip"
+	"net/url"
 	"reflect"
 	"regexp/syntax"
 	"strconv"
@@ -31,6 +34,12 @@ var hostErrors = map[string]reflect.Type{
 	"go:netip.parseAddrError":       reflect.TypeOf(second(netip.ParseAddr(""))),
 	"go:netip.parsePrefixError":     reflect.TypeOf(second(netip.ParsePrefix(""))),
 	"go:regexp/syntax.Error":        reflect.TypeFor[*syntax.Error](),
+
+	// Only programs of the first release have these. Later ones declare the types themselves; see Dec.value.
+	"go:hex.InvalidByteError":     reflect.TypeFor[hex.InvalidByteError](),
+	"go:base64.CorruptInputError": reflect.TypeFor[base64.CorruptInputError](),
+	"go:url.EscapeError":          reflect.TypeFor[url.EscapeError](),
+	"go:url.InvalidHostError":     reflect.TypeFor[url.InvalidHostError](),
 }
 
 // second returns the second of two results. hostErrors uses it to get the unexported types of errors.

@@ -85,6 +85,9 @@ func newTables(p *Program) *tables {
 			tb.names[s.Value] = s.Name
 		}
 	}
+	if own, ok := tb.named["hex.ErrLength"]; ok { // the first release stored the variable of the library
+		tb.named["go:hex.ErrLength"] = own
+	}
 	return tb
 }
 
