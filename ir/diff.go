@@ -191,7 +191,8 @@ func keyText(p *Program, e *Entity) string {
 		}
 	})
 	c.Results[0].Type = Basic(Any) // the kinds are compared by the caller
-	return string(writeJSON((&encoder{p: p, meaning: true}).fields(reflect.ValueOf(c).Elem(), shapes[reflect.TypeFor[Func]()])))
+	useCompiledLibrary(c)
+	return compiledLibrary.Replace(string(writeJSON((&encoder{p: p, meaning: true}).fields(reflect.ValueOf(c).Elem(), shapes[reflect.TypeFor[Func]()]))))
 }
 
 // types compares an old type with a new one.

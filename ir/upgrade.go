@@ -19,42 +19,47 @@ func upgrade(p *Program) {
 	for _, x := range p.Externs {
 		upgradeCosts(p, x)
 	}
-	upgradeEffects(p)
+	upgradeFacts(p)
 }
 
-// upgradeEffects corrects the functions that are stated to only read, if they may write through a call. Releases differ in what they can
-// prove of calls, and the effects are derived, so they are not part of the meaning. For a function without calls, [Verify] still reports
-// the error.
-func upgradeEffects(p *Program) {
-	var stated []*Func
-	for _, f := range p.Funcs {
-		if f.Effects == Reads && hasCalls(f) {
-			f.Effects, stated = "", append(stated, f)
-		}
-	}
-	if stated == nil {
+// upgradeFacts derives the facts of p again if an earlier release has derived others. Releases differ in what they can prove of calls,
+// and the facts are not part of the meaning. The ranks show that a compiler has written them: facts that somebody has stated by hand in a
+// program without ranks stay, so that [Verify] checks them. upgradeFacts must be the last step.
+func upgradeFacts(p *Program) {
+	if slices.ContainsFunc(p.Entities, func(e *Entity) bool { return e.Rank == 0 }) || Verify(p) == nil {
 		return
 	}
-	var facts *Facts
-	if Verify(p) == nil { // Analyze needs a valid program
-		facts = Analyze(p)
-	}
-	for _, f := range stated {
-		if f.Effects = Reads; facts != nil && facts.Func(f.Name).Effects == Writes {
-			f.Effects = Writes
+	c := cloneProgram(p)
+	c.Edges = nil
+	for _, f := range c.Funcs {
+		f.Suspends, f.Recursive, f.Effects = false, false, ""
+		for _, b := range f.Blocks {
+			b.Live = nil
 		}
+	}
+	if Verify(c) == nil { // nothing else is wrong
+		Complete(p)
 	}
 }
 
-// hasCalls reports whether f calls a function or method.
-func hasCalls(f *Func) bool {
-	for step := range f.Steps() {
-		switch step.(type) {
-		case *Call, *CallInterface, *CallFunc, *CallExtern, *Invoke:
-			return true
+// compiledLibrary translates the names in those packages of the library that the first release called, and later ones compile with the program.
+var compiledLibrary = strings.NewReplacer("go:encoding/hex.", "hex.", "go:encoding/base64.", "base64.", "go:net/url.", "url.")
+
+// useCompiledLibrary makes f use these packages as if they were part of the program, so that it can be compared with a function that
+// does. The names in its text remain to be translated.
+func useCompiledLibrary(f *Func) {
+	for _, b := range f.Blocks {
+		for i, step := range b.Do {
+			if c, ok := step.(*CallExtern); ok && compiledLibrary.Replace(c.Extern) != c.Extern {
+				b.Do[i] = &Call{Func: c.Extern, Args: c.Args, Into: c.Into}
+			}
 		}
 	}
-	return false
+	WalkExprs(f, func(x Expr) {
+		if g, ok := x.(*Global); ok && compiledLibrary.Replace(g.Name) != g.Name {
+			g.Type = nil
+		}
+	})
 }
 
 // qualifyMethods puts the package before the names of the unexported methods of other packages. The first release had it in

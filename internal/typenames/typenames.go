@@ -3,7 +3,8 @@
 // A value in an interface is stored with the name of its type. The first release numbered the types that have no name of their own
 // in a package, in the order in which it met them: struct$1, paid, paid$1. Later releases derive these names from the structure of the
 // type or from the function that declares it: struct@5c1e09a2, paid@0d3b77f1. The IR does not have all that goes into such a name, so the
-// types of the two programs are matched by what identifies them in Go.
+// types of the two programs are matched by what identifies them in Go. The same goes for a few types that the first release took from
+// the library, and later ones compile with the program: go:net/url.EscapeError is now url.EscapeError.
 package typenames
 
 import (
@@ -31,7 +32,8 @@ func Upgrade(versions ...*ir.Program) []map[string]string {
 			break // only later releases write such names
 		}
 		names := match(p, now, later)
-		if later = names; !slices.ContainsFunc(p.Types, func(d *ir.TypeDef) bool { return names[d.Name] != d.Name }) {
+		compiled := matchLibrary(p, now, names)
+		if later = names; compiled == nil && !slices.ContainsFunc(p.Types, func(d *ir.TypeDef) bool { return names[d.Name] != d.Name }) {
 			if i == len(texts)-1 {
 				break // a later release may have written this version, and stored values under the present names
 			}
@@ -42,6 +44,7 @@ func Upgrade(versions ...*ir.Program) []map[string]string {
 			texts[i][t.String()] = renamed(t, names).String()
 		}
 		rename(reflect.ValueOf(p), names)
+		p.Types = append(p.Types, compiled...)
 	}
 	return texts
 }
@@ -63,12 +66,28 @@ func match(old, now *ir.Program, later map[string]string) map[string]string {
 		if names[d.Name] == "" {
 			name := cmp.Or(later[d.Name], d.Name)
 			for taken[name] {
-				name += "$0"
+				name += "@0" // as of a local type
 			}
 			names[d.Name], taken[name] = name, true
 		}
 	}
 	return names
+}
+
+// matchLibrary adds to names the types of the library whose values old stores, and that now declares. It returns declarations for them.
+func matchLibrary(old, now *ir.Program, names map[string]string) (compiled []*ir.TypeDef) {
+	used := ir.DynamicTypes(old)
+	for _, d := range old.Types {
+		used = append(used, ir.NamedType(d.Name))
+	}
+	for _, d := range now.Types {
+		host := "go:" + d.Package + "." + baseName(d)
+		has := func(t *ir.Type) bool { return ir.FindType(old, t, true, ir.HostType(host).Equal) != nil }
+		if d.Package != "" && d.Is != nil && slices.ContainsFunc(used, has) {
+			names[host], compiled = d.Name, append(compiled, &ir.TypeDef{Name: d.Name, Package: d.Package, Is: d.Is})
+		}
+	}
+	return compiled
 }
 
 // byIdentity returns the declared types of p by their identities. Types that the IR cannot tell apart share one.
@@ -101,7 +120,7 @@ func (x identities) of(t *ir.Type) string {
 		if t.Kind == ir.FuncKind {
 			return ""
 		}
-		return t.String()
+		return strings.TrimPrefix(t.String(), "go:")
 	})
 }
 
@@ -114,10 +133,13 @@ func (x identities) declared(d *ir.TypeDef) string {
 	if !d.Alias {
 		name := d.Name[:strings.LastIndexByte(d.Name, ']')+1]
 		_, arguments, _ := strings.Cut(ir.Instance(name, ",", x.of), "[")
-		text = fmt.Sprintf("%s %s %s %d[%s", d.Package, x.owners[d], baseName(d), x.ordinal(d), arguments)
+		text = d.Package + "." + baseName(d) // as for a type of the library
+		if x.owners[d] != "" || arguments != "" {
+			text = fmt.Sprintf("<%s %s %d [%s>", text, x.owners[d], x.ordinal(d), arguments)
+		}
 	}
-	x.known[d.Name] = "<" + text + ">"
-	return x.known[d.Name]
+	x.known[d.Name] = text
+	return text
 }
 
 // structure returns the identity of a type without a name, and "" for others.
@@ -133,7 +155,7 @@ func (x identities) structure(d *ir.TypeDef) string {
 	for _, m := range d.Iface {
 		parts = append(parts, m.Name+" "+x.of(m.Type))
 	}
-	return strings.Join(parts, ";")
+	return "{" + strings.Join(parts, ";") + "}"
 }
 
 // ordinal returns how many types of the same name the function that declares d declares before it.
@@ -210,7 +232,7 @@ func rename(v reflect.Value, names map[string]string) {
 			v.Set(reflect.ValueOf(renamed(x, names)))
 			return
 		case *ir.TypeDef:
-			if names[x.Name] != x.Name && !x.Alias && x.Local == "" {
+			if names[x.Name] != x.Name && !x.Alias && x.Local == "" { // keeps the name in messages
 				x.Local = x.Name[strings.LastIndexByte(x.Name, '.')+1:]
 			}
 			x.Name = names[x.Name]
@@ -235,8 +257,8 @@ func renamed(t *ir.Type, names map[string]string) *ir.Type {
 		return nil
 	}
 	c := *t
-	if t.Kind == ir.NamedKind {
-		c.Name = cmp.Or(names[t.Name], t.Name)
+	if name := names[t.Name]; name != "" && t.Kind != ir.RefKind {
+		c.Kind, c.Name = ir.NamedKind, name
 	}
 	c.Key, c.Elem, c.Params, c.Results = renamed(t.Key, names), renamed(t.Elem, names), nil, nil
 	for _, p := range t.Params {
