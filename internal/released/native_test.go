@@ -21,14 +21,14 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-var nativeSamples = []stored{{"d2c7477", "kinds"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}}
+var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}}
 
 // TestNative opens each sample with the program in each of its forms, checks the values, and lets the processes go on.
 func TestNative(t *testing.T) {
 	sample.NotForRaces(t, "the program is another process")
 	exe := build(t, nativeSamples)
 	for _, s := range nativeSamples {
-		check := map[string]func(*testing.T, start){"kinds": checkKinds, "orders": checkOrders}[s.program]
+		check := map[string]func(*testing.T, start){"kinds": checkKinds, "codes": checkCodes, "orders": checkOrders}[s.program]
 		for name, c := range map[string]struct {
 			fill     func(t *testing.T, dir string)
 			programs []string // all but the last only open the folder
@@ -51,6 +51,15 @@ func TestNative(t *testing.T) {
 			})
 		}
 	}
+	t.Run("backend of d2c7477", func(t *testing.T) {
+		dir := t.TempDir()
+		start := func(use func(*calls.Client)) { nativeSamples[0].serve(t, exe, "journal", dir, use) }
+		start(func(c *calls.Client) {
+			play(t, c, "kinds/earlier.txt")
+			play(t, c, "kinds/write.txt")
+		})
+		checkKinds(t, start)
+	})
 }
 
 // A start runs a program on a folder while the function use sends it requests.
@@ -64,6 +73,10 @@ func checkKinds(t *testing.T, start start) {
 		assert.Regexp(t, `"arguments":\{"s":\{.*"Side":3.*\},"times":\[1,1\]\}`, string(record.Body))
 	})
 	start(func(c *calls.Client) { play(t, c, "kinds/again.txt") })
+}
+
+func checkCodes(t *testing.T, start start) {
+	start(func(c *calls.Client) { play(t, c, "codes/check.txt") })
 }
 
 func checkOrders(t *testing.T, start start) {
@@ -108,7 +121,10 @@ func (s stored) restore(t *testing.T, dir string) {
 // serve runs a program of exe on the folder dir while use sends it requests, and then kills it. Its clock stands at the time at which the
 // sample was written.
 func (s stored) serve(t *testing.T, exe, program, dir string, use func(*calls.Client)) {
-	cmd, said := exec.Command(exe, "--listen", "127.0.0.1:0", "--data", dir, "--virtual-clock"), &child.Tail{}
+	cmd, said := exec.Command(exe, "--listen", "127.0.0.1:0", "--data", dir), &child.Tail{}
+	if program != "journal" { // only targets with processes have a virtual clock
+		cmd.Args = append(cmd.Args, "--virtual-clock")
+	}
 	cmd.Env, cmd.Stderr = append(os.Environ(), "PROGRAM="+program, "NOW="+strings.TrimSpace(string(s.read(t, "time")))), said
 	running, err := child.Serve(t.Context(), cmd)
 	require.NoError(t, err, "%s", said)

@@ -18,7 +18,9 @@ func main() {
 	t := targets[os.Getenv("PROGRAM")]()
 	open := t.Open
 	t.Open = func(o gateway.Options) (gateway.Executor, error) {
-		o.Clock.Set(now)
+		if o.Clock != nil {
+			o.Clock.Set(now)
+		}
 		return open(o)
 	}
 	gateway.Main(t)

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # usage: write.sh RELEASE PROGRAM
 # Builds sfc at the commit RELEASE, lets it run PROGRAM (a folder beside this script) on the target native, and keeps what it has
-# written as RELEASE/PROGRAM.zip. A sample is written once: when a test fails on it, the fault is in the code.
+# written as RELEASE/PROGRAM.zip. The program ledger runs on statefun and beam instead.
+# A sample is written once: when a test fails on it, the fault is in the code.
 set -euo pipefail
 release=$1 program=$2 here=$(cd "$(dirname "$0")" && pwd) tmp=$(mktemp -d) pid=
 trap '[ -z "$pid" ] || kill -9 "$pid"; rm -rf "$tmp"' EXIT
@@ -38,6 +39,26 @@ crash() {
   pid=
 }
 
+# keep writes the given files to the sample.
+keep() {
+  mkdir -p "$here/$release"
+  rm -f "$here/$release/$program.zip"
+  zip -qrX9 "$here/$release/$program.zip" "$@"
+}
+
+if [ "$program" = ledger ]; then
+  sfc compile --emit=ir --format=yaml ./ledger >program.yaml
+  cp -r "$here/driver" .
+  go mod edit -module github.com/stateful-entities/sfc/samples
+  sfc compile --target=native --library -o library program.yaml
+  for target in statefun beam; do
+    mkdir $target
+    go run ./driver write $target $target
+  done
+  keep statefun beam
+  exit
+fi
+
 if [ -f "$program/earlier.txt" ]; then
   # Only the first release accepted a field that is gone without a directive, and a struct type without a name that grows.
   [ "$release" != d2c7477 ] || sed -i -e 's#// in version 1: ##' -e '/since version 2/d' "$program/$program.go"
@@ -53,6 +74,4 @@ crash
 sfc compile --target=native --library -o "r$release/$program/library" "./$program"
 sfc compile --emit=ir --format=yaml "./$program" >program.yaml
 mv "r$release/$program/library" library
-mkdir -p "$here/$release"
-rm -f "$here/$release/$program.zip"
-zip -qrX9 "$here/$release/$program.zip" data backup.tar time library program.yaml
+keep data backup.tar time library program.yaml
