@@ -41,6 +41,7 @@ var rules = []rule{
 	{"conformance", []string{"", "ir", "runner", "frontend", "backends", "internal", "conformance"}},
 	{"clients", []string{"internal/api"}},
 	{"examples", []string{"", "examples"}},
+	{"scripts", nil},
 	{"cmd/sfc", []string{"", "ir", "runner", "frontend", "backends", "clients", "internal", "conformance", "examples"}},
 }
 
@@ -55,9 +56,9 @@ var only = map[string][]string{
 	"go.opentelemetry.io/otel":                {"backends/gateway/tracing"},
 	"github.com/urfave/cli":                   {"cmd/sfc"},
 	"gopkg.in/yaml.v3":                        {"ir", "frontend", "internal/module", "conformance"},
-	"golang.org/x/tools":                      {"frontend"},
-	"go/ast":                                  {"frontend"},
-	"go/types":                                {"frontend"},
+	"golang.org/x/tools":                      {"frontend", "scripts"},
+	"go/ast":                                  {"frontend", "scripts"},
+	"go/types":                                {"frontend", "scripts"},
 	"github.com/apache/beam":                  {"backends/beam"},
 	"github.com/IBM/sarama":                   {"internal/kafka"},
 	"github.com/twmb/franz-go":                {"internal/kafka"},

@@ -1,0 +1,169 @@
+// Apicheck compares the exported Go API of this module with that of a release, and fails if a change is incompatible.
+//
+//	go run ./scripts/apicheck                  # compare
+//	go run ./scripts/apicheck -record FOLDER   # take the API of the checkout in FOLDER as that of the release
+//
+// It runs in the root of the module. The API of the release is stored as export data, so the check needs no history.
+package main
+
+import (
+	"archive/zip"
+	"bytes"
+	"errors"
+	"flag"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"log"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"golang.org/x/exp/apidiff"
+	"golang.org/x/tools/go/gcexportdata"
+	"golang.org/x/tools/go/packages"
+)
+
+const (
+	module      = "github.com/stateful-entities/sfc"
+	releaseFile = "scripts/apicheck/release.zip"
+	movedFile   = "scripts/apicheck/moved.txt"
+)
+
+// noAPI matches the packages that other modules cannot import, or that are programs for sfc to compile.
+var noAPI = regexp.MustCompile(`/(internal|examples|conformance/app|conformance/cases)(/|$)`)
+
+func main() {
+	log.SetFlags(0)
+	log.SetPrefix("apicheck: ")
+	checkout := flag.String("record", "", "record the API of the checkout in this `folder` as that of the release")
+	flag.Parse()
+	run := check
+	if *checkout != "" {
+		run = func() error { return record(*checkout, releaseFile) }
+	}
+	if err := run(); err != nil {
+		log.Fatal(err)
+	}
+}
+
+// check returns an error if the API in the current folder is not compatible with that of the release.
+func check() error {
+	release, err := read(releaseFile)
+	if err != nil {
+		return err
+	}
+	moved, err := os.ReadFile(movedFile)
+	if err != nil {
+		return err
+	}
+	now, err := load(".")
+	if err != nil {
+		return err
+	}
+	if changes := incompatible(release, now, string(moved)); len(changes) > 0 {
+		return fmt.Errorf("%d changes break programs written against the release (see CONTRIBUTING.md):\n%s", len(changes), strings.Join(changes, "\n"))
+	}
+	fmt.Printf("the API of %d packages is compatible with the release\n", len(release))
+	return nil
+}
+
+// incompatible returns the incompatible changes from the packages before to those now, except those that are lines of allowed.
+func incompatible(before, now []*types.Package, allowed string) []string {
+	report := apidiff.ModuleChanges(&apidiff.Module{Path: module, Packages: before}, &apidiff.Module{Path: module, Packages: now})
+	var changes []string
+	for _, c := range report.Changes {
+		if !c.Compatible && !slices.Contains(strings.Split(allowed, "\n"), c.Message) {
+			changes = append(changes, c.Message)
+		}
+	}
+	slices.Sort(changes)
+	return changes
+}
+
+// load returns the packages that make up the API of the module in dir. It type-checks only declarations, which is much faster than
+// to compile all dependencies.
+func load(dir string) ([]*types.Package, error) {
+	list, err := packages.Load(&packages.Config{
+		Dir: dir, Mode: packages.NeedName | packages.NeedTypes | packages.NeedImports | packages.NeedDeps,
+		Env: append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH=amd64"), ParseFile: parseDeclarations,
+	}, "./...")
+	if err != nil {
+		return nil, err
+	}
+	var api []*types.Package
+	for _, p := range list {
+		for _, e := range p.Errors {
+			if e.Kind != packages.TypeError || !strings.HasSuffix(e.Msg, "and not used") { // an import that only bodies use
+				return nil, e
+			}
+		}
+		if p.Name != "main" && !noAPI.MatchString(p.PkgPath) {
+			api = append(api, p.Types)
+		}
+	}
+	return api, nil
+}
+
+// parseDeclarations parses a file, and replaces the bodies of its functions by endless loops, which fit every signature.
+func parseDeclarations(fset *token.FileSet, name string, src []byte) (*ast.File, error) {
+	file, err := parser.ParseFile(fset, name, src, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	for _, d := range file.Decls {
+		if f, ok := d.(*ast.FuncDecl); ok && f.Body != nil {
+			f.Body.List = []ast.Stmt{&ast.ForStmt{For: f.Body.Lbrace, Body: &ast.BlockStmt{Lbrace: f.Body.Lbrace, Rbrace: f.Body.Rbrace}}}
+		}
+	}
+	return file, nil
+}
+
+// record writes the API of the module in dir to a zip file, with the export data of each package under its import path.
+func record(dir, file string) error {
+	api, err := load(dir)
+	if err != nil {
+		return err
+	}
+	var b bytes.Buffer
+	archive := zip.NewWriter(&b)
+	for _, p := range api {
+		w, err := archive.Create(p.Path())
+		if err != nil {
+			return err
+		}
+		// The empty file set leaves out positions, and with them the paths of this machine.
+		if err := gcexportdata.Write(w, token.NewFileSet(), p); err != nil {
+			return err
+		}
+	}
+	if err := archive.Close(); err != nil {
+		return err
+	}
+	return os.WriteFile(file, b.Bytes(), 0o644)
+}
+
+// read returns the packages in a file that record has written.
+func read(file string) (api []*types.Package, err error) {
+	archive, err := zip.OpenReader(file)
+	if err != nil {
+		return nil, err
+	}
+	defer archive.Close()
+	imports := map[string]*types.Package{}
+	for _, entry := range archive.File {
+		r, err := entry.Open()
+		if err != nil {
+			return nil, err
+		}
+		p, err := gcexportdata.Read(r, token.NewFileSet(), imports, entry.Name)
+		if err := errors.Join(err, r.Close()); err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+		api = append(api, p)
+	}
+	return api, nil
+}

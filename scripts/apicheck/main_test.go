@@ -1,0 +1,62 @@
+// This file checks that the comparison finds changes, and that the list of moved types hides no others.
+
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// checkout writes a module with the given files, and returns its folder.
+func checkout(t *testing.T, files map[string]string) string {
+	dir := t.TempDir()
+	files["go.mod"] = "module " + module + "\n\ngo 1.26\n"
+	for name, text := range files {
+		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+	return dir
+}
+
+func TestIncompatibleChangesAreFound(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "release.zip")
+	require.NoError(t, record(checkout(t, map[string]string{
+		"a/a.go":          "package a\ntype T struct{ N int }\nfunc Gone() {}\nfunc F(int) int { return 1 }\nfunc Same[E any](E) {}",
+		"b/b.go":          "package b",
+		"internal/c/c.go": "package c\nfunc Hidden() {}",
+	}), file))
+	release, err := read(file)
+	require.NoError(t, err)
+	now, err := load(checkout(t, map[string]string{
+		"a/a.go":          "package a\nimport \"" + module + "/internal/c\"\ntype T = c.T\nfunc F(string) int { return 1 }\nfunc Same[E any](E) {}\nfunc New() {}",
+		"internal/c/c.go": "package c\ntype T struct{ N int }",
+	}))
+	require.NoError(t, err)
+
+	moved := "./a.T: changed from T to " + module + "/internal/c.T"
+	others := []string{"./a.F: changed from func(int) int to func(string) int", "./a.Gone: removed", "package " + module + "/b: removed"}
+	assert.ElementsMatch(t, append(others, moved), incompatible(release, now, ""))
+	assert.Equal(t, others, incompatible(release, now, "# comment\n"+moved+"\n"))
+	assert.Empty(t, incompatible(release, release, ""))
+}
+
+func TestMovedNamesAreCompiled(t *testing.T) {
+	list, err := os.ReadFile("moved.txt")
+	require.NoError(t, err)
+	uses, err := os.ReadFile("../../internal/released/testdata/names/names.go")
+	require.NoError(t, err)
+	change := regexp.MustCompile(`^\S*?(\w+): changed from `)
+	for line := range strings.Lines(string(list)) {
+		if !strings.HasPrefix(line, "#") {
+			name := change.FindStringSubmatch(line)
+			require.NotNil(t, name, "a type that moves does not cause this change: %s", line)
+			assert.Regexp(t, `\.`+name[1]+`\b`, string(uses))
+		}
+	}
+}
