@@ -28,7 +28,7 @@ func readText(data []byte, filename string) (*node, *Problem) {
 	if !utf8.Valid(data) {
 		return nil, &Problem{File: filename, Line: 1 + bytes.Count(validPrefix(data), []byte("\n")), Col: 1, Message: "the text is not UTF-8: save it as UTF-8"}
 	}
-	switch filepath.Ext(filename) {
+	switch strings.ToLower(filepath.Ext(filename)) {
 	case ".json":
 		return readJSON(data, filename)
 	case ".yaml", ".yml":

@@ -51,7 +51,7 @@ func TestTextIsReadAsEditorsSaveIt(t *testing.T) {
 		text, err := Encode(want, format)
 		require.NoError(t, err)
 		for form, data := range saved.Forms(string(text)) {
-			for _, file := range []string{"p." + format, "p"} {
+			for _, file := range []string{"p." + format, "P." + strings.ToUpper(format), "p"} {
 				got, err := Decode(data, file)
 				require.NoError(t, err, "%s in %s", format, form)
 				assertSame(t, want, got)

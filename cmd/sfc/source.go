@@ -36,7 +36,7 @@ type source struct {
 
 // isIRFile reports whether an argument is an IR file and not a package.
 func isIRFile(arg string) bool {
-	switch filepath.Ext(arg) {
+	switch strings.ToLower(filepath.Ext(arg)) {
 	case ".yaml", ".yml", ".json":
 		return true
 	}
