@@ -53,7 +53,7 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 	}
 	t := tie{
 		Tool: o.Tool, Program: strings.ReplaceAll(p.ID, "\n", " "), Folder: folder, Limits: o.Limits.OrDefault(),
-		Runtime: r, Package: path.Base(r.Import), Defaults: o.Target, Outside: outsidePackages(p, o), Traces: o.Traces,
+		Runtime: r, Package: path.Base(r.Import), Defaults: o.Target, Outside: outsidePackages(p, o), Shared: sharedVariables(p), Traces: o.Traces,
 	}
 	if o.Library != "" {
 		t.Name, t.Generated = identifier(path.Base(o.Library)), o.Library+"/"+folder
@@ -90,6 +90,7 @@ type tie struct {
 	Limits                runner.Limits
 	Defaults              map[string]string // values of the target's flags
 	Outside               []outsidePackage
+	Shared                []sharedVariable
 	Traces                bool
 }
 
@@ -121,6 +122,23 @@ func outsidePackages(p *ir.Program, o Options) (list []outsidePackage) {
 	return list
 }
 
+// A sharedVariable is a package variable that the program has in common with its functions outside.
+type sharedVariable struct {
+	Name        string // in the program
+	ID, Package string // name and path of the import
+	Variable    string // name in the package
+}
+
+// sharedVariables returns the variables of p whose memory must keep its identity in calls outside.
+func sharedVariables(p *ir.Program) (list []sharedVariable) {
+	for _, v := range p.Vars {
+		if importPath, name, ok := ir.Linked(p, v); ok {
+			list = append(list, sharedVariable{v.Name, fmt.Sprintf("shared%d", len(list)+1), importPath, name})
+		}
+	}
+	return list
+}
+
 func (t tie) write(file *template.Template) ([]byte, error) {
 	var b bytes.Buffer
 	if err := file.Execute(&b, t); err != nil {
@@ -136,6 +154,7 @@ import (
 
 	program {{printf "%q" .Generated}}
 {{range .Outside}}	{{.ID}} {{printf "%q" .Package}}
+{{end}}{{range .Shared}}	{{.ID}} {{printf "%q" .Package}}
 {{end}}
 	"github.com/stateful-entities/sfc/backends/gateway"
 {{- if .Traces}}
@@ -171,6 +190,7 @@ func target() gateway.Target {
 	}
 {{- end}}
 {{- if .Outside}}
+	variables := map[string]any{ {{- range .Shared}}{{printf "%q" .Name}}: &{{.ID}}.{{.Variable}}, {{end -}} }
 	t.Outside = []gateway.Outside{ {{- range .Outside}}{{$id := .ID}}
 		{
 			Package: {{printf "%q" .Package}}, Timeout: {{printf "%d" .Timeout}}, Parallel: {{.Parallel}},
@@ -178,6 +198,7 @@ func target() gateway.Target {
 				return map[string]any{ {{- range .Funcs}}{{printf "%q" (index . 0)}}: {{$id}}.{{index . 1}}, {{end -}} }
 			},
 			Errors: map[string]error{ {{- range .Errors}}{{printf "%q" (index . 0)}}: {{$id}}.{{index . 1}}, {{end -}} },
+			Variables: variables,
 		},{{end}}
 	}
 {{- end}}

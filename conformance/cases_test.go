@@ -25,6 +25,8 @@ type testCase struct {
 	name   string            // such as calls/and_or or examples/shop; also its folder in the module
 	files  map[string]string // by path below that folder
 	script []*calls.Request
+
+	upgrade *upgrade // to another version while its processes wait; nil if it has none
 }
 
 // root returns the folder of the project's module.
@@ -97,6 +99,7 @@ func readExample(t testing.TB, dir string) *testCase {
 // module.
 func layOut(t testing.TB, cases []*testCase) string {
 	dir := newModule(t, "cases")
+	write(t, filepath.Join(dir, "out", "out.go"), outsideSource)
 	for _, c := range cases {
 		for name, text := range c.files {
 			write(t, filepath.Join(dir, c.name, name), text)

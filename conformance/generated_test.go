@@ -87,13 +87,14 @@ func sameCode(p, q *ir.Program) error {
 
 // A variant is generated code under a name, which may differ from the name of a case.
 type variant struct {
-	name  string
-	files map[string][]byte
+	name   string
+	files  map[string][]byte
+	linked string // entry for the functions outside in the arguments of driver.ServeLinked, or ""
 }
 
 func generate(name string, p *ir.Program) (variant, error) {
 	files, err := codegen.Generate(p, codegen.Options{Tool: "sfc test"})
-	return variant{name, files}, err
+	return variant{name, files, linked(p)}, err
 }
 
 // Messages of the Go tool about packages that do not compile, and about a package that cannot be imported.
@@ -130,13 +131,18 @@ func buildGenerated(t testing.TB, variants []variant, build func(ctx context.Con
 }
 
 func writeMain(t testing.TB, dir string, variants []variant, failed map[string]string) {
-	var imports, entries strings.Builder
+	var imports, entries, outside strings.Builder
 	for i, v := range variants {
 		if _, bad := failed[v.name]; bad {
 			continue
 		}
 		fmt.Fprintf(&imports, "\tp%d %q\n", i, "generated/"+v.name)
 		fmt.Fprintf(&entries, "\t\t%q: p%d.Program,\n", v.name, i)
+		outside.WriteString(v.linked)
+	}
+	if outside.Len() > 0 {
+		write(t, filepath.Join(dir, "out", "out.go"), outsideSource)
+		imports.WriteString("\t\"generated/out\"\n")
 	}
 	write(t, filepath.Join(dir, "main.go"), `package main
 
@@ -149,8 +155,9 @@ import (
 `+imports.String()+`)
 
 func main() {
-	if err := driver.Serve(os.Stdin, os.Stdout, map[string]func() *runner.Program{
-`+entries.String()+`	}); err != nil {
+	if err := driver.ServeLinked(os.Stdin, os.Stdout, map[string]func() *runner.Program{
+`+entries.String()+`	}, map[string]driver.Outside{
+`+outside.String()+`	}); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

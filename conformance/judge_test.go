@@ -46,13 +46,16 @@ func judgeAll(t testing.TB, cases []*testCase) map[*testCase]verdict {
 		packages[c.name] = append(packages[c.name], c)
 	}
 	names := slices.Sorted(maps.Keys(packages))
-	variants := make([]variant, len(names))
-	var unclear []*testCase // their package fails as a whole
+	variants := make([]variant, 2*len(names)) // the second half is for upgrades
+	var unclear []*testCase                   // their package fails as a whole
 	twoAtOnce(len(names), func(i int) {
 		name := names[i]
 		p, left, err := j.compile(name, packages[name])
 		if err == nil && p != nil {
 			variants[i], err = generate(name, p)
+		}
+		if err == nil && p != nil && left[0].upgrade != nil {
+			variants[len(names)+i], err = left[0].upgrade.generate(t, j.dir, left[0], p)
 		}
 		j.guard.Lock()
 		defer j.guard.Unlock()
@@ -99,7 +102,7 @@ func (j *trial) failed(cases []*testCase, kind, text string) (unclear []*testCas
 // compile compiles a package, without the files that are refused. It returns the cases that are left, and nil if there are none.
 func (j *trial) compile(name string, cases []*testCase) (*ir.Program, []*testCase, error) {
 	for len(cases) > 0 {
-		r, err := frontend.Compile(frontend.Options{Dir: j.dir, Pattern: "./" + name})
+		r, err := frontend.Compile(frontend.Options{Dir: j.dir, Pattern: "./" + name, Outside: []string{outsidePath}})
 		if err == nil {
 			return r.Program, cases, nil
 		}
@@ -173,6 +176,14 @@ func compare(t testing.TB, oracle, programs *process, c *testCase) (v verdict) {
 		ways := []string{"plain Go that copies at every call of an entity", "direct", "chaos", "messages"}
 		if c.sleeps() { // only the direct driver can run such processes
 			ways = ways[:3]
+		}
+		if c.upgrade != nil {
+			defer func() {
+				if !tb.failed {
+					under = "upgrade"
+					c.upgrade.check(tb, programs, c, functions, want)
+				}
+			}()
 		}
 		for i, way := range ways {
 			under = way

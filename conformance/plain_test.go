@@ -37,8 +37,8 @@ func describe(t testing.TB, oracle *process, c *testCase) map[string][]parameter
 // between entities copy values or share them.
 func (c *testCase) acceptsCopies() bool { return c.contains("//sfc:copy") }
 
-// sleeps reports whether the program has processes that sleep.
-func (c *testCase) sleeps() bool { return c.contains("time.Sleep(") }
+// sleeps reports whether the program has processes that wait.
+func (c *testCase) sleeps() bool { return c.contains("time.Sleep(") || c.contains(outsidePath) }
 
 func (c *testCase) contains(part string) bool {
 	for _, text := range c.files {
@@ -61,7 +61,7 @@ func buildOracle(dir, out string, cases []*testCase) error {
 	for _, c := range cases {
 		patterns = append(patterns, "./"+c.name)
 	}
-	return plain.Build(context.Background(), plain.Options{Dir: dir, Patterns: slices.Compact(patterns), Out: out})
+	return plain.Build(context.Background(), plain.Options{Dir: dir, Patterns: slices.Compact(patterns), Out: out, Outside: []string{outsidePath}})
 }
 
 func runPlain(t testing.TB, oracle *process, c *testCase, functions map[string][]parameter, copies bool) record {

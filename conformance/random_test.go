@@ -23,7 +23,7 @@ func TestRandomProgramsEqualPlainGo(t *testing.T) {
 	testRandom(t, *randomCount, 20, randomProgram)
 }
 
-// TestRandomProcessesEqualPlainGo does the same for programs whose processes sleep. They are fewer, because each has a package
+// TestRandomProcessesEqualPlainGo does the same for programs whose processes wait, and that are upgraded meanwhile. They are fewer, because each has a package
 // of its own: a call of a func value waits if any function of its type in the package does.
 func TestRandomProcessesEqualPlainGo(t *testing.T) {
 	testRandom(t, uint64(math.Ceil(float64(*randomCount)/20*sample.Effort())), 1, randomProcesses)
@@ -65,6 +65,7 @@ func testSeeds(t *testing.T, first, count, together uint64, generate func(r *ran
 		if together > 1 {
 			c.files["types.go"] = "package p\n" + randomTypes
 		}
+		c.upgrade = upgradeOf(p)
 		cases = append(cases, c)
 	}
 	verdicts, accepted, reduced := judgeAll(t, cases), 0, map[string]bool{}
@@ -91,6 +92,7 @@ func failing(t *testing.T, kind string) *reducer {
 		for i, p := range ps {
 			c, err := p.inFolder(fmt.Sprintf("small/p%d", i), "p")
 			require.NoError(t, err)
+			c.upgrade = upgradeOf(p)
 			cases = append(cases, c)
 		}
 		verdicts, fails := judgeAll(t, cases), make([]bool, len(ps))

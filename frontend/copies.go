@@ -34,13 +34,28 @@ func (f *finisher) checkCopies() {
 	}
 	f.Diags = append(f.Diags, f.checked.Confirm(r, f.TypeName)...)
 	for _, found := range r.Grown() {
-		f.refuse("SF1208", f.IR.Func(found.At.Func), found.At.Step, "%s appends to a list, but another part of the state refers to the same memory: whether the two share it afterwards depends on the room behind the list, and there is none at the start of a request", inWords(found.At.Func)).
+		f.refuse("SF1208", f.IR.Func(found.At.Func), found.At.Step, "%s appends to a list, but another part of the state refers to the same memory: whether the two share it afterwards depends on a capacity that Go does not specify", inWords(found.At.Func)).
 			WithHelp("keep the position in the list instead of a pointer or a part of it").
 			WithHelp("or keep pointers in the list: `[]*Player`").AsWarning()
 	}
+	for _, found := range r.Reallocated() {
+		f.refuse("SF1208", f.IR.Func(found.At.Func), found.At.Step, "%s appends to a list while a variable refers to its elements: whether a later write reaches both depends on a capacity that Go does not specify", inWords(found.At.Func)).
+			WithRelated(finding{found, f}.position(found.Write), "an element is written here").
+			WithHelp("take the pointer or the slice after the append, or keep the position instead").
+			WithHelp("or choose a capacity that is enough: `make([]T, 0, n)`").AsWarning()
+	}
+	f.IR.Capacities = r.Capacities()
+	for _, found := range r.Stale(func(name string) bool { return f.facts.Func(name).Waits }) {
+		at := finding{found, f}.position
+		f.refuse("SF1607", f.IR.Func(found.At.Func), found.At.Step, "%s is a copy, which the process uses after it has waited, but %s may write to the entity's side meanwhile", found.What, inWords(found.Write.Func)).
+			WithRelated(at(found.Other), "the process waits here").
+			WithRelated(at(found.Write), "written here: plain Go shows this to the process, sfc does not").
+			WithHelp("ask the entity again after the wait").
+			WithHelp("or accept the copy: put `//sfc:copy` on this line").AsWarning()
+	}
 }
 
-const sentinelHelp = "an error keeps its identity if a package variable of type error holds it: `var ErrX error = …`"
+const sentinelHelp = "an error keeps its identity if a package variable holds it, and it is passed and stored as an `error`"
 
 // A finding is a finding of package alias about the program in the finisher.
 type finding struct {
@@ -76,8 +91,9 @@ func copyDiagnostic(f finding) *diag.Diagnostic {
 			return along(f, "SF1207", "calls %s, which may use a slice of state again if there is room behind it: spare room is not stored: it would depend on when the entity was last loaded", callee).
 				WithHelp("keep a copy in state: `slices.Clone(x)`")
 		}
-		return along(f, "SF1207", "asks for the cap of a slice of state: spare room is not stored: it would depend on when the entity was last loaded").
-			WithHelp("use len, or keep the limit in a field of its own")
+		return along(f, "SF1207", "asks for the cap of a slice of state: Go does not specify it, and it is not stored").
+			WithHelp("use len, or keep the limit in a field of its own").
+			WithHelp("or choose the capacity in the entity: `make([]T, 0, n)`")
 	case alias.Key:
 		return along(f, "SF1107", "sets what the key of %s is made of: an entity cannot change its identity", f.What).
 			WithHelp("set it in the constructor only; what users may change is a field of its own").

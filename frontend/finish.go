@@ -39,9 +39,10 @@ func (f *finisher) finish(previous *ir.Program) {
 		return
 	}
 	f.unmarked()
+	ir.WrapOutsideStarts(f.IR)
 	ir.Normalize(f.IR)
 	f.rank(previous)
-	f.version(previous)
+	defer f.version(previous) // checkCopies adds to the meaning
 	f.facts = ir.Complete(f.IR)
 	for _, check := range []func(){f.initialisation, f.lateAssignments, f.handedOver, f.keys, f.verify, f.waits, f.later, f.checkCopies} {
 		known := len(f.callbacks)

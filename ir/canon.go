@@ -133,6 +133,8 @@ func (x *Facts) BodyHash(f *Func) string {
 	}
 	c := clone(reflect.ValueOf(f)).Interface().(*Func)
 	canonicalize(c)
+	// Stored frames contain this hash, and those of earlier releases come from bodies that start functions outside directly.
+	eachFuncName(c, func(name *string) { *name = strings.TrimSuffix(*name, outsideCaller) })
 	e := &encoder{p: s.Program, meaning: true}
 	h.Write(writeJSON(e.fields(reflect.ValueOf(c).Elem(), shapes[reflect.TypeFor[Func]()])))
 	return hex.EncodeToString(h.Sum(nil)[:8])

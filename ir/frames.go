@@ -5,7 +5,6 @@ package ir
 import (
 	"fmt"
 	"slices"
-	"strings"
 )
 
 // FrameFault returns why the program new cannot read a stored call of the function called name, which comes from the program old and was
@@ -24,7 +23,7 @@ func FrameFault(old, new *Program, before, name string, begun bool) string {
 	d := &differ{old: old, new: new, seen: map[string]bool{}}
 	for i, p := range f.Params {
 		moved := slices.IndexFunc(g.Params, func(q *Local) bool { return q.Name == p.Name })
-		if moved >= 0 && moved != i {
+		if moved >= 0 && moved != i && !isPart(name) { // a literal has the same code, whatever its variables are called
 			return fmt.Sprintf("%s: the parameter %s has another place than before", g.described(), p.Name)
 		}
 		d.at("parameter "+p.Name, func() { d.types(p.Type, g.Params[i].Type, inState) })
@@ -51,56 +50,17 @@ func (f *Func) described() string {
 	return fmt.Sprintf("function %s (%s:%d)", f.Name, f.File, f.At)
 }
 
-// Successor returns the name that a function of the program old has in the program new, for a process that has not begun. Most names stay
-// the same. But function literals have numbers, such as Order.Place$1, and a new literal may take the number of an old one. So Successor
-// looks for a literal with the same body. If there is none, and the function around has as many literals as before, the literal with the same
-// number is taken for a new version of the old one. Otherwise, Successor returns "".
-func Successor(old, new *Facts, name string) string {
-	around, _, isLiteral := strings.Cut(name, "$")
-	f := old.graph.p.Func(name)
-	if !isLiteral || f == nil {
-		return name
-	}
-	literals := func(x *Facts) (list []*Func) {
-		for _, g := range x.graph.p.Funcs {
-			if strings.HasPrefix(g.Name, around+"$") {
-				list = append(list, g)
-			}
-		}
-		return list
-	}
-	same := func(g *Func) bool {
-		return old.BodyHash(f) == new.BodyHash(g) && slices.EqualFunc(f.Params, g.Params, func(p, q *Local) bool { return p.Name == q.Name })
-	}
-	now := literals(new)
-	if g := new.graph.p.Func(name); g != nil && same(g) {
-		return name
-	}
-	if i := slices.IndexFunc(now, same); i >= 0 {
-		return now[i].Name
-	}
-	if len(now) == len(literals(old)) {
-		return name
-	}
-	return ""
-}
-
-// LostLiteral returns why a process cannot begin for whose function Successor finds none.
-func LostLiteral(f *Func) string {
-	around, _, _ := strings.Cut(f.Name, "$")
-	return fmt.Sprintf("it is unclear which function literal in %s was the one in line %d before", around, f.At)
-}
-
 // ProcessFaults returns why processes that the program old has started may not be able to go on in the program new: at most one reason for
 // each function that processes run.
 func ProcessFaults(old, new *Program) (faults []string) {
 	before, after, started := Analyze(old), Analyze(new), Started(old)
+	held := before.heldClosures()
 	for _, f := range old.Funcs {
 		waits := before.Func(f.Name).Waits
-		if !waits && !started[f] {
+		if !waits && !started[f] && !held[f] {
 			continue
 		}
-		begun, why := waits && f.Outside == "", ""
+		begun, why := held[f] || waits && f.Outside == "", ""
 		if name := Successor(before, after, f.Name); name == "" {
 			why = LostLiteral(f)
 		} else if why = FrameFault(old, new, f.Name, name, begun); why == "" && begun && before.BodyHash(f) != after.BodyHash(new.Func(name)) {
@@ -111,4 +71,39 @@ func ProcessFaults(old, new *Program) (faults []string) {
 		}
 	}
 	return faults
+}
+
+// heldClosures returns the function literals that the variables of a process may hold while it waits.
+func (x *Facts) heldClosures() map[*Func]bool {
+	p, held := x.graph.p, map[*Func]bool{}
+	var types []*Type // of these variables
+	for _, f := range p.Funcs {
+		for _, split := range x.Func(f.Name).Splits {
+			for _, name := range split.Live {
+				if l := x.graph.scopes[f.Name].Local(name); l != nil && x.Func(f.Name).Waits {
+					types = append(types, l.Type)
+				}
+			}
+		}
+	}
+	for known := -1; known < len(held); {
+		known = len(held)
+		for _, f := range p.Funcs {
+			for step := range f.Steps() {
+				c, ok := step.(*Closure)
+				if !ok || held[p.Func(c.Func)] {
+					continue
+				}
+				g := p.Func(c.Func)
+				fits := func(t *Type) bool { u := Underlying(p, t); return u != nil && u.Equal(FuncType(g)) }
+				if slices.ContainsFunc(types, func(t *Type) bool { return FindType(p, t, true, fits) != nil }) {
+					held[g] = true
+					for _, l := range g.Captures {
+						types = append(types, l.Type)
+					}
+				}
+			}
+		}
+	}
+	return held
 }

@@ -140,6 +140,9 @@ type Program struct {
 	Funcs    []*Func    `ir:"funcs,opt,keyed"`
 	Init     string     `ir:"init,opt"` // function that sets the Vars; runs once, before the first request
 	Edges    []*Edge    `ir:"edges,opt"`
+	// Capacities lists the element types of the lists that keep their capacity in stored states, and the elements behind their
+	// length. Other lists are stored without these.
+	Capacities []*Type `ir:"capacities,opt"`
 
 	index     atomic.Pointer[index] // cache of the positions of declarations, see find
 	positions map[any]position      // set by Decode: positions of declarations, blocks, instructions and terminators
@@ -215,11 +218,13 @@ type Entity struct {
 
 // A Var is a package variable. The function that Program.Init names sets it, and it is constant afterwards. If this
 // function sets a variable of type error to a new error, the error keeps its identity when it is encoded and decoded, so
-// that programs can compare errors with the variable.
+// that programs can compare errors with the variable; see [IsSentinel]. All memory that variables lead to keeps its identity
+// while a process waits.
 type Var struct {
-	Name string `ir:"name,key"`
-	Type *Type  `ir:"type,short"`
-	At   string `ir:"at,opt"`
+	Name    string `ir:"name,key"`
+	Type    *Type  `ir:"type,short"`
+	At      string `ir:"at,opt"`
+	Outside string `ir:"outside,opt"` // the variable of the host that functions outside use in its place, as in example.com/bank.Visa
 }
 
 // An Extern declares a function of the host library that the program calls. Effects, Steps, Bytes and Replacement come
@@ -247,7 +252,7 @@ type Extern struct {
 // functions.
 type Outside struct {
 	Path   string   `ir:"path,key"`
-	Errors []string `ir:"errors,opt"` // its variables of type error. A call that returns one of these, or an error that wraps one, has an outcome
+	Errors []string `ir:"errors,opt"` // its variables that hold errors. A call that returns one of these, or an error that wraps one, has an outcome
 }
 
 // A Func is a function, a method, a constructor, or the body of a closure.
@@ -474,7 +479,7 @@ type (
 		At   int    `ir:"at,opt"`
 	}
 	// Start starts a process: a call that runs as a request of its own, after the present request has committed. The
-	// arguments are copied here. Results of the call are dropped.
+	// arguments are copied here. Results of the call are dropped. Func is no function outside; see [WrapOutsideStarts].
 	Start struct {
 		Func  string `ir:"start,op"`
 		On    Expr   `ir:"on,opt"` // for a method of an entity type: the reference to the entity

@@ -16,6 +16,7 @@ import (
 // present form. [Decode] calls it before anything is verified, so each step must accept invalid programs.
 func upgrade(p *Program) {
 	qualifyMethods(p)
+	WrapOutsideStarts(p)
 	for _, x := range p.Externs {
 		upgradeCosts(p, x)
 	}

@@ -30,6 +30,9 @@ func Verify(p *Program) error {
 	for _, d := range p.Vars {
 		v.in(d, func() { v.name(d.Name); v.valueType(d.Type) })
 	}
+	for _, t := range p.Capacities {
+		v.valueType(t)
+	}
 	for _, x := range p.Externs {
 		v.extern(x)
 	}
@@ -333,6 +336,7 @@ func (v *verifier) methods(d *TypeDef) {
 			switch {
 			case f == nil:
 				v.fail("method %q: function %q is not declared", m.Name, m.Func)
+			case !v.hasBody(f):
 			case v.p.Entity(d.Name) != nil:
 				if f.Entity != d.Name || f.Self == "" {
 					v.fail("method %q: function %q is no method of entity type %q", m.Name, m.Func, d.Name)

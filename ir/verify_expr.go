@@ -55,6 +55,9 @@ func (v *verifier) underlying(e Expr) (*Type, *Type) {
 func (v *verifier) parts(e Expr) {
 	switch e := e.(type) {
 	case *Name:
+		if e.Name == "_" {
+			v.fail("the blank name _ is no value")
+		}
 		if l := v.s.Local(e.Name); l != nil && l.Type != nil && l.Type.Kind == PanicKind {
 			v.fail("panic slot %q is no value: recover it", e.Name)
 		}
@@ -77,7 +80,7 @@ func (v *verifier) parts(e Expr) {
 			v.valueType(e.Type)
 		}
 	case *FuncVal:
-		if f := v.p.Func(e.Func); f != nil && (f.Self != "" || len(f.Captures) > 0) {
+		if f := v.p.Func(e.Func); f != nil && v.hasBody(f) && (f.Self != "" || len(f.Captures) > 0) {
 			v.fail("function %q needs a receiver or captures: make a closure", e.Func)
 		}
 	case *Unary:

@@ -324,6 +324,7 @@ func (v *verifier) closure(i *Closure) {
 		v.fail("function %q is not declared", i.Func)
 		return
 	}
+	v.hasBody(f)
 	if f.Self != "" && (v.s.Func.Self == "" || v.s.Func.Entity != f.Entity) {
 		v.fail("closure %q uses the own receiver of another function", f.Name)
 	}
@@ -449,6 +450,8 @@ func (v *verifier) start(t *Start) {
 	case len(f.Captures) > 0:
 		v.fail("function %q is a closure: it cannot be started", t.Func)
 		return
+	case !v.hasBody(f):
+		return
 	case (f.Self != "") != (t.On != nil):
 		v.fail("function %q: only a method of an entity type is started on an entity", t.Func)
 		return
@@ -461,6 +464,14 @@ func (v *verifier) start(t *Start) {
 	}
 	v.cross(f, FuncType(f).Params)
 	v.args(t.Args, FuncType(f).Params)
+}
+
+// hasBody reports whether the body of f may run. It fails for a function outside, whose body is a placeholder.
+func (v *verifier) hasBody(f *Func) bool {
+	if f.Outside != "" {
+		v.fail("function %q runs outside of the program: it can only be called", f.Name)
+	}
+	return f.Outside == ""
 }
 
 func (v *verifier) create(t *Create) {

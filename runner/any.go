@@ -19,7 +19,7 @@ func (e *Enc) Any(v any) {
 	}
 	e.enter()
 	// Declared types come before those that are recognized by their methods.
-	if !e.known(v) && !e.sentinel(v) && !e.knownError(v) && !e.dynamic(v) && !e.runtimeError(v) && !e.textError(v) && !e.hidden(v) {
+	if !e.known(v) && !e.sentinel(v) && !e.heldConstant(v) && !e.knownError(v) && !e.dynamic(v) && !e.runtimeError(v) && !e.textError(v) && !e.hidden(v) {
 		e.unknown(v)
 	}
 	e.leave()
@@ -138,6 +138,9 @@ func DecFace[T any](d *Dec) T {
 func (d *Dec) value(name string) any {
 	if k, ok := d.p.tables().knownNames[name]; ok {
 		return k.dec(d)
+	}
+	if i := strings.LastIndexByte(name, ' '); d.nameOf != nil && strings.HasPrefix(name, "closure ") && i > len("closure ") {
+		name = "closure " + d.nameOf(name[len("closure "):i]) + name[i:] // the last word is the hash of the body
 	}
 	if dyn := d.p.tables().dyn[name]; dyn != nil {
 		return dyn.Dec(d)

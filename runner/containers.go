@@ -68,9 +68,14 @@ type arrayWriter func(base unsafe.Pointer, n int)
 // slice writes a slice.
 func (e *Enc) slice(xs anySlice, array arrayWriter) {
 	e.enter()
+	if e.constants != nil {
+		e.constantSlice(xs)
+	}
 	switch base := reflect.ValueOf(xs.first).UnsafePointer(); {
 	case base == nil:
 		e.Nil()
+	case !e.Graph && xs.cap > xs.len && e.keeps(xs):
+		e.roomySlice(xs, array)
 	case !e.Graph || xs.cap == 0 || xs.elem().Size() == 0:
 		array(base, xs.len)
 	default:
@@ -86,7 +91,11 @@ func (e *Enc) sharedSlice(xs anySlice, array arrayWriter) {
 	if !e.clip {
 		extent = xs.cap
 	}
-	if !e.clip || e.isPlain(xs.elem()) {
+	keeps := e.keeps(xs)
+	if keeps {
+		extent = xs.used()
+	}
+	if !e.clip || keeps || e.isPlain(xs.elem()) {
 		reach = xs.cap
 	}
 	switch {
@@ -95,7 +104,7 @@ func (e *Enc) sharedSlice(xs anySlice, array arrayWriter) {
 		if e.share.covered(w, uintptr(extent)*size, uintptr(reach)*size, true) {
 			array(w.base, extent)
 		}
-	case extent == 0 && e.share.span(w) == nil: // nothing else is in its room
+	case extent == 0 && !keeps && e.share.span(w, false) == nil: // nothing else is in its room
 		array(w.base, 0)
 	default:
 		e.window(xs, extent, array)
@@ -126,15 +135,20 @@ func (e *Enc) isPlain(t reflect.Type) bool {
 // length and capacity of the slice. It omits these three if the slice is simply the whole array.
 func (e *Enc) window(xs anySlice, extent int, array arrayWriter) {
 	size, w := xs.elem().Size(), e.windowAt(xs.first)
-	sp := e.share.span(w)
+	keeps := e.keeps(xs)
+	sp := e.share.span(w, keeps)
 	if sp == nil {
 		e.fail("memory that was not there when the encoding began")
 	}
 	offset, total := int((uintptr(w.base)-sp.lo)/size), int((sp.hi-sp.lo)/size)
-	if e.clip {
-		extent = min(xs.cap, total-offset)
+	spare := 0
+	if keeps {
+		spare = int((sp.reach - sp.hi) / size)
 	}
-	part := sp.isHome || offset != 0 || xs.len != total || extent != total
+	if e.clip || keeps {
+		extent = min(xs.cap, total+spare-offset)
+	}
+	part := sp.isHome || offset != 0 || xs.len != total || extent != total || spare > 0
 	if part {
 		e.tag(tagWindow)
 		e.Array(4)
@@ -151,6 +165,7 @@ func (e *Enc) window(xs anySlice, extent int, array arrayWriter) {
 			sp.number = e.share.number()
 			e.tag(tagShareable)
 		}
+		e.spareElements(spare, size)
 		array(sp.base, total)
 	}
 	if part {
@@ -165,6 +180,9 @@ func (e *Enc) window(xs anySlice, extent int, array arrayWriter) {
 func EncPtr[T any](e *Enc, p *T, to func(*Enc, *T)) {
 	if p == nil {
 		e.Nil()
+		return
+	}
+	if e.constants != nil && e.constant(p) {
 		return
 	}
 	e.enter()
@@ -260,9 +278,11 @@ func sortKeys(keys []encodedKey, compare func(i, j int) int) {
 // DecList reads a slice that [EncList] wrote.
 func DecList[T any](d *Dec, elem func(*Dec) T) []T {
 	return d.slice([]T(nil), func(keep func(any)) {
-		all := make([]T, d.reserve(d.count(majorArray, 1), unsafe.Sizeof(*new(T))))
+		spare := d.spare(unsafe.Sizeof(*new(T)))
+		n := d.reserve(d.count(majorArray, 1), unsafe.Sizeof(*new(T)))
+		all := make([]T, n+spare)
 		keep(all)
-		for i := range all {
+		for i := range n {
 			all[i] = elem(d)
 		}
 	}).([]T)
@@ -272,13 +292,15 @@ func DecList[T any](d *Dec, elem func(*Dec) T) []T {
 func DecVars[T any](d *Dec, elem func(*Dec, *T)) []T {
 	return d.slice([]T(nil), func(keep func(any)) {
 		start := d.i
-		all := make([]T, d.reserve(d.count(majorArray, 1), unsafe.Sizeof(*new(T))))
+		spare := d.spare(unsafe.Sizeof(*new(T)))
+		n := d.reserve(d.count(majorArray, 1), unsafe.Sizeof(*new(T)))
+		all := make([]T, n+spare)
 		if d.made != nil {
 			all = d.remade(start, all).([]T)
 			clear(all) // filled by an earlier reading
 		}
 		keep(all)
-		for i := range all {
+		for i := range n {
 			elem(d, &all[i])
 		}
 	}).([]T)
@@ -306,9 +328,10 @@ func (d *Dec) Bytes() []byte {
 			keep(all)
 			return
 		}
+		spare := d.spare(1)
 		n := d.count(majorBytes, 1)
 		d.reserve(n, 1)
-		keep(append(make([]byte, 0, n), d.take(n)...))
+		keep(append(make([]byte, 0, n+spare), d.take(n)...)[:n+spare])
 	}).([]byte)
 }
 
@@ -323,6 +346,9 @@ func (d *Dec) slice(zero any, array arrayReader) any {
 	}
 	d.enter()
 	defer d.leave()
+	if d.isTag(tagConstant) {
+		return d.constantSlice(func() any { return d.slice(zero, array) })
+	}
 	if !d.isTag(tagWindow) {
 		return d.wholeArray(zero, array)
 	}
@@ -409,6 +435,9 @@ func DecPtr[T any](d *Dec, fill func(*Dec, *T)) *T {
 func (d *Dec) pointer(zero any, fill func(p any)) (p any) {
 	if d.Nil() {
 		return zero
+	}
+	if d.isTag(tagConstant) {
+		return d.constant(zero)
 	}
 	d.enter()
 	d.shareable(

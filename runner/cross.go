@@ -15,11 +15,40 @@ type Border struct {
 	program *Program
 	pkg     string           // import path of the package
 	errs    map[string]error // its error variables, by their names in the program
+
+	// The package variables that both sides have. A pointer to their memory is replaced by the one with the same name.
+	inside, outside *constants
+	// lent has the constants of the program that only it has and that the present call has got, by their copies.
+	lent map[any]reflect.Value
 }
 
 // NewBorder returns a Border for the package with the given import path. errs has its error variables, by the names that they have
 // in the program, such as bank.ErrDeclined.
-func NewBorder(p *Program, pkg string, errs map[string]error) *Border { return &Border{p, pkg, errs} }
+func NewBorder(p *Program, pkg string, errs map[string]error) *Border {
+	return &Border{program: p, pkg: pkg, errs: errs}
+}
+
+// ForCall returns a Border for the arguments and results of one call. If the function returns the copy of a constant that it has
+// got, the program gets the constant back.
+func (b *Border) ForCall() *Border {
+	one := *b
+	one.lent = map[any]reflect.Value{}
+	return &one
+}
+
+// Share tells b which package variables the functions outside have in common with the program. variables has pointers to theirs,
+// by the names in the program. It must be called before b is used.
+func (b *Border) Share(variables map[string]any) {
+	b.inside, b.outside = &constants{variables: map[string]any{}}, &constants{variables: map[string]any{}}
+	for name, theirs := range variables {
+		if ours, ok := b.program.Variables[name]; ok {
+			b.inside.variables[name], b.outside.variables[name] = ours, theirs
+		}
+	}
+}
+
+// Error returns the error that the program gets if a function outside returns err.
+func (b *Border) Error(err error) error { return b.copier(false).error(err) }
 
 // Declares reports whether err is or wraps an error variable or an error type that the package declares.
 func (b *Border) Declares(err error) bool {
@@ -161,6 +190,10 @@ func (c *copier) memory(to, from reflect.Value) {
 	if from.IsNil() {
 		return
 	}
+	if v := c.constant(from, to.Type()); v.IsValid() {
+		to.Set(v)
+		return
+	}
 	key := memoryOf{at: from.UnsafePointer(), to: to.Type()}
 	if from.Kind() == reflect.Slice {
 		key.len, key.cap = from.Len(), from.Cap()
@@ -173,6 +206,9 @@ func (c *copier) memory(to, from reflect.Value) {
 	case reflect.Pointer:
 		v := reflect.New(to.Type().Elem())
 		c.made[key] = v.Convert(to.Type())
+		if c.out && c.lent != nil && c.program.tables().constants.name(from) != "" {
+			c.lent[c.made[key].Interface()] = from
+		}
 		c.copy(v.Elem(), from.Elem())
 	case reflect.Slice:
 		v := reflect.MakeSlice(to.Type(), from.Len(), from.Len())
@@ -193,6 +229,46 @@ func (c *copier) memory(to, from reflect.Value) {
 	to.Set(c.made[key])
 }
 
+// constant returns the pointer of type t that the other side has in place of p, if p points to a constant. Otherwise it returns the
+// zero Value.
+func (c *copier) constant(p reflect.Value, t reflect.Type) reflect.Value {
+	if p.Kind() != reflect.Pointer {
+		return reflect.Value{}
+	}
+	from, to := c.outside, c.inside
+	if c.out {
+		from, to = to, from
+	}
+	if name := from.name(p); name != "" {
+		return to.pointer(name, t)
+	}
+	if v, ok := c.lent[p.Interface()]; ok && !c.out && v.CanConvert(t) {
+		return v.Convert(t)
+	}
+	return reflect.Value{}
+}
+
+// heldConstant returns the error that the other side has in place of err, if err is a constant. Otherwise it returns nil.
+func (c *copier) heldConstant(err error) error {
+	p := reflect.ValueOf(err)
+	if p.Kind() != reflect.Pointer {
+		return nil
+	}
+	from, to := c.outside, c.inside
+	if c.out {
+		from, to = to, from
+	}
+	v := c.lent[err]
+	if !v.IsValid() && from != nil {
+		v = to.of(heldPointers).named[from.of(heldPointers).names[p.UnsafePointer()]]
+	}
+	if !v.IsValid() {
+		return nil
+	}
+	same, _ := v.Interface().(error)
+	return same
+}
+
 func addressable(v reflect.Value) reflect.Value {
 	x := reflect.New(v.Type()).Elem()
 	x.Set(v)
@@ -209,6 +285,9 @@ func (c *copier) error(err error) error {
 	if hostSentinels[name] != nil {
 		return err
 	}
+	if v := c.heldConstant(err); v != nil {
+		return v
+	}
 	if c.out {
 		if v := c.errs[name]; v != nil {
 			return v
@@ -218,6 +297,21 @@ func (c *copier) error(err error) error {
 	} else if v := c.typed(err); v != nil {
 		return v
 	}
+	twin := c.withText(err)
+	if c.out && c.lent != nil && (name != "" || c.isConstant(err)) {
+		c.lent[twin] = reflect.ValueOf(err)
+	}
+	return twin
+}
+
+// isConstant reports whether err is a pointer that the package variables of the program lead to.
+func (c *copier) isConstant(err error) bool {
+	p, all := reflect.ValueOf(err), c.program.tables().constants
+	return p.Kind() == reflect.Pointer && all.name(p) != ""
+}
+
+// withText returns a new error with the text of err, which wraps what corresponds to the errors that err wraps.
+func (c *copier) withText(err error) error {
 	var inner []error
 	for _, e := range wrapped(err) {
 		inner = append(inner, c.error(e))

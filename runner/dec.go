@@ -35,6 +35,7 @@ type Dec struct {
 	i      int // position in b
 	depth  int // of nesting
 	budget int // bytes that may still be allocated
+	unused int // bytes of capacity that were allocated without elements in the input
 
 	shared []any       // shareable values by number; a *skipped if the value was in an unknown field
 	at     map[int]int // start of a skipped shareable value → its number
@@ -43,6 +44,8 @@ type Dec struct {
 	lost  map[uint64]int // arrays with a home in an unknown field: number → start
 	runs  int            // number of the current reading: 1, or up to 3
 	made  map[place]any  // memory made in the second reading, for the third
+
+	nameOf func(string) string // returns the present name of the function of a stored closure; nil: its stored name
 
 	name   string    // of the field that Field has read last
 	pages  Pages     // nil if the state has none
@@ -106,7 +109,7 @@ func (p *Program) read(b []byte, read func(*Dec)) error {
 // run calls the function read once for the whole input, and returns a decoding error that read has raised as a panic.
 func (d *Dec) run(read func(*Dec)) (err error) {
 	d.runs++
-	d.i, d.depth, d.budget, d.shared, d.at = 0, 0, maxDecoded, nil, nil
+	d.i, d.depth, d.budget, d.unused, d.shared, d.at = 0, 0, maxDecoded, 0, nil, nil
 	defer func() {
 		switch r := recover().(type) {
 		case nil:

@@ -78,6 +78,9 @@ func refuse(c *Call) *Failure {
 	if d := c.Request.Deadline; !d.IsZero() && c.Request.Time.After(d) {
 		return newFailure(c, "DeadlineExceeded", "the deadline passed before the request started")
 	}
+	if c.Func.Outside != "" && c.do == nil {
+		return newFailure(c, "Unavailable", c.Func.Name+" runs outside of the program: only a process can wait for it")
+	}
 	if c.Func.Entity != nil && !c.NilReference {
 		if why := c.Func.Entity.KeyFault(c.Key); why != "" {
 			return newFailure(c, "InvalidArgument", why)

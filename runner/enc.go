@@ -46,6 +46,9 @@ const (
 	tagField     = 83073 // [number, [value]]: a field that is the home of its value, an array of one element
 	tagList      = 83075 // [lost, length, each, bytes]: a list in pages; see List
 	tagTable     = 83076 // [length, pages, each, bytes]: a map in pages; see Table
+	tagConstant  = 83077 // name of what a pointer points to, or [name of the first element, slice]; see constants.go
+	tagSpare     = 83078 // [n, array]: an array that ends with n more elements, all zero; see capacity.go
+	tagRoomyList = 83079 // [lost, length, each, room, spare, bytes]: a list in pages with capacity behind its length
 	tagInner     = 83074 // a slice: a pointer to its first element or, for pointers to arrays, to all of them
 )
 
@@ -73,7 +76,11 @@ type Enc struct {
 	share  sharing
 	plain  map[reflect.Type]bool // results of isPlain
 	pages  *pageWriter           // set if large lists and maps are written in pages
-	tagged int                   // number of tags that were written, except those of times
+	tagged int                   // number of tags that were written and that show shared memory
+
+	constants  *constants // set if pointers to the memory of package variables are written by name
+	capacities bool       // the slices of Program.Capacities keep their capacity, even if clip is set
+	spare      uintptr    // bytes of such capacity that the encoding describes, but does not contain
 }
 
 // maxEncoded is the maximum length in bytes of an encoding for which the request sets no limit. Without it, even a small
@@ -99,7 +106,7 @@ func (e *Enc) fail(format string, args ...any) { panic(&EncodeError{fmt.Sprintf(
 // slice and its capacity, except where other slices have elements: there an append to the slice must change these. The result is valid until the next
 // call. The error is errTooLong if the encoding is longer than limit bytes.
 func (e *Enc) encode(graph, clip bool, limit int, write func(*Enc)) ([]byte, error) {
-	e.Graph, e.clip, e.buf, e.depth, e.limit, e.looked = graph, clip, e.buf[:0], 0, limit, 0
+	e.Graph, e.clip, e.buf, e.depth, e.limit, e.looked, e.spare = graph, clip, e.buf[:0], 0, limit, 0, 0
 	err := e.attempt(func() {
 		if graph {
 			e.learn(write)
@@ -274,7 +281,7 @@ func (e *Enc) Array(n int) { e.head(majorArray, uint64(n)) }
 func (e *Enc) Map(n int) { e.head(majorMap, uint64(n)) }
 
 func (e *Enc) tag(n uint64) {
-	if n != tagTime {
+	if n != tagTime && n != tagWindow && n != tagSpare {
 		e.tagged++
 	}
 	e.head(majorTag, n)

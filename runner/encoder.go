@@ -16,7 +16,7 @@ func (p *Program) NewEncoder() *Encoder { return &Encoder{enc: *newEnc(p)} }
 
 // State is like [Program.EncodeState], but returns a part of the encoder's buffer instead of a copy.
 func (x *Encoder) State(ty *EntityType, state any, limit int) ([]byte, error) {
-	b, err := x.enc.encode(ty.Graph, true, limit, func(e *Enc) { ty.Enc(e, state) })
+	b, err := x.enc.encodeState(ty, state, limit)
 	return b, stateError(ty, limit, err)
 }
 

@@ -37,6 +37,7 @@ var hostSentinels = map[string]error{
 // Names of error types in encodings.
 const (
 	nameSentinel = "sentinel"
+	nameTyped    = "typed sentinel"
 	nameNew      = "go:errors.errorString"
 	nameWrap     = "go:fmt.wrapError"
 	nameWraps    = "go:fmt.wrapErrors"
@@ -61,7 +62,16 @@ func (e *Enc) sentinel(v any) bool {
 		return false
 	}
 	name, ok := e.p.tables().names[err]
-	if ok {
+	switch {
+	case !ok:
+	case e.p.tables().typed[name]:
+		e.named(nameTyped)
+		e.Array(2)
+		e.String(name)
+		if !e.knownError(v) && !e.dynamic(v) {
+			e.unknown(v)
+		}
+	default:
 		e.named(nameSentinel)
 		e.String(name)
 	}
@@ -135,6 +145,16 @@ func (d *Dec) knownError(name string) any {
 			d.fail("no sentinel %q in this program", name)
 		}
 		return err
+	case nameTyped:
+		d.ArrayOf(2)
+		name = d.String()
+		stored := d.Any()
+		if err := d.p.tables().named[name]; reflect.TypeOf(err) == reflect.TypeOf(stored) {
+			return err
+		}
+		return stored
+	case nameConstant:
+		return d.heldConstant()
 	case nameRuntime:
 		return RuntimeError{d.String()}
 	case nameText:

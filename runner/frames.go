@@ -13,7 +13,7 @@ import (
 func (p *Program) EncodeState(ty *EntityType, state any, limit int) ([]byte, error) {
 	encoders := &p.tables().encoders // pooled: growing a buffer takes as long as writing
 	e := encoders.Get().(*Enc)
-	b, err := e.encode(ty.Graph, true, limit, func(e *Enc) { ty.Enc(e, state) })
+	b, err := e.encodeState(ty, state, limit)
 	if err != nil {
 		return nil, stateError(ty, limit, err)
 	}
@@ -36,7 +36,7 @@ func stateError(ty *EntityType, limit int, err error) error {
 	return fmt.Errorf("state of %s: %w", ty.Name, err)
 }
 
-// DecodeState decodes a stored state. Slices in it have no capacity beyond their length.
+// DecodeState decodes a stored state. Slices in it have no capacity beyond their length, except those of p.Capacities.
 func (p *Program) DecodeState(ty *EntityType, b []byte) (state any, err error) {
 	err = p.Decode(b, func(d *Dec) { state = ty.Dec(d) })
 	if err != nil {
@@ -144,9 +144,11 @@ func (p *Program) decodePanic(b []byte) (x *Panic, err error) {
 }
 
 // EncodeFrame encodes a frame: its arguments before it has run, its results after it has returned. Equal arguments
-// have equal encodings.
+// have equal encodings. What package variables lead to is written by name.
 func (p *Program) EncodeFrame(f Frame) ([]byte, error) {
-	b, err := p.Encode(true, f.Enc)
+	e := newEnc(p)
+	e.constants = p.tables().constants
+	b, err := e.encode(true, true, maxEncoded, f.Enc)
 	if err != nil {
 		return nil, fmt.Errorf("frame of %s: %w", f.Func().Name, err)
 	}

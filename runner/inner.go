@@ -16,6 +16,8 @@ func EncInner[T any](e *Enc, p *T, to func(*Enc, *T), list func(*Enc, []T)) {
 	if size := unsafe.Sizeof(*p); p == nil || !e.Graph || size == 0 {
 		EncPtr(e, p, to)
 		return
+	} else if e.constants != nil && e.constant(p) {
+		return
 	} else if w := e.windowAt(p); e.share.scan {
 		e.enter()
 		e.looked += sharedItem
@@ -24,7 +26,7 @@ func EncInner[T any](e *Enc, p *T, to func(*Enc, *T), list func(*Enc, []T)) {
 		}
 		e.leave()
 		return
-	} else if sp := e.share.span(w); sp == nil {
+	} else if sp := e.share.span(w, false); sp == nil {
 		e.fail("memory that was not there when the encoding began")
 	} else if !sp.isHome && !sp.list {
 		e.enter()
@@ -103,7 +105,7 @@ func (e *Enc) home(w window, size uintptr, tag uint64) {
 		e.share.spans = append(e.share.spans, span{window: w, lo: lo, hi: lo + size, reach: lo + size, isHome: true})
 		return
 	}
-	if sp := e.share.span(w); sp != nil && sp.met > 0 {
+	if sp := e.share.span(w, false); sp != nil && sp.met > 0 {
 		e.tag(tag)
 		e.Array(2)
 		e.Uint(e.share.homeNumber(sp))

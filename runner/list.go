@@ -6,6 +6,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"unsafe"
 )
 
 // A List is a list of a state that is in pages. Each page has the same number of elements, counted from the first element that the list
@@ -14,9 +15,11 @@ type List[T any] struct {
 	pageReader
 	first  int // number of elements that the list has lost at its beginning
 	length int
-	room   int // number of elements behind the last one, which the list has lost since it was loaded: all[:n] can bring them back
-	each   int // elements of a page
-	bytes  int // length of all pages
+	room   int  // number of elements behind the last one, which the list has lost: all[:n] can bring them back
+	spare  int  // capacity behind those; its elements are zero, and in no page
+	keeps  bool // room and spare are stored; see Program.Capacities
+	each   int  // elements of a page
+	bytes  int  // length of all pages
 	loaded map[int]*listPage[T]
 	decode func(*Dec) []T
 }
@@ -90,8 +93,23 @@ func Extend[S ~[]T, T any](t *Thread, all *S, l **List[T], items ...T) {
 		*all = append(*all, items...)
 		return
 	}
+	(*l).reserve(items)
 	for _, x := range items {
 		(*l).add(x)
+	}
+}
+
+// reserve takes the capacity for items that are about to be added. If there is too little, the list gets the capacity that append
+// would give it, so that no result depends on whether it is in pages.
+func (l *List[T]) reserve(items []T) {
+	switch missing := len(items) - l.room; {
+	case missing <= l.spare:
+		l.spare -= max(missing, 0)
+	case l.keeps:
+		grown := append(make([]T, l.length, l.length+l.room+l.spare), items...)
+		l.spare = cap(grown) - len(grown)
+	default:
+		l.spare = 0
 	}
 }
 
@@ -137,21 +155,24 @@ func (l *List[T]) drop(from, end int) {
 	}
 }
 
-// trim forgets what the list has lost at its end.
+// trim forgets what the list has lost at its end, unless it keeps its capacity.
 func (l *List[T]) trim() {
-	if l.length == 0 {
-		l.first, l.room, l.bytes = 0, 0, 0
+	_, end := l.span()
+	if !l.keeps {
+		l.room, l.spare = 0, 0
+	}
+	if l.length+l.room == 0 {
+		l.first, l.bytes = 0, 0
 		clear(l.loaded)
 		return
 	}
-	_, end := l.span()
-	l.drop(end, (l.first+l.length+l.room+l.each-1)/l.each)
-	l.room = 0
+	_, needed := l.span()
+	l.drop(needed, end)
 }
 
 // span returns the numbers of the first page and of the page behind the last one.
 func (l *List[T]) span() (first, end int) {
-	return l.first / l.each, (l.first + l.length + l.each - 1) / l.each
+	return l.first / l.each, (l.first + l.length + l.room + l.each - 1) / l.each
 }
 
 func (l *List[T]) set(field string, bytes int) PageSet {
@@ -167,11 +188,11 @@ func Whole[S ~[]T, T any](all *S, l **List[T]) *S {
 	return all
 }
 
-func (l *List[T]) items() []T { return l.part(0, l.length+l.room)[:l.length] }
+func (l *List[T]) items() []T { return l.part(0, l.length+l.room, l.spare)[:l.length] }
 
-// part returns a copy of the elements from low to high.
-func (l *List[T]) part(low, high int) []T {
-	all := make([]T, 0, high-low)
+// part returns a copy of the elements from low to high, with capacity for spare more.
+func (l *List[T]) part(low, high, spare int) []T {
+	all := make([]T, 0, high-low+spare)
 	for i := l.first + low; i < l.first+high; {
 		items := l.page(i / l.each).items[i%l.each:]
 		items = items[:min(len(items), l.first+high-i)]
@@ -187,7 +208,7 @@ func Part[S ~[]T, T any](all S, l *List[T], low, high int) S {
 		return (*Whole(&all, &l))[low:high]
 	}
 	_ = make([]struct{}, l.length)[low:high]
-	return l.part(low, high)
+	return l.part(low, high, 0)
 }
 
 // EncPaged writes a list in a field of a state. The function whole writes a list that is not in pages.
@@ -203,13 +224,21 @@ func EncPaged[S ~[]T, T any](e *Enc, field string, all *S, l **List[T], whole fu
 		}
 		return
 	}
-	start, tagged := len(e.buf), e.tagged
+	start, tagged, spare := len(e.buf), e.tagged, e.spare
 	if whole(e, *all); !e.isLarge(start, tagged) {
 		return
 	}
-	each := max(1, len(*all)*e.pages.size/(len(e.buf)-start))
-	paged := &List[T]{length: len(*all), each: each, loaded: map[int]*listPage[T]{}}
-	for items := range slices.Chunk(*all, each) {
+	paged := &List[T]{length: len(*all), loaded: map[int]*listPage[T]{}}
+	if xs := (anySlice{unsafe.SliceData(*all), len(*all), cap(*all)}); e.keeps(xs) {
+		paged.room = xs.used() - xs.len
+		paged.spare, e.spare = xs.cap-xs.len-paged.room, spare
+	}
+	stored := (*all)[:paged.length+paged.room]
+	if len(stored) == 0 { // only the description of its capacity is long
+		return
+	}
+	paged.each = max(1, len(stored)*e.pages.size/(len(e.buf)-start))
+	for items := range slices.Chunk(stored, paged.each) {
 		paged.loaded[len(paged.loaded)] = &listPage[T]{items: items, dirty: true}
 	}
 	e.buf = e.buf[:start]
@@ -228,21 +257,36 @@ func (l *List[T]) write(e *Enc, field string, whole func(*Enc, []T)) {
 			l.bytes += e.pages.write(field, number, func(e *Enc) { whole(e, p.items) }) - p.stored
 		}
 	}
-	e.describe(tagList, l.set(field, l.bytes), l.first, l.length, l.each)
+	if l.room+l.spare == 0 {
+		e.describe(tagList, l.set(field, l.bytes), l.first, l.length, l.each)
+		return
+	}
+	e.countSpare(l.spare, reflect.TypeFor[T]().Size())
+	e.describe(tagRoomyList, l.set(field, l.bytes), l.first, l.length, l.each, l.room, l.spare)
+}
+
+// described reads the description that write wrote. It returns false if the list itself follows.
+func (l *List[T]) described(d *Dec) (bytes int, ok bool) {
+	if bytes, ok = d.described(tagList, &l.first, &l.length, &l.each); ok {
+		return bytes, true
+	}
+	return d.described(tagRoomyList, &l.first, &l.length, &l.each, &l.room, &l.spare)
 }
 
 // DecPaged reads a list that [EncPaged] wrote.
 func DecPaged[S ~[]T, T any](d *Dec, all *S, l **List[T], whole func(*Dec) S) {
 	x := &List[T]{loaded: map[int]*listPage[T]{}, decode: func(d *Dec) []T { return whole(d) }}
 	var ok bool
-	if x.bytes, ok = d.described(tagList, &x.first, &x.length, &x.each); !ok {
+	if x.bytes, ok = x.described(d); !ok {
 		*all = whole(d)
 		return
 	}
 	if x.each == 0 {
 		d.fail("pages without elements")
 	}
-	x.pageReader = d.reader()
+	size := reflect.TypeFor[T]().Size()
+	d.unused += d.reserve(x.spare, size) * int(size)
+	x.pageReader, x.keeps = d.reader(), d.p.keeps(reflect.TypeFor[T]())
 	d.sets = append(d.sets, x.set(x.field, x.bytes))
 	*all, *l = S{}, x // not nil, as the program may ask
 	if d.entire {

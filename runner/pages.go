@@ -18,6 +18,12 @@ type Pages interface {
 	Page(PageID) ([]byte, error)
 }
 
+// A Weigher is a [Pages] that keeps decoded states, and so must know their memory.
+type Weigher interface {
+	// Unused is called with the bytes of capacity that a state has beyond the elements in its encoding.
+	Unused(bytes int)
+}
+
 // A PageID identifies a page of a state.
 type PageID struct {
 	Field  string
@@ -109,7 +115,7 @@ func (d *Dec) forget() {
 	}
 	start := d.i
 	list, table := List[bool]{}, Table[bool, bool]{}
-	if bytes, ok := d.described(tagList, &list.first, &list.length, &list.each); ok {
+	if bytes, ok := list.described(d); ok {
 		d.sets = append(d.sets, list.set(d.name, bytes))
 	} else if bytes, ok := d.described(tagTable, &table.length, &table.count, &table.each); ok {
 		d.sets = append(d.sets, table.set(d.name, bytes))
@@ -149,6 +155,9 @@ func (p *Program) DecodeParts(ty *EntityType, root []byte, pages Pages, entire b
 		d.pages, d.entire, d.sets = pages, entire, nil
 		state = ty.Dec(d)
 		sets = d.sets
+		if w, ok := pages.(Weigher); ok {
+			w.Unused(d.unused)
+		}
 	})
 	if err != nil {
 		return nil, nil, fmt.Errorf("state of %s: %w", ty.Name, err)
@@ -168,7 +177,7 @@ func (x *Encoder) Parts(ty *EntityType, state any, limit, pageSize int) (*Paged,
 		e.pages = w
 		defer func() { e.pages = nil }()
 	}
-	root, err := e.encode(ty.Graph, true, limit, func(e *Enc) { ty.Enc(e, state) })
+	root, err := e.encodeState(ty, state, limit)
 	out := &w.out
 	out.Root = slices.Clone(root)
 	if err == nil && out.Size() > limit {

@@ -64,7 +64,7 @@ func Continue(p *Program, w Store, l Limits, turn *Turn) TurnEnd {
 	case t.stopped != nil:
 	case t.panicked != nil:
 		t.stopped = panicFailure(p, &turn.Call, t.panicked)
-	case len(t.stack) > 0:
+	case len(t.stack) > 0 || t.process.outside != nil:
 		t.attempt(func() { end = TurnEnd{Stack: t.saveStack(), Waits: t.process.outside} })
 	}
 	if t.stopped != nil {
@@ -87,6 +87,10 @@ func (t *Thread) resumeProcess() {
 	turn := t.process.turn
 	if turn.Stack == nil {
 		f := t.decodeFrame(turn.Func, turn.Arguments)
+		if turn.Func.Outside != "" { // code of earlier releases starts such functions; the process only waits for the call
+			t.process.outside = f
+			return
+		}
 		t.push(f, turn.Func, nil, nil, false)
 		t.process.saved = t.saveStack()
 		return
@@ -164,6 +168,8 @@ func (t *Thread) afterStep() bool {
 
 // saveStack encodes the frames of the process, and the frame whose results they have not taken yet.
 func (t *Thread) saveStack() []byte {
+	t.enc.constants = t.prog.tables().constants
+	defer func() { t.enc.constants = nil }()
 	b, err := t.enc.encode(true, false, t.limits.Message, func(e *Enc) {
 		e.Bool(t.Found)
 		e.Array(len(t.stack))
@@ -210,6 +216,7 @@ func (t *Thread) loadStack(b []byte, nameOf func(string) string) error {
 	}
 	err := t.prog.Decode(b, func(d *Dec) {
 		t.stack, t.Depth = t.stack[:0], 0 // Decode may call this several times
+		d.nameOf = nameOf
 		t.Found = d.Bool()
 		for range d.Array() {
 			d.ArrayOf(3)

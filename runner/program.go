@@ -21,9 +21,14 @@ type Program struct {
 	// Dyn lists the concrete types that interface values may hold, except those that the runner knows itself: basic
 	// types, time.Time and the errors of the standard library.
 	Dyn []*DynType
-	// Sentinels lists the package variables of type error. They are encoded by name, so that they keep their
+	// Sentinels lists the package variables that hold errors; see ir.IsSentinel. They are encoded by name, so that they keep their
 	// identity.
 	Sentinels []Sentinel
+	// Variables has pointers to the package variables of a program whose processes wait, by name. What they lead to keeps its
+	// identity in stored frames and in calls outside.
+	Variables map[string]any
+	// Capacities lists the element types of the slices that keep their capacity in stored states; see ir.Program.
+	Capacities []reflect.Type
 	// Alike lists pairs of types between which the program converts pointers.
 	Alike [][2]reflect.Type
 	// Names maps the names of generated types to the names that Go would print, where these differ:
@@ -74,6 +79,7 @@ type Func struct {
 	Waits       bool   // may wait for time or for something outside; only processes can run it
 	Outside     string // what the engine does in place of the body: sleep, or call this function of the host; see ir.Func
 	Layout      string // if Waits is set: a hash of the body, for frames that wait while the program is replaced
+	Owners      []int  // indexes of the parameters that may hold the entity which a process belongs to; see ir.Owners
 	Locks       []int  // IDs of the entity types that a request for this function may write, create or delete
 	ReadOnly    bool   // nothing that it reaches writes, creates or deletes; such requests are not recorded
 	CopyArgs    bool   // an argument may hold slices, maps or pointers: copy the arguments of an invocation
@@ -105,10 +111,11 @@ type DynType struct {
 	Is func(v any) bool
 }
 
-// A Sentinel is a package variable of type error.
+// A Sentinel is a package variable that holds an error.
 type Sentinel struct {
 	Name  string
 	Value error
+	Typed bool // its type is not error, but a pointer. A copy is stored with the name, for versions that lack the variable
 }
 
 // An Op is the reason why Step returned.

@@ -27,7 +27,7 @@ func (p *Program) encodeRecord(e *Enc, r *record) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return e.encode(true, false, maxEncoded, func(e *Enc) {
+	return e.encodeStates(true, false, maxEncoded, func(e *Enc) {
 		e.Bool(r.cell != nil && r.cell.existed)
 		e.Bool(r.cell != nil && r.cell.obj != nil)
 		e.Array(len(objects))

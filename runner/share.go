@@ -141,8 +141,9 @@ func (s *sharing) covered(w window, size, reach uintptr, list bool) bool {
 	return true
 }
 
-// span returns the span that contains a slice, or nil if the first pass did not meet the slice.
-func (s *sharing) span(w window) *span {
+// span returns the span that contains a slice, or nil if the first pass did not meet the slice. If room is set, the room behind
+// a span belongs to it.
+func (s *sharing) span(w window, room bool) *span {
 	lo := uintptr(w.base)
 	i, found := slices.BinarySearchFunc(s.spans, lo, func(sp span, lo uintptr) int {
 		return cmp.Or(cmp.Compare(sp.elem, w.elem), cmp.Compare(sp.lo, lo))
@@ -150,7 +151,7 @@ func (s *sharing) span(w window) *span {
 	if !found {
 		i--
 	}
-	if i < 0 || s.spans[i].elem != w.elem || s.spans[i].hi <= lo {
+	if i < 0 || s.spans[i].elem != w.elem || s.spans[i].hi <= lo && (!room || s.spans[i].reach <= lo) {
 		return nil
 	}
 	return &s.spans[i]

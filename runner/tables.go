@@ -25,6 +25,8 @@ type tables struct {
 	knownNames map[string]knownType       // the same, by name in encodings
 	named      map[string]error           // error variables by name, of the program and of the standard library
 	names      map[error]string           // and their names
+	typed      map[string]bool            // the names of those with Sentinel.Typed
+	constants  *constants                 // of Program.Variables
 	types      map[string]reflect.Type    // types that an error of encoding/json may name
 	alike      map[uintptr]uintptr        // see Program.Alike: from the number of each type to that of one of them
 	threads    sync.Pool                  // of *Thread
@@ -47,6 +49,7 @@ func (p *Program) tables() *tables {
 func newTables(p *Program) *tables {
 	tb := &tables{byName: map[string]*Func{}, dyn: map[string]*DynType{}, named: map[string]error{}, names: map[error]string{}}
 	tb.known, tb.knownNames = knownTypes()
+	tb.typed, tb.constants = map[string]bool{}, &constants{variables: p.Variables}
 	tb.threads.New = func() any { return newThread(p) }
 	tb.encoders.New = func() any { return newEnc(p) }
 	files := map[string]bool{}
@@ -80,8 +83,8 @@ func newTables(p *Program) *tables {
 		tb.named[name], tb.names[err] = err, name
 	}
 	for _, s := range p.Sentinels {
-		tb.named[s.Name] = s.Value
-		if isComparable(s.Value) {
+		tb.named[s.Name], tb.typed[s.Name] = s.Value, s.Typed
+		if isComparable(s.Value) && (!s.Typed || tb.names[s.Value] == "") {
 			tb.names[s.Value] = s.Name
 		}
 	}

@@ -79,7 +79,7 @@ func OpenAPI(p *ir.Program) ([]byte, error) {
 func errorVars(p *ir.Program) []string {
 	names := []string{}
 	for _, v := range p.Vars {
-		if v.Type.Kind == ir.Error && token.IsExported(v.Name[strings.LastIndexByte(v.Name, '.')+1:]) {
+		if ir.IsSentinel(p, v) && token.IsExported(v.Name[strings.LastIndexByte(v.Name, '.')+1:]) {
 			names = append(names, v.Name)
 		}
 	}

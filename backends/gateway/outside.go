@@ -12,4 +12,6 @@ type Outside struct {
 	// Functions returns the functions by their names in the program. It is called for each call, since some are variables.
 	Functions func() map[string]any
 	Errors    map[string]error // the error variables of the package, by their names in the program
+	// Variables has pointers to the package variables that the functions have in common with the program, by their names there.
+	Variables map[string]any
 }

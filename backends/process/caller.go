@@ -91,6 +91,7 @@ func newCaller(o Outside, store Store, held bool) *caller {
 	for _, p := range o.Packages {
 		p.Timeout, p.Parallel = cmp.Or(p.Timeout, defaultTimeout), cmp.Or(p.Parallel, defaultParallel)
 		q := &outsidePackage{held: held, Outside: p, border: runner.NewBorder(o.Program, p.Package, p.Errors), attempts: map[uint64]attempts{}}
+		q.border.Share(p.Variables)
 		for name := range p.Functions() {
 			c.packages[name] = q
 		}
@@ -182,7 +183,8 @@ func (c *caller) make(p *outsidePackage, x *Process, a *answer) (unknown, fail e
 		return nil, err
 	}
 	f := reflect.ValueOf(p.Functions()[x.Waits])
-	args, err := p.border.Arguments(frame, f.Type())
+	border := p.border.ForCall()
+	args, err := border.Arguments(frame, f.Type())
 	if err != nil {
 		return nil, err
 	}
@@ -200,7 +202,7 @@ func (c *caller) make(p *outsidePackage, x *Process, a *answer) (unknown, fail e
 			return err, nil
 		}
 	}
-	a.results, err = runner.Answer(c.program, fn, func(to []any) { fail = p.border.Results(to, results) })
+	a.results, err = runner.Answer(c.program, fn, func(to []any) { fail = border.Results(to, results) })
 	return nil, cmp.Or(fail, err)
 }
 

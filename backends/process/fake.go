@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"slices"
 
 	"github.com/stateful-entities/sfc"
@@ -24,7 +23,12 @@ func (s *Scheduler) Answer(ctx context.Context, function string, results []json.
 		if fn == nil || c.packages[function] == nil {
 			return gateway.Errorf("NotFound", "the program calls no function %q outside", function)
 		}
-		b, fail := fakeResults(c.program, fn, results, err, c.packages[function].Errors[err])
+		p := c.packages[function]
+		var declared error
+		if p.Errors[err] != nil {
+			declared = p.border.Error(p.Errors[err])
+		}
+		b, fail := fakeResults(c.program, fn, results, err, declared)
 		if fail == nil {
 			c.fakes[function] = b
 		}
@@ -33,7 +37,7 @@ func (s *Scheduler) Answer(ctx context.Context, function string, results []json.
 }
 
 // fakeResults returns a frame of fn with results, for runner.Turn.Answer. name is the name of an error variable, or "", and declared is
-// what the package has in it.
+// what the program gets for it.
 func fakeResults(p *runner.Program, fn *runner.Func, results []json.RawMessage, name string, declared error) ([]byte, error) {
 	var fail error
 	b, err := runner.Answer(p, fn, func(to []any) {
@@ -43,8 +47,8 @@ func fakeResults(p *runner.Program, fn *runner.Func, results []json.RawMessage, 
 			i := slices.IndexFunc(p.Sentinels, func(s runner.Sentinel) bool { return s.Name == name })
 			if i >= 0 {
 				*last = p.Sentinels[i].Value
-			} else if declared != nil { // the program never names it
-				*last = errors.New(declared.Error())
+			} else if declared != nil { // the program never names it, or it is no pointer
+				*last = declared
 			} else if name != "" {
 				fail = gateway.Errorf("InvalidArgument", "%s: its package has no error variable %q", fn.Name, name)
 			}

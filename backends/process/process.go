@@ -14,6 +14,7 @@ package process
 import (
 	"cmp"
 	"errors"
+	"reflect"
 	"time"
 
 	"github.com/stateful-entities/sfc"
@@ -79,6 +80,31 @@ func (p *Process) Request(program *runner.Program, now time.Time) (gateway.Reque
 // entity does not exist any more. Otherwise, the process stays.
 func Ends(r *gateway.Request, outcome *sfc.Error) bool {
 	return outcome == nil || outcome.Code == "NotFound" && r.Func.Entity != nil && outcome.Entity == r.Entity()
+}
+
+// Orphaned reports whether the call of p has failed with the given error because the entity that p belongs to does not exist
+// any more; see [runner.Func.Owners]. If the call has had no effects, the process then ends, as that of a method does.
+func (p *Process) Orphaned(program *runner.Program, outcome *sfc.Error) bool {
+	if outcome == nil || outcome.Code != "NotFound" {
+		return false
+	}
+	r, fail := p.Request(program, p.Due) // the call may have changed its own frame
+	if fail != nil {
+		return false
+	}
+	for _, i := range r.Func.Owners {
+		v := reflect.ValueOf(r.Frame.Args()[i])
+		for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
+			v = v.Elem()
+		}
+		if v.Kind() != reflect.String {
+			continue
+		}
+		if ref, ok := v.Interface().(runner.Ref); ok {
+			return outcome.Entity == ref.EntityType().Name+"/"+ref.RefKey()
+		}
+	}
+	return false
 }
 
 // Retry makes the call of a process due at the time now. It returns the error Conflict if the call has not failed.

@@ -38,7 +38,7 @@ func testCommand() *cli.Command {
 			if !isFolder(arg) {
 				return usage("test wants the folder of a package, got %q", arg)
 			}
-			s, err := load(arg, nil) // an invalid program is not tested
+			s, err := loadWarned(c, arg) // an invalid program is not tested
 			if err != nil {
 				return err
 			}

@@ -33,7 +33,8 @@ type Request struct {
 	Key        string            `json:"key"`
 	Args       []json.RawMessage `json:"args"`
 	ID         string            `json:"id"`
-	Time       time.Time         `json:"time"` // for advance: what the clock shows from now on
+	Upgrade    *Upgrade          `json:"upgrade"` // for start: what replaces the program at the first advance; nil: nothing
+	Time       time.Time         `json:"time"`    // for advance: what the clock shows from now on
 }
 
 // An Answer is one line of output. If no field is set, the request succeeded without results.
@@ -41,7 +42,7 @@ type Answer struct {
 	Results []json.RawMessage                     `json:"results,omitempty"` // without a last result of type error
 	Error   *Failure                              `json:"error,omitempty"`
 	States  map[string]map[string]json.RawMessage `json:"states,omitempty"`
-	Output  string                                `json:"output,omitempty"` // debug output
+	Output  string                                `json:"output,omitempty"` // debug output; for advance, why the upgrade was refused
 }
 
 // A Failure is the error of a request.
@@ -59,10 +60,12 @@ type world struct {
 	run     func(runner.Limits, runner.Call) runner.Outcome
 	limits  runner.Limits
 	store   store
-	last    time.Time // what the clock has shown last
-	waiting []process // sorted by time; those of the same time in the order in which they were started
-	started int       // number of processes that were started
-	ran     int       // number of processes that have run
+	last    time.Time          // what the clock has shown last
+	waiting []process          // sorted by time; those of the same time in the order in which they were started
+	started int                // number of processes that were started
+	ran     int                // number of processes that have run
+	outside map[string]Outside // by the IDs of programs
+	upgrade func() error       // replaces the program; nil if that is not wanted, or done
 }
 
 // A process is a call that waits for its time.
@@ -82,6 +85,11 @@ type store interface {
 
 // Serve answers requests to the given programs until the input ends. It sets time.Local to UTC.
 func Serve(in io.Reader, out io.Writer, programs map[string]func() *runner.Program) error {
+	return ServeLinked(in, out, programs, nil)
+}
+
+// ServeLinked is like [Serve] for programs that call functions outside. outside has these by the IDs of the programs.
+func ServeLinked(in io.Reader, out io.Writer, programs map[string]func() *runner.Program, outside map[string]Outside) error {
 	time.Local = time.UTC
 	lines, answers := bufio.NewReader(in), json.NewEncoder(out)
 	answers.SetEscapeHTML(false)
@@ -101,7 +109,12 @@ func Serve(in io.Reader, out io.Writer, programs map[string]func() *runner.Progr
 		var a Answer
 		switch w := worlds[r.Program]; {
 		case r.Op == "start":
-			worlds[r.Program], err = start(r, programs[r.Program])
+			if w, err = start(r, programs[r.Program]); err == nil {
+				worlds[r.Program], w.outside = w, outside
+				if r.Upgrade != nil {
+					w.upgrade = func() error { return w.replace(r, programs[r.Upgrade.Program]) }
+				}
+			}
 		case w == nil:
 			err = fmt.Errorf("program %q was not started", r.Program)
 		case r.Op == "call":
@@ -110,7 +123,12 @@ func Serve(in io.Reader, out io.Writer, programs map[string]func() *runner.Progr
 				err = w.advance(r.Time)
 			}
 		case r.Op == "advance":
-			err = w.advance(r.Time)
+			if err = w.advance(r.Time); w.upgrade != nil {
+				if why := w.upgrade(); why != nil {
+					a.Output = why.Error()
+				}
+				w.upgrade = nil
+			}
 		case r.Op == "states":
 			a = w.states()
 		default:
@@ -262,6 +280,12 @@ func (w *world) turn(p process) error {
 			continue
 		}
 		var err error
+		if end.Waits.Func().Outside != "sleep" {
+			if p.answer, err = w.callOutside(end.Waits); err != nil {
+				return err
+			}
+			continue
+		}
 		p.answer, err = runner.Answer(w.program, end.Waits.Func(), func([]any) {})
 		p.due = p.due.Add(max(0, *end.Waits.Args()[0].(*time.Duration)))
 		w.wait(p)

@@ -95,17 +95,19 @@ type Kind uint8
 
 // The kinds of findings.
 const (
-	Writes   Kind = iota // the recipient writes to the copy, and the sender may still read the original
-	Kept                 // the sender writes to the original later, and the recipient may still read the copy
-	Identity             // a comparison of pointers, one of which may be a copy; if State is set, What is a package variable
-	Capacity             // cap of a slice that may be a copy
-	Room                 // the recipient appends twice to the same slice, and only the original has spare capacity
-	Constant             // a request writes to memory that the package variable What refers to
-	StateCap             // cap of a slice that may come from the state of an entity
-	Key                  // a write to a part of the state from which the Key method of the entity type What computes the key
-	Raised               // a panic with a reference to an entity of type What, which has an Error or String method
-	Grown                // an append to a list of state whose memory the state also refers to from another place; a warning
-	TooLarge             // the program is too complex to analyze; At is the function that took most of the work
+	Writes      Kind = iota // the recipient writes to the copy, and the sender may still read the original
+	Kept                    // the sender writes to the original later, and the recipient may still read the copy
+	Identity                // a comparison of pointers, one of which may be a copy; if State is set, What is a package variable
+	Capacity                // cap of a slice that may be a copy
+	Room                    // the recipient appends twice to the same slice, and only the original has spare capacity
+	Constant                // a request writes to memory that the package variable What refers to
+	StateCap                // cap of a slice that may come from the state of an entity
+	Key                     // a write to a part of the state from which the Key method of the entity type What computes the key
+	Raised                  // a panic with a reference to an entity of type What, which has an Error or String method
+	Grown                   // an append to a list of state whose memory the state also refers to from another place; a warning
+	TooLarge                // the program is too complex to analyze; At is the function that took most of the work
+	Stale                   // a process keeps a copy across a wait, and a request may write to the original; a warning
+	Reallocated             // whether the append At moves a list of state decides what Write changes; a warning
 )
 
 // Limits of the analysis. Check first makes a precise attempt. It analyzes a function separately for each chain of calls

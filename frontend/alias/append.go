@@ -148,7 +148,7 @@ func (f *facts) chains(os *objects) int {
 //
 //	g.byName[name] = &g.players[0]
 //
-// Whether both places still share the memory afterwards depends on the room behind the list, which is not stored.
+// Whether both places still share the memory afterwards depends on the capacity of the list. There is no finding if the program has chosen it.
 func (r *Report) Grown() []Finding {
 	f := r.a.known
 	places := map[*object]map[string]bool{} // by list: the places that refer to it
@@ -165,7 +165,7 @@ func (r *Report) Grown() []Finding {
 	var out []Finding
 	for _, in := range f.a.insts {
 		for _, w := range in.events {
-			if w.behindLength && w.mem && f.inEntity(w.o) && len(places[w.o.class]) > 1 {
+			if w.behindLength && w.mem && f.inEntity(w.o) && len(places[w.o.class]) > 1 && f.keep(w.o) && !f.chosen(f.a.get(in, w.val, "")) {
 				out = append(out, Finding{Kind: Grown, At: in.place(w.at)})
 			}
 		}

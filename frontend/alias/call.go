@@ -158,6 +158,9 @@ func (a *analysis) apply(in *instance, o *op, f *ir.Func, self *set, closure *ob
 		}
 	}
 	a.takeResults(in, o, callee, invoke)
+	if f.Outside != "" && !invoke {
+		a.outsideResults(in, o, callee)
+	}
 	return callee
 }
 

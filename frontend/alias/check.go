@@ -47,7 +47,7 @@ func (f *facts) crossing(e *edge) (Finding, bool) {
 		return Finding{}, false
 	}
 	taken := f.family(e.to)
-	if w := f.collides(e, taken); w != nil {
+	if w := f.collides(e, taken); w != nil && !f.keepsCapacity(e) {
 		return Finding{Kind: Room, At: e.x.in.place(e.x.at), What: e.what, Write: w.in.place(w.at)}, true
 	}
 	if !f.held(e) {

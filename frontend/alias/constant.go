@@ -1,5 +1,5 @@
 // This file finds writes to package variables and to the memory that they refer to: both are constant after initialization. It
-// also finds uses of cap on slices that come from the state of an entity, because a stored state does not include capacities.
+// also finds uses of cap on slices that come from the state of an entity, unless the program has chosen their capacity.
 
 package alias
 
@@ -85,7 +85,7 @@ func (f *facts) stateCaps() []Finding {
 	var out []Finding
 	for _, in := range f.a.insts {
 		for o := range in.f.ops() {
-			if o.kind == opCap && f.fromState(in, o.args[0]) {
+			if o.kind == opCap && f.fromState(in, o.args[0]) && !f.chosen(f.a.get(in, o.args[0], "")) {
 				out = append(out, Finding{Kind: StateCap, At: in.place(o), Chain: in.chain()})
 			}
 		}

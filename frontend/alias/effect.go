@@ -37,10 +37,11 @@ type facts struct {
 	cut      *objects               // the lists that cutShort looks for; computed on demand
 	steadies map[chainOf]bool       // results of steady
 	shared   *objects               // the lists that may be in several places; see alone
+	kept     map[string]*ir.Type    // the result of Report.Capacities so far, by text
 }
 
 func (a *analysis) facts() *facts {
-	f := &facts{a: a, writes: map[*object][]*event{}, holders: map[*object][]site{}, started: map[*object]*crossing{}, afters: map[afterKey]bool{}, steadies: map[chainOf]bool{}, calls: map[[2]*instance][]*op{}, liveAt: map[site]*objects{}, families: map[*object]*objects{}}
+	f := &facts{a: a, writes: map[*object][]*event{}, holders: map[*object][]site{}, started: map[*object]*crossing{}, afters: map[afterKey]bool{}, steadies: map[chainOf]bool{}, calls: map[[2]*instance][]*op{}, liveAt: map[site]*objects{}, families: map[*object]*objects{}, kept: map[string]*ir.Type{}}
 	roots := &set{}
 	for _, o := range a.objects {
 		if o.kind == entity || o.kind == global {

@@ -369,7 +369,7 @@ func (a *analysis) step(in *instance, o *op) {
 		a.put(in, o.dst, "", one(pointer{o: n}))
 	case opList:
 		n := a.fresh(in, o, o.typ)
-		n.form, n.spareCapacity = elements, o.spareCapacity
+		n.form, n.spareCapacity, n.madeBy = elements, o.spareCapacity, o
 		u, _ := a.types.under(o.typ)
 		for _, x := range o.args {
 			a.store(in, one(pointer{o: n}), "[]", x, u.Elem)
@@ -509,7 +509,7 @@ func (a *analysis) contents(to, from *set) {
 func (a *analysis) append(in *instance, o *op) {
 	old := a.get(in, o.args[0], "")
 	n := a.fresh(in, o, o.typ)
-	n.form, n.spareCapacity = elements, true
+	n.form, n.spareCapacity, n.madeBy = elements, true, o
 	grown := one(pointer{o: n})
 	a.put(in, o.dst, "", old)
 	a.put(in, o.dst, "", grown)

@@ -41,7 +41,7 @@ func (f *facts) compares(in *instance, o *op, sentinels *objects) (Finding, bool
 				case p.o == q.o && p.o.kind != copied:
 				default:
 					e := f.edgeInto(p.o, q.o, o.kind == opCap)
-					if e == nil || e.x.at.accept {
+					if e == nil || e.x.at.accept || o.kind == opCap && f.chosen(f.a.get(in, o.args[0], "")) {
 						continue
 					}
 					kind := Identity
@@ -56,8 +56,8 @@ func (f *facts) compares(in *instance, o *op, sentinels *objects) (Finding, bool
 	return Finding{}, false
 }
 
-// sentinels returns the objects that keep their identity when they are copied. These are errors in package variables of
-// type error, such as io.EOF: a value of type error is encoded as the name of its variable. But a pointer of a concrete
+// sentinels returns the objects that keep their identity when they are copied. These are errors in package variables, such
+// as io.EOF (see [ir.IsSentinel]): a value of type error is encoded as the name of its variable. But a pointer of a concrete
 // type, such as *MyError, is encoded as the struct that it points to. So sentinels omits an error if the program may also
 // encode such a pointer to it.
 func (f *facts) sentinels() *objects {
@@ -71,7 +71,15 @@ func (f *facts) sentinels() *objects {
 			out.put(g)
 			continue
 		}
-		if u, d := f.a.types.under(g.typ); d != nil || u == nil || u.Kind != ir.Error {
+		if v := f.a.p.Var(variable); v == nil || !ir.IsSentinel(f.a.p, v) {
+			continue
+		}
+		if g.typ.Kind == ir.PtrKind {
+			for p := range g.at("").all() {
+				if p.path == "" && !bare[g.typ.Elem.Name] {
+					out.put(p.o.class)
+				}
+			}
 			continue
 		}
 		for box := range g.at("").all() {

@@ -68,6 +68,7 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 		c.checkPrinting(b)
 	}
 	c.checkCallbacks()
+	c.checkShared()
 	c.Diags.Sort()
 	return c
 }
@@ -99,6 +100,7 @@ type Checker struct {
 	panicInterfaces []*types.Interface                     // interface types of the arguments of panic; recover may return what they hold
 	foreignSeen     map[string]bool                        // paths of packages of other modules that are reported
 	filled          map[types.Object]map[int]bool          // results of filledParams
+	usedOutside     map[*types.Var]bool                    // see UsedOutside
 	initial         map[*body]bool                         // bodies that initialisation runs
 	shown           map[*ast.CallExpr][]*source.Entity     // see ShownEntities
 	suspected       []*shown                               // findings that depend on what an interface holds; see Confirm

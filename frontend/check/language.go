@@ -166,8 +166,8 @@ func unslice(x ast.Expr) ast.Expr {
 }
 
 // checkLooseAppends warns of appends to a slice of the entity's state whose result is not assigned back to it. In plain
-// Go, the result shares memory with the slice if that has spare capacity. A program cannot rely on this, because no slice
-// of a state has spare capacity at the start of a request. A slice expression with a capacity, as in
+// Go, the result shares memory with the slice if that has spare capacity. A program cannot rely on this, because Go does
+// not specify the capacity that append chooses, and it is not stored. A slice expression with a capacity, as in
 // append(u.xs[:n:n], …), is allowed, since it leaves no spare capacity.
 func (c *Checker) checkLooseAppends(b *body) {
 	ast.Inspect(b.node, func(n ast.Node) bool {
@@ -179,7 +179,7 @@ func (c *Checker) checkLooseAppends(b *body) {
 			return true
 		}
 		c.refuse("SF1208", b, call, "appends to "+types.ExprString(call.Args[0])+" without assigning the result back to it",
-			"whether the two share memory afterwards is chance in Go, and never so at the start of a request").
+			"whether the two share memory afterwards depends on a capacity that Go does not specify").
 			WithHelp("copy first: `append(slices.Clone(%s), …)`", types.ExprString(call.Args[0])).AsWarning()
 		return true
 	})

@@ -26,6 +26,9 @@ func (c *Checker) checkOutside(b *body, id *ast.Ident, above []ast.Node) {
 		use, up = sel, parent(around(sel, above))
 	}
 	call, ok := up.(*ast.CallExpr)
+	if ok && source.Started(b.info(), call) == use { // a timer makes the call, which has neither arguments nor results
+		return
+	}
 	if !ok || ast.Unparen(call.Fun) != use {
 		c.refuse("SF1603", b, use, "uses "+types.ExprString(use.(ast.Expr))+" as a value", "it runs outside of the program, and only a call can go there").
 			WithHelp("write a function literal that calls it")

@@ -156,7 +156,7 @@ func (f *fn) prepare(e *ast.CallExpr) *prepared {
 	}
 	if obj, targs := f.staticFunc(fun); obj != nil {
 		if obj.Pkg().Path() == source.SfcPath {
-			return f.prepareDelete(e)
+			return f.prepareSfc(obj.Name(), targs, e)
 		}
 		ours := f.Package[obj.Pkg()] != nil || f.fromSource(obj, targs, e)
 		return f.prepareStatic(f.newCall(sig, e), obj, targs, ours, sig, nil, e)

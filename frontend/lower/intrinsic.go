@@ -67,6 +67,28 @@ func (f *fn) exists(e *ast.CallExpr) operand {
 	return nameOf(into)
 }
 
+// prepareSfc prepares a call of the function of package sfc with the given name. Only sfc.Delete has an effect. The others come here
+// from go and defer statements, which drop their results.
+func (f *fn) prepareSfc(name string, targs []types.Type, e *ast.CallExpr) *prepared {
+	p := &prepared{emit: func([]ir.Expr, []string) {}}
+	switch name {
+	case "Delete":
+		return f.prepareDelete(e)
+	case "Caller":
+		f.contextArg(e.Args[0])
+	case "Get":
+		en := f.EntityOf(targs[0])
+		key := en.KeyMethod().Signature().Results().At(0).Type()
+		p.arg(f.conversionTo(e.Args[0], key), f.typ(key, e))
+		p.emit = func(args []ir.Expr, _ []string) {
+			f.do(&ir.Eval{X: &ir.RefTo{Entity: en.Name, Key: args[0]}, At: f.at})
+		}
+	default:
+		p.arg(f.expr(e.Args[0]), f.irType(e.Args[0]))
+	}
+	return p
+}
+
 // prepareDelete prepares sfc.Delete(ref).
 func (f *fn) prepareDelete(e *ast.CallExpr) *prepared {
 	p := &prepared{}

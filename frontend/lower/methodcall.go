@@ -264,7 +264,7 @@ func (f *fn) prepareMethodExpr(sel *ast.SelectorExpr, s *selection, sig *types.S
 	rest := types.NewSignatureType(nil, nil, nil, types.NewTuple(variables(sig.Params())[1:]...), sig.Results(), sig.Variadic())
 	call := &ast.CallExpr{Fun: e.Fun, Args: e.Args[1:], Ellipsis: e.Ellipsis, Lparen: e.Lparen, Rparen: e.Rparen}
 	x := e.Args[0]
-	if f.isSelf(x) || f.draftBase(x) != nil {
+	if (f.isSelf(x) || f.draftBase(x) != nil) && !types.IsInterface(s.recv) {
 		return f.prepareMethod(&ast.SelectorExpr{X: x, Sel: sel.Sel}, s, rest, call)
 	}
 	return f.prepareOn(f.newCall(sig, e), f.exprTo(x, s.recv), s.recv, s.path, s.obj.(*types.Func), rest, call)

@@ -9,6 +9,7 @@
 package lower
 
 import (
+	"fmt"
 	"go/ast"
 	"go/types"
 	"slices"
@@ -29,10 +30,10 @@ func (f *fn) startProcess(call *ast.CallExpr, after operand) {
 	fun := ast.Unparen(call.Fun)
 	if lit, ok := fun.(*ast.FuncLit); ok {
 		f.startLiteral(start, lit, sig, call)
-	} else if m := f.ownMethod(fun); m != nil {
-		p := f.newCall(sig, call)
-		f.args(p, sig, call, true)
-		start.Func, start.On, start.Args = f.funcName(m, nil), &ir.Name{Name: f.out.Self}, built(p.args)
+	} else if m, own := f.ownMethod(fun, call); m != nil {
+		p := f.newCall(m.Signature(), own)
+		f.args(p, m.Signature(), own, true)
+		start.Func, start.On, start.Args = f.entityMethod(f.entity, m, call), &ir.Name{Name: f.out.Self}, built(p.args)
 	} else {
 		f.startCall(start, sig, call)
 	}
@@ -52,17 +53,40 @@ func (f *fn) startProcess(call *ast.CallExpr, after operand) {
 	f.effect(start)
 }
 
-// ownMethod returns the method that fun names if it is a method of the entity whose method is being lowered, and is called on
-// the receiver. Otherwise, it returns nil.
-func (f *fn) ownMethod(fun ast.Expr) *types.Func {
+// ownMethod returns the method that fun names if it is a method of the entity whose method is being lowered, and call calls it on
+// the receiver. It also returns call without the receiver among its arguments. Otherwise, it returns nil.
+func (f *fn) ownMethod(fun ast.Expr, call *ast.CallExpr) (*types.Func, *ast.CallExpr) {
 	sel, ok := fun.(*ast.SelectorExpr)
-	if !ok || !f.isSelf(sel.X) {
-		return nil
+	if !ok {
+		return nil, nil
 	}
-	if s := f.selection(sel); s != nil && s.kind == types.MethodVal && len(s.path) == 1 {
-		return s.obj.(*types.Func)
+	switch s := f.selection(sel); {
+	case s == nil || s.kind == types.FieldVal || !f.onItself(s):
+	case s.kind == types.MethodVal && f.isSelf(sel.X):
+		return s.obj.(*types.Func), call
+	case s.kind == types.MethodExpr && !types.IsInterface(s.recv) && f.isSelf(call.Args[0]):
+		rest := *call
+		rest.Args = call.Args[1:]
+		return s.obj.(*types.Func), &rest
 	}
-	return nil
+	return nil, nil
+}
+
+// onItself reports whether the method that s selects works on the memory of the value that it is selected from: it is not promoted,
+// or it has a pointer to an embedded struct as its receiver.
+func (f *fn) onItself(s *selection) bool {
+	if len(s.path) == 1 {
+		return true
+	}
+	t := source.Deref(s.recv)
+	for _, i := range s.path[:len(s.path)-1] {
+		fields, ok := t.Underlying().(*types.Struct)
+		if !ok {
+			return false
+		}
+		t = fields.Field(i).Type()
+	}
+	return !source.IsPtr(t) && source.IsPtr(s.obj.(*types.Func).Signature().Recv().Type())
 }
 
 // startLiteral completes the start of a process that runs a function literal.
@@ -101,10 +125,15 @@ func (f *fn) startCall(start *ir.Start, sig *types.Signature, call *ast.CallExpr
 	}
 	args := built(p.args)
 	f.flush()
+	if p.face { // Go looks the method up here
+		x := f.saved(args[0], p.types[0])
+		f.nilCheck(x)
+		args[0] = &ir.Name{Name: x}
+	}
 	m := f.apart(f.partName(), call, sig)
 	var params []ir.Expr
-	for _, t := range p.types {
-		l := &ir.Local{Name: m.unique("_"), Type: t}
+	for i, t := range p.types {
+		l := &ir.Local{Name: m.unique(fmt.Sprintf("_%d", i+1)), Type: t}
 		m.out.Params = append(m.out.Params, l)
 		params = append(params, &ir.Name{Name: l.Name})
 	}

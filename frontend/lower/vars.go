@@ -23,7 +23,11 @@ func (c *compiler) varName(o *types.Var, n ast.Node) string {
 	}
 	name := c.qualified(o.Pkg(), o.Name())
 	c.varNames[o] = name
-	c.prog.Vars = append(c.prog.Vars, &ir.Var{Name: name, Type: c.typ(o.Type(), n), At: c.At(o.Pos())})
+	v := &ir.Var{Name: name, Type: c.typ(o.Type(), n), At: c.At(o.Pos())}
+	if c.checker.UsedOutside(o) && c.Own(c.File(o.Pos())) {
+		v.Outside = o.Pkg().Path() + "." + o.Name()
+	}
+	c.prog.Vars = append(c.prog.Vars, v)
 	return name
 }
 

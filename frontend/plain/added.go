@@ -188,11 +188,17 @@ func (a *addition) declared() {
 				a.promoted(n, e)
 			}
 		case *types.Var:
-			if isError(obj.Type()) && name != "_" {
+			if isSentinel(obj) {
 				fmt.Fprintf(&a.setup, "%s.Sentinel(%s)\n", worldName, name)
 			}
 		}
 	}
+}
+
+// isSentinel reports whether the package variable v holds an error that keeps its identity when it is copied.
+func isSentinel(v *types.Var) bool {
+	_, isPointer := v.Type().(*types.Pointer)
+	return v.Name() != "_" && (isError(v.Type()) || isPointer && types.AssignableTo(v.Type(), types.Universe.Lookup("error").Type()))
 }
 
 func isConstraint(n *types.Named) bool {

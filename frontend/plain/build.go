@@ -8,11 +8,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"go/types"
 	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
+
+	"golang.org/x/tools/go/packages"
 )
 
 //go:embed world/clock.go world/error.go world/fields.go world/input.go world/memory.go world/order.go world/output.go
@@ -62,13 +66,14 @@ type Options struct {
 	Dir      string   // any folder of the module
 	Patterns []string // the programs, as package patterns of the go command
 	Out      string   // path of the executable to write
+	Outside  []string // import paths of packages whose functions run outside of the programs
 }
 
 // Build writes an executable that runs one or more programs as plain Go. It reads requests from stdin and writes answers to
 // stdout, in the format of world.Serve. The places of panics begin with the module's path, not with its folder. Build writes nothing to the
 // user's folders. Its errors contain the output of the go command, or the errors of the packages.
 func Build(ctx context.Context, o Options) error {
-	s, err := load(o.Dir, false, o.Patterns, nil)
+	s, err := load(o.Dir, false, o.Patterns, o.Outside)
 	if err != nil {
 		return err
 	}
@@ -242,7 +247,20 @@ func (s *source) mainText() []byte {
 	for _, p := range s.roots {
 		fmt.Fprintf(&b, "\t_ %q\n", p.PkgPath)
 	}
-	b.WriteString(")\n\nfunc main() {\n\terr := world.Serve(os.Stdin, world.Answers, []world.Program{\n")
+	var sentinels strings.Builder // of the packages outside, which are not rewritten
+	packages.Visit(s.roots, nil, func(p *packages.Package) {
+		if !slices.Contains(s.outside, p.PkgPath) {
+			return
+		}
+		for _, name := range p.Types.Scope().Names() {
+			if v, ok := p.Types.Scope().Lookup(name).(*types.Var); ok && v.Exported() && isSentinel(v) {
+				id := fmt.Sprintf("outside%d", b.Len())
+				fmt.Fprintf(&b, "\t%s %q\n", id, p.PkgPath)
+				fmt.Fprintf(&sentinels, "\tworld.Sentinel(%s.%s)\n", id, name)
+			}
+		}
+	})
+	b.WriteString(")\n\nfunc main() {\n" + sentinels.String() + "\terr := world.Serve(os.Stdin, world.Answers, []world.Program{\n")
 	for _, p := range s.roots {
 		fmt.Fprintf(&b, "\t\t{Path: %q, Packages: %#v},\n", p.PkgPath, s.program(p))
 	}

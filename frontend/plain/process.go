@@ -35,7 +35,14 @@ func (r *rewriter) isAfterFunc(c *ast.CallExpr) bool {
 // goStmt rewrites `go f(x)` to `sfcworld.Go(waits, f)(x)`. It returns whether the parts of the statement are still to be rewritten, as
 // [ast.Inspect] wants to know.
 func (r *rewriter) goStmt(s *ast.GoStmt) bool {
-	if r.test || r.pkg.TypesInfo.Types[s.Call.Fun].IsBuiltin() {
+	if r.test {
+		return true
+	}
+	if b, ok := r.callee(s.Call.Fun).(*types.Builtin); ok {
+		if b.Name() == "panic" { // it stops this process, not the program
+			r.starts = true
+			r.edits = append(r.edits, edit{r.offset(s.Go), r.offset(s.Call.Lparen), r.inWorld("Go(") + "false, false, func(v any) { panic(v) })"})
+		}
 		return true
 	}
 	copies := r.copyVariables(s, s.Call.Fun)

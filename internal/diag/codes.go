@@ -80,7 +80,7 @@ var codes = []Code{
 	{"SF1205", "range over a map with pointer keys", ""},
 	{"SF1206", "unsafe, uintptr or cgo", ""},
 	{"SF1207", "cap of a slice of state", ""},
-	{"SF1208", "append to a slice of state is not assigned back", ""},
+	{"SF1208", "result that depends on the capacity of a slice of state", ""},
 	{"SF1209", "method that the library calls reaches another entity", ""},
 	{"SF1211", "method that the library calls asks for the time or random numbers", ""},
 
@@ -113,6 +113,7 @@ var codes = []Code{
 	{"SF1604", "error of a process that nobody handles", ""},
 	{"SF1605", "use of a timer", ""},
 	{"SF1606", "process that sleeps for a long time", ""},
+	{"SF1607", "process keeps a copy that may become stale", ""},
 
 	{"SF2001", "IR file cannot be read", "`sfc schema` gives the JSON Schema of such files"},
 	{"SF2002", "IR breaks a rule", "`sfc schema` gives the JSON Schema of such files; `sfc compile --emit=ir` shows one that is right"},

@@ -43,10 +43,13 @@ func (g *gen) writeProgram() {
 	dynTypes := g.dynDescriptors(f)
 	g.writeAlike(f)
 	g.writeTypeNames(f)
-	for _, v := range g.p.Vars {
-		if g.underlying(v.Type).Kind == ir.Error {
-			f.linef("if %s != nil {\np.Sentinels = append(p.Sentinels, runner.Sentinel{Name: %q, Value: %s})\n}", g.varID[v.Name], v.Name, g.varID[v.Name])
+	g.writeVariables(f)
+	if len(g.p.Capacities) > 0 {
+		f.linef("p.Capacities = []%s.Type{", g.use(f, "reflect"))
+		for _, t := range g.p.Capacities {
+			f.linef("%s.TypeFor[%s](),", g.use(f, "reflect"), g.goType(f, t))
 		}
+		f.lines("}")
 	}
 	f.lines("return p", "})")
 	for _, e := range g.p.Entities {
@@ -54,6 +57,29 @@ func (g *gen) writeProgram() {
 	}
 	g.writeFuncs(f, funcs)
 	f.linef("\nvar %s = []*runner.DynType{\n%s\n}", dyn, strings.Join(dynTypes, "\n"))
+}
+
+// writeVariables writes Program.Sentinels and Program.Variables.
+func (g *gen) writeVariables(f *file) {
+	var all []string
+	for _, v := range g.p.Vars {
+		id, typed := g.varID[v.Name], ""
+		all = append(all, fmt.Sprintf("%q: &%s,", v.Name, id))
+		if v.Type.Kind == ir.PtrKind {
+			typed = ", Typed: true"
+		}
+		if ir.IsSentinel(g.p, v) && (typed == "" || slices.ContainsFunc(g.dyn, v.Type.Equal)) {
+			f.linef("if %s != nil {\np.Sentinels = append(p.Sentinels, runner.Sentinel{Name: %q, Value: %s%s})\n}", id, v.Name, id, typed)
+		}
+	}
+	if len(all) > 0 && g.waits() {
+		f.linef("p.Variables = map[string]any{\n%s\n}", strings.Join(all, "\n"))
+	}
+}
+
+// waits reports whether the program has functions that wait.
+func (g *gen) waits() bool {
+	return slices.ContainsFunc(g.p.Funcs, func(f *ir.Func) bool { return f.Outside != "" })
 }
 
 // joinAlike makes all types between which the program converts pointers share one name in g.storage. The program may take a pointer
@@ -150,16 +176,17 @@ func (g *gen) indexes(f *file, e *ir.Entity) (list []string) {
 // writeFuncs writes the descriptors of the functions that have frames, and a variable with the given name that lists them.
 func (g *gen) writeFuncs(f *file, name string) {
 	var list []string
+	owners := ir.Owners(g.p)
 	for _, fn := range g.order {
 		if fn.framed {
-			g.writeFunc(f, len(list), fn)
+			g.writeFunc(f, len(list), fn, owners[fn.f.Name])
 			list = append(list, "&"+fn.desc()+",\n")
 		}
 	}
 	f.linef("\nvar %s = []*runner.Func{\n%s}", name, strings.Join(list, ""))
 }
 
-func (g *gen) writeFunc(f *file, id int, fn *fun) {
+func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
 	f.linef("\nvar %s = runner.Func{\nName: %q,\nID: %d,", fn.desc(), fn.f.Name, id)
 	if fn.f.Self != "" && fn.f.Entity != "" {
 		f.linef("Entity: &%s,", g.descID(fn.f.Entity))
@@ -200,6 +227,9 @@ func (g *gen) writeFunc(f *file, id int, fn *fun) {
 	if fn.f.Outside != "" {
 		f.linef("Outside: %q,", fn.f.Outside)
 	}
+	if len(owners) > 0 {
+		f.linef("Owners: %#v,", owners)
+	}
 	if len(fn.facts.Locks) > 0 {
 		var ids []string
 		for i, e := range g.p.Entities {
@@ -224,7 +254,7 @@ func (g *gen) writeFunc(f *file, id int, fn *fun) {
 // next program may have another function literal with the same number.
 func (g *gen) dynDescriptors(f *file) []string {
 	types := g.dyn
-	waits := slices.ContainsFunc(g.p.Funcs, func(f *ir.Func) bool { return f.Outside != "" })
+	waits := g.waits()
 	var lines []string
 	entry := func(name, zero, enc, dec string) {
 		lines = append(lines, fmt.Sprintf("{\nName: %q,\nZero: %s,\nEnc: func(e *runner.Enc, v any) { %s },\nDec: func(d *runner.Dec) any { %s },\n},", name, zero, enc, dec))

@@ -67,7 +67,7 @@ func (w *Engine) runProcess(p *process.Process) {
 	if fail == nil {
 		fail = w.run(r, p.Arguments, now).Err
 	}
-	if fail != nil && !process.Ends(&r, fail) {
+	if fail != nil && !process.Ends(&r, fail) && !p.Orphaned(w.program, fail) {
 		w.processes.Fail(p, fail)
 		w.scheduler.Stored(p)
 		return

@@ -15,6 +15,7 @@ type entity struct {
 	stale   bool   // only state is up to date; it is encoded when the group ends
 	deleted bool   // the entity does not exist
 	length  int    // of bytes; an upper bound if stale
+	unused  int    // bytes of capacity in state that bytes does not contain
 	size    int64
 	pages   []runner.PageSet // of the committed state
 	indexed []string         // keys in indexes, for the committed state
@@ -29,7 +30,7 @@ type entity struct {
 }
 
 // The memory of a cached entity is estimated, in bytes: overhead, plus the length of the key, plus the length of the
-// encoded state, plus expansion times that length for the decoded state. Pages are entities of their own.
+// encoded state, plus expansion times that length for the decoded state, plus its unused capacity. Pages are entities of their own.
 const (
 	overhead  = 256
 	expansion = 4
@@ -39,7 +40,7 @@ func (x *entity) weigh() int64 {
 	if isPage(x.key) { // the decoded state contains it
 		return int64(overhead + len(x.key) + x.length)
 	}
-	return int64(overhead + len(x.key) + x.length + expansion*runner.SizeOfParts(x.length, x.pages))
+	return int64(overhead + len(x.key) + x.length + x.unused + expansion*runner.SizeOfParts(x.length, x.pages))
 }
 
 // cache holds entities up to a number of bytes. To make room, it looks at the oldest entity. If the entity was not used

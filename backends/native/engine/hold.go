@@ -181,6 +181,6 @@ func unfit(faults map[string]int) error {
 		list = append(list, fmt.Sprintf("%s (%d waiting)", why, n))
 	}
 	slices.Sort(list)
-	return fmt.Errorf("processes wait that this program cannot let go on: %s. Keep these functions as they are, by `var _ = f` if nothing calls them any more, and give the new ones other names, "+
+	return fmt.Errorf("processes wait that this program cannot let go on: %s. Keep these functions as they are, and those around these literals, by `var _ = f` if nothing calls them any more, and give the new ones other names, "+
 		"or let the old program finish the processes, or start with --hold, and restart or drop them with `sfc ps`", strings.Join(list, "; "))
 }

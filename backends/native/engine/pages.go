@@ -33,6 +33,13 @@ type storedPages struct {
 	key string // of the entity
 }
 
+// Unused notes the capacity that the decoded state has beyond its elements; see runner.Weigher.
+func (s storedPages) Unused(bytes int) {
+	if x := s.w.cache.of[s.ty.ID][s.key]; x != nil {
+		x.unused = bytes
+	}
+}
+
 // Page returns a page.
 func (s storedPages) Page(id runner.PageID) ([]byte, error) {
 	x, err := s.w.fetch(s.ty, pageKey(s.key, id))

@@ -46,7 +46,7 @@ func (x *executor) start(t *task, started []runner.Start, now time.Time) {
 
 // called adds the outcome of a process's call to the group. err is the error with which the call has failed, or nil.
 func (x *executor) called(t *task, err *sfc.Error) {
-	if process.Ends(&t.Request, err) {
+	if process.Ends(&t.Request, err) || t.process.Orphaned(x.e.program, err) {
 		x.changeProcess(processChange{before: t.process})
 	} else {
 		x.changeProcess(failedProcess(t.process, err))

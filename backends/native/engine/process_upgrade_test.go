@@ -81,6 +81,7 @@ func upgradeProcesses(t *testing.T) {
 		"more":    with("func (o *Order) Later() {", "func (o *Order) Later() {\n\ttime.AfterFunc(time.Second, func() { o.Note(\"new\"); o.Note(\"newer\") })"),
 		"before":  with("Wait() {", "Wait() {\n\ttime.AfterFunc(time.Hour, func() { o.Note(\"new\") })"),
 		"undone":  with("undo \" + first", "undo \" + second + first"),
+		"edited":  with(`o.Note("last")`, `o.Note("least")`),
 		"less":    with("\ttime.AfterFunc(2*time.Hour, func() { o.Note(\"later\"); o.Note(\"last\") })\n", ""),
 	})
 	data := filepath.Join(t.TempDir(), "data")
@@ -124,7 +125,9 @@ func upgradeProcesses(t *testing.T) {
 	data = filepath.Join(t.TempDir(), "data")
 	run("v1", "", `1 NewOrder - ["b"]`, `2 Order.Later b []`)
 	out = run("less", "", "ps")
-	require.Contains(t, out[0], "it is unclear which function literal in Order.Later was the one in line 23 before (1 waiting)")
+	require.Contains(t, out[0], "the function literal in Order.Later that was at app.go:23 has changed or is gone (1 waiting)")
+	out = run("edited", "", "ps") // as many literals as before, and one at the same position
+	require.Contains(t, out[0], "the function literal in Order.Later that was at app.go:23 has changed or is gone (1 waiting)")
 	out = run("more", "AHEAD=3h", "until Order b last", "ps")
 	require.JSONEq(t, `{"id":"b","log":["later","last"]}`, out[0])
 	require.Equal(t, "<nil>", out[1])
@@ -138,7 +141,7 @@ func upgradeProcesses(t *testing.T) {
 	// A function literal in a variable must be unchanged, too: it has the variables that the old one used.
 	run("v1", "", `5 NewOrder - ["d"]`, `6 Order.Undo d []`, `until Order d second`)
 	out = run("undone", "", "ps")
-	require.Contains(t, out[0], "a function literal in undoing has changed (1 waiting)")
+	require.Contains(t, out[0], "the function literal in undoing that was at app.go:53 has changed or is gone (1 waiting)")
 	out = run("v1", "AHEAD=3h", `until Order d undo`)
 	require.JSONEq(t, `{"id":"d","log":["firstsecond","undo first"]}`, out[0])
 }

@@ -67,22 +67,14 @@ type place struct {
 // A snapshot holds a shallow copy of each piece of memory that entities reach. To restore it, each copy is written back to where
 // it was taken. So shared memory and cycles need no special treatment.
 type snapshot struct {
-	room *copier // knows how much room is kept behind slices
 	live map[identity]any
 	seen map[place]bool
 	back []func() // functions that write the copies back
 }
 
-// takeSnapshot takes a snapshot of all entities. It also removes the spare capacity of the slices in their states, except where other slices of the same state have
-// elements: when a request begins in a running application, this is all the room that a state has.
+// takeSnapshot takes a snapshot of all entities.
 func takeSnapshot() *snapshot {
-	s := &snapshot{room: &copier{seen: map[place]bool{}}, live: maps.Clone(w.live), seen: map[place]bool{}}
-	for _, object := range w.live {
-		state := reflect.ValueOf(object)
-		s.room.refers(state.UnsafePointer(), state.Type().Elem(), 1, 1) // slices may refer to arrays in it
-		s.room.look(state.Elem())
-	}
-	s.room.merge()
+	s := &snapshot{live: maps.Clone(w.live), seen: map[place]bool{}}
 	for _, object := range w.live {
 		s.target(reflect.ValueOf(object))
 	}
@@ -120,9 +112,8 @@ func (s *snapshot) target(p reflect.Value) {
 	s.back = append(s.back, func() { v.Set(saved) })
 }
 
-// walk saves everything that the addressable value v refers to, and removes the spare capacity of slices. It reports
-// whether it changed v itself.
-func (s *snapshot) walk(v reflect.Value) (changed bool) {
+// walk saves everything that the addressable value v refers to.
+func (s *snapshot) walk(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
 		if !v.IsNil() && !opaque(v.Type()) {
@@ -130,43 +121,33 @@ func (s *snapshot) walk(v reflect.Value) (changed bool) {
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
-			changed = s.walk(clean(v.Field(i))) || changed
+			s.walk(clean(v.Field(i)))
 		}
 	case reflect.Array:
 		for i := range v.Len() {
-			changed = s.walk(v.Index(i)) || changed
+			s.walk(v.Index(i))
 		}
 	case reflect.Slice:
-		return s.slice(v)
+		s.slice(v.Slice(0, v.Cap())) // slicing can bring back the elements behind the length
 	case reflect.Map:
 		s.entries(v)
 	case reflect.Interface:
-		if v.IsNil() {
-			return false
-		}
-		inner := addressable(v.Elem())
-		if changed = s.walk(inner); changed {
-			v.Set(inner)
+		if !v.IsNil() {
+			s.walk(addressable(v.Elem()))
 		}
 	}
-	return changed
 }
 
-func (s *snapshot) slice(v reflect.Value) (changed bool) {
-	if n := s.room.kept(v); v.Cap() > n {
-		v.Set(v.Slice3(0, v.Len(), n))
-		changed = true
-	}
+func (s *snapshot) slice(v reflect.Value) {
 	if v.Len() == 0 || !s.first(v.UnsafePointer(), v.Type(), v.Len()) {
-		return changed
+		return
 	}
 	for i := range v.Len() {
 		s.walk(v.Index(i))
 	}
-	saved, elems := reflect.MakeSlice(v.Type(), v.Len(), v.Len()), v.Slice(0, v.Len())
-	reflect.Copy(saved, elems)
-	s.back = append(s.back, func() { reflect.Copy(elems, saved) })
-	return changed
+	saved := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
+	reflect.Copy(saved, v)
+	s.back = append(s.back, func() { reflect.Copy(v, saved) })
 }
 
 func (s *snapshot) entries(v reflect.Value) {
@@ -178,9 +159,7 @@ func (s *snapshot) entries(v reflect.Value) {
 	for it := v.MapRange(); it.Next(); {
 		key, value := it.Key(), addressable(it.Value())
 		s.walk(addressable(key))
-		if s.walk(value) {
-			v.SetMapIndex(key, value)
-		}
+		s.walk(value)
 		saved = append(saved, entry{key, value})
 	}
 	m := reflect.New(v.Type()).Elem()
@@ -213,6 +192,8 @@ type copier struct {
 	maps    map[unsafe.Pointer]reflect.Value // the copies, by the address of the original
 	regions []*region
 	seen    map[place]bool
+
+	capacity bool // slices keep all of their capacity
 }
 
 // A region is memory that slices and pointers refer to: one or more elements of a type.
@@ -225,8 +206,13 @@ type region struct {
 }
 
 // copyAll replaces the value that each of the pointers refers to with a deep copy.
-func copyAll(pointers []any) {
-	c := &copier{maps: map[unsafe.Pointer]reflect.Value{}, seen: map[place]bool{}}
+func copyAll(pointers []any) { (&copier{}).all(pointers) }
+
+// copyState is like copyAll for the state of a new entity, whose slices keep their capacity.
+func copyState(draft any) { (&copier{capacity: true}).all([]any{draft}) }
+
+func (c *copier) all(pointers []any) {
+	c.maps, c.seen = map[unsafe.Pointer]reflect.Value{}, map[place]bool{}
 	for _, p := range pointers {
 		c.look(reflect.ValueOf(p).Elem())
 	}
@@ -268,6 +254,9 @@ func (c *copier) look(v reflect.Value) {
 			c.look(v.Index(i))
 		}
 	case reflect.Slice:
+		if c.capacity {
+			v = v.Slice(0, v.Cap())
+		}
 		p := place{v.UnsafePointer(), v.Type(), v.Len()}
 		reach := v.Len()
 		if isPlain(v.Type().Elem()) {

@@ -110,7 +110,7 @@ func Create[T any](copies bool, draft *T) *T {
 	defer Transact()()
 	if Local(draft) && draft != nil {
 		if copies || current.copyAll {
-			copyAll([]any{draft})
+			copyState(draft)
 		}
 		return w.create(draft).(*T)
 	}

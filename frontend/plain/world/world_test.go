@@ -53,8 +53,8 @@ func TestSnapshotRestoresInPlace(t *testing.T) {
 	a := setUp(t)
 	xs, ring, m := a.xs, a.p, a.m
 	s := takeSnapshot()
-	require.Equal(t, 4, cap(a.xs), "at the start of a request there is no room but where other slices have elements")
-	require.Equal(t, 3, cap(a.ys))
+	require.Equal(t, 10, cap(a.xs), "slices keep their capacity, as in plain Go")
+	_ = append(a.xs, 5)
 	a.xs[1], a.m["k"][0], a.m["l"], ring.next.N = 50, 60, nil, 70
 	a.any.([]*node)[0] = nil
 	a.xs, a.p, a.m, a.name = nil, nil, nil, "b"

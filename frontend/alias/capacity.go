@@ -1,0 +1,172 @@
+// This file decides which lists of a state need their capacity, and finds results that depend on a capacity which Go does not
+// specify. After
+//
+//	first := &s.lots[0]
+//	s.lots = append(s.lots, x)
+//	first.qty--
+//
+// the list has the write only if the append found room. Go specifies the capacity that make and literals give, but not what append
+// chooses when it must grow a list.
+
+package alias
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// Capacities returns the element types of the lists that stored states must keep the capacity of: those for which the program has
+// chosen a capacity beyond their length, and those whose capacity may decide a result. It must be called after [Report.Grown] and
+// [Report.Reallocated], which find the latter.
+func (r *Report) Capacities() []*ir.Type {
+	f := r.a.known
+	for o := range f.stateObjects().all() {
+		if isMade(o) && o.spareCapacity {
+			f.keep(o)
+		}
+		for _, h := range o.mem {
+			for p := range h.all() {
+				if p.short && isMade(p.o.class) {
+					f.keep(p.o)
+				}
+			}
+		}
+	}
+	var list []*ir.Type
+	for _, text := range slices.Sorted(maps.Keys(f.kept)) {
+		list = append(list, f.kept[text])
+	}
+	return list
+}
+
+// keep adds the element type of the list o to the result of [Report.Capacities]. It always returns true.
+func (f *facts) keep(o *object) bool {
+	if u, _ := f.a.types.under(o.typ); u != nil && u.Kind == ir.ListKind {
+		f.kept[u.Elem.String()] = u.Elem
+	}
+	return true
+}
+
+// isMade reports whether o is a list that make or a literal with elements has made, so that Go specifies its capacity.
+func isMade(o *object) bool {
+	if o.madeBy == nil {
+		return false
+	}
+	switch step := o.madeBy.step.(type) {
+	case *ir.MakeList:
+		n, constant := step.Len.(*ir.Lit)
+		return step.Cap != nil || !constant || n.Value != int64(0)
+	case *ir.List:
+		return len(step.Elems) > 0
+	}
+	return false
+}
+
+// chosen reports whether the program has chosen the capacity of the slices in s: all begin as make([]T, n, c), and are not copied
+// except into a new entity. Such a list may still outgrow that capacity.
+func (f *facts) chosen(s *set) bool {
+	some := false
+	for p := range s.all() {
+		for o := range f.family(p.o.class).all() {
+			if slices.ContainsFunc(o.copies, func(e *edge) bool { return e.to == p.o && e.x.at.kind != opCreate }) {
+				return false
+			}
+		}
+		switch o := p.o.class; {
+		case isMade(o) && o.spareCapacity:
+			some = true
+		case o.madeBy == nil || o.madeBy.kind != opAppend:
+			return false
+		}
+	}
+	return some
+}
+
+// keepsCapacity reports whether the copy that e makes has the capacity of the original. A new entity gets its state as it is stored.
+func (f *facts) keepsCapacity(e *edge) bool {
+	o := e.from.class
+	return e.x.at.kind == opCreate && isMade(o) && o.spareCapacity
+}
+
+// Reallocated returns a finding for each append to a list of a state if an element may be written afterwards, while a variable still
+// refers to the array from before. There is no finding if the program has chosen the capacity.
+func (r *Report) Reallocated() []Finding {
+	f := r.a.known
+	var out []Finding
+	for _, in := range f.a.insts {
+		for _, w := range in.events {
+			if !w.mem || !f.inEntity(w.o) || !mayGrow(w) {
+				continue
+			}
+			if u := f.writeToEither(w); u != nil && f.keep(w.o) && !f.chosen(f.a.get(in, w.val, "")) {
+				out = append(out, Finding{Kind: Reallocated, At: in.place(w.at), Write: u.in.place(u.at)})
+			}
+		}
+	}
+	return distinct(out)
+}
+
+// mayGrow reports whether w is an append that may need more capacity. append(xs[:i], xs[j:]...) only removes elements.
+func mayGrow(w *event) bool {
+	if w.at.kind != opAppend {
+		return w.behindLength
+	}
+	d := definition(w.val)
+	return d == nil || d.kind != opSlice || !d.short && !d.whole
+}
+
+// writeToEither returns a write to an element that may follow the append w, in a frame that still uses the old array.
+func (f *facts) writeToEither(w *event) *event {
+	sites := []site{{w.in, w.at}}
+	for _, o := range w.at.block.ops[w.at.index:] { // in r.xs = append(r.xs, v), the old struct r is in use until it is replaced
+		if o.kind == opUpdate && o.args[1] == sites[0].at.dst {
+			sites[0].at = o
+		}
+	}
+	for _, h := range f.holders[w.o] {
+		if during(h.in, h.at, w.in) && !h.at.starts {
+			sites = append(sites, h)
+		}
+	}
+	for _, s := range sites {
+		if !f.inLocals(s, w.o) {
+			continue
+		}
+		after := func(at *op) bool { return at == s.at || s.in.f.follows(s.at, at, nil) }
+		for _, u := range f.writes[w.o] {
+			if u.at.kind != opAppend && !u.behindLength && (u.in == s.in && after(u.at) || slices.ContainsFunc(f.callsTo(s.in, u.in), after)) {
+				return u
+			}
+		}
+	}
+	return nil
+}
+
+// inLocals reports whether the variables that are used after the operation of s may lead to o, other than through a state.
+func (f *facts) inLocals(s site, o *object) bool {
+	seen := map[*object]bool{}
+	var leads func(from *set) bool
+	leads = func(from *set) bool {
+		for p := range from.all() {
+			if p.o == o {
+				return true
+			}
+			if seen[p.o] || f.state.has(p.o) {
+				continue
+			}
+			seen[p.o] = true
+			if slices.ContainsFunc(p.o.mem, func(h *held) bool { return leads(h.set) }) {
+				return true
+			}
+		}
+		return false
+	}
+	for v := range s.in.f.liveAfter(s.at) {
+		if leads(f.a.all(s.in, v)) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,345 @@
+// This file checks the package variables that both the program and its functions outside use. Each side has its own
+// instance of such a variable, so the two agree only if nobody changes it after initialisation.
+
+package check
+
+import (
+	"go/ast"
+	"go/token"
+	"go/types"
+	"slices"
+
+	"golang.org/x/tools/go/types/typeutil"
+
+	"github.com/stateful-entities/sfc/frontend/source"
+)
+
+// outsideCode is the code of the module that runs outside of the program.
+type outsideCode struct {
+	*Checker
+	seen    map[part]bool
+	parts   []part                  // the keys of seen, in the order in which they were found
+	used    map[*types.Var]bool     // the package variables that it names
+	aliases map[types.Object][]view // by variable, and by function for its results
+	changed map[*types.Var]place    // package variables that it writes after initialisation, with the first write
+}
+
+// A part is a piece of a body. late is set if it may run after initialisation.
+type part struct {
+	in   *body
+	node ast.Node
+	late bool
+}
+
+// A view is an alias of a package variable: it says that a value of type typ, which refers to memory of a package variable, may be in another value.
+type view struct {
+	of  *types.Var
+	typ types.Type
+}
+
+type place struct {
+	in *body
+	at ast.Node
+}
+
+// UsedOutside reports whether code that runs outside of the program may use the package variable v.
+func (c *Checker) UsedOutside(v *types.Var) bool { return c.usedOutside[v] }
+
+// checkShared refuses uses of package variables that the functions outside which the program calls may change. It warns if only
+// other exported functions of their packages do, since a program that embeds this one can call these.
+func (c *Checker) checkShared() {
+	o := &outsideCode{Checker: c, seen: map[part]bool{}, used: map[*types.Var]bool{}, aliases: map[types.Object][]view{}, changed: map[*types.Var]place{}}
+	uses := map[*types.Var]place{}
+	var order []*types.Var
+	for _, b := range c.reached {
+		ast.Inspect(b.node, func(n ast.Node) bool {
+			id, ok := n.(*ast.Ident)
+			if !ok {
+				return true
+			}
+			if fn := c.OutsideFunc(b.info(), id); fn != nil {
+				o.name(fn, true)
+			} else if v, ok := b.info().Uses[id].(*types.Var); ok && c.inits[v] != nil && uses[v].in == nil && c.seesChanges(b, v) {
+				uses[v], order = place{b, id}, append(order, v)
+			}
+			return true
+		})
+	}
+	for _, b := range c.starts {
+		if slices.Contains(c.Outside, b.pkg.PkgPath) {
+			o.visit(part{b, b.node, false})
+		}
+	}
+	o.findWrites()
+	c.usedOutside = o.used
+	certain := o.changed
+	o.used, o.changed = map[*types.Var]bool{}, map[*types.Var]place{}
+	for _, p := range c.Packages {
+		for _, name := range p.Types.Scope().Names() {
+			if fn, ok := p.Types.Scope().Lookup(name).(*types.Func); ok && fn.Exported() && slices.Contains(c.Outside, p.PkgPath) {
+				o.name(fn, true)
+			}
+		}
+	}
+	o.findWrites()
+	for _, v := range order {
+		write, refused := certain[v]
+		if !refused {
+			write = o.changed[v]
+		}
+		if write.in == nil {
+			continue
+		}
+		d := c.refuse("SF1204", uses[v].in, uses[v].at, "reads the package variable "+v.Pkg().Name()+"."+v.Name(),
+			write.in.name+" changes it outside of the program, which would still see the initial value").
+			WithRelated(c.Position(write.at), "changed here").
+			WithHelp("get the value from a function outside, in a process")
+		if !refused {
+			d.AsWarning()
+		}
+	}
+}
+
+// seesChanges reports whether plain Go could show the program a later change of the package variable v, which b names. After
+// initialisation that is always so. An initialiser sees it if it keeps memory that v refers to.
+func (c *Checker) seesChanges(b *body, v *types.Var) bool {
+	if !b.init {
+		return true
+	}
+	switch v.Type().Underlying().(type) {
+	case *types.Pointer, *types.Slice, *types.Map:
+		return b.fn == nil && b.pkg.Types != v.Pkg() && !slices.Contains(c.Outside, b.pkg.PkgPath)
+	}
+	return false
+}
+
+// name adds the code behind a function, a package variable or a type. late is set if a function may run after initialisation.
+func (o *outsideCode) name(x types.Object, late bool) {
+	switch x := x.(type) {
+	case *types.Func:
+		if b := o.bodies[x.Origin()]; b != nil {
+			o.visit(part{b, b.node, late})
+		}
+	case *types.Var:
+		if b := o.inits[x]; b != nil {
+			o.used[x] = true
+			o.visit(part{b, b.node, false})
+		}
+	case *types.TypeName: // its methods may be called through interfaces
+		if n, ok := x.Type().(*types.Named); ok {
+			for m := range n.Methods() {
+				o.name(m, true)
+			}
+		}
+	}
+}
+
+// visit adds p and all code that it names. Initialisation leaves code for later in go statements and in func values.
+func (o *outsideCode) visit(p part) {
+	if o.seen[p] {
+		return
+	}
+	o.seen[p], o.parts = true, append(o.parts, p)
+	called := map[ast.Node]bool{}
+	ast.Inspect(p.node, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.CallExpr:
+			fun := ast.Unparen(n.Fun)
+			if sel, ok := fun.(*ast.SelectorExpr); ok {
+				fun = sel.Sel
+			}
+			called[fun] = true
+		case *ast.GoStmt, *ast.FuncLit:
+			if !p.late && !called[n] {
+				o.visit(part{p.in, n, true})
+			}
+		case *ast.Ident:
+			o.name(p.in.info().Uses[n], p.late || !called[n])
+		}
+		return true
+	})
+}
+
+// findWrites fills changed. It follows memory through variables and results, regardless of the order of statements, and into
+// the parameters that [Checker.filledParams] finds. It does not find all writes that are possible.
+func (o *outsideCode) findWrites() {
+	for grown := true; grown; {
+		grown = false
+		for _, p := range o.parts {
+			grown = o.findAliases(p) || grown
+		}
+	}
+	for _, p := range o.parts {
+		if !p.late {
+			continue
+		}
+		source.EachWrite(p.node, func(x ast.Expr, at ast.Node) {
+			if _, address := at.(*ast.UnaryExpr); !address {
+				o.write(p, x, at)
+			}
+		})
+		ast.Inspect(p.node, func(n ast.Node) bool {
+			if call, ok := n.(*ast.CallExpr); ok {
+				o.writesOfCall(p, call)
+			}
+			return true
+		})
+	}
+}
+
+// findAliases records the aliases that the assignments and return statements of p make. It reports whether some are new.
+func (o *outsideCode) findAliases(p part) (grown bool) {
+	info := p.in.info()
+	add := func(to types.Object, value ast.Expr) {
+		for _, a := range o.aliasesIn(info, value) {
+			if !slices.ContainsFunc(o.aliases[to], func(b view) bool { return a.of == b.of && types.Identical(a.typ, b.typ) }) {
+				o.aliases[to], grown = append(o.aliases[to], a), true
+			}
+		}
+	}
+	assign := func(to, value ast.Expr) {
+		if id, ok := to.(*ast.Ident); ok && info.ObjectOf(id) != nil {
+			add(info.ObjectOf(id), value)
+		} else if v := source.RootVar(info, to); v != nil {
+			add(v, value)
+		}
+	}
+	ast.Inspect(p.node, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.AssignStmt:
+			if len(n.Lhs) > len(n.Rhs) { // v, ok := m[k]
+				assign(n.Lhs[0], n.Rhs[0])
+			}
+		case *ast.RangeStmt:
+			if n.Value != nil {
+				assign(n.Value, n.X)
+			}
+		case *ast.ReturnStmt:
+			for _, x := range n.Results {
+				if p.in.fn != nil {
+					add(p.in.fn, x)
+				}
+			}
+		}
+		return true
+	})
+	source.EachAssigned(p.node, assign)
+	return grown
+}
+
+// aliasesIn returns the memory of package variables that the value of x may refer to.
+func (o *outsideCode) aliasesIn(info *types.Info, x ast.Expr) (list []view) {
+	switch x := ast.Unparen(x).(type) {
+	case *ast.CompositeLit:
+		for _, e := range x.Elts {
+			list = append(list, o.aliasesIn(info, e)...)
+		}
+		return list
+	case *ast.KeyValueExpr:
+		return o.aliasesIn(info, x.Value)
+	case *ast.CallExpr:
+		if fn, ok := typeutil.Callee(info, x).(*types.Func); ok {
+			return o.aliases[fn.Origin()]
+		}
+		if isBuiltin(info, x, "append") || info.Types[x.Fun].IsType() {
+			for _, e := range x.Args {
+				list = append(list, o.aliasesIn(info, e)...)
+			}
+		}
+		return list
+	case *ast.UnaryExpr:
+		v := source.RootVar(info, x.X)
+		if x.Op == token.AND && (o.inits[v] != nil || isShared(info, x.X)) {
+			return o.partOf(v, info.TypeOf(x))
+		}
+		return o.aliasesIn(info, x.X)
+	}
+	return o.partOf(source.RootVar(info, x), info.TypeOf(x))
+}
+
+// partOf returns the aliases in a value of type t that is taken from the variable v, which may be nil.
+func (o *outsideCode) partOf(v *types.Var, t types.Type) (list []view) {
+	if tuple, ok := t.(*types.Tuple); ok {
+		t = tuple.At(0).Type()
+	}
+	if v == nil || t == nil {
+		return nil
+	}
+	if o.inits[v] != nil {
+		list = append(list, view{v, t})
+	}
+	for _, a := range o.aliases[v] {
+		if contains(t, a.typ) {
+			list = append(list, a)
+		} else if contains(a.typ, source.Deref(t)) {
+			list = append(list, view{a.of, t})
+		}
+	}
+	return list
+}
+
+// contains reports whether a value of type t may contain or lead to one of type part.
+func contains(t, part types.Type) bool {
+	return source.FindPart(t, func(t types.Type) (found, inside bool) { return types.Identical(t, part), true }) != nil
+}
+
+// write records that the statement at in p assigns the place x.
+func (o *outsideCode) write(p part, x ast.Expr, at ast.Node) {
+	info := p.in.info()
+	if v := source.RootVar(info, x); o.inits[v] != nil {
+		o.change(v, p, at)
+	}
+	for {
+		switch e := ast.Unparen(x).(type) {
+		case *ast.SelectorExpr:
+			x = e.X
+		case *ast.IndexExpr:
+			x = e.X
+		case *ast.StarExpr:
+			x = e.X
+		default:
+			return
+		}
+		if info.TypeOf(x) != nil && isReference(info, x) {
+			o.writeThrough(p, x, at)
+			return
+		}
+	}
+}
+
+// writeThrough records that at writes to the memory that the pointer, slice or map x refers to.
+func (o *outsideCode) writeThrough(p part, x ast.Expr, at ast.Node) {
+	info := p.in.info()
+	for _, a := range o.aliasesIn(info, x) {
+		if contains(a.typ, info.TypeOf(x)) {
+			o.change(a.of, p, at)
+		}
+	}
+}
+
+// writesOfCall records what a call writes through its arguments. A function of another module is taken to write to every
+// variable whose address it gets, as flag.StringVar does.
+func (o *outsideCode) writesOfCall(p part, call *ast.CallExpr) {
+	info := p.in.info()
+	for _, x := range o.writtenArgs(info, call) {
+		o.writeThrough(p, x, call)
+	}
+	fn, ok := typeutil.Callee(info, call).(*types.Func)
+	if !ok {
+		return
+	}
+	if sel, ok := ast.Unparen(call.Fun).(*ast.SelectorExpr); ok && fn.Signature().Recv() != nil && o.filledParams(fn)[0] && !isReference(info, sel.X) {
+		o.write(p, sel.X, call) // the method gets its address
+	}
+	for _, x := range call.Args {
+		if u, ok := ast.Unparen(x).(*ast.UnaryExpr); ok && u.Op == token.AND && !o.ours(fn.Pkg()) {
+			o.write(p, u.X, call)
+		}
+	}
+}
+
+func (o *outsideCode) change(v *types.Var, p part, at ast.Node) {
+	if o.changed[v].in == nil {
+		o.changed[v] = place{p.in, at}
+	}
+}

@@ -1,0 +1,98 @@
+// This file derives what the functions that run as processes need.
+
+package ir
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// outsideCaller is the suffix of the name of a function that [WrapOutsideStarts] adds.
+const outsideCaller = "$go"
+
+// WrapOutsideStarts replaces each [Start] of a function outside, such as push.Send, by a start of the function push.Send$go,
+// which only calls it. The body of a function outside is a placeholder, so [Verify] allows nothing but a [Call] of it.
+// WrapOutsideStarts accepts invalid programs.
+func WrapOutsideStarts(p *Program) {
+	for _, f := range p.Funcs {
+		for step := range f.Steps() {
+			s, ok := step.(*Start)
+			if !ok || s == nil {
+				continue
+			}
+			to := p.Func(s.Func)
+			if to == nil || to.Outside == "" {
+				continue
+			}
+			if s.Func += outsideCaller; p.Func(s.Func) == nil {
+				p.Funcs = append(p.Funcs, callerOf(to, f.File, s.At))
+			}
+		}
+	}
+}
+
+// callerOf returns a function at the given position that calls the function outside f and drops its results.
+func callerOf(f *Func, file string, line int) *Func {
+	call := &Call{Func: f.Name, Into: slices.Repeat([]string{"_"}, len(f.Results)), At: line}
+	caller := &Func{Name: f.Name + outsideCaller, File: file, At: line, Suspends: f.Suspends}
+	for i, l := range f.Params {
+		name := fmt.Sprintf("_%d", i+1)
+		caller.Params = append(caller.Params, &Local{Name: name, Type: l.Type})
+		call.Args = append(call.Args, &Name{Name: name})
+	}
+	caller.Blocks = []*Block{{Name: "b0", Do: []Instr{call}, End: &Return{At: line}}}
+	return caller
+}
+
+// Owners returns, for the function of each timer and each started literal, the indexes of the parameters that may hold the
+// entity which the process belongs to. The first of them that holds a reference counts. A process whose entity has been
+// deleted ends without an error.
+//
+// The entity is the receiver of the method that starts the process, if the process gets it. Otherwise it is the first entity
+// that the process gets. A started method belongs to its own receiver and is not listed.
+func Owners(p *Program) map[string][]int {
+	owners := map[string][]int{}
+	for _, f := range p.Funcs {
+		for step := range f.Steps() {
+			s, ok := step.(*Start)
+			if !ok || s.On != nil || s.After == nil && !isPart(s.Func) || owners[s.Func] != nil {
+				continue
+			}
+			to := p.Func(s.Func)
+			self := slices.IndexFunc(s.Args, func(x Expr) bool { n, ok := x.(*Name); return ok && n.Name == f.Self })
+			if self >= 0 && !callsFirstParam(to) {
+				owners[s.Func] = []int{self}
+				continue
+			}
+			for i, l := range to.Params {
+				t := l.Type
+				if t.Kind == PtrKind { // a variable that a literal shares
+					t = t.Elem
+				}
+				if t.Kind == RefKind || IsInterface(p, t) {
+					owners[s.Func] = append(owners[s.Func], i)
+				}
+			}
+		}
+	}
+	return owners
+}
+
+// callsFirstParam reports whether f begins with a call of a method of its first parameter, an interface value, and calls
+// nothing else there.
+func callsFirstParam(f *Func) bool {
+	if len(f.Blocks) != 1 || len(f.Blocks[0].Do) != 1 {
+		return false
+	}
+	call, ok := f.Blocks[0].Do[0].(*CallInterface)
+	if !ok {
+		return false
+	}
+	recv, ok := call.Recv.(*Name)
+	return ok && recv.Name == f.Params[0].Name
+}
+
+// isPart reports whether the function with the given name is not declared in the source: a function literal, or another
+// part that the frontend has made a function of. Such a name may mean another function in the next version of the program.
+func isPart(name string) bool { return strings.Contains(name, "$") }
