@@ -108,7 +108,7 @@ func build(t *testing.T, samples []stored) string {
 
 		if !compiled[s.program] {
 			compiled[s.program] = true
-			r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./" + s.program, Outside: []string{path + "/orders/bank"}})
+			r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./" + s.program, Outside: []string{path + "/" + s.program + "/bank"}})
 			require.NoError(t, err, s.program)
 			generate(r.Program, s.fromSource())
 		}

@@ -21,14 +21,14 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}}
+var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}, {"6a4b7a0", "notices"}, {"714191f", "routes"}}
 
 // TestNative opens each sample with the program in each of its forms, checks the values, and lets the processes go on.
 func TestNative(t *testing.T) {
 	sample.NotForRaces(t, "the program is another process")
 	exe := build(t, nativeSamples)
 	for _, s := range nativeSamples {
-		check := map[string]func(*testing.T, start){"kinds": checkKinds, "codes": checkCodes, "orders": checkOrders}[s.program]
+		check := map[string]func(*testing.T, start){"kinds": checkKinds, "codes": checkCodes, "orders": checkOrders, "notices": checkNotices, "routes": checkRoutes}[s.program]
 		for name, c := range map[string]struct {
 			fill     func(t *testing.T, dir string)
 			programs []string // all but the last only open the folder
@@ -77,6 +77,36 @@ func checkKinds(t *testing.T, start start) {
 
 func checkCodes(t *testing.T, start start) {
 	start(func(c *calls.Client) { play(t, c, "codes/check.txt") })
+}
+
+func checkRoutes(t *testing.T, start start) {
+	start(func(c *calls.Client) {
+		_, err := c.ResumeProcesses(t.Context())
+		require.NoError(t, err)
+		play(t, c, "routes/check.txt")
+	})
+}
+
+// checkNotices checks that both processes make their calls outside, and end when these have an outcome.
+func checkNotices(t *testing.T, start start) {
+	start(func(c *calls.Client) {
+		_, err := c.ResumeProcesses(t.Context())
+		require.NoError(t, err)
+		play(t, c, "notices/check.txt")
+		list, err := c.Processes(t.Context(), 0, false)
+		require.NoError(t, err)
+		require.Len(t, list.Processes, 2)
+		play(t, c, "notices/answer.txt")
+		for _, p := range list.Processes {
+			require.Contains(t, p.Detail, "bank.Notify has no answer")
+			_, err := c.ChangeProcess(t.Context(), p.ID, "retry")
+			require.NoError(t, err)
+		}
+		play(t, c, "notices/check.txt")
+		list, err = c.Processes(t.Context(), 0, false)
+		require.NoError(t, err)
+		assert.Empty(t, list.Processes)
+	})
 }
 
 func checkOrders(t *testing.T, start start) {

@@ -58,6 +58,9 @@ func (e *Engine) Resume(ctx context.Context) error {
 		return err
 	}
 	e.held.Store(false)
+	if e.options.virtual != nil { // processes go on when the clock is moved, and no function outside is called
+		return nil
+	}
 	return e.scheduler.Resume(ctx)
 }
 

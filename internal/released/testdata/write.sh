@@ -17,7 +17,7 @@ PATH=$tmp:$PATH
 mkdir "$tmp/samples"
 cd "$tmp/samples"
 cp -r "$here/$program" "$SFC_MODULE/go.sum" .
-[ ! -d "$program/bank" ] || cp "$here/sfc.yaml" .
+[ ! -d "$program/bank" ] || printf 'sfc: v1\noutside: {example.com/samples/%s/bank: {}}\n' "$program" >sfc.yaml
 sed 's#^module .*#module example.com/samples#' "$SFC_MODULE/go.mod" >go.mod
 go mod edit -require github.com/stateful-entities/sfc@v0.0.0 -replace "github.com/stateful-entities/sfc=$SFC_MODULE"
 

@@ -1,3 +1,0 @@
-sfc: v1
-outside:
-  example.com/samples/orders/bank: {}
