@@ -165,7 +165,7 @@ func (r *Report) Grown() []Finding {
 	var out []Finding
 	for _, in := range f.a.insts {
 		for _, w := range in.events {
-			if w.behindLength && w.mem && f.inEntity(w.o) && len(places[w.o.class]) > 1 && f.keep(w.o) && !f.chosen(f.a.get(in, w.val, "")) {
+			if w.behindLength && w.mem && f.inEntity(w.o) && len(places[w.o.class]) > 1 && f.unspecified(w) {
 				out = append(out, Finding{Kind: Grown, At: in.place(w.at)})
 			}
 		}

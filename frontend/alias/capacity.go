@@ -13,22 +13,38 @@ package alias
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
 )
 
 // Capacities returns the element types of the lists that stored states must keep the capacity of: those for which the program has
-// chosen a capacity beyond their length, and those whose capacity may decide a result. It must be called after [Report.Grown] and
+// chosen a capacity beyond their length, those that it shortens and may extend again, and those whose capacity may decide a result. It must be called after [Report.Grown] and
 // [Report.Reallocated], which find the latter.
 func (r *Report) Capacities() []*ir.Type {
 	f := r.a.known
+	extended := &objects{a: f.a}
+	for _, in := range f.a.insts {
+		for o := range in.f.ops() {
+			if o.kind == opSlice && o.extends && len(in.f.appenders()[o.dst]) == 0 { // append(xs[:i], …) overwrites what it may bring back
+				extended.bits.UnionWith(&f.a.objectsOf(f.a.get(in, o.args[0], "")).bits)
+			}
+			if o.kind == opExtern && strings.HasPrefix(o.name, "go:slices.Grow[") {
+				for p := range f.a.get(in, o.dsts[0], "").all() {
+					if f.inEntity(p.o) {
+						f.keep(p.o)
+					}
+				}
+			}
+		}
+	}
 	for o := range f.stateObjects().all() {
 		if isMade(o) && o.spareCapacity {
 			f.keep(o)
 		}
 		for _, h := range o.mem {
 			for p := range h.all() {
-				if p.short && isMade(p.o.class) {
+				if p.short && (extended.has(p.o) || isMade(p.o.class)) {
 					f.keep(p.o)
 				}
 			}
@@ -41,10 +57,28 @@ func (r *Report) Capacities() []*ir.Type {
 	return list
 }
 
-// keep adds the element type of the list o to the result of [Report.Capacities]. It always returns true.
-func (f *facts) keep(o *object) bool {
+// keep adds the element type of the list o to the result of [Report.Capacities].
+func (f *facts) keep(o *object) {
 	if u, _ := f.a.types.under(o.typ); u != nil && u.Kind == ir.ListKind {
 		f.kept[u.Elem.String()] = u.Elem
+	}
+}
+
+// mayExtend reports whether the upper bound of e may be beyond the length of its operand.
+func mayExtend(e *ir.Slice) bool {
+	high := e.Hi
+	if b, ok := high.(*ir.Binary); ok && b.Op == "sub" {
+		if _, constant := b.Y.(*ir.Lit); constant {
+			high = b.X
+		}
+	}
+	switch high := high.(type) {
+	case nil:
+		return false
+	case *ir.Lit:
+		return high.Value != int64(0)
+	case *ir.Len:
+		return ir.ExprText(high.X) != ir.ExprText(e.X)
 	}
 	return true
 }
@@ -100,12 +134,19 @@ func (r *Report) Reallocated() []Finding {
 			if !w.mem || !f.inEntity(w.o) || !mayGrow(w) {
 				continue
 			}
-			if u := f.writeToEither(w); u != nil && f.keep(w.o) && !f.chosen(f.a.get(in, w.val, "")) {
+			if u := f.writeToEither(w); u != nil && f.unspecified(w) {
 				out = append(out, Finding{Kind: Reallocated, At: in.place(w.at), Write: u.in.place(u.at)})
 			}
 		}
 	}
 	return distinct(out)
+}
+
+// unspecified must be called for an append w to a list whose capacity may decide a result. It makes states keep that capacity, and
+// reports whether Go leaves it open.
+func (f *facts) unspecified(w *event) bool {
+	f.keep(w.o)
+	return !f.chosen(f.a.get(w.in, w.val, ""))
 }
 
 // mayGrow reports whether w is an append that may need more capacity. append(xs[:i], xs[j:]...) only removes elements.

@@ -78,7 +78,7 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 }
 
 // loaded reports whether v may contain a pointer that was loaded from memory. An interface value takes this mark from its contents, and
-// [unboxed] gives it back. Otherwise sort.Slice(a.list, less) would look like a write to a list that the function has just made.
+// [unboxed] restores it. Otherwise sort.Slice(a.list, less) would look like a write to a list that the function has just made.
 func (a *analysis) loaded(in *instance, v *value) bool {
 	for p := range a.all(in, v).all() {
 		if p.mem {

@@ -101,6 +101,7 @@ type op struct {
 	fn            *ir.Func
 	recv          *value
 	short         bool    // opSlice: may cut the slice below the length of its array
+	extends       bool    // opSlice: may reach beyond the length of args[0]
 	spareCapacity bool    // opList: made with a capacity
 	whole         bool    // opSlice: has a third index, which limits the capacity
 	accept        bool    // the line has a //sfc:copy

@@ -381,7 +381,7 @@ func (b *builder) slice(e *ir.Slice) *value {
 	if v == nil {
 		return nil
 	}
-	o := &op{kind: opSlice, args: []*value{v}, whole: e.Max != nil}
+	o := &op{kind: opSlice, args: []*value{v}, whole: e.Max != nil, extends: mayExtend(e)}
 	o.short = e.Hi != nil && e.Max == nil
 	return b.result(b.emit(o), b.a.typeOf(b.f.fn, e))
 }
