@@ -100,6 +100,7 @@ type outsidePackage struct {
 	ID     string      // name of the import
 	Funcs  [][2]string // names in the program, and in the package
 	Errors [][2]string
+	Types  [][2]string // error types: names in the program, and in Go
 }
 
 // outsidePackages returns the packages whose functions the processes of p call.
@@ -116,6 +117,16 @@ func outsidePackages(p *ir.Program, o Options) (list []outsidePackage) {
 		}
 		for _, v := range x.Errors {
 			out.Errors = append(out.Errors, [2]string{name + "." + v, v})
+		}
+		for _, t := range ir.DynamicTypes(p) {
+			named, star := t, ""
+			if t.Kind == ir.PtrKind {
+				named, star = t.Elem, "*"
+			}
+			own, _ := strings.CutPrefix(named.Name, name+".")
+			if d := p.Type(named.Name); d != nil && d.Package == x.Path && token.IsIdentifier(own) && token.IsExported(own) && ir.Implements(p, t, ir.Basic(ir.Error)) {
+				out.Types = append(out.Types, [2]string{t.String(), star + out.ID + "." + own})
+			}
 		}
 		list = append(list, out)
 	}
@@ -199,6 +210,7 @@ func target() gateway.Target {
 			},
 			Errors: map[string]error{ {{- range .Errors}}{{printf "%q" (index . 0)}}: {{$id}}.{{index . 1}}, {{end -}} },
 			Variables: variables,
+			ErrorTypes: map[string]error{ {{- range .Types}}{{printf "%q" (index . 0)}}: *new({{index . 1}}), {{end -}} },
 		},{{end}}
 	}
 {{- end}}

@@ -63,6 +63,11 @@ func Charge(_ context.Context, n int) error {
 	return all[(n%7+7)%7]
 }
 
+func Kind(err error) string {
+	var e *Error
+	return fmt.Sprint(errors.Is(err, ErrDeclined), errors.Is(err, ErrPlain), errors.Is(err, ErrLimit), errors.As(err, &e))
+}
+
 func Wrap(err error) error { return fmt.Errorf("%w: %w", ErrLimit, err) }
 
 type Network struct{ Name string }
@@ -100,7 +105,8 @@ func linked(p *ir.Program) string {
 			variables += fmt.Sprintf("%q: &out.%s, ", v.Name, name)
 		}
 	}
-	return fmt.Sprintf("%q: {Functions: map[string]any{%s}, Errors: map[string]error{%s}, Variables: map[string]any{%s}},\n", p.ID, functions, errs, variables)
+	return fmt.Sprintf("%q: {Functions: map[string]any{%s}, Errors: map[string]error{%s}, Variables: map[string]any{%s}, ErrorTypes: %s},\n",
+		p.ID, functions, errs, variables, `map[string]error{"ptr out.Error": (*out.Error)(nil), "out.Limit": out.Limit(0)}`)
 }
 
 // An upgrade is an edited version of a random program with processes. The edits are in code that has run by the time of the upgrade,

@@ -201,7 +201,7 @@ func (g *processGenerator) keeps(log string, k int) {
 		value, show = g.pick([]string{"error(errBusy)", "errOdd", `known["late"]`, `known["lost"]`, `fmt.Errorf("so %w", errBusy)`, "error(&fault{1})",
 			"out.Wrap(errOdd)", "out.Wrap(errBusy)", `out.Wrap(known["late"])`, "out.Wrap(out.ErrDeclined)"}), "kindOf(%s)"
 	case 1:
-		value, show = fmt.Sprintf("out.Charge(context.Background(), *n+%d)", k), "kindOf(%[1]s), "+log+".Declined(%[1]s)"
+		value, show = fmt.Sprintf("out.Charge(context.Background(), *n+%d)", k), "kindOf(%[1]s), out.Kind(%[1]s), "+log+".Declined(%[1]s)"
 	case 2:
 		value, show = fmt.Sprintf("out.CardOf(*n + %d)", k), "%[1]s.Network == out.Visa, %[1]s.Network.IsLocal(), out.NameOf(%[1]s.Network), out.NameOf(out.Visa)"
 	}

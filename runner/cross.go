@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 	"unsafe"
 )
 
@@ -18,6 +19,7 @@ type Border struct {
 
 	// The package variables that both sides have. A pointer to their memory is replaced by the one with the same name.
 	inside, outside *constants
+	types           map[string]error // zero values of the package's error types, by the names of these in the program
 	// lent has the constants of the program that only it has and that the present call has got, by their copies.
 	lent map[any]reflect.Value
 }
@@ -36,9 +38,10 @@ func (b *Border) ForCall() *Border {
 	return &one
 }
 
-// Share tells b which package variables the functions outside have in common with the program. variables has pointers to theirs,
-// by the names in the program. It must be called before b is used.
-func (b *Border) Share(variables map[string]any) {
+// Share tells b what the functions outside have in common with the program, by the names in the program: variables has pointers to their
+// package variables, and types has a zero value of each of their error types. It must be called before b is used.
+func (b *Border) Share(variables map[string]any, types map[string]error) {
+	b.types = types
 	b.inside, b.outside = &constants{variables: map[string]any{}}, &constants{variables: map[string]any{}}
 	for name, theirs := range variables {
 		if ours, ok := b.program.Variables[name]; ok {
@@ -76,7 +79,7 @@ func (b *Border) Declares(err error) bool {
 // variable returns the name of the error variable that holds err, or "".
 func (b *Border) variable(err error) string {
 	for name, v := range b.errs {
-		if isComparable(v) && isComparable(err) && v == err {
+		if v != nil && isComparable(v) && isComparable(err) && v == err {
 			return name
 		}
 	}
@@ -294,7 +297,8 @@ func (c *copier) error(err error) error {
 		}
 	} else if v := tb.named[c.variable(err)]; v != nil {
 		return v
-	} else if v := c.typed(err); v != nil {
+	}
+	if v := c.typed(err); v != nil {
 		return v
 	}
 	twin := c.withText(err)
@@ -325,18 +329,21 @@ func (c *copier) withText(err error) error {
 	return newWrap(typeWraps, err.Error(), inner)
 }
 
-// typed returns an error of the program whose type corresponds to that of err. It returns nil if the program does not have the type.
+// typed returns an error of the other side whose type corresponds to that of err. It returns nil if that side does not have the type.
 func (c *copier) typed(err error) error {
-	from := reflect.TypeOf(err)
-	name, pointer := from.String(), ""
-	if from.Kind() == reflect.Pointer {
-		name, pointer = from.Elem().String(), "ptr "
+	from, tb := reflect.TypeOf(err), c.program.tables()
+	var zero any
+	if c.out {
+		if d := tb.byType[from]; d != nil && c.types[d.Name] != nil {
+			zero = c.types[d.Name]
+		}
+	} else if d := tb.dyn[strings.Replace(from.String(), "*", "ptr ", 1)]; d != nil {
+		zero = d.Zero
 	}
-	d := c.program.tables().dyn[pointer+name]
-	if d == nil {
+	if zero == nil {
 		return nil
 	}
-	v := reflect.New(reflect.TypeOf(d.Zero)).Elem()
+	v := reflect.New(reflect.TypeOf(zero)).Elem()
 	if c.try(v, addressable(reflect.ValueOf(err))) != nil {
 		return nil
 	}

@@ -91,7 +91,7 @@ func newCaller(o Outside, store Store, held bool) *caller {
 	for _, p := range o.Packages {
 		p.Timeout, p.Parallel = cmp.Or(p.Timeout, defaultTimeout), cmp.Or(p.Parallel, defaultParallel)
 		q := &outsidePackage{held: held, Outside: p, border: runner.NewBorder(o.Program, p.Package, p.Errors), attempts: map[uint64]attempts{}}
-		q.border.Share(p.Variables)
+		q.border.Share(p.Variables, p.ErrorTypes)
 		for name := range p.Functions() {
 			c.packages[name] = q
 		}

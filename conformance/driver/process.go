@@ -14,9 +14,10 @@ import (
 
 // Outside is the package whose functions a program calls outside. The keys are names in the program.
 type Outside struct {
-	Functions map[string]any
-	Errors    map[string]error
-	Variables map[string]any // pointers to those that it has in common with the program
+	Functions  map[string]any
+	Errors     map[string]error
+	Variables  map[string]any   // pointers to those that it has in common with the program
+	ErrorTypes map[string]error // zero values
 }
 
 // An Upgrade names another version of a program.
@@ -40,7 +41,7 @@ func (w *world) callOutside(call runner.Frame) ([]byte, error) {
 		return nil, fmt.Errorf("the program is not linked with %s", fn.Name)
 	}
 	border := runner.NewBorder(w.program, "", o.Errors).ForCall()
-	border.Share(o.Variables)
+	border.Share(o.Variables, o.ErrorTypes)
 	args, err := border.Arguments(call, f.Type())
 	if err != nil {
 		return nil, err

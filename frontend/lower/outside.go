@@ -67,7 +67,8 @@ func (c *compiler) outsidePackage(p *types.Package) {
 	}
 	x := &ir.Outside{Path: p.Path()}
 	for _, name := range p.Scope().Names() {
-		if v, ok := p.Scope().Lookup(name).(*types.Var); ok && v.Exported() && types.AssignableTo(v.Type(), types.Universe.Lookup("error").Type()) {
+		v := p.Scope().Lookup(name) // a variable or a constant
+		if _, isType := v.(*types.TypeName); !isType && v.Exported() && types.AssignableTo(v.Type(), types.Universe.Lookup("error").Type()) {
 			x.Errors = append(x.Errors, name)
 		}
 	}
