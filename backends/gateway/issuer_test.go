@@ -93,7 +93,7 @@ func TestIssuersInTokenFiles(t *testing.T) {
 		_, err := ReadTokens(tokenFile(t, text))
 		require.ErrorContains(t, err, want)
 	}
-	tokens, err := ReadTokens(tokenFile(t, "//8xT+ web\nhttps: api"))
+	tokens, err := ReadTokens(tokenFile(t, "//8xT+ web\nhttps: shop-api"))
 	require.NoError(t, err)
 	require.Equal(t, []string{"//8xT+", "https:"}, []string{tokens[0].Secret, tokens[1].Secret})
 }

@@ -112,10 +112,11 @@ func parse(t Target, args []string, stderr io.Writer) (flags, error) {
 }
 
 // setOthers sets the flags that the command line has not set: from their environment variables unless these are empty, or else from
-// t.Defaults.
+// t.Defaults. An empty name of a file that protects the program counts as not set: it is what a shell makes of an unset variable.
 func setOthers(fs *flag.FlagSet, t Target) error {
 	set := map[string]bool{}
-	fs.Visit(func(x *flag.Flag) { set[x.Name] = true })
+	protecting := []string{option.TokenFile.Name, option.TLSCert.Name, option.TLSKey.Name}
+	fs.Visit(func(x *flag.Flag) { set[x.Name] = !slices.Contains(protecting, x.Name) || x.Value.String() != "" })
 	var errs []error
 	fs.VisitAll(func(x *flag.Flag) {
 		if value := os.Getenv(option.Variable(x.Name)); value != "" && !set[x.Name] {
@@ -175,7 +176,7 @@ func exitCode(t Target, err error, stderr io.Writer) int {
 }
 
 func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) error {
-	tokens, err := ReadTokens(f.tokenFile)
+	tokens, warnings, err := readTokens(f.tokenFile, t.Program)
 	if err != nil {
 		return err
 	}
@@ -210,6 +211,9 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	defer logged.Close()
 	log := slog.New(slog.NewTextHandler(logged, nil))
 	warnOfProtocol(log)
+	for _, w := range warnings {
+		log.Warn(w)
+	}
 	m := newMetrics()
 	var clock *Clock
 	if f.virtual {

@@ -7,13 +7,17 @@ import (
 	"crypto/subtle"
 	"errors"
 	"fmt"
+	"go/token"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/near"
 	"github.com/stateful-entities/sfc/internal/textfile"
+	"github.com/stateful-entities/sfc/runner"
 )
 
 // A Token lets clients in that show it.
@@ -44,39 +48,126 @@ var scopeWords = []string{scopeStates, scopeQueries, scopeRecords, scopeProcesse
 //
 // A word is one of scopeWords, a function, a method, or Type.* for all methods of an entity type. The name and the scope may be
 // absent. Instead of a token and a name, one line may have the URL of an OpenID Connect issuer and an audience. Lines that begin
-// with # are comments. Without a file name, ReadTokens returns nil.
+// with # are comments. It is an error if a scope stands in place of the name, or if a token is listed with two meanings. Without a file
+// name, ReadTokens returns nil.
 func ReadTokens(file string) ([]Token, error) {
+	tokens, _, err := readTokens(file, &runner.Program{})
+	return tokens, err
+}
+
+// readTokens is like ReadTokens, but also compares names and scopes with a program. The warnings are about lines that probably do not mean
+// what their author wants.
+func readTokens(file string, p *runner.Program) (tokens []Token, warnings []string, err error) {
 	if file == "" {
-		return nil, nil
+		return nil, nil, nil
 	}
 	text, err := textfile.Read(file)
 	if err != nil {
-		return nil, fmt.Errorf("token file: %w", err)
+		return nil, nil, fmt.Errorf("token file: %w", err)
 	}
-	var tokens []Token
+	known := scopesOf(p)
+	type listed struct{ index, line int }
+	seen := map[string]listed{} // by secret; that of an issuer is empty
 	for i, line := range strings.Split(string(text), "\n") {
 		words := strings.Fields(line)
 		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
 			continue
 		}
+		at := fmt.Sprintf("token file %q, line %d", file, i+1)
 		t, err := newToken(words)
-		if err == nil && t.issuer != nil && slices.ContainsFunc(tokens, func(t Token) bool { return t.issuer != nil }) {
-			err = errors.New("a second issuer: users of the two could have the same name")
+		if err == nil {
+			err = known.checkName(t)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("token file %q, line %d: %w", file, i+1, err)
+			return nil, nil, fmt.Errorf("%s: %w", at, err)
+		}
+		switch first, twice := seen[t.Secret]; {
+		case !twice:
+			seen[t.Secret] = listed{len(tokens), i + 1}
+		case t.issuer != nil:
+			return nil, nil, fmt.Errorf("%s: a second issuer: users of the two could have the same name", at)
+		case !sameMeaning(t, tokens[first.index]):
+			return nil, nil, fmt.Errorf("%s: line %d has the same token with another name or scope: keep one of the two lines", at, first.line)
+		}
+		for _, doubt := range known.doubts(t) {
+			warnings = append(warnings, at+": "+doubt)
 		}
 		tokens = append(tokens, t)
 	}
 	if len(tokens) == 0 {
-		return nil, fmt.Errorf("token file %q holds no token", file)
+		return nil, nil, fmt.Errorf("token file %q holds no token", file)
 	}
-	return tokens, nil
+	return tokens, warnings, nil
+}
+
+// sameMeaning reports whether two tokens have the same name and the same words in their scopes.
+func sameMeaning(a, b Token) bool {
+	words := func(t Token) []string { return slices.Compact(slices.Sorted(slices.Values(t.Scope))) }
+	return a.Name == b.Name && slices.Equal(words(a), words(b))
+}
+
+// scopes is the set of the words that allow something in a program.
+type scopes map[string]bool
+
+func scopesOf(p *runner.Program) scopes {
+	s := scopes{}
+	for _, word := range scopeWords {
+		s[word] = true
+	}
+	for _, t := range p.Types {
+		if !t.Internal {
+			s[t.Name+".*"] = true
+		}
+	}
+	for _, f := range p.Funcs {
+		if f.Exported && (f.Entity == nil || !f.Entity.Internal) {
+			s[f.Name] = true
+		}
+	}
+	return s
+}
+
+// checkName returns an error if the name of a token is clearly meant as its scope. Without a scope, the token would allow everything.
+func (s scopes) checkName(t Token) error {
+	isScope := func(word string) bool {
+		ty, method, _ := strings.Cut(word, ".")
+		return slices.Contains(scopeWords, word) || s[ty+".*"] && token.IsExported(method)
+	}
+	if strings.Contains(t.Name, "*") || len(t.Scope) == 0 && slices.ContainsFunc(strings.Split(t.Name, ","), isScope) {
+		return fmt.Errorf("%q is a scope, but stands where the name belongs: want TOKEN NAME SCOPE, so write a name before it, or choose another name", t.Name)
+	}
+	return nil
+}
+
+// doubts returns what is probably wrong with the name and the scope of a token.
+func (s scopes) doubts(t Token) (found []string) {
+	isScope := func(word string) bool { return (s[word] || s[word+".*"]) && !slices.Contains(t.Scope, word) }
+	if slices.ContainsFunc(strings.Split(t.Name, ","), isScope) {
+		effect := "is not part of the scope"
+		if len(t.Scope) == 0 {
+			effect = "the token allows everything"
+		}
+		found = append(found, fmt.Sprintf("%q looks like a scope, but is the name of the token, and %s: want TOKEN NAME SCOPE", t.Name, effect))
+	}
+	for _, word := range t.Scope {
+		if s[word] {
+			continue
+		}
+		hint := near.Hint(word, slices.Sorted(maps.Keys(s)))
+		if strings.Contains(word, ",") {
+			hint = ": separate words with spaces, not commas"
+		}
+		found = append(found, fmt.Sprintf("%q in the scope matches nothing that clients can request%s", word, hint))
+	}
+	return found
 }
 
 // newToken returns the token that a line of a token file describes.
 func newToken(words []string) (t Token, err error) {
 	t.Secret = words[0]
+	if quote := t.Secret[:1]; (quote == `"` || quote == "'") && strings.HasSuffix(words[len(words)-1], quote) {
+		return t, errors.New("the line is in quotes, as echo of cmd.exe writes it: delete them")
+	}
 	// A comment that is not recognized as one would be a token that anybody can guess.
 	if i := strings.IndexFunc(t.Secret, func(r rune) bool { return !unicode.IsGraphic(r) }); i >= 0 {
 		return t, fmt.Errorf("the token has the invisible character %U: delete it", []rune(t.Secret[i:])[0])

@@ -32,7 +32,7 @@ func client(c *cli.Context) (*calls.Client, error) {
 		return nil, err
 	}
 	token := c.String("token")
-	if c.IsSet("token-file") {
+	if c.String("token-file") != "" {
 		token, err = readToken(c.String("token-file"))
 	}
 	return calls.NewClient(endpoint, token), err
