@@ -59,7 +59,10 @@ func TestAwkwardNames(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/odd\n\ngo 1.26\n"), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "odd.go"), []byte(`package odd
 
-import "errors"
+import (
+	"errors"
+	"time"
+)
 
 var Error = errors.New("an error")
 
@@ -91,6 +94,8 @@ func (c *Client) State(Date Date, o Option) (Date_ Date, _ Option) { return Date
 
 func Close(all ...byte) []byte { return all }
 
+func Due(at *time.Time) bool { return at != nil }
+
 func New(x float64) float64 { return x }
 `), 0o600))
 	r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "."})
@@ -118,6 +123,7 @@ func New(x float64) float64 { return x }
 		require.Contains(t, module, part)
 	}
 	require.Contains(t, string(files["client.d.ts"]), "export interface Date_ {")
+	require.Contains(t, string(files["client.d.ts"]), "due(at: Date | string | null, ")
 	t.Run("syntax", func(t *testing.T) {
 		node, err := exec.LookPath("node")
 		if err != nil {

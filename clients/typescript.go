@@ -267,6 +267,8 @@ func (w *tsWriter) argument(s *schema) string {
 		return listOf(w.argument(s.Items)) + orNull(s)
 	case s.Type == "string" && s.Format == "date-time":
 		return "Date | string"
+	case len(s.AllOf) == 1 && s.AllOf[0].Format == "date-time" && !s.Custom:
+		return w.argument(s.AllOf[0]) + " | null"
 	}
 	return w.typeOf(s)
 }

@@ -59,12 +59,19 @@ function newID(ahead = 0) {
 // Integers that a number cannot hold travel as texts with this mark while JSON is written or read.
 const mark = `${newID()} `
 
+/** Returns the key of an entity as text. String alone would round the digits of a large number. */
+const keyText = key => String(Number.isInteger(key) ? BigInt(key) : key)
+
 /** Returns a request as JSON. Integers are written with all digits. NaN and infinities become the texts that the program expects. */
 function encode(value) {
+  const refusal = (what, holder, key, advice = '') =>
+    new TypeError(`${what} in ${Array.isArray(holder) ? `element ${key}` : `field "${key}"`} of the arguments of ${value.method}${advice}`)
   const text = JSON.stringify(value, function (key, v) {
-    if (v === null && Object.prototype.toString.call(this[key]) === '[object Date]') { // the program would take null for the year 1
-      throw new TypeError(`invalid Date in ${Array.isArray(this) ? `element ${key}` : `field "${key}"`} of the arguments of ${value.method}`)
-    }
+    const kind = typeof v === 'object' && Object.prototype.toString.call(v ?? this[key]).slice(8, -1)
+    if (kind === 'Date' && v === null) throw refusal('invalid Date', this, key) // the program would take null for the year 1
+    if (kind === 'Map') throw refusal('Map', this, key, ': send Object.fromEntries(map), or [...map] for a list of pairs')
+    if (kind === 'Set') throw refusal('Set', this, key, ': send a list such as [...set], or an object')
+    if (Object.is(v, -0)) return `${mark}-0`
     if (typeof v === 'bigint') return mark + v
     if (typeof v !== 'number' || Number.isSafeInteger(v)) return v
     if (Number.isInteger(v)) return mark + BigInt(v)
@@ -161,7 +168,10 @@ class Transport {
 
   /** Sends a request, and returns its result. If there is no answer, it sends the request again, with the same id. */
   call(method, key, args, { id: chosen, signal } = {}) {
-    const rest = encode({ method, key: key === undefined ? undefined : String(key), arguments: args }).slice(1)
+    if (chosen != null && !(typeof chosen === 'string' && /^[!-~]{1,255}$/.test(chosen))) { // the answer might not have the same id
+      throw new ProgramError({ code: 'InvalidArgument', detail: `request id "${String(chosen)}": want a string of 1 to 255 visible ASCII characters` })
+    }
+    const rest = encode({ method, key: key === undefined ? undefined : keyText(key), arguments: args }).slice(1)
     let id = chosen
     let sent, renew
     let unknown // the last error after which the request may have run
@@ -212,7 +222,7 @@ class Transport {
 
   #path(type, key) {
     if (/^\.\.?$/.test(key)) throw new TypeError(`key "${key}": browsers cannot send it in a path`)
-    return `/v1/${type}/${encodeURIComponent(key)}`
+    return `/v1/${type}/${encodeURIComponent(keyText(key))}`
   }
 
   /** Returns the committed state of an entity. */
@@ -254,7 +264,7 @@ class Reference {
     this.key = key
   }
 
-  toJSON() { return this.key }
+  toJSON() { return this.key === 0 ? 0 : this.key } // -0 is no key
   state(options) { return this[transport].state(this.type, this.key, options) }
   watch(options) { return this[transport].watch(this.type, this.key, options) }
 }
