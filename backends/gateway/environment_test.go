@@ -68,3 +68,19 @@ func TestOtherProtocolOfTracesIsReported(t *testing.T) {
 		require.Equal(t, tc.want == "", log.Len() == 0, "%v", tc)
 	}
 }
+
+func TestEmptyFlagsKeepProtection(t *testing.T) {
+	for name, value := range map[string]string{"SFC_TOKEN_FILE": "t", "SFC_TLS_CERT": "c", "SFC_TLS_KEY": "k", "SFC_ALLOW_ORIGIN": "o"} {
+		t.Setenv(name, value)
+	}
+	f, err := parse(testTarget(nil), []string{"--token-file", "", "--tls-cert=", "--tls-key=", "--allow-origin="}, io.Discard)
+	require.NoError(t, err)
+	require.Equal(t, []string{"t", "c", "k", ""}, []string{f.tokenFile, f.tlsCert, f.tlsKey, f.origins})
+}
+
+func TestOctalNumbersAreRefused(t *testing.T) {
+	for number, valid := range map[string]bool{"010": false, "0_10": false, "07": true, "100": true, "0x10": true} {
+		_, err := parse(testTarget(nil), []string{"--request-memory", number}, io.Discard)
+		require.Equal(t, valid, err == nil, number)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -162,4 +163,10 @@ func TestLongErrorWithoutMemory(t *testing.T) {
 	other := &share{of: h.memory}
 	require.NoError(t, other.take(int(defaultMemory)))
 	require.Less(t, len(ask()), 1000)
+}
+
+func TestLargestLimitOfLines(t *testing.T) {
+	h := NewHandler(gatewaytest.Program(), nil, closing{})
+	h.limits.Message = math.MaxInt
+	require.Contains(t, request(h, "POST", "/v1/requests", `{"id":"r1","method":"Nothing"}`).Body.String(), `"NotFound"`)
 }

@@ -25,8 +25,9 @@ func newOrigins(list string) (*origins, error) {
 		return o, nil
 	}
 	names := strings.Split(list, ",")
-	for _, name := range names {
-		if err := o.protection.AddTrustedOrigin(name); err != nil {
+	for i, name := range names {
+		names[i] = asBrowsersWrite(name)
+		if err := o.protection.AddTrustedOrigin(names[i]); err != nil {
 			return nil, fmt.Errorf("--allow-origin: want origins such as https://shop.example, separated by commas, got %q", name)
 		}
 	}
@@ -36,6 +37,13 @@ func newOrigins(list string) (*origins, error) {
 		MaxAge: int(time.Hour.Seconds()),
 	})
 	return o, nil
+}
+
+// asBrowsersWrite returns an origin as it is in the header Origin: in lower case, and without the default port of its scheme.
+func asBrowsersWrite(origin string) string {
+	origin = strings.ToLower(strings.TrimSpace(origin))
+	scheme, _, _ := strings.Cut(origin, "://")
+	return strings.TrimSuffix(origin, map[string]string{"http": ":80", "https": ":443"}[scheme])
 }
 
 // allow reports whether a request may be served: it comes from no web page, or from a page of an allowed origin. This

@@ -77,3 +77,18 @@ func TestInvalidOrigins(t *testing.T) {
 		require.ErrorContains(t, err, "--allow-origin: want origins such as https://shop.example")
 	}
 }
+
+func TestSpellingsOfOrigins(t *testing.T) {
+	g, err := newGuard(flags{origins: "HTTPS://A.example, https://b.example:443 ,http://c.example:80,http://d.example:443"}, nil)
+	require.NoError(t, err)
+	for origin, allowed := range map[string]bool{
+		"https://a.example": true, "https://b.example": true, "http://c.example": true, "http://d.example:443": true, "http://d.example": false,
+	} {
+		r, w := httptest.NewRequest("POST", "/v1/Open", nil), httptest.NewRecorder()
+		r.Header.Set("Sec-Fetch-Site", "cross-site")
+		r.Header.Set("Origin", origin)
+		g.protect(http.NotFoundHandler()).ServeHTTP(w, r)
+		require.Equal(t, allowed, w.Code == http.StatusNotFound, origin)
+		require.Equal(t, allowed, w.Header().Get("Access-Control-Allow-Origin") == origin, origin)
+	}
+}

@@ -128,7 +128,7 @@ func (h *Handler) advance(w http.ResponseWriter, r *http.Request) {
 	}
 	d, invalid := time.ParseDuration(move.Advance)
 	if err != nil || invalid != nil || d < 0 {
-		writeProblem(w, Errorf("InvalidArgument", `the body: want {"advance":"15m"}, got %q`, body), "")
+		writeProblem(w, Errorf("InvalidArgument", `the body: want {"advance":"15m"} (write days as hours, such as 48h), got %q`, body), "")
 		return
 	}
 	h.done(w, r, h.processes.Advance(r.Context(), d))

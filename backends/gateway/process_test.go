@@ -193,6 +193,7 @@ func TestClock(t *testing.T) {
 	for _, body := range []string{``, `{}`, `{"advance":15}`, `{"advance":"15"}`, `{"advance":"-1s"}`, `{"advance":"1s"`} {
 		require.Equal(t, 400, request(h, "POST", "/clock", body).Code, body)
 	}
+	require.Contains(t, request(h, "POST", "/clock", `{"advance":"2d"}`).Body.String(), "write days as hours, such as 48h")
 	require.Equal(t, []string{"advance 15m0s"}, x.told)
 }
 

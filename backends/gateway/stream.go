@@ -190,7 +190,7 @@ func (h *Handler) readLine(r *bufio.Reader, s *share) (line []byte, err error) {
 		}
 		rest := err == bufio.ErrBufferFull
 		fail := s.take(bodyCopies * len(part))
-		if len(line)+len(part) > h.limits.Message+maxLineHead {
+		if len(line)+len(part)-maxLineHead > h.limits.Message { // the limit may be the largest int
 			fail = h.bodyTooLong()
 		}
 		if fail != nil {

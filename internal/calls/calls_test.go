@@ -75,6 +75,7 @@ func TestParseRefuses(t *testing.T) {
 		"get User":                    `want get Type/key, got "User"`,
 		"get User/a b":                "want get Type/key",
 		"advance":                     "want advance DURATION",
+		"advance 2d":                  "write days as hours, such as 48h",
 		"advance 1m 2m":               "want advance DURATION",
 		"advance 15":                  "missing unit",
 		`advance "1m"`:                "invalid duration",

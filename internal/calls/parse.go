@@ -204,7 +204,7 @@ func newAdvance(words []Word) (*Request, error) {
 	}
 	d, err := time.ParseDuration(words[0].Text)
 	if err != nil {
-		return nil, fmt.Errorf("want advance DURATION, as in advance 15m: %w", err)
+		return nil, fmt.Errorf("want advance DURATION, as in advance 15m (write days as hours, such as 48h): %w", err)
 	}
 	if d < 0 {
 		return nil, fmt.Errorf("advance %s: the clock cannot go back", d)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/near"
+	"github.com/stateful-entities/sfc/internal/option"
 )
 
 // A configCheck compares a configuration file with the type Config.
@@ -74,6 +75,8 @@ func (c *configCheck) value(n *yaml.Node, t reflect.Type, path []string) {
 		var number int64
 		if n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 {
 			c.refuse(n, path, "a whole number above 0, without quotes")
+		} else if option.Octal.MatchString(n.Value) {
+			c.refuse(n, path, "a number without a leading 0")
 		} else if err := n.Decode(&number); err != nil || n.Tag != "!!int" || number < 1 {
 			c.refuse(n, path, "a whole number above 0")
 		}

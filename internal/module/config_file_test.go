@@ -48,6 +48,7 @@ func TestSettingsThatWouldNotBeRead(t *testing.T) {
 		{[]string{ConfigName, valid + "pure: [caf\xe9]\n"}, "not valid UTF-8"},
 		{[]string{ConfigName, valid + "limits: &a {<<: *a}\n"}, "contains itself"},
 		{[]string{ConfigName, valid + "limits: {depth: '5'}\n"}, "without quotes"},
+		{[]string{ConfigName, valid + "limits: {depth: 010}\n"}, "without a leading 0"},
 	} {
 		_, err := ReadConfig(folderWith(t, tc.files...))
 		require.ErrorContains(t, err, tc.want)

@@ -5,6 +5,7 @@ package option
 import (
 	"fmt"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -29,9 +30,15 @@ func boolean(given string) (bool, string) {
 	return b, ""
 }
 
+// Octal matches the numbers that have another value than they seem to have, because a leading 0 makes them octal: 010, but not 07.
+var Octal = regexp.MustCompile(`^\+?0[0_]*[1-7]_*\d`)
+
 // number returns the type of the integers from 1 to most. unit is what they count, or empty.
 func number[T int | int64 | uint64](most T, unit string) Type[T] {
 	return func(given string) (T, string) {
+		if Octal.MatchString(given) {
+			return 0, "a number without a leading 0"
+		}
 		if n, err := strconv.ParseUint(strings.TrimPrefix(given, "+"), 0, 64); err == nil && n >= 1 && n <= uint64(most) {
 			return T(n), ""
 		}
