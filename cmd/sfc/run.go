@@ -127,6 +127,8 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 	data := filepath.Join(s.work(), s.name(), "data", to.Name())
 	if r.c.String("data") != "" {
 		data = r.c.String("data")
+	} else if durable && s.isIR && r.running.Load() == nil { // the folder is named after the program, and that of a package after its path
+		fmt.Fprintf(r.talk, "sfc: the data of %s is in %s; --data names another folder, such as that of its package\n", r.arg, relative(data))
 	}
 	if r.c.String("data") != "" || durable {
 		p.args = append(p.args, "--data", data)

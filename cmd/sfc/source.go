@@ -48,6 +48,7 @@ type earlier struct {
 	program *ir.Program // nil if there is none
 	states  bool        // its states may still exist and must remain readable
 	clients bool        // its clients may still exist, so exported signatures must not change incompatibly
+	bundle  string      // folder of the bundle that it was read from, or empty
 }
 
 // load compiles a package or reads an IR file. If before is not nil, load calls it to get the previous version of the
@@ -95,8 +96,10 @@ func load(arg string, before func(*source) (earlier, error)) (*source, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.module != nil && !s.isIR {
+	if s.module != nil {
 		s.warnings = append(s.warnings, s.module.Unread(s.dir)...)
+	} else if s.isIR {
+		s.warnings = append(s.warnings, module.UnreadBeside(filepath.Join(s.dir, filepath.Base(arg)))...)
 	}
 	return s, s.follows(old)
 }
@@ -150,6 +153,9 @@ func (s *source) follows(old earlier) error {
 		case strings.HasPrefix(c.Where, "function "):
 			s.warnings.Add(d.AsWarning().WithHelp("clients of version %d will notice", old.program.Version))
 		case strings.HasPrefix(c.What, "is gone") && !strings.Contains(c.Where, ", field "): // allowed if no state has such a value, which only the target knows
+		case old.bundle != "":
+			l.Add(d.WithHelp("compared with the earlier bundle in %q: if its data need not be kept, delete the bundle or give -o another folder; "+
+				"`sfc explain SF2004` says what may change", old.bundle))
 		default:
 			l.Add(d.WithHelp("`sfc run --fresh` starts from nothing; `sfc explain SF2004` says what may change"))
 		}
@@ -251,5 +257,5 @@ func earlierIn(dir string, states bool) (earlier, error) {
 		return earlier{}, nil
 	}
 	p, err := readIR(file)
-	return earlier{program: p, states: states}, err
+	return earlier{program: p, states: states, bundle: dir}, err
 }

@@ -53,6 +53,17 @@ func (m *Module) Unread(dir string) (warnings diag.List) {
 	return warnings
 }
 
+// UnreadBeside returns a warning for each configuration file beside an IR file that is in no module.
+func UnreadBeside(file string) (warnings diag.List) {
+	for _, at := range configsIn(filepath.Dir(file)) {
+		if at.File != file {
+			warnings.Add(diag.New("SF1003", at, "sfc does not read this file, because there is no go.mod").AsWarning().
+				WithHelp("settings belong in the %s beside go.mod: `go mod init NAME` in this folder makes one", ConfigName))
+		}
+	}
+	return warnings
+}
+
 // wrongSpace matches a tab in the indentation of a line, and a no-break space before any comment or quoted text.
 var wrongSpace = regexp.MustCompile(`^ *(\t)|^[^#"']*(\x{a0})`)
 
