@@ -128,10 +128,11 @@ func scopesOf(p *runner.Program) scopes {
 }
 
 // checkName returns an error if the name of a token is clearly meant as its scope. Without a scope, the token would allow everything.
+// Words such as api and backup are plausible names too, so they are left to doubts.
 func (s scopes) checkName(t Token) error {
 	isScope := func(word string) bool {
 		ty, method, _ := strings.Cut(word, ".")
-		return slices.Contains(scopeWords, word) || s[ty+".*"] && token.IsExported(method)
+		return s[ty+".*"] && token.IsExported(method)
 	}
 	if strings.Contains(t.Name, "*") || len(t.Scope) == 0 && slices.ContainsFunc(strings.Split(t.Name, ","), isScope) {
 		return fmt.Errorf("%q is a scope, but stands where the name belongs: want TOKEN NAME SCOPE, so write a name before it, or choose another name", t.Name)

@@ -21,8 +21,8 @@ func TestMistakesInTokenFiles(t *testing.T) {
 	}
 	const misplaced = "is a scope, but stands where the name belongs"
 	for text, want := range map[string]string{
-		"s3cret Ctr.*": misplaced, "s3cret Ctr.* states": misplaced, "s3cret *": misplaced, "s3cret states": misplaced,
-		"s3cret Ctr.Add": misplaced, "s3cret Ctr.Ad": misplaced, "s3cret Deep,states": misplaced,
+		"s3cret Ctr.*": misplaced, "s3cret Ctr.* states": misplaced, "s3cret *": misplaced,
+		"s3cret Ctr.Add": misplaced, "s3cret Ctr.Ad": misplaced, "s3cret Ctr.Add,states": misplaced,
 		"s3cret a states\n\ns3cret a": "line 3: line 1 has the same token",
 		"s3cret a\ns3cret b":          "line 2: line 1 has the same token",
 		`"s3cret a Deep" `:            "in quotes", `"s3cret"`: "in quotes", `'s3cret a'`: "in quotes",
@@ -35,6 +35,7 @@ func TestMistakesInTokenFiles(t *testing.T) {
 		"s3cret": "", "s3cret admin": "", "s3cret John.Doe": "", "s3cret metrics metrics": "", "s3cret a Ctr.* Ctr.Add Deep api": "",
 		"s3cret a Deep api\ns3cret a api Deep": "", "https://login.example api": "",
 		"s3cret Deep":           "the token allows everything",
+		"s3cret backup":         "the token allows everything",
 		"s3cret Ctr":            "the token allows everything",
 		"s3cret states queries": "is not part of the scope",
 		"s3cret a Dep":          `line 1: "Dep" in the scope matches nothing that clients can request: did you mean "Deep"?`,
