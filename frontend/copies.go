@@ -78,7 +78,7 @@ func copyDiagnostic(f finding) *diag.Diagnostic {
 				WithHelp(sentinelHelp)
 		}
 		return diag.New("SF1404", at, "compares pointers of which one may be a copy (%s)", f.What).
-			WithRelated(f.position(f.Write), "%s is a copy: it crosses a call to another entity here", f.What).
+			WithRelated(f.position(f.Write), "%s is a copy, which is made here", f.What).
 			WithHelp("compare a key or the values").
 			WithHelp("or accept the copy: put `//sfc:copy` on the line of that call").
 			WithHelp(sentinelHelp)

@@ -6,6 +6,7 @@
 package runner
 
 import (
+	"math"
 	"reflect"
 	"slices"
 	"unsafe"
@@ -128,7 +129,7 @@ func (d *Dec) spare(size uintptr) int {
 	}
 	d.tag()
 	d.ArrayOf(2)
-	n := d.reserve(int(min(d.Uint(), maxDecoded+1)), size)
+	n := d.reserve(int(min(d.Uint(), math.MaxInt)), size)
 	d.unused += n * int(size)
 	return n
 }

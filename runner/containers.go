@@ -74,7 +74,7 @@ func (e *Enc) slice(xs anySlice, array arrayWriter) {
 	switch base := reflect.ValueOf(xs.first).UnsafePointer(); {
 	case base == nil:
 		e.Nil()
-	case !e.Graph && xs.cap > xs.len && e.keeps(xs):
+	case xs.cap > xs.len && e.keeps(xs) && (!e.Graph || xs.elem().Size() == 0):
 		e.roomySlice(xs, array)
 	case !e.Graph || xs.cap == 0 || xs.elem().Size() == 0:
 		array(base, xs.len)

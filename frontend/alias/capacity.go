@@ -12,6 +12,7 @@ package alias
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -111,12 +112,15 @@ func (f *facts) chosen(s *set) bool {
 		switch o := p.o.class; {
 		case isMade(o) && o.spareCapacity:
 			some = true
-		case o.madeBy == nil || o.madeBy.kind != opAppend:
+		case o.madeBy == nil || o.madeBy.kind != opAppend && !inPlace.MatchString(o.madeBy.name):
 			return false
 		}
 	}
 	return some
 }
+
+// inPlace matches the library functions whose result is a slice of their first argument if that has the capacity, as with append.
+var inPlace = regexp.MustCompile(`^go:slices\.(Clip|Compact|CompactFunc|Delete|DeleteFunc|Grow|Insert|Replace)\[`)
 
 // keepsCapacity reports whether the copy that e makes has the capacity of the original. A new entity gets its state as it is stored.
 func (f *facts) keepsCapacity(e *edge) bool {

@@ -51,6 +51,12 @@ func (f *facts) variables() map[*object]string {
 // inEntity reports whether the state of an entity may refer to o or to a copy of o.
 func (f *facts) inEntity(o *object) bool { return f.stateObjects().has(o) }
 
+// heldByEntity reports whether the state of an entity may refer to o itself.
+func (f *facts) heldByEntity(o *object) bool {
+	f.stateObjects()
+	return f.stored.has(o)
+}
+
 // stateObjects returns the objects that the states of entities refer to, and the originals of these.
 func (f *facts) stateObjects() *objects {
 	if f.entities == nil {
@@ -58,7 +64,7 @@ func (f *facts) stateObjects() *objects {
 		for _, e := range f.a.entities {
 			roots.put(pointer{o: e})
 		}
-		f.entities = f.a.objectsOf(reach(roots))
+		f.entities, f.stored = f.a.objectsOf(reach(roots)), f.a.objectsOf(reach(roots))
 		for x := range f.entities.all() {
 			f.entities.put(x.class)
 		}

@@ -32,6 +32,7 @@ type facts struct {
 	liveAt   map[site]*objects      // results of liveObjects
 	families map[*object]*objects   // results of family
 	entities *objects               // the objects that states of entities reach, and the originals of these; computed on demand
+	stored   *objects               // the same without the originals
 	afters   map[afterKey]bool      // results of after
 	calls    map[[2]*instance][]*op // results of callsTo
 	cut      *objects               // the lists that cutShort looks for; computed on demand

@@ -149,6 +149,7 @@ func (a *analysis) libraryResults(in *instance, o *op, shared, elements, inside 
 		}
 		for _, l := range a.types.leaves(v.typ) {
 			n := a.libraryObject(fmt.Sprintf("ext:%d:%p:%d:%s", in.id, o, i, l.path), l.typ)
+			n.madeBy = o
 			a.put(in, v, l.path, one(pointer{o: n}))
 			a.put(in, v, l.path, a.fitting(shared, l.typ))
 			if n.kind == library || n.box {

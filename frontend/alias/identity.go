@@ -36,7 +36,7 @@ func (f *facts) compares(in *instance, o *op, sentinels *objects) (Finding, bool
 				class := p.o.class
 				switch {
 				case class != q.o.class || p.path != q.path || sentinels.has(class):
-				case class.init && f.inEntity(class):
+				case class.init && f.inEntity(class) && (p.o != q.o || f.heldByEntity(p.o)):
 					return Finding{Kind: Identity, At: in.place(o), What: f.variables()[class], State: true}, true
 				case p.o == q.o && p.o.kind != copied:
 				default:

@@ -46,7 +46,7 @@ type object struct {
 	box           bool     // the value inside an interface value; its dynamic type is typ
 	boxedAt       Place    // where a box was made; zero if a request or the library did that
 	allocatedAt   site     // the opAlloc that made a variable; zero for other objects
-	madeBy        *op      // the opList or opAppend that made a list or map; nil for other objects
+	madeBy        *op      // the opList, opAppend or library call that made the object; nil for other objects
 	opaque        bool     // a box made by the library, with unknown contents
 	spareCapacity bool     // a list that may have spare capacity; its copies have none
 	form          memory   // tells a variable of a list or map type from a list or map

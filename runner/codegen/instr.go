@@ -106,7 +106,7 @@ func (w *body) stmt(at int, lines ...string) {
 
 // start writes code that starts a process.
 func (w *body) start(in *ir.Start) {
-	to := w.funcs[in.Func]
+	to := w.funcs[ir.StartedAs(w.p, in.Func).Name]
 	first, key, after := []string{"t"}, `""`, "0"
 	if to.onDraft && to.suspends() {
 		first = append(first, "nil")

@@ -148,7 +148,7 @@ func (g *gen) findFrames() {
 			case *ir.Invoke:
 				g.funcs[i.Method].framed, g.funcs[i.Method].made = true, true
 			case *ir.Start:
-				to := g.funcs[i.Func]
+				to := g.funcs[ir.StartedAs(g.p, i.Func).Name]
 				to.framed, to.made, to.stored = true, true, true
 			}
 		}

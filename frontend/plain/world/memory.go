@@ -406,7 +406,7 @@ func (c *copier) pointer(v reflect.Value) reflect.Value {
 }
 
 func (c *copier) slice(v reflect.Value) reflect.Value {
-	if v.IsNil() {
+	if v.IsNil() || c.capacity && v.Type().Elem().Size() == 0 {
 		return v
 	}
 	room := c.kept(v)
