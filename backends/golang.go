@@ -8,6 +8,7 @@ import (
 	"go/format"
 	"go/token"
 	"path"
+	"slices"
 	"strings"
 	"text/template"
 	"unicode"
@@ -116,14 +117,14 @@ func outsidePackages(p *ir.Program, o Options) (list []outsidePackage) {
 			}
 		}
 		for _, v := range x.Errors {
-			out.Errors = append(out.Errors, [2]string{name + "." + v, v})
+			out.Errors = append(out.Errors, [2]string{errorName(p, x.Path+"."+v, name+"."+v), v})
 		}
 		for _, t := range ir.DynamicTypes(p) {
 			named, star := t, ""
 			if t.Kind == ir.PtrKind {
 				named, star = t.Elem, "*"
 			}
-			own, _ := strings.CutPrefix(named.Name, name+".")
+			_, own, _ := strings.Cut(named.Name, ".")
 			if d := p.Type(named.Name); d != nil && d.Package == x.Path && token.IsIdentifier(own) && token.IsExported(own) && ir.Implements(p, t, ir.Basic(ir.Error)) {
 				out.Types = append(out.Types, [2]string{t.String(), star + out.ID + "." + own})
 			}
@@ -131,6 +132,18 @@ func outsidePackages(p *ir.Program, o Options) (list []outsidePackage) {
 		list = append(list, out)
 	}
 	return list
+}
+
+// errorName returns the name in p of the error variable that the host knows as outside. It is usual, unless that belongs to a variable of
+// another package with the same name.
+func errorName(p *ir.Program, outside, usual string) string {
+	if i := slices.IndexFunc(p.Vars, func(v *ir.Var) bool { return v.Outside == outside }); i >= 0 {
+		return p.Vars[i].Name
+	}
+	if v := p.Var(usual); v != nil && v.Outside != "" {
+		return outside
+	}
+	return usual
 }
 
 // A sharedVariable is a package variable that the program has in common with its functions outside.
@@ -202,6 +215,7 @@ func target() gateway.Target {
 {{- end}}
 {{- if .Outside}}
 	variables := map[string]any{ {{- range .Shared}}{{printf "%q" .Name}}: &{{.ID}}.{{.Variable}}, {{end -}} }
+	errorTypes := map[string]error{ {{- range .Outside}}{{range .Types}}{{printf "%q" (index . 0)}}: *new({{index . 1}}), {{end}}{{end -}} }
 	t.Outside = []gateway.Outside{ {{- range .Outside}}{{$id := .ID}}
 		{
 			Package: {{printf "%q" .Package}}, Timeout: {{printf "%d" .Timeout}}, Parallel: {{.Parallel}},
@@ -210,7 +224,7 @@ func target() gateway.Target {
 			},
 			Errors: map[string]error{ {{- range .Errors}}{{printf "%q" (index . 0)}}: {{$id}}.{{index . 1}}, {{end -}} },
 			Variables: variables,
-			ErrorTypes: map[string]error{ {{- range .Types}}{{printf "%q" (index . 0)}}: *new({{index . 1}}), {{end -}} },
+			ErrorTypes: errorTypes,
 		},{{end}}
 	}
 {{- end}}

@@ -216,12 +216,12 @@ func (l *laterCheck) alive(f *ir.Func, v *ir.Local, at ir.Step) {
 	}
 	if t := ir.FindType(l.IR, v.Type, true, l.holds); t != nil {
 		x := l.held[t.String()]
-		l.refuse("SF1508", f, at, "%s may hold a %s, which cannot be kept while another entity is called", shown, x.name).
+		l.refuse("SF1508", f, at, "%s may hold a %s, which cannot be kept while another entity is called or a process waits", shown, x.name).
 			WithRelated(l.at(x.fn, x.step), "put into an interface here").
 			WithHelp("finish with it before the call, or make it again after")
 	}
 	if t := ir.FindType(l.IR, v.Type, true, host); t != nil {
-		l.refuse("SF1508", f, at, "%s is of the library type %s, which cannot be kept while another entity is called", shown, strings.TrimPrefix(t.Name, "go:")).
+		l.refuse("SF1508", f, at, "%s is of the library type %s, which cannot be kept while another entity is called or a process waits", shown, strings.TrimPrefix(t.Name, "go:")).
 			WithHelp("finish with it before the call, or make it again after")
 	}
 }

@@ -58,3 +58,17 @@ func TestLiteralsAreIdentifiedByTheirCode(t *testing.T) {
 		})
 	}
 }
+
+func TestChangedConstantsAreReported(t *testing.T) {
+	const old = "package p\nimport `time`\ntype plan struct{ price int }\nvar plans, trial, days = []*plan{{1}, {2}}, &plan{0}, []int{1}\n" +
+		"func Go(i int) { go func() { p, q := plans[i], trial; time.Sleep(1); print(p.price, q.price, days[0]) }() }\n"
+	m := newTestModule(t, map[string]string{
+		"old/p.go":     old,
+		"edited/p.go":  strings.Replace(old, "{2}", "{3}", 1),
+		"renamed/p.go": strings.ReplaceAll(old, "trial", "free"),
+	})
+	const element = "a process may point to an element of the package variable plans, which must be unchanged"
+	require.Empty(t, ir.ProcessFaults(m.program(t, "old"), m.program(t, "old")))
+	require.Equal(t, []string{element}, ir.ProcessFaults(m.program(t, "old"), m.program(t, "edited")))
+	require.Contains(t, ir.ProcessFaults(m.program(t, "old"), m.program(t, "renamed")), "a process may point to a value of the package variable trial, which is gone")
+}

@@ -17,6 +17,8 @@ func FrameFault(old, new *Program, before, name string, begun bool) string {
 		return fmt.Sprintf("there is no function %s any more", name)
 	case f == nil:
 		return ""
+	case g.Outside != f.Outside:
+		return fmt.Sprintf("%s is another function than before", name)
 	case f.Entity != g.Entity || len(f.Params) != len(g.Params):
 		return g.described() + " takes other arguments than before"
 	}
@@ -57,7 +59,7 @@ func ProcessFaults(old, new *Program) (faults []string) {
 	held := before.heldClosures()
 	for _, f := range old.Funcs {
 		waits := before.Func(f.Name).Waits
-		if !waits && !started[f] && !held[f] {
+		if !waits && !started[f] && !held[f] || StartedAs(old, f.Name) != f {
 			continue
 		}
 		begun, why := held[f] || waits && f.Outside == "", ""
@@ -70,14 +72,41 @@ func ProcessFaults(old, new *Program) (faults []string) {
 			faults = append(faults, why)
 		}
 	}
+	return append(faults, before.constantFaults(new)...)
+}
+
+// constantFaults returns a reason for each package variable that a waiting process may point into, unless the program new initializes its
+// variables in the same way. Only the running program can tell whether the value is still there.
+func (x *Facts) constantFaults(new *Program) (faults []string) {
+	old := x.graph.p
+	if old.Init == "" || new.Init != "" && fingerprint(old, old.Func(old.Init), nil) == fingerprint(new, new.Func(new.Init), nil) {
+		return nil
+	}
+	waiting := x.waitingTypes()
+	isHeld := func(t *Type) bool { // may a variable of a process point to a t, or hold it?
+		return slices.ContainsFunc(waiting, func(w *Type) bool {
+			return FindType(old, w, true, func(w *Type) bool {
+				return w.Kind == PtrKind && w.Elem.Equal(t) || IsInterface(old, w) && (w.Equal(t) || t.Kind == PtrKind && Implements(old, t, w))
+			}) != nil
+		})
+	}
+	hasElement := func(t *Type) bool {
+		u := Underlying(old, t)
+		return (u.Kind == ListKind || u.Kind == ArrayKind || u.Kind == MapKind) && FindType(old, u.Elem, true, isHeld) != nil
+	}
+	for _, v := range old.Vars {
+		if FindType(old, v.Type, true, hasElement) != nil {
+			faults = append(faults, fmt.Sprintf("a process may point to an element of the package variable %s, which must be unchanged", v.Name))
+		} else if new.Var(v.Name) == nil && HasPointers(old, v.Type) && FindType(old, v.Type, true, isHeld) != nil {
+			faults = append(faults, fmt.Sprintf("a process may point to a value of the package variable %s, which is gone", v.Name))
+		}
+	}
 	return faults
 }
 
-// heldClosures returns the function literals that the variables of a process may hold while it waits.
-func (x *Facts) heldClosures() map[*Func]bool {
-	p, held := x.graph.p, map[*Func]bool{}
-	var types []*Type // of these variables
-	for _, f := range p.Funcs {
+// waitingTypes returns the types of the variables that processes keep while they wait.
+func (x *Facts) waitingTypes() (types []*Type) {
+	for _, f := range x.graph.p.Funcs {
 		for _, split := range x.Func(f.Name).Splits {
 			for _, name := range split.Live {
 				if l := x.graph.scopes[f.Name].Local(name); l != nil && x.Func(f.Name).Waits {
@@ -86,6 +115,12 @@ func (x *Facts) heldClosures() map[*Func]bool {
 			}
 		}
 	}
+	return types
+}
+
+// heldClosures returns the function literals that the variables of a process may hold while it waits.
+func (x *Facts) heldClosures() map[*Func]bool {
+	p, held, types := x.graph.p, map[*Func]bool{}, x.waitingTypes()
 	for known := -1; known < len(held); {
 		known = len(held)
 		for _, f := range p.Funcs {

@@ -32,6 +32,16 @@ func WrapOutsideStarts(p *Program) {
 	}
 }
 
+// StartedAs returns the function that a process is stored with if it is started with the function of the given name. That is the
+// function outside for a caller that [WrapOutsideStarts] has added: the process only waits for the call, and so needs no function that a later
+// version may lack.
+func StartedAs(p *Program, name string) *Func {
+	if f := p.Func(strings.TrimSuffix(name, outsideCaller)); f != nil && f.Outside != "" {
+		return f
+	}
+	return p.Func(name)
+}
+
 // callerOf returns a function at the given position that calls the function outside f and drops its results.
 func callerOf(f *Func, file string, line int) *Func {
 	call := &Call{Func: f.Name, Into: slices.Repeat([]string{"_"}, len(f.Results)), At: line}

@@ -10,10 +10,10 @@ import (
 )
 
 // IsSentinel reports whether the error that v holds keeps its identity wherever it is an interface value. That is so for variables
-// of type error, and for pointers that implement it.
+// of type error, and for pointers to types of the program that implement it.
 func IsSentinel(p *Program, v *Var) bool {
 	u := Underlying(p, v.Type)
-	return u != nil && (u.Kind == Error || v.Type.Kind == PtrKind && Implements(p, v.Type, Basic(Error)))
+	return u != nil && (u.Kind == Error || v.Type.Kind == PtrKind && v.Type.Elem.Kind == NamedKind && Implements(p, v.Type, Basic(Error)))
 }
 
 // Linked returns the import path and the name of the variable that functions outside use in place of v, if a program that links

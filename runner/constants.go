@@ -290,7 +290,7 @@ func (d *Dec) heldConstant() any {
 
 func (d *Dec) lostConstant(name string) {
 	variable, _, _ := strings.Cut(strings.ReplaceAll(name, "*", "["), "[")
-	d.fail("a variable points to a value in the package variable %s that has changed or is gone", variable)
+	d.fail("a process points to a value in the package variable %s that has changed or is gone: keep that value beside the new one", variable)
 }
 
 // constantSlice writes the name of the first element of xs if that is a constant and e names these. The slice itself must follow.

@@ -19,7 +19,7 @@ type Border struct {
 
 	// The package variables that both sides have. A pointer to their memory is replaced by the one with the same name.
 	inside, outside *constants
-	types           map[string]error // zero values of the package's error types, by the names of these in the program
+	types           map[string]error // zero values of the error types outside, by the names of these in the program
 	// lent has the constants of the program that only it has and that the present call has got, by their copies.
 	lent map[any]reflect.Value
 }
@@ -106,27 +106,29 @@ func (b *Border) Arguments(f Frame, t reflect.Type) (args []reflect.Value, err e
 		first = 1
 	}
 	c := b.copier(true)
-	for i, p := range f.Args() {
-		v := reflect.New(t.In(first + i)).Elem()
-		if err := c.try(v, reflect.ValueOf(p).Elem()); err != nil {
-			return nil, fmt.Errorf("argument %d: %w", i+1, err)
+	args = make([]reflect.Value, len(f.Args()))
+	return args, c.all(func() error {
+		for i, p := range f.Args() {
+			args[i] = reflect.New(t.In(first + i)).Elem()
+			if err := c.try(args[i], reflect.ValueOf(p).Elem()); err != nil {
+				return fmt.Errorf("argument %d: %w", i+1, err)
+			}
 		}
-		args = append(args, v)
-	}
-	return args, nil
+		return nil
+	})
 }
 
 // Results copies results of a function outside to the variables that to has pointers to.
 func (b *Border) Results(to []any, results []reflect.Value) error {
 	c := b.copier(false)
-	for i, p := range to {
-		from := reflect.New(results[i].Type()).Elem() // so that unexported fields can be read
-		from.Set(results[i])
-		if err := c.try(reflect.ValueOf(p).Elem(), from); err != nil {
-			return fmt.Errorf("result %d: %w", i+1, err)
+	return c.all(func() error {
+		for i, p := range to {
+			if err := c.try(reflect.ValueOf(p).Elem(), addressable(results[i])); err != nil { // so that unexported fields can be read
+				return fmt.Errorf("result %d: %w", i+1, err)
+			}
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // A copier copies values whose types have the same structure. Memory that several paths lead to is still shared in the copy.
@@ -134,17 +136,20 @@ type copier struct {
 	*Border
 	out  bool // out of the program
 	made map[memoryOf]reflect.Value
+
+	arrays map[arrayOf]reflect.Value // the part of each that slices cover
+	again  bool                      // an array was copied before all of its slices were known
 }
 
 // memoryOf identifies a pointer, map or slice, and the type of its copy.
 type memoryOf struct {
-	at       unsafe.Pointer
-	len, cap int
-	to       reflect.Type
+	at  unsafe.Pointer
+	len int
+	to  reflect.Type
 }
 
 func (b *Border) copier(out bool) *copier {
-	return &copier{Border: b, out: out, made: map[memoryOf]reflect.Value{}}
+	return &copier{Border: b, out: out, made: map[memoryOf]reflect.Value{}, arrays: map[arrayOf]reflect.Value{}}
 }
 
 // try copies from to the variable to. It returns an error if their types do not fit.
@@ -193,14 +198,19 @@ func (c *copier) memory(to, from reflect.Value) {
 	if from.IsNil() {
 		return
 	}
+	if from.Type() == locationType { // it does not change, and times are equal only in the same one
+		to.Set(from)
+		return
+	}
 	if v := c.constant(from, to.Type()); v.IsValid() {
 		to.Set(v)
 		return
 	}
-	key := memoryOf{at: from.UnsafePointer(), to: to.Type()}
 	if from.Kind() == reflect.Slice {
-		key.len, key.cap = from.Len(), from.Cap()
+		c.slice(to, from)
+		return
 	}
+	key := memoryOf{at: from.UnsafePointer(), to: to.Type()}
 	if v, ok := c.made[key]; ok {
 		to.Set(v)
 		return
@@ -213,12 +223,6 @@ func (c *copier) memory(to, from reflect.Value) {
 			c.lent[c.made[key].Interface()] = from
 		}
 		c.copy(v.Elem(), from.Elem())
-	case reflect.Slice:
-		v := reflect.MakeSlice(to.Type(), from.Len(), from.Len())
-		c.made[key] = v
-		for i := range from.Len() {
-			c.copy(v.Index(i), from.Index(i))
-		}
 	case reflect.Map:
 		v := reflect.MakeMapWithSize(to.Type(), from.Len())
 		c.made[key] = v
@@ -230,6 +234,56 @@ func (c *copier) memory(to, from reflect.Value) {
 		}
 	}
 	to.Set(c.made[key])
+}
+
+// An arrayOf identifies the array of slices by its end, and by the type of the elements of its copy.
+type arrayOf struct {
+	end uintptr
+	to  reflect.Type
+}
+
+// slice copies a slice. Slices of one array share its copy. That must cover them all, so slice sets c.again if it learns of a new part.
+func (c *copier) slice(to, from reflect.Value) {
+	size := from.Type().Elem().Size()
+	if from.Len() == 0 || size == 0 {
+		to.Set(reflect.MakeSlice(to.Type(), from.Len(), from.Len()))
+		return
+	}
+	key := arrayOf{from.Pointer() + uintptr(from.Cap())*size, to.Type().Elem()}
+	all, known := c.arrays[key]
+	if !known {
+		all = from
+	}
+	unused := min(all.Cap()-all.Len(), from.Cap()-from.Len())
+	if from.Cap() > all.Cap() || unused < all.Cap()-all.Len() {
+		if from.Cap() > all.Cap() {
+			all = from
+		}
+		all, c.again = all.Slice(0, all.Cap()-unused), true
+	}
+	c.arrays[key] = all
+	made := memoryOf{at: all.UnsafePointer(), len: all.Len(), to: key.to}
+	v, ok := c.made[made]
+	if !ok {
+		v = reflect.MakeSlice(reflect.SliceOf(key.to), all.Len(), all.Len())
+		c.made[made] = v
+		for i := range all.Len() {
+			c.copy(v.Index(i), all.Index(i))
+		}
+	}
+	first := all.Cap() - from.Cap()
+	to.Set(v.Slice(first, first+from.Len()).Convert(to.Type()))
+}
+
+// all calls copy, which copies values that may share memory, until the copies share it too.
+func (c *copier) all(copy func() error) error {
+	for {
+		if err := copy(); err != nil || !c.again {
+			return err
+		}
+		c.again = false
+		clear(c.made)
+	}
 }
 
 // constant returns the pointer of type t that the other side has in place of p, if p points to a constant. Otherwise it returns the
@@ -329,6 +383,20 @@ func (c *copier) withText(err error) error {
 	return newWrap(typeWraps, err.Error(), inner)
 }
 
+// typeName returns the name in the program of the error type t from outside, or "". Packages may have the same name, so the name that t
+// prints counts only if it is not known to be that of another type.
+func (b *Border) typeName(t reflect.Type) string {
+	for name, zero := range b.types {
+		if reflect.TypeOf(zero) == t {
+			return name
+		}
+	}
+	if name := strings.Replace(t.String(), "*", "ptr ", 1); b.types[name] == nil {
+		return name
+	}
+	return ""
+}
+
 // typed returns an error of the other side whose type corresponds to that of err. It returns nil if that side does not have the type.
 func (c *copier) typed(err error) error {
 	from, tb := reflect.TypeOf(err), c.program.tables()
@@ -337,7 +405,7 @@ func (c *copier) typed(err error) error {
 		if d := tb.byType[from]; d != nil && c.types[d.Name] != nil {
 			zero = c.types[d.Name]
 		}
-	} else if d := tb.dyn[strings.Replace(from.String(), "*", "ptr ", 1)]; d != nil {
+	} else if d := tb.dyn[c.typeName(from)]; d != nil {
 		zero = d.Zero
 	}
 	if zero == nil {

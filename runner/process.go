@@ -87,7 +87,7 @@ func (t *Thread) resumeProcess() {
 	turn := t.process.turn
 	if turn.Stack == nil {
 		f := t.decodeFrame(turn.Func, turn.Arguments)
-		if turn.Func.Outside != "" { // code of earlier releases starts such functions; the process only waits for the call
+		if turn.Func.Outside != "" { // its body is a placeholder: the process only waits for the call
 			t.process.outside = f
 			return
 		}

@@ -14,6 +14,6 @@ type Outside struct {
 	Errors    map[string]error // the error variables of the package, by their names in the program
 	// Variables has pointers to the package variables that the functions have in common with the program, by their names there.
 	Variables map[string]any
-	// ErrorTypes has a zero value of each error type of the package that the program uses, by its name there, such as "ptr bank.Error".
+	// ErrorTypes has a zero value of each error type of the packages outside that the program uses, by its name there, such as "ptr bank.Error".
 	ErrorTypes map[string]error
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway"
@@ -24,6 +25,7 @@ func (s *Scheduler) Answer(ctx context.Context, function string, results []json.
 			return gateway.Errorf("NotFound", "the program calls no function %q outside", function)
 		}
 		p := c.packages[function]
+		err := errorOf(p.Outside, err)
 		var declared error
 		if p.Errors[err] != nil {
 			declared = p.border.Error(p.Errors[err])
@@ -34,6 +36,19 @@ func (s *Scheduler) Answer(ctx context.Context, function string, results []json.
 		}
 		return fail
 	})
+}
+
+// errorOf returns the program's name for the error that a script calls name. The two differ if several packages have the name of p:
+// then a script means the package whose function returns the error.
+func errorOf(p gateway.Outside, name string) string {
+	if qualifier, variable, _ := strings.Cut(name, "."); slices.Contains(strings.Split(p.Package, "/"), qualifier) {
+		for known := range p.Errors {
+			if strings.HasSuffix(known, "."+variable) {
+				return known
+			}
+		}
+	}
+	return name
 }
 
 // fakeResults returns a frame of fn with results, for runner.Turn.Answer. name is the name of an error variable, or "", and declared is

@@ -40,6 +40,7 @@ type Process struct {
 	Stack []byte // the frames that go on when the process has waited; nil if it has not begun
 	Waits string // the function for which it waits, such as time.Sleep or bank.Charge; empty if it goes on at once
 	Call  []byte // if that function runs outside of the program: its frame, with the arguments
+	Idle  bool   `json:",omitempty"` // it has begun, but has done nothing but read and sleep
 	Turns uint64 // how often the process has gone on or begun again
 
 	answer  []byte     // the results of that function, for the next turn

@@ -33,18 +33,19 @@ func Turn(x *gateway.Transactor, w runner.Store, p *Process, r *gateway.Request,
 			return &after, nil
 		}
 	}
-	begun := p.Stack != nil
+	idle := p.Stack == nil || p.Idle
 	end := x.Continue(w, r, now, runner.Turn{
 		Func: r.Func, Arguments: p.Arguments, Stack: p.Stack, Answer: answer,
 		NewID: func() string { return api.NewID(now) },
 		Ran: func(c *runner.Call, effects bool) {
-			begun = begun || effects
+			idle = idle && !effects
 			ran(&gateway.Request{ID: c.Request.ID, Func: c.Func, Key: c.Key, Caller: p.Caller, Process: true}, effects)
 		},
 	})
 	after.Stack = end.Stack
+	after.Idle = idle && len(end.Started) == 0 && (end.Waits == nil || end.Waits.Func().Outside == ir.Sleep)
 	switch {
-	case end.Failure != nil && !begun && len(end.Started) == 0 && p.Orphaned(x.Program(), &end.Failure.Error):
+	case end.Failure != nil && after.Idle && p.Orphaned(x.Program(), &end.Failure.Error):
 		return nil, nil
 	case end.Failure != nil:
 		after.Failure = &end.Failure.Error

@@ -179,7 +179,7 @@ func (c *Checker) checkLooseAppends(b *body) {
 			return true
 		}
 		c.refuse("SF1208", b, call, "appends to "+types.ExprString(call.Args[0])+" without assigning the result back to it",
-			"whether the two share memory afterwards depends on a capacity that Go does not specify").
+			"whether the two share memory afterwards depends on its capacity").
 			WithHelp("copy first: `append(slices.Clone(%s), …)`", types.ExprString(call.Args[0])).AsWarning()
 		return true
 	})

@@ -132,7 +132,9 @@ func (c *Checker) allowed(b *body, n ast.Node, pkg *types.Package, does, name st
 		return true
 	case isStandard(path):
 		d := c.refuse(row.Code, b, n, does+" "+library.ShortName(row.Name), row.Why)
-		if slices.Contains(c.Outside, b.pkg.PkgPath) {
+		if slices.Contains(c.Outside, b.pkg.PkgPath) && b.fn == nil {
+			d.WithHelp("let a function of package %s return the value: the program computes its own instance of a variable", b.pkg.Name)
+		} else if slices.Contains(c.Outside, b.pkg.PkgPath) {
 			d.WithHelp("call %s from a function of package %s: its functions run outside of the program, but its methods do not", b.name, b.pkg.Name)
 		}
 		d.WithHelp("%s", row.Instead)

@@ -25,6 +25,11 @@ func (c *Checker) checkOutside(b *body, id *ast.Ident, above []ast.Node) {
 	if sel, ok := up.(*ast.SelectorExpr); ok {
 		use, up = sel, parent(around(sel, above))
 	}
+	if _, generic := b.info().Instances[id]; generic {
+		c.refuse("SF1603", b, use, "uses the generic function "+types.ExprString(use.(ast.Expr)), "a function outside of the program is linked by its name").
+			WithHelp("add a function without type parameters to its package, which calls it")
+		return
+	}
 	call, ok := up.(*ast.CallExpr)
 	if ok && source.Started(b.info(), call) == use { // a timer makes the call, which has neither arguments nor results
 		return

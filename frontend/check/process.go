@@ -37,7 +37,12 @@ func (c *Checker) checkAfterFunc(b *body, id *ast.Ident, row library.Row, above 
 	}
 	for i := len(above) - 1; i > 0; i-- {
 		if call, ok := above[i].(*ast.CallExpr); ok && source.IsAfterFunc(b.info(), call) {
-			if _, ok := parent(above[:i]).(*ast.ExprStmt); ok {
+			switch parent(above[:i]).(type) {
+			case *ast.ExprStmt:
+				return
+			case *ast.DeferStmt, *ast.GoStmt:
+				c.refuse("SF1605", b, id, "puts off a call of time.AfterFunc", "it is a statement of its own here").
+					WithHelp("write a function literal around it: `defer func() { time.AfterFunc(d, f) }()`")
 				return
 			}
 			break

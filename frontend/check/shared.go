@@ -179,8 +179,11 @@ func (o *outsideCode) findWrites() {
 			}
 		})
 		ast.Inspect(p.node, func(n ast.Node) bool {
-			if call, ok := n.(*ast.CallExpr); ok {
-				o.writesOfCall(p, call)
+			switch n := n.(type) {
+			case *ast.CallExpr:
+				o.writesOfCall(p, n)
+			case *ast.SelectorExpr:
+				o.writesOfMethod(p, n)
 			}
 			return true
 		})
@@ -211,9 +214,13 @@ func (o *outsideCode) findAliases(p part) (grown bool) {
 				assign(n.Lhs[0], n.Rhs[0])
 			}
 		case *ast.RangeStmt:
-			if n.Value != nil {
-				assign(n.Value, n.X)
+			for _, x := range []ast.Expr{n.Key, n.Value} {
+				if x != nil {
+					assign(x, n.X)
+				}
 			}
+		case *ast.SendStmt:
+			assign(n.Chan, n.Value)
 		case *ast.ReturnStmt:
 			for _, x := range n.Results {
 				if p.in.fn != nil {
@@ -280,7 +287,10 @@ func (o *outsideCode) partOf(v *types.Var, t types.Type) (list []view) {
 
 // contains reports whether a value of type t may contain or lead to one of type part.
 func contains(t, part types.Type) bool {
-	return source.FindPart(t, func(t types.Type) (found, inside bool) { return types.Identical(t, part), true }) != nil
+	return source.FindPart(t, func(t types.Type) (found, inside bool) {
+		c, isChannel := t.Underlying().(*types.Chan)
+		return types.Identical(t, part) || isChannel && types.Identical(c.Elem(), part), true
+	}) != nil
 }
 
 // write records that the statement at in p assigns the place x.
@@ -328,13 +338,22 @@ func (o *outsideCode) writesOfCall(p part, call *ast.CallExpr) {
 	if !ok {
 		return
 	}
-	if sel, ok := ast.Unparen(call.Fun).(*ast.SelectorExpr); ok && fn.Signature().Recv() != nil && o.filledParams(fn)[0] && !isReference(info, sel.X) {
-		o.write(p, sel.X, call) // the method gets its address
-	}
 	for _, x := range call.Args {
 		if u, ok := ast.Unparen(x).(*ast.UnaryExpr); ok && u.Op == token.AND && !o.ours(fn.Pkg()) {
 			o.write(p, u.X, call)
 		}
+	}
+}
+
+// writesOfMethod records what the method that sel selects writes through its receiver, whether it is called there or later.
+func (o *outsideCode) writesOfMethod(p part, sel *ast.SelectorExpr) {
+	info := p.in.info()
+	switch s := info.Selections[sel]; {
+	case s == nil || s.Kind() != types.MethodVal || !o.filledParams(s.Obj().(*types.Func).Origin())[0]:
+	case isReference(info, sel.X):
+		o.writeThrough(p, sel.X, sel)
+	default: // the method gets its address
+		o.write(p, sel.X, sel)
 	}
 }
 
