@@ -30,9 +30,10 @@ import (
 // function signatures are only logged, since nothing stored depends on them: recorded responses are returned as they
 // were, and recorded arguments are neither shown nor compared once the function's parameters have changed.
 
-// layoutVersion is the version of the database's layout. Version 2 has no pages. The engine can read it.
+// layoutVersion is the version of the database's layout. Version 2 has no pages, and version 3 has no capacities and no names of
+// package variables in its values. The engine can read both.
 const (
-	layoutVersion       = 3
+	layoutVersion       = 4
 	oldestLayoutVersion = 2
 )
 
