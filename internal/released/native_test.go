@@ -21,7 +21,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}, {"6a4b7a0", "notices"}, {"714191f", "routes"}}
+var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}, {"6a4b7a0", "notices"}, {"4239056", "routes"}}
 
 // TestNative opens each sample with the program in each of its forms, checks the values, and lets the processes go on.
 func TestNative(t *testing.T) {
