@@ -16,18 +16,24 @@ func TestLogsDoNotBlock(t *testing.T) {
 	l := newLogWriter(writer)
 	line := strings.Repeat("x", 1000) + "\n"
 	const lines = 5000 // nobody reads them yet
+	first := make([]byte, 1)
 	for i := range lines {
 		n, err := fmt.Fprintf(l, "%d %s", i, line)
 		require.NoError(t, err)
 		require.Greater(t, n, len(line))
+		if i == 0 { // From now on the writer is blocked in the first line, so all lost lines are at the end.
+			_, err = reader.Read(first)
+			require.NoError(t, err)
+		}
 	}
 	read := make(chan string)
 	go func() {
 		text, err := io.ReadAll(reader)
 		require.NoError(t, err)
-		read <- string(text)
+		read <- string(first) + string(text)
 	}()
 	require.NoError(t, l.Close())
+	<-l.ended
 	require.NoError(t, writer.Close())
 	kept := strings.SplitAfter(<-read, "\n")
 	last := kept[len(kept)-2]
