@@ -147,7 +147,9 @@ func (p *Program) decodePanic(b []byte) (x *Panic, err error) {
 // have equal encodings. What package variables lead to is written by name.
 func (p *Program) EncodeFrame(f Frame) ([]byte, error) {
 	e := newEnc(p)
-	e.constants = p.tables().constants
+	if len(p.Variables) > 0 {
+		e.constants = p.tables().constants
+	}
 	b, err := e.encode(true, true, maxEncoded, f.Enc)
 	if err != nil {
 		return nil, fmt.Errorf("frame of %s: %w", f.Func().Name, err)
