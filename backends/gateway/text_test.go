@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -68,6 +69,9 @@ type echo struct{ started }
 func (*echo) Call(_ context.Context, r Request) Response {
 	return Response{ID: r.ID, Result: []byte(strings.Join(strings.Fields(string(r.Body)), ""))}
 }
+
+// Advance notes nothing, since the requests of a stream call it concurrently.
+func (*echo) Advance(context.Context, time.Duration) error { return nil }
 
 func (*echo) Query(_ context.Context, s ...Selection) (*Snapshot, error) {
 	return nil, Errorf("NotFound", "%s/%s", s[0].Type, s[0].Key)
