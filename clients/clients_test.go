@@ -3,7 +3,6 @@
 package clients
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,9 +13,8 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/frontend"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
-
-var update = flag.Bool("update", false, "write the client of examples/chat again")
 
 func TestChatHasItsClient(t *testing.T) {
 	r, err := frontend.Compile(frontend.Options{Dir: filepath.Join("..", "examples", "chat"), Pattern: "."})
@@ -26,14 +24,14 @@ func TestChatHasItsClient(t *testing.T) {
 	files, err := TypeScript(api, "chat")
 	require.NoError(t, err)
 	dir := filepath.Join("..", "examples", "chat", "page", "web")
-	if *update {
+	if sample.Update() {
 		_, err := Write(dir, files)
 		require.NoError(t, err)
 	}
 	for name, want := range files {
 		got, err := os.ReadFile(filepath.Join(dir, name))
 		require.NoError(t, err)
-		require.Equal(t, string(want), string(got), "%s: `go test ./clients -update` writes it", name)
+		require.Equal(t, string(want), string(got), "%s: `SFC_UPDATE=1 go test ./clients` writes it", name)
 	}
 }
 
@@ -125,11 +123,8 @@ func New(x float64) float64 { return x }
 	require.Contains(t, string(files["client.d.ts"]), "export interface Date_ {")
 	require.Contains(t, string(files["client.d.ts"]), "due(at: Date | string | null, ")
 	t.Run("syntax", func(t *testing.T) {
-		node, err := exec.LookPath("node")
-		if err != nil {
-			t.Skip("only Node.js can check the syntax of the JavaScript module, and it is not installed")
-		}
-		check := exec.Command(node, "--input-type=module", "--check")
+		sample.With(t, sample.Node)
+		check := exec.Command("node", "--input-type=module", "--check")
 		check.Stdin = strings.NewReader(module)
 		out, err := check.CombinedOutput()
 		require.NoError(t, err, string(out))

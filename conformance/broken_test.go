@@ -152,12 +152,12 @@ func TestBrokenTargetsAreCaught(t *testing.T) {
 				target = conformance.NewProcess(brokenBackend{change})
 				defer func() { require.NoError(t, target.Close()) }()
 			}
-			results := judge(t, target, 1, slices.Concat(c.caught, c.passed))
+			results := judge(t, target, 0, slices.Concat(c.caught, c.passed))
 			for _, name := range c.caught {
 				r, ran := results[name]
 				require.True(t, ran, "there is no test %q", name)
-				for seed := int64(2); r.Outcome == conformance.Passed && seed <= tries; seed++ {
-					r = judge(t, target, seed, []string{name})[name]
+				for try := int64(1); r.Outcome == conformance.Passed && try < tries; try++ {
+					r = judge(t, target, try, []string{name})[name]
 				}
 				require.Equal(t, conformance.Failed, r.Outcome, "%s: %s", name, r.Reason)
 				t.Logf("%s (%v): %.300s", name, r.Took, r.Log)
@@ -175,7 +175,7 @@ func TestBrokenTargetsAreCaught(t *testing.T) {
 		for _, c := range chosen {
 			names = slices.Concat(names, c.caught, c.passed)
 		}
-		for name, r := range judge(t, good, 1, names) {
+		for name, r := range judge(t, good, 0, names) {
 			require.Equal(t, conformance.Passed, r.Outcome, "%s: %s\n%s", name, r.Reason, r.Log)
 		}
 	})
@@ -188,6 +188,7 @@ func TestTargetsMayPromiseLess(t *testing.T) {
 	defer func() { require.NoError(t, good.Close()) }()
 	report := conformance.Run(t, good.With("modest", "--fault", broken.Modest), conformance.Options{
 		Only:   conformancetest.Some(t, 10, func(x conformance.Test) bool { return !slices.Contains(x.Able, conformance.CanPrograms) }),
+		Seed:   int64(sample.Seed(t)),
 		Effort: effort,
 	})
 	require.NotZero(t, report.Core.Passed)
@@ -226,12 +227,12 @@ func TestEachTestCatchesAFault(t *testing.T) {
 	}
 }
 
-// judge runs the named tests on a target.
-func judge(t *testing.T, target conformance.Target, seed int64, names []string) map[string]conformance.Result {
+// judge runs the named tests on a target. Each try has another seed.
+func judge(t *testing.T, target conformance.Target, try int64, names []string) map[string]conformance.Result {
 	results := map[string]conformance.Result{}
 	conformance.Run(quiet{t}, target, conformance.Options{
 		Only:   func(test conformance.Test) bool { return slices.Contains(names, test.Name) },
-		Seed:   seed,
+		Seed:   int64(sample.Seed(t)) + try,
 		Effort: effort,
 		Seen:   func(test conformance.Test, r conformance.Result) { results[test.Name] = r },
 	})

@@ -40,7 +40,7 @@ import (
 //	fails              anything else; a comment says why
 //
 // A comment begins with #. If its first word is long, the program is in no sample. If it is longest, the second run takes about a minute, and is
-// made only if the flag -cases selects the program. The flag -update-expected writes the file anew, and keeps the comments.
+// made only if the flag -cases selects the program. SFC_UPDATE=1 writes the file anew, and keeps the comments.
 const corpusFile = "corpus.txt"
 
 // A corpusProgram is a program in one file that has one thread and uses nothing of the machine.
@@ -79,12 +79,12 @@ func TestCorpus(t *testing.T) {
 			second = paused[at]
 		}
 		got := plain[i] + ", " + second
-		if want := expected[p.path]; got != want && !*updateExpected {
+		if want := expected[p.path]; got != want && !sample.Update() {
 			t.Errorf("%s\n  %s says: %s\n  it is now:   %s", p.path, corpusFile, want, got)
 		}
 		expected[p.path] = got
 	}
-	if *updateExpected {
+	if sample.Update() {
 		var lines strings.Builder
 		for _, p := range all {
 			if expected[p.path] != "" {

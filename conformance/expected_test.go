@@ -4,7 +4,6 @@ package conformance_test
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -20,9 +19,8 @@ import (
 	"github.com/stateful-entities/sfc/conformance/driver"
 	"github.com/stateful-entities/sfc/frontend/plain"
 	"github.com/stateful-entities/sfc/internal/calls"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
-
-var updateExpected = flag.Bool("update-expected", false, "write what plain Go answers into the scripts of the application and cases/answers.json")
 
 // TestExpectedOfScripts runs the application's scripts with plain Go.
 func TestExpectedOfScripts(t *testing.T) {
@@ -44,12 +42,12 @@ func TestExpectedOfScripts(t *testing.T) {
 			functions := oracle.ask(t, line{Request: driver.Request{Op: "describe", Program: conformance.AppModule + "/app"}}).Functions
 			oracle.ask(t, line{Request: driver.Request{Op: "reset"}})
 			got := playAt(t, oracle, conformance.AppModule+"/app", c, functions, 0)
-			if *updateExpected {
+			if sample.Update() {
 				require.NoError(t, os.WriteFile(script, withAnswers(string(text), requests, got), 0o644))
 				return
 			}
 			for _, r := range requests {
-				require.NotNil(t, r.Want, "%s:%d expects nothing: run with -update-expected", r.File, r.Line)
+				require.NotNil(t, r.Want, "%s:%d expects nothing: run with SFC_UPDATE=1", r.File, r.Line)
 			}
 			checkScript(t, c, got)
 		})
@@ -72,12 +70,12 @@ func withAnswers(text string, requests []*calls.Request, got record) []byte {
 // answersFile contains the results for the language cases.
 const answersFile = "cases/answers.json"
 
-// An answerBook contains the expected results by case. With -update-expected it is filled with the new ones.
+// An answerBook contains the expected results by case. With SFC_UPDATE=1 it is filled with the new ones.
 type answerBook map[string]conformance.Answers
 
 func readExpected(t *testing.T) answerBook {
 	book := answerBook{}
-	if !*updateExpected || *someCases != "" {
+	if !sample.Update() || *someCases != "" {
 		text, err := os.ReadFile(answersFile)
 		require.NoError(t, err)
 		require.NoError(t, json.Unmarshal(text, &book))
@@ -87,19 +85,19 @@ func readExpected(t *testing.T) answerBook {
 
 // check compares the expected results of a case with those of plain Go.
 func (b answerBook) check(t *testing.T, c *testCase, got conformance.Answers) {
-	if *updateExpected {
+	if sample.Update() {
 		b[c.name] = got
 		return
 	}
 	want, ok := b[c.name]
-	require.True(t, ok, "%s has no entry of this case: run go test ./conformance -run TestGenerated -update-expected", answersFile)
-	require.Equal(t, got.Requests, want.Requests, "%s is not what plain Go answers: run with -update-expected", answersFile)
+	require.True(t, ok, "%s has no entry of this case: run SFC_UPDATE=1 go test ./conformance -run TestGenerated", answersFile)
+	require.Equal(t, got.Requests, want.Requests, "%s is not what plain Go answers: run with SFC_UPDATE=1", answersFile)
 	require.JSONEq(t, normalJSON(got.States), normalJSON(want.States))
 }
 
-// write writes the results of all cases if -update-expected is set. Results of removed cases are dropped.
+// write writes the results of all cases if SFC_UPDATE is set. Results of removed cases are dropped.
 func (b answerBook) write(t *testing.T) {
-	if *updateExpected {
+	if sample.Update() {
 		text, err := json.MarshalIndent(b, "", " ")
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(answersFile, append(text, '\n'), 0o644))
@@ -116,8 +114,8 @@ func TestEveryCaseIsExpected(t *testing.T) {
 	book := readExpected(t)
 	for i, c := range cases {
 		require.Equal(t, c.name, all[i].Name)
-		if !*updateExpected {
-			require.Len(t, book[c.name].Requests, len(c.script), "%s: run go test ./conformance -run TestGenerated -update-expected", c.name)
+		if !sample.Update() {
+			require.Len(t, book[c.name].Requests, len(c.script), "%s: run SFC_UPDATE=1 go test ./conformance -run TestGenerated", c.name)
 		}
 	}
 }

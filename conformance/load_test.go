@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -16,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/conformance/history"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // session is an alias, so that a service can embed it and be its own client.
@@ -70,8 +70,9 @@ func TestClientsAskAgain(t *testing.T) {
 		}
 		return Answer{Value: json.RawMessage("7")}, nil
 	}
+	rnd := sample.Rand(t, 1)
 	rec := judged(func(t T) {
-		newClients(t, s, "x").work(rand.New(rand.NewPCG(1, 1)), 1, func(c *client) {
+		newClients(t, s, "x").work(rnd, 1, func(c *client) {
 			op, a := c.retry(On("Register", "r", "Add", 1))
 			if op.Outcome != history.Done || decode[int](c, op, a) != 7 || op.Return < op.Call {
 				t.Errorf("%+v %+v", op, a)
@@ -87,8 +88,9 @@ func TestClientsAskAgain(t *testing.T) {
 
 func TestUnexpectedAnswersFail(t *testing.T) {
 	s := &told{call: func(r Request) (Answer, error) { return Answer{Code: "Panic", Detail: "boom"}, nil }}
+	rnd := sample.Rand(t, 1)
 	rec := judged(func(t T) {
-		newClients(t, s, "x").work(rand.New(rand.NewPCG(1, 1)), 3, func(c *client) {
+		newClients(t, s, "x").work(rnd, 3, func(c *client) {
 			for range 5 {
 				op, a := c.do(On("Register", "r", "Read"))
 				c.check(op, a, "Application")
@@ -99,7 +101,7 @@ func TestUnexpectedAnswersFail(t *testing.T) {
 	require.Equal(t, 1, strings.Count(rec.log(), "boom"), "it is told once: %s", rec.log())
 
 	rec = judged(func(t T) {
-		newClients(t, s, "x").work(rand.New(rand.NewPCG(1, 1)), 2, func(c *client) { panic("the test is wrong") })
+		newClients(t, s, "x").work(rnd, 2, func(c *client) { panic("the test is wrong") })
 	})
 	require.True(t, rec.failed())
 	require.Contains(t, rec.log(), "the test is wrong")
@@ -134,7 +136,7 @@ func TestSets(t *testing.T) {
 }
 
 func TestNearly(t *testing.T) {
-	order := nearly(rand.New(rand.NewPCG(3, 3)), 57, 10)
+	order := nearly(sample.Rand(t, 3), 57, 10)
 	for i, v := range order {
 		require.Less(t, max(i-v, v-i), 10)
 	}
@@ -154,8 +156,8 @@ func TestLostAnswersAreNoVerdict(t *testing.T) {
 		}
 		return Answer{}, errors.New("connection reset")
 	}
+	rnd := sample.Rand(t, 1)
 	rec := judged(func(t T) {
-		rnd := rand.New(rand.NewPCG(1, 1))
 		l := newListLoad(t, &Bench{}, s, 2, 100)
 		l.work(rnd, 4, func(c *client) { l.loop(c, l.single) })
 		l.judge(rnd)

@@ -4,7 +4,6 @@ package conformance_test
 
 import (
 	"flag"
-	"math/rand/v2"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,23 +21,21 @@ func TestMain(m *testing.M) { sample.Main(m) }
 
 // TestGeneratedProgramsEqualPlainGo tests the main promise of the project: accepted programs behave as plain Go.
 func TestGeneratedProgramsEqualPlainGo(t *testing.T) {
+	sample.Builds(t)
 	sample.NotForRaces(t, "the programs are other processes")
 	cases := allCases(t)
 	require.Greater(t, len(cases), 120)
-	switch {
-	case *someCases != "":
+	if *someCases != "" {
 		some := regexp.MustCompile(*someCases)
 		cases = slices.DeleteFunc(cases, func(c *testCase) bool { return !some.MatchString(c.name) })
-	case !*updateExpected:
-		cases = sample.Of(t, cases, 4)
 	}
 	dir := layOut(t, cases)
 	oracle := startOracle(t, dir, cases)
 	g := generateAll(t, dir, cases)
 	programs := startProcess(t, g.path)
 	answers := readExpected(t)
-	seeds := []uint64{rand.Uint64(), rand.Uint64(), rand.Uint64()}
-	t.Logf("seeds of the order of messages: %d", seeds)
+	r := sample.Rand(t, 0)
+	seeds := []uint64{r.Uint64(), r.Uint64(), r.Uint64()} // of the order of messages
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			functions := describe(t, oracle, c)

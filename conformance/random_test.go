@@ -3,11 +3,11 @@
 package conformance_test
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -15,30 +15,36 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-var randomCount = flag.Uint64("random", 300, "number of random programs")
+var randomCount = flag.Uint64("random", 0, "number of random programs (default 60, or 300 with SFC_ALL)")
+
+// programCount returns the number of random programs to test.
+func programCount() uint64 {
+	if sample.All() {
+		return cmp.Or(*randomCount, 300)
+	}
+	return cmp.Or(*randomCount, 60)
+}
 
 // TestRandomProgramsEqualPlainGo checks that each random program is either refused, because copying could be observed, or
-// behaves as plain Go and does not depend on whether values are shared or copied. SFC_SEED is the seed of the first program, or 1.
+// behaves as plain Go and does not depend on whether values are shared or copied. The first program has the seed of the run.
 func TestRandomProgramsEqualPlainGo(t *testing.T) {
-	testRandom(t, *randomCount, 20, randomProgram)
+	testRandom(t, programCount(), 20, 0.97, randomProgram)
 }
 
 // TestRandomProcessesEqualPlainGo does the same for programs whose processes wait, and that are upgraded meanwhile. They are fewer, because each has a package
 // of its own: a call of a func value waits if any function of its type in the package does.
 func TestRandomProcessesEqualPlainGo(t *testing.T) {
-	testRandom(t, uint64(math.Ceil(float64(*randomCount)/20*sample.Effort())), 1, randomProcesses)
+	testRandom(t, (programCount()+19)/20, 1, 0.8, randomProcesses)
 }
 
-// testRandom tests programs, with a number of them in each package.
-func testRandom(t *testing.T, count, together uint64, generate func(r *rand.Rand) program) {
+// testRandom tests programs, with a number of them in each package. share is the part of such programs that the compiler is known to accept.
+func testRandom(t *testing.T, count, together uint64, share float64, generate func(r *rand.Rand) program) {
 	sample.NotForRaces(t, "the programs are other processes")
-	first := uint64(1)
-	if os.Getenv("SFC_SEED") != "" {
-		first = sample.Seed(t)
-	}
+	sample.Builds(t)
+	first := sample.Seed(t)
 	for last := first + count - 1; first <= last; first += atOnce {
 		t.Run(fmt.Sprintf("from_%d", first), func(t *testing.T) {
-			testSeeds(t, first, min(atOnce, last-first+1), together, generate)
+			testSeeds(t, first, min(atOnce, last-first+1), together, share, generate)
 		})
 	}
 }
@@ -46,7 +52,7 @@ func testRandom(t *testing.T, count, together uint64, generate func(r *rand.Rand
 // atOnce is the number of random programs in one executable. After each, the test tells what it has found.
 const atOnce = 300
 
-func testSeeds(t *testing.T, first, count, together uint64, generate func(r *rand.Rand) program) {
+func testSeeds(t *testing.T, first, count, together uint64, share float64, generate func(r *rand.Rand) program) {
 	t.Logf("programs of the seeds %d to %d", first, first+count-1)
 	var (
 		programs []program
@@ -83,6 +89,9 @@ func testSeeds(t *testing.T, first, count, together uint64, generate func(r *ran
 		}
 	}
 	t.Logf("%d of %d accepted", accepted, count)
+	// A refusal is no error by itself, so a compiler that refuses everything would pass without this check. It allows four standard deviations.
+	mean := share * float64(count)
+	require.GreaterOrEqual(t, accepted, max(1, int(mean-4*math.Sqrt(mean*(1-share)))), "too many programs are refused")
 }
 
 // failing returns a reducer of programs that fail with a verdict of the given kind.

@@ -8,7 +8,6 @@ import (
 	"go/importer"
 	"go/token"
 	"go/types"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -219,7 +218,7 @@ func TestReducerFindsTheCause(t *testing.T) {
 		}
 		return fails
 	})
-	p := randomProgram(rand.New(rand.NewPCG(1, 1)))
+	p := randomProgram(sample.Rand(t, 1))
 	p.source = strings.Replace(p.source, "func (s *B) M1(", "func cause(n int) {}\n\nfunc (s *B) M1(", 1)
 	before, body, _ := strings.Cut(p.source, "func (s *B) M1(")
 	head, body, _ := strings.Cut(body, "{\n")

@@ -5,7 +5,6 @@ package frontend
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -26,8 +25,6 @@ import (
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
-
-var updateDiag = flag.Bool("update-diag", false, "record what the golden cases of testdata/diag give now")
 
 func TestMain(m *testing.M) { sample.Main(m) }
 
@@ -150,11 +147,11 @@ func TestDiagnostics(t *testing.T) {
 			} else {
 				got = shared.compile(t, name)
 			}
-			if *updateDiag {
+			if sample.Update() {
 				record(t, name, cases[name], got)
 				return
 			}
-			assert.Equal(t, want(cases[name]), got, "run `go test ./frontend -run TestDiagnostics -update-diag` if the new text is better")
+			assert.Equal(t, want(cases[name]), got, "run `SFC_UPDATE=1 go test ./frontend -run TestDiagnostics` if the new text is better")
 			assert.Empty(t, withoutHelp(got), "these name no way out")
 			code, _, _ := strings.Cut(name, "_")
 			if code != "ok" {

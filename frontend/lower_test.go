@@ -4,7 +4,6 @@ package frontend_test
 
 import (
 	"bytes"
-	"flag"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,10 +14,9 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
 )
-
-var update = flag.Bool("update", false, "write what the compiler gives into the golden files")
 
 // TestLower compiles each txtar file as a module. Its last file, want, has the text of the IR or the diagnostics.
 func TestLower(t *testing.T) {
@@ -32,7 +30,7 @@ func TestLower(t *testing.T) {
 			got := compileArchive(t, archive)
 			want := &archive.Files[len(archive.Files)-1]
 			require.Equal(t, "want", want.Name)
-			if *update {
+			if sample.Update() {
 				want.Data = []byte(got)
 				require.NoError(t, os.WriteFile(file, txtar.Format(archive), 0o644))
 				return

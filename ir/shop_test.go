@@ -3,15 +3,14 @@
 package ir
 
 import (
-	"flag"
 	"os"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-)
 
-var update = flag.Bool("update", false, "write the golden files anew")
+	testrun "github.com/stateful-entities/sfc/internal/sample"
+)
 
 // load reads a program from testdata.
 func load(t *testing.T, file string) *Program {
@@ -34,12 +33,12 @@ func read(t *testing.T, text string) *Program {
 // golden compares text with a file in testdata, or writes the file.
 func golden(t *testing.T, file string, got []byte) {
 	t.Helper()
-	if *update {
+	if testrun.Update() {
 		require.NoError(t, os.WriteFile("testdata/"+file, got, 0o644))
 	}
 	want, err := os.ReadFile("testdata/" + file)
 	require.NoError(t, err)
-	assert.Equal(t, string(want), string(got), "run go test with -update if the change is meant")
+	assert.Equal(t, string(want), string(got), "run go test with SFC_UPDATE=1 if the change is meant")
 }
 
 func TestShopIsWrittenAsItIsRead(t *testing.T) {

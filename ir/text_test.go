@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	testrun "github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/internal/textfile/saved"
 )
 
@@ -184,8 +185,7 @@ func (m maker) expr(depth int) Expr {
 }
 
 func TestEveryNodeIsReadAsItIsWritten(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testrun.Seed(t)
 	m := maker{rand.New(rand.NewPCG(seed, 0))}
 	for range 30 {
 		var instrs []Instr

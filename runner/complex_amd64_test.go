@@ -10,12 +10,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 
 func TestComplexArithmetic(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := sample.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	special := []float64{0, math.Copysign(0, -1), 1, -1, math.Inf(1), math.Inf(-1), math.NaN(), math.MaxFloat64, math.SmallestNonzeroFloat64}
 	part := func() float64 {

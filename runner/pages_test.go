@@ -64,8 +64,7 @@ func decNames(d *runner.Dec) map[string]int {
 // TestPagesEqualPlainValues does the same random operations with a state in pages and with a plain slice and map. It stores the state now and then, so
 // that values move to pages and back.
 func TestPagesEqualPlainValues(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := sample.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	p := &runner.Program{Types: []*runner.EntityType{shelfType}}
 	paged := map[bool]int{}

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // thing resembles a declared type of a program: it contains other values and refers to itself.
@@ -233,8 +235,7 @@ func (m *maker) time() time.Time {
 func hashable(v any) bool { return v == nil || isComparable(v) && v == v }
 
 func TestValuesAreToldApartAsBefore(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := sample.Seed(t)
 	p := things()
 	for round := range uint64(400) {
 		m := newMaker(rand.New(rand.NewPCG(seed, round)))

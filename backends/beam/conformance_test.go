@@ -14,10 +14,8 @@ import (
 // TestConformance uses several shards, so that transactions cross them.
 func TestConformance(t *testing.T) {
 	sample.NotForRaces(t, "it sees nothing of the target's processes")
-	sample.Slow(t, "it links a program with Beam")
 	target := conformancetest.NewProcess(t, beam.Backend{})
-	conformance.Run(t, target.With("beam", "--partitions=4"), conformance.Options{
-		Only:   conformance.Quick,
-		Effort: 0.25, // a transaction over several shards takes ten times as long as one within a shard
-	})
+	o := conformancetest.Options(t, conformancetest.Essential, conformance.Quick)
+	o.Effort = min(o.Effort, 0.25) // a transaction over several shards takes ten times as long as one within a shard
+	conformance.Run(t, target.With("beam", "--partitions=4"), o)
 }

@@ -25,12 +25,13 @@ import (
 // TestKillsOnFlink checks that no acknowledged request is lost or takes effect twice, whichever part is killed under
 // load.
 func TestKillsOnFlink(t *testing.T) {
-	sample.Heavy(t)
+	sample.With(t, sample.Engines)
 	if err := engines.Installed("kafka", "beam"); err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	target := conformancetest.NewProcess(t, beam.Backend{})
 	conformance.Run(t, &apart{Process: target, t: t}, conformance.Options{
+		Seed:   int64(sample.Seed(t)),
 		Effort: 4. / 20, // one round for each part
 		Only:   func(x conformance.Test) bool { return x.Name == "durability/kill" },
 		Seen:   func(_ conformance.Test, r conformance.Result) { t.Logf("%s in %s: %s", r.Outcome, r.Took, r.Log) },

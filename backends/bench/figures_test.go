@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/bench/plan"
+	testrun "github.com/stateful-entities/sfc/internal/sample"
 )
 
 // figures is a report with round numbers. One target keeps up with all rates, the other with all except the last one.
@@ -36,7 +37,7 @@ func figures() *Report {
 
 func golden(t *testing.T, name, text string) {
 	file := filepath.Join("testdata", name)
-	if *rewrite {
+	if testrun.Update() {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 	}
 	want, err := os.ReadFile(file)

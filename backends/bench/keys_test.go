@@ -9,15 +9,15 @@ import (
 	"math/big"
 	"math/rand/v2"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
+
+	testrun "github.com/stateful-entities/sfc/internal/sample"
 )
 
 // random returns a random source and logs its seed.
 func random(t *testing.T) *rand.Rand {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testrun.Seed(t)
 	return rand.New(rand.NewPCG(seed, 0))
 }
 

@@ -5,7 +5,6 @@ package bench
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/bench/plan"
 	"github.com/stateful-entities/sfc/backends/bench/plan/ledger"
+	testrun "github.com/stateful-entities/sfc/internal/sample"
 )
 
 // scripted is a side whose behavior the test defines.
@@ -147,8 +147,7 @@ func TestLatenciesBeyondTheScaleCountAsItsEnd(t *testing.T) {
 
 // The shares of the workloads must be as their authors define them.
 func TestMixes(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testrun.Seed(t)
 	for w, want := range map[string][kinds]float64{
 		"A": {50, 50, 0}, "B": {95, 5, 0}, "T": {0, 0, 100}, "M": {45, 45, 10},
 	} {
@@ -196,7 +195,7 @@ func TestSameSeedSameRequests(t *testing.T) {
 }
 
 func TestRandomTextNeedsNoEscapes(t *testing.T) {
-	text := randomText(rand.New(rand.NewPCG(1, 1)), 1000)
+	text := randomText(testrun.Rand(t, 1), 1000)
 	require.Len(t, text, 1000)
 	require.NotContains(t, text, `"`)
 	require.NotContains(t, text, `\`)

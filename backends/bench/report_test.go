@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -17,10 +16,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/bench/plan"
+	testrun "github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
-
-var rewrite = flag.Bool("update", false, "write the golden files")
 
 func emptyProgram() *runner.Program { return &runner.Program{Name: "empty"} }
 
@@ -46,7 +44,7 @@ func TestTable(t *testing.T) {
 	var b bytes.Buffer
 	require.NoError(t, example().write(&b, "text"))
 	golden := filepath.Join("testdata", "table.golden")
-	if *rewrite {
+	if testrun.Update() {
 		require.NoError(t, os.WriteFile(golden, b.Bytes(), 0o644))
 	}
 	want, err := os.ReadFile(golden)

@@ -18,6 +18,6 @@ func TestConformance(t *testing.T) {
 	target := conformancetest.NewProcess(t, native.Backend{})
 	paged := target.With(target.Name(), "--page-size", "4") // so short that small lists and maps have several pages
 	only := func(x conformance.Test) bool { return conformance.Quick(x) || x.Name == "bounds/hostile_clients" }
-	report := conformance.Run(t, paged, conformance.Options{Only: conformancetest.Some(t, 10, only), Effort: sample.Effort()})
+	report := conformance.Run(t, paged, conformancetest.Options(t, conformancetest.Usual, only))
 	require.Zero(t, report.Core.Skipped, "the target promises all of the core set")
 }

@@ -138,8 +138,7 @@ func buildShop(t *testing.T) string {
 func TestCallsOutside(t *testing.T) {
 	sample.Slow(t, "it builds a program, and kills it several times")
 	exe, dir := buildShop(t), t.TempDir()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := sample.Seed(t)
 	rnd := rand.New(rand.NewPCG(seed, 0))
 	var running *child.Program
 	client := api.Client{Endpoint: func() string { return running.URL }}

@@ -14,5 +14,5 @@ import (
 func TestConformance(t *testing.T) {
 	sample.NotForRaces(t, "it sees nothing of the target's processes")
 	target := conformancetest.NewProcess(t, statefun.Backend{})
-	conformance.Run(t, target, conformance.Options{Only: conformancetest.Some(t, 5, conformance.Quick), Effort: sample.Effort()})
+	conformance.Run(t, target, conformancetest.Options(t, conformancetest.Essential, conformance.Quick))
 }

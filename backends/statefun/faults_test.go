@@ -105,7 +105,7 @@ func (a *apart) Start(ctx context.Context, _ conformance.Settings) (conformance.
 		}
 		return err
 	}
-	way := newWay(address)
+	way := newWay(address, sample.Seed(a.t))
 	parts["network"], s.ends = way, append(s.ends, way.close)
 	start := startLocal
 	if a.engine == "flink" {
@@ -141,8 +141,9 @@ type way struct {
 	fails atomic.Bool
 }
 
-func newWay(address string) *way {
+func newWay(address string, seed uint64) *way {
 	w := &way{}
+	var faults atomic.Uint64
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address})
 	proxy.ErrorLog, proxy.FlushInterval = slog.NewLogLogger(slog.DiscardHandler, 0), -1
 	proxy.ModifyResponse = func(r *http.Response) error {
@@ -153,7 +154,8 @@ func newWay(address string) *way {
 		if err != nil {
 			return err
 		}
-		r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(someFields(text)), iotest.ErrReader(errors.New("a fault of the test"))))
+		part := someFields(text, rand.New(rand.NewPCG(seed, faults.Add(1))))
+		r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(part), iotest.ErrReader(errors.New("a fault of the test"))))
 		return nil
 	}
 	w.Server = httptest.NewServer(proxy)
@@ -161,7 +163,7 @@ func newWay(address string) *way {
 }
 
 // someFields returns the beginning of a response of the functions: a random number of its fields, but not all.
-func someFields(response []byte) []byte {
+func someFields(response []byte, r *rand.Rand) []byte {
 	_, _, tag := protowire.ConsumeTag(response)
 	_, length := protowire.ConsumeVarint(response[tag:])
 	var begins []int // of the fields
@@ -173,7 +175,7 @@ func someFields(response []byte) []byte {
 	if len(begins) == 0 {
 		return nil
 	}
-	return response[:begins[rand.IntN(len(begins))]]
+	return response[:begins[r.IntN(len(begins))]]
 }
 
 func (w *way) Kill() error {
@@ -319,7 +321,7 @@ func TestFaults(t *testing.T) {
 	victims := []string{"engine", "functions", "network", "gateway", "broker"}
 	options := func(t *testing.T, test string, effort float64) conformance.Options {
 		return conformance.Options{
-			Effort: effort, Only: func(x conformance.Test) bool { return x.Name == test },
+			Seed: int64(sample.Seed(t)), Effort: effort, Only: func(x conformance.Test) bool { return x.Name == test },
 			Seen: func(_ conformance.Test, r conformance.Result) { t.Logf("%s in %s: %s", r.Outcome, r.Took, r.Log) },
 		}
 	}

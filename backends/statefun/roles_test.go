@@ -22,11 +22,10 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-// needEngines skips a test if the real engines are not installed.
+// needEngines skips a test unless it may use the real engines, and fails it if they are not installed.
 func needEngines(t *testing.T) {
-	if err := engines.Installed("kafka", "statefun"); err != nil {
-		t.Skip(err)
-	}
+	sample.With(t, sample.Engines)
+	require.NoError(t, engines.Installed("kafka", "statefun"))
 }
 
 // freeAddress returns an address, host:port, that is free now.
@@ -40,7 +39,6 @@ func freeAddress(t *testing.T) string {
 // TestRoles sends the same requests, with the same ids, to several gateways while the function server is replaced. Each
 // request must take effect once, and all gateways must return the same answer.
 func TestRoles(t *testing.T) {
-	sample.Heavy(t)
 	needEngines(t)
 	app, err := conformance.CompileApp()
 	require.NoError(t, err)

@@ -11,10 +11,11 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // The example is a separate module, as a user's program would be. Its requirements must have the same versions as
-// those of sfc. With UPDATE_SCRIPTS=1 the test updates go.mod and go.sum.
+// those of sfc. With SFC_UPDATE=1 the test updates go.mod and go.sum.
 func TestEmbeddedExampleRequiresWhatWeRequire(t *testing.T) {
 	root := filepath.Join("..", "..")
 	own, err := module.Find(root)
@@ -35,11 +36,11 @@ func TestEmbeddedExampleRequiresWhatWeRequire(t *testing.T) {
 
 	for name, want := range map[string][]byte{"go.mod": mod, "go.sum": own.Sum} {
 		file := filepath.Join(root, "examples", "embedded", name)
-		if os.Getenv("UPDATE_SCRIPTS") != "" {
+		if sample.Update() {
 			require.NoError(t, os.WriteFile(file, want, 0o644))
 		}
 		got, err := os.ReadFile(file)
 		require.NoError(t, err)
-		require.Equal(t, string(want), string(got), "%s is not in step with ours: UPDATE_SCRIPTS=1 go test ./cmd/sfc -run TestEmbedded", file)
+		require.Equal(t, string(want), string(got), "%s is not in step with ours: SFC_UPDATE=1 go test ./cmd/sfc -run TestEmbedded", file)
 	}
 }

@@ -4,7 +4,6 @@ package main
 
 import (
 	"bufio"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -27,9 +26,6 @@ type visitor struct {
 
 func visit(t *testing.T, url string) visitor {
 	b, err := browser.Start(t.TempDir())
-	if errors.Is(err, exec.ErrNotFound) {
-		t.Skip("chromium is not installed: these tests use the page in a browser")
-	}
 	require.NoError(t, err)
 	t.Cleanup(func() { b.Close() })
 	v := visitor{b, t}
@@ -70,9 +66,9 @@ func (v visitor) press(keys ...string) {
 	require.NoError(v.t, v.Press(keys...))
 }
 
-// picture writes a screenshot for the documents if UPDATE_DOCS is set.
+// picture writes a screenshot for the documents if SFC_UPDATE is set.
 func (v visitor) picture(name string, height int) {
-	if os.Getenv("UPDATE_DOCS") == "" {
+	if !sample.Update() {
 		return
 	}
 	require.NoError(v.t, v.Show(1200, height, false))
@@ -169,7 +165,7 @@ func (v visitor) watch(target string) {
 
 // TestPage has a visit to each page.
 func TestPage(t *testing.T) {
-	sample.Slow(t, "it builds a program and starts a browser for each page")
+	sample.With(t, sample.Browser)
 	t.Run("chat", visitChat)
 	t.Run("native", visitNative)
 	t.Run("processes", visitProcesses)

@@ -7,11 +7,13 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -53,11 +55,17 @@ func TestScripts(t *testing.T) {
 			return setPort(env)
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
-			"serve": serve, "shutdown": shutdown, "until": until,
+			"serve": serve, "crash": crash, "shutdown": shutdown, "until": until,
+		},
+		Condition: func(name string) (bool, error) {
+			if name != string(sample.Node) {
+				return false, fmt.Errorf("unknown condition %q", name)
+			}
+			return sample.Has(t, sample.Node), nil
 		},
 		ContinueOnError:     true,
 		RequireExplicitExec: true,
-		UpdateScripts:       os.Getenv("UPDATE_SCRIPTS") != "",
+		UpdateScripts:       sample.Update(),
 	})
 }
 
@@ -142,6 +150,32 @@ func shutdown(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	ts.Check(os.WriteFile(ts.MkAbs("served.out"), s.stdout.Bytes(), 0o644))
 	ts.Check(os.WriteFile(ts.MkAbs("served.err"), s.stderr.Bytes(), 0o644))
+}
+
+// crash kills the program that serve has started, and waits until sfc has noticed. It needs Linux.
+func crash(ts *testscript.TestScript, neg bool, args []string) {
+	s := ts.Value(running).(*served)
+	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", s.cmd.Process.Pid))
+	ts.Check(err)
+	killed := 0
+	for _, file := range threads {
+		children, _ := os.ReadFile(file) // fails if the thread has ended
+		for _, child := range strings.Fields(string(children)) {
+			pid, err := strconv.Atoi(child)
+			ts.Check(err)
+			p, err := os.FindProcess(pid)
+			ts.Check(err)
+			ts.Check(p.Kill())
+			killed++
+		}
+	}
+	if killed == 0 {
+		ts.Fatalf("sfc runs no program")
+	}
+	<-s.read
+	if s.cmd.Wait() == nil {
+		ts.Fatalf("sfc has not noticed the kill: %s", s.stderr)
+	}
 }
 
 // until implements `until TEXT command…` in scripts. It repeats the command until its standard output contains TEXT.

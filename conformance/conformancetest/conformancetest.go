@@ -15,11 +15,12 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-// NewProcess returns the target of a backend, and closes it when the test ends.
+// NewProcess returns the target of a backend, and closes it when the test ends. It skips the test if go test runs with -short.
 //
 // The target's programs link with packages that the test does not import. Go's test cache notices their changes only because NewProcess
 // looks at all source files of the module. Importing them would add seconds to linking the test.
 func NewProcess(t testing.TB, b backends.Backend) *conformance.Process {
+	sample.Builds(t)
 	own, err := module.Find(".")
 	require.NoError(t, err)
 	module.Changed(module.Sources(own.Dir))
@@ -31,11 +32,41 @@ func NewProcess(t testing.TB, b backends.Backend) *conformance.Process {
 // long has the tests that take 5 to 90 seconds on some target. Most others take less than one.
 var long = []string{
 	"atomicity/limit", "bounds/all_at_once", "bounds/entities", "bounds/expired", "bounds/hostile_clients", "bounds/invocations",
+	"bounds/place", "bounds/steps",
 	"durability/kill", "durability/kill_again", "durability/order", "processes/once",
 	"strict/audits", "strict/list_append", "strict/phantoms", "strict/register_transactions",
 }
 
-// Some returns a function for [conformance.Options].Only. It selects n random tests of those that wanted selects, but none that takes
+// essential has a test of each promise, and the scripts that compare a target with plain Go.
+var essential = []string{
+	"plain_go/bank", "plain_go/cells", "plain_go/language", "plain_go/lifecycle", "plain_go/peers", "plain_go/tree", "plain_go/values",
+	"atomicity/error", "atomicity/many_halfway", "strict/list_append", "strict/write_skew", "exactly_once/duplicates_at_once", "bounds/state",
+	"lifecycle/one_creator", "reentrancy/callback", "deadlines/passed", "input/malformed_json", "queries/same_as_states", "durability/kill",
+	"processes/kills",
+}
+
+// Essential reports whether a test is in a short, fixed list that covers every promise. The list includes a kill under load and a check of
+// strict serializability.
+func Essential(x conformance.Test) bool { return slices.Contains(essential, x.Name) }
+
+// Usual reports whether a test is [Essential], or is [conformance.Quick] and takes no more than a few seconds on any target.
+func Usual(x conformance.Test) bool {
+	return Essential(x) || conformance.Quick(x) && !slices.Contains(long, x.Name)
+}
+
+// Options returns the options for a run of the suite with the seed in the environment variable SFC_SEED. They select the tests that usual
+// selects, with a tenth of the normal effort. If the variable SFC_ALL is set, they select those that all selects, with the normal effort.
+func Options(t testing.TB, usual, all func(conformance.Test) bool) conformance.Options {
+	t.Helper()
+	o := conformance.Options{Only: usual, Seed: int64(sample.Seed(t)), Effort: 0.1}
+	if sample.All() {
+		o.Only, o.Effort = all, 1
+	}
+	o.Seen = func(x conformance.Test, r conformance.Result) { t.Logf("%s %s in %.2fs", x.Name, r.Outcome, r.Took.Seconds()) }
+	return o
+}
+
+// Some returns a function for [conformance.Options].Only. It lets the seed choose n tests of those that wanted selects, but none that takes
 // long. If [sample.All] returns true, it selects all that wanted selects.
 func Some(t testing.TB, n int, wanted func(conformance.Test) bool) func(conformance.Test) bool {
 	var all, names []string

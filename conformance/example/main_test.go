@@ -16,5 +16,5 @@ func TestConformance(t *testing.T) {
 	target := conformance.NewProcess(backend{})
 	defer func() { require.NoError(t, target.Close()) }()
 	sample.Slow(t, "it builds one more target")
-	conformance.Run(t, target, conformance.Options{Only: conformancetest.Some(t, 5, conformance.Quick), Effort: sample.Effort()})
+	conformance.Run(t, target, conformancetest.Options(t, conformancetest.Essential, conformance.Quick))
 }

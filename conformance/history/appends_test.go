@@ -261,11 +261,8 @@ func mutate(rnd *rand.Rand, ops []AppendOp) string {
 	return "nothing"
 }
 
-const seed = 5
-
 func TestSerialHistoriesAreAccepted(t *testing.T) {
-	t.Logf("seed %d", seed)
-	rnd := rand.New(rand.NewPCG(seed, 1))
+	rnd := sample.Rand(t, 1)
 	for range 200 {
 		l := load{ops: 1 + rnd.IntN(300), clients: 1 + rnd.IntN(12), lists: 1 + rnd.IntN(6), longest: 1 + rnd.IntN(5), failed: rnd.IntN(20), unknown: rnd.IntN(20)}
 		for _, a := range CheckAppends(serial(rnd, l)) {
@@ -277,8 +274,7 @@ func TestSerialHistoriesAreAccepted(t *testing.T) {
 // TestSameVerdictAsAllOrders compares the check with a search through all orders, for small correct and incorrect
 // histories.
 func TestSameVerdictAsAllOrders(t *testing.T) {
-	t.Logf("seed %d", seed)
-	rnd := rand.New(rand.NewPCG(seed, 2))
+	rnd := sample.Rand(t, 2)
 	right, wrong := 0, map[string]int{}
 	names := map[string]int{}
 	for range 30_000 {
@@ -310,8 +306,7 @@ func TestSameVerdictAsAllOrders(t *testing.T) {
 
 // TestMutationsOfLongHistoriesAreFound changes one read of a history that is as long as those of the suite.
 func TestMutationsOfLongHistoriesAreFound(t *testing.T) {
-	t.Logf("seed %d", seed)
-	rnd := rand.New(rand.NewPCG(seed, 3))
+	rnd := sample.Rand(t, 3)
 	ops := serial(rnd, load{ops: 10_000, clients: 16, lists: 8, longest: 4, failed: 5, unknown: 1})
 	begin := time.Now()
 	require.Empty(t, CheckAppends(ops))
@@ -338,7 +333,7 @@ func TestMutationsOfLongHistoriesAreFound(t *testing.T) {
 // TestManyLosses checks a history in which most acknowledged appends are never read. The check must finish quickly.
 func TestManyLosses(t *testing.T) {
 	sample.Slow(t, "it checks a history of thousands of anomalies")
-	rnd := rand.New(rand.NewPCG(seed, 4))
+	rnd := sample.Rand(t, 4)
 	ops := serial(rnd, load{ops: 10_000, clients: 16, lists: 8, longest: 4})
 	for i := range ops {
 		for j := range ops[i].Steps {

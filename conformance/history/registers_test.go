@@ -4,12 +4,13 @@ package history
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 func reg(o Outcome, call, ret int, answer string, registers []int, do func(v []int) string) RegisterOp {
@@ -118,8 +119,7 @@ func registerOrders(first []int, ops []RegisterOp) bool {
 }
 
 func TestRegistersSameVerdictAsAllOrders(t *testing.T) {
-	t.Logf("seed %d", seed)
-	rnd := rand.New(rand.NewPCG(seed, 5))
+	rnd := sample.Rand(t, 5)
 	right, wrong := 0, 0
 	for range 20_000 {
 		var ops []RegisterOp

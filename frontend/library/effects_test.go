@@ -10,7 +10,6 @@ import (
 	"io"
 	"log"
 	"maps"
-	"math/rand/v2"
 	"os"
 	"reflect"
 	"slices"
@@ -21,6 +20,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -96,7 +96,7 @@ func TestEffectsAreThoseOfTheLibrary(t *testing.T) {
 		if !assert.True(t, f.IsValid(), "%s cannot be called: update the list of functions, or give a reason in notCalled", name) {
 			continue
 		}
-		seen, err := observeAll(name, f)
+		seen, err := observeAll(t, name, f)
 		assert.NoError(t, err, "%s: add a sample that it accepts, or give a reason in notCalled", name)
 		for _, o := range slices.Sorted(maps.Keys(seen)) {
 			if key := name + " " + o; !covers(row, o) {
@@ -138,11 +138,11 @@ func TestObservations(t *testing.T) {
 		"k1>0 w0": func(p *record, n *int) { p.P = n },
 		"calls":   func(f func()) { f() },
 	} {
-		seen, err := observeAll("", reflect.ValueOf(f))
+		seen, err := observeAll(t, "", reflect.ValueOf(f))
 		require.NoError(t, err)
 		assert.Equal(t, want, strings.Join(slices.Sorted(maps.Keys(seen)), " "))
 	}
-	_, err := observeAll("", reflect.ValueOf(func(int) { panic("never") }))
+	_, err := observeAll(t, "", reflect.ValueOf(func(int) { panic("never") }))
 	assert.ErrorContains(t, err, "never")
 }
 
@@ -199,10 +199,10 @@ func functionOf(name string) reflect.Value {
 // callsOfEach is the number of calls of each function. Functions whose parameters have no memory are only called until they succeed.
 const callsOfEach = 500
 
-// observeAll calls f with many arguments, which are the same in each run. It returns an error if f panics for all of them, or returns an error.
-func observeAll(name string, f reflect.Value) (seen map[observation]bool, err error) {
+// observeAll calls f with many arguments, which the seed chooses. It returns an error if f panics for all of them, or returns an error.
+func observeAll(t *testing.T, name string, f reflect.Value) (seen map[observation]bool, err error) {
 	seen = map[observation]bool{}
-	random, succeeded := rand.New(rand.NewPCG(1, 2)), strings.HasPrefix(name, "log.Panic")
+	random, succeeded := sample.Rand(t, 2), strings.HasPrefix(name, "log.Panic")
 	plain := !slices.ContainsFunc(slices.Collect(f.Type().Ins()), func(t reflect.Type) bool { return t.Kind() > reflect.Complex128 && t.Kind() != reflect.String })
 	for i := 0; i < callsOfEach && !(plain && succeeded) || !succeeded && i < 20*callsOfEach; i++ {
 		s := &sampler{Rand: random, small: name == "math/big.Int.Exp", given: map[unsafe.Pointer]bool{}}

@@ -26,6 +26,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -121,8 +122,7 @@ func replacers(r *rand.Rand) (list []any) {
 }
 
 func TestKeptLibraryTypes(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := sample.Seed(t)
 	values := keptValues(rand.New(rand.NewPCG(seed, 0)))
 	for name, save := range table().types {
 		switch save {

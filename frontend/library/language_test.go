@@ -3,7 +3,6 @@
 package library
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"regexp"
@@ -15,11 +14,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 const languagePage = "../../docs/language.md"
-
-var update = flag.Bool("update", false, "write the generated parts of docs/language.md")
 
 var generatedPart = regexp.MustCompile(`(?s)(<!-- generated: (\w+) -->\n).*?(<!-- end -->)`)
 
@@ -38,11 +36,11 @@ func TestLanguagePage(t *testing.T) {
 		return m[1] + "\n" + parts[m[2]](t) + "\n" + m[3]
 	})
 	require.Equal(t, len(parts), seen)
-	if *update {
+	if sample.Update() {
 		require.NoError(t, os.WriteFile(languagePage, []byte(got), 0o644))
 		return
 	}
-	assert.Equal(t, got, string(text), "run `go test ./frontend/library -run TestLanguagePage -update`")
+	assert.Equal(t, got, string(text), "run `SFC_UPDATE=1 go test ./frontend/library -run TestLanguagePage`")
 }
 
 func codesTable(*testing.T) string {

@@ -24,10 +24,8 @@ import (
 // If the broker is killed, new writers with the same names end what the old ones have left open. Then both partitions can be read to the end, and
 // either both have the records of a transaction, or none. The fault that settle works around appears only now and then, on busy machines.
 func TestWritersAfterKills(t *testing.T) {
-	sample.Heavy(t)
-	if err := engines.Installed("kafka"); err != nil {
-		t.Skip(err)
-	}
+	sample.With(t, sample.Engines)
+	require.NoError(t, engines.Installed("kafka"))
 	address, broker, err := engines.StartKafka(filepath.Join(t.TempDir(), "kafka"), "test", slog.New(slog.NewTextHandler(t.Output(), nil)))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, broker.Close()) })

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 func TestDocumentsHaveTheOptions(t *testing.T) {
@@ -36,10 +38,10 @@ func TestDocumentsHaveTheOptions(t *testing.T) {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
 		rows := regexp.MustCompile(regexp.QuoteMeta(head) + `(\|.*\n)*`)
-		if os.Getenv("UPDATE_DOCS") != "" {
+		if sample.Update() {
 			text = rows.ReplaceAllLiteral(text, []byte(want))
 			require.NoError(t, os.WriteFile(file, text, 0o644))
 		}
-		require.Equal(t, want, string(rows.Find(text)), "UPDATE_DOCS=1 go test ./internal/option writes the table")
+		require.Equal(t, want, string(rows.Find(text)), "SFC_UPDATE=1 go test ./internal/option writes the table")
 	}
 }

@@ -1,5 +1,10 @@
-// Package sample lets slow tests try a random part of their cases in each run, and all cases if the environment variable
-// SFC_ALL is set.
+// Package sample decides which tests and cases a run of go test includes, and gives them their random numbers. A run depends on -short, -race and
+// these environment variables, and not on chance or on what is installed:
+//
+//	SFC_SEED    the seed of all random choices; 1 by default
+//	SFC_ALL     if set, the slow tests run too, and all tests take all of their cases
+//	SFC_WITH    the tools that tests may use besides Go, separated by commas: node, browser, engines
+//	SFC_UPDATE  if set, tests rewrite their golden files
 package sample
 
 import (
@@ -9,6 +14,8 @@ import (
 	"runtime/debug"
 	"slices"
 	"strconv"
+	"strings"
+	"sync/atomic"
 	"testing"
 )
 
@@ -21,37 +28,66 @@ func Main(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// Seed returns the number in the environment variable SFC_SEED, or a random one, and logs it.
+// seedLogged is set once a test of the package has logged the seed.
+var seedLogged atomic.Bool
+
+// Seed returns the seed of the run. It is logged by the first test of a package that asks for it, and by each that fails.
 func Seed(t testing.TB) uint64 {
-	seed := rand.Uint64()
+	t.Helper()
+	seed := uint64(1)
 	if s := os.Getenv("SFC_SEED"); s != "" {
-		n, err := strconv.ParseUint(s, 10, 64)
-		if err != nil {
-			t.Fatalf("SFC_SEED is %q, which is no number", s)
+		n, err := strconv.ParseUint(s, 10, 63) // the conformance suite takes an int64
+		if err != nil || n == 0 {
+			t.Fatalf("SFC_SEED is %q: want a number from 1 to 2^63-1", s)
 		}
 		seed = n
 	}
-	t.Logf("SFC_SEED=%d", seed)
+	if !seedLogged.Swap(true) {
+		t.Logf("SFC_SEED=%d", seed)
+		return seed
+	}
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("SFC_SEED=%d", seed)
+		}
+	})
 	return seed
+}
+
+// Rand returns a random source that depends only on the seed of the run and on stream.
+func Rand(t testing.TB, stream uint64) *rand.Rand {
+	t.Helper()
+	return rand.New(rand.NewPCG(Seed(t), stream))
 }
 
 // All reports whether the environment variable SFC_ALL is set, which makes tests try all of their cases.
 func All() bool { return os.Getenv("SFC_ALL") != "" }
 
-// Heavy skips a test that keeps the machine busy for minutes, unless [All] returns true.
-func Heavy(t testing.TB) {
+// Update reports whether the environment variable SFC_UPDATE is set, which makes tests rewrite their golden files.
+func Update() bool { return os.Getenv("SFC_UPDATE") != "" }
+
+// Builds skips a test that builds programs if go test runs with -short.
+func Builds(t testing.TB) {
 	t.Helper()
-	if !All() {
-		t.Skip("keeps both processors busy for minutes; SFC_ALL=1 runs it, as .ci/run does")
+	if testing.Short() {
+		t.Skip("builds programs, which -short leaves out")
 	}
 }
 
-// Slow skips a test for which the five minutes of go test have no room. why says what takes the time. Both stages of .ci/run still run the
-// test: Slow does nothing if [All] returns true, or under the race detector.
+// Heavy skips a test that keeps the machine busy for minutes, unless [All] returns true.
+func Heavy(t testing.TB) {
+	t.Helper()
+	if !All() || testing.Short() {
+		t.Skip("keeps both processors busy for minutes; SFC_ALL=1 runs it")
+	}
+}
+
+// Slow skips a test for which the five minutes of go test have no room, unless [All] returns true or the race detector is on. why says what
+// takes the time.
 func Slow(t testing.TB, why string) {
 	t.Helper()
-	if !All() && !race {
-		t.Skip(why + "; SFC_ALL=1 runs it, as .ci/run does")
+	if !All() && !race || testing.Short() {
+		t.Skip(why + "; SFC_ALL=1 runs it")
 	}
 }
 
@@ -63,14 +99,44 @@ func NotForRaces(t testing.TB, why string) {
 	}
 }
 
-// Of returns n random elements of cases, in the same order as in cases. If [All] returns true, it returns all of them.
+// A Tool is something besides Go that a test needs.
+type Tool string
+
+// The tools.
+const (
+	Node    Tool = "node"    // Node.js and npm
+	Browser Tool = "browser" // Chromium
+	Engines Tool = "engines" // Java, and the libraries that scripts/real-engines fetches
+)
+
+// Has reports whether the environment variable SFC_WITH names a tool. A test that uses it must fail if it is not installed.
+func Has(t testing.TB, tool Tool) bool {
+	t.Helper()
+	named := strings.FieldsFunc(os.Getenv("SFC_WITH"), func(r rune) bool { return r == ',' || r == ' ' })
+	for _, name := range named {
+		if !slices.Contains([]Tool{Node, Browser, Engines}, Tool(name)) {
+			t.Fatalf("SFC_WITH names %q: want node, browser or engines", name)
+		}
+	}
+	return slices.Contains(named, string(tool))
+}
+
+// With skips a test unless [Has] returns true for the tool.
+func With(t testing.TB, tool Tool) {
+	t.Helper()
+	if !Has(t, tool) {
+		t.Skipf("SFC_WITH=%s runs it", tool)
+	}
+}
+
+// Of returns n elements of cases, which the seed chooses, in the same order as in cases. If [All] returns true, it returns all of them.
 func Of[T any](t testing.TB, cases []T, n int) []T {
+	t.Helper()
 	if All() || n >= len(cases) {
 		return cases
 	}
-	rng := rand.New(rand.NewPCG(Seed(t), 0))
 	t.Logf("%d of %d cases are tried; SFC_ALL=1 takes all", n, len(cases))
-	chosen := rng.Perm(len(cases))[:n]
+	chosen := Rand(t, 0).Perm(len(cases))[:n]
 	slices.Sort(chosen)
 	var out []T
 	for _, i := range chosen {
@@ -79,7 +145,7 @@ func Of[T any](t testing.TB, cases []T, n int) []T {
 	return out
 }
 
-// Run runs n random tests as subtests. If [All] returns true, it runs all of them.
+// Run runs n tests, which the seed chooses, as subtests. If [All] returns true, it runs all of them.
 func Run(t *testing.T, tests map[string]func(*testing.T), n int) {
 	for _, name := range Of(t, slices.Sorted(maps.Keys(tests)), n) {
 		t.Run(name, tests[name])

@@ -36,3 +36,22 @@ func TestRun(t *testing.T) {
 	Run(t, tests, 1)
 	assert.Equal(t, []string{"one", "two"}, ran)
 }
+
+func TestSeed(t *testing.T) {
+	t.Setenv("SFC_SEED", "")
+	assert.EqualValues(t, 1, Seed(t))
+	first := Rand(t, 0).Uint64()
+	assert.Equal(t, first, Rand(t, 0).Uint64())
+	assert.NotEqual(t, first, Rand(t, 1).Uint64())
+	t.Setenv("SFC_SEED", "7")
+	assert.EqualValues(t, 7, Seed(t))
+	assert.NotEqual(t, first, Rand(t, 0).Uint64())
+}
+
+func TestHas(t *testing.T) {
+	t.Setenv("SFC_WITH", "")
+	assert.False(t, Has(t, Node))
+	t.Setenv("SFC_WITH", "browser, node")
+	assert.True(t, Has(t, Node))
+	assert.False(t, Has(t, Engines))
+}

@@ -3,7 +3,6 @@
 package codegen
 
 import (
-	"flag"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,9 +11,9 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-)
 
-var update = flag.Bool("update", false, "write the golden files anew")
+	"github.com/stateful-entities/sfc/internal/sample"
+)
 
 // TestGolden compares generated files with those in testdata/golden. Each archive there contains program.yaml and
 // some generated files.
@@ -31,13 +30,13 @@ func TestGolden(t *testing.T) {
 			require.NoError(t, err)
 			for i, f := range a.Files[1:] {
 				require.Contains(t, out, f.Name)
-				if *update {
+				if sample.Update() {
 					a.Files[i+1].Data = out[f.Name]
 					continue
 				}
-				assert.Equal(t, string(f.Data), string(out[f.Name]), "run go test with -update if the change is meant")
+				assert.Equal(t, string(f.Data), string(out[f.Name]), "run go test with SFC_UPDATE=1 if the change is meant")
 			}
-			if *update {
+			if sample.Update() {
 				require.NoError(t, os.WriteFile(file, txtar.Format(a), 0o644))
 			}
 		})

@@ -15,10 +15,7 @@ import (
 
 // TestPageIsBuiltFromItsSources builds the page again. If it fails, run `npm ci && npm run build` in the folder web.
 func TestPageIsBuiltFromItsSources(t *testing.T) {
-	sample.Slow(t, "it installs packages with npm")
-	if _, err := exec.LookPath("npm"); err != nil {
-		t.Skip("npm is not installed: only it can build the page, and programs need no more than the built files")
-	}
+	sample.With(t, sample.Node)
 	dir := t.TempDir()
 	for _, name := range []string{"package.json", "package-lock.json", "build.js"} {
 		text, err := os.ReadFile(filepath.Join("web", name))
@@ -32,9 +29,6 @@ func TestPageIsBuiltFromItsSources(t *testing.T) {
 		return c.CombinedOutput()
 	}
 	if out, err := npm("ci", "--prefer-offline", "--no-audit", "--no-fund"); err != nil {
-		if os.Getenv("SFC_ALL") == "" {
-			t.Skipf("npm cannot download the build tool, probably because this machine is offline (with SFC_ALL set, this is an error): %s", out)
-		}
 		t.Fatalf("npm ci: %v: %s", err, out)
 	}
 	out, err := npm("run", "build", "--", "built")

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	testrun "github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -46,8 +47,7 @@ func found(t *testing.T, sales []sale, sel gateway.Selection) (gateway.Found, er
 
 // TestSummaries compares the results for random entities with loops in plain Go.
 func TestSummaries(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testrun.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 1))
 	sales := make([]sale, 500)
 	for i := range sales {

@@ -4,7 +4,6 @@ package engine
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -12,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // counters creates 200 counters and bumps each. Part of the data is in tables and part in the log.
@@ -81,7 +82,7 @@ func TestCheckFindsFlippedBits(t *testing.T) {
 	require.NoError(t, e.Close())
 	files, err := os.ReadDir(filepath.Join(copied, Folder))
 	require.NoError(t, err)
-	rng := rand.New(rand.NewPCG(3, 4))
+	rng := sample.Rand(t, 4)
 	found := map[string]int{}
 	for _, f := range files {
 		path := filepath.Join(copied, Folder, f.Name())

@@ -266,7 +266,7 @@ func TestFlippedBits(t *testing.T) {
 
 	files, err := os.ReadDir(filepath.Join(copied, Folder))
 	require.NoError(t, err)
-	rng := rand.New(rand.NewPCG(1, 2))
+	rng := sample.Rand(t, 2)
 	noticed := map[string]int{}
 	for _, f := range files {
 		if f.Name() == "LOCK" {

@@ -157,7 +157,7 @@ func (d *disk) halfOfRequests(t *testing.T, e *Engine, half int) {
 // TestDiskFaults makes one operation fail per run, at seeded places. The engine must stop, say what failed and what
 // to do, and not retry. When the disk works again, nothing may be missing.
 func TestDiskFaults(t *testing.T) {
-	rng := rand.New(rand.NewPCG(20260103, 1))
+	rng := sample.Rand(t, 1)
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) { // so that the places depend only on the seeds
 		ops := kinds[kind]
 		total := work(t, &fault{kinds: ops}).fault.seen
@@ -211,7 +211,7 @@ func (d *disk) check(t *testing.T, kind string, rng *rand.Rand) {
 // TestLackIsNoFault checks that the engine waits and goes on when the process has no descriptor or memory for an
 // operation.
 func TestLackIsNoFault(t *testing.T) {
-	rng := rand.New(rand.NewPCG(20260104, 1))
+	rng := sample.Rand(t, 1)
 	for _, kind := range sample.Of(t, []string{"create", "rename", "remove", "open", "read"}, 2) {
 		total := work(t, &fault{kinds: kinds[kind]}).fault.seen
 		for i, lack := range []syscall.Errno{syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM} {

@@ -5,7 +5,6 @@ package engine
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"strconv"
 	"sync"
 	"testing"
@@ -15,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // TestStateBeyondMemory runs 16 clients on 2 000 accounts. The entity cache has room for one in twenty, the block
@@ -29,7 +29,7 @@ func TestStateBeyondMemory(t *testing.T) {
 	var wg sync.WaitGroup
 	for c := range clients {
 		wg.Go(func() {
-			rng := rand.New(rand.NewPCG(7, uint64(c)))
+			rng := sample.Rand(t, uint64(c))
 			for i := c; i < accounts; i += clients {
 				call(t, e, "", "NewAccount", "", fmt.Sprintf(`["account-%04d",0]`, i))
 			}

@@ -5,7 +5,6 @@ package engine
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -13,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -110,7 +110,7 @@ func formerFolder(t *testing.T, states map[string][2]string) *vfs.MemFS {
 func TestMigrationSurvivesCrashes(t *testing.T) {
 	states := map[string][2]string{"x1": {"struct$1", "X"}, "y1": {"struct$2", "Y"}, "x2": {"struct$2", "X"}, "y2": {"struct$1", "Y"}}
 	fs := formerFolder(t, states)
-	c := &crasher{rng: rand.New(rand.NewPCG(1, 1)), every: 1, most: 1000, fs: fs, ledger: &ledger{}}
+	c := &crasher{rng: sample.Rand(t, 1), every: 1, most: 1000, fs: fs, ledger: &ledger{}}
 	e, err := openHolders(t, errorfs.Wrap(fs, c))
 	require.NoError(t, err)
 	require.NoError(t, e.Close())

@@ -4,7 +4,6 @@ package engine
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -78,7 +77,7 @@ func TestDamagedLogsAreRefused(t *testing.T) {
 		t.Run(fmt.Sprint(c.requests, c.atOnce, c.again), func(t *testing.T) {
 			dir := killed(t, c.requests, c.atOnce, c.again)
 			path, whole := newestLog(t, dir)
-			rng := rand.New(rand.NewPCG(5, 6))
+			rng := sample.Rand(t, 6)
 			refused, flips := 0, int(150*sample.Effort())
 			for range flips {
 				bit := rng.IntN(8 * len(whole))

@@ -160,8 +160,7 @@ func TestEngine(t *testing.T) {
 // TestFaults checks that each message has its effects exactly once, while the engine recovers at random, stops and
 // starts, and the functions fail before or after their work.
 func TestFaults(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := sample.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	var mu sync.Mutex
 	h := newHarness(t, func() bool {
