@@ -19,3 +19,10 @@ func TestConformance(t *testing.T) {
 	o.Effort = min(o.Effort, 0.25) // a transaction over several shards takes ten times as long as one within a shard
 	conformance.Run(t, target.With("beam", "--partitions=4"), o)
 }
+
+// TestConformanceOnFlink runs the essential tests on Apache Flink and Kafka.
+func TestConformanceOnFlink(t *testing.T) {
+	sample.With(t, sample.Engines)
+	target := conformancetest.NewProcess(t, beam.Backend{}).With("beam-flink", "--engine=local", "--runner=flink")
+	conformance.Run(t, target, conformancetest.Options(t, conformancetest.Essential, conformancetest.Essential))
+}

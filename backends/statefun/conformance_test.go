@@ -16,3 +16,10 @@ func TestConformance(t *testing.T) {
 	target := conformancetest.NewProcess(t, statefun.Backend{})
 	conformance.Run(t, target, conformancetest.Options(t, conformancetest.Essential, conformance.Quick))
 }
+
+// TestConformanceOnFlink runs the essential tests on Apache Flink and Kafka.
+func TestConformanceOnFlink(t *testing.T) {
+	needEngines(t)
+	target := conformancetest.NewProcess(t, statefun.Backend{}).With("statefun-flink", "--engine=flink")
+	conformance.Run(t, target, conformancetest.Options(t, conformancetest.Essential, conformancetest.Essential))
+}

@@ -1,0 +1,111 @@
+# shellcheck shell=bash
+# What .ci/run and .ci/soak share: stages with their times, and the installation of tools.
+# A script sets the array `stages`, defines stage_NAME for each, and calls choose_stages and run_stages.
+
+# Compilers and linkers take half of the time. With more memory, they and the tests spend less of it on garbage collection.
+export GOGC="${GOGC:-300}" GOMEMLIMIT="${GOMEMLIMIT:-6GiB}"
+unset SFC_ALL SFC_WITH SFC_UPDATE # each stage sets its own; with SFC_UPDATE, wrong results would pass
+
+work=$(mktemp -d)
+named=() skipped=() chosen=() summary=() current=
+
+die() {
+  echo "$0: $*" >&2
+  exit 2
+}
+
+# usage prints the comment at the top of the script.
+usage() {
+  sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"
+}
+
+among() {
+  local name=$1
+  shift
+  [[ " $* " == *" $name "* ]]
+}
+
+clock() {
+  printf '%d:%02d' $(($1 / 60)) $(($1 % 60))
+}
+
+# choose_stages sets `chosen` to the stages in `named`, or all, without those in `skipped`.
+choose_stages() {
+  local stage
+  for stage in ${named[@]+"${named[@]}"} ${skipped[@]+"${skipped[@]}"}; do
+    among "$stage" "${stages[@]}" || die "there is no stage \"$stage\": want one of ${stages[*]}"
+  done
+  for stage in "${stages[@]}"; do
+    if among "$stage" ${skipped[@]+"${skipped[@]}"}; then
+      summary+=("$(printf '%-8s %6s  skipped by --skip' "$stage" '')")
+    elif [ ${#named[@]} = 0 ] || among "$stage" "${named[@]}"; then
+      chosen+=("$stage")
+    fi
+  done
+  [ ${#chosen[@]} != 0 ] || die 'all stages are skipped'
+}
+
+# run_stages runs the chosen stages, and stops at the first that fails. A stage may set `outcome`.
+run_stages() {
+  for current in "${chosen[@]}"; do
+    echo "=== $current"
+    began=$SECONDS outcome=passed
+    "stage_$current"
+    end_stage
+  done
+}
+
+end_stage() {
+  summary+=("$(printf '%-8s %6s  %s' "$current" "$(clock $((SECONDS - began)))" "$outcome")")
+  echo "--- $current $outcome in $(clock $((SECONDS - began)))"
+  current=
+}
+
+finish() {
+  local status=$?
+  if [ -n "$current" ]; then
+    outcome=FAILED
+    end_stage
+    [ $status != 0 ] || status=1
+  fi
+  rm -rf "$work"
+  if [ -n "${began:-}" ]; then
+    printf '%s\n' '' "${summary[@]}" "$(printf '%-8s %6s' total "$(clock $SECONDS)")"
+  fi
+  exit $status
+}
+trap finish EXIT
+
+# Debian keeps the servers of PostgreSQL out of PATH.
+installed() {
+  command -v "$1" >/dev/null || compgen -G "/usr/lib/postgresql/*/bin/$1" >/dev/null
+}
+
+# need COMMAND PACKAGE installs the Debian package if the command is missing. It fails the stage if that does not help.
+need() {
+  local sudo=
+  installed "$1" && return
+  if command -v apt-get >/dev/null; then
+    echo "installing $2"
+    [ "$(id -u)" = 0 ] || sudo='sudo -n'
+    { $sudo apt-get update && $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$2"; } >"$work/apt.log" 2>&1 ||
+      tail "$work/apt.log" >&2
+  fi
+  installed "$1" || die "the stage $current needs $1: install it, or pass --skip $current"
+}
+
+need_engines() {
+  need java default-jre-headless
+  need mvn maven
+  scripts/real-engines fetch
+}
+
+# only_tests PATTERN ARGUMENT… runs the tests that match. Unlike go test, it fails if a package has none, or one is skipped.
+only_tests() {
+  local log=$work/tests.log
+  if ! go test -v -run "$@" >"$log" 2>&1 || grep -qE '^ *--- SKIP|no tests to run' "$log"; then
+    cat "$log"
+    return 1
+  fi
+  grep -E '^(ok| *--- PASS)' "$log"
+}
