@@ -21,6 +21,7 @@ import (
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/conformance/history"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 func TestTestsHaveNamesAndSentences(t *testing.T) {
@@ -47,6 +48,7 @@ func (unlucky) Start(context.Context, Settings) (Service, error) {
 }
 
 func TestReportTellsFailuresAndSkips(t *testing.T) {
+	sample.Builds(t)
 	rec := &recorder{ctx: t.Context()}
 	wanted := map[string]Outcome{"deadlines/passed": Failed, "atomicity/error": Skipped, "input/ids": Failed, "plain_go/cases/calls/and_or": Skipped}
 	r := Run(rec, unlucky{}, Options{Command: "again", Seed: 7, Only: func(x Test) bool { return wanted[x.Name] != "" }})
@@ -83,6 +85,7 @@ func TestReportTellsFailuresAndSkips(t *testing.T) {
 }
 
 func TestAnotherAPIIsRefused(t *testing.T) {
+	sample.Builds(t)
 	p, err := CompileApp()
 	require.NoError(t, err)
 	want, err := gateway.OpenAPI(p)

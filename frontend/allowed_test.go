@@ -16,11 +16,13 @@ import (
 	"golang.org/x/tools/go/packages"
 
 	"github.com/stateful-entities/sfc/frontend/library"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // TestEveryAllowedFunctionCompiles compiles a program that calls each allowed function with parameters of its own
 // types.
 func TestEveryAllowedFunctionCompiles(t *testing.T) {
+	sample.Builds(t)
 	t.Parallel()
 	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedTypes}, library.Packages()...)
 	require.NoError(t, err)

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // Each program under alias/testdata/differ gives other answers, or other final states, when arguments and results are
@@ -141,6 +142,7 @@ func (b *B) Run(c *B) int {
 
 // TestVariantsOfOneMethod checks the analysis with variants of one method. Where a code is given, plain Go answers 2, and copies would give another answer.
 func TestVariantsOfOneMethod(t *testing.T) {
+	sample.Builds(t)
 	t.Parallel()
 	const (
 		twice = "; b.add(1); first := b.x; %s; b.add(2); return first[0]"

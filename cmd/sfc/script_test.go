@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -42,7 +43,9 @@ func TestScripts(t *testing.T) {
 		caches[name] = strings.TrimSpace(string(out))
 	}
 	files := scripts(t, "*.txtar")
-	if sample.All() { // these build programs, which takes up to a minute for each script
+	if testing.Short() {
+		files = slices.DeleteFunc(files, func(f string) bool { return slices.Contains([]string{"beam.txtar", "native.txtar"}, filepath.Base(f)) })
+	} else if sample.All() { // these build programs, which takes up to a minute for each script
 		files = append(files, scripts(t, "builds", "*.txtar")...)
 	}
 	testscript.Run(t, testscript.Params{

@@ -138,6 +138,7 @@ func ask(t *testing.T, path string, lines ...string) (answers []string) {
 }
 
 func TestBuildOfAModuleThatDoesNotKnowSfc(t *testing.T) {
+	sample.Builds(t)
 	dir := unpack(t, lonely)
 	out := filepath.Join(t.TempDir(), "oracle")
 	require.NoError(t, Build(context.Background(), Options{Dir: dir, Patterns: []string{"./..."}, Out: out}))
@@ -169,6 +170,7 @@ func TestBuildOfAModuleThatDoesNotKnowSfc(t *testing.T) {
 }
 
 func TestOutputOfProgramsIsNoAnswer(t *testing.T) {
+	sample.Builds(t)
 	dir := unpack(t, `-- go.mod --
 module loud
 
@@ -197,6 +199,7 @@ func Say(word string) int {
 }
 
 func TestOverlayLetsTestsMeetAWorld(t *testing.T) {
+	sample.Builds(t)
 	dir := unpack(t, lonely)
 	goTest := func(args ...string) (string, error) {
 		c := exec.Command("go", append([]string{"test", "-vet=off", "-count=1"}, args...)...)
@@ -421,6 +424,7 @@ func TestManyGoroutines(t *testing.T) {
 
 // TestProcessesInTests runs Go tests that make time pass, and one whose goroutines make requests at the same time.
 func TestProcessesInTests(t *testing.T) {
+	sample.Builds(t)
 	dir := unpack(t, shop)
 	file, remove, err := Overlay(dir, []string{"."}, nil)
 	require.NoError(t, err)
@@ -442,6 +446,7 @@ func TestErrorsOfPackagesAreGosOwn(t *testing.T) {
 
 // TestLinesAreKept rewrites a file with unusual line breaks in everything that is rewritten.
 func TestLinesAreKept(t *testing.T) {
+	sample.Builds(t)
 	const text = `package lines
 
 import (
@@ -529,6 +534,7 @@ outer:
 }
 
 func TestDescribe(t *testing.T) {
+	sample.Builds(t)
 	dir := unpack(t, lonely)
 	out := filepath.Join(t.TempDir(), "oracle")
 	require.NoError(t, Build(context.Background(), Options{Dir: dir, Patterns: []string{"./..."}, Out: out}))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/internal/textfile/saved"
 )
 
@@ -56,6 +57,7 @@ func TestSettingsThatWouldNotBeRead(t *testing.T) {
 }
 
 func TestBuildIgnoresTheModuleFlagsOfTheUser(t *testing.T) {
+	sample.Builds(t)
 	library := folderWith(t, "go.mod", "module example.com/library\n", "library.go", "package library\n")
 	bundle := folderWith(t,
 		"go.mod", "module sfc.bundle\n\ngo 1.26\n\nrequire example.com/library v0.0.0\n\nreplace example.com/library => "+library+"\n",

@@ -12,11 +12,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/frontend"
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/internal/typenames"
 	"github.com/stateful-entities/sfc/ir"
 )
 
 func TestTypesOfTheFirstReleaseAreMatched(t *testing.T) {
+	sample.Builds(t)
 	dir := newModule(t, "example.com/samples")
 	require.NoError(t, os.CopyFS(filepath.Join(dir, "kinds"), os.DirFS("testdata/kinds")))
 	source, err := os.ReadFile("testdata/kinds/kinds.go")

@@ -25,6 +25,7 @@ var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7
 
 // TestNative opens each sample with the program in each of its forms, checks the values, and lets the processes go on.
 func TestNative(t *testing.T) {
+	sample.Builds(t)
 	sample.NotForRaces(t, "the program is another process")
 	exe := build(t, nativeSamples)
 	for _, s := range nativeSamples {

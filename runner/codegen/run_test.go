@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -259,6 +260,7 @@ func drive(t *testing.T, exe string, s *script, driver string, steps int64) (out
 }
 
 func TestGeneratedProgramsGiveTheRightAnswers(t *testing.T) {
+	sample.Builds(t)
 	list, without := scripts(t), endless(t)
 	exe := build(t, append(list, without))
 	t.Run(without.name, func(t *testing.T) { requireBounds(t, exe, without) })
