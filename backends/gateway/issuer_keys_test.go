@@ -31,7 +31,7 @@ func TestKeysOfAnIssuerFailAndExpire(t *testing.T) {
 		case s == "down":
 			w.WriteHeader(http.StatusBadGateway)
 		default:
-			io.WriteString(w, s.(string))
+			fmt.Fprint(w, s)
 		}
 	}))
 	defer server.Close()

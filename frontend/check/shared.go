@@ -94,9 +94,7 @@ func (c *Checker) checkShared() {
 			write.in.name+" changes it outside of the program, which would still see the initial value").
 			WithRelated(c.Position(write.at), "changed here").
 			WithHelp("get the value from a function outside, in a process")
-		if !refused {
-			d.AsWarning()
-		}
+		d.Warning = !refused
 	}
 }
 

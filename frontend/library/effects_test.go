@@ -156,7 +156,7 @@ func silence(t *testing.T) {
 	t.Cleanup(func() {
 		os.Stdout = stdout
 		log.SetOutput(logged)
-		null.Close()
+		require.NoError(t, null.Close())
 	})
 }
 
@@ -204,7 +204,7 @@ func observeAll(t *testing.T, name string, f reflect.Value) (seen map[observatio
 	seen = map[observation]bool{}
 	random, succeeded := sample.Rand(t, 2), strings.HasPrefix(name, "log.Panic")
 	plain := !slices.ContainsFunc(slices.Collect(f.Type().Ins()), func(t reflect.Type) bool { return t.Kind() > reflect.Complex128 && t.Kind() != reflect.String })
-	for i := 0; i < callsOfEach && !(plain && succeeded) || !succeeded && i < 20*callsOfEach; i++ {
+	for i := 0; i < callsOfEach && (!plain || !succeeded) || !succeeded && i < 20*callsOfEach; i++ {
 		s := &sampler{Rand: random, small: name == "math/big.Int.Exp", given: map[unsafe.Pointer]bool{}}
 		err = observe(s, f, seen)
 		succeeded = succeeded || err == nil

@@ -1,7 +1,5 @@
 // This file tests programs that use the Go API of the first release.
 
-//lint:file-ignore SA1019 The deprecated names are what is tested.
-
 package released
 
 import (

@@ -152,7 +152,7 @@ func read(file string) (api []*types.Package, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer archive.Close()
+	defer func() { err = errors.Join(err, archive.Close()) }()
 	imports := map[string]*types.Package{}
 	for _, entry := range archive.File {
 		r, err := entry.Open()
