@@ -51,6 +51,9 @@ type Program struct {
 	copies  map[string]map[int]bool          // from file names to the lines that //sfc:copy covers
 }
 
+// listMode loads the import graph and the names of files.
+const listMode = packages.NeedName | packages.NeedImports | packages.NeedDeps | packages.NeedModule | packages.NeedFiles | packages.NeedEmbedPatterns
+
 // List finds the package that pattern names, and all that it imports, but does not read their code. pattern is as for go build; "" means the
 // package in the working directory. config has the working directory. An error is a
 // [diag.List], and may contain errors of Go's own tools.
@@ -58,8 +61,7 @@ func List(config packages.Config, pattern string) (*packages.Package, error) {
 	if pattern == "" {
 		pattern = "."
 	}
-	const mode = packages.NeedName | packages.NeedImports | packages.NeedDeps | packages.NeedModule | packages.NeedFiles | packages.NeedEmbedPatterns
-	graph, err := list(config, mode, pattern)
+	graph, err := list(config, listMode, pattern)
 	if err != nil {
 		return nil, err
 	}
