@@ -3,17 +3,16 @@
 package conformance
 
 import (
+	"context"
 	"embed"
-	"fmt"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
 	"strings"
 
-	"github.com/stateful-entities/sfc/frontend"
+	"github.com/stateful-entities/sfc/internal/cache"
 	"github.com/stateful-entities/sfc/internal/module"
-	"github.com/stateful-entities/sfc/internal/scratch"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -31,27 +30,26 @@ func WriteApp(dir string) error {
 	return copyFiles(dir, appFiles, func(name string) bool { return !strings.HasSuffix(name, "_test.go") })
 }
 
-// CompileApp compiles the application. The result does not depend on the location of the source.
+// CompileApp compiles the application. The result does not depend on the location of the source. Each call returns a new
+// program, from the user's cache folder if this executable has compiled it before.
 func CompileApp() (*ir.Program, error) {
-	folder, err := scratch.New("", tempPrefix)
+	app := source{folder: "app", files: map[string]string{}}
+	err := fs.WalkDir(appFiles, app.folder, func(name string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || strings.HasSuffix(name, "_test.go") {
+			return err
+		}
+		text, err := appFiles.ReadFile(name)
+		app.files[strings.TrimPrefix(name, app.folder+"/")] = string(text)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	defer folder.Remove()
-	dir := folder.Path
-	if err := WriteApp(dir); err != nil {
+	programs, refused, err := compileSources(context.Background(), cache.Default(), AppModule, []source{app}, func() {})
+	if err != nil {
 		return nil, err
 	}
-	return compile(dir, "./app")
-}
-
-// compile compiles a package of the module in dir.
-func compile(dir, pattern string) (*ir.Program, error) {
-	r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: pattern})
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", pattern, err)
-	}
-	return r.Program, nil
+	return programs[app.folder], refused[app.folder]
 }
 
 // writeModule writes the go.mod and go.sum of a module that requires sfc.

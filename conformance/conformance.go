@@ -13,6 +13,8 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends"
@@ -73,7 +75,7 @@ const (
 
 // Options configure [Run]. The zero value runs all tests with the normal amount of work.
 type Options struct {
-	Only   func(Test) bool                // selects tests; nil for all
+	Only   func(Test) bool                // selects tests; nil for all; may be called twice for a test
 	Seed   int64                          // seed of all random choices; 0 means 1
 	Effort float64                        // factor for rounds and operations; 0 means 1
 	Seen   func(test Test, result Result) // called with each result; may be nil
@@ -101,11 +103,12 @@ func Run(t T, target Target, o Options) *Report {
 	defer report.end()
 	bench := &Bench{target: target, options: o}
 	defer bench.close(t)
+	ctx := withCases(t.Context(), sync.OnceValue(bench.selectedCases))
 	for _, test := range Tests() {
 		if o.Only != nil && !o.Only(test) {
 			continue
 		}
-		result := runTest(t.Context(), test, bench)
+		result := runTest(ctx, test, bench)
 		report.add(test, result)
 		if o.Seen != nil {
 			o.Seen(test, result)
@@ -115,6 +118,16 @@ func Run(t T, target Target, o Options) *Report {
 		}
 	}
 	return report
+}
+
+// selectedCases returns the names of the language cases whose tests the run selects and does not skip.
+func (b *Bench) selectedCases() (names []string) {
+	for _, test := range languageCases() {
+		if (b.options.Only == nil || b.options.Only(test)) && b.missing(test) == "" {
+			names = append(names, strings.TrimPrefix(test.Name, casePrefix))
+		}
+	}
+	return names
 }
 
 // An Outcome is the outcome of a test.

@@ -12,7 +12,6 @@ import (
 	"maps"
 	"net/http"
 	"path"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -21,8 +20,6 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/internal/calls"
-	"github.com/stateful-entities/sfc/internal/scratch"
-	"github.com/stateful-entities/sfc/ir"
 )
 
 //go:embed cases
@@ -76,59 +73,6 @@ func readCase(name string, text []byte) (*Case, error) {
 	return c, nil
 }
 
-// compileCases compiles the wanted language cases. refused has the errors of those that cannot be compiled.
-func compileCases(wanted func(name string) bool) (programs map[string]*ir.Program, refused map[string]error, err error) {
-	all, err := Cases()
-	if err != nil {
-		return nil, nil, err
-	}
-	all = slices.DeleteFunc(all, func(c *Case) bool { return !wanted(c.Name) })
-	folder, err := scratch.New("", tempPrefix)
-	if err != nil {
-		return nil, nil, err
-	}
-	defer folder.Remove()
-	dir := folder.Path
-	if err := writeModule(dir, CasesModule); err != nil {
-		return nil, nil, err
-	}
-	for _, c := range all {
-		for name, text := range c.Files {
-			if err := writeFile(dir, c.Name+"/"+name, []byte(text)); err != nil {
-				return nil, nil, err
-			}
-		}
-	}
-	programs, refused = compileMany(dir, all)
-	return programs, refused, nil
-}
-
-// compileMany compiles cases in parallel.
-func compileMany(dir string, all []*Case) (programs map[string]*ir.Program, refused map[string]error) {
-	var (
-		group sync.WaitGroup
-		guard sync.Mutex
-		slots = make(chan struct{}, runtime.GOMAXPROCS(0))
-	)
-	programs, refused = map[string]*ir.Program{}, map[string]error{}
-	for _, c := range all {
-		group.Go(func() {
-			slots <- struct{}{}
-			defer func() { <-slots }()
-			p, err := compile(dir, "./"+c.Name)
-			guard.Lock()
-			defer guard.Unlock()
-			if err != nil {
-				refused[c.Name] = err
-				return
-			}
-			programs[c.Name] = p
-		})
-	}
-	group.Wait()
-	return programs, refused
-}
-
 // Answers contains the results of plain Go for the script of a case.
 type Answers struct {
 	// Requests has a result for each request: JSON, or `error CODE "message"`. It is empty if the result depends on
@@ -143,14 +87,15 @@ type Answers struct {
 // -update-expected.
 const answersFile = "cases/answers.json"
 
-func readAnswers() (map[string]Answers, error) {
+// readAnswers returns the contents of answersFile. Callers must not modify them.
+var readAnswers = sync.OnceValues(func() (map[string]Answers, error) {
 	text, err := caseFiles.ReadFile(answersFile)
 	if err != nil {
 		return nil, err
 	}
 	var all map[string]Answers
 	return all, json.Unmarshal(text, &all)
-}
+})
 
 // scriptSays describes what each script of the application verifies.
 var scriptSays = map[string]string{
@@ -227,11 +172,14 @@ func playOne(t T, s Session, surface calls.Surface, r *calls.Request, id string)
 }
 
 // Quick reports whether a test is neither a language case nor the test of hostile clients. The language cases take minutes to
-// build. To skip them, use Quick as [Options].Only. Targets that link with package runner need not run them, because the
+// build the first time. To skip them, use Quick as [Options].Only. Targets that link with package runner need not run them, because the
 // compiler's own tests do so.
 func Quick(test Test) bool {
-	return !strings.HasPrefix(test.Name, "plain_go/cases/") && test.Name != hostileTest
+	return !strings.HasPrefix(test.Name, casePrefix) && test.Name != hostileTest
 }
+
+// casePrefix precedes the name of a language case in the name of its test.
+const casePrefix = "plain_go/cases/"
 
 // languageCases returns a test for each language case.
 func languageCases() []Test {
@@ -246,7 +194,7 @@ func languageCases() []Test {
 			needs = append(needs, backends.Processes)
 		}
 		tests = append(tests, Test{
-			Name: "plain_go/cases/" + c.Name, Promise: PlainGo, Set: Extended, Says: c.Says, Able: []Ability{CanPrograms}, Needs: needs,
+			Name: casePrefix + c.Name, Promise: PlainGo, Set: Extended, Says: c.Says, Able: []Ability{CanPrograms}, Needs: needs,
 			Run: func(t T, r *Bench) { playCase(t, r, c) },
 		})
 	}

@@ -3,13 +3,17 @@
 package module
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
+
+	"golang.org/x/mod/module"
 )
 
 // Build builds the main package in the folder dir of a bundle, a Go module that sfc has generated. It writes the
@@ -19,27 +23,62 @@ import (
 // machine. The bundle itself gets no debug information, which would take a tenth of the time for the compiler, and nearly half of it for the
 // linker.
 func Build(ctx context.Context, dir, exe string) ([]byte, error) {
-	return build(ctx, dir, exe, "-dwarf=false")
+	return build(ctx, dir, exe, "-dwarf=false", nil)
 }
 
 // BuildQuickly is like Build, but saves a quarter of the compiler's time. The program is slower, because the compiler does not inline its
 // functions.
 func BuildQuickly(ctx context.Context, dir, exe string) ([]byte, error) {
-	return build(ctx, dir, exe, "-dwarf=false -l")
+	return BuildQuicklyFunc(ctx, dir, exe, nil)
+}
+
+// BuildQuicklyFunc is like BuildQuickly, and calls compiling with the import path of each package when the compiler starts on it. It does not
+// call it for packages that are in the build cache. compiling may be nil.
+func BuildQuicklyFunc(ctx context.Context, dir, exe string, compiling func(pkg string)) ([]byte, error) {
+	return build(ctx, dir, exe, "-dwarf=false -l", compiling)
 }
 
 // build builds a bundle with flags for the compiler, which hold only for the packages of the bundle.
-func build(ctx context.Context, dir, exe, flags string) ([]byte, error) {
+func build(ctx context.Context, dir, exe, flags string, compiling func(pkg string)) ([]byte, error) {
 	root, overlay, err := inOneFolder(dir)
 	if err != nil {
 		return nil, err
 	}
 	defer os.Remove(overlay)
-	cmd := goCommand(ctx, root, "build", "-overlay", overlay, "-gcflags=./...="+flags, "-ldflags=-w", "-o", exe, ".")
+	cmd := goCommand(ctx, root, "build", "-v="+strconv.FormatBool(compiling != nil), "-overlay", overlay, "-gcflags=./...="+flags, "-ldflags=-w", "-o", exe, ".")
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" { // the compiler spends a quarter of its time on garbage collection otherwise
 		cmd.Env = append(cmd.Env, "GOGC=off", "GOMEMLIMIT=1GiB")
 	}
-	return cmd.CombinedOutput()
+	if compiling == nil {
+		return cmd.CombinedOutput()
+	}
+	out := &verboseOutput{compiling: compiling}
+	cmd.Stdout, cmd.Stderr = out, out
+	err = cmd.Run()
+	return append(out.messages, out.partial...), err
+}
+
+// verboseOutput splits the output of go build -v into import paths and messages.
+type verboseOutput struct {
+	compiling func(pkg string) // receives the import paths
+	messages  []byte           // all other lines
+	partial   []byte           // the last line, until it is complete
+}
+
+func (o *verboseOutput) Write(p []byte) (int, error) {
+	o.partial = append(o.partial, p...)
+	for {
+		line, rest, complete := bytes.Cut(o.partial, []byte("\n"))
+		if !complete {
+			return len(p), nil
+		}
+		if module.CheckImportPath(string(line)) == nil {
+			o.compiling(string(line))
+		} else {
+			o.messages = append(append(o.messages, line...), '\n')
+		}
+		o.partial = rest
+	}
 }
 
 // inOneFolder returns the folder root, which is the same for all bundles, and the name of a new file that tells the Go command, as its flag
@@ -50,7 +89,7 @@ func inOneFolder(dir string) (root, overlay string, err error) {
 		return "", "", err
 	}
 	cache, err := os.UserCacheDir()
-	if err != nil {
+	if err != nil || os.MkdirAll(filepath.Join(cache, "sfc", "bundle"), 0o777) != nil {
 		cache = os.TempDir()
 	}
 	root = filepath.Join(cache, "sfc", "bundle")

@@ -62,11 +62,24 @@ func Start(to io.Writer, title string, unit Unit) *Work {
 	return start(to, title, unit, IsTerminal(to))
 }
 
+// StartCount is like Start for a known number of items, which the title names. If to is not a terminal, the first line has
+// their number.
+func StartCount(to io.Writer, title string, total int) *Work {
+	w := &Work{to: to, title: title, unit: func(n int64) string { return fmt.Sprint(n) }, live: IsTerminal(to)}
+	w.Total(int64(total))
+	return w.begin(fmt.Sprintf("%s: 0 of %d", title, total))
+}
+
 func start(to io.Writer, title string, unit Unit, live bool) *Work {
-	w := &Work{to: to, title: title, unit: unit, live: live, started: time.Now(), stop: make(chan struct{}), ended: make(chan struct{})}
+	return (&Work{to: to, title: title, unit: unit, live: live}).begin(title)
+}
+
+// begin starts the output and returns w. first is the first line, unless the output is a terminal.
+func (w *Work) begin(first string) *Work {
+	w.started, w.stop, w.ended = time.Now(), make(chan struct{}), make(chan struct{})
 	every := liveEvery
-	if !live {
-		fmt.Fprintln(to, title)
+	if !w.live {
+		fmt.Fprintln(w.to, first)
 		every = plainEvery
 	}
 	go w.show(every)
