@@ -146,131 +146,106 @@ func (p *Process) buildCases(ctx context.Context, dir string, sources []source) 
 	if err != nil {
 		return &executable{err: err}
 	}
-	all, err := p.lowerCases(ctx, cases, refused)
+	root, libraries, err := p.lowerCases(ctx, cases, refused)
 	if err != nil {
 		return &executable{err: err}
 	}
-	for len(refused) < len(sources) {
-		all.Files["main.go"] = mainOfCases(cases, refused)
-		left := len(sources) - len(refused)
-		work := progress.StartCount(p.talk(), "sfc: building language cases for "+p.backend.Name(), left)
-		exe := p.goBuild(c, all, dir, func(exe string) ([]byte, error) {
-			return module.BuildQuicklyFunc(ctx, dir, exe, func(pkg string) {
-				if pkg == module.BundlePath {
-					work.Add(int64(left)) // those that were in the build cache
-					work.Note("linking")
-				} else if cases[strings.TrimPrefix(pkg, module.BundlePath+"/")] != nil {
-					work.Add(1)
-					left--
-				}
-			})
-		})
-		work.Stop()
+	for merge := true; len(libraries) > 0; {
+		exe := p.linkCases(ctx, c, dir, bundleOfCases(root, libraries, merge), slices.Collect(maps.Keys(libraries)))
 		exe.refused = refused
-		if exe.err == nil || !leaveOut(cases, refused, exe.err) {
+		switch {
+		case exe.err == nil:
+			return exe
+		case leaveOut(libraries, refused, exe.err):
+		case merge && strings.Contains(exe.err.Error(), mergedPrefix): // as packages, the libraries compile or show which is at fault
+			merge = false
+		default:
 			return exe
 		}
 	}
 	return &executable{refused: refused}
 }
 
-// lowerCases returns a Go module with a library for each case, but without a main package. It adds the cases that the backend refuses
-// to refused. Its results are never cached, because nothing tells whether a backend has changed.
-func (p *Process) lowerCases(ctx context.Context, cases map[string]*ir.Program, refused map[string]error) (*backends.Bundle, error) {
+// linkCases builds a bundle with the named cases, and shows how many of them the Go compiler has reached.
+func (p *Process) linkCases(ctx context.Context, c *cache.Cache, dir string, bundle *backends.Bundle, names []string) *executable {
+	work := progress.StartCount(p.talk(), "sfc: building language cases for "+p.backend.Name(), len(names))
+	defer work.Stop()
+	compiling := func(pkg string) {
+		before := len(names)
+		names = slices.DeleteFunc(names, func(name string) bool { return pkg == module.BundlePath || inCase(pkg, name) })
+		work.Add(int64(before - len(names)))
+		if pkg == module.BundlePath { // the main package is the last; the cases that were left are in the build cache
+			work.Note("linking")
+		}
+	}
+	return p.goBuild(c, bundle, dir, func(exe string) ([]byte, error) { return module.BuildQuicklyFunc(ctx, dir, exe, compiling) })
+}
+
+// inCase reports whether the package with the import path pkg belongs to the named case.
+func inCase(pkg, name string) bool { return strings.HasPrefix(pkg+"/", module.BundlePath+"/"+name+"/") }
+
+// lowerCases returns the go.mod and go.sum of a module for the cases as root, and a library for each case by name. It adds the cases
+// that the backend refuses to refused. Its results are never cached, because nothing tells whether a backend has changed.
+func (p *Process) lowerCases(ctx context.Context, cases map[string]*ir.Program, refused map[string]error) (root files, libraries map[string]files, err error) {
 	work := progress.StartCount(p.talk(), "sfc: generating language cases for "+p.backend.Name(), len(cases))
 	defer work.Stop()
 	o, err := bundleOptions()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	all := &backends.Bundle{Files: map[string][]byte{}}
+	libraries = map[string]files{}
 	for _, name := range slices.Sorted(maps.Keys(cases)) {
 		if err := ctx.Err(); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		if all.Files["go.mod"] == nil {
-			all.Files["go.mod"], all.Files["go.sum"] = p.requirements(cases[name], o)
+		if root == nil {
+			root = p.requirements(cases[name], o)
 		}
-		one, err := p.backend.Lower(cases[name], backends.Options{Tool: o.Tool, Library: module.BundlePath + "/" + name})
-		work.Add(1)
-		if err != nil {
+		if one, err := p.backend.Lower(cases[name], backends.Options{Tool: o.Tool, Library: module.BundlePath + "/" + name}); err != nil {
 			refused[name] = err
-			continue
+		} else {
+			libraries[name] = one.Files
 		}
-		for file, text := range one.Files {
-			all.Files[name+"/"+file] = text
-		}
+		work.Add(1)
 	}
-	if all.Files["go.mod"] == nil {
-		all.Files["go.mod"], all.Files["go.sum"] = o.GoMod, o.GoSum
+	if root == nil {
+		root = files{"go.mod": o.GoMod, "go.sum": o.GoSum}
 	}
-	return all, nil
+	return root, libraries, nil
 }
 
-// requirements returns the go.mod and go.sum that the backend generates for a program, or nil if it refuses the program. Libraries have none,
+// requirements returns the go.mod and go.sum that the backend generates for a program, or nil if it generates none. Libraries have none,
 // but need the same modules, such as that of a backend outside of sfc.
-func (p *Process) requirements(program *ir.Program, o backends.Options) (mod, sum []byte) {
+func (p *Process) requirements(program *ir.Program, o backends.Options) files {
 	text, err := ir.Encode(program, ir.JSON)
 	if err != nil {
-		return nil, nil
+		return nil
 	}
 	clone, err := ir.Decode(text, "program.ir.json") // Lower may modify its argument
 	if err != nil {
-		return nil, nil
+		return nil
 	}
 	bundle, err := p.backend.Lower(clone, o)
-	if err != nil {
-		return nil, nil
+	if err != nil || bundle.Files["go.mod"] == nil {
+		return nil
 	}
-	return bundle.Files["go.mod"], bundle.Files["go.sum"]
+	return files{"go.mod": bundle.Files["go.mod"], "go.sum": bundle.Files["go.sum"]}
 }
 
 // badPackage matches the line that the Go compiler prints before the errors of a package. The line contains the package's
 // path.
-var badPackage = regexp.MustCompile(`(?m)^# ` + regexp.QuoteMeta(module.BundlePath) + `/(\S+)$`)
+var badPackage = regexp.MustCompile(`(?m)^# (\S+)$`)
 
-// leaveOut handles err, the error of the Go compiler for a program with all cases. If the generated code of a case does
-// not compile, leaveOut adds the case to refused. It reports whether it has added any.
-func leaveOut(cases map[string]*ir.Program, refused map[string]error, err error) (found bool) {
+// leaveOut handles err, the error of the Go compiler for a program with several cases. If the generated code of a case does
+// not compile, leaveOut moves the case from libraries to refused. It reports whether it has moved any.
+func leaveOut(libraries map[string]files, refused map[string]error, err error) (found bool) {
 	for _, m := range badPackage.FindAllStringSubmatch(err.Error(), -1) {
-		for name := range cases {
-			if strings.HasPrefix(m[1]+"/", name+"/") && refused[name] == nil {
+		for name := range libraries {
+			if inCase(m[1], name) {
+				delete(libraries, name)
 				refused[name], found = err, true
 			}
 		}
 	}
 	return found
 }
-
-func mainOfCases(cases map[string]*ir.Program, refused map[string]error) []byte {
-	var imports, entries strings.Builder
-	for i, name := range slices.Sorted(maps.Keys(cases)) {
-		if refused[name] == nil {
-			fmt.Fprintf(&imports, "\tp%d %q\n", i, module.BundlePath+"/"+name)
-			fmt.Fprintf(&entries, "\t%q: p%d.Target,\n", name, i)
-		}
-	}
-	return fmt.Appendf(nil, casesMain, imports.String(), entries.String())
-}
-
-const casesMain = `// Command cases serves the language case that its first argument names.
-package main
-
-import (
-	"os"
-
-	"github.com/stateful-entities/sfc/backends/gateway"
-%s)
-
-var targets = map[string]func() gateway.Target{
-%s}
-
-func main() {
-	const name = "SFC_CASE" // for processes of this program that a target starts, with arguments of its own
-	if os.Getenv(name) == "" {
-		os.Setenv(name, os.Args[1])
-		os.Args = append(os.Args[:1], os.Args[2:]...)
-	}
-	gateway.Main(targets[os.Getenv(name)]())
-}
-`

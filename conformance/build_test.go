@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/backends/local"
 	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/internal/cache"
 	"github.com/stateful-entities/sfc/internal/module"
@@ -89,9 +90,9 @@ func TestCasesHaveTheRequirementsOfTheBackend(t *testing.T) {
 		}
 		return &backends.Bundle{Files: map[string][]byte{"go.mod": []byte("of the backend")}}, nil
 	}))
-	all, err := target.lowerCases(t.Context(), cases, refused)
+	root, _, err := target.lowerCases(t.Context(), cases, refused)
 	require.NoError(t, err)
-	require.Equal(t, "of the backend", string(all.Files["go.mod"]))
+	require.Equal(t, "of the backend", string(root["go.mod"]))
 }
 
 // damage overwrites the last byte of each file in dir.
@@ -197,9 +198,7 @@ func TestCompileEachAgreesWithCompile(t *testing.T) {
 }
 
 func TestExecutableIsReused(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds programs")
-	}
+	sample.Builds(t)
 	cacheDir, library := t.TempDir(), t.TempDir()
 	require.NoError(t, writeFile(library, "go.mod", []byte("module example.com/library\n")))
 	edit := func(word string) {
@@ -235,4 +234,55 @@ func TestExecutableIsReused(t *testing.T) {
 	check("1two", true)
 	damage(t, cacheDir)
 	check("1two", true)
+}
+
+func TestLibrariesAreMerged(t *testing.T) {
+	const simple = "package a\n\n//go:embed program.ir.json\nvar text []byte\n\nfunc Target() T { return r.Target(text, \"text\") }\n"
+	library := func(text string) files { return files{"a.go": []byte(text), "program.ir.json": nil, "p/p.go": nil} }
+	libraries := map[string]files{"x/a": library(simple)}
+	got := bundleOfCases(files{}, libraries, true).Files
+	require.Equal(t, []string{"main.go", "merged_case0.go", "x/a/p/p.go", "x/a/program.ir.json"}, slices.Sorted(maps.Keys(got)))
+	require.Equal(t, "package main\n\n//go:embed x/a/program.ir.json\nvar text_case0 []byte\n\nfunc Target_case0() T { return r.Target(text_case0, \"text\") }\n",
+		string(got["merged_case0.go"]))
+	require.Contains(t, bundleOfCases(files{}, libraries, false).Files, "x/a/a.go")
+
+	for _, more := range []string{"func init() {}", "type T int", "var x struct{ text int }", "var (\n\tx = 1\n)", "//go:embed p\nvar f embed.FS"} {
+		require.Contains(t, bundleOfCases(files{}, map[string]files{"x/a": library(simple + more)}, true).Files, "x/a/a.go", more)
+	}
+	libraries["x/a"]["b.go"] = nil
+	require.Contains(t, bundleOfCases(files{}, libraries, true).Files, "x/a/a.go")
+}
+
+// spoiling is the backend local, with Go source added to the library of some cases.
+type spoiling struct {
+	local.Backend
+	added map[string]string // by case
+}
+
+func (s spoiling) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error) {
+	b, err := s.Backend.Lower(p, o)
+	if err == nil && o.Library != "" {
+		file := soleGoFile(b.Files)
+		b.Files[file] = append(b.Files[file], s.added[strings.TrimPrefix(o.Library, module.BundlePath+"/")]...)
+	}
+	return b, err
+}
+
+func TestCaseThatDoesNotCompileFailsAlone(t *testing.T) {
+	sample.Builds(t)
+	target := NewProcess(spoiling{added: map[string]string{
+		"calls/and_or":       "\nvar _ = gateway.Target{Program: nil}\n", // compiles only if it is not merged
+		"calls/bool_results": "\nvar _ = undefined\n",
+	}})
+	defer func() { require.NoError(t, target.Close()) }()
+	var results []Result
+	Run(tolerant{t}, target, Options{
+		Only: func(x Test) bool {
+			return x.Name == casePrefix+"calls/and_or" || x.Name == casePrefix+"calls/bool_results"
+		},
+		Seen: func(_ Test, r Result) { results = append(results, r) },
+	})
+	require.Len(t, results, 2)
+	require.Equal(t, Passed, results[0].Outcome, results[0].Log)
+	require.Contains(t, results[1].Log, "undefined: undefined")
 }
