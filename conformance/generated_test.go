@@ -30,32 +30,46 @@ type generated struct {
 	failed map[string]string // by case
 }
 
-// compileCases compiles each case in the module in dir, two at a time.
+// compileCases compiles each case in the module in dir, in batches of which two run at a time.
 func compileCases(dir string, cases []*testCase) (programs map[string]*ir.Program, failed map[string]string) {
 	programs, failed = map[string]*ir.Program{}, map[string]string{}
 	var guard sync.Mutex
-	twoAtOnce(len(cases), func(i int) {
-		c := cases[i]
-		p, err := compile(dir, c.name)
-		guard.Lock()
-		defer guard.Unlock()
-		if err != nil {
-			failed[c.name] = "frontend: " + err.Error()
-			return
+	batches := slices.Collect(slices.Chunk(cases, 32))
+	twoAtOnce(len(batches), func(i int) {
+		var names []string
+		for _, c := range batches[i] {
+			names = append(names, c.name)
 		}
-		programs[c.name] = p
+		for r, err := range frontend.CompileEach(dir, slices.Clone(names)) {
+			var p *ir.Program
+			if err == nil {
+				p, err = readBack(r.Program, names[0])
+			}
+			guard.Lock()
+			if err != nil {
+				failed[names[0]] = "frontend: " + err.Error()
+			} else {
+				programs[names[0]] = p
+			}
+			guard.Unlock()
+			names = names[1:]
+		}
 	})
 	return programs, failed
 }
 
-// compile compiles a case. It also encodes and decodes the program, so that the tests run what other tools would
-// read.
+// compile compiles a case.
 func compile(dir, name string) (*ir.Program, error) {
 	r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./" + name})
 	if err != nil {
 		return nil, err
 	}
-	text, err := ir.Encode(r.Program, ir.YAML)
+	return readBack(r.Program, name)
+}
+
+// readBack encodes and decodes the program of a case, so that the tests run what other tools would read.
+func readBack(compiled *ir.Program, name string) (*ir.Program, error) {
+	text, err := ir.Encode(compiled, ir.YAML)
 	if err != nil {
 		return nil, fmt.Errorf("encode: %w", err)
 	}
@@ -63,10 +77,10 @@ func compile(dir, name string) (*ir.Program, error) {
 	if err != nil {
 		return nil, fmt.Errorf("decode: %w", err)
 	}
-	if ir.Hash(p) != ir.Hash(r.Program) {
+	if ir.Hash(p) != ir.Hash(compiled) {
 		return nil, fmt.Errorf("the program that was read back has another hash")
 	}
-	return p, sameCode(r.Program, p)
+	return p, sameCode(compiled, p)
 }
 
 // sameCode returns an error unless the generated code of two programs is identical.

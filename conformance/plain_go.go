@@ -83,8 +83,8 @@ type Answers struct {
 	States map[string]json.RawMessage `json:"states"`
 }
 
-// answersFile is the file with the results of plain Go for all cases. To update it run go test ./conformance
-// -update-expected.
+// answersFile is the file with the results of plain Go for all cases. To update it run
+// SFC_UPDATE=1 go test ./conformance -run TestGenerated.
 const answersFile = "cases/answers.json"
 
 // readAnswers returns the contents of answersFile. Callers must not modify them.
@@ -209,7 +209,7 @@ func playCase(t T, r *Bench, c *Case) {
 	}
 	want, ok := all[c.Name]
 	if !ok || len(want.Requests) != len(c.Script) {
-		fatal(t, "%s has no entry of this case: run go test ./conformance -run TestGenerated -update-expected", answersFile)
+		fatal(t, "%s has no entry of this case: run SFC_UPDATE=1 go test ./conformance -run TestGenerated", answersFile)
 	}
 	service, err := r.target.(Programs).StartProgram(t.Context(), c.Name, Settings{Virtual: c.startsProcesses()})
 	if err != nil {
