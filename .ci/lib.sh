@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # the scripts set `stages`
 # What .ci/run and .ci/soak share: stages with their times, and the installation of tools.
 # A script sets the array `stages`, defines stage_NAME for each, and calls choose_stages and run_stages.
 

@@ -38,7 +38,7 @@ jobs:
       - uses: actions/cache@v5
         with:
           path: ~/.cache/sfc
-          key: sfc-${{ runner.os }}-${{ github.event_name }}-${{ hashFiles('go.mod', 'scripts/lint', 'scripts/lint-tools/package-lock.json', 'scripts/real-engines') }}
+          key: sfc-${{ runner.os }}-${{ github.event_name }}-${{ hashFiles('go.mod', 'scripts/lint', 'scripts/lint-tools/package-lock.json', 'internal/engines/*.xml') }}
           restore-keys: sfc-${{ runner.os }}-
       - if: github.event_name == 'push' || github.event_name == 'pull_request'
         run: bash .ci/run
