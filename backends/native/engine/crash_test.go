@@ -96,10 +96,10 @@ func TestCrashes(t *testing.T) {
 			some := c.crashes[c.rng.IntN(len(c.crashes))]
 			left = &crash{maps.Clone(some.acked), some.disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: c.rng})}
 		}
-		for i, x := range c.crashes {
-			t.Run(fmt.Sprintf("%d-%d", round, i), func(t *testing.T) { checkCrash(t, x) })
+		for _, x := range c.crashes[:min(len(c.crashes), wanted-total)] {
+			t.Run(fmt.Sprint(total), func(t *testing.T) { checkCrash(t, x) })
+			total++
 		}
-		total += len(c.crashes)
 	}
 	t.Logf("%d crashes", total)
 }
@@ -279,7 +279,7 @@ func TestFlippedBits(t *testing.T) {
 				break
 			}
 			bit := rng.IntN(8 * len(whole))
-			t.Run(fmt.Sprintf("%s-%d", f.Name(), bit), func(t *testing.T) {
+			within(t, fmt.Sprintf("bit %d of %s", bit, f.Name()), func(t *testing.T) {
 				outer, err := os.MkdirTemp("", "damaged")
 				require.NoError(t, err)
 				t.Cleanup(func() { _ = os.RemoveAll(outer) }) // an engine that has stopped may still write
@@ -301,6 +301,18 @@ func TestFlippedBits(t *testing.T) {
 	require.NotZero(t, noticed[".sst"])
 	require.NotZero(t, noticed[".log"])
 	require.Equal(t, 8, noticed[".list"])
+}
+
+// within runs a check, and logs what if it fails. It takes the place of a subtest for the files of a database, whose number and names depend on
+// the scheduler.
+func within(t *testing.T, what string, check func(t *testing.T)) {
+	failed := t.Failed()
+	defer func() {
+		if t.Failed() && !failed {
+			t.Log(what)
+		}
+	}()
+	check(t)
 }
 
 func kindOf(name string) string {

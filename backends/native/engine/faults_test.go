@@ -162,19 +162,17 @@ func TestDiskFaults(t *testing.T) {
 		ops := kinds[kind]
 		total := work(t, &fault{kinds: ops}).fault.seen
 		require.NotZero(t, total, kind)
-		ns := rng.Perm(total)
-		if len(ns) > 12 {
-			ns = ns[:12]
-		}
 		t.Logf("%s: %d operations", kind, total)
-		for _, n := range sample.Of(t, ns, 3) {
-			with := syscall.EIO
-			if slices.Index(ns, n)%4 == 3 && (kind == "write" || kind == "create" || kind == "sync") {
+		const parts = 12 // the number of operations depends on the scheduler, so a case is a part of them
+		for _, part := range sample.Of(t, rng.Perm(parts), 3) {
+			n, with := 1+int((float64(part)+rng.Float64())*float64(total)/parts), syscall.EIO
+			if part%4 == 3 && (kind == "write" || kind == "create" || kind == "sync") {
 				with = syscall.ENOSPC
 			}
-			t.Run(fmt.Sprintf("%s-%d", kind, n+1), func(t *testing.T) {
-				d := work(t, &fault{kinds: ops, n: n + 1, with: with})
-				d.check(t, kind, rng)
+			t.Run(fmt.Sprintf("%s-%d", kind, part), func(t *testing.T) {
+				t.Logf("operation %d fails", n)
+				d := work(t, &fault{kinds: ops, n: n, with: with})
+				d.check(t, kind, sample.Rand(t, uint64(part)))
 			})
 		}
 	}
@@ -216,7 +214,8 @@ func TestLackIsNoFault(t *testing.T) {
 		total := work(t, &fault{kinds: kinds[kind]}).fault.seen
 		for i, lack := range []syscall.Errno{syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM} {
 			f := &fault{kinds: kinds[kind], n: 1 + rng.IntN(total*9/10), with: lack}
-			t.Run(fmt.Sprintf("%s-%d-%d", kind, i, f.n), func(t *testing.T) {
+			t.Run(fmt.Sprintf("%s-%d", kind, i), func(t *testing.T) {
+				t.Logf("operation %d fails", f.n)
 				d := work(t, f)
 				require.NoError(t, d.opened)
 				require.Empty(t, d.fatal)

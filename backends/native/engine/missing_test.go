@@ -32,7 +32,7 @@ func TestMissingFilesAreMissed(t *testing.T) {
 				if part != "all" && !clean && strings.HasSuffix(f.Name(), logSuffix) {
 					continue
 				}
-				t.Run(fmt.Sprintf("clean %v, %s of %s", clean, part, f.Name()), func(t *testing.T) {
+				within(t, fmt.Sprintf("clean %v, %s of %s", clean, part, f.Name()), func(t *testing.T) {
 					hurt := filepath.Join(t.TempDir(), "hurt")
 					require.NoError(t, os.CopyFS(hurt, os.DirFS(dir)))
 					path := filepath.Join(hurt, Folder, f.Name())
