@@ -22,7 +22,11 @@ usage() {
 among() {
   local name=$1
   shift
-  [[ " $* " == *" $name "* ]]
+  [[ $name != *" "* && " $* " == *" $name "* ]]
+}
+
+check_seed() {
+  [[ $1 =~ ^[1-9][0-9]{0,17}$ ]] || die "the seed is \"$1\": want a positive number of at most 18 digits"
 }
 
 clock() {
@@ -57,14 +61,14 @@ run_stages() {
 
 end_stage() {
   summary+=("$(printf '%-8s %6s  %s' "$current" "$(clock $((SECONDS - began)))" "$outcome")")
-  echo "--- $current $outcome in $(clock $((SECONDS - began)))"
+  echo "--- $current, $(clock $((SECONDS - began))): $outcome"
   current=
 }
 
 finish() {
   local status=$?
   if [ -n "$current" ]; then
-    outcome=FAILED
+    [ "$outcome" = INTERRUPTED ] || outcome=FAILED
     end_stage
     [ $status != 0 ] || status=1
   fi
