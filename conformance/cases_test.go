@@ -65,7 +65,7 @@ func readCase(t testing.TB, path string) *testCase {
 	c := &testCase{name: name, files: map[string]string{}}
 	for _, f := range archive.Files {
 		if f.Name == "calls.txt" {
-			c.script, err = calls.Parse(path, f.Data)
+			c.script, err = calls.Parse(name+"/calls.txt", f.Data)
 			require.NoError(t, err)
 			continue
 		}

@@ -113,6 +113,9 @@ func TestEveryCaseIsExpected(t *testing.T) {
 	cases := slices.DeleteFunc(allCases(t), func(c *testCase) bool { return strings.HasPrefix(c.name, "examples/") })
 	require.Len(t, all, len(cases))
 	book := readExpected(t)
+	if !sample.Update() {
+		require.Equal(t, len(cases), len(book), "%s is not of these cases: run SFC_UPDATE=1 go test ./conformance -run TestGenerated", answersFile)
+	}
 	for i, c := range cases {
 		require.Equal(t, c.name, all[i].Name)
 		if !sample.Update() {

@@ -28,6 +28,7 @@ func TestGeneratedProgramsEqualPlainGo(t *testing.T) {
 	if *someCases != "" {
 		some := regexp.MustCompile(*someCases)
 		cases = slices.DeleteFunc(cases, func(c *testCase) bool { return !some.MatchString(c.name) })
+		require.NotEmpty(t, cases, "no case matches -cases %q", *someCases)
 	}
 	dir := layOut(t, cases)
 	oracle := startOracle(t, dir, cases)

@@ -18,6 +18,8 @@ func TestConformance(t *testing.T) {
 	target := conformancetest.NewProcess(t, native.Backend{})
 	paged := target.With(target.Name(), "--page-size", "4") // so short that small lists and maps have several pages
 	only := func(x conformance.Test) bool { return conformance.Quick(x) || x.Name == "bounds/hostile_clients" }
-	report := conformance.Run(t, paged, conformancetest.Options(t, conformancetest.Usual, only))
+	o := conformancetest.Options(t, conformancetest.Usual, only)
+	o.Effort = max(o.Effort, 0.25) // with fewer kills, a missing sync may go unnoticed
+	report := conformance.Run(t, paged, o)
 	require.Zero(t, report.Core.Skipped, "the target promises all of the core set")
 }

@@ -63,7 +63,9 @@ func Options(t testing.TB, usual, all func(conformance.Test) bool) conformance.O
 		o.Only, o.Effort = all, 1
 	}
 	o.Seen = func(x conformance.Test, r conformance.Result) {
-		t.Logf("%s %s in %.2fs", x.Name, r.Outcome, r.Took.Seconds())
+		if testing.Verbose() {
+			t.Logf("%s %s in %.2fs", x.Name, r.Outcome, r.Took.Seconds())
+		}
 	}
 	return o
 }

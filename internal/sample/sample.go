@@ -2,12 +2,14 @@
 // these environment variables, and not on chance or on what is installed:
 //
 //	SFC_SEED    the seed of all random choices; 1 by default
-//	SFC_ALL     if set, the slow tests run too, and all tests take all of their cases
+//	SFC_ALL     if 1, the slow tests run too, and all tests take all of their cases
 //	SFC_WITH    the tools that tests may use besides Go, separated by commas: node, browser, engines
-//	SFC_UPDATE  if set, tests rewrite their golden files
+//	SFC_UPDATE  if 1, tests rewrite their golden files
 package sample
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"os"
@@ -61,10 +63,19 @@ func Rand(t testing.TB, stream uint64) *rand.Rand {
 }
 
 // All reports whether the environment variable SFC_ALL is set, which makes tests try all of their cases.
-func All() bool { return os.Getenv("SFC_ALL") != "" }
+func All() bool { return isSet("SFC_ALL") }
 
 // Update reports whether the environment variable SFC_UPDATE is set, which makes tests rewrite their golden files.
-func Update() bool { return os.Getenv("SFC_UPDATE") != "" }
+func Update() bool { return isSet("SFC_UPDATE") }
+
+// isSet returns the value of a boolean environment variable. It panics if the variable has another value, which must not change a run unnoticed.
+func isSet(variable string) bool {
+	set, err := strconv.ParseBool(cmp.Or(os.Getenv(variable), "0"))
+	if err != nil {
+		panic(fmt.Sprintf("%s is %q: want 1 or 0", variable, os.Getenv(variable)))
+	}
+	return set
+}
 
 // Builds skips a test that builds programs if go test runs with -short.
 func Builds(t testing.TB) {

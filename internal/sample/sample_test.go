@@ -55,3 +55,12 @@ func TestHas(t *testing.T) {
 	assert.True(t, Has(t, Node))
 	assert.False(t, Has(t, Engines))
 }
+
+func TestSwitches(t *testing.T) {
+	for value, want := range map[string]bool{"": false, "0": false, "false": false, "1": true} {
+		t.Setenv("SFC_UPDATE", value)
+		assert.Equal(t, want, Update(), value)
+	}
+	t.Setenv("SFC_UPDATE", "no")
+	assert.PanicsWithValue(t, `SFC_UPDATE is "no": want 1 or 0`, func() { Update() })
+}
