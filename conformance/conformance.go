@@ -90,7 +90,7 @@ func Tests() []Test {
 }
 
 // Run runs the tests on a target and returns the report. Failures, such as a target that does not start, are also
-// reported to t.
+// reported to t. If the context of t ends, the run stops and fails.
 func Run(t T, target Target, o Options) *Report {
 	t.Helper()
 	if o.Seed == 0 {
@@ -109,6 +109,11 @@ func Run(t T, target Target, o Options) *Report {
 			continue
 		}
 		result := runTest(ctx, test, bench)
+		if ctx.Err() != nil { // the result says nothing about the target
+			report.add(test, Result{Outcome: Failed, Log: "the run was canceled"})
+			t.Errorf("the run was canceled during %s", test.Name)
+			break
+		}
 		report.add(test, result)
 		if o.Seen != nil {
 			o.Seen(test, result)

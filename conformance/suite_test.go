@@ -47,6 +47,18 @@ func (unlucky) Start(context.Context, Settings) (Service, error) {
 	return nil, errors.New("no <luck>")
 }
 
+func TestCanceledRunStops(t *testing.T) {
+	sample.Builds(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	rec, seen := &recorder{ctx: ctx}, 0
+	r := Run(rec, unlucky{}, Options{Seen: func(Test, Result) { seen++; cancel() }})
+	require.Equal(t, 1, seen)
+	require.Len(t, r.Results, 2)
+	require.False(t, r.Passed())
+	require.Contains(t, rec.log(), "the run was canceled during "+Tests()[1].Name)
+}
+
 func TestReportTellsFailuresAndSkips(t *testing.T) {
 	sample.Builds(t)
 	rec := &recorder{ctx: t.Context()}
