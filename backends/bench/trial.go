@@ -67,7 +67,8 @@ func (a *app) newTrial(ctx context.Context, dir string, size int) (*trial, error
 	if err := t.encode(); err != nil {
 		return nil, err
 	}
-	e, err := engine.Open(filepath.Join(dir, "engine"), a.program, a.text, engine.Options{})
+	// The parts are measured with the whole state, as in the paper. So the engine must not store it in pages, and touch only one.
+	e, err := engine.Open(filepath.Join(dir, "engine"), a.program, a.text, engine.Options{PageSize: 1 << 30})
 	if err != nil {
 		return nil, err
 	}
