@@ -17,7 +17,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/backends/gateway"
@@ -152,7 +151,7 @@ func (s *source) build(ctx context.Context, target backends.Backend, talk io.Wri
 		return "", err
 	}
 	dir := s.bundleDir(target)
-	lock, err := lockBuild(ctx, dir)
+	lock, err := folder.WaitLock(ctx, dir+".lock")
 	if err != nil {
 		return "", err
 	}
@@ -190,25 +189,6 @@ func (s *source) build(ctx context.Context, target backends.Backend, talk io.Wri
 		return "", err
 	}
 	return exe, os.WriteFile(filepath.Join(dir, stamp), []byte(sum), 0o644)
-}
-
-// lockBuild waits until no other process builds in the folder dir, and keeps others from it until the result is closed.
-func lockBuild(ctx context.Context, dir string) (*os.File, error) {
-	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
-		return nil, err
-	}
-	f, err := os.OpenFile(dir+".lock", os.O_RDWR|os.O_CREATE, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	for !folder.Lock(f) {
-		select {
-		case <-time.After(50 * time.Millisecond):
-		case <-ctx.Done():
-			return nil, errors.Join(ctx.Err(), f.Close())
-		}
-	}
-	return f, nil
 }
 
 func (s *source) bundleDir(target backends.Backend) string {
