@@ -72,8 +72,7 @@ func split(verb *cli.Command, args []string) (flags, words []string, err error) 
 			continue
 		}
 		if isHelp(arg) {
-			flags = append(flags, "--help")
-			continue
+			return []string{"--help"}, nil, nil // package cli would take an argument for a help topic
 		}
 		name, _, hasValue := strings.Cut(strings.TrimLeft(arg, "-"), "=")
 		flag := flagOf(verb, name)
