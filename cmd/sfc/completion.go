@@ -73,6 +73,10 @@ func candidates(app *cli.App, before []string) []string {
 		return codeNames()
 	case "completion":
 		return []string{"bash", "zsh", "fish"}
+	case "engines":
+		if len(before) == 1 {
+			return []string{"fetch"}
+		}
 	}
 	return slices.DeleteFunc(flagNames(verb), func(name string) bool { return !strings.HasPrefix(name, "--") || name == "--help" })
 }

@@ -55,7 +55,7 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 		Usage: "compile stateful entities (plain Go structs) into stateful dataflows, and run them",
 		Commands: []*cli.Command{
 			initCommand(), vetCommand(), testCommand(), compileCommand(), runCommand(), callCommand(), queryCommand(), clientCommand(), psCommand(), backupCommand(), restoreCommand(), repairCommand(), compatCommand(), graphCommand(),
-			benchCommand(), conformanceCommand(), explainCommand(), schemaCommand(), targetsCommand(), completionCommand(), versionCommand(),
+			benchCommand(), conformanceCommand(), explainCommand(), schemaCommand(), targetsCommand(), enginesCommand(), completionCommand(), versionCommand(),
 		},
 		Reader: stdin, Writer: stdout, ErrWriter: stderr,
 		ExitErrHandler: func(*cli.Context, error) {},

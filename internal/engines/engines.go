@@ -1,11 +1,12 @@
 // This file finds the libraries of engines, and runs Java with them.
 
 // Package engines runs real engines, such as Apache Kafka and Flink, as child processes of a program. Their Java libraries
-// come from scripts/real-engines. The processes end with the program, and are started again if they end earlier.
+// come from `sfc engines fetch`. The processes end with the program, and are started again if they end earlier.
 package engines
 
 import (
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"os/exec"
@@ -16,19 +17,33 @@ import (
 // Libraries returns the folder with the libraries of an engine. It is below $SFC_ENGINES or, if that is not set, in the
 // user's cache folder.
 func Libraries(engine string) (string, error) {
+	dir, err := folderOf(engine)
+	if err != nil {
+		return "", err
+	}
+	if len(jars(dir)) == 0 {
+		return "", fmt.Errorf("the libraries of %s are not in %q: run `sfc engines fetch` to download them (it needs Maven)", engine, dir)
+	}
+	return dir, nil
+}
+
+// folderOf returns the absolute path of the folder for the libraries of an engine, which need not exist.
+func folderOf(engine string) (string, error) {
 	dir := os.Getenv("SFC_ENGINES")
 	if dir == "" {
 		cache, err := os.UserCacheDir()
 		if err != nil {
-			return "", err
+			return "", fmt.Errorf("no folder for the libraries of %s: set SFC_ENGINES (%w)", engine, err)
 		}
 		dir = filepath.Join(cache, "sfc", "engines")
 	}
-	dir = filepath.Join(dir, engine)
-	if found, err := filepath.Glob(filepath.Join(dir, "*.jar")); err != nil || len(found) == 0 {
-		return "", fmt.Errorf("the libraries of %s are not in %q: `scripts/real-engines fetch` gets them (it needs Maven)", engine, dir)
-	}
-	return dir, nil
+	return filepath.Abs(filepath.Join(dir, engine))
+}
+
+// jars returns the sorted names of the jar files in dir. There are none if dir cannot be read.
+func jars(dir string) []string {
+	names, _ := fs.Glob(os.DirFS(dir), "*.jar") // fails only for a malformed pattern
+	return names
 }
 
 // Installed returns an error if Java or the libraries of one of the engines are missing on this machine.
