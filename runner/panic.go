@@ -54,8 +54,14 @@ type rethrown struct{ p *Panic }
 // Error returns the text that package fmt prints if a method that it calls panics with r.
 func (r rethrown) Error() string { return PanicText(r.p.Val) }
 
-// Rethrow continues panic p, with its value and its position.
-func Rethrow(p *Panic) { panic(rethrown{p}) }
+// Rethrow continues panic p, with its value and its position. If p is nil, it starts a new panic, because the verifier cannot prove that a
+// panic slot is not empty.
+func Rethrow(p *Panic) {
+	if p == nil {
+		panic("repanic of an empty panic slot")
+	}
+	panic(rethrown{p})
+}
 
 // Caught returns the panic that recover has just stopped. r is the result of recover. If r is a Stop, Caught raises it again.
 // Only generated code may call it, because the position is looked up in the caller's package.
