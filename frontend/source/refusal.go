@@ -114,6 +114,9 @@ func missing(dir string, root *packages.Package) (l diag.List) {
 			if found {
 				d.WithHelp("add it to go.mod: `%s`", command)
 			}
+			if found && p.PkgPath == SfcPath {
+				d.WithHelp("if sfc is installed from a clone, first run `go mod edit -replace %s=CLONE`", SfcPath)
+			}
 			l.Add(d)
 		}
 	})
