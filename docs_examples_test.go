@@ -15,9 +15,10 @@ import (
 // for line.
 func TestDocumentsShowTheExamples(t *testing.T) {
 	for document, patterns := range map[string][]string{
-		"docs/backends.md": {"conformance/example/*.go", "conformance/example/*/*.go", "backends/*/*_test.go"},
-		"docs/effects.md":  {"examples/booking/*.go"},
-		"docs/clients.md":  {"examples/client/*.go"},
+		"docs/backends.md":  {"conformance/example/*.go", "conformance/example/*/*.go", "backends/*/*_test.go"},
+		"docs/processes.md": {"examples/booking/*.go"},
+		"docs/ir.md":        {"examples/ir/*.yaml"},
+		"docs/clients.md":   {"examples/client/*.go"},
 	} {
 		var sources strings.Builder
 		for _, pattern := range patterns {
@@ -31,7 +32,7 @@ func TestDocumentsShowTheExamples(t *testing.T) {
 		}
 		page, err := os.ReadFile(document)
 		require.NoError(t, err)
-		blocks := goBlock.FindAllStringSubmatch(string(page), -1)
+		blocks := goBlock.FindAllStringSubmatch(strings.ReplaceAll(string(page), "```yaml\n  ", "```go\n  "), -1) // an indented block of YAML is an excerpt
 		require.NotEmpty(t, blocks)
 		for _, block := range blocks {
 			require.Contains(t, sources.String(), block[1], document)

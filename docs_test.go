@@ -23,25 +23,33 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-// documents are the files whose ```console blocks are tested. A line `$ command` is followed by its output (stdout and
-// stderr). All commands of one file run in order in one shell, as if they were pasted into it. A command that ends in ` &`
-// runs in the background; the document has its output up to the line with `listening on`. A line `...` stands for any lines.
-var documents = []string{"README.md", "docs/effects.md", "docs/clients.md", "docs/operations.md", "docs/backends.md"}
-
+// TestDocumentsTellTheTruth runs the ```console blocks of all documents. A line `$ command` is followed by its output (stdout and stderr). All
+// commands of one file run in order in one shell, as if they were pasted into it. A command that ends in ` &` runs in the background; the
+// document has its output up to the line with `listening on`. A line `...` stands for any lines.
+//
+// A block that begins with ```LANGUAGE file=NAME is written to that file. One that begins with ```console engines needs the real engines.
 func TestDocumentsTellTheTruth(t *testing.T) {
-	sample.Slow(t, "it builds and starts the programs of the documents, for more than a minute")
-	for _, name := range documents {
-		t.Run(name, func(t *testing.T) {
-			text, err := os.ReadFile(name)
-			require.NoError(t, err)
-			steps := sessions(string(text))
-			require.NotEmpty(t, steps)
-			s := newSession(t)
-			defer s.stop()
-			for _, step := range steps {
-				s.run(step)
-			}
-		})
+	sample.Slow(t, "it builds and starts the programs of the documents, for minutes")
+	bin := t.TempDir()
+	for _, name := range projectFiles(t, ".md") {
+		if steps := sessions(read(t, name), false); len(steps) > 0 {
+			t.Run(name, func(t *testing.T) { runDocument(t, bin, steps) })
+		}
+	}
+}
+
+func TestTutorialOnFlink(t *testing.T) {
+	sample.With(t, sample.Engines)
+	runDocument(t, t.TempDir(), sessions(read(t, "docs/tutorial.md"), true))
+}
+
+// runDocument runs the steps of a document, with sfc installed in the folder bin.
+func runDocument(t *testing.T, bin string, steps []step) {
+	s := newSession(t, bin)
+	defer s.stop()
+	s.run(step{command: "go install ./cmd/sfc"})
+	for _, step := range steps {
+		s.run(step)
 	}
 }
 
@@ -52,13 +60,23 @@ type step struct {
 	want    []string
 }
 
-func sessions(text string) []step {
+// sessions returns the steps of a document, with those that need the real engines if engines is set.
+func sessions(text string, engines bool) []step {
 	var out []step
-	inside := false
+	inside, file := false, false
 	for i, line := range strings.Split(text, "\n") {
 		switch {
 		case strings.HasPrefix(line, "```"):
-			inside = line == "```console"
+			if file {
+				out[len(out)-1].command += "\nEND"
+			}
+			inside = line == "```console" || line == "```console engines" && engines
+			var name string
+			if _, name, file = strings.Cut(line, " file="); file {
+				out = append(out, step{line: i + 1, command: "cat > " + name + " <<'END'"})
+			}
+		case file:
+			out[len(out)-1].command += "\n" + line
 		case inside && strings.HasPrefix(line, "$ "):
 			out = append(out, step{line: i + 1, command: strings.TrimPrefix(line, "$ ")})
 		case inside && len(out) > 0:
@@ -68,24 +86,26 @@ func sessions(text string) []step {
 	return out
 }
 
-// A session is a shell. Its programs serve on a free port instead of the default port, which the documents show.
+// A session is a shell. It uses a free port and a new folder in place of the port 8484 and the folder /tmp, which the documents show.
 type session struct {
 	t     *testing.T
 	port  string
+	tmp   string
 	dir   string // for the output of the commands
 	shell *exec.Cmd
 	in    io.WriteCloser
 	done  *bufio.Reader // a line after each command
 }
 
-func newSession(t *testing.T) *session {
+func newSession(t *testing.T, bin string) *session {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	_, port, err := net.SplitHostPort(l.Addr().String())
 	require.NoError(t, err)
 	require.NoError(t, l.Close())
-	s := &session{t: t, port: port, dir: t.TempDir(), shell: exec.Command("bash", "--norc", "--noprofile")}
+	s := &session{t: t, port: port, tmp: t.TempDir(), dir: t.TempDir(), shell: exec.Command("bash", "--norc", "--noprofile")}
 	s.shell.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -ldflags=-w", // debug information takes half of the linker's time
+		"GOBIN="+bin, "PATH="+bin+":"+os.Getenv("PATH"),
 		"SFC_LISTEN=127.0.0.1:"+port, "SFC_ENDPOINT=http://127.0.0.1:"+port, "NO_COLOR=1", "TMPDIR="+t.TempDir())
 	s.shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	s.in, err = s.shell.StdinPipe()
@@ -99,7 +119,7 @@ func newSession(t *testing.T) *session {
 
 func (s *session) run(st step) {
 	file := filepath.Join(s.dir, fmt.Sprint(st.line))
-	_, err := fmt.Fprintf(s.in, "{ %s\n} > '%s' 2>&1 < /dev/null\necho done\n", strings.ReplaceAll(st.command, "8484", s.port), file)
+	_, err := fmt.Fprintf(s.in, "{ %s\n} > '%s' 2>&1 < /dev/null\necho done\n", strings.NewReplacer("8484", s.port, "/tmp/", s.tmp+"/").Replace(st.command), file)
 	require.NoError(s.t, err)
 	_, err = s.done.ReadString('\n')
 	require.NoError(s.t, err, "line %d: %s: it ends the shell", st.line, st.command)
@@ -137,7 +157,7 @@ var times = regexp.MustCompile(`\b[0-9.]+m?s\b|\(cached\)`)
 
 func (s *session) compare(st step, out string) {
 	norm := func(text string) []string {
-		text = times.ReplaceAllString(strings.ReplaceAll(text, ":"+s.port, ":8484"), "TIME")
+		text = times.ReplaceAllString(strings.NewReplacer(":"+s.port, ":8484", s.tmp+"/", "/tmp/").Replace(text), "TIME")
 		lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
 		for i := range lines {
 			lines[i] = strings.TrimRight(lines[i], " \t")

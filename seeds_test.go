@@ -6,8 +6,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"io/fs"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,20 +18,11 @@ import (
 var ownSeeds = []string{"frontend/library/effects_samples_test.go"}
 
 func TestRandomNumbersComeFromTheSeed(t *testing.T) {
-	files := 0
-	require.NoError(t, filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case d.IsDir() && path != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "testdata" || d.Name() == "node_modules"):
-			return fs.SkipDir
-		case strings.HasSuffix(path, "_test.go") && !slices.Contains(ownSeeds, filepath.ToSlash(path)):
-			files++
-			assert.Empty(t, unseeded(t, path, nil), "use sample.Rand or sample.Seed")
+	for _, file := range projectFiles(t, "_test.go") {
+		if !slices.Contains(ownSeeds, file) {
+			assert.Empty(t, unseeded(t, file, nil), "use sample.Rand or sample.Seed")
 		}
-		return nil
-	}))
-	require.Greater(t, files, 100)
+	}
 }
 
 // unseeded returns the positions at which a file calls the global generator of math/rand, or seeds a generator with a literal or with the time.

@@ -3,6 +3,7 @@
 package conformance_test
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
@@ -33,6 +34,8 @@ func TestEachCodeIsCaused(t *testing.T) {
 	}
 	require.ElementsMatch(t, codes, known, "the gateway's codes")
 
+	reference, err := os.ReadFile("../docs/reference/http.md")
+	require.NoError(t, err)
 	tests := map[string]bool{}
 	for _, x := range conformance.Tests() {
 		tests[x.Name] = true
@@ -43,6 +46,7 @@ func TestEachCodeIsCaused(t *testing.T) {
 	}
 	for _, code := range codes {
 		require.NotEqual(t, 500, gateway.Status(code), code)
+		require.Contains(t, string(reference), fmt.Sprintf("\n| `%s` | %d | ", code, gateway.Status(code)))
 		causes := table[code]
 		require.NotEmpty(t, causes, "docs/backends.md says nothing of %s", code)
 		named := regexp.MustCompile("`([a-z_]+/[a-z0-9_]+)`").FindAllStringSubmatch(causes, -1)

@@ -23,7 +23,7 @@ func (Backend) Name() string { return "beam" }
 
 // Doc returns a one-line description of the target.
 func (Backend) Doc() string {
-	return "Apache Beam with Kafka, on the runners Prism (within the program) and Flink: entities on many machines"
+	return "Apache Beam with Kafka, on the runner Prism (built in) or Flink"
 }
 
 // Features returns the features of the target: all except queries, because no snapshot covers all entities.

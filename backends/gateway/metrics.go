@@ -29,14 +29,14 @@ func newMetrics() *metrics {
 	m := &metrics{
 		registry: prometheus.NewRegistry(),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "sfc_requests_total", Help: "Requests that were answered, by method and error code (OK: none).",
+			Name: "sfc_requests_total", Help: "Completed requests, by the labels method and code. The code is OK on success.",
 		}, []string{"method", "code"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "sfc_request_seconds", Help: "Time from a request's arrival to its answer, by method.",
+			Name: "sfc_request_seconds", Help: "Request latency, by the label method.",
 			Buckets: prometheus.ExponentialBuckets(100e-6, 2, 17), // 100 µs to 6.6 s
 		}, []string{"method"}),
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "sfc_requests_in_flight", Help: "Requests that have arrived and are not answered.",
+			Name: "sfc_requests_in_flight", Help: "Requests that are waiting for their response.",
 		}),
 	}
 	m.registry.MustRegister(m.requests, m.seconds, m.inFlight,
@@ -47,7 +47,7 @@ func newMetrics() *metrics {
 // describe adds a metric that names the program and the target.
 func (m *metrics) describe(p *ir.Program, target string) {
 	info := prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "sfc_info", Help: "Always 1. The labels name the program, its version and the target.",
+		Name: "sfc_info", Help: "Always 1. The labels are program, version and target.",
 		ConstLabels: prometheus.Labels{"program": p.ID, "version": strconv.Itoa(p.Version), "target": target},
 	})
 	info.Set(1)

@@ -47,7 +47,7 @@ func TestMetrics(t *testing.T) {
 	<-exec.arrived
 	<-exec.arrived
 	require.NoError(t, testutil.GatherAndCompare(h.metrics.registry, strings.NewReader(`
-# HELP sfc_requests_in_flight Requests that have arrived and are not answered.
+# HELP sfc_requests_in_flight Requests that are waiting for their response.
 # TYPE sfc_requests_in_flight gauge
 sfc_requests_in_flight 2
 `), "sfc_requests_in_flight"))
@@ -55,7 +55,7 @@ sfc_requests_in_flight 2
 	require.Equal(t, 200, <-one)
 	require.Equal(t, 404, <-two)
 	require.NoError(t, testutil.GatherAndCompare(h.metrics.registry, strings.NewReader(`
-# HELP sfc_requests_in_flight Requests that have arrived and are not answered.
+# HELP sfc_requests_in_flight Requests that are waiting for their response.
 # TYPE sfc_requests_in_flight gauge
 sfc_requests_in_flight 0
 # HELP sfc_requests_total Requests that were answered, by method and error code (OK: none).

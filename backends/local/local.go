@@ -17,7 +17,7 @@ func (Backend) Name() string { return "local" }
 
 // Doc returns a one-line description of the target.
 func (Backend) Doc() string {
-	return "one process, one goroutine, a map in memory: the reference; nothing outlives the process"
+	return "one server that keeps all data in memory: the reference implementation"
 }
 
 // Features returns the features of the target: all except durability.

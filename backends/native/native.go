@@ -1,6 +1,6 @@
 // This file defines the target native and generates its bundles.
 
-// Package native is the target native: one process with a database on disk. Every request is a strictly serializable
+// Package native is the target native: one server with a database on disk. Every request is a strictly serializable
 // transaction, and acknowledged requests survive crashes. The engine itself is in package engine.
 package native
 

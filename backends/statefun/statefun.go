@@ -20,7 +20,7 @@ func (Backend) Name() string { return "statefun" }
 
 // Doc returns a one-line description of the target.
 func (Backend) Doc() string {
-	return "Apache Flink Stateful Functions with Kafka, or an engine like it in one process: entities on many machines"
+	return "Apache Flink Stateful Functions with Kafka, or a built-in engine with the same protocol"
 }
 
 // Features returns the features of the target: all except queries, because no snapshot covers all entities.

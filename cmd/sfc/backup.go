@@ -19,12 +19,12 @@ import (
 
 func backupCommand() *cli.Command {
 	return &cli.Command{
-		Name: "backup", Usage: "copy what a program keeps, as it is at one moment, to a file", ArgsUsage: " ",
-		Description: "A program that runs goes on meanwhile. With --data, that of the target native does not run: its folder is read\n" +
-			"through and compared with its checksums first. The file is a tar of a data folder: sfc restore makes one of it.",
+		Name: "backup", Usage: "write a consistent backup of a server's data to a tar file", ArgsUsage: " ",
+		Description: "A running server continues to serve during the backup. With --data, sfc verifies the checksums of\n" +
+			"a stopped native server's folder, and copies it.",
 		Flags: append(endpointFlags(),
-			&cli.StringFlag{Name: "data", Usage: "the data `folder` of a program that does not run, instead of an endpoint"},
-			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "`file` for the backup, which must be new; - is stdout"},
+			&cli.StringFlag{Name: "data", Usage: "back up the data `folder` of a stopped server instead of an endpoint"},
+			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "new `file` for the backup, or - for stdout"},
 		),
 		Action: func(c *cli.Context) error {
 			name := c.String("output")
@@ -128,11 +128,11 @@ func writeTo(c *cli.Context, name string, write func(io.Writer) error) error {
 
 func restoreCommand() *cli.Command {
 	return &cli.Command{
-		Name: "restore", Usage: "make a data folder of a backup", ArgsUsage: "FILE",
-		Description: "All of it is compared with checksums. The folder is made whole or not at all; then `sfc run --data FOLDER` starts\n" +
-			"from it. FILE may be -, which is stdin.",
+		Name: "restore", Usage: "create a data folder from a backup", ArgsUsage: "FILE",
+		Description: "The backup is verified, and restored completely or not at all. FILE can be - for stdin.\n" +
+			"Start the server with `sfc run --data FOLDER`.",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "data", Usage: "the `folder`: new or empty"},
+			&cli.StringFlag{Name: "data", Usage: "new or empty `folder` to restore to"},
 		},
 		Action: func(c *cli.Context) error {
 			dir := c.String("data")

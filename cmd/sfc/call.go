@@ -15,14 +15,15 @@ import (
 
 func callCommand() *cli.Command {
 	return &cli.Command{
-		Name: "call", Usage: "do a request, or a script of them, on a running program",
+		Name: "call", Usage: "send a request, or a script of requests, to a server",
 		ArgsUsage: "Type/key Method [argument…] | Function [argument…] | get Type/key",
-		Description: "An argument is JSON or a bare word, which is read by its parameter's type.\n" +
-			"With -f each line of the file is a request with what it is to answer:\n\n" +
-			"    User/alice BuyItem 2 pen   => true\n    User/alice Deposit -5      => error Application \"negative\"",
+		Description: "An argument is JSON, or a bare word that is converted to the type of the parameter.\n" +
+			"With -f, each line of the file is a request with an optional expected response:\n\n" +
+			"    User/alice BuyItem 2 pen   => true\n" +
+			"    User/alice Deposit -5      => error Application \"negative\"",
 		Flags: append(endpointFlags(),
-			&cli.StringFlag{Name: "file", Aliases: []string{"f"}, Usage: "`script` of requests; - is stdin"},
-			&cli.StringFlag{Name: "id", Usage: "the request's `id`: it takes effect once"},
+			&cli.StringFlag{Name: "file", Aliases: []string{"f"}, Usage: "`script` of requests, or - for stdin"},
+			&cli.StringFlag{Name: "id", Usage: "request `id`; a repeated id takes effect once"},
 			formatFlag(),
 		),
 		Action: func(c *cli.Context) error {

@@ -15,12 +15,12 @@ import (
 
 func clientCommand() *cli.Command {
 	return &cli.Command{
-		Name: "client", Usage: "write a typed client of a program, in Go or TypeScript", ArgsUsage: "[package | file.yaml]",
-		Description: "--lang=go writes a package, and --lang=ts a module in JavaScript with its types, for browsers and Node.js.\n" +
-			"Neither depends on other packages. Run the command again when the program changes.",
+		Name: "client", Usage: "generate a typed client in Go or TypeScript", ArgsUsage: "[package | file.yaml]",
+		Description: "--lang=go writes a Go package. --lang=ts writes a JavaScript module with TypeScript declarations.\n" +
+			"Neither has dependencies. Run the command again when the program changes.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "lang", Usage: "`language`: go or ts", Value: "go", Action: oneOf("lang", "go", "ts")},
-			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "`folder` for the files"},
+			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "output `folder`"},
 		},
 		Action: func(c *cli.Context) error {
 			arg, err := onePackage(c)

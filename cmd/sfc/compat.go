@@ -16,10 +16,11 @@ import (
 
 func compatCommand() *cli.Command {
 	return &cli.Command{
-		Name: "compat", Usage: "compare two versions of a program: can the new one read the old one's states and serve its clients?",
+		Name: "compat", Usage: "check that a new version of a program is compatible with the old one's data and clients",
 		ArgsUsage: "OLD NEW",
-		Description: "OLD and NEW are packages or IR files; each bundle has one, program.ir.json. The exit code is 1 if a change is not compatible.\n" +
-			"Some changes matter only if processes wait in the functions that they concern: then the new program does not start.",
+		Description: "OLD and NEW are packages or IR files, such as the program.ir.json of a bundle.\n" +
+			"The exit code is 1 if a change is incompatible. A change to the function of a process\n" +
+			"prevents an upgrade only if such a process is waiting.",
 		Flags: []cli.Flag{formatFlag()},
 		Action: func(c *cli.Context) error {
 			if c.NArg() != 2 {

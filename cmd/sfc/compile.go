@@ -15,14 +15,14 @@ import (
 
 func compileCommand() *cli.Command {
 	return &cli.Command{
-		Name: "compile", Usage: "write a package's bundle for a target, or its IR", ArgsUsage: "[package | file.yaml]",
+		Name: "compile", Usage: "compile a package to a bundle for a target, or to IR", ArgsUsage: "[package | file.yaml]",
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "target", Usage: "`name` of the target", EnvVars: []string{"SFC_TARGET"}},
-			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "`folder` for the bundle: new, empty, or with an earlier one"},
-			&cli.BoolFlag{Name: "library", Usage: "write a package to import, into a folder of your module, instead of a program"},
-			&cli.StringFlag{Name: "emit", Usage: "`what` to print instead: ir"},
-			&cli.StringFlag{Name: "format", Usage: "`form` of the IR: yaml or json; of diagnostics: text or json", Value: "yaml", Action: oneOf("format", "yaml", "json", "text")},
-			&cli.StringFlag{Name: "previous", Usage: "IR `file` of the program before: its version and ranks go on"},
+			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "output `folder`, which must be new, empty or an earlier bundle"},
+			&cli.BoolFlag{Name: "library", Usage: "write an importable package in your module instead of a server"},
+			&cli.StringFlag{Name: "emit", Usage: "print the program in this `form` instead: ir"},
+			&cli.StringFlag{Name: "format", Usage: "`format` of the IR (yaml or json), or of diagnostics (text or json)", Value: "yaml", Action: oneOf("format", "yaml", "json", "text")},
+			&cli.StringFlag{Name: "previous", Usage: "IR `file` of the previous version, to check compatibility and continue its version number"},
 		}, optionFlags()...),
 		Action: func(c *cli.Context) error {
 			arg, err := onePackage(c)

@@ -32,7 +32,7 @@ compdef _sfc sfc
 
 func completionCommand() *cli.Command {
 	return &cli.Command{
-		Name: "completion", Usage: "print the completion script of a shell: bash, zsh or fish", ArgsUsage: "bash | zsh | fish",
+		Name: "completion", Usage: "print the completion script for bash, zsh or fish", ArgsUsage: "bash | zsh | fish",
 		Description: "bash: source <(sfc completion bash)\nzsh:  source <(sfc completion zsh)\nfish: sfc completion fish | source",
 		Action: func(c *cli.Context) error {
 			switch name := c.Args().First(); {

@@ -24,20 +24,20 @@ import (
 
 func conformanceCommand() *cli.Command {
 	return &cli.Command{
-		Name: "conformance", Usage: "judge whether a target keeps the promises", ArgsUsage: " ",
-		Description: "Each test holds one promise against the suite's application, over HTTP. A target is built and started here;\n" +
-			"an endpoint must serve the application already: --emit-app writes it, for a compiler of another make.",
+		Name: "conformance", Usage: "test the guarantees of a target", ArgsUsage: " ",
+		Description: "Each test checks one guarantee over HTTP, with a test application. With --target, sfc builds and starts it.\n" +
+			"With --endpoint, the server must already run that application, whose source --emit-app writes.",
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "target", Usage: "`name` of the target to build, start and judge"},
-			&cli.StringFlag{Name: "endpoint", Usage: "`URL` of a running endpoint to judge instead"},
-			&cli.StringFlag{Name: "token-file", Usage: "`file` whose first line is the endpoint's bearer token"},
-			&cli.StringFlag{Name: "over", Usage: "`way` of the requests: http, or stream as in generated clients", Value: "http", Action: oneOf("over", "http", "stream")},
-			&cli.StringSliceFlag{Name: "only", Usage: "regular `expression` that the names of tests must match; several: one of them"},
+			&cli.StringFlag{Name: "target", Usage: "`name` of the target to build, start and test"},
+			&cli.StringFlag{Name: "endpoint", Usage: "`URL` of a running server to test instead"},
+			&cli.StringFlag{Name: "token-file", Usage: "`file` whose first word is the endpoint's bearer token"},
+			&cli.StringFlag{Name: "over", Usage: "`transport`: http, or stream as in generated clients", Value: "http", Action: oneOf("over", "http", "stream")},
+			&cli.StringSliceFlag{Name: "only", Usage: "run only the tests that match this regular `expression`; can be repeated"},
 			&cli.StringFlag{Name: "set", Usage: "`set` of tests: core, extended or all", Value: "all", Action: oneOf("set", "core", "extended", "all")},
-			&cli.Int64Flag{Name: "seed", Usage: "`number` that all choices follow from", Value: 1},
-			&cli.Float64Flag{Name: "effort", Usage: "`factor` on rounds and operations: 10 kills 200 times", Value: 1},
-			&cli.StringFlag{Name: "report", Usage: "`folder` for NAME.yaml and NAME.html"},
-			&cli.StringFlag{Name: "emit-app", Usage: "`folder` to write the application to: Go, scripts, IR as YAML and JSON"},
+			&cli.Int64Flag{Name: "seed", Usage: "random `seed`", Value: 1},
+			&cli.Float64Flag{Name: "effort", Usage: "`factor` for the number of rounds and operations", Value: 1},
+			&cli.StringFlag{Name: "report", Usage: "`folder` for reports in YAML and HTML"},
+			&cli.StringFlag{Name: "emit-app", Usage: "write the test application to this `folder`, as Go source and as IR"},
 			&cli.BoolFlag{Name: "list", Usage: "list the tests"},
 		}, optionFlags()...),
 		Action: func(c *cli.Context) error {

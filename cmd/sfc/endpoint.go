@@ -20,9 +20,9 @@ const defaultEndpoint = "http://127.0.0.1:8484"
 // endpointFlags returns the flags that select the program and authenticate the user.
 func endpointFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "endpoint", Usage: "`URL` of the program", Value: defaultEndpoint, EnvVars: []string{"SFC_ENDPOINT"}},
+		&cli.StringFlag{Name: "endpoint", Usage: "`URL` of the server", Value: defaultEndpoint, EnvVars: []string{"SFC_ENDPOINT"}},
 		&cli.StringFlag{Name: "token", Usage: "bearer `token`", EnvVars: []string{"SFC_TOKEN"}},
-		&cli.StringFlag{Name: "token-file", Usage: "`file` whose first line is the bearer token"},
+		&cli.StringFlag{Name: "token-file", Usage: "`file` whose first word is the bearer token"},
 	}
 }
 

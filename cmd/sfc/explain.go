@@ -15,7 +15,7 @@ import (
 
 func explainCommand() *cli.Command {
 	return &cli.Command{
-		Name: "explain", Usage: "explain a diagnostic code; without one, list them all", ArgsUsage: "[code]", Flags: []cli.Flag{formatFlag()},
+		Name: "explain", Usage: "explain a diagnostic code, or list all codes", ArgsUsage: "[code]", Flags: []cli.Flag{formatFlag()},
 		Action: func(c *cli.Context) error {
 			asJSON := c.String("format") == "json"
 			switch {

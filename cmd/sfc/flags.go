@@ -123,7 +123,7 @@ func flagNames(verb *cli.Command) []string {
 
 // formatFlag returns the flag --format for commands that can print text or JSON.
 func formatFlag() *cli.StringFlag {
-	return &cli.StringFlag{Name: "format", Usage: "`form` of the output: text or json", Value: "text", Action: oneOf("format", "text", "json")}
+	return &cli.StringFlag{Name: "format", Usage: "output `format`: text or json", Value: "text", Action: oneOf("format", "text", "json")}
 }
 
 // oneOf returns an action for the flag with the given name, whose value must be one of those listed.

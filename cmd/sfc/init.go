@@ -24,8 +24,8 @@ var initFiles embed.FS
 
 func initCommand() *cli.Command {
 	return &cli.Command{
-		Name: "init", Usage: "write a first package: entities, a test, a script of requests", ArgsUsage: "[folder]",
-		Description: "The folder is made if it is not there; without one it is the current folder. Outside a module it becomes one.",
+		Name: "init", Usage: "create an example package with entities, a test and a script", ArgsUsage: "[folder]",
+		Description: "The default is the current folder. If the folder is not in a module, sfc creates one.",
 		Action: func(c *cli.Context) error {
 			dir, err := onePackage(c)
 			if err != nil {

@@ -52,7 +52,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 	app := &cli.App{
 		Name:  "sfc",
-		Usage: "compile stateful entities (plain Go structs) into stateful dataflows, and run them",
+		Usage: "compile stateful entities, written as plain Go structs, into transactional services",
 		Commands: []*cli.Command{
 			initCommand(), vetCommand(), testCommand(), compileCommand(), runCommand(), callCommand(), queryCommand(), clientCommand(), psCommand(), backupCommand(), restoreCommand(), repairCommand(), compatCommand(), graphCommand(),
 			benchCommand(), conformanceCommand(), explainCommand(), schemaCommand(), targetsCommand(), enginesCommand(), completionCommand(), versionCommand(),

@@ -53,9 +53,9 @@ func optionFlags() []cli.Flag {
 	return each(sortedNames(of), func(name string) cli.Flag {
 		help, list := option.Targets[of[name][0]].Find(name).Help, strings.Join(of[name], ", ")
 		if slices.ContainsFunc(of[name], func(t string) bool { return option.Targets[t].Find(name).Help != help }) {
-			help = "`value` whose meaning sfc targets NAME says"
+			help = "`value` that depends on the target; see sfc targets NAME"
 		}
-		return &cli.StringFlag{Name: name, Usage: help + " (" + list + ")", Category: "Options of targets, as in sfc.yaml"}
+		return &cli.StringFlag{Name: name, Usage: help + " (" + list + ")", Category: "Target options, also in sfc.yaml"}
 	})
 }
 

@@ -145,7 +145,7 @@ func (v visitor) watch(target string) {
 	v.do("tr", "User.BuyItem", `e.querySelector("button").click()`)
 	v.see(".tree tr:nth-child(3)", "Item.UpdateStock Item/pen")
 	if target == "native" {
-		v.picture("page-requests.png", 560)
+		v.picture("console-requests.png", 560)
 	}
 
 	v.click(".menu a", "Graph")
@@ -154,7 +154,7 @@ func (v visitor) watch(target string) {
 	v.see("svg .node", "total = (amount * t1)")
 	v.see("svg .label", "invoke Item.UpdateStock")
 	if target == "native" {
-		v.picture("page-graph.png", 790)
+		v.picture("console-graph.png", 790)
 	}
 
 	v.click(".menu a", "Health")
@@ -195,7 +195,7 @@ func visitNative(t *testing.T) {
 	v.see(".state", "94")
 	v.refuseDeposit()
 	v.see("tr", "clerk")
-	v.picture("page-entity.png", 760)
+	v.picture("console-entity.png", 760)
 	v.watch("native")
 
 	// Keys are text, whatever they contain.

@@ -18,15 +18,17 @@ import (
 
 func psCommand() *cli.Command {
 	return &cli.Command{
-		Name: "ps", Usage: "list the processes of a running program, repeat their calls, or drop them",
+		Name: "ps", Usage: "list, retry or drop the processes of a server",
 		ArgsUsage: "[retry ID… | restart ID… | drop ID… | resume]",
-		Description: "A process is a call that a request has started with a go statement or time.AfterFunc. It is listed until the call succeeds.\n" +
-			"If the call fails, it has changed nothing, and the process stays with the error:\n\n" +
-			"    sfc ps retry 7    go on where it failed\n    sfc ps restart 7  begin again with the first arguments\n    sfc ps drop 7     give it up\n\n" +
-			"A program holds its processes after sfc restore, and with --hold: sfc ps resume lets them go on.",
+		Description: "A process is started by a go statement or time.AfterFunc, and is listed until it finishes.\n" +
+			"If one of its calls fails, the process stops and keeps the error:\n\n" +
+			"    sfc ps retry 7    repeat the failed call\n" +
+			"    sfc ps restart 7  start again with the original arguments\n" +
+			"    sfc ps drop 7     delete the process\n\n" +
+			"After sfc restore, and with --hold, processes are held until sfc ps resume.",
 		Flags: append(endpointFlags(),
-			&cli.BoolFlag{Name: "failed", Usage: "list only processes whose call has failed"},
-			&cli.StringFlag{Name: "format", Usage: "`form` of the output: table or json", Value: "table", Action: oneOf("format", "table", "json")},
+			&cli.BoolFlag{Name: "failed", Usage: "list only failed processes"},
+			&cli.StringFlag{Name: "format", Usage: "output `format`: table or json", Value: "table", Action: oneOf("format", "table", "json")},
 		),
 		Action: func(c *cli.Context) error {
 			cl, err := client(c)

@@ -21,15 +21,15 @@ import (
 
 func queryCommand() *cli.Command {
 	return &cli.Command{
-		Name: "query", Usage: "read the states of a running program's entities, all of one moment",
+		Name: "query", Usage: "query the states of entities from one snapshot",
 		ArgsUsage: "'[count | sum FIELD] TYPE [KEY] [where EXPR] [group FIELD] [order FIELD [desc]] [limit N] [after KEY]' …",
-		Description: "Each argument is one selection; all of them are answered from the same moment, between two requests.\n" +
-			"EXPR is in CEL, over the fields of the state:\n\n" +
+		Description: "Each argument is one selection, and all selections read the same snapshot.\n" +
+			"EXPR is a CEL expression over the fields of the state:\n\n" +
 			"    sfc query 'User where Balance > 10' 'Item where stock == 0 || price > 100 limit 5'\n" +
 			"    sfc query 'Item order price desc limit 3' 'count User' 'sum total Order where paid group City'\n\n" +
-			"A state's fields may be read that no method shows; nothing is changed.",
+			"A query can read unexported fields.",
 		Flags: append(endpointFlags(),
-			&cli.StringFlag{Name: "format", Usage: "`form` of the output: table, json or csv; a table on a terminal, else json", Action: oneOf("format", "table", "json", "csv")},
+			&cli.StringFlag{Name: "format", Usage: "output `format`: table, json or csv; the default is table on a terminal, and json otherwise", Action: oneOf("format", "table", "json", "csv")},
 		),
 		Action: func(c *cli.Context) error {
 			selections, err := selectionsOf(c.Args().Slice())

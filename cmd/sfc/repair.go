@@ -19,13 +19,13 @@ import (
 
 func repairCommand() *cli.Command {
 	return &cli.Command{
-		Name: "repair", Usage: "export, restore or delete the stored state of one entity, which need not be readable", ArgsUsage: "TYPE/KEY",
-		Description: "The data folder is that of a program of the target native that does not run. The history of requests stays as it is:\n" +
-			"it does not tell of a repair.",
+		Name: "repair", Usage: "export, restore or delete the stored state of one entity", ArgsUsage: "TYPE/KEY",
+		Description: "This works on the data folder of a stopped native server, even if the state is unreadable.\n" +
+			"A repair is not recorded as a request.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data", Usage: "the data `folder`"},
-			&cli.StringFlag{Name: "export", Usage: "`file` for the state as it is stored, in CBOR, which must be new; - is stdout"},
-			&cli.StringFlag{Name: "from", Usage: "`file` of a backup: the entity gets the state that it has there"},
+			&cli.StringFlag{Name: "export", Usage: "export the state as CBOR to this new `file`, or - for stdout"},
+			&cli.StringFlag{Name: "from", Usage: "take the state from this backup `file`"},
 			&cli.BoolFlag{Name: "delete", Usage: "delete the entity"},
 		},
 		Action: func(c *cli.Context) error {

@@ -31,11 +31,11 @@ import (
 
 func runCommand() *cli.Command {
 	return &cli.Command{
-		Name: "run", Usage: "run a package (or an IR file) on a target", ArgsUsage: "[package | file.yaml]",
+		Name: "run", Usage: "build and serve a package or an IR file", ArgsUsage: "[package | file.yaml]",
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "target", Usage: "`name` of the target", Value: defaultTarget, EnvVars: []string{"SFC_TARGET"}},
-			&cli.BoolFlag{Name: "fresh", Usage: "start from nothing: forget what lies in .sfc"},
-			&cli.BoolFlag{Name: "watch", Usage: "build and start again when a file changes"},
+			&cli.BoolFlag{Name: "fresh", Usage: "delete the program's data in .sfc first"},
+			&cli.BoolFlag{Name: "watch", Usage: "rebuild and restart when a source file changes"},
 			&cli.BoolFlag{Name: option.Hold.Name, Usage: option.Hold.Help},
 			&cli.BoolFlag{Name: option.Chaos.Name, Usage: option.Chaos.Help, Hidden: true},
 		}, each(option.Program, programFlag), optionFlags()),

@@ -63,7 +63,7 @@ func targetNames() []string {
 
 func targetsCommand() *cli.Command {
 	return &cli.Command{
-		Name: "targets", Usage: "list the targets and what they promise", ArgsUsage: "[target]", Flags: []cli.Flag{formatFlag()},
+		Name: "targets", Usage: "list the targets with their features and options", ArgsUsage: "[target]", Flags: []cli.Flag{formatFlag()},
 		Action: func(c *cli.Context) error {
 			names := targetNames()
 			if c.NArg() > 1 {

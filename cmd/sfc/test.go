@@ -24,11 +24,11 @@ import (
 
 func testCommand() *cli.Command {
 	return &cli.Command{
-		Name: "test", Usage: "run a package's Go tests with entities that are stored by key, and its calls.txt on a fresh program", ArgsUsage: "[package]",
+		Name: "test", Usage: "run a package's Go tests with transactions, and then its calls.txt", ArgsUsage: "[package]",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "run", Usage: "only tests that match this `pattern`, as go test"},
+			&cli.StringFlag{Name: "run", Usage: "run only the tests that match this `pattern`"},
 			&cli.BoolFlag{Name: "v", Usage: "show each test"},
-			&cli.StringFlag{Name: "target", Usage: "`name` of the target that calls.txt is played on", Value: "local", EnvVars: []string{"SFC_TARGET"}},
+			&cli.StringFlag{Name: "target", Usage: "`name` of the target for calls.txt", Value: "local", EnvVars: []string{"SFC_TARGET"}},
 		},
 		Action: func(c *cli.Context) error {
 			arg, err := onePackage(c)

@@ -16,10 +16,10 @@ import (
 
 func vetCommand() *cli.Command {
 	return &cli.Command{
-		Name: "vet", Usage: "check a package (or an IR file); with -v list what can be requested", ArgsUsage: "[package | file.yaml]",
+		Name: "vet", Usage: "check a package or an IR file", ArgsUsage: "[package | file.yaml]",
 		Flags: []cli.Flag{
-			&cli.BoolFlag{Name: "v", Usage: "list what can be requested, and what of the rest cannot and why"},
-			&cli.StringFlag{Name: "format", Usage: "`form` of the output: text, json or sarif", Value: "text", Action: oneOf("format", "text", "json", "sarif")},
+			&cli.BoolFlag{Name: "v", Usage: "list the functions that clients can call, and why they cannot call others"},
+			&cli.StringFlag{Name: "format", Usage: "output `format`: text, json or sarif", Value: "text", Action: oneOf("format", "text", "json", "sarif")},
 		},
 		Action: func(c *cli.Context) error {
 			arg, err := onePackage(c)

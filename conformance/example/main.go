@@ -22,7 +22,7 @@ const runtime = "github.com/stateful-entities/sfc/conformance/example/journal"
 func (backend) Name() string { return "journal" }
 
 func (backend) Doc() string {
-	return "one process, states in memory, each request appended to a journal on disk: an example"
+	return "one server, states in memory, each request appended to a journal on disk: an example"
 }
 
 func (backend) Features() backends.Features {

@@ -1,55 +1,30 @@
-// This file tests that docs/language.md agrees with the compiler.
+// This file tests that docs/reference agrees with the compiler.
 
 package library
 
 import (
 	"fmt"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-const languagePage = "../../docs/language.md"
-
-var generatedPart = regexp.MustCompile(`(?s)(<!-- generated: (\w+) -->\n).*?(<!-- end -->)`)
-
-// TestLanguagePage checks that the generated parts of the page are up to date.
-func TestLanguagePage(t *testing.T) {
-	text, err := os.ReadFile(languagePage)
-	require.NoError(t, err)
-	parts := map[string]func(*testing.T) string{
-		"codes": codesTable, "library": libraryTable, "types": typesTable, "refusals": refusalsTable, "packages": packagesTable,
+// TestReference checks that the generated parts of the reference are up to date.
+func TestReference(t *testing.T) {
+	sample.Generated(t, "../../docs/reference/diagnostics.md", "codes", codesTable(t))
+	for part, table := range map[string]func(*testing.T) string{"library": libraryTable, "types": typesTable, "refusals": refusalsTable, "packages": packagesTable} {
+		sample.Generated(t, "../../docs/reference/stdlib.md", part, table(t))
 	}
-	seen := 0
-	got := generatedPart.ReplaceAllStringFunc(string(text), func(old string) string {
-		m := generatedPart.FindStringSubmatch(old)
-		require.Contains(t, parts, m[2])
-		seen++
-		return m[1] + "\n" + parts[m[2]](t) + "\n" + m[3]
-	})
-	require.Equal(t, len(parts), seen)
-	if sample.Update() {
-		require.NoError(t, os.WriteFile(languagePage, []byte(got), 0o644))
-		return
-	}
-	assert.Equal(t, got, string(text), "run `SFC_UPDATE=1 go test ./frontend/library -run TestLanguagePage`")
 }
 
 func codesTable(*testing.T) string {
 	var b strings.Builder
-	b.WriteString("| code | refused |\n|---|---|\n")
+	b.WriteString("| code | problem |\n|---|---|\n")
 	for _, c := range diag.Codes() {
-		if c.Code >= "SF10" && c.Code < "SF2" {
-			fmt.Fprintf(&b, "| %s | %s |\n", c.Code, c.Title)
-		}
+		fmt.Fprintf(&b, "| %s | %s |\n", c.Code, c.Title)
 	}
 	return b.String()
 }

@@ -21,16 +21,16 @@ const (
 
 // Options of every program.
 var (
-	Listen        = declare("listen", text, "127.0.0.1:8484", "`host:port` to serve on; port 0 picks a free one")
-	Data          = declare("data", text, "", "`folder` for everything that must outlive the process")
-	TokenFile     = declare("token-file", text, "", "`file` with bearer tokens, one a line; without it nobody is asked who they are")
-	TLSCert       = declare("tls-cert", text, "", "`file` with the certificate chain to serve HTTPS with, in PEM")
-	TLSKey        = declare("tls-key", text, "", "`file` with the certificate's key, in PEM")
-	AllowOrigin   = declare("allow-origin", text, "", "`origins` whose web pages may use the API, separated by commas")
+	Listen        = declare("listen", text, "127.0.0.1:8484", "`host:port` to listen on; port 0 picks a free one")
+	Data          = declare("data", text, "", "data `folder`")
+	TokenFile     = declare("token-file", text, "", "`file` with a bearer token, its name and its scope on each line; without it, clients are not authenticated")
+	TLSCert       = declare("tls-cert", text, "", "PEM `file` with the certificate chain for HTTPS")
+	TLSKey        = declare("tls-key", text, "", "PEM `file` with the certificate's private key")
+	AllowOrigin   = declare("allow-origin", text, "", "comma-separated `origins` whose web pages can use the API")
 	RequestMemory = declare("request-memory", mebibytes, "256", "memory for all requests and responses together, in `MiB`")
-	Insecure      = declare("insecure", boolean, "false", "serve other machines without tokens or HTTPS")
-	Page          = declare("page", boolean, "true", "serve a page at / for people, which shows the program, its entities and requests")
-	VirtualClock  = declare("virtual-clock", boolean, "false", "for tests: time stands still until a client moves it, by a line such as advance 15m in a script")
+	Insecure      = declare("insecure", boolean, "false", "allow a non-loopback address without tokens or HTTPS")
+	Page          = declare("page", boolean, "true", "serve the web console at /")
+	VirtualClock  = declare("virtual-clock", boolean, "false", "for tests: stop the clock until a client advances it")
 
 	Program = Set{Listen.Option, Data.Option, TokenFile.Option, TLSCert.Option, TLSKey.Option, AllowOrigin.Option, RequestMemory.Option, Insecure.Option, Page.Option, VirtualClock.Option}
 )
@@ -42,9 +42,9 @@ var (
 
 // Options of several targets.
 var (
-	Horizon = declare("horizon", duration(1, "48h"), fmt.Sprint(DefaultHorizon.Hours(), "h"), "the `time` for which responses are kept by their request's id")
-	Queue   = declare("queue", count, "4096", "`number` of requests that may wait")
-	Chaos   = declare("chaos", boolean, "false", "for tests: encode, drop and decode everything at each suspension").flagOnly()
+	Horizon = declare("horizon", duration(1, "48h"), fmt.Sprint(DefaultHorizon.Hours(), "h"), "`time` for which a response stays recorded under its request id")
+	Queue   = declare("queue", count, "4096", "maximum `number` of waiting requests")
+	Chaos   = declare("chaos", boolean, "false", "for tests: encode and decode all frames at each split point").flagOnly()
 )
 
 // Options of the target local.
@@ -56,24 +56,24 @@ var (
 
 // Options of the target native.
 var (
-	History  = declare("history", number[uint64](math.MaxUint64, ""), "10000000", "`number` of responses that are kept at most")
-	Cache    = declare("cache", mebibytes, "256", "memory for entities, in `MiB`")
-	PageSize = declare("page-size", number(math.MaxInt32, "bytes"), "1024", "`bytes` of the pages in which large lists and maps of entities are stored")
-	Hold     = declare("hold", boolean, "false", "let no process go on until sfc ps resume").flagOnly()
+	History  = declare("history", number[uint64](math.MaxUint64, ""), "10000000", "maximum `number` of recorded responses")
+	Cache    = declare("cache", mebibytes, "256", "size of the entity cache, in `MiB`")
+	PageSize = declare("page-size", number(math.MaxInt32, "bytes"), "1024", "size of the pages that store large slices and maps, in `bytes`")
+	Hold     = declare("hold", boolean, "false", "hold all processes until sfc ps resume").flagOnly()
 
 	Native = Set{Horizon.Option, History.Option, Cache.Option, Queue.Option, PageSize.Option, Hold.Option, Chaos.Option}
 )
 
 // Options of the targets with Kafka.
 var (
-	KafkaSecurity     = declare("kafka-security", word("plaintext", "ssl", "sasl_plaintext", "sasl_ssl"), "plaintext", "`protocol` of connections to Kafka: plaintext, ssl, sasl_plaintext or sasl_ssl")
-	KafkaCA           = declare("kafka-ca", text, "", "`file` with the certificates that sign those of the brokers, in PEM, if the system does not know them")
-	KafkaMechanism    = declare("kafka-mechanism", word("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"), "PLAIN", "`mechanism` of signing in to Kafka: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512")
-	KafkaUser         = declare("kafka-user", text, "", "`name` to sign in to Kafka with")
-	KafkaPasswordFile = declare("kafka-password-file", text, "", "`file` with the password for Kafka")
-	Partitions        = declare("partitions", number(topics.MaxPartitions, ""), "4", "`number` of partitions of each topic, when it is made: at most as many workers read requests")
-	Timeout           = declare("timeout", duration(1, "30s"), "30s", "the `time` for which a request waits for its answer")
-	Changes           = declare("changes", boolean, "true", "write each committed state to a topic, for other programs; never where Kafka is imitated")
+	KafkaSecurity     = declare("kafka-security", word("plaintext", "ssl", "sasl_plaintext", "sasl_ssl"), "plaintext", "security `protocol` for Kafka: plaintext, ssl, sasl_plaintext or sasl_ssl")
+	KafkaCA           = declare("kafka-ca", text, "", "PEM `file` with the CA certificates of the brokers, if the system does not trust them")
+	KafkaMechanism    = declare("kafka-mechanism", word("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"), "PLAIN", "SASL `mechanism`: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512")
+	KafkaUser         = declare("kafka-user", text, "", "SASL user `name`")
+	KafkaPasswordFile = declare("kafka-password-file", text, "", "`file` with the SASL password")
+	Partitions        = declare("partitions", number(topics.MaxPartitions, ""), "4", "`number` of partitions of new topics, which limits the number of workers that read requests; beam uses 1 by default if kafka is not set")
+	Timeout           = declare("timeout", duration(1, "30s"), "30s", "`time` for which the gateway waits for a response")
+	Changes           = declare("changes", boolean, "true", "publish each committed state to a topic; ignored with the in-memory broker")
 
 	Kafka = Set{
 		KafkaSecurity.Option, KafkaCA.Option, KafkaMechanism.Option, KafkaUser.Option, KafkaPasswordFile.Option,
@@ -83,13 +83,13 @@ var (
 
 // Options of the target statefun.
 var (
-	StateFunEngine = declare("engine", word("local", "flink", "remote"), "local", "`what` runs the functions: local, within this process; flink, as child processes; remote, a cluster that is there")
-	StateFunRole   = declare("role", word("all", "gateway", "functions"), "all", "`part` of the application that this process is: all, gateway or functions").flagOnly()
-	StateFunKafka  = declare("kafka", text, DefaultBrokers, "`brokers` of a remote engine, host:port with commas between")
-	StateFunChaos  = declare(Chaos.Name, boolean, "false", "for tests: messages arrive in random order").flagOnly()
-	Functions      = declare("functions", text, "127.0.0.1:0", "`host:port` to serve the functions on; let only the engine reach it")
-	FunctionsURL   = declare("functions-url", address(DefaultFunctionsURL), DefaultFunctionsURL, "`URL` at which a remote engine finds the functions: it stands in module.yaml")
-	Interval       = declare("interval", duration(0, "200ms"), "5ms", "the `time` between checkpoints, with which answers leave; on Flink at least 50ms")
+	StateFunEngine = declare("engine", word("local", "flink", "remote"), "local", "`engine` to use: local (built in), flink (child processes) or remote (your cluster)")
+	StateFunRole   = declare("role", word("all", "gateway", "functions"), "all", "`role` of this server: all, gateway or functions").flagOnly()
+	StateFunKafka  = declare("kafka", text, DefaultBrokers, "comma-separated `brokers` of the remote engine, as host:port")
+	StateFunChaos  = declare(Chaos.Name, boolean, "false", "for tests: deliver messages in random order").flagOnly()
+	Functions      = declare("functions", text, "127.0.0.1:0", "`host:port` of the function server; only the engine must be able to reach it")
+	FunctionsURL   = declare("functions-url", address(DefaultFunctionsURL), DefaultFunctionsURL, "`URL` of the function servers, for module.yaml")
+	Interval       = declare("interval", duration(0, "200ms"), "5ms", "`time` between checkpoints, which release the responses; raised to 50ms on Flink")
 
 	StateFun = slices.Concat(
 		Set{StateFunEngine.Option, StateFunRole.Option, Interval.Option, Functions.Option, FunctionsURL.Option, StateFunKafka.Option}, Kafka, Set{StateFunChaos.Option})
@@ -97,13 +97,13 @@ var (
 
 // Options of the target beam.
 var (
-	Runner      = declare("runner", word("prism", "flink"), "prism", "`what` runs the pipeline: prism, within this process, or flink")
-	BeamEngine  = declare("engine", word("", "local"), "", "`local`: start Kafka as a child process, and Flink if that is the runner, with their data in --data")
-	BeamRole    = declare("role", word("all", "gateway"), "all", "`part` of the application that this process is: all, or gateway, for one more beside a pipeline").flagOnly()
-	BeamKafka   = declare("kafka", text, "", "`brokers`, host:port with commas between; without them and --engine Kafka is imitated in memory, and nothing outlives this process")
-	JobServer   = declare("job-server", text, "", "`host:port` of Beam's job server, for a Flink that is there")
-	Parallelism = declare("parallelism", number(math.MaxInt16, ""), "1", "`number` of tasks of Flink that run the shards")
-	Memory      = declare("memory", number[int64](math.MaxInt64, "bytes"), "4294967296", "`bytes` of entities and answers that one worker keeps: beyond it refuses to take more")
+	Runner      = declare("runner", word("prism", "flink"), "prism", "Beam `runner`: prism (built in) or flink")
+	BeamEngine  = declare("engine", word("", "local"), "", "if `local`, Kafka runs as a child process, as does Flink with --runner=flink; their data is in --data")
+	BeamRole    = declare("role", word("all", "gateway"), "all", "`role` of this server: all, or gateway for an additional gateway").flagOnly()
+	BeamKafka   = declare("kafka", text, "", "comma-separated `brokers`, as host:port; without them or --engine, an in-memory broker is used, and no data is kept")
+	JobServer   = declare("job-server", text, "", "`host:port` of Beam's job server, for your own Flink cluster")
+	Parallelism = declare("parallelism", number(math.MaxInt16, ""), "1", "`number` of Flink tasks that run the shards")
+	Memory      = declare("memory", number[int64](math.MaxInt64, "bytes"), "4294967296", "maximum `bytes` of entities and recorded responses in one worker")
 
 	Beam = slices.Concat(
 		Set{Runner.Option, BeamEngine.Option, BeamRole.Option, JobServer.Option, Parallelism.Option, Memory.Option, BeamKafka.Option}, Kafka)

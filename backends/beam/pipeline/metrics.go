@@ -28,11 +28,11 @@ func (w *worker) report(ctx context.Context, number int) {
 // register adds the worker's commits, memory and lag to the metrics that the program serves at /metrics.
 func (w *worker) register(to prometheus.Registerer) {
 	to.MustRegister(
-		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "sfc_engine_commits_total", Help: "Transactions of Kafka that ended a turn of a shard."},
+		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "sfc_engine_commits_total", Help: "Kafka transactions that shards have committed."},
 			func() float64 { return float64(w.Commits.Load()) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_engine_memory_bytes", Help: "Entities and answers in memory, roughly."},
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_engine_memory_bytes", Help: "Estimated size of the entities and recorded responses in memory."},
 			func() float64 { return float64(w.Memory.Load()) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_engine_lag", Help: "Requests and messages that no shard has taken yet."},
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_engine_lag", Help: "Requests and messages that shards have not consumed yet."},
 			func() (sum float64) {
 				for i := range w.slots {
 					sum += float64(w.slots[i].lag.Load())

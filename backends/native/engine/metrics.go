@@ -24,27 +24,27 @@ type metrics struct {
 func newMetrics(e *Engine) *metrics {
 	return &metrics{
 		queue: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "sfc_engine_queue_requests", Help: "Requests that wait for their turn.",
+			Name: "sfc_engine_queue_requests", Help: "Requests in the executor's queue.",
 		}, func() float64 { return float64(len(e.queue)) }),
 		group: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "sfc_engine_group_requests", Help: "Requests that are answered by one commit.",
+			Name: "sfc_engine_group_requests", Help: "Requests in each group commit.",
 			Buckets: prometheus.ExponentialBuckets(1, 2, 13), // to 4096
 		}),
 		sync: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "sfc_engine_sync_seconds", Help: "Time from handing a group's batch to the log until it is on disk.",
+			Name: "sfc_engine_sync_seconds", Help: "Time to write and sync a group commit.",
 			Buckets: prometheus.ExponentialBuckets(25e-6, 2, 18), // 25 µs to 3.3 s
 		}),
 		hits: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "sfc_engine_cache_hits_total", Help: "Entities that a transaction found in memory.",
+			Name: "sfc_engine_cache_hits_total", Help: "Entity lookups that the cache has served.",
 		}),
 		misses: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "sfc_engine_cache_misses_total", Help: "Entities that a transaction looked for in the database, found or not.",
+			Name: "sfc_engine_cache_misses_total", Help: "Entity lookups that went to the database.",
 		}),
 		cached: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "sfc_engine_cache_bytes", Help: "Memory that entities take, estimated.",
+			Name: "sfc_engine_cache_bytes", Help: "Estimated size of the cached entities.",
 		}),
 		aborts: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "sfc_engine_aborts_total", Help: "Requests that ran and were rolled back, by error code.",
+			Name: "sfc_engine_aborts_total", Help: "Requests that were rolled back, by the label code.",
 		}, []string{"code"}),
 		collect: e.options.Metrics,
 	}

@@ -104,7 +104,7 @@ const Value = "value"
 
 // Recoveries describes the metric that counts the recoveries of an engine.
 var Recoveries = prometheus.CounterOpts{
-	Name: "sfc_engine_recoveries_total", Help: "How often the engine has started again from its newest checkpoint, after a failure.",
+	Name: "sfc_engine_recoveries_total", Help: "Recoveries of the engine from its latest checkpoint.",
 }
 
 // StateType returns the type name of persisted states.

@@ -1,0 +1,62 @@
+// This file compares the references of the metrics, the HTTP API and the IR with the source.
+
+package sfc_test
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/sample"
+)
+
+func read(t *testing.T, file string) string {
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	return string(text)
+}
+
+func TestReferenceHasTheMetrics(t *testing.T) {
+	metric := regexp.MustCompile(`prometheus\.(Counter|Gauge|Histogram)Opts\{\s*Name: "(\w+)", Help: "(.*?)"`)
+	table := "| metric | type | target | meaning |\n|---|---|---|---|\n"
+	for _, file := range projectFiles(t, ".go") {
+		if strings.HasSuffix(file, "_test.go") {
+			continue
+		}
+		source := read(t, file)
+		metrics := metric.FindAllStringSubmatch(source, -1)
+		require.Len(t, metrics, strings.Count(source, `Name: "sfc_`), "%s declares a metric in a form that this test does not know", file)
+		for _, m := range metrics {
+			target := "`" + strings.Split(file, "/")[1] + "`"
+			if target == "`gateway`" {
+				target = "all"
+			}
+			table += fmt.Sprintf("| `%s` | %s | %s | %s |\n", m[2], strings.ToLower(m[1]), target, m[3])
+		}
+	}
+	sample.Generated(t, "docs/reference/metrics.md", "metrics", table)
+}
+
+func TestReferenceHasTheRoutes(t *testing.T) {
+	routes := regexp.MustCompile(`case "(/[^"]+)":`).FindAllStringSubmatch(read(t, "backends/gateway/handler.go"), -1)
+	require.NotEmpty(t, routes)
+	for _, m := range routes {
+		assert.Regexp(t, "\n\\| `(GET|POST) "+regexp.QuoteMeta(m[1])+"` \\|", read(t, "docs/reference/http.md"))
+	}
+}
+
+func TestSpecificationHasTheKeysOfTheIR(t *testing.T) {
+	keys := regexp.MustCompile("`ir:\"(\\w+)([\\w,]*)\"`").FindAllStringSubmatch(read(t, "ir/ir.go"), -1)
+	require.NotEmpty(t, keys)
+	specification := read(t, "docs/ir.md")
+	for _, m := range keys {
+		if m[2] != ",key" && m[1] != "errors" { // these are never written
+			assert.True(t, regexp.MustCompile("[`{ ]"+m[1]+"[`?:]").MatchString(specification), "docs/ir.md lacks the key %q", m[1])
+		}
+	}
+}
