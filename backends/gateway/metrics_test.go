@@ -58,7 +58,7 @@ sfc_requests_in_flight 2
 # HELP sfc_requests_in_flight Requests that are waiting for their response.
 # TYPE sfc_requests_in_flight gauge
 sfc_requests_in_flight 0
-# HELP sfc_requests_total Requests that were answered, by method and error code (OK: none).
+# HELP sfc_requests_total Completed requests, by the labels method and code. The code is OK on success.
 # TYPE sfc_requests_total counter
 sfc_requests_total{code="InvalidArgument",method="Account.Deposit"} 1
 sfc_requests_total{code="NotFound",method="Account.Balance"} 1
