@@ -29,11 +29,11 @@ func TestMetrics(t *testing.T) {
 	require.Equal(t, 5.0+1, testutil.ToFloat64(e.metrics.hits))
 	require.Equal(t, 3.0+1, testutil.ToFloat64(e.metrics.misses))
 	require.NoError(t, testutil.GatherAndCompare(registry, strings.NewReader(`
-# HELP sfc_engine_aborts_total Requests that ran and were rolled back, by error code.
+# HELP sfc_engine_aborts_total Requests that were rolled back, by the label code.
 # TYPE sfc_engine_aborts_total counter
 sfc_engine_aborts_total{code="AlreadyExists"} 1
 sfc_engine_aborts_total{code="NotFound"} 1
-# HELP sfc_engine_queue_requests Requests that wait for their turn.
+# HELP sfc_engine_queue_requests Requests in the executor's queue.
 # TYPE sfc_engine_queue_requests gauge
 sfc_engine_queue_requests 0
 `), "sfc_engine_aborts_total", "sfc_engine_queue_requests"))
