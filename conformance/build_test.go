@@ -122,9 +122,7 @@ func TestIRIsReused(t *testing.T) {
 	mod := t.TempDir()
 	require.NoError(t, writeModule(mod, CasesModule))
 	inputs := commonInputs(mod)
-	if inputs == "" {
-		t.Skip("the IR is not cached with this toolchain and its settings")
-	}
+	require.NotEmpty(t, inputs, "the IR is not cached: use a released toolchain, without a workspace or an overlay")
 	f, g := answering("F"), answering("G")
 	require.NotNil(t, compile(f).Func("F"))
 	require.NotNil(t, compile(g).Func("G"))
@@ -146,9 +144,7 @@ func TestCommonInputs(t *testing.T) {
 	require.NoError(t, writeFile(own, "go.mod", []byte("module "+module.Path+"\n")))
 	require.NoError(t, writeModule(mod, CasesModule))
 	last := commonInputs(mod)
-	if last == "" {
-		t.Skip("the IR is not cached with this toolchain and its settings")
-	}
+	require.NotEmpty(t, last, "the IR is not cached: use a released toolchain, without a workspace or an overlay")
 	require.Equal(t, last, commonInputs(mod))
 	for _, change := range []func(){
 		func() { require.NoError(t, writeFile(own, "sfc.go", []byte("package sfc // 1\n"))) },
