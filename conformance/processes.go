@@ -5,6 +5,7 @@ package conformance
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -66,11 +67,7 @@ func (e *errands) send(c *client) {
 // judge waits until all errands have come to their end, and checks their steps.
 func (e *errands) judge() {
 	s := e.service.Session()
-	ids := make([]string, 0, len(e.kinds))
-	for id := range e.kinds {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
+	ids := slices.Sorted(maps.Keys(e.kinds))
 	for end := time.Now().Add(patience); len(ids) > 0 && time.Now().Before(end) && e.t.Context().Err() == nil; {
 		if done, _ := e.state(s, ids[0]); !done {
 			time.Sleep(pause)
@@ -78,10 +75,10 @@ func (e *errands) judge() {
 		}
 		ids = ids[1:]
 	}
-	time.Sleep(10 * pause) // for steps that a faulty target repeats
-	for id, kind := range e.kinds {
+	time.Sleep(10 * pause)                                 // for steps that a faulty target repeats
+	for _, id := range slices.Sorted(maps.Keys(e.kinds)) { // only the first errors are reported, so the order must not be random
 		if _, fault := e.state(s, id); fault != "" {
-			e.t.Errorf("%s, of the kind %s: %s", id, kind, fault)
+			e.t.Errorf("%s, of the kind %s: %s", id, e.kinds[id], fault)
 		}
 	}
 	e.t.Logf("%d errands", len(e.kinds))

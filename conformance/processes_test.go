@@ -33,6 +33,13 @@ var faultyStarts = map[string]func(*ir.Start) []ir.Instr{
 	},
 }
 
+// symptoms has a text for each fault that the report must contain, whichever errands it names.
+var symptoms = map[string]string{
+	"loses timers":  "of the kind timer: ",
+	"repeats calls": "its steps are [1 1",
+	"calls early":   "of the kind timer: a step came before its time",
+}
+
 func TestFaultsOfProcessesAreCaught(t *testing.T) {
 	sample.NotForRaces(t, "the programs are other processes")
 	sample.Slow(t, "it builds a target for each fault, and waits half a minute for a lost timer")
@@ -43,7 +50,7 @@ func TestFaultsOfProcessesAreCaught(t *testing.T) {
 			defer func() { require.NoError(t, target.Close()) }()
 			r := judge(t, target, 1, []string{test})[test]
 			require.Equal(t, conformance.Failed, r.Outcome, r.Reason)
-			require.Contains(t, r.Log, "of the kind timer: ")
+			require.Contains(t, r.Log, symptoms[fault])
 			t.Logf("%.300s", r.Log)
 		})
 	}
