@@ -86,6 +86,7 @@ func (s *step) begin(r *Request) error {
 	}
 	if alone {
 		s.cell.queue = append(s.cell.queue, message{kind: ask, version: s.Program.Version, request: r})
+		s.out.Waits++
 		return nil
 	}
 	s.cell.running = append(s.cell.running, *r)

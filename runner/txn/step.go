@@ -241,6 +241,7 @@ func (s *step) acquire(x message) error {
 		return s.restart(x, hold{at: s.at, mode: need})
 	}
 	s.cell.queue = append(s.cell.queue, x)
+	s.out.Waits++
 	return nil
 }
 
@@ -322,6 +323,7 @@ func (s *step) restart(x message, wanted hold) error {
 		next.answer = &Answer{Error: &sfc.Error{Code: "Conflict", Message: "other requests were in the way each time: ask again"}}
 		return s.send(x.root, next)
 	}
+	s.out.Restarts++
 	if len(plan) == 0 { // a newer program received the request before it held a lock
 		next.kind = start
 		return s.send(x.root, next)

@@ -164,4 +164,6 @@ type Message struct {
 type Effects struct {
 	Messages []Message
 	Answers  []Answer
+	Waits    int // number of tokens and requests that the step has queued for a lock
+	Restarts int // number of transactions that the step has restarted
 }

@@ -47,6 +47,8 @@ type Options struct {
 	Horizon    time.Duration   // retention time of recorded answers
 	Memory     *atomic.Int64   // approximate memory of all shards of the process, in bytes
 	Commits    *atomic.Int64   // number of turns that they have committed
+	Waits      *atomic.Int64   // number of times that a transaction or request has waited for a lock; may be nil
+	Restarts   *atomic.Int64   // number of restarts of transactions; may be nil
 	MaxMemory  int64           // limit of Memory, beyond which requests that need more are refused; 0: none
 	Wake       func(shard int) // called when the shard has received a record
 	Shorten    bool            // the broker does not compact topics, so shards delete old records of their logs
@@ -304,6 +306,8 @@ func (s *Shard) step(name string, at runner.Address, work func(*txn.Cell) (txn.E
 	if !txn.Same(c.Value, next.Value) || !txn.Same(c.Log, next.Log) {
 		s.note(name, c)
 	}
+	count(s.Waits, effects.Waits)
+	count(s.Restarts, effects.Restarts)
 	s.send(s.Topics.Effects(at, c.Value, next.Value, effects.Answers))
 	s.set(name, c, next, time.Now())
 	if _, changed := s.changed[name]; !changed {
@@ -317,6 +321,13 @@ func (s *Shard) step(name string, at runner.Address, work func(*txn.Cell) (txn.E
 		}
 	}
 	return nil
+}
+
+// count adds n to a counter, unless the counter is nil.
+func count(counter *atomic.Int64, n int) {
+	if counter != nil && n > 0 {
+		counter.Add(int64(n))
+	}
 }
 
 // post adds a message to the records that the next commit writes.

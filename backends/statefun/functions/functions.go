@@ -22,6 +22,7 @@ package functions
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -29,6 +30,8 @@ import (
 	"runtime"
 	"strconv"
 	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/stateful-entities/sfc"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
@@ -59,13 +62,15 @@ type Options struct {
 	Horizon time.Duration // retention time of recorded answers
 	Changes bool          // write each committed state to a topic
 	Log     *slog.Logger
+	Metrics prometheus.Registerer // may be nil
 }
 
 // A Handler serves requests of the runtime. It implements http.Handler.
 type Handler struct {
 	Options
-	topics gatewaykafka.Topics
-	slots  chan struct{} // one element for each request that uses a processor
+	topics  gatewaykafka.Topics
+	slots   chan struct{} // one element for each request that uses a processor
+	metrics *metrics
 }
 
 // New returns a handler for the functions of a module.
@@ -74,21 +79,27 @@ func New(o Options) *Handler {
 	if o.Changes {
 		topics.Changes = o.Module.Changes()
 	}
-	return &Handler{o, topics, make(chan struct{}, 2*runtime.GOMAXPROCS(0))}
+	return &Handler{o, topics, make(chan struct{}, 2*runtime.GOMAXPROCS(0)), newMetrics(o.Metrics)}
 }
 
-// ServeHTTP answers one request of the runtime.
+// ServeHTTP answers one request of the runtime. The query parameter egress names the egress that gets the records for
+// Kafka. The default is module.Egress.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	outcome := failed
+	defer func(start time.Time) { h.metrics.batch(outcome, time.Since(start)) }(time.Now())
 	body := bytes.NewBuffer(make([]byte, 0, min(max(r.ContentLength, 0), 1<<20)+bytes.MinRead))
 	if _, err := body.ReadFrom(r.Body); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	answer, err := h.answer(r.Context(), body.Bytes())
+	answer, err := h.answer(r.Context(), body.Bytes(), cmp.Or(r.URL.Query().Get("egress"), module.Egress))
 	if err != nil {
 		h.Log.Error("a request of the StateFun runtime cannot be answered, and will come again", "error", err)
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
+	}
+	if outcome = processed; len(answer.Missing) > 0 {
+		outcome = incomplete
 	}
 	text := answer.Append(nil)
 	w.Header().Set("Content-Type", wire.ContentType)
@@ -99,7 +110,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // answer decodes the body of a request, processes its messages and returns the response.
-func (h *Handler) answer(ctx context.Context, body []byte) (*wire.Response, error) {
+func (h *Handler) answer(ctx context.Context, body []byte, egress string) (*wire.Response, error) {
 	r, err := wire.DecodeRequest(body)
 	if err != nil {
 		return nil, err
@@ -108,7 +119,7 @@ func (h *Handler) answer(ctx context.Context, body []byte) (*wire.Response, erro
 	if !ok || r.Target.Namespace != h.Module.Name {
 		return nil, fmt.Errorf("no function %s/%s: this is %s", r.Target.Namespace, r.Target.Type, h.Module.Name)
 	}
-	b := &batch{Handler: h, request: r, at: runner.Address{Type: ty, Key: r.Target.ID}}
+	b := &batch{Handler: h, request: r, egress: egress, at: runner.Address{Type: ty, Key: r.Target.ID}}
 	if missing := b.load(); len(missing) > 0 {
 		return &wire.Response{Missing: missing}, nil
 	}
@@ -122,6 +133,7 @@ func (h *Handler) answer(ctx context.Context, body []byte) (*wire.Response, erro
 	if err := b.work(ready); err != nil {
 		return nil, fmt.Errorf("%s/%s: %w", r.Target.Type, r.Target.ID, err)
 	}
+	h.metrics.work(b)
 	return &b.response, nil
 }
 
@@ -147,10 +159,13 @@ func (h *Handler) takeSlot(ctx context.Context) (bool, error) {
 type batch struct {
 	*Handler
 	request  *wire.Request
+	egress   string
 	at       runner.Address
 	cell     txn.Cell
 	response wire.Response
 	size     int // upper bound of the size of messages and records in the response, in bytes
+
+	deferred, waits, restarts int // for the metrics
 }
 
 // load copies the persisted states value and log from the request to b.cell. The runtime sends only states that were
@@ -216,6 +231,7 @@ func (b *batch) total() int { return len(b.cell.Value) + len(b.cell.Log) + b.siz
 func (b *batch) putOff(in wire.Invocation) bool {
 	if b.total()+len(in.Argument.Data) <= maxAll {
 		b.send(b.request.Target, in.Argument)
+		b.deferred++
 		return true
 	}
 	if in.Argument.Type != b.Module.RequestType() {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -33,6 +32,8 @@ func (b *batch) step(in wire.Invocation) error {
 	if err != nil {
 		return err
 	}
+	b.waits += effects.Waits
+	b.restarts += effects.Restarts
 	for _, m := range effects.Messages {
 		to := wire.Address{Namespace: b.Module.Name, Type: b.Module.Function(m.To), ID: m.To.Key}
 		b.send(to, wire.Value{Type: b.Module.MessageType(), Data: m.Body})
@@ -57,7 +58,7 @@ func (b *batch) emit(records []kafka.Record) {
 	for _, r := range records {
 		b.size += len(r.Value) + len(r.Key) + 256
 		b.response.Records = append(b.response.Records, wire.Record{
-			Namespace: b.Module.Name, Egress: module.Egress, Topic: r.Topic, Key: string(r.Key), Value: r.Value,
+			Namespace: b.Module.Name, Egress: b.egress, Topic: r.Topic, Key: string(r.Key), Value: r.Value,
 		})
 	}
 }
