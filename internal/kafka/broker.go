@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A Broker is a Kafka broker in this process. It keeps its topics in memory.
@@ -24,7 +25,21 @@ func StartBroker(listen func(network, address string) (net.Listener, error)) (*B
 	if err != nil {
 		return nil, err
 	}
+	c.ControlKey(kmsg.CreateTopics.Int16(), withoutCompactionLag)
 	return &Broker{c}, nil
+}
+
+// withoutCompactionLag changes a request of [Client.CreateKeyed] to the policy delete, and leaves it to the broker. This
+// broker ignores min.compaction.lag.ms, so it would compact requests that have not been read.
+func withoutCompactionLag(r kmsg.Request) (_ kmsg.Response, _ error, handled bool) {
+	for _, t := range r.(*kmsg.CreateTopicsRequest).Topics {
+		for i, c := range t.Configs {
+			if c.Name == "cleanup.policy" && c.Value != nil && *c.Value == keyedPolicy {
+				t.Configs[i].Value = new("delete")
+			}
+		}
+	}
+	return nil, nil, false
 }
 
 // Addresses returns the addresses, host:port, at which the broker listens.

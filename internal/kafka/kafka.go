@@ -6,6 +6,7 @@ package kafka
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -28,13 +29,32 @@ type Record struct {
 type Client struct {
 	brokers  []string
 	security Security
+	options  Options
 	client   sarama.Client
+	admin    admin
 	producer sarama.SyncProducer
 	consumer sarama.Consumer // has its own connections: a read that waits would block other requests
 }
 
-// Connect connects to a cluster. brokers are the addresses, host:port, of some of its brokers.
-func Connect(brokers []string, s Security) (*Client, error) {
+// admin is the client library's interface for administration.
+type admin interface {
+	sarama.ClusterAdmin
+	sarama.TransactionClusterAdmin
+}
+
+// Options are the optional settings of a [Client].
+type Options struct {
+	Log *slog.Logger // receives warnings, and errors that no call returns; nil discards them
+}
+
+// Connect connects to a cluster with the default options. brokers are the addresses, host:port, of some of its brokers.
+func Connect(brokers []string, s Security) (*Client, error) { return Options{}.Connect(brokers, s) }
+
+// Connect is like the function [Connect], with the options o.
+func (o Options) Connect(brokers []string, s Security) (*Client, error) {
+	if o.Log == nil {
+		o.Log = slog.New(slog.DiscardHandler)
+	}
 	conf := config()
 	if err := s.set(conf); err != nil {
 		return nil, err
@@ -43,7 +63,12 @@ func Connect(brokers []string, s Security) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("Kafka at %q: %w", brokers, err)
 	}
-	c := &Client{brokers: brokers, security: s, client: client}
+	c := &Client{brokers: brokers, security: s, options: o, client: client}
+	a, err := sarama.NewClusterAdminFromClient(client)
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("the controller of Kafka at %q: %w", brokers, err), c.Close())
+	}
+	c.admin = a.(admin)
 	if c.producer, err = sarama.NewSyncProducerFromClient(client); err == nil {
 		c.consumer, err = sarama.NewConsumer(brokers, conf)
 	}

@@ -5,6 +5,7 @@ package kafka
 import (
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"time"
 
@@ -17,6 +18,16 @@ func (c *Client) Create(partitions int, topics ...string) error {
 	return c.create(partitions, map[string]string{"cleanup.policy": "delete"}, topics)
 }
 
+// CreateKeyed is like Create, for topics in which the broker refuses records without a key.
+func (c *Client) CreateKeyed(partitions int, topics ...string) error {
+	// Brokers require keys only in compacted topics. The lag keeps them from ever compacting these.
+	never := strconv.FormatInt(math.MaxInt64, 10)
+	return c.create(partitions, map[string]string{"cleanup.policy": keyedPolicy, "min.compaction.lag.ms": never, "max.compaction.lag.ms": never}, topics)
+}
+
+// keyedPolicy is the cleanup.policy of the topics of [Client.CreateKeyed].
+const keyedPolicy = "compact,delete"
+
 // CreateKept is like Create, for topics whose records are kept until [Client.Delete] deletes them.
 func (c *Client) CreateKept(partitions int, topics ...string) error {
 	return c.create(partitions, map[string]string{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}, topics)
@@ -28,17 +39,13 @@ func (c *Client) CreateCompacted(partitions int, topics ...string) error {
 }
 
 func (c *Client) create(partitions int, settings map[string]string, topics []string) error {
-	admin, err := sarama.NewClusterAdminFromClient(c.client)
-	if err != nil {
-		return err
-	}
 	size := strconv.Itoa(MaxRecord)
 	entries := map[string]*string{"max.message.bytes": &size}
 	for name, value := range settings {
 		entries[name] = &value
 	}
 	for _, t := range topics {
-		err := admin.CreateTopic(t, &sarama.TopicDetail{
+		err := c.admin.CreateTopic(t, &sarama.TopicDetail{
 			NumPartitions: int32(partitions), ReplicationFactor: -1, ConfigEntries: entries,
 		}, false)
 		if err != nil && !errors.Is(err, sarama.ErrTopicAlreadyExists) {
@@ -59,6 +66,21 @@ func (c *Client) await(topics []string) error {
 	}
 }
 
+// Exists returns the number of partitions of a topic, or 0 if the topic does not exist.
+func (c *Client) Exists(topic string) (partitions int, err error) {
+	described, err := c.admin.DescribeTopics([]string{topic})
+	switch {
+	case err != nil:
+	case len(described) != 1:
+		err = sarama.ErrIncompleteResponse
+	case described[0].Err == sarama.ErrNoError || described[0].Err == sarama.ErrUnknownTopicOrPartition:
+		return len(described[0].Partitions), nil
+	default:
+		err = described[0].Err
+	}
+	return 0, fmt.Errorf("topic %q: %w", topic, err)
+}
+
 // Partitions returns the number of partitions of a topic.
 func (c *Client) Partitions(topic string) (int, error) {
 	ps, err := c.client.Partitions(topic)
@@ -77,13 +99,44 @@ func (c *Client) End(topic string, partition int) (int64, error) {
 	return offset, nil
 }
 
+// GroupLag returns the number of records in the topics that follow the committed offsets of a consumer group. In a
+// partition without a committed offset, all records count. committed reports whether the group has committed an offset in
+// any of the topics.
+func (c *Client) GroupLag(group string, topics ...string) (lag int64, committed bool, err error) {
+	partitions := map[string][]int32{}
+	for _, t := range topics {
+		if partitions[t], err = c.client.Partitions(t); err != nil {
+			return 0, false, fmt.Errorf("topic %q: %w", t, err)
+		}
+	}
+	offsets, err := c.admin.ListConsumerGroupOffsets(group, partitions)
+	if err != nil && !errors.Is(err, sarama.ErrGroupIDNotFound) {
+		return 0, false, fmt.Errorf("offsets of consumer group %q: %w", group, err)
+	}
+	for t, ps := range partitions {
+		for _, p := range ps {
+			from, err := c.client.GetOffset(t, p, sarama.OffsetOldest)
+			if b := offsets.GetBlock(t, p); b != nil && b.Err != sarama.ErrNoError {
+				err = b.Err
+			} else if b != nil && b.Offset >= 0 {
+				from, committed = max(from, b.Offset), true
+			}
+			if err != nil {
+				return 0, false, fmt.Errorf("consumer group %q, topic %q, partition %d: %w", group, t, p, err)
+			}
+			end, err := c.End(t, int(p))
+			if err != nil {
+				return 0, false, err
+			}
+			lag += max(0, end-from)
+		}
+	}
+	return lag, committed, nil
+}
+
 // Delete deletes the records of a partition whose offsets are below offset.
 func (c *Client) Delete(topic string, partition int, offset int64) error {
-	admin, err := sarama.NewClusterAdminFromClient(c.client)
-	if err != nil {
-		return err
-	}
-	if err := admin.DeleteRecords(topic, map[int32]int64{int32(partition): offset}); err != nil {
+	if err := c.admin.DeleteRecords(topic, map[int32]int64{int32(partition): offset}); err != nil {
 		return fmt.Errorf("topic %q, partition %d: %w", topic, partition, err)
 	}
 	return nil

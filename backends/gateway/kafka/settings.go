@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"flag"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -27,6 +28,7 @@ type Settings struct {
 	Timeout    time.Duration
 	Queue      int
 	Changes    bool
+	Log        *slog.Logger `json:"-"` // receives the client's warnings and errors; may be nil
 }
 
 // Flags defines the flags for all settings except Brokers, whose flag depends on the target.
@@ -50,7 +52,7 @@ func (s *Settings) Check() error {
 
 // Connect connects to the brokers.
 func (s *Settings) Connect() (*kafka.Client, error) {
-	return kafka.Connect(strings.Split(s.Brokers, ","), s.Security)
+	return kafka.Options{Log: s.Log}.Connect(strings.Split(s.Brokers, ","), s.Security)
 }
 
 // NewMachine returns the machine that runs the program's transactions. It writes results and states as JSON, in the

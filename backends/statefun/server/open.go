@@ -102,7 +102,12 @@ func (a *app) connect(s gatewaykafka.Settings) error {
 		return err
 	}
 	a.Started(a.client.Close)
-	if err := a.client.Create(a.settings.Partitions, a.module.Topics()...); err != nil || !a.changes() {
+	for _, f := range a.module.Functions {
+		if err := a.client.CreateKeyed(a.settings.Partitions, a.module.Ingress(f)); err != nil {
+			return err
+		}
+	}
+	if err := a.client.Create(a.settings.Partitions, a.module.Answers(), a.module.DeadLetters()); err != nil || !a.changes() {
 		return err
 	}
 	return a.client.CreateCompacted(a.settings.Partitions, a.module.Changes())
