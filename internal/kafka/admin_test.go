@@ -3,6 +3,7 @@
 package kafka
 
 import (
+	"sync"
 	"testing"
 
 	"github.com/IBM/sarama"
@@ -36,8 +37,9 @@ func TestBrokerInMemoryDoesNotCompactKeyedTopics(t *testing.T) {
 
 // first returns the value of the first record in partition 0 of a topic.
 func first(t *testing.T, c *Client, topic string) string {
-	got := make(chan string, 100)
-	r, err := c.Read(topic, 0, Start, func(r Record) { got <- string(r.Value) })
+	got := make(chan string, 1)
+	var once sync.Once
+	r, err := c.Read(topic, 0, Start, func(r Record) { once.Do(func() { got <- string(r.Value) }) })
 	require.NoError(t, err)
 	defer func() { require.NoError(t, Close(r)) }()
 	return <-got

@@ -13,11 +13,14 @@ import (
 // A Broker is a Kafka broker in this process. It keeps its topics in memory.
 type Broker struct{ cluster *kfake.Cluster }
 
+// segmentInMemory is the size of a Broker's segments, in bytes. It is small, because the memory of deleted records is freed
+// only when all records of their segment are deleted.
+const segmentInMemory = 4 << 20
+
 // StartBroker starts a broker. It listens with the function listen or, if that is nil, on a free port of the loopback
 // interface.
 func StartBroker(listen func(network, address string) (net.Listener, error)) (*Broker, error) {
-	// The memory of deleted records is freed only when all records of their segment are deleted, so segments are small.
-	options := []kfake.Opt{kfake.NumBrokers(1), kfake.BrokerConfigs(map[string]string{"log.segment.bytes": strconv.Itoa(4 << 20)})}
+	options := []kfake.Opt{kfake.NumBrokers(1), kfake.BrokerConfigs(map[string]string{"log.segment.bytes": strconv.Itoa(segmentInMemory)})}
 	if listen != nil {
 		options = append(options, kfake.ListenFn(listen))
 	}
@@ -25,16 +28,19 @@ func StartBroker(listen func(network, address string) (net.Listener, error)) (*B
 	if err != nil {
 		return nil, err
 	}
-	c.ControlKey(kmsg.CreateTopics.Int16(), withoutCompactionLag)
+	c.ControlKey(kmsg.CreateTopics.Int16(), adaptTopics)
 	return &Broker{c}, nil
 }
 
-// withoutCompactionLag changes a request of [Client.CreateKeyed] to the policy delete, and leaves it to the broker. This
-// broker ignores min.compaction.lag.ms, so it would compact requests that have not been read.
-func withoutCompactionLag(r kmsg.Request) (_ kmsg.Response, _ error, handled bool) {
+// adaptTopics changes a request to create topics, and leaves it to the broker. Topics keep the broker's small segments. And
+// those of [Client.CreateKeyed] get the policy delete, because this broker ignores min.compaction.lag.ms.
+func adaptTopics(r kmsg.Request) (_ kmsg.Response, _ error, handled bool) {
 	for _, t := range r.(*kmsg.CreateTopicsRequest).Topics {
 		for i, c := range t.Configs {
-			if c.Name == "cleanup.policy" && c.Value != nil && *c.Value == keyedPolicy {
+			switch {
+			case c.Name == "segment.bytes":
+				t.Configs[i].Value = new(strconv.Itoa(segmentInMemory))
+			case c.Name == "cleanup.policy" && c.Value != nil && *c.Value == keyedPolicy:
 				t.Configs[i].Value = new("delete")
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+	"golang.org/x/time/rate"
 )
 
 // MaxRecord is the maximum size of a record in the topics that this package creates, in bytes.
@@ -34,6 +35,9 @@ type Client struct {
 	admin    admin
 	producer sarama.SyncProducer
 	consumer sarama.Consumer // has its own connections: a read that waits would block other requests
+
+	waitUntil  time.Time      // end of the wait for missing brokers
+	complaints rate.Sometimes // limits the log records about readers' errors
 }
 
 // admin is the client library's interface for administration.
@@ -44,7 +48,8 @@ type admin interface {
 
 // Options are the optional settings of a [Client].
 type Options struct {
-	Log *slog.Logger // receives warnings, and errors that no call returns; nil discards them
+	Replicas int          // of new topics; 0 means three, or the number of brokers if that is lower
+	Log      *slog.Logger // receives warnings, and errors that no call returns; nil discards them
 }
 
 // Connect connects to a cluster with the default options. brokers are the addresses, host:port, of some of its brokers.
@@ -63,7 +68,7 @@ func (o Options) Connect(brokers []string, s Security) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("Kafka at %q: %w", brokers, err)
 	}
-	c := &Client{brokers: brokers, security: s, options: o, client: client}
+	c := &Client{brokers: brokers, security: s, options: o, client: client, waitUntil: time.Now().Add(30 * time.Second), complaints: rate.Sometimes{Interval: 10 * time.Second}}
 	a, err := sarama.NewClusterAdminFromClient(client)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("the controller of Kafka at %q: %w", brokers, err), c.Close())
@@ -82,12 +87,14 @@ func config() *sarama.Config {
 	c := sarama.NewConfig()
 	c.ClientID = "sfc"
 	c.Version = sarama.V3_6_0_0
+	c.Metadata.AllowAutoTopicCreation = false // the topic would get the broker's default settings
 	// A record that is sent again after a failure must not be stored twice.
 	c.Producer.Idempotent, c.Net.MaxOpenRequests = true, 1
 	c.Producer.RequiredAcks = sarama.WaitForAll
 	c.Producer.Return.Successes = true
 	c.Producer.Partitioner = sarama.NewMurmur2Partitioner // as the Java client does
 	c.Producer.MaxMessageBytes = MaxRecord
+	c.Consumer.Return.Errors = true
 	c.Consumer.IsolationLevel = sarama.ReadCommitted
 	c.Consumer.Fetch.Default = MaxRecord            // a longer record is requested twice
 	c.Consumer.MaxWaitTime = 100 * time.Millisecond // maximum time to start and to stop reading a partition
@@ -113,13 +120,31 @@ func (c *Client) Send(records ...Record) error {
 	for i, r := range records {
 		messages[i] = message(r)
 	}
-	return c.producer.SendMessages(messages)
+	return writeError(c.producer.SendMessages(messages))
+}
+
+// writeError returns an error that names the topics and the causes in err, which is a result of SendMessages.
+func writeError(err error) error {
+	failed, ok := errors.AsType[sarama.ProducerErrors](err)
+	if !ok {
+		return err
+	}
+	var errs []error
+	seen := map[string]bool{}
+	for _, f := range failed {
+		if e := fmt.Errorf("writing to topic %q: %w", f.Msg.Topic, f.Err); !seen[e.Error()] {
+			seen[e.Error()], errs = true, append(errs, e)
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // Append writes one record and returns its offset.
 func (c *Client) Append(r Record) (offset int64, err error) {
-	_, offset, err = c.producer.SendMessage(message(r))
-	return offset, err
+	if _, offset, err = c.producer.SendMessage(message(r)); err != nil {
+		return offset, fmt.Errorf("writing to topic %q: %w", r.Topic, err)
+	}
+	return offset, nil
 }
 
 // byKey chooses the partition of a record from its key. All clients can share it: it has state only for records without

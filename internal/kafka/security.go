@@ -17,12 +17,17 @@ import (
 
 // Security describes how to connect to the brokers. Protocol and Mechanism have the same values as in Kafka's own
 // settings. The zero value means connections without encryption and authentication.
+//
+// It contains no secrets, only the names of their files, because it is sent to workers.
 type Security struct {
 	Protocol     string // plaintext, ssl, sasl_plaintext or sasl_ssl; default plaintext
 	CA           string // file with the CA certificates for those of the brokers, in PEM; default: those of the system
-	Mechanism    string // PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512; default PLAIN
-	User         string
-	PasswordFile string
+	Cert, Key    string // files with the client's certificate chain and private key, in PEM
+	Mechanism    string // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER; default PLAIN
+	User         string // for OAUTHBEARER, the client id
+	PasswordFile string // for OAUTHBEARER, it contains the client secret
+	TokenURL     string // for OAUTHBEARER: the token endpoint, or the file: URL of a token
+	Scope        string // for OAUTHBEARER: the scopes to request, separated by spaces
 }
 
 // set changes the configuration c of the client library so that it connects as s describes.
@@ -37,6 +42,18 @@ func (s Security) set(c *sarama.Config) error {
 			return err
 		}
 		c.Net.TLS.Enable, c.Net.TLS.Config = true, &tls.Config{RootCAs: roots}
+	}
+	if s.Cert != "" || s.Key != "" {
+		if protocol != "ssl" {
+			return errors.New("a client certificate for Kafka needs the security protocol ssl or sasl_ssl")
+		}
+		if _, err := s.certificate(nil); err != nil {
+			return err
+		}
+		c.Net.TLS.Config.GetClientCertificate = s.certificate
+	}
+	if (s.TokenURL != "" || s.Scope != "") && s.mechanism() != sarama.SASLTypeOAuth {
+		return errors.New("a token URL or scope for Kafka needs the mechanism OAUTHBEARER, and the security protocol sasl_ssl or sasl_plaintext")
 	}
 	if !signIn {
 		if s.User != "" || s.PasswordFile != "" {
@@ -62,19 +79,46 @@ func (s Security) roots() (*x509.CertPool, error) {
 	return roots, nil
 }
 
-func (s Security) signIn(c *sarama.Config) error {
+// certificate reads the client's certificate. It is called for each connection, so the files can be renewed.
+func (s Security) certificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+	if s.Cert == "" || s.Key == "" {
+		return nil, errors.New("a client certificate for Kafka needs both --kafka-cert and --kafka-key")
+	}
+	chain, err := textfile.Read(s.Cert)
+	if err != nil {
+		return nil, err
+	}
+	key, err := textfile.Read(s.Key)
+	if err != nil {
+		return nil, err
+	}
+	pair, err := tls.X509KeyPair(chain, key)
+	if err != nil {
+		return nil, fmt.Errorf("certificate %q with key %q: %w", s.Cert, s.Key, err)
+	}
+	return &pair, nil
+}
+
+func (s Security) password() (string, error) {
 	if s.User == "" || s.PasswordFile == "" {
-		return errors.New("signing in to Kafka needs a user and a file with the password")
+		return "", errors.New("signing in to Kafka needs a user and a file with the password")
 	}
 	password, err := textfile.Read(s.PasswordFile)
-	if err != nil {
+	return strings.TrimRight(string(password), "\n"), err
+}
+
+func (s Security) signIn(c *sarama.Config) (err error) {
+	c.Net.SASL.Enable, c.Net.SASL.User, c.Net.SASL.Mechanism = true, s.User, sarama.SASLMechanism(s.mechanism())
+	if c.Net.SASL.Mechanism == sarama.SASLTypeOAuth {
+		c.Net.SASL.TokenProvider, err = s.tokens()
 		return err
 	}
-	c.Net.SASL.Enable, c.Net.SASL.User, c.Net.SASL.Password = true, s.User, strings.TrimRight(string(password), "\n")
-	c.Net.SASL.Mechanism = sarama.SASLMechanism(cmp.Or(strings.ToUpper(s.Mechanism), sarama.SASLTypePlaintext))
+	if c.Net.SASL.Password, err = s.password(); err != nil {
+		return err
+	}
 	mechanism, ok := mechanisms[c.Net.SASL.Mechanism]
 	if !ok && c.Net.SASL.Mechanism != sarama.SASLTypePlaintext {
-		return fmt.Errorf("the mechanism of signing in to Kafka: want PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512, got %q", s.Mechanism)
+		return fmt.Errorf("the mechanism of signing in to Kafka: want PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, got %q", s.Mechanism)
 	}
 	c.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &scramClient{mechanism: mechanism} }
 	return nil

@@ -37,6 +37,10 @@ func TestSecurityIsChecked(t *testing.T) {
 	for _, s := range []Security{
 		{Protocol: "tls"}, {Protocol: "ssl", CA: "nowhere"}, {Protocol: "sasl_ssl"}, {User: "ann"},
 		{Protocol: "sasl_ssl", User: "ann", PasswordFile: "security_test.go", Mechanism: "GSSAPI"},
+		{Cert: "security_test.go", Key: "security_test.go"}, {Protocol: "ssl", Cert: "security_test.go"},
+		{Protocol: "ssl", Cert: "security_test.go", Key: "security_test.go"}, {Protocol: "ssl", TokenURL: "file:///token"},
+		{Protocol: "sasl_ssl", Mechanism: "OAUTHBEARER"}, {Protocol: "sasl_ssl", Mechanism: "OAUTHBEARER", TokenURL: "https://127.0.0.1/token"},
+		{Protocol: "sasl_ssl", Mechanism: "OAUTHBEARER", User: "ann", PasswordFile: "security_test.go", TokenURL: "https://ann:secret@127.0.0.1/"},
 	} {
 		require.Error(t, s.set(config()), "%+v", s)
 	}

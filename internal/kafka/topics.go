@@ -5,54 +5,31 @@ package kafka
 import (
 	"errors"
 	"fmt"
-	"math"
-	"strconv"
 	"time"
 
 	"github.com/IBM/sarama"
 )
 
-// Create creates topics with the given number of partitions and the cluster's default number of replicas. It does not change
-// topics that exist. The cluster's settings decide when old records are deleted.
+// Create creates topics with the given number of partitions, and with replicas as [Options] describes. The cluster's
+// settings decide when old records are deleted. Create does not change topics that exist, but returns an error if their
+// settings would lose or refuse records.
 func (c *Client) Create(partitions int, topics ...string) error {
-	return c.create(partitions, map[string]string{"cleanup.policy": "delete"}, topics)
+	return c.create(partitions, plain, topics)
 }
 
-// CreateKeyed is like Create, for topics in which the broker refuses records without a key.
+// CreateKeyed is like Create, for topics in which the broker refuses records without a key. An existing topic may accept them.
 func (c *Client) CreateKeyed(partitions int, topics ...string) error {
-	// Brokers require keys only in compacted topics. The lag keeps them from ever compacting these.
-	never := strconv.FormatInt(math.MaxInt64, 10)
-	return c.create(partitions, map[string]string{"cleanup.policy": keyedPolicy, "min.compaction.lag.ms": never, "max.compaction.lag.ms": never}, topics)
+	return c.create(partitions, keyed, topics)
 }
-
-// keyedPolicy is the cleanup.policy of the topics of [Client.CreateKeyed].
-const keyedPolicy = "compact,delete"
 
 // CreateKept is like Create, for topics whose records are kept until [Client.Delete] deletes them.
 func (c *Client) CreateKept(partitions int, topics ...string) error {
-	return c.create(partitions, map[string]string{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}, topics)
+	return c.create(partitions, kept, topics)
 }
 
 // CreateCompacted is like Create, for topics that keep the newest record of each key forever.
 func (c *Client) CreateCompacted(partitions int, topics ...string) error {
-	return c.create(partitions, map[string]string{"cleanup.policy": "compact"}, topics)
-}
-
-func (c *Client) create(partitions int, settings map[string]string, topics []string) error {
-	size := strconv.Itoa(MaxRecord)
-	entries := map[string]*string{"max.message.bytes": &size}
-	for name, value := range settings {
-		entries[name] = &value
-	}
-	for _, t := range topics {
-		err := c.admin.CreateTopic(t, &sarama.TopicDetail{
-			NumPartitions: int32(partitions), ReplicationFactor: -1, ConfigEntries: entries,
-		}, false)
-		if err != nil && !errors.Is(err, sarama.ErrTopicAlreadyExists) {
-			return fmt.Errorf("topic %q: %w", t, err)
-		}
-	}
-	return c.await(topics)
+	return c.create(partitions, compacted, topics)
 }
 
 // await waits until the brokers know topics that were just created. In a busy cluster this takes seconds.
@@ -68,22 +45,31 @@ func (c *Client) await(topics []string) error {
 
 // Exists returns the number of partitions of a topic, or 0 if the topic does not exist.
 func (c *Client) Exists(topic string) (partitions int, err error) {
+	described, err := c.describe(topic)
+	return len(described), err
+}
+
+// describe returns the partitions of a topic, or none if the topic does not exist. It does not use cached metadata.
+func (c *Client) describe(topic string) ([]*sarama.PartitionMetadata, error) {
 	described, err := c.admin.DescribeTopics([]string{topic})
 	switch {
 	case err != nil:
 	case len(described) != 1:
 		err = sarama.ErrIncompleteResponse
 	case described[0].Err == sarama.ErrNoError || described[0].Err == sarama.ErrUnknownTopicOrPartition:
-		return len(described[0].Partitions), nil
+		return described[0].Partitions, nil
 	default:
 		err = described[0].Err
 	}
-	return 0, fmt.Errorf("topic %q: %w", topic, err)
+	return nil, fmt.Errorf("topic %q: %w", topic, err)
 }
 
 // Partitions returns the number of partitions of a topic.
 func (c *Client) Partitions(topic string) (int, error) {
 	ps, err := c.client.Partitions(topic)
+	if errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
+		return 0, fmt.Errorf("topic %q does not exist: first start the program without --role=gateway, which creates the topics", topic)
+	}
 	if err != nil {
 		return 0, fmt.Errorf("topic %q: %w", topic, err)
 	}

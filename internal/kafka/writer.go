@@ -63,14 +63,14 @@ func (w *Writer) Commit(records ...Record) error {
 		messages[i].Partition = int32(r.Partition)
 	}
 	if err := w.producer.BeginTxn(); err != nil {
-		return err
+		return fmt.Errorf("beginning a transaction: %w", err)
 	}
 	if err := w.producer.SendMessages(messages); err != nil {
-		return err
+		return writeError(err)
 	}
 	begin := time.Now()
 	if err := w.producer.CommitTxn(); err != nil {
-		return err
+		return fmt.Errorf("committing a transaction: %w", err)
 	}
 	if took := time.Since(begin); took > restarts {
 		return fmt.Errorf("the transaction took %s to commit, so a broker may have restarted: its partitions must be settled", took)

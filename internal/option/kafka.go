@@ -2,21 +2,39 @@
 
 package option
 
-import "github.com/stateful-entities/sfc/internal/topics"
+import (
+	"math"
+
+	"github.com/stateful-entities/sfc/internal/topics"
+)
 
 // Options of the targets with Kafka.
 var (
 	KafkaSecurity     = declare("kafka-security", word("plaintext", "ssl", "sasl_plaintext", "sasl_ssl"), "plaintext", "security `protocol` for Kafka: plaintext, ssl, sasl_plaintext or sasl_ssl")
 	KafkaCA           = declare("kafka-ca", text, "", "PEM `file` with the CA certificates of the brokers, if the system does not trust them")
-	KafkaMechanism    = declare("kafka-mechanism", word("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"), "PLAIN", "SASL `mechanism`: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512")
-	KafkaUser         = declare("kafka-user", text, "", "SASL user `name`")
-	KafkaPasswordFile = declare("kafka-password-file", text, "", "`file` with the SASL password")
+	KafkaCert         = declare("kafka-cert", text, "", "PEM `file` with a client certificate for Kafka, followed by its intermediate certificates")
+	KafkaKey          = declare("kafka-key", text, "", "PEM `file` with the private key of the client certificate")
+	KafkaMechanism    = declare("kafka-mechanism", word("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"), "PLAIN", "SASL `mechanism`: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER")
+	KafkaUser         = declare("kafka-user", text, "", "SASL user `name`, or the OAuth client id")
+	KafkaPasswordFile = declare("kafka-password-file", text, "", "`file` with the SASL password, or the OAuth client secret")
+	KafkaTokenURL     = declare("kafka-token-url", text, "", "`URL` of the OAuth token endpoint for OAUTHBEARER, or the file: URL of a token")
+	KafkaScope        = declare("kafka-scope", text, "", "OAuth `scopes` to request for OAUTHBEARER, separated by spaces")
+	Replicas          = declare("replicas", replicas, "auto", "`number` of replicas of new topics; auto means 3, or the number of brokers if that is lower")
 	Partitions        = declare("partitions", number(topics.MaxPartitions, ""), "4", "`number` of partitions of new topics, which limits the number of workers that read requests; beam uses 1 by default if kafka is not set")
 	Timeout           = declare("timeout", duration(1, "30s"), "30s", "`time` for which the gateway waits for a response")
 	Changes           = declare("changes", boolean, "true", "publish each committed state to a topic; ignored with the in-memory broker")
 
 	Kafka = Set{
-		KafkaSecurity.Option, KafkaCA.Option, KafkaMechanism.Option, KafkaUser.Option, KafkaPasswordFile.Option,
-		Partitions.Option, Horizon.Option, Queue.Option, Timeout.Option, Changes.Option,
+		KafkaSecurity.Option, KafkaCA.Option, KafkaCert.Option, KafkaKey.Option, KafkaMechanism.Option, KafkaUser.Option, KafkaPasswordFile.Option,
+		KafkaTokenURL.Option, KafkaScope.Option, Replicas.Option, Partitions.Option, Horizon.Option, Queue.Option, Timeout.Option, Changes.Option,
 	}
 )
+
+// replicas is the type of a replication factor. The word auto has the value 0.
+func replicas(given string) (int, string) {
+	n, want := number(math.MaxInt16, "")(given)
+	if want != "" && given != "auto" {
+		return 0, "auto, or " + want
+	}
+	return n, ""
+}

@@ -46,6 +46,9 @@ func (n Names) Create(c *kafka.Client, shards int) error {
 		c.Create(shards, n.Answers, n.DeadLetters),
 		c.CreateCompacted(shards, n.Log, n.Changes),
 	)
+	if err != nil {
+		return err
+	}
 	for _, topic := range []string{n.Requests, n.Messages, n.Answers, n.DeadLetters, n.Log, n.Changes} {
 		if there, e := c.Partitions(topic); err == nil && (e != nil || there != shards) {
 			err = errors.Join(e, fmt.Errorf("topic %q has %d partitions, and cannot have others: say --partitions=%d", topic, there, there))

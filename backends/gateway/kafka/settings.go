@@ -24,6 +24,7 @@ type Settings struct {
 	Brokers    string // host:port, separated by commas
 	Security   kafka.Security
 	Partitions int // of each topic that the program creates
+	Replicas   int // of each topic that the program creates; 0 means that the number of brokers decides
 	Horizon    time.Duration
 	Timeout    time.Duration
 	Queue      int
@@ -35,9 +36,14 @@ type Settings struct {
 func (s *Settings) Flags(fs *flag.FlagSet) {
 	option.KafkaSecurity.Flag(fs, &s.Security.Protocol)
 	option.KafkaCA.Flag(fs, &s.Security.CA)
+	option.KafkaCert.Flag(fs, &s.Security.Cert)
+	option.KafkaKey.Flag(fs, &s.Security.Key)
 	option.KafkaMechanism.Flag(fs, &s.Security.Mechanism)
 	option.KafkaUser.Flag(fs, &s.Security.User)
 	option.KafkaPasswordFile.Flag(fs, &s.Security.PasswordFile)
+	option.KafkaTokenURL.Flag(fs, &s.Security.TokenURL)
+	option.KafkaScope.Flag(fs, &s.Security.Scope)
+	option.Replicas.Flag(fs, &s.Replicas)
 	option.Partitions.Flag(fs, &s.Partitions)
 	option.Horizon.Flag(fs, &s.Horizon)
 	option.Timeout.Flag(fs, &s.Timeout)
@@ -52,7 +58,7 @@ func (s *Settings) Check() error {
 
 // Connect connects to the brokers.
 func (s *Settings) Connect() (*kafka.Client, error) {
-	return kafka.Options{Log: s.Log}.Connect(strings.Split(s.Brokers, ","), s.Security)
+	return kafka.Options{Replicas: s.Replicas, Log: s.Log}.Connect(strings.Split(s.Brokers, ","), s.Security)
 }
 
 // NewMachine returns the machine that runs the program's transactions. It writes results and states as JSON, in the
