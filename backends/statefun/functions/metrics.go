@@ -25,9 +25,6 @@ type metrics struct {
 // newMetrics returns the metrics, and registers them unless r is nil.
 func newMetrics(r prometheus.Registerer) *metrics {
 	with := promauto.With(r)
-	counter := func(name, help string) prometheus.Counter {
-		return with.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
-	}
 	m := &metrics{
 		batches: with.NewCounterVec(prometheus.CounterOpts{
 			Name: "sfc_functions_batches_total", Help: "Batches of messages that the function server has received, by outcome.",
@@ -36,10 +33,18 @@ func newMetrics(r prometheus.Registerer) *metrics {
 			Name: "sfc_functions_batch_seconds", Help: "Time that the function server takes for a batch.",
 			Buckets: prometheus.ExponentialBuckets(0.0001, 4, 10),
 		}),
-		messages: counter("sfc_functions_messages_total", "Requests and messages that the function server has processed."),
-		deferred: counter("sfc_functions_deferred_total", "Requests and messages that the function server has deferred to a later batch."),
-		waits:    counter("sfc_engine_lock_waits_total", "Times that a transaction or request has waited for a lock."),
-		restarts: counter("sfc_engine_transaction_restarts_total", "Times that a transaction has released its locks and started again."),
+		messages: with.NewCounter(prometheus.CounterOpts{
+			Name: "sfc_functions_messages_total", Help: "Requests and messages that the function server has processed.",
+		}),
+		deferred: with.NewCounter(prometheus.CounterOpts{
+			Name: "sfc_functions_deferred_total", Help: "Requests and messages that the function server has deferred to a later batch.",
+		}),
+		waits: with.NewCounter(prometheus.CounterOpts{
+			Name: "sfc_engine_lock_waits_total", Help: "Times that a transaction or request has waited for a lock.",
+		}),
+		restarts: with.NewCounter(prometheus.CounterOpts{
+			Name: "sfc_engine_transaction_restarts_total", Help: "Times that a transaction has released its locks and started again.",
+		}),
 	}
 	for _, outcome := range []string{processed, incomplete, failed} {
 		m.batches.WithLabelValues(outcome)
