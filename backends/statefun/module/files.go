@@ -13,12 +13,13 @@ import (
 )
 
 // Limits for what StateFun, the functions and Kafka send to each other. If a response of the functions exceeds
-// MaxResponse, or contains a record that exceeds MaxRecord, the runtime repeats the request forever, and no entity
+// MaxPayload, or contains a record that exceeds MaxRecord, the runtime repeats the request forever, and no entity
 // makes progress.
 const (
 	MaxRecord   = 8 << 20  // maximum size of a Kafka record, in bytes
-	MaxResponse = 32 << 20 // maximum size of a response to the runtime, in bytes
-	MaxBatch    = 30       // maximum messages in a request of the runtime: a response has room to put off all of them
+	MaxResponse = 32 << 20 // size of a response beyond which the functions shed load, in bytes; StateFun's default maximum
+	MaxPayload  = 1 << 30  // maximum size of a response to the runtime, in bytes: payload_max_bytes in module.yaml
+	MaxBatch    = 30       // backlog of an address at which the runtime pauses its input; a request has the whole backlog, which may be longer
 )
 
 // MinInterval is the shortest interval of checkpoints that Flink can sustain.
@@ -53,6 +54,7 @@ spec:
   transport:
     type: io.statefun.transports.v1/async
     call: 10s # longer pauses between tries end in a restart of the job, which tries at once
+    payload_max_bytes: 1073741824
 ---
 kind: io.statefun.kafka.v1/ingress
 spec:
