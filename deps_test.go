@@ -36,7 +36,7 @@ var rules = []rule{
 	{"runner/codegen", []string{"", "ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
 	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "internal/textfile", "internal/option", "backends/gateway"}},
-	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/topics", "internal/option", "backends/gateway"}},
+	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/flink", "internal/topics", "internal/option", "backends/gateway"}},
 	{"internal", []string{"", "ir", "internal"}},
 	{"conformance", []string{"", "ir", "runner", "frontend", "backends", "internal", "conformance"}},
 	{"clients", []string{"internal/api"}},

@@ -32,10 +32,20 @@ func (Backend) Features() backends.Features {
 }
 
 // FeaturesWith returns the features of a program that is started with the given command-line options. Names and values
-// are separate elements of options. Without --kafka and --engine the program keeps its state in memory, so it is not
-// durable.
+// are separate elements of options. With the engine embedded the program keeps its state in memory, so it is not durable.
 func (b Backend) FeaturesWith(options []string) backends.Features {
-	if slices.Contains(options, "--kafka") || slices.Contains(options, "--engine") {
+	value := func(name string) string {
+		if i := slices.Index(options, "--"+name); i >= 0 && i+1 < len(options) {
+			return options[i+1]
+		}
+		for _, o := range options {
+			if v, ok := strings.CutPrefix(o, "--"+name+"="); ok {
+				return v
+			}
+		}
+		return ""
+	}
+	if engine := value("engine"); !strings.EqualFold(engine, option.Embedded) && engine+value("kafka")+value("workers")+value("brokers") != "" {
 		return b.Features()
 	}
 	return slices.DeleteFunc(b.Features(), func(f backends.Feature) bool { return f == backends.Durable })

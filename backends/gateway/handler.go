@@ -117,6 +117,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		methods, serve, scope = []string{http.MethodPost}, h.advance, scopeProcesses
 	case "/outside":
 		methods, serve, scope = []string{http.MethodPost}, h.fake, scopeProcesses
+	case "/cluster":
+		methods, serve, scope = []string{http.MethodPost}, h.operate, scopeCluster
 	case "/backup":
 		methods, serve, scope = []string{http.MethodGet}, h.backup, scopeBackup
 	case "/openapi.json":
@@ -143,10 +145,16 @@ func (h *Handler) description(w http.ResponseWriter, _ *http.Request) {
 	w.Write(h.openAPI)
 }
 
-func (h *Handler) ready(w http.ResponseWriter, _ *http.Request) {
+func (h *Handler) ready(w http.ResponseWriter, r *http.Request) {
 	if h.stopping.Err() != nil {
 		writeProblem(w, Errorf("Unavailable", "the program is stopping"), "")
 		return
+	}
+	if r.URL.Query().Has("engine") {
+		if fail := h.checkEngine(r); fail != nil {
+			writeProblem(w, fail, "")
+			return
+		}
 	}
 	io.WriteString(w, "ready\n")
 }

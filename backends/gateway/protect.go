@@ -97,13 +97,16 @@ func (g guard) protect(h http.Handler) http.Handler {
 			writeProblem(w, Errorf("Unauthenticated", "requests of web pages of other origins are refused: --allow-origin names those that are allowed"), "")
 			return
 		}
-		if len(g.tokens) > 0 && !isPublic(r) {
-			t, fail := tokenOf(r, g.tokens)
-			if fail != nil {
+		if len(g.tokens) > 0 && (!isPublic(r) || r.URL.Query().Has("engine")) {
+			switch t, fail := tokenOf(r, g.tokens); {
+			case fail == nil:
+				r = r.WithContext(context.WithValue(r.Context(), tokenKey{}, t))
+			case isPublic(r):
+				r = r.WithContext(context.WithValue(r.Context(), anonymousKey{}, true))
+			default:
 				writeProblem(w, fail, "")
 				return
 			}
-			r = r.WithContext(context.WithValue(r.Context(), tokenKey{}, t))
 		}
 		h.ServeHTTP(w, r)
 	}))

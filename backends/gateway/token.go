@@ -38,9 +38,10 @@ const (
 	scopeGraph     = "graph"     // read what the code does
 	scopeBackup    = "backup"    // copy all data
 	scopeMetrics   = "metrics"   // read the metrics
+	scopeCluster   = "cluster"   // upgrade, rescale and restore the job on Flink
 )
 
-var scopeWords = []string{scopeStates, scopeQueries, scopeRecords, scopeProcesses, scopeAPI, scopeGraph, scopeBackup, scopeMetrics}
+var scopeWords = []string{scopeStates, scopeQueries, scopeRecords, scopeProcesses, scopeAPI, scopeGraph, scopeBackup, scopeMetrics, scopeCluster}
 
 // ReadTokens returns the bearer tokens in a file. Each line has a token, a name, and the words of a scope, such as
 //

@@ -73,6 +73,10 @@ func candidates(app *cli.App, before []string) []string {
 		return codeNames()
 	case "completion":
 		return []string{"bash", "zsh", "fish"}
+	case "cluster":
+		if len(before) == 1 {
+			return operations
+		}
 	case "engines":
 		if len(before) == 1 {
 			return []string{"fetch"}

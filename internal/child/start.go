@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	startTime = time.Minute      // how long a program may take until it listens
+	startTime = 6 * time.Minute  // how long a program may take until it listens, with the engines that it starts
 	stopTime  = 30 * time.Second // how long it may take to end
 )
 

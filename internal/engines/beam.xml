@@ -1,4 +1,4 @@
-<!-- Apache Beam's runner for Apache Flink, with its job server and Flink itself, in one JVM. -->
+<!-- Apache Beam's runner for Apache Flink, with its job server and Flink itself. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>sfc.engines</groupId>

@@ -4,6 +4,7 @@ package engines
 
 import (
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -80,8 +81,11 @@ func (p *Process) run(first chan<- error) {
 	for {
 		cmd := p.command()
 		child.Tie(cmd)
-		if cmd.Stderr = &p.out; cmd.Stdout == nil {
-			cmd.Stdout = &p.out
+		if cmd.Stderr == nil {
+			cmd.Stderr = io.Discard
+		}
+		if cmd.Stderr = io.MultiWriter(&p.out, cmd.Stderr); cmd.Stdout == nil {
+			cmd.Stdout = cmd.Stderr
 		}
 		cmd.WaitDelay = time.Second // its children may keep the output open
 		dead := make(chan struct{})
@@ -100,6 +104,7 @@ func (p *Process) run(first chan<- error) {
 			first = nil
 		}
 		if err == nil {
+			p.log.Info("an engine has started", "engine", p.name, "pid", cmd.Process.Pid)
 			err = cmd.Wait()
 		}
 		close(dead)
@@ -130,22 +135,27 @@ func (p *Process) Close() error {
 	if p.claim != nil {
 		defer p.claim.Close()
 	}
+	p.stop(grace)
+	return nil
+}
+
+// stop asks the process to end, and kills it if it has not ended after wait.
+func (p *Process) stop(wait time.Duration) {
 	p.mu.Lock()
 	close(p.closing)
 	process := p.cmd.Process
 	p.mu.Unlock()
 	if process == nil {
 		<-p.ended
-		return nil
+		return
 	}
 	_ = process.Signal(syscall.SIGTERM) // it may have ended
 	select {
 	case <-p.ended:
-	case <-time.After(grace):
+	case <-time.After(wait):
 		_ = process.Kill()
 		<-p.ended
 	}
-	return nil
 }
 
 // said returns the last eight lines that the process has written.

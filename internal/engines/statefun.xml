@@ -1,4 +1,4 @@
-<!-- Apache Flink Stateful Functions, in one JVM. -->
+<!-- Apache Flink Stateful Functions. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>sfc.engines</groupId>
@@ -59,6 +59,18 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
       <version>1.7.36</version>
+    </dependency>
+    <dependency>
+      <!-- Accepts jobs through the REST API. -->
+      <groupId>org.apache.flink</groupId>
+      <artifactId>flink-runtime-web</artifactId>
+      <version>1.16.2</version>
+    </dependency>
+    <dependency>
+      <!-- Incremental checkpoints. -->
+      <groupId>org.apache.flink</groupId>
+      <artifactId>flink-statebackend-rocksdb</artifactId>
+      <version>1.16.2</version>
     </dependency>
   </dependencies>
 </project>

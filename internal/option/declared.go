@@ -62,9 +62,27 @@ var (
 	Native = Set{Horizon.Option, History.Option, Cache.Option, Queue.Option, PageSize.Option, Hold.Option, Chaos.Option}
 )
 
+// The values of the option engine.
+const (
+	Embedded = "embedded"
+	Spawn    = "spawn"
+	Remote   = "remote"
+)
+
+// Options of the targets that run on Flink.
+var (
+	Workers      = declare("workers", number(64, ""), "1", "`number` of Flink task managers to start, and to write to compose.yaml; makes spawn the default engine")
+	Brokers      = declare("brokers", number(9, ""), "1", "`number` of Kafka brokers to start, and to write to compose.yaml; makes spawn the default engine")
+	Flink        = declare("flink", optional(address("http://jobmanager:8081")), "", "`URL` of the remote engine's job manager; the server then starts the Flink job, and keeps it running")
+	Parallelism  = declare("parallelism", number(math.MaxInt16, ""), "1", "`number` of Flink tasks; if not set, the number of workers with spawn, and unchanged with remote")
+	StartTimeout = declare("start-timeout", duration(1, "10m"), "5m", "`time` within which a new Flink job must answer")
+
+	Cluster = Set{Workers.Option, Brokers.Option, Flink.Option, Parallelism.Option, StartTimeout.Option}
+)
+
 // Options of the target statefun.
 var (
-	StateFunEngine = declare("engine", word("local", "flink", "remote"), "local", "`engine` to use: local (built in), flink (child processes) or remote (your cluster)")
+	StateFunEngine = declare("engine", alias(word(Embedded, Spawn, Remote), map[string]string{"local": Embedded, "flink": Spawn}), Embedded, "`engine` to use: embedded (built in; also local), spawn (Kafka and Flink as child processes; also flink) or remote (your cluster)")
 	StateFunRole   = declare("role", word("all", "gateway", "functions"), "all", "`role` of this server: all, gateway or functions").flagOnly()
 	StateFunKafka  = declare("kafka", text, DefaultBrokers, "comma-separated `brokers` of the remote engine, as host:port")
 	StateFunChaos  = declare(Chaos.Name, boolean, "false", "for tests: deliver messages in random order").flagOnly()
@@ -73,21 +91,21 @@ var (
 	Interval       = declare("interval", duration(0, "200ms"), "5ms", "`time` between checkpoints, which release the responses; raised to 50ms on Flink")
 
 	StateFun = slices.Concat(
-		Set{StateFunEngine.Option, StateFunRole.Option, Interval.Option, Functions.Option, FunctionsURL.Option, StateFunKafka.Option}, Kafka, Set{StateFunChaos.Option})
+		Set{StateFunEngine.Option, StateFunRole.Option, Interval.Option, Functions.Option, FunctionsURL.Option, StateFunKafka.Option}, Cluster, Kafka, Set{StateFunChaos.Option})
 )
 
 // Options of the target beam.
 var (
-	Runner      = declare("runner", word("prism", "flink"), "prism", "Beam `runner`: prism (built in) or flink")
-	BeamEngine  = declare("engine", word("", "local"), "", "if `local`, Kafka runs as a child process, as does Flink with --runner=flink; their data is in --data")
-	BeamRole    = declare("role", word("all", "gateway"), "all", "`role` of this server: all, or gateway for an additional gateway").flagOnly()
-	BeamKafka   = declare("kafka", text, "", "comma-separated `brokers`, as host:port; without them or --engine, an in-memory broker is used, and no data is kept")
-	JobServer   = declare("job-server", text, "", "`host:port` of Beam's job server, for your own Flink cluster")
-	Parallelism = declare("parallelism", number(math.MaxInt16, ""), "1", "`number` of Flink tasks that run the shards")
-	Memory      = declare("memory", number[int64](math.MaxInt64, "bytes"), "4294967296", "maximum `bytes` of entities and recorded responses in one worker")
+	Runner     = declare("runner", word("prism", "flink"), "prism", "Beam `runner`: prism (built in) or flink, which is the default with the engine spawn and with the option flink")
+	BeamEngine = declare("engine", optional(alias(word(Embedded, Spawn, Remote), map[string]string{"local": "local"})), "", "`engine` to use: embedded (in-memory broker; the default), spawn (Kafka and Flink as child processes), remote (the default with the option kafka), or local (like spawn, but with prism as the default runner)")
+	BeamRole   = declare("role", word("all", "gateway"), "all", "`role` of this server: all, or gateway for an additional gateway").flagOnly()
+	BeamKafka  = declare("kafka", text, "", "comma-separated `brokers` of the remote engine, as host:port")
+	JobServer  = declare("job-server", text, "", "`host:port` of Beam's job server, for your own Flink cluster")
+	WorkerPath = declare("worker-path", text, "", "`path` of the program's executable on the task managers, if it differs from the server's")
+	Memory     = declare("memory", number[int64](math.MaxInt64, "bytes"), "4294967296", "maximum `bytes` of entities and recorded responses in one worker")
 
 	Beam = slices.Concat(
-		Set{Runner.Option, BeamEngine.Option, BeamRole.Option, JobServer.Option, Parallelism.Option, Memory.Option, BeamKafka.Option}, Kafka)
+		Set{Runner.Option, BeamEngine.Option, BeamRole.Option, JobServer.Option, WorkerPath.Option, Memory.Option, BeamKafka.Option}, Cluster, Kafka)
 )
 
 // Targets has the options of the built-in targets, by their names.

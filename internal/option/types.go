@@ -80,3 +80,16 @@ func address(example string) Type[string] {
 		return "", "a URL like " + example
 	}
 }
+
+// alias returns the type t with further words, each of which stands for a value.
+func alias(t Type[string], words map[string]string) Type[string] {
+	return func(given string) (string, string) {
+		if value, ok := words[strings.ToLower(given)]; ok {
+			return value, ""
+		}
+		return t(given)
+	}
+}
+
+// optional returns the type t with the empty text as a value of its own.
+func optional(t Type[string]) Type[string] { return alias(t, map[string]string{"": ""}) }

@@ -31,6 +31,16 @@ rest.bind-address: 127.0.0.1
 rest.port: 0
 `
 
+// Configuration returns the settings of a Flink cluster for the target.
+func Configuration() map[string]string {
+	all := engines.FlinkDefaults()
+	all["cluster.evenly-spread-out-slots"] = "true"
+	all["execution.buffer-timeout.interval"] = "1ms"
+	all["restart-strategy.type"] = "fixed-delay"
+	all["restart-strategy.fixed-delay.attempts"], all["restart-strategy.fixed-delay.delay"] = "2147483647", "1s"
+	return all
+}
+
 // opened contains the packages that Flink and Beam access by reflection. Their common prefix "java." is omitted.
 var opened = []string{
 	"lang", "lang.invoke", "lang.reflect", "io", "net", "nio", "text", "time", "util", "util.concurrent", "util.concurrent.atomic", "util.concurrent.locks",

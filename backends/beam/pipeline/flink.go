@@ -7,88 +7,133 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"time"
 
 	jobpb "github.com/apache/beam/sdks/v2/go/pkg/beam/model/jobmanagement_v1"
 	"github.com/apache/beam/sdks/v2/go/pkg/beam/util/grpcx"
 
-	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/beam/shard"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/flink"
 	"github.com/stateful-entities/sfc/internal/topics"
 )
 
 // checkpointing is the interval of Flink's checkpoints. Requests do not wait for them, because all data is in Kafka.
 const checkpointing = time.Second
 
-// onFlink returns a function that runs the pipeline of a job on Flink until ctx ends or the pipeline fails. If this
-// function is called again, it first submits the program as a new generation. Flink starts the executable of this
-// process again as a worker, which runs the shards (boot.go).
-func (a *app) onFlink(j job) (run func(context.Context) error, err error) {
+// startOnFlink runs the pipeline on Flink, and waits until it answers. Flink starts the program's executable as a worker, which runs the
+// shards (boot.go).
+func (a *app) startOnFlink() (err error) {
 	startBeam()
-	program, err := os.Executable()
-	if err != nil {
-		return nil, err
+	s, j := a.settings, a.newJob()
+	if s.workerPath == "" {
+		if a.settings.workerPath, err = os.Executable(); err != nil {
+			return err
+		}
 	}
-	environment, err := json.Marshal(map[string]string{"command": program})
-	if err != nil {
-		return nil, err
+	// Flink may still run the previous job, or its workers may not have noticed its end. A new generation prevents them from taking the shards.
+	prepare := func(upgrade bool) (err error) {
+		next := j.Generation
+		if upgrade {
+			next, err = shard.Submit(a.client, a.names, j.Shards, a.text)
+		} else {
+			next, err = shard.SubmitAgain(a.client, a.names, j.Generation, j.Shards, a.text)
+		}
+		if err == nil {
+			j.ID, j.Generation = api.NewID(time.Now()), next
+		}
+		return err
 	}
-	s := submission{
-		name: topics.Prefix(a.program.ID), urn: "beam:env:process:v1", config: string(environment),
+	app := flink.Application{
+		Flink: flink.Client(s.cluster.Flink), Name: topics.Prefix(a.program.ID), Version: j.Server, Patience: s.cluster.StartTimeout,
+		Parallelism: min(s.cluster.Parallelism, j.Shards), MaxParallelism: j.Shards, Prepare: prepare,
+		Submit: func(ctx context.Context, x flink.Submission) error { return a.submit(ctx, j, x) },
+	}
+	if a.spawned != nil {
+		app.Private, app.Grow = true, a.spawned.Grow
+	}
+	if app.Flink != "" {
+		return a.Manage(app, j.Server, a.remoteMetrics())
+	}
+
+	a.options.Log.Warn("without --flink, this server cannot cancel earlier jobs of the program: they keep their slots until you cancel them")
+	if err := prepare(true); err != nil {
+		return err
+	}
+	server, submitted := j.Server, false
+	a.keepRunning(func(ctx context.Context) error {
+		if submitted {
+			if err := prepare(false); err != nil {
+				return err
+			}
+		}
+		return a.withJobServer(ctx, flink.Submission{Name: app.Name, Parallelism: max(1, app.Parallelism)}, func(s submission) error {
+			if err := s.replace(ctx); err != nil {
+				return err
+			}
+			submitted = true
+			return s.run(ctx, build(j, max(1, app.Parallelism)))
+		})
+	})
+	for end := time.Now().Add(app.Patience); ; time.Sleep(200 * time.Millisecond) {
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		err := a.Answers(ctx, server)
+		cancel()
+		if err == nil {
+			a.Monitor(a.remoteMetrics())
+			return nil
+		}
+		if time.Now().After(end) {
+			return fmt.Errorf("the new job on Flink has not answered within %s: %w; if it lacks slots, cancel the earlier job, or add --flink", app.Patience, err)
+		}
+	}
+}
+
+// withJobServer calls f with a submission that is connected to the job server.
+func (a *app) withJobServer(ctx context.Context, x flink.Submission, f func(submission) error) error {
+	environment, err := json.Marshal(map[string]string{"command": a.settings.workerPath})
+	if err != nil {
+		return err
+	}
+	connection, err := grpcx.Dial(ctx, a.settings.jobServer, 30*time.Second)
+	if err != nil {
+		return err
+	}
+	defer connection.Close()
+	return f(submission{
+		name: x.Name, service: jobpb.NewJobServiceClient(connection), urn: "beam:env:process:v1", config: string(environment),
 		options: map[string]any{
-			"experiments": []any{"beam_fn_api"}, "parallelism": a.settings.parallelism, "checkpointing_interval": checkpointing.Milliseconds(),
+			"experiments": []any{"beam_fn_api"}, "checkpointing_interval": checkpointing.Milliseconds(),
+			"parallelism": x.Parallelism, "max_parallelism": x.Parallelism, // each task has one key group: see keyOf
+			"number_of_execution_retries": math.MaxInt32, "execution_retry_delay": 1000, // whatever the cluster's restart strategy is
 			// Without the last option, the pipeline sometimes hangs at its start.
 			"max_bundle_time_mills": 5, "finish_bundle_before_checkpointing": true,
 		},
-	}
-	submitted := false
-	return func(ctx context.Context) error {
-		if submitted { // Flink may still run the previous job; the new generation prevents it from taking the shards back
-			if j.Generation, err = shard.SubmitAgain(a.client, a.names, j.Generation, j.Shards, a.text); err != nil {
-				return err
+	})
+}
+
+// submit passes the pipeline of a job to the job server, and waits until that has passed it on to Flink.
+func (a *app) submit(ctx context.Context, j job, x flink.Submission) error {
+	return a.withJobServer(ctx, x, func(s submission) error {
+		id, err := s.submit(ctx, build(j, x.Parallelism))
+		for err == nil && !flink.Client(a.settings.cluster.Flink).Has(ctx, x.Name) {
+			var event *jobpb.JobStateEvent
+			if event, err = s.service.GetState(ctx, &jobpb.GetJobStateRequest{JobId: id}); event.GetState() == jobpb.JobState_FAILED {
+				err = errors.New("the pipeline has failed: see the job server's log")
 			}
-			j.ID = api.NewID(time.Now())
+			time.Sleep(200 * time.Millisecond)
 		}
-		connection, err := grpcx.Dial(ctx, a.settings.jobServer, 10*time.Second)
 		if err != nil {
-			return err
+			return fmt.Errorf("the job server %q has not submitted the job to %q: %w", a.settings.jobServer, a.settings.cluster.Flink, err)
 		}
-		defer connection.Close()
-		s := s
-		s.service = jobpb.NewJobServiceClient(connection)
-		if err := s.replace(ctx); err != nil {
-			return err
-		}
-		submitted = true
-		return s.run(ctx, build(j, true))
-	}, nil
+		return nil
+	})
 }
-
-// waitForFlink waits until the pipeline answers requests, which may take longer than the timeout of a single request.
-// It returns an error if there is no answer within startTime.
-func (a *app) waitForFlink() error {
-	ctx, cancel := context.WithTimeout(context.Background(), startTime)
-	defer cancel()
-	for {
-		_, err := a.Recorded(ctx, api.NewID(time.Now())) // no such request is recorded
-		var fail *sfc.Error
-		if err == nil || errors.As(err, &fail) && fail.Code == "NotFound" {
-			return nil
-		}
-		if ctx.Err() != nil {
-			return fmt.Errorf("the pipeline on Flink does not answer: %w", err)
-		}
-	}
-}
-
-// startTime is the maximum time from the start of the pipeline to its first answer.
-const startTime = 2 * time.Minute
 
 // replace asks the job server to cancel earlier submissions with the same name. With Beam 2.70, Flink nevertheless
-// continues to run them until somebody cancels them in Flink itself. This is harmless: their workers do nothing,
-// because the shards belong to the new submission.
+// continues to run them until somebody cancels them in Flink itself.
 func (s submission) replace(ctx context.Context) error {
 	jobs, err := s.service.GetJobs(ctx, &jobpb.GetJobsRequest{})
 	if err != nil {

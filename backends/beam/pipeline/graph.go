@@ -24,14 +24,16 @@ import (
 // On Flink they assign the shards to processes:
 //
 //	ticks → All → Places → Drop
-func build(j job, onFlink bool) *beam.Pipeline {
+//
+// tasks is the parallelism on Flink, and 0 on Prism.
+func build(j job, tasks int) *beam.Pipeline {
 	p, scope := beam.NewPipelineWithRoot()
 	applied := state.MakeValueState[string]("applied")
 	var none beam.PCollection
-	if onFlink {
+	if tasks > 0 {
 		impulse := fmt.Appendf(nil, `{"interval_ms":%d,"message_count":0}`, tick.Milliseconds())
 		ticks := beam.External(scope, "flink:transform:streaming_impulse:v1", impulse, nil, []beam.FullType{typex.New(reflectx.ByteSlice)}, false)[0]
-		none = beam.ParDo(scope, &Places{Job: j, Applied: applied}, beam.ParDo(scope, &All{Shards: j.Shards}, ticks))
+		none = beam.ParDo(scope, &Places{Job: j, Applied: applied}, beam.ParDo(scope, &All{Shards: j.Shards, Tasks: tasks}, ticks))
 	} else {
 		none = beam.ParDo(scope, &Shards{Job: j, Applied: applied}, beam.ParDo(scope, &News{Job: j}, beam.Impulse(scope)))
 		// Prism busy-waits during the bundles of a stage without an output, so the Reshuffle gives Shards one.

@@ -3,15 +3,20 @@
 package pipeline
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"os"
+	"strings"
 	"sync"
 	"time"
+
+	"github.com/apache/beam/sdks/v2/go/pkg/beam/log"
 
 	"github.com/stateful-entities/sfc/backends/beam/shard"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -20,6 +25,8 @@ import (
 // fields of the DoFns.
 type job struct {
 	ID         string // identifies the submission
+	Server     string // identifies the server that has made it
+	Program    string // fingerprint of the program and its limits
 	Brokers    string
 	Security   kafka.Security
 	Shards     int
@@ -49,14 +56,39 @@ func workerOf(j job) (*worker, error) {
 	if here.target.Program == nil {
 		return nil, fmt.Errorf("submission %q has ended in this process", j.ID)
 	}
-	s := gatewaykafka.Settings{Brokers: j.Brokers, Security: j.Security}
+	if gatewaykafka.Fingerprint(string(here.target.IR), here.target.Limits) != j.Program {
+		path, _ := os.Executable() // the message is useful without it
+		return nil, fmt.Errorf("the executable %q on this task manager is not the version of the program that the job was submitted with: install that version there", path)
+	}
+	log := slog.New(slog.NewTextHandler(workerLog{}, &slog.HandlerOptions{ReplaceAttr: withoutTime}))
+	s := gatewaykafka.Settings{Brokers: j.Brokers, Security: j.Security, Log: log}
 	c, err := s.Connect()
 	if err != nil {
 		return nil, err
 	}
-	w := newWorker(j, c, here.target.Program, gateway.Options{Limits: here.target.Limits, Log: slog.New(slog.NewTextHandler(os.Stdout, nil))})
+	w := newWorker(j, c, here.target.Program, gateway.Options{Limits: here.target.Limits, Log: log})
 	keep(j.ID, w)
 	return w, nil
+}
+
+// A workerLog sends log records to the runner, which adds them to its own log. It discards a worker's standard output.
+type workerLog struct{}
+
+func (workerLog) Write(record []byte) (int, error) {
+	text, severity := strings.TrimSuffix(string(record), "\n"), log.SevInfo
+	if strings.HasPrefix(text, "level=WARN") || strings.HasPrefix(text, "level=ERROR") {
+		severity = log.SevWarn
+	}
+	log.Output(context.Background(), severity, 1, engines.WorkerMark+text)
+	return len(record), nil
+}
+
+// withoutTime removes the time from a log record.
+func withoutTime(groups []string, a slog.Attr) slog.Attr {
+	if a.Key == slog.TimeKey && len(groups) == 0 {
+		return slog.Attr{}
+	}
+	return a
 }
 
 // keep stores w as the worker of the job with the given id. If w is nil, keep removes the job's worker. The caller must

@@ -4,9 +4,13 @@ package pipeline
 
 import (
 	"context"
+	"sync"
 
 	"github.com/apache/beam/sdks/v2/go/pkg/beam"
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 )
 
 // Metrics in Beam's own system, which the web interface of the runner shows.
@@ -25,19 +29,85 @@ func (w *worker) report(ctx context.Context, number int) {
 	metricLag.Update(ctx, w.slots[number].lag.Load())
 }
 
-// register adds the worker's commits, memory and lag to the metrics that the program serves at /metrics.
+// Status returns the response to a probe.
+func (w *worker) Status() gatewaykafka.Status {
+	return gatewaykafka.Status{
+		Version: w.server, Worker: w.id, Commits: w.Commits.Load(), Memory: w.Memory.Load(), Waits: w.Waits.Load(), Restarts: w.Restarts.Load(),
+	}
+}
+
+// register adds the worker's metrics to those that the program serves at /metrics. to may be nil.
 func (w *worker) register(to prometheus.Registerer) {
-	to.MustRegister(
-		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "sfc_engine_commits_total", Help: "Kafka transactions that shards have committed."},
-			func() float64 { return float64(w.Commits.Load()) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_engine_memory_bytes", Help: "Estimated size of the entities and recorded responses in memory."},
-			func() float64 { return float64(w.Memory.Load()) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_engine_lag", Help: "Requests and messages that shards have not consumed yet."},
-			func() (sum float64) {
-				for i := range w.slots {
-					sum += float64(w.slots[i].lag.Load())
-				}
-				return sum
-			}),
-	)
+	registerStatus(to, w.Status)
+	promauto.With(to).NewGaugeFunc(gatewaykafka.Lag, func() (sum float64) {
+		for i := range w.slots {
+			sum += float64(w.slots[i].lag.Load())
+		}
+		return sum
+	})
+}
+
+// registerStatus registers the metrics that a status contains.
+func registerStatus(to prometheus.Registerer, status func() gatewaykafka.Status) {
+	with := promauto.With(to)
+	with.NewCounterFunc(prometheus.CounterOpts{Name: "sfc_engine_commits_total", Help: "Kafka transactions that shards have committed."},
+		func() float64 { return float64(status().Commits) })
+	with.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_engine_memory_bytes", Help: "Estimated size of the entities and recorded responses in memory."},
+		func() float64 { return float64(status().Memory) })
+	with.NewCounterFunc(gatewaykafka.LockWaits, func() float64 { return float64(status().Waits) })
+	with.NewCounterFunc(gatewaykafka.TransactionRestarts, func() float64 { return float64(status().Restarts) })
+}
+
+// remoteMetrics registers the metrics of workers in other processes, and returns the options of a monitor that updates them.
+func (a *app) remoteMetrics() gatewaykafka.MonitorOptions {
+	var mu sync.Mutex
+	var total gatewaykafka.Status
+	var latest []gatewaykafka.Status // by shard
+	registerStatus(a.options.Metrics, func() gatewaykafka.Status {
+		mu.Lock()
+		defer mu.Unlock()
+		return total
+	})
+	seen := func(all []gatewaykafka.Status) {
+		mu.Lock()
+		defer mu.Unlock()
+		total, latest = sum(total, latest, all), all
+	}
+	// A shard has consumed all requests up to the latest probe that it has answered. This lag is measured right after each probe.
+	lag := func() (lag int64, err error) {
+		mu.Lock()
+		answered := latest
+		mu.Unlock()
+		for shard, s := range answered {
+			end, err := a.client.End(a.names.Requests, shard)
+			if err != nil {
+				return 0, err
+			}
+			lag += end - s.Offset - 1
+		}
+		return lag, nil
+	}
+	return gatewaykafka.MonitorOptions{Seen: seen, Lag: lag, Metrics: a.options.Metrics, Log: a.options.Log}
+}
+
+// sum returns the total of all workers, given the previous total and the responses to the previous and the current probe. Counters keep
+// what workers have counted that no longer exist.
+func sum(total gatewaykafka.Status, before, now []gatewaykafka.Status) gatewaykafka.Status {
+	old := byWorker(before)
+	total.Memory = 0
+	for id, s := range byWorker(now) {
+		total.Memory += s.Memory
+		total.Commits += s.Commits - old[id].Commits
+		total.Waits += s.Waits - old[id].Waits
+		total.Restarts += s.Restarts - old[id].Restarts
+	}
+	return total
+}
+
+func byWorker(all []gatewaykafka.Status) map[string]gatewaykafka.Status {
+	workers := map[string]gatewaykafka.Status{}
+	for _, s := range all {
+		workers[s.Worker] = s
+	}
+	return workers
 }

@@ -5,7 +5,6 @@ package pipeline
 import (
 	"context"
 	"errors"
-	"path/filepath"
 	"runtime"
 	"sync"
 	"time"
@@ -22,6 +21,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/topics"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -35,7 +36,8 @@ type app struct {
 	text     []byte // the program's IR
 	names    shard.Names
 	client   *kafka.Client
-	imitated bool // Kafka runs in this process and does not compact its topics
+	imitated bool             // Kafka runs in this process and does not compact its topics
+	spawned  *engines.Spawned // nil unless the engines are child processes
 }
 
 // open starts the parts of the application that the flags ask for. If one fails to start, open stops the others.
@@ -45,26 +47,63 @@ func open(p *runner.Program, text []byte, s settings, o gateway.Options) (gatewa
 }
 
 // start starts the parts that the flags ask for.
-func (a *app) start() error {
-	if a.settings.Brokers == "" {
-		start := a.imitateKafka
-		if a.settings.engine == engineLocal {
-			start = a.startEngines
-		}
-		if err := start(); err != nil {
-			return err
-		}
-		if !a.settings.given("partitions") {
-			a.settings.Partitions = 1 // in one process, more shards only add messages between them
-		}
+func (a *app) start() (err error) {
+	switch a.settings.engine {
+	case option.Embedded:
+		err = a.imitateKafka()
+	case option.Spawn:
+		err = a.spawn()
 	}
-	var err error
+	if err != nil {
+		return err
+	}
+	a.settings.Log = a.options.Log
 	if a.client, err = a.settings.Connect(); err != nil {
 		return err
 	}
 	a.Started(a.client.Close)
+	if a.settings.role != roleGateway {
+		if err := a.createTopics(); err != nil {
+			return err
+		}
+	}
+	if err := a.openGateway(); err != nil {
+		return err
+	}
 	if a.settings.role == roleGateway {
-		return a.openGateway()
+		a.Monitor(a.remoteMetrics())
+		return nil
+	}
+	if a.settings.runner == runnerFlink {
+		return a.startOnFlink()
+	}
+	j := a.newJob()
+	if j.Generation, err = shard.Submit(a.client, a.names, j.Shards, a.text); err != nil {
+		return err
+	}
+	run, err := a.onPrism(j)
+	if err != nil {
+		return err
+	}
+	a.keepRunning(run)
+	a.Monitor(gatewaykafka.MonitorOptions{Metrics: a.options.Metrics, Log: a.options.Log})
+	return nil
+}
+
+// createTopics creates the topics that do not exist. Unless a flag sets the number of shards, it is that of the existing topics.
+func (a *app) createTopics() error {
+	if s := &a.settings; !s.cluster.Given(option.Partitions.Name) {
+		existing, err := a.client.Exists(a.names.Log)
+		switch tasks := max(1, s.cluster.Parallelism); {
+		case err != nil:
+			return err
+		case existing > 0:
+			s.Partitions = existing
+		case s.engine != option.Remote && tasks == 1 && !s.cluster.Given(option.Workers.Name):
+			s.Partitions = 1 // in one process, more shards only add messages between them
+		default:
+			s.Partitions = min((s.Partitions+tasks-1)/tasks*tasks, topics.MaxPartitions) // the same number for each task
+		}
 	}
 	if err := a.names.Create(a.client, a.settings.Partitions); err != nil {
 		return err
@@ -75,13 +114,7 @@ func (a *app) start() error {
 		running.Go(func() { a.forgetAnswers(done) })
 		a.Started(func() error { close(done); running.Wait(); return nil })
 	}
-	if err := a.startPipeline(); err != nil {
-		return err
-	}
-	if err := a.openGateway(); err != nil || a.settings.runner != runnerFlink {
-		return err
-	}
-	return a.waitForFlink()
+	return nil
 }
 
 // imitateKafka starts an imitation of a Kafka broker in this process.
@@ -111,27 +144,19 @@ func (a *app) forgetAnswers(done <-chan struct{}) {
 	}
 }
 
-// startPipeline submits the program and runs its pipeline in the background. If the pipeline fails, it is run again
-// after a second, unless the error is shard.ErrReplaced.
-func (a *app) startPipeline() error {
-	generation, err := shard.Submit(a.client, a.names, a.settings.Partitions, a.text)
-	if err != nil {
-		return err
-	}
+// newJob returns the description of a submission, without its generation.
+func (a *app) newJob() job {
 	s := a.settings
-	j := job{
-		ID: api.NewID(time.Now()), Brokers: s.Brokers, Security: s.Security, Shards: s.Partitions, Generation: generation,
-		Horizon: s.Horizon, MaxMemory: s.memory, Changes: s.Changes, Shorten: a.imitated,
+	id := api.NewID(time.Now())
+	return job{
+		ID: id, Server: gatewaykafka.Fingerprint(id), Program: gatewaykafka.Fingerprint(string(a.text), a.options.Limits),
+		Brokers: s.Brokers, Security: s.Security, Shards: s.Partitions, Horizon: s.Horizon, MaxMemory: s.memory, Changes: s.Changes, Shorten: a.imitated,
 	}
-	var run func(context.Context) error
-	if s.runner == runnerFlink {
-		run, err = a.onFlink(j)
-	} else {
-		run, err = a.onPrism(j)
-	}
-	if err != nil {
-		return err
-	}
+}
+
+// keepRunning runs a pipeline in the background. If the pipeline fails, it is run again after a second, unless the error is
+// shard.ErrReplaced.
+func (a *app) keepRunning(run func(context.Context) error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() {
@@ -154,16 +179,13 @@ func (a *app) startPipeline() error {
 		<-ended
 		return nil
 	})
-	return nil
 }
 
 // onPrism starts the worker of a job in this process. It returns a function that runs the pipeline on Prism until ctx
 // ends or the pipeline fails.
 func (a *app) onPrism(j job) (run func(context.Context) error, err error) {
 	w := newWorker(j, a.client, a.program, a.options)
-	if a.options.Metrics != nil {
-		w.register(a.options.Metrics)
-	}
+	w.register(a.options.Metrics)
 	here.Lock()
 	keep(j.ID, w)
 	here.Unlock()
@@ -182,7 +204,7 @@ func (a *app) onPrism(j job) (run func(context.Context) error, err error) {
 		// If Prism splits a slow bundle, an entity runs twice at a time, and updates are lost.
 		"experiments": []any{"beam_fn_api", "prism_disable_sdf_split"},
 	}}
-	return func(ctx context.Context) error { return loopback(ctx, s, build(j, false)) }, nil
+	return func(ctx context.Context) error { return loopback(ctx, s, build(j, 0)) }, nil
 }
 
 // startBeam registers the DoFns and initializes Beam's SDK. Further calls do nothing.
@@ -199,28 +221,21 @@ var prismService = sync.OnceValues(func() (jobpb.JobServiceClient, error) {
 	return prism.CreateJobServer(context.Background(), prism.Options{})
 })
 
-// startEngines starts Kafka, and Flink if it is the runner, as child processes.
-func (a *app) startEngines() error {
-	data, log := a.options.Data, a.options.Log
-	if data == "" {
-		return errors.New("--engine=local keeps the entities in a folder: name it with --data")
+// spawn starts Kafka, and Flink if it is the runner, as child processes.
+func (a *app) spawn() (err error) {
+	s := &a.settings
+	if a.options.Data == "" {
+		return errors.New("the engine spawn keeps the entities in a folder: name it with --data")
 	}
-	log.Info("starting Kafka")
-	broker, process, err := engines.StartKafka(filepath.Join(data, "kafka"), "beam", log)
-	if err != nil {
+	c := engines.Cluster{Engine: "beam", Brokers: s.cluster.BrokerCount, Slots: s.cluster.Slots(), Settings: flink.Configuration()}
+	if s.runner == runnerFlink {
+		c.Workers = s.cluster.Workers
+	}
+	if a.spawned, err = engines.Spawn(c, a.options.Data, a.options.Log); err != nil {
 		return err
 	}
-	a.Started(process.Close)
-	a.settings.Brokers = broker
-	if a.settings.runner != runnerFlink {
-		return nil
-	}
-	log.Info("starting Flink")
-	a.settings.jobServer, process, err = flink.Start(filepath.Join(data, "flink"), a.settings.parallelism, log)
-	if err != nil {
-		return err
-	}
-	a.Started(process.Close)
+	a.Started(a.spawned.Close)
+	s.Brokers, s.jobServer, s.cluster.Flink = a.spawned.Kafka, a.spawned.JobServer, a.spawned.Flink
 	return nil
 }
 

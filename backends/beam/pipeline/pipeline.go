@@ -24,6 +24,7 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"fmt"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
@@ -34,13 +35,13 @@ import (
 // settings are the values of the target's own flags.
 type settings struct {
 	gatewaykafka.Settings
-	all         *flag.FlagSet
-	role        string
-	runner      string
-	engine      string
-	jobServer   string
-	parallelism int
-	memory      int64
+	cluster    gatewaykafka.ClusterSettings
+	role       string
+	runner     string
+	engine     string
+	jobServer  string
+	workerPath string
+	memory     int64
 }
 
 // Values of --runner.
@@ -55,42 +56,53 @@ const (
 	roleGateway = "gateway"
 )
 
-// engineLocal is the only value of --engine: it starts Kafka, and Flink if that is the runner, as child processes.
+// engineLocal is a value of --engine that differs from spawn in the default runner, which is Prism.
 const engineLocal = "local"
 
 // flags defines the target's flags.
 func (s *settings) flags(fs *flag.FlagSet) {
-	s.all = fs
 	option.BeamRole.Flag(fs, &s.role)
 	option.Runner.Flag(fs, &s.runner)
 	option.BeamEngine.Flag(fs, &s.engine)
 	option.BeamKafka.Flag(fs, &s.Brokers)
 	option.JobServer.Flag(fs, &s.jobServer)
-	option.Parallelism.Flag(fs, &s.parallelism)
+	option.WorkerPath.Flag(fs, &s.workerPath)
+	s.cluster.Flags(fs)
 	s.Settings.Flags(fs)
 	option.Memory.Flag(fs, &s.memory)
 }
 
-// given reports whether the command line sets the flag with this name.
-func (s *settings) given(name string) (yes bool) {
-	s.all.Visit(func(f *flag.Flag) { yes = yes || f.Name == name })
-	return yes
-}
-
-// check returns an error if flags contradict each other.
+// check chooses the engine and the runner if no flag names them, and returns an error if flags contradict each other.
 func (s *settings) check() error {
 	if s.role == roleGateway {
 		if s.Brokers == "" {
 			return errors.New("--role=gateway: name the Kafka of the pipeline with --kafka")
 		}
+		s.engine = option.Remote
 		return nil
 	}
-	local, flink := s.engine == engineLocal, s.runner == runnerFlink
+	named := s.engine
 	switch {
-	case local && (s.Brokers != "" || s.jobServer != ""):
-		return errors.New("--engine=local starts Kafka and Flink: leave out --kafka and --job-server, which name those that run")
-	case flink && !local && (s.Brokers == "" || s.jobServer == ""):
-		return errors.New("--runner=flink: add --engine=local to start Kafka and Flink beside the program, or name those that run with --kafka and --job-server")
+	case s.engine == "" && s.Brokers != "":
+		s.engine = option.Remote
+	case s.engine == engineLocal, s.engine == "" && s.cluster.Sized():
+		s.engine = option.Spawn
+	case s.engine == "":
+		s.engine = option.Embedded
+	}
+	spawn := s.engine == option.Spawn
+	if !s.cluster.Given(option.Runner.Name) &&
+		(spawn && (named != engineLocal || s.cluster.Given(option.Workers.Name)) || s.engine == option.Remote && s.cluster.Flink != "") {
+		s.runner = runnerFlink
+	}
+	s.cluster.Resolve(spawn)
+	switch flink := s.runner == runnerFlink; {
+	case s.engine != option.Remote && named != "" && (s.Brokers != "" || s.jobServer != ""):
+		return fmt.Errorf("--engine=%s starts its own Kafka: leave out --kafka and --job-server, which name those that run", named)
+	case s.engine == option.Remote && s.Brokers == "":
+		return errors.New("--engine=remote: name the brokers with --kafka")
+	case flink && !spawn && (s.Brokers == "" || s.jobServer == ""):
+		return errors.New("--runner=flink: add --engine=spawn to start Kafka and Flink beside the program, or name those that run with --kafka, --job-server and --flink")
 	case !flink && s.jobServer != "":
 		return errors.New("--job-server is where Flink is asked to run the pipeline: add --runner=flink")
 	}

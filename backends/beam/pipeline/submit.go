@@ -25,28 +25,28 @@ type submission struct {
 	options map[string]any // pipeline options of the runner
 }
 
-// run submits a pipeline and waits until it has ended. If ctx ends, run cancels the pipeline.
-func (s submission) run(ctx context.Context, p *beam.Pipeline) error {
+// submit submits a pipeline, and returns the id that the job service has given it.
+func (s submission) submit(ctx context.Context, p *beam.Pipeline) (id string, err error) {
 	edges, _, err := p.Build()
 	if err != nil {
-		return err
+		return "", err
 	}
 	environment, err := graphx.CreateEnvironment(ctx, s.urn, func(context.Context) string { return s.config })
 	if err != nil {
-		return err
+		return "", err
 	}
 	graph, err := graphx.Marshal(edges, &graphx.Options{Environment: environment})
 	if err != nil {
-		return err
+		return "", err
 	}
 	// The service requires a worker binary; it is empty, because the environment starts the workers.
 	binary, err := os.CreateTemp("", "sfc-beam-")
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer os.Remove(binary.Name())
 	if err := errors.Join(binary.Close(), runnerlib.UpdateGoEnvironmentWorker(binary.Name(), graph)); err != nil {
-		return err
+		return "", err
 	}
 	all := map[string]any{"beam:option:app_name:v1": s.name, "beam:option:job_name:v1": s.name, "beam:option:streaming:v1": true}
 	for name, value := range s.options {
@@ -54,17 +54,22 @@ func (s submission) run(ctx context.Context, p *beam.Pipeline) error {
 	}
 	options, err := structpb.NewStruct(all)
 	if err != nil {
-		return err
+		return "", err
 	}
 	prepared, err := s.service.Prepare(ctx, &jobpb.PrepareJobRequest{Pipeline: graph, PipelineOptions: options, JobName: s.name})
 	if err != nil {
-		return err
+		return "", err
 	}
 	token, err := runnerlib.Stage(ctx, prepared.GetPreparationId(), prepared.GetArtifactStagingEndpoint().GetUrl(), binary.Name(), prepared.GetStagingSessionToken())
 	if err != nil {
-		return err
+		return "", err
 	}
-	id, err := runnerlib.Submit(ctx, s.service, prepared.GetPreparationId(), token)
+	return runnerlib.Submit(ctx, s.service, prepared.GetPreparationId(), token)
+}
+
+// run submits a pipeline and waits until it has ended. If ctx ends, run cancels the pipeline.
+func (s submission) run(ctx context.Context, p *beam.Pipeline) error {
+	id, err := s.submit(ctx, p)
 	if err != nil {
 		return err
 	}

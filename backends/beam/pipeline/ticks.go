@@ -13,6 +13,7 @@ package pipeline
 import (
 	"context"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -23,12 +24,15 @@ import (
 const tick = 200 * time.Millisecond
 
 // All is a DoFn that emits the numbers of all shards for each tick.
-type All struct{ Shards int }
+type All struct {
+	Shards int
+	Tasks  int // if positive, each number has a suffix that makes Flink spread the shards evenly over so many tasks
+}
 
 // ProcessElement emits the numbers of all shards.
 func (a *All) ProcessElement(_ []byte, emit func(string, []byte)) {
 	for i := range a.Shards {
-		emit(strconv.Itoa(i), nil)
+		emit(keyOf(i, a.Tasks), nil)
 	}
 }
 
@@ -50,6 +54,7 @@ func (f *Places) Setup() (err error) {
 // ProcessElement starts a shard, given by its number, unless the shard already runs in this process. It also updates
 // the shard's metrics and the position that Beam stores for the shard.
 func (f *Places) ProcessElement(ctx context.Context, p state.Provider, key string, _ []byte, _ func(string)) error {
+	key, _, _ = strings.Cut(key, ".")
 	number, err := strconv.Atoi(key)
 	if err != nil {
 		return err
@@ -78,13 +83,16 @@ type place struct {
 func (w *worker) run(number int, remembered position) {
 	at := &w.places[number]
 	defer at.taken.Store(false)
-	for {
+	for first := true; ; first = false {
 		b := newBundle()
 		b.last.Store(b.end.UnixNano()) // wait for the first record until the bundle ends, rather than for linger
 		w.turn(number, remembered, b)
 		now, ok := w.position(number)
 		if !ok {
 			return
+		}
+		if first {
+			w.Log.Info("running a shard", "shard", number)
 		}
 		at.applied.Store(&now)
 	}

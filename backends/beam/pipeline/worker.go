@@ -3,6 +3,7 @@
 package pipeline
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"sync"
@@ -22,6 +23,8 @@ type worker struct {
 	asked []atomic.Bool // whether a shard is in news or running, by its number
 	slots []slot        // by number of shard
 	ended chan struct{} // closed by close
+
+	server, id string // job.Server, and what identifies this worker
 
 	reported atomic.Int64 // number of commits that Beam's metrics include
 	places   []place      // by number of shard; only used on Flink
@@ -43,9 +46,10 @@ func newWorker(j job, c *kafka.Client, p *runner.Program, options gateway.Option
 	o := optionsOf(j, c, p, options)
 	w := &worker{
 		Options: o, news: make(chan int, o.Shards), asked: make([]atomic.Bool, o.Shards), slots: make([]slot, o.Shards), ended: make(chan struct{}),
-		places: make([]place, o.Shards),
+		places: make([]place, o.Shards), server: j.Server, id: rand.Text(),
 	}
 	w.Options.Wake, w.Options.Memory, w.Options.Commits = w.wake, &atomic.Int64{}, &atomic.Int64{}
+	w.Options.Waits, w.Options.Restarts, w.Options.Topics.Reporter = &atomic.Int64{}, &atomic.Int64{}, w
 	go w.wakeAll()
 	return w
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/internal/flink"
 	"github.com/stateful-entities/sfc/internal/kafka"
 )
 
@@ -14,6 +15,10 @@ import (
 type App struct {
 	gateway.Executor
 	stops []func() error // in the order in which the parts have started
+
+	gateway *Executor
+	monitor *monitor
+	manager *flink.Manager
 }
 
 // Start calls start, which starts the parts. If it fails, Start stops those that run.
@@ -53,7 +58,7 @@ func (a *App) StartGateway(o Options) error {
 	if err != nil {
 		return err
 	}
-	a.Executor = x
+	a.Executor, a.gateway = x, x
 	a.Started(x.Close)
 	return nil
 }

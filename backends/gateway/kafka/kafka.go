@@ -6,6 +6,7 @@ package kafka
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -49,6 +50,7 @@ type Executor struct {
 	mu      sync.Mutex                 // guards the fields below
 	last    uint64                     // number of the newest request
 	waiting map[string]chan txn.Answer // by Reply
+	probes  map[string]chan txn.Answer // likewise; they do not count against Options.Queue
 }
 
 // Open returns a running executor. The executor reads its answers from one partition of the topic o.Answers, beginning
@@ -58,7 +60,7 @@ func Open(o Options) (*Executor, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := &Executor{options: o, reply: api.NewID(time.Now()), waiting: map[string]chan txn.Answer{}}
+	x := &Executor{options: o, reply: api.NewID(time.Now()), waiting: map[string]chan txn.Answer{}, probes: map[string]chan txn.Answer{}}
 	x.partition = kafka.PartitionOf(x.reply, n)
 	x.reader, err = x.read()
 	return x, err
@@ -105,8 +107,9 @@ func (x *Executor) receive(r kafka.Record) {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if c := x.waiting[a.Reply]; c != nil {
+	if c := cmp.Or(x.waiting[a.Reply], x.probes[a.Reply]); c != nil {
 		delete(x.waiting, a.Reply)
+		delete(x.probes, a.Reply)
 		c <- a.Answer()
 	}
 }
@@ -119,23 +122,39 @@ func late(r *txn.Request) *sfc.Error {
 	return gateway.Errorf("Unavailable", "no answer in time, but the request may still take effect: only one with an id of yours can be repeated")
 }
 
-// ask sends a request and waits for its answer.
-func (x *Executor) ask(ctx context.Context, r txn.Request) (txn.Answer, *sfc.Error) {
-	answer := make(chan txn.Answer, 1)
+// expect returns a new Reply, and the channel that receives its answer. The caller must call abandon in the end. If too many requests wait
+// and the Reply is not for a probe, the channel is nil.
+func (x *Executor) expect(probe bool) (reply string, answer chan txn.Answer) {
 	x.mu.Lock()
-	if len(x.waiting) >= x.options.Queue {
-		x.mu.Unlock()
-		return txn.Answer{}, gateway.Errorf("Overloaded", "%d requests are waiting", x.options.Queue)
+	defer x.mu.Unlock()
+	set := x.probes
+	if !probe {
+		if set = x.waiting; len(set) >= x.options.Queue {
+			return "", nil
+		}
 	}
 	x.last++
-	r.Reply = x.reply + "/" + strconv.FormatUint(x.last, 10)
-	x.waiting[r.Reply] = answer
-	x.mu.Unlock()
-	defer func() {
-		x.mu.Lock()
-		delete(x.waiting, r.Reply)
-		x.mu.Unlock()
-	}()
+	reply, answer = x.reply+"/"+strconv.FormatUint(x.last, 10), make(chan txn.Answer, 1)
+	set[reply] = answer
+	return reply, answer
+}
+
+// abandon ends the wait for an answer.
+func (x *Executor) abandon(reply string) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	delete(x.waiting, reply)
+	delete(x.probes, reply)
+}
+
+// ask sends a request and waits for its answer.
+func (x *Executor) ask(ctx context.Context, r txn.Request) (txn.Answer, *sfc.Error) {
+	reply, answer := x.expect(false)
+	if answer == nil {
+		return txn.Answer{}, gateway.Errorf("Overloaded", "%d requests are waiting", x.options.Queue)
+	}
+	defer x.abandon(reply)
+	r.Reply = reply
 	r.Time = time.Now().UTC()
 	var text bytes.Buffer
 	e := json.NewEncoder(&text)

@@ -29,10 +29,11 @@ type Topics struct {
 	DeadLetters string
 	Changes     string // topic of committed states; empty to write none
 	Log         *slog.Logger
+	Reporter    Reporter // for the responses to probes; may be nil
 }
 
 // Decode decodes a request. If the request cannot run, Decode returns nil and a record that says why, for the topic of
-// answers or of dead letters.
+// answers or of dead letters. For a probe it returns nil and the response.
 func (t Topics) Decode(in kafka.Record) (*txn.Request, []kafka.Record) {
 	r := &txn.Request{}
 	err := json.Unmarshal(in.Value, r)
@@ -45,6 +46,9 @@ func (t Topics) Decode(in kafka.Record) (*txn.Request, []kafka.Record) {
 	}
 	if err != nil {
 		return nil, []kafka.Record{t.deadLetter(in, err)}
+	}
+	if r.Kind == probeKind {
+		return nil, []kafka.Record{t.probed(r, in.Offset)}
 	}
 	if limit := t.Machine.Limits.OrDefault().Message; len(r.Arguments) > limit {
 		why := fmt.Sprintf("the arguments have %d bytes: %d are allowed", len(r.Arguments), limit)

@@ -7,16 +7,19 @@ import (
 	_ "embed"
 	"errors"
 	"log/slog"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/internal/engines"
+	"github.com/stateful-entities/sfc/internal/flink"
 )
 
 // Options are the options of [Start].
@@ -31,7 +34,7 @@ type Options struct {
 //go:embed Launcher.java
 var launcher []byte
 
-// Start starts StateFun. The functions are at the URL functionsURL, and the Kafka broker is at the address broker,
+// Start starts StateFun in a single JVM, which is faster to start than a cluster. The functions are at the URL functionsURL, and the Kafka broker is at the address broker,
 // given as host:port. StateFun continues from the newest checkpoint in o.Dir, if there is one. The topics of the module
 // must exist.
 func Start(o Options, functionsURL, broker string) (*engines.Process, error) {
@@ -58,6 +61,10 @@ func Start(o Options, functionsURL, broker string) (*engines.Process, error) {
 	}
 	_, port, _ := net.SplitHostPort(ports[0])
 	settings := module.Configuration(o.Interval, "file:"+checkpoints)
+	settings["state.backend"] = "hashmap" // as in the checkpoints that o.Dir may have
+	maps.DeleteFunc(settings, func(name, _ string) bool {
+		return strings.Contains(name, ".memory.") || strings.HasSuffix(name, "Slots")
+	})
 	settings["statefun.remote.module-name"] = "file:" + yaml
 	settings["rest.address"], settings["rest.bind-address"] = "127.0.0.1", "127.0.0.1"
 	settings["rest.port"], settings["rest.bind-port"] = port, port
@@ -70,8 +77,8 @@ func Start(o Options, functionsURL, broker string) (*engines.Process, error) {
 		for name, value := range settings {
 			arguments = append(arguments, name+"="+value)
 		}
-		if newest := newestCheckpoint(checkpoints); newest != "" {
-			arguments = append(arguments, "restore=file:"+newest)
+		if newest := flink.NewestIn(checkpoints, "*"); newest != "" {
+			arguments = append(arguments, "restore=file:"+filepath.Join(checkpoints, newest))
 		}
 		return engines.Java("512m", libraries, arguments...)
 	}
@@ -80,16 +87,4 @@ func Start(o Options, functionsURL, broker string) (*engines.Process, error) {
 		o.Metrics.MustRegister(prometheus.NewCounterFunc(module.Recoveries, jobs.Recoveries))
 	}
 	return engines.Start("Flink", command, o.Log, jobs.Running)
-}
-
-// newestCheckpoint returns the folder of the newest complete checkpoint, or an empty string if there is none.
-func newestCheckpoint(dir string) string {
-	found, _ := filepath.Glob(filepath.Join(dir, "*", "chk-*", "_metadata")) // the pattern is valid
-	newest, at := "", time.Time{}
-	for _, path := range found {
-		if info, err := os.Stat(path); err == nil && info.ModTime().After(at) {
-			newest, at = filepath.Dir(path), info.ModTime()
-		}
-	}
-	return newest
 }

@@ -63,6 +63,7 @@ type Options struct {
 	Changes bool          // write each committed state to a topic
 	Log     *slog.Logger
 	Metrics prometheus.Registerer // may be nil
+	Version string                // of the program, for the responses to probes
 }
 
 // A Handler serves requests of the runtime. It implements http.Handler.
@@ -76,6 +77,7 @@ type Handler struct {
 // New returns a handler for the functions of a module.
 func New(o Options) *Handler {
 	topics := gatewaykafka.Topics{Machine: o.Machine, Answers: o.Module.Answers(), DeadLetters: o.Module.DeadLetters(), Log: o.Log}
+	topics.Reporter = gatewaykafka.Status{Version: o.Version}
 	if o.Changes {
 		topics.Changes = o.Module.Changes()
 	}

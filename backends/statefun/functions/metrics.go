@@ -7,6 +7,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 )
 
 // Outcomes of a batch.
@@ -39,12 +41,8 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		deferred: with.NewCounter(prometheus.CounterOpts{
 			Name: "sfc_functions_deferred_total", Help: "Requests and messages that the function server has deferred to a later batch.",
 		}),
-		waits: with.NewCounter(prometheus.CounterOpts{
-			Name: "sfc_engine_lock_waits_total", Help: "Times that a transaction or request has waited for a lock.",
-		}),
-		restarts: with.NewCounter(prometheus.CounterOpts{
-			Name: "sfc_engine_transaction_restarts_total", Help: "Times that a transaction has released its locks and started again.",
-		}),
+		waits:    with.NewCounter(gatewaykafka.LockWaits),
+		restarts: with.NewCounter(gatewaykafka.TransactionRestarts),
 	}
 	for _, outcome := range []string{processed, incomplete, failed} {
 		m.batches.WithLabelValues(outcome)

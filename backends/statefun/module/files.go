@@ -5,10 +5,11 @@ package module
 import (
 	"fmt"
 	"maps"
-	"slices"
+	"net/url"
 	"strings"
 	"time"
 
+	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/option"
 )
 
@@ -34,6 +35,12 @@ const (
 // YAML returns the file module.yaml, which tells StateFun the URL of the functions, the Kafka brokers, and the topics
 // of requests. properties are additional settings for StateFun's Kafka clients, each in the form NAME: VALUE.
 func (m Module) YAML(functionsURL, brokers string, properties ...string) string {
+	egress := Egress
+	if u, err := url.Parse(functionsURL); err == nil && m.Epoch > 0 {
+		egress = fmt.Sprint(Egress, "-", m.Epoch)
+		u.RawQuery = strings.TrimPrefix(u.RawQuery+"&egress="+egress, "&")
+		functionsURL = u.String()
+	}
 	var more strings.Builder
 	for _, p := range properties {
 		fmt.Fprintf(&more, "    - %s\n", p)
@@ -63,9 +70,11 @@ spec:
   consumerGroupId: %[1]s
   startupPosition:
     type: earliest
+  autoOffsetResetPosition: earliest # the default skips requests if those after a savepoint have expired in part
   topics:
 %[4]s  properties:
     - flink.partition-discovery.interval-millis: "1000" # else a topic that comes later is never read
+    - isolation.level: read_committed # else requests of aborted Kafka transactions run
 %[7]s---
 kind: io.statefun.kafka.v1/egress
 spec:
@@ -78,31 +87,31 @@ spec:
     - retry.backoff.ms: "5" # the default makes each checkpoint 100 ms longer
     - metrics.jmx.exclude: ".*" # Flink makes a client for each checkpoint, and most of that time would go into its metrics
     - max.request.size: "%[6]d"
-%[7]s`, m.Name, functionsURL, brokers, topics.String(), Egress, MaxRecord, more.String(), MaxBatch, semantic)
+%[7]s`, m.Name, functionsURL, brokers, topics.String(), egress, MaxRecord, more.String(), MaxBatch, semantic)
 }
 
 // Configuration returns the settings of Flink on which the guarantees of the target depend. interval is the time
 // between checkpoints. A client gets its answer only after the next checkpoint. checkpoints is the URL of the folder in
 // which Flink stores the checkpoints.
 func Configuration(interval time.Duration, checkpoints string) map[string]string {
-	return map[string]string{
+	settings := engines.FlinkDefaults()
+	maps.Copy(settings, map[string]string{
+		"classloader.parent-first-patterns.additional":              "org.apache.flink.statefun;org.apache.kafka;com.google.protobuf",
+		"execution.savepoint.ignore-unclaimed-state":                "true", // a new version may lack an entity type
 		"execution.checkpointing.interval":                          fmt.Sprintf("%dms", interval.Milliseconds()),
 		"execution.checkpointing.mode":                              "EXACTLY_ONCE",
 		"execution.checkpointing.externalized-checkpoint-retention": "RETAIN_ON_CANCELLATION",
 		"execution.buffer-timeout":                                  "1ms",
-		"state.backend":                                             "hashmap",
+		"state.backend":                                             "rocksdb", // with hashmap, each checkpoint writes all entities, and responses wait for that
+		"state.backend.incremental":                                 "true",
+		"state.savepoints.dir":                                      checkpoints + "/savepoints",
 		"state.checkpoints.dir":                                     checkpoints,
 		"restart-strategy":                                          "fixed-delay",
 		"restart-strategy.fixed-delay.attempts":                     "2147483647",
 		"restart-strategy.fixed-delay.delay":                        "1s",
-	}
+	})
+	return settings
 }
 
 // FlinkConf returns the settings in the form of flink-conf.yaml.
-func FlinkConf(settings map[string]string) string {
-	var b strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(settings)) {
-		fmt.Fprintf(&b, "%s: %s\n", name, settings[name])
-	}
-	return b.String()
-}
+func FlinkConf(settings map[string]string) string { return engines.FlinkConf(settings) }

@@ -28,6 +28,8 @@ type Module struct {
 	// AtLeastOnce makes the engine write answers without waiting for a checkpoint. After a failure it may write
 	// different answers to the same requests. Tests use it to show that they detect this.
 	AtLeastOnce bool
+	// Epoch is part of the egress's name in module.yaml, unless it is 0. Flink does not restore the state of an egress with another name.
+	Epoch int
 }
 
 // New returns the module of the program with the given id. types are the names of its entity types, in the order of

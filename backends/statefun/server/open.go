@@ -10,19 +10,17 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"path/filepath"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 	"github.com/stateful-entities/sfc/backends/statefun/engine"
-	"github.com/stateful-entities/sfc/backends/statefun/flink"
 	"github.com/stateful-entities/sfc/backends/statefun/functions"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/engines"
+	"github.com/stateful-entities/sfc/internal/flink"
 	"github.com/stateful-entities/sfc/internal/kafka"
-	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
@@ -56,10 +54,10 @@ func (a *app) start() error {
 		url = "http://" + address + "/"
 	}
 	switch a.settings.engine {
-	case engineLocal:
+	case option.Embedded:
 		return a.startLocal(url)
-	case engineFlink:
-		return a.startFlink(url)
+	case option.Spawn:
+		return a.spawn(url)
 	}
 	if err := a.connect(a.settings.Settings); err != nil {
 		return err
@@ -68,7 +66,10 @@ func (a *app) start() error {
 		a.Executor = functionsOnly{}
 		return nil
 	}
-	return a.openGateway()
+	if url == "" || a.settings.cluster.Given(option.FunctionsURL.Name) {
+		url = a.settings.functionsURL
+	}
+	return a.useFlink(flink.Application{Flink: flink.Client(a.settings.cluster.Flink)}, a.settings.Settings, url)
 }
 
 // serveFunctions starts the function server, and returns its address.
@@ -80,6 +81,7 @@ func (a *app) serveFunctions() (string, error) {
 	s := &http.Server{
 		Handler: a.settings.wrap(functions.New(functions.Options{
 			Machine: a.machine, Module: a.module, Horizon: a.settings.Horizon, Changes: a.changes(), Log: a.options.Log,
+			Metrics: a.options.Metrics, Version: a.version(),
 		})),
 		ErrorLog: slog.NewLogLogger(a.options.Log.Handler(), slog.LevelWarn), ReadHeaderTimeout: time.Minute,
 	}
@@ -98,6 +100,7 @@ func (a *app) serveFunctions() (string, error) {
 // connect connects to Kafka, and creates the topics that do not exist.
 func (a *app) connect(s gatewaykafka.Settings) error {
 	var err error
+	s.Log = a.options.Log
 	if a.client, err = s.Connect(); err != nil {
 		return err
 	}
@@ -113,9 +116,12 @@ func (a *app) connect(s gatewaykafka.Settings) error {
 	return a.client.CreateCompacted(a.settings.Partitions, a.module.Changes())
 }
 
+// version identifies the program that this process runs.
+func (a *app) version() string { return gatewaykafka.Fingerprint(string(a.text), a.options.Limits) }
+
 // changes reports whether committed states are written to a topic. With the local engine they are not, because no other
 // program could read the topic.
-func (a *app) changes() bool { return a.settings.Changes && a.settings.engine != engineLocal }
+func (a *app) changes() bool { return a.settings.Changes && a.settings.engine != option.Embedded }
 
 // startLocal starts a broker, the local engine and a gateway in this process.
 func (a *app) startLocal(url string) error {
@@ -141,37 +147,11 @@ func (a *app) startLocal(url string) error {
 		return err
 	}
 	a.Started(e.Close)
-	return a.openGateway()
-}
-
-// startFlink starts Kafka and Flink as child processes, and a gateway in this process.
-func (a *app) startFlink(url string) error {
-	dir := a.options.Data
-	if dir == "" {
-		temporary, err := scratch.New("", "sfc-flink-")
-		if err != nil {
-			return err
-		}
-		a.Started(temporary.Remove)
-		dir = temporary.Path
-	}
-	a.options.Log.Info("starting Kafka and Flink")
-	broker, process, err := engines.StartKafka(filepath.Join(dir, "kafka"), "statefun", a.options.Log)
-	if err != nil {
+	if err := a.openGateway(); err != nil {
 		return err
 	}
-	a.Started(process.Close)
-	if err := a.connect(gatewaykafka.Settings{Brokers: broker}); err != nil {
-		return err
-	}
-	o := flink.Options{
-		Dir: filepath.Join(dir, "flink"), Module: a.module, Interval: max(a.settings.interval, module.MinInterval), Log: a.options.Log, Metrics: a.options.Metrics,
-	}
-	if process, err = flink.Start(o, url, broker); err != nil {
-		return err
-	}
-	a.Started(process.Close)
-	return a.openGateway()
+	a.Monitor(gatewaykafka.MonitorOptions{Delay: a.settings.interval, Metrics: a.options.Metrics, Log: a.options.Log})
+	return nil
 }
 
 // openGateway starts the gateway.

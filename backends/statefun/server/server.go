@@ -19,11 +19,12 @@ import (
 // settings are the values of the target's own flags.
 type settings struct {
 	gatewaykafka.Settings
-	role, engine string
-	functions    string
-	interval     time.Duration
-	chaos        bool
-	wrap         func(functions http.Handler) http.Handler
+	cluster                 gatewaykafka.ClusterSettings
+	role, engine            string
+	functions, functionsURL string
+	interval                time.Duration
+	chaos                   bool
+	wrap                    func(functions http.Handler) http.Handler
 }
 
 // Values of --role.
@@ -33,13 +34,6 @@ const (
 	roleFunctions = "functions"
 )
 
-// Values of --engine.
-const (
-	engineLocal  = "local"
-	engineFlink  = "flink"
-	engineRemote = "remote"
-)
-
 // flags defines the target's flags.
 func (s *settings) flags(fs *flag.FlagSet) {
 	option.StateFunRole.Flag(fs, &s.role)
@@ -47,15 +41,24 @@ func (s *settings) flags(fs *flag.FlagSet) {
 	option.StateFunKafka.Flag(fs, &s.Brokers)
 	s.Settings.Flags(fs)
 	option.Functions.Flag(fs, &s.functions)
-	option.FunctionsURL.Flag(fs, new(string)) // only for the files of a cluster
+	s.cluster.Flags(fs)
+	option.FunctionsURL.Flag(fs, &s.functionsURL)
 	option.Interval.Flag(fs, &s.interval)
 	option.StateFunChaos.Flag(fs, &s.chaos)
 }
 
-// check returns an error if flags contradict each other.
+// check chooses the engine if no flag names it, and returns an error if flags contradict each other.
 func (s *settings) check() error {
 	switch {
-	case s.role != roleAll && s.engine != engineRemote:
+	case s.cluster.Given(option.StateFunEngine.Name):
+	case s.cluster.Flink != "":
+		s.engine = option.Remote
+	case s.cluster.Sized():
+		s.engine = option.Spawn
+	}
+	s.cluster.Resolve(s.engine == option.Spawn)
+	switch {
+	case s.role != roleAll && s.engine != option.Remote:
 		return fmt.Errorf("--role=%s is a part of an application on a remote engine: add --engine=remote and --kafka", s.role)
 	case s.interval >= s.Timeout:
 		return fmt.Errorf("--interval: want less than --timeout, which is %s, got %s: answers leave with checkpoints", s.Timeout, s.interval)

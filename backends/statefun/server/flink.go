@@ -1,0 +1,142 @@
+// This file runs the application on Apache Flink: on a cluster of child processes, or on the operator's.
+
+package server
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+
+	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/statefun/module"
+	"github.com/stateful-entities/sfc/internal/engines"
+	"github.com/stateful-entities/sfc/internal/flink"
+	"github.com/stateful-entities/sfc/internal/scratch"
+)
+
+// spawn starts Kafka and Flink as child processes, and a gateway in this process. url is that of the function server.
+func (a *app) spawn(url string) error {
+	dir := a.options.Data
+	if dir == "" {
+		temporary, err := scratch.New("", "sfc-flink-")
+		if err != nil {
+			return err
+		}
+		a.Started(temporary.Remove)
+		dir = temporary.Path
+	}
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return err
+	}
+	s := a.settings
+	checkpoints := filepath.Join(dir, "flink", "checkpoints")
+	c := engines.Cluster{
+		Engine: "statefun", Brokers: s.cluster.BrokerCount, Workers: s.cluster.Workers, Slots: s.cluster.Slots(),
+		Settings: module.Configuration(max(s.interval, module.MinInterval), "file:"+filepath.ToSlash(checkpoints)),
+	}
+	if hasHeapCheckpoints(checkpoints) {
+		a.options.Log.Warn("this folder has checkpoints of Flink's hashmap backend, which takes longer the more entities there are", "folder", dir)
+		c.Settings["state.backend"] = "hashmap"
+	}
+	cluster, err := engines.Spawn(c, dir, a.options.Log)
+	if err != nil {
+		return err
+	}
+	a.Started(cluster.Close)
+	k := s.Settings
+	k.Brokers, k.Security = cluster.Kafka, gatewaykafka.Settings{}.Security
+	if err := a.connect(k); err != nil {
+		return err
+	}
+	return a.useFlink(flink.Application{Flink: flink.Client(cluster.Flink), Private: true, Grow: cluster.Grow}, k, url)
+}
+
+// hasHeapCheckpoints reports whether a folder of checkpoints belongs to the hashmap state backend. RocksDB cannot restore those. Such a
+// folder was made by the launcher of package statefun/flink, whose source lies beside it.
+func hasHeapCheckpoints(dir string) bool {
+	_, err := os.Stat(filepath.Join(filepath.Dir(dir), "Launcher.java"))
+	return err == nil && flink.NewestIn(dir, "*") != ""
+}
+
+// useFlink starts the gateway. If app names a cluster, it also starts the job there, with the Kafka in k and the function servers at url.
+func (a *app) useFlink(app flink.Application, k gatewaykafka.Settings, url string) error {
+	if err := a.openGateway(); err != nil {
+		return err
+	}
+	var ingress []string
+	for _, f := range a.module.Functions {
+		ingress = append(ingress, a.module.Ingress(f))
+	}
+	monitor := gatewaykafka.MonitorOptions{Delay: a.settings.interval, Metrics: a.options.Metrics, Log: a.options.Log, Lag: func() (int64, error) {
+		lag, _, err := a.client.GroupLag(a.module.Name, ingress...)
+		return lag, err
+	}}
+	if app.Flink == "" {
+		a.Monitor(monitor)
+		return nil
+	}
+	yaml := func(epoch int) string {
+		m := a.module
+		m.Epoch = epoch
+		return m.YAML(url, k.Brokers, k.Security.JavaProperties()...)
+	}
+	s := a.settings.cluster
+	app.Name, app.Version, app.Patience = a.module.Name, gatewaykafka.Fingerprint(yaml(0)), s.StartTimeout
+	app.Parallelism, app.MaxParallelism = s.Parallelism, keyGroups
+	app.Kafka, app.HasRun, app.Explain = a.client, a.hasRun, explain
+	app.Submit = func(ctx context.Context, x flink.Submission) error {
+		jar, err := jarOf(yaml(x.Epoch))
+		if err != nil {
+			return err
+		}
+		arguments := []string{"--statefun.flink-job-name", x.Name, "--statefun.remote.module-name", "classpath:" + moduleFile}
+		return app.Flink.Run(ctx, jar, "org.apache.flink.statefun.flink.core.StatefulFunctionsJob", arguments, x)
+	}
+	return a.Manage(app, a.version(), monitor)
+}
+
+// keyGroups is the number of parts into which Flink divides the state of a job by default. Each task needs at least one.
+const keyGroups = 128
+
+// moduleFile is the name of module.yaml in the job's jar file. It differs from the default, since the cluster may have such a file.
+const moduleFile = "sfc-module.yaml"
+
+// jarOf returns a jar file that contains nothing but a module. StateFun's classes are on the cluster's class path.
+func jarOf(yaml string) ([]byte, error) {
+	var jar bytes.Buffer
+	w := zip.NewWriter(&jar)
+	file, err := w.Create(moduleFile)
+	if err == nil {
+		_, err = file.Write([]byte(yaml))
+	}
+	err = errors.Join(err, w.Close())
+	return jar.Bytes(), err
+}
+
+// hasRun reports whether a job has ever written a response.
+func (a *app) hasRun() (bool, error) {
+	n, err := a.client.Partitions(a.module.Answers())
+	for p := 0; p < n && err == nil; p++ {
+		var end int64
+		if end, err = a.client.End(a.module.Answers(), p); end > 0 {
+			return true, nil
+		}
+	}
+	return false, err
+}
+
+// explain returns advice for a job that fails with a stack trace, or "".
+func explain(trace string) string {
+	switch {
+	case strings.Contains(trace, "RoutableKafkaIngressDeserializer"):
+		return "a record in a topic of requests has no key or no value, and StateFun cannot skip it: delete the records up to it with kafka-delete-records.sh"
+	case strings.Contains(trace, "remote function") || strings.Contains(trace, "nettyclient"):
+		return "Flink cannot get a response from a function server: check that one runs at the URL in the option functions-url, and read its log"
+	}
+	return ""
+}

@@ -1,0 +1,197 @@
+// This file watches the job of an application, says why it does not answer, and repairs what Flink does not repair itself.
+
+package flink
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stateful-entities/sfc/internal/kafka"
+)
+
+// job returns the application's job. If all jobs have ended, it returns the newest one and an error.
+func (m *Manager) job(ctx context.Context) (Job, error) {
+	jobs, err := m.Flink.jobs(ctx, m.Name)
+	switch live := liveJobs(jobs); {
+	case err != nil:
+		return Job{}, err
+	case len(live) > 0:
+		return live[0], nil
+	case len(jobs) == 0:
+		return Job{}, errors.New("the Flink cluster has no job of the application")
+	case jobs[0].State == "FAILED":
+		trace, _ := m.Flink.failure(ctx, jobs[0].ID) // the state is known without it
+		return jobs[0], fmt.Errorf("job %s has failed: %s", jobs[0].ID, rootCause(trace))
+	}
+	return jobs[0], fmt.Errorf("job %s is %s: `sfc cluster upgrade` starts it again", jobs[0].ID, jobs[0].State)
+}
+
+// Status describes the application's job.
+func (m *Manager) Status(ctx context.Context) (string, error) {
+	job, err := m.job(ctx)
+	if err != nil {
+		return "", err
+	}
+	d, err := m.Flink.details(ctx, job.ID)
+	return fmt.Sprintf("job %s at %s is %s with parallelism %d", job.ID, m.Flink, job.State, d.parallelism()), err
+}
+
+// Diagnose adds what Flink knows about an outage to the error of a probe, which may be nil.
+func (m *Manager) Diagnose(ctx context.Context, probe error) error {
+	job, err := m.job(ctx)
+	if err != nil {
+		return err
+	}
+	if !job.running() {
+		d, _ := m.Flink.details(ctx, job.ID) // without them, the state is reason enough
+		if slots, err := m.Flink.slots(ctx); err == nil && slots < d.parallelism() {
+			return fmt.Errorf("the job needs %d slots, and Flink has %d: start a task manager, or run `sfc cluster rescale`", d.parallelism(), slots)
+		}
+		probe = fmt.Errorf("job %s is starting", job.ID)
+	}
+	trace, _ := m.Flink.failure(ctx, job.ID)
+	if probe == nil || trace == "" {
+		return probe
+	}
+	advice := ""
+	if m.Explain != nil {
+		advice = m.Explain(trace)
+	}
+	return fmt.Errorf("%w; its latest failure was: %s", probe, cmp.Or(advice, rootCause(trace)))
+}
+
+// Supervise watches the job until ctx ends. It submits the job again if Flink has lost it, as a job manager without high availability does
+// when it restarts, or if it has failed. It leaves a job alone that somebody has canceled, or that has another version. down reports whether
+// requests are known not to be answered.
+func (m *Manager) Supervise(ctx context.Context, down func() bool) {
+	said := ""
+	say := func(step string) { m.Log.Warn("repairing the Flink job", "step", step) }
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(2 * time.Second):
+		}
+		if !m.busy.TryLock() {
+			continue
+		}
+		limited, cancel := context.WithTimeout(ctx, m.Patience)
+		err := m.tend(limited, down(), say)
+		cancel()
+		m.busy.Unlock()
+		if err == nil {
+			said = ""
+		} else if ctx.Err() == nil && err.Error() != said {
+			said = err.Error()
+			m.Log.Error("the Flink job needs attention", "error", err)
+		}
+	}
+}
+
+// see notes the current state of the application's job.
+func (m *Manager) see(job Job) {
+	if job.ID != m.seen.ID {
+		m.restarts = 0
+	}
+	m.seen = job
+}
+
+// tend checks the job once.
+func (m *Manager) tend(ctx context.Context, down bool, say Progress) error {
+	jobs, err := m.Flink.jobs(ctx, m.Name)
+	if err != nil {
+		return err
+	}
+	if len(jobs) > 0 {
+		m.see(append(liveJobs(jobs), jobs[0])[0])
+	}
+	switch job := m.seen; {
+	case job.Name != m.jobName() || job.ended() && job.State != "FAILED":
+		return nil
+	case len(jobs) == 0 || job.ended():
+		m.Restarts.Add(1)
+		return m.replace(ctx, change{}, say)
+	}
+	if d, err := m.Flink.details(ctx, m.seen.ID); err == nil && d.parallelism() > 0 {
+		m.submitted.Parallelism = d.parallelism() // another server may have rescaled it
+	}
+	if n, err := m.Flink.restarts(ctx, m.seen.ID); err == nil && n > m.restarts {
+		m.Restarts.Add(int64(n - m.restarts))
+		m.restarts = n
+		trace, _ := m.Flink.failure(ctx, m.seen.ID) // the restart is worth a record without it
+		m.Log.Warn("Flink has restarted the job", "job", m.seen.ID, "cause", rootCause(trace))
+	}
+	if !down {
+		return nil
+	}
+	return m.repair(ctx, m.seen, say)
+}
+
+// repair removes two obstacles that the Kafka producer of a job leaves behind.
+func (m *Manager) repair(ctx context.Context, job Job, say Progress) error {
+	if m.Kafka == nil {
+		return nil
+	}
+	s, err := m.Flink.checkpoints(ctx, job.ID)
+	if err != nil {
+		return nil // the job is initializing
+	}
+	if s.Counts.Completed > 0 {
+		m.abortOrphans(job, s, say)
+		return nil
+	}
+	// A restored producer commits the transaction of its checkpoint again, and fails for ever if Kafka no longer knows its producer id. Kafka
+	// forgets the id after a week without use or after 32767 transactions, and another Kafka has never known it. In all these cases the
+	// transaction has ended long ago, so nothing is lost with the producer's state.
+	trace, _ := m.Flink.failure(ctx, job.ID)
+	if !strings.Contains(trace, "InvalidPidMappingException") || m.submitted.ID != job.ID || m.submitted.Epoch != epochOf(m.submitted.From) {
+		return nil
+	}
+	say("Kafka no longer knows the producer in the restored state, so the job gets a new one")
+	if _, err := m.cancel(ctx, []Job{job}, say); err != nil {
+		return err
+	}
+	next := m.submitted
+	next.Epoch++
+	return m.submit(ctx, next, say)
+}
+
+// orphans are Kafka transactions that were open when a job had reached a number of checkpoints.
+type orphans struct {
+	job    string
+	counts struct{ Completed, Restored int }
+	open   []kafka.Transaction
+}
+
+// orphanAge is the number of checkpoints after which a transaction cannot belong to the running job. Each task of the job opens a transaction
+// for each checkpoint, and fails if more than five are uncommitted.
+const orphanAge = 8
+
+// abortOrphans aborts transactions that an earlier job or attempt has left open. They block all consumers of the responses for 15 minutes.
+// Flink aborts only those of the tasks that its checkpoint knows, so it misses some if the checkpoint is from before a scale-up.
+func (m *Manager) abortOrphans(job Job, s checkpoints, say Progress) {
+	known := m.orphans.job == job.ID && m.orphans.counts.Restored == s.Counts.Restored
+	if known && s.Counts.Completed < m.orphans.counts.Completed+orphanAge {
+		return
+	}
+	open, err := m.Kafka.OpenTransactions(m.Name + "-")
+	if err != nil {
+		say("cannot look for open Kafka transactions: " + err.Error())
+		return
+	}
+	for _, t := range open {
+		if !known || !slices.Contains(m.orphans.open, t) {
+			continue
+		}
+		say(fmt.Sprintf("aborting the Kafka transaction %q, which an earlier job has left open", t.ID))
+		if err := m.Kafka.Abort(t); err != nil {
+			say(err.Error())
+		}
+	}
+	m.orphans = orphans{job.ID, s.Counts, open}
+}
