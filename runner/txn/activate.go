@@ -50,13 +50,13 @@ func (s *step) activate(x message, ev runner.Event) error {
 		}
 		switch {
 		case out.To.Type == runner.Client:
+			h.record = nil // no frame continues, and the record may be too large to store until the abort comes
 			return s.answered(x, out)
 		case out.To == s.at:
 			ev = out
 			continue
-		case asks && len(record) > maxSuspended:
-			why := fmt.Sprintf("a call that waits for another entity holds more than %d bytes", maxSuspended)
-			return s.giveUp(x, &Answer{Error: &sfc.Error{Code: "LimitExceeded", Message: why}}, false)
+		case len(h.record) > s.suspendedLimit() || len(out.Body) > s.suspendedLimit():
+			return s.tooLarge(x, h, asks)
 		case asks && h.mode == shared && s.crowded():
 			return s.restart(x, hold{at: s.at, mode: exclusive})
 		}
@@ -66,6 +66,21 @@ func (s *step) activate(x message, ev runner.Event) error {
 		}
 		return s.send(out.To, x)
 	}
+}
+
+// tooLarge aborts a request whose record at this address, or whose next event, is too large for an engine. Arguments,
+// results and new entities have lower limits, so such an event is a panic.
+func (s *step) tooLarge(x message, h *holder, asks bool) error {
+	what := "the value of a panic has"
+	switch {
+	case asks:
+		what = "a call that waits for another entity holds"
+	case len(h.record) > s.suspendedLimit():
+		what = "the state and the waiting calls of an entity have"
+	}
+	h.record = nil // the abort may come in a later step, and the record must not be stored until then
+	why := fmt.Sprintf("%s more than %d bytes", what, s.suspendedLimit())
+	return s.giveUp(x, &Answer{Error: &sfc.Error{Code: "LimitExceeded", Message: why}}, false)
 }
 
 // settle prepares the commit at this address. It does nothing while a frame of the transaction is suspended here. Otherwise
@@ -111,7 +126,7 @@ func (s *step) crowded() bool {
 	for _, h := range s.cell.holders {
 		n += len(h.record)
 	}
-	return n > maxSuspended && len(s.cell.holders) > 1
+	return n > s.suspendedLimit() && len(s.cell.holders) > 1
 }
 
 // answered ends a request with ev, the event that the program has sent to the client. If this address is not the request's

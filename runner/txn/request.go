@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc"
@@ -61,7 +62,12 @@ func (m *Machine) Request(at runner.Address, c *Cell, r *Request, now time.Time)
 		}
 		return Effects{Answers: []Answer{{Reply: r.Reply, ID: r.ID, Error: why}}}, nil
 	}
+	if len(r.Key) > maxName || len(r.Caller) > maxName {
+		why := &sfc.Error{Code: "InvalidArgument", Message: fmt.Sprintf("the key or the caller has more than %d bytes", maxName), Method: r.Method}
+		return Effects{Answers: []Answer{{Reply: r.Reply, ID: r.ID, Error: why}}}, nil
+	}
 	return m.run(at, c, now, func(s *step) error {
+		s.recall()
 		switch {
 		case r.Kind == ReadRecorded:
 			s.answer(r.Reply, s.recorded(r))
@@ -99,13 +105,13 @@ func (s *step) begin(r *Request) error {
 
 // overloaded reports whether this address has so many unfinished requests, or such large ones, that it must refuse r.
 func (s *step) overloaded(r *Request) bool {
-	n, size := 0, len(r.Arguments)
+	n, size := 0, r.size()
 	for _, x := range s.cell.running {
-		n, size = n+1, size+len(x.Arguments)
+		n, size = n+1, size+x.size()
 	}
 	for _, x := range s.cell.queue {
 		if x.kind == ask {
-			n, size = n+1, size+len(x.request.Arguments)
+			n, size = n+1, size+x.request.size()
 		}
 	}
 	return n >= maxWaiting || size > maxWaitingBytes && n > 0
@@ -158,6 +164,7 @@ func (s *step) answer(reply string, a Answer) {
 // client chose the id, to the request's own address, which forwards it.
 func (s *step) finish(r Request, a Answer, refused bool) error {
 	s.cell.running = slices.DeleteFunc(slices.Clone(s.cell.running), func(x Request) bool { return x.ID == r.ID && x.run == r.run })
+	a.Error = bounded(a.Error)
 	if r.run == 0 {
 		s.answer(r.Reply, a)
 		return nil
@@ -185,6 +192,10 @@ func (s *step) ask(r *Request) error {
 	}
 	switch a.status {
 	case running:
+		if a.waitingSize() > maxWaitingBytes {
+			s.answer(r.Reply, askAgain(r.ID))
+			return nil
+		}
 		a.waiting = append(a.waiting, waiter{r.Reply, r.Deadline})
 		return nil
 	case answered:
@@ -231,6 +242,20 @@ type Record struct {
 	Entity    string          `json:"entity,omitempty"`
 	Caller    string          `json:"caller,omitempty"`
 	Arguments json.RawMessage `json:"arguments,omitempty"`
+}
+
+// recall marks the id of a request as used if its answer is recorded, but the engine has deleted the idle log. That can
+// happen if the retention time has changed. The request must not run again while its answer is recorded.
+func (s *step) recall() {
+	if s.at.Type != runner.RequestCell || s.c.Value == nil || s.cell.asked != nil {
+		return
+	}
+	s.cell.asked = &asked{status: answered}
+	var r Record
+	if json.Unmarshal(s.c.Value, &r) == nil {
+		_, key, _ := strings.Cut(r.Entity, "/")
+		s.cell.asked.print, _ = s.print(&Request{Method: r.Method, Key: key, Caller: r.Caller, Arguments: r.Arguments}) // nil matches no request
+	}
 }
 
 // kept returns the recorded answer, or an error if it has expired.
@@ -280,6 +305,10 @@ func (s *step) done(x message) error {
 			return true
 		})
 	}
+	// Each client gets a copy of the answer. The oldest clients are the most likely to have gone.
+	for size := x.answer.size(); len(waiting) > 1 && len(waiting)*size > maxCopies; waiting = waiting[1:] {
+		s.answer(waiting[0].reply, askAgain(r.ID))
+	}
 	for _, w := range waiting {
 		s.answer(w.reply, *x.answer)
 	}
@@ -296,11 +325,13 @@ func (s *step) done(x message) error {
 	if at := s.root(r); at.Type >= 0 {
 		record.Entity = s.Program.Types[at.Type].Name + "/" + r.Key
 	}
-	value, err := json.Marshal(record)
-	if err != nil {
+	var value bytes.Buffer
+	e := json.NewEncoder(&value)
+	e.SetEscapeHTML(false) // escaping could make the arguments six times as long
+	if err := e.Encode(record); err != nil {
 		return err
 	}
-	s.c.Value = value
+	s.c.Value = bytes.TrimSuffix(value.Bytes(), []byte("\n"))
 	*a = asked{status: answered, run: a.run, print: a.print}
 	return nil
 }

@@ -53,10 +53,10 @@ var ErrNewer = errors.New("the message comes from a newer version of the program
 // Limits of what waits at one address.
 const (
 	maxWaiting      = 256      // requests; others are refused with code Overloaded
-	maxWaitingBytes = 4 << 20  // size of their arguments
+	maxWaitingBytes = 4 << 20  // size of these requests; also of the tokens in the queue, and of the clients that wait for one id
 	maxArguments    = 16 << 10 // maximum size of a call's arguments that may wait for a lock
-	maxServed       = 8        // waiting requests that one step runs; engines limit the duration of a step
-	maxSuspended    = 12 << 20 // size of suspended calls
+	maxServed       = 8        // waiting requests and tokens that one step runs; engines limit the duration of a step
+	maxSuspended    = 12 << 20 // size of suspended calls; see Machine.suspendedLimit
 )
 
 // step holds the data of a step: the processing of one message, or of one request, at an address.
@@ -68,7 +68,7 @@ type step struct {
 	now   time.Time
 	out   Effects
 	local []message // messages to this address, which the same step processes
-	ran   int       // number of requests from the queue that the step has run
+	ran   int       // number of requests and tokens from the queue that the step has run
 }
 
 // Step processes a message that another step has sent to an address, and changes the cell of that address. If it returns
@@ -208,7 +208,8 @@ func (s *step) need(x message) mode {
 }
 
 // acquire locks this address for a token and then processes the token. If the lock is not available, the token waits in the
-// queue. If waiting could cause a deadlock, or the token is too large for the queue, the transaction restarts.
+// queue. If waiting could cause a deadlock, or the token is too large for the queue, the transaction restarts. If the queue
+// is full, the request is refused.
 func (s *step) acquire(x message) error {
 	need := s.need(x)
 	if i := slices.IndexFunc(s.cell.holders, func(h holder) bool { return h.tx.sameTransaction(x.tx) }); i >= 0 {
@@ -240,6 +241,9 @@ func (s *step) acquire(x message) error {
 	if outOfOrder || x.kind == call && len(x.event.Body) > maxArguments {
 		return s.restart(x, hold{at: s.at, mode: need})
 	}
+	if s.queueFull(x) {
+		return s.giveUp(x, overload(), true)
+	}
 	s.cell.queue = append(s.cell.queue, x)
 	s.out.Waits++
 	return nil
@@ -251,6 +255,9 @@ func (s *step) grant(x message, m mode) error {
 	x.held = s.with(x.held, hold{at: s.at, mode: m})
 	if s.raise(&x) {
 		return s.restart(x, hold{at: s.at, mode: m})
+	}
+	if s.exhausted() { // the token keeps the lock, so it is not overtaken
+		return s.post(s.at, x)
 	}
 	return s.enter(x)
 }
@@ -404,7 +411,7 @@ func (s *step) release(tx identity, floor int64, commit bool) bool {
 }
 
 // serve continues with the tokens and requests in the queue, in order, until one of them needs a lock that is not
-// available. After it has run maxServed requests, it leaves further ones to later steps. Afterwards the queue is empty
+// available. When the step is exhausted, it leaves further ones to later steps. Afterwards the queue is empty
 // unless a lock is held.
 func (s *step) serve() error {
 	for len(s.cell.queue) > 0 {
@@ -427,7 +434,8 @@ func (s *step) serve() error {
 			err = s.restart(x, hold{})
 		case x.kind != ask:
 			err = s.grant(x, need)
-		case s.ran == maxServed:
+			s.ran++
+		case s.exhausted():
 			err = s.post(s.at, x)
 		default:
 			s.ran++
