@@ -6,6 +6,7 @@ package beam
 
 import (
 	_ "embed"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -59,11 +60,18 @@ var options backends.Values = option.Checks[backends.Value](option.Beam)
 //go:embed files/README.md
 var readme string
 
+// maxMessage is the highest value that a program may set for its limit Message, in bytes. A request and a response are
+// each one Kafka record of at most 8 MiB, which also contains names. Shards split all other data over several records.
+const maxMessage = 8<<20 - 256<<10
+
 // Lower generates a Go module. It contains a main package, the compiled program as another package, the program's IR as
 // a file that the main package embeds, and a README.md that describes how to run all this. If o.Library is set, Lower
 // generates a package to import instead, without go.mod, main package and README.md.
 func (Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error) {
 	o.Limits = backends.MessageLimits(o.Limits)
+	if l := o.Limits.OrDefault(); l.Message > maxMessage {
+		return nil, fmt.Errorf("the limit of target beam is at most %d bytes for messages, got %d: lower limits.message", maxMessage, l.Message)
+	}
 	b, err := backends.LowerGo(p, o, backends.Runtime{
 		Target: "beam", Import: "github.com/stateful-entities/sfc/backends/beam/pipeline", Options: options,
 	})

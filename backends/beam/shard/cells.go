@@ -37,6 +37,9 @@ func (s *Shard) set(name string, c *cell, next txn.Cell, now time.Time) {
 		c.aging = true
 		s.traces = append(s.traces, trace{name, now})
 	}
+	if _, ok := s.changed[name]; ok {
+		s.pending += c.size() - before
+	}
 	s.size += c.size() - before
 	s.Memory.Add(c.size() - before)
 }
@@ -53,6 +56,7 @@ type trace struct {
 func (s *Shard) note(name string, c *cell) {
 	if _, ok := s.changed[name]; !ok {
 		s.changed[name] = c.Cell
+		s.pending += c.size()
 	}
 }
 

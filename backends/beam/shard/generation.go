@@ -7,6 +7,8 @@
 package shard
 
 import (
+	"bytes"
+	"compress/gzip"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
@@ -70,6 +72,43 @@ type submission struct {
 	By       string            `json:"by"`       // who has submitted it: Generation.By
 }
 
+// compressed begins a submission that is compressed with gzip, and gives the version of this form. A submission cannot be
+// split over several records, because each offset in its topic is a generation.
+const compressed = "gzip v1\n"
+
+// encode returns the value of the submission's record: JSON, which is compressed if it is long.
+func (s *submission) encode() ([]byte, error) {
+	text, err := json.Marshal(s)
+	if err != nil || len(text) <= partSize {
+		return text, err
+	}
+	b := bytes.NewBufferString(compressed)
+	w := gzip.NewWriter(b)
+	_, err = w.Write(text)
+	if err := errors.Join(err, w.Close()); err != nil {
+		return nil, err
+	}
+	if limit := kafka.MaxRecord - 1<<10; b.Len() > limit {
+		return nil, fmt.Errorf("the IR of the program and of %d earlier versions has %d bytes when compressed, and a Kafka record has room for %d: "+
+			"make the program smaller, or start it with new topics", len(s.Programs)-1, b.Len(), limit)
+	}
+	return b.Bytes(), nil
+}
+
+// decodeSubmission decodes what [submission.encode] returns.
+func decodeSubmission(value []byte) (*submission, error) {
+	s := &submission{}
+	packed, ok := bytes.CutPrefix(value, []byte(compressed))
+	if !ok {
+		return s, json.Unmarshal(value, s)
+	}
+	r, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return nil, err
+	}
+	return s, json.NewDecoder(r).Decode(s)
+}
+
 // A Generation is one submission of a program.
 type Generation struct {
 	Number int64    // the highest number owns the shards
@@ -111,7 +150,7 @@ func submit(c *kafka.Client, n Names, by string, shards int, text []byte) (Gener
 			return Generation{}, err
 		}
 		s.By = by
-		record, err := json.Marshal(s)
+		record, err := s.encode()
 		if err != nil {
 			return Generation{}, err
 		}
@@ -164,8 +203,7 @@ func newest(c *kafka.Client, n Names, end int64) (*submission, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &submission{}
-	err = json.Unmarshal((<-records).Value, s)
+	s, err := decodeSubmission((<-records).Value)
 	return s, errors.Join(err, kafka.Close(r))
 }
 

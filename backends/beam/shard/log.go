@@ -8,7 +8,8 @@
 //	value /r-1          the recorded answer
 //	log /r-1            that the id was used
 //
-// Kafka compacts the topic: it keeps the newest record of each key. A record without a value deletes its key.
+// Kafka compacts the topic: it keeps the newest record of each key. A record without a value deletes its key. A long value
+// is split over several records: see parts.go.
 
 package shard
 
@@ -40,6 +41,8 @@ type position struct {
 	Messages int64    `json:"messages"` // offset of the next message
 	Sent     []uint64 `json:"sent"`     // number of messages sent to each shard
 	Received []uint64 `json:"received"` // number of messages received from each shard
+	// Partial has the beginning of a message whose last record the shard has not taken yet, by the number of the sender.
+	Partial map[uint64][]byte `json:"partial,omitempty"`
 }
 
 // read calls f for the records of a shard's log that come before the record with the given key and value. If there is
@@ -72,6 +75,7 @@ func (s *Shard) restore(r kafka.Record) error {
 	now := time.Now()
 	written := now.Add(r.Time.Sub(now))
 	if key == keyPosition {
+		s.position.Partial = nil // Unmarshal would add to it
 		return json.Unmarshal(r.Value, &s.position)
 	}
 	if name, ok := strings.CutPrefix(key, keyValue); ok {
@@ -134,7 +138,7 @@ func (s *Shard) clean() error {
 	if err != nil {
 		return err
 	}
-	if err := s.writer.Commit(s.all()...); err != nil {
+	if err := s.writer.Commit(s.parts.split(s.all())...); err != nil {
 		return err
 	}
 	s.logged = 0

@@ -75,7 +75,13 @@ type Shard struct {
 	traces   []trace             // cells without a value, the oldest first
 	messages []txn.Message       // messages from this shard to itself
 	out      []kafka.Record      // records for other programs and shards, to be written by the next commit
+	pending  int64               // approximate size of the next commit, in bytes: changed, messages and out
+	parts    parts               // which values in the log are split
 }
+
+// maxCommit is the size of a commit after which a turn ends, in bytes. The last step may exceed it, but package txn bounds
+// the effects of a step.
+const maxCommit = 32 << 20
 
 // A cell is what the shard stores for an address, that is, for an entity or for the id of a request.
 type cell struct {
@@ -96,7 +102,7 @@ func Open(o Options, number int) (_ *Shard, err error) {
 	}
 	s := &Shard{
 		Options: o, number: number, records: make(chan kafka.Record, 256), closed: make(chan struct{}),
-		cells: map[string]*cell{}, changed: map[string]txn.Cell{},
+		cells: map[string]*cell{}, changed: map[string]txn.Cell{}, parts: parts{},
 		position: position{Sent: make([]uint64, o.Shards), Received: make([]uint64, o.Shards)},
 	}
 	defer func() {
@@ -113,7 +119,12 @@ func Open(o Options, number int) (_ *Shard, err error) {
 		return nil, err
 	}
 	var bad error
-	err = read(o.Kafka, o.Names.Log, number, keyOwner, mark, func(r kafka.Record) { bad = errors.Join(bad, s.restore(r)) })
+	err = read(o.Kafka, o.Names.Log, number, keyOwner, mark, s.parts.join(func(r kafka.Record, err error) {
+		if err == nil {
+			err = s.restore(r)
+		}
+		bad = errors.Join(bad, err)
+	}))
 	if err := errors.Join(err, bad); err != nil {
 		return nil, err
 	}
@@ -170,9 +181,10 @@ func (s *Shard) Lag() int64 {
 	return s.readers[0].Behind(s.position.Requests) + s.readers[1].Behind(s.position.Messages)
 }
 
-// Turn processes the records that have arrived, and commits their effects. After the time end it starts no further
-// record. If no record has arrived, Turn waits for one, but not longer than wait. If still none arrives, it deletes old
-// data. worked reports whether Turn has committed anything. After an error the shard must be closed.
+// Turn processes the records that have arrived, and commits their effects. After the time end, or when the commit
+// has reached maxCommit bytes, it starts no further record. If no record has arrived, Turn waits for one, but not
+// longer than wait. If still none arrives, it deletes old data. worked reports whether Turn has committed anything.
+// After an error the shard must be closed.
 func (s *Shard) Turn(wait time.Duration, end time.Time) (worked bool, err error) {
 	select {
 	case r := <-s.records:
@@ -185,10 +197,11 @@ func (s *Shard) Turn(wait time.Duration, end time.Time) (worked bool, err error)
 			return s.rest()
 		}
 	}
-	for err == nil && time.Now().Before(end) {
+	for err == nil && time.Now().Before(end) && s.pending < maxCommit {
 		if len(s.messages) > 0 {
 			m := s.messages[0]
-			s.messages = s.messages[1:]
+			s.messages[0], s.messages = txn.Message{}, s.messages[1:]
+			s.pending -= int64(len(m.Body))
 			err = s.message(s.name(m.To), m.To, m.Body)
 			continue
 		}
@@ -247,6 +260,10 @@ func (s *Shard) take(r kafka.Record) (err error) {
 		return fmt.Errorf("message %d of shard %d: %d comes next, so records were lost or are there twice", number, from, next)
 	}
 	s.position.Received[from]++
+	body, complete := s.position.assemble(from, ty, body)
+	if !complete {
+		return nil
+	}
 	at := runner.Address{Type: txn.Unknown, Key: string(r.Key)}
 	if ty == "" {
 		at.Type = runner.RequestCell
@@ -314,6 +331,7 @@ func (s *Shard) step(name string, at runner.Address, work func(*txn.Cell) (txn.E
 		s.forget(name)
 	}
 	for _, m := range effects.Messages {
+		s.pending += int64(len(m.Body))
 		if s.home(m.To) == s.number {
 			s.messages = append(s.messages, m)
 		} else {
@@ -333,9 +351,16 @@ func count(counter *atomic.Int64, n int) {
 // post adds a message to the records that the next commit writes.
 func (s *Shard) post(m txn.Message) {
 	to := s.home(m.To)
-	value := envelope(uint64(s.number), s.position.Sent[to], s.typeName(m.To), m.Body)
-	s.position.Sent[to]++
-	s.out = append(s.out, kafka.Record{Topic: s.Names.Messages, Partition: to, Key: []byte(m.To.Key), Value: value})
+	pieces := cut(m.Body)
+	for i, body := range pieces {
+		ty := typePart
+		if i == len(pieces)-1 {
+			ty = s.typeName(m.To)
+		}
+		value := envelope(uint64(s.number), s.position.Sent[to], ty, body)
+		s.position.Sent[to]++
+		s.out = append(s.out, kafka.Record{Topic: s.Names.Messages, Partition: to, Key: []byte(m.To.Key), Value: value})
+	}
 }
 
 // send adds records for gateways and other programs to those that the next commit writes.
@@ -343,6 +368,7 @@ func (s *Shard) send(records []kafka.Record) {
 	for _, r := range records {
 		r.Partition = kafka.PartitionOf(string(r.Key), s.Shards)
 		s.out = append(s.out, r)
+		s.pending += int64(len(r.Value))
 	}
 }
 
@@ -354,7 +380,7 @@ func (s *Shard) commit() error {
 	if err := s.expire(); err != nil {
 		return err
 	}
-	changes := s.changes()
+	changes := s.parts.split(s.changes())
 	if err := s.writer.Commit(append(s.out, changes...)...); err != nil {
 		return err
 	}
@@ -366,7 +392,7 @@ func (s *Shard) commit() error {
 		s.forget(name)
 	}
 	clear(s.changed)
-	s.out, s.messages = nil, nil
+	s.out, s.messages, s.pending = nil, nil, 0
 	return s.clean()
 }
 
@@ -386,7 +412,7 @@ func (s *Shard) typeName(a runner.Address) string {
 
 // envelope encodes a message to another shard. from is the number of the sending shard. number counts the messages from
 // that shard to the receiver, which uses it to detect lost and repeated messages. ty is the name of the entity type, or
-// empty if the message is for the id of a request.
+// empty if the message is for the id of a request, or typePart.
 func envelope(from, number uint64, ty string, body []byte) []byte {
 	b := make([]byte, 0, len(ty)+len(body)+3*binary.MaxVarintLen64)
 	b = binary.AppendUvarint(binary.AppendUvarint(b, from), number)
