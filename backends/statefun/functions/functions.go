@@ -16,6 +16,8 @@
 //   - Their errors are ordinary answers, and records that are no requests go to a topic of dead letters.
 //   - The time for a response and its size are limited. Messages that exceed the limits are put off: the response sends
 //     them to the same address again.
+//   - The runtime sends the whole backlog of an address, however long it is. If the response has no room to put off
+//     large messages, their requests are refused as Overloaded.
 //
 // Only a defect of the server, or a message from a newer version of the program, leads to status 500.
 package functions
@@ -41,18 +43,20 @@ import (
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
-// Names of the persisted states of each function.
+// Names of the persisted states of each function. The log of a running transaction must outlast any outage, so logState
+// never expires. An idle log (see [txn.Machine.Idle]) at an address without an entity is in idleState, which expires.
 const (
 	valueState = module.Value
 	logState   = "log"
+	idleState  = "idle"
 )
 
-// Limits for one response. The runtime waits 10 seconds for a response, and accepts up to module.MaxResponse bytes.
+// Limits for one response. The runtime waits 10 seconds for a response, and accepts up to module.MaxPayload bytes.
 const (
 	maxWait = 2 * time.Second              // for a slot; afterwards all messages are put off
 	maxWork = time.Second                  // duration after which the remaining messages are put off
 	maxSize = 8 << 20                      // bytes to send after which the remaining messages are put off
-	maxAll  = module.MaxResponse - 512<<10 // maximum bytes of states and everything to send
+	maxAll  = module.MaxResponse - 512<<10 // bytes of states and everything to send after which the remaining messages are shed
 )
 
 // Options are the options of a Handler.
@@ -163,6 +167,7 @@ type batch struct {
 	request  *wire.Request
 	egress   string
 	at       runner.Address
+	stored   map[string][]byte // the persisted states in the request, by name
 	cell     txn.Cell
 	response wire.Response
 	size     int // upper bound of the size of messages and records in the response, in bytes
@@ -170,54 +175,75 @@ type batch struct {
 	deferred, waits, restarts int // for the metrics
 }
 
-// load copies the persisted states value and log from the request to b.cell. The runtime sends only states that were
-// registered with it. If value or log is missing, load returns the descriptions of both. The response must then contain
-// these, so that the runtime registers the states.
+// load copies the persisted states from the request to b.stored and b.cell. The runtime sends only states that were
+// registered with it. If one is missing, load returns the descriptions of all. The response must then contain these, so
+// that the runtime registers the states.
 func (b *batch) load() []wire.Spec {
-	value, log := wire.Spec{Name: valueState, Type: b.Module.StateType()}, wire.Spec{Name: logState, Type: b.Module.StateType()}
-	if b.at.Type == runner.RequestCell {
-		value.Expires = b.Horizon
-	}
-	found := 0
+	b.stored = map[string][]byte{}
 	for _, s := range b.request.States {
-		switch s.Name {
-		case valueState:
-			b.cell.Value = s.Value.Data
-			found++
-		case logState:
-			b.cell.Log = s.Value.Data
-			found++
-		}
+		b.stored[s.Name] = s.Value.Data
 	}
-	if found < 2 {
-		return []wire.Spec{value, log}
+	if b.cell = (txn.Cell{Value: b.stored[valueState], Log: b.stored[logState]}); b.cell.Log == nil {
+		b.cell.Log = b.stored[idleState]
+	}
+	var recorded time.Duration
+	if b.at.Type == runner.RequestCell {
+		recorded = b.Horizon
+	}
+	specs := []wire.Spec{
+		{Name: valueState, Type: b.Module.StateType(), Expires: recorded},
+		{Name: logState, Type: b.Module.StateType()},
+		{Name: idleState, Type: b.Module.StateType()},
+	}
+	if b.Horizon > 0 { // the idle log is written together with the recorded answer or later, and so it expires later
+		specs[2].Expires = recorded + max(2*b.Horizon, time.Minute)
+	}
+	for _, s := range specs {
+		if _, ok := b.stored[s.Name]; !ok {
+			return specs
+		}
 	}
 	return nil
 }
 
 // work processes the messages one after another, and adds the changed states to the response. When the time is over or
-// the response is too large, it puts off the remaining messages. It tries at least the first message, so that the
-// address makes progress. But if ready, the result of takeSlot, is false, work puts off all messages.
+// the response is too large, it puts off the remaining messages. It processes at least the first message, so that the
+// address makes progress: package txn bounds the effects of one step. But if ready, the result of takeSlot, is false,
+// work puts off all messages.
 func (b *batch) work(ready bool) error {
-	start := b.cell
 	end := time.Now().Add(maxWork)
 	for i, in := range b.request.Invocations {
-		if enough := b.size > maxSize || time.Now().After(end); (!ready || i > 0 && enough) && b.putOff(in) {
+		if enough := b.size > maxSize || time.Now().After(end); !ready || i > 0 && enough {
+			b.putOff(in)
 			continue
 		}
 		before := *b
 		if err := b.step(in); err != nil {
 			return err
 		}
-		if b.total() > maxAll {
+		if i > 0 && b.total() > maxAll {
 			*b = before
-			if !b.putOff(in) {
-				return fmt.Errorf("no room for what a message of %d bytes leads to", len(in.Argument.Data))
-			}
+			b.putOff(in)
 		}
 	}
-	b.changed(valueState, start.Value, b.cell.Value)
-	b.changed(logState, start.Log, b.cell.Log)
+	return b.store()
+}
+
+// store adds the changed states to the response. The log of a cell is in at most one of logState and idleState.
+func (b *batch) store() error {
+	log, idle := b.cell.Log, []byte(nil)
+	if log != nil && (b.at.Type == runner.RequestCell || b.cell.Value == nil) {
+		isIdle, err := b.Machine.Idle(log)
+		if err != nil {
+			return err
+		}
+		if isIdle {
+			log, idle = nil, log
+		}
+	}
+	b.changed(valueState, b.stored[valueState], b.cell.Value)
+	b.changed(logState, b.stored[logState], log)
+	b.changed(idleState, b.stored[idleState], idle)
 	return nil
 }
 
@@ -227,17 +253,22 @@ func (b *batch) total() int { return len(b.cell.Value) + len(b.cell.Log) + b.siz
 // putOff sends a message to the same address again, so that it is processed later. This is possible because the order
 // of messages does not matter.
 //
-// If the response has no room for the message, the result depends on its sender. A client's request is refused as
-// Overloaded, and putOff returns true. For a message from another function putOff returns false, and the caller must
-// process the message now.
-func (b *batch) putOff(in wire.Invocation) bool {
-	if b.total()+len(in.Argument.Data) <= maxAll {
-		b.send(b.request.Target, in.Argument)
-		b.deferred++
-		return true
+// If the response has no room for the message, putOff sheds it: the request that it belongs to is refused as Overloaded.
+// A message that cannot be shed is put off in any case; see [txn.Machine.Shed].
+func (b *batch) putOff(in wire.Invocation) {
+	if b.total()+len(in.Argument.Data) > maxAll && b.shed(in) {
+		return
 	}
+	b.send(b.request.Target, in.Argument)
+	b.deferred++
+}
+
+// shed refuses the request that a message belongs to, and reports whether that was possible.
+func (b *batch) shed(in wire.Invocation) bool {
 	if in.Argument.Type != b.Module.RequestType() {
-		return false
+		effects, ok := b.Machine.Shed(in.Argument.Data)
+		b.apply(b.cell.Value, effects)
+		return ok
 	}
 	r, records := b.topics.Decode(b.record(in))
 	if r != nil {

@@ -47,7 +47,7 @@ func newAddress(t *testing.T) *address {
 		State:   func(state any) (json.RawMessage, *sfc.Error) { return gateway.StateOf(codec, state) },
 	})
 	a := &address{t: t, handler: New(Options{Machine: m, Module: module.Of(p), Horizon: time.Hour, Changes: true, Log: slog.New(slog.DiscardHandler)})}
-	a.states = []wire.State{{Name: valueState}, {Name: logState}}
+	a.states = []wire.State{{Name: valueState}, {Name: logState}, {Name: idleState}}
 	return a
 }
 

@@ -4,6 +4,7 @@ package functions
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
@@ -32,6 +33,12 @@ func (b *batch) step(in wire.Invocation) error {
 	if err != nil {
 		return err
 	}
+	b.apply(before, effects)
+	return nil
+}
+
+// apply adds the effects of a step to the response. before is the value of the cell before the step.
+func (b *batch) apply(before []byte, effects txn.Effects) {
 	b.waits += effects.Waits
 	b.restarts += effects.Restarts
 	for _, m := range effects.Messages {
@@ -39,7 +46,6 @@ func (b *batch) step(in wire.Invocation) error {
 		b.send(to, wire.Value{Type: b.Module.MessageType(), Data: m.Body})
 	}
 	b.emit(b.topics.Effects(b.at, before, b.cell.Value, effects.Answers))
-	return nil
 }
 
 // record converts a message that came from Kafka back to a Kafka record.
@@ -58,7 +64,8 @@ func (b *batch) emit(records []kafka.Record) {
 	for _, r := range records {
 		b.size += len(r.Value) + len(r.Key) + 256
 		b.response.Records = append(b.response.Records, wire.Record{
-			Namespace: b.Module.Name, Egress: b.egress, Topic: r.Topic, Key: string(r.Key), Value: r.Value,
+			Namespace: b.Module.Name, Egress: b.egress, Topic: r.Topic, Value: r.Value,
+			Key: strings.ToValidUTF8(string(r.Key), ""), // the runtime cannot decode a response with other strings
 		})
 	}
 }
