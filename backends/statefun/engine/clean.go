@@ -13,7 +13,7 @@ import (
 func (e *Engine) clean() {
 	done, ends := map[string]int64{}, map[string][]int64{}
 	ended := time.Now()
-	swept := map[string]time.Time{} // time of the last sweep, by function
+	swept := map[expiringState]time.Time{} // time of the last sweep
 	for {
 		select {
 		case <-time.After(time.Second):
@@ -29,14 +29,15 @@ func (e *Engine) clean() {
 			}
 			ended = time.Now()
 		}
-		for function, spec := range e.expiring() {
-			if time.Since(swept[function]) < spec.Expires/16 {
+		for _, s := range e.expiring() {
+			function, spec := s.function, s.spec
+			if time.Since(swept[s]) < spec.Expires/16 {
 				continue
 			}
 			if err := e.sweep(function, spec); err != nil {
 				e.options.Log.Warn("what has expired stays on disk", "function", function, "state", spec.Name, "error", err)
 			}
-			swept[function] = time.Now()
+			swept[s] = time.Now()
 		}
 	}
 }
@@ -71,15 +72,21 @@ func (e *Engine) trim(done map[string]int64) error {
 // unread is the minimum retention time of answers and dead letters.
 const unread = time.Minute
 
-// expiring returns, for each function, the persisted state whose values expire. A function has at most one such state.
-func (e *Engine) expiring() map[string]wire.Spec {
+// An expiringState is a persisted state of a function whose values expire.
+type expiringState struct {
+	function string
+	spec     wire.Spec
+}
+
+// expiring returns the persisted states whose values expire.
+func (e *Engine) expiring() []expiringState {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	all := map[string]wire.Spec{}
+	var all []expiringState
 	for function, specs := range e.specs {
 		for _, s := range specs {
 			if s.Expires > 0 {
-				all[function] = s
+				all = append(all, expiringState{function, s})
 			}
 		}
 	}

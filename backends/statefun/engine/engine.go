@@ -14,7 +14,8 @@
 // The engine gives the same guarantees as StateFun:
 //
 //   - An address has at most one request to the functions under way. Messages that arrive meanwhile are sent with the
-//     next one.
+//     next one, however many they are. A long backlog pauses the ingress, but not the messages from other addresses.
+//   - A record without a key or without a value stops the ingress, and the engine restarts until the record is deleted.
 //   - A response is applied as a whole or not at all.
 //   - A checkpoint contains the states, all messages whose response has not been applied, and the offsets up to which
 //     Kafka was read. After a failure the engine continues from the newest checkpoint. Functions may then run again,
@@ -66,10 +67,12 @@ type Engine struct {
 	wake          chan struct{}    // contains a token if records wait for a checkpoint
 
 	mu      sync.Mutex // guards the fields below
-	changes *sync.Cond // signals changes of ready, waiting, run and closed
+	changes *sync.Cond // signals changes of ready and closed
+	room    *sync.Cond // signals that backlogs have become shorter, and changes of run and closed
 	closed  bool
 	closing chan struct{}
 	run     int              // number of recoveries; responses to requests of earlier runs are ignored
+	halted  int              // the last run in which the ingress has stopped at a record
 	cells   map[string]*cell // by function and id; contains at least those that have messages or differ from the store
 	ready   []*cell          // cells with messages and without a request under way
 	waiting int              // number of messages in all cells
@@ -102,7 +105,7 @@ func Start(o Options) (*Engine, error) {
 	if o.Metrics != nil {
 		o.Metrics.MustRegister(e.starts)
 	}
-	e.changes = sync.NewCond(&e.mu)
+	e.changes, e.room = sync.NewCond(&e.mu), sync.NewCond(&e.mu)
 	if err := e.recover(0); err != nil {
 		return nil, errors.Join(err, e.Close())
 	}
@@ -121,6 +124,7 @@ func (e *Engine) Close() error {
 	close(e.closing)
 	readers := e.readers
 	e.changes.Broadcast()
+	e.room.Broadcast()
 	e.mu.Unlock()
 	err := kafka.Close(readers...)
 	e.work.Wait()
@@ -141,7 +145,7 @@ func (e *Engine) recover(run int) error {
 	e.run++
 	readers := e.readers
 	e.readers, e.ready = nil, nil // the new run must not send requests of the old one
-	e.changes.Broadcast()
+	e.room.Broadcast()
 	e.mu.Unlock()
 	if err := kafka.Close(readers...); err != nil {
 		return err

@@ -40,7 +40,7 @@ func (e *Engine) send() {
 }
 
 // next waits until an address has messages and no request under way. It returns the cell of the address, a request with
-// up to module.MaxBatch of the messages, and the number of the current run. If the engine is closed, the cell and the
+// all its messages, and the number of the current run. If the engine is closed, the cell and the
 // error are nil.
 func (e *Engine) next() (*cell, *wire.Request, int, error) {
 	e.mu.Lock()
@@ -53,10 +53,11 @@ func (e *Engine) next() (*cell, *wire.Request, int, error) {
 	}
 	c := e.ready[0]
 	e.ready = e.ready[1:]
-	c.sent = min(len(c.waiting), module.MaxBatch)
+	c.sent = len(c.waiting)
 	if e.options.Shuffle != nil {
-		c.sent = min(e.shuffle(c), module.MaxBatch)
+		c.sent = e.shuffle(c)
 	}
+	e.room.Broadcast()
 	r := &wire.Request{
 		Target: wire.Address{Namespace: e.options.Module.Name, Type: c.function, ID: c.id},
 	}
@@ -122,8 +123,8 @@ func (e *Engine) post(body []byte) (*wire.Response, error) {
 	if answer.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("the function server answers %s: %.300s", answer.Status, text)
 	}
-	if len(text) > module.MaxResponse {
-		return nil, fmt.Errorf("the function server answers with %d bytes: %d are allowed", len(text), module.MaxResponse)
+	if len(text) > module.MaxPayload {
+		return nil, fmt.Errorf("the function server answers with %d bytes: %d are allowed", len(text), module.MaxPayload)
 	}
 	return wire.DecodeResponse(text)
 }
@@ -174,6 +175,7 @@ func (e *Engine) take(c *cell, r *wire.Request, answer *wire.Response, run int) 
 		}
 	}
 	e.changes.Broadcast()
+	e.room.Broadcast()
 	return nil
 }
 
