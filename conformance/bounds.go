@@ -63,6 +63,7 @@ func bounds() []Test {
 			b.stopped(t, On("Burner", b.key, "Look", 1<<40))
 			fails(t, b.s, On("Burner", b.key+"/0", "Hits"), "NotFound")
 		}),
+		test("edges", "a request just within the limits of sizes is served, and one just beyond them is refused", edges),
 		test("keys", "a key that is empty, too long or not UTF-8 is refused, in a path and in the program", badKeys),
 		test("application", "the root's error is answered with its whole message", applicationErrors),
 		test("panic", "a panic is answered with Go's message", panics),

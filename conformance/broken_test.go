@@ -87,7 +87,7 @@ var convictions = []conviction{
 	{"unbounded_states", []string{"bounds/state"}, []string{"bounds/steps", "strict/audits", "exactly_once/duplicates_in_sequence", "plain_go/tree"}},
 	{"succeeds_beyond_limits", []string{
 		"bounds/steps", "bounds/depth", "bounds/bytes", "bounds/message", "bounds/response", "bounds/request",
-		"bounds/invocations", "bounds/entities", "bounds/all_at_once", "input/huge_bodies",
+		"bounds/invocations", "bounds/entities", "bounds/all_at_once", "bounds/edges", "input/huge_bodies",
 	}, []string{"bounds/panic", "bounds/application", "exactly_once/failures", "input/wrong_types"}},
 	{"runs_what_it_refuses", []string{"bounds/overloaded"}, []string{"strict/registers", "exactly_once/duplicates_at_once", "plain_go/tree"}},
 	{"drops_when_full", []string{"bounds/overloaded"}, []string{"strict/registers", "exactly_once/duplicates_at_once", "plain_go/tree"}},

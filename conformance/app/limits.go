@@ -108,6 +108,20 @@ func (b *Burner) Fetch(other *Burner, bytes int) int {
 	return len(other.Answer(bytes))
 }
 
+// Hold keeps a string of the given length in a variable while it stores one of the length fat in another entity.
+func (b *Burner) Hold(other *Burner, bytes, fat int) int {
+	b.hits++
+	text := strings.Repeat("h", bytes)
+	other.Fatten(fat)
+	return strings.Count(text, "h")
+}
+
+// Shout panics with a string of the given length.
+func (b *Burner) Shout(bytes int) { panic(strings.Repeat("!", bytes)) }
+
+// Provoke makes another entity panic with a string of the given length.
+func (b *Burner) Provoke(other *Burner, bytes int) { other.Shout(bytes) }
+
 // Hit counts the call and does nothing else.
 func (b *Burner) Hit() { b.hits++ }
 

@@ -31,7 +31,7 @@ func NewProcess(t testing.TB, b backends.Backend) *conformance.Process {
 
 // long has the tests that take 5 to 90 seconds on some target. Most others take less than one.
 var long = []string{
-	"atomicity/limit", "bounds/all_at_once", "bounds/entities", "bounds/expired", "bounds/hostile_clients", "bounds/invocations",
+	"atomicity/limit", "bounds/all_at_once", "bounds/edges", "bounds/entities", "bounds/expired", "bounds/hostile_clients", "bounds/invocations",
 	"bounds/place", "bounds/steps",
 	"durability/kill", "durability/kill_again", "durability/order", "processes/once",
 	"strict/audits", "strict/list_append", "strict/phantoms", "strict/register_transactions",
