@@ -33,7 +33,9 @@ func TestReferenceHasTheMetrics(t *testing.T) {
 		require.Len(t, metrics, strings.Count(source, `Name: "sfc_`), "%s declares a metric in a form that this test does not know", file)
 		for _, m := range metrics {
 			target := "`" + strings.Split(file, "/")[1] + "`"
-			if target == "`gateway`" {
+			if strings.HasPrefix(file, "backends/gateway/kafka/") {
+				target = "`statefun`, `beam`"
+			} else if target == "`gateway`" {
 				target = "all"
 			}
 			table += fmt.Sprintf("| `%s` | %s | %s | %s |\n", m[2], strings.ToLower(m[1]), target, m[3])

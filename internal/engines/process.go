@@ -27,6 +27,8 @@ type Process struct {
 	ended   chan struct{}
 	claim   *os.File // claim on its folder; nil if it has none
 
+	held sync.Mutex // locked while the process must not start again
+
 	mu   sync.Mutex
 	cmd  *exec.Cmd
 	dead chan struct{} // closed when cmd has ended
@@ -113,8 +115,16 @@ func (p *Process) run(first chan<- error) {
 			return
 		case <-time.After(time.Second):
 		}
+		p.held.Lock()
 		p.log.Error("an engine has ended, and starts again", "engine", p.name, "error", err, "said", p.said())
+		p.held.Unlock()
 	}
+}
+
+// Hold keeps the process from starting again until release is called, which must happen before Close.
+func (p *Process) Hold() (release func()) {
+	p.held.Lock()
+	return sync.OnceFunc(p.held.Unlock)
 }
 
 // Kill kills the process, which is then started again. [Process.Wait] waits until it is ready.

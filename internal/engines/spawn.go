@@ -3,8 +3,8 @@
 package engines
 
 import (
-	"bytes"
 	"crypto/rand"
+	_ "embed"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -14,7 +14,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -27,6 +26,9 @@ type Spawned struct {
 	Kafka     string // addresses of the brokers, separated by commas
 	Flink     string // URL of Flink's REST API; empty without workers
 	JobServer string // address of Beam's job server; empty without one
+	// Staged is a small file for Beam's option files_to_stage. Without it, the job server uploads all libraries with each job, although the
+	// task managers have them.
+	Staged string
 
 	cluster Cluster
 	dir     string // of Flink
@@ -178,6 +180,11 @@ var smallWorker = map[string]string{
 	"taskmanager.memory.jvm-overhead.max":        "64m",
 }
 
+const loopbackFile = "Loopback.java"
+
+//go:embed Loopback.java
+var loopbackSource []byte
+
 // prepareFlink writes the settings of Flink, and returns the functions that start its nodes.
 func (s *Spawned) prepareFlink() (starts []func() error, err error) {
 	temporary := filepath.Join(s.dir, "tmp")
@@ -188,7 +195,10 @@ func (s *Spawned) prepareFlink() (starts []func() error, err error) {
 	delete(settings, "taskmanager.memory.process.size")
 	maps.Copy(settings, smallWorker)
 	settings["classloader.resolve-order"] = "parent-first" // Flink and the job are on one class path
-	if err := os.WriteFile(filepath.Join(s.dir, "flink-conf.yaml"), []byte(FlinkConf(settings)), 0o644); err != nil {
+	if err := errors.Join(
+		os.WriteFile(filepath.Join(s.dir, "flink-conf.yaml"), []byte(FlinkConf(settings)), 0o644),
+		os.WriteFile(filepath.Join(s.dir, loopbackFile), loopbackSource, 0o644),
+	); err != nil {
 		return nil, err
 	}
 	rest := s.network.address(jobManager, restPort)
@@ -196,7 +206,10 @@ func (s *Spawned) prepareFlink() (starts []func() error, err error) {
 	for _, n := range s.cluster.masters(s.network) {
 		address, memory, arguments := rest, "384m", s.flinkArguments("entrypoint.StandaloneSessionClusterEntrypoint", n)
 		if n.role == jobServer {
-			s.JobServer = s.network.address(jobServer, jobPort)
+			s.JobServer, s.Staged = s.network.address(jobServer, jobPort), filepath.Join(temporary, "empty.jar")
+			if err := os.WriteFile(s.Staged, append([]byte("PK\x05\x06"), make([]byte, 18)...), 0o644); err != nil { // a zip file without entries
+				return nil, err
+			}
 			address, arguments = s.JobServer, append(
 				[]string{"org.apache.beam.runners.flink.FlinkJobServerDriver", "--artifacts-dir=" + filepath.Join(temporary, "artifacts")},
 				lines("--%s=%s", n.settings)...)
@@ -240,6 +253,9 @@ func (s *Spawned) runFlink(name, address, memory string, arguments []string) err
 	}
 	for _, p := range opened {
 		options = append(options, "--add-opens=java.base/"+p+"=ALL-UNNAMED")
+	}
+	if s.cluster.Engine == "beam" && name != jobManager {
+		options = append(options, filepath.Join(s.dir, loopbackFile))
 	}
 	return s.run(name, address, memory, libraries, append(options, arguments...)...)
 }
@@ -310,34 +326,4 @@ func together(functions []func() error) error {
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return !errors.Is(err, fs.ErrNotExist)
-}
-
-// An output appends what a node writes to a file, and passes the log records of sfc's workers on to a log.
-type output struct {
-	file string
-	log  *slog.Logger
-	rest []byte // a line without its end
-}
-
-// WorkerMark precedes the log records of sfc's workers in the log of a task manager.
-const WorkerMark = "sfc worker: "
-
-var workerRecord = regexp.MustCompile(WorkerMark + `level=(\w+) (.*)`)
-
-func (o *output) Write(text []byte) (int, error) {
-	if f, err := os.OpenFile(o.file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644); err == nil {
-		_, _ = f.Write(text) // a full disk must not block the node
-		_ = f.Close()
-	}
-	o.rest = append(o.rest, text...)
-	whole := bytes.LastIndexByte(o.rest, '\n') + 1
-	for _, m := range workerRecord.FindAllSubmatch(o.rest[:whole], -1) {
-		report := map[string]func(string, ...any){"ERROR": o.log.Error, "WARN": o.log.Warn}[string(m[1])]
-		if report == nil {
-			report = o.log.Info
-		}
-		report("a worker has logged", "record", string(m[2]))
-	}
-	o.rest = o.rest[whole:]
-	return len(text), nil
 }

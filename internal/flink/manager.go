@@ -66,6 +66,8 @@ type Manager struct {
 	Application
 	Restarts atomic.Int64 // that Flink or the manager has made since the manager started
 
+	replacing atomic.Bool // a job is being canceled for a new one
+
 	busy      sync.Mutex // held during an operation; guards the fields below
 	submitted Submission // the latest
 	seen      Job        // the latest job that the supervisor has seen
@@ -227,6 +229,8 @@ func (m *Manager) replace(ctx context.Context, c change, say Progress) error {
 			return err
 		}
 	}
+	m.replacing.Store(true)
+	defer m.replacing.Store(false)
 	if jobs, err = m.cancel(ctx, live, say); err != nil {
 		return err
 	}
@@ -279,7 +283,7 @@ func (m *Manager) parallelismOf(ctx context.Context, jobs []Job) (int, error) {
 // canceled for the sake of this parallelism; otherwise the new job waits for workers.
 func (m *Manager) checkSlots(ctx context.Context, parallelism int, now bool) error {
 	if parallelism > m.MaxParallelism {
-		return fmt.Errorf("the parallelism is %d: want at most %d", parallelism, m.MaxParallelism)
+		return fmt.Errorf("the parallelism is %d: want at most %d, the number of shards or key groups", parallelism, m.MaxParallelism)
 	}
 	if m.Grow != nil {
 		return m.Grow(parallelism)

@@ -28,6 +28,9 @@ func (m *Manager) job(ctx context.Context) (Job, error) {
 		trace, _ := m.Flink.failure(ctx, jobs[0].ID) // the state is known without it
 		return jobs[0], fmt.Errorf("job %s has failed: %s", jobs[0].ID, rootCause(trace))
 	}
+	if m.replacing.Load() {
+		return jobs[0], fmt.Errorf("job %s is being replaced", jobs[0].ID)
+	}
 	return jobs[0], fmt.Errorf("job %s is %s: `sfc cluster upgrade` starts it again", jobs[0].ID, jobs[0].State)
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/apache/beam/sdks/v2/go/container/tools"
 	"github.com/apache/beam/sdks/v2/go/pkg/beam/core/runtime/harness"
+	"github.com/apache/beam/sdks/v2/go/pkg/beam/core/util/hooks"
 	"github.com/apache/beam/sdks/v2/go/pkg/beam/util/grpcx"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
@@ -33,7 +34,8 @@ func boot(t gateway.Target, args []string) func(context.Context) error {
 			return err
 		}
 		startBeam()
-		ended := make(chan error, 1) // harness.MainWithOptions may ignore the end of ctx
+		hooks.SerializeHooksToOptions() // the harness runs only the hooks in the options; one of them sends the log to the runner
+		ended := make(chan error, 1)    // harness.MainWithOptions may ignore the end of ctx
 		go func() {
 			ended <- harness.MainWithOptions(ctx, info.GetLoggingEndpoint().GetUrl(), info.GetControlEndpoint().GetUrl(), harness.Options{
 				RunnerCapabilities: info.GetRunnerCapabilities(), StatusEndpoint: info.GetStatusEndpoint().GetUrl(),

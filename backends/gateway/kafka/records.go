@@ -141,8 +141,8 @@ type DeadLetter struct {
 // deadLetter returns a record for the topic of dead letters. It contains the beginning of the invalid record, so that
 // people can inspect it, and says why that record is invalid.
 func (t Topics) deadLetter(in kafka.Record, why error) kafka.Record {
-	l := DeadLetter{in.Topic, string(in.Key[:min(len(in.Key), maxName)]), in.Value[:min(len(in.Value), 1<<20)], why.Error()}
-	t.Log.Warn("a record is no request", "topic", l.Topic, "key", l.Key, "error", why)
+	l := DeadLetter{in.Topic, string(in.Key[:min(len(in.Key), maxName)]), in.Value[:min(len(in.Value), 1<<20)], fmt.Sprintf("%.1000s", why)}
+	t.Log.Warn("a record is no request", "topic", l.Topic, "key", l.Key, "error", l.Error)
 	return kafka.Record{Topic: t.DeadLetters, Key: []byte(l.Key), Value: mustJSON(l)}
 }
 

@@ -7,8 +7,7 @@ package module
 import (
 	"slices"
 
-	"github.com/prometheus/client_golang/prometheus"
-
+	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 	"github.com/stateful-entities/sfc/internal/topics"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -105,9 +104,7 @@ func (m Module) MessageType() string { return m.Name + "/message" }
 const Value = "value"
 
 // Recoveries describes the metric that counts the recoveries of an engine.
-var Recoveries = prometheus.CounterOpts{
-	Name: "sfc_engine_recoveries_total", Help: "Recoveries of the engine from its latest checkpoint.",
-}
+var Recoveries = gatewaykafka.Recoveries
 
 // StateType returns the type name of persisted states.
 func (m Module) StateType() string { return m.Name + "/state" }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
@@ -73,6 +74,7 @@ func (a *app) useFlink(app flink.Application, k gatewaykafka.Settings, url strin
 		ingress = append(ingress, a.module.Ingress(f))
 	}
 	monitor := gatewaykafka.MonitorOptions{Delay: a.settings.interval, Metrics: a.options.Metrics, Log: a.options.Log, Lag: func() (int64, error) {
+		time.Sleep(time.Second) // Flink commits the offset of the probe after its response
 		lag, _, err := a.client.GroupLag(a.module.Name, ingress...)
 		return lag, err
 	}}
