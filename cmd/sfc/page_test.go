@@ -5,10 +5,15 @@ package main
 import (
 	"bufio"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -212,7 +217,8 @@ func visitNative(t *testing.T) {
 }
 
 func visitStatefun(t *testing.T) {
-	v := visit(t, example(t, "shop", "--target", "statefun"))
+	address, down := withOutage(t, example(t, "shop", "--target", "statefun"))
+	v := visit(t, address)
 	v.buy()
 	v.click(".menu a", "User")
 	v.see(".notice", "this target cannot list entities")
@@ -221,7 +227,30 @@ func visitStatefun(t *testing.T) {
 	v.see(".state", "94")
 	v.refuseDeposit()
 	v.watch("statefun")
+
+	down.Store(true)
+	v.see(".outage", "the job has no <b>slot</b>")
+	v.click(".menu a", "Program")
+	v.see("main:has(.calls) .outage", "the job has no")
+	down.Store(false)
+	v.see("main:not(:has(.outage))", "")
 	require.Empty(t, v.Problems())
+}
+
+// withOutage returns the address of a proxy for a program. While down is true, the proxy reports an outage of the engine.
+func withOutage(t *testing.T, program string) (address string, down *atomic.Bool) {
+	target, err := url.Parse(program)
+	require.NoError(t, err)
+	proxy, down := httputil.NewSingleHostReverseProxy(target), new(atomic.Bool)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if down.Load() && r.RequestURI == "/readyz?engine" {
+			http.Error(w, `{"code":"Unavailable","detail":"the job has no <b>slot</b>"}`, http.StatusServiceUnavailable)
+			return
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	return server.URL, down
 }
 
 // visitProcesses repeats and drops a process that has failed. It has because nothing says what the bank answers while the clock is

@@ -40,12 +40,18 @@ function Login({ why, done }) {
   </form>
 }
 
+// Outage shows why requests cannot travel through the engine. A slow check is no work for the program, so it does not delay the next one.
+function Outage() {
+  const { problem } = useLive(() => send('/readyz?engine'), 3, [], 0)
+  return problem ? <div class="notice bad outage" role="alert"><b>Outage:</b> {problem.detail}</div> : null
+}
+
 function Page() {
   const [at, setAt] = useState(segments)
   const [refused, setRefused] = useState(null)
   const [turn, setTurn] = useState(0) // counts the tokens
   const { value, problem, reload } = useLive(async () => program(await get('/openapi.json')), 0, [turn])
-  const { value: target } = useLive(async () => metrics(await send('/metrics')).get('sfc_info')?.samples[0].labels.target, 0, [turn])
+  const { value: target, problem: noTarget } = useLive(async () => metrics(await send('/metrics')).get('sfc_info')?.samples[0].labels.target, 0, [turn])
   useEffect(() => {
     askForToken(setRefused)
     const moved = () => { setAt(segments()); scrollTo(0, 0) }
@@ -62,6 +68,7 @@ function Page() {
   useEffect(() => document.querySelector('.menu [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' }), [at, value])
   useEffect(() => { document.title = [at.slice(1).join('/') || at[0], value?.name ?? 'sfc'].filter(Boolean).join(' – ') }, [at, value])
   if (refused) return <Login why={refused} done={() => { setRefused(null); setTurn(turn + 1) }} />
+  const hasEngine = target === 'statefun' || target === 'beam' || noTarget?.code === 'PermissionDenied' // the token may not reveal the target
   const item = (text, ...to) => {
     const here = to.length === 0 ? at.length === 0 || at[0] === 'call' : to.every((s, i) => at[i] === s)
     return <a href={link(...to)} aria-current={here ? 'page' : undefined}>{text}</a>
@@ -77,6 +84,7 @@ function Page() {
       {hasToken() && <button class="quiet" onClick={() => { setToken(''); setTurn(turn + 1) }}>Forget the token</button>}
     </nav>
     <main tabIndex="-1">
+      {hasEngine && <Outage />}
       {problem && <><Trouble problem={problem} /><button onClick={reload}>Try again</button></>}
       {!value && !problem && <p class="loading dim">Loading…</p>}
       <View at={at} program={value} />

@@ -13,8 +13,9 @@ export function entityLink(name) {
 export const Entity = ({ name }) => <a class="entity" href={entityLink(name)}>{name}</a>
 
 // useLive calls load at once and then again some seconds after each response, while the page is visible. If the program takes long to
-// respond, useLive waits longer, so that an open page is never much of the program's work. It returns the latest value, the latest error if there is one, and a function that loads again at once.
-export function useLive(load, seconds, deps) {
+// respond, useLive waits longer, so that an open page is never much of the program's work: at least slowdown times as long as the response took.
+// It returns the latest value, the latest error if there is one, and a function that loads again at once.
+export function useLive(load, seconds, deps, slowdown = 10) {
   const [state, setState] = useState({})
   const again = useRef(() => {})
   useEffect(() => {
@@ -31,7 +32,7 @@ export function useLive(load, seconds, deps) {
       }
       if (ended || mine !== turn) return
       setState(old => next.problem ? { ...old, ...next } : next)
-      if (seconds && next.problem?.status !== 501) timer = setTimeout(() => document.hidden || run(), Math.max(seconds * 1000, 10 * (performance.now() - began)))
+      if (seconds && next.problem?.status !== 501) timer = setTimeout(() => document.hidden || run(), Math.max(seconds * 1000, slowdown * (performance.now() - began)))
     }
     const shown = () => { if (seconds && !document.hidden) run() }
     again.current = run
