@@ -104,6 +104,17 @@ need_engines() {
   scripts/real-engines fetch
 }
 
+# need_compose installs Docker Compose from conda-forge if it is missing, because Debian 12 has only version 1. It needs no Docker engine.
+need_compose() {
+  if docker compose version >/dev/null 2>&1 || docker-compose version --short 2>/dev/null | grep -qv '^1\.'; then
+    return
+  fi
+  installed micromamba || die "the stage $current needs Docker Compose 2 or later: install it, or pass --skip $current"
+  echo 'installing docker-compose'
+  micromamba create --yes --quiet --prefix "$work/compose" --channel conda-forge docker-compose
+  PATH=$work/compose/bin:$PATH
+}
+
 # only_tests PATTERN ARGUMENT… runs the tests that match. Unlike go test, it fails if a package has none, or one is skipped.
 only_tests() {
   local log=$work/tests.log

@@ -29,10 +29,13 @@ type Runtime struct {
 	// Import and the identifiers program, text and limits.
 	Library string
 	Options Values // of the target
+	// Stages are further stages of the Dockerfile, with a line break at both ends. They can copy the executable from /out/app in the
+	// stage build.
+	Stages string
 }
 
 // LowerGo returns a bundle that contains the generated package, the program's IR, and a file that connects both to the
-// runtime r. Normally this file is a main package, and the bundle is a module. If o.Library is set, the file is a
+// runtime r. Normally this file is a main package, and the bundle is a module with a Dockerfile. If o.Library is set, the file is a
 // package to import. The options in o.Target become defaults for the flags of the program (gateway.Target.Flags). LowerGo
 // returns an error if one of them has a value that r.Options does not accept.
 func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
@@ -63,6 +66,7 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 	}
 	t.Generated = o.Module + "/" + folder
 	b.Files["go.mod"], b.Files["go.sum"] = o.GoMod, o.GoSum
+	addDockerfile(b, o, r)
 	b.Files["main.go"], err = t.write(mainFile)
 	return b, err
 }

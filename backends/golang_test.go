@@ -34,7 +34,7 @@ func TestLowerGo(t *testing.T) {
 	for _, part := range []string{"\npackage shopdb\n", "\tprogram \"example.com/app/internal/shop-db/shop\"\n", "\tDepth:       10000,\n", "\nfunc Extra() {}\n"} {
 		require.Contains(t, file, part)
 	}
-	for _, name := range []string{"main.go", "go.mod", "go.sum"} {
+	for _, name := range []string{"main.go", "go.mod", "go.sum", "Dockerfile", ".dockerignore"} {
 		delete(program.Files, name)
 	}
 	delete(library.Files, "shopdb.go")

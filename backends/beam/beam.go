@@ -5,14 +5,13 @@
 package beam
 
 import (
-	_ "embed"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/option"
-	"github.com/stateful-entities/sfc/internal/topics"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -57,26 +56,23 @@ func (Backend) Options() []string { return options.Names() }
 
 var options backends.Values = option.Checks[backends.Value](option.Beam)
 
-//go:embed files/README.md
-var readme string
-
 // maxMessage is the highest value that a program may set for its limit Message, in bytes. A request and a response are
 // each one Kafka record of at most 8 MiB, which also contains names. Shards split all other data over several records.
 const maxMessage = 8<<20 - 256<<10
 
-// Lower generates a Go module. It contains a main package, the compiled program as another package, the program's IR as
-// a file that the main package embeds, and a README.md that describes how to run all this. If o.Library is set, Lower
-// generates a package to import instead, without go.mod, main package and README.md.
+// Lower generates a Go module. It contains a main package, the compiled program as another package, and the program's IR as
+// a file that the main package embeds. It also contains the files for a cluster, and a README.md that describes them. If o.Library
+// is set, Lower generates a package to import instead, without go.mod, main package and the files for a cluster.
 func (Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error) {
 	o.Limits = backends.MessageLimits(o.Limits)
 	if l := o.Limits.OrDefault(); l.Message > maxMessage {
 		return nil, fmt.Errorf("the limit of target beam is at most %d bytes for messages, got %d: lower limits.message", maxMessage, l.Message)
 	}
 	b, err := backends.LowerGo(p, o, backends.Runtime{
-		Target: "beam", Import: "github.com/stateful-entities/sfc/backends/beam/pipeline", Options: options,
+		Target: "beam", Import: "github.com/stateful-entities/sfc/backends/beam/pipeline", Options: options, Stages: engines.BeamStage,
 	})
 	if err == nil && o.Library == "" {
-		b.Files["README.md"] = []byte(strings.NewReplacer("PROGRAM", p.Name, "TOPICS", topics.Prefix(p.ID)).Replace(readme))
+		addFiles(b, p, o.Target)
 	}
 	return b, err
 }

@@ -1,0 +1,25 @@
+// This file generates the files for a cluster: Flink's settings, compose.yaml and README.md.
+
+package beam
+
+import (
+	_ "embed"
+	"strings"
+
+	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/backends/beam/flink"
+	"github.com/stateful-entities/sfc/internal/engines"
+	"github.com/stateful-entities/sfc/internal/topics"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+//go:embed files/README.md
+var readme string
+
+// addFiles adds the files for a Flink cluster to the generated module b.
+func addFiles(b *backends.Bundle, p *ir.Program, options map[string]string) {
+	prefix := topics.Prefix(p.ID)
+	b.Files["flink-conf.yaml"] = []byte(engines.FlinkConf(flink.Configuration()))
+	b.Files["compose.yaml"] = []byte(engines.Compose("beam", prefix, options))
+	b.Files["README.md"] = []byte(strings.NewReplacer("PROGRAM", p.Name, "TOPICS", prefix).Replace(readme))
+}

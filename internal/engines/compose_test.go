@@ -1,0 +1,121 @@
+// This file tests compose.yaml.
+
+package engines
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"gopkg.in/yaml.v3"
+
+	"github.com/stateful-entities/sfc/internal/sample"
+)
+
+// odd is text that means something to YAML or to Compose.
+const odd = "${HOME} $x \"a\": [b] #c \\ é\n\x7f- d"
+
+var composeOptions = map[string]map[string]string{
+	"default": nil,
+	"large":   {"workers": "2", "brokers": "3", "parallelism": "5", "kafka-security": "ssl", "kafka-ca": "ca.pem"},
+	"external": {
+		"kafka": odd, "brokers": "3", "kafka-security": "sasl_ssl", "kafka-mechanism": "OAUTHBEARER", "kafka-ca": "~" + odd,
+		"kafka-cert": "/tls/cert.pem", "kafka-key": "key.pem", "kafka-token-url": "file:///run/my%20token",
+	},
+}
+
+type composed struct {
+	Services map[string]struct {
+		Command, Ports []string
+		Secrets        []any
+		Restart        string
+	}
+	Secrets map[string]struct{ File string }
+}
+
+func compose(t *testing.T, engine, options string) (c composed) {
+	t.Helper()
+	require.NoError(t, yaml.Unmarshal([]byte(Compose(engine, "shop-1a2b3c4d", composeOptions[options])), &c))
+	return c
+}
+
+func TestComposeHasTheNodesOfTheCluster(t *testing.T) {
+	for engine, extra := range map[string]string{"statefun": "chown", "beam": "jobserver"} {
+		c := compose(t, engine, "large")
+		var names, ports []string
+		for name, s := range c.Services {
+			names, ports = append(names, name), append(ports, s.Ports...)
+			assert.Equal(t, name != "chown", s.Restart == "unless-stopped", name)
+		}
+		assert.ElementsMatch(t, []string{"kafka-1", "kafka-2", "kafka-3", "jobmanager", "taskmanager-1", "taskmanager-2", "server", extra}, names)
+		assert.ElementsMatch(t, []string{"127.0.0.1:8081:8081", "127.0.0.1:8484:8484"}, ports)
+		assert.Contains(t, c.Services["taskmanager-2"].Command, "-Dtaskmanager.numberOfTaskSlots=3")
+		assert.Subset(t, c.Services["server"].Command, []string{
+			"--engine=remote", "--flink=http://jobmanager:8081", "--parallelism=5",
+			"--kafka=kafka-1:9092,kafka-2:9092,kafka-3:9092", "--kafka-security=plaintext", "--kafka-ca=",
+		})
+		assert.Empty(t, c.Secrets)
+	}
+}
+
+func TestComposeWithExternalKafka(t *testing.T) {
+	c := compose(t, "statefun", "external")
+	assert.NotContains(t, c.Services, "kafka-1")
+	assert.Subset(t, c.Services["server"].Command, []string{
+		"--kafka=" + strings.ReplaceAll(odd, "$", "$$"), "--kafka-key=/run/secrets/kafka-key", "--kafka-token-url=file:///run/secrets/kafka-token-url",
+	})
+	assert.Equal(t, "/run/my token", c.Secrets["kafka-token-url"].File)
+	files, login := []any{"kafka-ca", "kafka-cert", "kafka-key", "kafka-token-url"}, map[string]any{"source": jaas, "target": JAASPath}
+	assert.Equal(t, files, c.Services["server"].Secrets)
+	assert.Equal(t, []any{login}, c.Services["jobmanager"].Secrets)
+	assert.Equal(t, append(files, login), c.Services["taskmanager-1"].Secrets)
+	assert.Equal(t, files, compose(t, "beam", "external").Services["taskmanager-1"].Secrets)
+}
+
+func TestImagesHaveTheVersionsOfTheLibraries(t *testing.T) {
+	for _, x := range []struct{ image, file, artifact string }{
+		{kafkaImage, "kafka.xml", "kafka_2.13"},
+		{statefunImage, "statefun.xml", "statefun-flink-core"},
+		{jobServerImage, "beam.xml", "beam-runners-flink-" + strings.TrimSuffix(strings.TrimPrefix(beamFlinkImage, "flink:"), ".0-java11")},
+	} {
+		pom, err := os.ReadFile(x.file)
+		require.NoError(t, err)
+		_, version, _ := strings.Cut(strings.TrimSuffix(x.image, "-java11"), ":")
+		assert.Contains(t, strings.Join(strings.Fields(string(pom)), ""), x.artifact+"</artifactId><version>"+version+"<")
+	}
+}
+
+// TestComposeConfig lets Docker Compose validate the files, which needs no Docker engine.
+func TestComposeConfig(t *testing.T) {
+	sample.With(t, sample.Engines)
+	command := []string{"docker", "compose"}
+	if exec.CommandContext(t.Context(), "docker", "compose", "version").Run() != nil {
+		command = []string{"docker-compose"}
+	}
+	for _, engine := range []string{"statefun", "beam"} {
+		for name, options := range composeOptions {
+			dir := t.TempDir()
+			require.NoError(t, os.WriteFile(filepath.Join(dir, "compose.yaml"), []byte(Compose(engine, "_My.shop-1a2b3c4d", options)), 0o600))
+			cmd := exec.CommandContext(t.Context(), command[0], append(command[1:], "config", "--format=json")...)
+			var warnings strings.Builder
+			cmd.Dir, cmd.Stderr = dir, &warnings
+			out, err := cmd.Output()
+			require.NoError(t, err, "%s, %s: %s", engine, name, &warnings)
+			assert.Empty(t, warnings.String())
+			var c struct {
+				Services map[string]struct{ Command []string }
+				Secrets  map[string]struct{ File string }
+			}
+			require.NoError(t, json.Unmarshal([]byte(strings.ReplaceAll(string(out), "$$", "$")), &c)) // the output is a Compose file again
+			if name == "external" {
+				assert.Contains(t, c.Services["server"].Command, "--kafka="+odd)
+				assert.Equal(t, "~"+odd, filepath.Base(c.Secrets["kafka-ca"].File))
+			}
+		}
+	}
+}
