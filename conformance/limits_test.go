@@ -38,8 +38,8 @@ func TestLimitsOfMessageTargets(t *testing.T) {
 		backend     backends.Backend
 		local, real []string
 	}{
-		{statefun.Backend{}, nil, []string{"--engine=flink"}},
-		{beam.Backend{}, []string{"--partitions=4"}, []string{"--partitions=4", "--engine=local", "--runner=flink"}},
+		{statefun.Backend{}, nil, []string{"--workers=2"}},
+		{beam.Backend{}, []string{"--partitions=4"}, []string{"--workers=2"}},
 	} {
 		t.Run(c.backend.Name(), func(t *testing.T) {
 			target := conformancetest.NewProcess(t, c.backend)

@@ -44,7 +44,7 @@ jobs:
         run: bash .ci/run
         timeout-minutes: 105
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: bash .ci/soak --time 60m
+        run: bash .ci/soak --time 90m
         timeout-minutes: 105
       - if: always()
         uses: actions/upload-artifact@v5

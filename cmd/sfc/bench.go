@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/bench/plan"
 	"github.com/stateful-entities/sfc/backends/native"
 	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -28,7 +30,7 @@ func benchCommand() *cli.Command {
 		Name: "bench", Usage: "benchmark a target against baselines on this machine", ArgsUsage: " ",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "target", Usage: "`name` of the target: native, statefun or beam", Value: d.Target},
-			&cli.StringFlag{Name: "engine", Usage: "`engine` of the target statefun: local or flink", Value: plan.Local},
+			&cli.StringFlag{Name: "engine", Usage: "`engine` of the target statefun: embedded or spawn", Value: option.Embedded},
 			&cli.StringFlag{Name: "compare", Usage: "`list` of targets on which to measure the paper's Figures 3 and 4: native, statefun, beam"},
 			&cli.StringFlag{Name: "plot", Usage: "SVG `file` for the plot of --compare"},
 			&cli.StringFlag{Name: "workload", Usage: "`list` of A, B (YCSB), T (transfers), M (45/45/10), or " + workloadTPCC + " (TPC-C)", DefaultText: strings.Join(d.Workloads, ",")},
@@ -75,7 +77,8 @@ func planOf(c *cli.Context) (plan.Plan, error) {
 	if c.IsSet("engine") && c.String("target") != plan.StateFun {
 		return plan.Plan{}, usage("--engine is for --target=%s", plan.StateFun)
 	}
-	p := plan.Default().On(c.String("target"), c.String("engine"))
+	engine := cmp.Or(map[string]string{option.Embedded: plan.Local, option.Spawn: plan.Flink}[c.String("engine")], c.String("engine"))
+	p := plan.Default().On(c.String("target"), engine)
 	if c.IsSet("compare") {
 		for _, name := range []string{"target", "workload", "keys", "over", "clients", "rate", "overhead", "growth", "sizes", "profile"} {
 			if c.IsSet(name) {

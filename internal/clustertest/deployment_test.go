@@ -161,11 +161,11 @@ func get(ctx context.Context, url string) (int, string, error) {
 }
 
 // await waits until the response of a server to a GET request contains a text.
-func (d *deployment) await(s server, path, text string) error {
+func (d *deployment) await(url, path, text string) error {
 	ctx, cancel := context.WithTimeout(d.t.Context(), 4*time.Minute)
 	defer cancel()
 	for last := ""; ; time.Sleep(250 * time.Millisecond) {
-		_, body, err := get(ctx, s.URL()+path)
+		_, body, err := get(ctx, url+path)
 		if strings.Contains(body, text) {
 			return nil
 		}
@@ -181,7 +181,7 @@ func (d *deployment) await(s server, path, text string) error {
 
 // ready waits until the engine answers, and checks that Flink then has exactly one job.
 func (d *deployment) ready() error {
-	if err := errors.Join(d.await(d.manager, "/readyz?engine", "ready\n"), d.await(d.gateway, "/readyz?engine", "ready\n")); err != nil {
+	if err := errors.Join(d.await(d.manager.URL(), "/readyz?engine", "ready\n"), d.await(d.gateway.URL(), "/readyz?engine", "ready\n")); err != nil {
 		return err
 	}
 	_, body, err := get(d.t.Context(), d.cluster.Flink+"/overview")

@@ -30,8 +30,8 @@ var faults = []fault{
 	{"upgrade without spare slots", "", (*deployment).upgrade},
 	{"killed worker", "", func(d *deployment) error {
 		defer d.kill("taskmanager-1")()
-		err := d.await(d.manager, "/readyz?engine", "the job needs 2 slots, and Flink has 1")
-		return errors.Join(err, d.await(d.gateway, "/readyz?engine", "does not answer"), d.await(d.gateway, "/readyz", "ready"))
+		err := d.await(d.manager.URL(), "/readyz?engine", "the job needs 2 slots, and Flink has 1")
+		return errors.Join(err, d.await(d.gateway.URL(), "/readyz?engine", "does not answer"), d.await(d.gateway.URL(), "/readyz", "ready"))
 	}},
 	{"killed leader", "", func(d *deployment) error {
 		// Each topic has four partitions, so each of the three brokers leads some.
@@ -47,7 +47,7 @@ var faults = []fault{
 	}},
 	{"killed job manager", "", func(d *deployment) error {
 		defer d.kill("jobmanager")()
-		return d.await(d.manager, "/readyz?engine", "cannot reach Flink's job manager")
+		return d.await(d.manager.URL(), "/readyz?engine", "cannot reach Flink's job manager")
 	}},
 	{"killed job server", "beam", func(d *deployment) error {
 		d.kill("jobserver")()

@@ -119,13 +119,18 @@ func (c Client) restarts(ctx context.Context, id string) (int, error) {
 	return strconv.Atoi(metrics[0].Value)
 }
 
-// failure returns the stack trace of a job's latest failure, or "".
+// failure returns the stack trace of a job's latest failure. It returns "" if there is none, or if it is too old to explain an outage.
 func (c Client) failure(ctx context.Context, id string) (string, error) {
 	var all struct {
-		ExceptionHistory struct{ Entries []struct{ Stacktrace string } }
+		ExceptionHistory struct {
+			Entries []struct {
+				Stacktrace string
+				Timestamp  int64
+			}
+		}
 	}
 	err := c.do(ctx, http.MethodGet, "/jobs/"+id+"/exceptions?maxExceptions=1", nil, &all)
-	if err != nil || len(all.ExceptionHistory.Entries) == 0 {
+	if err != nil || len(all.ExceptionHistory.Entries) == 0 || time.Since(time.UnixMilli(all.ExceptionHistory.Entries[0].Timestamp)) > time.Minute {
 		return "", err
 	}
 	return all.ExceptionHistory.Entries[0].Stacktrace, nil

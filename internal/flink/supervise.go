@@ -26,7 +26,7 @@ func (m *Manager) job(ctx context.Context) (Job, error) {
 		return Job{}, errors.New("the Flink cluster has no job of the application")
 	case jobs[0].State == "FAILED":
 		trace, _ := m.Flink.failure(ctx, jobs[0].ID) // the state is known without it
-		return jobs[0], fmt.Errorf("job %s has failed: %s", jobs[0].ID, rootCause(trace))
+		return jobs[0], fmt.Errorf("job %s has failed: %s", jobs[0].ID, cmp.Or(rootCause(trace), "see the job manager's log"))
 	}
 	if m.replacing.Load() {
 		return jobs[0], fmt.Errorf("job %s is being replaced", jobs[0].ID)

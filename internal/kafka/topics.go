@@ -85,41 +85,6 @@ func (c *Client) End(topic string, partition int) (int64, error) {
 	return offset, nil
 }
 
-// GroupLag returns the number of records in the topics that follow the committed offsets of a consumer group. In a
-// partition without a committed offset, all records count. committed reports whether the group has committed an offset in
-// any of the topics.
-func (c *Client) GroupLag(group string, topics ...string) (lag int64, committed bool, err error) {
-	partitions := map[string][]int32{}
-	for _, t := range topics {
-		if partitions[t], err = c.client.Partitions(t); err != nil {
-			return 0, false, fmt.Errorf("topic %q: %w", t, err)
-		}
-	}
-	offsets, err := c.admin.ListConsumerGroupOffsets(group, partitions)
-	if err != nil && !errors.Is(err, sarama.ErrGroupIDNotFound) {
-		return 0, false, fmt.Errorf("offsets of consumer group %q: %w", group, err)
-	}
-	for t, ps := range partitions {
-		for _, p := range ps {
-			from, err := c.client.GetOffset(t, p, sarama.OffsetOldest)
-			if b := offsets.GetBlock(t, p); b != nil && b.Err != sarama.ErrNoError {
-				err = b.Err
-			} else if b != nil && b.Offset >= 0 {
-				from, committed = max(from, b.Offset), true
-			}
-			if err != nil {
-				return 0, false, fmt.Errorf("consumer group %q, topic %q, partition %d: %w", group, t, p, err)
-			}
-			end, err := c.End(t, int(p))
-			if err != nil {
-				return 0, false, err
-			}
-			lag += max(0, end-from)
-		}
-	}
-	return lag, committed, nil
-}
-
 // Delete deletes the records of a partition whose offsets are below offset.
 func (c *Client) Delete(topic string, partition int, offset int64) error {
 	if err := c.admin.DeleteRecords(topic, map[int32]int64{int32(partition): offset}); err != nil {

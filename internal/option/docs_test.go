@@ -14,10 +14,10 @@ import (
 func TestDocumentsHaveTheOptions(t *testing.T) {
 	own := func(all Set) Set {
 		return slices.DeleteFunc(slices.Clone(all), func(o Option) bool {
-			return slices.ContainsFunc(Kafka, func(k Option) bool { return k.Name == o.Name })
+			return slices.ContainsFunc(slices.Concat(Cluster, Kafka), func(k Option) bool { return k.Name == o.Name })
 		})
 	}
-	for part, options := range map[string]Set{"server": Program, "local": Local, "native": Native, "statefun": own(StateFun), "beam": own(Beam), "kafka": Kafka} {
+	for part, options := range map[string]Set{"server": Program, "local": Local, "native": Native, "statefun": own(StateFun), "beam": own(Beam), "cluster": Cluster, "kafka": Kafka} {
 		table := "| option | variable | default | meaning |\n|---|---|---|---|\n"
 		for _, o := range options {
 			name, preset := o.Name, ""

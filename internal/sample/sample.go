@@ -117,7 +117,7 @@ type Tool string
 const (
 	Node    Tool = "node"    // Node.js and npm
 	Browser Tool = "browser" // Chromium
-	Engines Tool = "engines" // Java, and the libraries that `sfc engines fetch` downloads
+	Engines Tool = "engines" // Java, the libraries that `sfc engines fetch` downloads, and Docker Compose
 )
 
 // Has reports whether the environment variable SFC_WITH names a tool. A test that uses it must fail if it is not installed.

@@ -5,6 +5,7 @@ package pipeline
 import (
 	"cmp"
 	"flag"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -21,17 +22,20 @@ func TestFlagsGoTogether(t *testing.T) {
 		"--engine=local":                "",
 		"--engine=local --runner=flink": "",
 		"--runner=flink --kafka=k:1 --job-server=j:1": "",
-		"--runner=flink":                                 "add --engine=local",
-		"--runner=flink --kafka=k:1":                     "add --engine=local",
-		"--runner=flink --job-server=j:1":                "add --engine=local",
+		"--runner=flink":                                 "add --engine=spawn",
+		"--runner=flink --kafka=k:1":                     "add --engine=spawn",
+		"--runner=flink --job-server=j:1":                "add --engine=spawn",
 		"--engine=local --kafka=k:1":                     "leave out --kafka",
 		"--engine=local --runner=flink --job-server=j:1": "leave out --kafka",
 		"--job-server=j:1 --kafka=k:1":                   "add --runner=flink",
 		"--role=gateway --kafka=k:1":                     "",
+		"--engine=remote":                                "name the brokers",
+		"--engine=embedded --kafka=k:1":                  "leave out --kafka",
+		"--kafka=k:1 --flink=http://f:1":                 "name those that run",
 		"--role=gateway":                                 "name the Kafka",
 		"--role=pipeline":                                "want all, gateway",
 		"--runner=spark":                                 "want prism, flink",
-		"--engine=flink":                                 "want local",
+		"--engine=flink":                                 "want embedded, spawn, remote",
 		"--engine=local --runner=flink --parallelism=0":  "want 1 to 32767",
 	} {
 		s, fs := &settings{}, flag.NewFlagSet("", flag.ContinueOnError)
@@ -42,6 +46,20 @@ func TestFlagsGoTogether(t *testing.T) {
 		} else {
 			require.ErrorContains(t, err, refusal, args)
 		}
+	}
+}
+
+func TestDefaultsOfEngineAndRunner(t *testing.T) {
+	for args, want := range map[string]string{
+		"": "embedded prism 0", "--kafka=k:1": "remote prism 0", "--engine=local": "spawn prism 1", "--engine=spawn": "spawn flink 1",
+		"--engine=spawn --runner=prism": "spawn prism 1", "--workers=3": "spawn flink 3", "--engine=local --workers=2": "spawn flink 2",
+		"--engine=local --runner=flink --parallelism=2": "spawn flink 2", "--workers=2 --engine=embedded": "embedded prism 0",
+		"--workers=2 --kafka=k:1 --flink=http://f:1 --job-server=j:1": "remote flink 0",
+	} {
+		s, fs := &settings{}, flag.NewFlagSet("", flag.ContinueOnError)
+		s.flags(fs)
+		require.NoError(t, cmp.Or(fs.Parse(strings.Fields(args)), s.check()), args)
+		require.Equal(t, want, fmt.Sprint(s.engine, " ", s.runner, " ", s.cluster.Parallelism), args)
 	}
 }
 

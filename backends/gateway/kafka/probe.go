@@ -103,8 +103,20 @@ func (x *Executor) probe(ctx context.Context) ([]Status, error) {
 		case a := <-answer:
 			_ = json.Unmarshal(a.Result, &all[i]) // an older version answers with an error, and has no status
 		case <-ctx.Done():
+			if err := x.readError(); err != nil {
+				return all[:i], fmt.Errorf("responses cannot be read from Kafka: %w", err)
+			}
 			return all[:i], fmt.Errorf("the engine does not answer requests in partition %d of topic %q", i, topic)
 		}
 	}
 	return all, nil
+}
+
+// readError returns the error that keeps the executor from reading answers, or nil.
+func (x *Executor) readError() error {
+	if !x.reading.TryLock() { // a new reader is being started, which may take long
+		return nil
+	}
+	defer x.reading.Unlock()
+	return x.reader.Err()
 }

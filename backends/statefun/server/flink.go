@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/flink"
+	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/scratch"
 )
 
@@ -50,7 +52,7 @@ func (a *app) spawn(url string) error {
 	}
 	a.Started(cluster.Close)
 	k := s.Settings
-	k.Brokers, k.Security = cluster.Kafka, gatewaykafka.Settings{}.Security
+	k.Brokers, k.Security = cluster.Kafka, kafka.Security{}
 	if err := a.connect(k); err != nil {
 		return err
 	}
@@ -69,13 +71,9 @@ func (a *app) useFlink(app flink.Application, k gatewaykafka.Settings, url strin
 	if err := a.openGateway(); err != nil {
 		return err
 	}
-	var ingress []string
-	for _, f := range a.module.Functions {
-		ingress = append(ingress, a.module.Ingress(f))
-	}
 	monitor := gatewaykafka.MonitorOptions{Delay: a.settings.interval, Metrics: a.options.Metrics, Log: a.options.Log, Lag: func() (int64, error) {
 		time.Sleep(time.Second) // Flink commits the offset of the probe after its response
-		lag, _, err := a.client.GroupLag(a.module.Name, ingress...)
+		lag, _, err := a.client.GroupLag(a.module.Name, a.ingress()...)
 		return lag, err
 	}}
 	if app.Flink == "" {
@@ -90,7 +88,7 @@ func (a *app) useFlink(app flink.Application, k gatewaykafka.Settings, url strin
 	s := a.settings.cluster
 	app.Name, app.Version, app.Patience = a.module.Name, gatewaykafka.Fingerprint(yaml(0)), s.StartTimeout
 	app.Parallelism, app.MaxParallelism = s.Parallelism, keyGroups
-	app.Kafka, app.HasRun, app.Explain = a.client, a.hasRun, explain
+	app.Kafka, app.HasRun, app.Explain = a.client, a.hasRun, a.explain
 	app.Submit = func(ctx context.Context, x flink.Submission) error {
 		jar, err := jarOf(yaml(x.Epoch))
 		if err != nil {
@@ -100,6 +98,14 @@ func (a *app) useFlink(app flink.Application, k gatewaykafka.Settings, url strin
 		return app.Flink.Run(ctx, jar, "org.apache.flink.statefun.flink.core.StatefulFunctionsJob", arguments, x)
 	}
 	return a.Manage(app, a.version(), monitor)
+}
+
+// ingress returns the topics of requests.
+func (a *app) ingress() (topics []string) {
+	for _, f := range a.module.Functions {
+		topics = append(topics, a.module.Ingress(f))
+	}
+	return topics
 }
 
 // keyGroups is the number of parts into which Flink divides the state of a job by default. Each task needs at least one.
@@ -133,10 +139,14 @@ func (a *app) hasRun() (bool, error) {
 }
 
 // explain returns advice for a job that fails with a stack trace, or "".
-func explain(trace string) string {
+func (a *app) explain(trace string) string {
 	switch {
 	case strings.Contains(trace, "RoutableKafkaIngressDeserializer"):
-		return "a record in a topic of requests has no key or no value, and StateFun cannot skip it: delete the records up to it with kafka-delete-records.sh"
+		r, found := a.client.FindUnconsumed(a.module.Name, a.ingress(), func(r kafka.Record) bool { return r.Key == nil || r.Value == nil })
+		if found {
+			return fmt.Sprintf("record %d of partition %d of topic %q has no key or no value, and StateFun cannot skip it: "+
+				"delete the records before offset %d with kafka-delete-records.sh", r.Offset, r.Partition, r.Topic, r.Offset+1)
+		}
 	case strings.Contains(trace, "remote function") || strings.Contains(trace, "nettyclient"):
 		return "Flink cannot get a response from a function server: check that one runs at the URL in the option functions-url, and read its log"
 	}

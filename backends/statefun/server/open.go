@@ -105,10 +105,8 @@ func (a *app) connect(s gatewaykafka.Settings) error {
 		return err
 	}
 	a.Started(a.client.Close)
-	for _, f := range a.module.Functions {
-		if err := a.client.CreateKeyed(a.settings.Partitions, a.module.Ingress(f)); err != nil {
-			return err
-		}
+	if err := a.client.CreateKeyed(a.settings.Partitions, a.ingress()...); err != nil {
+		return err
 	}
 	if err := a.client.Create(a.settings.Partitions, a.module.Answers(), a.module.DeadLetters()); err != nil || !a.changes() {
 		return err
