@@ -5,6 +5,8 @@ package clustertest
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -31,6 +33,15 @@ func TestStateFunRecovers(t *testing.T) {
 	require.NoError(t, d.rescale(1))
 	_, savepoint, err := d.operate(api.Operation{Name: "savepoint"})
 	require.NoError(t, err)
+
+	t.Run("with a bound for the manifest of RocksDB", func(t *testing.T) {
+		files, err := filepath.Glob(filepath.Join(d.dir, "flink", "tmp", "tm_*", "tmp", "*", "db", "OPTIONS-*"))
+		require.NoError(t, err)
+		require.NotEmpty(t, files)
+		options, err := os.ReadFile(files[0])
+		require.NoError(t, err)
+		require.Contains(t, string(options), "max_manifest_file_size=131072")
+	})
 
 	t.Run("from a savepoint before a scale-up", func(t *testing.T) {
 		d.call(conformance.On("Account", "ann", "Deposit", 5).With("deposit"))

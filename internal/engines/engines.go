@@ -11,8 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 )
 
@@ -25,9 +23,6 @@ func Libraries(engine string) (string, error) {
 	}
 	if len(jars(dir)) == 0 {
 		return "", fmt.Errorf("the libraries of %s are not in %q: run `sfc engines fetch` to download them (it needs Maven)", engine, dir)
-	}
-	if engine == "statefun" && !slices.ContainsFunc(jars(dir), func(name string) bool { return strings.HasPrefix(name, "flink-runtime-web") }) {
-		return "", fmt.Errorf("the libraries of %s in %q are those of an older sfc: run `sfc engines fetch`", engine, dir)
 	}
 	return dir, nil
 }

@@ -77,6 +77,9 @@ func (s *Spawned) start(data string) (err error) {
 	if err := Installed(needed...); err != nil {
 		return err
 	}
+	if dir, err := Libraries("statefun"); err == nil && slices.Contains(needed, "statefun") && !strings.Contains(strings.Join(jars(dir), " "), "flink-runtime-web") {
+		return fmt.Errorf("the libraries in %q are those of an earlier release: run `sfc engines fetch`", dir)
+	}
 	if s.claim, err = folder.Claim(data, c.Engine); err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ var (
 	KafkaTokenURL     = declare("kafka-token-url", text, "", "`URL` of the OAuth token endpoint for OAUTHBEARER, or the file: URL of a token")
 	KafkaScope        = declare("kafka-scope", text, "", "OAuth `scopes` to request for OAUTHBEARER, separated by spaces")
 	Replicas          = declare("replicas", replicas, "auto", "`number` of replicas of new topics; auto means 3, or the number of brokers if that is lower")
-	Partitions        = declare("partitions", number(topics.MaxPartitions, ""), "4", "`number` of partitions of new topics, which limits the number of workers that read requests; beam uses 1 by default if kafka is not set")
+	Partitions        = declare("partitions", number(topics.MaxPartitions, ""), "4", "`number` of partitions of new topics, which limits the number of workers that read requests; on beam, the number of shards, whose default depends on the engine")
 	Timeout           = declare("timeout", duration(1, "30s"), "30s", "`time` for which the gateway waits for a response")
 	Changes           = declare("changes", boolean, "true", "publish each committed state to a topic; ignored with the in-memory broker")
 

@@ -3,10 +3,7 @@
 package server
 
 import (
-	"archive/zip"
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -95,7 +92,7 @@ func (a *app) useFlink(app flink.Application, k gatewaykafka.Settings, url strin
 			return err
 		}
 		arguments := []string{"--statefun.flink-job-name", x.Name, "--statefun.remote.module-name", "classpath:" + moduleFile}
-		return app.Flink.Run(ctx, jar, "org.apache.flink.statefun.flink.core.StatefulFunctionsJob", arguments, x)
+		return app.Flink.Run(ctx, jar, mainClass, arguments, x)
 	}
 	return a.Manage(app, a.version(), monitor)
 }
@@ -110,21 +107,6 @@ func (a *app) ingress() (topics []string) {
 
 // keyGroups is the number of parts into which Flink divides the state of a job by default. Each task needs at least one.
 const keyGroups = 128
-
-// moduleFile is the name of module.yaml in the job's jar file. It differs from the default, since the cluster may have such a file.
-const moduleFile = "sfc-module.yaml"
-
-// jarOf returns a jar file that contains nothing but a module. StateFun's classes are on the cluster's class path.
-func jarOf(yaml string) ([]byte, error) {
-	var jar bytes.Buffer
-	w := zip.NewWriter(&jar)
-	file, err := w.Create(moduleFile)
-	if err == nil {
-		_, err = file.Write([]byte(yaml))
-	}
-	err = errors.Join(err, w.Close())
-	return jar.Bytes(), err
-}
 
 // hasRun reports whether a job has ever written a response.
 func (a *app) hasRun() (bool, error) {
