@@ -53,16 +53,12 @@ func TestStateFunRecovers(t *testing.T) {
 			stop := d.load()
 			first, second := d.kill("taskmanager-1"), d.kill("taskmanager-2")
 			stop()
-			require.NoError(t, d.await(d.manager.URL(), "/readyz?engine", "Flink has 0"))
-			var restored sync.WaitGroup
-			restored.Go(func() {
-				steps, _, err = d.operate(api.Operation{Name: "restore", Location: savepoint, Parallelism: 1})
-			})
-			require.NoError(t, d.await(d.manager.URL(), "/readyz?engine", "the job needs 1 slots"))
-			first()
-			second()
-			restored.Wait()
+			require.NoError(t, d.await(d.cluster.Flink, "/overview", `"slots-total":0`))
+			first() // one worker does not suffice for the running job, which would abort its own transactions
+			require.NoError(t, d.await(d.cluster.Flink, "/overview", `"slots-total":1`))
+			steps, _, err = d.operate(api.Operation{Name: "restore", Location: savepoint, Parallelism: 1})
 			require.NoError(t, err)
+			second()
 			require.NoError(t, d.await(d.cluster.Flink, "/overview", `"slots-total":2`))
 		}
 		require.Equal(t, "105", d.call(balance), "the job replays the requests after the savepoint")

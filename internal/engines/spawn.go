@@ -252,7 +252,7 @@ func (s *Spawned) runFlink(name, address, memory string, arguments []string) err
 	options := []string{
 		"-Djava.io.tmpdir=" + filepath.Join(s.dir, "tmp"), "-Djava.net.preferIPv4Stack=true",
 		"-Dorg.slf4j.simpleLogger.log.org.apache.flink.statefun.flink.core.nettyclient=error",
-		"-Dorg.slf4j.simpleLogger.log.org.apache.beam.runners.fnexecution.logging=info", // the logs of Beam's workers
+		"-Dorg.slf4j.simpleLogger.log.RemoteLog=info", // the logs of Beam's workers
 	}
 	for _, p := range opened {
 		options = append(options, "--add-opens=java.base/"+p+"=ALL-UNNAMED")

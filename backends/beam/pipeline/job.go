@@ -79,7 +79,9 @@ func (workerLog) Write(record []byte) (int, error) {
 	if strings.HasPrefix(text, "level=WARN") || strings.HasPrefix(text, "level=ERROR") {
 		severity = log.SevWarn
 	}
-	log.Output(context.Background(), severity, 1, engines.WorkerMark+text)
+	// Without a source position, the runner uses the logger RemoteLog, whose level the operator can set.
+	const noCaller = 1 << 20
+	log.Output(context.Background(), severity, noCaller, engines.WorkerMark+text)
 	return len(record), nil
 }
 
