@@ -51,7 +51,11 @@ func TestStateFunRecovers(t *testing.T) {
 			require.Less(t, try, 5, "no transaction has stayed open")
 			require.NoError(t, d.rescale(2))
 			stop := d.load()
-			first, second := d.kill("taskmanager-1"), d.kill("taskmanager-2")
+			var first, second func()
+			var kills sync.WaitGroup // at the same time, since a task that survives aborts its transaction
+			kills.Go(func() { first = d.kill("taskmanager-1") })
+			second = d.kill("taskmanager-2")
+			kills.Wait()
 			stop()
 			require.NoError(t, d.await(d.cluster.Flink, "/overview", `"slots-total":0`))
 			first() // one worker does not suffice for the running job, which would abort its own transactions

@@ -14,6 +14,9 @@ public class Loopback {
     wildcard.setAccessible(true);
     wildcard.set(impl, InetAddress.getLoopbackAddress());
 
+    // Beam's job server uploads the files in this property with each job. That takes 20 seconds, although the task managers have them.
+    System.setProperty("java.class.path", System.getProperty("sfc.upload"));
+
     var loader = ClassLoader.getSystemClassLoader();
     Thread.currentThread().setContextClassLoader(loader);
     loader.loadClass(args[0]).getMethod("main", String[].class).invoke(null, (Object) Arrays.copyOfRange(args, 1, args.length));

@@ -26,9 +26,6 @@ type Spawned struct {
 	Kafka     string // addresses of the brokers, separated by commas
 	Flink     string // URL of Flink's REST API; empty without workers
 	JobServer string // address of Beam's job server; empty without one
-	// Staged is a small file for Beam's option files_to_stage. Without it, the job server uploads all libraries with each job, although the
-	// task managers have them.
-	Staged string
 
 	cluster Cluster
 	dir     string // of Flink
@@ -183,7 +180,10 @@ var smallWorker = map[string]string{
 	"taskmanager.memory.jvm-overhead.max":        "64m",
 }
 
-const loopbackFile = "Loopback.java"
+const (
+	loopbackFile = "Loopback.java"
+	emptyJar     = "empty.jar" // a zip file without entries
+)
 
 //go:embed Loopback.java
 var loopbackSource []byte
@@ -201,6 +201,7 @@ func (s *Spawned) prepareFlink() (starts []func() error, err error) {
 	if err := errors.Join(
 		os.WriteFile(filepath.Join(s.dir, "flink-conf.yaml"), []byte(FlinkConf(settings)), 0o644),
 		os.WriteFile(filepath.Join(s.dir, loopbackFile), loopbackSource, 0o644),
+		os.WriteFile(filepath.Join(temporary, emptyJar), append([]byte("PK\x05\x06"), make([]byte, 18)...), 0o644),
 	); err != nil {
 		return nil, err
 	}
@@ -209,10 +210,7 @@ func (s *Spawned) prepareFlink() (starts []func() error, err error) {
 	for _, n := range s.cluster.masters(s.network) {
 		address, memory, arguments := rest, "384m", s.flinkArguments("entrypoint.StandaloneSessionClusterEntrypoint", n)
 		if n.role == jobServer {
-			s.JobServer, s.Staged = s.network.address(jobServer, jobPort), filepath.Join(temporary, "empty.jar")
-			if err := os.WriteFile(s.Staged, append([]byte("PK\x05\x06"), make([]byte, 18)...), 0o644); err != nil { // a zip file without entries
-				return nil, err
-			}
+			s.JobServer = s.network.address(jobServer, jobPort)
 			address, arguments = s.JobServer, append(
 				[]string{"org.apache.beam.runners.flink.FlinkJobServerDriver", "--artifacts-dir=" + filepath.Join(temporary, "artifacts")},
 				lines("--%s=%s", n.settings)...)
@@ -252,13 +250,13 @@ func (s *Spawned) runFlink(name, address, memory string, arguments []string) err
 	options := []string{
 		"-Djava.io.tmpdir=" + filepath.Join(s.dir, "tmp"), "-Djava.net.preferIPv4Stack=true",
 		"-Dorg.slf4j.simpleLogger.log.org.apache.flink.statefun.flink.core.nettyclient=error",
-		"-Dorg.slf4j.simpleLogger.log.RemoteLog=info", // the logs of Beam's workers
+		"-Dorg.slf4j.simpleLogger.log.=info", // the logs of Beam's workers
 	}
 	for _, p := range opened {
 		options = append(options, "--add-opens=java.base/"+p+"=ALL-UNNAMED")
 	}
 	if s.cluster.Engine == "beam" && name != jobManager {
-		options = append(options, filepath.Join(s.dir, loopbackFile))
+		options = append(options, "-Dsfc.upload="+filepath.Join(s.dir, "tmp", emptyJar), filepath.Join(s.dir, loopbackFile))
 	}
 	return s.run(name, address, memory, libraries, append(options, arguments...)...)
 }

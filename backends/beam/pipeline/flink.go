@@ -102,7 +102,7 @@ func (a *app) withJobServer(ctx context.Context, x flink.Submission, f func(subm
 		return err
 	}
 	defer connection.Close()
-	s := submission{
+	return f(submission{
 		name: x.Name, service: jobpb.NewJobServiceClient(connection), urn: "beam:env:process:v1", config: string(environment),
 		options: map[string]any{
 			"experiments": []any{"beam_fn_api"}, "checkpointing_interval": checkpointing.Milliseconds(),
@@ -111,11 +111,7 @@ func (a *app) withJobServer(ctx context.Context, x flink.Submission, f func(subm
 			// Without the last option, the pipeline sometimes hangs at its start.
 			"max_bundle_time_mills": 5, "finish_bundle_before_checkpointing": true,
 		},
-	}
-	if a.spawned != nil {
-		s.options["files_to_stage"] = []any{a.spawned.Staged}
-	}
-	return f(s)
+	})
 }
 
 // submit passes the pipeline of a job to the job server, and waits until that has passed it on to Flink.

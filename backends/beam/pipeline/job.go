@@ -79,7 +79,7 @@ func (workerLog) Write(record []byte) (int, error) {
 	if strings.HasPrefix(text, "level=WARN") || strings.HasPrefix(text, "level=ERROR") {
 		severity = log.SevWarn
 	}
-	// Without a source position, the runner uses the logger RemoteLog, whose level the operator can set.
+	// Without a source position, the runner uses one logger for all records, whose name is empty.
 	const noCaller = 1 << 20
 	log.Output(context.Background(), severity, noCaller, engines.WorkerMark+text)
 	return len(record), nil
