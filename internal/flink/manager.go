@@ -350,16 +350,17 @@ func (m *Manager) probe(ctx context.Context, own bool, limit time.Duration) erro
 
 // await waits until the application's job answers requests. If own is set, this version must answer them.
 func (m *Manager) await(ctx context.Context, own bool, say Progress) error {
+	var job Job
 	for said := ""; ; {
-		job, err := m.job(ctx)
+		var err error
+		job, err = m.job(ctx)
 		if job.ended() {
 			return err
 		}
 		if err == nil && job.running() {
 			m.see(job)
 			if err = m.probe(ctx, own, 10*time.Second); err == nil {
-				say("job " + job.ID + " answers requests")
-				return nil
+				break
 			}
 		}
 		if job.ID != "" {
@@ -376,4 +377,12 @@ func (m *Manager) await(ctx context.Context, own bool, say Progress) error {
 			return fmt.Errorf("%w: %s", err, strings.TrimSpace(said))
 		}
 	}
+	// The probe shows only that no open transaction blocks this server's partition of the responses.
+	for m.orphans.open = nil; ; {
+		if err := m.repair(ctx, job, say); err != nil || len(m.orphans.open) == 0 || pause(ctx) != nil {
+			break
+		}
+	}
+	say("job " + job.ID + " answers requests")
+	return nil
 }

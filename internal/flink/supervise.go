@@ -129,7 +129,8 @@ func (m *Manager) tend(ctx context.Context, down bool, say Progress) error {
 		trace, _ := m.Flink.failure(ctx, m.seen.ID) // the restart is worth a record without it
 		m.Log.Warn("Flink has restarted the job", "job", m.seen.ID, "cause", rootCause(trace))
 	}
-	if !down {
+	// An open transaction may block only other gateways than this one.
+	if !down && len(m.orphans.open) == 0 && m.restarts == m.orphans.restarts && time.Since(m.orphans.since) < time.Minute {
 		return nil
 	}
 	return m.repair(ctx, m.seen, say)
@@ -164,11 +165,14 @@ func (m *Manager) repair(ctx context.Context, job Job, say Progress) error {
 	return m.submit(ctx, next, say)
 }
 
-// orphans are Kafka transactions that were open when a job had reached a number of checkpoints.
+// orphans are the Kafka transactions that have been open since a job had reached a number of checkpoints.
 type orphans struct {
-	job    string
-	counts struct{ Completed, Restored int }
-	open   []kafka.Transaction
+	job      string
+	counts   struct{ Completed, Restored int }
+	changes  int // of counts
+	restarts int // Manager.restarts at that time
+	since    time.Time
+	open     []kafka.Transaction
 }
 
 // orphanAge is the number of checkpoints after which a transaction cannot belong to the running job. Each task of the job opens a transaction
@@ -177,24 +181,34 @@ const orphanAge = 8
 
 // abortOrphans aborts transactions that an earlier job or attempt has left open. They block all consumers of the responses for 15 minutes.
 // Flink aborts only those of the tasks that its checkpoint knows, so it misses some if the checkpoint is from before a scale-up.
+//
+// Each call follows the transactions that were open at the first one, until all have ended or are aborted. The next call begins anew.
 func (m *Manager) abortOrphans(job Job, s checkpoints, say Progress) {
-	known := m.orphans.job == job.ID && m.orphans.counts.Restored == s.Counts.Restored
-	if known && s.Counts.Completed < m.orphans.counts.Completed+orphanAge {
-		return
-	}
 	open, err := m.Kafka.OpenTransactions(m.Name + "-")
-	if err != nil {
+	o := &m.orphans
+	if err != nil && time.Since(o.since) > time.Minute {
 		say("cannot look for open Kafka transactions: " + err.Error())
+	} else if err != nil {
+		o.open = nil
 		return
 	}
-	for _, t := range open {
-		if !known || !slices.Contains(m.orphans.open, t) {
-			continue
-		}
+	if len(o.open) == 0 || o.job != job.ID || o.counts.Restored != s.Counts.Restored {
+		*o = orphans{job: job.ID, counts: s.Counts, restarts: m.restarts, since: time.Now(), open: open}
+		return
+	}
+	o.open = slices.DeleteFunc(o.open, func(t kafka.Transaction) bool { return !slices.Contains(open, t) })
+	// Flink caches the counts. Only when they have changed twice are they certainly newer than the list of transactions.
+	if o.changes < 2 && s.Counts != o.counts {
+		o.changes, o.counts = o.changes+1, s.Counts
+	}
+	if o.changes < 2 || s.Counts.Completed < o.counts.Completed+orphanAge {
+		return
+	}
+	for _, t := range o.open {
 		say(fmt.Sprintf("aborting the Kafka transaction %q, which an earlier job has left open", t.ID))
 		if err := m.Kafka.Abort(t); err != nil {
 			say(err.Error())
 		}
 	}
-	m.orphans = orphans{job.ID, s.Counts, open}
+	o.open = nil
 }

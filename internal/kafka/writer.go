@@ -44,7 +44,13 @@ func (c *Client) Writer(name string, topics ...string) (*Writer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("Kafka at %q: %w", c.brokers, err)
 	}
-	if err := settle(client, name, topics); err != nil {
+	err = settle(client, name, topics)
+	// A new cluster, or one that has lost a broker, needs a moment to choose the coordinator.
+	for end := time.Now().Add(10 * time.Second); isCoordinatorMoving(err) && time.Now().Before(end); err = settle(client, name, topics) {
+		time.Sleep(100 * time.Millisecond)
+		_ = client.RefreshTransactionCoordinator(name) // settle reports what remains wrong
+	}
+	if err != nil {
 		return nil, errors.Join(fmt.Errorf("earlier transactions of writer %q: %w", name, err), client.Close())
 	}
 	producer, err := sarama.NewSyncProducerFromClient(client)
@@ -52,6 +58,11 @@ func (c *Client) Writer(name string, topics ...string) (*Writer, error) {
 		return nil, errors.Join(fmt.Errorf("writer %q: %w", name, err), client.Close())
 	}
 	return &Writer{client, producer}, nil
+}
+
+func isCoordinatorMoving(err error) bool {
+	return errors.Is(err, sarama.ErrNotCoordinatorForConsumer) || errors.Is(err, sarama.ErrOffsetsLoadInProgress) ||
+		errors.Is(err, sarama.ErrConsumerCoordinatorNotAvailable)
 }
 
 // Commit writes records to their partitions in one transaction: either all or none. After an error it is unknown
