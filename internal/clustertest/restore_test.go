@@ -4,6 +4,7 @@ package clustertest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -107,7 +108,7 @@ func TestStateFunRecovers(t *testing.T) {
 	})
 
 	t.Run("on another Kafka", func(t *testing.T) {
-		require.NoError(t, d.manager.Stop())
+		require.NoError(t, errors.Join(d.manager.Stop(), d.gateway.Stop(), d.cluster.Close()))
 		other := deploy(t, "statefun", 1)
 		steps, _, err := other.operate(api.Operation{Name: "restore", Location: savepoint})
 		require.NoError(t, err)
