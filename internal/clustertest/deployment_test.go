@@ -91,7 +91,7 @@ func deploy(t *testing.T, target string, brokers int) *deployment {
 		d.functions = []server{d.startFunctions(0), d.startFunctions(1)}
 	}
 	d.manager = d.startManager("", "--parallelism=2")
-	d.gateway = d.start("--role=gateway", "--timeout=1m")
+	d.gateway = d.start("--role=gateway", "--timeout=15s")
 	return d
 }
 
@@ -213,7 +213,7 @@ func (d *deployment) log(name string) string {
 
 // call sends a request until it has a response, and returns its result.
 func (d *deployment) call(r conformance.Request) string {
-	for range 4 {
+	for range 16 {
 		a, err := d.gateway.Session().Call(d.t.Context(), r)
 		require.NoError(d.t, err)
 		if a.Code != "Unavailable" {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,7 +19,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-// A fault is injected under load. It returns when the suite may expect responses again, apart from the recovery that must follow by itself.
+// A fault is injected under load. When inject has returned, the application must recover by itself.
 type fault struct {
 	name   string
 	only   string // target, or "" for both
@@ -81,9 +82,9 @@ func TestFaults(t *testing.T) {
 			if target == "beam" {
 				d.checkSpread()
 			}
-			left := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return f.only != "" && f.only != target })
-			conformance.Run(t, &faulty{d, left}, conformance.Options{
-				Seed: int64(sample.Seed(t)), Effort: (float64(len(left)) + 0.5) / 20, // one round for each fault
+			its := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return f.only != "" && f.only != target })
+			conformance.Run(t, &faulty{d: d, faults: its}, conformance.Options{
+				Seed: int64(sample.Seed(t)), Effort: 1. / 20, // one round
 				Only: func(x conformance.Test) bool { return x.Name == "durability/kill" },
 			})
 		})
@@ -101,10 +102,12 @@ func (d *deployment) checkSpread() {
 	}
 }
 
-// faulty is a target for the suite whose only service is a deployment. To kill the service is to inject a fault.
+// faulty is a target for the suite whose only service is a deployment. To kill the service is to inject all faults, one after another, while
+// the clients continue.
 type faulty struct {
-	d    *deployment
-	left []fault
+	d        *deployment
+	faults   []fault
+	answered atomic.Int64 // requests
 }
 
 func (f *faulty) Name() string { return f.d.target }
@@ -120,18 +123,48 @@ func (*faulty) Abilities() []conformance.Ability {
 func (f *faulty) Start(context.Context, conformance.Settings) (conformance.Service, error) {
 	return f, nil
 }
-func (f *faulty) Session() conformance.Session { return f.d.gateway.Session() }
+func (f *faulty) Session() conformance.Session { return patient{f.d.gateway.Session(), f} }
 func (*faulty) Terminate() error               { return errors.ErrUnsupported }
 func (*faulty) Stop() error                    { return nil }
 
+func (*faulty) Restart(context.Context) error { return nil }
+
 func (f *faulty) Kill() error {
-	f.d.t.Log(time.Now().Format(time.TimeOnly), f.left[0].name)
-	return f.left[0].inject(f.d)
+	for _, x := range f.faults {
+		begin := time.Now()
+		if err := errors.Join(x.inject(f.d), f.d.ready(), f.awaitResponses()); err != nil {
+			return fmt.Errorf("%s: %w", x.name, err)
+		}
+		f.d.t.Logf("recovered after %.0fs from: %s", time.Since(begin).Seconds(), x.name)
+	}
+	return nil
 }
 
-func (f *faulty) Restart(context.Context) error {
-	err := f.d.ready()
-	f.d.t.Log(time.Now().Format(time.TimeOnly), "recovered from:", f.left[0].name)
-	f.left = f.left[1:]
-	return err
+// awaitResponses waits until more requests have been answered than the suite has clients, so the load continues after a fault.
+func (f *faulty) awaitResponses() error {
+	for wanted, end := f.answered.Load()+32, time.Now().Add(4*time.Minute); f.answered.Load() < wanted; time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(end) {
+			return errors.New("probes are answered, but requests are not")
+		}
+	}
+	return nil
+}
+
+// A patient client sends a request again, with the same id, until it has a response or five minutes have passed.
+type patient struct {
+	conformance.Session
+	target *faulty
+}
+
+func (p patient) Call(_ context.Context, r conformance.Request) (conformance.Answer, error) {
+	ctx, cancel := context.WithTimeout(p.target.d.t.Context(), 5*time.Minute)
+	defer cancel()
+	for {
+		a, err := p.Session.Call(ctx, r)
+		if err != nil || a.Code != "Unavailable" {
+			p.target.answered.Add(1)
+			return a, err
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
 }
