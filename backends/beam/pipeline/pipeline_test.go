@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/runner"
 )
 
 func TestFlagsGoTogether(t *testing.T) {
@@ -68,4 +70,11 @@ func TestBootKnowsWorkers(t *testing.T) {
 	for _, args := range [][]string{nil, {"--runner=flink", "--data", "d"}, {"--listen=127.0.0.1:0"}, {"--id=1-1"}, {"-h"}} {
 		require.Nil(t, boot(gateway.Target{}, args), "%q", args)
 	}
+}
+
+func TestWorkersRefuseAnotherVersion(t *testing.T) {
+	here.target = gateway.Target{Program: &runner.Program{}, IR: []byte("version 1")}
+	defer func() { here.target = gateway.Target{} }()
+	_, err := workerOf(job{ID: "j", Program: gatewaykafka.Fingerprint("version 2", runner.Limits{})})
+	require.ErrorContains(t, err, "is not the version of the program that the job was submitted with")
 }
