@@ -84,6 +84,13 @@ func deploy(t *testing.T, target string, brokers int) *deployment {
 	d.cluster, err = engines.Spawn(c, d.dir, slog.New(slog.NewTextHandler(t.Output(), nil)))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, d.cluster.Close()) })
+	t.Cleanup(func() {
+		for _, name := range []string{"jobmanager", "taskmanager-1", "taskmanager-2"} {
+			if text := d.log(name); t.Failed() {
+				t.Logf("the log of %s ends with:\n%s", name, text[max(0, len(text)-20_000):])
+			}
+		}
+	})
 	if target == "statefun" {
 		d.addresses, err = engines.FreePorts(2)
 		require.NoError(t, err)

@@ -143,6 +143,7 @@ func FlinkDefaults() map[string]string {
 	return map[string]string{
 		"heartbeat.interval":               "2000", // Flink gives up a worker that refuses two connections in a row
 		"heartbeat.timeout":                "30000",
+		"task.cancellation.timeout":        "30000", // a restart waits for a task that hangs, until its worker gives up and exits
 		"cluster.registration.error-delay": "500",
 		"web.refresh-interval":             "1000", // the REST API caches the state of a job for so long
 		"jobmanager.memory.process.size":   "1g",
