@@ -176,7 +176,7 @@ func (p Plan) Check() error {
 	case p.Target != Native && p.Target != StateFun && p.Target != Beam:
 		return fmt.Errorf("target %q: want native, statefun or beam", p.Target)
 	case p.Target == StateFun && p.Engine != Local && p.Engine != Flink:
-		return fmt.Errorf("engine %q: want local or flink", p.Engine)
+		return fmt.Errorf("engine %q: want embedded or spawn", p.Engine)
 	case p.Target != Native && (p.Suite == Overhead || p.Suite == Growth || slices.Contains(p.Ways, HTTP) || slices.Contains(p.Ways, Stream)):
 		return fmt.Errorf("the target %s is measured by its rows alone, in one way", p.Target)
 	case p.Target == Beam && (slices.Contains(p.Workloads, Transfer) || slices.Contains(p.Workloads, Mixed)):
