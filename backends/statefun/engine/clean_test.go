@@ -87,4 +87,10 @@ func TestFolderBelongsToAProgram(t *testing.T) {
 	require.NoError(t, s.close())
 	require.ErrorContains(t, open(changed), `program "example.com/bank" cannot read the states in it`)
 	require.NoError(t, open(text))
+
+	// For states that Flink stores, it is refused without a look at them.
+	flink := t.TempDir()
+	require.NoError(t, Adopt(flink, text))
+	require.ErrorContains(t, Adopt(flink, changed), "cannot read the states in it")
+	require.NoError(t, Adopt(flink, text))
 }

@@ -3,6 +3,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -12,9 +13,24 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
+// Adopt does the check of [Start] for states that Flink stores. It keeps the versions of the program, which is given as JSON, in dir.
+// It cannot see the states, so it assumes that every entity type has some.
+func Adopt(dir string, program []byte) error {
+	s, err := openDatabase(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(s.adopt(program, func(string) (bool, error) { return true, nil }), s.close())
+}
+
+// hasStates reports whether the store has a state of an entity type.
+func (s *store) hasStates(entity string) (bool, error) {
+	return s.any("s" + topics.Escape(entity) + "/" + module.Value + "/")
+}
+
 // adopt stores a program, given as JSON, as the newest version. It returns an error if the data belongs to a program
 // with another id, or if the program cannot read the stored states.
-func (s *store) adopt(text []byte) error {
+func (s *store) adopt(text []byte, hasStates func(entity string) (bool, error)) error {
 	now, err := ir.Decode(text, "program.ir.json")
 	if err != nil {
 		return err
@@ -37,7 +53,7 @@ func (s *store) adopt(text []byte) error {
 	var entities []string
 	for _, v := range versions {
 		for _, e := range v.Entities {
-			some, err := s.any("s" + topics.Escape(e.Name) + "/" + module.Value + "/")
+			some, err := hasStates(e.Name)
 			if err != nil {
 				return err
 			}

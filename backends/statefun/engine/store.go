@@ -32,7 +32,18 @@ type store struct {
 // openStore opens the database in dir for a program, or one in memory if dir is empty. It returns an error if another
 // process uses the folder, or if the program cannot read the stored states.
 func openStore(dir string, program []byte) (*store, error) {
-	name := dir
+	s, err := openDatabase(dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.adopt(program, s.hasStates); err != nil {
+		return nil, errors.Join(fmt.Errorf("data folder %q: %w", dir, err), s.db.Close())
+	}
+	return s, nil
+}
+
+// openDatabase is like openStore, but checks no program.
+func openDatabase(dir string) (*store, error) {
 	o := &pebble.Options{Logger: quiet{}}
 	s := &store{sync: pebble.Sync}
 	if dir == "" {
@@ -43,9 +54,6 @@ func openStore(dir string, program []byte) (*store, error) {
 		return nil, fmt.Errorf("data folder %q: it is in use by another process: %w", dir, err)
 	} else if err != nil {
 		return nil, fmt.Errorf("data folder %q: %w", dir, err)
-	}
-	if err := s.adopt(program); err != nil {
-		return nil, errors.Join(fmt.Errorf("data folder %q: %w", name, err), s.db.Close())
 	}
 	return s, nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/statefun/engine"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/flink"
@@ -48,6 +49,9 @@ func (a *app) spawn(url string) error {
 		return err
 	}
 	a.Started(cluster.Close)
+	if err := engine.Adopt(filepath.Join(dir, "flink", "programs"), a.text); err != nil {
+		return fmt.Errorf("data folder %q: %w", dir, err)
+	}
 	k := s.Settings
 	k.Brokers, k.Security = cluster.Kafka, kafka.Security{}
 	if err := a.connect(k); err != nil {
