@@ -150,6 +150,10 @@ func forget(to backends.Backend, data string) error {
 	if to.Name() == nativeTarget {
 		return engine.Remove(data)
 	}
+	savepoints := filepath.Join(data, "flink", "checkpoints", "savepoints")
+	if found, _ := os.ReadDir(savepoints); len(found) > 0 { // most data folders have no such folder
+		return fmt.Errorf("--fresh would delete the savepoints in %q: move or delete them first", relative(savepoints))
+	}
 	return os.RemoveAll(data)
 }
 
