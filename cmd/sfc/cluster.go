@@ -70,7 +70,7 @@ func operationOf(c *cli.Context) (api.Operation, error) {
 	argument := strings.Join(rest, "")
 	if o.Name == "rescale" {
 		if o.Parallelism, _ = strconv.Atoi(argument); o.Parallelism < 1 {
-			return o, usage("cluster rescale wants the number of tasks, got %q", argument)
+			return o, usage("cluster rescale wants the number of tasks, 1 or more, got %q", argument)
 		}
 		return o, nil
 	}

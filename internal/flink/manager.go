@@ -258,7 +258,10 @@ func (m *Manager) replace(ctx context.Context, c change, say Progress) error {
 	}
 	if err != nil && ctx.Err() == nil && len(live) > 0 && (c.restore || parallelism != before) {
 		say("going back to the previous job, because " + err.Error())
-		return errors.Join(err, m.replace(ctx, change{parallelism: before}, say))
+		if again := m.replace(ctx, change{parallelism: before}, say); again != nil {
+			return errors.Join(err, again)
+		}
+		return fmt.Errorf("the new job has not started, and the previous one runs again: %w", err)
 	}
 	return err
 }

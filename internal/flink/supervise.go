@@ -53,7 +53,7 @@ func (m *Manager) Diagnose(ctx context.Context, probe error) error {
 	if !job.running() {
 		d, _ := m.Flink.details(ctx, job.ID) // without them, the state is reason enough
 		if slots, err := m.Flink.slots(ctx); err == nil && slots < d.parallelism() {
-			return fmt.Errorf("the job needs %d slots, and Flink has %d: start a task manager, or run `sfc cluster rescale`", d.parallelism(), slots)
+			return fmt.Errorf("the job needs %d slots, and Flink has %d: wait for a task manager to return, start one, or run `sfc cluster rescale`", d.parallelism(), slots)
 		}
 		probe = fmt.Errorf("job %s is starting", job.ID)
 	}

@@ -100,6 +100,20 @@ func (a *App) Operate(ctx context.Context, o gateway.Operation, progress func(st
 	case m.Kafka == nil && (o.Name == "savepoint" || o.Name == "restore"):
 		return "", gateway.Errorf("Unimplemented", "this target keeps the entities in Kafka, so it has no savepoints: `sfc cluster upgrade` starts its job")
 	}
+	if o.Name != "status" { // the client may disconnect before the operation ends
+		log, report := m.Log.With("operation", o.Name), progress
+		progress = func(step string) {
+			log.Info("an operation is in progress", "step", step)
+			report(step)
+		}
+		defer func() {
+			if err != nil {
+				log.Error("an operation has failed", "error", err)
+			} else {
+				log.Info("an operation has ended", "result", result)
+			}
+		}()
+	}
 	switch o.Name {
 	case "status":
 		if result, err = m.Status(ctx); err == nil {
