@@ -20,9 +20,9 @@ func TestConformance(t *testing.T) {
 	conformance.Run(t, target.With("beam", "--partitions=4"), o)
 }
 
-// TestConformanceOnFlink runs the essential tests on Kafka and on Apache Flink with two workers.
+// TestConformanceOnFlink runs a short list of tests on Kafka and on Apache Flink with two workers.
 func TestConformanceOnFlink(t *testing.T) {
 	sample.With(t, sample.Engines)
 	target := conformancetest.NewProcess(t, beam.Backend{}).With("beam-flink", "--workers=2")
-	conformance.Run(t, target, conformancetest.Options(t, conformancetest.Essential, conformancetest.Essential))
+	conformance.Run(t, target, conformancetest.Options(t, conformancetest.Short, conformancetest.Essential))
 }

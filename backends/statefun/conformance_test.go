@@ -17,9 +17,9 @@ func TestConformance(t *testing.T) {
 	conformance.Run(t, target, conformancetest.Options(t, conformancetest.Essential, conformance.Quick))
 }
 
-// TestConformanceOnFlink runs the essential tests on Kafka and on Apache Flink with two workers.
+// TestConformanceOnFlink runs a short list of tests on Kafka and on Apache Flink with two workers.
 func TestConformanceOnFlink(t *testing.T) {
 	needEngines(t)
 	target := conformancetest.NewProcess(t, statefun.Backend{}).With("statefun-flink", "--workers=2")
-	conformance.Run(t, target, conformancetest.Options(t, conformancetest.Essential, conformancetest.Essential))
+	conformance.Run(t, target, conformancetest.Options(t, conformancetest.Short, conformancetest.Essential))
 }

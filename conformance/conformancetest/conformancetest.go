@@ -5,6 +5,7 @@ package conformancetest
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -48,6 +49,12 @@ var essential = []string{
 // Essential reports whether a test is in a short, fixed list that covers every promise. The list includes a kill under load and a check of
 // strict serializability.
 func Essential(x conformance.Test) bool { return slices.Contains(essential, x.Name) }
+
+// Short reports whether a test is [Essential] and suits a run on a cluster. Of the scripts that compare a target with plain Go, it selects only
+// one, because they send hundreds of requests one after another, and each may wait for a checkpoint.
+func Short(x conformance.Test) bool {
+	return Essential(x) && (x.Name == "plain_go/bank" || !strings.HasPrefix(x.Name, "plain_go/"))
+}
 
 // Usual reports whether a test is [Essential], or is [conformance.Quick] and takes no more than a few seconds on any target.
 func Usual(x conformance.Test) bool {
