@@ -384,7 +384,7 @@ func killer(t T, b *Bench) (k Killer, end func()) {
 
 func restart(t T, k Killer) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // a cluster on a busy machine takes minutes
 	defer cancel()
 	if err := k.Restart(ctx); err != nil {
 		fatal(t, "the process does not start again on what it left: %v", err)

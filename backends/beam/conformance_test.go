@@ -24,5 +24,5 @@ func TestConformance(t *testing.T) {
 func TestConformanceOnFlink(t *testing.T) {
 	sample.With(t, sample.Engines)
 	target := conformancetest.NewProcess(t, beam.Backend{}).With("beam-flink", "--workers=2")
-	conformance.Run(t, target, conformancetest.Options(t, conformancetest.Short, conformancetest.Essential))
+	conformancetest.RunOnCluster(t, target)
 }

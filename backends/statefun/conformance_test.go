@@ -21,5 +21,5 @@ func TestConformance(t *testing.T) {
 func TestConformanceOnFlink(t *testing.T) {
 	needEngines(t)
 	target := conformancetest.NewProcess(t, statefun.Backend{}).With("statefun-flink", "--workers=2")
-	conformance.Run(t, target, conformancetest.Options(t, conformancetest.Short, conformancetest.Essential))
+	conformancetest.RunOnCluster(t, target)
 }

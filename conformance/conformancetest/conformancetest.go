@@ -50,10 +50,20 @@ var essential = []string{
 // strict serializability.
 func Essential(x conformance.Test) bool { return slices.Contains(essential, x.Name) }
 
-// Short reports whether a test is [Essential] and suits a run on a cluster. Of the scripts that compare a target with plain Go, it selects only
-// one, because they send hundreds of requests one after another, and each may wait for a checkpoint.
-func Short(x conformance.Test) bool {
-	return Essential(x) && (x.Name == "plain_go/bank" || !strings.HasPrefix(x.Name, "plain_go/"))
+// RunOnCluster runs a short list of tests on a target that starts a cluster, or all [Essential] ones if the variable SFC_ALL is set.
+// The short list has only one of the scripts that compare a target with plain Go, because they send hundreds of requests one after another.
+func RunOnCluster(t *testing.T, target conformance.Target) {
+	t.Helper()
+	short := func(x conformance.Test) bool {
+		return Essential(x) && (x.Name == "plain_go/bank" || !strings.HasPrefix(x.Name, "plain_go/"))
+	}
+	o := Options(t, short, Essential)
+	selected := o.Only
+	// A test of durability starts its own cluster. It gets a separate run, because even an idle cluster keeps a processor busy.
+	for _, own := range []bool{false, true} {
+		o.Only = func(x conformance.Test) bool { return selected(x) && strings.HasPrefix(x.Name, "durability/") == own }
+		conformance.Run(t, target, o)
+	}
 }
 
 // Usual reports whether a test is [Essential], or is [conformance.Quick] and takes no more than a few seconds on any target.
