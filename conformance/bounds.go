@@ -83,11 +83,12 @@ type burner struct {
 	service                Service
 	key, other, cell, peer string
 	name                   func(string) string
+	recorded               bool // the target records the responses to requests with ids
 }
 
 func newBurner(t T, r *Bench, s Service) *burner {
 	b := &burner{service: s, key: r.Name("burner"), other: r.Name("other"), cell: r.Name("cell"), peer: r.Name("peer"), name: r.Name}
-	b.s = b.service.Session()
+	b.s, b.recorded = b.service.Session(), r.Target().Features().Has(backends.Recorded)
 	expect(t, b.s, To("NewBurner", b.key), fmt.Sprintf("%q", b.key))
 	expect(t, b.s, To("NewBurner", b.other), fmt.Sprintf("%q", b.other))
 	expect(t, b.s, To("NewCell", b.cell, 1), fmt.Sprintf("%q", b.cell))

@@ -36,7 +36,11 @@ func edges(t T, b *burner) {
 	}
 	take := On("Burner", one, "Take", strings.Repeat("a", message-margin)).With(b.name("take"))
 	answer := On("Burner", one, "Answer", message-margin).With(b.name("answer"))
-	for range 2 { // the second responses are the recorded ones
+	rounds := 1
+	if b.recorded {
+		rounds = 2 // the second responses are the recorded ones
+	}
+	for range rounds {
 		within(take, message-margin)
 		if a := call(t, b.s, answer); len(a.Value) != message-margin+len(`""`) {
 			t.Errorf("%s: the result has %d bytes; error %q", answer, len(a.Value), a.Code)
