@@ -23,7 +23,7 @@ func drain(t *testing.T, w *world, mc *Machine, check func()) {
 	}
 }
 
-// fill gives an entity a value of the given length.
+// fill sets the value of an entity to a string of the given length.
 func fill(t *testing.T, x *model, w *world, e, size int) {
 	ty, key := x.entity(e)
 	value, err := x.prog.EncodeState(ty, &box{key: key, val: strings.Repeat("x", size)}, 4<<20)
