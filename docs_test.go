@@ -4,7 +4,6 @@ package sfc_test
 
 import (
 	"bufio"
-	"bytes"
 	"fmt"
 	"io"
 	"net"
@@ -131,13 +130,16 @@ func (s *session) run(st step) {
 	s.compare(st, string(text))
 }
 
-// listening waits until a server listens, and returns its output so far. It waits up to ten minutes, since the server may
+// started matches the output of a server up to its address. What it logs later depends on timing.
+var started = regexp.MustCompile(`(?s)^.*?listening on [^\n]*\n(open [^\n]*\n)?`)
+
+// listening waits until a server listens, and returns its output up to then. It waits up to ten minutes, since the server may
 // have to be built first.
 func (s *session) listening(st step, file string) []byte {
 	for deadline := time.Now().Add(10 * time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
 		text, err := os.ReadFile(file)
 		require.NoError(s.t, err)
-		if _, line, ok := bytes.Cut(text, []byte("listening on")); ok && bytes.Contains(line, []byte("\n")) {
+		if text = started.Find(text); text != nil {
 			return text
 		}
 	}

@@ -18,7 +18,8 @@ type logWriter struct {
 
 	mu      sync.Mutex
 	pending []byte
-	lost    int // dropped lines that have not been reported
+	lost    int             // dropped lines that have not been reported
+	waiting []chan struct{} // closed when the pending lines are written
 	closed  bool
 }
 
@@ -56,12 +57,15 @@ func (l *logWriter) run() {
 	defer close(l.ended)
 	for range l.wake {
 		l.mu.Lock()
-		lines, lost, closed := l.pending, l.lost, l.closed
-		l.pending, l.lost = nil, 0
+		lines, lost, waiting, closed := l.pending, l.lost, l.waiting, l.closed
+		l.pending, l.lost, l.waiting = nil, 0, nil
 		l.mu.Unlock()
 		l.to.Write(lines)
 		if lost > 0 {
 			slog.New(slog.NewTextHandler(l.to, nil)).Warn("lines of this log were lost, because nobody read it", "lines", lost)
+		}
+		for _, written := range waiting {
+			close(written)
 		}
 		if closed {
 			return
@@ -69,18 +73,30 @@ func (l *logWriter) run() {
 	}
 }
 
-// closeTime limits how long Close waits for a reader that has stalled.
-const closeTime = time.Second
+// flushTime limits how long Flush and Close wait for a reader that has stalled.
+const flushTime = time.Second
+
+// Flush writes the pending lines.
+func (l *logWriter) Flush() { l.flush(false) }
 
 // Close writes the pending lines. Nothing may be written afterwards.
 func (l *logWriter) Close() error {
+	l.flush(true)
+	return nil
+}
+
+func (l *logWriter) flush(last bool) {
+	written := make(chan struct{})
 	l.mu.Lock()
-	l.closed = true
+	if l.closed {
+		l.mu.Unlock()
+		return
+	}
+	l.waiting, l.closed = append(l.waiting, written), last
 	l.signal()
 	l.mu.Unlock()
 	select {
-	case <-l.ended:
-	case <-time.After(closeTime):
+	case <-written:
+	case <-time.After(flushTime):
 	}
-	return nil
 }

@@ -45,6 +45,17 @@ func TestLogsDoNotBlock(t *testing.T) {
 	require.Contains(t, last, fmt.Sprintf("lines of this log were lost, because nobody read it\" lines=%d", lines-len(kept)))
 }
 
+func TestFlushWritesTheLog(t *testing.T) {
+	var got, want strings.Builder
+	l := newLogWriter(&got)
+	for i := range 100 {
+		fmt.Fprintln(io.MultiWriter(l, &want), i)
+		l.Flush()
+		require.Equal(t, want.String(), got.String())
+	}
+	require.NoError(t, l.Close())
+}
+
 // TestStalledLog checks that a program stops although nobody reads its log.
 func TestStalledLog(t *testing.T) {
 	_, writer := io.Pipe()
