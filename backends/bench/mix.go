@@ -65,11 +65,12 @@ const (
 type records struct {
 	names  []string
 	values []string
+	atOnce int // number of goroutines in each
 }
 
 func newRecords(accounts, field int, seed uint64) *records {
 	r := rand.New(rand.NewPCG(seed, 0))
-	x := &records{names: make([]string, accounts), values: make([]string, 1024)}
+	x := &records{names: make([]string, accounts), values: make([]string, 1024), atOnce: 64}
 	for i := range x.names {
 		x.names[i] = fmt.Sprintf("user%08d", i)
 	}
@@ -97,9 +98,9 @@ func (x *records) fields(r *rand.Rand) (f [ledger.Fields]string) {
 	return f
 }
 
-// each calls do for every account, with 64 goroutines, until a call fails.
+// each calls do for every account, concurrently, until a call fails.
 func (x *records) each(ctx context.Context, seed uint64, do func(ctx context.Context, name string, r *rand.Rand) error) error {
-	const workers = 64
+	workers := x.atOnce
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var wg sync.WaitGroup

@@ -31,7 +31,8 @@ var (
 
 // statefun measures the target statefun, and adds the rows to the report.
 func (a *app) statefun(ctx context.Context, dir string, report *Report, say *progress) (err error) {
-	say.say("starting the engine %q, and creating %d accounts", a.plan.Engine, a.plan.Accounts)
+	say.say("starting the engine, and creating %d accounts", a.plan.Accounts)
+	a.records.atOnce = 1024 // each response waits for a checkpoint
 	exec, err := a.openStatefun(dir)
 	if err != nil {
 		return err

@@ -39,6 +39,10 @@ func clusterCommand() *cli.Command {
 			}
 			begin := time.Now()
 			result, err := cl.Operate(c.Context, o, func(step string) {
+				if o.Name == "status" { // its one step describes the job
+					fmt.Fprintln(c.App.Writer, step)
+					return
+				}
 				fmt.Fprintf(c.App.ErrWriter, "sfc: %3.0fs %s\n", time.Since(begin).Seconds(), step)
 			})
 			if err != nil && strings.HasPrefix(err.Error(), "Post ") { // other errors may quote those of the server's own connections

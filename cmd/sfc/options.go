@@ -11,7 +11,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/internal/near"
 	"github.com/stateful-entities/sfc/internal/option"
 )
 
@@ -88,7 +87,9 @@ func optionsOf(c *cli.Context, to backends.Backend) (map[string]string, error) {
 			continue
 		}
 		if !slices.Contains(to.Options(), name) {
-			return nil, usage("target %s has no option %q%s", to.Name(), "--"+name, near.Hint(name, to.Options()))
+			others := slices.DeleteFunc(slices.Clone(targets()), func(b backends.Backend) bool { return !slices.Contains(b.Options(), name) })
+			return nil, usage("target %s has no option %q: leave it out, or say --target=%s", to.Name(), "--"+name,
+				strings.Join(each(others, backends.Backend.Name), " or --target="))
 		}
 		set[name] = c.String(name)
 		if err := checkOption(to.Name(), name, set[name]); err != nil {

@@ -116,7 +116,11 @@ func (p *Process) run(first chan<- error) {
 		case <-time.After(time.Second):
 		}
 		p.held.Lock()
-		p.log.Error("an engine has ended, and starts again", "engine", p.name, "error", err, "said", p.said())
+		log := p.log.With("engine", p.name, "error", err)
+		if cmd.ProcessState != nil && cmd.ProcessState.Exited() { // the output of a killed process does not say why it has ended
+			log = log.With("said", p.said())
+		}
+		log.Error("an engine has ended, and starts again")
 		p.held.Unlock()
 	}
 }

@@ -87,7 +87,7 @@ func (s *Spawned) start(data string) (err error) {
 	if c.Brokers == 0 {
 		c.Brokers = max(1, stored)
 	} else if stored > 0 && stored != c.Brokers {
-		return fmt.Errorf("the folder %q has the data of %d brokers, and their number cannot change: say --brokers=%d, or use another folder", data, stored, stored)
+		return fmt.Errorf("the folder %q was created with --brokers=%d, and the number of brokers cannot change: keep it, or use another folder", data, stored)
 	}
 	if s.network, err = loopback(2*c.Brokers + 4); err != nil {
 		return err

@@ -101,6 +101,15 @@ func NewestIn(dir, job string) (newest string) {
 	return newest
 }
 
+// hasMetadata reports whether a path names a complete checkpoint or savepoint, or its metadata file.
+func hasMetadata(path string) bool {
+	if filepath.Base(path) != "_metadata" {
+		path = filepath.Join(path, "_metadata")
+	}
+	_, err := os.Stat(path)
+	return err == nil
+}
+
 // localPath returns the path that a URL with the scheme file names, or "". Flink does not percent-encode paths.
 func localPath(location string) string {
 	path, ok := strings.CutPrefix(location, "file:")

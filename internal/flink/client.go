@@ -174,7 +174,7 @@ func (c Client) savepoint(ctx context.Context, id, folder string) (string, error
 			continue
 		}
 		if result.Operation.Location == "" {
-			return "", fmt.Errorf("the savepoint has failed: %s", rootCause(result.Operation.Failure.Trace))
+			return "", fmt.Errorf("the savepoint has failed, so check that the job runs and that Flink can write to %q: %s", folder, rootCause(result.Operation.Failure.Trace))
 		}
 		return result.Operation.Location, nil
 	}

@@ -147,6 +147,9 @@ func (m *Manager) Restore(ctx context.Context, from string, parallelism int, say
 			return err
 		}
 	}
+	if path := localPath(from); m.Private && path != "" && !hasMetadata(path) { // another cluster may have other files than this server
+		return fmt.Errorf("%q is not a savepoint or checkpoint: want a folder with a file _metadata, as `sfc cluster savepoint` prints it", path)
+	}
 	return m.operate(ctx, func(ctx context.Context) error {
 		if err := m.mine(ctx); err != nil {
 			return err

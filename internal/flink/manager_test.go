@@ -192,6 +192,12 @@ func TestRestore(t *testing.T) {
 
 	require.ErrorContains(t, m.Restore(ctx, "s3://bucket/missing", 1, quiet), "no such savepoint")
 	require.Equal(t, Submission{ID: c.only(t).ID, Name: "shop-1", Parallelism: 2, From: c.checkpoint(c.jobs[0]), Claim: true, Epoch: 2}, c.only(t))
+
+	m.Private = true
+	running := c.only(t)
+	require.ErrorContains(t, m.Restore(ctx, c.dir, 0, quiet), "is not a savepoint or checkpoint")
+	require.Equal(t, running, c.only(t), "the job is not canceled for a location that cannot be restored")
+	require.NoError(t, m.Restore(ctx, foreign, 0, quiet))
 }
 
 func TestEpochOf(t *testing.T) {

@@ -41,7 +41,11 @@ func (m *Manager) Status(ctx context.Context) (string, error) {
 		return "", err
 	}
 	d, err := m.Flink.details(ctx, job.ID)
-	return fmt.Sprintf("job %s at %s is %s with parallelism %d", job.ID, m.Flink, job.State, d.parallelism()), err
+	state := job.State
+	if state == "RUNNING" && !job.running() { // Flink says so even while all tasks wait for a slot
+		state = "STARTING"
+	}
+	return fmt.Sprintf("job %s at %s is %s with parallelism %d", job.ID, m.Flink, state, d.parallelism()), err
 }
 
 // Diagnose adds what Flink knows about an outage to the error of a probe, which may be nil.
@@ -124,10 +128,11 @@ func (m *Manager) tend(ctx context.Context, down bool, say Progress) error {
 		m.submitted.Parallelism = d.parallelism() // another server may have rescaled it
 	}
 	if n, err := m.Flink.restarts(ctx, m.seen.ID); err == nil && n > m.restarts {
-		m.Restarts.Add(int64(n - m.restarts))
+		times := n - m.restarts
+		m.Restarts.Add(int64(times))
 		m.restarts = n
 		trace, _ := m.Flink.failure(ctx, m.seen.ID) // the restart is worth a record without it
-		m.Log.Warn("Flink has restarted the job", "job", m.seen.ID, "cause", rootCause(trace))
+		m.Log.Warn("Flink has restarted the job", "job", m.seen.ID, "times", times, "cause", rootCause(trace))
 	}
 	// An open transaction may block only other gateways than this one.
 	if !down && len(m.orphans.open) == 0 && m.restarts == m.orphans.restarts && time.Since(m.orphans.since) < time.Minute {

@@ -10,6 +10,8 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
@@ -55,8 +57,10 @@ func (a *app) start() error {
 	}
 	switch a.settings.engine {
 	case option.Embedded:
+		a.warnOfData(option.Spawn, "kafka")
 		return a.startLocal(url)
 	case option.Spawn:
+		a.warnOfData(option.Embedded, "LOCK")
 		return a.spawn(url)
 	}
 	if err := a.connect(a.settings.Settings); err != nil {
@@ -70,6 +74,13 @@ func (a *app) start() error {
 		url = a.settings.functionsURL
 	}
 	return a.useFlink(flink.Application{Flink: flink.Client(a.settings.cluster.Flink)}, a.settings.Settings, url)
+}
+
+// warnOfData warns if the data folder has a file that only another engine creates. That engine's entities would seem to be lost.
+func (a *app) warnOfData(other, file string) {
+	if _, err := os.Stat(filepath.Join(a.options.Data, file)); err == nil && a.options.Data != "" {
+		a.options.Log.Warn("the data folder also has entities that this engine does not see: they need --engine="+other, "folder", a.options.Data)
+	}
 }
 
 // serveFunctions starts the function server, and returns its address.
