@@ -72,7 +72,17 @@ func (s *service) Kill() error {
 	return s.struck.Kill()
 }
 
-func (s *service) Restart(ctx context.Context) error { return s.struck.Restart(ctx) }
+// Restart also waits for the engine, because a killed broker listens many seconds before it accepts records.
+func (s *service) Restart(ctx context.Context) error {
+	err := s.struck.Restart(ctx)
+	for ; err == nil; err = ctx.Err() {
+		if r, _, _ := s.Session().Raw(ctx, http.MethodGet, "/readyz?engine", nil, nil); r != nil && r.StatusCode == http.StatusOK {
+			break
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+	return err
+}
 
 func (*service) Terminate() error { return errors.New("only kills are tried") }
 
