@@ -11,6 +11,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/internal/engines"
+	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -64,6 +65,9 @@ const maxMessage = 8<<20 - 256<<10
 // a file that the main package embeds. It also contains the files for a cluster, and a README.md that describes them. If o.Library
 // is set, Lower generates a package to import instead, without go.mod, main package and the files for a cluster.
 func (Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error) {
+	if _, err := group.In(o.Target).Rule(); err != nil {
+		return nil, err
+	}
 	o.Limits = backends.MessageLimits(o.Limits)
 	if l := o.Limits.OrDefault(); l.Message > maxMessage {
 		return nil, fmt.Errorf("the limit of target beam is at most %d bytes for messages, got %d: lower limits.message", maxMessage, l.Message)

@@ -18,6 +18,8 @@ func TestConformance(t *testing.T) {
 	o := conformancetest.Options(t, conformancetest.Essential, conformance.Quick)
 	o.Effort = min(o.Effort, 0.25) // a transaction over several shards takes ten times as long as one within a shard
 	conformance.Run(t, target.With("beam", "--partitions=4"), o)
+	o.Only = func(x conformance.Test) bool { return x.Name == "plain_go/bank" || x.Name == "plain_go/lifecycle" }
+	conformance.Run(t, target.With("beam-groups", "--partitions=4", "--group-separator=a"), o) // some keys share a group, and others do not
 }
 
 // TestConformanceOnFlink runs a short list of tests on Kafka and on Apache Flink with two workers.

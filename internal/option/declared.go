@@ -104,8 +104,12 @@ var (
 	WorkerPath = declare("worker-path", text, "", "`path` of the program's executable on the task managers, if it differs from the server's")
 	Memory     = declare("memory", number[int64](math.MaxInt64, "bytes"), "4294967296", "maximum `bytes` of entities and recorded responses in one worker")
 
-	Beam = slices.Concat(
-		Set{Runner.Option, BeamEngine.Option, BeamRole.Option, JobServer.Option, WorkerPath.Option, Memory.Option, BeamKafka.Option}, Cluster, Kafka)
+	Group          = declare("group", optional(word("entity", "all")), "", "`grouping` of entities without a separator: entity (each is its own group; the default) or all (one group)")
+	GroupSeparator = declare("group-separator", text, "", "`text` that ends the name of an entity's group in its key: with /, acme/ann is in the group acme")
+
+	Beam = slices.Concat(Set{
+		Runner.Option, BeamEngine.Option, BeamRole.Option, JobServer.Option, WorkerPath.Option, Memory.Option, BeamKafka.Option, Group.Option, GroupSeparator.Option,
+	}, Cluster, Kafka)
 )
 
 // Targets has the options of the built-in targets, by their names.

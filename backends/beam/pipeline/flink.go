@@ -37,7 +37,7 @@ func (a *app) startOnFlink() (err error) {
 	prepare := func(upgrade bool) (err error) {
 		next := j.Generation
 		if upgrade {
-			next, err = shard.Submit(a.client, a.names, j.Shards, a.text)
+			next, err = a.newGeneration()
 		} else {
 			next, err = shard.SubmitAgain(a.client, a.names, j.Generation, j.Shards, a.text)
 		}

@@ -116,7 +116,7 @@ func optionsOf(j job, c *kafka.Client, p *runner.Program, o gateway.Options) sha
 		topics.Changes = names.Changes
 	}
 	return shard.Options{
-		Kafka: c, Names: names, Shards: j.Shards, Generation: j.Generation.Number, Topics: topics, Horizon: j.Horizon, MaxMemory: j.MaxMemory, Shorten: j.Shorten,
+		Kafka: c, Names: names, Shards: j.Shards, Groups: j.Generation.Groups, Generation: j.Generation.Number, Topics: topics, Horizon: j.Horizon, MaxMemory: j.MaxMemory, Shorten: j.Shorten,
 		Log: o.Log,
 	}
 }

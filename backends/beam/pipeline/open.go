@@ -7,6 +7,7 @@ import (
 	"errors"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/beam/sdks/v2/go/pkg/beam"
@@ -20,6 +21,7 @@ import (
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/engines"
+	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/internal/topics"
@@ -36,8 +38,9 @@ type app struct {
 	text     []byte // the program's IR
 	names    shard.Names
 	client   *kafka.Client
-	imitated bool             // Kafka runs in this process and does not compact its topics
-	spawned  *engines.Spawned // nil unless the engines are child processes
+	groups   atomic.Pointer[group.Rule] // of the shards, as far as they are known
+	imitated bool                       // Kafka runs in this process and does not compact its topics
+	spawned  *engines.Spawned           // nil unless the engines are child processes
 }
 
 // open starts the parts of the application that the flags ask for. If one fails to start, open stops the others.
@@ -78,7 +81,7 @@ func (a *app) start() (err error) {
 		return a.startOnFlink()
 	}
 	j := a.newJob()
-	if j.Generation, err = shard.Submit(a.client, a.names, j.Shards, a.text); err != nil {
+	if j.Generation, err = a.newGeneration(); err != nil {
 		return err
 	}
 	run, err := a.onPrism(j)
@@ -152,6 +155,19 @@ func (a *app) newJob() job {
 		ID: id, Server: gatewaykafka.Fingerprint(id), Program: gatewaykafka.Fingerprint(string(a.text), a.options.Limits),
 		Brokers: s.Brokers, Security: s.Security, Shards: s.Partitions, Horizon: s.Horizon, MaxMemory: s.memory, Changes: s.Changes, Shorten: a.imitated,
 	}
+}
+
+// newGeneration submits the program. Existing shards keep their groups.
+func (a *app) newGeneration() (shard.Generation, error) {
+	wanted, _ := a.settings.groups.Rule() // checked at the start
+	g, err := shard.SubmitGrouped(a.client, a.names, a.settings.Partitions, wanted, a.text)
+	if err != nil {
+		return g, err
+	}
+	if a.groups.Store(&g.Groups); g.Groups != wanted {
+		a.options.Log.Warn("entities cannot move between shards, so they keep the grouping of the first start", "grouping", g.Groups.String())
+	}
+	return g, nil
 }
 
 // keepRunning runs a pipeline in the background. If the pipeline fails, it is run again after a second, unless the error is
@@ -241,7 +257,13 @@ func (a *app) spawn() (err error) {
 
 // openGateway starts the gateway.
 func (a *app) openGateway() error {
+	groups, err := shard.Groups(a.client, a.names) // if they are not set yet, the shards will forward the requests
+	if err != nil {
+		return err
+	}
+	a.groups.Store(&groups)
 	return a.StartGateway(gatewaykafka.Options{
+		Key:    func(at runner.Address) string { return a.groups.Load().Of(at.Key) },
 		Client: a.client, Home: gatewaykafka.NewMachine(a.program, a.options).Home, Answers: a.names.Answers,
 		Topic: func(runner.Address) string { return a.names.Requests },
 		Queue: a.settings.Queue, Timeout: a.settings.Timeout, Log: a.options.Log,

@@ -28,6 +28,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -42,6 +43,7 @@ type settings struct {
 	jobServer  string
 	workerPath string
 	memory     int64
+	groups     group.Settings
 }
 
 // Values of --runner.
@@ -70,10 +72,14 @@ func (s *settings) flags(fs *flag.FlagSet) {
 	s.cluster.Flags(fs)
 	s.Settings.Flags(fs)
 	option.Memory.Flag(fs, &s.memory)
+	s.groups.Flags(fs)
 }
 
 // check chooses the engine and the runner if no flag names them, and returns an error if flags contradict each other.
 func (s *settings) check() error {
+	if _, err := s.groups.Rule(); err != nil {
+		return err
+	}
 	if s.role == roleGateway {
 		if s.Brokers == "" {
 			return errors.New("--role=gateway: name the Kafka of the pipeline with --kafka")

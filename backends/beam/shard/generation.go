@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/topics"
 	"github.com/stateful-entities/sfc/ir"
@@ -67,22 +68,31 @@ func (n Names) written() []string {
 // submission is the value of a record in the topic Names.Generations.
 type submission struct {
 	Shards   int               `json:"shards"`
-	Types    []string          `json:"types"`    // all entity types that ever existed, in the order of their ranks
-	Programs []json.RawMessage `json:"programs"` // the programs that may have written the stored states, the newest last
-	By       string            `json:"by"`       // who has submitted it: Generation.By
+	Types    []string          `json:"types"`           // all entity types that ever existed, in the order of their ranks
+	Programs []json.RawMessage `json:"programs"`        // the programs that may have written the stored states, the newest last
+	By       string            `json:"by"`              // who has submitted it: Generation.By
+	Groups   group.Rule        `json:"groups,omitzero"` // as the first submission has set them
 }
 
 // compressed begins a submission that is compressed with gzip, and gives the version of this form. A submission cannot be
 // split over several records, because each offset in its topic is a generation.
 const compressed = "gzip v1\n"
 
+// grouped precedes a submission that has groups, and gives the version of this form. It keeps releases that know no groups from reading the
+// submission, since they would look for entities in the wrong shards.
+const grouped = "groups v1\n"
+
 // encode returns the value of the submission's record: JSON, which is compressed if it is long.
 func (s *submission) encode() ([]byte, error) {
+	mark := ""
+	if s.Groups != (group.Rule{}) {
+		mark = grouped
+	}
 	text, err := json.Marshal(s)
 	if err != nil || len(text) <= partSize {
-		return text, err
+		return append([]byte(mark), text...), err
 	}
-	b := bytes.NewBufferString(compressed)
+	b := bytes.NewBufferString(mark + compressed)
 	w := gzip.NewWriter(b)
 	_, err = w.Write(text)
 	if err := errors.Join(err, w.Close()); err != nil {
@@ -98,6 +108,7 @@ func (s *submission) encode() ([]byte, error) {
 // decodeSubmission decodes what [submission.encode] returns.
 func decodeSubmission(value []byte) (*submission, error) {
 	s := &submission{}
+	value = bytes.TrimPrefix(value, []byte(grouped))
 	packed, ok := bytes.CutPrefix(value, []byte(compressed))
 	if !ok {
 		return s, json.Unmarshal(value, s)
@@ -111,9 +122,10 @@ func decodeSubmission(value []byte) (*submission, error) {
 
 // A Generation is one submission of a program.
 type Generation struct {
-	Number int64    // the highest number owns the shards
-	Types  []string // names of all entity types that ever existed, in the order of their ranks
-	By     string   // the same for all submissions by one process
+	Number int64      // the highest number owns the shards
+	Types  []string   // names of all entity types that ever existed, in the order of their ranks
+	By     string     // the same for all submissions by one process
+	Groups group.Rule // which keys share a shard; the same in all generations, because entities cannot move
 }
 
 // Apply sets the version of p and the ranks of its types. The version increases with each generation. The rank of a
@@ -128,16 +140,34 @@ func (g Generation) Apply(p *runner.Program) {
 // Submit adds a new generation, which owns the shards from then on. text is the program's IR as JSON. Submit returns an
 // error if the program cannot read the stored states, or if the number of shards has changed.
 func Submit(c *kafka.Client, n Names, shards int, text []byte) (Generation, error) {
-	return submit(c, n, rand.Text(), shards, text)
+	return SubmitGrouped(c, n, shards, group.Rule{}, text)
 }
 
-func submit(c *kafka.Client, n Names, by string, shards int, text []byte) (Generation, error) {
+// SubmitGrouped is like [Submit]. If this is the first submission, the keys of each group will share a shard.
+func SubmitGrouped(c *kafka.Client, n Names, shards int, groups group.Rule, text []byte) (Generation, error) {
+	return submit(c, n, rand.Text(), shards, groups, text)
+}
+
+// Groups returns the groups of the existing shards. It returns the zero rule if there is no submission yet.
+func Groups(c *kafka.Client, n Names) (group.Rule, error) {
+	end, err := c.End(n.Generations, 0)
+	if err != nil || end == 0 {
+		return group.Rule{}, err
+	}
+	s, err := newest(c, n, end)
+	if err != nil {
+		return group.Rule{}, err
+	}
+	return s.Groups, nil
+}
+
+func submit(c *kafka.Client, n Names, by string, shards int, groups group.Rule, text []byte) (Generation, error) {
 	for range 10 {
 		end, err := c.End(n.Generations, 0)
 		if err != nil {
 			return Generation{}, err
 		}
-		s := &submission{Shards: shards}
+		s := &submission{Shards: shards, Groups: groups}
 		if end > 0 {
 			if s, err = newest(c, n, end); err != nil {
 				return Generation{}, err
@@ -159,7 +189,7 @@ func submit(c *kafka.Client, n Names, by string, shards int, text []byte) (Gener
 			return Generation{}, err
 		}
 		if number == end { // otherwise another program was submitted meanwhile, and must be checked too
-			return Generation{number, s.Types, by}, nil
+			return Generation{number, s.Types, by, s.Groups}, nil
 		}
 	}
 	return Generation{}, errors.New("others submit the program again and again")
@@ -182,7 +212,7 @@ func SubmitAgain(c *kafka.Client, n Names, mine Generation, shards int, text []b
 			return mine, ErrReplaced
 		}
 	}
-	return submit(c, n, mine.By, shards, text)
+	return submit(c, n, mine.By, shards, mine.Groups, text)
 }
 
 // Newest returns the number of the newest generation, or -1 if there is none.

@@ -32,6 +32,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -41,8 +42,9 @@ import (
 type Options struct {
 	Kafka      *kafka.Client
 	Names      Names
-	Shards     int   // number of shards
-	Generation int64 // number of the program's submission: see [Submit]
+	Shards     int        // number of shards
+	Groups     group.Rule // which keys share a shard: see [Generation]
+	Generation int64      // number of the program's submission: see [Submit]
 	Topics     gatewaykafka.Topics
 	Horizon    time.Duration   // retention time of recorded answers
 	Memory     *atomic.Int64   // approximate memory of all shards of the process, in bytes
@@ -264,6 +266,9 @@ func (s *Shard) take(r kafka.Record) (err error) {
 	if !complete {
 		return nil
 	}
+	if ty == typeRequest {
+		return s.request(kafka.Record{Topic: s.Names.Requests, Key: r.Key, Value: body})
+	}
 	at := runner.Address{Type: txn.Unknown, Key: string(r.Key)}
 	if ty == "" {
 		at.Type = runner.RequestCell
@@ -287,6 +292,11 @@ func (s *Shard) request(in kafka.Record) error {
 	at, ok := s.Topics.Machine.Home(r)
 	if !ok {
 		at = runner.Address{Type: txn.Unknown, Key: r.Key} // the machine refuses it
+	}
+	if s.Groups != (group.Rule{}) && s.home(at) != s.number { // the producer does not know the groups
+		s.pending += int64(len(in.Value))
+		s.postAs(typeRequest, txn.Message{To: at, Body: in.Value})
+		return nil
 	}
 	full := s.MaxMemory > 0 && s.Memory.Load() > s.MaxMemory
 	return s.step(s.name(at), at, func(c *txn.Cell) (txn.Effects, error) {
@@ -349,13 +359,19 @@ func count(counter *atomic.Int64, n int) {
 }
 
 // post adds a message to the records that the next commit writes.
-func (s *Shard) post(m txn.Message) {
+func (s *Shard) post(m txn.Message) { s.postAs(s.typeName(m.To), m) }
+
+// typeRequest is the type in the envelope of a request that a shard forwards to the shard of its group.
+const typeRequest = "request v1"
+
+// postAs is like post, but the envelope has the type last.
+func (s *Shard) postAs(last string, m txn.Message) {
 	to := s.home(m.To)
 	pieces := cut(m.Body)
 	for i, body := range pieces {
 		ty := typePart
 		if i == len(pieces)-1 {
-			ty = s.typeName(m.To)
+			ty = last
 		}
 		value := envelope(uint64(s.number), s.position.Sent[to], ty, body)
 		s.position.Sent[to]++
@@ -397,8 +413,8 @@ func (s *Shard) commit() error {
 }
 
 // home returns the number of the shard that stores the address a. Gateways write requests for a to the partition with
-// the same number, since both use the hash of the key.
-func (s *Shard) home(a runner.Address) int { return kafka.PartitionOf(a.Key, s.Shards) }
+// the same number, since both use the hash of the key's group.
+func (s *Shard) home(a runner.Address) int { return kafka.PartitionOf(s.Groups.Of(a.Key), s.Shards) }
 
 // name returns the name of an address in the log: Type/key for an entity, /id for a request.
 func (s *Shard) name(a runner.Address) string { return s.typeName(a) + "/" + a.Key }
@@ -412,7 +428,7 @@ func (s *Shard) typeName(a runner.Address) string {
 
 // envelope encodes a message to another shard. from is the number of the sending shard. number counts the messages from
 // that shard to the receiver, which uses it to detect lost and repeated messages. ty is the name of the entity type, or
-// empty if the message is for the id of a request, or typePart.
+// empty if the message is for the id of a request, or typePart or typeRequest.
 func envelope(from, number uint64, ty string, body []byte) []byte {
 	b := make([]byte, 0, len(ty)+len(body)+3*binary.MaxVarintLen64)
 	b = binary.AppendUvarint(binary.AppendUvarint(b, from), number)

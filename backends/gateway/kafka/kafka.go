@@ -28,7 +28,8 @@ import (
 type Options struct {
 	Client *kafka.Client
 	Home   func(*txn.Request) (runner.Address, bool) // returns the address that receives a request; false if there is none
-	Topic  func(runner.Address) string               // returns the topic for requests to an address; the record key is the address's key
+	Topic  func(runner.Address) string               // returns the topic for requests to an address
+	Key    func(runner.Address) string               // returns the record key of such requests; if it is nil, that is the address's key
 	// Answers is the topic with the answers. The record key of an answer is the part of the request's Reply before
 	// the first slash. The engine must choose the partition for it as the Java client does.
 	Answers string
@@ -169,7 +170,11 @@ func (x *Executor) ask(ctx context.Context, r txn.Request) (txn.Answer, *sfc.Err
 	if err := x.readOn(); err != nil {
 		return txn.Answer{}, gateway.Errorf("Unavailable", "answers cannot be read: %v", err)
 	}
-	if err := x.options.Client.Send(kafka.Record{Topic: x.options.Topic(home), Key: []byte(home.Key), Value: text.Bytes()}); err != nil {
+	key := home.Key
+	if x.options.Key != nil {
+		key = x.options.Key(home)
+	}
+	if err := x.options.Client.Send(kafka.Record{Topic: x.options.Topic(home), Key: []byte(key), Value: text.Bytes()}); err != nil {
 		return txn.Answer{}, gateway.Errorf("Unavailable", "the request may not have reached Kafka: %v", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, x.options.Timeout)
