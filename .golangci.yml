@@ -9,6 +9,8 @@ linters:
     errcheck:
       exclude-functions: [fmt.Fprint, fmt.Fprintf, fmt.Fprintln]
   exclusions:
+    paths:
+      - ^examples/pipeline/walletsbeam/ # generated; its line directives keep the linter from seeing that
     rules:
       - path: ^internal/released/api_test\.go$ # the deprecated names are what it tests
         linters: [staticcheck]

@@ -35,12 +35,14 @@ var rules = []rule{
 	{"runner", []string{"", "runner"}},
 	{"runner/codegen", []string{"", "ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
+	{"backends/beam", []string{"", "ir", "runner", "internal", "backends", "clients"}},
 	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "internal/textfile", "internal/option", "backends/gateway"}},
 	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/flink", "internal/topics", "internal/option", "backends/gateway"}},
 	{"internal", []string{"", "ir", "internal"}},
 	{"conformance", []string{"", "ir", "runner", "frontend", "backends", "internal", "conformance"}},
 	{"clients", []string{"internal/api"}},
 	{"examples", []string{"", "examples"}},
+	{"examples/pipeline", []string{"", "runner", "backends/beam/transform"}}, // it contains generated code
 	{"scripts", nil},
 	{"cmd/sfc", []string{"", "ir", "runner", "frontend", "backends", "clients", "internal", "conformance", "examples"}},
 }
@@ -59,7 +61,7 @@ var only = map[string][]string{
 	"golang.org/x/tools":                      {"frontend", "scripts"},
 	"go/ast":                                  {"frontend", "scripts"},
 	"go/types":                                {"frontend", "scripts"},
-	"github.com/apache/beam":                  {"backends/beam"},
+	"github.com/apache/beam":                  {"backends/beam", "examples/pipeline"},
 	"github.com/IBM/sarama":                   {"internal/kafka"},
 	"github.com/twmb/franz-go":                {"internal/kafka"},
 	"github.com/cockroachdb/pebble":           {"backends/bench", "backends/native", "backends/statefun/engine"},

@@ -119,10 +119,7 @@ func (c *Client) Close() { c.t.close() }`)
 		w.linef("\n// %s is the error variable %s of the program. Use errors.Is to find out whether a request has failed because of it.", id, name)
 		w.linef("var %s error = programError(%q)", id, name)
 	}
-	for _, e := range w.entities {
-		w.names[e.state.Ref] = unique(w.taken, exported(e.name)+"State")
-		w.names["ref "+e.name] = unique(w.taken, exported(e.name)+"Ref")
-	}
+	w.nameEntities()
 	for _, e := range w.entities {
 		w.entity(e)
 	}
@@ -130,6 +127,14 @@ func (c *Client) Close() { c.t.close() }`)
 		w.function("c *Client", "c.t", `""`, unique(w.methods, exported(f.short)), f)
 	}
 	w.declareAll(w.names, w.declare)
+}
+
+// nameEntities chooses the names of the types of states and references.
+func (w *goWriter) nameEntities() {
+	for _, e := range w.entities {
+		w.names[e.state.Ref] = unique(w.taken, exported(e.name)+"State")
+		w.names["ref "+e.name] = unique(w.taken, exported(e.name)+"Ref")
+	}
 }
 
 func (w *goWriter) entity(e *entity) {
@@ -164,15 +169,8 @@ func (r *%[1]s) Watch(ctx context.Context) iter.Seq2[*%[2]s, error] {
 // function writes a method that sends a request. receiver, transport and key are Go text.
 func (w *goWriter) function(receiver, transport, key, name string, f *function) {
 	taken := map[string]bool{"ctx": true, "err": true, receiver[:1]: true, "context": true, "any": true, "nil": true, "error": true}
-	var params, args, results, into strings.Builder
-	for i, p := range f.params {
-		id, t := unique(taken, p.Name), w.typeOf(p.Schema)
-		if f.isVariadic() && i == len(f.params)-1 {
-			t = "..." + strings.TrimPrefix(t, "[]")
-		}
-		fmt.Fprintf(&params, ", %s %s", id, t)
-		fmt.Fprintf(&args, "%s, ", id)
-	}
+	params, args := w.parameters(taken, f)
+	var results, into strings.Builder
 	for _, r := range f.results {
 		id := "result"
 		if r.Name != "_" && r.Name != "" {
@@ -182,13 +180,26 @@ func (w *goWriter) function(receiver, transport, key, name string, f *function) 
 		fmt.Fprintf(&results, "%s %s, ", id, w.typeOf(r.Schema))
 		fmt.Fprintf(&into, ", &%s", id)
 	}
-	call := fmt.Sprintf("%s.invoke(ctx, %q, %s, []any{%s}%s)", transport, f.name, key, strings.TrimSuffix(args.String(), ", "), &into)
+	call := fmt.Sprintf("%s.invoke(ctx, %q, %s, []any{%s}%s)", transport, f.name, key, args, &into)
 	w.linef("\n// %s calls %s.", name, f.name)
 	if len(f.results) == 0 {
-		w.linef("func (%s) %s(ctx context.Context%s) error {\nreturn %s\n}", receiver, name, &params, call)
+		w.linef("func (%s) %s(ctx context.Context%s) error {\nreturn %s\n}", receiver, name, params, call)
 		return
 	}
-	w.linef("func (%s) %s(ctx context.Context%s) (%serr error) {\nerr = %s\nreturn\n}", receiver, name, &params, &results, call)
+	w.linef("func (%s) %s(ctx context.Context%s) (%serr error) {\nerr = %s\nreturn\n}", receiver, name, params, &results, call)
+}
+
+// parameters returns the parameters of a function, each after a comma, and the list of their names. It adds the names to taken.
+func (w *goWriter) parameters(taken map[string]bool, f *function) (params, args string) {
+	var names []string
+	for i, p := range f.params {
+		id, t := unique(taken, p.Name), w.typeOf(p.Schema)
+		if f.isVariadic() && i == len(f.params)-1 {
+			t = "..." + strings.TrimPrefix(t, "[]")
+		}
+		params, names = params+fmt.Sprintf(", %s %s", id, t), append(names, id)
+	}
+	return params, strings.Join(names, ", ")
 }
 
 // declare declares a type of the program.

@@ -81,6 +81,9 @@ func measure(ctx context.Context, p *runner.Program, text []byte, what plan.Plan
 	if what.Suite == plan.Figures {
 		return report, errors.Join(a.figures(ctx, dir, report, say), report.draw(what.Plot))
 	}
+	if what.Suite == plan.Pipelines {
+		return report, a.pipelines(ctx, report, say)
+	}
 	if what.Target == plan.Beam {
 		return report, a.beam(ctx, dir, report, say)
 	}

@@ -16,13 +16,14 @@ import (
 
 // A Report is the result of a benchmark.
 type Report struct {
-	Version  int        `json:"version"` // of the report's format
-	Plan     plan.Plan  `json:"plan"`
-	Machine  Machine    `json:"machine"`
-	Rows     []Row      `json:"rows,omitempty"`
-	Overhead []Overhead `json:"overhead,omitempty"`
-	Growth   []Growth   `json:"growth,omitempty"`
-	Points   []Point    `json:"points,omitempty"` // of the paper's figures
+	Version   int        `json:"version"` // of the report's format
+	Plan      plan.Plan  `json:"plan"`
+	Machine   Machine    `json:"machine"`
+	Rows      []Row      `json:"rows,omitempty"`
+	Overhead  []Overhead `json:"overhead,omitempty"`
+	Growth    []Growth   `json:"growth,omitempty"`
+	Points    []Point    `json:"points,omitempty"` // of the paper's figures
+	Pipelines []Pipeline `json:"pipelines,omitempty"`
 }
 
 // Machine describes the machine that ran the benchmark.
@@ -127,8 +128,10 @@ func (r *Report) text() string {
 	if r.Plan.Suite != plan.Growth { // it has no accounts
 		fmt.Fprintf(&b, "%d accounts of 10 fields of %d bytes, ", r.Plan.Accounts, r.Plan.Field)
 	}
-	fmt.Fprintf(&b, "%d rounds of %v each, seed %d; %s on %s/%s, %d CPUs\n",
-		r.Plan.Rounds, r.Plan.Duration, r.Plan.Seed, r.Machine.Go, r.Machine.OS, r.Machine.Arch, r.Machine.CPUs)
+	if fmt.Fprintf(&b, "%d rounds", r.Plan.Rounds); r.Plan.Suite != plan.Pipelines { // a pipeline runs to its end
+		fmt.Fprintf(&b, " of %v each", r.Plan.Duration)
+	}
+	fmt.Fprintf(&b, ", seed %d; %s on %s/%s, %d CPUs\n", r.Plan.Seed, r.Machine.Go, r.Machine.OS, r.Machine.Arch, r.Machine.CPUs)
 	if len(r.Rows) > 0 {
 		rows := [][]string{{"measured", "requests/s", "p50", "p99", "CPU", "baseline", "requests/s", "p50", "CPU", "groups", "ratio", "rounds", "aim", ""}}
 		for _, row := range r.Rows {
@@ -147,6 +150,13 @@ func (r *Report) text() string {
 		rows := [][]string{{"elements", "append", "change an entry", "read an element", "aim", ""}}
 		for _, row := range r.Growth {
 			rows = append(rows, row.cells(r.Growth[0]))
+		}
+		b.WriteString("\n" + table(rows))
+	}
+	if len(r.Pipelines) > 0 {
+		rows := [][]string{{"input", "requests", "time", "memory", "hand-written", "memory", "ratio", "rounds", "aim", ""}}
+		for _, row := range r.Pipelines {
+			rows = append(rows, row.cells())
 		}
 		b.WriteString("\n" + table(rows))
 	}

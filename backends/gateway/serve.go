@@ -17,6 +17,7 @@ import (
 	"os/signal"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -46,6 +47,8 @@ type Target struct {
 	// Other returns a function to run instead of the server if args ask for that, and nil otherwise. It is for
 	// targets whose engine starts the same program as a worker. Other may be nil.
 	Other func(args []string) func(context.Context) error
+	// Commands has what the program does instead of serving if its first argument names one. Each gets the remaining arguments.
+	Commands map[string]func(ctx context.Context, t Target, args []string) error
 }
 
 // Options are passed to Target.Open.
@@ -97,6 +100,12 @@ func parse(t Target, args []string, stderr io.Writer) (flags, error) {
 		t.Flags(fs)
 	}
 	fs.VisitAll(func(x *flag.Flag) { x.Usage += " [$" + option.Variable(x.Name) + "]" })
+	if usage := fs.Usage; len(t.Commands) > 0 {
+		fs.Usage = func() {
+			usage()
+			fmt.Fprintf(stderr, "Commands other than serving, each with its own --help: %s\n", strings.Join(slices.Sorted(maps.Keys(t.Commands)), ", "))
+		}
+	}
 	if err := fs.Parse(args); err != nil {
 		return f, err
 	}
@@ -156,6 +165,9 @@ func Run(ctx context.Context, t Target, args []string, stdout, stderr io.Writer)
 		if run := t.Other(args); run != nil {
 			return exitCode(t, run(ctx), stderr)
 		}
+	}
+	if len(args) > 0 && t.Commands[args[0]] != nil {
+		return exitCode(t, t.Commands[args[0]](ctx, t, args[1:]), stderr)
 	}
 	f, err := parse(t, args, stderr)
 	if errors.Is(err, flag.ErrHelp) {
@@ -246,7 +258,7 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	if f.page {
 		text += "open " + address + "/ in a browser\n"
 	}
-	logged.Flush() // what the start has logged precedes the address
+	logged.Flush()               // what the start has logged precedes the address
 	io.WriteString(stdout, text) // at once: many readers take the first line only
 	err = errors.Join(serveHTTP(ctx, h, api, listener, certificate, log), exec.Close())
 	if lost := traces.Close(); lost != nil {

@@ -4,14 +4,19 @@ package main
 
 import (
 	"fmt"
+	"path/filepath"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/backends/beam"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/ir"
 )
+
+// emitTransform is the value of --emit for a Beam transform.
+const emitTransform = "transform"
 
 func compileCommand() *cli.Command {
 	return &cli.Command{
@@ -20,7 +25,7 @@ func compileCommand() *cli.Command {
 			&cli.StringFlag{Name: "target", Usage: "`name` of the target", EnvVars: []string{"SFC_TARGET"}},
 			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "output `folder`, which must be new, empty or an earlier bundle"},
 			&cli.BoolFlag{Name: "library", Usage: "write an importable package in your module instead of a server"},
-			&cli.StringFlag{Name: "emit", Usage: "print the program in this `form` instead: ir"},
+			&cli.StringFlag{Name: "emit", Usage: "another `form` than a server: ir (printed), or transform (a package for your own Beam pipeline)"},
 			&cli.StringFlag{Name: "format", Usage: "`format` of the IR (yaml or json), or of diagnostics (text or json)", Value: "yaml", Action: oneOf("format", "yaml", "json", "text")},
 			&cli.StringFlag{Name: "previous", Usage: "IR `file` of the previous version, to check compatibility and continue its version number"},
 		}, optionFlags()...),
@@ -30,12 +35,14 @@ func compileCommand() *cli.Command {
 				return err
 			}
 			switch emit := c.String("emit"); {
-			case emit == "ir" && c.Bool("library"):
-				return usage("compile takes --emit=ir or --library, not both")
+			case emit != "" && emit != "ir" && emit != emitTransform:
+				return usage("--emit: want ir or transform, got %q", emit)
+			case emit != "" && c.Bool("library"):
+				return usage("compile takes --emit=%s or --library, not both", emit)
 			case emit == "ir":
 				return emitIR(c, arg)
-			case emit != "":
-				return usage("--emit: want ir, got %q", emit)
+			case emit == emitTransform && (c.String("target") != beam.Transform{}.Name() || c.String("output") == ""):
+				return usage("--emit=transform wants --target=beam and -o FOLDER")
 			case c.String("target") == "" || c.String("output") == "":
 				return usage("compile wants --target NAME and -o FOLDER, or --emit=ir (sfc targets lists the targets)")
 			}
@@ -66,6 +73,18 @@ func loadWarned(c *cli.Context, arg string) (*source, error) {
 		writeFindings(s.warnings, diag.Plain, c.App.Writer, c.App.ErrWriter)
 	}
 	return s, err
+}
+
+// warn prints warnings whose positions are those of the IR, which are relative to the module.
+func (s *source) warn(c *cli.Context, warnings diag.List) {
+	for _, w := range warnings {
+		if s.module != nil && w.Pos.File != "" {
+			w.Pos.File = filepath.Join(s.module.Dir, filepath.FromSlash(w.Pos.File))
+		}
+	}
+	if len(warnings) > 0 {
+		writeFindings(warnings, diag.Plain, c.App.Writer, c.App.ErrWriter)
+	}
 }
 
 func emitIR(c *cli.Context, arg string) error {
@@ -102,7 +121,11 @@ func compileBundle(c *cli.Context, arg string) error {
 	s.traces = true
 	dir, next := c.String("output"), "`go build` in %s makes the program, sfc.bundle"
 	var bundle *backends.Bundle
-	if c.Bool("library") {
+	transform := c.String("emit") == emitTransform
+	if transform {
+		to = beam.Transform{}
+	}
+	if c.Bool("library") || transform {
 		bundle, err = s.lowerLibrary(to, dir)
 		next = "%s is a package to import (`go mod tidy` gets what it links with)"
 	} else {
@@ -110,6 +133,9 @@ func compileBundle(c *cli.Context, arg string) error {
 	}
 	if err != nil {
 		return err
+	}
+	if transform {
+		s.warn(c, beam.Transform{}.Warnings(s.program, s.config.Targets[to.Name()]))
 	}
 	if err = bundle.Write(dir); err == nil {
 		err = module.Tidy(c.Context, dir)

@@ -126,6 +126,7 @@ var codes = []Code{
 	{"SF3004", "output folder cannot be used", "name a folder that is empty or was made by sfc"},
 	{"SF3005", "external backend violates the protocol", "ask who makes the backend: it must read and write what docs/backends.md says"},
 	{"SF3006", "target refuses the program", "change what the target refuses, or choose another target (`sfc targets`)"},
+	{"SF3007", "transform has no grouping", "say --group-separator=/ to group entities by the beginning of their keys, --group=all for one group, or --group=entity to keep it so"},
 
 	{"SF9001", "internal error", "this is a fault of sfc, not of the program: report it with the source, please"},
 }

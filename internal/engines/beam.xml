@@ -28,6 +28,12 @@
       <version>2.70.0</version>
     </dependency>
     <dependency>
+      <!-- For transforms with more state than memory. -->
+      <groupId>org.apache.flink</groupId>
+      <artifactId>flink-statebackend-rocksdb</artifactId>
+      <version>1.19.0</version>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
       <version>2.0.16</version>

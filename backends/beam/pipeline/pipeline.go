@@ -128,6 +128,7 @@ func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target
 			return open(p, text, *s, o)
 		},
 	}
+	t.Commands = map[string]func(context.Context, gateway.Target, []string) error{"batch": runBatch}
 	t.Other = func(args []string) func(context.Context) error { return boot(t, args) }
 	return t
 }

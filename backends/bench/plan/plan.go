@@ -16,11 +16,12 @@ import (
 
 // Suites of measurements.
 const (
-	Aims     = "aims"     // the rows with an aim, and the overhead
-	Cells    = "cells"    // all combinations of workloads, keys, clients and ways
-	Overhead = "overhead" // how the time of a request is distributed, by size of the state
-	Growth   = "growth"   // how the time of a request depends on the size of the entity
-	Figures  = "figures"  // the paper's Figures 3 and 4, on several targets
+	Aims      = "aims"      // the rows with an aim, and the overhead
+	Cells     = "cells"     // all combinations of workloads, keys, clients and ways
+	Overhead  = "overhead"  // how the time of a request is distributed, by size of the state
+	Growth    = "growth"    // how the time of a request depends on the size of the entity
+	Figures   = "figures"   // the paper's Figures 3 and 4, on several targets
+	Pipelines = "pipelines" // the transform of the target beam, and a hand-written DoFn
 )
 
 // Ways to reach the entities.
@@ -181,8 +182,8 @@ func (p Plan) Check() error {
 		return fmt.Errorf("the target %s is measured by its rows alone, in one way", p.Target)
 	case p.Target == Beam && (slices.Contains(p.Workloads, Transfer) || slices.Contains(p.Workloads, Mixed)):
 		return errors.New("the pipeline beside that of the target beam has no transfers: want the workloads A and B")
-	case !slices.Contains([]string{Aims, Cells, Overhead, Growth, Figures}, p.Suite):
-		return fmt.Errorf("suite %q: want aims, cells, overhead, growth or figures", p.Suite)
+	case !slices.Contains([]string{Aims, Cells, Overhead, Growth, Figures, Pipelines}, p.Suite):
+		return fmt.Errorf("suite %q: want aims, cells, overhead, growth, figures or pipelines", p.Suite)
 	case (p.Suite == Figures) != (len(p.Compare) > 0):
 		return errors.New("figures compare targets, and nothing else does")
 	case p.Plot != "" && p.Suite != Figures:

@@ -1,0 +1,135 @@
+// This file applies bounded input.
+
+package transform
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/apache/beam/sdks/v2/go/pkg/beam"
+	"github.com/apache/beam/sdks/v2/go/pkg/beam/core/graph/mtime"
+	"github.com/apache/beam/sdks/v2/go/pkg/beam/core/state"
+	"github.com/apache/beam/sdks/v2/go/pkg/beam/core/timers"
+
+	"github.com/stateful-entities/sfc/runner"
+)
+
+// batch is a stateful DoFn that collects the requests of a group. When the input has ended, it sorts them and applies them in memory: no
+// later element could read the entities, and a runner that repeats the timer begins again with an empty group.
+//
+// A GroupByKey would be simpler, but lets the watermark pass the times of the requests. Later windows would then drop the outputs as late.
+type batch struct {
+	Job      job
+	Requests state.Bag[[]byte]
+	End      timers.EventTime
+
+	applier *applier
+}
+
+// A queued is a request in the state of a [batch].
+type queued struct {
+	At beam.EventTime // of its element
+	Request
+}
+
+func newBatch(j job) *batch {
+	return &batch{Job: j, Requests: state.MakeBagState[[]byte]("requests"), End: timers.InEventTime("end")}
+}
+
+func (f *batch) Setup() (err error) {
+	f.applier, err = newApplier(f.Job)
+	return err
+}
+
+func (f *batch) ProcessElement(at beam.EventTime, sp state.Provider, tp timers.Provider, _ string, r Request,
+	_ func(beam.EventTime, Response), _, _ func(beam.EventTime, Change),
+) error {
+	f.End.Set(tp, mtime.EndOfGlobalWindowTime.ToTime(), timers.WithOutputTimestamp(mtime.MinTimestamp.ToTime()))
+	return f.Requests.Add(sp, encode(queued{at, r}))
+}
+
+func (f *batch) OnTimer(ctx context.Context, sp state.Provider, _ timers.Provider, group string, _ timers.Context,
+	respond func(beam.EventTime, Response), change, final func(beam.EventTime, Change),
+) error {
+	stored, _, err := f.Requests.Read(sp)
+	requests := make([]queued, len(stored))
+	for i := range stored {
+		err = cmp.Or(err, decode(stored[i], &requests[i]))
+	}
+	if err := cmp.Or(err, f.Requests.Clear(sp)); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(requests, func(r queued) bool { return r.Time.IsZero() && r.Line == 0 }) && len(requests) > 1 {
+		warnOfOrder()
+	}
+	order(requests)
+	t, last := &memory{values: map[string][]byte{}}, map[string]Change{}
+	for _, r := range requests {
+		response, changes, err := f.applier.apply(ctx, t, group, r.Request, 0)
+		if err != nil {
+			return err
+		}
+		at := max(r.At, mtime.FromTime(response.Time)) // the watermark may have reached r.At
+		respond(at, response)
+		for _, c := range changes {
+			if !f.Job.NoChanges {
+				change(at, c)
+			}
+			c.State = nil
+			last[c.Type+"/"+c.Key] = c
+		}
+	}
+	types := f.applier.program.code.Types
+	for _, name := range slices.Sorted(maps.Keys(last)) {
+		c := last[name]
+		if c.Deleted {
+			continue
+		}
+		ty := types[slices.IndexFunc(types, func(ty *runner.EntityType) bool { return ty.Name == c.Type })]
+		text, fail := f.applier.state(ty, c.Key)
+		if c.State = text; fail != nil {
+			c.State, c.Error = nil, fail.Message
+		}
+		final(mtime.EndOfGlobalWindowTime, c)
+	}
+	return nil
+}
+
+var warnOfOrder = sync.OnceFunc(func() {
+	slog.Warn("requests have neither a time nor a line, so they run in the order of their ids or contents: read files with ReadLines, or give each request a time")
+})
+
+// order sorts the requests of a group by time, then by place, then by id. A request from a file that has no time gets that of the one before it.
+func order(requests []queued) {
+	slices.SortFunc(requests, func(a, b queued) int {
+		if n := cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.ID, b.ID)); n != 0 {
+			return n
+		}
+		return bytes.Compare(encode(a.Request), encode(b.Request)) // the runner's order is not repeatable
+	})
+	for i := 1; i < len(requests); i++ {
+		if r, before := &requests[i], &requests[i-1]; r.Time.IsZero() && before.Line > 0 && r.File == before.File {
+			r.Time = before.Time
+		}
+	}
+	slices.SortStableFunc(requests, func(a, b queued) int { return timeOf(a.Request).Compare(timeOf(b.Request)) })
+}
+
+// A memory is a [table] in memory.
+type memory struct {
+	values   map[string][]byte
+	sequence int64
+}
+
+func (m *memory) get(name string) []byte        { return m.values[name] }
+func (m *memory) put(name string, value []byte) { m.values[name] = value }
+
+func (m *memory) next() int64 {
+	m.sequence++
+	return m.sequence
+}
