@@ -68,7 +68,7 @@ func TestSlowClients(t *testing.T) {
 	}{
 		{"response", 1, 1 << 20, "GET /v1/Account/ann HTTP/1.1\r\nHost: x\r\n\r\n"},
 		{"request", 1, 3<<20 - 4, fmt.Sprintf("POST /v1/Account/ann/Deposit HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", 1<<20, strings.Repeat(" ", 1<<20-1))},
-		{"header", 5, 3 << 18, "GET /v1/Account/ann HTTP/1.1\r\nHost: x\r\n" + strings.Repeat("a:\r\n", 4000)},
+		{"header", 4, 4 * headerCopies * 16000, "GET /v1/Account/ann HTTP/1.1\r\nHost: x\r\n" + strings.Repeat("a:\r\n", 4000)},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			h := NewHandler(gatewaytest.Program(), nil, large{size: size})
@@ -95,6 +95,14 @@ func TestSlowClients(t *testing.T) {
 				return h.memory.used > tc.used
 			}
 			require.Eventually(t, filled, time.Minute, time.Millisecond)
+			if tc.name == "header" { // one more is disconnected; it comes last, or it could take the others' memory
+				extra, err := net.Dial("tcp", l.Addr().String())
+				require.NoError(t, err)
+				_, _ = io.WriteString(extra, tc.request) // the gateway may have closed the connection
+				text, _ := io.ReadAll(extra)             // ends only if it has
+				require.Regexp(t, `^$|^HTTP/1.1 400 `, string(text))
+				require.NoError(t, extra.Close())
+			}
 			refused := 0
 			require.Eventually(t, func() bool {
 				resp, err := http.Get("http://" + l.Addr().String() + "/v1/Account/bob")
