@@ -60,7 +60,9 @@ func (l *logWriter) run() {
 		lines, lost, waiting, closed := l.pending, l.lost, l.waiting, l.closed
 		l.pending, l.lost, l.waiting = nil, 0, nil
 		l.mu.Unlock()
-		l.to.Write(lines)
+		if len(lines) > 0 {
+			l.to.Write(lines)
+		}
 		if lost > 0 {
 			slog.New(slog.NewTextHandler(l.to, nil)).Warn("lines of this log were lost, because nobody read it", "lines", lost)
 		}
