@@ -33,11 +33,16 @@ var rules = []rule{
 	{"frontend/alias", []string{"ir", "frontend/library"}},
 	{"frontend/plain", []string{"", "internal/diag"}},
 	{"runner", []string{"", "runner"}},
+	{"runner/execution", []string{"", "runner", "internal/api"}},
 	{"runner/codegen", []string{"", "ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
+	{"backends/process", []string{"", "runner", "internal/api"}}, // what runs requests does not import the HTTP server
+	{"backends/storage", []string{"", "ir", "runner", "internal", "backends/process", "backends/gateway/where"}},
+	{"backends/gateway/where", []string{"", "runner", "internal/near"}},
+	{"backends/internal", []string{"", "runner", "internal", "backends/storage"}},
 	{"backends/beam", []string{"", "ir", "runner", "internal", "backends", "clients"}},
 	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "internal/textfile", "internal/option", "backends/gateway"}},
-	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/flink", "internal/topics", "internal/option", "backends/gateway"}},
+	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/flink", "internal/topics", "internal/option", "backends/gateway", "backends/internal"}},
 	{"internal", []string{"", "ir", "internal"}},
 	{"conformance", []string{"", "ir", "runner", "frontend", "backends", "internal", "conformance"}},
 	{"clients", []string{"internal/api"}},
@@ -64,7 +69,7 @@ var only = map[string][]string{
 	"github.com/apache/beam":                  {"backends/beam", "examples/pipeline"},
 	"github.com/IBM/sarama":                   {"internal/kafka"},
 	"github.com/twmb/franz-go":                {"internal/kafka"},
-	"github.com/cockroachdb/pebble":           {"backends/bench", "backends/native", "backends/statefun/engine"},
+	"github.com/cockroachdb/pebble":           {"backends/bench", "backends/storage", "backends/statefun/engine"},
 }
 
 func TestImportsPointOneWay(t *testing.T) {
@@ -117,12 +122,12 @@ func within(folder string, in []string) bool {
 	})
 }
 
-// backendOf returns the name of the backend that a folder belongs to, or "" if there is none. The gateway, processes and the benchmark
-// belong to no backend, since all share them.
+// backendOf returns the name of the backend that a folder belongs to, or "" if there is none. The folders that all
+// backends share belong to none.
 func backendOf(folder string) string {
 	rest, ok := strings.CutPrefix(folder, "backends/")
 	name, _, _ := strings.Cut(rest, "/")
-	if !ok || name == "gateway" || name == "process" || name == "bench" {
+	if !ok || slices.Contains([]string{"gateway", "process", "storage", "internal", "bench"}, name) {
 		return ""
 	}
 	return name

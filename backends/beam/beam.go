@@ -27,29 +27,21 @@ func (Backend) Doc() string {
 	return "Apache Beam with Kafka, on the runner Prism (built in) or Flink"
 }
 
-// Features returns the features of the target: all except queries, because no snapshot covers all entities.
+// Features returns the features of the target: all except processes.
 func (Backend) Features() backends.Features {
-	return backends.Features{backends.Transactions, backends.Recursion, backends.Lifecycle, backends.Recorded, backends.Durable}
+	return backends.Features{backends.Transactions, backends.Recursion, backends.Lifecycle, backends.Recorded, backends.Durable, backends.Queries}
 }
 
 // FeaturesWith returns the features of a program that is started with the given command-line options. Names and values
 // are separate elements of options. With the engine embedded the program keeps its state in memory, so it is not durable.
+// Without a feed it has no queries.
 func (b Backend) FeaturesWith(options []string) backends.Features {
-	value := func(name string) string {
-		if i := slices.Index(options, "--"+name); i >= 0 && i+1 < len(options) {
-			return options[i+1]
-		}
-		for _, o := range options {
-			if v, ok := strings.CutPrefix(o, "--"+name+"="); ok {
-				return v
-			}
-		}
-		return ""
-	}
-	if engine := value("engine"); !strings.EqualFold(engine, option.Embedded) && engine+value("kafka")+value("workers")+value("brokers") != "" {
-		return b.Features()
-	}
-	return slices.DeleteFunc(b.Features(), func(f backends.Feature) bool { return f == backends.Durable })
+	value := func(name string) string { return option.ValueIn(options, name) }
+	engine := value("engine")
+	durable := !strings.EqualFold(engine, option.Embedded) && engine+value("kafka")+value("workers")+value("brokers") != ""
+	return slices.DeleteFunc(b.Features(), func(f backends.Feature) bool {
+		return f == backends.Durable && !durable || f == backends.Queries && !option.FeedIn(options)
+	})
 }
 
 // Options returns the names of the target's options. Each is also a flag of the generated program.

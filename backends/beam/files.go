@@ -9,6 +9,7 @@ import (
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/backends/beam/flink"
 	"github.com/stateful-entities/sfc/internal/engines"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/internal/topics"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -18,7 +19,7 @@ var readme string
 
 // addFiles adds the files for a Flink cluster to the generated module b.
 func addFiles(b *backends.Bundle, p *ir.Program, options map[string]string) {
-	prefix := topics.Prefix(p.ID)
+	prefix := topics.Prefix(topics.Deployment(p.ID, options[option.Deployment.Name]))
 	b.Files["flink-conf.yaml"] = []byte(engines.FlinkConf(flink.Configuration()))
 	b.Files["compose.yaml"] = []byte(engines.Compose("beam", prefix, options))
 	b.Files["README.md"] = []byte(strings.NewReplacer("PROGRAM", p.Name, "TOPICS", prefix).Replace(readme))

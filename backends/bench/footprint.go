@@ -16,7 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 
 	"github.com/stateful-entities/sfc/backends/bench/plan/ledger"
-	"github.com/stateful-entities/sfc/backends/native/engine"
+	"github.com/stateful-entities/sfc/backends/storage"
 )
 
 // A footprint describes what the engine writes to its database for each kind of request. The baseline writes the same.
@@ -132,7 +132,7 @@ type observer struct {
 
 // run opens the engine, calls do, and closes the engine.
 func (o *observer) run(ctx context.Context, do func(*inProcess) error) error {
-	e, err := engine.Open(o.dir, o.app.program, o.app.text, engine.Options{})
+	e, err := storage.Open(o.dir, o.app.program, o.app.text, storage.Options{})
 	if err != nil {
 		return err
 	}

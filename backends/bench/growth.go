@@ -10,7 +10,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/bench/plan"
 	"github.com/stateful-entities/sfc/backends/gateway"
-	"github.com/stateful-entities/sfc/backends/native/engine"
+	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -37,7 +37,7 @@ func (g Growth) cells(least Growth) []string {
 
 // growth measures requests to entities of all sizes, in turns.
 func (a *app) growth(ctx context.Context, dir string, report *Report, say *progress) (err error) {
-	e, err := engine.Open(filepath.Join(dir, "growth"), a.program, a.text, engine.Options{})
+	e, err := storage.Open(filepath.Join(dir, "growth"), a.program, a.text, storage.Options{})
 	if err != nil {
 		return err
 	}

@@ -12,12 +12,12 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
-	"github.com/stateful-entities/sfc/backends/native/engine"
+	"github.com/stateful-entities/sfc/backends/storage"
 )
 
 // bank is an engine with the gateway's test program, whose accounts have balances too.
-func bank(t *testing.T, accounts int) *engine.Engine {
-	e, err := engine.Open(t.TempDir(), gatewaytest.Program(), gatewaytest.Text(), engine.Options{})
+func bank(t *testing.T, accounts int) *storage.Engine {
+	e, err := storage.Open(t.TempDir(), gatewaytest.Program(), gatewaytest.Text(), storage.Options{})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, e.Close()) })
 	for i := range accounts {
@@ -35,7 +35,7 @@ func request(t *testing.T, e gateway.Executor, function, key, body string) {
 }
 
 // twice is a faulty executor that runs deposits twice.
-type twice struct{ *engine.Engine }
+type twice struct{ *storage.Engine }
 
 func (x twice) Call(ctx context.Context, r gateway.Request) gateway.Response {
 	if r.Func.Name == "Account.Deposit" {
@@ -108,7 +108,7 @@ func TestGroupsOfTheEngine(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	_, _, err := engineGroups{registry}.groups()
 	require.ErrorContains(t, err, "no metric "+groupMetric)
-	e, err := engine.Open(t.TempDir(), gatewaytest.Program(), gatewaytest.Text(), engine.Options{Metrics: registry})
+	e, err := storage.Open(t.TempDir(), gatewaytest.Program(), gatewaytest.Text(), storage.Options{Metrics: registry})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, e.Close()) }()
 	for i := range 3 {

@@ -16,7 +16,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/bench/plan"
 	"github.com/stateful-entities/sfc/backends/gateway"
-	"github.com/stateful-entities/sfc/backends/native/engine"
+	"github.com/stateful-entities/sfc/backends/storage"
 )
 
 // rows measures every row of the plan.
@@ -54,7 +54,7 @@ func (a *app) compareAll(ctx context.Context, races []comparison, report *Report
 // A field contains an engine and the baselines to which it is compared.
 type field struct {
 	*app
-	engine   *engine.Engine
+	engine   *storage.Engine
 	registry *prometheus.Registry // the engine's metrics
 	bare     *bare
 	loop     *bareLoop
@@ -72,7 +72,7 @@ func (a *app) cache() int64 {
 }
 
 func (f *field) open(ctx context.Context, dir string) (err error) {
-	if f.engine, err = engine.Open(filepath.Join(dir, "engine"), f.program, f.text, engine.Options{Cache: f.cache(), Group: maxGroup, Metrics: f.registry}); err != nil {
+	if f.engine, err = storage.Open(filepath.Join(dir, "engine"), f.program, f.text, storage.Options{Cache: f.cache(), Group: maxGroup, Metrics: f.registry}); err != nil {
 		return err
 	}
 	groups := engineGroups{f.registry}

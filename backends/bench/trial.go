@@ -14,7 +14,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/bench/plan/ledger"
 	"github.com/stateful-entities/sfc/backends/gateway"
-	"github.com/stateful-entities/sfc/backends/native/engine"
+	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -36,7 +36,7 @@ type trial struct {
 	*app
 	ctx    context.Context
 	engine *inProcess
-	closer *engine.Engine
+	closer *storage.Engine
 	db     *pebble.DB // for store
 	held   held
 	turn   int
@@ -68,7 +68,7 @@ func (a *app) newTrial(ctx context.Context, dir string, size int) (*trial, error
 		return nil, err
 	}
 	// The parts are measured with the whole state, as in the paper. So the engine must not store it in pages, and touch only one.
-	e, err := engine.Open(filepath.Join(dir, "engine"), a.program, a.text, engine.Options{PageSize: 1 << 30})
+	e, err := storage.Open(filepath.Join(dir, "engine"), a.program, a.text, storage.Options{PageSize: 1 << 30})
 	if err != nil {
 		return nil, err
 	}

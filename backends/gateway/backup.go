@@ -12,18 +12,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
-
-// A Backuper is an executor that can copy its data while it runs.
-type Backuper interface {
-	// Backup writes a consistent copy of the data folder to dir, which must not exist. The gateway shows errors of
-	// type *sfc.Error to the client unchanged.
-	Backup(dir string) error
-}
-
-// BackupPrefix begins the names of the folders in which the gateway makes backups. They are in the data folder, so that files
-// can be linked instead of copied.
-const BackupPrefix = ".backup-"
 
 // maxBackups is the maximum number of backups at the same time.
 const maxBackups = 4
@@ -67,6 +57,19 @@ func (h *Handler) backup(w http.ResponseWriter, _ *http.Request) {
 	if err := list.Write(w, dir); err != nil {
 		panic(http.ErrAbortHandler) // breaks the connection: the client must notice the incomplete stream
 	}
+}
+
+// setFinal serves PUT and DELETE /backup/final. The right to copy the data does not suffice to stop the program.
+func (h *Handler) setFinal(w http.ResponseWriter, r *http.Request) {
+	if !permit(w, r, scopeCluster) {
+		return
+	}
+	x, ok := h.exec.(execution.Finalizer)
+	if !ok {
+		writeProblem(w, Errorf("Unimplemented", "this target makes no final backups"), "")
+		return
+	}
+	h.done(w, r, x.SetFinal(r.Context(), r.Method == http.MethodPut))
 }
 
 func (h *Handler) copyTo(dir string, from Backuper) (*backup.List, error) {

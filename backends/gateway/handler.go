@@ -24,6 +24,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/textfile"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
@@ -121,6 +122,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		methods, serve, scope = []string{http.MethodPost}, h.operate, scopeCluster
 	case "/backup":
 		methods, serve, scope = []string{http.MethodGet}, h.backup, scopeBackup
+	case "/backup/final":
+		methods, serve, scope = []string{http.MethodPut, http.MethodDelete}, h.setFinal, scopeBackup
 	case "/openapi.json":
 		serve, scope = h.description, scopeAPI
 	case "/graph":
@@ -358,13 +361,6 @@ func (h *Handler) run(r *http.Request, req *Request, prepare func(*Request) *sfc
 	return resp
 }
 
-func entityName(f *runner.Func, key string) string {
-	if f.Entity == nil {
-		return ""
-	}
-	return f.Entity.Name + "/" + key
-}
-
 func (h *Handler) respond(w http.ResponseWriter, r *http.Request, resp Response) {
 	share := shareOf(r)
 	share.release() // the request is no longer needed
@@ -397,7 +393,7 @@ func (h *Handler) prepare(w http.ResponseWriter, r *http.Request) func(*Request)
 		if fail := h.requestID(r, req); fail != nil {
 			return fail
 		}
-		if fail := req.setDeadline("header "+HeaderDeadline, r.Header.Get(HeaderDeadline)); fail != nil {
+		if fail := setDeadline(req, "header "+HeaderDeadline, r.Header.Get(HeaderDeadline)); fail != nil {
 			return fail
 		}
 		body, fail := h.body(w, r)
@@ -409,7 +405,7 @@ func (h *Handler) prepare(w http.ResponseWriter, r *http.Request) func(*Request)
 }
 
 // setDeadline sets the deadline to the time that a client has sent, if any. where says where the time was.
-func (r *Request) setDeadline(where, text string) *sfc.Error {
+func setDeadline(r *Request, where, text string) *sfc.Error {
 	if text == "" {
 		return nil
 	}
@@ -473,7 +469,7 @@ func (h *Handler) requestID(r *http.Request, req *Request) *sfc.Error {
 		return fail
 	}
 	if CheckID(id) != nil || len(ids) > 1 {
-		return Errorf("InvalidArgument", "header %s: want one id of 1 to %d visible characters", HeaderID, maxID)
+		return Errorf("InvalidArgument", "header %s: want one id of 1 to %d visible characters", HeaderID, execution.MaxID)
 	}
 	req.ID, req.Client = id, true
 	return nil

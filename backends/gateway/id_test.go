@@ -34,7 +34,7 @@ func TestQuotedIDs(t *testing.T) {
 	h := NewHandler(gatewaytest.Program(), nil, &recording{records: map[string]string{
 		`"old"`: "", "old": "", `"gone"`: "Expired", `"unknown"`: "Unavailable", "new": "",
 	}})
-	long := strings.Repeat("k", maxID)
+	long := strings.Repeat("k", 255)
 	for header, want := range map[string]string{
 		`k`: `"id":"k"`, `"k"`: `"id":"k"`, `"a\"b\\c"`: `"id":"a\"b\\c"`, `"` + long + `"`: `"id":"` + long + `"`,
 		`"k`: `"id":"\"k"`, `"a"b"`: `"id":"\"a\"b\""`, `"\x6b"`: `"id":"\"\\x6b\""`, `""`: `"id":"\"\""`,

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // Clients can make a program use much memory: with many requests at the same time, with arguments whose values are larger
@@ -59,7 +60,7 @@ type share struct {
 	since time.Time     // when it began to wait, or received something
 }
 
-type shareKey struct{}
+type shareKey = execution.BudgetKey
 
 // shared returns a request whose context contains a share: that of its connection, or a new one if r has not arrived over a
 // connection, as in tests.
@@ -73,15 +74,8 @@ func (m *memory) shared(r *http.Request) (*http.Request, *share) {
 
 func shareOf(r *http.Request) *share { return r.Context().Value(shareKey{}).(*share) }
 
-// Take reserves memory for the request that ctx belongs to, until its response is sent. Executors call it before they
-// allocate much memory for a response, such as a state. The error is Overloaded if requests together take too much. Take does
-// nothing if ctx belongs to no request over HTTP.
-func Take(ctx context.Context, bytes int) error {
-	if s, ok := ctx.Value(shareKey{}).(*share); ok {
-		return s.take(bytes)
-	}
-	return nil
-}
+// Take implements [execution.Budget].
+func (s *share) Take(bytes int) error { return s.take(bytes) }
 
 // take adds n bytes to the share. It returns the error Overloaded if the memory is full, and then disconnects slow clients. But a
 // request that is alone always gets what it asks for: other limits bound its size.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 type object = map[string]any
@@ -308,7 +309,7 @@ func (d *describer) add(path, method string, operation object) {
 func (d *describer) request(f *ir.Func) error {
 	path := "/v1/" + f.Name
 	params := []any{
-		parameter("header", HeaderID, object{"type": "string", "maxLength": maxID}, "the request's id: it takes effect once"),
+		parameter("header", HeaderID, object{"type": "string", "maxLength": execution.MaxID}, "the request's id: it takes effect once"),
 		parameter("header", HeaderDeadline, object{"type": "string", "format": "date-time"}, "the request does not start later"),
 	}
 	if f.Entity != "" {

@@ -15,28 +15,6 @@ import (
 	"github.com/stateful-entities/sfc/internal/textfile"
 )
 
-// A ProcessExecutor is an [Executor] that runs processes: calls that requests start with go statements and time.AfterFunc.
-type ProcessExecutor interface {
-	Executor
-	// Processes returns processes in the order of their ids, at most limit. It begins after the given id. If failed is set, it
-	// returns only those whose call has failed. next is the id to continue after, or 0 if there are no more.
-	Processes(ctx context.Context, after uint64, limit int, failed bool) (list []api.Process, next uint64, err error)
-	// Retry makes the failed call of a process again.
-	Retry(ctx context.Context, id uint64) error
-	// Restart makes a process begin again, with its first arguments.
-	Restart(ctx context.Context, id uint64) error
-	// Drop removes a process. Its call is not made any more.
-	Drop(ctx context.Context, id uint64) error
-	// Held reports whether no process goes on, and Resume lets them go on.
-	Held() bool
-	Resume(ctx context.Context) error
-	// Advance moves the clock in Options.Clock, and returns when the calls that are due by then have been made.
-	Advance(ctx context.Context, d time.Duration) error
-	// Answer sets what a function outside of the program returns while Options.Clock is set: results in JSON, and the name of an
-	// error variable, or "".
-	Answer(ctx context.Context, function string, results []json.RawMessage, err string) error
-}
-
 // serveProcesses serves the paths below /v1/processes. segments are the rest of the path.
 func (h *Handler) serveProcesses(w http.ResponseWriter, r *http.Request, segments []string) {
 	if h.processes == nil {

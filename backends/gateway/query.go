@@ -1,4 +1,4 @@
-// This file defines and serves queries and the records of requests.
+// This file serves queries and the records of requests.
 
 package gateway
 
@@ -14,55 +14,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner"
 )
-
-// A Selection says which entities of a type a query wants. An executor returns all matching entities if Limit is 0.
-type Selection = api.Selection
-
-// A Snapshot is the result of a query. It shows the entities as they were after the request with the number Position
-// and before the next request. The entities of a selection are ordered by key ([CompareKeys]). A selection with a limit may
-// end early because the executor has examined too many entities or found too much data.
-type Snapshot = api.Snapshot
-
-// A Found is the result for one selection of a query.
-type Found = api.Found
-
-// A Group summarizes entities; see [api.Group].
-type Group = api.Group
-
-// A Record is what a target keeps of a request that ran. Its JSON contains only the changed entities of the response.
-type Record struct {
-	Position  uint64          `json:"position,omitempty"`  // place in the order of all recorded requests, from 1; 0 if the target has no such order
-	Time      time.Time       `json:"time"`                // what time.Now returned to the request, in UTC
-	Method    string          `json:"method"`              // such as User.BuyItem; for functions their name
-	Entity    string          `json:"entity,omitempty"`    // Type/key; empty for functions and constructors
-	Caller    string          `json:"caller,omitempty"`    // who sent the request (sfc.Caller)
-	Arguments json.RawMessage `json:"arguments,omitempty"` // an object by name; nil if the current program cannot decode them
-	Response
-}
-
-// CompareKeys compares two keys of an entity type. It compares strings byte by byte, and integers by value.
-func CompareKeys(ty *runner.EntityType, a, b string) int {
-	if !ty.IntKey {
-		return cmp.Compare(a, b)
-	}
-	// In canonical decimals more digits mean a greater absolute value.
-	below := strings.HasPrefix(a, "-")
-	if below != strings.HasPrefix(b, "-") {
-		return cmp.Compare(a, b) // '-' sorts before the digits
-	}
-	order := cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
-	if below {
-		return -order
-	}
-	return order
-}
 
 // Limits of queries over HTTP.
 const (

@@ -255,7 +255,7 @@ func (s *stream) serve(w http.ResponseWriter, text []byte, share *share) {
 		if len(x.Arguments) > h.limits.Message {
 			return h.bodyTooLong()
 		}
-		if fail := req.setDeadline("deadline", x.Deadline); fail != nil {
+		if fail := setDeadline(req, "deadline", x.Deadline); fail != nil {
 			return fail
 		}
 		return h.decode(r.Context(), req, x.Arguments)

@@ -38,7 +38,7 @@ const (
 	scopeGraph     = "graph"     // read what the code does
 	scopeBackup    = "backup"    // copy all data
 	scopeMetrics   = "metrics"   // read the metrics
-	scopeCluster   = "cluster"   // upgrade, rescale and restore the job on Flink
+	scopeCluster   = "cluster"   // operate the job on Flink, rebuild the mirror, and stop writes for a final backup
 )
 
 var scopeWords = []string{scopeStates, scopeQueries, scopeRecords, scopeProcesses, scopeAPI, scopeGraph, scopeBackup, scopeMetrics, scopeCluster}

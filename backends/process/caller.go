@@ -16,12 +16,12 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// Defaults of the options in gateway.Outside.
+// Defaults of the options in execution.Outside.
 const (
 	defaultTimeout  = 30 * time.Second
 	defaultParallel = 16
@@ -49,7 +49,7 @@ type answer struct {
 // Outside describes the functions that processes may call outside of their program.
 type Outside struct {
 	Program  *runner.Program
-	Packages []gateway.Outside
+	Packages []execution.Outside
 	Log      *slog.Logger
 }
 
@@ -70,7 +70,7 @@ type caller struct {
 
 // An outsidePackage is a package with the processes that wait for its functions.
 type outsidePackage struct {
-	gateway.Outside
+	execution.Outside
 	border   *runner.Border
 	mu       sync.Mutex
 	held     bool // no call is made
@@ -116,6 +116,15 @@ func (c *caller) call(id callID, function string) {
 	go c.work(p, id)
 }
 
+// hold makes no further calls until resume.
+func (c *caller) hold() {
+	for _, p := range c.packages {
+		p.mu.Lock()
+		p.held = true
+		p.mu.Unlock()
+	}
+}
+
 // resume makes the calls that were held.
 func (c *caller) resume() {
 	for _, p := range c.packages {
@@ -135,7 +144,7 @@ func (c *caller) work(p *outsidePackage, id callID) {
 	for more := true; more; {
 		c.attempt(p, id)
 		p.mu.Lock()
-		if more = len(p.waiting) > 0 && c.ctx.Err() == nil; more {
+		if more = len(p.waiting) > 0 && !p.held && c.ctx.Err() == nil; more {
 			id, p.waiting = p.waiting[0], p.waiting[1:]
 		} else {
 			p.running--

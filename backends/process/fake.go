@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
@@ -22,7 +22,7 @@ func (s *Scheduler) Answer(ctx context.Context, function string, results []json.
 		c := s.calls
 		fn := c.program.Func(function)
 		if fn == nil || c.packages[function] == nil {
-			return gateway.Errorf("NotFound", "the program calls no function %q outside", function)
+			return execution.Errorf("NotFound", "the program calls no function %q outside", function)
 		}
 		p := c.packages[function]
 		err := errorOf(p.Outside, err)
@@ -40,7 +40,7 @@ func (s *Scheduler) Answer(ctx context.Context, function string, results []json.
 
 // errorOf returns the program's name for the error that a script calls name. The two differ if several packages have the name of p:
 // then a script means the package whose function returns the error.
-func errorOf(p gateway.Outside, name string) string {
+func errorOf(p execution.Outside, name string) string {
 	if qualifier, variable, _ := strings.Cut(name, "."); slices.Contains(strings.Split(p.Package, "/"), qualifier) {
 		for known := range p.Errors {
 			if strings.HasSuffix(known, "."+variable) {
@@ -65,17 +65,17 @@ func fakeResults(p *runner.Program, fn *runner.Func, results []json.RawMessage, 
 			} else if declared != nil { // the program never names it, or it is no pointer
 				*last = declared
 			} else if name != "" {
-				fail = gateway.Errorf("InvalidArgument", "%s: its package has no error variable %q", fn.Name, name)
+				fail = execution.Errorf("InvalidArgument", "%s: its package has no error variable %q", fn.Name, name)
 			}
 		} else if name != "" {
-			fail = gateway.Errorf("InvalidArgument", "%s returns no error", fn.Name)
+			fail = execution.Errorf("InvalidArgument", "%s returns no error", fn.Name)
 		}
 		if len(results) != len(to) && name == "" {
-			fail = gateway.Errorf("InvalidArgument", "%s returns %d values, not %d", fn.Name, len(to), len(results))
+			fail = execution.Errorf("InvalidArgument", "%s returns %d values, not %d", fn.Name, len(to), len(results))
 		}
 		for i, text := range results[:min(len(results), len(to))] {
 			if err := jsonvalue.For(p).Decode(text, "result", to[i]); err != nil && fail == nil {
-				fail = gateway.Errorf("InvalidArgument", "%s: %v", fn.Name, err)
+				fail = execution.Errorf("InvalidArgument", "%s: %v", fn.Name, err)
 			}
 		}
 	})

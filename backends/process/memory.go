@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // Memory is a set of processes. Its methods must not be called concurrently.
@@ -29,7 +29,7 @@ func (m *Memory) find(id uint64) (int, bool) {
 }
 
 // Start adds the processes that the request r has started at the time now.
-func (m *Memory) Start(r *gateway.Request, started []runner.Start, now time.Time) {
+func (m *Memory) Start(r *execution.Request, started []runner.Start, now time.Time) {
 	for _, s := range started {
 		m.last++
 		p := New(m.last, s, r, now)

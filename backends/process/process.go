@@ -18,9 +18,9 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
@@ -57,14 +57,14 @@ func (p *Process) IsOutside() bool { return p.Failure == nil && p.Call != nil }
 func (p *Process) waitsFor(id callID) bool { return p.IsOutside() && p.Turns == id.turn }
 
 // New returns the process that the request by has started at the time now.
-func New(id uint64, s runner.Start, by *gateway.Request, now time.Time) *Process {
+func New(id uint64, s runner.Start, by *execution.Request, now time.Time) *Process {
 	return &Process{ID: id, Due: now.Add(s.After), Function: s.Func.Name, Key: s.Key, Arguments: s.Arguments, Caller: by.Caller}
 }
 
 // Request returns the request that makes the call of a process. now is the time for its id. The error says why the program
 // cannot make the call.
-func (p *Process) Request(program *runner.Program, now time.Time) (gateway.Request, *sfc.Error) {
-	r := gateway.Request{ID: api.NewID(now), Key: p.Key, Caller: p.Caller, Process: true}
+func (p *Process) Request(program *runner.Program, now time.Time) (execution.Request, *sfc.Error) {
+	r := execution.Request{ID: api.NewID(now), Key: p.Key, Caller: p.Caller, Process: true}
 	f := program.Func(p.Function)
 	if f == nil || f.Entity == nil && p.Key != "" {
 		return r, &sfc.Error{Code: "Unavailable", Message: "the program has no function " + p.Function + " any more", Method: p.Function}
@@ -79,7 +79,7 @@ func (p *Process) Request(program *runner.Program, now time.Time) (gateway.Reque
 
 // Ends reports whether a process ends with the given outcome of its call r. It does if the call has succeeded, or if its
 // entity does not exist any more. Otherwise, the process stays.
-func Ends(r *gateway.Request, outcome *sfc.Error) bool {
+func Ends(r *execution.Request, outcome *sfc.Error) bool {
 	return outcome == nil || outcome.Code == "NotFound" && r.Func.Entity != nil && outcome.Entity == r.Entity()
 }
 
@@ -111,10 +111,10 @@ func (p *Process) Orphaned(program *runner.Program, outcome *sfc.Error) bool {
 // Retry makes the call of a process due at the time now. It returns the error Conflict if the call has not failed.
 func (p *Process) Retry(now time.Time) error {
 	if p.Failure == nil && p.Call != nil {
-		return gateway.Errorf("Conflict", "process %d waits for %s, which is called until it has an outcome", p.ID, p.Waits)
+		return execution.Errorf("Conflict", "process %d waits for %s, which is called until it has an outcome", p.ID, p.Waits)
 	}
 	if p.Failure == nil {
-		return gateway.Errorf("Conflict", "the call of process %d has not failed: it is made at %s", p.ID, p.Due.Format(time.RFC3339))
+		return execution.Errorf("Conflict", "the call of process %d has not failed: it is made at %s", p.ID, p.Due.Format(time.RFC3339))
 	}
 	p.Due, p.Failure = now, nil
 	return nil
@@ -128,14 +128,14 @@ func (p *Process) Restart(now time.Time) {
 
 // Unknown returns the error for an id that no process has.
 func Unknown(id uint64) error {
-	return gateway.Errorf("NotFound", "no process %d: it has ended, or was dropped", id)
+	return execution.Errorf("NotFound", "no process %d: it has ended, or was dropped", id)
 }
 
 // Shown returns the description of a process for clients.
 func (p *Process) Shown(program *runner.Program, codec *jsonvalue.Codec) api.Process {
 	shown := api.Process{ID: p.ID, Due: p.Due, Method: p.Function, Caller: p.Caller, Waits: p.Waits}
 	if r, fail := p.Request(program, p.Due); fail == nil {
-		shown.Entity, shown.Arguments = r.Entity(), gateway.ArgumentsOf(program, codec, r.Func, p.Arguments)
+		shown.Entity, shown.Arguments = r.Entity(), execution.ArgumentsOf(program, codec, r.Func, p.Arguments)
 	}
 	if p.Failure != nil {
 		shown.Code, shown.Detail, shown.At = p.Failure.Code, p.Failure.Message, p.Failure.At

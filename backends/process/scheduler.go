@@ -6,8 +6,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // A Store keeps the processes of an executor. A [Scheduler] calls its methods on one goroutine.
@@ -30,14 +30,15 @@ const longestWait = time.Minute
 
 // A Scheduler makes the calls of processes when they are due. They are never early.
 type Scheduler struct {
-	store Store
-	clock func() time.Time
-	calls *caller
-	held  bool          // no process goes on; only used by the goroutine that runs the scheduler
-	work  chan func()   // see Do
-	woken chan struct{} // contains a token after Wake
-	stop  chan struct{}
-	ended chan struct{}
+	store  Store
+	clock  func() time.Time
+	calls  *caller
+	held   bool          // no process goes on; only used by the goroutine that runs the scheduler
+	paused bool          // like held, but also in Advance; see Pause
+	work   chan func()   // see Do
+	woken  chan struct{} // contains a token after Wake
+	stop   chan struct{}
+	ended  chan struct{}
 }
 
 // Start returns a scheduler that runs until Close is called. If held is set, processes go on only in [Scheduler.Advance], and after
@@ -85,9 +86,12 @@ func (s *Scheduler) run() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
-		woken, due := s.woken, timer.C
+		woken, due, answers := s.woken, timer.C, s.calls.answers
 		if s.held {
 			woken, due = nil, nil
+		}
+		if s.paused {
+			answers = nil
 		}
 		var err error
 		select {
@@ -99,7 +103,7 @@ func (s *Scheduler) run() {
 				timer.Reset(0)
 			}
 			continue
-		case a := <-s.calls.answers:
+		case a := <-answers:
 			err = s.answered(a)
 		case <-woken:
 		case <-due:
@@ -142,6 +146,18 @@ func (s *Scheduler) Resume(ctx context.Context) error {
 	})
 }
 
+// Pause holds all processes, even in [Scheduler.Advance], or ends that. Outside calls that are under way continue, but their outcomes
+// wait. After a pause the processes stay held until [Scheduler.Resume].
+func (s *Scheduler) Pause(ctx context.Context, on bool) error {
+	return s.Do(ctx, func() error {
+		if s.paused = on; on {
+			s.held = true
+			s.calls.hold()
+		}
+		return nil
+	})
+}
+
 // answered lets the processes go on whose calls outside of the program have outcomes. first is one of these.
 func (s *Scheduler) answered(first answer) error {
 	var list []*Process
@@ -168,7 +184,7 @@ func (s *Scheduler) Do(ctx context.Context, f func() error) error {
 		<-done
 		return err
 	case <-s.ended:
-		return gateway.Errorf("Unavailable", "the program is stopping")
+		return execution.Errorf("Unavailable", "the program is stopping")
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -179,12 +195,16 @@ const maxAtOnce = 100_000
 
 // Advance moves a virtual clock, which the executor must use, by d. On the way, it stops at each time when processes are due,
 // and makes their calls. It returns the error LimitExceeded if they go on without end at the same time.
-func (s *Scheduler) Advance(ctx context.Context, clock *gateway.Clock, d time.Duration) error {
+func (s *Scheduler) Advance(ctx context.Context, clock *execution.Clock, d time.Duration) error {
 	return s.Do(ctx, func() error {
 		end := clock.Now().Add(d)
+		if s.paused {
+			clock.Set(end)
+			return nil
+		}
 		for steps := 0; ctx.Err() == nil; steps++ {
 			if steps == maxAtOnce {
-				return gateway.Errorf("LimitExceeded", "processes have gone on %d times at %s, and do not wait", steps, clock.Now().Format(time.RFC3339))
+				return execution.Errorf("LimitExceeded", "processes have gone on %d times at %s, and do not wait", steps, clock.Now().Format(time.RFC3339))
 			}
 			next, err := s.step()
 			if err == nil {

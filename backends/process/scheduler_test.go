@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // busy is a store with a process that goes on without waiting.
@@ -20,7 +20,7 @@ func (b *busy) Due(now time.Time, _ int) ([]*Process, time.Time, error) {
 func (b *busy) Run([]*Process) error { return nil }
 
 func TestAdvanceEndsWithoutWaiting(t *testing.T) {
-	clock := &gateway.Clock{}
+	clock := &execution.Clock{}
 	clock.Set(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC))
 	s := Start(&busy{}, clock.Now, Outside{}, true)
 	defer s.Close()

@@ -6,18 +6,18 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // Ran is called after each request that a process has made. effects is set if it has changed entities or started processes.
-type Ran func(r *gateway.Request, effects bool)
+type Ran func(r *execution.Request, effects bool)
 
 // Turn lets a process go on until it waits or ends. r is the result of [Process.Request], and w the store with the entities.
 // Turn returns what has become of the process, nil if it has ended, and the processes that it has started.
-func Turn(x *gateway.Transactor, w runner.Store, p *Process, r *gateway.Request, now time.Time, ran Ran) (*Process, []runner.Start) {
+func Turn(x *execution.Transactor, w runner.Store, p *Process, r *execution.Request, now time.Time, ran Ran) (*Process, []runner.Start) {
 	after := *p
 	after.answer, after.refused = nil, nil
 	after.Turns++
@@ -39,7 +39,7 @@ func Turn(x *gateway.Transactor, w runner.Store, p *Process, r *gateway.Request,
 		NewID: func() string { return api.NewID(now) },
 		Ran: func(c *runner.Call, effects bool) {
 			idle = idle && !effects
-			ran(&gateway.Request{ID: c.Request.ID, Func: c.Func, Key: c.Key, Caller: p.Caller, Process: true}, effects)
+			ran(&execution.Request{ID: c.Request.ID, Func: c.Func, Key: c.Key, Caller: p.Caller, Process: true}, effects)
 		},
 	})
 	after.Stack = end.Stack

@@ -43,6 +43,10 @@ func addFiles(b *backends.Bundle, p *ir.Program, options map[string]string) erro
 	if u, err := url.Parse(c.URL); err == nil {
 		c.Port = cmp.Or(u.Port(), "8000")
 	}
+	var err error
+	if m.TransactionTimeout, err = time.ParseDuration(cmp.Or(options[option.TransactionTimeout.Name], option.TransactionTimeout.Preset)); err != nil {
+		return err
+	}
 	b.Files["module.yaml"] = []byte(m.YAML(c.URL, c.Brokers, security.JavaProperties()...))
 	interval, err := time.ParseDuration(cmp.Or(options["interval"], option.Interval.Preset))
 	if err != nil {

@@ -6,6 +6,7 @@ package statefun
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/internal/option"
@@ -23,9 +24,14 @@ func (Backend) Doc() string {
 	return "Apache Flink Stateful Functions with Kafka, or a built-in engine with the same protocol"
 }
 
-// Features returns the features of the target: all except queries, because no snapshot covers all entities.
+// Features returns the features of the target: all except processes.
 func (Backend) Features() backends.Features {
-	return backends.Features{backends.Transactions, backends.Recursion, backends.Lifecycle, backends.Recorded, backends.Durable}
+	return backends.Features{backends.Transactions, backends.Recursion, backends.Lifecycle, backends.Recorded, backends.Durable, backends.Queries}
+}
+
+// FeaturesWith returns the features of a program that is started with the given command-line options. Without a feed it has no queries.
+func (b Backend) FeaturesWith(options []string) backends.Features {
+	return slices.DeleteFunc(b.Features(), func(f backends.Feature) bool { return f == backends.Queries && !option.FeedIn(options) })
 }
 
 // Options returns the names of the target's options. Each is also a flag of the generated program.

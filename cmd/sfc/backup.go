@@ -11,7 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/stateful-entities/sfc/backends/native/engine"
+	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/progress"
 	"github.com/stateful-entities/sfc/internal/scratch"
@@ -21,15 +21,25 @@ func backupCommand() *cli.Command {
 	return &cli.Command{
 		Name: "backup", Usage: "write a consistent backup of a server's data to a tar file", ArgsUsage: " ",
 		Description: "A running server continues to serve during the backup. With --data, sfc verifies the checksums of\n" +
-			"a stopped native server's folder, and copies it.",
+			"a stopped native server's folder, and copies it.\n" +
+			"To move the data, make the backup with --final, and start any target with `sfc run --restore FILE`.",
 		Flags: append(endpointFlags(),
 			&cli.StringFlag{Name: "data", Usage: "back up the data `folder` of a stopped server instead of an endpoint"},
 			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "new `file` for the backup, or - for stdout"},
+			&cli.BoolFlag{Name: "final", Usage: "first make the server refuse writes and hold its processes, also after a restart"},
+			&cli.BoolFlag{Name: "reopen", Usage: "make no backup, but undo --final"},
 		),
 		Action: func(c *cli.Context) error {
 			name := c.String("output")
-			if c.NArg() > 0 || name == "" {
+			switch {
+			case c.Bool("reopen") && (c.NArg() > 0 || name != "" || c.Bool("final") || c.IsSet("data")):
+				return usage("backup --reopen makes no backup: leave out -o, --final, --data and arguments")
+			case c.Bool("reopen"):
+				return setFinal(c, false)
+			case c.NArg() > 0 || name == "":
 				return usage("backup wants -o FILE and no argument")
+			case c.Bool("final") && c.IsSet("data"):
+				return usage("--final stops the writes of a running server: leave out --data")
 			}
 			if err := mustBeNew(name); err != nil {
 				return err
@@ -37,9 +47,38 @@ func backupCommand() *cli.Command {
 			if c.IsSet("data") {
 				return backUpFolder(c, c.String("data"), name)
 			}
+			if !c.Bool("final") {
+				return backUp(c, name)
+			}
+			if _, err := os.Stat(filepath.Dir(name)); err != nil { // before the writes stop for nothing
+				return fmt.Errorf("backup: %w", err)
+			}
+			if err := setFinal(c, true); err != nil {
+				return err
+			}
 			return backUp(c, name)
 		},
 	}
+}
+
+// setFinal makes a running program refuse writes, or accept them again.
+func setFinal(c *cli.Context, final bool) error {
+	cl, err := client(c)
+	if err != nil {
+		return err
+	}
+	a, err := cl.SetFinal(c.Context, final)
+	switch {
+	case err != nil:
+		return unreachable(cl, err)
+	case a.Code != "":
+		return refused(c, a, false)
+	case final:
+		fmt.Fprintf(c.App.ErrWriter, "sfc: %s refuses writes until `sfc backup --reopen`\n", cl.Endpoint())
+	default:
+		fmt.Fprintf(c.App.ErrWriter, "sfc: %s accepts writes\n", cl.Endpoint())
+	}
+	return nil
 }
 
 // backUp writes a backup of a running program to a file.
@@ -72,8 +111,8 @@ func backUpFolder(c *cli.Context, dir, name string) error {
 	work := progress.Start(c.App.ErrWriter, fmt.Sprintf("sfc: backing up %s", dir), progress.Bytes)
 	defer work.Stop()
 	var size int64
-	err := engine.Check(dir, work.Add, func(found *engine.Contents) error {
-		list, err := backup.Of(dir, found.Program, found.Version, nativeTarget, engine.Folder)
+	err := storage.Check(dir, work.Add, func(found *storage.Contents) error {
+		list, err := backup.Of(dir, found.Program, found.Version, nativeTarget, storage.Folder)
 		if err != nil {
 			return err
 		}
@@ -130,7 +169,7 @@ func restoreCommand() *cli.Command {
 	return &cli.Command{
 		Name: "restore", Usage: "create a data folder from a backup", ArgsUsage: "FILE",
 		Description: "The backup is verified, and restored completely or not at all. FILE can be - for stdin.\n" +
-			"Start the server with `sfc run --data FOLDER`.",
+			"Start a native server with `sfc run --data FOLDER`. For other targets, use `sfc run --restore FILE` instead.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data", Usage: "new or empty `folder` to restore to"},
 		},
@@ -149,8 +188,8 @@ func restoreCommand() *cli.Command {
 				from = f
 			}
 			list, err := restore(c, from, dir)
-			if err == nil && list.Target == nativeTarget { // the original may still run, and a copy must not charge cards again
-				err = os.WriteFile(filepath.Join(dir, engine.HeldFile), nil, 0o600)
+			if err == nil && list.IsPortable() { // the original may still run, and a copy must not charge cards again
+				err = os.WriteFile(filepath.Join(dir, storage.HeldFile), nil, 0o600)
 			}
 			if err != nil {
 				return fmt.Errorf("restore: %w", err)
@@ -175,13 +214,13 @@ func restore(c *cli.Context, from io.Reader, dir string) (*backup.List, error) {
 	return list, err
 }
 
-// checkFolder verifies the data folder dir, which was restored from the backup l. It does this only for the target
-// native, because sfc does not know the formats of other targets.
+// checkFolder verifies the data folder dir, which was restored from the backup l. It does this only for built-in
+// targets, because sfc does not know the formats of others.
 func checkFolder(dir string, l *backup.List, work *progress.Work) error {
-	if l.Target != nativeTarget {
+	if !l.IsPortable() {
 		return nil
 	}
-	return engine.Check(dir, work.Add, func(found *engine.Contents) error {
+	return storage.Check(dir, work.Add, func(found *storage.Contents) error {
 		if found.Program != l.Program {
 			return fmt.Errorf("the backup is said to be of program %q, and holds %q", l.Program, found.Program)
 		}

@@ -15,15 +15,17 @@ import (
 	"github.com/stateful-entities/sfc/internal/near"
 )
 
-var operations = []string{"status", "upgrade", "rescale", "savepoint", "restore"}
+var operations = []string{"status", "upgrade", "rescale", "savepoint", "restore", "mirror"}
 
 func clusterCommand() *cli.Command {
 	return &cli.Command{
-		Name: "cluster", Usage: "upgrade, rescale or restore the Flink job of a server",
-		ArgsUsage: "status | upgrade | rescale N | savepoint [FOLDER] | restore LOCATION",
+		Name: "cluster", Usage: "upgrade, rescale or restore the Flink job of a server, or rebuild its mirror",
+		ArgsUsage: "status | upgrade | rescale N | savepoint [FOLDER] | restore LOCATION | mirror [FOLDER]",
 		Description: "The endpoint is a statefun or beam server with --flink or --engine=spawn. upgrade makes the job run that server's version.\n" +
 			"rescale restarts the job with the parallelism N. savepoint prints a LOCATION for restore; both are for statefun only.\n" +
-			"A command that restarts the job ends when the new job answers requests.",
+			"A command that restarts the job ends when the new job answers requests.\n" +
+			"mirror builds the mirror for queries and backups, on any engine, if there is none or it has a gap. On statefun,\n" +
+			"it reads the keys from a new savepoint in FOLDER if that is given.",
 		Flags: append(endpointFlags(),
 			&cli.IntFlag{Name: "parallelism", Usage: "for restore: `number` of tasks of the new job", DefaultText: "unchanged"},
 			&cli.BoolFlag{Name: "empty", Usage: "for restore, instead of a LOCATION: start without entities, and replay the requests in Kafka"},

@@ -13,7 +13,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/stateful-entities/sfc/backends/native/engine"
+	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/scratch"
 )
 
@@ -63,7 +63,7 @@ func repair(c *cli.Context, data, entity string) error {
 		stored, err = nil, nil
 	}
 	if err == nil {
-		err = engine.WriteState(data, entity, stored)
+		err = storage.WriteState(data, entity, stored)
 	}
 	if err == nil {
 		fmt.Fprintf(c.App.ErrWriter, "sfc: %s %s\n", done, entity)
@@ -74,8 +74,8 @@ func repair(c *cli.Context, data, entity string) error {
 var errNoEntity = errors.New("there is no such entity")
 
 // stateIn returns the stored state of an entity. Errors call the data folder by the given name.
-func stateIn(data, name, entity string) (*engine.State, error) {
-	s, err := engine.ReadState(data, entity)
+func stateIn(data, name, entity string) (*storage.State, error) {
+	s, err := storage.ReadState(data, entity)
 	if err == nil && s.Bytes == nil {
 		err = fmt.Errorf("%s in %s: %w", entity, name, errNoEntity)
 	}
@@ -84,7 +84,7 @@ func stateIn(data, name, entity string) (*engine.State, error) {
 
 // stateInBackup reads the state of an entity from a backup. It restores the backup to a temporary folder next to the
 // data folder.
-func stateInBackup(c *cli.Context, name, data, entity string) (*engine.State, error) {
+func stateInBackup(c *cli.Context, name, data, entity string) (*storage.State, error) {
 	from, err := os.Open(name)
 	if err != nil {
 		return nil, err

@@ -21,7 +21,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/backends/native/engine"
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/child"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
@@ -37,6 +38,7 @@ func runCommand() *cli.Command {
 			&cli.BoolFlag{Name: "fresh", Usage: "delete the program's data in .sfc first"},
 			&cli.BoolFlag{Name: "watch", Usage: "rebuild and restart when a source file changes"},
 			&cli.BoolFlag{Name: option.Hold.Name, Usage: option.Hold.Help},
+			&cli.StringFlag{Name: option.Restore.Name, Usage: option.Restore.Help},
 			&cli.BoolFlag{Name: option.Chaos.Name, Usage: option.Chaos.Help, Hidden: true},
 		}, each(option.Program, programFlag), optionFlags()),
 		Action: func(c *cli.Context) error {
@@ -105,6 +107,16 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 	if r.c.Bool("hold") && !(durable && features.Has(backends.Processes)) {
 		return nil, usage("--hold: the target %s has no processes that outlive it", to.Name())
 	}
+	if r.c.IsSet(option.Restore.Name) {
+		name := r.c.String(option.Restore.Name)
+		if option.Targets[to.Name()].Find(option.Restore.Name) == nil {
+			return nil, usage("--restore: the target %s cannot load backups", to.Name())
+		}
+		if _, err := backup.Sum(name); err != nil { // before the build
+			return nil, fmt.Errorf("--restore %q: %w", name, err)
+		}
+		options = append(options, "--restore="+name)
+	}
 	s, err := load(r.arg, func(s *source) (earlier, error) {
 		s.listed = r.listed
 		if running := r.running.Load(); running != nil { // the bundle's folder may have a later version, whose build has failed
@@ -148,7 +160,7 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 // forget removes a data folder. For the target native it fails if a program uses the folder.
 func forget(to backends.Backend, data string) error {
 	if to.Name() == nativeTarget {
-		return engine.Remove(data)
+		return storage.Remove(data)
 	}
 	savepoints := filepath.Join(data, "flink", "checkpoints", "savepoints")
 	if found, _ := os.ReadDir(savepoints); len(found) > 0 { // most data folders have no such folder

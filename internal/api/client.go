@@ -184,6 +184,15 @@ func (c *Client) Backup(ctx context.Context) (stream io.ReadCloser, size int64, 
 	return resp.Body, size, a, nil
 }
 
+// SetFinal makes the program refuse writes, for a final backup, or accept them again.
+func (c *Client) SetFinal(ctx context.Context, final bool) (Answer, error) {
+	method := http.MethodDelete
+	if final {
+		method = http.MethodPut
+	}
+	return c.answer(c.Raw(ctx, method, "/backup/final", nil, nil))
+}
+
 // Get sends a GET request for path, and decodes the response of the API.
 func (c *Client) Get(ctx context.Context, path string) (Answer, error) {
 	return c.answer(c.Raw(ctx, http.MethodGet, path, nil, nil))

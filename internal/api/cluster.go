@@ -13,9 +13,9 @@ import (
 
 // An Operation is the body of POST /cluster.
 type Operation struct {
-	Name        string `json:"operation"`             // status, upgrade, rescale, savepoint or restore
+	Name        string `json:"operation"`             // status, upgrade, rescale, savepoint, restore or mirror
 	Parallelism int    `json:"parallelism,omitempty"` // for rescale, and optionally for restore
-	Location    string `json:"location,omitempty"`    // for restore the savepoint or checkpoint, and for savepoint optionally its parent folder
+	Location    string `json:"location,omitempty"`    // for restore the savepoint or checkpoint, and for savepoint and mirror optionally its parent folder
 	Empty       bool   `json:"empty,omitempty"`       // for restore: start without entities
 }
 

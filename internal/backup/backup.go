@@ -53,6 +53,25 @@ func (l *List) Size() int64 {
 	return size
 }
 
+// IsPortable reports whether the backup contains a data folder of the storage engine, which every built-in target can restore.
+func (l *List) IsPortable() bool {
+	return slices.Contains([]string{"native", "statefun", "beam"}, l.Target)
+}
+
+// Sum returns a checksum that identifies the backup in a file. It only reads the list.
+func Sum(name string) (string, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	l, err := readList(tar.NewReader(f))
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, *l))), nil
+}
+
 // Of returns a list of the files in the folder dir, with their checksums. The parameter below restricts the list to the
 // files in some subfolders. Nobody may write to the files until [List.Write] has returned.
 func Of(dir, program string, version int, target string, below ...string) (*List, error) {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/stateful-entities/sfc/internal/kafka"
 )
@@ -97,11 +98,15 @@ func (c Cluster) brokers(n network) (nodes []node) {
 			"offsets.topic.num.partitions":                     replicas,
 			"transaction.state.log.num.partitions":             replicas,
 
+			"transaction.max.timeout.ms":                                  strconv.FormatInt(MaxTransactionTimeout.Milliseconds(), 10),
 			"transaction.abort.timed.out.transaction.cleanup.interval.ms": "1000",
 		}})
 	}
 	return nodes
 }
+
+// MaxTransactionTimeout is the longest timeout of a transaction that the brokers allow.
+const MaxTransactionTimeout = 7 * 24 * time.Hour
 
 // masters returns the job manager and, for Beam, the job server.
 func (c Cluster) masters(n network) []node {

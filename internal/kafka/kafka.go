@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -24,6 +25,7 @@ type Record struct {
 	Time      time.Time // time at which the record was written; set when it is read
 	Key       []byte
 	Value     []byte
+	Aborted   bool // whether its transaction was aborted; only [Partition.Fetch] returns such records
 }
 
 // A Client is a connection to a cluster. It is safe for concurrent use.
@@ -38,6 +40,9 @@ type Client struct {
 
 	waitUntil  time.Time      // end of the wait for missing brokers
 	complaints rate.Sometimes // limits the log records about readers' errors
+
+	mu         sync.Mutex
+	partitions []*Partition // closed with the client
 }
 
 // admin is the client library's interface for administration.
@@ -104,6 +109,11 @@ func config() *sarama.Config {
 // Close closes the connection. All readers must have been closed.
 func (c *Client) Close() error {
 	var errs []error
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, p := range c.partitions {
+		errs = append(errs, p.Close())
+	}
 	if c.consumer != nil {
 		errs = append(errs, c.consumer.Close())
 	}

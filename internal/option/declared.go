@@ -43,6 +43,7 @@ var (
 	Horizon = declare("horizon", duration(1, "48h"), fmt.Sprint(DefaultHorizon.Hours(), "h"), "`time` for which a response stays recorded under its request id")
 	Queue   = declare("queue", count, "4096", "maximum `number` of waiting requests")
 	Chaos   = declare("chaos", boolean, "false", "for tests: encode and decode all frames at each split point").flagOnly()
+	Restore = declare("restore", text, "", "backup `file` to load before serving; the target must be empty, or restored from this file").flagOnly()
 )
 
 // Options of the target local.
@@ -59,7 +60,7 @@ var (
 	PageSize = declare("page-size", number(math.MaxInt32, "bytes"), "1024", "size of the pages that store large slices and maps, in `bytes`")
 	Hold     = declare("hold", boolean, "false", "hold all processes until sfc ps resume").flagOnly()
 
-	Native = Set{Horizon.Option, History.Option, Cache.Option, Queue.Option, PageSize.Option, Hold.Option, Chaos.Option}
+	Native = Set{Horizon.Option, History.Option, Cache.Option, Queue.Option, PageSize.Option, Hold.Option, Restore.Option, Chaos.Option}
 )
 
 // The values of the option engine.
@@ -90,8 +91,10 @@ var (
 	FunctionsURL   = declare("functions-url", address(DefaultFunctionsURL), DefaultFunctionsURL, "`URL` of the function servers, for module.yaml")
 	Interval       = declare("interval", duration(0, "200ms"), "5ms", "`time` between checkpoints, which release the responses; raised to 50ms on Flink")
 
+	TransactionTimeout = declare("transaction-timeout", duration(time.Second, "24h"), "15m", "`time` for which Flink may be down before Kafka drops the output of its last checkpoint; at most the brokers' transaction.max.timeout.ms; with spawn, a week if not set")
+
 	StateFun = slices.Concat(
-		Set{StateFunEngine.Option, StateFunRole.Option, Interval.Option, Functions.Option, FunctionsURL.Option, StateFunKafka.Option}, Cluster, Kafka, Set{StateFunChaos.Option})
+		Set{StateFunEngine.Option, StateFunRole.Option, Interval.Option, Functions.Option, FunctionsURL.Option, StateFunKafka.Option, TransactionTimeout.Option}, Cluster, Kafka, Set{StateFunChaos.Option})
 )
 
 // Options of the target beam.
@@ -104,11 +107,13 @@ var (
 	WorkerPath = declare("worker-path", text, "", "`path` of the program's executable on the task managers, if it differs from the server's")
 	Memory     = declare("memory", number[int64](math.MaxInt64, "bytes"), "4294967296", "maximum `bytes` of entities and recorded responses in one worker")
 
+	Deployment = declare("deployment", deployment, "", "`name` that sets this deployment's topics and Flink job apart from others of the same program")
+
 	Group          = declare("group", optional(word("entity", "all")), "", "`grouping` of entities without a separator: entity (each is its own group; the default) or all (one group)")
 	GroupSeparator = declare("group-separator", text, "", "`text` that ends the name of an entity's group in its key: with /, acme/ann is in the group acme")
 
 	Beam = slices.Concat(Set{
-		Runner.Option, BeamEngine.Option, BeamRole.Option, JobServer.Option, WorkerPath.Option, Memory.Option, BeamKafka.Option, Group.Option, GroupSeparator.Option,
+		Runner.Option, BeamEngine.Option, BeamRole.Option, JobServer.Option, WorkerPath.Option, Memory.Option, BeamKafka.Option, Deployment.Option, Group.Option, GroupSeparator.Option,
 	}, Cluster, Kafka)
 )
 

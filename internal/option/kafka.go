@@ -4,6 +4,8 @@ package option
 
 import (
 	"math"
+	"slices"
+	"strings"
 
 	"github.com/stateful-entities/sfc/internal/topics"
 )
@@ -23,12 +25,41 @@ var (
 	Partitions        = declare("partitions", number(topics.MaxPartitions, ""), "4", "`number` of partitions of new topics, which limits the number of workers that read requests; on beam, the number of shards, whose default depends on the engine")
 	Timeout           = declare("timeout", duration(1, "30s"), "30s", "`time` for which the gateway waits for a response")
 	Changes           = declare("changes", boolean, "true", "publish each committed state to a topic; ignored with the in-memory broker")
+	Feed              = declare("feed", boolean, "true", "keep a feed of transactions and a mirror, which queries and backups need")
 
 	Kafka = Set{
 		KafkaSecurity.Option, KafkaCA.Option, KafkaCert.Option, KafkaKey.Option, KafkaMechanism.Option, KafkaUser.Option, KafkaPasswordFile.Option,
 		KafkaTokenURL.Option, KafkaScope.Option, Replicas.Option, Partitions.Option, Horizon.Option, Queue.Option, Timeout.Option, Changes.Option,
+		Feed.Option, Restore.Option,
 	}
 )
+
+// deployment is the type of a deployment's name, which is a part of the names of topics.
+func deployment(given string) (string, string) {
+	if len(given) > 40 || topics.Escape(given) != given {
+		return "", "at most 40 ASCII letters, digits, underscores and dots"
+	}
+	return given, ""
+}
+
+// ValueIn returns the value that command-line arguments give to an option, as --name=value or as two arguments. It returns "" if there is none.
+func ValueIn(args []string, name string) string {
+	if i := slices.Index(args, "--"+name); i >= 0 && i+1 < len(args) {
+		return args[i+1]
+	}
+	for _, a := range args {
+		if v, ok := strings.CutPrefix(a, "--"+name+"="); ok {
+			return v
+		}
+	}
+	return ""
+}
+
+// FeedIn reports whether command-line arguments leave the feed on.
+func FeedIn(args []string) bool {
+	on, want := boolean(ValueIn(args, Feed.Name))
+	return on || want != ""
+}
 
 // replicas is the type of a replication factor. The word auto has the value 0.
 func replicas(given string) (int, string) {

@@ -22,6 +22,14 @@ func Prefix(programID string) string {
 	return Escape(base) + "-" + hex.EncodeToString(sum[:4])
 }
 
+// Deployment returns the id that names the topics and the job of one deployment of a program. The default deployment has the empty name.
+func Deployment(programID, name string) string {
+	if name == "" {
+		return programID
+	}
+	return programID + "." + name
+}
+
 // Escape returns a form of name that Kafka allows in names of topics. It keeps ASCII letters, digits, '_' and '.', and
 // replaces every other character, including '-', with its hexadecimal code between two hyphens. Different names have
 // different results, because only the replacements contain hyphens.

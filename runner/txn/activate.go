@@ -12,6 +12,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // activate delivers an event to this address and runs the request here, until it calls another address, returns to
@@ -205,19 +206,22 @@ func (s *step) alone(r *Request) mode {
 
 // runAlone runs a request that touches only this address. The request needs no lock, because it ends in the same step.
 func (s *step) runAlone(r *Request) error {
-	if r.Kind == ReadState {
+	switch {
+	case r.Kind == ReadState:
 		return s.finish(*r, s.state(r), false)
+	case r.Kind == Report:
+		return s.finish(*r, s.report(r), false)
+	case execution.Late(r.Deadline, s.now):
+		return s.finish(*r, *s.refuse(r, execution.DeadlinePassed()), true)
 	}
-	if late(r.Deadline, s.now) {
-		return s.finish(*r, *s.refusal(r, "DeadlineExceeded", "the deadline passed before the request started"), true)
-	}
+	t, before := s.newTag(r, nil), s.c.Value
 	s.forgetWrongTime()
 	now := max(r.Time.UnixNano(), s.cell.last)
 	a := Answer{ID: r.ID}
 	c, fail := s.call(r, time.Unix(0, now))
 	if fail != nil {
 		a.Error = &fail.Error
-		return s.finish(*r, a, false)
+		return s.conclude(t, *r, a, before)
 	}
 	c.Answer, a.Trace = s.result(&a), c.Trace
 	w := &only{step: s}
@@ -230,7 +234,7 @@ func (s *step) runAlone(r *Request) error {
 	} else if w.changed {
 		a.Changed = []string{s.Program.Types[s.at.Type].Name + "/" + s.at.Key}
 	}
-	return s.finish(*r, a, false)
+	return s.conclude(t, *r, a, before)
 }
 
 // state answers a request for the state of an entity.

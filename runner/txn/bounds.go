@@ -42,6 +42,9 @@ func (s *step) exhausted() bool {
 	for _, a := range s.out.Answers {
 		size += a.size()
 	}
+	for i := range s.out.Parts {
+		size += s.out.Parts[i].size()
+	}
 	return s.ran >= maxServed || size > maxOutput
 }
 

@@ -117,6 +117,7 @@ type message struct {
 	request  *Request       // for ask
 	answer   *Answer        // for done and stopped
 	refused  bool           // for done and stopped: the request was refused before it had an effect, and may be repeated
+	tag      tag            // for commit and abort
 }
 
 // order compares addresses in the lock order: addresses of requests first, then entities by rank and key.

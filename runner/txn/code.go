@@ -221,7 +221,17 @@ func (c coder) identity(x *identity) {
 }
 
 func (c coder) message(m *message) {
-	c.fields(19)
+	// Earlier releases only read messages without a tag, and these are the only ones as long as there is no feed.
+	const untagged, tagged = 19, 22
+	n := untagged
+	if m.tag != (tag{}) {
+		n = tagged
+	}
+	if c.e != nil {
+		c.e.Array(n)
+	} else {
+		n = c.d.Array() // if it is neither, decoding fails below or at the end
+	}
 	number(c, &m.kind)
 	c.identity(&m.tx)
 	number(c, &m.version)
@@ -236,15 +246,22 @@ func (c coder) message(m *message) {
 	number(c, &m.next)
 	maybe(c, &m.event, c.event)
 	maybe(c, &m.request, c.request)
-	maybe(c, &m.answer, func(a *Answer) {
-		c.fields(5)
-		c.text(&a.ID)
-		c.raw(&a.Result)
-		maybe(c, &a.Error, c.fault)
-		list(c, &a.Changed, c.text)
-		c.trace(&a.Trace)
-	})
+	maybe(c, &m.answer, c.answer)
 	c.flag(&m.refused)
+	if n != untagged {
+		number(c, &m.tag.epoch)
+		number(c, &m.tag.tx)
+		number(c, &m.tag.parts)
+	}
+}
+
+func (c coder) answer(a *Answer) {
+	c.fields(5)
+	c.text(&a.ID)
+	c.raw(&a.Result)
+	maybe(c, &a.Error, c.fault)
+	list(c, &a.Changed, c.text)
+	c.trace(&a.Trace)
 }
 
 func (c coder) cell(x *cell) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // Home returns the address to which a request must be delivered. For ReadState, this is the entity, and for ReadRecorded
@@ -23,7 +24,10 @@ func (m *Machine) Home(r *Request) (runner.Address, bool) {
 	switch r.Kind {
 	case ReadRecorded:
 		return runner.Address{Type: runner.RequestCell, Key: r.Key}, true
-	case ReadState:
+	case ReadState, Report, Load:
+		if r.Method == "" && r.Kind != ReadState {
+			return runner.Address{Type: runner.RequestCell, Key: r.Key}, true
+		}
 		for _, ty := range m.Program.Types {
 			if ty.Name == r.Method {
 				return runner.Address{Type: ty.ID, Key: r.Key}, true
@@ -72,6 +76,9 @@ func (m *Machine) Request(at runner.Address, c *Cell, r *Request, now time.Time)
 		case r.Kind == ReadRecorded:
 			s.answer(r.Reply, s.recorded(r))
 			return nil
+		case r.Kind == Load:
+			s.answer(r.Reply, s.load(r))
+			return nil
 		case r.Client && r.Kind == Call:
 			return s.ask(r)
 		}
@@ -83,7 +90,7 @@ func (m *Machine) Request(at runner.Address, c *Cell, r *Request, now time.Time)
 // request waits in the queue. An overloaded address refuses the request, unless it can run and end in this step.
 func (s *step) begin(r *Request) error {
 	fn := s.function(r)
-	alone := r.Kind == ReadState || fn == nil || !fn.Suspends
+	alone := r.Kind == ReadState || r.Kind == Report || fn == nil || !fn.Suspends
 	if alone && s.fits(s.alone(r)) {
 		return s.runAlone(r)
 	}
@@ -117,9 +124,6 @@ func (s *step) overloaded(r *Request) bool {
 	return n >= maxWaiting || size > maxWaitingBytes && n > 0
 }
 
-// late reports whether a deadline has passed. A zero deadline never passes.
-func late(deadline, now time.Time) bool { return !deadline.IsZero() && now.After(deadline) }
-
 // request returns the request of a transaction that started at this address, or nil.
 func (s *step) request(tx identity) *Request {
 	for i := range s.cell.running {
@@ -148,6 +152,9 @@ func (s *step) named(r *Request, code, message string) *sfc.Error {
 func (s *step) refusal(r *Request, code, message string) *Answer {
 	return &Answer{ID: r.ID, Error: s.named(r, code, message)}
 }
+
+// refuse returns an answer to the request r with the code and message of why.
+func (s *step) refuse(r *Request, why *sfc.Error) *Answer { return s.refusal(r, why.Code, why.Message) }
 
 // gone returns the answer for a request whose function was removed from the program while the request was under way.
 func (s *step) gone(r *Request) *Answer {
@@ -186,9 +193,11 @@ func (s *step) ask(r *Request) error {
 		s.answer(r.Reply, Answer{ID: r.ID, Error: &fail.Error})
 		return nil
 	}
-	if a.status != fresh && !bytes.Equal(a.print, print) {
-		s.answer(r.Reply, *s.refusal(r, "InvalidArgument", fmt.Sprintf("request id %q was used for another request", r.ID)))
-		return nil
+	if before := s.earlier(r, print); before != nil {
+		if why := before.Refusal(r.ID, r.Caller); why != nil {
+			s.answer(r.Reply, *s.refuse(r, why))
+			return nil
+		}
 	}
 	switch a.status {
 	case running:
@@ -204,6 +213,22 @@ func (s *step) ask(r *Request) error {
 	}
 	a.status, a.print, a.request, a.waiting = running, print, r, []waiter{{r.Reply, r.Deadline}}
 	return s.start(a)
+}
+
+// earlier describes the earlier request with the id of r, whose hash is print. It returns nil if there was none.
+func (s *step) earlier(r *Request, print []byte) *execution.Earlier {
+	a := s.cell.asked
+	if a.status == fresh {
+		if s.Deployment != nil && s.Deployment.Forgot(r.ID) {
+			return &execution.Earlier{Expired: true}
+		}
+		return nil
+	}
+	return &execution.Earlier{
+		Expired: a.status == answered && s.c.Value == nil,
+		Same:    bytes.Equal(a.print, print) || bytes.Equal(a.print, hashOf(r, nil)),
+		Caller:  r.Caller, // the hash covers it
+	}
 }
 
 // start starts a run of the request that the address stores.
@@ -228,10 +253,15 @@ func (s *step) print(r *Request) ([]byte, *runner.Failure) {
 	if err != nil {
 		return nil, &runner.Failure{Error: *s.named(r, "InvalidArgument", err.Error())}
 	}
+	return hashOf(r, arguments), nil
+}
+
+// hashOf returns the hash of a request with the given encoded arguments. If they are nil, the hash matches any arguments.
+func hashOf(r *Request, arguments []byte) []byte {
 	h := sha256.New()
 	fmt.Fprintf(h, "%q %q %q ", r.Caller, r.Method, r.Key)
 	h.Write(arguments)
-	return h.Sum(nil)[:16], nil
+	return h.Sum(nil)[:16]
 }
 
 // A Record is the JSON form of what the address of a request stores after the request has been answered.
@@ -250,19 +280,54 @@ func (s *step) recall() {
 	if s.at.Type != runner.RequestCell || s.c.Value == nil || s.cell.asked != nil {
 		return
 	}
-	s.cell.asked = &asked{status: answered}
-	var r Record
-	if json.Unmarshal(s.c.Value, &r) == nil {
-		_, key, _ := strings.Cut(r.Entity, "/")
-		s.cell.asked.print, _ = s.print(&Request{Method: r.Method, Key: key, Caller: r.Caller, Arguments: r.Arguments}) // nil matches no request
+	s.cell.asked = &asked{status: answered, print: s.printOfRecord()}
+}
+
+// printOfRecord returns the hash of the request that is recorded here, or nil, which matches no request. If the program cannot decode
+// the recorded arguments, it cannot compare them either.
+func (s *step) printOfRecord() []byte {
+	var record Record
+	if json.Unmarshal(s.c.Value, &record) != nil {
+		return nil
 	}
+	_, key, _ := strings.Cut(record.Entity, "/")
+	r := &Request{Method: record.Method, Key: key, Caller: record.Caller, Arguments: record.Arguments}
+	if print, fail := s.print(r); fail == nil {
+		return print
+	}
+	return hashOf(r, nil)
+}
+
+// isRecorded reports whether the answer to a request with a client's id is recorded, unless the request was refused.
+func (s *step) isRecorded(r *Request, a Answer) bool {
+	fn := s.function(r)
+	return fn == nil || fn.IsRecorded(a.Error)
+}
+
+// record returns the record of a request that was sent at the given time.
+func (s *step) record(r *Request, a Answer, at time.Time) *Record {
+	a.Trace = nil
+	record := &Record{Outcome: a.Outcome(), Time: at.UTC(), Method: r.Method, Caller: r.Caller, Arguments: r.Arguments}
+	if root := s.root(r); root.Type >= 0 {
+		record.Entity = s.Program.Types[root.Type].Name + "/" + r.Key
+	}
+	return record
+}
+
+// Encode returns the record as the value of a cell.
+func (r *Record) Encode() ([]byte, error) {
+	var value bytes.Buffer
+	e := json.NewEncoder(&value)
+	e.SetEscapeHTML(false) // escaping could make the arguments six times as long
+	err := e.Encode(r)
+	return bytes.TrimSuffix(value.Bytes(), []byte("\n")), err
 }
 
 // kept returns the recorded answer, or an error if it has expired.
 func (s *step) kept(id string) Answer {
 	var r Record
 	if s.c.Value == nil {
-		return Answer{ID: id, Error: &sfc.Error{Code: "Expired", Message: fmt.Sprintf("request %q ran so long ago that its response is not kept", id)}}
+		return Answer{ID: id, Error: execution.Expired(id)}
 	}
 	if err := json.Unmarshal(s.c.Value, &r); err != nil {
 		return Answer{ID: id, Error: &sfc.Error{Code: "Unavailable", Message: err.Error()}}
@@ -276,7 +341,7 @@ func (s *step) kept(id string) Answer {
 func (s *step) recorded(r *Request) Answer {
 	a := s.cell.asked
 	if a == nil || a.status != answered {
-		return Answer{ID: r.ID, Error: &sfc.Error{Code: "NotFound", Message: fmt.Sprintf("no request %q is recorded", r.Key)}}
+		return Answer{ID: r.ID, Error: execution.NotRecorded(r.Key)}
 	}
 	if s.c.Value == nil {
 		return s.kept(r.Key)
@@ -298,7 +363,7 @@ func (s *step) done(x message) error {
 	if x.refused && x.answer.Error.Code == "DeadlineExceeded" {
 		a.waiting = nil
 		waiting = slices.DeleteFunc(slices.Clone(waiting), func(w waiter) bool {
-			if late(w.deadline, s.now) {
+			if execution.Late(w.deadline, s.now) {
 				return false
 			}
 			a.waiting = append(a.waiting, w)
@@ -312,26 +377,18 @@ func (s *step) done(x message) error {
 	for _, w := range waiting {
 		s.answer(w.reply, *x.answer)
 	}
-	switch fn := s.function(r); {
+	switch {
 	case x.refused && x.answer.Error.Code == "DeadlineExceeded" && len(a.waiting) > 0:
 		a.request.Deadline = a.waiting[0].deadline
 		return s.start(a)
-	case x.refused || fn != nil && !fn.IsRecorded(x.answer.Error):
+	case x.refused || !s.isRecorded(r, *x.answer):
 		*a = asked{run: a.run}
 		return nil
 	}
-	x.answer.Trace = nil
-	record := Record{Outcome: x.answer.Outcome(), Time: time.Unix(0, x.time).UTC(), Method: r.Method, Caller: r.Caller, Arguments: r.Arguments}
-	if at := s.root(r); at.Type >= 0 {
-		record.Entity = s.Program.Types[at.Type].Name + "/" + r.Key
-	}
-	var value bytes.Buffer
-	e := json.NewEncoder(&value)
-	e.SetEscapeHTML(false) // escaping could make the arguments six times as long
-	if err := e.Encode(record); err != nil {
+	var err error
+	if s.c.Value, err = s.record(r, *x.answer, time.Unix(0, x.time)).Encode(); err != nil {
 		return err
 	}
-	s.c.Value = bytes.TrimSuffix(value.Bytes(), []byte("\n"))
 	*a = asked{status: answered, run: a.run, print: a.print}
 	return nil
 }

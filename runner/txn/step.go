@@ -44,6 +44,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // ErrNewer is returned for a message from a newer version of the program. The engine must deliver the message again,
@@ -142,12 +143,12 @@ func (s *step) deliver(x message) error {
 			return s.broken(x, "comes back to an address that it does not hold")
 		}
 		return s.activate(x, *x.event)
-	case commit:
-		if !s.release(x.tx, x.floor, true) {
+	case commit, abort:
+		before := s.c.Value
+		if !s.release(x.tx, x.floor, x.kind == commit) && x.kind == commit {
 			return s.broken(x, "commits at an address that it does not hold")
 		}
-	case abort:
-		s.release(x.tx, x.floor, false)
+		s.released(x.tag, before)
 	case done:
 		return s.done(x)
 	case stopped:
@@ -297,8 +298,8 @@ func (s *step) enter(x message) error {
 	if r == nil {
 		return s.broken(x, "starts where nobody asked for it")
 	}
-	if late(r.Deadline, s.now) {
-		return s.giveUp(x, s.refusal(r, "DeadlineExceeded", "the deadline passed before the request started"), true)
+	if execution.Late(r.Deadline, s.now) {
+		return s.giveUp(x, s.refuse(r, execution.DeadlinePassed()), true)
 	}
 	c, fail := s.call(r, time.Unix(0, max(x.time, x.floor)))
 	if fail == nil {
@@ -350,6 +351,7 @@ func (s *step) decide(x message, a Answer) error {
 			a.Result, a.Error = nil, s.named(r, "LimitExceeded", h.fault)
 		}
 	}
+	t, before := s.newTag(r, x.held), s.c.Value
 	kind := commit
 	if a.Error != nil {
 		kind = abort
@@ -361,14 +363,14 @@ func (s *step) decide(x message, a Answer) error {
 		if h.at == s.at {
 			continue
 		}
-		if err := s.send(h.at, message{kind: kind, tx: x.tx, floor: x.floor}); err != nil {
+		if err := s.send(h.at, message{kind: kind, tx: x.tx, floor: x.floor, tag: t}); err != nil {
 			return err
 		}
 	}
 	if !s.release(x.tx, x.floor, kind == commit) {
 		return s.broken(x, "is decided at a root that it does not hold")
 	}
-	return s.finish(*r, a, false)
+	return s.conclude(t, *r, a, before)
 }
 
 // giveUp aborts a request that cannot continue. Only the step at the request's root, the address where its function runs,
@@ -378,20 +380,31 @@ func (s *step) giveUp(x message, a *Answer, refused bool) error {
 		x.kind, x.answer, x.refused, x.event = stopped, a, refused, nil
 		return s.send(x.root, x)
 	}
-	for _, h := range x.held {
-		if err := s.send(h.at, message{kind: abort, tx: x.tx}); err != nil {
-			return err
-		}
-	}
 	r := s.request(x.tx)
 	if r == nil {
 		return s.broken(x, "is stopped where nobody asked for it")
+	}
+	var t tag
+	if !refused { // a refusal says nothing about the states
+		t = s.newTag(r, x.held)
+	}
+	for _, h := range x.held {
+		release := message{kind: abort, tx: x.tx}
+		if h.at != s.at {
+			release.tag = t
+		}
+		if err := s.send(h.at, release); err != nil {
+			return err
+		}
 	}
 	if a.Error.Method == "" {
 		a = &Answer{Error: s.named(r, a.Error.Code, a.Error.Message), Trace: a.Trace}
 	}
 	a.ID = r.ID
-	return s.finish(*r, *a, refused)
+	if refused {
+		return s.finish(*r, *a, true)
+	}
+	return s.conclude(t, *r, *a, s.c.Value)
 }
 
 // release releases a transaction's lock on this address. On a commit it stores the changed state. Later requests at this

@@ -26,7 +26,7 @@ var traps = []struct {
 	{"the time of an address is not compared", "step.go", "if s.cell.last <= x.floor {", "if true {", "no serial order"},
 	{"a repeated id is dropped while it runs", "request.go", "a.waiting = append(a.waiting, waiter{r.Reply, r.Deadline})", "", "has no answer"},
 	{"the answer goes to the first who asked", "request.go", "for _, w := range waiting {", "for _, w := range waiting[:1] {", "has no answer"},
-	{"a refusal is kept as an answer", "request.go", "case x.refused || fn", "case fn", "no serial order"},
+	{"a refusal is kept as an answer", "request.go", "case x.refused || !s", "case !s", "no serial order"},
 	{"runs count from one again after a refusal", "request.go", "*a = asked{run: a.run}", "*a = asked{}", ""},
 	{"locks are given back before the commit", "step.go", "kind := commit", "kind := abort", "no serial order"},
 	{"a restart keeps its locks", "step.go", "if err := s.send(h.at, message{kind: abort, tx: x.tx}); err != nil {\n			return err\n		}\n	}\n	if wanted", "_ = h\n	}\n	if wanted", ""},

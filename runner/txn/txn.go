@@ -52,6 +52,8 @@ type Options struct {
 	State func(state any) (json.RawMessage, *sfc.Error)
 	// Debug, if not nil, receives the debug output of entity code. Output may appear twice if a step is repeated.
 	Debug func(text []byte)
+	// Deployment, if not nil, says whether steps write a feed.
+	Deployment Deployment
 }
 
 // A Cell is what the engine stores for an address. A nil field means that nothing is stored, which differs from an
@@ -97,6 +99,7 @@ type Request struct {
 	Caller    string          `json:"caller,omitempty"`    // what sfc.Caller returns to the program
 	Trace     bool            `json:"trace,omitempty"`     // whether the answer contains a trace
 	Reply     string          `json:"reply"`               // where to send the answer; copied to Answer.Reply
+	Piece     *Piece          `json:"piece,omitempty"`     // for Load
 
 	run int // number of the run, set at the address of the request; 0 if the id is not the client's
 }
@@ -109,6 +112,11 @@ const (
 	Call         Kind = ""
 	ReadState    Kind = "state"    // the state of the entity; waits for a transaction that holds an exclusive lock
 	ReadRecorded Kind = "recorded" // the record of the request whose id is in Key
+
+	// The following kinds name an entity as ReadState does or, if Method is empty, the request id in Key.
+
+	Report Kind = "report" // copy the state or record into the feed; the result is the feed's epoch
+	Load   Kind = "load"   // store a state or Record from a backup; the result is the Checksum of what the address has then
 )
 
 // An Answer is the result of a request.
@@ -164,6 +172,7 @@ type Message struct {
 type Effects struct {
 	Messages []Message
 	Answers  []Answer
-	Waits    int // number of tokens and requests that the step has queued for a lock
-	Restarts int // number of transactions that the step has restarted
+	Parts    []Part // for the feed
+	Waits    int    // number of tokens and requests that the step has queued for a lock
+	Restarts int    // number of transactions that the step has restarted
 }

@@ -47,7 +47,7 @@ func (a *app) startOnFlink() (err error) {
 		return err
 	}
 	app := flink.Application{
-		Flink: flink.Client(s.cluster.Flink), Name: topics.Prefix(a.program.ID), Version: j.Server, Patience: s.cluster.StartTimeout,
+		Flink: flink.Client(s.cluster.Flink), Name: topics.Prefix(topics.Deployment(a.program.ID, s.deployment)), Version: j.Server, Patience: s.cluster.StartTimeout,
 		Parallelism: min(s.cluster.Parallelism, j.Shards), MaxParallelism: j.Shards, Prepare: prepare,
 		Submit: func(ctx context.Context, x flink.Submission) error { return a.submit(ctx, j, x) },
 	}

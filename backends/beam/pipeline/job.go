@@ -16,8 +16,10 @@ import (
 	"github.com/stateful-entities/sfc/backends/beam/shard"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	naming "github.com/stateful-entities/sfc/internal/topics"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -27,6 +29,7 @@ type job struct {
 	ID         string // identifies the submission
 	Server     string // identifies the server that has made it
 	Program    string // fingerprint of the program and its limits
+	Deployment string // its name
 	Brokers    string
 	Security   kafka.Security
 	Shards     int
@@ -110,11 +113,12 @@ func keep(id string, w *worker) {
 // ranks of its entity types, which determine the order of locks.
 func optionsOf(j job, c *kafka.Client, p *runner.Program, o gateway.Options) shard.Options {
 	j.Generation.Apply(p)
-	names := shard.NamesOf(p.ID)
+	names := shard.NamesOf(naming.Deployment(p.ID, j.Deployment))
 	topics := gatewaykafka.Topics{Machine: gatewaykafka.NewMachine(p, o), Answers: names.Answers, DeadLetters: names.DeadLetters, Log: o.Log}
 	if j.Changes {
 		topics.Changes = names.Changes
 	}
+	topics = topics.WithFeed(feed.NewControl(c.Partition(names.Feed().Control, 0)), names.Feed().Feed)
 	return shard.Options{
 		Kafka: c, Names: names, Shards: j.Shards, Groups: j.Generation.Groups, Generation: j.Generation.Number, Topics: topics, Horizon: j.Horizon, MaxMemory: j.MaxMemory, Shorten: j.Shorten,
 		Log: o.Log,

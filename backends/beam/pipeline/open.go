@@ -19,6 +19,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/beam/shard"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/internal/mirror"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/group"
@@ -45,8 +46,24 @@ type app struct {
 
 // open starts the parts of the application that the flags ask for. If one fails to start, open stops the others.
 func open(p *runner.Program, text []byte, s settings, o gateway.Options) (gateway.Executor, error) {
-	a := &app{settings: s, options: o, program: p, text: text, names: shard.NamesOf(p.ID)}
-	return a, a.Start(a.start)
+	a := &app{settings: s, options: o, program: p, text: text, names: shard.NamesOf(topics.Deployment(p.ID, s.deployment))}
+	return a, a.Start(func() error {
+		if err := a.start(); err != nil {
+			return err
+		}
+		if a.imitated {
+			o.Data = "" // nothing outlives this process
+		}
+		return a.StartMirror(gatewaykafka.MirrorOptions{Options: o, Program: p, IR: text, Keys: a.keys})
+	})
+}
+
+// keys returns a function that lists the addresses in the logs of the shards.
+func (a *app) keys(folder string, _ func(string)) (mirror.Keys, error) {
+	if folder != "" {
+		return nil, errors.New("this target has no savepoints, and needs none: leave out the folder")
+	}
+	return func(_ context.Context, f func(string) error) error { return shard.EachName(a.client, a.names, f) }, nil
 }
 
 // start starts the parts that the flags ask for.
@@ -65,10 +82,18 @@ func (a *app) start() (err error) {
 		return err
 	}
 	a.Started(a.client.Close)
+	feed := gatewaykafka.FeedOptions{Settings: a.settings.Settings, Names: a.names.Feed(), Client: a.client, Private: a.imitated}
 	if a.settings.role != roleGateway {
 		if err := a.createTopics(); err != nil {
 			return err
 		}
+		feed.HasRun = func() (bool, error) {
+			newest, err := shard.Newest(a.client, a.names)
+			return newest >= 0, err
+		}
+	}
+	if _, err := a.OpenFeed(feed); err != nil {
+		return err
 	}
 	if err := a.openGateway(); err != nil {
 		return err
@@ -153,7 +178,7 @@ func (a *app) newJob() job {
 	id := api.NewID(time.Now())
 	return job{
 		ID: id, Server: gatewaykafka.Fingerprint(id), Program: gatewaykafka.Fingerprint(string(a.text), a.options.Limits),
-		Brokers: s.Brokers, Security: s.Security, Shards: s.Partitions, Horizon: s.Horizon, MaxMemory: s.memory, Changes: s.Changes, Shorten: a.imitated,
+		Deployment: s.deployment, Brokers: s.Brokers, Security: s.Security, Shards: s.Partitions, Horizon: s.Horizon, MaxMemory: s.memory, Changes: s.Changes, Shorten: a.imitated,
 	}
 }
 

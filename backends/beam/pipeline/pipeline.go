@@ -42,6 +42,7 @@ type settings struct {
 	engine     string
 	jobServer  string
 	workerPath string
+	deployment string
 	memory     int64
 	groups     group.Settings
 }
@@ -67,6 +68,7 @@ func (s *settings) flags(fs *flag.FlagSet) {
 	option.Runner.Flag(fs, &s.runner)
 	option.BeamEngine.Flag(fs, &s.engine)
 	option.BeamKafka.Flag(fs, &s.Brokers)
+	option.Deployment.Flag(fs, &s.deployment)
 	option.JobServer.Flag(fs, &s.jobServer)
 	option.WorkerPath.Flag(fs, &s.workerPath)
 	s.cluster.Flags(fs)

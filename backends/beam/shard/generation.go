@@ -14,7 +14,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/topics"
@@ -39,6 +41,9 @@ func NamesOf(id string) Names {
 	p := topics.Prefix(id) + ".-beam-"
 	return Names{p + "requests", p + "messages", p + "log", p + "answers", p + "changes", p + "dead-letters", p + "generations"}
 }
+
+// Feed returns the names of the topics of the feed, which have a single partition each.
+func (n Names) Feed() feed.Names { return feed.NamesOf(strings.TrimSuffix(n.Log, "log")) }
 
 // Create creates the topics that do not exist, for the given number of shards. It returns an error if a topic exists
 // with another number of partitions.

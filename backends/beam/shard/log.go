@@ -200,3 +200,13 @@ func typesWithEntities(c *kafka.Client, n Names, shards int) ([]string, error) {
 	}
 	return slices.Sorted(maps.Keys(types)), nil
 }
+
+// EachName calls f with the name of each cell that has had a value, until f returns an error. A name may recur.
+func EachName(c *kafka.Client, n Names, f func(name string) error) error {
+	return c.Each(n.Log, func(r kafka.Record) error {
+		if name, ok := strings.CutPrefix(string(r.Key), keyValue); ok && r.Value != nil {
+			return f(name)
+		}
+		return nil
+	})
+}

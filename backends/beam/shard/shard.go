@@ -32,6 +32,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/runner"
@@ -112,7 +113,14 @@ func Open(o Options, number int) (_ *Shard, err error) {
 			err = errors.Join(err, s.Close())
 		}
 	}()
-	if s.writer, err = o.Kafka.Writer(fmt.Sprintf("%s-%d", o.Names.Log, number), o.Names.written()...); err != nil {
+	if err := o.Topics.Ready(); err != nil {
+		return nil, err
+	}
+	written := o.Names.written()
+	if c := o.Topics.Control; c != nil && c.Epoch() != 0 {
+		written = append(written, o.Topics.Feed)
+	}
+	if s.writer, err = o.Kafka.Writer(fmt.Sprintf("%s-%d", o.Names.Log, number), written...); err != nil {
 		return nil, err
 	}
 	// The previous owner can no longer write. So the log is complete up to this record.
@@ -243,6 +251,9 @@ func (s *Shard) Waiting() bool { return len(s.records) > 0 }
 
 // take processes a record, which contains a request or a message.
 func (s *Shard) take(r kafka.Record) (err error) {
+	if err := s.Topics.Ready(); err != nil {
+		return err
+	}
 	s.taken = true
 	defer func() {
 		if err != nil {
@@ -336,6 +347,11 @@ func (s *Shard) step(name string, at runner.Address, work func(*txn.Cell) (txn.E
 	count(s.Waits, effects.Waits)
 	count(s.Restarts, effects.Restarts)
 	s.send(s.Topics.Effects(at, c.Value, next.Value, effects.Answers))
+	parts, err := feed.Records(s.Topics.Feed, effects.Parts)
+	if err != nil {
+		return err
+	}
+	s.send(parts)
 	s.set(name, c, next, time.Now())
 	if _, changed := s.changed[name]; !changed {
 		s.forget(name)
@@ -382,7 +398,9 @@ func (s *Shard) postAs(last string, m txn.Message) {
 // send adds records for gateways and other programs to those that the next commit writes.
 func (s *Shard) send(records []kafka.Record) {
 	for _, r := range records {
-		r.Partition = kafka.PartitionOf(string(r.Key), s.Shards)
+		if r.Topic != s.Topics.Feed {
+			r.Partition = kafka.PartitionOf(string(r.Key), s.Shards)
+		}
 		s.out = append(s.out, r)
 		s.pending += int64(len(r.Value))
 	}

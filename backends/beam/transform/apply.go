@@ -13,8 +13,8 @@ import (
 	"github.com/apache/beam/sdks/v2/go/pkg/beam"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // Namespace is that of the transform's metrics. They are the counters requests, failed, repeated and rejected.
@@ -50,7 +50,7 @@ type record struct {
 type applier struct {
 	job
 	program    *Program
-	transactor *gateway.Transactor
+	transactor *execution.Transactor
 
 	table   table
 	group   string
@@ -63,7 +63,7 @@ func newApplier(j job) (*applier, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &applier{job: j, program: p, transactor: gateway.NewTransactor(p.code, p.limits, slog.Default())}, nil
+	return &applier{job: j, program: p, transactor: execution.NewTransactor(p.code, p.limits, slog.Default())}, nil
 }
 
 // apply runs a request that [route] has accepted, unless its id is recorded. A new record expires at the given time.
@@ -119,8 +119,8 @@ func repeat(out Response, stored, hash []byte) (Response, []Change, error) {
 }
 
 // run runs the call of the request r as a transaction on a store.
-func (c call) run(t *gateway.Transactor, store runner.Store, r Request) gateway.Response {
-	return t.Run(store, &gateway.Request{ID: seed(r), Func: c.fn, Key: r.Key, Frame: c.frame, Caller: r.Caller}, timeOf(r))
+func (c call) run(t *execution.Transactor, store runner.Store, r Request) execution.Response {
+	return t.Run(store, &execution.Request{ID: seed(r), Func: c.fn, Key: r.Key, Frame: c.frame, Caller: r.Caller}, timeOf(r))
 }
 
 // timeOf returns what time.Now returns to a request.
@@ -151,7 +151,7 @@ func (a *applier) describe(out Response) (changes []Change) {
 	for _, c := range a.changes {
 		change := Change{Type: c.Type.Name, Key: c.Key, Deleted: c.State == nil, Sequence: sequence, Time: out.Time, ID: out.ID}
 		if !a.NoChanges && c.State != nil {
-			change.setState(gateway.StateOf(a.program.codec, c.State))
+			change.setState(execution.StateOf(a.program.codec, c.State))
 		}
 		changes = append(changes, change)
 	}
@@ -174,7 +174,7 @@ func (a *applier) state(ty *runner.EntityType, key string) ([]byte, *Error) {
 	case state == nil:
 		return nil, &Error{Code: "NotFound", Message: name + " does not exist", Entity: name}
 	}
-	text, fail := gateway.StateOf(a.program.codec, state)
+	text, fail := execution.StateOf(a.program.codec, state)
 	return text, (*Error)(fail)
 }
 

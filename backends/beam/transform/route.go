@@ -18,10 +18,10 @@ import (
 	"github.com/apache/beam/sdks/v2/go/pkg/beam"
 	"github.com/apache/beam/sdks/v2/go/pkg/beam/core/graph/mtime"
 
-	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/internal/near"
 	"github.com/stateful-entities/sfc/internal/textfile"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // route is a DoFn that emits each request with the name of its group, and rejects all other elements.
@@ -30,12 +30,12 @@ type route struct {
 	Bounded bool
 
 	program *Program
-	prober  *gateway.Transactor
+	prober  *execution.Transactor
 }
 
 func (f *route) Setup() (err error) {
 	if f.program, err = f.Job.program(); err == nil {
-		f.prober = gateway.NewTransactor(f.program.code, f.program.limits, slog.New(slog.DiscardHandler))
+		f.prober = execution.NewTransactor(f.program.code, f.program.limits, slog.New(slog.DiscardHandler))
 	}
 	return err
 }
@@ -182,7 +182,7 @@ type call struct {
 
 // prepare returns the call that a request asks for, or an error if the program has none such.
 func (p *Program) prepare(r Request) (c call, err error) {
-	if fail := gateway.CheckID(r.ID); fail != nil && r.ID != "" {
+	if fail := execution.CheckID(r.ID); fail != nil && r.ID != "" {
 		return c, errors.New(fail.Message)
 	}
 	if r.Method == "" {

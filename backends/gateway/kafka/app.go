@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/mirror"
 	"github.com/stateful-entities/sfc/internal/flink"
 	"github.com/stateful-entities/sfc/internal/kafka"
 )
@@ -19,6 +21,11 @@ type App struct {
 	gateway *Executor
 	monitor *monitor
 	manager *flink.Manager
+
+	feed    FeedOptions
+	control *feed.Control
+	mirror  *mirror.Mirror // nil if this server has none
+	keys    func(folder string, progress func(step string)) (mirror.Keys, error)
 }
 
 // Start calls start, which starts the parts. If it fails, Start stops those that run.
@@ -58,6 +65,7 @@ func (a *App) StartGateway(o Options) error {
 	if err != nil {
 		return err
 	}
+	x.control = a.control
 	a.Executor, a.gateway = x, x
 	a.Started(x.Close)
 	return nil

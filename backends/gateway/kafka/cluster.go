@@ -95,6 +95,8 @@ func (a *App) Manage(app flink.Application, version string, o MonitorOptions) er
 func (a *App) Operate(ctx context.Context, o gateway.Operation, progress func(step string)) (result string, err error) {
 	m := a.manager
 	switch {
+	case o.Name == "mirror":
+		return a.rebuildMirror(ctx, o.Location, progress)
 	case m == nil:
 		return "", gateway.Errorf("Unimplemented", "this server manages no Flink job: send the command to one with --flink or --engine=spawn")
 	case m.Kafka == nil && (o.Name == "savepoint" || o.Name == "restore"):
@@ -131,9 +133,12 @@ func (a *App) Operate(ctx context.Context, o gateway.Operation, progress func(st
 		if (o.Location == "") != o.Empty {
 			return "", gateway.Errorf("InvalidArgument", "restore wants either a location or empty")
 		}
-		err = m.Restore(ctx, o.Location, o.Parallelism, progress)
+		if err = m.Restore(ctx, o.Location, o.Parallelism, progress); err == nil && a.control.Epoch() != 0 {
+			progress("the mirror no longer follows the job: run `sfc cluster mirror`")
+			err = a.appendGap("the job was restored")
+		}
 	default:
-		return "", gateway.Errorf("InvalidArgument", "no operation %q: want status, upgrade, rescale, savepoint or restore", o.Name)
+		return "", gateway.Errorf("InvalidArgument", "no operation %q: want status, upgrade, rescale, savepoint, restore or mirror", o.Name)
 	}
 	if err != nil {
 		return "", err

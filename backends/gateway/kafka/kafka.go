@@ -18,6 +18,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/runner"
@@ -41,8 +42,9 @@ type Options struct {
 // An Executor sends requests to Kafka. It implements gateway.Executor.
 type Executor struct {
 	options   Options
-	reply     string // prefix of the Reply of each request; identifies this executor
-	partition int    // of the answers
+	control   *feed.Control // nil if the executor accepts all requests
+	reply     string        // prefix of the Reply of each request; identifies this executor
+	partition int           // of the answers
 
 	reading sync.Mutex // guards reader and closed
 	reader  *kafka.Reader
@@ -150,13 +152,15 @@ func (x *Executor) abandon(reply string) {
 
 // ask sends a request and waits for its answer.
 func (x *Executor) ask(ctx context.Context, r txn.Request) (txn.Answer, *sfc.Error) {
-	reply, answer := x.expect(false)
+	reply, answer := x.expect(r.Kind == txn.Report || r.Kind == txn.Load) // the mirror bounds its own requests
 	if answer == nil {
 		return txn.Answer{}, gateway.Errorf("Overloaded", "%d requests are waiting", x.options.Queue)
 	}
 	defer x.abandon(reply)
 	r.Reply = reply
-	r.Time = time.Now().UTC()
+	if r.Kind != txn.Load {
+		r.Time = time.Now().UTC()
+	}
 	var text bytes.Buffer
 	e := json.NewEncoder(&text)
 	e.SetEscapeHTML(false) // escaping could make the arguments longer than the limit
@@ -193,14 +197,38 @@ func (x *Executor) Call(ctx context.Context, r gateway.Request) gateway.Response
 	if r.Client && api.IsOwn(r.ID) {
 		return gateway.Response{ID: r.ID, Err: gateway.Errorf("Expired", "what became of request %q is not kept: send an id of your own with what may have to be repeated", r.ID)}
 	}
+	if fail := x.refusal(ctx, &r); fail != nil {
+		return r.Refuse(fail)
+	}
 	a, fail := x.ask(ctx, txn.Request{
 		ID: r.ID, Client: r.Client, Method: r.Func.Name, Key: r.Key, Arguments: arguments(r.Body), Deadline: r.Deadline, Caller: r.Caller, Trace: r.Trace,
 	})
+	// A final backup waits until the leases from before it have expired. So if one still holds, the backup will contain this request.
+	if fail := x.refusal(context.WithoutCancel(ctx), &r); fail != nil {
+		return r.Refuse(fail)
+	}
 	resp := gateway.Response{ID: r.ID, Result: a.Result, Err: fail, Changed: a.Changed, Trace: a.Trace}
 	if a.Changed == nil && a.Trace != nil { // otherwise both may have been too long for the answer
 		resp.Changed = []string{}
 	}
 	return resp
+}
+
+// refusal returns an error if the deployment does not accept the request at present.
+func (x *Executor) refusal(ctx context.Context, r *gateway.Request) *sfc.Error {
+	if x.control == nil {
+		return nil
+	}
+	state := x.control.Leased()
+	if state == nil {
+		ctx, cancel := context.WithTimeout(ctx, x.options.Timeout)
+		defer cancel()
+		var err error
+		if state, err = x.control.Get(ctx); err != nil {
+			return gateway.Errorf("Unavailable", "%v", err)
+		}
+	}
+	return state.Refusal(!r.Func.ReadOnly)
 }
 
 // arguments returns the arguments in the body of a request, or nil if the body is blank.
@@ -236,7 +264,7 @@ func (x *Executor) Recorded(ctx context.Context, id string) (*gateway.Record, er
 	}, nil
 }
 
-// Query returns an error: this executor cannot take a snapshot of all entities.
+// Query returns an error: only an [App] has a mirror.
 func (x *Executor) Query(context.Context, ...gateway.Selection) (*gateway.Snapshot, error) {
 	return nil, gateway.Errorf("Unimplemented", "this target cannot list entities: ask for one by its key")
 }

@@ -3,13 +3,16 @@
 package kafka
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
+	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -29,7 +32,53 @@ type Topics struct {
 	DeadLetters string
 	Changes     string // topic of committed states; empty to write none
 	Log         *slog.Logger
-	Reporter    Reporter // for the responses to probes; may be nil
+	Reporter    Reporter      // for the responses to probes; may be nil
+	Feed        string        // topic of the feed
+	Control     *feed.Control // of the deployment; nil if it has no feed and accepts all requests
+}
+
+// WithFeed returns t for a deployment with the given control and topic of the feed. It replaces the machine by one that obeys the control.
+func (t Topics) WithFeed(control *feed.Control, topic string) Topics {
+	o := t.Machine.Options
+	o.Deployment = control
+	t.Machine, t.Control, t.Feed = txn.New(o), control, topic
+	return t
+}
+
+// Ready must be called before steps. It renews the lease on the state of the deployment if necessary. If that fails and no feed is known,
+// Ready returns an error: a feed may have begun, and would lack the parts of these steps.
+func (t Topics) Ready() error {
+	if t.Control == nil || t.Control.Leased() != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	defer cancel()
+	if _, err := t.Control.Get(ctx); t.Control.Epoch() == 0 {
+		return err
+	}
+	return nil
+}
+
+// admit returns an error if the deployment does not accept a request at present. It keeps the request's time from preceding a restored backup.
+func (t Topics) admit(r *txn.Request) *sfc.Error {
+	state := &feed.State{}
+	if t.Control != nil {
+		state = t.Control.Last()
+	}
+	switch r.Kind {
+	case txn.Load:
+		if !state.Loading() || !r.Time.Equal(state.Restore.Time) {
+			return &sfc.Error{Code: "Unavailable", Message: "this backup is not being restored"}
+		}
+		return nil
+	case txn.Report:
+		return nil
+	}
+	if restored := state.Restore.Time; r.Time.Before(restored) && time.Until(restored) <= runner.MaxAhead {
+		r.Time = restored
+	}
+	f := t.Machine.Program.Func(r.Method)
+	return state.Refusal(r.Kind == txn.Call && f != nil && !f.ReadOnly)
 }
 
 // Decode decodes a request. If the request cannot run, Decode returns nil and a record that says why, for the topic of
@@ -49,6 +98,9 @@ func (t Topics) Decode(in kafka.Record) (*txn.Request, []kafka.Record) {
 	}
 	if r.Kind == probeKind {
 		return nil, []kafka.Record{t.probed(r, in.Offset)}
+	}
+	if why := t.admit(r); why != nil {
+		return nil, []kafka.Record{t.Answer(txn.Answer{Reply: r.Reply, ID: r.ID, Error: why})}
 	}
 	if limit := t.Machine.Limits.OrDefault().Message; len(r.Arguments) > limit {
 		why := fmt.Sprintf("the arguments have %d bytes: %d are allowed", len(r.Arguments), limit)

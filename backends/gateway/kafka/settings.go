@@ -29,6 +29,8 @@ type Settings struct {
 	Timeout    time.Duration
 	Queue      int
 	Changes    bool
+	Feed       bool
+	Restore    string       // file of a backup
 	Log        *slog.Logger `json:"-"` // receives the client's warnings and errors; may be nil
 }
 
@@ -49,6 +51,8 @@ func (s *Settings) Flags(fs *flag.FlagSet) {
 	option.Timeout.Flag(fs, &s.Timeout)
 	option.Queue.Flag(fs, &s.Queue)
 	option.Changes.Flag(fs, &s.Changes)
+	option.Feed.Flag(fs, &s.Feed)
+	option.Restore.Flag(fs, &s.Restore)
 }
 
 // Check returns an error if a value is out of range. The flags accept no such values.

@@ -6,16 +6,16 @@ import (
 	"context"
 	"slices"
 
-	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
 // Memory answers a query from the entities in m. position is the position of the last request whose effects are in m.
 // The caller must not change m meanwhile. Errors are of type *sfc.Error, unless ctx has ended.
-func Memory(ctx context.Context, p *runner.Program, m *runner.Memory, position uint64, selections []gateway.Selection) (*gateway.Snapshot, error) {
-	cut := &gateway.Snapshot{Position: position}
+func Memory(ctx context.Context, p *runner.Program, m *runner.Memory, position uint64, selections []execution.Selection) (*execution.Snapshot, error) {
+	cut := &execution.Snapshot{Position: position}
 	var work Work
 	for _, sel := range selections {
 		picker, err := pickOf(ctx, p, m, sel, &work)
@@ -29,10 +29,10 @@ func Memory(ctx context.Context, p *runner.Program, m *runner.Memory, position u
 }
 
 // pickOf returns a picker that contains the entities of one selection.
-func pickOf(ctx context.Context, p *runner.Program, m *runner.Memory, sel gateway.Selection, work *Work) (*Picker, error) {
+func pickOf(ctx context.Context, p *runner.Program, m *runner.Memory, sel execution.Selection, work *Work) (*Picker, error) {
 	i := slices.IndexFunc(p.Types, func(ty *runner.EntityType) bool { return ty.Name == sel.Type })
 	if i < 0 {
-		return nil, gateway.Errorf("NotFound", "no entity type %q", sel.Type)
+		return nil, execution.Errorf("NotFound", "no entity type %q", sel.Type)
 	}
 	ty := p.Types[i]
 	picker, fail := NewPicker(jsonvalue.For(p), ty, sel, work)
@@ -55,11 +55,11 @@ func pickOf(ctx context.Context, p *runner.Program, m *runner.Memory, sel gatewa
 }
 
 // keysOf returns the keys that a selection covers, in order.
-func keysOf(m *runner.Memory, ty *runner.EntityType, sel gateway.Selection) []string {
+func keysOf(m *runner.Memory, ty *runner.EntityType, sel execution.Selection) []string {
 	if sel.Key != "" {
 		return []string{sel.Key}
 	}
 	keys := m.Keys(ty)
-	slices.SortFunc(keys, func(a, b string) int { return gateway.CompareKeys(ty, a, b) })
-	return slices.DeleteFunc(keys, func(k string) bool { return sel.After != "" && gateway.CompareKeys(ty, k, sel.After) <= 0 })
+	slices.SortFunc(keys, func(a, b string) int { return execution.CompareKeys(ty, a, b) })
+	return slices.DeleteFunc(keys, func(k string) bool { return sel.After != "" && execution.CompareKeys(ty, k, sel.After) <= 0 })
 }

@@ -11,8 +11,8 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
@@ -41,7 +41,7 @@ type Work struct {
 
 // A Picker examines the entities of a type in the order of their keys, and keeps those that match a selection.
 type Picker struct {
-	Found gateway.Found
+	Found execution.Found
 	summary
 	sums map[string]ref.Val // by the value of the group
 
@@ -55,11 +55,11 @@ type Picker struct {
 
 // NewPicker returns a picker for a selection. All selections of a query share their work. An error concerns the expression
 // and has the code InvalidArgument.
-func NewPicker(c *jsonvalue.Codec, ty *runner.EntityType, sel gateway.Selection, work *Work) (*Picker, *sfc.Error) {
-	p := &Picker{Found: gateway.Found{Type: sel.Type, Entities: []gateway.Entity{}}, codec: c, ty: ty, limit: sel.Limit, work: work}
+func NewPicker(c *jsonvalue.Codec, ty *runner.EntityType, sel execution.Selection, work *Work) (*Picker, *sfc.Error) {
+	p := &Picker{Found: execution.Found{Type: sel.Type, Entities: []execution.Entity{}}, codec: c, ty: ty, limit: sel.Limit, work: work}
 	if sel.Where != "" {
 		if work.length += len(sel.Where); work.length > maxExpressions {
-			return nil, gateway.Errorf("InvalidArgument", "the expressions of a query have more than %d bytes together", maxExpressions)
+			return nil, execution.Errorf("InvalidArgument", "the expressions of a query have more than %d bytes together", maxExpressions)
 		}
 		f, fail := Compile(c, ty, sel.Where)
 		if fail != nil {
@@ -70,7 +70,7 @@ func NewPicker(c *jsonvalue.Codec, ty *runner.EntityType, sel gateway.Selection,
 	if p.summary = (summary{Selection: sel}); p.needsAll() {
 		p.types, p.sums = newSchema(c.StateForm(reflect.TypeOf(ty.New()).Elem()), ty.Name), map[string]ref.Val{}
 		if p.isSum() && p.Group == "" { // there is a group even if no entity matches
-			p.values, p.Found.Groups = []ref.Val{types.NullValue}, []gateway.Group{{}}
+			p.values, p.Found.Groups = []ref.Val{types.NullValue}, []execution.Group{{}}
 			if p.Sum != "" {
 				p.Found.Groups[0].Sum = json.RawMessage("0")
 			}
@@ -102,7 +102,7 @@ func (p *Picker) Full() bool {
 // Take examines an entity, and adds it to Found if it matches. state is the decoded state. Errors are of type
 // *sfc.Error, unless ctx has ended.
 func (p *Picker) Take(ctx context.Context, key string, state any) error {
-	text, fail := gateway.StateOf(p.codec, state)
+	text, fail := execution.StateOf(p.codec, state)
 	if fail != nil {
 		return p.TakeUnreadable(ctx, key, fail.Message)
 	}
@@ -119,7 +119,7 @@ func (p *Picker) Take(ctx context.Context, key string, state any) error {
 			return nil
 		}
 	}
-	x := gateway.Entity{Key: key, State: text}
+	x := execution.Entity{Key: key, State: text}
 	switch {
 	case p.isSum():
 		return p.sum(text)
@@ -131,9 +131,9 @@ func (p *Picker) Take(ctx context.Context, key string, state any) error {
 		p.Found.Entities = append(p.Found.Entities, x)
 	}
 	if p.work.bytes += len(text); p.limit > 0 && p.work.bytes > maxAnswer {
-		return gateway.Errorf("LimitExceeded", "the states that were found take more than %d MiB: ask for fewer at once", maxAnswer>>20)
+		return execution.Errorf("LimitExceeded", "the states that were found take more than %d MiB: ask for fewer at once", maxAnswer>>20)
 	}
-	return gateway.Take(ctx, 3*len(text)) // the text, and a buffer for the whole response
+	return execution.Take(ctx, 3*len(text)) // the text, and a buffer for the whole response
 }
 
 // TakeUnreadable adds an entity whose state cannot be decoded or encoded. why is the reason. The entity is added even
@@ -143,9 +143,9 @@ func (p *Picker) TakeUnreadable(ctx context.Context, key, why string) error {
 		return err
 	}
 	if p.needsAll() {
-		return gateway.Errorf("Unavailable", "%s/%s: %s", p.ty.Name, key, why)
+		return execution.Errorf("Unavailable", "%s/%s: %s", p.ty.Name, key, why)
 	}
-	p.Found.Entities = append(p.Found.Entities, gateway.Entity{Key: key, Error: why})
+	p.Found.Entities = append(p.Found.Entities, execution.Entity{Key: key, Error: why})
 	return nil
 }
 
@@ -154,7 +154,7 @@ func (p *Picker) look(ctx context.Context, key string) error {
 	p.work.looked++
 	p.last = key
 	if p.needsAll() && (p.work.looked > maxSummed || p.work.cost > MaxWork) {
-		return gateway.Errorf("LimitExceeded", "there are too many entities to order or add up: choose some with where, by a field with an index")
+		return execution.Errorf("LimitExceeded", "there are too many entities to order or add up: choose some with where, by a field with an index")
 	}
 	return ctx.Err()
 }

@@ -14,8 +14,8 @@ import (
 	"cel.dev/cel-go/common/types/traits"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/internal/near"
+	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
@@ -27,7 +27,7 @@ const maxGroups = 1000
 
 // A summary says what a selection makes of the entities that match, besides listing them.
 type summary struct {
-	gateway.Selection
+	execution.Selection
 	types  *schema
 	values []ref.Val // by which the entities or groups that were found are ordered
 }
@@ -46,12 +46,12 @@ func (s *summary) check() *sfc.Error {
 		}
 		form := s.types.structs[s.types.form.Name][c.field]
 		if form == nil {
-			return gateway.Errorf("InvalidArgument", "%s: unknown field %q%s", c.clause, c.field, near.HintOrList(c.field, s.types.names("")))
+			return execution.Errorf("InvalidArgument", "%s: unknown field %q%s", c.clause, c.field, near.HintOrList(c.field, s.types.names("")))
 		}
 		_, scalar := scalars[form.Is]
 		isNumber := form.Is == jsonvalue.Int || form.Is == jsonvalue.Uint || form.Is == jsonvalue.Float
 		if !scalar || c.clause == "sum" && !isNumber || c.clause == "order" && form.Coded {
-			return gateway.Errorf("InvalidArgument", "%s: the values of %s have no %s", c.clause, c.field, map[bool]string{true: "sum", false: "order"}[c.clause == "sum"])
+			return execution.Errorf("InvalidArgument", "%s: the values of %s have no %s", c.clause, c.field, map[bool]string{true: "sum", false: "order"}[c.clause == "sum"])
 		}
 	}
 	return nil
@@ -107,7 +107,7 @@ func (s *summary) rank(v ref.Val) (at int, found bool) {
 }
 
 // order adds an entity at its place, and drops the last one if there are too many. It reports whether x was added.
-func (p *Picker) order(x gateway.Entity) (added bool, err error) {
+func (p *Picker) order(x execution.Entity) (added bool, err error) {
 	v, err := p.field(x.State, p.Order)
 	if err != nil {
 		return false, err
@@ -135,9 +135,9 @@ func (p *Picker) sum(state []byte) error {
 	at, found := p.rank(by)
 	if !found {
 		if len(p.values) == maxGroups {
-			return gateway.Errorf("LimitExceeded", "group: there are more than %d values of %s", maxGroups, p.Group)
+			return execution.Errorf("LimitExceeded", "group: there are more than %d values of %s", maxGroups, p.Group)
 		}
-		p.values, p.Found.Groups = slices.Insert(p.values, at, by), slices.Insert(p.Found.Groups, at, gateway.Group{})
+		p.values, p.Found.Groups = slices.Insert(p.values, at, by), slices.Insert(p.Found.Groups, at, execution.Group{})
 		at++
 		if p.Group != "" {
 			if p.Found.Groups[at-1].Value, err = json.Marshal(native(by)); err != nil {
@@ -157,7 +157,7 @@ func (p *Picker) sum(state []byte) error {
 		v = before.(traits.Adder).Add(v)
 	}
 	if err, bad := v.(*types.Err); bad {
-		return gateway.Errorf("LimitExceeded", "sum: %v", err)
+		return execution.Errorf("LimitExceeded", "sum: %v", err)
 	}
 	p.sums[string(g.Value)] = v
 	g.Sum, err = json.Marshal(native(v))

@@ -12,9 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/backends/gateway"
 	testrun "github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 type sale struct {
@@ -28,10 +28,10 @@ type sale struct {
 var saleType = &runner.EntityType{Name: "Sale", New: func() any { return new(sale) }}
 
 // found returns what a selection finds in sales, whose keys are their numbers.
-func found(t *testing.T, sales []sale, sel gateway.Selection) (gateway.Found, error) {
+func found(t *testing.T, sales []sale, sel execution.Selection) (execution.Found, error) {
 	p, fail := NewPicker(codec, saleType, sel, new(Work))
 	if fail != nil {
-		return gateway.Found{}, fail
+		return execution.Found{}, fail
 	}
 	for i := range sales {
 		require.False(t, p.Full(), "the result depends on all entities")
@@ -53,9 +53,9 @@ func TestSummaries(t *testing.T) {
 	for i := range sales {
 		sales[i] = sale{City: fmt.Sprint("c", r.IntN(7)), Total: r.IntN(100) - 20, Rate: float64(r.IntN(4)) / 4, Paid: r.IntN(2) == 0}
 	}
-	got, err := found(t, sales, gateway.Selection{Count: true})
+	got, err := found(t, sales, execution.Selection{Count: true})
 	require.NoError(t, err)
-	require.Equal(t, []gateway.Group{{Count: 500}}, got.Groups)
+	require.Equal(t, []execution.Group{{Count: 500}}, got.Groups)
 
 	counts, sums := map[string]int{}, map[string]int{}
 	for _, s := range sales {
@@ -64,10 +64,10 @@ func TestSummaries(t *testing.T) {
 			sums[s.City] += s.Total
 		}
 	}
-	got, err = found(t, sales, gateway.Selection{Where: "Paid", Sum: "Total", Group: "City"})
+	got, err = found(t, sales, execution.Selection{Where: "Paid", Sum: "Total", Group: "City"})
 	require.NoError(t, err)
 	require.Len(t, got.Groups, len(counts))
-	require.True(t, slices.IsSortedFunc(got.Groups, func(a, b gateway.Group) int { return cmp.Compare(string(a.Value), string(b.Value)) }))
+	require.True(t, slices.IsSortedFunc(got.Groups, func(a, b execution.Group) int { return cmp.Compare(string(a.Value), string(b.Value)) }))
 	for _, g := range got.Groups {
 		var city string
 		require.NoError(t, json.Unmarshal(g.Value, &city))
@@ -87,7 +87,7 @@ func TestSummaries(t *testing.T) {
 			return cmp.Compare(sales[a].Total, sales[b].Total)
 		})
 		for _, limit := range []int{1, 10, 1000} {
-			got, err = found(t, sales, gateway.Selection{Order: "Total", Descending: descending, Limit: limit})
+			got, err = found(t, sales, execution.Selection{Order: "Total", Descending: descending, Limit: limit})
 			require.NoError(t, err)
 			var keys, want []string
 			for i, x := range got.Entities {
@@ -100,16 +100,16 @@ func TestSummaries(t *testing.T) {
 }
 
 func TestSummariesOfNothing(t *testing.T) {
-	got, err := found(t, nil, gateway.Selection{Sum: "Total"})
+	got, err := found(t, nil, execution.Selection{Sum: "Total"})
 	require.NoError(t, err)
-	require.Equal(t, []gateway.Group{{Sum: json.RawMessage("0")}}, got.Groups)
-	got, err = found(t, nil, gateway.Selection{Sum: "Total", Group: "City"})
+	require.Equal(t, []execution.Group{{Sum: json.RawMessage("0")}}, got.Groups)
+	got, err = found(t, nil, execution.Selection{Sum: "Total", Group: "City"})
 	require.NoError(t, err)
 	require.Empty(t, got.Groups)
 }
 
 func TestSummariesThatMeanNothing(t *testing.T) {
-	for want, sel := range map[string]gateway.Selection{
+	for want, sel := range map[string]execution.Selection{
 		`order: unknown field "Totl": did you mean "Total"?`: {Order: "Totl"},
 		"order: the values of Tags have no order":            {Order: "Tags"},
 		"sum: the values of City have no sum":                {Sum: "City"},
@@ -118,6 +118,6 @@ func TestSummariesThatMeanNothing(t *testing.T) {
 		_, err := found(t, nil, sel)
 		require.ErrorContains(t, err, want)
 	}
-	_, err := found(t, []sale{{Total: 1 << 62}, {Total: 1 << 62}}, gateway.Selection{Sum: "Total"})
+	_, err := found(t, []sale{{Total: 1 << 62}, {Total: 1 << 62}}, execution.Selection{Sum: "Total"})
 	require.ErrorContains(t, err, "integer overflow")
 }

@@ -31,8 +31,8 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
@@ -56,7 +56,7 @@ type Filter struct {
 func Compile(c *jsonvalue.Codec, ty *runner.EntityType, text string) (*Filter, *sfc.Error) {
 	f := &Filter{text: text, types: newSchema(c.StateForm(reflect.TypeOf(ty.New()).Elem()), ty.Name)}
 	if len(text) > MaxLength {
-		return nil, gateway.Errorf("InvalidArgument", "where %.60q…: it has %d bytes, more than %d", text, len(text), MaxLength)
+		return nil, execution.Errorf("InvalidArgument", "where %.60q…: it has %d bytes, more than %d", text, len(text), MaxLength)
 	}
 	if err := f.compile(); err != nil {
 		return nil, f.fail("%v", err)
@@ -65,7 +65,7 @@ func Compile(c *jsonvalue.Codec, ty *runner.EntityType, text string) (*Filter, *
 }
 
 func (f *Filter) fail(format string, args ...any) *sfc.Error {
-	return gateway.Errorf("InvalidArgument", "where %q: "+format, append([]any{f.text}, args...)...)
+	return execution.Errorf("InvalidArgument", "where %q: "+format, append([]any{f.text}, args...)...)
 }
 
 func (f *Filter) compile() error {

@@ -5,8 +5,11 @@ package engine
 import (
 	"errors"
 	"flag"
+	"fmt"
+	"os"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -18,11 +21,13 @@ import (
 func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target {
 	var o Options
 	var cacheMiB int64
+	var restore string
 	return gateway.Target{
 		Name: "native", Program: p, IR: text, Limits: limits,
 		Flags: func(fs *flag.FlagSet) {
 			option.Chaos.Flag(fs, &o.Chaos)
 			option.Hold.Flag(fs, &o.Hold)
+			option.Restore.Flag(fs, &restore)
 			option.Horizon.Flag(fs, &o.Horizon)
 			option.History.Flag(fs, &o.HistoryCount)
 			option.Cache.Flag(fs, &cacheMiB)
@@ -34,8 +39,11 @@ func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target
 				return nil, errors.New("the target native keeps its state in a folder: add --data FOLDER")
 			}
 			o.Cache, o.Limits, o.Log, o.Metrics, o.Outside = cacheMiB<<20, g.Limits, g.Log, g.Metrics, g.Outside
-			if o.virtual = g.Clock; g.Clock != nil {
-				o.Clock = g.Clock.Now
+			o.VirtualClock = g.Clock
+			if restore != "" {
+				if err := storage.Restore(restore, g.Data, p, text, o, os.Stderr); err != nil {
+					return nil, fmt.Errorf("--restore %q: %w", restore, err)
+				}
 			}
 			o.Fatal = func(error) { g.Exit() } // Engine.fail has logged the reason
 			return Open(g.Data, p, text, o)

@@ -13,6 +13,7 @@ package engine
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
@@ -53,7 +54,15 @@ func (e *Engine) checkpoint() error {
 	if len(cells) == 0 && len(records) == 0 {
 		return nil
 	}
-	if err := e.store.save(cells, e.options.Cluster, offsets); err != nil {
+	var logged []wire.Record
+	records = slices.DeleteFunc(records, func(r wire.Record) bool {
+		kept := slices.Contains(e.options.Logs, r.Topic)
+		if kept {
+			logged = append(logged, r)
+		}
+		return kept
+	})
+	if err := e.store.save(cells, e.options.Cluster, offsets, logged...); err != nil {
 		return err
 	}
 	e.stored = offsets

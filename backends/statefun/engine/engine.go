@@ -44,8 +44,9 @@ type Options struct {
 	Program []byte // the program's IR as JSON, to check that the data in Dir belongs to it
 	URL     string // of the function server
 	Kafka   *kafka.Client
-	Cluster string // identifies the Kafka cluster: stored offsets are only valid for the same one
-	Dir     string // folder for checkpoints; empty to keep them in memory
+	Cluster string   // identifies the Kafka cluster: stored offsets are only valid for the same one
+	Dir     string   // folder for checkpoints; empty to keep them in memory
+	Logs    []string // topics whose records are not written to Kafka, but kept with the checkpoints: see [Engine.Log]
 	// Interval is the time between the first record that waits for a checkpoint, and the checkpoint.
 	Interval time.Duration
 	// Shuffle, if not nil, randomly reorders messages of different senders, and chooses how many are sent together.

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"syscall"
 	"time"
 
@@ -20,13 +21,19 @@ import (
 
 // A store is the database of checkpoints. Its keys and values are:
 //
+//	bTOPIC             the bounds of a log (log.go)
 //	pNUMBER            the program's IR, for each version that may have written stored states
 //	o                  the Kafka cluster and the offsets up to which it was read
 //	qNUMBER            a waiting message with its address
+//	rTOPIC/OFFSET      a record of a log: the length of its key, its key and its value
 //	sFUNCTION/NAME/ID  the time at which a persisted state was written, followed by the state
 type store struct {
 	db   *pebble.DB
 	sync *pebble.WriteOptions
+
+	appending sync.Mutex    // guards the logs and the fields below
+	appended  chan struct{} // closed and replaced when a log has grown
+	closed    bool
 }
 
 // openStore opens the database in dir for a program, or one in memory if dir is empty. It returns an error if another
@@ -45,7 +52,7 @@ func openStore(dir string, program []byte) (*store, error) {
 // openDatabase is like openStore, but checks no program.
 func openDatabase(dir string) (*store, error) {
 	o := &pebble.Options{Logger: quiet{}}
-	s := &store{sync: pebble.Sync}
+	s := &store{sync: pebble.Sync, appended: make(chan struct{})}
 	if dir == "" {
 		o.FS, dir, s.sync = vfs.NewMem(), "memory", pebble.NoSync
 	}
@@ -58,7 +65,12 @@ func openDatabase(dir string) (*store, error) {
 	return s, nil
 }
 
-func (s *store) close() error { return s.db.Close() }
+func (s *store) close() error {
+	s.appending.Lock()
+	defer s.appending.Unlock()
+	s.closed = true
+	return s.db.Close()
+}
 
 // quiet is a logger for the database that omits messages about its normal operation.
 type quiet struct{}
@@ -125,8 +137,8 @@ func (s *store) load(cluster string) ([]stored, map[string]int64, error) {
 func messageKey(number uint64) []byte { return binary.BigEndian.AppendUint64([]byte("q"), number) }
 
 // save writes a checkpoint atomically. changed contains copies of the cells that have changed, and these copies contain
-// only the changes.
-func (s *store) save(changed []*cell, cluster string, offsets map[string]int64) error {
+// only the changes. records are for logs.
+func (s *store) save(changed []*cell, cluster string, offsets map[string]int64, records ...wire.Record) error {
 	b := s.db.NewBatch()
 	defer b.Close()
 	text, err := json.Marshal(position{cluster, offsets})
@@ -152,7 +164,8 @@ func (s *store) save(changed []*cell, cluster string, offsets map[string]int64) 
 			errs = append(errs, b.Set(key, append(value, v.value...), nil))
 		}
 	}
-	return errors.Join(append(errs, b.Commit(s.sync))...)
+	_, err = s.commit(b, records...)
+	return errors.Join(append(errs, err)...)
 }
 
 func stateKey(c *cell, name string) []byte { return []byte("s" + c.function + "/" + name + "/" + c.id) }

@@ -19,7 +19,7 @@
 //   - The runtime sends the whole backlog of an address, however long it is. If the response has no room to put off
 //     large messages, their requests are refused as Overloaded.
 //
-// Only a defect of the server, or a message from a newer version of the program, leads to status 500.
+// Only a defect of the server, an outage of Kafka, or a message from a newer version of the program leads to status 500.
 package functions
 
 import (
@@ -37,6 +37,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
 	"github.com/stateful-entities/sfc/runner"
@@ -68,6 +69,7 @@ type Options struct {
 	Log     *slog.Logger
 	Metrics prometheus.Registerer // may be nil
 	Version string                // of the program, for the responses to probes
+	Control *feed.Control         // of the deployment; nil if it has no feed
 }
 
 // A Handler serves requests of the runtime. It implements http.Handler.
@@ -84,6 +86,10 @@ func New(o Options) *Handler {
 	topics.Reporter = gatewaykafka.Status{Version: o.Version}
 	if o.Changes {
 		topics.Changes = o.Module.Changes()
+	}
+	if o.Control != nil {
+		topics = topics.WithFeed(o.Control, o.Module.Feed().Feed)
+		o.Machine = topics.Machine
 	}
 	return &Handler{o, topics, make(chan struct{}, 2*runtime.GOMAXPROCS(0)), newMetrics(o.Metrics)}
 }
@@ -128,6 +134,9 @@ func (h *Handler) answer(ctx context.Context, body []byte, egress string) (*wire
 	b := &batch{Handler: h, request: r, egress: egress, at: runner.Address{Type: ty, Key: r.Target.ID}}
 	if missing := b.load(); len(missing) > 0 {
 		return &wire.Response{Missing: missing}, nil
+	}
+	if err := h.topics.Ready(); err != nil {
+		return nil, err
 	}
 	ready, err := h.takeSlot(ctx)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -33,8 +34,10 @@ func (b *batch) step(in wire.Invocation) error {
 	if err != nil {
 		return err
 	}
+	parts, err := feed.Records(b.topics.Feed, effects.Parts)
+	b.emit(parts)
 	b.apply(before, effects)
-	return nil
+	return err
 }
 
 // apply adds the effects of a step to the response. before is the value of the cell before the step.

@@ -50,6 +50,9 @@ func (m Module) YAML(functionsURL, brokers string, properties ...string) string 
 		fmt.Fprintf(&topics, "    - topic: %s\n      valueType: %s\n      targets: [%s/%s]\n", m.Ingress(f), m.RequestType(), m.Name, f)
 	}
 	semantic := "exactly-once\n    transactionTimeout: 15min"
+	if t := m.TransactionTimeout; t != 0 && t != 15*time.Minute {
+		semantic = fmt.Sprintf("exactly-once\n    transactionTimeout: %dms", t.Milliseconds())
+	}
 	if m.AtLeastOnce {
 		semantic = "at-least-once"
 	}

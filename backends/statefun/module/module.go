@@ -6,8 +6,10 @@ package module
 
 import (
 	"slices"
+	"time"
 
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/topics"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -29,6 +31,8 @@ type Module struct {
 	AtLeastOnce bool
 	// Epoch is part of the egress's name in module.yaml, unless it is 0. Flink does not restore the state of an egress with another name.
 	Epoch int
+	// TransactionTimeout is the time after which Kafka aborts the transaction of a checkpoint; 0 means 15 minutes.
+	TransactionTimeout time.Duration
 }
 
 // New returns the module of the program with the given id. types are the names of its entity types, in the order of
@@ -86,6 +90,9 @@ func (m Module) Answers() string { return m.Name + ".-answers" }
 
 // Changes returns the topic of committed entity states.
 func (m Module) Changes() string { return m.Name + ".-changes" }
+
+// Feed returns the topics of the feed.
+func (m Module) Feed() feed.Names { return feed.NamesOf(m.Name + ".-") }
 
 // DeadLetters returns the topic of records that are no valid requests.
 func (m Module) DeadLetters() string { return m.Name + ".-dead-letters" }

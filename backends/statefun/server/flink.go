@@ -57,6 +57,9 @@ func (a *app) spawn(url string) error {
 	if err := a.connect(k); err != nil {
 		return err
 	}
+	if err := a.openFeed(); err != nil {
+		return err
+	}
 	return a.useFlink(flink.Application{Flink: flink.Client(cluster.Flink), Private: true, Grow: cluster.Grow}, k, url)
 }
 

@@ -12,10 +12,12 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/statefun/engine"
 	"github.com/stateful-entities/sfc/backends/statefun/functions"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
@@ -37,23 +39,32 @@ type app struct {
 	module   module.Module
 	machine  *txn.Machine
 	client   *kafka.Client
+	listener net.Listener   // of the function server; nil if this server has none
+	local    *engine.Engine // nil on Flink
 }
 
 // open starts the parts of the application that the flags ask for. If one fails to start, open stops the others.
 func open(p *runner.Program, text []byte, s settings, o gateway.Options) (gateway.Executor, error) {
 	a := &app{settings: s, options: o, text: text, module: module.Of(p), machine: gatewaykafka.NewMachine(p, o)}
-	return a, a.Start(a.start)
+	a.module.TransactionTimeout = s.transactions
+	return a, a.Start(func() error {
+		if err := a.start(); err != nil || s.role == roleFunctions {
+			return err
+		}
+		return a.StartMirror(gatewaykafka.MirrorOptions{Options: o, Program: p, IR: text, Lossy: a.local == nil, Keys: a.keys})
+	})
 }
 
 // start starts the parts that the flags ask for.
 func (a *app) start() error {
 	url := ""
 	if a.settings.role != roleGateway {
-		address, err := a.serveFunctions()
-		if err != nil {
-			return err
+		var err error
+		if a.listener, err = net.Listen("tcp", a.settings.functions); err != nil {
+			return fmt.Errorf("--functions: %w", err)
 		}
-		url = "http://" + address + "/"
+		a.Started(func() error { _ = a.listener.Close(); return nil }) // its server has closed it, if there is one
+		url = "http://" + a.listener.Addr().String() + "/"
 	}
 	switch a.settings.engine {
 	case option.Embedded:
@@ -64,6 +75,9 @@ func (a *app) start() error {
 		return a.spawn(url)
 	}
 	if err := a.connect(a.settings.Settings); err != nil {
+		return err
+	}
+	if err := a.openFeed(); err != nil {
 		return err
 	}
 	if a.settings.role == roleFunctions {
@@ -83,20 +97,32 @@ func (a *app) warnOfData(other, file string) {
 	}
 }
 
-// serveFunctions starts the function server, and returns its address.
-func (a *app) serveFunctions() (string, error) {
-	l, err := net.Listen("tcp", a.settings.functions)
-	if err != nil {
-		return "", fmt.Errorf("--functions: %w", err)
+// openFeed opens the feed, and then starts the function server, if there is one.
+func (a *app) openFeed() error {
+	o := gatewaykafka.FeedOptions{Settings: a.settings.Settings, Names: a.module.Feed(), Client: a.client}
+	switch o.Log = a.options.Log; {
+	case a.local != nil:
+		o.HasRun, o.Local = a.local.HasRun, func(name string) feed.Log { return a.local.Log(name) }
+	case a.listener != nil:
+		o.HasRun = a.hasRun
 	}
+	control, err := a.OpenFeed(o)
+	if err == nil && a.listener != nil {
+		a.serveFunctions(control)
+	}
+	return err
+}
+
+// serveFunctions starts the function server.
+func (a *app) serveFunctions(control *feed.Control) {
 	s := &http.Server{
 		Handler: a.settings.wrap(functions.New(functions.Options{
 			Machine: a.machine, Module: a.module, Horizon: a.settings.Horizon, Changes: a.changes(), Log: a.options.Log,
-			Metrics: a.options.Metrics, Version: a.version(),
+			Metrics: a.options.Metrics, Version: a.version(), Control: control,
 		})),
 		ErrorLog: slog.NewLogLogger(a.options.Log.Handler(), slog.LevelWarn), ReadHeaderTimeout: time.Minute,
 	}
-	go s.Serve(l)
+	go s.Serve(a.listener)
 	a.Started(func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
@@ -105,7 +131,6 @@ func (a *app) serveFunctions() (string, error) {
 		}
 		return s.Close() // engines repeat requests that have no response
 	})
-	return l.Addr().String(), nil
 }
 
 // connect connects to Kafka, and creates the topics that do not exist.
@@ -144,18 +169,22 @@ func (a *app) startLocal(url string) error {
 	o := engine.Options{
 		// The cluster gets a new id, because its topics are new.
 		Module: a.module, Program: a.text, URL: url, Kafka: a.client, Cluster: api.NewID(time.Now()),
-		Dir: a.options.Data, Interval: a.settings.interval, Log: a.options.Log, Metrics: a.options.Metrics,
+		Logs: []string{a.module.Feed().Feed}, Dir: a.options.Data, Interval: a.settings.interval, Log: a.options.Log, Metrics: a.options.Metrics,
 	}
 	if a.settings.chaos {
 		seed := rand.Uint64()
 		a.options.Log.Info("messages arrive in random order", "seed", seed)
 		o.Shuffle = rand.New(rand.NewPCG(seed, 0))
 	}
-	e, err := engine.Start(o)
-	if err != nil {
+	if a.local, err = engine.Start(o); err != nil {
 		return err
 	}
-	a.Started(e.Close)
+	closeEngine := sync.OnceValue(a.local.Close)
+	a.Started(closeEngine)
+	if err := a.openFeed(); err != nil {
+		return err
+	}
+	a.Started(closeEngine) // before the function server, whose end it would take for a failure
 	if err := a.openGateway(); err != nil {
 		return err
 	}

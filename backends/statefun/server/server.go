@@ -5,6 +5,7 @@
 package server
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -22,7 +24,7 @@ type settings struct {
 	cluster                 gatewaykafka.ClusterSettings
 	role, engine            string
 	functions, functionsURL string
-	interval                time.Duration
+	interval, transactions  time.Duration
 	chaos                   bool
 	wrap                    func(functions http.Handler) http.Handler
 }
@@ -44,6 +46,7 @@ func (s *settings) flags(fs *flag.FlagSet) {
 	s.cluster.Flags(fs)
 	option.FunctionsURL.Flag(fs, &s.functionsURL)
 	option.Interval.Flag(fs, &s.interval)
+	option.TransactionTimeout.Flag(fs, &s.transactions)
 	option.StateFunChaos.Flag(fs, &s.chaos)
 }
 
@@ -57,7 +60,14 @@ func (s *settings) check() error {
 		s.engine = option.Spawn
 	}
 	s.cluster.Resolve(s.engine == option.Spawn)
+	if s.engine == option.Spawn && !s.cluster.Given(option.TransactionTimeout.Name) {
+		s.transactions = engines.MaxTransactionTimeout
+	}
 	switch {
+	case s.transactions > engines.MaxTransactionTimeout:
+		return fmt.Errorf("--transaction-timeout: want at most %s, got %s: Kafka forgets producers after that", engines.MaxTransactionTimeout, s.transactions)
+	case s.role == roleFunctions && s.Restore != "":
+		return errors.New("--restore needs a gateway: give it to one server with --role=gateway or --role=all")
 	case s.role != roleAll && s.engine != option.Remote:
 		return fmt.Errorf("--role=%s is a part of an application on a remote engine: add --engine=remote and --kafka", s.role)
 	case s.interval >= s.Timeout:

@@ -1,0 +1,283 @@
+// This file gives an application its feed and its mirror, and with them queries, subscriptions and backups.
+
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+	"golang.org/x/time/rate"
+
+	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/mirror"
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/runner"
+)
+
+// FeedOptions configure [App.OpenFeed].
+type FeedOptions struct {
+	Settings
+	Names  feed.Names
+	Client *kafka.Client
+	// Local, if set, returns a log that the engine keeps itself. Then there is only one gateway.
+	Local func(name string) feed.Log
+	// Private says that no other gateway can reach the broker.
+	Private bool
+	// HasRun reports whether the engine may have run a request. It is nil if this server is only a gateway.
+	HasRun func() (bool, error)
+}
+
+// log returns the log with the given name.
+func (o FeedOptions) log(name string) feed.Log {
+	if o.Local != nil {
+		return o.Local(name)
+	}
+	return o.Client.Partition(name, 0)
+}
+
+// create creates the topics that do not exist.
+func (o FeedOptions) create() error {
+	if o.Local != nil {
+		return nil
+	}
+	return o.Names.Create(o.Client)
+}
+
+// OpenFeed reads the state of the deployment, and returns its control. It must be called before the engine runs. A server that runs
+// entities starts the feed of a new deployment, or turns the feed off if its settings say so. A deployment that has run without a feed
+// stays as it is.
+func (a *App) OpenFeed(o FeedOptions) (*feed.Control, error) {
+	a.feed, a.control = o, feed.NewControl(o.log(o.Names.Control))
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	ran, err := true, error(nil)
+	if o.HasRun != nil { // first: whoever has let the engine run has begun the feed before
+		ran, err = o.HasRun()
+	}
+	state, failed := a.control.Read(ctx)
+	switch err = cmp.Or(err, failed); {
+	case err != nil || o.HasRun == nil:
+	case state.Epoch() != 0 && !o.Feed:
+		o.Log.Warn("the feed is turned off: queries and backups need `sfc cluster mirror` to work again")
+		if err = a.appendGap("the feed was turned off"); err == nil {
+			err = a.control.SetEpoch(ctx, feed.Off)
+		}
+	case state.Epoch() != 0:
+		err = o.create() // checks the settings of the topics
+	case o.Feed && !ran && state.Later == 0:
+		if err = o.create(); err == nil {
+			err = a.control.Begin(ctx)
+		}
+	case o.Feed:
+		o.Log.Info("this deployment keeps no feed: `sfc cluster mirror` starts one, for queries and backups")
+	}
+	return a.control, err
+}
+
+// appendGap tells the mirrors, if there are any, that they no longer follow the engine.
+func (a *App) appendGap(why string) error {
+	if a.control == nil || a.control.Epoch() == 0 {
+		return nil
+	}
+	return feed.AppendGap(a.feed.log(a.feed.Names.Feed), why)
+}
+
+// MirrorOptions configure [App.StartMirror].
+type MirrorOptions struct {
+	gateway.Options
+	Program *runner.Program
+	IR      []byte
+	Lossy   bool // see mirror.Options
+	// Keys returns a function that lists the engine's addresses. folder is the argument of `sfc cluster mirror`, or empty. The error
+	// says why there is no such function.
+	Keys func(folder string, progress func(step string)) (mirror.Keys, error)
+}
+
+// StartMirror starts the mirror, unless the settings turn the feed off. If they name a backup, StartMirror restores it. The engine and the
+// gateway must have been started.
+func (a *App) StartMirror(o MirrorOptions) error {
+	s := a.feed
+	if !s.Feed && s.Restore == "" {
+		return nil
+	}
+	if o.Data == "" {
+		temporary, err := scratch.New("", "sfc-mirror-")
+		if err != nil {
+			return fmt.Errorf("the mirror needs a folder: add --data FOLDER, or --feed=false (%w)", err)
+		}
+		a.Started(temporary.Remove)
+		o.Data = temporary.Path
+	}
+	options := mirror.Options{
+		Dir: o.Data, Program: o.Program, IR: o.IR, Limits: o.Limits, Horizon: s.Horizon,
+		Control: a.control, Feed: s.log(s.Names.Feed), Lossy: o.Lossy, Ask: a.gateway.ask, Log: o.Log,
+	}
+	if s.Local == nil && !s.Private {
+		options.Snapshots = s.log(s.Names.Snapshots)
+	}
+	m := mirror.New(options)
+	if a.keys = o.Keys; s.Feed {
+		a.mirror = m
+		registerMirror(o.Metrics, m)
+		a.background(func(ctx context.Context) {
+			if err := m.Run(ctx); err != nil {
+				o.Log.Error("the mirror has not stopped cleanly", "error", err)
+			}
+		})
+	}
+	if s.Restore == "" {
+		return nil
+	}
+	if err := a.restore(m, o.Data); err != nil {
+		return fmt.Errorf("--restore %q: %w", s.Restore, err)
+	}
+	return nil
+}
+
+// restore loads the backup that the settings name. dir is the folder of the mirror m.
+func (a *App) restore(m *mirror.Mirror, dir string) error {
+	if !a.feed.Feed && a.control.Epoch() != 0 {
+		return errors.New("the deployment keeps a feed, so this server needs a mirror: leave out --feed=false")
+	}
+	if err := errors.Join(os.MkdirAll(dir, 0o750), a.feed.create()); err != nil {
+		return err
+	}
+	return m.Restore(context.Background(), a.feed.Restore, func(ctx context.Context, f func(string) error) error {
+		keys, err := a.keys("", func(string) {})
+		if err != nil {
+			return fmt.Errorf("it is not known whether the deployment is empty: %w", err)
+		}
+		return keys(ctx, f)
+	}, a.feed.Feed, os.Stderr)
+}
+
+func registerMirror(r prometheus.Registerer, m *mirror.Mirror) {
+	with := promauto.With(r)
+	with.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_mirror_up", Help: "1 if the mirror follows the feed and has no gap, and 0 if not."}, func() float64 {
+		if m.Status().Problem != nil {
+			return 0
+		}
+		return 1
+	})
+	with.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_mirror_lag", Help: "Records in the feed that the mirror has not read yet."}, func() float64 {
+		return float64(m.Status().Lag)
+	})
+	with.NewCounterFunc(prometheus.CounterOpts{Name: "sfc_mirror_transactions_total", Help: "Transactions that the mirror has stored."}, func() float64 {
+		return float64(m.Status().Applied)
+	})
+}
+
+var errNoMirror = gateway.Errorf("Unimplemented", "this server has no mirror, which queries and backups need: ask a gateway without --feed=false")
+
+// read calls f with the mirror, when that has caught up. It waits for at most the given time.
+func (a *App) read(ctx context.Context, wait time.Duration, f func(*storage.Engine) error) error {
+	if a.mirror == nil {
+		return errNoMirror
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	return a.mirror.Read(ctx, f)
+}
+
+// Query answers a query from the mirror.
+func (a *App) Query(ctx context.Context, selections ...gateway.Selection) (s *gateway.Snapshot, err error) {
+	if a.gateway == nil {
+		return a.Executor.Query(ctx, selections...)
+	}
+	err = a.read(ctx, a.feed.Timeout, func(db *storage.Engine) (err error) {
+		s, err = db.Query(ctx, selections...)
+		return err
+	})
+	return s, err
+}
+
+// Recorded returns the engine's record of a request. It adds the position if the mirror can tell that in a few seconds.
+func (a *App) Recorded(ctx context.Context, id string) (*gateway.Record, error) {
+	record, err := a.Executor.Recorded(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	var mirrored *gateway.Record
+	if a.read(ctx, min(a.feed.Timeout, 10*time.Second), func(db *storage.Engine) (err error) {
+		mirrored, err = db.Recorded(ctx, id)
+		return err
+	}) == nil {
+		record.Position = mirrored.Position
+	}
+	return record, nil
+}
+
+// Backup copies the mirror. It implements [gateway.Backuper].
+func (a *App) Backup(dir string) error {
+	return a.read(context.Background(), a.feed.Timeout, func(db *storage.Engine) error { return db.Backup(dir) })
+}
+
+// SetFinal implements execution.Finalizer. It does not stop the writes if no backup could follow.
+func (a *App) SetFinal(ctx context.Context, final bool) error {
+	if final {
+		if err := a.read(ctx, a.feed.Timeout, func(*storage.Engine) error { return nil }); err != nil {
+			return err
+		}
+	} else if state, err := a.control.Read(ctx); err != nil || !state.Final {
+		return err
+	}
+	return a.control.SetFinal(ctx, final)
+}
+
+// Watch implements [gateway.Watcher]. Without a mirror, it reports a change every second.
+func (a *App) Watch(ty *runner.EntityType, key string) (changed <-chan struct{}, stop func()) {
+	if a.mirror != nil {
+		return a.mirror.Watch(ty, key)
+	}
+	ticks := make(chan struct{})
+	ctx, stop := context.WithCancel(context.Background())
+	go func() {
+		for wait(ctx, nil, time.Second) {
+			select {
+			case ticks <- struct{}{}:
+			case <-ctx.Done():
+			}
+		}
+	}()
+	return ticks, stop
+}
+
+// rebuildMirror carries out `sfc cluster mirror`.
+func (a *App) rebuildMirror(ctx context.Context, folder string, progress func(step string)) (string, error) {
+	switch {
+	case a.mirror == nil:
+		return "", errNoMirror
+	case a.control.Last().Loading():
+		return "", a.control.Last().Refusal(false)
+	}
+	keys, err := a.keys(folder, progress)
+	if err != nil {
+		return "", gateway.Errorf("InvalidArgument", "%v", err)
+	}
+	if err := cmp.Or(a.CheckEngine(ctx), a.feed.create()); err != nil {
+		return "", err
+	}
+	progress("starting a new feed")
+	often := rate.Sometimes{Interval: 5 * time.Second}
+	n, err := a.mirror.Rebuild(ctx, func(ctx context.Context, f func(string) error) error {
+		// Once the probes are answered, the engine has committed the steps that began before it knew of the feed.
+		limited, cancel := context.WithTimeout(ctx, a.feed.Timeout)
+		defer cancel()
+		if err := a.Answers(limited, ""); err != nil {
+			return err
+		}
+		return keys(ctx, f)
+	}, func(done int64) {
+		often.Do(func() { progress(fmt.Sprintf("copying entities and request ids: %d so far", done)) })
+	})
+	return fmt.Sprintf("the mirror is complete, after asking the engine for %d entities and request ids", n), err
+}

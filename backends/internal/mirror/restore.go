@@ -1,0 +1,246 @@
+// This file loads a backup into an empty deployment.
+//
+// The states and recorded answers go through the engine's ordinary ingress, so nothing here depends on the engine or on its number of
+// shards. They do not come back through the feed. Instead the backup itself becomes the mirror, and so keeps its history and positions.
+
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/backup"
+	"github.com/stateful-entities/sfc/internal/progress"
+	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
+	"github.com/stateful-entities/sfc/runner/txn"
+)
+
+// Restore loads the backup in the file name into the engine, and shows its progress on talk. keys lists the engine's addresses if the
+// mirror cannot. If keep is false, the deployment gets no feed.
+//
+// Restore writes nothing if the deployment is not empty, or if the program cannot use the backup. Otherwise the deployment refuses requests
+// until a call with the same backup has succeeded. Further calls with that backup do nothing.
+func (m *Mirror) Restore(ctx context.Context, name string, keys Keys, keep bool, talk io.Writer) error {
+	sum, err := backup.Sum(name)
+	if err != nil {
+		return err
+	}
+	state, err := m.o.Control.Read(ctx)
+	switch {
+	case err != nil:
+		return err
+	case state.Restore.Sum == sum && state.Restore.Done:
+		return nil
+	case state.Restore.Sum != sum && state.Restore.Sum != "":
+		return fmt.Errorf("%w: it has data from another backup", errNotEmpty)
+	case state.Final:
+		return fmt.Errorf("%w: a final backup was made of it", errNotEmpty)
+	}
+	half, err := scratch.New(m.o.Dir, ".restore-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = half.Remove() }() // the next restore removes what is left
+	dir := filepath.Join(half.Path, "data")
+	if err := storage.Restore(name, dir, m.o.Program, m.o.IR, m.storageOptions(), talk); err != nil {
+		return err
+	}
+	db, err := storage.Open(dir, m.o.Program, m.o.IR, m.storageOptions())
+	if err != nil {
+		return err
+	}
+	restore, err := m.admit(ctx, db, state.Restore, sum, keys)
+	if err == nil {
+		err = m.loadAll(ctx, db, restore.Time, talk)
+	}
+	if err := errors.Join(err, db.Close()); err != nil {
+		return err
+	}
+	if keep {
+		if err := m.adopt(ctx, dir); err != nil {
+			return err
+		}
+	}
+	restore.Done = true
+	return m.o.Control.SetRestore(ctx, restore)
+}
+
+var errNotEmpty = errors.New("a backup is only restored to an empty deployment, and this one is not")
+
+// admit checks that the backup in db may be loaded, and makes the deployment refuse requests. before describes an earlier attempt.
+func (m *Mirror) admit(ctx context.Context, db *storage.Engine, before feed.Restore, sum string, keys Keys) (feed.Restore, error) {
+	found, err := db.Summary(ctx)
+	switch {
+	case err != nil:
+		return before, err
+	case found.Processes:
+		return before, errors.New("the backup has processes, which this target cannot run: let them end or drop them with `sfc ps`, and make another backup")
+	case before.Sum == sum && !before.Time.IsZero():
+		return before, nil
+	}
+	restore := feed.Restore{Sum: sum, Forgotten: found.Forgotten}
+	if err := m.checkEmpty(ctx, keys); err != nil {
+		return restore, err
+	}
+	if err := m.o.Control.SetRestore(ctx, restore); err != nil {
+		return restore, err
+	}
+	if err := m.checkEmpty(ctx, keys); err != nil { // another gateway may have accepted a request meanwhile
+		return restore, errors.Join(err, m.o.Control.SetRestore(ctx, feed.Restore{}))
+	}
+	// Like the target native, follow a clock that was set back by more than runner.MaxAhead.
+	restore.Time = runner.NextTime(time.Now(), found.Clock)
+	return restore, m.o.Control.SetRestore(ctx, restore)
+}
+
+// checkEmpty returns an error if the deployment has entities or recorded requests.
+func (m *Mirror) checkEmpty(ctx context.Context, keys Keys) error {
+	if state := m.o.Control.Last(); state.Epoch() != 0 {
+		limited, cancel := context.WithTimeout(ctx, patience)
+		defer cancel()
+		if r, err := m.await(limited, func(r *replica) (bool, error) { return true, r.fault() }); err == nil {
+			found, err := r.db.Summary(ctx)
+			if err == nil && (found.Entities || found.Position > 0) {
+				err = fmt.Errorf("%w: it has run %d requests", errNotEmpty, found.Position)
+			}
+			return err
+		}
+	}
+	return keys(ctx, func(name string) error {
+		if isID(name) {
+			return nil // some engines also name requests that have left nothing behind
+		}
+		return fmt.Errorf("%w: it has had the entity %s", errNotEmpty, name)
+	})
+}
+
+// loadAll loads the entities and request ids in db. It also stores each state in db as the engine has it, so that their checksums agree.
+func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, at time.Time, talk io.Writer) error {
+	var total int64
+	err := errors.Join(
+		db.EachKey(ctx, func(*runner.EntityType, string) error { total++; return nil }),
+		eachID(ctx, db, func(string, *execution.Record) error { total++; return nil }),
+	)
+	if err != nil {
+		return err
+	}
+	work := progress.StartCount(talk, "restoring entities and request ids", int(total))
+	defer work.Stop()
+	w := newWindow(ctx)
+	load := func(ty, key string, value []byte) error {
+		return w.start(len(value), func(ctx context.Context) error {
+			defer work.Add(1)
+			return m.loadOne(ctx, txn.Request{Kind: txn.Load, Method: ty, Key: key, Time: at}, value)
+		})
+	}
+	var rewritten storage.Update
+	size := 0
+	err = db.EachState(w.ctx, func(x storage.Write) error {
+		rewritten.Writes = append(rewritten.Writes, x)
+		if size += len(x.State) + 256; size > 4<<20 {
+			if err := db.Apply(rewritten); err != nil {
+				return err
+			}
+			rewritten, size = storage.Update{}, 0
+		}
+		return load(x.Type.Name, x.Key, x.State)
+	})
+	if err == nil {
+		err = errors.Join(db.Apply(rewritten), db.DropPages())
+	}
+	if err == nil {
+		err = eachID(w.ctx, db, func(id string, r *execution.Record) error {
+			value, err := valueOf(r)
+			if err != nil {
+				return err
+			}
+			return load("", id, value)
+		})
+	}
+	if err := w.wait(err); err != nil {
+		return err
+	}
+	m.o.Log.Info("the backup is loaded", "entities_and_ids", total)
+	return nil
+}
+
+// eachID calls f for the request ids that the engine must know. Gateways refuse the ids that they generate when a client sends them.
+func eachID(ctx context.Context, db *storage.Engine, f func(id string, r *execution.Record) error) error {
+	return db.EachID(ctx, func(id string, r *execution.Record) error {
+		if api.IsOwn(id) || execution.CheckID(id) != nil {
+			return nil
+		}
+		return f(id, r)
+	})
+}
+
+// valueOf returns the value of the cell for a record, which may be nil.
+func valueOf(r *execution.Record) ([]byte, error) {
+	if r == nil {
+		return nil, nil
+	}
+	a := txn.Answer{ID: r.ID, Result: r.Result, Error: r.Err, Changed: r.Changed[:min(len(r.Changed), txn.MaxChanged)]}
+	if r.Arguments == nil { // the program cannot decode them, and cannot decode these either
+		r.Arguments = []byte(`"unknown"`)
+	}
+	return (&txn.Record{Outcome: a.Outcome(), Time: r.Time, Method: r.Method, Entity: r.Entity, Caller: r.Caller, Arguments: r.Arguments}).Encode()
+}
+
+// loadOne loads a value, and checks that the engine has it afterwards. A record may have expired since an earlier attempt.
+func (m *Mirror) loadOne(ctx context.Context, r txn.Request, value []byte) error {
+	for offset := 0; ; offset += feed.ChunkSize {
+		end := min(len(value), offset+feed.ChunkSize)
+		r.Piece = &txn.Piece{Offset: offset, Data: value[offset:end], More: end < len(value)}
+		sum, err := m.ask(ctx, r)
+		switch {
+		case err != nil:
+			return err
+		case r.Piece.More:
+		case sum != txn.Checksum(value) && r.Method != "":
+			return fmt.Errorf("the engine has another state for %s/%s than the backup: restore to a new deployment, with the version of the program that began the restore", r.Method, r.Key)
+		default:
+			return nil
+		}
+	}
+}
+
+// adopt makes the data folder dir the mirror of a new epoch.
+func (m *Mirror) adopt(ctx context.Context, dir string) error {
+	defer m.own()()
+	epoch := feed.NewEpoch()
+	end, err := m.o.Feed.Barrier()
+	if err == nil {
+		err = m.o.Control.SetEpoch(ctx, epoch)
+	}
+	if err != nil {
+		return err
+	}
+	m.mu.Lock()
+	err = errors.Join(m.replace(nil), m.removeFolder())
+	m.mu.Unlock()
+	if err == nil {
+		err = os.Rename(dir, m.folder())
+	}
+	if err != nil {
+		return err
+	}
+	r, err := m.openFolder()
+	if err != nil {
+		return err
+	}
+	r.cursor, r.from = cursor{Version: cursorVersion, Epoch: epoch, Next: end}, end
+	m.mu.Lock()
+	m.copy = r
+	m.mu.Unlock()
+	return m.publish(ctx, r)
+}

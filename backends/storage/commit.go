@@ -1,0 +1,156 @@
+// This file is the committer: it writes groups to disk and then sends their replies.
+
+package storage
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+)
+
+// commit writes each group as one batch, in order, waits until the batch is on disk, and sends the group's replies. When
+// no group follows within idleDelay, it calls writeSyncMarker. It also notes how much of the logs is on disk (guard.go), at
+// most noteEvery after the write.
+//
+// idle is a channel with one token. The executor takes the token before it ends a group, and commit returns the token
+// after it has sent the replies of a group. So while one group is being committed, the executor adds requests to the
+// next one. If a client sends its next request as soon as it gets a reply, that request can still join the next group.
+func (e *Engine) commit(groups <-chan *group, idle chan<- struct{}) {
+	defer e.end()
+	quiet := time.NewTimer(idleDelay)
+	defer quiet.Stop()
+	var note <-chan time.Time // nil if nothing was written since the last note
+	for {
+		var err error
+		select {
+		case g, more := <-groups:
+			if !more {
+				return
+			}
+			if err = e.finish(g, idle); g.commits {
+				quiet.Reset(idleDelay)
+			}
+			if g.commits && note == nil {
+				note = time.After(noteEvery)
+			}
+		case <-quiet.C:
+			err = e.writeSyncMarker()
+		case <-note:
+			err, note = e.logs.note(), nil
+		}
+		if err != nil {
+			e.fail(fmt.Errorf("the log cannot be written to disk: %w", e.watch.explain(err)))
+			return
+		}
+	}
+}
+
+// finish writes a group to disk and sends its replies.
+func (e *Engine) finish(g *group, idle chan<- struct{}) error {
+	if len(g.tasks) > 0 {
+		e.metrics.group.Observe(float64(len(g.tasks)))
+	}
+	if err := e.write(g); err != nil {
+		return err
+	}
+	e.durable.reach(g.last)
+	e.processesStored(g)
+	for _, s := range g.states {
+		if !isPage(s.key) {
+			e.Changed(s.ty, s.key)
+		}
+	}
+	for _, t := range g.tasks {
+		t.answer <- t.response
+	}
+	idle <- struct{}{}
+	return nil
+}
+
+// idleDelay is how long the committer waits for another group before it calls writeSyncMarker.
+const idleDelay = 10 * time.Millisecond
+
+// noteEvery is the time after which the synced lengths of the logs are written to disk, if the engine has committed groups
+// meanwhile.
+const noteEvery = time.Second
+
+// writeSyncMarker writes an empty record to the log, after the record of the last group, and syncs it. This proves that the
+// last group's record was completely on disk: if that record is invalid later, the file was damaged. Without the proof, a
+// crash might also have interrupted the write of the record (wal.go).
+func (e *Engine) writeSyncMarker() error { return e.db.LogData(nil, pebble.Sync) }
+
+// write writes the changes of a group to disk atomically. After an error it is unknown whether they are on disk.
+func (e *Engine) write(g *group) error {
+	if !g.commits {
+		return nil
+	}
+	b := e.db.NewBatchWithSize(g.bytes + 256*len(g.entries) + 128*len(g.states) + 1024)
+	if err := g.fill(b); err != nil {
+		return err
+	}
+	began := time.Now()
+	if err := e.db.ApplyNoSyncWait(b, pebble.Sync); err != nil {
+		return err
+	}
+	err := b.SyncWait()
+	e.metrics.sync.Observe(time.Since(began).Seconds())
+	return errors.Join(err, b.Close())
+}
+
+// fill adds the changes of the group to the batch b. An entity occurs only once, even if many requests have written it.
+func (g *group) fill(b *pebble.Batch) error {
+	var key, value []byte // reused buffers: the batch copies its arguments
+	for _, s := range g.states {
+		var err error
+		if key, err = appendEntityKey(key[:0], s.ty, s.key); err != nil {
+			return err
+		}
+		if s.bytes == nil {
+			err = b.Delete(key, nil)
+		} else {
+			err = b.Set(key, s.bytes, nil)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for _, entry := range g.entries {
+		value = entry.append(value[:0])
+		key = binary.BigEndian.AppendUint64(append(key[:0], prefixHistory), entry.Position)
+		if err := b.Set(key, value, nil); err != nil {
+			return err
+		}
+		value = binary.BigEndian.AppendUint64(value[:0], entry.Position)
+		key = append(append(key[:0], prefixRequest), entry.ID...)
+		if err := b.Set(key, value, nil); err != nil {
+			return err
+		}
+	}
+	if err := g.indexes.fill(b); err != nil {
+		return err
+	}
+	for _, k := range g.deletes {
+		if err := b.Delete(k, nil); err != nil {
+			return err
+		}
+	}
+	if g.cursor != nil {
+		if err := b.Set(keyCursor, g.cursor, nil); err != nil {
+			return err
+		}
+	}
+	if len(g.processes) > 0 {
+		if err := g.fillProcesses(b); err != nil {
+			return err
+		}
+	}
+	return errors.Join(
+		b.Set(keyFirst, number(g.first), nil),
+		b.Set(keyLast, number(g.last), nil),
+		b.Set(keyClock, number(unix(g.clock)), nil),
+		b.Set(keyDeleted, number(unix(g.deleted)), nil),
+	)
+}

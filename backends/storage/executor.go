@@ -1,0 +1,424 @@
+// This file is the executor: it runs requests one after another and collects their effects in groups. It also answers
+// repeated requests from the history, and deletes old entries.
+//
+// The executor runs requests into a group while the committer (commit.go) writes the group before. When the committer
+// is done, the executor hands over its group and begins the next one. So groups grow with the load: one client gets a
+// sync per request, and a thousand clients share one.
+
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"runtime"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+// An executor runs requests on one goroutine. No other goroutine uses its fields, except idle.
+type executor struct {
+	e             *Engine
+	store         *store
+	idle          chan struct{}     // contains a token while no group is being committed
+	last          uint64            // position of the newest entry of the history
+	first         uint64            // position of the oldest entry that is kept
+	oldest        *Entry            // the entry at first; nil if it has not been read yet
+	newestDeleted time.Time         // the latest time of a generated id that was deleted with its entry
+	lastTime      time.Time         // the time of the last request
+	corrected     correction        // the last one that is known
+	clock         time.Time         // the latest time that requests may be given before the clock must be stored again
+	lastProcess   uint64            // id of the process that was started last
+	recent        map[string]*Entry // entries of the current group, by request id
+	before        map[string]*Entry // entries of the previous group; nil once they can be read from the database
+	emptyMap      map[string]*Entry // an empty map, for reuse
+	group         *group
+
+	entries    []Entry // allocated in advance
+	transactor *execution.Transactor
+}
+
+// A group is a set of requests whose effects are written to disk together, in one batch.
+type group struct {
+	tasks   []*task // whose responses are sent after the commit, including recorded ones
+	entries []*Entry
+	states  []stateWrite
+	indexes indexChange
+	deletes [][]byte // keys of deleted entries
+
+	updated bool         // by Engine.Apply, which sets the next two fields
+	writes  []stateWrite // states that bypass the cache
+	cursor  []byte
+
+	processes   []processChange
+	lastProcess uint64 // id of the process that was started last
+
+	commits bool      // whether there is anything to write
+	bytes   int       // estimated size of the batch
+	results int       // total size of the responses
+	clock   time.Time // stored as "clock" (layout.go)
+	deleted time.Time // stored as "deleted"
+	first   uint64    // position of the oldest entry that is kept
+	last    uint64    // position of the newest entry that requests of the group may have seen
+}
+
+// maxBatch is the size at which a group is full, in bytes: of its batch, or of its responses.
+const maxBatch = 8 << 20
+
+// newExecutor returns an executor that continues after the last request in the database.
+func newExecutor(e *Engine) (*executor, error) {
+	x := &executor{
+		e: e, store: newStore(e), idle: make(chan struct{}, 1), recent: map[string]*Entry{},
+		transactor: execution.NewTransactor(e.program, e.options.Limits, e.options.Log),
+	}
+	var clock, deleted uint64
+	for _, n := range []struct {
+		key []byte
+		to  *uint64
+	}{{keyLast, &x.last}, {keyFirst, &x.first}, {keyClock, &clock}, {keyDeleted, &deleted}, {keyProcess, &x.lastProcess}} {
+		var err error
+		if *n.to, err = getNumber(e.db, n.key); err != nil {
+			return nil, err
+		}
+	}
+	x.first = max(x.first, 1)
+	x.clock = time.Unix(0, int64(clock)).UTC()
+	x.lastTime = x.clock
+	x.newestDeleted = time.Unix(0, int64(deleted)).UTC()
+	x.transactor.Chaos = e.options.Chaos
+	x.idle <- struct{}{}
+	return x, nil
+}
+
+// run forms groups and hands them to the committer. It returns when the engine fails, or when it is being closed and the
+// queue is empty.
+func (x *executor) run(groups chan<- *group) {
+	defer close(groups)
+	for {
+		t := x.next()
+		if t == nil {
+			break
+		}
+		x.group = &group{}
+		x.take(t)
+		if !x.fill() {
+			return
+		}
+		if err := x.seal(); err != nil {
+			x.e.fail(x.e.watch.explain(err))
+			return
+		}
+		select {
+		case groups <- x.group:
+		case <-x.e.failed:
+			return
+		}
+	}
+	x.stop(groups)
+}
+
+// next waits for a request or the call of a process, and returns it. It returns nil if the engine has failed, or if it is being
+// closed and the queue is empty.
+func (x *executor) next() *task {
+	select {
+	case t := <-x.e.queue:
+		return t
+	case t := <-x.e.processes:
+		return t
+	case <-x.e.failed:
+		return nil
+	case <-x.e.closing:
+	}
+	select {
+	case t := <-x.e.queue:
+		return t
+	default:
+		return nil
+	}
+}
+
+// fill runs further requests and adds them to the group. It ends the group when the committer has finished the previous
+// group, and either the queue is empty or the group is full. It returns false if the engine has failed.
+//
+// Before fill ends the group, it yields once to other goroutines: clients that have just received a reply may be about to
+// send their next request. These requests then need no sync of their own. If no goroutine is ready, yielding takes no time.
+func (x *executor) fill() bool {
+	for x.drain() {
+		var queue, processes chan *task
+		if !x.full() {
+			queue, processes = x.e.queue, x.e.processes
+		}
+		select {
+		case t := <-queue:
+			x.take(t)
+		case t := <-processes:
+			x.take(t)
+		case <-x.idle:
+			x.applied()
+			runtime.Gosched()
+			return x.drain()
+		case <-x.e.failed:
+		}
+	}
+	return false
+}
+
+// drain runs the requests in the queue and the calls of processes, until there are none or the group is full. If there are
+// many of both, each gets about half of the time. drain returns false if the engine has failed.
+func (x *executor) drain() bool {
+	for !x.e.hasFailed() {
+		if x.full() {
+			return true
+		}
+		select {
+		case t := <-x.e.queue:
+			x.take(t)
+		case t := <-x.e.processes:
+			x.take(t)
+		default:
+			return true
+		}
+	}
+	return false
+}
+
+func (x *executor) full() bool {
+	g := x.group
+	return len(g.tasks) >= x.e.options.Group || g.bytes+x.store.bytes >= maxBatch || g.results >= maxBatch
+}
+
+// take determines the response to a task, and adds the task to the group. It runs the request unless
+// [execution.Request.Admit] refuses that, for example because an earlier request had the same id. If the client no longer
+// waits, take does nothing.
+func (x *executor) take(t *task) {
+	if !t.begin() {
+		return // its caller has given up
+	}
+	if t.work != nil {
+		if err := t.work(x); err != nil {
+			x.e.fail(x.e.watch.explain(err))
+			return
+		}
+		x.group.tasks = append(x.group.tasks, t)
+		return
+	}
+	if t.changes != nil {
+		for _, c := range t.changes {
+			x.changeProcess(c)
+		}
+		x.group.tasks = append(x.group.tasks, t)
+		return
+	}
+	if t.process != nil && t.Func.Waits {
+		x.turn(t)
+		return
+	}
+	resp, err := x.answer(t)
+	if err != nil {
+		x.e.fail(x.e.watch.explain(err))
+		return
+	}
+	t.response = resp
+	x.group.tasks = append(x.group.tasks, t)
+	x.group.results += len(resp.Result)
+	if c := x.store.cache; c.size > c.bound {
+		c.shrink()
+		x.e.overflowed.Store(true)
+	}
+}
+
+func (x *executor) answer(t *task) (execution.Response, error) {
+	now := x.now()
+	entry, err := x.lookup(t, now)
+	if errors.As(err, new(badEntry)) { // the damage concerns only this request
+		return t.Refuse(execution.Errorf("Unavailable", "request %q has run: %v", t.ID, err)), nil
+	}
+	if err != nil {
+		return execution.Response{}, err
+	}
+	var before *execution.Earlier
+	if entry != nil {
+		before = &execution.Earlier{Response: entry.response(), Expired: entry.Position == 0, Same: entry.isFor(t, x.e.program, x.e.stored), Caller: entry.Caller}
+	}
+	if resp, runs := t.Admit(before, now); !runs {
+		return resp, nil
+	}
+	if x.e.final.Load() && !t.Func.ReadOnly {
+		return t.Refuse(execution.Final()), nil
+	}
+	x.store.changed = []string{}
+	resp := x.transactor.Run(x.store, &t.Request, now)
+	resp.Changed = x.store.changed
+	x.store.Abort() // restores states that the transaction changed but did not commit
+	if resp.Err != nil {
+		x.e.metrics.aborts.WithLabelValues(resp.Err.Code).Inc()
+	}
+	if t.Func.IsRecorded(resp.Err) {
+		x.record(t, now, resp)
+	}
+	x.start(t, resp.Started, now)
+	if t.process != nil {
+		x.called(t, resp.Err)
+	}
+	return resp, nil
+}
+
+// lookup returns the entry of an earlier request with the same id as t, or nil if there was no such request. If the
+// entry was deleted or is too old to be kept, lookup returns one without a position.
+//
+// An id that the gateway has just generated needs no lookup, because it contains 128 random bits. But a client may send
+// such an id to repeat a request. If the id is not found then, the entry may have been deleted together with the id.
+// lookup decides this by comparing the time in the id with that of the newest deleted entry.
+func (x *executor) lookup(t *task, now time.Time) (*Entry, error) {
+	for _, entries := range [...]map[string]*Entry{x.recent, x.before} {
+		if entry := entries[t.ID]; entry != nil {
+			return entry, nil
+		}
+	}
+	if !t.Client {
+		return nil, nil
+	}
+	entry, err := find(x.e.db, t.ID, x.first)
+	if entry != nil && x.beyond(entry, now) {
+		return &Entry{}, nil
+	}
+	if made, ok := api.MadeAt(t.ID); entry == nil && ok && err == nil && !made.After(x.newestDeleted) {
+		return &Entry{}, nil
+	}
+	return entry, err
+}
+
+// find returns the entry of the request with the given id, or nil if there was no such request. Entries with positions
+// below first have been deleted: instead of such an entry, find returns one without a position.
+func find(r pebble.Reader, id string, first uint64) (*Entry, error) {
+	position, err := getNumber(r, requestKey(id))
+	if position == 0 || err != nil {
+		return nil, err
+	}
+	if position < first {
+		return &Entry{}, nil
+	}
+	entry, err := readEntry(r, position)
+	if err == nil && entry.Function == "" { // a mirror has only seen that the id was used
+		return &Entry{}, nil
+	}
+	return entry, err
+}
+
+func readEntry(r pebble.Reader, position uint64) (*Entry, error) {
+	b, err := get(r, historyKey(position))
+	if err != nil {
+		return nil, err
+	}
+	if b == nil {
+		return nil, fmt.Errorf("the history has no position %d", position)
+	}
+	return decodeEntry(position, b)
+}
+
+// record adds a request that ran to the history.
+func (x *executor) record(t *task, now time.Time, resp execution.Response) {
+	x.last++
+	if len(x.entries) == 0 {
+		x.entries = make([]Entry, 64)
+	}
+	entry := &x.entries[0]
+	x.entries = x.entries[1:]
+	*entry = Entry{
+		Position: x.last, ID: t.ID, Client: t.Client, Program: x.e.stored.Number, Time: now, Function: t.Func.Name, Key: t.Key,
+		Arguments: t.arguments, Result: resp.Result, Err: resp.Err, Changed: resp.Changed, Caller: t.Caller,
+	}
+	x.recent[t.ID] = entry
+	x.group.entries = append(x.group.entries, entry)
+	x.group.bytes += len(t.arguments) + len(resp.Result)
+}
+
+// seal ends the current group and determines what its batch will contain. The previous group must already be in the
+// database.
+func (x *executor) seal() error {
+	g := x.group
+	g.last = x.last
+	x.e.metrics.cached.Set(float64(x.store.cache.size))
+	g.lastProcess = x.lastProcess
+	if len(g.entries) == 0 && len(g.processes) == 0 && !g.updated && !x.lastTime.After(x.clock) {
+		return nil
+	}
+	g.commits = true
+	g.bytes += x.store.bytes
+	var err error
+	if g.updated {
+		g.states = g.writes
+	} else if g.states, g.indexes, err = x.store.sealed(); err != nil {
+		return err
+	}
+	if x.emptyMap == nil {
+		x.emptyMap = map[string]*Entry{}
+	}
+	x.before, x.recent, x.emptyMap = x.recent, x.emptyMap, nil
+	if x.lastTime.After(x.clock) {
+		x.clock = x.lastTime.Add(clockLease)
+	}
+	if err := x.trim(g); err != nil {
+		return err
+	}
+	g.clock, g.deleted = x.clock, x.newestDeleted
+	return nil
+}
+
+// applied must be called when the previous group is in the database. From then on, the cache may drop the entities of
+// that group, and its entries are read from the database.
+func (x *executor) applied() {
+	x.store.applied()
+	if x.before != nil {
+		clear(x.before)
+		x.before, x.emptyMap = nil, x.before
+	}
+}
+
+// trim adds deletions of the oldest entries in the history to the group, if these entries are too old to be kept. It
+// deletes at most about twice as many entries as the group adds, so that commits do not take too long. It keeps the ids
+// that clients chose, and generated ones that lookup could not recognize by their time.
+func (x *executor) trim(g *group) error {
+	for range 2*len(g.entries) + 8 {
+		if x.first+uint64(len(g.entries)) > x.last { // the group's own entries are not in the database yet
+			break
+		}
+		if x.oldest == nil {
+			entry, err := readEntry(x.e.db, x.first)
+			if err != nil {
+				return err
+			}
+			x.oldest = entry
+		}
+		if !x.beyond(x.oldest, x.lastTime) {
+			break
+		}
+		g.deletes = append(g.deletes, historyKey(x.first))
+		// The time in an id is that of a machine. It says nothing about the id's age by a virtual clock, so the id must stay.
+		if at, made := x.oldest.madeAt(); made && x.e.options.VirtualClock == nil && !at.After(x.lastTime) {
+			g.deletes = append(g.deletes, requestKey(x.oldest.ID))
+			x.newestDeleted = latest(x.newestDeleted, at)
+		}
+		x.first++
+		x.oldest = nil
+	}
+	g.first = x.first
+	return nil
+}
+
+// stop stores the time of the last request as the clock, before the engine is closed. If the engine crashes instead, the
+// stored clock may be up to clockLease later than the last request.
+func (x *executor) stop(groups chan<- *group) {
+	select {
+	case <-x.idle:
+	case <-x.e.failed:
+		return
+	}
+	select {
+	case groups <- &group{commits: true, clock: x.lastTime, deleted: x.newestDeleted, first: x.first, last: x.last}:
+	case <-x.e.failed:
+	}
+}

@@ -1,0 +1,69 @@
+// This file ensures that only one engine at a time uses a data folder.
+
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/stateful-entities/sfc/internal/folder"
+)
+
+// lockFolder locks the folder of a database against other processes and engines.
+func lockFolder(path string, on vfs.FS) (*pebble.Lock, error) {
+	if folder.Locks && on == vfs.Default {
+		on = fileLocks{on}
+	}
+	lock, err := pebble.LockDirectory(path, on)
+	switch {
+	case err == nil:
+		return lock, nil
+	case errors.As(err, new(*fs.PathError)): // the lock file cannot be created
+		return nil, fmt.Errorf("it cannot be locked: %w", diskFailure{err})
+	}
+	return nil, fmt.Errorf("it is in use by another process or engine: %w", err)
+}
+
+// fileLocks is a file system whose locks belong to open files (flock). Those of Pebble belong to the process (fcntl): they
+// end when any file descriptor of the lock file is closed, for example after a backup has read it, and they do not keep the
+// same process from opening the folder again by another path.
+type fileLocks struct{ vfs.FS }
+
+// Lock locks a file until the result is closed.
+func (fileLocks) Lock(name string) (io.Closer, error) {
+	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o644)
+	if err != nil {
+		return nil, err
+	}
+	if !folder.Lock(f) {
+		return nil, errors.Join(errors.New("the lock is held"), f.Close())
+	}
+	return f, nil
+}
+
+// Remove deletes the database in a data folder. If the data folder is empty afterwards, Remove deletes it too. It
+// returns an error if an engine has the folder open. It does nothing if there is no database.
+func Remove(dir string) error {
+	path := filepath.Join(dir, Folder)
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	lock, err := lockFolder(path, vfs.Default)
+	if err != nil {
+		return fmt.Errorf("data folder %q: %w", dir, err)
+	}
+	if err := errors.Join(os.RemoveAll(path), lock.Close()); err != nil {
+		return err
+	}
+	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
+		return err
+	}
+	return os.Remove(dir)
+}

@@ -1,0 +1,357 @@
+// This file keeps processes, the calls that requests have started, in the database, and runs them through the executor.
+//
+// A process is stored in the batch that contains the effects of the request which has started it. It is removed in the batch
+// that contains the effects of its own call. So no crash can lose a call or repeat its effects.
+
+package storage
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+var (
+	_ execution.ProcessExecutor = (*Engine)(nil)
+	_ process.Store             = (*Engine)(nil)
+)
+
+// A processChange replaces a stored process. before is nil if the process is new, and after is nil if it has ended.
+type processChange struct{ before, after *process.Process }
+
+// processTasks is the number of calls of processes that may wait for the executor.
+const processTasks = 1024
+
+// start adds the processes that the task t has started at the time now to the group.
+func (x *executor) start(t *task, started []runner.Start, now time.Time) {
+	for _, s := range started {
+		x.lastProcess++
+		p := process.New(x.lastProcess, s, &t.Request, now)
+		p.Program = x.e.stored.Number
+		x.changeProcess(processChange{after: p})
+	}
+}
+
+// called adds the outcome of a process's call to the group. err is the error with which the call has failed, or nil.
+func (x *executor) called(t *task, err *sfc.Error) {
+	if process.Ends(&t.Request, err) || t.process.Orphaned(x.e.program, err) {
+		x.changeProcess(processChange{before: t.process})
+	} else {
+		x.changeProcess(failedProcess(t.process, err))
+	}
+}
+
+// turn lets a process go on that waits, and adds the effects to the group.
+func (x *executor) turn(t *task) {
+	now := x.now()
+	x.store.changed = []string{}
+	after, started := process.Turn(x.transactor, x.store, t.process, &t.Request, now, func(r *execution.Request, effects bool) {
+		if effects {
+			x.record(&task{Request: *r}, now, execution.Response{ID: r.ID, Changed: x.store.changed})
+		}
+		x.store.Abort()
+		x.store.changed = []string{}
+	})
+	x.start(t, started, now)
+	x.changeProcess(processChange{t.process, after})
+	x.group.tasks = append(x.group.tasks, t)
+}
+
+func failedProcess(p *process.Process, err *sfc.Error) processChange {
+	after := *p
+	after.Failure = err
+	return processChange{p, &after}
+}
+
+func (x *executor) changeProcess(c processChange) {
+	x.group.processes = append(x.group.processes, c)
+	if c.after != nil {
+		x.group.bytes += 256 + len(c.after.Arguments)*4/3
+	}
+}
+
+// fillProcesses adds the changes of processes to the batch b.
+func (g *group) fillProcesses(b *pebble.Batch) error {
+	for _, c := range g.processes {
+		var err error
+		if c.before != nil {
+			err = errors.Join(b.Delete(processKey(c.before.ID), nil), b.Delete(indexKey(c.before), nil))
+		}
+		if c.after == nil {
+			if err != nil {
+				return err
+			}
+			continue
+		}
+		text, fail := json.Marshal(c.after)
+		err = errors.Join(err, fail, b.Set(processKey(c.after.ID), text, nil))
+		if c.after.Failure == nil {
+			err = errors.Join(err, b.Set(indexKey(c.after), nil, nil))
+		}
+		if err != nil {
+			return fmt.Errorf("process %d: %w", c.after.ID, err)
+		}
+	}
+	return b.Set(keyProcess, number(g.lastProcess), nil)
+}
+
+// firstDue knows a time before which no process is due, so that the scheduler need not pass over the remains of deleted keys.
+type firstDue struct {
+	mu sync.Mutex
+	at time.Time
+}
+
+// lower notes that a process is due at the given time.
+func (f *firstDue) lower(at time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if at.Before(f.at) {
+		f.at = at
+	}
+}
+
+// take returns the time, and forgets it: the caller finds the processes that are due from then on, and calls lower.
+func (f *firstDue) take() time.Time {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	at := f.at
+	f.at = endOfTime
+	return at
+}
+
+var endOfTime = time.Unix(1<<62, 0)
+
+// processesStored must be called when the group is in the database. It tells the scheduler about new processes.
+func (e *Engine) processesStored(g *group) {
+	for _, c := range g.processes {
+		if c.after == nil {
+			continue
+		}
+		if c.after.IsDue() {
+			e.firstDue.lower(c.after.Due)
+		}
+		e.scheduler.Stored(c.after)
+	}
+}
+
+// callOutside tells the scheduler about the processes that waited for functions outside when the program ended.
+func (e *Engine) callOutside() error {
+	return e.view(context.Background(), func(s *view) error {
+		return s.scan([]byte{prefixOutside}, []byte{prefixOutside + 1}, func(key, _ []byte) (bool, error) {
+			id, err := parseNumber(key, key[1:])
+			if err != nil {
+				return false, err
+			}
+			p, err := s.process(id)
+			if err == nil {
+				e.scheduler.Stored(p)
+			}
+			return true, err
+		})
+	})
+}
+
+// Due returns the processes whose calls are due; see process.Store.
+func (e *Engine) Due(now time.Time, limit int) (list []*process.Process, next time.Time, err error) {
+	from := e.firstDue.take()
+	err = e.view(context.Background(), func(s *view) error {
+		return s.scan(dueKey(from, 0), []byte{prefixDue + 1}, func(key, _ []byte) (bool, error) {
+			due, id, err := parseDueKey(key)
+			if err != nil {
+				return false, err
+			}
+			if len(list) == 0 {
+				e.firstDue.lower(due)
+			}
+			if next = due; due.After(now) || len(list) == limit {
+				return false, nil
+			}
+			next = time.Time{}
+			p, err := s.process(id)
+			list = append(list, p)
+			return true, err
+		})
+	})
+	if err != nil {
+		e.firstDue.lower(from)
+	}
+	return list, next, err
+}
+
+// process returns the process with the given id. The error is NotFound if it has ended.
+func (s *view) process(id uint64) (*process.Process, error) {
+	text, err := get(s, processKey(id))
+	if err != nil {
+		return nil, err
+	}
+	if text == nil {
+		return nil, process.Unknown(id)
+	}
+	return decodeProcess(id, text)
+}
+
+func decodeProcess(id uint64, text []byte) (*process.Process, error) {
+	p := &process.Process{}
+	if err := json.Unmarshal(text, p); err != nil {
+		return nil, fmt.Errorf("process %d: %w", id, err)
+	}
+	return p, nil
+}
+
+// Process returns a process; see process.Store.
+func (e *Engine) Process(id uint64) (p *process.Process, err error) {
+	err = e.view(context.Background(), func(s *view) (err error) {
+		p, err = s.process(id)
+		return err
+	})
+	return p, err
+}
+
+// Answer sets what a function outside of the program returns; see execution.ProcessExecutor.
+func (e *Engine) Answer(ctx context.Context, function string, results []json.RawMessage, err string) error {
+	return e.scheduler.Answer(ctx, function, results, err)
+}
+
+// Run makes the calls of processes; see process.Store.
+func (e *Engine) Run(list []*process.Process) error {
+	tasks := make([]*task, len(list))
+	for i, p := range list {
+		tasks[i] = &task{process: p, answer: make(chan execution.Response, 1)}
+		r, fail := p.Request(e.program, e.options.Clock())
+		if tasks[i].Request = r; fail != nil {
+			tasks[i].changes = []processChange{failedProcess(p, fail)}
+		} else {
+			tasks[i].arguments = p.Arguments
+		}
+	}
+	return e.runTasks(tasks)
+}
+
+// runTasks passes tasks of processes to the executor, and waits until their effects are on disk.
+func (e *Engine) runTasks(tasks []*task) error {
+	for _, t := range tasks {
+		select {
+		case e.processes <- t:
+		case <-e.over:
+			return e.gone()
+		}
+	}
+	for _, t := range tasks {
+		select {
+		case <-t.answer:
+		case <-e.over:
+			return e.gone()
+		}
+	}
+	return nil
+}
+
+// Processes returns a part of the list of processes; see execution.ProcessExecutor.
+func (e *Engine) Processes(ctx context.Context, after uint64, limit int, failed bool) (list []api.Process, next uint64, err error) {
+	err = e.view(ctx, func(s *view) error {
+		return s.scan(processKey(after+1), []byte{prefixProcess + 1}, func(key, text []byte) (bool, error) {
+			id, err := parseNumber(key, key[1:])
+			if err != nil || ctx.Err() != nil {
+				return false, errors.Join(err, ctx.Err())
+			}
+			p, err := decodeProcess(id, text)
+			if err != nil || failed && p.Failure == nil {
+				return err == nil, err
+			}
+			if len(list) == limit {
+				next = list[limit-1].ID
+				return false, nil
+			}
+			list = append(list, p.Shown(e.program, e.codec))
+			return true, nil
+		})
+	})
+	e.scheduler.Tell(list)
+	return list, next, err
+}
+
+// Retry makes the failed call of a process again.
+func (e *Engine) Retry(ctx context.Context, id uint64) error {
+	return e.change(ctx, id, func(p *process.Process) (*process.Process, error) {
+		after := *p
+		if err := after.Retry(e.options.Clock()); err != nil {
+			return nil, err
+		}
+		return &after, e.adopt(&after)
+	})
+}
+
+// Restart makes a process begin again.
+func (e *Engine) Restart(ctx context.Context, id uint64) error {
+	return e.change(ctx, id, func(p *process.Process) (*process.Process, error) {
+		after := *p
+		after.Restart(e.options.Clock())
+		return &after, e.adopt(&after)
+	})
+}
+
+// Drop removes a process.
+func (e *Engine) Drop(ctx context.Context, id uint64) error {
+	return e.change(ctx, id, func(*process.Process) (*process.Process, error) { return nil, nil })
+}
+
+// change replaces a process by the result of f, while no call of a process is made.
+func (e *Engine) change(ctx context.Context, id uint64, f func(*process.Process) (*process.Process, error)) error {
+	return e.scheduler.Do(ctx, func() error {
+		if e.final.Load() {
+			return execution.Final()
+		}
+		var c processChange
+		err := e.view(ctx, func(s *view) (err error) {
+			if c.before, err = s.process(id); err == nil {
+				c.after, err = f(c.before)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		return e.runTasks([]*task{{changes: []processChange{c}, answer: make(chan execution.Response, 1)}})
+	})
+}
+
+// Advance moves the virtual clock by d; see execution.ProcessExecutor.
+func (e *Engine) Advance(ctx context.Context, d time.Duration) error {
+	return e.scheduler.Advance(ctx, e.options.VirtualClock, d)
+}
+
+func processKey(id uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 9), prefixProcess), id)
+}
+
+// indexKey returns the key under which the scheduler finds a process that has not failed.
+func indexKey(p *process.Process) []byte {
+	if p.Call != nil {
+		return binary.BigEndian.AppendUint64(append(make([]byte, 0, 9), prefixOutside), p.ID)
+	}
+	return dueKey(p.Due, p.ID)
+}
+
+func dueKey(due time.Time, id uint64) []byte {
+	k := binary.BigEndian.AppendUint64(append(make([]byte, 0, 21), prefixDue), uint64(max(due.Unix(), 0)))
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(k, uint32(due.Nanosecond())), id)
+}
+
+func parseDueKey(k []byte) (due time.Time, id uint64, err error) {
+	if len(k) != 21 {
+		return due, 0, fmt.Errorf("%d bytes in the key %x of a process, not 21", len(k), k)
+	}
+	return time.Unix(int64(binary.BigEndian.Uint64(k[1:])), int64(binary.BigEndian.Uint32(k[9:]))).UTC(), binary.BigEndian.Uint64(k[13:]), nil
+}

@@ -1,0 +1,167 @@
+// This file tests that damage in a log is distinguished from a torn end.
+
+package storage
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
+	"github.com/stateful-entities/sfc/internal/sample"
+)
+
+// killed returns the folder of a process that was killed some time after n requests. If again is set, the folder was opened
+// a second time before the second half of them.
+func killed(t *testing.T, n, atOnce int, again bool) string {
+	dir := t.TempDir()
+	e := open(t, dir, Options{})
+	for from := 0; from < n; from += atOnce {
+		if again && from == n/2 {
+			require.NoError(t, e.Close())
+			e = open(t, dir, Options{})
+		}
+		var wg sync.WaitGroup
+		for i := from; i < from+atOnce; i++ {
+			wg.Go(func() {
+				assert.Equal(t, strconv.Itoa(i), call(t, e, fmt.Sprint("made-", i), "NewCounter", "", fmt.Sprintf("[%d]", i)))
+			})
+		}
+		wg.Wait()
+	}
+	require.Eventually(t, func() bool { return isVouchedFor(t, dir) }, time.Minute, time.Millisecond)
+	left := filepath.Join(t.TempDir(), "killed")
+	require.NoError(t, os.CopyFS(left, os.DirFS(dir)))
+	require.NoError(t, e.Close())
+	return left
+}
+
+// isVouchedFor reports whether the newest log ends with an empty record. Any other record is longer: a batch has a
+// header and at least one entry of 14 bytes, in one or two chunks.
+func isVouchedFor(t *testing.T, dir string) bool {
+	path, text := newestLog(t, dir)
+	number, err := strconv.Atoi(strings.TrimSuffix(filepath.Base(path), logSuffix))
+	require.NoError(t, err)
+	return lastBegin(text[max(0, len(text)-2*logHeader-14):], uint32(number)) >= 0
+}
+
+// newestLog returns the log that was written last.
+func newestLog(t *testing.T, dir string) (path string, text []byte) {
+	logs, err := filepath.Glob(filepath.Join(dir, Folder, "*.log"))
+	require.NoError(t, err)
+	path = slices.Max(logs)
+	text, err = os.ReadFile(path)
+	require.NoError(t, err)
+	return path, text
+}
+
+// TestDamagedLogsAreRefused flips bits of the newest log: of a new folder and of one that was opened again, of one
+// block and of several, of short records and of records that span blocks. All of its requests are known to be on
+// disk.
+func TestDamagedLogsAreRefused(t *testing.T) {
+	for _, c := range []struct {
+		requests, atOnce int
+		again            bool
+	}{{8, 1, false}, {8, 1, true}, {400, 1, false}, {2000, 500, false}} {
+		t.Run(fmt.Sprint(c.requests, c.atOnce, c.again), func(t *testing.T) {
+			dir := killed(t, c.requests, c.atOnce, c.again)
+			path, whole := newestLog(t, dir)
+			rng := sample.Rand(t, 6)
+			refused, flips := 0, int(150*sample.Effort())
+			for range flips {
+				bit := rng.IntN(8 * len(whole))
+				hurt := append([]byte(nil), whole...)
+				hurt[bit/8] ^= 1 << (bit % 8)
+				require.NoError(t, os.WriteFile(path, hurt, 0o600))
+				found, err := check(dir)
+				if err != nil {
+					require.ErrorContains(t, err, filepath.Base(path))
+					require.ErrorContains(t, err, "damaged")
+					_, err = Open(dir, gatewaytest.Program(), gatewaytest.Text(), Options{})
+					require.ErrorContains(t, err, filepath.Base(path), "the engine refuses what Check refuses")
+					refused++
+					continue
+				}
+				require.GreaterOrEqual(t, found.Position, uint64(c.requests), "bit %d of %d", bit, 8*len(whole))
+			}
+			require.NotZero(t, refused)
+			t.Logf("%d of %d flipped bits are refused", refused, flips)
+		})
+	}
+}
+
+// TestTornLogsAreRead truncates the newest log anywhere, as crashes do, with or without a later part. The engine
+// records the synced length every second; if less than that is left, the log is damaged.
+func TestTornLogsAreRead(t *testing.T) {
+	dir := killed(t, 8, 1, true)
+	path, whole := newestLog(t, dir)
+	synced, err := guardedLogs(vfs.Default, filepath.Join(dir, Folder))
+	require.NoError(t, err)
+	last := uint64(0)
+	var lengths []int
+	for n := range len(whole) - 1 {
+		lengths = append(lengths, n)
+	}
+	for _, n := range append(sample.Of(t, lengths, 100), len(whole)-1) {
+		require.NoError(t, os.WriteFile(path, whole[:n], 0o600))
+		found, err := check(dir)
+		if int64(n) < synced[filepath.Base(path)] {
+			require.ErrorContains(t, err, "damaged", "cut at %d of %d", n, len(whole))
+			continue
+		}
+		require.NoError(t, err, "cut at %d of %d", n, len(whole))
+		require.GreaterOrEqual(t, found.Position, last)
+		last = found.Position
+	}
+	require.EqualValues(t, 8, last) // only the empty record after the last request is incomplete
+}
+
+// TestLogsCutAfterIdlenessAreRefused checks that no request can disappear from a log if the engine was idle after it for a
+// while, even if it had been idle before too.
+func TestLogsCutAfterIdlenessAreRefused(t *testing.T) {
+	dir := killed(t, 8, 1, false)
+	e := open(t, dir, Options{})
+	require.Equal(t, "1", call(t, e, "", "Counter.Bump", "1", ``))
+	path, text := newestLog(t, dir)
+	require.Eventually(t, func() bool {
+		synced, err := guardedLogs(vfs.Default, filepath.Join(dir, Folder))
+		require.NoError(t, err)
+		_, text = newestLog(t, dir)
+		return isVouchedFor(t, dir) && synced[filepath.Base(path)] >= int64(len(text))
+	}, time.Minute, time.Millisecond)
+	left := filepath.Join(t.TempDir(), "killed")
+	require.NoError(t, os.CopyFS(left, os.DirFS(dir)))
+	require.NoError(t, e.Close())
+	path, text = newestLog(t, left)
+	for n := range len(text) - 2*logHeader { // less than that can only cut the empty record at the end
+		require.NoError(t, os.WriteFile(path, text[:n], 0o600))
+		_, err := check(left)
+		require.ErrorContains(t, err, "damaged", "cut at %d of %d", n, len(text))
+	}
+}
+
+// TestPebbleWritesLogsAsExpected fails if a new version of Pebble writes logs that wal.go does not understand: the engine would
+// refuse healthy folders. If it fails, compare the package record of Pebble with wal.go.
+func TestPebbleWritesLogsAsExpected(t *testing.T) {
+	require.Equal(t, pebble.FormatValueSeparation, pebble.FormatNewest, "databases have a new format: logs may have changed, too")
+	dir := killed(t, 2600, 650, true) // enough for a second log, which is longer
+	path, log := newestLog(t, dir)
+	number, err := strconv.Atoi(strings.TrimSuffix(filepath.Base(path), logSuffix))
+	require.NoError(t, err)
+	require.Greater(t, len(log), 3*logBlock)
+	for block := range slices.Chunk(log, logBlock) {
+		require.Equal(t, len(block), validTo(block, uint32(number)))
+		require.Contains(t, []byte{kindSynced, kindSynced + 1, kindSynced + 2, kindSynced + 3}, block[6])
+	}
+}

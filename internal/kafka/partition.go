@@ -1,0 +1,194 @@
+// This file reads a partition batch by batch, including the records of aborted transactions.
+
+package kafka
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/IBM/sarama"
+)
+
+// ErrDeleted is the error for an offset at which a partition has no record any more.
+var ErrDeleted = errors.New("the records at this offset are deleted")
+
+// A Batch is a sequence of records in a partition. It ends before the first record of a transaction that is still open.
+type Batch struct {
+	Records []Record // including those of aborted transactions
+	Next    int64    // offset at which the next batch begins
+	End     int64    // offset after the newest record of the partition
+}
+
+// A Partition is a partition of a topic. It is safe for concurrent use.
+type Partition struct {
+	client *Client
+	topic  string
+	number int32
+
+	mu     sync.Mutex
+	leader *sarama.Broker // a connection of its own, because a fetch that waits blocks other requests; nil after an error
+	exists bool
+}
+
+// Partition returns a partition of a topic, which need not exist yet. It is closed with the client.
+func (c *Client) Partition(topic string, number int) *Partition {
+	p := &Partition{client: c, topic: topic, number: int32(number)}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.partitions = append(c.partitions, p)
+	return p
+}
+
+// Close closes the partition's connection.
+func (p *Partition) Close() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.disconnect()
+	return nil
+}
+
+func (p *Partition) disconnect() {
+	if p.leader != nil {
+		_ = p.leader.Close() // it only fails if the connection has
+		p.leader = nil
+	}
+}
+
+// Append writes a record to the partition, which must be the only one of its topic. It returns the record's offset.
+func (p *Partition) Append(key, value []byte) (int64, error) {
+	return p.client.Append(Record{Topic: p.topic, Key: key, Value: value})
+}
+
+// Barrier returns an offset above those of all records that were written before the call. It writes a record without a value:
+// a broker that has just lost the partition would answer a question for the end with a stale offset, but cannot acknowledge a write.
+func (p *Partition) Barrier() (int64, error) {
+	offset, err := p.Append([]byte("barrier"), []byte{})
+	return offset + 1, err
+}
+
+// Delete deletes the records below an offset.
+func (p *Partition) Delete(below int64) error { return p.client.Delete(p.topic, int(p.number), below) }
+
+// Fetch returns the records from an offset on, which may be [Start]. If there are none, it waits for some, but at most for the given time. A
+// topic that does not exist, or that the ACLs hide, has none.
+func (p *Partition) Fetch(from int64, wait time.Duration) (b Batch, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.exists {
+		n, err := p.client.Exists(p.topic)
+		if err != nil && !errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
+			return b, err
+		}
+		if p.exists = n > 0; !p.exists {
+			time.Sleep(wait)
+			return Batch{Next: from}, nil
+		}
+	}
+	if b, err = p.fetch(from, wait); err != nil {
+		p.disconnect()
+		return b, fmt.Errorf("reading topic %q at offset %d: %w", p.topic, from, err)
+	}
+	return b, nil
+}
+
+func (p *Partition) fetch(from int64, wait time.Duration) (b Batch, err error) {
+	c := p.client.client
+	if p.leader == nil {
+		if err := c.RefreshMetadata(p.topic); err != nil {
+			return b, err
+		}
+		shared, err := c.Leader(p.topic, p.number)
+		if err != nil {
+			return b, err
+		}
+		p.leader = sarama.NewBroker(shared.Addr())
+		if err := p.leader.Open(c.Config()); err != nil {
+			return b, err
+		}
+	}
+	if from == Start {
+		if from, err = c.GetOffset(p.topic, p.number, Start); err != nil {
+			return b, err
+		}
+	}
+	// A broker returns the first batch of records even if it is longer than the limits.
+	request := &sarama.FetchRequest{Version: 11, MaxWaitTime: int32(wait.Milliseconds()), MinBytes: 1, MaxBytes: 4 << 20, Isolation: sarama.ReadCommitted, SessionEpoch: -1}
+	request.AddBlock(p.topic, p.number, from, request.MaxBytes, -1)
+	response, err := p.leader.Fetch(request)
+	if err != nil {
+		return b, err
+	}
+	switch block := response.GetBlock(p.topic, p.number); {
+	case block == nil:
+		return b, sarama.ErrIncompleteResponse
+	case block.Err == sarama.ErrOffsetOutOfRange:
+		return b, ErrDeleted
+	case block.Err != sarama.ErrNoError:
+		return b, block.Err
+	default:
+		return p.batchOf(block, from), nil
+	}
+}
+
+// batchOf returns the records of a response from an offset on. The response lists the aborted transactions by their producers and first
+// offsets. Each ends at the next control record of its producer.
+func (p *Partition) batchOf(block *sarama.FetchResponseBlock, from int64) Batch {
+	b := Batch{Next: from, End: block.HighWaterMarkOffset}
+	starts := block.AbortedTransactions
+	slices.SortFunc(starts, func(x, y *sarama.AbortedTransaction) int { return cmp.Compare(x.FirstOffset, y.FirstOffset) })
+	aborting := map[int64]bool{}
+	for _, set := range block.RecordsSet {
+		batch := set.RecordBatch
+		if batch == nil || batch.PartialTrailingRecord {
+			break
+		}
+		for ; len(starts) > 0 && starts[0].FirstOffset <= batch.LastOffset(); starts = starts[1:] {
+			aborting[starts[0].ProducerID] = true
+		}
+		b.Next = max(b.Next, batch.LastOffset()+1)
+		if batch.Control {
+			delete(aborting, batch.ProducerID)
+			continue
+		}
+		for _, r := range batch.Records {
+			if offset := batch.FirstOffset + r.OffsetDelta; offset >= from {
+				aborted := batch.IsTransactional && aborting[batch.ProducerID]
+				b.Records = append(b.Records, Record{Topic: p.topic, Partition: int(p.number), Offset: offset, Key: r.Key, Value: r.Value, Aborted: aborted})
+			}
+		}
+	}
+	return b
+}
+
+// Each calls f for the committed records that a topic has at the time of the call, partition by partition. It gives up if a
+// transaction among them stays open for a minute.
+func (c *Client) Each(topic string, f func(Record) error) error {
+	n, err := c.Partitions(topic)
+	for number := 0; number < n && err == nil; number++ {
+		p := &Partition{client: c, topic: topic, number: int32(number)}
+		err = errors.Join(p.each(f), p.Close())
+	}
+	return err
+}
+
+func (p *Partition) each(f func(Record) error) error {
+	end, err := p.client.End(p.topic, int(p.number))
+	for next, moved := int64(Start), time.Now(); next < end && err == nil; {
+		var b Batch
+		if b, err = p.Fetch(next, 100*time.Millisecond); b.Next > next {
+			next, moved = b.Next, time.Now()
+		} else if err == nil && time.Since(moved) > time.Minute {
+			err = fmt.Errorf("topic %q, partition %d has an open transaction at offset %d", p.topic, p.number, next)
+		}
+		for _, r := range b.Records {
+			if err == nil && !r.Aborted {
+				err = f(r)
+			}
+		}
+	}
+	return err
+}
