@@ -85,7 +85,7 @@ type Options struct {
 
 // Tests returns all tests of the suite, in the order in which they run.
 func Tests() []Test {
-	return slices.Concat(plainGo(), atomicity(), strict(), exactlyOnce(), bounds(), refusals(), lifecycle(), reentrancy(), deadlines(), input(), hostile(), queries(), durability(), processes(),
+	return slices.Concat(plainGo(), atomicity(), strict(), exactlyOnce(), bounds(), refusals(), lifecycle(), reentrancy(), deadlines(), input(), hostile(), queries(), durability(), backups(), processes(),
 		languageCases())
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/internal/child"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/internal/scratch"
 )
 
@@ -83,6 +84,9 @@ func (p *Process) Abilities() []Ability {
 	if slices.Contains(p.backend.Options(), optionHorizon) {
 		able = append(able, CanForget)
 	}
+	if option.Targets[p.backend.Name()].Find(option.Restore.Name) != nil {
+		able = append(able, CanRestore)
+	}
 	return able
 }
 
@@ -111,6 +115,9 @@ func (p *Process) Start(ctx context.Context, s Settings) (Service, error) {
 	}
 	if s.Horizon > 0 {
 		args = append(args, "--"+optionHorizon, s.Horizon.String())
+	}
+	if s.Restore != "" {
+		args = append(args, "--"+option.Restore.Name, s.Restore)
 	}
 	token := ""
 	if s.Guarded {

@@ -25,6 +25,7 @@ const (
 	CanQueue    Ability = "let few requests wait"                       // Start supports Settings.Queue
 	CanForget   Ability = "keep answers for a short time only"          // Start supports Settings.Horizon
 	CanGuard    Ability = "let in only who shows a token"               // Start supports Settings.Guarded
+	CanRestore  Ability = "start from a backup"                         // Start supports Settings.Restore, and services make final backups
 )
 
 // Settings are options for the start of an application. A test that sets one needs the corresponding ability.
@@ -34,6 +35,7 @@ type Settings struct {
 	Guarded bool          // requests without a token are refused as Unauthenticated; sessions send one
 	Virtual bool          // the clock stands still until Session.Advance moves it
 	Scope   string        // if Guarded: what the token allows, as in a token file; empty for everything
+	Restore string        // file of a backup to start from; empty for none
 }
 
 // A Target is a system under test.

@@ -37,7 +37,11 @@ func (h *Handler) backup(w http.ResponseWriter, _ *http.Request) {
 		writeProblem(w, Errorf("Overloaded", "%d other backups are being made", maxBackups), "")
 		return
 	}
-	half, err := scratch.New(h.data, BackupPrefix)
+	in := h.data
+	if _, err := os.Stat(in); err != nil { // the executor keeps nothing there
+		in = ""
+	}
+	half, err := scratch.New(in, BackupPrefix)
 	if err != nil {
 		writeProblem(w, Errorf("Unavailable", "backup: %v", err), "")
 		return

@@ -34,7 +34,7 @@ func NewProcess(t testing.TB, b backends.Backend) *conformance.Process {
 var long = []string{
 	"atomicity/limit", "bounds/all_at_once", "bounds/edges", "bounds/entities", "bounds/expired", "bounds/hostile_clients", "bounds/invocations",
 	"bounds/place", "bounds/steps",
-	"durability/kill", "durability/kill_again", "durability/order", "processes/once",
+	"durability/backup", "durability/final_backup", "durability/kill", "durability/kill_again", "durability/order", "durability/sums", "processes/once",
 	"strict/audits", "strict/list_append", "strict/phantoms", "strict/register_transactions",
 }
 

@@ -87,7 +87,27 @@ func TestFaults(t *testing.T) {
 				Seed: int64(sample.Seed(t)), Effort: 1. / 20, // one round
 				Only: func(x conformance.Test) bool { return x.Name == "durability/kill" },
 			})
+			d.checkMirror("List")
 		})
+	}
+}
+
+// checkMirror checks that each gateway's mirror has all entities of a type as the engine has them.
+func (d *deployment) checkMirror(ty string) {
+	for _, s := range []conformance.Session{d.gateway.Session(), d.manager.Session()} {
+		var found conformance.Snapshot
+		require.Eventually(d.t, func() bool { // a gateway may be loading a snapshot
+			var err error
+			found, err = s.Query(d.t.Context(), conformance.Selection{Type: ty, Limit: 30})
+			d.t.Log(err, found.Code, found.Detail)
+			return err == nil && found.Code == ""
+		}, time.Minute, time.Second)
+		require.NotEmpty(d.t, found.Select[0].Entities)
+		for _, e := range found.Select[0].Entities {
+			a, err := s.State(d.t.Context(), ty, e.Key)
+			require.NoError(d.t, err)
+			require.JSONEq(d.t, string(a.Value), string(e.State))
+		}
 	}
 }
 

@@ -31,6 +31,8 @@ func TestStateFunRecovers(t *testing.T) {
 	defer func() { require.NoError(t, brokers.Close()) }()
 	balance := conformance.On("Account", "ann", "Balance")
 	d.call(conformance.To("Open", "ann", 100).With("open-ann"))
+	d.call(conformance.To("NewNumbered", -3, "three"))
+	d.call(conformance.To("NewRegister", "é/𝄞"+strings.Repeat("x", 200), "", 1))
 	require.NoError(t, d.rescale(1))
 	_, savepoint, err := d.operate(api.Operation{Name: "savepoint"})
 	require.NoError(t, err)
@@ -67,6 +69,15 @@ func TestStateFunRecovers(t *testing.T) {
 			require.NoError(t, d.await(d.cluster.Flink, "/overview", `"slots-total":2`))
 		}
 		require.Equal(t, "105", d.call(balance), "the job replays the requests after the savepoint")
+	})
+
+	t.Run("and rebuilds the mirror", func(t *testing.T) {
+		found, err := d.gateway.Session().Query(t.Context(), conformance.Selection{Type: "Account"})
+		require.NoError(t, err)
+		require.Contains(t, found.Detail, "the mirror has a gap")
+		_, _, err = d.operate(api.Operation{Name: "mirror"})
+		require.NoError(t, err)
+		d.checkMirror("Account")
 	})
 
 	t.Run("from a location without a savepoint", func(t *testing.T) {
@@ -117,6 +128,10 @@ func TestStateFunRecovers(t *testing.T) {
 		other.call(conformance.On("Account", "ann", "Deposit", 7).With("deposit-again"))
 		require.NoError(t, other.rescale(1))
 		require.Equal(t, "107", other.call(balance))
+		_, _, err = other.operate(api.Operation{Name: "mirror", Location: t.TempDir()}) // the new topics do not name the other entities
+		require.NoError(t, err)
+		other.checkMirror("Numbered")
+		other.checkMirror("Register")
 	})
 }
 

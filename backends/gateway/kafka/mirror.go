@@ -137,9 +137,11 @@ func (a *App) StartMirror(o MirrorOptions) error {
 	if s.Restore == "" {
 		return nil
 	}
+	begin := time.Now()
 	if err := a.restore(m, o.Data); err != nil {
 		return fmt.Errorf("--restore %q: %w", s.Restore, err)
 	}
+	promauto.With(o.Metrics).NewGauge(prometheus.GaugeOpts{Name: "sfc_restore_seconds", Help: "Time that the option restore has taken at the start."}).Set(time.Since(begin).Seconds())
 	return nil
 }
 
