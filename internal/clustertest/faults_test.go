@@ -95,13 +95,9 @@ func TestFaults(t *testing.T) {
 // checkMirror checks that each gateway's mirror has all entities of a type as the engine has them.
 func (d *deployment) checkMirror(ty string) {
 	for _, s := range []conformance.Session{d.gateway.Session(), d.manager.Session()} {
-		var found conformance.Snapshot
-		require.Eventually(d.t, func() bool { // a gateway may be loading a snapshot
-			var err error
-			found, err = s.Query(d.t.Context(), conformance.Selection{Type: ty, Limit: 30})
-			d.t.Log(err, found.Code, found.Detail)
-			return err == nil && found.Code == ""
-		}, time.Minute, time.Second)
+		found, err := s.Query(d.t.Context(), conformance.Selection{Type: ty, Limit: 30})
+		require.NoError(d.t, err)
+		require.Empty(d.t, found.Code, found.Detail)
 		require.NotEmpty(d.t, found.Select[0].Entities)
 		for _, e := range found.Select[0].Entities {
 			a, err := s.State(d.t.Context(), ty, e.Key)

@@ -72,7 +72,7 @@ var accountType = &runner.EntityType{
 }
 
 var counterType = &runner.EntityType{
-	Name: "Counter", ID: 1, IntKey: true, New: func() any { return new(counter) },
+	Name: "Counter", ID: 1, Rank: 1, IntKey: true, New: func() any { return new(counter) },
 	Key:     func(s any) string { return runner.IntKey(s.(*counter).id) },
 	Indexes: []runner.Index{{Field: "n", Value: func(s any) any { return int64(s.(*counter).n) }}},
 	Enc: func(e *runner.Enc, s any) {

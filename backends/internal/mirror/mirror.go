@@ -105,6 +105,9 @@ func gapError(why string) error {
 // Read returns an error, the results of f must not be used.
 func (m *Mirror) Read(ctx context.Context, f func(*storage.Engine) error) error {
 	state, err := m.o.Control.Get(ctx)
+	if err == nil && m.Status().Problem != nil { // another gateway may just have solved it
+		state, err = m.o.Control.Read(ctx)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -113,7 +116,13 @@ func (m *Mirror) Read(ctx context.Context, f func(*storage.Engine) error) error 
 	case state.Epoch() == 0:
 		return ErrNoFeed
 	}
-	r, err := m.await(ctx, func(r *replica) (bool, error) { return r.Epoch == m.o.Control.Epoch(), r.fault() })
+	r, err := m.await(ctx, func(r *replica) (bool, error) {
+		now := m.o.Control.Last()
+		if r.Epoch != now.Epoch() && now.Snapshot.Epoch == now.Epoch() {
+			return false, nil // the snapshot is about to replace it
+		}
+		return r.Epoch == now.Epoch(), r.fault()
+	})
 	if err != nil {
 		return err
 	}
