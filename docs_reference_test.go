@@ -35,6 +35,8 @@ func TestReferenceHasTheMetrics(t *testing.T) {
 			target := "`" + strings.Split(file, "/")[1] + "`"
 			if strings.HasPrefix(file, "backends/gateway/kafka/") {
 				target = "`statefun`, `beam`"
+			} else if target == "`storage`" {
+				target = "`native`"
 			} else if target == "`gateway`" {
 				target = "all"
 			}
@@ -48,7 +50,7 @@ func TestReferenceHasTheRoutes(t *testing.T) {
 	routes := regexp.MustCompile(`case "(/[^"]+)":`).FindAllStringSubmatch(read(t, "backends/gateway/handler.go"), -1)
 	require.NotEmpty(t, routes)
 	for _, m := range routes {
-		assert.Regexp(t, "\n\\| `(GET|POST) "+regexp.QuoteMeta(m[1])+"` \\|", read(t, "docs/reference/http.md"))
+		assert.Regexp(t, "\n\\| `(GET|POST|PUT) "+regexp.QuoteMeta(m[1])+"` \\|", read(t, "docs/reference/http.md"))
 	}
 }
 

@@ -62,6 +62,11 @@ func Remove(dir string) error {
 	if err := errors.Join(os.RemoveAll(path), lock.Close()); err != nil {
 		return err
 	}
+	for _, name := range []string{HeldFile, finalFile, restoredFile} { // they describe the database
+		if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
+			return err
+		}
+	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 		return err
 	}

@@ -28,7 +28,8 @@ func Restore(name, dir string, p *runner.Program, text []byte, o Options, talk i
 	if err != nil {
 		return err
 	}
-	if before, _ := os.ReadFile(filepath.Join(dir, restoredFile)); string(before) == sum { // a new folder has no such file
+	before, _ := os.ReadFile(filepath.Join(dir, restoredFile)) // a new folder has no such file
+	if _, err := os.Stat(filepath.Join(dir, Folder)); err == nil && string(before) == sum {
 		return nil
 	}
 	empty := false

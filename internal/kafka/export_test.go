@@ -6,6 +6,7 @@ import "github.com/IBM/sarama"
 
 var (
 	CheckAbort          = testAbort
+	CheckPartition      = testPartition
 	CheckGroupLag       = testGroupLag
 	CheckExistingTopics = testExistingTopics
 	First               = first

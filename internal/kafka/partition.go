@@ -70,8 +70,13 @@ func (p *Partition) Barrier() (int64, error) {
 	return offset + 1, err
 }
 
-// Delete deletes the records below an offset.
-func (p *Partition) Delete(below int64) error { return p.client.Delete(p.topic, int(p.number), below) }
+// Delete deletes the records below an offset. They may be deleted already.
+func (p *Partition) Delete(below int64) error {
+	if err := p.client.Delete(p.topic, int(p.number), below); !errors.Is(err, sarama.ErrOffsetOutOfRange) {
+		return err
+	}
+	return nil
+}
 
 // Fetch returns the records from an offset on, which may be [Start]. If there are none, it waits for some, but at most for the given time. A
 // topic that does not exist, or that the ACLs hide, has none.

@@ -269,6 +269,7 @@ func (b *secured) testDocumentedACLs(t *testing.T) {
 			_, err := c.Partitions(prefix + ".lag")
 			require.ErrorContains(t, err, "does not exist", "the broker would create it if the client asked for that")
 			create(c)
+			kafka.CheckPartition(t, c, prefix+".partition")
 		} else {
 			require.ErrorContains(t, c.Create(1, prefix+".lag"), "allow the operation Create")
 			create(b.root)

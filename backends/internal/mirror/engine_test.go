@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/IBM/sarama"
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc"
@@ -37,6 +38,7 @@ var names = feed.NamesOf("test.-")
 
 type engine struct {
 	t       testing.TB
+	brokers []string
 	client  *kafka.Client
 	control *feed.Control
 	topics  gatewaykafka.Topics
@@ -56,7 +58,7 @@ func newEngine(t testing.TB) *engine {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, client.Close()) })
 	require.NoError(t, names.Create(client))
-	e := &engine{t: t, client: client, cells: map[runner.Address]txn.Cell{}}
+	e := &engine{t: t, brokers: broker.Addresses(), client: client, cells: map[runner.Address]txn.Cell{}}
 	e.control = feed.NewControl(client.Partition(names.Control, 0))
 	machine := gatewaykafka.NewMachine(gatewaytest.Program(), gateway.Options{Limits: runner.Limits{State: 16 << 20, Message: 4 << 20}})
 	e.topics = gatewaykafka.Topics{Machine: machine}.WithFeed(e.control, names.Feed)
@@ -156,13 +158,17 @@ func (e *engine) without(f func()) (records []kafka.Record) {
 
 // abort writes records in a transaction that is aborted.
 func (e *engine) abort(records []kafka.Record) {
-	w, err := e.client.Writer("sink", names.Feed)
+	c := sarama.NewConfig()
+	c.Producer.Idempotent, c.Producer.RequiredAcks, c.Net.MaxOpenRequests = true, sarama.WaitForAll, 1
+	c.Producer.Return.Successes, c.Producer.Transaction.ID = true, "sink"
+	p, err := sarama.NewSyncProducer(e.brokers, c)
 	require.NoError(e.t, err)
-	require.Error(e.t, w.Commit(append(records, kafka.Record{Topic: names.Feed, Value: make([]byte, 2*kafka.MaxRecord)})...))
-	_ = w.Close() // it has failed
-	w, err = e.client.Writer("sink", names.Feed)
-	require.NoError(e.t, err)
-	require.NoError(e.t, w.Close())
+	require.NoError(e.t, p.BeginTxn())
+	for _, r := range records {
+		_, _, err := p.SendMessage(&sarama.ProducerMessage{Topic: r.Topic, Key: sarama.ByteEncoder(r.Key), Value: sarama.ByteEncoder(r.Value)})
+		require.NoError(e.t, err)
+	}
+	require.NoError(e.t, errors.Join(p.AbortTxn(), p.Close()))
 }
 
 // keys lists the addresses with values.

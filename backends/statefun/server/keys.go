@@ -113,7 +113,7 @@ func keysInSavepoint(location string, f func(key string) error) error {
 }
 
 // longestEntry is the maximum length of an entry's key with its length: a character takes up to three bytes.
-const longestEntry = 8 + 3*runner.MaxKey
+const longestEntry = 16 + 3*runner.MaxKey
 
 // scanKeys calls f with the keys in a file of a savepoint, which must be in Flink's canonical format and uncompressed. The headers of that format
 // can only be read with Flink's classes, so scanKeys looks for the form of a key at each position instead. It may find too many, which
@@ -129,9 +129,11 @@ func scanKeys(from io.Reader, f func(key string) error) error {
 			n -= longestEntry
 		}
 		for i := range n {
-			if key, ok := keyAt(window[i:]); ok {
-				if err := f(key); err != nil {
-					return err
+			for _, group := range [...]int{1, 2} {
+				if key, ok := keyAt(window[i:], group); ok {
+					if err := f(key); err != nil {
+						return err
+					}
 				}
 			}
 		}
@@ -142,9 +144,9 @@ func scanKeys(from io.Reader, f func(key string) error) error {
 	}
 }
 
-// keyAt decodes the key of an entry at the beginning of b. That is its length in four bytes, and then the key group in one byte (two with more
-// than 128 groups), a string, and a zero byte for the namespace. A string is its length plus one and its UTF-16 code units, all as varints.
-func keyAt(b []byte) (string, bool) {
+// keyAt decodes the key of an entry at the beginning of b. That is its length in four bytes, and then the key group in group bytes (two with
+// more than 128 groups), a string, and a zero byte for the namespace. A string is its length plus one and its UTF-16 code units, all as varints.
+func keyAt(b []byte, group int) (string, bool) {
 	if len(b) < 8 {
 		return "", false
 	}
@@ -152,19 +154,14 @@ func keyAt(b []byte) (string, bool) {
 	if n < 4 || n > int64(min(len(b), longestEntry)-4) || b[3+n] != 0 {
 		return "", false
 	}
-	for _, group := range []int{1, 2} {
-		var units []uint16
-		rest := b[4+group : 3+n]
-		length, size := binary.Uvarint(rest)
-		for size > 0 && size < len(rest) {
-			var unit uint64
-			rest = rest[size:]
-			unit, size = binary.Uvarint(rest)
-			units = append(units, uint16(unit))
-		}
-		if size > 0 && len(units) > 0 && uint64(len(units))+1 == length {
-			return string(utf16.Decode(units)), true
-		}
+	var units []uint16
+	rest := b[4+group : 3+n]
+	length, size := binary.Uvarint(rest)
+	for size > 0 && size < len(rest) {
+		var unit uint64
+		rest = rest[size:]
+		unit, size = binary.Uvarint(rest)
+		units = append(units, uint16(unit))
 	}
-	return "", false
+	return string(utf16.Decode(units)), size > 0 && len(units) > 0 && uint64(len(units))+1 == length
 }
