@@ -17,7 +17,7 @@ func (a *app) beam(ctx context.Context, dir string, report *Report, say *progres
 	var sides []*program
 	for _, name := range []string{plan.Beam, plan.ByHand} {
 		say.say("%s: starting, and creating %d accounts", name, a.plan.Accounts)
-		one, err := a.start(ctx, name, a.plan.Programs[name], filepath.Join(dir, name), "--partitions=1")
+		one, err := a.start(ctx, name, a.plan.Programs[name], filepath.Join(dir, name), "--partitions=1", "--feed=false")
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}

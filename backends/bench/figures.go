@@ -71,7 +71,11 @@ func (a *app) figures(ctx context.Context, dir string, report *Report, say *prog
 
 func (a *app) figuresOf(ctx context.Context, target, data string, report *Report, say *progress) (err error) {
 	say.say("%s: starting, and creating %d accounts", target, a.plan.Accounts)
-	program, err := a.start(ctx, target, a.plan.Programs[target], data)
+	var args []string
+	if target == plan.StateFun || target == plan.Beam { // the paper's system has no queries
+		args = []string{"--feed=false"}
+	}
+	program, err := a.start(ctx, target, a.plan.Programs[target], data, args...)
 	if err != nil {
 		return err
 	}

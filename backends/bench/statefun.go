@@ -72,7 +72,7 @@ func (a *app) besideHand(way string, generated, byHand side) []comparison {
 }
 
 // openStatefun starts an engine, the generated functions and the hand-written function. It returns an executor that
-// sends requests to both. The engine makes checkpoints at the default interval. It does not write committed states to a
+// sends requests to both. The engine makes checkpoints at the default interval. It writes neither committed states nor a feed to a
 // topic, since the hand-written function does not do so either.
 func (a *app) openStatefun(dir string) (gateway.Executor, error) {
 	target := statefun.Around(a.program, a.text, runner.Limits{}, func(generated http.Handler) http.Handler {
@@ -80,7 +80,7 @@ func (a *app) openStatefun(dir string) (gateway.Executor, error) {
 	})
 	fs := flag.NewFlagSet("statefun", flag.PanicOnError)
 	target.Flags(fs)
-	if err := fs.Parse([]string{"--engine=" + a.plan.Engine, "--timeout=1m", "--changes=false"}); err != nil {
+	if err := fs.Parse([]string{"--engine=" + a.plan.Engine, "--timeout=1m", "--changes=false", "--feed=false"}); err != nil {
 		return nil, err
 	}
 	return target.Open(gateway.Options{Data: filepath.Join(dir, "engine"), Log: slog.New(slog.NewTextHandler(os.Stderr, nil))})

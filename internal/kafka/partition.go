@@ -111,7 +111,9 @@ func (p *Partition) fetch(from int64, wait time.Duration) (b Batch, err error) {
 			return b, err
 		}
 		p.leader = sarama.NewBroker(shared.Addr())
-		if err := p.leader.Open(c.Config()); err != nil {
+		conf := *c.Config() // requests wait for the control topic, so a dead broker must be noticed soon
+		conf.Net.DialTimeout, conf.Net.ReadTimeout = 5*time.Second, 10*time.Second
+		if err := p.leader.Open(&conf); err != nil {
 			return b, err
 		}
 	}

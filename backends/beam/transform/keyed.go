@@ -27,6 +27,9 @@ const version = 1
 // maxRecent is the size of the entries in a head above which they move, in bytes. A single entry never moves.
 const maxRecent = 4 << 10
 
+// maxRecentEntries is the number of entries above which they move at once. Each access searches them, and a timer may expire millions of ids.
+const maxRecentEntries = 1000
+
 // The layouts of the rest of a group.
 const (
 	noRest = iota
@@ -119,6 +122,9 @@ func (t *keyed) put(name string, value []byte) {
 		t.head.Recent = append(t.head.Recent, entry{name, value})
 	}
 	t.dirty, t.recorded = true, t.recorded || value != nil && strings.HasPrefix(name, idPrefix)
+	if len(t.head.Recent) > maxRecentEntries {
+		t.flush(false)
+	}
 }
 
 func (t *keyed) next() int64 {

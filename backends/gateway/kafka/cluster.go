@@ -133,7 +133,7 @@ func (a *App) Operate(ctx context.Context, o gateway.Operation, progress func(st
 		if (o.Location == "") != o.Empty {
 			return "", gateway.Errorf("InvalidArgument", "restore wants either a location or empty")
 		}
-		if err = m.Restore(ctx, o.Location, o.Parallelism, progress); err == nil && a.control.Epoch() != 0 {
+		if err = m.Restore(ctx, o.Location, o.Parallelism, progress); err == nil && a.hasFeed() {
 			progress("the mirror no longer follows the job: run `sfc cluster mirror`")
 			err = a.appendGap("the job was restored")
 		}

@@ -83,11 +83,11 @@ func (a *App) OpenFeed(o FeedOptions) (*feed.Control, error) {
 	return a.control, err
 }
 
-// appendGap tells the mirrors, if there are any, that they no longer follow the engine.
+// hasFeed reports whether the deployment keeps a feed, as far as this server knows.
+func (a *App) hasFeed() bool { return a.control != nil && a.control.Epoch() != 0 }
+
+// appendGap tells the mirrors that they no longer follow the engine.
 func (a *App) appendGap(why string) error {
-	if a.control == nil || a.control.Epoch() == 0 {
-		return nil
-	}
 	return feed.AppendGap(a.feed.log(a.feed.Names.Feed), why)
 }
 
@@ -147,7 +147,7 @@ func (a *App) StartMirror(o MirrorOptions) error {
 
 // restore loads the backup that the settings name. dir is the folder of the mirror m.
 func (a *App) restore(m *mirror.Mirror, dir string) error {
-	if !a.feed.Feed && a.control.Epoch() != 0 {
+	if !a.feed.Feed && a.hasFeed() {
 		return errors.New("the deployment keeps a feed, so this server needs a mirror: leave out --feed=false")
 	}
 	if err := errors.Join(os.MkdirAll(dir, 0o750), a.feed.create()); err != nil {
@@ -225,7 +225,7 @@ func (a *App) Backup(dir string) error {
 
 // SetFinal implements execution.Finalizer. It does not stop the writes if no backup could follow.
 func (a *App) SetFinal(ctx context.Context, final bool) error {
-	if final {
+	if final || a.control == nil {
 		if err := a.read(ctx, a.feed.Timeout, func(*storage.Engine) error { return nil }); err != nil {
 			return err
 		}

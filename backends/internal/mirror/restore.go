@@ -143,6 +143,17 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, at time.Time, 
 			return m.loadOne(ctx, txn.Request{Kind: txn.Load, Method: ty, Key: key, Time: at}, value)
 		})
 	}
+	// The ids come first, because db forgets old generated ones when it is updated.
+	err = eachID(w.ctx, db, func(id string, r *execution.Record) error {
+		value, err := valueOf(r)
+		if err != nil {
+			return err
+		}
+		return load("", id, value)
+	})
+	if err != nil {
+		return w.wait(err)
+	}
 	var rewritten storage.Update
 	size := 0
 	err = db.EachState(w.ctx, func(x storage.Write) error {
@@ -157,15 +168,6 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, at time.Time, 
 	})
 	if err == nil {
 		err = errors.Join(db.Apply(rewritten), db.DropPages())
-	}
-	if err == nil {
-		err = eachID(w.ctx, db, func(id string, r *execution.Record) error {
-			value, err := valueOf(r)
-			if err != nil {
-				return err
-			}
-			return load("", id, value)
-		})
 	}
 	if err := w.wait(err); err != nil {
 		return err

@@ -141,6 +141,18 @@ func TestOldIDsStayUsed(t *testing.T) {
 	}
 }
 
+func TestIDsThatExpireDuringTheMoveStayUsed(t *testing.T) {
+	t.Parallel()
+	past := time.Now().Add(-2 * time.Hour) // beyond the horizon of the mirror
+	n := openNative(t, t.TempDir(), storage.Options{Clock: func() time.Time { return past }})
+	id := "call-" + strings.TrimPrefix(api.NewID(past), "auto-")
+	n.call("open", "NewAccount", "", `["ann",0]`)
+	n.call(id, "Account.Deposit", "ann", "[1]")
+	e := withFeed(t)
+	require.NoError(t, e.start(t.TempDir()).restore(e, backUp(t, n.Engine)))
+	require.Equal(t, "Expired", e.call(id, "Account.Deposit", "ann", "[1]"))
+}
+
 // A record of several MiB is split, both in the feed and in loads.
 func TestLongValuesAndTheClock(t *testing.T) {
 	t.Parallel()
