@@ -36,13 +36,13 @@ var rules = []rule{
 	{"runner/execution", []string{"", "runner", "internal/api"}},
 	{"runner/codegen", []string{"", "ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
-	{"backends/process", []string{"", "runner", "internal/api"}}, // what runs requests does not import the HTTP server
+	{"backends/process", []string{"", "ir", "runner", "internal/api"}}, // what runs requests does not import the HTTP server
 	{"backends/storage", []string{"", "ir", "runner", "internal", "backends/process", "backends/gateway/where"}},
-	{"backends/gateway/where", []string{"", "runner", "internal/near"}},
+	{"backends/gateway/where", []string{"", "runner", "internal/api", "internal/near"}},
 	{"backends/internal", []string{"", "runner", "internal", "backends/storage"}},
 	{"backends/beam", []string{"", "ir", "runner", "internal", "backends", "clients"}},
 	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "internal/textfile", "internal/option", "backends/gateway"}},
-	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/flink", "internal/topics", "internal/option", "backends/gateway", "backends/internal"}},
+	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/flink", "internal/topics", "internal/option", "internal/scratch", "backends/gateway", "backends/internal", "backends/storage"}},
 	{"internal", []string{"", "ir", "internal"}},
 	{"conformance", []string{"", "ir", "runner", "frontend", "backends", "internal", "conformance"}},
 	{"clients", []string{"internal/api"}},

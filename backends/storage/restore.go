@@ -46,7 +46,7 @@ func Restore(name, dir string, p *runner.Program, text []byte, o Options, talk i
 	if err != nil {
 		return err
 	}
-	defer file.Close()
+	defer func() { _ = file.Close() }() // it is only read
 	work := progress.Start(talk, "reading the backup "+name, progress.Bytes)
 	defer work.Stop()
 	return backup.Restore(io.TeeReader(file, work), dir, func(l *backup.List) { work.Total(l.Size()) }, func(folder string, l *backup.List) error {

@@ -66,7 +66,7 @@ func (a *App) StartGateway(o Options) error {
 		return err
 	}
 	x.control = a.control
-	a.Executor, a.gateway = x, x
+	a.Executor, a.gateway = mirrored{x, a}, x
 	a.Started(x.Close)
 	return nil
 }

@@ -190,11 +190,15 @@ func (a *App) read(ctx context.Context, wait time.Duration, f func(*storage.Engi
 	return a.mirror.Read(ctx, f)
 }
 
+// mirrored is an executor that also reads the mirror of its application.
+type mirrored struct {
+	*Executor
+	app *App
+}
+
 // Query answers a query from the mirror.
-func (a *App) Query(ctx context.Context, selections ...gateway.Selection) (s *gateway.Snapshot, err error) {
-	if a.gateway == nil {
-		return a.Executor.Query(ctx, selections...)
-	}
+func (x mirrored) Query(ctx context.Context, selections ...gateway.Selection) (s *gateway.Snapshot, err error) {
+	a := x.app
 	err = a.read(ctx, a.feed.Timeout, func(db *storage.Engine) (err error) {
 		s, err = db.Query(ctx, selections...)
 		return err
@@ -203,17 +207,18 @@ func (a *App) Query(ctx context.Context, selections ...gateway.Selection) (s *ga
 }
 
 // Recorded returns the engine's record of a request. It adds the position if the mirror can tell that in a few seconds.
-func (a *App) Recorded(ctx context.Context, id string) (*gateway.Record, error) {
-	record, err := a.Executor.Recorded(ctx, id)
+func (x mirrored) Recorded(ctx context.Context, id string) (*gateway.Record, error) {
+	a := x.app
+	record, err := x.Executor.Recorded(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	var mirrored *gateway.Record
+	var copied *gateway.Record
 	if a.read(ctx, min(a.feed.Timeout, 10*time.Second), func(db *storage.Engine) (err error) {
-		mirrored, err = db.Recorded(ctx, id)
+		copied, err = db.Recorded(ctx, id)
 		return err
 	}) == nil {
-		record.Position = mirrored.Position
+		record.Position = copied.Position
 	}
 	return record, nil
 }
