@@ -192,6 +192,7 @@ func (e *Engine) open(text []byte) error {
 	}
 	e.scheduler = process.Start(e, e.options.Clock, process.Outside{Program: e.program, Packages: e.options.Outside, Log: e.options.Log}, e.Held() || e.options.VirtualClock != nil)
 	if e.final.Load() {
+		e.options.Log.Warn(execution.Final().Message)
 		_ = e.scheduler.Pause(context.Background(), true) // it only fails after Close
 	}
 	if err := e.callOutside(); err != nil {

@@ -28,6 +28,8 @@ type Entry struct {
 	Err       *sfc.Error
 	Changed   []string // entities written, created or deleted, as Type/key, in the order of their first access
 	Caller    string   // who sent the request
+	// Unordered says that the request ran at an unknown place before Position: a mirror has learned of it later.
+	Unordered bool
 }
 
 // response returns the response that the client received.
@@ -60,13 +62,18 @@ func (s *stored) reads(x *Entry) bool { return x.Program >= s.Params[x.Function]
 // entryVersion is the version of the encoding of entries.
 const entryVersion = 1
 
+// unordered is the bit for Entry.Unordered, in the byte of Entry.Client.
+const unordered = 2
+
 // append appends the encoded entry to b. The first byte is the version. The fields follow in order, except the
 // position, which is in the key of the database. Integers are varints (encoding/binary), and the length of a string or
 // list precedes it. The caller and the names in Err.Errors come last. They are absent if they are empty.
 func (x *Entry) append(b []byte) []byte {
 	b = append(b, entryVersion)
 	b = appendText(b, x.ID)
-	b = appendBool(b, x.Client)
+	if b = appendBool(b, x.Client); x.Unordered {
+		b[len(b)-1] |= unordered
+	}
 	b = binary.AppendUvarint(b, uint64(x.Program))
 	b = binary.AppendVarint(b, x.Time.Unix())
 	b = binary.AppendUvarint(b, uint64(x.Time.Nanosecond()))
@@ -121,7 +128,9 @@ func decodeEntry(position uint64, b []byte) (*Entry, error) {
 	d := &entryReader{b: b}
 	x := &Entry{Position: position}
 	version := d.byte()
-	x.ID, x.Client = string(d.text()), d.byte() == 1
+	x.ID = string(d.text())
+	flags := d.byte()
+	x.Client, x.Unordered = flags&1 != 0, flags&unordered != 0
 	x.Program = int(d.uvarint())
 	x.Time = time.Unix(d.varint(), int64(d.uvarint())).UTC()
 	x.Function, x.Key = string(d.text()), string(d.text())

@@ -62,7 +62,7 @@ func Remove(dir string) error {
 	if err := errors.Join(os.RemoveAll(path), lock.Close()); err != nil {
 		return err
 	}
-	for _, name := range []string{HeldFile, finalFile, restoredFile} { // they describe the database
+	for _, name := range []string{HeldFile, finalFile, RestoredFile, MirrorFile} { // they describe the database
 		if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
 			return err
 		}

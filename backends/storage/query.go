@@ -139,6 +139,9 @@ func (e *Engine) Recorded(ctx context.Context, id string) (*execution.Record, er
 // record converts an entry of the history to the record that clients see.
 func (e *Engine) record(x *Entry) *execution.Record {
 	rec := &execution.Record{Response: x.response(), Position: x.Position, Time: x.Time, Method: x.Function, Caller: x.Caller}
+	if x.Unordered {
+		rec.Position = 0
+	}
 	if ty, _, isMethod := strings.Cut(x.Function, "."); isMethod {
 		rec.Entity = ty + "/" + x.Key
 	}

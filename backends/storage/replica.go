@@ -20,8 +20,14 @@ import (
 type Update struct {
 	Writes []Write // at most one for each entity
 	// Records get the next positions in the history. A record without a method only says that its id was used.
-	Records []execution.Record
+	Records []Record
 	Cursor  []byte // for [Engine.Cursor]; nil keeps the stored one
+}
+
+// A Record is the record of a request in an [Update].
+type Record struct {
+	execution.Record
+	Unordered bool // see [Entry]
 }
 
 // A Write replaces the state of an entity. Its type need not be one of the engine's program: only Name and IntKey must be set.
@@ -85,11 +91,11 @@ func (x *executor) write(w Write) error {
 }
 
 // entryOf returns the entry for a record, at the newest position.
-func (x *executor) entryOf(r *execution.Record) *Entry {
+func (x *executor) entryOf(r *Record) *Entry {
 	_, key, _ := strings.Cut(r.Entity, "/")
 	entry := &Entry{
 		Position: x.last, ID: r.ID, Client: r.Method != "", Time: r.Time.UTC(), Function: r.Method, Key: key,
-		Result: r.Result, Err: r.Err, Changed: r.Changed, Caller: r.Caller,
+		Result: r.Result, Err: r.Err, Changed: r.Changed, Caller: r.Caller, Unordered: r.Unordered,
 	}
 	if f := x.e.program.Func(r.Method); f != nil { // otherwise Program stays 0, and the arguments are neither shown nor compared
 		if frame, err := x.e.codec.Frame(r.Arguments, f); err == nil {

@@ -7,16 +7,35 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/progress"
+	"github.com/stateful-entities/sfc/internal/scratch"
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// restoredFile is the name of a file in a data folder. It contains the checksum of the backup that [Restore] has made the folder from.
-const restoredFile = "restored"
+// Names of files in a data folder.
+const (
+	RestoredFile = "restored"    // has the checksum of the backup that the folder was made from
+	MirrorFile   = "is-a-mirror" // says that the folder only follows another engine, and may be out of date
+)
+
+// CheckOwner returns an error if a data folder has no data of the target native, but that of another one.
+func CheckOwner(dir string) error {
+	has := func(name string) bool {
+		_, err := os.Stat(filepath.Join(dir, name))
+		return err == nil
+	}
+	if has(MirrorFile) || !has(Folder) && (has("mirror") || has("LOCK") || has("kafka")) {
+		return fmt.Errorf("the data folder %q belongs to statefun or beam: to get its data, start its server and run `sfc backup` without --data", dir)
+	}
+	return nil
+}
 
 // Restore creates the data folder dir from the backup in the file name, completely or not at all. It shows its progress on talk. text
 // and o are as for [Open]. If the backup has processes, they are held.
@@ -28,28 +47,64 @@ func Restore(name, dir string, p *runner.Program, text []byte, o Options, talk i
 	if err != nil {
 		return err
 	}
-	before, _ := os.ReadFile(filepath.Join(dir, restoredFile)) // a new folder has no such file
+	before, _ := os.ReadFile(filepath.Join(dir, RestoredFile)) // a new folder has no such file
 	if _, err := os.Stat(filepath.Join(dir, Folder)); err == nil && string(before) == sum {
 		return nil
 	}
-	empty := false
-	_ = Check(dir, nil, func(c *Contents) error { // backup.Restore refuses whatever else the folder contains
-		empty = c.Position == 0 && c.Entities == 0
-		return nil
-	})
-	if empty {
-		if err := Remove(dir); err != nil {
-			return err
-		}
+	if err := removeIfEmpty(dir); err != nil {
+		return err
 	}
-	file, err := os.Open(name)
+	const prefix = ".restore-"
+	scratch.Clean(dir, prefix)
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return err
+	}
+	half, err := scratch.New(dir, prefix)
 	if err != nil {
 		return err
+	}
+	defer func() { _ = half.Remove() }() // the next restore removes what is left
+	whole := filepath.Join(half.Path, "data")
+	found, err := extract(name, whole, p, text, o, talk)
+	if err == nil && found.Processes { // the original may still run, and a copy must not charge cards again
+		err = os.WriteFile(filepath.Join(dir, HeldFile), nil, 0o600)
+	}
+	if err == nil {
+		err = errors.Join(os.WriteFile(filepath.Join(dir, RestoredFile), []byte(sum), 0o600), syncFolder(vfs.Default, dir))
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.Rename(filepath.Join(whole, Folder), filepath.Join(dir, Folder)), syncFolder(vfs.Default, dir))
+}
+
+// removeIfEmpty removes the database in a data folder, if there is one. It returns an error unless that is empty.
+func removeIfEmpty(dir string) error {
+	if _, err := os.Stat(filepath.Join(dir, Folder)); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	err := Check(dir, nil, func(c *Contents) error {
+		if c.Position > 0 || c.Entities > 0 {
+			return errors.New("it has entities or requests: restore to a new folder, or add --fresh to `sfc run` if you give no --data")
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return Remove(dir)
+}
+
+// extract creates a data folder from the backup in the file name, and checks it.
+func extract(name, dir string, p *runner.Program, text []byte, o Options, talk io.Writer) (found Summary, err error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return found, err
 	}
 	defer func() { _ = file.Close() }() // it is only read
 	work := progress.Start(talk, "reading the backup "+name, progress.Bytes)
 	defer work.Stop()
-	return backup.Restore(io.TeeReader(file, work), dir, func(l *backup.List) { work.Total(l.Size()) }, func(folder string, l *backup.List) error {
+	err = backup.Restore(io.TeeReader(file, work), dir, func(l *backup.List) { work.Total(l.Size()) }, func(folder string, l *backup.List) (err error) {
 		switch {
 		case !l.IsPortable():
 			return fmt.Errorf("the backup is of the target %q, which has its own format", l.Target)
@@ -57,12 +112,10 @@ func Restore(name, dir string, p *runner.Program, text []byte, o Options, talk i
 			return fmt.Errorf("the backup is of the program %q, not of %q", l.Program, p.ID)
 		}
 		work.Note("checking")
-		found, err := checkBackup(folder, p, text, o)
-		if err == nil && found.Processes { // the original may still run, and a copy must not charge cards again
-			err = os.WriteFile(filepath.Join(folder, HeldFile), nil, 0o600)
-		}
-		return errors.Join(err, os.WriteFile(filepath.Join(folder, restoredFile), []byte(sum), 0o600))
+		found, err = checkBackup(folder, p, text, o)
+		return err
 	})
+	return found, err
 }
 
 // checkBackup returns an error unless the program can read and write all states in a restored folder.

@@ -108,6 +108,9 @@ func backUp(c *cli.Context, name string) error {
 
 // backUpFolder writes a backup of a data folder that no program uses. It verifies the folder first.
 func backUpFolder(c *cli.Context, dir, name string) error {
+	if err := storage.CheckOwner(dir); err != nil {
+		return fmt.Errorf("backup: %w", err)
+	}
 	work := progress.Start(c.App.ErrWriter, fmt.Sprintf("sfc: backing up %s", dir), progress.Bytes)
 	defer work.Stop()
 	var size int64
@@ -189,7 +192,7 @@ func restoreCommand() *cli.Command {
 			}
 			list, err := restore(c, from, dir)
 			if err == nil && list.IsPortable() { // the original may still run, and a copy must not charge cards again
-				err = os.WriteFile(filepath.Join(dir, storage.HeldFile), nil, 0o600)
+				err = errors.Join(os.WriteFile(filepath.Join(dir, storage.HeldFile), nil, 0o600), os.WriteFile(filepath.Join(dir, storage.RestoredFile), []byte(list.Sum()), 0o600))
 			}
 			if err != nil {
 				return fmt.Errorf("restore: %w", err)

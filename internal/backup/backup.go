@@ -6,6 +6,8 @@ package backup
 
 import (
 	"archive/tar"
+	"bufio"
+	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -65,11 +67,28 @@ func Sum(name string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	l, err := readList(tar.NewReader(f))
+	if info, err := f.Stat(); err == nil && info.IsDir() {
+		return "", errors.New("it is a folder: name the file that `sfc backup` has written")
+	}
+	l, err := readList(unpack(f))
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, *l))), nil
+	return l.Sum(), nil
+}
+
+// Sum returns a checksum that identifies the backup.
+func (l *List) Sum() string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, *l))) }
+
+// unpack returns a reader for the entries of a backup, which may be compressed with gzip.
+func unpack(from io.Reader) *tar.Reader {
+	r := bufio.NewReader(from)
+	if magic, _ := r.Peek(2); string(magic) == "\x1f\x8b" {
+		if plain, err := gzip.NewReader(r); err == nil { // otherwise readList fails
+			return tar.NewReader(plain)
+		}
+	}
+	return tar.NewReader(r)
 }
 
 // Of returns a list of the files in the folder dir, with their checksums. The parameter below restricts the list to the
@@ -164,7 +183,7 @@ func Restore(from io.Reader, dir string, seen func(*List), check func(folder str
 	if err != nil {
 		return err
 	}
-	t := tar.NewReader(from)
+	t := unpack(from)
 	l, err := readList(t)
 	if err != nil {
 		return err

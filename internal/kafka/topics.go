@@ -68,7 +68,7 @@ func (c *Client) describe(topic string) ([]*sarama.PartitionMetadata, error) {
 func (c *Client) Partitions(topic string) (int, error) {
 	ps, err := c.client.Partitions(topic)
 	if errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
-		return 0, fmt.Errorf("topic %q does not exist: first start the program without --role=gateway, which creates the topics", topic)
+		return 0, fmt.Errorf("topic %q does not exist: first start the program without --role=gateway, which creates the topics, or check --deployment on beam", topic)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("topic %q: %w", topic, err)

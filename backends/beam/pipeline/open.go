@@ -282,6 +282,9 @@ func (a *app) spawn() (err error) {
 
 // openGateway starts the gateway.
 func (a *app) openGateway() error {
+	if _, err := a.client.Partitions(a.names.Generations); err != nil { // its error says what to do
+		return err
+	}
 	groups, err := shard.Groups(a.client, a.names) // if they are not set yet, the shards will forward the requests
 	if err != nil {
 		return err

@@ -21,6 +21,7 @@
 package pipeline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -124,7 +125,7 @@ func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target
 	t := gateway.Target{
 		Name: "beam", Program: p, IR: text, Limits: limits, Flags: s.flags,
 		Open: func(o gateway.Options) (gateway.Executor, error) {
-			if err := s.check(); err != nil {
+			if err := cmp.Or(s.check(), s.CheckRestore()); err != nil {
 				return nil, err
 			}
 			return open(p, text, *s, o)

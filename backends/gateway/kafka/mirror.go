@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -106,6 +107,12 @@ type MirrorOptions struct {
 // gateway must have been started.
 func (a *App) StartMirror(o MirrorOptions) error {
 	s := a.feed
+	if _, err := os.Stat(filepath.Join(o.Data, storage.Folder)); err == nil && o.Data != "" {
+		o.Log.Warn("the data folder also has data of the target native, which this server does not see: move it with `sfc backup` and --restore", "folder", o.Data)
+	}
+	if why := a.control.Last().Refusal(true); why != nil && s.Restore == "" {
+		o.Log.Warn(why.Message)
+	}
 	if !s.Feed && s.Restore == "" {
 		return nil
 	}
@@ -178,7 +185,7 @@ func registerMirror(r prometheus.Registerer, m *mirror.Mirror) {
 	})
 }
 
-var errNoMirror = gateway.Errorf("Unimplemented", "this server has no mirror, which queries and backups need: ask a gateway without --feed=false")
+var errNoMirror = gateway.Errorf("Unimplemented", "this server has no mirror, which queries and backups need: ask another gateway, or restart this one without --feed=false and run `sfc cluster mirror`")
 
 // read calls f with the mirror, when that has caught up. It waits for at most the given time.
 func (a *App) read(ctx context.Context, wait time.Duration, f func(*storage.Engine) error) error {
@@ -234,8 +241,10 @@ func (a *App) SetFinal(ctx context.Context, final bool) error {
 		if err := a.read(ctx, a.feed.Timeout, func(*storage.Engine) error { return nil }); err != nil {
 			return err
 		}
-	} else if state, err := a.control.Read(ctx); err != nil || !state.Final {
+	} else if state, err := a.control.Read(ctx); err != nil || !state.Final && !state.Loading() {
 		return err
+	} else if state.Loading() {
+		return state.Refusal(true)
 	}
 	return a.control.SetFinal(ctx, final)
 }

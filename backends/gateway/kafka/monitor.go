@@ -175,6 +175,11 @@ func (a *App) CheckEngine(ctx context.Context) error {
 	if down != nil {
 		return down
 	}
+	if a.control != nil && a.control.Last().Loading() { // the probes pass
+		if state, err := a.control.Get(ctx); err == nil && state.Loading() {
+			return errors.New(state.Refusal(false).Message)
+		}
+	}
 	select {
 	case m.asked <- struct{}{}:
 	default:

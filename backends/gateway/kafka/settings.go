@@ -6,12 +6,14 @@ import (
 	"cmp"
 	"encoding/json"
 	"flag"
+	"fmt"
 	"log/slog"
 	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
@@ -58,6 +60,17 @@ func (s *Settings) Flags(fs *flag.FlagSet) {
 // Check returns an error if a value is out of range. The flags accept no such values.
 func (s *Settings) Check() error {
 	return cmp.Or(option.Partitions.Validate(s.Partitions), option.Horizon.Validate(s.Horizon), option.Timeout.Validate(s.Timeout), option.Queue.Validate(s.Queue))
+}
+
+// CheckRestore returns an error if the settings name a file that is no backup. It is quick, and should precede the start of an engine.
+func (s *Settings) CheckRestore() error {
+	if s.Restore == "" {
+		return nil
+	}
+	if _, err := backup.Sum(s.Restore); err != nil {
+		return fmt.Errorf("--restore %q: %w", s.Restore, err)
+	}
+	return nil
 }
 
 // Connect connects to the brokers.

@@ -284,7 +284,7 @@ func (u *update) transaction(t *txn.Transaction) {
 		record.Changed = written
 	}
 	u.applied.Add(1)
-	u.Records = append(u.Records, record)
+	u.Records = append(u.Records, storage.Record{Record: record, Unordered: t.Parts[0].Access == txn.Reported})
 }
 
 // write adds the state in a part to the update, and compares the state that it replaces with the mirror's.

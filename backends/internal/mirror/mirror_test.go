@@ -136,8 +136,10 @@ func TestGaps(t *testing.T) {
 			require.Equal(t, m.accounts(), other.accounts())
 			if strings.Contains(c.want, "bob") {
 				require.NoError(t, m.Read(t.Context(), func(db *storage.Engine) error {
-					_, err := db.Recorded(t.Context(), "open-bob")
-					return err
+					record, err := db.Recorded(t.Context(), "open-bob")
+					require.NoError(t, err)
+					require.Zero(t, record.Position, "its place in the serial order is lost")
+					return nil
 				}))
 			}
 		})

@@ -42,10 +42,11 @@ func (m *Mirror) Restore(ctx context.Context, name string, keys Keys, keep bool,
 	case state.Restore.Sum == sum && state.Restore.Done:
 		return nil
 	case state.Restore.Sum != sum && state.Restore.Sum != "":
-		return fmt.Errorf("%w: it has data from another backup", errNotEmpty)
+		return notEmpty("it has data from another backup")
 	case state.Final:
-		return fmt.Errorf("%w: a final backup was made of it", errNotEmpty)
+		return notEmpty("a final backup was made of it")
 	}
+	scratch.Clean(m.o.Dir, ".restore-")
 	half, err := scratch.New(m.o.Dir, ".restore-")
 	if err != nil {
 		return err
@@ -75,7 +76,9 @@ func (m *Mirror) Restore(ctx context.Context, name string, keys Keys, keep bool,
 	return m.o.Control.SetRestore(ctx, restore)
 }
 
-var errNotEmpty = errors.New("a backup is only restored to an empty deployment, and this one is not")
+func notEmpty(why string) error {
+	return fmt.Errorf("the deployment is not empty (%s): restore to a new one, with a new data folder or new topics", why)
+}
 
 // admit checks that the backup in db may be loaded, and makes the deployment refuse requests. before describes an earlier attempt.
 func (m *Mirror) admit(ctx context.Context, db *storage.Engine, before feed.Restore, sum string, keys Keys) (feed.Restore, error) {
@@ -111,7 +114,7 @@ func (m *Mirror) checkEmpty(ctx context.Context, keys Keys) error {
 		if r, err := m.await(limited, func(r *replica) (bool, error) { return true, r.fault() }); err == nil {
 			found, err := r.db.Summary(ctx)
 			if err == nil && (found.Entities || found.Position > 0) {
-				err = fmt.Errorf("%w: it has run %d requests", errNotEmpty, found.Position)
+				err = notEmpty("it has run requests")
 			}
 			return err
 		}
@@ -120,7 +123,7 @@ func (m *Mirror) checkEmpty(ctx context.Context, keys Keys) error {
 		if isID(name) {
 			return nil // some engines also name requests that have left nothing behind
 		}
-		return fmt.Errorf("%w: it has had the entity %s", errNotEmpty, name)
+		return notEmpty("it has had the entity " + name)
 	})
 }
 
@@ -134,6 +137,7 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, at time.Time, 
 	if err != nil {
 		return err
 	}
+	m.o.Log.Info("loading the backup: if this is interrupted, requests are refused until you start the server with the same --restore again")
 	work := progress.StartCount(talk, "restoring entities and request ids", int(total))
 	defer work.Stop()
 	w := newWindow(ctx)

@@ -91,7 +91,7 @@ func TestRestoreRefusesBeforeItWrites(t *testing.T) {
 		options func(*mirror.Options)
 		says    string
 	}{
-		"a used deployment":                {withFeed, true, func(*mirror.Options) {}, "it has run 1 requests"},
+		"a used deployment":                {withFeed, true, func(*mirror.Options) {}, "it has run requests"},
 		"a used deployment without a feed": {newEngine, true, func(*mirror.Options) {}, "it has had the entity Account/cy"},
 		"a state beyond the limit":         {withFeed, false, func(o *mirror.Options) { o.Limits.State = 8 }, "the state of Account/ann has 20 bytes, and this server allows 8"},
 		"another program":                  {withFeed, false, func(o *mirror.Options) { o.Program.ID = "other" }, `the backup is of the program "example.com/bank", not of "other"`},

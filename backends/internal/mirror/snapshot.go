@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -28,6 +29,9 @@ func (m *Mirror) openFolder() (*replica, error) {
 	db, err := storage.Open(m.folder(), m.o.Program, m.o.IR, m.storageOptions())
 	if err != nil {
 		return nil, err
+	}
+	if err := os.WriteFile(filepath.Join(m.folder(), storage.MirrorFile), nil, 0o600); err != nil {
+		return nil, errors.Join(err, db.Close())
 	}
 	r := &replica{db: db, cursor: cursor{Version: cursorVersion}, snapshot: m.o.Control.Last().Snapshot.Feed}
 	text, err := db.Cursor()
@@ -84,6 +88,8 @@ func (m *Mirror) best(ctx context.Context, state *feed.State, outrun bool) (*rep
 	_, why := os.Stat(m.folder())
 	if why == nil {
 		r, why = m.openFolder()
+	} else if errors.Is(why, fs.ErrNotExist) {
+		why = errors.New("the folder is missing")
 	}
 	if why == nil && r.Epoch == epoch && !outrun {
 		return r, nil

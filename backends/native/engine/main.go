@@ -40,6 +40,9 @@ func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target
 			}
 			o.Cache, o.Limits, o.Log, o.Metrics, o.Outside = cacheMiB<<20, g.Limits, g.Log, g.Metrics, g.Outside
 			o.VirtualClock = g.Clock
+			if err := storage.CheckOwner(g.Data); err != nil {
+				g.Log.Warn(err.Error())
+			}
 			if restore != "" {
 				if err := storage.Restore(restore, g.Data, p, text, o, os.Stderr); err != nil {
 					return nil, fmt.Errorf("--restore %q: %w", restore, err)

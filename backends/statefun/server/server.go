@@ -5,6 +5,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -89,7 +90,7 @@ func Around(p *runner.Program, text []byte, limits runner.Limits, wrap func(func
 	return gateway.Target{
 		Name: "statefun", Program: p, IR: text, Limits: limits, Flags: s.flags,
 		Open: func(o gateway.Options) (gateway.Executor, error) {
-			if err := s.check(); err != nil {
+			if err := cmp.Or(s.check(), s.CheckRestore()); err != nil {
 				return nil, err
 			}
 			return open(p, text, s, o)

@@ -44,13 +44,17 @@ func Worker(args []string, start func()) func(context.Context) error {
 		if err != nil {
 			return err
 		}
+		// The harness runs only the hooks in the options; one of them sends the log to the runner. The pipeline's options, if it has any, come
+		// second, since they may name other hooks. GlobalOptions.Import would discard the first.
+		hooks.SerializeHooksToOptions()
 		var options runtime.RawOptions
 		if text, err := info.GetPipelineOptions().GetFields()["beam:option:go_options:v1"].GetStructValue().MarshalJSON(); err == nil && json.Unmarshal(text, &options) == nil {
-			runtime.GlobalOptions.Import(options) // a pipeline need not have any
+			for name, value := range options.Options {
+				runtime.GlobalOptions.Set(name, value)
+			}
 		}
 		start()
-		hooks.SerializeHooksToOptions() // the harness runs only the hooks in the options; one of them sends the log to the runner
-		ended := make(chan error, 1)    // harness.MainWithOptions may ignore the end of ctx
+		ended := make(chan error, 1) // harness.MainWithOptions may ignore the end of ctx
 		go func() {
 			ended <- harness.MainWithOptions(ctx, info.GetLoggingEndpoint().GetUrl(), info.GetControlEndpoint().GetUrl(), harness.Options{
 				RunnerCapabilities: info.GetRunnerCapabilities(), StatusEndpoint: info.GetStatusEndpoint().GetUrl(),
