@@ -138,40 +138,58 @@ func peakMemory(b *testing.B, argument string) float64 {
 }
 
 // BenchmarkFeed reports the throughput of transfers with ids, with and without the feed. The two take turns, and the ratio is the median of
-// three pairs.
+// the pairs. Two clusters would disturb each other, so each of their turns starts a new one.
 func BenchmarkFeed(b *testing.B) {
 	for _, name := range engineNames {
 		b.Run(name, func(b *testing.B) {
 			target := engineOf(b, name)
-			var ratios []float64
-			for range 3 {
-				on, off := transfers(b, target), transfers(b, target.With(name, "--feed=false"))
-				b.Logf("%.0f transfers/s with the feed, %.0f without", on, off)
-				ratios = append(ratios, on/off)
+			sides := []*transfers{{target: target}, {target: target.With(name, "--feed=false")}}
+			cluster, pairs, warm, measured := strings.HasSuffix(name, "-flink"), 15, time.Second/2, 3*time.Second/2
+			if cluster {
+				pairs, warm, measured = 3, 10*time.Second, 15*time.Second
 			}
-			slices.Sort(ratios)
+			var rates [2][]float64
+			var ratios []float64
+			for pair := range pairs {
+				for i, side := range sides {
+					if rates[i] = append(rates[i], side.run(b, warm, measured)); cluster || pair == pairs-1 {
+						require.NoError(b, side.service.Stop())
+						side.service = nil
+					}
+				}
+				ratios = append(ratios, rates[0][pair]/rates[1][pair])
+			}
 			b.ReportMetric(0, "ns/op")
-			b.ReportMetric(ratios[1], "with/without")
+			for unit, all := range map[string][]float64{"with/s": rates[0], "without/s": rates[1], "ratio": ratios} {
+				slices.Sort(all)
+				b.ReportMetric(all[pairs/2], unit)
+			}
+			b.Logf("ratios from %.2f to %.2f", ratios[0], ratios[pairs-1])
 		})
 	}
 }
 
-// transfers starts a target, and returns its rate of transfers between 5000 registers.
-func transfers(b *testing.B, target *conformance.Process) float64 {
+// transfers is a load of transfers between 5000 registers.
+type transfers struct {
+	target  *conformance.Process
+	service conformance.Service // nil until it is needed
+	runs    int
+}
+
+// run returns the rate of transfers after a warm-up.
+func (x *transfers) run(b *testing.B, warm, measured time.Duration) float64 {
 	const registers = 5000
-	s, err := target.Start(b.Context(), conformance.Settings{})
-	require.NoError(b, err)
-	defer func() { require.NoError(b, s.Stop()) }()
-	createRegisters(b, s, registers)
-	warm, measured := 2*time.Second, 5*time.Second
-	if strings.HasSuffix(target.Name(), "-flink") {
-		warm, measured = 15*time.Second, 15*time.Second
+	if x.runs++; x.service == nil {
+		var err error
+		x.service, err = x.target.Start(b.Context(), conformance.Settings{})
+		require.NoError(b, err)
+		createRegisters(b, x.service, registers)
 	}
 	var done atomic.Int64
 	begin := time.Now().Add(warm)
-	each(s, func(s conformance.Session, i int) bool {
+	each(x.service, func(s conformance.Session, i int) bool {
 		r := conformance.To("Move", strconv.Itoa(i*7%registers), strconv.Itoa((i*7+registers/2)%registers), 1)
-		a, err := s.Call(b.Context(), r.With(strconv.Itoa(i)))
+		a, err := s.Call(b.Context(), r.With(fmt.Sprint(x.runs, "-", i)))
 		if err != nil || a.Code != "" {
 			b.Errorf("transfer %d: %v %s", i, err, a.Body)
 		}

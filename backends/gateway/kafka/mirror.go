@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -144,6 +145,7 @@ func (a *App) StartMirror(o MirrorOptions) error {
 	if s.Restore == "" {
 		return nil
 	}
+	defer debug.SetGCPercent(debug.SetGCPercent(100)) // the server starts with a low value, at which collections would take half of the time
 	begin := time.Now()
 	if err := a.restore(m, o.Data); err != nil {
 		return fmt.Errorf("--restore %q: %w", s.Restore, err)
