@@ -60,7 +60,8 @@ type Options struct {
 	// VirtualClock, if set, replaces Clock. It stands still until Engine.Advance moves it.
 	VirtualClock *execution.Clock
 
-	fs vfs.FS // replaced by tests
+	fs      vfs.FS // replaced by tests
+	inspect bool   // the folder is only checked: no outside call is taken up, and so none fails for lack of its package
 }
 
 func (o Options) orDefault() Options {

@@ -148,6 +148,9 @@ func (e *Engine) processesStored(g *group) {
 
 // callOutside tells the scheduler about the processes that waited for functions outside when the program ended.
 func (e *Engine) callOutside() error {
+	if e.options.inspect {
+		return nil
+	}
 	return e.view(context.Background(), func(s *view) error {
 		return s.scan([]byte{prefixOutside}, []byte{prefixOutside + 1}, func(key, _ []byte) (bool, error) {
 			id, err := parseNumber(key, key[1:])

@@ -272,7 +272,8 @@ func (u *update) transaction(t *txn.Transaction) {
 			record.ID, record.Time = p.ID, p.Time
 		}
 	}
-	switch first := t.Parts[0]; {
+	first := t.Parts[0]
+	switch {
 	case first.Access == txn.Reported:
 		if known, err := u.r.db.Used(record.ID); known || record.ID == "" {
 			u.err = errors.Join(u.err, err)
@@ -284,7 +285,8 @@ func (u *update) transaction(t *txn.Transaction) {
 		record.Changed = written
 	}
 	u.applied.Add(1)
-	u.Records = append(u.Records, storage.Record{Record: record, Unordered: t.Parts[0].Access == txn.Reported})
+	unordered := first.Access == txn.Reported || first.Epoch != u.r.Epoch || u.r.Gap != "" && !u.r.rebuilding
+	u.Records = append(u.Records, storage.Record{Record: record, Unordered: unordered})
 }
 
 // write adds the state in a part to the update, and compares the state that it replaces with the mirror's.

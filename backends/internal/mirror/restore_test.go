@@ -58,8 +58,9 @@ func TestRestoreIsInterruptedAndRepeated(t *testing.T) {
 	e.refuse = func(r txn.Request) bool {
 		if r.Kind == txn.Load && r.Key == "ann" {
 			late = r
+			return true
 		}
-		return r.Kind == txn.Load && r.Key == "deposit"
+		return false
 	}
 	m := e.start(dir)
 	require.ErrorContains(t, m.restore(e, file), "the test interrupts it")

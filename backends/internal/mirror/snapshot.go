@@ -91,6 +91,9 @@ func (m *Mirror) best(ctx context.Context, state *feed.State, outrun bool) (*rep
 	} else if errors.Is(why, fs.ErrNotExist) {
 		why = errors.New("the folder is missing")
 	}
+	if errors.As(why, new(*fs.PathError)) && !errors.Is(why, fs.ErrNotExist) { // such as a full disk: the folder may be fine
+		return nil, why
+	}
 	if why == nil && r.Epoch == epoch && !outrun {
 		return r, nil
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
@@ -51,7 +52,11 @@ func openStore(dir string, program []byte) (*store, error) {
 
 // openDatabase is like openStore, but checks no program.
 func openDatabase(dir string) (*store, error) {
-	o := &pebble.Options{Logger: quiet{}}
+	// States are read while the engine is locked, and most of those that are looked up do not exist.
+	o := &pebble.Options{Logger: quiet{}, CacheSize: 48 << 20}
+	for i := range o.Levels {
+		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
+	}
 	s := &store{sync: pebble.Sync, appended: make(chan struct{})}
 	if dir == "" {
 		o.FS, dir, s.sync = vfs.NewMem(), "memory", pebble.NoSync
