@@ -49,8 +49,12 @@ func TestIncompatibleChangesAreFound(t *testing.T) {
 func TestMovedNamesAreCompiled(t *testing.T) {
 	list, err := os.ReadFile("moved.txt")
 	require.NoError(t, err)
-	uses, err := os.ReadFile("../../internal/released/testdata/names/names.go")
-	require.NoError(t, err)
+	var uses []byte
+	for _, file := range []string{"names.go", "execution.go"} {
+		text, err := os.ReadFile("../../internal/released/testdata/names/" + file)
+		require.NoError(t, err)
+		uses = append(uses, text...)
+	}
 	change := regexp.MustCompile(`^\S*?(\w+): changed from `)
 	for line := range strings.Lines(string(list)) {
 		if !strings.HasPrefix(line, "#") {

@@ -69,3 +69,11 @@ func embed(ctx context.Context, p *runner.Program) error {
 		return nil
 	})
 }
+
+// Fields whose types have moved.
+var (
+	_ *gateway.Changes                                 = &(&server.Engine{}).Changes
+	_ []gateway.Outside                                = process.Outside{}.Packages
+	_ func(gateway.Options) (gateway.Executor, error)  = gateway.Target{}.Open
+	_ func(gateway.Request, runner.Store) runner.Store = (&journal.Executor{}).Store
+)
