@@ -27,7 +27,9 @@ func (h *Handler) watch(w http.ResponseWriter, r *http.Request, ty *runner.Entit
 	if watcher, ok := h.exec.(Watcher); ok {
 		channel, stop := watcher.Watch(ty, key) // before the first state is read
 		defer stop()
-		changed, every = channel, heartbeat
+		if changed = channel; changed != nil {
+			every = heartbeat
+		}
 	}
 	conn, _ := r.Context().Value(connectionKey{}).(*connection)
 	control := http.NewResponseController(w)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,9 +44,9 @@ func TestMove(t *testing.T) {
 
 // engineOf returns the target for a name such as beam-flink. Real engines are only used if SFC_WITH asks for them.
 func engineOf(b *testing.B, name string) *conformance.Process {
-	target, real := strings.CutSuffix(name, "-flink")
+	target, onFlink := strings.CutSuffix(name, "-flink")
 	var args []string
-	if real {
+	if onFlink {
 		sample.With(b, sample.Engines)
 		args = []string{"--workers=2"}
 	}
@@ -109,7 +110,9 @@ func BenchmarkRestore(b *testing.B) {
 				require.NoError(b, err)
 				b.ReportMetric(0, "ns/op")
 				b.ReportMetric(number(b, `(?m)^sfc_restore_seconds (\S+)`, metrics), "s")
-				b.ReportMetric(peakMemory(b, file), "MiB")
+				if runtime.GOOS == "linux" { // peakMemory reads /proc
+					b.ReportMetric(peakMemory(b, file), "MiB")
+				}
 			})
 		}
 	}
@@ -133,7 +136,7 @@ func peakMemory(b *testing.B, argument string) float64 {
 			return number(b, `VmHWM:\s+(\d+) kB`, status) / 1024
 		}
 	}
-	b.Skip("the peak memory is read from /proc")
+	b.Fatalf("no process has the argument %q", argument)
 	return 0
 }
 

@@ -13,7 +13,7 @@ import (
 // every second while somebody watches them.
 type Watcher interface {
 	// Watch returns a channel that receives a value after the entity has changed and [Executor.State] shows the change.
-	// Several changes may cause a single value. The caller must call stop.
+	// Several changes may cause a single value. The caller must call stop. A nil channel means that the executor cannot tell.
 	Watch(ty *runner.EntityType, key string) (changed <-chan struct{}, stop func())
 }
 

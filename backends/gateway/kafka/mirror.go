@@ -1,4 +1,4 @@
-// This file gives an application its feed and its mirror, and with them queries, subscriptions and backups.
+// This file gives an application its mirror, and with it queries, subscriptions and backups.
 
 package kafka
 
@@ -17,81 +17,11 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
-	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/mirror"
 	"github.com/stateful-entities/sfc/backends/storage"
-	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/scratch"
 	"github.com/stateful-entities/sfc/runner"
 )
-
-// FeedOptions configure [App.OpenFeed].
-type FeedOptions struct {
-	Settings
-	Names  feed.Names
-	Client *kafka.Client
-	// Local, if set, returns a log that the engine keeps itself. Then there is only one gateway.
-	Local func(name string) feed.Log
-	// Private says that no other gateway can reach the broker.
-	Private bool
-	// HasRun reports whether the engine may have run a request. It is nil if this server is only a gateway.
-	HasRun func() (bool, error)
-}
-
-// log returns the log with the given name.
-func (o FeedOptions) log(name string) feed.Log {
-	if o.Local != nil {
-		return o.Local(name)
-	}
-	return o.Client.Partition(name, 0)
-}
-
-// create creates the topics that do not exist.
-func (o FeedOptions) create() error {
-	if o.Local != nil {
-		return nil
-	}
-	return o.Names.Create(o.Client)
-}
-
-// OpenFeed reads the state of the deployment, and returns its control. It must be called before the engine runs. A server that runs
-// entities starts the feed of a new deployment, or turns the feed off if its settings say so. A deployment that has run without a feed
-// stays as it is.
-func (a *App) OpenFeed(o FeedOptions) (*feed.Control, error) {
-	a.feed, a.control = o, feed.NewControl(o.log(o.Names.Control))
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	ran, err := true, error(nil)
-	if o.HasRun != nil { // first: whoever has let the engine run has begun the feed before
-		ran, err = o.HasRun()
-	}
-	state, failed := a.control.Read(ctx)
-	switch err = cmp.Or(err, failed); {
-	case err != nil || o.HasRun == nil:
-	case state.Epoch() != 0 && !o.Feed:
-		o.Log.Warn("the feed is turned off: queries and backups need `sfc cluster mirror` to work again")
-		if err = a.appendGap("the feed was turned off"); err == nil {
-			err = a.control.SetEpoch(ctx, feed.Off)
-		}
-	case state.Epoch() != 0:
-		err = o.create() // checks the settings of the topics
-	case o.Feed && !ran && state.Later == 0:
-		if err = o.create(); err == nil {
-			err = a.control.Begin(ctx)
-		}
-	case o.Feed:
-		o.Log.Info("this deployment keeps no feed: `sfc cluster mirror` starts one, for queries and backups")
-	}
-	return a.control, err
-}
-
-// hasFeed reports whether the deployment keeps a feed, as far as this server knows.
-func (a *App) hasFeed() bool { return a.control != nil && a.control.Epoch() != 0 }
-
-// appendGap tells the mirrors that they no longer follow the engine.
-func (a *App) appendGap(why string) error {
-	return feed.AppendGap(a.feed.log(a.feed.Names.Feed), why)
-}
 
 // MirrorOptions configure [App.StartMirror].
 type MirrorOptions struct {
@@ -239,34 +169,31 @@ func (a *App) Backup(dir string) error {
 
 // SetFinal implements execution.Finalizer. It does not stop the writes if no backup could follow.
 func (a *App) SetFinal(ctx context.Context, final bool) error {
-	if final || a.control == nil {
-		if err := a.read(ctx, a.feed.Timeout, func(*storage.Engine) error { return nil }); err != nil {
-			return err
-		}
-	} else if state, err := a.control.Read(ctx); err != nil || !state.Final && !state.Loading() {
+	if a.control == nil {
+		return errNoMirror
+	}
+	state, err := a.control.Read(ctx)
+	switch {
+	case err != nil:
+	case state.Loading():
+		err = state.Refusal(true)
+	case final:
+		err = a.read(ctx, a.feed.Timeout, func(*storage.Engine) error { return nil })
+	case !state.Final:
+		return nil // the control topic may not even exist
+	}
+	if err != nil {
 		return err
-	} else if state.Loading() {
-		return state.Refusal(true)
 	}
 	return a.control.SetFinal(ctx, final)
 }
 
-// Watch implements [gateway.Watcher]. Without a mirror, it reports a change every second.
+// Watch implements [gateway.Watcher]. Without a mirror, the channel is nil.
 func (a *App) Watch(ty *runner.EntityType, key string) (changed <-chan struct{}, stop func()) {
-	if a.mirror != nil {
-		return a.mirror.Watch(ty, key)
+	if a.mirror == nil {
+		return nil, func() {}
 	}
-	ticks := make(chan struct{})
-	ctx, stop := context.WithCancel(context.Background())
-	go func() {
-		for wait(ctx, nil, time.Second) {
-			select {
-			case ticks <- struct{}{}:
-			case <-ctx.Done():
-			}
-		}
-	}()
-	return ticks, stop
+	return a.mirror.Watch(ty, key)
 }
 
 // rebuildMirror carries out `sfc cluster mirror`.

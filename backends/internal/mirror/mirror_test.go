@@ -211,7 +211,7 @@ func TestInterruptedRebuild(t *testing.T) {
 	require.Equal(t, "1: ann=1", m.accounts())
 }
 
-// TestStoredFormats reads a feed, a control log and a mirror's folder in the first version of their formats.
+// TestStoredFormats reads a feed, a control log and a snapshot in the first version of their formats.
 func TestStoredFormats(t *testing.T) {
 	t.Parallel()
 	e := newEngine(t)

@@ -228,14 +228,18 @@ func (m *Mirror) beginEpoch(epoch int64) (r *replica, suspects []string, err err
 func (m *Mirror) complete(ctx context.Context, r *replica) error {
 	limited, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	_, err := m.await(limited, func(now *replica) (bool, error) {
-		if now != r || !r.rebuilding {
-			return false, execution.Errorf("Unavailable", "the feed had another gap meanwhile (%s): run the command again", r.Gap)
+	interrupted := func() error {
+		if m.copy != r || !r.rebuilding {
+			return execution.Errorf("Unavailable", "the feed had another gap meanwhile (%s): run the command again", r.Gap)
 		}
-		return true, nil
-	})
+		return nil
+	}
+	if _, err := m.await(limited, func(*replica) (bool, error) { return true, interrupted() }); err != nil {
+		return err
+	}
 	m.mu.Lock()
-	if err == nil && r.rebuilding {
+	err := interrupted() // the replica has read on since
+	if err == nil {
 		r.Gap, r.rebuilding, r.local = "", false, false
 	}
 	m.mu.Unlock()
