@@ -99,7 +99,7 @@ func tryToStop(t *testing.T, target *conformance.Process) {
 	require.Equal(t, http.StatusOK, response.StatusCode, "%s", text)
 	response, _, err = service.Session().Raw(ctx, http.MethodGet, "/backup", nil, nil)
 	require.NoError(t, err)
-	require.Equal(t, http.StatusNotImplemented, response.StatusCode)
+	require.Equal(t, http.StatusOK, response.StatusCode)
 	require.EventuallyWithT(t, func(t *assert.CollectT) { // Flink returns current numbers only at the second request
 		_, text, err := service.Session().Raw(ctx, http.MethodGet, "/metrics", nil, nil)
 		assert.NoError(t, err)

@@ -153,7 +153,7 @@ func fixed(name, text string) string {
 // a state with the text, and prints the result of each. The environment variable AHEAD sets the clock ahead by a duration, and HOLD sets Options.Hold.
 func upgrades(t *testing.T, versions map[string]string) string {
 	sample.NotForRaces(t, "the program is another process")
-	root, err := filepath.Abs(filepath.Join("..", "..", ".."))
+	root, err := filepath.Abs(filepath.Join("..", ".."))
 	require.NoError(t, err)
 	dir := t.TempDir()
 	mod, err := os.ReadFile(filepath.Join(root, "go.mod"))
