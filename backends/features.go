@@ -122,5 +122,8 @@ func Check(p *ir.Program, b Backend, all []Backend) error {
 			e.Others = append(e.Others, other.Name())
 		}
 	}
+	if slices.Contains(e.Others, e.Target) { // b is another form of it, such as a transform
+		e.Target += " in this form"
+	}
 	return e
 }

@@ -174,9 +174,6 @@ func compare(t testing.TB, oracle, programs *process, c *testCase) (v verdict) {
 		functions := describe(tb, oracle, c)
 		want := runPlain(tb, oracle, c, functions, false)
 		ways := []string{"plain Go that copies at every call of an entity", "direct", "chaos", "messages"}
-		if c.sleeps() { // only the direct driver can run such processes
-			ways = ways[:3]
-		}
 		if c.upgrade != nil {
 			defer func() {
 				if !tb.failed {

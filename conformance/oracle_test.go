@@ -55,9 +55,6 @@ func TestGeneratedProgramsEqualPlainGo(t *testing.T) {
 			}
 			requireEqual(t, c, want, runGenerated(t, programs, c.name, c, functions, "direct", 0), "direct")
 			requireEqual(t, c, want, runGenerated(t, programs, c.name, c, functions, "chaos", 0), "chaos")
-			if c.sleeps() { // only the direct driver can run such processes
-				return
-			}
 			for _, seed := range seeds {
 				requireEqual(t, c, want, runGenerated(t, programs, c.name, c, functions, "messages", seed), "messages")
 			}

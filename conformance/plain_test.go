@@ -37,9 +37,6 @@ func describe(t testing.TB, oracle *process, c *testCase) map[string][]parameter
 // between entities copy values or share them.
 func (c *testCase) acceptsCopies() bool { return c.contains("//sfc:copy") }
 
-// sleeps reports whether the program has processes that wait.
-func (c *testCase) sleeps() bool { return c.contains("time.Sleep(") || c.contains(outsidePath) }
-
 func (c *testCase) contains(part string) bool {
 	for _, text := range c.files {
 		if strings.Contains(text, part) {

@@ -25,12 +25,8 @@ type Participant struct {
 // A request never has more than one event under way. So if several activations wait at an address, the next answer is for
 // the one that was started last.
 func Activate(p *Program, l Limits, h Participant, ev Event) (record []byte, out Event, err error) {
-	threads := &p.tables().threads
-	t := threads.Get().(*Thread)
-	defer func() {
-		t.end()
-		threads.Put(t)
-	}()
+	t := p.thread()
+	defer p.release(t)
 	a := &activation{t: t, ev: ev}
 	if err := a.load(l, h); err != nil {
 		return nil, Event{}, err
@@ -59,14 +55,20 @@ type activation struct {
 	now waiting // the activation that runs
 }
 
-// load prepares the thread, and decodes the record and the entity's state from h.
-func (a *activation) load(l Limits, h Participant) error {
+// begin prepares the thread.
+func (a *activation) begin(l Limits, debug io.Writer) error {
 	t, m := a.t, a.ev.Meter
-	t.begin(l, &Call{Request: m.Request, Debug: h.Debug}, byMessage)
+	t.begin(l, &Call{Request: m.Request, Debug: debug}, byMessage)
 	t.Budget, t.bytes, t.invocations, t.Depth, t.clock = m.Steps, m.Bytes, m.Invocations, m.Depth, m.Clock
 	t.started = slices.Clip(m.Started) // the event may be delivered again
 	t.trace = m.Trace
-	if err := t.random.load(m.Random); err != nil {
+	return t.random.load(m.Random)
+}
+
+// load prepares the thread, and decodes the record and the entity's state from h.
+func (a *activation) load(l Limits, h Participant) error {
+	t := a.t
+	if err := a.begin(l, h.Debug); err != nil {
 		return err
 	}
 	if a.ev.To.Type >= 0 {

@@ -59,6 +59,47 @@ func (m *Messages) Run(l Limits, c Call) Outcome {
 	return out
 }
 
+// Continue runs the legs of a turn until it can end; see [BeginLeg].
+func (m *Messages) Continue(l Limits, turn *Turn) TurnEnd {
+	l = l.OrDefault()
+	at, next := Address{RequestCell, turn.Call.Request.ID}, *turn
+	var leg Leg
+	for leg.End == nil {
+		m.records, m.touched, m.debug = map[Address][]byte{}, nil, turn.Call.Debug
+		leg = BeginLeg(m.prog, l, at, &next, leg.Ahead)
+		next.Stack, next.Answer = leg.Saved, nil
+		leg = m.finishLeg(l, turn.Call, at, leg)
+	}
+	fail := leg.End.Failure
+	if leg.Commit {
+		fail = m.decide(l, &turn.Call, Outcome{}).Err
+	}
+	if fail != nil {
+		return TurnEnd{Failure: fail, Stack: next.Stack}
+	}
+	return *leg.End
+}
+
+// finishLeg delivers the events of a leg's request. at is the address of the process c.
+func (m *Messages) finishLeg(l Limits, c Call, at Address, leg Leg) Leg {
+	for ev := leg.Next; leg.Record != nil; {
+		var err error
+		switch ev.To {
+		case at:
+			leg, err = ResumeLeg(m.prog, l, c, leg.Record, ev)
+			ev = leg.Next
+		case Address{Type: Client}:
+			return Leg{End: &TurnEnd{Failure: ev.Failure}}
+		default:
+			ev, err = m.deliver(l, ev)
+		}
+		if err != nil {
+			return Leg{End: &TurnEnd{Failure: errorFailure(&c, err)}}
+		}
+	}
+	return leg
+}
+
 // Ask returns the event that starts a request. If the function is a method, the event is for the method's entity. Otherwise
 // it is for the request's own address, of type [RequestCell]. Ask returns a failure if the arguments are too long or have
 // no encoding.

@@ -33,12 +33,13 @@ type TurnEnd struct {
 	Started []Start
 }
 
-// maxTurn is the number of requests that a process makes in one turn. Then others have theirs.
-const maxTurn = 64
+// MaxTurn is the number of requests that a process makes in one turn. Then others have theirs.
+const MaxTurn = 64
 
 // waitingProcess is the state of a thread that runs a process.
 type waitingProcess struct {
-	store    Store
+	store    Store // nil if leg is set
+	leg      *leg
 	turn     *Turn
 	requests int     // made in this turn
 	changed  bool    // a request has changed something since saved was made
@@ -49,21 +50,22 @@ type waitingProcess struct {
 
 // Continue runs a turn of a process. The entities are in the store w.
 func Continue(p *Program, w Store, l Limits, turn *Turn) TurnEnd {
-	threads := &p.tables().threads
-	t := threads.Get().(*Thread)
-	defer func() {
-		t.end()
-		threads.Put(t)
-	}()
+	t := p.thread()
+	defer p.release(t)
 	t.begin(l, &turn.Call, inProcess)
 	t.process = &waitingProcess{store: w, turn: turn, saved: turn.Stack}
 	t.attempt(t.resumeProcess)
 	t.run()
+	return t.endTurn()
+}
+
+// endTurn returns the result of the turn that the thread has run.
+func (t *Thread) endTurn() TurnEnd {
 	var end TurnEnd
 	switch {
 	case t.stopped != nil:
 	case t.panicked != nil:
-		t.stopped = panicFailure(p, &turn.Call, t.panicked)
+		t.stopped = panicFailure(t.prog, &t.process.turn.Call, t.panicked)
 	case len(t.stack) > 0 || t.process.outside != nil:
 		t.attempt(func() { end = TurnEnd{Stack: t.saveStack(), Waits: t.process.outside} })
 	}
@@ -91,11 +93,15 @@ func (t *Thread) resumeProcess() {
 			t.process.outside = f
 			return
 		}
+		if !turn.Func.Waits { // the process is a single request
+			t.transact(Call{Func: turn.Func, Key: turn.Call.Key, Frame: f, NilReference: turn.Call.Key == ""})
+			return
+		}
 		t.push(f, turn.Func, nil, nil, false)
 		t.process.saved = t.saveStack()
 		return
 	}
-	if err := t.loadStack(turn.Stack, func(name string) string { return name }); err != nil {
+	if err := t.loadStack(turn.Stack, sameName); err != nil {
 		t.stop(Stop{Code: "Unavailable", Message: err.Error()})
 	}
 	if turn.Answer != nil {
@@ -104,6 +110,8 @@ func (t *Thread) resumeProcess() {
 		t.process.saved = t.saveStack() // nobody is asked again for the answer
 	}
 }
+
+func sameName(name string) string { return name }
 
 // callInProcess calls f, which a process calls without leaving its frames: a function that waits runs on the same stack, one
 // outside ends the turn, and any other is a request.
@@ -127,13 +135,26 @@ func (t *Thread) transact(c Call) {
 	p.requests++
 	c.Request, c.Debug = t.request, p.turn.Call.Debug
 	c.Request.ID = p.turn.NewID()
+	if p.leg != nil {
+		t.beginRequest(&c)
+		return
+	}
 	out := runDirect(t.prog, p.store, t.limits, c, directly)
 	effects := out.Err == nil && (out.changed || len(out.Started) > 0)
 	p.changed = p.changed || effects
 	t.started = append(t.started, out.Started...)
 	p.turn.Ran(&c, effects)
+	t.took(out, c.within != nil)
+}
+
+// took passes the outcome of a request to the process. shared says that the request has run in the memory of the process.
+func (t *Thread) took(out Outcome, shared bool) {
+	if len(t.stack) == 0 { // the request was all of the process
+		t.stopped = out.Err
+		return
+	}
 	if x := out.panicked; x != nil {
-		if c.within == nil {
+		if !shared {
 			var err error
 			if x, err = t.prog.copyPanic(x); err != nil {
 				panic(asStop(err))
@@ -159,33 +180,21 @@ func (t *Thread) doInProcess(do func(*Thread)) Op {
 // afterStep is called after a frame of a process has called something. It reports whether the turn ends here.
 func (t *Thread) afterStep() bool {
 	p := t.process
+	if p.leg != nil {
+		return p.outside != nil || p.requests > 0 || len(t.started) > 0
+	}
 	if p.changed || len(t.started) > 0 {
 		p.saved, p.changed = t.saveStack(), false
 		p.started, t.started = append(p.started, t.started...), nil
 	}
-	return p.outside != nil || p.requests >= maxTurn
+	return p.outside != nil || p.requests >= MaxTurn
 }
 
 // saveStack encodes the frames of the process, and the frame whose results they have not taken yet.
 func (t *Thread) saveStack() []byte {
 	t.enc.constants = t.prog.tables().constants
 	defer func() { t.enc.constants = nil }()
-	b, err := t.enc.encode(true, false, t.limits.Message, func(e *Enc) {
-		e.Bool(t.Found)
-		e.Array(len(t.stack))
-		for _, s := range t.stack {
-			e.Array(3)
-			e.String(s.fn.Name)
-			e.String(s.fn.Layout)
-			s.f.Enc(e)
-		}
-		for _, f := range [...]Frame{t.process.outside, t.Ret} {
-			if e.Bool(f != nil); f != nil {
-				e.String(f.Func().Name)
-				f.Enc(e)
-			}
-		}
-	})
+	b, err := t.enc.encode(true, false, t.limits.Message, t.encodeStack)
 	if err == errTooLong {
 		t.stop(exceeded("bytes of the variables of a process", int64(t.limits.Message)))
 	}
@@ -195,10 +204,30 @@ func (t *Thread) saveStack() []byte {
 	return slices.Clone(b)
 }
 
-// loadStack puts the frames that saveStack has encoded on the stack. nameOf returns the names that functions have now. loadStack returns an
-// error if the program has changed so much that the frames cannot go on.
-func (t *Thread) loadStack(b []byte, nameOf func(string) string) error {
-	function := func(d *Dec) *Func {
+func (t *Thread) encodeStack(e *Enc) {
+	if t.handed != nil { // a deferred function is being called, or has just returned
+		e.Nil()
+		e.Panic(t.handed)
+	}
+	e.Bool(t.Found)
+	e.Array(len(t.stack))
+	for _, s := range t.stack {
+		e.Array(3)
+		e.String(s.fn.Name)
+		e.String(s.fn.Layout)
+		s.f.Enc(e)
+	}
+	for _, f := range [...]Frame{t.process.outside, t.Ret} {
+		if e.Bool(f != nil); f != nil {
+			e.String(f.Func().Name)
+			f.Enc(e)
+		}
+	}
+}
+
+// decodeStack reads what encodeStack has written. nameOf returns the names that functions have now.
+func (t *Thread) decodeStack(d *Dec, nameOf func(string) string) {
+	function := func() *Func {
 		name := nameOf(d.String())
 		fn := d.p.Func(name)
 		if fn == nil {
@@ -206,31 +235,38 @@ func (t *Thread) loadStack(b []byte, nameOf func(string) string) error {
 		}
 		return fn
 	}
-	pending := func(d *Dec) Frame {
+	pending := func() Frame {
 		if !d.Bool() {
 			return nil
 		}
-		f := function(d).New()
+		f := function().New()
 		f.Dec(d)
 		return f
 	}
-	err := t.prog.Decode(b, func(d *Dec) {
-		t.stack, t.Depth = t.stack[:0], 0 // Decode may call this several times
-		d.nameOf = nameOf
-		t.Found = d.Bool()
-		for range d.Array() {
-			d.ArrayOf(3)
-			fn := function(d)
-			if d.String() != fn.Layout {
-				d.fail("function %s (%s) has changed", fn.Name, fn.place())
-			}
-			t.Depth += t.facts.funcs[fn.ID].units
-			s := slot{fn: fn, depth: t.Depth, f: fn.New()}
-			s.f.Dec(d)
-			t.stack = append(t.stack, s)
+	t.stack, t.Depth, t.handed = t.stack[:0], 0, nil // Decode may call this several times
+	d.nameOf = nameOf
+	if d.Nil() {
+		t.handed = d.Panic()
+	}
+	t.Found = d.Bool()
+	for range d.Array() {
+		d.ArrayOf(3)
+		fn := function()
+		if d.String() != fn.Layout {
+			d.fail("function %s (%s) has changed", fn.Name, fn.place())
 		}
-		t.process.outside, t.Ret = pending(d), pending(d)
-	})
+		t.Depth += t.facts.funcs[fn.ID].units
+		s := slot{fn: fn, depth: t.Depth, f: fn.New()}
+		s.f.Dec(d)
+		t.stack = append(t.stack, s)
+	}
+	t.process.outside, t.Ret = pending(), pending()
+}
+
+// loadStack puts the frames that saveStack has encoded on the stack. nameOf is as for decodeStack. loadStack returns an
+// error if the program has changed so much that the frames cannot go on.
+func (t *Thread) loadStack(b []byte, nameOf func(string) string) error {
+	err := t.prog.Decode(b, func(d *Dec) { t.decodeStack(d, nameOf) })
 	if fault := (*DecodeError)(nil); errors.As(err, &fault) {
 		return errors.New(fault.Why)
 	}

@@ -41,21 +41,26 @@ func (p *Program) encodeRecord(e *Enc, r *record) ([]byte, error) {
 			e.Bool(o.created)
 			o.entry.ty.Enc(e, o.state)
 		}
-		e.Array(len(r.waits))
-		for _, w := range r.waits {
-			e.Array(3)
-			e.Int(int64(w.from.Type))
-			e.String(w.from.Key)
-			e.Int(int64(w.frames))
-		}
-		e.Uint(uint64(len(r.slots)))
-		for _, s := range r.slots {
-			e.Uint(uint64(s.fn.ID))
-			e.Bool(s.entry)
-			e.Int(int64(slices.Index(objects, s.self)))
-			s.f.Enc(e)
-		}
+		e.activations(r, objects)
 	})
+}
+
+// activations writes the frames of a record. objects are the states on which they run.
+func (e *Enc) activations(r *record, objects []*object) {
+	e.Array(len(r.waits))
+	for _, w := range r.waits {
+		e.Array(3)
+		e.Int(int64(w.from.Type))
+		e.String(w.from.Key)
+		e.Int(int64(w.frames))
+	}
+	e.Uint(uint64(len(r.slots)))
+	for _, s := range r.slots {
+		e.Uint(uint64(s.fn.ID))
+		e.Bool(s.entry)
+		e.Int(int64(slices.Index(objects, s.self)))
+		s.f.Enc(e)
+	}
 }
 
 // committedServes reports whether the record can omit the entity's present state: the transaction has not changed it,
@@ -135,11 +140,7 @@ func (d *Dec) activations(r *record, objects []*object) {
 		r.waits = append(r.waits, w)
 	}
 	for range d.Uint() {
-		id := d.Uint()
-		if id >= uint64(len(d.p.Funcs)) {
-			d.fail("no function %d", id)
-		}
-		s := slot{fn: d.p.Funcs[id], home: r.cell, entry: d.Bool()}
+		s := slot{fn: d.function(), home: r.cell, entry: d.Bool()}
 		switch i := d.Int(); {
 		case i >= int64(len(objects)):
 			d.fail("no object %d", i)
@@ -150,4 +151,13 @@ func (d *Dec) activations(r *record, objects []*object) {
 		s.f.Dec(d)
 		r.slots = append(r.slots, s)
 	}
+}
+
+// function reads the ID of a function.
+func (d *Dec) function() *Func {
+	id := d.Uint()
+	if id >= uint64(len(d.p.Funcs)) {
+		d.fail("no function %d", id)
+	}
+	return d.p.Funcs[id]
 }

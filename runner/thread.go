@@ -348,8 +348,9 @@ func (t *Thread) countInvocation() {
 
 // leave sets the event to send when the activation suspends. The activation then waits for the answer to it.
 func (t *Thread) leave(ev Event) {
-	top := &t.stack[len(t.stack)-1]
-	ev.At, ev.Method = t.place(false), top.fn.Name
+	if ev.At = t.place(false); len(t.stack) > 0 { // otherwise the event is all of a process's request
+		ev.Method = t.stack[len(t.stack)-1].fn.Name
+	}
 	t.out = ev
 }
 

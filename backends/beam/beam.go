@@ -27,20 +27,18 @@ func (Backend) Doc() string {
 	return "Apache Beam with Kafka, on the runner Prism (built in) or Flink"
 }
 
-// Features returns the features of the target: all except processes.
-func (Backend) Features() backends.Features {
-	return backends.Features{backends.Transactions, backends.Recursion, backends.Lifecycle, backends.Recorded, backends.Durable, backends.Queries}
-}
+// Features returns the features of the target: all of them.
+func (Backend) Features() backends.Features { return backends.AllFeatures() }
 
 // FeaturesWith returns the features of a program that is started with the given command-line options. Names and values
 // are separate elements of options. With the engine embedded the program keeps its state in memory, so it is not durable.
-// Without a feed it has no queries.
+// Without a feed it has no queries and no processes.
 func (b Backend) FeaturesWith(options []string) backends.Features {
 	value := func(name string) string { return option.ValueIn(options, name) }
 	engine := value("engine")
 	durable := !strings.EqualFold(engine, option.Embedded) && engine+value("kafka")+value("workers")+value("brokers") != ""
 	return slices.DeleteFunc(b.Features(), func(f backends.Feature) bool {
-		return f == backends.Durable && !durable || f == backends.Queries && !option.FeedIn(options)
+		return f == backends.Durable && !durable || (f == backends.Queries || f == backends.Processes) && !option.FeedIn(options)
 	})
 }
 

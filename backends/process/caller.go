@@ -44,6 +44,18 @@ type answer struct {
 	callID
 	results []byte     // for runner.Turn.Answer
 	failure *sfc.Error // why the results cannot be taken; nil if they can
+	final   bool       // they include a final error
+}
+
+// outcome returns the label of the attempt that has given the answer.
+func (a *answer) outcome() string {
+	switch {
+	case a.failure != nil:
+		return unusable
+	case a.final:
+		return declared
+	}
+	return succeeded
 }
 
 // Outside describes the functions that processes may call outside of their program.
@@ -51,6 +63,24 @@ type Outside struct {
 	Program  *runner.Program
 	Packages []execution.Outside
 	Log      *slog.Logger
+	Metrics  *Metrics       // may be nil
+	Failing  func(Attempts) // if not nil, is called when an attempt has no outcome, or hangs
+}
+
+// Attempts describes the attempts of a call outside that have had no outcome.
+type Attempts struct {
+	Process uint64 `json:"process"`
+	Turns   uint64 `json:"turns"` // of the process
+	Count   int    `json:"count"`
+	Last    string `json:"last"` // why the last one had none
+}
+
+// LongestTimeout returns the time after which the contexts of all calls to the packages have ended.
+func LongestTimeout(packages []execution.Outside) (longest time.Duration) {
+	for _, p := range packages {
+		longest = max(longest, cmp.Or(p.Timeout, defaultTimeout))
+	}
+	return longest
 }
 
 // A caller makes calls outside of the program. Each package has goroutines of its own, so none has to wait for another one.
@@ -61,6 +91,8 @@ type caller struct {
 	program  *runner.Program
 	process  func(id uint64) (*Process, error)
 	log      *slog.Logger
+	metrics  *Metrics
+	failing  func(Attempts)
 	ctx      context.Context // ends when the program stops
 	stop     func()
 	answers  chan answer
@@ -76,21 +108,15 @@ type outsidePackage struct {
 	held     bool // no call is made
 	running  int
 	waiting  []callID            // calls that come later
-	attempts map[uint64]attempts // by process
-}
-
-// attempts describes the calls of a process that had no outcome.
-type attempts struct {
-	count int
-	last  error // why the last one had none
+	attempts map[uint64]Attempts // by process
 }
 
 func newCaller(o Outside, store Store, held bool) *caller {
-	c := &caller{program: o.Program, process: store.Process, log: o.Log, answers: make(chan answer), packages: map[string]*outsidePackage{}, fakes: map[string][]byte{}}
+	c := &caller{program: o.Program, process: store.Process, log: o.Log, metrics: o.Metrics, failing: o.Failing, answers: make(chan answer), packages: map[string]*outsidePackage{}, fakes: map[string][]byte{}}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	for _, p := range o.Packages {
 		p.Timeout, p.Parallel = cmp.Or(p.Timeout, defaultTimeout), cmp.Or(p.Parallel, defaultParallel)
-		q := &outsidePackage{held: held, Outside: p, border: runner.NewBorder(o.Program, p.Package, p.Errors), attempts: map[uint64]attempts{}}
+		q := &outsidePackage{held: held, Outside: p, border: runner.NewBorder(o.Program, p.Package, p.Errors), attempts: map[uint64]Attempts{}}
 		q.border.Share(p.Variables, p.ErrorTypes)
 		for name := range p.Functions() {
 			c.packages[name] = q
@@ -156,7 +182,7 @@ func (c *caller) work(p *outsidePackage, id callID) {
 // attempt makes a call once. If it has no outcome, attempt arranges the next one.
 func (c *caller) attempt(p *outsidePackage, id callID) {
 	x, err := c.process(id.process)
-	if err != nil || !x.waitsFor(id) {
+	if err != nil || !waitsFor(x, id) {
 		return // it was dropped, or has begun again
 	}
 	a := answer{callID: id}
@@ -164,23 +190,34 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 	if fail != nil {
 		a.failure = &sfc.Error{Code: "Unavailable", Message: fmt.Sprintf("%s: %v", x.Waits, fail), Method: x.Waits}
 	}
-	p.mu.Lock()
-	n := p.attempts[id.process].count
-	if delete(p.attempts, id.process); unknown != nil {
-		p.attempts[id.process] = attempts{n + 1, unknown}
-	}
-	p.mu.Unlock()
 	if unknown == nil {
+		c.metrics.attempted(p.Package, a.outcome())
+		p.mu.Lock()
+		delete(p.attempts, id.process)
+		p.mu.Unlock()
 		c.answer(a)
 		return
 	}
-	pause := min(firstPause<<min(n, 10), longestPause)
+	c.metrics.attempted(p.Package, repeated)
+	pause := min(firstPause<<min(c.note(p, x, 1, unknown.Error())-1, 10), longestPause)
 	c.log.Warn("a call outside has no outcome: it is made again", "process", id.process, "function", x.Waits, "after", pause, "error", unknown)
 	time.AfterFunc(pause, func() {
 		if c.ctx.Err() == nil {
 			c.call(id, x.Waits)
 		}
 	})
+}
+
+// note adds n attempts without an outcome to the call of the process x, and returns their number.
+func (c *caller) note(p *outsidePackage, x *Process, n int, why string) int {
+	p.mu.Lock()
+	a := Attempts{x.ID, x.Turns, p.attempts[x.ID].Count + n, why}
+	p.attempts[x.ID] = a
+	p.mu.Unlock()
+	if c.failing != nil && c.ctx.Err() == nil {
+		c.failing(a)
+	}
+	return a.Count
 }
 
 // make makes the call of the process x, and stores the results in a. unknown is the reason why the call has no outcome. fail is why the
@@ -207,7 +244,8 @@ func (c *caller) make(p *outsidePackage, x *Process, a *answer) (unknown, fail e
 		return unknown, nil
 	}
 	if n := len(results); n > 0 {
-		if err, ok := results[n-1].Interface().(error); ok && err != nil && !p.border.Declares(err) {
+		err, _ := results[n-1].Interface().(error)
+		if a.final = err != nil; a.final && !p.border.Declares(err) {
 			return err, nil
 		}
 	}
@@ -241,9 +279,7 @@ func (c *caller) invoke(ctx context.Context, p *outsidePackage, x *Process, f re
 	}
 	if c.ctx.Err() == nil {
 		const hangs = "it has not returned, although its context has ended"
-		p.mu.Lock()
-		p.attempts[x.ID] = attempts{p.attempts[x.ID].count, errors.New(hangs)}
-		p.mu.Unlock()
+		c.note(p, x, 0, hangs)
 		c.log.Warn("a call outside hangs", "process", x.ID, "function", x.Waits, "error", hangs)
 	}
 	<-done
@@ -284,8 +320,8 @@ func (c *caller) tell(list []api.Process) {
 			continue
 		}
 		p.mu.Lock()
-		if a := p.attempts[x.ID]; a.last != nil {
-			x.Attempts, x.Detail = a.count, a.last.Error()
+		if a, ok := p.attempts[x.ID]; ok {
+			x.Attempts, x.Detail = a.Count, a.Last
 		}
 		p.mu.Unlock()
 	}

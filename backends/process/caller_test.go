@@ -40,14 +40,14 @@ func TestRestartEndsCalls(t *testing.T) {
 	require.Empty(t, o.ran)
 	require.NoError(t, s.answered(answer{callID: callID{1, o.p.Turns}, results: []byte("sent")}))
 	require.Len(t, o.ran, 1)
-	require.Equal(t, "sent", string(o.ran[0].answer))
+	require.Equal(t, "sent", string(o.ran[0].Answer))
 }
 
 // TestFunctionsThatDoNotReturn calls functions that panic, end their goroutine, and hang.
 func TestFunctionsThatDoNotReturn(t *testing.T) {
 	logged := make(lines, 1)
 	c := &caller{ctx: t.Context(), log: slog.New(slog.NewTextHandler(logged, nil))}
-	p := &outsidePackage{attempts: map[uint64]attempts{}}
+	p := &outsidePackage{attempts: map[uint64]Attempts{}}
 	x := &Process{ID: 1, Waits: "bank.Charge"}
 	invoke := func(ctx context.Context, f func() int) error {
 		_, err := c.invoke(ctx, p, x, reflect.ValueOf(f), nil)
@@ -62,7 +62,7 @@ func TestFunctionsThatDoNotReturn(t *testing.T) {
 	answer, returned := make(chan int), make(chan error)
 	go func() { returned <- invoke(ended, func() int { return <-answer }) }()
 	require.Contains(t, <-logged, "a call outside hangs")
-	require.ErrorContains(t, p.attempts[1].last, "has not returned")
+	require.Contains(t, p.attempts[1].Last, "has not returned")
 	answer <- 1
 	require.NoError(t, <-returned)
 }

@@ -22,7 +22,7 @@ func (s *Scheduler) Answer(ctx context.Context, function string, results []json.
 		c := s.calls
 		fn := c.program.Func(function)
 		if fn == nil || c.packages[function] == nil {
-			return execution.Errorf("NotFound", "the program calls no function %q outside", function)
+			return NotCalled(function)
 		}
 		p := c.packages[function]
 		err := errorOf(p.Outside, err)
@@ -36,6 +36,11 @@ func (s *Scheduler) Answer(ctx context.Context, function string, results []json.
 		}
 		return fail
 	})
+}
+
+// NotCalled returns the error for a name that no function outside has.
+func NotCalled(function string) error {
+	return execution.Errorf("NotFound", "the program calls no function %q outside", function)
 }
 
 // errorOf returns the program's name for the error that a script calls name. The two differ if several packages have the name of p:
@@ -91,11 +96,11 @@ func (s *Scheduler) answerHeld() (some bool, err error) {
 	var list []*Process
 	for _, id := range c.takeHeld() {
 		p, err := s.store.Process(id.process)
-		if err != nil || !p.waitsFor(id) {
+		if err != nil || !waitsFor(p, id) {
 			continue
 		}
-		if p.answer = c.fakes[p.Waits]; p.answer == nil {
-			p.refused = &sfc.Error{Code: "Unavailable", Message: p.Waits + " has no answer in this test: add a line `outside " + p.Waits + " => …` before", Method: p.Function}
+		if p.Answer = c.fakes[p.Waits]; p.Answer == nil {
+			p.Refused = &sfc.Error{Code: "Unavailable", Message: p.Waits + " has no answer in this test: add a line `outside " + p.Waits + " => …` before", Method: p.Function}
 		}
 		list = append(list, p)
 	}

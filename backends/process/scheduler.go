@@ -162,8 +162,8 @@ func (s *Scheduler) Pause(ctx context.Context, on bool) error {
 func (s *Scheduler) answered(first answer) error {
 	var list []*Process
 	for a, more := first, true; more; {
-		if p, err := s.store.Process(a.process); err == nil && p.waitsFor(a.callID) { // otherwise it was dropped or restarted meanwhile
-			p.answer, p.refused = a.results, a.failure
+		if p, err := s.store.Process(a.process); err == nil && waitsFor(p, a.callID) { // otherwise it was dropped or restarted meanwhile
+			p.Answer, p.Refused = a.results, a.failure
 			list = append(list, p)
 		}
 		select {

@@ -24,14 +24,14 @@ func (Backend) Doc() string {
 	return "Apache Flink Stateful Functions with Kafka, or a built-in engine with the same protocol"
 }
 
-// Features returns the features of the target: all except processes.
-func (Backend) Features() backends.Features {
-	return backends.Features{backends.Transactions, backends.Recursion, backends.Lifecycle, backends.Recorded, backends.Durable, backends.Queries}
-}
+// Features returns the features of the target: all of them.
+func (Backend) Features() backends.Features { return backends.AllFeatures() }
 
-// FeaturesWith returns the features of a program that is started with the given command-line options. Without a feed it has no queries.
+// FeaturesWith returns the features of a program that is started with the given command-line options. Without a feed it has no queries and no processes.
 func (b Backend) FeaturesWith(options []string) backends.Features {
-	return slices.DeleteFunc(b.Features(), func(f backends.Feature) bool { return f == backends.Queries && !option.FeedIn(options) })
+	return slices.DeleteFunc(b.Features(), func(f backends.Feature) bool {
+		return (f == backends.Queries || f == backends.Processes) && !option.FeedIn(options)
+	})
 }
 
 // Options returns the names of the target's options. Each is also a flag of the generated program.

@@ -81,6 +81,7 @@ type Engine struct {
 	processes chan *task // calls of processes
 	scheduler *process.Scheduler
 	firstDue  firstDue
+	writers   writers
 	held      atomic.Bool // no process goes on
 
 	finalizing sync.Mutex  // locked by SetFinal
@@ -190,7 +191,8 @@ func (e *Engine) open(text []byte) error {
 	if err != nil {
 		return errors.Join(e.watch.explain(err), e.db.Close(), e.unlock())
 	}
-	e.scheduler = process.Start(e, e.options.Clock, process.Outside{Program: e.program, Packages: e.options.Outside, Log: e.options.Log}, e.Held() || e.options.VirtualClock != nil)
+	e.scheduler = process.Start(e, e.options.Clock, process.Outside{Program: e.program, Packages: e.options.Outside, Log: e.options.Log, Metrics: e.metrics.processes},
+		e.Held() || e.options.VirtualClock != nil || e.options.Passive)
 	if e.final.Load() {
 		e.options.Log.Warn(execution.Final().Message)
 		_ = e.scheduler.Pause(context.Background(), true) // it only fails after Close

@@ -212,12 +212,11 @@ func (x *executor) take(t *task) {
 		x.group.tasks = append(x.group.tasks, t)
 		return
 	}
-	if t.process != nil && t.Func.Waits {
+	var resp execution.Response
+	var err error
+	if t.process != nil {
 		x.turn(t)
-		return
-	}
-	resp, err := x.answer(t)
-	if err != nil {
+	} else if resp, err = x.answer(t); err != nil {
 		x.e.fail(x.e.watch.explain(err))
 		return
 	}
@@ -260,9 +259,6 @@ func (x *executor) answer(t *task) (execution.Response, error) {
 		x.record(t, now, resp)
 	}
 	x.start(t, resp.Started, now)
-	if t.process != nil {
-		x.called(t, resp.Err)
-	}
 	return resp, nil
 }
 

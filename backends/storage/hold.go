@@ -130,17 +130,29 @@ func (a *adopter) successor(old *stored, f function) successor {
 
 // adopt brings one process into the form of the present program. The error is Conflict if the program cannot let it go on.
 func (e *Engine) adopt(p *process.Process) error {
-	if p.Program == e.stored.Number {
-		return nil
+	if err := e.Adopt(p); err != nil {
+		return OtherVersion(p.ID, err)
 	}
-	programs, err := programsOf(e.db)
-	if err != nil {
-		return err
-	}
-	if err := newAdopter(e.program, programs, programs[len(programs)-1]).adopt(p); err != nil {
-		return execution.Errorf("Conflict", "process %d comes from another version of the program: %v", p.ID, err)
-	}
+	p.Hash, p.Version = "", 0 // the field Program tells the same
 	return nil
+}
+
+// OtherVersion returns the error for a process that an operator cannot change, because [Engine.Adopt] has returned why.
+func OtherVersion(id uint64, why error) error {
+	return execution.Errorf("Conflict", "process %d comes from another version of the program: %v", id, why)
+}
+
+// StartsProcesses reports whether the program with the IR text can start processes.
+func StartsProcesses(text []byte) bool {
+	p, err := ir.Decode(text, "program.ir.json")
+	return err == nil && slices.ContainsFunc(p.Funcs, func(f *ir.Func) bool {
+		for step := range f.Steps() {
+			if _, ok := step.(*ir.Start); ok {
+				return true
+			}
+		}
+		return false
+	})
 }
 
 // adoptProcesses adds the stored processes to the batch b, in the form of the program now, which is older or newer than the one that wrote
@@ -152,7 +164,7 @@ func adoptProcesses(db *pebble.DB, b *pebble.Batch, p *runner.Program, programs 
 	}
 	defer it.Close()
 	a := newAdopter(p, programs, now)
-	faults := map[string]int{}
+	faults := UnfitError{}
 	for ok := it.First(); ok; ok = it.Next() {
 		id, err := parseNumber(it.Key(), it.Key()[1:])
 		if err != nil {
@@ -177,18 +189,21 @@ func adoptProcesses(db *pebble.DB, b *pebble.Batch, p *runner.Program, programs 
 		}
 	}
 	if len(faults) > 0 {
-		return unfit(faults)
+		return faults
 	}
 	return errors.Join(it.Error(), b.Set(keyAdopted, number(uint64(now.Number)), nil))
 }
 
-// unfit returns the error for processes that cannot go on. faults has the number of processes for each reason.
-func unfit(faults map[string]int) error {
+// An UnfitError says that processes wait which a program cannot let go on. It has their number for each reason.
+type UnfitError map[string]int
+
+// Error lists the reasons, and the ways out.
+func (u UnfitError) Error() string {
 	var list []string
-	for why, n := range faults {
+	for why, n := range u {
 		list = append(list, fmt.Sprintf("%s (%d waiting)", why, n))
 	}
 	slices.Sort(list)
-	return fmt.Errorf("processes wait that this program cannot let go on: %s. Keep these functions as they are, and those around these literals, by `var _ = f` if nothing calls them any more, and give the new ones other names, "+
+	return fmt.Sprintf("processes wait that this program cannot let go on: %s. Keep these functions as they are, and those around these literals, by `var _ = f` if nothing calls them any more, and give the new ones other names, "+
 		"or let the old program finish the processes, or start with --hold, and restart or drop them with `sfc ps`", strings.Join(list, "; "))
 }

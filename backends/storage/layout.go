@@ -12,6 +12,7 @@ import (
 
 // The first byte of a key is its kind. Pebble orders keys byte by byte.
 //
+//	a ADDRESS       → 8 bytes: id of the process that has or had this address in another engine (replica_process.go)
 //	e TYPE 00 KEY   → state, as deterministic CBOR             KEY: strings as they are; integers: see orderedInt
 //	g ID            → process (process.go), as JSON            ID: 8 bytes, big-endian
 //	h POSITION      → entry of the history (entry.go)          POSITION: 8 bytes, big-endian, from 1, without gaps
@@ -32,6 +33,7 @@ import (
 //	                  the entry is deleted, so that the id never runs again
 //	t DUE ID        → empty: the process with this id is due   DUE: seconds since 1970 in 8 bytes, nanoseconds in 4, big-endian
 const (
+	prefixAddress = 'a'
 	prefixEntity  = 'e'
 	prefixOutside = 'o'
 	prefixProcess = 'g'

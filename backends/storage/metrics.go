@@ -7,18 +7,21 @@ import (
 	"fmt"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/stateful-entities/sfc/backends/process"
 )
 
 // metrics are the metrics of one engine. They are updated even if nobody collects them.
 type metrics struct {
-	queue   prometheus.GaugeFunc
-	group   prometheus.Histogram
-	sync    prometheus.Histogram
-	hits    prometheus.Counter
-	misses  prometheus.Counter
-	cached  prometheus.Gauge
-	aborts  *prometheus.CounterVec
-	collect prometheus.Registerer // nil if nobody collects them
+	queue     prometheus.GaugeFunc
+	group     prometheus.Histogram
+	sync      prometheus.Histogram
+	hits      prometheus.Counter
+	misses    prometheus.Counter
+	cached    prometheus.Gauge
+	aborts    *prometheus.CounterVec
+	processes *process.Metrics
+	collect   prometheus.Registerer // nil if nobody collects them
 }
 
 func newMetrics(e *Engine) *metrics {
@@ -46,12 +49,13 @@ func newMetrics(e *Engine) *metrics {
 		aborts: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "sfc_engine_aborts_total", Help: "Requests that were rolled back, by the label code.",
 		}, []string{"code"}),
-		collect: e.options.Metrics,
+		processes: process.NewMetrics(e.CountProcesses, e.options.Clock, e.options.Outside),
+		collect:   e.options.Metrics,
 	}
 }
 
 func (m *metrics) all() []prometheus.Collector {
-	return []prometheus.Collector{m.queue, m.group, m.sync, m.hits, m.misses, m.cached, m.aborts}
+	return []prometheus.Collector{m.queue, m.group, m.sync, m.hits, m.misses, m.cached, m.aborts, m.processes}
 }
 
 // register registers the metrics with Options.Metrics, if that is set. It returns an error if another engine is already

@@ -59,9 +59,10 @@ type Options struct {
 	Outside []execution.Outside
 	// VirtualClock, if set, replaces Clock. It stands still until Engine.Advance moves it.
 	VirtualClock *execution.Clock
+	// Passive is for a folder that is only read, or only gets updates: no process ever goes on, and no outside call is taken up.
+	Passive bool
 
-	fs      vfs.FS // replaced by tests
-	inspect bool   // the folder is only checked: no outside call is taken up, and so none fails for lack of its package
+	fs vfs.FS // replaced by tests
 }
 
 func (o Options) orDefault() Options {

@@ -16,7 +16,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner"
@@ -44,35 +43,22 @@ func (x *executor) start(t *task, started []runner.Start, now time.Time) {
 	}
 }
 
-// called adds the outcome of a process's call to the group. err is the error with which the call has failed, or nil.
-func (x *executor) called(t *task, err *sfc.Error) {
-	if process.Ends(&t.Request, err) || t.process.Orphaned(x.e.program, err) {
-		x.changeProcess(processChange{before: t.process})
-	} else {
-		x.changeProcess(failedProcess(t.process, err))
-	}
-}
-
-// turn lets a process go on that waits, and adds the effects to the group.
+// turn gives the process of the task t a turn, and adds the effects to the group.
 func (x *executor) turn(t *task) {
 	now := x.now()
 	x.store.changed = []string{}
-	after, started := process.Turn(x.transactor, x.store, t.process, &t.Request, now, func(r *execution.Request, effects bool) {
-		if effects {
-			x.record(&task{Request: *r}, now, execution.Response{ID: r.ID, Changed: x.store.changed})
+	after, started := process.Step(x.transactor, x.store, t.process, now, func(m process.Made) {
+		if m.Response.Changed = x.store.changed; m.Recorded {
+			x.record(&task{Request: m.Request, arguments: m.Arguments}, now, m.Response)
+		}
+		if m.Response.Err != nil {
+			x.e.metrics.aborts.WithLabelValues(m.Response.Err.Code).Inc()
 		}
 		x.store.Abort()
 		x.store.changed = []string{}
 	})
 	x.start(t, started, now)
 	x.changeProcess(processChange{t.process, after})
-	x.group.tasks = append(x.group.tasks, t)
-}
-
-func failedProcess(p *process.Process, err *sfc.Error) processChange {
-	after := *p
-	after.Failure = err
-	return processChange{p, &after}
 }
 
 func (x *executor) changeProcess(c processChange) {
@@ -88,6 +74,9 @@ func (g *group) fillProcesses(b *pebble.Batch) error {
 		var err error
 		if c.before != nil {
 			err = errors.Join(b.Delete(processKey(c.before.ID), nil), b.Delete(indexKey(c.before), nil))
+			if c.before.Address != "" {
+				err = errors.Join(err, b.Delete(addressKey(c.before.Address), nil))
+			}
 		}
 		if c.after == nil {
 			if err != nil {
@@ -99,6 +88,9 @@ func (g *group) fillProcesses(b *pebble.Batch) error {
 		err = errors.Join(err, fail, b.Set(processKey(c.after.ID), text, nil))
 		if c.after.Failure == nil {
 			err = errors.Join(err, b.Set(indexKey(c.after), nil, nil))
+		}
+		if c.after.Address != "" {
+			err = errors.Join(err, b.Set(addressKey(c.after.Address), number(c.after.ID), nil))
 		}
 		if err != nil {
 			return fmt.Errorf("process %d: %w", c.after.ID, err)
@@ -142,27 +134,36 @@ func (e *Engine) processesStored(g *group) {
 		if c.after.IsDue() {
 			e.firstDue.lower(c.after.Due)
 		}
-		e.scheduler.Stored(c.after)
+		if !e.options.Passive {
+			e.scheduler.Stored(c.after)
+		}
 	}
 }
 
 // callOutside tells the scheduler about the processes that waited for functions outside when the program ended.
 func (e *Engine) callOutside() error {
-	if e.options.inspect {
+	if e.options.Passive {
 		return nil
 	}
-	return e.view(context.Background(), func(s *view) error {
-		return s.scan([]byte{prefixOutside}, []byte{prefixOutside + 1}, func(key, _ []byte) (bool, error) {
-			id, err := parseNumber(key, key[1:])
-			if err != nil {
-				return false, err
-			}
-			p, err := s.process(id)
-			if err == nil {
-				e.scheduler.Stored(p)
-			}
-			return true, err
-		})
+	return e.EachOutside(context.Background(), e.scheduler.Stored)
+}
+
+// EachOutside calls f with each process that waits for a function outside, from one snapshot.
+func (e *Engine) EachOutside(ctx context.Context, f func(*process.Process)) error {
+	return e.view(ctx, func(s *view) error { return s.eachOutside(f) })
+}
+
+func (s *view) eachOutside(f func(*process.Process)) error {
+	return s.scan([]byte{prefixOutside}, []byte{prefixOutside + 1}, func(key, _ []byte) (bool, error) {
+		id, err := parseNumber(key, key[1:])
+		if err != nil {
+			return false, err
+		}
+		p, err := s.process(id)
+		if err == nil {
+			f(p)
+		}
+		return true, err
 	})
 }
 
@@ -231,13 +232,7 @@ func (e *Engine) Answer(ctx context.Context, function string, results []json.Raw
 func (e *Engine) Run(list []*process.Process) error {
 	tasks := make([]*task, len(list))
 	for i, p := range list {
-		tasks[i] = &task{process: p, answer: make(chan execution.Response, 1)}
-		r, fail := p.Request(e.program, e.options.Clock())
-		if tasks[i].Request = r; fail != nil {
-			tasks[i].changes = []processChange{failedProcess(p, fail)}
-		} else {
-			tasks[i].arguments = p.Arguments
-		}
+		tasks[i] = &task{Request: execution.Request{Caller: p.Caller}, process: p, answer: make(chan execution.Response, 1)}
 	}
 	return e.runTasks(tasks)
 }
@@ -261,28 +256,59 @@ func (e *Engine) runTasks(tasks []*task) error {
 	return nil
 }
 
-// Processes returns a part of the list of processes; see execution.ProcessExecutor.
-func (e *Engine) Processes(ctx context.Context, after uint64, limit int, failed bool) (list []api.Process, next uint64, err error) {
-	err = e.view(ctx, func(s *view) error {
+// EachProcess calls f with each process whose id is above after, in their order and from one snapshot, until f returns false or an error.
+func (e *Engine) EachProcess(ctx context.Context, after uint64, f func(*process.Process) (bool, error)) error {
+	return e.view(ctx, func(s *view) error {
 		return s.scan(processKey(after+1), []byte{prefixProcess + 1}, func(key, text []byte) (bool, error) {
 			id, err := parseNumber(key, key[1:])
 			if err != nil || ctx.Err() != nil {
 				return false, errors.Join(err, ctx.Err())
 			}
 			p, err := decodeProcess(id, text)
-			if err != nil || failed && p.Failure == nil {
-				return err == nil, err
+			if err != nil {
+				return false, err
 			}
-			if len(list) == limit {
-				next = list[limit-1].ID
-				return false, nil
-			}
-			list = append(list, p.Shown(e.program, e.codec))
-			return true, nil
+			return f(p)
 		})
+	})
+}
+
+// Processes returns a part of the list of processes; see execution.ProcessExecutor.
+func (e *Engine) Processes(ctx context.Context, after uint64, limit int, failed bool) (list []api.Process, next uint64, err error) {
+	err = e.EachProcess(ctx, after, func(p *process.Process) (bool, error) {
+		switch {
+		case failed && p.Failure == nil:
+		case len(list) == limit:
+			next = list[limit-1].ID
+		default:
+			list = append(list, p.Shown(e.program, e.codec))
+		}
+		return next == 0, nil
 	})
 	e.scheduler.Tell(list)
 	return list, next, err
+}
+
+// CountProcesses counts the processes at the time now. It only decodes those that wait for a function outside.
+func (e *Engine) CountProcesses(now time.Time) (c process.Counts, err error) {
+	err = e.view(context.Background(), func(s *view) error {
+		all := 0
+		each := func(prefix byte, f func(key []byte) error) error {
+			return s.scan([]byte{prefix}, []byte{prefix + 1}, func(key, _ []byte) (bool, error) { return true, f(key) })
+		}
+		err := errors.Join(
+			each(prefixProcess, func([]byte) error { all++; return nil }),
+			each(prefixDue, func(key []byte) error {
+				due, _, err := parseDueKey(key)
+				c.Add(&process.Process{Due: due}, now)
+				return err
+			}),
+			s.eachOutside(func(p *process.Process) { c.Add(p, now) }),
+		)
+		c.Failed = all - c.Waiting - c.Due
+		return err
+	})
+	return c, err
 }
 
 // Retry makes the failed call of a process again.

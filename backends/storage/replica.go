@@ -18,7 +18,8 @@ import (
 
 // An Update contains the effects of whole transactions that another engine has run.
 type Update struct {
-	Writes []Write // at most one for each entity
+	Writes    []Write        // at most one for each entity
+	Processes []ProcessWrite // in order
 	// Records get the next positions in the history. A record without a method only says that its id was used.
 	Records []Record
 	Cursor  []byte // for [Engine.Cursor]; nil keeps the stored one
@@ -46,6 +47,9 @@ func (e *Engine) Apply(u Update) error {
 			if err := x.write(w); err != nil {
 				return fmt.Errorf("%s/%s: %w", w.Type.Name, w.Key, err)
 			}
+		}
+		if err := x.writeProcesses(u.Processes); err != nil {
+			return err
 		}
 		now := x.now()
 		for i := range u.Records {

@@ -123,7 +123,7 @@ func checkBackup(dir string, p *runner.Program, text []byte, o Options) (Summary
 	if err := Check(dir, nil, func(*Contents) error { return nil }); err != nil {
 		return Summary{}, err
 	}
-	e, err := Open(dir, p, text, Options{Hold: true, inspect: true, Log: o.Log, Clock: o.Clock, Horizon: o.Horizon, Blocks: 1 << 20})
+	e, err := Open(dir, p, text, Options{Hold: true, Passive: true, Log: o.Log, Clock: o.Clock, Horizon: o.Horizon, Blocks: 1 << 20})
 	if err != nil {
 		return Summary{}, errors.Unwrap(err) // without the name of the temporary folder
 	}

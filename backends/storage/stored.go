@@ -200,7 +200,11 @@ func replace(db *pebble.DB, b *pebble.Batch, p *runner.Program, before, now *sto
 	if err != nil {
 		return err
 	}
-	if processes || ir.StatesDiffer(before.program, now.program) {
+	cursor, err := get(db, keyCursor) // a mirror may yet receive processes of the previous program
+	if err != nil {
+		return err
+	}
+	if processes = processes || cursor != nil && StartsProcesses(before.IR); processes || ir.StatesDiffer(before.program, now.program) {
 		before.Params = nil
 		return put(b, olderKey(before.Number), before)
 	}

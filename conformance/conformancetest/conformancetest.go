@@ -59,9 +59,11 @@ func RunOnCluster(t *testing.T, target conformance.Target) {
 	}
 	o := Options(t, short, Essential)
 	selected := o.Only
-	// A test of durability starts its own cluster. It gets a separate run, because even an idle cluster keeps a processor busy.
+	// A test of durability or of processes starts its own cluster. It gets a separate run, because even an idle cluster keeps a processor busy.
 	for _, own := range []bool{false, true} {
-		o.Only = func(x conformance.Test) bool { return selected(x) && strings.HasPrefix(x.Name, "durability/") == own }
+		o.Only = func(x conformance.Test) bool {
+			return selected(x) && (strings.HasPrefix(x.Name, "durability/") || x.Promise == conformance.Processes) == own
+		}
 		conformance.Run(t, target, o)
 	}
 }

@@ -58,6 +58,7 @@ type world struct {
 	program *runner.Program
 	codec   *jsonvalue.Codec
 	run     func(runner.Limits, runner.Call) runner.Outcome
+	proceed func(runner.Limits, *runner.Turn) runner.TurnEnd
 	limits  runner.Limits
 	store   store
 	last    time.Time          // what the clock has shown last
@@ -162,6 +163,7 @@ func start(r Request, program func() *runner.Program) (*world, error) {
 	m := runner.NewMemory(p)
 	m.PageSize = pageSize
 	w.store = m
+	w.proceed = func(l runner.Limits, t *runner.Turn) runner.TurnEnd { return runner.Continue(p, m, l, t) }
 	switch r.Driver {
 	case "direct":
 		w.run = func(l runner.Limits, c runner.Call) runner.Outcome { return runner.Direct(p, m, l, c) }
@@ -172,7 +174,7 @@ func start(r Request, program func() *runner.Program) (*world, error) {
 		}
 	case "messages":
 		s := runner.NewMessages(p, r.Seed)
-		w.store, w.run = s, s.Run
+		w.store, w.run, w.proceed = s, s.Run, s.Continue
 	default:
 		return nil, fmt.Errorf("no driver %q", r.Driver)
 	}
@@ -236,17 +238,9 @@ func (w *world) advance(to time.Time) error {
 		p := w.waiting[0]
 		w.waiting = w.waiting[1:]
 		w.ran++
-		if p.Func.Waits {
-			if err := w.turn(p); err != nil {
-				return err
-			}
-			continue
-		}
-		frame, err := w.program.DecodeFrame(p.Func, p.Arguments)
-		if err != nil {
+		if err := w.turn(p); err != nil {
 			return err
 		}
-		w.request(runner.Call{Func: p.Func, Key: p.Key, NilReference: p.Key == "", Frame: frame, Request: w.processRequest(p)}) // if it fails, it is undone
 	}
 	w.last = latest(w.last, to)
 	return nil
@@ -256,18 +250,20 @@ func (w *world) processRequest(p process) runner.Request {
 	return runner.Request{ID: fmt.Sprintf("process-%d", w.ran), Time: p.due}
 }
 
-// turn lets a process that waits go on until it sleeps, ends or fails. Its requests are run by the direct driver, because the runner has no
-// other way. For the same reason, such processes need a store that is a [runner.Memory].
+// turn lets a process go on until it sleeps, ends or fails.
 func (w *world) turn(p process) error {
-	memory, ok := w.store.(*runner.Memory)
-	if !ok {
-		return fmt.Errorf("%s waits: the driver messages cannot run it", p.Func.Name)
+	if _, direct := w.store.(*runner.Memory); direct && !p.Func.Waits {
+		frame, err := w.program.DecodeFrame(p.Func, p.Arguments)
+		if err == nil { // if the request fails, it is undone
+			w.request(runner.Call{Func: p.Func, Key: p.Key, NilReference: p.Key == "", Frame: frame, Request: w.processRequest(p)})
+		}
+		return err
 	}
 	w.last = latest(w.last, p.due)
 	request := w.processRequest(p)
 	for {
-		end := runner.Continue(w.program, memory, w.limits, &runner.Turn{
-			Func: p.Func, Arguments: p.Arguments, Stack: p.stack, Answer: p.answer, Call: runner.Call{Func: p.Func, Request: request},
+		end := w.proceed(w.limits, &runner.Turn{
+			Func: p.Func, Arguments: p.Arguments, Stack: p.stack, Answer: p.answer, Call: runner.Call{Func: p.Func, Key: p.Key, Request: request},
 			NewID: func() string { return request.ID },
 			Ran:   func(*runner.Call, bool) {},
 		})
@@ -276,7 +272,7 @@ func (w *world) turn(p process) error {
 			return nil
 		}
 		p.stack, p.answer = end.Stack, nil
-		if end.Waits == nil { // it has made many requests
+		if end.Waits == nil { // it has only paused
 			continue
 		}
 		var err error

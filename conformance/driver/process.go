@@ -93,6 +93,6 @@ func (w *world) replace(r Request, program func() *runner.Program) error {
 			}
 		}
 	}
-	w.program, w.codec, w.run, w.store, w.waiting = next.program, next.codec, next.run, next.store, next.waiting
+	w.program, w.codec, w.run, w.proceed, w.store, w.waiting = next.program, next.codec, next.run, next.proceed, next.store, next.waiting
 	return nil
 }

@@ -4,6 +4,7 @@ package api
 
 import (
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/binary"
 	"strings"
 	"time"
@@ -14,6 +15,12 @@ func NewID(now time.Time) string {
 	var unique [16]byte
 	rand.Read(unique[:])
 	return formatID(ownWord, now, unique)
+}
+
+// DerivedID is like [NewID], but the id depends only on the arguments. seed must be unique.
+func DerivedID(now time.Time, seed string) string {
+	sum := sha256.Sum256([]byte(seed))
+	return formatID(ownWord, now, [16]byte(sum[:]))
 }
 
 // ownWord is the beginning of ids that NewID generates.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/api"
 )
 
 // MaxID is the maximum length of a request id, in bytes.
@@ -79,3 +80,6 @@ func DeadlinePassed() *sfc.Error {
 
 // NotRecorded returns the error for the record of a request that has none.
 func NotRecorded(id string) *sfc.Error { return Errorf("NotFound", "no request %q is recorded", id) }
+
+// DerivedID returns a request id that depends only on the arguments, for executors whose steps must be repeatable. seed must be unique.
+func DerivedID(now time.Time, seed string) string { return api.DerivedID(now, seed) }

@@ -27,21 +27,18 @@ func (s *step) activate(x message, ev runner.Event) error {
 		case h.changed:
 			home.Committed = h.value
 		}
-		now := time.Unix(0, max(x.time, x.floor)).UTC()
-		if ev.Meter.Clock {
-			now = time.Unix(0, x.floor).UTC()
-		}
-		ev.Meter.Request = runner.Request{ID: x.tx.id, Time: now, Caller: x.caller}
-		if x.deadline != 0 {
-			ev.Meter.Request.Deadline = time.Unix(0, x.deadline).UTC()
-		}
+		x.meter(&ev)
 		record, out, err := runner.Activate(s.Program, s.Limits, home, ev)
 		if err != nil {
 			return err
 		}
 		h.visited, h.record = true, record
 		if out.Meter.Clock {
-			x.floor = now.UnixNano()
+			x.floor = ev.Meter.Request.Time.UnixNano()
+		}
+		if why := tooManyStarts(out.Meter.Started, x.caller); why != nil {
+			h.record = nil
+			return s.giveUp(x, &Answer{Error: why}, false)
 		}
 		asks := out.To.Type != runner.Client && out.Kind <= runner.Question
 		if !asks {
@@ -66,6 +63,18 @@ func (s *step) activate(x message, ev runner.Event) error {
 			x.kind = call
 		}
 		return s.send(out.To, x)
+	}
+}
+
+// meter describes the request of the token x in its event.
+func (x *message) meter(ev *runner.Event) {
+	now := x.now()
+	if ev.Meter.Clock {
+		now = time.Unix(0, x.floor).UTC()
+	}
+	ev.Meter.Request = runner.Request{ID: x.tx.id, Time: now, Caller: x.caller}
+	if x.deadline != 0 {
+		ev.Meter.Request.Deadline = time.Unix(0, x.deadline).UTC()
 	}
 }
 
@@ -142,14 +151,15 @@ func (s *step) answered(x message, ev runner.Event) error {
 	}
 	c, fail := s.call(r, time.Unix(0, x.time))
 	if fail != nil {
-		return s.decide(x, Answer{ID: r.ID, Error: &fail.Error})
+		return s.decide(x, Answer{ID: r.ID, Error: &fail.Error}, nil)
 	}
 	a := Answer{ID: r.ID, Trace: ev.Meter.Trace}
 	c.Answer = s.result(&a)
-	if out := s.Program.Outcome(c, ev); out.Err != nil {
+	out := s.Program.Outcome(c, ev)
+	if out.Err != nil {
 		a.Result, a.Error = nil, &out.Err.Error
 	}
-	return s.decide(x, a)
+	return s.decide(x, a, out.Started)
 }
 
 // call returns the call that a request describes, with decoded arguments.
@@ -214,14 +224,14 @@ func (s *step) runAlone(r *Request) error {
 	case execution.Late(r.Deadline, s.now):
 		return s.finish(*r, *s.refuse(r, execution.DeadlinePassed()), true)
 	}
-	t, before := s.newTag(r, nil), s.c.Value
+	before := s.c.Value
 	s.forgetWrongTime()
 	now := max(r.Time.UnixNano(), s.cell.last)
 	a := Answer{ID: r.ID}
 	c, fail := s.call(r, time.Unix(0, now))
 	if fail != nil {
 		a.Error = &fail.Error
-		return s.conclude(t, *r, a, before)
+		return s.conclude(s.newTag(r, nil, 0), *r, a, before)
 	}
 	c.Answer, a.Trace = s.result(&a), c.Trace
 	w := &only{step: s}
@@ -231,8 +241,15 @@ func (s *step) runAlone(r *Request) error {
 	}
 	if out.Err != nil {
 		a.Result, a.Error = nil, &out.Err.Error
+	} else if why := tooManyStarts(out.Started, r.Caller); why != nil {
+		s.c.Value, out.Started = before, nil
+		a.Result, a.Error = nil, s.named(r, why.Code, why.Message)
 	} else if w.changed {
 		a.Changed = []string{s.Program.Types[s.at.Type].Name + "/" + s.at.Key}
+	}
+	t := s.newTag(r, nil, len(out.Started))
+	if err := s.spawn(t, r, out.Started, time.Unix(0, now).UTC()); err != nil {
+		return err
 	}
 	return s.conclude(t, *r, a, before)
 }

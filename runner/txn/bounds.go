@@ -151,7 +151,7 @@ func (x message) tokenSize() int {
 		}
 	}
 	if ev := x.event; ev != nil {
-		size += entrySize + len(ev.To.Key) + len(ev.From.Key) + len(ev.Body) + traceSize(ev.Meter.Trace)
+		size += entrySize + len(ev.To.Key) + len(ev.From.Key) + len(ev.Body) + startedSize(ev.Meter.Started) + traceSize(ev.Meter.Trace)
 	}
 	return size
 }

@@ -58,6 +58,7 @@ type cell struct {
 	queue   []message // what waits for the lock: tokens, and requests that touch no other address
 	running []Request // requests that started here and have a token
 	asked   *asked    // at the address of a request
+	process *resident // at the address of a process
 }
 
 // asked is what a request's own address stores about the request.
@@ -96,6 +97,7 @@ const (
 	abort               // release the lock without a change; sent to an address whose lock the transaction may hold
 	done                // the root reports the answer to the address of the request
 	stopped             // token: end the request at its root because it cannot continue
+	spawn               // create a process; sent by a transaction that has committed
 )
 
 // message is a message between two addresses. Messages of the kinds lock, start, call, reply and stopped are the
@@ -117,8 +119,12 @@ type message struct {
 	request  *Request       // for ask
 	answer   *Answer        // for done and stopped
 	refused  bool           // for done and stopped: the request was refused before it had an effect, and may be repeated
-	tag      tag            // for commit and abort
+	tag      tag            // for commit, abort and spawn
+	process  []byte         // for spawn: the process, as JSON
 }
+
+// now returns the time of a token's transaction.
+func (x *message) now() time.Time { return time.Unix(0, max(x.time, x.floor)).UTC() }
 
 // order compares addresses in the lock order: addresses of requests first, then entities by rank and key.
 func (m *Machine) order(a, b runner.Address) int {

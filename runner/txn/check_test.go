@@ -76,6 +76,7 @@ type world struct {
 	crashes     int
 	snapshot    *world     // never changes
 	log         []*Request // all requests since the snapshot
+	parts       []Part     // for the feed; no part of the state
 	text        string     // of the snapshot: the result of key, once it is known
 }
 
@@ -135,6 +136,7 @@ func (w *world) deliver(mc *Machine, i int) error {
 	for _, msg := range effects.Messages {
 		w.items = append(w.items, sent(msg))
 	}
+	w.parts = append(slices.Clip(w.parts), effects.Parts...)
 	for _, a := range effects.Answers {
 		w.held = append(w.held, a.Reply+"="+said(a))
 	}

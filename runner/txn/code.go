@@ -3,7 +3,9 @@
 package txn
 
 import (
+	"cmp"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/stateful-entities/sfc"
@@ -37,6 +39,25 @@ func (c coder) fields(n int) {
 	} else {
 		c.d.ArrayOf(n)
 	}
+}
+
+// extended is like fields for a struct that has grown. lengths are the numbers of its parts in the versions of the format, and n is the one to write: the
+// least that has room for the value, so that earlier releases can read what they could have written. extended returns the number of parts.
+func (c coder) extended(n int, lengths ...int) int {
+	if c.e != nil {
+		c.e.Array(n)
+	} else if n = c.d.Array(); !slices.Contains(lengths, n) {
+		c.d.ArrayOf(-1) // fails
+	}
+	return n
+}
+
+// either returns long if the condition holds, and otherwise short.
+func either(condition bool, long, short int) int {
+	if condition {
+		return long
+	}
+	return short
 }
 
 func number[N ~int | ~int64 | ~uint8](c coder, n *N) {
@@ -149,7 +170,7 @@ func (c coder) fault(e *sfc.Error) {
 }
 
 func (c coder) event(ev *runner.Event) {
-	c.fields(18)
+	n := c.extended(either(len(ev.Meter.Started) > 0, 19, 18), 18, 19)
 	number(c, &ev.Kind)
 	c.address(&ev.To)
 	c.address(&ev.From)
@@ -167,6 +188,24 @@ func (c coder) event(ev *runner.Event) {
 	c.flag(&m.Clock)
 	c.bytes(&m.Random)
 	c.trace(&m.Trace)
+	if n > 18 {
+		list(c, &m.Started, c.start)
+	}
+}
+
+func (c coder) start(s *runner.Start) {
+	c.fields(4)
+	var name string
+	if c.e != nil {
+		name = s.Func.Name
+	}
+	c.text(&name)
+	if c.d != nil { // a token from another version of the program may name a function that is gone
+		s.Func = cmp.Or(c.p.Func(name), &runner.Func{Name: name})
+	}
+	c.text(&s.Key)
+	c.bytes(&s.Arguments)
+	number(c, &s.After)
 }
 
 func (c coder) trace(t **runner.Trace) {
@@ -221,17 +260,7 @@ func (c coder) identity(x *identity) {
 }
 
 func (c coder) message(m *message) {
-	// Earlier releases only read messages without a tag, and these are the only ones as long as there is no feed.
-	const untagged, tagged = 19, 22
-	n := untagged
-	if m.tag != (tag{}) {
-		n = tagged
-	}
-	if c.e != nil {
-		c.e.Array(n)
-	} else {
-		n = c.d.Array() // if it is neither, decoding fails below or at the end
-	}
+	n := c.extended(either(m.process != nil, 23, either(m.tag != (tag{}), 22, 19)), 19, 22, 23)
 	number(c, &m.kind)
 	c.identity(&m.tx)
 	number(c, &m.version)
@@ -248,10 +277,13 @@ func (c coder) message(m *message) {
 	maybe(c, &m.request, c.request)
 	maybe(c, &m.answer, c.answer)
 	c.flag(&m.refused)
-	if n != untagged {
+	if n > 19 {
 		number(c, &m.tag.epoch)
 		number(c, &m.tag.tx)
 		number(c, &m.tag.parts)
+	}
+	if n > 22 {
+		c.bytes(&m.process)
 	}
 }
 
@@ -265,7 +297,7 @@ func (c coder) answer(a *Answer) {
 }
 
 func (c coder) cell(x *cell) {
-	c.fields(5)
+	n := c.extended(either(x.process != nil, 6, 5), 5, 6)
 	number(c, &x.last)
 	list(c, &x.holders, func(h *holder) {
 		c.fields(8)
@@ -289,5 +321,22 @@ func (c coder) cell(x *cell) {
 			c.text(&w.reply)
 			c.time(&w.deadline)
 		})
+	})
+	if n > 5 {
+		maybe(c, &x.process, c.resident)
+	}
+}
+
+func (c coder) resident(r *resident) {
+	c.fields(4)
+	c.bytes(&r.stored)
+	number(c, &r.revision)
+	number(c, &r.legs)
+	maybe(c, &r.turn, func(t *turn) {
+		c.fields(4)
+		c.text(&t.id)
+		c.bytes(&t.during)
+		c.bytes(&t.ahead)
+		number(c, &t.legs)
 	})
 }

@@ -14,9 +14,11 @@ import (
 // report answers a request of kind Report. It must be called while no transaction has an exclusive lock here. Then no write that was
 // decided before the request was sent can follow its part.
 func (s *step) report(r *Request) Answer {
-	t := s.newTag(r, nil)
+	t := s.newTag(r, nil, 0)
 	p := s.part(t, s.c.Value, true)
-	if p.Access = Reported; s.at.Type == runner.RequestCell {
+	if p.Access = Reported; s.cell.process != nil {
+		p.Value, p.Before = s.cell.process.stored, s.cell.process.revision
+	} else if s.at.Type == runner.RequestCell {
 		if a := s.cell.asked; a != nil && a.status == answered {
 			p.ID, p.Time = s.at.Key, s.now
 		}
@@ -50,7 +52,9 @@ func (s *step) load(r *Request) Answer {
 		if s.c.Value = slices.Concat(s.c.Value[:min(p.Offset, len(s.c.Value))], p.Data); p.More {
 			break
 		}
-		if s.cell.last = r.Time.UnixNano(); s.at.Type == runner.RequestCell {
+		if s.cell.last = r.Time.UnixNano(); s.atProcess() {
+			s.loadProcess()
+		} else if s.at.Type == runner.RequestCell {
 			s.cell.asked = &asked{status: answered, print: s.printOfRecord()}
 		}
 	}

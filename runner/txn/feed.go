@@ -31,12 +31,12 @@ type Part struct {
 	Tx    int64 // identifies the transaction
 	Of    int   // number of its parts
 
-	Type   string // of the entity; empty at the address of a request
+	Type   string // of the entity; empty at the address of a request or a process
 	IntKey bool   // whether the type has integer keys
 	Key    string
 	Access Access
-	Before int64  // Checksum of the state that Value replaces
-	Value  []byte // the state, unless Access is Read; nil if the entity does not exist
+	Before int64  // Checksum of the state that Value replaces, or Revision of the process
+	Value  []byte // the state, or the process as JSON, unless Access is Read; nil if there is none
 
 	// Only the root sets the following fields.
 	ID     string    // of the request
@@ -81,10 +81,10 @@ func (m *Machine) epoch() int64 {
 	return m.Deployment.Epoch()
 }
 
-// newTag returns the tag of the request r, which this step ends while it holds the given locks. The root emits a part even if it is not
-// among these. An id and a run may recur after the id is forgotten, so the time of the step is part of the transaction's identity.
-func (s *step) newTag(r *Request, held []hold) tag {
-	t := tag{epoch: s.epoch(), parts: 1}
+// newTag returns the tag of the request r, which this step ends while it holds the given locks, and which starts the given number of processes.
+// The root emits a part even if it is not among the locks.
+func (s *step) newTag(r *Request, held []hold, starts int) tag {
+	t := tag{epoch: s.epoch(), parts: 1 + starts}
 	if t.epoch == 0 {
 		return tag{}
 	}
@@ -94,9 +94,15 @@ func (s *step) newTag(r *Request, held []hold) tag {
 		}
 	}
 	sum := fnv.New64a()
-	fmt.Fprintln(sum, r.ID, r.run, s.at.Type, s.at.Key, s.now.UnixNano())
+	fmt.Fprint(sum, s.seed(r))
 	t.tx = int64(sum.Sum64())
 	return t
+}
+
+// seed identifies the transaction of the request r, which this step ends. An id and a run may recur after the id is forgotten, so it includes the
+// time of the step.
+func (s *step) seed(r *Request) string {
+	return fmt.Sprintln(r.ID, r.run, s.at.Type, s.at.Key, s.now.UnixNano())
 }
 
 // part returns the part of this address. before is its value before the transaction, which must have released its lock.

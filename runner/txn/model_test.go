@@ -4,6 +4,7 @@ package txn
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,8 +19,8 @@ import (
 
 // An op is an operation in a method. What it reads is appended to the method's trace, which is its result.
 type op struct {
-	do string // read, write, call, odd (call if the value has an odd length), create, delete, fail, heal (recover), now
-	n  int    // method of call and odd, entity of create and delete
+	do string // read, write, call, odd (call if the value has an odd length), create, delete, fail, heal (recover), now; and those of process_test.go
+	n  int    // method of call, odd, go and run, entity of create and delete
 }
 
 func read() op        { return op{do: "read"} }
@@ -86,12 +87,16 @@ func newModel(entities int, types []int, methods []method) *model {
 		})
 	}
 	for i, md := range methods {
-		fn := &runner.Func{Name: fmt.Sprintf("m%d", i), ID: i, Exported: true, Results: 1, New: func() runner.Frame { return &frame{model: x, i: i} }}
+		fn := &runner.Func{Name: fmt.Sprintf("m%d", i), ID: i, Exported: true, Results: 2, HasError: true, New: func() runner.Frame { return &frame{model: x, i: i} }}
 		if md.e != none {
 			fn.Entity = x.prog.Types[x.types[md.e]]
 		}
-		fn.Writes = slices.Contains(md.ops, write())
-		fn.Suspends = slices.ContainsFunc(md.ops, func(o op) bool { return slices.Contains([]string{"call", "odd", "create", "delete"}, o.do) })
+		fn.Writes = slices.ContainsFunc(md.ops, func(o op) bool { return o.do == "write" || o.do == "put" })
+		fn.Suspends = slices.ContainsFunc(md.ops, func(o op) bool { return slices.Contains([]string{"call", "odd", "run", "create", "delete"}, o.do) })
+		if i == slices.IndexFunc(methods, isSleep) {
+			fn.Outside = "sleep"
+		}
+		fn.Waits = x.waits(i)
 		fn.Locks = x.locks(i, map[int]bool{})
 		x.prog.Funcs = append(x.prog.Funcs, fn)
 	}
@@ -105,11 +110,11 @@ func (x *model) locks(i int, seen map[int]bool) (types []int) {
 	seen[i] = true
 	for _, o := range x.methods[i].ops {
 		switch o.do {
-		case "write":
+		case "write", "put":
 			types = append(types, x.types[x.methods[i].e])
 		case "create", "delete":
 			types = append(types, x.types[o.n])
-		case "call", "odd":
+		case "call", "odd", "run":
 			types = append(types, x.locks(o.n, seen)...)
 		}
 	}
@@ -128,13 +133,32 @@ type frame struct {
 	pc    int // the next operation
 	waits bool
 	trace string
+	err   error // nil or errRefused
 }
 
 func (f *frame) Func() *runner.Func { return f.model.prog.Funcs[f.i] }
-func (f *frame) Args() []any        { return nil }
-func (f *frame) Results() []any     { return []any{&f.trace} }
-func (f *frame) Enc(e *runner.Enc)  { e.Pc(f.pc); e.Bool(f.waits); e.String(f.trace) }
-func (f *frame) Dec(d *runner.Dec)  { f.pc, f.waits, f.trace = d.Pc(), d.Bool(), d.String() }
+func (f *frame) Results() []any     { return []any{&f.trace, &f.err} }
+func (f *frame) Enc(e *runner.Enc) {
+	e.Pc(f.pc)
+	e.Bool(f.waits)
+	e.String(f.trace)
+	e.Bool(f.err != nil)
+}
+
+func (f *frame) Dec(d *runner.Dec) {
+	if f.pc, f.waits, f.trace = d.Pc(), d.Bool(), d.String(); d.Bool() {
+		f.err = errRefused
+	}
+}
+
+var errRefused = errors.New("refused")
+
+func (f *frame) Args() []any {
+	if f.Func().Outside != "" {
+		return []any{new(time.Second)}
+	}
+	return nil
+}
 
 func (f *frame) Step(t *runner.Thread) runner.Op {
 	if f.waits {
@@ -156,12 +180,25 @@ func (f *frame) Step(t *runner.Thread) runner.Op {
 			f.waits = true
 			ty, key := f.model.entity(f.model.methods[o.n].e)
 			return t.Invoke(&frame{model: f.model, i: o.n}, ty, key)
+		case "put":
+			self.val += string(rune(o.n))
+		case "go":
+			key := ""
+			if e := f.model.methods[o.n].e; e != none {
+				_, key = f.model.entity(e)
+			}
+			t.Start(&frame{model: f.model, i: o.n}, key, 0)
+		case "run":
+			f.waits = true
+			return t.Call(&frame{model: f.model, i: o.n})
 		case "create":
 			ty, key := f.model.entity(o.n)
 			return t.Create(ty, &box{key: key, val: mark(t)})
 		case "delete":
 			ty, key := f.model.entity(o.n)
 			return t.Delete(ty, key)
+		case "refuse":
+			f.pc, f.err = len(f.model.methods[f.i].ops), errRefused
 		case "fail":
 			panic(f.trace)
 		case "now":

@@ -16,14 +16,16 @@ import (
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// Home returns the address to which a request must be delivered. For ReadState, this is the entity, and for ReadRecorded
-// the address of the recorded request. A call goes to the entity of its method. But if the client chose the id, or the
+// Home returns the address to which a request must be delivered. For ReadState, this is the entity, for ReadRecorded
+// the address of the recorded request, and for Turn and Replace that of the process. A call goes to the entity of its method. But if the client chose the id, or the
 // function is not a method, the call goes to an address of its own. Home returns false if the program has no such function
 // or entity type.
 func (m *Machine) Home(r *Request) (runner.Address, bool) {
 	switch r.Kind {
 	case ReadRecorded:
 		return runner.Address{Type: runner.RequestCell, Key: r.Key}, true
+	case Turn, Replace:
+		return runner.Address{Type: runner.RequestCell, Key: r.Key}, IsProcess(r.Key)
 	case ReadState, Report, Load:
 		if r.Method == "" && r.Kind != ReadState {
 			return runner.Address{Type: runner.RequestCell, Key: r.Key}, true
@@ -36,7 +38,7 @@ func (m *Machine) Home(r *Request) (runner.Address, bool) {
 		return runner.Address{}, false
 	}
 	fn := m.function(r)
-	if fn == nil {
+	if fn == nil || IsProcess(r.ID) {
 		return runner.Address{}, false
 	}
 	if r.Client || fn.Entity == nil {
@@ -79,6 +81,8 @@ func (m *Machine) Request(at runner.Address, c *Cell, r *Request, now time.Time)
 		case r.Kind == Load:
 			s.answer(r.Reply, s.load(r))
 			return nil
+		case r.Kind == Turn || r.Kind == Replace:
+			return s.compareAndSet(r)
 		case r.Client && r.Kind == Call:
 			return s.ask(r)
 		}
@@ -170,7 +174,11 @@ func (s *step) answer(reply string, a Answer) {
 // finish ends a request at its root, the address where its function runs. It sends the answer to the client or, if the
 // client chose the id, to the request's own address, which forwards it.
 func (s *step) finish(r Request, a Answer, refused bool) error {
-	s.cell.running = slices.DeleteFunc(slices.Clone(s.cell.running), func(x Request) bool { return x.ID == r.ID && x.run == r.run })
+	if r.Kind == Turn { // only a refused leg ends here
+		s.endTurn(r, s.cell.process.turn, a.Error)
+		return nil
+	}
+	s.forget(r)
 	a.Error = bounded(a.Error)
 	if r.run == 0 {
 		s.answer(r.Reply, a)
@@ -178,6 +186,11 @@ func (s *step) finish(r Request, a Answer, refused bool) error {
 	}
 	tx := identity{id: r.ID, run: r.run}
 	return s.send(runner.Address{Type: runner.RequestCell, Key: r.ID}, message{kind: done, tx: tx, time: r.Time.UnixNano(), answer: &a, refused: refused})
+}
+
+// forget removes a request from those that have a token.
+func (s *step) forget(r Request) {
+	s.cell.running = slices.DeleteFunc(slices.Clone(s.cell.running), func(x Request) bool { return x.ID == r.ID && x.run == r.run })
 }
 
 // ask processes a request with an id that the client chose, at the request's own address. It starts a run, unless a
@@ -277,7 +290,7 @@ type Record struct {
 // recall marks the id of a request as used if its answer is recorded, but the engine has deleted the idle log. That can
 // happen if the retention time has changed. The request must not run again while its answer is recorded.
 func (s *step) recall() {
-	if s.at.Type != runner.RequestCell || s.c.Value == nil || s.cell.asked != nil {
+	if s.at.Type != runner.RequestCell || s.atProcess() || s.c.Value == nil || s.cell.asked != nil {
 		return
 	}
 	s.cell.asked = &asked{status: answered, print: s.printOfRecord()}

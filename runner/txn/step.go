@@ -115,7 +115,7 @@ func (m *Machine) run(at runner.Address, c *Cell, now time.Time, work func(*step
 }
 
 func (c *cell) empty() bool {
-	return c.last == 0 && len(c.holders)+len(c.queue)+len(c.running) == 0 && c.asked == nil
+	return c.last == 0 && len(c.holders)+len(c.queue)+len(c.running) == 0 && c.asked == nil && c.process == nil
 }
 
 func (s *step) deliver(x message) error {
@@ -126,7 +126,7 @@ func (s *step) deliver(x message) error {
 	case isToken && x.version < s.Program.Version: // its frames are from an older program: restart the request
 		return s.restart(x, hold{})
 	}
-	if r := s.request(x.tx); x.kind == start && r != nil {
+	if r := s.request(x.tx); x.kind == start && r != nil && r.Kind != Turn {
 		fn := s.function(r)
 		if fn == nil {
 			return s.giveUp(x, s.gone(r), true)
@@ -142,7 +142,12 @@ func (s *step) deliver(x message) error {
 		if s.holder(x.tx) == nil {
 			return s.broken(x, "comes back to an address that it does not hold")
 		}
+		if s.atProcess() {
+			return s.proceed(x)
+		}
 		return s.activate(x, *x.event)
+	case spawn:
+		s.emit(s.replaceProcess(x.tag, x.process))
 	case commit, abort:
 		before := s.c.Value
 		if !s.release(x.tx, x.floor, x.kind == commit) && x.kind == commit {
@@ -298,17 +303,20 @@ func (s *step) enter(x message) error {
 	if r == nil {
 		return s.broken(x, "starts where nobody asked for it")
 	}
+	if r.Kind == Turn {
+		return s.proceed(x)
+	}
 	if execution.Late(r.Deadline, s.now) {
 		return s.giveUp(x, s.refuse(r, execution.DeadlinePassed()), true)
 	}
-	c, fail := s.call(r, time.Unix(0, max(x.time, x.floor)))
+	c, fail := s.call(r, x.now())
 	if fail == nil {
 		var ev runner.Event
 		if ev, fail = s.Program.Ask(s.Limits.OrDefault(), c); fail == nil {
 			return s.activate(x, ev)
 		}
 	}
-	return s.decide(x, Answer{ID: r.ID, Error: &fail.Error})
+	return s.decide(x, Answer{ID: r.ID, Error: &fail.Error}, nil)
 }
 
 // restart releases all locks of an attempt and starts the next one. The next attempt begins by acquiring, in the lock
@@ -340,37 +348,52 @@ func (s *step) restart(x message, wanted hold) error {
 }
 
 // decide ends a request at its root, the address where its function runs. The same step gives the answer and sends commit
-// or abort to all addresses that the request has locked.
-func (s *step) decide(x message, a Answer) error {
-	r := s.request(x.tx)
-	if r == nil {
-		return s.broken(x, "ends where nobody asked for it")
-	}
+// or abort to all addresses that the request has locked. started are the processes that it starts if it commits.
+func (s *step) decide(x message, a Answer, started []runner.Start) error {
 	for _, h := range x.held {
-		if a.Error == nil && h.fault != "" {
+		if r := s.request(x.tx); r != nil && a.Error == nil && h.fault != "" {
 			a.Result, a.Error = nil, s.named(r, "LimitExceeded", h.fault)
 		}
 	}
-	t, before := s.newTag(r, x.held), s.c.Value
-	kind := commit
 	if a.Error != nil {
-		kind = abort
+		started = nil
 	}
 	for _, h := range x.held {
-		if kind == commit && h.changed && h.at.Type >= 0 && len(a.Changed) < MaxChanged {
+		if a.Error == nil && h.changed && h.at.Type >= 0 && len(a.Changed) < MaxChanged {
 			a.Changed = append(a.Changed, s.Program.Types[h.at.Type].Name+"/"+h.at.Key)
 		}
+	}
+	before := s.c.Value
+	r, t, err := s.resolve(x, a.Error == nil, started)
+	if err != nil {
+		return err
+	}
+	return s.conclude(t, r, a, before)
+}
+
+// resolve commits or aborts a transaction at its root and at all other addresses that it has locked, and starts processes. It returns the
+// transaction's request and tag.
+func (s *step) resolve(x message, commits bool, started []runner.Start) (Request, tag, error) {
+	r := s.request(x.tx)
+	if r == nil {
+		return Request{}, tag{}, s.broken(x, "ends where nobody asked for it")
+	}
+	t, kind := s.newTag(r, x.held, len(started)), abort
+	if commits {
+		kind = commit
+	}
+	for _, h := range x.held {
 		if h.at == s.at {
 			continue
 		}
 		if err := s.send(h.at, message{kind: kind, tx: x.tx, floor: x.floor, tag: t}); err != nil {
-			return err
+			return *r, t, err
 		}
 	}
-	if !s.release(x.tx, x.floor, kind == commit) {
-		return s.broken(x, "is decided at a root that it does not hold")
+	if !s.release(x.tx, x.floor, commits) {
+		return *r, t, s.broken(x, "is decided at a root that it does not hold")
 	}
-	return s.conclude(t, *r, a, before)
+	return *r, t, s.spawn(t, r, started, x.now())
 }
 
 // giveUp aborts a request that cannot continue. Only the step at the request's root, the address where its function runs,
@@ -384,9 +407,12 @@ func (s *step) giveUp(x message, a *Answer, refused bool) error {
 	if r == nil {
 		return s.broken(x, "is stopped where nobody asked for it")
 	}
+	if r.Kind == Turn && !refused {
+		return s.stopLeg(x, *a.Error)
+	}
 	var t tag
 	if !refused { // a refusal says nothing about the states
-		t = s.newTag(r, x.held)
+		t = s.newTag(r, x.held, 0)
 	}
 	for _, h := range x.held {
 		release := message{kind: abort, tx: x.tx}

@@ -28,9 +28,31 @@ var traps = []struct {
 	{"the answer goes to the first who asked", "request.go", "for _, w := range waiting {", "for _, w := range waiting[:1] {", "has no answer"},
 	{"a refusal is kept as an answer", "request.go", "case x.refused || !s", "case !s", "no serial order"},
 	{"runs count from one again after a refusal", "request.go", "*a = asked{run: a.run}", "*a = asked{}", ""},
-	{"locks are given back before the commit", "step.go", "kind := commit", "kind := abort", "no serial order"},
+	{"locks are given back before the commit", "step.go", "kind = commit", "kind = abort", "no serial order"},
 	{"a restart keeps its locks", "step.go", "if err := s.send(h.at, message{kind: abort, tx: x.tx}); err != nil {\n			return err\n		}\n	}\n	if wanted", "_ = h\n	}\n	if wanted", ""},
 	{"a callee sees the committed state, not the transaction's", "activate.go", "home.Committed = h.value", "", ""},
+}
+
+// processTraps are like traps, for the tests of processes.
+var processTraps = []struct{ name, rule, not string }{
+	{"revisions are not compared", "r.Process != nil && r.Revision != here.revision", "false"},
+	{"a turn begins while another runs", "|| here.turn != nil ", ""},
+	{"a step commits without its frames", "if changed || leg.Ahead == nil", "if leg.Ahead == nil"},
+	{"a step that fails commits", "changed, x.now()), leg.Commit,", "changed, x.now()), true,"},
+}
+
+func TestTrapsOfProcessesAreFound(t *testing.T) {
+	for _, trap := range processTraps {
+		bend.Once(t, "process.go", trap.rule)
+	}
+	sample.Slow(t, "it builds and runs tests of this package again for each trap")
+	for _, trap := range processTraps {
+		t.Run(trap.name, func(t *testing.T) {
+			out, err := bend.Test(t, "process.go", trap.rule, trap.not, "^Test(ProcessesInEveryOrder|TurnsAgreeWithContinue)$")
+			require.Error(t, err, "the checker finds nothing")
+			require.Contains(t, out, "--- FAIL")
+		})
+	}
 }
 
 func TestTrapsAreFound(t *testing.T) {

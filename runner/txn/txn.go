@@ -21,6 +21,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
@@ -62,12 +63,12 @@ type Cell struct {
 	// Value is the state of an entity or, at the address of a request, the recorded answer. The engine may delete a
 	// recorded answer when its retention time has passed. The request id is then refused with code Expired.
 	Value []byte
-	// Log holds everything else: locks, suspended calls, waiting requests and times. The engine must keep it until a
+	// Log holds everything else: locks, suspended calls, waiting requests, times and processes. The engine must keep it until a
 	// step removes it; see [Machine.Idle] for the exception.
 	Log []byte
 }
 
-// Idle reports whether no transaction is active at an address with the given log. Such a log only holds the time of the last
+// Idle reports whether an address with the given log has no active transaction and no process. Such a log only holds the time of the last
 // request there and, at the address of a request, whether the id was used. The engine may delete the log once no request
 // with an earlier time or the same id can arrive.
 func (m *Machine) Idle(log []byte) (bool, error) {
@@ -75,7 +76,7 @@ func (m *Machine) Idle(log []byte) (bool, error) {
 	if err := decode(m.Program, log, func(d coder) { d.cell(&c) }); err != nil {
 		return false, err
 	}
-	return len(c.holders)+len(c.queue)+len(c.running) == 0 && (c.asked == nil || c.asked.status != running), nil
+	return len(c.holders)+len(c.queue)+len(c.running) == 0 && (c.asked == nil || c.asked.status != running) && c.process == nil, nil
 }
 
 // Same reports whether two values or logs of a cell are equal.
@@ -101,6 +102,9 @@ type Request struct {
 	Reply     string          `json:"reply"`               // where to send the answer; copied to Answer.Reply
 	Piece     *Piece          `json:"piece,omitempty"`     // for Load
 
+	Process  *execution.Process `json:"process,omitempty"`  // for Turn and Replace
+	Revision int64              `json:"revision,omitempty"` // the Revision that the stored process must have
+
 	run int // number of the run, set at the address of the request; 0 if the id is not the client's
 }
 
@@ -113,10 +117,15 @@ const (
 	ReadState    Kind = "state"    // the state of the entity; waits for a transaction that holds an exclusive lock
 	ReadRecorded Kind = "recorded" // the record of the request whose id is in Key
 
-	// The following kinds name an entity as ReadState does or, if Method is empty, the request id in Key.
+	// The following kinds name an entity as ReadState does or, if Method is empty, the request id or the key of a process in Key.
 
 	Report Kind = "report" // copy the state or record into the feed; the result is the feed's epoch
 	Load   Kind = "load"   // store a state or Record from a backup; the result is the Checksum of what the address has then
+
+	// The following kinds have the key of a process in Key. They fail with the code Stale unless the process has the given revision.
+
+	Turn    Kind = "turn"    // give Process a turn, in place of the stored one
+	Replace Kind = "replace" // store Process; if it is nil, remove the process, whatever its revision
 )
 
 // An Answer is the result of a request.

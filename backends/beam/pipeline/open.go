@@ -47,14 +47,18 @@ type app struct {
 // open starts the parts of the application that the flags ask for. If one fails to start, open stops the others.
 func open(p *runner.Program, text []byte, s settings, o gateway.Options) (gateway.Executor, error) {
 	a := &app{settings: s, options: o, program: p, text: text, names: shard.NamesOf(topics.Deployment(p.ID, s.deployment))}
+	mirror := gatewaykafka.MirrorOptions{Options: o, Program: p, IR: text, Keys: a.keys}
 	return a, a.Start(func() error {
+		if err := s.CheckProcesses(mirror); err != nil {
+			return err
+		}
 		if err := a.start(); err != nil {
 			return err
 		}
 		if a.imitated {
-			o.Data = "" // nothing outlives this process
+			mirror.Data = "" // nothing outlives this process
 		}
-		return a.StartMirror(gatewaykafka.MirrorOptions{Options: o, Program: p, IR: text, Keys: a.keys})
+		return a.StartMirror(mirror)
 	})
 }
 
@@ -293,7 +297,7 @@ func (a *app) openGateway() error {
 	return a.StartGateway(gatewaykafka.Options{
 		Key:    func(at runner.Address) string { return a.groups.Load().Of(at.Key) },
 		Client: a.client, Home: gatewaykafka.NewMachine(a.program, a.options).Home, Answers: a.names.Answers,
-		Topic: func(runner.Address) string { return a.names.Requests },
+		Topic: func(runner.Address) string { return a.names.Requests }, Clock: a.options.Clock,
 		Queue: a.settings.Queue, Timeout: a.settings.Timeout, Log: a.options.Log,
 	})
 }

@@ -207,6 +207,9 @@ func EachName(c *kafka.Client, n Names, f func(name string) error) error {
 		if name, ok := strings.CutPrefix(string(r.Key), keyValue); ok && r.Value != nil {
 			return f(name)
 		}
+		if key, ok := strings.CutPrefix(string(r.Key), keyLocks+"/"); ok && r.Value != nil && txn.IsProcess(key) {
+			return f("/" + key)
+		}
 		return nil
 	})
 }

@@ -37,14 +37,15 @@ type Options struct {
 	Queue   int           // maximum number of requests that wait for an answer
 	Timeout time.Duration // how long a request waits
 	Log     *slog.Logger
+	Clock *gateway.Clock // gives requests their time; nil for the clock of the machine
 }
 
 // An Executor sends requests to Kafka. It implements gateway.Executor.
 type Executor struct {
 	options   Options
-	control   *feed.Control // nil if the executor accepts all requests
-	reply     string        // prefix of the Reply of each request; identifies this executor
-	partition int           // of the answers
+	control   *feed.Control  // nil if the executor accepts all requests
+	reply     string         // prefix of the Reply of each request; identifies this executor
+	partition int            // of the answers
 
 	reading sync.Mutex // guards reader and closed
 	reader  *kafka.Reader
@@ -150,16 +151,24 @@ func (x *Executor) abandon(reply string) {
 	delete(x.probes, reply)
 }
 
+// now returns the time for a request.
+func (x *Executor) now() time.Time {
+	if x.options.Clock != nil {
+		return x.options.Clock.Now()
+	}
+	return time.Now()
+}
+
 // ask sends a request and waits for its answer.
 func (x *Executor) ask(ctx context.Context, r txn.Request) (txn.Answer, *sfc.Error) {
-	reply, answer := x.expect(r.Kind == txn.Report || r.Kind == txn.Load) // the mirror bounds its own requests
+	reply, answer := x.expect(r.Kind != txn.Call && r.Kind != txn.ReadState && r.Kind != txn.ReadRecorded) // the mirror bounds its own requests
 	if answer == nil {
 		return txn.Answer{}, gateway.Errorf("Overloaded", "%d requests are waiting", x.options.Queue)
 	}
 	defer x.abandon(reply)
 	r.Reply = reply
 	if r.Kind != txn.Load {
-		r.Time = time.Now().UTC()
+		r.Time = x.now().UTC()
 	}
 	var text bytes.Buffer
 	e := json.NewEncoder(&text)

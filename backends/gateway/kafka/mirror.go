@@ -1,4 +1,4 @@
-// This file gives an application its mirror, and with it queries, subscriptions and backups.
+// This file gives an application its mirror, and with it queries, subscriptions, backups and processes.
 
 package kafka
 
@@ -34,6 +34,14 @@ type MirrorOptions struct {
 	Keys func(folder string, progress func(step string)) (mirror.Keys, error)
 }
 
+// options returns the options of a mirror, without its connections.
+func (o MirrorOptions) options(s Settings) mirror.Options {
+	return mirror.Options{
+		Dir: o.Data, Program: o.Program, IR: o.IR, Limits: o.Limits, Horizon: s.Horizon, Timeout: s.Timeout,
+		Processes: storage.StartsProcesses(o.IR), Outside: o.Outside, Clock: o.Clock, Lossy: o.Lossy, Log: o.Log,
+	}
+}
+
 // StartMirror starts the mirror, unless the settings turn the feed off. If they name a backup, StartMirror restores it. The engine and the
 // gateway must have been started.
 func (a *App) StartMirror(o MirrorOptions) error {
@@ -55,10 +63,8 @@ func (a *App) StartMirror(o MirrorOptions) error {
 		a.Started(temporary.Remove)
 		o.Data = temporary.Path
 	}
-	options := mirror.Options{
-		Dir: o.Data, Program: o.Program, IR: o.IR, Limits: o.Limits, Horizon: s.Horizon,
-		Control: a.control, Feed: s.log(s.Names.Feed), Lossy: o.Lossy, Ask: a.gateway.ask, Log: o.Log,
-	}
+	options := o.options(s.Settings)
+	options.Control, options.Feed, options.Ask = a.control, s.log(s.Names.Feed), a.gateway.ask
 	if s.Local == nil && !s.Private {
 		options.Snapshots = s.log(s.Names.Snapshots)
 	}
@@ -72,20 +78,22 @@ func (a *App) StartMirror(o MirrorOptions) error {
 			}
 		})
 	}
-	if s.Restore == "" {
+	if s.Restore != "" {
+		begin := time.Now()
+		if err := a.restore(m, o.Data); err != nil {
+			return fmt.Errorf("--restore %q: %w", s.Restore, err)
+		}
+		promauto.With(o.Metrics).NewGauge(prometheus.GaugeOpts{Name: "sfc_restore_seconds", Help: "Time that the option restore has taken at the start."}).Set(time.Since(begin).Seconds())
+	}
+	if !s.Feed {
 		return nil
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(100)) // the server starts with a low value, at which collections would take half of the time
-	begin := time.Now()
-	if err := a.restore(m, o.Data); err != nil {
-		return fmt.Errorf("--restore %q: %w", s.Restore, err)
-	}
-	promauto.With(o.Metrics).NewGauge(prometheus.GaugeOpts{Name: "sfc_restore_seconds", Help: "Time that the option restore has taken at the start."}).Set(time.Since(begin).Seconds())
-	return nil
+	return a.schedule(o, options.Processes)
 }
 
 // restore loads the backup that the settings name. dir is the folder of the mirror m.
 func (a *App) restore(m *mirror.Mirror, dir string) error {
+	defer debug.SetGCPercent(debug.SetGCPercent(100)) // the server starts with a low value, at which collections would take half of the time
 	if !a.feed.Feed && a.hasFeed() {
 		return errors.New("the deployment keeps a feed, so this server needs a mirror: leave out --feed=false")
 	}
@@ -117,7 +125,7 @@ func registerMirror(r prometheus.Registerer, m *mirror.Mirror) {
 	})
 }
 
-var errNoMirror = gateway.Errorf("Unimplemented", "this server has no mirror, which queries and backups need: ask another gateway, or restart this one without --feed=false and run `sfc cluster mirror`")
+var errNoMirror = gateway.Errorf("Unimplemented", "this server has no mirror, which queries, backups and processes need: ask another gateway, or restart this one without --feed=false and run `sfc cluster mirror`")
 
 // read calls f with the mirror, when that has caught up. It waits for at most the given time.
 func (a *App) read(ctx context.Context, wait time.Duration, f func(*storage.Engine) error) error {

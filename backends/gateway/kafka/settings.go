@@ -32,6 +32,7 @@ type Settings struct {
 	Queue      int
 	Changes    bool
 	Feed       bool
+	Hold       bool
 	Restore    string       // file of a backup
 	Log        *slog.Logger `json:"-"` // receives the client's warnings and errors; may be nil
 }
@@ -54,6 +55,7 @@ func (s *Settings) Flags(fs *flag.FlagSet) {
 	option.Queue.Flag(fs, &s.Queue)
 	option.Changes.Flag(fs, &s.Changes)
 	option.Feed.Flag(fs, &s.Feed)
+	option.Hold.Flag(fs, &s.Hold)
 	option.Restore.Flag(fs, &s.Restore)
 }
 

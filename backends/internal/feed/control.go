@@ -27,9 +27,12 @@ type State struct {
 	Snapshot Snapshot `json:"snapshot"`
 	Final    bool     `json:"final"` // writes are refused
 	Restore  Restore  `json:"restore"`
+	Held     bool     `json:"held"`   // no process goes on
+	Leader   string   `json:"leader"` // the gateway that schedules processes; see leader.go
 
-	next int64     // offset of the next record
-	read time.Time // when the fetch began that found no further record
+	tenure tenure
+	next   int64     // offset of the next record
+	read   time.Time // when the fetch began that found no further record
 }
 
 // version is the version of the control log's format.
@@ -171,13 +174,15 @@ func (c *Control) refresh() (any, error) {
 			return nil, err
 		}
 		for _, r := range b.Records {
-			first := s.First
+			first, leader := s.First, s.Leader
 			if err := json.Unmarshal(r.Value, &s); err != nil || s.Version != version {
 				return nil, fmt.Errorf("record %d of %q is damaged, or of a newer release of sfc", r.Offset, r.Topic)
 			}
 			if first != 0 {
 				s.First = first
 			}
+			s.tenure.observe(r, s.next, leader, s.Leader)
+			s.next = r.Offset + 1
 		}
 		if s.next = b.Next; len(b.Records) == 0 || b.Next >= b.End {
 			c.state.Store(&s)
@@ -221,6 +226,11 @@ func (c *Control) SetFinal(ctx context.Context, final bool) error {
 		return c.enforce(ctx, "final", true, Lease)
 	}
 	return c.enforce(ctx, "final", false, refusingLease)
+}
+
+// SetHeld holds the processes, or lets them go on.
+func (c *Control) SetHeld(ctx context.Context, held bool) error {
+	return c.enforce(ctx, "held", held, Lease)
 }
 
 // SetRestore begins, ends or abandons a restore.

@@ -5,14 +5,17 @@
 //
 //	feed        the parts of decided transactions, which the engine writes (package txn) and mirrors read (package mirror)
 //	snapshots   copies of a mirror, from which new mirrors start, so that the beginning of the feed can be deleted
-//	control     the state of the deployment: which feed is kept, its newest snapshot, and whether writes are refused (control.go)
+//	control     the state of the deployment: which feed is kept, its newest snapshot, whether writes are refused (control.go),
+//	            and which gateway schedules processes (leader.go)
 package feed
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
@@ -44,9 +47,10 @@ func (n Names) Create(c *kafka.Client) error {
 // The first byte of a value in the feed is its kind. A new format needs a new kind. The key is the name of the part's address. A
 // record with an empty value is a barrier.
 const (
-	kindPart = 1 // an encoded [txn.Part], or the last chunk of one
-	kindMore = 2 // a chunk of a part, which the next record with the same key continues
-	kindGap  = 3 // the reason why parts may be missing from here on
+	kindPart     = 1 // an encoded [txn.Part], or the last chunk of one
+	kindMore     = 2 // a chunk of a part, which the next record with the same key continues
+	kindGap      = 3 // the reason why parts may be missing from here on
+	kindAttempts = 4 // a process.Attempts as JSON, which only `sfc ps` needs
 )
 
 // ChunkSize is the size at which long values are split over several records, in bytes.
@@ -75,6 +79,22 @@ func AppendGap(l Log, why string) error {
 	return err
 }
 
+// AppendAttempts tells all mirrors about an outside call that has no outcome.
+func AppendAttempts(l Log, a process.Attempts) error {
+	a.Last = a.Last[:min(len(a.Last), 4<<10)]
+	text, err := json.Marshal(a)
+	if err == nil {
+		_, err = l.Append([]byte("attempts"), append([]byte{kindAttempts}, text...))
+	}
+	return err
+}
+
+// AttemptsIn returns what [AppendAttempts] has written in a record. It returns false for other records.
+func AttemptsIn(r kafka.Record) (a process.Attempts, ok bool) {
+	ok = len(r.Value) > 0 && r.Value[0] == kindAttempts && json.Unmarshal(r.Value[1:], &a) == nil
+	return a, ok
+}
+
 // A Decoder decodes the committed records of a feed. The zero value is ready to use.
 type Decoder struct {
 	begun map[string]chunks // by key
@@ -96,6 +116,8 @@ func (d *Decoder) Decode(r kafka.Record) (*txn.Part, []int64, error) {
 	switch kind {
 	case kindGap:
 		return nil, nil, fmt.Errorf("%s", r.Value[1:])
+	case kindAttempts:
+		return nil, nil, nil
 	case kindPart, kindMore:
 	default:
 		return nil, nil, fmt.Errorf("record %d of the feed has the kind %d, which this release of sfc does not know", r.Offset, kind)

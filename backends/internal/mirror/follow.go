@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/runner"
@@ -91,7 +92,7 @@ func (r *replica) waitsFor(barrier int64) error {
 }
 
 // isID reports whether an address is that of a request.
-func isID(name string) bool { return strings.HasPrefix(name, "/") }
+func isID(name string) bool { return strings.HasPrefix(name, "/") && !txn.IsProcess(name[1:]) }
 
 // Times of the loop that follows the feed.
 const (
@@ -161,7 +162,7 @@ const elsewhere = "another gateway is rebuilding it, or was interrupted"
 // setGap notes a gap, unless there is one.
 func (m *Mirror) setGap(r *replica, why string) {
 	if r.Gap == "" {
-		m.o.Log.Error("the mirror has a gap, and answers no queries: run `sfc cluster mirror`", "reason", why)
+		m.o.Log.Error("the mirror has a gap, so it answers no queries and schedules no processes: run `sfc cluster mirror`", "reason", why)
 	}
 	if r.Gap == "" || r.rebuilding {
 		r.Gap, r.rebuilding = why, false
@@ -172,9 +173,11 @@ func (m *Mirror) setGap(r *replica, why string) {
 type update struct {
 	storage.Update
 	*Mirror
-	r      *replica
-	writes map[string]int // index in Writes, by name
-	err    error
+	r         *replica
+	writes    map[string]int   // index in Writes, by name
+	revisions map[string]int64 // of the processes in Processes, by address
+	told      []process.Attempts
+	err       error
 }
 
 // apply applies a batch of the feed. The caller must hold m.mu.
@@ -196,10 +199,16 @@ func (m *Mirror) apply(r *replica, b kafka.Batch) error {
 	if r.Gap != "" && !r.rebuilding {
 		u.flush()
 	}
-	if len(u.Writes)+len(u.Records) == 0 {
-		return u.err // after a restart the batch is read again
+	err := u.err
+	if len(u.Writes)+len(u.Records)+len(u.Update.Processes) > 0 { // otherwise the batch is read again after a restart
+		err = u.store()
 	}
-	return u.store()
+	for _, a := range u.told {
+		if p, err := r.db.Process(a.Process); err == nil && p.Turns == a.Turns {
+			m.attempts[a.Process] = a
+		}
+	}
+	return err
 }
 
 // take processes a record of the feed.
@@ -213,6 +222,9 @@ func (u *update) take(record kafka.Record) {
 			}
 		}
 		return
+	}
+	if a, ok := feed.AttemptsIn(record); ok {
+		u.told = append(u.told, a)
 	}
 	p, offsets, err := r.decoder.Decode(record)
 	switch {
@@ -256,11 +268,14 @@ func (u *update) flush() {
 func (u *update) transaction(t *txn.Transaction) {
 	var record execution.Record
 	var written []string
+	var processes []*txn.Part
 	for _, p := range t.Parts {
 		if p.Access != txn.Read && p.Type != "" {
 			u.write(p, t.Offsets[0][0])
+		} else if p.Access != txn.Read && txn.IsProcess(p.Key) {
+			processes = append(processes, p)
 		}
-		if p.Access == txn.Written && len(written) < txn.MaxChanged {
+		if p.Access == txn.Written && p.Type != "" && len(written) < txn.MaxChanged {
 			written = append(written, p.Name())
 		}
 		if x := p.Record; x != nil {
@@ -271,6 +286,10 @@ func (u *update) transaction(t *txn.Transaction) {
 		} else if p.ID != "" {
 			record.ID, record.Time = p.ID, p.Time
 		}
+	}
+	slices.SortFunc(processes, func(a, b *txn.Part) int { return strings.Compare(a.Key, b.Key) }) // in the order in which they were started
+	for _, p := range processes {
+		u.writeProcess(p, t.Offsets[0][0])
 	}
 	first := t.Parts[0]
 	switch {
@@ -308,7 +327,35 @@ func (u *update) write(p *txn.Part, offset int64) {
 	if ok {
 		before, u.Writes[i].State = u.Writes[i].State, p.Value
 	}
-	if txn.Checksum(before) != p.Before && r.Gap == "" && u.err == nil {
+	u.compare(p, txn.Checksum(before), offset)
+}
+
+// writeProcess is like write, for the part of a process.
+func (u *update) writeProcess(p *txn.Part, offset int64) {
+	before, ok := u.revisions[p.Key]
+	if !ok {
+		stored, err := u.r.db.ProcessAt(p.Key)
+		before, u.err = txn.Revision(stored), errors.Join(u.err, err)
+	}
+	w := storage.ProcessWrite{Address: p.Key}
+	if p.Value != nil && json.Unmarshal(p.Value, &w.Process) != nil {
+		u.setGap(u.r, "the feed has a process that cannot be read")
+		return
+	}
+	if u.revisions == nil {
+		u.revisions = map[string]int64{}
+	}
+	if w.Process != nil {
+		w.Process.ID = 0 // a loaded process has the one from its backup
+	}
+	u.revisions[p.Key], u.Update.Processes = txn.Revision(w.Process), append(u.Update.Processes, w)
+	u.compare(p, before, offset)
+}
+
+// compare checks a part against what the mirror has had at its address: the checksum of a state, or the revision of a process.
+func (u *update) compare(p *txn.Part, before, offset int64) {
+	r, name := u.r, p.Name()
+	if before != p.Before && r.Gap == "" && u.err == nil {
 		u.setGap(r, "the feed lacks a change of "+name)
 	}
 	if since, ok := r.Suspects[name]; ok && p.Access == txn.Reported && offset > since && (r.Gap == "" || r.rebuilding) {
@@ -338,6 +385,14 @@ func (u *update) store() error {
 	}
 	for _, w := range u.Writes {
 		u.Changed(u.types[w.Type.Name], w.Key)
+	}
+	for _, w := range u.Update.Processes {
+		if w.Process == nil || w.Process.Turns != u.attempts[w.ID].Turns {
+			delete(u.attempts, w.ID)
+		}
+	}
+	if t := u.term; t != nil && t.replica == r && r.fault() == nil {
+		t.stored(u.Update.Processes)
 	}
 	return nil
 }

@@ -1,18 +1,22 @@
 // This file opens a mirror, and serves reads from it.
 
-// Package mirror keeps a copy of a deployment's entities and recorded answers in a gateway. The copy is a data folder of the storage
+// Package mirror keeps a copy of a deployment's entities, recorded answers and processes in a gateway. The copy is a data folder of the storage
 // engine, which therefore answers queries and makes backups as it does on the target native.
 //
 //	follow.go     reads the feed, and applies whole transactions in their serial order
 //	snapshot.go   starts a mirror from a snapshot, writes snapshots, and deletes the beginning of the feed
 //	rebuild.go    asks the engine for states: to check them, and to rebuild a mirror that has a gap
 //	restore.go    loads a backup into the engine
+//	lead.go       elects the gateway that schedules processes
+//	term.go       schedules them
+//	process.go    lists and changes them for operators
 //
 // A read first takes a barrier in the feed, and waits until every transaction with a part before it is applied. The root of a
 // transaction emits its part no later than the answer, so the read sees every request that was answered before it began.
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,9 +27,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -38,6 +46,11 @@ type Options struct {
 	IR      []byte
 	Limits  runner.Limits
 	Horizon time.Duration // for which answers stay recorded
+	Timeout time.Duration // for which operations on processes wait; default 30 seconds
+
+	Processes bool // whether the program starts any
+	Outside   []execution.Outside
+	Clock     *execution.Clock // nil unless the clock is virtual
 
 	Control *feed.Control
 	Feed    feed.Log
@@ -62,12 +75,18 @@ type Mirror struct {
 	hurry   chan struct{}                 // contains a token if a read waits
 	working sync.Mutex                    // locked while a snapshot is written, the mirror is rebuilt, or a backup is restored
 	applied atomic.Int64                  // number of transactions
+	name    string                        // of this gateway in the election
+	held    atomic.Bool                   // see Hold
+	metrics *process.Metrics
+	often   rate.Sometimes // limits warnings
 
 	mu       sync.Mutex
-	copy     *replica      // nil unless the data folder is open
-	owned    bool          // Rebuild or Restore decides which replica is open
-	problem  error         // why the mirror does not advance
-	advanced chan struct{} // closed and replaced when one of these has changed
+	copy     *replica                    // nil unless the data folder is open
+	owned    bool                        // Rebuild or Restore decides which replica is open
+	problem  error                       // why the mirror does not advance
+	term     *term                       // nil unless this gateway schedules processes
+	attempts map[uint64]process.Attempts // by process
+	advanced chan struct{}               // closed and replaced when one of these has changed
 }
 
 // New returns a mirror. It follows the feed during [Mirror.Run].
@@ -76,6 +95,9 @@ func New(o Options) *Mirror {
 		o.SnapshotAfter = 64 << 20
 	}
 	m := &Mirror{o: o, types: map[string]*runner.EntityType{}, jitter: rand.Float64(), hurry: make(chan struct{}, 1), advanced: make(chan struct{})}
+	m.o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
+	m.name, m.attempts, m.often.Interval = api.NewID(time.Now()), map[uint64]process.Attempts{}, 10*time.Second
+	m.metrics = process.NewMetrics(m.countProcesses, m.now, o.Outside)
 	for _, ty := range o.Program.Types {
 		m.types[ty.Name] = ty
 	}
@@ -84,7 +106,9 @@ func New(o Options) *Mirror {
 
 // storageOptions returns the options for data folders. Their history is as long as that of the engine.
 func (m *Mirror) storageOptions() storage.Options {
-	return storage.Options{Limits: m.o.Limits, Horizon: m.o.Horizon, HistoryCount: math.MaxUint64, Hold: true, Cache: 1, Queue: 1, Blocks: 32 << 20, Log: m.o.Log}
+	return storage.Options{
+		Limits: m.o.Limits, Horizon: m.o.Horizon, HistoryCount: math.MaxUint64, Hold: true, Passive: true, VirtualClock: m.o.Clock, Cache: 1, Queue: 1, Blocks: 32 << 20, Log: m.o.Log,
+	}
 }
 
 // announce wakes the reads that wait. The caller must hold m.mu.
@@ -94,7 +118,7 @@ func (m *Mirror) announce() {
 }
 
 // ErrNoFeed is the error for reads in a deployment without a feed.
-var ErrNoFeed error = execution.Errorf("Unimplemented", "this deployment keeps no feed, so it has no queries and no backups: `sfc cluster mirror` starts one")
+var ErrNoFeed error = execution.Errorf("Unimplemented", "this deployment keeps no feed, so it has no queries, backups or processes: `sfc cluster mirror` starts one")
 
 // gapError returns the error for reads of a mirror that has a gap.
 func gapError(why string) error {
@@ -116,13 +140,7 @@ func (m *Mirror) Read(ctx context.Context, f func(*storage.Engine) error) error 
 	case state.Epoch() == 0:
 		return ErrNoFeed
 	}
-	r, err := m.await(ctx, func(r *replica) (bool, error) {
-		now := m.o.Control.Last()
-		if r.Epoch != now.Epoch() && now.Snapshot.Epoch == now.Epoch() {
-			return false, nil // the snapshot is about to replace it
-		}
-		return r.Epoch == now.Epoch(), r.fault()
-	})
+	r, err := m.caughtUp(ctx)
 	if err != nil {
 		return err
 	}
@@ -133,6 +151,20 @@ func (m *Mirror) Read(ctx context.Context, f func(*storage.Engine) error) error 
 		return gap
 	}
 	return err
+}
+
+// caughtUp returns the replica of the current epoch, once it contains every request that was answered before the call.
+func (m *Mirror) caughtUp(ctx context.Context) (*replica, error) {
+	if m.o.Control.Epoch() == 0 {
+		return nil, ErrNoFeed
+	}
+	return m.await(ctx, func(r *replica) (bool, error) {
+		now := m.o.Control.Last()
+		if r.Epoch != now.Epoch() && now.Snapshot.Epoch == now.Epoch() {
+			return false, nil // the snapshot is about to replace it
+		}
+		return r.Epoch == now.Epoch(), r.fault()
+	})
 }
 
 // await takes a barrier, and waits until there is a replica that has passed it, and for which usable returns true. It returns the first

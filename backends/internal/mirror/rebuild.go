@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
@@ -137,8 +138,8 @@ func (m *Mirror) check(ctx context.Context) error {
 	return nil
 }
 
-// Keys calls f with the names of addresses in an engine: Type/key for entities, and /id for requests. It must name every entity that
-// exists at the time of the call, and may name anything else, even twice.
+// Keys calls f with the names of addresses in an engine: Type/key for entities, and /key for requests and processes. It must name every entity and
+// process that exists at the time of the call, and may name anything else, even twice.
 type Keys func(ctx context.Context, f func(name string) error) error
 
 // own reserves the mirror for a rebuild or a restore, until the result is called.
@@ -182,6 +183,9 @@ func (m *Mirror) Rebuild(ctx context.Context, keys Keys, progress func(done int6
 	err = keys(w.ctx, report)
 	if err == nil { // entities that the engine no longer has
 		err = r.db.EachKey(w.ctx, func(ty *runner.EntityType, key string) error { return report(ty.Name + "/" + key) })
+	}
+	if err == nil {
+		err = r.db.EachProcess(w.ctx, 0, func(p *process.Process) (bool, error) { return true, report("/" + p.Address) })
 	}
 	for i := 0; i < len(suspects) && err == nil; i++ {
 		err = report(suspects[i])

@@ -1,12 +1,13 @@
 // This file loads a backup into an empty deployment.
 //
-// The states and recorded answers go through the engine's ordinary ingress, so nothing here depends on the engine or on its number of
+// The states, recorded answers and processes go through the engine's ordinary ingress, so nothing here depends on the engine or on its number of
 // shards. They do not come back through the feed. Instead the backup itself becomes the mirror, and so keeps its history and positions.
 
 package mirror
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/backup"
@@ -60,9 +62,9 @@ func (m *Mirror) Restore(ctx context.Context, name string, keys Keys, keep bool,
 	if err != nil {
 		return err
 	}
-	restore, err := m.admit(ctx, db, state.Restore, sum, keys)
+	restore, err := m.admit(ctx, db, state.Restore, sum, keys, keep)
 	if err == nil {
-		err = m.loadAll(ctx, db, restore.Time, talk)
+		err = m.loadAll(ctx, db, sum, restore.Time, talk)
 	}
 	if err := errors.Join(err, db.Close()); err != nil {
 		return err
@@ -81,15 +83,18 @@ func notEmpty(why string) error {
 }
 
 // admit checks that the backup in db may be loaded, and makes the deployment refuse requests. before describes an earlier attempt.
-func (m *Mirror) admit(ctx context.Context, db *storage.Engine, before feed.Restore, sum string, keys Keys) (feed.Restore, error) {
+func (m *Mirror) admit(ctx context.Context, db *storage.Engine, before feed.Restore, sum string, keys Keys, keep bool) (feed.Restore, error) {
 	found, err := db.Summary(ctx)
 	switch {
 	case err != nil:
 		return before, err
-	case found.Processes:
-		return before, errors.New("the backup has processes, which this target cannot run: let them end or drop them with `sfc ps`, and make another backup")
+	case found.Processes && !keep:
+		return before, errors.New("the backup has processes, which need the feed: leave out --feed=false")
 	case before.Sum == sum && !before.Time.IsZero():
 		return before, nil
+	}
+	if err := eachProcess(ctx, db, sum, func(*process.Process, []byte) error { return nil }); err != nil {
+		return before, err
 	}
 	restore := feed.Restore{Sum: sum, Forgotten: found.Forgotten}
 	if err := m.checkEmpty(ctx, keys); err != nil {
@@ -101,8 +106,13 @@ func (m *Mirror) admit(ctx context.Context, db *storage.Engine, before feed.Rest
 	if err := m.checkEmpty(ctx, keys); err != nil { // another gateway may have accepted a request meanwhile
 		return restore, errors.Join(err, m.o.Control.SetRestore(ctx, feed.Restore{}))
 	}
+	if found.Processes { // the original may still run, and a copy must not charge cards again
+		if err := m.o.Control.SetHeld(ctx, true); err != nil {
+			return restore, err
+		}
+	}
 	// Like the target native, follow a clock that was set back by more than runner.MaxAhead.
-	restore.Time = runner.NextTime(time.Now(), found.Clock)
+	restore.Time = runner.NextTime(m.now(), found.Clock)
 	return restore, m.o.Control.SetRestore(ctx, restore)
 }
 
@@ -113,7 +123,7 @@ func (m *Mirror) checkEmpty(ctx context.Context, keys Keys) error {
 		defer cancel()
 		if r, err := m.await(limited, func(r *replica) (bool, error) { return true, r.fault() }); err == nil {
 			found, err := r.db.Summary(ctx)
-			if err == nil && (found.Entities || found.Position > 0) {
+			if err == nil && (found.Entities || found.Processes || found.Position > 0) {
 				err = notEmpty("it has run requests")
 			}
 			return err
@@ -127,12 +137,14 @@ func (m *Mirror) checkEmpty(ctx context.Context, keys Keys) error {
 	})
 }
 
-// loadAll loads the entities and request ids in db. It also stores each state in db as the engine has it, so that their checksums agree.
-func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, at time.Time, talk io.Writer) error {
+// loadAll loads the entities, request ids and processes in db, a backup with the given checksum. It also stores each state and process in db as the
+// engine has it, so that they can be compared.
+func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, sum string, at time.Time, talk io.Writer) error {
 	var total int64
 	err := errors.Join(
 		db.EachKey(ctx, func(*runner.EntityType, string) error { total++; return nil }),
 		eachID(ctx, db, func(string, *execution.Record) error { total++; return nil }),
+		db.EachProcess(ctx, 0, func(*process.Process) (bool, error) { total++; return true, nil }),
 	)
 	if err != nil {
 		return err
@@ -160,16 +172,25 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, at time.Time, 
 	}
 	var rewritten storage.Update
 	size := 0
-	err = db.EachState(w.ctx, func(x storage.Write) error {
-		rewritten.Writes = append(rewritten.Writes, x)
-		if size += len(x.State) + 256; size > 4<<20 {
+	rewrite := func(ty, key string, value []byte) error {
+		if size += len(value) + 256; size > 4<<20 {
 			if err := db.Apply(rewritten); err != nil {
 				return err
 			}
 			rewritten, size = storage.Update{}, 0
 		}
-		return load(x.Type.Name, x.Key, x.State)
+		return load(ty, key, value)
+	}
+	err = db.EachState(w.ctx, func(x storage.Write) error {
+		rewritten.Writes = append(rewritten.Writes, x)
+		return rewrite(x.Type.Name, x.Key, x.State)
 	})
+	if err == nil {
+		err = eachProcess(w.ctx, db, sum, func(p *process.Process, text []byte) error {
+			rewritten.Processes = append(rewritten.Processes, storage.ProcessWrite{Address: p.Address, Process: p})
+			return rewrite("", p.Address, text)
+		})
+	}
 	if err == nil {
 		err = errors.Join(db.Apply(rewritten), db.DropPages())
 	}
@@ -178,6 +199,22 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, at time.Time, 
 	}
 	m.o.Log.Info("the backup is loaded", "entities_and_ids", total)
 	return nil
+}
+
+// eachProcess calls f with each process in db, a backup with the given checksum, and with its JSON. It gives the process its new address.
+func eachProcess(ctx context.Context, db *storage.Engine, sum string, f func(p *process.Process, text []byte) error) error {
+	return db.EachProcess(ctx, 0, func(p *process.Process) (bool, error) {
+		_ = db.Adopt(p) // one that does not fit keeps its form, and Resume reports it
+		p.Address = txn.ProcessKey(fmt.Sprint(sum, " ", p.ID), 0)
+		text, err := json.Marshal(p)
+		if err != nil {
+			return false, err
+		}
+		if len(text) > txn.MaxProcess {
+			return false, fmt.Errorf("process %d has %d bytes, and this target allows %d: let it end or drop it with `sfc ps`, and make another backup", p.ID, len(text), txn.MaxProcess)
+		}
+		return true, f(p, text)
+	})
 }
 
 // eachID calls f for the request ids that the engine must know. Gateways refuse the ids that they generate when a client sends them.

@@ -33,6 +33,7 @@ func (m *Mirror) openFolder() (*replica, error) {
 	if err := os.WriteFile(filepath.Join(m.folder(), storage.MirrorFile), nil, 0o600); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
+	_ = os.Remove(filepath.Join(m.folder(), storage.HeldFile)) // from a backup or snapshot; the deployment decides what is held
 	r := &replica{db: db, cursor: cursor{Version: cursorVersion}, snapshot: m.o.Control.Last().Snapshot.Feed}
 	text, err := db.Cursor()
 	if text != nil && (json.Unmarshal(text, &r.cursor) != nil || r.Version != cursorVersion) {

@@ -49,30 +49,17 @@ func (w *Engine) startProcesses(r *gateway.Request, started []runner.Start, now 
 
 func (w *Engine) runProcess(p *process.Process) {
 	now := w.memory.Time(w.clock())
-	r, fail := p.Request(w.program, now)
-	if fail == nil && r.Func.Waits {
-		w.memory.changed = []string{}
-		after, started := process.Turn(w.transactor, w.memory, p, &r, now, func(r *gateway.Request, effects bool) {
-			if effects {
-				w.record(*r, nil, gateway.Response{ID: r.ID, Changed: w.memory.changed}, now)
-			}
-			w.memory.changed = []string{}
-		})
-		w.startProcesses(&r, started, now)
-		if w.processes.Replace(p, after); after != nil {
-			w.scheduler.Stored(after)
+	w.memory.changed = []string{}
+	after, started := process.Step(w.transactor, w.memory, p, now, func(m process.Made) {
+		if m.Response.Changed = w.memory.changed; m.Recorded {
+			w.record(m.Request, m.Arguments, m.Response, now)
 		}
-		return
+		w.memory.changed = []string{}
+	})
+	w.startProcesses(&gateway.Request{Caller: p.Caller}, started, now)
+	if w.processes.Replace(p, after); after != nil {
+		w.scheduler.Stored(after)
 	}
-	if fail == nil {
-		fail = w.run(r, p.Arguments, now).Err
-	}
-	if fail != nil && !process.Ends(&r, fail) && !p.Orphaned(w.program, fail) {
-		w.processes.Fail(p, fail)
-		w.scheduler.Stored(p)
-		return
-	}
-	_ = w.processes.Drop(p.ID) // it exists: only the scheduler changes processes, between two calls of Run
 }
 
 // Processes returns a part of the list of processes; see gateway.ProcessExecutor.
@@ -94,6 +81,15 @@ func (w *Engine) Processes(ctx context.Context, after uint64, limit int, failed 
 	}
 	w.scheduler.Tell(list)
 	return list, next, nil
+}
+
+func (w *Engine) countProcesses(now time.Time) (c process.Counts, err error) {
+	w.wait(func() {
+		for _, p := range w.processes.After(0) {
+			c.Add(p, now)
+		}
+	})
+	return c, nil
 }
 
 // Process returns a process; see process.Store.

@@ -51,7 +51,10 @@ func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target
 			if w.virtual = o.Clock; w.virtual != nil {
 				w.clock = w.virtual.Now
 			}
-			w.outside.Packages = o.Outside
+			w.outside.Packages, w.outside.Metrics = o.Outside, process.NewMetrics(w.countProcesses, w.clock, o.Outside)
+			if o.Metrics != nil {
+				o.Metrics.MustRegister(w.outside.Metrics)
+			}
 			w.start()
 			return w, nil
 		},

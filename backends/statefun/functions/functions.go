@@ -48,7 +48,7 @@ import (
 // never expires. An idle log (see [txn.Machine.Idle]) at an address without an entity is in idleState, which expires.
 const (
 	valueState = module.Value
-	logState   = "log"
+	logState   = module.Log
 	idleState  = "idle"
 )
 

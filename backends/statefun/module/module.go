@@ -110,6 +110,9 @@ func (m Module) MessageType() string { return m.Name + "/message" }
 // answer.
 const Value = "value"
 
+// Log is the name of the state with the log of a cell that is not idle.
+const Log = "log"
+
 // Recoveries describes the metric that counts the recoveries of an engine.
 var Recoveries = gatewaykafka.Recoveries
 

@@ -18,24 +18,27 @@ import (
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 	"github.com/stateful-entities/sfc/backends/internal/mirror"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
+	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
+	"github.com/stateful-entities/sfc/runner/txn"
 )
 
 // keys returns a function that lists the addresses. On Flink it reads the topics or, if these lack the changes or folder is not empty, a new
-// savepoint in that folder.
+// savepoint in that folder. The topics lack processes, so for a program with some it prefers a savepoint.
 func (a *app) keys(folder string, progress func(string)) (mirror.Keys, error) {
+	manages := a.settings.cluster.Flink != "" || a.settings.engine != option.Remote
 	switch {
 	case a.local != nil && folder != "":
 		return nil, errors.New("the embedded engine has no savepoints, and needs none: leave out the folder")
 	case a.local != nil:
 		return a.localKeys, nil
-	case a.changes() && folder == "":
+	case a.changes() && folder == "" && (!manages || !storage.StartsProcesses(a.text)):
 		return a.keysInTopics, nil
-	case a.settings.cluster.Flink == "" && a.settings.engine == option.Remote:
+	case !manages:
 		return nil, errors.New("the keys must come from the topic of changes or from a savepoint: use a server with --flink")
 	}
 	return func(ctx context.Context, f func(string) error) error {
@@ -50,6 +53,15 @@ func (a *app) keys(folder string, progress func(string)) (mirror.Keys, error) {
 
 // localKeys lists the addresses in the local engine.
 func (a *app) localKeys(_ context.Context, f func(string) error) error {
+	err := a.local.EachAddress(module.Log, func(function, id string) error {
+		if ty, ok := a.module.Type(function); !ok || ty != runner.RequestCell || !txn.IsProcess(id) {
+			return nil
+		}
+		return f("/" + id)
+	})
+	if err != nil {
+		return err
+	}
 	return a.local.EachAddress(module.Value, func(function, id string) error {
 		switch ty, ok := a.module.Type(function); {
 		case !ok:
@@ -84,7 +96,7 @@ func (a *app) addressesOf(key string, f func(string) error) error {
 			return err
 		}
 	}
-	if execution.CheckID(key) != nil || api.IsOwn(key) {
+	if !txn.IsProcess(key) && (execution.CheckID(key) != nil || api.IsOwn(key)) {
 		return nil
 	}
 	return f("/" + key)

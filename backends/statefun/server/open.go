@@ -47,11 +47,16 @@ type app struct {
 func open(p *runner.Program, text []byte, s settings, o gateway.Options) (gateway.Executor, error) {
 	a := &app{settings: s, options: o, text: text, module: module.Of(p), machine: gatewaykafka.NewMachine(p, o)}
 	a.module.TransactionTimeout = s.transactions
+	mirror := gatewaykafka.MirrorOptions{Options: o, Program: p, IR: text, Keys: a.keys}
 	return a, a.Start(func() error {
+		if err := s.CheckProcesses(mirror); err != nil {
+			return err
+		}
 		if err := a.start(); err != nil || s.role == roleFunctions {
 			return err
 		}
-		return a.StartMirror(gatewaykafka.MirrorOptions{Options: o, Program: p, IR: text, Lossy: a.local == nil, Keys: a.keys})
+		mirror.Lossy = a.local == nil
+		return a.StartMirror(mirror)
 	})
 }
 
@@ -197,6 +202,6 @@ func (a *app) openGateway() error {
 	return a.StartGateway(gatewaykafka.Options{
 		Client: a.client, Home: a.machine.Home, Answers: a.module.Answers(),
 		Topic: func(at runner.Address) string { return a.module.Ingress(a.module.Function(at)) },
-		Queue: a.settings.Queue, Timeout: a.settings.Timeout, Log: a.options.Log,
+		Queue: a.settings.Queue, Timeout: a.settings.Timeout, Log: a.options.Log, Clock: a.options.Clock,
 	})
 }

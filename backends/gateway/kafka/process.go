@@ -1,0 +1,125 @@
+// This file gives an application its processes. The engine keeps and runs them, and the mirror lists and schedules them.
+
+package kafka
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/backends/internal/mirror"
+	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/api"
+)
+
+var _ gateway.ProcessExecutor = (*App)(nil)
+
+// CheckProcesses returns an error if the server must not start because of processes. It should precede the start of an engine, which
+// would remember the new program.
+func (s *Settings) CheckProcesses(o MirrorOptions) error {
+	switch {
+	case !s.Feed && storage.StartsProcesses(o.IR):
+		return errors.New("--feed=false: the program starts processes, which need the feed")
+	case !s.Feed || s.Hold || o.Data == "":
+		return nil
+	}
+	return mirror.New(o.options(*s)).CheckFolder()
+}
+
+// schedule checks the waiting processes, unless they are held, and then lets the mirror schedule them.
+func (a *App) schedule(o MirrorOptions, starts bool) error {
+	m, ctx := a.mirror, context.Background()
+	if o.Metrics != nil {
+		o.Metrics.MustRegister(m.ProcessMetrics())
+	}
+	promauto.With(o.Metrics).NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_processes_leader", Help: "1 if this gateway schedules the processes, and 0 if not."}, func() float64 {
+		if m.IsLeader() {
+			return 1
+		}
+		return 0
+	})
+	switch {
+	case a.feed.Hold:
+		if err := errors.Join(a.feed.create(), m.Hold(ctx)); err != nil {
+			return err
+		}
+	case starts && !m.Held():
+		if err := m.CheckProcesses(ctx); errors.As(err, new(storage.UnfitError)) {
+			return err
+		} else if err != nil {
+			o.Log.Warn("no process goes on until the mirror works", "reason", err)
+		}
+	}
+	if m.Held() {
+		o.Log.Warn("processes are held: `sfc ps resume` lets them go on")
+	}
+	a.background(m.Schedule)
+	return nil
+}
+
+// Processes implements [gateway.ProcessExecutor].
+func (a *App) Processes(ctx context.Context, after uint64, limit int, failed bool) (list []api.Process, next uint64, err error) {
+	if a.mirror == nil {
+		return nil, 0, errNoMirror
+	}
+	return a.mirror.Processes(ctx, after, limit, failed)
+}
+
+// change calls a method of the mirror that changes a process.
+func (a *App) change(ctx context.Context, id uint64, method func(*mirror.Mirror, context.Context, uint64) error) error {
+	if a.mirror == nil {
+		return errNoMirror
+	}
+	return method(a.mirror, ctx, id)
+}
+
+// Retry implements [gateway.ProcessExecutor].
+func (a *App) Retry(ctx context.Context, id uint64) error {
+	return a.change(ctx, id, (*mirror.Mirror).Retry)
+}
+
+// Restart implements [gateway.ProcessExecutor].
+func (a *App) Restart(ctx context.Context, id uint64) error {
+	return a.change(ctx, id, (*mirror.Mirror).Restart)
+}
+
+// Drop implements [gateway.ProcessExecutor].
+func (a *App) Drop(ctx context.Context, id uint64) error {
+	return a.change(ctx, id, (*mirror.Mirror).Drop)
+}
+
+// Held implements [gateway.ProcessExecutor].
+func (a *App) Held() bool { return a.mirror != nil && a.mirror.Held() }
+
+// Resume implements [gateway.ProcessExecutor].
+func (a *App) Resume(ctx context.Context) error {
+	if a.mirror == nil {
+		return errNoMirror
+	}
+	return a.mirror.Resume(ctx)
+}
+
+// Advance implements [gateway.ProcessExecutor].
+func (a *App) Advance(ctx context.Context, d time.Duration) error {
+	if a.mirror != nil {
+		return a.mirror.Advance(ctx, d)
+	}
+	if a.gateway != nil {
+		a.gateway.options.Clock.Set(a.gateway.now().Add(d))
+	}
+	return nil
+}
+
+// Answer implements [gateway.ProcessExecutor].
+func (a *App) Answer(ctx context.Context, function string, results []json.RawMessage, err string) error {
+	if a.mirror == nil {
+		return process.NotCalled(function)
+	}
+	return a.mirror.Answer(ctx, function, results, err)
+}

@@ -1,0 +1,201 @@
+// This file lets operators and tests list and change processes, through any gateway. Its methods are those of execution.ProcessExecutor.
+
+package mirror
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/runner/execution"
+	"github.com/stateful-entities/sfc/runner/txn"
+)
+
+// now returns the time of requests.
+func (m *Mirror) now() time.Time {
+	if m.o.Clock != nil {
+		return m.o.Clock.Now()
+	}
+	return time.Now()
+}
+
+// ProcessMetrics returns the metrics of the processes.
+func (m *Mirror) ProcessMetrics() prometheus.Collector { return m.metrics }
+
+func (m *Mirror) countProcesses(now time.Time) (process.Counts, error) {
+	if r := m.current(); r != nil {
+		return r.db.CountProcesses(now)
+	}
+	return process.Counts{}, errors.New("the mirror is not open")
+}
+
+// IsLeader reports whether this gateway schedules the processes at present.
+func (m *Mirror) IsLeader() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.term != nil
+}
+
+// CheckFolder returns a [storage.UnfitError] if the mirror's data folder, as it was left, has processes that the program cannot let go on. The
+// folder is then unchanged, so the previous program can finish them. CheckFolder must be called before [Mirror.Run], which deals with all other errors.
+func (m *Mirror) CheckFolder() error {
+	if _, err := os.Stat(m.folder()); err != nil {
+		return nil
+	}
+	o := m.storageOptions()
+	o.Hold = false
+	db, err := storage.Open(m.folder(), m.o.Program, m.o.IR, o)
+	if unfit := (storage.UnfitError{}); errors.As(err, &unfit) {
+		return unfit
+	}
+	if err != nil {
+		return nil
+	}
+	return db.Close()
+}
+
+// CheckProcesses is like [Mirror.CheckFolder] for a mirror that has caught up. It also returns the errors of reads.
+func (m *Mirror) CheckProcesses(ctx context.Context) error {
+	return m.read(ctx, func(db *storage.Engine) error { return db.CheckProcesses(ctx) })
+}
+
+// read is like [Mirror.Read], but waits for at most Options.Timeout.
+func (m *Mirror) read(ctx context.Context, f func(*storage.Engine) error) error {
+	ctx, cancel := context.WithTimeout(ctx, m.o.Timeout)
+	defer cancel()
+	return m.Read(ctx, f)
+}
+
+// Processes returns a part of the list of processes.
+func (m *Mirror) Processes(ctx context.Context, after uint64, limit int, failed bool) (list []api.Process, next uint64, err error) {
+	err = m.read(ctx, func(db *storage.Engine) (err error) {
+		list, next, err = db.Processes(ctx, after, limit, failed)
+		return err
+	})
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for i := range list {
+		if a, ok := m.attempts[list[i].ID]; ok && list[i].Code == "" {
+			list[i].Attempts, list[i].Detail = a.Count, a.Last
+		}
+	}
+	return list, next, err
+}
+
+// Retry makes the failed call of a process again.
+func (m *Mirror) Retry(ctx context.Context, id uint64) error {
+	return m.change(ctx, id, (*process.Process).Retry)
+}
+
+// Restart makes a process begin again.
+func (m *Mirror) Restart(ctx context.Context, id uint64) error {
+	return m.change(ctx, id, func(p *process.Process, now time.Time) error {
+		p.Restart(now)
+		return nil
+	})
+}
+
+// Drop removes a process.
+func (m *Mirror) Drop(ctx context.Context, id uint64) error { return m.change(ctx, id, nil) }
+
+// change replaces a process by what f makes of it. If f is nil, it removes the process. It only tries again if the engine has certainly changed nothing.
+func (m *Mirror) change(ctx context.Context, id uint64, f func(*process.Process, time.Time) error) error {
+	for end := time.Now().Add(m.o.Timeout); time.Now().Before(end); feed.Sleep(ctx, feed.Lease/50) {
+		var before, after *process.Process
+		err := m.read(ctx, func(db *storage.Engine) (err error) {
+			if before, err = db.Process(id); err != nil || f == nil {
+				return err
+			}
+			next := *before
+			if err := f(&next, m.now()); err != nil {
+				return err
+			}
+			if err := db.Adopt(&next); err != nil {
+				return storage.OtherVersion(id, err)
+			}
+			after = &next
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		if fail := m.replaceProcess(ctx, txn.Replace, before, after); fail == nil {
+			return nil
+		} else if fail.Code != txn.Stale {
+			return fail
+		}
+	}
+	return execution.Errorf("Conflict", "process %d has been running all the time: try again", id)
+}
+
+// Resume lets the processes go on that are held. It returns an error if the program does not fit them.
+func (m *Mirror) Resume(ctx context.Context) error {
+	state, err := m.o.Control.Read(ctx)
+	switch {
+	case err != nil:
+		return err
+	case state.Refusal(true) != nil:
+		return state.Refusal(true)
+	case !m.Held():
+		return nil
+	}
+	if err := m.CheckProcesses(ctx); err != nil {
+		return err
+	}
+	if m.held.Store(false); !state.Held {
+		return nil
+	}
+	return m.o.Control.SetHeld(ctx, false)
+}
+
+// Advance moves the virtual clock by d.
+func (m *Mirror) Advance(ctx context.Context, d time.Duration) error {
+	if !m.hasProcesses(ctx) || m.o.Control.Last().Final {
+		m.o.Clock.Set(m.now().Add(d))
+		return nil
+	}
+	s, err := m.scheduler(ctx)
+	if err != nil {
+		return err
+	}
+	return s.Advance(ctx, m.o.Clock, d)
+}
+
+// Answer sets what a function outside of the program returns.
+func (m *Mirror) Answer(ctx context.Context, function string, results []json.RawMessage, name string) error {
+	if !m.hasProcesses(ctx) {
+		return process.NotCalled(function)
+	}
+	s, err := m.scheduler(ctx)
+	if err != nil {
+		return err
+	}
+	return s.Answer(ctx, function, results, name)
+}
+
+// scheduler waits until this gateway schedules processes.
+func (m *Mirror) scheduler(ctx context.Context) (*process.Scheduler, error) {
+	ctx, cancel := context.WithTimeout(ctx, m.o.Timeout)
+	defer cancel()
+	for {
+		m.mu.Lock()
+		t, advanced := m.term, m.advanced
+		m.mu.Unlock()
+		if t != nil {
+			return t.scheduler, nil
+		}
+		select {
+		case <-advanced:
+		case <-ctx.Done():
+			return nil, execution.Errorf("Unavailable", "this gateway does not schedule the processes: with --virtual-clock it must be the only one, and its mirror must work")
+		}
+	}
+}

@@ -1,0 +1,109 @@
+// This file defines the metrics of processes.
+
+package process
+
+import (
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+// Counts are the numbers of processes at some time.
+type Counts struct {
+	Waiting int       // for a time that has not come
+	Due     int       // for a turn, or for the outcome of a call outside
+	Failed  int       // for an operator
+	Oldest  time.Time // when the first of those that are due became so; zero if there is none
+}
+
+// Add counts the process p at the time now.
+func (c *Counts) Add(p *Process, now time.Time) {
+	switch {
+	case p.Failure != nil:
+		c.Failed++
+	case p.IsDue() && p.Due.After(now):
+		c.Waiting++
+	default:
+		if c.Due++; c.Oldest.IsZero() || p.Due.Before(c.Oldest) {
+			c.Oldest = p.Due
+		}
+	}
+}
+
+// The outcomes of an attempt of a call outside.
+const (
+	succeeded = "ok"
+	declared  = "error"   // it has returned a final error
+	repeated  = "unknown" // it has no outcome, and is made again
+	unusable  = "failed"  // its values cannot cross the border, so the process fails
+)
+
+// Metrics is a [prometheus.Collector] for the processes of a store.
+type Metrics struct {
+	count    func(now time.Time) (Counts, error)
+	clock    func() time.Time
+	attempts *prometheus.CounterVec
+
+	mu     sync.Mutex
+	counts Counts
+	valid  time.Time // until when counts is used
+}
+
+var (
+	processesDesc = prometheus.NewDesc("sfc_processes", "Processes by the label state: waiting for a time, due for a step or an outside call, or failed.", []string{"state"}, nil)
+	oldestDesc    = prometheus.NewDesc("sfc_processes_oldest_due_seconds", "Time since the oldest due process became due; 0 if none is due.", nil, nil)
+)
+
+// NewMetrics returns the metrics of a store. count counts its processes. If it fails, the gauges are left out.
+func NewMetrics(count func(now time.Time) (Counts, error), clock func() time.Time, packages []execution.Outside) *Metrics {
+	m := &Metrics{count: count, clock: clock, attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "sfc_outside_attempts_total", Help: "Attempts of outside calls, by the labels package and outcome: ok, error (a final one), unknown (repeated) or failed.",
+	}, []string{"package", "outcome"})}
+	for _, p := range packages {
+		for _, outcome := range []string{succeeded, declared, repeated, unusable} {
+			m.attempts.WithLabelValues(p.Package, outcome)
+		}
+	}
+	return m
+}
+
+// Describe implements [prometheus.Collector].
+func (m *Metrics) Describe(to chan<- *prometheus.Desc) {
+	to <- processesDesc
+	to <- oldestDesc
+	m.attempts.Describe(to)
+}
+
+// Collect implements [prometheus.Collector]. Counting reads all processes, so a slow count is used for fifty times as long as it has taken.
+func (m *Metrics) Collect(to chan<- prometheus.Metric) {
+	m.attempts.Collect(to)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if begin := time.Now(); begin.After(m.valid) {
+		var err error
+		if m.counts, err = m.count(m.clock()); err != nil {
+			return
+		}
+		if took := time.Since(begin); took > 100*time.Millisecond {
+			m.valid = begin.Add(50 * took)
+		}
+	}
+	c, age := m.counts, time.Duration(0)
+	if c.Due > 0 {
+		age = max(0, m.clock().Sub(c.Oldest))
+	}
+	for state, n := range map[string]int{"waiting": c.Waiting, "due": c.Due, "failed": c.Failed} {
+		to <- prometheus.MustNewConstMetric(processesDesc, prometheus.GaugeValue, float64(n), state)
+	}
+	to <- prometheus.MustNewConstMetric(oldestDesc, prometheus.GaugeValue, age.Seconds())
+}
+
+// attempted counts an attempt. m may be nil.
+func (m *Metrics) attempted(pkg, outcome string) {
+	if m != nil {
+		m.attempts.WithLabelValues(pkg, outcome).Inc()
+	}
+}

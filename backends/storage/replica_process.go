@@ -1,0 +1,185 @@
+// This file keeps copies of processes that another engine runs. There each has an address, and here also an id.
+
+package storage
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// A ProcessWrite replaces the process at an address.
+type ProcessWrite struct {
+	Address string
+	// Process is nil if the process has ended. Apply sets its fields ID, Address and Program. If ID is set already, the process with that
+	// id moves to the address.
+	Process *process.Process
+	ID      uint64 // set by Apply; 0 if there was no process and is none
+}
+
+func addressKey(address string) []byte { return append([]byte{prefixAddress}, address...) }
+
+// ProcessAt returns the process with the given address, or nil.
+func (e *Engine) ProcessAt(address string) (p *process.Process, err error) {
+	key := addressKey(address)
+	b, err := e.value(key)
+	if b == nil {
+		return nil, err
+	}
+	id, err := parseNumber(key, b)
+	if err == nil {
+		b, err = e.value(processKey(id))
+	}
+	if b == nil || err != nil {
+		return nil, err
+	}
+	return decodeProcess(id, b)
+}
+
+// writeProcesses adds the writes to the group. Each new process takes the next id, even if a later write removes it, so the ids do not depend on how
+// the writes are split into updates.
+func (x *executor) writeProcesses(writes []ProcessWrite) error {
+	latest := map[string]*process.Process{}
+	for i := range writes {
+		w := &writes[i]
+		before, err := x.replaced(w, latest)
+		if err != nil {
+			return err
+		}
+		if before != nil {
+			w.ID = before.ID
+		} else if w.Process != nil {
+			x.lastProcess++
+			w.ID = x.lastProcess
+		}
+		if p := w.Process; p != nil {
+			p.ID, p.Address = w.ID, w.Address
+			if p.Program, err = x.e.writers.number(x.e, p.Hash); err != nil {
+				return err
+			}
+			if p.Program != x.e.stored.Number {
+				x.group.deletes = append(x.group.deletes, keyAdopted)
+			}
+		}
+		latest[w.Address] = w.Process
+		x.changeProcess(processChange{before, w.Process})
+	}
+	return nil
+}
+
+// replaced returns the process that w replaces, or nil. latest has those that earlier writes of the update have stored.
+func (x *executor) replaced(w *ProcessWrite, latest map[string]*process.Process) (*process.Process, error) {
+	if p, ok := latest[w.Address]; ok {
+		return p, nil
+	}
+	if w.Process == nil || w.Process.ID == 0 {
+		return x.e.ProcessAt(w.Address)
+	}
+	b, err := get(x.e.db, processKey(w.Process.ID))
+	if b == nil {
+		return nil, err
+	}
+	return decodeProcess(w.Process.ID, b)
+}
+
+// writers knows the programs that may have written the processes in a folder. It loads them when they are first needed.
+type writers struct {
+	mu      sync.Mutex
+	adopter *adopter
+	hashes  map[int]string // by the numbers of programs
+}
+
+// load must be called with w.mu locked.
+func (w *writers) load(e *Engine) error {
+	if w.adopter != nil {
+		return nil
+	}
+	e.reading.RLock()
+	defer e.reading.RUnlock()
+	if e.closed {
+		return e.gone()
+	}
+	programs, err := programsOf(e.db)
+	if err != nil {
+		return err
+	}
+	w.adopter, w.hashes = newAdopter(e.program, programs, programs[len(programs)-1]), map[int]string{}
+	for _, s := range programs {
+		w.hashes[s.Number] = ir.Hash(s.program)
+	}
+	w.hashes[e.stored.Number] = e.program.Hash
+	return nil
+}
+
+// number returns the number of the latest program with the given hash, or 0.
+func (w *writers) number(e *Engine, hash string) (int, error) {
+	if hash == e.program.Hash {
+		return e.stored.Number, nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err := w.load(e); err != nil {
+		return 0, err
+	}
+	for _, s := range slices.Backward(w.adopter.programs) {
+		if w.hashes[s.Number] == hash {
+			return s.Number, nil
+		}
+	}
+	return 0, nil
+}
+
+// ErrNewer is the error of [Engine.Adopt] for a process that a later version of the program has written.
+var ErrNewer = errors.New("a newer version of the program has written it")
+
+// Adopt brings p into the form of the engine's program, without storing it. If that program cannot let p go on, Adopt leaves its frames as they
+// are, and returns why. Either way, the fields Hash and Version then describe the frames.
+func (e *Engine) Adopt(p *process.Process) error {
+	next := *p
+	if p.Program != e.stored.Number {
+		w := &e.writers
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		err := w.load(e)
+		hash, known := w.hashes[p.Program]
+		switch {
+		case err != nil:
+		case known:
+			p.Hash, err = hash, w.adopter.adopt(&next)
+		case p.Version > e.program.Version:
+			err = ErrNewer
+		default: // only the frames themselves can be checked
+			err = next.Renew(e.program, func(name string, _ bool) (string, string) { return name, "" })
+		}
+		if err != nil {
+			return err
+		}
+	}
+	*p = next
+	p.Program, p.Hash, p.Version = e.stored.Number, e.program.Hash, e.program.Version
+	return nil
+}
+
+// CheckProcesses returns an [UnfitError] if processes wait that the engine's program cannot let go on.
+func (e *Engine) CheckProcesses(ctx context.Context) error {
+	if b, err := e.value(keyAdopted); err != nil || slices.Equal(b, number(uint64(e.stored.Number))) {
+		return err
+	}
+	faults := UnfitError{}
+	err := e.EachProcess(ctx, 0, func(p *process.Process) (bool, error) {
+		if p.Failure == nil {
+			if err := e.Adopt(p); err != nil && !errors.Is(err, ErrNewer) {
+				faults[err.Error()]++
+			}
+		}
+		return true, nil
+	})
+	if err == nil && len(faults) > 0 {
+		return faults
+	}
+	return err
+}

@@ -1,0 +1,113 @@
+// This file is the life cycle of a process, for all targets. Its functions are pure: they return what a process becomes, and the caller stores
+// that atomically with the effects of the process's requests. The fields of the result say what comes next:
+//
+//	IsDue       a turn, at the time Due
+//	IsOutside   a call outside, and then a turn with its results
+//	Failure     nothing, until an operator acts
+//	nil         nothing: the process has ended
+
+package execution
+
+import (
+	"reflect"
+	"time"
+
+	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/runner"
+)
+
+// sleep is the value of runner.Func.Outside for time.Sleep.
+const sleep = "sleep"
+
+// NewProcess returns the process that a request of the given caller has started at the time now.
+func NewProcess(s runner.Start, caller string, now time.Time) *Process {
+	return &Process{Due: now.Add(s.After), Function: s.Func.Name, Key: s.Key, Arguments: s.Arguments, Caller: caller}
+}
+
+// BeginTurn returns what p is during a turn, the request for its call, and where the turn begins. If the field Failure of during is set, the turn is
+// already over, and during is its result. Otherwise the caller must run the turn, and call [Process.EndTurn] on during.
+func (p *Process) BeginTurn(program *runner.Program, now time.Time) (during *Process, r Request, turn runner.Turn) {
+	next := *p
+	next.Answer, next.Refused = nil, nil
+	next.Turns++
+	if r, next.Failure = p.Request(program, now); next.Failure == nil {
+		next.Failure = p.Refused // a retry makes the call outside again
+	}
+	if next.Failure != nil {
+		return &next, r, turn
+	}
+	turn = runner.Turn{Func: r.Func, Arguments: p.Arguments, Stack: p.Stack, Answer: p.Answer}
+	if p.Answer == nil && p.Waits != "" { // for time
+		var err error
+		if turn.Answer, err = runner.Answer(program, program.Func(p.Waits), func([]any) {}); err != nil {
+			next.Failure = p.unavailable(err)
+			return &next, r, turn
+		}
+	}
+	next.Waits, next.Call, next.Idle = "", nil, p.Stack == nil || p.Idle
+	return &next, r, turn
+}
+
+// EndTurn returns what p becomes when its turn ends at the time now, or nil if the process ends. effects says whether a request in the turn has changed
+// entities. The caller must also start the processes in end.Started.
+func (p *Process) EndTurn(program *runner.Program, end runner.TurnEnd, effects bool, now time.Time) *Process {
+	after := *p
+	after.Stack = end.Stack
+	after.Idle = p.Idle && !effects && len(end.Started) == 0 && (end.Waits == nil || end.Waits.Func().Outside == sleep)
+	switch {
+	case end.Failure != nil:
+		after.Failure = &end.Failure.Error
+		r := &Request{Func: program.Func(p.Function), Key: p.Key}
+		if after.Idle && (!r.Func.Waits && Ends(r, after.Failure) || p.Orphaned(program, after.Failure)) {
+			return nil
+		}
+	case end.Stack == nil:
+		return nil
+	case end.Waits == nil:
+		after.Due = now
+	case end.Waits.Func().Outside == sleep:
+		after.Waits, after.Due = end.Waits.Func().Name, now.Add(max(0, *end.Waits.Args()[0].(*time.Duration)))
+	default:
+		var err error
+		after.Waits, after.Due = end.Waits.Func().Name, now
+		if after.Call, err = program.EncodeFrame(end.Waits); err != nil {
+			after.Failure = p.unavailable(err)
+		}
+	}
+	return &after
+}
+
+func (p *Process) unavailable(err error) *sfc.Error {
+	return &sfc.Error{Code: "Unavailable", Message: err.Error(), Method: p.Function}
+}
+
+// Ends reports whether a process ends with the given outcome of its call r. It does if the call has succeeded, or if its
+// entity does not exist any more. Otherwise, the process stays.
+func Ends(r *Request, outcome *sfc.Error) bool {
+	return outcome == nil || outcome.Code == "NotFound" && r.Func.Entity != nil && outcome.Entity == r.Entity()
+}
+
+// Orphaned reports whether the call of p has failed with the given error because the entity that p belongs to does not exist
+// any more; see [runner.Func.Owners]. If the call has had no effects, the process then ends, as that of a method does.
+func (p *Process) Orphaned(program *runner.Program, outcome *sfc.Error) bool {
+	if outcome == nil || outcome.Code != "NotFound" {
+		return false
+	}
+	r, fail := p.Request(program, p.Due) // the call may have changed its own frame
+	if fail != nil {
+		return false
+	}
+	for _, i := range r.Func.Owners {
+		v := reflect.ValueOf(r.Frame.Args()[i])
+		for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
+			v = v.Elem()
+		}
+		if v.Kind() != reflect.String {
+			continue
+		}
+		if ref, ok := v.Interface().(runner.Ref); ok {
+			return outcome.Entity == ref.EntityType().Name+"/"+ref.RefKey()
+		}
+	}
+	return false
+}

@@ -1,0 +1,132 @@
+// This file defines processes, and what operators can do with them. lifecycle.go has the rules for their turns.
+
+package execution
+
+import (
+	"cmp"
+	"errors"
+	"time"
+
+	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/jsonvalue"
+)
+
+// A Process is a call that a request has started and that has not succeeded yet.
+type Process struct {
+	ID        uint64     // from 1, in the order in which processes were started
+	Due       time.Time  // when the call is made, in UTC
+	Function  string     // such as Order.expire
+	Key       string     // of the entity, if Function is a method; "" if it is called on a nil reference
+	Arguments []byte     // a frame of the function, for [runner.Program.DecodeFrame]
+	Caller    string     // what sfc.Caller returns: who sent the request that started the process
+	Program   int        // number of the program that has written the arguments and the frames, if the executor counts them
+	Failure   *sfc.Error // why the call has failed, or the process has stopped; nil if neither has happened
+
+	// The rest is for processes that wait.
+
+	Stack []byte // the frames that go on when the process has waited; nil if it has not begun
+	Waits string // the function for which it waits, such as time.Sleep or bank.Charge; empty if it goes on at once
+	Call  []byte // if that function runs outside of the program: its frame, with the arguments
+	Idle  bool   `json:",omitempty"` // it has begun, but has done nothing but read and sleep
+	Turns uint64 // how often the process has gone on or begun again
+
+	// A scheduler sets these for the turn that follows a call outside. They are not stored.
+
+	Answer  []byte     `json:",omitempty"` // the results of the call, for [runner.Turn]
+	Refused *sfc.Error `json:",omitempty"` // why the results could not be taken
+
+	// These are for engines that keep each process at an address of its own.
+
+	Address string `json:",omitempty"`
+	Hash    string `json:",omitempty"` // of the program that has written the arguments and the frames
+	Version int    `json:",omitempty"` // of that program
+}
+
+// IsDue reports whether the process goes on at the time Due. Otherwise, it has failed, or waits for a function outside.
+func (p *Process) IsDue() bool { return p.Failure == nil && p.Call == nil }
+
+// IsOutside reports whether the process waits for a function outside of the program.
+func (p *Process) IsOutside() bool { return p.Failure == nil && p.Call != nil }
+
+// Request returns the request that makes the call of a process. now is the time for its id. The error says why the program
+// cannot make the call.
+func (p *Process) Request(program *runner.Program, now time.Time) (Request, *sfc.Error) {
+	r := Request{ID: api.NewID(now), Key: p.Key, Caller: p.Caller, Process: true}
+	f := program.Func(p.Function)
+	if f == nil || f.Entity == nil && p.Key != "" {
+		return r, &sfc.Error{Code: "Unavailable", Message: "the program has no function " + p.Function + " any more", Method: p.Function}
+	}
+	frame, err := program.DecodeFrame(f, p.Arguments)
+	if err != nil {
+		return r, &sfc.Error{Code: "Unavailable", Message: "the program cannot read the arguments: " + err.Error(), Method: p.Function}
+	}
+	r.Func, r.Frame = f, frame
+	return r, nil
+}
+
+// Retry makes the call of a process due at the time now. It returns the error Conflict if the call has not failed.
+func (p *Process) Retry(now time.Time) error {
+	if p.Failure == nil && p.Call != nil {
+		return Errorf("Conflict", "process %d waits for %s, which is called until it has an outcome", p.ID, p.Waits)
+	}
+	if p.Failure == nil {
+		return Errorf("Conflict", "the call of process %d has not failed: it is made at %s", p.ID, p.Due.Format(time.RFC3339))
+	}
+	p.Due, p.Failure = now, nil
+	return nil
+}
+
+// Restart makes a process begin again at the time now, with its first arguments.
+func (p *Process) Restart(now time.Time) {
+	p.Due, p.Failure, p.Stack, p.Waits, p.Call = now, nil, nil, "", nil
+	p.Turns++
+}
+
+// Shown returns the description of a process for clients.
+func (p *Process) Shown(program *runner.Program, codec *jsonvalue.Codec) api.Process {
+	shown := api.Process{ID: p.ID, Due: p.Due, Method: p.Function, Caller: p.Caller, Waits: p.Waits}
+	if r, fail := p.Request(program, p.Due); fail == nil {
+		shown.Entity, shown.Arguments = r.Entity(), ArgumentsOf(program, codec, r.Func, p.Arguments)
+	}
+	if p.Failure != nil {
+		shown.Code, shown.Detail, shown.At = p.Failure.Code, p.Failure.Message, p.Failure.At
+	}
+	return shown
+}
+
+// Renew stores what p keeps in the form of the given program, which may be a later version of the one that has written it. later returns
+// the name that a function has in the later version. If that version cannot read the function's arguments, or its variables if begun is set,
+// later also returns the reason. The error of Renew says why the process cannot go on.
+func (p *Process) Renew(program *runner.Program, later func(function string, begun bool) (name, why string)) error {
+	name, why := later(p.Function, false)
+	if why != "" {
+		return errors.New(why)
+	}
+	p.Function = name
+	r, fail := p.Request(program, p.Due)
+	if fail != nil {
+		return errors.New(fail.Message)
+	}
+	var err error
+	if p.Arguments, err = program.EncodeFrame(r.Frame); err == nil && p.Stack != nil {
+		p.Stack, err = runner.RenewStack(program, p.Stack, func(function string) string {
+			name, fault := later(function, true)
+			why = cmp.Or(why, fault)
+			return name
+		})
+	}
+	if err == nil && p.Call != nil {
+		_, fault := later(p.Waits, false)
+		why = cmp.Or(why, fault)
+		var call runner.Frame
+		if call, err = program.DecodeFrame(program.Func(p.Waits), p.Call); err == nil {
+			p.Call, err = program.EncodeFrame(call)
+		}
+	}
+	if why != "" {
+		return errors.New(why)
+	}
+	return err
+}
