@@ -11,7 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/backends/beam"
 	"github.com/stateful-entities/sfc/backends/local"
+	"github.com/stateful-entities/sfc/backends/statefun"
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
@@ -46,7 +48,7 @@ func TestFaultsOfProcessesAreCaught(t *testing.T) {
 	const test = "processes/once"
 	for _, fault := range slices.Sorted(maps.Keys(faultyStarts)) {
 		t.Run(fault, func(t *testing.T) {
-			target := conformance.NewProcess(faultyProcesses{change: faultyStarts[fault]})
+			target := conformance.NewProcess(faultyProcesses{local.Backend{}, faultyStarts[fault]})
 			defer func() { require.NoError(t, target.Close()) }()
 			r := judge(t, target, 1, []string{test})[test]
 			require.Equal(t, conformance.Failed, r.Outcome, r.Reason)
@@ -56,9 +58,25 @@ func TestFaultsOfProcessesAreCaught(t *testing.T) {
 	}
 }
 
-// faultyProcesses is the target local with a fault.
+func TestFaultsOfProcessesAreCaughtOnClusters(t *testing.T) {
+	sample.With(t, sample.Engines)
+	const test = "processes/once"
+	for _, b := range []backends.Backend{statefun.Backend{}, beam.Backend{}} {
+		for _, fault := range []string{"loses timers", "repeats calls"} {
+			t.Run(b.Name()+" "+fault, func(t *testing.T) {
+				target := conformance.NewProcess(faultyProcesses{b, faultyStarts[fault]})
+				defer func() { require.NoError(t, target.Close()) }()
+				r := judge(t, target.With(b.Name(), "--workers=2"), 1, []string{test})[test]
+				require.Equal(t, conformance.Failed, r.Outcome, r.Reason)
+				require.Contains(t, r.Log, symptoms[fault])
+			})
+		}
+	}
+}
+
+// faultyProcesses is a target with a fault.
 type faultyProcesses struct {
-	local.Backend
+	backends.Backend
 	change func(*ir.Start) []ir.Instr
 }
 

@@ -61,6 +61,16 @@ func (s *Server) Kill() error {
 	})
 }
 
+// Signal sends a signal to the process, and does not wait.
+func (s *Server) Signal(signal os.Signal) error {
+	s.guard.Lock()
+	defer s.guard.Unlock()
+	if s.running == nil {
+		return errors.New("the process is not running")
+	}
+	return s.running.Signal(signal)
+}
+
 // Terminate asks the process to end, and waits until it has ended.
 func (s *Server) Terminate() error {
 	return s.end(syscall.SIGTERM, func(err error) error {

@@ -72,10 +72,10 @@ func (d *deployment) build(version int) {
 	d.version = conformancetest.NewProcess(d.t, versioned{map[string]backends.Backend{"statefun": statefun.Backend{}, "beam": beam.Backend{}}[d.target], version})
 }
 
-func deploy(t *testing.T, target string, brokers int) *deployment {
+// newCluster returns a deployment without servers.
+func newCluster(t *testing.T, target string, brokers int) *deployment {
 	sample.With(t, sample.Engines)
 	d := &deployment{t: t, target: target, dir: t.TempDir()}
-	d.build(1)
 	c := engines.Cluster{Engine: target, Brokers: brokers, Workers: 2, Slots: 1, Settings: beamflink.Configuration()}
 	if target == "statefun" {
 		c.Settings = module.Configuration(100*time.Millisecond, "file:"+filepath.Join(d.dir, "checkpoints"))
@@ -91,7 +91,14 @@ func deploy(t *testing.T, target string, brokers int) *deployment {
 			}
 		}
 	})
+	return d
+}
+
+func deploy(t *testing.T, target string, brokers int) *deployment {
+	d := newCluster(t, target, brokers)
+	d.build(1)
 	if target == "statefun" {
+		var err error
 		d.addresses, err = engines.FreePorts(2)
 		require.NoError(t, err)
 		d.balancer = balance(t, d.addresses)

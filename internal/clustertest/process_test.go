@@ -1,0 +1,187 @@
+// This file tests that operators see the same processes on every durable target, and that moves carry them.
+
+package clustertest
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/sample"
+)
+
+func TestOperatingProcesses(t *testing.T) {
+	sample.NotForRaces(t, "it sees nothing of the targets' processes")
+	sample.Slow(t, "it builds three versions of a program for three targets")
+	b := newBuilder(t)
+	for _, target := range []string{"native", "statefun", "beam"} {
+		t.Run(target, func(t *testing.T) {
+			exe := b.pay(target)
+			t.Run("verbs", func(t *testing.T) { testVerbs(t, startNode(t, exe, durable(t, target)...)) })
+			t.Run("a stuck payment", func(t *testing.T) { testStuckPayment(t, exe, durable(t, target)) })
+			t.Run("upgrades", func(t *testing.T) {
+				renamed := b.pay(target, "func (t *Till) remind() { t.Expired++ }", "func (t *Till) remind() { t.Expired += 10 }")
+				testUpgrades(t, exe, renamed, b.pay(target, `o.note("delivered")`, `o.note("on its way"); o.note("delivered")`), durable(t, target))
+			})
+		})
+	}
+}
+
+func testVerbs(t *testing.T, n *node) {
+	change := func(id uint64, verb string) string {
+		a, err := n.client.ChangeProcess(t.Context(), id, verb)
+		require.NoError(t, err)
+		return a.Code
+	}
+	n.call("NewOrder", "o")
+	n.call("Order/o/Ship")
+	failed := n.processes("1 ship Panic").Processes[0]
+	require.Equal(t, "not ready", failed.Detail)
+	require.Contains(t, failed.At, "pay.go:")
+	require.JSONEq(t, `{"o":"o"}`, string(failed.Arguments))
+	require.EqualValues(t, 1, n.metric(`sfc_processes{state="failed"}`))
+
+	n.call("Order/o/Prepare")
+	require.Empty(t, change(1, "retry"))
+	n.processes("1 ship time.Sleep")
+	require.Equal(t, []string{"packed", "shipped"}, n.order("o").Steps, "a retry repeats the reads since the last effect, and no more")
+	require.EqualValues(t, 1, n.metric(`sfc_processes{state="waiting"}`))
+	require.Equal(t, "Conflict", change(1, "retry"))
+
+	require.Empty(t, change(1, "restart"))
+	n.processes("1 ship time.Sleep")
+	require.Equal(t, []string{"packed", "shipped", "packed", "shipped"}, n.order("o").Steps)
+
+	require.Empty(t, change(1, "drop"))
+	n.processes()
+	require.Equal(t, "NotFound", change(1, "drop"))
+	n.call("Order/o/Ship")
+	n.processes("2 ship time.Sleep")
+}
+
+// testStuckPayment lets the bank fail, and then restarts the program with --hold.
+func testStuckPayment(t *testing.T, exe string, args []string) {
+	const attempts = `sfc_outside_attempts_total{outcome="%s",package="example.com/pay/bank"}`
+	n, bank := startNode(t, exe, args...), newBank(t)
+	bank.answer(func(call string, _ int) int {
+		return map[bool]int{true: http.StatusPaymentRequired, false: http.StatusBadGateway}[call == "charge/poor"]
+	})
+	n.call("NewTill", "t")
+	n.call("Place", "o", "t", bank.url, 0)
+	n.call("Place", "poor", "t", bank.url, 0)
+	n.awaitMetric(strings.Replace(attempts, "%s", "unknown", 1), 2)
+	stuck := n.processes("1 pay bank.Send").Processes[0]
+	require.Positive(t, stuck.Attempts)
+	require.Equal(t, "502 Bad Gateway", stuck.Detail)
+	require.EqualValues(t, 1, n.metric(`sfc_processes{state="due"}`))
+	require.GreaterOrEqual(t, n.metric("sfc_processes_oldest_due_seconds"), 1., "the second attempt comes a second after the first")
+	require.EqualValues(t, 1, n.metric(strings.Replace(attempts, "%s", "error", 1)))
+	require.Equal(t, []string{"begun", "declined"}, n.order("poor").Steps)
+	require.NoError(t, n.Stop())
+
+	bank.answer(func(string, int) int { return http.StatusOK })
+	before := bank.count("charge/o")
+	n = startNode(t, exe, append(args, "--hold")...)
+	n.call("Place", "later", "t", bank.url, 0)
+	time.Sleep(2 * time.Second) // for a program that does not hold them
+	require.True(t, n.processes("1 pay bank.Send", "5 pay", "6 Order.expire").Held)
+	require.Equal(t, before, bank.count("charge/o"))
+	n.ok(n.client.ResumeProcesses(t.Context()))
+	require.False(t, n.processes().Held)
+	require.Equal(t, paid("o"), n.order("o"))
+	require.Equal(t, paid("later"), n.order("later"))
+	require.EqualValues(t, 4, n.metric(strings.Replace(attempts, "%s", "ok", 1)))
+	require.Zero(t, n.metric("sfc_processes_oldest_due_seconds"))
+}
+
+// testUpgrades starts three versions of a program. The second changes a timer's method, and the third a function that sleeps.
+func testUpgrades(t *testing.T, first, second, third string, args []string) {
+	args = slices.Clip(append(args, "--virtual-clock"))
+	n := startNode(t, first, args...)
+	n.call("NewTill", "t")
+	n.call("Till/t/Remind", 1)
+	for _, id := range []string{"a", "b"} {
+		n.call("NewOrder", id)
+		n.call("Order/" + id + "/Prepare")
+	}
+	n.call("Order/a/Ship")
+	require.NoError(t, n.Stop())
+
+	err := newNode(t, third, args...).Restart(t.Context())
+	require.ErrorContains(t, err, "processes wait that this program cannot let go on")
+	require.ErrorContains(t, err, "ship")
+
+	n = startNode(t, second, args...)
+	n.ok(n.client.Advance(t.Context(), 25*time.Hour))
+	var till struct{ Expired int }
+	n.state("Till", "t", &till)
+	require.Equal(t, 10, till.Expired)
+	require.Equal(t, []string{"packed", "shipped", "delivered"}, n.order("a").Steps)
+	n.call("Order/b/Ship")
+	require.NoError(t, n.Stop())
+
+	n = startNode(t, third, append(args, "--hold")...)
+	a, err := n.client.ResumeProcesses(t.Context())
+	require.NoError(t, err)
+	require.Contains(t, a.Detail, "processes wait that this program cannot let go on")
+	n.ok(n.client.ChangeProcess(t.Context(), 3, "restart"))
+	n.ok(n.client.ResumeProcesses(t.Context()))
+	n.ok(n.client.Advance(t.Context(), 50*time.Hour))
+	require.Equal(t, []string{"packed", "shipped", "packed", "shipped", "on its way", "delivered"}, n.order("b").Steps)
+}
+
+// An order of examples/booking waits for its timer and for the bank on native. It is moved to each other target, and from there back.
+func TestTimerMoves(t *testing.T) {
+	sample.NotForRaces(t, "it sees nothing of the targets' processes")
+	sample.Slow(t, "it builds three targets")
+	b := newBuilder(t)
+	native := b.compile("native", b.root, "./examples/booking")
+	n := startNode(t, native, "--data", t.TempDir(), "--virtual-clock")
+	n.call("NewShow", "Hamlet", 3000, 1)
+	n.call("NewOrder", "o1", "ada@example.com", []string{"Hamlet"})
+	n.call("Order/o1/Buy", "1234") // the bank has no answer, so the payment fails
+	waiting := []string{"1 Order.expire", "2 pay bank.Charge Unavailable"}
+	due := n.processes(waiting...).Processes[0].Due
+	file := n.backup()
+	require.NoError(t, n.Stop())
+
+	expect := func(n *node, status string, free int) {
+		var o struct{ Status string }
+		var s struct{ Free int }
+		n.state("Order", "o1", &o)
+		n.state("Show", "Hamlet", &s)
+		require.Equal(n.t, []any{status, free}, []any{o.Status, s.Free})
+	}
+	move := func(t *testing.T, exe string, args ...string) {
+		n := startNode(t, exe, append(args, "--data", t.TempDir(), "--virtual-clock", "--restore", file)...)
+		list := n.processes(waiting...)
+		require.True(t, list.Held)
+		require.True(t, due.Equal(list.Processes[0].Due))
+		again := n.backup()
+		n.ok(n.client.SetFinal(t.Context(), false))
+		n.ok(n.client.ResumeProcesses(t.Context()))
+		expect(n, "paying", 0)
+		n.ok(n.client.Advance(t.Context(), 15*time.Minute))
+		n.processes(waiting[1:]...)
+		n.ok(n.client.Advance(t.Context(), time.Hour))
+		expect(n, "expired", 1)
+		require.NoError(t, n.Stop())
+
+		n = startNode(t, native, "--data", t.TempDir(), "--virtual-clock", "--restore", again)
+		require.True(t, n.processes(waiting...).Held)
+		n.ok(n.client.Advance(t.Context(), 15*time.Minute))
+		expect(n, "expired", 1)
+	}
+	for _, target := range []string{"statefun", "beam"} {
+		exe := b.compile(target, b.root, "./examples/booking")
+		t.Run(target, func(t *testing.T) { move(t, exe) })
+		t.Run(target+" on flink", func(t *testing.T) {
+			sample.With(t, sample.Engines)
+			move(t, exe, "--workers=2")
+		})
+	}
+}
