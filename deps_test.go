@@ -39,10 +39,10 @@ var rules = []rule{
 	{"backends/process", []string{"", "ir", "runner", "internal/api"}}, // what runs requests does not import the HTTP server
 	{"backends/storage", []string{"", "ir", "runner", "internal", "backends/process", "backends/gateway/where"}},
 	{"backends/gateway/where", []string{"", "runner", "internal/api", "internal/near"}},
-	{"backends/internal", []string{"", "runner", "internal", "backends/storage"}},
+	{"backends/internal", []string{"", "runner", "internal", "backends/process", "backends/storage"}},
 	{"backends/beam", []string{"", "ir", "runner", "internal", "backends", "clients"}},
 	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "internal/textfile", "internal/option", "backends/gateway"}},
-	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/flink", "internal/topics", "internal/option", "internal/scratch", "internal/backup", "backends/gateway", "backends/internal", "backends/storage"}},
+	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/flink", "internal/topics", "internal/option", "internal/scratch", "internal/backup", "backends/gateway", "backends/process", "backends/internal", "backends/storage"}},
 	{"internal", []string{"", "ir", "internal"}},
 	{"conformance", []string{"", "ir", "runner", "frontend", "backends", "internal", "conformance"}},
 	{"clients", []string{"internal/api"}},

@@ -37,7 +37,7 @@ func TestReferenceHasTheMetrics(t *testing.T) {
 				target = "`statefun`, `beam`"
 			} else if target == "`storage`" {
 				target = "`native`"
-			} else if target == "`gateway`" {
+			} else if target == "`gateway`" || target == "`process`" {
 				target = "all"
 			}
 			table += fmt.Sprintf("| `%s` | %s | %s | %s |\n", m[2], strings.ToLower(m[1]), target, m[3])

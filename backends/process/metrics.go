@@ -46,22 +46,23 @@ type Metrics struct {
 	count    func(now time.Time) (Counts, error)
 	clock    func() time.Time
 	attempts *prometheus.CounterVec
+	states   *prometheus.GaugeVec
+	oldest   prometheus.Gauge
 
 	mu     sync.Mutex
 	counts Counts
 	valid  time.Time // until when counts is used
 }
 
-var (
-	processesDesc = prometheus.NewDesc("sfc_processes", "Processes by the label state: waiting for a time, due for a step or an outside call, or failed.", []string{"state"}, nil)
-	oldestDesc    = prometheus.NewDesc("sfc_processes_oldest_due_seconds", "Time since the oldest due process became due; 0 if none is due.", nil, nil)
-)
-
 // NewMetrics returns the metrics of a store. count counts its processes. If it fails, the gauges are left out.
 func NewMetrics(count func(now time.Time) (Counts, error), clock func() time.Time, packages []execution.Outside) *Metrics {
 	m := &Metrics{count: count, clock: clock, attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "sfc_outside_attempts_total", Help: "Attempts of outside calls, by the labels package and outcome: ok, error (a final one), unknown (repeated) or failed.",
 	}, []string{"package", "outcome"})}
+	m.states = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "sfc_processes", Help: "Processes, by the label state: waiting (for a time), due (for a step, or for the outcome of an outside call) or failed.",
+	}, []string{"state"})
+	m.oldest = prometheus.NewGauge(prometheus.GaugeOpts{Name: "sfc_processes_oldest_due_seconds", Help: "Time for which the oldest due process has been due; 0 if none is."})
 	for _, p := range packages {
 		for _, outcome := range []string{succeeded, declared, repeated, unusable} {
 			m.attempts.WithLabelValues(p.Package, outcome)
@@ -72,8 +73,8 @@ func NewMetrics(count func(now time.Time) (Counts, error), clock func() time.Tim
 
 // Describe implements [prometheus.Collector].
 func (m *Metrics) Describe(to chan<- *prometheus.Desc) {
-	to <- processesDesc
-	to <- oldestDesc
+	m.states.Describe(to)
+	m.oldest.Describe(to)
 	m.attempts.Describe(to)
 }
 
@@ -96,9 +97,11 @@ func (m *Metrics) Collect(to chan<- prometheus.Metric) {
 		age = max(0, m.clock().Sub(c.Oldest))
 	}
 	for state, n := range map[string]int{"waiting": c.Waiting, "due": c.Due, "failed": c.Failed} {
-		to <- prometheus.MustNewConstMetric(processesDesc, prometheus.GaugeValue, float64(n), state)
+		m.states.WithLabelValues(state).Set(float64(n))
 	}
-	to <- prometheus.MustNewConstMetric(oldestDesc, prometheus.GaugeValue, age.Seconds())
+	m.oldest.Set(age.Seconds())
+	m.states.Collect(to)
+	m.oldest.Collect(to)
 }
 
 // attempted counts an attempt. m may be nil.

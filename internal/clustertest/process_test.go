@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
@@ -24,8 +25,8 @@ func TestOperatingProcesses(t *testing.T) {
 			t.Run("verbs", func(t *testing.T) { testVerbs(t, startNode(t, exe, durable(t, target)...)) })
 			t.Run("a stuck payment", func(t *testing.T) { testStuckPayment(t, exe, durable(t, target)) })
 			t.Run("upgrades", func(t *testing.T) {
-				renamed := b.pay(target, "func (t *Till) remind() { t.Expired++ }", "func (t *Till) remind() { t.Expired += 10 }")
-				testUpgrades(t, exe, renamed, b.pay(target, `o.note("delivered")`, `o.note("on its way"); o.note("delivered")`), durable(t, target))
+				changed := b.pay(target, "func (t *Till) remind() { t.Expired++ }", "func (t *Till) remind() { t.Expired += 10 }")
+				testUpgrades(t, exe, changed, b.pay(target, `o.note("delivered")`, `o.note("on its way"); o.note("delivered")`), durable(t, target))
 			})
 		})
 	}
@@ -132,6 +133,38 @@ func testUpgrades(t *testing.T, first, second, third string, args []string) {
 	n.ok(n.client.ResumeProcesses(t.Context()))
 	n.ok(n.client.Advance(t.Context(), 50*time.Hour))
 	require.Equal(t, []string{"packed", "shipped", "packed", "shipped", "on its way", "delivered"}, n.order("b").Steps)
+}
+
+// A deployment that has run without a feed gets a version that starts processes. They wait until it has a mirror, which must find them in the engine.
+func TestProcessesBeforeTheFirstMirror(t *testing.T) {
+	sample.NotForRaces(t, "it sees nothing of the targets' processes")
+	sample.Slow(t, "it builds two versions of a program for two targets")
+	b := newBuilder(t)
+	for _, target := range []string{"statefun", "beam"} {
+		without := b.pay(target, "go pay(o, t, url)", "", "time.AfterFunc(d, func() { o.expire(t, due) })", "_, _ = o, due", "time.AfterFunc(24*time.Hour, t.remind)", "", "go ship(o)", "")
+		with := b.pay(target)
+		test := func(t *testing.T, args []string) {
+			args = slices.Clip(args)
+			require.ErrorContains(t, newNode(t, with, append(args, "--feed=false")...).Restart(t.Context()), "the program starts processes, which need the feed")
+			n, bank := startNode(t, without, append(args, "--feed=false")...), newBank(t)
+			n.call("NewTill", "t")
+			require.NoError(t, n.Stop())
+			n = startNode(t, with, args...)
+			n.call("Place", "o", "t", bank.url, 0)
+			require.Equal(t, order{}, n.order("o"))
+			_, err := n.client.Operate(t.Context(), api.Operation{Name: "mirror"}, func(string) {})
+			require.NoError(t, err)
+			n.processes()
+			require.Equal(t, paid("o"), n.order("o"))
+		}
+		t.Run(target, func(t *testing.T) { test(t, durable(t, target)) })
+		if target == "statefun" { // there the keys come from a savepoint
+			t.Run("statefun on flink", func(t *testing.T) {
+				sample.With(t, sample.Engines)
+				test(t, []string{"--data", t.TempDir(), "--workers=2"})
+			})
+		}
+	}
 }
 
 // An order of examples/booking waits for its timer and for the bank on native. It is moved to each other target, and from there back.

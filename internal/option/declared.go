@@ -43,6 +43,7 @@ var (
 	Horizon = declare("horizon", duration(1, "48h"), fmt.Sprint(DefaultHorizon.Hours(), "h"), "`time` for which a response stays recorded under its request id")
 	Queue   = declare("queue", count, "4096", "maximum `number` of waiting requests")
 	Chaos   = declare("chaos", boolean, "false", "for tests: encode and decode all frames at each split point").flagOnly()
+	Hold    = declare("hold", boolean, "false", "hold all processes until sfc ps resume").flagOnly()
 	Restore = declare("restore", text, "", "backup `file` to load before serving; the target must be empty, or restored from this file").flagOnly()
 )
 
@@ -58,7 +59,6 @@ var (
 	History  = declare("history", number[uint64](math.MaxUint64, ""), "10000000", "maximum `number` of recorded responses")
 	Cache    = declare("cache", mebibytes, "256", "size of the entity cache, in `MiB`")
 	PageSize = declare("page-size", number(math.MaxInt32, "bytes"), "1024", "size of the pages that store large slices and maps, in `bytes`")
-	Hold     = declare("hold", boolean, "false", "hold all processes until sfc ps resume").flagOnly()
 
 	Native = Set{Horizon.Option, History.Option, Cache.Option, Queue.Option, PageSize.Option, Hold.Option, Restore.Option, Chaos.Option}
 )

@@ -25,7 +25,7 @@ var (
 	Partitions        = declare("partitions", number(topics.MaxPartitions, ""), "4", "`number` of partitions of new topics, which limits the number of workers that read requests; on beam, the number of shards, whose default depends on the engine")
 	Timeout           = declare("timeout", duration(1, "30s"), "30s", "`time` for which the gateway waits for a response")
 	Changes           = declare("changes", boolean, "true", "publish each committed state to a topic; ignored with the in-memory broker")
-	Feed              = declare("feed", boolean, "true", "keep a feed of transactions and a mirror, which queries and backups need")
+	Feed              = declare("feed", boolean, "true", "keep a feed of transactions and a mirror, which queries, backups and processes need")
 
 	Kafka = Set{
 		KafkaSecurity.Option, KafkaCA.Option, KafkaCert.Option, KafkaKey.Option, KafkaMechanism.Option, KafkaUser.Option, KafkaPasswordFile.Option,

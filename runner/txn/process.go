@@ -45,8 +45,11 @@ func Revision(p *execution.Process) int64 {
 	return int64(p.Turns) + 1
 }
 
-// Stale is the code of the error for a request of kind Turn or Replace that has lost its comparison, or has found a turn running.
-const Stale = "Stale"
+// Codes of errors for requests of the kinds Turn and Replace.
+const (
+	Stale        = "Stale"        // it has lost its comparison, or has found a turn running
+	OtherVersion = "OtherVersion" // its process is in the form of another version of the program
+)
 
 // Sizes in bytes.
 const (
@@ -192,7 +195,7 @@ func (s *step) proceed(x message) error {
 		return err
 	}
 	if p.Hash != s.Program.Hash {
-		return s.giveUp(x, &Answer{Error: execution.Errorf("Unavailable", "the engine runs another version of the program than the gateway")}, true)
+		return s.giveUp(x, &Answer{Error: execution.Errorf(OtherVersion, "the engine runs another version of the program than the gateway")}, true)
 	}
 	s.ran++
 	var leg runner.Leg

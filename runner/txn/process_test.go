@@ -4,9 +4,11 @@ package txn
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -333,7 +335,7 @@ func TestOperatorsReplaceProcesses(t *testing.T) {
 
 	other := *p
 	other.Hash = "another program"
-	require.Equal(t, "Unavailable", ask(turnOf(key, &other)))
+	require.Equal(t, OtherVersion, ask(turnOf(key, &other)))
 	replace := &Request{ID: "r", Kind: Replace, Key: key, Process: p, Revision: Revision(p)}
 	require.Empty(t, ask(replace))
 	require.Equal(t, Stale, ask(replace))
@@ -360,4 +362,48 @@ func TestStartedProcessesAreBounded(t *testing.T) {
 		require.Empty(t, w.processes(x))
 		require.Empty(t, w.left())
 	}
+}
+
+// The sample has the cells and messages of a process in the middle of a step, and the message that starts another one. To write it, set SFC_UPDATE=1.
+func TestStoredProcesses(t *testing.T) {
+	const file = "testdata/processes.txt"
+	x := newModel(2, nil, []method{m(0, begin(1), begin(5)), m(none, run(2), run(6)), m(none, call_(3), begin(5), call_(4)), m(0, put('a')), m(1, put('b')), m(1, put('t')), sleeping})
+	mc, w := x.machine(), newWorld(x, 2, nil)
+	if sample.Update() {
+		w.ask(&w.items, x.request(0, 0, transaction{}))
+		require.NoError(t, errors.Join(w.deliver(mc, 0), w.deliver(mc, 0)))
+		for key, p := range w.processes(x) {
+			w.ask(&w.items, turnOf(key, p))
+		}
+		require.NoError(t, errors.Join(w.deliver(mc, 1), w.deliver(mc, 1), w.deliver(mc, 1)))
+		var lines []string
+		for at, c := range w.cells {
+			lines = append(lines, fmt.Sprintf("cell %d %q %q %q\n", at.Type, at.Key, c.Value, c.Log))
+		}
+		for _, it := range w.items {
+			lines = append(lines, fmt.Sprintf("message %d %q %q \"\"\n", it.To.Type, it.To.Key, it.Body))
+		}
+		require.NoError(t, os.WriteFile(file, []byte(strings.Join(slices.Sorted(slices.Values(lines)), "")), 0o600))
+	}
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	w = &world{cells: map[runner.Address]Cell{}}
+	for line := range strings.Lines(string(text)) {
+		var kind, first, second string
+		var at runner.Address
+		_, err := fmt.Sscanf(line, "%s %d %q %q %q", &kind, &at.Type, &at.Key, &first, &second)
+		require.NoError(t, err)
+		if kind == "cell" {
+			w.cells[at] = Cell{Value: append([]byte(nil), first...), Log: append([]byte(nil), second...)}
+		} else {
+			w.items = append(w.items, sent(Message{at, []byte(first)}))
+		}
+	}
+	for len(w.items) > 0 {
+		w.settle(t, mc, rand.New(rand.NewPCG(1, 0)))
+		for key, p := range w.processes(x) {
+			w.ask(&w.items, turnOf(key, p))
+		}
+	}
+	require.Contains(t, []string{"e0=0a e1=0btt", "e0=0a e1=0tbt"}, w.values(x))
 }

@@ -37,15 +37,15 @@ type Options struct {
 	Queue   int           // maximum number of requests that wait for an answer
 	Timeout time.Duration // how long a request waits
 	Log     *slog.Logger
-	Clock *gateway.Clock // gives requests their time; nil for the clock of the machine
+	Clock   *gateway.Clock // gives requests their time; nil for the clock of the machine
 }
 
 // An Executor sends requests to Kafka. It implements gateway.Executor.
 type Executor struct {
 	options   Options
-	control   *feed.Control  // nil if the executor accepts all requests
-	reply     string         // prefix of the Reply of each request; identifies this executor
-	partition int            // of the answers
+	control   *feed.Control // nil if the executor accepts all requests
+	reply     string        // prefix of the Reply of each request; identifies this executor
+	partition int           // of the answers
 
 	reading sync.Mutex // guards reader and closed
 	reader  *kafka.Reader

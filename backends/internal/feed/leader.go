@@ -15,9 +15,11 @@ import (
 
 const (
 	heartbeat = 2 * time.Second // between the records with which the leader shows that it is alive
-	vacancy   = 3 * heartbeat   // without such a record, after which other gateways take over
 	keyLeader = "leader"
 )
+
+// Vacancy is the time without a heartbeat after which other gateways take over.
+const Vacancy = 3 * heartbeat
 
 // tenure is what a reader has seen of the present leader, by its own clock.
 type tenure struct {
@@ -47,7 +49,7 @@ func (s *State) NeedsClaim(name string) bool {
 	if s.Leader == name {
 		return time.Since(s.tenure.beat) > heartbeat
 	}
-	return s.Leader == "" || s.read.Sub(s.tenure.beat) > vacancy
+	return s.Leader == "" || s.read.Sub(s.tenure.beat) > Vacancy
 }
 
 // Tenure returns since when the leader has been named, and whether its predecessor may have left without resigning.

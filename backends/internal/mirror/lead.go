@@ -78,7 +78,7 @@ func (m *Mirror) Schedule(ctx context.Context) {
 
 // elect claims a vacant leadership, or sends the leader's heartbeat. A gateway whose mirror has a problem does neither, so another takes over.
 func (m *Mirror) elect(ctx context.Context) error {
-	if m.Status().Problem != nil || !m.hasProcesses(ctx) {
+	if m.Status().Problem != nil || time.Now().UnixNano() < m.abstains.Load() || !m.hasProcesses(ctx) {
 		return nil
 	}
 	state, err := m.o.Control.Get(ctx)
@@ -87,6 +87,9 @@ func (m *Mirror) elect(ctx context.Context) error {
 	}
 	return m.o.Control.SetLeader(ctx, m.name)
 }
+
+// abstain keeps this gateway out of the election for long enough that another one takes over, which may have the engine's version of the program.
+func (m *Mirror) abstain() { m.abstains.Store(time.Now().Add(2 * feed.Vacancy).UnixNano()) }
 
 // quietUntil returns the time until which attempts of an earlier leader may be running.
 func (m *Mirror) quietUntil(state *feed.State) time.Time {

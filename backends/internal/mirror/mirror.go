@@ -69,16 +69,17 @@ type Options struct {
 type Mirror struct {
 	execution.Changes
 
-	o       Options
-	types   map[string]*runner.EntityType // by name
-	jitter  float64                       // in [0, 1)
-	hurry   chan struct{}                 // contains a token if a read waits
-	working sync.Mutex                    // locked while a snapshot is written, the mirror is rebuilt, or a backup is restored
-	applied atomic.Int64                  // number of transactions
-	name    string                        // of this gateway in the election
-	held    atomic.Bool                   // see Hold
-	metrics *process.Metrics
-	often   rate.Sometimes // limits warnings
+	o        Options
+	types    map[string]*runner.EntityType // by name
+	jitter   float64                       // in [0, 1)
+	hurry    chan struct{}                 // contains a token if a read waits
+	working  sync.Mutex                    // locked while a snapshot is written, the mirror is rebuilt, or a backup is restored
+	applied  atomic.Int64                  // number of transactions
+	name     string                        // of this gateway in the election
+	held     atomic.Bool                   // see Hold
+	abstains atomic.Int64                  // until when; see abstain
+	metrics  *process.Metrics
+	often    rate.Sometimes // limits warnings
 
 	mu       sync.Mutex
 	copy     *replica                    // nil unless the data folder is open

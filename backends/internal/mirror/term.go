@@ -230,6 +230,9 @@ func (t *term) launch(p *process.Process) {
 				t.often.Do(func() {
 					t.o.Log.Warn("a process cannot go on yet", "process", p.ID, "function", p.Function, "error", fail)
 				})
+				if fail.Code == txn.OtherVersion {
+					t.abstain()
+				}
 			}
 			if t.awaitChange(p, pause) {
 				break
@@ -249,7 +252,7 @@ func (t *term) askForTurn(p *process.Process) *sfc.Error {
 	next := *p
 	kind, err := txn.Turn, t.replica.db.Adopt(&next)
 	if errors.Is(err, storage.ErrNewer) {
-		return execution.Errorf("Unavailable", "%v: upgrade this gateway", err)
+		return execution.Errorf(txn.OtherVersion, "%v: upgrade this gateway", err)
 	}
 	if err != nil {
 		kind, next.Failure = txn.Replace, &sfc.Error{Code: "Unavailable", Message: "it comes from another version of the program: " + err.Error(), Method: p.Function}

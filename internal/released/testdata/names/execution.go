@@ -77,3 +77,36 @@ var (
 	_ func(gateway.Options) (gateway.Executor, error)  = gateway.Target{}.Open
 	_ func(gateway.Request, runner.Store) runner.Store = (&journal.Executor{}).Store
 )
+
+// A processStore is a store of processes, as a backend would write it.
+type processStore struct{ memory process.Memory }
+
+func (s *processStore) Due(now time.Time, limit int) ([]*process.Process, time.Time, error) {
+	list, next := s.memory.Due(now, limit)
+	return list, next, nil
+}
+
+func (s *processStore) Process(id uint64) (*process.Process, error) { return s.memory.Process(id) }
+
+func (s *processStore) Run(list []*process.Process) error {
+	var scheduler *process.Scheduler
+	for _, p := range append(list, s.memory.After(0)...) {
+		s.memory.Fail(p, &sfc.Error{})
+		s.memory.Replace(p, &process.Process{ID: p.ID, Due: p.Due, Function: p.Function, Turns: p.Turns})
+		scheduler.Stored(p)
+	}
+	return nil
+}
+
+var (
+	_ process.Store                                                               = (*processStore)(nil)
+	_ func(*server.Engine, time.Time, int) ([]*process.Process, time.Time, error) = (*server.Engine).Due
+	_ func(*server.Engine, uint64) (*process.Process, error)                      = (*server.Engine).Process
+	_ func(*server.Engine, []*process.Process) error                              = (*server.Engine).Run
+)
+
+var _ = func(store process.Store) error {
+	p, _ := store.Process(1)
+	list, _, _ := store.Due(p.Due, 1)
+	return store.Run(list)
+}
