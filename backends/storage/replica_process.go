@@ -5,6 +5,7 @@ package storage
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -133,8 +134,11 @@ func (w *writers) number(e *Engine, hash string) (int, error) {
 	return 0, nil
 }
 
-// ErrNewer is the error of [Engine.Adopt] for a process that a later version of the program has written.
-var ErrNewer = errors.New("a newer version of the program has written it")
+// Errors of [Engine.Adopt] that do not say that the process is unfit.
+var (
+	ErrNewer    = errors.New("a newer version of the program has written it")
+	ErrPrograms = errors.New("the earlier versions of the program cannot be read")
+)
 
 // Adopt brings p into the form of the engine's program, without storing it. If that program cannot let p go on, Adopt leaves its frames as they
 // are, and returns why. Either way, the fields Hash and Version then describe the frames.
@@ -148,6 +152,7 @@ func (e *Engine) Adopt(p *process.Process) error {
 		hash, known := w.hashes[p.Program]
 		switch {
 		case err != nil:
+			err = fmt.Errorf("%w: %w", ErrPrograms, err)
 		case known:
 			p.Hash, err = hash, w.adopter.adopt(&next)
 		case p.Version > e.program.Version:
@@ -172,7 +177,9 @@ func (e *Engine) CheckProcesses(ctx context.Context) error {
 	faults := UnfitError{}
 	err := e.EachProcess(ctx, 0, func(p *process.Process) (bool, error) {
 		if p.Failure == nil {
-			if err := e.Adopt(p); err != nil && !errors.Is(err, ErrNewer) {
+			if err := e.Adopt(p); errors.Is(err, ErrPrograms) {
+				return false, err
+			} else if err != nil && !errors.Is(err, ErrNewer) {
 				faults[err.Error()]++
 			}
 		}

@@ -199,7 +199,7 @@ func TestTimerMoves(t *testing.T) {
 		n.ok(n.client.ResumeProcesses(t.Context()))
 		expect(n, "paying", 0)
 		n.ok(n.client.Advance(t.Context(), 15*time.Minute))
-		n.processes(waiting[1:]...)
+		n.processes(waiting[1], "3 send mail.Send Unavailable") // one mail tells the customer
 		n.ok(n.client.Advance(t.Context(), time.Hour))
 		expect(n, "expired", 1)
 		require.NoError(t, n.Stop())

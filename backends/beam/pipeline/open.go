@@ -49,7 +49,7 @@ func open(p *runner.Program, text []byte, s settings, o gateway.Options) (gatewa
 	a := &app{settings: s, options: o, program: p, text: text, names: shard.NamesOf(topics.Deployment(p.ID, s.deployment))}
 	mirror := gatewaykafka.MirrorOptions{Options: o, Program: p, IR: text, Keys: a.keys}
 	return a, a.Start(func() error {
-		if err := s.CheckProcesses(mirror); err != nil {
+		if err := s.CheckProcesses(mirror, s.role == roleGateway); err != nil {
 			return err
 		}
 		if err := a.start(); err != nil {
@@ -113,11 +113,9 @@ func (a *app) start() (err error) {
 	if j.Generation, err = a.newGeneration(); err != nil {
 		return err
 	}
-	run, err := a.onPrism(j)
-	if err != nil {
+	if err := a.runOnPrism(j); err != nil {
 		return err
 	}
-	a.keepRunning(run)
 	a.Monitor(gatewaykafka.MonitorOptions{Metrics: a.options.Metrics, Log: a.options.Log})
 	return nil
 }
@@ -226,9 +224,8 @@ func (a *app) keepRunning(run func(context.Context) error) {
 	})
 }
 
-// onPrism starts the worker of a job in this process. It returns a function that runs the pipeline on Prism until ctx
-// ends or the pipeline fails.
-func (a *app) onPrism(j job) (run func(context.Context) error, err error) {
+// runOnPrism starts the worker of a job in this process, and keeps the pipeline running on Prism.
+func (a *app) runOnPrism(j job) error {
 	w := newWorker(j, a.client, a.program, a.options)
 	w.register(a.options.Metrics)
 	here.Lock()
@@ -243,13 +240,15 @@ func (a *app) onPrism(j job) (run func(context.Context) error, err error) {
 	startBeam()
 	service, err := prismService()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	s := submission{name: a.program.Name, service: service, options: map[string]any{
 		// If Prism splits a slow bundle, an entity runs twice at a time, and updates are lost.
 		"experiments": []any{"beam_fn_api", "prism_disable_sdf_split"},
 	}}
-	return func(ctx context.Context) error { return loopback(ctx, s, build(j, 0)) }, nil
+	a.keepRunning(func(ctx context.Context) error { return loopback(ctx, s, build(j, 0)) })
+	a.Started(func() error { w.drain(); return nil })
+	return nil
 }
 
 // startBeam registers the DoFns and initializes Beam's SDK. Further calls do nothing.

@@ -21,11 +21,13 @@ import (
 var _ gateway.ProcessExecutor = (*App)(nil)
 
 // CheckProcesses returns an error if the server must not start because of processes. It should precede the start of an engine, which
-// would remember the new program.
-func (s *Settings) CheckProcesses(o MirrorOptions) error {
+// would remember the new program. onlyGateway says that the server runs no entities, so that other gateways may have the mirror.
+func (s *Settings) CheckProcesses(o MirrorOptions, onlyGateway bool) error {
 	switch {
-	case !s.Feed && storage.StartsProcesses(o.IR):
-		return errors.New("--feed=false: the program starts processes, which need the feed")
+	case !s.Feed && s.Hold:
+		return errors.New("--hold needs a server with a mirror: leave out --feed=false")
+	case !s.Feed && (!onlyGateway || o.Clock != nil) && storage.StartsProcesses(o.IR):
+		return errors.New("--feed=false: the program starts processes, which need the feed: leave out the option")
 	case !s.Feed || s.Hold || o.Data == "":
 		return nil
 	}

@@ -254,6 +254,10 @@ func (t *term) askForTurn(p *process.Process) *sfc.Error {
 	if errors.Is(err, storage.ErrNewer) {
 		return execution.Errorf(txn.OtherVersion, "%v: upgrade this gateway", err)
 	}
+	if errors.Is(err, storage.ErrPrograms) {
+		t.end()
+		return execution.Errorf("Unavailable", "%v", err)
+	}
 	if err != nil {
 		kind, next.Failure = txn.Replace, &sfc.Error{Code: "Unavailable", Message: "it comes from another version of the program: " + err.Error(), Method: p.Function}
 		next.Answer, next.Refused = nil, nil

@@ -49,7 +49,7 @@ func open(p *runner.Program, text []byte, s settings, o gateway.Options) (gatewa
 	a.module.TransactionTimeout = s.transactions
 	mirror := gatewaykafka.MirrorOptions{Options: o, Program: p, IR: text, Keys: a.keys}
 	return a, a.Start(func() error {
-		if err := s.CheckProcesses(mirror); err != nil {
+		if err := s.CheckProcesses(mirror, s.role == roleGateway); err != nil {
 			return err
 		}
 		if err := a.start(); err != nil || s.role == roleFunctions {
