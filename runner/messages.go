@@ -71,7 +71,7 @@ func (m *Messages) Continue(l Limits, turn *Turn) TurnEnd {
 		leg = m.finishLeg(l, turn.Call, at, leg)
 	}
 	fail := leg.End.Failure
-	if leg.Commit {
+	if fail == nil && leg.Commit {
 		fail = m.decide(l, &turn.Call, Outcome{}).Err
 	}
 	if fail != nil {

@@ -23,7 +23,8 @@ type Leg struct {
 	// End is what the turn would return if it ended here, but after a failure it has no Stack. It is nil if the turn cannot end here, because
 	// the process has yet to receive a panic from its request: frames can only be stored where they call something.
 	End *TurnEnd
-	// Ahead is where the next leg begins if End is not stored, which is allowed if this leg has had no effect.
+	// Ahead is where the next leg begins if End is not stored, which is allowed if this leg has changed no entity. Then End.Failure does not
+	// count either: it only says that the frames are too long to be stored.
 	Ahead []byte
 }
 
@@ -163,16 +164,17 @@ func (t *Thread) endLeg(a *activation) Leg {
 	case g.call != nil:
 		r := a.saved()
 		x = Leg{Record: t.encodeVariables(func(e *Enc) { t.encodeLeg(e, r) }), Next: a.send(a.t.out), Func: g.call.Func}
-	case g.thrown != nil:
+	case g.thrown != nil, t.stopped == nil && len(t.stack) > 0 && t.process.outside == nil && len(t.started) == 0:
 		x.Ahead = t.encodeVariables(t.encodeAhead)
-	default:
-		end := t.endTurn()
-		if x = (Leg{End: &end, Commit: g.commit}); end.Failure == nil && end.Stack != nil && end.Waits == nil && len(end.Started) == 0 {
-			x.Ahead = t.encodeVariables(t.encodeAhead)
-		}
 	}
 	if t.stopped != nil {
 		return Leg{End: &TurnEnd{Failure: t.stopped}}
+	}
+	if g.call == nil && g.thrown == nil {
+		end := t.endTurn()
+		if x.End, x.Commit = &end, g.commit; end.Failure != nil {
+			x.End = &TurnEnd{Failure: end.Failure}
+		}
 	}
 	return x
 }

@@ -248,22 +248,18 @@ func (s *step) proceed(x message) error {
 // decideLeg decides the transaction of a leg that has ended. p is the process during the turn.
 func (s *step) decideLeg(x message, p *execution.Process, leg runner.Leg) error {
 	running := s.cell.process.turn
-	if end, changed := leg.End, false; end != nil {
+	changed := leg.Commit && slices.ContainsFunc(x.held, func(h hold) bool { return h.changed })
+	if end := leg.End; end != nil && (changed || leg.Ahead == nil || running.legs >= runner.MaxTurn) {
 		if end.Failure != nil {
 			return s.stopLeg(x, end.Failure.Error)
 		}
 		if why := tooManyStarts(end.Started, x.caller); why != nil {
 			return s.stopLeg(x, *why)
 		}
-		for _, h := range x.held {
-			if leg.Commit && h.fault != "" {
-				return s.stopLeg(x, sfc.Error{Code: "LimitExceeded", Message: h.fault})
-			}
-			changed = changed || leg.Commit && h.changed
+		if i := slices.IndexFunc(x.held, func(h hold) bool { return h.fault != "" }); changed && i >= 0 {
+			return s.stopLeg(x, sfc.Error{Code: "LimitExceeded", Message: x.held[i].fault})
 		}
-		if changed || leg.Ahead == nil || running.legs >= runner.MaxTurn {
-			return s.endLeg(x, p.EndTurn(s.Program, *end, changed, x.now()), leg.Commit, end.Started)
-		}
+		return s.endLeg(x, p.EndTurn(s.Program, *end, changed, x.now()), leg.Commit, end.Started)
 	}
 	r, t, err := s.resolve(x, false, nil)
 	if err != nil {

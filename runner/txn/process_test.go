@@ -407,3 +407,19 @@ func TestStoredProcesses(t *testing.T) {
 	}
 	require.Contains(t, []string{"e0=0a e1=0btt", "e0=0a e1=0tbt"}, w.values(x))
 }
+
+// The limit on the variables of a process applies where they are stored: after a step with an effect, which is then undone, but not after one that only reads.
+func TestLongVariables(t *testing.T) {
+	x := newModel(1, nil, []method{m(0, begin(1)), m(none, append(slices.Repeat([]op{call_(2)}, 20), call_(3), run(4))...), m(0, read()), m(0, put('x')), sleeping})
+	mc, w, rng := x.machine(), newWorld(x, 1, nil), rand.New(rand.NewPCG(1, 0))
+	mc.Limits.Message, mc.Deployment = 100, withFeed{}
+	w.ask(&w.items, x.request(0, 0, transaction{}))
+	w.settle(t, mc, rng)
+	key := slices.Collect(maps.Keys(w.processes(x)))[0]
+	w.parts = nil
+	w.ask(&w.items, turnOf(key, w.processes(x)[key]))
+	w.settle(t, mc, rng)
+	require.Equal(t, "LimitExceeded", w.processes(x)[key].Failure.Code)
+	require.Len(t, w.parts, 2*21, "each call has run")
+	require.Equal(t, "e0=0", w.values(x))
+}

@@ -37,7 +37,7 @@ var traps = []struct {
 var processTraps = []struct{ name, rule, not string }{
 	{"revisions are not compared", "r.Process != nil && r.Revision != here.revision", "false"},
 	{"a turn begins while another runs", "|| here.turn != nil ", ""},
-	{"a step commits without its frames", "if changed || leg.Ahead == nil", "if leg.Ahead == nil"},
+	{"a step commits without its frames", "(changed || leg.Ahead == nil", "(leg.Ahead == nil"},
 	{"a step that fails commits", "changed, x.now()), leg.Commit,", "changed, x.now()), true,"},
 }
 
