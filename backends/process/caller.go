@@ -33,6 +33,9 @@ const (
 	longestPause = 5 * time.Minute
 )
 
+// grace is how long a function may take to return after its context has ended, before it counts as hanging.
+const grace = 250 * time.Millisecond
+
 // A callID identifies a call outside.
 type callID struct {
 	process uint64
@@ -211,7 +214,10 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 // note adds n attempts without an outcome to the call of the process x, and returns their number.
 func (c *caller) note(p *outsidePackage, x *Process, n int, why string) int {
 	p.mu.Lock()
-	a := Attempts{x.ID, x.Turns, p.attempts[x.ID].Count + n, why}
+	a := Attempts{x.ID, x.Turns, n, why}
+	if before := p.attempts[x.ID]; before.Turns == x.Turns { // otherwise the process was restarted
+		a.Count += before.Count
+	}
 	p.attempts[x.ID] = a
 	p.mu.Unlock()
 	if c.failing != nil && c.ctx.Err() == nil {
@@ -276,6 +282,11 @@ func (c *caller) invoke(ctx context.Context, p *outsidePackage, x *Process, f re
 	case <-done:
 		return results, err
 	case <-ctx.Done():
+	}
+	select {
+	case <-done:
+		return results, err
+	case <-time.After(grace):
 	}
 	if c.ctx.Err() == nil {
 		const hangs = "it has not returned, although its context has ended"

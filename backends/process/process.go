@@ -32,6 +32,9 @@ func New(id uint64, s runner.Start, by *execution.Request, now time.Time) *Proce
 	return p
 }
 
+// HeldWarning is what a server logs if it starts with held processes.
+const HeldWarning = "processes are held until `sfc ps resume`"
+
 // Ends is [execution.Ends].
 func Ends(r *execution.Request, outcome *sfc.Error) bool { return execution.Ends(r, outcome) }
 

@@ -196,6 +196,8 @@ func (e *Engine) open(text []byte) error {
 	if e.final.Load() {
 		e.options.Log.Warn(execution.Final().Message)
 		_ = e.scheduler.Pause(context.Background(), true) // it only fails after Close
+	} else if e.Held() && !e.options.Passive {
+		e.options.Log.Warn(process.HeldWarning)
 	}
 	if err := e.callOutside(); err != nil {
 		e.fail(err)

@@ -179,7 +179,7 @@ func adoptProcesses(db *pebble.DB, b *pebble.Batch, p *runner.Program, programs 
 		}
 		if err := a.adopt(x); err != nil {
 			if x.Failure == nil { // a process that has failed keeps nobody from starting the program
-				faults[err.Error()]++
+				faults.add(id, err)
 			}
 			continue
 		}
@@ -194,16 +194,22 @@ func adoptProcesses(db *pebble.DB, b *pebble.Batch, p *runner.Program, programs 
 	return errors.Join(it.Error(), b.Set(keyAdopted, number(uint64(now.Number)), nil))
 }
 
-// An UnfitError says that processes wait which a program cannot let go on. It has their number for each reason.
-type UnfitError map[string]int
+// An UnfitError says that a program cannot continue some processes that wait. It has their ids for each reason.
+type UnfitError map[string][]uint64
 
-// Error lists the reasons, and the ways out.
+func (u UnfitError) add(id uint64, why error) { u[why.Error()] = append(u[why.Error()], id) }
+
+// Error lists the reasons with the first ids, and the ways out.
 func (u UnfitError) Error() string {
 	var list []string
-	for why, n := range u {
-		list = append(list, fmt.Sprintf("%s (%d waiting)", why, n))
+	for why, ids := range u {
+		shown := strings.Trim(fmt.Sprint(ids[:min(len(ids), 10)]), "[]")
+		if len(ids) > 10 {
+			shown += " …"
+		}
+		list = append(list, fmt.Sprintf("%s (%d waiting: %s)", why, len(ids), shown))
 	}
 	slices.Sort(list)
-	return fmt.Sprintf("processes wait that this program cannot let go on: %s. Keep these functions as they are, and those around these literals, by `var _ = f` if nothing calls them any more, and give the new ones other names, "+
-		"or let the old program finish the processes, or start with --hold, and restart or drop them with `sfc ps`", strings.Join(list, "; "))
+	return "this program cannot continue some processes: " + strings.Join(list, "; ") + ". There are three ways out: keep the old code under its old name " +
+		"(with `var _ = f` if nothing calls it); let the old program finish these processes; or, while processes are held (--hold), use `sfc ps restart` or `sfc ps drop` on them"
 }

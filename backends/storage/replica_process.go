@@ -180,7 +180,7 @@ func (e *Engine) CheckProcesses(ctx context.Context) error {
 			if err := e.Adopt(p); errors.Is(err, ErrPrograms) {
 				return false, err
 			} else if err != nil && !errors.Is(err, ErrNewer) {
-				faults[err.Error()]++
+				faults.add(p.ID, err)
 			}
 		}
 		return true, nil

@@ -55,7 +55,7 @@ func listProcesses(c *cli.Context, client *calls.Client) error {
 		return writeJSON(c.App.Writer, found)
 	}
 	if found.Held {
-		fmt.Fprintln(c.App.ErrWriter, "sfc: no process goes on until `sfc ps resume`")
+		fmt.Fprintln(c.App.ErrWriter, "sfc: processes are held until `sfc ps resume`, or after a final backup until `sfc backup --reopen`")
 	}
 	return writeTable(c.App.Writer, append([][]string{{"id", "due", "method", "entity", "arguments", "error"}}, each(found.Processes, processRow)...))
 }

@@ -104,7 +104,8 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 	}
 	features := backends.FeaturesWith(to, slices.Concat(options, variableOptions(to)))
 	durable := features.Has(backends.Durable)
-	if r.c.Bool("hold") && !(durable && features.Has(backends.Processes)) {
+	holds := option.Targets[to.Name()].Find(option.Hold.Name) != nil || durable && features.Has(backends.Processes)
+	if r.c.Bool("hold") && !holds {
 		return nil, usage("--hold: the target %s has no processes that outlive it", to.Name())
 	}
 	if r.c.IsSet(option.Restore.Name) {

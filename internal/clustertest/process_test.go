@@ -113,8 +113,8 @@ func testUpgrades(t *testing.T, first, second, third string, args []string) {
 	require.NoError(t, n.Stop())
 
 	err := newNode(t, third, args...).Restart(t.Context())
-	require.ErrorContains(t, err, "processes wait that this program cannot let go on")
-	require.ErrorContains(t, err, "ship")
+	require.ErrorContains(t, err, "this program cannot continue some processes")
+	require.Regexp(t, `function ship .* has changed \(1 waiting: 2\)`, err.Error())
 
 	n = startNode(t, second, args...)
 	n.ok(n.client.Advance(t.Context(), 25*time.Hour))
@@ -128,7 +128,7 @@ func testUpgrades(t *testing.T, first, second, third string, args []string) {
 	n = startNode(t, third, append(args, "--hold")...)
 	a, err := n.client.ResumeProcesses(t.Context())
 	require.NoError(t, err)
-	require.Contains(t, a.Detail, "processes wait that this program cannot let go on")
+	require.Contains(t, a.Detail, "this program cannot continue some processes")
 	n.ok(n.client.ChangeProcess(t.Context(), 3, "restart"))
 	n.ok(n.client.ResumeProcesses(t.Context()))
 	n.ok(n.client.Advance(t.Context(), 50*time.Hour))

@@ -72,7 +72,7 @@ func (p *Process) Retry(now time.Time) error {
 		return Errorf("Conflict", "process %d waits for %s, which is called until it has an outcome", p.ID, p.Waits)
 	}
 	if p.Failure == nil {
-		return Errorf("Conflict", "the call of process %d has not failed: it is made at %s", p.ID, p.Due.Format(time.RFC3339))
+		return Errorf("Conflict", "the call of process %d has not failed: the process is due at %s", p.ID, p.Due.Format(time.RFC3339))
 	}
 	p.Due, p.Failure = now, nil
 	return nil

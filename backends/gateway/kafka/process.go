@@ -40,7 +40,7 @@ func (a *App) schedule(o MirrorOptions, starts bool) error {
 	if o.Metrics != nil {
 		o.Metrics.MustRegister(m.ProcessMetrics())
 	}
-	promauto.With(o.Metrics).NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_processes_leader", Help: "1 if this gateway schedules the processes, and 0 if not."}, func() float64 {
+	promauto.With(o.Metrics).NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_processes_leader", Help: "1 if this gateway is the leader, which schedules the processes, and 0 if not."}, func() float64 {
 		if m.IsLeader() {
 			return 1
 		}
@@ -58,8 +58,8 @@ func (a *App) schedule(o MirrorOptions, starts bool) error {
 			o.Log.Warn("no process goes on until the mirror works", "reason", err)
 		}
 	}
-	if m.Held() {
-		o.Log.Warn("processes are held: `sfc ps resume` lets them go on")
+	if m.Held() && !a.control.Last().Final {
+		o.Log.Warn(process.HeldWarning)
 	}
 	a.background(m.Schedule)
 	return nil

@@ -37,11 +37,10 @@ func (m *Mirror) countProcesses(now time.Time) (process.Counts, error) {
 	return process.Counts{}, errors.New("the mirror is not open")
 }
 
-// IsLeader reports whether this gateway schedules the processes at present.
+// IsLeader reports whether this gateway is the leader, even if processes are held.
 func (m *Mirror) IsLeader() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.term != nil
+	state := m.o.Control.Last()
+	return m.isAlone() || m.o.Control.Leased() != nil && state.Leads(m.name)
 }
 
 // CheckFolder returns a [storage.UnfitError] if the mirror's data folder, as it was left, has processes that the program cannot let go on. The
@@ -156,8 +155,14 @@ func (m *Mirror) Resume(ctx context.Context) error {
 	return m.o.Control.SetHeld(ctx, false)
 }
 
+// lastYear is the year in which the times of package txn, which are nanoseconds since 1970, overflow.
+const lastYear = 2262
+
 // Advance moves the virtual clock by d.
 func (m *Mirror) Advance(ctx context.Context, d time.Duration) error {
+	if m.now().Add(d).Year() >= lastYear {
+		return execution.Errorf("InvalidArgument", "the clock of this target ends with the year %d: advance it by less", lastYear-1)
+	}
 	if !m.hasProcesses(ctx) || m.o.Control.Last().Final {
 		m.o.Clock.Set(m.now().Add(d))
 		return nil
