@@ -39,7 +39,7 @@ type Options struct {
 	Module string            // the bundle's module path
 	Limits runner.Limits     // of each request; zero fields mean the defaults
 	Target map[string]string // the target's own options from sfc.yaml
-	// Outside has the options from sfc.yaml of the packages in ir.Program.Outside, by import path. Only Timeout and Parallel are set.
+	// Outside has the options from sfc.yaml of the packages in ir.Program.Outside, by import path. Only Timeout, Parallel, Retries and RetriesOf are set.
 	Outside map[string]gateway.Outside
 	// Traces says whether the program can send traces. Without that, it builds faster.
 	Traces bool

@@ -40,7 +40,7 @@ func BeginLeg(p *Program, l Limits, at Address, turn *Turn, ahead []byte) Leg {
 	} else {
 		t.attempt(func() { t.resumeAhead(ahead) })
 	}
-	t.run()
+	t.runProcess()
 	x := t.endLeg(&activation{t: in, ev: Event{To: at}, r: &record{}})
 	x.Saved = t.process.saved
 	return x

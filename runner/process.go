@@ -12,12 +12,14 @@ import (
 
 // A Turn describes how a process goes on.
 type Turn struct {
-	Func      *Func         // if Stack is nil: the function that the process runs
-	Arguments []byte        // and its frame
-	Stack     []byte        // what an earlier turn has returned in TurnEnd.Stack; the process goes on there
-	Answer    []byte        // frame of the function outside for which the process has waited, with its results; nil if it has not
-	Call      Call          // describes the process: its function, the time, the caller and the debug output
-	NewID     func() string // returns an id for each request that the process makes
+	Func      *Func  // if Stack is nil: the function that the process runs
+	Arguments []byte // and its frame
+	Stack     []byte // what an earlier turn has returned in TurnEnd.Stack; the process goes on there
+	Answer    []byte // frame of the function outside for which the process has waited, with its results; nil if it has not
+	// Fault, in place of Answer, says that the call outside has failed. If the function returns an error, that is Fault. Otherwise the call panics with it.
+	Fault *Error
+	Call  Call          // describes the process: its function, the time, the caller and the debug output
+	NewID func() string // returns an id for each request that the process makes
 	// Ran is called after each of these requests. effects is set if it has changed entities or started processes.
 	Ran func(c *Call, effects bool)
 }
@@ -55,8 +57,15 @@ func Continue(p *Program, w Store, l Limits, turn *Turn) TurnEnd {
 	t.begin(l, &turn.Call, inProcess)
 	t.process = &waitingProcess{store: w, turn: turn, saved: turn.Stack}
 	t.attempt(t.resumeProcess)
-	t.run()
+	t.runProcess()
 	return t.endTurn()
+}
+
+// runProcess runs the frames of the process, unless they still wait for a call outside. That is so at a retry after the call has panicked.
+func (t *Thread) runProcess() {
+	if t.process.outside == nil {
+		t.run()
+	}
 }
 
 // endTurn returns the result of the turn that the thread has run.
@@ -78,10 +87,16 @@ func (t *Thread) endTurn() TurnEnd {
 
 // Answer returns a frame for Turn.Answer: fn is the function outside, and set gets pointers to its results.
 func Answer(p *Program, fn *Func, set func(results []any)) ([]byte, error) {
-	f := fn.New()
-	f.Step(Callback()) // its body only returns
+	f := returned(fn)
 	set(f.Results())
 	return p.EncodeFrame(f)
+}
+
+// returned returns a frame of the function outside fn that has returned zero values.
+func returned(fn *Func) Frame {
+	f := fn.New()
+	f.Step(Callback()) // its body only returns
+	return f
 }
 
 // resumeProcess puts the frames of the process on the stack.
@@ -104,11 +119,41 @@ func (t *Thread) resumeProcess() {
 	if err := t.loadStack(turn.Stack, sameName); err != nil {
 		t.stop(Stop{Code: "Unavailable", Message: err.Error()})
 	}
-	if turn.Answer != nil {
-		t.Ret = t.decodeFrame(t.process.outside.Func(), turn.Answer)
-		t.process.outside = nil
-		t.process.saved = t.saveStack() // nobody is asked again for the answer
+	if turn.Answer != nil || turn.Fault != nil {
+		t.takeAnswer(turn.Answer, turn.Fault)
 	}
+}
+
+// takeAnswer ends the call outside for which the process waits. Results for which its variables have no room become a fault.
+func (t *Thread) takeAnswer(answer []byte, fault *Error) {
+	p := t.process
+	fn := p.outside.Func()
+	p.outside = nil
+	if fault == nil {
+		t.Ret = t.decodeFrame(fn, answer)
+		if b, err := t.tryStack(); err != errTooLong || fn.Results == 0 {
+			p.saved = t.checkStack(b, err) // nobody is asked again for the answer
+			return
+		}
+		fault = TooLong(fn.Name, t.limits)
+	}
+	if t.Ret = nil; !fn.HasError {
+		at := fn.place()
+		if n := len(t.stack); n > 0 {
+			at = t.stack[n-1].fn.place()
+		}
+		panic(rethrown{&Panic{Val: fault, At: at}})
+	}
+	t.Ret = returned(fn)
+	results := t.Ret.Results()
+	*results[len(results)-1].(*error) = fault
+	p.saved = t.saveStack()
+}
+
+// TooLong returns the Turn.Fault for results of the given function outside that exceed the limits.
+func TooLong(function string, l Limits) *Error {
+	why := fmt.Sprintf("with the results of %s, the variables of the process would have more than %d bytes", function, l.OrDefault().Message)
+	return &Error{Code: "LimitExceeded", Message: why, Method: function}
 }
 
 func sameName(name string) string { return name }
@@ -191,10 +236,17 @@ func (t *Thread) afterStep() bool {
 }
 
 // saveStack encodes the frames of the process, and the frame whose results they have not taken yet.
-func (t *Thread) saveStack() []byte {
+func (t *Thread) saveStack() []byte { return t.checkStack(t.tryStack()) }
+
+// tryStack is like saveStack, but returns an error. The result is valid until the thread encodes again.
+func (t *Thread) tryStack() ([]byte, error) {
 	t.enc.constants = t.prog.tables().constants
 	defer func() { t.enc.constants = nil }()
-	b, err := t.enc.encode(true, false, t.limits.Message, t.encodeStack)
+	return t.enc.encode(true, false, t.limits.Message, t.encodeStack)
+}
+
+// checkStack returns a copy of the result of tryStack, or stops the process.
+func (t *Thread) checkStack(b []byte, err error) []byte {
 	if err == errTooLong {
 		t.stop(exceeded("bytes of the variables of a process", int64(t.limits.Message)))
 	}

@@ -20,11 +20,14 @@ const maxStarts = 1000
 // the entity, or "" for a nil reference.
 func (t *Thread) Start(f Frame, key string, after time.Duration) {
 	fn := f.Func()
-	if len(t.started) >= maxStarts {
+	if t.mode != inProcess && len(t.started) >= maxStarts {
 		t.stop(exceeded("started processes", maxStarts))
 	}
 	body := t.encodeFrame(f, fn.CopyArgs, true, "arguments")
 	t.payCrossing()
+	if t.mode == inProcess { // only its memory limits what a process starts
+		t.Charge(int64(len(body)) + 256)
+	}
 	t.Free(f)
 	t.started = append(t.started, Start{Func: fn, Key: key, Arguments: body, After: max(after, 0)})
 }

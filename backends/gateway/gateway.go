@@ -43,6 +43,7 @@ type (
 	Earlier         = execution.Earlier
 	Clock           = execution.Clock
 	Outside         = execution.Outside
+	Retries         = execution.Retries
 )
 
 // BackupPrefix is [execution.BackupPrefix].

@@ -27,12 +27,6 @@ const (
 	defaultParallel = 16
 )
 
-// A call that has no outcome is made again after firstPause. Each further pause is twice as long, up to longestPause.
-const (
-	firstPause   = time.Second
-	longestPause = 5 * time.Minute
-)
-
 // grace is how long a function may take to return after its context has ended, before it counts as hanging.
 const grace = 250 * time.Millisecond
 
@@ -47,6 +41,7 @@ type answer struct {
 	callID
 	results []byte     // for runner.Turn.Answer
 	failure *sfc.Error // why the results cannot be taken; nil if they can
+	fault   *sfc.Error // for runner.Turn.Fault
 	final   bool       // they include a final error
 }
 
@@ -89,7 +84,7 @@ func LongestTimeout(packages []execution.Outside) (longest time.Duration) {
 // A caller makes calls outside of the program. Each package has goroutines of its own, so none has to wait for another one.
 //
 // A call has an outcome if the function returns no error, or one that its package declares. Otherwise nobody knows what has happened:
-// the caller then makes the same call again, until it has an outcome. The calls of one process never overlap.
+// the caller then makes the same call again, until it has an outcome or its attempts are used up. The calls of one process never overlap.
 type caller struct {
 	program  *runner.Program
 	process  func(id uint64) (*Process, error)
@@ -106,12 +101,14 @@ type caller struct {
 // An outsidePackage is a package with the processes that wait for its functions.
 type outsidePackage struct {
 	execution.Outside
-	border   *runner.Border
-	mu       sync.Mutex
-	held     bool // no call is made
-	running  int
-	waiting  []callID            // calls that come later
-	attempts map[uint64]Attempts // by process
+	border    *runner.Border
+	mu        sync.Mutex
+	held      bool // no call is made
+	running   int
+	waiting   []callID            // first attempts that come later
+	repeating int                 // number of the running calls that are no first attempts
+	again     []callID            // such calls that come later
+	attempts  map[uint64]Attempts // by process
 }
 
 func newCaller(o Outside, store Store, held bool) *caller {
@@ -128,57 +125,42 @@ func newCaller(o Outside, store Store, held bool) *caller {
 	return c
 }
 
-// call makes the call id of a function, now or when its package has room for it.
+// call makes the first attempt of the call id of a function, now or when its package has room for it.
 func (c *caller) call(id callID, function string) {
 	p := c.packages[function]
 	if p == nil {
 		go c.answer(answer{callID: id, failure: &sfc.Error{Code: "Unavailable", Message: "the program is not linked with " + function, Method: function}})
 		return
 	}
+	c.change(p, func() { p.waiting = append(p.waiting, id) })
+}
+
+// change calls f while p is locked, and then begins the attempts that p has room for. Repeated attempts get at most half of the room, so that calls
+// which keep failing or timing out do not delay others. With a single slot, first attempts go first.
+func (c *caller) change(p *outsidePackage, f func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.running == p.Parallel || p.held {
-		p.waiting = append(p.waiting, id)
-		return
-	}
-	p.running++
-	go c.work(p, id)
-}
-
-// hold makes no further calls until resume.
-func (c *caller) hold() {
-	for _, p := range c.packages {
-		p.mu.Lock()
-		p.held = true
-		p.mu.Unlock()
-	}
-}
-
-// resume makes the calls that were held.
-func (c *caller) resume() {
-	for _, p := range c.packages {
-		p.mu.Lock()
-		p.held = false
-		for p.running < p.Parallel && len(p.waiting) > 0 {
-			id := p.waiting[0]
-			p.waiting, p.running = p.waiting[1:], p.running+1
-			go c.work(p, id)
+	for f(); p.running < p.Parallel && !p.held && c.ctx.Err() == nil; p.running++ {
+		queue, repeats := &p.waiting, 0
+		if len(p.again) > 0 && (p.repeating < p.Parallel/2 || p.repeating == 0 && len(p.waiting) == 0) {
+			queue, repeats = &p.again, 1
 		}
-		p.mu.Unlock()
+		if len(*queue) == 0 {
+			return
+		}
+		id := (*queue)[0]
+		*queue, p.repeating = (*queue)[1:], p.repeating+repeats
+		go func() {
+			c.attempt(p, id)
+			c.change(p, func() { p.running, p.repeating = p.running-1, p.repeating-repeats })
+		}()
 	}
 }
 
-// work makes calls of a package until none is waiting.
-func (c *caller) work(p *outsidePackage, id callID) {
-	for more := true; more; {
-		c.attempt(p, id)
-		p.mu.Lock()
-		if more = len(p.waiting) > 0 && !p.held && c.ctx.Err() == nil; more {
-			id, p.waiting = p.waiting[0], p.waiting[1:]
-		} else {
-			p.running--
-		}
-		p.mu.Unlock()
+// hold makes no further calls, or makes those that were held.
+func (c *caller) hold(held bool) {
+	for _, p := range c.packages {
+		c.change(p, func() { p.held = held })
 	}
 }
 
@@ -195,20 +177,27 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 	}
 	if unknown == nil {
 		c.metrics.attempted(p.Package, a.outcome())
-		p.mu.Lock()
-		delete(p.attempts, id.process)
-		p.mu.Unlock()
-		c.answer(a)
-		return
-	}
-	c.metrics.attempted(p.Package, repeated)
-	pause := min(firstPause<<min(c.note(p, x, 1, unknown.Error())-1, 10), longestPause)
-	c.log.Warn("a call outside has no outcome: it is made again", "process", id.process, "function", x.Waits, "after", pause, "error", unknown)
-	time.AfterFunc(pause, func() {
-		if c.ctx.Err() == nil {
-			c.call(id, x.Waits)
+	} else {
+		c.metrics.attempted(p.Package, repeated)
+		_, name, _ := strings.Cut(x.Waits, ".")
+		n := c.note(p, x, 1, unknown.Error())
+		if pause, again := p.RetriesOf[name].Or(p.Retries).After(n); again {
+			c.log.Warn("a call outside has no outcome: it is made again", "process", id.process, "function", x.Waits, "after", pause, "error", unknown)
+			time.AfterFunc(pause, func() { c.change(p, func() { p.again = append(p.again, id) }) })
+			return
 		}
-	})
+		if c.ctx.Err() != nil { // the error may only say that the program stops
+			return
+		}
+		c.log.Warn("a call outside has no outcome, and no attempt is left", "process", id.process, "function", x.Waits, "attempts", n, "error", unknown)
+		if a.results == nil {
+			a.fault = &sfc.Error{Code: "Unavailable", Message: fmt.Sprintf("%s: %v", x.Waits, unknown), Method: x.Waits}
+		}
+	}
+	p.mu.Lock()
+	delete(p.attempts, id.process)
+	p.mu.Unlock()
+	c.answer(a)
 }
 
 // note adds n attempts without an outcome to the call of the process x, and returns their number.
@@ -252,11 +241,14 @@ func (c *caller) make(p *outsidePackage, x *Process, a *answer) (unknown, fail e
 	if n := len(results); n > 0 {
 		err, _ := results[n-1].Interface().(error)
 		if a.final = err != nil; a.final && !p.border.Declares(err) {
-			return err, nil
+			unknown = err
 		}
 	}
 	a.results, err = runner.Answer(c.program, fn, func(to []any) { fail = border.Results(to, results) })
-	return nil, cmp.Or(fail, err)
+	if fail = cmp.Or(fail, err); fail != nil && unknown != nil { // the results only matter at the last attempt, and then the text will do
+		a.results, fail = nil, nil
+	}
+	return unknown, fail
 }
 
 // invoke calls f, for which the process x waits. It returns an error if f panics. If f does not return although ctx has ended, invoke tells so,

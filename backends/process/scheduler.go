@@ -141,7 +141,7 @@ func (s *Scheduler) step() (next time.Time, err error) {
 func (s *Scheduler) Resume(ctx context.Context) error {
 	return s.Do(ctx, func() error {
 		s.held = false
-		s.calls.resume()
+		s.calls.hold(false)
 		return nil
 	})
 }
@@ -152,7 +152,7 @@ func (s *Scheduler) Pause(ctx context.Context, on bool) error {
 	return s.Do(ctx, func() error {
 		if s.paused = on; on {
 			s.held = true
-			s.calls.hold()
+			s.calls.hold(true)
 		}
 		return nil
 	})
@@ -163,7 +163,7 @@ func (s *Scheduler) answered(first answer) error {
 	var list []*Process
 	for a, more := first, true; more; {
 		if p, err := s.store.Process(a.process); err == nil && waitsFor(p, a.callID) { // otherwise it was dropped or restarted meanwhile
-			p.Answer, p.Refused = a.results, a.failure
+			p.Answer, p.Fault, p.Refused = a.results, a.fault, a.failure
 			list = append(list, p)
 		}
 		select {

@@ -27,6 +27,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/progress"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // lower generates the bundle of the program for a target: a Go module with a main package.
@@ -81,7 +82,11 @@ func (s *source) options(target backends.Backend) backends.Options {
 		Outside: map[string]gateway.Outside{}, Traces: s.traces,
 	}
 	for path, x := range s.config.Outside {
-		o.Outside[path] = gateway.Outside{Timeout: x.Timeout, Parallel: x.Parallel}
+		of := map[string]execution.Retries{}
+		for name, r := range x.Functions {
+			of[name] = execution.Retries(r)
+		}
+		o.Outside[path] = gateway.Outside{Timeout: x.Timeout, Parallel: x.Parallel, Retries: execution.Retries(x.Retries), RetriesOf: of}
 	}
 	return o
 }

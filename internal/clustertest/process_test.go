@@ -24,6 +24,7 @@ func TestOperatingProcesses(t *testing.T) {
 			exe := b.pay(target)
 			t.Run("verbs", func(t *testing.T) { testVerbs(t, startNode(t, exe, durable(t, target)...)) })
 			t.Run("a stuck payment", func(t *testing.T) { testStuckPayment(t, exe, durable(t, target)) })
+			t.Run("giving up", func(t *testing.T) { testGivingUp(t, startNode(t, exe, durable(t, target)...)) })
 			t.Run("upgrades", func(t *testing.T) {
 				changed := b.pay(target, "func (t *Till) remind() { t.Expired++ }", "func (t *Till) remind() { t.Expired += 10 }")
 				testUpgrades(t, exe, changed, b.pay(target, `o.note("delivered")`, `o.note("on its way"); o.note("delivered")`), durable(t, target))
@@ -99,6 +100,28 @@ func testStuckPayment(t *testing.T, exe string, args []string) {
 	require.Zero(t, n.metric("sfc_processes_oldest_due_seconds"))
 }
 
+func testGivingUp(t *testing.T, n *node) {
+	const attempts = `sfc_outside_attempts_total{outcome="unknown",package="example.com/pay/bank"}`
+	bank := newBank(t)
+	bank.answer(func(string, int) int { return http.StatusBadGateway })
+	n.call("NewTill", "t")
+	n.call("NewOrder", "o")
+	n.call("Order/o/GiveUp", "t", bank.url, 1100)
+	require.Contains(t, n.processes("1 giveUp Panic").Processes[0].Detail, "bank.Crash: panic: no ink")
+	steps := []string{"502 Bad Gateway", "1000 <nil>", "0 LimitExceeded", "0 LimitExceeded", "Unavailable", "LimitExceeded"}
+	require.Equal(t, steps, n.order("o").Steps)
+	require.Equal(t, 3, bank.count("try/o"))
+	require.EqualValues(t, 3+2+2, n.metric(attempts))
+
+	n.ok(n.client.ChangeProcess(t.Context(), 1, "retry"))
+	n.awaitMetric(attempts, 3+2+2+2)
+	n.processes("1 giveUp Panic")
+	require.Equal(t, steps, n.order("o").Steps, "a retry only repeats the call")
+	var till struct{ Expired int }
+	n.state("Till", "t", &till)
+	require.Equal(t, 1100, till.Expired)
+}
+
 // testUpgrades starts three versions of a program. The second changes a timer's method, and the third a function that sleeps.
 func testUpgrades(t *testing.T, first, second, third string, args []string) {
 	args = slices.Clip(append(args, "--virtual-clock"))
@@ -141,7 +164,7 @@ func TestProcessesBeforeTheFirstMirror(t *testing.T) {
 	sample.Slow(t, "it builds two versions of a program for two targets")
 	b := newBuilder(t)
 	for _, target := range []string{"statefun", "beam"} {
-		without := b.pay(target, "go pay(o, t, url)", "", "time.AfterFunc(d, func() { o.expire(t, due) })", "_, _ = o, due", "time.AfterFunc(24*time.Hour, t.remind)", "", "go ship(o)", "")
+		without := b.pay(target, "go pay(o, t, url)", "", "time.AfterFunc(d, func() { o.expire(t, due) })", "_, _ = o, due", "time.AfterFunc(24*time.Hour, t.remind)", "", "go ship(o)", "", "go giveUp(o, t, url, n)", "")
 		with := b.pay(target)
 		test := func(t *testing.T, args []string) {
 			args = slices.Clip(args)

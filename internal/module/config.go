@@ -5,11 +5,13 @@ package module
 import (
 	"cmp"
 	"errors"
+	"go/token"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -37,8 +39,17 @@ func (c *Config) Place(path ...string) diag.Position { return c.places[strings.J
 
 // Outside has the options of a package whose functions run outside of the program. Zero means that the file does not set one.
 type Outside struct {
-	Timeout  time.Duration `yaml:"timeout"`  // after which the context of a call ends
-	Parallel int           `yaml:"parallel"` // number of calls at a time
+	Timeout   time.Duration `yaml:"timeout"`  // after which the context of a call ends
+	Parallel  int           `yaml:"parallel"` // number of calls at a time
+	Retries   `yaml:",inline"`
+	Functions map[string]Retries `yaml:"functions"` // by their names in the package; they override the package's options
+}
+
+// Retries has the fields of execution.Retries.
+type Retries struct {
+	Attempts   int           `yaml:"attempts"`
+	Backoff    time.Duration `yaml:"backoff"`
+	MaxBackoff time.Duration `yaml:"max-backoff"`
 }
 
 // Limits are the limits of a request, as in runner.Limits. Zero means that the file does not set the limit.
@@ -59,8 +70,26 @@ func (c *Config) CheckOutside(path, dir string) error {
 		if info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(rest))); !inside || err != nil || !info.IsDir() {
 			return problem(c.Place("outside", p), "the module has no package %q: want an import path such as %q", p, path+"/bank")
 		}
+		for _, name := range slices.Sorted(maps.Keys(c.Outside[p].Functions)) {
+			if !token.IsExported(name) || !mentions(filepath.Join(dir, filepath.FromSlash(rest)), name) {
+				return problem(c.Place("outside", p, "functions", name), "package %q has no exported function %q: want its name alone, such as \"Charge\"", p, name)
+			}
+		}
 	}
 	return nil
+}
+
+// mentions reports whether a Go file in dir has the given word. That is enough to find a misspelled name without loading the package.
+func mentions(dir, word string) bool {
+	files, _ := os.ReadDir(dir)
+	pattern := regexp.MustCompile(`(^|[^\pL\pN_])` + regexp.QuoteMeta(word) + `[^\pL\pN_]`)
+	return slices.ContainsFunc(files, func(f os.DirEntry) bool {
+		if filepath.Ext(f.Name()) != ".go" {
+			return false
+		}
+		text, _ := os.ReadFile(filepath.Join(dir, f.Name())) // the compiler reports files that cannot be read
+		return pattern.Match(text)
+	})
 }
 
 // problem returns an error in the configuration file.

@@ -93,7 +93,7 @@ func (c *configCheck) mapping(n *yaml.Node, t reflect.Type, path []string) {
 	types := map[string]reflect.Type{}
 	if t.Kind() == reflect.Struct {
 		for _, f := range reflect.VisibleFields(t) {
-			if f.IsExported() {
+			if f.IsExported() && !f.Anonymous {
 				names = append(names, f.Tag.Get("yaml"))
 				types[f.Tag.Get("yaml")] = f.Type
 			}

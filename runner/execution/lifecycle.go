@@ -34,10 +34,11 @@ func (p *Process) BeginTurn(program *runner.Program, now time.Time) (during *Pro
 		next.Failure = p.Refused // a retry makes the call outside again
 	}
 	if next.Failure != nil {
+		next.Fault = nil
 		return &next, r, turn
 	}
-	turn = runner.Turn{Func: r.Func, Arguments: p.Arguments, Stack: p.Stack, Answer: p.Answer}
-	if p.Answer == nil && p.Waits != "" { // for time
+	turn = runner.Turn{Func: r.Func, Arguments: p.Arguments, Stack: p.Stack, Answer: p.Answer, Fault: p.Fault}
+	if p.Answer == nil && p.Fault == nil && p.Waits != "" { // for time
 		var err error
 		if turn.Answer, err = runner.Answer(program, program.Func(p.Waits), func([]any) {}); err != nil {
 			next.Failure = p.unavailable(err)
@@ -52,7 +53,7 @@ func (p *Process) BeginTurn(program *runner.Program, now time.Time) (during *Pro
 // entities. The caller must also start the processes in end.Started.
 func (p *Process) EndTurn(program *runner.Program, end runner.TurnEnd, effects bool, now time.Time) *Process {
 	after := *p
-	after.Stack = end.Stack
+	after.Stack, after.Fault = end.Stack, nil
 	after.Idle = p.Idle && !effects && len(end.Started) == 0 && (end.Waits == nil || end.Waits.Func().Outside == sleep)
 	switch {
 	case end.Failure != nil:

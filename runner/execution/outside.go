@@ -2,13 +2,19 @@
 
 package execution
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // An Outside is a package whose functions processes call outside of the program: payment, mail and the like.
 type Outside struct {
 	Package  string        // import path
 	Timeout  time.Duration // after which the context of a call ends; 0 means 30 seconds
 	Parallel int           // number of calls at a time; 0 means 16
+	Retries  Retries
+	// RetriesOf overrides the fields of Retries for some functions, by their names in the package.
+	RetriesOf map[string]Retries
 	// Functions returns the functions by their names in the program. It is called for each call, since some are variables.
 	Functions func() map[string]any
 	Errors    map[string]error // the error variables of the package, by their names in the program
@@ -16,4 +22,26 @@ type Outside struct {
 	Variables map[string]any
 	// ErrorTypes has a zero value of each error type of the packages outside that the program uses, by its name there, such as "ptr bank.Error".
 	ErrorTypes map[string]error
+}
+
+// Retries says how often a call that has no outcome is made. A zero field means its default.
+type Retries struct {
+	Attempts   int           // after which the process gets the last error; by default there is no limit
+	Backoff    time.Duration // before the second attempt, default a second; each further delay is twice as long
+	MaxBackoff time.Duration // the longest delay; default five minutes, or Backoff if that is longer
+}
+
+// Or returns r with its zero fields taken from other.
+func (r Retries) Or(other Retries) Retries {
+	return Retries{cmp.Or(r.Attempts, other.Attempts), cmp.Or(r.Backoff, other.Backoff), cmp.Or(r.MaxBackoff, other.MaxBackoff)}
+}
+
+// After returns the delay after the given number of attempts, which is at least 1. It returns false if no further attempt is made.
+func (r Retries) After(attempts int) (delay time.Duration, again bool) {
+	delay = cmp.Or(r.Backoff, time.Second)
+	longest := cmp.Or(r.MaxBackoff, max(delay, 5*time.Minute))
+	for n := 1; n < attempts && delay < longest; n++ {
+		delay += min(delay, longest-delay)
+	}
+	return min(delay, longest), r.Attempts == 0 || attempts < r.Attempts
 }

@@ -35,6 +35,7 @@ type Process struct {
 	// A scheduler sets these for the turn that follows a call outside. They are not stored.
 
 	Answer  []byte     `json:",omitempty"` // the results of the call, for [runner.Turn]
+	Fault   *sfc.Error `json:",omitempty"` // in place of Answer; see there
 	Refused *sfc.Error `json:",omitempty"` // why the results could not be taken
 
 	// These are for engines that keep each process at an address of its own.

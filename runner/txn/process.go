@@ -12,6 +12,7 @@
 package txn
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/json"
@@ -55,6 +56,7 @@ const (
 const (
 	MaxProcess = 7 << 20 // of a process in JSON; a request must be able to carry it
 	maxStarted = 4 << 20 // of the processes that a transaction starts; its token carries them
+	spawnSize  = 360     // of the message that starts a process, without its arguments
 )
 
 // resident is what an address stores about its process.
@@ -77,10 +79,10 @@ func (s *step) atProcess() bool { return s.at.Type == runner.RequestCell && IsPr
 
 // tooManyStarts returns an error if a transaction of the given caller cannot start these processes.
 func tooManyStarts(started []runner.Start, caller string) *sfc.Error {
-	if startedSize(started)+len(started)*len(caller) <= maxStarted {
+	if startedSize(started)+len(started)*(len(caller)+spawnSize) <= maxStarted {
 		return nil
 	}
-	return execution.Errorf("LimitExceeded", "the processes that it starts have more than %d bytes of arguments", maxStarted)
+	return execution.Errorf("LimitExceeded", "the processes that it starts have more than %d bytes", maxStarted)
 }
 
 func startedSize(started []runner.Start) (size int) {
@@ -226,7 +228,9 @@ func (s *step) proceed(x message) error {
 		}
 		t.Call = runner.Call{Func: t.Func, Key: p.Key, Debug: s.debug(), Request: runner.Request{ID: execution.DerivedID(now, x.tx.id), Time: now, Caller: p.Caller}}
 		leg = runner.BeginLeg(s.Program, s.Limits, s.at, &t, running.ahead)
-		p.Stack = leg.Saved
+		if !bytes.Equal(p.Stack, leg.Saved) { // otherwise a fault has become a panic, which a restart must raise again
+			p.Stack, p.Fault = leg.Saved, nil
+		}
 		if running.during, err = json.Marshal(p); err != nil {
 			return err
 		}

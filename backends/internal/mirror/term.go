@@ -16,6 +16,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
@@ -260,9 +261,9 @@ func (t *term) askForTurn(p *process.Process) *sfc.Error {
 	}
 	if err != nil {
 		kind, next.Failure = txn.Replace, &sfc.Error{Code: "Unavailable", Message: "it comes from another version of the program: " + err.Error(), Method: p.Function}
-		next.Answer, next.Refused = nil, nil
-	} else if limit := t.o.Limits.OrDefault().Message; len(next.Answer) > limit || sizeOf(&next) > txn.MaxProcess {
-		next.Answer, next.Refused = nil, &sfc.Error{Code: "LimitExceeded", Message: "the results of " + p.Waits + " are too long for the variables of a process", Method: p.Function}
+		next.Answer, next.Fault, next.Refused = nil, nil, nil
+	} else if next.Answer != nil && sizeOf(&next) > txn.MaxProcess { // no request can carry it
+		next.Answer, next.Fault = nil, runner.TooLong(p.Waits, t.o.Limits)
 	}
 	return t.replaceProcess(t.ctx, kind, p, &next)
 }

@@ -3,6 +3,8 @@ package pay
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"time"
 
 	"example.com/pay/bank"
@@ -106,4 +108,30 @@ func ship(o *Order) {
 	o.note("shipped")
 	time.Sleep(time.Hour)
 	o.note("delivered")
+}
+
+// GiveUp starts a process whose outside calls fail in each way, and then n others.
+func (o *Order) GiveUp(t *Till, url string, n int) { go giveUp(o, t, url, n) }
+
+func codeOf(fault any) string {
+	code, _, _ := strings.Cut(fmt.Sprint(fault), ":")
+	return code
+}
+
+func giveUp(o *Order, t *Till, url string, n int) {
+	o.note(fmt.Sprint(bank.Try(context.Background(), url, o.Key())))
+	for _, size := range []int{1000, 1<<20 - 10, 9 << 20} {
+		b, err := bank.Fetch(size)
+		o.note(fmt.Sprint(len(b), " ", codeOf(err)))
+	}
+	for _, f := range []func(){func() { bank.Crash() }, func() { bank.Take(2 << 20) }} {
+		func() {
+			defer func() { o.note(codeOf(recover())) }()
+			f()
+		}()
+	}
+	for range n {
+		go t.remind()
+	}
+	bank.Crash()
 }

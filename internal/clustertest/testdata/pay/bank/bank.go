@@ -29,3 +29,18 @@ func Send(ctx context.Context, url, action, key string) (string, error) {
 	}
 	return "", errors.New(response.Status)
 }
+
+// Try is like Send, but sfc.yaml bounds its attempts.
+func Try(ctx context.Context, url, key string) error {
+	_, err := Send(ctx, url, "try", key)
+	return err
+}
+
+// Crash panics.
+func Crash() { panic("no ink") }
+
+// Fetch returns n bytes.
+func Fetch(n int) ([]byte, error) { return make([]byte, n), nil }
+
+// Take is like Fetch, without an error.
+func Take(n int) []byte { return make([]byte, n) }
