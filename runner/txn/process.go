@@ -35,7 +35,7 @@ func IsProcess(key string) bool { return strings.HasPrefix(key, processPrefix) }
 // ProcessKey returns a key for the address of a process. seed must be unique. Keys with the same seed are ordered by n.
 func ProcessKey(seed string, n int) string {
 	sum := sha256.Sum256([]byte(seed))
-	return fmt.Sprintf("%s%x-%04d", processPrefix, sum[:16], n)
+	return fmt.Sprintf("%s%x-%05d", processPrefix, sum[:16], n)
 }
 
 // Revision returns the value of Part.Before for a process, which may be nil.
