@@ -365,7 +365,14 @@ func (c *compiler) isKey(e *source.Entity, field string) bool {
 		return false
 	}
 	sel, ok := ast.Unparen(r.Results[0]).(*ast.SelectorExpr)
-	return ok && sel.Sel.Name == field && types.Identical(c.Funcs[fn].Pkg.TypesInfo.TypeOf(sel), fn.Signature().Results().At(0).Type())
+	info := c.Funcs[fn].Pkg.TypesInfo
+	if !ok || !types.Identical(info.TypeOf(sel), fn.Signature().Results().At(0).Type()) {
+		return false
+	}
+	// A field of an embedded or nested struct, or of another value, may have the same name.
+	own, _, _ := types.LookupFieldOrMethod(e.Obj.Type(), true, e.Obj.Pkg(), field)
+	id, ok := ast.Unparen(sel.X).(*ast.Ident)
+	return ok && info.Uses[id] == fn.Signature().Recv() && info.Uses[sel.Sel] == own
 }
 
 // addressed must be called before e is lowered as a place whose address is taken. It marks the parts of e that pointer needs as a place

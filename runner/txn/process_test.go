@@ -320,7 +320,7 @@ func describe(p *execution.Process) string {
 
 func TestOperatorsReplaceProcesses(t *testing.T) {
 	x := newModel(1, nil, []method{m(0, begin(1)), m(0, put('t'))})
-	mc, w, rng := x.machine(), newWorld(x, 1, nil), rand.New(rand.NewPCG(1, 0))
+	mc, w, rng := x.machine(), newWorld(x, 1, nil), sample.Rand(t, 0)
 	ask := func(r *Request) string {
 		w.ask(&w.items, r)
 		w.settle(t, mc, rng)
@@ -356,7 +356,7 @@ func TestStartedProcessesAreBounded(t *testing.T) {
 		w, r := newWorld(x, 2, nil), x.request(0, 0, transaction{root: root})
 		r.Caller = strings.Repeat("x", maxName)
 		w.ask(&w.items, r)
-		w.settle(t, x.machine(), rand.New(rand.NewPCG(1, 0)))
+		w.settle(t, x.machine(), sample.Rand(t, 0))
 		require.Equal(t, []string{"a0=LimitExceeded"}, w.seen)
 		require.Equal(t, "e0=0 e1=0", w.values(x))
 		require.Empty(t, w.processes(x))
@@ -400,7 +400,7 @@ func TestStoredProcesses(t *testing.T) {
 		}
 	}
 	for len(w.items) > 0 {
-		w.settle(t, mc, rand.New(rand.NewPCG(1, 0)))
+		w.settle(t, mc, sample.Rand(t, 0))
 		for key, p := range w.processes(x) {
 			w.ask(&w.items, turnOf(key, p))
 		}
@@ -411,7 +411,7 @@ func TestStoredProcesses(t *testing.T) {
 // The limit on the variables of a process applies where they are stored: after a step with an effect, which is then undone, but not after one that only reads.
 func TestLongVariables(t *testing.T) {
 	x := newModel(1, nil, []method{m(0, begin(1)), m(none, append(slices.Repeat([]op{call_(2)}, 20), call_(3), run(4))...), m(0, read()), m(0, put('x')), sleeping})
-	mc, w, rng := x.machine(), newWorld(x, 1, nil), rand.New(rand.NewPCG(1, 0))
+	mc, w, rng := x.machine(), newWorld(x, 1, nil), sample.Rand(t, 0)
 	mc.Limits.Message, mc.Deployment = 100, withFeed{}
 	w.ask(&w.items, x.request(0, 0, transaction{}))
 	w.settle(t, mc, rng)
