@@ -252,7 +252,7 @@ func (w *world) processRequest(p process) runner.Request {
 
 // turn lets a process go on until it sleeps, ends or fails.
 func (w *world) turn(p process) error {
-	if _, direct := w.store.(*runner.Memory); direct && !p.Func.Waits {
+	if _, messages := w.store.(*runner.Messages); !messages && !p.Func.Waits {
 		frame, err := w.program.DecodeFrame(p.Func, p.Arguments)
 		if err == nil { // if the request fails, it is undone
 			w.request(runner.Call{Func: p.Func, Key: p.Key, NilReference: p.Key == "", Frame: frame, Request: w.processRequest(p)})
