@@ -155,8 +155,11 @@ func TestLogsCutAfterIdlenessAreRefused(t *testing.T) {
 // refuse healthy folders. If it fails, compare the package record of Pebble with wal.go.
 func TestPebbleWritesLogsAsExpected(t *testing.T) {
 	require.Equal(t, pebble.FormatValueSeparation, pebble.FormatNewest, "databases have a new format: logs may have changed, too")
-	dir := killed(t, 2600, 650, true) // enough for a second log, which is longer
-	path, log := newestLog(t, dir)
+	var path string
+	var log []byte
+	for n := 2600; n < 10_000 && len(log) <= 3*logBlock; n += 650 { // where Pebble begins a new log depends on the sizes of the group commits
+		path, log = newestLog(t, killed(t, n, 650, true))
+	}
 	number, err := strconv.Atoi(strings.TrimSuffix(filepath.Base(path), logSuffix))
 	require.NoError(t, err)
 	require.Greater(t, len(log), 3*logBlock)
