@@ -29,7 +29,13 @@ func (n *News) Setup() (err error) {
 
 // ProcessElement emits the numbers of shards that have something to do; see [EmitNews].
 func (n *News) ProcessElement(ctx context.Context, _ *sdf.LockRTracker, _ []byte, emit func(string, []byte)) sdf.ProcessContinuation {
-	return EmitNews(ctx, n.worker.news, emit)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(n.worker.draining, cancel)()
+	if next := EmitNews(ctx, n.worker.news, emit); n.worker.draining.Err() == nil {
+		return next
+	}
+	return sdf.ResumeProcessingIn(time.Hour) // this DoFn always has a bundle running otherwise
 }
 
 // EmitNews waits until at least one shard has something to do, and then emits the numbers of all such shards. They come from the

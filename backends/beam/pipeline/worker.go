@@ -3,6 +3,7 @@
 package pipeline
 
 import (
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -19,11 +20,13 @@ import (
 // A worker runs the shards that Beam assigns to this process.
 type worker struct {
 	shard.Options
-	news    chan int      // shards with something to do, each at most once
-	asked   []atomic.Bool // whether a shard is in news or running, by its number
-	slots   []slot        // by number of shard
-	ended   chan struct{} // closed by close
-	drained atomic.Bool   // no shard is woken any more
+	news  chan int      // shards with something to do, each at most once
+	asked []atomic.Bool // whether a shard is in news or running, by its number
+	slots []slot        // by number of shard
+	ended chan struct{} // closed by close
+
+	draining   context.Context // ends when no further bundle may start
+	endBundles context.CancelFunc
 
 	server, id string // job.Server, and what identifies this worker
 
@@ -51,6 +54,7 @@ func newWorker(j job, c *kafka.Client, p *runner.Program, options gateway.Option
 	}
 	w.Options.Wake, w.Options.Memory, w.Options.Commits = w.wake, &atomic.Int64{}, &atomic.Int64{}
 	w.Options.Waits, w.Options.Restarts, w.Options.Topics.Reporter = &atomic.Int64{}, &atomic.Int64{}, w
+	w.draining, w.endBundles = context.WithCancel(context.Background())
 	go w.wakeAll()
 	return w
 }
@@ -71,7 +75,7 @@ func (w *worker) wakeAll() {
 
 // wake sends a shard's number to the channel news, unless the shard is running or its number is there already.
 func (w *worker) wake(shard int) {
-	if !w.drained.Load() && !w.asked[shard].Swap(true) {
+	if !w.asked[shard].Swap(true) {
 		select {
 		case w.news <- shard: // has room for all shards
 		default: // it is full on Flink, where nobody receives from it
@@ -81,14 +85,8 @@ func (w *worker) wake(shard int) {
 
 // drain starts no further bundles, and waits a short time for those that run. Prism logs errors if its job is canceled during one.
 func (w *worker) drain() {
-	w.drained.Store(true)
-	end := time.Now().Add(time.Second)
-	for i := range w.asked {
-		for w.asked[i].Load() && time.Now().Before(end) {
-			time.Sleep(linger)
-		}
-	}
-	time.Sleep(2 * maxTurn)
+	w.endBundles()
+	time.Sleep(5 * maxTurn)
 }
 
 // applied returns the current position of a shard, so that the caller can compare it with the position that Beam
