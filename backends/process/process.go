@@ -7,7 +7,7 @@
 // ends with it: its removal is a part of this transaction. So the call takes effect exactly once. If it fails, it has changed
 // nothing. The process then stays, with the reason, until somebody repeats its call or drops it.
 //
-// If the function waits, for time or for something outside, the process takes several turns; see [Step]. What it does in one
+// If the function waits, for time or for something outside, the process takes several turns; see [RunTurn]. What it does in one
 // turn, and where it goes on, become durable together.
 package process
 

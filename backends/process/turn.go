@@ -18,12 +18,20 @@ type Made struct {
 	Recorded  bool               // whether it belongs in the history
 }
 
-// Step gives a process a turn on the entities in the store w, and calls made after each of its requests. It returns what has become of the
+// RunTurn runs a turn of the process p on the entities in the store w, and calls made after each of its requests. It returns what has become of the
 // process, nil if it has ended, and the processes that it has started.
-func Step(x *execution.Transactor, w runner.Store, p *Process, now time.Time, made func(Made)) (*Process, []runner.Start) {
+func RunTurn(x *execution.Transactor, w runner.Store, p *Process, now time.Time, made func(Made)) (*Process, []runner.Start) {
+	return runTurn(x, w, p, nil, now, made)
+}
+
+// runTurn is like RunTurn. If as is not nil, it takes the place of the result of [Process.Request].
+func runTurn(x *execution.Transactor, w runner.Store, p *Process, as *execution.Request, now time.Time, made func(Made)) (*Process, []runner.Start) {
 	during, r, turn := p.BeginTurn(x.Program(), now)
 	if during.Failure != nil {
 		return during, nil
+	}
+	if as != nil {
+		r, turn.Func = *as, as.Func
 	}
 	var end runner.TurnEnd
 	changed := false
@@ -48,9 +56,9 @@ func Step(x *execution.Transactor, w runner.Store, p *Process, now time.Time, ma
 // Ran is called after each request that a process has made. effects is set if it has changed entities or started processes.
 type Ran func(r *execution.Request, effects bool)
 
-// Turn is like [Step], for a process that waits.
+// Turn is like [RunTurn], for a process that waits. r is the result of [Process.Request].
 //
-// Deprecated: Use [Step].
-func Turn(x *execution.Transactor, w runner.Store, p *Process, _ *execution.Request, now time.Time, ran Ran) (*Process, []runner.Start) {
-	return Step(x, w, p, now, func(m Made) { ran(&m.Request, m.Recorded) })
+// Deprecated: Use [RunTurn].
+func Turn(x *execution.Transactor, w runner.Store, p *Process, r *execution.Request, now time.Time, ran Ran) (*Process, []runner.Start) {
+	return runTurn(x, w, p, r, now, func(m Made) { ran(&m.Request, m.Recorded) })
 }

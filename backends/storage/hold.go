@@ -145,14 +145,7 @@ func OtherVersion(id uint64, why error) error {
 // StartsProcesses reports whether the program with the IR text can start processes.
 func StartsProcesses(text []byte) bool {
 	p, err := ir.Decode(text, "program.ir.json")
-	return err == nil && slices.ContainsFunc(p.Funcs, func(f *ir.Func) bool {
-		for step := range f.Steps() {
-			if _, ok := step.(*ir.Start); ok {
-				return true
-			}
-		}
-		return false
-	})
+	return err == nil && len(ir.Started(p)) > 0
 }
 
 // adoptProcesses adds the stored processes to the batch b, in the form of the program now, which is older or newer than the one that wrote

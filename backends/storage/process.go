@@ -43,11 +43,11 @@ func (x *executor) start(t *task, started []runner.Start, now time.Time) {
 	}
 }
 
-// turn gives the process of the task t a turn, and adds the effects to the group.
+// turn runs a turn of the process of the task t, and adds the effects to the group.
 func (x *executor) turn(t *task) {
 	now := x.now()
 	x.store.changed = []string{}
-	after, started := process.Step(x.transactor, x.store, t.process, now, func(m process.Made) {
+	after, started := process.RunTurn(x.transactor, x.store, t.process, now, func(m process.Made) {
 		if m.Response.Changed = x.store.changed; m.Recorded {
 			x.record(&task{Request: m.Request, arguments: m.Arguments}, now, m.Response)
 		}

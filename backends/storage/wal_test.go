@@ -157,7 +157,7 @@ func TestPebbleWritesLogsAsExpected(t *testing.T) {
 	require.Equal(t, pebble.FormatValueSeparation, pebble.FormatNewest, "databases have a new format: logs may have changed, too")
 	var path string
 	var log []byte
-	for n := 2600; n < 10_000 && len(log) <= 3*logBlock; n += 650 { // where Pebble begins a new log depends on the sizes of the group commits
+	for n := 2600; n < 10_000 && len(log) <= 3*logBlock; n += 1300 { // where Pebble begins a new log depends on the sizes of the group commits
 		path, log = newestLog(t, killed(t, n, 650, true))
 	}
 	number, err := strconv.Atoi(strings.TrimSuffix(filepath.Base(path), logSuffix))

@@ -173,6 +173,25 @@ func TestLeaderIsKilled(t *testing.T) {
 	s.judge()
 }
 
+// A leader that has the old version of the program gives way once the engine has the new one.
+func TestOldLeaderGivesWay(t *testing.T) {
+	sample.NotForRaces(t, "it sees nothing of the target's processes")
+	sample.Slow(t, "a takeover takes several seconds")
+	b, args, bank := newBuilder(t), durable(t, "beam"), newBank(t)
+	old := b.pay("beam")
+	engine := startNode(t, old, args...)
+	gateway := startNode(t, old, append(args[2:], "--role=gateway", "--data", t.TempDir())...)
+	require.NoError(t, engine.Terminate())
+	gateway.awaitMetric("sfc_processes_leader", 1)
+	engine = startNode(t, b.pay("beam", "t.Expired++", "t.Expired += 2"), args...)
+	require.Zero(t, engine.metric("sfc_processes_leader"))
+	gateway.call("NewTill", "t")
+	gateway.call("Place", "o", "t", bank.url, 0)
+	engine.processes()
+	require.Equal(t, paid("o"), engine.order("o"))
+	require.EqualValues(t, 1, engine.metric("sfc_processes_leader"))
+}
+
 // TestProcessFaults checks that each call to an entity takes effect once, that each outside call is made, and that no timer is lost or early.
 func TestProcessFaults(t *testing.T) {
 	sample.With(t, sample.Engines)

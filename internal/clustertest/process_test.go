@@ -3,6 +3,7 @@
 package clustertest
 
 import (
+	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -169,6 +170,7 @@ func TestProcessesBeforeTheFirstMirror(t *testing.T) {
 		test := func(t *testing.T, args []string) {
 			args = slices.Clip(args)
 			require.ErrorContains(t, newNode(t, with, append(args, "--feed=false")...).Restart(t.Context()), "the program starts processes, which need the feed")
+			require.ErrorContains(t, newNode(t, without, append(args, "--feed=false", "--hold")...).Restart(t.Context()), "--hold needs a server with a mirror")
 			n, bank := startNode(t, without, append(args, "--feed=false")...), newBank(t)
 			n.call("NewTill", "t")
 			require.NoError(t, n.Stop())
@@ -224,6 +226,9 @@ func TestTimerMoves(t *testing.T) {
 		n.ok(n.client.Advance(t.Context(), 15*time.Minute))
 		n.processes(waiting[1], "3 send mail.Send Unavailable") // one mail tells the customer
 		n.ok(n.client.Advance(t.Context(), time.Hour))
+		a, err := n.client.Advance(t.Context(), math.MaxInt64)
+		require.NoError(t, err)
+		require.Contains(t, a.Detail, "the clock of this target ends with the year 2261")
 		expect(n, "expired", 1)
 		require.NoError(t, n.Stop())
 

@@ -218,7 +218,7 @@ func randomProcesses(rng *rand.Rand) *model {
 	return newModel(3, nil, append(methods, sleeping))
 }
 
-// directTurn gives p a turn with runner.Continue.
+// directTurn runs a turn of p with runner.Continue. It returns what p becomes, and the processes that it has started.
 func directTurn(x *model, store runner.Store, p *execution.Process) (*execution.Process, []runner.Start) {
 	during, _, turn := p.BeginTurn(x.prog, p.Due)
 	changed := false

@@ -124,7 +124,7 @@ const (
 
 	// The following kinds have the key of a process in Key. They fail with the code Stale unless the process has the given revision.
 
-	Turn    Kind = "turn"    // give Process a turn, in place of the stored one
+	Turn    Kind = "turn"    // run a turn of Process, in place of the stored one
 	Replace Kind = "replace" // store Process; if it is nil, remove the process, whatever its revision
 )
 

@@ -39,8 +39,8 @@ func (m *Mirror) countProcesses(now time.Time) (process.Counts, error) {
 
 // IsLeader reports whether this gateway is the leader, even if processes are held.
 func (m *Mirror) IsLeader() bool {
-	state := m.o.Control.Last()
-	return m.isAlone() || m.o.Control.Leased() != nil && state.Leads(m.name)
+	state := m.o.Control.Leased()
+	return m.isAlone() || state != nil && state.Leads(m.name)
 }
 
 // CheckFolder returns a [storage.UnfitError] if the mirror's data folder, as it was left, has processes that the program cannot let go on. The

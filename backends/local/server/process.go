@@ -50,7 +50,7 @@ func (w *Engine) startProcesses(r *gateway.Request, started []runner.Start, now 
 func (w *Engine) runProcess(p *process.Process) {
 	now := w.memory.Time(w.clock())
 	w.memory.changed = []string{}
-	after, started := process.Step(w.transactor, w.memory, p, now, func(m process.Made) {
+	after, started := process.RunTurn(w.transactor, w.memory, p, now, func(m process.Made) {
 		if m.Response.Changed = w.memory.changed; m.Recorded {
 			w.record(m.Request, m.Arguments, m.Response, now)
 		}
