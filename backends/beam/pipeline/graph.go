@@ -78,10 +78,10 @@ func (f *Shards) Setup() (err error) {
 	return err
 }
 
-// StartBundle empties the set of shards that FinishBundle will run.
+// StartBundle empties the set of shards that FinishBundle will open.
 func (f *Shards) StartBundle(func(string)) { f.woken = map[int]position{} }
 
-// ProcessElement adds a shard, given by its number, to the set that FinishBundle will run. At most once per second, it
+// ProcessElement adds a shard, given by its number, to the set that FinishBundle will open, at most once per second. It
 // also updates the shard's metrics and the position that Beam stores for the shard.
 func (f *Shards) ProcessElement(ctx context.Context, p state.Provider, key string, _ []byte, _ func(string)) error {
 	number, err := strconv.Atoi(key)
@@ -91,7 +91,6 @@ func (f *Shards) ProcessElement(ctx context.Context, p state.Provider, key strin
 	if _, there := f.woken[number]; there {
 		return nil
 	}
-	f.woken[number] = position{}
 	now, compare := f.worker.applied(number)
 	if !compare {
 		return nil
@@ -123,13 +122,13 @@ func remember(p state.Provider, applied state.Value[string], now position) (befo
 	return before, applied.Write(p, string(next))
 }
 
-// FinishBundle concurrently runs the shards that ProcessElement has collected. It returns after maxTurn, or earlier if
+// FinishBundle opens the shards that ProcessElement has collected, and runs all open ones. It returns after maxTurn, or earlier if
 // none of them has had anything to do for a short time; see linger.
 func (f *Shards) FinishBundle(func(string)) {
 	var all sync.WaitGroup
-	b := newBundle()
 	for number, remembered := range f.woken {
-		all.Go(func() { f.worker.turn(number, remembered, b) })
+		all.Go(func() { f.worker.open(number, remembered) })
 	}
 	all.Wait()
+	f.worker.bundle()
 }

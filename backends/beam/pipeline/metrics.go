@@ -26,7 +26,7 @@ func (w *worker) report(ctx context.Context, number int) {
 	commits := w.Commits.Load()
 	metricCommits.Inc(ctx, commits-w.reported.Swap(commits))
 	metricMemory.Set(ctx, w.Memory.Load())
-	metricLag.Update(ctx, w.slots[number].lag.Load())
+	metricLag.Update(ctx, w.lag(number))
 }
 
 // Status returns the response to a probe.
@@ -41,7 +41,7 @@ func (w *worker) register(to prometheus.Registerer) {
 	registerStatus(to, w.Status)
 	promauto.With(to).NewGaugeFunc(gatewaykafka.Lag, func() (sum float64) {
 		for i := range w.slots {
-			sum += float64(w.slots[i].lag.Load())
+			sum += float64(w.lag(i))
 		}
 		return sum
 	})

@@ -134,7 +134,7 @@ func (a *app) createTopics() error {
 		case existing > 0:
 			s.Partitions = existing
 		case s.engine != option.Remote && tasks == 1 && !s.cluster.Given(option.Workers.Name):
-			s.Partitions = 1 // in one process, more shards only add messages between them
+			s.Partitions = 1 // one process needs no more
 		default:
 			s.Partitions = min((s.Partitions+tasks-1)/tasks*tasks, topics.MaxPartitions) // the same number for each task
 		}

@@ -2,11 +2,10 @@
 //
 // On Flink the source of the pipeline emits at a fixed interval, the tick. If shards ran in bundles as on Prism, each
 // call between shards would wait for a tick. Instead, a tick sends the number of each shard to the process that has
-// this key. The first one makes the process take over the shard and run it on a goroutine of its own, outside of Beam's
-// bundles.
+// this key. The first one makes the process take over the shard and run it outside of Beam's bundles.
 //
 // If Flink moves the key to another process, that one takes over the shard at its first tick. The old process then
-// fails at its next commit, gives up the shard, and receives no more ticks for it.
+// fails at its next commit, and reopens only the shards for which it still receives ticks.
 
 package pipeline
 
@@ -14,7 +13,6 @@ import (
 	"context"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/apache/beam/sdks/v2/go/pkg/beam/core/state"
@@ -60,51 +58,26 @@ func (f *Places) ProcessElement(ctx context.Context, p state.Provider, key strin
 		return err
 	}
 	f.worker.report(ctx, number)
-	at := &f.worker.places[number]
-	var now position
-	if known := at.applied.Load(); known != nil {
-		now = *known
-	}
+	now, _ := f.worker.applied(number)
 	remembered, err := remember(p, f.Applied, now)
-	if err == nil && !at.taken.Swap(true) {
-		go f.worker.run(number, remembered)
+	if err == nil {
+		go f.worker.start(number, remembered)
 	}
 	return err
 }
 
-// A place describes the goroutine that runs a shard on Flink.
-type place struct {
-	taken   atomic.Bool              // whether the goroutine runs
-	applied atomic.Pointer[position] // position after its last turn; nil if there was none
-}
-
-// run runs a shard until the shard fails or belongs to another process. If Flink still sends the shard's number to this
-// process, the next tick starts the shard again.
-func (w *worker) run(number int, remembered position) {
-	at := &w.places[number]
-	defer at.taken.Store(false)
-	for first := true; ; first = false {
-		b := newBundle()
-		b.last.Store(b.end.UnixNano()) // wait for the first record until the bundle ends, rather than for linger
-		w.turn(number, remembered, b)
-		now, ok := w.position(number)
-		if !ok {
-			return
-		}
-		if first {
-			w.Log.Info("running a shard", "shard", number)
-		}
-		at.applied.Store(&now)
+// start runs a shard until it fails or belongs to another process. If Flink still sends the shard's number to this
+// process, a later tick starts the shard again.
+func (w *worker) start(number int, remembered position) {
+	if w.open(number, remembered) {
+		w.Log.Info("running a shard", "shard", number)
+		w.looping.Do(func() { go w.loop() })
 	}
 }
 
-// position returns how far a shard has read its topics. It returns false if this process does not run the shard.
-func (w *worker) position(number int) (p position, ok bool) {
-	s := &w.slots[number]
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.shard != nil {
-		p[0], p[1] = s.shard.Applied()
+// loop runs the open shards until the worker is closed.
+func (w *worker) loop() {
+	for !w.isClosed() {
+		w.turn(maxTurn/2, time.Now().Add(maxTurn))
 	}
-	return p, s.shard != nil
 }

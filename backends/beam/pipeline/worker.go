@@ -6,7 +6,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,10 +19,15 @@ import (
 // A worker runs the shards that Beam assigns to this process.
 type worker struct {
 	shard.Options
-	news  chan int      // shards with something to do, each at most once
-	asked []atomic.Bool // whether a shard is in news or running, by its number
+	host  *shard.Host
+	news  chan int      // numbers of shards that need a bundle
+	asked atomic.Bool   // whether a record has asked for a bundle that has not ended yet
 	slots []slot        // by number of shard
 	ended chan struct{} // closed by close
+
+	bundling sync.Mutex                // held while a bundle runs the shards
+	rest     atomic.Pointer[time.Time] // after a failed turn, no shard is opened before this time
+	looping  sync.Once                 // starts loop; only used on Flink
 
 	draining   context.Context // ends when no further bundle may start
 	endBundles context.CancelFunc
@@ -31,30 +35,28 @@ type worker struct {
 	server, id string // job.Server, and what identifies this worker
 
 	reported atomic.Int64 // number of commits that Beam's metrics include
-	places   []place      // by number of shard; only used on Flink
 }
 
-// A slot holds one shard of a worker. Usually Beam runs a shard in only one bundle at a time. But when a job has failed
-// and the next one starts, a bundle of the failed job may still run. mu then makes the new bundle wait.
+// A slot is the state of the attempts to open one shard.
 type slot struct {
-	mu       sync.Mutex
-	shard    *shard.Shard // nil if this process does not have the shard
-	noted    time.Time    // time of the last comparison with the position that Beam stores
-	rest     time.Time    // after a failure, the shard does not run before this time
-	replaced bool         // the shard belongs to a newer submission of the program
-	lag      atomic.Int64 // value of shard.Lag after the last turn
+	mu       sync.Mutex // held during an attempt
+	rest     time.Time  // after a failure, there is no attempt before this time
+	replaced bool       // the shard belongs to a newer submission of the program
+
+	noted atomic.Int64 // second of the last comparison with the position that Beam stores
 }
 
 // newWorker creates the worker of a job, and starts to wake all shards once a second.
 func newWorker(j job, c *kafka.Client, p *runner.Program, options gateway.Options) *worker {
 	o := optionsOf(j, c, p, options)
 	w := &worker{
-		Options: o, news: make(chan int, o.Shards), asked: make([]atomic.Bool, o.Shards), slots: make([]slot, o.Shards), ended: make(chan struct{}),
-		places: make([]place, o.Shards), server: j.Server, id: rand.Text(),
+		Options: o, news: make(chan int, 2*o.Shards), slots: make([]slot, o.Shards), ended: make(chan struct{}),
+		server: j.Server, id: rand.Text(),
 	}
 	w.Options.Wake, w.Options.Memory, w.Options.Commits = w.wake, &atomic.Int64{}, &atomic.Int64{}
 	w.Options.Waits, w.Options.Restarts, w.Options.Topics.Reporter = &atomic.Int64{}, &atomic.Int64{}, w
 	w.draining, w.endBundles = context.WithCancel(context.Background())
+	w.host = shard.NewHost(w.Options)
 	go w.wakeAll()
 	return w
 }
@@ -63,7 +65,7 @@ func newWorker(j job, c *kafka.Client, p *runner.Program, options gateway.Option
 func (w *worker) wakeAll() {
 	for {
 		for i := range w.slots {
-			w.wake(i)
+			w.announce(i)
 		}
 		select {
 		case <-time.After(time.Second):
@@ -73,13 +75,18 @@ func (w *worker) wakeAll() {
 	}
 }
 
-// wake sends a shard's number to the channel news, unless the shard is running or its number is there already.
+// wake asks for a bundle because a shard has received a record. Each bundle runs all open shards, so one is enough.
 func (w *worker) wake(shard int) {
-	if !w.asked[shard].Swap(true) {
-		select {
-		case w.news <- shard: // has room for all shards
-		default: // it is full on Flink, where nobody receives from it
-		}
+	if !w.asked.Swap(true) {
+		w.announce(shard)
+	}
+}
+
+// announce sends a shard's number to the channel news.
+func (w *worker) announce(shard int) {
+	select {
+	case w.news <- shard:
+	default: // a bundle will come anyway or, on Flink, nobody receives from it
 	}
 }
 
@@ -90,127 +97,97 @@ func (w *worker) drain() {
 }
 
 // applied returns the current position of a shard, so that the caller can compare it with the position that Beam
-// stores. One comparison per second is enough: until a second has passed, further calls return false. p is zero if this
+// stores. For an open shard, one comparison per second is enough: further calls return false. p is zero if this
 // process does not run the shard.
 func (w *worker) applied(number int) (p position, compare bool) {
-	s := &w.slots[number]
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if time.Since(s.noted) < time.Second {
-		return p, false
-	}
-	s.noted = time.Now()
-	if s.shard != nil {
-		p[0], p[1] = s.shard.Applied()
-	}
-	return p, true
+	at, open := w.host.Progress(number)
+	now := time.Now().Unix()
+	return position{at.Requests, at.Messages}, w.slots[number].noted.Swap(now) != now || !open
+}
+
+// lag returns the number of records that a shard of this process has not taken yet.
+func (w *worker) lag(number int) int64 {
+	at, _ := w.host.Progress(number)
+	return at.Lag
 }
 
 // A position says how far a shard has read: it contains the offsets of the next request and of the next message.
 type position [2]int64
 
-// A bundle is the time during which some shards run: on Prism the shards of one Beam bundle, on Flink a single shard.
-// It ends after maxTurn. On Prism it ends earlier if none of the shards has had anything to do for a short time; see
-// linger. Until then, a shard without work waits, because the others may send it messages, and Beam would need longer
-// to start it again.
-type bundle struct {
-	end  time.Time
-	last atomic.Int64 // time at which a shard last did something, in Unix nanoseconds
-}
-
 const (
-	maxTurn = 20 * time.Millisecond // maximum duration of a bundle, for which other shards may have to wait
-	linger  = 4 * time.Millisecond  // duration without work after which a bundle ends
+	maxTurn = 20 * time.Millisecond // maximum duration of a bundle
+	linger  = 4 * time.Millisecond  // duration without work after which a bundle ends; Beam would need longer to start the next
 )
 
-func newBundle() *bundle {
-	b := &bundle{end: time.Now().Add(maxTurn)}
-	b.worked()
-	return b
-}
-
-// worked records that a shard did something.
-func (b *bundle) worked() { b.last.Store(time.Now().UnixNano()) }
-
-// left returns how long a shard may still wait for something to do. If the result is not positive, the bundle is over.
-func (b *bundle) left() time.Duration {
-	return min(time.Until(b.end), time.Until(time.Unix(0, b.last.Load()).Add(linger)))
-}
-
-// turn runs a shard until the bundle b is over. If the shard fails, turn closes it; a later turn opens it again, and
-// continues with the data in Kafka. remembered is the position that Beam stores for the shard. If the shard's own
-// position is before that, Kafka has lost records, and the shard fails.
-func (w *worker) turn(number int, remembered position, b *bundle) {
+// open takes over a shard unless it is open, and reports whether it has done so. remembered is the position that Beam stores for the shard.
+func (w *worker) open(number int, remembered position) bool {
 	s := &w.slots[number]
-	s.mu.Lock()
+	if !s.mu.TryLock() {
+		return false
+	}
 	defer s.mu.Unlock()
-	defer func() {
-		w.asked[number].Store(false) // wake did nothing for records that arrived before this
-		if s.shard != nil && s.shard.Waiting() {
-			w.wake(number)
-		}
-	}()
-	if s.replaced || time.Now().Before(s.rest) {
-		return
+	_, open := w.host.Progress(number)
+	if rest := w.rest.Load(); open || s.replaced || w.isClosed() || time.Now().Before(s.rest) || rest != nil && time.Now().Before(*rest) {
+		return false
 	}
-	err := w.work(s, number, remembered, b)
-	if err == nil {
-		return
-	}
-	if s.shard != nil {
-		err = errors.Join(err, s.shard.Close())
-		s.shard = nil
-	}
+	err := w.host.Open(number, shard.Progress{Requests: remembered[0], Messages: remembered[1]})
 	if s.replaced = errors.Is(err, shard.ErrReplaced); s.replaced {
 		w.Log.Info("left to a newer submission of the program", "shard", number)
-		return
+	} else if err != nil {
+		s.rest = time.Now().Add(time.Second)
+		w.Log.Error("a shard failed, and is taken over again", "shard", number, "error", err)
 	}
-	s.rest = time.Now().Add(time.Second)
-	w.Log.Error("a shard failed, and is taken over again", "shard", number, "error", err)
+	return err == nil
 }
 
-// work opens the shard if necessary, and runs it until the bundle b is over. If the worker is closed, work does
-// nothing.
-func (w *worker) work(s *slot, number int, remembered position, b *bundle) (err error) {
+// bundle runs the open shards for maxTurn, or until they have had nothing to do for linger. If another bundle runs them, it does nothing.
+func (w *worker) bundle() {
+	if !w.bundling.TryLock() {
+		return
+	}
+	end := time.Now().Add(maxTurn)
+	for idle := time.Now().Add(linger); ; {
+		left := min(time.Until(end), time.Until(idle))
+		if left <= 0 {
+			break
+		}
+		if w.turn(left, end) {
+			idle = time.Now().Add(linger)
+		}
+	}
+	w.bundling.Unlock()
+	w.asked.Store(false) // wake did nothing for records that arrived before this
+	if w.host.Waiting() {
+		w.wake(0)
+	}
+}
+
+// turn runs one turn of the open shards, and reports whether it has committed anything. If it fails, the shards are opened again when Beam next
+// sends their numbers, and continue with the data in Kafka.
+func (w *worker) turn(wait time.Duration, end time.Time) bool {
+	worked, err := w.host.Turn(wait, end)
+	if err != nil {
+		w.rest.Store(new(time.Now().Add(time.Second)))
+		w.Log.Error("the shards of a worker failed, and are taken over again", "error", err)
+	}
+	return worked
+}
+
+func (w *worker) isClosed() bool {
 	select {
 	case <-w.ended:
-		return nil
+		return true
 	default:
+		return false
 	}
-	if s.shard == nil {
-		if s.shard, err = shard.Open(w.Options, number); err != nil {
-			return err
-		}
-		b.worked()
-	}
-	if requests, messages := s.shard.Applied(); requests < remembered[0] || messages < remembered[1] {
-		return fmt.Errorf("it has taken %v requests and messages, and Kafka knows of %v: its topics were lost", remembered, position{requests, messages})
-	}
-	for left := b.left(); left > 0; left = b.left() {
-		worked, err := s.shard.Turn(left, b.end)
-		if err != nil {
-			return err
-		}
-		if worked {
-			b.worked()
-		}
-		s.lag.Store(s.shard.Lag())
-	}
-	return nil
 }
 
 // close ends the goroutine that wakes the shards, and closes all shards.
 func (w *worker) close() error {
 	close(w.ended)
-	var errs []error
 	for i := range w.slots {
-		s := &w.slots[i]
-		s.mu.Lock()
-		if s.shard != nil {
-			errs = append(errs, s.shard.Close())
-			s.shard = nil
-		}
-		s.mu.Unlock()
+		w.slots[i].mu.Lock() // waits for the attempt that runs
+		defer w.slots[i].mu.Unlock()
 	}
-	return errors.Join(errs...)
+	return w.host.Close()
 }

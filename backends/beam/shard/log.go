@@ -32,6 +32,7 @@ const (
 	keyLocks    = "log "     // txn.Cell.Log
 	keyPosition = "position" // a position as JSON
 	keyOwner    = "owner"    // a random text, written by each new owner
+	keyHost     = "host v1"  // the transactional id of the Host that writes the log; see open.go
 )
 
 // position says up to where a shard has read its topics, and how many messages it has exchanged with each other shard.
@@ -138,7 +139,7 @@ func (s *Shard) clean() error {
 	if err != nil {
 		return err
 	}
-	if err := s.writer.Commit(s.parts.split(s.all())...); err != nil {
+	if err := s.host.writer.Commit(s.parts.split(s.all())...); err != nil {
 		return err
 	}
 	s.logged = 0
@@ -148,6 +149,9 @@ func (s *Shard) clean() error {
 // all returns the log records for everything that the shard stores.
 func (s *Shard) all() []kafka.Record {
 	records := []kafka.Record{s.record(keyPosition, s.position.text())}
+	if !s.host.alone {
+		records = append(records, s.record(keyHost, []byte(s.host.id)))
+	}
 	for _, name := range slices.Sorted(maps.Keys(s.cells)) {
 		c := s.cells[name]
 		if c.Value != nil {

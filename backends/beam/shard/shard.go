@@ -4,7 +4,8 @@
 // Kafka. It has the entities whose keys belong to that partition, keeps them in memory, and stores them in a log, which
 // is a topic too.
 //
-// A shard works in turns. Suppose that BuyItem runs at User/alice in shard 0 and calls Item/pen, which is in shard 1:
+// A shard works in turns. Suppose that BuyItem runs at User/alice in shard 0 and calls Item/pen, which is in shard 1
+// on another [Host]:
 //
 //	shard 0   takes the request, runs BuyItem up to the call, commits alice's suspended call and a message to shard 1
 //	shard 1   takes the message, runs Price, commits a lock on pen and a message to shard 0
@@ -15,18 +16,18 @@
 //
 //   - A turn ends with one Kafka transaction. It contains everything that the turn produced (answers, messages and
 //     changes of the log) and the position up to which the shard has read. Consumers read only committed transactions.
-//   - A shard has one owner, the process that opened it last. Opening a shard prevents earlier owners from writing.
+//   - A shard has one owner, the process that opened it last. Opening a shard fences earlier owners (open.go).
 //   - The owner has read the whole log before it takes a request or message, and continues at the position in the log.
 //
 // So the owner may fail at any time: the next one repeats what was not committed, and nobody has seen its effects.
 package shard
 
 import (
-	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -62,12 +63,14 @@ type Options struct {
 type Shard struct {
 	Options
 	number  int
-	writer  *kafka.Writer
+	host    *Host
 	readers []*kafka.Reader   // of requests, and of messages
 	records chan kafka.Record // received, but not taken yet
 	closed  chan struct{}
 
+	mu       sync.Mutex // held for each step of a turn
 	position position
+	stepped  bool      // whether the current turn has run a step here
 	taken    bool      // whether records were taken since clean last deleted them from Kafka
 	cleaned  time.Time // time of that deletion
 	logged   int64     // bytes written to the log since it was last shortened
@@ -76,9 +79,9 @@ type Shard struct {
 	changed  map[string]txn.Cell // the cells that were changed since the last commit, as they were then
 	answers  []string            // names of cells with a recorded answer, the oldest first
 	traces   []trace             // cells without a value, the oldest first
-	messages []txn.Message       // messages from this shard to itself
-	out      []kafka.Record      // records for other programs and shards, to be written by the next commit
-	pending  int64               // approximate size of the next commit, in bytes: changed, messages and out
+	messages []txn.Message       // messages of the current step for shards of the same host
+	out      []kafka.Record      // records of the current step for other programs and hosts
+	pending  int64               // approximately what the current step adds to the commit, in bytes: changed, messages and out
 	parts    parts               // which values in the log are split
 }
 
@@ -94,90 +97,23 @@ type cell struct {
 	aging   bool      // whether the cell is in Shard.traces
 }
 
-// ErrReplaced is returned if there is a newer submission of the program, which owns the shards.
-var ErrReplaced = errors.New("the program was submitted again: the newer submission goes on")
-
-// Open opens a shard in this process. A process that had the shard before can no longer write to it. Open returns
-// [ErrReplaced] if a newer submission of the program owns the shards.
-func Open(o Options, number int) (_ *Shard, err error) {
-	if err := o.current(); err != nil { // check before stopping the owner
-		return nil, err
-	}
-	s := &Shard{
-		Options: o, number: number, records: make(chan kafka.Record, 256), closed: make(chan struct{}),
-		cells: map[string]*cell{}, changed: map[string]txn.Cell{}, parts: parts{},
-		position: position{Sent: make([]uint64, o.Shards), Received: make([]uint64, o.Shards)},
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, s.Close())
-		}
-	}()
-	if err := o.Topics.Ready(); err != nil {
-		return nil, err
-	}
-	written := o.Names.written()
-	if c := o.Topics.Control; c != nil && c.Epoch() != 0 {
-		written = append(written, o.Topics.Feed)
-	}
-	if s.writer, err = o.Kafka.Writer(fmt.Sprintf("%s-%d", o.Names.Log, number), written...); err != nil {
-		return nil, err
-	}
-	// The previous owner can no longer write. So the log is complete up to this record.
-	mark := rand.Text()
-	if err := s.writer.Commit(kafka.Record{Topic: o.Names.Log, Partition: number, Key: []byte(keyOwner), Value: []byte(mark)}); err != nil {
-		return nil, err
-	}
-	var bad error
-	err = read(o.Kafka, o.Names.Log, number, keyOwner, mark, s.parts.join(func(r kafka.Record, err error) {
-		if err == nil {
-			err = s.restore(r)
-		}
-		bad = errors.Join(bad, err)
-	}))
-	if err := errors.Join(err, bad); err != nil {
-		return nil, err
-	}
-	for name := range s.cells {
-		s.forget(name)
-	}
-	if err := o.current(); err != nil { // a newer submission was made meanwhile: leave the shard to it
-		return nil, err
-	}
-	for _, from := range []kafka.Record{{Topic: o.Names.Requests, Offset: s.position.Requests}, {Topic: o.Names.Messages, Offset: s.position.Messages}} {
-		r, err := o.Kafka.Read(from.Topic, number, from.Offset, s.receive)
-		if err != nil {
-			return nil, fmt.Errorf("what the shard has not taken yet cannot be read: %w", err)
-		}
-		s.readers = append(s.readers, r)
-	}
-	return s, nil
-}
-
-// current returns ErrReplaced if there is a newer submission.
-func (o Options) current() error {
-	newest, err := Newest(o.Kafka, o.Names)
-	if err == nil && newest > o.Generation {
-		err = ErrReplaced
-	}
-	return err
-}
-
 // Close closes the shard. Everything that was not committed runs again when the shard is opened the next time.
-func (s *Shard) Close() error {
+func (s *Shard) Close() error { return s.host.Close() }
+
+// release ends the use of the shard. The caller must close the readers that it returns.
+func (s *Shard) release() []*kafka.Reader {
 	close(s.closed)
-	err := kafka.Close(s.readers...)
 	s.Memory.Add(-s.size)
-	if s.writer != nil {
-		err = errors.Join(err, s.writer.Close())
-	}
-	return err
+	return s.readers
 }
+
+func (s *Shard) failure(err error) error { return fmt.Errorf("shard %d: %w", s.number, err) }
 
 // receive queues a record for the next turn. It blocks while the queue is full.
 func (s *Shard) receive(r kafka.Record) {
 	select {
 	case s.records <- r:
+		s.host.notify()
 		s.Wake(s.number)
 	case <-s.closed:
 	}
@@ -196,54 +132,7 @@ func (s *Shard) Lag() int64 {
 // longer than wait. If still none arrives, it deletes old data. worked reports whether Turn has committed anything.
 // After an error the shard must be closed.
 func (s *Shard) Turn(wait time.Duration, end time.Time) (worked bool, err error) {
-	select {
-	case r := <-s.records:
-		err = s.take(r)
-	default:
-		select {
-		case r := <-s.records:
-			err = s.take(r)
-		case <-time.After(wait):
-			return s.rest()
-		}
-	}
-	for err == nil && time.Now().Before(end) && s.pending < maxCommit {
-		if len(s.messages) > 0 {
-			m := s.messages[0]
-			s.messages[0], s.messages = txn.Message{}, s.messages[1:]
-			s.pending -= int64(len(m.Body))
-			err = s.message(s.name(m.To), m.To, m.Body)
-			continue
-		}
-		select {
-		case r := <-s.records:
-			err = s.take(r)
-			continue
-		default:
-		}
-		break
-	}
-	if err != nil {
-		return false, err
-	}
-	return true, s.commit()
-}
-
-// rest deletes expired cells, and old records in Kafka. Turn calls it when no record has arrived. worked reports
-// whether rest has committed a change.
-func (s *Shard) rest() (worked bool, err error) {
-	for _, r := range s.readers {
-		if r.Ended() {
-			return false, errors.New("records that the shard has not taken yet are gone")
-		}
-	}
-	if err := s.expire(); err != nil {
-		return false, err
-	}
-	if len(s.changed) == 0 {
-		return false, s.clean()
-	}
-	return true, s.commit()
+	return s.host.Turn(wait, end)
 }
 
 // Waiting reports whether records wait for the next turn.
@@ -358,7 +247,7 @@ func (s *Shard) step(name string, at runner.Address, work func(*txn.Cell) (txn.E
 	}
 	for _, m := range effects.Messages {
 		s.pending += int64(len(m.Body))
-		if s.home(m.To) == s.number {
+		if s.host.byNumber[s.home(m.To)] != nil {
 			s.messages = append(s.messages, m)
 		} else {
 			s.post(m)
@@ -406,28 +295,18 @@ func (s *Shard) send(records []kafka.Record) {
 	}
 }
 
-// commit writes everything that has happened since the last commit, in one transaction.
-func (s *Shard) commit() error {
-	for _, m := range s.messages { // there was no time for them: they return with the next turn
-		s.post(m)
-	}
-	if err := s.expire(); err != nil {
-		return err
-	}
+// seal ends the shard's part of a turn, and returns the records for its log. If they cannot be committed, the shard must be closed.
+func (s *Shard) seal() []kafka.Record {
 	changes := s.parts.split(s.changes())
-	if err := s.writer.Commit(append(s.out, changes...)...); err != nil {
-		return err
-	}
 	for _, r := range changes {
 		s.logged += int64(len(r.Key) + len(r.Value))
 	}
-	s.Commits.Add(1)
 	for name := range s.changed {
 		s.forget(name)
 	}
 	clear(s.changed)
-	s.out, s.messages, s.pending = nil, nil, 0
-	return s.clean()
+	s.pending, s.stepped = 0, false
+	return changes
 }
 
 // home returns the number of the shard that stores the address a. Gateways write requests for a to the partition with

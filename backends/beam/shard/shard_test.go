@@ -43,6 +43,14 @@ type harness struct {
 // newHarness starts a broker, a gateway and an owner for each shard. adapt may change the options of the shards.
 // It sets the ranks of the entity types of gatewaytest, so its callers must not run in parallel.
 func newHarness(t *testing.T, shards int, adapt func(*Options)) *harness {
+	h := withoutOwners(t, shards, adapt)
+	for i := range shards {
+		h.take(i)
+	}
+	return h
+}
+
+func withoutOwners(t *testing.T, shards int, adapt func(*Options)) *harness {
 	b, err := kafka.StartBroker(nil)
 	require.NoError(t, err)
 	t.Cleanup(b.Close)
@@ -69,9 +77,6 @@ func newHarness(t *testing.T, shards int, adapt func(*Options)) *harness {
 		Queue: 100, Timeout: 2 * time.Second, Log: log,
 	})
 	require.NoError(t, err)
-	for i := range shards {
-		h.take(i)
-	}
 	return h
 }
 
@@ -140,17 +145,32 @@ func (h *harness) ask(id, fn, key, arguments string) gateway.Response {
 	return gateway.Response{Err: gateway.Errorf("Unavailable", "nobody answers %q", id)}
 }
 
+const saramaRace = "sarama has a race of its own in the writer of an owner that was replaced"
+
 // TestDepositsCountOnce checks that each deposit takes effect exactly once while the shards change their owners at
 // random moments.
 func TestDepositsCountOnce(t *testing.T) {
-	sample.NotForRaces(t, "sarama has a race of its own in the writer of an owner that was replaced")
-	const shards, accounts, clients = 3, 7, 8
+	sample.NotForRaces(t, saramaRace)
+	h := newHarness(t, 3, nil)
+	depositWhile(t, h, func(rng *rand.Rand) bool {
+		i := rng.IntN(3)
+		if h.turns[i].Load() <= int64(rng.IntN(20)) { // it should do something first
+			return false
+		}
+		h.take(i)
+		return true
+	})
+}
+
+// depositWhile sends deposits and checks the balances. Meanwhile it calls change, which reports whether it has given a shard another owner.
+func depositWhile(t *testing.T, h *harness, change func(*rand.Rand) bool) {
+	const accounts, clients = 7, 8
 	deposits := 12
 	if sample.All() {
 		deposits = 100
 	}
 	seed := sample.Seed(t)
-	h := newHarness(t, shards, nil)
+	var changes atomic.Int64
 	for i := range accounts {
 		require.Nil(t, h.ask(fmt.Sprint("open", i), "NewAccount", "", fmt.Sprintf(`["a%d", 0]`, i)).Err)
 	}
@@ -159,7 +179,7 @@ func TestDepositsCountOnce(t *testing.T) {
 	for c := range clients {
 		rng := rand.New(rand.NewPCG(seed, uint64(c)))
 		asking.Go(func() {
-			for n := range deposits {
+			for n := 0; n < deposits || changes.Load() <= 3; n++ {
 				i, amount := rng.IntN(accounts), 1+rng.IntN(9)
 				r := h.ask(fmt.Sprint(c, "-", n), "Account.Deposit", fmt.Sprint("a", i), fmt.Sprint("[", amount, "]"))
 				if r.Err != nil {
@@ -172,15 +192,14 @@ func TestDepositsCountOnce(t *testing.T) {
 	}
 	done := make(chan struct{})
 	go func() { asking.Wait(); close(done) }()
-	rng, changes := rand.New(rand.NewPCG(seed, 100)), 0
+	rng := rand.New(rand.NewPCG(seed, 100))
 	for working := true; working; {
 		select {
 		case <-done:
 			working = false
 		case <-time.After(time.Duration(rng.IntN(30)) * time.Millisecond):
-			if i := rng.IntN(shards); h.turns[i].Load() > int64(rng.IntN(20)) { // it has done something: replace it
-				h.take(i)
-				changes++
+			if change(rng) {
+				changes.Add(1)
 			}
 		}
 	}
@@ -190,8 +209,7 @@ func TestDepositsCountOnce(t *testing.T) {
 		require.Equal(t, strconv.FormatInt(sums[i].Load(), 10), string(r.Result), "account %d", i)
 	}
 	h.close()
-	t.Logf("%d changes of owners", changes)
-	require.Greater(t, changes, 3)
+	t.Logf("%d changes of owners", changes.Load())
 	require.Zero(t, h.failed.Load(), "owners failed that nobody had replaced")
 }
 
@@ -239,7 +257,7 @@ func TestTracesOfOldRequestsGo(t *testing.T) {
 		for i := range s.traces {
 			s.traces[i].since = s.traces[i].since.Add(-3 * time.Hour)
 		}
-		_, err = s.rest()
+		_, err = s.Turn(0, time.Now())
 		require.NoError(t, err)
 	}
 	require.Len(t, s.cells, 4, "an account, and the cells of three requests")
@@ -309,9 +327,9 @@ func TestSubmitAgain(t *testing.T) {
 func TestControls(t *testing.T) {
 	sample.Slow(t, "it builds and runs tests of this package again for each defect")
 	controls := []struct{ name, file, text, by string }{
-		{"the older owner can still write", "shard.go", `o.Kafka.Writer(fmt.Sprintf("%s-%d", o.Names.Log, number)`, `o.Kafka.Writer(rand.Text()`},
+		{"the older owner can still write", "open.go", `o.connect(fmt.Sprintf("%s-%d", o.Names.Log, number)`, `o.connect(rand.Text()`},
 		{"the position is not written with the effects", "log.go", "records := []kafka.Record{s.record(keyPosition, s.position.text())}\n\tfor _, name := range slices.Sorted(maps.Keys(s.changed))", "records := []kafka.Record{}\n\tfor _, name := range slices.Sorted(maps.Keys(s.changed))"},
-		{"the log is not read to its end", "log.go", "string(r.Key) == key && string(r.Value) == value", "string(r.Key) == key"},
+		{"the log is not read to its end", "open.go", "string(r.Key) == keyOwner && string(r.Value) == mark", "string(r.Key) == keyOwner"},
 	}
 	for _, c := range controls {
 		bend.Once(t, c.file, c.text)
