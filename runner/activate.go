@@ -27,16 +27,32 @@ type Participant struct {
 func Activate(p *Program, l Limits, h Participant, ev Event) (record []byte, out Event, err error) {
 	t := p.thread()
 	defer p.release(t)
-	a := &activation{t: t, ev: ev}
-	if err := a.load(l, h); err != nil {
+	a := &activation{t: t}
+	if out, err = a.deliver(l, h, ev); err != nil {
 		return nil, Event{}, err
+	}
+	return a.encode(out)
+}
+
+// deliver runs an event, and leaves the frames that wait in a.r.
+func (a *activation) deliver(l Limits, h Participant, ev Event) (Event, error) {
+	a.ev = ev
+	if err := a.load(l, h); err != nil {
+		return Event{}, err
 	}
 	if err := a.accept(); err != nil {
-		return nil, Event{}, err
+		return Event{}, err
 	}
-	t.run()
-	out = a.answer()
-	record, err = p.encodeRecord(&t.enc, a.saved())
+	a.t.run()
+	out := a.answer()
+	a.saved()
+	return out, nil
+}
+
+// encode returns the record, and out. If the record cannot be encoded, it stops the request instead.
+func (a *activation) encode(out Event) ([]byte, Event, error) {
+	t, p := a.t, a.t.prog
+	record, err := p.encodeRecord(&t.enc, a.r)
 	if err != nil {
 		t.halt(asStop(err), "")
 		out = a.send(Event{Kind: Stopped, To: Address{Type: Client}, Failure: t.stopped})
@@ -65,10 +81,10 @@ func (a *activation) begin(l Limits, debug io.Writer) error {
 	return t.random.load(m.Random)
 }
 
-// load prepares the thread, and decodes the record and the entity's state from h.
+// load prepares the thread, and decodes the record and the entity's state from h unless an earlier event has done so.
 func (a *activation) load(l Limits, h Participant) error {
 	t := a.t
-	if err := a.begin(l, h.Debug); err != nil {
+	if err := a.begin(l, h.Debug); err != nil || a.r != nil {
 		return err
 	}
 	if a.ev.To.Type >= 0 {

@@ -31,7 +31,10 @@ func (s *step) activate(x message, ev runner.Event) error {
 			home.Committed = h.value
 		}
 		x.meter(&ev)
-		record, out, err := runner.Activate(s.Program, s.Limits, home, ev)
+		record, out, err := s.resume(x.tx, home, ev)
+		if errors.Is(err, errDiverged) {
+			return s.restart(x, hold{})
+		}
 		if errors.As(err, new(*runner.MigrationError)) { // only this request fails, and it may be sent again
 			return s.giveUp(x, &Answer{Error: execution.Errorf("Unavailable", "entity %q: %v", s.at.Key, err)}, false)
 		}
@@ -47,7 +50,7 @@ func (s *step) activate(x message, ev runner.Event) error {
 			return s.giveUp(x, &Answer{Error: why}, false)
 		}
 		asks := out.To.Type != runner.Client && out.Kind <= runner.Question
-		if !asks {
+		if !asks && !isJournal(record) { // frames wait in a journal
 			if err := s.settle(&x, h); err != nil {
 				return err
 			}

@@ -45,7 +45,7 @@ type hold struct {
 type holder struct {
 	tx      identity
 	mode    mode
-	record  []byte // suspended frames and the state that they see: runner.Participant.Record
+	record  []byte // suspended frames and the state that they see: runner.Participant.Record, or a journal
 	visited bool   // runner.Participant.Visited
 	changed bool   // value is valid
 	value   []byte // the state that a commit will store; nil: the entity is deleted

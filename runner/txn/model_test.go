@@ -54,6 +54,7 @@ type model struct {
 	methods []method
 	types   []int // entity → type
 	prog    *runner.Program
+	tosses  int
 }
 
 func newModel(entities int, types []int, methods []method) *model {
@@ -180,6 +181,12 @@ func (f *frame) Step(t *runner.Thread) runner.Op {
 			f.waits = true
 			ty, key := f.model.entity(f.model.methods[o.n].e)
 			return t.Invoke(&frame{model: f.model, i: o.n}, ty, key)
+		case "toss": // an input that no replay repeats
+			f.model.tosses++
+			f.waits = true
+			ty, key := f.model.entity(f.model.methods[o.n].e)
+			f.trace += fmt.Sprint(f.model.tosses, "=")
+			return t.Invoke(&frame{model: f.model, i: o.n, trace: fmt.Sprint(f.model.tosses, ";")}, ty, key)
 		case "put":
 			self.val += string(rune(o.n))
 		case "go":

@@ -25,18 +25,20 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// A Machine runs the protocol for one program. It has no state of its own and is safe for concurrent use.
+// A Machine runs the protocol for one program. It has no state of its own except a cache, and is safe for concurrent use.
 type Machine struct {
 	Options
 	functions map[string]*runner.Func // functions that clients can request, by name
 	arguments *jsonvalue.Codec
 
-	maxCarried int // tests change it
+	cache *recordCache
+
+	maxCarried, minJournaled int // tests change them
 }
 
 // New returns a machine.
 func New(o Options) *Machine {
-	m := &Machine{o, map[string]*runner.Func{}, jsonvalue.For(o.Program), maxCarried}
+	m := &Machine{o, map[string]*runner.Func{}, jsonvalue.For(o.Program), &recordCache{}, maxCarried, minJournaled}
 	for _, f := range o.Program.Funcs {
 		if f.Exported {
 			m.functions[f.Name] = f

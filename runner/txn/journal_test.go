@@ -1,0 +1,122 @@
+// This file tests records that are stored as journals.
+
+package txn
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/runner"
+)
+
+// journaling makes a machine use a journal for every record.
+func journaling(mc *Machine) *Machine {
+	mc.maxCarried, mc.minJournaled = 0, 1
+	return mc
+}
+
+// The search repeats steps, so it meets both cached and replayed records.
+func TestEveryOrderWithJournals(t *testing.T) {
+	long := scenario{name: "callback, panic and clock", n: 3, txns: txns(ask1(0), ask1(4)), methods: []method{
+		m(0, write(), call_(1), read(), now(), call_(2), heal(), write(), call_(1), now(), remove(2), create(2), read()),
+		m(1, read(), write()), m(2, write(), call_(3), fail()), m(0, read(), write()), m(1, write(), call_(3)),
+	}}
+	for _, sc := range append([]scenario{long}, scenarios...) {
+		t.Run(sc.name, func(t *testing.T) {
+			s := newSearch(&sc)
+			journaling(s.machine)
+			require.NoError(t, s.run(0, 0, 400_000))
+		})
+	}
+}
+
+func TestLoopEncodesALargeRecordRarely(t *testing.T) {
+	const calls = 600
+	for _, servers := range []int{1, 3} {
+		x := newModel(2, nil, []method{m(0, slices.Repeat([]op{put('a'), call_(1)}, calls)...), m(1, put('b'))})
+		w, large := newWorld(x, 2, nil), strings.Repeat("x", 20_000)
+		ty, key := x.entity(0)
+		value, err := x.prog.EncodeState(ty, &box{key: key, val: large}, 1<<20)
+		require.NoError(t, err)
+		w.cells[runner.Address{Key: key}] = Cell{Value: value}
+		enc, dec, encoded, decoded := ty.Enc, ty.Dec, 0, 0
+		ty.Enc = func(e *runner.Enc, s any) { encoded++; enc(e, s) }
+		ty.Dec = func(d *runner.Dec) any { decoded++; return dec(d) }
+		machines := []*Machine{x.machine(), x.machine(), x.machine()}
+		w.ask(&w.items, x.request(0, 0, transaction{}))
+		for i := 0; len(w.items) > 0; i++ {
+			require.NoError(t, w.deliver(machines[i%servers], 0))
+		}
+		require.Less(t, encoded, calls/20)
+		require.Equal(t, servers == 1, decoded < calls/20, decoded)
+		require.Equal(t, "e0="+large+strings.Repeat("a", calls)+" e1=0"+strings.Repeat("b", calls), w.values(x))
+		require.Empty(t, w.left())
+	}
+}
+
+// The caller keeps each random number, and the callee returns the one that it got. No step finds its record in a cache.
+func TestDivergingReplayRestarts(t *testing.T) {
+	x := newModel(2, nil, []method{m(0, call_(1), op{"toss", 1}, op{"toss", 1}, op{"toss", 1}), m(1, put('b'))})
+	w := newWorld(x, 2, nil)
+	for w.ask(&w.items, x.request(0, 0, transaction{})); len(w.items) > 0; {
+		require.NoError(t, w.deliver(journaling(x.machine()), 0))
+	}
+	pairs := regexp.MustCompile(`(\d+)=(\d+);`).FindAllStringSubmatch(fmt.Sprint(w.seen), -1)
+	require.Len(t, pairs, 3)
+	for _, p := range pairs {
+		require.Equal(t, p[1], p[2])
+	}
+	require.Equal(t, 2*journaledAttempts+3, x.tosses)
+	require.Equal(t, "e0=0 e1=0bbbb", w.values(x))
+	require.Empty(t, w.left())
+}
+
+func TestRecordCacheIsBounded(t *testing.T) {
+	for size, want := range map[int]int{1: maxCachedRecords, maxCached / 4: 4, 2 * maxCached: 1} {
+		var c recordCache
+		for range 2 * maxCachedRecords {
+			c.put(cached{size: size})
+		}
+		require.Len(t, c.entries, want)
+	}
+}
+
+// TestStoredJournal continues a request from a journal with two entries. SFC_UPDATE=1 writes the file if it is missing.
+func TestStoredJournal(t *testing.T) {
+	const file = "testdata/journal-v1.json"
+	var stored struct {
+		Root, Callee Cell
+		Message      Message
+	}
+	x := newModel(2, nil, []method{m(0, slices.Repeat([]op{put('a'), call_(1)}, 3)...), m(1, put('b'))})
+	root, callee := runner.Address{Key: "e0"}, runner.Address{Type: 1, Key: "e1"}
+	if _, err := os.Stat(file); err != nil && sample.Update() {
+		w := newWorld(x, 2, nil)
+		w.ask(&w.items, x.request(0, 0, transaction{}))
+		for range 5 {
+			require.NoError(t, w.deliver(journaling(x.machine()), 0))
+		}
+		stored.Root, stored.Callee, stored.Message = w.cells[root], w.cells[callee], w.items[0].Message
+		text, err := json.Marshal(stored)
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(file, text, 0o600))
+	}
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &stored))
+	require.Contains(t, string(stored.Root.Log), journalV1)
+	w := &world{cells: map[runner.Address]Cell{root: stored.Root, callee: stored.Callee}, items: []item{sent(stored.Message)}}
+	for range 3 { // call, reply and commit: no restart
+		require.NoError(t, w.deliver(x.machine(), 0))
+	}
+	require.Empty(t, w.items)
+	require.Equal(t, "e0=0aaa e1=0bbb", w.values(x))
+}
