@@ -100,6 +100,16 @@ func TestImportsPointOneWay(t *testing.T) {
 	}
 }
 
+// The libraries of the targets for clusters would make the first run much slower.
+func TestCommandLinksNoClusterLibrary(t *testing.T) {
+	pkgs, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedImports | packages.NeedDeps}, "./cmd/sfc", "./backends/native/engine")
+	require.NoError(t, err)
+	require.Len(t, pkgs, 2)
+	for p := range packages.Postorder(pkgs) {
+		require.False(t, within(p.PkgPath, []string{"github.com/IBM/sarama", "github.com/twmb/franz-go", "github.com/apache/beam"}), p.PkgPath)
+	}
+}
+
 func folderOf(path string) string {
 	return strings.TrimPrefix(strings.TrimPrefix(path, module), "/")
 }

@@ -15,6 +15,9 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
+// Recoveries describes the metric that counts the recoveries of an engine.
+var Recoveries = prometheus.CounterOpts{Name: "sfc_engine_recoveries_total", Help: "Recoveries of the engine from its latest checkpoint."}
+
 // metrics are the metrics of one handler. Each handler has its own registry, because a program may have several
 // handlers.
 type metrics struct {

@@ -168,9 +168,9 @@ func (s *source) build(ctx context.Context, target backends.Backend, talk io.Wri
 	if runtime.GOOS == "windows" {
 		exe += ".exe"
 	}
-	sum, compile := fingerprint(bundle), module.Build
+	sum, compile := fingerprint(bundle), module.BuildFunc
 	if s.quick {
-		sum, compile = sum+" quick", module.BuildQuickly
+		sum, compile = sum+" quick", module.BuildQuicklyFunc
 	}
 	current := built(dir, exe, sum)
 	if current && !module.LinksFolders(bundle.Files["go.mod"]) { // the Go command knows whether code in other folders has changed
@@ -187,8 +187,10 @@ func (s *source) build(ctx context.Context, target backends.Backend, talk io.Wri
 	if !current {
 		_ = os.Remove(exe) // it may be a part that an interrupted build has left, which the Go command would take for the whole
 	}
-	work := progress.Start(talk, what, nil)
-	err = goBuild(ctx, compile, dir, exe)
+	work := progress.Start(talk, what, progress.Count("packages"))
+	err = goBuild(ctx, func(ctx context.Context, dir, exe string) ([]byte, error) {
+		return compile(ctx, dir, exe, func(string) { work.Add(1) })
+	}, dir, exe)
 	work.Stop()
 	if err != nil {
 		return "", err

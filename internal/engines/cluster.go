@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/kafka"
+	kafka "github.com/stateful-entities/sfc/internal/kafka/settings"
 )
 
 // A Cluster describes the servers on which an application runs.

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/stateful-entities/sfc/internal/kafka"
+	kafka "github.com/stateful-entities/sfc/internal/kafka/settings"
 	"github.com/stateful-entities/sfc/internal/option"
 )
 

@@ -12,10 +12,12 @@ import (
 
 	"github.com/IBM/sarama"
 	"golang.org/x/time/rate"
+
+	"github.com/stateful-entities/sfc/internal/kafka/settings"
 )
 
 // MaxRecord is the maximum size of a record in the topics that this package creates, in bytes.
-const MaxRecord = 8 << 20
+const MaxRecord = settings.MaxRecord
 
 // A Record is a record of a topic.
 type Record struct {

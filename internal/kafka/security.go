@@ -12,23 +12,20 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"github.com/stateful-entities/sfc/internal/kafka/settings"
 	"github.com/stateful-entities/sfc/internal/textfile"
 )
 
-// Security describes how to connect to the brokers. Protocol and Mechanism have the same values as in Kafka's own
-// settings. The zero value means connections without encryption and authentication.
-//
-// It contains no secrets, only the names of their files, because it is sent to workers.
-type Security struct {
-	Protocol     string // plaintext, ssl, sasl_plaintext or sasl_ssl; default plaintext
-	CA           string // file with the CA certificates for those of the brokers, in PEM; default: those of the system
-	Cert, Key    string // files with the client's certificate chain and private key, in PEM
-	Mechanism    string // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER; default PLAIN
-	User         string // for OAUTHBEARER, the client id
-	PasswordFile string // for OAUTHBEARER, it contains the client secret
-	TokenURL     string // for OAUTHBEARER: the token endpoint, or the file: URL of a token
-	Scope        string // for OAUTHBEARER: the scopes to request, separated by spaces
-}
+// Security describes how to connect to the brokers.
+type Security settings.Security
+
+// JavaProperties calls [settings.Security.JavaProperties].
+func (s Security) JavaProperties() []string { return settings.Security(s).JavaProperties() }
+
+// JAAS calls [settings.Security.JAAS].
+func (s Security) JAAS() string { return settings.Security(s).JAAS() }
+
+func (s Security) mechanism() string { return settings.Security(s).SASL() }
 
 // set changes the configuration c of the client library so that it connects as s describes.
 func (s Security) set(c *sarama.Config) error {

@@ -10,6 +10,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,7 +25,12 @@ import (
 // machine. The bundle itself gets no debug information, which would take a tenth of the time for the compiler, and nearly half of it for the
 // linker.
 func Build(ctx context.Context, dir, exe string) ([]byte, error) {
-	return build(ctx, dir, exe, "-dwarf=false", nil)
+	return BuildFunc(ctx, dir, exe, nil)
+}
+
+// BuildFunc is like Build, and calls compiling as [BuildQuicklyFunc] does.
+func BuildFunc(ctx context.Context, dir, exe string, compiling func(pkg string)) ([]byte, error) {
+	return build(ctx, dir, exe, "-dwarf=false", compiling)
 }
 
 // BuildQuickly is like Build, but saves a quarter of the compiler's time. The program is slower, because the compiler does not inline its
@@ -53,7 +60,8 @@ func buildOnce(ctx context.Context, dir, exe, flags string, compiling func(pkg s
 		return nil, err
 	}
 	defer os.Remove(overlay)
-	cmd := goCommand(ctx, root, "build", "-v="+strconv.FormatBool(compiling != nil), "-overlay", overlay, "-gcflags=./...="+flags, "-ldflags=-w", "-o", exe, ".")
+	args := append(sharedTags(ctx), "-v="+strconv.FormatBool(compiling != nil), "-overlay", overlay, "-gcflags=./...="+flags, "-ldflags=-w", "-o", exe, ".")
+	cmd := goCommand(ctx, root, "build", args...)
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" { // the compiler spends a quarter of its time on garbage collection otherwise
 		cmd.Env = append(cmd.Env, "GOGC=off", "GOMEMLIMIT=1GiB")
 	}
@@ -64,6 +72,21 @@ func buildOnce(ctx context.Context, dir, exe, flags string, compiling func(pkg s
 	cmd.Stdout, cmd.Stderr = out, out
 	err = cmd.Run()
 	return append(out.messages, out.partial...), err
+}
+
+// withoutC is the build tag with which Pebble omits a C library for a compression that sfc does not use.
+const withoutC = "pebblegozstd"
+
+// sharedTags returns the flag for the tag withoutC if this executable was built with it, because the build cache then has Pebble in that form.
+// It returns nothing if the flag would override tags in GOFLAGS.
+func sharedTags(ctx context.Context) []string {
+	if info, ok := debug.ReadBuildInfo(); !ok || !slices.Contains(info.Settings, debug.BuildSetting{Key: "-tags", Value: withoutC}) {
+		return nil
+	}
+	if flags, err := exec.CommandContext(ctx, "go", "env", "GOFLAGS").Output(); err != nil || bytes.Contains(flags, []byte("-tags")) {
+		return nil
+	}
+	return []string{"-tags=" + withoutC}
 }
 
 // verboseOutput splits the output of go build -v into import paths and messages.

@@ -8,7 +8,6 @@ import (
 	"flag"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
@@ -63,9 +62,6 @@ func (s *ClusterSettings) Resolve(spawn bool) {
 // Slots returns the number of slots that each worker needs.
 func (s *ClusterSettings) Slots() int { return max(1, (s.Parallelism+s.Workers-1)/s.Workers) }
 
-// Recoveries describes the metric that counts the recoveries of an engine.
-var Recoveries = prometheus.CounterOpts{Name: "sfc_engine_recoveries_total", Help: "Recoveries of the engine from its latest checkpoint."}
-
 // Manage makes the application's job run in this server's version, and keeps it running. It returns when that version answers, whose
 // [Status] has the given version. The gateway must have been started, and the monitor is started here.
 func (a *App) Manage(app flink.Application, version string, o MonitorOptions) error {
@@ -83,7 +79,7 @@ func (a *App) Manage(app flink.Application, version string, o MonitorOptions) er
 	} else if err != nil {
 		return err
 	}
-	promauto.With(o.Metrics).NewCounterFunc(Recoveries, func() float64 { return float64(a.manager.Restarts.Load()) })
+	promauto.With(o.Metrics).NewCounterFunc(gateway.Recoveries, func() float64 { return float64(a.manager.Restarts.Load()) })
 	a.Monitor(o)
 	a.background(func(ctx context.Context) {
 		a.manager.Supervise(ctx, func() bool { return a.monitor.outage() != nil })

@@ -88,7 +88,7 @@ func New(o Options) *Handler {
 		topics.Changes = o.Module.Changes()
 	}
 	if o.Control != nil {
-		topics = topics.WithFeed(o.Control, o.Module.Feed().Feed)
+		topics = topics.WithFeed(o.Control, feed.NamesOf(o.Module.FeedPrefix()).Feed)
 		o.Machine = topics.Machine
 	}
 	return &Handler{o, topics, make(chan struct{}, 2*runtime.GOMAXPROCS(0)), newMetrics(o.Metrics)}

@@ -8,8 +8,7 @@ import (
 	"slices"
 	"time"
 
-	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
-	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/internal/topics"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -91,8 +90,8 @@ func (m Module) Answers() string { return m.Name + ".-answers" }
 // Changes returns the topic of committed entity states.
 func (m Module) Changes() string { return m.Name + ".-changes" }
 
-// Feed returns the topics of the feed.
-func (m Module) Feed() feed.Names { return feed.NamesOf(m.Name + ".-") }
+// FeedPrefix returns the prefix of the topics of the feed.
+func (m Module) FeedPrefix() string { return m.Name + ".-" }
 
 // DeadLetters returns the topic of records that are no valid requests.
 func (m Module) DeadLetters() string { return m.Name + ".-dead-letters" }
@@ -114,7 +113,7 @@ const Value = "value"
 const Log = "log"
 
 // Recoveries describes the metric that counts the recoveries of an engine.
-var Recoveries = gatewaykafka.Recoveries
+var Recoveries = gateway.Recoveries
 
 // StateType returns the type name of persisted states.
 func (m Module) StateType() string { return m.Name + "/state" }

@@ -108,7 +108,7 @@ func (a *app) warnOfData(other, file string) {
 
 // openFeed opens the feed, and then starts the function server, if there is one.
 func (a *app) openFeed() error {
-	o := gatewaykafka.FeedOptions{Settings: a.settings.Settings, Names: a.module.Feed(), Client: a.client}
+	o := gatewaykafka.FeedOptions{Settings: a.settings.Settings, Names: feed.NamesOf(a.module.FeedPrefix()), Client: a.client}
 	switch o.Log = a.options.Log; {
 	case a.local != nil:
 		o.HasRun, o.Local = a.local.HasRun, func(name string) feed.Log { return a.local.Log(name) }
@@ -178,7 +178,7 @@ func (a *app) startLocal(url string) error {
 	o := engine.Options{
 		// The cluster gets a new id, because its topics are new.
 		Module: a.module, Program: a.text, URL: url, Kafka: a.client, Cluster: api.NewID(time.Now()),
-		Logs: []string{a.module.Feed().Feed}, Dir: a.options.Data, Interval: a.settings.interval, Log: a.options.Log, Metrics: a.options.Metrics,
+		Logs: []string{feed.NamesOf(a.module.FeedPrefix()).Feed}, Dir: a.options.Data, Interval: a.settings.interval, Log: a.options.Log, Metrics: a.options.Metrics,
 		Rollback: a.rollback(),
 	}
 	if a.settings.chaos {

@@ -1,6 +1,6 @@
 // This file describes the security settings to Kafka's Java client, which Flink uses.
 
-package kafka
+package settings
 
 import (
 	"cmp"
@@ -26,10 +26,10 @@ func (s Security) JavaProperties() []string {
 		all = append(all, "config.providers: dir", "config.providers.dir.class: org.apache.kafka.common.config.provider.DirectoryConfigProvider",
 			"ssl.keystore.type: PEM", fmt.Sprintf("ssl.keystore.certificate.chain: %q", content(s.Cert)), fmt.Sprintf("ssl.keystore.key: %q", content(s.Key)))
 	}
-	if mechanism := s.mechanism(); mechanism != "" {
+	if mechanism := s.SASL(); mechanism != "" {
 		all = append(all, "sasl.mechanism: "+mechanism)
 	}
-	if s.mechanism() == "OAUTHBEARER" {
+	if s.SASL() == "OAUTHBEARER" {
 		all = append(all, fmt.Sprintf("sasl.oauthbearer.token.endpoint.url: %q", s.TokenURL),
 			"sasl.login.callback.handler.class: org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerLoginCallbackHandler")
 	}
@@ -40,7 +40,7 @@ func (s Security) JavaProperties() []string {
 // place of the secret. It returns "" if the client needs no such file.
 func (s Security) JAAS() string {
 	module, options := "scram.ScramLoginModule", fmt.Sprintf(` username=%q password="…"`, s.User)
-	switch s.mechanism() {
+	switch s.SASL() {
 	case "":
 		return ""
 	case "PLAIN":
@@ -56,8 +56,8 @@ func (s Security) JAAS() string {
 	return "KafkaClient { org.apache.kafka.common.security." + module + " required" + options + "; };\n"
 }
 
-// mechanism returns the SASL mechanism in upper case, or "" if the protocol does not use SASL.
-func (s Security) mechanism() string {
+// SASL returns the SASL mechanism in upper case, or "" if the protocol does not use SASL.
+func (s Security) SASL() string {
 	if !strings.HasPrefix(strings.ToLower(s.Protocol), "sasl_") {
 		return ""
 	}
