@@ -339,49 +339,7 @@ func checkKey(ty *runner.EntityType, key string) *sfc.Error {
 	return nil
 }
 
-// call serves one request for a function or method. prepare adds the id, the deadline and the arguments.
-func (h *Handler) call(w http.ResponseWriter, r *http.Request, f *runner.Func, key string, prepare func(*Request) *sfc.Error) {
-	if !permit(w, r, f.Name) {
-		return
-	}
-	end, endTrace := h.metrics.begin(f.Name), h.traces.Begin(r, f.Name)
-	req := Request{Func: f, Key: key, Caller: callerOf(r), Trace: h.page || endTrace != nil}
-	resp := h.run(r, &req, prepare)
-	began, took := end(resp.Err)
-	h.last.add(h, &req, &resp, began, took)
-	if endTrace != nil {
-		endTrace(&req, resp, began.Add(took))
-	}
-	h.respond(w, r, resp)
-}
-
-func (h *Handler) run(r *http.Request, req *Request, prepare func(*Request) *sfc.Error) Response {
-	if fail := prepare(req); fail != nil {
-		if fail.Method == "" {
-			fail.Method, fail.Entity = req.Func.Name, req.Entity()
-		}
-		return Response{ID: req.ID, Err: fail}
-	}
-	ctx := r.Context()
-	if !req.Deadline.IsZero() {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadline(ctx, req.Deadline)
-		defer cancel()
-		if h.clock != nil { // the deadline is a time of machines, which ctx enforces; the executor would compare it with the virtual clock
-			req.Deadline = time.Time{}
-		}
-	}
-	resp := h.exec.Call(ctx, *req)
-	if h.clock != nil {
-		if err := h.processes.Advance(ctx, 0); err != nil {
-			return req.Refuse(Errorf("Unavailable", "the processes that were started: %v", err))
-		}
-	}
-	return resp
-}
-
-func (h *Handler) respond(w http.ResponseWriter, r *http.Request, resp Response) {
-	share := shareOf(r)
+func (h *Handler) respond(w http.ResponseWriter, share *share, resp Response) {
 	share.release() // the request is no longer needed
 	if resp.Err == nil && share.take(2*len(resp.Result)) != nil {
 		resp.Err = Errorf("Unavailable", "the request has run, but there is no memory for its result: ask again with the same id")
@@ -389,26 +347,31 @@ func (h *Handler) respond(w http.ResponseWriter, r *http.Request, resp Response)
 	if resp.Err != nil {
 		p := problemOf(h.shown(resp.Err))
 		p.ID = resp.ID
-		p.writeCounted(w, r)
+		p.writeCounted(w, share)
 		return
 	}
-	id, err := json.Marshal(resp.ID)
-	if err != nil {
-		panic(err) // cannot happen: any string can be encoded
-	}
-	// The response is assembled by hand: json.Marshal would parse the result again, which takes longer than most
-	// methods.
-	b := append(append(append(make([]byte, 0, len(id)+len(resp.Result)+24), `{"id":`...), id...), `,"result":`...)
-	if b = append(b, resp.Result...); resp.Result == nil {
-		b = append(b, "null"...)
-	}
-	b = append(b, "}\n"...)
-	if line, ok := w.(*reply); ok {
-		line.text = b
+	if lines, ok := w.(*reply); ok {
+		lines.text = appendResult(lines.text, resp)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
+	b := appendResult(nil, resp)
 	share.waitForClient(func() { w.Write(b) })
+}
+
+// appendResult appends the body of a successful response. json.Marshal would parse the result again, which takes longer than most methods.
+func appendResult(b []byte, resp Response) []byte {
+	b = append(slices.Grow(b, len(resp.ID)+len(resp.Result)+24), `{"id":`...)
+	if strings.ContainsFunc(resp.ID, func(c rune) bool { return c < '(' || c > '~' || c == '<' || c == '>' || c == '\\' }) {
+		id, _ := json.Marshal(resp.ID) // any string can be encoded
+		b = append(b, id...)
+	} else {
+		b = append(append(append(b, '"'), resp.ID...), '"')
+	}
+	if b = append(append(b, `,"result":`...), resp.Result...); resp.Result == nil {
+		b = append(b, "null"...)
+	}
+	return append(b, "}\n"...)
 }
 
 // prepare returns a function that reads the id, the deadline and the arguments from the HTTP request r.

@@ -93,8 +93,7 @@ func problemOf(e *sfc.Error) Problem {
 
 // writeCounted does the same as write, but counts the memory of the problem. If there is not enough, it omits most of the detail, which
 // entity code may have made very long.
-func (p Problem) writeCounted(w http.ResponseWriter, r *http.Request) {
-	share := shareOf(r)
+func (p Problem) writeCounted(w http.ResponseWriter, share *share) {
 	if share.take(escapedCopies*len(p.Detail)) != nil {
 		p.Detail = string(appendStart(nil, p.Detail, maxDetail))
 	}

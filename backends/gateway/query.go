@@ -240,7 +240,7 @@ func (h *Handler) recorded(w http.ResponseWriter, r *http.Request, id string) {
 			writeProblem(w, asError(full), id)
 			return
 		}
-		p.writeCounted(w, r)
+		p.writeCounted(w, shareOf(r))
 		return
 	}
 	writeJSON(w, r, struct {

@@ -97,7 +97,7 @@ func (s *stream) showLife() (stop func()) {
 		for {
 			select {
 			case <-beats.C:
-				s.send([]byte("\n"), s.share())
+				s.send([]byte("\n"), s.share(), 0)
 			case <-ended:
 				return
 			}
@@ -112,11 +112,11 @@ func (s *stream) interrupt() { _ = s.control.SetReadDeadline(time.Now()) }
 // work reads and serves requests, until there are no more, or until enough other goroutines wait for one.
 func (s *stream) work(working *sync.WaitGroup) {
 	for range s.token {
-		share := s.share()
-		text := s.read(share)
-		if text == nil || !s.begin() { // before the request has any effect: nobody would receive the response
-			share.release()
+		q := s.handler.queuer()
+		all, more := s.readBatch(q != nil)
+		if !more {
 			close(s.token)
+			s.serveBatch(all, q, working)
 			return
 		}
 		s.mu.Lock()
@@ -128,53 +128,47 @@ func (s *stream) work(working *sync.WaitGroup) {
 		s.mu.Unlock()
 		s.token <- struct{}{}
 
-		var response reply
-		s.serve(&response, text, share)
-		s.send(response.text, share)
-		if !s.done() {
+		if s.serveBatch(all, q, working); !s.stay() {
 			return
 		}
 	}
 }
 
-// read reads the text of the next request, and adds its memory to share. It returns nil if there is none.
-func (s *stream) read(share *share) []byte {
-	for {
-		if !hasLine(s.lines) {
-			_ = s.control.SetReadDeadline(time.Now().Add(idleTimeout))
-		}
-		if s.handler.stopping.Err() != nil {
-			s.interrupt()
-		}
-		text, err := s.handler.readLine(s.lines, share)
-		text = bytes.TrimLeft(text, textfile.Mark)
-		if fail := (*sfc.Error)(nil); errors.As(err, &fail) {
-			var refused reply
-			writeProblem(&refused, fail, idIn(text))
-			s.send(refused.text, share)
-			text, err = nil, discardLine(s.lines)
-		}
-		if err == io.EOF {
-			_ = s.control.SetReadDeadline(time.Time{}) // package http reads on, to find out whether the client is gone
-		} else if errors.Is(err, textfile.ErrDamaged) { // the requests before it go on
-			var refused reply
-			writeProblem(&refused, Errorf("InvalidArgument", "the body cannot be read: %v", err), idIn(text))
-			s.send(refused.text, share)
-			return nil
-		} else if err != nil {
-			if !errors.Is(err, os.ErrDeadlineExceeded) {
-				s.cancel() // the client is gone
-			}
-			s.interrupt() // or package http would read the rest of the body
-			return nil
-		}
-		if len(bytes.TrimSpace(text)) > 0 {
-			return text
-		}
-		if share.release(); err == io.EOF {
-			return nil
-		}
+// read reads a line, and adds its memory to share. It returns nil if the line is no request, and false if there are no more lines.
+func (s *stream) read(share *share) (text []byte, more bool) {
+	if !hasLine(s.lines) {
+		_ = s.control.SetReadDeadline(time.Now().Add(idleTimeout))
 	}
+	if s.handler.stopping.Err() != nil {
+		s.interrupt()
+	}
+	text, err := s.handler.readLine(s.lines, share)
+	text = bytes.TrimLeft(text, textfile.Mark)
+	if fail, ok := errors.AsType[*sfc.Error](err); ok {
+		var refused reply
+		writeProblem(&refused, fail, idIn(text))
+		s.send(refused.text, share, 0)
+		text, err = nil, discardLine(s.lines)
+	}
+	if err == io.EOF {
+		_ = s.control.SetReadDeadline(time.Time{}) // package http reads on, to find out whether the client is gone
+	} else if errors.Is(err, textfile.ErrDamaged) { // the requests before it go on
+		var refused reply
+		writeProblem(&refused, Errorf("InvalidArgument", "the body cannot be read: %v", err), idIn(text))
+		s.send(refused.text, share, 0)
+		return nil, false
+	} else if err != nil {
+		if !errors.Is(err, os.ErrDeadlineExceeded) {
+			s.cancel() // the client is gone
+		}
+		s.interrupt() // or package http would read the rest of the body
+		return nil, false
+	}
+	if len(bytes.TrimSpace(text)) > 0 {
+		return text, true
+	}
+	share.release()
+	return nil, err != io.EOF
 }
 
 // maxLineHead is how long a line can be without its arguments, in bytes.
@@ -238,17 +232,17 @@ func idIn(line []byte) string {
 	return text
 }
 
-// serve serves the request in one line.
-func (s *stream) serve(w http.ResponseWriter, text []byte, share *share) {
-	h, r := s.handler, s.request.WithContext(context.WithValue(s.request.Context(), shareKey{}, share))
+// parse begins the exchange of a line. If the line names nothing that the client may request, parse writes a response and returns false.
+func (s *stream) parse(w http.ResponseWriter, line *streamed) bool {
+	h, r, text := s.handler, s.request, line.text
 	x, err := parseLine(text)
 	if err != nil {
 		writeProblem(w, Errorf("InvalidArgument", "line %.100q: %v", text, err), "")
-		return
+		return false
 	}
 	if fail := CheckID(x.ID); fail != nil {
 		writeProblem(w, fail, x.ID)
-		return
+		return false
 	}
 	f, fail := h.function(r, x.Method)
 	if strings.ContainsRune(x.Key, utf8.RuneError) && !utf8.Valid(text) { // package json has replaced bytes, so that different keys would be one
@@ -259,9 +253,12 @@ func (s *stream) serve(w http.ResponseWriter, text []byte, share *share) {
 	}
 	if fail != nil {
 		writeProblem(w, fail, x.ID)
-		return
+		return false
 	}
-	h.call(w, r, f, x.Key, func(req *Request) *sfc.Error {
+	if !permit(w, r, f.Name) {
+		return false
+	}
+	h.begin(&line.exchange, r, f, x.Key, func(req *Request) *sfc.Error {
 		req.ID, req.Client = x.ID, true
 		if len(x.Arguments) > h.limits.Message {
 			return h.bodyTooLong()
@@ -269,8 +266,9 @@ func (s *stream) serve(w http.ResponseWriter, text []byte, share *share) {
 		if fail := setDeadline(req, "deadline", x.Deadline); fail != nil {
 			return fail
 		}
-		return h.decode(r.Context(), req, x.Arguments)
+		return h.decode(line.ctx, req, x.Arguments)
 	})
+	return true
 }
 
 // function returns the function or method with the given name, such as NewUser or User.Buy.
@@ -311,14 +309,22 @@ func (s *stream) begin() bool {
 	return true
 }
 
-// done ends a request that has begun. It reports whether its goroutine should wait for another one.
-func (s *stream) done() bool {
+// done ends n requests that have begun.
+func (s *stream) done(n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.running--; s.running == 0 && s.conn != nil {
+	if s.running -= n; s.running == 0 && s.conn != nil {
 		s.conn.pause()
 	}
-	<-s.slots
+	for range n {
+		<-s.slots
+	}
+}
+
+// stay reports whether a goroutine that has served its requests should wait for further ones.
+func (s *stream) stay() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if s.idle == maxIdle {
 		return false
 	}
@@ -326,9 +332,9 @@ func (s *stream) done() bool {
 	return true
 }
 
-// send sends a response, together with others that are ready. It may return before the client has got it. It takes the memory of the request, and
-// releases it after that.
-func (s *stream) send(text []byte, of *share) {
+// send sends the responses to a number of running requests, together with others that are ready. It may return before the client has got them.
+// It takes their memory, and releases it after that.
+func (s *stream) send(text []byte, of *share, requests int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.next.text = append(s.next.text, text...)
@@ -336,10 +342,11 @@ func (s *stream) send(text []byte, of *share) {
 	if s.writing {
 		return
 	}
-	s.writing = true
-	s.mu.Unlock()
-	runtime.Gosched() // requests that have ended at the same time add their responses
-	s.mu.Lock()
+	if s.writing = true; s.running > requests {
+		s.mu.Unlock()
+		runtime.Gosched() // requests that have ended at the same time add their responses
+		s.mu.Lock()
+	}
 	for len(s.next.text) > 0 {
 		now := s.next
 		s.next, s.spare = s.spare, nil
@@ -359,7 +366,7 @@ func (s *stream) send(text []byte, of *share) {
 	s.writing = false
 }
 
-// A reply receives the response to one request of a stream, without the HTTP header.
+// A reply receives responses to requests of a stream, without the HTTP header.
 type reply struct {
 	text   []byte
 	header http.Header

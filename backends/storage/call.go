@@ -19,7 +19,8 @@ import (
 // A task is a request in the queue.
 type task struct {
 	execution.Request
-	arguments []byte // encoded before the request runs, which may change the frame
+	engine    *Engine // set for requests of clients
+	arguments []byte  // encoded before the request runs, which may change the frame
 	begun     atomic.Bool
 	answer    chan execution.Response // receives the response, unless the engine fails
 	response  execution.Response
@@ -60,19 +61,45 @@ func (e *Engine) NewRequest(id, function, key string, body []byte) (execution.Re
 // recorded response. If such a request is running, Call waits for its response. The request does not run if its
 // deadline passes or ctx ends before its turn.
 func (e *Engine) Call(ctx context.Context, r execution.Request) execution.Response {
+	t, refusal := e.Enqueue(r)
+	if t == nil {
+		return refusal
+	}
+	return t.Wait(ctx)
+}
+
+// CanEnqueue implements [execution.Queuer]. Once entities are prefetched, each request needs a goroutine, so that they read the disk in parallel.
+func (e *Engine) CanEnqueue(x execution.Executor) bool {
+	return x == execution.Executor(e) && !e.overflowed.Load()
+}
+
+// Enqueue implements [execution.Queuer].
+func (e *Engine) Enqueue(r execution.Request) (execution.Queued, execution.Response) {
 	t, fail := e.newTask(r)
 	if fail != nil {
-		return execution.Response{ID: r.ID, Err: fail}
+		return nil, execution.Response{ID: r.ID, Err: fail}
 	}
 	if e.isClosing() || e.hasFailed() {
-		return t.Refuse(e.gone())
+		return nil, t.Refuse(e.gone())
 	}
 	e.prefetch(r)
 	select {
 	case e.queue <- t:
+		return t, execution.Response{}
 	default:
-		return t.Refuse(execution.Errorf("Overloaded", "%d requests are waiting", cap(e.queue)))
+		return nil, t.Refuse(execution.Errorf("Overloaded", "%d requests are waiting", cap(e.queue)))
 	}
+}
+
+// Ready implements [execution.Queued].
+func (t *task) Ready() bool { return len(t.answer) > 0 }
+
+// Wait implements [execution.Queued].
+func (t *task) Wait(ctx context.Context) execution.Response {
+	if t.Ready() {
+		return <-t.answer
+	}
+	e := t.engine
 	select {
 	case resp := <-t.answer:
 		return resp
@@ -112,7 +139,7 @@ func (e *Engine) gone() *sfc.Error {
 }
 
 func (e *Engine) newTask(r execution.Request) (*task, *sfc.Error) {
-	t := &task{Request: r, answer: make(chan execution.Response, 1)}
+	t := &task{Request: r, engine: e, answer: make(chan execution.Response, 1)}
 	if fail := execution.CheckID(r.ID); fail != nil {
 		return nil, fail
 	}
