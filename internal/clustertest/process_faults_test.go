@@ -225,24 +225,10 @@ func TestProcessFaults(t *testing.T) {
 func BenchmarkSleepingTimers(b *testing.B) {
 	const entities, timers = 1000, 100_000
 	build := newBuilder(b)
-	each := func(n *node, f func(i int) (name string, argument any, more bool)) {
-		var next atomic.Int64
-		var clients sync.WaitGroup
-		for range 256 {
-			clients.Go(func() {
-				for name, argument, more := f(int(next.Add(1) - 1)); more && !b.Failed(); name, argument, more = f(int(next.Add(1) - 1)) {
-					if a, err := n.client.Call(b.Context(), request(name, argument)); err != nil || a.Code != "" {
-						b.Error(name, err, a.Detail)
-					}
-				}
-			})
-		}
-		clients.Wait()
-	}
 	rate := func(n *node, d time.Duration) float64 {
 		var done atomic.Int64
 		begin := time.Now()
-		each(n, func(i int) (string, any, bool) {
+		n.send(false, func(i int) (string, any, bool) {
 			done.Add(1)
 			return fmt.Sprintf("Till/%d/Move", i*7%(entities/2)), strconv.Itoa(entities/2 + i*7%(entities/2)), time.Since(begin) < d
 		})
@@ -259,7 +245,7 @@ func BenchmarkSleepingTimers(b *testing.B) {
 			exe := build.pay(target)
 			start := func() *node {
 				n := startNode(b, exe, append(args, "--data", b.TempDir())...)
-				each(n, func(i int) (string, any, bool) { return "NewTill", strconv.Itoa(i), i < entities })
+				n.send(false, func(i int) (string, any, bool) { return "NewTill", strconv.Itoa(i), i < entities })
 				rate(n, 5*measured) // warms up
 				return n
 			}
@@ -272,7 +258,7 @@ func BenchmarkSleepingTimers(b *testing.B) {
 				without = append(without, rate(idle, measured))
 			}
 			begin := time.Now()
-			each(sleeping, func(i int) (string, any, bool) { return fmt.Sprintf("Till/%d/Remind", i%entities), 10, i < timers/10 })
+			sleeping.send(false, func(i int) (string, any, bool) { return fmt.Sprintf("Till/%d/Remind", i%entities), 10, i < timers/10 })
 			b.ReportMetric(time.Since(begin).Seconds(), "s-to-set")
 			sleeping.awaitMetric(`sfc_processes{state="waiting"}`, timers)
 			for i := range pairs {

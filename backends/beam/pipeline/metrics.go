@@ -33,6 +33,7 @@ func (w *worker) report(ctx context.Context, number int) {
 func (w *worker) Status() gatewaykafka.Status {
 	return gatewaykafka.Status{
 		Version: w.server, Worker: w.id, Commits: w.Commits.Load(), Memory: w.Memory.Load(), Waits: w.Waits.Load(), Restarts: w.Restarts.Load(),
+		Messages: w.Messages.Load(),
 	}
 }
 
@@ -52,6 +53,8 @@ func registerStatus(to prometheus.Registerer, status func() gatewaykafka.Status)
 	with := promauto.With(to)
 	with.NewCounterFunc(prometheus.CounterOpts{Name: "sfc_engine_commits_total", Help: "Kafka transactions that shards have committed."},
 		func() float64 { return float64(status().Commits) })
+	with.NewCounterFunc(prometheus.CounterOpts{Name: "sfc_engine_messages_total", Help: "Messages that shards have sent to each other through Kafka."},
+		func() float64 { return float64(status().Messages) })
 	with.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_engine_memory_bytes", Help: "Estimated size of the entities and recorded responses in memory."},
 		func() float64 { return float64(status().Memory) })
 	with.NewCounterFunc(gatewaykafka.LockWaits, func() float64 { return float64(status().Waits) })
@@ -98,6 +101,7 @@ func sum(total gatewaykafka.Status, before, now []gatewaykafka.Status) gatewayka
 	for id, s := range byWorker(now) {
 		total.Memory += s.Memory
 		total.Commits += s.Commits - old[id].Commits
+		total.Messages += s.Messages - old[id].Messages
 		total.Waits += s.Waits - old[id].Waits
 		total.Restarts += s.Restarts - old[id].Restarts
 	}

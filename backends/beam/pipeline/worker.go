@@ -53,7 +53,7 @@ func newWorker(j job, c *kafka.Client, p *runner.Program, options gateway.Option
 		Options: o, news: make(chan int, 2*o.Shards), slots: make([]slot, o.Shards), ended: make(chan struct{}),
 		server: j.Server, id: rand.Text(),
 	}
-	w.Options.Wake, w.Options.Memory, w.Options.Commits = w.wake, &atomic.Int64{}, &atomic.Int64{}
+	w.Options.Wake, w.Options.Memory, w.Options.Commits, w.Options.Messages = w.wake, &atomic.Int64{}, &atomic.Int64{}, &atomic.Int64{}
 	w.Options.Waits, w.Options.Restarts, w.Options.Topics.Reporter = &atomic.Int64{}, &atomic.Int64{}, w
 	w.draining, w.endBundles = context.WithCancel(context.Background())
 	w.host = shard.NewHost(w.Options)

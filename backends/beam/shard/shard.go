@@ -53,6 +53,7 @@ type Options struct {
 	Commits    *atomic.Int64   // number of turns that they have committed
 	Waits      *atomic.Int64   // number of times that a transaction or request has waited for a lock; may be nil
 	Restarts   *atomic.Int64   // number of restarts of transactions; may be nil
+	Messages   *atomic.Int64   // number of messages sent through Kafka; may be nil
 	MaxMemory  int64           // limit of Memory, beyond which requests that need more are refused; 0: none
 	Wake       func(shard int) // called when the shard has received a record
 	Shorten    bool            // the broker does not compact topics, so shards delete old records of their logs
@@ -272,6 +273,7 @@ const typeRequest = "request v1"
 // postAs is like post, but the envelope has the type last.
 func (s *Shard) postAs(last string, m txn.Message) {
 	to := s.home(m.To)
+	count(s.Messages, 1)
 	pieces := cut(m.Body)
 	for i, body := range pieces {
 		ty := typePart

@@ -31,6 +31,7 @@ type Status struct {
 	Memory   int64 `json:"memory,omitempty"`
 	Waits    int64 `json:"waits,omitempty"`    // for locks
 	Restarts int64 `json:"restarts,omitempty"` // of transactions
+	Messages int64 `json:"messages,omitempty"` // sent through Kafka
 }
 
 // A Reporter returns the status of its process.
