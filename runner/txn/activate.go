@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	"github.com/stateful-entities/sfc"
@@ -31,7 +30,7 @@ func (s *step) activate(x message, ev runner.Event) error {
 			home.Committed = h.value
 		}
 		x.meter(&ev)
-		record, out, err := s.resume(x.tx, home, ev)
+		record, out, err := s.resume(&x, home, ev)
 		if errors.Is(err, errDiverged) {
 			return s.restart(x, hold{})
 		}
@@ -75,6 +74,9 @@ func (s *step) activate(x message, ev runner.Event) error {
 			s.pack(&x)
 		} else if x.carried != nil && out.To == x.root && !asks {
 			return s.continueRoot(x)
+		}
+		if x.tail != nil && out.To == x.tail.at && !asks {
+			return s.continueCached(x)
 		}
 		return s.send(out.To, x)
 	}
@@ -134,7 +136,7 @@ func (s *step) settle(x *message, h *holder) error {
 	if mark.fault == "" {
 		h.record = nil
 	}
-	x.held = slices.Clone(x.held)
+	x.held = s.with(x.held, mark)
 	for i := range x.held {
 		if x.held[i].at == s.at {
 			x.held[i] = mark

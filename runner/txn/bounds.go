@@ -77,7 +77,7 @@ func (m *Machine) Shed(body []byte) (Effects, bool) {
 	case ask:
 		err = s.finish(*x.request, *s.refusal(x.request, "Overloaded", "too much waits for "+x.request.Method), true)
 	case lock, start, call, reply:
-		err = s.send(x.root, message{kind: stopped, tx: x.tx, root: x.root, held: x.held, answer: overload(), refused: true})
+		err = s.send(x.root, message{kind: stopped, tx: x.tx, root: x.root, held: x.held, packed: x.packed, answer: overload(), refused: true})
 	default:
 		return Effects{}, false
 	}
@@ -144,7 +144,10 @@ func (r *Request) size() int {
 
 // tokenSize estimates the encoded size of a token.
 func (x message) tokenSize() int {
-	size := entrySize + len(x.tx.id) + len(x.root.Key) + len(x.caller) + x.carried.size()
+	size := entrySize + len(x.tx.id) + len(x.root.Key) + len(x.caller) + x.carried.size() + len(x.packed)
+	if x.tail != nil {
+		size += 2*entrySize + len(x.tail.at.Key) + len(x.tail.entries)
+	}
 	for _, holds := range [][]hold{x.held, x.plan} {
 		for _, h := range holds {
 			size += entrySize + len(h.at.Key) + len(h.fault)

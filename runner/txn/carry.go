@@ -66,13 +66,9 @@ func (s *step) unpack(x *message) {
 func (s *step) continueRoot(x message) error {
 	var sent []addressed
 	var printed [][]byte
-	m, c, ev := *s.Machine, x.carried, *x.event
+	m, c, ev := *s.Machine, x.carried, withOwnTrace(*x.event)
 	if s.Debug != nil {
 		m.Debug = func(text []byte) { printed = append(printed, slices.Clone(text)) }
-	}
-	if t := ev.Meter.Trace; t != nil { // activations change it in place
-		ev.Meter.Trace = new(*t)
-		ev.Meter.Trace.Spans = slices.Clone(t.Spans)
 	}
 	proxy := &step{Machine: &m, at: x.root, c: &Cell{Value: c.committed}, cell: cell{holders: []holder{c.holder}, running: []Request{*c.request}}, now: s.now, proxy: &sent}
 	if err := proxy.activate(x, ev); err != nil {
@@ -87,17 +83,30 @@ func (s *step) continueRoot(x message) error {
 		s.Debug(text)
 	}
 	for _, y := range sent {
-		send := s.send
-		if y.kind == call && y.to == s.at { // a loop of such calls must not run in one step
-			if s.ran++; s.exhausted() {
-				send = s.post
-			}
-		}
-		if err := send(y.to, y.message); err != nil {
+		if err := s.forward(y.to, y.message); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// forward sends a message in place of a caller that this step has continued.
+func (s *step) forward(to runner.Address, x message) error {
+	if x.kind == call && to == s.at && s.proxy == nil { // a loop of such calls must not run in one step
+		if s.ran++; s.exhausted() {
+			return s.post(to, x)
+		}
+	}
+	return s.send(to, x)
+}
+
+// withOwnTrace returns ev with a copy of its trace, which activations change in place.
+func withOwnTrace(ev runner.Event) runner.Event {
+	if t := ev.Meter.Trace; t != nil {
+		ev.Meter.Trace = new(*t)
+		ev.Meter.Trace.Spans = slices.Clone(t.Spans)
+	}
+	return ev
 }
 
 // tellRoot sends the decision of a proxy to the root. before is the root's value before the transaction.

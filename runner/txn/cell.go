@@ -122,6 +122,8 @@ type message struct {
 	tag      tag            // for commit, abort and spawn
 	process  []byte         // for spawn: the process, as JSON
 	carried  *carried       // for call and reply, and for the commit or abort that a proxy sends to the root (carry.go)
+	packed   []byte         // further locks held (packed.go)
+	tail     *tail          // for call and reply (journal.go)
 }
 
 // now returns the time of a token's transaction.

@@ -263,7 +263,8 @@ func (c coder) identity(x *identity) {
 }
 
 func (c coder) message(m *message) {
-	n := c.extended(either(m.carried != nil, 24, either(m.process != nil, 23, either(m.tag != (tag{}), 22, 19))), 19, 22, 23, 24)
+	n := either(m.carried != nil, 24, either(m.process != nil, 23, either(m.tag != (tag{}), 22, 19)))
+	n = c.extended(either(m.packed != nil || m.tail != nil, 26, n), 19, 22, 23, 24, 26)
 	number(c, &m.kind)
 	c.identity(&m.tx)
 	number(c, &m.version)
@@ -294,6 +295,17 @@ func (c coder) message(m *message) {
 			c.bytes(&x.committed)
 			c.holder(&x.holder)
 			maybe(c, &x.request, c.request)
+		})
+	}
+	if n > 24 {
+		c.bytes(&m.packed)
+		maybe(c, &m.tail, func(t *tail) {
+			c.fields(6)
+			c.address(&t.at)
+			c.bytes(&t.base)
+			number(c, &t.work)
+			number(c, &t.limit)
+			c.bytes(&t.entries)
 		})
 	}
 }

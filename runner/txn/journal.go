@@ -6,6 +6,9 @@
 //
 // Each entry has a digest of the event that the frames sent in response. A replay with the same digests is a valid execution, since other addresses
 // have seen nothing else. One that differs, as after uuid.New, restarts the transaction.
+//
+// If the callee's machine has the caller's record in its cache, it continues the caller itself, so that the engine need not move the snapshot.
+// The token then carries the new entries until it comes to the caller again. As in carry.go, this is safe because the caller stays locked.
 
 package txn
 
@@ -14,18 +17,15 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
-	"hash/maphash"
 	"slices"
-	"sync"
 
 	"github.com/stateful-entities/sfc/runner"
 )
 
 const (
-	minJournaled      = 4 << 10  // size of a record from which it gets a journal, in bytes
-	journaledAttempts = 4        // later attempts of a transaction have no journal, so that failing replays cannot starve it
-	maxCached         = 16 << 20 // total size of the journals whose decoded records a machine keeps, in bytes
-	maxCachedRecords  = 256
+	minJournaled      = 4 << 10 // size of a record from which it gets a journal, in bytes
+	journaledAttempts = 4       // later attempts of a transaction have no journal, so that failing replays cannot starve it
+	maxTail           = 8 << 10 // size of the entries that a token carries, in bytes
 )
 
 // A journal begins with journalV1, as no record does. Then come the work since the snapshot in 4 bytes, the snapshot, and an event and a
@@ -57,39 +57,102 @@ func cutSized(b []byte) (item, rest []byte) {
 	return b[4:end], b[end:]
 }
 
-// resume is like [runner.Activate], but the records that it takes and returns may be journals.
-func (s *step) resume(tx identity, home runner.Participant, ev runner.Event) (record []byte, out runner.Event, err error) {
+// A tail is the part of a journal that a token carries.
+type tail struct {
+	at          runner.Address // where the journal is
+	base        []byte         // hash of the state and the journal there
+	work, limit int64          // since the snapshot, and until the next one
+	entries     []byte
+}
+
+func (s *step) newTail(committed, journal []byte) tail {
+	sum := sha256.New()
+	sum.Write(committed)
+	sum.Write(journal)
+	snapshot, _ := cutSized(journal[journalHead:])
+	return tail{
+		at: s.at, base: sum.Sum(nil)[:16], work: int64(binary.BigEndian.Uint32(journal[len(journalV1):])),
+		limit: int64(min(max(len(snapshot), minJournaled), s.suspendedLimit()-journalHead-4-len(snapshot))),
+	}
+}
+
+// extend adds the entry for the event ev, whose encoding is given, and to which the frames of c have responded. It returns false if a snapshot is due.
+func (s *step) extend(t *tail, ev runner.Event, encoded []byte, c *cached) bool {
+	entry := appendSized(appendSized(nil, encoded), s.digest(c.out))
+	t.work += int64(len(entry)) + max(0, ev.Meter.Steps-c.out.Meter.Steps) + max(0, ev.Meter.Bytes-c.out.Meter.Bytes)
+	t.entries = slices.Concat(t.entries, entry)
+	return c.frames.Waits() && t.work <= t.limit
+}
+
+// resume is like [runner.Activate] for the token x, but the records that it takes and returns may be journals.
+func (s *step) resume(x *message, home runner.Participant, ev runner.Event) (record []byte, out runner.Event, err error) {
 	journal := home.Record
 	if !isJournal(journal) {
-		if len(journal) < s.minJournaled || tx.attempt >= journaledAttempts {
+		if len(journal) < s.minJournaled || x.tx.attempt >= journaledAttempts {
 			return runner.Activate(s.Program, s.Limits, home, ev)
 		}
 		journal = appendSized(binary.BigEndian.AppendUint32([]byte(journalV1), 0), journal)
 	}
-	var entries []byte
-	if home.Record, entries = cutSized(journal[journalHead:]); home.Record == nil {
-		return nil, out, errJournal
+	var t tail
+	if x.tail != nil && x.tail.at == s.at {
+		t, x.tail = *x.tail, nil
+	} else {
+		t = s.newTail(home.Committed, journal)
 	}
-	key := cacheKey{s.at, tx, maphash.Bytes(cacheSeed, home.Committed), maphash.Bytes(cacheSeed, journal)}
-	frames := s.cache.take(key)
-	if frames == nil {
-		if frames, err = s.replay(home, entries, ev.Meter.Request); err != nil {
+	key, encoded := t.key(x.tx), s.encodeEvent(ev)
+	c := s.cache.take(key.after(ev, encoded))
+	if c == nil {
+		var entries []byte
+		if home.Record, entries = cutSized(journal[journalHead:]); home.Record == nil {
+			return nil, out, errJournal
+		}
+		if c = s.cache.take(key); c == nil {
+			c = &cached{}
+			if c.frames, err = s.replay(home, slices.Concat(entries, t.entries), ev.Meter.Request); err != nil {
+				return nil, out, err
+			}
+		}
+		if c.out, err = c.frames.Deliver(s.Limits, home, ev); err != nil {
 			return nil, out, err
 		}
 	}
-	if out, err = frames.Deliver(s.Limits, home, ev); err != nil {
-		return nil, out, err
+	if out = c.out; !s.extend(&t, ev, encoded, c) {
+		return c.frames.Close(out)
 	}
-	entry := appendSized(appendSized(nil, s.encodeEvent(ev)), s.digest(out))
-	work := int64(binary.BigEndian.Uint32(journal[len(journalV1):])) + int64(len(entry)) + max(0, ev.Meter.Steps-out.Meter.Steps) + max(0, ev.Meter.Bytes-out.Meter.Bytes)
-	if !frames.Waits() || work > int64(max(len(home.Record), minJournaled)) || len(journal)+len(entry) > s.suspendedLimit() {
-		return frames.Close(out)
+	journal = slices.Concat(journal, t.entries)
+	binary.BigEndian.PutUint32(journal[len(journalV1):], uint32(t.work))
+	if t = s.newTail(home.Committed, journal); x.tail == nil || len(x.tail.entries) == 0 {
+		x.tail = &t
 	}
-	journal = slices.Concat(journal, entry)
-	binary.BigEndian.PutUint32(journal[len(journalV1):], uint32(work))
-	key.journal = maphash.Bytes(cacheSeed, journal)
-	s.cache.put(cached{key, frames, len(journal) + len(home.Committed)})
+	s.cache.put(&cached{key: t.key(x.tx), frames: c.frames, size: len(journal) + len(home.Committed)})
 	return journal, out, nil
+}
+
+// continueCached delivers the reply x to the cached record of x.tail. Unless that leads to a call at another address, it sends x on, and
+// leaves the outcome in the cache.
+func (s *step) continueCached(x message) (err error) {
+	t, ev := *x.tail, withOwnTrace(*x.event)
+	c := s.cache.take(t.key(x.tx))
+	if c == nil {
+		return s.send(t.at, x)
+	}
+	x.meter(&ev)
+	if c.out, err = c.frames.Deliver(s.Limits, runner.Participant{Debug: s.debug()}, ev); err != nil {
+		return err
+	}
+	out, encoded := c.out, s.encodeEvent(ev)
+	calls := out.Kind <= runner.Question && out.To != t.at && len(out.Body) <= s.suspendedLimit() && tooManyStarts(out.Meter.Started, x.caller) == nil
+	if !calls || !s.extend(&t, ev, encoded, c) || len(t.entries) > maxTail {
+		c.key = c.key.after(ev, encoded)
+		c.size += int(min(max(0, ev.Meter.Bytes-out.Meter.Bytes), maxCached))
+		s.cache.put(c)
+		return s.send(t.at, x)
+	}
+	s.cache.put(&cached{key: t.key(x.tx), frames: c.frames, size: c.size})
+	if x.kind, x.event, x.tail = call, &out, &t; out.Meter.Clock {
+		x.floor = ev.Meter.Request.Time.UnixNano()
+	}
+	return s.forward(out.To, x)
 }
 
 // replay delivers the events in entries to the snapshot in home. The time of r may be later than at first only if no code has read it.
@@ -130,51 +193,4 @@ func (s *step) digest(ev runner.Event) []byte {
 	}
 	sum := sha256.Sum256(b)
 	return sum[:16]
-}
-
-// A cacheKey identifies a decoded record. After the recovery of an engine, an attempt may run again on other states, so it includes hashes of these.
-type cacheKey struct {
-	at                 runner.Address
-	tx                 identity
-	committed, journal uint64
-}
-
-var cacheSeed = maphash.MakeSeed()
-
-type cached struct {
-	key    cacheKey
-	frames *runner.Suspended
-	size   int
-}
-
-// A recordCache has the decoded records of recent journals.
-type recordCache struct {
-	mu      sync.Mutex
-	entries []cached // the oldest first
-	size    int
-}
-
-// take removes a record from the cache, because the next event changes it. It returns nil if the cache does not have it.
-func (c *recordCache) take(key cacheKey) *runner.Suspended {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if i := slices.IndexFunc(c.entries, func(e cached) bool { return e.key == key }); i >= 0 {
-		return c.remove(i)
-	}
-	return nil
-}
-
-func (c *recordCache) put(e cached) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for len(c.entries) > 0 && c.size+e.size > maxCached || len(c.entries) == maxCachedRecords {
-		c.remove(0)
-	}
-	c.entries, c.size = append(c.entries, e), c.size+e.size
-}
-
-func (c *recordCache) remove(i int) *runner.Suspended {
-	e := c.entries[i]
-	c.entries, c.size = slices.Delete(c.entries, i, i+1), c.size-e.size
-	return e.frames
 }

@@ -17,9 +17,9 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// journaling makes a machine use a journal for every record.
+// journaling makes a machine use a journal for every record, and pack all locks.
 func journaling(mc *Machine) *Machine {
-	mc.maxCarried, mc.minJournaled = 0, 1
+	mc.maxCarried, mc.minJournaled, mc.maxHeld = 0, 1, 2
 	return mc
 }
 
@@ -38,6 +38,49 @@ func TestEveryOrderWithJournals(t *testing.T) {
 	}
 }
 
+// Each step runs on one of two machines, and some run twice, as after a recovery. The expected outcome is from a machine without journals.
+func TestRandomProgramsWithJournals(t *testing.T) {
+	const entities, methods = 6, 7
+	rng := sample.Rand(t, 9)
+	for n := range 300 {
+		var all []method
+		for i := range methods {
+			md := m(rng.IntN(entities - 1))
+			for range 1 + rng.IntN(24/(i+1)) {
+				ops := [][]op{{write()}, {read()}, {now()}, {create(entities - 1), heal()}, {remove(entities - 1), heal()}}
+				if i+1 < methods {
+					callee := i + 1 + rng.IntN(methods-i-1)
+					ops = append(ops, []op{call_(callee), heal()}, []op{call_(callee), heal()}, []op{odd(callee)})
+				}
+				md.ops = append(md.ops, ops[rng.IntN(len(ops))]...)
+			}
+			if rng.IntN(10) == 0 {
+				md.ops = append(md.ops, fail())
+			}
+			all = append(all, md)
+		}
+		x := newModel(entities, nil, all)
+		run := func(machines ...*Machine) string {
+			w := newWorld(x, entities, nil)
+			for w.ask(&w.items, x.request(0, 0, transaction{time: 5})); len(w.items) > 0; {
+				mc := machines[rng.IntN(8)/7%len(machines)]
+				if rng.IntN(10) == 0 {
+					require.NoError(t, w.clone().deliver(mc, 0))
+				}
+				require.NoError(t, w.deliver(mc, 0))
+			}
+			require.Empty(t, w.left())
+			return fmt.Sprint(w.seen, w.values(x))
+		}
+		plain, a, b := x.machine(), x.machine(), x.machine()
+		plain.minJournaled = maxSuspended
+		for _, mc := range []*Machine{a, b} {
+			mc.maxCarried, mc.minJournaled, mc.maxHeld = rng.IntN(600), 1+rng.IntN(60), 2+rng.IntN(3)
+		}
+		require.Equal(t, run(plain), run(a, b), "program %d: %v", n, all)
+	}
+}
+
 func TestLoopEncodesALargeRecordRarely(t *testing.T) {
 	const calls = 600
 	for _, servers := range []int{1, 3} {
@@ -47,14 +90,18 @@ func TestLoopEncodesALargeRecordRarely(t *testing.T) {
 		value, err := x.prog.EncodeState(ty, &box{key: key, val: large}, 1<<20)
 		require.NoError(t, err)
 		w.cells[runner.Address{Key: key}] = Cell{Value: value}
-		enc, dec, encoded, decoded := ty.Enc, ty.Dec, 0, 0
+		enc, dec, encoded, decoded, visits := ty.Enc, ty.Dec, 0, 0, 0
 		ty.Enc = func(e *runner.Enc, s any) { encoded++; enc(e, s) }
 		ty.Dec = func(d *runner.Dec) any { decoded++; return dec(d) }
 		machines := []*Machine{x.machine(), x.machine(), x.machine()}
 		w.ask(&w.items, x.request(0, 0, transaction{}))
 		for i := 0; len(w.items) > 0; i++ {
+			if w.items[0].To.Key == key {
+				visits++
+			}
 			require.NoError(t, w.deliver(machines[i%servers], 0))
 		}
+		require.Equal(t, servers == 1, visits < calls/20, visits)
 		require.Less(t, encoded, calls/20)
 		require.Equal(t, servers == 1, decoded < calls/20, decoded)
 		require.Equal(t, "e0="+large+strings.Repeat("a", calls)+" e1=0"+strings.Repeat("b", calls), w.values(x))
@@ -83,26 +130,27 @@ func TestRecordCacheIsBounded(t *testing.T) {
 	for size, want := range map[int]int{1: maxCachedRecords, maxCached / 4: 4, 2 * maxCached: 1} {
 		var c recordCache
 		for range 2 * maxCachedRecords {
-			c.put(cached{size: size})
+			c.put(&cached{size: size})
 		}
 		require.Len(t, c.entries, want)
 	}
 }
 
-// TestStoredJournal continues a request from a journal with two entries. SFC_UPDATE=1 writes the file if it is missing.
+// TestStoredJournal continues a request from a journal with an entry, and a token with further ones and with packed locks. SFC_UPDATE=1 writes the file if it is missing.
 func TestStoredJournal(t *testing.T) {
 	const file = "testdata/journal-v1.json"
 	var stored struct {
 		Root, Callee Cell
 		Message      Message
 	}
-	x := newModel(2, nil, []method{m(0, slices.Repeat([]op{put('a'), call_(1)}, 3)...), m(1, put('b'))})
+	x := newModel(2, nil, []method{m(0, slices.Repeat([]op{put('a'), call_(1)}, maxServed+2)...), m(1, put('b'))})
 	root, callee := runner.Address{Key: "e0"}, runner.Address{Type: 1, Key: "e1"}
 	if _, err := os.Stat(file); err != nil && sample.Update() {
 		w := newWorld(x, 2, nil)
 		w.ask(&w.items, x.request(0, 0, transaction{}))
-		for range 5 {
-			require.NoError(t, w.deliver(journaling(x.machine()), 0))
+		mc := journaling(x.machine())
+		for range 4 {
+			require.NoError(t, w.deliver(mc, 0))
 		}
 		stored.Root, stored.Callee, stored.Message = w.cells[root], w.cells[callee], w.items[0].Message
 		text, err := json.Marshal(stored)
@@ -118,5 +166,5 @@ func TestStoredJournal(t *testing.T) {
 		require.NoError(t, w.deliver(x.machine(), 0))
 	}
 	require.Empty(t, w.items)
-	require.Equal(t, "e0=0aaa e1=0bbb", w.values(x))
+	require.Equal(t, "e0=0aaaaaaaaaa e1=0bbbbbbbbbb", w.values(x))
 }

@@ -193,6 +193,9 @@ func (s *step) during() (*execution.Process, error) {
 
 // proceed runs the process for a token that holds its address: from the beginning of a leg, or with the answer to its request.
 func (s *step) proceed(x message) error {
+	if err := s.unpackHeld(&x); err != nil {
+		return err
+	}
 	p, err := s.during()
 	if err != nil {
 		return err

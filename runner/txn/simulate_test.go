@@ -81,7 +81,13 @@ func steps(x *model, root, mark int, trace string) (steps []history.Step) {
 	}
 }
 
-func TestManyClients(t *testing.T) {
+func TestManyClients(t *testing.T) { manyClients(t, (*model).machine) }
+
+func TestManyClientsWithJournals(t *testing.T) {
+	manyClients(t, func(x *model) *Machine { return journaling(x.machine()) })
+}
+
+func manyClients(t *testing.T, machine func(*model) *Machine) {
 	const clients, entities = 64, 40
 	requests := 1500
 	if sample.All() {
@@ -90,7 +96,7 @@ func TestManyClients(t *testing.T) {
 	rng := rand.New(rand.NewPCG(sample.Seed(t), 0))
 	methods, roots := chains(rng, entities, 100)
 	x := newModel(entities, nil, methods)
-	mc := x.machine()
+	mc := machine(x)
 	w := &world{cells: map[runner.Address]Cell{}}
 	for e := range entities {
 		ty, key := x.entity(e)

@@ -192,6 +192,9 @@ func (s *step) send(to runner.Address, x message) error {
 
 // post sends a message that another step will process, even if it is for this address.
 func (s *step) post(to runner.Address, x message) error {
+	if err := s.packHeld(&x); err != nil {
+		return err
+	}
 	body, err := encode(s.Program, func(c coder) { c.message(&x) })
 	s.out.Messages = append(s.out.Messages, Message{To: to, Body: body})
 	return err
@@ -334,6 +337,9 @@ func (s *step) enter(x message) error {
 // order, the locks that were needed so far and the lock in wanted. After too many attempts the request fails with code
 // Conflict.
 func (s *step) restart(x message, wanted hold) error {
+	if err := s.unpackHeld(&x); err != nil {
+		return err
+	}
 	plan := slices.Clone(x.plan)
 	for _, h := range x.held {
 		plan = s.with(plan, hold{at: h.at, mode: h.mode})
@@ -361,6 +367,9 @@ func (s *step) restart(x message, wanted hold) error {
 // decide ends a request at its root, the address where its function runs. The same step gives the answer and sends commit
 // or abort to all addresses that the request has locked. started are the processes that it starts if it commits.
 func (s *step) decide(x message, a Answer, started []runner.Start) error {
+	if err := s.unpackHeld(&x); err != nil {
+		return err
+	}
 	for _, h := range x.held {
 		if r := s.request(x.tx); r != nil && a.Error == nil && h.fault != "" {
 			a.Result, a.Error = nil, s.named(r, "LimitExceeded", h.fault)
@@ -413,6 +422,9 @@ func (s *step) resolve(x message, commits bool, started []runner.Start) (Request
 // giveUp aborts a request that cannot continue. Only the step at the request's root, the address where its function runs,
 // can do this. At any other address, giveUp sends the token to the root.
 func (s *step) giveUp(x message, a *Answer, refused bool) error {
+	if err := s.unpackHeld(&x); err != nil {
+		return err
+	}
 	if x.root != s.at || s.proxy != nil {
 		x.kind, x.answer, x.refused, x.event, x.carried = stopped, a, refused, nil, nil
 		return s.send(x.root, x)

@@ -33,12 +33,12 @@ type Machine struct {
 
 	cache *recordCache
 
-	maxCarried, minJournaled int // tests change them
+	maxCarried, minJournaled, maxHeld int // tests change them
 }
 
 // New returns a machine.
 func New(o Options) *Machine {
-	m := &Machine{o, map[string]*runner.Func{}, jsonvalue.For(o.Program), &recordCache{}, maxCarried, minJournaled}
+	m := &Machine{o, map[string]*runner.Func{}, jsonvalue.For(o.Program), &recordCache{}, maxCarried, minJournaled, maxHeld}
 	for _, f := range o.Program.Funcs {
 		if f.Exported {
 			m.functions[f.Name] = f
