@@ -1,9 +1,10 @@
-// This file caches the processes that wait for an outside call, which the scheduler reads before and after that call.
+// This file caches the processes that the scheduler is about to read: new ones that are due, and those that wait for an outside call.
 
 package storage
 
 import (
 	"sync"
+	"time"
 
 	"github.com/stateful-entities/sfc/backends/process"
 )
@@ -14,20 +15,22 @@ const (
 	maxCallingBytes = 16 << 10 // of each
 )
 
-// A calling has some of the processes that wait for one outside call, as the last durable group has left them.
+// A calling has some of these processes, as the last durable group has left them.
 type calling struct {
 	mu   sync.Mutex
 	byID map[uint64]*process.Process
 }
 
-// update must be called for each change, when it is on disk and before anybody learns of it.
-func (c *calling) update(change processChange) {
+// update must be called for each change, when it is on disk and before anybody learns of it. soon is a time shortly after the change.
+func (c *calling) update(change processChange, soon time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if change.before != nil {
 		delete(c.byID, change.before.ID)
 	}
-	if p := change.after; p != nil && p.Call != nil && p.IsOutside() && len(c.byID) < maxCalling && len(p.Arguments)+len(p.Stack)+len(p.Call) <= maxCallingBytes {
+	p := change.after
+	wanted := p != nil && (p.Call != nil && p.IsOutside() || change.before == nil && !p.Due.After(soon))
+	if wanted && len(c.byID) < maxCalling && len(p.Arguments)+len(p.Stack)+len(p.Call) <= maxCallingBytes {
 		if c.byID == nil {
 			c.byID = map[uint64]*process.Process{}
 		}

@@ -53,13 +53,15 @@ func (e *Engine) finish(g *group, idle chan<- struct{}) error {
 	if len(g.tasks) > 0 {
 		e.metrics.group.Observe(float64(len(g.tasks)))
 	}
+	e.subscribed.invalidate(g.states)
 	if err := e.write(g); err != nil {
 		return err
 	}
 	e.durable.reach(g.last)
 	e.processesStored(g)
 	for _, s := range g.states {
-		if !isPage(s.key) {
+		if !isPage(s.key) && e.IsWatched(s.ty, s.key) {
+			e.subscribed.add(s)
 			e.Changed(s.ty, s.key)
 		}
 	}

@@ -100,6 +100,8 @@ type Engine struct {
 	opened  bool  // Open has succeeded: later failures are reported to Options.Fatal
 	failure error // why the engine has stopped
 
+	subscribed subscribed
+
 	durable durable
 	reading sync.RWMutex // read-locked by readers of db other than the executor; locked by Close
 	closed  bool

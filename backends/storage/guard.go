@@ -175,6 +175,7 @@ type log struct {
 	logs    *logs
 	name    string
 	written int64
+	size    int64 // of the file, at least
 }
 
 // Write appends p.
@@ -191,7 +192,31 @@ func (*log) Preallocate(_, _ int64) error { return nil }
 func (f *log) Sync() error { return f.reached(f.written, f.File.Sync()) }
 
 // SyncData does the same as Sync.
-func (f *log) SyncData() error { return f.reached(f.written, f.File.SyncData()) }
+func (f *log) SyncData() error {
+	if err := f.extend(); err != nil {
+		return err
+	}
+	return f.reached(f.written, f.File.SyncData())
+}
+
+// zeros is what extend appends.
+var zeros [256 << 10]byte
+
+// extend appends zeros to a log that has reached the end of its file, so that the next syncs need not write the file's length.
+// Readers ignore them like the old contents of a recycled log. A short log gets none.
+func (f *log) extend() error {
+	if f.written < max(f.size, 2*logBlock) {
+		return nil
+	}
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	if f.size = info.Size(); f.size <= f.written {
+		_, err = f.WriteAt(zeros[:], f.written)
+	}
+	return err
+}
 
 func (f *log) reached(length int64, err error) error {
 	if err != nil {

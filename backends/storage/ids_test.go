@@ -3,6 +3,7 @@ package storage
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -46,10 +47,10 @@ func TestCallingFollowsChanges(t *testing.T) {
 	var c calling
 	waiting := &process.Process{ID: 1, Waits: "bank.Charge", Call: []byte{1}}
 	for _, after := range []*process.Process{nil, {ID: 1}, {ID: 1, Waits: "bank.Charge", Call: make([]byte, maxCallingBytes+1)}} {
-		c.update(processChange{after: waiting})
+		c.update(processChange{after: waiting}, time.Time{})
 		c.get(1).Answer = []byte{2}
 		require.Nil(t, c.get(1).Answer)
-		c.update(processChange{waiting, after})
+		c.update(processChange{waiting, after}, time.Time{})
 		require.Nil(t, c.get(1))
 	}
 }

@@ -73,7 +73,9 @@ func (g *group) fillProcesses(b *pebble.Batch) error {
 	for _, c := range g.processes {
 		var err error
 		if c.before != nil {
-			err = b.Delete(processKey(c.before.ID), nil)
+			if c.after == nil || c.after.ID != c.before.ID {
+				err = b.Delete(processKey(c.before.ID), nil)
+			}
 			eachIndexKey(c.before, func(key, _ []byte) { err = errors.Join(err, b.Delete(key, nil)) })
 		}
 		if c.after == nil {
@@ -122,7 +124,7 @@ var endOfTime = time.Unix(1<<62, 0)
 func (e *Engine) processesStored(g *group) {
 	for _, c := range g.processes {
 		if !e.options.Passive {
-			e.calling.update(c)
+			e.calling.update(c, g.clock)
 		}
 		if c.after == nil {
 			if c.before != nil && c.before.Goroutines && !e.options.Passive {
@@ -182,7 +184,10 @@ func (e *Engine) Due(now time.Time, limit int) (list []*process.Process, next ti
 				return false, nil
 			}
 			next = time.Time{}
-			p, err := s.process(id)
+			p := e.calling.get(id)
+			if p == nil || p.Turns > 0 {
+				p, err = s.process(id)
+			}
 			list = append(list, p)
 			return true, err
 		})

@@ -74,6 +74,9 @@ const stateCopies = 6
 
 // State returns the committed state of an entity as JSON.
 func (e *Engine) State(ctx context.Context, ty *runner.EntityType, key string) (json.RawMessage, error) {
+	if value := e.subscribed.get(ty, key); value != nil && !e.hasFailed() && !e.isClosing() {
+		return (&view{e: e}).stateText(ctx, ty, key, value)
+	}
 	var text json.RawMessage
 	err := e.view(ctx, func(s *view) error {
 		name := ty.Name + "/" + key
@@ -88,17 +91,23 @@ func (e *Engine) State(ctx context.Context, ty *runner.EntityType, key string) (
 		if value == nil {
 			return &sfc.Error{Code: "NotFound", Message: name + " does not exist", Entity: name}
 		}
-		state, err := s.state(ctx, ty, key, value)
-		if err != nil {
-			return err
-		}
-		var fail *sfc.Error
-		if text, fail = execution.StateOf(e.codec, state); fail != nil {
-			return fail
-		}
-		return nil
+		text, err = s.stateText(ctx, ty, key, value)
+		return err
 	})
 	return text, err
+}
+
+// stateText is like state, but returns JSON.
+func (s *view) stateText(ctx context.Context, ty *runner.EntityType, key string, root []byte) (json.RawMessage, error) {
+	state, err := s.state(ctx, ty, key, root)
+	if err != nil {
+		return nil, err
+	}
+	text, fail := execution.StateOf(s.e.codec, state)
+	if fail != nil {
+		return nil, fail
+	}
+	return text, nil
 }
 
 // state decodes the state of an entity, whose root is given. It first takes memory for the request.

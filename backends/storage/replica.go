@@ -81,7 +81,7 @@ func (e *Engine) onExecutor(f func(*executor) error) error {
 // write adds a state to the group, with the changes of its indexes.
 func (x *executor) write(w Write) error {
 	g := x.group
-	g.writes = append(g.writes, stateWrite{w.Type, w.Key, w.State})
+	g.writes = append(g.writes, stateWrite{w.Type, w.Key, w.State, false})
 	x.e.program.NoteState(w.Type.Name, w.Key, w.State, nil, x.store.maxState)
 	ty := x.e.entityType(w.Type.Name)
 	if ty == nil || len(ty.Indexes) == 0 {

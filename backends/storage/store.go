@@ -311,6 +311,8 @@ type stateWrite struct {
 	ty    *runner.EntityType
 	key   string
 	bytes []byte // nil if the entity was deleted
+
+	unpaged bool // whether the state is known to have no pages
 }
 
 // sealed ends the group and returns its writes, one for each entity, and its changes of indexes. The cache keeps these entities until applied is
@@ -327,7 +329,7 @@ func (w *store) sealed() ([]stateWrite, indexChange, error) {
 			x.length = len(b)
 			w.cache.weigh(x)
 		}
-		list[i] = stateWrite{x.ty, x.key, x.bytes}
+		list[i] = stateWrite{x.ty, x.key, x.bytes, len(x.pages) == 0}
 		if !isPage(x.key) {
 			w.program.NoteState(x.ty.Name, x.key, x.bytes, x.pages, w.maxState)
 		}

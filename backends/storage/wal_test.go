@@ -56,14 +56,18 @@ func isVouchedFor(t *testing.T, dir string) bool {
 	return lastBegin(text[max(0, len(text)-2*logHeader-14):], uint32(number)) >= 0
 }
 
-// newestLog returns the log that was written last.
+// newestLog returns the log that was written last, without the zeros after its end.
 func newestLog(t *testing.T, dir string) (path string, text []byte) {
 	logs, err := filepath.Glob(filepath.Join(dir, Folder, "*.log"))
 	require.NoError(t, err)
 	path = slices.Max(logs)
 	text, err = os.ReadFile(path)
 	require.NoError(t, err)
-	return path, text
+	number, err := strconv.Atoi(strings.TrimSuffix(filepath.Base(path), logSuffix))
+	require.NoError(t, err)
+	used := len(strings.TrimRight(string(text), "\x00"))
+	block := max(0, used-1) / logBlock * logBlock
+	return path, text[:max(used, block+validTo(text[block:min(len(text), block+logBlock)], uint32(number)))]
 }
 
 // TestDamagedLogsAreRefused flips bits of the newest log: of a new folder and of one that was opened again, of one
@@ -83,6 +87,7 @@ func TestDamagedLogsAreRefused(t *testing.T) {
 				bit := rng.IntN(8 * len(whole))
 				hurt := append([]byte(nil), whole...)
 				hurt[bit/8] ^= 1 << (bit % 8)
+				hurt = append(hurt, zeros[:bit%2*len(zeros)]...)
 				require.NoError(t, os.WriteFile(path, hurt, 0o600))
 				found, err := check(dir)
 				if err != nil {
@@ -125,6 +130,30 @@ func TestTornLogsAreRead(t *testing.T) {
 		last = found.Position
 	}
 	require.EqualValues(t, 8, last) // only the empty record after the last request is incomplete
+}
+
+// TestLogsEndingInZerosAreRead crashes with logs that have been extended, of which the later ones are recycled.
+func TestLogsEndingInZerosAreRead(t *testing.T) {
+	fs, rng, extended := crashable(), sample.Rand(t, 7), 0
+	e := open(t, "data", Options{fs: fs})
+	for i := 1; i <= 6000; i++ {
+		require.Equal(t, strconv.Itoa(i), call(t, e, "", "NewCounter", "", fmt.Sprintf("[%d]", i)))
+		if i%250 != 0 {
+			continue
+		}
+		left := fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50, RNG: rng})
+		logs, err := guardedLogs(left, "data/"+Folder)
+		require.NoError(t, err)
+		for name := range logs {
+			if text, _ := readFile(left, "data/"+Folder+"/"+name, 1<<30); strings.HasSuffix(string(text), string(zeros[:logBlock])) {
+				extended++
+			}
+		}
+		again := open(t, "data", Options{fs: left})
+		require.NotEmpty(t, state(t, again, "Counter", strconv.Itoa(i)))
+		require.NoError(t, again.Close())
+	}
+	require.NotZero(t, extended)
 }
 
 // TestLogsCutAfterIdlenessAreRefused checks that no request can disappear from a log if the engine was idle after it for a

@@ -63,6 +63,16 @@ func (c *Changes) Changed(ty *runner.EntityType, key string) {
 	notify(c.channels[watched{ty, key}])
 }
 
+// IsWatched reports whether anybody watches an entity.
+func (c *Changes) IsWatched(ty *runner.EntityType, key string) bool {
+	if c.watched.Load() == 0 {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.channels[watched{ty, key}] != nil
+}
+
 // AllChanged tells all who watch an entity that it may have changed.
 func (c *Changes) AllChanged() {
 	c.mu.Lock()
