@@ -52,7 +52,9 @@ func BenchmarkFirstRun(b *testing.B) {
 	exe := filepath.Join(b.TempDir(), "sfc")
 	b.Setenv("GOCACHE", b.TempDir())
 	all := seconds(func() {
-		p.goCommand(".", "build", "-o", exe, ".")
+		b.Setenv("GOGC", "400") // as in the README
+		p.goCommand(".", "build", "-tags", "pebblegozstd", "-o", exe, ".")
+		b.Setenv("GOGC", "")
 		p.run(exe)("open ")
 	})
 	b.Setenv("GOCACHE", b.TempDir())

@@ -28,10 +28,10 @@ type setting struct {
 	transfers int  // of 100 requests; the others read or write one account
 	zipf      bool // accounts are chosen by Zipf's law as YCSB does, else evenly
 	ids       bool // clients choose the ids of requests
-}
 
-// work is the time that a shard needs for a message.
-const work = 50 * time.Microsecond
+	accounts, requests int
+	work, receive      time.Duration // what a shard needs for a step, and in addition for a message from another shard
+}
 
 // BenchmarkDelays simulates clients that each send their next request when they have the answer to the last one. All 160
 // settings take minutes with -benchtime 1x; -bench Delays/engine=flink/zipf=true chooses some. Metrics, in virtual time:
@@ -50,6 +50,7 @@ func BenchmarkDelays(b *testing.B) {
 		digit := func(base int) int { d := i % base; i /= base; return d }
 		s.clients, s.shards, s.batch = 64, 1<<digit(5), time.Duration(digit(2))*5*time.Millisecond
 		s.ids, s.transfers, s.zipf = digit(2) == 1, []int{100, 10}[digit(2)], digit(2) == 1
+		s.accounts, s.requests, s.work = 10_000, 10_000, 50*time.Microsecond
 		name := fmt.Sprintf("engine=%s/zipf=%t/transfers=%d/ids=%t/batch=%v/shards=%d", s.engine, s.zipf, s.transfers, s.ids, s.batch, s.shards)
 		b.Run(name, func(b *testing.B) {
 			b.Logf("SFC_SEED=%d", seed) // what the outer benchmark logs is not shown
@@ -60,38 +61,77 @@ func BenchmarkDelays(b *testing.B) {
 	}
 }
 
+// BenchmarkScaling simulates up to 256 workers with one processor each. Their costs follow from the processor time of Flink in BenchmarkWorkers
+// of package clustertest: a transfer with an id has five steps and, with four workers, three messages between them.
+func BenchmarkScaling(b *testing.B) {
+	seed := sample.Seed(b)
+	for _, e := range []struct {
+		name      string
+		one, four time.Duration // microseconds for a transfer with so many workers
+	}{{"statefun", 2684, 6260}, {"beam", 572, 2157}} {
+		for _, zipf := range []bool{false, true} {
+			for _, workers := range []int{1, 2, 4, 16, 64, 256} {
+				s := setting{
+					low: 13 * time.Millisecond, high: 59 * time.Millisecond, shards: workers, clients: max(256, 128*workers), transfers: 100, zipf: zipf, ids: true,
+					accounts: 1_000_000, work: e.one * time.Microsecond / 5, receive: (e.four - e.one) * time.Microsecond / 3,
+				}
+				if zipf {
+					s.clients = 256 // more would only be refused
+				}
+				s.requests = max(10_000, 8*s.clients)
+				b.Run(fmt.Sprintf("%s/zipf=%t/workers=%d", e.name, zipf, workers), func(b *testing.B) {
+					for b.Loop() {
+						s.simulate(b, rand.New(rand.NewPCG(seed, 0)))
+					}
+				})
+			}
+		}
+	}
+}
+
 // simulate runs some thousand requests of all clients and reports the metrics.
 func (s setting) simulate(b *testing.B, rng *rand.Rand) {
-	const accounts, requests = 10_000, 10_000
-	var methods []method // one for each account that is called, then one for each request
-	for e := range accounts {
-		methods = append(methods, m(e, write()))
+	accounts, requests := s.accounts, s.requests
+	var methods []method                            // one for each request
+	numbers := map[int]int{scatter(0, accounts): 0} // the model has only the accounts that are used, the most popular first
+	number := func(account int) int {
+		if _, known := numbers[account]; !known {
+			numbers[account] = len(numbers)
+		}
+		return numbers[account]
 	}
 	for range requests {
 		from, to := s.account(rng, accounts), s.account(rng, accounts)
 		for to == from {
 			to = s.account(rng, accounts)
 		}
+		from, to = number(from), number(to)
 		md := m(from, write(), call_(to))
 		if rng.IntN(100) >= s.transfers {
 			md = m(from, [2]op{read(), write()}[rng.IntN(2)])
 		}
 		methods = append(methods, md)
 	}
-	x := newModel(accounts, make([]int, accounts), methods)
+	accounts = len(numbers)
+	called := make([]method, accounts)
+	for e := range called {
+		called[e] = m(e, write())
+	}
+	x := newModel(accounts, make([]int, accounts), append(called, methods...))
 	mc, w := x.machine(), newWorld(x, accounts, nil)
 
 	type arrival struct {
 		item
 		at time.Duration
 	}
-	var queue []arrival // by time
+	var arrivals []arrival
+	var queue []int32 // indexes in arrivals, by time
 	send := func(at time.Duration, it item) {
 		if at += s.low + time.Duration(rng.Int64N(int64(s.high-s.low))); s.batch > 0 {
 			at = at.Truncate(s.batch) + s.batch
 		}
-		i, _ := slices.BinarySearchFunc(queue, at+1, func(a arrival, at time.Duration) int { return int(a.at - at) })
-		queue = slices.Insert(queue, i, arrival{it, at})
+		i, _ := slices.BinarySearchFunc(queue, at+1, func(a int32, at time.Duration) int { return int(arrivals[a].at - at) })
+		queue, arrivals = slices.Insert(queue, i, int32(len(arrivals))), append(arrivals, arrival{it, at})
 	}
 	var sent []time.Duration
 	ask := func(at time.Duration) {
@@ -107,7 +147,7 @@ func (s setting) simulate(b *testing.B, rng *rand.Rand) {
 		ask(0)
 	}
 
-	_, key := x.entity(scatter(0, accounts))
+	_, key := x.entity(0)
 	hot := runner.Address{Key: key}
 	var locked, since, end time.Duration
 	longest, refused := 0, 0
@@ -115,14 +155,17 @@ func (s setting) simulate(b *testing.B, rng *rand.Rand) {
 	var latencies []time.Duration
 	free := make([]time.Duration, s.shards) // when a shard has done its work
 	for len(queue) > 0 {
-		next := queue[0]
-		queue = queue[1:]
+		next := arrivals[queue[0]]
+		arrivals[queue[0]], queue = arrival{}, queue[1:]
 		shard := scatter(next.To.Key, s.shards)
 		now := max(next.at, free[shard])
+		if next.request == nil {
+			now += s.receive
+		}
 		for w.items = []item{next.item}; len(w.items) > 0; {
 			at := w.items[0].To
 			require.NoError(b, w.deliver(mc, 0))
-			now += work
+			now += s.work
 			if log := w.cells[at].Log; at == hot {
 				var c cell
 				if log != nil {
@@ -169,6 +212,7 @@ func (s setting) simulate(b *testing.B, rng *rand.Rand) {
 		restarts += n
 	}
 	slices.Sort(latencies)
+	slices.Sort(sent)
 	ms := func(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 	b.ReportMetric(float64(requests-s.clients)/sent[requests-1].Seconds(), "req/s") // until the clients begin to stop
 	b.ReportMetric(ms(latencies[requests/2]), "p50-ms")

@@ -94,7 +94,7 @@ func newModel(entities int, types []int, methods []method) *model {
 		}
 		fn.Writes = slices.ContainsFunc(md.ops, func(o op) bool { return o.do == "write" || o.do == "put" })
 		fn.Suspends = slices.ContainsFunc(md.ops, func(o op) bool { return slices.Contains([]string{"call", "odd", "run", "create", "delete"}, o.do) })
-		if i == slices.IndexFunc(methods, isSleep) {
+		if isSleep(md) && i == slices.IndexFunc(methods, isSleep) {
 			fn.Outside = "sleep"
 		}
 		fn.Waits = x.waits(i)

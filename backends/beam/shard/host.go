@@ -115,17 +115,10 @@ func (h *Host) Turn(wait time.Duration, end time.Time) (worked bool, err error) 
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t := &turn{Host: h, end: end}
-	errs := make([]error, len(h.open))
-	var working sync.WaitGroup
-	for i, s := range h.open {
-		if ended := slices.ContainsFunc(s.readers, (*kafka.Reader).Ended); s.Waiting() {
-			working.Go(func() { errs[i] = t.work(s) })
-		} else if ended {
-			errs[i] = s.failure(errors.New("records that the shard has not taken yet are gone"))
-		}
+	for err = t.round(); err == nil && !t.over() && slices.ContainsFunc(h.open, (*Shard).Waiting); {
+		err = t.round() // for records that have arrived meanwhile
 	}
-	working.Wait()
-	if err = errors.Join(errs...); err == nil {
+	if err == nil {
 		worked, err = t.commit()
 	}
 	if err != nil {
@@ -145,6 +138,21 @@ type turn struct {
 }
 
 func (t *turn) over() bool { return t.size.Load() >= maxCommit || !time.Now().Before(t.end) }
+
+// round runs the shards that have records, in parallel.
+func (t *turn) round() error {
+	errs := make([]error, len(t.open))
+	var working sync.WaitGroup
+	for i, s := range t.open {
+		if ended := slices.ContainsFunc(s.readers, (*kafka.Reader).Ended); s.Waiting() {
+			working.Go(func() { errs[i] = t.work(s) })
+		} else if ended {
+			errs[i] = s.failure(errors.New("records that the shard has not taken yet are gone"))
+		}
+	}
+	working.Wait()
+	return errors.Join(errs...)
+}
 
 // work processes at least one record of s. It follows the resulting messages through the shards of the host before it takes the next record,
 // so that a transaction holds its locks as briefly as possible.

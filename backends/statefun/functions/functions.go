@@ -2,7 +2,7 @@
 
 // Package functions serves the entities of a program as remote functions of Apache Flink StateFun. StateFun's runtime
 // sends a batch of messages for one address, together with everything that is stored for the address. The response
-// contains what has changed, and the messages to send. The functions keep nothing in memory between requests. For
+// contains what has changed, and the messages to send. The functions keep only a cache in memory between requests. For
 // example, two requests of clients wait at User/alice:
 //
 //	request    value and log of User/alice; BuyItem 2 pen, Deposit 5
