@@ -187,7 +187,7 @@ func (s *source) build(ctx context.Context, target backends.Backend, talk io.Wri
 	if !current {
 		_ = os.Remove(exe) // it may be a part that an interrupted build has left, which the Go command would take for the whole
 	}
-	work := progress.Start(talk, what, progress.Count("packages"))
+	work := progress.Start(talk, what, progress.Count("packages so far"))
 	err = goBuild(ctx, func(ctx context.Context, dir, exe string) ([]byte, error) {
 		return compile(ctx, dir, exe, func(string) { work.Add(1) })
 	}, dir, exe)

@@ -217,8 +217,8 @@ func (s setting) simulate(b *testing.B, rng *rand.Rand) {
 	b.ReportMetric(float64(requests-s.clients)/sent[requests-1].Seconds(), "req/s") // until the clients begin to stop
 	b.ReportMetric(ms(latencies[requests/2]), "p50-ms")
 	b.ReportMetric(ms(latencies[requests*99/100]), "p99-ms")
-	b.ReportMetric(float64(restarts)*1000/requests, "restarts/1k")
-	b.ReportMetric(float64(refused)*1000/requests, "refused/1k")
+	b.ReportMetric(float64(restarts)*1000/float64(requests), "restarts/1k")
+	b.ReportMetric(float64(refused)*1000/float64(requests), "refused/1k")
 	b.ReportMetric(100*float64(locked)/float64(end), "hot-%")
 	b.ReportMetric(float64(longest), "hot-queue")
 }
