@@ -255,7 +255,8 @@ func (s *stream) parse(w http.ResponseWriter, line *streamed) bool {
 		writeProblem(w, fail, x.ID)
 		return false
 	}
-	if !permit(w, r, f.Name) {
+	if !allows(r, f.Name) {
+		writeProblem(w, denied(r, f.Name), x.ID)
 		return false
 	}
 	h.begin(&line.exchange, r, f, x.Key, func(req *Request) *sfc.Error {

@@ -246,8 +246,12 @@ func permit(w http.ResponseWriter, r *http.Request, what string) bool {
 	if allows(r, what) {
 		return true
 	}
-	writeProblem(w, Errorf("PermissionDenied", "the scope of token %q does not contain %s", callerOf(r), what), r.Header.Get(HeaderID))
+	writeProblem(w, denied(r, what), r.Header.Get(HeaderID))
 	return false
+}
+
+func denied(r *http.Request, what string) *sfc.Error {
+	return Errorf("PermissionDenied", "the scope of token %q does not contain %s", callerOf(r), what)
 }
 
 // allows is like permit, but does not respond.
