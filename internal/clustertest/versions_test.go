@@ -172,6 +172,9 @@ func testVersions(t *testing.T, b builder, target string, args []string, blind b
 	}
 	n.call("Welcome", "g", "busy0")
 	n.call("Welcome", "g", "v2")
+	for end := time.Now().Add(time.Minute); len(n.keys("Greeted == 1")) < 2; time.Sleep(50 * time.Millisecond) { // a later greeting would migrate v2
+		require.True(t, time.Now().Before(end), "the processes have not run")
+	}
 	load, senders := &traffic{client: n.client}, sync.WaitGroup{}
 	ctx, stop := context.WithCancel(t.Context())
 	t.Cleanup(senders.Wait)
