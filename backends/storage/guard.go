@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -54,12 +55,13 @@ type logs struct {
 
 	mu     sync.Mutex
 	synced map[string]int64 // by file name
+	own    map[string]*log  // the logs that this process has written
 }
 
 // guard returns a guardFS for the database in dir. The database may already exist.
 func guard(fs vfs.FS, dir string) (guardFS, error) {
 	synced, err := guardedLogs(fs, dir)
-	return guardFS{fs, &logs{fs: fs, dir: dir, synced: synced}}, err
+	return guardFS{fs, &logs{fs: fs, dir: dir, synced: synced, own: map[string]*log{}}}, err
 }
 
 // guardedLogs reads the file guard-logs. The result contains the name of each log, and the length that the log must
@@ -94,7 +96,7 @@ func (g guardFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, 
 	case err != nil:
 		return f, err
 	case g.isLog(name):
-		return &log{File: f, logs: g.logs, name: g.PathBase(name)}, g.begun(name)
+		return g.begun(f, name)
 	case strings.HasPrefix(g.PathBase(name), manifestPrefix):
 		return &guarded{File: f, fs: g.FS, name: name}, nil
 	}
@@ -110,8 +112,31 @@ func (g guardFS) ReuseForWrite(old, name string, category vfs.DiskWriteCategory)
 	if err != nil || !g.isLog(name) {
 		return f, err
 	}
-	return &log{File: f, logs: g.logs, name: g.PathBase(name)}, g.begun(name)
+	return g.begun(f, name)
 }
+
+// Open opens a file. Of a log that this process has written, Read returns only what has been written so far. A backup must not copy the
+// zeros or old records after that: the writer may overtake the copy, which would then have a hole.
+func (g guardFS) Open(name string, options ...vfs.OpenOption) (vfs.File, error) {
+	f, err := g.FS.Open(name, options...)
+	if err != nil || !g.isLog(name) {
+		return f, err
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if l := g.own[g.PathBase(name)]; l != nil {
+		return shortened{f, io.LimitReader(f, l.written.Load())}, nil
+	}
+	return f, nil
+}
+
+// A shortened is a file of which Read returns only the beginning.
+type shortened struct {
+	vfs.File
+	beginning io.Reader
+}
+
+func (f shortened) Read(p []byte) (int, error) { return f.beginning.Read(p) }
 
 // Remove removes a file. For a manifest it also removes the guard file, and for a log the line in guard-logs.
 func (g guardFS) Remove(name string) error {
@@ -132,14 +157,15 @@ func (g guardFS) Remove(name string) error {
 
 // begun adds a log to guard-logs. It first syncs the folder, so that guard-logs never names a log that a crash can
 // remove.
-func (l *logs) begun(name string) error {
+func (l *logs) begun(f vfs.File, name string) (*log, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	w := &log{File: f, logs: l, name: l.fs.PathBase(name)}
 	if err := syncFolder(l.fs, l.dir); err != nil {
-		return err
+		return w, err
 	}
-	l.synced[l.fs.PathBase(name)] = 0
-	return l.write()
+	l.synced[w.name], l.own[w.name] = 0, w
+	return w, l.write()
 }
 
 // done removes a log from guard-logs. It must be called before the log is removed.
@@ -150,6 +176,7 @@ func (l *logs) done(name string) error {
 		return nil
 	}
 	delete(l.synced, l.fs.PathBase(name))
+	delete(l.own, l.fs.PathBase(name))
 	return l.write()
 }
 
@@ -174,14 +201,14 @@ type log struct {
 	vfs.File
 	logs    *logs
 	name    string
-	written int64
+	written atomic.Int64
 	size    int64 // of the file, at least
 }
 
 // Write appends p.
 func (f *log) Write(p []byte) (int, error) {
 	n, err := f.File.Write(p)
-	f.written += int64(n)
+	f.written.Add(int64(n))
 	return n, err
 }
 
@@ -189,14 +216,14 @@ func (f *log) Write(p []byte) (int, error) {
 func (*log) Preallocate(_, _ int64) error { return nil }
 
 // Sync syncs the log and records its length.
-func (f *log) Sync() error { return f.reached(f.written, f.File.Sync()) }
+func (f *log) Sync() error { return f.reached(f.written.Load(), f.File.Sync()) }
 
 // SyncData does the same as Sync.
 func (f *log) SyncData() error {
 	if err := f.extend(); err != nil {
 		return err
 	}
-	return f.reached(f.written, f.File.SyncData())
+	return f.reached(f.written.Load(), f.File.SyncData())
 }
 
 // zeros is what extend appends.
@@ -205,15 +232,16 @@ var zeros [256 << 10]byte
 // extend appends zeros to a log that has reached the end of its file, so that the next syncs need not write the file's length.
 // Readers ignore them like the old contents of a recycled log. A short log gets none.
 func (f *log) extend() error {
-	if f.written < max(f.size, 2*logBlock) {
+	written := f.written.Load()
+	if written < max(f.size, 2*logBlock) {
 		return nil
 	}
 	info, err := f.Stat()
 	if err != nil {
 		return err
 	}
-	if f.size = info.Size(); f.size <= f.written {
-		_, err = f.WriteAt(zeros[:], f.written)
+	if f.size = info.Size(); f.size <= written {
+		_, err = f.WriteAt(zeros[:], written)
 	}
 	return err
 }

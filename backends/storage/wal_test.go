@@ -156,6 +156,33 @@ func TestLogsEndingInZerosAreRead(t *testing.T) {
 	require.NotZero(t, extended)
 }
 
+// TestBackupsEndWithTheLastRecord backs up logs that have been extended or recycled.
+func TestBackupsEndWithTheLastRecord(t *testing.T) {
+	fs := crashable()
+	e := open(t, "data", Options{fs: fs})
+	for i := 1; i <= 6000; i++ {
+		require.Equal(t, strconv.Itoa(i), call(t, e, "", "NewCounter", "", fmt.Sprintf("[%d]", i)))
+		if i%500 != 0 {
+			continue
+		}
+		dir := fmt.Sprint("copy", i)
+		require.NoError(t, e.Backup(dir))
+		names, err := fs.List(dir + "/" + Folder)
+		require.NoError(t, err)
+		for _, name := range names {
+			if number, err := strconv.Atoi(strings.TrimSuffix(name, logSuffix)); err == nil {
+				text, err := readFile(fs, dir+"/"+Folder+"/"+name, 1<<30)
+				require.NoError(t, err)
+				last := text[max(0, len(text)-1)/logBlock*logBlock:]
+				require.LessOrEqual(t, len(last)-validTo(last, uint32(number)), 2*logHeader, "bytes after the last record of %s/%s", dir, name)
+			}
+		}
+		again := open(t, dir, Options{fs: fs})
+		require.NotEmpty(t, state(t, again, "Counter", strconv.Itoa(i)))
+		require.NoError(t, again.Close())
+	}
+}
+
 // TestLogsCutAfterIdlenessAreRefused checks that no request can disappear from a log if the engine was idle after it for a
 // while, even if it had been idle before too.
 func TestLogsCutAfterIdlenessAreRefused(t *testing.T) {

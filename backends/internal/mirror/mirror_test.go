@@ -83,9 +83,10 @@ func TestSnapshotsBoundTheFeed(t *testing.T) {
 	require.Equal(t, "1: ann=0", outrun.accounts())
 	outrun.stop()
 	m, deposits := e.start(t.TempDir(), often), 0
-	for end := time.Now().Add(time.Minute); e.oldest(names.Snapshots) == 0; time.Sleep(5 * time.Millisecond) {
-		require.True(t, time.Now().Before(end), "the first snapshot is never deleted")
-		for range 10 {
+	// Each snapshot needs several times as many deposits as the previous one, so they start slowly.
+	for ; e.oldest(names.Snapshots) == 0; time.Sleep(100 * time.Millisecond) {
+		require.Less(t, deposits, 50_000, "the first snapshot is never deleted")
+		for range 1 + deposits/10 {
 			e.deposit("ann", 1)
 			deposits++
 		}
