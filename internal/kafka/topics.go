@@ -93,6 +93,14 @@ func (c *Client) Delete(topic string, partition int, offset int64) error {
 	return nil
 }
 
+// DeleteEach is like [Client.Delete] for several partitions, with one request to each broker.
+func (c *Client) DeleteEach(topic string, offsets map[int32]int64) error {
+	if err := c.admin.DeleteRecords(topic, offsets); err != nil {
+		return fmt.Errorf("topic %q: %w", topic, err)
+	}
+	return nil
+}
+
 // DeleteSeen deletes the records that were already in the topics at the previous call. To know them, it stores the
 // current end of each partition in the map ends, which the caller must keep for the next call. At the first call the map
 // must be empty, and nothing is deleted.

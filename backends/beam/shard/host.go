@@ -29,6 +29,7 @@ type Host struct {
 	byNumber []*Shard      // nil for the shards of other hosts
 	writer   *kafka.Writer // nil until a shard is open
 	id       string        // transactional id of writer, unless alone is set
+	cleaned  time.Time     // when clean last deleted records
 	closed   bool
 }
 
@@ -213,8 +214,9 @@ func (t *turn) commit() (bool, error) {
 		}
 		t.options.Commits.Add(1)
 	}
+	t.clean()
 	for _, s := range t.open {
-		if err := s.clean(); err != nil {
+		if err := s.shorten(); err != nil {
 			return false, s.failure(err)
 		}
 		t.publish(s)

@@ -119,19 +119,29 @@ const (
 	minLog     = 4 << 20         // minimum size of a log that is shortened, in bytes
 )
 
-// clean deletes the requests and messages in Kafka that the shard has processed. If the broker does not compact topics,
-// clean also shortens a long log: it writes the newest value of each key again, and then deletes all older records.
-func (s *Shard) clean() error {
-	if s.taken && time.Since(s.cleaned) > cleanEvery {
-		s.taken, s.cleaned = false, time.Now()
-		err := errors.Join(
-			s.Kafka.Delete(s.Names.Requests, s.number, s.position.Requests),
-			s.Kafka.Delete(s.Names.Messages, s.number, s.position.Messages),
-		)
-		if err != nil {
-			s.Log.Warn("requests that were taken stay in Kafka", "shard", s.number, "error", err)
+// clean deletes the requests and messages in Kafka that the shards have taken and committed.
+func (h *Host) clean() {
+	if time.Since(h.cleaned) <= cleanEvery {
+		return
+	}
+	requests, messages := map[int32]int64{}, map[int32]int64{}
+	for _, s := range h.open {
+		if s.taken {
+			s.taken, requests[int32(s.number)], messages[int32(s.number)] = false, s.position.Requests, s.position.Messages
 		}
 	}
+	if len(requests) == 0 {
+		return
+	}
+	h.cleaned = time.Now()
+	o := h.options
+	if err := errors.Join(o.Kafka.DeleteEach(o.Names.Requests, requests), o.Kafka.DeleteEach(o.Names.Messages, messages)); err != nil {
+		o.Log.Warn("requests that were taken stay in Kafka", "error", err)
+	}
+}
+
+// shorten shortens a long log if the broker does not compact topics: it writes the newest value of each key again, and then deletes all older records.
+func (s *Shard) shorten() error {
 	if !s.Shorten || s.logged < minLog+2*s.size {
 		return nil
 	}

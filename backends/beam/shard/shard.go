@@ -71,11 +71,10 @@ type Shard struct {
 
 	mu       sync.Mutex // held for each step of a turn
 	position position
-	stepped  bool      // whether the current turn has run a step here
-	taken    bool      // whether records were taken since clean last deleted them from Kafka
-	cleaned  time.Time // time of that deletion
-	logged   int64     // bytes written to the log since it was last shortened
-	size     int64     // approximate memory of the cells, in bytes
+	stepped  bool  // whether the current turn has run a step here
+	taken    bool  // whether records were taken since clean last deleted them from Kafka
+	logged   int64 // bytes written to the log since it was last shortened
+	size     int64 // approximate memory of the cells, in bytes
 	cells    map[string]*cell
 	changed  map[string]txn.Cell // the cells that were changed since the last commit, as they were then
 	answers  []string            // names of cells with a recorded answer, the oldest first
