@@ -81,7 +81,7 @@ type Engine struct {
 	processes chan *task // calls of processes
 	scheduler *process.Scheduler
 	firstDue  firstDue
-	calling   calling
+	upcoming  upcoming
 	writers   writers
 	held      atomic.Bool // no process goes on
 

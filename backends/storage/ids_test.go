@@ -43,10 +43,10 @@ func TestIDFilterMissesNoRecordedID(t *testing.T) {
 	}
 }
 
-func TestCallingFollowsChanges(t *testing.T) {
-	var c calling
+func TestUpcomingFollowsChanges(t *testing.T) {
+	var c upcoming
 	waiting := &process.Process{ID: 1, Waits: "bank.Charge", Call: []byte{1}}
-	for _, after := range []*process.Process{nil, {ID: 1}, {ID: 1, Waits: "bank.Charge", Call: make([]byte, maxCallingBytes+1)}} {
+	for _, after := range []*process.Process{nil, {ID: 1}, {ID: 1, Waits: "bank.Charge", Call: make([]byte, maxUpcomingBytes+1)}} {
 		c.update(processChange{after: waiting}, time.Time{})
 		c.get(1).Answer = []byte{2}
 		require.Nil(t, c.get(1).Answer)

@@ -124,7 +124,7 @@ var endOfTime = time.Unix(1<<62, 0)
 func (e *Engine) processesStored(g *group) {
 	for _, c := range g.processes {
 		if !e.options.Passive {
-			e.calling.update(c, g.clock)
+			e.upcoming.update(c, g.clock)
 		}
 		if c.after == nil {
 			if c.before != nil && c.before.Goroutines && !e.options.Passive {
@@ -184,7 +184,7 @@ func (e *Engine) Due(now time.Time, limit int) (list []*process.Process, next ti
 				return false, nil
 			}
 			next = time.Time{}
-			p := e.calling.get(id)
+			p := e.upcoming.get(id)
 			if p == nil || p.Turns > 0 {
 				p, err = s.process(id)
 			}
@@ -220,7 +220,7 @@ func decodeProcess(id uint64, text []byte) (*process.Process, error) {
 
 // Process returns a process; see process.Store.
 func (e *Engine) Process(id uint64) (p *process.Process, err error) {
-	if p := e.calling.get(id); p != nil {
+	if p := e.upcoming.get(id); p != nil {
 		return p, nil
 	}
 	err = e.view(context.Background(), func(s *view) (err error) {

@@ -9,20 +9,20 @@ import (
 	"github.com/stateful-entities/sfc/backends/process"
 )
 
-// Capacity of a calling.
+// Capacity of an upcoming.
 const (
-	maxCalling      = 1024     // processes
-	maxCallingBytes = 16 << 10 // of each
+	maxUpcoming      = 1024     // processes
+	maxUpcomingBytes = 16 << 10 // of each
 )
 
-// A calling has some of these processes, as the last durable group has left them.
-type calling struct {
+// An upcoming has some of these processes, as the last durable group has left them.
+type upcoming struct {
 	mu   sync.Mutex
 	byID map[uint64]*process.Process
 }
 
 // update must be called for each change, when it is on disk and before anybody learns of it. soon is a time shortly after the change.
-func (c *calling) update(change processChange, soon time.Time) {
+func (c *upcoming) update(change processChange, soon time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if change.before != nil {
@@ -30,7 +30,7 @@ func (c *calling) update(change processChange, soon time.Time) {
 	}
 	p := change.after
 	wanted := p != nil && (p.Call != nil && p.IsOutside() || change.before == nil && !p.Due.After(soon))
-	if wanted && len(c.byID) < maxCalling && len(p.Arguments)+len(p.Stack)+len(p.Call) <= maxCallingBytes {
+	if wanted && len(c.byID) < maxUpcoming && len(p.Arguments)+len(p.Stack)+len(p.Call) <= maxUpcomingBytes {
 		if c.byID == nil {
 			c.byID = map[uint64]*process.Process{}
 		}
@@ -39,7 +39,7 @@ func (c *calling) update(change processChange, soon time.Time) {
 }
 
 // get returns a shallow copy of a process, or nil if it is not cached.
-func (c *calling) get(id uint64) *process.Process {
+func (c *upcoming) get(id uint64) *process.Process {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if p := c.byID[id]; p != nil {
