@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"fmt"
+	"log/slog"
 	mathrand "math/rand/v2"
 	"os"
 	"path/filepath"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
@@ -69,26 +71,31 @@ func median(all []float64) float64 { return slices.Sorted(slices.Values(all))[le
 // BenchmarkShards reports the throughput of beam with several shards in one process, as a ratio to that with one. The servers take turns.
 func BenchmarkShards(b *testing.B) {
 	exe, seed := newBuilder(b).pay("beam"), sample.Seed(b)
-	for _, engine := range []string{"embedded", "spawn"} {
+	for _, engine := range []string{"embedded", "remote"} {
 		b.Run(engine, func(b *testing.B) {
-			warm := time.Second
-			if engine == "spawn" {
+			args, warm := []string{"--engine=" + engine, "--runner=prism"}, time.Second
+			if engine == "remote" { // one broker for all, so that its JVM is equally warm for each
 				sample.With(b, sample.Engines)
-				warm *= 15
+				address, broker, err := engines.StartKafka(b.TempDir(), "beam", slog.New(slog.DiscardHandler))
+				require.NoError(b, err)
+				b.Cleanup(func() { require.NoError(b, broker.Close()) })
+				args, warm = append(args, "--kafka="+address), 8*time.Second
 			}
 			shards, nodes := []int{1, 4, 16}, []*node{}
 			for i, n := range shards {
-				nodes = append(nodes, startTills(b, exe, "--engine="+engine, "--runner=prism", fmt.Sprint("--partitions=", n)))
+				nodes = append(nodes, startTills(b, exe, append(args, fmt.Sprint("--partitions=", n), fmt.Sprint("--deployment=with", n))...))
 				nodes[i].transfer(seed, warm)
 			}
-			results := map[string][]float64{}
-			for range 9 {
-				_, one := nodes[0].transfer(seed, time.Second)
-				results["with-1/s"] = append(results["with-1/s"], one)
+			results, rates := map[string][]float64{}, make([]float64, len(nodes))
+			for round := range 33 {
+				for turn := range nodes {
+					i := (round + turn) % len(nodes)
+					_, rates[i] = nodes[i].transfer(seed+uint64(round), time.Second/2)
+				}
+				results["with-1/s"] = append(results["with-1/s"], rates[0])
 				for i := 1; i < len(nodes); i++ {
-					_, rate := nodes[i].transfer(seed, time.Second)
 					unit := fmt.Sprint("ratio-", shards[i])
-					results[unit] = append(results[unit], rate/one)
+					results[unit] = append(results[unit], rates[i]/rates[0])
 				}
 			}
 			b.ReportMetric(0, "ns/op")

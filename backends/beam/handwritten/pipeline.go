@@ -67,6 +67,8 @@ func (s *shard) wake() {
 const (
 	maxTurn = 20 * time.Millisecond // maximum duration
 	linger  = 4 * time.Millisecond  // duration without a request after which it ends
+
+	overtime = 40 * time.Millisecond // by which a turn may exceed maxTurn
 )
 
 // work processes requests for at most maxTurn. It returns earlier if no request arrives for a short time; see linger.
@@ -74,7 +76,7 @@ func (s *shard) work() error {
 	for end := time.Now().Add(maxTurn); time.Now().Before(end); {
 		select {
 		case r := <-s.records:
-			if err := s.turn(r, end); err != nil {
+			if err := s.turn(r, end.Add(overtime)); err != nil {
 				return err
 			}
 			continue

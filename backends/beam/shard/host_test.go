@@ -59,6 +59,27 @@ func TestMessagesStayInTheirHost(t *testing.T) {
 	}
 }
 
+func TestHostDeletesWhatItsShardsHaveTaken(t *testing.T) {
+	h := withoutOwners(t, 3, nil)
+	h.options.Messages = new(atomic.Int64)
+	for _, host := range []*Host{h.host(0, 1), h.host(2)} {
+		h.run(host, func() { host.cleaned = time.Time{} })
+	}
+	require.Nil(t, h.ask("open", "NewAccount", "", `["a", 0]`).Err)
+	for i := range 9 { // the ids belong to all shards
+		require.Nil(t, h.ask(fmt.Sprint(i), "Account.Deposit", "a", "[1]").Err)
+	}
+	h.close()
+	require.Positive(t, h.options.Messages.Load(), "messages between the hosts")
+	for number := range 3 {
+		end, err := h.options.Kafka.End(h.options.Names.Requests, number)
+		require.NoError(t, err)
+		require.Positive(t, end)
+		_, err = h.options.Kafka.Read(h.options.Names.Requests, number, end-1, func(kafka.Record) {})
+		require.ErrorContains(t, err, "outside the range")
+	}
+}
+
 func TestNewOwnerFencesTheHost(t *testing.T) {
 	sample.NotForRaces(t, saramaRace)
 	h := withoutOwners(t, 2, nil)
