@@ -88,7 +88,11 @@ func (e *Engine) emit(records []wire.Record) error {
 func (e *Engine) snapshot() (changed []*cell, offsets map[string]int64, records []wire.Record) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for _, c := range e.cells {
+	for key, c := range e.cells {
+		if c.clean() { // its messages have changed nothing, so forget will not see it
+			delete(e.cells, key)
+			continue
+		}
 		copied := &cell{function: c.function, id: c.id, states: map[string]state{}, gone: c.gone}
 		c.gone = nil
 		for _, m := range c.waiting {
