@@ -33,8 +33,8 @@ type harness struct {
 	options Options
 	program *runner.Program
 	gateway *gatewaykafka.Executor
-	owners  []atomic.Int64 // by shard, the number of its newest owner
-	turns   []atomic.Int64 // by shard, the number of turns of that owner
+	owners  []atomic.Int64  // by shard, the number of its newest owner
+	turns   []*atomic.Int64 // by shard, the number of turns of that owner
 	running sync.WaitGroup
 	ended   chan struct{}
 	failed  atomic.Int64 // number of failures of owners that had not been replaced
@@ -57,7 +57,7 @@ func withoutOwners(t *testing.T, shards int, adapt func(*Options)) *harness {
 	c, err := kafka.Connect(b.Addresses(), kafka.Security{})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
-	h := &harness{t: t, brokers: b.Addresses(), program: gatewaytest.Program(), owners: make([]atomic.Int64, shards), turns: make([]atomic.Int64, shards), ended: make(chan struct{})}
+	h := &harness{t: t, brokers: b.Addresses(), program: gatewaytest.Program(), owners: make([]atomic.Int64, shards), turns: make([]*atomic.Int64, shards), ended: make(chan struct{})}
 	names := NamesOf(h.program.ID)
 	require.NoError(t, names.Create(c, shards))
 	generation, err := Submit(c, names, shards, gatewaytest.Text())
@@ -83,10 +83,11 @@ func withoutOwners(t *testing.T, shards int, adapt func(*Options)) *harness {
 // take starts a new owner of a shard. The previous one continues until it notices that it was replaced.
 func (h *harness) take(number int) {
 	me := h.owners[number].Add(1)
-	h.turns[number].Store(0)
+	turns := new(atomic.Int64) // not shared with the previous owner: a turn must prove that this one has opened the shard
+	h.turns[number] = turns
 	h.running.Go(func() {
 		for h.owners[number].Load() == me && !h.over() {
-			if err := h.own(number); err != nil && h.owners[number].Load() == me {
+			if err := h.own(number, turns); err != nil && h.owners[number].Load() == me {
 				h.failed.Add(1)
 				h.options.Log.Error("an owner failed", "shard", number, "error", err)
 				time.Sleep(10 * time.Millisecond)
@@ -96,7 +97,7 @@ func (h *harness) take(number int) {
 }
 
 // own opens a shard and runs it until it fails or the harness is closed.
-func (h *harness) own(number int) error {
+func (h *harness) own(number int, turns *atomic.Int64) error {
 	o, err := h.options, error(nil)
 	// Each owner has its own connection, like a process.
 	if o.Kafka, err = kafka.Connect(h.brokers, kafka.Security{}); err != nil {
@@ -111,7 +112,7 @@ func (h *harness) own(number int) error {
 	for err == nil && !h.over() {
 		var worked bool
 		if worked, err = s.Turn(10*time.Millisecond, time.Now().Add(20*time.Millisecond)); worked {
-			h.turns[number].Add(1)
+			turns.Add(1)
 		}
 	}
 	return err
@@ -154,7 +155,7 @@ func TestDepositsCountOnce(t *testing.T) {
 	h := newHarness(t, 3, nil)
 	depositWhile(t, h, func(rng *rand.Rand) bool {
 		i := rng.IntN(3)
-		if h.turns[i].Load() <= int64(rng.IntN(20)) { // it should do something first
+		if h.turns[i].Load() <= int64(rng.IntN(20)) { // an owner that is still opening the shard could fence its successor
 			return false
 		}
 		h.take(i)
