@@ -60,7 +60,8 @@ func buildOnce(ctx context.Context, dir, exe, flags string, compiling func(pkg s
 		return nil, err
 	}
 	defer os.Remove(overlay)
-	args := append(sharedTags(ctx), "-v="+strconv.FormatBool(compiling != nil), "-overlay", overlay, "-gcflags=./...="+flags, "-ldflags=-w", "-o", exe, ".")
+	self, _ := debug.ReadBuildInfo()
+	args := append(sharedTags(ctx, self), "-v="+strconv.FormatBool(compiling != nil), "-overlay", overlay, "-gcflags=./...="+flags, "-ldflags=-w", "-o", exe, ".")
 	cmd := goCommand(ctx, root, "build", args...)
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" { // the compiler spends a quarter of its time on garbage collection otherwise
 		cmd.Env = append(cmd.Env, "GOGC=off", "GOMEMLIMIT=1GiB")
@@ -77,10 +78,10 @@ func buildOnce(ctx context.Context, dir, exe, flags string, compiling func(pkg s
 // withoutC is the build tag with which Pebble omits a C library for a compression that sfc does not use.
 const withoutC = "pebblegozstd"
 
-// sharedTags returns the flag for the tag withoutC if this executable was built with it, because the build cache then has Pebble in that form.
+// sharedTags returns the flag for the tag withoutC if the executable self was built with it, because the build cache then has Pebble in that form.
 // It returns nothing if the flag would override tags in GOFLAGS.
-func sharedTags(ctx context.Context) []string {
-	if info, ok := debug.ReadBuildInfo(); !ok || !slices.Contains(info.Settings, debug.BuildSetting{Key: "-tags", Value: withoutC}) {
+func sharedTags(ctx context.Context, self *debug.BuildInfo) []string {
+	if self == nil || !slices.Contains(self.Settings, debug.BuildSetting{Key: "-tags", Value: withoutC}) {
 		return nil
 	}
 	if flags, err := exec.CommandContext(ctx, "go", "env", "GOFLAGS").Output(); err != nil || bytes.Contains(flags, []byte("-tags")) {

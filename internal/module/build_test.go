@@ -1,10 +1,11 @@
-// This file tests the parts of building bundles that do not run the Go command.
+// This file tests the parts of building bundles that compile nothing.
 
 package module
 
 import (
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -33,4 +34,14 @@ func TestBuildNeedsNoCacheFolder(t *testing.T) {
 	require.NoError(t, err)
 	require.DirExists(t, root)
 	require.NoError(t, os.Remove(overlay))
+}
+
+func TestSharedTags(t *testing.T) {
+	tagged := &debug.BuildInfo{Settings: []debug.BuildSetting{{Key: "-tags", Value: "pebblegozstd"}}}
+	t.Setenv("GOFLAGS", "-trimpath")
+	require.Equal(t, []string{"-tags=pebblegozstd"}, sharedTags(t.Context(), tagged))
+	require.Empty(t, sharedTags(t.Context(), &debug.BuildInfo{}))
+	require.Empty(t, sharedTags(t.Context(), nil))
+	t.Setenv("GOFLAGS", "-tags=mine")
+	require.Empty(t, sharedTags(t.Context(), tagged))
 }
