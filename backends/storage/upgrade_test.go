@@ -207,13 +207,15 @@ var texts embed.FS
 var programs = map[string]func() *runner.Program{
 `+entries.String()+`}
 
+var program = programs[os.Args[1]]()
+
 func main() {
 	text, err := texts.ReadFile(os.Args[1] + ".json")
 	if err != nil {
 		panic(err)
 	}
 	ahead, _ := time.ParseDuration(os.Getenv("AHEAD"))
-	e, err := storage.Open(os.Args[2], programs[os.Args[1]](), text, storage.Options{
+	e, err := storage.Open(os.Args[2], program, text, storage.Options{
 		Clock: func() time.Time { return time.Now().Add(ahead) }, Hold: os.Getenv("HOLD") != "", PageSize: 4,
 	})
 	if err != nil {
@@ -235,6 +237,14 @@ func run(e *storage.Engine, line string) any {
 			return err
 		}
 		return string(cut.Select[0].Entities[0].State)
+	case "watch": // subscribes until the process ends
+		ty := program.Types[0]
+		e.Watch(ty, f[1])
+		state, err := e.State(context.Background(), ty, f[1])
+		if err != nil {
+			return err
+		}
+		return string(state)
 	case "ps":
 		list, _, err := e.Processes(context.Background(), 0, 100, false)
 		text := ""
@@ -426,6 +436,12 @@ type Note struct {
 	require.NoError(t, err)
 	require.Contains(t, exported.String(), "Past")
 	require.Greater(t, exported.Len(), len(kept.Bytes)+20)
+
+	// A subscriber sees the whole state when it grows into pages, and when only a page changes.
+	out = run("v2", `4 NewUser - ["bob"]`, `watch bob`, `5 User.See bob [""]`, `6 User.See bob ["a long name"]`, `7 User.See bob ["another"]`, `watch bob`,
+		`watch ann`, `8 User.See ann ["a"]`, `watch ann`)
+	require.Contains(t, out[5], `"Seen":{"":1,"a long name":1,"another":1}`)
+	require.JSONEq(t, fmt.Sprintf(want, 2), out[8])
 }
 
 func upgradeStates(t *testing.T) {
