@@ -66,19 +66,22 @@ func (s *step) activate(x message, ev runner.Event) error {
 		case asks && h.mode == shared && s.crowded():
 			return s.restart(x, hold{at: s.at, mode: exclusive})
 		}
-		x.kind, x.event = reply, &out
-		if asks {
-			x.kind = call
-		}
-		if s.at == x.root {
+		if x.carry(&out); s.at == x.root {
 			s.pack(&x)
 		} else if x.carried != nil && out.To == x.root && !asks {
 			return s.continueRoot(x)
 		}
-		if x.tail != nil && out.To == x.tail.at && !asks {
+		if x.tail != nil && out.To == x.tail.at {
 			return s.continueCached(x)
 		}
 		return s.send(out.To, x)
+	}
+}
+
+// carry makes the token x the call or the reply that delivers ev.
+func (x *message) carry(ev *runner.Event) {
+	if x.kind, x.event = reply, ev; ev.Kind <= runner.Question {
+		x.kind = call
 	}
 }
 

@@ -92,7 +92,7 @@ func (s *step) continueRoot(x message) error {
 
 // forward sends a message in place of a caller that this step has continued.
 func (s *step) forward(to runner.Address, x message) error {
-	if x.kind == call && to == s.at && s.proxy == nil { // a loop of such calls must not run in one step
+	if (x.kind == call || x.kind == reply) && to == s.at && s.proxy == nil { // a loop of such calls must not run in one step
 		if s.ran++; s.exhausted() {
 			return s.post(to, x)
 		}

@@ -7,8 +7,9 @@
 // Each entry has a digest of the event that the frames sent in response. A replay with the same digests is a valid execution, since other addresses
 // have seen nothing else. One that differs, as after uuid.New, restarts the transaction.
 //
-// If the callee's machine has the caller's record in its cache, it continues the caller itself, so that the engine need not move the snapshot.
-// The token then carries the new entries until it comes to the caller again. As in carry.go, this is safe because the caller stays locked.
+// If the callee's machine has the caller's record in its cache, it continues the caller and runs callbacks to it itself, so that the engine need
+// not move the snapshot. The token then carries the new entries until it comes to the caller again. As in carry.go, this is safe because the
+// caller stays locked.
 
 package txn
 
@@ -128,7 +129,8 @@ func (s *step) resume(x *message, home runner.Participant, ev runner.Event) (rec
 	return journal, out, nil
 }
 
-// continueCached delivers the reply x to the cached record of x.tail. Unless that leads to a call at another address, it sends x on, and
+// continueCached delivers the reply or callback x to the cached record of x.tail. A callback needs no further lock, because the record's first
+// event has acquired it in the same mode. Unless frames then still wait and send an event to another address, continueCached sends x on, and
 // leaves the outcome in the cache.
 func (s *step) continueCached(x message) (err error) {
 	t, ev := *x.tail, withOwnTrace(*x.event)
@@ -141,15 +143,16 @@ func (s *step) continueCached(x message) (err error) {
 		return err
 	}
 	out, encoded := c.out, s.encodeEvent(ev)
-	calls := out.Kind <= runner.Question && out.To != t.at && len(out.Body) <= s.suspendedLimit() && tooManyStarts(out.Meter.Started, x.caller) == nil
-	if !calls || !s.extend(&t, ev, encoded, c) || len(t.entries) > maxTail {
+	sends := out.To.Type != runner.Client && out.To != t.at && len(out.Body) <= s.suspendedLimit() && tooManyStarts(out.Meter.Started, x.caller) == nil
+	if !sends || !s.extend(&t, ev, encoded, c) || len(t.entries) > maxTail {
 		c.key = c.key.after(ev, encoded)
 		c.size += int(min(max(0, ev.Meter.Bytes-out.Meter.Bytes), maxCached))
 		s.cache.put(c)
 		return s.send(t.at, x)
 	}
 	s.cache.put(&cached{key: t.key(x.tx), frames: c.frames, size: c.size})
-	if x.kind, x.event, x.tail = call, &out, &t; out.Meter.Clock {
+	x.carry(&out)
+	if x.tail = &t; out.Meter.Clock {
 		x.floor = ev.Meter.Request.Time.UnixNano()
 	}
 	return s.forward(out.To, x)

@@ -109,6 +109,35 @@ func TestLoopEncodesALargeRecordRarely(t *testing.T) {
 	}
 }
 
+func TestCallbacksVisitALargeCallerRarely(t *testing.T) {
+	const calls = 600
+	loop := func(ops ...op) []op { return slices.Repeat(ops, calls) }
+	for name, methods := range map[string][]method{
+		"the caller loops": {m(0, loop(call_(1))...), m(1, put('b'), call_(2)), m(0, put('a'))},
+		"the callee loops": {m(0, call_(1)), m(1, loop(put('b'), call_(2))...), m(0, put('a'))},
+	} {
+		t.Run(name, func(t *testing.T) {
+			x := newModel(2, nil, methods)
+			w, mc, large := newWorld(x, 2, nil), x.machine(), strings.Repeat("x", 200_000)
+			ty, key := x.entity(0)
+			value, err := x.prog.EncodeState(ty, &box{key: key, val: large}, 1<<20)
+			require.NoError(t, err)
+			w.cells[runner.Address{Key: key}] = Cell{Value: value}
+			steps, visits := 0, 0
+			for w.ask(&w.items, x.request(0, 0, transaction{})); len(w.items) > 0; steps++ {
+				if w.items[0].To.Key == key {
+					visits++
+				}
+				require.NoError(t, w.deliver(mc, 0))
+			}
+			require.Less(t, visits, calls/10)
+			require.Greater(t, steps, calls/maxServed, "a step must not run the whole loop")
+			require.Equal(t, "e0="+large+strings.Repeat("a", calls)+" e1=0"+strings.Repeat("b", calls), w.values(x))
+			require.Empty(t, w.left())
+		})
+	}
+}
+
 // The caller keeps each random number, and the callee returns the one that it got. No step finds its record in a cache.
 func TestDivergingReplayRestarts(t *testing.T) {
 	x := newModel(2, nil, []method{m(0, call_(1), op{"toss", 1}, op{"toss", 1}, op{"toss", 1}), m(1, put('b'))})
