@@ -71,8 +71,8 @@ func (s *step) activate(x message, ev runner.Event) error {
 		} else if x.carried != nil && out.To == x.root && !asks {
 			return s.continueRoot(x)
 		}
-		if x.tail != nil && out.To == x.tail.at {
-			return s.continueCached(x)
+		if t, rest, ok := cutTail(x.tails, out.To); ok {
+			return s.continueCached(x, t, rest)
 		}
 		return s.send(out.To, x)
 	}

@@ -145,8 +145,8 @@ func (r *Request) size() int {
 // tokenSize estimates the encoded size of a token.
 func (x message) tokenSize() int {
 	size := entrySize + len(x.tx.id) + len(x.root.Key) + len(x.caller) + x.carried.size() + len(x.packed)
-	if x.tail != nil {
-		size += 2*entrySize + len(x.tail.at.Key) + len(x.tail.entries)
+	for _, t := range x.tails {
+		size += 2*entrySize + len(t.at.Key) + len(t.entries)
 	}
 	for _, holds := range [][]hold{x.held, x.plan} {
 		for _, h := range holds {

@@ -123,7 +123,7 @@ type message struct {
 	process  []byte         // for spawn: the process, as JSON
 	carried  *carried       // for call and reply, and for the commit or abort that a proxy sends to the root (carry.go)
 	packed   []byte         // further locks held (packed.go)
-	tail     *tail          // for call and reply (journal.go)
+	tails    []tail         // for call and reply (journal.go)
 }
 
 // now returns the time of a token's transaction.

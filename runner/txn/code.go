@@ -264,7 +264,7 @@ func (c coder) identity(x *identity) {
 
 func (c coder) message(m *message) {
 	n := either(m.carried != nil, 24, either(m.process != nil, 23, either(m.tag != (tag{}), 22, 19)))
-	n = c.extended(either(m.packed != nil || m.tail != nil, 26, n), 19, 22, 23, 24, 26)
+	n = c.extended(either(m.packed != nil || len(m.tails) > 0, 26, n), 19, 22, 23, 24, 26)
 	number(c, &m.kind)
 	c.identity(&m.tx)
 	number(c, &m.version)
@@ -299,7 +299,7 @@ func (c coder) message(m *message) {
 	}
 	if n > 24 {
 		c.bytes(&m.packed)
-		maybe(c, &m.tail, func(t *tail) {
+		list(c, &m.tails, func(t *tail) {
 			c.fields(6)
 			c.address(&t.at)
 			c.bytes(&t.base)

@@ -26,7 +26,8 @@ import (
 const (
 	minJournaled      = 4 << 10 // size of a record from which it gets a journal, in bytes
 	journaledAttempts = 4       // later attempts of a transaction have no journal, so that failing replays cannot starve it
-	maxTail           = 8 << 10 // size of the entries that a token carries, in bytes
+	maxTail           = 8 << 10 // size of the entries that a token carries for one journal, in bytes
+	maxTails          = 4       // journals for which a token carries entries; each of several nested loops has its own
 )
 
 // A journal begins with journalV1, as no record does. Then come the work since the snapshot in 4 bytes, the snapshot, and an event and a
@@ -66,6 +67,26 @@ type tail struct {
 	entries     []byte
 }
 
+// cutTail returns the tail for an address, and a copy of the other tails. If there is none, it returns all and false.
+func cutTail(all []tail, at runner.Address) (t tail, rest []tail, found bool) {
+	i := slices.IndexFunc(all, func(t tail) bool { return t.at == at })
+	if i < 0 {
+		return t, all, false
+	}
+	return all[i], slices.Concat(all[:i], all[i+1:]), true
+}
+
+// withTail returns the tails in all, and t if there is room. Only a tail without entries can make room: nothing else stores the entries.
+func withTail(all []tail, t tail) []tail {
+	if i := slices.IndexFunc(all, func(t tail) bool { return len(t.entries) == 0 }); len(all) >= maxTails && i >= 0 {
+		all = slices.Concat(all[:i], all[i+1:])
+	}
+	if len(all) >= maxTails {
+		return all
+	}
+	return append(slices.Clip(all), t)
+}
+
 func (s *step) newTail(committed, journal []byte) tail {
 	sum := sha256.New()
 	sum.Write(committed)
@@ -94,10 +115,8 @@ func (s *step) resume(x *message, home runner.Participant, ev runner.Event) (rec
 		}
 		journal = appendSized(binary.BigEndian.AppendUint32([]byte(journalV1), 0), journal)
 	}
-	var t tail
-	if x.tail != nil && x.tail.at == s.at {
-		t, x.tail = *x.tail, nil
-	} else {
+	t, rest, carried := cutTail(x.tails, s.at)
+	if x.tails = rest; !carried {
 		t = s.newTail(home.Committed, journal)
 	}
 	key, encoded := t.key(x.tx), s.encodeEvent(ev)
@@ -122,18 +141,17 @@ func (s *step) resume(x *message, home runner.Participant, ev runner.Event) (rec
 	}
 	journal = slices.Concat(journal, t.entries)
 	binary.BigEndian.PutUint32(journal[len(journalV1):], uint32(t.work))
-	if t = s.newTail(home.Committed, journal); x.tail == nil || len(x.tail.entries) == 0 {
-		x.tail = &t
-	}
+	t = s.newTail(home.Committed, journal)
+	x.tails = withTail(x.tails, t)
 	s.cache.put(&cached{key: t.key(x.tx), frames: c.frames, size: len(journal) + len(home.Committed)})
 	return journal, out, nil
 }
 
-// continueCached delivers the reply or callback x to the cached record of x.tail. A callback needs no further lock, because the record's first
-// event has acquired it in the same mode. Unless frames then still wait and send an event to another address, continueCached sends x on, and
-// leaves the outcome in the cache.
-func (s *step) continueCached(x message) (err error) {
-	t, ev := *x.tail, withOwnTrace(*x.event)
+// continueCached delivers the reply or callback x to the cached record of its tail t; rest are its other tails. Unless frames then still wait and
+// send an event to another address, it sends x on, and leaves the outcome in the cache. A callback needs no further lock, because the record's
+// first event has acquired it in the same mode.
+func (s *step) continueCached(x message, t tail, rest []tail) (err error) {
+	ev := withOwnTrace(*x.event)
 	c := s.cache.take(t.key(x.tx))
 	if c == nil {
 		return s.send(t.at, x)
@@ -152,7 +170,7 @@ func (s *step) continueCached(x message) (err error) {
 	}
 	s.cache.put(&cached{key: t.key(x.tx), frames: c.frames, size: c.size})
 	x.carry(&out)
-	if x.tail = &t; out.Meter.Clock {
+	if x.tails = append(rest, t); out.Meter.Clock {
 		x.floor = ev.Meter.Request.Time.UnixNano()
 	}
 	return s.forward(out.To, x)

@@ -81,15 +81,23 @@ func TestRandomProgramsWithJournals(t *testing.T) {
 	}
 }
 
+// enlarge gives the entity e a value of the given size, and returns that.
+func enlarge(t *testing.T, x *model, w *world, e, size int) string {
+	ty, key := x.entity(e)
+	large := strings.Repeat("x", size)
+	value, err := x.prog.EncodeState(ty, &box{key: key, val: large}, 1<<20)
+	require.NoError(t, err)
+	w.cells[runner.Address{Type: ty.ID, Key: key}] = Cell{Value: value}
+	return large
+}
+
 func TestLoopEncodesALargeRecordRarely(t *testing.T) {
 	const calls = 600
 	for _, servers := range []int{1, 3} {
 		x := newModel(2, nil, []method{m(0, slices.Repeat([]op{put('a'), call_(1)}, calls)...), m(1, put('b'))})
-		w, large := newWorld(x, 2, nil), strings.Repeat("x", 20_000)
+		w := newWorld(x, 2, nil)
+		large := enlarge(t, x, w, 0, 20_000)
 		ty, key := x.entity(0)
-		value, err := x.prog.EncodeState(ty, &box{key: key, val: large}, 1<<20)
-		require.NoError(t, err)
-		w.cells[runner.Address{Key: key}] = Cell{Value: value}
 		enc, dec, encoded, decoded, visits := ty.Enc, ty.Dec, 0, 0, 0
 		ty.Enc = func(e *runner.Enc, s any) { encoded++; enc(e, s) }
 		ty.Dec = func(d *runner.Dec) any { decoded++; return dec(d) }
@@ -118,11 +126,9 @@ func TestCallbacksVisitALargeCallerRarely(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			x := newModel(2, nil, methods)
-			w, mc, large := newWorld(x, 2, nil), x.machine(), strings.Repeat("x", 200_000)
-			ty, key := x.entity(0)
-			value, err := x.prog.EncodeState(ty, &box{key: key, val: large}, 1<<20)
-			require.NoError(t, err)
-			w.cells[runner.Address{Key: key}] = Cell{Value: value}
+			w, mc := newWorld(x, 2, nil), x.machine()
+			large := enlarge(t, x, w, 0, 200_000)
+			_, key := x.entity(0)
 			steps, visits := 0, 0
 			for w.ask(&w.items, x.request(0, 0, transaction{})); len(w.items) > 0; steps++ {
 				if w.items[0].To.Key == key {
@@ -135,6 +141,34 @@ func TestCallbacksVisitALargeCallerRarely(t *testing.T) {
 			require.Equal(t, "e0="+large+strings.Repeat("a", calls)+" e1=0"+strings.Repeat("b", calls), w.values(x))
 			require.Empty(t, w.left())
 		})
+	}
+}
+
+// Each caller calls a small entity twice, so that the token has entries for it, and then the next caller. The last one loops.
+func TestNestedLargeCallers(t *testing.T) {
+	const calls = 600
+	for callers := 2; callers <= maxTails+1; callers++ {
+		var methods []method
+		for e := range callers - 1 {
+			methods = append(methods, m(e, call_(callers), call_(callers), call_(e+1), put('a')))
+		}
+		methods = append(methods, m(callers-1, append(slices.Repeat([]op{call_(callers)}, calls), put('a'))...), m(callers, put('b')))
+		x := newModel(callers+1, nil, methods)
+		w, mc, want := newWorld(x, callers+1, nil), x.machine(), ""
+		for e := range callers {
+			want += fmt.Sprintf("e%d=%sa ", e, enlarge(t, x, w, e, 20_000))
+		}
+		_, last := x.entity(callers - 1)
+		visits := 0
+		for w.ask(&w.items, x.request(0, 0, transaction{})); len(w.items) > 0; {
+			if w.items[0].To.Key == last {
+				visits++
+			}
+			require.NoError(t, w.deliver(mc, 0))
+		}
+		require.Equal(t, callers <= maxTails, visits < calls/10, "%d visits with %d callers", visits, callers)
+		require.Equal(t, fmt.Sprintf("%se%d=0%s", want, callers, strings.Repeat("b", calls+2*(callers-1))), w.values(x))
+		require.Empty(t, w.left())
 	}
 }
 
