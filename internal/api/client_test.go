@@ -133,6 +133,25 @@ func TestCallsUntilThereIsAnAnswer(t *testing.T) {
 	require.Equal(t, "mine", seen[7])
 }
 
+// The attempts fail in each way that they can at a deadline, whether or not the context has noticed it.
+func TestErrorsAtTheDeadline(t *testing.T) {
+	for _, last := range []error{&Error{Code: "Unavailable"}, &Error{Code: "Overloaded"}, &Error{Code: "DeadlineExceeded"}, io.EOF} {
+		err := repeat(unnoticed{t.Context()}, func() (bool, error) { return repeatable(last), last })
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		require.ErrorIs(t, err, last)
+	}
+	for _, last := range []error{nil, &Error{Code: "Application"}} {
+		err := repeat(unnoticed{t.Context()}, func() (bool, error) { return false, last })
+		require.NotErrorIs(t, err, context.DeadlineExceeded)
+		require.Equal(t, last, err)
+	}
+}
+
+// An unnoticed is a context whose deadline has passed, but whose timer has not fired yet.
+type unnoticed struct{ context.Context }
+
+func (unnoticed) Deadline() (time.Time, bool) { return time.Unix(1, 0), true }
+
 // TestCloseEndsRequests checks that a request which has no answer yet is not repeated after Close.
 func TestCloseEndsRequests(t *testing.T) {
 	arrived, release := make(chan bool, 10), make(chan bool)

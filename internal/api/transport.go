@@ -71,7 +71,7 @@ const (
 )
 
 // repeat calls try until that returns false or ctx ends. If ctx has no deadline, it gives up some time after the first failure. It returns the last
-// error.
+// error, which also wraps that of ctx if the attempts have ended for that reason.
 func repeat(ctx context.Context, try func() (again bool, err error)) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -79,11 +79,14 @@ func repeat(ctx context.Context, try func() (again bool, err error)) error {
 	until, limited := ctx.Deadline()
 	for pause := firstPause; ; pause = min(2*pause, maxPause) {
 		again, err := try()
-		if !limited {
-			until, limited = time.Now().Add(patience), true
+		if until.IsZero() {
+			until = time.Now().Add(patience)
 		}
 		left := time.Until(until)
 		switch {
+		case err != nil && limited && left <= 0 && repeatable(err) && !errors.Is(err, context.DeadlineExceeded):
+			// The program has the same deadline, and its response may arrive before ctx has noticed.
+			return fmt.Errorf("%w: %w", context.DeadlineExceeded, err)
 		case !again || left <= 0:
 			return err
 		case !wait(ctx, min(pause, left)):

@@ -41,10 +41,11 @@ type Error struct {
 // Error returns the code and the message.
 func (e *Error) Error() string { return e.Code + ": " + e.Message }
 
-// Is reports whether target is one of the program's error variables, and e is or wraps it. [errors.Is] calls it.
+// Is reports whether target is one of the program's error variables, and e is or wraps it. The code DeadlineExceeded matches
+// [context.DeadlineExceeded]. [errors.Is] calls it.
 func (e *Error) Is(target error) bool {
 	name, ok := target.(programError)
-	return ok && slices.Contains(e.Errors, string(name))
+	return ok && slices.Contains(e.Errors, string(name)) || e.Code == "DeadlineExceeded" && target == context.DeadlineExceeded
 }
 
 // As reports whether target points to a pointer to one of the program's error types, and e is or wraps a value of that type. If so, it
