@@ -104,7 +104,7 @@ func reachLimits(t *testing.T, target *conformance.Process) {
 		for i := range 4 { // some of them are in another shard than "hot"
 			ask(t, on(fmt.Sprint(i), "Hold", "hot", 12<<20-1<<10, 0), "")
 		}
-		ask(t, on("0", "Hold", "hot", 12<<20, 0), "LimitExceeded")
+		require.Contains(t, ask(t, on("0", "Hold", "hot", 12<<20, 0), "LimitExceeded").Hint, "local variables")
 	})
 	step("state", func(t *testing.T) {
 		ask(t, on("0", "Hold", "hot", 0, 4<<20-64), "")

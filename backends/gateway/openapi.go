@@ -120,7 +120,7 @@ func (d *describer) fixed() {
 		"type": "object", "required": []string{"title", "status", "detail", "code"},
 		"properties": object{
 			"title": text, "status": object{"type": "integer"}, "detail": text, "code": text,
-			"entity": text, "method": text, "at": text, "id": text, "errors": object{"type": "array", "items": text},
+			"entity": text, "method": text, "at": text, "id": text, "hint": text, "errors": object{"type": "array", "items": text},
 		},
 	}
 	number := object{"type": "integer", "minimum": 0}

@@ -50,6 +50,7 @@ type Problem struct {
 	Method string `json:"method,omitempty"` // such as User.BuyItem
 	At     string `json:"at,omitempty"`     // file:line in the user's source
 	ID     string `json:"id,omitempty"`     // of the request
+	Hint   string `json:"hint,omitempty"`   // what to do about an exceeded limit
 	// Errors has the names of the program's error variables that the error is or wraps.
 	Errors []string `json:"errors,omitempty"`
 	// Fields has the values of the program's error types that the error is or wraps, by the names of the types.
@@ -85,6 +86,7 @@ func writeStatus(w http.ResponseWriter, status int, e *sfc.Error) {
 
 func problemOf(e *sfc.Error) Problem {
 	p := Problem{Status: Status(e.Code), Detail: e.Message, Code: e.Code, Entity: e.Entity, Method: e.Method, At: e.At, Errors: strings.Fields(e.Errors)}
+	p.Hint = hintFor(e)
 	if e.Fields != "" && json.Valid([]byte(e.Fields)) {
 		p.Fields = json.RawMessage(e.Fields)
 	}

@@ -25,6 +25,8 @@ export class ProgramError extends Error {
   readonly errors: ErrorName[]
   /** Values of the error types of the program that the error is or wraps. */
   readonly fields: ErrorFields
+  /** What to do about an exceeded limit. */
+  readonly hint?: string
   /** Type/key of the entity concerned. */
   readonly entity?: string
   /** Such as User.BuyItem. */

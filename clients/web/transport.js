@@ -3,8 +3,8 @@ export class ProgramError extends Error {
   constructor(problem) {
     super(`${problem.code}: ${problem.detail}`)
     this.name = 'ProgramError'
-    const { code, entity, method, at, id, errors = [], fields = {} } = problem
-    Object.assign(this, { code, entity, method, at, id, errors, fields: conform(fields, 'fields of errors') })
+    const { code, entity, method, at, id, hint, errors = [], fields = {} } = problem
+    Object.assign(this, { code, entity, method, at, id, hint, errors, fields: conform(fields, 'fields of errors') })
   }
 }
 

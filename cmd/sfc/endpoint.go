@@ -64,18 +64,10 @@ func refused(c *cli.Context, a api.Answer, asJSON bool) error {
 		return cmp.Or(writeJSON(c.App.Writer, answerJSON(a)), errReported)
 	}
 	fmt.Fprintf(c.App.ErrWriter, "error %s: %s%s\n", a.Code, a.Detail, place(a))
-	for prefix, key := range limitKeys {
-		if a.Code == "LimitExceeded" && strings.HasPrefix(a.Detail, prefix) {
-			fmt.Fprintf(c.App.ErrWriter, "to allow more, raise limits.%s in sfc.yaml\n", key)
-		}
+	if a.Hint != "" {
+		fmt.Fprintln(c.App.ErrWriter, a.Hint)
 	}
 	return errReported
-}
-
-// limitKeys maps the start of an error's detail to the key of the exceeded limit in sfc.yaml.
-var limitKeys = map[string]string{
-	"steps:": "steps", "depth of calls:": "depth", "bytes allocated:": "bytes", "invocations:": "invocations", "entities:": "entities",
-	"bytes of the state ": "state", "bytes of the arguments ": "message", "bytes of the results ": "message", "bytes of the variables ": "message",
 }
 
 func place(a api.Answer) string {
@@ -87,7 +79,7 @@ func place(a api.Answer) string {
 
 func answerJSON(a api.Answer) map[string]any {
 	m := map[string]any{}
-	for name, text := range map[string]string{"id": a.ID, "code": a.Code, "detail": a.Detail, "at": a.At} {
+	for name, text := range map[string]string{"id": a.ID, "code": a.Code, "detail": a.Detail, "at": a.At, "hint": a.Hint} {
 		if text != "" {
 			m[name] = text
 		}

@@ -59,6 +59,7 @@ type Answer struct {
 	Entity string          // Type/key; like Method and At, empty if the error does not name it
 	Method string
 	At     string      // file:line in the program
+	Hint   string      // what to do about an exceeded limit; may be empty
 	Errors []string    // names of the program's error variables that the error is or wraps
 	Status int         `json:"-"` // HTTP status
 	Header http.Header `json:"-"` // HTTP headers

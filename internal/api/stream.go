@@ -69,7 +69,7 @@ func (s *Stream) request(r Request) (*request, error) {
 // answerOf returns the Answer that stands for the outcome of a request.
 func answerOf(id string, result json.RawMessage, err error) (Answer, error) {
 	if e := (*Error)(nil); errors.As(err, &e) {
-		return Answer{ID: id, Code: e.Code, Detail: e.Message, Entity: e.Entity, Method: e.Method, At: e.At, Errors: e.Errors}, nil
+		return Answer{ID: id, Code: e.Code, Detail: e.Message, Entity: e.Entity, Method: e.Method, At: e.At, Hint: e.Hint, Errors: e.Errors}, nil
 	}
 	return Answer{ID: id, Value: result}, err
 }

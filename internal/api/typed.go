@@ -31,6 +31,7 @@ type Error struct {
 	Method  string   `json:"method,omitempty"` // such as User.BuyItem
 	At      string   `json:"at,omitempty"`     // file:line in the program
 	ID      string   `json:"id,omitempty"`     // of the request
+	Hint    string   `json:"hint,omitempty"`   // what to do about an exceeded limit
 	Errors  []string `json:"errors,omitempty"` // names of the program's error variables that the error is or wraps
 	// Fields has the values of the program's error types that the error is or wraps, by the names of the types. [errors.As] decodes them.
 	Fields map[string]json.RawMessage `json:"fields,omitempty"`
