@@ -106,9 +106,13 @@ func BenchmarkShards(b *testing.B) {
 	}
 }
 
-// BenchmarkEntities reports the time per entity of a request that creates 100, and of one that creates 1000. All rows stay in its frame.
+// BenchmarkEntities reports the time per entity of a request that touches 100, and of one that touches 1000. All rows stay in its frame.
+// Import creates an entity for each row. With Adopt, that entity also calls back.
 func BenchmarkEntities(b *testing.B) {
-	const before = "// Move is an ordinary request."
+	const before, loops = "// Move is an ordinary request.", `
+func (t *Till) Import(rows [][]string) { for _, r := range rows { NewTill(r[0]) } }
+func (t *Till) Adopt(rows [][]string) { for _, r := range rows { NewTill(r[0]).Move(t) } }
+`
 	build := newBuilder(b)
 	for _, name := range engineNames {
 		b.Run(name, func(b *testing.B) {
@@ -118,25 +122,29 @@ func BenchmarkEntities(b *testing.B) {
 				sample.With(b, sample.Engines)
 				args = append(args, "--workers=1")
 			}
-			n := startNode(b, build.pay(target, before, "func Import(rows [][]string) { for _, r := range rows { NewTill(r[0]) } }\n"+before), args...)
-			micros := map[int][]float64{}
+			n := startNode(b, build.pay(target, before, loops+before), args...)
+			n.call("NewTill", "root")
+			micros := map[string][]float64{}
 			for round := range 5 {
-				for _, size := range []int{100, 1000} {
-					rows := make([][]string, size)
-					for i := range rows {
-						rows[i] = []string{fmt.Sprint(round, "-", size, "-", i), "owner", "17", "2026-01-01T00:00:00Z"}
+				for _, method := range []string{"Import", "Adopt"} {
+					for _, size := range []int{100, 1000} {
+						unit := fmt.Sprint("µs-", method, "-", size)
+						rows := make([][]string, size-1) // the root counts too
+						for i := range rows {
+							rows[i] = []string{fmt.Sprint(method, round, "-", size, "-", i), "owner", "17", "2026-01-01T00:00:00Z"}
+						}
+						begin := time.Now()
+						n.call("Till/root/"+method, rows)
+						n.state("Till", rows[len(rows)-1][0], new(any))
+						micros[unit] = append(micros[unit], time.Since(begin).Seconds()*1e6/float64(size))
+						time.Sleep(time.Second / 4) // the other commits
 					}
-					begin := time.Now()
-					n.call("Import", rows)
-					n.state("Till", rows[size-1][0], new(any))
-					micros[size] = append(micros[size], time.Since(begin).Seconds()*1e6/float64(size))
-					time.Sleep(time.Second / 4) // the other commits
 				}
 			}
 			b.ReportMetric(0, "ns/op")
-			b.ReportMetric(median(micros[100]), "µs-of-100")
-			b.ReportMetric(median(micros[1000]), "µs-of-1000")
-			b.ReportMetric(median(micros[1000])/median(micros[100]), "ratio")
+			for unit, all := range micros {
+				b.ReportMetric(median(all), unit)
+			}
 		})
 	}
 }

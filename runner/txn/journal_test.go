@@ -81,22 +81,12 @@ func TestRandomProgramsWithJournals(t *testing.T) {
 	}
 }
 
-// enlarge gives the entity e a value of the given size, and returns that.
-func enlarge(t *testing.T, x *model, w *world, e, size int) string {
-	ty, key := x.entity(e)
-	large := strings.Repeat("x", size)
-	value, err := x.prog.EncodeState(ty, &box{key: key, val: large}, 1<<20)
-	require.NoError(t, err)
-	w.cells[runner.Address{Type: ty.ID, Key: key}] = Cell{Value: value}
-	return large
-}
-
 func TestLoopEncodesALargeRecordRarely(t *testing.T) {
 	const calls = 600
 	for _, servers := range []int{1, 3} {
 		x := newModel(2, nil, []method{m(0, slices.Repeat([]op{put('a'), call_(1)}, calls)...), m(1, put('b'))})
-		w := newWorld(x, 2, nil)
-		large := enlarge(t, x, w, 0, 20_000)
+		w, large := newWorld(x, 2, nil), strings.Repeat("x", 20_000)
+		fill(t, x, w, 0, len(large))
 		ty, key := x.entity(0)
 		enc, dec, encoded, decoded, visits := ty.Enc, ty.Dec, 0, 0, 0
 		ty.Enc = func(e *runner.Enc, s any) { encoded++; enc(e, s) }
@@ -126,8 +116,8 @@ func TestCallbacksVisitALargeCallerRarely(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			x := newModel(2, nil, methods)
-			w, mc := newWorld(x, 2, nil), x.machine()
-			large := enlarge(t, x, w, 0, 200_000)
+			w, mc, large := newWorld(x, 2, nil), x.machine(), strings.Repeat("x", 200_000)
+			fill(t, x, w, 0, len(large))
 			_, key := x.entity(0)
 			steps, visits := 0, 0
 			for w.ask(&w.items, x.request(0, 0, transaction{})); len(w.items) > 0; steps++ {
@@ -156,7 +146,8 @@ func TestNestedLargeCallers(t *testing.T) {
 		x := newModel(callers+1, nil, methods)
 		w, mc, want := newWorld(x, callers+1, nil), x.machine(), ""
 		for e := range callers {
-			want += fmt.Sprintf("e%d=%sa ", e, enlarge(t, x, w, e, 20_000))
+			fill(t, x, w, e, 20_000)
+			want += fmt.Sprintf("e%d=%sa ", e, strings.Repeat("x", 20_000))
 		}
 		_, last := x.entity(callers - 1)
 		visits := 0

@@ -195,6 +195,9 @@ func (a *app) newGeneration() (shard.Generation, error) {
 	if err != nil {
 		return g, err
 	}
+	if a.settings.Partitions > 1 {
+		a.options.Log.Info("the entities are divided into shards", "shards", a.settings.Partitions)
+	}
 	if a.groups.Store(&g.Groups); g.Groups != wanted {
 		a.options.Log.Warn("entities cannot move between shards, so they keep the grouping of the first start", "grouping", g.Groups.String())
 	}
