@@ -12,7 +12,7 @@ import (
 var limitKeys = map[string]string{
 	"steps:": "steps", "depth of calls:": "depth", "bytes allocated:": "bytes", "invocations:": "invocations", "entities:": "entities",
 	"bytes of the state ": "state", "bytes of the arguments ": "message", "bytes of the results ": "message", "bytes of the variables ": "message",
-	"the body passes ": "message",
+	"the body passes ": "message", "result: the JSON text passes ": "message",
 }
 
 // fixedLimits maps the start of an error's message to the way around a limit that has no key in sfc.yaml.
