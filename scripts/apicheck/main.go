@@ -1,9 +1,9 @@
-// Apicheck compares the exported Go API of this module with that of a release, and fails if a change is incompatible.
+// Apicheck compares the exported Go API of this module with that of each recorded release, and fails if a change is incompatible.
 //
-//	go run ./scripts/apicheck                  # compare
-//	go run ./scripts/apicheck -record FOLDER   # take the API of the checkout in FOLDER as that of the release
+//	go run ./scripts/apicheck                        # compare
+//	go run ./scripts/apicheck -record FOLDER NAME   # take the API of the checkout in FOLDER as that of the release NAME
 //
-// It runs in the root of the module. The API of the release is stored as export data, so the check needs no history.
+// It runs in the root of the module. The API of a release is stored as export data, so the check needs no history.
 package main
 
 import (
@@ -18,6 +18,7 @@ import (
 	"go/types"
 	"log"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,9 +29,8 @@ import (
 )
 
 const (
-	module      = "github.com/stateful-entities/sfc"
-	releaseFile = "scripts/apicheck/release.zip"
-	movedFile   = "scripts/apicheck/moved.txt"
+	module   = "github.com/stateful-entities/sfc"
+	releases = "scripts/apicheck/releases/" // has NAME.zip, and NAME.moved.txt if types have moved since
 )
 
 // noAPI matches the packages that other modules cannot import, or that are programs for sfc to compile.
@@ -39,35 +39,50 @@ var noAPI = regexp.MustCompile(`/(internal|examples|conformance/app|conformance/
 func main() {
 	log.SetFlags(0)
 	log.SetPrefix("apicheck: ")
-	checkout := flag.String("record", "", "record the API of the checkout in this `folder` as that of the release")
+	checkout := flag.String("record", "", "record the API of the checkout in this `folder` as that of the release that the argument names")
 	flag.Parse()
 	run := check
 	if *checkout != "" {
-		run = func() error { return record(*checkout, releaseFile) }
+		if flag.NArg() != 1 {
+			log.Fatal("the name of the release is missing: use -record FOLDER NAME")
+		}
+		run = func() error { return record(*checkout, releases+flag.Arg(0)+".zip") }
 	}
 	if err := run(); err != nil {
 		log.Fatal(err)
 	}
 }
 
-// check returns an error if the API in the current folder is not compatible with that of the release.
+// check returns an error if the API in the current folder is not compatible with that of each release.
 func check() error {
-	release, err := read(releaseFile)
-	if err != nil {
-		return err
-	}
-	moved, err := os.ReadFile(movedFile)
-	if err != nil {
-		return err
+	files, err := filepath.Glob(releases + "*.zip")
+	if err != nil || len(files) == 0 {
+		return fmt.Errorf("%q has no releases: run the check in the root of the module", releases)
 	}
 	now, err := load(".")
 	if err != nil {
 		return err
 	}
-	if changes := incompatible(release, now, string(moved)); len(changes) > 0 {
-		return fmt.Errorf("%d changes break programs written against the release (see CONTRIBUTING.md):\n%s", len(changes), strings.Join(changes, "\n"))
+	for _, file := range files {
+		err = errors.Join(err, checkRelease(strings.TrimSuffix(filepath.Base(file), ".zip"), now))
 	}
-	fmt.Printf("the API of %d packages is compatible with the release\n", len(release))
+	return err
+}
+
+// checkRelease returns an error if the packages now are not compatible with those of the named release.
+func checkRelease(name string, now []*types.Package) error {
+	release, err := read(releases + name + ".zip")
+	if err != nil {
+		return err
+	}
+	moved, err := os.ReadFile(releases + name + ".moved.txt")
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	if changes := incompatible(release, now, string(moved)); len(changes) > 0 {
+		return fmt.Errorf("%d changes break programs written against %s (see CONTRIBUTING.md):\n%s", len(changes), name, strings.Join(changes, "\n"))
+	}
+	fmt.Printf("the API of %d packages is compatible with %s\n", len(release), name)
 	return nil
 }
 

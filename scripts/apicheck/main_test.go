@@ -47,9 +47,15 @@ func TestIncompatibleChangesAreFound(t *testing.T) {
 }
 
 func TestMovedNamesAreCompiled(t *testing.T) {
-	list, err := os.ReadFile("moved.txt")
+	files, err := filepath.Glob("releases/*.moved.txt")
 	require.NoError(t, err)
-	var uses []byte
+	require.NotEmpty(t, files)
+	var list, uses []byte
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		list = append(list, text...)
+	}
 	for _, file := range []string{"names.go", "execution.go"} {
 		text, err := os.ReadFile("../../internal/released/testdata/names/" + file)
 		require.NoError(t, err)
