@@ -4,6 +4,7 @@ package released
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,15 +22,15 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}, {"6a4b7a0", "notices"}, {"4239056", "routes"}}
+var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}, {"6a4b7a0", "notices"}, {"4239056", "routes"}, {"a210fe60", "jobs"}}
 
 // TestNative opens each sample with the program in each of its forms, checks the values, and lets the processes go on.
 func TestNative(t *testing.T) {
 	sample.Builds(t)
 	sample.NotForRaces(t, "the program is another process")
-	exe := build(t, nativeSamples)
+	exe := build(t, append(nativeSamples, mistaken))
 	for _, s := range nativeSamples {
-		check := map[string]func(*testing.T, start){"kinds": checkKinds, "codes": checkCodes, "orders": checkOrders, "notices": checkNotices, "routes": checkRoutes}[s.program]
+		check := map[string]func(*testing.T, start){"kinds": checkKinds, "codes": checkCodes, "orders": checkOrders, "notices": checkNotices, "routes": checkRoutes, "jobs": checkJobs}[s.program]
 		for name, c := range map[string]struct {
 			fill     func(t *testing.T, dir string)
 			programs []string // all but the last only open the folder
@@ -52,6 +53,7 @@ func TestNative(t *testing.T) {
 			})
 		}
 	}
+	t.Run(mistaken.String(), func(t *testing.T) { testMistaken(t, exe) })
 	t.Run("backend of d2c7477", func(t *testing.T) {
 		dir := t.TempDir()
 		start := func(use func(*calls.Client)) { nativeSamples[0].serve(t, exe, "journal", dir, use) }
@@ -152,15 +154,23 @@ func (s stored) restore(t *testing.T, dir string) {
 // serve runs a program of exe on the folder dir while use sends it requests, and then kills it. Its clock stands at the time at which the
 // sample was written.
 func (s stored) serve(t *testing.T, exe, program, dir string, use func(*calls.Client)) {
+	require.NoError(t, s.tryServe(t, exe, program, dir, use))
+}
+
+// tryServe is like serve. If the program does not start, it returns an error with the program's output.
+func (s stored) tryServe(t *testing.T, exe, program, dir string, use func(*calls.Client)) error {
 	cmd, said := exec.Command(exe, "--listen", "127.0.0.1:0", "--data", dir), &child.Tail{}
 	if program != "journal" { // only targets with processes have a virtual clock
 		cmd.Args = append(cmd.Args, "--virtual-clock")
 	}
 	cmd.Env, cmd.Stderr = append(os.Environ(), "PROGRAM="+program, "NOW="+strings.TrimSpace(string(s.read(t, "time")))), said
 	running, err := child.Serve(t.Context(), cmd)
-	require.NoError(t, err, "%s", said)
+	if err != nil {
+		return fmt.Errorf("%w\n%s", err, said)
+	}
 	defer func() { assert.EqualError(t, running.End(syscall.SIGKILL), "signal: killed", "%s", said) }()
 	use(calls.NewClient(running.URL, ""))
+	return nil
 }
 
 // play sends the requests of a script in testdata, and checks the answers.

@@ -62,9 +62,10 @@ fi
 if [ -f "$program/earlier.txt" ]; then
   # Only the first release accepted a field that is gone without a directive, and a struct type without a name that grows.
   [ "$release" != d2c7477 ] || sed -i -e 's#// in version 1: ##' -e '/since version 2/d' "$program/$program.go"
+  rm -f "$program/later.go"
   play earlier.txt
   crash
-  cp "$here/$program/$program.go" "$program"
+  cp "$here/$program/"*.go "$program"
   rm -r bundle
 fi
 play write.txt

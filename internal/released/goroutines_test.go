@@ -1,0 +1,58 @@
+// This file checks the samples with goroutines, signals, and kept contexts and timers.
+
+package released
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/calls"
+)
+
+// mistaken has processes in functions that the release compiled wrongly, so that the same source gives other code today.
+var mistaken = stored{"a210fe60", "mistaken"}
+
+// checkJobs restarts the program halfway, when its processes have frames and values of both the release and today's code.
+func checkJobs(t *testing.T, start start) {
+	start(func(c *calls.Client) {
+		play(t, c, "jobs/prepare.txt")
+		resume(t, c, "jobs/check.txt")
+	})
+	start(func(c *calls.Client) { finish(t, c, "jobs/again.txt") })
+}
+
+// testMistaken checks that the processes finish in the code of the release. The source may be refused, but that must not harm them.
+func testMistaken(t *testing.T, exe string) {
+	for name, program := range map[string]string{"IR": mistaken.fromIR(), "library": mistaken.library(), "source": mistaken.fromSource()} {
+		t.Run(name, func(t *testing.T) {
+			dir := filepath.Join(t.TempDir(), "data")
+			mistaken.folder(t, dir)
+			check := func(c *calls.Client) { finish(t, c, "mistaken/check.txt") }
+			err := mistaken.tryServe(t, exe, program, dir, check)
+			if name == "source" && err != nil {
+				t.Log(err)
+				require.Regexp(t, `(?s)process.*\b(Job\.pay|quote|poll|count)\b`, err.Error())
+				err = mistaken.tryServe(t, exe, mistaken.library(), dir, check)
+			}
+			require.NoError(t, err)
+		})
+	}
+}
+
+// resume lets the processes go on, and plays a script.
+func resume(t *testing.T, c *calls.Client, script string) {
+	_, err := c.ResumeProcesses(t.Context())
+	require.NoError(t, err)
+	play(t, c, script)
+}
+
+// finish is like resume, and checks that no process is left.
+func finish(t *testing.T, c *calls.Client, script string) {
+	resume(t, c, script)
+	list, err := c.Processes(t.Context(), 0, false)
+	require.NoError(t, err)
+	assert.Empty(t, list.Processes)
+}
