@@ -21,6 +21,9 @@ func (f *fn) args(p *prepared, sig *types.Signature, e *ast.CallExpr, ours bool)
 	if takesContext(sig) && !p.context {
 		params = params[1:]
 		if len(args) > 0 {
+			if ours && !p.static && f.isNil(args[0]) && f.outsideFunc(e.Fun) == nil && f.asksContext() {
+				f.needContexts(e)
+			}
 			f.contextArg(args[0])
 			args = args[1:]
 		}

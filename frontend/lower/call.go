@@ -19,6 +19,7 @@ type prepared struct {
 	emit    func(args []ir.Expr, into []string) // emits the call; into names the variables for its results
 	recover bool                                // the callee may call recover
 	context bool                                // a context that is the first argument is passed as a value; see context.go
+	static  bool                                // the callee is a declared function or method
 	face    bool                                // the receiver is an interface value, which must not be nil
 	method  *ast.SelectorExpr                   // the method of that interface value, if the call names it
 	names   *namedArgs                          // arguments that are replaced by the names of their types

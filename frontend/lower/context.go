@@ -7,6 +7,9 @@ package lower
 import (
 	"go/ast"
 	"go/types"
+	"slices"
+
+	"golang.org/x/tools/go/types/typeutil"
 
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
@@ -43,11 +46,61 @@ func (c *compiler) needContexts(n ast.Node) {
 // callsTwin reports whether the call e of obj passes a context as a value, and notes that in p. A call without arguments is that of a forwarding
 // function, which adds its own.
 func (f *fn) callsTwin(p *prepared, obj *types.Func, e *ast.CallExpr) bool {
-	p.context = f.hasTwin(obj) && (len(e.Args) == 0 && !f.implicit || len(e.Args) > 0 && !f.isRequestContext(e.Args[0]))
-	return p.context
+	switch {
+	case !takesContext(obj.Origin().Signature()): // a type parameter is an ordinary parameter, even if it stands for a context
+		p.context = true
+	case len(e.Args) == 0:
+		p.context = f.hasTwin(obj) && !f.implicit
+	case f.isNil(e.Args[0]) && f.usesContext(obj.Origin(), map[*types.Func]bool{}):
+		f.needContexts(e)
+		p.context = true
+	default:
+		p.context = f.hasTwin(obj) && !f.isRequestContext(e.Args[0])
+	}
+	p.static = true
+	return p.context && f.hasTwin(obj)
 }
 
-// isRequestContext reports whether e is certainly the context of the request. So are context.Background(), context.TODO() and nil.
+// usesContext reports whether obj may do more with its first parameter, a context, than pass it on to functions that cannot tell nil from the
+// context of the request. It leaves out the functions in seen.
+func (c *compiler) usesContext(obj *types.Func, seen map[*types.Func]bool) (uses bool) {
+	d := c.Funcs[obj]
+	if d == nil {
+		return obj.Pkg().Path() != source.SfcPath && obj.Pkg().Path() != "log/slog"
+	}
+	if seen[obj] {
+		return false
+	}
+	seen[obj] = true
+	info, passed := d.Pkg.TypesInfo, map[ast.Node]bool{}
+	isParam := func(n ast.Node) bool {
+		id, ok := n.(*ast.Ident)
+		return ok && info.Uses[id] == obj.Signature().Params().At(0)
+	}
+	for n := range ast.Preorder(d.Decl.Body) {
+		if call, ok := n.(*ast.CallExpr); ok && len(call.Args) > 0 && isParam(call.Args[0]) {
+			to := typeutil.StaticCallee(info, call)
+			passed[call.Args[0]] = c.OutsideFunc(info, call.Fun) != nil || to != nil && takesContext(to.Origin().Signature()) && !c.usesContext(to.Origin(), seen)
+		}
+		uses = uses || isParam(n) && !passed[n]
+	}
+	return uses
+}
+
+// asksContext reports whether the program calls a method of a context. Unless contexts are values, nothing else shows that one is nil.
+func (c *compiler) asksContext() bool {
+	for _, p := range c.Packages {
+		for _, s := range p.TypesInfo.Selections {
+			if isContext(s.Recv()) && !slices.Contains(c.Outside, p.PkgPath) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// isRequestContext reports whether e is certainly the context of the request. So are context.Background(), context.TODO(), and nil for a
+// callee that cannot tell the difference.
 func (f *fn) isRequestContext(e ast.Expr) bool {
 	if call, ok := ast.Unparen(e).(*ast.CallExpr); ok {
 		obj, _ := f.staticFunc(call.Fun)
