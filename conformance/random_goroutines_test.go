@@ -182,6 +182,29 @@ var blocks = []string{
 	}GO
 	for v := range c { n = n*2 + v; time.Sleep(DELAY) }
 	n += <-done`,
+	// a variable that goroutines and timers use in turn, and their starter does not
+	`v, start := n, DELAY
+	GO{ time.Sleep(start + DELAY); v = v*3 + 1 }GO
+	time.AfterFunc(start + DELAY, func() { v += 5 })
+	GO{ time.Sleep(start + 4*s + DELAY); l.add(show("shared", v)) }GO`,
+	// a flag that a goroutine polls
+	`stop, rounds := new(bool), CHAN
+	GO{ i := 0; for ; i < 9 && !*stop; i++ { time.Sleep(s + DELAY) }; SEND(rounds, i) }GO
+	GO{ time.Sleep(DELAY); *stop = true }GO
+	n += <-rounds`,
+	// contention for a lock, which a channel stands for while its holder sleeps: under synctest, no time passes while a Lock blocks
+	`lock, total := make(chan struct{}, 1), 0
+	var (wg sync.WaitGroup; mu sync.Mutex)
+	for i := range 1 + COUNT {
+		wg.Go(func() { lock <- struct{}{}; old := n; NAP; n = old + i; <-lock })
+		wg.Go(func() { for range COUNT { mu.Lock(); old := total; total = out.Echo(old) + PURE(i); mu.Unlock() } })
+	}
+	wg.Wait()
+	n += total`,
+	// contention for a full channel
+	`c, senders := CHAN, 3 + COUNT
+	for i := range senders { GO{ SEND(c, i); SEND(c, PURE(i)) }GO }
+	for range 2 * senders { time.Sleep(DELAY); n += cap(c) + <-c }`,
 	// a panic
 	`c := CHAN
 	GO{ defer close(c); defer func() { c <- len(show(recover())) }(); n := 0; BLOCK; c <- n; panic(n) }GO

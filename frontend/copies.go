@@ -28,6 +28,11 @@ func (f *finisher) checkCopies() {
 	var l diag.List
 	for _, found := range r.Findings {
 		d := copyDiagnostic(finding{found, f})
+		if found.Unsure {
+			if d.AsWarning(); found.Kind != alias.Parted {
+				d.WithHelp("or, if the other goroutine has finished by then: wait for it with a sync.WaitGroup or an errgroup, which the compiler can follow")
+			}
+		}
 		if !slices.ContainsFunc(l, func(e *diag.Diagnostic) bool { return e.Error() == d.Error() }) {
 			l = append(l, d) // Add would drop all but the first finding about the arguments of a call
 		}
@@ -143,6 +148,9 @@ func copyDiagnostic(f finding) *diag.Diagnostic {
 		return diag.New("SF1406", at, "%s and what it calls move too many pointers, slices and maps into each other and across calls to other entities to find out where copies would show", inWords(f.At.Func)).
 			WithHelp("hand other entities plain values: numbers, text, keys, structs without pointers").
 			WithHelp("or take functions that call each other apart: give results back instead of linking arguments, and keep recovered values out of what is stored")
+	case alias.Parted:
+		return diag.New("SF1402", at, "%s changes a number that may have been copied by value: plain Go shares the digits between both, stored numbers do not", inWords(f.At.Func)).
+			WithHelp("copy it with its method Set: `y.Set(&x)` instead of `y = x`")
 	case alias.Room:
 		return diag.New("SF1405", at, "%s is a copy without the room behind its length, and %s appends to it while the shorter slice stays in use", f.What, inWords(f.Write.Func)).
 			WithRelated(f.position(f.Write), "appended here: in plain Go a second append from the same length may write to the same place").

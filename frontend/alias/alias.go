@@ -34,7 +34,8 @@
 //  4. check.go reports a crossing if one side may write to its object and the other side may use its own afterwards;
 //     append.go decides when appends count as such writes, and move.go when a state gives up the original. identity.go
 //     reports comparisons of pointers, and uses of cap, that may involve a copy. constant.go, key.go and raise.go check
-//     other rules on the same data.
+//     other rules on the same data. goroutine.go and pending.go add the orders in which goroutines may run, and hidden.go the memory
+//     inside of library values.
 //
 // Package frontend turns the findings into error messages (copies.go there).
 //
@@ -43,7 +44,7 @@
 // such as all that is allocated at one place in one instance, or the states of all entities of one type (object.go).
 //
 // The analysis is conservative. It may reject a program that never shows a difference, but a program that it accepts
-// gives the same results with sharing and with copying, except for calls that the program marks with //sfc:copy.
+// gives the same results with sharing and with copying, except for calls that the program marks with //sfc:copy, and for warnings.
 //
 // The work is limited. A large program is analyzed again with a single context for each function, which is less precise.
 // If that is still too much work, the program is rejected.
@@ -62,15 +63,16 @@ import (
 // A Finding is a reason to reject the program, with the place in the source where it occurs. Most findings are places
 // where the program could observe a copy.
 type Finding struct {
-	Kind  Kind
-	At    Place   // the crossing for Writes, Kept and Room, else the operation that Kind describes
-	What  string  // what is copied: `argument "xs" of Cart.Put`, `the result of Cart.Items`; else see Kind
-	Write Place   // the write; for Identity and Capacity the crossing that made the copy
-	Giver bool    // whether the sender makes the write; otherwise the recipient does
-	Other Place   // where the other side still uses the memory; zero if State is set
-	State bool    // the other side keeps the memory in its state; for Constant and Identity: some entity's state holds it
-	Start bool    // At starts a process, which gets the copies
-	Chain []Place // for Constant, StateCap, Key and Raised: the calls that lead to At, outermost first
+	Kind   Kind
+	At     Place   // the crossing for Writes, Kept and Room, else the operation that Kind describes
+	What   string  // what is copied: `argument "xs" of Cart.Put`, `the result of Cart.Items`; else see Kind
+	Write  Place   // the write; for Identity and Capacity the crossing that made the copy
+	Giver  bool    // whether the sender makes the write; otherwise the recipient does
+	Other  Place   // where the other side still uses the memory; zero if State is set
+	State  bool    // the other side keeps the memory in its state; for Constant and Identity: some entity's state holds it
+	Start  bool    // At starts a process, which gets the copies
+	Unsure bool    // the program may avoid the difference in a way that the analysis cannot follow; a warning
+	Chain  []Place // for Constant, StateCap, Key and Raised: the calls that lead to At, outermost first
 }
 
 // Callee returns the name of the function that is called at Chain[i].
@@ -109,6 +111,7 @@ const (
 	TooLarge                // the program is too complex to analyze; At is the function that took most of the work
 	Stale                   // a process keeps a copy across a wait, and a request may write to the original; a warning
 	Reallocated             // whether the append At moves a list of state decides what Write changes; a warning
+	Parted                  // At changes a number of math/big whose digits another one shares until they are stored
 )
 
 // Limits of the analysis. Check first makes a precise attempt. It analyzes a function separately for each chain of calls
@@ -161,6 +164,9 @@ func Check(p *ir.Program, plain map[string]bool) *Report {
 		fs = []Finding{a.tooLarge()}
 	}
 	a.limit = math.MaxInt // Given takes little work
+	if ok {
+		fs = slices.Concat(fs, a.known.concurrent(fs), a.known.parted())
+	}
 	return &Report{distinct(fs), units, a}
 }
 
@@ -218,10 +224,12 @@ func (a *analysis) tooLarge() Finding {
 	return Finding{Kind: TooLarge, At: Place{File: most.fn.File, Line: most.fn.At, Func: most.fn.Name}}
 }
 
-// distinct sorts the findings. If several have the same At, Kind and What, it keeps only the first one.
+// distinct sorts the findings. If several have the same At, Kind and What, it keeps only the first one, and prefers one that is not Unsure.
 func distinct(fs []Finding) []Finding {
+	doubt := map[bool]int{true: 1}
 	slices.SortStableFunc(fs, func(x, y Finding) int {
-		return cmp.Or(x.At.compare(y.At), cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.What, y.What), x.Write.compare(y.Write), x.Other.compare(y.Other))
+		return cmp.Or(x.At.compare(y.At), cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.What, y.What), doubt[x.Unsure]-doubt[y.Unsure],
+			x.Write.compare(y.Write), x.Other.compare(y.Other))
 	})
 	return slices.CompactFunc(fs, func(x, y Finding) bool {
 		return x.At == y.At && x.What == y.What && x.Kind == y.Kind

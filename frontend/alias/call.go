@@ -223,6 +223,9 @@ func (f *form) returns() []*op {
 
 // bind sets the captured variables in callee, the body of a closure. They come from the closure's func value.
 func (a *analysis) bind(callee *instance, closure *object) {
+	if closure.starts != nil && !slices.Contains(closure.bodies, callee) {
+		closure.bodies = append(closure.bodies, callee)
+	}
 	for i, c := range callee.f.captures {
 		a.put(callee, c, "", fromMemory(closure.at(cellPath(i))))
 	}

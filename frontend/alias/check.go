@@ -53,9 +53,7 @@ func (f *facts) crossing(e *edge) (Finding, bool) {
 	if !f.held(e) {
 		return Finding{}, false
 	}
-	given := &objects{a: f.a}
-	given.bits.Difference(&f.family(e.from).bits, &taken.bits)
-	given.put(e.from)
+	given, _ := f.sides(e)
 	again := f.again(e)
 	chains := f.chains(given)
 	givenGrows := again || chains > 1 || f.grows(given, e)
@@ -77,7 +75,7 @@ func (f *facts) crossing(e *edge) (Finding, bool) {
 		if w.behindLength && !takenGrows && chains < 2 || w.o == e.from && !f.after(w, e) {
 			continue
 		}
-		if w.o.kind == entity && !within(w.path, e.part) && !within(e.part, w.path) { // e copies another part of the state
+		if e.omits(w) {
 			continue
 		}
 		if g, ok := f.looks(taken, w, false); ok {
@@ -86,6 +84,17 @@ func (f *facts) crossing(e *edge) (Finding, bool) {
 	}
 	return Finding{}, false
 }
+
+// sides returns the given and the taken objects of e.
+func (f *facts) sides(e *edge) (given, taken *objects) {
+	given, taken = &objects{a: f.a}, f.family(e.to)
+	given.bits.Difference(&f.family(e.from).bits, &taken.bits)
+	given.put(e.from)
+	return given, taken
+}
+
+// omits reports whether w writes to another part of a state than e copies.
+func (e *edge) omits(w *event) bool { return w.o.kind == entity && !overlap(w.path, e.part) }
 
 // written reports whether anything writes to one of the objects.
 func (f *facts) written(os *objects) bool {
@@ -169,7 +178,7 @@ func (f *facts) looks(os *objects, w *event, again bool) (look, bool) {
 // after reports whether w may write to a concrete object after e has copied that object.
 func (f *facts) after(w *event, e *edge) bool {
 	x := e.x
-	if w.mem || w.o.kind == entity {
+	if w.mem || w.through.kind == entity {
 		if f.state.has(w.o) || x.result {
 			return true
 		}
@@ -179,8 +188,13 @@ func (f *facts) after(w *event, e *edge) bool {
 		}
 		return true
 	}
-	return cached(f.afters, afterKey{x, w.at, w.val, w.o, w.in}, func() bool {
-		return f.afterUp(w, x, w.in, w.at, w.val, map[use]bool{})
+	return cached(f.afters, afterKey{x, w.at, w.val, w.through, w.in}, func() bool {
+		return f.afterUp(w.through, func(in *instance) []*op {
+			if in == x.in && !x.result {
+				return append([]*op{x.at}, f.callsTo(in, x.in)...)
+			}
+			return f.callsTo(in, x.in)
+		}, use{w.in, w.at, w.val}, map[use]bool{})
 	})
 }
 
@@ -202,27 +216,23 @@ type use struct {
 }
 
 // afterUp does the work of after if the program writes through a pointer that it did not load from memory. It reports
-// whether the object of the pointer v may have existed before the crossing x. It looks first in the instance that uses v,
-// and then in the callers that passed v to it. at is the operation that uses v, and in is its instance.
-func (f *facts) afterUp(w *event, x *crossing, in *instance, at *op, v *value, seen map[use]bool) bool {
-	k := use{in, at, v}
-	if seen[k] {
+// whether the concrete object of o that u uses may have existed before one of the operations that marks returns. It looks first in
+// the instance of u, and then in the callers that passed the pointer to it.
+func (f *facts) afterUp(o *object, marks func(*instance) []*op, u use, seen map[use]bool) bool {
+	if seen[u] {
 		return false
 	}
-	seen[k] = true
-	if in == x.in && !x.result && in.f.aliveSince(x.at, at, v) {
-		return true
-	}
+	seen[u] = true
 	f.a.spend(1)
-	for _, call := range f.callsTo(in, x.in) {
-		if in.f.aliveSince(call, at, v) {
+	for _, mark := range marks(u.in) {
+		if u.in.f.aliveSince(mark, u.at, u.v) {
 			return true
 		}
 	}
-	for _, site := range in.incoming {
+	for _, site := range u.in.incoming {
 		for _, arg := range site.at.args {
 			for p := range unboxed(f.a.all(site.in, arg)).all() {
-				if p.o == w.o && (p.mem || f.afterUp(w, x, site.in, site.at, arg, seen)) {
+				if p.o == o && (p.mem || f.afterUp(o, marks, use{site.in, site.at, arg}, seen)) {
 					return true
 				}
 			}

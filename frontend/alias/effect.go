@@ -17,9 +17,12 @@ type event struct {
 	at           *op
 	val          *value // the pointer through which it writes
 	o            *object
-	path         string // of the place inside the object
-	mem          bool   // the pointer was loaded from memory
-	behindLength bool   // an append, which writes only behind the length of the slice
+	path         string  // of the place inside the object
+	mem          bool    // the pointer was loaded from memory
+	behindLength bool    // an append, which writes only behind the length of the slice
+	effect       byte    // the letter of the library's effect; 0 for a write of the program
+	through      *object // what val leads to: o, or for hidden memory the object that has it
+	by           *event  // for hidden memory: the write to that object
 }
 
 // A facts value contains what the rules need to know about a program. It is computed when the points-to sets are complete.
@@ -39,10 +42,13 @@ type facts struct {
 	steadies map[chainOf]bool       // results of steady
 	shared   *objects               // the lists that may be in several places; see alone
 	kept     map[string]*ir.Type    // the result of Report.Capacities so far, by text
+
+	goroutines []*goroutine
+	waiters    map[*instance]bool // results of waits
 }
 
 func (a *analysis) facts() *facts {
-	f := &facts{a: a, writes: map[*object][]*event{}, holders: map[*object][]site{}, started: map[*object]*crossing{}, afters: map[afterKey]bool{}, steadies: map[chainOf]bool{}, calls: map[[2]*instance][]*op{}, liveAt: map[site]*objects{}, families: map[*object]*objects{}, kept: map[string]*ir.Type{}}
+	f := &facts{a: a, writes: map[*object][]*event{}, holders: map[*object][]site{}, started: map[*object]*crossing{}, afters: map[afterKey]bool{}, steadies: map[chainOf]bool{}, calls: map[[2]*instance][]*op{}, liveAt: map[site]*objects{}, families: map[*object]*objects{}, waiters: map[*instance]bool{}, kept: map[string]*ir.Type{}}
 	roots := &set{}
 	for _, o := range a.objects {
 		if o.kind == entity || o.kind == global {
@@ -60,6 +66,7 @@ func (a *analysis) facts() *facts {
 			f.collect(in, o)
 		}
 	}
+	f.collectHidden()
 	for _, in := range a.insts {
 		for o := range in.f.ops() {
 			if in.called[o] == nil {
@@ -92,12 +99,13 @@ func (f *facts) heldDuring(in *instance, o *op) *objects {
 
 // collect records the writes of an operation.
 func (f *facts) collect(in *instance, o *op) {
+	var effect byte
 	add := func(v *value, s *set, spare, deep bool) {
 		for p := range s.all() {
-			if p.o.kind == function || p.o.kind == library || p.o.box && !deep {
+			if p.o.kind == function || p.o.kind == library || p.o.box && !deep || p.o.class.hidden != "" && deep && !f.refersTo(in, v, p.o) {
 				continue
 			}
-			e := &event{in: in, at: o, val: v, o: p.o, path: p.path, mem: p.mem || deep, behindLength: spare && !p.short}
+			e := &event{in: in, at: o, val: v, o: p.o, path: p.path, mem: p.mem || deep, behindLength: spare && !p.short, effect: effect, through: p.o}
 			in.events = append(in.events, e)
 			f.writes[p.o] = append(f.writes[p.o], e)
 		}
@@ -105,7 +113,7 @@ func (f *facts) collect(in *instance, o *op) {
 	apply := func(r *row) {
 		for _, e := range r.effects {
 			arg, s := o.args[e.Arg], f.a.argument(in, o, e.Arg)
-			switch e.Kind {
+			switch effect = e.Kind; effect {
 			case 'w', 'p':
 				add(arg, unboxed(s), false, false)
 			case 'W':
@@ -127,6 +135,7 @@ func (f *facts) collect(in *instance, o *op) {
 			add(o.args[0], f.a.get(in, o.args[0], ""), true, false)
 		}
 	case opCallFace:
+		effect = 'b'
 		add(o.args[0], f.a.buffers(f.changed(in, o)), false, true)
 		if o.name == "Read" && len(o.args) == 2 && o.args[1] != nil && o.args[1].typ.Equal(ir.ListType(ir.Basic(ir.U8))) {
 			add(o.args[1], f.a.get(in, o.args[1], ""), false, false)

@@ -5,6 +5,7 @@ package alias
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -43,9 +44,16 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 			}
 		}
 	}
-	shared, elements, inside := &set{}, &set{}, &set{}
+	shared, elements, inside, itself := &set{}, &set{}, &set{}, false
 	for _, e := range r.effects {
 		arg := a.argument(in, o, e.Arg)
+		owners := unboxed(arg)
+		if e.Kind == 'W' || e.Kind == 'b' {
+			owners = open(arg)
+		}
+		for p := range owners.all() {
+			a.giveHidden(p)
+		}
 		switch e.Kind {
 		case 'w', 's':
 			for p := range unboxed(arg).all() {
@@ -65,6 +73,12 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 				a.putMem(p.o, p.path, kept) // the argument may be of a library type, whose fields are not known
 			}
 		case 'r':
+			if v := o.args[e.Arg]; a.isNumber(v) && !slices.ContainsFunc(o.dsts, func(d *value) bool { return d != nil && !d.typ.Equal(v.typ) }) {
+				for _, d := range o.dsts { // z.Add returns z itself
+					a.put(in, d, "", fromMemory(arg))
+				}
+				itself = true
+			}
 			shared.add(reach(arg))
 		case 'e':
 			if len(o.dsts) > 0 && a.sameElements(o.args[e.Arg], o.dsts[0]) {
@@ -74,7 +88,9 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 			}
 		}
 	}
-	a.libraryResults(in, o, shared, elements, inside)
+	if !itself {
+		a.libraryResults(in, o, shared, elements, inside)
+	}
 }
 
 // loaded reports whether v may contain a pointer that was loaded from memory. An interface value takes this mark from its contents, and

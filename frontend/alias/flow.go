@@ -15,6 +15,7 @@ package alias
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/stateful-entities/sfc/ir"
@@ -57,6 +58,7 @@ type instance struct {
 	incoming []site             // the direct calls to this instance
 	raises   *set               // what it may panic with
 	setup    bool               // runs only while package variables are initialized
+	merged   bool               // it or a caller stands for several chains of calls
 }
 
 // A site is an operation of an instance.
@@ -168,6 +170,9 @@ func (a *analysis) run() {
 			}
 			for _, l := range a.types.leaves(p.typ) {
 				a.put(in, p, l.path, a.fromOutside(fmt.Sprintf("arg:%s:%d", f.Name, i), l.typ))
+				if kind := a.types.hiddenKind(l.typ); kind != "" {
+					a.put(in, p, l.path, a.hidden(fmt.Sprint(f.Name, ":", i, l.path), kind, nil))
+				}
 			}
 		}
 	}
@@ -210,9 +215,9 @@ func (a *analysis) object(key string, kind objectKind, t *ir.Type) *object {
 // instance returns the instance of f that runs at the call site. For a direct call, from is the calling instance. For a
 // call to another entity, from is nil. If a request calls f, both from and site are nil.
 func (a *analysis) instance(f *ir.Func, from *instance, site *op) *instance {
-	key, setup := f.Name, a.setup
+	key, setup, merged := f.Name, a.setup, false
 	if from != nil {
-		setup = from.setup
+		setup, merged = from.setup, from.merged
 	}
 	switch {
 	case from != nil:
@@ -222,7 +227,7 @@ func (a *analysis) instance(f *ir.Func, from *instance, site *op) *instance {
 			}
 		}
 		if (len(a.insts) >= a.contexts || a.count[f] >= maxForFunction) && !isMaker(f) {
-			from, a.merged = nil, true
+			from, a.merged, merged = nil, true, true
 			break
 		}
 		key = fmt.Sprintf("%s<%d:%p", f.Name, from.id, site)
@@ -240,7 +245,7 @@ func (a *analysis) instance(f *ir.Func, from *instance, site *op) *instance {
 		a.insts = append(a.insts, in)
 		a.changed = true
 	}
-	in.setup = in.setup && setup
+	in.setup, in.merged = in.setup && setup, in.merged || merged
 	return in
 }
 
@@ -327,8 +332,16 @@ func (a *analysis) load(in *instance, dst *value, from *set, sub string, t *ir.T
 	}
 	for p := range from.all() {
 		for _, l := range a.types.leaves(t) {
+			if a.types.hiddenKind(l.typ) != "" && !p.o.at(p.path+sub+l.path).empty() && p.o.class.allocatedAt.in == nil && p.o.kind != entity {
+				a.giveHidden(p.part(sub + l.path)) // a value that the library or a request has made
+			}
 			a.put(in, dst, l.path, fromMemory(p.o.at(p.path+sub+l.path)))
 			if p.path+sub != "" && a.types.shape(p.o.typ) == hostShape { // a field of a library type: anything in the object
+				for q := range p.o.at("").all() {
+					if kind := a.types.hiddenKind(l.typ); kind != "" && q.o.class.hidden == "" {
+						a.putMem(q.o, "", a.hidden(strconv.Itoa(q.o.id), kind, q.o))
+					}
+				}
 				a.put(in, dst, l.path, fromMemory(a.fitting(reach(one(pointer{o: p.o})), l.typ)))
 			}
 		}
@@ -483,6 +496,9 @@ func (a *analysis) closure(in *instance, o *op) {
 		n = a.fresh(in, o, nil)
 	}
 	n.kind, n.fn = function, a.form(o.fn)
+	if isTask(o.fn) && !slices.Contains(n.starts, site{in, o}) {
+		n.starts = append(n.starts, site{in, o})
+	}
 	for i, c := range o.args {
 		a.putMem(n, cellPath(i), a.get(in, c, ""))
 	}

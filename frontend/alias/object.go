@@ -50,6 +50,11 @@ type object struct {
 	opaque        bool     // a box made by the library, with unknown contents
 	spareCapacity bool     // a list that may have spare capacity; its copies have none
 	form          memory   // tells a variable of a list or map type from a list or map
+
+	starts []site      // of the function of a goroutine: the operations that make it
+	bodies []*instance // of the function of a goroutine: the instances that run it
+	hidden string      // the kind of hidden memory that it is, or ""; see hidden.go
+	owner  *object     // of hidden memory: the object that has it first, or nil
 }
 
 // A memory tells what pointers to an object refer to if the type of its contents is that of a list or map.
@@ -297,6 +302,11 @@ func (ts *types) fits(p pointer, t *ir.Type) bool {
 	}
 	if p.o.box {
 		return ts.shape(t) == ifaceShape
+	}
+	if kind := p.o.class.hidden; kind == hiddenDigits || kind != "" && ts.shape(t) == hostShape {
+		return ts.hiddenKind(t) == kind
+	} else if kind == hiddenLent {
+		return ts.shape(t) == listShape
 	}
 	u, _ := ts.under(t)
 	at := ts.at(p.o.typ, p.path)

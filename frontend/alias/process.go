@@ -10,7 +10,7 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// outsideResults adds the constants to the results of the call o that a function outside may return: those that it has got as
+// outsideResults adds to the results of the call o new memory, and the constants that a function outside may return: those that it has got as
 // arguments, and those of the package variables that it uses. Pointers to these keep their identity, unless the variable cannot be
 // linked. Lists and maps are always copies. stub is the instance of the function's placeholder.
 func (a *analysis) outsideResults(in *instance, o *op, stub *instance) {
@@ -29,14 +29,14 @@ func (a *analysis) outsideResults(in *instance, o *op, stub *instance) {
 		}
 		constants.add(held)
 	}
-	if constants.empty() {
-		return
-	}
 	for i, v := range o.dsts {
 		if v == nil {
 			continue
 		}
 		for _, l := range a.types.leaves(v.typ) {
+			if constants.empty() && a.types.shape(l.typ) == ifaceShape { // an error
+				continue
+			}
 			fresh := a.fromOutside(fmt.Sprintf("result:%d:%p:%d", in.id, o, i), l.typ)
 			for p := range reach(fresh).all() {
 				if p.o.kind == argument {

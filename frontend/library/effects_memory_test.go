@@ -25,6 +25,7 @@ type block struct {
 	size    uintptr
 	entries reflect.Value // valid for a map
 	region  region
+	hidden  bool   // it is behind an unexported field
 	before  string // its contents when it was found
 }
 
@@ -87,11 +88,11 @@ func (w *walker) follow(v reflect.Value, to region, hidden bool) {
 	at, size := v.UnsafePointer(), v.Type().Elem().Size()
 	switch v.Kind() {
 	case reflect.Pointer:
-		if w.add(block{at: at, size: size, region: to}) {
+		if w.add(block{at: at, size: size, region: to, hidden: hidden}) {
 			w.walk(v.Elem(), to, hidden)
 		}
 	case reflect.Map:
-		if w.add(block{at: at, size: 1, entries: v, region: to}) {
+		if w.add(block{at: at, size: 1, entries: v, region: to, hidden: hidden}) {
 			for entry := v.MapRange(); entry.Next(); {
 				w.walk(entry.Key(), to, hidden)
 				w.walk(entry.Value(), to, hidden)
@@ -99,13 +100,13 @@ func (w *walker) follow(v reflect.Value, to region, hidden bool) {
 		}
 	case reflect.Slice:
 		if v.Len() < v.Cap() {
-			rest := block{at: unsafe.Add(at, uintptr(v.Len())*size), size: uintptr(v.Cap()-v.Len()) * size, region: to}
+			rest := block{at: unsafe.Add(at, uintptr(v.Len())*size), size: uintptr(v.Cap()-v.Len()) * size, region: to, hidden: hidden}
 			if to == direct && !hidden {
 				rest.region = spare
 			}
 			w.add(rest)
 		}
-		if w.add(block{at: at, size: uintptr(v.Len()) * size, region: to}) {
+		if w.add(block{at: at, size: uintptr(v.Len()) * size, region: to, hidden: hidden}) {
 			w.elements(v, to, hidden)
 		}
 	}

@@ -153,7 +153,7 @@ func of[T any](f func(*sampler) T) maker {
 func makers() []maker {
 	buffer := func(s *sampler) *bytes.Buffer {
 		full := give(s, slices.Clip([]byte(long))) // to make room, the buffer moves its contents to the front
-		return reader(s, bytes.NewBuffer(pick(s, s.bytes(), full)))
+		return reader(s, pick(s, bytes.NewBuffer(s.bytes()), bytes.NewBuffer(full), bytes.NewBufferString(long)))
 	}
 	source := func(s *sampler) rand1.Source { return give(s, rand1.NewSource(s.Int64())) }
 	pcg := func(s *sampler) *rand.PCG { return give(s, rand.NewPCG(s.Uint64(), 1)) }

@@ -45,6 +45,7 @@ var undeclared = map[string]string{
 }
 
 const (
+	local      = "it is neither stored nor passed to another entity, and no result is a part of it that programs can write to"
 	lazy       = "the first use builds a table from the pairs, which no method shows"
 	literal    = "the argument must be a literal (fresh), so nothing else has its memory"
 	must       = "it returns its first argument if the second is nil, and no sample of an error is"
@@ -62,6 +63,15 @@ var unobserved = map[string]string{
 
 	"html/template.Template.Clone W0": "it fails after an execution, so for a package variable its result would depend on earlier requests",
 }
+
+// unshared has the types with hidden memory that the table does not declare, with the reasons.
+var unshared = map[string]string{
+	"strings.Builder":        "it only appends, and a write to a copy panics",
+	"html/template.Template": local, "text/template.Template": local,
+}
+
+// hides precedes the name of a type in the observation that a call has written to memory behind its unexported fields, or has returned that memory.
+const hides = "hides "
 
 // An observation is something that a call has done, in the notation of [ir.Effect], or "calls". Each stands for the least effect that covers it.
 type observation = string
@@ -109,7 +119,11 @@ func TestEffectsAreThoseOfTheLibrary(t *testing.T) {
 		seen, err := observeAll(t, name, f)
 		assert.NoError(t, err, "%s: add a sample that it accepts, or give a reason in notCalled", name)
 		for _, o := range slices.Sorted(maps.Keys(seen)) {
-			if key := name + " " + o; !covers(row, o) {
+			if typ, ok := strings.CutPrefix(o, hides); ok {
+				save, _ := LookupType(typ) // a program cannot copy a value whose type it cannot name
+				assert.True(t, used[typ] || save == SaveRefused || Hidden(typ) != "" || unshared[typ] != "", "%s writes or returns hidden memory of a %s", name, typ)
+				used[typ] = true
+			} else if key := name + " " + o; !covers(row, o) {
 				used[key] = true
 				assert.NotEmpty(t, undeclared[key], "%s: observed %s, declared %q", name, o, row.Effects)
 			}
@@ -126,7 +140,7 @@ func TestEffectsAreThoseOfTheLibrary(t *testing.T) {
 			}
 		}
 	}
-	for _, exceptions := range []map[string]string{notCalled, undeclared, unobserved} {
+	for _, exceptions := range []map[string]string{notCalled, undeclared, unobserved, unshared, table().hidden} {
 		for key := range exceptions {
 			assert.True(t, used[key], "the exception %q is not needed", key)
 		}
@@ -250,6 +264,11 @@ func observe(s *sampler, f reflect.Value, seen map[observation]bool) error {
 			arg = arg.Elem()
 		}
 		for _, b := range before[i].blocks {
+			lent := slices.ContainsFunc(results.blocks, func(r block) bool { return !r.hidden && r.overlaps(b) })
+			if b.hidden && b.region == direct && (lent || b.contents() != b.before) {
+				t := reflect.Indirect(arg).Type()
+				seen[hides+t.PkgPath()+"."+t.Name()] = true
+			}
 			if b.contents() != b.before {
 				kind := map[region]string{direct: "w", deep: "W", spare: "s"}[b.region]
 				if kind == "w" && arg.Kind() == reflect.Slice && b.isPermuted(arg.Type().Elem().Size()) {

@@ -136,6 +136,10 @@ func CanStore(name string) bool {
 	return save != SaveNone && save != SaveBoxed && save != SaveRefused
 }
 
+// Hidden returns the kind of memory that values of a type, such as "bytes.Buffer", keep behind unexported fields: "bytes",
+// "digits", "lent", or "" if there is none that can change.
+func Hidden(name string) string { return table().hidden[name] }
+
 // NameOf returns the name that f has in the table, such as "strings.Fields" or "strings.Builder.WriteString".
 func NameOf(f *types.Func) string {
 	f = f.Origin()
@@ -172,6 +176,7 @@ var table = sync.OnceValue(func() *externTable {
 type externTable struct {
 	rows    map[string]Row
 	types   map[string]Save
+	hidden  map[string]string
 	order   []string        // paths of the packages that are allowed at least in part, in the order of the file
 	allVars map[string]bool // packages whose variables are all allowed
 	globs   map[string]Row  // refused types with all their methods, such as "strings.Reader"
@@ -190,6 +195,7 @@ type externEntry struct {
 	Path          string
 	Allow, Refuse []externRows
 	Types         map[string]Save
+	Hidden        map[string]string
 	Vars          string
 }
 
@@ -207,7 +213,7 @@ func readExterns(text []byte) (*externTable, error) {
 		return nil, fmt.Errorf("library.yaml: %w", err)
 	}
 	t := &externTable{
-		rows: map[string]Row{}, types: map[string]Save{}, allVars: map[string]bool{}, globs: map[string]Row{}, refused: f.Refused,
+		rows: map[string]Row{}, types: map[string]Save{}, hidden: map[string]string{}, allVars: map[string]bool{}, globs: map[string]Row{}, refused: f.Refused,
 	}
 	for i := range f.Refused {
 		f.Refused[i].Code = cmp.Or(f.Refused[i].Code, usualCode)
@@ -235,6 +241,9 @@ func (t *externTable) addPackage(e externEntry) error {
 	}
 	for n, s := range e.Types {
 		t.types[e.Path+"."+n] = s
+	}
+	for n, kind := range e.Hidden {
+		t.hidden[e.Path+"."+n] = kind
 	}
 	t.allVars[e.Path] = e.Vars == "*"
 	return nil

@@ -24,6 +24,11 @@
 # A row under `refuse` has a code (SF1302 if it is left out), a reason (why) and a way out (instead). Type.* stands for the
 # type and all its methods.
 #
+# `hidden` names the types with memory behind unexported fields that can change in place. Copies of a value share it, and so do results (r0).
+#   digits  every write to the value may overwrite it
+#   bytes   b0 and W0 append to it, and overwrite what w0 and W0 have consumed
+#   lent    only the program can write to it, through a list that it gets as a result
+#
 # `types` says how the values of a type are stored:
 #   value         as its underlying type
 #   text, binary  by its methods MarshalText or MarshalBinary
@@ -329,6 +334,7 @@ packages:
       - {names: Reader.WriteTo, effects: w0 b1, calls: true, steps: len(0)/8, bytes: 4*len(0)}
     refuse:
       - {names: Buffer.AvailableBuffer, why: 'it is about the room behind the contents, which is not stored when the request waits', instead: 'append to nil, and write that to the buffer'}
+    hidden: {Buffer: bytes}
     types: {Buffer: saver, Reader: saver}
     vars: ErrTooLarge
 
@@ -500,6 +506,7 @@ packages:
       - {names: Regexp.UnmarshalText, effects: w0, steps: 256*len(1)+64, bytes: 2048*len(1)+1024}
     refuse:
       - {names: MatchReader Regexp.MatchReader Regexp.FindReaderIndex Regexp.FindReaderSubmatchIndex, why: 'nothing is known about its time before it has read everything', instead: 'read with io.ReadAll, and use Regexp.Match or Regexp.FindIndex'}
+    hidden: {Regexp: lent}
     types: {Regexp: text}
 
   - path: math/big
@@ -550,6 +557,7 @@ packages:
       - {names: Int.Scan Rat.Scan, why: 'a number with a large exponent can take gigabytes, and it is not known before it has been read', instead: 'Int.SetString and Rat.SetString'}
       - {names: Int.ModSqrt, why: 'it may run for ever if the modulus is not a prime', instead: 'Int.Exp(x, (p+1)/4, p) for a prime p with p%4 == 3'}
       - {names: Int.Bits, why: 'it exposes the memory of the number', instead: 'Int.Bytes'}
+    hidden: {Int: digits, Rat: digits}
     types: {Int: text, Rat: text, Word: value, Float: refused, Accuracy: value, RoundingMode: value, ErrNaN: refused}
 
   - path: crypto/rand # a request that is run again draws other numbers, but nobody has seen the first ones
@@ -598,6 +606,7 @@ packages:
       - {names: Bool Int Int64 Uint64 Float64 String Time Duration, bytes: "64"}
     refuse:
       - {names: New NewJSONHandler NewLogLogger NewMultiHandler NewRecord NewTextHandler SetDefault SetLogLoggerLevel Logger.* Handler.* HandlerOptions.* JSONHandler.* MultiHandler.* TextHandler.* Record.* Source.* LevelVar.*, why: 'the target decides where its log goes and in which form', instead: 'slog.Info("text", "key", value)'}
+    hidden: {Value: lent}
     types: {Attr: saver, Value: saver, Kind: value, Level: value, Leveler: iface, LogValuer: iface}
 
   - path: context
