@@ -62,6 +62,8 @@ type EntityType struct {
 type Index struct {
 	Field string              // its name in filters
 	Value func(state any) any // returns its value, as a string, int64, uint64, float32, float64, bool or time.Time
+
+	Stored string // the name under which it was first stored, unless that is Field
 }
 
 // A Func describes a function that has a frame: one that can be requested or invoked, or that suspends.

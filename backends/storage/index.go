@@ -4,6 +4,7 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -133,58 +134,81 @@ func (c *indexChange) fill(b *pebble.Batch) error {
 // buildBatch is the length of the batches in which buildIndexes writes, in bytes.
 const buildBatch = 1 << 20
 
-// buildIndexes makes the indexes in the database those that the program declares. It stores which ones there are after everything else, so after a crash it begins
-// again.
+// Values in the list of indexes. That of a complete index is completeIndex, followed by what determines its values. Earlier releases wrote no such
+// prefix, and could list an index that a crash had left incomplete, so theirs are built again.
+const (
+	completeIndex = "v2 "
+	partialIndex  = "partial"
+)
+
+// buildIndexes makes the indexes in the database those that the program declares. An index is listed as partial from the batch that empties it until it
+// is complete, so after a crash every version of the program builds it again or deletes it.
 func buildIndexes(db *pebble.DB, p *runner.Program, log *slog.Logger) error {
 	stored, err := get(db, keyIndexes)
 	if err != nil {
 		return err
 	}
-	have, want := map[string]string{}, map[string]string{} // the type of the values, by the prefix of the index
+	have, want := map[string]string{}, map[string]string{} // by the prefix of the index
 	if stored != nil {
 		if err := json.Unmarshal(stored, &have); err != nil {
 			return fmt.Errorf("the list of indexes: %w", err)
 		}
 	}
+	meanwhile := map[string]string{}
 	for _, ty := range p.Types {
-		for i, ix := range ty.Indexes {
+		unreadable := string(unreadablePrefix(ty))
+		for _, ix := range ty.Indexes {
 			prefix := string(indexPrefix(ty, ix.Field))
-			want[prefix] = fmt.Sprintf("%T", ix.Value(ty.New())) + ty.Migrated // other migrations give other values
-			want[string(unreadablePrefix(ty))] = "unreadable"
-			if have[prefix] == want[prefix] {
-				continue
-			}
-			log.Info("building an index", "type", ty.Name, "field", ix.Field)
-			if err := errors.Join(dropIndex(db, prefix), dropIndex(db, string(unreadablePrefix(ty)))); err != nil {
-				return err
-			}
-			if err := buildIndex(db, p, ty, i); err != nil {
-				return err
+			want[prefix] = fmt.Sprintf("%s%T %s %s", completeIndex, ix.Value(ty.New()), ix.Stored, ty.Migrated) // other migrations give other values
+			want[unreadable] = "unreadable"
+			meanwhile[prefix], meanwhile[unreadable] = partialIndex, cmp.Or(meanwhile[unreadable], partialIndex)
+			if have[prefix] == want[prefix] { // it stays, and so does the list of the entities that it lacks
+				meanwhile[prefix], meanwhile[unreadable] = want[prefix], want[unreadable]
 			}
 		}
 	}
 	if maps.Equal(have, want) {
 		return nil
 	}
-	for prefix := range have {
-		if want[prefix] == "" {
-			if err := dropIndex(db, prefix); err != nil {
+	if err := listIndexes(db, have, meanwhile); err != nil {
+		return err
+	}
+	for _, ty := range p.Types {
+		for i, ix := range ty.Indexes {
+			if meanwhile[string(indexPrefix(ty, ix.Field))] != partialIndex {
+				continue
+			}
+			log.Info("building an index", "type", ty.Name, "field", ix.Field)
+			if err := buildIndex(db, p, ty, i); err != nil {
 				return err
 			}
 		}
 	}
-	text, err := json.Marshal(want)
+	return listIndexes(db, meanwhile, want)
+}
+
+// listIndexes replaces the list of indexes. In the same batch, it empties those that are now partial or gone.
+func listIndexes(db *pebble.DB, before, now map[string]string) error {
+	text, err := json.Marshal(now)
 	if err != nil {
 		return err
 	}
-	return db.Set(keyIndexes, text, pebble.Sync)
+	b := db.NewBatch()
+	defer b.Close()
+	all := maps.Clone(now)
+	maps.Copy(all, before)
+	for prefix := range all {
+		if now[prefix] == "" || now[prefix] == partialIndex {
+			err = errors.Join(err, b.DeleteRange([]byte(prefix), after([]byte(prefix)), nil))
+		}
+	}
+	if err := errors.Join(err, b.Set(keyIndexes, text, nil)); err != nil {
+		return err
+	}
+	return b.Commit(pebble.Sync)
 }
 
-func dropIndex(db *pebble.DB, prefix string) error {
-	return db.DeleteRange([]byte(prefix), after([]byte(prefix)), pebble.Sync)
-}
-
-// buildIndex builds the i-th index of an entity type, and the list of its unreadable entities.
+// buildIndex builds the i-th index of an entity type, and adds to the list of its unreadable entities.
 func buildIndex(db *pebble.DB, p *runner.Program, ty *runner.EntityType, i int) error {
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: typePrefix(ty.Name), UpperBound: typeEnd(ty.Name)})
 	if err != nil {

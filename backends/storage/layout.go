@@ -25,7 +25,7 @@ import (
 //	m "deleted"     → 8 bytes: nanoseconds since 1970 (UTC); no later generated id was deleted with its entry
 //	m "erased"      → empty: the files of the database may have erased values (rewrite.go)
 //	m "first"       → 8 bytes: position of the oldest entry that is kept
-//	m "indexes" → JSON: the indexes that are complete (index.go)
+//	m "indexes" → JSON: the indexes, and whether each is complete (index.go)
 //	m "last"        → 8 bytes: position of the newest entry
 //	m "process"     → 8 bytes: id of the process that was started last
 //	m "program"     → the program that last opened the folder (stored.go)
