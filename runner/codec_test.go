@@ -583,13 +583,13 @@ func TestSlicesOfAnArrayInside(t *testing.T) {
 		assert.Same(t, &gs[0].cells[0], &gs[1].view[0])
 		assert.Equal(t, [3]int{4, 5, 6}, gs[1].cells)
 	})
+	var g grid
 	decoded(t, "82"+"da00014480"+"8201"+"83010203"+"82"+window+first+"010202"+"83040506", func(d *dec) {
 		d.ArrayOf(2)
 		d.Skip() // the field with the array no longer exists
-		var g grid
 		decGrid(d, &g)
-		assert.Equal(t, []int{2, 3}, g.view)
 	})
+	assert.Equal(t, []int{2, 3}, g.view)
 	var fault *runner.DecodeError
 	b, err := hex.DecodeString(window + first + "010202")
 	require.NoError(t, err)

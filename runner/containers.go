@@ -372,46 +372,46 @@ func (d *Dec) slice(zero any, array arrayReader) any {
 }
 
 // home records an array that is a variable inside another value, such as a field of type [4]int, as the slice of the whole
-// array. For other fields, it records a pointer to the field. Slices and pointers refer to it by the number n; see share.go.
+// array. For other fields, all is a pointer to the field. Slices and pointers refer to it by the number n; see share.go.
 func (d *Dec) home(n uint64, all any) {
-	if d.homes == nil {
-		d.homes = map[uint64]any{}
+	if field := reflect.ValueOf(all); field.Kind() == reflect.Pointer {
+		all = reflect.SliceAt(field.Type().Elem(), field.UnsafePointer(), 1).Interface()
 	}
-	d.homes[n] = all
+	if d.homes == nil {
+		d.homes = map[uint64][]any{}
+	}
+	d.homes[n] = append(slices.DeleteFunc(d.homes[n], func(old any) bool { return reflect.TypeOf(old) == reflect.TypeOf(all) }), all)
+	if d.runs == 3 && len(d.homeCopies) > 0 { // it may be within a copy, and have been copied alone before
+		d.provisional = true
+	}
 }
 
 // homeArray reads a reference to an array that is a variable inside another value, and returns this array. If the array
 // comes later in the input, the first reading ends with errLater, and the second one gets zero; see the top of dec.go. If
-// the program no longer has the field with the array, homeArray calls the function array to read it.
-func (d *Dec) homeArray(zero any, array arrayReader) any {
+// the program no longer has the field with the array, or has it with another type, homeArray calls the function array to read it.
+func (d *Dec) homeArray(zero any, array arrayReader) (all any) {
 	d.tag()
 	n := d.Uint()
-	if _, known := d.homes[n]; !known {
-		start, lost := d.lost[n]
-		switch {
-		case lost: // its field no longer exists: the array now belongs to the slices alone
-			end, shared := d.i, len(d.shared)
-			d.i = start
-			array(func(all any) { d.home(n, all) })
-			if d.i = end; len(d.shared) != shared {
-				d.fail("a slice of an array that comes later, in a field that is no more")
+	for _, homes := range [...][]any{d.homes[n], d.homeCopies[n]} {
+		for _, home := range homes {
+			if all := convert(home, zero); all != nil {
+				return all
 			}
-		case d.runs == 1:
-			panic(errLater)
-		case d.runs == 2:
-			return zero
-		default:
-			d.fail("a slice of an array that is not there")
 		}
 	}
-	home := d.homes[n]
-	if field := reflect.ValueOf(home); field.Kind() == reflect.Pointer {
-		home = reflect.SliceAt(field.Type().Elem(), field.UnsafePointer(), 1).Interface()
+	start, found := d.homeAt[n]
+	switch {
+	case d.runs == 1:
+		panic(errLater)
+	case !found:
+		d.fail("a slice of an array that is not there")
+	case d.runs == 2:
+		return zero
 	}
-	all := convert(home, zero)
-	if all == nil {
-		d.fail("a slice of an array of another type")
-	}
+	end := d.i
+	d.i = start
+	array(func(xs any) { all, d.homeCopies[n] = xs, append(d.homeCopies[n], xs) })
+	d.i = end
 	return all
 }
 
@@ -489,7 +489,7 @@ func decPairs[K comparable, V any](d *Dec, m map[K]V, n int, key func(*Dec) K, v
 	for range n {
 		start := d.i
 		k := key(d)
-		if _, again := m[k]; again {
+		if _, again := m[k]; again && !d.provisional {
 			d.fail("map key at byte %d is there already", start)
 		}
 		m[k] = value(d)

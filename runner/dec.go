@@ -10,6 +10,9 @@
 // Row is encoded first, so its array does not exist yet when Row is decoded. Such an input is read three times. The
 // first reading stops with errLater. The second one allocates the memory of all values, which remade stores by
 // position in the input. The third one fills the same memory; by then all arrays are known.
+//
+// After an upgrade, shared memory may be in a field that is gone, or have another type than a reference to it. Such an input is also read
+// three times, and all references of one type get one copy of that memory. If a copy turns out to be a part of another, a fourth reading joins them.
 
 package runner
 
@@ -40,10 +43,16 @@ type Dec struct {
 	shared []any       // shareable values by number; a *skipped if the value was in an unknown field
 	at     map[int]int // start of a skipped shareable value → its number
 
-	homes map[uint64]any // arrays with a home (see share.go) that slices refer to, by number
-	lost  map[uint64]int // arrays with a home in an unknown field: number → start
-	runs  int            // number of the current reading: 1, or up to 3
-	made  map[place]any  // memory made in the second reading, for the third
+	homes map[uint64][]any // arrays with a home (see share.go) that slices refer to, by number: one for each type as which it was read
+	runs  int              // number of the current reading: 1, or up to 4
+
+	// Only the readings after the first use these.
+	made        map[place]any    // memory that all of them fill
+	starts      []int            // of the shareable values, by number
+	homeAt      map[uint64]int   // starts of the arrays with a home, by number
+	copies      map[int][]int    // number of a shareable value → indexes in shared of its copies with other types
+	homeCopies  map[uint64][]any // like homes, for references that no field of the program satisfies
+	provisional bool             // some references are still missing or wrong, so another reading follows
 
 	nameOf func(string) string // returns the present name of the function of a stored closure; nil: its stored name
 
@@ -61,7 +70,7 @@ type place struct {
 	of reflect.Type
 }
 
-// errLater means that a slice refers to an array that comes later in the input.
+// errLater means that a slice refers to an array that comes later in the input, or that a reference needs a copy.
 var errLater = errors.New("a slice of an array that comes later")
 
 // skipped stands for a value in a field that the program no longer has. The value is decoded only if another value refers to
@@ -82,7 +91,7 @@ func (d *Dec) fail(format string, args ...any) {
 }
 
 // Decode decodes b with the function read, which must read all of b. Before that, Decode checks that b is well-formed,
-// deterministic CBOR. It may call read up to three times, and the last call counts.
+// deterministic CBOR. It may call read up to four times, and the last call counts.
 func (p *Program) Decode(b []byte, read func(*Dec)) error {
 	skipAll := func(d *Dec) {
 		for d.i < len(b) {
@@ -100,8 +109,8 @@ func (p *Program) read(b []byte, read func(*Dec)) error {
 	d := &Dec{p: p, b: b}
 	err := d.run(read)
 	if err == errLater {
-		d.made = map[place]any{}
-		if err = d.run(read); err == nil {
+		d.made, d.homes = map[place]any{}, nil
+		for err = nil; err == nil && (d.runs == 1 || d.provisional); {
 			err = d.run(read)
 		}
 	}
@@ -127,11 +136,28 @@ func (d *Dec) run(read func(*Dec)) (err error) {
 			panic(r)
 		}
 	}()
+	if d.runs > 1 {
+		d.survey()
+	}
 	read(d)
 	if d.i != len(d.b) {
 		d.fail("%d bytes left over", len(d.b)-d.i)
 	}
 	return nil
+}
+
+// survey begins a reading after the first. It finds all values that others may refer to, so that these can be read in any order.
+func (d *Dec) survey() {
+	all := &Dec{p: d.p, b: d.b, homeAt: map[uint64]int{}}
+	for all.i < len(d.b) {
+		all.Skip()
+	}
+	d.shared, d.at, d.homeAt = all.shared, all.at, all.homeAt
+	d.starts = make([]int, len(d.shared))
+	for start, slot := range d.at {
+		d.starts[slot] = start
+	}
+	d.copies, d.homeCopies, d.provisional = map[int][]int{}, map[uint64][]any{}, d.runs == 2
 }
 
 // New returns a pointer to a new zero variable for the value that is read next. If the input is read three times, the third
@@ -447,7 +473,7 @@ func (d *Dec) shareable(first func(slot int), again func(any) bool) {
 		} else if _, waits := d.shared[slot].(*skipped); !waits && d.shared[slot] != nil {
 			d.Skip() // in a skipped value, but decoded already for a reference to it
 			if !again(d.shared[slot]) {
-				d.fail("reference to a value of another type")
+				d.copyShared(slot, first, again)
 			}
 			return
 		}
@@ -455,7 +481,7 @@ func (d *Dec) shareable(first func(slot int), again func(any) bool) {
 	case d.isTag(tagShared):
 		d.tag()
 		n := d.Uint()
-		if n >= uint64(len(d.shared)) {
+		if n >= uint64(len(d.shared)) || d.runs > 1 && (n >= uint64(len(d.starts)) || d.starts[n] > start) {
 			d.fail("reference to a value that comes later")
 		}
 		if s, ok := d.shared[n].(*skipped); ok {
@@ -466,11 +492,31 @@ func (d *Dec) shareable(first func(slot int), again func(any) bool) {
 			return
 		}
 		if !again(d.shared[n]) {
-			d.fail("reference to a value of another type")
+			d.copyShared(int(n), first, again)
 		}
 	default:
 		first(-1)
 	}
+}
+
+// copyShared reads the shareable value with the given number once more, for a reference of another type. The functions are those of [Dec.shareable].
+func (d *Dec) copyShared(slot int, first func(slot int), again func(any) bool) {
+	if d.runs == 1 {
+		panic(errLater)
+	}
+	for _, other := range append(d.copies[slot], slot) {
+		if d.shared[other] == nil {
+			d.fail("reference to a value that is not complete")
+		}
+		if again(d.shared[other]) {
+			return
+		}
+	}
+	end, other := d.i, len(d.shared)
+	d.i, d.shared, d.copies[slot] = d.starts[slot], append(d.shared, nil), append(d.copies[slot], other)
+	d.tag()
+	first(other)
+	d.i = end
 }
 
 // define records v under the number slot, so that references with this number can find it. A slot of -1 means that there
@@ -574,10 +620,9 @@ func (d *Dec) skipTag(start int) {
 	case (tag == tagHome || tag == tagField) && d.peek()&0xe0 == majorArray:
 		head := d.i
 		d.ArrayOf(2)
-		if d.lost == nil {
-			d.lost = map[uint64]int{}
+		if n := d.Uint(); d.homeAt != nil {
+			d.homeAt[n] = d.i
 		}
-		d.lost[d.Uint()] = d.i
 		d.i = head
 		return
 	case tag != tagShareable:

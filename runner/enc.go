@@ -79,6 +79,7 @@ type Enc struct {
 	tagged int                   // number of tags that were written and that show shared memory
 
 	constants  *constants // set if pointers to the memory of package variables are written by name
+	pointedTo  int        // offset in buf of the last field that a pointer refers to
 	capacities bool       // the slices of Program.Capacities keep their capacity, even if clip is set
 	spare      uintptr    // bytes of such capacity that the encoding describes, but does not contain
 }
@@ -107,6 +108,7 @@ func (e *Enc) fail(format string, args ...any) { panic(&EncodeError{fmt.Sprintf(
 // call. The error is errTooLong if the encoding is longer than limit bytes.
 func (e *Enc) encode(graph, clip bool, limit int, write func(*Enc)) ([]byte, error) {
 	e.Graph, e.clip, e.buf, e.depth, e.limit, e.looked, e.spare = graph, clip, e.buf[:0], 0, limit, 0, 0
+	e.pointedTo = -1
 	err := e.attempt(func() {
 		if graph {
 			e.learn(write)

@@ -111,6 +111,7 @@ func (e *Enc) home(w window, size uintptr, tag uint64) {
 		e.Uint(e.share.homeNumber(sp))
 		if tag == tagField {
 			e.Array(1)
+			e.pointedTo = len(e.buf)
 		}
 	}
 }

@@ -64,7 +64,7 @@ func (d *Dec) SkipField() {
 
 // Migrate calls run, which runs migrations on a state that has been read to its end, with the default limits of a request.
 func (d *Dec) Migrate(run func(*Thread) error) {
-	if d.runs == 2 || d.unknown != nil { // in the second reading, some slices are still missing; see the top of dec.go
+	if d.provisional || d.unknown != nil { // see the top of dec.go
 		return
 	}
 	t := Callback()

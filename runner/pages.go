@@ -84,7 +84,7 @@ func (w *pageWriter) write(field string, number int, value func(*Enc)) int {
 // isLarge reports whether the encoding of a value, which begins at the offset start, should be in pages. tagged is the number of
 // tags for sharing that were written before: memory that is shared cannot be in pages.
 func (e *Enc) isLarge(start, tagged int) bool {
-	return e.pages != nil && !e.scanning() && e.tagged == tagged && len(e.buf)-start > pagedFrom*e.pages.size
+	return e.pages != nil && !e.scanning() && e.tagged == tagged && e.pointedTo != start && len(e.buf)-start > pagedFrom*e.pages.size
 }
 
 // sparePerByte is the unused capacity that the elements in a page may have, as a multiple of the page's length. Only whole states are checked

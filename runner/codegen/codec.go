@@ -244,17 +244,22 @@ func (g *gen) valueCoding(f *file, c *codec, t string) (both coding) {
 			put = fmt.Sprintf("func(e *runner.Enc, v *%s) {\ne.Array(1)\n%s(e, v)\n}", elem, put)
 			fill = fmt.Sprintf("func(d *runner.Dec, v *%s) {\nd.Boxed()\n%s(d, v)\n}", elem, fill)
 		}
+		// The decoder reads a pointer into another value even if this version cannot write one.
+		list, inner := ir.ListType(u.Elem), g.inner[u.Elem.String()]
+		both.add(fmt.Sprintf("runner.EncPtr(e, v, %s)", put), ret("runner.DecPtr(d, %s)", fill))
 		switch {
-		case !g.inner[u.Elem.String()]:
-			both.add(fmt.Sprintf("runner.EncPtr(e, v, %s)", put), ret("runner.DecPtr(d, %s)", fill))
+		case !inner && !c.state && g.hasStruct(c.t) && !g.waits(): // no other version has written this form
 		case to.Kind == ir.ArrayKind:
-			list := ir.ListType(to.Elem)
-			both.enc = []string{"if v == nil {", "e.Nil()", "return", "}", fmt.Sprintf("runner.EncInnerArray(e, v[:], %s)", g.encFunc(list, c.state))}
+			if list = ir.ListType(to.Elem); inner {
+				both.enc = []string{"if v == nil {", "e.Nil()", "return", "}", fmt.Sprintf("runner.EncInnerArray(e, v[:], %s)", g.encFunc(list, c.state))}
+			}
 			both.dec = []string{fmt.Sprintf("if all, ok := runner.DecInnerArray(d, %d, %s); ok {", to.Len, g.decFunc(list, c.state)),
-				"if all == nil {", "return nil", "}", fmt.Sprintf("return (%s)(all)", t), "}", ret("runner.DecPtr(d, %s)", fill)}
+				"if all == nil {", "return nil", "}", fmt.Sprintf("return (%s)(all)", t), "}", both.dec[0]}
 		default:
-			list := ir.ListType(u.Elem)
-			both.add(fmt.Sprintf("runner.EncInner(e, v, %s, %s)", put, g.encFunc(list, c.state)), ret("runner.DecInner(d, %s, %s)", fill, g.decFunc(list, c.state)))
+			if inner {
+				both.enc[0] = fmt.Sprintf("runner.EncInner(e, v, %s, %s)", put, g.encFunc(list, c.state))
+			}
+			both.dec[0] = ret("runner.DecInner(d, %s, %s)", fill, g.decFunc(list, c.state))
 		}
 	default: // interfaces, and func values, which are interfaces in generated code
 		both.add("e.Any(v)", fmt.Sprintf("return runner.DecFace[%s](d)", t))

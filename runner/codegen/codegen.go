@@ -103,6 +103,7 @@ type gen struct {
 	weighing []string          // lines of these functions
 	aliases  []string          // declarations of deeply nested types; see deepType
 
+	// The next four also have what earlier versions of the program may have done; see overlap.go.
 	sliced map[string]bool // element types of arrays that the program slices, or to whose elements it takes pointers
 	inner  map[string]bool // types of the fields and elements whose address the program takes
 	fields map[string]bool // these fields, as "type.name"

@@ -27,6 +27,7 @@ func (g *gen) writeProgram() {
 	if g.p.Init != "" {
 		f.linef("%s(runner.Callback())", g.funcs[g.p.Init].id)
 	}
+	g.findOverlaps()
 	g.joinAlike()
 	for i, e := range g.p.Entities {
 		g.writeEntity(f, i, e)
@@ -177,7 +178,11 @@ func (g *gen) indexes(f *file, e *ir.Entity) (list []string) {
 		case isInteger(u.Kind) || u.Kind == ir.Duration:
 			value = "int64"
 		}
-		list = append(list, fmt.Sprintf("{Field: %q, Value: func(state any) any { return %s(%s) }},", cmp.Or(name, fd.Name), value, field))
+		source := ""
+		if stored := cmp.Or(fd.Was, fd.Name); stored != cmp.Or(name, fd.Name) {
+			source = fmt.Sprintf("Stored: %q, ", stored)
+		}
+		list = append(list, fmt.Sprintf("{Field: %q, %sValue: func(state any) any { return %s(%s) }},", cmp.Or(name, fd.Name), source, value, field))
 	}
 	return list
 }
