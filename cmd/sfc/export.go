@@ -32,10 +32,16 @@ func export(c *cli.Context, cl *calls.Client, selections []api.Selection) error 
 	to, isCSV := bufio.NewWriter(c.App.Writer), c.String("format") == "csv"
 	x := exporter{c: c}
 	defer x.stopProgress()
+	if isCSV {
+		if x.types, err = bulk.DescribeTypes(c.Context, &cl.Client); err != nil {
+			fmt.Fprintf(c.App.ErrWriter, "sfc: the types of the fields are not known (%v), so an import may take text for JSON or for nil: use a token with the scope api, or --format=ndjson\n", err)
+			err = nil
+		}
+	}
 	for i, sel := range selections {
 		write := writeNDJSON
 		if isCSV {
-			if write = writeCSV; i > 0 {
+			if write = x.writeCSV; i > 0 {
 				fmt.Fprintln(to)
 			}
 		}
@@ -61,6 +67,7 @@ func export(c *cli.Context, cl *calls.Client, selections []api.Selection) error 
 // An exporter counts what an export has read, and shows the progress once there is a second page.
 type exporter struct {
 	c            *cli.Context
+	types        *bulk.Types // only for CSV
 	pages, found int
 	unreadable   int
 	work         *progress.Work
@@ -126,7 +133,7 @@ func writeNDJSON(to io.Writer, pages iter.Seq2[api.Found, error]) error {
 
 // writeCSV writes a header, and a row for each entity or group. States may omit fields, so the header is known only after the last page.
 // The rows wait in a temporary file until then.
-func writeCSV(to io.Writer, pages iter.Seq2[api.Found, error]) (err error) {
+func (x *exporter) writeCSV(to io.Writer, pages iter.Seq2[api.Found, error]) (err error) {
 	file, remove, err := temporaryFile()
 	if err != nil {
 		return err
@@ -139,7 +146,7 @@ func writeCSV(to io.Writer, pages iter.Seq2[api.Found, error]) (err error) {
 			return err
 		}
 		var rows [][]string
-		if header, rows, err = cellsOf(page, header); err != nil {
+		if header, rows, err = x.cellsOf(page, header); err != nil {
 			return err
 		}
 		if err := waiting.Encode(rows); err != nil {
@@ -170,14 +177,14 @@ func writeCSV(to io.Writer, pages iter.Seq2[api.Found, error]) (err error) {
 }
 
 // cellsOf returns the rows of a page, and the header with the columns that they add to it.
-func cellsOf(page api.Found, before []string) (header []string, rows [][]string, err error) {
+func (x *exporter) cellsOf(page api.Found, before []string) (header []string, rows [][]string, err error) {
 	if header = before; header == nil {
 		header = []string{page.Type}
 	}
 	if page.Groups != nil {
 		rows = groupRows(page)
 		for i, g := range page.Groups {
-			rows[i+1][0] = cellOf(g.Value)
+			rows[i+1][0] = x.types.Cell("", "", g.Value)
 		}
 		return rows[0], rows[1:], nil
 	}
@@ -195,20 +202,9 @@ func cellsOf(page api.Found, before []string) (header []string, rows [][]string,
 				header, at = append(header, name), len(header)
 			}
 			row = append(row, make([]string, max(0, at+1-len(row)))...)
-			row[at] = cellOf(values[i])
+			row[at] = x.types.Cell(page.Type, name, values[i])
 		}
 		rows = append(rows, row)
 	}
 	return header, rows, nil
-}
-
-// cellOf returns the cell for a value: nothing for null, the text of a string, and JSON for others.
-func cellOf(value json.RawMessage) string {
-	switch {
-	case len(value) == 0 || string(value) == "null":
-		return ""
-	case value[0] == '"':
-		return bulk.Protect(plainText(value))
-	}
-	return string(value)
 }

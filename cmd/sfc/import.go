@@ -30,6 +30,7 @@ func importCommand() *cli.Command {
 			&cli.StringFlag{Name: "dates", Usage: "`order` in dates such as 01/02/2024: dmy or mdy", Action: oneOf("dates", "dmy", "mdy")},
 			&cli.StringFlag{Name: "zone", Usage: "time `zone` of times without an offset, such as UTC or Europe/Amsterdam"},
 			&cli.StringFlag{Name: "encoding", Usage: "`name` of the file's encoding if it is not Unicode, such as windows-1252"},
+			&cli.IntFlag{Name: "max-row", Value: bulk.DefaultMaxRow, Usage: "maximum length of a row, in `MiB`"},
 		),
 		Action: importFile,
 	}
@@ -85,6 +86,9 @@ func fileOptions(c *cli.Context) (f *bulk.File, err error) {
 	f = &bulk.File{
 		Name: c.Args().First(), Columns: map[string]string{}, Dates: c.String("dates"),
 		Decimal: map[string]string{"point": ".", "comma": ","}[c.String("decimal")],
+	}
+	if f.MaxRow = c.Int("max-row"); f.MaxRow < 1 || f.MaxRow > 1024 {
+		return nil, usage("--max-row: want a number of MiB from 1 to 1024, got %d", f.MaxRow)
 	}
 	for _, pair := range c.StringSlice("column") {
 		parameter, column, _ := strings.Cut(pair, "=")

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/stateful-entities/sfc/internal/textfile"
 )
 
 // formula matches text that a spreadsheet may evaluate, with any number of apostrophes before it. negative matches the exception.
@@ -18,13 +20,45 @@ var (
 
 func isFormula(text string) bool { return formula.MatchString(text) && !negative.MatchString(text) }
 
-// Protect returns the cell for a text. It begins with an apostrophe if a spreadsheet would take the text for a formula. A [File] removes
-// that apostrophe again.
+// isLiteral reports whether a cell is an apostrophe and a JSON string. It then stands for that string, whatever the type of its column is.
+func isLiteral(cell string) bool {
+	return strings.HasPrefix(cell, `'"`) && strings.HasSuffix(cell, `"`) && json.Valid([]byte(cell[1:]))
+}
+
+// literal returns such a cell for a text.
+func literal(text string) string {
+	quoted, _ := json.Marshal(text) // every string can be encoded
+	return "'" + string(quoted)
+}
+
+// Protect returns the cell for a text. It begins with an apostrophe if a spreadsheet would take the text for a formula, and is also written as
+// JSON if a reader would change it. A [File] undoes both.
 func Protect(text string) string {
-	if isFormula(text) {
+	switch {
+	case isLiteral(text), strings.ContainsAny(text, "\r\x00"+textfile.Mark), text != "" && len(trimmed([]string{text})) == 0:
+		return literal(text)
+	case isFormula(text):
 		return "'" + text
 	}
 	return text
+}
+
+// Cell returns the cell for the value of a field of an entity type: nothing for nil, the text of a string, and JSON for others. If the field
+// is known, different values get different cells.
+func (ts *Types) Cell(entity, field string, value json.RawMessage) string {
+	s, known := ts.field(entity, field)
+	open := known && s.isOpen()
+	var text string
+	switch value = s.unquoted(value); {
+	case len(value) == 0, string(value) == "null" && (s.Nullable || !open):
+		return ""
+	case value[0] != '"' || json.Unmarshal(value, &text) != nil:
+		return string(value)
+	}
+	if word := strings.TrimSpace(text); text == "" && s.Nullable || open && (word == "" || json.Valid([]byte(word))) {
+		return literal(text)
+	}
+	return Protect(text)
 }
 
 // A notation is what is known about how a file writes numbers and dates.
@@ -66,12 +100,6 @@ func (e *evidence) choose(r readings, given string) (meaning string, certain boo
 	return meaning, true
 }
 
-func (s schema) isFloat() bool { return len(s.OneOf) > 0 && s.OneOf[0].Type == "number" }
-
-func (s schema) isNumber() bool { return s.Type == "integer" || s.Type == "number" || s.isFloat() }
-
-func (s schema) isAny() bool { return strings.HasPrefix(s.Description, "any value") }
-
 // learn takes note of what a cell proves.
 func (n *notation) learn(s schema, cell string) {
 	switch cell = strings.TrimSpace(cell); {
@@ -97,7 +125,7 @@ func (n *notation) value(s schema, cell string) (json.RawMessage, error) {
 	switch {
 	case cell == "" && s.Nullable, !isText && word == "" && (s.Nullable || s.Ref != ""):
 		return json.RawMessage("null"), nil
-	case isText:
+	case isText, isLiteral(cell):
 		return quote(cell)
 	case word == "":
 		return nil, errors.New("the cell is empty")
@@ -112,9 +140,11 @@ func (n *notation) value(s schema, cell string) (json.RawMessage, error) {
 		return nil, fmt.Errorf("want true or false, got %.100q", cell)
 	case t.isAny() && json.Valid([]byte(word)):
 		return nil, fmt.Errorf("the parameter has the type any, so %.100q may be text or JSON: import NDJSON, which tells them apart", cell)
+	case t.isOpen() && !t.isJSON() && isJSONNumber(word) && len(numberReadings(word)) > 1: // such as 1.250 for a type of amounts
+		return n.number(t, word)
 	case json.Valid([]byte(word)):
 		return json.RawMessage(word), nil
-	case t.Type == "" && t.Ref == "": // the type reads itself, or is an interface
+	case t.isOpen():
 		return quote(cell)
 	}
 	return nil, fmt.Errorf("want JSON, got %.100q", cell)
@@ -122,6 +152,9 @@ func (n *notation) value(s schema, cell string) (json.RawMessage, error) {
 
 // quote returns a JSON string with the text of a cell. It undoes [Protect].
 func quote(cell string) (json.RawMessage, error) {
+	if isLiteral(cell) {
+		return json.RawMessage(cell[1:]), nil
+	}
 	if isFormula(cell) {
 		cell = strings.TrimPrefix(cell, "'")
 	}

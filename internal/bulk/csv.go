@@ -78,10 +78,19 @@ func findLayout(start []byte, inputs []input) (best layout) {
 
 // rows calls yield for each row below the header that is neither empty nor a repetition of the header. problem says why the row cannot be read.
 func (f *File) rows(l layout, yield func(line int, row []string, problem string) bool) error {
-	for r := l.reader(f.text()); ; {
+	text := f.rowReader()
+	for r := l.reader(text); ; text.start = r.InputOffset() {
 		row, err := r.Read()
 		var syntax *csv.ParseError
 		switch errors.As(err, &syntax); {
+		case text.exceeded:
+			line := l.line
+			if syntax != nil {
+				line = syntax.StartLine
+			} else if len(row) > 0 {
+				line, _ = r.FieldPos(0)
+			}
+			return text.tooLong(line, "check that each cell in quotes is closed")
 		case err == io.EOF:
 			return nil
 		case syntax != nil && syntax.Line < l.line:
@@ -128,6 +137,9 @@ func (f *File) readCSV(start []byte, inputs []input, yield func(Request) bool) e
 		return err
 	}
 	at, err := f.match(inputs, l.header, "column")
+	if above, _, found := bytes.Cut(start, []byte("\n{\"")); err != nil && found {
+		return fmt.Errorf("the JSON objects only begin in line %d: remove the text above them", bytes.Count(above, []byte("\n"))+2)
+	}
 	if err != nil {
 		return fmt.Errorf("the header in line %d: %w", l.line, err)
 	}

@@ -34,11 +34,14 @@ type File struct {
 	Decimal  string            // the decimal separator, "." or ","; empty if it is not known
 	Dates    string            // the order in dates that end with the year, "dmy" or "mdy"; empty if it is not known
 	Zone     *time.Location    // of times without an offset; nil if it is not known
+	MaxRow   int               // the maximum length of a row, in MiB; 0 for DefaultMaxRow
 
 	// Ignored has the first names of columns that belong to no parameter, after the requests have been read.
 	Ignored []string
 	// Spaced is the first line in which a key or text begins or ends with a space, or 0.
 	Spaced int
+
+	types *Types // of the program for which it is read
 }
 
 // maxIgnored is the maximum length of File.Ignored.
@@ -80,6 +83,7 @@ func (f *File) Requests(m *Method) iter.Seq2[Request, error] {
 }
 
 func (f *File) read(m *Method, yield func(Request) bool) error {
+	f.types = m.types
 	inputs, err := f.inputs(m)
 	if err != nil {
 		return err
@@ -127,6 +131,7 @@ func (f *File) inputs(m *Method) ([]input, error) {
 	var list []input
 	at := map[string]int{}
 	for i, p := range m.parameters {
+		p.Schema = m.types.resolve(p.Schema)
 		list, at[p.Name] = append(list, input{parameter: p, columns: []string{p.Name}}), i
 	}
 	if m.Type != "" {
@@ -220,6 +225,9 @@ func (f *File) request(line int, inputs []input, value func(i int) (json.RawMess
 	r := Request{Place: f.place(line)}
 	for i, in := range inputs {
 		v, err := value(i)
+		if err == nil {
+			err = f.types.checkDigits(in.Schema, v)
+		}
 		if f.Spaced == 0 && (bytes.HasPrefix(v, []byte(`" `)) || bytes.HasSuffix(v, []byte(` "`))) {
 			f.Spaced = line
 		}

@@ -74,6 +74,7 @@ f:5: the members "amount" and "amount" both match amount: rename one`,
 		"key,Amount,AMOUNT\n":           `f: the header in line 1: the columns "Amount" and "AMOUNT" both match amount: rename one`,
 		"key,amount\na,1\n\xe9,2\n":     "f: line 3 is not valid UTF-8: save the file in that encoding, or name its own, as in --encoding=windows-1252",
 		"\n":                            "f: it is empty",
+		"// exported\n{\"key\":1}":      "f: the JSON objects only begin in line 2: remove the text above them",
 		"PK\x03\x04":                    "f: it is a workbook or an archive: save the sheet as CSV",
 		"[\n {}]":                       "f: it is a JSON array: write one object on each line, as `jq -c '.[]'` does",
 		"key;amount\na;1.000\n":         `f:2: amount: "1.000" is 1.000 with --decimal=point and 1000 with --decimal=comma: give one of them`,
@@ -89,6 +90,8 @@ func TestCells(t *testing.T) {
 	amsterdam, err := time.LoadLocation("Europe/Amsterdam")
 	require.NoError(t, err)
 	integer, float, date := schema{Type: "integer"}, schema{OneOf: []schema{{Type: "number"}}}, schema{Type: "string", Format: "date-time"}
+	decimal, own := schema{Description: "as decimal.Decimal marshals itself"}, schema{Description: "as Money marshals itself"}
+	library := func(name string) schema { return schema{Description: "as encoding/json writes a " + name} }
 	for _, c := range []struct {
 		schema
 		File
@@ -101,6 +104,13 @@ func TestCells(t *testing.T) {
 		{integer, File{}, "1,5", "want a whole number"},
 		{integer, File{}, "1.23457E+11", "may have lost digits"},
 		{integer, File{}, "12 34", "want a number"},
+		{integer, File{}, "１２", "12"},
+		{integer, File{}, "12-", "-12"},
+		{integer, File{}, "(-12)", "want a number"},
+		{float, File{}, "(1,234.5)", "-1234.5"},
+		{date, File{Zone: time.UTC}, "1 Feb 2024", `"2024-02-01T00:00:00Z"`},
+		{date, File{Zone: time.UTC}, "February 1, 2024 3:04 PM", `"2024-02-01T15:04:00Z"`},
+		{date, File{Zone: time.UTC}, "1 Mai 2024", "in English"},
 		{float, File{}, "0,125", "0.125"},
 		{float, File{}, "1,234", "give one of them"},
 		{float, File{}, "1,234|0.5", "1234"},
@@ -109,6 +119,17 @@ func TestCells(t *testing.T) {
 		{float, File{Decimal: ","}, "1.5", `want a number with the decimal separator ","`},
 		{float, File{}, "'-Inf", `"-Inf"`},
 		{float, File{}, "5 €", "want a number"},
+		{decimal, File{Decimal: ","}, "1.250", "1250"},
+		{decimal, File{}, "1.250|12,50", "1250"},
+		{decimal, File{}, "1.250", "give one of them"},
+		{decimal, File{}, "12.345.678.901.234.567,10", "12345678901234567.10"},
+		{own, File{Decimal: ","}, "1.250", "1250"},
+		{own, File{}, "1.250", "give one of them"},
+		{own, File{}, "12 EUR", `"12 EUR"`},
+		{library("encoding/json.Number"), File{Decimal: ","}, "1.250", "1250"},
+		{library("encoding/json.RawMessage"), File{Decimal: ","}, "1.250", "1.250"},
+		{library("math/big.Int"), File{}, "1,000,000", "1000000"},
+		{library("math/big.Rat"), File{}, "0,5", `"0.5"`},
 		{schema{Description: "any value"}, File{}, "123", "may be text or JSON"},
 		{schema{Description: "any value"}, File{}, "abc", `"abc"`},
 		{schema{Type: "boolean"}, File{}, "WAHR", "true"},

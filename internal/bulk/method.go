@@ -21,6 +21,7 @@ type Method struct {
 	OpenAPI []byte // the description of the whole program
 
 	client     *api.Client
+	types      *Types
 	key        schema
 	parameters []parameter
 	retention  int64 // for how many seconds the server knows an id; 0 for no limit
@@ -32,32 +33,31 @@ type parameter struct {
 	Optional bool // whether it is variadic
 }
 
-// A schema is what this package needs of the description of a value.
-type schema struct {
-	Type, Format string
-	Description  string
-	Nullable     bool
-	Ref          string `json:"$ref"`
-	Entity       string `json:"x-sfc-ref"`
-	Items        *schema
-	AllOf, OneOf []schema
+// DescribeTypes returns the types of a running program. With an error, it returns the zero Types.
+func DescribeTypes(ctx context.Context, c *api.Client) (*Types, error) {
+	_, types, err := describe(ctx, c)
+	return types, err
 }
 
-// target returns the schema of what a pointer points to, and s for other values.
-func (s schema) target() schema {
-	if len(s.AllOf) == 1 {
-		return s.AllOf[0].target()
+// describe returns the response with the description of the API, and the types in it. These are never nil.
+func describe(ctx context.Context, c *api.Client) (a api.Answer, types *Types, err error) {
+	types = &Types{}
+	if a, err = c.Get(ctx, "/openapi.json"); err != nil {
+		return a, types, err
+	} else if a.Code != "" {
+		return a, types, fmt.Errorf("%s: %s", a.Code, a.Detail)
 	}
-	return s
+	if err := json.Unmarshal(a.Body, types); err != nil {
+		return a, types, fmt.Errorf("/openapi.json: %w", err)
+	}
+	return a, types, nil
 }
 
 // Describe returns the method or function with the given name.
 func Describe(ctx context.Context, c *api.Client, name string) (*Method, error) {
-	a, err := c.Get(ctx, "/openapi.json")
+	a, types, err := describe(ctx, c)
 	if err != nil {
 		return nil, err
-	} else if a.Code != "" {
-		return nil, fmt.Errorf("%s: %s", a.Code, a.Detail)
 	}
 	var doc struct {
 		Paths map[string]struct {
@@ -74,7 +74,7 @@ func Describe(ctx context.Context, c *api.Client, name string) (*Method, error) 
 	all := map[string]*Method{}
 	for _, path := range doc.Paths {
 		if op := path.Post; op.Arguments != nil {
-			m := &Method{Name: op.OperationID, OpenAPI: a.Body, client: c, parameters: op.Arguments}
+			m := &Method{Name: op.OperationID, OpenAPI: a.Body, client: c, types: types, parameters: op.Arguments}
 			for _, p := range op.Parameters {
 				if p.Name == "key" {
 					m.Type, _, _ = strings.Cut(m.Name, ".")

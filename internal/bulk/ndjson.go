@@ -3,6 +3,7 @@
 package bulk
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
@@ -33,9 +34,13 @@ type converter func(schema, json.RawMessage) (json.RawMessage, error)
 
 // objects calls yield for each line that is not empty.
 func (f *File) objects(inputs []input, convert converter, yield func(Request) bool) error {
-	lines := f.text()
+	rows := f.rowReader()
+	lines := bufio.NewReaderSize(rows, startSize)
 	for line := 1; ; line++ {
 		text, end := lines.ReadString('\n')
+		if rows.start += int64(len(text)); rows.exceeded {
+			return rows.tooLong(line, "write one object on each line")
+		}
 		if end != nil && end != io.EOF {
 			return end
 		}
@@ -65,7 +70,7 @@ func (f *File) objectRequest(line int, inputs []input, convert converter, text [
 		}
 		wanted := slices.ContainsFunc(inputs, func(in input) bool { return in.find(names[2:]) != nil && in.find(fields) == nil })
 		if !wanted {
-			names, values = append(fields, "key"), append(state, values[1])
+			names, values = f.entityMembers(values[0], values[1], fields, state)
 		}
 	}
 	at, err := f.match(inputs, names, "member")
@@ -80,10 +85,24 @@ func (f *File) objectRequest(line int, inputs []input, convert converter, text [
 	})
 }
 
+// entityMembers returns the members that stand for an exported entity: the fields of its state, and its key.
+func (f *File) entityMembers(entity, key json.RawMessage, names []string, values []json.RawMessage) ([]string, []json.RawMessage) {
+	entityName, _ := keyOf(entity)
+	for i, name := range names {
+		s, _ := f.types.field(entityName, name)
+		values[i] = s.unquoted(values[i])
+	}
+	if i := slices.Index(names, "key"); i >= 0 && bytes.Equal(bytes.Trim(values[i], `"`), bytes.Trim(key, `"`)) {
+		return names, values
+	}
+	return append(names, "key"), append(values, key)
+}
+
 // member returns the argument for the value of a member. A number or time in a string is read like a cell, and 5.0 is an integer.
 func (n *notation) member(s schema, value json.RawMessage) (json.RawMessage, error) {
 	text, isCell := cellIn(s, value)
 	switch t := s.target(); {
+	case isCell && t.isExact() && !t.isInteger() && isJSONNumber(text) && !n.mayHaveComma(): // the JSON form of a decimal
 	case isCell:
 		return n.value(s, text)
 	case t.Type == "integer" && bytes.HasSuffix(value, []byte(".0")):

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"golang.org/x/text/width"
 )
 
 // numberForms match numbers, by their decimal separator. The groups are the sign, the whole part, the fraction and the exponent.
@@ -23,6 +25,11 @@ func numberForm(decimal, other string) *regexp.Regexp {
 // numberReadings returns a number in JSON for each decimal separator with which text is one.
 func numberReadings(text string) readings {
 	r := readings{}
+	if text = width.Fold.String(text); strings.HasSuffix(text, "-") { // as ledgers write negative amounts
+		text = "-" + text[:len(text)-1]
+	} else if strings.HasPrefix(text, "(") && strings.HasSuffix(text, ")") {
+		text = "-" + text[1:len(text)-1]
+	}
 	for decimal, form := range numberForms {
 		m := form.FindStringSubmatch(text)
 		if m == nil || m[2]+m[3] == "" {
@@ -40,15 +47,28 @@ func numberReadings(text string) readings {
 	return r
 }
 
+// isJSONNumber reports whether text is a number as JSON writes it.
+func isJSONNumber(text string) bool {
+	return strings.IndexAny(text, "-0123456789") == 0 && json.Valid([]byte(text))
+}
+
+// mayHaveComma reports whether the user or a number in the file says that the decimal separator is a comma.
+func (n *notation) mayHaveComma() bool {
+	return n.Decimal == "," || n.Decimal == "" && (n.decimals.seen == "," || n.decimals.mixed)
+}
+
 // number returns the JSON for a number.
 func (n *notation) number(s schema, text string) (json.RawMessage, error) {
 	if word := strings.TrimPrefix(text, "'"); s.isFloat() && (word == "NaN" || word == "+Inf" || word == "-Inf") {
 		return json.Marshal(word)
 	}
 	r := numberReadings(text)
+	if s.goType() == "big.Rat" && strings.Contains(text, "/") {
+		return quote(text)
+	}
 	number, certain := n.decimals.choose(r, n.Decimal)
 	// In plain CSV, 1.234 is a fraction. For an integer, that reading is too unlikely to rely on.
-	if !certain && n.commas && n.decimals.seen == "" && s.Type != "integer" && !strings.Contains(text, ",") {
+	if !certain && n.commas && n.decimals.seen == "" && !s.isInteger() && !strings.ContainsAny(text, ",，") {
 		number, certain = r["."], true
 	}
 	switch {
@@ -64,7 +84,9 @@ func (n *notation) number(s schema, text string) (json.RawMessage, error) {
 			return nil, fmt.Errorf("%.100q is too large", text)
 		}
 		return json.Marshal(x)
-	case s.Type != "integer":
+	case s.goType() == "big.Rat":
+		return json.Marshal(number)
+	case !s.isInteger():
 		return json.RawMessage(number), nil
 	case strings.ContainsAny(number, "eE"):
 		return nil, fmt.Errorf("%q may have lost digits: format the column as whole numbers, and save the file again", text)

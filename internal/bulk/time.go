@@ -12,19 +12,20 @@ import (
 )
 
 // timeForm matches a time. The groups are the date, the time of day, AM or PM, and the offset.
-var timeForm = regexp.MustCompile(`(?i)^(\d{1,4}[-./]\d\d?[-./]\d{1,4})(?:(?:T|,? +)(\d\d?:\d\d(?::\d\d(?:[.,]\d{1,9})?)?)[ \x{202f}]*([AP]M)? *(Z|UTC|[-+]\d\d(?::?\d\d)?)?)?$`)
+var timeForm = regexp.MustCompile(`(?i)^(\d{1,4}[-./]\d\d?[-./]\d{1,4}|(?:\d\d?[- ][a-z]+[- ]|[a-z]+ \d\d?,? )\d{4})(?:(?:T|,? +)(\d\d?:\d\d(?::\d\d(?:[.,]\d{1,9})?)?)[ \x{202f}]*([AP]M)? *(Z|UTC|[-+]\d\d(?::?\d\d)?)?)?$`)
 
 var fullYear = regexp.MustCompile(`\d{4}`)
 
-var dashes = strings.NewReplacer(".", "-", "/", "-")
+var dashes = strings.NewReplacer(".", "-", "/", "-", " ", "-", ",", "")
 
 // dateReadings returns a date as 2006-01-02 for each order of day and month in which text is one.
 func dateReadings(text string) readings {
 	r := readings{}
 	for order, layout := range map[string]string{"dmy": "2-1-2006", "mdy": "1-2-2006"} {
-		for _, layout := range []string{"2006-1-2", layout} {
+		for _, layout := range []string{"2006-1-2", layout, "2-Jan-2006", "2-January-2006", "Jan-2-2006", "January-2-2006"} {
 			if t, err := time.Parse(layout, dashes.Replace(text)); err == nil {
 				r[order] = t.Format(time.DateOnly)
+				break
 			}
 		}
 	}
@@ -33,13 +34,13 @@ func dateReadings(text string) readings {
 
 // time returns the JSON for a time.
 func (n *notation) time(text string) (json.RawMessage, error) {
-	wrong := fmt.Errorf("want a time such as 2006-01-02T15:04:05Z, with all digits of the year and the month as a number, got %.100q", text)
+	wrong := fmt.Errorf("want a time such as 2006-01-02T15:04:05Z, with all digits of the year and the month as a number or in English, got %.100q", text)
 	m := timeForm.FindStringSubmatch(strings.ToUpper(text))
 	if m == nil {
 		return nil, wrong
 	}
 	r := dateReadings(m[1])
-	if len(r) == 0 && fullYear.MatchString(m[1]) {
+	if len(r) == 0 && strings.ToLower(m[1]) == m[1] && fullYear.MatchString(m[1]) {
 		return nil, fmt.Errorf("the calendar has no day %q", m[1])
 	}
 	date, certain := n.orders.choose(r, n.Dates)
