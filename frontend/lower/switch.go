@@ -16,7 +16,7 @@ func (f *fn) switchStmt(s *ast.SwitchStmt, label string) {
 	after := f.newBlock()
 	clauses, bodies, fallback := f.clauses(s.Body, after)
 	if s.Tag == nil {
-		f.cases(clauses, bodies, fallback, f.cond)
+		f.cases(clauses, bodies, fallback, f.caseHolds)
 	} else {
 		f.tagCases(s.Tag, clauses, bodies, fallback)
 	}
@@ -34,6 +34,17 @@ func (f *fn) switchStmt(s *ast.SwitchStmt, label string) {
 	f.next = outer
 	f.leaveLoop()
 	f.start(after)
+}
+
+// caseHolds emits the test of a case in a switch without a tag. The case is compared with true, so it can be an interface value.
+func (f *fn) caseHolds(e ast.Expr, yes, no *ir.Block) {
+	if !types.IsInterface(f.typeOf(e)) {
+		f.cond(e, yes, no)
+		return
+	}
+	cond := f.caseTest(func() ir.Expr { return &ir.Lit{Type: ir.Basic(ir.Bool), Value: true} }, types.Typ[types.Bool], e)
+	f.flush()
+	f.branch(cond, yes, no)
 }
 
 // clauses returns the clauses of a switch, a new block for each, and the block that runs if no case matches.
