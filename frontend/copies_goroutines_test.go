@@ -131,6 +131,7 @@ func TestCopiesWhileGoroutinesRun(t *testing.T) {
 		{silent, begin + "func() { defer wg.Wait(); wg.Go(func() { xs[0] = 1 }) }(); b.put(xs)"},
 		{silent, "for range 2 { var wg sync.WaitGroup; xs := []byte{0}; wg.Go(func() { xs[0] = 1 }); wg.Wait(); b.put(xs) }"},
 		{warns, begin + "for i := range 2 { go func() { xs[i] = 1; done <- true }() }; <-done; b.put(xs)"},
+		{warns, begin + "t := time.AfterFunc(1, func() { b.note(xs[0]); done <- true }); <-done; t.Reset(1); b.fill(xs)"},
 		{warns, begin + "go func() { wg.Done(); <-c; xs[0] = 1 }(); wg.Wait(); b.put(xs); close(c)"},
 		{mentions, begin + "wg.Go(func() { go func() { <-c; xs[0] = 1 }() }); wg.Wait(); b.put(xs); close(c)"},
 		{warns, begin + "new(sync.WaitGroup).Go(func() { <-c; xs[0] = 1 }); wg.Wait(); b.put(xs); close(c)"},

@@ -57,7 +57,8 @@ func (f *facts) orderOf(g *goroutine) *order {
 	var waits []site
 	var joined []pointer
 	for s := range o.started {
-		if s.at.kind == opCall && s.in.f.fn.File != "" && s.at.fn.File == "" && f.switches(s) && !calls(s, "Go", "AfterFunc", "WaitGroup.Go") {
+		onlyStarts := calls(s, "Go", "AfterFunc", "WaitGroup.Go") || g.startedBy(s) // the Go of an errgroup may wait for earlier goroutines
+		if s.at.kind == opCall && s.in.f.fn.File != "" && s.at.fn.File == "" && f.switches(s) && !onlyStarts {
 			waits = append(waits, s)
 		}
 		if p, ok := f.awaited(s); ok && !slices.Contains(joined, p) {
@@ -72,6 +73,11 @@ func (f *facts) orderOf(g *goroutine) *order {
 	}
 	g.order = o
 	return o
+}
+
+// startedBy reports whether s is the call that gets the func value of g.
+func (g *goroutine) startedBy(s site) bool {
+	return s.in == g.start.in && slices.Contains(s.at.args, g.start.at.dst)
 }
 
 // calls reports whether s calls one of the given functions of package concurrent.
@@ -105,8 +111,10 @@ func (f *facts) joinBy(g *goroutine, p pointer) (j join, ok bool) {
 	for _, in := range f.a.insts {
 		for at := range in.f.ops() {
 			switch s := (site{in, at}); {
-			case calls(s, "WaitGroup.Go", "Group.Go", "Group.TryGo") && in == g.start.in && at.args[1] == g.start.at.dst:
+			case calls(s, "WaitGroup.Go", "Group.Go", "Group.TryGo") && g.startedBy(s):
 				member = slices.Equal(f.operand(s), []pointer{p})
+			case calls(s, "Timer.Reset") && slices.ContainsFunc(g.bodies, func(body *instance) bool { return during(in, at, body) }): // starts g again
+				return j, false
 			case calls(s, "WaitGroup.Done") && g.runs[in] && slices.Equal(f.operand(s), []pointer{p}):
 				releases = append(releases, s)
 			case calls(s, "Send", "SendNow", "Sending", "Close") && slices.Contains(f.operand(s), p):
