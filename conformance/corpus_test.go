@@ -43,11 +43,13 @@ import (
 // made only if the flag -cases selects the program. SFC_UPDATE=1 writes the file anew, and keeps the comments.
 const corpusFile = "corpus.txt"
 
-// A corpusProgram is a program in one file that has one thread and uses nothing of the machine.
+// A corpusProgram is a program in one file that uses nothing of the machine.
 type corpusProgram struct {
 	path string // below the folder test
 	text string
 	want string // what it prints
+
+	process bool // it has goroutines, and runs as a process
 }
 
 // name returns the name of the program's package.
@@ -59,8 +61,8 @@ func (p corpusProgram) name() string {
 func TestCorpus(t *testing.T) {
 	sample.Builds(t)
 	sample.NotForRaces(t, "the programs are other processes")
-	all := corpus(t)
-	expected, comments := readCorpusFile(t)
+	all := corpus(t, isPure)
+	expected, comments := readCorpusFile(t, corpusFile)
 	var programs []corpusProgram
 	if *someCases != "" {
 		some := regexp.MustCompile(*someCases)
@@ -86,23 +88,27 @@ func TestCorpus(t *testing.T) {
 		expected[p.path] = got
 	}
 	if sample.Update() {
-		var lines strings.Builder
-		for _, p := range all {
-			if expected[p.path] != "" {
-				fmt.Fprintf(&lines, "%s: %s%s\n", p.path, expected[p.path], comments[p.path])
-			}
-		}
-		require.NoError(t, os.WriteFile(corpusFile, []byte(lines.String()), 0o644))
+		writeCorpusFile(t, corpusFile, all, expected, comments)
 	}
 }
 
-func readCorpusFile(t *testing.T) (expected, comments map[string]string) {
-	text, err := os.ReadFile(corpusFile)
+func writeCorpusFile(t *testing.T, file string, all []corpusProgram, expected, comments map[string]string) {
+	var lines strings.Builder
+	for _, p := range all {
+		if expected[p.path] != "" {
+			fmt.Fprintf(&lines, "%s: %s%s\n", p.path, expected[p.path], comments[p.path])
+		}
+	}
+	require.NoError(t, os.WriteFile(file, []byte(lines.String()), 0o644))
+}
+
+func readCorpusFile(t *testing.T, file string) (expected, comments map[string]string) {
+	text, err := os.ReadFile(file)
 	require.NoError(t, err)
 	expected, comments = map[string]string{}, map[string]string{}
 	for line := range strings.Lines(string(text)) {
 		path, verdict, ok := strings.Cut(strings.TrimSpace(line), ": ")
-		require.True(t, ok, "%s: %q", corpusFile, line)
+		require.True(t, ok, "%s: %q", file, line)
 		if at := strings.Index(verdict, " #"); at >= 0 {
 			verdict, comments[path] = verdict[:at], verdict[at:]
 		}
@@ -111,8 +117,8 @@ func readCorpusFile(t *testing.T) (expected, comments map[string]string) {
 	return expected, comments
 }
 
-// corpus returns the programs below the folder test of the Go distribution that have one thread and are pure.
-func corpus(t *testing.T) []corpusProgram {
+// corpus returns the programs below the folder test of the Go distribution whose texts suit.
+func corpus(t *testing.T, suits func(text string) bool) []corpusProgram {
 	dir := filepath.Join(runtime.GOROOT(), "test")
 	if _, err := os.Stat(dir); err != nil {
 		t.Skip("this Go distribution has no folder test")
@@ -124,14 +130,14 @@ func corpus(t *testing.T) []corpusProgram {
 			return err
 		}
 		text, err := fs.ReadFile(tree, path)
-		if err != nil || !runsAlone.Match(text) || !isPure(string(text)) {
+		if err != nil || !runsAlone.Match(text) || !suits(string(text)) {
 			return err
 		}
 		want, err := fs.ReadFile(tree, strings.TrimSuffix(path, ".go")+".out")
 		if err != nil && !os.IsNotExist(err) { // without the file, the program prints nothing
 			return err
 		}
-		programs = append(programs, corpusProgram{path, string(text), string(want)})
+		programs = append(programs, corpusProgram{path: path, text: string(text), want: string(want)})
 		return nil
 	}))
 	require.NotEmpty(t, programs)
@@ -228,11 +234,15 @@ func runCorpus(t *testing.T, programs []corpusProgram, pauses bool) []string {
 // compileMain compiles a program as an entity. If it is refused as it is, its package variables become fields of the entity, and if that is
 // refused, too, variables of the method.
 func compileMain(dir string, importer types.Importer, p corpusProgram, pauses bool) (_ *ir.Program, refused error) {
-	for _, m := range []mainEntity{
+	forms := []mainEntity{
 		{pauses: pauses, state: p.want != ""}, // what the initialisation of package variables prints is not seen
 		{pauses: pauses, state: true},
 		{pauses: pauses, state: true, local: true},
-	} {
+	}
+	if p.process {
+		forms = []mainEntity{{process: true}, {process: true, state: true, local: true}}
+	}
+	for _, m := range forms {
 		text, err := m.rewrite(importer, p.text)
 		if err != nil {
 			return nil, err
@@ -280,6 +290,9 @@ func runMain(t *testing.T, programs *process, p corpusProgram, pauses bool) erro
 		requests[0].Driver, requests[0].ChaosBytes = "chaos", chaosBytes
 		requests = slices.Insert(requests, 1, driver.Request{Op: "call", Function: "NewPause", Args: []json.RawMessage{json.RawMessage(`"pause"`)}})
 	}
+	if p.process {
+		return runProcess(t, programs, p, requests)
+	}
 	var a answer
 	for _, r := range requests {
 		r.Program, r.ID, r.Time = p.name(), "main", time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -291,7 +304,12 @@ func runMain(t *testing.T, programs *process, p corpusProgram, pauses bool) erro
 	if a.Error != nil && a.Error.Message != "exit 0" {
 		return fmt.Errorf("%s: %s at %s", a.Error.Code, a.Error.Message, a.Error.At)
 	}
-	got := outputOrigin.ReplaceAllString(a.Output, "")
+	return p.compare(a.Output)
+}
+
+// compare returns an error unless the output of the runner is what p must print.
+func (p corpusProgram) compare(output string) error {
+	got := outputOrigin.ReplaceAllString(output, "")
 	if strings.ReplaceAll(got, "\n", "") != strings.ReplaceAll(p.want, "\n", "") { // each call that prints ends its line in a log
 		return fmt.Errorf("it prints %.500q instead of %.500q", got, p.want)
 	}
@@ -299,4 +317,4 @@ func runMain(t *testing.T, programs *process, p corpusProgram, pauses bool) erro
 }
 
 // outputOrigin matches what the runner writes before debug output.
-var outputOrigin = regexp.MustCompile(`(?m)^\[main\] [^:\n]*: `)
+var outputOrigin = regexp.MustCompile(`(?m)^\[(main|process-)[^\]\n]*\] [^:\n]*: `)

@@ -27,6 +27,7 @@ import (
 // Methods that the standard library may call keep their signatures. They and the package variables that they use stay as they are.
 type mainEntity struct {
 	state, local, pauses bool
+	process              bool // Main starts a process, which exits when main returns
 
 	text   string
 	base   int // position of the first byte of the text
@@ -60,6 +61,9 @@ func (m *mainEntity) rewrite(importer types.Importer, text string) (string, erro
 	name := "program"
 	if m.pauses {
 		name += "\n\nimport \"github.com/stateful-entities/sfc\""
+	}
+	if m.process {
+		name += "\n\nimport sleep0 \"time\""
 	}
 	m.replace(file.Name.Pos(), file.Name.End(), name)
 	for _, i := range file.Imports {
@@ -105,6 +109,10 @@ func (m *mainEntity) entity(begin string) string {
 		}
 		b.WriteString("}\n")
 	}
+	end := ""
+	if m.process {
+		local, end = "\tgo process0()\n}\n\nfunc process0() {\n"+local, "; sleep0.Sleep(0); exit(0)" // it always waits
+	}
 	fmt.Fprintf(&b, `
 //sfc:entity
 type Program struct {
@@ -116,11 +124,11 @@ func NewProgram(name string) *Program { return &Program{name: name} }
 func (p *Program) Key() string { return p.name }
 
 func (p *Program) Main() {
-%s%s	main0(%s)
+%s%s	main0(%s)%s
 }
 
 func exit(code int) { panic("exit " + string(rune('0'+code))) }
-`, vars, local, begin, m.argument())
+`, vars, local, begin, m.argument(), end)
 	if m.pauses {
 		b.WriteString(`
 //sfc:entity
@@ -190,6 +198,9 @@ func (m *mainEntity) function(f *ast.FuncDecl) {
 	o := m.info.Defs[f.Name]
 	if f.Recv == nil && f.Name.Name == "main" {
 		m.replace(f.Name.Pos(), f.Name.End(), "main0")
+	}
+	if m.process && f.Recv == nil && f.Name.IsExported() { // it may wait
+		m.replace(f.Pos(), f.Pos(), "//sfc:internal\n")
 	}
 	if m.keepsSignature(o) {
 		return

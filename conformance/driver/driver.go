@@ -57,6 +57,8 @@ type Failure struct {
 // A world contains the entities of one program. The function run runs a request with the driver that the world was
 // created for: direct, chaos or messages.
 type world struct {
+	output strings.Builder // of processes
+
 	program *runner.Program
 	codec   *jsonvalue.Codec
 	run     func(runner.Limits, runner.Call) runner.Outcome
@@ -140,7 +142,7 @@ func ServeLinked(in io.Reader, out io.Writer, programs map[string]func() *runner
 				w.upgrade = nil
 			}
 		case r.Op == "processes":
-			a = Answer{Failed: w.failed, Waiting: len(w.waiting)}
+			a = Answer{Failed: w.failed, Waiting: len(w.waiting), Output: w.output.String()}
 		case r.Op == "states":
 			a = w.states()
 		default:
@@ -270,7 +272,7 @@ func (w *world) turn(p process) error {
 	if _, messages := w.store.(*runner.Messages); !messages && !p.Func.Waits {
 		frame, err := w.program.DecodeFrame(p.Func, p.Arguments)
 		if err == nil { // if the request fails, it is undone
-			w.request(runner.Call{Func: p.Func, Key: p.Key, NilReference: p.Key == "", Frame: frame, Request: w.processRequest(p)})
+			w.request(runner.Call{Func: p.Func, Key: p.Key, NilReference: p.Key == "", Frame: frame, Request: w.processRequest(p), Debug: &w.output})
 		}
 		return err
 	}
@@ -279,7 +281,7 @@ func (w *world) turn(p process) error {
 	for {
 		request.ID = w.newID(request.ID)
 		end := w.proceed(w.limits, &runner.Turn{
-			Func: p.Func, Arguments: p.Arguments, Stack: p.stack, Answer: p.answer, Call: runner.Call{Func: p.Func, Key: p.Key, Request: request},
+			Func: p.Func, Arguments: p.Arguments, Stack: p.stack, Answer: p.answer, Call: runner.Call{Func: p.Func, Key: p.Key, Request: request, Debug: &w.output},
 			NewID: func() string { return w.newID(request.ID) }, Ran: func(*runner.Call, bool) {},
 			Answers: p.answers, Tokens: p.tokens, Switches: w.switches,
 		})
