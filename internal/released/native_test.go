@@ -158,8 +158,9 @@ func (s stored) serve(t *testing.T, exe, program, dir string, use func(*calls.Cl
 }
 
 // tryServe is like serve. If the program does not start, it returns an error with the program's output.
-func (s stored) tryServe(t *testing.T, exe, program, dir string, use func(*calls.Client)) error {
+func (s stored) tryServe(t *testing.T, exe, program, dir string, use func(*calls.Client), flags ...string) error {
 	cmd, said := exec.Command(exe, "--listen", "127.0.0.1:0", "--data", dir), &child.Tail{}
+	cmd.Args = append(cmd.Args, flags...)
 	if program != "journal" { // only targets with processes have a virtual clock
 		cmd.Args = append(cmd.Args, "--virtual-clock")
 	}

@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
-# usage: write.sh RELEASE PROGRAM
+# usage: write.sh RELEASE PROGRAM [TARGET]
 # Builds sfc at the commit RELEASE, lets it run PROGRAM (a folder beside this script) on the target native, and keeps what it has
 # written as RELEASE/PROGRAM.zip. The program ledger runs on statefun and beam instead.
+# The program jobs can also run on the TARGET statefun or beam, which gives RELEASE/jobs-TARGET.zip.
 # A sample is written once: when a test fails on it, the fault is in the code.
 set -euo pipefail
 release=$1 program=$2 here=$(cd "$(dirname "$0")" && pwd) tmp=$(mktemp -d) pid=
-trap '[ -z "$pid" ] || kill -9 "$pid"; rm -rf "$tmp"' EXIT
+target=${3:-native} sample=$program${3:+-$3} flags=() broker=
+trap '[ -z "$broker" ] || kill -9 "$broker"; [ -z "$pid" ] || kill -9 "$pid"; rm -rf "$tmp"' EXIT
 export SFC_MODULE=${CHECKOUT:-$tmp/checkout} SFC_ENDPOINT=http://127.0.0.1:${PORT:-8484}
 if [ ! -d "$SFC_MODULE" ]; then
   mkdir "$SFC_MODULE"
@@ -23,9 +25,9 @@ go mod edit -require github.com/stateful-entities/sfc@v0.0.0 -replace "github.co
 
 # play runs the program on the folder data, and sends it the requests of a script.
 play() {
-  sfc compile --target=native -o bundle "./$program"
+  sfc compile --target="$target" -o bundle "./$program"
   go build -C bundle -o "$tmp/program" .
-  "$tmp/program" --data data --listen "${SFC_ENDPOINT#http://}" >"$tmp/log" &
+  "$tmp/program" "${flags[@]}" --data data --listen "${SFC_ENDPOINT#http://}" >"$tmp/log" &
   pid=$!
   until grep -q '^listening' "$tmp/log"; do kill -0 "$pid"; sleep 0.1; done
   sfc call -f "$program/$1"
@@ -42,8 +44,8 @@ crash() {
 # keep writes the given files to the sample.
 keep() {
   mkdir -p "$here/$release"
-  rm -f "$here/$release/$program.zip"
-  zip -qrX9 "$here/$release/$program.zip" "$@"
+  rm -f "$here/$release/$sample.zip"
+  zip -qrX9 "$here/$release/$sample.zip" "$@"
 }
 
 if [ "$program" = ledger ]; then
@@ -59,6 +61,14 @@ if [ "$program" = ledger ]; then
   exit
 fi
 
+if [ "$target" = beam ]; then
+  go build -C "$here/broker" -o "$tmp/broker" .
+  "$tmp/broker" >"$tmp/address" &
+  broker=$!
+  until [ -s "$tmp/address" ]; do kill -0 "$broker"; sleep 0.1; done
+  flags=(--kafka "$(cat "$tmp/address")" --partitions 1)
+fi
+
 if [ -f "$program/earlier.txt" ]; then
   # Only the first release accepted a field that is gone without a directive, and a struct type without a name that grows.
   [ "$release" != d2c7477 ] || sed -i -e 's#// in version 1: ##' -e '/since version 2/d' "$program/$program.go"
@@ -67,6 +77,22 @@ if [ -f "$program/earlier.txt" ]; then
   crash
   cp "$here/$program/"*.go "$program"
   rm -r bundle
+fi
+if [ "$target" != native ]; then
+  # One half of the processes is in a snapshot, and the other in the feed after it.
+  split -n l/2 "$program/write.txt" "$program/half"
+  play halfaa
+  sfc cluster mirror
+  sfc call -f "$program/halfab"
+  sleep 45 # a leader resigns only when the calls of its predecessor have timed out; otherwise the next one would delay its own
+  sfc backup -o backup.tar
+  date -u -d '1 second' +%Y-%m-%dT%H:%M:%SZ >time
+  kill "$pid"
+  wait "$pid"
+  [ -z "$broker" ] || { kill "$broker"; wait "$broker"; }
+  pid='' broker=''
+  keep data backup.tar time ${flags:+topics.json}
+  exit
 fi
 play write.txt
 sfc backup -o backup.tar

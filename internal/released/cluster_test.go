@@ -1,0 +1,115 @@
+// This file lets the targets statefun and beam go on with the processes, the feed and the mirror of a release.
+
+package released
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/backends/beam/shard"
+	"github.com/stateful-entities/sfc/frontend"
+	"github.com/stateful-entities/sfc/internal/calls"
+	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/sample"
+)
+
+// clusterTargets completes testdata/main.go.
+const clusterTargets = `package main
+
+import (
+	"example.com/samples/library"
+
+	"github.com/stateful-entities/sfc/backends/beam/pipeline"
+	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/backends/statefun/server"
+	"github.com/stateful-entities/sfc/runner"
+)
+
+var targets = map[string]func() gateway.Target{"native": library.Target, "statefun": on(server.Target), "beam": on(pipeline.Target)}
+
+func on(target func(*runner.Program, []byte, runner.Limits) gateway.Target) func() gateway.Target {
+	return func() gateway.Target {
+		native := library.Target()
+		t := target(native.Program, native.IR, native.Limits)
+		t.Outside = native.Outside
+		return t
+	}
+}
+`
+
+func TestProcessesOfClusters(t *testing.T) {
+	sample.NotForRaces(t, "the program is another process")
+	sample.Slow(t, "it links a program with both engines")
+	const path = "example.com/samples"
+	dir := newModule(t, path)
+	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata")))
+	r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./jobs", Outside: []string{path + "/jobs/bank"}})
+	require.NoError(t, err)
+	writeLibrary(t, r.Program, path+"/library", filepath.Join(dir, "library"))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "targets.go"), []byte(clusterTargets), 0o600))
+	exe := filepath.Join(dir, "samples")
+	out, err := module.BuildQuickly(t.Context(), dir, exe)
+	require.NoError(t, err, "%s", out)
+
+	statefun, beam := stored{"a210fe60", "jobs-statefun"}, stored{"a210fe60", "jobs-beam"}
+	for name, c := range map[string]struct {
+		stored
+		target string
+		fill   func(t *testing.T, dir string)
+	}{
+		"statefun":              {statefun, "statefun", statefun.folder},
+		"beam":                  {beam, "beam", beam.folder},
+		"beam without a mirror": {beam, "beam", func(*testing.T, string) {}}, // loads the snapshot and the feed
+		"backup of statefun":    {statefun, "native", statefun.restore},
+		"backup of beam":        {beam, "native", beam.restore},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			data := filepath.Join(t.TempDir(), "data")
+			c.fill(t, data)
+			var flags []string
+			if c.target == "beam" {
+				flags = []string{"--kafka", c.broker(t, shard.NamesOf(r.Program.ID))}
+			}
+			require.NoError(t, c.tryServe(t, exe, c.target, data, func(client *calls.Client) {
+				checkJobs(t, func(use func(*calls.Client)) { use(client) })
+			}, flags...))
+		})
+	}
+}
+
+// broker returns the address of a Kafka broker with the topics of the sample. Each record keeps its offset. The offsets of deleted records and of the
+// ends of transactions get records without effect: barriers in the feed, and elsewhere the previous record again.
+func (s stored) broker(t *testing.T, names shard.Names) string {
+	broker, err := kafka.StartBroker(nil)
+	require.NoError(t, err)
+	t.Cleanup(broker.Close)
+	client, err := kafka.Connect(broker.Addresses(), kafka.Security{})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, client.Close()) }()
+	require.NoError(t, names.Create(client, 1))
+	require.NoError(t, names.Feed().Create(client))
+	var topics map[string]kafka.Batch
+	require.NoError(t, json.Unmarshal(s.read(t, "topics.json"), &topics))
+	for topic, b := range topics {
+		var records []kafka.Record
+		filler := kafka.Record{Topic: topic, Key: []byte("barrier"), Value: []byte{}}
+		for _, r := range append(b.Records, kafka.Record{Offset: b.End}) {
+			for int64(len(records)) < r.Offset {
+				records = append(records, filler)
+			}
+			if records = append(records, r); topic != names.Feed().Feed {
+				filler = r
+			}
+		}
+		if topic != names.Messages { // a single shard sends none
+			require.NoError(t, client.Send(records[:b.End]...))
+		}
+	}
+	return broker.Addresses()[0]
+}

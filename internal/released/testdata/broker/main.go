@@ -1,0 +1,42 @@
+// Broker is a Kafka broker for write.sh. It prints its address. At SIGTERM it writes the records of the program jobs on beam to topics.json.
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"log"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/stateful-entities/sfc/backends/beam/shard"
+	"github.com/stateful-entities/sfc/internal/kafka"
+)
+
+func main() {
+	end := make(chan os.Signal, 1)
+	signal.Notify(end, syscall.SIGTERM)
+	broker, err := kafka.StartBroker(nil)
+	check(err)
+	fmt.Println(broker.Addresses()[0])
+	<-end
+	client, err := kafka.Connect(broker.Addresses(), kafka.Security{})
+	check(err)
+	n, topics := shard.NamesOf("example.com/samples/jobs"), map[string]kafka.Batch{}
+	for _, topic := range []string{n.Generations, n.Log, n.Requests, n.Messages, n.Feed().Feed, n.Feed().Snapshots, n.Feed().Control} {
+		var b kafka.Batch
+		check(client.Each(topic, func(r kafka.Record) error { b.Records = append(b.Records, r); return nil }))
+		b.End, err = client.End(topic, 0)
+		check(err)
+		topics[topic] = b
+	}
+	text, err := json.Marshal(topics)
+	check(err)
+	check(os.WriteFile("topics.json", text, 0o644))
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
