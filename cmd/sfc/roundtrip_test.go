@@ -49,7 +49,9 @@ func (r *Row) Drop()       { sfc.Delete(r) }
 func Take(list []any)      {}
 `
 
-// A column is a Go type, and values of it as encoding/json writes them.
+const omitZero = " `json:\",omitzero\"`"
+
+// A column is a Go type with an optional tag, and values of it as encoding/json writes them.
 type column struct {
 	typ    string
 	values []string
@@ -79,7 +81,7 @@ func basicColumns() []column {
 		words := strings.Fields(line)
 		columns = append(columns, column{words[0], words[1:]})
 	}
-	return columns
+	return append(columns, column{"int" + omitZero, []string{"0", "1"}}, column{"bool" + omitZero, []string{"false", "true"}}, column{"string" + omitZero, texts[:3]})
 }
 
 // wrapColumn returns a column of a random type that contains the type of c.
@@ -89,7 +91,7 @@ func wrapColumn(r *rand.Rand, c column) column {
 		{"map[string]%s", `{"":%s,"1":%s}`, "{}", "null"}, {"struct{ A, B %s }", `{"A":%s,"B":%s}`},
 	}
 	form := forms[r.IntN(len(forms))]
-	wrapped := column{fmt.Sprintf(form[0], c.typ), form[2:]}
+	wrapped := column{fmt.Sprintf(form[0], strings.TrimSuffix(c.typ, omitZero)), form[2:]}
 	for _, v := range c.values {
 		wrapped.values = append(wrapped.values, fmt.Sprintf(form[1], c.values[r.IntN(len(c.values))], v))
 	}
@@ -100,7 +102,7 @@ func wrapColumn(r *rand.Rand, c column) column {
 func serveColumns(t *testing.T, columns []column) func(stdin string, args ...string) (string, error) {
 	var fields, parameters, arguments string
 	for i, c := range columns {
-		fields, parameters, arguments = fields+fmt.Sprintf("F%d %s\n", i, c.typ), parameters+fmt.Sprintf(", f%d %s", i, c.typ), arguments+fmt.Sprint(", f", i)
+		fields, parameters, arguments = fields+fmt.Sprintf("F%d %s\n", i, c.typ), parameters+fmt.Sprintf(", f%d %s", i, strings.TrimSuffix(c.typ, omitZero)), arguments+fmt.Sprint(", f", i)
 	}
 	source := roundTripHead + "\n//sfc:entity\ntype Row struct {\nkey string\nQuoted string `json:\",string\"`\n" + fields + "}\n" +
 		"func NewRow(key, quoted string" + parameters + ") *Row { return &Row{key, quoted" + arguments + "} }\n"
@@ -158,6 +160,11 @@ func TestExportAndImportKeepValues(t *testing.T) {
 			row += fmt.Sprintf(`,"F%d":%s`, i, c.values[(n+i)%len(c.values)])
 		}
 		state := decode(row + "}")
+		for i, c := range columns {
+			if strings.HasSuffix(c.typ, omitZero) && (n+i)%len(c.values) == 0 {
+				state[fmt.Sprint("F", i)] = nil
+			}
+		}
 		rows, want[state["key"]], state["Quoted"] = rows+row+"}\n", state, fmt.Sprintf(`"%d"`, n)
 	}
 	for _, format := range []string{"first", "csv", "ndjson"} {

@@ -163,7 +163,13 @@ func (f *File) readCSV(start []byte, inputs []input, yield func(Request) bool) e
 			if at[i] < 0 {
 				return nil, nil
 			}
-			return n.value(inputs[i].Schema, row[at[i]])
+			value, err := n.value(inputs[i].Schema, row[at[i]])
+			if err != nil && row[at[i]] == "" && !inputs[len(inputs)-1].isKey { // for a function, only an export begins with a column for an entity type
+				if zero := f.types.omitted(l.header[0], l.header[at[i]]); zero != nil {
+					return zero, nil
+				}
+			}
+			return value, err
 		}))
 	})
 }

@@ -92,6 +92,11 @@ func (f *File) entityMembers(entity, key json.RawMessage, names []string, values
 		s, _ := f.types.field(entityName, name)
 		values[i] = s.unquoted(values[i])
 	}
+	for _, name := range f.types.state(entityName).Omitted {
+		if zero := f.types.omitted(entityName, name); zero != nil && !slices.Contains(names, name) {
+			names, values = append(names, name), append(values, zero)
+		}
+	}
 	if i := slices.Index(names, "key"); i >= 0 && bytes.Equal(bytes.Trim(values[i], `"`), bytes.Trim(key, `"`)) {
 		return names, values
 	}

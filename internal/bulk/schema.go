@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -20,6 +21,7 @@ type schema struct {
 	Custom       bool   `json:"x-sfc-custom"` // a marshaler may write the value in another form
 	Items        *schema
 	AllOf, OneOf []schema
+	Omitted      []string `json:"x-sfc-omitted"` // properties that are left out when they are zero
 	Properties   map[string]schema
 	Values       json.RawMessage `json:"additionalProperties"` // false, or the schema of a map's values
 }
@@ -36,11 +38,31 @@ type Types struct {
 	}
 }
 
+// state returns the schema of the states of an entity type.
+func (ts *Types) state(entity string) schema {
+	return ts.resolve(ts.Paths["/v1/"+entity+"/{key}"].Get.Responses["200"].Content["application/json"].Schema.Properties["state"])
+}
+
 // field returns the schema of a field of an entity type, and whether it is known.
 func (ts *Types) field(entity, name string) (schema, bool) {
-	state := ts.Paths["/v1/"+entity+"/{key}"].Get.Responses["200"].Content["application/json"].Schema.Properties["state"]
-	s, ok := ts.resolve(state).Properties[name]
+	s, ok := ts.state(entity).Properties[name]
 	return ts.resolve(s), ok
+}
+
+// omitted returns the value that a field has if an export leaves it out. It returns nil if that never happens, or if the value is not known.
+func (ts *Types) omitted(entity, name string) json.RawMessage {
+	switch s, _ := ts.field(entity, name); {
+	case !slices.Contains(ts.state(entity).Omitted, name):
+		return nil
+	case s.Nullable:
+		return []byte("null")
+	case s.isNumber():
+		return []byte("0")
+	case s.Format == "date-time":
+		return []byte(`"0001-01-01T00:00:00Z"`)
+	default:
+		return map[string][]byte{"boolean": []byte("false"), "string": []byte(`""`), "object": []byte("{}")}[s.Type]
+	}
 }
 
 // resolve returns the schema to which the references and pointers in s lead.
