@@ -246,6 +246,7 @@ func encEntries[K comparable, V any](e *Enc, m map[K]V, key func(*Enc, K), value
 	e.Map(len(m))
 	keys, values := make([]encodedKey, 0, len(m)), make([]V, 0, len(m))
 	aside := newEnc(e.p)
+	aside.ByName = e.ByName
 	aside.limit, aside.depth = e.limit, e.depth
 	for k, v := range m {
 		start := len(aside.buf)

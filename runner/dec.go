@@ -373,6 +373,18 @@ func (d *Dec) ArrayOf(n int) {
 	}
 }
 
+// ArrayOfEither reads the head of an array that must have one of two lengths, and reports whether it has the first.
+func (d *Dec) ArrayOfEither(first, second int) bool {
+	got := d.Array()
+	if got != first && got != second {
+		d.fail("an array of %d items, not %d", got, second)
+	}
+	return got == first
+}
+
+// AtMap reports whether the next value is a map.
+func (d *Dec) AtMap() bool { return d.peek()&0xe0 == majorMap }
+
 // Map reads the head of a map and returns the number of its pairs.
 func (d *Dec) Map() int { return d.count(majorMap, 2) }
 

@@ -63,7 +63,8 @@ const maxNesting = 50_000
 // twice: a first pass writes nothing and finds out what is shared (see share.go). Both passes must meet the same
 // memory, so code must not allocate slices, maps or pointers while it encodes.
 type Enc struct {
-	Graph bool
+	Graph  bool
+	ByName bool // all structs are written with the names of their fields
 
 	p      *Program
 	t      *Thread // charged for ranging over maps; may be nil

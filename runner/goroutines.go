@@ -14,11 +14,12 @@ import (
 
 // Values of Func.Outside that the runner implements.
 const (
-	outsideSleep  = "sleep"
-	outsideDetach = "detach"
-	outsidePark   = "park"
-	outsideListen = "listen"
-	outsideLimit  = "limit"
+	outsideSleep   = "sleep"
+	outsideDetach  = "detach"
+	outsidePark    = "park"
+	outsideListen  = "listen"
+	outsideListens = "listens"
+	outsideLimit   = "limit"
 	// Wake is the value of Func.Outside for the processes that wake another one. Their only argument is a token; see Waiting.Tokens.
 	Wake = "wake"
 )
@@ -101,7 +102,7 @@ func (t *Thread) resume(s suspended) {
 // control runs f if it is a call that controls goroutines, and reports whether it is.
 func (t *Thread) control(f Frame) bool {
 	p, what := t.process, f.Func().Outside
-	if what != outsideDetach && what != outsidePark && what != outsideListen && what != outsideLimit {
+	if what != outsideDetach && what != outsidePark && what != outsideListen && what != outsideListens && what != outsideLimit {
 		return false
 	}
 	if p.goroutines == nil {
@@ -121,6 +122,9 @@ func (t *Thread) control(f Frame) bool {
 		t.Ret, p.outside = nil, f
 	case outsideListen:
 		g.token, g.woken = *f.Args()[0].(*string), false
+	case outsideListens:
+		token := *f.Args()[0].(*string)
+		*t.Ret.Results()[0].(*bool) = slices.ContainsFunc(p.goroutines.others, func(g *coroutine) bool { return g.token == token })
 	case outsideLimit:
 		g.limit = f
 	}
@@ -268,6 +272,7 @@ func (t *Thread) takeAnswers() {
 	}
 	wake := func(g *goroutineState) { g.woken = g.token != "" && !listening[g.token] }
 	wake(&p.goroutines.running)
+	p.goroutines.deferWakes(p.turn.WokenAt, t.request.Time)
 	var answered []*coroutine
 	for _, g := range p.goroutines.others {
 		wake(&g.goroutineState)
@@ -295,6 +300,25 @@ func (t *Thread) takeAnswers() {
 		g.fail(fn, TooLong(fn.Name, t.limits))
 	}
 	p.saved = t.checkStack(b, err) // nobody is asked again for the answers
+}
+
+// deferWakes orders wakes behind the times that came before them, as a punctual turn would have. Such a wake becomes the time of its goroutine's
+// park, which is stored if the turn ends first.
+func (gs *goroutines) deferWakes(wokenAt map[string]time.Time, now time.Time) {
+	first := now
+	for _, g := range gs.others {
+		if g.outside != nil && !g.until.IsZero() && g.until.Before(first) {
+			first = g.until
+		}
+	}
+	for _, g := range gs.others {
+		if at := wokenAt[g.token]; at.After(first) && !at.After(now) && g.outside != nil && g.outside.Func().Outside == outsidePark {
+			if g.token, g.woken = "", false; g.until.IsZero() || at.Before(g.until) {
+				*g.outside.Args()[1].(*time.Time) = at
+				g.derive()
+			}
+		}
+	}
 }
 
 // fail ends the call of fn for which g waits with a fault.

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // A Turn describes how a process goes on.
@@ -27,6 +28,8 @@ type Turn struct {
 
 	Answers []CallAnswer
 	Tokens  []string // those of Waiting.Tokens that have not been woken; all other goroutines that listen are
+	// WokenAt has the times at which tokens were woken, if the turn is overdue.
+	WokenAt map[string]time.Time
 	// Switches is the number of switches between goroutines after which the turn ends; 0 means some thousands. With 1, tests store a process at each wait.
 	Switches int
 }
@@ -297,6 +300,8 @@ func (t *Thread) checkStack(b []byte, err error) []byte {
 }
 
 func (t *Thread) encodeStack(e *Enc) {
+	e.ByName = true
+	defer func() { e.ByName = false }()
 	if gs := t.process.goroutines; gs != nil {
 		gs.encode(e)
 	}

@@ -176,6 +176,12 @@ func (s *Scheduler) turns(due []*Process) ([]*Process, error) {
 		case listener != nil:
 			listener = add(listener)
 			listener.Woken = append(listener.Woken, token)
+			if listener.IsDue() && listener.Due.Before(p.Due) {
+				if listener.WokenAt == nil {
+					listener.WokenAt = map[string]time.Time{}
+				}
+				listener.WokenAt[token] = p.Due
+			}
 		case add(p) != nil:
 			isDue[p.ID] = true
 		}

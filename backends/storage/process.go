@@ -346,17 +346,19 @@ func (e *Engine) Retry(ctx context.Context, id uint64) error {
 }
 
 // Restart makes a process begin again.
-func (e *Engine) Restart(ctx context.Context, id uint64) error {
-	return e.change(ctx, id, func(p *process.Process) (*process.Process, error) {
-		after := *p
-		after.Restart(e.options.Clock())
-		return &after, e.adopt(&after)
-	})
-}
+func (e *Engine) Restart(ctx context.Context, id uint64) error { return e.abandon(ctx, id, true) }
 
 // Drop removes a process.
-func (e *Engine) Drop(ctx context.Context, id uint64) error {
-	return e.change(ctx, id, func(*process.Process) (*process.Process, error) { return nil, nil })
+func (e *Engine) Drop(ctx context.Context, id uint64) error { return e.abandon(ctx, id, false) }
+
+func (e *Engine) abandon(ctx context.Context, id uint64, restart bool) error {
+	return e.change(ctx, id, func(p *process.Process) (*process.Process, error) {
+		after := p.Abandon(e.program, restart, e.options.Clock())
+		if after == nil {
+			return nil, nil
+		}
+		return after, e.adopt(after)
+	})
 }
 
 // change replaces a process by the result of f, while no call of a process is made.
@@ -375,7 +377,11 @@ func (e *Engine) change(ctx context.Context, id uint64, f func(*process.Process)
 		if err != nil {
 			return err
 		}
-		return e.runTasks([]*task{{changes: []processChange{c}, answer: make(chan execution.Response, 1)}})
+		err = e.runTasks([]*task{{changes: []processChange{c}, answer: make(chan execution.Response, 1)}})
+		if err != nil || c.after == nil || c.after.Abandoned == nil {
+			return err
+		}
+		return e.Run([]*process.Process{c.after})
 	})
 }
 

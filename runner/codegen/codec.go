@@ -4,7 +4,7 @@
 // There are two forms. In states, a struct is a map keyed by field name, so that a newer program can read older
 // states. In frames and messages, which only one version of a program reads, a struct is an array. A type that
 // contains a struct has a codec for each form; the names for states have the prefix s_. Values in interfaces always
-// have the form for states.
+// have the form for states, and so do stored processes.
 
 package codegen
 
@@ -334,11 +334,22 @@ var hostLists = map[string]bool{
 	"go:encoding/json.RawMessage": true, "go:sort.IntSlice": true, "go:sort.Float64Slice": true, "go:sort.StringSlice": true,
 }
 
-// arrayStruct returns the statements that write and read a struct as an array of its fields.
+// arrayStruct returns the statements that write and read a struct as an array of its fields. A stored process has the form for states instead, even
+// in its closures and in the results of its transactions, since a later version of the program reads it.
 func (g *gen) arrayStruct(f *file, d *ir.TypeDef) (both coding) {
 	fields := namedFields(d)
-	both.add(fmt.Sprintf("e.Array(%d)", len(fields)), fmt.Sprintf("d.ArrayOf(%d)", len(fields)))
-	for _, fd := range fields {
+	if t := ir.NamedType(d.Name); g.waits() && g.p.Entity(d.Name) == nil && len(fields) > 0 {
+		both.add(fmt.Sprintf("if e.ByName {\n%s(e, v)\nreturn\n}", g.putFunc(t, true)), fmt.Sprintf("if d.AtMap() {\n%s(d, v)\nreturn\n}", g.fillFunc(t, true)))
+	}
+	head, released := fmt.Sprintf("d.ArrayOf(%d)", len(fields)), releasedFields[d.Name]
+	if released > 0 && released < len(fields) {
+		head = fmt.Sprintf("short := d.ArrayOfEither(%d, %d)", released, len(fields))
+	}
+	both.add(fmt.Sprintf("e.Array(%d)", len(fields)), head)
+	for i, fd := range fields {
+		if i > 0 && i == released {
+			both.dec = append(both.dec, "if short {", "return", "}")
+		}
 		if g.fields[d.Name+"."+fd.Name] {
 			both.add(fmt.Sprintf("runner.EncField(e, &v.%s)", fd.Name), fmt.Sprintf("runner.DecField(d, &v.%s)", fd.Name))
 		}
@@ -346,6 +357,9 @@ func (g *gen) arrayStruct(f *file, d *ir.TypeDef) (both coding) {
 	}
 	return both
 }
+
+// releasedFields has the numbers of fields that types of package concurrent have in release a210fe60, whose processes may hold them as arrays.
+var releasedFields = map[string]int{"sfc.Mutex": 7, "sfc.CancelFunc": 2, "sfc.offer": 5, "sfc.listener": 4, "sfc.status": 4}
 
 // namedFields returns the fields of a struct type, except those with the name "_".
 func namedFields(d *ir.TypeDef) []*ir.FieldDef {

@@ -66,11 +66,27 @@ func (r *Remains) AddProcess(program *runner.Program, p *Process) {
 	request, unreadable := p.Request(program, p.Due)
 	owned := unreadable == nil && cmp.Or(request.receiver(), request.owner()) == r.Entity
 	switch {
-	case owned && (p.Stack == nil || p.Idle):
+	case owned && (p.Stack == nil || p.Idle), unreadable == nil && request.timerOwner() == r.Entity:
 		r.Processes = append(r.Processes, p.ID)
 	case owned, unreadable != nil, p.Failure != nil && p.Failure.Entity == r.Entity, (&search{entity: r.Entity, key: key}).inFrame(request.Frame):
 		r.Kept = append(r.Kept, p.ID)
 	}
+}
+
+// timerOwner returns the entity that a timer which an entity keeps belongs to, as Type/key. It returns "" if r is no such timer, or its function
+// has several entities, or none, among its operands.
+func (r *Request) timerOwner() (owner string) {
+	if r.Func.Name != timerFunc {
+		return ""
+	}
+	action := reflect.ValueOf(r.Frame.Args()[0]).Elem().Elem()
+	for i := 0; action.Kind() == reflect.Struct && i < action.NumField(); i++ {
+		e := entityIn(action.Field(i))
+		if owner = cmp.Or(owner, e); e != "" && e != owner {
+			return ""
+		}
+	}
+	return owner
 }
 
 // A search looks for an entity in values.

@@ -30,7 +30,7 @@ func NewProcess(s runner.Start, caller string, now time.Time) *Process {
 // already over, and during is its result. Otherwise the caller must run the turn, and call [Process.EndTurn] on during.
 func (p *Process) BeginTurn(program *runner.Program, now time.Time) (during *Process, r Request, turn runner.Turn) {
 	next := *p
-	next.Answer, next.Refused, next.Answers, next.Woken = nil, nil, nil, nil
+	next.Answer, next.Refused, next.Answers, next.Woken, next.WokenAt = nil, nil, nil, nil, nil
 	next.Turns++
 	if r, next.Failure = p.Request(program, now); next.Failure == nil {
 		next.Failure = p.Refused // a retry makes the call outside again
@@ -43,7 +43,7 @@ func (p *Process) BeginTurn(program *runner.Program, now time.Time) (during *Pro
 	turn = runner.Turn{Func: r.Func, Arguments: p.Arguments, Stack: p.Stack, Answer: p.Answer, Fault: p.Fault}
 	if p.Goroutines {
 		next.Tokens = slices.DeleteFunc(slices.Clone(p.Tokens), func(token string) bool { return slices.Contains(p.Woken, token) })
-		turn.Answers, turn.Tokens = p.Answers, next.Tokens
+		turn.Answers, turn.Tokens, turn.WokenAt = p.Answers, next.Tokens, p.WokenAt
 	} else if p.Answer == nil && p.Fault == nil && p.Waits != "" { // for time
 		var err error
 		if turn.Answer, err = runner.Answer(program, program.Func(p.Waits), func([]any) {}); err != nil {
@@ -69,6 +69,8 @@ func (p *Process) EndTurn(program *runner.Program, end runner.TurnEnd, effects b
 		if after.Idle && (!r.Func.Waits && Ends(r, after.Failure) || p.Orphaned(program, after.Failure)) {
 			return nil
 		}
+	case end.Stack == nil && p.restarts():
+		after.Function, after.Key, after.Arguments, after.Abandoned = p.Abandoned.Function, p.Abandoned.Key, p.Abandoned.Arguments, nil
 	case end.Stack == nil:
 		return nil
 	case end.Waiting != nil:
@@ -151,16 +153,23 @@ func (p *Process) Orphaned(program *runner.Program, outcome *sfc.Error) bool {
 // owner returns the entity that a timer or started literal belongs to, as Type/key, or "" if there is none.
 func (r *Request) owner() string {
 	for _, i := range r.Func.Owners {
-		v := reflect.ValueOf(r.Frame.Args()[i])
-		for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
-			v = v.Elem()
+		if e := entityIn(reflect.ValueOf(r.Frame.Args()[i])); e != "" {
+			return e
 		}
-		if v.Kind() != reflect.String {
-			continue
-		}
-		if ref, ok := v.Interface().(runner.Ref); ok {
-			return ref.EntityType().Name + "/" + ref.RefKey()
-		}
+	}
+	return ""
+}
+
+// entityIn returns the entity that v refers to, through any pointers and interfaces, as Type/key. It returns "" for other values.
+func entityIn(v reflect.Value) string {
+	for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
+		v = v.Elem()
+	}
+	if v.Kind() != reflect.String {
+		return ""
+	}
+	if ref, ok := reflect.Zero(v.Type()).Interface().(runner.Ref); ok {
+		return ref.EntityType().Name + "/" + v.String()
 	}
 	return ""
 }

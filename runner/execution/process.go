@@ -26,6 +26,9 @@ type Process struct {
 	Program   int        // number of the program that has written the arguments and the frames, if the executor counts them
 	Failure   *sfc.Error // why the call has failed, or the process has stopped; nil if neither has happened
 
+	// Abandoned is set while the call cleans up; see [Process.Abandon]. It has the function, key and arguments to restart with, if any.
+	Abandoned *Process `json:",omitempty"`
+
 	// The rest is for processes that wait.
 
 	Stack []byte // the frames that go on when the process has waited; nil if it has not begun
@@ -47,8 +50,9 @@ type Process struct {
 	Fault   *sfc.Error `json:",omitempty"` // in place of Answer; see there
 	Refused *sfc.Error `json:",omitempty"` // why the results could not be taken
 
-	Answers []runner.CallAnswer `json:",omitempty"` // to Calls
-	Woken   []string            `json:",omitempty"` // of Tokens
+	Answers []runner.CallAnswer  `json:",omitempty"` // to Calls
+	Woken   []string             `json:",omitempty"` // of Tokens
+	WokenAt map[string]time.Time `json:",omitempty"` // for those of Woken that came after Due
 
 	// These are for engines that keep each process at an address of its own.
 
@@ -104,7 +108,7 @@ func (p *Process) Retry(now time.Time) error {
 	return nil
 }
 
-// Restart makes a process begin again at the time now, with its first arguments.
+// Restart makes a process begin again at the time now, with its first arguments. It leaves the process registered at signals; see [Process.Abandon].
 func (p *Process) Restart(now time.Time) {
 	p.Due, p.Failure, p.Stack, p.Waits, p.Call = now, nil, nil, "", nil
 	p.Goroutines = false
@@ -148,6 +152,13 @@ func (p *Process) Renew(program *runner.Program, later func(function string, beg
 	name, why := later(p.Function, false)
 	if why != "" {
 		return errors.New(why)
+	}
+	if p.restarts() {
+		again := *p.Abandoned
+		if err := again.Renew(program, later); err != nil {
+			return err
+		}
+		p.Abandoned = &again
 	}
 	p.Function = name
 	r, fail := p.Request(program, p.Due)

@@ -309,7 +309,7 @@ func (s *step) endLeg(x message, after *execution.Process, commit bool, started 
 	part := s.replaceProcess(t, text)
 	part.ID, part.Time = r.ID, x.now()
 	s.emit(part)
-	if after == nil || !after.IsDue() || after.Waits != "" || running.legs >= runner.MaxTurn {
+	if after == nil || after.Stack == nil || !after.IsDue() || after.Waits != "" || running.legs >= runner.MaxTurn {
 		s.endTurn(r, running, nil)
 		return nil
 	}

@@ -96,42 +96,45 @@ func (m *Mirror) Processes(ctx context.Context, after uint64, limit int, failed 
 
 // Retry makes the failed call of a process again.
 func (m *Mirror) Retry(ctx context.Context, id uint64) error {
-	return m.change(ctx, id, (*process.Process).Retry)
+	return m.change(ctx, id, func(p process.Process) (*process.Process, error) { return &p, p.Retry(m.now()) })
 }
 
 // Restart makes a process begin again.
-func (m *Mirror) Restart(ctx context.Context, id uint64) error {
-	return m.change(ctx, id, func(p *process.Process, now time.Time) error {
-		p.Restart(now)
-		return nil
+func (m *Mirror) Restart(ctx context.Context, id uint64) error { return m.abandon(ctx, id, true) }
+
+// Drop removes a process.
+func (m *Mirror) Drop(ctx context.Context, id uint64) error { return m.abandon(ctx, id, false) }
+
+func (m *Mirror) abandon(ctx context.Context, id uint64, restart bool) error {
+	return m.change(ctx, id, func(p process.Process) (*process.Process, error) {
+		return p.Abandon(m.o.Program, restart, m.now()), nil
 	})
 }
 
-// Drop removes a process.
-func (m *Mirror) Drop(ctx context.Context, id uint64) error { return m.change(ctx, id, nil) }
-
-// change replaces a process by what f makes of it. If f is nil, it removes the process. It only tries again if the engine has certainly changed nothing.
-func (m *Mirror) change(ctx context.Context, id uint64, f func(*process.Process, time.Time) error) error {
+// change replaces a process by the result of f, or removes it if that is nil. It only tries again if the engine has certainly changed nothing.
+func (m *Mirror) change(ctx context.Context, id uint64, f func(process.Process) (*process.Process, error)) error {
 	for end := time.Now().Add(m.o.Timeout); time.Now().Before(end); feed.Sleep(ctx, feed.Lease/50) {
 		var before, after *process.Process
 		err := m.read(ctx, func(db *storage.Engine) (err error) {
-			if before, err = db.Process(id); err != nil || f == nil {
+			if before, err = db.Process(id); err != nil {
 				return err
 			}
-			next := *before
-			if err := f(&next, m.now()); err != nil {
+			if after, err = f(*before); err != nil || after == nil {
 				return err
 			}
-			if err := db.Adopt(&next); err != nil {
+			if err := db.Adopt(after); err != nil {
 				return storage.OtherVersion(id, err)
 			}
-			after = &next
 			return nil
 		})
 		if err != nil {
 			return err
 		}
-		if fail := m.replaceProcess(ctx, txn.Replace, before, after); fail == nil {
+		kind := txn.Replace
+		if after != nil && after.Abandoned != nil { // the process is replaced in the transaction that cleans up
+			kind = txn.Turn
+		}
+		if fail := m.replaceProcess(ctx, kind, before, after); fail == nil {
 			return nil
 		} else if fail.Code != txn.Stale {
 			return fail

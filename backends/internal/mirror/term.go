@@ -275,7 +275,7 @@ func (t *term) askForTurn(p *process.Process) *sfc.Error {
 	if err != nil {
 		kind, next.Failure = txn.Replace, &sfc.Error{Code: "Unavailable", Message: "it comes from another version of the program: " + err.Error(), Method: p.Function}
 		next.Answer, next.Fault, next.Refused = nil, nil, nil
-		next.Answers, next.Woken, next.Calls, next.Tokens = nil, nil, nil, nil
+		next.Answers, next.Woken, next.WokenAt, next.Calls, next.Tokens = nil, nil, nil, nil, nil
 	} else if next.Answer != nil && sizeOf(&next) > txn.MaxProcess { // no request can carry it
 		next.Answer, next.Fault = nil, runner.TooLong(p.Waits, t.o.Limits)
 	} else if n := len(next.Answers); n > 0 && sizeOf(&next) > txn.MaxProcess { // only the last answer can be that long

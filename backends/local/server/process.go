@@ -112,9 +112,20 @@ func (w *Engine) Retry(ctx context.Context, id uint64) error {
 }
 
 // Restart makes a process begin again.
-func (w *Engine) Restart(ctx context.Context, id uint64) error {
-	return w.replace(ctx, id, func(p *process.Process, now time.Time) error {
-		p.Restart(now)
+func (w *Engine) Restart(ctx context.Context, id uint64) error { return w.abandon(ctx, id, true) }
+
+func (w *Engine) abandon(ctx context.Context, id uint64, restart bool) error {
+	return w.change(ctx, func() error {
+		p, err := w.processes.Process(id)
+		if err != nil {
+			return err
+		}
+		after := p.Abandon(w.transactor.Program(), restart, w.memory.Time(w.clock()))
+		if w.processes.Replace(p, after); after == nil {
+			w.scheduler.Ended(id)
+		} else if w.scheduler.Stored(after); after.Abandoned != nil {
+			w.runProcess(after)
+		}
 		return nil
 	})
 }
@@ -143,12 +154,7 @@ func (w *Engine) Held() bool { return false }
 func (w *Engine) Resume(context.Context) error { return nil }
 
 // Drop removes a process.
-func (w *Engine) Drop(ctx context.Context, id uint64) error {
-	return w.change(ctx, func() error {
-		w.scheduler.Ended(id)
-		return w.processes.Drop(id)
-	})
-}
+func (w *Engine) Drop(ctx context.Context, id uint64) error { return w.abandon(ctx, id, false) }
 
 // change calls f on the engine's goroutine while no call of a process is made.
 func (w *Engine) change(ctx context.Context, f func() error) error {
