@@ -30,7 +30,8 @@ var rules = []rule{
 	{"frontend/library/concurrent", []string{""}}, // entity code
 	{"frontend/source", []string{"internal/diag", "frontend/library"}},
 	{"frontend/check", []string{"ir", "internal/diag", "internal/near", "frontend/library", "frontend/source", "frontend/alias"}},
-	{"frontend/lower", []string{"ir", "internal/diag", "frontend/library", "frontend/source", "frontend/check"}},
+	{"frontend/lower", []string{"ir", "internal/diag", "frontend/library", "frontend/source", "frontend/check", "frontend/internal"}},
+	{"frontend/internal", []string{"ir", "frontend/internal"}},
 	{"frontend/alias", []string{"ir", "frontend/library"}},
 	{"frontend/plain", []string{"", "internal/diag"}},
 	{"runner", []string{"", "runner"}},

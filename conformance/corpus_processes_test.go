@@ -32,7 +32,7 @@ import (
 const processCorpusFile = "corpus_processes.txt"
 
 // acceptedProcesses is the least number of programs in processCorpusFile that run as in plain Go.
-const acceptedProcesses = 99
+const acceptedProcesses = 101
 
 // TestProcessCorpus checks that each program does what it does as plain Go, or is refused, as processCorpusFile says. It runs a sample of them,
 // or those that the flag -cases selects.

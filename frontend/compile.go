@@ -17,6 +17,8 @@
 package frontend
 
 import (
+	"cmp"
+	"go/ast"
 	"go/token"
 	"go/types"
 	"slices"
@@ -24,6 +26,7 @@ import (
 	"golang.org/x/tools/go/packages"
 
 	"github.com/stateful-entities/sfc/frontend/check"
+	"github.com/stateful-entities/sfc/frontend/internal/blocking"
 	"github.com/stateful-entities/sfc/frontend/lower"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/diag"
@@ -55,7 +58,10 @@ type Result struct {
 	Omitted  []Omission // exported functions and methods that clients cannot request
 	// Constants has the values of the constants that typed clients get, by name. Each is a bool, string, int64, uint64 or float64.
 	Constants map[string]any
-	work      int // that package alias has done, for tests
+	// Blocking has the ends of the send statements, and of the selectors of methods of mutexes, that the compiler has found to matter beyond one
+	// transaction. The value says whether the operation waits. Otherwise it panics if it would block.
+	Blocking map[token.Position]bool
+	work     int // that package alias has done, for tests
 }
 
 // An Omission is an exported function or method that clients cannot request.
@@ -65,7 +71,7 @@ type Omission = source.Omission
 // the later steps check the other functions, and the list has their findings too.
 //
 // If a library function calls back code that reaches another entity, that function must be compiled too. This shows only in
-// the finished program, so Compile then starts again. It also does if a method of an entity turns out to wait.
+// the finished program, so Compile then starts again.
 func Compile(o Options) (*Result, error) {
 	config := packages.Config{Dir: o.Dir, Overlay: o.Overlay}
 	root, err := source.List(config, o.Pattern)
@@ -75,16 +81,15 @@ func Compile(o Options) (*Result, error) {
 	if o.Listed != nil {
 		o.Listed(source.Files(root))
 	}
-	callbacks, waiting := map[lower.LibraryCall]bool{}, map[string]bool{}
+	callbacks := map[lower.LibraryCall]bool{}
 	for {
-		known := len(callbacks) + len(waiting)
+		known := len(callbacks)
 		l, err := source.Load(config, root, o.Pure, libraryPackages(callbacks))
 		if err != nil {
 			return nil, err
 		}
-		l.Waiting = waiting
 		r, err := compile(o, l, callbacks)
-		if len(callbacks)+len(waiting) == known {
+		if len(callbacks) == known {
 			return r, err
 		}
 	}
@@ -93,15 +98,34 @@ func Compile(o Options) (*Result, error) {
 // compile compiles the program l. callbacks contains the library calls whose callee is compiled from its source. If there
 // must be more of them, compile adds them, and its results mean nothing.
 func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool) (*Result, error) {
-	l.Outside, l.Bounded = o.Outside, o.Bounded
+	l.Outside, l.Bounded, l.Waiting = o.Outside, o.Bounded, map[string]bool{}
+	var modes blocking.Plan
+	var first error // before any retreat
+	for known := len(callbacks); ; {
+		r, err := attempt(o, l, callbacks, &modes)
+		if r != nil || len(callbacks) > known {
+			return r, nil
+		}
+		if err == nil {
+			continue
+		}
+		if first = cmp.Or(first, err); !modes.Retreat(func(fn *ir.Func) bool { return isRefused(l, fn, diag.Of(err)) }) {
+			return nil, first
+		}
+		clear(l.Waiting)
+	}
+}
+
+// attempt is like compile, but returns neither a result nor an error if it has added to callbacks, modes or l.Waiting.
+func attempt(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool, modes *blocking.Plan) (*Result, error) {
 	clients := source.FindSurface(l)
 	checked := check.Check(l, clients)
 	var refused diag.List // by an earlier step, in functions that are then left out
 	if checked.Diags.Refused() {
 		refused, checked.Diags = checked.Diags, nil
 	}
-	known := len(callbacks)
-	plan := lower.Plan{Chosen: map[token.Pos]bool{}}
+	known, waiting := len(callbacks), len(l.Waiting)
+	plan := lower.Plan{Chosen: map[token.Pos]bool{}, Blocking: *modes}
 	for { // each further round has chosen or omitted more
 		var ok bool
 		if plan.Omitted, ok = functionsWith(l, refused); !ok {
@@ -123,14 +147,24 @@ func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool)
 			continue
 		}
 		chosen := len(plan.Chosen)
-		f := &finisher{Program: l, Result: lowered, checked: checked, callbacks: callbacks, chosen: plan.Chosen}
+		f := &finisher{Program: l, Result: lowered, checked: checked, callbacks: callbacks, chosen: plan.Chosen, updates: map[*diag.Diagnostic]ast.Node{}}
 		if f.finish(o.Previous); len(plan.Chosen) > chosen {
 			continue
+		}
+		marked := func() *lower.Result {
+			plan.Marks = true
+			return lower.Planned(l, clients, checked, callbacks, plan)
+		}
+		if len(l.Waiting) > waiting || f.verified && f.decideBlocking(modes, marked) {
+			return nil, nil
 		}
 		if err := further(refused, f.Diags).Err(); err != nil {
 			return nil, err
 		}
-		return &Result{Program: f.IR, Warnings: f.Diags, Omitted: clients.Omitted, Constants: clients.Constants(), work: f.work}, nil
+		if f.verified {
+			f.undone()
+		}
+		return &Result{Program: f.IR, Warnings: f.Diags, Omitted: clients.Omitted, Constants: clients.Constants(), Blocking: f.positions(modes), work: f.work}, nil
 	}
 }
 

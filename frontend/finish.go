@@ -23,9 +23,11 @@ type finisher struct {
 	*lower.Result
 	checked   *check.Checker
 	facts     *ir.Facts
-	callbacks map[lower.LibraryCall]bool // library calls whose callee is compiled from its source
-	chosen    map[token.Pos]bool         // of the plan; if the finisher adds to it, its results mean nothing
-	work      int                        // that package alias has done, as in alias.Report
+	callbacks map[lower.LibraryCall]bool    // library calls whose callee is compiled from its source
+	chosen    map[token.Pos]bool            // of the plan; if the finisher adds to it, its results mean nothing
+	updates   map[*diag.Diagnostic]ast.Node // the findings of refuseUpdates, with their assignments
+	verified  bool
+	work      int // that package alias has done, as in alias.Report
 }
 
 // finish completes the program and checks it. previous is the previous version of the program, or nil.
@@ -54,6 +56,7 @@ func (f *finisher) finish(previous *ir.Program) {
 			return
 		}
 	}
+	f.verified = true
 	f.waits()
 	f.later()
 	f.checkCopies()

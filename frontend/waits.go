@@ -74,8 +74,9 @@ func (f *finisher) refuseUpdates(fn *ir.Func) {
 		case m[2] == "get" || m[2] == "address":
 			read[m[1]] = true
 		case read[m[1]]:
-			f.refuse("SF1602", fn, in, "%s waits, and may change the field %s: that would be a transaction of its own, apart from the reads before it", inWords(fn.Name), m[1]).
+			d := f.refuse("SF1602", fn, in, "%s waits, and may change the field %s: that would be a transaction of its own, apart from the reads before it", inWords(fn.Name), m[1]).
 				WithHelp("make the change in a method that the process calls")
+			f.updates[d] = f.Nodes[in]
 		}
 	}
 }

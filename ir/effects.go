@@ -37,6 +37,21 @@ func (x *Facts) findEffects(p *Program) {
 	})
 }
 
+// WritingSteps returns the steps of f that may write to the state of its entity, or to package variables.
+func (x *Facts) WritingSteps(f *Func) (steps []Step) {
+	if x.Func(f.Name).Effects != Writes {
+		return nil
+	}
+	m := newMemory(x, f)
+	for step := range f.Steps() {
+		m.outside.find().written = false
+		if m.step(step); m.outside.find().written {
+			steps = append(steps, step)
+		}
+	}
+	return steps
+}
+
 // findReached sets the facts of every function that depend on all functions which it may call, directly or not. Recursive is
 // set if it is one of them itself. Locks are the types of the entities that they may change: when a transaction first touches an
 // entity of one of these types, even to read it, it takes the exclusive lock. So it never has to upgrade a shared lock.

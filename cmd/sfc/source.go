@@ -5,6 +5,7 @@ package main
 import (
 	"cmp"
 	"errors"
+	"go/token"
 	"io/fs"
 	"os"
 	"path"
@@ -23,8 +24,9 @@ type source struct {
 	program  *ir.Program
 	warnings diag.List
 	omitted  []frontend.Omission // exported functions that cannot be requested
-	consts   map[string]any      // for typed clients; nil for an IR file
-	module   *module.Module      // the user's; nil for an IR file outside a module
+	blocking map[token.Position]bool
+	consts   map[string]any // for typed clients; nil for an IR file
+	module   *module.Module // the user's; nil for an IR file outside a module
 	config   *module.Config
 	arg      string // the argument
 	dir      string // absolute path of the folder with the package or IR file
@@ -131,7 +133,7 @@ func (s *source) compile(before *ir.Program) error {
 		return err
 	}
 	s.program, s.warnings, s.omitted = result.Program, result.Warnings, result.Omitted
-	s.consts = result.Constants
+	s.consts, s.blocking = result.Constants, result.Blocking
 	return nil
 }
 

@@ -20,7 +20,6 @@ import (
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/calls"
 	"github.com/stateful-entities/sfc/internal/child"
-	"github.com/stateful-entities/sfc/internal/module"
 )
 
 func testCommand() *cli.Command {
@@ -43,7 +42,7 @@ func testCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			goOK, err := goTest(c, arg, s.config.Outside)
+			goOK, err := goTest(c, arg, s)
 			if err != nil {
 				return err
 			}
@@ -66,18 +65,17 @@ func failUnless(ok bool) error {
 	return errReported
 }
 
-// goTest runs `go test` with an overlay that lets the entities run as plain Go. outside has the options of the packages whose functions
-// run outside of the program. goTest reports whether all tests have passed.
-func goTest(c *cli.Context, dir string, outside map[string]module.Outside) (ok bool, err error) {
+// goTest runs `go test` with an overlay that lets the entities run as plain Go. It reports whether all tests have passed.
+func goTest(c *cli.Context, dir string, s *source) (ok bool, err error) {
 	options := map[string]plain.Outside{}
-	for path, x := range outside {
+	for path, x := range s.config.Outside {
 		of := map[string]plain.Retries{}
 		for name, r := range x.Functions {
 			of[name] = plain.Retries(r)
 		}
 		options[path] = plain.Outside{Timeout: x.Timeout, Retries: plain.Retries(x.Retries), Functions: of}
 	}
-	overlay, remove, err := plain.OverlayWith(dir, []string{"."}, options)
+	overlay, remove, err := plain.OverlayBlocking(dir, []string{"."}, options, s.blocking)
 	if err != nil {
 		return false, err
 	}

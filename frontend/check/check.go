@@ -39,7 +39,7 @@ import (
 // entities is checked before the use of the library, so that calls on a field that is refused are not reported again.
 func Check(l *source.Program, clients *source.Surface) *Checker {
 	c := &Checker{
-		Program: l, surface: clients,
+		Program: l, surface: clients, waitingLocks: map[ast.Node]bool{},
 		bodies: map[*types.Func]*body{}, inits: map[*types.Var]*body{}, keys: map[*source.Entity]map[*types.Var]bool{}, badFields: map[*types.Var]bool{},
 		instances: map[*types.TypeParam][]instance{}, receiverParams: map[*types.TypeParam]*types.TypeParam{},
 		foreignSeen: map[string]bool{}, filled: map[types.Object]map[int]bool{}, shown: map[*ast.CallExpr][]*source.Entity{},
@@ -105,6 +105,7 @@ type Checker struct {
 	usedOutside     map[*types.Var]bool                    // see UsedOutside
 	initial         map[*body]bool                         // bodies that initialisation runs
 	shown           map[*ast.CallExpr][]*source.Entity     // see ShownEntities
+	waitingLocks    map[ast.Node]bool                      // see LocksAndWaits
 	suspected       []*shown                               // findings that depend on what an interface holds; see Confirm
 
 	instances      map[*types.TypeParam][]instance       // type arguments, by type parameter
@@ -127,10 +128,13 @@ type body struct {
 	callsEntity ast.Node       // the first call in it that reaches another entity (see leaves), or nil
 	usesContext ast.Node       // the first use in it of the time or of random numbers, or nil
 	calls       []use          // the functions of the program that it names
+	reads       []read         // the package variables that it names
 
 	role      Role
 	waits     bool       // see waitsIn
+	requested bool       // a request names it, or code that does
 	inProcess bool       // see Checker.Waits
+	startsAny bool       // it is an initialiser that only stores functions, of which one may start a process
 	started   []ast.Node // see inStarted
 
 	grown     map[*ast.CallExpr]bool      // calls to append whose result is assigned back to the slice
@@ -141,6 +145,12 @@ type body struct {
 // A use is a place that names a function, to call it or to use it as a value.
 type use struct {
 	fn *types.Func
+	at ast.Node
+}
+
+// A read is a place that names a package variable, which has the given initialiser.
+type read struct {
+	of *body
 	at ast.Node
 }
 

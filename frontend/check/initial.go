@@ -10,7 +10,8 @@ import (
 	"github.com/stateful-entities/sfc/frontend/library"
 )
 
-// findInitial finds the bodies that the initialisation runs, including those that requests run too.
+// findInitial finds the bodies that the initialisation runs, including those that requests run too. It does not run the functions in a table, unless
+// it also uses the table's variable.
 func (c *Checker) findInitial() {
 	c.initial = map[*body]bool{}
 	var spread func(b *body)
@@ -22,12 +23,27 @@ func (c *Checker) findInitial() {
 		for to := range c.callees(b) {
 			spread(to)
 		}
+		for _, r := range b.reads {
+			spread(r.of)
+		}
 	}
 	for _, b := range c.reached {
-		if b.init {
+		if b.init && (b.from == nil && !b.isTable() || c.initial[b.from]) {
 			spread(b)
 		}
 	}
+}
+
+// isTable reports whether b is an initialiser that calls nothing.
+func (b *body) isTable() bool {
+	calls := b.fn != nil
+	ast.Inspect(b.node, func(n ast.Node) bool {
+		call, isCall := n.(*ast.CallExpr)
+		_, isLiteral := n.(*ast.FuncLit)
+		calls = calls || isCall && !b.info().Types[call.Fun].IsType()
+		return !calls && !isLiteral
+	})
+	return !calls
 }
 
 // checkInitial refuses functions such as time.Now in code that the initialisation runs. Their results depend on the

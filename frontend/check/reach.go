@@ -226,6 +226,7 @@ func (c *Checker) scan(b *body, visit func(to *body, at ast.Node)) {
 				c.mention(b, o.Origin(), n, visit)
 			case *types.Var:
 				if init := c.inits[o]; init != nil && init != b {
+					b.reads = append(b.reads, read{init, n})
 					visit(init, n)
 				}
 			}

@@ -33,7 +33,7 @@ func (c *Checker) RoleOf(fn *types.Func) Role {
 	return InRequests
 }
 
-// findRoles sets the fields role, waits and inProcess of the reached bodies.
+// findRoles sets the fields role, waits, requested and inProcess of the reached bodies.
 func (c *Checker) findRoles() {
 	for changed := true; changed; {
 		changed = false
@@ -43,11 +43,13 @@ func (c *Checker) findRoles() {
 			}
 		}
 	}
+	c.findStartingTables()
 	requested, started := map[*body]bool{}, map[*body]bool{}
 	for _, r := range c.surface.Requests {
 		c.spread(c.bodies[r.Fn.Origin()], requested, nil)
 	}
 	for _, b := range c.reached {
+		b.requested = requested[b]
 		b.inProcess = b.entity != nil && !requested[b] && (b.waits || c.sendsElsewhere(b))
 	}
 	isTransaction := func(b *body) bool { return b.entity != nil && !b.inProcess }
@@ -69,6 +71,23 @@ func (c *Checker) findRoles() {
 	}
 }
 
+// findStartingTables sets the field startsAny. The functions in such a table get the role of the code that uses it, so that they can start goroutines.
+// Those in other tables count as requests, which keeps the code that stored processes wait in; package blocking finds their sends and locks.
+func (c *Checker) findStartingTables() {
+	for _, b := range slices.Backward(c.reached) {
+		if b.fn != nil || c.initial[b] {
+			continue
+		}
+		named := map[*body]bool{}
+		c.spread(b, named, nil)
+		for to := range named {
+			for n := range ast.Preorder(to.node) {
+				b.startsAny = b.startsAny || source.Started(to.info(), n) != nil
+			}
+		}
+	}
+}
+
 // spread adds b to a set, and the bodies that it may call without starting a process. It leaves out those for which skip, if not nil, is true.
 func (c *Checker) spread(b *body, set map[*body]bool, skip func(*body) bool) {
 	if b != nil && !set[b] && (skip == nil || !skip(b)) {
@@ -82,6 +101,11 @@ func (c *Checker) eachCallee(b *body, started bool, visit func(*body)) {
 	for _, u := range b.calls {
 		if b.inStarted(u.at) == started {
 			visit(c.bodies[u.fn])
+		}
+	}
+	for _, r := range b.reads {
+		if r.of.startsAny && b.inStarted(r.at) == started {
+			visit(r.of)
 		}
 	}
 	for _, call := range c.interfaceCalls {
@@ -214,6 +238,9 @@ func (c *Checker) LocksEntity(info *types.Info, sel *ast.SelectorExpr) bool {
 	return true
 }
 
+// LocksAndWaits reports whether n selects a method of an entity's mutex, in a function that certainly waits.
+func (c *Checker) LocksAndWaits(n ast.Node) bool { return c.waitingLocks[n] }
+
 // IsLockMethod reports whether m is a method of sync.Mutex or sync.RWMutex.
 func IsLockMethod(m *types.Func) bool {
 	recv := m.Signature().Recv()
@@ -238,11 +265,8 @@ func (c *Checker) checkStandIn(b *body, id *ast.Ident, fn *types.Func, above []a
 		}
 	}
 	ofEntity := c.LocksEntity(b.info(), sel)
-	if ofEntity && strings.HasSuffix(name, "Lock") && c.waitsIn(b, code) && (code != b.node || b.entity == nil || b.inProcess) {
-		c.refuse("SF1602", b, sel, "waits, and locks the mutex of an entity", "that keeps no request out, because a process that waits is not one transaction").
-			WithHelp("move the code between Lock and Unlock into a method: each call of it is a transaction")
-	}
-	if strings.Contains(name, ".Try") && (ofEntity || b.role == InRequests && !b.inStarted(id)) {
+	c.waitingLocks[sel] = ofEntity && c.waitsIn(b, code) && (code != b.node || b.entity == nil || b.inProcess)
+	if strings.Contains(name, ".Try") && b.role == InRequests && !b.inStarted(id) && (!ofEntity || b.requested) {
 		c.refuse("SF1305", b, id, "calls "+name, "a request runs as if alone, so its locks are skipped").
 			WithHelp("keep a bool that says whether the work has begun")
 	}

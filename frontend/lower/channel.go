@@ -52,7 +52,7 @@ func (f *fn) send(name string, s *ast.SendStmt) []string {
 }
 
 func (f *fn) sendStmt(s *ast.SendStmt) {
-	if f.role == check.InProcesses {
+	if f.role == check.InProcesses || f.sendWaits(s) {
 		f.send("Send", s)
 	} else {
 		f.send("SendNow", s)

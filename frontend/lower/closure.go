@@ -9,6 +9,7 @@ import (
 	"go/ast"
 	"go/types"
 
+	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
@@ -139,15 +140,7 @@ func (f *fn) methodValue(e *ast.SelectorExpr, s *selection) operand {
 // boundMethod lowers the method value x.M, unless x is the receiver of the entity method around it. Go evaluates x where
 // the method value stands, and not when the func value is called. So x is saved in a cell that the func value captures.
 func (f *fn) boundMethod(e *ast.SelectorExpr, s *selection, m *types.Func, t *ir.Type, sig *types.Signature, inner *fn) operand {
-	pointer := source.IsPtr(m.Signature().Recv().Type())
-	if pointer && !s.indirect {
-		f.addressed(e.X)
-	}
-	recv, rt := f.promoting(f.base(e.X), s.recv, s.path, m, e)
-	if f.RefTo(rt) == nil && !types.IsInterface(rt) {
-		recv, rt = f.receiverArg(recv, rt, pointer, e)
-		recv = f.receiverHere(recv, e)
-	}
+	recv, rt := f.boundReceiver(e, s, m)
 	it := f.typ(rt, e)
 	cell := f.local("bound", it, true)
 	inner.out.Captures = append(inner.out.Captures, &ir.Local{Name: cell.name, Type: it, Cell: true})
@@ -163,6 +156,23 @@ func (f *fn) boundMethod(e *ast.SelectorExpr, s *selection, m *types.Func, t *ir
 		}
 		return made()
 	}
+}
+
+// boundReceiver lowers the receiver of the method value e, and returns it with its type.
+func (f *fn) boundReceiver(e *ast.SelectorExpr, s *selection, m *types.Func) (operand, types.Type) {
+	if check.IsLockMethod(m) && f.lockCall(m, e).isDurable() {
+		return f.durableLock(f.lockCall(m, e)), m.Signature().Recv().Type()
+	}
+	pointer := source.IsPtr(m.Signature().Recv().Type())
+	if pointer && !s.indirect {
+		f.addressed(e.X)
+	}
+	recv, rt := f.promoting(f.base(e.X), s.recv, s.path, m, e)
+	if f.RefTo(rt) == nil && !types.IsInterface(rt) {
+		recv, rt = f.receiverArg(recv, rt, pointer, e)
+		recv = f.receiverHere(recv, e)
+	}
+	return recv, rt
 }
 
 // nilCheck emits a check that panics if the variable called name is nil. Go panics, for example, when it evaluates the method value x.M

@@ -157,6 +157,9 @@ func (f *fn) address(e *ast.UnaryExpr) operand {
 		}
 		return f.newComposite(lit, f.typeOf(lit))
 	}
+	if lock := f.lockAddress(e); lock != nil {
+		return lock
+	}
 	return f.addressOf(e.X)
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/check"
+	"github.com/stateful-entities/sfc/frontend/internal/blocking"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -121,13 +122,16 @@ func (f *fn) taskOf(e ast.Expr, t *ir.Type) (operand, *ir.Type) {
 // actionFor returns the action of a timer that makes the call which start describes. fun is the function in the source.
 //
 // Entities store the action with the name of its type, so that name must mean the same code in each version of the program. A declared function is
-// identified by its name, and a literal by its text.
+// identified by its name, and a literal by its text. If that text stands twice in a function with different meanings, the second name has the meaning, too.
 func (f *fn) actionFor(start *ir.Start, fun ast.Expr) ir.Expr {
 	operands := start.Args
 	if start.On != nil {
 		operands = append([]ir.Expr{start.On}, operands...)
 	}
 	around, _, isPart := strings.Cut(start.Func, "$")
+	if f.plan.Blocking.Started[blocking.AsMethod(around)] {
+		around = blocking.AsMethod(around)
+	}
 	def := &ir.TypeDef{Name: "sfc.timer_" + notInName.ReplaceAllString(around, "_")}
 	value := &ir.StructLit{}
 	var text strings.Builder
@@ -144,11 +148,40 @@ func (f *fn) actionFor(start *ir.Start, fun ast.Expr) ir.Expr {
 		_ = format.Node(&text, f.Fset, fun) // a Builder does not fail
 	}
 	def.Name += suffix(around + strings.Join(strings.Fields(text.String()), " "))
+	if meaning := f.meaningOf(fun); isPart && f.actions[def.Name] == "" {
+		f.actions[def.Name] = meaning
+	} else if isPart && f.actions[def.Name] != meaning {
+		def.Name = def.Name[:strings.LastIndex(def.Name, "@")] + suffix(def.Name+meaning)
+	}
 	value.Type = ir.NamedType(def.Name)
 	if !f.compiler.names.taken[def.Name] {
 		f.declareAction(def, start)
 	}
 	return &ir.Box{X: value, To: f.typ(f.concurrent("Action").Type(), fun)}
+}
+
+// meaningOf returns what the text of fun leaves open: the values of its constants, and what its names stand for.
+func (f *fn) meaningOf(fun ast.Expr) string {
+	var text strings.Builder
+	for n := range ast.Preorder(fun) {
+		fmt.Fprintf(&text, "%T", n)
+		e, _ := n.(ast.Expr)
+		if v := f.pkg.TypesInfo.Types[e]; v.Value != nil {
+			fmt.Fprint(&text, v.Type, v.Value.ExactString())
+		}
+		id, _ := n.(*ast.Ident)
+		o := f.pkg.TypesInfo.Uses[id]
+		if o == nil || o.Pkg() == nil || o.Parent() == nil || o.Parent() == o.Pkg().Scope() {
+			continue
+		}
+		fmt.Fprintf(&text, "%T", o)
+		if t, ok := f.sub.apply(o.Type()).(*types.Named); ok && t.Obj().Pos() > f.root.Pos() && t.Obj().Pos() < f.root.End() {
+			fmt.Fprint(&text, f.typ(t, id)) // local types with one name have different names in the program
+		} else if _, isType := o.(*types.TypeName); isType {
+			fmt.Fprint(&text, types.Unalias(o.Type()))
+		}
+	}
+	return text.String()
 }
 
 // declareAction adds the struct type def to the program, with the methods of concurrent.Action. Its fields are the operands of start.

@@ -26,6 +26,7 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 
 	"github.com/stateful-entities/sfc/frontend/check"
+	"github.com/stateful-entities/sfc/frontend/internal/blocking"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/ir"
@@ -57,10 +58,12 @@ type compiler struct {
 	nodes map[any]ast.Node // see Result.Nodes
 
 	plan           Plan
-	wantsContexts  bool                  // see Result.Contexts
-	choices        map[ir.Step]token.Pos // see Result.Choices
-	standIns       *types.Package        // package concurrent, once it is needed
-	startedResults map[*ir.Start]int     // the numbers of results of the started functions
+	wantsContexts  bool                       // see Result.Contexts
+	choices        map[ir.Step]token.Pos      // see Result.Choices
+	marks          map[ir.Step]*blocking.Site // see Result.Marks
+	standIns       *types.Package             // package concurrent, once it is needed
+	actions        map[string]string          // by the names of the actions of timers: the results of meaningOf
+	startedResults map[*ir.Start]int          // the numbers of results of the started functions
 
 	recovering map[*ir.Func]string // functions that recover a panic which they are handed, with the slot that holds it
 	forwards   map[*ir.Func]bool   // functions that only forward their call to another one
@@ -77,8 +80,9 @@ type Result struct {
 	PlainHost map[string]bool         // library types whose values contain no pointers, by their name in the program
 	TypeName  func(types.Type) string // returns the name that a type has in the program
 
-	Contexts bool                  // the program needs Plan.Contexts; all else in the result means nothing
-	Choices  map[ir.Step]token.Pos // the steps that have an alternative, with their keys in Plan.Chosen
+	Contexts bool                       // the program needs Plan.Contexts; all else in the result means nothing
+	Choices  map[ir.Step]token.Pos      // the steps that have an alternative, with their keys in Plan.Chosen
+	Marks    map[ir.Step]*blocking.Site // a step for each use of a mutex, and each send that cannot wait; see Plan.Marks
 }
 
 // Lower translates the functions of the program l that clients can request, and all functions that these refer to. checked
@@ -113,6 +117,8 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 		context:    types.NewContext(),
 
 		choices:        map[ir.Step]token.Pos{},
+		actions:        map[string]string{},
+		marks:          map[ir.Step]*blocking.Site{},
 		startedResults: map[*ir.Start]int{},
 	}
 	if was := l.FormerPath(l.Main.Types); was != "" {
@@ -123,11 +129,12 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 	c.drain()
 	c.initialise()
 	c.addConcurrentEntities()
+	c.keepStartedMethods()
 	c.methodSets()
 	c.handPanics()
 	return &Result{
 		IR: c.prog, Diags: c.diags, Nodes: c.nodes, PlainHost: c.plainHost, TypeName: func(t types.Type) string { return c.typ(t, nil).String() },
-		Contexts: c.wantsContexts, Choices: c.choices,
+		Contexts: c.wantsContexts, Choices: c.choices, Marks: c.marks,
 	}
 }
 

@@ -23,13 +23,10 @@ func (f *fn) prepareMethod(sel *ast.SelectorExpr, s *selection, sig *types.Signa
 		}
 		return f.prepareDeadline(p)
 	}
-	if f.checker.LocksEntity(f.pkg.TypesInfo, sel) && (!f.isSelf(sel.X) || len(s.path) > 1) { // a transaction runs as if alone
-		p.arg(f.base(sel.X), f.irType(sel.X))
-		if f.RefTo(f.typeOf(sel.X)) != nil && !f.needsInstr(sel.X) || f.elsewhere(sel.X) != nil {
-			p.args, p.types = nil, nil
+	if f.checker.LocksEntity(f.pkg.TypesInfo, sel) && (!f.isSelf(sel.X) || len(s.path) > 1) {
+		if lock := f.prepareEntityLock(p, sel, m, sig, e); lock != nil {
+			return lock
 		}
-		p.emit = func([]ir.Expr, []string) {}
-		return p
 	}
 	own := f.isSelf(sel.X) && !(f.checker.Waits(m) && f.detached == sel)
 	draft := f.draftBase(sel.X)

@@ -6,9 +6,9 @@ import (
 	"go/ast"
 	"go/token"
 	"go/types"
-	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/check"
+	"github.com/stateful-entities/sfc/frontend/internal/blocking"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
@@ -23,10 +23,13 @@ type Plan struct {
 	Chosen map[token.Pos]bool
 	// Omitted has functions that are refused. They get empty bodies, so that the rest of the program can be checked.
 	Omitted map[*types.Func]bool
+	// Blocking has the modes of sends and locks. If Marks is set, the program gets the steps in Result.Marks, and is only good for an analysis.
+	Blocking blocking.Plan
+	Marks    bool
 }
 
 // primitives lists the functions of package concurrent that the engine implements. Their names are the values of ir.Func.Outside.
-var primitives = map[string]bool{"detach": true, "park": true, "listen": true, "wake": true, "limit": true}
+var primitives = map[string]bool{"detach": true, "park": true, "listen": true, "listens": true, "wake": true, "limit": true}
 
 // concurrent returns the object with the given name in package concurrent. The first call loads the package.
 func (c *compiler) concurrent(name string) types.Object {
@@ -133,22 +136,11 @@ func (f *fn) prepareStandIn(obj *types.Func, sig *types.Signature, e *ast.CallEx
 
 // prepareStandInMethod prepares a call to the method m of x. The type t of x, or the type that it points to, has a stand-in.
 func (f *fn) prepareStandInMethod(p *prepared, x operand, t types.Type, m *types.Func, sig *types.Signature, e *ast.CallExpr) *prepared {
+	if check.IsLockMethod(m) {
+		return f.prepareLock(p, x, t, m, sig, e)
+	}
 	own := f.standIn(source.Deref(t))
-	if check.IsLockMethod(m) && f.role == check.InRequests && !strings.HasPrefix(m.Name(), "Try") {
-		x, t = f.receiverArg(x, t, false, e)
-		p.arg(x, f.typ(t, e))
-		p.emit = func(args []ir.Expr, _ []string) { f.do(&ir.Eval{X: args[0], At: f.at}) }
-		return p
-	}
-	method := func(name string) *types.Func {
-		o, _, _ := types.LookupFieldOrMethod(own, true, f.standIns, name)
-		fn, _ := o.(*types.Func)
-		return fn
-	}
-	obj := method(m.Name())
-	if now := method(m.Name() + "Now"); now != nil && f.role != check.InProcesses {
-		obj = now
-	}
+	obj := f.standInMethod(own, m.Name(), f.role != check.InProcesses && !f.callWaits(m, e))
 	pointer := obj == nil || source.IsPtr(obj.Signature().Recv().Type())
 	if obj == nil { // only some instances have it
 		obj, _ = f.concurrent(m.Name()).(*types.Func)
@@ -156,6 +148,16 @@ func (f *fn) prepareStandInMethod(p *prepared, x operand, t types.Type, m *types
 	x, t = f.receiverArg(x, t, pointer, e)
 	p.arg(x, f.typ(t, e))
 	return f.prepareConcurrent(p, obj, source.TypeArgs(own), sig, e)
+}
+
+// standInMethod returns a method of the stand-in own, or nil. If now is set, it prefers the form that does not wait.
+func (c *compiler) standInMethod(own *types.Named, name string, now bool) *types.Func {
+	o, _, _ := types.LookupFieldOrMethod(own, true, c.standIns, name+"Now")
+	if o == nil || !now {
+		o, _, _ = types.LookupFieldOrMethod(own, true, c.standIns, name)
+	}
+	m, _ := o.(*types.Func)
+	return m
 }
 
 // prepareConcurrent completes the call e to obj, a function of package concurrent. sig is the signature of the function that it stands for.
@@ -218,6 +220,12 @@ func (c *compiler) hidesField(f *types.Var) bool {
 
 // addConcurrentEntities adds the entity types of package concurrent that the program uses, and removes the others.
 func (c *compiler) addConcurrentEntities() {
+	for _, x := range [][2]string{{"sfc.Select", "abandon"}, {"sfc.lockHolder", "abandon"}, {"sfc.timer", "abandonTimer"}} {
+		if c.funcs[x[0]] != nil { // the engine cleans up after it
+			c.funcName(c.concurrent(x[1]).(*types.Func), nil)
+			c.drain()
+		}
+	}
 	for _, e := range c.SortedEntities() {
 		if !c.isConcurrent(e.Obj.Pkg()) {
 			continue

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"go/token"
 	"go/types"
 	"maps"
 	"os"
@@ -139,11 +140,16 @@ type Retries struct {
 
 // OverlayWith is like [Overlay], with options for the packages outside of the program, by their import paths.
 func OverlayWith(dir string, patterns []string, outside map[string]Outside) (file string, remove func() error, err error) {
+	return OverlayBlocking(dir, patterns, outside, nil)
+}
+
+// OverlayBlocking is like [OverlayWith], and treats sends and locks as the compiler has decided. blocking is that of a frontend.Result.
+func OverlayBlocking(dir string, patterns []string, outside map[string]Outside, blocking map[token.Position]bool) (file string, remove func() error, err error) {
 	s, err := load(dir, true, patterns, slices.Sorted(maps.Keys(outside)))
 	if err != nil {
 		return "", nil, err
 	}
-	s.options = outside
+	s.options, s.decided = outside, blocking
 	temp, err := os.MkdirTemp("", "sfc-plain-")
 	if err != nil {
 		return "", nil, err
@@ -185,6 +191,7 @@ func (v *overlay) write() (file string, err error) {
 
 // rewriteAll adds the rewritten packages to the overlay, with their added files and package world.
 func (v *overlay) rewriteAll() error {
+	v.findWaiting()
 	worldPath := path.Join(v.module.Path, worldDir)
 	wanted := map[string]bool{}
 	for _, p := range v.all {

@@ -140,6 +140,9 @@ func (r *rewriter) concurrentMethod(x *ast.SelectorExpr) bool {
 	if as == "" || sel.Kind() != types.MethodVal || r.test && as != "Timer" {
 		return false
 	}
+	if _, checked := r.decided[r.pkg.Fset.Position(x.End())]; checked && as == "Mutex" {
+		as = "CheckedMutex"
+	}
 	t, path := sel.Recv(), ""
 	for _, i := range sel.Index()[:len(sel.Index())-1] {
 		if p, ok := t.Underlying().(*types.Pointer); ok {
@@ -220,7 +223,12 @@ func (r *rewriter) blocks(n ast.Node) blocking {
 		waits = !hasDefault(n)
 	case *ast.RangeStmt:
 		waits = r.isChan(n.X)
+	case *ast.SelectorExpr:
+		waits = r.decided[r.pkg.Fset.Position(n.End())]
 	case *ast.SendStmt:
+		if r.decided[r.pkg.Fset.Position(n.End())] {
+			return always
+		}
 		if v, ok := r.pkg.TypesInfo.Uses[r.root(n.Chan, nil)].(*types.Var); ok && v.Kind() == types.ParamVar {
 			return onParameter
 		}

@@ -25,6 +25,7 @@ import (
 	"errors"
 	"fmt"
 	"go/ast"
+	"go/token"
 	"go/types"
 	"slices"
 	"sort"
@@ -36,13 +37,14 @@ import (
 // A source is a module whose packages are rewritten.
 type source struct {
 	module   *packages.Module
-	roots    []*packages.Package // the packages that were asked for, in order of import path
-	all      []*packages.Package // these and all packages of the module that they import; under test, with their test files
-	entities map[string]*entity  // by import path and name, as in example.com/shop.User
-	hasSfc   bool                // the packages can import package sfc
-	starts   bool                // a rewritten file starts processes
-	outside  []string            // import paths of packages whose functions run outside of the program: they stay as they are
-	options  map[string]Outside  // how tests call these functions; nil for the oracle, which calls each once
+	roots    []*packages.Package     // the packages that were asked for, in order of import path
+	all      []*packages.Package     // these and all packages of the module that they import; under test, with their test files
+	entities map[string]*entity      // by import path and name, as in example.com/shop.User
+	hasSfc   bool                    // the packages can import package sfc
+	starts   bool                    // a rewritten file starts processes
+	outside  []string                // import paths of packages whose functions run outside of the program: they stay as they are
+	options  map[string]Outside      // how tests call these functions; nil for the oracle, which calls each once
+	decided  map[token.Position]bool // see OverlayBlocking
 	waiting
 }
 
@@ -85,7 +87,6 @@ func load(dir string, tests bool, patterns, outside []string) (*source, error) {
 	for _, p := range s.all {
 		s.findEntities(p)
 	}
-	s.findWaiting()
 	sort.Slice(s.roots, func(i, j int) bool { return s.roots[i].ID < s.roots[j].ID })
 	return s, nil
 }

@@ -46,7 +46,7 @@ func Delete(any) {}`
 
 // AddConcurrent declares package concurrent, which has the stand-ins for channels and the like, and returns it. It is not added to l.Packages.
 func (l *Program) AddConcurrent() (*packages.Package, error) {
-	known, err := l.imported("context", "log/slog", "math/rand/v2", "strconv", "time")
+	known, err := l.imported("context", "crypto/sha256", "log/slog", "math/rand/v2", "strconv", "time")
 	if err != nil {
 		return nil, err
 	}

@@ -114,6 +114,8 @@ var codes = []Code{
 	{"SF1606", "process that sleeps for a long time", ""},
 	{"SF1607", "process keeps a copy that may become stale", ""},
 	{"SF1608", "check of an error that never arrives", ""},
+	{"SF1609", "send or lock that cannot wait", ""},
+	{"SF1610", "change that an error undoes", ""},
 
 	{"SF2001", "IR file cannot be read", "`sfc schema` gives the JSON Schema of such files"},
 	{"SF2002", "invalid IR", "`sfc schema` gives the JSON Schema of such files; `sfc compile --emit=ir` shows one that is right"},

@@ -187,6 +187,33 @@ func (d done) capacity() int                  { return 0 }
 type CancelFunc struct {
 	scope  *scope
 	signal string // in place of scope
+	above  string // with signal: those of the ancestors, each followed by a space. A list would not be comparable
+}
+
+// sharedCancel returns the function that cancels a child of s through a signal.
+func (s *scope) sharedCancel(signal string) CancelFunc {
+	f := CancelFunc{signal: signal}
+	for ; s != nil; s = s.parent {
+		if s.signal != "" {
+			f.above += s.signal + " "
+		}
+	}
+	return f
+}
+
+// canceledAbove reports whether the signal of an ancestor is closed. The child's then stays open, since equal times could not tell which was first.
+func (f CancelFunc) canceledAbove() bool {
+	from := 0
+	for i := range len(f.above) {
+		if f.above[i] != ' ' {
+			continue
+		}
+		if _, at, _ := inspect(f.above[from:i]); !at.IsZero() {
+			return true
+		}
+		from = i + 1
+	}
+	return false
 }
 
 // Cancel calls a context.CancelFunc.
@@ -195,7 +222,9 @@ func Cancel(f CancelFunc) { CancelCause(f, nil) }
 // CancelCause calls a context.CancelCauseFunc.
 func CancelCause(f CancelFunc, cause error) {
 	if f.signal != "" {
-		closeSignal(f.signal, message[error]{cause})
+		if !f.canceledAbove() {
+			closeSignal(f.signal, message[error]{cause})
+		}
 		return
 	}
 	_ = *f.scope // a nil dereference, as for a nil function
@@ -300,7 +329,7 @@ func WithTimeoutCause(parent Context, d time.Duration, cause error) (Context, Ca
 // WithDeadlineCauseShared is context.WithDeadlineCause for a context that leaves the process or request. It is never written to.
 func WithDeadlineCauseShared(parent Context, d time.Time, cause error) (Context, CancelFunc) {
 	s := parent.scope.until(d, cause, newID())
-	return derive(parent, &s), CancelFunc{signal: s.signal}
+	return derive(parent, &s), parent.scope.sharedCancel(s.signal)
 }
 
 // WithDeadlineShared is like [WithDeadlineCauseShared] for context.WithDeadline.
@@ -321,7 +350,7 @@ func WithTimeoutShared(parent Context, d time.Duration) (Context, CancelFunc) {
 // WithCancelShared is like [WithDeadlineShared] for context.WithCancel and WithCancelCause.
 func WithCancelShared(parent Context) (Context, CancelFunc) {
 	id := newID()
-	return derive(parent, &scope{parent: parent.scope, signal: id}), CancelFunc{signal: id}
+	return derive(parent, &scope{parent: parent.scope, signal: id}), parent.scope.sharedCancel(id)
 }
 
 // A Call is an outside call that ends with a context.

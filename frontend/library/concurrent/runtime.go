@@ -6,8 +6,8 @@
 //
 // The goroutines of a process run one at a time, and inside of this package they switch only in park. Nothing here needs a lock.
 //
-// Stored processes contain frames of the functions that wait, and stored states contain the types. A change to either is a change of the
-// storage format.
+// Stored processes contain frames of the functions that wait, and stored states contain the types. So the body of a function that waits must never
+// change, nor whether its callees reach entities, and a type can only gain fields, at its end, whose zero value keeps its meaning.
 package concurrent
 
 import (
@@ -16,11 +16,12 @@ import (
 	"time"
 )
 
-// The engine implements the next five functions, as docs/ir.md describes. Their bodies never run.
+// The engine implements the next six functions, as docs/ir.md describes. Their bodies never run.
 
 func detach()                                             {}
 func park(blocked *bool, until time.Time)                 { _, _ = blocked, until }
 func listen(token string)                                 { _ = token }
+func listens(token string) bool                           { return token == "" }
 func wake(token string)                                   { _ = token }
 func limit(blocked *bool, until time.Time, expired *bool) { _, _, _ = blocked, until, expired }
 

@@ -21,6 +21,7 @@ type status struct {
 	peer   *waiter   // the select that it would complete, or nil
 	due    time.Time // when it becomes ready by itself, or zero
 	offers []offer   // what signals must be asked
+	ticks  bool      // due is that of a ticker, which is no timeout
 }
 
 // An outcome is the result of the case with the given index, if done is set.
@@ -31,6 +32,8 @@ type outcome struct {
 }
 
 // A waiter is a select that blocks. Whoever clears blocked decides how it continues.
+//
+// runner.Claims finds token and signals in stored frames by the names of the fields.
 type waiter struct {
 	blocked   bool
 	first     int  // the case to try first
@@ -62,11 +65,12 @@ func (w *waiter) settle() bool {
 	return w.signaled.done
 }
 
-// survey returns the index of the first case that is ready, counted from first, and its status with the offers of the cases before it. If none is
-// ready, the index is that of the case which is due next.
-func survey(cases []Case, first int) (index int, all status) {
-	for n := range cases {
-		i := (first + n) % len(cases)
+// survey returns the index of the first case that is ready, in the given order, and its status with the offers of the cases before it. If none is
+// ready, the index is that of the case to try first when time has passed, and the offers expire with the first timeout.
+func survey(cases []Case, order int) (index int, all status) {
+	var expires time.Time
+	timeout := 0
+	for _, i := range permutation(len(cases), order) {
 		s := cases[i].status()
 		if s.ready {
 			return i, status{ready: true, peer: s.peer, offers: all.offers}
@@ -74,19 +78,41 @@ func survey(cases []Case, first int) (index int, all status) {
 		if earlier(s.due, all.due) {
 			index, all.due = i, s.due
 		}
+		if !s.ticks && earlier(s.due, expires) {
+			timeout, expires = i, s.due
+		}
 		for _, o := range s.offers {
 			o.index = i
 			all.offers = append(all.offers, o)
 		}
 	}
+	for i := 0; i < len(all.offers) && !expires.IsZero(); i++ {
+		index, all.offers[i].expires = timeout, expires
+	}
 	return index, all
 }
 
+// anyOf returns a random order of the cases, for [permutation].
 func anyOf(cases []Case) int {
 	if len(cases) < 2 {
 		return 0
 	}
-	return rand.IntN(len(cases))
+	return rand.Int()
+}
+
+// permutation returns the numbers below n, beginning with order%n. The rest is shuffled with order as the seed, so that an idle case does not
+// pass its chance on to its neighbor, and two surveys of one select agree.
+func permutation(n, order int) []int {
+	list := make([]int, n)
+	for i := range list {
+		list[i] = (order%n + i) % n
+	}
+	for i, x := n-1, uint64(order); i > 1; i-- {
+		x = x*6364136223846793005 + 1442695040888963407 // a linear congruential generator
+		j := 1 + int(x>>33)%i
+		list[i], list[j] = list[j], list[i]
+	}
+	return list
 }
 
 func conclude(cases []Case, r outcome) int {

@@ -72,14 +72,26 @@ type offer struct {
 	send  bool
 	value payload
 	index int
+
+	expires time.Time // when the select times out, or zero
+	timer   lateTimer // the shared timer whose channel this is, or nil
+	at      time.Time // when a timer was due to send it; zero means now
+}
+
+// A lateTimer is a shared timer whose process may be overdue. It is an interface so that programs without such timers have no code for them.
+type lateTimer interface {
+	// catchUp fires the timer if it was due before the given time, and reports whether it has.
+	catchUp(to time.Time) bool
 }
 
 // A listener is an offer of a select that blocks.
 type listener struct {
 	offer
 	token   string
-	signals []string // all that the select is registered at
-	result  outcome  // kept until the select withdraws
+	signals []string    // all that the select is registered at
+	result  outcome     // kept until the select withdraws
+	timers  []lateTimer // of all its offers
+	lock    bool        // it holds a durable lock, or waits for it
 }
 
 // A mailbox is the state of a signal. It only exists while the signal is closed, or has values or listeners.
@@ -92,6 +104,7 @@ type mailbox struct {
 	closed    time.Time // zero while it is open
 	cause     payload   // a message[error], if it belongs to a context that was canceled with a cause
 	listeners []listener
+	inUse     int // calls that still need it, though a timer may remove its last listener
 }
 
 func (m *mailbox) Key() string { return m.id }
@@ -103,7 +116,7 @@ func ensureMailbox(id string) {
 }
 
 func (m *mailbox) deleteIfIdle() {
-	if m.closed.IsZero() && len(m.buffer)+len(m.listeners) == 0 {
+	if m.closed.IsZero() && len(m.buffer)+len(m.listeners)+m.inUse == 0 {
 		sfc.Delete(m)
 	}
 }
@@ -117,7 +130,12 @@ func signalsOf(offers []offer) (ids []string) {
 
 // exchange performs the first offer that can proceed. If none can, it registers them all under token, unless that is empty.
 func exchange(offers []offer, token string) outcome {
+	var timers []lateTimer
 	for _, o := range offers {
+		if o.timer != nil {
+			timers = append(timers, o.timer)
+			o.timer.catchUp(time.Now())
+		}
 		if o.send && o.size > 0 {
 			ensureMailbox(o.id)
 		}
@@ -130,7 +148,7 @@ func exchange(offers []offer, token string) outcome {
 	for _, o := range offers {
 		if token != "" {
 			ensureMailbox(o.id)
-			sfc.Get[mailbox](o.id).register(listener{offer: o, token: token, signals: signalsOf(offers)})
+			sfc.Get[mailbox](o.id).register(listener{offer: o, token: token, signals: signalsOf(offers), timers: timers})
 		}
 	}
 	return outcome{}
@@ -138,13 +156,37 @@ func exchange(offers []offer, token string) outcome {
 
 func (m *mailbox) register(l listener) { m.listeners = append(m.listeners, l) }
 
-func (m *mailbox) try(o offer) outcome {
-	r, peer := outcome{done: true, index: o.index}, -1
-	for i, l := range m.listeners {
-		if peer < 0 && !l.result.done && l.send != o.send {
-			peer = i
+// next returns the index of the first listener from i on that sends, or else receives, and is still blocked at the given time. It returns -1 if there
+// is none. A select whose timeout has come is not blocked, even if its process has not had a turn since.
+func (m *mailbox) next(i int, send bool, at time.Time) int {
+listeners:
+	for ; i < len(m.listeners); i++ {
+		l := m.listeners[i]
+		if l.result.done || l.send != send || !l.expires.IsZero() && l.expires.Before(orNow(at)) {
+			continue
 		}
+		for _, t := range l.timers {
+			if t.catchUp(orNow(at)) { // it may have removed any listener
+				i = -1
+				continue listeners
+			}
+		}
+		return i
 	}
+	return -1
+}
+
+func orNow(t time.Time) time.Time {
+	if t.IsZero() {
+		return time.Now()
+	}
+	return t
+}
+
+func (m *mailbox) try(o offer) outcome {
+	m.inUse++
+	r, peer := outcome{done: true, index: o.index}, m.next(0, !o.send, o.at)
+	m.inUse--
 	switch {
 	case o.send && !m.closed.IsZero():
 	case o.send && peer >= 0:
@@ -158,10 +200,10 @@ func (m *mailbox) try(o offer) outcome {
 			m.complete(peer, nil, true)
 		}
 		r.ok, r.value, m.buffer = true, m.buffer[0], m.buffer[1:]
-		m.deleteIfIdle()
 	default:
 		r.done = !m.closed.IsZero()
 	}
+	m.deleteIfIdle()
 	return r
 }
 
@@ -216,9 +258,11 @@ func (m *mailbox) close(cause payload) bool {
 		return false
 	}
 	m.closed, m.cause = time.Now(), cause
-	for i := 0; i < len(m.listeners); i++ { // complete only removes later listeners
-		if !m.listeners[i].result.done {
+	for _, send := range [...]bool{false, true} {
+		for i := m.next(0, send, m.closed); i >= 0; i = m.next(i, send, m.closed) {
+			before := len(m.listeners)
 			m.complete(i, nil, false)
+			i = max(0, i-(before-len(m.listeners)))
 		}
 	}
 	return true

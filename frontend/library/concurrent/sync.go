@@ -17,6 +17,8 @@ type Mutex struct {
 	// then on, so they have run before the next Unlock.
 	late, turn int
 	barred     [2]bool
+
+	durable string // unless empty, the id of the durable lock that takes its place
 }
 
 // Lock is the method of sync.Mutex. It yields to those that wait already, so that a loop cannot starve them.
@@ -72,7 +74,7 @@ func (m *Mutex) RUnlock() {
 	m.RUnlockNow()
 }
 
-const contended = "sync: a goroutine holds the mutex while it waits, and a function that requests call too cannot wait for it"
+const contended = "sync: the mutex is held beyond a transaction, and a transaction cannot wait for it"
 
 // LockNow is Lock in code that both requests and processes run.
 func (m *Mutex) LockNow() {
@@ -267,7 +269,18 @@ type claim struct {
 }
 
 // NewWeighted is semaphore.NewWeighted.
-func NewWeighted(n int64) *Weighted { return &Weighted{size: n} }
+func NewWeighted(n int64) *Weighted {
+	if n < 0 {
+		panic("semaphore: size < 0")
+	}
+	return &Weighted{size: n}
+}
+
+func checkWeight(n int64) {
+	if n < 0 {
+		panic("semaphore: n < 0")
+	}
+}
 
 // Acquire is the method of semaphore.Weighted.
 func (w *Weighted) Acquire(ctx Context, n int64) error {
@@ -292,6 +305,7 @@ func (w *Weighted) Acquire(ctx Context, n int64) error {
 
 // TryAcquire is the method of semaphore.Weighted.
 func (w *Weighted) TryAcquire(n int64) bool {
+	checkWeight(n)
 	if len(w.claims) > 0 || n > w.size-w.held {
 		return false
 	}
@@ -301,6 +315,7 @@ func (w *Weighted) TryAcquire(n int64) bool {
 
 // Release is the method of semaphore.Weighted.
 func (w *Weighted) Release(n int64) {
+	checkWeight(n)
 	if w.held -= n; w.held < 0 {
 		panic("semaphore: released more than held")
 	}

@@ -36,12 +36,15 @@ func (c *clock) perform(o *Op[time.Time], _ outcome) {
 	}
 }
 
-func (c *clock) status(*Op[time.Time]) status { return status{ready: passed(c.when), due: c.when} }
-func (c *clock) enqueue(o *Op[time.Time])     { c.waiters = append(c.waiters, o.slot.at) }
-func (c *clock) dequeue(o *Op[time.Time])     { c.waiters = without(c.waiters, o.slot.at) }
-func (c *clock) close()                       {}
-func (c *clock) length() int                  { return 0 }
-func (c *clock) capacity() int                { return 0 }
+func (c *clock) status(*Op[time.Time]) status {
+	return status{ready: passed(c.when), due: c.when, ticks: c.period > 0}
+}
+
+func (c *clock) enqueue(o *Op[time.Time]) { c.waiters = append(c.waiters, o.slot.at) }
+func (c *clock) dequeue(o *Op[time.Time]) { c.waiters = without(c.waiters, o.slot.at) }
+func (c *clock) close()                   {}
+func (c *clock) length() int              { return 0 }
+func (c *clock) capacity() int            { return 0 }
 
 func later(d time.Duration) time.Time { return time.Now().Add(max(d, 0)) }
 
@@ -113,6 +116,7 @@ func (t *Timer) set(when time.Time, method string) bool {
 	if t.alarm == "" {
 		panic("time: " + method + " called on uninitialized Timer")
 	}
+	alarmID(t.alarm).catchUp(time.Now())
 	unread := t.action.revoke()
 	if a := sfc.Get[alarm](t.alarm); sfc.Exists(a) {
 		a.set(when)
@@ -141,24 +145,39 @@ func NewAlarm(d time.Duration, a Action) *Timer {
 
 // NewTimerShared is time.NewTimer for a timer that an entity keeps.
 func NewTimerShared(d time.Duration) *Timer {
-	c := Chan[time.Time]{ticks{signal[time.Time]{newID(), 1}}}
-	t := NewAlarm(d, tick{c})
-	t.C = c
+	id := newID()
+	c := Chan[time.Time]{ticks{signal[time.Time]{id, 1}}}
+	t := &Timer{C: c, alarm: id, action: tick{c}}
+	t.set(later(d), "")
 	return t
 }
 
 // AfterShared is time.After for a channel that an entity keeps.
 func AfterShared(d time.Duration) Chan[time.Time] { return NewTimerShared(d).C }
 
-// ticks is the channel of a shared timer. As in Go, it hides its buffer.
+// ticks is the channel of a shared timer. As in Go, it hides its buffer. It has the id of its alarm.
 type ticks struct{ signal[time.Time] }
 
 func (ticks) length() int   { return 0 }
 func (ticks) capacity() int { return 0 }
 
+func (t ticks) status(*Op[time.Time]) status {
+	return status{offers: []offer{{id: t.id, size: t.size, timer: alarmID(t.id)}}}
+}
+
 type tick struct{ c Chan[time.Time] }
 
-func (t tick) start()       { Poll(Sending(t.c, time.Now())) }
+// sendAt sends the time at which the timer was due, to a select that was blocked then.
+func (t tick) sendAt(when time.Time) {
+	id := t.c.is.(ticks).id
+	ensureMailbox(id)
+	sfc.Get[mailbox](id).try(offer{id: id, size: 1, send: true, value: message[time.Time]{when}, at: when})
+}
+
+// A timedAction is an [Action] that needs the time at which it was due.
+type timedAction interface{ sendAt(when time.Time) }
+
+func (t tick) start()       { t.sendAt(time.Now()) }
 func (t tick) revoke() bool { return Poll(Receiving(t.c)) >= 0 }
 
 // An alarm is the state of a shared timer. It only exists while the timer runs, and one process waits for it.
@@ -216,9 +235,34 @@ func (a *alarm) fireIfDue(run, token string) time.Time {
 	if a.token = token; !passed(a.when) {
 		return a.when
 	}
-	a.action.start()
-	sfc.Delete(a)
+	a.fire()
 	return time.Time{}
+}
+
+func (a *alarm) fire() {
+	if t, ok := a.action.(timedAction); ok {
+		t.sendAt(a.when)
+	} else {
+		a.action.start()
+	}
+	sfc.Delete(a)
+}
+
+// An alarmID is the key of an alarm. Whoever could notice that its process is overdue fires it in that one's place.
+type alarmID string
+
+func (id alarmID) catchUp(to time.Time) bool {
+	a := sfc.Get[alarm](string(id))
+	return sfc.Exists(a) && a.catchUp(to)
+}
+
+// catchUp need not wake the process, which is due. It cannot fire a twice: fire only catches up to the time of a.
+func (a *alarm) catchUp(to time.Time) bool {
+	late := a.when.Before(to)
+	if late {
+		a.fire()
+	}
+	return late
 }
 
 // A Ticker stands for a time.Ticker.

@@ -45,6 +45,26 @@ func (m MutexMethods) Unlock() { free(m.of, m.of.Unlock) }
 // RUnlock replaces the method of the mutex.
 func (m MutexMethods) RUnlock() { free(m.of, m.rw().RUnlock) }
 
+// CheckedMethods is like [MutexMethods] for a mutex that is held beyond one transaction. Requests do not skip it.
+type CheckedMethods struct{ MutexMethods }
+
+// CheckedMutex returns the receiver for the methods of m.
+func CheckedMutex(m locker) CheckedMethods { return CheckedMethods{Mutex(m)} }
+
+// Lock replaces the method of the mutex.
+func (m CheckedMethods) Lock() { checked(m.TryLock, m.MutexMethods.Lock) }
+
+// RLock replaces the method of the mutex.
+func (m CheckedMethods) RLock() { checked(m.TryRLock, m.MutexMethods.RLock) }
+
+func checked(try func() bool, wait func()) {
+	if !Inside() {
+		wait()
+	} else if !try() {
+		panic("sync: the mutex is held beyond a transaction, and a transaction cannot wait for it")
+	}
+}
+
 func acquire(mutex any, try func() bool, block func()) {
 	switch {
 	case Inside():

@@ -1,0 +1,185 @@
+// This file warns of changes that are undone because a function returns an error to a waiting process.
+
+package frontend
+
+import (
+	"go/ast"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/frontend/internal/paths"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// changes is what a function has changed on a path.
+type changes struct {
+	first    ir.Step // the first step whose effect a rollback undoes, or nil
+	received bool    // one of them takes a value from a signal
+	wrote    bool    // to memory that may be the state of a caller
+	// refused is set if another entity has refused a change, and nothing has changed since. Undoing the changes before that is what transactions are for.
+	refused bool
+}
+
+// undoneCheck is the state of the method undone.
+type undoneCheck struct {
+	*finisher
+	graph     *paths.Graph
+	summaries map[*ir.Func][]paths.Outcome[changes]
+	writes    map[ir.Step]bool    // to the state of the own entity
+	cases     map[ir.Step]changes // by the first step of a case of a select: what its operation changes
+}
+
+// undone warns of each function that a waiting process calls as a transaction, and that may return an error after it has changed something.
+func (f *finisher) undone() {
+	if !slices.ContainsFunc(f.IR.Funcs, func(fn *ir.Func) bool { return fn.Outside != "" }) {
+		return
+	}
+	u := &undoneCheck{f, paths.NewGraph(f.IR, f.facts), map[*ir.Func][]paths.Outcome[changes]{}, map[ir.Step]bool{}, map[ir.Step]changes{}}
+	calls := u.transactions()
+	below := u.graph.Below(func(fn *ir.Func) bool { return calls[fn].fn != nil })
+	funcs := slices.DeleteFunc(slices.Clone(f.IR.Funcs), func(fn *ir.Func) bool { return !below[fn] })
+	for _, fn := range funcs {
+		for _, step := range f.facts.WritingSteps(fn) {
+			u.writes[step] = true
+		}
+		u.findCases(fn)
+	}
+	paths.Summarize(u.graph, funcs, u.summaries, u.transfer)
+	for _, fn := range funcs {
+		i := slices.IndexFunc(u.summaries[fn], func(o paths.Outcome[changes]) bool {
+			return o.Last != paths.No && o.Property.first != nil && (o.Property.received || !o.Property.refused)
+		})
+		call := calls[fn]
+		if i < 0 || call.fn == nil {
+			continue
+		}
+		d := f.refuse("SF1610", fn, u.summaries[fn][i].Property.first, "%s may return an error to a waiting process after this, which undoes it: the call is a transaction", inWords(fn.Name))
+		if call.fn.File != "" {
+			d.WithRelated(f.at(call.fn, call.step), "the process calls it here")
+		}
+		d.WithHelp("to keep the change, make it in a call without an error result, or return the error before another result: `(error, bool)`").
+			WithHelp("or, if it should not stay, return the error before the change").AsWarning()
+	}
+}
+
+func returnsError(fn *ir.Func) bool {
+	return len(fn.Results) > 0 && fn.Results[len(fn.Results)-1].Type.Kind == ir.Error
+}
+
+// transactions returns the functions with an error result that waiting functions call as transactions, each with one of the calls.
+func (u *undoneCheck) transactions() map[*ir.Func]spot {
+	calls := map[*ir.Func]spot{}
+	for _, fn := range u.IR.Funcs {
+		for step := range fn.Steps() {
+			for _, to := range u.graph.Callees(step) {
+				if u.graph.Waits(fn) && !u.graph.Waits(to) && to.File != "" && returnsError(to) && (to.Suspends || to.Self != "") {
+					calls[to] = spot{fn, step}
+				}
+			}
+		}
+	}
+	return calls
+}
+
+// findCases adds the cases of fn's selects that may use a signal to u.cases. A receive of struct{} is left out: it mostly asks whether the signal is
+// closed, which changes nothing.
+func (u *undoneCheck) findCases(fn *ir.Func) {
+	operations := map[ast.Node][]*ir.Call{}
+	for step := range fn.Steps() {
+		n := u.Nodes[step]
+		switch s := step.(type) {
+		case *ir.Call:
+			if strings.HasPrefix(s.Func, "sfc.Sending[") || strings.HasPrefix(s.Func, "sfc.Receiving[") {
+				operations[n] = append(operations[n], s)
+			}
+		case *ir.Switch:
+			for i, op := range operations[n] {
+				receives := strings.HasPrefix(op.Func, "sfc.Receiving[")
+				if i < len(s.Cases) && u.hasSignals(op.Func) && !(receives && u.isEmpty(op.Func)) {
+					u.cases[fn.Block(s.Cases[i].To).Steps()[0]] = changes{first: s, received: receives}
+				}
+			}
+		}
+	}
+}
+
+// elementOf returns the type arguments in the name of a function on channels, such as "[int]".
+func elementOf(function string) string { return function[max(0, strings.Index(function, "[")):] }
+
+func (u *undoneCheck) hasSignals(function string) bool {
+	return u.IR.Type("sfc.signal"+elementOf(function)) != nil
+}
+
+func (u *undoneCheck) isEmpty(function string) bool {
+	d := u.IR.Type(strings.Trim(elementOf(function), "[]"))
+	return d != nil && d.Empty == "struct"
+}
+
+// changesSignal reports whether a function of package concurrent may change a signal or a shared timer.
+func (u *undoneCheck) changesSignal(function string) bool {
+	switch name, _, _ := strings.Cut(function, "["); name {
+	case "sfc.SendNow", "sfc.Close":
+		return u.hasSignals(function)
+	case "sfc.Cancel", "sfc.CancelCause":
+		return u.IR.Func("sfc.scope.sharedCancel") != nil
+	case "sfc.Timer.Stop", "sfc.Timer.ResetNow", "sfc.NewAlarm":
+		return u.IR.Func("sfc.NewAlarm") != nil || u.IR.Func("sfc.NewTimerShared") != nil
+	}
+	return false
+}
+
+// then returns c followed by next.
+func (c changes) then(next changes) changes {
+	c.refused = next.refused || c.refused && next.first == nil
+	if c.received, c.wrote = c.received || next.received, c.wrote || next.wrote; c.first == nil {
+		c.first = next.first
+	}
+	return c
+}
+
+func (u *undoneCheck) transfer(fn *ir.Func, step ir.Step, c changes) (list []paths.Outcome[changes]) {
+	c = c.then(u.cases[step])
+	if fn.File != "" {
+		c = c.then(u.own(step))
+	}
+	for _, to := range u.graph.Callees(step) {
+		_, direct := step.(*ir.Call)
+		refuses := !direct && to.Self != "" && !strings.Contains(to.Name, "$") && returnsError(to) && !u.facts.Func(to.Name).ReadOnly
+		for _, o := range u.summaries[to] {
+			if o.Property.first != nil || o.Property.wrote && u.writes[step] && to.Self == "" {
+				o.Property.first = step
+			}
+			if refuses && o.Last != paths.No && o.Property.first == nil {
+				list = append(list, paths.Outcome[changes]{Property: c.then(changes{refused: true}), Last: paths.Yes})
+				o.Last = paths.No
+			}
+			list = append(list, paths.Outcome[changes]{Property: c.then(o.Property), Last: o.Last})
+		}
+	}
+	if _, isLibrary := step.(*ir.CallExtern); isLibrary || u.graph.Callees(step) == nil {
+		list = append(list, paths.Outcome[changes]{Property: c})
+	}
+	return list
+}
+
+// own returns what a step changes apart from the functions of the program that it calls.
+func (u *undoneCheck) own(step ir.Step) (c changes) {
+	changed := u.writes[step]
+	switch s := step.(type) {
+	case *ir.Create, *ir.Destroy, *ir.Start:
+		changed = true
+	case *ir.Call:
+		changed = u.changesSignal(s.Func)
+	case *ir.CallFunc, *ir.CallInterface, *ir.Invoke, *ir.Append:
+		changed = false
+	case *ir.Set:
+		_, isLocal := s.Place.(*ir.Name)
+		c.wrote = !isLocal
+	case *ir.MapSet, *ir.MapDel, *ir.Clear, *ir.Copy:
+		c.wrote = true
+	}
+	if changed {
+		c.first = step
+	}
+	return c
+}
