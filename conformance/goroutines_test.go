@@ -66,6 +66,10 @@ type scenario struct {
 	want          []string
 	source        string
 	first, last   int // its lines
+
+	original string // the source of a refactored one before
+	refusal  string // the code of an error
+	warnings []string
 }
 
 type timedRequest struct {
@@ -113,19 +117,29 @@ func starts(scenarios []*scenario) string {
 	return text
 }
 
+// writeScenarios writes a program to its folder in dir, and a copy for plain Go to the folder plain in that.
+func writeScenarios(t *testing.T, dir, name, source string, scenarios []*scenario) {
+	journal, err := os.ReadFile(filepath.Join(scenarioFolder, "journal.go"))
+	require.NoError(t, err)
+	for file, text := range map[string]string{"journal.go": string(journal), "p.go": source, "starts.go": starts(scenarios)} {
+		write(t, filepath.Join(dir, name, file), text)
+		if strings.HasPrefix(text, holdsMutexes) {
+			write(t, filepath.Join(dir, "sync", "sync.go"), queuedSync)
+			text = strings.Replace(text, `"sync"`, `"cases/sync"`, 1)
+		}
+		write(t, filepath.Join(dir, name, "plain", file), text)
+	}
+}
+
 // testScenarios tests the programs with the given names and sources.
 func testScenarios(t *testing.T, sources map[string]string) {
 	sample.Builds(t)
 	sample.NotForRaces(t, "the programs are other processes")
-	journal, err := os.ReadFile(filepath.Join(scenarioFolder, "journal.go"))
-	require.NoError(t, err)
 	names := slices.Sorted(maps.Keys(sources))
 	dir, scenarios, variants := layOut(t, nil), make([][]*scenario, len(names)), make([]variant, len(names))
 	for i, name := range names {
 		scenarios[i] = scenariosOf(t, name, sources[name])
-		write(t, filepath.Join(dir, name, "journal.go"), string(journal))
-		write(t, filepath.Join(dir, name, "p.go"), sources[name])
-		write(t, filepath.Join(dir, name, "starts.go"), starts(scenarios[i]))
+		writeScenarios(t, dir, name, sources[name], scenarios[i])
 	}
 	runBubbles(t, dir, names, slices.Concat(scenarios...))
 	twoAtOnce(len(names), func(i int) { variants[i], scenarios[i] = compileScenarios(t, dir, names[i], scenarios[i]) })
@@ -214,7 +228,7 @@ func runBubbles(t *testing.T, dir string, programs []string, scenarios []*scenar
 	scenarios = slices.DeleteFunc(scenarios, func(s *scenario) bool { return s.want != nil })
 	var imports, logs string
 	for _, p := range programs {
-		imports += fmt.Sprintf("import %s %q\n", "p_"+p, "cases/"+p)
+		imports += fmt.Sprintf("import %s %q\n", "p_"+p, "cases/"+p+"/plain")
 		logs += fmt.Sprintf("%q: func() any { return p_%[1]s.NewLog(\"log\") },\n", p)
 	}
 	write(t, filepath.Join(dir, "bubbles", "bubbles_test.go"), fmt.Sprintf(bubbles, imports, logs))

@@ -89,9 +89,14 @@ func testSeeds(t *testing.T, first, count, together uint64, share float64, gener
 		}
 	}
 	t.Logf("%d of %d accepted", accepted, count)
-	// A refusal is no error by itself, so a compiler that refuses everything would pass without this check. It allows four standard deviations.
+	// A refusal is no error by itself, so a compiler that refuses everything would pass without this check.
+	require.GreaterOrEqual(t, accepted, leastAccepted(count, share), "too many programs are refused")
+}
+
+// leastAccepted returns the given share of count, less four standard deviations.
+func leastAccepted(count uint64, share float64) int {
 	mean := share * float64(count)
-	require.GreaterOrEqual(t, accepted, max(1, int(mean-4*math.Sqrt(mean*(1-share)))), "too many programs are refused")
+	return max(1, int(mean-4*math.Sqrt(mean*(1-share))))
 }
 
 // failing returns a reducer of programs that fail with a verdict of the given kind.
