@@ -307,7 +307,7 @@ func (g *gen) coding(f *file, c *codec) coding {
 		if c.state {
 			return g.stateStruct(f, g.p.Type(u.Name))
 		}
-		return g.arrayStruct(f, g.p.Type(u.Name))
+		return g.arrayStruct(f, c.t, g.p.Type(u.Name))
 	}
 	var both coding
 	if g.maybeNil(u) {
@@ -334,11 +334,11 @@ var hostLists = map[string]bool{
 	"go:encoding/json.RawMessage": true, "go:sort.IntSlice": true, "go:sort.Float64Slice": true, "go:sort.StringSlice": true,
 }
 
-// arrayStruct returns the statements that write and read a struct as an array of its fields. A stored process has the form for states instead, even
+// arrayStruct returns the statements that write and read a t, whose underlying type is d, as an array of its fields. A stored process has the form for states instead, even
 // in its closures and in the results of its transactions, since a later version of the program reads it.
-func (g *gen) arrayStruct(f *file, d *ir.TypeDef) (both coding) {
+func (g *gen) arrayStruct(f *file, t *ir.Type, d *ir.TypeDef) (both coding) {
 	fields := namedFields(d)
-	if t := ir.NamedType(d.Name); g.waits() && g.p.Entity(d.Name) == nil && len(fields) > 0 {
+	if g.waits() && g.p.Entity(d.Name) == nil && len(fields) > 0 {
 		both.add(fmt.Sprintf("if e.ByName {\n%s(e, v)\nreturn\n}", g.putFunc(t, true)), fmt.Sprintf("if d.AtMap() {\n%s(d, v)\nreturn\n}", g.fillFunc(t, true)))
 	}
 	head, released := fmt.Sprintf("d.ArrayOf(%d)", len(fields)), releasedFields[d.Name]
