@@ -80,6 +80,7 @@ type Enc struct {
 	tagged int                   // number of tags that were written and that show shared memory
 
 	constants  *constants // set if pointers to the memory of package variables are written by name
+	inherited  bool       // see Inherited
 	pointedTo  int        // offset in buf of the last field that a pointer refers to
 	capacities bool       // the slices of Program.Capacities keep their capacity, even if clip is set
 	spare      uintptr    // bytes of such capacity that the encoding describes, but does not contain
@@ -127,6 +128,7 @@ func (e *Enc) encode(graph, clip bool, limit int, write func(*Enc)) ([]byte, err
 
 // learn runs the first pass, which finds out what memory is shared.
 func (e *Enc) learn(write func(*Enc)) {
+	e.inherited = e.p != nil && e.p.tables().inherited.Load()
 	e.share.begin()
 	write(e)
 	e.share.learned()

@@ -63,6 +63,18 @@ func DecInner[T any](d *Dec, fill func(*Dec, *T), list func(*Dec) []T) *T {
 	return nil
 }
 
+// DecInherited is like [DecInner], for a type into whose variables only an earlier version of the program can have taken pointers.
+func DecInherited[T any](d *Dec, fill func(*Dec, *T), list func(*Dec) []T) *T {
+	if d.isTag(tagInner) {
+		d.p.tables().inherited.Store(true)
+	}
+	return DecInner(d, fill, list)
+}
+
+// Inherited reports whether [DecInherited] had read a pointer into another value when the encoding began. Until then, no such pointer is in memory, so
+// [EncPtr] writes the same bytes for these types as [EncInner] and [EncField], and is several times as fast.
+func (e *Enc) Inherited() bool { return e.inherited }
+
 // EncInnerArray writes a pointer to an array as a slice of the whole array. The array may be a field, an element, or a part
 // of the array behind a slice.
 func EncInnerArray[T any](e *Enc, all []T, list func(*Enc, []T)) {

@@ -82,7 +82,7 @@ func (p *Program) committedServes(r *record) (bool, error) {
 		})
 		object.learn(func(e *Enc) { r.cell.ty.Enc(e, r.cell.obj.state) })
 	})
-	return err == nil && !frames.share.meets(&object.share), err
+	return err == nil && frames.inherited == object.inherited && !frames.share.meets(&object.share), err
 }
 
 // objects returns the states that a record refers to: first the entity's present state, then old states on which frames

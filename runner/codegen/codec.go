@@ -255,6 +255,9 @@ func (g *gen) valueCoding(f *file, c *codec, t string) (both coding) {
 			}
 			both.dec = []string{fmt.Sprintf("if all, ok := runner.DecInnerArray(d, %d, %s); ok {", to.Len, g.decFunc(list, c.state)),
 				"if all == nil {", "return nil", "}", fmt.Sprintf("return (%s)(all)", t), "}", both.dec[0]}
+		case inner && g.inherited(u.Elem):
+			both.enc = []string{"if e.Inherited() {", fmt.Sprintf("runner.EncInner(e, v, %s, %s)", put, g.encFunc(list, c.state)), "return", "}", both.enc[0]}
+			both.dec[0] = ret("runner.DecInherited(d, %s, %s)", fill, g.decFunc(list, c.state))
 		default:
 			if inner {
 				both.enc[0] = fmt.Sprintf("runner.EncInner(e, v, %s, %s)", put, g.encFunc(list, c.state))
@@ -351,7 +354,7 @@ func (g *gen) arrayStruct(f *file, t *ir.Type, d *ir.TypeDef) (both coding) {
 			both.dec = append(both.dec, "if short {", "return", "}")
 		}
 		if g.fields[d.Name+"."+fd.Name] {
-			both.add(fmt.Sprintf("runner.EncField(e, &v.%s)", fd.Name), fmt.Sprintf("runner.DecField(d, &v.%s)", fd.Name))
+			both.add(g.encField(fd), fmt.Sprintf("runner.DecField(d, &v.%s)", fd.Name))
 		}
 		both.add(g.codecCall(f, fd.Type, "v."+fd.Name, false))
 	}
@@ -386,7 +389,7 @@ func (g *gen) stateStruct(f *file, d *ir.TypeDef) coding {
 		}
 		enc = append(enc, fmt.Sprintf("e.String(%q)", fd.Name))
 		if g.fields[d.Name+"."+fd.Name] {
-			enc = append(enc, fmt.Sprintf("runner.EncField(e, &v.%s)", fd.Name))
+			enc = append(enc, g.encField(fd))
 		}
 		enc = append(enc, e)
 		key := fmt.Sprintf("%q", fd.Name)

@@ -65,6 +65,7 @@ func Generate(p *ir.Program, opts Options) (map[string][]byte, error) {
 		sliced:   map[string]bool{},
 		inner:    map[string]bool{},
 		fields:   map[string]bool{},
+		taken:    map[string]bool{},
 		storage:  map[string]string{},
 		selfRefs: map[string]bool{},
 		paged:    map[string]string{},
@@ -109,6 +110,7 @@ type gen struct {
 	fields map[string]bool // these fields, as "type.name"
 	alike  [][2]*ir.Type   // types between which the program converts pointers
 
+	taken   map[string]bool   // shapes of the types that are in inner because of this version
 	storage map[string]string // see joinAlike
 
 	selfRefs map[string]bool   // entity types whose receiver is used as a value

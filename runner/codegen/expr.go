@@ -527,7 +527,7 @@ func (w *body) noteInner(e ir.Expr) {
 
 // noteInnerType records that pointers to values of type t may point into other values.
 func (w *body) noteInnerType(t *ir.Type) {
-	w.inner[t.String()] = true
+	w.inner[t.String()], w.taken[w.shape(t)] = true, true
 	if u := w.underlying(t); u.Kind == ir.ArrayKind {
 		w.sliced[w.underlying(u.Elem).String()] = true
 	}

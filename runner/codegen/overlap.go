@@ -97,6 +97,20 @@ func (g *gen) noteOverlaps(types []*ir.Type) {
 	}
 }
 
+// inherited reports whether pointers to type t are left to [runner.DecInherited], because no function makes one that points into another value.
+func (g *gen) inherited(t *ir.Type) bool {
+	return !g.taken[g.shape(t)] && g.underlying(t).Kind != ir.ArrayKind
+}
+
+// encField returns the statement that precedes the encoding of a field in g.fields.
+func (g *gen) encField(fd *ir.FieldDef) string {
+	call := "runner.EncField(e, &v." + fd.Name + ")"
+	if g.inherited(fd.Type) {
+		return "if e.Inherited() {\n" + call + "\n}"
+	}
+	return call
+}
+
 // shape returns a text that is the same for types between whose pointers Go can convert.
 func (g *gen) shape(t *ir.Type) (text string) {
 	u := g.underlying(t)
