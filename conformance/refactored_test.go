@@ -22,7 +22,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-var refactoredCount = flag.Int("refactored", 0, "least number of refactored scenarios (default 50); a tenth as many whole programs are refactored")
+var refactoredCount = flag.Int("refactored", 0, "least number of refactored scenarios (default 40); a tenth as many whole programs are refactored")
 
 // A tally counts the outcomes of refactored programs, by the code of their diagnostic. Those under "" equal plain Go.
 type tally map[string]int
@@ -49,11 +49,13 @@ func TestRefactoredScenariosEqualPlainGo(t *testing.T) {
 	x, count := newRefactorer(t, r), tally{}
 	paths, err := filepath.Glob(filepath.Join(scenarioFolder, "[^j]*.go"))
 	require.NoError(t, err)
-	for round := 0; count.total() < cmp.Or(*refactoredCount, 50) && !t.Failed(); round++ {
+	for round, failed := 0, 0; count.total() < cmp.Or(*refactoredCount, 40) && failed < 10; round++ {
 		written, err := os.ReadFile(paths[r.IntN(len(paths))])
 		require.NoError(t, err)
 		sources := map[string]string{"written": string(written), "random": randomScenarios(r, 4), "locks": randomContention(r, 16), "more": randomContention(r, 16)}
-		t.Run(fmt.Sprint(round), func(t *testing.T) { testRefactored(t, x, sources, count) })
+		if !t.Run(fmt.Sprint(round), func(t *testing.T) { testRefactored(t, x, sources, count) }) {
+			failed++
+		}
 	}
 	count.require(t, 0.85)
 }

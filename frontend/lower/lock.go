@@ -124,6 +124,7 @@ func (f *fn) prepareEntityLock(p *prepared, sel *ast.SelectorExpr, m *types.Func
 	if l.mode.Checked {
 		return nil
 	}
+	l.Skipped = true
 	p.arg(f.base(sel.X), f.irType(sel.X))
 	if f.RefTo(f.typeOf(sel.X)) != nil && !f.needsInstr(sel.X) || f.elsewhere(sel.X) != nil {
 		p.args, p.types = nil, nil
@@ -140,9 +141,9 @@ func (f *fn) prepareEntityLock(p *prepared, sel *ast.SelectorExpr, m *types.Func
 func (f *fn) prepareLock(p *prepared, x operand, t types.Type, m *types.Func, sig *types.Signature, e *ast.CallExpr) *prepared {
 	l := f.lockCall(m, e.Fun)
 	l.Waits = l.mode.Waits || f.role == check.InProcesses && !l.OfEntity
-	skipped := f.role == check.InRequests && !l.mode.Checked && !l.Tries()
-	x, t = f.receiverArg(x, t, !skipped, e)
-	if p.arg(x, f.typ(t, e)); skipped {
+	l.Skipped = f.role == check.InRequests && !l.mode.Checked && !l.Tries()
+	x, t = f.receiverArg(x, t, !l.Skipped, e)
+	if p.arg(x, f.typ(t, e)); l.Skipped {
 		p.emit = func(args []ir.Expr, _ []string) { f.do(&ir.Eval{X: args[0], At: f.at}) }
 		return f.marked(p, l, e)
 	}

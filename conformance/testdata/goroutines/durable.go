@@ -201,6 +201,23 @@ func tryTableOfSteps(l *Log) {
 	l.add(show(t.n))
 }
 
+type latch struct{ mu sync.Mutex }
+
+var halves = []func(*latch) int{func(x *latch) int { x.mu.Lock(); return 0 }}
+
+var others = []func(*latch){func(x *latch) { x.mu.Unlock() }}
+
+func tryHalvesInTables(l *Log) {
+	x := &latch{}
+	for range 2 {
+		halves[0](x)
+		x.mu.Unlock()
+		x.mu.Lock()
+		others[0](x)
+	}
+	l.add("done")
+}
+
 func (l *Log) Pipe() {
 	l.items, l.few = make(chan int), make(chan int, 2)
 	go l.produce()

@@ -185,6 +185,14 @@ func (d *decider) mutex(class []use) {
 		return
 	}
 	h := d.findHeld(class)
+	// A Lock and its Unlock may be in functions with different roles. Neither may be skipped then.
+	if has(func(u use) bool { return !u.Skipped && !u.OfEntity && u.Op != Address }) && has(func(u use) bool { return h.unbalanced(u.Func) }) {
+		for _, u := range class {
+			if u.Skipped && !u.OfEntity && d.allows(u, unsureChecks) {
+				d.set(u, Mode{Checked: true})
+			}
+		}
+	}
 	if h.beyond.Func == nil {
 		return
 	}

@@ -32,11 +32,12 @@ type Key struct {
 
 // A Site is an operation in the source.
 type Site struct {
-	Op     string
-	At     ast.Node
-	Key    Key
-	Method string // full name of the function around it, if that is lowered as a method of an entity
-	Waits  bool   // it is lowered so that it can wait
+	Op      string
+	At      ast.Node
+	Key     Key
+	Method  string // full name of the function around it, if that is lowered as a method of an entity
+	Waits   bool   // it is lowered so that it can wait
+	Skipped bool   // it is lowered to nothing
 
 	Variable *types.Var // the field or variable that is the mutex; nil if that is behind a pointer, or an element
 	Promoted bool       // the mutex is any embedded one
