@@ -98,7 +98,7 @@ func testRefactored(t *testing.T, x *refactorer, sources map[string]string, coun
 	programs := startProcess(t, g.path)
 	for _, s := range slices.Concat(scenarios...) {
 		code := s.refusal
-		for _, under := range []string{"direct", "messages"} {
+		for _, under := range []string{"messages", "direct"} { // only the first lists all processes that have failed
 			if code != "" {
 				break
 			}

@@ -100,9 +100,9 @@ func (f *finisher) blockingDiagnostic(found blocking.Finding) (d *diag.Diagnosti
 		d = diag.New("SF1609", at, "the mutex may be held beyond one transaction, and this %s cannot wait for it: it panics then", found.Op).AsWarning()
 	}
 	if found.Held.Step == nil {
-		d.WithRelated(held, "%s may return while it is held", inWords(found.Held.Func.Name))
+		d = d.WithRelated(held, "%s may return while it is held", inWords(found.Held.Func.Name))
 	} else if found.Held.Func.File != "" {
-		d.WithRelated(held, "it is held here")
+		d = d.WithRelated(held, "it is held here")
 	}
 	return d.WithHelp(inMethod).WithHelp(durable)
 }

@@ -46,24 +46,30 @@ func (f *finisher) undone() {
 	}
 	paths.Summarize(u.graph, funcs, u.summaries, u.transfer)
 	for _, fn := range funcs {
-		i := slices.IndexFunc(u.summaries[fn], func(o paths.Outcome[changes]) bool {
-			return o.Last != paths.No && o.Property.first != nil && (o.Property.received || !o.Property.refused)
-		})
-		call := calls[fn]
-		if i < 0 || call.fn == nil {
+		call, change := calls[fn], u.undoneIn(fn)
+		if change == nil || call.fn == nil {
 			continue
 		}
-		d := f.refuse("SF1610", fn, u.summaries[fn][i].Property.first, "%s may return an error to a waiting process after this, which undoes it: the call is a transaction", inWords(fn.Name))
-		if call.fn.File != "" {
-			d.WithRelated(f.at(call.fn, call.step), "the process calls it here")
+		if to := u.graph.Callees(change); len(to) == 1 && to[0].File != "" && u.undoneIn(to[0]) != nil { // such as for a method value
+			fn, change = to[0], u.undoneIn(to[0])
 		}
-		d.WithHelp("to keep the change, make it in a call without an error result, or return the error before another result: `(error, bool)`").
-			WithHelp("or, if it should not stay, return the error before the change").AsWarning()
+		d := f.refuse("SF1610", fn, change, "%s may return an error to a waiting process after this, which undoes it: the call is a transaction", inWords(fn.Name))
+		if call.fn.File != "" {
+			d = d.WithRelated(f.at(call.fn, call.step), "the process calls it here")
+		}
+		d.AsWarning().WithHelp("to keep the change, make it in a call without an error result, or return the error before another result: `(error, bool)`").
+			WithHelp("or, if it should not stay, return the error before the change")
 	}
 }
 
-func returnsError(fn *ir.Func) bool {
-	return len(fn.Results) > 0 && fn.Results[len(fn.Results)-1].Type.Kind == ir.Error
+// undoneIn returns a change of fn that an error may follow, or nil.
+func (u *undoneCheck) undoneIn(fn *ir.Func) ir.Step {
+	for _, o := range u.summaries[fn] {
+		if paths.ReturnsError(fn) && o.Last != paths.No && o.Property.first != nil && (o.Property.received || !o.Property.refused) {
+			return o.Property.first
+		}
+	}
+	return nil
 }
 
 // transactions returns the functions with an error result that waiting functions call as transactions, each with one of the calls.
@@ -72,7 +78,7 @@ func (u *undoneCheck) transactions() map[*ir.Func]spot {
 	for _, fn := range u.IR.Funcs {
 		for step := range fn.Steps() {
 			for _, to := range u.graph.Callees(step) {
-				if u.graph.Waits(fn) && !u.graph.Waits(to) && to.File != "" && returnsError(to) && (to.Suspends || to.Self != "") {
+				if u.graph.Waits(fn) && !u.graph.Waits(to) && to.File != "" && paths.ReturnsError(to) && (to.Suspends || to.Self != "") {
 					calls[to] = spot{fn, step}
 				}
 			}
@@ -81,21 +87,24 @@ func (u *undoneCheck) transactions() map[*ir.Func]spot {
 	return calls
 }
 
-// findCases adds the cases of fn's selects that may use a signal to u.cases. A receive of struct{} is left out: it mostly asks whether the signal is
-// closed, which changes nothing.
+// findCases adds the cases of fn's selects that may use a signal to u.cases. A receive from a context, or of a type that nothing sends, only asks
+// whether the signal is closed.
 func (u *undoneCheck) findCases(fn *ir.Func) {
-	operations := map[ast.Node][]*ir.Call{}
+	operations, ofContext := map[ast.Node][]*ir.Call{}, map[string]bool{}
 	for step := range fn.Steps() {
 		n := u.Nodes[step]
 		switch s := step.(type) {
 		case *ir.Call:
-			if strings.HasPrefix(s.Func, "sfc.Sending[") || strings.HasPrefix(s.Func, "sfc.Receiving[") {
+			if s.Func == "sfc.Context.Done" {
+				ofContext[s.Into[0]] = true
+			} else if strings.HasPrefix(s.Func, "sfc.Sending[") || strings.HasPrefix(s.Func, "sfc.Receiving[") {
 				operations[n] = append(operations[n], s)
 			}
 		case *ir.Switch:
 			for i, op := range operations[n] {
 				receives := strings.HasPrefix(op.Func, "sfc.Receiving[")
-				if i < len(s.Cases) && u.hasSignals(op.Func) && !(receives && u.isEmpty(op.Func)) {
+				from, isName := op.Args[0].(*ir.Name)
+				if i < len(s.Cases) && u.hasSignals(op.Func) && u.IR.Func("sfc.Sending"+elementOf(op.Func)) != nil && (!isName || !ofContext[from.Name]) {
 					u.cases[fn.Block(s.Cases[i].To).Steps()[0]] = changes{first: s, received: receives}
 				}
 			}
@@ -108,11 +117,6 @@ func elementOf(function string) string { return function[max(0, strings.Index(fu
 
 func (u *undoneCheck) hasSignals(function string) bool {
 	return u.IR.Type("sfc.signal"+elementOf(function)) != nil
-}
-
-func (u *undoneCheck) isEmpty(function string) bool {
-	d := u.IR.Type(strings.Trim(elementOf(function), "[]"))
-	return d != nil && d.Empty == "struct"
 }
 
 // changesSignal reports whether a function of package concurrent may change a signal or a shared timer.
@@ -144,7 +148,7 @@ func (u *undoneCheck) transfer(fn *ir.Func, step ir.Step, c changes) (list []pat
 	}
 	for _, to := range u.graph.Callees(step) {
 		_, direct := step.(*ir.Call)
-		refuses := !direct && to.Self != "" && !strings.Contains(to.Name, "$") && returnsError(to) && !u.facts.Func(to.Name).ReadOnly
+		refuses := !direct && to.Self != "" && !strings.Contains(to.Name, "$") && paths.ReturnsError(to) && !u.facts.Func(to.Name).ReadOnly
 		for _, o := range u.summaries[to] {
 			if o.Property.first != nil || o.Property.wrote && u.writes[step] && to.Self == "" {
 				o.Property.first = step

@@ -39,7 +39,7 @@ func (f *finisher) waits() {
 	}
 }
 
-// noteWaitingMethods adds to f.Waiting the methods that were lowered as transactions, but wait and can run in their process instead.
+// noteWaitingMethods adds to f.Waiting the methods that were lowered as transactions, but wait and can run in their process instead, or are never called.
 func (f *finisher) noteWaitingMethods() {
 	for _, fn := range f.IR.Funcs {
 		at := f.Nodes[fn]
@@ -47,7 +47,7 @@ func (f *finisher) noteWaitingMethods() {
 			continue
 		}
 		for m, d := range f.Funcs {
-			if d.Decl.Pos() <= at.Pos() && at.Pos() <= d.Decl.Name.Pos() && f.checked.NamesWaiting(m) {
+			if d.Decl.Pos() <= at.Pos() && at.Pos() <= d.Decl.Name.Pos() && (f.checked.NamesWaiting(m) || !f.checked.Functions()[m]) {
 				f.Waiting[m.FullName()] = true
 			}
 		}

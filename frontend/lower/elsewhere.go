@@ -219,6 +219,9 @@ func (f *fn) calledElsewhere(x ast.Expr, s *selection, m *types.Func, sig *types
 	if r := m.Signature().Recv().Type(); !source.IsPtr(r) && !types.IsInterface(r) {
 		return false
 	}
+	if d, ok := f.node.(*ast.DeferStmt); ok && d.Call.Pos() == x.Pos() && source.IsPtr(s.recv) && source.StandIn(source.Deref(s.recv)) == "Timer" {
+		return false // a copy of a kept timer is the same timer
+	}
 	t := s.recv
 	for i, field := range s.path { // a method of a third entity, to which this part refers, is invoked there
 		if f.RefTo(t) != nil {

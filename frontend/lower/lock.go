@@ -4,6 +4,7 @@ package lower
 
 import (
 	"go/ast"
+	"go/token"
 	"go/types"
 	"strings"
 
@@ -89,6 +90,13 @@ func (f *fn) durableLock(l lockSite) operand {
 		}
 		f.effect(call)
 		key = &ir.Name{Name: call.Into[0]}
+	} else if l.Locks() || l.Tries() { // an entity that was deleted can only be unlocked
+		on, into := f.value(l.entity), f.temp(f.typ(keyType, l.At))
+		f.flush()
+		f.split(func(then string) ir.Term {
+			return &ir.Invoke{Method: f.entityMethod(e, e.KeyMethod(), l.At), On: on, Into: []string{into}, Then: then, At: f.at}
+		})
+		key = &ir.Name{Name: into}
 	} else {
 		key = &ir.KeyOf{X: f.value(l.entity)}
 	}
@@ -112,6 +120,26 @@ func (f *fn) lockAddress(e *ast.UnaryExpr) operand {
 		return f.durableLock(l)
 	}
 	return nil
+}
+
+// lockEquality lowers the comparison e if its operands may be different pointers to one durable lock. Otherwise it returns nil.
+func (f *fn) lockEquality(e *ast.BinaryExpr) operand {
+	t := f.typeOf(e.X)
+	if !source.IsPtr(t) || source.StandIn(source.Deref(t)) != "Mutex" || f.isNil(e.X) || f.isNil(e.Y) || !f.plan.Blocking.HandsOutLocks() {
+		return nil
+	}
+	a, b := f.expr(e.X), f.expr(e.Y)
+	return func() ir.Expr {
+		x, y := a(), b()
+		id := func(p ir.Expr) ir.Expr { return &ir.Field{X: p, Name: "durable"} }
+		or := func(x, y ir.Expr) ir.Expr { return &ir.Binary{Op: "lor", X: x, Y: y} }
+		otherID := or(&ir.Binary{Op: "eq", X: id(x), Y: f.zero(ir.Basic(ir.String))}, &ir.Binary{Op: "ne", X: id(x), Y: id(y)})
+		differ := &ir.Binary{Op: "land", X: &ir.Binary{Op: "ne", X: x, Y: y}, Y: or(or(&ir.IsNil{X: x}, &ir.IsNil{X: y}), otherID)}
+		if e.Op == token.EQL {
+			return &ir.Unary{Op: "not", X: differ}
+		}
+		return differ
+	}
 }
 
 // prepareEntityLock prepares the call e of the method m of an entity's mutex, which sel selects. It returns nil if the call is an ordinary one on

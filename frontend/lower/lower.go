@@ -263,7 +263,7 @@ func (c *compiler) funcOrTwin(obj *types.Func, targs []types.Type, twin bool) st
 		return name
 	}
 	c.queue = append(c.queue, func() {
-		if site == nil && !c.starting && !c.reached[obj] && !c.isConcurrent(obj.Pkg()) && obj.Signature().Recv() != nil && mentionsChan(obj.Signature()) {
+		if site == nil && !c.starting && !c.reached[obj] && !c.isConcurrent(obj.Pkg()) && obj.Signature().Recv() != nil && (mentionsChan(obj.Signature()) || c.Waiting[obj.FullName()]) {
 			c.lowerEmpty(d, out, targs, recv) // it is only in a method set; its body might wait
 			return
 		}

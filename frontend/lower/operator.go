@@ -39,6 +39,9 @@ func (f *fn) binary(e *ast.BinaryExpr) operand {
 	case token.LAND, token.LOR:
 		return f.logical(e)
 	case token.EQL, token.NEQ:
+		if same := f.lockEquality(e); same != nil {
+			return f.asType(same, e)
+		}
 		return f.asType(f.equality(e), e)
 	case token.LSS, token.LEQ, token.GTR, token.GEQ:
 		t := f.plain(f.operandType(e))

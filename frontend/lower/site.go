@@ -39,7 +39,7 @@ func (f *fn) sendWaits(s *ast.SendStmt) bool {
 	if v := variableOf(f.pkg.TypesInfo, s.Chan); v != nil && f.plan.Marks {
 		site.Unbuffered = f.madeUnbuffered(v)
 		sel, isField := ast.Unparen(s.Chan).(*ast.SelectorExpr)
-		site.Repeated = f.scope.loopDepth > 0 && isField && f.isSelf(sel.X)
+		site.Single = isField && f.isSelf(sel.X)
 	}
 	f.mark(site)
 	return false
@@ -113,7 +113,7 @@ func (c *compiler) keepStartedMethods() {
 			fn.Blocks = []*ir.Block{{Name: "b0", Do: []ir.Instr{start}, End: &ir.Return{At: to.At}}}
 			c.add(fn)
 		}
-		starter(name, &ir.Start{Func: to.Name, Args: []ir.Expr{&ir.Name{Name: self}}})
+		starter(name, &ir.Start{Func: to.Name, Args: []ir.Expr{&ir.Name{Name: self}}, After: &ir.Zero{Type: ir.Basic(ir.Duration)}})
 		starter(name+"$start", &ir.Start{Func: name, On: &ir.Name{Name: self}}) // only functions that something starts can be processes
 	}
 }

@@ -5,6 +5,7 @@ package clustertest
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -148,6 +149,11 @@ func testSignals(j jobs) {
 	j.change(0, "drop")
 	j.ends("readers", "(w;);")
 
+	j.begin("deleted", "Expire")
+	j.call("Job/deleted/Delete")
+	j.advance(time.Hour)
+	j.waits()
+
 	j.begin("timer", "Remind", "due")
 	j.change(0, "drop")
 	j.call("Job/timer/Reset")
@@ -171,8 +177,8 @@ func testOverdue(j jobs) {
 		want  string
 	}{{30 * time.Minute, 1, "1;"}, {90 * time.Minute, 1, "expired;"}, {90 * time.Minute, 0, "expired;"}} {
 		var ids []string
-		for _, form := range []string{"after", "context", "kept", "forwarded", "ticker"} {
-			ids = append(ids, fmt.Sprint(form, x.after, "-", x.vote))
+		for i, form := range append(slices.Repeat([]string{"reminder"}, 4), "after", "context", "kept", "forwarded", "ticker") {
+			ids = append(ids, fmt.Sprint(i, form, x.after, "-", x.vote))
 			j.begin(ids[len(ids)-1], "Await", form)
 		}
 		pass(x.after)
@@ -182,6 +188,10 @@ func testOverdue(j jobs) {
 			j.ends(id, x.want)
 		}
 	}
+	j.begin("worker", "Work")
+	pass(time.Hour)
+	j.call("Job/worker/Item", 7)
+	j.ends("worker", "7;")
 	j.begin("stopped", "Remind", "due")
 	pass(2 * time.Hour)
 	j.call("Job/stopped/Stop")

@@ -337,8 +337,8 @@ var hostLists = map[string]bool{
 	"go:encoding/json.RawMessage": true, "go:sort.IntSlice": true, "go:sort.Float64Slice": true, "go:sort.StringSlice": true,
 }
 
-// arrayStruct returns the statements that write and read a t, whose underlying type is d, as an array of its fields. A stored process has the form for states instead, even
-// in its closures and in the results of its transactions, since a later version of the program reads it.
+// arrayStruct returns the statements that write and read a t, whose underlying type is d, as an array of its fields. A stored process has
+// the form for states instead, even in its closures and in the results of its transactions, since a later version of the program reads it.
 func (g *gen) arrayStruct(f *file, t *ir.Type, d *ir.TypeDef) (both coding) {
 	fields := namedFields(d)
 	if g.waits() && g.p.Entity(d.Name) == nil && len(fields) > 0 {

@@ -19,7 +19,7 @@ type gate struct{ mu sync.Mutex }
 type Log struct {
 	journal
 	sync.Mutex
-	helper, face, pointer, value, try, short, failing, update, both, handed sync.Mutex
+	helper, face, pointer, value, try, short, failing, update, both, handed, passed, same, maybe sync.Mutex
 
 	part   part
 	gate   gate
@@ -155,6 +155,40 @@ func (l *Log) awaitHand() { l.handed.Lock(); l.add("free"); l.handed.Unlock() }
 // at 1s: Hand
 // at 5s: Hand
 func tryRequestHandsLockOver(l *Log) { nap(2); l.awaitHand() }
+
+func pass(l *Log) {
+	l.passed.Lock()
+	go func() { defer l.passed.Unlock(); nap(1); l.add("out") }()
+}
+
+func tryProcessHandsLockOver(l *Log) { go pass(l); go pass(l) }
+
+func tryPointersAreEqual(l *Log) {
+	a, b := &l.same, &l.same
+	a.Lock()
+	nap(1)
+	l.add(show(a == b, a != b, a == new(sync.Mutex), b.TryLock()))
+	b.Unlock()
+}
+
+func (l *Log) debit() error {
+	if l.Key() != "" {
+		l.maybe.Lock()
+	}
+	if l.n--; l.Key() != "" {
+		l.maybe.Unlock()
+	}
+	return errors.New("closed")
+}
+
+// A lock that only seems to be kept splits no transaction.
+//
+// want: 1s 0
+func tryDoubtKeepsTransaction(l *Log) { _ = l.debit(); nap(1); l.add(show(l.n)) }
+
+func (l *Log) remind() { l.timers = []*time.Timer{time.AfterFunc(2*s, func() { l.add("late") })} }
+
+func tryDeferredStop(l *Log) { l.remind(); defer l.timers[0].Stop(); nap(1); l.add("done") }
 
 func (l *Log) Peek()  { l.both.Lock(); defer l.both.Unlock(); l.add("peek") }
 func (l *Log) enter() { l.both.Lock() }

@@ -110,17 +110,20 @@ func (d *decider) allows(u use, t tier) bool {
 	return !d.denied[x]
 }
 
-// send decides about a send that cannot wait yet. With a buffer it may be right as it is. It then only waits if that changes no code that stored
-// processes need, and splits no transaction that writes, unless a loop is bound to fill the buffer.
+// send decides about a send that cannot wait yet. It may be right as it is, if the buffer has room or the receiver always comes first. The more likely it
+// is to block, the more may change so that it can wait: a transaction that writes, and then the code that stored processes need.
 func (d *decider) send(u use) {
 	if !d.inProcess[u.Func] {
 		return
 	}
-	harms := func(fn *ir.Func) bool {
-		writes := slices.ContainsFunc(d.Facts.Func(fn.Name).Locks, func(entity string) bool { return entity != "SfcSignal" })
-		return d.Waits(fn) || strings.Contains(fn.Name, "$") || writes && !u.Repeated
-	}
-	if !d.requested[u.Key] && (u.Unbuffered || !slices.ContainsFunc(d.Above(u.Func), harms)) && d.allows(u, waitingSends) {
+	above := d.Above(u.Func)
+	stored := slices.ContainsFunc(above, func(fn *ir.Func) bool { return d.Waits(fn) || strings.Contains(fn.Name, "$") })
+	writes := slices.ContainsFunc(above, func(fn *ir.Func) bool {
+		return slices.ContainsFunc(d.Facts.Func(fn.Name).Locks, func(entity string) bool { return entity != "SfcSignal" })
+	})
+	repeats := d.Repeats(u.Func, u.Step)
+	fills := repeats && u.Single && !slices.ContainsFunc(above, paths.ReturnsError)
+	if !d.requested[u.Key] && (u.Unbuffered && repeats || !stored && (u.Unbuffered || fills || !writes)) && d.allows(u, waitingSends) {
 		d.set(u, Mode{Waits: true})
 	}
 	d.Findings = append(d.Findings, Finding{Site: u.Site, Requested: d.requested[u.Key]})
@@ -213,8 +216,8 @@ func (d *decider) mutex(class []use) {
 		if !leaves && (u.OfEntity || !d.inProcess[u.Func]) {
 			continue
 		}
-		m := Mode{Checked: true, Durable: named(u) || handedOut && u.Variable == nil && !u.Promoted && !u.OfEntity}
-		m.Waits = u.Op != Address && !d.requested[u.Key] && (m.Durable || !d.inState(u)) && d.mayWait(u, h)
+		m := Mode{Checked: true, Durable: named(u) || handedOut && u.Variable == nil && !u.Promoted}
+		m.Waits = u.Op != Address && !d.requested[u.Key] && (named(u) || m.Durable && !u.OfEntity || !d.inState(u)) && d.mayWait(u, h)
 		m.Kept = m.Durable && !m.Waits && h.unbalanced(u.Func)
 		if (m.Durable || !u.Waits && u.Op != Address) && (h.certain || d.allows(u, unsureChecks)) {
 			d.set(u, m)

@@ -3,6 +3,7 @@
 package blocking
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -18,6 +19,7 @@ type holding struct {
 	count    int8 // locks minus unlocks; it stays at maxCount
 	deferred bool // it holds further locks until it returns
 	worked   bool // it has made a transaction since it has locked
+	doubted  bool // it only holds one if a callee returns in a way that may be impossible
 }
 
 func (h holding) holds() bool { return h.count > 0 || h.deferred }
@@ -26,7 +28,7 @@ func (h holding) plus(n int8) holding {
 	if h.count < maxCount {
 		h.count = max(-maxCount, min(maxCount, h.count+n))
 	}
-	h.worked = h.worked && h.holds()
+	h.worked, h.doubted = h.worked && h.holds(), h.doubted && h.holds()
 	return h
 }
 
@@ -35,10 +37,11 @@ type held struct {
 	*decider
 	uses      map[ir.Step]use
 	summaries map[*ir.Func][]paths.Outcome[holding]
-	always    map[ir.Step]bool // whether the function holds one on all paths to the step
+	complete  map[*ir.Func][]paths.Outcome[holding] // the summaries of a first pass, for doubts
+	always    map[ir.Step]bool                      // whether the function holds one on all paths to the step
 
 	beyond  Place // where one is held beyond a transaction; zero if none is
-	certain bool  // a process holds it while it waits, or for several transactions
+	certain bool  // no doubt was needed to find that
 }
 
 func (d *decider) findHeld(class []use) *held {
@@ -49,23 +52,29 @@ func (d *decider) findHeld(class []use) *held {
 	}
 	funcs = d.Above(funcs...)
 	paths.Summarize(d.Graph, funcs, h.summaries, h.transfer)
+	h.complete, h.beyond, h.certain = maps.Clone(h.summaries), Place{}, false
+	paths.Summarize(d.Graph, funcs, h.summaries, h.transfer)
 	for _, u := range class {
 		if u.Tries() && u.OfEntity { // it needs a result
-			h.found(u.Func, u.Step)
+			h.found(u.Place, true)
 		}
 	}
-	handed := false // a request takes it for a process
 	for _, fn := range funcs {
-		leaks := slices.ContainsFunc(h.summaries[fn], func(o paths.Outcome[holding]) bool { return o.Property.count > 0 })
-		if leaks && h.beyond.Func == nil && (fn.Exported || d.started[fn] || d.Waits(fn)) {
-			h.beyond.Func = fn
-		}
-		if all := h.summaries[fn]; fn.Exported && leaks && !slices.ContainsFunc(all, func(o paths.Outcome[holding]) bool { return o.Property.count < 0 }) {
-			handed = true
+		for _, o := range h.summaries[fn] {
+			if isRoot := fn.Exported || d.started[fn]; o.Property.count > 0 && (isRoot || d.Waits(fn)) {
+				h.found(Place{Func: fn}, isRoot && !h.doubts(fn, o) && (o.Last == paths.No || !paths.ReturnsError(fn)))
+			}
 		}
 	}
-	h.certain = h.certain || handed && slices.ContainsFunc(funcs, func(fn *ir.Func) bool { return d.started[fn] && d.Waits(fn) && h.unbalanced(fn) })
 	return h
+}
+
+// doubts reports whether fn may never return with the locks of the outcome o. That is so if it can return the same without them: it probably
+// locks and unlocks under one condition, or in two loops. Such a lock is checked, but no transaction is split for it.
+func (h *held) doubts(fn *ir.Func, o paths.Outcome[holding]) bool {
+	return o.Property.doubted || slices.ContainsFunc(h.complete[fn], func(other paths.Outcome[holding]) bool {
+		return other.Property.count <= 0 && other.Last == o.Last && !h.Waits(fn)
+	})
 }
 
 // unbalanced reports whether fn may return with more or fewer locks than it was called with.
@@ -73,9 +82,9 @@ func (h *held) unbalanced(fn *ir.Func) bool {
 	return slices.ContainsFunc(h.summaries[fn], func(o paths.Outcome[holding]) bool { return o.Property.count != 0 })
 }
 
-func (h *held) found(fn *ir.Func, step ir.Step) {
-	if !h.certain || h.beyond.Func.File == "" {
-		h.beyond, h.certain = Place{fn, step}, true
+func (h *held) found(at Place, certain bool) {
+	if h.beyond.Func == nil || certain && !h.certain || h.beyond.Func.File == "" {
+		h.beyond, h.certain = at, certain || h.certain
 	}
 }
 
@@ -101,7 +110,7 @@ func (h *held) transfer(fn *ir.Func, step ir.Step, before holding) (list []paths
 	if h.Waits(fn) {
 		works := slices.ContainsFunc(callees, h.touchesEntities) || callees == nil && ir.IsSplit(step)
 		if before.holds() && (works && before.worked || slices.ContainsFunc(callees, h.Waits)) {
-			h.found(fn, step)
+			h.found(Place{fn, step}, !before.doubted)
 		}
 		before.worked = before.worked || works
 	}
@@ -113,7 +122,9 @@ func (h *held) transfer(fn *ir.Func, step ir.Step, before holding) (list []paths
 			add(0, paths.Maybe)
 		}
 		for _, o := range h.summaries[to] {
-			add(o.Property.count, o.Last)
+			after := before
+			after.doubted = before.doubted || !before.holds() && h.doubts(to, o)
+			list = append(list, paths.Outcome[holding]{Property: after.plus(o.Property.count), Last: o.Last})
 		}
 	}
 	return list

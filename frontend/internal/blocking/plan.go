@@ -47,7 +47,7 @@ type Site struct {
 	Deferred bool       // it is marked at its defer statement, and not where it runs
 
 	Unbuffered bool // the channel is made without a buffer
-	Repeated   bool // a loop sends on one channel
+	Single     bool // the channel is a field of the receiver
 }
 
 // Locks reports whether the operation is Lock or RLock.
@@ -86,6 +86,16 @@ type Plan struct {
 	made   map[decision][]*ir.Func // with the functions that it changes
 	denied map[decision]bool
 	direct map[Key]bool // Site.Direct before any decision
+}
+
+// HandsOutLocks reports whether the program takes the address of a durable lock.
+func (p *Plan) HandsOutLocks() bool {
+	for key, mode := range p.Modes {
+		if key.Op == Address && mode.Durable {
+			return true
+		}
+	}
+	return false
 }
 
 type decision struct {

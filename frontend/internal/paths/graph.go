@@ -70,8 +70,36 @@ func (g *Graph) Above(funcs ...*ir.Func) []*ir.Func {
 	return list
 }
 
-func closure(queue []*ir.Func, edges map[*ir.Func][]*ir.Func) (list []*ir.Func, set map[*ir.Func]bool) {
-	for set = map[*ir.Func]bool{}; len(queue) > 0; queue = queue[1:] {
+// Repeats reports whether a step of fn is in a loop, in fn or in a function that may call it.
+func (g *Graph) Repeats(fn *ir.Func, step ir.Step) bool {
+	funcs, above := closure([]*ir.Func{fn}, g.callers)
+	leads := func(s ir.Step) bool {
+		return s == step || slices.ContainsFunc(g.callees[s], func(to *ir.Func) bool { return above[to] })
+	}
+	for _, fn := range funcs {
+		next := map[string][]string{}
+		for _, b := range fn.Blocks {
+			next[b.Name] = ir.Successors(b.End)
+		}
+		for _, b := range fn.Blocks {
+			if !slices.ContainsFunc(b.Steps(), leads) {
+				continue
+			}
+			if _, reached := closure(slices.Clone(next[b.Name]), next); reached[b.Name] {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// ReturnsError reports whether the last result of fn is an error.
+func ReturnsError(fn *ir.Func) bool {
+	return len(fn.Results) > 0 && fn.Results[len(fn.Results)-1].Type.Kind == ir.Error
+}
+
+func closure[T comparable](queue []T, edges map[T][]T) (list []T, set map[T]bool) {
+	for set = map[T]bool{}; len(queue) > 0; queue = queue[1:] {
 		if fn := queue[0]; !set[fn] {
 			set[fn], list, queue = true, append(list, fn), append(queue, edges[fn]...)
 		}

@@ -8,13 +8,13 @@ import (
 	"github.com/stateful-entities/sfc"
 )
 
-// abandonBatch is the number of claims that one transaction withdraws, so that it stays within the limit on entities.
-const abandonBatch = 64
+// batch is the number of claims that one transaction withdraws or grants, so that it stays within the limits.
+const batch = 64
 
 // abandon withdraws from signals and durable locks. claims has pairs of a token and the id of a mailbox.
 func abandon(claims []string) {
 	for i := 0; i < len(claims); i += 2 {
-		if i == 2*abandonBatch {
+		if i == 2*batch {
 			go abandon(claims[i:])
 			return
 		}
@@ -33,6 +33,7 @@ func (m *mailbox) abandon(token string) {
 		m.complete(peer, r.value, true)
 	} else {
 		m.buffer = append([]payload{r.value}, m.buffer...)
+		m.missed = nil
 	}
 	m.inUse--
 	m.deleteIfIdle()

@@ -68,7 +68,7 @@ func Send[T any](c Chan[T], v T) { Select(Sending(c, v)) }
 
 // SendNow is c <- v in a request.
 func SendNow[T any](c Chan[T], v T) {
-	if Poll(Sending(c, v)) < 0 {
+	if o := Sending(c, v); Poll(o) < 0 && !sendAhead(o.status().offers) {
 		panic(runtimeError("the send would block, and a request cannot wait: send in a select with a default case"))
 	}
 }

@@ -166,6 +166,9 @@ func (m *mailbox) claim(token string, write, wait bool) bool {
 }
 
 func (m *mailbox) hasClaim(token string, granted bool) bool {
+	if !granted {
+		m.grant()
+	}
 	for i := range m.listeners {
 		if m.listeners[i].token == token {
 			return m.listeners[i].result.done == granted
@@ -202,15 +205,18 @@ func (m *mailbox) release(token string, write bool) {
 	m.deleteIfIdle()
 }
 
-// grant hands a durable lock to the next writer, or the next readers, if they can have it. It does nothing to a signal.
+// grant hands a durable lock to the next writer, or the next readers, if they can have it. It wakes at most a batch of them, and these
+// wake the next. It does nothing to a signal.
 func (m *mailbox) grant() {
+	woken := 0
 	for i := range m.listeners {
 		l := m.listeners[i]
-		if !l.lock || i > 0 && (l.send || m.listeners[0].send) {
+		if !l.lock || woken == batch || i > 0 && (l.send || m.listeners[0].send) {
 			return
 		}
 		if !l.result.done {
 			m.listeners[i].result.done = true
+			woken++
 			go wake(l.token)
 		}
 	}

@@ -67,27 +67,34 @@ func (w *waiter) settle() bool {
 
 // survey returns the index of the first case that is ready, in the given order, and its status with the offers of the cases before it. If none is
 // ready, the index is that of the case to try first when time has passed, and the offers expire with the first timeout.
+//
+// If the ready case is a timeout from the past, the offers of the later cases are added too. A process that is overdue thus takes the signals that it has
+// missed and its timeouts in the order of their times. After a wait, which the order is a mere index for, the signals have been asked already.
 func survey(cases []Case, order int) (index int, all status) {
 	var expires time.Time
 	timeout := 0
 	for _, i := range permutation(len(cases), order) {
 		s := cases[i].status()
-		if s.ready {
-			return i, status{ready: true, peer: s.peer, offers: all.offers}
-		}
-		if earlier(s.due, all.due) {
-			index, all.due = i, s.due
-		}
 		if !s.ticks && earlier(s.due, expires) {
 			timeout, expires = i, s.due
 		}
+		if s.ready && !all.ready {
+			if index, all.ready, all.peer = i, true, s.peer; order < len(cases) || s.ticks || s.due.IsZero() || !s.due.Before(time.Now()) {
+				return index, all
+			}
+		} else if !all.ready && earlier(s.due, all.due) {
+			index, all.due = i, s.due
+		}
 		for _, o := range s.offers {
-			o.index = i
+			o.index, o.behind = i, all.ready
 			all.offers = append(all.offers, o)
 		}
 	}
-	for i := 0; i < len(all.offers) && !expires.IsZero(); i++ {
-		index, all.offers[i].expires = timeout, expires
+	for i := range all.offers {
+		all.offers[i].expires = expires
+	}
+	if !all.ready && len(all.offers) > 0 && !expires.IsZero() {
+		index = timeout
 	}
 	return index, all
 }

@@ -76,6 +76,7 @@ type offer struct {
 	expires time.Time // when the select times out, or zero
 	timer   lateTimer // the shared timer whose channel this is, or nil
 	at      time.Time // when a timer was due to send it; zero means now
+	behind  bool      // the select has timed out, and only takes what it has missed before that
 }
 
 // A lateTimer is a shared timer whose process may be overdue. It is an interface so that programs without such timers have no code for them.
@@ -105,6 +106,8 @@ type mailbox struct {
 	cause     payload   // a message[error], if it belongs to a context that was canceled with a cause
 	listeners []listener
 	inUse     int // calls that still need it, though a timer may remove its last listener
+	// missed has the times at which the values in the buffer, and then the close, came while a receiver was overdue. It is zero or missing for others.
+	missed []time.Time
 }
 
 func (m *mailbox) Key() string { return m.id }
@@ -183,7 +186,56 @@ func orNow(t time.Time) time.Time {
 	return t
 }
 
+// overdue returns the number of receivers that have timed out, and whose processes have yet to notice.
+func (m *mailbox) overdue() (n int) {
+	for i := range m.listeners {
+		if !m.listeners[i].send && !m.listeners[i].result.done && passed(m.listeners[i].expires) {
+			n++
+		}
+	}
+	return n
+}
+
+// noteMissed must precede each addition to the buffer that no receiver takes.
+func (m *mailbox) noteMissed(at time.Time) {
+	if m.overdue() > 0 {
+		m.missed = append(append(m.missed, make([]time.Time, len(m.buffer)-len(m.missed))...), orNow(at))
+	}
+}
+
+// sendAhead keeps a value beyond the capacity of a signal if a receiver is overdue, and reports whether it has. In Go, the sender would block until
+// that receiver selects again, which a punctual one may have done by now.
+func sendAhead(offers []offer) bool {
+	for _, o := range offers {
+		if m := sfc.Get[mailbox](o.id); sfc.Exists(m) {
+			return m.sendAhead(o)
+		}
+	}
+	return false
+}
+
+func (m *mailbox) sendAhead(o offer) bool {
+	room := len(m.buffer) < o.size+m.overdue()
+	if room {
+		m.noteMissed(o.at)
+		m.buffer = append(m.buffer, o.value)
+	}
+	return room
+}
+
+// loses reports whether the timeout of o's select goes first.
+func (m *mailbox) loses(o offer) bool {
+	if o.send || len(m.missed) == 0 || m.missed[0].IsZero() {
+		return o.behind
+	}
+	return earlier(o.expires, m.missed[0])
+}
+
 func (m *mailbox) try(o offer) outcome {
+	if m.loses(o) {
+		m.deleteIfIdle()
+		return outcome{}
+	}
 	m.inUse++
 	r, peer := outcome{done: true, index: o.index}, m.next(0, !o.send, o.at)
 	m.inUse--
@@ -193,6 +245,7 @@ func (m *mailbox) try(o offer) outcome {
 		r.ok = true
 		m.complete(peer, o.value, true)
 	case o.send && len(m.buffer) < o.size:
+		m.noteMissed(o.at)
 		r.ok, m.buffer = true, append(m.buffer, o.value)
 	case !o.send && (peer >= 0 || len(m.buffer) > 0):
 		if peer >= 0 {
@@ -200,6 +253,7 @@ func (m *mailbox) try(o offer) outcome {
 			m.complete(peer, nil, true)
 		}
 		r.ok, r.value, m.buffer = true, m.buffer[0], m.buffer[1:]
+		m.missed = m.missed[min(1, len(m.missed)):]
 	default:
 		r.done = !m.closed.IsZero()
 	}
@@ -258,6 +312,7 @@ func (m *mailbox) close(cause payload) bool {
 		return false
 	}
 	m.closed, m.cause = time.Now(), cause
+	m.noteMissed(m.closed)
 	for _, send := range [...]bool{false, true} {
 		for i := m.next(0, send, m.closed); i >= 0; i = m.next(i, send, m.closed) {
 			before := len(m.listeners)

@@ -67,6 +67,9 @@ func (j *Job) await(form string) {
 		timeout = time.After(time.Hour)
 	}
 	for {
+		if form == "reminder" {
+			tick = time.After(20 * time.Minute)
+		}
 		select {
 		case <-tick:
 			continue
@@ -114,6 +117,25 @@ func (j *Job) produce() {
 	}
 	close(j.items)
 }
+
+func (j *Job) Item(n int) { j.items <- n }
+
+// Work waits for an item in a loop, with a timeout in each round.
+func (j *Job) Work() {
+	go func() {
+		for {
+			select {
+			case n := <-j.items:
+				j.note(n)
+				return
+			case <-time.After(time.Minute):
+			}
+		}
+	}()
+}
+
+func (j *Job) Expire() { time.AfterFunc(time.Minute, j.expire) }
+func (j *Job) expire() { j.lock(); j.note("expired"); j.unlock() }
 
 func (j *Job) Produce() { go j.produce() }
 
