@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -111,10 +112,12 @@ func testRefactored(t *testing.T, x *refactorer, sources map[string]string, coun
 	}
 }
 
-// excuse returns the code of a warning that explains why s has another outcome than in plain Go, or "". SF1609 only explains the panic that it announces.
+var announced = regexp.MustCompile(`cannot wait|LimitExceeded: (steps|bytes allocated)`)
+
+// excuse returns the code of a warning that explains why s has another outcome than in plain Go, or "". SF1609 only explains the failures that it announces.
 func (s *scenario) excuse(outcome []string) string {
 	for _, code := range s.warnings {
-		if code == "SF1607" || code == "SF1610" || code == "SF1609" && strings.Contains(strings.Join(outcome, ""), "cannot wait") {
+		if code == "SF1607" || code == "SF1610" || code == "SF1609" && announced.MatchString(strings.Join(outcome, "")) {
 			return code
 		}
 	}

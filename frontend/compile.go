@@ -163,6 +163,7 @@ func attempt(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool,
 		}
 		if f.verified {
 			f.undone()
+			f.polling()
 		}
 		return &Result{Program: f.IR, Warnings: f.Diags, Omitted: clients.Omitted, Constants: clients.Constants(), Blocking: f.positions(modes), work: f.work}, nil
 	}

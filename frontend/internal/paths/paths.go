@@ -30,6 +30,7 @@ type Outcome[P comparable] struct {
 }
 
 // A Transfer returns the possible outcomes of a step of fn that begins with the property p. It must only ever return finitely many properties.
+// For a switch, the result No means that it takes its default.
 type Transfer[P comparable] func(fn *ir.Func, step ir.Step, p P) []Outcome[P]
 
 // Summarize sets summaries to the outcomes with which the functions may return if they begin with the zero property. transfer may read the
@@ -84,7 +85,11 @@ func (w *walker[P]) walk() {
 			w.enter(entry[P]{w.scope.Func.Block(u.To), 0, at.property, true}, vars)
 		}
 		for _, o := range w.transfer(w.scope.Func, step, at.property) {
-			w.leave(entry[P]{at.block, at.index + 1, o.Property, at.panicking}, step, w.after(step, vars, o.Last))
+			taken := step
+			if s, ok := step.(*ir.Switch); ok && o.Last == No {
+				taken = &ir.Jump{To: s.Default}
+			}
+			w.leave(entry[P]{at.block, at.index + 1, o.Property, at.panicking}, taken, w.after(step, vars, o.Last))
 		}
 	}
 }
