@@ -128,7 +128,7 @@ func (e *Enc) encode(graph, clip bool, limit int, write func(*Enc)) ([]byte, err
 
 // learn runs the first pass, which finds out what memory is shared.
 func (e *Enc) learn(write func(*Enc)) {
-	e.inherited = e.p != nil && e.p.tables().inherited.Load()
+	e.inherited = e.p != nil && e.p.inherited.Load()
 	e.share.begin()
 	write(e)
 	e.share.learned()

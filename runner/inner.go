@@ -66,7 +66,7 @@ func DecInner[T any](d *Dec, fill func(*Dec, *T), list func(*Dec) []T) *T {
 // DecInherited is like [DecInner], for a type into whose variables only an earlier version of the program can have taken pointers.
 func DecInherited[T any](d *Dec, fill func(*Dec, *T), list func(*Dec) []T) *T {
 	if d.isTag(tagInner) {
-		d.p.tables().inherited.Store(true)
+		d.p.inherited.Store(true)
 	}
 	return DecInner(d, fill, list)
 }

@@ -6,6 +6,7 @@ package runner
 import (
 	"reflect"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -37,6 +38,8 @@ type Program struct {
 
 	once  sync.Once
 	ready *tables // derived from the fields above
+
+	inherited atomic.Bool // see Enc.Inherited
 }
 
 // An EntityType describes one type of entity. The state of an entity is a pointer to the generated struct.

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 )
 
 // frameUnit is the size of a frame that counts as one unit of depth, in bytes.
@@ -32,7 +31,6 @@ type tables struct {
 	alike      map[uintptr]uintptr        // see Program.Alike: from the number of each type to that of one of them
 	threads    sync.Pool                  // of *Thread
 	encoders   sync.Pool                  // of *Enc that have encoded no graph
-	inherited  atomic.Bool                // see Enc.Inherited
 	large      largeStates
 }
 
