@@ -16,23 +16,68 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/frontend"
+	sources "github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // TestDocumentsTellTheTruth runs the ```console blocks of all documents. A line `$ command` is followed by its output (stdout and stderr). All
-// commands of one file run in order in one shell, as if they were pasted into it. A command that ends in ` &` runs in the background; the
-// document has its output up to the line with `listening on`. A line `...` stands for any lines.
+// commands of one file run in order in one shell, as if they were pasted into it. A line `...` stands for any lines. A command must exit with
+// status 0, or with another if it ends in `  # fails`. A server runs in the background, also without ` &`; the document has its output up to
+// the line with `listening on`.
 //
 // A block that begins with ```LANGUAGE file=NAME is written to that file. One that begins with ```console engines needs the real engines.
 func TestDocumentsTellTheTruth(t *testing.T) {
 	sample.Slow(t, "it builds and starts the programs of the documents, for minutes")
 	bin := t.TempDir()
 	for _, name := range projectFiles(t, ".md") {
-		if steps := sessions(read(t, name), false); len(steps) > 0 {
+		if steps := sessions(read(t, name), false); len(steps) > 0 && name != "README.md" {
 			t.Run(name, func(t *testing.T) { runDocument(t, bin, steps) })
+		}
+	}
+}
+
+// TestDocumentsTellTheTruthFromTheStart runs the README, whose reader has not installed sfc yet.
+func TestDocumentsTellTheTruthFromTheStart(t *testing.T) {
+	sample.Builds(t)
+	own, err := sources.Find(".")
+	require.NoError(t, err)
+	sources.Changed(sources.Sources(own.Dir)) // lets Go's test cache notice the packages that only the commands use
+	s := newSession(t, t.TempDir())
+	defer s.stop()
+	for _, step := range sessions(read(t, "README.md"), false) {
+		require.NoError(t, s.run(step))
+	}
+}
+
+func TestCIRunsTheTestCommandOfTheREADME(t *testing.T) {
+	command := regexp.MustCompile("tests with `(.*?)`").FindStringSubmatch(read(t, "README.md"))
+	require.NotNil(t, command)
+	require.Contains(t, read(t, ".ci/run"), "\n  "+command[1]+"\n")
+}
+
+func TestWrongCommandsAreNoticed(t *testing.T) {
+	for block, want := range map[string]string{
+		"$ true":                              "",
+		"$ false  # fails":                    "",
+		"$ yes | head -n 1\ny":                "",
+		"$ false\n...":                        "exits with status 1",
+		"$ false | cat\n...":                  "exits with status 1",
+		"$ true  # fails":                     "exits with status 0",
+		"$ echo a\nb":                         "it prints:\na",
+		"$ echo no such flag &\n...":          "ends before it listens:\nno such flag",
+		"$ echo no such flag\nlistening on x": "ends before it listens:\nno such flag",
+	} {
+		s := newSession(t, t.TempDir())
+		err := s.run(sessions("```console\n"+block+"\n```", false)[0])
+		s.stop()
+		if want == "" {
+			require.NoError(t, err)
+		} else {
+			require.ErrorContains(t, err, want, block)
 		}
 	}
 }
@@ -46,9 +91,9 @@ func TestTutorialOnFlink(t *testing.T) {
 func runDocument(t *testing.T, bin string, steps []step) {
 	s := newSession(t, bin)
 	defer s.stop()
-	s.run(step{command: "go install ./cmd/sfc"})
+	require.NoError(t, s.run(step{command: "go install ./cmd/sfc"}))
 	for _, step := range steps {
-		s.run(step)
+		assert.NoError(t, s.run(step))
 	}
 }
 
@@ -93,7 +138,7 @@ type session struct {
 	dir   string // for the output of the commands
 	shell *exec.Cmd
 	in    io.WriteCloser
-	done  *bufio.Reader // a line after each command
+	done  *bufio.Reader // the exit status of each command
 }
 
 func newSession(t *testing.T, bin string) *session {
@@ -102,7 +147,7 @@ func newSession(t *testing.T, bin string) *session {
 	_, port, err := net.SplitHostPort(l.Addr().String())
 	require.NoError(t, err)
 	require.NoError(t, l.Close())
-	s := &session{t: t, port: port, tmp: t.TempDir(), dir: t.TempDir(), shell: exec.Command("bash", "--norc", "--noprofile")}
+	s := &session{t: t, port: port, tmp: t.TempDir(), dir: t.TempDir(), shell: exec.Command("bash", "--norc", "--noprofile", "-o", "pipefail")}
 	s.shell.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -ldflags=-w", // debug information takes half of the linker's time
 		"GOBIN="+bin, "PATH="+bin+":"+os.Getenv("PATH"),
 		"SFC_LISTEN=127.0.0.1:"+port, "SFC_ENDPOINT=http://127.0.0.1:"+port, "NO_COLOR=1", "TMPDIR="+t.TempDir())
@@ -116,18 +161,35 @@ func newSession(t *testing.T, bin string) *session {
 	return s
 }
 
-func (s *session) run(st step) {
+// run runs a step, and returns an error if its exit status or its output differs from the document.
+func (s *session) run(st step) error {
 	file := filepath.Join(s.dir, fmt.Sprint(st.line))
-	_, err := fmt.Fprintf(s.in, "{ %s\n} > '%s' 2>&1 < /dev/null\necho done\n", strings.NewReplacer("8484", s.port, "/tmp/", s.tmp+"/").Replace(st.command), file)
-	require.NoError(s.t, err)
-	_, err = s.done.ReadString('\n')
-	require.NoError(s.t, err, "line %d: %s: it ends the shell", st.line, st.command)
-	text, err := os.ReadFile(file)
-	require.NoError(s.t, err)
-	if strings.HasSuffix(st.command, " &") {
-		text = s.listening(st, file)
+	command, server := strings.CutSuffix(strings.NewReplacer("8484", s.port, "/tmp/", s.tmp+"/").Replace(st.command), " &")
+	if server = server || started.MatchString(strings.Join(st.want, "\n")+"\n"); server {
+		command += " &"
 	}
-	s.compare(st, string(text))
+	status := s.send(command, file)
+	text := read(s.t, file)
+	if server {
+		var err error
+		if text, err = s.listening(file); err != nil {
+			return fmt.Errorf("line %d: $ %s\n%w", st.line, st.command, err)
+		}
+	}
+	const brokenPipe = 128 + int(syscall.SIGPIPE) // as before `| head`
+	if failed := status != 0 && status != brokenPipe; failed != strings.HasSuffix(st.command, "  # fails") {
+		return fmt.Errorf("line %d: $ %s\nit exits with status %d:\n%s", st.line, st.command, status, text)
+	}
+	return s.compare(st, text)
+}
+
+// send runs a command with its output in a file, and returns its exit status.
+func (s *session) send(command, file string) (status int) {
+	_, err := fmt.Fprintf(s.in, "{ %s\n} > '%s' 2>&1 < /dev/null\necho $?\n", command, file)
+	require.NoError(s.t, err)
+	_, err = fmt.Fscanln(s.done, &status)
+	require.NoError(s.t, err, "%s: it ends the shell", command)
+	return status
 }
 
 // started matches the output of a server up to its address. What it logs later depends on timing.
@@ -135,16 +197,18 @@ var started = regexp.MustCompile(`(?s)^.*?listening on [^\n]*\n(open [^\n]*\n)?`
 
 // listening waits until a server listens, and returns its output up to then. It waits up to ten minutes, since the server may
 // have to be built first.
-func (s *session) listening(st step, file string) []byte {
-	for deadline := time.Now().Add(10 * time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
-		text, err := os.ReadFile(file)
-		require.NoError(s.t, err)
-		if text = started.Find(text); text != nil {
-			return text
+func (s *session) listening(file string) (string, error) {
+	for deadline := time.Now().Add(10 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
+		ended := s.send("kill -0 $!", os.DevNull) != 0
+		switch text := read(s.t, file); {
+		case started.MatchString(text):
+			return started.FindString(text), nil
+		case ended:
+			return "", fmt.Errorf("it ends before it listens:\n%s", text)
+		case time.Now().After(deadline):
+			return "", fmt.Errorf("it does not listen:\n%s", text)
 		}
 	}
-	s.t.Fatalf("line %d: %s: does not listen", st.line, st.command)
-	return nil
 }
 
 // stop ends the shell and all programs that still run in it.
@@ -152,12 +216,16 @@ func (s *session) stop() {
 	_ = syscall.Kill(-s.shell.Process.Pid, syscall.SIGTERM)
 	_ = s.in.Close()
 	_ = s.shell.Wait()
+	// The next document may use the same data folder. The wait is bounded, because a process that nobody reaps stays in its group.
+	for deadline := time.Now().Add(10 * time.Second); syscall.Kill(-s.shell.Process.Pid, 0) == nil && time.Now().Before(deadline); {
+		time.Sleep(10 * time.Millisecond)
+	}
 }
 
 // times matches output that differs from run to run: durations, and "(cached)" in the output of go test.
 var times = regexp.MustCompile(`\b[0-9.]+m?s\b|\(cached\)`)
 
-func (s *session) compare(st step, out string) {
+func (s *session) compare(st step, out string) error {
 	norm := func(text string) []string {
 		text = times.ReplaceAllString(strings.NewReplacer(":"+s.port, ":8484", s.tmp+"/", "/tmp/").Replace(text), "TIME")
 		lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
@@ -168,8 +236,9 @@ func (s *session) compare(st step, out string) {
 	}
 	want, got := norm(strings.Join(st.want, "\n")), norm(out)
 	if !matches(want, got) {
-		s.t.Errorf("line %d: $ %s\nthe document says:\n%s\nit prints:\n%s", st.line, st.command, strings.Join(want, "\n"), strings.Join(got, "\n"))
+		return fmt.Errorf("line %d: $ %s\nthe document says:\n%s\nit prints:\n%s", st.line, st.command, strings.Join(want, "\n"), strings.Join(got, "\n"))
 	}
+	return nil
 }
 
 // matches compares lines; `...` stands for any number of lines.

@@ -4,9 +4,10 @@
 
 # Compilers and linkers take half of the time. With more memory, they and the tests spend less of it on garbage collection.
 export GOGC="${GOGC:-300}" GOMEMLIMIT="${GOMEMLIMIT:-6GiB}"
-unset SFC_ALL SFC_WITH SFC_UPDATE # each stage sets its own; with SFC_UPDATE, wrong results would pass
+unset SFC_SLOW SFC_ALL SFC_WITH SFC_UPDATE # each stage sets its own; with SFC_UPDATE, wrong results would pass
 
 work=$(mktemp -d)
+export TMPDIR=$work # a program that a test kills leaves its files behind
 named=() skipped=() chosen=() summary=() current=
 
 die() {
@@ -54,9 +55,22 @@ run_stages() {
   for current in "${chosen[@]}"; do
     echo "=== $current"
     began=$SECONDS outcome=passed
+    [ -n "${list:-}" ] || trim_cache
     "stage_$current"
     end_stage
   done
+}
+
+# trim_cache deletes the least recently used entries of Go's build cache beyond SFC_CACHE_MB. Go itself keeps each entry for five days,
+# and every commit and seed adds gigabytes of test programs.
+trim_cache() {
+  local cache most=${SFC_CACHE_MB:-20000}
+  [[ $most =~ ^[0-9]+$ ]] || die "SFC_CACHE_MB is \"$most\": want a number of megabytes"
+  cache=$(go env GOCACHE)
+  [ -d "$cache" ] || return 0
+  # An entry is a file, or a folder with an executable. Another go command may delete one meanwhile.
+  { find "$cache" -mindepth 2 -maxdepth 2 -name '*-[ad]' -exec du -sk --apparent-size --time --time-style=+%s {} + || true; } | sort -k 2,2nr |
+    awk -F '\t' -v most="$most" '(kept += $1) > most * 1024 { print $3 }' | tr '\n' '\0' | xargs -0 rm -rf
 }
 
 end_stage() {
@@ -96,6 +110,12 @@ need() {
       tail "$work/apt.log" >&2
   fi
   installed "$1" || die "the stage $current needs $1: install it, or pass --skip $current"
+}
+
+need_test_tools() {
+  need npm npm
+  need curl curl
+  need pgrep procps
 }
 
 need_engines() {

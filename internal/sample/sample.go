@@ -2,7 +2,8 @@
 // these environment variables, and not on chance or on what is installed:
 //
 //	SFC_SEED    the seed of all random choices; 1 by default
-//	SFC_ALL     if 1, the slow tests run too, and all tests take all of their cases
+//	SFC_SLOW    if 1, the slow tests run too, each with a sample of its cases
+//	SFC_ALL     if 1, the slow and the heavy tests run too, and all tests take all of their cases
 //	SFC_WITH    the tools that tests may use besides Go, separated by commas: node, browser, engines
 //	SFC_UPDATE  if 1, tests rewrite their golden files
 package sample
@@ -93,12 +94,12 @@ func Heavy(t testing.TB) {
 	}
 }
 
-// Slow skips a test for which the five minutes of go test have no room, unless [All] returns true or the race detector is on. why says what
-// takes the time.
+// Slow skips a test for which the five minutes of go test have no room, unless SFC_SLOW is set, [All] returns true or the race detector is on.
+// why says what takes the time.
 func Slow(t testing.TB, why string) {
 	t.Helper()
-	if !All() && !race || testing.Short() {
-		t.Skip(why + "; SFC_ALL=1 runs it")
+	if !isSet("SFC_SLOW") && !All() && !race || testing.Short() {
+		t.Skip(why + "; SFC_SLOW=1 runs it")
 	}
 }
 
@@ -154,6 +155,14 @@ func Of[T any](t testing.TB, cases []T, n int) []T {
 		out = append(out, cases[i])
 	}
 	return out
+}
+
+// Some returns the cases of a test: all if [All] returns true, and otherwise the fixed sample.
+func Some[T any](fixed []T, others ...T) []T {
+	if All() {
+		return slices.Concat(fixed, others)
+	}
+	return fixed
 }
 
 // Run runs n tests, which the seed chooses, as subtests. If [All] returns true, it runs all of them.
