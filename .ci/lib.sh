@@ -7,6 +7,7 @@ export GOGC="${GOGC:-300}" GOMEMLIMIT="${GOMEMLIMIT:-6GiB}"
 unset SFC_SLOW SFC_ALL SFC_WITH SFC_UPDATE # each stage sets its own; with SFC_UPDATE, wrong results would pass
 
 work=$(mktemp -d)
+chmod 711 "$work" # PostgreSQL runs as another user
 export TMPDIR=$work # a program that a test kills leaves its files behind
 named=() skipped=() chosen=() summary=() current=
 

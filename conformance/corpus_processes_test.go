@@ -42,8 +42,9 @@ func TestProcessCorpus(t *testing.T) {
 	all := processCorpus(t)
 	expected, comments := readCorpusFile(t, processCorpusFile)
 	some, imports := regexp.MustCompile(*someCases), importer.ForCompiler(token.NewFileSet(), "source", nil)
+	sampled := *someCases == "" && !sample.All()
 	programs := slices.DeleteFunc(slices.Clone(all), func(p corpusProgram) bool {
-		if *someCases == "" {
+		if sampled {
 			return expected[p.path] != "same" || strings.HasPrefix(comments[p.path], " # long")
 		} else if !some.MatchString(p.path) || expected[p.path] == "omitted" {
 			return true
@@ -51,7 +52,7 @@ func TestProcessCorpus(t *testing.T) {
 		_, err := new(mainEntity).rewrite(imports, p.text)
 		return err != nil && expected[p.path] == ""
 	})
-	if *someCases == "" {
+	if sampled {
 		sample.Rand(t, 0).Shuffle(len(programs), func(i, j int) { programs[i], programs[j] = programs[j], programs[i] })
 		programs = sample.Of(t, programs[:12], 2)
 	} else if len(programs) == 0 {

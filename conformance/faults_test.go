@@ -74,6 +74,7 @@ func stale(t *runner.Thread) any {
 func TestSeededFaultsAreFound(t *testing.T) {
 	sample.NotForRaces(t, "the programs are other processes")
 	sample.Slow(t, "it builds programs for each fault")
+	faults := sample.Of(t, faults, 3)
 	needed := map[string]bool{}
 	for _, f := range faults {
 		for _, name := range f.cases {

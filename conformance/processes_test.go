@@ -46,7 +46,7 @@ func TestFaultsOfProcessesAreCaught(t *testing.T) {
 	sample.NotForRaces(t, "the programs are other processes")
 	sample.Slow(t, "it builds a target for each fault, and waits half a minute for a lost timer")
 	const test = "processes/once"
-	for _, fault := range slices.Sorted(maps.Keys(faultyStarts)) {
+	for _, fault := range sample.Of(t, slices.Sorted(maps.Keys(faultyStarts)), 1) {
 		t.Run(fault, func(t *testing.T) {
 			target := conformance.NewProcess(faultyProcesses{local.Backend{}, faultyStarts[fault]})
 			defer func() { require.NoError(t, target.Close()) }()

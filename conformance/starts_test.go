@@ -217,7 +217,7 @@ func TestStartsEqualPlainGo(t *testing.T) {
 	var cases []*testCase
 	names, codes := map[*testCase]string{}, map[*testCase]string{}
 	for _, wait := range []string{"", "time.Sleep(time.Minute);"} {
-		for _, form := range slices.Sorted(maps.Keys(startForms)) {
+		for _, form := range sample.Of(t, slices.Sorted(maps.Keys(startForms)), 1) {
 			folder := fmt.Sprintf("starts/%s_%t", form, wait != "")
 			for _, place := range slices.Sorted(maps.Keys(startPlaces)) {
 				for _, c := range callees {

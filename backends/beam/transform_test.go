@@ -43,7 +43,9 @@ func TestTransformGivesPlainGo(t *testing.T) {
 	wanted := func(x conformance.Test) bool {
 		return strings.HasPrefix(x.Name, "plain_go/") && !slices.Contains(x.Needs, backends.Processes)
 	}
-	report := conformance.Run(t, target, conformancetest.Options(t, wanted, wanted))
+	report := conformance.Run(t, target, conformancetest.Options(t, func(x conformance.Test) bool {
+		return wanted(x) && !strings.HasPrefix(x.Name, "plain_go/cases/")
+	}, wanted))
 	require.Zero(t, report.Core.Skipped+report.Extended.Skipped)
 
 	const name = "plain_go/cases/calls/reentrance"

@@ -29,6 +29,20 @@ func TestMain(m *testing.M) {
 }
 
 func TestScripts(t *testing.T) {
+	files := scripts(t, "*.txtar")
+	if testing.Short() {
+		files = slices.DeleteFunc(files, func(f string) bool { return slices.Contains([]string{"beam.txtar", "native.txtar"}, filepath.Base(f)) })
+	}
+	runScripts(t, files, false)
+}
+
+func TestScriptsThatBuild(t *testing.T) {
+	sample.Slow(t, "each script builds programs")
+	runScripts(t, scripts(t, "builds", "*.txtar"), sample.Has(t, sample.Node))
+}
+
+// runScripts runs scripts. node is the value of their condition [node].
+func runScripts(t *testing.T, files []string, node bool) {
 	checkout, err := filepath.Abs(filepath.Join("..", ".."))
 	if err != nil {
 		t.Fatal(err)
@@ -41,12 +55,6 @@ func TestScripts(t *testing.T) {
 			t.Fatal(err)
 		}
 		caches[name] = strings.TrimSpace(string(out))
-	}
-	files := scripts(t, "*.txtar")
-	if testing.Short() {
-		files = slices.DeleteFunc(files, func(f string) bool { return slices.Contains([]string{"beam.txtar", "native.txtar"}, filepath.Base(f)) })
-	} else if sample.All() { // these build programs, which takes up to a minute for each script
-		files = append(files, scripts(t, "builds", "*.txtar")...)
 	}
 	testscript.Run(t, testscript.Params{
 		Files: files,
@@ -61,10 +69,10 @@ func TestScripts(t *testing.T) {
 			"serve": serve, "crash": crash, "shutdown": shutdown, "until": until,
 		},
 		Condition: func(name string) (bool, error) {
-			if name != string(sample.Node) {
+			if name != "node" {
 				return false, fmt.Errorf("unknown condition %q", name)
 			}
-			return sample.Has(t, sample.Node), nil
+			return node, nil
 		},
 		ContinueOnError:     true,
 		RequireExplicitExec: true,

@@ -56,7 +56,8 @@ func (b builder) run(dir, name string, args ...string) {
 func (b builder) compile(target, dir, pkg string) string {
 	bundle, exe := filepath.Join(b.dir, filepath.Base(filepath.Join(dir, pkg))+"-"+target), filepath.Join(b.t.TempDir(), "program")
 	b.run(dir, filepath.Join(b.dir, "sfc"), "compile", "--target", target, "-o", bundle, pkg)
-	b.run(bundle, "go", "build", "-ldflags=-s -w", "-o", exe, ".")
+	out, err := module.Build(b.t.Context(), bundle, exe) // unlike go build, it adds nothing to the build cache for a new folder
+	require.NoError(b.t, err, "%s", out)
 	return exe
 }
 

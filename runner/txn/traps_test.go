@@ -46,7 +46,7 @@ func TestTrapsOfProcessesAreFound(t *testing.T) {
 		bend.Once(t, "process.go", trap.rule)
 	}
 	sample.Slow(t, "it builds and runs tests of this package again for each trap")
-	for _, trap := range processTraps {
+	for _, trap := range sample.Of(t, processTraps, 1) {
 		t.Run(trap.name, func(t *testing.T) {
 			out, err := bend.Test(t, "process.go", trap.rule, trap.not, "^Test(ProcessesInEveryOrder|TurnsAgreeWithContinue)$")
 			require.Error(t, err, "the checker finds nothing")
@@ -60,7 +60,7 @@ func TestTrapsAreFound(t *testing.T) {
 		bend.Once(t, trap.file, trap.rule)
 	}
 	sample.Slow(t, "it builds and runs tests of this package again for each trap")
-	for _, trap := range traps {
+	for _, trap := range sample.Of(t, traps, 1) {
 		t.Run(trap.name, func(t *testing.T) {
 			out, err := bend.Test(t, trap.file, trap.rule, trap.not, "^TestEveryOrder$")
 			require.Error(t, err, "the checker finds nothing")

@@ -58,13 +58,11 @@ func TestSlowEntityLosesNoUpdate(t *testing.T) {
 	require.Equal(t, strconv.Itoa(n), string(ask("read", "Account.Balance", "a", "").Result))
 }
 
-var soak = flag.Duration("soak", 0, "how long TestMemoryStaysFlat works; 0: it is skipped")
+var soak = flag.Duration("soak", 4*time.Minute, "how long TestMemoryStaysFlat works")
 
 // TestMemoryStaysFlat checks that the heap does not grow with the number of earlier requests.
 func TestMemoryStaysFlat(t *testing.T) {
-	if *soak == 0 {
-		t.Skip("-soak 10m has clients ask for ten minutes")
-	}
+	sample.Heavy(t)
 	ask := start(t, "--partitions=2", "--horizon=5s")
 	const clients = 16
 	for i := range clients {

@@ -326,6 +326,7 @@ func TestSubmitAgain(t *testing.T) {
 
 // TestControls checks that TestDepositsCountOnce fails if an invariant of the package is broken on purpose.
 func TestControls(t *testing.T) {
+	sample.NotForRaces(t, "the code under test runs in another process")
 	sample.Slow(t, "it builds and runs tests of this package again for each defect")
 	controls := []struct{ name, file, text, by string }{
 		{"the older owner can still write", "open.go", `o.connect(fmt.Sprintf("%s-%d", o.Names.Log, number)`, `o.connect(rand.Text()`},
