@@ -4,6 +4,7 @@ package library
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +16,9 @@ import (
 // TestReference checks that the generated parts of the reference are up to date.
 func TestReference(t *testing.T) {
 	sample.Generated(t, "../../docs/reference/diagnostics.md", "codes", codesTable(t))
-	for part, table := range map[string]func(*testing.T) string{"library": libraryTable, "types": typesTable, "refusals": refusalsTable, "packages": packagesTable} {
+	for part, table := range map[string]func(*testing.T) string{
+		"concurrency": concurrencyTable, "library": libraryTable, "types": typesTable, "refusals": refusalsTable, "packages": packagesTable,
+	} {
 		sample.Generated(t, "../../docs/reference/stdlib.md", part, table(t))
 	}
 }
@@ -39,6 +42,26 @@ func inOrder[V any](m map[string]V, pkg string) []string {
 	}
 	slices.Sort(list)
 	return list
+}
+
+// exceptStandIns follows a refused type or package of which some parts have stand-ins, and so are accepted.
+const exceptStandIns = " (except as [listed above](#concurrency))"
+
+func concurrencyTable(*testing.T) string {
+	packages := map[string][]string{}
+	for _, full := range slices.Sorted(maps.Keys(standIns)) {
+		pkg, name := splitExtern(full)
+		if methods := strings.Fields(standIns[full])[1:]; len(methods) > 0 {
+			name += " (" + strings.Join(methods, ", ") + ")"
+		}
+		packages[pkg] = append(packages[pkg], name)
+	}
+	var b strings.Builder
+	b.WriteString("| package | functions, and types with their methods |\n|---|---|\n")
+	for _, pkg := range slices.Sorted(maps.Keys(packages)) {
+		fmt.Fprintf(&b, "| %s | %s |\n", pkg, strings.Join(packages[pkg], ", "))
+	}
+	return b.String()
 }
 
 func libraryTable(*testing.T) string {
@@ -89,10 +112,7 @@ func typesTable(*testing.T) string {
 	for _, pkg := range table().order {
 		for _, n := range inOrder(table().types, pkg) {
 			what := shown[table().types[pkg+"."+n]]
-			if pkg == "context" {
-				what = "the first parameter"
-			}
-			if what != "" {
+			if what != "" && StandIn(pkg+"."+n) == "" {
 				fmt.Fprintf(&b, "| %s.%s | %s |\n", pkg, n, what)
 			}
 		}
@@ -116,6 +136,9 @@ func refusalsTable(*testing.T) string {
 				if reasons[key] == nil {
 					order = append(order, key)
 				}
+				if StandIn(pkg+"."+n) != "" {
+					n += exceptStandIns
+				}
 				reasons[key] = append(reasons[key], n)
 			}
 		}
@@ -130,7 +153,13 @@ func packagesTable(*testing.T) string {
 	var b strings.Builder
 	b.WriteString("| packages | code | because | instead |\n|---|---|---|---|\n")
 	for _, p := range table().refused {
-		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", strings.Join(strings.Fields(p.Names), ", "), p.Code, p.Why, p.Instead)
+		names := strings.Fields(p.Names)
+		for i, pkg := range names {
+			if len(inOrder(standIns, pkg)) > 0 {
+				names[i] += exceptStandIns
+			}
+		}
+		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", strings.Join(names, ", "), p.Code, p.Why, p.Instead)
 	}
 	other := Lookup("made/up.Name")
 	fmt.Fprintf(&b, "| all others | %s | %s | %s |\n", other.Code, other.Why, other.Instead)
