@@ -28,11 +28,18 @@ func needEngines(t *testing.T) {
 	require.NoError(t, engines.Installed("kafka", "statefun"))
 }
 
-// freeAddress returns an address, host:port, that is free now.
+// freeAddress returns an address, host:port, at which servers can listen one after another until the test ends. A connection that outlives its
+// listener reserves the port: the system does not choose it for other sockets, but a listener can still ask for it.
 func freeAddress(t *testing.T) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer l.Close()
+	client, err := net.Dial("tcp", l.Addr().String())
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, client.Close()) })
+	server, err := l.Accept()
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, server.Close()) })
 	return l.Addr().String()
 }
 
