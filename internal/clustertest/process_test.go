@@ -24,7 +24,7 @@ func TestOperatingProcesses(t *testing.T) {
 		t.Run(target, func(t *testing.T) {
 			exe := b.pay(target)
 			t.Run("verbs", func(t *testing.T) { testVerbs(t, startNode(t, exe, durable(t, target)...)) })
-			t.Run("a stuck payment", func(t *testing.T) { testStuckPayment(t, exe, durable(t, target)) })
+			t.Run("a stuck payment", func(t *testing.T) { testStuckPayment(t, exe, target) })
 			t.Run("giving up", func(t *testing.T) { testGivingUp(t, startNode(t, exe, durable(t, target)...)) })
 			t.Run("upgrades", func(t *testing.T) {
 				changed := b.pay(target, "func (t *Till) remind() { t.Expired++ }", "func (t *Till) remind() { t.Expired += 10 }")
@@ -67,8 +67,9 @@ func testVerbs(t *testing.T, n *node) {
 }
 
 // testStuckPayment lets the bank fail, and then restarts the program with --hold.
-func testStuckPayment(t *testing.T, exe string, args []string) {
+func testStuckPayment(t *testing.T, exe, target string) {
 	const attempts = `sfc_outside_attempts_total{outcome="%s",package="example.com/pay/bank"}`
+	args := durable(t, target)
 	n, bank := startNode(t, exe, args...), newBank(t)
 	bank.answer(func(call string, _ int) int {
 		return map[bool]int{true: http.StatusPaymentRequired, false: http.StatusBadGateway}[call == "charge/poor"]
@@ -92,15 +93,32 @@ func testStuckPayment(t *testing.T, exe string, args []string) {
 	before := bank.count("charge/o")
 	n = startNode(t, exe, append(args, "--hold")...)
 	n.call("Place", "later", "t", bank.url, 0)
-	time.Sleep(2 * time.Second) // for a program that does not hold them
+	payElsewhere(t, exe, target)
 	require.True(t, n.processes("1 pay bank.Send", "5 pay", "6 Order.expire").Held)
 	require.Equal(t, before, bank.count("charge/o"))
+	require.Equal(t, order{}, n.order("later"))
 	n.ok(n.client.ResumeProcesses(t.Context()))
 	require.False(t, n.processes().Held)
 	require.Equal(t, paid("o"), n.order("o"))
 	require.Equal(t, paid("later"), n.order("later"))
 	require.EqualValues(t, 4, n.metric(strings.Replace(attempts, "%s", "ok", 1)))
 	require.Zero(t, n.metric("sfc_processes_oldest_due_seconds"))
+}
+
+// payElsewhere starts another deployment without --hold, and waits until it has completed a payment whose calls each need a second attempt.
+// However slow the machine is, a deployment that was already running has then had the time for one step.
+func payElsewhere(t *testing.T, exe, target string) {
+	n, bank := startNode(t, exe, durable(t, target)...), newBank(t)
+	bank.answer(func(_ string, attempt int) int {
+		if attempt == 1 {
+			return http.StatusBadGateway
+		}
+		return http.StatusOK
+	})
+	n.call("NewTill", "t")
+	n.call("Place", "o", "t", bank.url, 0)
+	n.processes()
+	require.Equal(t, paid("o"), n.order("o"))
 }
 
 func testGivingUp(t *testing.T, n *node) {
