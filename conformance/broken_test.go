@@ -133,12 +133,15 @@ var uncaught = map[string]string{
 // changes. The faults of package broken are in the runtime instead.
 var inCode = map[string]func(*ir.Program) (changed int){"reads_before_calls": readBeforeCalls, "doubts_identity": doubtIdentity}
 
-// effort is the factor for the amount of work, and tries how often a test may be repeated until it finds a fault that
-// has an effect only when requests overlap.
-const (
-	effort = 0.1
-	tries  = 4
-)
+// effort is the factor for the amount of work.
+const effort = 0.1
+
+// interleaved has the faults that show only in some orders of concurrent requests. The tests that must catch them do four times the work, so
+// that their verdict does not depend on a few requests.
+var interleaved = []string{
+	"lost_update", "write_skew", "dirty_read", "stale_read", "answered_before_run", "runs_duplicates_at_once", "answers_before_durable",
+	"torn_query", "counted_pages",
+}
 
 func TestBrokenTargetsAreCaught(t *testing.T) {
 	sample.Slow(t, "it builds a target, and runs tests of the suite on it for each fault")
@@ -152,16 +155,18 @@ func TestBrokenTargetsAreCaught(t *testing.T) {
 				target = conformance.NewProcess(brokenBackend{change})
 				defer func() { require.NoError(t, target.Close()) }()
 			}
-			results := judge(t, target, 0, slices.Concat(c.caught, c.passed))
+			work := effort
+			if slices.Contains(interleaved, c.fault) {
+				work *= 4
+			}
+			results := judgeWith(t, target, 0, work, c.caught)
 			for _, name := range c.caught {
 				r, ran := results[name]
 				require.True(t, ran, "there is no test %q", name)
-				for try := int64(1); r.Outcome == conformance.Passed && try < tries; try++ {
-					r = judge(t, target, try, []string{name})[name]
-				}
 				require.Equal(t, conformance.Failed, r.Outcome, "%s: %s", name, r.Reason)
 				t.Logf("%s (%v): %.300s", name, r.Took, r.Log)
 			}
+			results = judge(t, target, 0, c.passed)
 			for _, name := range c.passed {
 				r, ran := results[name]
 				require.True(t, ran, "there is no test %q", name)
@@ -218,6 +223,7 @@ func TestEachTestCatchesAFault(t *testing.T) {
 	for name := range inCode {
 		require.Contains(t, faults, name)
 	}
+	require.Subset(t, faults, interleaved)
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(faults))), len(faults), "a fault stands in the table twice")
 	for _, test := range conformance.Tests() {
 		if test.Set == conformance.Core || test.Promise == conformance.Bounds {
@@ -227,12 +233,17 @@ func TestEachTestCatchesAFault(t *testing.T) {
 	}
 }
 
-// judge runs the named tests on a target. Each try has another seed.
-func judge(t *testing.T, target conformance.Target, try int64, names []string) map[string]conformance.Result {
+// judge runs the named tests on a target. offset is added to the seed.
+func judge(t *testing.T, target conformance.Target, offset int64, names []string) map[string]conformance.Result {
+	return judgeWith(t, target, offset, effort, names)
+}
+
+// judgeWith is like judge, with the given effort.
+func judgeWith(t *testing.T, target conformance.Target, offset int64, effort float64, names []string) map[string]conformance.Result {
 	results := map[string]conformance.Result{}
 	conformance.Run(quiet{t}, target, conformance.Options{
 		Only:   func(test conformance.Test) bool { return slices.Contains(names, test.Name) },
-		Seed:   int64(sample.Seed(t)) + try,
+		Seed:   int64(sample.Seed(t)) + offset,
 		Effort: effort,
 		Seen:   func(test conformance.Test, r conformance.Result) { results[test.Name] = r },
 	})

@@ -34,8 +34,8 @@ type Fault struct {
 	executor func(gateway.Executor) gateway.Executor
 	// store wraps the store of each request.
 	store storer
-	// linger is the time between the arrival and the start of each request. It makes requests overlap.
-	linger time.Duration
+	// overlap is set if the defect needs requests that overlap. Each request then waits for another one before it starts.
+	overlap bool
 	// file returns the path of the file that the journal uses instead of path.
 	file func(path string) (string, error)
 	// limits changes the limits of requests.
@@ -118,11 +118,11 @@ func (f *Fault) open(p *runner.Program, o gateway.Options, s *settings) (gateway
 	if err != nil {
 		return nil, err
 	}
-	t := &traffic{program: p, arrived: map[string]uint64{}}
+	t := &traffic{program: p, arrived: map[string]uint64{}, partners: make(chan struct{})}
 	if f.store != nil {
 		good.Store = func(r gateway.Request, own runner.Store) runner.Store { return f.store(t, r, own) }
 	}
-	x := counted{expiring{good, s.horizon}, t, f.linger}
+	x := counted{expiring{good, s.horizon}, t, f.overlap}
 	switch {
 	case f.call != nil:
 		return calls{x, f.call}, nil

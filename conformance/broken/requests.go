@@ -16,10 +16,10 @@ import (
 
 func requestFaults() []Fault {
 	return []Fault{
-		{Name: "stale_read", Says: "a read-only request among others gets the answer that one like it got before", call: staleReads()},
-		{Name: "answered_before_run", Says: "a request without results that comes among others is answered first and run later", call: earlyAnswer},
+		{Name: "stale_read", Says: "a read-only request among others gets the answer that one like it got before", overlap: true, call: staleReads()},
+		{Name: "answered_before_run", Says: "a request without results that comes among others is answered first and run later", overlap: true, call: earlyAnswer},
 		{Name: "runs_duplicates", Says: "a request runs each time it is asked, whatever its id", call: runAnyway},
-		{Name: "runs_duplicates_at_once", Says: "a request that is asked again while it runs, runs again", call: runsDuplicatesAtOnce()},
+		{Name: "runs_duplicates_at_once", Says: "a request that is asked again while it runs, runs again", overlap: true, call: runsDuplicatesAtOnce()},
 		{Name: "forgets_ids_at_restart", Says: "ids are known until the process ends",
 			executor: func(x gateway.Executor) gateway.Executor { return forgetsIDs{x, "@" + rand.Text()[:6]} }},
 		{Name: "runs_failures_again", Says: "a request that failed runs again when it is asked again", call: runsFailures()},
@@ -187,6 +187,9 @@ func anyArguments() caller {
 func runLate(ctx context.Context, x counted, r gateway.Request) gateway.Response {
 	deadline := r.Deadline
 	r.Deadline = time.Time{}
+	if left := time.Until(deadline); left < time.Second { // a near deadline passes even if no other request is in the way
+		time.Sleep(left + time.Millisecond)
+	}
 	resp := x.Call(context.WithoutCancel(ctx), r)
 	if !deadline.IsZero() && time.Now().After(deadline) {
 		return r.Refuse(gateway.DeadlinePassed())

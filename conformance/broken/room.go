@@ -5,6 +5,7 @@ package broken
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
@@ -20,10 +21,15 @@ func roomFaults() []Fault {
 	}
 }
 
+// rerunning lets one refused request try again at a time. Together, their attempts could keep the queue full forever.
+var rerunning sync.Mutex
+
 func runRefused(ctx context.Context, x counted, r gateway.Request) gateway.Response {
 	resp := x.Call(ctx, r)
 	if hasCode(resp, "Overloaded") {
 		go func() {
+			rerunning.Lock()
+			defer rerunning.Unlock()
 			for hasCode(x.Call(context.Background(), r), "Overloaded") {
 				time.Sleep(time.Millisecond)
 			}

@@ -4,7 +4,6 @@ package broken
 
 import (
 	"slices"
-	"time"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/runner"
@@ -14,10 +13,10 @@ func worldFaults() []Fault {
 	return []Fault{
 		{Name: "lost_write", Says: "every tenth change of an entity that was there is lost", store: losesWrites()},
 		{Name: "lost_update", Says: "a writing request that comes among others sees all entities as they were when it came",
-			linger: time.Millisecond, store: staleStores(false)},
+			overlap: true, store: staleStores(false)},
 		{Name: "write_skew", Says: "a writing request that comes among others sees entities beside its own as they were when it came",
-			linger: time.Millisecond, store: staleStores(true)},
-		{Name: "dirty_read", Says: "what a request wrote that failed among others is seen until the next one writes", store: dirtyStores()},
+			overlap: true, store: staleStores(true)},
+		{Name: "dirty_read", Says: "what a request wrote that failed among others is seen until the next one writes", overlap: true, store: dirtyStores()},
 		{Name: "partial_rollback", Says: "of a request that failed only the entity that was asked is put back",
 			store: func(_ *traffic, r gateway.Request, own runner.Store) runner.Store {
 				return &partial{Store: own, request: r}

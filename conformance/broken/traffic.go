@@ -18,20 +18,34 @@ type traffic struct {
 	waiting   int               // number of these requests
 	committed uint64            // number of commits so far
 	arrived   map[string]uint64 // by request id: the value of committed when the request arrived
+	partners  chan struct{}     // see meet
 }
 
-// counted records each request in traffic, and delays its start by linger.
+// counted records each request in traffic.
 type counted struct {
 	gateway.Executor
 	traffic *traffic
-	linger  time.Duration
+	overlap bool // see Fault
 }
 
 func (x counted) Call(ctx context.Context, r gateway.Request) gateway.Response {
 	x.traffic.begin(r.ID)
 	defer x.traffic.end(r.ID)
-	time.Sleep(x.linger)
+	if x.overlap {
+		x.traffic.meet()
+	}
 	return x.Executor.Call(ctx, r)
+}
+
+// meet waits until another request calls it too, so that both have arrived before either runs, whatever the scheduler does. It gives up
+// after a while, because a client may be the only one.
+func (t *traffic) meet() {
+	select {
+	case t.partners <- struct{}{}:
+	case <-t.partners:
+	case <-time.After(10 * time.Millisecond):
+	}
+	time.Sleep(time.Millisecond) // lets further requests join the two
 }
 
 func (t *traffic) begin(id string) {
