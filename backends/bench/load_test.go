@@ -9,8 +9,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/bench/plan"
@@ -27,75 +29,93 @@ func (s scripted) session() session { return s }
 
 func (s scripted) do(ctx context.Context, o *operation) (bool, error) { return s(ctx, o) }
 
+// requirePercentile checks a percentile of the latencies, to the three digits that they have.
+func requirePercentile(t *testing.T, s sample, p float64, want time.Duration) {
+	t.Helper()
+	require.InEpsilon(t, want, s.latencies.percentile(p), 0.001, "percentile %v is %v", p, s.latencies.percentile(p))
+}
+
 func TestClosedLoopKeepsEveryClientBusy(t *testing.T) {
-	var now, most atomic.Int64
-	r := round{workload: plan.Mixed, keys: "uniform", clients: 7, duration: 100 * time.Millisecond}
-	s, err := r.run(t.Context(), scripted(func(context.Context, *operation) (bool, error) {
-		most.Store(max(most.Load(), now.Add(1)))
-		time.Sleep(5 * time.Millisecond)
-		now.Add(-1)
-		return false, nil
-	}), newRecords(10, 5, 1))
-	require.NoError(t, err)
-	require.LessOrEqual(t, most.Load(), int64(7))
-	require.LessOrEqual(t, s.requests, int64(7*100/5+7))
-	require.GreaterOrEqual(t, s.latencies.percentile(0), 4990*time.Microsecond) // three digits
-	require.Equal(t, s.requests, s.latencies.histogram.TotalCount())
+	synctest.Test(t, func(t *testing.T) {
+		var busy atomic.Int64
+		r := round{workload: plan.Mixed, keys: "uniform", clients: 7, duration: 100 * time.Millisecond}
+		s, err := r.run(t.Context(), scripted(func(context.Context, *operation) (bool, error) {
+			busy.Add(1)
+			defer busy.Add(-1)
+			time.Sleep(2 * time.Millisecond)
+			assert.EqualValues(t, 7, busy.Load())
+			time.Sleep(3 * time.Millisecond)
+			return false, nil
+		}), newRecords(10, 5, 1))
+		require.NoError(t, err)
+		require.EqualValues(t, 7*(100/5+1), s.requests) // both ends of the round count
+		requirePercentile(t, s, 0, 5*time.Millisecond)
+		requirePercentile(t, s, 100, 5*time.Millisecond)
+		require.Equal(t, s.requests, s.latencies.histogram.TotalCount())
+	})
 }
 
 // A request that takes longer than the round counts as one request in that time, not as none.
 func TestARoundIsAsLongAsItsFirstRequest(t *testing.T) {
-	r := round{workload: plan.Transfer, keys: "uniform", clients: 2, duration: 10 * time.Millisecond}
-	s, err := r.run(t.Context(), scripted(func(context.Context, *operation) (bool, error) {
-		time.Sleep(50 * time.Millisecond)
-		return false, nil
-	}), newRecords(10, 5, 1))
-	require.NoError(t, err)
-	require.EqualValues(t, 1, s.requests)
-	require.GreaterOrEqual(t, s.elapsed, 48*time.Millisecond) // without the warm-up of 1 ms
-	require.Less(t, s.perSecond(), 21.0)
+	synctest.Test(t, func(t *testing.T) {
+		r := round{workload: plan.Transfer, keys: "uniform", clients: 2, duration: 10 * time.Millisecond}
+		s, err := r.run(t.Context(), scripted(func(context.Context, *operation) (bool, error) {
+			time.Sleep(50 * time.Millisecond)
+			return false, nil
+		}), newRecords(10, 5, 1))
+		require.NoError(t, err)
+		require.EqualValues(t, 1, s.requests)
+		require.Equal(t, 49*time.Millisecond, s.elapsed) // without the warm-up of 1 ms
+		require.InEpsilon(t, 1/0.049, s.perSecond(), 1e-9)
+	})
 }
 
 // The server is blocked for half of the round. All requests that are due meanwhile must count, with their latency
 // since they were due. A loop that measured from the time of sending would see one slow request among a thousand.
 func TestOpenLoopCountsFromTheIntendedStart(t *testing.T) {
-	const duration, stall = 400 * time.Millisecond, 200 * time.Millisecond
-	var server sync.Mutex
-	var stalled atomic.Bool
-	begin := time.Now()
-	r := round{workload: plan.Transfer, keys: "uniform", clients: 1, duration: duration, rate: 1000}
-	s, err := r.run(t.Context(), scripted(func(context.Context, *operation) (bool, error) {
-		server.Lock()
-		defer server.Unlock()
-		if time.Since(begin) > 100*time.Millisecond && stalled.CompareAndSwap(false, true) {
-			time.Sleep(stall)
-		}
-		return false, nil
-	}), newRecords(10, 5, 1))
-	require.NoError(t, err)
-	// About 400 requests are due, 200 of them while the server is blocked. These wait 100 ms on average.
-	require.InDelta(t, 400, s.latencies.histogram.TotalCount(), 2)
-	require.Greater(t, s.latencies.percentile(60), 10*time.Millisecond)
-	require.Greater(t, s.latencies.percentile(99), 150*time.Millisecond)
+	synctest.Test(t, func(t *testing.T) {
+		const duration, stall = 400 * time.Millisecond, 200 * time.Millisecond
+		var server sync.Mutex
+		var stalled atomic.Bool
+		begin := time.Now()
+		r := round{workload: plan.Transfer, keys: "uniform", clients: 1, duration: duration, rate: 1000}
+		s, err := r.run(t.Context(), scripted(func(context.Context, *operation) (bool, error) {
+			server.Lock()
+			defer server.Unlock()
+			if time.Since(begin) > 100*time.Millisecond && stalled.CompareAndSwap(false, true) {
+				time.Sleep(stall)
+			}
+			return false, nil
+		}), newRecords(10, 5, 1))
+		require.NoError(t, err)
+		// 401 requests are due, 200 of them while the server is blocked. These wait 100 ms on average.
+		require.EqualValues(t, 401, s.latencies.histogram.TotalCount())
+		requirePercentile(t, s, 60, 40*time.Millisecond)
+		requirePercentile(t, s, 99, 196*time.Millisecond)
+	})
 }
 
 // A side that cannot keep up must be reported, and the round must end.
 func TestOpenLoopGivesUpWhatItCannotBegin(t *testing.T) {
-	r := round{workload: plan.Transfer, keys: "uniform", clients: 2, duration: 100 * time.Millisecond, rate: 10_000}
-	s, err := r.run(t.Context(), scripted(func(context.Context, *operation) (bool, error) {
-		time.Sleep(10 * time.Millisecond)
-		return false, nil
-	}), newRecords(10, 5, 1))
-	require.NoError(t, err)
-	require.InDelta(t, 1000, s.latencies.histogram.TotalCount(), 2)
-	require.Greater(t, s.late, int64(900))
-	require.Greater(t, s.latencies.percentile(50), 100*time.Millisecond)
+	synctest.Test(t, func(t *testing.T) {
+		r := round{workload: plan.Transfer, keys: "uniform", clients: 2, duration: 100 * time.Millisecond, rate: 10_000}
+		s, err := r.run(t.Context(), scripted(func(context.Context, *operation) (bool, error) {
+			time.Sleep(10 * time.Millisecond)
+			return false, nil
+		}), newRecords(10, 5, 1))
+		require.NoError(t, err)
+		require.EqualValues(t, 1001, s.latencies.histogram.TotalCount())
+		require.EqualValues(t, 1001, s.late) // the clients do not get beyond the requests of the warm-up
+		requirePercentile(t, s, 50, 150*time.Millisecond)
+	})
 }
 
 func TestARateOfNothingIsAnError(t *testing.T) {
-	r := round{workload: plan.Transfer, keys: "uniform", clients: 1, duration: 10 * time.Millisecond, rate: 0.5}
-	_, err := r.run(t.Context(), scripted(func(context.Context, *operation) (bool, error) { return false, nil }), newRecords(10, 5, 1))
-	require.EqualError(t, err, "no request was due within a round: it is too short for the rate")
+	synctest.Test(t, func(t *testing.T) {
+		r := round{workload: plan.Transfer, keys: "uniform", clients: 1, duration: 10 * time.Millisecond, rate: 0.5}
+		_, err := r.run(t.Context(), scripted(func(context.Context, *operation) (bool, error) { return false, nil }), newRecords(10, 5, 1))
+		require.EqualError(t, err, "no request was due within a round: it is too short for the rate")
+	})
 }
 
 func TestAFailureEndsTheRound(t *testing.T) {
@@ -109,10 +129,15 @@ func TestAFailureEndsTheRound(t *testing.T) {
 }
 
 func TestAbortsAreCounted(t *testing.T) {
-	r := round{workload: plan.Transfer, keys: "uniform", clients: 2, duration: 20 * time.Millisecond}
-	s, err := r.run(t.Context(), scripted(func(context.Context, *operation) (bool, error) { return true, nil }), newRecords(10, 5, 1))
-	require.NoError(t, err)
-	require.Equal(t, s.requests, s.aborted)
+	synctest.Test(t, func(t *testing.T) {
+		r := round{workload: plan.Transfer, keys: "uniform", clients: 2, duration: 20 * time.Millisecond}
+		s, err := r.run(t.Context(), scripted(func(context.Context, *operation) (bool, error) {
+			time.Sleep(time.Millisecond)
+			return true, nil
+		}), newRecords(10, 5, 1))
+		require.NoError(t, err)
+		require.Equal(t, s.requests, s.aborted)
+	})
 }
 
 // The percentiles of the histogram must equal those of the sorted list, to three digits.

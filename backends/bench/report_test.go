@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -186,19 +187,25 @@ func TestRefusalsOverHTTP(t *testing.T) {
 }
 
 func TestTypicalIsTheMedian(t *testing.T) {
-	n := 0
-	took, err := typical(t.Context(), 100*time.Millisecond, func() error {
-		if n++; n%10 == 0 {
-			time.Sleep(20 * time.Millisecond) // rare outliers do not count
-		}
-		time.Sleep(time.Millisecond)
-		return nil
+	synctest.Test(t, func(t *testing.T) {
+		n := 0
+		took, err := typical(t.Context(), 100*time.Millisecond, func() error {
+			switch n++; n % 10 { // rare outliers do not count
+			case 0:
+				time.Sleep(20 * time.Millisecond)
+			case 1:
+				time.Sleep(100 * time.Microsecond)
+			default:
+				time.Sleep(time.Millisecond)
+			}
+			return nil
+		})
+		require.NoError(t, err)
+		require.Equal(t, 1000.0, took)
+		broken := errors.New("broken")
+		_, err = typical(t.Context(), time.Hour, func() error { return broken })
+		require.ErrorIs(t, err, broken)
 	})
-	require.NoError(t, err)
-	require.GreaterOrEqual(t, took, 1000.0)
-	broken := errors.New("broken")
-	_, err = typical(t.Context(), time.Hour, func() error { return broken })
-	require.ErrorIs(t, err, broken)
 }
 
 // typical must distinguish an operation of some nanoseconds from an empty one.
