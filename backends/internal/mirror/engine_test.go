@@ -201,11 +201,15 @@ type running struct {
 
 // start starts a mirror in the folder dir. change, if given, changes its options.
 func (e *engine) start(dir string, change ...func(*mirror.Options)) running {
-	o := mirror.Options{
+	return e.startWith(mirror.Options{
 		Dir: dir, Program: gatewaytest.Program(), IR: gatewaytest.Text(), Horizon: time.Hour, Lossy: true, Ask: e.ask, Limits: runner.Limits{State: 16 << 20},
 		Control: feed.NewControl(e.client.Partition(names.Control, 0)), Feed: e.client.Partition(names.Feed, 0), Snapshots: e.client.Partition(names.Snapshots, 0),
-		Log: slog.New(slog.NewTextHandler(e.t.Output(), nil)),
-	}
+	}, change...)
+}
+
+// startWith is like start, with other options.
+func (e *engine) startWith(o mirror.Options, change ...func(*mirror.Options)) running {
+	o.Log = slog.New(slog.NewTextHandler(e.t.Output(), nil))
 	for _, f := range change {
 		f(&o)
 	}

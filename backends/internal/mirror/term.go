@@ -49,7 +49,9 @@ func (m *Mirror) serve(ctx context.Context) {
 	t := &term{Mirror: m, replica: r, asked: map[uint64]int{}, calling: map[uint64]uint64{}}
 	t.ctx, t.end = context.WithCancel(ctx)
 	outside := process.Outside{Program: m.o.Program, Packages: m.o.Outside, Log: m.o.Log, Metrics: m.metrics, Failing: t.failing, Folder: m.folder()}
+	t.guard.Lock() // the scheduler launches turns at once, and they use t.scheduler
 	t.scheduler = process.Start(t, m.now, outside, m.o.Clock != nil)
+	t.guard.Unlock()
 	if !m.isAlone() {
 		m.o.Log.Info("this gateway schedules the processes")
 	}
