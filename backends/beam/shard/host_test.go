@@ -81,7 +81,6 @@ func TestHostDeletesWhatItsShardsHaveTaken(t *testing.T) {
 }
 
 func TestNewOwnerFencesTheHost(t *testing.T) {
-	sample.NotForRaces(t, saramaRace)
 	h := withoutOwners(t, 2, nil)
 	defer h.close()
 	old := h.host(0, 1)
@@ -119,7 +118,6 @@ func TestCrashedHostDoesNotBlockTheLog(t *testing.T) {
 
 // A host learns that a shard has moved only from being fenced.
 func TestShardsMoveBetweenHosts(t *testing.T) {
-	sample.NotForRaces(t, saramaRace)
 	sample.Slow(t, "each move opens several shards again")
 	const shards, hosts = 4, 2
 	h := withoutOwners(t, shards, nil)

@@ -146,12 +146,9 @@ func (h *harness) ask(id, fn, key, arguments string) gateway.Response {
 	return gateway.Response{Err: gateway.Errorf("Unavailable", "nobody answers %q", id)}
 }
 
-const saramaRace = "sarama has a race of its own in the writer of an owner that was replaced"
-
 // TestDepositsCountOnce checks that each deposit takes effect exactly once while the shards change their owners at
 // random moments.
 func TestDepositsCountOnce(t *testing.T) {
-	sample.NotForRaces(t, saramaRace)
 	h := newHarness(t, 3, nil)
 	depositWhile(t, h, func(rng *rand.Rand) bool {
 		i := rng.IntN(3)
