@@ -112,3 +112,14 @@ func TestBuildCacheIsBounded(t *testing.T) {
 		assert.Equal(t, name == "0a/old-d", os.IsNotExist(err), name)
 	}
 }
+
+func TestWorkflowRunsEveryStage(t *testing.T) {
+	for _, name := range []string{"run", "soak"} {
+		var ran []string
+		for _, job := range regexp.MustCompile(`"`+name+` (?:--time \w+ )?(.*?)"`).FindAllStringSubmatch(read(t, ".github/workflows/ci.yml"), -1) {
+			ran = append(ran, strings.Fields(job[1])...)
+		}
+		stages := regexp.MustCompile(`stages=\((.*)\)`).FindStringSubmatch(read(t, ".ci/"+name))
+		assert.ElementsMatch(t, strings.Fields(stages[1]), ran)
+	}
+}

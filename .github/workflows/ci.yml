@@ -17,9 +17,16 @@ concurrency:
 
 jobs:
   test:
-    name: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'soak' || 'run' }}
+    name: ${{ matrix.script }}
+    strategy:
+      fail-fast: false
+      matrix:
+        script: >-
+          ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
+          && '["run format lint api compare cross", "run test", "run long", "run race browser engines"]'
+          || '["soak --time 4h compare tests", "soak --time 4h faults", "soak --time 90m suite seeds fuzz"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 330
     steps:
       - uses: actions/checkout@v5
         with:
@@ -38,17 +45,13 @@ jobs:
       - uses: actions/cache@v5
         with:
           path: ~/.cache/sfc
-          key: sfc-${{ runner.os }}-${{ github.event_name }}-${{ hashFiles('go.mod', 'scripts/lint', 'scripts/lint-tools/package-lock.json', 'internal/engines/*.xml') }}
+          key: sfc-${{ runner.os }}-${{ github.event_name }}-${{ strategy.job-index }}-${{ hashFiles('go.mod', 'scripts/lint', 'scripts/lint-tools/package-lock.json', 'internal/engines/*.xml') }}
           restore-keys: sfc-${{ runner.os }}-
-      - if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: bash .ci/run
-        timeout-minutes: 105
-      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: bash .ci/soak --time 90m
-        timeout-minutes: 105
+      - run: bash .ci/${{ matrix.script }}
+        timeout-minutes: ${{ startsWith(matrix.script, 'run') && 60 || 315 }}
       - if: always()
         uses: actions/upload-artifact@v5
         with:
-          name: reports-${{ github.run_attempt }}
+          name: reports-${{ strategy.job-index }}-${{ github.run_attempt }}
           path: reports/
           if-no-files-found: ignore
