@@ -142,11 +142,8 @@ type session struct {
 }
 
 func newSession(t *testing.T, bin string) *session {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	_, port, err := net.SplitHostPort(sample.Address(t))
 	require.NoError(t, err)
-	_, port, err := net.SplitHostPort(l.Addr().String())
-	require.NoError(t, err)
-	require.NoError(t, l.Close())
 	s := &session{t: t, port: port, tmp: t.TempDir(), dir: t.TempDir(), shell: exec.Command("bash", "--norc", "--noprofile", "-o", "pipefail")}
 	s.shell.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -ldflags=-w", // debug information takes half of the linker's time
 		"GOBIN="+bin, "PATH="+bin+":"+os.Getenv("PATH"),

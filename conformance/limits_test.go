@@ -34,13 +34,13 @@ func TestLimitsThatCannotWorkAreRefused(t *testing.T) {
 func TestLimitsOfMessageTargets(t *testing.T) {
 	sample.Slow(t, "it sends hundreds of megabytes through Kafka")
 	sample.NotForRaces(t, "the targets are other processes")
-	for _, c := range []struct {
+	for _, c := range sample.Of(t, []struct {
 		backend     backends.Backend
 		local, real []string
 	}{
 		{statefun.Backend{}, nil, []string{"--workers=2"}},
 		{beam.Backend{}, []string{"--partitions=4"}, []string{"--workers=2"}},
-	} {
+	}, 1) {
 		t.Run(c.backend.Name(), func(t *testing.T) {
 			target := conformancetest.NewProcess(t, c.backend)
 			t.Run("local", func(t *testing.T) { reachLimits(t, target.With("local", c.local...)) })

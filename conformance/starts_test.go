@@ -219,7 +219,7 @@ func TestStartsEqualPlainGo(t *testing.T) {
 	for _, wait := range []string{"", "time.Sleep(time.Minute);"} {
 		for _, form := range sample.Of(t, slices.Sorted(maps.Keys(startForms)), 1) {
 			folder := fmt.Sprintf("starts/%s_%t", form, wait != "")
-			for _, place := range slices.Sorted(maps.Keys(startPlaces)) {
+			for _, place := range sample.Of(t, slices.Sorted(maps.Keys(startPlaces)), 3) {
 				for _, c := range callees {
 					if form == "timer" && (c.args != "" || c.results) {
 						continue

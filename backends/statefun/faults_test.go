@@ -107,7 +107,7 @@ func (a *apart) Start(ctx context.Context, _ conformance.Settings) (conformance.
 	}
 	o := flink.Options{Dir: a.t.TempDir(), Module: m, Interval: interval, Log: slog.New(slog.NewTextHandler(a.t.Output(), nil))}
 
-	address := freeAddress(a.t)
+	address := sample.Address(a.t)
 	process := func(role string, args ...string) error {
 		p, err := a.With(role, append(args, "--role="+role, "--engine=remote", "--timeout=8s")...).Start(ctx, conformance.Settings{})
 		if err == nil {

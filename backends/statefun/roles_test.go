@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"sync"
 	"testing"
 	"time"
@@ -28,21 +27,6 @@ func needEngines(t *testing.T) {
 	require.NoError(t, engines.Installed("kafka", "statefun"))
 }
 
-// freeAddress returns an address, host:port, at which servers can listen one after another until the test ends. A connection that outlives its
-// listener reserves the port: the system does not choose it for other sockets, but a listener can still ask for it.
-func freeAddress(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer l.Close()
-	client, err := net.Dial("tcp", l.Addr().String())
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, client.Close()) })
-	server, err := l.Accept()
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, server.Close()) })
-	return l.Addr().String()
-}
-
 // TestRoles sends the same requests, with the same ids, to several gateways while the function server is replaced. Each
 // request must take effect once, and all gateways must return the same answer.
 func TestRoles(t *testing.T) {
@@ -57,7 +41,7 @@ func TestRoles(t *testing.T) {
 	t.Cleanup(func() { require.NoError(t, kafka.Close()) })
 
 	target := conformancetest.NewProcess(t, statefun.Backend{})
-	address := freeAddress(t)
+	address := sample.Address(t)
 	start := func(role string, args ...string) conformance.Service {
 		args = append(args, "--role="+role, "--engine=remote", "--kafka="+broker)
 		s, err := target.With(role, args...).Start(t.Context(), conformance.Settings{})

@@ -70,7 +70,7 @@ func TestGoroutines(t *testing.T) {
 	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds a program for four targets")
 	b := newBuilder(t)
-	for _, target := range []string{"local", "native", "statefun", "beam"} {
+	for _, target := range sample.Some([]string{"beam"}, "local", "native", "statefun") {
 		t.Run(target, func(t *testing.T) {
 			exe := b.flows(target)
 			if target == "local" {

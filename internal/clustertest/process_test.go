@@ -20,7 +20,7 @@ func TestOperatingProcesses(t *testing.T) {
 	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds three versions of a program for three targets")
 	b := newBuilder(t)
-	for _, target := range []string{"native", "statefun", "beam"} {
+	for _, target := range sample.Some([]string{"statefun"}, "native", "beam") {
 		t.Run(target, func(t *testing.T) {
 			exe := b.pay(target)
 			t.Run("verbs", func(t *testing.T) { testVerbs(t, startNode(t, exe, durable(t, target)...)) })
@@ -184,7 +184,7 @@ func TestProcessesBeforeTheFirstMirror(t *testing.T) {
 	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds two versions of a program for two targets")
 	b := newBuilder(t)
-	for _, target := range []string{"statefun", "beam"} {
+	for _, target := range sample.Some([]string{"statefun"}, "beam") {
 		without := b.pay(target, "go pay(o, t, url)", "", "time.AfterFunc(d, func() { o.expire(t, due) })", "_, _ = o, due", "time.AfterFunc(24*time.Hour, t.remind)", "", "go ship(o)", "", "go giveUp(o, t, url, n)", "")
 		with := b.pay(target)
 		test := func(t *testing.T, args []string) {
@@ -257,7 +257,7 @@ func TestTimerMoves(t *testing.T) {
 		n.ok(n.client.Advance(t.Context(), 15*time.Minute))
 		expect(n, "expired", 1)
 	}
-	for _, target := range []string{"statefun", "beam"} {
+	for _, target := range sample.Some([]string{"statefun"}, "beam") {
 		exe := b.compile(target, b.root, "./examples/booking")
 		t.Run(target, func(t *testing.T) { move(t, exe) })
 		t.Run(target+" on flink", func(t *testing.T) {

@@ -21,7 +21,7 @@ func TestSignals(t *testing.T) {
 	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds a program for four targets")
 	b := newBuilder(t)
-	for _, target := range []string{"local", "native", "statefun", "beam"} {
+	for _, target := range sample.Some([]string{"native"}, "local", "statefun", "beam") {
 		t.Run(target, func(t *testing.T) {
 			exe := b.compile(target, b.root, signalsFolder)
 			if target == "local" {

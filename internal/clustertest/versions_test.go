@@ -90,7 +90,7 @@ func TestVersions(t *testing.T) {
 	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds five versions of a program for three targets")
 	b := newBuilder(t)
-	for _, target := range []string{"native", "statefun", "beam"} {
+	for _, target := range sample.Some([]string{"native"}, "statefun", "beam") {
 		t.Run(target, func(t *testing.T) { testStoredVersions(t, testVersions(t, b, target, durable(t, target), false)) })
 	}
 }

@@ -64,3 +64,10 @@ func TestSwitches(t *testing.T) {
 	t.Setenv("SFC_UPDATE", "no")
 	assert.PanicsWithValue(t, `SFC_UPDATE is "no": want 1 or 0`, func() { Update() })
 }
+
+func TestSome(t *testing.T) {
+	t.Setenv("SFC_ALL", "")
+	assert.Equal(t, []int{1}, Some([]int{1}, 2, 3))
+	t.Setenv("SFC_ALL", "1")
+	assert.Equal(t, []int{1, 2, 3}, Some([]int{1}, 2, 3))
+}
