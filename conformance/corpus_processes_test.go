@@ -35,7 +35,7 @@ const processCorpusFile = "corpus_processes.txt"
 const acceptedProcesses = 101
 
 // TestProcessCorpus checks that each program does what it does as plain Go, or is refused, as processCorpusFile says. It runs a sample of them,
-// or those that the flag -cases selects.
+// all with SFC_ALL, or those that the flag -cases selects.
 func TestProcessCorpus(t *testing.T) {
 	sample.Builds(t)
 	sample.NotForRaces(t, "the programs are other processes")

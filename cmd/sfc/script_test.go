@@ -38,7 +38,11 @@ func TestScripts(t *testing.T) {
 
 func TestScriptsThatBuild(t *testing.T) {
 	sample.Slow(t, "each script builds programs")
-	runScripts(t, scripts(t, "builds", "*.txtar"), sample.Has(t, sample.Node))
+	largest := []string{"batch", "bench", "bench_transform", "durable", "embedded", "outside_values", "watch"}
+	files := slices.DeleteFunc(scripts(t, "builds", "*.txtar"), func(f string) bool {
+		return !sample.All() && slices.Contains(largest, strings.TrimSuffix(filepath.Base(f), ".txtar"))
+	})
+	runScripts(t, files, sample.Has(t, sample.Node))
 }
 
 // runScripts runs scripts. node is the value of their condition [node].
