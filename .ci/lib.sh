@@ -67,7 +67,8 @@ run_stages() {
 trim_cache() {
   local cache most=${SFC_CACHE_MB:-20000}
   [[ $most =~ ^[0-9]+$ ]] || die "SFC_CACHE_MB is \"$most\": want a number of megabytes"
-  cache=$(go env GOCACHE)
+  [ $SECONDS -ge "${next_trim:-0}" ] || return 0 # it takes seconds
+  next_trim=$((SECONDS + 300)) cache=$(go env GOCACHE)
   [ -d "$cache" ] || return 0
   # An entry is a file, or a folder with an executable. Another go command may delete one meanwhile.
   { find "$cache" -mindepth 2 -maxdepth 2 -name '*-[ad]' -exec du -sk --apparent-size --time --time-style=+%s {} + || true; } | sort -k 2,2nr |
