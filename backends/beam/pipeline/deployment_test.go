@@ -23,7 +23,6 @@ import (
 )
 
 func TestSecondDeploymentHasOtherShards(t *testing.T) {
-	sample.NotForRaces(t, "Beam's SDK has a race of its own when a pipeline ends")
 	sample.Slow(t, "it waits for leases to expire")
 	broker, err := kafka.StartBroker(nil)
 	require.NoError(t, err)

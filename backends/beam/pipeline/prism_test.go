@@ -25,7 +25,6 @@ import (
 
 // start starts the program of package gatewaytest with the given flags. It returns a function that sends a request.
 func start(t *testing.T, args ...string) func(id, fn, key, arguments string) gateway.Response {
-	sample.NotForRaces(t, "Beam's SDK has a race of its own when a pipeline ends")
 	p := gatewaytest.Program()
 	target := Target(p, gatewaytest.Text(), runner.Limits{})
 	fs := flag.NewFlagSet("", flag.ContinueOnError)
