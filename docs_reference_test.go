@@ -33,7 +33,7 @@ func TestReferenceHasTheMetrics(t *testing.T) {
 		require.Len(t, metrics, strings.Count(source, `Name: "sfc_`), "%s declares a metric in a form that this test does not know", file)
 		for _, m := range metrics {
 			target := "`" + strings.Split(file, "/")[1] + "`"
-			if strings.HasPrefix(file, "backends/gateway/kafka/") || m[2] == "sfc_engine_recoveries_total" {
+			if strings.HasPrefix(file, "backends/internal/cluster/") || m[2] == "sfc_engine_recoveries_total" {
 				target = "`statefun`, `beam`"
 			} else if target == "`storage`" {
 				target = "`native`"

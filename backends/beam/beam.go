@@ -7,9 +7,9 @@ package beam
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/backends/internal/cluster/choice"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/option"
@@ -34,9 +34,8 @@ func (Backend) Features() backends.Features { return backends.AllFeatures() }
 // are separate elements of options. With the engine embedded the program keeps its state in memory, so it is not durable.
 // Without a feed it has no queries and no processes.
 func (b Backend) FeaturesWith(options []string) backends.Features {
-	value := func(name string) string { return option.ValueIn(options, name) }
-	engine := value("engine")
-	durable := !strings.EqualFold(engine, option.Embedded) && engine+value("kafka")+value("workers")+value("brokers") != ""
+	chosen, _ := choice.Of(choice.Beam, func(name string) string { return option.ValueIn(options, name) }) // the server reports contradictions
+	durable := chosen.Engine != option.Embedded
 	return slices.DeleteFunc(b.Features(), func(f backends.Feature) bool {
 		return f == backends.Durable && !durable || (f == backends.Queries || f == backends.Processes) && !option.FeedIn(options)
 	})

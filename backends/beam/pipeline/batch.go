@@ -64,7 +64,7 @@ func parseBatch(t gateway.Target, args []string) (b batch, err error) {
 		return b, fmt.Errorf("unexpected argument %q: put the pattern of --input in quotes", flag.Arg(0))
 	case b.input == "" || b.output == "":
 		return b, errors.New("batch wants --input PATTERN and --output FOLDER")
-	case !slices.Contains([]string{"", runnerPrism, runnerFlink, "universal"}, *runners.Runner):
+	case !slices.Contains([]string{"", "prism", "flink", "universal"}, *runners.Runner):
 		return b, fmt.Errorf("--runner: want prism, flink or universal, got %q", *runners.Runner)
 	case *jobopts.Async:
 		return b, errors.New("batch must wait for the pipeline, to give the files their names: leave out --async")

@@ -37,7 +37,7 @@ func TestSecondDeploymentHasOtherShards(t *testing.T) {
 		return x.(*app)
 	}
 	call := func(a *app, id, function, key, arguments string) string {
-		r := a.Call(t.Context(), gateway.Request{ID: id, Client: true, Func: a.program.Func(function), Key: key, Body: []byte(arguments)})
+		r := a.Call(t.Context(), gateway.Request{ID: id, Client: true, Func: a.Program.Func(function), Key: key, Body: []byte(arguments)})
 		if r.Err != nil {
 			return r.Err.Code
 		}
@@ -50,17 +50,17 @@ func TestSecondDeploymentHasOtherShards(t *testing.T) {
 
 	dir := filepath.Join(t.TempDir(), "copy")
 	require.NoError(t, first.Backup(dir))
-	list, err := backup.Of(dir, first.program.ID, 1, "beam")
+	list, err := backup.Of(dir, first.Program.ID, 1, "beam")
 	require.NoError(t, err)
 	file, err := os.Create(dir + ".tar")
 	require.NoError(t, err)
 	require.NoError(t, errors.Join(list.Write(file, dir), file.Close()))
 
 	second := start("--deployment=second", "--partitions=2", "--restore", file.Name())
-	shards, err := second.client.Partitions(second.names.Log)
+	shards, err := second.Client.Partitions(second.names.Log)
 	require.NoError(t, err)
 	require.Equal(t, 2, shards)
-	changed, stop := second.Watch(second.program.Types[0], "ann")
+	changed, stop := second.Watch(second.Program.Types[0], "ann")
 	defer stop()
 	require.Equal(t, "null", call(second, "deposit", "Account.Deposit", "ann", "[5]"))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -39,26 +39,25 @@ func (a *app) startOnFlink() (err error) {
 		if upgrade {
 			next, err = a.newGeneration()
 		} else {
-			next, err = shard.SubmitAgain(a.client, a.names, j.Generation, j.Shards, a.text)
+			next, err = shard.SubmitAgain(a.Client, a.names, j.Generation, j.Shards, a.IR)
 		}
 		if err == nil {
 			j.ID, j.Generation = api.NewID(time.Now()), next
 		}
 		return err
 	}
-	app := flink.Application{
-		Flink: flink.Client(s.cluster.Flink), Name: topics.Prefix(topics.Deployment(a.program.ID, s.deployment)), Version: j.Server, Patience: s.cluster.StartTimeout,
-		Parallelism: min(s.cluster.Parallelism, j.Shards), MaxParallelism: j.Shards, Prepare: prepare,
-		Submit: func(ctx context.Context, x flink.Submission) error { return a.submit(ctx, j, x) },
-	}
-	if a.spawned != nil {
-		app.Private, app.Grow = true, a.spawned.Grow
+	app := a.Job()
+	app.Name, app.Version, app.Prepare = topics.Prefix(topics.Deployment(a.Program.ID, s.deployment)), j.Server, prepare
+	app.Parallelism, app.MaxParallelism = min(app.Parallelism, j.Shards), j.Shards
+	app.Submit = func(ctx context.Context, x flink.Submission) error { return a.submit(ctx, j, x) }
+	if a.Spawned != nil {
+		a.settings.jobServer = a.Spawned.JobServer
 	}
 	if app.Flink != "" {
 		return a.Manage(app, j.Server, a.remoteMetrics())
 	}
 
-	a.options.Log.Warn("without --flink, this server cannot cancel earlier jobs of the program: they keep their slots until you cancel them")
+	a.Options.Log.Warn("without --flink, this server cannot cancel earlier jobs of the program: they keep their slots until you cancel them")
 	if err := prepare(true); err != nil {
 		return err
 	}
@@ -118,7 +117,7 @@ func (a *app) withJobServer(ctx context.Context, x flink.Submission, f func(subm
 func (a *app) submit(ctx context.Context, j job, x flink.Submission) error {
 	return a.withJobServer(ctx, x, func(s submission) error {
 		id, err := s.submit(ctx, build(j, x.Parallelism))
-		for err == nil && !flink.Client(a.settings.cluster.Flink).Has(ctx, x.Name) {
+		for err == nil && !flink.Client(a.settings.Flink).Has(ctx, x.Name) {
 			var event *jobpb.JobStateEvent
 			if event, err = s.service.GetState(ctx, &jobpb.GetJobStateRequest{JobId: id}); event.GetState() == jobpb.JobState_FAILED {
 				err = errors.New("the pipeline has failed: see the job server's log")
@@ -126,7 +125,7 @@ func (a *app) submit(ctx context.Context, j job, x flink.Submission) error {
 			time.Sleep(200 * time.Millisecond)
 		}
 		if err != nil {
-			return fmt.Errorf("the job server %q has not submitted the job to %q: %w", a.settings.jobServer, a.settings.cluster.Flink, err)
+			return fmt.Errorf("the job server %q has not submitted the job to %q: %w", a.settings.jobServer, a.settings.Flink, err)
 		}
 		return nil
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/internal/cluster"
 )
 
 // Metrics in Beam's own system, which the web interface of the runner shows.
@@ -62,11 +63,11 @@ func registerStatus(to prometheus.Registerer, status func() gatewaykafka.Status)
 }
 
 // remoteMetrics registers the metrics of workers in other processes, and returns the options of a monitor that updates them.
-func (a *app) remoteMetrics() gatewaykafka.MonitorOptions {
+func (a *app) remoteMetrics() cluster.MonitorOptions {
 	var mu sync.Mutex
 	var total gatewaykafka.Status
 	var latest []gatewaykafka.Status // by shard
-	registerStatus(a.options.Metrics, func() gatewaykafka.Status {
+	registerStatus(a.Options.Metrics, func() gatewaykafka.Status {
 		mu.Lock()
 		defer mu.Unlock()
 		return total
@@ -82,7 +83,7 @@ func (a *app) remoteMetrics() gatewaykafka.MonitorOptions {
 		answered := latest
 		mu.Unlock()
 		for shard, s := range answered {
-			end, err := a.client.End(a.names.Requests, shard)
+			end, err := a.Client.End(a.names.Requests, shard)
 			if err != nil {
 				return 0, err
 			}
@@ -90,7 +91,7 @@ func (a *app) remoteMetrics() gatewaykafka.MonitorOptions {
 		}
 		return lag, nil
 	}
-	return gatewaykafka.MonitorOptions{Seen: seen, Lag: lag, Metrics: a.options.Metrics, Log: a.options.Log}
+	return cluster.MonitorOptions{Seen: seen, Lag: lag, Metrics: a.Options.Metrics, Log: a.Options.Log}
 }
 
 // sum returns the total of all workers, given the previous total and the responses to the previous and the current probe. Counters keep

@@ -19,12 +19,11 @@ import (
 	"github.com/stateful-entities/sfc/backends/beam/shard"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/internal/cluster"
+	"github.com/stateful-entities/sfc/backends/internal/cluster/choice"
 	"github.com/stateful-entities/sfc/backends/internal/mirror"
-	"github.com/stateful-entities/sfc/backends/internal/rollback"
 	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/group"
-	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/internal/topics"
 	"github.com/stateful-entities/sfc/runner"
@@ -33,37 +32,22 @@ import (
 // An app is the part of the application that this process starts: the gateway and, depending on the flags, the
 // pipeline, Kafka and Flink. It implements gateway.Executor.
 type app struct {
-	gatewaykafka.App
+	cluster.Server
 	settings settings
-	options  gateway.Options
-	program  *runner.Program
-	text     []byte // the program's IR
 	names    shard.Names
-	client   *kafka.Client
 	groups   atomic.Pointer[group.Rule] // of the shards, as far as they are known
 	imitated bool                       // Kafka runs in this process and does not compact its topics
-	spawned  *engines.Spawned           // nil unless the engines are child processes
 }
-
-// IDRetention returns the time after which the engine may forget a request id. The gateway tells it to clients.
-func (a *app) IDRetention() time.Duration { return a.settings.IDRetention() }
 
 // open starts the parts of the application that the flags ask for. If one fails to start, open stops the others.
 func open(p *runner.Program, text []byte, s settings, o gateway.Options) (gateway.Executor, error) {
-	a := &app{settings: s, options: o, program: p, text: text, names: shard.NamesOf(topics.Deployment(p.ID, s.deployment))}
-	mirror := gatewaykafka.MirrorOptions{Options: o, Program: p, IR: text, Keys: a.keys}
-	return a, a.Start(func() error {
-		if err := s.CheckProcesses(mirror, s.role == roleGateway); err != nil {
-			return err
-		}
-		if err := a.start(); err != nil {
-			return err
-		}
-		if a.imitated {
-			mirror.Data = "" // nothing outlives this process
-		}
-		return a.StartMirror(mirror)
-	})
+	a := &app{settings: s, names: shard.NamesOf(topics.Deployment(p.ID, s.deployment)), imitated: s.Engine == option.Embedded}
+	if a.imitated {
+		o.Log.Warn("Kafka is imitated in memory: nothing outlives this process")
+		o.Data = ""
+	}
+	a.Config, a.Options, a.Program, a.IR = &a.settings.Config, o, p, text
+	return a, a.Open(cluster.Target{FlinkSettings: flink.Configuration, Prepare: a.prepare, Routes: a.routes, Run: a.run, Keys: a.keys})
 }
 
 // keys returns a function that lists the addresses in the logs of the shards.
@@ -71,46 +55,29 @@ func (a *app) keys(folder string, _ func(string)) (mirror.Keys, error) {
 	if folder != "" {
 		return nil, errors.New("this target has no savepoints, and needs none: leave out the folder")
 	}
-	return func(_ context.Context, f func(string) error) error { return shard.EachName(a.client, a.names, f) }, nil
+	return func(_ context.Context, f func(string) error) error { return shard.EachName(a.Client, a.names, f) }, nil
 }
 
-// start starts the parts that the flags ask for.
-func (a *app) start() (err error) {
-	switch a.settings.engine {
-	case option.Embedded:
-		err = a.imitateKafka()
-	case option.Spawn:
-		err = a.spawn()
+// prepare creates the topics, unless this server is only a gateway.
+func (a *app) prepare() (cluster.FeedOptions, error) {
+	feed := cluster.FeedOptions{Names: a.names.Feed()}
+	if a.settings.Role == choice.Gateway {
+		return feed, nil
 	}
-	if err != nil {
-		return err
+	feed.HasRun = func() (bool, error) {
+		newest, err := shard.Newest(a.Client, a.names)
+		return newest >= 0, err
 	}
-	a.settings.Log = a.options.Log
-	if a.client, err = a.settings.Connect(); err != nil {
-		return err
-	}
-	a.Started(a.client.Close)
-	feed := gatewaykafka.FeedOptions{Settings: a.settings.Settings, Names: a.names.Feed(), Client: a.client, Private: a.imitated}
-	if a.settings.role != roleGateway {
-		if err := a.createTopics(); err != nil {
-			return err
-		}
-		feed.HasRun = func() (bool, error) {
-			newest, err := shard.Newest(a.client, a.names)
-			return newest >= 0, err
-		}
-	}
-	if _, err := a.OpenFeed(feed); err != nil {
-		return err
-	}
-	if err := a.openGateway(); err != nil {
-		return err
-	}
-	if a.settings.role == roleGateway {
+	return feed, a.createTopics()
+}
+
+// run starts the monitor and, unless this server is only a gateway, the pipeline.
+func (a *app) run() (err error) {
+	if a.settings.Role == choice.Gateway {
 		a.Monitor(a.remoteMetrics())
 		return nil
 	}
-	if a.settings.runner == runnerFlink {
+	if a.settings.OnFlink {
 		return a.startOnFlink()
 	}
 	j := a.newJob()
@@ -120,26 +87,26 @@ func (a *app) start() (err error) {
 	if err := a.runOnPrism(j); err != nil {
 		return err
 	}
-	a.Monitor(gatewaykafka.MonitorOptions{Metrics: a.options.Metrics, Log: a.options.Log})
+	a.Monitor(cluster.MonitorOptions{Metrics: a.Options.Metrics, Log: a.Options.Log})
 	return nil
 }
 
 // createTopics creates the topics that do not exist. Unless a flag sets the number of shards, it is that of the existing topics.
 func (a *app) createTopics() error {
-	if s := &a.settings; !s.cluster.Given(option.Partitions.Name) {
-		existing, err := a.client.Exists(a.names.Log)
-		switch tasks := max(1, s.cluster.Parallelism); {
+	if s := &a.settings; !s.Given(option.Partitions.Name) {
+		existing, err := a.Client.Exists(a.names.Log)
+		switch tasks := max(1, s.Parallelism); {
 		case err != nil:
 			return err
 		case existing > 0:
 			s.Partitions = existing
-		case s.engine != option.Remote && tasks == 1 && !s.cluster.Given(option.Workers.Name):
+		case s.Engine != option.Remote && tasks == 1 && !s.Given(option.Workers.Name):
 			s.Partitions = 1 // one process needs no more
 		default:
 			s.Partitions = min((s.Partitions+tasks-1)/tasks*tasks, topics.MaxPartitions) // the same number for each task
 		}
 	}
-	if err := a.names.Create(a.client, a.settings.Partitions); err != nil {
+	if err := a.names.Create(a.Client, a.settings.Partitions); err != nil {
 		return err
 	}
 	if a.imitated {
@@ -151,24 +118,12 @@ func (a *app) createTopics() error {
 	return nil
 }
 
-// imitateKafka starts an imitation of a Kafka broker in this process.
-func (a *app) imitateKafka() error {
-	a.options.Log.Warn("Kafka is imitated in memory: nothing outlives this process")
-	broker, err := a.StartBroker()
-	if err != nil {
-		return err
-	}
-	a.imitated, a.settings.Brokers = true, broker
-	a.settings.Changes = false // no other program reads from this broker
-	return nil
-}
-
 // forgetAnswers deletes old answers and dead letters from Kafka once a minute, until done is closed. Nobody needs them
 // any more: the only gateway is in this process and has read the answers.
 func (a *app) forgetAnswers(done <-chan struct{}) {
 	for ends := map[string][]int64{}; ; {
-		if err := a.client.DeleteSeen(ends, a.names.Answers, a.names.DeadLetters); err != nil {
-			a.options.Log.Warn("old answers stay in memory", "error", err)
+		if err := a.Client.DeleteSeen(ends, a.names.Answers, a.names.DeadLetters); err != nil {
+			a.Options.Log.Warn("old answers stay in memory", "error", err)
 		}
 		select {
 		case <-time.After(time.Minute):
@@ -183,7 +138,7 @@ func (a *app) newJob() job {
 	s := a.settings
 	id := api.NewID(time.Now())
 	return job{
-		ID: id, Server: gatewaykafka.Fingerprint(id), Program: gatewaykafka.Fingerprint(string(a.text), a.options.Limits),
+		ID: id, Server: gatewaykafka.Fingerprint(id), Program: gatewaykafka.Fingerprint(string(a.IR), a.Options.Limits),
 		Deployment: s.deployment, Brokers: s.Brokers, Security: s.Security, Shards: s.Partitions, Horizon: s.Horizon, MaxMemory: s.memory, Changes: s.Changes, Shorten: a.imitated,
 	}
 }
@@ -191,15 +146,15 @@ func (a *app) newJob() job {
 // newGeneration submits the program. Existing shards keep their groups.
 func (a *app) newGeneration() (shard.Generation, error) {
 	wanted, _ := a.settings.groups.Rule() // checked at the start
-	g, err := shard.SubmitGrouped(a.client, a.names, a.settings.Partitions, wanted, a.text, rollback.Check{Program: a.program, Accept: a.settings.AcceptLoss})
+	g, err := shard.SubmitGrouped(a.Client, a.names, a.settings.Partitions, wanted, a.IR, a.Rollback())
 	if err != nil {
 		return g, err
 	}
 	if a.settings.Partitions > 1 {
-		a.options.Log.Info("the entities are divided into shards", "shards", a.settings.Partitions)
+		a.Options.Log.Info("the entities are divided into shards", "shards", a.settings.Partitions)
 	}
 	if a.groups.Store(&g.Groups); g.Groups != wanted {
-		a.options.Log.Warn("entities cannot move between shards, so they keep the grouping of the first start", "grouping", g.Groups.String())
+		a.Options.Log.Warn("entities cannot move between shards, so they keep the grouping of the first start", "grouping", g.Groups.String())
 	}
 	return g, nil
 }
@@ -217,10 +172,10 @@ func (a *app) keepRunning(run func(context.Context) error) {
 				return
 			}
 			if errors.Is(err, shard.ErrReplaced) {
-				a.options.Log.Info("the entities are left to a newer submission of the program")
+				a.Options.Log.Info("the entities are left to a newer submission of the program")
 				return
 			}
-			a.options.Log.Error("the pipeline has ended, and starts again", "error", err)
+			a.Options.Log.Error("the pipeline has ended, and starts again", "error", err)
 			time.Sleep(time.Second)
 		}
 	}()
@@ -233,8 +188,8 @@ func (a *app) keepRunning(run func(context.Context) error) {
 
 // runOnPrism starts the worker of a job in this process, and keeps the pipeline running on Prism.
 func (a *app) runOnPrism(j job) error {
-	w := newWorker(j, a.client, a.program, a.options)
-	w.register(a.options.Metrics)
+	w := newWorker(j, a.Client, a.Program, a.Options)
+	w.register(a.Options.Metrics)
 	here.Lock()
 	keep(j.ID, w)
 	here.Unlock()
@@ -249,7 +204,7 @@ func (a *app) runOnPrism(j job) error {
 	if err != nil {
 		return err
 	}
-	s := submission{name: a.program.Name, service: service, options: map[string]any{
+	s := submission{name: a.Program.Name, service: service, options: map[string]any{
 		// If Prism splits a slow bundle, an entity runs twice at a time, and updates are lost.
 		"experiments": []any{"beam_fn_api", "prism_disable_sdf_split"},
 	}}
@@ -272,38 +227,16 @@ var prismService = sync.OnceValues(func() (jobpb.JobServiceClient, error) {
 	return prism.CreateJobServer(context.Background(), prism.Options{})
 })
 
-// spawn starts Kafka, and Flink if it is the runner, as child processes.
-func (a *app) spawn() (err error) {
-	s := &a.settings
-	if a.options.Data == "" {
-		return errors.New("the engine spawn keeps the entities in a folder: name it with --data")
+// routes returns where the gateway sends requests.
+func (a *app) routes() (cluster.Options, error) {
+	if _, err := a.Client.Partitions(a.names.Generations); err != nil { // its error says what to do
+		return cluster.Options{}, err
 	}
-	c := engines.Cluster{Engine: "beam", Brokers: s.cluster.BrokerCount, Slots: s.cluster.Slots(), Settings: flink.Configuration()}
-	if s.runner == runnerFlink {
-		c.Workers = s.cluster.Workers
-	}
-	if a.spawned, err = engines.Spawn(c, a.options.Data, a.options.Log); err != nil {
-		return err
-	}
-	a.Started(a.spawned.Close)
-	s.Brokers, s.jobServer, s.cluster.Flink = a.spawned.Kafka, a.spawned.JobServer, a.spawned.Flink
-	return nil
-}
-
-// openGateway starts the gateway.
-func (a *app) openGateway() error {
-	if _, err := a.client.Partitions(a.names.Generations); err != nil { // its error says what to do
-		return err
-	}
-	groups, err := shard.Groups(a.client, a.names) // if they are not set yet, the shards will forward the requests
-	if err != nil {
-		return err
-	}
+	groups, err := shard.Groups(a.Client, a.names) // if they are not set yet, the shards will forward the requests
 	a.groups.Store(&groups)
-	return a.StartGateway(gatewaykafka.Options{
-		Key:    func(at runner.Address) string { return a.groups.Load().Of(at.Key) },
-		Client: a.client, Home: gatewaykafka.NewMachine(a.program, a.options).Home, Answers: a.names.Answers,
-		Topic: func(runner.Address) string { return a.names.Requests }, Clock: a.options.Clock,
-		Queue: a.settings.Queue, Timeout: a.settings.Timeout, Log: a.options.Log,
-	})
+	return cluster.Options{
+		Home: cluster.NewMachine(a.Program, a.Options).Home, Answers: a.names.Answers,
+		Key:   func(at runner.Address) string { return a.groups.Load().Of(at.Key) },
+		Topic: func(runner.Address) string { return a.names.Requests },
+	}, err
 }

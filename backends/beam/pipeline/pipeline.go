@@ -21,14 +21,12 @@
 package pipeline
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"flag"
-	"fmt"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
-	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/internal/cluster"
+	"github.com/stateful-entities/sfc/backends/internal/cluster/choice"
 	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
@@ -36,11 +34,7 @@ import (
 
 // settings are the values of the target's own flags.
 type settings struct {
-	gatewaykafka.Settings
-	cluster    gatewaykafka.ClusterSettings
-	role       string
-	runner     string
-	engine     string
+	cluster.Config
 	jobServer  string
 	workerPath string
 	deployment string
@@ -48,32 +42,16 @@ type settings struct {
 	groups     group.Settings
 }
 
-// Values of --runner.
-const (
-	runnerPrism = "prism"
-	runnerFlink = "flink"
-)
-
-// Values of --role.
-const (
-	roleAll     = "all"
-	roleGateway = "gateway"
-)
-
-// engineLocal is a value of --engine that differs from spawn in the default runner, which is Prism.
-const engineLocal = "local"
-
 // flags defines the target's flags.
 func (s *settings) flags(fs *flag.FlagSet) {
-	option.BeamRole.Flag(fs, &s.role)
-	option.Runner.Flag(fs, &s.runner)
-	option.BeamEngine.Flag(fs, &s.engine)
+	option.BeamRole.Flag(fs, &s.Role)
+	option.Runner.Flag(fs, new(string)) // Choose reads it
+	option.BeamEngine.Flag(fs, &s.Engine)
 	option.BeamKafka.Flag(fs, &s.Brokers)
 	option.Deployment.Flag(fs, &s.deployment)
 	option.JobServer.Flag(fs, &s.jobServer)
 	option.WorkerPath.Flag(fs, &s.workerPath)
-	s.cluster.Flags(fs)
-	s.Settings.Flags(fs)
+	s.Define(fs)
 	option.Memory.Flag(fs, &s.memory)
 	s.groups.Flags(fs)
 }
@@ -83,39 +61,7 @@ func (s *settings) check() error {
 	if _, err := s.groups.Rule(); err != nil {
 		return err
 	}
-	if s.role == roleGateway {
-		if s.Brokers == "" {
-			return errors.New("--role=gateway: name the Kafka of the pipeline with --kafka")
-		}
-		s.engine = option.Remote
-		return nil
-	}
-	named := s.engine
-	switch {
-	case s.engine == "" && s.Brokers != "":
-		s.engine = option.Remote
-	case s.engine == engineLocal, s.engine == "" && s.cluster.Sized():
-		s.engine = option.Spawn
-	case s.engine == "":
-		s.engine = option.Embedded
-	}
-	spawn := s.engine == option.Spawn
-	if !s.cluster.Given(option.Runner.Name) &&
-		(spawn && (named != engineLocal || s.cluster.Given(option.Workers.Name)) || s.engine == option.Remote && s.cluster.Flink != "") {
-		s.runner = runnerFlink
-	}
-	s.cluster.Resolve(spawn)
-	switch flink := s.runner == runnerFlink; {
-	case s.engine != option.Remote && named != "" && (s.Brokers != "" || s.jobServer != ""):
-		return fmt.Errorf("--engine=%s starts its own Kafka: leave out --kafka and --job-server, which name those that run", named)
-	case s.engine == option.Remote && s.Brokers == "":
-		return errors.New("--engine=remote: name the brokers with --kafka")
-	case flink && !spawn && (s.Brokers == "" || s.jobServer == ""):
-		return errors.New("--runner=flink: add --engine=spawn to start Kafka and Flink beside the program, or name those that run with --kafka, --job-server and --flink")
-	case !flink && s.jobServer != "":
-		return errors.New("--job-server is where Flink is asked to run the pipeline: add --runner=flink")
-	}
-	return nil
+	return s.Choose(choice.Beam)
 }
 
 // Target returns what package gateway needs to run a program on the target beam. text is the program's IR as JSON, and
@@ -125,7 +71,7 @@ func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target
 	t := gateway.Target{
 		Name: "beam", Program: p, IR: text, Limits: limits, Flags: s.flags,
 		Open: func(o gateway.Options) (gateway.Executor, error) {
-			if err := cmp.Or(s.check(), s.CheckRestore()); err != nil {
+			if err := s.check(); err != nil {
 				return nil, err
 			}
 			return open(p, text, *s, o)

@@ -61,7 +61,7 @@ func TestDefaultsOfEngineAndRunner(t *testing.T) {
 		s, fs := &settings{}, flag.NewFlagSet("", flag.ContinueOnError)
 		s.flags(fs)
 		require.NoError(t, cmp.Or(fs.Parse(strings.Fields(args)), s.check()), args)
-		require.Equal(t, want, fmt.Sprint(s.engine, " ", s.runner, " ", s.cluster.Parallelism), args)
+		require.Equal(t, want, fmt.Sprint(s.Engine, " ", map[bool]string{true: "flink", false: "prism"}[s.OnFlink], " ", s.Parallelism), args)
 	}
 }
 

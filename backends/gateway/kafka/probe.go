@@ -1,44 +1,23 @@
-// This file sends probes, which are requests that the engine answers without touching an entity.
+// This file answers probes, which are requests that touch no entity.
 
 package kafka
 
 import (
-	"cmp"
-	"context"
 	"crypto/sha256"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"strconv"
-	"time"
 
-	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/backends/internal/cluster"
 	"github.com/stateful-entities/sfc/internal/kafka"
-	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
-// probeKind is the kind of a probe. Servers that do not know it answer with NotFound.
-const probeKind txn.Kind = "probe"
+const probeKind = cluster.ProbeKind
 
 // A Status is the response to a probe. It describes the process that runs the entities of the probe's partition.
-type Status struct {
-	Version string `json:"version"`          // of the program that it runs
-	Worker  string `json:"worker,omitempty"` // identifies the process; set if the numbers below are
-
-	Offset   int64 `json:"offset,omitempty"` // of the probe
-	Commits  int64 `json:"commits,omitempty"`
-	Memory   int64 `json:"memory,omitempty"`
-	Waits    int64 `json:"waits,omitempty"`    // for locks
-	Restarts int64 `json:"restarts,omitempty"` // of transactions
-	Messages int64 `json:"messages,omitempty"` // sent through Kafka
-}
+type Status = cluster.Status
 
 // A Reporter returns the status of its process.
 type Reporter interface{ Status() Status }
-
-// Status returns s, so that a status which never changes is a [Reporter].
-func (s Status) Status() Status { return s }
 
 // Fingerprint returns a short hash of the Go values' text forms.
 func Fingerprint(values ...any) string {
@@ -53,71 +32,4 @@ func (t Topics) probed(r *txn.Request, offset int64) kafka.Record {
 	}
 	s.Offset = offset
 	return t.Answer(txn.Answer{Reply: r.Reply, ID: r.ID, Result: mustJSON(s)})
-}
-
-// probeKeys returns a record key for each partition of a topic.
-func probeKeys(partitions int) []string {
-	keys := make([]string, partitions)
-	for i, left := 0, partitions; left > 0; i++ {
-		key := "probe-" + strconv.Itoa(i)
-		if p := kafka.PartitionOf(key, partitions); keys[p] == "" {
-			keys[p] = key
-			left--
-		}
-	}
-	return keys
-}
-
-// probe sends a probe to each partition, and returns the responses, by partition. It returns when ctx ends, even if Kafka does not answer.
-func (x *Executor) probe(ctx context.Context) ([]Status, error) {
-	topic := x.options.Topic(runner.Address{Type: runner.RequestCell})
-	var waiting []chan txn.Answer
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	send := func() error {
-		n, err := x.options.Client.Partitions(topic)
-		if err != nil {
-			return err
-		}
-		var records []kafka.Record
-		for _, key := range probeKeys(n) {
-			reply, answer := x.expect(true)
-			context.AfterFunc(ctx, func() { x.abandon(reply) })
-			r := txn.Request{ID: api.NewID(time.Now()), Kind: probeKind, Time: time.Now().UTC(), Reply: reply}
-			waiting, records = append(waiting, answer), append(records, kafka.Record{Topic: topic, Key: []byte(key), Value: mustJSON(r)})
-		}
-		return cmp.Or(x.readOn(), x.options.Client.Send(records...))
-	}
-	sent := make(chan error, 1)
-	go func() { sent <- send() }()
-	select {
-	case err := <-sent:
-		if err != nil {
-			return nil, fmt.Errorf("requests cannot be written to Kafka: %w", err)
-		}
-	case <-ctx.Done():
-		return nil, errors.New("requests cannot be written to Kafka: the brokers do not acknowledge them in time")
-	}
-	all := make([]Status, len(waiting))
-	for i, answer := range waiting {
-		select {
-		case a := <-answer:
-			_ = json.Unmarshal(a.Result, &all[i]) // an older version answers with an error, and has no status
-		case <-ctx.Done():
-			if err := x.readError(); err != nil {
-				return all[:i], fmt.Errorf("responses cannot be read from Kafka: %w", err)
-			}
-			return all[:i], fmt.Errorf("the engine does not answer requests in partition %d of topic %q", i, topic)
-		}
-	}
-	return all, nil
-}
-
-// readError returns the error that keeps the executor from reading answers, or nil.
-func (x *Executor) readError() error {
-	if !x.reading.TryLock() { // a new reader is being started, which may take long
-		return nil
-	}
-	defer x.reading.Unlock()
-	return x.reader.Err()
 }

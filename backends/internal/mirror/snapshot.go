@@ -22,7 +22,10 @@ import (
 )
 
 // folder returns the path of the data folder.
-func (m *Mirror) folder() string { return filepath.Join(m.o.Dir, "mirror") }
+func (m *Mirror) folder() string { return filepath.Join(m.o.Dir, Folder) }
+
+// Folder is the name of the mirror's data folder in Options.Dir.
+const Folder = "mirror"
 
 // openFolder opens the data folder. A folder without a cursor gets the zero cursor.
 func (m *Mirror) openFolder() (*replica, error) {

@@ -37,6 +37,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/internal/cluster"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
@@ -205,7 +206,7 @@ func (b *batch) load() []wire.Spec {
 		{Name: idleState, Type: b.Module.StateType()},
 	}
 	if b.Horizon > 0 { // the idle log is written together with the recorded answer or later, and so it expires later
-		specs[2].Expires = recorded + max(2*b.Horizon, time.Minute)
+		specs[2].Expires = recorded + cluster.Remembered(b.Horizon)
 	}
 	for _, s := range specs {
 		if _, ok := b.stored[s.Name]; !ok {

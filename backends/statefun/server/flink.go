@@ -11,56 +11,21 @@ import (
 	"time"
 
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
-	"github.com/stateful-entities/sfc/backends/statefun/engine"
+	"github.com/stateful-entities/sfc/backends/internal/cluster"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
-	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/flink"
 	"github.com/stateful-entities/sfc/internal/kafka"
-	"github.com/stateful-entities/sfc/internal/scratch"
 )
 
-// spawn starts Kafka and Flink as child processes, and a gateway in this process. url is that of the function server.
-func (a *app) spawn(url string) error {
-	dir := a.options.Data
-	if dir == "" {
-		temporary, err := scratch.New("", "sfc-flink-")
-		if err != nil {
-			return err
-		}
-		a.Started(temporary.Remove)
-		dir = temporary.Path
-	}
-	dir, err := filepath.Abs(dir)
-	if err != nil {
-		return err
-	}
-	s := a.settings
-	checkpoints := filepath.Join(dir, "flink", "checkpoints")
-	c := engines.Cluster{
-		Engine: "statefun", Brokers: s.cluster.BrokerCount, Workers: s.cluster.Workers, Slots: s.cluster.Slots(),
-		Settings: module.Configuration(max(s.interval, module.MinInterval), "file:"+filepath.ToSlash(checkpoints)),
-	}
+// flinkSettings returns the settings of a Flink cluster that keeps its checkpoints in the data folder.
+func (a *app) flinkSettings() map[string]string {
+	checkpoints := filepath.Join(a.Options.Data, "flink", "checkpoints")
+	settings := module.Configuration(max(a.settings.interval, module.MinInterval), "file:"+filepath.ToSlash(checkpoints))
 	if hasHeapCheckpoints(checkpoints) {
-		a.options.Log.Warn("this folder has checkpoints of Flink's hashmap backend, which takes longer the more entities there are", "folder", dir)
-		c.Settings["state.backend"] = "hashmap"
+		a.Options.Log.Warn("this folder has checkpoints of Flink's hashmap backend, which takes longer the more entities there are", "folder", a.Options.Data)
+		settings["state.backend"] = "hashmap"
 	}
-	cluster, err := engines.Spawn(c, dir, a.options.Log)
-	if err != nil {
-		return err
-	}
-	a.Started(cluster.Close)
-	if err := engine.AdoptWith(filepath.Join(dir, "flink", "programs"), a.text, a.rollback()); err != nil {
-		return fmt.Errorf("data folder %q: %w", dir, err)
-	}
-	k := s.Settings
-	k.Brokers, k.Security = cluster.Kafka, kafka.Security{}
-	if err := a.connect(k); err != nil {
-		return err
-	}
-	if err := a.openFeed(); err != nil {
-		return err
-	}
-	return a.useFlink(flink.Application{Flink: flink.Client(cluster.Flink), Private: true, Grow: cluster.Grow}, k, url)
+	return settings
 }
 
 // hasHeapCheckpoints reports whether a folder of checkpoints belongs to the hashmap state backend. RocksDB cannot restore those. Such a
@@ -70,16 +35,16 @@ func hasHeapCheckpoints(dir string) bool {
 	return err == nil && flink.NewestIn(dir, "*") != ""
 }
 
-// useFlink starts the gateway. If app names a cluster, it also starts the job there, with the Kafka in k and the function servers at url.
-func (a *app) useFlink(app flink.Application, k gatewaykafka.Settings, url string) error {
-	if err := a.openGateway(); err != nil {
-		return err
+// run starts the monitor and, if this server manages it, the job.
+func (a *app) run() error {
+	app, monitor := a.Job(), cluster.MonitorOptions{Delay: a.settings.interval, Metrics: a.Options.Metrics, Log: a.Options.Log}
+	if a.settings.OnFlink {
+		monitor.Lag = func() (int64, error) {
+			time.Sleep(time.Second) // Flink commits the offset of the probe after its response
+			lag, _, err := a.Client.GroupLag(a.module.Name, a.ingress()...)
+			return lag, err
+		}
 	}
-	monitor := gatewaykafka.MonitorOptions{Delay: a.settings.interval, Metrics: a.options.Metrics, Log: a.options.Log, Lag: func() (int64, error) {
-		time.Sleep(time.Second) // Flink commits the offset of the probe after its response
-		lag, _, err := a.client.GroupLag(a.module.Name, a.ingress()...)
-		return lag, err
-	}}
 	if app.Flink == "" {
 		a.Monitor(monitor)
 		return nil
@@ -87,12 +52,10 @@ func (a *app) useFlink(app flink.Application, k gatewaykafka.Settings, url strin
 	yaml := func(epoch int) string {
 		m := a.module
 		m.Epoch = epoch
-		return m.YAML(url, k.Brokers, k.Security.JavaProperties()...)
+		return m.YAML(a.url, a.settings.Brokers, a.settings.Security.JavaProperties()...)
 	}
-	s := a.settings.cluster
-	app.Name, app.Version, app.Patience = a.module.Name, gatewaykafka.Fingerprint(yaml(0)), s.StartTimeout
-	app.Parallelism, app.MaxParallelism = s.Parallelism, keyGroups
-	app.Kafka, app.HasRun, app.Explain = a.client, a.hasRun, a.explain
+	app.Name, app.Version, app.MaxParallelism = a.module.Name, gatewaykafka.Fingerprint(yaml(0)), keyGroups
+	app.Kafka, app.HasRun, app.Explain = a.Client, a.hasRun, a.explain
 	app.Submit = func(ctx context.Context, x flink.Submission) error {
 		jar, err := jarOf(yaml(x.Epoch))
 		if err != nil {
@@ -117,10 +80,10 @@ const keyGroups = 128
 
 // hasRun reports whether a job has ever written a response.
 func (a *app) hasRun() (bool, error) {
-	n, err := a.client.Partitions(a.module.Answers())
+	n, err := a.Client.Partitions(a.module.Answers())
 	for p := 0; p < n && err == nil; p++ {
 		var end int64
-		if end, err = a.client.End(a.module.Answers(), p); end > 0 {
+		if end, err = a.Client.End(a.module.Answers(), p); end > 0 {
 			return true, nil
 		}
 	}
@@ -131,7 +94,7 @@ func (a *app) hasRun() (bool, error) {
 func (a *app) explain(trace string) string {
 	switch {
 	case strings.Contains(trace, "RoutableKafkaIngressDeserializer"):
-		r, found := a.client.FindUnconsumed(a.module.Name, a.ingress(), func(r kafka.Record) bool { return r.Key == nil || r.Value == nil })
+		r, found := a.Client.FindUnconsumed(a.module.Name, a.ingress(), func(r kafka.Record) bool { return r.Key == nil || r.Value == nil })
 		if found {
 			return fmt.Sprintf("record %d of partition %d of topic %q has no key or no value, and StateFun cannot skip it: "+
 				"delete the records before offset %d with kafka-delete-records.sh", r.Offset, r.Partition, r.Topic, r.Offset+1)

@@ -21,7 +21,6 @@ import (
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/kafka"
-	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -30,13 +29,13 @@ import (
 // keys returns a function that lists the addresses. On Flink it reads the topics or, if these lack the changes or folder is not empty, a new
 // savepoint in that folder. The topics lack processes, so for a program with some it prefers a savepoint.
 func (a *app) keys(folder string, progress func(string)) (mirror.Keys, error) {
-	manages := a.settings.cluster.Flink != "" || a.settings.engine != option.Remote
+	manages := a.settings.Flink != ""
 	switch {
 	case a.local != nil && folder != "":
 		return nil, errors.New("the embedded engine has no savepoints, and needs none: leave out the folder")
 	case a.local != nil:
 		return a.localKeys, nil
-	case a.changes() && folder == "" && (!manages || !storage.StartsProcesses(a.text)):
+	case a.settings.Changes && folder == "" && (!manages || !storage.StartsProcesses(a.IR)):
 		return a.keysInTopics, nil
 	case !manages:
 		return nil, errors.New("the keys must come from the topic of changes or from a savepoint: use a server with --flink")
@@ -76,11 +75,11 @@ func (a *app) localKeys(_ context.Context, f func(string) error) error {
 
 // keysInTopics lists the entities in the topic of changes, and the ids in the topic of answers.
 func (a *app) keysInTopics(ctx context.Context, f func(string) error) error {
-	err := a.client.Each(a.module.Changes(), func(r kafka.Record) error { return errors.Join(ctx.Err(), f(string(r.Key))) })
+	err := a.Client.Each(a.module.Changes(), func(r kafka.Record) error { return errors.Join(ctx.Err(), f(string(r.Key))) })
 	if err != nil {
 		return err
 	}
-	return a.client.Each(a.module.Answers(), func(r kafka.Record) error {
+	return a.Client.Each(a.module.Answers(), func(r kafka.Record) error {
 		var answer gatewaykafka.Answer
 		if json.Unmarshal(r.Value, &answer) != nil || api.IsOwn(answer.ID) {
 			return ctx.Err()

@@ -17,10 +17,11 @@ import (
 
 func TestWarnOfData(t *testing.T) {
 	var log strings.Builder
-	a := &app{options: gateway.Options{Data: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, nil))}}
+	a := &app{}
+	a.Options = gateway.Options{Data: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, nil))}
 	a.warnOfData(option.Spawn, "kafka")
 	require.Empty(t, log.String())
-	require.NoError(t, os.Mkdir(filepath.Join(a.options.Data, "kafka"), 0o755))
+	require.NoError(t, os.Mkdir(filepath.Join(a.Options.Data, "kafka"), 0o755))
 	a.warnOfData(option.Spawn, "kafka")
 	require.Contains(t, log.String(), "they need --engine=spawn")
 }

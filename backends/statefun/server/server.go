@@ -5,15 +5,14 @@
 package server
 
 import (
-	"cmp"
-	"errors"
 	"flag"
 	"fmt"
 	"net/http"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
-	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/internal/cluster"
+	"github.com/stateful-entities/sfc/backends/internal/cluster/choice"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
@@ -21,30 +20,20 @@ import (
 
 // settings are the values of the target's own flags.
 type settings struct {
-	gatewaykafka.Settings
-	cluster                 gatewaykafka.ClusterSettings
-	role, engine            string
+	cluster.Config
 	functions, functionsURL string
 	interval, transactions  time.Duration
 	chaos                   bool
 	wrap                    func(functions http.Handler) http.Handler
 }
 
-// Values of --role.
-const (
-	roleAll       = "all"
-	roleGateway   = "gateway"
-	roleFunctions = "functions"
-)
-
 // flags defines the target's flags.
 func (s *settings) flags(fs *flag.FlagSet) {
-	option.StateFunRole.Flag(fs, &s.role)
-	option.StateFunEngine.Flag(fs, &s.engine)
+	option.StateFunRole.Flag(fs, &s.Role)
+	option.StateFunEngine.Flag(fs, &s.Engine)
 	option.StateFunKafka.Flag(fs, &s.Brokers)
-	s.Settings.Flags(fs)
+	s.Define(fs)
 	option.Functions.Flag(fs, &s.functions)
-	s.cluster.Flags(fs)
 	option.FunctionsURL.Flag(fs, &s.functionsURL)
 	option.Interval.Flag(fs, &s.interval)
 	option.TransactionTimeout.Flag(fs, &s.transactions)
@@ -53,24 +42,15 @@ func (s *settings) flags(fs *flag.FlagSet) {
 
 // check chooses the engine if no flag names it, and returns an error if flags contradict each other.
 func (s *settings) check() error {
-	switch {
-	case s.cluster.Given(option.StateFunEngine.Name):
-	case s.cluster.Flink != "":
-		s.engine = option.Remote
-	case s.cluster.Sized():
-		s.engine = option.Spawn
+	if err := s.Choose(choice.StateFun); err != nil {
+		return err
 	}
-	s.cluster.Resolve(s.engine == option.Spawn)
-	if s.engine == option.Spawn && !s.cluster.Given(option.TransactionTimeout.Name) {
+	if s.Engine == option.Spawn && !s.Given(option.TransactionTimeout.Name) {
 		s.transactions = engines.MaxTransactionTimeout
 	}
 	switch {
 	case s.transactions > engines.MaxTransactionTimeout:
 		return fmt.Errorf("--transaction-timeout: want at most %s, got %s: Kafka forgets producers after that", engines.MaxTransactionTimeout, s.transactions)
-	case s.role == roleFunctions && s.Restore != "":
-		return errors.New("--restore needs a gateway: give it to one server with --role=gateway or --role=all")
-	case s.role != roleAll && s.engine != option.Remote:
-		return fmt.Errorf("--role=%s is a part of an application on a remote engine: add --engine=remote and --kafka", s.role)
 	case s.interval >= s.Timeout:
 		return fmt.Errorf("--interval: want less than --timeout, which is %s, got %s: answers leave with checkpoints", s.Timeout, s.interval)
 	}
@@ -90,7 +70,7 @@ func Around(p *runner.Program, text []byte, limits runner.Limits, wrap func(func
 	return gateway.Target{
 		Name: "statefun", Program: p, IR: text, Limits: limits, Flags: s.flags,
 		Open: func(o gateway.Options) (gateway.Executor, error) {
-			if err := cmp.Or(s.check(), s.CheckRestore()); err != nil {
+			if err := s.check(); err != nil {
 				return nil, err
 			}
 			return open(p, text, s, o)

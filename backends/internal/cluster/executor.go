@@ -1,8 +1,6 @@
 // This file sends requests to Kafka and waits for their answers.
 
-// Package kafka implements a gateway executor for engines that read requests from Apache Kafka and write their
-// answers to it. Any number of gateways may run at the same time.
-package kafka
+package cluster
 
 import (
 	"bytes"
@@ -14,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/stateful-entities/sfc"
@@ -57,9 +56,9 @@ type Executor struct {
 	probes  map[string]chan txn.Answer // likewise; they do not count against Options.Queue
 }
 
-// Open returns a running executor. The executor reads its answers from one partition of the topic o.Answers, beginning
+// OpenExecutor returns a running executor. The executor reads its answers from one partition of the topic o.Answers, beginning
 // at the current end. Other gateways may use the same partition; the executor skips their answers.
-func Open(o Options) (*Executor, error) {
+func OpenExecutor(o Options) (*Executor, error) {
 	n, err := o.Client.Partitions(o.Answers)
 	if err != nil {
 		return nil, err
@@ -104,7 +103,10 @@ func (x *Executor) receive(r kafka.Record) {
 	if string(r.Key) != x.reply {
 		return
 	}
-	var a Answer
+	var a struct {
+		Reply string `json:"reply"`
+		txn.Outcome
+	}
 	if err := json.Unmarshal(r.Value, &a); err != nil {
 		x.options.Log.Error("an answer cannot be read", "topic", r.Topic, "partition", r.Partition, "offset", r.Offset, "error", err)
 		return
@@ -165,7 +167,14 @@ func (x *Executor) ask(ctx context.Context, r txn.Request) (txn.Answer, *sfc.Err
 	if answer == nil {
 		return txn.Answer{}, gateway.Errorf("Overloaded", "%d requests are waiting", x.options.Queue)
 	}
-	defer x.abandon(reply)
+	var holders atomic.Int32 // the request counts against the queue until its caller has left and Kafka has answered
+	release := func() {
+		if holders.Add(-1) == 0 {
+			x.abandon(reply)
+		}
+	}
+	holders.Add(1)
+	defer release()
 	r.Reply = reply
 	if r.Kind != txn.Load {
 		r.Time = x.now().UTC()
@@ -180,24 +189,39 @@ func (x *Executor) ask(ctx context.Context, r txn.Request) (txn.Answer, *sfc.Err
 	if !ok {
 		return txn.Answer{}, gateway.Errorf("NotFound", "no %q can be asked", r.Method)
 	}
-	if err := x.readOn(); err != nil {
-		return txn.Answer{}, gateway.Errorf("Unavailable", "answers cannot be read: %v", err)
-	}
 	key := home.Key
 	if x.options.Key != nil {
 		key = x.options.Key(home)
 	}
-	if err := x.options.Client.Send(kafka.Record{Topic: x.options.Topic(home), Key: []byte(key), Value: text.Bytes()}); err != nil {
-		return txn.Answer{}, gateway.Errorf("Unavailable", "the request may not have reached Kafka: %v", err)
-	}
 	ctx, cancel := context.WithTimeout(ctx, x.options.Timeout)
 	defer cancel()
+	holders.Add(1)
+	failed := make(chan *sfc.Error, 1)
+	go func() { // a silent broker must not hold the caller beyond the timeout
+		if fail := x.send(kafka.Record{Topic: x.options.Topic(home), Key: []byte(key), Value: text.Bytes()}); fail != nil {
+			failed <- fail
+		}
+		release()
+	}()
 	select {
 	case a := <-answer:
 		return a, a.Error
+	case fail := <-failed:
+		return txn.Answer{}, fail
 	case <-ctx.Done():
 		return txn.Answer{}, late(&r)
 	}
+}
+
+// send writes the record of a request.
+func (x *Executor) send(r kafka.Record) *sfc.Error {
+	if err := x.readOn(); err != nil {
+		return gateway.Errorf("Unavailable", "answers cannot be read: %v", err)
+	}
+	if err := x.options.Client.Send(r); err != nil {
+		return gateway.Errorf("Unavailable", "the request may not have reached Kafka: %v", err)
+	}
+	return nil
 }
 
 // Call runs a request as one transaction. It refuses a request if the client sends an id that a gateway has generated.

@@ -1,6 +1,6 @@
 // This file manages the application's job on a Flink cluster, and carries out the operations of `sfc cluster`.
 
-package kafka
+package cluster
 
 import (
 	"context"

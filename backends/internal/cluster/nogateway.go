@@ -1,6 +1,6 @@
 // This file answers clients of a process that only serves functions.
 
-package server
+package cluster
 
 import (
 	"context"

@@ -1,6 +1,6 @@
 // This file starts and stops the parts of an application that run in one process.
 
-package kafka
+package cluster
 
 import (
 	"errors"
@@ -63,7 +63,7 @@ func (a *App) StartBroker() (string, error) {
 
 // StartGateway makes requests go to Kafka.
 func (a *App) StartGateway(o Options) error {
-	x, err := Open(o)
+	x, err := OpenExecutor(o)
 	if err != nil {
 		return err
 	}

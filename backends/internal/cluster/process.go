@@ -1,6 +1,6 @@
 // This file gives an application its processes. The engine keeps and runs them, and the mirror lists and schedules them.
 
-package kafka
+package cluster
 
 import (
 	"context"

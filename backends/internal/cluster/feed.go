@@ -1,6 +1,6 @@
 // This file starts an application's feed, or turns it off.
 
-package kafka
+package cluster
 
 import (
 	"cmp"

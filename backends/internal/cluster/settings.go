@@ -1,6 +1,6 @@
 // This file defines the flags and the transaction machine that the targets with Kafka have in common.
 
-package kafka
+package cluster
 
 import (
 	"cmp"
@@ -96,4 +96,7 @@ func NewMachine(p *runner.Program, o gateway.Options) *txn.Machine {
 }
 
 // IDRetention returns the time after which the engine may forget a request id.
-func (s *Settings) IDRetention() time.Duration { return s.Horizon + max(2*s.Horizon, time.Minute) }
+func (s *Settings) IDRetention() time.Duration { return s.Horizon + Remembered(s.Horizon) }
+
+// Remembered returns for how long an engine remembers a request id after its response has expired.
+func Remembered(horizon time.Duration) time.Duration { return max(2*horizon, time.Minute) }

@@ -1,6 +1,6 @@
 // This file gives an application its mirror, and with it queries, subscriptions, backups and processes.
 
-package kafka
+package cluster
 
 import (
 	"cmp"

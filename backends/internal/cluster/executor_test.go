@@ -1,9 +1,11 @@
-package kafka
+package cluster
 
 import (
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -31,13 +33,14 @@ func TestReadsOnAfterAnswersWereDeleted(t *testing.T) {
 	answer := func(r kafka.Record) {
 		var request txn.Request
 		require.NoError(t, json.Unmarshal(r.Value, &request))
-		require.NoError(t, engine.Send(Topics{Answers: "answers"}.Answer(txn.Answer{Reply: request.Reply, ID: request.ID, Result: json.RawMessage("1")})))
+		key, _, _ := strings.Cut(request.Reply, "/")
+		require.NoError(t, engine.Send(kafka.Record{Topic: "answers", Key: []byte(key), Value: fmt.Appendf(nil, `{"reply":%q,"id":%q,"result":1}`, request.Reply, request.ID)}))
 	}
 	requests, err := engine.Read("requests", 0, kafka.Start, answer)
 	require.NoError(t, err)
 	defer func() { require.NoError(t, kafka.Close(requests)) }()
 
-	x, err := Open(Options{
+	x, err := OpenExecutor(Options{
 		Client: connect(), Home: func(*txn.Request) (runner.Address, bool) { return runner.Address{Key: "a"}, true },
 		Topic: func(runner.Address) string { return "requests" }, Answers: "answers", Queue: 1, Timeout: time.Second, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 	})
@@ -50,7 +53,7 @@ func TestReadsOnAfterAnswersWereDeleted(t *testing.T) {
 	require.Equal(t, "1", call())
 
 	x.mu.Lock() // receive waits for it
-	require.NoError(t, engine.Send(Topics{Answers: "answers"}.Answer(txn.Answer{Reply: x.reply + "/0"})))
+	require.NoError(t, engine.Send(kafka.Record{Topic: "answers", Key: []byte(x.reply), Value: []byte("{}")}))
 	others := slices.Repeat([]kafka.Record{{Topic: "answers", Key: []byte("another gateway"), Value: make([]byte, 50_000)}}, 100)
 	for range 6 { // more than the client fetches in advance
 		require.NoError(t, engine.Send(others...))

@@ -1,6 +1,6 @@
 // This file notices outages of the engine, and reports them in the log, the metrics and /readyz?engine.
 
-package kafka
+package cluster
 
 import (
 	"context"
