@@ -50,7 +50,7 @@ func SecurityOf(options map[string]string) kafka.Security {
 		Protocol: options[option.KafkaSecurity.Name], Mechanism: options[option.KafkaMechanism.Name],
 		CA: options[option.KafkaCA.Name], Cert: options[option.KafkaCert.Name], Key: options[option.KafkaKey.Name],
 		User: options[option.KafkaUser.Name], PasswordFile: options[option.KafkaPasswordFile.Name],
-		TokenURL: options[option.KafkaTokenURL.Name], Scope: options[option.KafkaScope.Name],
+		TokenURL: options[option.KafkaTokenURL.Name], Scope: options[option.KafkaScope.Name], Extensions: options[option.KafkaExtensions.Name],
 	}
 }
 

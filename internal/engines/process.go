@@ -131,6 +131,16 @@ func (p *Process) Hold() (release func()) {
 	return sync.OnceFunc(p.held.Unlock)
 }
 
+// PID returns the id of the process, or 0 if its last start has failed.
+func (p *Process) PID() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.cmd.Process == nil {
+		return 0
+	}
+	return p.cmd.Process.Pid
+}
+
 // Kill kills the process, which is then started again. [Process.Wait] waits until it is ready.
 func (p *Process) Kill() error {
 	p.mu.Lock()

@@ -88,9 +88,14 @@ func (c *Client) createMissing(topic string, k kind, partitions, least int) erro
 	if replicas == 0 {
 		replicas = defaultReplicas
 	}
+	// Managed services refuse some settings that an existing topic may lack too.
+	recommended := slices.DeleteFunc([]string{"segment.bytes", "segment.ms"}, func(name string) bool { return k.settings[name] == "" })
+	recommended = append(recommended, "min.insync.replicas")
+	var omitted []string
 	for warned := false; ; {
 		settings := properties{"max.message.bytes": strconv.Itoa(MaxRecord), "min.insync.replicas": strconv.Itoa(minInSync(replicas))}
 		maps.Copy(settings, k.settings)
+		maps.DeleteFunc(settings, func(name, _ string) bool { return slices.Contains(omitted, name) })
 		entries := map[string]*string{}
 		for name, value := range settings {
 			entries[name] = &value
@@ -101,6 +106,9 @@ func (c *Client) createMissing(topic string, k kind, partitions, least int) erro
 			return nil
 		case errors.Is(err, sarama.ErrTopicAuthorizationFailed):
 			return fmt.Errorf("topic %q does not exist, and the ACLs do not allow creating it: allow the operation Create, or create it yourself with %s", topic, settings)
+		case (errors.Is(err, sarama.ErrInvalidConfig) || errors.Is(err, sarama.ErrPolicyViolation)) && len(omitted) < len(recommended):
+			omitted = recommended[:len(omitted)+1]
+			c.options.Log.Warn("Kafka refuses the settings of a new topic, so recommended ones are left out", "topic", topic, "settings", omitted, "error", err)
 		case !errors.Is(err, sarama.ErrInvalidReplicationFactor):
 			return fmt.Errorf("creating topic %q: %w", topic, err)
 		case replicas > least:

@@ -4,6 +4,7 @@
 package kafka
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -36,6 +37,7 @@ type Client struct {
 	security Security
 	options  Options
 	client   sarama.Client
+	watchdog *watchdog
 	admin    admin
 	producer sarama.SyncProducer
 	consumer sarama.Consumer // has its own connections: a read that waits would block other requests
@@ -57,6 +59,8 @@ type admin interface {
 type Options struct {
 	Replicas int          // of new topics; 0 means three, or the number of brokers if that is lower
 	Log      *slog.Logger // receives warnings, and errors that no call returns; nil discards them
+
+	silence time.Duration // see defaultSilence
 }
 
 // Connect connects to a cluster with the default options. brokers are the addresses, host:port, of some of its brokers.
@@ -71,11 +75,15 @@ func (o Options) Connect(brokers []string, s Security) (*Client, error) {
 	if err := s.set(conf); err != nil {
 		return nil, err
 	}
+	w := newWatchdog(brokers, *conf, cmp.Or(o.silence, defaultSilence), o.Log)
+	w.guard(conf)
 	client, err := sarama.NewClient(brokers, conf)
 	if err != nil {
+		w.stop()
 		return nil, fmt.Errorf("Kafka at %q: %w", brokers, err)
 	}
-	c := &Client{brokers: brokers, security: s, options: o, client: client, waitUntil: time.Now().Add(30 * time.Second), complaints: rate.Sometimes{Interval: 10 * time.Second}}
+	c := &Client{brokers: brokers, security: s, options: o, client: client, watchdog: w, waitUntil: time.Now().Add(30 * time.Second), complaints: rate.Sometimes{Interval: 10 * time.Second}}
+	go w.onChange(func() { _ = client.RefreshMetadata() }) // some requests would go to a cached leader or controller for ten minutes
 	a, err := sarama.NewClusterAdminFromClient(client)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("the controller of Kafka at %q: %w", brokers, err), c.Close())
@@ -110,6 +118,7 @@ func config() *sarama.Config {
 
 // Close closes the connection. All readers must have been closed.
 func (c *Client) Close() error {
+	defer c.watchdog.stop()
 	var errs []error
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -29,6 +29,21 @@ func (f tokenSource) Token() (*sarama.AccessToken, error) {
 	return &sarama.AccessToken{Token: token}, nil
 }
 
+// extended adds SASL extensions to the tokens of a source.
+type extended struct {
+	source     tokenSource
+	extensions map[string]string
+}
+
+// Token implements sarama.AccessTokenProvider.
+func (e extended) Token() (*sarama.AccessToken, error) {
+	token, err := e.source.Token()
+	if err == nil {
+		token.Extensions = e.extensions
+	}
+	return token, err
+}
+
 // tokens returns the source of the tokens at s.TokenURL.
 func (s Security) tokens() (tokenSource, error) {
 	u, err := url.Parse(s.TokenURL)

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -112,7 +113,7 @@ func (p *Partition) fetch(from int64, wait time.Duration) (b Batch, err error) {
 		}
 		p.leader = sarama.NewBroker(shared.Addr())
 		conf := *c.Config() // requests wait for the control topic, so a dead broker must be noticed soon
-		conf.Net.DialTimeout, conf.Net.ReadTimeout = 5*time.Second, 10*time.Second
+		conf.Net.ReadTimeout = 10 * time.Second
 		if err := p.leader.Open(&conf); err != nil {
 			return b, err
 		}
@@ -122,23 +123,46 @@ func (p *Partition) fetch(from int64, wait time.Duration) (b Batch, err error) {
 			return b, err
 		}
 	}
-	// A broker returns the first batch of records even if it is longer than the limits.
-	request := &sarama.FetchRequest{Version: 11, MaxWaitTime: int32(wait.Milliseconds()), MinBytes: 1, MaxBytes: 4 << 20, Isolation: sarama.ReadCommitted, SessionEpoch: -1}
-	request.AddBlock(p.topic, p.number, from, request.MaxBytes, -1)
-	response, err := p.leader.Fetch(request)
-	if err != nil {
-		return b, err
+	// Callers take a batch without records for the end of the partition, so a response that says nothing about the end is not returned.
+	for patience := time.Now().Add(time.Minute); ; {
+		// A broker returns the first batch of records even if it is longer than the limits.
+		request := &sarama.FetchRequest{Version: 11, MaxWaitTime: int32(wait.Milliseconds()), MinBytes: 1, MaxBytes: 4 << 20, Isolation: sarama.ReadCommitted, SessionEpoch: -1}
+		request.AddBlock(p.topic, p.number, from, request.MaxBytes, -1)
+		response, err := p.leader.Fetch(request)
+		if err != nil {
+			return b, err
+		}
+		switch block := response.GetBlock(p.topic, p.number); {
+		case block == nil && response.ThrottleTime > 0: // the client library delays the next request on this connection
+			if time.Now().After(patience) {
+				return b, errors.New("the broker has throttled each fetch for a minute: raise the quota of the client sfc")
+			}
+		case block == nil:
+			return b, sarama.ErrIncompleteResponse
+		case block.Err == sarama.ErrOffsetOutOfRange:
+			return b, ErrDeleted
+		case block.Err != sarama.ErrNoError:
+			return b, block.Err
+		case afterEmpty(block) > from:
+			from = afterEmpty(block)
+		default:
+			return p.batchOf(block, from), nil
+		}
 	}
-	switch block := response.GetBlock(p.topic, p.number); {
-	case block == nil:
-		return b, sarama.ErrIncompleteResponse
-	case block.Err == sarama.ErrOffsetOutOfRange:
-		return b, ErrDeleted
-	case block.Err != sarama.ErrNoError:
-		return b, block.Err
-	default:
-		return p.batchOf(block, from), nil
+}
+
+// afterEmpty returns the offset after a response whose complete batches are all empty, and 0 for any other. Compaction leaves such batches.
+// The client library drops them, and keeps their end in a private field. Guessing that end could skip records, because a broker with tiered
+// storage also returns nothing when it is slow.
+func afterEmpty(block *sarama.FetchResponseBlock) int64 {
+	if len(block.RecordsSet) > 0 {
+		if first := block.RecordsSet[0].RecordBatch; first != nil && first.PartialTrailingRecord {
+			return first.FirstOffset
+		}
+	} else if next := reflect.Indirect(reflect.ValueOf(block).Elem().FieldByName("recordsNextOffset")); next.CanInt() {
+		return next.Int()
 	}
+	return 0
 }
 
 // batchOf returns the records of a response from an offset on. The response lists the aborted transactions by their producers and first

@@ -52,6 +52,9 @@ func (s Security) set(c *sarama.Config) error {
 	if (s.TokenURL != "" || s.Scope != "") && s.mechanism() != sarama.SASLTypeOAuth {
 		return errors.New("a token URL or scope for Kafka needs the mechanism OAUTHBEARER, and the security protocol sasl_ssl or sasl_plaintext")
 	}
+	if s.Extensions != "" && s.mechanism() != sarama.SASLTypeOAuth {
+		return errors.New("--kafka-extensions needs the mechanism OAUTHBEARER")
+	}
 	if !signIn {
 		if s.User != "" || s.PasswordFile != "" {
 			return fmt.Errorf("a user of Kafka needs the security protocol sasl_ssl or sasl_plaintext, not %q", protocol)
@@ -107,8 +110,10 @@ func (s Security) password() (string, error) {
 func (s Security) signIn(c *sarama.Config) (err error) {
 	c.Net.SASL.Enable, c.Net.SASL.User, c.Net.SASL.Mechanism = true, s.User, sarama.SASLMechanism(s.mechanism())
 	if c.Net.SASL.Mechanism == sarama.SASLTypeOAuth {
-		c.Net.SASL.TokenProvider, err = s.tokens()
-		return err
+		tokens, err := s.tokens()
+		extensions, invalid := settings.Security(s).SASLExtensions()
+		c.Net.SASL.TokenProvider = extended{tokens, extensions}
+		return cmp.Or(err, invalid)
 	}
 	if c.Net.SASL.Password, err = s.password(); err != nil {
 		return err

@@ -29,6 +29,7 @@ func (c *Client) Writer(name string, topics ...string) (*Writer, error) {
 	if err := c.security.set(conf); err != nil {
 		return nil, err
 	}
+	c.watchdog.guard(conf)
 	conf.Producer.Partitioner = sarama.NewManualPartitioner
 	conf.Producer.Transaction.ID, conf.Producer.Transaction.Timeout = name, transactionTimeout
 	// A broker refuses a transaction until it has completed the previous one, which takes a millisecond or two.

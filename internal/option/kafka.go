@@ -21,6 +21,7 @@ var (
 	KafkaPasswordFile = declare("kafka-password-file", text, "", "`file` with the SASL password, or the OAuth client secret")
 	KafkaTokenURL     = declare("kafka-token-url", text, "", "`URL` of the OAuth token endpoint for OAUTHBEARER, or the file: URL of a token")
 	KafkaScope        = declare("kafka-scope", text, "", "OAuth `scopes` to request for OAUTHBEARER, separated by spaces")
+	KafkaExtensions   = declare("kafka-extensions", text, "", "SASL `extensions` for OAUTHBEARER, as NAME=VALUE separated by commas")
 	Replicas          = declare("replicas", replicas, "auto", "`number` of replicas of new topics; auto means 3, or the number of brokers if that is lower")
 	Partitions        = declare("partitions", number(topics.MaxPartitions, ""), "4", "`number` of partitions of new topics, which limits the number of workers that read requests; on beam, the number of shards, whose default depends on the engine")
 	Timeout           = declare("timeout", duration(1, "30s"), "30s", "`time` for which the gateway waits for a response")
@@ -29,7 +30,7 @@ var (
 
 	Kafka = Set{
 		KafkaSecurity.Option, KafkaCA.Option, KafkaCert.Option, KafkaKey.Option, KafkaMechanism.Option, KafkaUser.Option, KafkaPasswordFile.Option,
-		KafkaTokenURL.Option, KafkaScope.Option, Replicas.Option, Partitions.Option, Horizon.Option, Queue.Option, Timeout.Option, Changes.Option,
+		KafkaTokenURL.Option, KafkaScope.Option, KafkaExtensions.Option, Replicas.Option, Partitions.Option, Horizon.Option, Queue.Option, Timeout.Option, Changes.Option,
 		Feed.Option, Hold.Option, Restore.Option, AcceptLoss.Option,
 	}
 )

@@ -49,6 +49,7 @@ func (s *Settings) Flags(fs *flag.FlagSet) {
 	option.KafkaPasswordFile.Flag(fs, &s.Security.PasswordFile)
 	option.KafkaTokenURL.Flag(fs, &s.Security.TokenURL)
 	option.KafkaScope.Flag(fs, &s.Security.Scope)
+	option.KafkaExtensions.Flag(fs, &s.Security.Extensions)
 	option.Replicas.Flag(fs, &s.Replicas)
 	option.Partitions.Flag(fs, &s.Partitions)
 	option.Horizon.Flag(fs, &s.Horizon)

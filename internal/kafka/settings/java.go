@@ -5,7 +5,9 @@ package settings
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -51,6 +53,10 @@ func (s Security) JAAS() string {
 			options = ""
 		} else if s.Scope != "" {
 			options += fmt.Sprintf(" scope=%q", s.Scope)
+		}
+		extensions, _ := s.SASLExtensions() // the server refuses invalid ones
+		for _, name := range slices.Sorted(maps.Keys(extensions)) {
+			options += fmt.Sprintf(" extension_%s=%q", name, extensions[name])
 		}
 	}
 	return "KafkaClient { org.apache.kafka.common.security." + module + " required" + options + "; };\n"
