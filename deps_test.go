@@ -72,7 +72,7 @@ var only = map[string][]string{
 	"github.com/apache/beam":                  {"backends/beam", "examples/pipeline"},
 	"github.com/IBM/sarama":                   {"internal/kafka"},
 	"github.com/twmb/franz-go":                {"internal/kafka"},
-	"github.com/cockroachdb/pebble":           {"backends/bench", "backends/storage", "backends/statefun/engine", "internal/bulk"},
+	"github.com/cockroachdb/pebble":           {"backends/beam/internal/store", "backends/bench", "backends/storage", "backends/statefun/engine", "internal/bulk"},
 }
 
 func TestImportsPointOneWay(t *testing.T) {

@@ -109,7 +109,8 @@ var (
 	BeamKafka  = declare("kafka", text, "", "comma-separated `brokers` of the remote engine, as host:port")
 	JobServer  = declare("job-server", text, "", "`host:port` of Beam's job server, for your own Flink cluster")
 	WorkerPath = declare("worker-path", text, "", "`path` of the program's executable on the task managers, if it differs from the server's")
-	Memory     = declare("memory", number[int64](math.MaxInt64, "bytes"), "4294967296", "maximum `bytes` of entities and recorded responses in one worker")
+	Memory     = declare("memory", number[int64](math.MaxInt64, "bytes"), "268435456", "size of one worker's cache of entities and recorded responses, in `bytes`")
+	WorkerData = declare("worker-data", text, "", "`folder` in which workers keep their entities; by default in the data folder or, on your own Flink cluster, in the user's cache folder")
 
 	Deployment = declare("deployment", deployment, "", "`name` that sets this deployment's topics and Flink job apart from others of the same program")
 
@@ -117,7 +118,7 @@ var (
 	GroupSeparator = declare("group-separator", text, "", "`text` that ends the name of an entity's group in its key: with /, acme/ann is in the group acme")
 
 	Beam = slices.Concat(Set{
-		Runner.Option, BeamEngine.Option, BeamRole.Option, JobServer.Option, WorkerPath.Option, Memory.Option, BeamKafka.Option, Deployment.Option, Group.Option, GroupSeparator.Option,
+		Runner.Option, BeamEngine.Option, BeamRole.Option, JobServer.Option, WorkerPath.Option, Memory.Option, WorkerData.Option, BeamKafka.Option, Deployment.Option, Group.Option, GroupSeparator.Option,
 	}, Cluster, Kafka)
 )
 

@@ -4,6 +4,7 @@ package pipeline
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -36,9 +37,10 @@ type job struct {
 	Shards     int
 	Generation shard.Generation
 	Horizon    time.Duration
-	MaxMemory  int64 // bytes
-	Changes    bool  // write committed states to a topic
-	Shorten    bool  // delete old records of the logs, because the broker does not compact them
+	MaxMemory  int64  // size of a worker's cache, in bytes
+	Folder     string // for the cells; if empty, each worker chooses one
+	Changes    bool   // write committed states to a topic
+	Shorten    bool   // delete old records of the logs, because the broker does not compact them
 }
 
 // here holds the workers of this process, and the program for them if Beam has started the process. It is a global
@@ -71,7 +73,10 @@ func workerOf(j job) (*worker, error) {
 		return nil, err
 	}
 	execution.LogLargeStates(here.target.Program, log)
-	w := newWorker(j, c, here.target.Program, gateway.Options{Limits: here.target.Limits, Log: log})
+	w, err := newWorker(j, c, here.target.Program, gateway.Options{Limits: here.target.Limits, Log: log})
+	if err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
 	keep(j.ID, w)
 	return w, nil
 }

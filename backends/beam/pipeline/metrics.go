@@ -56,7 +56,7 @@ func registerStatus(to prometheus.Registerer, status func() gatewaykafka.Status)
 		func() float64 { return float64(status().Commits) })
 	with.NewCounterFunc(prometheus.CounterOpts{Name: "sfc_engine_messages_total", Help: "Messages that shards have sent to each other through Kafka."},
 		func() float64 { return float64(status().Messages) })
-	with.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_engine_memory_bytes", Help: "Estimated size of the entities and recorded responses in memory."},
+	with.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_engine_memory_bytes", Help: "Estimated size of the workers' caches."},
 		func() float64 { return float64(status().Memory) })
 	with.NewCounterFunc(gatewaykafka.LockWaits, func() float64 { return float64(status().Waits) })
 	with.NewCounterFunc(gatewaykafka.TransactionRestarts, func() float64 { return float64(status().Restarts) })

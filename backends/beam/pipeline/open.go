@@ -140,6 +140,7 @@ func (a *app) newJob() job {
 	return job{
 		ID: id, Server: gatewaykafka.Fingerprint(id), Program: gatewaykafka.Fingerprint(string(a.IR), a.Options.Limits),
 		Deployment: s.deployment, Brokers: s.Brokers, Security: s.Security, Shards: s.Partitions, Horizon: s.Horizon, MaxMemory: s.memory, Changes: s.Changes, Shorten: a.imitated,
+		Folder: cellsFolder(s.workerData, a.Options.Data, !s.OnFlink || a.Spawned != nil),
 	}
 }
 
@@ -188,7 +189,10 @@ func (a *app) keepRunning(run func(context.Context) error) {
 
 // runOnPrism starts the worker of a job in this process, and keeps the pipeline running on Prism.
 func (a *app) runOnPrism(j job) error {
-	w := newWorker(j, a.Client, a.Program, a.Options)
+	w, err := newWorker(j, a.Client, a.Program, a.Options)
+	if err != nil {
+		return err
+	}
 	w.register(a.Options.Metrics)
 	here.Lock()
 	keep(j.ID, w)

@@ -37,6 +37,7 @@ type settings struct {
 	cluster.Config
 	jobServer  string
 	workerPath string
+	workerData string
 	deployment string
 	memory     int64
 	groups     group.Settings
@@ -52,6 +53,7 @@ func (s *settings) flags(fs *flag.FlagSet) {
 	option.JobServer.Flag(fs, &s.jobServer)
 	option.WorkerPath.Flag(fs, &s.workerPath)
 	s.Define(fs)
+	option.WorkerData.Flag(fs, &s.workerData)
 	option.Memory.Flag(fs, &s.memory)
 	s.groups.Flags(fs)
 }

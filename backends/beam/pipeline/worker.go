@@ -24,6 +24,7 @@ type worker struct {
 	asked atomic.Bool   // whether a record has asked for a bundle that has not ended yet
 	slots []slot        // by number of shard
 	ended chan struct{} // closed by close
+	done  func() error  // see job.folder
 
 	bundling sync.Mutex                // held while a bundle runs the shards
 	rest     atomic.Pointer[time.Time] // after a failed turn, no shard is opened before this time
@@ -47,18 +48,23 @@ type slot struct {
 }
 
 // newWorker creates the worker of a job, and starts to wake all shards once a second.
-func newWorker(j job, c *kafka.Client, p *runner.Program, options gateway.Options) *worker {
+func newWorker(j job, c *kafka.Client, p *runner.Program, options gateway.Options) (*worker, error) {
+	folder, done, err := j.folder()
+	if err != nil {
+		return nil, err
+	}
 	o := optionsOf(j, c, p, options)
+	o.Folder = folder
 	w := &worker{
 		Options: o, news: make(chan int, 2*o.Shards), slots: make([]slot, o.Shards), ended: make(chan struct{}),
-		server: j.Server, id: rand.Text(),
+		server: j.Server, id: rand.Text(), done: done,
 	}
 	w.Options.Wake, w.Options.Memory, w.Options.Commits, w.Options.Messages = w.wake, &atomic.Int64{}, &atomic.Int64{}, &atomic.Int64{}
 	w.Options.Waits, w.Options.Restarts, w.Options.Topics.Reporter = &atomic.Int64{}, &atomic.Int64{}, w
 	w.draining, w.endBundles = context.WithCancel(context.Background())
 	w.host = shard.NewHost(w.Options)
 	go w.wakeAll()
-	return w
+	return w, nil
 }
 
 // wakeAll wakes all shards every second. Otherwise a shard without requests would not delete its expired answers.
@@ -206,5 +212,5 @@ func (w *worker) close() error {
 		w.slots[i].mu.Lock() // waits for the attempt that runs
 		defer w.slots[i].mu.Unlock()
 	}
-	return w.host.Close()
+	return errors.Join(w.host.Close(), w.done())
 }

@@ -271,22 +271,16 @@ func (s *submission) adopt(c *kafka.Client, n Names, text []byte, back rollback.
 	if err := ir.CheckStates(versions, s.Types, nil); err == nil {
 		return nil
 	}
-	stored, err := statesByType(c, n, s.Shards) // slow if there are many, but rarely necessary
-	if err != nil {
-		return err
-	}
-	some := slices.Sorted(maps.Keys(stored))
-	states := func(visit func(string, []byte, runner.Pages)) error {
-		for _, entity := range some {
-			for _, state := range stored[entity] {
-				visit(entity, state, nil)
-			}
+	return withStates(c, n, s.Shards, func(states rollback.States) error { // slow if there are many, but rarely necessary
+		stored := map[string]bool{}
+		if err := states(func(entity string, _ []byte, _ runner.Pages) { stored[entity] = true }); err != nil {
+			return err
 		}
-		return nil
-	}
-	noted, err := back.Allow(versions, some, states, func() error { return ir.CheckStates(versions, some, nil) })
-	for i, text := range noted {
-		s.Programs[i] = text
-	}
-	return err
+		some := slices.Sorted(maps.Keys(stored))
+		noted, err := back.Allow(versions, some, states, func() error { return ir.CheckStates(versions, some, nil) })
+		for i, text := range noted {
+			s.Programs[i] = text
+		}
+		return err
+	})
 }

@@ -34,7 +34,7 @@ func TestGroupsShareAShard(t *testing.T) {
 		s, err := Open(h.options, number)
 		require.NoError(t, err)
 		for i := range accounts {
-			require.Equal(t, number == kafka.PartitionOf("acme", shards), s.cells[fmt.Sprint("Account/acme/", i)] != nil)
+			require.Equal(t, number == kafka.PartitionOf("acme", shards), cellsOf(t, s)[fmt.Sprint("Account/acme/", i)].Value != nil)
 		}
 		require.NoError(t, s.Close())
 	}

@@ -3,13 +3,16 @@
 package shard
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/stateful-entities/sfc/backends/beam/internal/store"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
@@ -23,6 +26,9 @@ type Host struct {
 	arrived  chan struct{}              // contains a token if a shard may have received a record
 	progress []atomic.Pointer[Progress] // by number of shard; nil unless the shard is open
 	fenced   fenced
+	cleaner  cleaner
+	cache    *store.Cache
+	opening  sync.WaitGroup // the calls of Open, which use the cache
 
 	mu       sync.Mutex // held during a turn
 	open     []*Shard
@@ -30,6 +36,8 @@ type Host struct {
 	writer   *kafka.Writer // nil until a shard is open
 	id       string        // transactional id of writer, unless alone is set
 	cleaned  time.Time     // when clean last deleted records
+	opened   time.Time     // when the last shard was opened
+	memory   int64         // what the host has added to Options.Memory
 	closed   bool
 }
 
@@ -44,6 +52,7 @@ func NewHost(o Options) *Host {
 	return &Host{
 		options: o, alone: o.Shards == 1, arrived: make(chan struct{}, 1), fenced: fenced{ids: map[string]bool{}},
 		progress: make([]atomic.Pointer[Progress], o.Shards), byNumber: make([]*Shard, o.Shards),
+		cache: store.NewCache(cmp.Or(o.MaxMemory, option.Memory.Default), o.Shards),
 	}
 }
 
@@ -89,17 +98,26 @@ func (h *Host) notify() {
 func (h *Host) Close() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.closed {
+		return nil
+	}
 	h.closed = true
-	return h.reset()
+	h.setMemory(0)
+	go func() {
+		h.opening.Wait()
+		h.cache.Close()
+	}()
+	return errors.Join(h.reset(), h.cleaner.close())
+}
+
+func (h *Host) setMemory(size int64) {
+	h.options.Memory.Add(size - h.memory)
+	h.memory = size
 }
 
 // reset closes the shards and the producer.
 func (h *Host) reset() (err error) {
-	var readers []*kafka.Reader
-	for _, s := range h.open {
-		readers = append(readers, s.release()...)
-	}
-	if err = kafka.Close(readers...); h.writer != nil {
+	if err = release(h.open...); h.writer != nil {
 		err = errors.Join(err, h.writer.Close())
 	}
 	for _, s := range h.open {
@@ -200,14 +218,17 @@ func (t *turn) at(s *Shard, queue *[]txn.Message, step func() error) error {
 
 // commit writes everything that has happened in the turn, in one transaction, and deletes old data. It reports whether there was anything to write.
 func (t *turn) commit() (bool, error) {
-	for _, s := range t.open {
+	logged := make([]int, len(t.open)) // number of records for the log of each shard
+	for i, s := range t.open {
 		if err := s.expire(); err != nil {
 			return false, s.failure(err)
 		}
-		if s.stepped || len(s.changed) > 0 {
-			t.out = append(t.out, s.seal()...)
+		if s.stepped || len(s.cells.changed) > 0 {
+			records := s.seal()
+			t.out, logged[i] = append(t.out, records...), len(records)
 		}
 	}
+	begin := time.Now()
 	if len(t.out) > 0 {
 		if err := t.writer.Commit(t.out...); err != nil {
 			return false, err
@@ -215,11 +236,21 @@ func (t *turn) commit() (bool, error) {
 		t.options.Commits.Add(1)
 	}
 	t.clean()
-	for _, s := range t.open {
-		if err := s.shorten(); err != nil {
+	for i, s := range t.open {
+		err := s.cells.store.Maintain()
+		if err == nil && logged[i] > 0 {
+			err = s.committed(begin, logged[i])
+		}
+		if err == nil {
+			err = s.shorten()
+		}
+		if err != nil {
 			return false, s.failure(err)
 		}
 		t.publish(s)
+	}
+	if !t.closed {
+		t.setMemory(t.cache.Size(len(t.open)))
 	}
 	return len(t.out) > 0, nil
 }

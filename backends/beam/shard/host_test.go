@@ -69,14 +69,19 @@ func TestHostDeletesWhatItsShardsHaveTaken(t *testing.T) {
 	for i := range 9 { // the ids belong to all shards
 		require.Nil(t, h.ask(fmt.Sprint(i), "Account.Deposit", "a", "[1]").Err)
 	}
-	h.close()
+	defer h.close()
 	require.Positive(t, h.options.Messages.Load(), "messages between the hosts")
 	for number := range 3 {
 		end, err := h.options.Kafka.End(h.options.Names.Requests, number)
 		require.NoError(t, err)
 		require.Positive(t, end)
-		_, err = h.options.Kafka.Read(h.options.Names.Requests, number, end-1, func(kafka.Record) {})
-		require.ErrorContains(t, err, "outside the range")
+		require.Eventually(t, func() bool {
+			r, err := h.options.Kafka.Read(h.options.Names.Requests, number, end-1, func(kafka.Record) {})
+			if err == nil {
+				err = kafka.Close(r)
+			}
+			return kafka.IsOutOfRange(err)
+		}, time.Minute, 10*time.Millisecond)
 	}
 }
 
@@ -84,11 +89,13 @@ func TestNewOwnerFencesTheHost(t *testing.T) {
 	h := withoutOwners(t, 2, nil)
 	defer h.close()
 	old := h.host(0, 1)
-	require.Contains(t, old.byNumber[1].all(), old.byNumber[1].record(keyHost, []byte(old.id)), "a shortened log names the host")
+	all, err := old.byNumber[1].all()
+	require.NoError(t, err)
+	require.Contains(t, all, old.byNumber[1].record(keyHost, []byte(old.id)), "a shortened log names the host")
 	h.host(1)
 	request := []byte(`{"id":"r","method":"NewAccount","arguments":["a",0],"reply":"g/1"}`)
 	require.NoError(t, h.options.Kafka.Send(kafka.Record{Topic: h.options.Names.Requests, Key: []byte("r"), Value: request}))
-	_, err := old.Turn(time.Minute, time.Now().Add(time.Hour))
+	_, err = old.Turn(time.Minute, time.Now().Add(time.Hour))
 	require.Error(t, err)
 	_, open := old.Progress(0)
 	require.False(t, open)
@@ -113,7 +120,7 @@ func TestCrashedHostDoesNotBlockTheLog(t *testing.T) {
 	_, _, err = crashed.SendMessage(&sarama.ProducerMessage{Topic: h.options.Names.Log, Key: sarama.StringEncoder(keyValue + "Account/a"), Value: sarama.StringEncoder("x")})
 	require.NoError(t, err)
 	require.NoError(t, crashed.Close())
-	require.Empty(t, h.host(0).byNumber[0].cells)
+	require.Empty(t, cellsOf(t, h.host(0).byNumber[0]))
 }
 
 // A host learns that a shard has moved only from being fenced.

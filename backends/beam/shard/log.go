@@ -22,7 +22,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stateful-entities/sfc/backends/beam/internal/store"
+	"github.com/stateful-entities/sfc/backends/internal/rollback"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
@@ -68,41 +72,38 @@ func read(c *kafka.Client, topic string, shard int, key, value string, f func(ka
 	return kafka.Close(r)
 }
 
-// restore reads a record of the log. It sets the shard's position, or the value or the log of a cell, to what the
-// record contains. The age of a cell must not change when somebody sets the machine's clock, or ids of requests would be forgotten too
-// early. So the record's time, which Kafka keeps as wall time, is converted to one with a reading of the monotonic clock.
+// restore applies a record of the log to the checkpoint or to a cell.
 func (s *Shard) restore(r kafka.Record) error {
-	key := string(r.Key)
-	now := time.Now()
-	written := now.Add(r.Time.Sub(now))
-	if key == keyPosition {
-		s.position.Partial = nil // Unmarshal would add to it
-		return json.Unmarshal(r.Value, &s.position)
+	if c := &s.checkpoint; string(r.Key) == keyPosition {
+		c.Position, c.Offset, c.Earliest, c.Latest = r.Value, r.Offset, r.Time.UnixMilli(), r.Time.UnixMilli()
+		return nil
 	}
-	if name, ok := strings.CutPrefix(key, keyValue); ok {
-		c := s.cell(name)
-		s.set(name, c, txn.Cell{Value: r.Value, Log: c.Log}, written)
-	}
-	if name, ok := strings.CutPrefix(key, keyLocks); ok {
-		c := s.cell(name)
-		s.set(name, c, txn.Cell{Value: c.Value, Log: r.Value}, written)
-	}
-	return nil
+	return s.cells.restore(r)
 }
 
-// changes returns the log records for everything that has changed since the last commit.
+// changes returns the log records for everything that has changed since the last commit. The position must come first: see checkpoint.go.
 func (s *Shard) changes() []kafka.Record {
-	records := []kafka.Record{s.record(keyPosition, s.position.text())}
-	for _, name := range slices.Sorted(maps.Keys(s.changed)) {
-		before, now := s.changed[name], s.cells[name]
-		if !txn.Same(before.Value, now.Value) {
-			records = append(records, s.record(keyValue+name, now.Value))
-		}
-		if !txn.Same(before.Log, now.Log) {
-			records = append(records, s.record(keyLocks+name, now.Log))
+	records, p := []kafka.Record{s.record(keyPosition, s.position.text())}, parts{}
+	p.had(keyPosition, s.checkpoint.Position)
+	add := func(key string, before, after []byte) {
+		if !txn.Same(before, after) {
+			p.had(key, before)
+			records = append(records, s.record(key, after))
 		}
 	}
-	return records
+	for _, name := range slices.Sorted(maps.Keys(s.cells.changed)) {
+		c := s.cells.changed[name]
+		add(keyValue+name, c.Before.Value, c.After.Value)
+		add(keyLocks+name, c.Before.Log, c.After.Log)
+	}
+	return p.split(records)
+}
+
+func bytesIn(records []kafka.Record) (n int64) {
+	for _, r := range records {
+		n += int64(len(r.Key) + len(r.Value))
+	}
+	return n
 }
 
 func (p position) text() []byte {
@@ -113,65 +114,48 @@ func (p position) text() []byte {
 	return text
 }
 
-// Thresholds for deleting old records.
-const (
-	cleanEvery = 5 * time.Second // minimum time between deletions of taken requests and messages
-	minLog     = 4 << 20         // minimum size of a log that is shortened, in bytes
-)
-
-// clean deletes the requests and messages in Kafka that the shards have taken and committed.
-func (h *Host) clean() {
-	if time.Since(h.cleaned) <= cleanEvery {
-		return
-	}
-	requests, messages := map[int32]int64{}, map[int32]int64{}
-	for _, s := range h.open {
-		if s.taken {
-			s.taken, requests[int32(s.number)], messages[int32(s.number)] = false, s.position.Requests, s.position.Messages
-		}
-	}
-	if len(requests) == 0 {
-		return
-	}
-	h.cleaned = time.Now()
-	o := h.options
-	if err := errors.Join(o.Kafka.DeleteEach(o.Names.Requests, requests), o.Kafka.DeleteEach(o.Names.Messages, messages)); err != nil {
-		o.Log.Warn("requests that were taken stay in Kafka", "error", err)
-	}
-}
+// minLog is the minimum size of a log that is shortened, in bytes.
+const minLog = 4 << 20
 
 // shorten shortens a long log if the broker does not compact topics: it writes the newest value of each key again, and then deletes all older records.
 func (s *Shard) shorten() error {
-	if !s.Shorten || s.logged < minLog+2*s.size {
+	if !s.Shorten || s.logged < minLog+s.kept {
 		return nil
 	}
 	start, err := s.Kafka.End(s.Names.Log, s.number)
 	if err != nil {
 		return err
 	}
-	if err := s.host.writer.Commit(s.parts.split(s.all())...); err != nil {
+	records, err := s.all()
+	if err != nil {
 		return err
 	}
-	s.logged = 0
+	begin := time.Now()
+	if err := s.host.writer.Commit(records...); err != nil {
+		return err
+	}
+	s.logged, s.kept, s.end = 0, bytesIn(records), start
+	if err := s.committed(begin, len(records)); err != nil {
+		return err
+	}
 	return s.Kafka.Delete(s.Names.Log, s.number, start)
 }
 
 // all returns the log records for everything that the shard stores.
-func (s *Shard) all() []kafka.Record {
+func (s *Shard) all() ([]kafka.Record, error) {
 	records := []kafka.Record{s.record(keyPosition, s.position.text())}
 	if !s.host.alone {
 		records = append(records, s.record(keyHost, []byte(s.host.id)))
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.cells)) {
-		c := s.cells[name]
+	err := s.cells.store.Each(func(name string, c store.Cell) {
 		if c.Value != nil {
 			records = append(records, s.record(keyValue+name, c.Value))
 		}
-		if c.Cell.Log != nil {
-			records = append(records, s.record(keyLocks+name, c.Cell.Log))
+		if c.Log != nil {
+			records = append(records, s.record(keyLocks+name, c.Log))
 		}
-	}
-	return records
+	})
+	return parts{}.split(records), err
 }
 
 // record returns a record of the shard's log.
@@ -179,11 +163,11 @@ func (s *Shard) record(key string, value []byte) kafka.Record {
 	return kafka.Record{Topic: s.Names.Log, Partition: s.number, Key: []byte(key), Value: value}
 }
 
-// statesByType returns the states in all shards, by the names of their entity types. It reads the logs of all shards.
-func statesByType(c *kafka.Client, n Names, shards int) (map[string][][]byte, error) {
+// withStates copies the states in the logs of all shards to a temporary store, and calls f with a function that lists them.
+func withStates(c *kafka.Client, n Names, shards int, f func(rollback.States) error) (err error) {
 	w, err := c.Writer(n.Log+"-reader", n.Log)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer w.Close() // no transaction is open
 	const key = "reader"
@@ -193,26 +177,38 @@ func statesByType(c *kafka.Client, n Names, shards int) (map[string][][]byte, er
 		marks[i] = kafka.Record{Topic: n.Log, Partition: i, Key: []byte(key), Value: []byte(mark)}
 	}
 	if err := w.Commit(marks...); err != nil {
-		return nil, err
+		return err
 	}
-	values := map[string][]byte{}
+	folder, err := scratch.New("", "sfc-states-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, folder.Remove()) }()
+	cache := store.NewCache(64<<20, 1)
+	defer cache.Close()
+	local, err := store.Create(folder.Path, 0, cache)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, local.Remove()) }()
+	states := newTable(local)
 	for shard := range shards {
-		err := read(c, n.Log, shard, key, mark, parts{}.join(func(r kafka.Record, _ error) { // the shard reports a part that is unreadable
-			if name, ok := strings.CutPrefix(string(r.Key), keyValue); ok {
-				values[name] = r.Value
+		var bad error
+		err := read(c, n.Log, shard, key, mark, whole(func(r kafka.Record, _ error) { // the shard reports a part that is unreadable
+			if name, ok := strings.CutPrefix(string(r.Key), keyValue); ok && bad == nil && !strings.HasPrefix(name, "/") {
+				bad = states.restore(r)
 			}
 		}))
-		if err != nil {
-			return nil, err
+		if err := errors.Join(err, bad, states.save(nil)); err != nil {
+			return err
 		}
 	}
-	states := map[string][][]byte{}
-	for name, value := range values {
-		if ty, _, _ := strings.Cut(name, "/"); value != nil && ty != "" {
-			states[ty] = append(states[ty], value)
-		}
-	}
-	return states, nil
+	return f(func(visit func(string, []byte, runner.Pages)) error {
+		return local.Each(func(name string, c store.Cell) {
+			ty, _, _ := strings.Cut(name, "/")
+			visit(ty, c.Value, nil)
+		})
+	})
 }
 
 // EachName calls f with the name of each cell that has had a value, until f returns an error. A name may recur.

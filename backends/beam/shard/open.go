@@ -4,7 +4,7 @@
 // So a new owner fences two producers:
 //
 //  1. It connects with the shard's id, and writes a mark into the log.
-//  2. It reads the log up to the mark. If the log names a host's id, it fences that one too. Since that host may have committed
+//  2. It reads what its local copy lacks, up to the mark. If the log names a host's id, it fences that one too. Since that host may have committed
 //     after the mark, it writes a second mark and reads on.
 //  3. It writes the id of its own host into the log, still with the shard's id. Only then does the host write for the shard.
 //
@@ -14,6 +14,7 @@ package shard
 
 import (
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"sync"
@@ -21,11 +22,12 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/internal/kafka"
-	"github.com/stateful-entities/sfc/runner/txn"
 )
 
 // ErrReplaced is returned if there is a newer submission of the program, which owns the shards.
 var ErrReplaced = errors.New("the program was submitted again: the newer submission goes on")
+
+var errClosed = errors.New("the host of the shard is closed")
 
 // Open opens a shard on a [Host] of its own, and fences its previous owner. It returns [ErrReplaced] if a newer submission of the
 // program owns the shards.
@@ -33,7 +35,7 @@ func Open(o Options, number int) (*Shard, error) {
 	h := NewHost(o)
 	h.alone = true
 	if err := h.Open(number, Progress{}); err != nil {
-		return nil, err
+		return nil, errors.Join(err, h.Close())
 	}
 	return h.byNumber[number], nil
 }
@@ -41,6 +43,10 @@ func Open(o Options, number int) (*Shard, error) {
 // Open is like the function [Open], but adds the shard to h, whose other shards continue meanwhile. It fails if the shard is behind
 // the progress known, because Kafka has then lost records. The shard must not be open, or being opened, on h.
 func (h *Host) Open(number int, known Progress) (err error) {
+	if !h.beginOpen() {
+		return errClosed
+	}
+	defer h.opening.Done()
 	o := h.options
 	if err := o.current(); err != nil { // check before fencing the owner
 		return err
@@ -54,12 +60,11 @@ func (h *Host) Open(number int, known Progress) (err error) {
 	}
 	s := &Shard{
 		Options: o, host: h, number: number, records: make(chan kafka.Record, 256), closed: make(chan struct{}),
-		cells: map[string]*cell{}, changed: map[string]txn.Cell{}, parts: parts{},
-		position: position{Sent: make([]uint64, o.Shards), Received: make([]uint64, o.Shards)},
+		mark: rand.Text(), position: position{Sent: make([]uint64, o.Shards), Received: make([]uint64, o.Shards)},
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, kafka.Close(s.release()...), own.Close())
+			err = errors.Join(err, release(s), own.Close())
 		} else if !h.alone {
 			_ = own.Close() // it has no open transaction
 		}
@@ -83,6 +88,16 @@ func (h *Host) Open(number int, known Progress) (err error) {
 	return h.add(s, own)
 }
 
+// beginOpen adds one to h.opening, unless h is closed.
+func (h *Host) beginOpen() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if !h.closed {
+		h.opening.Add(1)
+	}
+	return !h.closed
+}
+
 // current returns ErrReplaced if there is a newer submission.
 func (o Options) current() error {
 	newest, err := Newest(o.Kafka, o.Names)
@@ -101,57 +116,88 @@ func (o Options) connect(id string) (*kafka.Writer, error) {
 	return o.Kafka.Writer(id, written...)
 }
 
-// load fences the previous host of s, and reads the whole log. own is the producer with the shard's id.
-func (s *Shard) load(own *kafka.Writer) (err error) {
+func (s *Shard) isMark(r kafka.Record) bool {
+	return string(r.Key) == keyOwner && string(r.Value) == s.mark
+}
+
+// load fences the previous host of s, and brings the local copy up to date. own is the producer with the shard's id.
+func (s *Shard) load(own *kafka.Writer) error {
+	begin := time.Now()
+	if err := own.Commit(s.record(keyOwner, []byte(s.mark))); err != nil {
+		return err
+	}
+	from, err := s.openCopy()
+	if err != nil {
+		return err
+	}
+	records, err := s.replay(own, from)
+	if err != nil || s.checkpoint.Position == nil { // the shard has never committed
+		return err
+	}
+	if err := json.Unmarshal(s.checkpoint.Position, &s.position); err != nil {
+		return err
+	}
+	s.Log.Info("read the changelog of a shard", "shard", s.number, "rebuilt", from == kafka.Start, "records", records, "took", time.Since(begin).Round(time.Millisecond))
+	return s.save()
+}
+
+// replay is step 2. It reads the log from an offset on, and returns the number of records.
+func (s *Shard) replay(own *kafka.Writer, from int64) (records int, err error) {
 	var previous atomic.Value // the last id of a host in what has been read
+	if s.checkpoint.Host != "" {
+		previous.Store(s.checkpoint.Host)
+	}
 	var bad error
-	mark, marks, found := rand.Text(), 0, make(chan struct{}, 2)
-	join := s.parts.join(func(r kafka.Record, err error) {
-		if err == nil {
-			err = s.restore(r)
+	marks, found := 0, make(chan error, 2) // receives nil for each mark, or bad
+	join := whole(func(r kafka.Record, err error) {
+		if bad = err; bad == nil {
+			bad = s.restore(r)
 		}
-		bad = errors.Join(bad, err)
+		if bad != nil {
+			found <- bad
+		}
 	})
-	reader, err := s.Kafka.Read(s.Names.Log, s.number, kafka.Start, func(r kafka.Record) {
+	reader, err := s.Kafka.Read(s.Names.Log, s.number, from, func(r kafka.Record) {
 		switch {
+		case bad != nil:
 		case marks == 2 || marks == 1 && previous.Load() == nil: // from a later owner
-		case string(r.Key) == keyOwner && string(r.Value) == mark:
-			marks++
-			found <- struct{}{}
+		case s.isMark(r):
+			marks, s.end = marks+1, r.Offset+1
+			found <- nil
 		case string(r.Key) == keyHost && marks == 0:
-			previous.Store(string(r.Value))
+			s.checkpoint.Host = string(r.Value)
+			previous.Store(s.checkpoint.Host)
 		default:
+			records++
 			join(r)
 		}
 	})
 	if err != nil {
-		return err
+		return 0, err
 	}
-	defer func() {
-		err = errors.Join(err, kafka.Close(reader))
-		err = errors.Join(err, bad)
-		for name := range s.cells {
-			s.forget(name)
-		}
-	}()
-	readToMark := func() error {
-		err := own.Commit(s.record(keyOwner, []byte(mark)))
+	readToMark := func() (err error) {
 		for reached := false; !reached && err == nil; {
 			select {
-			case <-found:
+			case err = <-found:
 				reached = true
 			case <-time.After(100 * time.Millisecond): // an open transaction of the previous host blocks the reader
+				if reader.Ended() {
+					err = errors.New("records of the changelog were deleted while it was read")
+				}
 			}
-			if id, named := previous.Load().(string); named {
+			if id, named := previous.Load().(string); named && err == nil {
 				err = s.host.fenced.add(s.Options, id)
 			}
 		}
 		return err
 	}
-	if err := readToMark(); err != nil || previous.Load() == nil {
-		return err
+	if err = readToMark(); err == nil && previous.Load() != nil {
+		if err = own.Commit(s.record(keyOwner, []byte(s.mark))); err == nil {
+			err = readToMark()
+		}
 	}
-	return readToMark()
+	err = errors.Join(err, kafka.Close(reader))
+	return records, err
 }
 
 // fenced is a set of the transactional ids of hosts that have been fenced.
@@ -181,7 +227,7 @@ func (h *Host) add(s *Shard, own *kafka.Writer) (err error) {
 	defer h.mu.Unlock()
 	switch {
 	case h.closed:
-		return errors.New("the host of the shard is closed")
+		return errClosed
 	case h.alone:
 		h.writer = own
 	case h.writer == nil:
@@ -189,12 +235,14 @@ func (h *Host) add(s *Shard, own *kafka.Writer) (err error) {
 		h.writer, err = s.connect(h.id)
 	}
 	if err == nil && !h.alone {
+		s.checkpoint.Host = h.id
 		err = own.Commit(s.record(keyHost, []byte(h.id)))
 	}
 	if err != nil {
 		return err
 	}
 	h.open, h.byNumber[s.number] = append(h.open, s), s
+	h.opened = time.Now()
 	h.publish(s)
 	h.notify()
 	return nil

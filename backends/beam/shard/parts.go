@@ -50,6 +50,9 @@ func (p parts) set(key string, n int) {
 	}
 }
 
+// had notes that the log has the given value for a key. All releases that split values use the same partSize.
+func (p parts) had(key string, value []byte) { p.set(key, max(0, len(value)-1)/partSize) }
+
 // split returns the records that write the given keys and values to the log.
 func (p parts) split(records []kafka.Record) []kafka.Record {
 	out := make([]kafka.Record, 0, len(records))
@@ -100,6 +103,15 @@ func (p parts) join(f func(kafka.Record, error)) func(kafka.Record) {
 			waiting[key][i] = r.Value
 		}
 	}
+}
+
+// whole is like [parts.join], but does not keep the numbers of parts.
+func whole(f func(kafka.Record, error)) func(kafka.Record) {
+	p := parts{}
+	return p.join(func(r kafka.Record, err error) {
+		clear(p)
+		f(r, err)
+	})
 }
 
 // assemble takes the type and the body of an envelope from the shard from. If the envelope is the last one of its

@@ -141,7 +141,7 @@ func TestOwnerChangesInsideAMessage(t *testing.T) {
 	s, err := Open(h.options, kafka.PartitionOf(id, 2))
 	require.NoError(t, err)
 	var record txn.Record
-	require.NoError(t, json.Unmarshal(s.cells[s.name(runner.Address{Type: runner.RequestCell, Key: id})].Value, &record))
+	require.NoError(t, json.Unmarshal(cellsOf(t, s)[s.name(runner.Address{Type: runner.RequestCell, Key: id})].Value, &record))
 	require.Equal(t, 6*n+len(`""`), len(record.Result))
 	require.NoError(t, s.Close())
 }

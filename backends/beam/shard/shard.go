@@ -1,8 +1,8 @@
 // This file runs the entities of a shard.
 
 // Package shard runs the entities of a program in shards. Shard number n is partition n of the program's topics in
-// Kafka. It has the entities whose keys belong to that partition, keeps them in memory, and stores them in a log, which
-// is a topic too.
+// Kafka. It has the entities whose keys belong to that partition, and stores them in a log, which is a topic too. It reads
+// them from a local copy of the log (checkpoint.go).
 //
 // A shard works in turns. Suppose that BuyItem runs at User/alice in shard 0 and calls Item/pen, which is in shard 1
 // on another [Host]:
@@ -17,7 +17,7 @@
 //   - A turn ends with one Kafka transaction. It contains everything that the turn produced (answers, messages and
 //     changes of the log) and the position up to which the shard has read. Consumers read only committed transactions.
 //   - A shard has one owner, the process that opened it last. Opening a shard fences earlier owners (open.go).
-//   - The owner has read the whole log before it takes a request or message, and continues at the position in the log.
+//   - The owner's copy has the whole log before it takes a request or message. It continues at the position in the log.
 //
 // So the owner may fail at any time: the next one repeats what was not committed, and nobody has seen its effects.
 package shard
@@ -31,7 +31,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/beam/internal/store"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/group"
@@ -49,12 +49,13 @@ type Options struct {
 	Generation int64      // number of the program's submission: see [Submit]
 	Topics     gatewaykafka.Topics
 	Horizon    time.Duration   // retention time of recorded answers
-	Memory     *atomic.Int64   // approximate memory of all shards of the process, in bytes
+	Memory     *atomic.Int64   // approximate memory of the caches of the process, in bytes
 	Commits    *atomic.Int64   // number of turns that they have committed
 	Waits      *atomic.Int64   // number of times that a transaction or request has waited for a lock; may be nil
 	Restarts   *atomic.Int64   // number of restarts of transactions; may be nil
 	Messages   *atomic.Int64   // number of messages sent through Kafka; may be nil
-	MaxMemory  int64           // limit of Memory, beyond which requests that need more are refused; 0: none
+	MaxMemory  int64           // size of a host's cache, in bytes; 0: the default of the option memory
+	Folder     string          // for the local copies of the shards; if empty, they are in memory
 	Wake       func(shard int) // called when the shard has received a record
 	Shorten    bool            // the broker does not compact topics, so shards delete old records of their logs
 	Log        *slog.Logger
@@ -65,46 +66,43 @@ type Shard struct {
 	Options
 	number  int
 	host    *Host
+	mark    string            // identifies this owner in the log
 	readers []*kafka.Reader   // of requests, and of messages
 	records chan kafka.Record // received, but not taken yet
 	closed  chan struct{}
 
-	mu       sync.Mutex // held for each step of a turn
-	position position
-	stepped  bool  // whether the current turn has run a step here
-	taken    bool  // whether records were taken since clean last deleted them from Kafka
-	logged   int64 // bytes written to the log since it was last shortened
-	size     int64 // approximate memory of the cells, in bytes
-	cells    map[string]*cell
-	changed  map[string]txn.Cell // the cells that were changed since the last commit, as they were then
-	answers  []string            // names of cells with a recorded answer, the oldest first
-	traces   []trace             // cells without a value, the oldest first
-	messages []txn.Message       // messages of the current step for shards of the same host
-	out      []kafka.Record      // records of the current step for other programs and hosts
-	pending  int64               // approximately what the current step adds to the commit, in bytes: changed, messages and out
-	parts    parts               // which values in the log are split
+	mu         sync.Mutex // held for each step of a turn
+	position   position
+	stepped    bool  // whether the current turn has run a step here
+	taken      bool  // whether records were taken since clean last deleted them from Kafka
+	logged     int64 // bytes written to the log since it was last shortened
+	kept       int64 // bytes that the log had then
+	cells      *table
+	checkpoint checkpoint     // of the last commit
+	end        int64          // at most the offset of the log's next record: it does not count what other producers write
+	messages   []txn.Message  // messages of the current step for shards of the same host
+	out        []kafka.Record // records of the current step for other programs and hosts
+	pending    int64          // approximately what the current step adds to the commit, in bytes: cells, messages and out
 }
 
 // maxCommit is the size of a commit after which a turn ends, in bytes. The last step may exceed it, but package txn bounds
 // the effects of a step.
 const maxCommit = 32 << 20
 
-// A cell is what the shard stores for an address, that is, for an entity or for the id of a request.
-type cell struct {
-	txn.Cell
-	written time.Time // time of the last change of Value
-	touched time.Time // time of the last use of the cell
-	aging   bool      // whether the cell is in Shard.traces
-}
-
 // Close closes the shard. Everything that was not committed runs again when the shard is opened the next time.
 func (s *Shard) Close() error { return s.host.Close() }
 
-// release ends the use of the shard. The caller must close the readers that it returns.
-func (s *Shard) release() []*kafka.Reader {
-	close(s.closed)
-	s.Memory.Add(-s.size)
-	return s.readers
+// release ends the use of shards.
+func release(shards ...*Shard) (err error) {
+	var readers []*kafka.Reader
+	for _, s := range shards {
+		close(s.closed)
+		readers = append(readers, s.readers...)
+		if s.cells != nil {
+			err = errors.Join(err, s.cells.store.Close())
+		}
+	}
+	return errors.Join(err, kafka.Close(readers...))
 }
 
 func (s *Shard) failure(err error) error { return fmt.Errorf("shard %d: %w", s.number, err) }
@@ -181,8 +179,7 @@ func (s *Shard) take(r kafka.Record) (err error) {
 	return s.message(ty+"/"+at.Key, at, body)
 }
 
-// request processes a client's request. If this process uses more memory than MaxMemory, request refuses every request
-// that would send messages or store more data.
+// request processes a client's request.
 func (s *Shard) request(in kafka.Record) error {
 	r, refusal := s.Topics.Decode(in)
 	if r == nil {
@@ -198,16 +195,8 @@ func (s *Shard) request(in kafka.Record) error {
 		s.postAs(typeRequest, txn.Message{To: at, Body: in.Value})
 		return nil
 	}
-	full := s.MaxMemory > 0 && s.Memory.Load() > s.MaxMemory
 	return s.step(s.name(at), at, func(c *txn.Cell) (txn.Effects, error) {
-		before := *c
-		out, err := s.Topics.Machine.Request(at, c, r, time.Now())
-		if full && err == nil && (len(out.Messages) > 0 || len(c.Value)+len(c.Log) > len(before.Value)+len(before.Log)) {
-			*c = before
-			why := fmt.Sprintf("entities take more than the %d bytes that one process may keep", s.MaxMemory)
-			out = txn.Effects{Answers: []txn.Answer{{Reply: r.Reply, ID: r.ID, Error: &sfc.Error{Code: "Overloaded", Message: why, Method: r.Method}}}}
-		}
-		return out, err
+		return s.Topics.Machine.Request(at, c, r, time.Now())
 	})
 }
 
@@ -221,30 +210,34 @@ func (s *Shard) message(name string, at runner.Address, body []byte) error {
 // step calls work, which processes a request or a message. work changes a copy of the cell with the given name. step
 // then stores the changed cell, and keeps the resulting messages and answers for the next commit.
 func (s *Shard) step(name string, at runner.Address, work func(*txn.Cell) (txn.Effects, error)) error {
-	c := s.cell(name)
-	if s.expires(name) && c.Value != nil && time.Since(c.written) > s.Horizon {
-		s.replace(name, c, txn.Cell{Log: c.Log})
+	c, err := s.cells.get(name)
+	if err != nil {
+		return err
 	}
 	next := c.Cell
+	if s.expired(store.Answers, name, c) {
+		next.Value = nil
+	}
 	effects, err := work(&next)
 	if err != nil {
 		return err
 	}
 	if !txn.Same(c.Value, next.Value) || !txn.Same(c.Log, next.Log) {
-		s.note(name, c)
+		size := s.cells.size
+		s.cells.set(name, c, next, s.cells.clock.now())
+		s.pending += s.cells.size - size
 	}
 	count(s.Waits, effects.Waits)
 	count(s.Restarts, effects.Restarts)
 	s.send(s.Topics.Effects(at, c.Value, next.Value, effects.Answers))
+	if s.Topics.Changes != "" && at.Type >= 0 && c.Value != nil && next.Value == nil {
+		s.send([]kafka.Record{{Topic: s.Topics.Changes, Key: []byte(name)}}) // a tombstone, so that compaction removes the key too
+	}
 	parts, err := feed.Records(s.Topics.Feed, effects.Parts)
 	if err != nil {
 		return err
 	}
 	s.send(parts)
-	s.set(name, c, next, time.Now())
-	if _, changed := s.changed[name]; !changed {
-		s.forget(name)
-	}
 	for _, m := range effects.Messages {
 		s.pending += int64(len(m.Body))
 		if s.host.byNumber[s.home(m.To)] != nil {
@@ -298,14 +291,8 @@ func (s *Shard) send(records []kafka.Record) {
 
 // seal ends the shard's part of a turn, and returns the records for its log. If they cannot be committed, the shard must be closed.
 func (s *Shard) seal() []kafka.Record {
-	changes := s.parts.split(s.changes())
-	for _, r := range changes {
-		s.logged += int64(len(r.Key) + len(r.Value))
-	}
-	for name := range s.changed {
-		s.forget(name)
-	}
-	clear(s.changed)
+	changes := s.changes()
+	s.logged += bytesIn(changes)
 	s.pending, s.stepped = 0, false
 	return changes
 }

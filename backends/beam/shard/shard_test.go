@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/backends/beam/internal/store"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
@@ -24,11 +25,13 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/txn"
 )
 
 // A harness runs shards as package pipeline does, but without Beam.
 type harness struct {
 	t       *testing.T
+	broker  *kafka.Broker
 	brokers []string
 	options Options
 	program *runner.Program
@@ -57,7 +60,7 @@ func withoutOwners(t *testing.T, shards int, adapt func(*Options)) *harness {
 	c, err := kafka.Connect(b.Addresses(), kafka.Security{})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
-	h := &harness{t: t, brokers: b.Addresses(), program: gatewaytest.Program(), owners: make([]atomic.Int64, shards), turns: make([]*atomic.Int64, shards), ended: make(chan struct{})}
+	h := &harness{t: t, broker: b, brokers: b.Addresses(), program: gatewaytest.Program(), owners: make([]atomic.Int64, shards), turns: make([]*atomic.Int64, shards), ended: make(chan struct{})}
 	names := NamesOf(h.program.ID)
 	require.NoError(t, names.Create(c, shards))
 	generation, err := Submit(c, names, shards, gatewaytest.Text())
@@ -67,7 +70,7 @@ func withoutOwners(t *testing.T, shards int, adapt func(*Options)) *harness {
 	machine := gatewaykafka.NewMachine(h.program, gateway.Options{Log: log})
 	h.options = Options{
 		Kafka: c, Names: names, Shards: shards, Generation: generation.Number, Horizon: time.Hour, Memory: &atomic.Int64{}, Commits: &atomic.Int64{}, Log: log,
-		Wake: func(int) {}, Topics: gatewaykafka.Topics{Machine: machine, Answers: names.Answers, DeadLetters: names.DeadLetters, Log: log},
+		Folder: t.TempDir(), Wake: func(int) {}, Topics: gatewaykafka.Topics{Machine: machine, Answers: names.Answers, DeadLetters: names.DeadLetters, Log: log},
 	}
 	if adapt != nil {
 		adapt(&h.options)
@@ -116,6 +119,13 @@ func (h *harness) own(number int, turns *atomic.Int64) error {
 		}
 	}
 	return err
+}
+
+// cellsOf returns the cells in the store of a shard.
+func cellsOf(t *testing.T, s *Shard) map[string]txn.Cell {
+	all := map[string]txn.Cell{}
+	require.NoError(t, s.cells.store.Each(func(name string, c store.Cell) { all[name] = c.Cell }))
+	return all
 }
 
 // over reports whether the harness is closed.
@@ -211,8 +221,8 @@ func depositWhile(t *testing.T, h *harness, change func(*rand.Rand) bool) {
 	require.Zero(t, h.failed.Load(), "owners failed that nobody had replaced")
 }
 
-// TestLogIsShortened checks that shards keep their logs short if the broker does not compact them, that the rest of a
-// log still contains the whole state, and that expired answers leave the memory.
+// TestLogIsShortened checks that shards keep their logs short if the broker does not compact them, and that the rest of a
+// log still contains the whole state.
 func TestLogIsShortened(t *testing.T) {
 	sample.Slow(t, "it fills a log, and waits for answers to expire")
 	h := newHarness(t, 1, func(o *Options) { o.Shorten, o.Horizon = true, 300*time.Millisecond })
@@ -228,7 +238,6 @@ func TestLogIsShortened(t *testing.T) {
 		}
 		return kafka.Close(r)
 	}
-	require.Eventually(t, func() bool { return h.options.Memory.Load() < 100*overhead }, time.Minute, 10*time.Millisecond, "answers stay")
 	require.Eventually(t, func() bool { return start() != nil }, time.Minute, 10*time.Millisecond, "the first record is there")
 	h.take(0)
 	require.Equal(t, strconv.Itoa(3*minLog/(6*big)), string(h.ask("read", "Account.Balance", "a", "").Result))
@@ -245,29 +254,21 @@ func TestTracesOfOldRequestsGo(t *testing.T) {
 	h.close()
 	s, err := Open(h.options, 0)
 	require.NoError(t, err)
-	for name, c := range s.cells {
-		require.Contains(t, c.written.String()+c.touched.String(), " m=", "the age of %s depends on the machine's clock", name)
-	}
 	past := func() {
-		for _, c := range s.cells {
-			c.written, c.touched = c.written.Add(-3*time.Hour), c.touched.Add(-3*time.Hour)
-		}
-		for i := range s.traces {
-			s.traces[i].since = s.traces[i].since.Add(-3 * time.Hour)
-		}
+		s.cells.clock.ahead += 3 * time.Hour
 		_, err = s.Turn(0, time.Now())
 		require.NoError(t, err)
 	}
-	require.Len(t, s.cells, 4, "an account, and the cells of three requests")
+	require.Len(t, cellsOf(t, s), 4, "an account, and the cells of three requests")
 	past()
-	require.Contains(t, s.cells, "/add", "its answer has gone, and it is refused")
-	require.Nil(t, s.cells["/add"].Value)
+	require.Contains(t, cellsOf(t, s), "/add", "its answer has gone, and it is refused")
+	require.Nil(t, cellsOf(t, s)["/add"].Value)
 	past()
-	require.Equal(t, []string{"Account/a"}, slices.Collect(maps.Keys(s.cells)))
+	require.Equal(t, []string{"Account/a"}, slices.Collect(maps.Keys(cellsOf(t, s))))
 	require.NoError(t, s.Close())
 	s, err = Open(h.options, 0)
 	require.NoError(t, err)
-	require.Equal(t, []string{"Account/a"}, slices.Collect(maps.Keys(s.cells)), "after the log was read")
+	require.Equal(t, []string{"Account/a"}, slices.Collect(maps.Keys(cellsOf(t, s))), "after the log was read")
 	require.NoError(t, s.Close())
 }
 
@@ -297,7 +298,7 @@ func TestNewestSubmissionOwnsTheShards(t *testing.T) {
 	h.options.Generation = next.Number
 	s, err := Open(h.options, kafka.PartitionOf("a", 2))
 	require.NoError(t, err)
-	require.Contains(t, s.cells, "Account/a")
+	require.Contains(t, cellsOf(t, s), "Account/a")
 	require.NoError(t, s.Close())
 }
 
@@ -327,8 +328,8 @@ func TestControls(t *testing.T) {
 	sample.Slow(t, "it builds and runs tests of this package again for each defect")
 	controls := []struct{ name, file, text, by string }{
 		{"the older owner can still write", "open.go", `o.connect(fmt.Sprintf("%s-%d", o.Names.Log, number)`, `o.connect(rand.Text()`},
-		{"the position is not written with the effects", "log.go", "records := []kafka.Record{s.record(keyPosition, s.position.text())}\n\tfor _, name := range slices.Sorted(maps.Keys(s.changed))", "records := []kafka.Record{}\n\tfor _, name := range slices.Sorted(maps.Keys(s.changed))"},
-		{"the log is not read to its end", "open.go", "string(r.Key) == keyOwner && string(r.Value) == mark", "string(r.Key) == keyOwner"},
+		{"the position is not written with the effects", "log.go", "[]kafka.Record{s.record(keyPosition, s.position.text())}, parts{}", "[]kafka.Record{}, parts{}"},
+		{"the log is not read to its end", "open.go", "string(r.Key) == keyOwner && string(r.Value) == s.mark", "string(r.Key) == keyOwner"},
 	}
 	for _, c := range controls {
 		bend.Once(t, c.file, c.text)
