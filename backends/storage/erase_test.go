@@ -32,7 +32,7 @@ func keysInHistory(t *testing.T, e *Engine) string {
 }
 
 func TestErasureOfManyRecords(t *testing.T) {
-	e, u := open(t, t.TempDir(), Options{}), Update{Records: []Record{depositRecord("other", "bob", time.Now())}}
+	e, u := open(t, t.TempDir(), Options{Passive: true}), Update{Records: []Record{depositRecord("other", "bob", time.Now())}}
 	for i := range 2*eraseBatch + 1 {
 		u.Records = append(u.Records, depositRecord(fmt.Sprint(i), "ann", time.Now()))
 	}
@@ -53,7 +53,7 @@ func TestErasureOfManyRecords(t *testing.T) {
 }
 
 func TestErasureInTheUpdateOfItsRecord(t *testing.T) {
-	e := open(t, t.TempDir(), Options{})
+	e := open(t, t.TempDir(), Options{Passive: true})
 	records := []Record{depositRecord("a", "ann", time.Now()), depositRecord("b", "bob", time.Now())}
 	require.NoError(t, e.Apply(Update{Records: records, Erased: []string{"unknown", "a"}}))
 	require.Equal(t, "bob", keysInHistory(t, e))
@@ -62,7 +62,7 @@ func TestErasureInTheUpdateOfItsRecord(t *testing.T) {
 // An engine forgets old ids. The erasure of the first request with an id must not hit the second one instead.
 func TestErasureAfterAnIDWasUsedAgain(t *testing.T) {
 	now, u := time.Now(), Update{}
-	e := open(t, t.TempDir(), Options{Horizon: time.Hour, Clock: func() time.Time { return now }})
+	e := open(t, t.TempDir(), Options{Passive: true, Horizon: time.Hour, Clock: func() time.Time { return now }})
 	for i := range 100 { // more than the next update trims
 		u.Records = append(u.Records, depositRecord(fmt.Sprint(i), "", now.Add(-4*time.Hour)))
 	}
@@ -72,6 +72,13 @@ func TestErasureAfterAnIDWasUsedAgain(t *testing.T) {
 	_, err := e.Erase(t.Context(), e.entityType("Account"), "ann")
 	require.NoError(t, err)
 	require.Equal(t, "bob", keysInHistory(t, e))
+}
+
+func TestOnlyAPassiveEngineTakesUpdates(t *testing.T) {
+	e := open(t, t.TempDir(), Options{})
+	require.ErrorIs(t, e.Apply(Update{Records: []Record{depositRecord("a", "ann", time.Now())}}), errNotPassive)
+	require.ErrorIs(t, e.DropPages(), errNotPassive)
+	require.Empty(t, keysInHistory(t, e))
 }
 
 // The stored form must not change.

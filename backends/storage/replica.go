@@ -40,9 +40,14 @@ type Write struct {
 	State []byte // as [runner.Program.EncodeState] returns it; nil deletes the entity
 }
 
-// Apply stores an update atomically, and returns when it is on disk. It bypasses the cache, so an engine that gets updates must
+var errNotPassive = errors.New("the data folder takes no updates of another engine: open it with Options.Passive")
+
+// Apply stores an update atomically, and returns when it is on disk. It bypasses the cache, so the engine must be passive, and must
 // not run requests. Calls must not be concurrent.
 func (e *Engine) Apply(u Update) error {
+	if !e.options.Passive {
+		return errNotPassive
+	}
 	return e.onExecutor(func(x *executor) error {
 		g := x.group
 		for _, w := range u.Writes {
@@ -216,8 +221,11 @@ func (e *Engine) eachEntity(ctx context.Context, f func(s *view, ty *runner.Enti
 	})
 }
 
-// DropPages deletes all pages of large lists and maps. Every state must have been replaced by [Engine.Apply] before.
+// DropPages deletes all pages of large lists and maps. Every state must have been replaced by [Engine.Apply] before, so the engine must be passive.
 func (e *Engine) DropPages() error {
+	if !e.options.Passive {
+		return errNotPassive
+	}
 	return e.db.DeleteRange([]byte{prefixPage}, []byte{prefixPage + 1}, pebble.Sync)
 }
 
