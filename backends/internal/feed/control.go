@@ -5,6 +5,7 @@ package feed
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync/atomic"
@@ -54,12 +55,17 @@ func (s *State) Epoch() int64 {
 
 // A Snapshot describes a copy of a mirror: a backup that is split over records of the snapshot log.
 type Snapshot struct {
-	Epoch int64  `json:"epoch"`
-	Key   string `json:"key"`   // of its records; empty if the only mirror is the original
+	Epoch    int64 `json:"epoch"`
+	Location       // empty if the only mirror is the original
+	Feed     int64 `json:"feed"` // offset of the first record in the feed that the copy needs
+}
+
+// A Location says where a snapshot is in its log.
+type Location struct {
+	Key   string `json:"key"`   // of its records
 	Start int64  `json:"start"` // offset of its first record
 	End   int64  `json:"end"`   // offset after its last record
 	Size  int64  `json:"size"`  // in bytes
-	Feed  int64  `json:"feed"`  // offset of the first record in the feed that the copy needs
 }
 
 // A Restore describes the backup that a deployment was restored from.
@@ -166,10 +172,17 @@ func (c *Control) Read(ctx context.Context) (*State, error) {
 }
 
 // refresh reads the log to its end.
+//
+// A log can become shorter, as after a power failure of a single broker. Then refresh forgets the state and reads from the start, to agree with
+// servers that start later. The lost records may have named another leader, so the tenure begins anew and counts as abandoned.
 func (c *Control) refresh() (any, error) {
-	for s := *c.Last(); ; {
+	for s, shortened := *c.Last(), false; ; {
 		s.read = time.Now()
 		b, err := c.log.Fetch(s.next, 0)
+		if errors.Is(err, kafka.ErrDeleted) && !shortened {
+			s, shortened = State{next: kafka.Start}, true
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -185,6 +198,7 @@ func (c *Control) refresh() (any, error) {
 			s.next = r.Offset + 1
 		}
 		if s.next = b.Next; len(b.Records) == 0 || b.Next >= b.End {
+			s.tenure.abandoned = s.tenure.abandoned || shortened
 			c.state.Store(&s)
 			return nil, nil
 		}

@@ -402,7 +402,12 @@ func (u *update) store() error {
 	if u.Cursor, err = json.Marshal(r.cursor); err != nil || u.err != nil {
 		return errors.Join(err, u.err)
 	}
-	if err := r.db.Apply(u.Update); err != nil {
+	if r.fault() == nil {
+		err = u.leader.Apply(r.db, u.Update)
+	} else { // a scheduler must not act on it
+		err = r.db.Apply(u.Update)
+	}
+	if err != nil {
 		return err
 	}
 	if len(u.Erased) > 0 && u.o.Erased != nil {
@@ -415,9 +420,6 @@ func (u *update) store() error {
 		if w.Process == nil || w.Process.Turns != u.attempts[w.ID].Turns {
 			delete(u.attempts, w.ID)
 		}
-	}
-	if t := u.term; t != nil && t.replica == r && r.fault() == nil {
-		t.stored(u.Update.Processes)
 	}
 	return nil
 }

@@ -1,23 +1,33 @@
-// This file elects the leader: the gateway that schedules processes.
-//
-// The engine needs no leader for its guarantees, because it compares revisions. The election only keeps outside calls of one process from
-// overlapping, and saves work.
+// This file decides when this gateway schedules processes, and offers its replica to package leader.
 
 package mirror
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/leader"
 	"github.com/stateful-entities/sfc/backends/process"
 )
+
+// leaderOptions returns the options for scheduling.
+func (m *Mirror) leaderOptions() leader.Options {
+	// All gateways list the outside calls that have no outcome. If the record is lost, the next attempt tells it again.
+	failing := func(a process.Attempts) { _ = feed.AppendAttempts(m.o.Feed, a) }
+	return leader.Options{
+		Outside: process.Outside{Program: m.o.Program, Packages: m.o.Outside, Log: m.o.Log, Metrics: m.metrics, Failing: failing, Folder: m.folder()},
+		Limits:  m.o.Limits, Clock: m.o.Clock, Timeout: m.o.Timeout, Ask: m.o.Ask,
+		OtherVersion: m.election.Abstain, // another gateway may have the engine's version
+	}
+}
 
 // isAlone reports whether no other gateway can have a mirror.
 func (m *Mirror) isAlone() bool { return m.o.Snapshots == nil }
 
 // leads reports whether this gateway is the leader. The lease of state must hold.
-func (m *Mirror) leads(state *feed.State) bool { return m.isAlone() || state.Leads(m.name) }
+func (m *Mirror) leads(state *feed.State) bool { return m.isAlone() || m.election.Leads(state) }
 
 // Held reports whether processes are held, as far as this gateway knows.
 func (m *Mirror) Held() bool {
@@ -68,7 +78,7 @@ func (m *Mirror) Schedule(ctx context.Context) {
 		feed.Sleep(ctx, pause)
 	}
 	<-elected
-	m.resign()
+	m.election.Resign()
 	last, cancel := context.WithTimeout(context.Background(), feed.Lease)
 	defer cancel()
 	if m.isAlone() && m.hasProcesses(last) {
@@ -78,45 +88,56 @@ func (m *Mirror) Schedule(ctx context.Context) {
 
 // elect claims a vacant leadership, or sends the leader's heartbeat. A gateway whose mirror has a problem does neither, so another takes over.
 func (m *Mirror) elect(ctx context.Context) error {
-	if m.Status().Problem != nil || time.Now().UnixNano() < m.abstains.Load() || !m.hasProcesses(ctx) {
+	if m.Status().Problem != nil || !m.hasProcesses(ctx) {
 		return nil
 	}
-	state, err := m.o.Control.Get(ctx)
-	if err != nil || !state.NeedsClaim(m.name) {
-		return err
-	}
-	return m.o.Control.SetLeader(ctx, m.name)
+	return m.election.Campaign(ctx)
 }
 
-// abstain keeps this gateway out of the election for long enough that another one takes over, which may have the engine's version of the program.
-func (m *Mirror) abstain() { m.abstains.Store(time.Now().Add(2 * feed.Vacancy).UnixNano()) }
-
-// quietUntil returns the time until which attempts of an earlier leader may be running.
-func (m *Mirror) quietUntil(state *feed.State) time.Time {
-	since, abandoned := state.Tenure()
-	if m.isAlone() || !abandoned {
-		return time.Time{}
-	}
-	return since.Add(feed.Lease + process.LongestTimeout(m.o.Outside))
-}
-
-// resign lets another gateway take over at once. That one assumes that no attempt is running.
-func (m *Mirror) resign() {
-	state := m.o.Control.Last()
-	if m.isAlone() || state.Leader != m.name || time.Now().Before(m.quietUntil(state)) {
+// serve runs a term. It returns when ctx ends, when this gateway may not schedule any more, or when the replica cannot be used.
+func (m *Mirror) serve(ctx context.Context) {
+	limited, cancel := context.WithTimeout(ctx, 5*time.Second)
+	r, err := m.caughtUp(limited)
+	if cancel(); err != nil {
+		feed.Sleep(ctx, feed.Lease)
 		return
 	}
-	done := make(chan struct{})
-	ctx, cancel := context.WithTimeout(context.Background(), 2*feed.Lease)
-	defer cancel()
-	go func() { // a write to a broker that is down may take much longer
-		defer close(done)
-		if state, err := m.o.Control.Get(ctx); err == nil && state.Leader == m.name {
-			_ = m.o.Control.SetLeader(ctx, "") // otherwise the leadership expires
-		}
-	}()
-	select {
-	case <-done:
-	case <-ctx.Done():
+	if m.isAlone() {
+		m.leader.Serve(ctx, r.db, scheduled{m, r}, time.Time{})
+		return
 	}
+	m.o.Log.Info("this gateway schedules the processes")
+	if m.leader.Serve(ctx, r.db, scheduled{m, r}, m.election.QuietUntil()); ctx.Err() == nil {
+		m.o.Log.Info("this gateway has stopped scheduling the processes")
+	}
+}
+
+// scheduled is a replica whose processes are scheduled. It implements [leader.Replica].
+type scheduled struct {
+	m *Mirror
+	r *replica
+}
+
+func (s scheduled) Check(ctx context.Context) error {
+	state, err := s.m.o.Control.Get(ctx)
+	if err != nil {
+		return err
+	}
+	s.m.mu.Lock()
+	defer s.m.mu.Unlock()
+	if s.m.copy != s.r || !s.m.schedules(state) {
+		return errors.New("the term is over")
+	}
+	return s.r.fault()
+}
+
+func (s scheduled) CatchUp(ctx context.Context) error {
+	_, err := s.m.caughtUp(ctx)
+	return err
+}
+
+func (s scheduled) Advanced() <-chan struct{} {
+	s.m.mu.Lock()
+	defer s.m.mu.Unlock()
+	return s.m.advanced
 }

@@ -7,8 +7,7 @@
 //	snapshot.go   starts a mirror from a snapshot, writes snapshots, and deletes the beginning of the feed
 //	rebuild.go    asks the engine for states: to check them, and to rebuild a mirror that has a gap
 //	restore.go    loads a backup into the engine
-//	lead.go       elects the gateway that schedules processes
-//	term.go       schedules them
+//	lead.go       decides when this gateway schedules processes
 //	process.go    lists and changes them for operators
 //	erase.go      erases what remains of deleted entities
 //
@@ -28,14 +27,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/leader"
 	"github.com/stateful-entities/sfc/backends/internal/rollback"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
-	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -81,17 +78,15 @@ type Mirror struct {
 	hurry    chan struct{}                 // contains a token if a read waits
 	working  sync.Mutex                    // locked while a snapshot is written, the mirror is rebuilt, or a backup is restored
 	applied  atomic.Int64                  // number of transactions
-	name     string                        // of this gateway in the election
 	held     atomic.Bool                   // see Hold
-	abstains atomic.Int64                  // until when; see abstain
 	metrics  *process.Metrics
-	often    rate.Sometimes // limits warnings
+	election *leader.Election
+	leader   *leader.Leader
 
 	mu       sync.Mutex
 	copy     *replica                    // nil unless the data folder is open
 	owned    bool                        // Rebuild or Restore decides which replica is open
 	problem  error                       // why the mirror does not advance
-	term     *term                       // nil unless this gateway schedules processes
 	attempts map[uint64]process.Attempts // by process
 	advanced chan struct{}               // closed and replaced when one of these has changed
 }
@@ -103,8 +98,10 @@ func New(o Options) *Mirror {
 	}
 	m := &Mirror{o: o, types: map[string]*runner.EntityType{}, jitter: rand.Float64(), hurry: make(chan struct{}, 1), advanced: make(chan struct{})}
 	m.o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
-	m.name, m.attempts, m.often.Interval = api.NewID(time.Now()), map[uint64]process.Attempts{}, 10*time.Second
+	m.attempts = map[uint64]process.Attempts{}
 	m.metrics = process.NewMetrics(m.countProcesses, m.now, o.Outside)
+	m.election = leader.NewElection(o.Control, process.LongestTimeout(o.Outside))
+	m.leader = leader.New(m.leaderOptions())
 	for _, ty := range o.Program.Types {
 		m.types[ty.Name] = ty
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/leader"
 	"github.com/stateful-entities/sfc/backends/internal/rollback"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
@@ -41,7 +42,7 @@ func (m *Mirror) countProcesses(now time.Time) (process.Counts, error) {
 // IsLeader reports whether this gateway is the leader, even if processes are held.
 func (m *Mirror) IsLeader() bool {
 	state := m.o.Control.Leased()
-	return m.isAlone() || state != nil && state.Leads(m.name)
+	return m.isAlone() || state != nil && m.election.Leads(state)
 }
 
 // CheckFolder returns a [storage.UnfitError] if the mirror's data folder, as it was left, has processes that the program cannot let go on, and
@@ -134,7 +135,7 @@ func (m *Mirror) change(ctx context.Context, id uint64, f func(process.Process) 
 		if after != nil && after.Abandoned != nil { // the process is replaced in the transaction that cleans up
 			kind = txn.Turn
 		}
-		if fail := m.replaceProcess(ctx, kind, before, after); fail == nil {
+		if _, fail := m.o.Ask(ctx, leader.Request(kind, before, after)); fail == nil {
 			return nil
 		} else if fail.Code != txn.Stale {
 			return fail
@@ -198,17 +199,9 @@ func (m *Mirror) Answer(ctx context.Context, function string, results []json.Raw
 func (m *Mirror) scheduler(ctx context.Context) (*process.Scheduler, error) {
 	ctx, cancel := context.WithTimeout(ctx, m.o.Timeout)
 	defer cancel()
-	for {
-		m.mu.Lock()
-		t, advanced := m.term, m.advanced
-		m.mu.Unlock()
-		if t != nil {
-			return t.scheduler, nil
-		}
-		select {
-		case <-advanced:
-		case <-ctx.Done():
-			return nil, execution.Errorf("Unavailable", "this gateway does not schedule the processes: with --virtual-clock it must be the only one, and its mirror must work")
-		}
+	s, err := m.leader.Scheduler(ctx)
+	if err != nil {
+		return nil, execution.Errorf("Unavailable", "this gateway does not schedule the processes: with --virtual-clock it must be the only one, and its mirror must work")
 	}
+	return s, nil
 }

@@ -3,22 +3,18 @@
 package mirror
 
 import (
-	"bufio"
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/snapshot"
 	"github.com/stateful-entities/sfc/backends/storage"
-	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/kafka"
-	"github.com/stateful-entities/sfc/internal/scratch"
 )
 
 // folder returns the path of the data folder.
@@ -152,13 +148,11 @@ type unusable struct{ error }
 // load creates the data folder from a snapshot, and opens it.
 func (m *Mirror) load(ctx context.Context, s feed.Snapshot) (*replica, error) {
 	m.o.Log.Info("the mirror is loading a snapshot", "bytes", s.Size)
-	from := &chunkReader{ctx: ctx, log: m.o.Snapshots, snapshot: s, next: s.Start}
-	err := backup.Restore(from, m.folder(), func(*backup.List) {}, func(string, *backup.List) error { return nil })
-	if from.err != nil {
-		if state, _ := m.o.Control.Read(ctx); errors.Is(from.err, kafka.ErrDeleted) && state != nil && state.Snapshot == s {
-			return nil, unusable{from.err}
+	err := snapshot.Load(ctx, m.o.Snapshots, s.Location, m.folder())
+	if errors.Is(err, kafka.ErrDeleted) {
+		if state, _ := m.o.Control.Read(ctx); state != nil && state.Snapshot == s {
+			return nil, unusable{err}
 		}
-		return nil, from.err
 	}
 	if err != nil {
 		return nil, err
@@ -169,59 +163,6 @@ func (m *Mirror) load(ctx context.Context, s feed.Snapshot) (*replica, error) {
 	}
 	r.Read = 0
 	return r, nil
-}
-
-// A chunkReader reads a snapshot.
-type chunkReader struct {
-	ctx      context.Context
-	log      feed.Log
-	snapshot feed.Snapshot
-	next     int64
-	rest     []byte
-	err      error
-}
-
-func (c *chunkReader) Read(p []byte) (int, error) {
-	for len(c.rest) == 0 {
-		if c.next >= c.snapshot.End {
-			return 0, io.EOF
-		}
-		b, err := c.log.Fetch(c.next, fetchWait)
-		if c.err = errors.Join(err, c.ctx.Err()); c.err != nil {
-			return 0, c.err
-		}
-		for _, r := range b.Records {
-			if string(r.Key) == c.snapshot.Key { // another gateway may have written one at the same time
-				c.rest = append(c.rest, r.Value...)
-			}
-		}
-		c.next = b.Next
-	}
-	n := copy(p, c.rest)
-	c.rest = c.rest[n:]
-	return n, nil
-}
-
-// A chunkWriter writes a snapshot.
-type chunkWriter struct {
-	ctx context.Context
-	log feed.Log
-	*feed.Snapshot
-}
-
-func (c chunkWriter) Write(p []byte) (int, error) {
-	for done := 0; done < len(p); done += feed.ChunkSize {
-		offset, err := c.log.Append([]byte(c.Key), p[done:min(len(p), done+feed.ChunkSize)])
-		if err = errors.Join(err, c.ctx.Err()); err != nil {
-			return done, err
-		}
-		if c.End == 0 {
-			c.Start = offset
-		}
-		c.End = offset + 1
-	}
-	c.Size += int64(len(p))
-	return len(p), nil
 }
 
 // shorten writes a snapshot if the feed has grown by twice the size of the previous one. Gateways elect no leader for that. Their
@@ -260,7 +201,7 @@ func (m *Mirror) publish(ctx context.Context, r *replica) error {
 	s := feed.Snapshot{Epoch: r.Epoch, Feed: r.first()} // the copy may be newer, and then needs less
 	m.mu.Unlock()
 	if err == nil && m.o.Snapshots != nil {
-		err = m.write(ctx, r.db, &s)
+		s.Location, err = snapshot.Write(ctx, m.o.Snapshots, m.o.Dir, m.o.Program.ID, r.db.Backup)
 	}
 	if err != nil {
 		return fmt.Errorf("writing a snapshot: %w", err)
@@ -283,24 +224,4 @@ func (m *Mirror) publish(ctx context.Context, r *replica) error {
 		return m.o.Feed.Delete(s.Feed)
 	}
 	return errors.Join(m.o.Feed.Delete(min(previous.Feed, s.Feed)), m.o.Snapshots.Delete(previous.Start))
-}
-
-// write appends a backup of db to the snapshot log, and describes it in s.
-func (m *Mirror) write(ctx context.Context, db *storage.Engine, s *feed.Snapshot) error {
-	half, err := scratch.New(m.o.Dir, ".snapshot-")
-	if err != nil {
-		return err
-	}
-	defer func() { _ = half.Remove() }() // the next snapshot removes what is left
-	dir := filepath.Join(half.Path, "copy")
-	if err := db.Backup(dir); err != nil {
-		return err
-	}
-	list, err := backup.Of(dir, m.o.Program.ID, 0, "native")
-	if err != nil {
-		return err
-	}
-	s.Key = rand.Text()
-	w := bufio.NewWriterSize(chunkWriter{ctx, m.o.Snapshots, s}, feed.ChunkSize)
-	return errors.Join(list.Write(w, dir), w.Flush())
 }
