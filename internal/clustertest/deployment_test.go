@@ -72,13 +72,16 @@ func (d *deployment) build(version int) {
 	d.version = conformancetest.NewProcess(d.t, versioned{map[string]backends.Backend{"statefun": statefun.Backend{}, "beam": beam.Backend{}}[d.target], version})
 }
 
-// newCluster returns a deployment without servers.
-func newCluster(t *testing.T, target string, brokers int) *deployment {
+// newCluster returns a deployment without servers. settings are pairs of a name and a value for Flink.
+func newCluster(t *testing.T, target string, brokers int, settings ...string) *deployment {
 	sample.With(t, sample.Engines)
 	d := &deployment{t: t, target: target, dir: t.TempDir()}
 	c := engines.Cluster{Engine: target, Brokers: brokers, Workers: 2, Slots: 1, Settings: beamflink.Configuration()}
 	if target == "statefun" {
 		c.Settings = module.Configuration(100*time.Millisecond, "file:"+filepath.Join(d.dir, "checkpoints"))
+	}
+	for i := 0; i < len(settings); i += 2 {
+		c.Settings[settings[i]] = settings[i+1]
 	}
 	var err error
 	d.cluster, err = engines.Spawn(c, d.dir, slog.New(slog.NewTextHandler(t.Output(), nil)))

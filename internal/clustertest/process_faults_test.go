@@ -18,8 +18,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
@@ -30,14 +32,17 @@ const tills = 8
 type shop struct {
 	t        *testing.T
 	gateways []*node
+	judges   []*node // the gateways that judge asks
 	bank     *bank
+	queried  atomic.Int64 // number of orders that a query has found
+	slowest  atomic.Int64 // duration of a request with its retries
 	placed   atomic.Int64 // number of orders that are placed, or will be
 	stop     func()       // ends the load
 }
 
 // openShop starts the load: each of four clients places an order at most once per interval. The bank fails at the first attempt of every fifth call.
 func openShop(t *testing.T, interval time.Duration, gateways ...*node) *shop {
-	s := &shop{t: t, gateways: gateways, bank: newBank(t)}
+	s := &shop{t: t, gateways: gateways, judges: gateways, bank: newBank(t)}
 	s.bank.answer(func(call string, attempt int) int {
 		return map[bool]int{true: http.StatusBadGateway, false: http.StatusOK}[attempt == 1 && crc32.ChecksumIEEE([]byte(call))%5 == 0]
 	})
@@ -51,6 +56,7 @@ func openShop(t *testing.T, interval time.Duration, gateways ...*node) *shop {
 			for ; !over.Load() && !t.Failed(); time.Sleep(interval) {
 				i := int(s.placed.Add(1) - 1)
 				s.send(fmt.Sprint("place-", i), "Place", fmt.Sprint("o", i), strconv.Itoa(i%tills), s.bank.url, i%20*500)
+				clients.Go(func() { s.query(i) })
 			}
 		})
 	}
@@ -63,6 +69,7 @@ func openShop(t *testing.T, interval time.Duration, gateways ...*node) *shop {
 func (s *shop) send(id, name string, args ...any) {
 	r := request(name, args...)
 	r.ID = id
+	defer func(begin time.Time) { s.slowest.Store(max(s.slowest.Load(), int64(time.Since(begin)))) }(time.Now())
 	for i, end := int(s.placed.Load()), time.Now().Add(5*time.Minute); s.t.Context().Err() == nil; i++ {
 		ctx, cancel := context.WithTimeout(s.t.Context(), 3*time.Second)
 		a, err := s.gateways[i%2].client.Call(ctx, r)
@@ -74,6 +81,16 @@ func (s *shop) send(id, name string, args ...any) {
 			return
 		}
 		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+// query asks a gateway for an order that has been placed. The gateway need not answer, but must not miss the order.
+func (s *shop) query(order int) {
+	ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
+	defer cancel()
+	found, err := s.gateways[order%2].client.Query(ctx, api.Selection{Type: "Order", Key: fmt.Sprint("o", order)})
+	if err == nil && found.Code == "" && assert.Len(s.t, found.Select[0].Entities, 1, "order %d", order) {
+		s.queried.Add(1)
 	}
 }
 
@@ -121,10 +138,10 @@ func (s *shop) failGateways() {
 // judge ends the load, waits until no process is left, and checks each order, each till and the bank.
 func (s *shop) judge() {
 	s.stop()
-	for _, n := range s.gateways {
+	for _, n := range s.judges {
 		n.processes()
 	}
-	n, orders, attempts := s.gateways[0], int(s.placed.Load()), 0
+	n, orders, attempts := s.judges[0], int(s.placed.Load()), 0
 	var readers sync.WaitGroup
 	for first := range 32 {
 		readers.Go(func() {

@@ -146,14 +146,15 @@ func portOf(address string) string { return address[strings.LastIndex(address, "
 // FlinkDefaults returns the settings of Flink that all targets need. With Flink's own defaults, it takes a minute to replace a dead worker.
 func FlinkDefaults() map[string]string {
 	return map[string]string{
-		"heartbeat.interval":               "2000", // Flink gives up a worker that refuses two connections in a row
-		"heartbeat.timeout":                "30000",
-		"task.cancellation.timeout":        "30000", // a restart waits for a task that hangs, until its worker gives up and exits
-		"cluster.registration.error-delay": "500",
-		"web.refresh-interval":             "1000", // the REST API caches the state of a job for so long
-		"jobmanager.memory.process.size":   "1g",
-		"taskmanager.memory.process.size":  "4g",
-		"taskmanager.numberOfTaskSlots":    "1",
+		"heartbeat.interval": "2000",  // Flink gives up a worker that refuses two connections in a row
+		"heartbeat.timeout":  "12000", // for a worker that is silent
+		"high-availability.zookeeper.client.session-timeout": "12000", // for a job manager that is silent
+		"task.cancellation.timeout":                          "30000", // a restart waits for a task that hangs, until its worker gives up and exits
+		"cluster.registration.error-delay":                   "500",
+		"web.refresh-interval":                               "1000", // the REST API caches the state of a job for so long
+		"jobmanager.memory.process.size":                     "1g",
+		"taskmanager.memory.process.size":                    "4g",
+		"taskmanager.numberOfTaskSlots":                      "1",
 	}
 }
 

@@ -78,6 +78,8 @@ spec:
 %[4]s  properties:
     - flink.partition-discovery.interval-millis: "1000" # else a topic that comes later is never read
     - isolation.level: read_committed # else requests of aborted Kafka transactions run
+    - request.timeout.ms: "5000" # the client waits so long for a silent broker
+    - socket.connection.setup.timeout.ms: "1000"
 %[7]s---
 kind: io.statefun.kafka.v1/egress
 spec:
@@ -89,6 +91,8 @@ spec:
     - linger.ms: "0"
     - retry.backoff.ms: "5" # the default makes each checkpoint 100 ms longer
     - metrics.jmx.exclude: ".*" # Flink makes a client for each checkpoint, and most of that time would go into its metrics
+    - request.timeout.ms: "3000"
+    - socket.connection.setup.timeout.ms: "1000"
     - max.request.size: "%[6]d"
 %[7]s`, m.Name, functionsURL, brokers, topics.String(), egress, MaxRecord, more.String(), MaxBatch, semantic)
 }
