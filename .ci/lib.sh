@@ -118,6 +118,8 @@ need_test_tools() {
   need npm npm
   need curl curl
   need pgrep procps
+  PATH=$PATH:/usr/sbin # where Debian installs nginx
+  need nginx nginx-light
 }
 
 need_engines() {

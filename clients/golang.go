@@ -67,7 +67,7 @@ import (
 		return nil, fmt.Errorf("client in Go: %w", err)
 	}
 	files := map[string][]byte{"client.go": text}
-	for _, file := range []string{"transport.go", "typed.go"} {
+	for _, file := range []string{"transport.go", "transport_proxy.go", "typed.go"} {
 		source, err := api.Typed.ReadFile(file)
 		if err != nil {
 			return nil, err

@@ -46,6 +46,7 @@ type stream struct {
 	running int    // requests
 	idle    int    // goroutines that wait for the token, except one for which it is meant
 	writing bool   // whether a goroutine is sending responses, also those of others
+	holding bool   // whether the response has not begun; see stream_hold.go
 	next    *batch // responses to send next
 	spare   *batch // an empty one, or nil
 }
@@ -70,7 +71,9 @@ func (h *Handler) serveStream(w http.ResponseWriter, r *http.Request) {
 	s.next, s.spare = &batch{share: s.share()}, &batch{share: s.share()}
 	_ = s.control.EnableFullDuplex() // if it is not supported, the responses begin after the whole body
 	beginLines(w)
-	_ = s.control.Flush() // clients may wait for the header before they send more
+	if s.holding = r.ContentLength > holdAbove; !s.holding {
+		_ = s.control.Flush() // clients may wait for the header before they send more
+	}
 	shareOf(r).release()
 	defer context.AfterFunc(h.stopping, s.interrupt)()
 
@@ -97,6 +100,7 @@ func (s *stream) showLife() (stop func()) {
 		for {
 			select {
 			case <-beats.C:
+				s.endHold()
 				s.send([]byte("\n"), s.share(), 0)
 			case <-ended:
 				return
@@ -116,6 +120,7 @@ func (s *stream) work(working *sync.WaitGroup) {
 		all, more := s.readBatch(q != nil)
 		if !more {
 			close(s.token)
+			working.Go(s.endHold)
 			s.serveBatch(all, q, working)
 			return
 		}
@@ -340,7 +345,7 @@ func (s *stream) send(text []byte, of *share, requests int) {
 	defer s.mu.Unlock()
 	s.next.text = append(s.next.text, text...)
 	of.give(s.next.share)
-	if s.writing {
+	if s.writing || s.holds() {
 		return
 	}
 	if s.writing = true; s.running > requests {

@@ -16,8 +16,22 @@ const patience = 15000 // how long a request is repeated
 // Codes with which a program refuses a request before it looks whether the request has run earlier.
 const unaware = ['Overloaded', 'Expired', 'Unauthenticated', 'PermissionDenied']
 
+// The error for a response that is not from the program has this property: { status, temporary, after }.
+const proxy = Symbol('proxy')
+
+/** Returns the error for such a response. Its code is Unavailable, because no status of a proxy proves that the request has not run. */
+function proxyError({ status, headers }, text) {
+  const header = headers.get('Retry-After')
+  const after = Math.max(0, /^\d+$/.test(header) ? 1000 * header : Date.parse(header) - Date.now() || 0)
+  const error = new ProgramError({ code: 'Unavailable', detail: `status ${status}: ${text.slice(0, 200)}` })
+  return Object.defineProperty(error, proxy, { value: { status, after, temporary: status >= 500 || [408, 425, 429].includes(status) } })
+}
+
+/** Returns the pause that a proxy has asked for with an error. */
+const retryAfter = error => error?.[proxy]?.after ?? 0
+
 /** Returns whether a request that has ended with an error can have another outcome if it is sent again. */
-const repeatable = error => !(error instanceof ProgramError) || error.code === 'Overloaded' || error.code === 'Unavailable'
+const repeatable = error => !(error instanceof ProgramError) || (error[proxy]?.temporary ?? ['Overloaded', 'Unavailable'].includes(error.code))
 
 /** Returns what a promise returns, unless the signal aborts before. */
 function unlessAborted(signal, promise) {
@@ -30,21 +44,25 @@ function unlessAborted(signal, promise) {
   })
 }
 
-/** Waits before another attempt. */
-const sleep = pause => new Promise(resolve => setTimeout(resolve, pause / 2 + Math.random() * pause / 2))
+/** Waits before another attempt, or until the signal aborts. */
+async function sleep(signal, least, pause) {
+  let timer
+  const over = new Promise(resolve => { timer = setTimeout(resolve, least + pause / 2 + Math.random() * pause / 2) })
+  await unlessAborted(signal, over).catch(() => clearTimeout(timer))
+}
 
 /** Calls attempt until it succeeds, or for a while. */
 async function repeat(signal, attempt, mayRepeat = repeatable) {
-  signal?.throwIfAborted()
   let until
   for (let pause = firstPause; ; pause = Math.min(2 * pause, maxPause)) {
+    signal?.throwIfAborted()
     try {
       return await unlessAborted(signal, attempt())
     } catch (error) {
       until ??= Date.now() + patience
-      if (!mayRepeat(error) || signal?.aborted || Date.now() + pause > until) throw error
+      if (!mayRepeat(error) || signal?.aborted || Date.now() + retryAfter(error) + pause > until) throw error
+      await sleep(signal, retryAfter(error), pause)
     }
-    await sleep(pause)
   }
 }
 
@@ -122,30 +140,50 @@ async function heard(promise) {
   }
 }
 
-/** Yields the lines of a response. */
-async function * linesOf(response) {
+/** Yields the text of a response, as it arrives. */
+async function * partsOf(response) {
+  if (!response.body) return yield await heard(response.text())
   const reader = response.body.getReader()
   const decoder = new TextDecoder()
-  let rest = ''
   try {
     for (;;) {
       const { done, value } = await heard(reader.read())
       if (done) break
-      const lines = (rest + decoder.decode(value, { stream: true })).split('\n')
-      rest = lines.pop()
-      yield * lines.filter(line => line !== '')
+      yield decoder.decode(value, { stream: true })
     }
-    if (rest !== '') yield rest
   } finally {
     reader.cancel().catch(() => {})
   }
 }
+
+/** Returns the text of a response. */
+async function textOf(response) {
+  let text = ''
+  for await (const part of partsOf(response)) text += part
+  return text
+}
+
+/** Yields the lines of a response. */
+async function * linesOf(response) {
+  let rest = ''
+  for await (const part of partsOf(response)) {
+    const lines = (rest + part).split('\n')
+    rest = lines.pop()
+    yield * lines.filter(line => line !== '')
+  }
+  if (rest !== '') yield rest
+}
+
+const connections = 6 // for the requests that are made at the same time; a browser opens no more
+const maxFlushes = 32 // beyond it requests gather, or the retries of a large batch would each open a connection
 
 /** Sends requests to a program. Those that are made at the same time travel together. */
 class Transport {
   #endpoint
   #settings
   #waiting = [] // requests to send together
+  #flushes = 0 // that are under way
+  #maxBatch = 64 << 10 // in characters; proxies limit the length of a body, and nginx may not forward the rest of a long one
   #ahead = 0 // how far the clock of the program is ahead of the one here, in milliseconds
 
   constructor(endpoint, settings) {
@@ -159,11 +197,11 @@ class Transport {
     const response = await heard((this.#settings.fetch ?? fetch)(this.#endpoint + path, { ...init, headers }))
     this.#ahead = Date.parse(response.headers.get('Date')) - Date.now() || 0
     if (response.ok) return response
-    const text = await response.text()
+    const text = await textOf(response)
     let problem
     try { problem = decode(text) } catch {}
-    if (!problem?.code) problem = { code: response.status < 500 ? 'InvalidArgument' : 'Unavailable', detail: `status ${response.status}: ${text.slice(0, 200)}` }
-    throw new ProgramError(problem)
+    const diverted = response.redirected && path === '/v1/requests' // a GET may have replaced the batch
+    throw problem?.code && problem.status === response.status && !diverted ? new ProgramError(problem) : proxyError(response, text)
   }
 
   /** Sends a request, and returns its result. If there is no answer, it sends the request again, with the same id. */
@@ -182,10 +220,11 @@ class Transport {
         return await this.#send(id, `{"id":${JSON.stringify(id)},${rest}`)
       } catch (error) {
         // These answers are final for the id, and the request has not run. An id can only have expired at once if the clock here is wrong.
-        renew = chosen === undefined && (error.code === 'Conflict' || (error.code === 'Expired' && !sent))
+        renew = chosen === undefined && error.id === id && (error.code === 'Conflict' || (error.code === 'Expired' && !sent))
         if (renew) id = unknown = undefined
         else if (!(error instanceof ProgramError) || error.code === 'Unavailable') unknown = error
-        throw unaware.includes(error.code) && unknown ? unknown : error
+        // An error without an id refuses the whole batch, and says nothing about this request.
+        throw (unaware.includes(error.code) || !error.id) && unknown ? unknown : error
       }
     }
     return repeat(signal, attempt, error => renew || repeatable(error))
@@ -199,14 +238,45 @@ class Transport {
   }
 
   async #flush() {
-    const requests = new Map()
+    if (this.#waiting.length === 0 || this.#flushes === maxFlushes) return
+    this.#flushes++
+    const ids = new globalThis.Set()
+    const batches = []
     const later = [] // requests with an id that another one has: their answers could not be told apart
-    for (const r of this.#waiting) requests.has(r.id) ? later.push(r) : requests.set(r.id, r)
-    this.#waiting = []
+    let room = 0
+    for (const r of this.#waiting.splice(0)) {
+      if (ids.has(r.id)) {
+        later.push(r)
+        continue
+      }
+      if (r.line.length > room) {
+        batches.push([])
+        room = this.#maxBatch
+      }
+      ids.add(r.id)
+      batches.at(-1).push(r)
+      room -= r.line.length + 1
+    }
+    await Promise.all(Array.from({ length: connections }, async () => {
+      while (batches.length > 0) {
+        const failure = await this.#post(batches.shift())
+        // The other batches would each wait for the same failure.
+        if (failure && repeatable(failure)) for (const r of batches.splice(0).flat()) r.reject(failure)
+      }
+    }))
+    this.#flushes--
+    this.#waiting.push(...later)
+    this.#flush()
+  }
+
+  /** Sends a batch, and settles its requests. If some have no answer, it returns the reason. */
+  async #post(batch) {
+    const requests = new Map(batch.map(r => [r.id, r]))
+    const body = batch.map(r => r.line).join('\n')
+    const exchange = new globalThis.AbortController()
     let failure = new Error('the program has closed the connection')
     try {
-      const body = Array.from(requests.values(), r => r.line).join('\n')
-      for await (const text of linesOf(await this.#fetch('/v1/requests', { method: 'POST', body }))) {
+      for await (const text of linesOf(await this.#fetch('/v1/requests', { method: 'POST', body, signal: exchange.signal }))) {
         const answer = decode(text)
         const request = requests.get(answer.id)
         requests.delete(answer.id)
@@ -215,9 +285,14 @@ class Transport {
       }
     } catch (error) {
       failure = error
+      exchange.abort()
+    }
+    if (failure?.[proxy]?.status === 413 && batch.length > 1) { // the requests are repeated in smaller batches
+      this.#maxBatch = Math.min(this.#maxBatch, body.length / 2)
+      failure[proxy].temporary = true
     }
     for (const r of requests.values()) r.reject(failure)
-    if (later.length > 0 && this.#waiting.push(...later) === later.length) this.#flush()
+    return requests.size > 0 ? failure : undefined
   }
 
   #path(type, key) {
@@ -228,13 +303,13 @@ class Transport {
   /** Returns the committed state of an entity. */
   async state(type, key, { signal } = {}) {
     const path = this.#path(type, key)
-    return repeat(signal, async () => conform(decode(await (await this.#fetch(path, { signal })).text()).state, `state of ${type}`))
+    return repeat(signal, async () => conform(decode(await textOf(await this.#fetch(path, { signal }))).state, `state of ${type}`))
   }
 
   /** Returns a page of entities. Class is that of their references, and integer says whether their keys are integers. */
   async query(Class, type, integer, query, { signal } = {}) {
     const body = JSON.stringify({ select: [{ ...query, type }] })
-    const text = await repeat(signal, async () => (await this.#fetch('/query', { method: 'POST', body, signal })).text())
+    const text = await repeat(signal, async () => textOf(await this.#fetch('/query', { method: 'POST', body, signal })))
     const { entities, groups = [], next } = decode(text).select[0]
     const match = ({ key, state, error }) => {
       const ref = new Class(this, type, integer ? decode(key) : key)
@@ -248,6 +323,7 @@ class Transport {
     const path = `${this.#path(type, key)}?watch`
     let last
     for (let pause = firstPause; !signal?.aborted; pause = Math.min(2 * pause, maxPause)) {
+      let least = 0
       try {
         for await (const text of linesOf(await this.#fetch(path, { signal }))) {
           pause = firstPause
@@ -260,8 +336,9 @@ class Transport {
       } catch (error) {
         if (signal?.aborted) return
         if (!repeatable(error)) throw error
+        least = retryAfter(error)
       }
-      await sleep(pause)
+      await sleep(signal, least, pause)
     }
   }
 }

@@ -12,7 +12,7 @@ import (
 
 // Typed has the sources that are part of typed clients.
 //
-//go:embed transport.go typed.go
+//go:embed transport.go transport_proxy.go typed.go
 var Typed embed.FS
 
 // A Stream sends requests of many callers over one connection, as typed clients do: it repeats them until they have an answer. It is safe

@@ -36,21 +36,23 @@ type transport struct {
 	token    string        // bearer token; empty for none
 	tls      *tls.Config   // for https; nil for the default
 	ids      ids
-	ahead    atomic.Int64 // how far the clock of the program is ahead of the one here, in nanoseconds
-	http     http.Client  // for states, and for requests that are sent alone
+	ahead    atomic.Int64  // how far the clock of the program is ahead of the one here, in nanoseconds
+	http     http.Client   // for states, and for requests that are sent alone
+	slots    chan struct{} // semaphore for the requests that are sent alone
 
 	mu     sync.Mutex
 	conn   *connection // the last one; nil before the first request
-	opened time.Time   // when conn was made
+	opened time.Time   // when conn was made, or alone was set
 	alone  bool        // whether each request is sent alone, because something between here and the program lets no stream pass
 }
 
 func newTransport(endpoint func() string, options ...Option) *transport {
-	t := &transport{endpoint: endpoint}
+	t := &transport{endpoint: endpoint, slots: make(chan struct{}, maxAlone)}
 	for _, o := range options {
 		o(t)
 	}
-	t.http.Transport = &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: t.tls, IdleConnTimeout: time.Minute}
+	t.http.Transport = &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: t.tls, IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: maxAlone}
+	t.http.CheckRedirect = keepMethod
 	return t
 }
 
@@ -87,18 +89,18 @@ func repeat(ctx context.Context, try func() (again bool, err error)) error {
 		case err != nil && limited && left <= 0 && repeatable(err) && !errors.Is(err, context.DeadlineExceeded):
 			// The program has the same deadline, and its response may arrive before ctx has noticed.
 			return fmt.Errorf("%w: %w", context.DeadlineExceeded, err)
-		case !again || left <= 0:
+		case !again || left <= retryAfter(err):
 			return err
-		case !wait(ctx, min(pause, left)):
+		case !wait(ctx, retryAfter(err), min(pause, left)):
 			return fmt.Errorf("%w: %w", ctx.Err(), err)
 		}
 	}
 }
 
-// wait waits for half of the pause to the whole pause. It returns false if ctx has ended.
-func wait(ctx context.Context, pause time.Duration) bool {
+// wait waits for least, and then for half of the pause to the whole pause. It returns false if ctx has ended.
+func wait(ctx context.Context, least, pause time.Duration) bool {
 	select {
-	case <-time.After(pause/2 + rand.N(pause/2)):
+	case <-time.After(least + pause - rand.N(pause/2+1)):
 		return ctx.Err() == nil
 	case <-ctx.Done():
 		return false
@@ -110,6 +112,9 @@ func repeatable(err error) bool {
 	var e *Error
 	if errors.As(err, &e) {
 		return e.Code == "Overloaded" || e.Code == "Unavailable" && !migrationFailed(e.Message)
+	}
+	if p := (*proxyError)(nil); errors.As(err, &p) {
+		return p.temporary()
 	}
 	return !errors.Is(err, errClosed) && !errors.As(err, new(*tls.CertificateVerificationError)) && !errors.As(err, new(tls.RecordHeaderError))
 }
@@ -124,6 +129,8 @@ var unaware = []string{"Overloaded", "DeadlineExceeded", "Expired", "Unauthentic
 
 // call sends a request, and returns its result as JSON. If there is no answer, it sends the request again, with the same id. So the request takes
 // effect at most once. If r has no id, call sets it.
+//
+// Once an attempt may have run, only an answer of the program that has looked up the id ends the doubt.
 func (t *transport) call(ctx context.Context, r *request) (result json.RawMessage, err error) {
 	if until, limited := ctx.Deadline(); limited && r.deadline.IsZero() {
 		r.deadline = until
@@ -143,6 +150,8 @@ func (t *transport) call(ctx context.Context, r *request) (result json.RawMessag
 		switch errors.As(err, &e); {
 		case e == nil || e.Code == "Unavailable":
 			unknown = err
+		case unknown != nil && e.ID == "": // the connection was refused, which says nothing about the request
+			err = unknown
 		case !chosen && (e.Code == "Conflict" || e.Code == "Expired" && !sent):
 			// The answer is final for the id, and the request has not run. An id can only have expired at once if the clock here is wrong.
 			again, r.id, unknown = true, "", nil
@@ -196,36 +205,56 @@ func (t *transport) shared(now time.Time) (conn *connection, alone bool) {
 func (t *transport) setAlone(alone bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.alone = alone
+	t.alone, t.opened = alone, time.Now()
 }
 
 // sendAlone sends a request in an HTTP request of its own, and returns the line with the answer.
 func (t *transport) sendAlone(ctx context.Context, r *request) ([]byte, error) {
-	body, err := t.do(ctx, http.MethodPost, "/v1/requests", r.appendLine(nil))
+	select {
+	case t.slots <- struct{}{}:
+		defer func() { <-t.slots }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	body, err := t.do(ctx, http.MethodPost, "/v1/requests", r.appendLine(nil), silence)
 	if err != nil {
 		return nil, err
 	}
 	defer body.Close()
 	answer, err := io.ReadAll(body)
-	if answer = bytes.TrimSpace(answer); err == nil && len(answer) == 0 {
-		err = io.ErrUnexpectedEOF
+	if err != nil {
+		return nil, err
 	}
-	return answer, err
+	// The program cannot repeat the id of a line that it cannot read.
+	var a struct{ ID, Code string }
+	if answer = bytes.TrimSpace(answer); json.Unmarshal(answer, &a) != nil || a.ID != r.id && a.Code != "InvalidArgument" {
+		return nil, fmt.Errorf("the response is incomplete, or not from the program: %.200q", answer)
+	}
+	return answer, nil
 }
 
-// do sends an HTTP request, and returns the body of the response.
-func (t *transport) do(ctx context.Context, method, path string, body []byte) (io.ReadCloser, error) {
+// do sends an HTTP request, and returns the body of the response. The exchange fails if it makes no progress for the time limit.
+func (t *transport) do(ctx context.Context, method, path string, body []byte, limit time.Duration) (io.ReadCloser, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
 	r, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(t.endpoint(), "/")+path, bytes.NewReader(body))
 	if err != nil {
+		cancel(nil)
 		return nil, &Error{Code: "InvalidArgument", Message: err.Error()}
 	}
 	if t.token != "" {
 		r.Header.Set("Authorization", "Bearer "+t.token)
 	}
+	timer := time.AfterFunc(limit, func() { cancel(errSilent) })
+	defer timer.Stop()
+	if len(body) > socketRoom {
+		r.Body = upload{r.Body, timer, limit}
+	}
 	resp, err := t.http.Do(r)
 	if err != nil {
+		cancel(nil)
 		return nil, err
 	}
+	resp.Body = download{resp.Body, timer, limit, cancel}
 	if resp.StatusCode != http.StatusOK {
 		defer resp.Body.Close()
 		return nil, refusal(resp)
@@ -233,18 +262,35 @@ func (t *transport) do(ctx context.Context, method, path string, body []byte) (i
 	return resp.Body, nil
 }
 
-// refusal returns the error in a response whose status is not 200.
-func refusal(resp *http.Response) error {
-	text, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
-	var e *Error
-	if err == nil && json.Unmarshal(text, &e) == nil && e != nil && e.Code != "" {
-		return e
-	}
-	message := fmt.Sprintf("status %s: %.200q", resp.Status, text)
-	if resp.StatusCode < http.StatusInternalServerError {
-		return &Error{Code: "InvalidArgument", Message: message}
-	}
-	return errors.New(message)
+// An upload is the body of a request. Its progress restarts a timer.
+type upload struct {
+	io.ReadCloser
+	timer *time.Timer
+	limit time.Duration
+}
+
+func (u upload) Read(p []byte) (int, error) {
+	u.timer.Reset(u.limit)
+	return u.ReadCloser.Read(p)
+}
+
+// A download is the body of a response. Its timer runs only during a read, because the reader may pause for long.
+type download struct {
+	body   io.ReadCloser
+	timer  *time.Timer
+	limit  time.Duration
+	cancel context.CancelCauseFunc
+}
+
+func (d download) Read(p []byte) (int, error) {
+	d.timer.Reset(d.limit)
+	defer d.timer.Stop()
+	return d.body.Read(p)
+}
+
+func (d download) Close() error {
+	defer d.cancel(nil)
+	return d.body.Close()
 }
 
 // resultOf returns the result in an answer, or its error.
@@ -282,7 +328,8 @@ func (t *transport) close() {
 // answer to one. Package http could send them, too. But it would hand each line to a goroutine of its own, which takes a fifth of the
 // throughput.
 type connection struct {
-	callers atomic.Int32 // goroutines in send
+	callers atomic.Int32  // goroutines in send
+	opened  chan struct{} // closed when conn or err is set
 
 	mu      sync.Mutex
 	conn    net.Conn            // nil until the program has accepted the connection
@@ -291,11 +338,15 @@ type connection struct {
 	spare   []byte              // memory for lines
 	writing bool                // whether a goroutine sends lines
 	calls   map[string]*pending // requests without an answer, by id
+	size    int                 // of the lines of calls, in bytes
+	proxied bool                // whether an HTTP proxy is in between
+	beats   int                 // heartbeats since the last answer, while there are calls
 	err     error               // why the connection has ended
 }
 
 // A pending is a request that waits for its answer.
 type pending struct {
+	size   int // of its line
 	answer []byte
 	err    error         // why there is no answer
 	done   chan struct{} // closed when answer or err is set
@@ -306,10 +357,17 @@ const (
 	streamTimeout = 3 * time.Second  // until the program accepts a stream of requests
 	quiet         = 7 * time.Second  // more than the time in which the program sends something
 	silence       = 15 * time.Second // until a connection ends on which nothing arrives
+	querySilence  = 5 * time.Minute  // likewise for a query, which has no heartbeats
+)
+
+const (
+	maxAlone   = 256      // requests that are sent alone at a time: as many as the program runs for a stream
+	socketRoom = 16 << 10 // bytes that an empty socket takes without blocking
 )
 
 var (
-	// errNoStream is the error of connections through a proxy that waits for the end of the stream before it passes it on.
+	// errNoStream is the error of connections through a proxy that waits for the end of the stream before it passes it on. A request with
+	// this error was not sent.
 	errNoStream = errors.New("the program accepts no stream of requests")
 	errSilent   = errors.New("the program is silent")
 	errClosed   = errors.New("the client was closed")
@@ -317,10 +375,10 @@ var (
 
 // connect returns a new connection. It opens in the background, while callers add their requests.
 func (t *transport) connect() *connection {
-	c := &connection{calls: map[string]*pending{}}
+	c := &connection{calls: map[string]*pending{}, opened: make(chan struct{})}
 	go func() {
 		err := t.serve(c)
-		if err == errNoStream {
+		if err == errNoStream || err == errStalled {
 			t.setAlone(true)
 		}
 		c.end(err)
@@ -365,7 +423,11 @@ func (t *transport) serve(c *connection) error {
 		return err
 	}
 	if resp.StatusCode != http.StatusOK {
-		return refusal(resp)
+		err := refusal(resp)
+		if p := (*proxyError)(nil); errors.As(err, &p) && !p.temporary() { // such as 411 Length Required
+			return errNoStream
+		}
+		return err
 	}
 	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
 		t.ahead.Store(int64(time.Until(date)))
@@ -374,7 +436,7 @@ func (t *transport) serve(c *connection) error {
 		return err
 	}
 	t.setAlone(false)
-	c.begin(conn)
+	c.begin(conn, isProxied(resp.Header))
 	return c.receive(conn, bufio.NewReaderSize(resp.Body, 64<<10))
 }
 
@@ -387,12 +449,14 @@ func (t *transport) dial(u *url.URL) (net.Conn, error) {
 }
 
 // begin sends the lines that callers have added while the connection opened.
-func (c *connection) begin(conn net.Conn) {
+func (c *connection) begin(conn net.Conn, proxied bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.conn, c.heard = conn, time.Now(); c.err != nil {
+	if c.conn, c.heard, c.proxied = conn, time.Now(), proxied; c.err != nil {
 		conn.Close()
+		return
 	}
+	close(c.opened)
 	c.write()
 }
 
@@ -412,6 +476,8 @@ func (c *connection) end(why error) {
 	}
 	if c.err = why; c.conn != nil {
 		c.conn.Close()
+	} else {
+		close(c.opened)
 	}
 	for _, p := range c.calls {
 		p.err = why
@@ -422,6 +488,9 @@ func (c *connection) end(why error) {
 
 // send sends a request, and returns the line with the answer.
 func (c *connection) send(ctx context.Context, r *request) ([]byte, error) {
+	if err := c.admit(ctx, r); err != nil {
+		return nil, err
+	}
 	c.callers.Add(1)
 	defer c.callers.Add(-1)
 	p := &pending{done: make(chan struct{})}
@@ -440,12 +509,7 @@ func (c *connection) send(ctx context.Context, r *request) ([]byte, error) {
 		defer c.mu.Unlock()
 		return nil, c.err
 	}
-	c.calls[r.id] = p
-	if len(c.lines) == 0 {
-		c.lines = append(c.lines, emptyChunk...)
-	}
-	c.lines = r.appendLine(c.lines)
-	c.write()
+	c.add(r, p)
 	c.mu.Unlock()
 	select {
 	case <-p.done:
@@ -455,11 +519,26 @@ func (c *connection) send(ctx context.Context, r *request) ([]byte, error) {
 	}
 }
 
+// add sends a request whose id has no pending one. The caller must hold c.mu.
+func (c *connection) add(r *request, p *pending) {
+	c.calls[r.id] = p
+	if len(c.lines) == 0 {
+		c.lines = append(c.lines, emptyChunk...)
+	}
+	before := len(c.lines)
+	c.lines = r.appendLine(c.lines)
+	p.size = len(c.lines) - before
+	c.size += p.size
+	c.write()
+}
+
 // emptyChunk is the head of a chunk in HTTP/1.1, with the length 0. Lines are sent as one chunk.
 const emptyChunk = "00000000\r\n"
 
 // write sends the lines, unless another goroutine does. The caller must hold c.mu. If others add lines meanwhile, a new goroutine sends them,
 // so that the caller can wait for its own answer.
+//
+// The caller never blocks: the socket holds only lines without an answer, and if those could fill it, a new goroutine writes.
 func (c *connection) write() {
 	if c.writing || c.conn == nil || len(c.lines) == 0 {
 		return
@@ -469,6 +548,19 @@ func (c *connection) write() {
 		runtime.Gosched() // callers whose answers came together add their next requests, which saves a system call for each
 		c.mu.Lock()
 	}
+	if c.size <= socketRoom {
+		c.flush()
+		return
+	}
+	go func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.flush()
+	}()
+}
+
+// flush writes the lines as a chunk. The caller must hold c.mu, and have set c.writing.
+func (c *connection) flush() {
 	chunk := append(c.lines, "\r\n"...)
 	copy(chunk, fmt.Appendf(nil, "%08x", len(chunk)-len(emptyChunk)-2))
 	c.lines, c.spare = c.spare[:0], nil
@@ -505,7 +597,9 @@ func (c *connection) receive(conn net.Conn, lines *bufio.Reader) error {
 		case err != nil:
 			return err
 		}
-		c.answer(idOf(line), line)
+		if c.answer(idOf(line), line); len(line) == 1 && c.hasStalled() {
+			return errStalled
+		}
 	}
 }
 
@@ -517,7 +611,7 @@ func (c *connection) answer(id, line []byte) {
 	c.heard = now
 	if p := c.calls[string(id)]; p != nil {
 		delete(c.calls, string(id))
-		p.answer = line
+		p.answer, c.size, c.beats = line, c.size-p.size, 0
 		close(p.done)
 	}
 }

@@ -216,8 +216,12 @@ func (t *transport) query(ctx context.Context, selection, found any) error {
 	if err != nil {
 		return err
 	}
+	limit := querySilence
+	if until, limited := ctx.Deadline(); limited {
+		limit = max(limit, time.Until(until))
+	}
 	return repeat(ctx, func() (again bool, err error) {
-		body, err := t.do(ctx, http.MethodPost, "/query", request)
+		body, err := t.do(ctx, http.MethodPost, "/query", request, limit)
 		if err != nil {
 			return repeatable(err), err
 		}
@@ -259,7 +263,7 @@ func watch[S any](ctx context.Context, t *transport, typ, key string) iter.Seq2[
 			if stopped {
 				return
 			}
-			if !repeatable(err) || !wait(ctx, pause) {
+			if !repeatable(err) || !wait(ctx, retryAfter(err), pause) {
 				yield(nil, err)
 				return
 			}
@@ -269,21 +273,16 @@ func watch[S any](ctx context.Context, t *transport, typ, key string) iter.Seq2[
 
 // states calls f for each line with a state that the program sends, until f returns false.
 func (t *transport) states(ctx context.Context, typ, key string, f func([]byte) bool) (stopped bool, err error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	alive := time.AfterFunc(silence, func() { cancel(errSilent) })
-	defer alive.Stop()
 	body, err := t.get(ctx, typ, key, "?watch")
 	if err != nil {
 		return false, err
 	}
 	defer body.Close()
-	for lines := bufio.NewReader(body); ; alive.Reset(silence) {
+	for lines := bufio.NewReader(body); ; {
 		line, err := lines.ReadBytes('\n')
 		if err != nil {
 			return false, err
 		}
-		alive.Stop()        // f may take long
 		if len(line) == 1 { // only shows that the connection lives
 			continue
 		}
@@ -296,5 +295,5 @@ func (t *transport) states(ctx context.Context, typ, key string, f func([]byte) 
 // get sends a GET request for the state of an entity, and returns the body of the response.
 func (t *transport) get(ctx context.Context, typ, key, query string) (io.ReadCloser, error) {
 	key = strings.ReplaceAll(url.PathEscape(key), ".", "%2E") // servers would resolve . and ..
-	return t.do(ctx, http.MethodGet, "/v1/"+typ+"/"+key+query, nil)
+	return t.do(ctx, http.MethodGet, "/v1/"+typ+"/"+key+query, nil, silence)
 }

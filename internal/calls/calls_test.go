@@ -170,7 +170,7 @@ func TestWordsAreReadByType(t *testing.T) {
 		text, err := io.ReadAll(r.Body)
 		require.NoError(t, err)
 		path, body, token = r.URL.EscapedPath(), strings.TrimSpace(string(text)), r.Header.Get("Authorization")
-		io.WriteString(w, `{"id":"x","result":1,"state":{"a":1}}`)
+		io.WriteString(w, `{"id":"r-1","state":{"a":1},"result":1}`)
 	}))
 	defer server.Close()
 	client := NewClient(server.URL+"/", "secret")
