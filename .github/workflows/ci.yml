@@ -31,6 +31,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          fetch-depth: 0 # the soak builds earlier releases
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
