@@ -89,6 +89,7 @@ func (c Cluster) brokers(n network) (nodes []node) {
 			"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
 
 			"message.max.bytes": strconv.Itoa(kafka.MaxRecord), "auto.create.topics.enable": "false",
+			"request.timeout.ms": "10000", // a coordinator waits so long for a silent broker to end a transaction
 
 			"offsets.topic.replication.factor":                 replicas,
 			"transaction.state.log.replication.factor":         replicas,
