@@ -84,6 +84,7 @@ func open(fs vfs.FS, folder *os.File, c *Cache) (*Store, error) {
 	}
 	o := &pebble.Options{
 		FS: fs, Cache: c.blocks, MemTableSize: uint64(c.memtable), DisableWAL: true, FormatMajorVersion: pebble.FormatVirtualSSTables,
+		LBaseMaxBytes: 4 * c.memtable, L0CompactionThreshold: 8, // each flush spans all keys, so a compaction rewrites the whole base level
 		// On a full disk, Pebble would stall a write for ever. Store.flush waits in its place.
 		MemTableStopWritesThreshold: math.MaxInt32, L0StopWritesThreshold: math.MaxInt32,
 		Logger: s.fault, EventListener: &pebble.EventListener{BackgroundError: s.fault.set},

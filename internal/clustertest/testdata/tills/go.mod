@@ -1,0 +1,3 @@
+module example.com/tills
+
+go 1.26
