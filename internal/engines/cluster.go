@@ -155,6 +155,8 @@ func FlinkDefaults() map[string]string {
 		"web.refresh-interval":                               "1000", // the REST API caches the state of a job for so long
 		"jobmanager.memory.process.size":                     "1g",
 		"taskmanager.memory.process.size":                    "4g",
+		"taskmanager.memory.task.off-heap.size":              "512m", // StateFun keeps each call to a function server in direct memory
+		"taskmanager.memory.managed.fraction":                "0.25", // so that this does not shrink the heap
 		"taskmanager.numberOfTaskSlots":                      "1",
 	}
 }

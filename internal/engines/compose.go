@@ -42,6 +42,8 @@ const (
 	flinkUser = "9999:9999" // the user flink in Flink's images
 	server    = "server"    // name of the program's service
 	jaas      = "kafka-jaas"
+	dataPath  = "/data"  // the server's folder, as the Dockerfile names it
+	cellsPath = "/cells" // the folder of Beam's workers
 )
 
 // SecurityOf returns the settings for connections to Kafka that are among the options of a target.
@@ -116,6 +118,9 @@ func (f *composeFile) addKafka(prefix string, options map[string]string) {
 			f.flags[o.Name] = o.Preset
 		}
 	}
+	if name := option.TransactionTimeout.Name; f.Engine == "statefun" && options[name] == "" {
+		f.flags[name] = MaxTransactionTimeout.String()
+	}
 	id := sha256.Sum256([]byte(prefix))
 	id[0] = 0 // the id must not begin with a hyphen
 	for _, b := range f.brokers(n) {
@@ -157,11 +162,8 @@ func (f *composeFile) addFlink() {
 	master, worker := "image: "+beamFlinkImage, "build: {context: ., target: "+taskManager+"}"
 	if f.Engine == "statefun" {
 		master, worker = "image: "+statefunImage, "image: "+statefunImage
-		f.volumes = append(f.volumes, "checkpoints")
-		f.WriteString("\n  # A new volume belongs to root. This service gives it to Flink's user, and exits.\n  chown:\n    " + master + "\n")
-		f.list("entrypoint", "chown", flinkUser, CheckpointsPath)
-		f.list("volumes", "checkpoints:"+CheckpointsPath)
 	}
+	f.addChown(master)
 	for _, m := range f.masters(n) {
 		if m.role == jobServer {
 			f.flags["job-server"] = n.address(jobServer, jobPort)
@@ -179,6 +181,21 @@ func (f *composeFile) addFlink() {
 	}
 }
 
+// addChown adds the volumes that Flink's user writes, and a service that gives them to this user.
+func (f *composeFile) addChown(image string) {
+	shared := cellsPath
+	if f.Engine == "statefun" {
+		shared = CheckpointsPath
+	}
+	f.volumes = append(f.volumes, shared[1:], dataPath[1:])
+	f.WriteString("\n  # A new volume belongs to root. This service gives it to Flink's user, and exits.\n  chown:\n    " + image + "\n")
+	f.list("entrypoint", "chown", flinkUser, shared, dataPath)
+	f.list("volumes", volumeAt(shared), volumeAt(dataPath))
+}
+
+// volumeAt returns the mount of the volume that is named after a path. Without nocopy, an empty volume gets the owner of the image's folder.
+func volumeAt(path string) string { return path[1:] + ":" + path + ":nocopy" }
+
 // flinkService adds a job manager or a task manager. It bypasses the image's entry point, which starts application mode in StateFun's image,
 // and writes to flink-conf.yaml in Flink's.
 func (f *composeFile) flinkService(n node, image string, secrets []string, arguments ...string) {
@@ -187,9 +204,11 @@ func (f *composeFile) flinkService(n node, image string, secrets []string, argum
 	f.list("command", arguments...)
 	volumes := []string{"./flink-conf.yaml:/opt/flink/conf/flink-conf.yaml:ro"}
 	if f.Engine == "statefun" {
-		volumes = append(volumes, "checkpoints:"+CheckpointsPath)
-		f.WriteString("    depends_on: {chown: {condition: service_completed_successfully}}\n")
+		volumes = append(volumes, volumeAt(CheckpointsPath))
+	} else if n.role == taskManager {
+		volumes = append(volumes, volumeAt(cellsPath))
 	}
+	f.WriteString("    depends_on: {chown: {condition: service_completed_successfully}}\n")
 	f.list("volumes", volumes...)
 	if f.needsJAAS {
 		secrets = append(secrets, "{source: "+jaas+", target: "+JAASPath+"}")
@@ -205,9 +224,10 @@ func (f *composeFile) addServer() {
 		"depends_on: ["+strings.Join(f.nodes, ", ")+"]")
 	if f.Engine == "statefun" {
 		f.flags["functions"], f.flags["functions-url"] = "0.0.0.0:8000", "http://"+server+":8000/"
-		f.list("volumes", "checkpoints:"+CheckpointsPath+":ro") // for the newest checkpoint, after a restart of the job manager
+		f.list("volumes", volumeAt(dataPath), volumeAt(CheckpointsPath)) // it looks for the newest checkpoint, and syncs savepoints
 	} else {
-		f.flags["runner"], f.flags["worker-path"] = "flink", "/app"
+		f.flags["runner"], f.flags["worker-path"], f.flags[option.WorkerData.Name] = "flink", "/app", cellsPath
+		f.list("volumes", volumeAt(dataPath))
 	}
 	f.list("command", lines("--%s=%s", f.flags)...)
 	f.list("environment", option.Variable(option.Insecure.Name)+"=true")

@@ -45,14 +45,14 @@ func compose(t *testing.T, engine, options string) (c composed) {
 }
 
 func TestComposeHasTheNodesOfTheCluster(t *testing.T) {
-	for engine, extra := range map[string]string{"statefun": "chown", "beam": "jobserver"} {
+	for engine, extra := range map[string][]string{"statefun": nil, "beam": {"jobserver"}} {
 		c := compose(t, engine, "large")
 		var names, ports []string
 		for name, s := range c.Services {
 			names, ports = append(names, name), append(ports, s.Ports...)
 			assert.Equal(t, name != "chown", s.Restart == "unless-stopped", name)
 		}
-		assert.ElementsMatch(t, []string{"kafka-1", "kafka-2", "kafka-3", "jobmanager", "taskmanager-1", "taskmanager-2", "server", extra}, names)
+		assert.ElementsMatch(t, append(extra, "kafka-1", "kafka-2", "kafka-3", "jobmanager", "taskmanager-1", "taskmanager-2", "server", "chown"), names)
 		assert.ElementsMatch(t, []string{"127.0.0.1:8081:8081", "127.0.0.1:8484:8484"}, ports)
 		assert.Contains(t, c.Services["taskmanager-2"].Command, "-Dtaskmanager.numberOfTaskSlots=3")
 		assert.Subset(t, c.Services["server"].Command, []string{
@@ -61,6 +61,14 @@ func TestComposeHasTheNodesOfTheCluster(t *testing.T) {
 		})
 		assert.Empty(t, c.Secrets)
 	}
+}
+
+func TestComposeUsesTheTransactionTimeoutOfItsBrokers(t *testing.T) {
+	const flag = "--transaction-timeout"
+	assert.Contains(t, Compose("statefun", "shop", nil), flag+"=168h")
+	assert.NotContains(t, Compose("statefun", "shop", map[string]string{"transaction-timeout": "1h"}), flag)
+	assert.NotContains(t, Compose("statefun", "shop", composeOptions["external"]), flag)
+	assert.NotContains(t, Compose("beam", "shop", nil), flag)
 }
 
 func TestComposeWithExternalKafka(t *testing.T) {

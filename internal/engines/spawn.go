@@ -165,13 +165,18 @@ func (s *Spawned) prepareKafka(dir string) (starts []func() error, err error) {
 	return starts, nil
 }
 
-// smallWorker has the memory sizes that Flink's start scripts would derive. They are not among the libraries.
+// workerHeap and workerLimits are what Flink's start script, which is not among the libraries, derives from smallWorker.
+const workerHeap = "768m"
+
+var workerLimits = []string{"-XX:MaxDirectMemorySize=704m", "-XX:MaxMetaspaceSize=256m"}
+
+// smallWorker has the memory sizes of a task manager. Its tasks have as much direct memory as with [FlinkDefaults].
 var smallWorker = map[string]string{
 	"taskmanager.cpu.cores":                      "1",
 	"taskmanager.memory.framework.heap.size":     "64m",
 	"taskmanager.memory.task.heap.size":          "704m",
-	"taskmanager.memory.framework.off-heap.size": "64m",
-	"taskmanager.memory.task.off-heap.size":      "384m",
+	"taskmanager.memory.framework.off-heap.size": "128m",
+	"taskmanager.memory.task.off-heap.size":      "512m",
 	"taskmanager.memory.network.min":             "64m",
 	"taskmanager.memory.network.max":             "64m",
 	"taskmanager.memory.managed.size":            "256m",
@@ -229,7 +234,7 @@ func (s *Spawned) flinkArguments(class string, n node) []string {
 func (s *Spawned) Grow(slots int) error {
 	for i := 1; (i-1)*s.cluster.Slots < slots; i++ {
 		if n := s.cluster.worker(s.network, i); s.Node(n.name) == nil {
-			if err := s.runFlink(n.name, "", "768m", s.flinkArguments("taskexecutor.TaskManagerRunner", n)); err != nil {
+			if err := s.runFlink(n.name, "", workerHeap, s.flinkArguments("taskexecutor.TaskManagerRunner", n)); err != nil {
 				return err
 			}
 		}
@@ -254,6 +259,9 @@ func (s *Spawned) runFlink(name, address, memory string, arguments []string) err
 	}
 	for _, p := range opened {
 		options = append(options, "--add-opens=java.base/"+p+"=ALL-UNNAMED")
+	}
+	if strings.HasPrefix(name, taskManager) {
+		options = append(options, workerLimits...)
 	}
 	if s.cluster.Engine == "beam" && name != jobManager {
 		options = append(options, "-Dsfc.upload="+filepath.Join(s.dir, "tmp", emptyJar), filepath.Join(s.dir, loopbackFile))
