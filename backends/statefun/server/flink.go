@@ -49,15 +49,10 @@ func (a *app) run() error {
 		a.Monitor(monitor)
 		return nil
 	}
-	yaml := func(epoch int) string {
-		m := a.module
-		m.Epoch = epoch
-		return m.YAML(a.url, a.settings.Brokers, a.settings.Security.JavaProperties()...)
-	}
-	app.Name, app.Version, app.MaxParallelism = a.module.Name, gatewaykafka.Fingerprint(yaml(0)), keyGroups
+	app.Name, app.Version, app.MaxParallelism = a.module.Name, a.jobVersion(), keyGroups
 	app.Kafka, app.HasRun, app.Explain = a.Client, a.hasRun, a.explain
 	app.Submit = func(ctx context.Context, x flink.Submission) error {
-		jar, err := jarOf(yaml(x.Epoch))
+		jar, err := jarOf(a.yaml(x.Epoch))
 		if err != nil {
 			return err
 		}
@@ -66,6 +61,16 @@ func (a *app) run() error {
 	}
 	return a.Manage(app, a.version(), monitor)
 }
+
+// yaml returns the module.yaml of a job.
+func (a *app) yaml(epoch int) string {
+	m := a.module
+	m.Epoch = epoch
+	return m.YAML(a.url, a.settings.Brokers, a.settings.Security.JavaProperties()...)
+}
+
+// jobVersion identifies what only a new job can change. That includes the horizon: a task keeps the first expiry that it gets for a state.
+func (a *app) jobVersion() string { return gatewaykafka.Fingerprint(a.yaml(0), a.settings.Horizon) }
 
 // ingress returns the topics of requests.
 func (a *app) ingress() (topics []string) {
