@@ -20,7 +20,10 @@ import (
 	"time"
 )
 
-const idMark = "5fc"
+const (
+	idMark             = "5fc"
+	checkpointsSetting = "state.checkpoints.dir"
+)
 
 // jobID returns the id of a job. seed must differ from that of all jobs that the cluster knows.
 func jobID(name string, epoch int, seed string) string {
@@ -70,9 +73,9 @@ func (m *Manager) latestCheckpoint(ctx context.Context, jobs []Job) (string, err
 }
 
 // storedCheckpoint returns the URL of the application's newest checkpoint in the cluster's folder of checkpoints. It returns "" if there is
-// none, or if that folder is not in this machine's file system.
+// none, or if that folder is not in this machine's file system. It never passes over a damaged checkpoint for an older one.
 func (m *Manager) storedCheckpoint(ctx context.Context) (string, error) {
-	root, err := m.Flink.setting(ctx, "state.checkpoints.dir")
+	root, err := m.Flink.setting(ctx, checkpointsSetting)
 	if err != nil {
 		return "", err
 	}
@@ -80,10 +83,11 @@ func (m *Manager) storedCheckpoint(ctx context.Context) (string, error) {
 	if m.Private {
 		job = "*"
 	}
-	if name := NewestIn(localPath(root), job); name != "" {
-		return strings.TrimSuffix(root, "/") + "/" + name, nil
+	name := NewestIn(localPath(root), job)
+	if err := m.checkNewest(ctx, localPath(root), name); err != nil || name == "" {
+		return "", err
 	}
-	return "", nil
+	return strings.TrimSuffix(root, "/") + "/" + name, nil
 }
 
 // NewestIn returns the newest complete checkpoint in a folder, as a relative path with slashes, or "". The pattern job selects job ids.

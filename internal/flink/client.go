@@ -151,12 +151,12 @@ func (c Client) cancel(ctx context.Context, id string) error {
 	return c.do(ctx, http.MethodPatch, "/jobs/"+id+"?mode=cancel", nil, nil)
 }
 
-// savepoint takes a savepoint of a job below the folder with the given URL, and returns the savepoint's URL.
-func (c Client) savepoint(ctx context.Context, id, folder string) (string, error) {
+// savepoint takes a savepoint of a job below the folder with the given URL, and returns the savepoint's URL. format is CANONICAL or NATIVE.
+func (c Client) savepoint(ctx context.Context, id, folder, format string) (string, error) {
 	var trigger struct {
 		ID string `json:"request-id"`
 	}
-	err := c.do(ctx, http.MethodPost, "/jobs/"+id+"/savepoints", map[string]any{"target-directory": folder, "cancel-job": false}, &trigger)
+	err := c.do(ctx, http.MethodPost, "/jobs/"+id+"/savepoints", map[string]any{"target-directory": folder, "cancel-job": false, "formatType": format}, &trigger)
 	for ; err == nil; err = pause(ctx) {
 		var result struct {
 			Status    struct{ ID string }

@@ -51,6 +51,9 @@ type Application struct {
 	Explain func(trace string) string
 }
 
+// HoldsEntities reports whether the entities are in the job's checkpoints, and not in Kafka.
+func (a Application) HoldsEntities() bool { return a.Kafka != nil }
+
 // A Submission describes a job to submit.
 type Submission struct {
 	ID, Name    string
@@ -73,6 +76,9 @@ type Manager struct {
 	seen      Job        // the latest job that the supervisor has seen
 	restarts  int        // of that job
 	orphans   orphans
+	refused   refusal
+	nextSync  time.Time // when to look at the synced savepoint again
+	restored  bool      // the synced savepoint is from before a restore
 }
 
 // ErrNoState is returned if the application has run before, but no checkpoint is known. A new job would have lost all entities.
@@ -175,7 +181,7 @@ func (m *Manager) Savepoint(ctx context.Context, folder string, say Progress) (l
 			return err
 		}
 		say("taking a savepoint of job " + job.ID)
-		location, err = m.Flink.savepoint(ctx, job.ID, folder)
+		location, err = m.Flink.savepoint(ctx, job.ID, folder, "CANONICAL")
 		return err
 	})
 	return location, err
@@ -224,7 +230,7 @@ func (m *Manager) replace(ctx context.Context, c change, say Progress) error {
 	if err := m.checkSlots(ctx, parallelism, len(live) > 0 && parallelism != before); err != nil {
 		return err
 	}
-	if len(live) == 0 && m.Kafka != nil && !m.Private && m.probe(ctx, false, 5*time.Second) == nil {
+	if len(live) == 0 && m.HoldsEntities() && !m.Private && m.probe(ctx, false, 5*time.Second) == nil {
 		return errors.New("a job that this Flink cluster does not know answers the application's requests: cancel it first, since two jobs would both run each request")
 	}
 	if m.Prepare != nil {
@@ -239,8 +245,8 @@ func (m *Manager) replace(ctx context.Context, c change, say Progress) error {
 	}
 	s := Submission{Name: m.jobName(), Parallelism: parallelism}
 	previous := ""
-	if m.Kafka != nil {
-		if previous, err = m.latestCheckpoint(ctx, jobs); err != nil {
+	if m.HoldsEntities() {
+		if previous, err = m.latestCheckpoint(ctx, jobs); err != nil && (!c.restore || !errors.Is(err, ErrNoState)) {
 			return err
 		}
 		s.From, s.Claim = previous, true
@@ -250,7 +256,7 @@ func (m *Manager) replace(ctx context.Context, c change, say Progress) error {
 		if s.From, s.Claim = c.from, false; previous != "" && previous != c.from {
 			say("the previous state stays in " + previous)
 		}
-	case m.Kafka != nil && previous == "" && !m.Private:
+	case m.HoldsEntities() && previous == "" && !m.Private:
 		if ran, err := m.HasRun(); err != nil || ran {
 			return cmp.Or(err, ErrNoState)
 		}
@@ -258,6 +264,12 @@ func (m *Manager) replace(ctx context.Context, c change, say Progress) error {
 	s.Epoch = epochOf(s.From)
 	if err = m.submit(ctx, s, say); err == nil {
 		err = m.await(ctx, c.own, say)
+	}
+	switch {
+	case err == nil && c.restore:
+		m.restored, m.nextSync = true, time.Time{}
+	case err != nil && s.From != "" && s.Claim && strings.HasSuffix(err.Error(), "java.io.EOFException"):
+		err = m.lost(ctx, fmt.Sprintf("the newest checkpoint %q is truncated", s.From))
 	}
 	if err != nil && ctx.Err() == nil && len(live) > 0 && (c.restore || parallelism != before) {
 		say("going back to the previous job, because " + err.Error())
@@ -337,14 +349,24 @@ func (m *Manager) submit(ctx context.Context, s Submission, say Progress) error 
 	if len(jobs) > 0 {
 		seed += jobs[0].ID
 	}
-	s.ID = jobID(m.Name, s.Epoch, seed)
 	step := fmt.Sprintf("submitting a job with parallelism %d", s.Parallelism)
 	if s.From != "" {
 		step += " from " + s.From
 	}
 	say(step)
-	m.submitted = s
-	return m.Submit(ctx, s)
+	for ; ; seed = s.ID {
+		s.ID = jobID(m.Name, s.Epoch, seed)
+		m.submitted = s
+		refusal := m.Submit(ctx, s)
+		if refusal == nil || !strings.Contains(refusal.Error(), "DuplicateJobSubmissionException") || pause(ctx) != nil {
+			return refusal
+		}
+		// Flink lists an ended job for an hour, but refuses its id for longer. Unless a job has appeared, all servers derive the same next id.
+		now, err := m.cancel(ctx, nil, say)
+		if err != nil || len(now) > 0 && (len(jobs) == 0 || now[0].ID != jobs[0].ID) {
+			return cmp.Or(err, refusal)
+		}
+	}
 }
 
 // probe calls Probe with a time limit.

@@ -32,11 +32,15 @@ type model struct {
 	jobs  []*modelJob
 	ran   bool // the application has answered a request
 	other bool // a job on another cluster answers
+
+	unlisted []string // ids of jobs that have ended long ago
 }
 
 type modelJob struct {
 	Job
-	Submission Submission `json:"-"`
+	Submission          Submission `json:"-"`
+	trace               string     // of its latest failure
+	completed, restored int
 }
 
 func (c *model) checkpoint(j *modelJob) string { return "file:" + c.dir + "/" + j.ID + "/chk-1" }
@@ -66,7 +70,16 @@ func newModel(t *testing.T) *model {
 		return object{"state": j.State, "vertices": []object{{"parallelism": j.Submission.Parallelism}}}
 	})
 	handle("GET /jobs/{id}/checkpoints", func(j *modelJob) any {
-		return object{"latest": object{"completed": object{"external_path": c.checkpoint(j)}}}
+		return object{"latest": object{"completed": object{"external_path": c.checkpoint(j)}}, "counts": object{"completed": j.completed, "restored": j.restored}}
+	})
+	handle("GET /jobs/{id}/exceptions", func(j *modelJob) any {
+		return object{"exceptionHistory": object{"entries": []object{{"stacktrace": j.trace, "timestamp": time.Now().UnixMilli()}}}}
+	})
+	handle("POST /jobs/{id}/savepoints", func(*modelJob) any { return object{"request-id": "1"} })
+	handle("GET /jobs/{id}/savepoints/1", func(*modelJob) any {
+		path, err := os.MkdirTemp(filepath.Join(c.dir, "synced-shop"), "savepoint-")
+		require.NoError(t, errors.Join(err, os.WriteFile(filepath.Join(path, "_metadata"), []byte(metadataMagic), 0o644)))
+		return object{"status": object{"id": "COMPLETED"}, "operation": object{"location": "file:" + path}}
 	})
 	handle("PATCH /jobs/{id}", func(j *modelJob) any { j.State = "CANCELED"; return nil })
 	s := httptest.NewServer(mux)
@@ -96,18 +109,18 @@ func (c *model) only(t *testing.T) Submission {
 func (c *model) submit(_ context.Context, s Submission) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if slices.ContainsFunc(c.jobs, func(j *modelJob) bool { return j.ID == s.ID }) {
-		return errors.New("duplicate job id")
+	if slices.ContainsFunc(c.jobs, func(j *modelJob) bool { return j.ID == s.ID }) || slices.Contains(c.unlisted, s.ID) {
+		return errors.New("org.apache.flink.runtime.client.DuplicateJobSubmissionException")
 	}
 	if strings.Contains(s.From, "missing") {
 		return errors.New("no such savepoint")
 	}
-	j := &modelJob{Job{ID: s.ID, Name: s.Name, State: "RUNNING", Start: int64(len(c.jobs))}, s}
+	j := &modelJob{Job: Job{ID: s.ID, Name: s.Name, State: "RUNNING", Start: int64(len(c.jobs))}, Submission: s}
 	j.Tasks.Total, j.Tasks.Running = 1, 1
 	c.jobs, c.ran = append(c.jobs, j), true
 	dir := localPath(c.checkpoint(j))
 	metadata, at := filepath.Join(dir, "_metadata"), time.Now().Add(time.Duration(len(c.jobs))*time.Hour)
-	return errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(metadata, nil, 0o644), os.Chtimes(metadata, at, at))
+	return errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(metadata, []byte(metadataMagic), 0o644), os.Chtimes(metadata, at, at))
 }
 
 func (c *model) manager(version string) *Manager {
@@ -198,6 +211,29 @@ func TestRestore(t *testing.T) {
 	require.ErrorContains(t, m.Restore(ctx, c.dir, 0, quiet), "is not a savepoint or checkpoint")
 	require.Equal(t, running, c.only(t), "the job is not canceled for a location that cannot be restored")
 	require.NoError(t, m.Restore(ctx, foreign, 0, quiet))
+}
+
+func TestIDOfAnUnlistedJob(t *testing.T) {
+	c := newModel(t)
+	for range 3 {
+		require.NoError(t, c.manager("1").Restore(t.Context(), "/saved", 0, quiet))
+		c.unlisted = append(c.unlisted, c.only(t).ID)
+		c.jobs = nil
+	}
+}
+
+func TestExpiredProducerOfAJobWithCheckpoints(t *testing.T) {
+	c, ctx := newModel(t), t.Context()
+	require.NoError(t, c.manager("1").Restore(ctx, "/saved/savepoint-5fc002-0123", 2, quiet))
+	m, j := c.manager("1"), c.jobs[0] // another server has submitted it
+	var s checkpoints
+	for _, counts := range [][2]int{{5, 1}, {5, 2}, {9, 4}, {9, 6}} {
+		s.Counts.Completed, s.Counts.Restored = counts[0], counts[1]
+		require.False(t, m.refused.lasts(j.Job, s), "the job may still recover")
+	}
+	j.trace, j.completed, j.restored = "InvalidPidMappingException", 9, 7
+	require.NoError(t, m.tend(ctx, true, quiet))
+	require.Equal(t, Submission{ID: c.only(t).ID, Name: "shop-1", Parallelism: 2, From: c.checkpoint(j), Claim: true, Epoch: 3}, c.only(t))
 }
 
 func TestEpochOf(t *testing.T) {

@@ -23,6 +23,11 @@ func (m *Manager) job(ctx context.Context) (Job, error) {
 	case len(live) > 0:
 		return live[0], nil
 	case len(jobs) == 0:
+		if m.HoldsEntities() {
+			if _, err := m.storedCheckpoint(ctx); errors.Is(err, ErrNoState) {
+				return Job{}, err
+			}
+		}
 		return Job{}, errors.New("the Flink cluster has no job of the application")
 	case jobs[0].State == "FAILED":
 		trace, _ := m.Flink.failure(ctx, jobs[0].ID) // the state is known without it
@@ -66,7 +71,9 @@ func (m *Manager) Diagnose(ctx context.Context, probe error) error {
 		return probe
 	}
 	advice := ""
-	if m.Explain != nil {
+	if m.HoldsEntities() && unreadable.MatchString(trace) {
+		advice = m.cannotRead(ctx, trace).Error()
+	} else if m.Explain != nil {
 		advice = m.Explain(trace)
 	}
 	return fmt.Errorf("%w; its latest failure was: %s", probe, cmp.Or(advice, rootCause(trace)))
@@ -89,6 +96,11 @@ func (m *Manager) Supervise(ctx context.Context, down func() bool) {
 		}
 		limited, cancel := context.WithTimeout(ctx, m.Patience)
 		err := m.tend(limited, down(), say)
+		if err == nil && !down() {
+			if err := m.keepSynced(limited, time.Now()); err != nil && ctx.Err() == nil {
+				m.Log.Warn("cannot keep a savepoint for power failures: the server must be able to write Flink's checkpoints, as Flink's user", "error", err)
+			}
+		}
 		cancel()
 		m.busy.Unlock()
 		if err == nil {
@@ -141,31 +153,70 @@ func (m *Manager) tend(ctx context.Context, down bool, say Progress) error {
 	return m.repair(ctx, m.seen, say)
 }
 
-// repair removes two obstacles that the Kafka producer of a job leaves behind.
+// repair removes two obstacles that the Kafka producer of a job leaves behind. It returns an error if the job cannot read its checkpoint.
 func (m *Manager) repair(ctx context.Context, job Job, say Progress) error {
-	if m.Kafka == nil {
+	if !m.HoldsEntities() {
 		return nil
 	}
 	s, err := m.Flink.checkpoints(ctx, job.ID)
 	if err != nil {
 		return nil // the job is initializing
 	}
-	if s.Counts.Completed > 0 {
-		m.abortOrphans(job, s, say)
-		return nil
-	}
-	// A restored producer commits the transaction of its checkpoint again, and fails for ever if Kafka no longer knows its producer id. Kafka
-	// forgets the id after a week without use or after 32767 transactions, and another Kafka has never known it. In all these cases the
-	// transaction has ended long ago, so nothing is lost with the producer's state.
 	trace, _ := m.Flink.failure(ctx, job.ID)
-	if !strings.Contains(trace, "InvalidPidMappingException") || m.submitted.ID != job.ID || m.submitted.Epoch != epochOf(m.submitted.From) {
-		return nil
+	switch {
+	case strings.Contains(trace, "InvalidPidMappingException") && job.Name == m.jobName() && m.refused.lasts(job, s):
+		return m.renewProducer(ctx, job, s, say)
+	case s.Counts.Completed > 0:
+		m.abortOrphans(job, s, say)
+	case unreadable.MatchString(trace):
+		return m.cannotRead(ctx, trace)
+	}
+	return nil
+}
+
+// A refusal has the counts that a job had when Kafka was first seen to refuse its producer.
+type refusal struct {
+	job                 string
+	completed, restored int
+}
+
+// lasts notes that Kafka has refused the producer of a job, and reports whether restarts do not help. A job that can recover must keep its
+// producer, which may have a transaction to commit.
+func (r *refusal) lasts(job Job, s checkpoints) bool {
+	if r.job != job.ID || r.completed != s.Counts.Completed {
+		*r = refusal{job.ID, s.Counts.Completed, s.Counts.Restored}
+	}
+	return s.Counts.Completed == 0 || s.Counts.Restored > r.restored+2
+}
+
+// renewProducer replaces a job with one that has its state, except for that of the producer.
+//
+// A restored producer commits the transaction of its checkpoint again, and fails for ever if Kafka no longer knows its producer id. Kafka
+// forgets the id after a week without use or after 32767 transactions, and another Kafka has never known it. In all these cases the
+// transaction has ended long ago, so nothing is lost with the producer's state.
+func (m *Manager) renewProducer(ctx context.Context, job Job, s checkpoints, say Progress) error {
+	next := m.submitted
+	if next.ID != job.ID {
+		d, err := m.Flink.details(ctx, job.ID)
+		if err != nil {
+			return err
+		}
+		next = Submission{Name: job.Name, Parallelism: d.parallelism(), From: s.Latest.Restored.Path, Epoch: epochOf("/" + job.ID + "/chk-0")}
+	}
+	if s.Latest.Completed.Path == "" && (next.From == "" || next.Epoch != epochOf(next.From)) {
+		return nil // its producer is new already
 	}
 	say("Kafka no longer knows the producer in the restored state, so the job gets a new one")
-	if _, err := m.cancel(ctx, []Job{job}, say); err != nil {
+	jobs, err := m.cancel(ctx, []Job{job}, say)
+	if err != nil {
 		return err
 	}
-	next := m.submitted
+	if s.Latest.Completed.Path != "" {
+		if next.From, err = m.latestCheckpoint(ctx, jobs); err != nil || next.From == "" {
+			return cmp.Or(err, ErrNoState)
+		}
+		next.Claim = true
+	}
 	next.Epoch++
 	return m.submit(ctx, next, say)
 }

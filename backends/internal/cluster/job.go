@@ -95,7 +95,7 @@ func (a *App) Operate(ctx context.Context, o gateway.Operation, progress func(st
 		return a.rebuildMirror(ctx, o.Location, progress)
 	case m == nil:
 		return "", gateway.Errorf("Unimplemented", "this server manages no Flink job: send the command to one with --flink or --engine=spawn")
-	case m.Kafka == nil && (o.Name == "savepoint" || o.Name == "restore"):
+	case !m.HoldsEntities() && (o.Name == "savepoint" || o.Name == "restore"):
 		return "", gateway.Errorf("Unimplemented", "this target keeps the entities in Kafka, so it has no savepoints: `sfc cluster upgrade` starts its job")
 	}
 	if o.Name != "status" { // the client may disconnect before the operation ends
