@@ -14,7 +14,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -33,15 +32,13 @@ type site struct {
 	*shop
 	d         *deployment
 	functions []*node
-	manage    func(brokers string) *node // starts a managing server
 }
 
 func openSite(t *testing.T, target string, brokers int, settings ...string) *site {
 	exe := newBuilder(t).pay(target)
 	s := &site{d: newCluster(t, target, brokers, settings...)}
-	kafka := s.d.cluster.Kafka
 	start := func(args ...string) *node {
-		return startNode(t, exe, append(args, "--engine=remote", "--kafka="+kafka, "--data", t.TempDir(), "--timeout=15s")...)
+		return startNode(t, exe, append(args, "--engine=remote", "--kafka="+s.d.cluster.Kafka, "--data", t.TempDir(), "--timeout=15s")...)
 	}
 	manager := []string{"--flink=" + s.d.cluster.Flink, "--parallelism=2", "--job-server=" + s.d.cluster.JobServer}
 	if target == "statefun" {
@@ -51,8 +48,7 @@ func openSite(t *testing.T, target string, brokers int, settings ...string) *sit
 		}
 		manager = append(manager[:2], "--role=gateway", "--functions-url="+balanceHealthy(t, s.functions, addresses))
 	}
-	s.manage = func(brokers string) *node { kafka = brokers; return start(manager...) }
-	s.shop = openShop(t, 2*time.Second, s.manage(kafka), start("--role=gateway"))
+	s.shop = openShop(t, 2*time.Second, start(manager...), start("--role=gateway"))
 	s.advances("the start")
 	return s
 }
@@ -128,6 +124,13 @@ func (s *site) recovers(after string) {
 	s.t.Logf("the slowest request took %.0fs, and eight more orders with queries %.0fs, after: %s", time.Duration(s.slowest.Swap(0)).Seconds(), time.Since(begin).Seconds(), after)
 }
 
+// jobs returns the number of jobs that Flink has had.
+func (s *site) jobs() int {
+	_, body, err := get(s.t.Context(), s.d.cluster.Flink+"/jobs/overview")
+	require.NoError(s.t, err)
+	return strings.Count(body, `"jid"`)
+}
+
 // reports waits until the managing server reports an outage.
 func (s *site) reports(reason string) {
 	require.NoError(s.t, s.d.await(s.gateways[0].URL(), "/readyz?engine", reason))
@@ -196,14 +199,14 @@ func TestSilence(t *testing.T) {
 			}
 			for _, k := range kinds {
 				if selected("frozen " + k.name) {
+					jobs := s.jobs()
 					k.freeze()
 					s.recovers("a " + k.name + " was frozen for good")
+					if k.name == "broker" && target == "statefun" {
+						require.Eventually(t, func() bool { return s.jobs() > jobs }, 4*time.Minute, time.Second)
+						s.recovers("the job was replaced by one without that broker")
+					}
 				}
-			}
-			if target == "statefun" && selected("frozen broker leaves the job") { // each checkpoint may wait for it until then
-				i := int(broker % 3)
-				s.judges = append(s.judges, s.manage(strings.Join(slices.Delete(strings.Split(s.d.cluster.Kafka, ","), i, i+1), ",")))
-				s.recovers("the job was replaced by one without the frozen broker")
 			}
 			s.judge()
 		})

@@ -39,6 +39,8 @@ type Application struct {
 	Submit func(context.Context, Submission) error
 	// Probe returns an error unless requests travel through the engine and back. If own is set, this version must answer them.
 	Probe func(ctx context.Context, own bool) error
+	// Outdated, if not nil, says why Submit would now submit a better job than the one that runs, or returns "".
+	Outdated func() string
 	// Grow starts workers until they have a number of slots. It is nil unless the cluster is private.
 	Grow    func(slots int) error
 	Private bool // the cluster belongs to this process
@@ -77,6 +79,8 @@ type Manager struct {
 	restarts  int        // of that job
 	orphans   orphans
 	refused   refusal
+	outdated  int       // number of checks in a row at which the job was outdated
+	renewing  string    // id of the job that was canceled for that reason
 	nextSync  time.Time // when to look at the synced savepoint again
 	restored  bool      // the synced savepoint is from before a restore
 }

@@ -252,3 +252,22 @@ func TestRootCause(t *testing.T) {
 	require.Equal(t, "a.Inner: first line second", rootCause(trace))
 	require.Len(t, rootCause(fmt.Sprintf("%1000s", "x")+strings.Repeat("y", 1000)), 600)
 }
+
+func TestOutdatedJobIsReplaced(t *testing.T) {
+	c, say := newModel(t), func(string) {}
+	m := c.manager("1")
+	require.NoError(t, m.Upgrade(t.Context(), say))
+	first := c.only(t)
+	m.Outdated = func() string { return "a broker is silent" }
+	for range outdatedChecks - 1 {
+		require.NoError(t, m.tend(t.Context(), false, say))
+	}
+	require.NoError(t, m.tend(t.Context(), true, say))
+	require.Equal(t, first, c.only(t), "not at once, and not during an outage")
+
+	m.Submit = func(context.Context, Submission) error { return errors.New("no answer") }
+	require.Error(t, m.tend(t.Context(), false, say))
+	m.Submit = c.submit
+	require.NoError(t, m.tend(t.Context(), true, say))
+	require.Contains(t, c.only(t).From, first.ID, "no operator has canceled the job, so it starts again")
+}

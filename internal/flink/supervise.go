@@ -130,7 +130,7 @@ func (m *Manager) tend(ctx context.Context, down bool, say Progress) error {
 		m.see(append(liveJobs(jobs), jobs[0])[0])
 	}
 	switch job := m.seen; {
-	case job.Name != m.jobName() || job.ended() && job.State != "FAILED":
+	case job.Name != m.jobName() || job.ended() && job.State != "FAILED" && job.ID != m.renewing:
 		return nil
 	case len(jobs) == 0 || job.ended():
 		m.Restarts.Add(1)
@@ -146,11 +146,33 @@ func (m *Manager) tend(ctx context.Context, down bool, say Progress) error {
 		trace, _ := m.Flink.failure(ctx, m.seen.ID) // the restart is worth a record without it
 		m.Log.Warn("Flink has restarted the job", "job", m.seen.ID, "times", times, "cause", rootCause(trace))
 	}
+	if why := m.staysOutdated(); why != "" && m.seen.running() && !down {
+		say("replacing the job, because " + why)
+		m.outdated, m.renewing = 0, m.seen.ID
+		return m.replace(ctx, change{}, say)
+	}
 	// An open transaction may block only other gateways than this one.
 	if !down && len(m.orphans.open) == 0 && m.restarts == m.orphans.restarts && time.Since(m.orphans.since) < time.Minute {
 		return nil
 	}
 	return m.repair(ctx, m.seen, say)
+}
+
+// outdatedChecks is the number of checks at which a job must be outdated before it is replaced, which interrupts the service for some seconds.
+const outdatedChecks = 10
+
+// staysOutdated returns the result of Outdated once that has lasted, and "" until then.
+func (m *Manager) staysOutdated() (why string) {
+	if m.Outdated != nil {
+		why = m.Outdated()
+	}
+	if m.outdated++; why == "" {
+		m.outdated = 0
+	}
+	if m.outdated < outdatedChecks {
+		return ""
+	}
+	return why
 }
 
 // repair removes two obstacles that the Kafka producer of a job leaves behind. It returns an error if the job cannot read its checkpoint.

@@ -83,6 +83,7 @@ func TestSilentBroker(t *testing.T) {
 	passes("frozen")
 	require.True(t, isClosed(conn.(*net.TCPConn)))
 	require.False(t, c.watchdog.admits(address))
+	require.NotContains(t, c.Bootstrap(), address)
 
 	thaw()
 	require.Eventually(t, func() bool { return c.watchdog.admits(address) }, time.Minute, 20*time.Millisecond)

@@ -205,3 +205,14 @@ func (w *watchdog) onChange(f func()) {
 		}
 	}
 }
+
+// Bootstrap returns the addresses that the client was connected with, except those of silent brokers. If all are silent, it returns all.
+func (c *Client) Bootstrap() []string {
+	w := c.watchdog
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if rest := slices.DeleteFunc(slices.Clone(c.brokers), func(address string) bool { return w.peer(address).silent }); len(rest) > 0 {
+		return rest
+	}
+	return c.brokers
+}

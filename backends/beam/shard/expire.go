@@ -7,9 +7,8 @@
 package shard
 
 import (
-	"time"
-
 	"github.com/stateful-entities/sfc/backends/beam/internal/store"
+	"github.com/stateful-entities/sfc/backends/internal/cluster"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
@@ -17,7 +16,7 @@ import (
 func (s *Shard) cutoff(q store.Queue) int64 {
 	lifetime := s.Horizon
 	if q == store.Traces {
-		lifetime = max(2*s.Horizon, time.Minute)
+		lifetime = cluster.Remembered(s.Horizon)
 	}
 	return s.cells.clock.now() - int64(lifetime)
 }

@@ -51,8 +51,17 @@ func (a *app) run() error {
 	}
 	app.Name, app.Version, app.MaxParallelism = a.module.Name, a.jobVersion(), keyGroups
 	app.Kafka, app.HasRun, app.Explain = a.Client, a.hasRun, a.explain
+	// Flink opens a producer for each checkpoint, which may first wait for any of the job's brokers. So the job must not list a silent one.
+	brokers, answering := a.settings.Brokers, func() string { return strings.Join(a.Client.Bootstrap(), ",") }
+	app.Outdated = func() string {
+		if now := answering(); now != brokers {
+			return "the brokers that answer are now " + now
+		}
+		return ""
+	}
 	app.Submit = func(ctx context.Context, x flink.Submission) error {
-		jar, err := jarOf(a.yaml(x.Epoch))
+		brokers = answering()
+		jar, err := jarOf(a.yaml(x.Epoch, brokers))
 		if err != nil {
 			return err
 		}
@@ -63,14 +72,16 @@ func (a *app) run() error {
 }
 
 // yaml returns the module.yaml of a job.
-func (a *app) yaml(epoch int) string {
+func (a *app) yaml(epoch int, brokers string) string {
 	m := a.module
 	m.Epoch = epoch
-	return m.YAML(a.url, a.settings.Brokers, a.settings.Security.JavaProperties()...)
+	return m.YAML(a.url, brokers, a.settings.Security.JavaProperties()...)
 }
 
 // jobVersion identifies what only a new job can change. That includes the horizon: a task keeps the first expiry that it gets for a state.
-func (a *app) jobVersion() string { return gatewaykafka.Fingerprint(a.yaml(0), a.settings.Horizon) }
+func (a *app) jobVersion() string {
+	return gatewaykafka.Fingerprint(a.yaml(0, a.settings.Brokers), a.settings.Horizon)
+}
 
 // ingress returns the topics of requests.
 func (a *app) ingress() (topics []string) {
