@@ -23,6 +23,8 @@ FROM gcr.io/distroless/static:nonroot AS server
 COPY --from=build /out/app /app
 COPY --from=build --chown=65532:65532 /out/data /data
 USER 65532:65532
+# For a user that /etc/passwd lacks, Go needs this variable. Beam's SDK panics without it.
+ENV USER=nonroot
 ENV SFC_LISTEN=0.0.0.0:8484%s
 EXPOSE 8484
 ENTRYPOINT ["/app"]
