@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/stateful-entities/sfc/internal/topics"
 )
@@ -70,3 +71,6 @@ func replicas(given string) (int, string) {
 	}
 	return n, ""
 }
+
+// Remembered returns for how long a cluster remembers a request id after its response has expired.
+func Remembered(horizon time.Duration) time.Duration { return max(2*horizon, time.Minute) }

@@ -8,7 +8,7 @@ package shard
 
 import (
 	"github.com/stateful-entities/sfc/backends/beam/internal/store"
-	"github.com/stateful-entities/sfc/backends/internal/cluster"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
@@ -16,7 +16,7 @@ import (
 func (s *Shard) cutoff(q store.Queue) int64 {
 	lifetime := s.Horizon
 	if q == store.Traces {
-		lifetime = cluster.Remembered(s.Horizon)
+		lifetime = option.Remembered(s.Horizon)
 	}
 	return s.cells.clock.now() - int64(lifetime)
 }

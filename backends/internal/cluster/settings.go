@@ -97,7 +97,4 @@ func NewMachine(p *runner.Program, o gateway.Options) *txn.Machine {
 }
 
 // IDRetention returns the time after which the engine may forget a request id.
-func (s *Settings) IDRetention() time.Duration { return s.Horizon + Remembered(s.Horizon) }
-
-// Remembered returns for how long an engine remembers a request id after its response has expired.
-func Remembered(horizon time.Duration) time.Duration { return max(2*horizon, time.Minute) }
+func (s *Settings) IDRetention() time.Duration { return s.Horizon + option.Remembered(s.Horizon) }

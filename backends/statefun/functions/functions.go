@@ -37,10 +37,10 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
-	"github.com/stateful-entities/sfc/backends/internal/cluster"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
@@ -206,7 +206,7 @@ func (b *batch) load() []wire.Spec {
 		{Name: idleState, Type: b.Module.StateType()},
 	}
 	if b.Horizon > 0 { // the idle log is written together with the recorded answer or later, and so it expires later
-		specs[2].Expires = recorded + cluster.Remembered(b.Horizon)
+		specs[2].Expires = recorded + option.Remembered(b.Horizon)
 	}
 	for _, s := range specs {
 		if _, ok := b.stored[s.Name]; !ok {
