@@ -56,7 +56,7 @@ func TestMovedNamesAreCompiled(t *testing.T) {
 		require.NoError(t, err)
 		list = append(list, text...)
 	}
-	for _, file := range []string{"names.go", "execution.go"} {
+	for _, file := range []string{"names.go", "execution.go", "kafka.go"} {
 		text, err := os.ReadFile("../../internal/released/testdata/names/" + file)
 		require.NoError(t, err)
 		uses = append(uses, text...)
