@@ -85,16 +85,18 @@ func (s *Shard) restore(r kafka.Record) error {
 func (s *Shard) changes() []kafka.Record {
 	records, p := []kafka.Record{s.record(keyPosition, s.position.text())}, parts{}
 	p.had(keyPosition, s.checkpoint.Position)
-	add := func(key string, before, after []byte) {
-		if !txn.Same(before, after) {
+	add := func(key string, before, after []byte, always bool) {
+		if always || !txn.Same(before, after) {
 			p.had(key, before)
 			records = append(records, s.record(key, after))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.cells.changed)) {
 		c := s.cells.changed[name]
-		add(keyValue+name, c.Before.Value, c.After.Value)
-		add(keyLocks+name, c.Before.Log, c.After.Log)
+		add(keyValue+name, c.Before.Value, c.After.Value, false)
+		// A rebuild takes the age of a trace from its newest record, and compaction removes the tombstone of the answer.
+		dropped := c.Before.Queue(name) == store.Answers && c.After.Queue(name) == store.Traces
+		add(keyLocks+name, c.Before.Log, c.After.Log, dropped)
 	}
 	return p.split(records)
 }
