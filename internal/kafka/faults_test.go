@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"net"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -121,6 +122,29 @@ func TestDeposedBroker(t *testing.T) {
 	})
 	require.Eventually(t, func() bool { return !c.watchdog.admits(listeners[0].Addr().String()) }, time.Minute, 20*time.Millisecond)
 	require.True(t, c.watchdog.admits(listeners[1].Addr().String()))
+}
+
+// TestRenamedBroker has a broker that begins to advertise another name. Clients can only learn that name at the old one.
+func TestRenamedBroker(t *testing.T) {
+	cluster, listeners, c := scripted(t, 1)
+	w, old := c.watchdog, listeners[0].Addr().(*net.TCPAddr)
+	awaitVote := func(host string) {
+		address := net.JoinHostPort(host, strconv.Itoa(old.Port))
+		require.Eventually(t, func() bool {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			return w.peers[address] != nil && slices.Contains(w.peers[address].members, address)
+		}, time.Minute, 10*time.Millisecond)
+	}
+	awaitVote("127.0.0.1")
+	cluster.ControlKey(kmsg.Metadata.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) { //nolint:staticcheck // the library's signature
+		cluster.KeepControl()
+		response := r.ResponseKind().(*kmsg.MetadataResponse)
+		response.Brokers = []kmsg.MetadataResponseBroker{{Host: "localhost", Port: int32(old.Port)}}
+		return response, nil, true
+	})
+	awaitVote("localhost")
+	require.True(t, w.admits(old.String()))
 }
 
 func TestFetchPassesResponsesWithoutRecords(t *testing.T) {

@@ -178,7 +178,9 @@ func (w *watchdog) judge() {
 		}
 	}
 	for address, p := range w.peers {
-		switch down := p.silent || p.advertised && 2*votes[address] < voters; {
+		// A broker that does not list its own address knows that it has left, or has another name now, which clients must learn from it.
+		aware := p.members != nil && !slices.Contains(p.members, address)
+		switch down := p.silent || p.advertised && !aware && 2*votes[address] < voters; {
 		case w.ctx.Err() != nil || down == (p.up.Err() != nil):
 		case down:
 			w.log.Warn("a Kafka broker is silent or has left the cluster, so its connections are closed", "broker", address)
