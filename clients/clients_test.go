@@ -144,3 +144,13 @@ func New(x float64) float64 { return x }
 		require.NoError(t, err, string(out))
 	})
 }
+
+func TestAnotherVersionDoesNotEndTheDoubt(t *testing.T) {
+	sample.With(t, sample.Node)
+	script, err := os.ReadFile(filepath.Join("testdata", "doubt.mjs"))
+	require.NoError(t, err)
+	node := exec.Command("node", "--input-type=module")
+	node.Stdin = strings.NewReader(transportJS + string(script))
+	out, err := node.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+}

@@ -16,6 +16,10 @@ const patience = 15000 // how long a request is repeated
 // Codes with which a program refuses a request before it looks whether the request has run earlier.
 const unaware = ['Overloaded', 'Expired', 'Unauthenticated', 'PermissionDenied']
 
+/** Returns whether an error may say that the program lacks the method, or takes other arguments. Another version may have run the request. */
+const isMismatch = ({ code, entity, at, message }) =>
+  !at && (code === 'InvalidArgument' || (code === 'NotFound' && (!entity || message.startsWith('NotFound: no function '))))
+
 // The error for a response that is not from the program has this property: { status, temporary, after }.
 const proxy = Symbol('proxy')
 
@@ -211,7 +215,7 @@ class Transport {
     }
     const rest = encode({ method, key: key === undefined ? undefined : keyText(key), arguments: args }).slice(1)
     let id = chosen
-    let sent, renew
+    let sent, renew, final
     let unknown // the last error after which the request may have run
     const attempt = async () => {
       sent = id !== undefined && id !== chosen
@@ -223,11 +227,15 @@ class Transport {
         renew = chosen === undefined && error.id === id && (error.code === 'Conflict' || (error.code === 'Expired' && !sent))
         if (renew) id = unknown = undefined
         else if (!(error instanceof ProgramError) || error.code === 'Unavailable') unknown = error
+        if (unknown && error.id && isMismatch(error)) {
+          final = true
+          throw new ProgramError({ code: 'Unavailable', id, detail: `${unknown.message}; its repetition was refused with ${error.message}` })
+        }
         // An error without an id refuses the whole batch, and says nothing about this request.
         throw (unaware.includes(error.code) || !error.id) && unknown ? unknown : error
       }
     }
-    return repeat(signal, attempt, error => renew || repeatable(error))
+    return repeat(signal, attempt, error => !final && (renew || repeatable(error)))
   }
 
   #send(id, line) {

@@ -63,6 +63,7 @@ type request struct {
 	key       string // of the entity; empty for functions
 	arguments []byte // JSON: an array, or an object with their names
 	deadline  time.Time
+	doubt     error // set by call: the last error after which the request may have run
 }
 
 // Times of repetitions. The pause doubles with each attempt.
@@ -161,6 +162,7 @@ func (t *transport) call(ctx context.Context, r *request) (result json.RawMessag
 		sent = true
 		return again, err
 	})
+	r.doubt = unknown
 	return result, err
 }
 

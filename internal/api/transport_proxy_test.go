@@ -52,6 +52,27 @@ func TestNoStatusEndsTheDoubt(t *testing.T) {
 	})
 }
 
+func TestAnotherVersionDoesNotEndTheDoubt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for code, certain := range map[string]bool{
+			`"NotFound"`: false, `"InvalidArgument","entity":"T/k"`: false, `"NotFound","entity":"T/k"`: true, `"Application"`: true,
+			`"NotFound","entity":"T/k","detail":"no function why"`: false,
+		} {
+			for losses := range 2 {
+				attempts := 0
+				err := aloneOver(roundTripper(func(*http.Request) (*http.Response, error) {
+					if attempts++; attempts <= losses {
+						return nil, io.EOF
+					}
+					return response(http.StatusOK, `{"id":"a","detail":"why","code":`+code+`}`), nil
+				})).invoke(WithID(t.Context(), "a"), "F", "", nil)
+				require.ErrorContains(t, err, "why")
+				require.Equal(t, certain || losses == 0, errors.As(err, new(*Error)), code)
+			}
+		}
+	})
+}
+
 func TestRetryAfter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		statuses, open := []int{408, 425, 429, 200}, time.Now()

@@ -1,5 +1,5 @@
 // This file contains what typed clients offer besides the methods of a program: options, errors, references, states and subscriptions. `sfc client
-// --lang=go` copies it and transport.go into the packages that it writes. So they import only the standard library, use nothing else of this
+// --lang=go` copies it and transport*.go into the packages that it writes. So they import only the standard library, use nothing else of this
 // package, and export only what those packages offer to their users.
 
 package api
@@ -97,11 +97,15 @@ func (t *transport) invoke(ctx context.Context, method, key string, arguments []
 		return &Error{Code: "InvalidArgument", Message: fmt.Sprintf("arguments of %s: %v", method, err), Method: method}
 	}
 	id, _ := ctx.Value(idKey{}).(string)
-	answer, err := t.call(ctx, &request{id: id, method: method, key: key, arguments: text})
-	if e := (*Error)(nil); errors.As(err, &e) && e.Fields != nil {
+	r := &request{id: id, method: method, key: key, arguments: text}
+	answer, err := t.call(ctx, r)
+	var e *Error
+	if errors.As(err, &e) && e.Fields != nil {
 		e.t = t
 	}
 	switch {
+	case e != nil && r.doubt != nil && isMismatch(e):
+		return fmt.Errorf("%w; its repetition was refused with %s", r.doubt, e.Error())
 	case err != nil || len(results) == 0:
 		return err
 	case len(results) == 1:
@@ -116,6 +120,12 @@ func (t *transport) invoke(ctx context.Context, method, key string, arguments []
 		bind(reflect.ValueOf(r), t)
 	}
 	return nil
+}
+
+// isMismatch reports whether e may say that the program lacks the method, or takes other arguments. The program checks that before it looks up
+// the id, so another version of it may have run the request.
+func isMismatch(e *Error) bool {
+	return e.At == "" && (e.Code == "InvalidArgument" || e.Code == "NotFound" && (e.Entity == "" || strings.HasPrefix(e.Message, "no function ")))
 }
 
 // A reference is the key of an entity, with a way to reach it.
