@@ -19,6 +19,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway/page"
+	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/folder"
 	"github.com/stateful-entities/sfc/internal/near"
@@ -162,6 +163,10 @@ func (h *Handler) description(w http.ResponseWriter, _ *http.Request) {
 func (h *Handler) ready(w http.ResponseWriter, r *http.Request) {
 	if h.stopping.Err() != nil {
 		writeProblem(w, Errorf("Unavailable", "the program is stopping"), "")
+		return
+	}
+	if router, ok := h.exec.(standby.Router); ok && !r.URL.Query().Has("engine") && router.Ready() != nil {
+		writeProblem(w, Errorf("Unavailable", "this server cannot take over: /readyz?engine has the reason"), "")
 		return
 	}
 	if r.URL.Query().Has("engine") {

@@ -25,6 +25,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
@@ -61,6 +62,7 @@ type Options struct {
 	Metrics prometheus.Registerer // for the executor's metrics; nil for none
 	Clock   *Clock                // replaces the clock of the machine in tests; nil otherwise
 	Outside []Outside             // see Target.Outside
+	URL     string                // at which the server listens; may be empty
 
 	flush func() error // writes the log; may be nil
 }
@@ -236,7 +238,12 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	if f.virtual {
 		clock = &Clock{}
 	}
-	exec, err := openTarget(ctx, t, Options{Data: f.data, Limits: t.Limits, Log: log, Metrics: m.registry, Clock: clock, Outside: t.Outside, flush: logged.Close})
+	scheme := "http"
+	if certificate != nil {
+		scheme = "https"
+	}
+	address := fmt.Sprintf("%s://%s", scheme, listener.Addr())
+	exec, err := openTarget(ctx, t, Options{Data: f.data, Limits: t.Limits, Log: log, Metrics: m.registry, Clock: clock, Outside: t.Outside, URL: address, flush: logged.Close})
 	if err != nil || exec == nil {
 		listener.Close()
 		return err
@@ -251,14 +258,14 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	h.page, h.graph, h.hidden = f.page, program, hidden(program)
 	m.describe(program, t.Name)
 	api := guard.protect(h)
+	if router, ok := exec.(standby.Router); ok {
+		routing := newRouting(h, router, certificate, log)
+		defer routing.transport.CloseIdleConnections()
+		api, ctx = guard.protect(routing), routing.handOverAfter(ctx)
+	}
 	if t.Wrap != nil {
 		api = t.Wrap(api)
 	}
-	scheme := "http"
-	if certificate != nil {
-		scheme = "https"
-	}
-	address := fmt.Sprintf("%s://%s", scheme, listener.Addr())
 	text := "listening on " + address + "\n"
 	if f.page {
 		text += "open " + address + "/ in a browser\n"

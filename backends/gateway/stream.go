@@ -33,8 +33,9 @@ const maxIdle = 64
 // need not wait until a second goroutine runs. Responses that are ready at about the same time are sent together.
 type stream struct {
 	handler *Handler
-	request *http.Request // which opened the stream
-	cancel  func()        // ends the context of the request
+	request *http.Request   // which opened the stream
+	cancel  func()          // ends the context of the request
+	ending  context.Context // ends when no further requests are to be read
 	w       http.ResponseWriter
 	control *http.ResponseController
 	conn    *connection   // nil if the stream has not arrived over a connection, as in tests
@@ -64,7 +65,7 @@ func (h *Handler) serveStream(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	s := &stream{
-		handler: h, request: r.WithContext(ctx), cancel: cancel, w: w, control: http.NewResponseController(w),
+		handler: h, request: r.WithContext(ctx), cancel: cancel, ending: h.ending(r), w: w, control: http.NewResponseController(w),
 		lines: bufio.NewReaderSize(textfile.NewReader(r.Body), 64<<10), token: make(chan struct{}, 1), slots: make(chan struct{}, maxStreamed),
 	}
 	s.conn, _ = r.Context().Value(connectionKey{}).(*connection)
@@ -75,7 +76,7 @@ func (h *Handler) serveStream(w http.ResponseWriter, r *http.Request) {
 		_ = s.control.Flush() // clients may wait for the header before they send more
 	}
 	shareOf(r).release()
-	defer context.AfterFunc(h.stopping, s.interrupt)()
+	defer context.AfterFunc(s.ending, s.interrupt)()
 
 	var working sync.WaitGroup
 	s.token <- struct{}{}
@@ -144,7 +145,7 @@ func (s *stream) read(share *share) (text []byte, more bool) {
 	if !hasLine(s.lines) {
 		_ = s.control.SetReadDeadline(time.Now().Add(idleTimeout))
 	}
-	if s.handler.stopping.Err() != nil {
+	if s.ending.Err() != nil {
 		s.interrupt()
 	}
 	text, err := s.handler.readLine(s.lines, share)

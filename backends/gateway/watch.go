@@ -77,7 +77,7 @@ func (h *Handler) watch(w http.ResponseWriter, r *http.Request, ty *runner.Entit
 		case <-ticks.C:
 		case <-r.Context().Done():
 			return
-		case <-h.stopping.Done():
+		case <-h.ending(r).Done():
 			return
 		}
 	}

@@ -103,6 +103,7 @@ type caller struct {
 	delayed  []delayed       // attempts of such calls
 	live     liveCalls
 	journal  *journal
+	shared   *sharedJournal // replaces journal if the store is replicated
 }
 
 // An outsidePackage is a package with the processes that wait for its functions.
@@ -120,7 +121,9 @@ type outsidePackage struct {
 
 func newCaller(o Outside, store Store, held bool) *caller {
 	c := &caller{program: o.Program, process: store.Process, log: o.Log, metrics: o.Metrics, failing: o.Failing, answers: make(chan answer), packages: map[string]*outsidePackage{}, fakes: map[string]fake{}}
-	if len(o.Packages) > 0 {
+	if s, ok := store.(replicatedStore); ok {
+		c.shared = &sharedJournal{store: s}
+	} else if len(o.Packages) > 0 {
 		c.journal = openJournal(o.Folder, o.Log)
 	}
 	c.ctx, c.stop = context.WithCancel(context.Background())
@@ -192,7 +195,15 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 	}
 	a := answer{callID: id}
 	var unknown, fail error
-	if deaths, end := c.journal.begin(id); deaths >= maxDeaths {
+	deaths, end := c.journal.begin(id)
+	if c.shared != nil {
+		var release func()
+		if deaths, release = c.shared.begin(id); release == nil {
+			return // the next leader makes the call
+		}
+		defer release() // after the answer, which a handover must wait for
+	}
+	if deaths >= maxDeaths {
 		fail = fmt.Errorf("the program has died %d times during this call: correct the function and retry the process, or drop it", deaths)
 		c.log.Error("a call outside is not made again, because it may be what kills the program", "process", id.process, "function", call.Function, "deaths", deaths)
 	} else {

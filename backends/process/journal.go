@@ -97,3 +97,31 @@ func (j *journal) close() {
 		_ = os.Remove(j.file.Name())
 	}
 }
+
+// A replicatedStore is a [Store] that moves between servers. It notes attempts itself, because a call could kill the servers in turn.
+type replicatedStore interface {
+	// Deaths returns the count of a call, which is given as in a record of the file.
+	Deaths(call [3]uint64) uint64
+	// BeginAttempt notes an attempt until end is called. It returns nil if this server must not make the attempt.
+	BeginAttempt(call [3]uint64, deaths uint64) (end func())
+}
+
+// A sharedJournal is like a journal, for a replicatedStore.
+type sharedJournal struct {
+	alone sync.Mutex
+	store replicatedStore
+}
+
+func (j *sharedJournal) begin(id callID) (deaths uint64, end func()) {
+	call := [3]uint64{id.process, id.turn, id.number}
+	if deaths = j.store.Deaths(call); deaths < suspectDeaths {
+		return deaths, j.store.BeginAttempt(call, deaths)
+	}
+	j.alone.Lock()
+	ended := j.store.BeginAttempt(call, deaths)
+	if ended == nil {
+		j.alone.Unlock()
+		return deaths, nil
+	}
+	return deaths, func() { ended(); j.alone.Unlock() }
+}

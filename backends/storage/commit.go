@@ -3,9 +3,11 @@
 package storage
 
 import (
+	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -30,10 +32,10 @@ func (e *Engine) commit(groups <-chan *group, idle chan<- struct{}) {
 			if !more {
 				return
 			}
-			if err = e.finish(g, idle); g.commits {
+			if err = e.finish(g, idle); g.commits && e.term == nil {
 				quiet.Reset(idleDelay)
 			}
-			if g.commits && note == nil {
+			if g.commits && e.term == nil && note == nil {
 				note = time.After(noteEvery)
 			}
 		case <-quiet.C:
@@ -87,6 +89,9 @@ func (e *Engine) writeSyncMarker() error { return e.db.LogData(nil, pebble.Sync)
 // write writes the changes of a group to disk atomically. After an error it is unknown whether they are on disk.
 func (e *Engine) write(g *group) error {
 	if !g.commits {
+		if e.term != nil { // a successor may have changed what the group has read
+			return e.term.Confirm(e.term.Context)
+		}
 		return nil
 	}
 	b := e.db.NewBatchWithSize(g.bytes + 256*len(g.entries) + 128*len(g.states) + 1024)
@@ -94,12 +99,43 @@ func (e *Engine) write(g *group) error {
 		return err
 	}
 	began := time.Now()
+	defer func() { e.metrics.sync.Observe(time.Since(began).Seconds()) }()
+	if e.term != nil {
+		return e.replicate(g, b)
+	}
 	if err := e.db.ApplyNoSyncWait(b, pebble.Sync); err != nil {
 		return err
 	}
-	err := b.SyncWait()
-	e.metrics.sync.Observe(time.Since(began).Seconds())
-	return errors.Join(err, b.Close())
+	return errors.Join(b.SyncWait(), b.Close())
+}
+
+// replicate commits b, the batch of the group g, through the log.
+func (e *Engine) replicate(g *group, b *pebble.Batch) error {
+	err := b.Set(keyLogged, number(g.last), nil)
+	if g.erases {
+		err = errors.Join(err, b.Set(keyErasure, []byte(rand.Text()), nil))
+	}
+	if err == nil {
+		err = e.term.Commit(b.Repr())
+	}
+	if err != nil {
+		return err // the log may still use the batch's memory
+	}
+	return b.Close()
+}
+
+// A commitFunc commits a batch that belongs to no group.
+type commitFunc func(*pebble.Batch, *pebble.WriteOptions) error
+
+// commitBatch is the engine's commitFunc.
+func (e *Engine) commitBatch(b *pebble.Batch, o *pebble.WriteOptions) error {
+	if e.term == nil {
+		return b.Commit(o)
+	}
+	if b.Empty() {
+		return nil
+	}
+	return e.term.Commit(slices.Clone(b.Repr()))
 }
 
 // fill adds the changes of the group to the batch b. An entity occurs only once, even if many requests have written it.
@@ -148,6 +184,17 @@ func (g *group) fill(b *pebble.Batch) error {
 	}
 	for _, k := range g.deletes {
 		if err := b.Delete(k, nil); err != nil {
+			return err
+		}
+	}
+	for _, p := range g.puts {
+		var err error
+		if p.value == nil {
+			err = b.Delete(p.key, nil)
+		} else {
+			err = b.Set(p.key, p.value, nil)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -70,6 +70,8 @@ type Engine struct {
 	options    Options
 	stored     *stored // the program as stored in the database
 	db         *pebble.DB
+	disk       *Engine  // owns db: the engine itself, or that of a standby (standby.go)
+	term       *leading // nil without replication
 	lock       *pebble.Lock
 	unlock     func() error // releases lock; further calls do nothing
 	overflowed atomic.Bool  // the cache has been full: some entities are only on disk
@@ -88,11 +90,12 @@ type Engine struct {
 	finalizing sync.Mutex  // locked by SetFinal
 	final      atomic.Bool // writes are refused (final.go)
 
-	closing chan struct{} // closed by Close
-	failed  chan struct{} // closed when failure is set
-	over    chan struct{} // closed when no more replies will be sent: after the last group, or on failure
-	end     func()        // closes over; further calls do nothing
-	once    sync.Once     // for Close
+	closing chan struct{}  // closed by Close
+	failed  chan struct{}  // closed when failure is set
+	over    chan struct{}  // closed when no more replies will be sent: after the last group, or on failure
+	end     func()         // closes over; further calls do nothing
+	once    sync.Once      // for Close
+	working sync.WaitGroup // the executor and the committer
 	watch   *watch
 	logs    *logs
 
@@ -124,11 +127,7 @@ func Open(dir string, p *runner.Program, text []byte, o Options) (*Engine, error
 		return nil, err
 	}
 	e := newEngine(dir, o)
-	e.program, e.codec = p, jsonvalue.For(p)
-	e.queue, e.processes = make(chan *task, e.options.Queue), make(chan *task, processTasks)
-	e.querying = make(chan struct{}, (runtime.GOMAXPROCS(0)+1)/2)
-	e.encoders.New = func() any { return p.NewEncoder() }
-	e.metrics = newMetrics(e)
+	e.setProgram(p)
 	result := make(chan error, 1)
 	go func() { result <- e.open(text) }() // may block forever if the disk fails
 	var err error
@@ -154,7 +153,17 @@ func newEngine(dir string, o Options) *Engine {
 	e.errands = make(chan func())
 	e.end = sync.OnceFunc(func() { close(e.over) })
 	e.watch = &watch{dir: filepath.Clean(dir), tell: e.fail}
+	e.disk = e
 	return e
+}
+
+// setProgram prepares the engine to run the requests of p.
+func (e *Engine) setProgram(p *runner.Program) {
+	e.program, e.codec = p, jsonvalue.For(p)
+	e.queue, e.processes = make(chan *task, e.options.Queue), make(chan *task, processTasks)
+	e.querying = make(chan struct{}, (runtime.GOMAXPROCS(0)+1)/2)
+	e.encoders.New = func() any { return p.NewEncoder() }
+	e.metrics = newMetrics(e)
 }
 
 // openDatabase locks the folder, checks its files for damage, and opens the database.
@@ -183,24 +192,40 @@ func (e *Engine) openDatabase() error {
 }
 
 func (e *Engine) open(text []byte) error {
+	if err := refuseReplicated(e.watch.dir); err != nil {
+		return err
+	}
 	if err := e.openDatabase(); err != nil {
 		return err
 	}
-	x, err := e.start(text)
-	if err == nil {
-		err = e.metrics.register()
-	}
+	err := e.serve(text)
 	if err != nil && e.hasFailed() {
 		return e.watch.explain(err) // Open has returned already
 	}
 	if err != nil {
 		return errors.Join(e.watch.explain(err), e.db.Close(), e.unlock())
 	}
+	return nil
+}
+
+// serve starts the goroutines of an engine whose database is open.
+func (e *Engine) serve(text []byte) error {
+	x, err := e.start(text)
+	if err == nil {
+		err = e.metrics.register()
+	}
+	if err != nil {
+		return err
+	}
 	outside := process.Outside{Program: e.program, Packages: e.options.Outside, Log: e.options.Log, Metrics: e.metrics.processes}
-	if !e.options.Passive { // the scheduler of a mirror's leader uses the folder
+	store := process.Store(e)
+	if e.term != nil {
+		store = e.term
+		e.handOver() // nobody else would report a failure
+	} else if !e.options.Passive { // the scheduler of a mirror's leader uses the folder
 		outside.Folder = e.watch.dir
 	}
-	e.scheduler = process.Start(e, e.options.Clock, outside, e.Held() || e.options.VirtualClock != nil || e.options.Passive)
+	e.scheduler = process.Start(store, e.options.Clock, outside, e.Held() || e.options.VirtualClock != nil || e.options.Passive)
 	if e.final.Load() {
 		e.options.Log.Warn(execution.Final().Message)
 		_ = e.scheduler.Pause(context.Background(), true) // it only fails after Close
@@ -211,8 +236,8 @@ func (e *Engine) open(text []byte) error {
 		e.fail(err)
 	}
 	groups := make(chan *group)
-	go x.run(groups)
-	go e.commit(groups, x.idle)
+	e.working.Go(func() { x.run(groups) })
+	e.working.Go(func() { e.commit(groups, x.idle) })
 	e.handOver()
 	return nil
 }
@@ -267,12 +292,12 @@ func (e *Engine) start(text []byte) (*executor, error) {
 	if err := e.findHeld(); err != nil {
 		return nil, err
 	}
-	stored, err := checkSchema(e.db, e.program, text, e.held.Load(), e.options)
+	stored, err := checkSchema(e.db, e.commitBatch, e.program, text, e.held.Load(), e.options)
 	if err != nil {
 		return nil, err
 	}
 	e.stored = stored
-	if err := buildIndexes(e.db, e.program, e.options.Log); err != nil {
+	if err := buildIndexes(e.db, e.commitBatch, e.program, e.options.Log); err != nil {
 		return nil, err
 	}
 	x, err := newExecutor(e)
@@ -287,19 +312,28 @@ func (e *Engine) start(text []byte) (*executor, error) {
 func (e *Engine) Close() error {
 	var err error
 	e.once.Do(func() {
-		e.scheduler.Close()
-		close(e.closing)
 		defer e.metrics.unregister()
-		<-e.over
-		err = e.beside(func() error {
-			e.reading.Lock()
-			defer e.reading.Unlock()
-			e.closed = true
-			// After a flush all data is in tables, which have checksums throughout, and none is in a log.
-			return errors.Join(e.db.Flush(), e.db.Close(), e.unlock())
-		})
+		e.stop()
+		err = e.closeDatabase()
 	})
 	return err
+}
+
+// stop runs the requests in the queue, and sends their replies.
+func (e *Engine) stop() {
+	e.scheduler.Close()
+	close(e.closing)
+	<-e.over
+}
+
+func (e *Engine) closeDatabase() error {
+	return e.beside(func() error {
+		e.reading.Lock()
+		defer e.reading.Unlock()
+		e.closed = true
+		// After a flush all data is in tables, which have checksums throughout, and none is in a log.
+		return errors.Join(e.db.Flush(), e.db.Close(), e.unlock())
+	})
 }
 
 // beside runs f on another goroutine, waits for it, and returns its error. If the engine fails first, beside returns the
@@ -307,7 +341,9 @@ func (e *Engine) Close() error {
 func (e *Engine) beside(f func() error) error {
 	result := make(chan error, 1)
 	errand := func() {
-		if !e.hasFailed() {
+		if e.hasFailed() {
+			result <- e.failure
+		} else {
 			result <- f()
 		}
 	}
@@ -319,8 +355,8 @@ func (e *Engine) beside(f func() error) error {
 	select {
 	case err := <-result:
 		return err
-	case <-e.failed:
-		return e.failure
+	case <-e.disk.failed: // after the end of a term, f still returns
+		return e.disk.failure
 	}
 }
 
@@ -345,6 +381,9 @@ func (e *Engine) fail(err error) {
 	first, opened := e.failure == nil, e.opened
 	if first {
 		e.failure = fmt.Errorf("the engine has stopped: %w", err)
+		if e.term != nil && e.term.Context.Err() != nil { // the server continues as a standby
+			e.failure, opened = context.Cause(e.term.Context), false
+		}
 		e.watch.failed.CompareAndSwap(nil, &e.failure)
 		close(e.failed)
 		e.end()

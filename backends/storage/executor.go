@@ -48,9 +48,10 @@ type group struct {
 	entries []*Entry
 	states  []stateWrite
 	indexes indexChange
-	deletes [][]byte // keys of deleted entries
-	erases  bool     // whether the group is a part of an erasure
-	erased  []*Entry // replace the entries at their positions
+	deletes [][]byte   // keys of deleted entries
+	puts    []keyValue // of replication, in order
+	erases  bool       // whether the group is a part of an erasure
+	erased  []*Entry   // replace the entries at their positions
 
 	updated bool         // by Engine.Apply, which sets the next two fields
 	writes  []stateWrite // states that bypass the cache
@@ -67,6 +68,9 @@ type group struct {
 	first   uint64    // position of the oldest entry that is kept
 	last    uint64    // position of the newest entry that requests of the group may have seen
 }
+
+// A keyValue is a write to the database. A nil value deletes the key.
+type keyValue struct{ key, value []byte }
 
 // maxBatch is the size at which a group is full, in bytes: of its batch, or of its responses.
 const maxBatch = 8 << 20
@@ -348,7 +352,7 @@ func (x *executor) seal() error {
 	g.last = x.last
 	x.e.metrics.cached.Set(float64(x.store.cache.size))
 	g.lastProcess = x.lastProcess
-	if len(g.entries) == 0 && len(g.processes) == 0 && !g.updated && !g.erases && !x.lastTime.After(x.clock) {
+	if len(g.entries) == 0 && len(g.processes) == 0 && len(g.puts) == 0 && !g.updated && !g.erases && !x.lastTime.After(x.clock) {
 		return nil
 	}
 	g.commits = true

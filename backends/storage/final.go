@@ -4,10 +4,6 @@ package storage
 
 import (
 	"context"
-	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -18,27 +14,11 @@ var _ execution.Finalizer = (*Engine)(nil)
 // do not contain it.
 const finalFile = "final"
 
-// hasFile reports whether the data folder has a file with the given name.
-func (e *Engine) hasFile(name string) (bool, error) {
-	_, err := os.Stat(filepath.Join(e.watch.dir, name))
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
-	}
-	return err == nil, err
-}
-
 // SetFinal implements [execution.Finalizer].
 func (e *Engine) SetFinal(ctx context.Context, final bool) error {
 	e.finalizing.Lock()
 	defer e.finalizing.Unlock()
-	name := filepath.Join(e.watch.dir, finalFile)
-	var err error
-	if final {
-		err = os.WriteFile(name, nil, 0o600)
-	} else if err = os.Remove(name); errors.Is(err, fs.ErrNotExist) {
-		err = nil
-	}
-	if err := errors.Join(err, syncFolder(e.options.fs, e.watch.dir)); err != nil {
+	if err := e.setMark(finalFile, final); err != nil {
 		return err
 	}
 	// Processes pause before requests are refused, and continue after that: a process whose call is refused would fail.

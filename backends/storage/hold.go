@@ -8,9 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -27,8 +24,8 @@ const HeldFile = "held"
 
 // findHeld reads from the options and the data folder whether processes are held.
 func (e *Engine) findHeld() error {
-	held, err := e.hasFile(HeldFile)
-	final, failed := e.hasFile(finalFile)
+	held, err := e.hasMark(HeldFile)
+	final, failed := e.hasMark(finalFile)
 	e.held.Store(e.options.Hold || held)
 	e.final.Store(final)
 	return errors.Join(err, failed)
@@ -47,6 +44,9 @@ func (e *Engine) Resume(ctx context.Context) error {
 	if !e.held.Load() {
 		return nil
 	}
+	if e.hasFailed() {
+		return e.gone()
+	}
 	programs, err := programsOf(e.db)
 	if err != nil {
 		return err
@@ -56,10 +56,10 @@ func (e *Engine) Resume(ctx context.Context) error {
 	if err := adoptProcesses(e.db, b, e.program, programs, programs[len(programs)-1]); err != nil {
 		return err
 	}
-	if err := b.Commit(pebble.Sync); err != nil {
+	if err := e.commitBatch(b, pebble.Sync); err != nil {
 		return err
 	}
-	if err := os.Remove(filepath.Join(e.watch.dir, HeldFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := e.setMark(HeldFile, false); err != nil {
 		return err
 	}
 	e.held.Store(false)

@@ -143,7 +143,7 @@ const (
 
 // buildIndexes makes the indexes in the database those that the program declares. An index is listed as partial from the batch that empties it until it
 // is complete, so after a crash every version of the program builds it again or deletes it.
-func buildIndexes(db *pebble.DB, p *runner.Program, log *slog.Logger) error {
+func buildIndexes(db *pebble.DB, commit commitFunc, p *runner.Program, log *slog.Logger) error {
 	stored, err := get(db, keyIndexes)
 	if err != nil {
 		return err
@@ -170,7 +170,7 @@ func buildIndexes(db *pebble.DB, p *runner.Program, log *slog.Logger) error {
 	if maps.Equal(have, want) {
 		return nil
 	}
-	if err := listIndexes(db, have, meanwhile); err != nil {
+	if err := listIndexes(db, commit, have, meanwhile); err != nil {
 		return err
 	}
 	for _, ty := range p.Types {
@@ -179,16 +179,16 @@ func buildIndexes(db *pebble.DB, p *runner.Program, log *slog.Logger) error {
 				continue
 			}
 			log.Info("building an index", "type", ty.Name, "field", ix.Field)
-			if err := buildIndex(db, p, ty, i); err != nil {
+			if err := buildIndex(db, commit, p, ty, i); err != nil {
 				return err
 			}
 		}
 	}
-	return listIndexes(db, meanwhile, want)
+	return listIndexes(db, commit, meanwhile, want)
 }
 
 // listIndexes replaces the list of indexes. In the same batch, it empties those that are now partial or gone.
-func listIndexes(db *pebble.DB, before, now map[string]string) error {
+func listIndexes(db *pebble.DB, commit commitFunc, before, now map[string]string) error {
 	text, err := json.Marshal(now)
 	if err != nil {
 		return err
@@ -205,11 +205,11 @@ func listIndexes(db *pebble.DB, before, now map[string]string) error {
 	if err := errors.Join(err, b.Set(keyIndexes, text, nil)); err != nil {
 		return err
 	}
-	return b.Commit(pebble.Sync)
+	return commit(b, pebble.Sync)
 }
 
 // buildIndex builds the i-th index of an entity type, and adds to the list of its unreadable entities.
-func buildIndex(db *pebble.DB, p *runner.Program, ty *runner.EntityType, i int) error {
+func buildIndex(db *pebble.DB, commit commitFunc, p *runner.Program, ty *runner.EntityType, i int) error {
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: typePrefix(ty.Name), UpperBound: typeEnd(ty.Name)})
 	if err != nil {
 		return err
@@ -230,7 +230,7 @@ func buildIndex(db *pebble.DB, p *runner.Program, ty *runner.EntityType, i int) 
 			return err
 		}
 		if b.Len() > buildBatch {
-			if err := b.Commit(pebble.NoSync); err != nil {
+			if err := commit(b, pebble.NoSync); err != nil {
 				return err
 			}
 			b.Reset()
@@ -239,7 +239,7 @@ func buildIndex(db *pebble.DB, p *runner.Program, ty *runner.EntityType, i int) 
 	if err := it.Error(); err != nil {
 		return err
 	}
-	return b.Commit(pebble.Sync)
+	return commit(b, pebble.Sync)
 }
 
 // after returns the smallest key that is greater than all keys that begin with prefix. prefix must have a byte other than 0xff.

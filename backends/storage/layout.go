@@ -35,8 +35,17 @@ import (
 //	                  the entry is deleted, so that the id never runs again
 //	t DUE ID        → empty: the process with this id is due   DUE: seconds since 1970 in 8 bytes, nanoseconds in 4, big-endian
 //	w TOKEN         → 8 bytes: id of the process that listens for this token
+//
+// Only replicated servers use the following keys (standby.go). Others ignore them.
+//
+//	c ID TURN NUMBER → 8 bytes: deaths of leaders during this outside call, if the present one dies now (leading.go)
+//	m "erasure"     → random text that each erasure replaces
+//	m "final", m "held" → 8 bytes: how often the mark was set or cleared (marks.go)
+//	m "logged"      → 8 bytes: like "last", but only written through the log
+//	m "position", m "term" → how far the folder has followed the log, and who leads there
 const (
 	prefixAddress = 'a'
+	prefixAttempt = 'c'
 	prefixEntity  = 'e'
 	prefixOutside = 'o'
 	prefixProcess = 'g'
@@ -62,6 +71,11 @@ var (
 	keyLast    = metaKey("last")
 	keyProcess = metaKey("process")
 	keyProgram = metaKey("program")
+
+	keyErasure  = metaKey("erasure")
+	keyLogged   = metaKey("logged")
+	keyPosition = metaKey("position")
+	keyTerm     = metaKey("term")
 )
 
 func metaKey(name string) []byte { return append([]byte{prefixMeta}, name...) }

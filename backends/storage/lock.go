@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/internal/folder"
 )
 
@@ -62,7 +63,7 @@ func Remove(dir string) error {
 	if err := errors.Join(os.RemoveAll(path), lock.Close()); err != nil {
 		return err
 	}
-	for _, name := range []string{HeldFile, finalFile, RestoredFile, MirrorFile} { // they describe the database
+	for _, name := range []string{HeldFile, finalFile, RestoredFile, MirrorFile, standby.MarkFile} { // they describe the database
 		if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
 			return err
 		}

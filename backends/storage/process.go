@@ -146,6 +146,9 @@ func (e *Engine) callOutside() error {
 	if e.options.Passive {
 		return nil
 	}
+	if e.term != nil {
+		return e.term.inherit()
+	}
 	return e.EachOutside(context.Background(), e.scheduler.Stored)
 }
 

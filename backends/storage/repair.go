@@ -76,6 +76,9 @@ func ReadState(dir, entity string) (*State, error) {
 // folder of the same program, for example from a backup. If to is nil, WriteState deletes the entity. The change does
 // not appear in the history.
 func WriteState(dir, entity string, to *State) error {
+	if err := refuseReplicated(dir); err != nil {
+		return fmt.Errorf("data folder %q: %w", dir, err)
+	}
 	return repair(dir, func(db *pebble.DB) error {
 		programs, err := programsOf(db)
 		if err != nil {

@@ -51,6 +51,9 @@ func Restore(name, dir string, p *runner.Program, text []byte, o Options, talk i
 	if _, err := os.Stat(filepath.Join(dir, Folder)); err == nil && string(before) == sum {
 		return nil
 	}
+	if err := refuseReplicated(dir); err != nil {
+		return fmt.Errorf("data folder %q: %w", dir, err)
+	}
 	if err := removeIfEmpty(dir); err != nil {
 		return err
 	}

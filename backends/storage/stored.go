@@ -70,7 +70,7 @@ type params struct {
 
 // checkSchema records p as the program of the database and returns the record. It returns an error if the database belongs
 // to another program, or contains states that p cannot read. The same holds for processes, unless these are held.
-func checkSchema(db *pebble.DB, p *runner.Program, text []byte, held bool, o Options) (*stored, error) {
+func checkSchema(db *pebble.DB, commit commitFunc, p *runner.Program, text []byte, held bool, o Options) (*stored, error) {
 	before, err := readStored(db, keyProgram)
 	if err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func checkSchema(db *pebble.DB, p *runner.Program, text []byte, held bool, o Opt
 		if err := before.adopt(db, b, p, held); err != nil || b.Empty() {
 			return before, err
 		}
-		return before, b.Commit(pebble.Sync)
+		return before, commit(b, pebble.Sync)
 	}
 	now := &stored{Layout: layoutVersion, ID: p.ID, Version: p.Version, Number: 1, IR: text}
 	if err := now.decode(); err != nil {
@@ -120,7 +120,7 @@ func checkSchema(db *pebble.DB, p *runner.Program, text []byte, held bool, o Opt
 	if err := put(b, keyProgram, now); err != nil {
 		return nil, err
 	}
-	if err := b.Commit(pebble.Sync); err != nil || before != nil {
+	if err := commit(b, pebble.Sync); err != nil || before != nil {
 		return now, err
 	}
 	// The first log of a new database has an old format, in which damage looks like a torn write. The flush ends that

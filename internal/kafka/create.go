@@ -26,6 +26,8 @@ type kind struct {
 // keyedPolicy is the cleanup.policy of the topics of [Client.CreateKeyed].
 const keyedPolicy = "compact,delete"
 
+const uncleanElection = "unclean.leader.election.enable"
+
 var (
 	never = strconv.FormatInt(math.MaxInt64, 10)
 
@@ -33,6 +35,11 @@ var (
 	// Brokers require keys only in compacted topics. The lag keeps them from ever compacting these.
 	keyed = kind{settings: properties{"cleanup.policy": keyedPolicy, "min.compaction.lag.ms": never, "max.compaction.lag.ms": never}}
 	kept  = kind{settings: properties{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}, kept: true}
+	// Brokers delete only whole segments from their disks, so the age of segments bounds the time for which erased data stays there.
+	replicated = kind{
+		settings: properties{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1", uncleanElection: "false", "segment.ms": strconv.Itoa(3600 * 1000)},
+		kept:     true,
+	}
 	// Brokers never compact the newest segment, which by default grows to 1 GiB or for a week.
 	compacted = kind{
 		settings:  properties{"cleanup.policy": "compact", "segment.bytes": strconv.Itoa(64 << 20), "segment.ms": strconv.Itoa(4 * 3600 * 1000)},
@@ -89,7 +96,7 @@ func (c *Client) createMissing(topic string, k kind, partitions, least int) erro
 		replicas = defaultReplicas
 	}
 	// Managed services refuse some settings that an existing topic may lack too.
-	recommended := slices.DeleteFunc([]string{"segment.bytes", "segment.ms"}, func(name string) bool { return k.settings[name] == "" })
+	recommended := slices.DeleteFunc([]string{uncleanElection, "segment.bytes", "segment.ms"}, func(name string) bool { return k.settings[name] == "" })
 	recommended = append(recommended, "min.insync.replicas")
 	var omitted []string
 	for warned := false; ; {
@@ -170,6 +177,8 @@ func (c *Client) check(topic string, k kind, partitions []*sarama.PartitionMetad
 		return refuse("cleanup.policy", "Kafka may delete the newest record of a key, or keep all older ones", properties{"cleanup.policy": "compact"})
 	case !k.compacted && compacts && s.number("min.compaction.lag.ms", 0) < century:
 		return refuse("cleanup.policy", "compaction may delete records before they are read", k.settings)
+	case k.settings[uncleanElection] != "" && s[uncleanElection] == "true":
+		return refuse(uncleanElection, "Kafka may drop acknowledged records", properties{uncleanElection: "false"})
 	case expires("retention.ms"):
 		return refuse("retention.ms", "Kafka may delete records before they are processed", k.settings)
 	case expires("retention.bytes"):

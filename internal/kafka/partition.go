@@ -101,25 +101,31 @@ func (p *Partition) Fetch(from int64, wait time.Duration) (b Batch, err error) {
 	return b, nil
 }
 
-func (p *Partition) fetch(from int64, wait time.Duration) (b Batch, err error) {
+// connect connects to the partition's leader, unless there is a connection.
+func (p *Partition) connect() error {
+	if p.leader != nil {
+		return nil
+	}
 	c := p.client.client
-	if p.leader == nil {
-		if err := c.RefreshMetadata(p.topic); err != nil {
-			return b, err
-		}
-		shared, err := c.Leader(p.topic, p.number)
-		if err != nil {
-			return b, err
-		}
-		p.leader = sarama.NewBroker(shared.Addr())
-		conf := *c.Config() // requests wait for the control topic, so a dead broker must be noticed soon
-		conf.Net.ReadTimeout = 10 * time.Second
-		if err := p.leader.Open(&conf); err != nil {
-			return b, err
-		}
+	if err := c.RefreshMetadata(p.topic); err != nil {
+		return err
+	}
+	shared, err := c.Leader(p.topic, p.number)
+	if err != nil {
+		return err
+	}
+	p.leader = sarama.NewBroker(shared.Addr())
+	conf := *c.Config() // requests wait for this partition, so a dead broker must be noticed soon
+	conf.Net.ReadTimeout = 10 * time.Second
+	return p.leader.Open(&conf)
+}
+
+func (p *Partition) fetch(from int64, wait time.Duration) (b Batch, err error) {
+	if err := p.connect(); err != nil {
+		return b, err
 	}
 	if from == Start {
-		if from, err = c.GetOffset(p.topic, p.number, Start); err != nil {
+		if from, err = p.First(); err != nil {
 			return b, err
 		}
 	}

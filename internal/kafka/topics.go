@@ -27,6 +27,23 @@ func (c *Client) CreateKept(partitions int, topics ...string) error {
 	return c.create(partitions, kept, topics)
 }
 
+// CreateLogs is like CreateKept, for topics with one partition that are the only durable copy of their data.
+func (c *Client) CreateLogs(topics ...string) error {
+	for range 2 { // the second round checks the settings that new topics have from their brokers
+		if err := c.create(1, replicated, topics); err != nil {
+			return err
+		}
+	}
+	for _, topic := range topics {
+		if n, err := c.Partitions(topic); err != nil {
+			return err
+		} else if n != 1 {
+			return fmt.Errorf("topic %q has %d partitions: create it with one", topic, n)
+		}
+	}
+	return nil
+}
+
 // CreateCompacted is like Create, for topics that keep the newest record of each key forever.
 func (c *Client) CreateCompacted(partitions int, topics ...string) error {
 	return c.create(partitions, compacted, topics)

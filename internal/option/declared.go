@@ -64,7 +64,19 @@ var (
 	Cache    = declare("cache", mebibytes, "256", "size of the entity cache, in `MiB`")
 	PageSize = declare("page-size", number(math.MaxInt32, "bytes"), "1024", "size of the pages that store large slices and maps, in `bytes`")
 
-	Native = Set{Horizon.Option, History.Option, Cache.Option, Queue.Option, PageSize.Option, Hold.Option, Restore.Option, AcceptLoss.Option, TryBackup.Option, Chaos.Option}
+	Native = slices.Concat(Set{Horizon.Option, History.Option, Cache.Option, Queue.Option, PageSize.Option, Hold.Option, Restore.Option, AcceptLoss.Option, TryBackup.Option, Chaos.Option}, Replication)
+)
+
+// Options of the target native with replication.
+var (
+	Replicate     = declare("replicate", boolean, "false", "replicate the data folder through a log in Kafka")
+	LogKafka      = declare("kafka", text, "", "comma-separated `brokers` of the replicated log, as host:port")
+	Advertise     = declare("advertise", optional(address("http://a:8484")), "", "`URL` at which the other servers reach this one; by default the address on which it listens").flagOnly()
+	PeerCA        = declare("peer-ca", text, "", "PEM `file` with the CA certificates of the other servers, if the system does not trust them")
+	LogDeployment = declare("deployment", deployment, "", "`name` that sets this deployment's topics apart from others of the same program")
+	SnapshotAfter = declare("snapshot-after", mebibytes, "1024", "growth of the log after which the leader writes a snapshot, in `MiB`; at least the size of the last snapshot")
+
+	Replication = slices.Concat(Set{Replicate.Option, LogKafka.Option, Advertise.Option, PeerCA.Option, LogDeployment.Option, SnapshotAfter.Option}, KafkaClient)
 )
 
 // The values of the option engine.

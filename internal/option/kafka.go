@@ -29,11 +29,11 @@ var (
 	Changes           = declare("changes", boolean, "true", "publish each committed state to a topic; ignored with the in-memory broker")
 	Feed              = declare("feed", boolean, "true", "keep a feed of transactions and a mirror, which queries, backups and processes need")
 
-	Kafka = Set{
+	KafkaClient = Set{
 		KafkaSecurity.Option, KafkaCA.Option, KafkaCert.Option, KafkaKey.Option, KafkaMechanism.Option, KafkaUser.Option, KafkaPasswordFile.Option,
-		KafkaTokenURL.Option, KafkaScope.Option, KafkaExtensions.Option, Replicas.Option, Partitions.Option, Horizon.Option, Queue.Option, Timeout.Option, Changes.Option,
-		Feed.Option, Hold.Option, Restore.Option, AcceptLoss.Option,
+		KafkaTokenURL.Option, KafkaScope.Option, KafkaExtensions.Option, Replicas.Option,
 	}
+	Kafka = slices.Concat(KafkaClient, Set{Partitions.Option, Horizon.Option, Queue.Option, Timeout.Option, Changes.Option, Feed.Option, Hold.Option, Restore.Option, AcceptLoss.Option})
 )
 
 // deployment is the type of a deployment's name, which is a part of the names of topics.

@@ -40,16 +40,7 @@ type Settings struct {
 
 // Flags defines the flags for all settings except Brokers, whose flag depends on the target.
 func (s *Settings) Flags(fs *flag.FlagSet) {
-	option.KafkaSecurity.Flag(fs, &s.Security.Protocol)
-	option.KafkaCA.Flag(fs, &s.Security.CA)
-	option.KafkaCert.Flag(fs, &s.Security.Cert)
-	option.KafkaKey.Flag(fs, &s.Security.Key)
-	option.KafkaMechanism.Flag(fs, &s.Security.Mechanism)
-	option.KafkaUser.Flag(fs, &s.Security.User)
-	option.KafkaPasswordFile.Flag(fs, &s.Security.PasswordFile)
-	option.KafkaTokenURL.Flag(fs, &s.Security.TokenURL)
-	option.KafkaScope.Flag(fs, &s.Security.Scope)
-	option.KafkaExtensions.Flag(fs, &s.Security.Extensions)
+	kafka.SecurityFlags(fs, &s.Security)
 	option.Replicas.Flag(fs, &s.Replicas)
 	option.Partitions.Flag(fs, &s.Partitions)
 	option.Horizon.Flag(fs, &s.Horizon)

@@ -1,0 +1,66 @@
+// This file is the rule that turns a Kafka partition into a log with conditional appends.
+
+// Package chain decides which records of a replicated log count. It does no I/O.
+//
+// Each record names the record that it follows, and is valid if that is the last valid one. Validity depends only on the log before a
+// record, so all readers agree on it. This one rule gives:
+//
+//   - Fencing. After a valid claim, the records of the former leader follow the wrong record.
+//   - Election. Only a server that has read everything can write a valid claim, and of two claims only the first is valid.
+//   - Deduplication. The second copy of a record is invalid.
+package chain
+
+// An ID identifies a record. The first valid record of a log follows the zero ID.
+type ID struct {
+	// Writer is random for each start of a server. A counter in the data folder would repeat after the loss of the folder.
+	Writer   [16]byte
+	Sequence uint64
+}
+
+// A Position is a prefix of the log. The zero value is the empty one.
+type Position struct {
+	Tip    ID    // of the last valid record
+	Offset int64 // of that record
+	Next   int64 // offset of the first record after the prefix
+	Bytes  int64 // length of the prefix
+}
+
+// IsEmpty reports whether the prefix has no valid record.
+func (p Position) IsEmpty() bool { return p.Tip == ID{} }
+
+// A State is what a server knows of the log.
+type State struct {
+	Position
+	Settled Position // the last position that is not within a batch; only there can a server resume
+	chunks  []byte
+}
+
+// Resume returns the state at a position that was [State.Settled].
+func Resume(p Position) State { return State{Position: p, Settled: p} }
+
+// Step takes the next record of the log, and reports whether it is valid. For a valid [Batch] it also returns the whole batch.
+func (s *State) Step(offset int64, r Record) (batch []byte, valid bool) {
+	s.Next, s.Bytes = offset+1, s.Bytes+int64(headerSize+len(r.Data))
+	if valid = r.Kind != Notice && r.Follows == s.Tip; !valid {
+		return nil, false
+	}
+	s.Tip, s.Offset = r.ID, offset
+	switch {
+	case r.Kind == Chunk:
+		s.chunks = append(s.chunks, r.Data...)
+		return nil, true
+	case r.Kind == Batch && s.chunks == nil:
+		batch = r.Data
+	case r.Kind == Batch:
+		batch = append(s.chunks, r.Data...)
+	}
+	s.Settled, s.chunks = s.Position, nil // a claim discards an unfinished batch
+	return batch, true
+}
+
+// IsNext reports whether a writer may pass its own record to [State.Step], after Kafka has acknowledged it at the offset. Otherwise
+// the writer must read the log, because a claim may precede the record.
+func (s *State) IsNext(offset int64) bool { return offset == s.Next }
+
+// Outcome reports whether the fate of a record is decided, and whether it is valid. Its writer must ask after each step.
+func (s *State) Outcome(r Record) (decided, valid bool) { return s.Tip != r.Follows, s.Tip == r.ID }

@@ -1,0 +1,197 @@
+// This file checks the rule in a model, over all orders of a bounded number of events.
+
+package chain
+
+import (
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/sample"
+)
+
+// A server of the model. Its data is the concatenation of the batches that it has applied.
+type server struct {
+	Position, Settled Position
+	chunks, data      string
+	last              ID
+	starts            byte
+	leads             bool
+	pending           message // zero if none
+	reads             int     // 1 + the length of the data that reads waiting for pending must see; 0 for none
+}
+
+type message struct {
+	kind        Kind
+	id, follows ID
+	data        string
+}
+
+// A world is comparable, so that the search can recognize it.
+type world struct {
+	servers        [2]server
+	sent           [5]message
+	copies         [5]byte // in the log
+	log            [6]byte // indexes into sent
+	nSent, nLog    int
+	acknowledged   string
+	crashed, twice bool
+	violation      string
+}
+
+type model struct {
+	flaw  string
+	sends int
+	seen  map[uint64]bool
+	seed  maphash.Seed
+}
+
+func (m message) record() Record { return Record{m.kind, m.id, m.follows, []byte(m.data)} }
+
+func (w *world) step(s *server, offset int, m message) {
+	state := State{Position: s.Position, Settled: s.Settled, chunks: []byte(s.chunks)}
+	batch, _ := state.Step(int64(offset), m.record())
+	s.Position, s.Settled, s.chunks, s.data = state.Position, state.Settled, string(state.chunks), s.data+string(batch)
+	decided, valid := state.Outcome(s.pending.record())
+	if s.pending.kind == Notice || !decided {
+		return
+	}
+	if valid && s.reads > len(s.data)+1 {
+		w.violation = "stale read"
+	}
+	if valid && s.pending.kind == Batch {
+		if !strings.HasSuffix(s.data, s.pending.data) || !strings.HasPrefix(w.truth(), s.data) {
+			w.violation = "lost write"
+		}
+		w.acknowledged = max(w.acknowledged, s.data)
+	}
+	s.leads, s.pending, s.reads = valid, message{}, 0
+}
+
+// truth returns the data according to the log, without the code under test.
+func (w *world) truth() (data string) {
+	var tip ID
+	var begun string
+	for _, i := range w.log[:w.nLog] {
+		if m := w.sent[i]; m.follows == tip {
+			if tip, begun = m.id, begun+m.data; m.kind == Batch {
+				data += begun
+			}
+			if m.kind != Chunk {
+				begun = ""
+			}
+		}
+	}
+	return data
+}
+
+// explore returns the first violation that can follow w.
+func (m *model) explore(w world) (violation string) {
+	for _, s := range w.servers {
+		if w.violation == "" && !strings.HasPrefix(w.truth(), s.data) {
+			return "a folder has what the log lacks"
+		}
+	}
+	hash := maphash.Comparable(m.seed, w)
+	if w.violation != "" || m.seen[hash] {
+		return w.violation
+	}
+	m.seen[hash] = true
+	try := func(possible bool, event func(w *world)) {
+		if possible && violation == "" {
+			next := w
+			event(&next)
+			violation = m.explore(next)
+		}
+	}
+	for i := range w.nSent { // a record arrives at any later time, twice, or never
+		try(w.copies[i] == 0 || !w.twice, func(w *world) {
+			w.twice = w.twice || w.copies[i] > 0
+			w.copies[i]++
+			w.log[w.nLog] = byte(i)
+			w.nLog++
+		})
+	}
+	for i, s := range w.servers {
+		waits := s.pending.kind != Notice
+		for _, kind := range []Kind{Term, Batch, Chunk, Empty} {
+			try(!waits && w.nSent < m.sends && s.leads == (kind != Term) && (w.nSent > 0 || i == 0), func(w *world) {
+				s := &w.servers[i]
+				s.last.Sequence++
+				s.pending, s.reads = message{kind: kind, id: s.last, follows: s.Position.Tip}, 1+len(w.acknowledged)
+				if kind == Batch || kind == Chunk {
+					s.pending.data = fmt.Sprint(w.nSent)
+				}
+				w.sent[w.nSent] = s.pending
+				w.nSent++
+			})
+		}
+		next := int(s.Position.Next)
+		try(next < w.nLog && (waits || !s.leads), func(w *world) { w.step(&w.servers[i], next, w.sent[w.log[next]]) })
+		for offset, n := range w.log[:w.nLog] { // an acknowledgement, which may also be lost
+			trusted := (&State{Position: s.Position}).IsNext(int64(offset)) || m.flaw == "trusting any acknowledgement"
+			try(waits && w.sent[n] == s.pending && trusted, func(w *world) { w.step(&w.servers[i], offset, s.pending) })
+		}
+		try(m.flaw == "reading without the log" && s.leads && len(s.data) < len(w.acknowledged), func(w *world) { w.violation = "stale read" })
+		try(m.flaw == "sharing a record in flight" && waits, func(w *world) { w.servers[i].reads = 1 + len(w.acknowledged) })
+		for _, wiped := range []bool{false, true} {
+			try(!w.crashed && s.last.Sequence > 0, func(w *world) {
+				fresh := server{Position: s.Settled, Settled: s.Settled, data: s.data, starts: 1}
+				if wiped {
+					fresh = server{}
+				}
+				fresh.last.Writer = [16]byte{byte(i + 1), 1}
+				if m.flaw == "counting starts in the folder" {
+					fresh.last.Writer[1] = fresh.starts
+				}
+				w.servers[i], w.crashed = fresh, true
+			})
+		}
+	}
+	return violation
+}
+
+func check(t *testing.T, flaw string, sends int) string {
+	m := &model{flaw, sends, map[uint64]bool{}, maphash.MakeSeed()}
+	var w world
+	w.servers[0].last.Writer[0], w.servers[1].last.Writer[0] = 1, 2
+	defer func() { t.Logf("%d states", len(m.seen)) }()
+	return m.explore(w)
+}
+
+func TestAllOrders(t *testing.T) {
+	sends := 4
+	if sample.All() {
+		sends = 5
+	}
+	require.Empty(t, check(t, "", sends))
+}
+
+func TestFlawsAreCaught(t *testing.T) {
+	for _, flaw := range []string{"trusting any acknowledgement", "reading without the log", "sharing a record in flight", "counting starts in the folder"} {
+		require.NotEmpty(t, check(t, flaw, 4), flaw)
+	}
+}
+
+func TestFormat(t *testing.T) {
+	zeros := strings.Repeat("\x00", 22)
+	stored := []byte("sfc-log\x01\x03" + "a" + zeros + "\x02" + "b" + zeros + "\x01" + "data")
+	r := Record{Batch, ID{[16]byte{'a'}, 2}, ID{[16]byte{'b'}, 1}, []byte("data")}
+	require.Equal(t, stored, r.Encode())
+	got, err := Decode(stored)
+	require.NoError(t, err)
+	require.Equal(t, r, got)
+
+	for _, foreign := range [][]byte{nil, stored[:20], stored[1:]} {
+		got, err := Decode(foreign)
+		require.NoError(t, err)
+		_, valid := new(State).Step(0, got)
+		require.False(t, valid)
+	}
+	_, err = Decode(slices.Replace(stored, 7, 8, 2))
+	require.ErrorContains(t, err, "upgrade this server")
+}

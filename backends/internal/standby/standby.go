@@ -1,0 +1,89 @@
+// This file defines the contracts between the parts of a replicated server.
+
+// Package standby connects replication, which links Kafka, to the storage engine and the gateway, which must not.
+package standby
+
+import (
+	"context"
+	"crypto/tls"
+	"time"
+
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+// MarkFile is the name of a file in a data folder. While it exists, only the log that it names may change the folder. Backups do not contain it.
+const MarkFile = "replicated"
+
+// A Folder is a data folder that follows a log. It runs no entity code, so it can follow any version of the program.
+type Folder interface {
+	// Position returns the last position and term that Apply has stored.
+	Position() (position, term []byte, err error)
+	// Apply stores write batches and a position atomically and durably. A nil term keeps the stored one. Calls must not be concurrent.
+	Apply(position, term []byte, batches ...[]byte) error
+	// Check returns an error if the program cannot serve the data. It changes nothing.
+	Check() error
+	// Lead starts an engine whose writes all go through the log. The previous engine must be closed.
+	Lead(Term) (Engine, error)
+	// Erased returns a value that changes with each erasure.
+	Erased() (string, error)
+	// Seed prepares a folder that was not replicated to be the first state of a log. It makes the checks of Check first.
+	Seed() error
+	// Detach is the inverse of Seed. It returns the position of the newest request, and whether processes are now held.
+	Detach() (position uint64, held bool, err error)
+	Backup(dir string) error
+	Close() error
+}
+
+// A Log is the log as its leader writes it. Commit fails only if the term has ended, and the others also if ctx has.
+type Log interface {
+	// Commit appends a write batch, and applies it to the folder once it is valid. After an error, it may still do both.
+	Commit(batch []byte) error
+	// Confirm waits for a valid record that is first sent after the call. The folder then has all writes that were acknowledged before the call.
+	Confirm(ctx context.Context) error
+	// Lease returns at a moment when no successor has begun an outside call, or will before an attempt that begins now has timed out.
+	Lease(ctx context.Context) error
+}
+
+// A Term is a period in which a server is the leader.
+type Term struct {
+	Log
+	Context context.Context // ends with the term
+	// QuietUntil is the time until which outside calls of an earlier leader may be running. It is zero if that one has left none.
+	QuietUntil time.Time
+}
+
+// An Engine is the storage engine during a term. Methods that read without running a request must follow [Log.Confirm].
+type Engine interface {
+	execution.ProcessExecutor
+	execution.Queuer
+	execution.Watcher
+	execution.Finalizer
+	execution.Eraser
+	execution.Backuper
+	// Drain begins no further outside calls, and waits until those that run have ended, or ctx has.
+	Drain(ctx context.Context)
+	// Stop commits the waiting requests, and refuses later ones. It reports whether outside calls of this or an earlier term may be running.
+	Stop() (calling bool)
+}
+
+// A Route says where a gateway sends requests.
+type Route struct {
+	Context context.Context // ends when the route changes
+	Local   bool            // this server is the leader
+	URL     string          // of another server that is
+	// HoldUntil is the time until which requests wait if there is no leader. Then they go to the executor, which refuses them with the reason.
+	HoldUntil time.Time
+}
+
+// A Router is the executor of a replicated server.
+type Router interface {
+	Route() Route
+	// Peers returns the name of the deployment, and the configuration for HTTPS connections to its servers.
+	Peers() (deployment string, config *tls.Config)
+	// Ready returns an error if the server is of no use to its deployment, so that a rolling upgrade must not continue.
+	Ready() error
+	// Drain is called when the server is about to stop, while it still takes requests.
+	Drain()
+	// Resign hands the leadership over, if the server has it, and leaves the deployment.
+	Resign()
+}

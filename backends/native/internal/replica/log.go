@@ -1,0 +1,189 @@
+// This file reads and extends the chain, and applies its valid records to the data folder. Only the loop calls its methods.
+
+package replica
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/stateful-entities/sfc/backends/internal/chain"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/internal/kafka"
+)
+
+var (
+	errDeposed = errors.New("another server has become the leader: ask again with the same id")
+	errGap     = errors.New("the log no longer has the records that follow the data folder")
+)
+
+// unstored is what the loop has read, and the folder lacks.
+type unstored struct {
+	batches [][]byte
+	term    []byte
+	since   time.Time
+}
+
+// storeEvery is how often a folder notes its position while only heartbeats arrive.
+const storeEvery = 10 * time.Second
+
+// append returns nil when a new record is valid and applied, and errDeposed if it can never be. After other errors, it may yet become valid.
+func (n *node) append(ctx context.Context, kind chain.Kind, data []byte) error {
+	n.sequence++
+	r := chain.Record{Kind: kind, ID: chain.ID{Writer: n.writer, Sequence: n.sequence}, Follows: n.state.Tip, Data: data}
+	value := r.Encode()
+	for offset := int64(-1); ; {
+		var err error
+		switch {
+		case offset < n.state.Next:
+			offset, err = n.produce(ctx, value, n.state.Next)
+		case n.verified && n.state.IsNext(offset):
+			if err = n.take(offset, r); err == nil {
+				err = n.store(false)
+			}
+		default:
+			err = n.read(ctx, &r)
+		}
+		switch decided, valid := n.state.Outcome(r); {
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case valid:
+			return nil
+		case decided || errors.Is(err, errGap):
+			return errDeposed
+		case err != nil:
+			n.verified = false
+			n.complain(err)
+			feed.Sleep(ctx, n.heartbeat/4)
+		}
+	}
+}
+
+// produce sends a record to a log that has had at least the given length. It returns -1 with an error. Any goroutine may call it.
+//
+// Only a write shows that the log has become shorter: a broker that has just lost the partition may tell readers a stale end.
+func (n *node) produce(ctx context.Context, value []byte, length int64) (int64, error) {
+	offset, err := await(ctx, n, func() (int64, error) { return n.producer.Produce(value) })
+	if err == nil && offset < length {
+		err = n.diverged(fmt.Sprintf("it ends at offset %d, and the folder has read it up to %d", offset, length))
+	}
+	if err != nil {
+		return -1, err
+	}
+	return offset, nil
+}
+
+// diverged stops the server, because its folder is no prefix of the log.
+func (n *node) diverged(how string) error {
+	return n.halt(fmt.Errorf("data folder %q does not continue in topic %q: %s. Either the folder is of another deployment, or Kafka has lost records. "+
+		"To keep the folder's data, run the server's command detach, and start it with a new --deployment; to keep the topic's, move the folder away",
+		n.dir, n.topic("log"), how))
+}
+
+func (n *node) fetch(ctx context.Context, from int64) (kafka.Batch, error) {
+	return await(ctx, n, func() (kafka.Batch, error) { return n.reader.Fetch(from, n.heartbeat) })
+}
+
+// read takes the next records, if some arrive soon. It stops at the one that decides the record own, which may be nil: an engine must not
+// see the writes of its successor.
+func (n *node) read(ctx context.Context, own *chain.Record) error {
+	from, verifies := n.state.Next, !n.verified && !n.state.IsEmpty()
+	if verifies {
+		from = n.state.Offset
+	}
+	b, err := n.fetch(ctx, from)
+	if errors.Is(err, kafka.ErrDeleted) {
+		if first, failed := await(ctx, n, n.reader.First); failed == nil && first > from {
+			err = errGap
+		}
+	}
+	if n.verified = err == nil && (!verifies || len(b.Records) > 0); !n.verified {
+		return err
+	}
+	for i, stored := range b.Records {
+		r, err := chain.Decode(stored.Value)
+		switch {
+		case err != nil:
+			err = n.halt(fmt.Errorf("record %d of topic %q: %w", stored.Offset, stored.Topic, err))
+		case verifies && i == 0 && r.ID != n.state.Tip:
+			err = n.diverged(fmt.Sprintf("it has another record at offset %d", from))
+		case stored.Offset >= n.state.Next:
+			err = n.take(stored.Offset, r)
+		}
+		if err != nil {
+			return err
+		}
+		if own != nil && n.state.Tip != own.Follows {
+			break
+		}
+	}
+	n.publish(func() { n.end = b.End })
+	return n.store(false)
+}
+
+// take takes the next record of the log.
+func (n *node) take(offset int64, r chain.Record) error {
+	next := n.term
+	if r.Kind == chain.Term && r.Follows == n.state.Tip {
+		next = term{}
+		if err := json.Unmarshal(r.Data, &next); err != nil {
+			return n.halt(fmt.Errorf("record %d of topic %q: %w", offset, n.topic("log"), err))
+		}
+		if err := n.checkOrigin(next); err != nil {
+			return err
+		}
+		if next.Origin != n.term.Origin && next.Snapshot.Key != "" { // another folder has seeded the log
+			return errGap
+		}
+		n.unstored.term = r.Data
+	}
+	batch, valid := n.state.Step(offset, r)
+	if batch != nil {
+		n.unstored.batches = append(n.unstored.batches, batch)
+	}
+	n.publish(func() {
+		if n.term, n.next = next, n.state.Next; valid {
+			n.heard, n.seeds = time.Now(), false
+		}
+		if r.ID.Writer == n.writer {
+			n.trouble = nil
+		}
+		n.observe(r)
+	})
+	return nil
+}
+
+// store applies what was taken. If that changes only the position, it does so only from time to time, unless always is set.
+func (n *node) store(always bool) error {
+	u := n.unstored
+	if !always && u.batches == nil && u.term == nil && time.Since(u.since) < storeEvery {
+		return nil
+	}
+	n.unstored = unstored{since: time.Now()}
+	position, err := binary.Append(nil, binary.BigEndian, n.state.Settled)
+	if err == nil {
+		err = n.folder.Apply(position, u.term, u.batches...)
+	}
+	return n.halt(n.inFolder(err))
+}
+
+// scan calls f for the records from an offset on, valid or not, until it returns false. It includes all that were written before the call.
+func (n *node) scan(from int64, f func(chain.Record) bool) error {
+	end, err := n.produce(n.ctx, chain.Record{}.Encode(), 0)
+	for from < end && err == nil {
+		var b kafka.Batch
+		b, err = n.fetch(n.ctx, from)
+		for _, stored := range b.Records {
+			if r, err := chain.Decode(stored.Value); err != nil {
+				return n.halt(fmt.Errorf("record %d of topic %q: %w", stored.Offset, stored.Topic, err))
+			} else if !f(r) {
+				return nil
+			}
+		}
+		from = b.Next
+	}
+	return err
+}

@@ -1,0 +1,87 @@
+// This file defines the flags of the target native, and opens its executor.
+
+// Package server describes a program on the target native to the gateway, with or without replication.
+package server
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+
+	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/runner"
+)
+
+// Replication is the part of a server that links Kafka.
+type Replication interface {
+	// Flags defines the flags of option.Replication, except replicate.
+	Flags(*flag.FlagSet)
+	Open(g gateway.Options, o storage.Options, restore string) (gateway.Executor, error)
+}
+
+// Target returns the description of a program. replication is nil if the program does not link it.
+func Target(p *runner.Program, text []byte, limits runner.Limits, replication Replication) gateway.Target {
+	var o storage.Options
+	var replicate bool
+	var brokers flag.Value
+	var cacheMiB int64
+	var restore, try string
+	return gateway.Target{
+		Name: "native", Program: p, IR: text, Limits: limits,
+		Flags: func(fs *flag.FlagSet) {
+			option.Chaos.Flag(fs, &o.Chaos)
+			option.Hold.Flag(fs, &o.Hold)
+			option.Restore.Flag(fs, &restore)
+			option.AcceptLoss.Flag(fs, &o.AcceptLoss)
+			option.TryBackup.Flag(fs, &try)
+			option.Horizon.Flag(fs, &o.Horizon)
+			option.History.Flag(fs, &o.HistoryCount)
+			option.Cache.Flag(fs, &cacheMiB)
+			option.Queue.Flag(fs, &o.Queue)
+			option.PageSize.Flag(fs, &o.PageSize)
+			if option.Replicate.Flag(fs, &replicate); replication != nil {
+				replication.Flags(fs)
+			}
+			for _, x := range option.Replication {
+				if fs.Lookup(x.Name) == nil { // sfc.yaml may set it
+					fs.String(x.Name, x.Preset, x.Help)
+				}
+			}
+			brokers = fs.Lookup(option.LogKafka.Name).Value
+		},
+		Open: func(g gateway.Options) (gateway.Executor, error) {
+			if g.Data == "" {
+				return nil, errors.New("the target native keeps its state in a folder: add --data FOLDER")
+			}
+			o.Cache, o.Limits, o.Log, o.Metrics, o.Outside = cacheMiB<<20, g.Limits, g.Log, g.Metrics, g.Outside
+			o.VirtualClock = g.Clock
+			if err := storage.CheckOwner(g.Data); err != nil {
+				g.Log.Warn(err.Error())
+			}
+			if try != "" {
+				if err := storage.TryBackup(try, g.Data, p, text, o, os.Stdout, os.Stderr); err != nil {
+					return nil, fmt.Errorf("backup %q: %w", try, err)
+				}
+				os.Exit(0) // nothing has been started
+			}
+			o.Fatal = func(error) { g.Exit() } // the reason is logged
+			switch {
+			case replicate && replication == nil:
+				return nil, errors.New("--replicate: this executable was built without replication: build the bundle that `sfc compile` writes")
+			case replicate:
+				return replication.Open(g, o, restore)
+			case brokers != nil && brokers.String() != "":
+				g.Log.Warn("the option kafka has no effect without --replicate: the data is only in the folder", "folder", g.Data)
+			}
+			if restore != "" {
+				if err := storage.Restore(restore, g.Data, p, text, o, os.Stderr); err != nil {
+					return nil, fmt.Errorf("--restore %q: %w", restore, err)
+				}
+			}
+			return storage.Open(g.Data, p, text, o)
+		},
+	}
+}
