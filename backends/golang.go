@@ -27,8 +27,9 @@ type Runtime struct {
 	Import string
 	// Library is Go source that a library contains in addition to Program and Target. It may use the package at
 	// Import and the identifiers program, text and limits.
-	Library string
-	Options Values // of the target
+	Library       string
+	LibraryImport string // path of a further package that Library uses; may be empty
+	Options       Values // of the target
 	// Stages are further stages of the Dockerfile, with a line break at both ends. They can copy the executable from /out/app in the
 	// stage build.
 	Stages string
@@ -189,6 +190,9 @@ import (
 	"github.com/stateful-entities/sfc/backends/gateway/tracing"
 {{- end}}
 	{{printf "%q" .Import}}
+{{- if and .Name .LibraryImport}}
+	{{printf "%q" .LibraryImport}}
+{{- end}}
 	"github.com/stateful-entities/sfc/runner"
 )
 

@@ -41,7 +41,7 @@ func withCases(ctx context.Context, selected func() []string) context.Context {
 // build builds an executable with the named program in the folder dir, and adds it to p.built.programs, also if it has an error. The caller
 // must hold p.built.guard.
 func (p *Process) build(ctx context.Context, name, dir string) error {
-	programs := p.built.programs
+	programs := p.programs()
 	if name == appProgram {
 		programs[name] = p.buildApp(ctx, dir)
 		return nil
@@ -88,6 +88,7 @@ func (p *Process) buildApp(ctx context.Context, dir string) *executable {
 	if err != nil {
 		return &executable{err: err}
 	}
+	o.Target = p.linked()
 	bundle, err := p.backend.Lower(program, o)
 	if err != nil {
 		return &executable{err: err}
@@ -118,7 +119,7 @@ func (p *Process) goBuild(c *cache.Cache, bundle *backends.Bundle, dir string, b
 	if err := os.MkdirAll(filepath.Dir(exe), 0o755); err != nil {
 		return &executable{err: err}
 	}
-	key := cache.NewKey(append([]string{"executable", p.backend.Name(), string(bundle.Files["go.mod"])}, slices.Sorted(maps.Keys(bundle.Files))...)...)
+	key := cache.NewKey(append([]string{"executable", p.backend.Name(), fmt.Sprint(p.linked()), string(bundle.Files["go.mod"])}, slices.Sorted(maps.Keys(bundle.Files))...)...)
 	candidate, found := c.Get(key)
 	if found {
 		if err := os.WriteFile(exe, candidate, 0o755); err != nil {
@@ -201,7 +202,7 @@ func (p *Process) lowerCases(ctx context.Context, cases map[string]*ir.Program, 
 		if root == nil {
 			root = p.requirements(cases[name], o)
 		}
-		if one, err := p.backend.Lower(cases[name], backends.Options{Tool: o.Tool, Library: module.BundlePath + "/" + name}); err != nil {
+		if one, err := p.backend.Lower(cases[name], backends.Options{Tool: o.Tool, Target: p.linked(), Library: module.BundlePath + "/" + name}); err != nil {
 			refused[name] = err
 		} else {
 			libraries[name] = one.Files

@@ -16,6 +16,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/internal/child"
+	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/internal/scratch"
 )
@@ -39,6 +40,9 @@ type built struct {
 	folder   *scratch.Folder        // contains all files; nil until it is needed
 	programs map[string]*executable // by the name of a language case, or appProgram
 	seq      int
+
+	replicated map[string]*executable // like programs, but linked with replication
+	kafka      *engines.Spawned       // their brokers; nil until they are needed
 }
 
 // appProgram is the key of the suite's application in built.programs. No language case has this name.
@@ -46,7 +50,7 @@ const appProgram = "."
 
 // NewProcess returns the target for a backend. Close removes its files.
 func NewProcess(b backends.Backend) *Process {
-	p := &Process{name: b.Name(), backend: b, built: &built{programs: map[string]*executable{}}}
+	p := &Process{name: b.Name(), backend: b, built: &built{programs: map[string]*executable{}, replicated: map[string]*executable{}}}
 	if slices.Contains(b.Options(), optionTimeout) {
 		p.args = []string{"--" + optionTimeout, "5m"}
 	}
@@ -100,7 +104,12 @@ func (p *Process) Close() error {
 	folder := p.built.folder
 	p.built.folder = nil
 	clear(p.built.programs)
-	return folder.Remove()
+	clear(p.built.replicated)
+	var err error
+	if p.built.kafka != nil {
+		err, p.built.kafka = p.built.kafka.Close(), nil
+	}
+	return errors.Join(err, folder.Remove())
 }
 
 // Start starts the suite's application with a new data folder. The returned service also implements [Killer].
@@ -159,12 +168,12 @@ func (p *Process) prepare(ctx context.Context, name string) (exe, data string, e
 		}
 	}
 	b.seq++
-	if b.programs[name] == nil {
+	if p.programs()[name] == nil {
 		if err := p.build(ctx, name, filepath.Join(b.folder.Path, fmt.Sprint("bundle", b.seq))); err != nil {
 			return "", "", err
 		}
 	}
-	x := b.programs[name]
+	x := p.programs()[name]
 	if err := cmp.Or(x.refused[name], x.err); err != nil {
 		return "", "", err
 	}
@@ -182,6 +191,9 @@ type process struct {
 
 // serve starts an executable with a data folder and waits until it listens.
 func (p *Process) serve(ctx context.Context, exe string, args []string, data, token string) (Service, error) {
+	if p.replication() != nil {
+		return p.serveReplicated(ctx, exe, args, data, token)
+	}
 	args = slices.Concat(args, []string{"--listen", "127.0.0.1:0", "--data", data})
 	service := &process{child.NewServer(exe, args...), data, token, p.Stream}
 	if err := service.Restart(ctx); err != nil {

@@ -5,8 +5,12 @@
 package native
 
 import (
+	"maps"
+
 	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/topics"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -26,7 +30,7 @@ func (Backend) Features() backends.Features {
 	return backends.Features{backends.Transactions, backends.Recursion, backends.Lifecycle, backends.Recorded, backends.Durable, backends.Queries, backends.Processes}
 }
 
-// Options returns the names of the target's options. Each is also a flag of the generated program.
+// Options returns the names of the target's options. Each but servers and brokers is also a flag of the generated program.
 func (Backend) Options() []string { return options.Names() }
 
 var options backends.Values = option.Checks[backends.Value](option.Native)
@@ -35,10 +39,26 @@ var options backends.Values = option.Checks[backends.Value](option.Native)
 // IR as a file that the main package embeds. The engine stores the IR beside the data, and compares later versions of
 // the program with it. If o.Library is set, Lower generates a package to import instead, without go.mod and main
 // package. This package has a function Open that opens an engine.
+//
+// The program links replication, and with it Kafka, only if o.Target has an option that concerns it, if only replicate: false. With the option
+// servers or brokers, the module has a compose.yaml.
 func (Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error) {
-	return backends.LowerGo(p, o, backends.Runtime{
-		Target: "native", Import: "github.com/stateful-entities/sfc/backends/native/engine", Library: open, Options: options,
-	})
+	const folder = "github.com/stateful-entities/sfc/backends/native/"
+	r, given := backends.Runtime{Target: "native", Import: folder + "engine", Library: open, Options: options}, o.Target
+	if option.Replicates(given) {
+		r.Import, r.LibraryImport = folder+"replicated", r.Import
+	}
+	o.Target = maps.Clone(given)
+	for _, x := range []option.Of[int]{option.Servers, option.NativeBrokers} {
+		if x.Check(given[x.Name]) == "" { // LowerGo reports an invalid value
+			delete(o.Target, x.Name)
+		}
+	}
+	b, err := backends.LowerGo(p, o, r)
+	if servers, _ := option.ServersIn(given); err == nil && servers > 0 && o.Library == "" {
+		b.Files["compose.yaml"] = []byte(engines.Compose(r.Target, topics.Prefix(topics.Deployment(p.ID, given[option.LogDeployment.Name])), given))
+	}
+	return b, err
 }
 
 // open is the Go source of the function Open. Only a package that is generated as a library contains it.

@@ -24,6 +24,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/folder"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/near"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/internal/progress"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
@@ -80,6 +81,12 @@ func (s *source) options(target backends.Backend) backends.Options {
 	o := backends.Options{
 		Tool: "sfc " + module.Version(), Limits: runner.Limits(s.config.Limits), Target: s.config.Targets[target.Name()],
 		Outside: map[string]gateway.Outside{}, Traces: s.traces,
+	}
+	if name := option.Replicate.Name; target.Name() == nativeTarget && !s.replication {
+		o.Target = option.Unreplicated(o.Target) // a test must not write to the log that sfc.yaml names
+	} else if target.Name() == nativeTarget && o.Target[name] == "" {
+		o.Target = maps.Collect(maps.All(o.Target))
+		o.Target[name] = "false" // which links it
 	}
 	for path, x := range s.config.Outside {
 		of := map[string]execution.Retries{}

@@ -19,9 +19,10 @@ var operations = []string{"status", "upgrade", "rescale", "savepoint", "restore"
 
 func clusterCommand() *cli.Command {
 	return &cli.Command{
-		Name: "cluster", Usage: "upgrade, rescale or restore the Flink job of a server, or rebuild its mirror",
+		Name: "cluster", Usage: "show the state of a cluster; upgrade, rescale or restore its Flink job, or rebuild its mirror",
 		ArgsUsage: "status | upgrade | rescale N | savepoint [FOLDER] | restore LOCATION | mirror [FOLDER]",
-		Description: "The endpoint is a statefun or beam server with --flink or --engine=spawn. upgrade makes the job run that server's version.\n" +
+		Description: "On a replicated native server, status shows its role and the leader. Otherwise\n" +
+			"the endpoint is a statefun or beam server with --flink or --engine=spawn. upgrade makes the job run that server's version.\n" +
 			"rescale restarts the job with the parallelism N. savepoint prints a LOCATION for restore; both are for statefun only.\n" +
 			"A command that restarts the job ends when the new job answers requests.\n" +
 			"mirror builds the mirror for queries and backups, on any engine, if there is none or it has a gap. On statefun,\n" +

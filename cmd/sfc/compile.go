@@ -12,6 +12,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/beam"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -118,7 +119,7 @@ func compileBundle(c *cli.Context, arg string) error {
 		return err
 	}
 	s.setOptions(to, options)
-	s.traces = true
+	s.traces, s.replication = true, !c.Bool("library") || option.Replicates(s.config.Targets[nativeTarget])
 	dir, next := c.String("output"), "`go build` in %s makes the program, sfc.bundle"
 	var bundle *backends.Bundle
 	transform := c.String("emit") == emitTransform

@@ -152,6 +152,9 @@ func judged(c *cli.Context) (t conformance.Target, end func() error, err error) 
 			name += "-" + c.String(option)
 		}
 	}
+	if c.IsSet("servers") {
+		name += "-replicated"
+	}
 	return p.With(name, options...), p.Close, nil
 }
 

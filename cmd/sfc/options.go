@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -54,7 +55,11 @@ func optionFlags() []cli.Flag {
 		if slices.ContainsFunc(of[name], func(t string) bool { return option.Targets[t].Find(name).Help != help }) {
 			help = "`value` that depends on the target; see sfc targets NAME"
 		}
-		return &cli.StringFlag{Name: name, Usage: help + " (" + list + ")", Category: "Target options, also in sfc.yaml"}
+		const category = "Target options, also in sfc.yaml"
+		if help += " (" + list + ")"; name == option.Replicate.Name {
+			return &cli.BoolFlag{Name: name, Usage: help, Category: category}
+		}
+		return &cli.StringFlag{Name: name, Usage: help, Category: category}
 	})
 }
 
@@ -111,6 +116,28 @@ func givenOptions(c *cli.Context, to backends.Backend) ([]string, error) {
 		}
 	}
 	return args, err
+}
+
+// effectiveOptions returns the options of a target that are set: by the command line, or else by the environment, or else by sfc.yaml.
+func (s *source) effectiveOptions(c *cli.Context, to backends.Backend) (map[string]string, error) {
+	if err := s.checkOptions(); err != nil {
+		return nil, err
+	}
+	set := map[string]string{}
+	for _, name := range to.Options() {
+		value := cmp.Or(os.Getenv(option.Variable(name)), s.config.Targets[to.Name()][name])
+		if c.IsSet(name) {
+			value = c.String(name)
+		} else if value == "" {
+			continue
+		}
+		if set[name] = value; name == option.Servers.Name || name == option.Brokers.Name { // the program checks the other variables
+			if err := checkOption(to.Name(), name, value); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return set, nil
 }
 
 // variableOptions returns the options of a target that the environment sets, as names and values in turn. The program reads them itself.

@@ -40,6 +40,7 @@ func runCommand() *cli.Command {
 			&cli.BoolFlag{Name: option.Hold.Name, Usage: option.Hold.Help},
 			&cli.StringFlag{Name: option.Restore.Name, Usage: option.Restore.Help},
 			&cli.StringFlag{Name: option.AcceptLoss.Name, Usage: option.AcceptLoss.Help},
+			&cli.StringFlag{Name: option.Advertise.Name, Usage: "with --replicate: " + option.Advertise.Help},
 			&cli.BoolFlag{Name: option.Chaos.Name, Usage: option.Chaos.Help, Hidden: true},
 		}, each(option.Program, programFlag), optionFlags()),
 		Action: func(c *cli.Context) error {
@@ -81,7 +82,9 @@ type prepared struct {
 	program *ir.Program
 	exe     string
 	args    []string
-	clear   func() error // called before the start, when no earlier program runs; may be nil
+	clear   func() error  // called before the start, when no earlier program runs; may be nil
+	started func(pid int) // may be nil
+	fleet   *fleet        // nil for a single process
 }
 
 // prepare compiles the program and builds its executable. With --watch, an earlier version may be running. The new
@@ -125,6 +128,12 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 		}
 		options = append(options, "--accept-loss="+r.c.String(option.AcceptLoss.Name))
 	}
+	if name := option.Advertise.Name; r.c.IsSet(name) {
+		if option.Targets[to.Name()].Find(name) == nil {
+			return nil, usage("--advertise: the target %s has no replicated servers", to.Name())
+		}
+		options = append(options, "--advertise="+r.c.String(name))
+	}
 	s, err := load(r.arg, func(s *source) (earlier, error) {
 		s.listed = r.listed
 		if running := r.running.Load(); running != nil { // the bundle's folder may have a later version, whose build has failed
@@ -139,16 +148,25 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 		writeFindings(s.warnings, diag.Plain, r.c.App.Writer, r.talk)
 	}
 	s.quick = r.c.Bool("watch")
-	exe, err := s.build(ctx, to, r.talk)
-	if err != nil {
-		return nil, err
-	}
-	p := &prepared{program: s.program, exe: exe, args: append(shared, "--listen", r.listen)}
+	p := &prepared{program: s.program, args: append(shared, "--listen", r.listen)}
 	data := filepath.Join(s.work(), s.name(), "data", to.Name())
 	if r.c.String("data") != "" {
 		data = r.c.String("data")
 	} else if durable && s.isIR && r.running.Load() == nil { // the folder is named after the program, and that of a package after its path
 		fmt.Fprintf(r.talk, "sfc: the data of %s is in %s; --data names another folder, such as that of its package\n", r.arg, relative(data))
+	}
+	if to.Name() == nativeTarget {
+		all, err := s.effectiveOptions(r.c, to)
+		if err != nil {
+			return nil, err
+		}
+		if p.fleet, err = r.newFleet(all, data); err != nil {
+			return nil, err
+		}
+		s.replication = option.Replicates(all)
+	}
+	if p.exe, err = s.build(ctx, to, r.talk); err != nil {
+		return nil, err
 	}
 	if r.c.String("data") != "" || durable {
 		p.args = append(p.args, "--data", data)
@@ -168,7 +186,10 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 // forget removes a data folder. For the target native it fails if a program uses the folder.
 func forget(to backends.Backend, data string) error {
 	if to.Name() == nativeTarget {
-		return storage.Remove(data)
+		if err := storage.Remove(data); err != nil {
+			return err
+		}
+		return os.RemoveAll(filepath.Join(data, serversFolder))
 	}
 	savepoints := filepath.Join(data, "flink", "checkpoints", "savepoints")
 	if found, _ := os.ReadDir(savepoints); len(found) > 0 { // most data folders have no such folder
@@ -187,6 +208,9 @@ func (p *prepared) serve(ctx context.Context, stdout, stderr io.Writer) error {
 			return err
 		}
 	}
+	if p.fleet != nil {
+		return p.fleet.serve(ctx, p, stdout, stderr)
+	}
 	cmd := exec.CommandContext(ctx, p.exe, p.args...)
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	var killed bool
@@ -198,7 +222,13 @@ func (p *prepared) serve(ctx context.Context, stdout, stderr io.Writer) error {
 	runtime.LockOSThread() // the program would end with the thread
 	defer runtime.UnlockOSThread()
 	child.Tie(cmd)
-	err := cmd.Run()
+	err := cmd.Start()
+	if err == nil {
+		if p.started != nil {
+			p.started(cmd.Process.Pid)
+		}
+		err = cmd.Wait()
+	}
 	var exit *exec.ExitError
 	exited := errors.As(err, &exit)
 	switch {

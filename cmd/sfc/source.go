@@ -21,18 +21,19 @@ import (
 
 // A source is a program together with its origin.
 type source struct {
-	program  *ir.Program
-	warnings diag.List
-	omitted  []frontend.Omission // exported functions that cannot be requested
-	blocking map[token.Position]bool
-	consts   map[string]any // for typed clients; nil for an IR file
-	module   *module.Module // the user's; nil for an IR file outside a module
-	config   *module.Config
-	arg      string // the argument
-	dir      string // absolute path of the folder with the package or IR file
-	isIR     bool
-	quick    bool // build it quickly, because it changes again soon
-	traces   bool // the executable can send traces
+	program     *ir.Program
+	warnings    diag.List
+	omitted     []frontend.Omission // exported functions that cannot be requested
+	blocking    map[token.Position]bool
+	consts      map[string]any // for typed clients; nil for an IR file
+	module      *module.Module // the user's; nil for an IR file outside a module
+	config      *module.Config
+	arg         string // the argument
+	dir         string // absolute path of the folder with the package or IR file
+	isIR        bool
+	quick       bool // build it quickly, because it changes again soon
+	traces      bool // the executable can send traces
+	replication bool // a program for native links replication
 
 	listed func(files map[string][]string) // as in [frontend.Options]
 }

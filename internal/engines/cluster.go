@@ -16,7 +16,7 @@ import (
 
 // A Cluster describes the servers on which an application runs.
 type Cluster struct {
-	Engine   string // statefun or beam
+	Engine   string // name of the target
 	Brokers  int
 	Workers  int               // number of task managers; 0 for a cluster without Flink
 	Slots    int               // of each task manager

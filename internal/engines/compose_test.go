@@ -22,7 +22,7 @@ const odd = "${HOME} $x \"a\": [b] #c \\ é\n\x7f- d"
 
 var composeOptions = map[string]map[string]string{
 	"default": nil,
-	"large":   {"workers": "2", "brokers": "3", "parallelism": "5", "kafka-security": "ssl", "kafka-ca": "ca.pem"},
+	"large":   {"servers": "3", "workers": "2", "brokers": "3", "parallelism": "5", "kafka-security": "ssl", "kafka-ca": "ca.pem"},
 	"external": {
 		"kafka": odd, "brokers": "3", "kafka-security": "sasl_ssl", "kafka-mechanism": "OAUTHBEARER", "kafka-ca": "~" + odd,
 		"kafka-cert": "/tls/cert.pem", "kafka-key": "key.pem", "kafka-token-url": "file:///run/my%20token",
@@ -61,6 +61,17 @@ func TestComposeHasTheNodesOfTheCluster(t *testing.T) {
 		})
 		assert.Empty(t, c.Secrets)
 	}
+}
+
+func TestComposeHasReplicatedServers(t *testing.T) {
+	c := compose(t, "native", "large")
+	assert.Len(t, c.Services, 6)
+	assert.Equal(t, []string{"127.0.0.1:8486:8484"}, c.Services["server-3"].Ports)
+	assert.Equal(t, []string{
+		"--advertise=http://server-3:8484", "--kafka=kafka-1:9092,kafka-2:9092,kafka-3:9092", "--kafka-ca=", "--kafka-security=plaintext",
+		"--replicas=3", "--replicate=true",
+	}, c.Services["server-3"].Command)
+	assert.Len(t, compose(t, "native", "external").Services["server-1"].Secrets, 4)
 }
 
 func TestComposeUsesTheTransactionTimeoutOfItsBrokers(t *testing.T) {
@@ -105,7 +116,7 @@ func TestComposeConfig(t *testing.T) {
 	if exec.CommandContext(t.Context(), "docker", "compose", "version").Run() != nil {
 		command = []string{"docker-compose"}
 	}
-	for _, engine := range []string{"statefun", "beam"} {
+	for engine, server := range map[string]string{"statefun": "server", "beam": "server", "native": "server-1"} {
 		for name, options := range composeOptions {
 			dir := t.TempDir()
 			require.NoError(t, os.WriteFile(filepath.Join(dir, "compose.yaml"), []byte(Compose(engine, "_My.shop-1a2b3c4d", options)), 0o600))
@@ -121,7 +132,7 @@ func TestComposeConfig(t *testing.T) {
 			}
 			require.NoError(t, json.Unmarshal([]byte(strings.ReplaceAll(string(out), "$$", "$")), &c)) // the output is a Compose file again
 			if name == "external" {
-				assert.Contains(t, c.Services["server"].Command, "--kafka="+odd)
+				assert.Contains(t, c.Services[server].Command, "--kafka="+odd)
 				assert.Equal(t, "~"+odd, filepath.Base(c.Secrets["kafka-ca"].File))
 			}
 		}

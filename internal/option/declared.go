@@ -64,7 +64,7 @@ var (
 	Cache    = declare("cache", mebibytes, "256", "size of the entity cache, in `MiB`")
 	PageSize = declare("page-size", number(math.MaxInt32, "bytes"), "1024", "size of the pages that store large slices and maps, in `bytes`")
 
-	Native = slices.Concat(Set{Horizon.Option, History.Option, Cache.Option, Queue.Option, PageSize.Option, Hold.Option, Restore.Option, AcceptLoss.Option, TryBackup.Option, Chaos.Option}, Replication)
+	Native = slices.Concat(Set{Horizon.Option, History.Option, Cache.Option, Queue.Option, PageSize.Option, Hold.Option, Restore.Option, AcceptLoss.Option, TryBackup.Option, Chaos.Option}, Replicated)
 )
 
 // Options of the target native with replication.
