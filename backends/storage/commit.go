@@ -115,6 +115,9 @@ func (e *Engine) replicate(g *group, b *pebble.Batch) error {
 	if g.erases {
 		err = errors.Join(err, b.Set(keyErasure, []byte(rand.Text()), nil))
 	}
+	if g.lastMessage > 0 {
+		err = errors.Join(err, b.Set(keyOutbox, number(g.lastMessage), nil))
+	}
 	if err == nil {
 		err = e.term.Commit(b.Repr())
 	}

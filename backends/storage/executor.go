@@ -32,6 +32,7 @@ type executor struct {
 	corrected     correction        // the last one that is known
 	clock         time.Time         // the latest time that requests may be given before the clock must be stored again
 	lastProcess   uint64            // id of the process that was started last
+	lastMessage   uint64            // number of the newest message in the outbox
 	recent        map[string]*Entry // entries of the current group, by request id
 	before        map[string]*Entry // entries of the previous group; nil once they can be read from the database
 	emptyMap      map[string]*Entry // an empty map, for reuse
@@ -60,6 +61,8 @@ type group struct {
 	processes   []processChange
 	lastProcess uint64 // id of the process that was started last
 
+	lastMessage uint64 // 0 unless the group adds to the outbox
+
 	commits bool      // whether there is anything to write
 	bytes   int       // estimated size of the batch
 	results int       // total size of the responses
@@ -85,7 +88,7 @@ func newExecutor(e *Engine) (*executor, error) {
 	for _, n := range []struct {
 		key []byte
 		to  *uint64
-	}{{keyLast, &x.last}, {keyFirst, &x.first}, {keyClock, &clock}, {keyDeleted, &deleted}, {keyProcess, &x.lastProcess}} {
+	}{{keyLast, &x.last}, {keyFirst, &x.first}, {keyClock, &clock}, {keyDeleted, &deleted}, {keyProcess, &x.lastProcess}, {keyOutbox, &x.lastMessage}} {
 		var err error
 		if *n.to, err = getNumber(e.db, n.key); err != nil {
 			return nil, err
@@ -96,6 +99,9 @@ func newExecutor(e *Engine) (*executor, error) {
 	x.lastTime = x.clock
 	x.newestDeleted = time.Unix(0, int64(deleted)).UTC()
 	x.transactor.Chaos = e.options.Chaos
+	if e.term != nil && e.term.Change != nil {
+		x.store.emit = x.emitChange
+	}
 	x.idle <- struct{}{}
 	var err error
 	x.ids, err = newIDFilter(e.db)
@@ -232,6 +238,10 @@ func (x *executor) take(t *task) {
 	t.response = resp
 	x.group.tasks = append(x.group.tasks, t)
 	x.group.results += len(resp.Result)
+	x.boundCache()
+}
+
+func (x *executor) boundCache() {
 	if c := x.store.cache; c.size > c.bound {
 		c.shrink()
 		x.e.overflowed.Store(true)

@@ -43,6 +43,9 @@ import (
 //	m "final", m "held" → 8 bytes: how often the mark was set or cleared (marks.go)
 //	m "logged"      → 8 bytes: like "last", but only written through the log
 //	m "position", m "term" → how far the folder has followed the log, and who leads there
+//	m "outbox"      → 8 bytes: number of the newest message
+//	q NUMBER        → message that may not be published yet (outbox.go)
+//	s SOURCE        → 8 bytes: offset of the next input
 const (
 	prefixAddress = 'a'
 	prefixAttempt = 'c'
@@ -54,6 +57,8 @@ const (
 	prefixMeta    = 'm'
 	prefixPage    = 'l'
 	prefixProgram = 'p'
+	prefixOutbox  = 'q'
+	prefixSource  = 's'
 	prefixRequest = 'r'
 	prefixDue     = 't'
 	prefixToken   = 'w'
@@ -74,6 +79,7 @@ var (
 
 	keyErasure  = metaKey("erasure")
 	keyLogged   = metaKey("logged")
+	keyOutbox   = metaKey("outbox")
 	keyPosition = metaKey("position")
 	keyTerm     = metaKey("term")
 )

@@ -45,6 +45,8 @@ type store struct {
 	pinned   []*entity // entities that the previous group wrote, until the database has them
 	bytes    int       // estimated size of the states in group
 	changed  []string  // entities that the last committed transaction wrote, as Type/key
+
+	emit func(runner.Change) // is called for each committed change that clients may see; may be nil
 }
 
 var _ runner.Store = (*store)(nil)
@@ -254,7 +256,10 @@ func (w *store) Commit(changes []runner.Change, maxState int) error {
 		encoded[i] = x
 	}
 	for i, c := range changes {
-		w.put(c, encoded[i])
+		emits := w.emit != nil && !c.Type.Internal && w.differs(c, encoded[i])
+		if w.put(c, encoded[i]); emits {
+			w.emit(c)
+		}
 	}
 	w.backups = w.backups[:0]
 	return nil

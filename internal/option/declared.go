@@ -69,14 +69,17 @@ var (
 
 // Options of the target native with replication.
 var (
-	Replicate     = declare("replicate", boolean, "false", "replicate the data folder through a log in Kafka")
-	LogKafka      = declare("kafka", text, "", "comma-separated `brokers` of the replicated log, as host:port")
-	Advertise     = declare("advertise", optional(address("http://a:8484")), "", "`URL` at which the other servers reach this one; by default the address on which it listens").flagOnly()
-	PeerCA        = declare("peer-ca", text, "", "PEM `file` with the CA certificates of the other servers, if the system does not trust them")
-	LogDeployment = declare("deployment", deployment, "", "`name` that sets this deployment's topics apart from others of the same program")
-	SnapshotAfter = declare("snapshot-after", mebibytes, "1024", "growth of the log after which the leader writes a snapshot, in `MiB`; at least the size of the last snapshot")
+	Replicate        = declare("replicate", boolean, "false", "replicate the data folder through a log in Kafka")
+	LogKafka         = declare("kafka", text, "", "comma-separated `brokers` of the replicated log, as host:port")
+	Advertise        = declare("advertise", optional(address("http://a:8484")), "", "`URL` at which the other servers reach this one; by default the address on which it listens").flagOnly()
+	PeerCA           = declare("peer-ca", text, "", "PEM `file` with the CA certificates of the other servers, if the system does not trust them")
+	LogDeployment    = declare("deployment", deployment, "", "`name` that sets this deployment's topics apart from others of the same program")
+	KafkaRequests    = declare("kafka-requests", boolean, "false", "run the requests of a topic, and publish their responses; if not set, as under the previous leader")
+	KafkaChanges     = declare("kafka-changes", boolean, "false", "publish each committed state to a topic; if not set, as under the previous leader")
+	BridgePartitions = declare(Partitions.Name, Partitions.parse, Partitions.Preset, "`number` of partitions of new topics for requests, responses and changes")
+	SnapshotAfter    = declare("snapshot-after", mebibytes, "1024", "growth of the log after which the leader writes a snapshot, in `MiB`; at least the size of the last snapshot")
 
-	Replication = slices.Concat(Set{Replicate.Option, LogKafka.Option, Advertise.Option, PeerCA.Option, LogDeployment.Option, SnapshotAfter.Option}, KafkaClient)
+	Replication = slices.Concat(Set{Replicate.Option, LogKafka.Option, Advertise.Option, PeerCA.Option, LogDeployment.Option, SnapshotAfter.Option, KafkaRequests.Option, KafkaChanges.Option, BridgePartitions.Option}, KafkaClient)
 )
 
 // The values of the option engine.

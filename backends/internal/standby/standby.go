@@ -50,6 +50,7 @@ type Term struct {
 	Context context.Context // ends with the term
 	// QuietUntil is the time until which outside calls of an earlier leader may be running. It is zero if that one has left none.
 	QuietUntil time.Time
+	Change     ChangeFunc // nil if changes are not published
 }
 
 // An Engine is the storage engine during a term. Methods that read without running a request must follow [Log.Confirm].
@@ -60,6 +61,7 @@ type Engine interface {
 	execution.Finalizer
 	execution.Eraser
 	execution.Backuper
+	Outbox
 	// Drain begins no further outside calls, and waits until those that run have ended, or ctx has.
 	Drain(ctx context.Context)
 	// Stop commits the waiting requests, and refuses later ones. It reports whether outside calls of this or an earlier term may be running.

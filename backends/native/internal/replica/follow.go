@@ -16,11 +16,8 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 )
 
-// Times, in notices.
-const (
-	vacancy   = 5  // of silence after which a server counts as dead
-	deference = 25 // of silence after which a standby no longer waits for one with a newer program
-)
+// deference is the silence after which a standby no longer waits for one with a newer program, in notices.
+const deference = 25
 
 // election is what a standby needs to decide whether to claim.
 type election struct {
@@ -70,7 +67,7 @@ func (n *node) follow() error {
 }
 
 func (n *node) isVacant() bool {
-	return n.state.IsEmpty() || n.term.Resigned || n.term.Leader.ID == n.self.ID || n.election.silence >= vacancy
+	return n.state.IsEmpty() || n.term.Resigned || n.term.Leader.ID == n.self.ID || n.election.silence >= n.vacancy
 }
 
 // defers reports whether this server leaves a vacancy to another one. An older program's takeover would be a rollback.
@@ -136,7 +133,7 @@ func (n *node) observe(r chain.Record) {
 
 // livePeers forgets silent standbys, and returns the others. The caller holds n.mu.
 func (n *node) livePeers() map[string]notice {
-	maps.DeleteFunc(n.peers, func(_ string, p notice) bool { return time.Since(p.seen) > vacancy*2*n.heartbeat })
+	maps.DeleteFunc(n.peers, func(_ string, p notice) bool { return time.Since(p.seen) > n.expiry() })
 	return n.peers
 }
 

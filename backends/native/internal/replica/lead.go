@@ -63,6 +63,9 @@ func (n *node) lead() error {
 	if quiet > 0 {
 		t.QuietUntil = time.Now().Add(quiet)
 	}
+	if claim.Changes {
+		t.Change = changeMessages
+	}
 	started := make(chan struct{})
 	go func() {
 		defer close(started)
@@ -102,7 +105,7 @@ func (n *node) claim() (t term, err error) {
 	if !slices.Contains(t.Programs, n.self.Program) {
 		t.Programs = slices.Concat(t.Programs[max(0, len(t.Programs)+1-maxPrograms):], []string{n.self.Program})
 	}
-	t.Number, t.Leader, t.Resigned = t.Number+1, n.self, false
+	t.Number, t.Leader, t.Resigned, t.bridging = t.Number+1, n.self, false, n.bridgingAfter(t.bridging)
 	t.Quiet = max(t.Quiet, lease+process.LongestTimeout(n.options.Outside))
 	return t, nil
 }
@@ -131,6 +134,8 @@ func (l *leader) serve(started <-chan struct{}) {
 			if started = nil; l.engine != nil {
 				n.setRoute(route{Route: standby.Route{Local: true}}, 0)
 				n.open()
+				t := n.term
+				n.calls.Go(func() { l.bridge(t) })
 			}
 		case <-leaving:
 			if leaving = nil; started != nil {

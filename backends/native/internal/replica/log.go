@@ -27,6 +27,8 @@ type unstored struct {
 	since   time.Time
 }
 
+const fetchWait = 100 * time.Millisecond
+
 // storeEvery is how often a folder notes its position while only heartbeats arrive.
 const storeEvery = 10 * time.Second
 
@@ -84,7 +86,7 @@ func (n *node) diverged(how string) error {
 }
 
 func (n *node) fetch(ctx context.Context, from int64) (kafka.Batch, error) {
-	return await(ctx, n, func() (kafka.Batch, error) { return n.reader.Fetch(from, n.heartbeat) })
+	return await(ctx, n, func() (kafka.Batch, error) { return n.reader.Fetch(from, fetchWait) })
 }
 
 // read takes the next records, if some arrive soon. It stops at the one that decides the record own, which may be nil: an engine must not

@@ -52,6 +52,8 @@ type node struct {
 
 	client                      *kafka.Client
 	reader, producer, snapshots *kafka.Partition
+	bridged                     sync.Map // see node.partition
+	formats                     formats
 
 	// Only the loop uses these.
 	folder   standby.Folder
@@ -73,6 +75,7 @@ type published struct {
 	next, end int64             // offsets: of the next record to read, and the end of the log
 	heard     time.Time         // when the leader's last record was read
 	trouble   error             // with Kafka, until a record has been written and read
+	stalled   error             // of the bridge
 	obstacle  error             // why this server cannot take over
 	wasFit    bool              // obstacle has been nil
 	seeds     bool
@@ -90,7 +93,7 @@ var (
 // Open starts a server. It returns when the server has caught up and there is a leader, or when it knows why it must refuse requests for now.
 // restore is the file of a backup that seeds an empty log, or empty.
 func (s *Settings) Open(g gateway.Options, o storage.Options, restore string) (gateway.Executor, error) {
-	n := &node{Settings: s, dir: g.Data, options: o, log: g.Log, ended: make(chan struct{})}
+	n := &node{Settings: s, dir: g.Data, options: o, log: g.Log, formats: newFormats(s.program, o.Limits, g.Log), ended: make(chan struct{})}
 	brokers, err1 := s.bootstrap()
 	url, err2 := s.advertised(g.URL)
 	config, err3 := s.peerTLS()
@@ -175,7 +178,7 @@ func (n *node) connect(brokers []string) error {
 		if err != nil {
 			return nil, err
 		}
-		if err := cmp.Or(c.CreateLogs(n.topic("log"), n.topic("snapshots")), n.ctx.Err()); err != nil {
+		if err := cmp.Or(c.CreateLogs(n.topic("log"), n.topic("snapshots")), n.createTopics(c, n.wanted), n.ctx.Err()); err != nil {
 			return nil, errors.Join(err, c.Close())
 		}
 		return c, nil

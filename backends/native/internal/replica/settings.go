@@ -31,22 +31,29 @@ type Settings struct {
 	replicas            int
 	advertise, peerCA   string
 	snapshotMiB         int64
+	wanted              bridging
+	partitions          int
+	flags               *flag.FlagSet
 	timing
 }
 
 // timing decides when a server tries something, and never what is safe. Tests shorten it.
 type timing struct {
 	heartbeat time.Duration // of the leader; standbys send notices half as often
+	vacancy   int           // silence after which a server counts as dead, in notices
 	patience  time.Duration // of a leader with Kafka; longer than Kafka takes to replace a silent broker
 	hold      time.Duration // of requests while there is no leader
 	keep      time.Duration // of what a snapshot replaces, for servers that are reading it
 	erasure   time.Duration // least time between snapshots that erasures cause
 }
 
+// expiry returns the vacancy as a time.
+func (t timing) expiry() time.Duration { return time.Duration(t.vacancy) * 2 * t.heartbeat }
+
 // NewSettings returns the settings of a program whose IR is text.
 func NewSettings(p *runner.Program, text []byte) *Settings {
 	return &Settings{program: p, ir: text, timing: timing{
-		heartbeat: 250 * time.Millisecond, patience: 15 * time.Second, hold: 10 * time.Second, keep: 10 * time.Minute, erasure: time.Hour,
+		heartbeat: 250 * time.Millisecond, vacancy: 5, patience: 15 * time.Second, hold: 10 * time.Second, keep: 10 * time.Minute, erasure: time.Hour,
 	}}
 }
 
@@ -59,11 +66,28 @@ func (s *Settings) Flags(fs *flag.FlagSet) {
 	option.SnapshotAfter.Flag(fs, &s.snapshotMiB)
 	option.Replicas.Flag(fs, &s.replicas)
 	kafka.SecurityFlags(fs, &s.security)
+	option.KafkaRequests.Flag(fs, &s.wanted.Requests)
+	option.KafkaChanges.Flag(fs, &s.wanted.Changes)
+	option.BridgePartitions.Flag(fs, &s.partitions)
+	s.flags = fs
+}
+
+// bridgingAfter returns b with the flags that are set. So a server that lacks a flag loses no changes when it takes over.
+func (s *Settings) bridgingAfter(b bridging) bridging {
+	s.flags.Visit(func(f *flag.Flag) {
+		switch f.Name {
+		case option.KafkaRequests.Name:
+			b.Requests = s.wanted.Requests
+		case option.KafkaChanges.Name:
+			b.Changes = s.wanted.Changes
+		}
+	})
+	return b
 }
 
 // topic returns the full name of one of the deployment's topics.
 func (s *Settings) topic(name string) string {
-	return topics.Prefix(topics.Deployment(s.program.ID, s.deployment)) + "-native-" + name
+	return topics.Prefix(topics.Deployment(s.program.ID, s.deployment)) + ".-native-" + name
 }
 
 // bootstrap returns the addresses of the brokers.

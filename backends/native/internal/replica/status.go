@@ -31,7 +31,7 @@ func (n *node) CheckEngine(context.Context) error {
 	if err := cmp.Or(unfit, n.route.why); err != nil {
 		return err
 	}
-	if time.Since(n.heard) > vacancy*2*n.heartbeat {
+	if time.Since(n.heard) > n.expiry() {
 		return unavailable(errors.New("no record of the leader arrives"))
 	}
 	return nil
@@ -71,7 +71,7 @@ func (n *node) Operate(ctx context.Context, o gateway.Operation, _ func(string))
 	if s := n.term.Snapshot; s.Key != "" {
 		lines = append(lines, fmt.Sprintf("snapshot %s at offset %d, written %s", progress.Bytes(s.Size), s.Offset, s.Time.UTC().Format(time.RFC3339)))
 	}
-	if problem != nil {
+	if problem = cmp.Or(problem, n.stalled); problem != nil {
 		lines = append(lines, "problem  "+problem.Error())
 	}
 	return strings.Join(lines, "\n"), nil
@@ -91,6 +91,7 @@ func (n *node) register(r prometheus.Registerer) {
 	gauge("sfc_replica_leader", "1 if this server is the leader, and 0 if it is a standby.", func() int64 { return count[n.leader != nil] })
 	gauge("sfc_replica_term", "Number of the present term, which each failover and handover increases.", func() int64 { return int64(n.term.Number) })
 	gauge("sfc_replica_lag_records", "Records of the replicated log that this server has not read.", func() int64 { return n.notice().Lag })
+	gauge("sfc_replica_topics_stalled", "1 while the leader cannot read requests from Kafka, or publish to it.", func() int64 { return count[n.stalled != nil] })
 	gauge("sfc_replica_standbys", "Other servers that can take over.", func() (sum int64) {
 		for _, p := range n.livePeers() {
 			sum += count[p.Obstacle == ""]

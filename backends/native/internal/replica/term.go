@@ -30,6 +30,7 @@ type term struct {
 	// Quiet is how long after the next claim outside calls of this or an earlier leader may be running.
 	Quiet    time.Duration `json:"quiet"`
 	Snapshot announcement  `json:"snapshot"`
+	bridging
 }
 
 // maxPrograms bounds term.Programs.

@@ -1,0 +1,153 @@
+// This file moves requests from Kafka to the engine, and the engine's outbox to Kafka, exactly once.
+//
+// A request commits together with its offset and its response. Messages are published in a Kafka transaction together with the number of the
+// last one, which a successor reads after it has fenced the previous producer. Even a deposed leader publishes only what the log has.
+
+package replica
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/standby"
+	"github.com/stateful-entities/sfc/internal/kafka"
+)
+
+// The topics of the bridge.
+const (
+	topicRequests    = "requests"
+	topicAnswers     = "answers"
+	topicDeadLetters = "dead-letters"
+	topicChanges     = "changes"
+	topicPublished   = "published" // the origin of the log, and the number of the last published message
+)
+
+const (
+	trimEvery = time.Minute // of the topics requests and published
+	maxInputs = 1024        // that are decoded at a time
+)
+
+// bridging says which topics a deployment has besides its log.
+type bridging struct {
+	Requests bool `json:"requests,omitempty"`
+	Changes  bool `json:"changes,omitempty"`
+}
+
+func (n *node) createTopics(c *kafka.Client, b bridging) (err error) {
+	if b.Requests {
+		err = cmp.Or(c.CreateKept(n.partitions, n.topic(topicRequests)), c.Create(n.partitions, n.topic(topicAnswers), n.topic(topicDeadLetters)))
+	}
+	if b.Changes && err == nil {
+		err = c.CreateCompacted(n.partitions, n.topic(topicChanges))
+	}
+	if b != (bridging{}) && err == nil {
+		err = c.CreateLogs(n.topic(topicPublished))
+	}
+	return err
+}
+
+// partition returns a partition of one of the bridge's topics. The client keeps each, so all terms share them.
+func (n *node) partition(topic string, number int) *kafka.Partition {
+	key := fmt.Sprint(topic, "/", number)
+	p, ok := n.bridged.Load(key)
+	if !ok {
+		p, _ = n.bridged.LoadOrStore(key, n.client.Partition(n.topic(topic), number))
+	}
+	return p.(*kafka.Partition)
+}
+
+// bridge runs for the rest of the term t. Its errors never hold up requests over HTTP.
+func (l *leader) bridge(t term) {
+	n := l.n
+	defer n.publish(func() { n.stalled = nil })
+	// Messages from before an option was turned off are still published.
+	topics := t.bridging
+	for after := uint64(0); ; {
+		left, last, _ := l.engine.Outgoing(l.ctx, after) // an error ends the term
+		if after = last; len(left) == 0 {
+			break
+		}
+		for _, m := range left {
+			change := decodeMessage(m).Topic == topicChanges
+			topics = bridging{topics.Requests || !change, topics.Changes || change}
+		}
+	}
+	for topics != (bridging{}) && l.ctx.Err() == nil {
+		err := n.createTopics(n.client, topics)
+		if err == nil {
+			err = l.exchange(t)
+		}
+		if l.ctx.Err() == nil && n.leaving.Err() == nil {
+			n.publish(func() { n.stalled = err })
+			n.warnings.Do(func() { n.log.Warn("requests, responses and changes in Kafka are delayed", "error", err) })
+		}
+		feed.Sleep(l.ctx, 4*n.heartbeat)
+	}
+}
+
+// exchange consumes and publishes until there is an error.
+func (l *leader) exchange(t term) error {
+	n := l.n
+	if err := l.Confirm(l.ctx); err != nil { // or it would fence its successor's producer
+		return err
+	}
+	p, err := n.newPublisher(t.Origin)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = p.writer.Close() }() // the next writer aborts what is left
+	if err := p.recover(l.ctx); err != nil {
+		return err
+	}
+	n.publish(func() { n.stalled = nil })
+	ctx, fail := context.WithCancelCause(l.ctx)
+	var running sync.WaitGroup
+	running.Go(func() { fail(p.run(ctx, l.engine)) })
+	for begun := 0; t.Requests && ctx.Err() == nil; feed.Sleep(ctx, trimEvery) { // partitions may be added
+		count, err := n.client.Exists(n.topic(topicRequests))
+		if err != nil {
+			fail(err)
+		}
+		for number := begun; number < count; number++ {
+			running.Go(func() { fail(l.consume(ctx, t.Origin, number)) })
+		}
+		begun = max(begun, count)
+	}
+	running.Wait()
+	return context.Cause(ctx)
+}
+
+// consume runs the requests of a partition in their order. Offsets are stored under the origin: those in a backup are of other topics.
+func (l *leader) consume(ctx context.Context, origin string, number int) error {
+	n := l.n
+	p, source := n.partition(topicRequests, number), fmt.Sprint(origin, "/", number)
+	next, err := l.engine.Consumed(source)
+	for stored, trimmed := next, time.Now(); err == nil && ctx.Err() == nil; {
+		var b kafka.Batch
+		if b, err = p.Fetch(next, n.heartbeat); errors.Is(err, kafka.ErrDeleted) {
+			if first, failed := p.First(); failed == nil && first > next {
+				n.log.Warn("requests were deleted before they have run", "topic", n.topic(topicRequests), "partition", number, "from", next, "to", first)
+				b.Next, err = first, nil
+			}
+		}
+		var inputs []standby.Input
+		var size int64
+		for i := 0; i < len(b.Records) && err == nil; i++ {
+			if r := b.Records[i]; !r.Aborted {
+				inputs, stored = append(inputs, n.formats.input(r, &size)), r.Offset+1
+			}
+			if len(inputs) == maxInputs || size > kafka.MaxRecord || i == len(b.Records)-1 {
+				inputs, size, err = nil, 0, l.engine.Consume(source, inputs)
+			}
+		}
+		if next = b.Next; err == nil && time.Since(trimmed) > trimEvery {
+			trimmed, err = time.Now(), p.Delete(stored)
+		}
+	}
+	return err
+}

@@ -1,0 +1,120 @@
+// This file implements [standby.Outbox].
+
+package storage
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"reflect"
+	"slices"
+
+	"github.com/stateful-entities/sfc/backends/internal/standby"
+	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+// Limits of one call of Outgoing.
+const (
+	maxOutgoing      = 8192
+	maxOutgoingBytes = 4 << 20
+)
+
+func outboxKey(n uint64) []byte { return append([]byte{prefixOutbox}, number(n)...) }
+
+func sourceKey(source string) []byte { return append([]byte{prefixSource}, source...) }
+
+// emit adds messages for the outbox to the group.
+func (x *executor) emit(messages ...[]byte) {
+	g := x.group
+	for _, m := range messages {
+		x.lastMessage++
+		g.puts, g.bytes, g.lastMessage = append(g.puts, keyValue{outboxKey(x.lastMessage), m}), g.bytes+len(m), x.lastMessage
+	}
+}
+
+// emitChange emits the state that a transaction has just committed.
+func (x *executor) emitChange(c runner.Change) {
+	var text json.RawMessage
+	var err error
+	if state, w := c.State, x.store; state != nil {
+		if stored := w.cache.get(c.Type, c.Key); len(stored.pages) > 0 { // the transaction may have read only some
+			state, _, err = decodeState(w.program, c.Type, c.Key, stored.bytes, storedPages{w, c.Type, c.Key}, true)
+		}
+		if err == nil {
+			shown, fail := execution.StateOf(x.e.codec, state)
+			if text = shown; fail != nil {
+				err = fail
+			}
+		}
+	}
+	x.emit(x.e.term.Change(c.Type.Name+"/"+c.Key, text, err)...)
+}
+
+// differs reports whether a change that is about to be committed may alter its entity. encoded is as for [store.put].
+func (w *store) differs(c runner.Change, encoded *runner.Paged) bool {
+	x := w.cache.get(c.Type, c.Key)
+	if existed := x != nil && !x.deleted; !existed || c.State == nil {
+		return existed || c.State != nil
+	}
+	if encoded == nil || x.stale {
+		i := slices.IndexFunc(w.backups, func(u undo) bool { return u.of == x })
+		return i < 0 || !reflect.DeepEqual(w.backups[i].state, c.State)
+	}
+	return !bytes.Equal(x.bytes, encoded.Root) || slices.ContainsFunc(encoded.Pages, func(p runner.Page) bool {
+		old := w.cache.get(x.ty, pageKey(x.key, p.PageID))
+		return old == nil || !bytes.Equal(old.bytes, p.Bytes)
+	})
+}
+
+func (l *leading) Consume(source string, inputs []standby.Input) error {
+	key, tasks := sourceKey(source), make([]*task, len(inputs))
+	for i, in := range inputs {
+		var request *task
+		var resp execution.Response
+		if in.Request != nil {
+			request, resp.Err = l.newTask(*in.Request)
+		}
+		tasks[i] = &task{answer: make(chan execution.Response, 1), work: func(x *executor) (err error) {
+			resp := resp // the result must not outlive its group
+			if request != nil {
+				resp, err = x.answer(request)
+			}
+			x.emit(in.Reply(resp))
+			x.group.puts = append(x.group.puts, keyValue{key, number(uint64(in.Next))})
+			x.boundCache()
+			return err
+		}}
+	}
+	return l.runTasks(tasks)
+}
+
+func (l *leading) Consumed(source string) (int64, error) {
+	b, err := l.value(sourceKey(source))
+	if b == nil {
+		return 0, err
+	}
+	n, err := parseNumber(sourceKey(source), b)
+	return int64(n), err
+}
+
+func (l *leading) Outgoing(ctx context.Context, after uint64) (messages [][]byte, last uint64, err error) {
+	size := 0
+	err = l.view(ctx, func(s *view) error {
+		return s.scan(outboxKey(after+1), []byte{prefixOutbox + 1}, func(key, value []byte) (_ bool, err error) {
+			messages, size = append(messages, bytes.Clone(value)), size+len(value)
+			last, err = parseNumber(key, key[1:])
+			return len(messages) < maxOutgoing && size < maxOutgoingBytes, err
+		})
+	})
+	return messages, last, err
+}
+
+func (l *leading) Forget(first, last uint64) error {
+	return l.onExecutor(func(x *executor) error {
+		for n := first; n <= last; n++ { // many range tombstones would slow down all reads
+			x.group.puts = append(x.group.puts, keyValue{key: outboxKey(n)})
+		}
+		return nil
+	})
+}
