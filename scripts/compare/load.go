@@ -77,7 +77,7 @@ func (l load) round(ctx context.Context, s system, choose func(*rand.Rand) int, 
 	for client := range clients {
 		all.Go(func() {
 			r := rand.New(rand.NewPCG(l.seed, round<<32|uint64(client)))
-			transfer := s.client()
+			transfer := s.client(client)
 			var mine []time.Duration
 			var err error
 			for last := begin; err == nil && last.Sub(begin) < l.duration; {

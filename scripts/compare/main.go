@@ -25,7 +25,7 @@ type system interface {
 	// open creates accounts, all with the same balance.
 	open(ctx context.Context, accounts []string, balance int) error
 	// client returns what one client calls. It is not used concurrently.
-	client() func(ctx context.Context, from, to string, amount int) error
+	client(number int) func(ctx context.Context, from, to string, amount int) error
 	// total returns the money in all accounts.
 	total(ctx context.Context) (int, error)
 	close() error
@@ -56,7 +56,10 @@ func main() {
 	flag.BoolVar(&load.workflows, "workflows", false, "measure workflows on sfc, Restate and DBOS, with the greatest number of clients")
 	flag.DurationVar(&load.duration, "duration", 2*time.Second, "`time` of one round")
 	flag.Uint64Var(&load.seed, "seed", 1, "`number` that the transfers follow from")
-	flag.Parse()
+	servers := flag.Int("servers", 0, "compare native with this `number` of replicated servers, and with PostgreSQL and a synchronous standby")
+	if flag.Parse(); *servers > 0 {
+		starts = append(starts[:1], func(_ context.Context, dir string, _ int) (system, error) { return startReplicated(dir, *servers) }, startSynchronous)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	for i := range *accounts {

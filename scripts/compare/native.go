@@ -22,10 +22,15 @@ type native struct {
 	cmd *exec.Cmd
 	url string
 	api *client.Client
+
+	mu      sync.Mutex
+	streams []*client.Client
 }
 
-func startNative(_ context.Context, dir string, _ int) (system, error) {
-	n := &native{cmd: exec.Command("sfc", "run", "--listen", "127.0.0.1:0", "--data", dir, ".")}
+func startNative(_ context.Context, dir string, _ int) (system, error) { return runNative(dir) }
+
+func runNative(dir string, flags ...string) (*native, error) {
+	n := &native{cmd: exec.Command("sfc", append(append([]string{"run", "--listen", "127.0.0.1:0", "--data", dir}, flags...), ".")...)}
 	n.cmd.Dir, n.cmd.Stderr = "accounts", os.Stderr
 	out, err := n.cmd.StdoutPipe()
 	if err != nil {
@@ -72,9 +77,16 @@ func inParallel(accounts []string, f func(name string) error) (err error) {
 	return err
 }
 
-func (n *native) client() func(ctx context.Context, from, to string, amount int) error {
+func (n *native) client(number int) func(ctx context.Context, from, to string, amount int) error {
+	const perStream = 256 // requests that the server runs at a time
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for len(n.streams) <= number/perStream {
+		n.streams = append(n.streams, client.New(n.url))
+	}
+	api := n.streams[number/perStream]
 	return func(ctx context.Context, from, to string, amount int) error {
-		err := n.api.Account(from).Send(ctx, n.api.Account(to), amount)
+		err := api.Account(from).Send(ctx, api.Account(to), amount)
 		if errors.Is(err, client.ErrFunds) {
 			return nil
 		}

@@ -141,7 +141,7 @@ func (p *postgres) open(ctx context.Context, accounts []string, balance int) err
 	return err
 }
 
-func (p *postgres) client() func(ctx context.Context, from, to string, amount int) error {
+func (p *postgres) client(int) func(ctx context.Context, from, to string, amount int) error {
 	return func(ctx context.Context, from, to string, amount int) error {
 		var enough bool
 		return p.pool.QueryRow(ctx, "select transfer($1, $2, $3, $4)", uuid.New(), from, to, amount).Scan(&enough)

@@ -71,7 +71,7 @@ func (r *redisServer) open(ctx context.Context, accounts []string, balance int) 
 	return inParallel(accounts, func(name string) error { return r.pool.Set(ctx, name, balance, 0).Err() })
 }
 
-func (r *redisServer) client() func(ctx context.Context, from, to string, amount int) error {
+func (r *redisServer) client(int) func(ctx context.Context, from, to string, amount int) error {
 	return func(ctx context.Context, from, to string, amount int) error {
 		return transfer.Run(ctx, r.pool, []string{uuid.NewString(), from, to}, amount).Err()
 	}
