@@ -23,6 +23,7 @@ func read(t *testing.T, file string) string {
 
 func TestReferenceHasTheMetrics(t *testing.T) {
 	metric := regexp.MustCompile(`prometheus\.(Counter|Gauge|Histogram)Opts\{\s*Name: "(\w+)", Help: "(.*?)"`)
+	short := regexp.MustCompile(`\b(gauge)\("(sfc_\w+)", "(.*?)"`)
 	table := "| metric | type | target | meaning |\n|---|---|---|---|\n"
 	for _, file := range projectFiles(t, ".go") {
 		if strings.HasSuffix(file, "_test.go") {
@@ -31,7 +32,7 @@ func TestReferenceHasTheMetrics(t *testing.T) {
 		source := read(t, file)
 		metrics := metric.FindAllStringSubmatch(source, -1)
 		require.Len(t, metrics, strings.Count(source, `Name: "sfc_`), "%s declares a metric in a form that this test does not know", file)
-		for _, m := range metrics {
+		for _, m := range append(metrics, short.FindAllStringSubmatch(source, -1)...) {
 			target := "`" + strings.Split(file, "/")[1] + "`"
 			if strings.HasPrefix(file, "backends/internal/cluster/") || m[2] == "sfc_engine_recoveries_total" {
 				target = "`statefun`, `beam`"

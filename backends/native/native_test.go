@@ -11,8 +11,8 @@ import (
 )
 
 func TestOptions(t *testing.T) {
-	require.Equal(t, []string{"cache", "history", "horizon", "page-size", "queue"}, Backend{}.Options())
-	for _, name := range (Backend{}).Options() {
+	for _, name := range []string{"brokers", "cache", "history", "horizon", "page-size", "queue", "servers", "snapshot-after"} {
+		require.Contains(t, Backend{}.Options(), name)
 		for _, value := range []string{"", "0", "-1", "-1h", "much", "99999999999999999999"} {
 			_, err := Backend{}.Lower(nil, backends.Options{Target: map[string]string{name: value}})
 			require.ErrorContains(t, err, "option "+name+" of target native: want ", value)

@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/internal/browser"
+	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
@@ -174,6 +175,7 @@ func TestPage(t *testing.T) {
 	t.Run("chat", visitChat)
 	t.Run("native", visitNative)
 	t.Run("processes", visitProcesses)
+	t.Run("replicated", visitReplicated)
 	t.Run("statefun", visitStatefun)
 }
 
@@ -232,6 +234,19 @@ func visitStatefun(t *testing.T) {
 	v.see("main:has(.calls) .outage", "the job has no")
 	down.Store(false)
 	v.see("main:not(:has(.outage))", "")
+	require.Empty(t, v.Problems())
+}
+
+func visitReplicated(t *testing.T) {
+	broker, err := kafka.StartBroker(nil)
+	require.NoError(t, err)
+	t.Cleanup(broker.Close)
+	leader := example(t, "shop", "--servers=1", "--kafka", broker.Addresses()[0])
+	v := visit(t, example(t, "shop", "--replicate", "--kafka", broker.Addresses()[0]))
+	v.see(".role", "is a standby. The leader is http://127.0.0.1:")
+	v.buy()
+	require.NoError(t, v.Open(leader))
+	v.see(".role", "is the leader")
 	require.Empty(t, v.Problems())
 }
 

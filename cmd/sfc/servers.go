@@ -30,6 +30,7 @@ const serversFolder = "servers"
 // A fleet is the replicated servers of one program on this machine.
 type fleet struct {
 	listen, data string
+	page         bool
 	options      map[string]string // of the target, from all sources
 	urls         []atomic.Value    // of each server: a string, which is empty while the server is down
 }
@@ -38,18 +39,19 @@ type fleet struct {
 func (r *session) newFleet(options map[string]string, data string) (*fleet, error) {
 	servers, _ := option.ServersIn(options)
 	host, _, _ := net.SplitHostPort(r.listen)
-	_, err := os.Stat(filepath.Join(data, serversFolder))
+	_, noServers := os.Stat(filepath.Join(data, serversFolder))
+	_, noMark := os.Stat(filepath.Join(data, "replicated")) // the program would refuse the folder, too, but does not know --servers
 	switch fresh := r.c.Bool("fresh"); {
 	case fresh && options["kafka"] != "":
 		return nil, usage("--fresh cannot delete the log in your brokers: start anew with another --deployment and another --data")
-	case servers == 0 && err == nil && !fresh:
+	case servers == 0 && noServers == nil && noMark == nil && !fresh:
 		return nil, fmt.Errorf("the data in %q is replicated: add --servers; to go back to one server, save it with sfc backup, and use --restore with --fresh or another --data", relative(data))
 	case servers == 0:
 		return nil, nil
 	case host != "localhost" && !net.ParseIP(host).IsLoopback():
 		return nil, usage("--servers serves only this machine: give --listen a loopback address, or start each server with --replicate")
 	}
-	return &fleet{listen: r.listen, data: data, options: options, urls: make([]atomic.Value, servers)}, nil
+	return &fleet{listen: r.listen, data: data, page: r.c.Bool(option.Page.Name), options: options, urls: make([]atomic.Value, servers)}, nil
 }
 
 // serve runs the brokers and servers until ctx ends.
@@ -95,6 +97,9 @@ func (f *fleet) serve(ctx context.Context, p *prepared, stdout, stderr io.Writer
 	scheme, _, _ := strings.Cut(url, ":")
 	fmt.Fprintln(stderr, "sfc: `sfc cluster status` names the leader; a server that you kill starts again")
 	fmt.Fprintf(stdout, "listening on %s://%s\n", scheme, l.Addr())
+	if f.page {
+		fmt.Fprintf(stdout, "open %s://%s/ in a browser\n", scheme, l.Addr())
+	}
 	<-ctx.Done()
 	return nil
 }

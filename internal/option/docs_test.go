@@ -17,7 +17,7 @@ func TestDocumentsHaveTheOptions(t *testing.T) {
 			return slices.ContainsFunc(slices.Concat(Cluster, Kafka), func(k Option) bool { return k.Name == o.Name })
 		})
 	}
-	for part, options := range map[string]Set{"server": Program, "local": Local, "native": Native, "statefun": own(StateFun), "beam": own(Beam), "cluster": Cluster, "kafka": Kafka} {
+	for part, options := range map[string]Set{"server": Program, "local": Local, "native": Native[:len(Native)-len(Replicated)], "replication": Replicated, "statefun": own(StateFun), "beam": own(Beam), "cluster": Cluster, "kafka": Kafka} {
 		table := "| option | variable | default | meaning |\n|---|---|---|---|\n"
 		for _, o := range options {
 			name, preset := o.Name, ""

@@ -46,12 +46,23 @@ function Outage() {
   return problem ? <div class="notice bad outage" role="alert"><b>Outage:</b> {problem.detail}</div> : null
 }
 
+// Role shows whether a replicated server leads. The leader's address needs the scope cluster.
+function Role() {
+  const { value, problem } = useLive(async () => {
+    if (metrics(await send('/metrics')).get('sfc_replica_leader').samples[0].value) return 'This server is the leader.'
+    const leader = await send('/cluster', '{"operation":"status"}').then(text => JSON.parse(text).result.match(/^leader +(\S+): /)?.[1], () => null)
+    return leader ? `This server is a standby. The leader is ${leader}.` : 'This server is a standby.'
+  }, 3, [])
+  return value && !problem ? <p class="dim role">{value}</p> : null
+}
+
 function Page() {
   const [at, setAt] = useState(segments)
   const [refused, setRefused] = useState(null)
   const [turn, setTurn] = useState(0) // counts the tokens
   const { value, problem, reload } = useLive(async () => program(await get('/openapi.json')), 0, [turn])
-  const { value: target, problem: noTarget } = useLive(async () => metrics(await send('/metrics')).get('sfc_info')?.samples[0].labels.target, 0, [turn])
+  const { value: about, problem: noTarget } = useLive(async () => metrics(await send('/metrics')), 0, [turn])
+  const target = about?.get('sfc_info')?.samples[0].labels.target, replicated = about?.has('sfc_replica_leader')
   useEffect(() => {
     askForToken(setRefused)
     const moved = () => { setAt(segments()); scrollTo(0, 0) }
@@ -68,7 +79,7 @@ function Page() {
   useEffect(() => document.querySelector('.menu [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' }), [at, value])
   useEffect(() => { document.title = [at.slice(1).join('/') || at[0], value?.name ?? 'sfc'].filter(Boolean).join(' – ') }, [at, value])
   if (refused) return <Login why={refused} done={() => { setRefused(null); setTurn(turn + 1) }} />
-  const hasEngine = target === 'statefun' || target === 'beam' || noTarget?.code === 'PermissionDenied' // the token may not reveal the target
+  const hasEngine = replicated || target === 'statefun' || target === 'beam' || noTarget?.code === 'PermissionDenied' // the token may not reveal the target
   const item = (text, ...to) => {
     const here = to.length === 0 ? at.length === 0 || at[0] === 'call' : to.every((s, i) => at[i] === s)
     return <a href={link(...to)} aria-current={here ? 'page' : undefined}>{text}</a>
@@ -85,6 +96,7 @@ function Page() {
     </nav>
     <main tabIndex="-1">
       {hasEngine && <Outage />}
+      {replicated && <Role />}
       {problem && <><Trouble problem={problem} /><button onClick={reload}>Try again</button></>}
       {!value && !problem && <p class="loading dim">Loading…</p>}
       <View at={at} program={value} />
