@@ -87,6 +87,11 @@ func TestTutorialOnFlink(t *testing.T) {
 	runDocument(t, t.TempDir(), sessions(read(t, "docs/tutorial.md"), true))
 }
 
+func TestReplicationOnKafka(t *testing.T) {
+	sample.With(t, sample.Engines)
+	runDocument(t, t.TempDir(), sessions(read(t, "docs/replication.md"), true))
+}
+
 // runDocument runs the steps of a document, with sfc installed in the folder bin.
 func runDocument(t *testing.T, bin string, steps []step) {
 	s := newSession(t, bin)

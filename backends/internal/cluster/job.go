@@ -94,7 +94,7 @@ func (a *App) Operate(ctx context.Context, o gateway.Operation, progress func(st
 	case o.Name == "mirror":
 		return a.rebuildMirror(ctx, o.Location, progress)
 	case m == nil:
-		return "", gateway.Errorf("Unimplemented", "this server manages no Flink job: send the command to one with --flink or --engine=spawn")
+		return "", gateway.Errorf("Unimplemented", "this server manages no Flink job: send the command to the one that does; for the health of any engine, see /readyz?engine")
 	case !m.HoldsEntities() && (o.Name == "savepoint" || o.Name == "restore"):
 		return "", gateway.Errorf("Unimplemented", "this target keeps the entities in Kafka, so it has no savepoints: `sfc cluster upgrade` starts its job")
 	}

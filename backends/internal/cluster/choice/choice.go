@@ -75,7 +75,7 @@ func Of(target string, flag func(name string) string) (Choice, error) {
 	if c.OnFlink = c.Engine != option.Embedded; target == Beam {
 		c.OnFlink, err = c.beamOnFlink(word)
 	} else if c.Role != All && c.Engine != option.Remote {
-		err = fmt.Errorf("--role=%s is a part of an application on a remote engine: add --engine=remote and --kafka", c.Role)
+		err = fmt.Errorf("--role=%s is a part of an application on a remote engine: add --engine=remote", c.Role)
 	}
 	c.Ignored = slices.Clone(ignored[c.Engine])
 	if !c.OnFlink || c.Role == Functions {
@@ -104,8 +104,12 @@ func (c Choice) beamOnFlink(flag func(name string) string) (flink bool, err erro
 		err = errors.New("--flink selects your own cluster: name the brokers with --kafka and Beam's job server with --job-server, or add --engine=embedded")
 	case remote && !kafka:
 		err = errors.New("--engine=remote: name the brokers with --kafka")
+	case flink && remote && !jobServer && flag("runner") == "":
+		err = errors.New("--flink runs the pipeline through Beam's job server: name that with --job-server")
 	case flink && !spawn && (!kafka || !jobServer):
 		err = errors.New("--runner=flink: add --engine=spawn to start Kafka and Flink beside the program, or name those that run with --kafka, --job-server and --flink")
+	case !flink && jobServer && flag("runner") != "":
+		err = errors.New("--runner=prism uses no job server: leave out --job-server, or use --runner=flink")
 	case !flink && jobServer:
 		err = errors.New("--job-server is where Flink is asked to run the pipeline: add --runner=flink")
 	}

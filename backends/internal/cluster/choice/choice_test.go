@@ -34,6 +34,7 @@ func TestOf(t *testing.T) {
 		{"--kafka=k --job-server=j", "", "!add --runner=flink"},
 		{"--kafka-security=ssl", "embedded -kafka-security", "embedded -kafka-security"},
 		{"--kafka-security=ssl --workers=1", "spawn flink -kafka-security", "spawn flink -kafka-security"},
+		{"--kafka=k --job-server=j --runner=prism", "", "!leave out --job-server"},
 		{"--runner=flink", "", "!add --engine=spawn"},
 		{"--runner=prism --engine=spawn", "", "spawn"},
 		{"--role=gateway", "!add --engine=remote", "!name the Kafka"},
