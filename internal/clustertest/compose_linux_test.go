@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -44,6 +46,19 @@ func TestCompose(t *testing.T) {
 			}
 		})
 	}
+	t.Run("native", func(t *testing.T) {
+		p := newProject(t, "native", java, "--servers=2")
+		for i, name := range []string{"server-1", "server-2"} { // here, all services share the ports of one network
+			s, port := p.Services[name], strconv.Itoa(8484+i)
+			s.Environment = append(s.Environment, "SFC_LISTEN=0.0.0.0:"+port)
+			s.Command[0] = strings.Replace(s.Command[0], "8484", port, 1) // --advertise
+		}
+		n := p.serve()
+		p.order(n, "o1")
+		p.await("http://127.0.0.1:8485/v1/Order/o1", "mail of o1")
+		p.kill("server-1")
+		p.await("http://127.0.0.1:8485/v1/Order/o1", "mail of o1")
+	})
 	t.Run("recovery", func(t *testing.T) { recoverProject(newProject(t, "statefun", java)) })
 }
 

@@ -48,9 +48,10 @@ type project struct {
 	kills                     map[string]func() // by service
 }
 
-// newProject compiles testdata/pay. java is the home folder of Java.
-func newProject(t *testing.T, target, java string) *project {
+// newProject compiles testdata/pay. java is the home folder of Java, and flags are for sfc compile.
+func newProject(t *testing.T, target, java string, flags ...string) *project {
 	b := newBuilder(t)
+	b.flags = flags
 	p := &project{t: t, target: target, bundle: filepath.Join(b.dir, "pay-"+target), exe: b.pay(target), java: java, dir: t.TempDir(), kills: map[string]func(){}}
 	require.NoError(t, yaml.Unmarshal([]byte(p.read(p.bundle, "compose.yaml")), p))
 	hosts := "127.0.0.1 localhost\n"
@@ -125,9 +126,11 @@ func (p *project) build(stage string) (i image) {
 
 // create makes a new container for a service, and returns a function that makes its command.
 func (p *project) create(name string, s service) func() *exec.Cmd {
-	i, root := p.pull(s.Image), p.t.TempDir()
+	i, root := image{}, p.t.TempDir()
 	if s.Image == "" {
 		i = p.build(s.Build.Target)
+	} else {
+		i = p.pull(s.Image)
 	}
 	args := []string{"--mount", "--uts", "--pid", "--kill-child", "testdata/images/enter.sh", root, name, cmp.Or(s.User, i.user)}
 	for _, path := range []string{"/usr", "/bin", "/lib", "/lib64", "/etc", "/dev/null", "/dev/random", "/dev/urandom"} {

@@ -33,6 +33,7 @@ import (
 type builder struct {
 	t         testing.TB
 	root, dir string
+	flags     []string // of sfc compile
 }
 
 func newBuilder(t testing.TB) builder {
@@ -40,7 +41,7 @@ func newBuilder(t testing.TB) builder {
 	own, err := module.Find(".")
 	require.NoError(t, err)
 	module.Changed(module.Sources(own.Dir))
-	b := builder{t, own.Dir, t.TempDir()}
+	b := builder{t, own.Dir, t.TempDir(), nil}
 	b.run(own.Dir, "go", "build", "-ldflags=-s -w", "-o", b.dir, "./cmd/sfc")
 	return b
 }
@@ -55,7 +56,7 @@ func (b builder) run(dir, name string, args ...string) {
 // compile returns the executable of the package pkg in the folder dir. It is the next version of the one that was compiled there before.
 func (b builder) compile(target, dir, pkg string) string {
 	bundle, exe := filepath.Join(b.dir, filepath.Base(filepath.Join(dir, pkg))+"-"+target), filepath.Join(b.t.TempDir(), "program")
-	b.run(dir, filepath.Join(b.dir, "sfc"), "compile", "--target", target, "-o", bundle, pkg)
+	b.run(dir, filepath.Join(b.dir, "sfc"), append(append([]string{"compile", "--target", target, "-o", bundle}, b.flags...), pkg)...)
 	out, err := module.Build(b.t.Context(), bundle, exe) // unlike go build, it adds nothing to the build cache for a new folder
 	require.NoError(b.t, err, "%s", out)
 	return exe

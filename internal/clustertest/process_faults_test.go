@@ -28,7 +28,7 @@ import (
 
 const tills = 8
 
-// A shop places orders through two gateways.
+// A shop places orders through several gateways.
 type shop struct {
 	t        *testing.T
 	gateways []*node
@@ -72,7 +72,7 @@ func (s *shop) send(id, name string, args ...any) {
 	defer func(begin time.Time) { s.slowest.Store(max(s.slowest.Load(), int64(time.Since(begin)))) }(time.Now())
 	for i, end := int(s.placed.Load()), time.Now().Add(5*time.Minute); s.t.Context().Err() == nil; i++ {
 		ctx, cancel := context.WithTimeout(s.t.Context(), 3*time.Second)
-		a, err := s.gateways[i%2].client.Call(ctx, r)
+		a, err := s.gateways[i%len(s.gateways)].client.Call(ctx, r)
 		if cancel(); err == nil && a.Code == "" {
 			return
 		}
@@ -88,7 +88,7 @@ func (s *shop) send(id, name string, args ...any) {
 func (s *shop) query(order int) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
 	defer cancel()
-	found, err := s.gateways[order%2].client.Query(ctx, api.Selection{Type: "Order", Key: fmt.Sprint("o", order)})
+	found, err := s.gateways[order%len(s.gateways)].client.Query(ctx, api.Selection{Type: "Order", Key: fmt.Sprint("o", order)})
 	if err == nil && found.Code == "" && assert.Len(s.t, found.Select[0].Entities, 1, "order %d", order) {
 		s.queried.Add(1)
 	}
