@@ -27,7 +27,7 @@ func (p *Process) replication() map[string]string {
 			options[o.Name] = value
 		}
 	}
-	if !slices.Contains(p.backend.Options(), option.Replicate.Name) || !option.Replicates(options) {
+	if !slices.Contains(p.backend.Options(), option.Replicate.Name) || !option.Replicates(options) || options[option.Replicate.Name] == "false" {
 		return nil
 	}
 	return options

@@ -56,7 +56,8 @@ func optionFlags() []cli.Flag {
 			help = "`value` that depends on the target; see sfc targets NAME"
 		}
 		const category = "Target options, also in sfc.yaml"
-		if help += " (" + list + ")"; name == option.Replicate.Name {
+		help += " (" + list + ")"
+		if o := option.Replication.Find(name); o != nil && o.IsSwitch {
 			return &cli.BoolFlag{Name: name, Usage: help, Category: category}
 		}
 		return &cli.StringFlag{Name: name, Usage: help, Category: category}
