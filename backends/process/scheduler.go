@@ -110,6 +110,9 @@ func (s *Scheduler) run() {
 		var err error
 		select {
 		case <-s.stop:
+			if s.calls.shared != nil && !s.held {
+				_, _ = s.step() // stores the answers for goroutines; after an error, the next leader makes their calls again
+			}
 			return
 		case f := <-s.work:
 			f()

@@ -1,4 +1,4 @@
-// This file checks how a virtual clock moves.
+// This file checks how a virtual clock moves, and how a scheduler stops.
 
 package process
 
@@ -25,4 +25,27 @@ func TestAdvanceEndsWithoutWaiting(t *testing.T) {
 	s := Start(&busy{}, clock.Now, Outside{}, true)
 	defer s.Close()
 	require.EqualError(t, s.Advance(t.Context(), clock, time.Minute), "LimitExceeded: processes have gone on 100000 times at 2026-01-02T03:04:05Z, and do not wait")
+}
+
+// moving is a replicated store that collects the processes that take turns.
+type moving struct {
+	one
+	replicatedStore
+}
+
+func TestHandoverStoresAnswersForGoroutines(t *testing.T) {
+	for range 20 { // the scheduler finds the answer and the stop at once, and takes either first
+		m, id := &moving{}, callID{process: 1, number: 1}
+		m.p = Process{ID: 1, Goroutines: true, Waits: "f", Calls: []execution.Call{{Number: 1}}}
+		s := Start(m, time.Now, Outside{}, false)
+		require.NoError(t, s.Do(t.Context(), func() error {
+			s.calls.live.of[1] = &liveProcess{calls: map[callID]*liveCall{id: {}}}
+			s.calls.answer(answer{callID: id})
+			go s.Close()
+			<-s.stop
+			return nil
+		}))
+		<-s.ended
+		require.Len(t, m.ran, 1)
+	}
 }

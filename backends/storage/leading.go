@@ -95,6 +95,9 @@ func (l *leading) Deaths(call [3]uint64) uint64 {
 
 // BeginAttempt notes an attempt of a call until end is called. It returns nil if this leader must not make the attempt.
 func (l *leading) BeginAttempt(call [3]uint64, deaths uint64) (end func()) {
+	if l.draining.Load() { // or Stop could count the refused attempt, and the successor would wait for it
+		return nil
+	}
 	l.guard.Lock()
 	turns, inherited := l.inherited[call[0]]
 	l.guard.Unlock()
