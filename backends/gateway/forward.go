@@ -90,6 +90,7 @@ func (f *forwarder) single(out *http.Request, x *held) (done bool, err error) {
 		if !plain(x.w, x.r) {
 			return true, nil
 		}
+		_ = x.control.SetReadDeadline(time.Now().Add(readTimeout)) // the request may have been held for longer
 		body, fail := x.h.body(x.w, x.r)
 		if fail != nil {
 			writeProblem(x.w, fail, "")

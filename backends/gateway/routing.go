@@ -73,9 +73,10 @@ func (g *routing) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		pause := time.Until(route.HoldUntil)
 		if route.URL != "" {
 			if from != "" {
-				if !x.stopHeartbeat() {
-					misdirected(w)
+				if x.stopHeartbeat() {
+					panic(http.ErrAbortHandler) // the client must notice that its requests have no responses
 				}
+				misdirected(w)
 				return
 			}
 			if g.forward(route, x) {
