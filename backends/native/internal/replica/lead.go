@@ -94,7 +94,7 @@ func (n *node) claim() (t term, err error) {
 	t = n.term
 	if n.seeds && t.Snapshot.Key == "" {
 		n.log.Info("seeding the log from the data folder")
-		if t.Snapshot, err = n.writeSnapshot(n.ctx, n.folder, chain.Position{}); err != nil {
+		if t.Snapshot, err = n.writeSnapshot(n.ctx, n.folder, n.covered()); err != nil {
 			return t, err
 		}
 		n.publish(func() { n.term = t })

@@ -56,7 +56,7 @@ func (l *leader) keepLogBounded() {
 	if !due && !trims || n.store(true) != nil {
 		return
 	}
-	done, folder, at := make(chan upkeep, 1), n.folder, n.state.Settled
+	done, folder, at := make(chan upkeep, 1), n.folder, n.covered()
 	k.busy = done
 	n.calls.Go(func() {
 		var u upkeep
@@ -94,16 +94,20 @@ func (n *node) isSnapshotDue() (due bool) {
 			due = due || p.Stranded && age > n.keep
 		}
 	})
-	erased, _ := n.folder.Erased() // a failed disk stops the server
+	erased := n.covered().Erased
 	return due || n.state.Bytes-last.Bytes > max(n.snapshotMiB<<20, last.Size) || age > snapshotEvery || erased != last.Erased && age > n.erasure
 }
 
-// writeSnapshot writes a snapshot of a folder that has stored the position at, or a later one.
-func (n *node) writeSnapshot(ctx context.Context, folder standby.Folder, at chain.Position) (a announcement, err error) {
-	if a.Erased, err = folder.Erased(); err == nil {
-		a.Location, err = snapshot.Write(ctx, n.snapshots, n.dir, n.program.ID, folder.Backup)
-	}
-	a.Offset, a.Bytes, a.Time = at.Offset, at.Bytes, time.Now()
+// covered returns what a snapshot that begins now has at least. An erasure after its offset must not count: the log keeps those records.
+func (n *node) covered() announcement {
+	erased, _ := n.folder.Erased() // a failed disk stops the server
+	return announcement{Offset: n.state.Settled.Offset, Bytes: n.state.Settled.Bytes, Erased: erased}
+}
+
+// writeSnapshot writes a snapshot, and completes a, the result of [node.covered]. The folder may be closed meanwhile.
+func (n *node) writeSnapshot(ctx context.Context, folder standby.Folder, a announcement) (_ announcement, err error) {
+	a.Location, err = snapshot.Write(ctx, n.snapshots, n.dir, n.program.ID, folder.Backup)
+	a.Time = time.Now()
 	return a, err
 }
 
