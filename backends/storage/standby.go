@@ -117,6 +117,8 @@ func (f *standbyFolder) wouldHold() (bool, error) {
 	return isSet(n) || f.options.Hold && n == *f.holds, err
 }
 
+func (f *standbyFolder) Succeed(old standby.Folder) { f.holds = old.(*standbyFolder).holds }
+
 func (f *standbyFolder) Lead(term standby.Term) (standby.Engine, error) {
 	e := newEngine(f.watch.dir, f.options)
 	e.disk, e.db, e.logs, e.options.Hold = f.Engine, f.db, f.logs, false

@@ -24,6 +24,8 @@ type Folder interface {
 	Check() error
 	// Lead starts an engine whose writes all go through the log. The previous engine must be closed.
 	Lead(Term) (Engine, error)
+	// Succeed takes over what the server has learned with a closed folder, whose database a snapshot has replaced.
+	Succeed(old Folder)
 	// Erased returns a value that changes with each erasure.
 	Erased() (string, error)
 	// Seed prepares a folder that was not replicated to be the first state of a log. It makes the checks of Check first.

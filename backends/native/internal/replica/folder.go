@@ -165,8 +165,8 @@ func (n *node) resume() error {
 
 // replaceDatabase moves the database to trash, and takes that of the data folder from. A crash in between leaves an empty folder.
 func (n *node) replaceDatabase(from, trash string) error {
-	db := filepath.Join(n.dir, storage.Folder)
-	err := n.folder.Close()
+	db, old := filepath.Join(n.dir, storage.Folder), n.folder
+	err := old.Close()
 	if n.folder = nil; err == nil {
 		err = os.Rename(db, trash)
 	}
@@ -176,7 +176,10 @@ func (n *node) replaceDatabase(from, trash string) error {
 	if syncFolder(n.dir); err != nil {
 		return n.inFolder(err)
 	}
-	return n.openFolder()
+	if err = n.openFolder(); err == nil {
+		n.folder.Succeed(old)
+	}
+	return err
 }
 
 // checkOrigin stops the server if its folder has data that does not come from the log with the term t.

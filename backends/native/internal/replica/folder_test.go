@@ -192,3 +192,19 @@ func writeSample(d *deployment, dir string) {
 	require.NoError(d, err)
 	require.NoError(d, os.WriteFile(dir+"/topics.json", text, 0o644))
 }
+
+func TestHoldStaysLapsedAfterJoin(t *testing.T) {
+	d := newDeployment(t)
+	a, b := d.start("", "--hold"), d.start("", "--hold")
+	b.node.publish(func() { // freezes it
+		require.Contains(t, a.send("POST", "/v1/processes/resume", ""), "200 ")
+		for range 3 { // each erasure trims the log, and b may fetch once more
+			end := a.view().next
+			require.Contains(t, a.send("POST", "/erase/Counter/1", ""), "200 ")
+			d.eventually(func() bool { return d.first(a.topic("log")) >= end })
+		}
+	})
+	a.stop()
+	d.eventually(b.leads)
+	require.NotContains(t, b.send("GET", "/v1/processes", ""), `"held":true`)
+}
