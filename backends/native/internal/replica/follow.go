@@ -77,7 +77,9 @@ func (n *node) defers() bool {
 	e := &n.election
 	if n.state.IsEmpty() && !n.seeds && (e.seeder != "" || e.notices < 2) {
 		if e.seeder != "" {
-			n.progress.Do(func() { n.log.Info("waiting for the server whose data seeds the log", "server", e.seeder) })
+			n.progress.Do(func() {
+				n.log.Info("waiting for the server whose data seeds the log: if that data is gone, choose another --deployment", "server", e.seeder)
+			})
 		}
 		return true
 	}
@@ -122,7 +124,7 @@ func (n *node) observe(r chain.Record) {
 		}
 		if p.URL != n.self.URL {
 			n.livePeers()[p.ID] = p
-		} else if e.notices > 1 {
+		} else if e.notices > 1 || n.leader != nil {
 			n.warnings.Do(func() {
 				n.log.Warn("another server advertises the same URL: give each its own --advertise", "url", p.URL)
 			})
