@@ -27,10 +27,7 @@ const (
 	topicPublished   = "published" // the origin of the log, and the number of the last published message
 )
 
-const (
-	trimEvery = time.Minute // of the topics requests and published
-	maxInputs = 1024        // that are decoded at a time
-)
+const maxInputs = 1024 // that are decoded at a time
 
 // bridging says which topics a deployment has besides its log.
 type bridging struct {
@@ -108,7 +105,7 @@ func (l *leader) exchange(t term) error {
 	ctx, fail := context.WithCancelCause(l.ctx)
 	var running sync.WaitGroup
 	running.Go(func() { fail(p.run(ctx, l.engine)) })
-	for begun := 0; t.Requests && ctx.Err() == nil; feed.Sleep(ctx, trimEvery) { // partitions may be added
+	for begun := 0; t.Requests && ctx.Err() == nil; feed.Sleep(ctx, n.trimEvery) { // partitions may be added
 		count, err := n.client.Exists(n.topic(topicRequests))
 		if err != nil {
 			fail(err)
@@ -145,7 +142,7 @@ func (l *leader) consume(ctx context.Context, origin string, number int) error {
 				inputs, size, err = nil, 0, l.engine.Consume(source, inputs)
 			}
 		}
-		if next = b.Next; err == nil && time.Since(trimmed) > trimEvery {
+		if next = b.Next; err == nil && time.Since(trimmed) > n.trimEvery {
 			trimmed, err = time.Now(), p.Delete(stored)
 		}
 	}

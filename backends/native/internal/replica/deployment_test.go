@@ -3,6 +3,7 @@
 package replica
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -22,6 +23,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
+	"github.com/stateful-entities/sfc/backends/internal/chain"
 	"github.com/stateful-entities/sfc/backends/native/internal/server"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/api"
@@ -36,33 +38,71 @@ type deployment struct {
 	*testing.T
 	broker string
 	client *kafka.Client
-	down   atomic.Bool // the broker drops all connections
-	ir     []byte      // of the servers that start from now on
+	down   atomic.Bool                             // the broker drops all connections
+	ir     []byte                                  // of the servers that start from now on
+	tap    atomic.Pointer[func(chain.Record) fate] // sees the beginning of each record before the broker
 	timing timing
 	http   http.Client
 }
 
 type cutListener struct {
 	net.Listener
-	down *atomic.Bool
+	d *deployment
 }
 
 func (l cutListener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
-	return cutConn{c, l.down}, err
+	return &cutConn{Conn: c, d: l.d}, err
 }
 
 type cutConn struct {
 	net.Conn
-	down *atomic.Bool
+	d    *deployment
+	mute atomic.Bool
 }
 
-func (c cutConn) Read(p []byte) (int, error) {
+func (c *cutConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	if c.down.Load() {
+	what := delivered
+	if f, i := c.d.tap.Load(), bytes.Index(p[:n], []byte("sfc-log")); f != nil && i >= 0 {
+		r, _ := chain.Decode(p[i:n])
+		what = (*f)(r)
+	}
+	if c.d.down.Load() || what == lost {
 		return 0, cmp.Or(c.Close(), io.EOF)
 	}
+	c.mute.CompareAndSwap(false, what == unacknowledged)
 	return n, err
+}
+
+func (c *cutConn) Write(p []byte) (int, error) {
+	if c.mute.Load() {
+		return 0, cmp.Or(c.Close(), io.EOF)
+	}
+	return c.Conn.Write(p)
+}
+
+// A fate is what becomes of a record on its way to the log.
+type fate int
+
+const (
+	delivered fate = iota
+	unacknowledged
+	lost
+)
+
+// at has f decide the fate of the n-th record of a kind from now on. The channel is closed when it has.
+func (d *deployment) at(kind chain.Kind, n int64, f func(chain.Record) fate) <-chan struct{} {
+	var count atomic.Int64
+	done := make(chan struct{})
+	d.tap.Store(new(func(r chain.Record) fate {
+		if r.Kind != kind || count.Add(1) != n {
+			return delivered
+		}
+		defer close(done)
+		return f(r)
+	}))
+	return done
 }
 
 func newDeployment(t *testing.T) *deployment {
@@ -72,10 +112,11 @@ func newDeployment(t *testing.T) *deployment {
 
 func otherDeployment(t *testing.T) *deployment {
 	d := &deployment{T: t, ir: gatewaytest.Text(), timing: timing{heartbeat: 50 * time.Millisecond, vacancy: 600, patience: time.Minute, hold: time.Minute}}
+	d.timing.trimEvery = time.Minute
 	d.http.Transport = &http.Transport{DisableKeepAlives: true}
 	b, err := kafka.StartBroker(func(network, address string) (net.Listener, error) {
 		l, err := net.Listen(network, address)
-		return cutListener{l, &d.down}, err
+		return cutListener{l, d}, err
 	})
 	require.NoError(t, err)
 	t.Cleanup(b.Close)
@@ -112,7 +153,9 @@ func (m *machine) Write(p []byte) (int, error) {
 }
 
 // try starts a server, and waits until it listens or has exited. An empty dir means a new folder.
-func (d *deployment) try(dir string, args ...string) *machine {
+func (d *deployment) try(dir string, args ...string) *machine { return d.launch(dir, args...).await() }
+
+func (d *deployment) launch(dir string, args ...string) *machine {
 	p := gatewaytest.Program()
 	m := &machine{Settings: NewSettings(p, d.ir), d: d, dir: cmp.Or(dir, d.TempDir()), listens: make(chan struct{}), exited: make(chan struct{})}
 	m.timing = d.timing
@@ -128,11 +171,15 @@ func (d *deployment) try(dir string, args ...string) *machine {
 			d.Log(m.url, "\n", m.log.String())
 		}
 	})
+	return m
+}
+
+func (m *machine) await() *machine {
 	select {
 	case <-m.listens:
 	case <-m.exited:
 	case <-time.After(time.Minute):
-		d.Fatal("a server does not start")
+		m.d.Fatal("a server does not start")
 	}
 	return m
 }
@@ -273,6 +320,10 @@ func (l *load) continues() {
 	l.d.eventually(func() bool { return l.count() > before+50 })
 }
 
+type quiet struct{ pebble.Logger }
+
+func (quiet) Infof(string, ...any) {}
+
 // equal stops idle servers, and compares their databases key by key.
 func (d *deployment) equal(servers ...*machine) {
 	end, err := d.client.End(servers[0].topic("log"), 0)
@@ -284,7 +335,7 @@ func (d *deployment) equal(servers ...*machine) {
 	var first map[string]string
 	for _, m := range servers {
 		m.kill()
-		db, err := pebble.Open(filepath.Join(m.dir, storage.Folder), &pebble.Options{ReadOnly: true})
+		db, err := pebble.Open(filepath.Join(m.dir, storage.Folder), &pebble.Options{ReadOnly: true, Logger: quiet{pebble.DefaultLogger}})
 		require.NoError(d, err)
 		it, err := db.NewIter(nil)
 		require.NoError(d, err)

@@ -91,7 +91,7 @@ func (p *publisher) commit(messages [][]byte, last uint64) (err error) {
 		records = append(records, r)
 	}
 	var obsolete int64
-	if time.Since(p.trimmed) > trimEvery {
+	if time.Since(p.trimmed) > n.trimEvery {
 		p.trimmed = time.Now()
 		obsolete, _ = n.client.End(n.topic(topicPublished), 0) // otherwise the next time
 	}

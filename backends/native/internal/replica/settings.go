@@ -45,6 +45,7 @@ type timing struct {
 	hold      time.Duration // of requests while there is no leader
 	keep      time.Duration // of what a snapshot replaces, for servers that are reading it
 	erasure   time.Duration // least time between snapshots that erasures cause
+	trimEvery time.Duration // of the topics requests and published
 }
 
 // expiry returns the vacancy as a time.
@@ -54,6 +55,7 @@ func (t timing) expiry() time.Duration { return time.Duration(t.vacancy) * 2 * t
 func NewSettings(p *runner.Program, text []byte) *Settings {
 	return &Settings{program: p, ir: text, timing: timing{
 		heartbeat: 250 * time.Millisecond, vacancy: 5, patience: 15 * time.Second, hold: 10 * time.Second, keep: 10 * time.Minute, erasure: time.Hour,
+		trimEvery: time.Minute,
 	}}
 }
 
