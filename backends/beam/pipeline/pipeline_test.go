@@ -33,7 +33,7 @@ func TestFlagsGoTogether(t *testing.T) {
 		"--role=gateway --kafka=k:1":                     "",
 		"--engine=remote":                                "name the brokers",
 		"--engine=embedded --kafka=k:1":                  "leave out --kafka",
-		"--kafka=k:1 --flink=http://f:1":                 "name those that run",
+		"--kafka=k:1 --flink=http://f:1":                 "name that with --job-server",
 		"--role=gateway":                                 "name the Kafka",
 		"--role=pipeline":                                "want all, gateway",
 		"--runner=spark":                                 "want prism, flink",
