@@ -102,6 +102,7 @@ func (l *leader) exchange(t term) error {
 		return err
 	}
 	n.publish(func() { n.stalled = nil })
+	n.log.Info("this server exchanges records with Kafka", "topics", n.topic("*"), "requests", t.Requests, "changes", t.Changes)
 	ctx, fail := context.WithCancelCause(l.ctx)
 	var running sync.WaitGroup
 	running.Go(func() { fail(p.run(ctx, l.engine)) })

@@ -103,6 +103,7 @@ func TestWithoutKafka(t *testing.T) {
 		require.Regexp(t, `"Unavailable".*"id":"r"`, m.send("POST", "/v1/requests", `{"id":"r","method":"Counter.Bump","key":"1"}`))
 		require.Regexp(t, "^503 .*Kafka", m.send("GET", "/readyz?engine", ""))
 	}
+	d.eventually(func() bool { return servers[1].node.Route().URL == "" })
 	d.down.Store(false)
 	for i, m := range servers {
 		d.eventually(func() bool { return strings.HasPrefix(m.send("GET", "/readyz?engine", ""), "200 ") })

@@ -200,8 +200,11 @@ func (n *node) checkRestored() error {
 
 // Detach releases the data folder of a stopped server from its log. It returns the results of [standby.Folder.Detach].
 func Detach(dir string, p *runner.Program, text []byte) (position uint64, held bool, err error) {
-	if !exists(dir, standby.MarkFile) || !exists(dir, storage.Folder) {
-		return 0, false, fmt.Errorf("data folder %q has no replicated data", dir)
+	if !exists(dir, storage.Folder) {
+		return 0, false, fmt.Errorf("data folder %q has no database: correct --data", dir)
+	}
+	if !exists(dir, standby.MarkFile) {
+		return 0, false, fmt.Errorf("data folder %q belongs to no deployment: it can already run alone, or seed a log", dir)
 	}
 	folder, err := storage.OpenStandby(dir, p, text, storage.Options{})
 	if err != nil {

@@ -127,6 +127,8 @@ func TestFromOneMachineAndBack(t *testing.T) {
 	position, _, err := Detach(m.dir, m.program, m.ir)
 	require.NoError(t, err)
 	require.EqualValues(t, 2, position)
+	_, _, err = Detach(m.dir, m.program, m.ir)
+	require.ErrorContains(t, err, "belongs to no deployment")
 	m = d.start(m.dir, alone)
 	require.Equal(t, "2", m.call(bump))
 	m.stop()
@@ -145,6 +147,7 @@ func TestFromOneMachineAndBack(t *testing.T) {
 
 func TestWrongFlags(t *testing.T) {
 	d := newDeployment(t)
+	require.Contains(t, d.start("", "--replicate=false", "--kafka-requests").log.String(), "kafka-requests has no effect")
 	d.refused("add --kafka", "", "--kafka=")
 	d.refused(`want host:port, got "k1"`, "", "--kafka=k1")
 	d.refused("name this machine", "", "--advertise=http://0.0.0.0:8484")

@@ -152,6 +152,7 @@ func (n *node) retry(f func() error) {
 			return
 		}
 		if n.complain(err); n.client == nil || time.Since(began) > n.patience {
+			n.setRoute(route{why: errNoLeader}, 0) // or requests would wait for a leader that may be frozen and replaced
 			n.open()
 		}
 	}

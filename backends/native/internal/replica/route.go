@@ -43,7 +43,7 @@ func (n *node) setRoute(r route, hold time.Duration) {
 	}
 }
 
-// routeToLeader sets the route of a standby. One that loses Kafka keeps its route, which is safe: the leader checks each request against the log.
+// routeToLeader sets the route of a standby. One that loses Kafka keeps its route for a while, which is safe: the leader checks each request against the log.
 func (n *node) routeToLeader(vacant bool) {
 	if url := n.term.Leader.URL; vacant || url == n.self.URL {
 		n.setRoute(route{why: errNoLeader}, n.hold)

@@ -26,7 +26,7 @@ type Replication interface {
 func Target(p *runner.Program, text []byte, limits runner.Limits, replication Replication) gateway.Target {
 	var o storage.Options
 	var replicate bool
-	var brokers flag.Value
+	flags := new(flag.FlagSet)
 	var cacheMiB int64
 	var restore, try string
 	return gateway.Target{
@@ -50,7 +50,7 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 					fs.String(x.Name, x.Preset, x.Help)
 				}
 			}
-			brokers = fs.Lookup(option.LogKafka.Name).Value
+			flags = fs
 		},
 		Open: func(g gateway.Options) (gateway.Executor, error) {
 			if g.Data == "" {
@@ -73,9 +73,12 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 				return nil, errors.New("--replicate: this executable was built without replication: build the bundle that `sfc compile` writes")
 			case replicate:
 				return replication.Open(g, o, restore)
-			case brokers != nil && brokers.String() != "":
-				g.Log.Warn("the option kafka has no effect without --replicate: the data is only in the folder", "folder", g.Data)
 			}
+			flags.Visit(func(f *flag.Flag) {
+				if x := option.Replication.Find(f.Name); x != nil && f.Name != option.Replicate.Name && f.Value.String() != x.Preset {
+					g.Log.Warn("the option "+f.Name+" has no effect without --replicate: the data is only in the folder", "folder", g.Data)
+				}
+			})
 			if restore != "" {
 				if err := storage.Restore(restore, g.Data, p, text, o, os.Stderr); err != nil {
 					return nil, fmt.Errorf("--restore %q: %w", restore, err)
