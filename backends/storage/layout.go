@@ -45,7 +45,7 @@ import (
 //	m "position", m "term" → how far the folder has followed the log, and who leads there
 //	m "outbox"      → 8 bytes: number of the newest message
 //	q NUMBER        → message that may not be published yet (outbox.go)
-//	s SOURCE        → 8 bytes: offset of the next input
+//	s SOURCE        → cursor of the last input
 const (
 	prefixAddress = 'a'
 	prefixAttempt = 'c'

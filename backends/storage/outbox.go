@@ -81,7 +81,7 @@ func (l *leading) Consume(source string, inputs []standby.Input) error {
 				resp, err = x.answer(request)
 			}
 			x.emit(in.Reply(resp))
-			x.group.puts = append(x.group.puts, keyValue{key, number(uint64(in.Next))})
+			x.group.puts = append(x.group.puts, keyValue{key, in.Cursor})
 			x.boundCache()
 			return err
 		}}
@@ -89,14 +89,7 @@ func (l *leading) Consume(source string, inputs []standby.Input) error {
 	return l.runTasks(tasks)
 }
 
-func (l *leading) Consumed(source string) (int64, error) {
-	b, err := l.value(sourceKey(source))
-	if b == nil {
-		return 0, err
-	}
-	n, err := parseNumber(sourceKey(source), b)
-	return int64(n), err
-}
+func (l *leading) Consumed(source string) ([]byte, error) { return l.value(sourceKey(source)) }
 
 func (l *leading) Outgoing(ctx context.Context, after uint64) (messages [][]byte, last uint64, err error) {
 	size := 0

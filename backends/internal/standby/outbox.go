@@ -13,8 +13,8 @@ import (
 type Outbox interface {
 	// Consume runs inputs in their order, and waits until they are committed. After an error, a prefix of them may be.
 	Consume(source string, inputs []Input) error
-	// Consumed returns Input.Next of the last committed input of a source, or 0.
-	Consumed(source string) (int64, error)
+	// Consumed returns Input.Cursor of the last committed input of a source, or nil.
+	Consumed(source string) ([]byte, error)
 	// Outgoing returns some consecutive messages with numbers above after, and the number of the last.
 	Outgoing(ctx context.Context, after uint64) (messages [][]byte, last uint64, err error)
 	// Forget deletes the messages with the numbers first to last.
@@ -23,7 +23,7 @@ type Outbox interface {
 
 // An Input is a record of a source, such as a partition.
 type Input struct {
-	Next    int64                           // offset after it
+	Cursor  []byte                          // its position in the source
 	Request *execution.Request              // nil if there is nothing to run
 	Reply   func(execution.Response) []byte // returns the message for the outbox
 }

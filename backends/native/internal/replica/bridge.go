@@ -8,13 +8,10 @@ package replica
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"sync"
-	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
-	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/internal/kafka"
 )
 
@@ -26,8 +23,6 @@ const (
 	topicChanges     = "changes"
 	topicPublished   = "published" // the origin of the log, and the number of the last published message
 )
-
-const maxInputs = 1024 // that are decoded at a time
 
 // bridging says which topics a deployment has besides its log.
 type bridging struct {
@@ -101,51 +96,32 @@ func (l *leader) exchange(t term) error {
 	if err := p.recover(l.ctx); err != nil {
 		return err
 	}
-	n.publish(func() { n.stalled = nil })
-	n.log.Info("this server exchanges records with Kafka", "topics", n.topic("*"), "requests", t.Requests, "changes", t.Changes)
 	ctx, fail := context.WithCancelCause(l.ctx)
 	var running sync.WaitGroup
 	running.Go(func() { fail(p.run(ctx, l.engine)) })
-	for begun := 0; t.Requests && ctx.Err() == nil; feed.Sleep(ctx, n.trimEvery) { // partitions may be added
+	begun := 0
+	consumeNew := func() {
 		count, err := n.client.Exists(n.topic(topicRequests))
+		for ; begun < count && err == nil; begun++ {
+			var c *consumer
+			if c, err = l.newConsumer(t.Origin, begun); err == nil {
+				running.Go(func() { fail(c.run(ctx)) })
+			}
+		}
 		if err != nil {
 			fail(err)
 		}
-		for number := begun; number < count; number++ {
-			running.Go(func() { fail(l.consume(ctx, t.Origin, number)) })
+	}
+	for first := true; ctx.Err() == nil; feed.Sleep(ctx, n.trimEvery) { // partitions may be added
+		if t.Requests {
+			consumeNew()
 		}
-		begun = max(begun, count)
+		if first && ctx.Err() == nil {
+			first = false
+			n.publish(func() { n.stalled = nil })
+			n.log.Info("this server exchanges records with Kafka", "topics", n.topic("*"), "requests", t.Requests, "changes", t.Changes)
+		}
 	}
 	running.Wait()
 	return context.Cause(ctx)
-}
-
-// consume runs the requests of a partition in their order. Offsets are stored under the origin: those in a backup are of other topics.
-func (l *leader) consume(ctx context.Context, origin string, number int) error {
-	n := l.n
-	p, source := n.partition(topicRequests, number), fmt.Sprint(origin, "/", number)
-	next, err := l.engine.Consumed(source)
-	for stored, trimmed := next, time.Now(); err == nil && ctx.Err() == nil; {
-		var b kafka.Batch
-		if b, err = p.Fetch(next, n.heartbeat); errors.Is(err, kafka.ErrDeleted) {
-			if first, failed := p.First(); failed == nil && first > next {
-				n.log.Warn("requests were deleted before they have run", "topic", n.topic(topicRequests), "partition", number, "from", next, "to", first)
-				b.Next, err = first, nil
-			}
-		}
-		var inputs []standby.Input
-		var size int64
-		for i := 0; i < len(b.Records) && err == nil; i++ {
-			if r := b.Records[i]; !r.Aborted {
-				inputs, stored = append(inputs, n.formats.input(r, &size)), r.Offset+1
-			}
-			if len(inputs) == maxInputs || size > kafka.MaxRecord || i == len(b.Records)-1 {
-				inputs, size, err = nil, 0, l.engine.Consume(source, inputs)
-			}
-		}
-		if next = b.Next; err == nil && time.Since(trimmed) > n.trimEvery {
-			trimmed, err = time.Now(), p.Delete(stored)
-		}
-	}
-	return err
 }

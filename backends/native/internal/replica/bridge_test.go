@@ -4,8 +4,10 @@ package replica
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
+	"github.com/IBM/sarama"
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/internal/kafka"
@@ -81,4 +83,50 @@ func TestRecordsOfTopics(t *testing.T) {
 	require.Len(t, d.read(m.topic(topicDeadLetters)), len(malformed))
 	require.Len(t, d.read(m.topic(topicChanges)), 2)
 	require.Contains(t, m.send("GET", "/v1/requests/b", ""), `"caller":"billing"`)
+}
+
+func TestReusedOffsetsOfRequests(t *testing.T) {
+	d := newDeployment(t)
+	m := d.start("", "--kafka-requests", "--partitions=1")
+	require.Equal(t, "1", m.call(create))
+	admin, err := sarama.NewClusterAdmin([]string{d.broker}, nil)
+	require.NoError(t, err)
+	defer func() { _ = admin.Close() }()
+	topic, total := m.topic(topicRequests), 0
+	recreate := func(ids string) {
+		require.NoError(t, admin.DeleteTopic(topic))
+		require.NoError(t, d.client.CreateKept(1, topic))
+		for _, id := range ids {
+			_, err := d.client.Partition(topic, 0).Produce(fmt.Appendf(nil, `{"id":"%c","method":"Counter.Bump","key":"1"}`, id))
+			require.NoError(t, err)
+		}
+	}
+	ran := func(ids string) {
+		for _, id := range ids {
+			total++
+			require.Regexp(t, fmt.Sprintf(`"id":"%c".*"result":%d}`, id, total), d.values(m.topic(topicAnswers), total)[total-1])
+		}
+	}
+	for _, ids := range []string{"ab", "c", "defg"} {
+		recreate(ids)
+		ran(ids)
+	}
+	m.stop()
+	recreate("hijkl")
+	m = d.start(m.dir)
+	ran("hijkl")
+
+	m.stop()
+	recreate("hijkl")
+	m = d.start(m.dir)
+	d.eventually(func() bool { return strings.Contains(fmt.Sprint(m.view().stalled), "may be a copy") })
+	recreate("mn")
+	ran("mn")
+
+	// The broker cannot lose records, so the cursor moves instead: to another record, to the end, and beyond it.
+	c, err := m.view().leader.newConsumer(m.view().term.Origin, 0)
+	require.NoError(t, err)
+	for _, c.at.Next = range []int64{1, 3, 4} {
+		require.ErrorContains(t, c.verify(c.at.Topic), "has lost the record")
+	}
 }

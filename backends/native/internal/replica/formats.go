@@ -32,13 +32,13 @@ func newFormats(p *runner.Program, limits runner.Limits, log *slog.Logger) forma
 }
 
 // input decodes a record of the topic of requests, and adds the memory of its arguments to size.
-func (f formats) input(in kafka.Record, size *int64) standby.Input {
+func (f formats) input(in kafka.Record, at cursor, size *int64) standby.Input {
 	r, refusal := f.Decode(in)
 	if r == nil {
-		return standby.Input{Next: in.Offset + 1, Reply: func(execution.Response) []byte { return encodeMessage(refusal[0]) }}
+		return standby.Input{Cursor: at.encode(), Reply: func(execution.Response) []byte { return encodeMessage(refusal[0]) }}
 	}
 	request, fail := f.request(r, size)
-	return standby.Input{Next: in.Offset + 1, Request: request, Reply: func(resp execution.Response) []byte {
+	return standby.Input{Cursor: at.encode(), Request: request, Reply: func(resp execution.Response) []byte {
 		a := txn.Answer{Reply: r.Reply, ID: r.ID, Result: resp.Result, Error: resp.Err, Changed: resp.Changed[:min(len(resp.Changed), txn.MaxChanged)]}
 		if fail != nil {
 			a.Error = fail
