@@ -297,6 +297,11 @@ func (e *Engine) start(text []byte) (*executor, error) {
 		return nil, err
 	}
 	e.stored = stored
+	if e.term == nil {
+		if err := e.dropOutbox(); err != nil {
+			return nil, err
+		}
+	}
 	if err := buildIndexes(e.db, e.commitBatch, e.program, e.options.Log); err != nil {
 		return nil, err
 	}

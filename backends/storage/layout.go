@@ -36,7 +36,7 @@ import (
 //	t DUE ID        → empty: the process with this id is due   DUE: seconds since 1970 in 8 bytes, nanoseconds in 4, big-endian
 //	w TOKEN         → 8 bytes: id of the process that listens for this token
 //
-// Only replicated servers use the following keys (standby.go). Others ignore them.
+// Only replicated servers use the following keys (standby.go). Others delete the messages, and ignore the rest.
 //
 //	c ID TURN NUMBER → 8 bytes: deaths of leaders during this outside call, if the present one dies now (leading.go)
 //	m "erasure"     → random text that each erasure replaces

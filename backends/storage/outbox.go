@@ -6,8 +6,11 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"reflect"
 	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/runner"
@@ -110,4 +113,35 @@ func (l *leading) Forget(first, last uint64) error {
 		}
 		return nil
 	})
+}
+
+// unpublished returns the number of messages in the outbox.
+func unpublished(db *pebble.DB) (n int, err error) {
+	it, err := db.NewIter(&pebble.IterOptions{LowerBound: []byte{prefixOutbox}, UpperBound: []byte{prefixOutbox + 1}})
+	if err != nil {
+		return 0, err
+	}
+	for ok := it.First(); ok; ok = it.Next() {
+		n++
+	}
+	return n, errors.Join(it.Error(), it.Close())
+}
+
+// dropOutbox empties the outbox of a folder that runs alone, where nothing would publish or erase it. Each restore opens its folder in that
+// way, so a copy does not repeat the messages of its original.
+func (e *Engine) dropOutbox() error {
+	n, err := unpublished(e.db)
+	if n == 0 || err != nil {
+		return err
+	}
+	e.options.Log.Warn("responses and changes that were waiting for Kafka are dropped: only the replicated deployment that this data comes from can publish them", "records", n)
+	b := e.db.NewBatch()
+	erasure, err := get(e.db, keyErasure)
+	if erasure != nil { // the messages may be older than it
+		err = b.Set(keyErased, nil, nil)
+	}
+	if err = errors.Join(err, b.DeleteRange([]byte{prefixOutbox}, []byte{prefixOutbox + 1}, nil)); err == nil {
+		err = b.Commit(pebble.Sync)
+	}
+	return errors.Join(err, b.Close())
 }

@@ -164,20 +164,22 @@ func (f *standbyFolder) Seed() error {
 	return errors.Join(err, b.Close())
 }
 
-func (f *standbyFolder) Detach() (position uint64, held bool, err error) {
+func (f *standbyFolder) Detach() (standby.Detached, error) {
 	position, err1 := getNumber(f.db, keyLast)
 	holds, err2 := getNumber(f.db, markKey(HeldFile))
 	finals, err3 := getNumber(f.db, markKey(finalFile))
 	// The deployment may still run, and a copy must not charge cards again.
 	processes, err4 := hasKeys(f.db, []byte{prefixProcess}, []byte{prefixProcess + 1})
-	held = processes || isSet(holds)
-	if err = errors.Join(err1, err2, err3, err4); err == nil {
+	messages, err5 := unpublished(f.db)
+	held := processes || isSet(holds)
+	err := errors.Join(err1, err2, err3, err4, err5)
+	if err == nil {
 		err = errors.Join(f.setMark(HeldFile, held), f.setMark(finalFile, isSet(finals)))
 	}
 	if err == nil {
 		err = f.setMark(standby.MarkFile, false)
 	}
-	return position, held, err
+	return standby.Detached{Position: position, Held: held, Unpublished: messages}, err
 }
 
 func (f *standbyFolder) Close() error {

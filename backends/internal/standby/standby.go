@@ -30,10 +30,17 @@ type Folder interface {
 	Erased() (string, error)
 	// Seed prepares a folder that was not replicated to be the first state of a log. It makes the checks of Check first.
 	Seed() error
-	// Detach is the inverse of Seed. It returns the position of the newest request, and whether processes are now held.
-	Detach() (position uint64, held bool, err error)
+	// Detach is the inverse of Seed.
+	Detach() (Detached, error)
 	Backup(dir string) error
 	Close() error
+}
+
+// Detached describes a folder that has left its log.
+type Detached struct {
+	Position    uint64 // of the newest request
+	Held        bool   // whether processes are held
+	Unpublished int    // messages in the outbox
 }
 
 // A Log is the log as its leader writes it. Commit fails only if the term has ended, and the others also if ctx has.

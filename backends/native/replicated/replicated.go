@@ -31,12 +31,15 @@ func detach(_ context.Context, t gateway.Target, args []string) error {
 	if err := fs.Parse(args); err != nil || *dir == "" || fs.NArg() > 0 {
 		return errors.New("usage: detach --data FOLDER")
 	}
-	position, held, err := replica.Detach(*dir, t.Program, t.IR)
+	d, err := replica.Detach(*dir, t.Program, t.IR)
 	if err != nil {
 		return err
 	}
-	fmt.Printf("the data folder %q has the requests up to position %d, and now runs alone or seeds an empty log\n", *dir, position)
-	if held {
+	fmt.Printf("the data folder %q has the requests up to position %d, and now runs alone or seeds an empty log\n", *dir, d.Position)
+	if d.Unpublished > 0 {
+		fmt.Printf("it has %d responses and changes that Kafka may lack: it publishes them if it seeds a log, and drops them if it runs alone\n", d.Unpublished)
+	}
+	if d.Held {
 		fmt.Println("its processes are held: run `sfc ps resume` once the former deployment has stopped")
 	}
 	return nil

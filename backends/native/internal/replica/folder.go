@@ -198,18 +198,18 @@ func (n *node) checkRestored() error {
 	return n.halt(fmt.Errorf("--restore %q: topic %q was not seeded from this backup: restore to an empty folder, with a new --deployment NAME", n.restore.file, n.topic("log")))
 }
 
-// Detach releases the data folder of a stopped server from its log. It returns the results of [standby.Folder.Detach].
-func Detach(dir string, p *runner.Program, text []byte) (position uint64, held bool, err error) {
+// Detach releases the data folder of a stopped server from its log.
+func Detach(dir string, p *runner.Program, text []byte) (d standby.Detached, err error) {
 	if !exists(dir, storage.Folder) {
-		return 0, false, fmt.Errorf("data folder %q has no database: correct --data", dir)
+		return d, fmt.Errorf("data folder %q has no database: correct --data", dir)
 	}
 	if !exists(dir, standby.MarkFile) {
-		return 0, false, fmt.Errorf("data folder %q belongs to no deployment: it can already run alone, or seed a log", dir)
+		return d, fmt.Errorf("data folder %q belongs to no deployment: it can already run alone, or seed a log", dir)
 	}
 	folder, err := storage.OpenStandby(dir, p, text, storage.Options{})
 	if err != nil {
-		return 0, false, err
+		return d, err
 	}
-	position, held, err = folder.Detach()
-	return position, held, errors.Join(err, folder.Close())
+	d, err = folder.Detach()
+	return d, errors.Join(err, folder.Close())
 }

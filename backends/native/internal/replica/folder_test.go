@@ -124,10 +124,10 @@ func TestFromOneMachineAndBack(t *testing.T) {
 	}
 	lost.refused("another record at offset", m.dir)
 
-	position, _, err := Detach(m.dir, m.program, m.ir)
+	detached, err := Detach(m.dir, m.program, m.ir)
 	require.NoError(t, err)
-	require.EqualValues(t, 2, position)
-	_, _, err = Detach(m.dir, m.program, m.ir)
+	require.EqualValues(t, 2, detached.Position)
+	_, err = Detach(m.dir, m.program, m.ir)
 	require.ErrorContains(t, err, "belongs to no deployment")
 	m = d.start(m.dir, alone)
 	require.Equal(t, "2", m.call(bump))
@@ -143,6 +143,35 @@ func TestFromOneMachineAndBack(t *testing.T) {
 	for _, want := range []string{"2", "3"} {
 		require.Equal(t, want, d.start("", "--restore", file, "--deployment=copy").call(bump))
 	}
+}
+
+func TestOutboxOutsideItsDeployment(t *testing.T) {
+	d := newDeployment(t)
+	published := d.start("", "--replicate=false").topic(topicPublished)
+	require.NoError(t, d.client.CreateLogs(published))
+	require.NoError(t, d.client.Send(kafka.Record{Topic: published, Value: []byte("foreign")})) // keeps the change in the outbox
+	m := d.start("", "--kafka-changes")
+	require.Equal(t, "1", m.call(create))
+	file, alone := filepath.Join(t.TempDir(), "backup"), t.TempDir()
+	require.NoError(t, os.WriteFile(file, []byte(strings.TrimSuffix(m.send("GET", "/backup", "")[4:], "<nil>")), 0o600))
+	m.stop()
+	detached, err := Detach(m.dir, m.program, m.ir)
+	require.NoError(t, err)
+	require.Equal(t, 1, detached.Unpublished)
+	require.NoError(t, os.CopyFS(alone, os.DirFS(m.dir)))
+
+	firstChange := func(m *machine) string {
+		require.Equal(t, "1", m.call(bump))
+		return d.values(m.topic(topicChanges), 1)[0]
+	}
+	require.Contains(t, firstChange(d.start(m.dir, "--kafka-changes", "--deployment=moved")), `"n":0`)
+	restored := d.start("", "--kafka-changes", "--deployment=copy", "--restore", file)
+	require.Contains(t, firstChange(restored), `"n":1`)
+	for _, m := range []*machine{restored, d.start(alone, "--replicate=false")} {
+		m.stop()
+		require.Contains(t, m.log.String(), "waiting for Kafka are dropped")
+	}
+	require.Contains(t, firstChange(d.start(alone, "--kafka-changes", "--deployment=later")), `"n":1`)
 }
 
 func TestWrongFlags(t *testing.T) {
