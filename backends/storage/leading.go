@@ -28,8 +28,9 @@ type leading struct {
 	stopOnce sync.Once
 
 	guard     sync.Mutex
-	inherited map[uint64]uint64 // by process: its field Turns when the term began
-	deaths    map[string]uint64 // by attemptKey
+	inherited map[uint64]uint64  // by process: its field Turns when the term began
+	deaths    map[string]uint64  // by attemptKey
+	noted     map[[3]uint64]bool // calls whose attempts this term has noted
 }
 
 func attemptKey(call [3]uint64) []byte {
@@ -41,7 +42,7 @@ func attemptKey(call [3]uint64) []byte {
 func (l *leading) inherit() error {
 	l.guard.Lock()
 	defer l.guard.Unlock()
-	l.inherited, l.deaths = map[uint64]uint64{}, map[string]uint64{}
+	l.inherited, l.deaths, l.noted = map[uint64]uint64{}, map[string]uint64{}, map[[3]uint64]bool{}
 	if l.QuietUntil.IsZero() || l.options.VirtualClock != nil {
 		return l.EachOutside(l.Context, l.scheduler.Stored)
 	}
@@ -100,12 +101,18 @@ func (l *leading) BeginAttempt(call [3]uint64, deaths uint64) (end func()) {
 	}
 	l.guard.Lock()
 	turns, inherited := l.inherited[call[0]]
+	if inherited = inherited && call[1] <= turns; inherited {
+		l.noted[call] = true
+	}
 	l.guard.Unlock()
 	note := func(value []byte) error {
-		if !inherited || call[1] > turns {
+		if !inherited {
 			return nil
 		}
 		return l.onExecutor(func(x *executor) error {
+			if l.draining.Load() { // acquit may have run
+				value = nil
+			}
 			x.group.puts = append(x.group.puts, keyValue{attemptKey(call), value})
 			return nil
 		})
@@ -129,8 +136,27 @@ func (l *leading) Drain(ctx context.Context) {
 func (l *leading) Stop() (calling bool) {
 	l.draining.Store(true)
 	calling = l.running.Load() > 0 || len(l.inherited) > 0 && time.Now().Before(l.QuietUntil)
-	l.stopOnce.Do(l.stop)
+	l.stopOnce.Do(func() {
+		l.acquit()
+		l.stop()
+	})
 	return calling
+}
+
+// acquit deletes the notes of this term: calls that a clean stop interrupts are not to blame.
+func (l *leading) acquit() {
+	var deletions []keyValue
+	l.guard.Lock()
+	for call := range l.noted {
+		deletions = append(deletions, keyValue{key: attemptKey(call)})
+	}
+	l.guard.Unlock()
+	if deletions != nil {
+		_ = l.onExecutor(func(x *executor) error { // it only fails when the term has ended
+			x.group.puts = append(x.group.puts, deletions...)
+			return nil
+		})
+	}
 }
 
 // Close returns when nothing of this term uses the database any more.
