@@ -100,7 +100,7 @@ func newExecutor(e *Engine) (*executor, error) {
 	x.newestDeleted = time.Unix(0, int64(deleted)).UTC()
 	x.transactor.Chaos = e.options.Chaos
 	if e.term != nil && e.term.Change != nil {
-		x.store.emit = x.emitChange
+		x.store.putVisible = x.putAndEmit
 	}
 	x.idle <- struct{}{}
 	var err error

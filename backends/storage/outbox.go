@@ -36,22 +36,38 @@ func (x *executor) emit(messages ...[]byte) {
 	}
 }
 
-// emitChange emits the state that a transaction has just committed.
-func (x *executor) emitChange(c runner.Change) {
-	var text json.RawMessage
+// putAndEmit is like [store.put], and emits the state if it has changed.
+func (x *executor) putAndEmit(c runner.Change, encoded *runner.Paged) {
+	w := x.store
+	differs := w.differs(c, encoded)
+	var before, text json.RawMessage
+	if old := w.cache.get(c.Type, c.Key); differs && old != nil && !old.deleted && encoded != nil && len(old.pages)+len(encoded.Sets) > 0 {
+		before, _ = x.show(old, nil) // the same value may be split into other pages; an error counts as a change
+	}
+	if w.put(c, encoded); !differs {
+		return
+	}
 	var err error
-	if state, w := c.State, x.store; state != nil {
-		if stored := w.cache.get(c.Type, c.Key); len(stored.pages) > 0 { // the transaction may have read only some
-			state, _, err = decodeState(w.program, c.Type, c.Key, stored.bytes, storedPages{w, c.Type, c.Key}, true)
-		}
-		if err == nil {
-			shown, fail := execution.StateOf(x.e.codec, state)
-			if text = shown; fail != nil {
-				err = fail
-			}
+	if c.State != nil {
+		text, err = x.show(w.cache.get(c.Type, c.Key), c.State)
+	}
+	if before == nil || !bytes.Equal(before, text) {
+		x.emit(x.e.term.Change(c.Type.Name+"/"+c.Key, text, err)...)
+	}
+}
+
+// show returns the state of an entity as JSON. state is its decoded form, or nil.
+func (x *executor) show(of *entity, state any) (_ json.RawMessage, err error) {
+	if state == nil || len(of.pages) > 0 { // the transaction may have read only some
+		if state, _, err = decodeState(x.e.program, of.ty, of.key, of.bytes, storedPages{x.store, of.ty, of.key}, true); err != nil {
+			return nil, err
 		}
 	}
-	x.emit(x.e.term.Change(c.Type.Name+"/"+c.Key, text, err)...)
+	text, fail := execution.StateOf(x.e.codec, state)
+	if fail != nil {
+		return nil, fail
+	}
+	return text, nil
 }
 
 // differs reports whether a change that is about to be committed may alter its entity. encoded is as for [store.put].

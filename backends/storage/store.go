@@ -46,7 +46,7 @@ type store struct {
 	bytes    int       // estimated size of the states in group
 	changed  []string  // entities that the last committed transaction wrote, as Type/key
 
-	emit func(runner.Change) // is called for each committed change that clients may see; may be nil
+	putVisible func(runner.Change, *runner.Paged) // replaces put for changes that clients may see; may be nil
 }
 
 var _ runner.Store = (*store)(nil)
@@ -256,9 +256,10 @@ func (w *store) Commit(changes []runner.Change, maxState int) error {
 		encoded[i] = x
 	}
 	for i, c := range changes {
-		emits := w.emit != nil && !c.Type.Internal && w.differs(c, encoded[i])
-		if w.put(c, encoded[i]); emits {
-			w.emit(c)
+		if w.putVisible != nil && !c.Type.Internal {
+			w.putVisible(c, encoded[i])
+		} else {
+			w.put(c, encoded[i])
 		}
 	}
 	w.backups = w.backups[:0]

@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -280,6 +279,5 @@ func pagedChanges(g generated) {
 	want = append(want, `{"entity":"Job/j","state":null}`, "")
 	var got []string
 	g.eventually(func() bool { got = g.values(s.topic(topicChanges), len(want)); return got[len(got)-1] == "" })
-	require.Equal(g, want[:3], got[:3])
-	require.Equal(g, want, slices.Compact(got)) // a request may change the pages of a state, and not its value
+	require.Equal(g, want, got)
 }
