@@ -236,3 +236,19 @@ func TestForwarding(t *testing.T) {
 	require.Contains(t, m.send("POST", account+"/Deposit", "[4]", append(bob, "Idempotency-Key", "held")...), "200 ")
 	require.Contains(t, m.send("GET", account, "", ann...), "2010")
 }
+
+func TestStatusIsCurrent(t *testing.T) {
+	d := newDeployment(t)
+	m := d.start("")
+	m.stop()
+	old := notice{member: member{ID: "old", URL: "http://gone.invalid"}, Sent: time.Now().Add(-time.Hour)}
+	_, err := d.client.Partition(m.topic("log"), 0).Produce(chain.Record{Data: encode(old)}.Encode())
+	require.NoError(t, err)
+	m = d.start("")
+	d.timing.heartbeat = 5 * time.Second
+	ready := d.start("")
+	status := m.send("POST", "/cluster", `{"operation":"status"}`)
+	require.Contains(t, status, ready.url)
+	require.NotContains(t, status, errJoining.Error())
+	require.NotContains(t, status, old.URL)
+}

@@ -99,6 +99,14 @@ func (n *node) checkProgram() {
 	if err != nil && (n.obstacle == nil || n.obstacle == errJoining) {
 		n.log.Error("this server stays a standby, because its program cannot serve the data", "error", err)
 	}
+	if err == nil && !n.wasFit { // the log says so before /readyz does
+		n.noticing.Lock()
+		defer n.noticing.Unlock()
+		var x notice
+		n.publish(func() { n.obstacle = nil; x = n.notice() })
+		// Without a writer, it is no measure of silence. After an error, the next notice serves.
+		_, _ = n.produce(n.ctx, chain.Record{Data: encode(x)}.Encode(), 0)
+	}
 	n.publish(func() { n.obstacle, n.wasFit = err, n.wasFit || err == nil })
 }
 
@@ -116,8 +124,11 @@ func (n *node) observe(r chain.Record) {
 		e.silence++
 	default:
 		p := notice{seen: time.Now()}
-		if json.Unmarshal(r.Data, &p) != nil {
+		if json.Unmarshal(r.Data, &p) != nil || p.ID == n.self.ID {
 			return
+		}
+		if e.notices == 0 && p.Sent.Before(p.seen) { // it is from before this server started
+			p.seen = p.Sent
 		}
 		if p.Seeds {
 			e.seeder = p.URL
@@ -141,7 +152,7 @@ func (n *node) livePeers() map[string]notice {
 
 // notice describes this server. The caller holds n.mu.
 func (n *node) notice() notice {
-	x := notice{member: n.self, Lag: max(n.end-n.next, 0), Seeds: n.seeds, Stranded: n.obstacle == errGap}
+	x := notice{member: n.self, Lag: max(n.end-n.next, 0), Seeds: n.seeds, Stranded: n.obstacle == errGap, Sent: time.Now()}
 	if n.draining {
 		x.Obstacle = "it is stopping"
 	} else if n.obstacle != nil {
@@ -159,9 +170,11 @@ func (n *node) sendNotices() {
 	}
 	for worked := time.Now(); n.ctx.Err() == nil; feed.Sleep(n.ctx, 2*n.heartbeat) {
 		var err error
+		n.noticing.Lock()
 		if value, length, leads := next(); !leads {
 			_, err = n.produce(n.ctx, value, length)
 		}
+		n.noticing.Unlock()
 		if err == nil {
 			worked = time.Now()
 		} else if n.complain(err); time.Since(worked) > n.patience {

@@ -47,6 +47,7 @@ type node struct {
 	leave    func()
 	ended    chan struct{}  // closed when the loop has ended
 	calls    sync.WaitGroup // goroutines that use client
+	noticing sync.Mutex     // keeps notices in the order of their contents
 	warnings rate.Sometimes
 	progress rate.Sometimes
 

@@ -3,6 +3,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -69,7 +70,7 @@ func (n *node) Ready() error {
 	if n.wasFit {
 		return nil
 	}
-	return fmt.Errorf("this server cannot take over: %w", n.obstacle)
+	return fmt.Errorf("this server cannot take over: %w", cmp.Or(n.obstacle, errJoining))
 }
 
 func unavailable(trouble error) error {

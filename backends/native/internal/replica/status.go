@@ -43,6 +43,11 @@ func (n *node) Operate(ctx context.Context, o gateway.Operation, _ func(string))
 		return "", gateway.Errorf("Unimplemented", "the operation %q is for statefun and beam: native only has status, and upgrades when you replace its servers", o.Name)
 	}
 	problem := n.CheckEngine(ctx)
+	if l, _ := n.leading(); l != nil && problem == nil { // a leader reads notices only when it appends
+		soon, cancel := context.WithTimeout(ctx, n.expiry())
+		defer cancel()
+		_ = l.Confirm(soon) // otherwise it reports what it knows
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	var lines []string

@@ -48,10 +48,11 @@ type announcement struct {
 // A notice is what a standby says about itself.
 type notice struct {
 	member
-	Lag      int64  `json:"lag"`
-	Obstacle string `json:"obstacle,omitempty"` // why it cannot take over
-	Seeds    bool   `json:"seeds,omitempty"`    // it has the data for an empty log
-	Stranded bool   `json:"stranded,omitempty"` // it needs a new snapshot
+	Lag      int64     `json:"lag"`
+	Obstacle string    `json:"obstacle,omitempty"` // why it cannot take over
+	Seeds    bool      `json:"seeds,omitempty"`    // it has the data for an empty log
+	Stranded bool      `json:"stranded,omitempty"` // it needs a new snapshot
+	Sent     time.Time `json:"sent"`
 
 	seen time.Time
 }
