@@ -33,6 +33,7 @@ type fleet struct {
 	page         bool
 	options      map[string]string // of the target, from all sources
 	urls         []atomic.Value    // of each server: a string, which is empty while the server is down
+	unfit        atomic.Bool       // a server has found that the program cannot serve the data
 }
 
 // newFleet returns the servers that the options of native ask for, or nil if the program runs as one process.
@@ -84,6 +85,9 @@ func (f *fleet) serve(ctx context.Context, p *prepared, stdout, stderr io.Writer
 			err = errors.Join(err, <-ended)
 		}()
 		for url = ""; url == "" || !engineAnswers(ctx, url); url, _ = f.urls[i].Load().(string) { // or the next might begin an empty log
+			if f.unfit.Load() {
+				return fmt.Errorf("the program cannot serve the data in %q: server-%d has logged the reason above", relative(f.data), i+1)
+			}
 			select {
 			case err := <-ended:
 				return err
@@ -130,7 +134,12 @@ func (f *fleet) keep(ctx context.Context, i int, exe string, args []string, stdo
 			} else if !strings.HasPrefix(line, "open "+url+"/") {
 				fmt.Fprintln(stdout, line)
 			}
-		}}, &lineWriter{each: func(line string) { fmt.Fprintf(stderr, "%s: %s\n", name, line) }})
+		}}, &lineWriter{each: func(line string) {
+			fmt.Fprintf(stderr, "%s: %s\n", name, line)
+			if strings.Contains(line, option.UnfitMessage) {
+				f.unfit.Store(true)
+			}
+		}})
 		if neverListened := f.urls[i].Swap("") == nil; neverListened || ctx.Err() != nil {
 			return err
 		}

@@ -56,6 +56,20 @@ func TestRunWithServers(t *testing.T) {
 	var backup string
 	require.NoError(t, serve(func(n *node) { prepared(n); backup = n.backup() }, "--servers=2"))
 	require.NoError(t, serve(prepared, "--servers=2", "--fresh", "--restore="+backup))
-	require.NoError(t, serve(prepared, "--servers=2", "--data="+t.TempDir(), "--restore="+backup, "--kafka="+spawnBrokers(t, 1).Kafka))
+	own := []string{"--servers=2", "--data=" + t.TempDir(), "--restore=" + backup, "--kafka=" + spawnBrokers(t, 1).Kafka}
+	require.NoError(t, serve(prepared, own...))
+
+	extra := filepath.Join(dir, "extra.go")
+	declare := func(field string) {
+		text := "package pay\n\n//sfc:entity\ntype Extra struct{ ID string; X " + field + " }\n" +
+			"func NewExtra(id string) *Extra { return &Extra{ID: id} }\nfunc (e *Extra) Key() string { return e.ID }\n"
+		require.NoError(t, os.WriteFile(extra, []byte(text), 0o600))
+	}
+	declare("int")
+	require.NoError(t, serve(func(n *node) { n.call("NewExtra", "e") }, own...))
+	declare("string")
+	require.Error(t, serve(prepared, own...))
+	require.Contains(t, said.String(), "has logged the reason above")
+	require.NoError(t, os.Remove(extra))
 	require.NoError(t, serve(create, "--fresh"))
 }

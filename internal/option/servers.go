@@ -45,3 +45,6 @@ func Unreplicated(options map[string]string) map[string]string {
 	maps.DeleteFunc(rest, func(name, _ string) bool { return Replicated.Find(name) != nil })
 	return rest
 }
+
+// UnfitMessage is what a replicated server logs where a single one would exit. `sfc run --servers` looks for it.
+const UnfitMessage = "this server stays a standby, because its program cannot serve the data"

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/internal/chain"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/internal/option"
 )
 
 // deference is the silence after which a standby no longer waits for one with a newer program, in notices.
@@ -97,7 +98,7 @@ func (n *node) checkProgram() {
 	err := n.folder.Check()
 	n.election.checked, n.election.recheck = n.state.Tip, time.Now().Add(max(8*n.heartbeat, 50*time.Since(began)))
 	if err != nil && (n.obstacle == nil || n.obstacle == errJoining) {
-		n.log.Error("this server stays a standby, because its program cannot serve the data", "error", err)
+		n.log.Error(option.UnfitMessage, "error", err)
 	}
 	if err == nil && !n.wasFit { // the log says so before /readyz does
 		n.noticing.Lock()
