@@ -49,7 +49,7 @@ func (h *Handler) checkEngine(r *http.Request) *sfc.Error {
 func (h *Handler) operate(w http.ResponseWriter, r *http.Request) {
 	x, ok := h.exec.(ClusterExecutor)
 	if !ok {
-		writeProblem(w, Errorf("Unimplemented", "this target has no cluster"), "")
+		writeProblem(w, Errorf("Unimplemented", "this server has no cluster: it runs alone, without --replicate"), "")
 		return
 	}
 	var o Operation

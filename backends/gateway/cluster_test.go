@@ -69,5 +69,5 @@ func TestEngineOfTheProcessIsReady(t *testing.T) {
 	status, _ := s.get(t, "/readyz?engine")
 	require.Equal(t, http.StatusOK, status)
 	_, err := (&api.Client{Endpoint: func() string { return s.url }}).Operate(t.Context(), Operation{Name: "status"}, nil)
-	require.EqualError(t, err, "this target has no cluster")
+	require.EqualError(t, err, "this server has no cluster: it runs alone, without --replicate")
 }
