@@ -102,7 +102,7 @@ func (l *leader) exchange(t term) error {
 	begun := 0
 	consumeNew := func() {
 		count, err := n.client.Exists(n.topic(topicRequests))
-		for ; begun < count && err == nil; begun++ {
+		for ; begun < max(count, 1) && err == nil; begun++ { // a missing topic must fail, so that it is created again
 			var c *consumer
 			if c, err = l.newConsumer(t.Origin, begun); err == nil {
 				running.Go(func() { fail(c.run(ctx)) })
