@@ -33,6 +33,10 @@ type FuncFacts struct {
 	Splits    []*Split            // its split points, in order of blocks and instructions
 	Live      map[string][]string // for the blocks that follow a split terminator: variables that the frame keeps
 
+	// Repeatable reports that nothing which it calls or invokes can take random numbers from the operating system. An engine that discards
+	// runs of another function, depending on what they do, would bias those numbers.
+	Repeatable bool
+
 	memory *memory
 }
 
@@ -82,6 +86,7 @@ func Analyze(p *Program) *Facts {
 	}
 	x.findSuspending(p)
 	x.findEffects(p)
+	x.findRepeatable(p)
 	x.findReached(p)
 	for _, f := range p.Funcs {
 		x.findLive(g.scopes[f.Name])

@@ -88,6 +88,7 @@ type Func struct {
 	Owners      []int  // indexes of the parameters that may hold the entity which a process belongs to; see ir.Owners
 	Locks       []int  // IDs of the entity types that a request for this function may write, create or delete
 	ReadOnly    bool   // nothing that it reaches writes, creates or deletes; such requests are not recorded
+	Repeatable  bool   // it suspends, and a request for it does the same if it runs again on the same states; see ir.FuncFacts
 	CopyArgs    bool   // an argument may hold slices, maps or pointers: copy the arguments of an invocation
 	CopyResults bool   // the same for the results
 	File        string // position of the declaration in the user's source

@@ -229,7 +229,7 @@ func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
 	}{
 		{"Exported", fn.f.Exported}, {"Variadic", fn.f.Variadic}, {"HasError", hasError}, {"Writes", fn.facts.Effects == ir.Writes},
 		{"ReadOnly", fn.facts.ReadOnly}, {"Suspends", fn.facts.Suspends}, {"CopyArgs", copyArgs}, {"CopyResults", copyResults},
-		{"Waits", fn.facts.Waits},
+		{"Waits", fn.facts.Waits}, {"Repeatable", fn.f.Exported && fn.facts.Suspends && fn.facts.Repeatable},
 	} {
 		if flag.set {
 			f.linef("%s: true,", flag.name)
