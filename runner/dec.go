@@ -98,15 +98,21 @@ func (p *Program) Decode(b []byte, read func(*Dec)) error {
 			d.Skip()
 		}
 	}
-	if err := p.read(b, skipAll); err != nil {
+	d := &Dec{p: p, b: b}
+	if err := d.readAll(skipAll); err != nil {
 		return err
 	}
-	return p.read(b, read)
+	*d = Dec{p: p, b: b}
+	return d.readAll(read)
 }
 
 // read is like Decode, but skips the check. It is for bytes that this process has just encoded.
 func (p *Program) read(b []byte, read func(*Dec)) error {
-	d := &Dec{p: p, b: b}
+	return (&Dec{p: p, b: b}).readAll(read)
+}
+
+// readAll calls read until all references are resolved.
+func (d *Dec) readAll(read func(*Dec)) error {
 	err := d.run(read)
 	if err == errLater {
 		d.made, d.homes = map[place]any{}, nil

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"slices"
+	"sync"
 	"time"
 	"unicode/utf8"
 )
@@ -162,8 +164,20 @@ func (e *Enc) attempt(f func()) (err error) {
 // Encode returns the encoding of what the function write writes, of at most 64 MiB. Set graph if the values may share
 // memory; write is then called twice.
 func (p *Program) Encode(graph bool, write func(*Enc)) ([]byte, error) {
-	return newEnc(p).encode(graph, true, maxEncoded, write)
+	e := encoders.Get().(*Enc)
+	e.p, e.alike = p, p.alike()
+	b, err := e.encode(graph, true, maxEncoded, write)
+	if cap(e.buf) <= maxPooledBuffer {
+		b, *e = slices.Clone(b), Enc{buf: e.buf}
+		encoders.Put(e)
+	}
+	return b, err
 }
+
+// encoders has encoders that are zero except for a buffer of at most maxPooledBuffer bytes.
+var encoders = sync.Pool{New: func() any { return new(Enc) }}
+
+const maxPooledBuffer = 16 << 10
 
 // scanning reports whether this is the first pass, which writes nothing.
 func (e *Enc) scanning() bool { return e.share.scan }

@@ -111,6 +111,10 @@ func (t *Thread) load(ty *EntityType, key string) *entry {
 		t.stop(exceeded("entities", int64(t.limits.Entities)))
 	}
 	state, err := t.entities.store.Load(ty, key)
+	if s, ok := err.(Stop); ok && s == (Stop{Code: "Conflict"}) { // the store will run the request again, and finding the position is slow
+		s.at = "?"
+		t.stop(s)
+	}
 	if err != nil {
 		t.stop(asStop(err))
 	}

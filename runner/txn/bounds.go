@@ -68,7 +68,7 @@ func (s *step) queueFull(x message) bool {
 // runs there.
 func (m *Machine) Shed(body []byte) (Effects, bool) {
 	var x message
-	if len(body) < minShed || decode(m.Program, body, func(c coder) { c.message(&x) }) != nil || x.version > m.Program.Version {
+	if len(body) < minShed || decodeVersioned(m.Program, body, func(c coder) { c.message(&x) }) != nil || x.version > m.Program.Version {
 		return Effects{}, false
 	}
 	s := &step{Machine: m, at: runner.Address{Type: Unknown}} // no message is for this address, so all are posted
@@ -145,6 +145,12 @@ func (r *Request) size() int {
 // tokenSize estimates the encoded size of a token.
 func (x message) tokenSize() int {
 	size := entrySize + len(x.tx.id) + len(x.root.Key) + len(x.caller) + x.carried.size() + len(x.packed)
+	if x.request != nil {
+		size += x.request.size()
+	}
+	for _, c := range x.copies {
+		size += entrySize + len(c.at.Key) + len(c.value)
+	}
 	for _, t := range x.tails {
 		size += 2*entrySize + len(t.at.Key) + len(t.entries)
 	}

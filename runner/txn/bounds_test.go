@@ -93,11 +93,11 @@ func TestManyReadersWait(t *testing.T) {
 		// Let the root forget the long caller, as if each reader had a root of its own.
 		root := runner.Address{Type: 0, Key: "e0"}
 		var c cell
-		require.NoError(t, decode(x.prog, w.cells[root].Log, func(d coder) { d.cell(&c) }))
+		require.NoError(t, decodeVersioned(x.prog, w.cells[root].Log, func(d coder) { d.cell(&c) }))
 		for i := range c.running {
 			c.running[i].Caller = ""
 		}
-		log, err := encode(x.prog, func(e coder) { e.cell(&c) })
+		log, err := encodeVersioned(x.prog, func(e coder) { e.cell(&c) })
 		require.NoError(t, err)
 		w.cells[root] = Cell{Value: w.cells[root].Value, Log: log}
 	}

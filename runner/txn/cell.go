@@ -98,9 +98,10 @@ const (
 	done                // the root reports the answer to the address of the request
 	stopped             // token: end the request at its root because it cannot continue
 	spawn               // create a process; sent by a transaction that has committed
+	gather              // token: run the whole request (gather.go)
 )
 
-// message is a message between two addresses. Messages of the kinds lock, start, call, reply and stopped are the
+// message is a message between two addresses. Messages of the kinds lock, start, call, reply, stopped and gather are the
 // token of a transaction, of which there is only one at a time.
 type message struct {
 	kind     kind
@@ -114,9 +115,9 @@ type message struct {
 	floor    int64          // minimum time that the locked addresses allow; the transaction's own time once it has read the clock
 	held     []hold         // locks held, in lock order
 	plan     []hold         // locks to acquire before the start, in lock order
-	next     int            // index in plan
+	next     int            // index in plan; for gather, the number of trials
 	event    *runner.Event  // for call and reply
-	request  *Request       // for ask
+	request  *Request       // for ask and gather
 	answer   *Answer        // for done and stopped, and the decision of a proxy
 	refused  bool           // for done and stopped: the request was refused before it had an effect, and may be repeated
 	tag      tag            // for commit, abort and spawn
@@ -124,6 +125,8 @@ type message struct {
 	carried  *carried       // for call and reply, and for the commit or abort that a proxy sends to the root (carry.go)
 	packed   []byte         // further locks held (packed.go)
 	tails    []tail         // for call and reply (journal.go)
+	copies   []copied       // for gather; in its commit, the new state if there is one
+	last     bool           // for gather, in a queue: it expects to decide there
 }
 
 // now returns the time of a token's transaction.

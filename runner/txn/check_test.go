@@ -63,6 +63,7 @@ func join(parts ...string) string {
 // It is immutable; deliver and similar methods change copies.
 type world struct {
 	cells map[runner.Address]Cell
+	place placement
 	items []item
 	sent  []bool   // transactions whose requests were sent
 	seen  []string // answers, as reply=text
@@ -112,27 +113,11 @@ func (w *world) ask(to *[]item, r *Request) {
 func (w *world) deliver(mc *Machine, i int) error {
 	it := w.items[i]
 	w.items = slices.Delete(w.items, i, i+1)
-	var effects Effects
-	var err error
 	now := time.Unix(0, 0)
 	if w.late {
 		now = deadline.Add(time.Second)
 	}
-	at := it.To
-	if it.request != nil {
-		r := *it.request
-		at, _ = mc.Home(&r)
-		c := w.cells[at]
-		effects, err = mc.Request(at, &c, &r, now)
-		w.cells[at] = c
-	} else {
-		c := w.cells[at]
-		effects, err = mc.Step(at, &c, it.Body, now)
-		w.cells[at] = c
-	}
-	if c := w.cells[at]; c.Value == nil && c.Log == nil {
-		delete(w.cells, at)
-	}
+	_, effects, err := w.place.deliver(mc, w.cells, it, now)
 	for _, msg := range effects.Messages {
 		w.items = append(w.items, sent(msg))
 	}
@@ -196,7 +181,7 @@ func (w *world) left() (left []string) {
 		if c.Log == nil {
 			continue
 		}
-		if err := decode(emptyProgram, c.Log, func(c coder) { c.cell(&x) }); err != nil {
+		if err := decodeVersioned(emptyProgram, c.Log, func(c coder) { c.cell(&x) }); err != nil {
 			return []string{err.Error()}
 		}
 		if n := len(x.holders) + len(x.queue) + len(x.running); n > 0 || x.asked != nil && x.asked.status == running {
@@ -269,6 +254,7 @@ type search struct {
 	sc       *scenario
 	x        *model
 	machine  *Machine
+	place    placement
 	outcomes []outcome
 	states   []visited
 	known    map[string]bool
@@ -356,7 +342,7 @@ var errTooMany = errors.New("too many states")
 // run visits all reachable states in breadth-first order. The error describes the shortest path to a violation.
 func (s *search) run(checkpoints, crashes, limit int) error {
 	w := newWorld(s.x, s.sc.n, s.sc.missing)
-	w.checkpoints, w.crashes, w.early = checkpoints, crashes, s.early
+	w.checkpoints, w.crashes, w.early, w.place = checkpoints, crashes, s.early, s.place
 	s.put(w)
 	if crashes > 0 {
 		w.snapshot, w.log = w.clone(), nil
@@ -448,10 +434,10 @@ func (s *search) describe(it item) string {
 		return fmt.Sprintf("request %s of %s", it.request.Reply, it.request.Method)
 	}
 	var x message
-	if err := decode(s.x.prog, it.Body, func(c coder) { c.message(&x) }); err != nil {
+	if err := decodeVersioned(s.x.prog, it.Body, func(c coder) { c.message(&x) }); err != nil {
 		return err.Error()
 	}
-	return fmt.Sprintf("%s %s.%d.%d to %d/%s", [...]string{"ask", "lock", "start", "call", "reply", "commit", "abort", "done", "stopped"}[x.kind], x.tx.id, x.tx.run, x.tx.attempt, it.To.Type, it.To.Key)
+	return fmt.Sprintf("%s %s.%d.%d to %d/%s", [...]string{"ask", "lock", "start", "call", "reply", "commit", "abort", "done", "stopped", "spawn", "gather"}[x.kind], x.tx.id, x.tx.run, x.tx.attempt, it.To.Type, it.To.Key)
 }
 
 func (s *search) trace(at int) string {

@@ -5,6 +5,7 @@ package txn
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"time"
 
@@ -18,6 +19,8 @@ type coder struct {
 	p *runner.Program
 	e *runner.Enc
 	d *runner.Dec
+
+	version byte // of the format; 0 for values without one
 }
 
 // encode returns the encoding of a value. The function describe must pass each part of the value to the coder. Equal values
@@ -32,6 +35,31 @@ func decode(p *runner.Program, b []byte, describe func(coder)) error {
 	return p.Decode(b, func(d *runner.Dec) { describe(coder{p: p, d: d}) })
 }
 
+// formatVersion is the first byte of messages and logs. Those of earlier releases have none: they begin with the head of a CBOR array.
+const (
+	formatVersion = 2
+	cborArray     = 0x80
+)
+
+// encodeVersioned is like encode, for a message or a log.
+func encodeVersioned(p *runner.Program, describe func(coder)) ([]byte, error) {
+	return p.Encode(false, func(e *runner.Enc) {
+		e.Int(formatVersion)
+		describe(coder{p: p, e: e, version: formatVersion})
+	})
+}
+
+// decodeVersioned is like decode, for a message or a log.
+func decodeVersioned(p *runner.Program, b []byte, describe func(coder)) error {
+	if len(b) == 0 || b[0] >= cborArray {
+		return decode(p, b, describe)
+	}
+	if b[0] != formatVersion {
+		return fmt.Errorf("it has the format version %d, which a newer release of sfc has written: use that release", b[0])
+	}
+	return p.Decode(b[1:], func(d *runner.Dec) { describe(coder{p: p, d: d, version: b[0]}) })
+}
+
 // fields must be called before the parts of a struct are written or read. n is the number of parts.
 func (c coder) fields(n int) {
 	if c.e != nil {
@@ -41,12 +69,11 @@ func (c coder) fields(n int) {
 	}
 }
 
-// extended is like fields for a struct that has grown. lengths are the numbers of its parts in the versions of the format, and n is the one to write: the
-// least that has room for the value, so that earlier releases can read what they could have written. extended returns the number of parts.
-func (c coder) extended(n int, lengths ...int) int {
-	if c.e != nil {
-		c.e.Array(n)
-	} else if n = c.d.Array(); !slices.Contains(lengths, n) {
+// extended is like fields for a struct that has grown, and returns the number of parts. In a value without a version, that is one of earlier.
+func (c coder) extended(n int, earlier ...int) int {
+	if c.version > 0 || c.e != nil {
+		c.fields(n)
+	} else if n = c.d.Array(); !slices.Contains(earlier, n) {
 		c.d.ArrayOf(-1) // fails
 	}
 	return n
@@ -144,10 +171,13 @@ func list[T any](c coder, all *[]T, element func(*T)) {
 
 // maybe writes or reads the pointer *v. If the pointer is not nil, maybe calls value for the variable that it points to.
 func maybe[T any](c coder, v **T, value func(*T)) {
-	var there []T
-	if *v != nil {
-		there = []T{**v}
+	if c.e != nil {
+		if c.e.Array(either(*v != nil, 1, 0)); *v != nil {
+			value(*v)
+		}
+		return
 	}
+	var there []T
 	list(c, &there, value)
 	*v = nil
 	if len(there) > 0 {
@@ -173,7 +203,7 @@ func (c coder) fault(e *sfc.Error) {
 }
 
 func (c coder) event(ev *runner.Event) {
-	n := c.extended(either(len(ev.Meter.Started) > 0, 19, 18), 18, 19)
+	n := c.extended(either(c.version > 0 || len(ev.Meter.Started) > 0, 19, 18), 18, 19) // journals have digests of the short form
 	number(c, &ev.Kind)
 	c.address(&ev.To)
 	c.address(&ev.From)
@@ -263,8 +293,7 @@ func (c coder) identity(x *identity) {
 }
 
 func (c coder) message(m *message) {
-	n := either(m.carried != nil, 24, either(m.process != nil, 23, either(m.tag != (tag{}), 22, 19)))
-	n = c.extended(either(m.packed != nil || len(m.tails) > 0, 26, n), 19, 22, 23, 24, 26)
+	n := c.extended(28, 19, 22, 23, 24, 26)
 	number(c, &m.kind)
 	c.identity(&m.tx)
 	number(c, &m.version)
@@ -308,6 +337,16 @@ func (c coder) message(m *message) {
 			c.bytes(&t.entries)
 		})
 	}
+	if c.version >= 2 {
+		c.flag(&m.last)
+		list(c, &m.copies, func(x *copied) {
+			c.fields(5)
+			c.address(&x.at)
+			number(c, &x.heat)
+			number(c, &x.mode)
+			c.bytes(&x.value)
+		})
+	}
 }
 
 func (c coder) holder(h *holder) {
@@ -330,7 +369,7 @@ func (c coder) answer(a *Answer) {
 }
 
 func (c coder) cell(x *cell) {
-	n := c.extended(either(x.process != nil, 6, 5), 5, 6)
+	n := c.extended(6, 5, 6)
 	number(c, &x.last)
 	list(c, &x.holders, c.holder)
 	list(c, &x.queue, c.message)

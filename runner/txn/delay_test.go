@@ -169,7 +169,7 @@ func (s setting) simulate(b *testing.B, rng *rand.Rand) {
 			if log := w.cells[at].Log; at == hot {
 				var c cell
 				if log != nil {
-					require.NoError(b, decode(x.prog, log, func(d coder) { d.cell(&c) }))
+					require.NoError(b, decodeVersioned(x.prog, log, func(d coder) { d.cell(&c) }))
 				}
 				if longest = max(longest, len(c.queue)); since > 0 {
 					locked += now - since
@@ -180,7 +180,7 @@ func (s setting) simulate(b *testing.B, rng *rand.Rand) {
 			}
 			w.items = slices.DeleteFunc(w.items, func(it item) bool {
 				var msg message
-				require.NoError(b, decode(x.prog, it.Body, func(c coder) { c.message(&msg) }))
+				require.NoError(b, decodeVersioned(x.prog, it.Body, func(c coder) { c.message(&msg) }))
 				attempts[msg.tx.id] = max(attempts[msg.tx.id], msg.tx.attempt)
 				away := scatter(it.To.Key, s.shards) != shard
 				if away {

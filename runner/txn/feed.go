@@ -38,7 +38,7 @@ type Part struct {
 	Before int64  // Checksum of the state that Value replaces, or Revision of the process
 	Value  []byte // the state, or the process as JSON, unless Access is Read; nil if there is none
 
-	// Only the root sets the following fields.
+	// Only one part of a transaction has the following fields.
 	ID     string    // of the request
 	Time   time.Time // no later than what time.Now has returned to it
 	Record *Record   // nil unless the answer is recorded
@@ -131,10 +131,14 @@ func (s *step) released(t tag, before []byte) {
 // conclude ends a request that has run, and emits the part of its root. That part contains the record, so an effect and its recorded
 // answer are always in the same snapshot. before is the root's value before the request.
 func (s *step) conclude(t tag, r Request, a Answer, before []byte) error {
+	return s.concludeIn(s.part(t, before, t.epoch != 0 && !Same(before, s.c.Value)), r, a, s.cell.last)
+}
+
+// concludeIn is like conclude, with p for the root's part. The request has had no earlier time than floor.
+func (s *step) concludeIn(p Part, r Request, a Answer, floor int64) error {
 	a.Error = bounded(a.Error)
-	if t.epoch != 0 {
-		p := s.part(t, before, !Same(before, s.c.Value))
-		p.ID, p.Time = r.ID, time.Unix(0, max(r.Time.UnixNano(), s.cell.last)).UTC()
+	if p.Epoch != 0 {
+		p.ID, p.Time = r.ID, time.Unix(0, max(r.Time.UnixNano(), floor)).UTC()
 		if r.run > 0 && s.isRecorded(&r, a) {
 			p.Record = s.record(&r, a, r.Time)
 		}
@@ -182,8 +186,9 @@ func (c coder) part(p *Part) {
 	maybe(c, &p.Record, func(r *Record) {
 		c.fields(6)
 		a := r.Answer()
-		c.answer(&a)
-		r.Outcome = a.Outcome()
+		if c.answer(&a); c.d != nil {
+			r.Outcome = a.Outcome()
+		}
 		c.time(&r.Time)
 		c.text(&r.Method)
 		c.text(&r.Entity)

@@ -80,7 +80,7 @@ func TestReadOnlyTransactionsNeedParts(t *testing.T) {
 		sinks := make([][]Part, 2)
 		for i, root := range []int{0, 1, 3} {
 			for items := []item{{request: x.request(i, 0, transaction{root: root})}}; len(items) > 0; items = items[1:] {
-				at, out, err := deliverTo(mc, cells, items[0])
+				at, out, err := placement(nil).deliver(mc, cells, items[0], time.Unix(0, 0))
 				require.NoError(t, err)
 				if !onlyWriters || root != 1 {
 					sinks[at.Type] = append(sinks[at.Type], out.Parts...)
@@ -102,20 +102,6 @@ func TestReadOnlyTransactionsNeedParts(t *testing.T) {
 		})
 		require.Equal(t, map[bool]string{false: "abc", true: "ca"}[onlyWriters], order)
 	}
-}
-
-func deliverTo(mc *Machine, cells map[runner.Address]Cell, it item) (at runner.Address, out Effects, err error) {
-	if at = it.To; it.request != nil {
-		at, _ = mc.Home(it.request)
-	}
-	c := cells[at]
-	if it.request != nil {
-		out, err = mc.Request(at, &c, new(*it.request), time.Unix(0, 0))
-	} else {
-		out, err = mc.Step(at, &c, it.Body, time.Unix(0, 0))
-	}
-	cells[at] = c
-	return at, out, err
 }
 
 // A feedRecord is a part or a barrier. A part belongs to a Kafka transaction of a sink.
@@ -148,6 +134,7 @@ type feedWorld struct {
 	model   *model
 	roots   []int
 	machine *Machine
+	place   placement
 
 	cells, savedCells        map[runner.Address]Cell
 	items, savedItems, since []item
@@ -294,11 +281,11 @@ func (w *feedWorld) step() {
 	i := w.rng.IntN(len(w.items))
 	it := w.items[i]
 	var x message
-	if it.request == nil && decode(w.model.prog, it.Body, func(c coder) { c.message(&x) }) == nil && x.kind == commit && scatter(x.tx.id, 3) == 0 && w.rng.IntN(60) != 0 {
+	if it.request == nil && decodeVersioned(w.model.prog, it.Body, func(c coder) { c.message(&x) }) == nil && x.kind == commit && scatter(x.tx.id, 3) == 0 && w.rng.IntN(60) != 0 {
 		return
 	}
 	w.items = slices.Delete(w.items, i, i+1)
-	at, out, err := deliverTo(w.machine, w.cells, it)
+	at, out, err := w.place.deliver(w.machine, w.cells, it, time.Unix(0, 0))
 	if err != nil {
 		w.wrong = err.Error()
 	}
@@ -325,8 +312,8 @@ func (w *feedWorld) countWrites(out Effects) {
 			for _, next := range out.Messages {
 				var x message
 				var to cell
-				_ = decode(w.model.prog, next.Body, func(c coder) { c.message(&x) })
-				_ = decode(w.model.prog, w.cells[next.To].Log, func(c coder) { c.cell(&to) })
+				_ = decodeVersioned(w.model.prog, next.Body, func(c coder) { c.message(&x) })
+				_ = decodeVersioned(w.model.prog, w.cells[next.To].Log, func(c coder) { c.cell(&to) })
 				if x.kind == commit && x.tag.tx == p.Tx && slices.ContainsFunc(to.holders, func(h holder) bool { return h.tx == x.tx && h.changed }) {
 					w.writes[p.Tx]++
 				}

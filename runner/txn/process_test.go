@@ -42,7 +42,7 @@ func (w *world) processes(x *model) map[string]*execution.Process {
 	all := map[string]*execution.Process{}
 	for at, c := range w.cells {
 		var decoded cell
-		if IsProcess(at.Key) && decode(x.prog, c.Log, func(c coder) { c.cell(&decoded) }) == nil && decoded.process != nil {
+		if IsProcess(at.Key) && decodeVersioned(x.prog, c.Log, func(c coder) { c.cell(&decoded) }) == nil && decoded.process != nil {
 			all[at.Key] = new(execution.Process)
 			if err := json.Unmarshal(decoded.process.stored, all[at.Key]); err != nil {
 				panic(err)
@@ -169,7 +169,7 @@ func TestRefusedTurnIsRepeated(t *testing.T) {
 			}
 			n := rng.IntN(len(w.items))
 			var token message
-			if decode(x.prog, w.items[n].Body, func(c coder) { c.message(&token) }) == nil && token.kind == call && refusals > 0 && rng.IntN(2) == 0 {
+			if decodeVersioned(x.prog, w.items[n].Body, func(c coder) { c.message(&token) }) == nil && token.kind == call && refusals > 0 && rng.IntN(2) == 0 {
 				refusals--
 				s := &step{Machine: mc}
 				require.NoError(t, s.send(token.root, message{kind: stopped, tx: token.tx, root: token.root, held: token.held, answer: overload(), refused: true}))

@@ -90,6 +90,8 @@ func (m *Machine) Request(at runner.Address, c *Cell, r *Request, now time.Time)
 			return s.compareAndSet(r)
 		case r.Client && r.Kind == Call:
 			return s.ask(r)
+		case r.Kind == Call:
+			return s.launch(r)
 		}
 		return s.begin(r)
 	})
@@ -126,7 +128,7 @@ func (s *step) overloaded(r *Request) bool {
 		n, size = n+1, size+x.size()
 	}
 	for _, x := range s.cell.queue {
-		if x.kind == ask {
+		if x.kind == ask || x.kind == gather && x.root == s.at {
 			n, size = n+1, size+x.request.size()
 		}
 	}
@@ -254,10 +256,7 @@ func (s *step) start(a *asked) error {
 	a.run++
 	r := *a.request
 	r.run = a.run
-	if root := s.root(&r); root != s.at {
-		return s.send(root, message{kind: ask, request: &r})
-	}
-	return s.begin(&r)
+	return s.launch(&r)
 }
 
 // print returns a hash of the caller, the function, the key and the arguments of a request. If a second request has the same id

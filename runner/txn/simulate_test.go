@@ -81,13 +81,13 @@ func steps(x *model, root, mark int, trace string) (steps []history.Step) {
 	}
 }
 
-func TestManyClients(t *testing.T) { manyClients(t, (*model).machine) }
+func TestManyClients(t *testing.T) { manyClients(t, func(*Machine) placement { return nil }) }
 
 func TestManyClientsWithJournals(t *testing.T) {
-	manyClients(t, func(x *model) *Machine { return journaling(x.machine()) })
+	manyClients(t, func(mc *Machine) placement { journaling(mc); return nil })
 }
 
-func manyClients(t *testing.T, machine func(*model) *Machine) {
+func manyClients(t *testing.T, adapt func(*Machine) placement) {
 	const clients, entities = 64, 40
 	requests := 1500
 	if sample.All() {
@@ -96,8 +96,8 @@ func manyClients(t *testing.T, machine func(*model) *Machine) {
 	rng := rand.New(rand.NewPCG(sample.Seed(t), 0))
 	methods, roots := chains(rng, entities, 100)
 	x := newModel(entities, nil, methods)
-	mc := machine(x)
-	w := &world{cells: map[runner.Address]Cell{}}
+	mc := x.machine()
+	w := &world{place: adapt(mc), cells: map[runner.Address]Cell{}}
 	for e := range entities {
 		ty, key := x.entity(e)
 		b, err := x.prog.EncodeState(ty, &box{key: key}, 1<<20)

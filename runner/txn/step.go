@@ -7,7 +7,9 @@
 //
 // If the request cannot touch another entity, it runs at once, or waits in the queue until no transaction holds a
 // conflicting lock.
-// Any other request gets a token. Suppose that BuyItem runs at User/alice and calls Item/pen:
+// Any other request gets a token. That of a short request follows the rules in gather.go.
+//
+// Suppose that BuyItem runs at User/alice and calls Item/pen:
 //
 //	start   User/alice   lock alice, run BuyItem up to the call to pen.Price
 //	call    Item/pen     lock pen, run Price
@@ -73,6 +75,11 @@ type step struct {
 	local []message // messages to this address, which the same step processes
 	ran   int       // number of requests and tokens from the queue that the step has run
 
+	stored  *Cell   // the engine's
+	next    Cell    // the copy to which c points
+	reached []*step // see neighbors.go
+	effort  int     // of trials: the bytes that they have read and written, and a fixed amount for each
+
 	proxy *[]addressed // not nil if the step stands in for the root (carry.go); receives its messages
 }
 
@@ -81,7 +88,7 @@ type step struct {
 // program.
 func (m *Machine) Step(at runner.Address, c *Cell, body []byte, now time.Time) (Effects, error) {
 	var x message
-	if err := decode(m.Program, body, func(c coder) { c.message(&x) }); err != nil {
+	if err := decodeVersioned(m.Program, body, func(c coder) { c.message(&x) }); err != nil {
 		return Effects{}, fmt.Errorf("message: %w", err)
 	}
 	return m.run(at, c, now, func(s *step) error { return s.deliver(x) })
@@ -90,14 +97,12 @@ func (m *Machine) Step(at runner.Address, c *Cell, body []byte, now time.Time) (
 // run processes one message or request at an address: it decodes the cell, calls work and encodes the changed cell. After
 // work, it also processes what waits in the queue, and the messages that the step has sent to its own address.
 func (m *Machine) run(at runner.Address, c *Cell, now time.Time, work func(*step) error) (Effects, error) {
-	next := *c
-	s := &step{Machine: m, at: at, c: &next, now: now}
-	if c.Log != nil {
-		if err := decode(m.Program, c.Log, func(c coder) { c.cell(&s.cell) }); err != nil {
-			return Effects{}, fmt.Errorf("cell of %v: %w", at, err)
-		}
+	s, err := m.open(at, c)
+	if err != nil {
+		return Effects{}, err
 	}
-	err := work(s)
+	s.now = now
+	err = work(s)
 	for err == nil {
 		if err = s.serve(); err != nil || len(s.local) == 0 {
 			break
@@ -106,15 +111,12 @@ func (m *Machine) run(at runner.Address, c *Cell, now time.Time, work func(*step
 		s.local = s.local[1:]
 		err = s.deliver(x)
 	}
+	if err == nil {
+		err = s.close()
+	}
 	if err != nil {
 		return Effects{}, err
 	}
-	if next.Log = nil; !s.cell.empty() {
-		if next.Log, err = encode(m.Program, func(c coder) { c.cell(&s.cell) }); err != nil {
-			return Effects{}, err
-		}
-	}
-	*c = next
 	return s.out, nil
 }
 
@@ -140,6 +142,8 @@ func (s *step) deliver(x message) error {
 	switch x.kind {
 	case ask:
 		return s.begin(x.request)
+	case gather:
+		return s.gather(x, false)
 	case lock, start, call:
 		return s.acquire(x)
 	case reply:
@@ -159,6 +163,9 @@ func (s *step) deliver(x message) error {
 		before := s.c.Value
 		if !s.release(x.tx, x.floor, x.kind == commit) && x.kind == commit {
 			return s.broken(x, "commits at an address that it does not hold")
+		}
+		if len(x.copies) > 0 {
+			s.store(x.copies[0].value)
 		}
 		s.released(x.tag, before)
 	case done:
@@ -195,7 +202,7 @@ func (s *step) post(to runner.Address, x message) error {
 	if err := s.packHeld(&x); err != nil {
 		return err
 	}
-	body, err := encode(s.Program, func(c coder) { c.message(&x) })
+	body, err := encodeVersioned(s.Program, func(c coder) { c.message(&x) })
 	s.out.Messages = append(s.out.Messages, Message{To: to, Body: body})
 	return err
 }
@@ -221,10 +228,10 @@ func (s *step) need(x message) mode {
 	if x.kind == lock {
 		return x.plan[x.next].mode
 	}
-	if s.at.Type < 0 || slices.Contains(s.Program.Funcs[x.fn].Locks, s.at.Type) {
+	if s.at.Type < 0 {
 		return exclusive
 	}
-	return shared
+	return lockMode(s.Program.Funcs[x.fn], s.at.Type)
 }
 
 // acquire locks this address for a token and then processes the token. If the lock is not available, the token waits in the
@@ -493,15 +500,21 @@ func (s *step) serve() error {
 		switch {
 		case x.kind == ask:
 			need = s.alone(x.request)
+		case x.kind == gather:
+			if fn := s.function(x.request); fn != nil {
+				need = lockMode(fn, s.at.Type)
+			}
 		case !older:
 			need = s.need(x)
 		}
 		if !older && !s.fits(need) {
-			return nil
+			break
 		}
 		s.cell.queue = s.cell.queue[1:]
 		var err error
 		switch {
+		case x.kind == gather:
+			err = s.gather(x, true)
 		case older:
 			err = s.restart(x, hold{})
 		case x.kind != ask:
@@ -514,6 +527,11 @@ func (s *step) serve() error {
 			err = s.runAlone(x.request)
 		}
 		if err != nil {
+			return err
+		}
+	}
+	for i := range s.cell.queue { // the holders may have changed
+		if err := s.yield(s, &s.cell.queue[i]); err != nil {
 			return err
 		}
 	}

@@ -7,7 +7,7 @@
 //
 // A request is one strictly serializable transaction. The protocol is distributed two-phase locking without timers or
 // a separate coordinator: a single message, the token, travels with the calls of the transaction and acquires the lock
-// of each entity that it reaches. The rules are in step.go.
+// of each entity that it reaches. The rules are in step.go. Short requests take a cheaper path (gather.go).
 //
 // Messages may arrive in any order. The engine must deliver each message exactly once, and must make the effects of a
 // step atomic: the new cell, the messages and the answers. It also decides how long recorded answers and idle cells are
@@ -25,20 +25,25 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// A Machine runs the protocol for one program. It has no state of its own except a cache, and is safe for concurrent use.
+// A Machine runs the protocol for one program. It has no state of its own except a cache and statistics, and is safe for concurrent use.
 type Machine struct {
 	Options
 	functions map[string]*runner.Func // functions that clients can request, by name
 	arguments *jsonvalue.Codec
 
-	cache *recordCache
+	cache      *recordCache
+	statistics *statistics
+	neighbor   func(runner.Address) *Cell // may be nil
 
-	maxCarried, minJournaled, maxHeld int // tests change them
+	// Tests change these.
+	maxCarried, minJournaled, maxHeld, maxTrials int
+	heat                                         func(runner.Address, time.Time) int
 }
 
 // New returns a machine.
 func New(o Options) *Machine {
-	m := &Machine{o, map[string]*runner.Func{}, jsonvalue.For(o.Program), &recordCache{}, maxCarried, minJournaled, maxHeld}
+	s := &statistics{counts: map[uint64]int{}, debts: map[*runner.Func]int{}}
+	m := &Machine{o, map[string]*runner.Func{}, jsonvalue.For(o.Program), &recordCache{}, s, nil, maxCarried, minJournaled, maxHeld, maxTrials, s.heat}
 	for _, f := range o.Program.Funcs {
 		if f.Exported {
 			m.functions[f.Name] = f
@@ -77,7 +82,7 @@ type Cell struct {
 // with an earlier time or the same id can arrive.
 func (m *Machine) Idle(log []byte) (bool, error) {
 	var c cell
-	if err := decode(m.Program, log, func(d coder) { d.cell(&c) }); err != nil {
+	if err := decodeVersioned(m.Program, log, func(d coder) { d.cell(&c) }); err != nil {
 		return false, err
 	}
 	return len(c.holders)+len(c.queue)+len(c.running) == 0 && (c.asked == nil || c.asked.status != running) && c.process == nil, nil
