@@ -74,8 +74,7 @@ func testAbort(t *testing.T, c *Client, name string) {
 		w, err := c.Writer(name+" -> sink", name)
 		require.NoError(t, err)
 		t.Cleanup(func() { _ = w.Close() }) // may report that its transaction was aborted
-		require.NoError(t, w.producer.BeginTxn())
-		require.NoError(t, w.producer.SendMessages([]*sarama.ProducerMessage{message(Record{Topic: name, Value: []byte("open")})}))
+		require.NoError(t, w.write(Record{Topic: name, Value: []byte("open")}))
 		all, err := c.OpenTransactions("sink")
 		require.NoError(t, err)
 		require.Len(t, all, 1)

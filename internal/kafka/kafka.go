@@ -5,9 +5,11 @@ package kafka
 
 import (
 	"cmp"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"sync"
 	"time"
 
@@ -168,15 +170,20 @@ func (c *Client) Append(r Record) (offset int64, err error) {
 	return offset, nil
 }
 
-// byKey chooses the partition of a record from its key. All clients can share it: it has state only for records without
-// a key.
-var byKey = sarama.NewMurmur2Partitioner("")
-
-// PartitionOf returns the partition of the records with the given key, in a topic with the given number of partitions.
+// PartitionOf returns the partition of the records with the given key, in a topic with the given number of partitions. It uses MurmurHash2, as
+// the Java client does. The client library's partitioner allocates, and a shard calls this several times for each request.
 func PartitionOf(key string, partitions int) int {
-	p, err := byKey.Partition(&sarama.ProducerMessage{Key: sarama.StringEncoder(key)}, int32(partitions))
-	if err != nil {
-		panic(err) // a text can be encoded
+	const seed, m = 0x9747b28c, 0x5bd1e995
+	h := seed ^ uint32(len(key))
+	for ; len(key) >= 4; key = key[4:] {
+		k := binary.LittleEndian.Uint32([]byte(key[:4])) * m
+		h = h*m ^ (k^k>>24)*m
 	}
-	return int(p)
+	if key != "" {
+		var rest [4]byte
+		copy(rest[:], key)
+		h = (h ^ binary.LittleEndian.Uint32(rest[:])) * m
+	}
+	h = (h ^ h>>13) * m
+	return int((h^h>>15)&math.MaxInt32) % partitions
 }

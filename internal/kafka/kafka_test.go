@@ -70,6 +70,12 @@ func TestDeleteSeen(t *testing.T) {
 func TestPartitionIsThatOfTheJavaClient(t *testing.T) {
 	require.Equal(t, (-790332482&0x7fffffff)%7, PartitionOf("foobar", 7))
 	require.Equal(t, (-973932308&0x7fffffff)%1000, PartitionOf("21", 1000))
+	const text = "größer als \xff\x00 alle"
+	for n := range len(text) {
+		want, err := sarama.NewMurmur2Partitioner("").Partition(message(Record{Key: []byte(text[:n])}), 1009)
+		require.NoError(t, err)
+		require.EqualValues(t, want, PartitionOf(text[:n], 1009))
+	}
 }
 
 // Of two writers with the same name only the newer can write, and readers see a transaction as a whole or not at all.

@@ -36,14 +36,13 @@ func testPartition(t *testing.T, c *Client, name string) {
 		}
 	}
 	require.NoError(t, w.Commit(record("first")))
-	require.NoError(t, w.producer.BeginTxn())
-	_, open, err := w.producer.SendMessage(message(record("second")))
-	require.NoError(t, err)
+	require.NoError(t, w.write(record("second")))
+	const open int64 = 2 // after the first record and its marker
 	barrier, err := p.Barrier()
 	require.NoError(t, err)
 	readTo(open)
 	require.Equal(t, open, next, "an open transaction blocks what follows")
-	require.NoError(t, w.producer.AbortTxn())
+	require.NoError(t, w.end(false))
 	require.NoError(t, w.Commit(record("third")))
 	end, err := p.Barrier()
 	require.NoError(t, err)

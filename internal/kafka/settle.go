@@ -60,13 +60,7 @@ func settle(client sarama.Client, name string, topics []string) error {
 			return err
 		}
 	}
-	ended, err := coordinator.EndTxn(&sarama.EndTxnRequest{
-		Version: 3, TransactionalID: name, ProducerID: id, ProducerEpoch: epoch, TransactionResult: timeout == committing,
-	})
-	if err == nil && ended.Err != sarama.ErrNoError {
-		err = ended.Err
-	}
-	return err
+	return endTransaction(coordinator, name, id, epoch, timeout == committing)
 }
 
 // The timeout of a transaction of settle tells how it shall end. The coordinator stores it. So if settle is interrupted, the next call ends the
@@ -92,20 +86,7 @@ func begin(coordinator *sarama.Broker, name string, timeout time.Duration, parti
 		return 0, 0, err
 	}
 	return writer.ProducerID, writer.ProducerEpoch, whenComplete(func() error {
-		added, err := coordinator.AddPartitionsToTxn(&sarama.AddPartitionsToTxnRequest{
-			Version: 3, TransactionalID: name, ProducerID: writer.ProducerID, ProducerEpoch: writer.ProducerEpoch, TopicPartitions: partitions,
-		})
-		if err != nil {
-			return err
-		}
-		for _, faults := range added.Errors {
-			for _, f := range faults {
-				if f.Err != sarama.ErrNoError {
-					return f.Err
-				}
-			}
-		}
-		return nil
+		return addPartitions(coordinator, name, writer.ProducerID, writer.ProducerEpoch, partitions)
 	})
 }
 

@@ -12,10 +12,7 @@ import (
 
 // A Writer writes records in transactions. Of all writers with the same name, only the one that was connected last can
 // write. When a writer connects, the open transaction of its predecessor is aborted.
-type Writer struct {
-	client   sarama.Client
-	producer sarama.SyncProducer
-}
+type Writer struct{ producer producer }
 
 // transactionTimeout is the time after which brokers abort an open transaction. It is the longest that they allow,
 // because such an abort can go wrong: if a broker restarts after a crash, it may abort a transaction without writing that
@@ -25,25 +22,9 @@ const transactionTimeout = 15 * time.Minute
 // Writer connects a writer to the cluster. name is Kafka's transactional id. topics are all topics to which writers with this name write. In these,
 // Writer ends what earlier writers have left open.
 func (c *Client) Writer(name string, topics ...string) (*Writer, error) {
-	conf := config()
-	if err := c.security.set(conf); err != nil {
-		return nil, err
-	}
-	c.watchdog.guard(conf)
-	conf.Producer.Partitioner = sarama.NewManualPartitioner
-	conf.Producer.Transaction.ID, conf.Producer.Transaction.Timeout = name, transactionTimeout
-	// A broker refuses a transaction until it has completed the previous one, which takes a millisecond or two.
-	backoff := func(retries, _ int) time.Duration {
-		return min(time.Millisecond<<min(retries, 8), 250*time.Millisecond)
-	}
-	conf.Producer.Transaction.Retry.BackoffFunc, conf.Producer.Transaction.Retry.Max = backoff, 60
-	conf.Producer.Retry.BackoffFunc, conf.Producer.Retry.Max = backoff, 10
-	// The first record of a transaction waits this long for the others, so that all are sent together. Apache Kafka takes
-	// four times as long if they arrive in parts.
-	conf.Producer.Flush.Frequency = 200 * time.Microsecond
-	client, err := sarama.NewClient(c.brokers, conf)
+	client, err := c.dial()
 	if err != nil {
-		return nil, fmt.Errorf("Kafka at %q: %w", c.brokers, err)
+		return nil, err
 	}
 	err = settle(client, name, topics)
 	// A new cluster, or one that has lost a broker, needs a moment to choose the coordinator.
@@ -54,11 +35,40 @@ func (c *Client) Writer(name string, topics ...string) (*Writer, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("earlier transactions of writer %q: %w", name, err), client.Close())
 	}
-	producer, err := sarama.NewSyncProducerFromClient(client)
-	if err != nil {
+	w := &Writer{producer{client: client, transaction: &name}}
+	if err := w.coordinate(w.producer.init); err != nil {
 		return nil, errors.Join(fmt.Errorf("writer %q: %w", name, err), client.Close())
 	}
-	return &Writer{client, producer}, nil
+	return w, nil
+}
+
+// dial returns a client with connections of its own.
+func (c *Client) dial() (sarama.Client, error) {
+	conf := config()
+	if err := c.security.set(conf); err != nil {
+		return nil, err
+	}
+	c.watchdog.guard(conf)
+	client, err := sarama.NewClient(c.brokers, conf)
+	if err != nil {
+		return nil, fmt.Errorf("Kafka at %q: %w", c.brokers, err)
+	}
+	return client, nil
+}
+
+// coordinate calls f with the transaction coordinator, and retries. A broker refuses a transaction until it has completed the previous one.
+func (w *Writer) coordinate(f func(*sarama.Broker) error) error {
+	client, name := w.producer.client, *w.producer.transaction
+	return retry(func() error {
+		coordinator, err := client.TransactionCoordinator(name)
+		if err != nil {
+			return err
+		}
+		if err = f(coordinator); err != nil && isRetriable(err) && !errors.Is(err, sarama.ErrConcurrentTransactions) {
+			_, _ = coordinator.Close(), client.RefreshTransactionCoordinator(name) // the next attempt shows what is wrong
+		}
+		return err
+	})
 }
 
 func isCoordinatorMoving(err error) bool {
@@ -69,25 +79,61 @@ func isCoordinatorMoving(err error) bool {
 // Commit writes records to their partitions in one transaction: either all or none. After an error it is unknown
 // whether they were written, and the writer must be closed.
 func (w *Writer) Commit(records ...Record) error {
-	messages := make([]*sarama.ProducerMessage, len(records))
-	for i, r := range records {
-		messages[i] = message(r)
-		messages[i].Partition = int32(r.Partition)
+	if len(records) == 0 {
+		return nil
 	}
-	if err := w.producer.BeginTxn(); err != nil {
-		return fmt.Errorf("beginning a transaction: %w", err)
-	}
-	if err := w.producer.SendMessages(messages); err != nil {
-		return writeError(err)
+	if err := w.write(records...); err != nil {
+		return err
 	}
 	begin := time.Now()
-	if err := w.producer.CommitTxn(); err != nil {
+	if err := w.end(true); err != nil {
 		return fmt.Errorf("committing a transaction: %w", err)
 	}
 	if took := time.Since(begin); took > restarts {
 		return fmt.Errorf("the transaction took %s to commit, so a broker may have restarted: its partitions must be settled", took)
 	}
 	return nil
+}
+
+// write adds records to the open transaction, or begins one.
+func (w *Writer) write(records ...Record) error {
+	p, all, partitions := &w.producer, backlogs(records), map[string][]int32{}
+	for at := range all {
+		partitions[at.topic] = append(partitions[at.topic], at.number)
+	}
+	if err := w.coordinate(func(b *sarama.Broker) error { return addPartitions(b, *p.transaction, p.id, p.epoch, partitions) }); err != nil {
+		return err
+	}
+	return p.write(all)
+}
+
+// end commits or aborts the open transaction.
+func (w *Writer) end(commit bool) error {
+	p := &w.producer
+	return w.coordinate(func(b *sarama.Broker) error { return endTransaction(b, *p.transaction, p.id, p.epoch, commit) })
+}
+
+func addPartitions(coordinator *sarama.Broker, name string, id int64, epoch int16, partitions map[string][]int32) error {
+	added, err := coordinator.AddPartitionsToTxn(&sarama.AddPartitionsToTxnRequest{Version: 3, TransactionalID: name, ProducerID: id, ProducerEpoch: epoch, TopicPartitions: partitions})
+	if err != nil {
+		return fmt.Errorf("beginning a transaction: %w", err)
+	}
+	for topic, faults := range added.Errors {
+		for _, f := range faults {
+			if f.Err != sarama.ErrNoError && (err == nil || f.Err != sarama.ErrOperationNotAttempted) {
+				err = fmt.Errorf("writing to topic %q: %w", topic, f.Err)
+			}
+		}
+	}
+	return err
+}
+
+func endTransaction(coordinator *sarama.Broker, name string, id int64, epoch int16, commit bool) error {
+	ended, err := coordinator.EndTxn(&sarama.EndTxnRequest{Version: 3, TransactionalID: name, ProducerID: id, ProducerEpoch: epoch, TransactionResult: commit})
+	if err == nil && ended.Err != sarama.ErrNoError {
+		return ended.Err
+	}
+	return err
 }
 
 // restarts is the time after which Commit assumes that the broker was killed and has started again. Then the partitions may not know that the
@@ -97,7 +143,7 @@ const restarts = 5 * time.Second
 
 // Close closes the connection. An open transaction stays open until a new writer with the same name connects, or until
 // transactionTimeout has passed.
-func (w *Writer) Close() error { return errors.Join(w.producer.Close(), w.client.Close()) }
+func (w *Writer) Close() error { return w.producer.client.Close() }
 
 // message converts a record to the form of package sarama. A nil value stays nil: in a compacted topic it deletes the key.
 func message(r Record) *sarama.ProducerMessage {

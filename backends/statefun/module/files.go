@@ -53,8 +53,9 @@ func (m Module) YAML(functionsURL, brokers string, properties ...string) string 
 	if t := m.TransactionTimeout; t != 0 && t != 15*time.Minute {
 		semantic = fmt.Sprintf("exactly-once\n    transactionTimeout: %dms", t.Milliseconds())
 	}
+	linger := 100
 	if m.AtLeastOnce {
-		semantic = "at-least-once"
+		semantic, linger = "at-least-once", 0
 	}
 	return fmt.Sprintf(`kind: io.statefun.endpoints.v2/http
 spec:
@@ -88,13 +89,13 @@ spec:
   deliverySemantic: # at-least-once would answer again after a crash, and differently
     type: %[9]s
   properties:
-    - linger.ms: "0"
+    - linger.ms: "%[10]d" # no record is visible before the next checkpoint, which flushes
     - retry.backoff.ms: "5" # the default makes each checkpoint 100 ms longer
     - metrics.jmx.exclude: ".*" # Flink makes a client for each checkpoint, and most of that time would go into its metrics
     - request.timeout.ms: "3000"
     - socket.connection.setup.timeout.ms: "1000"
     - max.request.size: "%[6]d"
-%[7]s`, m.Name, functionsURL, brokers, topics.String(), egress, MaxRecord, more.String(), MaxBatch, semantic)
+%[7]s`, m.Name, functionsURL, brokers, topics.String(), egress, MaxRecord, more.String(), MaxBatch, semantic, linger)
 }
 
 // Configuration returns the settings of Flink on which the guarantees of the target depend. interval is the time
