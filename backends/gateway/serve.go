@@ -25,6 +25,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/stateful-entities/sfc/backends/internal/ballast"
 	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/ir"
@@ -270,7 +271,7 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	if f.page {
 		text += "open " + address + "/ in a browser\n"
 	}
-	defer runtime.KeepAlive(newBallast())
+	defer runtime.KeepAlive(ballast.New())
 	logged.Flush()               // what the start has logged precedes the address
 	io.WriteString(stdout, text) // at once: many readers take the first line only
 	err = errors.Join(serveHTTP(ctx, h, api, listener, certificate, log), exec.Close())

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/internal/cluster"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/runner"
@@ -84,8 +85,7 @@ func (t Topics) admit(r *txn.Request) *sfc.Error {
 // Decode decodes a request. If the request cannot run, Decode returns nil and a record that says why, for the topic of
 // answers or of dead letters. For a probe it returns nil and the response.
 func (t Topics) Decode(in kafka.Record) (*txn.Request, []kafka.Record) {
-	r := &txn.Request{}
-	err := json.Unmarshal(in.Value, r)
+	r, err := cluster.DecodeRequest(in.Value)
 	switch {
 	case err != nil:
 	case r.ID == "":

@@ -45,6 +45,7 @@ type Executor struct {
 	control   *feed.Control // nil if the executor accepts all requests
 	reply     string        // prefix of the Reply of each request; identifies this executor
 	partition int           // of the answers
+	sender    *kafka.Sender
 
 	reading sync.Mutex // guards reader and closed
 	reader  *kafka.Reader
@@ -64,9 +65,16 @@ func OpenExecutor(o Options) (*Executor, error) {
 		return nil, err
 	}
 	x := &Executor{options: o, reply: api.NewID(time.Now()), waiting: map[string]chan txn.Answer{}, probes: map[string]chan txn.Answer{}}
-	x.partition = kafka.PartitionOf(x.reply, n)
+	x.partition, x.sender = kafka.PartitionOf(x.reply, n), o.Client.Sender(x.linger)
 	x.reader, err = x.read()
 	return x, err
+}
+
+// linger returns how long a request waits for others to share its batch: a small part of the latency that so many requests cause anyway.
+func (x *Executor) linger() time.Duration {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return min(time.Duration(len(x.waiting)/64), 20) * time.Millisecond
 }
 
 func (x *Executor) read() (*kafka.Reader, error) {
@@ -78,6 +86,7 @@ func (x *Executor) Close() error {
 	x.reading.Lock()
 	defer x.reading.Unlock()
 	x.closed = true
+	x.sender.Close()
 	return kafka.Close(x.reader)
 }
 
@@ -103,11 +112,8 @@ func (x *Executor) receive(r kafka.Record) {
 	if string(r.Key) != x.reply {
 		return
 	}
-	var a struct {
-		Reply string `json:"reply"`
-		txn.Outcome
-	}
-	if err := json.Unmarshal(r.Value, &a); err != nil {
+	a, err := decodeResponse(r.Value)
+	if err != nil {
 		x.options.Log.Error("an answer cannot be read", "topic", r.Topic, "partition", r.Partition, "offset", r.Offset, "error", err)
 		return
 	}
@@ -182,7 +188,7 @@ func (x *Executor) ask(ctx context.Context, r txn.Request) (txn.Answer, *sfc.Err
 	var text bytes.Buffer
 	e := json.NewEncoder(&text)
 	e.SetEscapeHTML(false) // escaping could make the arguments longer than the limit
-	if err := e.Encode(r); err != nil {
+	if err := e.Encode(&r); err != nil {
 		return txn.Answer{}, gateway.Errorf("InvalidArgument", "%v", err)
 	}
 	home, ok := x.options.Home(&r)
@@ -193,35 +199,56 @@ func (x *Executor) ask(ctx context.Context, r txn.Request) (txn.Answer, *sfc.Err
 	if x.options.Key != nil {
 		key = x.options.Key(home)
 	}
-	ctx, cancel := context.WithTimeout(ctx, x.options.Timeout)
-	defer cancel()
+	timeout := time.NewTimer(x.options.Timeout)
+	defer timeout.Stop()
 	holders.Add(1)
 	failed := make(chan *sfc.Error, 1)
-	go func() { // a silent broker must not hold the caller beyond the timeout
-		if fail := x.send(kafka.Record{Topic: x.options.Topic(home), Key: []byte(key), Value: text.Bytes()}); fail != nil {
+	x.send(kafka.Record{Topic: x.options.Topic(home), Key: []byte(key), Value: text.Bytes()}, func(fail *sfc.Error) {
+		if fail != nil {
 			failed <- fail
 		}
 		release()
-	}()
+	})
 	select {
 	case a := <-answer:
 		return a, a.Error
 	case fail := <-failed:
 		return txn.Answer{}, fail
 	case <-ctx.Done():
-		return txn.Answer{}, late(&r)
+	case <-timeout.C:
 	}
+	return txn.Answer{}, late(&r)
 }
 
-// send writes the record of a request.
-func (x *Executor) send(r kafka.Record) *sfc.Error {
-	if err := x.readOn(); err != nil {
-		return gateway.Errorf("Unavailable", "answers cannot be read: %v", err)
+// send writes the record of a request, and then calls done. It does not wait: a silent broker must not hold the caller beyond the timeout.
+func (x *Executor) send(r kafka.Record, done func(*sfc.Error)) {
+	sent := func(err error) {
+		if err != nil {
+			done(gateway.Errorf("Unavailable", "the request may not have reached Kafka: %v", err))
+		} else {
+			done(nil)
+		}
 	}
-	if err := x.options.Client.Send(r); err != nil {
-		return gateway.Errorf("Unavailable", "the request may not have reached Kafka: %v", err)
+	if x.isReading() {
+		x.sender.Send(r, sent)
+		return
 	}
-	return nil
+	go func() {
+		if err := x.readOn(); err != nil {
+			done(gateway.Errorf("Unavailable", "answers cannot be read: %v", err))
+		} else {
+			x.sender.Send(r, sent)
+		}
+	}()
+}
+
+// isReading reports whether readOn has certainly nothing to do.
+func (x *Executor) isReading() bool {
+	if !x.reading.TryLock() {
+		return false
+	}
+	defer x.reading.Unlock()
+	return !x.reader.Ended()
 }
 
 // Call runs a request as one transaction. It refuses a request if the client sends an id that a gateway has generated.

@@ -52,6 +52,9 @@ func (c *cursor) first() int64 {
 // maxPending is the memory for transactions that wait for a part, in bytes. Beyond it, the part counts as lost.
 const maxPending = 256 << 20
 
+// maxChecksums bounds replica.checksums.
+const maxChecksums = 1 << 15
+
 // A replica is an open data folder. Mirror.mu guards its fields, except db.
 type replica struct {
 	cursor
@@ -63,6 +66,7 @@ type replica struct {
 	snapshot   int64 // feed.Snapshot.Feed of the newest one that was seen
 	decoder    feed.Decoder
 	order      txn.Order
+	checksums  map[string]int64 // of recently written states, by name; they save reads of db
 }
 
 // fault returns the error for reads of the replica, or nil.
@@ -201,6 +205,9 @@ type update struct {
 
 // apply applies a batch of the feed. The caller must hold m.mu.
 func (m *Mirror) apply(r *replica, b kafka.Batch) error {
+	if len(r.checksums) > maxChecksums { // only between updates, when db has all writes
+		clear(r.checksums)
+	}
 	u := &update{Mirror: m, r: r, writes: map[string]int{}}
 	for _, record := range b.Records {
 		if record.Offset >= r.Next {
@@ -333,23 +340,19 @@ func (u *update) transaction(t *txn.Transaction) {
 // write adds the state in a part to the update, and compares the state that it replaces with the mirror's.
 func (u *update) write(p *txn.Part, offset int64) {
 	r, name := u.r, p.Name()
-	i, ok := u.writes[name]
-	if !ok {
-		w := storage.Write{Type: &runner.EntityType{Name: p.Type, IntKey: p.IntKey}, Key: p.Key}
-		var err error
-		if w.State, err = r.db.Stored(w.Type, w.Key); err != nil {
-			u.err = err
-		}
-		if w.State != nil || p.Value != nil { // otherwise the key may not even be valid
-			i, ok = len(u.Writes), true
-			u.writes[name], u.Writes = i, append(u.Writes, w)
-		}
+	w := storage.Write{Type: &runner.EntityType{Name: p.Type, IntKey: p.IntKey}, Key: p.Key, State: p.Value}
+	before, known := r.checksums[name]
+	if !known {
+		state, err := r.db.Stored(w.Type, w.Key)
+		before, u.err = txn.Checksum(state), errors.Join(u.err, err)
 	}
-	var before []byte
-	if ok {
-		before, u.Writes[i].State = u.Writes[i].State, p.Value
+	r.checksums[name] = txn.Checksum(p.Value)
+	if i, ok := u.writes[name]; ok {
+		u.Writes[i] = w
+	} else if before != 0 || p.Value != nil { // otherwise the key may not even be valid
+		u.writes[name], u.Writes = len(u.Writes), append(u.Writes, w)
 	}
-	u.compare(p, txn.Checksum(before), offset)
+	u.compare(p, before, offset)
 }
 
 // writeProcess is like write, for the part of a process.

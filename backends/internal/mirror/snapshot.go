@@ -33,7 +33,7 @@ func (m *Mirror) openFolder() (*replica, error) {
 		return nil, errors.Join(err, db.Close())
 	}
 	_ = os.Remove(filepath.Join(m.folder(), storage.HeldFile)) // from a backup or snapshot; the deployment decides what is held
-	r := &replica{db: db, cursor: cursor{Version: cursorVersion}, snapshot: m.o.Control.Last().Snapshot.Feed}
+	r := &replica{db: db, checksums: map[string]int64{}, cursor: cursor{Version: cursorVersion}, snapshot: m.o.Control.Last().Snapshot.Feed}
 	text, err := db.Cursor()
 	if text != nil && (json.Unmarshal(text, &r.cursor) != nil || r.Version != cursorVersion) {
 		err = errors.New("the mirror's cursor is damaged, or of a newer release of sfc")
