@@ -21,7 +21,6 @@ import (
 const settings = `taskmanager.memory.network.max: 64m
 taskmanager.memory.managed.size: 32m
 taskmanager.numberOfTaskSlots: %d
-execution.buffer-timeout.interval: 1ms
 restart-strategy.type: fixed-delay
 restart-strategy.fixed-delay.attempts: 2147483647
 restart-strategy.fixed-delay.delay: 1s
@@ -35,7 +34,6 @@ rest.port: 0
 func Configuration() map[string]string {
 	all := engines.FlinkDefaults()
 	all["cluster.evenly-spread-out-slots"] = "true"
-	all["execution.buffer-timeout.interval"] = "1ms"
 	all["restart-strategy.type"] = "fixed-delay"
 	all["restart-strategy.fixed-delay.attempts"], all["restart-strategy.fixed-delay.delay"] = "2147483647", "1s"
 	return all

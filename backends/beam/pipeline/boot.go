@@ -8,6 +8,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/beam/internal/process"
 	"github.com/stateful-entities/sfc/backends/beam/transform"
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/backends/internal/ballast"
 )
 
 // boot returns a function that runs this process as a Beam worker. It returns nil if args are not the arguments with
@@ -15,7 +16,7 @@ import (
 func boot(t gateway.Target, args []string) func(context.Context) error {
 	return process.Worker(args, func() {
 		here.Lock()
-		here.target = t
+		here.target, here.ballast = t, ballast.New()
 		here.Unlock()
 		transform.Register(t.Program, t.Limits, nil)
 		startBeam()

@@ -108,7 +108,7 @@ func (a *app) withJobServer(ctx context.Context, x flink.Submission, f func(subm
 			"parallelism": x.Parallelism, "max_parallelism": x.Parallelism, // each task has one key group: see keyOf
 			"number_of_execution_retries": math.MaxInt32, "execution_retry_delay": 1000, // whatever the cluster's restart strategy is
 			// Without the last option, the pipeline sometimes hangs at its start.
-			"max_bundle_time_mills": 5, "finish_bundle_before_checkpointing": true,
+			"max_bundle_time_mills": tick.Milliseconds() / 2, "finish_bundle_before_checkpointing": true,
 		},
 	})
 }

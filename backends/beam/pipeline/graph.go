@@ -122,7 +122,7 @@ func remember(p state.Provider, applied state.Value[string], now position) (befo
 	return before, applied.Write(p, string(next))
 }
 
-// FinishBundle opens the shards that ProcessElement has collected, and runs all open ones. It returns after maxTurn and any overtime, or earlier if
+// FinishBundle opens the shards that ProcessElement has collected, and runs all open ones. It returns after maxBundle, or earlier if
 // none of them has had anything to do for a short time; see linger.
 func (f *Shards) FinishBundle(func(string)) {
 	var all sync.WaitGroup

@@ -47,7 +47,8 @@ type job struct {
 // variable because Beam creates the DoFns itself, and can only set their exported fields.
 var here struct {
 	sync.Mutex
-	target  gateway.Target     // the program, if a runner started this process as a worker
+	target  gateway.Target // the program, if a runner started this process as a worker
+	ballast []byte
 	workers map[string]*worker // by job.ID
 }
 

@@ -78,6 +78,6 @@ func (w *worker) start(number int, remembered position) {
 // loop runs the open shards until the worker is closed.
 func (w *worker) loop() {
 	for !w.isClosed() {
-		w.turn(maxTurn/2, time.Now().Add(maxTurn))
+		w.turn(maxTurn / 4)
 	}
 }

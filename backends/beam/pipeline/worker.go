@@ -99,7 +99,7 @@ func (w *worker) announce(shard int) {
 // drain starts no further bundles, and waits a short time for those that run. Prism logs errors if its job is canceled during one.
 func (w *worker) drain() {
 	w.endBundles()
-	time.Sleep(5*maxTurn + overtime)
+	time.Sleep(3 * maxTurn)
 }
 
 // applied returns the current position of a shard, so that the caller can compare it with the position that Beam
@@ -121,23 +121,10 @@ func (w *worker) lag(number int) int64 {
 type position [2]int64
 
 const (
-	maxTurn = 20 * time.Millisecond // duration of a bundle, unless its last turn runs overtime
-	linger  = 4 * time.Millisecond  // duration without work after which a bundle ends; Beam would need longer to start the next
+	maxTurn   = 60 * time.Millisecond  // for which a turn takes records
+	maxBundle = 300 * time.Millisecond // after which a bundle begins no further turn
+	linger    = 4 * time.Millisecond   // duration without work after which a bundle ends; Beam would need longer to start the next
 )
-
-// overtime is how much longer a turn may take while records wait, if the worker has all shards. The cost of a commit grows with
-// its partitions, and more requests then share it. With several workers, it would delay the messages of transactions that hold locks.
-const overtime = 40 * time.Millisecond
-
-// hasAll reports whether all shards are open in this process.
-func (w *worker) hasAll() bool {
-	for number := range w.slots {
-		if _, open := w.host.Progress(number); !open {
-			return false
-		}
-	}
-	return true
-}
 
 // open takes over a shard unless it is open, and reports whether it has done so. remembered is the position that Beam stores for the shard.
 func (w *worker) open(number int, remembered position) bool {
@@ -160,18 +147,18 @@ func (w *worker) open(number int, remembered position) bool {
 	return err == nil
 }
 
-// bundle runs the open shards for maxTurn, or until they have had nothing to do for linger. If another bundle runs them, it does nothing.
+// bundle runs the open shards for maxBundle, or until they have had nothing to do for linger. If another bundle runs them, it does nothing.
 func (w *worker) bundle() {
 	if !w.bundling.TryLock() {
 		return
 	}
-	end := time.Now().Add(maxTurn)
+	end := time.Now().Add(maxBundle)
 	for idle := time.Now().Add(linger); ; {
 		left := min(time.Until(end), time.Until(idle))
-		if left <= 0 {
+		if left <= 0 || w.draining.Err() != nil {
 			break
 		}
-		if w.turn(left, end) {
+		if w.turn(left) {
 			idle = time.Now().Add(linger)
 		}
 	}
@@ -184,11 +171,8 @@ func (w *worker) bundle() {
 
 // turn runs one turn of the open shards, and reports whether it has committed anything. If it fails, the shards are opened again when Beam next
 // sends their numbers, and continue with the data in Kafka.
-func (w *worker) turn(wait time.Duration, end time.Time) bool {
-	if w.hasAll() {
-		end = end.Add(overtime)
-	}
-	worked, err := w.host.Turn(wait, end)
+func (w *worker) turn(wait time.Duration) bool {
+	worked, err := w.host.Turn(wait, time.Now().Add(wait+maxTurn))
 	if err != nil {
 		w.rest.Store(new(time.Now().Add(time.Second)))
 		w.Log.Error("the shards of a worker failed, and are taken over again", "error", err)

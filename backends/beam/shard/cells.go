@@ -5,6 +5,7 @@ package shard
 import (
 	"bytes"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/beam/internal/store"
@@ -13,11 +14,15 @@ import (
 )
 
 // A table is a store with the changes that it does not have yet. The store only gets what Kafka has committed.
+// Steps may call get and set concurrently, for different cells.
 type table struct {
-	store   *store.Store
-	clock   clock
-	changed map[string]store.Change
-	size    int64 // approximate memory of changed, in bytes
+	store  *store.Store
+	clock  clock
+	sealed map[string]store.Change // by the turn that commits
+
+	mu      sync.Mutex
+	changed map[string]store.Change // since then
+	size    int64                   // approximate memory of changed, in bytes
 }
 
 func newTable(s *store.Store) *table {
@@ -26,14 +31,23 @@ func newTable(s *store.Store) *table {
 
 // get returns a cell, which is zero if it does not exist.
 func (t *table) get(name string) (store.Cell, error) {
-	if c, ok := t.changed[name]; ok {
+	t.mu.Lock()
+	c, ok := t.changed[name]
+	t.mu.Unlock()
+	if !ok {
+		c, ok = t.sealed[name]
+	}
+	if ok {
 		return c.After, nil
 	}
 	return t.store.Get(name)
 }
 
-// set replaces the cell c, which get has returned, at the time now.
-func (t *table) set(name string, c store.Cell, next txn.Cell, now int64) {
+// set replaces the cell c, which get has returned, at the time now. It returns by how much the size has grown.
+func (t *table) set(name string, c store.Cell, next txn.Cell, now int64) int64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	size := t.size
 	const overhead = 200 // approximate memory of a change without its data
 	change, ok := t.changed[name]
 	if !ok {
@@ -48,16 +62,27 @@ func (t *table) set(name string, c store.Cell, next txn.Cell, now int64) {
 	}
 	t.size += max(sizeOf(change.Before), sizeOf(change.After))
 	t.changed[name] = change
+	return t.size - size
 }
 
 func sizeOf(c store.Cell) int64 { return int64(len(c.Value) + len(c.Log)) }
 
-// save moves the changes to the store.
-func (t *table) save(checkpoint []byte) error {
-	err := t.store.Write(t.changed, checkpoint)
-	clear(t.changed)
-	t.size = 0
+// seal separates the changes so far from later ones. It must be followed by write.
+func (t *table) seal() {
+	t.sealed, t.changed, t.size = t.changed, make(map[string]store.Change, len(t.changed)), 0
+}
+
+// write moves the sealed changes to the store.
+func (t *table) write(checkpoint []byte) error {
+	err := t.store.Write(t.sealed, checkpoint)
+	t.sealed = nil
 	return err
+}
+
+// save moves all changes to the store, without a checkpoint.
+func (t *table) save() error {
+	t.seal()
+	return t.write(nil)
 }
 
 // maxRestored is how many bytes of records restore collects before it saves them.
@@ -83,7 +108,7 @@ func (t *table) restore(r kafka.Record) error {
 		next.Log = data
 	}
 	if t.set(name, c, next, t.clock.at(r.Time)); t.size > maxRestored {
-		return t.save(nil)
+		return t.save()
 	}
 	return nil
 }

@@ -32,20 +32,20 @@ type checkpoint struct {
 	Skew     time.Duration `json:"skew"` // of the clock of the cells
 }
 
-// save writes the changed cells and the checkpoint to the store. Kafka must have committed them.
+// save writes the sealed cells and the checkpoint to the store. Kafka must have committed them.
 func (s *Shard) save() error {
 	s.checkpoint.Skew = s.cells.clock.skew()
 	text, err := json.Marshal(s.checkpoint)
 	if err != nil {
 		return err
 	}
-	return s.cells.save(text)
+	return s.cells.write(text)
 }
 
 // committed saves a commit that began at the given time and has added n records to the log.
 func (s *Shard) committed(begin time.Time, n int) error {
 	c := &s.checkpoint
-	c.Position, c.Offset, c.Earliest, c.Latest = s.position.text(), s.end, begin.UnixMilli(), time.Now().UnixMilli()
+	c.Position, c.Offset, c.Earliest, c.Latest = s.sealed.text, s.end, begin.UnixMilli(), time.Now().UnixMilli()
 	s.end += int64(n) + 1 // Kafka ends a transaction with a marker
 	return s.save()
 }

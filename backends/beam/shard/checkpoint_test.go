@@ -48,15 +48,13 @@ func (h *harness) owner(folder string) *owner {
 
 // put commits a cell.
 func (o *owner) put(key string, next txn.Cell) error {
-	s, t := o.shard, &turn{Host: o.shard.host}
-	require.NoError(o.t, t.at(s, new([]txn.Message), func() error {
-		s.position.Sent[0]++ // each step changes the position
-		return s.step("Account/"+key, runner.Address{Key: key}, func(c *txn.Cell) (txn.Effects, error) {
-			*c = next
-			return txn.Effects{}, nil
-		})
+	s := o.shard
+	s.position.Sent[0]++ // each step changes the position
+	require.NoError(o.t, s.step("Account/"+key, runner.Address{Key: key}, func(c *txn.Cell) (txn.Effects, error) {
+		*c = next
+		return txn.Effects{}, nil
 	}))
-	_, err := t.commit()
+	_, err := s.host.commit(0)
 	return err
 }
 

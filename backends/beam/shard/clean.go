@@ -33,7 +33,7 @@ func (h *Host) clean() {
 	requests, messages := map[int32]int64{}, map[int32]int64{}
 	for _, s := range h.open {
 		if s.taken {
-			s.taken, requests[int32(s.number)], messages[int32(s.number)] = false, s.position.Requests, s.position.Messages
+			s.taken, requests[int32(s.number)], messages[int32(s.number)] = false, s.sealed.requests, s.sealed.messages
 		}
 	}
 	o, settled := h.options, time.Since(h.opened) > abandoned

@@ -16,7 +16,7 @@ func TestRebuiltTraceKeepsItsAge(t *testing.T) {
 	h := idle(t, 1)
 	s := h.owner("").shard
 	commit := func() {
-		worked, err := (&turn{Host: s.host}).commit()
+		worked, err := s.host.commit(0)
 		require.NoError(t, err)
 		require.True(t, worked)
 	}

@@ -17,7 +17,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -83,7 +82,7 @@ func (s *Shard) restore(r kafka.Record) error {
 
 // changes returns the log records for everything that has changed since the last commit. The position must come first: see checkpoint.go.
 func (s *Shard) changes() []kafka.Record {
-	records, p := []kafka.Record{s.record(keyPosition, s.position.text())}, parts{}
+	records, p := []kafka.Record{s.record(keyPosition, s.sealed.text)}, parts{}
 	p.had(keyPosition, s.checkpoint.Position)
 	add := func(key string, before, after []byte, always bool) {
 		if always || !txn.Same(before, after) {
@@ -91,8 +90,8 @@ func (s *Shard) changes() []kafka.Record {
 			records = append(records, s.record(key, after))
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.cells.changed)) {
-		c := s.cells.changed[name]
+	records = slices.Grow(records, 2*len(s.cells.changed))
+	for name, c := range s.cells.changed {
 		add(keyValue+name, c.Before.Value, c.After.Value, false)
 		// A rebuild takes the age of a trace from its newest record, and compaction removes the tombstone of the answer.
 		dropped := c.Before.Queue(name) == store.Answers && c.After.Queue(name) == store.Traces
@@ -145,7 +144,7 @@ func (s *Shard) shorten() error {
 
 // all returns the log records for everything that the shard stores.
 func (s *Shard) all() ([]kafka.Record, error) {
-	records := []kafka.Record{s.record(keyPosition, s.position.text())}
+	records := []kafka.Record{s.record(keyPosition, s.sealed.text)}
 	if !s.host.alone {
 		records = append(records, s.record(keyHost, []byte(s.host.id)))
 	}
@@ -201,7 +200,7 @@ func withStates(c *kafka.Client, n Names, shards int, f func(rollback.States) er
 				bad = states.restore(r)
 			}
 		}))
-		if err := errors.Join(err, bad, states.save(nil)); err != nil {
+		if err := errors.Join(err, bad, states.save()); err != nil {
 			return err
 		}
 	}

@@ -72,6 +72,7 @@ func (h *Host) Open(number int, known Progress) (err error) {
 	if err := s.load(own); err != nil {
 		return err
 	}
+	s.machine, s.sealed = o.Topics.Machine.WithNeighbors(s.neighbor), s.position.seal()
 	if at := s.position; at.Requests < known.Requests || at.Messages < known.Messages {
 		return fmt.Errorf("it has taken %d requests and %d messages, and Kafka knows of %d and %d: its topics were lost", known.Requests, known.Messages, at.Requests, at.Messages)
 	}
@@ -138,6 +139,7 @@ func (s *Shard) load(own *kafka.Writer) error {
 		return err
 	}
 	s.Log.Info("read the changelog of a shard", "shard", s.number, "rebuilt", from == kafka.Start, "records", records, "took", time.Since(begin).Round(time.Millisecond))
+	s.cells.seal()
 	return s.save()
 }
 

@@ -45,8 +45,10 @@ type parts map[string]int
 
 // set records the number of parts of a key.
 func (p parts) set(key string, n int) {
-	if p[key] = n; n == 0 {
+	if n == 0 {
 		delete(p, key)
+	} else {
+		p[key] = n
 	}
 }
 
@@ -55,6 +57,9 @@ func (p parts) had(key string, value []byte) { p.set(key, max(0, len(value)-1)/p
 
 // split returns the records that write the given keys and values to the log.
 func (p parts) split(records []kafka.Record) []kafka.Record {
+	if len(p) == 0 && !slices.ContainsFunc(records, func(r kafka.Record) bool { return len(r.Value) > partSize }) {
+		return records
+	}
 	out := make([]kafka.Record, 0, len(records))
 	for _, r := range records {
 		key, pieces := string(r.Key), cut(r.Value)

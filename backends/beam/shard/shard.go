@@ -31,9 +31,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/stateful-entities/sfc/backends/beam/internal/store"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
-	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/runner"
@@ -71,19 +69,30 @@ type Shard struct {
 	records chan kafka.Record // received, but not taken yet
 	closed  chan struct{}
 
-	mu         sync.Mutex // held for each step of a turn
+	machine    *txn.Machine // reaches the cells of the host
 	position   position
-	stepped    bool  // whether the current turn has run a step here
-	taken      bool  // whether records were taken since clean last deleted them from Kafka
+	sealed     sealed
+	stepped    bool  // whether the current turn has changed the position
+	taken      bool  // whether a turn was sealed since clean last deleted records from Kafka
 	logged     int64 // bytes written to the log since it was last shortened
 	kept       int64 // bytes that the log had then
 	cells      *table
 	checkpoint checkpoint     // of the last commit
 	end        int64          // at most the offset of the log's next record: it does not count what other producers write
-	messages   []txn.Message  // messages of the current step for shards of the same host
+	claims     []*claim       // of the current step
+	latched    []*sync.Mutex  // by the current step
+	messages   []txn.Message  // messages of the current record for shards of the same host
 	out        []kafka.Record // records of the current step for other programs and hosts
 	pending    int64          // approximately what the current step adds to the commit, in bytes: cells, messages and out
 }
+
+// sealed is the position of a shard after the last turn that has begun to commit. Between calls of Turn, it is committed.
+type sealed struct {
+	requests, messages int64
+	text               []byte
+}
+
+func (p *position) seal() sealed { return sealed{p.Requests, p.Messages, p.text()} }
 
 // maxCommit is the size of a commit after which a turn ends, in bytes. The last step may exceed it, but package txn bounds
 // the effects of a step.
@@ -130,7 +139,7 @@ func (s *Shard) Lag() int64 {
 // longer than wait. If still none arrives, it deletes old data. worked reports whether Turn has committed anything.
 // After an error the shard must be closed.
 func (s *Shard) Turn(wait time.Duration, end time.Time) (worked bool, err error) {
-	return s.host.Turn(wait, end)
+	return s.host.takeTurn(wait, end, 0)
 }
 
 // Waiting reports whether records wait for the next turn.
@@ -141,7 +150,6 @@ func (s *Shard) take(r kafka.Record) (err error) {
 	if err := s.Topics.Ready(); err != nil {
 		return err
 	}
-	s.taken = true
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("record %d of topic %q, partition %d: %w", r.Offset, r.Topic, r.Partition, err)
@@ -183,70 +191,28 @@ func (s *Shard) take(r kafka.Record) (err error) {
 func (s *Shard) request(in kafka.Record) error {
 	r, refusal := s.Topics.Decode(in)
 	if r == nil {
-		s.send(refusal)
+		s.send(refusal...)
 		return nil
 	}
 	at, ok := s.Topics.Machine.Home(r)
 	if !ok {
 		at = runner.Address{Type: txn.Unknown, Key: r.Key} // the machine refuses it
 	}
-	if s.Groups != (group.Rule{}) && s.home(at) != s.number { // the producer does not know the groups
+	if ok && s.home(at) != s.number { // the producer does not know the groups, or partitions in another way
 		s.pending += int64(len(in.Value))
 		s.postAs(typeRequest, txn.Message{To: at, Body: in.Value})
 		return nil
 	}
 	return s.step(s.name(at), at, func(c *txn.Cell) (txn.Effects, error) {
-		return s.Topics.Machine.Request(at, c, r, time.Now())
+		return s.machine.Request(at, c, r, time.Now())
 	})
 }
 
 // message processes a message from this shard or another one.
 func (s *Shard) message(name string, at runner.Address, body []byte) error {
 	return s.step(name, at, func(c *txn.Cell) (txn.Effects, error) {
-		return s.Topics.Machine.Step(at, c, body, time.Now())
+		return s.machine.Step(at, c, body, time.Now())
 	})
-}
-
-// step calls work, which processes a request or a message. work changes a copy of the cell with the given name. step
-// then stores the changed cell, and keeps the resulting messages and answers for the next commit.
-func (s *Shard) step(name string, at runner.Address, work func(*txn.Cell) (txn.Effects, error)) error {
-	c, err := s.cells.get(name)
-	if err != nil {
-		return err
-	}
-	next := c.Cell
-	if s.expired(store.Answers, name, c) {
-		next.Value = nil
-	}
-	effects, err := work(&next)
-	if err != nil {
-		return err
-	}
-	if !txn.Same(c.Value, next.Value) || !txn.Same(c.Log, next.Log) {
-		size := s.cells.size
-		s.cells.set(name, c, next, s.cells.clock.now())
-		s.pending += s.cells.size - size
-	}
-	count(s.Waits, effects.Waits)
-	count(s.Restarts, effects.Restarts)
-	s.send(s.Topics.Effects(at, c.Value, next.Value, effects.Answers))
-	if s.Topics.Changes != "" && at.Type >= 0 && c.Value != nil && next.Value == nil {
-		s.send([]kafka.Record{{Topic: s.Topics.Changes, Key: []byte(name)}}) // a tombstone, so that compaction removes the key too
-	}
-	parts, err := feed.Records(s.Topics.Feed, effects.Parts)
-	if err != nil {
-		return err
-	}
-	s.send(parts)
-	for _, m := range effects.Messages {
-		s.pending += int64(len(m.Body))
-		if s.host.byNumber[s.home(m.To)] != nil {
-			s.messages = append(s.messages, m)
-		} else {
-			s.post(m)
-		}
-	}
-	return nil
 }
 
 // count adds n to a counter, unless the counter is nil.
@@ -259,7 +225,7 @@ func count(counter *atomic.Int64, n int) {
 // post adds a message to the records that the next commit writes.
 func (s *Shard) post(m txn.Message) { s.postAs(s.typeName(m.To), m) }
 
-// typeRequest is the type in the envelope of a request that a shard forwards to the shard of its group.
+// typeRequest is the type in the envelope of a request that a shard forwards to the shard of its address.
 const typeRequest = "request v1"
 
 // postAs is like post, but the envelope has the type last.
@@ -279,7 +245,7 @@ func (s *Shard) postAs(last string, m txn.Message) {
 }
 
 // send adds records for gateways and other programs to those that the next commit writes.
-func (s *Shard) send(records []kafka.Record) {
+func (s *Shard) send(records ...kafka.Record) {
 	for _, r := range records {
 		if r.Topic != s.Topics.Feed {
 			r.Partition = kafka.PartitionOf(string(r.Key), s.Shards)
@@ -291,9 +257,11 @@ func (s *Shard) send(records []kafka.Record) {
 
 // seal ends the shard's part of a turn, and returns the records for its log. If they cannot be committed, the shard must be closed.
 func (s *Shard) seal() []kafka.Record {
+	s.sealed = s.position.seal()
 	changes := s.changes()
+	s.cells.seal()
 	s.logged += bytesIn(changes)
-	s.pending, s.stepped = 0, false
+	s.stepped, s.taken = false, true
 	return changes
 }
 

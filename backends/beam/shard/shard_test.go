@@ -328,7 +328,7 @@ func TestControls(t *testing.T) {
 	sample.Slow(t, "it builds and runs tests of this package again for each defect")
 	controls := []struct{ name, file, text, by string }{
 		{"the older owner can still write", "open.go", `o.connect(fmt.Sprintf("%s-%d", o.Names.Log, number)`, `o.connect(rand.Text()`},
-		{"the position is not written with the effects", "log.go", "[]kafka.Record{s.record(keyPosition, s.position.text())}, parts{}", "[]kafka.Record{}, parts{}"},
+		{"the position is not written with the effects", "log.go", "[]kafka.Record{s.record(keyPosition, s.sealed.text)}, parts{}", "[]kafka.Record{}, parts{}"},
 		{"the log is not read to its end", "open.go", "string(r.Key) == keyOwner && string(r.Value) == s.mark", "string(r.Key) == keyOwner"},
 	}
 	for _, c := range controls {

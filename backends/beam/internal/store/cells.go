@@ -110,6 +110,9 @@ func (s *Store) get(key []byte) ([]byte, error) {
 
 // Get returns a cell, which is zero if the store lacks it.
 func (s *Store) Get(name string) (c Cell, err error) {
+	if c, ok := s.recent.get(name); ok {
+		return c, s.fault.check(nil)
+	}
 	b, err := s.get(cellKey(name))
 	if err == nil && b != nil {
 		c, err = decode(b)
@@ -133,6 +136,7 @@ func (s *Store) Write(changes map[string]Change, checkpoint []byte) error {
 	err := b.Set([]byte{keyVersion}, append([]byte(version), checkpoint...), nil)
 	for _, name := range slices.Sorted(maps.Keys(changes)) { // Pebble inserts sorted keys faster
 		before, after := changes[name].Before, changes[name].After
+		s.recent.put(name, after, s.cache.memtable/4)
 		if q := before.Queue(name); q != 0 {
 			err = errors.Join(err, b.Delete(q.key(before.Since, name), nil))
 		}

@@ -37,12 +37,13 @@ func (c *Cache) Size(stores int) int64 { return c.blocks.Size() + int64(stores)*
 // Close frees the memory once all stores are closed. No store may be opened afterwards.
 func (c *Cache) Close() { c.blocks.Unref() }
 
-// A Store has the cells of one shard. Its methods must not be called concurrently.
+// A Store has the cells of one shard. Only calls of Get may be concurrent.
 type Store struct {
 	db     *pebble.DB
 	cache  *Cache
 	folder *os.File // locked; nil if the store is in memory
 	fault  *fault
+	recent recent
 	oldest map[Queue]int64 // no entry of a queue is older, so scans skip what was deleted before
 
 	unflushed int64           // approximate bytes in the memtable
