@@ -182,6 +182,66 @@ func TestTimersForgetExpiredIDs(t *testing.T) {
 	})
 }
 
+// buffered is like the state in Beam's SDK: each read of the map goes through the removals that precede it in the same call of the DoFn.
+type buffered struct {
+	*cells
+	removals []state.Transaction
+	replayed int
+}
+
+func (b *buffered) ClearMapStateKey(t state.Transaction) error {
+	b.removals = append(b.removals, t)
+	return b.cells.ClearMapStateKey(t)
+}
+
+func (b *buffered) ReadMapStateValue(id string, key any) (any, []state.Transaction, error) {
+	value, _, err := b.cells.ReadMapStateValue(id, key)
+	b.replayed += len(b.removals)
+	return value, b.removals, err
+}
+
+// withExpiredIDs records n ids that the next timer forgets.
+func withExpiredIDs(t testing.TB, f *stream, c *cells, n int) *buffered {
+	group := bundle(f, c)
+	for i := range n {
+		group.put(fmt.Sprint(idPrefix, "request-", i), encode(record{Hash: make([]byte, 32)}))
+	}
+	f.setTimer(group, c, 1)
+	require.NoError(t, group.close())
+	return &buffered{cells: c}
+}
+
+func TestForgettingIsLinear(t *testing.T) {
+	onRunners(t, func(t *testing.T, f *stream, c *cells) {
+		const n = 5 * maxRecentEntries
+		b := withExpiredIDs(t, f, c, n)
+		written := c.moved
+		require.NoError(t, f.OnTimer(b, c, "", timers.Context{}, nil, nil))
+		require.Zero(t, b.replayed)
+		require.Less(t, c.moved, 3*written)
+		require.Empty(t, bundle(f, c).ids())
+	})
+}
+
+func BenchmarkForget(b *testing.B) {
+	for _, n := range []int{10_000, 100_000} {
+		for _, layout := range []string{"log", "map"} {
+			b.Run(fmt.Sprint(layout, "/", n), func(b *testing.B) {
+				for range b.N {
+					b.StopTimer()
+					f, c := newStream(job{}), &cells{}
+					if layout == "map" {
+						c.Map = map[string][]byte{}
+					}
+					provider := withExpiredIDs(b, f, c, n)
+					b.StartTimer()
+					require.NoError(b, f.OnTimer(provider, c, "", timers.Context{}, nil, nil))
+				}
+			})
+		}
+	}
+}
+
 // TestStoredState reads the state that version 1 of the format has written. Do not write the samples anew: running pipelines have such state.
 func TestStoredState(t *testing.T) {
 	onRunners(t, func(t *testing.T, f *stream, c *cells) {

@@ -70,6 +70,7 @@ func (f *stream) OnTimer(sp state.Provider, tp timers.Provider, group string, _ 
 	}
 	now, earliest, left := *t.head.Timer, int64(mtime.MaxTimestamp), false
 	t.head.Timer, t.dirty = nil, true
+	var expired []string
 	for _, name := range t.ids() {
 		stored := t.get(name)
 		if stored == nil { // Prism also lists keys that were removed
@@ -77,10 +78,13 @@ func (f *stream) OnTimer(sp state.Provider, tp timers.Provider, group string, _ 
 		}
 		var r record
 		if t.fail(decode(stored, &r)); r.Expires <= now {
-			t.put(name, nil)
+			expired = append(expired, name)
 		} else {
 			earliest, left = min(earliest, r.Expires), true
 		}
+	}
+	for _, name := range expired { // after all reads, because Beam's SDK goes through the earlier writes at each read of a map
+		t.put(name, nil)
 	}
 	if left {
 		f.setTimer(t, tp, max(earliest, f.after(now)))
