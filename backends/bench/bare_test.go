@@ -169,6 +169,6 @@ func TestOptionsAreTheEngines(t *testing.T) {
 
 func TestAnUnfitProgramIsRefused(t *testing.T) {
 	a := &app{plan: plan.Default()}
-	_, err := measure(context.Background(), emptyProgram(), nil, a.plan, newProgress(&bytes.Buffer{}))
+	_, err := measure(context.Background(), emptyProgram(), nil, a.plan, setup{}, newProgress(&bytes.Buffer{}))
 	require.ErrorContains(t, err, "the program has no function")
 }

@@ -40,6 +40,10 @@ func run(ctx context.Context, p *runner.Program, text []byte, args []string, std
 	fs := flag.NewFlagSet("bench", flag.ContinueOnError)
 	fs.SetOutput(stderr)
 	asked := fs.String("plan", "", "what to measure, as `JSON`")
+	var with setup
+	fs.IntVar(&with.workers, "workers", 1, "`number` of Flink's task managers")
+	fs.IntVar(&with.brokers, "brokers", 1, "`number` of Kafka's brokers")
+	fs.DurationVar(&with.warmup, "warmup", 0, "longest `duration` of the warm-up")
 	if err := fs.Parse(args); err != nil {
 		return 2
 	}
@@ -52,7 +56,7 @@ func run(ctx context.Context, p *runner.Program, text []byte, args []string, std
 		fmt.Fprintf(stderr, "bench: plan: %v\n", err)
 		return 2
 	}
-	report, err := measure(ctx, p, text, what, newProgress(stderr))
+	report, err := measure(ctx, p, text, what, with, newProgress(stderr))
 	if report != nil {
 		err = errors.Join(err, report.write(stdout, what.Format))
 	}
@@ -64,7 +68,7 @@ func run(ctx context.Context, p *runner.Program, text []byte, args []string, std
 }
 
 // measure runs a plan and returns the report. After an error, the report may contain the results up to then.
-func measure(ctx context.Context, p *runner.Program, text []byte, what plan.Plan, say *progress) (report *Report, err error) {
+func measure(ctx context.Context, p *runner.Program, text []byte, what plan.Plan, with setup, say *progress) (report *Report, err error) {
 	defer say.end()
 	functions, err := findFunctions(p)
 	if err != nil {
@@ -75,7 +79,10 @@ func measure(ctx context.Context, p *runner.Program, text []byte, what plan.Plan
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	a := &app{what, p, text, functions, newRecords(what.Accounts, what.Field, what.Seed), &profile{file: what.Profile}}
+	a := &app{
+		setup: with, plan: what, program: p, text: text, functions: functions,
+		records: newRecords(what.Accounts, what.Field, what.Seed), profile: &profile{file: what.Profile},
+	}
 	defer func() { err = errors.Join(err, a.profile.end()) }()
 	report = newReport(what)
 	if what.Suite == plan.Figures {
@@ -108,12 +115,14 @@ func measure(ctx context.Context, p *runner.Program, text []byte, what plan.Plan
 
 // An app contains the application that is measured, and the plan.
 type app struct {
+	setup
 	plan      plan.Plan
 	program   *runner.Program
 	text      []byte
 	functions functions
 	records   *records
 	profile   *profile
+	capacity  float64 // transfers per second in the latest warm-up; 0 without one
 }
 
 // A profile is an optional CPU profile. It does not include the preparations before the first measurement.

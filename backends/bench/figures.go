@@ -26,12 +26,9 @@ type Point struct {
 // steady is the rate of Figure 3, in requests per second.
 const steady = 100
 
-// rising are the rates of Figure 4, in requests per second. If a target cannot keep up with one of them, the higher
+// rising are the rates of Figure 4, in requests per second. If one of them overloads a target, the higher
 // rates are not measured on this target.
 var rising = []float64{250, 500, 1000, 2000, 4000, 8000, 16_000}
-
-// most is the maximum number of concurrent requests. Further requests wait, and their latencies include the wait.
-const most = 1000
 
 // points returns the points of both figures, still without results. They are the same for every target.
 func points() (all []Point) {
@@ -50,6 +47,10 @@ func points() (all []Point) {
 // requested rate.
 func (p Point) keptUp() bool { return p.Measured.Late == 0 && p.Measured.PerSecond >= 0.95*p.Rate }
 
+// overloaded reports whether the target is far from keeping up. A small shortfall may be chance, because responses leave in bursts, with
+// each checkpoint or commit.
+func (p Point) overloaded() bool { return p.Measured.Late > 0 || p.Measured.PerSecond < 0.8*p.Rate }
+
 // load returns the name of the load, which is unique within its figure.
 func (p Point) load() string {
 	if p.Figure == 3 {
@@ -58,8 +59,8 @@ func (p Point) load() string {
 	return count(p.Rate) + "/s"
 }
 
-// figures measures the points on each target, and adds them to the report. If a target cannot keep up with a rate of Figure
-// 4, the higher rates are omitted for this target.
+// figures measures the points on each target, and adds them to the report. If a rate of Figure 4 overloads a
+// target, the higher rates are omitted for this target.
 func (a *app) figures(ctx context.Context, dir string, report *Report, say *progress) error {
 	for _, target := range a.plan.Compare {
 		if err := a.figuresOf(ctx, target, filepath.Join(dir, target), report, say); err != nil {
@@ -71,22 +72,17 @@ func (a *app) figures(ctx context.Context, dir string, report *Report, say *prog
 
 func (a *app) figuresOf(ctx context.Context, target, data string, report *Report, say *progress) (err error) {
 	say.say("%s: starting, and creating %d accounts", target, a.plan.Accounts)
-	var args []string
-	if target == plan.StateFun || target == plan.Beam { // the paper's system has no queries
-		args = []string{"--feed=false"}
-	}
-	program, err := a.start(ctx, target, a.plan.Programs[target], data, args...)
+	program, err := a.startTarget(ctx, target, data)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, program.stop(), os.RemoveAll(data)) }()
-	warm := round{workload: plan.Mixed, keys: "uniform", clients: 16, duration: a.plan.Duration, seed: a.plan.Seed, turn: 1 << 16}
-	if _, err := warm.run(ctx, program, a.records); err != nil {
+	if err := a.warm(ctx, program, report, say); err != nil {
 		return err
 	}
 	for i, p := range points() {
 		say.say("%s: Figure %d, %s", target, p.Figure, p.load())
-		r := round{workload: p.Workload, keys: p.Keys, clients: most, duration: a.plan.Duration, rate: p.Rate, seed: a.plan.Seed}
+		r := round{workload: p.Workload, keys: p.Keys, clients: full, duration: a.plan.Duration, rate: p.Rate, seed: a.plan.Seed}
 		var rounds []sample
 		for turn := range a.plan.Rounds {
 			r.turn = uint64(i)<<8 | uint64(turn) // the same requests for each target
@@ -97,18 +93,32 @@ func (a *app) figuresOf(ctx context.Context, target, data string, report *Report
 		p.Measured.take(rounds)
 		p.Measured.Name = target
 		report.Points = append(report.Points, p)
-		if !p.keptUp() && p.Figure == 4 {
+		if p.Figure == 4 {
+			report.costs = append(report.costs, costOf(target+", mix M, "+p.load(), rounds))
+		}
+		if p.overloaded() && p.Figure == 4 {
 			break
 		}
 	}
 	return program.checkMoney(ctx)
 }
 
+// spawnedPromises is like plan.Promises, for the engine spawn.
+var spawnedPromises = map[string]string{
+	plan.Native:   "a leader and a standby; a response follows the commit to the replicated log in Kafka",
+	plan.StateFun: "on Flink and Kafka; a response follows a checkpoint",
+	plan.Beam:     "on Flink and Kafka; a response is part of a Kafka transaction",
+}
+
 // figuresText returns what a response guarantees on each target, followed by both figures as tables.
 func (r *Report) figuresText() string {
 	var b strings.Builder
+	promises := plan.Promises
+	if r.Plan.Engine == plan.Flink {
+		promises = spawnedPromises
+	}
 	for _, target := range r.Plan.Compare {
-		fmt.Fprintf(&b, "%s: %s\n", target, plan.Promises[target])
+		fmt.Fprintf(&b, "%s: %s\n", target, promises[target])
 	}
 	b.WriteString("\n" + r.figure(3, fmt.Sprintf("Figure 3: %d/s", steady)) + "\n" + r.figure(4, "Figure 4: mix M, uniform"))
 	return b.String()

@@ -82,6 +82,8 @@ func TestKeepingUp(t *testing.T) {
 	require.True(t, Point{Rate: 100, Measured: Side{PerSecond: 95}}.keptUp())
 	require.False(t, Point{Rate: 100, Measured: Side{PerSecond: 94}}.keptUp())
 	require.False(t, Point{Rate: 100, Measured: Side{PerSecond: 100, Late: 1}}.keptUp())
+	require.False(t, Point{Rate: 100, Measured: Side{PerSecond: 90}}.overloaded())
+	require.True(t, Point{Rate: 100, Measured: Side{PerSecond: 70}}.overloaded())
 }
 
 // This program creates money, which must be detected over HTTP too.

@@ -120,11 +120,12 @@ func openStream(s *measuredServer) *streamed {
 	return &streamed{s, c.Stream()}
 }
 
-func (s *streamed) session() session { return &streamClient{streamed: s} }
+func (s *streamed) session() session { return &streamClient{Stream: s.Stream, records: s.records} }
 
-// A streamClient is one of the clients of a streamed side.
+// A streamClient is one of the clients of a stream.
 type streamClient struct {
-	*streamed
+	*api.Stream
+	records   *records
 	arguments bytes.Buffer
 }
 

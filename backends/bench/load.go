@@ -3,6 +3,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,19 +25,6 @@ type grouper interface {
 	groups() (commits, requests float64, err error)
 }
 
-// A worker is a side that runs in another process. cpuTime returns the processor time that the other process has used
-// so far.
-type worker interface{ cpuTime() time.Duration }
-
-// workOf returns the processor time that this process has used so far. If the side s runs in another process, the
-// result also includes the processor time of that process.
-func workOf(s side) time.Duration {
-	if w, ok := s.(worker); ok {
-		return cpuTime() + w.cpuTime()
-	}
-	return cpuTime()
-}
-
 // A session is one client, which sends one request at a time.
 type session interface {
 	// do sends a request and waits for the response. A transfer without sufficient funds is aborted, which is not an
@@ -50,7 +38,8 @@ type round struct {
 	keys     string
 	clients  int
 	duration time.Duration
-	rate     float64 // requests per second of an open loop; 0 for a closed loop
+	lead     time.Duration // least length of the warm-up
+	rate     float64       // requests per second of an open loop; 0 for a closed loop
 	seed     uint64
 	turn     uint64 // part of the random seed: requests differ between rounds
 }
@@ -61,6 +50,9 @@ type sample struct {
 	late              int64         // never started, in an open loop
 	cpu               time.Duration // processor time per request, of clients and side
 	group             float64       // average number of requests per commit; 0 without groups
+	records, bytes    float64       // written to Kafka, per request
+	loopback          float64       // bytes per request
+	overall           float64       // requests per second, including those outside of the period
 	elapsed           time.Duration
 	latencies         *latencies
 }
@@ -105,9 +97,12 @@ func (r round) load(ctx context.Context, s side, x *records) (sample, error) {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	var first time.Time // when the first request ended after the round
-	worked := workOf(s)
+	before, err := usedBy(s)
+	if err != nil {
+		return sample{}, err
+	}
 	schedule := &schedule{start: time.Now(), rate: r.rate}
-	begin := schedule.start.Add(time.Duration(warming * float64(r.duration)))
+	begin := schedule.start.Add(max(r.lead, time.Duration(warming*float64(r.duration))))
 	for i := range r.clients {
 		c := client{
 			session: s.session(), generator: newGenerator(r.workload, x, keys, r.seed, r.turn<<32|uint64(i)),
@@ -136,8 +131,10 @@ func (r round) load(ctx context.Context, s side, x *records) (sample, error) {
 		})
 	}
 	wg.Wait()
-	worked = workOf(s) - worked
-	if err := context.Cause(ctx); err != nil {
+	n := float64(max(all.Load(), 1))
+	out.overall = n / time.Since(schedule.start).Seconds()
+	after, err := usedBy(s)
+	if err := cmp.Or(context.Cause(ctx), err); err != nil {
 		return sample{}, err
 	}
 	out.requests, out.aborted, out.late = requests.Load(), aborted.Load(), late.Load()
@@ -150,7 +147,9 @@ func (r round) load(ctx context.Context, s side, x *records) (sample, error) {
 		one.add(out.elapsed)
 		one.flush()
 	}
-	out.cpu = worked / time.Duration(max(all.Load(), 1))
+	records, bytes := after.records-before.records, after.bytes-before.bytes
+	out.cpu = (after.cpu - before.cpu) / time.Duration(n)
+	out.records, out.bytes, out.loopback = float64(records)/n, float64(bytes)/n, float64(after.loopback-before.loopback)/n
 	return out, nil
 }
 

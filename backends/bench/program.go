@@ -3,7 +3,6 @@
 package bench
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,52 +11,99 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"strconv"
-	"strings"
+	"slices"
 	"syscall"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/bench/plan"
+	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/child"
 )
 
-// A program is a process that runs the application on one target.
+// A program runs the application on one target, in other processes. Its clients use the transport of generated Go clients, which chooses
+// the request ids.
 type program struct {
 	*endpoint
-	process *child.Program
+	*meter
+	streams  [plan.MaxClients/perStream + 1]*api.Stream
+	sessions int
+	stops    []func() error // in the order in which the parts have started
 }
+
+// perStream is the number of requests of one stream that a gateway runs at a time.
+const perStream = 256
+
+// giveUp is how long the benchmark waits for a program's response.
+const giveUp = 2 * time.Minute
 
 // start starts the executable exe and creates the accounts. The program keeps its data in the folder data.
 func (a *app) start(ctx context.Context, name, exe, data string, args ...string) (*program, error) {
-	cmd := exec.Command(exe, append(args, "--listen", "127.0.0.1:0", "--data", data)...)
-	cmd.Stderr = os.Stderr
-	process, err := child.Serve(ctx, cmd)
+	p := &program{}
+	server, err := p.serve(ctx, exe, data, args)
 	if err != nil {
 		return nil, err
 	}
-	p := &program{newEndpoint(name, process.URL, a.records, plan.MaxClients), process}
-	if err := p.fill(ctx, a.plan.Seed); err != nil {
-		return nil, errors.Join(err, p.stop())
+	return p, a.connect(ctx, p, name, server.URL, server.Pid, data)
+}
+
+// serve starts a server of the program.
+func (p *program) serve(ctx context.Context, exe, data string, args []string) (*child.Program, error) {
+	cmd := exec.Command(exe, append(args, "--listen", "127.0.0.1:0", "--data", data)...)
+	cmd.Stderr = os.Stderr
+	server, err := child.Serve(ctx, cmd)
+	if err == nil {
+		p.stops = append(p.stops, func() error { return server.End(syscall.SIGTERM) })
 	}
-	return p, nil
+	return server, err
+}
+
+// connect gives a program its clients and its meter, and creates the accounts. If that fails, it stops the program.
+func (a *app) connect(ctx context.Context, p *program, name, url string, pid int, data string) (err error) {
+	if a.spawns() {
+		a.records.atOnce = 512 // each response waits for a checkpoint or a Kafka transaction
+	}
+	p.endpoint = newEndpoint(name, url, a.records, plan.MaxClients)
+	for i := range p.streams {
+		p.streams[i] = (&api.Client{Endpoint: func() string { return url }}).Stream()
+	}
+	p.meter, err = a.newMeter(pid, data)
+	p.stops = append(p.stops, func() error {
+		p.client.CloseIdleConnections()
+		for _, s := range p.streams {
+			s.Close()
+		}
+		return p.close()
+	})
+	if err == nil {
+		err = p.fill(ctx, a.plan.Seed)
+	}
+	if err != nil {
+		return errors.Join(err, p.stop())
+	}
+	return nil
 }
 
 // stop stops the program.
-func (p *program) stop() error { return p.process.End(syscall.SIGTERM) }
+func (p *program) stop() (err error) {
+	for _, stop := range slices.Backward(p.stops) {
+		err = errors.Join(err, stop())
+	}
+	return err
+}
 
-// cpuTime returns the processor time of the program so far, in steps of 10 ms. It returns 0 on systems without /proc.
-func (p *program) cpuTime() time.Duration {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.process.Pid))
-	if err != nil {
-		return 0
-	}
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:])) // the name before it may contain spaces
-	ticks := 0
-	for _, field := range fields[11:13] { // user and system time
-		n, _ := strconv.Atoi(field) // the kernel writes valid numbers
-		ticks += n
-	}
-	return time.Duration(ticks) * 10 * time.Millisecond
+func (p *program) session() session {
+	stream := p.streams[p.sessions/perStream%len(p.streams)]
+	p.sessions++
+	return bounded{&streamClient{Stream: stream, records: p.records}}
+}
+
+// A bounded is a client that gives up. A stream would keep repeating its requests after the program has ended.
+type bounded struct{ session }
+
+func (b bounded) do(ctx context.Context, o *operation) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, giveUp)
+	defer cancel()
+	return b.session.do(ctx, o)
 }
 
 // fill creates the accounts.

@@ -24,6 +24,9 @@ type Report struct {
 	Growth    []Growth   `json:"growth,omitempty"`
 	Points    []Point    `json:"points,omitempty"` // of the paper's figures
 	Pipelines []Pipeline `json:"pipelines,omitempty"`
+
+	costs   []cost
+	warmups []string
 }
 
 // Machine describes the machine that ran the benchmark.
@@ -42,7 +45,7 @@ type Row struct {
 	Clients  int     `json:"clients"`
 	Rate     float64 `json:"rate,omitempty"` // requests per second of an open loop
 	Measured Side    `json:"measured"`
-	Baseline Side    `json:"baseline"`
+	Baseline Side    `json:"baseline"` // zero if there is none, and so are the ratios
 	Of       string  `json:"of"`       // what Ratio compares: throughput or p50
 	Ratio    float64 `json:"ratio"`    // median over all rounds of the measured side, divided by that of the baseline
 	Least    float64 `json:"least"`    // least ratio of a single round
@@ -59,7 +62,7 @@ type Side struct {
 	P50       float64 `json:"p50"`
 	P99       float64 `json:"p99"`
 	P999      float64 `json:"p999"`
-	CPU       float64 `json:"cpu"`      // processor time per request, of clients and program; 0 if not known
+	CPU       float64 `json:"cpu"`      // processor time per request, of clients, program and engines; 0 if not known
 	Group     float64 `json:"group"`    // average number of requests per commit; 0 without groups
 	Requests  int64   `json:"requests"` // in all rounds
 	Aborted   int64   `json:"aborted"`  // transfers without sufficient funds; included in Requests
@@ -116,7 +119,11 @@ func (r *Report) write(w io.Writer, format string) error {
 		e := json.NewEncoder(w)
 		e.SetEscapeHTML(false)
 		e.SetIndent("", "  ")
-		return e.Encode(r)
+		return e.Encode(struct {
+			*Report
+			Costs   []cost   `json:"costs,omitempty"`
+			Warmups []string `json:"warmups,omitempty"`
+		}{r, r.costs, r.warmups})
 	}
 	_, err := io.WriteString(w, r.text())
 	return err
@@ -132,6 +139,9 @@ func (r *Report) text() string {
 		fmt.Fprintf(&b, " of %v each", r.Plan.Duration)
 	}
 	fmt.Fprintf(&b, ", seed %d; %s on %s/%s, %d CPUs\n", r.Plan.Seed, r.Machine.Go, r.Machine.OS, r.Machine.Arch, r.Machine.CPUs)
+	for _, note := range r.warmups {
+		b.WriteString(note + "\n")
+	}
 	if len(r.Rows) > 0 {
 		rows := [][]string{{"measured", "requests/s", "p50", "p99", "CPU", "baseline", "requests/s", "p50", "CPU", "groups", "ratio", "rounds", "aim", ""}}
 		for _, row := range r.Rows {
@@ -163,6 +173,9 @@ func (r *Report) text() string {
 	if len(r.Points) > 0 {
 		b.WriteString("\n" + r.figuresText())
 	}
+	if len(r.costs) > 0 {
+		b.WriteString("\n" + costTable(r.costs))
+	}
 	return b.String()
 }
 
@@ -188,11 +201,15 @@ func (r Row) cells() []string {
 	} else if m.Group > 0 {
 		groups = fmt.Sprintf("%.0f", m.Group)
 	}
-	return []string{
+	cells := []string{
 		r.title(), count(m.PerSecond), duration(m.P50), duration(m.P99), duration(m.CPU),
 		base.Name, count(base.PerSecond), duration(base.P50), duration(base.CPU), groups,
 		ratio, fmt.Sprintf("%.2f–%.2f", r.Least, r.Greatest), aim, met,
 	}
+	if base == (Side{}) {
+		clear(cells[5:12]) // from the baseline to the rounds
+	}
+	return cells
 }
 
 // count formats a number with spaces between groups of three digits.

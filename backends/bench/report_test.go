@@ -120,7 +120,7 @@ func TestSidesTakeTurns(t *testing.T) {
 	p := plan.Default()
 	p.Rounds, p.Duration = 3, 50*time.Millisecond
 	f := &field{app: &app{plan: p, records: newRecords(10, 5, 1)}}
-	row, err := f.compare(t.Context(), f.comparison(plan.Process, "T", "uniform", 1, of("ours"), of("theirs")), 0)
+	row, _, err := f.compare(t.Context(), f.comparison(plan.Process, "T", "uniform", 1, of("ours"), of("theirs")), 0)
 	require.NoError(t, err)
 	require.Equal(t, []string{"ours", "theirs", "ours", "theirs"}, order) // ours theirs, theirs ours, ours theirs
 	require.True(t, row.Least <= row.Greatest && row.Measured.Requests > 0)

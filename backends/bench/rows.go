@@ -39,11 +39,14 @@ func (a *app) rows(ctx context.Context, dir string, report *Report, say *progres
 func (a *app) compareAll(ctx context.Context, races []comparison, report *Report, say *progress, check func() error) error {
 	for i, r := range races {
 		say.say("%d of %d: %s", i+1, len(races), r.row.title())
-		row, err := a.compare(ctx, r, uint64(i))
+		row, rounds, err := a.compare(ctx, r, uint64(i))
 		if err != nil {
 			return fmt.Errorf("%s: %w", r.row.title(), err)
 		}
 		report.Rows = append(report.Rows, row)
+		if _, ok := r.measured.(metered); ok {
+			report.costs = append(report.costs, costOf(row.title(), rounds))
+		}
 		if err := check(); err != nil {
 			return fmt.Errorf("after %s: %w", r.row.title(), err)
 		}
@@ -122,7 +125,7 @@ func (f *field) close() error {
 type comparison struct {
 	row      Row // without results
 	measured side
-	baseline side
+	baseline side  // nil for none
 	against  round // the baseline's load, which differs if the row compares loads
 }
 
@@ -203,9 +206,9 @@ func (a *app) comparison(way, w, keys string, clients int, measured, baseline si
 	}
 }
 
-// compare measures both sides of a comparison in alternating rounds, and returns the row with the results. number must
-// be different for each row, so that each row uses other requests.
-func (a *app) compare(ctx context.Context, r comparison, number uint64) (Row, error) {
+// compare measures both sides of a comparison in alternating rounds, and returns the row with the results, and the
+// rounds of the measured side. number must be different for each row, so that each row uses other requests.
+func (a *app) compare(ctx context.Context, r comparison, number uint64) (Row, []sample, error) {
 	row := r.row
 	ours := r.against
 	ours.keys = row.Keys
@@ -216,24 +219,30 @@ func (a *app) compare(ctx context.Context, r comparison, number uint64) (Row, er
 			func() error { return a.take(ctx, ours, r.measured, &measured) },
 			func() error { return a.take(ctx, r.against, r.baseline, &baseline) },
 		}
+		if r.baseline == nil {
+			turns = turns[:1]
+		}
 		if i%2 == 1 { // alternate the order, since it may favor one side
 			slices.Reverse(turns)
 		}
 		for _, turn := range turns {
 			if err := turn(); err != nil {
-				return row, err
+				return row, nil, err
 			}
 		}
 	}
 	row.Measured.take(measured)
-	row.Baseline.take(baseline)
-	row.compare(measured, baseline)
-	return row, nil
+	if r.baseline != nil {
+		row.Baseline.take(baseline)
+		row.compare(measured, baseline)
+	}
+	return row, measured, nil
 }
 
 // take measures the side s for one round, and appends the result to *to.
 func (a *app) take(ctx context.Context, r round, s side, to *[]sample) error {
 	settle(ctx)
+	r.lead = a.lead(r)
 	one, err := r.run(ctx, s, a.records)
 	*to = append(*to, one)
 	return err
@@ -306,6 +315,7 @@ func (r Row) title() string {
 
 var wayNames = map[string]string{
 	plan.Process: "in process", plan.HTTP: "HTTP", plan.Stream: "one connection", plan.Local: "local runtime", plan.Flink: "Flink StateFun", plan.Beam: "Beam on Prism",
+	beamOnFlink: "Beam on Flink",
 }
 
 var workloadNames = map[string]string{plan.YCSBA: "YCSB A", plan.YCSBB: "YCSB B", plan.Transfer: "YCSB+T", plan.Mixed: "mix M"}

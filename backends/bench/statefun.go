@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/bench/plan"
@@ -38,17 +39,24 @@ func (a *app) statefun(ctx context.Context, dir string, report *Report, say *pro
 		return err
 	}
 	defer func() { err = errors.Join(err, exec.Close()) }()
-	generated := &inFrontOfKafka{inProcess{exec, a.functions, a.records}, "generated", ""}
-	if err := errors.Join(generated.fill(ctx, a.plan.Seed), a.profile.begin()); err != nil {
+	m, err := a.newMeter(os.Getpid(), filepath.Join(dir, "engine"))
+	if err != nil {
 		return err
 	}
-	races := a.besideHand(a.plan.Engine, generated, &inFrontOfKafka{generated.inProcess, "hand-written", byHand})
+	defer func() { err = errors.Join(err, m.close()) }()
+	generated := &inFrontOfKafka{inProcess{exec, a.functions, a.records}, m, "generated", ""}
+	if err := generated.fill(ctx, a.plan.Seed); err != nil {
+		return err
+	}
+	if err := errors.Join(a.warm(ctx, generated, report, say), a.profile.begin()); err != nil {
+		return err
+	}
+	races := a.besideHand(a.plan.Engine, generated, &inFrontOfKafka{generated.inProcess, m, "hand-written", byHand})
 	return a.compareAll(ctx, races, report, say, func() error { return generated.checkMoney(ctx) })
 }
 
 // besideHand returns comparisons of generated code with hand-written code on the same engine. For the suite plan.Aims
-// these are a few selected ones, and otherwise all combinations in the plan. The selection for Beam contains no
-// transfers, because the hand-written code for Beam has none.
+// these are a few selected ones, and otherwise all combinations in the plan.
 func (a *app) besideHand(way string, generated, byHand side) []comparison {
 	if a.plan.Suite != plan.Aims {
 		return a.loads(way, generated, byHand)
@@ -60,27 +68,22 @@ func (a *app) besideHand(way string, generated, byHand side) []comparison {
 		races = append(races, r)
 	}
 	add(plan.YCSBA, 1, soon)
-	if way != plan.Beam {
-		add(plan.Transfer, 1, soon)
-	}
-	add(plan.YCSBA, 1024, ofHandWritten)
-	add(plan.YCSBB, 1024, ofHandWritten)
-	if way != plan.Beam {
-		add(plan.Transfer, 1024, nil)
-	}
+	add(plan.Transfer, 1, soon)
+	add(plan.YCSBA, full, ofHandWritten)
+	add(plan.YCSBB, full, ofHandWritten)
+	add(plan.Transfer, full, nil)
 	return races
 }
 
 // openStatefun starts an engine, the generated functions and the hand-written function. It returns an executor that
-// sends requests to both. The engine makes checkpoints at the default interval. It writes neither committed states nor a feed to a
-// topic, since the hand-written function does not do so either.
+// sends requests to both. The engine makes checkpoints at the default interval.
 func (a *app) openStatefun(dir string) (gateway.Executor, error) {
 	target := statefun.Around(a.program, a.text, runner.Limits{}, func(generated http.Handler) http.Handler {
 		return &handWritten{module.Of(a.program), a.records.fields(rand.New(rand.NewPCG(a.plan.Seed, 0))), generated}
 	})
 	fs := flag.NewFlagSet("statefun", flag.PanicOnError)
 	target.Flags(fs)
-	if err := fs.Parse([]string{"--engine=" + a.plan.Engine, "--timeout=1m", "--changes=false", "--feed=false"}); err != nil {
+	if err := fs.Parse(append(a.engineFlags(), "--timeout=1m")); err != nil {
 		return nil, err
 	}
 	return target.Open(gateway.Options{Data: filepath.Join(dir, "engine"), Log: slog.New(slog.NewTextHandler(os.Stderr, nil))})
@@ -89,6 +92,7 @@ func (a *app) openStatefun(dir string) (gateway.Executor, error) {
 // inFrontOfKafka sends requests to accounts on StateFun, as the gateway does after it has decoded a request.
 type inFrontOfKafka struct {
 	inProcess
+	*meter
 	title  string
 	prefix string // of the accounts' keys
 }
@@ -100,8 +104,11 @@ func (k *inFrontOfKafka) session() session { return k }
 func (k *inFrontOfKafka) do(ctx context.Context, o *operation) (bool, error) {
 	var body bytes.Buffer
 	o.writeArguments(&body, k.records, k.prefix)
-	out := k.exec.Call(ctx, gateway.Request{ID: api.NewID(time.Now()), Func: k.functions.of[o.kind], Key: k.prefix + k.records.names[o.a], Body: body.Bytes()})
-	return ended(o.kind, out.Err)
+	r := gateway.Request{ID: api.NewID(time.Now()), Func: k.functions.of[o.kind], Key: k.prefix + k.records.names[o.a], Body: body.Bytes()}
+	if k.prefix != byHand { // the hand-written function does not record ids
+		r.ID, r.Client = strings.Replace(r.ID, "auto-", "call-", 1), true
+	}
+	return ended(o.kind, k.exec.Call(ctx, r).Err)
 }
 
 // checkMoney adds up the balances of all accounts. It returns a *MoneyError if the sum is not what the accounts had at

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -26,18 +27,22 @@ import (
 )
 
 func benchCommand() *cli.Command {
-	d, s := plan.Default(), plan.Default().On(plan.StateFun, plan.Local)
+	d := plan.Default()
+	s, spawned := d.On(plan.StateFun, plan.Local), d.On(plan.StateFun, plan.Flink)
 	return &cli.Command{
 		Name: "bench", Usage: "benchmark a target against baselines on this machine", ArgsUsage: " ",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "target", Usage: "`name` of the target: native, statefun or beam", Value: d.Target},
-			&cli.StringFlag{Name: "engine", Usage: "`engine` of the target statefun: embedded or spawn", Value: option.Embedded},
+			&cli.StringFlag{Name: "engine", Usage: "`engine` of statefun and beam: embedded or spawn; with --compare, spawn also replicates native", Value: option.Embedded},
+			&cli.IntFlag{Name: "workers", Usage: "`number` of Flink task managers, with --engine=spawn", Value: 1},
+			&cli.IntFlag{Name: "brokers", Usage: "`number` of Kafka brokers, with --engine=spawn", Value: 1},
+			&cli.DurationFlag{Name: "warmup", Usage: "longest `duration` of the warm-up on statefun, beam and with --compare, which ends when the rate settles", DefaultText: "one round, spawn: " + javaWarmup.String()},
 			&cli.StringFlag{Name: "emit", Usage: "`form` of the target beam to measure instead of its server: transform", Action: oneOf("emit", emitTransform)},
 			&cli.StringFlag{Name: "compare", Usage: "`list` of targets on which to measure the paper's Figures 3 and 4: native, statefun, beam"},
 			&cli.StringFlag{Name: "plot", Usage: "SVG `file` for the plot of --compare"},
 			&cli.StringFlag{Name: "workload", Usage: "`list` of A, B (YCSB), T (transfers), M (45/45/10), or " + workloadTPCC + " (TPC-C)", DefaultText: strings.Join(d.Workloads, ",")},
 			&cli.StringFlag{Name: "keys", Usage: "`list` of uniform, zipf0.99, zipf1.5 …", DefaultText: strings.Join(d.Keys, ",")},
-			&cli.StringFlag{Name: "clients", Usage: "`list` of client counts", DefaultText: joinInts(d.Clients)},
+			&cli.StringFlag{Name: "clients", Usage: "`list` of client counts", DefaultText: joinInts(d.Clients) + ", other targets: " + joinInts(s.Clients)},
 			&cli.StringFlag{Name: "over", Usage: "`list` of transports: process, http, stream", DefaultText: strings.Join(d.Ways, ",")},
 			&cli.IntFlag{Name: "warehouses", Usage: "`number` of TPC-C warehouses", Value: 1},
 			&cli.IntFlag{Name: "kills", Usage: "`number` of times to kill and restart the server during TPC-C"},
@@ -47,8 +52,8 @@ func benchCommand() *cli.Command {
 			&cli.StringFlag{Name: "sizes", Usage: "`list` of state sizes for --overhead, in bytes", DefaultText: joinInts(d.Sizes)},
 			&cli.IntFlag{Name: "accounts", Usage: "`number` of accounts", DefaultText: fmt.Sprintf("%d, other targets: %d", d.Accounts, s.Accounts)},
 			&cli.IntFlag{Name: "field", Usage: "`bytes` in each of an account's ten fields", Value: d.Field},
-			&cli.DurationFlag{Name: "duration", Usage: "`duration` of one round", DefaultText: fmt.Sprintf("%s, other targets: %s", d.Duration, s.Duration)},
-			&cli.IntFlag{Name: "rounds", Usage: "`number` of rounds, alternating with the baseline", DefaultText: fmt.Sprintf("%d, other targets: %d", d.Rounds, s.Rounds)},
+			&cli.DurationFlag{Name: "duration", Usage: "`duration` of one round", DefaultText: fmt.Sprintf("%s, other targets: %s, spawn: %s", d.Duration, s.Duration, spawned.Duration)},
+			&cli.IntFlag{Name: "rounds", Usage: "`number` of rounds, alternating with the baseline", DefaultText: fmt.Sprintf("%d, other targets: %d, spawn: %d", d.Rounds, s.Rounds, spawned.Rounds)},
 			&cli.Uint64Flag{Name: "seed", Usage: "random `seed` of the requests", Value: d.Seed},
 			&cli.BoolFlag{Name: "quick", Usage: "run a smoke test, whose numbers are meaningless"},
 			&cli.StringFlag{Name: "data", Usage: "`folder` for the databases, on the disk to measure (default .sfc)"},
@@ -76,10 +81,10 @@ func joinInts(list []int) string {
 // (the suite plan.Aims). With flags such as --workload or --clients, it contains all combinations of the chosen values
 // instead (the suite plan.Cells).
 func planOf(c *cli.Context) (plan.Plan, error) {
-	if c.IsSet("engine") && c.String("target") != plan.StateFun {
-		return plan.Plan{}, usage("--engine is for --target=%s", plan.StateFun)
-	}
 	engine := cmp.Or(map[string]string{option.Embedded: plan.Local, option.Spawn: plan.Flink}[c.String("engine")], c.String("engine"))
+	if err := checkEngineFlags(c, engine); err != nil {
+		return plan.Plan{}, err
+	}
 	p := plan.Default().On(c.String("target"), engine)
 	if c.IsSet("compare") {
 		for _, name := range []string{"target", "workload", "keys", "over", "clients", "rate", "overhead", "growth", "sizes", "profile"} {
@@ -88,9 +93,10 @@ func planOf(c *cli.Context) (plan.Plan, error) {
 			}
 		}
 		p = p.Comparing(strings.Split(c.String("compare"), ","))
+		p.Engine = engine
 	}
 	if c.IsSet("emit") {
-		others := []string{"compare", "workload", "keys", "over", "clients", "rate", "overhead", "growth", "sizes", "profile", "duration"}
+		others := []string{"compare", "workload", "keys", "over", "clients", "rate", "overhead", "growth", "sizes", "profile", "duration", "engine", "warmup"}
 		if i := slices.IndexFunc(others, c.IsSet); i >= 0 {
 			return p, usage("--emit=transform has one workload, and runs to its end: it goes without --%s", others[i])
 		}
@@ -164,6 +170,41 @@ func planOf(c *cli.Context) (plan.Plan, error) {
 	return p, nil
 }
 
+// checkEngineFlags returns an error if a flag for the engines is out of range, or would have no effect.
+func checkEngineFlags(c *cli.Context, engine string) error {
+	for _, name := range []string{"engine", "warmup"} {
+		if c.IsSet(name) && c.String("target") == plan.Native && !c.IsSet("compare") {
+			return usage("--%s is for --target=statefun, --target=beam and --compare", name)
+		}
+	}
+	for _, name := range []string{"workers", "brokers"} {
+		if c.IsSet(name) && engine != plan.Flink {
+			return usage("--%s needs real engines: add --engine=spawn", name)
+		}
+		if c.Int(name) < 1 {
+			return usage("--%s: want at least 1, got %d", name, c.Int(name))
+		}
+	}
+	if d := c.Duration("warmup"); d < 0 {
+		return usage("--warmup: want 0s or more, got %s", d)
+	}
+	return nil
+}
+
+// javaWarmup is the default limit of the warm-up on Kafka and Flink.
+const javaWarmup = 2 * time.Minute
+
+// benchEngineArgs returns the arguments of the benchmark's program that concern the engines.
+func benchEngineArgs(c *cli.Context, p plan.Plan) []string {
+	warmup := p.Duration
+	if c.IsSet("warmup") {
+		warmup = c.Duration("warmup")
+	} else if p.Engine == plan.Flink && !c.Bool("quick") {
+		warmup = javaWarmup
+	}
+	return []string{fmt.Sprint("-warmup=", warmup), fmt.Sprint("-workers=", c.Int("workers")), fmt.Sprint("-brokers=", c.Int("brokers"))}
+}
+
 // commandLine returns the `sfc bench` command that repeats the measurements. It leaves out flags for paths and formats.
 func commandLine(c *cli.Context) string {
 	words := []string{"sfc bench"}
@@ -214,6 +255,7 @@ func runBench(c *cli.Context, p plan.Plan) error {
 	if err != nil {
 		return err
 	}
+	s.replication = p.Engine == plan.Flink
 	beside := map[string]backends.Backend{}
 	for _, name := range p.Compare {
 		if beside[name], err = target(name); err != nil {
@@ -224,7 +266,9 @@ func runBench(c *cli.Context, p plan.Plan) error {
 	if p.Suite == plan.Pipelines {
 		beside[plan.ByHand], mainFile = byHand{}, fmt.Appendf(nil, pipelinesMain, module.BundlePath+"/"+s.program.Name)
 	} else if p.Target == plan.Beam {
-		beside[plan.Beam], beside[plan.ByHand] = beam.Backend{}, byHand{}
+		if beside[plan.Beam] = (beam.Backend{}); p.Engine != plan.Flink {
+			beside[plan.ByHand] = byHand{}
+		}
 	}
 	p.Programs = map[string]string{}
 	for _, name := range sortedNames(beside) {
@@ -237,7 +281,7 @@ func runBench(c *cli.Context, p plan.Plan) error {
 	if err != nil {
 		return err
 	}
-	run := &prepared{exe: exe, args: []string{"-plan", string(text)}}
+	run := &prepared{exe: exe, args: append(benchEngineArgs(c, p), "-plan", string(text))}
 	return run.serve(c.Context, c.App.Writer, c.App.ErrWriter)
 }
 

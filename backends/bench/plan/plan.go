@@ -31,7 +31,7 @@ const (
 	Stream  = "stream"  // the same, but all clients share one connection
 )
 
-// Targets, and engines of the target statefun.
+// Targets, and their engines.
 const (
 	Native   = "native"
 	StateFun = "statefun"
@@ -64,7 +64,7 @@ var Elements = []int{10, 100, 1000, 10_000, 100_000}
 // A Plan says what a benchmark measures, and how.
 type Plan struct {
 	Target    string        `json:"target"`
-	Engine    string        `json:"engine,omitempty"` // of the target statefun
+	Engine    string        `json:"engine,omitempty"` // of statefun and beam; in the suite figures, Flink also replicates native
 	Suite     string        `json:"suite"`
 	Compare   []string      `json:"compare,omitempty"` // targets of the suite figures
 	Workloads []string      `json:"workloads"`         // A, B, T, M
@@ -104,18 +104,16 @@ func Default() Plan {
 	}
 }
 
-// On returns the plan p for another target. engine is used only for the target statefun. Requests take longer on
+// On returns the plan p for another target. engine is not used for the target native. Requests take longer on
 // targets other than native, so there the rounds are longer and there are fewer accounts.
 func (p Plan) On(target, engine string) Plan {
 	p.Target = target
 	if target != Native {
 		p.Accounts, p.Duration, p.Rounds = 10_000, 3*time.Second, 5
-	}
-	switch target {
-	case StateFun:
-		p.Engine = engine
-	case Beam:
-		p.Workloads = []string{YCSBA, YCSBB}
+		p.Engine, p.Clients = engine, []int{1, 2048}
+		if engine == Flink {
+			p.Duration, p.Rounds = 10*time.Second, 3
+		}
 	}
 	return p
 }
@@ -176,12 +174,10 @@ func (p Plan) Check() error {
 	switch {
 	case p.Target != Native && p.Target != StateFun && p.Target != Beam:
 		return fmt.Errorf("target %q: want native, statefun or beam", p.Target)
-	case p.Target == StateFun && p.Engine != Local && p.Engine != Flink:
+	case (p.Target == StateFun || p.Engine != "") && p.Engine != Local && p.Engine != Flink:
 		return fmt.Errorf("engine %q: want embedded or spawn", p.Engine)
 	case p.Target != Native && (p.Suite == Overhead || p.Suite == Growth || slices.Contains(p.Ways, HTTP) || slices.Contains(p.Ways, Stream)):
 		return fmt.Errorf("the target %s is measured by its rows alone, in one way", p.Target)
-	case p.Target == Beam && (slices.Contains(p.Workloads, Transfer) || slices.Contains(p.Workloads, Mixed)):
-		return errors.New("the pipeline beside that of the target beam has no transfers: want the workloads A and B")
 	case !slices.Contains([]string{Aims, Cells, Overhead, Growth, Figures, Pipelines}, p.Suite):
 		return fmt.Errorf("suite %q: want aims, cells, overhead, growth, figures or pipelines", p.Suite)
 	case (p.Suite == Figures) != (len(p.Compare) > 0):

@@ -34,7 +34,7 @@ func TestCheckNamesWhatIsWrong(t *testing.T) {
 		`at least one round`:  func(p *Plan) { p.Rounds = 0 },
 		`a rate of NaN`:       func(p *Plan) { p.Rate = math.NaN() },
 		`a rate is for cells`: func(p *Plan) { p.Rate = 5 },
-		`has no transfers`:    func(p *Plan) { *p = p.On(Beam, ""); p.Workloads = []string{Mixed} },
+		`engine "remote"`:     func(p *Plan) { *p = p.On(Beam, "remote") },
 		`target "local"`:      func(p *Plan) { *p = p.Comparing([]string{Native, "local"}) },
 		`each once`:           func(p *Plan) { *p = p.Comparing([]string{Native, Native}) },
 		`figures compare`:     func(p *Plan) { p.Suite = Figures },
