@@ -79,6 +79,8 @@ type world struct {
 	log         []*Request // all requests since the snapshot
 	parts       []Part     // for the feed; no part of the state
 	text        string     // of the snapshot: the result of key, once it is known
+
+	tick, elapsed time.Duration // of each step, and of all; zero in a search
 }
 
 func newWorld(x *model, n int, missing []int) *world {
@@ -109,15 +111,19 @@ func (w *world) ask(to *[]item, r *Request) {
 	w.log = append(w.log, r)
 }
 
+func (w *world) now() time.Time {
+	if w.late {
+		return deadline.Add(time.Second)
+	}
+	return time.Unix(0, 0).Add(w.elapsed)
+}
+
 // deliver delivers an item.
 func (w *world) deliver(mc *Machine, i int) error {
 	it := w.items[i]
 	w.items = slices.Delete(w.items, i, i+1)
-	now := time.Unix(0, 0)
-	if w.late {
-		now = deadline.Add(time.Second)
-	}
-	_, effects, err := w.place.deliver(mc, w.cells, it, now)
+	w.elapsed += w.tick
+	_, effects, err := w.place.deliver(mc, w.cells, it, w.now())
 	for _, msg := range effects.Messages {
 		w.items = append(w.items, sent(msg))
 	}

@@ -94,16 +94,21 @@ func (s *step) newTag(r *Request, held []hold, starts int) tag {
 			t.parts++
 		}
 	}
-	sum := fnv.New64a()
-	fmt.Fprint(sum, s.seed(r))
-	t.tx = int64(sum.Sum64())
+	t.tx = int64(s.hash(r))
 	return t
 }
 
+// hash returns the hash of [step.seed].
+func (s *step) hash(r *Request) uint64 {
+	sum := fnv.New64a()
+	fmt.Fprint(sum, s.seed(r))
+	return sum.Sum64()
+}
+
 // seed identifies the transaction of the request r, which this step ends. An id and a run may recur after the id is forgotten, so it includes the
-// time of the step.
+// time of the step. One step may answer several requests with the same unchecked id.
 func (s *step) seed(r *Request) string {
-	return fmt.Sprintln(r.ID, r.run, s.at.Type, s.at.Key, s.now.UnixNano())
+	return fmt.Sprintln(r.ID, r.run, s.at.Type, s.at.Key, s.now.UnixNano(), len(s.out.Answers))
 }
 
 // part returns the part of this address. before is its value before the transaction, which must have released its lock.

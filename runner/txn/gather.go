@@ -65,7 +65,7 @@ func (s *step) launch(r *Request) error {
 	return s.begin(r)
 }
 
-// gather takes the next step of a gathering. served reports that it comes from the head of this address's queue.
+// gather takes the next step of a gathering. served reports that it has waited for its turn in this address's queue.
 func (s *step) gather(x message, served bool) error {
 	r := x.request
 	switch fn := s.function(r); {
@@ -94,6 +94,8 @@ func (s *step) gather(x message, served bool) error {
 		case !n.fits(u.need), locks && len(n.cell.queue) > 0 && (n != s || !served):
 			x.last = next == nil
 			return s.enqueue(n, x)
+		case locks && n.at == x.root && len(n.cell.holders) >= maxWaiting: // readers never wait, so the queue does not bound them
+			return s.fallBack(x)
 		}
 	}
 	switch {

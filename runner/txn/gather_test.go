@@ -291,7 +291,7 @@ func TestTrapsOfGatheringsAreFound(t *testing.T) {
 	for _, trap := range sample.Of(t, traps, 1) {
 		t.Run(trap.name, func(t *testing.T) {
 			t.Setenv("SFC_ALL", "")
-			out, err := bend.Test(t, trap.file, trap.rule, trap.not, "^Test(GatheringsInEveryOrder|FeedOfGatherings)$")
+			out, err := bend.Test(t, trap.file, trap.rule, trap.not, "^Test(GatheringsInEveryOrder|WaiterYieldsToANewHolder)$") // these have no seed
 			require.Error(t, err, "the checker finds nothing")
 			require.Contains(t, out, "--- FAIL")
 		})

@@ -19,7 +19,7 @@ import (
 
 // An op is an operation in a method. What it reads is appended to the method's trace, which is its result.
 type op struct {
-	do string // read, write, call, odd (call if the value has an odd length), create, delete, fail, heal (recover), now; and those of process_test.go
+	do string // read, write, call, odd (call if the value has an odd length), create, delete, fail, heal (recover), now, print; and those of process_test.go
 	n  int    // method of call, odd, go and run, entity of create and delete
 }
 
@@ -187,6 +187,8 @@ func (f *frame) Step(t *runner.Thread) runner.Op {
 			ty, key := f.model.entity(f.model.methods[o.n].e)
 			f.trace += fmt.Sprint(f.model.tosses, "=")
 			return t.Invoke(&frame{model: f.model, i: o.n, trace: fmt.Sprint(f.model.tosses, ";")}, ty, key)
+		case "print":
+			fmt.Fprintln(t.Debug(), self.val)
 		case "put":
 			self.val += string(rune(o.n))
 		case "go":

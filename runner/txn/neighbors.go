@@ -39,7 +39,7 @@ func (s *step) reach(at runner.Address) (*step, error) {
 			return n, nil
 		}
 	}
-	if s.neighbor == nil {
+	if s.neighbor == nil || s.effort > maxEffort {
 		return nil, nil
 	}
 	c := s.neighbor(at)

@@ -366,10 +366,14 @@ func TestStartedProcessesAreBounded(t *testing.T) {
 
 // The sample has the cells and messages of a process in the middle of a step, and the message that starts another one. To write it, set SFC_UPDATE=1.
 func TestStoredProcesses(t *testing.T) {
-	const file = "testdata/processes.txt"
+	storedProcesses(t, "testdata/processes.txt", sample.Update())
+	storedProcesses(t, "testdata/processes-unversioned.txt", false)
+}
+
+func storedProcesses(t *testing.T, file string, update bool) {
 	x := newModel(2, nil, []method{m(0, begin(1), begin(5)), m(none, run(2), run(6)), m(none, call_(3), begin(5), call_(4)), m(0, put('a')), m(1, put('b')), m(1, put('t')), sleeping})
 	mc, w := x.machine(), newWorld(x, 2, nil)
-	if sample.Update() {
+	if update {
 		w.ask(&w.items, x.request(0, 0, transaction{}))
 		require.NoError(t, errors.Join(w.deliver(mc, 0), w.deliver(mc, 0)))
 		for key, p := range w.processes(x) {

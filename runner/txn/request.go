@@ -101,7 +101,7 @@ func (m *Machine) Request(at runner.Address, c *Cell, r *Request, now time.Time)
 // request waits in the queue. An overloaded address refuses the request, unless it can run and end in this step.
 func (s *step) begin(r *Request) error {
 	fn := s.function(r)
-	alone := r.Kind == ReadState || r.Kind == Report || fn == nil || !fn.Suspends
+	alone := r.Kind == ReadState || r.Kind == Report || fn == nil || !fn.Suspends || fn.Entity != nil && fn.Entity.KeyFault(r.Key) != ""
 	if alone && s.fits(s.alone(r)) {
 		return s.runAlone(r)
 	}
@@ -113,12 +113,25 @@ func (s *step) begin(r *Request) error {
 		s.out.Waits++
 		return nil
 	}
+	if r.run == 0 {
+		r = new(*r)
+		r.run = s.uniqueRun(r)
+	}
 	s.cell.running = append(s.cell.running, *r)
 	x := message{kind: start, version: s.Program.Version, tx: identity{id: r.ID, run: r.run}, root: s.at, fn: fn.ID, time: r.Time.UnixNano(), caller: r.Caller}
 	if !r.Deadline.IsZero() {
 		x.deadline = r.Deadline.UnixNano()
 	}
 	return s.acquire(x)
+}
+
+// uniqueRun returns a run for a request whose id is not checked. A Kafka producer may give that id to others, which must not share its locks.
+func (s *step) uniqueRun(r *Request) int {
+	tx := identity{id: r.ID, run: gathering - 1 - int(uint(s.hash(r))>>2)}
+	for s.request(tx) != nil {
+		tx.run--
+	}
+	return tx.run
 }
 
 // overloaded reports whether this address has so many unfinished requests, or such large ones, that it must refuse r.
@@ -187,7 +200,7 @@ func (s *step) finish(r Request, a Answer, refused bool) error {
 	}
 	s.forget(r)
 	a.Error = bounded(a.Error)
-	if r.run == 0 {
+	if r.run <= 0 {
 		s.answer(r.Reply, a)
 		return nil
 	}

@@ -514,7 +514,7 @@ func (s *step) serve() error {
 		var err error
 		switch {
 		case x.kind == gather:
-			err = s.gather(x, true)
+			err = s.gather(x, !x.last) // if those that overtake could take the lock, the others might starve
 		case older:
 			err = s.restart(x, hold{})
 		case x.kind != ask:

@@ -14,7 +14,7 @@ const (
 	trialSteps    = 100_000
 	trialMemory   = 1 << 20
 	trialEntities = 64
-	trialBytes    = 256 << 10 // of the request, and of the states that it reads and writes
+	trialBytes    = 256 << 10 // of the request, its debug output, and the states that it reads and writes
 )
 
 // errTrial stops a run whose outcome is discarded.
@@ -57,18 +57,27 @@ func (s *step) try(x *message) (*trial, error) {
 		return t, nil
 	}
 	if s.Debug != nil {
-		c.Debug = debugLog(func(text []byte) { t.printed = append(t.printed, slices.Clone(text)) })
+		c.Debug = debugLog(t.keepOutput)
 	}
 	t.unfit, t.result, c.Answer = false, Answer{ID: r.ID, Trace: c.Trace}, s.result(&t.result)
 	l := s.Limits.OrDefault()
 	l.Steps, l.Bytes, l.Entities = min(l.Steps, trialSteps), min(l.Bytes, trialMemory), min(l.Entities, trialEntities)
 	if t.out = runner.Direct(s.Program, t, l, *c); t.out.Err != nil {
 		t.result.Result, t.result.Error = nil, &t.out.Err.Error
-		t.unfit = t.unfit || t.out.Err.Code == "LimitExceeded"
+		t.unfit = t.unfit || t.out.Err.Code == "LimitExceeded" || t.out.Err.Code == "DeadlineExceeded" // the floor may be ahead of the clock
 	}
 	t.unfit = t.unfit || tooManyStarts(t.out.Started, r.Caller) != nil
 	s.effort += maxEffort/maxWaiting + t.bytes + t.result.size() + startedSize(t.out.Started) + len(t.out.Started)*(len(r.Caller)+spawnSize)
 	return t, t.err
+}
+
+// keepOutput keeps debug output for the decision.
+func (t *trial) keepOutput(text []byte) {
+	if t.bytes += len(text); t.bytes > trialBytes {
+		t.unfit = true
+	} else {
+		t.printed = append(t.printed, slices.Clone(text))
+	}
 }
 
 // lockMode returns the mode in which a request for fn locks entities of a type.

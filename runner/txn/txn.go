@@ -114,7 +114,7 @@ type Request struct {
 	Process  *execution.Process `json:"process,omitempty"`  // for Turn and Replace
 	Revision int64              `json:"revision,omitempty"` // the Revision that the stored process must have
 
-	run int // number of the run, set at the address of the request; 0 if the id is not the client's
+	run int // number of the run, set at the address of the request; if the id is not the client's, 0 or the negative step.uniqueRun
 }
 
 // A Kind is what a request asks for.
