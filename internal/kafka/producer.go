@@ -189,5 +189,6 @@ func isRetriable(err error) bool {
 	return !refused || isCoordinatorMoving(code) || slices.Contains([]sarama.KError{
 		sarama.ErrUnknownTopicOrPartition, sarama.ErrLeaderNotAvailable, sarama.ErrNotLeaderForPartition, sarama.ErrRequestTimedOut, sarama.ErrNetworkException,
 		sarama.ErrNotEnoughReplicas, sarama.ErrNotEnoughReplicasAfterAppend, sarama.ErrKafkaStorageError, sarama.ErrConcurrentTransactions,
+		sarama.ErrInvalidMessage, sarama.ErrReplicaNotAvailable,
 	}, code)
 }

@@ -5,6 +5,7 @@ package kafka
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -12,7 +13,10 @@ import (
 
 // A Writer writes records in transactions. Of all writers with the same name, only the one that was connected last can
 // write. When a writer connects, the open transaction of its predecessor is aborted.
-type Writer struct{ producer producer }
+type Writer struct {
+	producer producer
+	failed   error // of a commit, whose records the next one would otherwise include
+}
 
 // transactionTimeout is the time after which brokers abort an open transaction. It is the longest that they allow,
 // because such an abort can go wrong: if a broker restarts after a crash, it may abort a transaction without writing that
@@ -35,7 +39,7 @@ func (c *Client) Writer(name string, topics ...string) (*Writer, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("earlier transactions of writer %q: %w", name, err), client.Close())
 	}
-	w := &Writer{producer{client: client, transaction: &name}}
+	w := &Writer{producer: producer{client: client, transaction: &name}}
 	if err := w.coordinate(w.producer.init); err != nil {
 		return nil, errors.Join(fmt.Errorf("writer %q: %w", name, err), client.Close())
 	}
@@ -49,7 +53,13 @@ func (c *Client) dial() (sarama.Client, error) {
 		return nil, err
 	}
 	c.watchdog.guard(conf)
-	client, err := sarama.NewClient(c.brokers, conf)
+	addresses := slices.Clone(c.brokers)
+	for _, b := range c.client.Brokers() { // the bootstrap brokers may have failed since c connected
+		if !slices.Contains(addresses, b.Addr()) {
+			addresses = append(addresses, b.Addr())
+		}
+	}
+	client, err := sarama.NewClient(addresses, conf)
 	if err != nil {
 		return nil, fmt.Errorf("Kafka at %q: %w", c.brokers, err)
 	}
@@ -79,9 +89,13 @@ func isCoordinatorMoving(err error) bool {
 // Commit writes records to their partitions in one transaction: either all or none. After an error it is unknown
 // whether they were written, and the writer must be closed.
 func (w *Writer) Commit(records ...Record) error {
-	if len(records) == 0 {
-		return nil
+	if w.failed == nil && len(records) > 0 {
+		w.failed = w.commit(records)
 	}
+	return w.failed
+}
+
+func (w *Writer) commit(records []Record) error {
 	if err := w.write(records...); err != nil {
 		return err
 	}
