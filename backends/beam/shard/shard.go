@@ -200,7 +200,7 @@ func (s *Shard) request(in kafka.Record) error {
 	}
 	if ok && s.home(at) != s.number { // the producer does not know the groups, or partitions in another way
 		s.pending += int64(len(in.Value))
-		s.postAs(typeRequest, txn.Message{To: at, Body: in.Value})
+		s.postAs(typeRequest, in.Key, txn.Message{To: at, Body: in.Value}) // at.Key may be too long for a record
 		return nil
 	}
 	return s.step(s.name(at), at, func(c *txn.Cell) (txn.Effects, error) {
@@ -223,13 +223,13 @@ func count(counter *atomic.Int64, n int) {
 }
 
 // post adds a message to the records that the next commit writes.
-func (s *Shard) post(m txn.Message) { s.postAs(s.typeName(m.To), m) }
+func (s *Shard) post(m txn.Message) { s.postAs(s.typeName(m.To), []byte(m.To.Key), m) }
 
 // typeRequest is the type in the envelope of a request that a shard forwards to the shard of its address.
 const typeRequest = "request v1"
 
-// postAs is like post, but the envelope has the type last.
-func (s *Shard) postAs(last string, m txn.Message) {
+// postAs is like post, but the envelope has the type last, and the records have the given key.
+func (s *Shard) postAs(last string, key []byte, m txn.Message) {
 	to := s.home(m.To)
 	count(s.Messages, 1)
 	pieces := cut(m.Body)
@@ -240,7 +240,7 @@ func (s *Shard) postAs(last string, m txn.Message) {
 		}
 		value := envelope(uint64(s.number), s.position.Sent[to], ty, body)
 		s.position.Sent[to]++
-		s.out = append(s.out, kafka.Record{Topic: s.Names.Messages, Partition: to, Key: []byte(m.To.Key), Value: value})
+		s.out = append(s.out, kafka.Record{Topic: s.Names.Messages, Partition: to, Key: key, Value: value})
 	}
 }
 

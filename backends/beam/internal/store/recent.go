@@ -2,6 +2,8 @@
 
 package store
 
+import "bytes"
+
 // recent has two generations of cells. Invariant: if either has a name, the younger entry equals what the database has.
 type recent struct {
 	young, old map[string]Cell
@@ -29,6 +31,7 @@ func (r *recent) put(name string, c Cell, capacity int64) {
 	if r.young == nil || r.size > capacity {
 		r.young, r.old, r.size = map[string]Cell{}, r.young, 0
 	}
+	c.Value, c.Log = bytes.Clone(c.Value), bytes.Clone(c.Log) // either may be a part of a much longer cell; see decode
 	r.young[name] = c
 	r.size += sizeOf(c)
 }
