@@ -78,6 +78,7 @@ type world struct {
 	snapshot    *world     // never changes
 	log         []*Request // all requests since the snapshot
 	parts       []Part     // for the feed; no part of the state
+	restarts    int        // no part of the state
 	text        string     // of the snapshot: the result of key, once it is known
 
 	tick, elapsed time.Duration // of each step, and of all; zero in a search
@@ -127,6 +128,7 @@ func (w *world) deliver(mc *Machine, i int) error {
 	for _, msg := range effects.Messages {
 		w.items = append(w.items, sent(msg))
 	}
+	w.restarts += effects.Restarts
 	w.parts = append(slices.Clip(w.parts), effects.Parts...)
 	for _, a := range effects.Answers {
 		w.held = append(w.held, a.Reply+"="+said(a))

@@ -31,12 +31,15 @@ type setting struct {
 
 	accounts, requests int
 	work, receive      time.Duration // what a shard needs for a step, and in addition for a message from another shard
+	neighbors          bool          // a step reaches all cells of its shard
+	mirror             time.Duration // what a mirror needs for a part of the feed; 0 means that there is no feed
 }
 
 // BenchmarkDelays simulates clients that each send their next request when they have the answer to the last one. All 160
 // settings take minutes with -benchtime 1x; -bench Delays/engine=flink/zipf=true chooses some. Metrics, in virtual time:
 //
 //	req/s, p50-ms, p99-ms    throughput and latency, as clients see them
+//	mirrored/s               the throughput with which a mirror keeps up
 //	restarts/1k, refused/1k  attempts beyond the first, and errors, of 1000 requests
 //	hot-%, hot-queue         how long the most popular account is locked, and the most that waits there
 func BenchmarkDelays(b *testing.B) {
@@ -119,6 +122,18 @@ func (s setting) simulate(b *testing.B, rng *rand.Rand) {
 	}
 	x := newModel(accounts, make([]int, accounts), append(called, methods...))
 	mc, w := x.machine(), newWorld(x, accounts, nil)
+	variant{}.apply(mc)
+	machines := []*Machine{mc} // without neighbors, each function server sees a sample of all requests
+	if mc.heat = mc.statistics.heat; s.mirror > 0 {
+		mc.Deployment = withFeed{}
+	}
+	if s.neighbors {
+		for w.place = func(at runner.Address) int { return scatter(at.Key, s.shards) }; len(machines) < s.shards; {
+			own := New(Options{Program: emptyProgram})
+			own.Options, own.functions, own.arguments = mc.Options, mc.functions, mc.arguments
+			machines = append(machines, own)
+		}
+	}
 
 	type arrival struct {
 		item
@@ -149,9 +164,8 @@ func (s setting) simulate(b *testing.B, rng *rand.Rand) {
 
 	_, key := x.entity(0)
 	hot := runner.Address{Key: key}
-	var locked, since, end time.Duration
+	var locked, since, end, mirrored time.Duration
 	longest, refused := 0, 0
-	attempts := map[string]int{} // beyond the first, by request
 	var latencies []time.Duration
 	free := make([]time.Duration, s.shards) // when a shard has done its work
 	for len(queue) > 0 {
@@ -163,10 +177,11 @@ func (s setting) simulate(b *testing.B, rng *rand.Rand) {
 			now += s.receive
 		}
 		for w.items = []item{next.item}; len(w.items) > 0; {
-			at := w.items[0].To
-			require.NoError(b, w.deliver(mc, 0))
+			before := w.cells[hot].Log
+			require.NoError(b, w.deliver(machines[shard%len(machines)], 0))
 			now += s.work
-			if log := w.cells[at].Log; at == hot {
+			mirrored, w.parts = mirrored+time.Duration(len(w.parts))*s.mirror, nil
+			if log := w.cells[hot].Log; !Same(before, log) {
 				var c cell
 				if log != nil {
 					require.NoError(b, decodeVersioned(x.prog, log, func(d coder) { d.cell(&c) }))
@@ -179,9 +194,6 @@ func (s setting) simulate(b *testing.B, rng *rand.Rand) {
 				}
 			}
 			w.items = slices.DeleteFunc(w.items, func(it item) bool {
-				var msg message
-				require.NoError(b, decodeVersioned(x.prog, it.Body, func(c coder) { c.message(&msg) }))
-				attempts[msg.tx.id] = max(attempts[msg.tx.id], msg.tx.attempt)
 				away := scatter(it.To.Key, s.shards) != shard
 				if away {
 					send(now, it)
@@ -207,17 +219,17 @@ func (s setting) simulate(b *testing.B, rng *rand.Rand) {
 	require.Len(b, latencies, requests)
 	require.Empty(b, w.left())
 
-	restarts := 0
-	for _, n := range attempts {
-		restarts += n
-	}
 	slices.Sort(latencies)
 	slices.Sort(sent)
 	ms := func(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
-	b.ReportMetric(float64(requests-s.clients)/sent[requests-1].Seconds(), "req/s") // until the clients begin to stop
+	rate := float64(requests-s.clients) / sent[requests-1].Seconds() // until the clients begin to stop
+	b.ReportMetric(rate, "req/s")
+	if s.mirror > 0 {
+		b.ReportMetric(min(rate, float64(requests)/mirrored.Seconds()), "mirrored/s")
+	}
 	b.ReportMetric(ms(latencies[requests/2]), "p50-ms")
 	b.ReportMetric(ms(latencies[requests*99/100]), "p99-ms")
-	b.ReportMetric(float64(restarts)*1000/float64(requests), "restarts/1k")
+	b.ReportMetric(float64(w.restarts)*1000/float64(requests), "restarts/1k")
 	b.ReportMetric(float64(refused)*1000/float64(requests), "refused/1k")
 	b.ReportMetric(100*float64(locked)/float64(end), "hot-%")
 	b.ReportMetric(float64(longest), "hot-queue")
