@@ -156,7 +156,7 @@ func BenchmarkWorkers(b *testing.B) {
 	build, seed := newBuilder(b), sample.Seed(b)
 	for _, target := range []string{"statefun", "beam"} {
 		messages := map[string]string{"statefun": "sfc_functions_messages_total", "beam": "sfc_engine_messages_total"}[target]
-		for _, workers := range []int{1, 2, 4} {
+		for _, workers := range []int{1, 4} {
 			b.Run(fmt.Sprint(target, "/", workers), func(b *testing.B) {
 				n := startTills(b, build.pay(target), fmt.Sprint("--workers=", workers), fmt.Sprint("--parallelism=", workers))
 				counted := func() float64 {

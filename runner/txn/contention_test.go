@@ -110,21 +110,19 @@ func TestOvertakingGivesNoLock(t *testing.T) {
 
 // The third request holds e1, and waits for the first at e0. Then the second, which is suspended, gets e0 and waits for e1.
 func TestWaiterYieldsToANewHolder(t *testing.T) {
-	for _, ids := range [][]int{{0, 1, 2}, {2, 1, 0}} { // they give the priorities
-		x := newModel(3, nil, []method{m(0, write(), call_(5)), m(0, write(), call_(4)), m(1, write(), call_(3), call_(5)), m(0, write()), m(1, write()), m(2)})
-		mc, w := x.machine(), newWorld(x, 3, nil)
-		variant{}.apply(mc)
-		x.prog.Funcs[1].Repeatable = false
-		first := stall(t, w, mc, x.request(ids[0], 0, transaction{}))
-		for root := 1; root < 3; root++ {
-			w.ask(&w.items, x.request(ids[root], 0, transaction{root: root}))
-			drain(t, w, mc, nil)
-		}
-		w.items = first
+	x := newModel(3, nil, []method{m(0, write(), call_(5)), m(0, write(), call_(4)), m(1, write(), call_(3), call_(5)), m(0, write()), m(1, write()), m(2)})
+	mc, w := x.machine(), newWorld(x, 3, nil)
+	variant{heats: [3]int{0, -1, 0}}.apply(mc) // e1 precedes e0
+	x.prog.Funcs[1].Repeatable = false
+	first := stall(t, w, mc, x.request(0, 0, transaction{}))
+	for root := 1; root < 3; root++ {
+		w.ask(&w.items, x.request(root, 0, transaction{root: root}))
 		drain(t, w, mc, nil)
-		require.Equal(t, 3, count(w, `=""`))
-		require.Empty(t, w.left())
 	}
+	w.items = first
+	drain(t, w, mc, nil)
+	require.Equal(t, 3, count(w, `=""`))
+	require.Empty(t, w.left())
 }
 
 func TestStepReachesFewLongLogs(t *testing.T) {

@@ -11,14 +11,15 @@
 // The last address is never locked, so it should be the hottest (Zamanian et al., Chiller, SIGMOD 2020). A hot alice is copied without a lock.
 // The token then locks bob, and returns to her.
 //
-// Gatherings ignore the lock order. They prevent deadlock by wait-die: one that holds locks waits only for gatherings of higher priority, and
-// otherwise releases its locks first. So a cycle could consist only of other transactions, and those obey the lock order. A gathering that is
-// too large or takes too many runs starts again as such a transaction (step.go), so every request ends.
+// Gatherings have a lock order of their own, from cold to hot. Their estimates differ, so each lock has the heat that its holder has assumed. A
+// gathering waits with its locks only for a later lock of another gathering, and otherwise releases them first. Along such waits the locks ascend,
+// so a cycle could consist only of other transactions, which obey their own order.
+//
+// A gathering that is too large or takes too many runs starts again as such a transaction (step.go), so every request ends.
 
 package txn
 
 import (
-	"hash/crc32"
 	"slices"
 
 	"github.com/stateful-entities/sfc/runner"
@@ -27,10 +28,11 @@ import (
 
 const (
 	maxCopied = 8       // states in a token
-	maxTrials = 24      // of one request
+	maxTrials = 128     // of one request
+	yieldCost = 16      // in trials, of yielding to a transaction that is no gathering; a new attempt in the right order does not help then
 	maxEffort = 1 << 20 // after which a step leaves further trials to later steps; see step.effort
 
-	// gathering is the field run in the identity of a gathering, whose field attempt is its priority. That identity need not be unique: a holder
+	// gathering is the field run in the identity of a gathering's lock, whose field attempt is the heat. That identity need not be unique: a holder
 	// has no data, and gets exactly one commit or abort.
 	gathering = -1
 )
@@ -71,7 +73,10 @@ func (s *step) gather(x message, served bool) error {
 	switch fn := s.function(r); {
 	case x.version > s.Program.Version:
 		return ErrNewer
-	case x.version < s.Program.Version || fn == nil || !fn.Repeatable || x.next >= s.maxTrials:
+	case x.version < s.Program.Version || fn == nil || !fn.Repeatable:
+		return s.fallBack(x)
+	case x.next >= s.maxTrials:
+		s.statistics.wasted(fn)
 		return s.fallBack(x)
 	case execution.Late(r.Deadline, s.now):
 		return s.turnAway(x, s.refuse(r, execution.DeadlinePassed()))
@@ -111,7 +116,12 @@ func (s *step) gather(x message, served bool) error {
 	return s.send(next.at, x)
 }
 
-// route returns the coldest entity whose current state the trial has lacked, or nil. It reports whether to lock those within reach first.
+// precedes reports whether a is before b in the lock order of gatherings.
+func (m *Machine) precedes(a, b copied) bool {
+	return a.heat < b.heat || a.heat == b.heat && m.order(a.at, b.at) < 0
+}
+
+// route returns the entity that the trial has missed or else the first whose state may be stale, or nil. It reports whether to lock those within reach first.
 func (t *trial) route() (next *used, locks bool) {
 	near, far := 0, -1 // the highest heats
 	for i := range t.used {
@@ -119,34 +129,29 @@ func (t *trial) route() (next *used, locks bool) {
 		case u.near != nil:
 			near = max(near, u.heat)
 		case !u.locked():
-			if far = max(far, u.heat); next == nil || u.heat <= next.heat {
+			if far = max(far, u.heat); next == nil || t.x.copyOf(u.at) == nil || t.precedes(u.copied, next.copied) {
 				next = u
 			}
 		}
 	}
+	if here := t.x.copyOf(t.at); t.neighbor == nil && here != nil && next != nil && t.x.copyOf(next.at) != nil {
+		return next, t.precedes(*here, next.copied) // all are known, and each is a step of its own: keep the order
+	}
 	return next, near <= far
 }
 
-// lock locks the entities within reach. A gathering keeps its priority while it holds a lock. That of hot entities is high, so that the many
-// tokens which need them can wait with their cold locks.
+// lock locks the entities within reach.
 func (t *trial) lock() {
-	x := t.x
-	if !slices.ContainsFunc(x.copies, copied.locked) {
-		heat := 0
-		for _, u := range t.used {
-			if u.near != nil {
-				heat = max(heat, u.heat)
-			}
-		}
-		x.tx.attempt = heat<<12 | int(crc32.ChecksumIEEE([]byte(x.tx.id))>>20)
-	}
 	for _, u := range t.used {
 		if n := u.near; n != nil {
-			n.cell.holders = append(n.cell.holders, holder{tx: x.tx, mode: u.need})
-			x.copyOf(u.at).mode = u.need
+			n.cell.holders = append(n.cell.holders, holder{tx: t.x.lockOf(u.copied), mode: u.need})
+			t.x.copyOf(u.at).mode = u.need
 		}
 	}
 }
+
+// lockOf returns the identity under which a gathering locks an entity.
+func (x *message) lockOf(c copied) identity { return identity{x.tx.id, gathering, c.heat} }
 
 // copyOf returns the token's copy of an entity, or nil.
 func (x *message) copyOf(at runner.Address) *copied {
@@ -193,14 +198,19 @@ func (s *step) enqueue(n *step, x message) error {
 
 // yield releases the locks of a gathering, unless it may wait for the holders at n. It must be called again when those change.
 func (s *step) yield(n *step, x *message) error {
-	if !slices.ContainsFunc(n.cell.holders, func(h holder) bool { return h.tx.run != gathering || h.tx.attempt <= x.tx.attempt }) {
-		return nil
+	for _, c := range x.copies {
+		outOfOrder := func(h holder) bool {
+			return h.tx.run != gathering || !s.precedes(c, copied{at: n.at, heat: h.tx.attempt})
+		}
+		if c.locked() && slices.ContainsFunc(n.cell.holders, outOfOrder) {
+			if x.last = false; n.cell.holders[0].tx.run != gathering {
+				x.next += yieldCost
+			}
+			s.out.Restarts++
+			return s.unlock(x)
+		}
 	}
-	if slices.ContainsFunc(x.copies, copied.locked) {
-		x.last = false
-		s.out.Restarts++
-	}
-	return s.unlock(x)
+	return nil
 }
 
 // unlock releases the locks of a gathering. It keeps the copies.
@@ -208,7 +218,7 @@ func (s *step) unlock(x *message) error {
 	for i := range x.copies {
 		if c := &x.copies[i]; c.locked() {
 			c.mode = free
-			if err := s.send(c.at, message{kind: abort, tx: x.tx}); err != nil {
+			if err := s.send(c.at, message{kind: abort, tx: x.lockOf(*c)}); err != nil {
 				return err
 			}
 		}

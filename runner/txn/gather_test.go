@@ -263,7 +263,7 @@ func TestStatistics(t *testing.T) {
 		s.heat(hot, now)
 	}
 	require.LessOrEqual(t, len(s.counts), heatWindow)
-	require.InEpsilon(t, 1<<15, s.heat(hot, now), 0.05)
+	require.Contains(t, []int{15, 16}, s.heat(hot, now), "a share of about 1<<15")
 	require.Zero(t, s.heat(hot, now.Add(2*calmAfter)))
 
 	fn, tried := mc.Program.Funcs[0], 0
@@ -278,7 +278,7 @@ func TestStatistics(t *testing.T) {
 
 func TestTrapsOfGatheringsAreFound(t *testing.T) {
 	traps := []struct{ name, file, rule, not string }{
-		{"waiting for any gathering", "gather.go", " || h.tx.attempt <= x.tx.attempt", ""},
+		{"waiting for any gathering", "gather.go", " || !s.precedes(c, copied{at: n.at, heat: h.tx.attempt})", ""},
 		{"new holders are not checked", "step.go", "range s.cell.queue { // the holders", "range s.cell.queue[:0] { //"},
 		{"deciding on a copy without a lock", "gather.go", "case !u.locked():", "case t.x.copyOf(u.at) == nil:"},
 		{"deciding at a locked entity", "gather.go", "case !n.fits(u.need), ", "case locks && !n.fits(u.need), "},

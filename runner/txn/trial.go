@@ -168,7 +168,7 @@ func (t *trial) decide() error {
 	tag := s.newTag(x.request, nil, len(t.used)+len(t.out.Started)-either(first >= 0, 1, 0))
 	own := Part{Epoch: tag.epoch, Tx: tag.tx, Of: tag.parts, Key: a.ID}
 	for i, u := range t.used {
-		y := message{kind: commit, tx: x.tx, floor: x.floor, tag: tag}
+		y := message{kind: commit, tx: x.lockOf(u.copied), floor: x.floor, tag: tag}
 		if u.changed {
 			a.Changed = append(a.Changed, s.Program.Types[u.at.Type].Name+"/"+u.at.Key)
 		}

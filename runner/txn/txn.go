@@ -42,7 +42,7 @@ type Machine struct {
 
 // New returns a machine.
 func New(o Options) *Machine {
-	s := &statistics{counts: map[uint64]int{}, debts: map[*runner.Func]int{}}
+	s := &statistics{counts: map[uint64]accesses{}, debts: map[string]int{}}
 	m := &Machine{o, map[string]*runner.Func{}, jsonvalue.For(o.Program), &recordCache{}, s, nil, maxCarried, minJournaled, maxHeld, maxTrials, s.heat}
 	for _, f := range o.Program.Funcs {
 		if f.Exported {
