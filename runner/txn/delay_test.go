@@ -64,24 +64,25 @@ func BenchmarkDelays(b *testing.B) {
 	}
 }
 
-// BenchmarkScaling simulates up to 256 workers with one processor each. Their costs follow from the processor time of Flink in BenchmarkWorkers
-// of package clustertest: a transfer with an id has five steps and, with four workers, three messages between them.
+// BenchmarkScaling simulates up to 64 workers with one processor each. Their costs follow from the processor time of Flink in BenchmarkWorkers
+// of package clustertest: with four workers, a transfer with an id has three messages between them. It has five steps on statefun, and on beam
+// one more than its messages. The cost of a part is from BenchmarkMirror of package mirror.
 func BenchmarkScaling(b *testing.B) {
 	seed := sample.Seed(b)
 	for _, e := range []struct {
-		name      string
-		one, four time.Duration // microseconds for a transfer with so many workers
-	}{{"statefun", 2684, 6260}, {"beam", 572, 2157}} {
+		name          string
+		work, receive time.Duration // in microseconds
+	}{{"statefun", 2374 / 5, (5210 - 2374) / 3}, {"beam", 118, (632 - 4*118) / 3}} {
 		for _, zipf := range []bool{false, true} {
-			for _, workers := range []int{1, 2, 4, 16, 64, 256} {
+			for _, workers := range []int{1, 2, 4, 16, 64} {
 				s := setting{
-					low: 13 * time.Millisecond, high: 59 * time.Millisecond, shards: workers, clients: max(256, 128*workers), transfers: 100, zipf: zipf, ids: true,
-					accounts: 1_000_000, work: e.one * time.Microsecond / 5, receive: (e.four - e.one) * time.Microsecond / 3,
+					low: 13 * time.Millisecond, high: 59 * time.Millisecond, shards: workers, clients: max(2048, 512*workers), transfers: 100, zipf: zipf, ids: true,
+					accounts: 1_000_000, work: e.work * time.Microsecond, receive: e.receive * time.Microsecond, neighbors: e.name == "beam", mirror: time.Second / 69_000,
 				}
 				if zipf {
-					s.clients = 256 // more would only be refused
+					s.clients = 1024 // many more would only be refused
 				}
-				s.requests = max(10_000, 8*s.clients)
+				s.requests = max(10_000, 5*s.clients)
 				b.Run(fmt.Sprintf("%s/zipf=%t/workers=%d", e.name, zipf, workers), func(b *testing.B) {
 					for b.Loop() {
 						s.simulate(b, rand.New(rand.NewPCG(seed, 0)))
