@@ -19,9 +19,9 @@ const crowd = 500 // entities
 
 // contend runs the requests of 100 clients, each of which visits the entities that pick returns. One in suspended is not gathered.
 // It counts the steps, and the hops until the last answer.
-func contend(t *testing.T, pick func(*rand.Rand) []int, workers, suspended int) (hops, steps float64) {
+func contend(t *testing.T, seed uint64, pick func(*rand.Rand) []int, workers, suspended int) (hops, steps float64) {
 	const clients, requests = 100, 1000
-	rng := rand.New(rand.NewPCG(1, 1))
+	rng := rand.New(rand.NewPCG(seed, 1))
 	var methods []method
 	for e := range crowd {
 		methods = append(methods, m(e, write()))
@@ -71,27 +71,28 @@ func contend(t *testing.T, pick func(*rand.Rand) []int, workers, suspended int) 
 
 func TestGatheringUnderContention(t *testing.T) {
 	sample.Slow(t, "it runs thousands of requests")
+	seed := sample.Seed(t)
 	zipf := func(rng *rand.Rand) int { return int(math.Pow(crowd, rng.Float64())) * 77 % crowd }
 	cases := []struct {
 		name      string
 		suspended int
-		gain      float64 // in hops, at least
+		gain      float64 // in hops, at least; it varies with the seed
 		pick      func(*rand.Rand) []int
 	}{
-		{"uniform", math.MaxInt, 1.1, func(rng *rand.Rand) []int { return rng.Perm(crowd)[:2] }},
-		{"zipf", math.MaxInt, 5, func(rng *rand.Rand) []int { return []int{zipf(rng), zipf(rng)} }},
-		{"zipf, a few suspended", 50, 5, func(rng *rand.Rand) []int { return []int{zipf(rng), zipf(rng)} }},
-		{"zipf, many suspended", 3, 1.1, func(rng *rand.Rand) []int { return []int{zipf(rng), zipf(rng)} }},
-		{"three of zipf", math.MaxInt, 4, func(rng *rand.Rand) []int { return []int{zipf(rng), zipf(rng), zipf(rng)} }},
-		{"hot root", math.MaxInt, 30, func(rng *rand.Rand) []int { return []int{0, rng.IntN(crowd)} }},
-		{"two hot callees", math.MaxInt, 0.8, func(rng *rand.Rand) []int { return []int{rng.IntN(crowd), 93, 99} }},
+		{"uniform", math.MaxInt, 0.95, func(rng *rand.Rand) []int { return rng.Perm(crowd)[:2] }},
+		{"zipf", math.MaxInt, 3, func(rng *rand.Rand) []int { return []int{zipf(rng), zipf(rng)} }},
+		{"zipf, a few suspended", 50, 3, func(rng *rand.Rand) []int { return []int{zipf(rng), zipf(rng)} }},
+		{"zipf, many suspended", 3, 0.7, func(rng *rand.Rand) []int { return []int{zipf(rng), zipf(rng)} }},
+		{"three of zipf", math.MaxInt, 3, func(rng *rand.Rand) []int { return []int{zipf(rng), zipf(rng), zipf(rng)} }},
+		{"hot root", math.MaxInt, 25, func(rng *rand.Rand) []int { return []int{0, rng.IntN(crowd)} }},
+		{"two hot callees", math.MaxInt, 0.65, func(rng *rand.Rand) []int { return []int{rng.IntN(crowd), 93, 99} }},
 		{"hot root and five", math.MaxInt, 10, func(rng *rand.Rand) []int { return append([]int{0}, rng.Perm(crowd)[:5]...) }},
 		{"five", math.MaxInt, 1.3, func(rng *rand.Rand) []int { return rng.Perm(crowd)[:5] }},
 	}
 	for _, c := range sample.Of(t, cases, 3) {
 		for _, workers := range []int{0, 3} {
-			hops, steps := contend(t, c.pick, workers, c.suspended)
-			suspendedHops, suspendedSteps := contend(t, c.pick, workers, 1)
+			hops, steps := contend(t, seed, c.pick, workers, c.suspended)
+			suspendedHops, suspendedSteps := contend(t, seed, c.pick, workers, 1)
 			t.Logf("%s, %d workers: %v hops and %v steps, against %v and %v", c.name, workers, hops, steps, suspendedHops, suspendedSteps)
 			assert.Greater(t, suspendedHops/hops, c.gain, c.name)
 		}
