@@ -69,7 +69,7 @@ func (l *connections) attach(s *http.Server) {
 		c.idle.Store(false)
 		c.share.endWaiting()
 		if r.Body != http.NoBody {
-			r.Body = &arriving{r.Body, c}
+			r.Body = &arriving{ReadCloser: r.Body, conn: c}
 		} else if !c.begin() {
 			panic(http.ErrAbortHandler) // before the request has any effect: nobody would receive the response
 		}
@@ -86,12 +86,13 @@ func (l *connections) attach(s *http.Server) {
 // connection is marked as serving a request.
 type arriving struct {
 	io.ReadCloser
-	conn *connection
+	conn  *connection
+	whole atomic.Bool // whether it was read to its end
 }
 
 func (a *arriving) Read(p []byte) (int, error) {
 	n, err := a.ReadCloser.Read(p)
-	if err == io.EOF && !a.conn.begin() {
+	if a.whole.Store(err == io.EOF); err == io.EOF && !a.conn.begin() {
 		return 0, net.ErrClosed
 	}
 	return n, err

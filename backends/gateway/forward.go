@@ -208,6 +208,9 @@ func (x *held) relay(resp *http.Response) {
 				w.Header()[name] = values
 			}
 		}
+		if resp.StatusCode == http.StatusOK {
+			acceptStream(w)
+		}
 		w.WriteHeader(resp.StatusCode)
 	}
 	if conn, ok := x.r.Context().Value(connectionKey{}).(*connection); ok && isEndless(x.r) {

@@ -86,9 +86,6 @@ func isNamed(r *http.Request) bool {
 // requests that fail the guard's checks.
 func (g guard) protect(h http.Handler) http.Handler {
 	return g.origins.handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/v1/requests" { // or package http would read the stream before it sends a refusal
-			_ = http.NewResponseController(w).EnableFullDuplex()
-		}
 		if g.local && isNamed(r) {
 			writeProblem(w, Errorf("Unauthenticated", "%q is not this machine: with --token-file FILE, or --insecure, a program has any name", r.Host), "")
 			return

@@ -325,6 +325,9 @@ func serveHTTP(ctx context.Context, h *Handler, protected http.Handler, l net.Li
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			running.RLock()
 			defer running.RUnlock()
+			if isStream(r) {
+				defer duplex(ctx, w, r)()
+			}
 			protected.ServeHTTP(w, r)
 		}),
 		ReadHeaderTimeout: readTimeout, ReadTimeout: readTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderLen,

@@ -87,6 +87,7 @@ func (h *Handler) serveStream(w http.ResponseWriter, r *http.Request) {
 
 // beginLines sets the header of a response that consists of lines, which a proxy must pass on as they come.
 func beginLines(w http.ResponseWriter) {
+	acceptStream(w)
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("X-Accel-Buffering", "no") // for nginx
 }
@@ -162,6 +163,9 @@ func (s *stream) read(share *share) (text []byte, more bool) {
 		var refused reply
 		writeProblem(&refused, Errorf("InvalidArgument", "the body cannot be read: %v", err), idIn(text))
 		s.send(refused.text, share, 0)
+		if s.request.ContentLength > 0 { // the client of a batch expects to keep its connection
+			_, _ = io.Copy(io.Discard, s.request.Body)
+		}
 		return nil, false
 	} else if err != nil {
 		if !errors.Is(err, os.ErrDeadlineExceeded) {

@@ -133,3 +133,17 @@ func TestHeldStream(t *testing.T) {
 	_, err = held(1, "Sfc-Forwarded: "+m.topic("log")+"\r\n", standby.Route{URL: m.url})
 	require.Error(t, err, "a batch that has not run must not look complete")
 }
+
+func TestRelayedRefusalClosesConnection(t *testing.T) {
+	d := newDeployment(t)
+	d.start("")
+	m := d.start("")
+	require.Equal(t, "1", m.call(create))
+	for header, closes := range map[string]bool{"": false, "Content-Encoding: gzip\r\n": true} {
+		_, r := m.open("/v1/requests", fmt.Sprint(header, "Content-Length: ", len(bumpLine)), bumpLine)
+		resp, err := http.ReadResponse(r, nil)
+		require.NoError(t, err)
+		require.Equal(t, closes && resp.StatusCode != http.StatusOK, resp.Close) // a heartbeat may have preceded the refusal
+		require.NoError(t, resp.Body.Close())
+	}
+}
