@@ -106,7 +106,7 @@ func (p *Process) waitFor(program *runner.Program, w *runner.Waiting, before []C
 			if err != nil {
 				return err
 			}
-			call = Call{c.Number, p.Turns, c.Frame.Func().Name, arguments, c.Deadline}
+			call = Call{Number: c.Number, Turn: p.Turns, Function: c.Frame.Func().Name, Arguments: arguments, Deadline: c.Deadline}
 		}
 		p.Calls = append(p.Calls, call)
 	}

@@ -35,7 +35,9 @@ type Process struct {
 	Waits string // the function for which it waits, such as time.Sleep or bank.Charge; empty if it goes on at once
 	Call  []byte // if that function runs outside of the program: its frame, with the arguments
 	Idle  bool   `json:",omitempty"` // it has begun, but has done nothing but read and sleep
-	Turns uint64 // how often the process has gone on or begun again
+	Turns uint64 // how often the process has gone on, begun again or counted a failed attempt
+
+	Failed FailedAttempts `json:",omitzero"` // of Call
 
 	// These take the place of Call in a process that has goroutines; see [runner.Waiting]. It may then be due and wait for calls at the same time.
 
@@ -54,6 +56,8 @@ type Process struct {
 	Woken   []string             `json:",omitempty"` // of Tokens
 	WokenAt map[string]time.Time `json:",omitempty"` // for those of Woken that came after Due
 
+	CountOnly bool `json:"-"` // only failed attempts have changed: in place of a turn, the process is stored as it is, with Turns incremented
+
 	// These are for engines that keep each process at an address of its own.
 
 	Address string `json:",omitempty"`
@@ -64,10 +68,18 @@ type Process struct {
 // A Call is an outside call for which a goroutine waits.
 type Call struct {
 	Number    uint64
-	Turn      uint64 // in which the call began; numbers repeat after a restart
+	Turn      uint64 // in which the call began, plus Failed.Count; numbers repeat after a restart
 	Function  string
 	Arguments []byte
-	Deadline  time.Time `json:",omitzero"`
+	Deadline  time.Time      `json:",omitzero"`
+	Failed    FailedAttempts `json:",omitzero"`
+}
+
+// FailedAttempts are the attempts of an outside call that have had no outcome. They are only stored if [Retries] limits their number.
+type FailedAttempts struct {
+	Count int
+	Last  string    // the beginning of the last one's error
+	At    time.Time // when that one ended
 }
 
 // IsDue reports whether the process goes on at the time Due. Otherwise, it has failed, or waits only for outside functions or signals.
@@ -117,7 +129,9 @@ func (p *Process) Restart(now time.Time) {
 }
 
 // stopWaiting withdraws the calls and tokens of p. At its next turn, the calls begin again, and all goroutines that listen ask their signals again.
-func (p *Process) stopWaiting() { p.Untimed, p.Calls, p.Tokens = false, nil, nil }
+func (p *Process) stopWaiting() {
+	p.Untimed, p.Calls, p.Tokens, p.Failed = false, nil, nil, FailedAttempts{}
+}
 
 // Shown returns the description of a process for clients.
 func (p *Process) Shown(program *runner.Program, codec *jsonvalue.Codec) api.Process {
