@@ -18,7 +18,7 @@ import (
 //
 // It withdraws the findings about assignments under a durable lock, which keeps the other writers out as it does in Go.
 func (f *finisher) decideBlocking(plan *blocking.Plan, marked func() *lower.Result) bool {
-	if len(f.Marks) == 0 || len(ir.Started(f.IR))+len(f.Kept()) == 0 {
+	if len(f.Marks) == 0 || len(ir.Started(f.IR))+len(f.Kept())+len(f.Retained) == 0 {
 		return false
 	}
 	probe := &finisher{Program: f.Program, Result: marked(), checked: f.checked}

@@ -22,6 +22,7 @@ import (
 	"go/token"
 	"go/types"
 	"slices"
+	"strings"
 
 	"golang.org/x/tools/go/packages"
 
@@ -42,6 +43,11 @@ type Options struct {
 	Outside  []string    // import paths of packages whose functions processes call as they are
 	// Bounded reports whether the attempts of a function in one of these packages are bounded. If it is nil, none are.
 	Bounded func(path, function string) bool
+
+	// Retain names what the program must have even if its code does not use it, because the process code of an earlier version does. An entry is
+	// "func NAME", "var NAME" or "type NAME" with a name in the IR, or "package PATH" for a package that the program may no longer import.
+	// Names that the source does not declare are ignored, and so are instances of generics and local types.
+	Retain []string
 
 	// Listed is called before the program's files are read, with the places where they are: patterns by folder, as for [io/fs.Glob], where a
 	// folder stands for all files in it. It may be nil.
@@ -78,6 +84,13 @@ func Compile(o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	var paths []string
+	for _, entry := range o.retained() {
+		if path, ok := strings.CutPrefix(entry, "package "); ok {
+			paths = append(paths, path)
+		}
+	}
+	source.RetainPackages(config, root, paths)
 	if o.Listed != nil {
 		o.Listed(source.Files(root))
 	}
@@ -95,10 +108,24 @@ func Compile(o Options) (*Result, error) {
 	}
 }
 
+// retained returns o.Retain without the outside functions of o.Previous whose package is no longer an outside package.
+func (o Options) retained() []string {
+	return slices.DeleteFunc(slices.Clone(o.Retain), func(entry string) bool {
+		name, ok := strings.CutPrefix(entry, "func ")
+		if !ok || o.Previous == nil || o.Previous.Func(name) == nil {
+			return false
+		}
+		host := o.Previous.Func(name).Outside
+		dot := strings.LastIndexByte(host, '.')
+		return dot > 0 && !slices.Contains(o.Outside, host[:dot])
+	})
+}
+
 // compile compiles the program l. callbacks contains the library calls whose callee is compiled from its source. If there
 // must be more of them, compile adds them, and its results mean nothing.
 func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool) (*Result, error) {
 	l.Outside, l.Bounded, l.Waiting = o.Outside, o.Bounded, map[string]bool{}
+	l.Retain(o.retained())
 	var modes blocking.Plan
 	var first error // before any retreat
 	for known := len(callbacks); ; {

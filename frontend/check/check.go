@@ -122,6 +122,7 @@ type body struct {
 	entity      *source.Entity // the entity type, if it is a method of one
 	self        types.Object   // the receiver of an entity method
 	init        bool           // only reached by initialisation
+	retained    bool           // only reached through Program.Retained
 	seen        bool           // has been reached
 	from        *body          // the body that reached it first; nil for a root, which clients or the initialisation run
 	at          ast.Node       // where from refers to it

@@ -69,7 +69,62 @@ func (c *Checker) reach() {
 		b.init = true
 	}
 	c.follow(append(slices.DeleteFunc(slices.Clone(c.starts), func(b *body) bool { return b.seen }), c.waiting...))
+	c.reachRetained()
 	c.spreadRequests()
+}
+
+// reachRetained finds what only the retained declarations reach.
+func (c *Checker) reachRetained() {
+	known := len(c.reached)
+	c.waiting = nil
+	for _, b := range c.retainedBodies() {
+		if !b.seen {
+			b.init = b.fn == nil
+			c.follow([]*body{b})
+		}
+		b.init = b.fn == nil
+	}
+	c.follow(c.waiting)
+	for _, b := range c.reached[known:] {
+		b.retained = true
+	}
+}
+
+// retainedBodies returns the retained functions, the initialisers of the retained variables, and the methods that calls through interfaces can
+// reach because the interface or the receiver's type is retained.
+func (c *Checker) retainedBodies() (list []*body) {
+	var receivers []types.Type
+	calls := slices.Clone(c.interfaceCalls)
+	for _, r := range c.Retained {
+		if r.Outside {
+			continue
+		}
+		switch o := r.Obj.(type) {
+		case *types.Func:
+			list = append(list, c.bodies[o.Origin()])
+		case *types.Var:
+			list = append(list, c.inits[o])
+		case *types.TypeName:
+			receivers = append(receivers, types.NewPointer(o.Type()))
+			if face, ok := o.Type().Underlying().(*types.Interface); ok {
+				for m := range face.Methods() {
+					calls = append(calls, faceCall{method: m, face: face})
+				}
+			}
+			c.libraryMethods(box{typ: o.Type()}, ir.AnyUse, func(to *body) { list = append(list, to) })
+		}
+	}
+	for _, call := range calls {
+		for _, t := range receivers {
+			list = append(list, c.bodies[c.implementation(t, call)])
+		}
+		for _, x := range c.boxes {
+			if call.in == nil {
+				list = append(list, c.bodies[c.implementation(x.typ, call)])
+			}
+		}
+	}
+	return slices.DeleteFunc(list, func(b *body) bool { return b == nil })
 }
 
 // clientTypes records the types that clients can send where a parameter contains an interface. It calls root for the

@@ -56,12 +56,17 @@ func (c *Checker) findRoles() {
 	for _, fn := range c.Kept() {
 		c.spread(c.bodies[fn], started, isTransaction)
 	}
+	// Retained code leaves the roles of the other code as they are.
 	for _, b := range c.reached {
-		c.eachCallee(b, true, func(to *body) { c.spread(to, started, isTransaction) })
+		skip := func(to *body) bool { return isTransaction(to) || b.retained && !to.retained }
+		if b.retained && b.from == nil && b.fn != nil {
+			c.spread(b, started, skip)
+		}
+		c.eachCallee(b, true, func(to *body) { c.spread(to, started, skip) })
 	}
 	for _, b := range c.reached {
 		if !started[b] {
-			c.spread(b, requested, nil)
+			c.spread(b, requested, func(to *body) bool { return b.retained && !to.retained })
 		}
 	}
 	for b := range started {

@@ -55,7 +55,11 @@ func (f *fn) libraryCall(obj *types.Func, targs []types.Type, n ast.Node) Librar
 	if _, ok := n.(*ast.CallExpr); !ok {
 		line = f.line(n.Pos())
 	}
-	return LibraryCall{f.externName(obj, targs), f.out.File, line}
+	file := f.out.File
+	if f.out.Name == initName { // see initPackage
+		file = f.File(f.Main.Syntax[0].Pos())
+	}
+	return LibraryCall{f.externName(obj, targs), file, line}
 }
 
 // iterates reports whether a library function gets or returns an iterator of the program where n uses it. The library itself

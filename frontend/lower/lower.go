@@ -127,6 +127,10 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 	c.names = newTypeNames(c)
 	c.requests()
 	c.drain()
+	for _, r := range c.Retained {
+		c.retain(r)
+		c.drain()
+	}
 	c.initialise()
 	c.addConcurrentEntities()
 	c.keepStartedMethods()
@@ -190,6 +194,38 @@ func (c *compiler) requests() {
 	for _, x := range c.surface.Values {
 		for _, sel := range c.surface.FormMethods(x) {
 			c.bindOnce(x.Type, sel, source.Place(x.At))
+		}
+	}
+}
+
+// retain adds a declaration to the program as if a process used it.
+func (c *compiler) retain(r source.Retained) {
+	at := source.Place(r.Obj)
+	if r.Outside {
+		newFn(c, c.Main, &ir.Func{}).declareOutside(r.Obj, r.Obj.Type().Underlying().(*types.Signature), at)
+		return
+	}
+	switch o := r.Obj.(type) {
+	case *types.Var:
+		c.varName(o, at)
+	case *types.TypeName:
+		c.names.declared(o.Type().(*types.Named), at)
+		c.boxes(o.Type(), at)
+	case *types.Func:
+		if r.Twin && takesContext(o.Signature()) {
+			c.needContexts(at)
+		}
+		switch twin := r.Twin && c.hasTwin(o); {
+		case r.Recv == nil:
+			c.funcOrTwin(o, nil, twin)
+		case c.EntityOf(o.Signature().Recv().Type()) != nil && c.checker.RunsAtCaller(o):
+			c.runsHere(o, at, twin)
+		case c.EntityOf(r.Recv) != nil:
+			c.methodOrTwin(c.EntityOf(r.Recv), o, at, twin)
+		case types.Identical(source.Deref(o.Signature().Recv().Type()), r.Recv):
+			c.funcOrTwin(o, nil, twin)
+		default: // promoted
+			c.boxes(r.Recv, at)
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"go/types"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -40,7 +39,7 @@ func (f *fn) prepareOutside(o types.Object, sig *types.Signature, e *ast.CallExp
 // declareOutside returns the name that the function o has in the program. The first call for a function also declares it. Its body only
 // returns, since the engine does the work.
 func (f *fn) declareOutside(o types.Object, sig *types.Signature, at ast.Node) string {
-	name := f.outsideName(o)
+	name := f.OutsideName(o)
 	if f.funcs[name] != nil {
 		return name
 	}
@@ -64,27 +63,6 @@ func (f *fn) declareOutside(o types.Object, sig *types.Signature, at ast.Node) s
 	out.Blocks = []*ir.Block{{Name: "b0", End: end}}
 	f.add(out)
 	return name
-}
-
-// outsideName returns the name of the function outside o, such as bank.Charge. If another package of the same name declares the same
-// name, the folders around the package come first, as in stripe_client.Charge. Stored processes contain the name, so it must not depend
-// on the order in which functions are met.
-func (c *compiler) outsideName(o types.Object) string {
-	folders := strings.Split(o.Pkg().Path(), "/")
-	n := 0 // of the folders above the package that the name needs
-	for _, p := range c.Packages {
-		if p.Types == o.Pkg() || p.Name != o.Pkg().Name() || p.Types.Scope().Lookup(o.Name()) == nil {
-			continue
-		}
-		for n = max(n, 1); n < len(folders)-1 && strings.HasSuffix(p.PkgPath, "/"+strings.Join(folders[len(folders)-1-n:], "/")); {
-			n++
-		}
-	}
-	prefix := o.Pkg().Name()
-	if n > 0 {
-		prefix = notInName.ReplaceAllString(strings.Join(folders[len(folders)-1-n:], "_"), "_")
-	}
-	return prefix + "." + o.Name()
 }
 
 var notInName = regexp.MustCompile(`\W`)

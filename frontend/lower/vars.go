@@ -82,8 +82,9 @@ func (c *compiler) initFunc() *fn {
 	func() {
 		defer f.guard(c.Main.Syntax[0].Name)
 		for _, p := range c.Packages {
-			f.pkg = p
-			f.initPackage(p)
+			if f.pkg = p; slices.Contains(c.Imported(), p) || c.usesVars(p) {
+				f.initPackage(p)
+			}
 		}
 		f.end(&ir.Return{})
 		f.tidy()
@@ -103,6 +104,7 @@ func (c *compiler) usesVars(p *packages.Package) bool {
 // initPackage lowers the initialisers of a package in the order that Go prescribes, and then its init functions. It leaves
 // out those that do not affect the variables in use.
 func (f *fn) initPackage(p *packages.Package) {
+	defer func(file string) { f.out.File = file }(f.out.File) // meanwhile, literals take their file from it
 	for _, i := range p.TypesInfo.InitOrder {
 		used := f.setsVars(p, i.Rhs)
 		for _, v := range i.Lhs {
@@ -111,7 +113,7 @@ func (f *fn) initPackage(p *packages.Package) {
 		}
 		if used {
 			f.cellsOf(i.Rhs)
-			f.at = f.line(i.Lhs[0].Pos())
+			f.out.File, f.at = f.File(i.Rhs.Pos()), f.line(i.Lhs[0].Pos())
 			f.initVars(i)
 		}
 	}
@@ -119,6 +121,7 @@ func (f *fn) initPackage(p *packages.Package) {
 		for _, d := range file.Decls {
 			if d, ok := d.(*ast.FuncDecl); ok && d.Recv == nil && d.Name.Name == "init" && d.Body != nil && (f.usesVars(p) || f.setsVars(p, d.Body)) {
 				f.cellsOf(d)
+				f.out.File = f.File(d.Pos())
 				sig := p.TypesInfo.Defs[d.Name].Type().(*types.Signature)
 				f.inline(d.Type, d.Body, sig, nil, nil, false)
 			}

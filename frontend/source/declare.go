@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"go/ast"
 	"go/types"
+	"slices"
 	"strings"
 
 	"golang.org/x/tools/go/packages"
@@ -98,6 +99,7 @@ func (l *Program) declareSpec(p *packages.Package, d *ast.GenDecl, s ast.Spec) {
 		}
 		if args, ok := Directive("entity", s.Doc, d.Doc); ok {
 			_, internal := Directive("internal", s.Doc, d.Doc)
+			internal = internal || slices.Contains(l.Packages[len(l.Imported()):], p)
 			e := &Entity{Name: cmp.Or(was[strings.LastIndexByte(was, '.')+1:], obj.Name()), Internal: internal, Obj: obj, Pkg: p, Spec: s}
 			for _, arg := range strings.Fields(args) {
 				if name, ok := strings.CutPrefix(arg, "name="); ok {

@@ -46,6 +46,9 @@ type Program struct {
 	// Waiting has the full names of the methods of entities that wait in a call of a func value, a send or a lock, as an earlier compilation has shown.
 	Waiting map[string]bool
 
+	Retained   []Retained       // see [Program.Retain]
+	unimported []*types.Package // see [RetainPackages]
+
 	Entities
 	Funcs   map[*types.Func]*Func
 	Vars    map[*types.Var]*packages.Package // package variables
@@ -83,7 +86,8 @@ func Load(config packages.Config, root *packages.Package, pure, callees []string
 	if bad := append(problems(config.Dir, []*packages.Package{root}), missing(config.Dir, root)...); bad.Refused() {
 		return nil, bad.Err()
 	}
-	paths := modulePackages(root, pure...)
+	_, retained := withoutRetained(root)
+	paths := append(modulePackages(root, pure...), retained...)
 	config.ParseFile = ParseFile
 	full, err := list(config, packages.LoadSyntax|packages.NeedModule, append(paths, callees...)...)
 	if err != nil {
@@ -173,15 +177,24 @@ func Arrange(root *packages.Package, full []*packages.Package, pure ...string) (
 	for _, p := range full {
 		byPath[p.PkgPath] = p
 	}
-	for _, path := range modulePackages(root, pure...) {
+	plain, retained := withoutRetained(root)
+	for _, path := range retained {
+		if p := byPath[path]; p != nil {
+			l.unimported = append(l.unimported, p.Types)
+		}
+	}
+	imported := modulePackages(plain, pure...)
+	for _, path := range slices.Concat(imported, modulePackages(root, pure...)) {
 		p := byPath[path]
 		if p == nil || p.Types == nil {
 			return nil, problem("SF0001", "package %q was not loaded", path)
 		}
-		l.Packages = append(l.Packages, p)
+		if l.Package[p.Types] == nil {
+			l.Packages = append(l.Packages, p)
+		}
 		l.Package[p.Types] = p
 	}
-	l.Main = l.Packages[len(l.Packages)-1]
+	l.Main = l.Packages[len(imported)-1]
 	if len(l.Main.Syntax) == 0 {
 		return nil, problem("SF0001", "package %q has no Go files but tests", l.Main.PkgPath)
 	}

@@ -5,7 +5,9 @@ package source
 import (
 	"go/ast"
 	"go/types"
+	"regexp"
 	"slices"
+	"strings"
 
 	"golang.org/x/tools/go/types/typeutil"
 )
@@ -88,12 +90,43 @@ func (l *Program) OutsideFunc(info *types.Info, e ast.Expr) types.Object {
 	default:
 		return nil
 	}
-	o := info.Uses[id]
-	if o == nil || o.Pkg() == nil || o.Parent() != o.Pkg().Scope() || !slices.Contains(l.Outside, o.Pkg().Path()) {
-		return nil
+	if o := info.Uses[id]; o != nil && l.isOutsideFunc(o) {
+		return o
 	}
-	if _, ok := o.Type().Underlying().(*types.Signature); !ok || !o.Exported() {
-		return nil
-	}
-	return o
+	return nil
 }
+
+func (l *Program) isOutsideFunc(o types.Object) bool {
+	if o.Pkg() == nil || o.Parent() != o.Pkg().Scope() || !slices.Contains(l.Outside, o.Pkg().Path()) {
+		return false
+	}
+	_, ok := o.Type().Underlying().(*types.Signature)
+	return ok && o.Exported()
+}
+
+// OutsideName returns the name of the function outside o, such as bank.Charge. If another package of the same name declares the same
+// name, the folders around the package come first, as in stripe_client.Charge. Stored processes contain the name, so it must not depend
+// on the order in which functions are met.
+func (l *Program) OutsideName(o types.Object) string {
+	folders := strings.Split(o.Pkg().Path(), "/")
+	n := 0 // of the folders above the package that the name needs
+	rivals := l.Imported()
+	if slices.Contains(l.Packages[len(rivals):], l.Package[o.Pkg()]) {
+		rivals = l.Packages
+	}
+	for _, p := range rivals {
+		if p.Types == o.Pkg() || p.Name != o.Pkg().Name() || p.Types.Scope().Lookup(o.Name()) == nil {
+			continue
+		}
+		for n = max(n, 1); n < len(folders)-1 && strings.HasSuffix(p.PkgPath, "/"+strings.Join(folders[len(folders)-1-n:], "/")); {
+			n++
+		}
+	}
+	prefix := o.Pkg().Name()
+	if n > 0 {
+		prefix = notInName.ReplaceAllString(strings.Join(folders[len(folders)-1-n:], "_"), "_")
+	}
+	return prefix + "." + o.Name()
+}
+
+var notInName = regexp.MustCompile(`\W`)

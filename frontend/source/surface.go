@@ -116,7 +116,7 @@ func (s *Surface) findRequests() {
 
 // omitConstructors records the exported functions of other packages that return an entity, as constructors do.
 func (s *Surface) omitConstructors() {
-	for _, p := range s.Packages {
+	for _, p := range s.Imported() {
 		for _, name := range p.Types.Scope().Names() {
 			f, ok := p.Types.Scope().Lookup(name).(*types.Func)
 			if !ok || p == s.Main || !f.Exported() || f.Signature().Results().Len() == 0 {
@@ -235,7 +235,7 @@ func (s *Surface) bring(face *types.Interface, at *types.Var, by *request) {
 	if face.NumMethods() == 0 {
 		return
 	}
-	for _, p := range s.Packages {
+	for _, p := range s.Imported() {
 		if slices.Contains(library.Compiled, p.PkgPath) {
 			continue
 		}
