@@ -10,8 +10,6 @@ import (
 	"strings"
 
 	"golang.org/x/tools/go/packages"
-
-	"github.com/stateful-entities/sfc/ir"
 )
 
 // unimported precedes the keys in the Imports of a root package that no import declaration stands for.
@@ -135,12 +133,15 @@ func (l *Program) offer(o types.Object, prefix string, visit func(string, Retain
 		if l.Entities[o] != nil || l.TypeWas[o] != "" {
 			name = l.StoredType(o)
 		}
-		if l.Entities[o] == nil && ir.ReservedTypeName(name) {
-			name = prefix + name
+		names := []string{name}
+		if !strings.Contains(name, ".") { // the IR reserves some names, such as list
+			names = append(names, prefix+name)
 		}
-		visit("type "+name, Retained{Obj: o})
-		for sel := range types.NewMethodSet(types.NewPointer(t)).Methods() {
-			visit("func "+name+"."+sel.Obj().Name(), Retained{Obj: sel.Obj(), Recv: t})
+		for _, name := range names {
+			visit("type "+name, Retained{Obj: o})
+			for sel := range types.NewMethodSet(types.NewPointer(t)).Methods() {
+				visit("func "+name+"."+sel.Obj().Name(), Retained{Obj: sel.Obj(), Recv: t})
+			}
 		}
 	}
 }
