@@ -274,12 +274,23 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	defer runtime.KeepAlive(ballast.New())
 	logged.Flush()               // what the start has logged precedes the address
 	io.WriteString(stdout, text) // at once: many readers take the first line only
-	err = errors.Join(serveHTTP(ctx, h, api, listener, certificate, log), exec.Close())
+	drain := sync.OnceFunc(func() {
+		if d, ok := exec.(drainer); ok {
+			d.Drain(context.WithoutCancel(ctx))
+		}
+	})
+	defer context.AfterFunc(ctx, drain)() // while the last requests run
+	err = serveHTTP(ctx, h, api, listener, certificate, log)
+	drain()
+	err = errors.Join(err, exec.Close())
 	if lost := traces.Close(); lost != nil {
 		log.Warn(lost.Error())
 	}
 	return err
 }
+
+// A drainer is an executor that lets its outside calls finish before it is closed. It bounds the wait itself.
+type drainer interface{ Drain(context.Context) }
 
 // openGCPercent is the percentage by which the heap may grow between two garbage collections while a target opens
 // (GOGC).

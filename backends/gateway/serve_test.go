@@ -233,3 +233,26 @@ func TestStopEndsStreams(t *testing.T) {
 	require.Equal(t, io.EOF, err, "the stream has no end")
 	require.NoError(t, resp.Body.Close())
 }
+
+// draining is an executor that must be drained once before it is closed.
+type draining struct {
+	Executor
+	drained int
+}
+
+func (d *draining) Drain(ctx context.Context) {
+	if ctx.Err() == nil {
+		d.drained++
+	}
+}
+
+func (d *draining) Close() error {
+	if d.drained != 1 {
+		return errors.New("not drained")
+	}
+	return nil
+}
+
+func TestStopDrainsTheExecutor(t *testing.T) {
+	start(t, testTarget(func(Options) (Executor, error) { return &draining{}, nil }), "--listen", "127.0.0.1:0").stop(t)
+}

@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/stateful-entities/sfc"
@@ -44,6 +45,8 @@ type answer struct {
 	failure *sfc.Error // why the results cannot be taken; nil if they can
 	fault   *sfc.Error // for runner.Turn.Fault
 	final   bool       // they include a final error
+
+	failed execution.FailedAttempts // if set, the process only stores this, and the call goes on under a new id
 }
 
 // outcome returns the label of the attempt that has given the answer.
@@ -66,6 +69,8 @@ type Outside struct {
 	Failing  func(Attempts) // if not nil, is called when an attempt has no outcome, or hangs
 	// Folder, if not empty, is where a file notes the calls that are under way. With it, a call that kills the program at every start fails its process.
 	Folder string
+	// StoresAttempts says that [Store.Run] heeds Process.CountOnly, as [RunTurn] does. Otherwise failed attempts are only counted in memory.
+	StoresAttempts bool
 }
 
 // Attempts describes the attempts of a call outside that have had no outcome.
@@ -104,6 +109,8 @@ type caller struct {
 	live     liveCalls
 	journal  *journal
 	shared   *sharedJournal // replaces journal if the store is replicated
+	stores   bool           // see Outside.StoresAttempts
+	draining atomic.Bool    // no attempt begins
 }
 
 // An outsidePackage is a package with the processes that wait for its functions.
@@ -120,7 +127,7 @@ type outsidePackage struct {
 }
 
 func newCaller(o Outside, store Store, held bool) *caller {
-	c := &caller{program: o.Program, process: store.Process, log: o.Log, metrics: o.Metrics, failing: o.Failing, answers: make(chan answer), packages: map[string]*outsidePackage{}, fakes: map[string]fake{}}
+	c := &caller{program: o.Program, process: store.Process, log: o.Log, metrics: o.Metrics, failing: o.Failing, stores: o.StoresAttempts, answers: make(chan answer), packages: map[string]*outsidePackage{}, fakes: map[string]fake{}}
 	if s, ok := store.(replicatedStore); ok {
 		c.shared = &sharedJournal{store: s}
 	} else if len(o.Packages) > 0 {
@@ -154,7 +161,7 @@ func (c *caller) call(id callID, function string) {
 func (c *caller) change(p *outsidePackage, f func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for f(); p.running < p.Parallel && !p.held && c.ctx.Err() == nil; p.running++ {
+	for f(); p.running < p.Parallel && !p.held && !c.draining.Load() && c.ctx.Err() == nil; p.running++ {
 		queue, repeats := &p.waiting, 0
 		if len(p.again) > 0 && (p.repeating < p.Parallel/2 || p.repeating == 0 && len(p.waiting) == 0) {
 			queue, repeats = &p.again, 1
@@ -186,11 +193,18 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 	}
 	x, err := c.process(id.process)
 	if err != nil {
+		p.forget(id)
 		return
 	}
 	call, ok := callOf(x, id)
 	if !ok { // it was dropped, or has begun again
 		p.forget(id)
+		return
+	}
+	retries := p.retries(call.Function)
+	if f := call.Failed; f.Count > p.count(id) { // the call is new under this id
+		pause, _ := retries.After(c.note(p, id, f.Count, f.Last))
+		c.repeat(p, id, pause-max(0, time.Since(f.At)))
 		return
 	}
 	a := answer{callID: id}
@@ -206,6 +220,9 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 	if deaths >= maxDeaths {
 		fail = fmt.Errorf("the program has died %d times during this call: correct the function and retry the process, or drop it", deaths)
 		c.log.Error("a call outside is not made again, because it may be what kills the program", "process", id.process, "function", call.Function, "deaths", deaths)
+	} else if c.draining.Load() { // it has waited for a lease, or for another suspect
+		end()
+		return
 	} else {
 		unknown, fail = c.make(ctx, p, call, &a)
 		end()
@@ -217,10 +234,32 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 		return
 	}
 	if pause, again := c.conclude(p, call.Function, &a, unknown); again {
-		time.AfterFunc(pause, func() { c.change(p, func() { p.again = append(p.again, id) }) })
-		return
+		if !c.stores || retries.Attempts == 0 { // a call that fails for ever must not write for ever
+			c.repeat(p, id, pause)
+			return
+		}
+		p.forget(id)
+		a = answer{callID: id, failed: execution.FailedAttempts{Count: call.Failed.Count + 1, Last: fmt.Sprintf("%.200s", unknown.Error()), At: time.Now().UTC()}}
 	}
 	c.answer(a)
+}
+
+// repeat makes a further attempt of a call after a pause.
+func (c *caller) repeat(p *outsidePackage, id callID, pause time.Duration) {
+	time.AfterFunc(pause, func() { c.change(p, func() { p.again = append(p.again, id) }) })
+}
+
+// retries returns the options of the function that has the given name in the program.
+func (p *outsidePackage) retries(function string) execution.Retries {
+	_, name, _ := strings.Cut(function, ".")
+	return p.RetriesOf[name].Or(p.Retries)
+}
+
+// count returns the number of attempts that are noted for a call.
+func (p *outsidePackage) count(id callID) int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.attempts[id].Count
 }
 
 // isGivenUp reports whether the process ends the call by itself at the time now, because its deadline has passed.
@@ -235,9 +274,8 @@ func (c *caller) conclude(p *outsidePackage, function string, a *answer, unknown
 		c.metrics.attempted(p.Package, a.outcome())
 	} else {
 		c.metrics.attempted(p.Package, repeated)
-		_, name, _ := strings.Cut(function, ".")
 		n := c.note(p, a.callID, 1, unknown.Error())
-		if pause, again = p.RetriesOf[name].Or(p.Retries).After(n); again {
+		if pause, again = p.retries(function).After(n); again {
 			c.log.Warn("a call outside has no outcome: it is made again", "process", a.process, "function", function, "after", pause, "error", unknown)
 			return pause, true
 		}
@@ -393,7 +431,7 @@ func (c *caller) tell(list []api.Process) {
 		p.mu.Unlock()
 	}
 	for i := range list {
-		if x := &list[i]; c.packages[x.Waits] != nil && x.Code == "" {
+		if x := &list[i]; c.packages[x.Waits] != nil && x.Code == "" && worst[x.ID].Count >= x.Attempts {
 			x.Attempts, x.Detail = worst[x.ID].Count, worst[x.ID].Last
 		}
 	}

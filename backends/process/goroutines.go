@@ -135,6 +135,7 @@ func (l *liveCalls) attach(p *Process, due bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	size := 0
+	p.Calls = slices.Clone(p.Calls)
 	for _, c := range p.Calls {
 		if call := l.find(callID{p.ID, c.Turn, c.Number}); call != nil && call.answer != nil && size < maxAnswers {
 			give(p, *call.answer)
@@ -142,7 +143,9 @@ func (l *liveCalls) attach(p *Process, due bool) bool {
 		}
 	}
 	turns, asked := l.asked[p.ID]
-	if !due && (asked && turns == p.Turns || len(p.Answers)+len(p.Woken) == 0 && p.Refused == nil) {
+	goesOn := due || len(p.Answers)+len(p.Woken) > 0 || p.Refused != nil
+	p.CountOnly = p.CountOnly && !goesOn // a turn stores the counts too
+	if !due && asked && turns == p.Turns || !goesOn && !p.CountOnly {
 		return false
 	}
 	l.asked[p.ID] = p.Turns

@@ -12,6 +12,7 @@
 package process
 
 import (
+	"slices"
 	"time"
 
 	"github.com/stateful-entities/sfc"
@@ -25,7 +26,7 @@ type Process = execution.Process
 // callOf returns the call id of p, and reports whether p waits for it. It does not if it has given up or begun again meanwhile.
 func callOf(p *Process, id callID) (execution.Call, bool) {
 	if id.number == 0 {
-		return execution.Call{Function: p.Waits, Arguments: p.Call}, p.IsOutside() && p.Call != nil && p.Turns == id.turn
+		return execution.Call{Function: p.Waits, Arguments: p.Call, Failed: p.Failed}, p.IsOutside() && p.Call != nil && p.Turns == id.turn
 	}
 	for _, c := range p.Calls {
 		if c.Number == id.number && c.Turn == id.turn {
@@ -40,6 +41,12 @@ func give(p *Process, a answer) bool {
 	_, waits := callOf(p, a.callID)
 	switch {
 	case !waits:
+	case a.failed.Count > 0 && a.number == 0:
+		p.Failed, p.CountOnly = a.failed, true
+	case a.failed.Count > 0: // attach has cloned the calls
+		c := &p.Calls[slices.IndexFunc(p.Calls, func(c execution.Call) bool { return c.Number == a.number })]
+		c.Turn++
+		c.Failed, p.CountOnly = a.failed, true
 	case a.number == 0:
 		p.Answer, p.Fault, p.Refused = a.results, a.fault, a.failure
 	case a.failure != nil:

@@ -87,7 +87,7 @@ func (s *Scheduler) Ended(id uint64) {
 func (s *Scheduler) Tell(list []api.Process) { s.calls.tell(list) }
 
 // Close ends the scheduler, after the turn that processes have at present. It does not wait for calls outside of the program, but ends
-// their contexts. They are made again when the program runs the next time.
+// their contexts. They are made again when the program runs the next time. To avoid that, call [Scheduler.Drain] first.
 func (s *Scheduler) Close() {
 	s.calls.stop()
 	s.calls.journal.close()

@@ -26,6 +26,11 @@ func RunTurn(x *execution.Transactor, w runner.Store, p *Process, now time.Time,
 
 // runTurn is like RunTurn. If as is not nil, it takes the place of the result of [Process.Request].
 func runTurn(x *execution.Transactor, w runner.Store, p *Process, as *execution.Request, now time.Time, made func(Made)) (*Process, []runner.Start) {
+	if p.CountOnly {
+		after := *p
+		after.CountOnly, after.Turns = false, p.Turns+1
+		return &after, nil
+	}
 	during, r, turn := p.BeginTurn(x.Program(), now)
 	if during.Failure != nil {
 		return during, nil

@@ -217,7 +217,7 @@ func (e *Engine) serve(text []byte) error {
 	if err != nil {
 		return err
 	}
-	outside := process.Outside{Program: e.program, Packages: e.options.Outside, Log: e.options.Log, Metrics: e.metrics.processes}
+	outside := process.Outside{Program: e.program, Packages: e.options.Outside, Log: e.options.Log, Metrics: e.metrics.processes, StoresAttempts: true}
 	store := process.Store(e)
 	if e.term != nil {
 		store = e.term
@@ -312,6 +312,9 @@ func (e *Engine) start(text []byte) (*executor, error) {
 	e.durable.reach(x.last)
 	return x, nil
 }
+
+// Drain lets the running outside calls finish, which [Engine.Close] would interrupt; see [process.Scheduler.Drain].
+func (e *Engine) Drain(ctx context.Context) { e.scheduler.Drain(ctx) }
 
 // Close runs the requests in the queue, sends their replies, and closes the database. Later requests are refused.
 func (e *Engine) Close() error {

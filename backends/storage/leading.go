@@ -3,7 +3,6 @@
 package storage
 
 import (
-	"context"
 	"encoding/binary"
 	"errors"
 	"sync"
@@ -24,7 +23,7 @@ type leading struct {
 	standby.Term
 
 	running  atomic.Int64 // attempts
-	draining atomic.Bool
+	stopping atomic.Bool
 	stopOnce sync.Once
 
 	guard     sync.Mutex
@@ -96,7 +95,7 @@ func (l *leading) Deaths(call [3]uint64) uint64 {
 
 // BeginAttempt notes an attempt of a call until end is called. It returns nil if this leader must not make the attempt.
 func (l *leading) BeginAttempt(call [3]uint64, deaths uint64) (end func()) {
-	if l.draining.Load() { // or Stop could count the refused attempt, and the successor would wait for it
+	if l.stopping.Load() { // or Stop could count the refused attempt, and the successor would wait for it
 		return nil
 	}
 	l.guard.Lock()
@@ -110,14 +109,14 @@ func (l *leading) BeginAttempt(call [3]uint64, deaths uint64) (end func()) {
 			return nil
 		}
 		return l.onExecutor(func(x *executor) error {
-			if l.draining.Load() { // acquit may have run
+			if l.stopping.Load() { // acquit may have run
 				value = nil
 			}
 			x.group.puts = append(x.group.puts, keyValue{attemptKey(call), value})
 			return nil
 		})
 	}
-	if l.running.Add(1); l.draining.Load() || note(number(max(deaths, 1)+1)) != nil || l.Lease(l.Context) != nil {
+	if l.running.Add(1); l.stopping.Load() || note(number(max(deaths, 1)+1)) != nil || l.Lease(l.Context) != nil {
 		l.running.Add(-1)
 		return nil
 	}
@@ -127,14 +126,8 @@ func (l *leading) BeginAttempt(call [3]uint64, deaths uint64) (end func()) {
 	}
 }
 
-func (l *leading) Drain(ctx context.Context) {
-	for l.draining.Store(true); l.running.Load() > 0 && ctx.Err() == nil; {
-		time.Sleep(5 * time.Millisecond)
-	}
-}
-
 func (l *leading) Stop() (calling bool) {
-	l.draining.Store(true)
+	l.stopping.Store(true)
 	calling = l.running.Load() > 0 || len(l.inherited) > 0 && time.Now().Before(l.QuietUntil)
 	l.stopOnce.Do(func() {
 		l.acquit()

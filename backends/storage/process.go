@@ -296,12 +296,22 @@ func (e *Engine) Processes(ctx context.Context, after uint64, limit int, failed 
 		case len(list) == limit:
 			next = list[limit-1].ID
 		default:
-			list = append(list, p.Shown(e.program, e.codec))
+			list = append(list, withAttempts(p.Shown(e.program, e.codec), p))
 		}
 		return next == 0, nil
 	})
 	e.scheduler.Tell(list)
 	return list, next, err
+}
+
+// withAttempts adds the stored attempts of p to its description: those of the call that has had the most.
+func withAttempts(shown api.Process, p *process.Process) api.Process {
+	for _, c := range append([]execution.Call{{Failed: p.Failed}}, p.Calls...) {
+		if p.Failure == nil && c.Failed.Count > shown.Attempts {
+			shown.Attempts, shown.Detail = c.Failed.Count, c.Failed.Last
+		}
+	}
+	return shown
 }
 
 // CountProcesses counts the processes at the time now. It only decodes those that wait for a function outside or a signal, or have failed.

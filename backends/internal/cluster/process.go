@@ -65,6 +65,13 @@ func (a *App) schedule(o MirrorOptions, starts bool) error {
 	return nil
 }
 
+// Drain lets the running outside calls finish. The gateway calls it before Close, so the engine can still store their results.
+func (s *Server) Drain(ctx context.Context) {
+	if s.mirror != nil {
+		s.mirror.Drain(ctx)
+	}
+}
+
 // Processes implements [gateway.ProcessExecutor].
 func (a *App) Processes(ctx context.Context, after uint64, limit int, failed bool) (list []api.Process, next uint64, err error) {
 	if a.mirror == nil {

@@ -50,13 +50,15 @@ type Leader struct {
 	often rate.Sometimes // limits warnings
 
 	// mu orders updates and the beginning of a term. So a term learns of each write once: from the folder, or from Apply.
-	mu    sync.Mutex
-	term  *term         // nil between terms
-	begun chan struct{} // closed and replaced when a term begins
+	mu      sync.Mutex
+	term    *term         // nil between terms
+	begun   chan struct{} // closed and replaced when a term begins
+	drained bool          // later terms end at once
 }
 
 // New returns a leader. It schedules during [Leader.Serve].
 func New(o Options) *Leader {
+	o.Outside.StoresAttempts = true
 	return &Leader{o: o, often: rate.Sometimes{Interval: 10 * time.Second}, begun: make(chan struct{})}
 }
 
@@ -74,6 +76,9 @@ func (l *Leader) Serve(ctx context.Context, db *storage.Engine, r Replica, quiet
 	t.mu.Unlock()
 
 	l.mu.Lock()
+	if l.drained {
+		t.end()
+	}
 	close(l.begun)
 	l.term, l.begun = t, make(chan struct{})
 	err := t.takeOver(time.Until(quietUntil))
@@ -90,6 +95,17 @@ func (l *Leader) Serve(ctx context.Context, db *storage.Engine, r Replica, quiet
 	t.mu.Unlock()
 	t.scheduler.Close()
 	t.turns.Wait()
+}
+
+// Drain lets the outside calls of the present term finish; see [process.Scheduler.Drain]. No later term makes any.
+func (l *Leader) Drain(ctx context.Context) {
+	l.mu.Lock()
+	t := l.term
+	l.drained = true
+	l.mu.Unlock()
+	if t != nil {
+		t.scheduler.Drain(ctx)
+	}
 }
 
 // Apply stores an update in db, and tells the term on db about it, if there is one. All updates of a usable replica must go through Apply.

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -35,6 +36,7 @@ type term struct {
 	replica   Replica
 	scheduler *process.Scheduler
 	turns     sync.WaitGroup
+	storing   atomic.Int64      // see Storing
 	calling   map[uint64]uint64 // by process: the field Turns of the one whose outside call the scheduler knows; guarded by Leader.mu
 
 	mu    sync.Mutex
@@ -182,6 +184,9 @@ func (t *term) Run(list []*process.Process) error {
 	return t.catchUp()
 }
 
+// Storing reports whether the replica lacks a turn that has the result of a call in Process.Call. [process.Scheduler.Drain] waits for those.
+func (t *term) Storing() bool { return t.storing.Load() > 0 }
+
 // launch asks for a turn of p in the background, again and again, until the replica shows that p has changed.
 func (t *term) launch(p *process.Process) {
 	t.mu.Lock()
@@ -190,7 +195,13 @@ func (t *term) launch(p *process.Process) {
 		return
 	}
 	t.asked[p.ID]++
+	if p.Call != nil {
+		t.storing.Add(1)
+	}
 	t.turns.Go(func() {
+		if p.Call != nil {
+			defer t.storing.Add(-1)
+		}
 		const longest = 5 * time.Second
 		for pause := longest / 64; t.check() == nil; pause = min(2*pause, longest) {
 			if fail := t.askForTurn(p); fail == nil || fail.Code == txn.Stale {
@@ -231,6 +242,8 @@ func (t *term) askForTurn(p *process.Process) *sfc.Error {
 		kind, next.Failure = txn.Replace, &sfc.Error{Code: "Unavailable", Message: "it comes from another version of the program: " + err.Error(), Method: p.Function}
 		next.Answer, next.Fault, next.Refused = nil, nil, nil
 		next.Answers, next.Woken, next.WokenAt, next.Calls, next.Tokens = nil, nil, nil, nil, nil
+	} else if next.CountOnly {
+		kind = txn.Replace
 	} else if next.Answer != nil && sizeOf(&next) > txn.MaxProcess { // no request can carry it
 		next.Answer, next.Fault = nil, runner.TooLong(p.Waits, t.o.Limits)
 	} else if n := len(next.Answers); n > 0 && sizeOf(&next) > txn.MaxProcess { // only the last answer can be that long
@@ -244,7 +257,7 @@ func (t *term) askForTurn(p *process.Process) *sfc.Error {
 func sizeOf(p *process.Process) int {
 	size := len(p.Arguments) + len(p.Stack) + len(p.Call) + len(p.Answer)
 	for _, c := range p.Calls {
-		size += len(c.Arguments)
+		size += len(c.Arguments) + len(c.Failed.Last)
 	}
 	for _, a := range p.Answers {
 		size += len(a.Results)

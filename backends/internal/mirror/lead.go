@@ -58,8 +58,12 @@ func (m *Mirror) hasProcesses(ctx context.Context) bool {
 	return m.o.Processes
 }
 
-// Schedule takes part in the election, and schedules the processes while this gateway is the leader. It returns when ctx ends.
+// Schedule takes part in the election, and schedules the processes while this gateway is the leader. It returns when ctx ends, or
+// when [Mirror.Drain] hands over.
 func (m *Mirror) Schedule(ctx context.Context) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(m.left, cancel)()
 	elected := make(chan struct{})
 	go func() {
 		defer close(elected)
@@ -83,6 +87,17 @@ func (m *Mirror) Schedule(ctx context.Context) {
 	defer cancel()
 	if m.isAlone() && m.hasProcesses(last) {
 		_, _ = m.caughtUp(last) // CheckFolder should not find processes that have just ended
+	}
+}
+
+// Drain lets the running outside calls finish, while the heartbeats continue. It then leaves the processes to other gateways, which need
+// not wait for the slow clients of this one.
+func (m *Mirror) Drain(ctx context.Context) {
+	if m.o.Clock != nil { // no call is real, and the last requests need the scheduler
+		return
+	}
+	if m.leader.Drain(ctx); !m.isAlone() {
+		m.leave()
 	}
 }
 

@@ -82,6 +82,8 @@ type Mirror struct {
 	metrics  *process.Metrics
 	election *leader.Election
 	leader   *leader.Leader
+	left     context.Context // ends Schedule
+	leave    context.CancelFunc
 
 	mu       sync.Mutex
 	copy     *replica                    // nil unless the data folder is open
@@ -101,6 +103,7 @@ func New(o Options) *Mirror {
 	m.attempts = map[uint64]process.Attempts{}
 	m.metrics = process.NewMetrics(m.countProcesses, m.now, o.Outside)
 	m.election = leader.NewElection(o.Control, process.LongestTimeout(o.Outside))
+	m.left, m.leave = context.WithCancel(context.Background())
 	m.leader = leader.New(m.leaderOptions())
 	for _, ty := range o.Program.Types {
 		m.types[ty.Name] = ty

@@ -88,7 +88,7 @@ func (m *Mirror) Processes(ctx context.Context, after uint64, limit int, failed 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for i := range list {
-		if a, ok := m.attempts[list[i].ID]; ok && list[i].Code == "" {
+		if a, ok := m.attempts[list[i].ID]; ok && list[i].Code == "" && a.Count >= list[i].Attempts {
 			list[i].Attempts, list[i].Detail = a.Count, a.Last
 		}
 	}

@@ -71,7 +71,7 @@ type Engine interface {
 	execution.Eraser
 	execution.Backuper
 	Outbox
-	// Drain begins no further outside calls, and waits until those that run have ended, or ctx has.
+	// Drain begins no further outside calls, and lets the running ones finish; see process.Scheduler.Drain.
 	Drain(ctx context.Context)
 	// Stop commits the waiting requests, and refuses later ones. It reports whether outside calls of this or an earlier term may be running.
 	Stop() (calling bool)

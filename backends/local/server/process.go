@@ -147,6 +147,9 @@ func (w *Engine) replace(ctx context.Context, id uint64, f func(p *process.Proce
 	})
 }
 
+// Drain lets the running outside calls finish; see [process.Scheduler.Drain].
+func (w *Engine) Drain(ctx context.Context) { w.scheduler.Drain(ctx) }
+
 // Held returns false: a program of this target never has processes from before.
 func (w *Engine) Held() bool { return false }
 

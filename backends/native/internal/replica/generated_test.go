@@ -27,6 +27,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/child"
 	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 const outsideTimeout = 4 * time.Second
@@ -60,7 +61,7 @@ func buildVersions(t *testing.T) string {
 		require.NoError(t, err)
 		b, err := native.Backend{}.Lower(r.Program, backends.Options{
 			Tool: "sfc", Library: "example.com/app/" + name, Target: map[string]string{"replicate": "true"},
-			Outside: map[string]gateway.Outside{service: {Timeout: outsideTimeout, Parallel: 256}},
+			Outside: map[string]gateway.Outside{service: {Timeout: outsideTimeout, Parallel: 256, Retries: execution.Retries{Attempts: 3}}},
 		})
 		require.NoError(t, err)
 		require.NoError(t, b.Write(filepath.Join(dir, name)))
@@ -126,7 +127,7 @@ func TestGenerated(t *testing.T) {
 	exe := buildVersions(t)
 	for name, test := range map[string]func(generated){
 		"handover": callsThroughHandover, "failover": callsThroughFailover, "poison": poisonedCall, "upgrades": upgrades,
-		"full": fullFolder, "index": crashInIndexBuild, "changes": pagedChanges,
+		"full": fullFolder, "index": crashInIndexBuild, "changes": pagedChanges, "attempts": attemptsThroughHandovers,
 	} {
 		t.Run(name, func(t *testing.T) { test(generated{newDeployment(t), exe}) })
 	}
@@ -147,6 +148,20 @@ func callsThroughHandover(g generated) {
 		a.shows("/v1/Job/j", fmt.Sprintf(`"Done":%d,`, 60*round))
 		require.EqualValues(g, 60*round, calls.Load())
 	}
+}
+
+func attemptsThroughHandovers(g generated) {
+	var calls atomic.Int64
+	url := g.serve(func(http.ResponseWriter, *http.Request) { calls.Add(1); panic(http.ErrAbortHandler) })
+	s := g.begin()
+	s.job("Call", url+"/")
+	s.job("Fork", url+"/")
+	for round := int64(1); round <= 2; round++ {
+		g.eventually(func() bool { return calls.Load() >= 3*round })
+		s = g.replace(s, "first")
+	}
+	s.shows("/v1/processes", `"processes":[]`)
+	require.EqualValues(g, 3*3, calls.Load())
 }
 
 func callsThroughFailover(g generated) {

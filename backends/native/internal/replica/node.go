@@ -211,19 +211,14 @@ func await[T any](ctx context.Context, n *node, f func() (T, error)) (zero T, _ 
 	}
 }
 
-// A stop fits into the ten seconds that Docker allows by default.
-const (
-	drainTimeout  = 5 * time.Second
-	resignTimeout = 3 * time.Second
-)
+// resignTimeout and the time for outside calls fit into the ten seconds that Docker allows for a stop by default.
+const resignTimeout = 3 * time.Second
 
 // Drain implements [standby.Router].
 func (n *node) Drain() {
 	n.publish(func() { n.draining = true })
 	if l, _ := n.leading(); l != nil {
-		ctx, cancel := context.WithTimeout(l.ctx, drainTimeout)
-		defer cancel()
-		l.engine.Drain(ctx)
+		l.engine.Drain(l.ctx)
 	}
 }
 
