@@ -105,3 +105,48 @@ func boxedIn(t *testing.T, p *ir.Program, funcs ...string) (names []string) {
 	require.NotEmpty(t, names)
 	return names
 }
+
+// TestChangesNameNoMadeUpTypes checks the messages about channels and timers, and that their advice works.
+func TestChangesNameNoMadeUpTypes(t *testing.T) {
+	t.Parallel()
+	const (
+		entity = "package p\nimport `time`\nvar _ time.Time\n//sfc:entity\ntype S struct { k string; c chan D; t *time.Timer }\n" +
+			"func (s *S) Key() string { return s.k }\ntype D struct{ A, B int }\nfunc NewS() *S { return &S{k: `s`} }\n"
+		channel = "func (s *S) Send() { s.c = make(chan D, 1); s.c <- D{} }\n"
+		timer   = "func (s *S) Beat() { s.t = time.AfterFunc(1, func() { println(s.k, 1) }) }\n"
+		old     = entity + channel + timer
+	)
+	cases := []struct {
+		edits []string
+		want  string // in the refusal; empty if there is none
+	}{
+		{[]string{"D", "V"}, "type chan D in state: is gone: if it has another name now, say //sfc:was D above the type"},
+		{[]string{"type D", "//sfc:was D\ntype V", "D", "V"}, ""},
+		{[]string{"A, B", "A"}, "type chan D in state, field B: is gone"},
+		{[]string{"type D struct{ A, B", "//sfc:drop B\ntype D struct{ A"}, ""},
+		{[]string{"c chan D", "c int", channel, ""}, "field c: is of type int, was of type chan D: keep the field as it was, and add one with another name"},
+		{[]string{"c chan D", "c chan D; n int; e chan struct{ X int }"}, ""},
+		{[]string{"s.k, 1", "s.k, 2"}, "the function literal in S.Beat that a kept timer runs (old/p.go:10): is gone or has changed: compile with `sfc compile --previous`"},
+		{[]string{timer, ""}, "the storage of timers: is gone, because the program no longer uses it: compile with `sfc compile --previous`"},
+		{[]string{timer, "", channel, ""}, "the storage of channels and locks: is gone"},
+	}
+	files := map[string]string{"old/p.go": old, "first/p.go": entity}
+	for i, c := range cases {
+		files[fmt.Sprint("new", i, "/p.go")] = strings.NewReplacer(c.edits...).Replace(old)
+	}
+	m := newTestModule(t, files)
+	first, before := m.program(t, "first"), m.program(t, "old")
+	for i, c := range cases {
+		now := m.program(t, fmt.Sprint("new", i))
+		err := ir.CheckStates([]*ir.Program{before, now}, []string{"S", "SfcSignal", "SfcTimer"}, nil)
+		if c.want == "" {
+			require.NoError(t, err)
+		} else {
+			require.ErrorContains(t, err, c.want)
+		}
+		require.NotRegexp(t, `sfc\.|Sfc|@|sfc:migrate|field (is|value|buffer)`, fmt.Sprint(err, ir.Diff(before, now), ir.Diff(now, before)))
+	}
+	require.Equal(t, "[function S.Beat: is new function S.Send: is new]", fmt.Sprint(ir.Diff(first, before)))
+	require.True(t, ir.StatesDiffer(first, before))
+	require.NoError(t, ir.CheckStates([]*ir.Program{before, first}, []string{"S"}, func(int, string) bool { return false }), "nothing of them is stored")
+}

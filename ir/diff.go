@@ -38,19 +38,23 @@ func (c Change) String() string { return c.Where + ": " + c.What }
 //   - any change of a field of an entity type that a new [Migration] reads
 //   - a new entity type or function
 //
-// The changes are in the order of the old program. New declarations come last.
-func Diff(old, new *Program) []Change {
-	d := &differ{old: old, new: new}
+// The changes are in the order of the old program. New declarations come last. Types that the frontend has made up appear as the Go
+// types that they stand for, and their compatible changes are left out.
+func Diff(old, new *Program) []Change { return diff(old, new, true) }
+
+// diff is like Diff, but only leaves out changes if brief is set.
+func diff(old, new *Program, brief bool) []Change {
+	d := &differ{old: old, new: new, brief: brief}
 	if old.ID != new.ID {
 		d.breaks("program", "is %q, was %q: another program", new.ID, old.ID)
 	}
 	for _, e := range old.Entities {
-		d.at("entity type "+e.Name, func() { d.entity(e) })
+		d.at(entityPlace(e.Name), func() { d.entity(e) })
 	}
 	d.boxed()
 	for _, e := range new.Entities {
-		if old.Entity(e.Name) == nil {
-			d.fine("entity type "+e.Name, "is new")
+		if old.Entity(e.Name) == nil && (!brief || hiddenEntities[e.Name] == "") {
+			d.fine(entityPlace(e.Name), "is new")
 		}
 	}
 	d.clients = true
@@ -88,6 +92,8 @@ type differ struct {
 	where      []string // path to the current place
 	clients    bool     // sets Change.Clients
 	stored     string   // sets Change.Stored
+	brief      bool     // leaves out the compatible changes of made-up types, and repetitions
+	hidden     bool     // the current place is a part of a made-up type
 	changes    []Change
 	interfaces [][2]*Type              // interface types that occur in states: the old and the new one
 	seen       map[string]bool         // pairs of declared types that have been compared, or are being compared
@@ -138,15 +144,30 @@ func (d *differ) carry(from FieldRef, ty string, to *FieldDef) {
 // at executes compare for a part of the current declaration, such as "field Name". The position of each change that
 // compare reports then ends with this part.
 func (d *differ) at(where string, compare func()) {
+	if d.hidden {
+		compare()
+		return
+	}
 	d.where = append(d.where, where)
 	compare()
 	d.where = d.where[:len(d.where)-1]
 }
 
+// enter sets d.hidden for the parts of the old type t, until the result is called.
+func (d *differ) enter(t *Type) (leave func()) {
+	before := d.hidden
+	d.hidden = hiddenName(d.old, t) != ""
+	return func() { d.hidden = before }
+}
+
 func (d *differ) note(breaking bool, format string, args ...any) {
-	d.changes = append(d.changes, Change{
+	c := Change{
 		Where: strings.Join(d.where, ", "), What: fmt.Sprintf(format, args...), Compatible: !breaking, Clients: d.clients, Stored: d.stored, Breaking: breaking,
-	})
+	}
+	repeats := func(o Change) bool { return strings.Contains(o.Stored, "sfc.") && o.String() == c.String() } // several made-up types stand for one channel
+	if !d.brief || (breaking || !d.hidden) && !slices.ContainsFunc(d.changes, repeats) {
+		d.changes = append(d.changes, c)
+	}
 }
 
 func (d *differ) fine(where, format string, args ...any) {
@@ -162,6 +183,9 @@ func (d *differ) entity(e *Entity) {
 	to := d.new.Entity(e.Name)
 	switch {
 	case e.Unstored:
+		return
+	case to == nil && hiddenEntities[e.Name] != "":
+		d.note(true, "is gone, because the program no longer uses it: "+usePrevious)
 		return
 	case to == nil:
 		d.note(true, "is gone: its entities would be lost%s", d.renamedEntity(e))
@@ -229,6 +253,7 @@ func (d *differ) types(from, to *Type, m mode) {
 			return // recursive type
 		}
 		d.seen[pair] = true
+		defer d.enter(from)()
 	}
 	if m == inState && IsInterface(d.old, f) {
 		d.interfaces = append(d.interfaces, [2]*Type{from, to})
@@ -247,14 +272,18 @@ func (d *differ) types(from, to *Type, m mode) {
 
 // change reports that a value has another type than before.
 func (d *differ) change(from, to *Type) {
-	d.note(true, "is of type %s, was of type %s", spelledFor(d.new, to), spelledFor(d.old, from))
+	advice := ""
+	if hasHandle(d.old, from) || hasHandle(d.new, to) {
+		advice = ": " + useNewField
+	}
+	d.note(true, "is of type %s, was of type %s%s", spelledFor(d.new, to), spelledFor(d.old, from), advice)
 }
 
 // spelledFor returns a type as [Spelled] does. It adds the underlying type, as in "Amount (int64)", because two versions
 // of a declared type may differ only there. It does not do this for structs and interfaces.
 func spelledFor(p *Program, t *Type) string {
 	text := Spelled(p, t)
-	if u := Underlying(p, t); t.Kind == NamedKind && u != nil && u.Kind != NamedKind {
+	if u := Underlying(p, t); t.Kind == NamedKind && u != nil && u.Kind != NamedKind && hiddenName(p, t) == "" {
 		return text + " (" + Spelled(p, u) + ")"
 	}
 	return text
@@ -305,13 +334,15 @@ func (d *differ) parts(f, t *Type, m mode) {
 func (d *differ) named(f, t *Type, m mode) {
 	before, ok1 := Fields(d.old, f)
 	after, ok2 := Fields(d.new, t)
-	if ok1 != ok2 {
+	defer d.enter(f)()
+	if ok1 != ok2 || ok1 && (d.hidden || len(before) > 0) && hiddenName(d.old, f) != hiddenName(d.new, t) {
 		d.change(f, t)
 		return
 	}
 	if !ok1 {
 		return // interfaces: boxed compares the values that they hold
 	}
+	d.hidden = d.hidden || hiddenName(d.new, t) != ""
 	pending := d.pending(f, t, m)
 	after = d.migrated(t.Name, pending, before, after)
 	taken := map[string]bool{}
@@ -354,6 +385,8 @@ func (d *differ) gone(fd *FieldDef, from *TypeDef, m mode) bool {
 	case slices.Contains(from.Drop, fd.Name) || IsLock(fd.Type) || fd.Abandoned != "":
 		d.note(false, "is dropped")
 		return false
+	case d.hidden:
+		d.note(true, "was stored by a later release of sfc: compile with that release")
 	case from.Alias:
 		d.note(true, "is gone, and its values would be lost: give the struct type a name, and say //sfc:drop %s above it, or //sfc:was %s above the field that takes them", fd.Name, fd.Name)
 	case strings.Contains(from.Name[strings.LastIndexByte(from.Name, ']')+1:], "@"):

@@ -3,6 +3,7 @@
 package ir
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -23,7 +24,7 @@ func (d *differ) boxed() {
 				return false
 			}
 			d.stored = t.String()
-			d.at("type "+Spelled(d.old, t)+" behind an interface in state", func() { d.dynamic(t, storable, readable) })
+			d.at(boxedPlace(d.old, t), func() { d.dynamic(t, storable, readable) })
 			return true
 		})
 	}
@@ -32,9 +33,10 @@ func (d *differ) boxed() {
 
 // dynamic compares the old and the new version of the type t. The new program may store values of the types in storable, and can read those in readable.
 func (d *differ) dynamic(t *Type, storable, readable []*Type) {
-	switch {
-	case d.lost(t):
-		d.note(true, "is gone: if it has another name now, say //sfc:was %s above the type", strings.TrimLeft(Spelled(d.old, t), "*[]"))
+	defer d.enter(t)()
+	switch lost := d.lost(t); {
+	case lost != nil, d.hidden && !slices.ContainsFunc(readable, t.Equal):
+		d.note(true, "%s", d.goneAdvice(t, lost))
 		return
 	case FindType(d.old, t, true, d.ambiguous) != nil:
 		d.note(true, "could be taken for another type, because packages, or local types of one function, have the same name: rename the new package, or leave that function as it was")
@@ -51,18 +53,30 @@ func (d *differ) dynamic(t *Type, storable, readable []*Type) {
 	d.types(t, t, inState)
 	for _, face := range faces {
 		if Implements(d.old, t, face[0]) && IsInterface(d.new, face[1]) && !Implements(d.new, t, face[1]) {
-			d.note(true, "does not implement %s any more", Spelled(d.new, face[1]))
+			if d.hidden {
+				d.note(true, "is in a field that is now of type %s: "+useNewField, Spelled(d.new, face[1]))
+			} else {
+				d.note(true, "does not implement %s any more", Spelled(d.new, face[1]))
+			}
 			return
 		}
 	}
 }
 
-// lost reports whether the new program lacks a declared type that the text of t names.
-func (d *differ) lost(t *Type) bool {
-	if t == nil {
-		return false
+// lost returns the innermost declared type that the text of t names and the new program lacks, or nil.
+func (d *differ) lost(t *Type) *Type {
+	switch {
+	case t == nil:
+		return nil
+	case t.Kind != NamedKind || d.new.Type(t.Name) != nil:
+		return cmp.Or(d.lost(t.Key), d.lost(t.Elem))
 	}
-	return t.Kind == NamedKind && d.new.Type(t.Name) == nil || d.lost(t.Key) || d.lost(t.Elem)
+	for _, argument := range typeArguments(t) {
+		if inner := d.lost(argument); inner != nil {
+			return inner
+		}
+	}
+	return t
 }
 
 // ambiguous reports whether the name of a declared type may mean another type in the new program. The frontend numbers what it cannot

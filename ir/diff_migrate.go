@@ -83,7 +83,8 @@ func (d *differ) overwritten(fd *FieldDef, def *TypeDef, pending []Migration) bo
 
 // renamedEntity returns advice for the old entity type e, which the new program lacks, if that has a new one.
 func (d *differ) renamedEntity(e *Entity) string {
-	if !slices.ContainsFunc(d.new.Entities, func(to *Entity) bool { return d.old.Entity(to.Name) == nil }) {
+	isNew := func(to *Entity) bool { return d.old.Entity(to.Name) == nil && hiddenEntities[to.Name] == "" }
+	if hiddenEntities[e.Name] != "" || !slices.ContainsFunc(d.new.Entities, isNew) {
 		return ""
 	}
 	return fmt.Sprintf(": if it has another name now, say //sfc:was %s above the type", e.Name)
@@ -113,12 +114,15 @@ func (d *differ) outline(from, to *Entity, first int) {
 		if now := fieldOf(def.Struct, fd.Name); now != nil && !d.reads(fd.Type, now.Type) { // a changed type is reported only at its first field
 			changed[fd.Name] = true
 		}
+		if now := fieldOf(def.Struct, fd.Name); hasHandle(d.old, fd.Type) || now != nil && hasHandle(d.new, now.Type) {
+			delete(changed, fd.Name)
+		}
 		if changed[fd.Name] {
 			reads = append(reads, fd.Name+" "+d.formerType(fd.Type, nil))
 		}
 	}
 	for _, fd := range def.Struct {
-		if changed[fd.Name] || fieldOf(before, fd.Name) == nil && fieldOf(before, fd.Was) == nil {
+		if changed[fd.Name] || fieldOf(before, fd.Name) == nil && fieldOf(before, fd.Was) == nil && !hasHandle(d.new, fd.Type) {
 			sets = append(sets, fd.Name+" "+Spell(fd.Type, func(t *Type) string { return d.inSource(d.new, t) }))
 		}
 	}
@@ -155,7 +159,7 @@ func (d *differ) inSource(p *Program, t *Type) string {
 func (d *differ) formerType(t *Type, around []string) string {
 	return Spell(t, func(t *Type) string {
 		def := d.old.Type(t.Name)
-		if t.Kind != NamedKind || def == nil || def.IsInterface() || slices.Contains(around, t.Name) || d.unchanged(t) {
+		if t.Kind != NamedKind || def == nil || def.IsInterface() || hiddenName(d.old, t) != "" || slices.Contains(around, t.Name) || d.unchanged(t) {
 			return d.inSource(d.old, t)
 		}
 		if def.Is != nil {

@@ -76,6 +76,9 @@ type speller struct {
 
 func (s *speller) spell(t *Type) string {
 	return Spell(t, func(t *Type) string {
+		if text := s.hidden(t); text != "" {
+			return text
+		}
 		switch t.Kind {
 		case RefKind:
 			return "*" + t.Name

@@ -19,13 +19,13 @@ func CheckStates(versions []*Program, entities []string, holds func(i int, text 
 	var outlines []string // for the newest version that is refused
 	for i, old := range versions[:len(versions)-1] {
 		var refused []Change
-		for _, c := range Diff(old, now) {
+		for _, c := range diff(old, now, false) {
 			if !c.Compatible && c.Stored != "" && holds != nil && !holds(i, c.Stored) {
 				continue
 			}
-			ty, isState := strings.CutPrefix(c.Where, "entity type ")
-			ty, _, _ = strings.Cut(ty, ", ")
-			if !c.Compatible && !c.Clients && (isState && slices.Contains(entities, ty) || !isState && len(entities) > 0) {
+			place, _, _ := strings.Cut(c.Where, ", ")
+			e := slices.IndexFunc(old.Entities, func(e *Entity) bool { return entityPlace(e.Name) == place })
+			if !c.Compatible && !c.Clients && (e >= 0 && slices.Contains(entities, old.Entities[e].Name) || e < 0 && len(entities) > 0) {
 				faults, refused = append(faults, c.String()), append(refused, c)
 			}
 		}
@@ -62,7 +62,7 @@ func misreadStored(versions []*Program, entities []string) (faults []string) {
 // StatesDiffer reports whether two programs differ in anything that affects stored states.
 func StatesDiffer(a, b *Program) bool {
 	more := func(c Change) bool { return !c.Clients }
-	return slices.ContainsFunc(Diff(a, b), more) || slices.ContainsFunc(Diff(b, a), more)
+	return slices.ContainsFunc(diff(a, b, false), more) || slices.ContainsFunc(diff(b, a, false), more)
 }
 
 // misread returns a message for each field that would get wrong values, or lose its values, when the last version reads a
@@ -85,19 +85,19 @@ func misread(programs []*Program, entities []string) (faults []string) {
 			for _, step := range steps[k+1:] {
 				means, reached = follow(step, means, reached)
 			}
-			if !reached || fieldOf(old.Type(from.Type).Struct, from.Field).Abandoned == AbandonedEmpty {
+			if !reached || hiddenName(old, NamedType(from.Type)) != "" || fieldOf(old.Type(from.Type).Struct, from.Field).Abandoned == AbandonedEmpty {
 				continue
 			}
 			for _, f := range reads {
 				if !slices.Contains(means, f) && (len(means) > 0 || fieldOf(now.Type(f.Type).Struct, f.Field).Was != from.Field) {
 					faults = append(faults, fmt.Sprintf("type %s, field %s: it would take the values of another field %s, of version %d, which were dropped since or are called otherwise: "+
-						"give it another name, or, if it is to take them, say //sfc:was %s above it", f.Type, f.Field, from.Field, old.Version, from.Field))
+						"give it another name, or, if it is to take them, say //sfc:was %s above it", SourceName(now, f.Type), f.Field, from.Field, old.Version, from.Field))
 				}
 			}
 			for _, f := range means {
 				if len(reads) == 0 {
 					faults = append(faults, fmt.Sprintf("type %s, field %s: it was called %s in version %d, whose states may be left: keep its name, and //sfc:was %s",
-						f.Type, f.Field, from.Field, old.Version, from.Field))
+						SourceName(now, f.Type), f.Field, from.Field, old.Version, from.Field))
 				}
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"reflect"
 	"runtime"
 	"strconv"
+	"strings"
 	"unsafe"
 )
 
@@ -165,8 +166,21 @@ func (d *Dec) knownError(name string) any {
 	if ty, ok := hostErrors[name]; ok {
 		return d.hostError(ty)
 	}
-	d.fail("no type %q in this program", name)
+	d.fail("%s", missingType(name))
 	return nil
+}
+
+// missingType says that the program lacks the type with a stored name, without the names that the compiler has made up.
+func missingType(name string) string {
+	switch {
+	case strings.Contains(name, "sfc.timer_"):
+		return "the function of a kept timer is not in this program: compile with `sfc compile --previous`"
+	case strings.HasPrefix(name, "sfc.") || strings.Contains(name, " sfc.") || strings.Contains(name, "[sfc."):
+		return "the type of a channel, timer or context is not in this program: `sfc compat` names it"
+	case strings.Contains(name, "@"):
+		return "a local type, or one without a name, is not in this program: `sfc compat` names it"
+	}
+	return fmt.Sprintf("no type %q in this program", name)
 }
 
 // error reads an interface value that must be an error or nil.

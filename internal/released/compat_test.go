@@ -36,7 +36,7 @@ func TestTypesOfTheFirstReleaseAreMatched(t *testing.T) {
 		func early(`}},
 		"a function is renamed": {
 			[]string{"early", "soon"},
-			[]string{"type note behind an interface in state: is gone: if it has another name now, say //sfc:was note above the type"}, // it is not taken for the type of the package
+			[]string{"type note behind an interface in state: is gone: keep it as it was, because local types and those without a name cannot be renamed"}, // it is not taken for the type of the package
 		},
 		"a field is renamed": {
 			[]string{"Cents", "Pence"},

@@ -47,3 +47,11 @@ func TestIsEmpty(t *testing.T) {
 		require.Equal(t, c.empty, isEmpty(p, version, c.t, value), name)
 	}
 }
+
+func TestShownNames(t *testing.T) {
+	for name, want := range map[string]string{
+		"crm.Customer.Tier": "crm.Customer.Tier", "struct@5c1e09a2.Zip": "struct.Zip", "Pair[int,sfc.Chan[int]].B": "Pair.B", "SfcSignal.missed": "internal",
+	} {
+		require.Equal(t, want, shown(name))
+	}
+}

@@ -74,7 +74,7 @@ func (c Check) note(s *survey, counted bool) (changed map[int]bool) {
 		f, note := s.fields[name], ir.AbandonedLost
 		if counted && f.entities == 0 {
 			note = ir.AbandonedEmpty
-		} else if c.Accept != Any && !slices.Contains(accepted, name) && !slices.Contains(accepted, s.inSource(name)) {
+		} else if c.Accept != Any && !slices.Contains(accepted, name) && !slices.Contains(accepted, shown(name)) && !slices.Contains(accepted, s.inSource(name)) {
 			s.unaccepted = append(s.unaccepted, name)
 			continue
 		}
@@ -98,6 +98,18 @@ func (s *survey) inSource(field string) string {
 	return ir.SourceName(s.versions[len(s.versions)-1], field[:dot]) + field[dot:]
 }
 
+// shown returns a name such as Customer.Tier without type arguments, and without what the compiler has made up. A field of a struct type without a
+// name is struct.Tier, and all parts of channels, locks and timers are "internal".
+func shown(field string) string {
+	if strings.HasPrefix(field, "sfc.") || strings.HasPrefix(field, "SfcSignal.") || strings.HasPrefix(field, "SfcTimer.") {
+		return "internal"
+	}
+	if i := strings.IndexAny(field, "@["); i >= 0 {
+		return field[:i] + field[strings.LastIndexByte(field, '.'):]
+	}
+	return field
+}
+
 // explain returns the error for a refusal that remains after [Check.note]. It proposes to accept a loss only if that is enough.
 func (s *survey) explain(refusal error, counted bool, check func() error) error {
 	var losses []string
@@ -118,16 +130,20 @@ func (s *survey) explain(refusal error, counted bool, check func() error) error 
 			fd.Abandoned = ir.AbandonedLost
 		}
 		if counted {
-			losses = append(losses, fmt.Sprintf("%s a value in %s", have(s.fields[name].entities), name))
+			losses = append(losses, fmt.Sprintf("%s a value in %s", have(s.fields[name].entities), shown(name)))
 		} else {
-			losses = append(losses, fmt.Sprintf("entities may have values in %s, which only Flink can see", name))
+			losses = append(losses, fmt.Sprintf("entities may have values in %s, which only Flink can see", shown(name)))
 		}
 	}
 	if check() != nil {
 		return &LossError{refusal.Error()}
 	}
+	names := map[string]bool{}
+	for name := range s.fields {
+		names[shown(name)] = true
+	}
 	return &LossError{fmt.Sprintf("%s (--%s=%s accepts the loss): %v",
-		strings.Join(losses, "; "), option.AcceptLoss.Name, strings.Join(slices.Sorted(maps.Keys(s.fields)), ","), refusal)}
+		strings.Join(losses, "; "), option.AcceptLoss.Name, strings.Join(slices.Sorted(maps.Keys(names)), ","), refusal)}
 }
 
 func have(entities int) string {
