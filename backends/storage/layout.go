@@ -29,6 +29,7 @@ import (
 //	m "last"        → 8 bytes: position of the newest entry
 //	m "process"     → 8 bytes: id of the process that was started last
 //	m "program"     → the program that last opened the folder (stored.go)
+//	m "writer " HASH → a program that may have written processes of a mirror (writers.go)
 //	o ID            → empty: the process with this id waits for a function outside of the program
 //	p NUMBER        → an older program that may have written some of the states (stored.go)    NUMBER: 8 bytes, big-endian
 //	r ID            → 8 bytes: position of the request with this id. If the client chose the id, this key stays when

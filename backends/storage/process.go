@@ -218,6 +218,9 @@ func decodeProcess(id uint64, text []byte) (*process.Process, error) {
 	if err := json.Unmarshal(text, p); err != nil {
 		return nil, fmt.Errorf("process %d: %w", id, err)
 	}
+	if p.Program == 0 { // a mirror of an earlier release did not know its program
+		p.Program = writerNumber(p.Hash)
+	}
 	return p, nil
 }
 

@@ -105,7 +105,7 @@ func WriteState(dir, entity string, to *State) error {
 			return errors.Join(b.Delete(k, nil), b.Commit(pebble.Sync))
 		}
 		for _, p := range to.programs {
-			if !slices.ContainsFunc(programs, p.writesAs) {
+			if p.Number >= 0 && !slices.ContainsFunc(programs, p.writesAs) {
 				return fmt.Errorf("the state may be of version %d of program %q, which this folder was never opened with", p.Version, p.ID)
 			}
 		}
@@ -136,7 +136,7 @@ func repair(dir string, f func(*pebble.DB) error) error {
 	return nil
 }
 
-// programsOf returns the programs that may have written states in a database, the newest last.
+// programsOf returns the programs that may have written states or processes in a database. The one that has opened it last is the last.
 func programsOf(db *pebble.DB) ([]*stored, error) {
 	newest, err := readStored(db, keyProgram)
 	if err != nil {
@@ -149,12 +149,15 @@ func programsOf(db *pebble.DB) ([]*stored, error) {
 		return nil, err
 	}
 	older, err := olderPrograms(db)
+	if err == nil {
+		older, err = withWriters(db, older)
+	}
 	return append(older, newest), err
 }
 
-// writesAs reports whether the programs s and other have the same id, and states of the same form and meaning.
+// writesAs reports whether the programs s and other have the same id, and states of the same form and meaning. A [Writer] does not count.
 func (s *stored) writesAs(other *stored) bool {
-	return s.ID == other.ID && !ir.StatesDiffer(s.program, other.program)
+	return other.Number >= 0 && s.ID == other.ID && !ir.StatesDiffer(s.program, other.program)
 }
 
 // typeAndKey returns the type and the key of an entity that is given as Type/key.

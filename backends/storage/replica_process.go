@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"github.com/stateful-entities/sfc/backends/process"
-	"github.com/stateful-entities/sfc/ir"
 )
 
 // A ProcessWrite replaces the process at an address.
@@ -114,13 +113,13 @@ func (w *writers) load(e *Engine) error {
 	}
 	w.adopter, w.hashes = newAdopter(e.program, programs, programs[len(programs)-1]), map[int]string{}
 	for _, s := range programs {
-		w.hashes[s.Number] = ir.Hash(s.program)
+		w.hashes[s.Number] = s.hash()
 	}
 	w.hashes[e.stored.Number] = e.program.Hash
 	return nil
 }
 
-// number returns the number of the latest program with the given hash, or 0.
+// number returns the number of the latest program with the given hash that has opened the folder, or else its writerNumber.
 func (w *writers) number(e *Engine, hash string) (int, error) {
 	if hash == e.program.Hash {
 		return e.stored.Number, nil
@@ -131,11 +130,11 @@ func (w *writers) number(e *Engine, hash string) (int, error) {
 		return 0, err
 	}
 	for _, s := range slices.Backward(w.adopter.programs) {
-		if w.hashes[s.Number] == hash {
+		if w.hashes[s.Number] == hash && s.Number > 0 {
 			return s.Number, nil
 		}
 	}
-	return 0, nil
+	return writerNumber(hash), nil
 }
 
 // Errors of [Engine.Adopt] that do not say that the process is unfit.

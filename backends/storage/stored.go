@@ -51,8 +51,11 @@ type stored struct {
 	Layout  int             `json:"layout"`
 	ID      string          `json:"id"`
 	Version int             `json:"version"`
-	Number  int             `json:"number"` // counts the programs that have opened the folder, from 1
+	Number  int             `json:"number"` // counts the programs that have opened the folder, from 1; see also writerNumber
 	IR      json.RawMessage `json:"ir"`
+	// Hash is what the program puts into its processes. Earlier releases did not record it.
+	Hash     string `json:"hash,omitempty"`
+	Deployed int    `json:"deployed,omitempty"` // see [Writer]
 	// Params identifies the parameters of each function. Only the newest program has it.
 	Params map[string]params `json:"params,omitempty"`
 	// Absent has types of which no state held a value in an interface after this program had been replaced. Later programs may store values
@@ -98,7 +101,7 @@ func checkSchema(db *pebble.DB, commit commitFunc, p *runner.Program, text []byt
 		}
 		return before, commit(b, pebble.Sync)
 	}
-	now := &stored{Layout: layoutVersion, ID: p.ID, Version: p.Version, Number: 1, IR: text}
+	now := &stored{Layout: layoutVersion, ID: p.ID, Version: p.Version, Number: 1, IR: text, Hash: p.Hash}
 	if err := now.decode(); err != nil {
 		return nil, err
 	}
@@ -145,7 +148,10 @@ func (s *stored) adopt(db *pebble.DB, b *pebble.Batch, p *runner.Program, held b
 	if err != nil {
 		return err
 	}
-	return adoptProcesses(db, b, p, append(older, more...), s)
+	if older, err = withWriters(db, append(older, more...)); err != nil {
+		return err
+	}
+	return adoptProcesses(db, b, p, older, s)
 }
 
 // replace checks whether a new program can replace the previous one. It returns an error if the new program cannot read
@@ -162,6 +168,9 @@ func replace(db *pebble.DB, b *pebble.Batch, p *runner.Program, before, now *sto
 		return err
 	}
 	all := append(older, before, now)
+	if err := recoverHashes(db, b, all[:len(all)-1]); err != nil {
+		return err
+	}
 	entities, err := storedTypes(db, all)
 	if err != nil {
 		return err
@@ -240,8 +249,13 @@ func readStored(r pebble.Reader, key []byte) (*stored, error) {
 }
 
 // olderPrograms returns the older programs that may have written some of the states, oldest first.
-func olderPrograms(db *pebble.DB) (list []*stored, err error) {
-	it, err := db.NewIter(&pebble.IterOptions{LowerBound: []byte{prefixProgram}, UpperBound: []byte{prefixProgram + 1}})
+func olderPrograms(db *pebble.DB) ([]*stored, error) {
+	return programsIn(db, []byte{prefixProgram}, []byte{prefixProgram + 1})
+}
+
+// programsIn returns the programs with keys in [from, end).
+func programsIn(db *pebble.DB, from, end []byte) (list []*stored, err error) {
+	it, err := db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: end})
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"sync/atomic"
@@ -22,6 +23,8 @@ type App struct {
 	gateway *Executor
 	monitor *monitor
 	manager *flink.Manager
+
+	beforeUpgrade func(context.Context) error // may be nil
 
 	feed    FeedOptions
 	control *feed.Control

@@ -122,7 +122,12 @@ func (a *App) Operate(ctx context.Context, o gateway.Operation, progress func(st
 	case "savepoint":
 		return m.Savepoint(ctx, o.Location, progress)
 	case "upgrade":
-		err = m.Upgrade(ctx, progress)
+		if a.beforeUpgrade != nil {
+			err = a.beforeUpgrade(ctx)
+		}
+		if err == nil {
+			err = m.Upgrade(ctx, progress)
+		}
 	case "rescale":
 		err = m.Rescale(ctx, o.Parallelism, progress)
 	case "restore":

@@ -8,6 +8,7 @@ package cluster
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -134,6 +135,14 @@ func (s *Server) open(t Target) error {
 	control, err := s.OpenFeed(f)
 	if err != nil {
 		return err
+	}
+	if err := s.announce(context.Background(), m, c.Hold || c.Restore != ""); err != nil {
+		return err
+	}
+	s.beforeUpgrade = func(ctx context.Context) error {
+		elsewhere := m
+		elsewhere.Data = "" // the running mirror has the folder
+		return s.announce(ctx, elsewhere, s.control.Last().Newest().Hash == s.Program.Hash)
 	}
 	if t.Serve != nil {
 		t.Serve(control)

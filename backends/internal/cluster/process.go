@@ -58,6 +58,13 @@ func (a *App) schedule(o MirrorOptions, starts bool) error {
 			o.Log.Warn("no process goes on until the mirror works", "reason", err)
 		}
 	}
+	if !a.feed.Private && a.hasFeed() && (starts || len(a.control.Last().Programs()) > 0) {
+		a.background(func(ctx context.Context) {
+			if err := m.TidyPrograms(ctx); err != nil && ctx.Err() == nil {
+				o.Log.Warn("the list of the program's versions is not updated until the next start", "reason", err)
+			}
+		})
+	}
 	if m.Held() && !a.control.Last().Final {
 		o.Log.Warn(process.HeldWarning)
 	}

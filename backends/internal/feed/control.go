@@ -31,9 +31,10 @@ type State struct {
 	Held     bool     `json:"held"`   // no process goes on
 	Leader   string   `json:"leader"` // the gateway that schedules processes; see leader.go
 
-	tenure tenure
-	next   int64     // offset of the next record
-	read   time.Time // when the fetch began that found no further record
+	programs []*Program // see programs.go
+	tenure   tenure
+	next     int64     // offset of the next record
+	read     time.Time // when the fetch began that found no further record
 }
 
 // version is the version of the control log's format.
@@ -194,6 +195,7 @@ func (c *Control) refresh() (any, error) {
 			if first != 0 {
 				s.First = first
 			}
+			s.observeProgram(r.Value)
 			s.tenure.observe(r, s.next, leader, s.Leader)
 			s.next = r.Offset + 1
 		}

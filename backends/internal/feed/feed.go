@@ -6,7 +6,7 @@
 //	feed        the parts of decided transactions, which the engine writes (package txn) and mirrors read (package mirror)
 //	snapshots   copies of a mirror, from which new mirrors start, so that the beginning of the feed can be deleted
 //	control     the state of the deployment: which feed is kept, its newest snapshot, whether writes are refused (control.go),
-//	            and which gateway schedules processes (leader.go)
+//	            which gateway schedules processes (leader.go), and the versions that may have written them (programs.go)
 package feed
 
 import (

@@ -59,11 +59,12 @@ const maxChecksums = 1 << 15
 type replica struct {
 	cursor
 	db         *storage.Engine
-	from       int64 // offset of the next record to read; below Next while the pending records are read again
-	end        int64 // of the feed
-	rebuilding bool  // transactions are ordered although there is a gap
-	local      bool  // the gap may be of this replica alone
-	snapshot   int64 // feed.Snapshot.Feed of the newest one that was seen
+	from       int64           // offset of the next record to read; below Next while the pending records are read again
+	end        int64           // of the feed
+	rebuilding bool            // transactions are ordered although there is a gap
+	local      bool            // the gap may be of this replica alone
+	snapshot   int64           // feed.Snapshot.Feed of the newest one that was seen
+	programs   []*feed.Program // that db has learned
 	decoder    feed.Decoder
 	order      txn.Order
 	checksums  map[string]int64 // of recently written states, by name; they save reads of db
@@ -131,6 +132,9 @@ func (m *Mirror) step(ctx context.Context) error {
 	batch, err := m.o.Feed.Fetch(from, fetchWait)
 	if errors.Is(err, kafka.ErrDeleted) && !owned {
 		return m.open(ctx, r, true)
+	}
+	if err == nil {
+		err = m.readPrograms(ctx, batch)
 	}
 	if err != nil {
 		return err
@@ -205,6 +209,9 @@ type update struct {
 
 // apply applies a batch of the feed. The caller must hold m.mu.
 func (m *Mirror) apply(r *replica, b kafka.Batch) error {
+	if err := m.learn(r); err != nil {
+		return err
+	}
 	if len(r.checksums) > maxChecksums { // only between updates, when db has all writes
 		clear(r.checksums)
 	}

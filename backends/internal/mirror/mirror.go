@@ -9,6 +9,7 @@
 //	restore.go    loads a backup into the engine
 //	lead.go       decides when this gateway schedules processes
 //	process.go    lists and changes them for operators
+//	programs.go   knows the versions that have written them
 //	erase.go      erases what remains of deleted entities
 //
 // A read first takes a barrier in the feed, and waits until every transaction with a part before it is applied. The root of a
@@ -84,6 +85,8 @@ type Mirror struct {
 	leader   *leader.Leader
 	left     context.Context // ends Schedule
 	leave    context.CancelFunc
+
+	deploying bool // see CheckUpgrade
 
 	mu       sync.Mutex
 	copy     *replica                    // nil unless the data folder is open

@@ -1,0 +1,68 @@
+// This file has what precedes a change of the engine's program.
+
+package cluster
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/stateful-entities/sfc/backends/internal/cluster/choice"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/mirror"
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/scratch"
+)
+
+// stalledFeed is how long the check of a new version waits for a feed that does not advance. The engine may be down.
+const stalledFeed = 5 * time.Second
+
+// announce checks that the program can continue the waiting processes, unless hold is set, and records it for all mirrors. It must precede anything
+// that lets the program run entities.
+func (s *Server) announce(ctx context.Context, o MirrorOptions, hold bool) error {
+	if s.Config.Role == choice.Gateway || s.feed.Private || !s.feed.Feed { // a private mirror is opened by every version
+		return nil
+	}
+	state := s.control.Last()
+	if !storage.StartsProcesses(o.IR) && len(state.Programs()) == 0 {
+		return nil
+	}
+	if s.Config.Role != choice.Functions && !hold && !state.Held && state.Refusal(true) == nil && state.Epoch() != 0 {
+		var patience time.Duration // a restart after a crash must not wait
+		if state.Newest().Hash != o.Program.Hash {
+			patience = stalledFeed
+		}
+		if err := s.checkUpgrade(ctx, o, patience); errors.As(err, new(storage.UnfitError)) {
+			return err
+		} else if err != nil && patience > 0 {
+			o.Log.Warn("not all waiting processes can be checked before this version runs", "reason", err)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	state, err := s.control.Read(ctx)
+	if err != nil || state.Newest().Hash == o.Program.Hash {
+		return err
+	}
+	if state.Epoch() == 0 {
+		if err := s.feed.create(); err != nil {
+			return err
+		}
+	}
+	return s.control.SetProgram(ctx, feed.Program{Number: state.Newest().Number + 1, Hash: o.Program.Hash, Version: o.Program.Version}, o.IR)
+}
+
+// checkUpgrade runs [mirror.Mirror.CheckUpgrade] in the data folder, or else in a temporary one.
+func (s *Server) checkUpgrade(ctx context.Context, o MirrorOptions, patience time.Duration) (err error) {
+	if o.Data == "" {
+		temporary, failed := scratch.New("", "sfc-mirror-")
+		if failed != nil {
+			return failed
+		}
+		defer func() { err = errors.Join(err, temporary.Remove()) }()
+		o.Data = temporary.Path
+	}
+	options := o.options(s.feed.Settings)
+	options.Control, options.Feed, options.Snapshots = s.control, s.feed.log(s.feed.Names.Feed), s.feed.log(s.feed.Names.Snapshots)
+	return mirror.New(options).CheckUpgrade(ctx, patience)
+}
