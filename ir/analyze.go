@@ -37,6 +37,7 @@ type FuncFacts struct {
 	// runs of another function, depending on what they do, would bias those numbers.
 	Repeatable bool
 
+	of     *Func
 	memory *memory
 }
 
@@ -46,6 +47,20 @@ type Split struct {
 	Block *Block
 	Index int      // of the instruction in Block.Do; len(Block.Do) means the terminator
 	Live  []string // variables that are needed afterwards, on the unwind edge too, in order of declaration
+}
+
+// Stored returns the variables that a frame stores at s, in order. Captured variables are stored with their closure.
+func (s *Split) Stored(scope *Scope) (list []*Local) {
+	names := s.Live
+	if c, ok := s.Block.End.(*Create); ok && s.Index == len(s.Block.Do) && !slices.Contains(names, c.Into) {
+		names = append(slices.Clip(names), c.Into) // the reference is known before the entity is created
+	}
+	for _, name := range names {
+		if l := scope.Local(name); l != nil && name != "_" && !slices.Contains(scope.Func.Captures, l) {
+			list = append(list, l)
+		}
+	}
+	return list
 }
 
 // Func returns the facts of a function. For an unknown name they are empty.
@@ -58,7 +73,7 @@ func (x *Facts) Func(name string) *FuncFacts {
 
 // Suspending reports whether step is a split point. s is the scope of the function that contains it.
 func (x *Facts) Suspending(s *Scope, step Step) bool {
-	return IsSplit(step) || slices.ContainsFunc(x.graph.callees(s, step), func(c callee) bool {
+	return IsSplit(step) || x.Func(s.Func.Name).Suspends && slices.ContainsFunc(x.graph.callees(s, step), func(c callee) bool {
 		return c.how == invokes || c.how == calls && x.Func(c.to.Name).Suspends
 	})
 }
@@ -82,7 +97,7 @@ func Analyze(p *Program) *Facts {
 	g := newCallGraph(p)
 	x := &Facts{funcs: map[string]*FuncFacts{}, graph: g}
 	for _, f := range p.Funcs {
-		x.funcs[f.Name] = &FuncFacts{Calls: g.names(f)}
+		x.funcs[f.Name] = &FuncFacts{Calls: g.names(f), of: f}
 	}
 	x.findSuspending(p)
 	x.findEffects(p)
@@ -153,6 +168,11 @@ func newCallGraph(p *Program) *callGraph {
 	for _, f := range p.Funcs {
 		g.scopes[f.Name] = NewScope(p, f)
 		g.findValues(f)
+	}
+	for _, r := range p.Roots {
+		if r.Closure {
+			g.noteValue(r.Func)
+		}
 	}
 	g.findMethods()
 	g.findHosted()
@@ -267,26 +287,27 @@ func (g *callGraph) show(t *Type, shown map[string]bool) {
 
 // findValues records the functions that f uses as func values.
 func (g *callGraph) findValues(f *Func) {
-	note := func(name string) {
-		to := g.p.Func(name)
-		if to == nil {
-			return
-		}
-		t := FuncType(to).String()
-		if !slices.Contains(g.values[t], to) {
-			g.values[t] = append(g.values[t], to)
-		}
-	}
 	for step := range f.Steps() {
 		if c, ok := step.(*Closure); ok {
-			note(c.Func)
+			g.noteValue(c.Func)
 		}
 	}
 	WalkExprs(f, func(e Expr) {
 		if v, ok := e.(*FuncVal); ok {
-			note(v.Func)
+			g.noteValue(v.Func)
 		}
 	})
+}
+
+func (g *callGraph) noteValue(name string) {
+	to := g.p.Func(name)
+	if to == nil {
+		return
+	}
+	t := FuncType(to).String()
+	if !slices.Contains(g.values[t], to) {
+		g.values[t] = append(g.values[t], to)
+	}
 }
 
 // callees returns the functions that a step may call.
@@ -302,7 +323,14 @@ func (g *callGraph) callees(s *Scope, step Step) []callee {
 		}
 	case *CallInterface:
 		if t, err := s.TypeOf(i.Recv); err == nil {
-			return g.faceCallees(t, i.Method)
+			list := g.faceCallees(t, i.Method)
+			if len(i.Instead) > 0 {
+				list = slices.Clone(list)
+				for k := range list {
+					list[k].to = i.Callee(g.p, list[k].to)
+				}
+			}
+			return list
 		}
 	case *CallFunc:
 		if _, t, err := s.underlying(i.Fn); err == nil {
@@ -409,7 +437,7 @@ func (g *callGraph) reach(f *Func, follow func(how) bool) []*Func {
 func (x *Facts) findSuspending(p *Program) {
 	for _, f := range p.Funcs {
 		facts := x.funcs[f.Name]
-		facts.Suspends = f.Outside != ""
+		facts.Suspends = f.Outside != "" || f.Kept != nil && (f.Kept.Splits > 0 || f.Kept.Waits)
 		for _, b := range f.Blocks {
 			facts.Suspends = facts.Suspends || IsSplit(b.End)
 		}
@@ -418,7 +446,7 @@ func (x *Facts) findSuspending(p *Program) {
 		}
 	}
 	x.fixpoint(p, func(facts, of *FuncFacts, c callee) bool {
-		if c.how != calls || facts.Suspends || !of.Suspends {
+		if c.how != calls || facts.Suspends || !of.Suspends || x.graph.isKeptValue(facts.of, c.to) {
 			return false
 		}
 		facts.Suspends = true
@@ -499,9 +527,14 @@ func (x *Facts) edgesOf(f *Func) []Edge {
 	return list
 }
 
-// Started returns the functions that the program starts as processes.
+// Started returns the functions that the program, or an earlier version of it, starts as processes.
 func Started(p *Program) map[*Func]bool {
 	started := map[*Func]bool{}
+	for _, r := range p.Roots {
+		if !r.Closure {
+			started[p.Func(r.Func)] = true
+		}
+	}
 	for _, f := range p.Funcs {
 		for step := range f.Steps() {
 			if s, ok := step.(*Start); ok {

@@ -58,7 +58,9 @@ func (v *FuncValues) Leaving(call *CallExtern) []*Func {
 			continue
 		}
 		funcs := v.of(a)
-		if i := slices.IndexFunc(funcs, func(f *Func) bool { return v.facts.Func(f.Name).Suspends }); i >= 0 {
+		if i := slices.IndexFunc(funcs, func(f *Func) bool {
+			return v.facts.Func(f.Name).Suspends && (f.Kept == nil) == (v.scope.Func.Kept == nil)
+		}); i >= 0 {
 			list = append(list, funcs[i])
 		}
 	}

@@ -44,7 +44,7 @@
 //	NewCell       cell         to
 //	Eval          eval
 //	Call          call         [on] [args] [into]
-//	CallInterface callface     method [args] [into] [accept]
+//	CallInterface callface     method [args] [into] [accept] [instead]
 //	CallFunc      callfunc     [args] [into]
 //	CallExtern    extern       [args] [into]
 //	Append        append       [elems] [spread] into
@@ -144,6 +144,7 @@ type Program struct {
 	// Capacities lists the element types of the lists that keep their capacity in stored states, and the elements behind their
 	// length. Other lists are stored without these.
 	Capacities []*Type `ir:"capacities,opt"`
+	Roots      []*Root `ir:"roots,opt"`
 
 	index     atomic.Pointer[index] // cache of the positions of declarations, see find
 	positions map[any]position      // set by Decode: positions of declarations, blocks, instructions and terminators
@@ -233,6 +234,7 @@ type Var struct {
 	Type    *Type  `ir:"type,short"`
 	At      string `ir:"at,opt"`
 	Outside string `ir:"outside,opt"` // the variable of the host that functions outside use in its place, as in example.com/bank.Visa
+	Kept    *Kept  `ir:"kept,opt"`
 }
 
 // An Extern declares a function of the host library that the program calls. Effects, Steps, Bytes and Replacement come
@@ -272,6 +274,7 @@ type Func struct {
 	Self     string   `ir:"self,opt"`         // name of the own receiver; closures inside a method have it too
 	Creates  string   `ir:"creates,opt"`      // constructor: the entity type that it creates
 	Outside  string   `ir:"outside,opt"`      // what the engine does in place of the body: Sleep, or call this function of the host
+	Kept     *Kept    `ir:"kept,opt"`         // set if it is code of an earlier version
 	Exported bool     `ir:"exported,opt"`     // may be requested by clients
 	Params   []*Local `ir:"params,opt,pairs"` // never cells; the first one is the receiver, if this is a method of a plain type
 	Variadic bool     `ir:"variadic,opt"`
@@ -353,6 +356,8 @@ type (
 		Into   []string `ir:"into,opt,local"`
 		Copy   bool     `ir:"accept,opt"` // as for Invoke
 		At     int      `ir:"at,opt"`
+		// Instead names [Kept] functions that take the place of the methods with the same receiver type.
+		Instead []string `ir:"instead,opt"`
 	}
 	// CallFunc calls a func value.
 	CallFunc struct {

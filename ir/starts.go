@@ -63,6 +63,9 @@ func callerOf(f *Func, file string, line int) *Func {
 // that the process gets. A started method belongs to its own receiver and is not listed.
 func Owners(p *Program) map[string][]int {
 	owners := map[string][]int{}
+	for _, r := range p.Roots {
+		owners[r.Func] = r.Owners
+	}
 	for _, f := range p.Funcs {
 		for step := range f.Steps() {
 			s, ok := step.(*Start)

@@ -105,6 +105,7 @@ func (v *verifier) program() {
 	unique(v, "extern", v.p.Externs, func(d *Extern) string { return d.Name })
 	unique(v, "function", v.p.Funcs, func(d *Func) string { return d.Name })
 	v.ranks()
+	v.roots()
 	if v.p.Init != "" {
 		f := v.p.Func(v.p.Init)
 		switch {

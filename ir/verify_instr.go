@@ -316,6 +316,11 @@ func (v *verifier) callInterface(i *CallInterface) {
 		v.args(i.Args, m.Params)
 		v.targets(i.Into, m.Results)
 	}
+	for _, name := range i.Instead {
+		if f := v.p.Func(name); f == nil || f.Kept == nil || f.Self != "" || f.Outside != "" || len(f.Captures) > 0 {
+			v.fail("%q is no method of an earlier version", name)
+		}
+	}
 }
 
 func (v *verifier) closure(i *Closure) {

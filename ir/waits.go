@@ -6,6 +6,9 @@ package ir
 func (x *Facts) findWaiting(p *Program) {
 	callers := map[string][]string{} // by callee
 	for _, f := range p.Funcs {
+		if f.Kept != nil {
+			x.funcs[f.Name].Waits = f.Kept.Waits || f.Outside != ""
+		}
 		if f.Outside == "" {
 			continue
 		}
@@ -13,7 +16,7 @@ func (x *Facts) findWaiting(p *Program) {
 			callers = x.callers(p)
 		}
 		for list := []string{f.Name}; len(list) > 0; list = list[1:] {
-			if facts := x.funcs[list[0]]; !facts.Waits {
+			if facts := x.funcs[list[0]]; !facts.Waits && facts.of.Kept == nil {
 				facts.Waits = true
 				list = append(list, callers[list[0]]...)
 			}

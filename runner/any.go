@@ -139,6 +139,12 @@ func (d *Dec) value(name string) any {
 	if k, ok := d.p.tables().knownNames[name]; ok {
 		return k.dec(d)
 	}
+	if d.remap != nil {
+		var err error
+		if name, err = d.remap.Dynamic(name); err != nil {
+			d.fail("%v", err)
+		}
+	}
 	if i := strings.LastIndexByte(name, ' '); d.nameOf != nil && strings.HasPrefix(name, "closure ") && i > len("closure ") {
 		name = "closure " + d.nameOf(name[len("closure "):i]) + name[i:] // the last word is the hash of the body
 	}

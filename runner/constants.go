@@ -254,7 +254,7 @@ func (e *Enc) constant(p any) bool {
 // constant reads what [Enc.constant] wrote. The result has the type of zero.
 func (d *Dec) constant(zero any) any {
 	d.tag()
-	name := d.String()
+	name := d.constantName()
 	p := d.p.tables().constants.pointer(name, reflect.TypeOf(zero))
 	if !p.IsValid() {
 		d.lostConstant(name)
@@ -280,7 +280,7 @@ func (e *Enc) heldConstant(v any) bool {
 
 // heldConstant reads the name that [Enc.heldConstant] wrote.
 func (d *Dec) heldConstant() any {
-	name := d.String()
+	name := d.constantName()
 	p, ok := d.p.tables().constants.of(heldPointers).named[name]
 	if !ok {
 		d.lostConstant(name)
@@ -310,7 +310,7 @@ func (e *Enc) constantSlice(xs anySlice) {
 func (d *Dec) constantSlice(read func() any) any {
 	d.tag()
 	d.ArrayOf(2)
-	name := d.String()
+	name := d.constantName()
 	xs := reflect.ValueOf(read())
 	from, ok := d.p.tables().constants.of(xs.Type().Elem()).named[name]
 	if !ok {

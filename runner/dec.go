@@ -55,6 +55,7 @@ type Dec struct {
 	provisional bool             // some references are still missing or wrong, so another reading follows
 
 	nameOf func(string) string // returns the present name of the function of a stored closure; nil: its stored name
+	remap  *remap              // nil unless a process is rewritten for other code
 
 	unknown func(name string, value []byte) // if set, it is called for each field that the program lacks
 
@@ -399,6 +400,9 @@ func (d *Dec) Pc() int {
 	n := d.Int()
 	if n < Done || n > math.MaxInt32 {
 		d.fail("continuation %d", n)
+	}
+	if d.remap != nil && d.remap.current != nil {
+		return d.remap.current.PC
 	}
 	return int(n)
 }

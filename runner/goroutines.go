@@ -381,16 +381,24 @@ func (gs *goroutines) encode(e *Enc) {
 	}
 }
 
-// decodeGoroutines reads what goroutines.encode has written. It returns nil if the process has no goroutines.
-func (t *Thread) decodeGoroutines(d *Dec) *goroutines {
+// hasGoroutines reads the version of the encoding of goroutines, if the process has any.
+func (d *Dec) hasGoroutines() bool {
 	if d.peek()>>5 != majorUint {
-		return nil
+		return false
 	}
 	if v := d.Uint(); v != goroutinesFormat {
 		d.fail("its goroutines are stored in format %d, which needs a newer release of sfc", v)
 	}
+	return true
+}
+
+// decodeGoroutines reads what goroutines.encode has written. It returns nil if the process has no goroutines.
+func (t *Thread) decodeGoroutines(d *Dec) *goroutines {
+	if !d.hasGoroutines() {
+		return nil
+	}
 	state := func() goroutineState {
-		return goroutineState{main: d.Bool(), token: d.String(), woken: d.Bool(), limit: decodePending(d)}
+		return goroutineState{main: d.Bool(), token: d.String(), woken: d.Bool(), limit: decodePending(d, false)}
 	}
 	gs := &goroutines{calls: d.Uint(), busy: d.Uint(), running: state()}
 	for range d.Array() {

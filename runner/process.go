@@ -5,7 +5,6 @@
 package runner
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -140,8 +139,8 @@ func (t *Thread) resumeProcess() {
 		t.process.saved = t.saveStack()
 		return
 	}
-	if err := t.loadStack(turn.Stack, sameName); err != nil {
-		t.stop(Stop{Code: "Unavailable", Message: err.Error()})
+	if err := t.prog.Decode(turn.Stack, func(d *Dec) { t.decodeStack(d, sameName) }); err != nil {
+		t.stop(Stop{Code: "Unavailable", Message: withoutOffset(err).Error()})
 	}
 	if t.process.goroutines != nil {
 		t.takeAnswers()
@@ -353,30 +352,36 @@ func (t *Thread) decodeSuspended(d *Dec) (g suspended) {
 	depth := 0
 	for range d.Array() {
 		d.ArrayOf(3)
-		fn := decodeFuncName(d)
-		if d.String() != fn.Layout {
-			d.fail("function %s (%s) has changed", fn.Name, fn.place())
-		}
-		depth += t.facts.funcs[fn.ID].units
-		s := slot{fn: fn, depth: depth, f: fn.New()}
-		s.f.Dec(d)
-		g.stack = append(g.stack, s)
+		f := decodeNamed(d, d.String(), d.String(), d.remap != nil)
+		depth += t.facts.funcs[f.Func().ID].units
+		g.stack = append(g.stack, slot{fn: f.Func(), depth: depth, f: f})
 	}
-	g.outside, g.ret = decodePending(d), decodePending(d)
+	g.outside, g.ret = decodePending(d, d.remap != nil), decodePending(d, d.remap != nil)
 	return g
 }
 
-func decodePending(d *Dec) Frame {
+func decodePending(d *Dec, remapped bool) Frame {
 	if !d.Bool() {
 		return nil
 	}
-	f := decodeFuncName(d).New()
+	return decodeNamed(d, d.String(), "", remapped)
+}
+
+// decodeNamed reads a frame that is stored with the given name and layout. A pending frame has no layout.
+func decodeNamed(d *Dec, name, layout string, remapped bool) Frame {
+	if remapped {
+		return d.remapFrame()
+	}
+	fn := d.funcNamed(d.nameOf(name))
+	if layout != "" && layout != fn.Layout {
+		d.fail("function %s (%s) has changed", fn.Name, fn.place())
+	}
+	f := fn.New()
 	f.Dec(d)
 	return f
 }
 
-func decodeFuncName(d *Dec) *Func {
-	name := d.nameOf(d.String())
+func (d *Dec) funcNamed(name string) *Func {
 	fn := d.p.Func(name)
 	if fn == nil {
 		d.fail("there is no function %s any more", name)
@@ -384,27 +389,8 @@ func decodeFuncName(d *Dec) *Func {
 	return fn
 }
 
-// loadStack puts the frames that saveStack has encoded on the stack. nameOf is as for decodeStack. loadStack returns an
-// error if the program has changed so much that the frames cannot go on.
-func (t *Thread) loadStack(b []byte, nameOf func(string) string) error {
-	err := t.prog.Decode(b, func(d *Dec) { t.decodeStack(d, nameOf) })
-	if fault := (*DecodeError)(nil); errors.As(err, &fault) {
-		return errors.New(fault.Why)
-	}
-	return err
-}
-
 // RenewStack decodes a TurnEnd.Stack, and encodes it again in the form of the program p, which may be a later version of the one that
 // made it. nameOf returns the name that a function of the old program has in p. RenewStack returns an error if the process cannot go on in p.
 func RenewStack(p *Program, stack []byte, nameOf func(string) string) (renewed []byte, err error) {
-	t := newThread(p)
-	t.limits, t.process = DefaultLimits(), &waitingProcess{}
-	if err := t.loadStack(stack, nameOf); err != nil {
-		return nil, err
-	}
-	t.attempt(func() { renewed = t.saveStack() })
-	if t.stopped != nil {
-		return nil, &t.stopped.Error
-	}
-	return renewed, nil
+	return p.rewriteStack(stack, func(t *Thread, d *Dec) { t.decodeStack(d, nameOf) })
 }

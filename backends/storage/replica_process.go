@@ -161,7 +161,7 @@ func (e *Engine) Adopt(p *process.Process) error {
 		case p.Version > e.program.Version:
 			err = ErrNewer
 		default: // only the frames themselves can be checked
-			err = next.Renew(e.program, func(name string, _ bool) (string, string) { return name, "" })
+			err = w.adopter.chain.Adopt(&next, w.adopter.writer(p), e.program)
 		}
 		if err != nil {
 			return err

@@ -16,6 +16,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/typenames"
+	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -97,6 +98,9 @@ func load(arg string, before func(*source) (earlier, error)) (*source, error) {
 	} else {
 		err = s.compile(old.program)
 	}
+	if err == nil {
+		err = s.keep(old)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -114,8 +118,8 @@ func isFolder(arg string) bool {
 }
 
 // compile compiles the package that s.arg names. before is the previous version of the program, or nil.
-func (s *source) compile(before *ir.Program) error {
-	o := frontend.Options{Pattern: s.arg, Pure: s.config.Pure, Outside: sortedNames(s.config.Outside), Previous: before, Listed: s.listed}
+func (s *source) compile(before *ir.Program, retain ...string) error {
+	o := frontend.Options{Pattern: s.arg, Pure: s.config.Pure, Outside: sortedNames(s.config.Outside), Previous: before, Listed: s.listed, Retain: retain}
 	o.Bounded = func(path, function string) bool {
 		return s.config.Outside[path].Attempts > 0 || s.config.Outside[path].Functions[function].Attempts > 0
 	}
@@ -136,6 +140,23 @@ func (s *source) compile(before *ir.Program) error {
 	s.program, s.warnings, s.omitted = result.Program, result.Warnings, result.Omitted
 	s.consts, s.blocking = result.Constants, result.Blocking
 	return nil
+}
+
+// keep adds the old code that the processes of the previous version may need.
+func (s *source) keep(old earlier) (err error) {
+	if old.program == nil || old.program.ID != s.program.ID || !old.states {
+		return nil
+	}
+	var rebuild upgrade.Builder
+	if !s.isIR {
+		rebuild = func(retain []string) (*ir.Program, error) {
+			again := *s
+			err := again.compile(old.program, retain...)
+			return again.program, err
+		}
+	}
+	s.program, err = upgrade.Keep(upgrade.Of(old.program), s.program, rebuild)
+	return err
 }
 
 // follows returns an error if the program cannot replace its previous version, because stored states or clients would no

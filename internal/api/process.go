@@ -23,6 +23,8 @@ type Process struct {
 	Code      string          `json:"code,omitempty"`      // of the error with which the process has failed; empty if it waits
 	Detail    string          `json:"detail,omitempty"`    // message of this error, or of that of the last attempt
 	At        string          `json:"at,omitempty"`        // file:line of the error
+
+	OldVersion int `json:"oldVersion,omitempty"` // the version of the program whose code it runs, unless that is the present one
 }
 
 // Processes is a part of the list of processes.

@@ -186,7 +186,11 @@ func (g *gen) writeFrameCodec(w *body, out *file) {
 	}
 	point("0", w.codecOf(fn.f.Params))
 	for i, split := range w.splits {
-		live := w.codecOf(w.liveAt(split))
+		vars := split.Stored(fn.scope)
+		live := w.codecOf(vars)
+		for k := len(live.dec) - len(vars); k < len(live.dec) && fn.facts.Waits; k++ { // other code may have stored the frame
+			live.dec[k] = "if d.Variable() {\n" + live.dec[k] + "\n}"
+		}
 		if edge := w.edgeOf(split.Block); edge != 0 {
 			live.dec = append(live.dec, fmt.Sprintf("f.unw = %d", edge))
 		}
@@ -219,21 +223,6 @@ func writeSwitch(out *file, lines []string) {
 		out.lines("}")
 	}
 	out.lines("}\n")
-}
-
-// liveAt returns the fields of the frame that are live at the split point s.
-func (w *body) liveAt(s *ir.Split) []*ir.Local {
-	names := slices.Clone(s.Live)
-	if c, ok := s.Block.End.(*ir.Create); ok && s.Index == len(s.Block.Do) && w.kept[c.Into] && !slices.Contains(names, c.Into) {
-		names = append(names, c.Into)
-	}
-	var list []*ir.Local
-	for _, n := range names {
-		if w.kept[n] {
-			list = append(list, w.fn.scope.Local(n))
-		}
-	}
-	return list
 }
 
 // codecOf returns statements that write and read the frame's closure and draft, if it has them, and the given variables.

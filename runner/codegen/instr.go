@@ -348,7 +348,7 @@ func (w *body) callInterface(b *ir.Block, j int, in *ir.CallInterface) {
 	var cases []oneCase
 	bound := w.temp()
 	for _, t := range w.implementers(iface, in.Method) {
-		cases = append(cases, w.faceCase(t, in.Method, bound, args))
+		cases = append(cases, w.faceCase(t, in, bound, args))
 	}
 	name := methodName(in.Method)
 	spread := ""
@@ -389,10 +389,11 @@ func (w *body) hoistsAny(list []ir.Expr) bool {
 	return slices.ContainsFunc(list, func(e ir.Expr) bool { return !w.simple(e) })
 }
 
-// faceCase returns the case of an interface call that handles receivers of type t. name is the name of the method.
-func (w *body) faceCase(t *ir.Type, name, bound string, args []string) oneCase {
+// faceCase returns the case of an interface call that handles receivers of type t.
+func (w *body) faceCase(t *ir.Type, in *ir.CallInterface, bound string, args []string) oneCase {
+	name := in.Method
 	m, _ := ir.MethodOf(w.p, t, name)
-	to := w.funcs[m.Name]
+	to := w.funcs[in.Callee(w.p, m).Name]
 	c := oneCase{typ: w.goType(w.out, t), callee: to}
 	if t.Kind == ir.RefKind {
 		first := []string{"t"}

@@ -50,6 +50,13 @@ func (g *gen) prepare() {
 	for _, fn := range g.order {
 		g.findRoles(fn)
 	}
+	for _, r := range g.p.Roots {
+		if fn := g.funcs[r.Func]; r.Closure {
+			fn.closure = true
+		} else {
+			fn.framed, fn.stored = true, true
+		}
+	}
 	g.findDrafts()
 	g.findFrames()
 	g.findPaged()

@@ -5,7 +5,9 @@ package execution
 import (
 	"cmp"
 	"errors"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -133,6 +135,15 @@ func (p *Process) stopWaiting() {
 	p.Untimed, p.Calls, p.Tokens, p.Failed = false, nil, nil, FailedAttempts{}
 }
 
+// oldCode matches the end of the name of a function that the compiler has copied from an earlier version.
+var oldCode = regexp.MustCompile(`#+(\d+)$`)
+
+// OldVersion returns the version of the program whose code p runs, or 0 if that is the version that has stored it.
+func (p *Process) OldVersion() int {
+	version, _ := strconv.Atoi(strings.TrimLeft(oldCode.FindString(p.Function), "#"))
+	return version
+}
+
 // Shown returns the description of a process for clients.
 func (p *Process) Shown(program *runner.Program, codec *jsonvalue.Codec) api.Process {
 	shown := api.Process{ID: p.ID, Due: p.Due, Method: p.Function, Caller: p.Caller, Waits: p.Waits}
@@ -143,6 +154,7 @@ func (p *Process) Shown(program *runner.Program, codec *jsonvalue.Codec) api.Pro
 		}
 	}
 	shown.Method = strings.ReplaceAll(shown.Method, "[context]", "") // the form of a function that gets a context as a value
+	shown.Method, shown.OldVersion = oldCode.ReplaceAllString(shown.Method, ""), p.OldVersion()
 	if p.Failure != nil {
 		shown.Code, shown.Detail, shown.At = p.Failure.Code, p.Failure.Message, p.Failure.At
 	}

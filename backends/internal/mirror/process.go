@@ -126,6 +126,7 @@ func (m *Mirror) change(ctx context.Context, id uint64, f func(process.Process) 
 			if err := db.Adopt(after); err != nil {
 				return storage.OtherVersion(id, err)
 			}
+			_, _ = db.TakeNewCode(after, true) // if the new code is not just a fix, the process stays in the old
 			return nil
 		})
 		if err != nil {

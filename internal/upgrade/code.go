@@ -1,0 +1,231 @@
+// This file indexes one version of a program.
+
+// Package upgrade lets stored processes continue in a later version of their program.
+//
+// The code of a process consists of the functions that wait, with their literals, pure helpers and package variables. Transactions, outside
+// functions and types are shared: old and new code use those of the latest version.
+//
+// The compiler calls [Keep], which copies all changed code of processes from the previous version. A server calls [Chain.Adopt] for each process. The
+// process continues in the new code if all that can precede its waits is the same there (match.go), and otherwise in the copy.
+//
+// Nothing in this package is safe for concurrent use.
+package upgrade
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+const (
+	libraryPrefix = "sfc."       // of the names from the frontend's package concurrent
+	timerPrefix   = "sfc.timer_" // of the types in which entities keep the function of a timer
+	goneSuffix    = "#gone"      // of the placeholder for a shared function
+)
+
+// A version is a program with what is derived from it.
+type version struct {
+	*ir.Program
+	facts    *ir.Facts
+	closures map[*ir.Func]bool
+	values   map[*ir.Func]bool // declared functions that are used as func values
+	started  map[*ir.Func]bool // as they are stored
+
+	graphs    map[*ir.Func]*graph
+	layouts   map[*ir.Func]string
+	missing   map[any]*ir.Func // by function or node
+	arguments map[*ir.Func][]string
+	inits     map[string]*ir.Func // see initOf
+}
+
+func newVersion(p *ir.Program) *version {
+	v := &version{
+		Program: p, facts: ir.Analyze(p), closures: map[*ir.Func]bool{}, values: map[*ir.Func]bool{}, started: map[*ir.Func]bool{},
+		graphs: map[*ir.Func]*graph{}, layouts: map[*ir.Func]string{}, missing: map[any]*ir.Func{}, arguments: map[*ir.Func][]string{},
+	}
+	for _, r := range p.Roots {
+		v.closures[p.Func(r.Func)] = r.Closure
+	}
+	for f := range ir.Started(p) {
+		v.started[ir.StartedAs(p, f.Name)] = true
+	}
+	for _, f := range p.Funcs {
+		for step := range f.Steps() {
+			if c, ok := step.(*ir.Closure); ok {
+				v.closures[p.Func(c.Func)] = true
+			}
+		}
+		ir.WalkExprs(f, func(e ir.Expr) {
+			if x, ok := e.(*ir.FuncVal); ok {
+				v.values[p.Func(x.Func)] = true
+			}
+		})
+	}
+	return v
+}
+
+// cached returns the entry of a key, which it computes on first use.
+func cached[K comparable, V any](m map[K]V, key K, compute func() V) V {
+	v, ok := m[key]
+	if !ok {
+		v = compute()
+		m[key] = v
+	}
+	return v
+}
+
+// filter returns a new list with the elements for which keep is true.
+func filter[T any](list []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(x T) bool { return !keep(x) })
+}
+
+func (v *version) waits(f *ir.Func) bool { return v.facts.Func(f.Name).Waits }
+
+func (v *version) layout(f *ir.Func) string {
+	return cached(v.layouts, f, func() string { return v.facts.BodyHash(f) })
+}
+
+func (v *version) root(f *ir.Func) *ir.Root {
+	if i := slices.IndexFunc(v.Roots, func(r *ir.Root) bool { return r.Func == f.Name }); i >= 0 {
+		return v.Roots[i]
+	}
+	return nil
+}
+
+// origin returns the name of f in the version that has declared it.
+func origin(f *ir.Func) string {
+	if f.Kept != nil {
+		return f.Kept.Name
+	}
+	return f.Name
+}
+
+// isPart reports whether f is a function literal, or another function whose name is only a position.
+func isPart(f *ir.Func) bool {
+	return strings.Contains(f.Name, "$") && !strings.HasSuffix(origin(f), "$go")
+}
+
+// around returns the name of the declared function that f is, or is a part of.
+func around(f *ir.Func) string {
+	name, _, _ := strings.Cut(origin(f), "$")
+	return name
+}
+
+func isLibraryType(name string) bool {
+	return strings.HasPrefix(name, libraryPrefix) || name == "SfcSignal" || name == "SfcTimer"
+}
+
+func isLibrary(f *ir.Func) bool {
+	return strings.HasPrefix(f.Name, libraryPrefix) || isLibraryType(f.Entity) || f.Outside == ir.Sleep || strings.HasSuffix(origin(f), "$go")
+}
+
+func isMissing(f *ir.Func) bool { return f.Kept != nil && f.Kept.Missing != "" }
+
+// isShared reports whether old code calls the latest version of f.
+func (v *version) isShared(f *ir.Func) bool {
+	switch {
+	case f.Outside != "", strings.HasSuffix(f.Name, goneSuffix), strings.HasSuffix(f.Name, "$go"):
+		return true
+	case isPart(f), origin(f) != f.Name, v.waits(f):
+		return false
+	}
+	return isLibrary(f) || f.Self != "" || v.facts.Func(f.Name).Suspends
+}
+
+// methods returns the code of processes that the step n may call through an interface. Methods that Go's library calls on errors and printed values
+// are shared, because that library knows only one version of them.
+func (v *version) methods(n *node) []*ir.Func {
+	call, ok := n.step.(*ir.CallInterface)
+	if !ok {
+		return nil
+	}
+	return filter(v.facts.Callees(n.in.scope, call), func(m *ir.Func) bool {
+		byHost := ir.UsedByHost(call.Method)&(ir.OnErrors|ir.OnValues) != 0 && !v.waits(m)
+		return !v.isShared(m) && !byHost && (m.Kept == nil || n.in.Kept != nil)
+	})
+}
+
+// uses returns the functions that the step n calls, starts or makes a value of, and the initializers of its package variables.
+func (v *version) uses(n *node) []*ir.Func {
+	list := slices.Concat(n.funcs, v.methods(n))
+	for _, x := range n.vars {
+		if init := v.initOf(x); init != nil && !v.isSharedVar(x) {
+			list = append(list, init)
+		}
+	}
+	return list
+}
+
+// reach returns f and what it uses, directly or not. It looks only at the steps for which follow is true.
+func (v *version) reach(f *ir.Func, follow func(*node) bool) []*ir.Func {
+	list, seen := []*ir.Func{f}, map[*ir.Func]bool{f: true}
+	for i := 0; i < len(list); i++ {
+		for _, n := range filter(v.graph(list[i]).nodes, follow) {
+			for _, to := range v.uses(n) {
+				if !seen[to] {
+					seen[to], list = true, append(list, to)
+				}
+			}
+		}
+	}
+	return list
+}
+
+// code returns the functions that a process of f may run itself, and the shared ones that these call.
+func (v *version) code(f *ir.Func) []*ir.Func {
+	return v.reach(f, func(n *node) bool { _, starts := n.step.(*ir.Start); return !starts && !v.isShared(n.in.Func) })
+}
+
+// missingIn returns a placeholder that f may reach, or nil.
+func (v *version) missingIn(f *ir.Func) *ir.Func {
+	return cached(v.missing, any(f), func() *ir.Func {
+		all := v.reach(f, func(n *node) bool { return n.in.Kept != nil })
+		if i := slices.IndexFunc(all, isMissing); i >= 0 {
+			return all[i]
+		}
+		return nil
+	})
+}
+
+// missingAfter returns a placeholder that a frame may reach after the step n, or nil.
+func (v *version) missingAfter(n *node) *ir.Func {
+	return cached(v.missing, any(n), func() *ir.Func {
+		later := n.later()
+		for _, m := range filter(n.in.nodes, func(m *node) bool { return later[m] }) {
+			for _, f := range v.uses(m) {
+				if found := v.missingIn(f); found != nil {
+					return found
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// inWords returns the name of f for messages.
+func inWords(f *ir.Func) string {
+	name := strings.NewReplacer("(*", "", ").", ".", "[context]", "").Replace(around(f))
+	switch {
+	case strings.HasPrefix(name, "sfc.timer"):
+		return "a timer"
+	case strings.HasPrefix(name, libraryPrefix) || isLibraryType(f.Entity):
+		return "an operation on a channel, lock or context"
+	case !isPart(f):
+		return name
+	case f.Self != "":
+		return "an access to " + name
+	case name == "init":
+		return "a function literal of a package variable"
+	}
+	return "a function literal in " + name
+}
+
+// described is like inWords, with the position of f.
+func described(f *ir.Func) string {
+	if f.File == "" {
+		return inWords(f)
+	}
+	return fmt.Sprintf("%s (%s:%d)", inWords(f), f.File, f.At)
+}

@@ -1,0 +1,236 @@
+// This file decides whether two versions have the same function or package variable.
+
+package upgrade
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// A mode says which differences a comparison tolerates. Names of variables and positions never count.
+type mode uint8
+
+const (
+	exact    mode = iota
+	tolerant      // of the steps that skip.go finds
+	deep          // like tolerant, but it also compares the bodies of shared functions
+)
+
+// A pair compares two versions.
+type pair struct {
+	old, new *version
+
+	known   map[comparison]error
+	assumed []comparison // those in known without a difference, in order
+	twins   map[comparison]*ir.Func
+	frames  map[frameQuestion]*frameAnswer
+	faults  map[any]error
+}
+
+type comparison struct {
+	f, g *ir.Func
+	mode mode
+}
+
+func newPair(old, new *version) *pair {
+	return &pair{
+		old: old, new: new, known: map[comparison]error{}, twins: map[comparison]*ir.Func{}, frames: map[frameQuestion]*frameAnswer{}, faults: map[any]error{},
+	}
+}
+
+// A difference is the first step of the new version that does not do what the old one does. It is empty until a caller in the user's source is known.
+type difference struct{ at *node }
+
+func (d difference) Error() string {
+	if d.at == nil {
+		return "code that may have run has changed"
+	}
+	return fmt.Sprintf("code that may have run has changed at %s", d.at.position())
+}
+
+// locate gives a difference the position of n unless it has one in the user's source.
+func locate(err error, n *node) error {
+	if d, ok := errors.AsType[difference](err); ok && (d.at == nil || d.at.in.File == "") {
+		return difference{n}
+	}
+	return err
+}
+
+func sameSignature(f, g *ir.Func) bool {
+	return ir.FuncType(f).Equal(ir.FuncType(g)) && (f.Self == "") == (g.Self == "") && (f.Self == "" || f.Entity == g.Entity) && sameTypes(f.Captures, g.Captures)
+}
+
+func sameTypes(a, b []*ir.Local) bool {
+	return slices.EqualFunc(a, b, func(x, y *ir.Local) bool { return x.Type.Equal(y.Type) })
+}
+
+// movedParameter returns the name of a parameter that has another place in g than in f, or "".
+func movedParameter(f, g *ir.Func) string {
+	for i, x := range f.Params {
+		if k := slices.IndexFunc(g.Params, func(y *ir.Local) bool { return y.Name == x.Name }); k >= 0 && k != i && x.Name != "_" && f.Outside == "" {
+			return x.Name
+		}
+	}
+	return ""
+}
+
+// becameProcessCode reports whether the transaction f still exists, but now waits or reaches no entity.
+func (p *pair) becameProcessCode(f *ir.Func) bool {
+	name := origin(f)
+	if waiting := "(*" + strings.Replace(name, ".", ").", 1); f.Self != "" && p.new.Func(waiting) != nil && p.old.Func(waiting) == nil {
+		return true
+	}
+	g := p.new.Func(name)
+	return g != nil && f.Outside == "" && !p.new.isShared(g)
+}
+
+// latest returns the function of the new version that old code calls in place of the shared function f, or nil.
+func (p *pair) latest(f *ir.Func) *ir.Func {
+	g := p.new.Func(origin(f))
+	if g == nil || !sameSignature(f, g) || movedParameter(f, g) != "" || p.becameProcessCode(f) || (f.Outside == "") != (g.Outside == "") && !isMissing(f) {
+		return nil
+	}
+	return g
+}
+
+// sameFunc returns nil if a call of f does what a call of g does.
+//
+// A comparison that is under way counts as successful, so that recursion ends. If it fails, the results that may rest on it are withdrawn.
+func (p *pair) sameFunc(f, g *ir.Func, m mode) error {
+	key := comparison{f, g, m}
+	if err, ok := p.known[key]; ok {
+		return err
+	}
+	mark := len(p.assumed)
+	p.known[key], p.assumed = nil, append(p.assumed, key)
+	err := p.compareFuncs(f, g, m)
+	if err != nil {
+		for _, withdrawn := range p.assumed[mark:] {
+			delete(p.known, withdrawn)
+		}
+		p.known[key], p.assumed = err, p.assumed[:mark]
+	}
+	return err
+}
+
+func (p *pair) compareFuncs(f, g *ir.Func, m mode) error {
+	shared := p.old.isShared(f)
+	switch {
+	case shared && p.latest(f) == g && (m != deep || isLibrary(f)):
+		return nil
+	case !sameSignature(f, g):
+	case isMissing(g):
+		if origin(f) == origin(g) && (shared || p.old.originalLayout(f) == g.Kept.Layout) {
+			return nil
+		}
+	case shared && p.new.isShared(g) && m != deep, f.Outside != g.Outside, p.old.waits(f) != p.new.waits(g), p.old.closures[f] != p.new.closures[g]:
+	case p.old.facts.Func(f.Name).Suspends && !p.new.facts.Func(g.Name).Suspends && m == exact: // the caller would lack a split point
+	default:
+		return p.newMatch(f, g, m).run()
+	}
+	return difference{}
+}
+
+func (v *version) originalLayout(f *ir.Func) string {
+	if f.Kept != nil {
+		return f.Kept.Layout
+	}
+	if v.Func(f.Name) == nil { // an initializer
+		return ""
+	}
+	return v.layout(f)
+}
+
+// sameVar returns nil if the package variables x and y have the same value.
+func (p *pair) sameVar(x, y *ir.Var, m mode) error {
+	if varOrigin(x) != varOrigin(y) || !x.Type.Equal(y.Type) {
+		return difference{}
+	}
+	switch f, g := p.old.initOf(x), p.new.initOf(y); {
+	case p.old.isSharedVar(x) && x.Name == y.Name, f == nil && g == nil:
+		return nil
+	case f == nil || g == nil:
+		return difference{}
+	default:
+		return p.sameFunc(f, g, m)
+	}
+}
+
+// twinVar returns the variable of the new version that has the value of x, or nil.
+func (p *pair) twinVar(x *ir.Var) *ir.Var {
+	if i := slices.IndexFunc(p.new.Vars, func(y *ir.Var) bool { return p.sameVar(x, y, exact) == nil }); i >= 0 {
+		return p.new.Vars[i]
+	}
+	return nil
+}
+
+// twin returns a function of the new version that does the same as f, or nil. A literal may stand anywhere. It prefers new code to old, and near code to far.
+func (p *pair) twin(f *ir.Func, m mode) *ir.Func {
+	return cached(p.twins, comparison{f: f, mode: m}, func() *ir.Func {
+		distance := func(g *ir.Func) (d int) {
+			for _, far := range []bool{p.new.missingIn(g) != nil, g.Kept != nil, around(f) != around(g), origin(f) != origin(g)} {
+				if d *= 2; far {
+					d++
+				}
+			}
+			return d
+		}
+		all := filter(p.new.Funcs, func(g *ir.Func) bool {
+			return (origin(f) == origin(g) || isPart(f) && isPart(g) && (m == exact || around(f) == around(g))) && sameSignature(f, g)
+		})
+		slices.SortStableFunc(all, func(a, b *ir.Func) int { return cmp.Compare(distance(a), distance(b)) })
+		if i := slices.IndexFunc(all, func(g *ir.Func) bool { return p.sameFunc(f, g, m) == nil }); i >= 0 {
+			return all[i]
+		}
+		return nil
+	})
+}
+
+// successor returns the function of the new code that f has become, or nil. An edited literal has one only if no other literal of its kind in the same
+// function has been edited, added or removed.
+func (p *pair) successor(f *ir.Func) *ir.Func {
+	switch {
+	case f == nil:
+		return nil
+	case !isPart(f):
+		return p.new.Func(origin(f))
+	case f.Kept != nil && p.old == p.new:
+		return p.new.Func(f.Kept.Next)
+	case f.Kept != nil:
+		if next := p.old.Func(f.Kept.Next); next != nil && next.Kept == nil {
+			return p.successor(next)
+		}
+		return nil
+	}
+	return cached(p.twins, comparison{g: f}, func() *ir.Func {
+		alike := func(v *version) []*ir.Func {
+			return filter(v.Funcs, func(g *ir.Func) bool {
+				return g.Kept == nil && isPart(g) && around(g) == around(f) && sameSignature(f, g) && v.closures[g] == p.old.closures[f]
+			})
+		}
+		before, after := alike(p.old), alike(p.new)
+		var found *ir.Func
+		pairOff := func(m mode, sameName bool) {
+			before = slices.DeleteFunc(before, func(x *ir.Func) bool {
+				i := slices.IndexFunc(after, func(y *ir.Func) bool { return (!sameName || x.Name == y.Name) && p.sameFunc(x, y, m) == nil })
+				if i >= 0 && x == f {
+					found = after[i]
+				}
+				after = slices.Delete(after, max(i, 0), i+1)
+				return i >= 0
+			})
+		}
+		pairOff(exact, true)
+		pairOff(exact, false)
+		pairOff(tolerant, true)
+		if found == nil && len(before) == 1 && len(after) == 1 {
+			return after[0]
+		}
+		return found
+	})
+}

@@ -1,0 +1,155 @@
+// This file rewrites stored processes.
+
+package upgrade
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/internal/stack"
+	"github.com/stateful-entities/sfc/ir"
+	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+// Unknown stands for the index of a version that a chain lacks.
+const Unknown = -1
+
+// Adopt brings p into the form of program, which is the generated code of the last version. writer is the index of the version that has stored p. After an
+// error, p is unchanged.
+func (c *Chain) Adopt(p *execution.Process, writer int, program *runner.Program) error {
+	next := *p
+	if p.Abandoned != nil && p.Abandoned.Function != "" {
+		next.Abandoned = new(*p.Abandoned)
+		if err := c.Adopt(next.Abandoned, writer, program); err != nil {
+			return err
+		}
+		*p = next // the call that cleans up is the present program's
+		return nil
+	}
+	if p.Abandoned != nil {
+		return nil
+	}
+	m, err := c.read(p, writer)
+	if err == nil {
+		_, err = c.place(c.known(writer), m, func(m *stack.Mapping) error { return rewrite(p, program, m) })
+	}
+	return err
+}
+
+func (c *Chain) known(writer int) int {
+	if writer == Unknown {
+		return c.last()
+	}
+	return writer
+}
+
+// Move takes p, which is in the form of program, from old code into new code where its variables fit. It returns lines that say what differs. It
+// does nothing if p runs no old code. If retry is set, it accepts only changes that can be the fix for a failure, and neither repeat nor omit a call.
+func (c *Chain) Move(p *execution.Process, program *runner.Program, retry bool) (differences []string, err error) {
+	if p.Abandoned != nil && p.Abandoned.Function != "" {
+		p.Abandoned = new(*p.Abandoned)
+		return c.Move(p.Abandoned, program, retry)
+	}
+	if p.OldVersion() == 0 {
+		return nil, nil
+	}
+	m, err := c.read(p, c.last())
+	if err == nil {
+		m, differences, err = c.move(m, retry)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return differences, rewrite(p, program, m)
+}
+
+// rewrite changes all frames of p, or none.
+func rewrite(p *execution.Process, program *runner.Program, m *stack.Mapping) (err error) {
+	next := *p
+	next.Function, next.Stack, next.Calls = m.Func, nil, slices.Clone(p.Calls)
+	call := func(function string, arguments *[]byte) {
+		if err == nil && *arguments != nil {
+			*arguments, err = runner.RemapCall(program, function, *arguments, m)
+		}
+	}
+	if len(m.Goroutines) > 0 {
+		next.Stack, err = runner.RemapStack(program, p.Stack, m)
+	}
+	call(m.Func, &next.Arguments)
+	call(p.Waits, &next.Call)
+	for i := range next.Calls {
+		call(next.Calls[i].Function, &next.Calls[i].Arguments)
+	}
+	if err == nil {
+		*p = next
+	}
+	return err
+}
+
+// read returns the outline of p in the version that has stored it. If that is unknown, the outline is in the last version.
+func (c *Chain) read(p *execution.Process, writer int) (m *stack.Mapping, err error) {
+	v := c.version(c.known(writer))
+	find := func(name, layout string) *ir.Func {
+		if f := v.Func(name); f != nil && (layout == "" || layout == v.layout(f)) {
+			return f
+		}
+		return nil
+	}
+	m = stack.Same(stack.Outline{Func: p.Function})
+	if writer == Unknown {
+		find = func(name, layout string) *ir.Func { return v.original(name, layout, p.Version) }
+		m.Dynamic = func(name string) (string, error) {
+			if rest, ok := strings.CutPrefix(name, "closure "); ok {
+				i := max(0, strings.LastIndexByte(rest, ' '))
+				if f := find(rest[:i], strings.TrimSpace(rest[i:])); f != nil {
+					return v.closureName(f), nil
+				}
+				return "", fmt.Errorf("a function literal has changed, and %w", errNotKept)
+			}
+			return name, nil
+		}
+		m.Func = cmp.Or(find(m.Func, ""), &ir.Func{Name: m.Func}).Name
+	}
+	if p.Stack != nil {
+		m.Goroutines, err = runner.OutlineStack(p.Stack, func(frame *stack.Frame, layout string) (int, error) {
+			f := find(frame.Func, layout)
+			if f == nil || frame.PC > len(v.graph(f).splits) {
+				return 0, fmt.Errorf("%s has changed, and %w", inWords(&ir.Func{Name: frame.Func}), errNotKept)
+			}
+			frame.Func = f.Name
+			return v.items(f, frame.PC), nil
+		})
+	}
+	return m, err
+}
+
+// original returns the function that has had the given name in the given version, or nil. Unless layout is empty, it must have had that, too.
+func (v *version) original(name, layout string, version int) (found *ir.Func) {
+	for _, f := range v.Funcs {
+		switch {
+		case f.Name == name && found == nil && (layout == "" || layout == v.layout(f)):
+			found = f
+		case origin(f) != name || f.Kept == nil || f.Kept.Version < version || found != nil && found.Kept != nil && found.Kept.Version < f.Kept.Version:
+		case layout == "" || layout == f.Kept.Layout && len(v.graph(f).splits) == f.Kept.Splits:
+			found = f
+		}
+	}
+	return found
+}
+
+// items returns the number of values in a stored frame of f.
+func (v *version) items(f *ir.Func, pc int) int {
+	n := len(f.Params)
+	if pc < 0 {
+		return len(f.Results)
+	} else if pc > 0 {
+		n = len(v.graph(f).splits[pc-1].stored)
+	}
+	if v.closures[f] {
+		n++
+	}
+	return n
+}

@@ -1,0 +1,145 @@
+// This file finds the steps that need no counterpart in another version: jumps, copies, and all that only serves the log.
+
+package upgrade
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+var loggerMethod = regexp.MustCompile(`^sfc\.Logger\.(Debug|Info|Warn|Error)`)
+
+// findSkipped sets the fields logs and skip of all nodes.
+func (g *graph) findSkipped() {
+	readers := map[string][]*node{}
+	for _, n := range g.nodes {
+		if n.isJump() {
+			n.skip = n.next[0]
+		}
+		for _, name := range n.reads {
+			readers[name] = append(readers[name], n)
+		}
+	}
+	for changed := true; changed; {
+		changed = false
+		for _, n := range slices.Backward(g.nodes) {
+			if n.skip == nil {
+				n.skip = n.afterLog(readers)
+				n.logs = n.skip != nil
+				changed = changed || n.logs
+			}
+		}
+	}
+	for _, n := range g.nodes {
+		if n.skip == nil && n.copied() != nil && n.deferred() == nil {
+			n.skip = n.next[0]
+		}
+	}
+	for _, n := range g.nodes {
+		if n.isJump() && n.visible() == nil { // an endless loop is visible
+			n.skip = nil
+		}
+	}
+}
+
+// visible returns the first step from n on that is not skipped, or nil.
+func (n *node) visible() *node {
+	for range n.in.nodes {
+		if n.skip == nil {
+			return n
+		}
+		n = n.skip
+	}
+	return nil
+}
+
+// copied returns the variable or constant that n assigns to a variable, or nil.
+func (n *node) copied() ir.Expr {
+	set, ok := n.step.(*ir.Set)
+	if !ok || len(n.in.scope.Defs(set)) == 0 {
+		return nil
+	}
+	switch x := set.To.(type) {
+	case *ir.Lit, *ir.Nil, *ir.Zero:
+		return x
+	case *ir.Name:
+		if n.in.isValue(x.Name) {
+			return x
+		}
+	}
+	return nil
+}
+
+// afterLog returns the step after n if n only serves the log, given the steps that are known to.
+func (n *node) afterLog(readers map[string][]*node) *node {
+	if test, ok := n.step.(*ir.If); ok {
+		then, other := n.next[0], n.next[1]
+		_, isNil := test.Cond.(*ir.IsNil)
+		if _, panics := then.step.(*ir.Eval); panics && isNil && other.logs && other.pc > 0 { // the nil check before the read of a field
+			then = then.next[0]
+		}
+		if then.visible() == other.visible() && other.visible() != n {
+			return other.visible()
+		}
+		return nil
+	}
+	read := false
+	for _, name := range ir.Targets(n.step) {
+		if name != "_" && !n.in.isValue(name) {
+			return nil
+		}
+	}
+	for _, name := range filter(n.sets, func(name string) bool { return name != "_" }) {
+		if !n.in.scope.Local(name).Temp || slices.ContainsFunc(readers[name], func(r *node) bool { return !r.logs }) {
+			return nil
+		}
+		read = read || len(readers[name]) > 0
+	}
+	if n.writesLog() || read && n.onlyReads() {
+		return n.next[0]
+	}
+	return nil
+}
+
+func (n *node) writesLog() bool {
+	v := n.in.of
+	switch s := n.step.(type) {
+	case *ir.Print:
+		return true
+	case *ir.CallExtern:
+		return v.Extern(s.Extern).Debug
+	case *ir.Call:
+		if to := n.callee(); !v.isShared(to) && !v.waits(to) && !v.facts.Func(to.Name).Recursive && len(to.Results) == 0 {
+			_, ok := v.graph(to).nodes[0].visible().step.(*ir.Return)
+			return ok
+		}
+		return loggerMethod.MatchString(s.Func)
+	}
+	return false
+}
+
+// onlyReads reports whether n changes nothing but the variables that it sets.
+func (n *node) onlyReads() bool {
+	v := n.in.of
+	switch s := n.step.(type) {
+	case *ir.Set:
+		return len(n.in.scope.Defs(s)) > 0
+	case *ir.List, *ir.ListOf, *ir.New:
+		return true
+	case *ir.CallInterface:
+		return s.Method == "Error" || s.Method == "String"
+	case *ir.CallExtern:
+		x := v.Extern(s.Extern)
+		return !strings.ContainsAny(x.Effects, "wWbpsk") && !slices.ContainsFunc(x.Params, v.hasFunc)
+	case *ir.Call, *ir.Invoke:
+		return v.facts.Func(n.callee().Name).ReadOnly && !v.waits(n.callee())
+	}
+	return false
+}
+
+func (v *version) hasFunc(t *ir.Type) bool {
+	return ir.FindType(v.Program, t, true, func(t *ir.Type) bool { return t.Kind == ir.FuncKind }) != nil
+}

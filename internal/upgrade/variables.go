@@ -1,0 +1,145 @@
+// This file finds the code that initializes a package variable.
+
+package upgrade
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// isSharedVar reports whether old code uses the latest version of x, because transactions or outside functions know it by its identity.
+func (v *version) isSharedVar(x *ir.Var) bool {
+	return x.Outside != "" || ir.IsSentinel(v.Program, x) || x.Kept != nil && x.Kept.Name == x.Name
+}
+
+func varOrigin(x *ir.Var) string {
+	if x.Kept != nil {
+		return x.Kept.Name
+	}
+	return x.Name
+}
+
+// initOf returns a function that sets x and the variables that may share memory with it, and nothing else. It returns nil if x stays zero.
+func (v *version) initOf(x *ir.Var) *ir.Func {
+	if x.Kept != nil {
+		return v.Func(x.Kept.Init)
+	}
+	if v.inits == nil {
+		if v.inits = map[string]*ir.Func{}; v.Init != "" {
+			v.splitInit(v.graph(v.Func(v.Init)))
+		}
+	}
+	return v.inits[x.Name]
+}
+
+// A partition is a union-find structure.
+type partition map[any]any
+
+func (p partition) find(x any) any {
+	if p[x] == nil {
+		return x
+	}
+	p[x] = p.find(p[x])
+	return p[x]
+}
+
+func (p partition) join(x, y any) {
+	if x, y = p.find(x), p.find(y); x != y {
+		p[x] = y
+	}
+}
+
+// splitInit partitions the steps of the program's init function. Steps belong together if they mention the same local, or the same package variable
+// that one of them may change. All branches and the steps that depend on them form one part, which g itself stands for.
+func (v *version) splitInit(g *graph) {
+	parts := partition{}
+	steps := filter(g.nodes, func(n *node) bool { return n.callee() == nil || n.callee().Kept == nil })
+	readers, writers := map[*ir.Var][]*node{}, map[*ir.Var][]*node{}
+	for _, n := range steps {
+		for _, name := range filter(slices.Concat(n.reads, n.sets), func(name string) bool { return name != "_" }) {
+			parts.join(n, name)
+		}
+		if len(n.next) > 1 || len(g.Blocks) > 1 && !n.runsOnce() {
+			parts.join(n, g)
+		}
+		for m := range closure([]*node{n}, v.stepsOfCallees) {
+			for _, x := range m.vars {
+				readers[x] = append(readers[x], n)
+			}
+			if x := m.assigned(); x != nil {
+				writers[x] = append(writers[x], n)
+			}
+		}
+	}
+	for x, all := range readers {
+		if ir.IsSentinel(v.Program, x) || len(writers[x]) == 1 && !ir.HasPointers(v.Program, x.Type) && !slices.ContainsFunc(all, (*node).takesAddress) {
+			all = writers[x]
+		}
+		for _, n := range all {
+			parts.join(n, x)
+		}
+	}
+	made := map[any]*ir.Func{}
+	for _, x := range filter(v.Vars, func(x *ir.Var) bool { return readers[x] != nil }) {
+		part := parts.find(x)
+		v.inits[x.Name] = cached(made, part, func() *ir.Func {
+			return g.slice(x, filter(steps, func(n *node) bool { return parts.find(n) == part }), part == parts.find(g))
+		})
+	}
+}
+
+func (v *version) stepsOfCallees(n *node) (list []*node) {
+	for _, f := range v.facts.Callees(n.in.scope, n.step) {
+		if _, byHost := n.step.(*ir.CallExtern); f.Kept == nil && !byHost {
+			list = append(list, v.graph(f).nodes...)
+		}
+	}
+	return list
+}
+
+// assigned returns the package variable that n assigns, wholly or in part, or nil.
+func (n *node) assigned() *ir.Var {
+	if set, ok := n.step.(*ir.Set); ok {
+		if x, ok := baseOf(set.Place).(*ir.Global); ok {
+			return n.in.of.Var(x.Name)
+		}
+	}
+	return nil
+}
+
+func (n *node) takesAddress() bool { return strings.Contains(n.shape, "(Addr") }
+
+// runsOnce reports whether each call that returns has run n exactly once.
+func (n *node) runsOnce() bool {
+	for m := range closure(n.in.nodes[:1], func(m *node) []*node { return filter(m.exits(), func(*node) bool { return m != n }) }) {
+		if _, returns := m.step.(*ir.Return); returns && m != n {
+			return false
+		}
+	}
+	return n.unwind == nil && !n.later()[n]
+}
+
+// slice returns an initializer for x that has only the given instructions of g, with or without its control flow.
+func (g *graph) slice(x *ir.Var, nodes []*node, branches bool) *ir.Func {
+	file, _, _ := strings.Cut(x.At, ":")
+	f := &ir.Func{Name: "init[" + x.Name + "]", File: cmp.Or(file, g.File), At: g.At}
+	has, straight := map[any]bool{}, &ir.Block{Name: "b0", End: &ir.Return{}}
+	for _, n := range nodes {
+		has[n.step], has[n.slot] = true, true
+		for _, name := range slices.Concat(n.reads, n.sets) {
+			has[name] = true
+		}
+	}
+	f.Locals = filter(g.Locals, func(l *ir.Local) bool { return has[l.Name] })
+	for _, b := range g.Blocks {
+		do := filter(b.Do, func(i ir.Instr) bool { return has[i] })
+		f.Blocks, straight.Do = append(f.Blocks, &ir.Block{Name: b.Name, Unwind: b.Unwind, Do: do, End: b.End}), append(straight.Do, do...)
+	}
+	if !branches {
+		f.Blocks = []*ir.Block{straight}
+	}
+	return f
+}
