@@ -214,7 +214,7 @@ func (g *gen) methodsOf(t *ir.Type) []method {
 	}
 	if t.Kind == ir.RefKind {
 		for _, fn := range g.order {
-			if name, ok := strings.CutPrefix(fn.f.Name, t.Name+"."); ok && fn.f.Entity == t.Name && !strings.ContainsAny(name, ".$[") {
+			if name, ok := strings.CutPrefix(fn.f.Name, t.Name+"."); ok && fn.f.Entity == t.Name && !strings.ContainsAny(name, ".$[#") {
 				add(name)
 			}
 		}

@@ -1,0 +1,170 @@
+// This file tests the verdicts for edits of a program. Package conformance tests that the processes then do what the verdicts say.
+
+package upgrade
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/frontend"
+	"github.com/stateful-entities/sfc/ir"
+	"github.com/stateful-entities/sfc/runner/codegen"
+)
+
+const program = `package p
+import ("errors"; "fmt"; "log"; "time")
+type _ log.Logger
+type _ fmt.Stringer
+var errLate = errors.New("late")
+var rate, other = 5, 6
+var steps = []func(int) int{func(n int) int { return n + 70 }}
+type item struct{ name string; n int }
+type payer interface{ pay(j *Job) }
+type card struct{}
+func (card) pay(j *Job) { j.charge(31); time.Sleep(32); j.ship(33) }
+//sfc:entity
+type Job struct { ID string; N int; timer *time.Timer }
+func NewJob(id string) *Job { return &Job{ID: id} }
+func (j *Job) Key() string { return j.ID }
+func (j *Job) Other() int { return other }
+func (j *Job) charge(n int) error { j.N += n; return nil }
+func (j *Job) ship(n int) { j.N *= n }
+func (j *Job) Start(amount int) { go run(j, amount) }
+func fee(n int) int { return n / 10 }
+func pause(j *Job) { j.charge(21); time.Sleep(22); j.ship(23) }
+func use(p payer, j *Job) { p.pay(j) }
+func run(j *Job, n int) {
+BODY
+}
+`
+
+const plain = "j.charge(n); WAIT; j.ship(n)"
+
+// An edit has the verdicts for the process that has not begun, and for each wait in the order of the source.
+var edits = []struct {
+	name, body string
+	replace    []string
+	want       string
+}{
+	{"comment", "WAIT; j.N++", []string{"package p", "// A comment.\npackage p"}, "unchanged unchanged"},
+	{"renamed local", "x := n; WAIT; j.ship(x)", []string{"x :=", "y :=", "(x)", "(y)"}, "unchanged unchanged"},
+	{"transaction", plain, []string{"j.N += n", "j.N -= n"}, "unchanged unchanged"},
+	{"other variable", "j.charge(rate); WAIT", []string{"5, 6", "5, 7"}, "unchanged unchanged"},
+	{"error text", "err := errLate; WAIT; panic(err)", []string{`"late"`, `"too late"`}, "unchanged unchanged"},
+	{"renamed field", "j.N = 1; WAIT; j.N = 2", []string{"; N int;", "\nM int //sfc:was N\n", "j.N", "j.M"}, "unchanged unchanged"},
+	{"after", plain, []string{"ship(n)", "ship(n + 1)"}, "new new"},
+	{"log", plain, []string{"WAIT", `log.Print(fmt.Sprint(n), fee(n), j.N, time.Now()); WAIT`}, "new new"},
+	{"logged error", plain, []string{"j.charge(n)", `if err := j.charge(n); err != nil { log.Print(err.Error()) }`}, "new new"},
+	{"log in a loop", "for range n { WAIT; j.ship(1) }", []string{"WAIT", `WAIT; println(1)`}, "new new"},
+	{"other branch", "if n < 0 { j.ship(1); return }; WAIT", []string{"ship(1)", "ship(2)"}, "new new"},
+	{"later defer", plain, []string{"j.ship(n)", "defer j.ship(n); j.ship(1)"}, "new new"},
+	{"doubled wait", plain, []string{"WAIT", "WAIT; WAIT"}, "new new"},
+	{"between waits", "WAIT; j.ship(1)\nWAIT", []string{"ship(1)", "ship(2)"}, "new new old"},
+	{"moved behind", plain, []string{"j.charge(n); WAIT", "WAIT; j.charge(n)"}, "new old"},
+	{"moved ahead", plain, []string{"WAIT; j.ship(n)", "j.ship(n); WAIT"}, "new old"},
+	{"duration", plain, []string{"WAIT", "time.Sleep(2)"}, "new old"},
+	{"cents", "x := n; WAIT; j.ship(x)", []string{"x := n", "x := n * 100"}, "new old"},
+	{"cents in the arguments", plain, []string{"j, amount)", "j, amount * 100)", "ship(n)", "ship(n / 100)"}, "old old"},
+	{"constant", "x := 1; WAIT; j.ship(x)", []string{"x := 1", "x := 2"}, "new old"},
+	{"swapped operands", "x, y := n+1, n+2; j.charge(x); WAIT; j.ship(x+y)", []string{"charge(x)", "charge(y)"}, "new old"},
+	{"not stored", "j.charge(n); WAIT; j.ship(1)", []string{"ship(1)", "ship(n)"}, "new old"},
+	{"condition", "if n > 0 { WAIT }", []string{"n > 0", "n > 1"}, "new old"},
+	{"loop", "for range n { WAIT; j.ship(1) }", []string{"ship(1)", "ship(2)"}, "new old"},
+	{"copy in a loop", "x, y := n, n; for range 3 { j.ship(x); WAIT; x++; j.ship(y) }", []string{"ship(x)", "ship(y)"}, "new old"},
+	{"deferred", "defer j.ship(1); WAIT; j.ship(2)", []string{"defer j.ship", "defer j.charge"}, "new old"},
+	{"helper before", "j.charge(fee(n)); WAIT", []string{"n / 10", "n / 20"}, "new old"},
+	{"helper after", "WAIT; j.charge(fee(n))", []string{"n / 10", "n / 20"}, "new new"},
+	{"variable", "j.charge(rate); WAIT; j.ship(rate)", []string{"5, 6", "4, 6"}, "new old"},
+	{"literal in a variable", "j.charge(steps[0](n)); WAIT", []string{"70", "71"}, "new old"},
+	{"closure", "f := func() { j.ship(1) }; f(); WAIT; f()", []string{"ship(1)", "ship(2)"}, "new old"},
+	{"callee", "pause(j)\npause(j)", []string{"23", "24"}, "new new old"},
+	{"interface", "use(card{}, j)\nWAIT", []string{"33", "34"}, "new new old"},
+	{"goroutine", "c := make(chan int)\ngo func() { WAIT; close(c); j.ship(1) }()\n<-c", []string{"ship(1)", "ship(2)"}, "new new new"},
+	{"goroutines", "c := make(chan int)\nfor range n { go func() { WAIT; close(c); j.ship(1) }() }\n<-c", []string{"ship(1)", "ship(2)"}, "new old old"},
+	{"last channel", "<-time.After(1)", []string{"<-time.After(1)", "j.ship(1)"}, "new old"},
+	{"renamed function", plain, []string{"run(", "work("}, "old old"},
+	{"started literal", "go func() { WAIT; j.ship(1) }()", []string{"ship(1)", "ship(2)"}, "new new new"},
+	{"swapped literals", "go func() { WAIT; j.ship(1) }()\ngo func() { WAIT; j.ship(2) }()", []string{"ship(1)", "ship(20)", "ship(2)", "ship(10)"}, "new old old old old"},
+	{"timer", "j.timer = time.AfterFunc(1, func() { j.N = 1; j.ship(2) })", []string{"N = 1", "N = 2"}, "unchanged old"},
+	{"gone variable", "j.charge(1); WAIT; panic(errLate)", []string{"j.charge(1); WAIT; panic(errLate)", "WAIT"}, "new old"},
+	{"gone before", plain, []string{"charge", "bill"}, "new old"},
+	{"gone after", plain, []string{"charge(n);", "charge(1);", "ship", "send"}, "new refused"},
+	{"signature", plain, []string{"charge(n);", "charge(1);", "ship(n int)", "ship(n int, _ ...int)"}, "new refused"},
+	{"type", "x := item{n: n}; WAIT; j.ship(int(x.n))", []string{"n int }", "n float64 }", "n: n", "n: float64(n)"}, "new refused"},
+}
+
+func compileEdits(t *testing.T) (programs []*ir.Program) {
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/p\n\ngo 1.26.0\n"), 0o600))
+	var folders []string
+	for _, e := range edits {
+		old := strings.Replace(program, "BODY", e.body, 1)
+		for _, text := range []string{old, strings.NewReplacer(e.replace...).Replace(old)} {
+			folder := fmt.Sprint("p", len(folders))
+			folders = append(folders, folder)
+			require.NoError(t, os.Mkdir(filepath.Join(dir, folder), 0o700))
+			require.NoError(t, os.WriteFile(filepath.Join(dir, folder, "p.go"), []byte(strings.ReplaceAll(text, "WAIT", "time.Sleep(1)")), 0o600))
+		}
+	}
+	for r, err := range frontend.CompileEach(dir, folders) {
+		require.NoError(t, err, edits[len(programs)/2].name)
+		r.Program.ID, programs = "example.com/p", append(programs, r.Program)
+	}
+	return programs
+}
+
+// follow returns now with the old code of c, as a server reads it.
+func follow(t *testing.T, c *Census, now *ir.Program) *ir.Program {
+	kept, err := Keep(c, clone(now), func([]string) (*ir.Program, error) { return clone(now), nil })
+	require.NoError(t, err)
+	text, err := ir.Encode(kept, ir.JSON)
+	require.NoError(t, err)
+	kept, err = ir.Decode(text, "program.ir.json")
+	require.NoError(t, err)
+	require.NoError(t, ir.Verify(kept))
+	return kept
+}
+
+func TestEdits(t *testing.T) {
+	programs := compileEdits(t)
+	for i, e := range edits {
+		t.Run(e.name, func(t *testing.T) {
+			old, edited := programs[2*i], programs[2*i+1]
+			now := follow(t, Of(old), edited)
+			verdicts := func(now *ir.Program) string {
+				var all []string
+				for _, w := range Compare(Of(old), now).Waits {
+					t.Log(w, w.Verdict, w.Why)
+					require.NotRegexp(t, `sfc\.|[$#@]`, w.String()+w.Why)
+					if !w.Brief {
+						all = append(all, string(w.Verdict))
+					}
+				}
+				return strings.Join(all, " ")
+			}
+			require.Equal(t, e.want, verdicts(now))
+			require.NotContains(t, verdicts(edited), Old, "without the previous IR")
+			_, err := codegen.Generate(now, codegen.Options{})
+			require.NoError(t, err)
+
+			again := follow(t, Of(now), edited)
+			require.Equal(t, ir.Hash(now), ir.Hash(again), "compiled again")
+			require.Equal(t, now.Version, again.Version)
+
+			for _, w := range Compare(Of(now), follow(t, Of(now), old)).Waits {
+				require.False(t, w.Version > 0 && w.Verdict == Refused, "going back: %v: %s", w, w.Why)
+			}
+
+			idle := Of(now)
+			idle.Complete = true
+			for _, f := range follow(t, idle, edited).Funcs {
+				require.True(t, f.Kept == nil || isLibrary(f) || e.name == "timer", "%s is not dropped", f.Name)
+			}
+		})
+	}
+}
