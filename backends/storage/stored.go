@@ -214,6 +214,9 @@ func replace(db *pebble.DB, b *pebble.Batch, p *runner.Program, before, now *sto
 	if err := m.write(db, b, log); err != nil {
 		return err
 	}
+	if err := prunePrograms(db, b, all); err != nil {
+		return err
+	}
 	processes, err := hasKeys(db, []byte{prefixProcess}, []byte{prefixProcess + 1})
 	if err != nil {
 		return err
