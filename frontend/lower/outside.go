@@ -48,6 +48,7 @@ func (f *fn) declareOutside(o types.Object, sig *types.Signature, at ast.Node) s
 		out.Outside = ir.Sleep
 	} else {
 		f.outsidePackage(o.Pkg())
+		out.Digest = f.digest(o)
 	}
 	end := &ir.Return{}
 	for i, v := range variables(sig.Params()) {

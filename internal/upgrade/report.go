@@ -66,7 +66,7 @@ func Compare(c *Census, now *ir.Program) Report {
 			add(p.old.wait(o), to, err)
 		}
 		for _, called := range filter(p.old.code(f), func(g *ir.Func) bool { return p.old.isShared(g) && !isLibrary(g) && !isMissing(g) }) {
-			if g := p.latest(called); g != nil && p.sameFunc(called, g, deep) != nil && !slices.Contains(r.Changed, described(g)) {
+			if g := p.latest(called); g != nil && (p.sameFunc(called, g, deep) != nil || called.Digest != "" && called.Digest != g.Digest) && !slices.Contains(r.Changed, described(g)) {
 				r.Changed = append(r.Changed, described(g))
 			}
 		}
