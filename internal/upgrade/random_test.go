@@ -1,0 +1,92 @@
+// This file builds several versions of random programs, as generated code and as plain Go, for the checks in testdata/random.
+
+package upgrade
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/frontend"
+	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/ir"
+	"github.com/stateful-entities/sfc/runner/codegen"
+)
+
+const (
+	randomModule    = module.Path + "/random" // so that it may import internal packages
+	randomProcesses = 12
+)
+
+func TestRandomEdits(t *testing.T) {
+	sample.NotForRaces(t, "the program is another process")
+	sample.Slow(t, "it builds four versions of a program")
+	for _, n := range sample.Some([]uint64{0}, 1, 2, 3, 4, 5, 6, 7) {
+		t.Run(fmt.Sprint(n), func(t *testing.T) {
+			g, dir := &generator{Rand: sample.Rand(t, n)}, t.ArtifactDir() // -artifacts keeps it
+			writeRandomModule(t, dir, g.versions(randomProcesses))
+			exe := filepath.Join(t.TempDir(), "random")
+			out, err := module.BuildQuickly(t.Context(), dir, exe)
+			require.NoError(t, err, "%s", out)
+			cmd := exec.CommandContext(t.Context(), exe, "-test.v")
+			cmd.Dir, cmd.Stdout, cmd.Stderr = dir, t.Output(), t.Output()
+			require.NoError(t, cmd.Run())
+		})
+	}
+}
+
+func writeRandomModule(t *testing.T, dir string, sources []string) {
+	write := func(name, text string) {
+		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+	own, err := module.Find(".")
+	require.NoError(t, err)
+	for name, more := range map[string]string{"go.sum": "", "go.mod": fmt.Sprintf("require %s v0.0.0\nreplace %[1]s => %q\n", module.Path, own.Dir)} {
+		text, err := os.ReadFile(filepath.Join(own.Dir, name))
+		require.NoError(t, err)
+		write(name, strings.Replace(string(text), module.Path, randomModule, 1)+more)
+	}
+	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/random")))
+	starts := ""
+	for i := range randomProcesses {
+		starts += fmt.Sprintf("func() { Start%d(&Job{}) },", i)
+	}
+	var p *ir.Program
+	for v, source := range sources {
+		source = strings.Replace(source, "MODULE", randomModule, 1)
+		write("p/p.go", source)
+		write(fmt.Sprintf("plain%d/p.go", v), strings.ReplaceAll(source, "j.N++; fmt.Println", "out.Record")+"type _ fmt.Stringer\nvar Starts = []func(){"+starts+"}\n")
+		p = compileAfter(t, dir, p)
+		files, err := codegen.Generate(p, codegen.Options{})
+		require.NoError(t, err)
+		files["ir.json"], err = ir.Encode(p, ir.JSON)
+		require.NoError(t, err)
+		for name, text := range files {
+			write(fmt.Sprintf("v%d/%s", v, name), string(text))
+		}
+	}
+}
+
+// compileAfter compiles the package p as sfc compile does. previous may be nil.
+func compileAfter(t *testing.T, dir string, previous *ir.Program) *ir.Program {
+	build := func(retain []string) (*ir.Program, error) {
+		r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./p", Outside: []string{randomModule + "/out"}, Previous: previous, Retain: retain})
+		if err != nil {
+			return nil, err
+		}
+		return r.Program, nil
+	}
+	p, err := build(nil)
+	if err == nil && previous != nil {
+		p, err = Keep(Of(previous), p, build)
+	}
+	require.NoError(t, err)
+	return p
+}
