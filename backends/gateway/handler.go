@@ -57,7 +57,7 @@ type Handler struct {
 	clock     *Clock          // nil: the clock of the machine
 
 	page    bool            // whether to serve the page
-	graph   *ir.Program     // for GET /graph
+	graph   *ir.Program     // for GET /graph and /program
 	hidden  map[string]bool // names that clients must not see; see hidden
 	program *runner.Program
 	target  string                                    // name of the target, or empty
@@ -137,6 +137,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		serve, scope = h.description, scopeAPI
 	case "/graph":
 		serve, scope = h.serveGraph, scopeGraph
+	case "/program":
+		serve, scope = h.serveProgram, scopeProgram
 	case "/healthz":
 		serve = func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "ok\n") }
 	case "/readyz":

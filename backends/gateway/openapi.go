@@ -209,7 +209,7 @@ func (d *describer) processes() {
 		"description": "code, detail and at are those of the error with which the process has failed. Without code, detail tells why the last attempt to call what the process waits for had no outcome",
 		"properties": object{
 			"id": number, "due": object{"type": "string", "format": "date-time"}, "method": text, "entity": text,
-			"arguments": object{"type": "object"}, "caller": text, "waits": text, "attempts": number, "code": text, "detail": text, "at": text,
+			"arguments": object{"type": "object"}, "caller": text, "waits": text, "attempts": number, "code": text, "detail": text, "at": text, "oldVersion": number,
 		},
 	}
 	d.paths["/v1/processes"] = object{"get": object{
@@ -228,6 +228,13 @@ func (d *describer) processes() {
 			"operationId": "processes." + change, "summary": summary, "parameters": []any{parameter("path", "id", number, "the process's id")}, "responses": done,
 		}}
 	}
+	d.paths["/v1/processes/{id}/move"] = object{"post": object{
+		"operationId": "processes.move", "summary": "moves a process from old code into new code",
+		"parameters": []any{parameter("path", "id", number, "the process's id"), parameter("query", "dry", flag, "only tell what differs")},
+		"responses": responses(object{"type": "object", "required": []string{"result"}, "properties": object{"result": object{
+			"type": "object", "properties": object{"oldVersion": number, "differences": object{"type": "array", "items": text}},
+		}}}),
+	}}
 	d.paths["/v1/processes/resume"] = object{"post": object{"operationId": "processes.resume", "summary": "lets the processes go on that the program holds", "responses": done}}
 }
 

@@ -28,6 +28,12 @@ func (h *Handler) serveProcesses(w http.ResponseWriter, r *http.Request, segment
 		return
 	}
 	id, err := strconv.ParseUint(segments[0], 10, 64)
+	if err == nil && len(segments) == 2 && segments[1] == "move" {
+		if allow(w, r, http.MethodPost) {
+			h.moveProcess(w, r, id)
+		}
+		return
+	}
 	change := map[string]func(context.Context, uint64) error{
 		"retry": h.processes.Retry, "restart": h.processes.Restart, "drop": h.processes.Drop,
 	}[segments[len(segments)-1]]
@@ -37,7 +43,7 @@ func (h *Handler) serveProcesses(w http.ResponseWriter, r *http.Request, segment
 		change = nil
 	}
 	if err != nil || change == nil {
-		writeProblem(w, Errorf("NotFound", "no resource %q: want /v1/processes/ID/retry, restart or drop, or /v1/processes/resume", r.URL.Path), "")
+		writeProblem(w, Errorf("NotFound", "no resource %q: want /v1/processes/ID/retry, restart, move or drop, or /v1/processes/resume", r.URL.Path), "")
 		return
 	}
 	if !allow(w, r, http.MethodPost) {

@@ -36,13 +36,14 @@ const (
 	scopeProcesses = "processes" // list processes, repeat their calls, and drop them
 	scopeAPI       = "api"       // read the description of the API
 	scopeGraph     = "graph"     // read what the code does
+	scopeProgram   = "program"   // read the IR, and count the processes at each wait
 	scopeBackup    = "backup"    // copy all data
 	scopeMetrics   = "metrics"   // read the metrics
 	scopeCluster   = "cluster"   // operate the job on Flink, rebuild the mirror, and stop writes for a final backup
 	scopeErase     = "erase"     // erase what remains of deleted entities
 )
 
-var scopeWords = []string{scopeStates, scopeQueries, scopeRecords, scopeProcesses, scopeAPI, scopeGraph, scopeBackup, scopeMetrics, scopeCluster, scopeErase}
+var scopeWords = []string{scopeStates, scopeQueries, scopeRecords, scopeProcesses, scopeAPI, scopeGraph, scopeProgram, scopeBackup, scopeMetrics, scopeCluster, scopeErase}
 
 // ReadTokens returns the bearer tokens in a file. Each line has a token, a name, and the words of a scope, such as
 //

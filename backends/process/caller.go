@@ -34,7 +34,7 @@ const grace = 250 * time.Millisecond
 // A callID identifies a call outside.
 type callID struct {
 	process uint64
-	turn    uint64 // Process.Turns when the call was due
+	turn    uint64 // execution.Call.Turn, or Process.CallTurn
 	number  uint64 // execution.Call.Number; 0 for Process.Call
 }
 

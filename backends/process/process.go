@@ -26,7 +26,7 @@ type Process = execution.Process
 // callOf returns the call id of p, and reports whether p waits for it. It does not if it has given up or begun again meanwhile.
 func callOf(p *Process, id callID) (execution.Call, bool) {
 	if id.number == 0 {
-		return execution.Call{Function: p.Waits, Arguments: p.Call, Failed: p.Failed}, p.IsOutside() && p.Call != nil && p.Turns == id.turn
+		return execution.Call{Function: p.Waits, Arguments: p.Call, Failed: p.Failed}, p.IsOutside() && p.Call != nil && p.CallTurn() == id.turn
 	}
 	for _, c := range p.Calls {
 		if c.Number == id.number && c.Turn == id.turn {

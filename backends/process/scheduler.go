@@ -65,7 +65,7 @@ func (s *Scheduler) Wake() {
 func (s *Scheduler) Stored(p *Process) {
 	s.calls.update(p, 0)
 	if p.IsOutside() && p.Call != nil {
-		s.calls.call(callID{p.ID, p.Turns, 0}, p.Waits)
+		s.calls.call(callID{p.ID, p.CallTurn(), 0}, p.Waits)
 	} else if p.IsDue() || p.Goroutines {
 		s.Wake()
 	}

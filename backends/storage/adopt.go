@@ -7,12 +7,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
@@ -64,6 +69,21 @@ func (e *Engine) TakeNewCode(p *process.Process, retry bool) (differences []stri
 	return w.adopter.chain.Move(p, e.program, retry)
 }
 
+// Moved returns what [Engine.Move] makes of p, without storing it.
+func (e *Engine) Moved(p *process.Process) (after *process.Process, move api.Move, err error) {
+	after = new(*p)
+	if err := e.Adopt(after); err != nil {
+		return nil, move, OtherVersion(p.ID, err)
+	}
+	move.OldVersion = after.OldVersion()
+	if move.Differences, err = e.TakeNewCode(after, false); err != nil {
+		return nil, move, execution.Errorf("Conflict", "process %d does not fit the new code: %v: let it finish in its old code, or use `sfc ps restart`", p.ID, err)
+	}
+	after.Turns++
+	after.Moves++
+	return after, move, nil
+}
+
 // Census returns the versions of the program that matter for its processes, and where these are.
 func (e *Engine) Census(ctx context.Context) (c *upgrade.Census, err error) {
 	err = e.view(ctx, func(*view) (err error) {
@@ -73,13 +93,36 @@ func (e *Engine) Census(ctx context.Context) (c *upgrade.Census, err error) {
 	return c, err
 }
 
-// ReadCensus is like [Engine.Census] for a data folder that no server has open.
+// ReadCensus is like [Engine.Census] for the data folder of any target. It does not change the folder, which no server may have open. It returns nil if
+// there is no database. A mirror or replica may be out of date, so its census is not complete.
 func ReadCensus(dir string) (c *upgrade.Census, err error) {
-	err = repair(dir, func(db *pebble.DB) (err error) {
-		c, err = censusOf(db)
-		return err
+	has := func(names ...string) bool {
+		_, err := os.Stat(filepath.Join(dir, filepath.Join(names...)))
+		return err == nil
+	}
+	if has("mirror", MirrorFile) {
+		dir = filepath.Join(dir, "mirror")
+	}
+	path := filepath.Join(dir, Folder)
+	if found, _ := pebble.Peek(path, vfs.Default); found == nil || !found.Exists {
+		return nil, nil
+	}
+	lock, err := lockFolder(path, vfs.Default)
+	if err != nil {
+		return nil, fmt.Errorf("%w; if a server runs, give its URL", err)
+	}
+	defer func() { err = errors.Join(err, lock.Close()) }()
+	db, err := pebble.Open(path, &pebble.Options{
+		Lock: lock, ReadOnly: true, Logger: quiet{},
+		EventListener: &pebble.EventListener{DataCorruption: func(pebble.DataCorruptionInfo) {}}, // the read returns the error
 	})
-	return c, err
+	if err != nil {
+		return nil, err
+	}
+	if c, err = censusOf(db); err == nil && (has(MirrorFile) || has(standby.MarkFile)) {
+		c.Complete = false
+	}
+	return c, errors.Join(err, db.Close())
 }
 
 func censusOf(db *pebble.DB) (*upgrade.Census, error) {

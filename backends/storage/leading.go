@@ -51,7 +51,8 @@ func (l *leading) inherit() error {
 		if l.inherited[p.ID] = p.Turns; p.Goroutines {
 			l.scheduler.Inherited(p, quiet)
 		} else {
-			waiting = append(waiting, &process.Process{ID: p.ID, Turns: p.Turns, Waits: p.Waits, Call: []byte{}})
+			l.inherited[p.ID] = p.CallTurn()
+			waiting = append(waiting, &process.Process{ID: p.ID, Turns: p.CallTurn(), Waits: p.Waits, Call: []byte{}})
 		}
 	})
 	if len(l.inherited) > 0 {

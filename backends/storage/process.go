@@ -135,7 +135,8 @@ func (e *Engine) processesStored(g *group) {
 		if c.after.IsDue() {
 			e.firstDue.lower(c.after.Due)
 		}
-		if !e.options.Passive {
+		sameCall := c.before != nil && c.after.Call != nil && c.after.Moves > c.before.Moves
+		if !e.options.Passive && !sameCall {
 			e.scheduler.Stored(c.after)
 		}
 	}
@@ -299,6 +300,7 @@ func (e *Engine) Processes(ctx context.Context, after uint64, limit int, failed 
 		case len(list) == limit:
 			next = list[limit-1].ID
 		default:
+			_ = e.Adopt(p) // held processes and those of a mirror are stored as their version has left them; an unfit one is shown so
 			list = append(list, withAttempts(p.Shown(e.program, e.codec), p))
 		}
 		return next == 0, nil
@@ -377,7 +379,19 @@ func (e *Engine) abandon(ctx context.Context, id uint64, restart bool) error {
 	})
 }
 
-// change replaces a process by the result of f, while no call of a process is made.
+// Move takes a process from old code into new code, unless dry is set. The error is Conflict if its variables do not fit.
+func (e *Engine) Move(ctx context.Context, id uint64, dry bool) (move api.Move, err error) {
+	err = e.change(ctx, id, func(p *process.Process) (after *process.Process, err error) {
+		if after, move, err = e.Moved(p); err != nil || dry || move.OldVersion == 0 {
+			return p, err
+		}
+		after.Hash, after.Version = "", 0 // the field Program tells the same
+		return after, nil
+	})
+	return move, err
+}
+
+// change replaces a process by the result of f, unless that is its argument, while no call of a process is made.
 func (e *Engine) change(ctx context.Context, id uint64, f func(*process.Process) (*process.Process, error)) error {
 	return e.scheduler.Do(ctx, func() error {
 		if e.final.Load() {
@@ -390,7 +404,7 @@ func (e *Engine) change(ctx context.Context, id uint64, f func(*process.Process)
 			}
 			return err
 		})
-		if err != nil {
+		if err != nil || c.after == c.before {
 			return err
 		}
 		err = e.runTasks([]*task{{changes: []processChange{c}, answer: make(chan execution.Response, 1)}})

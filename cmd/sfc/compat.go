@@ -4,16 +4,18 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/internal/typenames"
+	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -21,15 +23,16 @@ func compatCommand() *cli.Command {
 	return &cli.Command{
 		Name: "compat", Usage: "check that a new version of a program is compatible with the old one's data and clients",
 		ArgsUsage: "OLD NEW | --backup FILE NEW",
-		Description: "OLD and NEW are packages or IR files, such as the program.ir.json of a bundle.\n" +
-			"The exit code is 1 if a change is incompatible. A change to the function of a process\n" +
-			"prevents an upgrade only if such a process is waiting.\n" +
+		Description: "NEW is a package or an IR file. OLD can also be a bundle, a data folder, a backup or the URL of a server.\n" +
+			"For each wait, compat says whether a process continues in the new code, finishes in its old code, or is refused.\n" +
+			"With a data folder, backup or server, it counts the processes.\n" +
+			"The exit code is 1 if a change is incompatible, or if a counted process that has not failed is refused.\n" +
 			"With --backup, NEW is built and reads all entities in the backup. Those that it cannot read or migrate are listed.",
-		Flags: []cli.Flag{
+		Flags: append([]cli.Flag{
 			formatFlag(),
 			&cli.StringFlag{Name: "backup", Usage: "try the new version on the data in this backup `file`"},
 			&cli.StringFlag{Name: option.AcceptLoss.Name, Usage: "with --backup: " + option.AcceptLoss.Help},
-		},
+		}, tokenFlags()...),
 		Action: func(c *cli.Context) error {
 			if c.IsSet("backup") {
 				return tryBackup(c)
@@ -37,22 +40,39 @@ func compatCommand() *cli.Command {
 			if c.NArg() != 2 {
 				return usage("compat takes two packages or IR files, got %d", c.NArg())
 			}
-			older, err := load(c.Args().Get(0), nil)
+			old, err := readCensus(c, c.Args().First())
+			if errors.Is(err, errNoVersion) {
+				var s *source
+				if s, err = load(c.Args().First(), nil); err == nil {
+					old = upgrade.Of(s.program)
+				}
+			}
 			if err != nil {
 				return err
 			}
-			newer, err := load(c.Args().Get(1), nil)
+			s, err := loadAfter(old, c.Args().Get(1))
 			if err != nil {
 				return err
 			}
-			if older.program.ID != newer.program.ID {
-				return diag.List{diag.New("SF2005", diag.Position{}, "the old program is %q, the new one is %q", older.program.ID, newer.program.ID).
-					WithHelp(movedHelp, older.program.ID)}
-			}
-			typenames.Upgrade(older.program, newer.program)
-			return reportChanges(c, ir.Diff(older.program, newer.program), ir.ProcessFaults(older.program, newer.program))
+			report := upgrade.Compare(old, s.program)
+			typenames.Upgrade(old.Latest(), s.program)
+			return reportChanges(c, ir.Diff(old.Latest(), s.program), report)
 		},
 	}
+}
+
+// loadAfter compiles a package as the version that follows old. It takes an IR file as it is.
+func loadAfter(old *upgrade.Census, arg string) (*source, error) {
+	s, err := load(arg, func(s *source) (earlier, error) {
+		if s.isIR {
+			return earlier{}, nil
+		}
+		return earlier{program: old.Latest(), census: old}, nil
+	})
+	if id := old.Latest().ID; err == nil && id != s.program.ID {
+		err = diag.List{diag.New("SF2005", diag.Position{}, "the old program is %q, the new one is %q", id, s.program.ID).WithHelp(movedHelp, id)}
+	}
+	return s, err
 }
 
 // movedHelp is the advice for a program that has another id than the one before, which is its argument.
@@ -64,17 +84,19 @@ func tryBackup(c *cli.Context) error {
 		return usage("compat --backup takes one package or IR file, the new version, and no --format: the backup has the old version")
 	}
 	name := c.String("backup")
-	if _, err := backup.Sum(name); err != nil { // before the build
+	old, err := censusOfBackup(name, c.App.ErrWriter)
+	if err != nil {
 		return fmt.Errorf("--backup %q: %w", name, err)
 	}
 	to, err := target(nativeTarget)
 	if err != nil {
 		return err
 	}
-	s, err := load(c.Args().First(), func(s *source) (earlier, error) { return earlierIn(s.bundleDir(to), false) })
+	s, err := loadAfter(old, c.Args().First())
 	if err != nil {
 		return err
 	}
+	writeWaits(c.App.Writer, upgrade.Compare(old, s.program))
 	exe, err := s.build(c.Context, to, c.App.ErrWriter)
 	if err != nil {
 		return err
@@ -85,11 +107,20 @@ func tryBackup(c *cli.Context) error {
 	return p.serve(c.Context, c.App.Writer, c.App.ErrWriter)
 }
 
-// reportChanges prints the changes, and the reasons why processes may not be able to go on.
-func reportChanges(c *cli.Context, changes []ir.Change, processes []string) error {
-	compatible := !slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible })
+// reportChanges prints the changes, and what becomes of the processes.
+func reportChanges(c *cli.Context, changes []ir.Change, report upgrade.Report) error {
+	prevented := slices.ContainsFunc(report.Waits, preventsUpgrade)
+	compatible := !prevented && !slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible })
 	if c.String("format") == "json" {
-		err := writeJSON(c.App.Writer, map[string]any{"compatible": compatible, "changes": append([]ir.Change{}, changes...), "processes": append([]string{}, processes...)})
+		refusals := []string{}
+		for _, w := range notable(report.Waits) {
+			if w.Verdict == upgrade.Refused {
+				refusals = append(refusals, describeWait(w, ": "))
+			}
+		}
+		err := writeJSON(c.App.Writer, map[string]any{
+			"compatible": compatible, "changes": append([]ir.Change{}, changes...), "processes": refusals, "waits": report.Waits, "changed": report.Changed,
+		})
 		return cmp.Or(err, failUnless(compatible))
 	}
 	for _, ch := range changes {
@@ -102,17 +133,56 @@ func reportChanges(c *cli.Context, changes []ir.Change, processes []string) erro
 	for _, outline := range ir.Outlines(changes) {
 		fmt.Fprintf(c.App.Writer, "to keep the stored values, complete this migration:\n%s\n", outline)
 	}
-	for _, why := range processes {
-		fmt.Fprintf(c.App.Writer, "compatible unless processes wait: %s\n", why)
-	}
-	if !compatible && !slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible && !ch.Clients }) {
+	writeWaits(c.App.Writer, report)
+	if !compatible && !prevented && !slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible && !ch.Clients }) {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: only clients are affected: the new version can read all stored states")
 	}
 	if slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible && ch.Stored != "" }) {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: a field of an interface type, such as any, could hold a changed type: `sfc compat --backup FILE NEW` tells whether one does")
 	}
-	if len(changes)+len(processes) == 0 {
+	if len(changes)+len(notable(report.Waits))+len(report.Changed) == 0 {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: nothing that stored states or clients could notice has changed")
 	}
 	return failUnless(compatible)
+}
+
+func preventsUpgrade(w upgrade.Wait) bool { return w.Verdict == upgrade.Refused && w.Count > w.Failed }
+
+// notable returns the waits that are worth showing. A brief one without processes is only shown if no lasting wait of its function has the same verdict.
+func notable(waits []upgrade.Wait) []upgrade.Wait {
+	return slices.DeleteFunc(slices.Clone(waits), func(w upgrade.Wait) bool {
+		covers := func(x upgrade.Wait) bool {
+			return !x.Brief && x.Process == w.Process && x.Version == w.Version && x.Verdict == w.Verdict
+		}
+		return w.Count == 0 && (w.Verdict == upgrade.Unchanged || w.Brief && (w.Verdict == upgrade.New || slices.ContainsFunc(waits, covers)))
+	})
+}
+
+// describeWait returns a wait with its counts and, after the separator, the reason for its verdict.
+func describeWait(w upgrade.Wait, separator string) string {
+	text := w.String()
+	if w.Count > w.Failed {
+		text += fmt.Sprintf(", %d waiting", w.Count-w.Failed)
+	}
+	if w.Failed > 0 {
+		text += fmt.Sprintf(", %d failed", w.Failed)
+	}
+	if w.Why != "" {
+		text += separator + w.Why
+	}
+	return text
+}
+
+func writeWaits(out io.Writer, report upgrade.Report) {
+	verdicts := map[upgrade.Verdict]string{upgrade.Unchanged: "unchanged", upgrade.New: "new code", upgrade.Old: "old code", upgrade.Refused: "refused if a process waits"}
+	for _, w := range notable(report.Waits) {
+		verdict := verdicts[w.Verdict]
+		if preventsUpgrade(w) {
+			verdict = "REFUSED"
+		}
+		fmt.Fprintf(out, "%s: %s\n", verdict, describeWait(w, "\n    "))
+	}
+	for _, name := range report.Changed {
+		fmt.Fprintf(out, "changed for all processes: %s\n", name)
+	}
 }

@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -22,14 +23,17 @@ const emitTransform = "transform"
 func compileCommand() *cli.Command {
 	return &cli.Command{
 		Name: "compile", Usage: "compile a package to a bundle for a target, or to IR", ArgsUsage: "[package | file.yaml]",
-		Flags: append([]cli.Flag{
+		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "target", Usage: "`name` of the target", EnvVars: []string{"SFC_TARGET"}},
 			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "output `folder`, which must be new, empty or an earlier bundle"},
 			&cli.BoolFlag{Name: "library", Usage: "write an importable package in your module instead of a server"},
 			&cli.StringFlag{Name: "emit", Usage: "another `form` than a server: ir (printed), or transform (a package for your own Beam pipeline)"},
 			&cli.StringFlag{Name: "format", Usage: "`format` of the IR (yaml or json), or of diagnostics (text or json)", Value: "yaml", Action: oneOf("format", "yaml", "json", "text")},
-			&cli.StringFlag{Name: "previous", Usage: "IR `file` of the previous version, to check compatibility and continue its version number"},
-		}, optionFlags()...),
+			&cli.StringFlag{Name: "previous", Usage: "the deployed `version`: an IR file, bundle, data folder, backup or server URL", DefaultText: "the bundle in the output folder"},
+			&cli.BoolFlag{Name: "allow-breaking-clients", Usage: "with --previous: only warn of changes that break clients"},
+			&cli.BoolFlag{Name: "rollback", Usage: "go back to older source: only warn of incompatible changes, and let the server check its states"},
+			&cli.BoolFlag{Name: "drop-old-code", Usage: "keep no old code for waiting processes; the server does not start if one needs it"},
+		}, tokenFlags(), optionFlags()),
 		Action: func(c *cli.Context) error {
 			arg, err := onePackage(c)
 			if err != nil {
@@ -52,19 +56,24 @@ func compileCommand() *cli.Command {
 	}
 }
 
-// before returns a function that load can call to get the previous version of the program. The previous version is in the
-// IR file that --previous names or, without this flag, in the output folder.
+// before returns a function that load can call to get the previous version of the program: the one that --previous names, or else the one in the
+// output folder.
 func before(c *cli.Context) func(*source) (earlier, error) {
-	return func(*source) (earlier, error) {
-		if file := c.String("previous"); file != "" {
-			p, err := readIR(file)
-			return earlier{program: p, states: true, clients: true}, err
+	return func(*source) (old earlier, err error) {
+		if name := c.String("previous"); name != "" {
+			census, err := readCensus(c, name)
+			if err != nil {
+				return old, err
+			}
+			old = earlier{program: census.Latest(), census: census, named: true, states: true, clients: !c.Bool("allow-breaking-clients") && !c.Bool("rollback")}
+		} else if dir := c.String("output"); dir != "" {
+			to, unknown := target(c.String("target"))
+			old, err = earlierIn(dir, unknown == nil && to.Features().Has(backends.Durable))
 		}
-		if dir := c.String("output"); dir != "" {
-			to, err := target(c.String("target"))
-			return earlierIn(dir, err == nil && to.Features().Has(backends.Durable))
+		if old.rollback = c.Bool("rollback"); c.Bool("drop-old-code") {
+			old.census = nil
 		}
-		return earlier{}, nil
+		return old, err
 	}
 }
 
@@ -72,6 +81,9 @@ func loadWarned(c *cli.Context, arg string) (*source, error) {
 	s, err := load(arg, before(c))
 	if err == nil && len(s.warnings) > 0 {
 		writeFindings(s.warnings, diag.Plain, c.App.Writer, c.App.ErrWriter)
+	}
+	if err == nil {
+		tellKept(c.App.ErrWriter, s.program)
 	}
 	return s, err
 }

@@ -19,8 +19,13 @@ const defaultEndpoint = "http://127.0.0.1:8484"
 
 // endpointFlags returns the flags that select the program and authenticate the user.
 func endpointFlags() []cli.Flag {
-	return []cli.Flag{
+	return append([]cli.Flag{
 		&cli.StringFlag{Name: "endpoint", Usage: "`URL` of the server", Value: defaultEndpoint, EnvVars: []string{"SFC_ENDPOINT"}},
+	}, tokenFlags()...)
+}
+
+func tokenFlags() []cli.Flag {
+	return []cli.Flag{
 		&cli.StringFlag{Name: "token", Usage: "bearer `token`", EnvVars: []string{"SFC_TOKEN"}},
 		&cli.StringFlag{Name: "token-file", Usage: "`file` whose first word is the bearer token"},
 	}
@@ -31,6 +36,11 @@ func client(c *cli.Context) (*calls.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	return clientAt(c, endpoint)
+}
+
+// clientAt returns a client with the token from [tokenFlags].
+func clientAt(c *cli.Context, endpoint string) (_ *calls.Client, err error) {
 	token := c.String("token")
 	if c.String("token-file") != "" {
 		token, err = readToken(c.String("token-file"))

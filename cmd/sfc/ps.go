@@ -18,22 +18,27 @@ import (
 
 func psCommand() *cli.Command {
 	return &cli.Command{
-		Name: "ps", Usage: "list, retry or drop the processes of a server",
-		ArgsUsage: "[retry ID… | restart ID… | drop ID… | resume]",
+		Name: "ps", Usage: "list, retry, move or drop the processes of a server",
+		ArgsUsage: "[retry ID… | restart ID… | move ID… | drop ID… | resume]",
 		Description: "A process is started by a go statement or time.AfterFunc, and is listed until it finishes.\n" +
 			"If one of its calls fails, the process stops and keeps the error:\n\n" +
 			"    sfc ps retry 7    repeat the failed call\n" +
 			"    sfc ps restart 7  start again with the original arguments\n" +
+			"    sfc ps move 7     show how its old code differs from the new; with --yes, continue in the new\n" +
 			"    sfc ps drop 7     delete the process\n\n" +
 			"After sfc restore, and with --hold, processes are held until sfc ps resume.",
 		Flags: append(endpointFlags(),
 			&cli.BoolFlag{Name: "failed", Usage: "list only failed processes"},
+			&cli.BoolFlag{Name: "yes", Usage: "for move: make the move"},
 			&cli.StringFlag{Name: "format", Usage: "output `format`: table or json", Value: "table", Action: oneOf("format", "table", "json")},
 		),
 		Action: func(c *cli.Context) error {
 			cl, err := client(c)
 			if err != nil {
 				return err
+			}
+			if c.Bool("yes") && c.Args().First() != "move" {
+				return usage("--yes goes with ps move")
 			}
 			if c.NArg() == 0 {
 				return listProcesses(c, cl)
@@ -89,10 +94,13 @@ func processRow(p api.Process) []string {
 	if p.Code != "" {
 		due, problem = "failed", p.Code+": "+p.Detail+place(api.Answer{At: p.At})
 	}
+	if p.OldVersion > 0 {
+		p.Method += fmt.Sprintf(" (old code of version %d)", p.OldVersion)
+	}
 	return []string{strconv.FormatUint(p.ID, 10), due, p.Method, p.Entity, progress.Shorten(string(p.Arguments), longestArguments), problem}
 }
 
-// changeProcesses executes `ps retry`, `ps restart`, `ps drop` and `ps resume`. An error response for one process does not keep the others from being changed.
+// changeProcesses executes `ps retry`, `ps restart`, `ps move`, `ps drop` and `ps resume`. An error response for one process does not keep the others from being changed.
 func changeProcesses(c *cli.Context, client *calls.Client) error {
 	change, ids := c.Args().First(), c.Args().Tail()
 	if change == "resume" && len(ids) == 0 {
@@ -105,8 +113,8 @@ func changeProcesses(c *cli.Context, client *calls.Client) error {
 		}
 		return nil
 	}
-	if !slices.Contains([]string{"retry", "restart", "drop"}, change) || len(ids) == 0 {
-		return usage("ps wants no argument, retry ID…, restart ID…, drop ID… or resume, got %q", c.Args().Slice())
+	if !slices.Contains([]string{"retry", "restart", "move", "drop"}, change) || len(ids) == 0 {
+		return usage("ps wants no argument, retry ID…, restart ID…, move ID…, drop ID… or resume, got %q", c.Args().Slice())
 	}
 	if c.Bool("failed") {
 		return usage("ps %s wants the ids of processes, not --failed", change)
@@ -121,7 +129,7 @@ func changeProcesses(c *cli.Context, client *calls.Client) error {
 	}
 	var failed error
 	for _, id := range numbers {
-		a, err := client.ChangeProcess(c.Context, id, change)
+		a, err := changeProcess(c, client, id, change)
 		if err != nil {
 			return unreachable(client, err)
 		}
@@ -130,4 +138,37 @@ func changeProcesses(c *cli.Context, client *calls.Client) error {
 		}
 	}
 	return failed
+}
+
+func changeProcess(c *cli.Context, client *calls.Client, id uint64, change string) (api.Answer, error) {
+	if change == "move" {
+		return moveProcess(c, client, id)
+	}
+	a, err := client.ChangeProcess(c.Context, id, change)
+	if err == nil && a.Code == "" && change != "drop" {
+		if m, dry, _ := client.MoveProcess(c.Context, id, true); m.OldVersion > 0 || dry.Code == "Conflict" { // after any other error, it may have ended
+			fmt.Fprintf(c.App.ErrWriter, "sfc: process %d stays in its old code: `sfc ps move %[1]d` shows what differs, and whether it can take the new\n", id)
+		}
+	}
+	return a, err
+}
+
+func moveProcess(c *cli.Context, client *calls.Client, id uint64) (api.Answer, error) {
+	m, a, err := client.MoveProcess(c.Context, id, !c.Bool("yes"))
+	switch {
+	case err != nil || a.Code != "":
+		return a, err
+	case c.String("format") == "json":
+		return a, writeJSON(c.App.Writer, map[string]any{"id": id, "result": m})
+	case m.OldVersion == 0:
+		fmt.Fprintf(c.App.Writer, "process %d runs the new code already\n", id)
+	case c.Bool("yes"):
+		fmt.Fprintf(c.App.Writer, "process %d has moved from the code of version %d\n", id, m.OldVersion)
+	default:
+		fmt.Fprintf(c.App.Writer, "process %d can move from the code of version %d: add --yes to move it\n", id, m.OldVersion)
+	}
+	for _, line := range m.Differences {
+		fmt.Fprintf(c.App.Writer, "  %s\n", line)
+	}
+	return a, nil
 }

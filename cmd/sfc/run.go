@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -134,13 +136,7 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 		}
 		options = append(options, "--advertise="+r.c.String(name))
 	}
-	s, err := load(r.arg, func(s *source) (earlier, error) {
-		s.listed = r.listed
-		if running := r.running.Load(); running != nil { // the bundle's folder may have a later version, whose build has failed
-			return earlier{program: running, states: durable && !r.c.Bool("fresh")}, nil
-		}
-		return earlierIn(s.bundleDir(to), false)
-	})
+	s, err := r.load(to, durable)
 	if err != nil {
 		return nil, err
 	}
@@ -149,10 +145,8 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 	}
 	s.quick = r.c.Bool("watch")
 	p := &prepared{program: s.program, args: append(shared, "--listen", r.listen)}
-	data := filepath.Join(s.work(), s.name(), "data", to.Name())
-	if r.c.String("data") != "" {
-		data = r.c.String("data")
-	} else if durable && s.isIR && r.running.Load() == nil { // the folder is named after the program, and that of a package after its path
+	data := r.dataFolder(s, to)
+	if r.c.String("data") == "" && durable && s.isIR && r.running.Load() == nil { // the folder is named after the program, and that of a package after its path
 		fmt.Fprintf(r.talk, "sfc: the data of %s is in %s; --data names another folder, such as that of its package\n", r.arg, relative(data))
 	}
 	if to.Name() == nativeTarget {
@@ -181,6 +175,60 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 		}
 	}
 	return p, nil
+}
+
+func (r *session) dataFolder(s *source, to backends.Backend) string {
+	return cmp.Or(r.c.String("data"), filepath.Join(s.work(), s.name(), "data", to.Name()))
+}
+
+// load compiles the program against its previous version: the one that runs, or else the one in the data, or else the one that was built last.
+// It does not open the data if neither the last build nor the new one has processes.
+func (r *session) load(to backends.Backend, durable bool) (*source, error) {
+	lasts, skipped := (durable || to.Features().Has(backends.Durable)) && !r.c.Bool("fresh"), false
+	restore := cmp.Or(r.c.String(option.Restore.Name), os.Getenv(option.Variable(option.Restore.Name)))
+	previous := func(s *source) (old earlier, err error) {
+		s.listed = r.listed
+		running := r.running.Load()
+		if running != nil { // the bundle's folder may have a later version, whose build has failed
+			old = earlier{program: running, states: durable && lasts}
+		} else if old, err = earlierIn(s.bundleDir(to), false); err != nil {
+			return old, err
+		}
+		if lasts && old.program != nil && ir.Verify(old.program) == nil {
+			old.census = upgrade.Of(old.program)
+		}
+		switch {
+		case lasts && running != nil:
+		case !skipped && restore == "" && old.census != nil && !startsProcesses(old.program):
+			skipped = true
+		default:
+			if c := r.storedCensus(r.dataFolder(s, to), lasts, restore); c != nil {
+				old = earlier{program: c.Latest(), census: c}
+			}
+		}
+		return old, nil
+	}
+	s, err := load(r.arg, previous)
+	if err == nil && skipped && startsProcesses(s.program) {
+		return load(r.arg, previous)
+	}
+	return s, err
+}
+
+// storedCensus returns the census of the data on which the program will start: the folder data if that lasts, or else the backup in the file restore.
+// It returns nil if it can read neither. The program then reports why.
+func (r *session) storedCensus(data string, lasts bool, restore string) *upgrade.Census {
+	if lasts {
+		if c, err := censusOfFolder(data); err == nil && (restore == "" || hasProcesses(c) || exists(filepath.Join(data, storage.RestoredFile))) {
+			return c
+		}
+	}
+	if restore != "" {
+		if c, err := censusOfBackup(restore, r.talk); err == nil {
+			return c
+		}
+	}
+	return nil
 }
 
 // forget removes a data folder. For the target native it fails if a program uses the folder.

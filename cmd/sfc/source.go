@@ -16,7 +16,6 @@ import (
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/typenames"
-	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -46,14 +45,6 @@ func isIRFile(arg string) bool {
 		return true
 	}
 	return false
-}
-
-// An earlier is the previous version of a program.
-type earlier struct {
-	program *ir.Program // nil if there is none
-	states  bool        // its states may still exist and must remain readable
-	clients bool        // its clients may still exist, so exported signatures must not change incompatibly
-	bundle  string      // folder of the bundle that it was read from, or empty
 }
 
 // load compiles a package or reads an IR file. If before is not nil, load calls it to get the previous version of the
@@ -109,7 +100,8 @@ func load(arg string, before func(*source) (earlier, error)) (*source, error) {
 	} else if s.isIR {
 		s.warnings = append(s.warnings, module.UnreadBeside(filepath.Join(s.dir, filepath.Base(arg)))...)
 	}
-	return s, s.follows(old)
+	refusal := s.checkWaits(old) // follows renames the types of the old program
+	return s, cmp.Or(s.follows(old), refusal)
 }
 
 func isFolder(arg string) bool {
@@ -142,22 +134,7 @@ func (s *source) compile(before *ir.Program, retain ...string) error {
 	return nil
 }
 
-// keep adds the old code that the processes of the previous version may need.
-func (s *source) keep(old earlier) (err error) {
-	if old.program == nil || old.program.ID != s.program.ID || !old.states {
-		return nil
-	}
-	var rebuild upgrade.Builder
-	if !s.isIR {
-		rebuild = func(retain []string) (*ir.Program, error) {
-			again := *s
-			err := again.compile(old.program, retain...)
-			return again.program, err
-		}
-	}
-	s.program, err = upgrade.Keep(upgrade.Of(old.program), s.program, rebuild)
-	return err
-}
+const rollbackHelp = "to go back to an earlier version, add --rollback"
 
 // follows returns an error if the program cannot replace its previous version, because stored states or clients would no
 // longer fit. Other incompatible changes may only add warnings to s.
@@ -183,14 +160,20 @@ func (s *source) follows(old earlier) error {
 		}
 		switch {
 		case c.Compatible, !old.states && !old.clients:
-		case old.clients:
-			l.Add(d)
-		case strings.HasPrefix(c.Where, "function "):
+		case c.Clients && old.clients:
+			l.Add(d.WithHelp("if no client depends on it, add --allow-breaking-clients"))
+		case c.Clients:
 			s.warnings.Add(d.AsWarning().WithHelp("clients of version %d will notice", old.program.Version))
+		case old.rollback:
+			d.Help = nil
+			s.warnings.Add(d.AsWarning().WithHelp("the server checks at its start whether stored values would be lost, and may ask for --accept-loss"))
+		case old.named:
+			d.Help = append(d.Help, rollbackHelp)
+			l.Add(d)
 		case strings.HasPrefix(c.What, "is gone") && !strings.Contains(c.Where, ", field "): // allowed if no state has such a value, which only the target knows
 		case old.bundle != "":
 			l.Add(d.WithHelp("compared with the earlier bundle in %q: if its data need not be kept, delete the bundle or give -o another folder; "+
-				"`sfc explain SF2004` says what may change", old.bundle))
+				"`sfc explain SF2004` says what may change", old.bundle).WithHelp(rollbackHelp))
 		default:
 			l.Add(d.WithHelp("`sfc run --fresh` starts from nothing; `sfc explain SF2004` says what may change"))
 		}
@@ -282,15 +265,4 @@ func (s *source) makeWork() error {
 		return nil
 	}
 	return os.WriteFile(ignore, []byte("*\n"), 0o644)
-}
-
-// earlierIn returns the program from which the code in the folder dir was generated. The result is empty if there is no
-// such program. states says whether states of the program may still exist.
-func earlierIn(dir string, states bool) (earlier, error) {
-	file := filepath.Join(dir, "program.ir.json")
-	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-		return earlier{}, nil
-	}
-	p, err := readIR(file)
-	return earlier{program: p, states: states, bundle: dir}, err
 }

@@ -85,7 +85,6 @@ func (c *Checker) checkLibraryFunc(b *body, id *ast.Ident, fn *types.Func, above
 	}
 	c.checkInitial(b, id, row, above)
 	c.checkAfterFunc(b, id, row, above)
-	c.checkSleep(b, id, row, above)
 	c.checkOrder(b, id, row)
 	if row.Fresh && !ofLiterals(above) {
 		c.refuse("SF1302", b, id, "calls "+library.ShortName(row.Name), "it keeps the memory of its arguments").

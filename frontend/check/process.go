@@ -1,12 +1,10 @@
-// This file checks the statements that start processes, go f(x) and time.AfterFunc(d, f), and how long processes sleep.
+// This file checks the statements that start processes, go f(x) and time.AfterFunc(d, f).
 
 package check
 
 import (
 	"go/ast"
-	"go/constant"
 	"go/types"
-	"time"
 
 	"golang.org/x/tools/go/types/typeutil"
 
@@ -45,28 +43,4 @@ func (c *Checker) checkAfterFunc(b *body, id *ast.Ident, row library.Row, above 
 	}
 	c.refuse("SF1605", b, id, "puts off a call of time.AfterFunc", "the compiler must see the function that it starts").
 		WithHelp("write a function literal around it: `defer func() { time.AfterFunc(d, f) }()`")
-}
-
-// longSleep is the longest pause without a warning.
-const longSleep = time.Hour
-
-// checkSleep warns of a call to time.Sleep with a constant that is larger than longSleep. id names the function in the body b, and above
-// holds the nodes around it.
-func (c *Checker) checkSleep(b *body, id *ast.Ident, row library.Row, above []ast.Node) {
-	if row.Name != "time.Sleep" {
-		return
-	}
-	sleep := parent(above)
-	call, ok := parent(around(sleep, above)).(*ast.CallExpr)
-	if !ok || ast.Unparen(call.Fun) != sleep {
-		return
-	}
-	v := b.info().Types[call.Args[0]].Value
-	if v == nil {
-		return
-	}
-	if d, _ := constant.Int64Val(v); time.Duration(d) > longSleep {
-		c.refuse("SF1606", b, call, "sleeps for "+time.Duration(d).String(), "a version of the program in which this function has changed cannot start meanwhile").
-			WithHelp("start a call for later, which only needs its function to exist: `time.AfterFunc(d, f)`").AsWarning()
-	}
 }

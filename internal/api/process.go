@@ -58,3 +58,18 @@ func (c *Client) ChangeProcess(ctx context.Context, id uint64, change string) (A
 func (c *Client) ResumeProcesses(ctx context.Context) (Answer, error) {
 	return c.answer(c.Raw(ctx, http.MethodPost, "/v1/processes/resume", nil, nil))
 }
+
+// A Move describes the move of a process from old code into new code.
+type Move struct {
+	OldVersion  int      `json:"oldVersion"` // before the move; 0 if the process ran new code already
+	Differences []string `json:"differences,omitempty"`
+}
+
+// MoveProcess moves a process into new code. If dry is set, it changes nothing.
+func (c *Client) MoveProcess(ctx context.Context, id uint64, dry bool) (m Move, a Answer, err error) {
+	a, err = c.ChangeProcess(ctx, id, fmt.Sprintf("move?dry=%t", dry))
+	if err == nil && a.Code == "" && json.Unmarshal(a.Value, &m) != nil {
+		err = c.foreign(a.Status, a.Body)
+	}
+	return m, a, err
+}

@@ -37,7 +37,8 @@ type Process struct {
 	Waits string // the function for which it waits, such as time.Sleep or bank.Charge; empty if it goes on at once
 	Call  []byte // if that function runs outside of the program: its frame, with the arguments
 	Idle  bool   `json:",omitempty"` // it has begun, but has done nothing but read and sleep
-	Turns uint64 // how often the process has gone on, begun again or counted a failed attempt
+	Turns uint64 // how often the process has gone on, begun again, counted a failed attempt or been moved
+	Moves uint64 `json:",omitempty"` // how many of Turns were moves into new code
 
 	Failed FailedAttempts `json:",omitzero"` // of Call
 
@@ -86,6 +87,9 @@ type FailedAttempts struct {
 
 // IsDue reports whether the process goes on at the time Due. Otherwise, it has failed, or waits only for outside functions or signals.
 func (p *Process) IsDue() bool { return p.Failure == nil && p.Call == nil && !p.Untimed }
+
+// CallTurn identifies the outside call in the field Call. Unlike Turns, it stays the same at a move, so the call goes on.
+func (p *Process) CallTurn() uint64 { return p.Turns - p.Moves }
 
 // IsOutside reports whether the process waits for a function outside of the program.
 func (p *Process) IsOutside() bool { return p.Failure == nil && (p.Call != nil || len(p.Calls) > 0) }

@@ -22,6 +22,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/mirror"
 	"github.com/stateful-entities/sfc/backends/internal/rollback"
+	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/flink"
 	"github.com/stateful-entities/sfc/internal/kafka"
@@ -95,6 +96,7 @@ type Server struct {
 var _ interface {
 	gateway.ClusterExecutor
 	gateway.ProcessExecutor
+	standby.Upgrader
 	gateway.Backuper
 	gateway.Watcher
 	execution.Eraser

@@ -16,6 +16,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/upgrade"
 )
 
 var _ gateway.ProcessExecutor = (*App)(nil)
@@ -108,6 +109,22 @@ func (a *App) Restart(ctx context.Context, id uint64) error {
 // Drop implements [gateway.ProcessExecutor].
 func (a *App) Drop(ctx context.Context, id uint64) error {
 	return a.change(ctx, id, (*mirror.Mirror).Drop)
+}
+
+// Move implements standby.Upgrader.
+func (a *App) Move(ctx context.Context, id uint64, dry bool) (api.Move, error) {
+	if a.mirror == nil {
+		return api.Move{}, errNoMirror
+	}
+	return a.mirror.Move(ctx, id, dry)
+}
+
+// Census implements standby.Upgrader.
+func (a *App) Census(ctx context.Context) (c *upgrade.Census, err error) {
+	if a.mirror != nil && a.hasFeed() {
+		c, err = a.mirror.Census(ctx)
+	}
+	return c, err
 }
 
 // Held implements [gateway.ProcessExecutor].

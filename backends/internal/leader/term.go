@@ -37,7 +37,7 @@ type term struct {
 	scheduler *process.Scheduler
 	turns     sync.WaitGroup
 	storing   atomic.Int64      // see Storing
-	calling   map[uint64]uint64 // by process: the field Turns of the one whose outside call the scheduler knows; guarded by Leader.mu
+	calling   map[uint64]uint64 // by process: the CallTurn of the one whose outside call the scheduler knows; guarded by Leader.mu
 
 	mu    sync.Mutex
 	asked map[uint64]int // by process: number of turns that were asked for, and whose results the replica lacks
@@ -48,11 +48,11 @@ func (t *term) takeOver(quiet time.Duration) error {
 	t.scheduler.Wake()
 	var waiting []*process.Process
 	err := t.db.EachOutside(t.ctx, func(p *process.Process) {
-		if t.calling[p.ID] = p.Turns; p.Goroutines {
+		if t.calling[p.ID] = p.CallTurn(); p.Goroutines {
 			t.scheduler.Inherited(p, quiet)
 			return
 		}
-		waiting = append(waiting, &process.Process{ID: p.ID, Turns: p.Turns, Waits: p.Waits, Call: []byte{}})
+		waiting = append(waiting, &process.Process{ID: p.ID, Turns: p.CallTurn(), Waits: p.Waits, Call: []byte{}})
 	})
 	call := func() {
 		for _, p := range waiting {
@@ -87,15 +87,15 @@ func (t *term) check() error {
 func (t *term) stored(writes []storage.ProcessWrite) {
 	for _, w := range writes {
 		p := w.Process
-		if turns, ok := t.calling[w.ID]; ok && p != nil && turns == p.Turns {
-			continue // a report
+		if turns, ok := t.calling[w.ID]; ok && p != nil && turns == p.CallTurn() && (p.Call != nil || p.Moves == 0) {
+			continue // a report or a move; after a move, goroutines may need their turn again
 		}
 		if delete(t.calling, w.ID); p == nil {
 			t.scheduler.Ended(w.ID)
 			continue
 		}
 		if p.IsOutside() {
-			t.calling[w.ID] = p.Turns
+			t.calling[w.ID] = p.CallTurn()
 		}
 		t.scheduler.Stored(p)
 	}
@@ -173,8 +173,13 @@ func (t *term) Run(list []*process.Process) error {
 	for _, p := range list {
 		for end := time.Now().Add(t.o.Timeout); ; feed.Sleep(t.ctx, feed.Lease/20) {
 			fail := t.askForTurn(p)
-			if fail == nil || fail.Code == txn.Stale && t.hasChanged(p) {
+			if fail == nil {
 				break
+			}
+			if fail.Code == txn.Stale && t.hasChanged(p) {
+				if p = t.afterMove(p); p == nil {
+					break
+				}
 			}
 			if time.Now().After(end) || t.ctx.Err() != nil {
 				return execution.Errorf("Unavailable", "process %d cannot go on: %s", p.ID, fail.Message)
@@ -214,9 +219,14 @@ func (t *term) launch(p *process.Process) {
 					t.o.OtherVersion()
 				}
 			}
-			if t.awaitChange(p, pause) {
+			if !t.awaitChange(p, pause) {
+				continue
+			}
+			moved := t.afterMove(p)
+			if moved == nil {
 				break
 			}
+			p = moved
 		}
 		t.mu.Lock()
 		defer t.mu.Unlock()
@@ -225,6 +235,19 @@ func (t *term) launch(p *process.Process) {
 		}
 		t.scheduler.Wake()
 	})
+}
+
+// afterMove returns the present revision of p with the outcome of its outside call, if a move has overtaken the turn for that. Otherwise it returns nil.
+func (t *term) afterMove(p *process.Process) *process.Process {
+	if p.Answer == nil && p.Fault == nil && p.Refused == nil && !p.CountOnly || p.Call == nil {
+		return nil
+	}
+	now, err := t.db.ProcessAt(p.Address)
+	if err != nil || now == nil || now.Moves == p.Moves || now.CallTurn() != p.CallTurn() {
+		return nil
+	}
+	now.Answer, now.Fault, now.Refused, now.Failed, now.CountOnly = p.Answer, p.Fault, p.Refused, p.Failed, p.CountOnly
+	return now
 }
 
 // askForTurn asks the engine once for a turn of p. If the program cannot let p go on, the process fails instead.

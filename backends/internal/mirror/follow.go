@@ -237,7 +237,7 @@ func (m *Mirror) apply(r *replica, b kafka.Batch) error {
 		err = u.store()
 	}
 	for _, a := range u.told {
-		if p, err := r.db.Process(a.Process); err == nil && (p.Turns == a.Turns || len(p.Calls) > 0) {
+		if p, err := r.db.Process(a.Process); err == nil && (p.CallTurn() == a.Turns || len(p.Calls) > 0) {
 			m.attempts[a.Process] = a
 		}
 	}
@@ -427,7 +427,7 @@ func (u *update) store() error {
 		u.Changed(u.types[w.Type.Name], w.Key)
 	}
 	for _, w := range u.Update.Processes {
-		if w.Process == nil || w.Process.Turns != u.attempts[w.ID].Turns {
+		if w.Process == nil || w.Process.CallTurn() != u.attempts[w.ID].Turns {
 			delete(u.attempts, w.ID)
 		}
 	}

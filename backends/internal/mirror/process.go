@@ -17,6 +17,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
@@ -112,24 +113,50 @@ func (m *Mirror) abandon(ctx context.Context, id uint64, restart bool) error {
 	})
 }
 
-// change replaces a process by the result of f, or removes it if that is nil. It only tries again if the engine has certainly changed nothing.
+// Census returns the versions of the program that matter for its processes, and where these are.
+func (m *Mirror) Census(ctx context.Context) (c *upgrade.Census, err error) {
+	err = m.read(ctx, func(db *storage.Engine) error { c, err = db.Census(ctx); return err })
+	return c, err
+}
+
+// Move takes a process from old code into new code, unless dry is set.
+func (m *Mirror) Move(ctx context.Context, id uint64, dry bool) (move api.Move, err error) {
+	err = m.replace(ctx, id, func(db *storage.Engine, p *process.Process) (after *process.Process, err error) {
+		if after, move, err = db.Moved(p); dry || move.OldVersion == 0 {
+			after = p
+		}
+		return after, err
+	})
+	return move, err
+}
+
+// change is like replace for a process that is retried, restarted or dropped.
 func (m *Mirror) change(ctx context.Context, id uint64, f func(process.Process) (*process.Process, error)) error {
+	return m.replace(ctx, id, func(db *storage.Engine, p *process.Process) (*process.Process, error) {
+		after, err := f(*p)
+		if err != nil || after == nil {
+			return nil, err
+		}
+		if err := db.Adopt(after); err != nil {
+			return nil, storage.OtherVersion(id, err)
+		}
+		_, _ = db.TakeNewCode(after, true) // if the new code is not just a fix, the process stays in the old
+		return after, nil
+	})
+}
+
+// replace replaces a process by the result of f, or removes it if that is nil. It does nothing if f returns its argument. It only tries again if the
+// engine has certainly changed nothing.
+func (m *Mirror) replace(ctx context.Context, id uint64, f func(*storage.Engine, *process.Process) (*process.Process, error)) error {
 	for end := time.Now().Add(m.o.Timeout); time.Now().Before(end); feed.Sleep(ctx, feed.Lease/50) {
 		var before, after *process.Process
 		err := m.read(ctx, func(db *storage.Engine) (err error) {
-			if before, err = db.Process(id); err != nil {
-				return err
+			if before, err = db.Process(id); err == nil {
+				after, err = f(db, before)
 			}
-			if after, err = f(*before); err != nil || after == nil {
-				return err
-			}
-			if err := db.Adopt(after); err != nil {
-				return storage.OtherVersion(id, err)
-			}
-			_, _ = db.TakeNewCode(after, true) // if the new code is not just a fix, the process stays in the old
-			return nil
+			return err
 		})
-		if err != nil {
+		if err != nil || after == before {
 			return err
 		}
 		kind := txn.Replace

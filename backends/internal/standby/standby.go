@@ -8,6 +8,8 @@ import (
 	"crypto/tls"
 	"time"
 
+	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
@@ -62,6 +64,14 @@ type Term struct {
 	Change     ChangeFunc // nil if changes are not published
 }
 
+// An Upgrader is an executor whose processes outlive a version of their program.
+type Upgrader interface {
+	// Census returns nil if this server does not know the processes.
+	Census(ctx context.Context) (*upgrade.Census, error)
+	// Move takes a process from old code into new code, unless dry is set. The error is Conflict if its variables do not fit.
+	Move(ctx context.Context, id uint64, dry bool) (api.Move, error)
+}
+
 // An Engine is the storage engine during a term. Methods that read without running a request must follow [Log.Confirm].
 type Engine interface {
 	execution.ProcessExecutor
@@ -70,6 +80,7 @@ type Engine interface {
 	execution.Finalizer
 	execution.Eraser
 	execution.Backuper
+	Upgrader
 	Outbox
 	// Drain begins no further outside calls, and lets the running ones finish; see process.Scheduler.Drain.
 	Drain(ctx context.Context)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -20,6 +21,7 @@ var _ interface {
 	execution.Finalizer
 	execution.Eraser
 	execution.Backuper
+	standby.Upgrader
 } = (*node)(nil)
 
 // confirmed calls f once the log has confirmed that this server leads. Requests need no such step, because their group waits for the log.
@@ -105,6 +107,16 @@ func (n *node) Restart(ctx context.Context, id uint64) error {
 
 func (n *node) Drop(ctx context.Context, id uint64) error {
 	return n.confirmed(ctx, func(e standby.Engine) error { return e.Drop(ctx, id) })
+}
+
+func (n *node) Move(ctx context.Context, id uint64, dry bool) (m api.Move, err error) {
+	err = n.confirmed(ctx, func(e standby.Engine) error { m, err = e.Move(ctx, id, dry); return err })
+	return m, err
+}
+
+func (n *node) Census(ctx context.Context) (c *upgrade.Census, err error) {
+	err = n.confirmed(ctx, func(e standby.Engine) error { c, err = e.Census(ctx); return err })
+	return c, err
 }
 
 func (n *node) Resume(ctx context.Context) error {

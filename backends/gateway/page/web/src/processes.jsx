@@ -13,7 +13,7 @@ function Process({ p, change }) {
   const [sure, setSure] = useState(false)
   return <tr class={p.code ? 'failed' : ''}>
     <td class="number">{String(p.id)}</td>
-    <td><code>{p.method}</code></td>
+    <td><code>{p.method}</code>{p.oldVersion > 0 && <div class="dim">old code of version {String(p.oldVersion)}</div>}</td>
     <td>{p.code ? <Trouble problem={p} /> : <>{state(p)}{p.detail && <div class="dim">{p.detail}</div>}</>}</td>
     <td class="wide">{p.entity && <Entity name={p.entity} />}</td>
     <td><span class="refs">
