@@ -96,9 +96,9 @@ func upgradeProcesses(t *testing.T) {
 
 	out := run("other", "", "ps")
 	require.Contains(t, out[0], "refused: ")
-	require.Contains(t, out[0], "function ship (app.go:28) has changed (1 waiting: ")
+	require.Regexp(t, `ship waits for time.Sleep \(app.go:30\).*--previous.*1 waiting: `, out[0])
 	out = run("renamed", "", "ps")
-	require.Contains(t, out[0], "there is no function Order.expire any more (1 waiting: ")
+	require.Contains(t, out[0], "Order.expire has not begun (app.go:26)")
 
 	// Held processes do not go on, and lose nothing.
 	out = run("other", "HOLD=1 AHEAD=3h", "get Order a", "3 Order.Note a [\"held\"]", "ps")
@@ -116,7 +116,7 @@ func upgradeProcesses(t *testing.T) {
 	// The program with another body can begin the process again.
 	data = held
 	out = run("other", "HOLD=1 AHEAD=3h", "resume", "restart 1", "resume", `until Order a expired","packed pen`, "ps")
-	require.Contains(t, out[0], "has changed (1 waiting: ")
+	require.Contains(t, out[0], "ship waits for time.Sleep")
 	require.Equal(t, []string{"<nil>", "<nil>"}, out[1:3])
 	require.JSONEq(t, `{"id":"a","log":["packed pen","held","expired","packed pen"]}`, out[3])
 	require.Contains(t, out[4], `1 ship {"o":"a","i":{"Name":"pen"}}`)
@@ -125,9 +125,9 @@ func upgradeProcesses(t *testing.T) {
 	data = filepath.Join(t.TempDir(), "data")
 	run("v1", "", `1 NewOrder - ["b"]`, `2 Order.Later b []`)
 	out = run("less", "", "ps")
-	require.Contains(t, out[0], "the function literal in Order.Later that was at app.go:23 has changed or is gone (1 waiting: ")
+	require.Contains(t, out[0], "a function literal in Order.Later has not begun (app.go:23)")
 	out = run("edited", "", "ps") // as many literals as before, and one at the same position
-	require.Contains(t, out[0], "the function literal in Order.Later that was at app.go:23 has changed or is gone (1 waiting: ")
+	require.Contains(t, out[0], "a function literal in Order.Later has not begun (app.go:23)")
 	out = run("more", "AHEAD=3h", "until Order b last", "ps")
 	require.JSONEq(t, `{"id":"b","log":["later","last"]}`, out[0])
 	require.Equal(t, "<nil>", out[1])
@@ -141,7 +141,7 @@ func upgradeProcesses(t *testing.T) {
 	// A function literal in a variable must be unchanged, too: it has the variables that the old one used.
 	run("v1", "", `5 NewOrder - ["d"]`, `6 Order.Undo d []`, `until Order d second`)
 	out = run("undone", "", "ps")
-	require.Contains(t, out[0], "the function literal in undoing that was at app.go:53 has changed or is gone (1 waiting: ")
+	require.Contains(t, out[0], "undo waits for time.Sleep (app.go:48)")
 	out = run("v1", "AHEAD=3h", `until Order d undo`)
 	require.JSONEq(t, `{"id":"d","log":["firstsecond","undo first"]}`, out[0])
 }

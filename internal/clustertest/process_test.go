@@ -27,8 +27,12 @@ func TestOperatingProcesses(t *testing.T) {
 			t.Run("a stuck payment", func(t *testing.T) { testStuckPayment(t, exe, target) })
 			t.Run("giving up", func(t *testing.T) { testGivingUp(t, startNode(t, exe, durable(t, target)...)) })
 			t.Run("upgrades", func(t *testing.T) {
-				changed := b.pay(target, "func (t *Till) remind() { t.Expired++ }", "func (t *Till) remind() { t.Expired += 10 }")
-				testUpgrades(t, exe, changed, b.pay(target, `o.note("delivered")`, `o.note("on its way"); o.note("delivered")`), durable(t, target))
+				changed := b.pay(target, "func (t *Till) remind() { t.Expired++ }", "func (t *Till) remind() { t.Expired += 10 }", `"begun"`, `"started"`, `"mail"`, `"letter"`)
+				forgetful := b
+				forgetful.flags = []string{"--drop-old-code"}
+				unfit := forgetful.pay(target, "time.Sleep(time.Hour)", `time.Sleep(2 * time.Hour); o.note("on its way")`)
+				testUpgrades(t, exe, changed, unfit, durable(t, target))
+				testMoveIntoNewCode(t, exe, changed, durable(t, target))
 			})
 		})
 	}
@@ -143,7 +147,7 @@ func testGivingUp(t *testing.T, n *node) {
 	require.Equal(t, 1100, till.Expired)
 }
 
-// testUpgrades starts three versions of a program. The second changes a timer's method, and the third a function that sleeps.
+// testUpgrades starts three versions of a program. The second changes a timer's method, and the third a function that sleeps, without keeping its old code.
 func testUpgrades(t *testing.T, first, second, third string, args []string) {
 	args = slices.Clip(append(args, "--virtual-clock"))
 	n := startNode(t, first, args...)
@@ -158,7 +162,7 @@ func testUpgrades(t *testing.T, first, second, third string, args []string) {
 
 	err := newNode(t, third, args...).Restart(t.Context())
 	require.ErrorContains(t, err, "this program cannot continue some processes")
-	require.Regexp(t, `function ship .* has changed \(1 waiting: 2\)`, err.Error())
+	require.Regexp(t, `ship waits for time.Sleep .*--previous.* \(1 waiting: 2\)`, err.Error())
 
 	n = startNode(t, second, args...)
 	n.ok(n.client.Advance(t.Context(), 25*time.Hour))
@@ -177,6 +181,37 @@ func testUpgrades(t *testing.T, first, second, third string, args []string) {
 	n.ok(n.client.ResumeProcesses(t.Context()))
 	n.ok(n.client.Advance(t.Context(), 50*time.Hour))
 	require.Equal(t, []string{"packed", "shipped", "packed", "shipped", "on its way", "delivered"}, n.order("b").Steps)
+}
+
+// testMoveIntoNewCode moves a process while its outside call runs. The second version sends a letter instead of a mail.
+func testMoveIntoNewCode(t *testing.T, first, second string, args []string) {
+	n, bank := startNode(t, first, args...), newBank(t)
+	bank.answer(func(string, int) int { return http.StatusBadGateway })
+	n.call("NewTill", "t")
+	n.call("Place", "o", "t", bank.url, 0)
+	n.processes("1 pay bank.Send")
+	require.NoError(t, n.Stop())
+
+	n = startNode(t, second, append(args, "--hold")...)
+	move, a, err := n.client.MoveProcess(t.Context(), 1, true)
+	n.ok(a, err)
+	require.Contains(t, strings.Join(move.Differences, "\n"), "started")
+	require.Equal(t, 1, n.processes("1 pay bank.Send").Processes[0].OldVersion)
+	a, err = n.client.Get(t.Context(), "/program")
+	n.ok(a, err)
+	require.Contains(t, string(a.Body), `"count":1`)
+	require.NotContains(t, string(a.Body), bank.url)
+
+	before := bank.count("charge/o")
+	bank.answer(func(string, int) int {
+		_, _, _ = n.client.MoveProcess(t.Context(), 1, false) // the steps show whether it has worked
+		return http.StatusOK
+	})
+	n.ok(n.client.ResumeProcesses(t.Context()))
+	n.processes()
+	require.Equal(t, []string{"begun", "charge of o", "letter of o"}, n.order("o").Steps)
+	timeouts := max(0, n.metric(`sfc_outside_attempts_total{outcome="unknown",package="example.com/pay/bank"}`))
+	require.Equal(t, before+1+int(timeouts), bank.count("charge/o"))
 }
 
 // A deployment that has run without a feed gets a version that starts processes. They wait until it has a mirror, which must find them in the engine.

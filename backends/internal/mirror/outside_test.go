@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/internal/leader"
 	"github.com/stateful-entities/sfc/backends/internal/mirror"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/runner/execution"
@@ -107,5 +108,41 @@ func TestUnlimitedAttemptsAreNotStored(t *testing.T) {
 			require.EqualValues(t, 1, p.Turns)
 			return nil
 		}))
+	})
+}
+
+func TestMoveKeepsTheOutsideCall(t *testing.T) {
+	deploy(t, func(t *testing.T, d *deployment) {
+		var attempts atomic.Int64
+		answer, engine := make(chan struct{}), make(chan struct{})
+		m := d.join(fetching(execution.Retries{}, func(context.Context, string) int { attempts.Add(1); <-answer; return 7 }), func(o *mirror.Options) {
+			o.Ask = func(ctx context.Context, r txn.Request) (txn.Answer, *sfc.Error) {
+				if r.Process != nil && r.Process.Answer != nil {
+					<-engine
+				}
+				return d.ask(ctx, r)
+			}
+		})
+		move := func() { // the program has no old code, so Move would do nothing
+			require.NoError(t, m.Read(t.Context(), func(db *storage.Engine) error {
+				p, err := db.Process(1)
+				require.NoError(t, err)
+				after, _, err := db.Moved(p)
+				_, fail := d.ask(t.Context(), leader.Request(txn.Replace, p, after))
+				require.Nil(t, fail)
+				return err
+			}))
+			settle()
+		}
+		d.collect("ann")
+		settle()
+		move() // during the call
+		close(answer)
+		settle()
+		move() // overtakes its result
+		close(engine)
+		settle()
+		require.Equal(t, "7", d.balance("ann"))
+		require.EqualValues(t, 1, attempts.Load())
 	})
 }

@@ -217,7 +217,7 @@ func upgrades(g generated) {
 
 	s = g.replace(s, "hasty", "--hold")
 	s.shows("/v1/processes", `"held":true`)
-	require.Contains(g, s.send("POST", "/v1/processes/resume", ""), "has changed")
+	require.Contains(g, s.send("POST", "/v1/processes/resume", ""), "cannot continue some processes")
 	require.Contains(g, s.send("POST", "/v1/processes/1/restart", ""), "200 ")
 	require.Contains(g, s.send("POST", "/v1/processes/resume", ""), "200 ")
 	s.shows("/v1/Job/j", `"Done":3,`)
