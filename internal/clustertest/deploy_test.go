@@ -19,6 +19,7 @@ func payVersions(t *testing.T, target string) (first, moved, unfit string) {
 	const start = "go ship(o)"
 	const literal = `go func() { time.Sleep(time.Hour); o.note("woken") }()`
 	b := newBuilder(t)
+	b.flags = []string{"--drop-old-code"}
 	return b.pay(target, start, literal), b.pay(target, start, `go func() { o.note("a"); o.note("b") }(); `+literal), b.pay(target, start, "")
 }
 

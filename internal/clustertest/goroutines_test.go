@@ -232,6 +232,7 @@ func testUpgradedFlows(t *testing.T, b builder, first string) {
 	waitingFlows(n)
 	require.NoError(t, n.Stop())
 
+	b.flags = []string{"--drop-old-code"}
 	err := newNode(t, b.flows("native", `offers <- offer`, `offers <- offer + "!"`), args...).Restart(t.Context())
 	require.ErrorContains(t, err, "this program cannot continue some processes")
 	require.ErrorContains(t, err, "quote")
