@@ -121,7 +121,7 @@ func (m *Mirror) Census(ctx context.Context) (c *upgrade.Census, err error) {
 
 // Move takes a process from old code into new code, unless dry is set.
 func (m *Mirror) Move(ctx context.Context, id uint64, dry bool) (move api.Move, err error) {
-	err = m.replace(ctx, id, func(db *storage.Engine, p *process.Process) (after *process.Process, err error) {
+	err = m.replaceProcess(ctx, id, func(db *storage.Engine, p *process.Process) (after *process.Process, err error) {
 		if after, move, err = db.Moved(p); dry || move.OldVersion == 0 {
 			after = p
 		}
@@ -130,9 +130,9 @@ func (m *Mirror) Move(ctx context.Context, id uint64, dry bool) (move api.Move, 
 	return move, err
 }
 
-// change is like replace for a process that is retried, restarted or dropped.
+// change is like replaceProcess for a process that is retried, restarted or dropped.
 func (m *Mirror) change(ctx context.Context, id uint64, f func(process.Process) (*process.Process, error)) error {
-	return m.replace(ctx, id, func(db *storage.Engine, p *process.Process) (*process.Process, error) {
+	return m.replaceProcess(ctx, id, func(db *storage.Engine, p *process.Process) (*process.Process, error) {
 		after, err := f(*p)
 		if err != nil || after == nil {
 			return nil, err
@@ -145,9 +145,9 @@ func (m *Mirror) change(ctx context.Context, id uint64, f func(process.Process) 
 	})
 }
 
-// replace replaces a process by the result of f, or removes it if that is nil. It does nothing if f returns its argument. It only tries again if the
+// replaceProcess replaces a process by the result of f, or removes it if that is nil. It does nothing if f returns its argument. It only tries again if the
 // engine has certainly changed nothing.
-func (m *Mirror) replace(ctx context.Context, id uint64, f func(*storage.Engine, *process.Process) (*process.Process, error)) error {
+func (m *Mirror) replaceProcess(ctx context.Context, id uint64, f func(*storage.Engine, *process.Process) (*process.Process, error)) error {
 	for end := time.Now().Add(m.o.Timeout); time.Now().Before(end); feed.Sleep(ctx, feed.Lease/50) {
 		var before, after *process.Process
 		err := m.read(ctx, func(db *storage.Engine) (err error) {
