@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -22,6 +24,7 @@ import (
 const clusterTargets = `package main
 
 import (
+	"example.com/samples/edited"
 	"example.com/samples/library"
 
 	"github.com/stateful-entities/sfc/backends/beam/pipeline"
@@ -30,11 +33,14 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-var targets = map[string]func() gateway.Target{"native": library.Target, "statefun": on(server.Target), "beam": on(pipeline.Target)}
+var targets = map[string]func() gateway.Target{
+	"native": library.Target, "statefun": on(library.Target, server.Target), "beam": on(library.Target, pipeline.Target),
+	"edited statefun": on(edited.Target, server.Target), "edited beam": on(edited.Target, pipeline.Target),
+}
 
-func on(target func(*runner.Program, []byte, runner.Limits) gateway.Target) func() gateway.Target {
+func on(program func() gateway.Target, target func(*runner.Program, []byte, runner.Limits) gateway.Target) func() gateway.Target {
 	return func() gateway.Target {
-		native := library.Target()
+		native := program()
 		t := target(native.Program, native.IR, native.Limits)
 		t.Outside = native.Outside
 		return t
@@ -51,6 +57,7 @@ func TestProcessesOfClusters(t *testing.T) {
 	r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./jobs", Outside: []string{path + "/jobs/bank"}})
 	require.NoError(t, err)
 	writeLibrary(t, r.Program, path+"/library", filepath.Join(dir, "library"))
+	writeLibrary(t, jobs.upgrade(t, dir, slices.Concat(afterWaits, beforeWaits)...), path+"/edited", filepath.Join(dir, "edited"))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "targets.go"), []byte(clusterTargets), 0o600))
 	exe := filepath.Join(dir, "samples")
 	out, err := module.BuildQuickly(t.Context(), dir, exe)
@@ -65,6 +72,8 @@ func TestProcessesOfClusters(t *testing.T) {
 		"statefun":              {statefun, "statefun", statefun.folder},
 		"beam":                  {beam, "beam", beam.folder},
 		"beam without a mirror": {beam, "beam", func(*testing.T, string) {}}, // loads the snapshot and the feed
+		"edited statefun":       {statefun, "edited statefun", statefun.folder},
+		"edited beam":           {beam, "edited beam", beam.folder},
 		"backup of statefun":    {statefun, "native", statefun.restore},
 		"backup of beam":        {beam, "native", beam.restore},
 	} {
@@ -72,12 +81,16 @@ func TestProcessesOfClusters(t *testing.T) {
 			t.Parallel()
 			data := filepath.Join(t.TempDir(), "data")
 			c.fill(t, data)
-			var flags []string
-			if c.target == "beam" {
+			var flags, edits []string
+			target, edited := strings.CutPrefix(c.target, "edited ")
+			if edited {
+				edits = afterWaits
+			}
+			if target == "beam" {
 				flags = []string{"--kafka", c.broker(t, shard.NamesOf(r.Program.ID))}
 			}
 			require.NoError(t, c.tryServe(t, exe, c.target, data, func(client *calls.Client) {
-				checkJobs(t, func(use func(*calls.Client)) { use(client) })
+				checkEditedJobs(t, func(use func(*calls.Client)) { use(client) }, edits)
 			}, flags...))
 		})
 	}

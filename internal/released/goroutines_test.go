@@ -15,18 +15,33 @@ import (
 // mistaken has processes in functions that the release compiled wrongly, so that the same source gives other code today.
 var mistaken = stored{"a210fe60", "mistaken"}
 
-// checkJobs restarts the program halfway, when its processes have frames and values of both the release and today's code.
-func checkJobs(t *testing.T, start start) {
+// mistakenKept has the IR of mistaken, compiled with that of the release as the previous version.
+var mistakenKept = stored{"e62e5706", "mistaken"}
+
+var jobs = stored{"a210fe60", "jobs"}
+
+// Edits of jobs, as pairs of a text and its replacement. The stored processes must take the first, and none of the second.
+var (
+	afterWaits  = []string{"no decision", "too late", `"counted `, `"total `, `"sum `, `"paid `, `"digits `, `"number `, "audit: ", "review: "}
+	beforeWaits = []string{`"tick"`, `"tock"`, "ended := 0", "ended := 10", `"ended "`, `"over "`, "NewWeighted(3)", "NewWeighted(6)", `"served"`, `"done"`}
+)
+
+func checkJobs(t *testing.T, start start) { checkEditedJobs(t, start, nil) }
+
+// checkEditedJobs restarts the program halfway, when its processes have frames and values of both the release and today's code.
+func checkEditedJobs(t *testing.T, start start, edits []string) {
 	start(func(c *calls.Client) {
 		play(t, c, "jobs/prepare.txt")
-		resume(t, c, "jobs/check.txt")
+		resume(t, c, "jobs/check.txt", edits...)
 	})
-	start(func(c *calls.Client) { finish(t, c, "jobs/again.txt") })
+	start(func(c *calls.Client) { finish(t, c, "jobs/again.txt", edits...) })
 }
 
-// testMistaken checks that the processes finish in the code of the release. The source may be refused, but that must not harm them.
+// testMistaken checks that the processes finish in the code of the release. Without the previous IR the source may be refused, but that must not harm them.
 func testMistaken(t *testing.T, exe string) {
-	for name, program := range map[string]string{"IR": mistaken.fromIR(), "library": mistaken.library(), "source": mistaken.fromSource()} {
+	for name, program := range map[string]string{
+		"IR": mistaken.fromIR(), "library": mistaken.library(), "source": mistaken.fromSource(), "kept": mistaken.upgraded(), "stored and kept": mistakenKept.fromIR(),
+	} {
 		t.Run(name, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "data")
 			mistaken.folder(t, dir)
@@ -43,15 +58,15 @@ func testMistaken(t *testing.T, exe string) {
 }
 
 // resume lets the processes go on, and plays a script.
-func resume(t *testing.T, c *calls.Client, script string) {
+func resume(t *testing.T, c *calls.Client, script string, edits ...string) {
 	_, err := c.ResumeProcesses(t.Context())
 	require.NoError(t, err)
-	play(t, c, script)
+	play(t, c, script, edits...)
 }
 
 // finish is like resume, and checks that no process is left.
-func finish(t *testing.T, c *calls.Client, script string) {
-	resume(t, c, script)
+func finish(t *testing.T, c *calls.Client, script string, edits ...string) {
+	resume(t, c, script, edits...)
 	list, err := c.Processes(t.Context(), 0, false)
 	require.NoError(t, err)
 	assert.Empty(t, list.Processes)

@@ -22,7 +22,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}, {"6a4b7a0", "notices"}, {"4239056", "routes"}, {"a210fe60", "jobs"}}
+var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}, {"6a4b7a0", "notices"}, {"4239056", "routes"}, jobs}
 
 // TestNative opens each sample with the program in each of its forms, checks the values, and lets the processes go on.
 func TestNative(t *testing.T) {
@@ -54,6 +54,11 @@ func TestNative(t *testing.T) {
 		}
 	}
 	t.Run(mistaken.String(), func(t *testing.T) { testMistaken(t, exe) })
+	t.Run(jobs.String()+"/edited", func(t *testing.T) {
+		dir := filepath.Join(t.TempDir(), "data")
+		jobs.folder(t, dir)
+		checkEditedJobs(t, func(use func(*calls.Client)) { jobs.serve(t, exe, jobs.upgraded(), dir, use) }, afterWaits)
+	})
 	t.Run("backend of d2c7477", func(t *testing.T) {
 		dir := t.TempDir()
 		start := func(use func(*calls.Client)) { nativeSamples[0].serve(t, exe, "journal", dir, use) }
@@ -174,11 +179,11 @@ func (s stored) tryServe(t *testing.T, exe, program, dir string, use func(*calls
 	return nil
 }
 
-// play sends the requests of a script in testdata, and checks the answers.
-func play(t *testing.T, c *calls.Client, name string) {
+// play sends the requests of a script in testdata, and checks the answers. edits are pairs of a text in the script and its replacement.
+func play(t *testing.T, c *calls.Client, name string, edits ...string) {
 	text, err := os.ReadFile(filepath.Join("testdata", name))
 	require.NoError(t, err)
-	script, err := calls.Parse(name, text)
+	script, err := calls.Parse(name, []byte(strings.NewReplacer(edits...).Replace(string(text))))
 	require.NoError(t, err)
 	failures, err := calls.Run(t.Context(), script, c.Do, nil)
 	require.NoError(t, err)
