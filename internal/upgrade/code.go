@@ -83,6 +83,11 @@ func filter[T any](list []T, keep func(T) bool) []T {
 
 func (v *version) waits(f *ir.Func) bool { return v.facts.Func(f.Name).Waits }
 
+// canStart reports whether the generated code certainly has a frame for f.
+func (v *version) canStart(f *ir.Func) bool {
+	return v.started[f] || v.facts.Func(f.Name).Suspends || f.Exported
+}
+
 func (v *version) layout(f *ir.Func) string {
 	return cached(v.layouts, f, func() string { return v.facts.BodyHash(f) })
 }

@@ -96,7 +96,7 @@ func (p *pair) identify(f, g *ir.Func, strict bool) error {
 	switch {
 	case g == nil && isPart(f):
 		return errors.New("the function literal is gone, or cannot be told from another one that has changed")
-	case g == nil || !p.new.started[g] && !p.new.facts.Func(g.Name).Suspends && !g.Exported:
+	case g == nil || !p.new.canStart(g):
 		return fmt.Errorf("the new code does not start %s", inWords(f))
 	case p.fitsArguments(f, g) != nil, !isPart(f) && (!strict || !p.old.waits(f) || isLibrary(f)):
 		return p.fitsArguments(f, g)
@@ -176,6 +176,9 @@ func (x *placer) process(m *stack.Mapping, g *ir.Func) (*stack.Mapping, error) {
 	to := x.names(m, g)
 	if isMissing(g) {
 		return nil, unreachable(g)
+	}
+	if g.Self == "" && !x.new.canStart(g) {
+		return nil, fmt.Errorf("the new code does not start it, and %w", errNotKept)
 	}
 	if err := x.fitsArguments(x.root, g); err != nil || !hasBegun(m.Outline) {
 		return to, cmp.Or(err, unreachable(x.new.missingIn(g)))

@@ -12,10 +12,12 @@ import (
 
 // Each goroutine has its own number l. Only the effects with the same number have an order.
 const randomHeader = `package p
-import ("fmt"; "log"; "sync"; "time"; "MODULE/out")
+import ("context"; "errors"; "fmt"; "log"; "slices"; "sync"; "time"; "MODULE/out")
 type _ log.Logger
 type _ sync.Mutex
 type _ out.Effects
+type _ context.Context
+var errLate = errors.New("late")
 //sfc:entity
 type Job struct { ID string; N int }
 func NewJob(id string) *Job { return &Job{ID: id} }
@@ -26,6 +28,10 @@ func (j *Job) check(x int) { if x%2 == 0 { panic(x) } }
 func both(j *Job, l int, p *int) { *p = j.add(l, 0, j.add(l, 1, *p)) }
 type link struct { n *int; s []int; next *link }
 func twice(f func()) { f(); f() }
+func Idle() { go func() { twice(func() { time.Sleep(1) }) }() } // twice and upTo wait in every version
+func Count() { go func() { for range upTo(1) { time.Sleep(1) } }() }
+func upTo(n int) func(func(int) bool) { return func(yield func(int) bool) { for i := 0; i < n && yield(i); i++ {} } }
+func search(s []int, f func(int, int) int) int { return slices.MaxFunc(s, f) }
 `
 
 // A statement is a text in which § is its constant, ¶ its unique number, @ the number of its process, and each … one of its blocks. Names that end
@@ -38,7 +44,7 @@ type statement struct {
 
 const (
 	// memory declares the variables that all statements may use, and digest reads them.
-	memory = "y′ := x′ + 1\ns′ := make([]int, 3, 5)\nu′, p′ := s′[1:], &y′\nn′ := &link{n: &s′[2], s: u′}\nn′.next = n′\n"
+	memory = "y′ := x′ + 1\ns′ := make([]int, 3, 5)\nu′, p′ := s′[1:], &y′\nn′ := &link{n: &s′[2], s: u′}\nn′.next = n′\n_ = p′\n"
 	digest = "x′ + 2*y′ + 3**p′ + 5*s′[1] + 7*u′[0] + 11**n′.next.n + 13*s′[:4][3]"
 	sleep  = "time.Sleep(§ * time.Second)"
 	charge = "x′ = j.add(l, §, x′)"
@@ -49,6 +55,7 @@ var (
 		sleep, sleep, sleep, charge, charge, "j.add(l, §, *p′)", "y′ += j.add(l, §, u′[0]) - j.add(l, 0, y′)", "both(j, l, p′)",
 		"x′ += out.Send(l, §+y′)", "if err := out.Try(l, §+x′); err != nil {\nx′++\n}",
 		"x′ += §", "*p′ += x′ + §", "p′ = &s′[§%3]", "u′[0] += § + x′", "u′ = append(u′[:2], x′+§)", "n′.s[1] += §", "x′, y′ = y′, x′",
+		"x′ += search(s′, func(a, b int) int { return (a+§)%3 - (b+§)%3 })", "x′ = later@(x′) + len(later@(u′))",
 		"x′ = pure@(x′)", "x′ += rate@", "x′ = table@[x′&1](x′)", "defer j.add(l, §, x′)",
 		"select {\ncase <-make(chan int):\ncase <-time.After(§ * time.Second):\nx′++\n}",
 	}
@@ -62,6 +69,14 @@ var (
 		"{\nv′ := limit@\n…if v′ == limit@ {\nx′ += v′.s[0]\n}\n}",
 		"{\nv′, w′ := stepOf@(0), table@[§%2]\n…x′ += w′(v′.size@())\n}",
 		"{\nf′ := func() {\n…x′ += §\n}\n…f′()\n}",
+		"for i′ := range upTo(2) {\nfunc() {\n…x′ += i′\n}()\n}",
+		"for i′, v′ := range map[int]int{§: x′} {\n…x′ += i′ + v′\n}",
+		"{\nf′, g′ := stepOf@(§).do@, slow@{x′}.size@\n…y′ = f′(j, l)\nx′ += g′()\n}",
+		"{\ntype pair struct{ a, b§ int }\nv′ := []any{pair{x′, §}, struct{ c§ *int }{p′}}\n…x′ += v′[0].(pair).a + *v′[1].(struct{ c§ *int }).c§\n}",
+		"{\nv′ := [2]int{x′, §}\nw′ := v′\nv′[§%2]++\n…x′ += v′[0] - 2*w′[§%2]\n}",
+		"{\nv′ := fmt.Errorf(`§: %w`, errLate)\n…if errors.Is(v′, errLate) {\nx′ += len(v′.Error())\n}\n}",
+		"{\nc′, f′ := context.WithTimeout(context.Background(), §*time.Second)\n…<-c′.Done()\nf′()\n}",
+		"{\nc′ := make(chan int)\ntime.AfterFunc(5*time.Second, func() { c′ <- § })\n…x′ += <-c′\n}",
 		"twice(func() {\n…x′ += §\n})",
 		"func() {\ndefer func() {\nif recover() != nil {\nx′ += §\n}\n…x′++\n}()\n…j.check(x′)\nif x′%3 > 0 {\npanic(§)\n}\n}()",
 		"{\nc′ := make(chan int, §%2)\ngo func(l, x′ int) {\n" + memory + "func() {\n…x′++\n}()\nc′ <- " + digest + "\n}(l*1000+¶, x′)\n…x′ += <-c′\n}",
@@ -78,10 +93,11 @@ var (
 		"func (q quick@) do@(*Job, int) int { return int(q) + § }\nfunc (quick@) size@() int { return § }",
 		"type step@ interface { do@(*Job, int) int; size@() int }\ntype slow@ struct{ n int }\ntype quick@ int\nfunc (slow@) size@() int { return § }",
 		"func stepOf@(n int) step@ {\nif (n+§)%3 == 0 {\nreturn quick@(n)\n}\nreturn slow@{n}\n}",
+		"func later@[T any](v T) T {\n" + sleep + "\nreturn v\n}",
 		"func pure@(n int) int { return n*§%1000 }",
 		"var rate@, limit@ = §, &link{s: []int{§}}",
 		"var table@ = []func(int) int{pure@, func(n int) int { return n + § }}",
-		"func Start@(j *Job) { go run@(j, 0, §) }",
+		"func Start@(j *Job) { go run@(j, 0, @) }", // a transaction, whose edits would not reach a stored process
 	}
 )
 
@@ -106,7 +122,7 @@ func (g *generator) statement(text string, depth int) *statement {
 		var block []*statement
 		for range 1 + g.IntN(2) + 3*max(0, 1-depth) {
 			from := simpleStatements
-			if n := g.IntN(10); n < 4-3*depth {
+			if n := g.IntN(10); n < 5-4*depth {
 				from = compounds
 			} else if n > 7 && depth < 2 {
 				from = helperCalls
@@ -148,7 +164,13 @@ func (g *generator) editHarmlessly(p *randomProcess) {
 // edit makes one edit that may change what has already run.
 func (g *generator) edit(p *randomProcess) {
 	b := pick(g, append(blocksOf(p.Declarations), &p.Declarations[0].Blocks[0]))
-	kind := g.IntN(9)
+	kind := g.IntN(11)
+	if f := p.Declarations[0]; kind > 8 { // fewer variables are stored, though they share memory with the rest
+		for range 4 {
+			f.Text = strings.Replace(f.Text, " + "+pick(g, strings.Split(digest, " + ")[1:]), "", 1)
+		}
+		return
+	}
 	if kind == 0 || len(*b) == 0 {
 		*b = slices.Insert(*b, g.IntN(len(*b)+1), g.statement(pick(g, simpleStatements), 2))
 		return

@@ -135,9 +135,23 @@ func (n *node) onlyReads() bool {
 		x := v.Extern(s.Extern)
 		return !strings.ContainsAny(x.Effects, "wWbpsk") && !slices.ContainsFunc(x.Params, v.hasFunc)
 	case *ir.Call, *ir.Invoke:
-		return v.facts.Func(n.callee().Name).ReadOnly && !v.waits(n.callee())
+		return v.facts.Func(n.callee().Name).ReadOnly && !v.waits(n.callee()) && !v.mayWriteArguments(n.callee())
 	}
 	return false
+}
+
+// mayWriteArguments reports whether f may change memory of its caller. ir.FuncFacts.ReadOnly only covers entities.
+func (v *version) mayWriteArguments(f *ir.Func) bool {
+	if !slices.ContainsFunc(f.Params, func(l *ir.Local) bool { return ir.HasPointers(v.Program, l.Type) }) {
+		return false
+	}
+	return v.facts.Func(f.Name).Recursive || slices.ContainsFunc(v.graph(f).nodes, func(n *node) bool {
+		switch n.step.(type) {
+		case *ir.Jump, *ir.If, *ir.Switch, *ir.Return, *ir.Eval:
+			return false
+		}
+		return !n.logs && !n.onlyReads()
+	})
 }
 
 func (v *version) hasFunc(t *ir.Type) bool {

@@ -36,6 +36,8 @@ func (j *Job) charge(n int) error { j.N += n; return nil }
 func (j *Job) ship(n int) { j.N *= n }
 func (j *Job) Start(amount int) { go run(j, amount) }
 func fee(n int) int { return n / 10 }
+func bump(x *item) int { x.n++; return 1 }
+func label(x *item) string { if x == nil { return "" }; return fmt.Sprint(x.name, fee(int(x.n))) }
 func pause(j *Job) { j.charge(21); time.Sleep(22); j.ship(23) }
 func use(p payer, j *Job) { p.pay(j) }
 func run(j *Job, n int) {
@@ -60,6 +62,10 @@ var edits = []struct {
 	{"after", plain, []string{"ship(n)", "ship(n + 1)"}, "new new"},
 	{"log", plain, []string{"WAIT", `log.Print(fmt.Sprint(n), fee(n), j.N, time.Now()); WAIT`}, "new new"},
 	{"logged error", plain, []string{"j.charge(n)", `if err := j.charge(n); err != nil { log.Print(err.Error()) }`}, "new new"},
+	{"log that reads", "x := &item{}; WAIT; j.ship(x.n)", []string{"WAIT", `log.Print(label(x)); WAIT`}, "new new"},
+	{"log that writes", "x := &item{}; WAIT; j.ship(x.n)", []string{"WAIT", `log.Print(bump(x)); WAIT`}, "new old"},
+	{"logged stop", "t := time.NewTimer(5); WAIT\n<-t.C", []string{"WAIT", `if !t.Stop() { println() }; WAIT`}, "new old old"},
+	{"log that panics", plain, []string{"WAIT", `if n > 5 { log.Panic(n) }; WAIT`}, "new old"},
 	{"log in a loop", "for range n { WAIT; j.ship(1) }", []string{"WAIT", `WAIT; println(1)`}, "new new"},
 	{"other branch", "if n < 0 { j.ship(1); return }; WAIT", []string{"ship(1)", "ship(2)"}, "new new"},
 	{"later defer", plain, []string{"j.ship(n)", "defer j.ship(n); j.ship(1)"}, "new new"},
@@ -88,6 +94,7 @@ var edits = []struct {
 	{"goroutines", "c := make(chan int)\nfor range n { go func() { WAIT; close(c); j.ship(1) }() }\n<-c", []string{"ship(1)", "ship(2)"}, "new old old"},
 	{"last channel", "<-time.After(1)", []string{"<-time.After(1)", "j.ship(1)"}, "new old"},
 	{"renamed function", plain, []string{"run(", "work("}, "old old"},
+	{"no longer started", "go fee(n)", []string{"go fee(n)", "j.ship(fee(n))"}, "unchanged new"},
 	{"started literal", "go func() { WAIT; j.ship(1) }()", []string{"ship(1)", "ship(2)"}, "new new new"},
 	{"swapped literals", "go func() { WAIT; j.ship(1) }()\ngo func() { WAIT; j.ship(2) }()", []string{"ship(1)", "ship(20)", "ship(2)", "ship(10)"}, "new old old old old"},
 	{"timer", "j.timer = time.AfterFunc(1, func() { j.N = 1; j.ship(2) })", []string{"N = 1", "N = 2"}, "unchanged old"},
@@ -149,6 +156,7 @@ func TestEdits(t *testing.T) {
 			}
 			require.Equal(t, e.want, verdicts(now))
 			require.NotContains(t, verdicts(edited), Old, "without the previous IR")
+			require.True(t, e.name != "no longer started" || strings.HasPrefix(verdicts(edited), "refused"), "it has no frame")
 			_, err := codegen.Generate(now, codegen.Options{})
 			require.NoError(t, err)
 
