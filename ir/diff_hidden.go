@@ -101,7 +101,14 @@ func (d *differ) goneAdvice(t, lost *Type) string {
 	case strings.HasPrefix(hidden, "timer_"):
 		return "is gone or has changed: " + usePrevious
 	case hidden != "":
-		return "is gone: keep the field that has it, and the code that makes and uses it"
+		advice := "is gone: keep the field that has it, and the code that makes and uses it"
+		for lost.Elem != nil {
+			lost = lost.Elem
+		}
+		if of := typeArguments(lost); len(of) == 1 && d.old.Type(of[0].Name) != nil && !strings.ContainsAny(of[0].Name, "@[") { // old code may have kept it
+			advice += "; if its element has another name now, say //sfc:was " + of[0].Name + " above that type"
+		}
+		return advice
 	case strings.Contains(name, "@"):
 		return "is gone: keep it as it was, because local types and those without a name cannot be renamed"
 	case slices.ContainsFunc(d.new.Types, func(def *TypeDef) bool { return strings.HasPrefix(def.Name, name+"[") }):
