@@ -126,8 +126,9 @@ func upgradeProcesses(t *testing.T) {
 	run("v1", "", `1 NewOrder - ["b"]`, `2 Order.Later b []`)
 	out = run("less", "", "ps")
 	require.Contains(t, out[0], "a function literal in Order.Later has not begun (app.go:23)")
-	out = run("edited", "", "ps") // as many literals as before, and one at the same position
-	require.Contains(t, out[0], "a function literal in Order.Later has not begun (app.go:23)")
+	out = run("edited", "", "ps") // it has not begun, so it can take the new body, and then the old one again
+	require.Contains(t, out[0], "1 Order.Later$1")
+	run("v1", "", "ps")
 	out = run("more", "AHEAD=3h", "until Order b last", "ps")
 	require.JSONEq(t, `{"id":"b","log":["later","last"]}`, out[0])
 	require.Equal(t, "<nil>", out[1])
