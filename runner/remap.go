@@ -70,7 +70,7 @@ func withoutOffset(err error) error {
 // RemapStack decodes a TurnEnd.Stack as m says, and encodes it in the form of p.
 func RemapStack(p *Program, b []byte, m *stack.Mapping) ([]byte, error) {
 	return p.rewriteStack(b, func(t *Thread, d *Dec) {
-		d.remap = &remap{Mapping: m}
+		d.remap = &remap{Mapping: m, input: b}
 		for _, g := range m.Goroutines {
 			d.remap.frames = append(d.remap.frames, g.Frames...)
 		}
@@ -108,6 +108,7 @@ func (p *Program) rewriteStack(b []byte, read func(*Thread, *Dec)) (rewritten []
 // remap is the state of a decoder that follows a mapping.
 type remap struct {
 	*stack.Mapping
+	input   []byte
 	frames  []stack.Frame // that have not been read
 	current *stack.Frame  // nil between frames
 	starts  []int         // of its stored values, followed by their end
@@ -137,7 +138,15 @@ func (d *Dec) seek(value int) {
 			d.Skip()
 		}
 	}
-	d.i = r.starts[value]
+	if value >= 0 {
+		d.b, d.i = r.input, r.starts[value]
+		return
+	}
+	arguments := &Dec{b: r.Arguments}
+	for range 1 + stack.Argument(value) { // the first item is the pc
+		arguments.Skip()
+	}
+	d.b, d.i = r.Arguments, arguments.i
 }
 
 // Variable precedes each variable at a split point of a function that waits. It reports whether the variable has a value to read.
@@ -147,10 +156,10 @@ func (d *Dec) Variable() bool {
 		return true
 	}
 	value := r.current.Values[r.next]
-	if r.next++; value >= 0 {
+	if r.next++; value != stack.Zero {
 		d.seek(value)
 	}
-	return value >= 0
+	return value != stack.Zero
 }
 
 // constantName reads the name of a place in a package variable.

@@ -20,16 +20,24 @@ type Frame struct {
 	PC      int    `json:"pc"`                // see runner.Frame
 	Pending bool   `json:"pending,omitempty"` // it is an outside call, or has returned; only the last frame of a goroutine can be
 
-	// Values has, for each variable that the function keeps at PC, the index of the stored value that it gets, or -1 for its zero value. Stored is
-	// the number of stored values. If Values is nil, the variables get them in order.
+	// Values has, for each variable that the function keeps at PC, the index of the stored value that it gets, or [Zero], or an [Argument].
+	// Stored is the number of stored values. If Values is nil, the variables get them in order.
 	Values []int `json:"-"`
 	Stored int   `json:"-"`
 }
+
+// Zero stands for the zero value in Frame.Values.
+const Zero = -1
+
+// Argument converts between the index of an argument of the process and the number that stands for it in Frame.Values. Such an argument must
+// have a basic type, or be a reference or a time.
+func Argument(i int) int { return -2 - i }
 
 // A Mapping says how a program reads a process that another version has stored. Its frames correspond one to one to the stored ones, unless it
 // has none.
 type Mapping struct {
 	Outline
+	Arguments []byte // the stored frame with which the process has begun
 	// Dynamic returns the present name of the dynamic type of a stored interface or func value.
 	Dynamic func(name string) (string, error)
 	// Constant returns the present name of a place in a package variable.
@@ -38,5 +46,5 @@ type Mapping struct {
 
 // Same returns the mapping that changes nothing.
 func Same(o Outline) *Mapping {
-	return &Mapping{o, func(name string) (string, error) { return name, nil }, func(name string) string { return name }}
+	return &Mapping{o, nil, func(name string) (string, error) { return name, nil }, func(name string) string { return name }}
 }

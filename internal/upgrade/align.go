@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/stack"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -27,6 +28,10 @@ func (p *pair) alignFrame(q frameQuestion) *frameAnswer {
 			return filter(n.stored, func(x *ir.Local) bool { return key(n.in, x) == key(g, l) })
 		}
 		before, after := alike(a.from), alike(a.to)
+		if len(before) == 0 && q.first && a.to.argument(l) != stack.Zero {
+			a.values = append(a.values, a.to.argument(l))
+			continue
+		}
 		if len(before) != len(after) {
 			a.err = notStored(l, a.to)
 			return a

@@ -13,10 +13,10 @@ import (
 
 // A frameQuestion asks where a frame of f, in a process of root, continues in g.
 type frameQuestion struct {
-	root, f, g *ir.Func
-	pc         int  // 0 if f has returned
-	inside     bool // see match
-	policy     policy
+	root, f, g    *ir.Func
+	pc            int  // 0 if f has returned
+	inside, first bool // see match
+	policy        policy
 }
 
 type frameAnswer struct {
@@ -27,8 +27,8 @@ type frameAnswer struct {
 	err      error
 }
 
-func (x *placer) ask(f *ir.Func, pc int, g *ir.Func, inside bool) *frameAnswer {
-	q := frameQuestion{x.root, f, g, pc, inside, x.policy}
+func (x *placer) ask(f *ir.Func, pc int, g *ir.Func, inside, first bool) *frameAnswer {
+	q := frameQuestion{x.root, f, g, pc, inside, first, x.policy}
 	a := cached(x.frames, q, func() *frameAnswer {
 		if isMissing(g) {
 			return &frameAnswer{err: unreachable(g)}
@@ -55,7 +55,7 @@ func (p *pair) matchFrame(q frameQuestion) *frameAnswer {
 		m.mayDiffer = func(n *node) bool { return n.spawned() != nil && p.old.runsOnce(n.spawned(), q.root) }
 	}
 	if q.pc > 0 {
-		m.wait, m.inside = m.f.splits[q.pc-1], q.inside
+		m.wait, m.inside, m.first = m.f.splits[q.pc-1], q.inside, q.first
 		m.region = m.wait.prefix()
 	}
 	a := &frameAnswer{from: m.wait, open: m.open, err: m.run()}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/stack"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -25,6 +26,7 @@ type match struct {
 	region map[*node]bool // nil means the whole function
 	wait   *node          // the step at which the old frame is, or nil
 	inside bool           // the callee of that step has not returned, so its own frame says how much of it must be the same
+	first  bool           // the frame is the first of its process, so its arguments are stored too
 	// mayDiffer, if not nil, reports whether the closure that a step makes need not be the same. Those that are not go to open.
 	mayDiffer func(*node) bool
 	open      map[*ir.Func]*ir.Func
@@ -252,7 +254,7 @@ func (m *match) values(b *node) ([]int, error) {
 	}
 	values := []int{}
 	for _, l := range b.stored {
-		n, found := s[m.newVar(l.Name)], -1
+		n, found := s[m.newVar(l.Name)], stack.Zero
 		for i, x := range a.stored {
 			// A value that is read twice would not share its memory.
 			if n != 0 && s[m.oldVar(x.Name)] == n && (!slices.Contains(values, i) || !x.Cell && !ir.HasPointers(m.old.Program, x.Type)) {
@@ -261,10 +263,27 @@ func (m *match) values(b *node) ([]int, error) {
 				}
 			}
 		}
-		if found < 0 && (l.Cell || n != m.zero(l.Type)) {
+		if found < 0 && m.first {
+			found = b.argument(l)
+		}
+		if found == stack.Zero && (l.Cell || n != m.zero(l.Type)) {
 			return nil, notStored(l, b)
 		}
 		values = append(values, found)
 	}
 	return values, nil
+}
+
+// argument returns the stack.Argument that l still holds at n, or else stack.Zero.
+func (n *node) argument(l *ir.Local) int {
+	i, t := slices.Index(n.in.Params, l), ir.Underlying(n.in.of.Program, l.Type)
+	if i < 0 || t.Kind > ir.String && t.Kind != ir.RefKind && t.Kind != ir.Time && t.Kind != ir.Duration {
+		return stack.Zero
+	}
+	for before := range n.prefix() {
+		if slices.Contains(before.sets, l.Name) {
+			return stack.Zero
+		}
+	}
+	return stack.Argument(i)
 }

@@ -184,7 +184,7 @@ func (x *placer) process(m *stack.Mapping, g *ir.Func) (*stack.Mapping, error) {
 		return to, cmp.Or(err, unreachable(x.new.missingIn(g)))
 	}
 	if x.policy == certain && !slices.ContainsFunc(m.Goroutines, func(g stack.Goroutine) bool { return g.Main }) { // its function has returned
-		if a := x.ask(x.root, 0, g, false); a.err != nil {
+		if a := x.ask(x.root, 0, g, false, true); a.err != nil {
 			return nil, a.err
 		}
 	}
@@ -243,7 +243,7 @@ func (x *placer) goroutine(from stack.Goroutine, root *ir.Func) (frames []stack.
 		}
 		if frame.Func = g.Name; frame.PC <= 0 {
 			frames, err = append(frames, frame), x.call(f, g, frame)
-		} else if a := x.ask(f, frame.PC, g, i+1 < len(from.Frames) && !from.Frames[i+1].Pending); a.err != nil {
+		} else if a := x.ask(f, frame.PC, g, i+1 < len(from.Frames) && !from.Frames[i+1].Pending, i == 0 && from.Main); a.err != nil {
 			err = a.err
 		} else {
 			frames, caller = append(frames, a.apply(frame)), a.to

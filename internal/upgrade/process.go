@@ -69,6 +69,7 @@ func (c *Chain) Move(p *execution.Process, program *runner.Program, retry bool) 
 // rewrite changes all frames of p, or none.
 func rewrite(p *execution.Process, program *runner.Program, m *stack.Mapping) (err error) {
 	next := *p
+	m.Arguments = p.Arguments
 	next.Function, next.Stack, next.Calls = m.Func, nil, slices.Clone(p.Calls)
 	call := func(function string, arguments *[]byte) {
 		if err == nil && *arguments != nil {

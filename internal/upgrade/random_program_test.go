@@ -87,7 +87,7 @@ var (
 	}
 	// declarations are those of one process. Its function is the first.
 	declarations = []string{
-		"func run@(j *Job, l, x′ int) {\n" + memory + "…time.Sleep(time.Second)\nj.end(§, " + digest + ")\n}",
+		"func run@(j *Job, l, x′, argument int) {\n" + memory + "…time.Sleep(time.Second)\nj.end(§, " + digest + ")\n}",
 		"func wait@(j *Job, l, x′ int) int {\n" + memory + "…time.Sleep(time.Second)\nreturn § + " + digest + "\n}",
 		"func (s slow@) do@(j *Job, l int) int {\nx′ := j.add(l, 0, s.n)\ntime.Sleep(time.Second)\nreturn x′ + §\n}",
 		"func (q quick@) do@(*Job, int) int { return int(q) + § }\nfunc (quick@) size@() int { return § }",
@@ -97,7 +97,7 @@ var (
 		"func pure@(n int) int { return n*§%1000 }",
 		"var rate@, limit@ = §, &link{s: []int{§}}",
 		"var table@ = []func(int) int{pure@, func(n int) int { return n + § }}",
-		"func Start@(j *Job) { go run@(j, 0, @) }", // a transaction, whose edits would not reach a stored process
+		"func Start@(j *Job) { go run@(j, 0, @, 7) }", // a transaction, whose edits would not reach a stored process
 	}
 )
 
@@ -232,6 +232,9 @@ func (g *generator) versions(processes int) []string {
 				g.edit(p)
 			}
 		}
+	}
+	for v := 1; v < len(sources); v++ { // no frame of the first version has this parameter
+		sources[v] = strings.ReplaceAll(sources[v], "j.end(", "j.end(argument+")
 	}
 	return append(sources, sources[0])
 }
