@@ -66,6 +66,7 @@ var edits = []struct {
 	{"log that writes", "x := &item{}; WAIT; j.ship(x.n)", []string{"WAIT", `log.Print(bump(x)); WAIT`}, "new old"},
 	{"logged stop", "t := time.NewTimer(5); WAIT\n<-t.C", []string{"WAIT", `if !t.Stop() { println() }; WAIT`}, "new old old"},
 	{"log that panics", plain, []string{"WAIT", `if n > 5 { log.Panic(n) }; WAIT`}, "new old"},
+	{"log that captures", "f := func() { j.ship(1); n++ }; f(); WAIT; f()", []string{"j.ship(1)", "println(n); j.ship(1)"}, "new old"},
 	{"log in a loop", "for range n { WAIT; j.ship(1) }", []string{"WAIT", `WAIT; println(1)`}, "new new"},
 	{"other branch", "if n < 0 { j.ship(1); return }; WAIT", []string{"ship(1)", "ship(2)"}, "new new"},
 	{"later defer", plain, []string{"j.ship(n)", "defer j.ship(n); j.ship(1)"}, "new new"},
