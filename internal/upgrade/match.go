@@ -142,7 +142,7 @@ func (m *match) meet(known, s numbers) (lost bool) {
 // step compares a and b, and continues behind them.
 func (m *match) step(a, b *node, s numbers) error {
 	equal := func(x, y string) bool { return s[m.oldVar(x)] == s[m.newVar(y)] && s[m.oldVar(x)] != 0 }
-	if !slices.EqualFunc(a.reads, b.reads, equal) || len(a.sets) != len(b.sets) && !(a == m.wait && m.inside) {
+	if !slices.EqualFunc(a.reads, b.reads, equal) || len(a.sets) != len(b.sets) && (a != m.wait || !m.inside) {
 		return difference{}
 	}
 	if err := m.sameOperation(a, b); err != nil {

@@ -1,4 +1,4 @@
-// This file tests the verdicts for edits of a program. Package conformance tests that the processes then do what the verdicts say.
+// This file tests the verdicts for edits of a program. TestRandomEdits checks that the processes then do what the verdicts say.
 
 package upgrade
 
