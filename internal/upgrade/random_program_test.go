@@ -157,9 +157,6 @@ func (g *generator) editHarmlessly(p *randomProcess) {
 	p.Declarations[0].K += g.IntN(2)
 	for range g.IntN(4) {
 		b, text := pick(g, blocksOf(p.Declarations)), pick(g, []string{"// A comment.", `log.Print("here")`, `log.Printf("%d", x′)`})
-		if strings.Contains(text, "x′") { // in a literal, it could change the order of the captured variables, which keeps a process in its old code
-			b = &p.Declarations[len(*b)%2].Blocks[0]
-		}
 		*b = slices.Insert(*b, g.IntN(len(*b)+1), &statement{Text: text})
 	}
 }
