@@ -53,7 +53,7 @@ func (f *Func) described() string {
 }
 
 // ProcessFaults returns why processes that the program old has started may not be able to go on in the program new: at most one reason for
-// each function that processes run.
+// each function that processes run. It only accepts unchanged functions; a server accepts more, as `sfc compat` reports.
 func ProcessFaults(old, new *Program) (faults []string) {
 	before, after, started := Analyze(old), Analyze(new), Started(old)
 	held := before.heldClosures()
