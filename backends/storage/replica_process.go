@@ -102,7 +102,9 @@ func (w *writers) load(e *Engine) error {
 	if w.adopter != nil {
 		return nil
 	}
-	e.reading.RLock()
+	if !e.reading.TryRLock() { // Close waits for the lock, which the caller may hold in a view
+		return e.gone()
+	}
 	defer e.reading.RUnlock()
 	if e.closed {
 		return e.gone()

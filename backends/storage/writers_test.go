@@ -4,6 +4,7 @@ package storage
 
 import (
 	"bytes"
+	"runtime"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -39,4 +40,17 @@ func TestWritersOfAnEarlierRelease(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, []any{s.Number, s.hash()}, []any{p.Program, p.Hash})
 	}
+}
+
+func TestAdoptInAViewDuringClose(t *testing.T) {
+	e, closed := open(t, t.TempDir(), Options{Hold: true}), make(chan error)
+	err := e.view(t.Context(), func(*view) error {
+		go func() { closed <- e.Close() }()
+		for ; e.reading.TryRLock(); runtime.Gosched() {
+			e.reading.RUnlock()
+		}
+		return e.Adopt(&process.Process{Program: -1})
+	})
+	require.ErrorIs(t, err, ErrPrograms)
+	require.NoError(t, <-closed)
 }
