@@ -26,10 +26,17 @@ type Root struct {
 	Arguments []string `ir:"arguments,opt"` // hashes of the code that has computed its arguments
 }
 
-// Callee returns the function that i calls if the method of its receiver is m.
+// Callee returns the function that i calls if the method of its receiver is m. One of the two may have a pointer receiver where the other has none.
 func (i *CallInterface) Callee(p *Program, m *Func) *Func {
+	byValue := func(f *Func) *Type {
+		t := FuncType(f)
+		if len(t.Params) > 0 && t.Params[0].Kind == PtrKind {
+			t.Params[0] = t.Params[0].Elem
+		}
+		return t
+	}
 	for _, name := range i.Instead {
-		if f := p.Func(name); f != nil && f.Kept != nil && m.Self == "" && len(m.Params) > 0 && FuncType(f).Equal(FuncType(m)) {
+		if f := p.Func(name); f != nil && f.Kept != nil && m.Self == "" && len(m.Params) > 0 && byValue(f).Equal(byValue(m)) {
 			return f
 		}
 	}

@@ -89,6 +89,16 @@ func (p *pair) becameProcessCode(f *ir.Func) bool {
 	return g != nil && f.Outside == "" && !p.new.isShared(g)
 }
 
+// methods is like version.methods for a step of the old version, with the transactions that have become code of processes.
+func (p *pair) methods(n *node) []*ir.Func {
+	if _, ok := n.step.(*ir.CallInterface); !ok {
+		return nil
+	}
+	return append(p.old.methods(n), filter(p.old.facts.Callees(n.in.scope, n.step), func(m *ir.Func) bool {
+		return m.Self == "" && p.old.isShared(m) && !isLibrary(m) && p.becameProcessCode(m)
+	})...)
+}
+
 // latest returns the function of the new version that old code calls in place of the shared function f, or nil.
 func (p *pair) latest(f *ir.Func) *ir.Func {
 	g := p.new.Func(origin(f))

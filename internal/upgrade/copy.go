@@ -6,11 +6,15 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
 )
+
+// madeUp matches what the compiler adds to names.
+var madeUp = regexp.MustCompile(`[@#$]+\w+`)
 
 // A copier makes one attempt to add old code to a program. The keys of its maps are declarations of the old version.
 type copier struct {
@@ -59,7 +63,7 @@ func (k *copier) function(f *ir.Func) string {
 		return name
 	}
 	if len(k.unfit[f]) == 1 {
-		kept.Missing = cmp.Or(kept.Missing, fmt.Sprintf("%s no longer fits the program's types (%s): undo that change until its processes have ended", described(f), k.unfit[f][0]))
+		kept.Missing = cmp.Or(kept.Missing, fmt.Sprintf("%s no longer fits the program's types (%s): undo that change until its processes have ended", described(f), madeUp.ReplaceAllString(k.unfit[f][0], "")))
 	}
 	k.copyFunc(f, name, &kept)
 	return name
@@ -120,7 +124,7 @@ func (k *copier) link(step ir.Step, n *node) {
 		}
 	case *ir.CallInterface:
 		s.Instead = nil
-		for _, f := range k.old.methods(n) {
+		for _, f := range k.methods(n) {
 			if g := k.out.Func(k.function(f)); g == nil || g.Kept != nil {
 				s.Instead = append(s.Instead, k.function(f))
 			}

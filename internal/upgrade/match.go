@@ -205,7 +205,7 @@ func (m *match) sameFuncs(a, b *node) error {
 			return m.sameFunc(f, g, m.mode)
 		}
 	}
-	for _, f := range filter(m.old.methods(a), func(*ir.Func) bool { return !unfinished }) {
+	for _, f := range filter(m.methods(a), func(*ir.Func) bool { return !unfinished }) {
 		g := m.methodFor(f, b)
 		if g == nil && isLibrary(f) { // no value has that type any more
 			continue
@@ -225,6 +225,9 @@ func (p *pair) methodFor(f *ir.Func, b *node) *ir.Func {
 	call, receiver := b.step.(*ir.CallInterface), ir.RefType(f.Entity)
 	if f.Self == "" && len(f.Params) > 0 {
 		receiver = f.Params[0].Type
+	}
+	if receiver.Kind == ir.NamedKind { // the method may now have a pointer receiver
+		receiver = &ir.Type{Kind: ir.PtrKind, Elem: receiver}
 	}
 	g, _ := ir.MethodOf(p.new.Program, receiver, call.Method)
 	if g == nil {

@@ -12,11 +12,12 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// A recipe is the text of the steps that a value depends on, without their conditions.
+// A recipe is the text of the steps that a value depends on.
 type recipe struct {
 	strings.Builder
-	loose bool // it ends at the variables of the source, and has no literals
-	seen  map[any]int
+	loose  bool // it ends at the variables of the source, and has no literals
+	seen   map[any]int
+	before map[*node]bool // of these steps, the conditions and the changes through pointers count too
 }
 
 func newRecipe(loose bool) *recipe { return &recipe{loose: loose, seen: map[any]int{}} }
@@ -63,8 +64,11 @@ func (r *recipe) variable(g *graph, name string) *recipe {
 	case l.Type.Kind == ir.RefKind:
 	default:
 		fmt.Fprint(r, slices.Index(filter(g.Params, func(p *ir.Local) bool { return p.Type.Equal(l.Type) }), l))
-		for _, n := range filter(g.nodes, func(n *node) bool { return n.writes(name) }) {
+		for _, n := range filter(g.nodes, func(n *node) bool { return n.writes(name) || r.before[n] && (n.lends(l) || n.decides(l)) }) {
 			fmt.Fprint(r, slices.Index(n.sets, name))
+			if r.before[n] && n.takesAddress() && len(n.sets) > 0 {
+				r.variable(g, n.sets[0])
+			}
 			for _, m := range append(filter(n.deferred(), func(m *node) bool { return m.callee() != nil }), n) {
 				r.step(m)
 			}
@@ -84,17 +88,48 @@ func (n *node) writes(name string) bool {
 	return slices.Contains(n.sets, name) || slices.Contains(ir.Targets(n.step), name)
 }
 
+// lends reports whether n lets other code change l, or the memory that it refers to.
+func (n *node) lends(l *ir.Local) bool {
+	if n.logs || !hasUnit(l) || !slices.Contains(n.reads, l.Name) {
+		return false
+	}
+	switch n.step.(type) {
+	case *ir.Closure:
+		return true
+	case *ir.Set:
+		return n.takesAddress()
+	case *ir.Call, *ir.CallExtern, *ir.CallFunc, *ir.CallInterface:
+		return (n.takesAddress() || ir.HasPointers(n.in.of.Program, l.Type)) && !n.onlyReads()
+	}
+	return false
+}
+
+// decides reports whether n is a branch that chooses among changes of l. A way on which l is not read again, such as an early return, is no choice.
+func (n *node) decides(l *ir.Local) bool {
+	if len(n.next) < 2 || n.logs {
+		return false
+	}
+	var ways [][]*node
+	for _, next := range n.next {
+		if rest := next.later(); slices.ContainsFunc(n.in.nodes, func(m *node) bool { return (rest[m] || m == next) && !m.logs && slices.Contains(m.reads, l.Name) }) {
+			way := closure([]*node{next}, func(m *node) []*node { return filter(m.next, func(to *node) bool { return to != n }) })
+			ways = append(ways, filter(n.in.nodes, func(m *node) bool { return way[m] && (m.writes(l.Name) || m.lends(l)) }))
+		}
+	}
+	return len(slices.CompactFunc(ways, slices.Equal)) > 1
+}
+
 // sourceName returns the name of a variable without the number that tells it from others of that name.
 func sourceName(l *ir.Local) string {
 	name, _, _ := strings.Cut(l.Name, ".")
 	return name
 }
 
-// starts returns the steps that start f. Those of old code do not count for new code.
-func (v *version) starts(f *ir.Func) (list []*node) {
+// callers returns the steps that call f by name, start it, or make a closure of it. Those of old code do not count for new code.
+func (v *version) callers(f *ir.Func) (list []*node) {
 	for _, in := range filter(v.Funcs, func(in *ir.Func) bool { return in.Kept == nil || f.Kept != nil }) {
 		for i, step := range slices.Collect(in.Steps()) {
-			if s, ok := step.(*ir.Start); ok && s.Func == f.Name {
+			if name, _ := target(step); name == f.Name {
 				list = append(list, v.graph(in).nodes[i])
 			}
 		}
@@ -102,26 +137,76 @@ func (v *version) starts(f *ir.Func) (list []*node) {
 	return list
 }
 
-// argumentsOf returns a hash of the recipe of the arguments for each start of f. Entities and channels have no unit that could change, and are left out.
+// target returns the function that a step names, and its arguments or cells.
+func target(step ir.Step) (name string, given []ir.Expr) {
+	switch s := step.(type) {
+	case *ir.Start:
+		return s.Func, s.Args
+	case *ir.Call:
+		return s.Func, s.Args
+	case *ir.Invoke:
+		return s.Method, s.Args
+	case *ir.Closure:
+		for _, cell := range s.Cells {
+			given = append(given, &ir.Name{Name: cell})
+		}
+		return s.Func, given
+	}
+	return "", nil
+}
+
+func (v *version) starts(f *ir.Func) []*node {
+	return filter(v.callers(f), func(n *node) bool { _, ok := n.step.(*ir.Start); return ok })
+}
+
+// argumentsOf returns a hash of the recipe of the arguments for each start of f.
 func (v *version) argumentsOf(f *ir.Func) []string {
 	return cached(v.arguments, f, func() (hashes []string) {
 		if r := v.root(f); r != nil {
 			return r.Arguments
 		}
 		for _, n := range v.starts(f) {
-			r := newRecipe(false)
-			for i, x := range n.step.(*ir.Start).Args {
-				if t := f.Params[i].Type; t.Kind != ir.RefKind && !isLibraryType(t.Name) {
-					r.step(newNode(n.in, &ir.Eval{X: x}))
-				}
-			}
-			sum := sha256.Sum256([]byte(r.String()))
-			hashes = append(hashes, fmt.Sprintf("%x", sum[:8]))
+			hashes = append(hashes, v.passed([]*node{n}, "", func(*ir.Local) bool { return true })...)
 		}
 		slices.Sort(hashes)
 		return slices.Compact(hashes)
 	})
 }
+
+// maxCallers bounds the chains of calls through which an argument is followed.
+const maxCallers = 6
+
+// passed returns hashes of the recipes of what the step path[0] gives to the parameters or captures that count, one for each chain of its callers. The
+// rest of path leads from there to a start, and inner is its hash.
+func (v *version) passed(path []*node, inner string, counts func(*ir.Local) bool) (hashes []string) {
+	n, r := path[0], newRecipe(false)
+	_, given := target(n.step)
+	to := n.funcs[0].Params
+	if _, ok := n.step.(*ir.Closure); ok {
+		to = n.funcs[0].Captures
+	}
+	r.before = closure(n.prev, func(m *node) []*node { return m.prev })
+	delete(r.before, n)
+	for i, x := range given {
+		if counts(to[i]) && hasUnit(to[i]) {
+			r.step(newNode(n.in, &ir.Eval{X: x}))
+		}
+	}
+	hash := fmt.Sprintf("%.8x", sha256.Sum256([]byte(inner+r.String())))
+	isRead := func(l *ir.Local) bool { _, ok := r.seen[l]; return ok && hasUnit(l) }
+	if len(path) < maxCallers && slices.ContainsFunc(slices.Concat(n.in.Params, n.in.Captures), isRead) {
+		for _, caller := range filter(v.callers(n.in.Func), func(m *node) bool { return !slices.Contains(path, m) }) {
+			hashes = append(hashes, v.passed(append([]*node{caller}, path...), hash, isRead)...)
+		}
+	}
+	if hashes == nil || n.in.Exported {
+		hashes = append(hashes, hash)
+	}
+	return hashes
+}
+
+// hasUnit reports whether the meaning of a value of l could change. That of entities and channels cannot.
+func hasUnit(l *ir.Local) bool { return l.Type.Kind != ir.RefKind && !isLibraryType(l.Type.Name) }
 
 // sameArguments returns nil if the new version could have started g with any arguments that f has been started with.
 func (p *pair) sameArguments(f, g *ir.Func) error {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -81,9 +82,28 @@ func (p *pair) place(m *stack.Mapping, partial bool, accept func(*stack.Mapping)
 		}
 	}
 	if twin == nil {
-		return placement{}, fmt.Errorf("%w, and %w", why, errNotKept)
+		return placement{}, cmp.Or(p.goneEntity(f), fmt.Errorf("%w, and %w", why, errNotKept))
 	}
 	return attempt(same, twin, Old, why.Error())
+}
+
+// goneEntity returns an error if the code of f cannot be kept, because it mentions an entity type that the new version lacks.
+func (p *pair) goneEntity(f *ir.Func) error {
+	return cached(p.faults, any(comparison{f: f}), func() (err error) {
+		isGone := func(t *ir.Type) bool {
+			return p.old.Entity(t.Name) != nil && p.new.Entity(t.Name) == nil && !isLibraryType(t.Name)
+		}
+		check := func(t *ir.Type) {
+			if t = ir.FindType(p.old.Program, t, true, isGone); t != nil {
+				err = fmt.Errorf("the entity type %s is gone: declare it again, or give its new name a //sfc:was", t.Name)
+			}
+		}
+		for _, g := range p.old.code(f) {
+			check(ir.RefType(g.Entity))
+			eachType(reflect.ValueOf(slices.Concat(g.Params, g.Captures, g.Results)), check)
+		}
+		return err
+	})
 }
 
 func hasBegun(o stack.Outline) bool {
@@ -115,7 +135,7 @@ func (p *pair) identify(f, g *ir.Func, strict bool) error {
 		if m.run() != nil || m.counterpart() == nil || m.counterpart().funcs[0] != g {
 			return fmt.Errorf("both %s and the code that starts it have changed", described(g))
 		}
-		return nil
+		return p.sameArguments(f, g)
 	})
 }
 

@@ -17,7 +17,8 @@ import (
 )
 
 const program = `package p
-import ("errors"; "fmt"; "log"; "time")
+import ("errors"; "fmt"; "log"; "strings"; "time")
+type _ strings.Builder
 type _ log.Logger
 type _ fmt.Stringer
 var errLate = errors.New("late")
@@ -79,6 +80,13 @@ var edits = []struct {
 	{"duration", plain, []string{"WAIT", "time.Sleep(2)"}, "new old"},
 	{"cents", "x := n; WAIT; j.ship(x)", []string{"x := n", "x := n * 100"}, "new old"},
 	{"cents in the arguments", plain, []string{"j, amount)", "j, amount * 100)", "ship(n)", "ship(n / 100)"}, "old old"},
+	{"cents in a caller", plain, []string{"go run(j, amount)", "launch(j, amount * 100) }\nfunc launch(j *Job, n int) { go run(j, n)", "ship(n)", "ship(n / 100)"}, "old old"},
+	{"cents through a pointer", plain, []string{"go run", "p := &amount; *p *= 100; go run", "ship(n)", "ship(n / 100)"}, "old old"},
+	{"cents in a helper", "x := item{}; bump(&x); go wait(j, x.n) }\nfunc wait(j *Job, n int) { WAIT; j.ship(n)", []string{"x.n++", "x.n--", "ship(n)", "ship(-n)"}, "new old old"},
+	{"cents for a literal", "go func() { WAIT; j.ship(n) }()", []string{"j, amount)", "j, amount * 100)", "ship(n)", "ship(n / 100)"}, "new old old"},
+	{"condition of an argument", "if n > 0 { n++ }; go wait(j, n) }\nfunc wait(j *Job, n int) { WAIT; j.ship(n)", []string{"n > 0", "n < 0", "ship(n)", "ship(-n)"}, "new old old"},
+	{"checked argument", plain, []string{"go run", "if amount < 0 { panic(amount) }; go run", "ship(n)", "ship(-n)"}, "new new"},
+	{"further caller", plain, []string{"func fee", "func Again(j *Job) { j.Start(7) }\nfunc fee", "ship(n)", "ship(-n)"}, "new new"},
 	{"constant", "x := 1; WAIT; j.ship(x)", []string{"x := 1", "x := 2"}, "new old"},
 	{"swapped operands", "x, y := n+1, n+2; j.charge(x); WAIT; j.ship(x+y)", []string{"charge(x)", "charge(y)"}, "new old"},
 	{"not stored", "n++; j.charge(n); WAIT; j.ship(1)", []string{"ship(1)", "ship(n)"}, "new old"},
@@ -94,6 +102,10 @@ var edits = []struct {
 	{"closure", "f := func() { j.ship(1) }; f(); WAIT; f()", []string{"ship(1)", "ship(2)"}, "new old"},
 	{"callee", "pause(j)\npause(j)", []string{"23", "24"}, "new new old"},
 	{"interface", "use(card{}, j)\nWAIT", []string{"33", "34"}, "new new old"},
+	{"pointer receiver", "use(&card{}, j)", []string{"(card) pay", "(*card) pay"}, "new old"},
+	{"method begins to wait", "use(cash{}, j); WAIT }\ntype cash struct{}\nfunc (cash) pay(j *Job) { j.ship(1)", []string{"j.ship(1)", "WAIT"}, "new old"},
+	{"callback in an initializer", "j.charge(rate); WAIT }\nfunc init() { strings.Map(func(r rune) rune { rate++; return r }, `a`)", []string{"`a`", "`ab`"}, "new old"},
+	{"local type", "type t struct{ a, b int }; x := t{1, 2}; WAIT; j.ship(x.a)", []string{"a, b int", "a int", "1, 2", "1"}, "new refused"},
 	{"goroutine", "c := make(chan int)\ngo func() { WAIT; close(c); j.ship(1) }()\n<-c", []string{"ship(1)", "ship(2)"}, "new new new"},
 	{"goroutines", "c := make(chan int)\nfor range n { go func() { WAIT; close(c); j.ship(1) }() }\n<-c", []string{"ship(1)", "ship(2)"}, "new old old"},
 	{"last channel", "<-time.After(1)", []string{"<-time.After(1)", "j.ship(1)"}, "new old"},
@@ -103,6 +115,7 @@ var edits = []struct {
 	{"swapped literals", "go func() { WAIT; j.ship(1) }()\ngo func() { WAIT; j.ship(2) }()", []string{"ship(1)", "ship(20)", "ship(2)", "ship(10)"}, "new old old old old"},
 	{"timer", "j.timer = time.AfterFunc(1, func() { j.N = 1; j.ship(2) })", []string{"N = 1", "N = 2"}, "unchanged old"},
 	{"gone variable", "j.charge(1); WAIT; panic(errLate)", []string{"j.charge(1); WAIT; panic(errLate)", "WAIT"}, "new old"},
+	{"gone entity type", plain, []string{"Job", "Task"}, "refused refused"},
 	{"gone before", plain, []string{"charge", "bill"}, "new old"},
 	{"gone after", plain, []string{"charge(n);", "charge(1);", "ship", "send"}, "new refused"},
 	{"signature", plain, []string{"charge(n);", "charge(1);", "ship(n int)", "ship(n int, _ ...int)"}, "new refused"},
@@ -147,6 +160,9 @@ func TestEdits(t *testing.T) {
 		t.Run(e.name, func(t *testing.T) {
 			old, edited := programs[2*i], programs[2*i+1]
 			now := follow(t, Of(old), edited)
+			for _, w := range Compare(Of(old), now).Waits {
+				require.NotContains(t, w.Why, errNotKept.Error(), "that advice has been followed")
+			}
 			verdicts := func(now *ir.Program) string {
 				var all []string
 				for _, w := range Compare(Of(old), now).Waits {

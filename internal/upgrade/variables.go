@@ -62,9 +62,6 @@ func (v *version) splitInit(g *graph) {
 		for _, name := range filter(slices.Concat(n.reads, n.sets), func(name string) bool { return name != "_" }) {
 			parts.join(n, name)
 		}
-		if len(n.next) > 1 || len(g.Blocks) > 1 && !n.runsOnce() {
-			parts.join(n, g)
-		}
 		for m := range closure([]*node{n}, v.stepsOfCallees) {
 			for _, x := range m.vars {
 				readers[x] = append(readers[x], n)
@@ -74,7 +71,22 @@ func (v *version) splitInit(g *graph) {
 			}
 		}
 	}
+	own := map[any]bool{} // the statements that mention a variable which is not shared, and their steps
 	for x, all := range readers {
+		for _, n := range all {
+			own[parts.find(n)] = own[parts.find(n)] || !v.isSharedVar(x)
+		}
+	}
+	for _, n := range steps {
+		own[n] = own[parts.find(n)]
+	}
+	for _, n := range filter(steps, func(n *node) bool { return len(n.next) > 1 || len(g.Blocks) > 1 && !n.runsOnce() }) {
+		parts.join(n, g)
+	}
+	for x, all := range readers {
+		if v.isSharedVar(x) { // the copy of a variable that reads x must not build x again
+			all = slices.Concat(writers[x], filter(all, func(n *node) bool { return !own[n] }))
+		}
 		if ir.IsSentinel(v.Program, x) || len(writers[x]) == 1 && !ir.HasPointers(v.Program, x.Type) && !slices.ContainsFunc(all, (*node).takesAddress) {
 			all = writers[x]
 		}
@@ -93,7 +105,8 @@ func (v *version) splitInit(g *graph) {
 
 func (v *version) stepsOfCallees(n *node) (list []*node) {
 	for _, f := range v.facts.Callees(n.in.scope, n.step) {
-		if _, byHost := n.step.(*ir.CallExtern); f.Kept == nil && !byHost {
+		_, byHost := n.step.(*ir.CallExtern)
+		if f.Kept == nil && (!byHost || v.values[f] || v.closures[f] && around(f) == around(n.in.Func)) {
 			list = append(list, v.graph(f).nodes...)
 		}
 	}
@@ -102,8 +115,9 @@ func (v *version) stepsOfCallees(n *node) (list []*node) {
 
 // assigned returns the package variable that n assigns, wholly or in part, or nil.
 func (n *node) assigned() *ir.Var {
-	if set, ok := n.step.(*ir.Set); ok {
-		if x, ok := baseOf(set.Place).(*ir.Global); ok {
+	switch n.step.(type) {
+	case *ir.Set, *ir.MapSet, *ir.MapDel, *ir.Copy, *ir.Clear:
+		if x, ok := baseOf(ir.Operands(n.step)[0]).(*ir.Global); ok {
 			return n.in.of.Var(x.Name)
 		}
 	}

@@ -404,7 +404,9 @@ func (w *body) faceCase(t *ir.Type, in *ir.CallInterface, bound string, args []s
 		return c
 	}
 	recv := bound
-	if t.Kind == ir.PtrKind && m.Params[0].Type.Kind != ir.PtrKind {
+	if pointer := to.f.Params[0].Type.Kind == ir.PtrKind; pointer && t.Kind != ir.PtrKind { // an old method
+		recv = "&" + bound
+	} else if !pointer && t.Kind == ir.PtrKind {
 		recv = "*" + bound
 		if text := w.nilReceiver(w.p.Type(t.Elem.Name), name); text != "" {
 			recv = fmt.Sprintf("*%s(%s, %q)", w.runner("NotNil"), bound, text)
