@@ -13,6 +13,7 @@ package upgrade
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -38,12 +39,14 @@ type version struct {
 	missing   map[any]*ir.Func // by function or node
 	arguments map[*ir.Func][]string
 	inits     map[string]*ir.Func // see initOf
+	ownInits  map[*ir.Var]*ir.Func
 }
 
 func newVersion(p *ir.Program) *version {
 	v := &version{
 		Program: p, facts: ir.Analyze(p), closures: map[*ir.Func]bool{}, values: map[*ir.Func]bool{}, started: map[*ir.Func]bool{},
 		graphs: map[*ir.Func]*graph{}, layouts: map[*ir.Func]string{}, missing: map[any]*ir.Func{}, arguments: map[*ir.Func][]string{},
+		ownInits: map[*ir.Var]*ir.Func{},
 	}
 	for _, r := range p.Roots {
 		v.closures[p.Func(r.Func)] = r.Closure
@@ -207,6 +210,23 @@ func (v *version) missingAfter(n *node) *ir.Func {
 		}
 		return nil
 	})
+}
+
+// shows reports whether the program may put a value of the named type into an interface, or give it to Go's library.
+func (v *version) shows(name string) (found bool) {
+	check := func(t *ir.Type) {
+		found = found || ir.FindType(v.Program, t, true, func(t *ir.Type) bool { return t.Name == name }) != nil
+	}
+	eachType(reflect.ValueOf(v.Externs), check)
+	for _, f := range v.Funcs {
+		ir.WalkExprs(f, func(e ir.Expr) {
+			if box, ok := e.(*ir.Box); ok {
+				t, _ := v.graph(f).scope.TypeOf(box.X) // the program is verified
+				check(t)
+			}
+		})
+	}
+	return found
 }
 
 // inWords returns the name of f for messages.

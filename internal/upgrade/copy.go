@@ -190,17 +190,10 @@ func (k *copier) variable(x *ir.Var) string {
 		_, begun := k.names[init]
 		if kept.Init = k.function(init); !begun && k.out.Func(kept.Init) != nil {
 			k.inits = append(k.inits, kept.Init)
-			k.spare(k.out.Func(kept.Init))
+			k.new.unassign(k.out.Func(kept.Init), func(*ir.Var) bool { return true }) // shared variables keep their new values
 		}
 	}
 	return name
-}
-
-// spare keeps a copied initializer from setting shared variables of the new version again.
-func (k *copier) spare(init *ir.Func) {
-	for _, b := range init.Blocks {
-		b.Do = slices.DeleteFunc(b.Do, func(i ir.Instr) bool { return (&node{step: i, in: &graph{of: k.new}}).assigned() != nil })
-	}
 }
 
 // typ adds the declarations that t needs, and those of the types that an interface of type t may hold.
@@ -227,7 +220,8 @@ func (k *copier) typ(t *ir.Type) {
 		if !isLibraryType(d.Name) {
 			k.want("type", d.Name)
 		}
-		if isLibraryType(d.Name) || k.new.Type(d.Name) == nil { // a further method could change what new code prints or asserts
+		// A further method could change what new code prints or asserts. The frontend cannot retain those of a generic type.
+		if isLibraryType(d.Name) || k.new.Type(d.Name) == nil || strings.Contains(d.Name, "[") && !k.new.shows(d.Name) {
 			copied := *m
 			copied.Func = k.function(k.old.Func(m.Func))
 			c.Methods = append(c.Methods, &copied)

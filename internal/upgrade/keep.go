@@ -171,6 +171,9 @@ func (k *copier) findUnguarded(v *version, found map[any]string) {
 		switch d := source.(type) {
 		case *ir.Var:
 			code = []string{v.Var(k.names[d]).Kept.Init}
+			if x := k.changedBy(v, v.Func(code[0])); x != nil {
+				found[source] = "its initializer changes " + x.Name
+			}
 		case *ir.TypeDef:
 			for _, m := range v.Type(d.Name).Methods {
 				code = append(code, m.Func)
@@ -182,6 +185,25 @@ func (k *copier) findUnguarded(v *version, found map[any]string) {
 			}
 		}
 	}
+}
+
+// changedBy returns a variable of the new version that a copied initializer assigns through its calls, or nil. init may be nil.
+func (k *copier) changedBy(v *version, init *ir.Func) *ir.Var {
+	if init == nil {
+		return nil
+	}
+	calls := func(n *node) (list []*node) {
+		for _, f := range slices.Concat(n.funcs, v.methods(n)) {
+			list = append(list, v.graph(f).nodes...)
+		}
+		return list
+	}
+	for n := range closure(v.graph(init).nodes, calls) {
+		if x := n.assigned(); x != nil && k.new.Var(x.Name) != nil {
+			return x
+		}
+	}
+	return nil
 }
 
 // callInitializers lets the program set the copied variables after its own.

@@ -105,6 +105,8 @@ var edits = []struct {
 	{"pointer receiver", "use(&card{}, j)", []string{"(card) pay", "(*card) pay"}, "new old"},
 	{"method begins to wait", "use(cash{}, j); WAIT }\ntype cash struct{}\nfunc (cash) pay(j *Job) { j.ship(1)", []string{"j.ship(1)", "WAIT"}, "new old"},
 	{"callback in an initializer", "j.charge(rate); WAIT }\nfunc init() { strings.Map(func(r rune) rune { rate++; return r }, `a`)", []string{"`a`", "`ab`"}, "new old"},
+	{"variable with an error", "j.charge(k); WAIT; panic(e) }\nvar k, e = two()\nfunc two() (int, error) { return 81, nil", []string{"81", "82"}, "new old"},
+	{"method of a generic type", "x := g[int]{}; use(x, j); _ = x }\ntype g[T any] struct{}\nfunc (g[T]) pay(j *Job) { WAIT", []string{"use(x,", "use(card{},"}, "new old old"},
 	{"local type", "type t struct{ a, b int }; x := t{1, 2}; WAIT; j.ship(x.a)", []string{"a, b int", "a int", "1, 2", "1"}, "new refused"},
 	{"goroutine", "c := make(chan int)\ngo func() { WAIT; close(c); j.ship(1) }()\n<-c", []string{"ship(1)", "ship(2)"}, "new new new"},
 	{"goroutines", "c := make(chan int)\nfor range n { go func() { WAIT; close(c); j.ship(1) }() }\n<-c", []string{"ship(1)", "ship(2)"}, "new old old"},

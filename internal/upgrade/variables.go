@@ -35,6 +35,32 @@ func (v *version) initOf(x *ir.Var) *ir.Func {
 	return v.inits[x.Name]
 }
 
+// ownInit returns the initializer of x without the assignments that a copy of it may lack. They stay if x may hold what they assign.
+func (v *version) ownInit(x *ir.Var) *ir.Func {
+	return cached(v.ownInits, x, func() *ir.Func {
+		f := clone(v.initOf(x))
+		f.Name = "init$" + x.Name // facts are found by name, and describe other steps
+		v.unassign(f, func(y *ir.Var) bool {
+			return v.isSharedVar(y) && ir.FindType(v.Program, x.Type, true, func(t *ir.Type) bool {
+				_, isInterface := ir.Sigs(v.Program, t)
+				return isInterface || t.Kind == ir.FuncKind || t.Kind == ir.PtrKind && ir.FindType(v.Program, y.Type, true, t.Equal) != nil ||
+					ir.Implements(v.Program, t, y.Type)
+			}) == nil
+		})
+		return f
+	})
+}
+
+// unassign removes the steps of f that assign those variables of v for which drop is true.
+func (v *version) unassign(f *ir.Func, drop func(*ir.Var) bool) {
+	for _, b := range f.Blocks {
+		b.Do = slices.DeleteFunc(b.Do, func(i ir.Instr) bool {
+			x := (&node{step: i, in: &graph{of: v}}).assigned()
+			return x != nil && drop(x)
+		})
+	}
+}
+
 // A partition is a union-find structure.
 type partition map[any]any
 
@@ -50,6 +76,18 @@ func (p partition) join(x, y any) {
 	if x, y = p.find(x), p.find(y); x != y {
 		p[x] = y
 	}
+}
+
+// with returns the steps whose part has one that matches.
+func (p partition) with(steps []*node, matches func(*node) bool) map[*node]bool {
+	parts, found := map[any]bool{}, map[*node]bool{}
+	for _, n := range filter(steps, matches) {
+		parts[p.find(n)] = true
+	}
+	for _, n := range steps {
+		found[n] = parts[p.find(n)]
+	}
+	return found
 }
 
 // splitInit partitions the steps of the program's init function. Steps belong together if they mention the same local, or the same package variable
@@ -71,15 +109,10 @@ func (v *version) splitInit(g *graph) {
 			}
 		}
 	}
-	own := map[any]bool{} // the statements that mention a variable which is not shared, and their steps
-	for x, all := range readers {
-		for _, n := range all {
-			own[parts.find(n)] = own[parts.find(n)] || !v.isSharedVar(x)
-		}
-	}
-	for _, n := range steps {
-		own[n] = own[parts.find(n)]
-	}
+	own := parts.with(steps, func(n *node) bool { // the statements that mention a variable which is not shared
+		return slices.ContainsFunc(v.Vars, func(x *ir.Var) bool { return slices.Contains(readers[x], n) && !v.isSharedVar(x) })
+	})
+	steers := parts.with(steps, func(n *node) bool { _, ends := n.step.(ir.Term); return ends })
 	for _, n := range filter(steps, func(n *node) bool { return len(n.next) > 1 || len(g.Blocks) > 1 && !n.runsOnce() }) {
 		parts.join(n, g)
 	}
@@ -94,11 +127,12 @@ func (v *version) splitInit(g *graph) {
 			parts.join(n, x)
 		}
 	}
-	made := map[any]*ir.Func{}
+	made := map[[2]any]*ir.Func{}
 	for _, x := range filter(v.Vars, func(x *ir.Var) bool { return readers[x] != nil }) {
-		part := parts.find(x)
-		v.inits[x.Name] = cached(made, part, func() *ir.Func {
-			return g.slice(x, filter(steps, func(n *node) bool { return parts.find(n) == part }), part == parts.find(g))
+		part, isOwn := parts.find(x), !v.isSharedVar(x) || slices.ContainsFunc(writers[x], func(n *node) bool { return own[n] })
+		v.inits[x.Name] = cached(made, [2]any{part, isOwn}, func() *ir.Func {
+			belongs := func(n *node) bool { return parts.find(n) == part && (own[n] == isOwn || steers[n] && n.assigned() == nil) }
+			return g.slice(x, filter(steps, belongs), part == parts.find(g))
 		})
 	}
 }
