@@ -24,9 +24,9 @@ func (p *Process) Abandon(program *runner.Program, restart bool, now time.Time) 
 	after := *p
 	after.Restart(now)
 	name, claims := abandonFunc, runner.Claims(p.Stack)
-	if p.Function == lockHolderFunc {
+	if declared(p.Function) == lockHolderFunc {
 		claims = runner.Claims(p.Arguments)
-	} else if p.Function == timerFunc && !restart {
+	} else if declared(p.Function) == timerFunc && !restart {
 		if r, fail := p.Request(program, now); fail == nil {
 			name, claims = abandonTimerFunc, []string{*r.Frame.Args()[1].(*string), *r.Frame.Args()[2].(*string)}
 		}

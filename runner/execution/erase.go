@@ -76,7 +76,7 @@ func (r *Remains) AddProcess(program *runner.Program, p *Process) {
 // timerOwner returns the entity that a timer which an entity keeps belongs to, as Type/key. It returns "" if r is no such timer, or its function
 // has several entities, or none, among its operands.
 func (r *Request) timerOwner() (owner string) {
-	if r.Func.Name != timerFunc {
+	if declared(r.Func.Name) != timerFunc {
 		return ""
 	}
 	action := reflect.ValueOf(r.Frame.Args()[0]).Elem().Elem()

@@ -142,6 +142,9 @@ func (p *Process) stopWaiting() {
 // oldCode matches the end of the name of a function that the compiler has copied from an earlier version.
 var oldCode = regexp.MustCompile(`#+(\d+)$`)
 
+// declared returns the name that a function has had in its own version.
+func declared(function string) string { return oldCode.ReplaceAllString(function, "") }
+
 // OldVersion returns the version of the program whose code p runs, or 0 if that is the version that has stored it.
 func (p *Process) OldVersion() int {
 	version, _ := strconv.Atoi(strings.TrimLeft(oldCode.FindString(p.Function), "#"))
@@ -158,7 +161,7 @@ func (p *Process) Shown(program *runner.Program, codec *jsonvalue.Codec) api.Pro
 		}
 	}
 	shown.Method = strings.ReplaceAll(shown.Method, "[context]", "") // the form of a function that gets a context as a value
-	shown.Method, shown.OldVersion = oldCode.ReplaceAllString(shown.Method, ""), p.OldVersion()
+	shown.Method, shown.OldVersion = declared(shown.Method), p.OldVersion()
 	if p.Failure != nil {
 		shown.Code, shown.Detail, shown.At = p.Failure.Code, p.Failure.Message, p.Failure.At
 	}
