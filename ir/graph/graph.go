@@ -5,6 +5,7 @@ package graph
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -56,10 +57,15 @@ func Operators(p *ir.Program, hide func(name string) bool) *Graph {
 			add(e.Name, true)
 		}
 	}
-	for _, e := range p.Edges {
-		if hidden(e.From) || hidden(e.To) {
+	seen := map[ir.Edge]bool{}
+	for _, edge := range p.Edges {
+		e := *edge // old code counts under its original name
+		e.From, _, _ = strings.Cut(e.From, "#")
+		e.Method, _, _ = strings.Cut(e.Method, "#")
+		if seen[e] || hidden(e.From) || hidden(e.To) {
 			continue
 		}
+		seen[e] = true
 		add(e.From, false)
 		add(e.To, false)
 		label := e.Method
