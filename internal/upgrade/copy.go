@@ -125,7 +125,7 @@ func (k *copier) link(step ir.Step, n *node) {
 	case *ir.CallInterface:
 		s.Instead = nil
 		for _, f := range k.methods(n) {
-			if g := k.out.Func(k.function(f)); g == nil || g.Kept != nil {
+			if g := k.out.Func(k.function(f)); g == nil && !k.lacksReceiver(f) || g != nil && g.Kept != nil {
 				s.Instead = append(s.Instead, k.function(f))
 			}
 		}

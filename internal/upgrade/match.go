@@ -8,6 +8,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -207,7 +208,7 @@ func (m *match) sameFuncs(a, b *node) error {
 	}
 	for _, f := range filter(m.methods(a), func(*ir.Func) bool { return !unfinished }) {
 		g := m.methodFor(f, b)
-		if g == nil && isLibrary(f) { // no value has that type any more
+		if g == nil && (isLibrary(f) || b.in.Kept != nil && m.lacksReceiver(f)) { // no value has that type any more
 			continue
 		}
 		if g == nil || g.Kept != nil && b.in.Kept == nil && !strings.HasPrefix(g.Name, libraryPrefix) {
@@ -218,6 +219,11 @@ func (m *match) sameFuncs(a, b *node) error {
 		}
 	}
 	return nil
+}
+
+// lacksReceiver reports whether the new version lacks the type of the old method f.
+func (p *pair) lacksReceiver(f *ir.Func) bool {
+	return f.Self == "" && p.new.Type(cmp.Or(f.Params[0].Type.Elem, f.Params[0].Type).Name) == nil
 }
 
 // methodFor returns what the interface call b runs for the receiver of the old method f, or nil.

@@ -66,7 +66,7 @@ func (r *recipe) variable(g *graph, name string) *recipe {
 		fmt.Fprint(r, slices.Index(filter(g.Params, func(p *ir.Local) bool { return p.Type.Equal(l.Type) }), l))
 		for _, n := range filter(g.nodes, func(n *node) bool { return n.writes(name) || r.before[n] && (n.lends(l) || n.decides(l)) }) {
 			fmt.Fprint(r, slices.Index(n.sets, name))
-			if r.before[n] && n.takesAddress() && len(n.sets) > 0 {
+			if r.before[n] && n.lends(l) && len(n.sets) > 0 {
 				r.variable(g, n.sets[0])
 			}
 			for _, m := range append(filter(n.deferred(), func(m *node) bool { return m.callee() != nil }), n) {
@@ -93,13 +93,13 @@ func (n *node) lends(l *ir.Local) bool {
 	if n.logs || !hasUnit(l) || !slices.Contains(n.reads, l.Name) {
 		return false
 	}
-	switch n.step.(type) {
+	switch p := n.in.of.Program; n.step.(type) {
 	case *ir.Closure:
 		return true
-	case *ir.Set:
-		return n.takesAddress()
+	case *ir.Set, *ir.MapGet, *ir.Assert:
+		return n.takesAddress() || len(n.sets) > 0 && n.in.isValue(n.sets[0]) && ir.HasPointers(p, l.Type) && ir.HasPointers(p, n.in.scope.Local(n.sets[0]).Type)
 	case *ir.Call, *ir.CallExtern, *ir.CallFunc, *ir.CallInterface:
-		return (n.takesAddress() || ir.HasPointers(n.in.of.Program, l.Type)) && !n.onlyReads()
+		return (n.takesAddress() || ir.HasPointers(p, l.Type)) && !n.onlyReads()
 	}
 	return false
 }
@@ -125,11 +125,11 @@ func sourceName(l *ir.Local) string {
 	return name
 }
 
-// callers returns the steps that call f by name, start it, or make a closure of it. Those of old code do not count for new code.
+// callers returns the steps that may call f, start it, or make a closure of it. Those of old code do not count for new code.
 func (v *version) callers(f *ir.Func) (list []*node) {
 	for _, in := range filter(v.Funcs, func(in *ir.Func) bool { return in.Kept == nil || f.Kept != nil }) {
 		for i, step := range slices.Collect(in.Steps()) {
-			if name, _ := target(step); name == f.Name {
+			if name, given := target(step); name == f.Name || name == "" && given != nil && slices.Contains(v.facts.Callees(v.graph(in).scope, step), f) {
 				list = append(list, v.graph(in).nodes[i])
 			}
 		}
@@ -137,7 +137,7 @@ func (v *version) callers(f *ir.Func) (list []*node) {
 	return list
 }
 
-// target returns the function that a step names, and its arguments or cells.
+// target returns the function that a step names, if any, and its arguments or cells.
 func target(step ir.Step) (name string, given []ir.Expr) {
 	switch s := step.(type) {
 	case *ir.Start:
@@ -146,6 +146,10 @@ func target(step ir.Step) (name string, given []ir.Expr) {
 		return s.Func, s.Args
 	case *ir.Invoke:
 		return s.Method, s.Args
+	case *ir.CallFunc:
+		return "", s.Args
+	case *ir.CallInterface:
+		return "", append([]ir.Expr{s.Recv}, s.Args...)
 	case *ir.Closure:
 		for _, cell := range s.Cells {
 			given = append(given, &ir.Name{Name: cell})
@@ -166,7 +170,7 @@ func (v *version) argumentsOf(f *ir.Func) []string {
 			return r.Arguments
 		}
 		for _, n := range v.starts(f) {
-			hashes = append(hashes, v.passed([]*node{n}, "", func(*ir.Local) bool { return true })...)
+			hashes = append(hashes, v.passed(f, []*node{n}, "", func(*ir.Local) bool { return true })...)
 		}
 		slices.Sort(hashes)
 		return slices.Compact(hashes)
@@ -176,18 +180,18 @@ func (v *version) argumentsOf(f *ir.Func) []string {
 // maxCallers bounds the chains of calls through which an argument is followed.
 const maxCallers = 6
 
-// passed returns hashes of the recipes of what the step path[0] gives to the parameters or captures that count, one for each chain of its callers. The
+// passed returns hashes of the recipes of what the step path[0] gives to the parameters or captures of f that count, one for each chain of its callers. The
 // rest of path leads from there to a start, and inner is its hash.
-func (v *version) passed(path []*node, inner string, counts func(*ir.Local) bool) (hashes []string) {
+func (v *version) passed(f *ir.Func, path []*node, inner string, counts func(*ir.Local) bool) (hashes []string) {
 	n, r := path[0], newRecipe(false)
 	_, given := target(n.step)
-	to := n.funcs[0].Params
+	to := f.Params
 	if _, ok := n.step.(*ir.Closure); ok {
-		to = n.funcs[0].Captures
+		to = f.Captures
 	}
 	r.before = closure(n.prev, func(m *node) []*node { return m.prev })
 	delete(r.before, n)
-	for i, x := range given {
+	for i, x := range given[len(given)-len(to):] { // an entity is no parameter of its method
 		if counts(to[i]) && hasUnit(to[i]) {
 			r.step(newNode(n.in, &ir.Eval{X: x}))
 		}
@@ -196,7 +200,7 @@ func (v *version) passed(path []*node, inner string, counts func(*ir.Local) bool
 	isRead := func(l *ir.Local) bool { _, ok := r.seen[l]; return ok && hasUnit(l) }
 	if len(path) < maxCallers && slices.ContainsFunc(slices.Concat(n.in.Params, n.in.Captures), isRead) {
 		for _, caller := range filter(v.callers(n.in.Func), func(m *node) bool { return !slices.Contains(path, m) }) {
-			hashes = append(hashes, v.passed(append([]*node{caller}, path...), hash, isRead)...)
+			hashes = append(hashes, v.passed(n.in.Func, append([]*node{caller}, path...), hash, isRead)...)
 		}
 	}
 	if hashes == nil || n.in.Exported {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -23,6 +24,22 @@ const (
 	randomModule    = module.Path + "/random" // so that it may import internal packages
 	randomProcesses = 12
 )
+
+// written has the bodies of processes that the generator cannot make. Versions alternate between the two sides of «…¦…».
+var written = []string{
+	`var p interface{ next() int } = &counter{}; j.add(0, 0, p.next()); j.add(0, 0, p.next()) }
+	type counter struct{ n int }
+	func (c «¦*»counter) next() int { c.n++; return c.n`,
+	`if mine.card != out.Visa { out.Use() }; j.add(0, mine.n, sum); j.add(0, sum+len(out.Cards), out.Counts[1]) }
+	var mine = struct{ card *int; n int }{out.Visa, «1¦2»}
+	var sum int
+	func init() { for i := range «2¦3» { sum += i }`,
+	`x := named[int]{3}; j.add(0, 0, «1¦2»); j.add(0, 0, «len(fmt.Sprint(x))¦x.n») }
+	type named[T any] struct{ n T }
+	func (named[T]) String() string { return "a long name"`,
+}
+
+var sides = regexp.MustCompile(`«(.*?)¦(.*?)»`)
 
 func TestRandomEdits(t *testing.T) {
 	sample.NotForRaces(t, "the program is another process")
@@ -55,12 +72,15 @@ func writeRandomModule(t *testing.T, dir string, sources []string) {
 	}
 	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/random")))
 	starts := ""
-	for i := range randomProcesses {
+	for i := range randomProcesses + len(written) {
 		starts += fmt.Sprintf("func() { Start%d(&Job{}) },", i)
 	}
 	var p *ir.Program
 	for v, source := range sources {
 		source = strings.Replace(source, "MODULE", randomModule, 1)
+		for i, body := range written {
+			source += fmt.Sprintf("func Start%d(j *Job) { go run%[1]d(j) }\nfunc run%[1]d(j *Job) { time.Sleep(1); %s }\n", randomProcesses+i, sides.ReplaceAllString(body, fmt.Sprint("$", v%2+1)))
+		}
 		write("p/p.go", source)
 		write(fmt.Sprintf("plain%d/p.go", v), strings.ReplaceAll(source, "j.N++; fmt.Println", "out.Record")+"type _ fmt.Stringer\nvar Starts = []func(){"+starts+"}\n")
 		p = compileAfter(t, dir, p)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/ir"
+	irgraph "github.com/stateful-entities/sfc/ir/graph"
 	"github.com/stateful-entities/sfc/runner/codegen"
 )
 
@@ -85,6 +86,8 @@ var edits = []struct {
 	{"cents in a helper", "x := item{}; bump(&x); go wait(j, x.n) }\nfunc wait(j *Job, n int) { WAIT; j.ship(n)", []string{"x.n++", "x.n--", "ship(n)", "ship(-n)"}, "new old old"},
 	{"cents for a literal", "go func() { WAIT; j.ship(n) }()", []string{"j, amount)", "j, amount * 100)", "ship(n)", "ship(n / 100)"}, "new old old"},
 	{"condition of an argument", "if n > 0 { n++ }; go wait(j, n) }\nfunc wait(j *Job, n int) { WAIT; j.ship(n)", []string{"n > 0", "n < 0", "ship(n)", "ship(-n)"}, "new old old"},
+	{"cents through a slice", "s := []int{n}; u := s[:1]; u[0] *= 1; go wait(j, s[0]) }\nfunc wait(j *Job, n int) { WAIT; j.ship(n)", []string{"*= 1", "*= 100", "ship(n)", "ship(n / 100)"}, "new old old"},
+	{"cents through a func value", "f := launch; f(j, 9) }\nfunc launch(j *Job, n int) { go func() { WAIT; j.ship(n) }()", []string{"9", "900", "ship(n)", "ship(n / 100)"}, "old old new"},
 	{"checked argument", plain, []string{"go run", "if amount < 0 { panic(amount) }; go run", "ship(n)", "ship(-n)"}, "new new"},
 	{"further caller", plain, []string{"func fee", "func Again(j *Job) { j.Start(7) }\nfunc fee", "ship(n)", "ship(-n)"}, "new new"},
 	{"constant", "x := 1; WAIT; j.ship(x)", []string{"x := 1", "x := 2"}, "new old"},
@@ -106,7 +109,8 @@ var edits = []struct {
 	{"method begins to wait", "use(cash{}, j); WAIT }\ntype cash struct{}\nfunc (cash) pay(j *Job) { j.ship(1)", []string{"j.ship(1)", "WAIT"}, "new old"},
 	{"callback in an initializer", "j.charge(rate); WAIT }\nfunc init() { strings.Map(func(r rune) rune { rate++; return r }, `a`)", []string{"`a`", "`ab`"}, "new old"},
 	{"variable with an error", "j.charge(k); WAIT; panic(e) }\nvar k, e = two()\nfunc two() (int, error) { return 81, nil", []string{"81", "82"}, "new old"},
-	{"method of a generic type", "x := g[int]{}; use(x, j); _ = x }\ntype g[T any] struct{}\nfunc (g[T]) pay(j *Job) { WAIT", []string{"use(x,", "use(card{},"}, "new old old"},
+	{"method of a generic type", "x := g[int]{}; use(x, j); _ = x; j.charge(1); j.ship(1) }\ntype g[T any] struct{}\nfunc (g[T]) pay(j *Job) { WAIT", []string{"use(x,", "use(card{},"}, "new old"},
+	{"gone implementation", "WAIT; use(cash{}, j) }\nfunc Card() { var p payer = card{}; _ = p }\ntype cash struct{}\nfunc (cash) pay(j *Job) { j.ship(1)", []string{"WAIT;", "j.ship(1); WAIT;", "= card{}", "= cash{}"}, "new old refused"},
 	{"local type", "type t struct{ a, b int }; x := t{1, 2}; WAIT; j.ship(x.a)", []string{"a, b int", "a int", "1, 2", "1"}, "new refused"},
 	{"goroutine", "c := make(chan int)\ngo func() { WAIT; close(c); j.ship(1) }()\n<-c", []string{"ship(1)", "ship(2)"}, "new new new"},
 	{"goroutines", "c := make(chan int)\nfor range n { go func() { WAIT; close(c); j.ship(1) }() }\n<-c", []string{"ship(1)", "ship(2)"}, "new old old"},
@@ -179,6 +183,7 @@ func TestEdits(t *testing.T) {
 			require.Equal(t, e.want, verdicts(now))
 			require.NotContains(t, verdicts(edited), Old, "without the previous IR")
 			require.True(t, e.name != "no longer started" || strings.HasPrefix(verdicts(edited), "refused"), "it has no frame")
+			require.NotContains(t, fmt.Sprint(irgraph.Operators(now, nil)), "#")
 			_, err := codegen.Generate(now, codegen.Options{})
 			require.NoError(t, err)
 

@@ -31,7 +31,10 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-const last = 3
+const (
+	last            = 3
+	randomProcesses = 12 // the others are written by hand
+)
 
 var (
 	programs = []*runner.Program{v0.Program(), v1.Program(), v2.Program(), v3.Program()}
@@ -78,7 +81,7 @@ func testProcess(t *testing.T, number int) {
 		}
 		require.Equal(t, want[r.code], r.effects, r.history)
 	}
-	random, harmless := sample.Rand(t, uint64(number)), number%3 == 1
+	random, harmless := sample.Rand(t, uint64(number)), number%3 == 1 && number < randomProcesses
 	for v := range last {
 		check(start(v, number))
 		for stop := start(v, number); !stop.isOver(); stop = stop.step() {

@@ -38,3 +38,23 @@ func Try(l, x int) error {
 	}
 	return errors.New("odd")
 }
+
+// These are shared with the program, so the initializers of its old code must not change them.
+var (
+	Cards  []*int
+	Visa   = register(1)
+	Counts = map[int]int{}
+)
+
+func register(n int) *int {
+	Cards = append(Cards, &n)
+	return &n
+}
+
+func init() {
+	for i := range 3 {
+		Counts[i]++
+	}
+}
+
+func Use() int { return len(Cards) + *Visa + Counts[1] }
