@@ -24,6 +24,7 @@ type Root struct {
 	Closure   bool     `ir:"closure,opt"`
 	Owners    []int    `ir:"owners,opt"`    // see [Owners]
 	Arguments []string `ir:"arguments,opt"` // hashes of the code that has computed its arguments
+	Results   []string `ir:"results,opt"`   // hashes of the transactions whose results it may hold
 }
 
 // Callee returns the function that i calls if the method of its receiver is m. One of the two may have a pointer receiver where the other has none.

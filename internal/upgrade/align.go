@@ -68,16 +68,47 @@ func alignWait(a *node, g *graph) *node {
 	return nil
 }
 
+// callsBefore describes the split points that can precede n, also in callees, and the conditions that choose among them.
+func (n *node) callsBefore() (list []string) {
+	v, prefix := n.in.of, n.prefix()
+	for _, m := range filter(n.in.nodes, func(m *node) bool { return prefix[m] && !m.logs }) {
+		if list = append(list, m.role(prefix)...); m == n {
+			list = append(list, "here")
+		}
+		if _, isClosure := m.step.(*ir.Closure); isClosure || m == n && !n.later()[n] { // their own frames decide
+			continue
+		}
+		for _, used := range v.uses(m) {
+			for _, f := range filter(v.code(used), func(f *ir.Func) bool { return !v.isShared(f) }) {
+				for _, inner := range v.graph(f).nodes {
+					list = append(list, inner.role(nil)...)
+				}
+			}
+		}
+	}
+	return list
+}
+
+// role describes n if it has an effect, or is a branch that chooses the next one. Unless region is nil, a way out of it is no choice.
+func (n *node) role(region map[*node]bool) []string {
+	acts := func(m *node) bool { _, starts := m.step.(*ir.Start); return starts || m.pc > 0 && !m.logs }
+	if acts(n) {
+		return []string{n.what()}
+	}
+	var ways [][]*node
+	for _, next := range filter(n.next, func(m *node) bool { return len(n.next) > 1 && (region == nil || region[m]) }) {
+		way := closure([]*node{next}, func(m *node) []*node { return filter(m.next, func(*node) bool { return !acts(m) }) })
+		ways = append(ways, filter(n.in.nodes, func(m *node) bool { return way[m] && acts(m) }))
+	}
+	if len(slices.CompactFunc(ways, slices.Equal)) > 1 {
+		return []string{newRecipe(false).step(n).String()}
+	}
+	return nil
+}
+
 // onlyRepeatedCodeDiffers returns nil if the same calls precede a and b, and all that cannot run again after a is the same.
 func (p *pair) onlyRepeatedCodeDiffers(a, b *node) error {
-	calls := func(wait *node) (list []string) {
-		prefix := wait.prefix()
-		for _, n := range filter(wait.in.splits, func(n *node) bool { return prefix[n] && !n.logs }) {
-			list = append(list, fmt.Sprint(n.what(), n == wait))
-		}
-		return list
-	}
-	if !slices.Equal(calls(a), calls(b)) {
+	if !slices.Equal(a.callsBefore(), b.callsBefore()) {
 		return fmt.Errorf("other calls precede %s", b.position())
 	}
 	m, later := p.newMatch(a.in.Func, b.in.Func, tolerant), a.later()

@@ -39,6 +39,7 @@ type version struct {
 	missing   map[any]*ir.Func // by function or node
 	arguments map[*ir.Func][]string
 	inits     map[string]*ir.Func // see initOf
+	results   map[*ir.Func]string
 	ownInits  map[*ir.Var]*ir.Func
 }
 
@@ -46,7 +47,7 @@ func newVersion(p *ir.Program) *version {
 	v := &version{
 		Program: p, facts: ir.Analyze(p), closures: map[*ir.Func]bool{}, values: map[*ir.Func]bool{}, started: map[*ir.Func]bool{},
 		graphs: map[*ir.Func]*graph{}, layouts: map[*ir.Func]string{}, missing: map[any]*ir.Func{}, arguments: map[*ir.Func][]string{},
-		ownInits: map[*ir.Var]*ir.Func{},
+		results: map[*ir.Func]string{}, ownInits: map[*ir.Var]*ir.Func{},
 	}
 	for _, r := range p.Roots {
 		v.closures[p.Func(r.Func)] = r.Closure

@@ -166,6 +166,8 @@ func (p *pair) sameVar(x, y *ir.Var, m mode) error {
 		return nil
 	case f == nil || g == nil:
 		return difference{}
+	case x.Name == y.Name && p.old.registersShared(x):
+		return nil
 	case y.Kept != nil:
 		return p.sameFunc(p.old.ownInit(x), p.new.ownInit(y), m)
 	default:

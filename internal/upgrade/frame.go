@@ -40,6 +40,12 @@ func (x *placer) ask(f *ir.Func, pc int, g *ir.Func, inside, first bool) *frameA
 		if a.err == nil && pc > 0 {
 			a.err = x.checkFrame(a)
 		}
+		if a.err != nil {
+			return a
+		}
+		if a.err = x.sameResults(q, a.to); a.err != nil && q.policy == forced {
+			a.notes, a.err = append(a.notes, a.err.Error()), nil
+		}
 		return a
 	})
 	maps.Copy(x.open, a.open)

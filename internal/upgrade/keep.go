@@ -86,7 +86,7 @@ func (k *copier) copyRoots(needed func(*ir.Func) bool) {
 		if !k.old.started[f] || !needed(f) {
 			continue
 		}
-		k.addRoot(&ir.Root{Func: k.root(f), Owners: owners[f.Name], Arguments: k.old.argumentsOf(f)})
+		k.addRoot(&ir.Root{Func: k.root(f), Owners: owners[f.Name], Arguments: k.old.argumentsOf(f), Results: k.old.resultsOf(f)})
 		for _, held := range k.old.handedOut(f) {
 			k.addRoot(&ir.Root{Func: k.function(held), Closure: true})
 		}

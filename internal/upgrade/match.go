@@ -178,6 +178,9 @@ func (m *match) sameOperation(a, b *node) error {
 	if a.shape != b.shape || !slices.Equal(a.literals, b.literals) || !slices.EqualFunc(a.fields, b.fields, sameField) {
 		return difference{}
 	}
+	if assert, ok := a.step.(*ir.Assert); ok && m.mode != exact && !isLibrary(a.in.Func) && m.changesOutcome(assert) {
+		return difference{}
+	}
 	for i, x := range a.vars {
 		if err := m.sameVar(x, b.vars[i], m.mode); err != nil {
 			return err
@@ -189,6 +192,13 @@ func (m *match) sameOperation(a, b *node) error {
 		}
 	}
 	return m.sameFuncs(a, b)
+}
+
+// changesOutcome reports whether a type has gained or lost the methods that an assertion asks for.
+func (p *pair) changesOutcome(assert *ir.Assert) bool {
+	return slices.ContainsFunc(ir.DynamicTypes(p.old.Program), func(t *ir.Type) bool {
+		return p.new.Type(cmp.Or(t.Elem, t).Name) != nil && ir.Implements(p.old.Program, t, assert.Type) != ir.Implements(p.new.Program, t, assert.Type)
+	})
 }
 
 func (m *match) sameFuncs(a, b *node) error {

@@ -35,22 +35,33 @@ func (r *recipe) step(n *node) *recipe {
 		fmt.Fprint(r, n.literals)
 	}
 	for _, f := range n.fields {
-		r.WriteString(cmp.Or(f.Was, f.Name))
+		fmt.Fprint(r, cmp.Or(f.Was, f.Name), v.migrations(f))
 	}
 	for _, x := range n.vars {
 		r.WriteString(varOrigin(x))
 	}
+	_, starts := n.step.(*ir.Start)
 	for _, f := range v.uses(n) {
-		if r.loose && slices.Contains(n.funcs, f) || v.isShared(f) {
+		if r.loose && slices.Contains(n.funcs, f) || v.isShared(f) || starts {
 			r.WriteString(around(f))
-		} else if !r.loose && r.isNew(f) {
-			for _, m := range filter(v.graph(f).nodes, func(m *node) bool { return !m.logs && !m.isJump() }) {
-				r.step(m)
-			}
+		} else {
+			r.body(v.graph(f))
 		}
+	}
+	for _, f := range n.valueSources() {
+		r.body(v.graph(f))
 	}
 	for _, name := range n.reads {
 		r.variable(n.in, name)
+	}
+	return r
+}
+
+func (r *recipe) body(g *graph) *recipe {
+	if !r.loose && r.isNew(g) {
+		for _, n := range filter(g.nodes, func(n *node) bool { return !n.logs && !n.isJump() }) {
+			r.step(n)
+		}
 	}
 	return r
 }

@@ -3,6 +3,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -98,7 +99,7 @@ func (n *node) afterLog(readers map[string][]*node) *node {
 		}
 		read = read || len(readers[name]) > 0
 	}
-	if n.writesLog() || read && n.onlyReads() {
+	if (n.writesLog() || read && n.onlyReads()) && !n.printsWithEffect() {
 		return n.next[0]
 	}
 	return nil
@@ -119,6 +120,39 @@ func (n *node) writesLog() bool {
 		return loggerMethod.MatchString(s.Func)
 	}
 	return false
+}
+
+// printsWithEffect reports whether n may call a method such as String that changes its receiver.
+func (n *node) printsWithEffect() bool {
+	v := n.in.of
+	return n.callee() == nil && slices.ContainsFunc(v.facts.Callees(n.in.scope, n.step), func(m *ir.Func) bool {
+		isReceiver := func(t *ir.Type) bool { return t.Equal(cmp.Or(m.Params[0].Type.Elem, m.Params[0].Type)) }
+		holds := func(l *ir.Local) bool { // the temporaries of the log line itself are interfaces
+			return ir.FindType(v.Program, l.Type, true, func(t *ir.Type) bool {
+				return isReceiver(t) || (!l.Temp || t.Kind != ir.Any) && !isLibraryType(l.Type.Name) && ir.Implements(v.Program, m.Params[0].Type, t)
+			}) != nil
+		}
+		return v.changesReceiver(m, nil) && slices.ContainsFunc(slices.Concat(n.in.Params, n.in.Captures, n.in.Locals), holds)
+	})
+}
+
+// changesReceiver reports whether m, or a function to which it passes a pointer, assigns through one. callers ends recursion.
+func (v *version) changesReceiver(m *ir.Func, callers []*ir.Func) bool {
+	if slices.Contains(callers, m) || !slices.ContainsFunc(m.Params, func(l *ir.Local) bool { return ir.HasPointers(v.Program, l.Type) }) {
+		return false
+	}
+	return slices.ContainsFunc(slices.Collect(m.Steps()), func(step ir.Step) bool {
+		switch s := step.(type) {
+		case *ir.Set:
+			_, isVariable := s.Place.(*ir.Name)
+			return !isVariable
+		case *ir.MapSet, *ir.MapDel, *ir.Copy, *ir.Clear:
+			return true
+		case *ir.Call:
+			return v.changesReceiver(v.Func(s.Func), append(callers, m))
+		}
+		return false
+	})
 }
 
 // onlyReads reports whether n changes nothing but the variables that it sets.

@@ -49,12 +49,14 @@ BODY
 
 const plain = "j.charge(n); WAIT; j.ship(n)"
 
-// An edit has the verdicts for the process that has not begun, and for each wait in the order of the source.
-var edits = []struct {
+type edit struct {
 	name, body string
 	replace    []string
 	want       string
-}{
+}
+
+// edits has the verdicts for the process that has not begun, and for each wait in the order of the source.
+var edits = []edit{
 	{"comment", "WAIT; j.N++", []string{"package p", "// A comment.\npackage p"}, "unchanged unchanged"},
 	{"renamed local", "x := n; WAIT; j.ship(x)", []string{"x :=", "y :=", "(x)", "(y)"}, "unchanged unchanged"},
 	{"transaction", plain, []string{"j.N += n", "j.N -= n"}, "unchanged unchanged"},
@@ -90,6 +92,13 @@ var edits = []struct {
 	{"cents through a func value", "f := launch; f(j, 9) }\nfunc launch(j *Job, n int) { go func() { WAIT; j.ship(n) }()", []string{"9", "900", "ship(n)", "ship(n / 100)"}, "old old new"},
 	{"checked argument", plain, []string{"go run", "if amount < 0 { panic(amount) }; go run", "ship(n)", "ship(-n)"}, "new new"},
 	{"further caller", plain, []string{"func fee", "func Again(j *Job) { j.Start(7) }\nfunc fee", "ship(n)", "ship(-n)"}, "new new"},
+	{"cents in a result", "x := j.Other(); WAIT; j.ship(x * 100)", []string{"return other", "return other * 100", "x * 100", "x"}, "new old"},
+	{"result after the wait", "WAIT; j.ship(j.Other() * 100)", []string{"return other", "return other * 100", "() * 100", "()"}, "new new"},
+	{"result and log", "x := j.Other(); WAIT; j.ship(x)", []string{"return other", "return other * 100", "WAIT", "println(); WAIT"}, "new new"},
+	{"cents in a field", "x := j.N; WAIT; j.ship(x * 100)", []string{"x * 100", "x", "func fee", "//sfc:migrate Job 1\nfunc cents(old struct{ N int }) struct{ N int } { old.N *= 100; return old }\nfunc fee"}, "new old"},
+	{"log with an effect", "p := &item{}; WAIT; j.ship(p.n) }\nfunc (p *item) String() string { p.n++; return p.name", []string{"WAIT", "log.Print(p); WAIT"}, "new old"},
+	{"assertion", "_, ok := any(item{}).(fmt.Stringer); WAIT; if ok { j.ship(1) }", []string{"ship(1)", "ship(2)", "func fee", "func (item) String() string { return `` }\nfunc fee"}, "new old"},
+	{"registry of errors", "j.charge(len(codes)); WAIT; panic(errA) }\nvar errA, codes = mk(1), map[int]error{}\nfunc mk(k int) error { codes[k] = errors.New(`a`); return codes[k]", []string{"mk(1)", "mk(2)", "(len(", "(1+len("}, "new old"},
 	{"constant", "x := 1; WAIT; j.ship(x)", []string{"x := 1", "x := 2"}, "new old"},
 	{"swapped operands", "x, y := n+1, n+2; j.charge(x); WAIT; j.ship(x+y)", []string{"charge(x)", "charge(y)"}, "new old"},
 	{"not stored", "n++; j.charge(n); WAIT; j.ship(1)", []string{"ship(1)", "ship(n)"}, "new old"},
@@ -128,7 +137,7 @@ var edits = []struct {
 	{"type", "x := item{n: n}; WAIT; j.ship(int(x.n))", []string{"n int }", "n float64 }", "n: n", "n: float64(n)"}, "new refused"},
 }
 
-func compileEdits(t *testing.T) (programs []*ir.Program) {
+func compileEdits(t *testing.T, edits []edit) (programs []*ir.Program) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/p\n\ngo 1.26.0\n"), 0o600))
 	var folders []string
@@ -161,7 +170,7 @@ func follow(t *testing.T, c *Census, now *ir.Program) *ir.Program {
 }
 
 func TestEdits(t *testing.T) {
-	programs := compileEdits(t)
+	programs := compileEdits(t, edits)
 	for i, e := range edits {
 		t.Run(e.name, func(t *testing.T) {
 			old, edited := programs[2*i], programs[2*i+1]

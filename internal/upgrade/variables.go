@@ -51,6 +51,11 @@ func (v *version) ownInit(x *ir.Var) *ir.Func {
 	})
 }
 
+// registersShared reports whether the code that makes a shared variable may also put it into x. A copy of x would hold another value, so x is shared too.
+func (v *version) registersShared(x *ir.Var) bool {
+	return slices.ContainsFunc(v.graph(v.ownInit(x)).nodes, func(n *node) bool { return n.assigned() != nil && v.isSharedVar(n.assigned()) })
+}
+
 // unassign removes the steps of f that assign those variables of v for which drop is true.
 func (v *version) unassign(f *ir.Func, drop func(*ir.Var) bool) {
 	for _, b := range f.Blocks {
@@ -131,7 +136,9 @@ func (v *version) splitInit(g *graph) {
 	for _, x := range filter(v.Vars, func(x *ir.Var) bool { return readers[x] != nil }) {
 		part, isOwn := parts.find(x), !v.isSharedVar(x) || slices.ContainsFunc(writers[x], func(n *node) bool { return own[n] })
 		v.inits[x.Name] = cached(made, [2]any{part, isOwn}, func() *ir.Func {
-			belongs := func(n *node) bool { return parts.find(n) == part && (own[n] == isOwn || steers[n] && n.assigned() == nil) }
+			belongs := func(n *node) bool {
+				return parts.find(n) == part && (own[n] == isOwn || steers[n] && n.assigned() == nil)
+			}
 			return g.slice(x, filter(steps, belongs), part == parts.find(g))
 		})
 	}
