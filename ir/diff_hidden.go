@@ -24,7 +24,7 @@ var standsFor = map[string]string{
 
 // Advice for changes of made-up types.
 const (
-	usePrevious = "compile with `sfc compile --previous`, which keeps it"
+	usePrevious = "compile with `sfc compile --previous`, which keeps it if the fields and outside functions that it uses are still declared"
 	useNewField = "keep the field as it was, and add one with another name"
 )
 

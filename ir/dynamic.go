@@ -35,7 +35,9 @@ func DynamicTypes(p *Program) []*Type {
 func storableTypes(p *Program) []*Type {
 	set := newTypeSet(p)
 	for _, f := range p.Funcs {
-		set.addBoxed(f, lentBoxes(p, f))
+		if set.addBoxed(f, lentBoxes(p, f)); f.Kept != nil && strings.HasPrefix(f.Name, "sfc.timer_") && len(f.Params) > 0 { // an earlier version has stored it
+			set.add(f.Params[0].Type)
+		}
 	}
 	if takesInterfaces(p) {
 		for _, t := range DynamicTypes(p) {

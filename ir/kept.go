@@ -13,7 +13,7 @@ type Kept struct {
 	Waits   bool   `ir:"waits,opt"`
 	Splits  int    `ir:"splits,opt"`
 	Layout  string `ir:"layout,opt"`  // its [Facts.BodyHash] in that version
-	Next    string `ir:"next,opt"`    // for a function literal: the one that has taken its place
+	Next    string `ir:"next,opt"`    // for a literal or a renamed function: the one that has taken its place
 	Missing string `ir:"missing,opt"` // why its body could not be copied; no process may reach the function
 	Init    string `ir:"init,opt"`    // for a variable: the function that sets it
 }

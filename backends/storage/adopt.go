@@ -77,7 +77,7 @@ func (e *Engine) Moved(p *process.Process) (after *process.Process, move api.Mov
 	}
 	move.OldVersion = after.OldVersion()
 	if move.Differences, err = e.TakeNewCode(after, false); err != nil {
-		return nil, move, execution.Errorf("Conflict", "process %d does not fit the new code: %v: let it finish in its old code, or use `sfc ps restart`", p.ID, err)
+		return nil, move, execution.Errorf("Conflict", "process %d does not fit the new code: %v", p.ID, err)
 	}
 	after.Turns++
 	after.Moves++
@@ -164,7 +164,9 @@ func (e *Engine) adopt(p *process.Process) error {
 	if err := e.Adopt(p); err != nil {
 		return OtherVersion(p.ID, err)
 	}
-	_, _ = e.TakeNewCode(p, true) // if the new code is not just a fix, the process stays in the old
+	if _, err := e.TakeNewCode(p, true); err != nil {
+		return OtherVersion(p.ID, err)
+	}
 	p.Hash, p.Version = "", 0     // the field Program tells the same
 	return nil
 }
@@ -220,5 +222,5 @@ func (u UnfitError) Error() string {
 	}
 	slices.Sort(list)
 	return "this program cannot continue some processes: " + strings.Join(list, "; ") + ". You can also let the old program finish these processes, " +
-		"or start this one with --hold and use `sfc ps restart` or `sfc ps drop` on them"
+		"or use `sfc ps restart` or `sfc ps drop` on them while this one runs with --hold"
 }

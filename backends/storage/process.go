@@ -300,8 +300,10 @@ func (e *Engine) Processes(ctx context.Context, after uint64, limit int, failed 
 		case len(list) == limit:
 			next = list[limit-1].ID
 		default:
-			_ = e.Adopt(p) // held processes and those of a mirror are stored as their version has left them; an unfit one is shown so
-			list = append(list, withAttempts(p.Shown(e.program, e.codec), p))
+			unfit := e.Adopt(p) // held processes and those of a mirror are stored as their version has left them
+			if list = append(list, withAttempts(p.Shown(e.program, e.codec), p)); unfit != nil && p.Failure == nil {
+				list[len(list)-1].Detail = "this program cannot continue it: " + unfit.Error()
+			}
 		}
 		return next == 0, nil
 	})

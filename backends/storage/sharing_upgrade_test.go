@@ -71,16 +71,17 @@ func (j *Job) Key() string   { return j.ID }
 func (j *Job) note(s string) { j.Out = s }
 func Start()                 { go count(&Job{ID: "k"}) }
 
-func part(t *Tally) *uint64 { return &t.N }
+// part is a transaction, so a process needs no old version of it.
+func part(j *Job, t *Tally) *uint64 { j.note(""); return &t.N }
 
-func counter(t *Tally) func() uint64 {
-	p := part(t)
+func counter(j *Job, t *Tally) func() uint64 {
+	p := part(j, t)
 	return func() uint64 { *p++; return t.N }
 }
 
 func count(j *Job) {
-	t, next := &Tally{}, counter(&Tally{10})
-	p := part(t)
+	t, next := &Tally{}, counter(j, &Tally{10})
+	p := part(j, t)
 	for i := range 3 {
 		*p++
 		j.note(fmt.Sprint("round", i, ": ", t.N, next()))

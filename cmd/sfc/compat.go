@@ -154,7 +154,7 @@ func notable(waits []upgrade.Wait) []upgrade.Wait {
 		covers := func(x upgrade.Wait) bool {
 			return !x.Brief && x.Process == w.Process && x.Version == w.Version && x.Verdict == w.Verdict
 		}
-		return w.Count == 0 && (w.Verdict == upgrade.Unchanged || w.Brief && (w.Verdict == upgrade.New || slices.ContainsFunc(waits, covers)))
+		return w.Count == 0 && (w.Verdict == upgrade.Unchanged || w.Version > 0 && w.Verdict == upgrade.Old || w.Brief && (w.Verdict == upgrade.New || slices.ContainsFunc(waits, covers)))
 	})
 }
 

@@ -70,8 +70,8 @@ func before(c *cli.Context) func(*source) (earlier, error) {
 			to, unknown := target(c.String("target"))
 			old, err = earlierIn(dir, unknown == nil && to.Features().Has(backends.Durable))
 		}
-		if old.rollback = c.Bool("rollback"); c.Bool("drop-old-code") {
-			old.census = nil
+		if old.rollback = c.Bool("rollback"); old.census != nil {
+			old.census.Drop = c.Bool("drop-old-code")
 		}
 		return old, err
 	}

@@ -186,9 +186,13 @@ func (s *source) checkWaits(old earlier) error {
 	warned := map[[2]string]bool{}
 	for _, w := range notable(upgrade.Compare(old.census, s.program).Waits) {
 		d := diag.New("SF2006", diag.Position{}, "%s", describeWait(w, ": "))
-		if key := [2]string{w.Process, w.Why}; preventsUpgrade(w) {
+		switch key := [2]string{w.Process, w.Why}; {
+		case old.census.Drop && preventsUpgrade(w):
+			w.Why = "--drop-old-code has left out its code, so the server will start only with --hold"
+			s.warnings.Add(diag.New("SF2006", diag.Position{}, "%s", describeWait(w, ": ")).AsWarning())
+		case preventsUpgrade(w):
 			l.Add(d)
-		} else if w.Verdict == upgrade.Refused && !warned[key] {
+		case w.Verdict == upgrade.Refused && !warned[key] && !old.census.Drop:
 			warned[key] = true
 			s.warnings.Add(d.AsWarning())
 		}

@@ -132,7 +132,7 @@ func (p *pair) differences(a, b *node) []string {
 	for _, l := range filter(b.stored, func(l *ir.Local) bool { return !l.Temp }) {
 		kept = append(kept, sourceName(l))
 	}
-	notes := []string{fmt.Sprintf("%s continues at %s, formerly %s, with the variables [%s]", inWords(b.in.Func), b.position(), a.position(), strings.Join(kept, " "))}
+	notes := []string{fmt.Sprintf("%s continues at %s, formerly %s, with the values that the old code has given to [%s]", inWords(b.in.Func), b.position(), a.position(), strings.Join(kept, " "))}
 	m, after := p.newMatch(a.in.Func, b.in.Func, tolerant), steps(b)
 	var added []*node
 	for _, x := range steps(a) {
@@ -152,7 +152,7 @@ func (p *pair) differences(a, b *node) []string {
 // named returns the variables of the source that n mentions.
 func (n *node) named() (names []string) {
 	for _, name := range slices.Concat(n.sets, n.reads) {
-		if l := n.in.scope.Local(name); l != nil && !l.Temp {
+		if l := n.in.scope.Local(name); l != nil && !l.Temp && (!l.Cell || sourceName(l) != "bound") {
 			names = append(names, sourceName(l))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/internal/stack"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 func TestRetryAndMove(t *testing.T) {
@@ -22,6 +23,7 @@ func TestRetryAndMove(t *testing.T) {
 		{"call across the wait", plain, []string{"j.charge(n); WAIT", "WAIT; j.charge(n)"}, "move"},
 		{"cents", "x := n; WAIT; j.ship(x)", []string{"x := n", "x := n * 100"}, "move"},
 		{"cents in a result", "x := j.Other(); WAIT; j.ship(x * 100)", []string{"return other", "return other * 100", "x * 100", "x"}, "move"},
+		{"renamed loop", "for { WAIT; j.ship(1) }", []string{"run(", "work(", "ship(1)", "ship(2)"}, "move"},
 		{"new variable", plain, []string{"WAIT; j.ship(n)", "x := fee(n); WAIT; j.ship(x)"}, "neither"},
 		{"new deferred call", plain, []string{"j.charge(n)", "defer j.ship(1); j.charge(n)"}, "neither"},
 		{"other cases", "c := make(chan int); select { case <-c: j.ship(1); case <-time.After(1): }", []string{"case <-c:", "case c <- 1:"}, "neither"},
@@ -43,4 +45,11 @@ func TestRetryAndMove(t *testing.T) {
 		}
 		require.Equal(t, e.want, got, "%s: %v", e.name, err)
 	}
+}
+
+func TestRestartNeedsAllOfTheOldCode(t *testing.T) {
+	programs := compileEdits(t, []edit{{"gone", plain, []string{"charge", "bill", "j, amount)", "j, amount * 100)"}, ""}})
+	chain := NewChain(follow(t, Of(programs[0]), programs[1]))
+	_, err := chain.Move(&execution.Process{Function: "run#1"}, nil, true)
+	require.Regexp(t, `^Job.charge \(p0/p.go:\d+\) is gone`, err)
 }

@@ -19,6 +19,7 @@ type Census struct {
 	Versions []*Version `json:"versions"` // oldest first; at least one
 	// Complete says that all processes are counted, so that old code which none of them needs can be dropped.
 	Complete bool `json:"complete"`
+	Drop     bool `json:"-"` // keep only the old code that states refer to
 }
 
 // A Version is one version of a program in a [Census].

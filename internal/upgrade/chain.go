@@ -63,13 +63,16 @@ func (c *Chain) move(stored *stack.Mapping, retry bool) (m *stack.Mapping, diffe
 	p := c.pair(c.last(), c.last())
 	x := &placer{pair: p, policy: forced, root: p.old.Func(stored.Func)}
 	g := p.successor(x.root)
-	if g == nil {
-		return nil, nil, p.identify(x.root, nil, true)
+	if g == nil || retry && p.mayBeAnother(x.root, g) {
+		return nil, nil, p.identify(x.root, g, true)
 	}
 	if err := p.sameArguments(x.root, g); err != nil && retry {
 		return nil, nil, err
 	} else if err != nil {
 		x.notes = []string{err.Error()}
+	}
+	if inWords(x.root) != inWords(g) {
+		x.notes = append(x.notes, fmt.Sprintf("%s takes the place of %s", described(g), inWords(x.root)))
 	}
 	if retry {
 		x.policy = retrying

@@ -50,7 +50,7 @@ func (d difference) Error() string {
 	if d.at == nil {
 		return "code that may have run has changed"
 	}
-	return fmt.Sprintf("code that may have run has changed at %s", d.at.position())
+	return fmt.Sprintf("code that may have run has changed at %s of the new version", d.at.position())
 }
 
 // locate gives a difference the position of n unless it has one in the user's source.
@@ -206,12 +206,12 @@ func (p *pair) twin(f *ir.Func, m mode) *ir.Func {
 }
 
 // successor returns the function of the new code that f has become, or nil. An edited literal has one only if no other literal of its kind in the same
-// function has been edited, added or removed.
+// function has been edited, added or removed. The same goes for a started function whose name is gone, among those of the whole program.
 func (p *pair) successor(f *ir.Func) *ir.Func {
 	switch {
 	case f == nil:
 		return nil
-	case !isPart(f):
+	case !isPart(f) && (p.new.Func(origin(f)) != nil || !p.old.started[f] || isLibrary(f) || f.Outside != ""):
 		return p.new.Func(origin(f))
 	case f.Kept != nil && p.old == p.new:
 		return p.new.Func(f.Kept.Next)
@@ -224,6 +224,9 @@ func (p *pair) successor(f *ir.Func) *ir.Func {
 	return cached(p.twins, comparison{g: f}, func() *ir.Func {
 		alike := func(v *version) []*ir.Func {
 			return filter(v.Funcs, func(g *ir.Func) bool {
+				if !isPart(f) {
+					return g.Kept == nil && !isPart(g) && !isLibrary(g) && v.started[g] && sameSignature(f, g) && (p.old.Func(g.Name) == nil || p.new.Func(g.Name) == nil)
+				}
 				return g.Kept == nil && isPart(g) && around(g) == around(f) && sameSignature(f, g) && v.closures[g] == p.old.closures[f]
 			})
 		}

@@ -24,6 +24,7 @@ type copier struct {
 	wanted  map[string]bool  // for frontend.Options.Retain
 	names   map[any]string   // in out
 	sources map[string]any   // of the copies, by the beginning of ir.Problem.Where
+	lasting bool             // the code that is being copied belongs to states, which no upgrade can wait for
 	inits   []string         // each after those whose variables it reads
 }
 
@@ -40,7 +41,7 @@ func (k *copier) function(f *ir.Func) string {
 	if f.Kept != nil {
 		kept = *f.Kept
 	}
-	if kept.Next = ""; isPart(f) && k.successor(f) != nil {
+	if kept.Next = ""; k.successor(f) != nil && (isPart(f) || k.successor(f).Name != kept.Name) {
 		kept.Next = k.successor(f).Name
 	}
 	name := k.free(kept)
@@ -48,6 +49,8 @@ func (k *copier) function(f *ir.Func) string {
 	case isLibrary(f) && !isPart(f) && k.out.Func(kept.Name) == nil && !k.isTaken(kept.Name): // engines and stored calls know some by name
 		name = kept.Name
 	case !shared || isLibrary(f) || k.becameProcessCode(f) && !isMissing(f):
+	case (k.lasting || k.old.started[f]) && f.Outside == "" && !isMissing(f): // a transaction that is all of a process is its code
+		k.want("func", kept.Name)
 	case k.new.Func(kept.Name) != nil:
 		name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("%s takes or returns other values than before: keep its old signature under this name, and give the new one another", described(k.new.Func(kept.Name)))
 	default:

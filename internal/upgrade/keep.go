@@ -52,7 +52,7 @@ func (c *Census) keepAll(now *ir.Program, wanted map[string]bool) (_ *ir.Program
 		}
 		old := chain.version(i)
 		isNeeded := func(f *ir.Func) bool { // the latest version may yet start its own functions
-			return needed[f.Name] || i == last && (!c.Complete || f.Kept == nil && old.root(f) == nil)
+			return !c.Drop && (needed[f.Name] || i == last && (!c.Complete || f.Kept == nil && old.root(f) == nil))
 		}
 		if now, err = keep(old, now, isNeeded, wanted); err != nil {
 			return nil, err
@@ -78,6 +78,13 @@ func keep(old *version, now *ir.Program, needed func(*ir.Func) bool, wanted map[
 
 // copyRoots copies all that stored processes and states may refer to.
 func (k *copier) copyRoots(needed func(*ir.Func) bool) {
+	k.lasting = true
+	for _, d := range k.old.Types { // states hold these
+		if strings.HasPrefix(d.Name, timerPrefix) || isLibraryType(d.Name) && k.old.Entity(d.Name) != nil {
+			k.typ(ir.NamedType(d.Name))
+		}
+	}
+	k.lasting = false
 	owners := ir.Owners(k.old.Program)
 	for _, f := range k.old.Funcs {
 		if r := k.old.root(f); r != nil && r.Closure && needed(f) {
@@ -89,11 +96,6 @@ func (k *copier) copyRoots(needed func(*ir.Func) bool) {
 		k.addRoot(&ir.Root{Func: k.root(f), Owners: owners[f.Name], Arguments: k.old.argumentsOf(f), Results: k.old.resultsOf(f)})
 		for _, held := range k.old.handedOut(f) {
 			k.addRoot(&ir.Root{Func: k.function(held), Closure: true})
-		}
-	}
-	for _, d := range k.old.Types { // states hold these
-		if strings.HasPrefix(d.Name, timerPrefix) || isLibraryType(d.Name) && k.old.Entity(d.Name) != nil {
-			k.typ(ir.NamedType(d.Name))
 		}
 	}
 	for _, name := range []string{"sfc.abandon", "sfc.abandonTimer"} { // see execution.Process.Abandon

@@ -118,6 +118,8 @@ func (p *pair) identify(f, g *ir.Func, strict bool) error {
 		return errors.New("the function literal is gone, or cannot be told from another one that has changed")
 	case g == nil || !p.new.canStart(g):
 		return fmt.Errorf("the new code does not start %s", inWords(f))
+	case p.mayBeAnother(f, g):
+		return fmt.Errorf("%s is gone, and %s differs from it", inWords(f), described(g))
 	case p.fitsArguments(f, g) != nil, !isPart(f) && (!strict || !p.old.waits(f) || isLibrary(f)):
 		return p.fitsArguments(f, g)
 	case p.sameFunc(f, g, tolerant) == nil:
@@ -137,6 +139,11 @@ func (p *pair) identify(f, g *ir.Func, strict bool) error {
 		}
 		return p.sameArguments(f, g)
 	})
+}
+
+// mayBeAnother reports whether the successor g of a declared function has neither its name nor its code.
+func (p *pair) mayBeAnother(f, g *ir.Func) bool {
+	return !isPart(f) && origin(f) != g.Name && p.sameFunc(f, g, tolerant) != nil
 }
 
 // fitsArguments returns nil if g can read the stored arguments of f.

@@ -47,7 +47,8 @@ func (c *Chain) known(writer int) int {
 }
 
 // Move takes p, which is in the form of program, from old code into new code where its variables fit. It returns lines that say what differs. It
-// does nothing if p runs no old code. If retry is set, it accepts only changes that can be the fix for a failure, and neither repeat nor omit a call.
+// does nothing if p runs no old code. If retry is set, it accepts only changes that can be the fix for a failure, and otherwise leaves p as it is.
+// An error then says that p cannot begin again in its old code.
 func (c *Chain) Move(p *execution.Process, program *runner.Program, retry bool) (differences []string, err error) {
 	if p.Abandoned != nil && p.Abandoned.Function != "" {
 		p.Abandoned = new(*p.Abandoned)
@@ -60,10 +61,22 @@ func (c *Chain) Move(p *execution.Process, program *runner.Program, retry bool) 
 	if err == nil {
 		m, differences, err = c.move(m, retry)
 	}
-	if err != nil {
-		return nil, err
+	if err == nil {
+		err = rewrite(p, program, m)
 	}
-	return differences, rewrite(p, program, m)
+	v := c.version(c.last())
+	switch {
+	case err == nil:
+		return differences, nil
+	case retry && p.Stack == nil:
+		return nil, unreachable(v.missingIn(v.Func(p.Function)))
+	case retry:
+		return nil, nil
+	}
+	if _, _, stays := c.move(stack.Same(stack.Outline{Func: p.Function}), true); stays == nil {
+		return nil, fmt.Errorf("%w: let it finish in its old code, or repeat all its steps in the new code with `sfc ps restart`", err)
+	}
+	return nil, fmt.Errorf("%w: let it finish in its old code, or use `sfc ps drop` and start another process", err)
 }
 
 // rewrite changes all frames of p, or none.

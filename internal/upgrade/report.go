@@ -57,10 +57,10 @@ func Compare(c *Census, now *ir.Program) Report {
 		return &r.Waits[i]
 	}
 	for _, f := range filter(p.old.Funcs, func(f *ir.Func) bool { return p.old.started[f] && !isLibrary(f) && !isMissing(f) }) {
-		if c.Complete && (f.Kept != nil || p.old.root(f) != nil) && p.twin(f, exact) == nil { // it has been dropped
-			continue
-		}
 		for _, o := range p.old.outlines(f) {
+			if c.Complete && (f.Kept != nil || p.old.root(f) != nil) { // no further process begins there, so the counted ones tell all
+				break
+			}
 			to, err := p.place(stack.Same(o), true, acceptAny)
 			o.Goroutines = o.Goroutines[max(0, len(o.Goroutines)-1):]
 			add(p.old.wait(o), to, err)

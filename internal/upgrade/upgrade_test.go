@@ -124,7 +124,9 @@ var edits = []edit{
 	{"goroutine", "c := make(chan int)\ngo func() { WAIT; close(c); j.ship(1) }()\n<-c", []string{"ship(1)", "ship(2)"}, "new new new"},
 	{"goroutines", "c := make(chan int)\nfor range n { go func() { WAIT; close(c); j.ship(1) }() }\n<-c", []string{"ship(1)", "ship(2)"}, "new old old"},
 	{"last channel", "<-time.After(1)", []string{"<-time.After(1)", "j.ship(1)"}, "new old"},
-	{"renamed function", plain, []string{"run(", "work("}, "old old"},
+	{"renamed function", plain, []string{"run(", "work("}, "new new"},
+	{"renamed and edited", plain, []string{"run(", "work(", "ship(n)", "ship(1)"}, "old old"},
+	{"timer with a renamed method", "j.timer = time.AfterFunc(1, j.expire) }\nfunc (j *Job) expire() { j.ship(1)", []string{"expire", "idle", "ship", "send"}, "old unchanged"},
 	{"no longer started", "go fee(n)", []string{"go fee(n)", "j.ship(fee(n))"}, "unchanged new"},
 	{"started literal", "go func() { WAIT; j.ship(1) }()", []string{"ship(1)", "ship(2)"}, "new new new"},
 	{"swapped literals", "go func() { WAIT; j.ship(1) }()\ngo func() { WAIT; j.ship(2) }()", []string{"ship(1)", "ship(20)", "ship(2)", "ship(10)"}, "new old old old old"},
@@ -197,6 +199,12 @@ func TestEdits(t *testing.T) {
 			require.NoError(t, err)
 
 			again := follow(t, Of(now), edited)
+			if strings.HasPrefix(e.name, "timer") {
+				dropped := Of(now)
+				dropped.Drop = true
+				require.NoError(t, ir.CheckStates([]*ir.Program{old, now, follow(t, dropped, edited)}, []string{"Job"}, nil))
+				require.ErrorContains(t, ir.CheckStates([]*ir.Program{now, edited}, []string{"Job"}, nil), "kept timer")
+			}
 			require.Equal(t, ir.Hash(now), ir.Hash(again), "compiled again")
 			require.Equal(t, now.Version, again.Version)
 
@@ -207,7 +215,7 @@ func TestEdits(t *testing.T) {
 			idle := Of(now)
 			idle.Complete = true
 			for _, f := range follow(t, idle, edited).Funcs {
-				require.True(t, f.Kept == nil || isLibrary(f) || e.name == "timer", "%s is not dropped", f.Name)
+				require.True(t, f.Kept == nil || isLibrary(f) || strings.HasPrefix(e.name, "timer"), "%s is not dropped", f.Name)
 			}
 		})
 	}

@@ -156,9 +156,9 @@ func (p *Process) Shown(program *runner.Program, codec *jsonvalue.Codec) api.Pro
 	shown := api.Process{ID: p.ID, Due: p.Due, Method: p.Function, Caller: p.Caller, Waits: p.Waits}
 	if r, fail := p.Request(program, p.Due); fail == nil {
 		shown.Entity, shown.Arguments = r.receiver(), ArgumentsOf(program, codec, r.Func, p.Arguments)
-		if rest, ok := strings.CutPrefix(p.Function, "(*"); ok {
-			shown.Method = strings.Replace(rest, ").", ".", 1)
-		}
+	}
+	if rest, ok := strings.CutPrefix(p.Function, "(*"); ok {
+		shown.Method = strings.Replace(rest, ").", ".", 1)
 	}
 	shown.Method = strings.ReplaceAll(shown.Method, "[context]", "") // the form of a function that gets a context as a value
 	shown.Method, shown.OldVersion = declared(shown.Method), p.OldVersion()

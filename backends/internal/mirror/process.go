@@ -140,7 +140,9 @@ func (m *Mirror) change(ctx context.Context, id uint64, f func(process.Process) 
 		if err := db.Adopt(after); err != nil {
 			return nil, storage.OtherVersion(id, err)
 		}
-		_, _ = db.TakeNewCode(after, true) // if the new code is not just a fix, the process stays in the old
+		if _, err := db.TakeNewCode(after, true); err != nil {
+			return nil, storage.OtherVersion(id, err)
+		}
 		return after, nil
 	})
 }
