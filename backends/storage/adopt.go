@@ -167,7 +167,7 @@ func (e *Engine) adopt(p *process.Process) error {
 	if _, err := e.TakeNewCode(p, true); err != nil {
 		return OtherVersion(p.ID, err)
 	}
-	p.Hash, p.Version = "", 0     // the field Program tells the same
+	p.Hash, p.Version = "", 0 // the field Program tells the same
 	return nil
 }
 

@@ -182,7 +182,7 @@ func (r *session) dataFolder(s *source, to backends.Backend) string {
 }
 
 // load compiles the program against its previous version: the one that runs, or else the one in the data, or else the one that was built last.
-// It does not open the data if neither the last build nor the new one has processes.
+// It does not open the default data folder if neither the last build nor the new one has processes.
 func (r *session) load(to backends.Backend, durable bool) (*source, error) {
 	lasts, skipped := (durable || to.Features().Has(backends.Durable)) && !r.c.Bool("fresh"), false
 	restore := cmp.Or(r.c.String(option.Restore.Name), os.Getenv(option.Variable(option.Restore.Name)))
@@ -199,7 +199,7 @@ func (r *session) load(to backends.Backend, durable bool) (*source, error) {
 		}
 		switch {
 		case lasts && running != nil:
-		case !skipped && restore == "" && old.census != nil && !startsProcesses(old.program):
+		case !skipped && restore == "" && r.c.String("data") == "" && old.census != nil && !startsProcesses(old.program):
 			skipped = true
 		default:
 			if c := r.storedCensus(r.dataFolder(s, to), lasts, restore); c != nil {

@@ -189,7 +189,7 @@ func (k *copier) findUnguarded(v *version, found map[any]string) {
 	}
 }
 
-// changedBy returns a variable of the new version that a copied initializer assigns through its calls, or nil. init may be nil.
+// changedBy returns a variable of the new version that a copied initializer changes, or nil. init may be nil.
 func (k *copier) changedBy(v *version, init *ir.Func) *ir.Var {
 	if init == nil {
 		return nil
@@ -203,6 +203,11 @@ func (k *copier) changedBy(v *version, init *ir.Func) *ir.Var {
 	for n := range closure(v.graph(init).nodes, calls) {
 		if x := n.assigned(); x != nil && k.new.Var(x.Name) != nil {
 			return x
+		}
+		for _, x := range n.vars {
+			if k.new.Var(x.Name) != nil && ir.HasPointers(v.Program, x.Type) && n.leadsToStore() {
+				return x
+			}
 		}
 	}
 	return nil

@@ -119,7 +119,7 @@ func (p *pair) identify(f, g *ir.Func, strict bool) error {
 	case g == nil || !p.new.canStart(g):
 		return fmt.Errorf("the new code does not start %s", inWords(f))
 	case p.mayBeAnother(f, g):
-		return fmt.Errorf("%s is gone, and %s differs from it", inWords(f), described(g))
+		return fmt.Errorf("%s is gone, and %s may be another function", inWords(f), described(g))
 	case p.fitsArguments(f, g) != nil, !isPart(f) && (!strict || !p.old.waits(f) || isLibrary(f)):
 		return p.fitsArguments(f, g)
 	case p.sameFunc(f, g, tolerant) == nil:

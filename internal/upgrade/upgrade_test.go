@@ -99,6 +99,7 @@ var edits = []edit{
 	{"log with an effect", "p := &item{}; WAIT; j.ship(p.n) }\nfunc (p *item) String() string { p.n++; return p.name", []string{"WAIT", "log.Print(p); WAIT"}, "new old"},
 	{"assertion", "_, ok := any(item{}).(fmt.Stringer); WAIT; if ok { j.ship(1) }", []string{"ship(1)", "ship(2)", "func fee", "func (item) String() string { return `` }\nfunc fee"}, "new old"},
 	{"registry of errors", "j.charge(len(codes)); WAIT; panic(errA) }\nvar errA, codes = mk(1), map[int]error{}\nfunc mk(k int) error { codes[k] = errors.New(`a`); return codes[k]", []string{"mk(1)", "mk(2)", "(len(", "(1+len("}, "new old"},
+	{"initializer with an effect", "j.charge(k); WAIT }\nfunc (*item) Error() string { return `` }\nvar errItem error = &item{}\nvar k = raise(1)\nfunc raise(n int) int { errItem.(*item).n++; return n", []string{"raise(1)", "raise(2)"}, "new refused"},
 	{"constant", "x := 1; WAIT; j.ship(x)", []string{"x := 1", "x := 2"}, "new old"},
 	{"swapped operands", "x, y := n+1, n+2; j.charge(x); WAIT; j.ship(x+y)", []string{"charge(x)", "charge(y)"}, "new old"},
 	{"not stored", "n++; j.charge(n); WAIT; j.ship(1)", []string{"ship(1)", "ship(n)"}, "new old"},

@@ -165,6 +165,30 @@ func (n *node) assigned() *ir.Var {
 	return nil
 }
 
+// leadsToStore reports whether its function assigns through a pointer or map that n has copied into a variable, or through a copy of that.
+func (n *node) leadsToStore() (found bool) {
+	closure([]*node{n}, func(from *node) []*node {
+		if _, asserts := from.step.(*ir.Assert); len(from.sets) == 0 || !asserts && !from.isPlainSet() {
+			return nil
+		}
+		readers := filter(n.in.nodes, func(m *node) bool { return slices.Contains(m.reads, from.sets[0]) })
+		for _, m := range readers {
+			switch m.step.(type) {
+			case *ir.Set, *ir.MapSet, *ir.MapDel, *ir.Copy, *ir.Clear:
+				found = found || m.reads[0] == from.sets[0] && !m.isPlainSet() && m.assigned() == nil
+			}
+		}
+		return readers
+	})
+	return found
+}
+
+// isPlainSet reports whether n gives a whole variable a new value.
+func (n *node) isPlainSet() bool {
+	set, ok := n.step.(*ir.Set)
+	return ok && len(n.in.scope.Defs(set)) > 0
+}
+
 func (n *node) takesAddress() bool { return strings.Contains(n.shape, "(Addr") }
 
 // runsOnce reports whether each call that returns has run n exactly once.
