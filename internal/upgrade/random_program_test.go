@@ -227,14 +227,14 @@ func (g *generator) versions(processes int) []string {
 				slices.Reverse(*body)
 				continue
 			}
+			if f := p.Declarations[0]; i%2 == 1 { // no frame of the first version has this parameter
+				f.Text = strings.Replace(f.Text, "j.end(§", "j.end(argument+§", 1)
+			}
 			g.editHarmlessly(p)
 			for range (i + 2) % 3 {
 				g.edit(p)
 			}
 		}
-	}
-	for v := 1; v < len(sources); v++ { // no frame of the first version has this parameter
-		sources[v] = strings.ReplaceAll(sources[v], "j.end(", "j.end(argument+")
 	}
 	return append(sources, sources[0])
 }
