@@ -28,6 +28,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/runner"
 )
 
 const scenarioFolder = "testdata/goroutines"
@@ -66,6 +67,7 @@ type scenario struct {
 	want          []string
 	source        string
 	first, last   int // its lines
+	limits        runner.Limits
 
 	original string // the source of a refactored one before
 	refusal  string // the code of an error
@@ -195,7 +197,7 @@ func (s *scenario) run(t *testing.T, programs *process, under string, seed uint6
 		r.Program, r.ID, r.Time = s.Program, fmt.Sprint(seed, "-", asked), time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC).Add(at)
 		return programs.ask(t, line{Request: r})
 	}
-	ask(0, driver.Request{Op: "start", Driver: under, Seed: seed})
+	ask(0, driver.Request{Op: "start", Driver: under, Seed: seed, Limits: s.limits})
 	require.Nil(t, ask(0, driver.Request{Op: "call", Function: "NewLog", Args: []json.RawMessage{json.RawMessage(`"log"`)}}).Error)
 	var a answer
 	var failed []string

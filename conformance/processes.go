@@ -43,8 +43,9 @@ var errandSteps = map[string][]int{
 // errands sends errands, and notes what must become of them.
 type errands struct {
 	*clients
-	guard sync.Mutex
-	kinds map[string]string // by id
+	signals atomic.Int64 // errands of that kind
+	guard   sync.Mutex
+	kinds   map[string]string // by id
 }
 
 func newErrands(t T, b *Bench) *errands {
@@ -59,7 +60,11 @@ func newErrands(t T, b *Bench) *errands {
 // send sends one errand. It repeats the request until its outcome is known.
 func (e *errands) send(c *client) {
 	id, kind := c.id(), slices.Sorted(maps.Keys(errandSteps))[c.rnd.IntN(len(errandSteps))]
-	op, a := c.retry(To("Send", id, kind, c.rnd.IntN(200)).With(id))
+	form := kind
+	if kind == "signal" && e.signals.Add(1) <= 2 { // it has the same steps, but many processes
+		form = "crowd"
+	}
+	op, a := c.retry(To("Send", id, form, c.rnd.IntN(200)).With(id))
 	if !c.check(op, a) {
 		return
 	}

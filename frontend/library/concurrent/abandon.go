@@ -8,7 +8,7 @@ import (
 	"github.com/stateful-entities/sfc"
 )
 
-// batch is the number of claims that one transaction withdraws or grants, so that it stays within the limits.
+// batch is the number of claims that one transaction withdraws, grants or completes, so that it stays within the limits.
 const batch = 64
 
 // abandon withdraws from signals and durable locks. claims has pairs of a token and the id of a mailbox.
@@ -29,7 +29,7 @@ func (m *mailbox) abandon(token string) {
 	m.inUse++
 	if r := m.remove(token, true); r.value == nil {
 		m.grant()
-	} else if peer := m.next(0, false, time.Time{}); peer >= 0 {
+	} else if peer := m.next(false, time.Time{}); peer.found {
 		m.complete(peer, r.value, true)
 	} else {
 		m.buffer = append([]payload{r.value}, m.buffer...)

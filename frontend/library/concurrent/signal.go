@@ -97,6 +97,8 @@ type listener struct {
 
 // A mailbox is the state of a signal. It only exists while the signal is closed, or has values or listeners.
 //
+// A large signal has further mailboxes as its segments, pages and locators. Their keys are its own, "#", and a suffix.
+//
 //sfc:entity name=SfcSignal
 //sfc:internal
 type mailbox struct {
@@ -108,6 +110,12 @@ type mailbox struct {
 	inUse     int // calls that still need it, though a timer may remove its last listener
 	// missed has the times at which the values in the buffer, and then the close, came while a receiver was overdue. It is zero or missing for others.
 	missed []time.Time
+
+	backlog *backlog // nil if it has no segments
+	pages   *pages   // nil if it has none
+	rank    int      // among the unfinished closes, or 0
+	page    *page    // only in a page
+	places  []int    // only in a locator
 }
 
 func (m *mailbox) Key() string { return m.id }
@@ -119,7 +127,7 @@ func ensureMailbox(id string) {
 }
 
 func (m *mailbox) deleteIfIdle() {
-	if m.closed.IsZero() && len(m.buffer)+len(m.listeners)+m.inUse == 0 {
+	if m.closed.IsZero() && m.pages == nil && len(m.buffer)+len(m.listeners)+m.inUse == 0 {
 		sfc.Delete(m)
 	}
 }
@@ -139,10 +147,11 @@ func exchange(offers []offer, token string) outcome {
 			timers = append(timers, o.timer)
 			o.timer.catchUp(time.Now())
 		}
-		if o.send && o.size > 0 {
+		buffered := o.send && o.size > 0
+		if buffered {
 			ensureMailbox(o.id)
 		}
-		if m := sfc.Get[mailbox](o.id); sfc.Exists(m) {
+		if m := sfc.Get[mailbox](o.id); buffered || sfc.Exists(m) {
 			if r := m.try(o); r.done {
 				return r
 			}
@@ -151,33 +160,13 @@ func exchange(offers []offer, token string) outcome {
 	for _, o := range offers {
 		if token != "" {
 			ensureMailbox(o.id)
-			sfc.Get[mailbox](o.id).register(listener{offer: o, token: token, signals: signalsOf(offers), timers: timers})
+			sfc.Get[mailbox](o.id).enlist(listener{offer: o, token: token, signals: signalsOf(offers), timers: timers})
 		}
 	}
 	return outcome{}
 }
 
 func (m *mailbox) register(l listener) { m.listeners = append(m.listeners, l) }
-
-// next returns the index of the first listener from i on that sends, or else receives, and is still blocked at the given time. It returns -1 if there
-// is none. A select whose timeout has come is not blocked, even if its process has not had a turn since.
-func (m *mailbox) next(i int, send bool, at time.Time) int {
-listeners:
-	for ; i < len(m.listeners); i++ {
-		l := m.listeners[i]
-		if l.result.done || l.send != send || !l.expires.IsZero() && l.expires.Before(orNow(at)) {
-			continue
-		}
-		for _, t := range l.timers {
-			if t.catchUp(orNow(at)) { // it may have removed any listener
-				i = -1
-				continue listeners
-			}
-		}
-		return i
-	}
-	return -1
-}
 
 func orNow(t time.Time) time.Time {
 	if t.IsZero() {
@@ -186,8 +175,11 @@ func orNow(t time.Time) time.Time {
 	return t
 }
 
-// overdue returns the number of receivers that have timed out, and whose processes have yet to notice.
+// overdue returns the number of receivers that have timed out, and whose processes have yet to notice. Those in pages count once a search has passed them.
 func (m *mailbox) overdue() (n int) {
+	if m.pages != nil {
+		n = m.pages.overdue
+	}
 	for i := range m.listeners {
 		if !m.listeners[i].send && !m.listeners[i].result.done && passed(m.listeners[i].expires) {
 			n++
@@ -196,11 +188,13 @@ func (m *mailbox) overdue() (n int) {
 	return n
 }
 
-// noteMissed must precede each addition to the buffer that no receiver takes.
-func (m *mailbox) noteMissed(at time.Time) {
+// keep adds the value of a send that has found no receiver to the buffer.
+func (m *mailbox) keep(o offer) {
+	var missed time.Time
 	if m.overdue() > 0 {
-		m.missed = append(append(m.missed, make([]time.Time, len(m.buffer)-len(m.missed))...), orNow(at))
+		missed = orNow(o.at)
 	}
+	m.push(o.value, missed)
 }
 
 // sendAhead keeps a value beyond the capacity of a signal if a receiver is overdue, and reports whether it has. In Go, the sender would block until
@@ -215,10 +209,9 @@ func sendAhead(offers []offer) bool {
 }
 
 func (m *mailbox) sendAhead(o offer) bool {
-	room := len(m.buffer) < o.size+m.overdue()
+	room := m.length() < o.size+m.overdue()
 	if room {
-		m.noteMissed(o.at)
-		m.buffer = append(m.buffer, o.value)
+		m.keep(o)
 	}
 	return room
 }
@@ -237,23 +230,22 @@ func (m *mailbox) try(o offer) outcome {
 		return outcome{}
 	}
 	m.inUse++
-	r, peer := outcome{done: true, index: o.index}, m.next(0, !o.send, o.at)
+	r, peer := outcome{done: true, index: o.index}, m.next(!o.send, o.at)
 	m.inUse--
 	switch {
 	case o.send && !m.closed.IsZero():
-	case o.send && peer >= 0:
+	case o.send && peer.found:
 		r.ok = true
 		m.complete(peer, o.value, true)
-	case o.send && len(m.buffer) < o.size:
-		m.noteMissed(o.at)
-		r.ok, m.buffer = true, append(m.buffer, o.value)
-	case !o.send && (peer >= 0 || len(m.buffer) > 0):
-		if peer >= 0 {
-			m.buffer = append(m.buffer, m.listeners[peer].value)
+	case o.send && m.length() < o.size:
+		r.ok = true
+		m.keep(o)
+	case !o.send && (peer.found || len(m.buffer) > 0):
+		if peer.found {
+			m.push(peer.listener.value, time.Time{})
 			m.complete(peer, nil, true)
 		}
-		r.ok, r.value, m.buffer = true, m.buffer[0], m.buffer[1:]
-		m.missed = m.missed[min(1, len(m.missed)):]
+		r.ok, r.value = true, m.pop()
 	default:
 		r.done = !m.closed.IsZero()
 	}
@@ -261,39 +253,67 @@ func (m *mailbox) try(o offer) outcome {
 	return r
 }
 
-// complete sets the result of a listener, and wakes its process. It removes the other offers of the same select in the same transaction, so
-// that no second value is handed to it.
-func (m *mailbox) complete(i int, value payload, ok bool) {
-	token, signals := m.listeners[i].token, m.listeners[i].signals
-	m.listeners[i].result = outcome{done: true, ok: ok, index: m.listeners[i].index, value: value}
-	for _, id := range signals {
-		if other := sfc.Get[mailbox](id); sfc.Exists(other) {
-			other.remove(token, false)
-		}
-	}
-	go wake(token)
+// complete decides a select, and wakes its process.
+func (m *mailbox) complete(x match, value payload, ok bool) {
+	m.decide(x, value, ok)
+	go wake(x.listener.token)
 }
 
-// remove removes the listeners with the given token that have no result. If all is set, it also removes the one that has, and returns that.
-func (m *mailbox) remove(token string, all bool) (r outcome) {
-	var rest []listener
-	for _, l := range m.listeners {
-		if l.token != token || l.result.done && !all {
-			rest = append(rest, l)
-		} else if l.result.done {
-			r = l.result
+// decide sets the result of a listener. It removes the other offers of the same select in the same transaction, so that no second value is handed to it.
+func (m *mailbox) decide(x match, value payload, ok bool) {
+	l := x.listener
+	if r := (outcome{done: true, ok: ok, index: l.index, value: value}); x.page == 0 {
+		m.setResult(x.position, r)
+	} else {
+		sfc.Get[mailbox](pageKey(m.id, x.page)).setResult(x.position, r)
+	}
+	for _, id := range l.signals {
+		if other := sfc.Get[mailbox](id); (id != m.id || occurrences(l.signals, id) > 1) && sfc.Exists(other) {
+			other.remove(l.token, false)
 		}
 	}
-	m.listeners = rest
+}
+
+func (m *mailbox) setResult(i int, r outcome) { m.listeners[i].result = r }
+
+// remove removes the listeners with the given token that have no result. If all is set, it also removes the one that has, and returns that.
+func (m *mailbox) remove(token string, all bool) outcome {
+	r := m.removeFromPages(token, all)
+	if own := m.removeHere(token, all); own.done && all {
+		r = own
+	}
 	m.deleteIfIdle()
+	return r
+}
+
+// removeHere is like remove for this record alone. It also returns a result that stays.
+func (m *mailbox) removeHere(token string, all bool) (r outcome) {
+	n := 0
+	for _, l := range m.listeners {
+		if l.token == token && l.result.done {
+			r = l.result
+		}
+		if l.token != token || l.result.done && !all {
+			m.listeners[n] = l
+			n++
+		}
+	}
+	if m.listeners = m.listeners[:n:n]; n == 0 {
+		m.listeners = nil
+	}
 	return r
 }
 
 // withdraw removes a select from the signals with the given ids, and returns the result that one of them has for it.
 func withdraw(token string, ids []string) (result outcome) {
+	for i := 1; i < len(ids); i++ { // before any removal, since an overdue timer may still go before a close
+		if m := sfc.Get[mailbox](ids[i]); sfc.Exists(m) {
+			m.completeEarly(token)
+		}
+	}
 	for _, id := range ids {
 		if m := sfc.Get[mailbox](id); sfc.Exists(m) {
-			if r := m.remove(token, true); r.done {
+			if r := m.withdraw(token); r.done {
 				result = r
 			}
 		}
@@ -301,26 +321,9 @@ func withdraw(token string, ids []string) (result outcome) {
 	return result
 }
 
-// closeSignal closes a signal, and reports whether it was open.
-func closeSignal(id string, cause payload) bool {
-	ensureMailbox(id)
-	return sfc.Get[mailbox](id).close(cause)
-}
-
-func (m *mailbox) close(cause payload) bool {
-	if !m.closed.IsZero() {
-		return false
-	}
-	m.closed, m.cause = time.Now(), cause
-	m.noteMissed(m.closed)
-	for _, send := range [...]bool{false, true} {
-		for i := m.next(0, send, m.closed); i >= 0; i = m.next(i, send, m.closed) {
-			before := len(m.listeners)
-			m.complete(i, nil, false)
-			i = max(0, i-(before-len(m.listeners)))
-		}
-	}
-	return true
+func (m *mailbox) withdraw(token string) outcome {
+	m.completeEarly(token)
+	return m.remove(token, true)
 }
 
 // inspect returns the number of values in a signal, and when and why it was closed.
@@ -331,4 +334,4 @@ func inspect(id string) (int, time.Time, payload) {
 	return 0, time.Time{}, nil
 }
 
-func (m *mailbox) inspect() (int, time.Time, payload) { return len(m.buffer), m.closed, m.cause }
+func (m *mailbox) inspect() (int, time.Time, payload) { return m.length(), m.closed, m.cause }
