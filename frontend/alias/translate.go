@@ -102,6 +102,7 @@ func (b *builder) step(step ir.Step) {
 	case *ir.Invoke:
 		b.expr(i.On)
 		o := &op{kind: opInvoke, name: i.Method, fn: b.a.p.Func(i.Method), args: b.exprs(i.Args), accept: i.Copy}
+		o.accept = o.accept || b.f.fn.Entity == "SfcSignal" // a value that moves between the records of a signal was checked when it was sent
 		b.targets(o, i.Into, ir.FuncType(o.fn).Results)
 	case *ir.Create:
 		o := &op{kind: opCreate, args: []*value{b.expr(i.Draft)}, accept: i.Copy}

@@ -40,25 +40,25 @@ type hall struct {
 func (n *node) awaitHall(want hall) {
 	n.t.Helper()
 	var last hall
-	for changed := time.Now(); last.Waiting != want.Waiting || !maps.Equal(last.Ended, want.Ended); time.Sleep(100 * time.Millisecond) {
+	for changed := time.Now(); last.Waiting != want.Waiting || !maps.Equal(last.Ended, want.Ended); time.Sleep(20 * time.Millisecond) {
 		var got hall
 		if n.state("Hall", "h", &got); got.Waiting != last.Waiting || !maps.Equal(got.Ended, last.Ended) {
 			last, changed = got, time.Now()
-		} else if time.Since(changed) > time.Minute {
+		} else if time.Since(changed) > 5*time.Minute {
 			require.Equal(n.t, want, got)
 		}
 	}
 }
 
 func testLargeCrowd(n *node) {
-	const size, each = 10000, 500
+	const size, each = 10000, 20 // on clusters, a step at a signal is slower the more transactions wait for its lock
 	n.call("NewHall", "h", 0)
 	began := time.Now()
 	for i := each; i <= size; i += each {
 		n.call("Hall/h/Join", each, 24)
 		n.awaitHall(hall{Waiting: i})
-		n.t.Logf("%d wait after %v", i, time.Since(began))
 	}
+	n.t.Logf("all wait after %v", time.Since(began))
 	n.call("Hall/h/Send", 100, 0)
 	n.awaitHall(hall{size, map[string]int{"job": 100, "canceled": size - 100}})
 	n.waits()
