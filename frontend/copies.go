@@ -226,7 +226,7 @@ func inWords(fn string) string {
 }
 
 // irNames removes what tells apart the functions that come from one declaration, as in (*Order).run[context].
-var irNames = strings.NewReplacer("[context]", "", "(*", "", ").", ".")
+var irNames = strings.NewReplacer("[context]", "", "[process]", "", "(*", "", ").", ".")
 
 // declared returns the name of the declared function that fn belongs to, and whether fn is a function literal in it. A part of a
 // function that has become a method, such as User.NewUser$0, belongs to NewUser. A method such as Lot.words$get, which accesses a

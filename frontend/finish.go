@@ -57,6 +57,7 @@ func (f *finisher) finish(previous *ir.Program) {
 		}
 	}
 	f.verified = true
+	f.noteSources()
 	f.waits()
 	f.later()
 	f.checkCopies()

@@ -112,6 +112,9 @@ func (f *finisher) refuseWaiting(fn *ir.Func) {
 			d := f.refuse("SF1601", fn, call, "%s %s: a request that waits holds everything that it has touched", text, waitIn(next)).
 				WithHelp("start a process that waits: `go f(x)`, where clients cannot request f").
 				WithHelp("or make the call later: `time.AfterFunc(d, f)`")
+			if root.Exported && root.Creates == "" {
+				d.WithHelp("or let clients wait for its result: with `//sfc:process` above %s, a request starts it as a process, and it is no transaction", root.Name)
+			}
 			if root.Exported && root.Self == "" {
 				d.WithHelp("or, if only processes call %s: give it a name that begins with a lower-case letter, so that clients cannot request it", root.Name)
 			}

@@ -80,7 +80,7 @@ func boxedPlace(p *Program, t *Type) string {
 	if starter := p.Func(t.Name + ".start"); starter != nil && strings.HasPrefix(t.Name, "sfc.timer_") {
 		for step := range starter.Steps() {
 			if start, ok := step.(*Start); ok {
-				name, _, isLiteral := strings.Cut(strings.NewReplacer("(*", "", ").", ".", "[context]", "").Replace(start.Func), "$")
+				name, _, isLiteral := strings.Cut(strings.NewReplacer("(*", "", ").", ".", "[context]", "", "[process]", "").Replace(start.Func), "$")
 				if isLiteral {
 					name = "literal in " + name
 				}

@@ -277,6 +277,7 @@ type Func struct {
 	Digest   string   `ir:"digest,opt"`       // of the source of a function outside; it has no effect
 	Kept     *Kept    `ir:"kept,opt"`         // set if it is code of an earlier version
 	Exported bool     `ir:"exported,opt"`     // may be requested by clients
+	Process  bool     `ir:"process,opt"`      // it only starts a process, whose results clients get in place of its own
 	Params   []*Local `ir:"params,opt,pairs"` // never cells; the first one is the receiver, if this is a method of a plain type
 	Variadic bool     `ir:"variadic,opt"`
 	Results  []*Local `ir:"results,opt,pairs"`  // the names are documentation only, "_" if there is none: Return has the values
@@ -343,11 +344,12 @@ type (
 	// Call calls a function of the program. The method of an entity type runs on the receiver of the caller. In a
 	// constructor it may also run on a draft, which On names. For calls to other entities see [Invoke].
 	Call struct {
-		Func string   `ir:"call,op"`
-		On   Expr     `ir:"on,opt"`
-		Args []Expr   `ir:"args,opt"`
-		Into []string `ir:"into,opt,local"`
-		At   int      `ir:"at,opt"`
+		Func   string   `ir:"call,op"`
+		On     Expr     `ir:"on,opt"`
+		Args   []Expr   `ir:"args,opt"`
+		Into   []string `ir:"into,opt,local"`
+		At     int      `ir:"at,opt"`
+		Source string   `ir:"source,opt"` // of a call that waits, for goroutine dumps; it has no effect
 	}
 	// CallInterface calls a method of an interface value. If the value is a reference, this is an invocation.
 	CallInterface struct {

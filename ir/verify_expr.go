@@ -80,7 +80,7 @@ func (v *verifier) parts(e Expr) {
 			v.valueType(e.Type)
 		}
 	case *FuncVal:
-		if f := v.p.Func(e.Func); f != nil && v.hasBody(f) && (f.Self != "" || len(f.Captures) > 0) {
+		if f := v.named(e.Func); f != nil && v.hasBody(f) && (f.Self != "" || len(f.Captures) > 0) {
 			v.fail("function %q needs a receiver or captures: make a closure", e.Func)
 		}
 	case *Unary:

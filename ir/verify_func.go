@@ -51,6 +51,9 @@ func (v *verifier) signature(f *Func) {
 	if n := len(f.Params); f.Variadic && (n == 0 || f.Params[n-1].Type == nil || f.Params[n-1].Type.Kind != ListKind) {
 		v.fail("a variadic function's last parameter is a list")
 	}
+	if f.Process {
+		v.starter(f)
+	}
 	if f.Creates == "" {
 		return
 	}

@@ -280,7 +280,7 @@ func (v *verifier) appendTo(i *Append) {
 // call checks a direct call. A method of an entity type can be called in this way only on the caller's own receiver or on
 // a draft.
 func (v *verifier) call(i *Call) {
-	f := v.p.Func(i.Func)
+	f := v.named(i.Func)
 	if f == nil {
 		v.fail("function %q is not declared", i.Func)
 		return
@@ -324,7 +324,7 @@ func (v *verifier) callInterface(i *CallInterface) {
 }
 
 func (v *verifier) closure(i *Closure) {
-	f := v.p.Func(i.Func)
+	f := v.named(i.Func)
 	if f == nil {
 		v.fail("function %q is not declared", i.Func)
 		return
@@ -420,7 +420,7 @@ func (v *verifier) switchOn(t *Switch) {
 }
 
 func (v *verifier) invoke(t *Invoke) {
-	f := v.p.Func(t.Method)
+	f := v.named(t.Method)
 	switch {
 	case f == nil:
 		v.fail("method %q is not declared", t.Method)
@@ -447,7 +447,7 @@ func (v *verifier) cross(f *Func, types []*Type) {
 }
 
 func (v *verifier) start(t *Start) {
-	f := v.p.Func(t.Func)
+	f := v.named(t.Func)
 	switch {
 	case f == nil:
 		v.fail("function %q is not declared", t.Func)

@@ -6,6 +6,8 @@ import (
 	"cmp"
 	"io"
 	"math"
+
+	"github.com/stateful-entities/sfc/internal/track"
 )
 
 // A Call describes a request: the function, its arguments, and the entity if the function is a method.
@@ -26,6 +28,8 @@ type Call struct {
 	NilReference bool
 	// ChaosBytes is the number of bytes after whose encoding [Chaos] goes on like [Direct]. 0 means that it never does.
 	ChaosBytes int64
+	// Track, if not nil, receives the steps of a process. If Answer is set too, it also receives an error that the process returns.
+	Track *track.Track
 
 	within *Thread       // the process that makes the request, if arguments and results belong to its memory; they are not copied then
 	do     func(*Thread) // what a process does in place of a call; nil: run Frame

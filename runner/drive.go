@@ -32,6 +32,9 @@ func (t *Thread) loop() (done bool) {
 		}
 		if op == Return {
 			if t.returned() {
+				if t.mode == inProcess {
+					t.goroutineReturned()
+				}
 				return true
 			}
 			continue

@@ -156,7 +156,7 @@ func (t *Thread) runGoroutines() {
 			t.checkDeadlock()
 			return
 		}
-		if gs.switches++; gs.switches > cmp.Or(p.turn.Switches, defaultSwitches) {
+		if gs.switches++; gs.switches > cmp.Or(p.turn.Switches, defaultSwitches) || p.responded { // a response is stored with the frames that follow it
 			return
 		}
 		if gs.busy++; gs.busy > timeSlice {

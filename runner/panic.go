@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/stateful-entities/sfc"
@@ -151,7 +152,7 @@ func waitingPlace(stack []slot) string {
 			continue
 		}
 		if pc := int(reflect.ValueOf(s.f).Elem().FieldByName("pc").Int()); pc > 0 && pc <= len(s.fn.Lines) {
-			return fmt.Sprintf("%s:%d", userBase(s.fn.File), s.fn.Lines[pc-1])
+			return userBase(s.fn.File) + ":" + strconv.Itoa(s.fn.Lines[pc-1])
 		}
 	}
 	return ""

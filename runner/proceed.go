@@ -133,7 +133,11 @@ func (t *Thread) calleeEnded(last bool) {
 	if c.within != nil {
 		t.handed = in.handed
 	}
+	if own := &t.process.turn.Call; len(t.stack) == 0 { // the request is all of the process
+		c.Answer, c.JSON = own.Answer, own.JSON
+	}
 	out := in.outcome(c)
+	t.noteRequest(c, out.Err)
 	if g.call, g.commit = nil, out.Err == nil; g.commit {
 		t.started = append(t.started, in.started...)
 	}

@@ -60,6 +60,8 @@ type waitingProcess struct {
 	started  []Start // processes that were started before saved was made; the others are in Thread.started
 	outside  Frame   // the call for which the process waits
 
+	responded bool // the function that a client has called has returned in this turn
+
 	goroutines *goroutines // nil until the process needs them
 }
 
@@ -129,10 +131,11 @@ func (t *Thread) resumeProcess() {
 		}
 		if turn.Func.Outside != "" { // its body is a placeholder: the process only waits for the call
 			t.process.outside = f
+			t.noteWait()
 			return
 		}
 		if !turn.Func.Waits { // the process is a single request
-			t.transact(Call{Func: turn.Func, Key: turn.Call.Key, Frame: f, NilReference: turn.Call.Key == ""})
+			t.transact(Call{Func: turn.Func, Key: turn.Call.Key, Frame: f, NilReference: turn.Call.Key == "", Answer: turn.Call.Answer, JSON: turn.Call.JSON})
 			return
 		}
 		t.push(f, turn.Func, nil, nil, false)
@@ -203,6 +206,7 @@ func (t *Thread) callInProcess(f Frame) Op {
 		if !t.control(f) {
 			t.Ret, t.process.outside = nil, f
 		}
+		t.noteWait()
 	case fn.Waits:
 		t.Ret = nil
 		t.push(f, fn, nil, nil, false)
@@ -231,13 +235,14 @@ func (t *Thread) transact(c Call) {
 	p.changed = p.changed || effects
 	t.started = append(t.started, out.Started...)
 	p.turn.Ran(&c, effects)
+	t.noteRequest(&c, out.Err)
 	t.took(out, c.within != nil)
 }
 
 // took passes the outcome of a request to the process. shared says that the request has run in the memory of the process.
 func (t *Thread) took(out Outcome, shared bool) {
 	if len(t.stack) == 0 { // the request was all of the process
-		t.stopped = out.Err
+		t.respond(out)
 		return
 	}
 	if x := out.panicked; x != nil {

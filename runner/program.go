@@ -76,6 +76,7 @@ type Func struct {
 	Entity      *EntityType // the receiver's type; nil for functions that are not methods
 	Creates     *EntityType // the entity type that a constructor creates; nil for other functions
 	Exported    bool        // can be requested by clients
+	Process     bool        // a request for it starts a process, whose result is the response; see ir.Func
 	Params      []string    // names, without a context.Context
 	Variadic    bool
 	Results     int    // number of results, including an error
@@ -93,7 +94,7 @@ type Func struct {
 	CopyResults bool   // the same for the results
 	File        string // position of the declaration in the user's source
 	Line        int
-	Lines       []int // of its split points; only set in programs that have functions without a File, such as those for channels
+	Lines       []int // of its split points; only set if it waits, or the program has functions without a File, such as those for channels
 	New         func() Frame
 	Zero        func(Frame) // clears a frame for reuse; nil: frames of this function are not pooled
 }

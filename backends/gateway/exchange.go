@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/internal/tracker"
+	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -21,6 +23,12 @@ type exchange struct {
 	queued execution.Queued // nil unless the request was enqueued
 	ended  bool             // whether resp is set
 
+	origin   *http.Request
+	prefer   []string      // the header Prefer
+	deadline time.Time     // by the clock of the machine
+	call     *tracker.Call // nil unless the request is for a process
+	async    bool          // whether the client prefers status 202
+
 	end      func(*sfc.Error) (time.Time, time.Duration)
 	endTrace func(*Request, Response, time.Time)
 }
@@ -28,7 +36,7 @@ type exchange struct {
 // call serves one request for a function or method. prepare adds the id, the deadline and the arguments.
 func (h *Handler) call(w http.ResponseWriter, r *http.Request, f *runner.Func, key string, prepare func(*Request) *sfc.Error) {
 	if permit(w, r, f.Name) {
-		x := &exchange{ctx: r.Context(), share: shareOf(r)}
+		x := &exchange{ctx: r.Context(), share: shareOf(r), prefer: r.Header["Prefer"]}
 		h.begin(x, r, f, key, prepare)
 		h.finish(x, w)
 	}
@@ -38,7 +46,11 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, f *runner.Func, k
 func (h *Handler) begin(x *exchange, r *http.Request, f *runner.Func, key string, prepare func(*Request) *sfc.Error) {
 	x.end, x.endTrace = h.metrics.begin(f.Name), h.traces.Begin(r, f.Name)
 	x.req = Request{Func: f, Key: key, Caller: callerOf(r), Trace: h.page || x.endTrace != nil}
-	if fail := prepare(&x.req); fail != nil {
+	fail := prepare(&x.req)
+	if x.origin, x.deadline = r, x.req.Deadline; fail == nil && f.Process {
+		fail = h.attach(x)
+	}
+	if fail != nil {
 		if fail.Method == "" {
 			fail.Method, fail.Entity = f.Name, x.req.Entity()
 		}
@@ -51,10 +63,19 @@ func (h *Handler) finish(x *exchange, w http.ResponseWriter) {
 	if !x.ended {
 		x.resp = h.run(x)
 	}
+	h.follow(x)
+	running := x.resp.Err == tracker.ErrRunning
+	if running { // no failure, for metrics and traces
+		x.resp.Err, x.resp.Result = nil, []byte(track.Accepted)
+	}
 	began, took := x.end(x.resp.Err)
 	h.last.add(h, &x.req, &x.resp, began, took)
 	if x.endTrace != nil {
 		x.endTrace(&x.req, x.resp, began.Add(took))
+	}
+	if running {
+		respondRunning(w, x.share, x.req.ID, x.async)
+		return
 	}
 	h.respond(w, x.share, x.resp)
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway/page"
 	"github.com/stateful-entities/sfc/backends/internal/standby"
+	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/folder"
 	"github.com/stateful-entities/sfc/internal/near"
@@ -54,6 +55,8 @@ type Handler struct {
 	stopping context.Context // ends when the program begins to stop
 
 	processes ProcessExecutor // exec, if it runs processes; nil otherwise
+	tracker   tracker.Tracker // nil if exec has none
+	hasCalled bool            // whether a function has //sfc:process
 	clock     *Clock          // nil: the clock of the machine
 
 	page    bool            // whether to serve the page
@@ -77,6 +80,9 @@ func NewHandler(p *runner.Program, openAPI []byte, exec Executor) *Handler {
 		backups: make(chan struct{}, maxBackups), free: folder.Free, traces: noExporter{},
 	}
 	h.processes, _ = exec.(ProcessExecutor)
+	if x, ok := exec.(tracker.Provider); ok {
+		h.tracker = x.Tracker()
+	}
 	if x, ok := exec.(erasureWatcher); ok {
 		x.OnErasure(h.last.clear)
 	}
@@ -86,7 +92,7 @@ func NewHandler(p *runner.Program, openAPI []byte, exec Executor) *Handler {
 		}
 	}
 	for _, f := range p.Funcs {
-		switch {
+		switch h.hasCalled = h.hasCalled || f.Process; {
 		case !f.Exported || f.Entity != nil && f.Entity.Internal:
 		case f.Entity == nil:
 			h.funcs[f.Name] = f
@@ -233,6 +239,14 @@ func (h *Handler) serveV1(w http.ResponseWriter, r *http.Request, segments []str
 	case len(segments) == 2 && segments[0] == "requests":
 		if allow(w, r, http.MethodGet, http.MethodHead) && permit(w, r, scopeRecords) {
 			h.recorded(w, r, segments[1])
+		}
+	case len(segments) == 3 && segments[0] == "requests" && segments[2] == "result":
+		if allow(w, r, http.MethodGet) {
+			h.serveCalled(w, r, segments[1], false)
+		}
+	case len(segments) == 3 && segments[0] == "requests" && segments[2] == "cancel":
+		if allow(w, r, http.MethodPost) {
+			h.serveCalled(w, r, segments[1], true)
 		}
 	case segments[0] == "processes" && len(segments) <= 3:
 		if permit(w, r, scopeProcesses) {

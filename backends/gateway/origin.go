@@ -33,7 +33,7 @@ func newOrigins(list string) (*origins, error) {
 	}
 	o.cors = cors.New(cors.Options{
 		AllowedOrigins: names, AllowedMethods: []string{http.MethodGet, http.MethodHead, http.MethodPost},
-		AllowedHeaders: []string{"Authorization", "Content-Type", HeaderID, HeaderDeadline}, ExposedHeaders: []string{"Date", "Retry-After"},
+		AllowedHeaders: []string{"Authorization", "Content-Type", HeaderID, HeaderDeadline, "Prefer"}, ExposedHeaders: []string{"Date", "Retry-After", "Location"},
 		MaxAge: int(time.Hour.Seconds()),
 	})
 	return o, nil

@@ -83,6 +83,11 @@ func hidden(p *ir.Program) map[string]bool {
 			add(f.Name, false)
 		}
 	}
+	for _, f := range p.Funcs {
+		if f.Exported { // other forms of it are not
+			delete(names, f.Name)
+		}
+	}
 	return names
 }
 

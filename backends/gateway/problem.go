@@ -22,6 +22,8 @@ var statuses = map[string]int{
 	"Unimplemented":    http.StatusNotImplemented,
 	"AlreadyExists":    http.StatusConflict,
 	"Conflict":         http.StatusConflict,
+	"Aborted":          http.StatusConflict,
+	"Deadlock":         http.StatusUnprocessableEntity,
 	"Application":      http.StatusUnprocessableEntity,
 	"Panic":            http.StatusUnprocessableEntity,
 	"LimitExceeded":    http.StatusRequestEntityTooLarge,
@@ -51,6 +53,8 @@ type Problem struct {
 	At     string `json:"at,omitempty"`     // file:line in the user's source
 	ID     string `json:"id,omitempty"`     // of the request
 	Hint   string `json:"hint,omitempty"`   // what to do about an exceeded limit
+	// Location is set if a process has not returned yet: the path at which its caller can wait.
+	Location string `json:"location,omitempty"`
 	// Errors has the names of the program's error variables that the error is or wraps.
 	Errors []string `json:"errors,omitempty"`
 	// Fields has the values of the program's error types that the error is or wraps, by the names of the types.

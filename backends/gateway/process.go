@@ -7,10 +7,12 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/textfile"
 )
@@ -34,8 +36,14 @@ func (h *Handler) serveProcesses(w http.ResponseWriter, r *http.Request, segment
 		}
 		return
 	}
+	if cancel := len(segments) == 2 && segments[1] == "cancel"; err == nil && (cancel || len(segments) == 1) {
+		if cancel && allow(w, r, http.MethodPost) || !cancel && allow(w, r, http.MethodGet, http.MethodHead) {
+			h.serveProcess(w, r, id, cancel)
+		}
+		return
+	}
 	change := map[string]func(context.Context, uint64) error{
-		"retry": h.processes.Retry, "restart": h.processes.Restart, "drop": h.processes.Drop,
+		"retry": h.retryProcess, "restart": h.processes.Restart, "drop": h.processes.Drop,
 	}[segments[len(segments)-1]]
 	if len(segments) == 1 && segments[0] == "resume" {
 		change, err = func(ctx context.Context, _ uint64) error { return h.processes.Resume(ctx) }, nil
@@ -43,7 +51,7 @@ func (h *Handler) serveProcesses(w http.ResponseWriter, r *http.Request, segment
 		change = nil
 	}
 	if err != nil || change == nil {
-		writeProblem(w, Errorf("NotFound", "no resource %q: want /v1/processes/ID/retry, restart, move or drop, or /v1/processes/resume", r.URL.Path), "")
+		writeProblem(w, Errorf("NotFound", "no resource %q: want /v1/processes/ID, /v1/processes/ID/retry, restart, move, cancel or drop, or /v1/processes/resume", r.URL.Path), "")
 		return
 	}
 	if !allow(w, r, http.MethodPost) {
@@ -66,19 +74,16 @@ func (h *Handler) done(w http.ResponseWriter, r *http.Request, err error) {
 }
 
 func (h *Handler) listProcesses(w http.ResponseWriter, r *http.Request) {
-	_, after, failed, fail := pageParameters(r)
+	given, after, failed, fail := pageParameters(r, tracker.Parameters...)
 	if fail != nil {
 		writeProblem(w, fail, "")
 		return
 	}
 	var list api.Processes
 	var err error
-	if list.Processes, list.Next, err = h.processes.Processes(r.Context(), after, maxList, failed); err != nil {
+	if list.Processes, list.Next, err = h.findProcesses(r.Context(), given, after, failed); err != nil {
 		writeProblem(w, asError(err), "")
 		return
-	}
-	for i := range list.Processes {
-		h.hideInternal(&list.Processes[i])
 	}
 	list.Held = h.processes.Held()
 	if list.Processes == nil {
@@ -91,8 +96,9 @@ func (h *Handler) listProcesses(w http.ResponseWriter, r *http.Request) {
 func (h *Handler) hideInternal(p *api.Process) {
 	fail := h.shown(&sfc.Error{Code: p.Code, Message: p.Detail, Entity: p.Entity, At: p.At})
 	p.Method, p.Detail, p.At = h.withoutInternal(p.Method), h.withoutInternal(fail.Message), fail.At
+	p.Source, p.Entities = h.withoutInternal(p.Source), slices.DeleteFunc(p.Entities, h.isInternal)
 	if h.isInternal(p.Entity) {
-		p.Entity, p.Arguments = "", nil
+		p.Entity, p.Entities, p.Arguments = "", nil, nil
 	}
 }
 

@@ -225,7 +225,7 @@ func (h *Handler) recorded(w http.ResponseWriter, r *http.Request, id string) {
 		writeProblem(w, fail, "")
 		return
 	}
-	rec, err := h.exec.Recorded(r.Context(), id)
+	rec, err := h.recordOf(r.Context(), id)
 	if err != nil {
 		writeProblem(w, asError(err), id)
 		return

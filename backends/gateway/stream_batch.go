@@ -62,6 +62,8 @@ func (s *stream) serveBatch(all []*streamed, q execution.Queuer, working *sync.W
 		switch n := len(waiting); {
 		case x.ended:
 			out.finish(x)
+		case x.call != nil:
+			working.Go(func() { s.await(x) })
 		case n > 0 && endsBefore(x.req.Deadline, waiting[n-1].req.Deadline):
 			working.Go(func() {
 				own := outbox{stream: s, share: s.share()}
@@ -81,6 +83,16 @@ func (s *stream) serveBatch(all []*streamed, q execution.Queuer, working *sync.W
 		waiting[i] = nil
 	}
 	out.flush()
+}
+
+// await serves a request for a process. It gives up its slot while it waits, because the process may wait for a later request of the stream.
+func (s *stream) await(x *streamed) {
+	x.resp, x.ended = s.handler.run(&x.exchange), true
+	<-s.slots
+	own := outbox{stream: s, share: s.share()}
+	own.finish(x)
+	s.slots <- struct{}{}
+	own.flush()
 }
 
 // endsBefore reports whether the deadline a is before b. The zero time means none.

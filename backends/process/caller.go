@@ -45,6 +45,8 @@ type answer struct {
 	failure *sfc.Error // why the results cannot be taken; nil if they can
 	fault   *sfc.Error // for runner.Turn.Fault
 	final   bool       // they include a final error
+	text    string     // of the error that the process gets
+	before  Attempts   // the earlier ones
 
 	failed execution.FailedAttempts // if set, the process only stores this, and the call goes on under a new id
 }
@@ -64,6 +66,7 @@ func (a *answer) outcome() string {
 type Outside struct {
 	Program  *runner.Program
 	Packages []execution.Outside
+	Limits   runner.Limits // for the warning about large processes
 	Log      *slog.Logger
 	Metrics  *Metrics       // may be nil
 	Failing  func(Attempts) // if not nil, is called when an attempt has no outcome, or hangs
@@ -78,7 +81,8 @@ type Attempts struct {
 	Process uint64 `json:"process"`
 	Turns   uint64 `json:"turns"` // of the process
 	Count   int    `json:"count"`
-	Last    string `json:"last"` // why the last one had none
+	Last    string `json:"last"`           // why the last one had none
+	Call    uint64 `json:"call,omitempty"` // execution.Call.Number
 }
 
 // LongestTimeout returns the time after which the contexts of all calls to the packages have ended.
@@ -124,6 +128,7 @@ type outsidePackage struct {
 	repeating int      // number of the running calls that are no first attempts
 	again     []callID // such calls that come later
 	attempts  map[callID]Attempts
+	delays    map[callID]*time.Timer // until the next attempts
 }
 
 func newCaller(o Outside, store Store, held bool) *caller {
@@ -136,7 +141,7 @@ func newCaller(o Outside, store Store, held bool) *caller {
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	for _, p := range o.Packages {
 		p.Timeout, p.Parallel = cmp.Or(p.Timeout, defaultTimeout), cmp.Or(p.Parallel, defaultParallel)
-		q := &outsidePackage{held: held, Outside: p, border: runner.NewBorder(o.Program, p.Package, p.Errors), attempts: map[callID]Attempts{}}
+		q := &outsidePackage{held: held, Outside: p, border: runner.NewBorder(o.Program, p.Package, p.Errors), attempts: map[callID]Attempts{}, delays: map[callID]*time.Timer{}}
 		q.border.Share(p.Variables, p.ErrorTypes)
 		c.all = append(c.all, q)
 		for name := range p.Functions() {
@@ -202,7 +207,7 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 		return
 	}
 	retries := p.retries(call.Function)
-	if f := call.Failed; f.Count > p.count(id) { // the call is new under this id
+	if f := call.Failed; f.Count > p.noted(id).Count { // the call is new under this id
 		pause, _ := retries.After(c.note(p, id, f.Count, f.Last))
 		c.repeat(p, id, pause-max(0, time.Since(f.At)))
 		return
@@ -246,7 +251,11 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 
 // repeat makes a further attempt of a call after a pause.
 func (c *caller) repeat(p *outsidePackage, id callID, pause time.Duration) {
-	time.AfterFunc(pause, func() { c.change(p, func() { p.again = append(p.again, id) }) })
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.delays[id] = time.AfterFunc(pause, func() {
+		c.change(p, func() { p.again = append(p.again, id); delete(p.delays, id) })
+	})
 }
 
 // retries returns the options of the function that has the given name in the program.
@@ -255,11 +264,11 @@ func (p *outsidePackage) retries(function string) execution.Retries {
 	return p.RetriesOf[name].Or(p.Retries)
 }
 
-// count returns the number of attempts that are noted for a call.
-func (p *outsidePackage) count(id callID) int {
+// noted returns the attempts that are noted for a call.
+func (p *outsidePackage) noted(id callID) Attempts {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.attempts[id].Count
+	return p.attempts[id]
 }
 
 // isGivenUp reports whether the process ends the call by itself at the time now, because its deadline has passed.
@@ -270,7 +279,7 @@ func (c *caller) isGivenUp(call execution.Call, now time.Time) bool {
 // conclude counts an attempt of a function that has given the answer a, or has had no outcome because of the error unknown. It reports whether
 // another attempt follows, and after what time. If none does, a is complete.
 func (c *caller) conclude(p *outsidePackage, function string, a *answer, unknown error) (pause time.Duration, again bool) {
-	if unknown == nil {
+	if a.before = p.noted(a.callID); unknown == nil {
 		c.metrics.attempted(p.Package, a.outcome())
 	} else {
 		c.metrics.attempted(p.Package, repeated)
@@ -280,7 +289,7 @@ func (c *caller) conclude(p *outsidePackage, function string, a *answer, unknown
 			return pause, true
 		}
 		c.log.Warn("a call outside has no outcome, and no attempt is left", "process", a.process, "function", function, "attempts", n, "error", unknown)
-		if a.results == nil {
+		if a.text = unknown.Error(); a.results == nil {
 			a.fault = &sfc.Error{Code: "Unavailable", Message: fmt.Sprintf("%s: %v", function, unknown), Method: function}
 		}
 	}
@@ -298,7 +307,7 @@ func (p *outsidePackage) forget(id callID) {
 // note adds n attempts without an outcome to a call, and returns their number.
 func (c *caller) note(p *outsidePackage, id callID, n int, why string) int {
 	p.mu.Lock()
-	a := Attempts{id.process, id.turn, p.attempts[id].Count + n, why}
+	a := Attempts{id.process, id.turn, p.attempts[id].Count + n, why, id.number}
 	p.attempts[id] = a
 	p.mu.Unlock()
 	if c.failing != nil && c.ctx.Err() == nil {
@@ -346,6 +355,8 @@ func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Cal
 		err, _ := results[n-1].Interface().(error)
 		if a.final = err != nil; a.final && !p.border.Declares(err) {
 			unknown = err
+		} else if a.final {
+			a.text = fmt.Sprint(err)
 		}
 	}
 	a.results, err = runner.Answer(c.program, fn, func(to []any) { fail = border.Results(to, results) })

@@ -19,9 +19,10 @@ import (
 
 // A fake is what a function does in a test.
 type fake struct {
-	results []byte // nil if it has no outcome and returns no error
-	unknown error  // why it has no outcome, or nil
-	hangs   bool   // until its context ends
+	results  []byte // nil if it has no outcome and returns no error
+	unknown  error  // why it has no outcome, or nil
+	declared string // the text of its final error
+	hangs    bool   // until its context ends
 }
 
 // A delayed is an attempt that begins at some time on the virtual clock, or ends then if it hangs.
@@ -47,12 +48,13 @@ func (s *Scheduler) Answer(ctx context.Context, function string, results []json.
 		p := c.packages[function]
 		err := errorOf(p.Outside, err)
 		var declared error
+		text := err
 		if p.Errors[err] != nil {
-			declared = p.border.Error(p.Errors[err])
+			declared, text = p.border.Error(p.Errors[err]), p.Errors[err].Error()
 		}
 		b, fail := fakeResults(c.program, fn, results, err, declared)
 		if fail == nil {
-			c.fakes[function] = fake{results: b}
+			c.fakes[function] = fake{results: b, declared: text}
 		}
 		return fail
 	})
@@ -146,7 +148,7 @@ func (s *Scheduler) answerHeld() (some bool, err error) {
 			c.delayed = append(c.delayed, delayed{d.callID, now.Add(pkg.Timeout), &f})
 			continue
 		}
-		if a.results = f.results; !known {
+		if a.results, a.text = f.results, f.declared; !known {
 			a.failure = &sfc.Error{Code: "Unavailable", Message: call.Function + " has no answer in this test: add a line `outside " + call.Function + " => …` before", Method: p.Function}
 		}
 		switch pause, again := c.conclude(pkg, call.Function, &a, f.unknown); {

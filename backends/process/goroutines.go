@@ -189,7 +189,11 @@ func (s *Scheduler) turns(due []*Process) ([]*Process, error) {
 			isDue[p.ID] = true
 		}
 	}
-	return slices.DeleteFunc(list, func(p *Process) bool { return p.Goroutines && !s.calls.live.attach(p, isDue[p.ID]) }), nil
+	list = slices.DeleteFunc(list, func(p *Process) bool { return p.Goroutines && !s.calls.live.attach(p, isDue[p.ID]) })
+	for _, p := range list {
+		s.calls.tellAttempts(p) // the turn may give the calls up
+	}
+	return list, nil
 }
 
 // listener returns the process that p must wake, with the token for which it listens. It returns nil if p is no wake, or nobody listens.

@@ -50,6 +50,7 @@ type Metrics struct {
 	attempts *prometheus.CounterVec
 	states   *prometheus.GaugeVec
 	oldest   prometheus.Gauge
+	large    *prometheus.GaugeVec
 
 	mu     sync.Mutex
 	counts Counts
@@ -65,6 +66,9 @@ func NewMetrics(count func(now time.Time) (Counts, error), clock func() time.Tim
 		Name: "sfc_processes", Help: "Processes, by the label state: waiting (for a time or a signal), due (for a step, or for the outcome of an outside call) or failed.",
 	}, []string{"state"})
 	m.oldest = prometheus.NewGauge(prometheus.GaugeOpts{Name: "sfc_processes_oldest_due_seconds", Help: "Time for which the oldest due process has been due; 0 if none is."})
+	m.large = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "sfc_large_process_bytes", Help: "Size of the variables of a process that is half-way to its limit, by the labels process, function and variable (the largest).",
+	}, []string{"process", "function", "variable"})
 	for _, p := range packages {
 		for _, outcome := range []string{succeeded, declared, repeated, unusable} {
 			m.attempts.WithLabelValues(p.Package, outcome)
@@ -78,11 +82,13 @@ func (m *Metrics) Describe(to chan<- *prometheus.Desc) {
 	m.states.Describe(to)
 	m.oldest.Describe(to)
 	m.attempts.Describe(to)
+	m.large.Describe(to)
 }
 
 // Collect implements [prometheus.Collector]. Counting reads all processes, so a slow count is used for fifty times as long as it has taken.
 func (m *Metrics) Collect(to chan<- prometheus.Metric) {
 	m.attempts.Collect(to)
+	m.large.Collect(to)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if begin := time.Now(); begin.After(m.valid) {

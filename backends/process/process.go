@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -39,6 +40,9 @@ func callOf(p *Process, id callID) (execution.Call, bool) {
 // give adds the answer a to p for its next turn, and reports whether p waits for it.
 func give(p *Process, a answer) bool {
 	_, waits := callOf(p, a.callID)
+	if waits && a.failed.Count == 0 {
+		p.Track.Tell(track.Outcome{Call: a.number, Answered: true, Attempts: a.before.Count + 1, Last: a.before.Last, Error: a.text})
+	}
 	switch {
 	case !waits:
 	case a.failed.Count > 0 && a.number == 0:

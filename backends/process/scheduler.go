@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/dump"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
@@ -34,6 +35,7 @@ type Scheduler struct {
 	store  Store
 	clock  func() time.Time
 	calls  *caller
+	large  large
 	held   bool          // no process goes on; only used by the goroutine that runs the scheduler
 	paused bool          // like held, but also in Advance; see Pause
 	work   chan func()   // see Do
@@ -49,6 +51,7 @@ func Start(store Store, clock func() time.Time, o Outside, held bool) *Scheduler
 		store: store, clock: clock, calls: newCaller(o, store, held), held: held, work: make(chan func()), woken: make(chan struct{}, 1), stop: make(chan struct{}), ended: make(chan struct{}),
 	}
 	s.calls.live = liveCalls{of: map[uint64]*liveProcess{}, answered: map[uint64]bool{}, asked: map[uint64]uint64{}, wake: s.Wake}
+	s.large = large{Outside: o, of: map[uint64]int{}}
 	go s.run()
 	return s
 }
@@ -64,13 +67,14 @@ func (s *Scheduler) Wake() {
 // Stored tells the scheduler that the store has a new or changed process. It does not block.
 func (s *Scheduler) Stored(p *Process) {
 	s.calls.update(p, 0)
+	s.large.note(p)
 	if p.IsOutside() && p.Call != nil {
 		s.calls.call(callID{p.ID, p.CallTurn(), 0}, p.Waits)
 	} else if p.IsDue() || p.Goroutines {
 		s.Wake()
 	}
 	if p.Failure != nil {
-		s.calls.log.Warn("a process has failed", "process", p.ID, "function", p.Function, "error", p.Failure.Error(), "at", p.Failure.At)
+		s.calls.log.Warn("a process has failed", "process", p.ID, "function", dump.FuncName(p.Function), "error", p.Failure.Error(), "at", p.Failure.At)
 	}
 }
 
@@ -80,6 +84,7 @@ func (s *Scheduler) Inherited(p *Process, delay time.Duration) { s.calls.update(
 // Ended tells the scheduler that the process with the given id has ended or was dropped, so that its calls are canceled. It does not block.
 func (s *Scheduler) Ended(id uint64) {
 	s.calls.update(&Process{ID: id, Turns: math.MaxUint64}, 0)
+	s.large.note(&Process{ID: id})
 	s.Wake()
 }
 
@@ -90,6 +95,7 @@ func (s *Scheduler) Tell(list []api.Process) { s.calls.tell(list) }
 // their contexts. They are made again when the program runs the next time. To avoid that, call [Scheduler.Drain] first.
 func (s *Scheduler) Close() {
 	s.calls.stop()
+	s.large.clear()
 	s.calls.journal.close()
 	close(s.stop)
 	<-s.ended

@@ -28,7 +28,7 @@ func RunTurn(x *execution.Transactor, w runner.Store, p *Process, now time.Time,
 func runTurn(x *execution.Transactor, w runner.Store, p *Process, as *execution.Request, now time.Time, made func(Made)) (*Process, []runner.Start) {
 	if p.CountOnly {
 		after := *p
-		after.CountOnly, after.Turns = false, p.Turns+1
+		after.CountOnly, after.Turns, after.Track.Outcomes = false, p.Turns+1, nil
 		return &after, nil
 	}
 	during, r, turn := p.BeginTurn(x.Program(), now)
@@ -40,7 +40,7 @@ func runTurn(x *execution.Transactor, w runner.Store, p *Process, as *execution.
 	}
 	var end runner.TurnEnd
 	changed := false
-	if r.Func.Waits {
+	if r.Func.Waits || turn.Call.Track != nil {
 		turn.NewID = func() string { return api.NewID(now) }
 		turn.Ran = func(c *runner.Call, effects bool) {
 			changed = changed || effects

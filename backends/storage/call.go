@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner"
@@ -59,8 +60,14 @@ func (e *Engine) NewRequest(id, function, key string, body []byte) (execution.Re
 
 // Call runs a request and returns its response. If a request with the same id has already run, Call returns the
 // recorded response. If such a request is running, Call waits for its response. The request does not run if its
-// deadline passes or ctx ends before its turn.
+// deadline passes or ctx ends before its turn. For a function with //sfc:process, Call waits for the process until ctx ends.
 func (e *Engine) Call(ctx context.Context, r execution.Request) execution.Response {
+	if r.Func.Process && !r.StartOnly {
+		c := tracker.Attach(e.Tracker(), r.ID)
+		defer c.Close()
+		r.StartOnly = true
+		return c.Follow(ctx, ctx, e.program, e.codec, new(r), e.Call(ctx, r))
+	}
 	t, refusal := e.Enqueue(r)
 	if t == nil {
 		return refusal

@@ -53,6 +53,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/openfiles"
 	"github.com/stateful-entities/sfc/internal/scratch"
@@ -82,6 +83,8 @@ type Engine struct {
 	queue     chan *task
 	processes chan *task // calls of processes
 	scheduler *process.Scheduler
+	waiters   tracker.Waiters
+	swept     uint64 // no ended process has an earlier position
 	firstDue  firstDue
 	upcoming  upcoming
 	writers   writers
@@ -217,7 +220,7 @@ func (e *Engine) serve(text []byte) error {
 	if err != nil {
 		return err
 	}
-	outside := process.Outside{Program: e.program, Packages: e.options.Outside, Log: e.options.Log, Metrics: e.metrics.processes, StoresAttempts: true}
+	outside := process.Outside{Program: e.program, Packages: e.options.Outside, Log: e.options.Log, Metrics: e.metrics.processes, StoresAttempts: true, Limits: e.options.Limits}
 	store := process.Store(e)
 	if e.term != nil {
 		store = e.term
@@ -238,6 +241,9 @@ func (e *Engine) serve(text []byte) error {
 	groups := make(chan *group)
 	e.working.Go(func() { x.run(groups) })
 	e.working.Go(func() { e.commit(groups, x.idle) })
+	if !e.options.Passive {
+		e.working.Go(e.sweepRegularly)
+	}
 	e.handOver()
 	return nil
 }

@@ -63,14 +63,17 @@ func (e *Engine) FindRemains(ctx context.Context, ty *runner.EntityType, key str
 				return true, errors.Join(err, ctx.Err())
 			})
 		}
-		err := each(prefixProcess, func(id uint64, text []byte) error {
+		add := func(id uint64, text []byte) error {
 			p, err := decodeProcess(id, text)
 			if err == nil {
 				r.AddProcess(e.program, p)
 			}
 			return err
-		})
-		if err != nil || len(r.Processes) > 0 {
+		}
+		if err := each(prefixProcess, add); err != nil || len(r.Processes) > 0 {
+			return err
+		}
+		if err := each(prefixEnded, add); err != nil {
 			return err
 		}
 		return each(prefixHistory, func(position uint64, value []byte) error {
@@ -94,6 +97,7 @@ func (x *executor) erase(ids []string) error {
 	g := x.group
 	g.erases = true
 	for _, id := range ids {
+		x.eraseEnded(id)
 		if err := x.eraseStored(id); err != nil {
 			return err
 		}

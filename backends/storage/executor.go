@@ -51,6 +51,7 @@ type group struct {
 	indexes indexChange
 	deletes [][]byte   // keys of deleted entries
 	puts    []keyValue // of replication, in order
+	sweeps  bool       // whether it deletes a batch of expired entries
 	erases  bool       // whether the group is a part of an erasure
 	erased  []*Entry   // replace the entries at their positions
 
@@ -362,7 +363,7 @@ func (x *executor) seal() error {
 	g.last = x.last
 	x.e.metrics.cached.Set(float64(x.store.cache.size))
 	g.lastProcess = x.lastProcess
-	if len(g.entries) == 0 && len(g.processes) == 0 && len(g.puts) == 0 && !g.updated && !g.erases && !x.lastTime.After(x.clock) {
+	if len(g.entries) == 0 && len(g.processes) == 0 && len(g.puts) == 0 && !g.updated && !g.erases && !g.sweeps && !x.lastTime.After(x.clock) {
 		return nil
 	}
 	g.commits = true
@@ -404,7 +405,11 @@ func (x *executor) applied() {
 // deletes at most about twice as many entries as the group adds, so that commits do not take too long. It keeps the ids
 // that clients chose, and generated ones that lookup could not recognize by their time.
 func (x *executor) trim(g *group) error {
-	for range 2*len(g.entries) + 8 {
+	most := 2*len(g.entries) + 8
+	if g.sweeps {
+		most += sweepBatch
+	}
+	for range most {
 		if x.first+uint64(len(g.entries)) > x.last { // the group's own entries are not in the database yet
 			break
 		}

@@ -13,11 +13,13 @@ import (
 // The first byte of a key is its kind. Pebble orders keys byte by byte.
 //
 //	a ADDRESS       → 8 bytes: id of the process that has or had this address in another engine (replica_process.go)
+//	d ID            → process that has ended (ended.go), as JSON
 //	e TYPE 00 KEY   → state, as deterministic CBOR             KEY: strings as they are; integers: see orderedInt
 //	g ID            → process (process.go), as JSON            ID: 8 bytes, big-endian
 //	h POSITION      → entry of the history (entry.go)          POSITION: 8 bytes, big-endian, from 1, without gaps
 //	i TYPE 00 FIELD 00 VALUE KEY → empty: the field of the entity has this value (index.go)    KEY: as for e
 //	i TYPE 00 00 KEY → empty: the state of the entity was unreadable when the indexes were built
+//	k REQUEST       → 8 bytes: id of the process that the request with this id has called
 //	l TYPE 00 KEY ff FIELD 00 NUMBER → page of a large list or map in a state    KEY: as it is; NUMBER: 8 bytes, big-endian
 //	m "adopted"     → 8 bytes: number of the program whose form all processes have, unless later ones have held them
 //	m "clock"       → 8 bytes: nanoseconds since 1970 (UTC); no request has been given a later time
@@ -36,6 +38,7 @@ import (
 //	                  the entry is deleted, so that the id never runs again
 //	t DUE ID        → empty: the process with this id is due   DUE: seconds since 1970 in 8 bytes, nanoseconds in 4, big-endian
 //	w TOKEN         → 8 bytes: id of the process that listens for this token
+//	x POSITION ID   → 8 bytes: when the process has ended, like "clock"; then its REQUEST, if it has one
 //
 // Only replicated servers use the following keys (standby.go). Others delete the messages, and ignore the rest.
 //
@@ -50,6 +53,9 @@ import (
 const (
 	prefixAddress = 'a'
 	prefixAttempt = 'c'
+	prefixCalled  = 'k'
+	prefixEnded   = 'd'
+	prefixExpiry  = 'x'
 	prefixEntity  = 'e'
 	prefixOutside = 'o'
 	prefixProcess = 'g'

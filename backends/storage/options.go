@@ -53,6 +53,8 @@ type Options struct {
 	// Chaos encodes, discards and decodes all frames and states at each suspension, to test that nothing gets lost.
 	Chaos bool
 
+	// NoProcessHistory turns off the histories of processes.
+	NoProcessHistory bool
 	// Hold is whether no process goes on until Engine.Resume is called.
 	Hold bool
 	// AcceptLoss lists fields of stored states that the program lacks and whose values may be lost, as in "Customer.Tier,Address.Zip".

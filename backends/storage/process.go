@@ -6,6 +6,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -16,8 +17,10 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/called"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -28,17 +31,25 @@ var (
 )
 
 // A processChange replaces a stored process. before is nil if the process is new, and after is nil if it has ended.
-type processChange struct{ before, after *process.Process }
+type processChange struct {
+	before, after *process.Process
+	ended         *process.Process // what is kept of it then, or nil
+	erased        bool             // ended is not stored after all
+}
 
 // processTasks is the number of calls of processes that may wait for the executor.
 const processTasks = 1024
 
 // start adds the processes that the task t has started at the time now to the group.
 func (x *executor) start(t *task, started []runner.Start, now time.Time) {
+	by := called.Origin{Request: t.ID, Func: t.Func}
+	if t.process != nil {
+		by.Process = t.process.ID
+	}
 	for _, s := range started {
 		x.lastProcess++
 		p := process.New(x.lastProcess, s, &t.Request, now)
-		p.Program = x.e.stored.Number
+		p.Program, p.Track = x.e.stored.Number, by.Track(x.e.program, s, now)
 		x.changeProcess(processChange{after: p})
 	}
 }
@@ -47,7 +58,9 @@ func (x *executor) start(t *task, started []runner.Start, now time.Time) {
 func (x *executor) turn(t *task) {
 	now := x.now()
 	x.store.changed = []string{}
-	after, started := process.RunTurn(x.transactor, x.store, t.process, now, func(m process.Made) {
+	p := *t.process
+	p.Track.On = !x.e.options.NoProcessHistory
+	after, started := process.RunTurn(x.transactor, x.store, &p, now, func(m process.Made) {
 		if m.Response.Changed = x.store.changed; m.Recorded {
 			x.record(&task{Request: m.Request, arguments: m.Arguments}, now, m.Response)
 		}
@@ -58,23 +71,29 @@ func (x *executor) turn(t *task) {
 		x.store.changed = []string{}
 	})
 	x.start(t, started, now)
-	x.changeProcess(processChange{t.process, after})
+	x.changeProcess(processChange{before: t.process, after: after})
 }
 
 func (x *executor) changeProcess(c processChange) {
-	x.group.processes = append(x.group.processes, c)
-	if c.after != nil {
-		x.group.bytes += 256 + (len(c.after.Arguments)+len(c.after.Stack))*4/3
+	if p := c.after; p != nil {
+		x.group.bytes += 384 + (len(p.Arguments)+len(p.Stack)+len(p.Track.History))*4/3
+		if p.Track.Response != nil {
+			x.group.bytes += len(p.Track.Response.Result) * 4 / 3
+		}
+		if p.Track.HasEnded() {
+			c.after, c.ended = nil, p
+		}
 	}
+	x.group.processes = append(x.group.processes, c)
 }
 
 // fillProcesses adds the changes of processes to the batch b.
 func (g *group) fillProcesses(b *pebble.Batch) error {
 	for _, c := range g.processes {
-		var err error
+		err := g.fillTrack(b, c)
 		if c.before != nil {
 			if c.after == nil || c.after.ID != c.before.ID {
-				err = b.Delete(processKey(c.before.ID), nil)
+				err = errors.Join(err, b.Delete(processKey(c.before.ID), nil))
 			}
 			eachIndexKey(c.before, func(key, _ []byte) { err = errors.Join(err, b.Delete(key, nil)) })
 		}
@@ -125,9 +144,10 @@ func (e *Engine) processesStored(g *group) {
 	for _, c := range g.processes {
 		if !e.options.Passive {
 			e.upcoming.update(c, g.clock)
+			e.waiters.Stored(cmp.Or(c.after, c.ended))
 		}
 		if c.after == nil {
-			if c.before != nil && c.before.Goroutines && !e.options.Passive {
+			if c.before != nil && (c.before.Goroutines || len(c.before.Stack) >= e.options.Limits.Message/2) && !e.options.Passive {
 				e.scheduler.Ended(c.before.ID)
 			}
 			continue
@@ -277,8 +297,13 @@ func (e *Engine) runTasks(tasks []*task) error {
 
 // EachProcess calls f with each process whose id is above after, in their order and from one snapshot, until f returns false or an error.
 func (e *Engine) EachProcess(ctx context.Context, after uint64, f func(*process.Process) (bool, error)) error {
+	return e.eachFrom(ctx, processKey(after+1), f)
+}
+
+// eachFrom is like EachProcess for the live or ended processes from a key on.
+func (e *Engine) eachFrom(ctx context.Context, from []byte, f func(*process.Process) (bool, error)) error {
 	return e.view(ctx, func(s *view) error {
-		return s.scan(processKey(after+1), []byte{prefixProcess + 1}, func(key, text []byte) (bool, error) {
+		return s.scan(from, []byte{from[0] + 1}, func(key, text []byte) (bool, error) {
 			id, err := parseNumber(key, key[1:])
 			if err != nil || ctx.Err() != nil {
 				return false, errors.Join(err, ctx.Err())
@@ -294,31 +319,7 @@ func (e *Engine) EachProcess(ctx context.Context, after uint64, f func(*process.
 
 // Processes returns a part of the list of processes; see execution.ProcessExecutor.
 func (e *Engine) Processes(ctx context.Context, after uint64, limit int, failed bool) (list []api.Process, next uint64, err error) {
-	err = e.EachProcess(ctx, after, func(p *process.Process) (bool, error) {
-		switch {
-		case failed && p.Failure == nil:
-		case len(list) == limit:
-			next = list[limit-1].ID
-		default:
-			unfit := e.Adopt(p) // held processes and those of a mirror are stored as their version has left them
-			if list = append(list, withAttempts(p.Shown(e.program, e.codec), p)); unfit != nil && p.Failure == nil {
-				list[len(list)-1].Detail = "this program cannot continue it: " + unfit.Error()
-			}
-		}
-		return next == 0, nil
-	})
-	e.scheduler.Tell(list)
-	return list, next, err
-}
-
-// withAttempts adds the stored attempts of p to its description: those of the call that has had the most.
-func withAttempts(shown api.Process, p *process.Process) api.Process {
-	for _, c := range append([]execution.Call{{Failed: p.Failed}}, p.Calls...) {
-		if p.Failure == nil && c.Failed.Count > shown.Attempts {
-			shown.Attempts, shown.Detail = c.Failed.Count, c.Failed.Last
-		}
-	}
-	return shown
+	return tracker.NewDescriber(e.Tracker(), e.program, e.codec, e.options.Clock()).Page(ctx, after, limit, failed)
 }
 
 // CountProcesses counts the processes at the time now. It only decodes those that wait for a function outside or a signal, or have failed.
@@ -374,8 +375,8 @@ func (e *Engine) Drop(ctx context.Context, id uint64) error { return e.abandon(c
 func (e *Engine) abandon(ctx context.Context, id uint64, restart bool) error {
 	return e.change(ctx, id, func(p *process.Process) (*process.Process, error) {
 		after := p.Abandon(e.program, restart, e.options.Clock())
-		if after == nil {
-			return nil, nil
+		if after == nil || after.Track.HasEnded() {
+			return after, nil
 		}
 		return after, e.adopt(after)
 	})

@@ -18,7 +18,8 @@ type ProcessWrite struct {
 	// Process is nil if the process has ended. Apply sets its fields ID, Address and Program. If ID is set already, the process with that
 	// id moves to the address.
 	Process *process.Process
-	ID      uint64 // set by Apply; 0 if there was no process and is none
+	Ended   *process.Process // what is kept of a process that has ended, or nil
+	ID      uint64           // set by Apply; 0 if there was no process and is none
 }
 
 func addressKey(address string) []byte { return append([]byte{prefixAddress}, address...) }
@@ -70,7 +71,11 @@ func (x *executor) writeProcesses(writes []ProcessWrite) error {
 			}
 		}
 		latest[w.Address] = w.Process
-		x.changeProcess(processChange{before, w.Process})
+		c := processChange{before: before, after: w.Process}
+		if w.Ended != nil && before != nil {
+			w.Ended.ID, c.after = w.ID, w.Ended
+		}
+		x.changeProcess(c)
 	}
 	return nil
 }

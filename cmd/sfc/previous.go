@@ -206,7 +206,7 @@ func tellKept(talk io.Writer, p *ir.Program) {
 	for _, f := range p.Funcs {
 		if k := f.Kept; k != nil && k.Missing == "" && !strings.HasPrefix(k.Name, "sfc.") && f.File != "" {
 			name, _, _ := strings.Cut(k.Name, "$")
-			names[fmt.Sprintf("%s (version %d)", strings.NewReplacer("(*", "", ").", ".", "[context]", "").Replace(name), k.Version)] = true
+			names[fmt.Sprintf("%s (version %d)", strings.NewReplacer("(*", "", ").", ".", "[context]", "", "[process]", "").Replace(name), k.Version)] = true
 		}
 	}
 	const most = 8

@@ -5,8 +5,10 @@ package main
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -18,18 +20,20 @@ import (
 
 func psCommand() *cli.Command {
 	return &cli.Command{
-		Name: "ps", Usage: "list, retry, move or drop the processes of a server",
-		ArgsUsage: "[retry ID… | restart ID… | move ID… | drop ID… | resume]",
-		Description: "A process is started by a go statement or time.AfterFunc, and is listed until it finishes.\n" +
+		Name: "ps", Usage: "list, show, retry, cancel, move or drop the processes of a server",
+		ArgsUsage: "[show | retry | restart | cancel | move | drop] [ID…] | resume",
+		Description: "A process is started by a go statement, time.AfterFunc or //sfc:process, and is listed until it finishes.\n" +
 			"If one of its calls fails, the process stops and keeps the error:\n\n" +
-			"    sfc ps retry 7    repeat the failed call\n" +
+			"    sfc ps show 7     print its goroutines, their variables and its history\n" +
+			"    sfc ps retry 7    repeat the failed call, or an outside call that is in its delay\n" +
 			"    sfc ps restart 7  start again with the original arguments\n" +
+			"    sfc ps cancel 7   end the context of a function with //sfc:process\n" +
 			"    sfc ps move 7     show how its old code differs from the new; with --yes, continue in the new\n" +
 			"    sfc ps drop 7     delete the process\n\n" +
+			"In place of ids, each verb takes the filters, as in sfc ps retry --function=pay --state=failed.\n" +
 			"After sfc restore, and with --hold, processes are held until sfc ps resume.",
-		Flags: append(endpointFlags(),
-			&cli.BoolFlag{Name: "failed", Usage: "list only failed processes"},
-			&cli.BoolFlag{Name: "yes", Usage: "for move: make the move"},
+		Flags: append(append(endpointFlags(), processFilterFlags()...),
+			&cli.BoolFlag{Name: "yes", Usage: "make the move; also needed to restart, cancel or drop by filters"},
 			&cli.StringFlag{Name: "format", Usage: "output `format`: table or json", Value: "table", Action: oneOf("format", "table", "json")},
 		),
 		Action: func(c *cli.Context) error {
@@ -37,8 +41,8 @@ func psCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			if c.Bool("yes") && c.Args().First() != "move" {
-				return usage("--yes goes with ps move")
+			if c.Bool("yes") && c.Args().First() != "move" && (c.NArg() != 1 || len(processFilter(c)) == 0) {
+				return usage("--yes goes with ps move, or with a verb and filters")
 			}
 			if c.NArg() == 0 {
 				return listProcesses(c, cl)
@@ -50,7 +54,7 @@ func psCommand() *cli.Command {
 
 func listProcesses(c *cli.Context, client *calls.Client) error {
 	asJSON := c.String("format") == "json"
-	found, err := allProcesses(c.Context, client, c.Bool("failed"))
+	found, err := allProcesses(c.Context, client, processFilter(c))
 	switch {
 	case err != nil:
 		return unreachable(client, err)
@@ -62,14 +66,18 @@ func listProcesses(c *cli.Context, client *calls.Client) error {
 	if found.Held {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: processes are held until `sfc ps resume`, or after a final backup until `sfc backup --reopen`")
 	}
-	return writeTable(c.App.Writer, append([][]string{{"id", "due", "method", "entity", "arguments", "error"}}, each(found.Processes, processRow)...))
+	return writeProcesses(c, found.Processes)
+}
+
+func writeProcesses(c *cli.Context, list []api.Process) error {
+	return writeTable(c.App.Writer, append([][]string{{"id", "due", "method", "entity", "arguments", "error", "waits at"}}, each(list, processRow)...))
 }
 
 // allProcesses returns the processes of all pages. If the endpoint answers with an error, it returns only that.
-func allProcesses(ctx context.Context, client *calls.Client, failed bool) (api.Processes, error) {
+func allProcesses(ctx context.Context, client *calls.Client, filter url.Values) (api.Processes, error) {
 	all := api.Processes{Processes: []api.Process{}}
 	for {
-		page, err := client.Processes(ctx, all.Next, failed)
+		page, err := client.FindProcesses(ctx, all.Next, filter)
 		if err != nil || page.Code != "" {
 			return page, err
 		}
@@ -85,7 +93,7 @@ const longestArguments = 60
 
 func processRow(p api.Process) []string {
 	due, problem := p.Due.UTC().Format(time.RFC3339), p.Detail
-	if p.Waits != "" && p.Waits != "time.Sleep" {
+	if p.Waits != "" && p.Waits != "time.Sleep" && (p.State != api.StateWaiting || p.Until.IsZero()) {
 		due = p.Waits
 	}
 	if p.Attempts > 0 {
@@ -94,16 +102,20 @@ func processRow(p api.Process) []string {
 	if p.Code != "" {
 		due, problem = "failed", p.Code+": "+p.Detail+place(api.Answer{At: p.At})
 	}
+	if p.State == api.StateEnded {
+		due = "ended " + due
+	}
 	if p.OldVersion > 0 {
 		p.Method += fmt.Sprintf(" (old code of version %d)", p.OldVersion)
 	}
-	return []string{strconv.FormatUint(p.ID, 10), due, p.Method, p.Entity, progress.Shorten(string(p.Arguments), longestArguments), problem}
+	waits := strings.TrimSpace(p.Where + " " + progress.Shorten(p.Source, longestArguments))
+	return []string{strconv.FormatUint(p.ID, 10), due, p.Method, p.Entity, progress.Shorten(string(p.Arguments), longestArguments), problem, waits}
 }
 
-// changeProcesses executes `ps retry`, `ps restart`, `ps move`, `ps drop` and `ps resume`. An error response for one process does not keep the others from being changed.
+// changeProcesses executes the verbs of ps. An error response for one process does not keep the others from being changed.
 func changeProcesses(c *cli.Context, client *calls.Client) error {
 	change, ids := c.Args().First(), c.Args().Tail()
-	if change == "resume" && len(ids) == 0 {
+	if change == "resume" && len(ids)+len(processFilter(c)) == 0 {
 		a, err := client.ResumeProcesses(c.Context)
 		if err != nil {
 			return unreachable(client, err)
@@ -113,19 +125,12 @@ func changeProcesses(c *cli.Context, client *calls.Client) error {
 		}
 		return nil
 	}
-	if !slices.Contains([]string{"retry", "restart", "move", "drop"}, change) || len(ids) == 0 {
-		return usage("ps wants no argument, retry ID…, restart ID…, move ID…, drop ID… or resume, got %q", c.Args().Slice())
+	if !slices.Contains([]string{"show", "retry", "restart", "cancel", "move", "drop"}, change) || len(ids)+len(processFilter(c)) == 0 {
+		return usage("ps wants no argument, resume, or one of show, retry, restart, cancel, move and drop with ids or filters, got %q", c.Args().Slice())
 	}
-	if c.Bool("failed") {
-		return usage("ps %s wants the ids of processes, not --failed", change)
-	}
-	numbers := make([]uint64, len(ids))
-	for i, id := range ids {
-		n, err := strconv.ParseUint(id, 10, 64)
-		if err != nil {
-			return usage("ps %s: want the id of a process, got %q", change, id)
-		}
-		numbers[i] = n
+	numbers, err := chosenProcesses(c, client, change, ids)
+	if err != nil {
+		return err
 	}
 	var failed error
 	for _, id := range numbers {
@@ -133,7 +138,7 @@ func changeProcesses(c *cli.Context, client *calls.Client) error {
 		if err != nil {
 			return unreachable(client, err)
 		}
-		if a.Code != "" {
+		if a.Code != "" && (len(ids) > 0 || a.Code != "NotFound") { // a match may have ended since
 			failed = refused(c, a, c.String("format") == "json")
 		}
 	}
@@ -141,11 +146,14 @@ func changeProcesses(c *cli.Context, client *calls.Client) error {
 }
 
 func changeProcess(c *cli.Context, client *calls.Client, id uint64, change string) (api.Answer, error) {
+	if change == "show" {
+		return showProcess(c, client, id)
+	}
 	if change == "move" {
 		return moveProcess(c, client, id)
 	}
 	a, err := client.ChangeProcess(c.Context, id, change)
-	if err == nil && a.Code == "" && change != "drop" {
+	if err == nil && a.Code == "" && change != "drop" && change != "cancel" {
 		if m, dry, _ := client.MoveProcess(c.Context, id, true); m.OldVersion > 0 || dry.Code == "Conflict" { // after any other error, it may have ended
 			fmt.Fprintf(c.App.ErrWriter, "sfc: process %d stays in its old code: `sfc ps move %[1]d` shows what differs, and whether it can take the new\n", id)
 		}

@@ -61,6 +61,7 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 	c.checkStates()
 	c.checkKeys()
 	c.checkMigrations()
+	c.checkCalled()
 	for _, b := range c.reached {
 		c.checkReceiver(b)
 		c.checkEntityUse(b)

@@ -12,7 +12,7 @@ import (
 )
 
 // directiveNames lists all directives.
-var directiveNames = []string{"entity", "internal", "copy", "index", "was", "drop", "migrate"}
+var directiveNames = []string{"entity", "internal", "copy", "index", "was", "drop", "migrate", "process"}
 
 // checkDirectives refuses directives that are unknown, misspelt, or in a place where they have no meaning. If they were
 // ignored like ordinary comments, the program would silently mean something else.
@@ -48,6 +48,7 @@ var places = map[string]struct{ marks, help string }{
 	"index":    {"a field of an entity", "put it on the line above the field, or behind it"},
 	"was":      {"a field of a struct, a type at package level, or a package", "put it on the line above the field, the type or the package clause"},
 	"migrate":  {"a function", "put it on the line above `func`, of a function that is no method"},
+	"process":  {"an exported function or method", "put it on the line above `func`, and begin the name with a capital letter"},
 	"drop":     {"a struct type", "put it on the line above `type T struct`"},
 }
 
@@ -59,7 +60,7 @@ func (c *Checker) checkDirective(line *ast.Comment, name, rest string, inPlace b
 	case "copy", "drop", "migrate": // copy is allowed on every line; checkDrop and checkMigrations check the others
 	case "entity":
 		c.checkEntityOptions(line, rest)
-	case "internal", "index":
+	case "internal", "index", "process":
 		if rest != "" {
 			c.declared("SF1005", line, "//sfc:%s has no option %q", name, rest).WithHelp("write //sfc:%s", name)
 		}
@@ -72,7 +73,7 @@ func (c *Checker) checkDirective(line *ast.Comment, name, rest string, inPlace b
 		if meant := near.Name(name, directiveNames); meant != "" {
 			d.WithHelp("did you mean //sfc:%s?", meant)
 		}
-		d.WithHelp("the directives are //sfc:entity, //sfc:internal, //sfc:copy, //sfc:index, //sfc:was, //sfc:drop and //sfc:migrate")
+		d.WithHelp("the directives are //sfc:entity, //sfc:internal, //sfc:copy, //sfc:index, //sfc:was, //sfc:drop, //sfc:migrate and //sfc:process")
 	}
 }
 
@@ -111,7 +112,7 @@ func almostDirective(comment string) string {
 	meant := near.Name(words[0], directiveNames)
 	switch {
 	case meant == "entity" && (len(words) == 1 || strings.Contains(words[1], "=")),
-		(meant == "copy" || meant == "internal" || meant == "index") && len(words) == 1,
+		(meant == "copy" || meant == "internal" || meant == "index" || meant == "process") && len(words) == 1,
 		meant == "was" && len(words) == 2, meant == "drop" && len(words) == 2, meant == "migrate" && len(words) == 3:
 		return "//sfc:" + strings.Join(append([]string{meant}, words[1:]...), " ")
 	}
@@ -153,6 +154,7 @@ func directivesInPlace(f *ast.File) map[*ast.Comment]bool {
 		case *ast.FuncDecl:
 			if n.Name.IsExported() {
 				mark("internal", n.Doc)
+				mark("process", n.Doc)
 			}
 			if n.Recv == nil {
 				mark("migrate", n.Doc)

@@ -45,7 +45,12 @@ func (c *Checker) findRoles() {
 	}
 	c.findStartingTables()
 	requested, started := map[*body]bool{}, map[*body]bool{}
+	roots := slices.Clone(c.Kept())
 	for _, r := range c.surface.Requests {
+		if c.IsProcess(r.Fn) {
+			roots = append(roots, r.Fn)
+			continue
+		}
 		c.spread(c.bodies[r.Fn.Origin()], requested, nil)
 	}
 	for _, b := range c.reached {
@@ -53,7 +58,7 @@ func (c *Checker) findRoles() {
 		b.inProcess = b.entity != nil && !requested[b] && (b.waits || c.sendsElsewhere(b))
 	}
 	isTransaction := func(b *body) bool { return b.entity != nil && !b.inProcess }
-	for _, fn := range c.Kept() {
+	for _, fn := range roots {
 		c.spread(c.bodies[fn], started, isTransaction)
 	}
 	// Retained code leaves the roles of the other code as they are.

@@ -169,6 +169,8 @@ func (c *compiler) requests() {
 	}
 	for _, r := range c.surface.Requests {
 		switch {
+		case c.IsProcess(r.Fn):
+			c.starter(r.Fn, r.Entity)
 		case r.Entity != nil:
 			c.exported(c.entityMethod(r.Entity, r.Fn, r.Entity.Spec))
 		case c.Funcs[r.Fn] != nil:
@@ -273,7 +275,9 @@ func (c *compiler) funcOrTwin(obj *types.Func, targs []types.Type, twin bool) st
 	} else if len(targs) > 0 {
 		name += c.names.arguments(targs)
 	}
-	name += suffixIf(twin)
+	if name += suffixIf(twin); !twin && c.IsProcess(obj) {
+		name += bodySuffix
+	}
 	site := c.site
 	if c.Package[obj.Pkg()] != nil {
 		site = nil

@@ -70,7 +70,7 @@ func (l *Program) Retain(names []string) {
 	}
 	wanted := map[string]bool{}
 	for _, name := range names {
-		wanted[strings.NewReplacer("(*", "", ").", ".").Replace(name)] = true
+		wanted[strings.NewReplacer("(*", "", ").", ".", "[process]", "").Replace(name)] = true
 	}
 	offer := func(name string, r Retained) {
 		if wanted[name] {

@@ -139,6 +139,14 @@ func (s *Surface) isInternal(fn *types.Func) bool {
 	return internal
 }
 
+// IsProcess reports whether a function or method has the directive //sfc:process.
+func (l *Program) IsProcess(fn *types.Func) (has bool) {
+	if f := l.Funcs[fn.Origin()]; f != nil {
+		_, has = Directive("process", f.Decl.Doc)
+	}
+	return has
+}
+
 // returnsInternal reports whether a function returns a reference to an internal entity, as its constructors do.
 func (s *Surface) returnsInternal(fn *types.Func) bool {
 	for v := range fn.Signature().Results().Variables() {

@@ -48,6 +48,7 @@ type Line struct {
 	Key       string          `json:"key,omitempty"`       // of the entity
 	Arguments json.RawMessage `json:"arguments,omitempty"` // as in the body of a single request
 	Deadline  string          `json:"deadline,omitempty"`  // RFC 3339
+	Async     bool            `json:"async,omitempty"`     // like the header Prefer: respond-async
 }
 
 // An Answer is the response to a request.

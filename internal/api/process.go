@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
 	"time"
 )
 
@@ -25,6 +26,19 @@ type Process struct {
 	At        string          `json:"at,omitempty"`        // file:line of the error
 
 	OldVersion int `json:"oldVersion,omitempty"` // the version of the program whose code it runs, unless that is the present one
+
+	State      string    `json:"state,omitempty"`    // such as [StateWaiting]
+	Where      string    `json:"where,omitempty"`    // file:line at which its first goroutine waits
+	Source     string    `json:"source,omitempty"`   // of that wait
+	Until      time.Time `json:"until,omitzero"`     // when it goes on at the latest, if it waits
+	Entities   []string  `json:"entities,omitempty"` // those among its arguments
+	Started    time.Time `json:"started,omitzero"`   // absent if an earlier release has started it
+	Ended      time.Time `json:"ended,omitzero"`
+	Dropped    bool      `json:"dropped,omitempty"`
+	Request    string    `json:"request,omitempty"`    // the id of the request that has started it
+	Parent     uint64    `json:"parent,omitempty"`     // or else of the process
+	Called     bool      `json:"called,omitempty"`     // its result is the response to Request
+	Cancelable bool      `json:"cancelable,omitempty"` // it has a context that its caller can cancel
 }
 
 // Processes is a part of the list of processes.
@@ -38,7 +52,12 @@ type Processes struct {
 // Processes returns processes in the order of their ids. It begins after the given id. If failed is set, it returns only
 // those whose call has failed.
 func (c *Client) Processes(ctx context.Context, after uint64, failed bool) (list Processes, err error) {
-	list.Answer, err = c.Get(ctx, fmt.Sprintf("/v1/processes?after=%d&failed=%t", after, failed))
+	return c.FindProcesses(ctx, after, url.Values{"failed": {fmt.Sprint(failed)}})
+}
+
+// FindProcesses is like [Client.Processes] for the processes that match a filter.
+func (c *Client) FindProcesses(ctx context.Context, after uint64, filter url.Values) (list Processes, err error) {
+	list.Answer, err = c.Get(ctx, fmt.Sprintf("/v1/processes?after=%d&%s", after, filter.Encode()))
 	if err != nil || list.Code != "" {
 		return list, err
 	}

@@ -40,11 +40,12 @@ var (
 
 // Options of several targets.
 var (
-	Horizon = declare("horizon", duration(1, "48h"), fmt.Sprint(DefaultHorizon.Hours(), "h"), "`time` for which a response stays recorded under its request id")
-	Queue   = declare("queue", count, "4096", "maximum `number` of waiting requests")
-	Chaos   = declare("chaos", boolean, "false", "for tests: encode and decode all frames at each split point").flagOnly()
-	Hold    = declare("hold", boolean, "false", "hold all processes until sfc ps resume").flagOnly()
-	Restore = declare("restore", text, "", "backup `file` to load before serving; the target must be empty, or restored from this file").flagOnly()
+	Horizon        = declare("horizon", duration(1, "48h"), fmt.Sprint(DefaultHorizon.Hours(), "h"), "`time` for which a response stays recorded under its request id")
+	ProcessHistory = declare("process-history", boolean, "true", "record the latest steps of each process that waits, until one horizon after its end")
+	Queue          = declare("queue", count, "4096", "maximum `number` of waiting requests")
+	Chaos          = declare("chaos", boolean, "false", "for tests: encode and decode all frames at each split point").flagOnly()
+	Hold           = declare("hold", boolean, "false", "hold all processes until sfc ps resume").flagOnly()
+	Restore        = declare("restore", text, "", "backup `file` to load before serving; the target must be empty, or restored from this file").flagOnly()
 
 	AcceptLoss = declare("accept-loss", text, "", "comma-separated `fields` that this version lacks, and whose stored values may be lost").flagOnly()
 )
@@ -53,7 +54,7 @@ var (
 var (
 	LocalQueue = declare(Queue.Name, count, fmt.Sprint(DefaultLocalQueue), Queue.Help)
 
-	Local = Set{Horizon.Option, LocalQueue.Option, Chaos.Option}
+	Local = Set{Horizon.Option, ProcessHistory.Option, LocalQueue.Option, Chaos.Option}
 )
 
 // Options of the target native.
@@ -64,7 +65,7 @@ var (
 	Cache    = declare("cache", mebibytes, "256", "size of the entity cache, in `MiB`")
 	PageSize = declare("page-size", number(math.MaxInt32, "bytes"), "1024", "size of the pages that store large slices and maps, in `bytes`")
 
-	Native = slices.Concat(Set{Horizon.Option, History.Option, Cache.Option, Queue.Option, PageSize.Option, Hold.Option, Restore.Option, AcceptLoss.Option, TryBackup.Option, Chaos.Option}, Replicated)
+	Native = slices.Concat(Set{Horizon.Option, ProcessHistory.Option, History.Option, Cache.Option, Queue.Option, PageSize.Option, Hold.Option, Restore.Option, AcceptLoss.Option, TryBackup.Option, Chaos.Option}, Replicated)
 )
 
 // Options of the target native with replication.

@@ -232,7 +232,7 @@ func (v *version) shows(name string) (found bool) {
 
 // inWords returns the name of f for messages.
 func inWords(f *ir.Func) string {
-	name := strings.NewReplacer("(*", "", ").", ".", "[context]", "").Replace(around(f))
+	name := strings.NewReplacer("(*", "", ").", ".", "[context]", "", "[process]", "").Replace(around(f))
 	switch {
 	case strings.HasPrefix(name, "sfc.timer"):
 		return "a timer"
@@ -254,4 +254,13 @@ func described(f *ir.Func) string {
 		return inWords(f)
 	}
 	return fmt.Sprintf("%s (%s:%d)", inWords(f), f.File, f.At)
+}
+
+// namesake returns the function of v with the name of f, or nil. The name of a body changes when it gains or loses //sfc:process.
+func (v *version) namesake(f *ir.Func) *ir.Func {
+	name := strings.TrimSuffix(origin(f), "[process]")
+	if g := v.Func(name); g == nil || !g.Process || f.Process {
+		return g
+	}
+	return v.Func(name + "[process]")
 }

@@ -101,7 +101,7 @@ func (p *pair) methods(n *node) []*ir.Func {
 
 // latest returns the function of the new version that old code calls in place of the shared function f, or nil.
 func (p *pair) latest(f *ir.Func) *ir.Func {
-	g := p.new.Func(origin(f))
+	g := p.new.namesake(f)
 	if g == nil || !sameSignature(f, g) || movedParameter(f, g) != "" || p.becameProcessCode(f) || (f.Outside == "") != (g.Outside == "") && !isMissing(f) {
 		return nil
 	}
@@ -211,8 +211,8 @@ func (p *pair) successor(f *ir.Func) *ir.Func {
 	switch {
 	case f == nil:
 		return nil
-	case !isPart(f) && (p.new.Func(origin(f)) != nil || !p.old.started[f] || isLibrary(f) || f.Outside != ""):
-		return p.new.Func(origin(f))
+	case !isPart(f) && (p.new.namesake(f) != nil || !p.old.started[f] || isLibrary(f) || f.Outside != ""):
+		return p.new.namesake(f)
 	case f.Kept != nil && p.old == p.new:
 		return p.new.Func(f.Kept.Next)
 	case f.Kept != nil:

@@ -120,7 +120,7 @@ func (k *copier) link(step ir.Step, n *node) {
 		s.Func = k.function(n.funcs[0])
 	case *ir.Start: // a process that begins takes the new code if it can
 		f := n.funcs[0]
-		if g := k.new.Func(origin(f)); g != nil && !isPart(f) && sameSignature(f, g) && movedParameter(f, g) == "" && (!k.old.waits(f) || k.sameArguments(f, g) == nil) {
+		if g := k.new.namesake(f); g != nil && !isPart(f) && sameSignature(f, g) && movedParameter(f, g) == "" && (!k.old.waits(f) || k.sameArguments(f, g) == nil) {
 			s.Func = g.Name
 		} else {
 			s.Func = k.function(f)

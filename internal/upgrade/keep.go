@@ -98,7 +98,7 @@ func (k *copier) copyRoots(needed func(*ir.Func) bool) {
 			k.addRoot(&ir.Root{Func: k.function(held), Closure: true})
 		}
 	}
-	for _, name := range []string{"sfc.abandon", "sfc.abandonTimer"} { // see execution.Process.Abandon
+	for _, name := range []string{"sfc.abandon", "sfc.abandonTimer", "sfc.cancelCall"} { // see execution.Process.Abandon and called.CancelFunc
 		if f := k.old.Func(name); f != nil && len(k.out.Roots) > 0 {
 			k.function(f)
 		}
@@ -107,7 +107,7 @@ func (k *copier) copyRoots(needed func(*ir.Func) bool) {
 
 // root returns the name of the function that takes the stored processes of f if the new code cannot.
 func (k *copier) root(f *ir.Func) string {
-	g := k.new.Func(origin(f))
+	g := k.new.namesake(f)
 	if g != nil && !k.old.waits(f) && !isPart(f) && k.fitsArguments(f, g) == nil { // it is one transaction
 		return g.Name
 	}

@@ -74,7 +74,7 @@ func (w *body) keptLocals() []*ir.Local {
 func (g *gen) writeFrame(w *body, out *file) {
 	fn := w.fn
 	out.linef("// %s is a call of %s.", fn.frame(), fn.f.Name)
-	out.linef("type %s struct {\n_ [0]func()\npc int", fn.frame()) // a type that cannot be compared needs no code for ==
+	out.linef("type %s struct {\n_ [0]func()\npc int%s", fn.frame(), w.waitsTag()) // a type that cannot be compared needs no code for ==
 	if len(w.edges) > 0 && w.form == stepping {
 		out.lines("unw int // unwind edge in force, 0 for none")
 	}
@@ -86,11 +86,11 @@ func (g *gen) writeFrame(w *body, out *file) {
 	}
 	var args, results []string
 	for _, p := range fn.f.Params {
-		out.linef("%s %s", w.names[p.Name], w.goType(out, p.Type))
+		out.linef("%s %s%s", w.names[p.Name], w.goType(out, p.Type), w.variableTag(p))
 		args = append(args, "&f."+w.names[p.Name])
 	}
 	for _, l := range w.keptLocals() {
-		out.linef("%s %s", w.names[l.Name], w.localType(l))
+		out.linef("%s %s%s", w.names[l.Name], w.localType(l), w.variableTag(l))
 	}
 	for i, r := range resultsOf(fn.f) {
 		out.linef("r%d %s", i, g.goType(out, r))

@@ -229,7 +229,7 @@ func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
 	}{
 		{"Exported", fn.f.Exported}, {"Variadic", fn.f.Variadic}, {"HasError", hasError}, {"Writes", fn.facts.Effects == ir.Writes},
 		{"ReadOnly", fn.facts.ReadOnly}, {"Suspends", fn.facts.Suspends}, {"CopyArgs", copyArgs}, {"CopyResults", copyResults},
-		{"Waits", fn.facts.Waits}, {"Repeatable", fn.f.Exported && fn.facts.Suspends && fn.facts.Repeatable},
+		{"Process", fn.f.Process}, {"Waits", fn.facts.Waits}, {"Repeatable", fn.f.Exported && fn.facts.Suspends && fn.facts.Repeatable},
 	} {
 		if flag.set {
 			f.linef("%s: true,", flag.name)
@@ -255,7 +255,7 @@ func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
 	}
 	if fn.f.File != "" {
 		f.linef("File: %q,\nLine: %d,", fn.f.File, fn.f.At)
-		if len(fn.lines) > 0 && slices.ContainsFunc(g.p.Funcs, func(f *ir.Func) bool { return f.File == "" && f.Outside == "" && f.Suspends }) {
+		if len(fn.lines) > 0 && (fn.facts.Waits || slices.ContainsFunc(g.p.Funcs, func(f *ir.Func) bool { return f.File == "" && f.Outside == "" && f.Suspends })) {
 			f.linef("Lines: %#v,", fn.lines)
 		}
 	}

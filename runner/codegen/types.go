@@ -226,7 +226,7 @@ func (g *gen) methodsOf(t *ir.Type) []method {
 // methodName returns the Go name of a method. The unexported method q.node of another package becomes node_q, so that
 // it does not implement a method node of this package.
 func methodName(name string) string {
-	name = strings.Replace(name, "[context]", "_context", 1)
+	name = strings.NewReplacer("[context]", "_context", "[process]", "_process").Replace(name)
 	if pkg, method, ok := strings.Cut(name, "."); ok {
 		return method + "_" + pkg
 	}

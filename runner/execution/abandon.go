@@ -5,6 +5,7 @@ package execution
 import (
 	"time"
 
+	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -22,7 +23,11 @@ const (
 // turn at once, even if processes are held. That turn withdraws p, and then restarts or ends it.
 func (p *Process) Abandon(program *runner.Program, restart bool, now time.Time) *Process {
 	after := *p
-	after.Restart(now)
+	if after.Restart(now); restart {
+		after.noteOperator(track.Restarted, now)
+	} else {
+		after.noteDropped()
+	}
 	name, claims := abandonFunc, runner.Claims(p.Stack)
 	if declared(p.Function) == lockHolderFunc {
 		claims = runner.Claims(p.Arguments)
@@ -32,12 +37,13 @@ func (p *Process) Abandon(program *runner.Program, restart bool, now time.Time) 
 		}
 	}
 	if arguments := claimsFor(program, name, claims); arguments != nil {
-		after.Function, after.Key, after.Arguments, after.Abandoned = name, "", arguments, &Process{}
-		if restart {
-			after.Abandoned = &Process{Function: p.Function, Key: p.Key, Arguments: p.Arguments}
+		own := &Process{Function: p.Function, Key: p.Key, Arguments: p.Arguments}
+		after.Function, after.Key, after.Arguments, after.Abandoned = name, "", arguments, own
+		if !restart {
+			after.Abandoned = &Process{Abandoned: own}
 		}
 	} else if !restart {
-		return nil
+		return after.ended(now)
 	}
 	return &after
 }

@@ -3,8 +3,10 @@
 package execution
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"iter"
 	"reflect"
@@ -13,6 +15,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -60,17 +63,48 @@ func (r *Remains) AddRecord(program *runner.Program, entity string, resp Respons
 }
 
 // AddProcess adds p to Processes if it belongs to the entity and has had no effect. A process that has had one may be half-way through
-// a payment, so an operator must decide. It is added to Kept, as is every other process whose arguments have the entity or its key.
+// a payment, so an operator must decide. It is added to Kept, as is every other process whose arguments or history have the entity or its key.
+// Such a process that has ended is added to Requests.
 func (r *Remains) AddProcess(program *runner.Program, p *Process) {
 	_, key, _ := strings.Cut(r.Entity, "/")
 	request, unreadable := p.Request(program, p.Due)
 	owned := unreadable == nil && cmp.Or(request.receiver(), request.owner()) == r.Entity
+	if p.Track.HasEnded() {
+		if owned || r.isIn(&p.Track) || hasText(p.Arguments, key) || unreadable != nil && p.Key == key || unreadable == nil && (&search{entity: r.Entity}).inFrame(request.Frame) {
+			r.Requests = append(r.Requests, track.RecordID(p.ID, p.Track))
+		}
+		return
+	}
 	switch {
 	case owned && (p.Stack == nil || p.Idle), unreadable == nil && request.timerOwner() == r.Entity:
 		r.Processes = append(r.Processes, p.ID)
-	case owned, unreadable != nil, p.Failure != nil && p.Failure.Entity == r.Entity, (&search{entity: r.Entity, key: key}).inFrame(request.Frame):
+	case owned, unreadable != nil, r.isIn(&p.Track), p.Failure != nil && p.Failure.Entity == r.Entity, (&search{entity: r.Entity, key: key}).inFrame(request.Frame):
 		r.Kept = append(r.Kept, p.ID)
 	}
+}
+
+// isIn reports whether the history or the response of a process names the entity.
+func (r *Remains) isIn(t *track.Track) bool {
+	_, key, _ := strings.Cut(r.Entity, "/")
+	quoted, _ := json.Marshal(key) // any string can be encoded
+	if x := t.Response; x != nil && (bytes.Contains(x.Result, quoted) || x.Err != nil && x.Err.Entity == r.Entity) {
+		return true
+	}
+	steps, _ := t.Steps()
+	return slices.ContainsFunc(steps, func(s track.Step) bool {
+		return s.Entity == r.Entity || strings.Contains(" "+s.Error+" ", " "+r.Entity+" ")
+	})
+}
+
+// hasText reports whether an encoded frame, of any version of the program, contains a string.
+func hasText(frame []byte, text string) bool {
+	head := []byte{0x79, byte(len(text) >> 8), byte(len(text))} // of a text in CBOR
+	if len(text) < 24 {
+		head = []byte{0x60 | byte(len(text))}
+	} else if len(text) < 256 {
+		head = []byte{0x78, byte(len(text))}
+	}
+	return bytes.Contains(frame, append(head, text...))
 }
 
 // timerOwner returns the entity that a timer which an entity keeps belongs to, as Type/key. It returns "" if r is no such timer, or its function

@@ -5,7 +5,7 @@
 //	IsOutside   a call outside, and then a turn with its results
 //	Tokens      a turn, when a process of a function runner.Wake has one of them
 //	Failure     nothing, until an operator acts
-//	nil         nothing: the process has ended
+//	nil         nothing: the process has ended. If it has a caller or a history, a record with Track.Ended takes the place of nil
 
 package execution
 
@@ -32,15 +32,20 @@ func (p *Process) BeginTurn(program *runner.Program, now time.Time) (during *Pro
 	next := *p
 	next.Answer, next.Refused, next.Answers, next.Woken, next.WokenAt = nil, nil, nil, nil, nil
 	next.Turns++
+	next.noteAnswers(now)
 	if r, next.Failure = p.Request(program, now); next.Failure == nil {
 		next.Failure = p.Refused // a retry makes the call outside again
 	}
 	if next.Failure != nil {
 		next.Fault = nil
 		next.stopWaiting()
+		next.noteTurn(runner.TurnEnd{}, nil, now)
 		return &next, r, turn
 	}
 	turn = runner.Turn{Func: r.Func, Arguments: p.Arguments, Stack: p.Stack, Answer: p.Answer, Fault: p.Fault}
+	if p.Abandoned == nil && (r.Func.Waits || p.Track.Called != "") { // a single transaction is in the history of requests
+		turn.Call.Track = &next.Track
+	}
 	if p.Goroutines {
 		next.Tokens = slices.DeleteFunc(slices.Clone(p.Tokens), func(token string) bool { return slices.Contains(p.Woken, token) })
 		turn.Answers, turn.Tokens, turn.WokenAt = p.Answers, next.Tokens, p.WokenAt
@@ -62,17 +67,16 @@ func (p *Process) EndTurn(program *runner.Program, end runner.TurnEnd, effects b
 	after.Stack, after.Fault = end.Stack, nil
 	after.stopWaiting()
 	after.Idle = p.Idle && !effects && len(end.Started) == 0 && (end.Waits == nil || end.Waits.Func().Outside == sleep)
+	ends := false
 	switch {
 	case end.Failure != nil:
 		after.Failure = &end.Failure.Error
 		r := &Request{Func: program.Func(p.Function), Key: p.Key}
-		if after.Idle && (!r.Func.Waits && Ends(r, after.Failure) || p.Orphaned(program, after.Failure)) {
-			return nil
-		}
+		ends = after.Idle && (!r.Func.Waits && Ends(r, after.Failure) || p.Orphaned(program, after.Failure))
 	case end.Stack == nil && p.restarts():
 		after.Function, after.Key, after.Arguments, after.Abandoned = p.Abandoned.Function, p.Abandoned.Key, p.Abandoned.Arguments, nil
 	case end.Stack == nil:
-		return nil
+		ends = true
 	case end.Waiting != nil:
 		if err := after.waitFor(program, end.Waiting, p.Calls, now); err != nil {
 			after.Failure = p.unavailable(err)
@@ -88,6 +92,9 @@ func (p *Process) EndTurn(program *runner.Program, end runner.TurnEnd, effects b
 		if after.Call, err = program.EncodeFrame(end.Waits); err != nil {
 			after.Failure = p.unavailable(err)
 		}
+	}
+	if after.noteTurn(end, p.Calls, now); ends {
+		return after.ended(now)
 	}
 	return &after
 }

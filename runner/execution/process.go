@@ -13,8 +13,8 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
-	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
 // A Process is a call that a request has started and that has not succeeded yet.
@@ -29,7 +29,11 @@ type Process struct {
 	Failure   *sfc.Error // why the call has failed, or the process has stopped; nil if neither has happened
 
 	// Abandoned is set while the call cleans up; see [Process.Abandon]. It has the function, key and arguments to restart with, if any.
+	// Otherwise its own field Abandoned may have those that the process has had.
 	Abandoned *Process `json:",omitempty"`
+
+	// Track is for the targets of this module. While it is zero, a process that ends becomes nil.
+	Track track.Track `json:",omitzero"`
 
 	// The rest is for processes that wait.
 
@@ -86,7 +90,9 @@ type FailedAttempts struct {
 }
 
 // IsDue reports whether the process goes on at the time Due. Otherwise, it has failed, or waits only for outside functions or signals.
-func (p *Process) IsDue() bool { return p.Failure == nil && p.Call == nil && !p.Untimed }
+func (p *Process) IsDue() bool {
+	return p.Failure == nil && p.Call == nil && !p.Untimed && !p.Track.HasEnded()
+}
 
 // CallTurn identifies the outside call in the field Call. Unlike Turns, it stays the same at a move, so the call goes on.
 func (p *Process) CallTurn() uint64 { return p.Turns - p.Moves }
@@ -122,6 +128,7 @@ func (p *Process) Retry(now time.Time) error {
 		return Errorf("Conflict", "the call of process %d has not failed: the process is due at %s", p.ID, p.Due.Format(time.RFC3339))
 	}
 	p.Due, p.Failure = now, nil
+	p.noteOperator(track.Retried, now)
 	p.stopWaiting()
 	return nil
 }
@@ -149,23 +156,6 @@ func declared(function string) string { return oldCode.ReplaceAllString(function
 func (p *Process) OldVersion() int {
 	version, _ := strconv.Atoi(strings.TrimLeft(oldCode.FindString(p.Function), "#"))
 	return version
-}
-
-// Shown returns the description of a process for clients.
-func (p *Process) Shown(program *runner.Program, codec *jsonvalue.Codec) api.Process {
-	shown := api.Process{ID: p.ID, Due: p.Due, Method: p.Function, Caller: p.Caller, Waits: p.Waits}
-	if r, fail := p.Request(program, p.Due); fail == nil {
-		shown.Entity, shown.Arguments = r.receiver(), ArgumentsOf(program, codec, r.Func, p.Arguments)
-	}
-	if rest, ok := strings.CutPrefix(p.Function, "(*"); ok {
-		shown.Method = strings.Replace(rest, ").", ".", 1)
-	}
-	shown.Method = strings.ReplaceAll(shown.Method, "[context]", "") // the form of a function that gets a context as a value
-	shown.Method, shown.OldVersion = declared(shown.Method), p.OldVersion()
-	if p.Failure != nil {
-		shown.Code, shown.Detail, shown.At = p.Failure.Code, p.Failure.Message, p.Failure.At
-	}
-	return shown
 }
 
 // receiver is like [Request.Entity], but also knows methods that wait, which have their receiver as the first argument.

@@ -7,6 +7,7 @@ import (
 	"errors"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
@@ -16,6 +17,9 @@ import (
 // request. The error is LimitExceeded if the JSON has more than longest bytes, and Panic if the result cannot be
 // written as JSON.
 func Result(c *jsonvalue.Codec, f runner.Frame, longest int) (json.RawMessage, *sfc.Error) {
+	if f.Func().Process {
+		return []byte(track.Accepted), nil
+	}
 	results := f.Results()
 	if f.Func().HasError {
 		results = results[:len(results)-1]

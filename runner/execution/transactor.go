@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/called"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
@@ -63,7 +65,10 @@ func (t *Transactor) Program() *runner.Program { return t.program }
 // Continue lets the process r go on, on the store w. turn says where; Continue adds the field Call.
 func (t *Transactor) Continue(w runner.Store, r *Request, now time.Time, turn runner.Turn) runner.TurnEnd {
 	t.request = r
-	turn.Call = runner.Call{Func: r.Func, Debug: (*debugLog)(t), Request: runner.Request{ID: r.ID, Time: now, Caller: r.Caller}}
+	turn.Call = runner.Call{
+		Func: r.Func, Key: r.Key, Debug: (*debugLog)(t), Request: runner.Request{ID: r.ID, Time: now, Caller: r.Caller}, Track: turn.Call.Track, JSON: t.json,
+		Answer: called.Answer(turn.Call.Track, func(f runner.Frame) (json.RawMessage, *sfc.Error) { return Result(t.codec, f, t.limits.Message) }),
+	}
 	return runner.Continue(t.program, w, t.limits, &turn)
 }
 

@@ -18,6 +18,10 @@ func (s *step) report(r *Request) Answer {
 	p := s.part(t, s.c.Value, true)
 	if p.Access = Reported; s.cell.process != nil {
 		p.Value, p.Before = s.cell.process.stored, s.cell.process.revision
+	} else if s.atProcess() {
+		if s.hasRecord() {
+			p.Record = &Record{Arguments: s.c.Value}
+		}
 	} else if s.at.Type == runner.RequestCell {
 		if a := s.cell.asked; a != nil && a.status == answered {
 			p.ID, p.Time = s.at.Key, s.now

@@ -26,7 +26,7 @@ func (s *step) erase(r *Request) Answer {
 		s.c.Value = bytes.Clone(erased)
 	}
 	p := s.part(s.newTag(r, nil, 0), nil, false)
-	p.Access = Erased
+	p.Access, p.Key = Erased, r.Key
 	s.emit(p)
 	return Answer{ID: r.ID, Result: []byte("0")}
 }

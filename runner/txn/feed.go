@@ -41,7 +41,7 @@ type Part struct {
 	// Only one part of a transaction has the following fields.
 	ID     string    // of the request
 	Time   time.Time // no later than what time.Now has returned to it
-	Record *Record   // nil unless the answer is recorded
+	Record *Record   // nil unless the answer is recorded; but see [step.succeed]
 }
 
 // Name returns the name of the part's address: Type/key, or /id.

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -56,7 +57,7 @@ const (
 const (
 	MaxProcess = 7 << 20 // of a process in JSON; a request must be able to carry it
 	maxStarted = 4 << 20 // of the processes that a transaction starts; its token carries them
-	spawnSize  = 360     // of the message that starts a process, without its arguments
+	spawnSize  = 400     // of the message that starts a process, without its arguments
 )
 
 // resident is what an address stores about its process.
@@ -94,12 +95,21 @@ func startedSize(started []runner.Start) (size int) {
 
 // spawn starts the processes of the request r, which commits at the time now. Each is one more part of the transaction t.
 func (s *step) spawn(t tag, r *Request, started []runner.Start, now time.Time) error {
+	if len(started) == 0 {
+		return nil
+	}
+	by, err := s.origin(r)
+	if err != nil {
+		return err
+	}
 	for i, x := range started {
-		p := execution.NewProcess(x, r.Caller, now)
-		p.Hash, p.Version = s.Program.Hash, s.Program.Version
+		p, key := execution.NewProcess(x, r.Caller, now), ProcessKey(s.seed(r), i)
+		if p.Hash, p.Version, p.Track = s.Program.Hash, s.Program.Version, by.Track(s.Program, x, now); p.Track.Called != "" {
+			key = track.Address(r.ID)
+		}
 		text, err := json.Marshal(p)
 		if err == nil {
-			err = s.send(runner.Address{Type: runner.RequestCell, Key: ProcessKey(s.seed(r), i)}, message{kind: spawn, tag: t, process: text})
+			err = s.send(runner.Address{Type: runner.RequestCell, Key: key}, message{kind: spawn, tag: t, process: text})
 		}
 		if err != nil {
 			return err
@@ -152,7 +162,7 @@ func (s *step) compareAndSet(r *Request) error {
 		if err != nil {
 			return err
 		}
-		s.emit(s.replaceProcess(s.newTag(r, nil, 0), text))
+		s.emit(s.succeed(s.newTag(r, nil, 0), r.Process, text, "", time.Time{}))
 	case r.Process == nil:
 		why = execution.Errorf("InvalidArgument", "a request of kind turn needs a process")
 	default:
@@ -208,7 +218,7 @@ func (s *step) proceed(x message) error {
 	if x.kind == reply {
 		ev := *x.event
 		x.meter(&ev)
-		c := runner.Call{Func: s.Program.Func(p.Function), Key: p.Key, Debug: s.debug(), Request: ev.Meter.Request}
+		c := s.callOf(p, ev.Meter.Request)
 		if leg, err = runner.ResumeLeg(s.Program, s.Limits, c, s.holder(x.tx).record, ev); err != nil {
 			return err
 		}
@@ -230,7 +240,7 @@ func (s *step) proceed(x message) error {
 			next, id = id, execution.DerivedID(now, fmt.Sprint(x.tx.id, " ", n))
 			return next
 		}
-		t.Call = runner.Call{Func: t.Func, Key: p.Key, Debug: s.debug(), Request: runner.Request{ID: execution.DerivedID(now, x.tx.id), Time: now, Caller: p.Caller}}
+		t.Call = s.callOf(p, runner.Request{ID: execution.DerivedID(now, x.tx.id), Time: now, Caller: p.Caller})
 		leg = runner.BeginLeg(s.Program, s.Limits, s.at, &t, running.ahead)
 		if !bytes.Equal(p.Stack, leg.Saved) { // otherwise a fault has become a panic, which a restart must raise again
 			p.Stack, p.Fault = leg.Saved, nil
@@ -276,7 +286,12 @@ func (s *step) decideLeg(x message, p *execution.Process, leg runner.Leg) error 
 	if t.parts > 1 {
 		s.emit(s.part(t, nil, false))
 	}
-	running.ahead = leg.Ahead
+	if running.ahead = leg.Ahead; len(p.Track.Pending) > 0 {
+		p.Track.Commit(x.now())
+		if running.during, err = json.Marshal(p); err != nil {
+			return err
+		}
+	}
 	s.forget(r)
 	return s.nextLeg(r)
 }
@@ -306,9 +321,7 @@ func (s *step) endLeg(x message, after *execution.Process, commit bool, started 
 		return err
 	}
 	running := s.cell.process.turn
-	part := s.replaceProcess(t, text)
-	part.ID, part.Time = r.ID, x.now()
-	s.emit(part)
+	s.emit(s.succeed(t, after, text, r.ID, x.now()))
 	if after == nil || after.Stack == nil || !after.IsDue() || after.Waits != "" || running.legs >= runner.MaxTurn {
 		s.endTurn(r, running, nil)
 		return nil
@@ -329,7 +342,10 @@ func (s *step) endTurn(r Request, running *turn, why *sfc.Error) {
 // loadProcess makes the value that a request of kind Load has stored the process of this address.
 func (s *step) loadProcess() {
 	var p execution.Process
-	if json.Unmarshal(s.c.Value, &p) == nil {
+	if err := json.Unmarshal(s.c.Value, &p); p.Track.HasEnded() {
+		s.cell.asked = &asked{status: answered}
+		return
+	} else if err == nil {
 		s.cell.process = &resident{stored: slices.Clone(s.c.Value), revision: Revision(&p)}
 	}
 	s.c.Value = nil

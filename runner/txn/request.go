@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -25,6 +26,9 @@ func (m *Machine) Home(r *Request) (runner.Address, bool) {
 	case ReadRecorded:
 		return runner.Address{Type: runner.RequestCell, Key: r.Key}, true
 	case Erase:
+		if _, request := track.ParseRecordID(r.Key); request != "" {
+			return runner.Address{Type: runner.RequestCell, Key: track.Address(request)}, true
+		}
 		return runner.Address{Type: runner.RequestCell, Key: r.Key}, !IsProcess(r.Key)
 	case Turn, Replace:
 		return runner.Address{Type: runner.RequestCell, Key: r.Key}, IsProcess(r.Key)
@@ -367,8 +371,11 @@ func (s *step) kept(id string) Answer {
 	return a
 }
 
-// recorded answers a request of kind ReadRecorded. The result is the [Record] of the request whose id is in r.Key.
+// recorded answers a request of kind ReadRecorded. The result is the [Record] of the request whose id is in r.Key, or the process at that address.
 func (s *step) recorded(r *Request) Answer {
+	if s.cell.process != nil {
+		return s.withoutFrames(r)
+	}
 	a := s.cell.asked
 	if a == nil || a.status != answered {
 		return Answer{ID: r.ID, Error: execution.NotRecorded(r.Key)}

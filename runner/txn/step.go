@@ -155,7 +155,7 @@ func (s *step) deliver(x message) error {
 		}
 		return s.activate(x, *x.event)
 	case spawn:
-		s.emit(s.replaceProcess(x.tag, x.process))
+		s.spawned(x)
 	case commit, abort:
 		if x.carried != nil {
 			return s.decided(x)

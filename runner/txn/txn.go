@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/called"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
@@ -45,7 +46,7 @@ func New(o Options) *Machine {
 	s := &statistics{counts: map[uint64]accesses{}, debts: map[string]int{}}
 	m := &Machine{o, map[string]*runner.Func{}, jsonvalue.For(o.Program), &recordCache{}, s, nil, maxCarried, minJournaled, maxHeld, maxTrials, s.heat}
 	for _, f := range o.Program.Funcs {
-		if f.Exported {
+		if f.Exported || f.Name == called.CancelFunc {
 			m.functions[f.Name] = f
 		}
 	}

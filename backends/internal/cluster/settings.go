@@ -28,6 +28,7 @@ type Settings struct {
 	Partitions int // of each topic that the program creates
 	Replicas   int // of each topic that the program creates; 0 means that the number of brokers decides
 	Horizon    time.Duration
+	history    bool // of processes
 	Timeout    time.Duration
 	Queue      int
 	Changes    bool
@@ -44,6 +45,7 @@ func (s *Settings) Flags(fs *flag.FlagSet) {
 	option.Replicas.Flag(fs, &s.Replicas)
 	option.Partitions.Flag(fs, &s.Partitions)
 	option.Horizon.Flag(fs, &s.Horizon)
+	option.ProcessHistory.Flag(fs, &s.history)
 	option.Timeout.Flag(fs, &s.Timeout)
 	option.Queue.Flag(fs, &s.Queue)
 	option.Changes.Flag(fs, &s.Changes)

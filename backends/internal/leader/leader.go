@@ -36,6 +36,7 @@ type Replica interface {
 type Options struct {
 	Outside process.Outside
 	Limits  runner.Limits
+	History bool             // whether processes record their steps
 	Clock   *execution.Clock // nil unless the clock is virtual
 	Timeout time.Duration    // for which a turn is awaited under a virtual clock
 	// Ask sends a request to the engine, and returns its answer.
@@ -58,7 +59,7 @@ type Leader struct {
 
 // New returns a leader. It schedules during [Leader.Serve].
 func New(o Options) *Leader {
-	o.Outside.StoresAttempts = true
+	o.Outside.StoresAttempts, o.Outside.Limits = true, o.Limits
 	return &Leader{o: o, often: rate.Sometimes{Interval: 10 * time.Second}, begun: make(chan struct{})}
 }
 
@@ -106,6 +107,17 @@ func (l *Leader) Drain(ctx context.Context) {
 	if t != nil {
 		t.scheduler.Drain(ctx)
 	}
+}
+
+// Hasten calls [process.Scheduler.Hasten] if there is a term.
+func (l *Leader) Hasten(ctx context.Context, id uint64) error {
+	l.mu.Lock()
+	t := l.term
+	l.mu.Unlock()
+	if t == nil {
+		return nil
+	}
+	return t.scheduler.Hasten(ctx, id)
 }
 
 // Apply stores an update in db, and tells the term on db about it, if there is one. All updates of a usable replica must go through Apply.

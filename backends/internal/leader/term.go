@@ -247,12 +247,14 @@ func (t *term) afterMove(p *process.Process) *process.Process {
 		return nil
 	}
 	now.Answer, now.Fault, now.Refused, now.Failed, now.CountOnly = p.Answer, p.Fault, p.Refused, p.Failed, p.CountOnly
+	now.Track.Outcomes = p.Track.Outcomes
 	return now
 }
 
 // askForTurn asks the engine once for a turn of p. If the program cannot let p go on, the process fails instead.
 func (t *term) askForTurn(p *process.Process) *sfc.Error {
 	next := *p
+	next.Track.On, next.Track.ID = t.o.History, p.ID
 	kind, err := txn.Turn, t.db.Adopt(&next)
 	if errors.Is(err, storage.ErrNewer) {
 		return execution.Errorf(txn.OtherVersion, "%v: upgrade this gateway", err)
@@ -278,7 +280,7 @@ func (t *term) askForTurn(p *process.Process) *sfc.Error {
 
 // sizeOf estimates the length of p in JSON.
 func sizeOf(p *process.Process) int {
-	size := len(p.Arguments) + len(p.Stack) + len(p.Call) + len(p.Answer)
+	size := len(p.Arguments) + len(p.Stack) + len(p.Call) + len(p.Answer) + len(p.Track.History)
 	for _, c := range p.Calls {
 		size += len(c.Arguments) + len(c.Failed.Last)
 	}

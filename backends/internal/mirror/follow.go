@@ -237,8 +237,10 @@ func (m *Mirror) apply(r *replica, b kafka.Batch) error {
 		err = u.store()
 	}
 	for _, a := range u.told {
-		if p, err := r.db.Process(a.Process); err == nil && (p.CallTurn() == a.Turns || len(p.Calls) > 0) {
-			m.attempts[a.Process] = a
+		if a.Count == hasten {
+			go func() { _ = m.leader.Hasten(m.left, a.Process) }() // it only fails when the term ends
+		} else if p, err := r.db.Process(a.Process); err == nil {
+			m.attempts.update(p.ID, p, a)
 		}
 	}
 	return err
@@ -250,7 +252,7 @@ func (u *update) take(record kafka.Record) {
 	if record.Aborted {
 		if u.o.Lossy {
 			u.suspect(string(record.Key), record.Offset)
-			if p, _, _ := new(feed.Decoder).Decode(record); p != nil && p.Record != nil {
+			if p, _, _ := new(feed.Decoder).Decode(record); p != nil && p.Record != nil && p.Record.Method != "" {
 				u.suspect("/"+p.ID, record.Offset)
 			}
 		}
@@ -311,7 +313,7 @@ func (u *update) transaction(t *txn.Transaction) {
 		if p.Access == txn.Written && p.Type != "" {
 			written = append(written, p.Name())
 		}
-		if x := p.Record; x != nil {
+		if x := p.Record; x != nil && !(p.Type == "" && txn.IsProcess(p.Key)) {
 			record = execution.Record{
 				Time: x.Time, Method: x.Method, Entity: x.Entity, Caller: x.Caller, Arguments: x.Arguments,
 				Response: execution.Response{ID: x.ID, Result: x.Result, Err: x.Answer().Error, Changed: x.Changed},
@@ -370,7 +372,7 @@ func (u *update) writeProcess(p *txn.Part, offset int64) {
 		before, u.err = txn.Revision(stored), errors.Join(u.err, err)
 	}
 	w := storage.ProcessWrite{Address: p.Key}
-	if p.Value != nil && json.Unmarshal(p.Value, &w.Process) != nil {
+	if p.Value != nil && json.Unmarshal(p.Value, &w.Process) != nil || p.Value == nil && p.Record != nil && json.Unmarshal(p.Record.Arguments, &w.Ended) != nil {
 		u.setGap(u.r, "the feed has a process that cannot be read")
 		return
 	}
@@ -427,8 +429,9 @@ func (u *update) store() error {
 		u.Changed(u.types[w.Type.Name], w.Key)
 	}
 	for _, w := range u.Update.Processes {
-		if w.Process == nil || w.Process.CallTurn() != u.attempts[w.ID].Turns {
-			delete(u.attempts, w.ID)
+		u.attempts.update(w.ID, w.Process)
+		if r.fault() == nil {
+			u.waiters.Stored(cmp.Or(w.Process, w.Ended))
 		}
 	}
 	return nil

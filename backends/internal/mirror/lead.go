@@ -18,7 +18,7 @@ func (m *Mirror) leaderOptions() leader.Options {
 	failing := func(a process.Attempts) { _ = feed.AppendAttempts(m.o.Feed, a) }
 	return leader.Options{
 		Outside: process.Outside{Program: m.o.Program, Packages: m.o.Outside, Log: m.o.Log, Metrics: m.metrics, Failing: failing, Folder: m.folder()},
-		Limits:  m.o.Limits, Clock: m.o.Clock, Timeout: m.o.Timeout, Ask: m.o.Ask,
+		Limits:  m.o.Limits, Clock: m.o.Clock, Timeout: m.o.Timeout, Ask: m.o.Ask, History: m.o.History,
 		OtherVersion: m.election.Abstain, // another gateway may have the engine's version
 	}
 }

@@ -32,6 +32,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/leader"
 	"github.com/stateful-entities/sfc/backends/internal/rollback"
+	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/runner"
@@ -51,6 +52,7 @@ type Options struct {
 	Timeout time.Duration // for which operations on processes wait; default 30 seconds
 
 	Processes bool // whether the program starts any
+	History   bool // whether they record their steps
 	Outside   []execution.Outside
 	Clock     *execution.Clock // nil unless the clock is virtual
 
@@ -81,6 +83,8 @@ type Mirror struct {
 	applied  atomic.Int64                  // number of transactions
 	held     atomic.Bool                   // see Hold
 	metrics  *process.Metrics
+	waiters  tracker.Waiters
+	attempts attempts
 	election *leader.Election
 	leader   *leader.Leader
 	left     context.Context // ends Schedule
@@ -89,11 +93,10 @@ type Mirror struct {
 	deploying bool // see CheckUpgrade
 
 	mu       sync.Mutex
-	copy     *replica                    // nil unless the data folder is open
-	owned    bool                        // Rebuild or Restore decides which replica is open
-	problem  error                       // why the mirror does not advance
-	attempts map[uint64]process.Attempts // by process
-	advanced chan struct{}               // closed and replaced when one of these has changed
+	copy     *replica      // nil unless the data folder is open
+	owned    bool          // Rebuild or Restore decides which replica is open
+	problem  error         // why the mirror does not advance
+	advanced chan struct{} // closed and replaced when one of these has changed
 }
 
 // New returns a mirror. It follows the feed during [Mirror.Run].
@@ -103,7 +106,7 @@ func New(o Options) *Mirror {
 	}
 	m := &Mirror{o: o, types: map[string]*runner.EntityType{}, jitter: rand.Float64(), hurry: make(chan struct{}, 1), advanced: make(chan struct{})}
 	m.o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
-	m.attempts = map[uint64]process.Attempts{}
+	m.attempts.of = map[uint64][]process.Attempts{}
 	m.metrics = process.NewMetrics(m.countProcesses, m.now, o.Outside)
 	m.election = leader.NewElection(o.Control, process.LongestTimeout(o.Outside))
 	m.left, m.leave = context.WithCancel(context.Background())
@@ -243,6 +246,7 @@ func (m *Mirror) Run(ctx context.Context) error {
 	var chores sync.WaitGroup
 	chores.Go(func() { m.every(ctx, 200*time.Millisecond, m.check) })
 	chores.Go(func() { m.every(ctx, time.Second, m.shorten) })
+	chores.Go(func() { m.every(ctx, time.Second, m.sweep) })
 	chores.Go(func() {
 		m.every(ctx, time.Second, func(context.Context) error {
 			if s := m.Status(); s.Problem != nil || s.Lag > 0 { // subscribers then poll the engine

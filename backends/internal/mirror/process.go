@@ -14,11 +14,13 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/leader"
 	"github.com/stateful-entities/sfc/backends/internal/rollback"
+	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/runner/execution"
+	"github.com/stateful-entities/sfc/runner/jsonvalue"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
@@ -82,18 +84,7 @@ func (m *Mirror) read(ctx context.Context, f func(*storage.Engine) error) error 
 
 // Processes returns a part of the list of processes.
 func (m *Mirror) Processes(ctx context.Context, after uint64, limit int, failed bool) (list []api.Process, next uint64, err error) {
-	err = m.read(ctx, func(db *storage.Engine) (err error) {
-		list, next, err = db.Processes(ctx, after, limit, failed)
-		return err
-	})
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for i := range list {
-		if a, ok := m.attempts[list[i].ID]; ok && list[i].Code == "" && a.Count >= list[i].Attempts {
-			list[i].Attempts, list[i].Detail = a.Count, a.Last
-		}
-	}
-	return list, next, err
+	return tracker.NewDescriber(m, m.o.Program, jsonvalue.For(m.o.Program), m.now()).Page(ctx, after, limit, failed)
 }
 
 // Retry makes the failed call of a process again.
@@ -134,8 +125,8 @@ func (m *Mirror) Move(ctx context.Context, id uint64, dry bool) (move api.Move, 
 func (m *Mirror) change(ctx context.Context, id uint64, f func(process.Process) (*process.Process, error)) error {
 	return m.replaceProcess(ctx, id, func(db *storage.Engine, p *process.Process) (*process.Process, error) {
 		after, err := f(*p)
-		if err != nil || after == nil {
-			return nil, err
+		if err != nil || after == nil || after.Track.HasEnded() {
+			return after, err
 		}
 		if err := db.Adopt(after); err != nil {
 			return nil, storage.OtherVersion(id, err)

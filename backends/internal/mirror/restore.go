@@ -22,6 +22,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/progress"
 	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -147,6 +148,7 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, sum string, at
 		db.EachKey(ctx, func(*runner.EntityType, string) error { total++; return nil }),
 		eachID(ctx, db, func(string, *execution.Record) error { total++; return nil }),
 		db.EachProcess(ctx, 0, func(*process.Process) (bool, error) { total++; return true, nil }),
+		eachResponse(ctx, db, func(string, []byte) error { total++; return nil }),
 	)
 	if err != nil {
 		return err
@@ -169,6 +171,9 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, sum string, at
 		}
 		return load("", id, value)
 	})
+	if err == nil {
+		err = eachResponse(w.ctx, db, func(address string, text []byte) error { return load("", address, text) })
+	}
 	if err != nil {
 		return w.wait(err)
 	}
@@ -207,7 +212,9 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, sum string, at
 func eachProcess(ctx context.Context, db *storage.Engine, sum string, f func(p *process.Process, text []byte) error) error {
 	return db.EachProcess(ctx, 0, func(p *process.Process) (bool, error) {
 		_ = db.Adopt(p) // one that does not fit keeps its form, and Resume reports it
-		p.Address = txn.ProcessKey(fmt.Sprint(sum, " ", p.ID), 0)
+		if p.Address = txn.ProcessKey(fmt.Sprint(sum, " ", p.ID), 0); p.Track.Called != "" {
+			p.Address = track.Address(p.Track.Request)
+		}
 		text, err := json.Marshal(p)
 		if err != nil {
 			return false, err

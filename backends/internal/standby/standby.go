@@ -8,6 +8,7 @@ import (
 	"crypto/tls"
 	"time"
 
+	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/runner/execution"
@@ -80,6 +81,7 @@ type Engine interface {
 	execution.Finalizer
 	execution.Eraser
 	execution.Backuper
+	tracker.Provider
 	Upgrader
 	Outbox
 	// Drain begins no further outside calls, and lets the running ones finish; see process.Scheduler.Drain.

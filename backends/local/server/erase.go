@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -21,6 +22,9 @@ func (w *Engine) Erase(ctx context.Context, ty *runner.EntityType, key string) (
 			for _, p := range w.processes.After(0) {
 				r.AddProcess(w.program, p)
 			}
+			for _, p := range w.tracks.ended {
+				r.AddProcess(w.program, p)
+			}
 			for _, rec := range w.order {
 				r.AddRecord(w.program, rec.Entity, rec.Response, rec.request.Func, rec.arguments)
 			}
@@ -30,6 +34,8 @@ func (w *Engine) Erase(ctx context.Context, ty *runner.EntityType, key string) (
 	return execution.Erase(ctx, ty.Name+"/"+key, w, find, func(ids []string) error {
 		w.wait(func() {
 			for _, id := range ids {
+				ended, _ := track.ParseRecordID(id)
+				w.tracks.remove(ended)
 				if rec := w.records[id]; rec != nil { // it keeps what forget needs
 					w.kept -= rec.size()
 					*rec = record{gone: true, request: gateway.Request{Client: rec.request.Client}, Record: gateway.Record{Time: rec.Time, Response: gateway.Response{ID: id}}}

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/called"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -39,15 +41,24 @@ func (w *Engine) Run(list []*process.Process) error {
 	return nil
 }
 
-// startProcesses adds the processes that the request r has started at the time now.
-func (w *Engine) startProcesses(r *gateway.Request, started []runner.Start, now time.Time) {
-	if len(started) > 0 {
-		w.processes.Start(r, started, now)
-		w.scheduler.Wake()
+// startProcesses adds the processes that the request r, or else the process parent, has started at the time now.
+func (w *Engine) startProcesses(r *gateway.Request, parent uint64, started []runner.Start, now time.Time) {
+	if len(started) == 0 {
+		return
 	}
+	w.processes.Start(r, started, now)
+	for i, p := range w.processes.After(w.started) {
+		if p.Track = (called.Origin{Request: r.ID, Func: r.Func, Process: parent}).Track(w.program, started[i], now); p.Track.Called != "" {
+			w.tracks.called[r.ID] = p.ID
+		}
+	}
+	w.started += uint64(len(started))
+	w.scheduler.Wake()
 }
 
 func (w *Engine) runProcess(p *process.Process) {
+	p = new(*p)
+	p.Track.On = w.tracks.history
 	now := w.memory.Time(w.clock())
 	w.memory.changed = []string{}
 	after, started := process.RunTurn(w.transactor, w.memory, p, now, func(m process.Made) {
@@ -56,33 +67,13 @@ func (w *Engine) runProcess(p *process.Process) {
 		}
 		w.memory.changed = []string{}
 	})
-	w.startProcesses(&gateway.Request{Caller: p.Caller}, started, now)
-	if w.processes.Replace(p, after); after != nil {
-		w.scheduler.Stored(after)
-	} else {
-		w.scheduler.Ended(p.ID)
-	}
+	w.startProcesses(&gateway.Request{Caller: p.Caller}, p.ID, started, now)
+	w.store(p, after)
 }
 
 // Processes returns a part of the list of processes; see gateway.ProcessExecutor.
 func (w *Engine) Processes(ctx context.Context, after uint64, limit int, failed bool) (list []api.Process, next uint64, err error) {
-	late := w.turn(ctx, func() {
-		for _, p := range w.processes.After(after) {
-			if failed && p.Failure == nil {
-				continue
-			}
-			if len(list) == limit {
-				next = list[limit-1].ID
-				return
-			}
-			list = append(list, p.Shown(w.program, w.codec))
-		}
-	})
-	if late != nil { // the function may still run
-		return nil, 0, late
-	}
-	w.scheduler.Tell(list)
-	return list, next, nil
+	return tracker.NewDescriber(w.Tracker(), w.program, w.codec, w.clock()).Page(ctx, after, limit, failed)
 }
 
 func (w *Engine) countProcesses(now time.Time) (c process.Counts, err error) {
@@ -121,9 +112,7 @@ func (w *Engine) abandon(ctx context.Context, id uint64, restart bool) error {
 			return err
 		}
 		after := p.Abandon(w.transactor.Program(), restart, w.memory.Time(w.clock()))
-		if w.processes.Replace(p, after); after == nil {
-			w.scheduler.Ended(id)
-		} else if w.scheduler.Stored(after); after.Abandoned != nil {
+		if w.store(p, after); after != nil && after.Abandoned != nil {
 			w.runProcess(after)
 		}
 		return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/gateway/where"
+	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/option"
@@ -34,12 +35,13 @@ const maxKept = 256 << 20
 // Target returns the description of a program on the target local. text is the program's IR as JSON, and limits apply to each request.
 func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target {
 	var chaos bool
-	horizon, waiting := Horizon, Waiting
+	horizon, waiting, history := Horizon, Waiting, true
 	return gateway.Target{
 		Name: "local", Program: p, IR: text, Limits: limits,
 		Flags: func(fs *flag.FlagSet) {
 			option.Chaos.Flag(fs, &chaos)
 			option.Horizon.Flag(fs, &horizon)
+			option.ProcessHistory.Flag(fs, &history)
 			option.LocalQueue.Flag(fs, &waiting)
 		},
 		Open: func(o gateway.Options) (gateway.Executor, error) {
@@ -47,7 +49,7 @@ func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target
 				o.Log.Warn("the target local keeps nothing: --data is not used", "data", o.Data)
 			}
 			w := newEngine(p, o.Limits, o.Log, waiting)
-			w.transactor.Chaos, w.horizon = chaos, horizon
+			w.transactor.Chaos, w.horizon, w.tracks.history = chaos, horizon, history
 			if w.virtual = o.Clock; w.virtual != nil {
 				w.clock = w.virtual.Now
 			}
@@ -78,6 +80,8 @@ type Engine struct {
 	horizon    time.Duration // how long responses are kept
 	clock      func() time.Time
 	processes  process.Memory
+	started    uint64 // number of processes so far
+	tracks     tracks
 	scheduler  *process.Scheduler
 	virtual    *gateway.Clock // what clock reads; nil: the clock of the machine
 	outside    process.Outside
@@ -125,7 +129,8 @@ func New(p *runner.Program, limits runner.Limits, log *slog.Logger, waiting int)
 func newEngine(p *runner.Program, limits runner.Limits, log *slog.Logger, waiting int) *Engine {
 	w := &Engine{
 		program: p, codec: jsonvalue.For(p), records: map[string]*record{},
-		transactor: gateway.NewTransactor(p, limits, log), horizon: Horizon, clock: time.Now, turns: make(chan func(), waiting), ended: make(chan struct{}), outside: process.Outside{Program: p, Log: log},
+		transactor: gateway.NewTransactor(p, limits, log), horizon: Horizon, clock: time.Now, turns: make(chan func(), waiting), ended: make(chan struct{}), outside: process.Outside{Program: p, Log: log, Limits: limits},
+		tracks: tracks{history: true, called: map[string]uint64{}, ended: map[uint64]*process.Process{}},
 	}
 	w.memory = &memory{Memory: runner.NewMemory(p), watched: &w.Changes}
 	return w
@@ -174,6 +179,12 @@ func (w *Engine) turn(ctx context.Context, f func()) *sfc.Error {
 
 // Call runs a request, or returns the recorded response if one with the same id has run.
 func (w *Engine) Call(ctx context.Context, r gateway.Request) gateway.Response {
+	if r.Func.Process && !r.StartOnly {
+		c := tracker.Attach(w.Tracker(), r.ID)
+		defer c.Close()
+		r.StartOnly = true
+		return c.Follow(ctx, ctx, w.program, w.codec, new(r), w.Call(ctx, r))
+	}
 	var resp gateway.Response
 	if fail := w.turn(ctx, func() { resp = w.admit(r) }); fail != nil {
 		return r.Refuse(fail)
@@ -207,7 +218,7 @@ func (w *Engine) run(r gateway.Request, arguments []byte, now time.Time) gateway
 
 // record notes the outcome of a request, and the processes that it has started.
 func (w *Engine) record(r gateway.Request, arguments []byte, resp gateway.Response, now time.Time) {
-	w.startProcesses(&r, resp.Started, now)
+	w.startProcesses(&r, 0, resp.Started, now)
 	if r.Func.IsRecorded(resp.Err) {
 		w.last++
 		rec := &record{request: r, arguments: arguments, Record: gateway.Record{
@@ -238,6 +249,7 @@ func (w *Engine) earlier(r gateway.Request, arguments []byte, now time.Time) *ga
 // ids that clients chose, so that these requests never run again. Ids with a time in them show that themselves, except under a
 // virtual clock: their time is that of a machine, and says nothing about their age by that clock.
 func (w *Engine) forget(now time.Time) {
+	w.tracks.expire(now, w.horizon)
 	for len(w.order) > 0 && (now.Sub(w.order[0].Time) > w.horizon || w.kept > maxKept) {
 		rec := w.order[0]
 		w.order = w.order[1:]

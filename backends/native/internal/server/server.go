@@ -29,6 +29,7 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 	flags := new(flag.FlagSet)
 	var cacheMiB int64
 	var restore, try string
+	history := true
 	return gateway.Target{
 		Name: "native", Program: p, IR: text, Limits: limits,
 		Flags: func(fs *flag.FlagSet) {
@@ -38,6 +39,7 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 			option.AcceptLoss.Flag(fs, &o.AcceptLoss)
 			option.TryBackup.Flag(fs, &try)
 			option.Horizon.Flag(fs, &o.Horizon)
+			option.ProcessHistory.Flag(fs, &history)
 			option.History.Flag(fs, &o.HistoryCount)
 			option.Cache.Flag(fs, &cacheMiB)
 			option.Queue.Flag(fs, &o.Queue)
@@ -57,7 +59,7 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 				return nil, errors.New("the target native keeps its state in a folder: add --data FOLDER")
 			}
 			o.Cache, o.Limits, o.Log, o.Metrics, o.Outside = cacheMiB<<20, g.Limits, g.Log, g.Metrics, g.Outside
-			o.VirtualClock = g.Clock
+			o.VirtualClock, o.NoProcessHistory = g.Clock, !history
 			if err := storage.CheckOwner(g.Data); err != nil {
 				g.Log.Warn(err.Error())
 			}

@@ -1,0 +1,78 @@
+// This file notes the steps and the result of a process in its track.
+
+package runner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/internal/track"
+)
+
+// note adds a step at the present position to the history. It leaves out the goroutines that have no code of the user.
+func (t *Thread) note(s track.Step) {
+	if s.At = waitingPlace(t.stack); s.At != "" || len(t.stack) == 0 {
+		t.process.turn.Call.Track.Note(s)
+	}
+}
+
+func (p *waitingProcess) hasHistory() bool { return p.turn.Call.Track != nil && p.turn.Call.Track.On }
+
+// noteWait notes that the running goroutine begins to wait for t.process.outside, if that is set.
+func (t *Thread) noteWait() {
+	p := t.process
+	if p.outside == nil || !p.hasHistory() {
+		return
+	}
+	s := track.Step{Kind: track.Wait, Function: p.outside.Func().Name}
+	switch p.outside.Func().Outside {
+	case outsideSleep:
+	case outsidePark:
+		for _, x := range slices.Backward(t.stack) {
+			if x.fn.File != "" {
+				break
+			}
+			s.Function, _, _ = strings.Cut(x.fn.Name, "[")
+		}
+	default:
+		if s.Kind = track.Outside; p.goroutines != nil {
+			s.Call = p.goroutines.calls + 1
+		}
+	}
+	t.note(s)
+}
+
+// noteRequest notes the outcome of a request. It leaves out successful operations on signals and reads of fields.
+func (t *Thread) noteRequest(c *Call, fail *Failure) {
+	if !t.process.hasHistory() || c.do != nil || fail == nil && (c.Func.File == "" || strings.Contains(c.Func.Name, "$get")) {
+		return
+	}
+	s := track.Step{Kind: track.Transaction, Function: c.Func.Name}
+	if c.Func.Entity != nil && keyFault(c.Key) == "" {
+		s.Entity = c.Func.Entity.Name + "/" + c.Key
+	}
+	if fail != nil {
+		s.Error = fail.Message
+	}
+	t.note(s)
+}
+
+// goroutineReturned takes the results in t.Ret, if the goroutine has run a function that a client has called.
+func (t *Thread) goroutineReturned() {
+	if p := t.process; p.turn.Call.Answer != nil && (p.goroutines == nil || p.goroutines.running.main) {
+		c := p.turn.Call
+		c.Func = t.Ret.Func()
+		t.respond(c.answered(t.prog, t.Ret))
+	}
+}
+
+// respond takes the outcome of the function of the process. An error that it has returned is the response, if a client waits for one. Any other
+// failure stops the process. Call.Answer has taken the results already.
+func (t *Thread) respond(out Outcome) {
+	p := t.process
+	if p.responded = p.turn.Call.Answer != nil && out.returned != nil; !p.responded {
+		t.stopped = out.Err
+	} else if out.Err != nil {
+		p.turn.Call.Track.Returned = &track.Response{Err: &out.Err.Error}
+	}
+}
