@@ -43,7 +43,7 @@
 //	Set           set          to
 //	NewCell       cell         to
 //	Eval          eval
-//	Call          call         [on] [args] [into]
+//	Call          call         [on] [args] [into] [source]
 //	CallInterface callface     method [args] [into] [accept] [instead]
 //	CallFunc      callfunc     [args] [into]
 //	CallExtern    extern       [args] [into]

@@ -50,7 +50,7 @@ func TestUpcomingFollowsChanges(t *testing.T) {
 		c.update(processChange{after: waiting}, time.Time{})
 		c.get(1).Answer = []byte{2}
 		require.Nil(t, c.get(1).Answer)
-		c.update(processChange{waiting, after}, time.Time{})
+		c.update(processChange{before: waiting, after: after}, time.Time{})
 		require.Nil(t, c.get(1))
 	}
 }

@@ -63,7 +63,7 @@ func tagged(v reflect.Value, pc int) (list []variable) {
 
 func arguments(f runner.Frame) (list []variable) {
 	for i, x := range f.Args() {
-		list = append(list, variable{f.Func().Params[i], reflect.ValueOf(x).Elem()})
+		list = append(list, variable{"argument " + strings.TrimPrefix(f.Func().Params[i], "a"), reflect.ValueOf(x).Elem()})
 	}
 	return list
 }
