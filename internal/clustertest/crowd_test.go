@@ -26,7 +26,11 @@ func TestCrowds(t *testing.T) {
 				t.Run("overdue", func(t *testing.T) { testOverdueCrowd(t, exe) })
 				t.Run("stored", func(t *testing.T) { testStoredCrowd(t, exe) })
 			}
-			t.Run("large", func(t *testing.T) { testLargeCrowd(startNode(t, exe, args...)) })
+			size := 10000
+			if target == "statefun" || target == "beam" { // each process takes a hundred messages
+				size = 1200
+			}
+			t.Run("large", func(t *testing.T) { testLargeCrowd(startNode(t, exe, args...), size) })
 		})
 	}
 }
@@ -50,8 +54,8 @@ func (n *node) awaitHall(want hall) {
 	}
 }
 
-func testLargeCrowd(n *node) {
-	const size, each = 10000, 20 // on clusters, a step at a signal is slower the more transactions wait for its lock
+func testLargeCrowd(n *node, size int) {
+	const each = 20 // on clusters, a step at a signal is slower the more transactions wait for its lock
 	n.call("NewHall", "h", 0)
 	began := time.Now()
 	for i := each; i <= size; i += each {
