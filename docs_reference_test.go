@@ -38,7 +38,7 @@ func TestReferenceHasTheMetrics(t *testing.T) {
 				target = "`statefun`, `beam`"
 			} else if target == "`storage`" {
 				target = "`native`"
-			} else if target == "`gateway`" || target == "`process`" {
+			} else if target == "`gateway`" || target == "`process`" || strings.HasPrefix(file, "backends/internal/collect/") {
 				target = "all"
 			}
 			table += fmt.Sprintf("| `%s` | %s | %s | %s |\n", m[2], strings.ToLower(m[1]), target, m[3])

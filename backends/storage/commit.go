@@ -60,6 +60,9 @@ func (e *Engine) finish(g *group, idle chan<- struct{}) error {
 		return err
 	}
 	e.durable.reach(g.last)
+	if len(g.states)+len(g.processes) > 0 {
+		e.revision.Add(1)
+	}
 	e.processesStored(g)
 	for _, s := range g.states {
 		if !isPage(s.key) && e.IsWatched(s.ty, s.key) {

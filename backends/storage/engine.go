@@ -53,6 +53,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/stateful-entities/sfc/backends/internal/collect"
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/openfiles"
@@ -89,6 +90,9 @@ type Engine struct {
 	upcoming  upcoming
 	writers   writers
 	held      atomic.Bool // no process goes on
+
+	collector *collect.Collector // nil if the engine is passive, or the program has no signals
+	revision  atomic.Uint64      // counts the groups that have changed states or processes
 
 	finalizing sync.Mutex  // locked by SetFinal
 	final      atomic.Bool // writes are refused (final.go)
@@ -166,6 +170,9 @@ func (e *Engine) setProgram(p *runner.Program) {
 	e.queue, e.processes = make(chan *task, e.options.Queue), make(chan *task, processTasks)
 	e.querying = make(chan struct{}, (runtime.GOMAXPROCS(0)+1)/2)
 	e.encoders.New = func() any { return p.NewEncoder() }
+	if !e.options.Passive {
+		e.collector = collect.New(p, signalStore{e}, e.options.VirtualClock, e.options.Log)
+	}
 	e.metrics = newMetrics(e)
 }
 
@@ -241,6 +248,7 @@ func (e *Engine) serve(text []byte) error {
 	groups := make(chan *group)
 	e.working.Go(func() { x.run(groups) })
 	e.working.Go(func() { e.commit(groups, x.idle) })
+	e.collector.Start()
 	if !e.options.Passive {
 		e.working.Go(e.sweepRegularly)
 	}
@@ -335,6 +343,7 @@ func (e *Engine) Close() error {
 
 // stop runs the requests in the queue, and sends their replies.
 func (e *Engine) stop() {
+	e.collector.Close()
 	e.scheduler.Close()
 	close(e.closing)
 	<-e.over

@@ -363,7 +363,7 @@ func (x *executor) seal() error {
 	g.last = x.last
 	x.e.metrics.cached.Set(float64(x.store.cache.size))
 	g.lastProcess = x.lastProcess
-	if len(g.entries) == 0 && len(g.processes) == 0 && len(g.puts) == 0 && !g.updated && !g.erases && !g.sweeps && !x.lastTime.After(x.clock) {
+	if len(g.entries) == 0 && len(g.processes) == 0 && len(g.puts) == 0 && len(x.store.group) == 0 && !g.updated && !g.erases && !g.sweeps && !x.lastTime.After(x.clock) {
 		return nil
 	}
 	g.commits = true

@@ -21,6 +21,7 @@ type metrics struct {
 	cached    prometheus.Gauge
 	aborts    *prometheus.CounterVec
 	processes *process.Metrics
+	signals   []prometheus.Collector
 	collect   prometheus.Registerer // nil if nobody collects them
 }
 
@@ -50,12 +51,13 @@ func newMetrics(e *Engine) *metrics {
 			Name: "sfc_engine_aborts_total", Help: "Requests that were rolled back, by the label code.",
 		}, []string{"code"}),
 		processes: process.NewMetrics(e.CountProcesses, e.options.Clock, e.options.Outside),
+		signals:   e.collector.Metrics(),
 		collect:   e.options.Metrics,
 	}
 }
 
 func (m *metrics) all() []prometheus.Collector {
-	return []prometheus.Collector{m.queue, m.group, m.sync, m.hits, m.misses, m.cached, m.aborts, m.processes}
+	return append([]prometheus.Collector{m.queue, m.group, m.sync, m.hits, m.misses, m.cached, m.aborts, m.processes}, m.signals...)
 }
 
 // register registers the metrics with Options.Metrics, if that is set. It returns an error if another engine is already

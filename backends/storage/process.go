@@ -420,6 +420,7 @@ func (e *Engine) change(ctx context.Context, id uint64, f func(*process.Process)
 
 // Advance moves the virtual clock by d; see execution.ProcessExecutor.
 func (e *Engine) Advance(ctx context.Context, d time.Duration) error {
+	defer e.collector.Poll(ctx)
 	return e.scheduler.Advance(ctx, e.options.VirtualClock, d)
 }
 

@@ -18,6 +18,9 @@ func (s *step) report(r *Request) Answer {
 	p := s.part(t, s.c.Value, true)
 	if p.Access = Reported; s.cell.process != nil {
 		p.Value, p.Before = s.cell.process.stored, s.cell.process.revision
+		if s.cell.process.turn != nil {
+			p.Time = s.now
+		}
 	} else if s.atProcess() {
 		if s.hasRecord() {
 			p.Record = &Record{Arguments: s.c.Value}

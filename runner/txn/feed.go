@@ -40,7 +40,7 @@ type Part struct {
 
 	// Only one part of a transaction has the following fields.
 	ID     string    // of the request
-	Time   time.Time // no later than what time.Now has returned to it
+	Time   time.Time // no later than what time.Now has returned to it; in the report of a process, zero unless a turn is running
 	Record *Record   // nil unless the answer is recorded; but see [step.succeed]
 }
 

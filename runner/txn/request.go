@@ -32,7 +32,7 @@ func (m *Machine) Home(r *Request) (runner.Address, bool) {
 		return runner.Address{Type: runner.RequestCell, Key: r.Key}, !IsProcess(r.Key)
 	case Turn, Replace:
 		return runner.Address{Type: runner.RequestCell, Key: r.Key}, IsProcess(r.Key)
-	case ReadState, Report, Load:
+	case ReadState, Report, Load, Collect:
 		if r.Method == "" && r.Kind != ReadState {
 			return runner.Address{Type: runner.RequestCell, Key: r.Key}, true
 		}
@@ -86,6 +86,9 @@ func (m *Machine) Request(at runner.Address, c *Cell, r *Request, now time.Time)
 			return nil
 		case r.Kind == Erase:
 			s.answer(r.Reply, s.erase(r))
+			return nil
+		case r.Kind == Collect:
+			s.answer(r.Reply, s.collect(r))
 			return nil
 		case r.Kind == Load:
 			s.answer(r.Reply, s.load(r))

@@ -138,6 +138,10 @@ const (
 	Replace Kind = "replace" // store Process; if it is nil, remove the process, whatever its revision
 
 	Erase Kind = "erase" // erase the record of the request whose id is in Key; the id stays used, and the result is 0
+
+	// Collect deletes the record of a signal, which it names as ReadState does, unless that is locked or the deadline has passed. Arguments has
+	// the epoch that the feed must have, and the Checksum that the record must have. The result is the number of deleted records.
+	Collect Kind = "collect"
 )
 
 // An Answer is the result of a request.

@@ -79,7 +79,7 @@ func (t Topics) admit(r *txn.Request) *sfc.Error {
 		r.Time = restored
 	}
 	f := t.Machine.Program.Func(r.Method)
-	return state.Refusal(r.Kind == txn.Turn || r.Kind == txn.Replace || r.Kind == txn.Erase || r.Kind == txn.Call && f != nil && !f.ReadOnly)
+	return state.Refusal(r.Kind == txn.Turn || r.Kind == txn.Replace || r.Kind == txn.Erase || r.Kind == txn.Collect || r.Kind == txn.Call && f != nil && !f.ReadOnly)
 }
 
 // Decode decodes a request. If the request cannot run, Decode returns nil and a record that says why, for the topic of

@@ -40,6 +40,7 @@ func (a *App) schedule(o MirrorOptions, starts bool) error {
 	m, ctx := a.mirror, context.Background()
 	if o.Metrics != nil {
 		o.Metrics.MustRegister(m.ProcessMetrics())
+		o.Metrics.MustRegister(m.SignalMetrics()...)
 	}
 	promauto.With(o.Metrics).NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_processes_leader", Help: "1 if this gateway is the leader, which schedules the processes, and 0 if not."}, func() float64 {
 		if m.IsLeader() {

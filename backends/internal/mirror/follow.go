@@ -36,6 +36,8 @@ type cursor struct {
 	// those steps back. But if it has kept them, only a report from the address shows that.
 	Suspects map[string]int64 `json:"suspects,omitempty"`
 	Read     int64            `json:"read"` // bytes since the newest snapshot
+	// Reading has the addresses of the processes that have read entities since they were stored, with the offset of the first such read.
+	Reading map[string]int64 `json:"reading,omitempty"`
 }
 
 // cursorVersion is the version of the format of a cursor.
@@ -67,6 +69,7 @@ type replica struct {
 	programs   []*feed.Program // that db has learned
 	decoder    feed.Decoder
 	order      txn.Order
+	barrier    writeBarrier
 	checksums  map[string]int64 // of recently written states, by name; they save reads of db
 }
 
@@ -301,6 +304,7 @@ func (u *update) flush() {
 
 // transaction adds the effects of a transaction to the update. It gets a position in the history if it has written or is recorded.
 func (u *update) transaction(t *txn.Transaction) {
+	u.r.observe(t)
 	var record execution.Record
 	var written []string
 	var processes []*txn.Part

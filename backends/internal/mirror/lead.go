@@ -64,6 +64,8 @@ func (m *Mirror) Schedule(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(m.left, cancel)()
+	m.collector.Start()
+	defer m.collector.Close()
 	elected := make(chan struct{})
 	go func() {
 		defer close(elected)
@@ -103,7 +105,7 @@ func (m *Mirror) Drain(ctx context.Context) {
 
 // elect claims a vacant leadership, or sends the leader's heartbeat. A gateway whose mirror has a problem does neither, so another takes over.
 func (m *Mirror) elect(ctx context.Context) error {
-	if m.Status().Problem != nil || !m.hasProcesses(ctx) {
+	if m.Status().Problem != nil || m.collector == nil && !m.hasProcesses(ctx) {
 		return nil
 	}
 	return m.election.Campaign(ctx)

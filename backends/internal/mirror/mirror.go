@@ -11,6 +11,7 @@
 //	process.go    lists and changes them for operators
 //	programs.go   knows the versions that have written them
 //	erase.go      erases what remains of deleted entities
+//	collect.go    deletes the records of unreachable signals
 //
 // A read first takes a barrier in the feed, and waits until every transaction with a part before it is applied. The root of a
 // transaction emits its part no later than the answer, so the read sees every request that was answered before it began.
@@ -29,6 +30,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/internal/collect"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/leader"
 	"github.com/stateful-entities/sfc/backends/internal/rollback"
@@ -90,6 +92,8 @@ type Mirror struct {
 	left     context.Context // ends Schedule
 	leave    context.CancelFunc
 
+	collector *collect.Collector
+
 	deploying bool // see CheckUpgrade
 
 	mu       sync.Mutex
@@ -111,6 +115,7 @@ func New(o Options) *Mirror {
 	m.election = leader.NewElection(o.Control, process.LongestTimeout(o.Outside))
 	m.left, m.leave = context.WithCancel(context.Background())
 	m.leader = leader.New(m.leaderOptions())
+	m.collector = collect.New(o.Program, &signalStore{m: m}, o.Clock, o.Log)
 	for _, ty := range o.Program.Types {
 		m.types[ty.Name] = ty
 	}

@@ -193,6 +193,7 @@ func (m *Mirror) Advance(ctx context.Context, d time.Duration) error {
 	if m.now().Add(d).Year() >= lastYear {
 		return execution.Errorf("InvalidArgument", "the clock of this target ends with the year %d: advance it by less", lastYear-1)
 	}
+	defer m.collector.Poll(ctx)
 	if !m.hasProcesses(ctx) || m.o.Control.Last().Final {
 		m.o.Clock.Set(m.now().Add(d))
 		return nil

@@ -158,6 +158,7 @@ func (w *Engine) change(ctx context.Context, f func() error) error {
 
 // Advance moves the virtual clock by d; see gateway.ProcessExecutor.
 func (w *Engine) Advance(ctx context.Context, d time.Duration) error {
+	defer w.collector.Poll(ctx)
 	return w.scheduler.Advance(ctx, w.virtual, d)
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/gateway/where"
+	"github.com/stateful-entities/sfc/backends/internal/collect"
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/api"
@@ -58,6 +59,9 @@ func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target
 				o.Metrics.MustRegister(w.outside.Metrics)
 			}
 			w.start()
+			if o.Metrics != nil {
+				o.Metrics.MustRegister(w.collector.Metrics()...)
+			}
 			return w, nil
 		},
 	}
@@ -83,6 +87,7 @@ type Engine struct {
 	started    uint64 // number of processes so far
 	tracks     tracks
 	scheduler  *process.Scheduler
+	collector  *collect.Collector
 	virtual    *gateway.Clock // what clock reads; nil: the clock of the machine
 	outside    process.Outside
 	turns      chan func()   // functions to run on the goroutine
@@ -145,10 +150,13 @@ func (w *Engine) start() {
 		}
 	}()
 	w.scheduler = process.Start(w, w.clock, w.outside, w.virtual != nil)
+	w.collector = w.newCollector()
+	w.collector.Start()
 }
 
 // Close runs the requests that are waiting, and then ends the engine's goroutine.
 func (w *Engine) Close() error {
+	w.collector.Close()
 	w.scheduler.Close()
 	close(w.turns)
 	<-w.ended
