@@ -113,12 +113,18 @@ func respondRunning(w http.ResponseWriter, share *share, id string, async bool) 
 // serveCalled serves GET /v1/requests/ID/result and POST /v1/requests/ID/cancel. To any other caller, the request does not exist.
 func (h *Handler) serveCalled(w http.ResponseWriter, r *http.Request, id string, cancel bool) {
 	id, fail := h.meantID(r.Context(), id)
-	x := &exchange{ctx: r.Context(), req: Request{ID: id}}
-	if fail = cmp.Or(fail, CheckID(id)); fail == nil {
-		fail = h.attach(x)
-	}
-	if fail != nil {
+	if fail = cmp.Or(fail, CheckID(id)); fail != nil {
 		writeProblem(w, fail, "")
+		return
+	}
+	h.serveCall(w, r, id, "", cancel)
+}
+
+// serveCall is like serveCalled for a valid id. Unless function is empty, the request must have called it.
+func (h *Handler) serveCall(w http.ResponseWriter, r *http.Request, id, function string, cancel bool) {
+	x := &exchange{ctx: r.Context(), req: Request{ID: id}}
+	if fail := h.attach(x); fail != nil {
+		writeProblem(w, fail, id)
 		return
 	}
 	defer x.call.Close()
@@ -129,6 +135,8 @@ func (h *Handler) serveCalled(w http.ResponseWriter, r *http.Request, id string,
 	case fail != nil:
 	case p == nil:
 		resp = h.withoutProcess(r, id, cancel)
+	case function != "" && function != p.Track.Called:
+		resp.Err = Errorf("InvalidArgument", "request %q has called %s, not %q", id, p.Track.Called, function)
 	case cancel:
 		resp.Err = h.cancel(r, p)
 	default:

@@ -37,7 +37,7 @@ func TestOpenAPIIsValid(t *testing.T) {
 	require.Equal(t, []string{
 		"/query", "/v1/Account", "/v1/Account/{key}", "/v1/Account/{key}/Balance", "/v1/Account/{key}/Both", "/v1/Account/{key}/Crash",
 		"/v1/Account/{key}/Deposit", "/v1/Account/{key}/Repeat", "/v1/Account/{key}/Wait", "/v1/Counter", "/v1/Counter/{key}", "/v1/Counter/{key}/Bump",
-		"/v1/NewAccount", "/v1/NewCounter", "/v1/processes", "/v1/processes/resume", "/v1/processes/{id}/drop", "/v1/processes/{id}/move", "/v1/processes/{id}/restart", "/v1/processes/{id}/retry", "/v1/requests", "/v1/requests/{id}",
+		"/v1/NewAccount", "/v1/NewCounter", "/v1/processes", "/v1/processes/resume", "/v1/processes/{id}", "/v1/processes/{id}/cancel", "/v1/processes/{id}/drop", "/v1/processes/{id}/move", "/v1/processes/{id}/restart", "/v1/processes/{id}/retry", "/v1/requests", "/v1/requests/{id}",
 	}, slices.Sorted(maps.Keys(doc.Paths.Map())))
 	require.Equal(t, "bearer", doc.Components.SecuritySchemes["token"].Value.Scheme)
 	require.Len(t, doc.Security, 2)

@@ -6,8 +6,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"go/token"
+	"reflect"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
@@ -120,7 +122,7 @@ func (d *describer) fixed() {
 		"type": "object", "required": []string{"title", "status", "detail", "code"},
 		"properties": object{
 			"title": text, "status": object{"type": "integer"}, "detail": text, "code": text,
-			"entity": text, "method": text, "at": text, "id": text, "hint": text, "errors": object{"type": "array", "items": text},
+			"entity": text, "method": text, "at": text, "id": text, "hint": text, "location": text, "errors": object{"type": "array", "items": text},
 		},
 	}
 	number := object{"type": "integer", "minimum": 0}
@@ -170,10 +172,12 @@ func (d *describer) fixed() {
 			"type": "object", "required": []string{"id", "method"}, "properties": object{
 				"id": text, "method": object{"type": "string", "description": "such as User.Buy, or a function"}, "key": text,
 				"arguments": object{"description": "as for a single request"}, "deadline": object{"type": "string", "format": "date-time"},
+				"async":  object{"type": "boolean", "description": "like the header Prefer: respond-async"},
+				"attach": object{"type": "boolean", "description": "start nothing, and wait for the process that has this id; method may be empty"},
 			},
 		}}}},
 		"responses": object{"200": object{"description": "answers and problems", "content": object{"application/x-ndjson": object{"schema": object{
-			"oneOf": []any{answer(object{}, []string{"result"}), object{"$ref": "#/components/schemas/sfc.Problem"}},
+			"oneOf": []any{answer(object{}, []string{"result"}), acceptedSchema(), object{"$ref": "#/components/schemas/sfc.Problem"}},
 		}}}}},
 	})
 	field, flag := func(doc string) object { return object{"type": "string", "description": "the field " + doc} }, object{"type": "boolean"}
@@ -204,17 +208,16 @@ func (d *describer) fixed() {
 // processes describes the resources below /v1/processes.
 func (d *describer) processes() {
 	text, number, flag := object{"type": "string"}, object{"type": "integer", "minimum": 0}, object{"type": "boolean"}
-	process := object{
-		"type": "object", "required": []string{"id", "due", "method"},
-		"description": "code, detail and at are those of the error with which the process has failed. Without code, detail tells why the last attempt to call what the process waits for had no outcome",
-		"properties": object{
-			"id": number, "due": object{"type": "string", "format": "date-time"}, "method": text, "entity": text,
-			"arguments": object{"type": "object"}, "caller": text, "waits": text, "attempts": number, "code": text, "detail": text, "at": text, "oldVersion": number,
-		},
-	}
+	process := schemaOfAPI(reflect.TypeFor[api.Process]())
+	process["properties"].(object)["arguments"] = object{"type": "object"}
+	process["description"] = "code, detail and at are those of the error with which the process has failed. Without code, detail tells why the last attempt to call what the process waits for had no outcome"
+	d.paths["/v1/processes/{id}"] = object{"get": object{
+		"operationId": "processes.show", "summary": "a process with its goroutines and its history", "parameters": []any{parameter("path", "id", number, "the process's id")},
+		"responses": responses(object{"type": "object", "required": []string{"result"}, "properties": object{"result": schemaOfAPI(reflect.TypeFor[api.Dump]())}}),
+	}}
 	d.paths["/v1/processes"] = object{"get": object{
 		"operationId": "processes", "summary": "the calls that requests have started, and that have not succeeded yet, in the order in which they were started",
-		"parameters": []any{parameter("query", "after", number, "those with a greater id"), parameter("query", "failed", flag, "those whose call has failed")},
+		"parameters": append([]any{parameter("query", "after", number, "those with a greater id"), parameter("query", "failed", flag, "those whose call has failed")}, processFilters()...),
 		"responses": responses(object{"type": "object", "required": []string{"processes"}, "properties": object{
 			"processes": object{"type": "array", "items": process}, "next": object{"type": "integer", "description": "there are more after this id"},
 			"held": object{"type": "boolean", "description": "no process goes on until /v1/processes/resume"},
@@ -222,7 +225,8 @@ func (d *describer) processes() {
 	}}
 	done := responses(object{"type": "object", "required": []string{"result"}, "properties": object{"result": nothing()}})
 	for change, summary := range map[string]string{
-		"retry": "lets a process go on that has failed", "restart": "lets a process begin again, with its first arguments", "drop": "removes a process",
+		"retry": "lets a process go on that has failed, or whose outside call is in its delay", "cancel": "ends the context of a process that a client has called",
+		"restart": "lets a process begin again, with its first arguments", "drop": "removes a process",
 	} {
 		d.paths["/v1/processes/{id}/"+change] = object{"post": object{
 			"operationId": "processes." + change, "summary": summary, "parameters": []any{parameter("path", "id", number, "the process's id")}, "responses": done,
@@ -364,6 +368,9 @@ func (d *describer) request(f *ir.Func) error {
 	operation := object{
 		"operationId": f.Name, "parameters": params, ParametersKey: ordered, ResultsKey: results,
 		"responses": responses(answer(result, []string{"result"})),
+	}
+	if f.Process {
+		d.called(f, operation)
 	}
 	if f.Creates != "" {
 		operation[CreatesKey] = f.Creates

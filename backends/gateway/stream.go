@@ -254,6 +254,10 @@ func (s *stream) parse(w http.ResponseWriter, line *streamed) bool {
 		writeProblem(w, fail, x.ID)
 		return false
 	}
+	if x.Attach {
+		line.attach = new(x)
+		return true
+	}
 	f, fail := h.function(r, x.Method)
 	if strings.ContainsRune(x.Key, utf8.RuneError) && !utf8.Valid(text) { // package json has replaced bytes, so that different keys would be one
 		fail = errNotUTF8

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
@@ -15,6 +16,7 @@ type streamed struct {
 	exchange
 	text   []byte
 	memory share
+	attach *api.Line // nil unless the line only asks for the result of a process
 }
 
 // queuer returns the executor if one goroutine can wait for many of its requests, and otherwise nil.
@@ -53,6 +55,10 @@ func (s *stream) serveBatch(all []*streamed, q execution.Queuer, working *sync.W
 	for _, x := range all {
 		if !s.parse(&out.reply, x) {
 			out.add(x)
+			continue
+		}
+		if x.attach != nil {
+			working.Go(func() { s.attach(x) })
 			continue
 		}
 		if q != nil && !x.ended {
