@@ -1,5 +1,6 @@
 sfc: v1
-outside: # for examples/booking and examples/delivery
+outside: # for the examples
+  github.com/stateful-entities/sfc/examples/rollout/device: {backoff: 1h, max-backoff: 2h}
   github.com/stateful-entities/sfc/examples/booking/bank: {timeout: 30s, parallel: 16}
   github.com/stateful-entities/sfc/examples/booking/mail: {timeout: 30s}
   github.com/stateful-entities/sfc/examples/delivery/courier: {timeout: 30s, parallel: 64}

@@ -13,13 +13,14 @@ import (
 // A Feature is something that a target promises.
 type Feature string
 
-// The features that a target can promise. A program may need some of the first four. [Check] returns an error if the
+// The features that a target can promise. A program may need some of the first five. [Check] returns an error if the
 // target lacks a feature that the program needs.
 const (
 	Transactions Feature = "transactions" // a request that uses several entities is one transaction
 	Recursion    Feature = "recursion"    // calls between entities may be recursive and re-entrant
 	Lifecycle    Feature = "lifecycle"    // entity code may create and delete entities and test whether they exist
 	Processes    Feature = "processes"    // requests may start processes, by go statements and time.AfterFunc
+	Results      Feature = "results"      // clients get the results of processes, by //sfc:process
 
 	Recorded Feature = "recorded" // a request id takes effect once, and its response is recorded
 	Durable  Feature = "durable"  // acknowledged requests survive crashes
@@ -31,7 +32,7 @@ type Features []Feature
 
 // AllFeatures returns all features.
 func AllFeatures() Features {
-	return Features{Transactions, Recursion, Lifecycle, Processes, Recorded, Durable, Queries}
+	return Features{Transactions, Recursion, Lifecycle, Processes, Recorded, Durable, Queries, Results}
 }
 
 // Has reports whether f is in the set.
@@ -88,6 +89,9 @@ func Needs(p *ir.Program) []Need {
 				add(Lifecycle, fn, t.At, "%s asks whether an entity exists", fn.Name)
 			case *ir.Start:
 				add(Processes, fn, t.At, "%s starts a process", fn.Name)
+				if fn.Process {
+					add(Results, fn, t.At, "%s has //sfc:process", fn.Name)
+				}
 			}
 		}
 	}

@@ -264,7 +264,7 @@ func (brokenBackend) Options() []string { return []string{"queue", "horizon"} }
 
 // Features returns all features but processes, for whose faults there is another target.
 func (brokenBackend) Features() backends.Features {
-	return slices.DeleteFunc(backends.AllFeatures(), func(f backends.Feature) bool { return f == backends.Processes })
+	return slices.DeleteFunc(backends.AllFeatures(), func(f backends.Feature) bool { return f == backends.Processes || f == backends.Results })
 }
 
 func (b brokenBackend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error) {

@@ -193,6 +193,9 @@ func languageCases() []Test {
 		if c.startsProcesses() {
 			needs = append(needs, backends.Processes)
 		}
+		if c.callsProcesses() {
+			needs = append(needs, backends.Results)
+		}
 		tests = append(tests, Test{
 			Name: casePrefix + c.Name, Promise: PlainGo, Set: Extended, Says: c.Says, Able: []Ability{CanPrograms}, Needs: needs,
 			Run: func(t T, r *Bench) { playCase(t, r, c) },

@@ -28,6 +28,14 @@ func processes() []Test {
 			Name: "processes/kills", Promise: Processes, Set: Extended, Needs: append(needs, backends.Durable), Able: []Ability{CanPrograms, CanKill}, Run: processesUnderKills,
 			Says: "kills at any moment, also in a fan-out or a race of goroutines, lose no process, timer or signal, and repeat no step",
 		},
+		{
+			Name: "processes/results", Promise: Processes, Set: Extended, Needs: append(needs, backends.Results), Able: []Ability{CanPrograms}, Run: results,
+			Says: "a request starts its process once, and its caller can wait for the result or the error, attach and cancel",
+		},
+		{
+			Name: "processes/results_through_kills", Promise: Processes, Set: Extended, Needs: append(needs, backends.Results, backends.Durable), Able: []Ability{CanPrograms, CanKill},
+			Run: resultsUnderKills, Says: "kills at any moment start no process twice, and lose neither its response nor its cancellation",
+		},
 	}
 }
 
@@ -129,6 +137,12 @@ func processesUnderKills(t T, b *Bench) {
 	rnd := b.Rand(t, "kills of processes")
 	e := newErrands(t, b)
 	defer stop(t, e.service)
+	underKills(t, b, rnd, e.clients, 4, e.send)
+	e.judge()
+}
+
+// underKills lets n clients call send, again and again, while their service is killed and restarted.
+func underKills(t T, b *Bench, rnd *rand.Rand, e *clients, n int, send func(*client)) {
 	k, ok := e.service.(Killer)
 	if !ok {
 		fatal(t, "the target says that it can be killed, and its service (%T) cannot", e.service)
@@ -150,16 +164,15 @@ func processesUnderKills(t T, b *Bench) {
 			}
 		}
 	}()
-	e.work(rnd, 4, func(c *client) {
+	e.work(rnd, n, func(c *client) {
 		for !over.Load() && t.Context().Err() == nil {
-			e.send(c)
+			send(c)
 		}
 	})
 	<-done
 	if failed != nil {
 		fatal(t, "the process cannot be killed and started again: %v", failed)
 	}
-	e.judge()
 	t.Logf("%d kills", kills)
 }
 

@@ -42,9 +42,9 @@ func (t *Thread) noteWait() {
 	t.note(s)
 }
 
-// noteRequest notes the outcome of a request. It leaves out successful operations on signals and reads of fields.
+// noteRequest notes the outcome of a request. It leaves out operations on signals, and successful reads of fields.
 func (t *Thread) noteRequest(c *Call, fail *Failure) {
-	if !t.process.hasHistory() || c.do != nil || fail == nil && (c.Func.File == "" || strings.Contains(c.Func.Name, "$get")) {
+	if !t.process.hasHistory() || c.do != nil || c.Func.File == "" || fail == nil && strings.Contains(c.Func.Name, "$get") {
 		return
 	}
 	s := track.Step{Kind: track.Transaction, Function: c.Func.Name}

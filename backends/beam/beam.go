@@ -37,7 +37,7 @@ func (b Backend) FeaturesWith(options []string) backends.Features {
 	chosen, _ := choice.Of(choice.Beam, func(name string) string { return option.ValueIn(options, name) }) // the server reports contradictions
 	durable := chosen.Engine != option.Embedded
 	return slices.DeleteFunc(b.Features(), func(f backends.Feature) bool {
-		return f == backends.Durable && !durable || (f == backends.Queries || f == backends.Processes) && !option.FeedIn(options)
+		return f == backends.Durable && !durable || (f == backends.Queries || f == backends.Processes || f == backends.Results) && !option.FeedIn(options)
 	})
 }
 

@@ -115,7 +115,7 @@ func TestProcesses(t *testing.T) {
 		{"GET", "/v1/processes?after=x", 400, `after: want a number, got "x"`}, {"GET", "/v1/processes?failed=perhaps", 400, `failed: want true or false, got "perhaps"`},
 		{"GET", "/v1/processes?limit=1", 400, `unknown parameter "limit"`}, {"POST", "/v1/processes", 405, "it takes GET, HEAD"},
 		{"GET", "/v1/processes/1/retry", 405, "it takes POST"}, {"POST", "/v1/processes/3/retry", 404, "no process 3"}, {"POST", "/v1/processes/3/drop", 404, "no process 3"},
-		{"POST", "/v1/processes/1", 404, "/v1/processes/ID/retry"}, {"POST", "/v1/processes/1/stop", 404, "/v1/processes/ID/retry"},
+		{"POST", "/v1/processes/1", 405, "it takes GET"}, {"GET", "/v1/processes/1", 501, "no results"}, {"POST", "/v1/processes/1/stop", 404, "/v1/processes/ID/retry"},
 		{"GET", "/v1/processes/1/move", 405, "it takes POST"}, {"POST", "/v1/processes/1/move?dri=true", 400, `got "dri=true"`},
 		{"POST", "/v1/processes/1/move", 501, "nothing to move"}, {"GET", "/program", 501, "program.ir.json"},
 		{"POST", "/v1/processes/one/drop", 404, "/v1/processes/ID/retry"},

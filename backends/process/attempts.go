@@ -30,6 +30,12 @@ func (s *Scheduler) Hasten(ctx context.Context, id uint64) error {
 		}
 		for _, p := range s.calls.all {
 			p.mu.Lock()
+			for call, a := range p.attempts { // its delay may be about to begin
+				if call.process == id {
+					a.hastened = true
+					p.attempts[call] = a
+				}
+			}
 			for call, timer := range p.delays {
 				if call.process == id && timer.Stop() {
 					timer.Reset(0)

@@ -83,6 +83,8 @@ type Attempts struct {
 	Count   int    `json:"count"`
 	Last    string `json:"last"`           // why the last one had none
 	Call    uint64 `json:"call,omitempty"` // execution.Call.Number
+
+	hastened bool // no delay follows the last one
 }
 
 // LongestTimeout returns the time after which the contexts of all calls to the packages have ended.
@@ -253,6 +255,9 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 func (c *caller) repeat(p *outsidePackage, id callID, pause time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.attempts[id].hastened {
+		pause = 0
+	}
 	p.delays[id] = time.AfterFunc(pause, func() {
 		c.change(p, func() { p.again = append(p.again, id); delete(p.delays, id) })
 	})
@@ -307,7 +312,7 @@ func (p *outsidePackage) forget(id callID) {
 // note adds n attempts without an outcome to a call, and returns their number.
 func (c *caller) note(p *outsidePackage, id callID, n int, why string) int {
 	p.mu.Lock()
-	a := Attempts{id.process, id.turn, p.attempts[id].Count + n, why, id.number}
+	a := Attempts{id.process, id.turn, p.attempts[id].Count + n, why, id.number, false}
 	p.attempts[id] = a
 	p.mu.Unlock()
 	if c.failing != nil && c.ctx.Err() == nil {

@@ -30,7 +30,7 @@ func (Backend) Features() backends.Features { return backends.AllFeatures() }
 // FeaturesWith returns the features of a program that is started with the given command-line options. Without a feed it has no queries and no processes.
 func (b Backend) FeaturesWith(options []string) backends.Features {
 	return slices.DeleteFunc(b.Features(), func(f backends.Feature) bool {
-		return (f == backends.Queries || f == backends.Processes) && !option.FeedIn(options)
+		return (f == backends.Queries || f == backends.Processes || f == backends.Results) && !option.FeedIn(options)
 	})
 }
 

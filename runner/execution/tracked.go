@@ -5,6 +5,7 @@ package execution
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc"
@@ -56,7 +57,7 @@ func (p *Process) noteTurn(end runner.TurnEnd, before []Call, now time.Time) {
 		}
 	}
 	if f := p.Failure; f != nil {
-		t.Note(track.Step{Kind: track.Failed, At: f.At, Entity: f.Entity, Error: f.Code + ": " + f.Message})
+		t.Note(track.Step{Kind: track.Failed, At: f.At[strings.LastIndexByte(f.At, '/')+1:], Entity: f.Entity, Error: f.Code + ": " + f.Message})
 	}
 	t.Outcomes, t.Returned = nil, nil
 	t.Commit(now)

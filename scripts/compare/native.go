@@ -94,28 +94,14 @@ func (n *native) client(number int) func(ctx context.Context, from, to string, a
 	}
 }
 
-// orders learns from a subscription when a workflow has finished.
 func (n *native) orders(ctx context.Context, customer string) iter.Seq2[int, error] {
-	return func(yield func(int, error) bool) {
-		c, err := n.api.NewCustomer(ctx, customer)
+	c, err := n.api.NewCustomer(ctx, customer)
+	return repeated(func() (int, error) {
 		if err != nil {
-			yield(0, err)
-			return
+			return 0, err
 		}
-		sent := 0
-		for state, err := range c.Watch(ctx) {
-			if err == nil && state.Paid >= sent {
-				if sent > 0 && !yield(state.Paid, nil) {
-					return
-				}
-				sent, err = sent+1, c.Order(ctx)
-			}
-			if err != nil {
-				yield(0, err)
-				return
-			}
-		}
-	}
+		return c.Order(ctx)
+	})
 }
 
 func (n *native) total(context.Context) (sum int, err error) {

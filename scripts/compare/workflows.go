@@ -22,6 +22,15 @@ type orchestrator interface {
 	close() error
 }
 
+type withoutHistory struct{ *native }
+
+func (n withoutHistory) name() string { return n.native.name() + ", without the history" }
+
+func startWithoutHistory(_ context.Context, dir string, _ int) (orchestrator, error) {
+	n, err := runNative(dir, "--process-history=false")
+	return withoutHistory{n}, err
+}
+
 // compareWorkflows measures the orchestrators in turns, and prints a table. dir is an empty folder.
 func compareWorkflows(ctx context.Context, dir string, clients, rounds int, duration time.Duration) (err error) {
 	own, err := startNative(ctx, dir+"/native", clients)
@@ -34,7 +43,7 @@ func compareWorkflows(ctx context.Context, dir string, clients, rounds int, dura
 			err = errors.Join(err, s.close())
 		}
 	}()
-	for i, start := range []func(context.Context, string, int) (orchestrator, error){startRestate, startDBOS} {
+	for i, start := range []func(context.Context, string, int) (orchestrator, error){startWithoutHistory, startRestate, startDBOS} {
 		if s, err := start(ctx, fmt.Sprint(dir, "/", i), clients); err != nil {
 			log.Print("left out: ", err)
 		} else {

@@ -18,10 +18,15 @@ func NewCustomer(name string) *Customer { return &Customer{Name: name} }
 // Key returns the name.
 func (c *Customer) Key() string { return c.Name }
 
-// Order places an order, and starts its payment.
-func (c *Customer) Order() {
+// Order places an order, pays for it, and returns the number of paid ones.
+//
+//sfc:process
+func (c *Customer) Order() int {
 	c.Placed++
-	go c.pay()
+	return c.pay(card.Charge())
 }
 
-func (c *Customer) pay() { c.Paid += card.Charge() }
+func (c *Customer) pay(orders int) int {
+	c.Paid += orders
+	return c.Paid
+}
