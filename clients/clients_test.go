@@ -107,6 +107,20 @@ func Close(all ...byte) []byte { return all }
 func Due(at *time.Time) bool { return at != nil }
 
 func New(x float64) float64 { return x }
+
+type RunHandle struct{ N int }
+
+//sfc:process
+func Run(id, response string, RunHandle_ int) (h RunHandle, c *Client) { return }
+
+func StartRun() {}
+
+func AttachRun() {}
+
+//sfc:process
+func (c *Client) Run(r ...int) {}
+
+func (c *Client) StartRun() {}
 `), 0o600))
 	r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "."})
 	require.NoError(t, err)
@@ -122,15 +136,18 @@ func New(x float64) float64 { return x }
 	require.NoError(t, err, string(out))
 	text := string(files["client.go"])
 	for _, part := range []string{"`json:\"世界\"`", "string `json:\"Text\"`", "`json:\"-,\"`", "By map[string]int", "Close_(ctx", "func (r *ClientRef) Then(",
-		"type Page struct", "QueryClient(ctx context.Context, p Page)", "QueryClient_(ctx", "Error_ string", "const WithID_ = 3"} {
+		"type Page struct", "QueryClient(ctx context.Context, p Page)", "QueryClient_(ctx", "Error_ string", "const WithID_ = 3",
+		"type RunHandle struct {\n\tN ", "StartRun(ctx context.Context) error", "StartRun_(ctx context.Context, r_ ...int)", "AttachRun_(id string) *RunHandle_"} {
 		require.Contains(t, text, part)
 	}
 	require.NotContains(t, text, "None")
+	require.NotContains(t, text, "Cancel(", "no process has a context")
 
 	files, err = Options{Constants: r.Constants}.TypeScript(api, "client")
 	require.NoError(t, err)
 	module := string(files["client.js"])
-	for _, part := range []string{"async then_(x, options)", "async close(results_, transport_, refer_, ctx, err, r, options)", "async close(all = '', options)", "conform(await ", "const Math_ = 2"} {
+	for _, part := range []string{"async then_(x, options)", "async close(results_, transport_, refer_, ctx, err, r, options)", "async close(all = '', options)", "conform(await ", "const Math_ = 2",
+		"async startRun(options)", "async startRun_(r = [], options)", "attachRun_(id)"} {
 		require.Contains(t, module, part)
 	}
 	require.Contains(t, string(files["client.d.ts"]), "export interface Date_ {")

@@ -36,8 +36,12 @@ type function struct {
 	short   string // such as BuyItem
 	params  []*value
 	results []*value
-	creates string // entity type
+	creates string   // entity type
+	process *process // nil for a transaction
 }
+
+// A process describes a function with the directive //sfc:process.
+type process struct{ Cancelable bool }
 
 // isVariadic reports whether the last parameter stands for any number of arguments.
 func (f *function) isVariadic() bool { return len(f.params) > 0 && f.params[len(f.params)-1].Optional }
@@ -100,6 +104,7 @@ type operation struct {
 	Arguments []*value `json:"x-sfc-parameters"`
 	Results   []*value `json:"x-sfc-results"`
 	Creates   string   `json:"x-sfc-creates"`
+	Process   *process `json:"x-sfc-process"`
 }
 
 // describe reads the description of an API in OpenAPI, as GET /openapi.json returns it.
@@ -145,7 +150,7 @@ func (p *program) add(path []string, does map[string]*operation) {
 	if post == nil || post.Arguments == nil {
 		return
 	}
-	f := &function{name: path[0], short: path[0], params: post.Arguments, results: post.Results, creates: post.Creates}
+	f := &function{name: path[0], short: path[0], params: post.Arguments, results: post.Results, creates: post.Creates, process: post.Process}
 	if len(path) == 1 {
 		p.funcs = append(p.funcs, f)
 		return

@@ -24,6 +24,7 @@ type goWriter struct {
 	taken   map[string]bool   // identifiers of the package
 	names   map[string]string // of types, by the references to them
 	methods map[string]bool   // names of the methods of Client
+	last    []func()          // write what gets its names after all others
 }
 
 // packageMembers are the identifiers that the package of a client has in any case.
@@ -53,6 +54,10 @@ func (o Options) Go(openAPI []byte, name string) (map[string][]byte, error) {
 	w.errorTypes()
 	w.queries()
 	w.constants(o.Constants)
+	w.processes("c *Client", `""`, w.methods, w.funcs)
+	for _, write := range w.last {
+		write()
+	}
 	head := fmt.Sprintf(marker+`
 // Package %s is a client of the program %s. Each call is one transaction, which takes effect once even if the connection breaks.
 package %s
@@ -67,7 +72,7 @@ import (
 		return nil, fmt.Errorf("client in Go: %w", err)
 	}
 	files := map[string][]byte{"client.go": text}
-	for _, file := range []string{"transport.go", "transport_proxy.go", "typed.go"} {
+	for _, file := range []string{"transport.go", "transport_process.go", "transport_proxy.go", "typed.go"} {
 		source, err := api.Typed.ReadFile(file)
 		if err != nil {
 			return nil, err
@@ -184,29 +189,44 @@ func (r *%[1]s) Watch(ctx context.Context) iter.Seq2[*%[2]s, error] {
 	for _, f := range e.methods {
 		w.function("r *"+ref, "r.t", "r.key", unique(taken, exported(f.short)), f)
 	}
+	w.last = append(w.last, func() { w.processes("r *"+ref, "r.key", taken, e.methods) })
 }
 
 // function writes a method that sends a request. receiver, transport and key are Go text.
 func (w *goWriter) function(receiver, transport, key, name string, f *function) {
-	taken := map[string]bool{"ctx": true, "err": true, receiver[:1]: true, "context": true, "any": true, "nil": true, "error": true}
+	taken := localNames(receiver[:1])
 	params, args := w.parameters(taken, f)
-	var results, into strings.Builder
+	results, into := w.results(taken, f)
+	w.linef("\n// %s calls %s.", name, f.name)
+	invoke := "invoke"
+	if f.process != nil {
+		invoke = "invokeProcess"
+		w.linef("// That runs as a process, which goes on if ctx ends first, and may consist of several transactions.")
+	}
+	call := fmt.Sprintf("%s.%s(ctx, %q, %s, []any{%s}%s)", transport, invoke, f.name, key, args, into)
+	if len(f.results) == 0 {
+		w.linef("func (%s) %s(ctx context.Context%s) error {\nreturn %s\n}", receiver, name, params, call)
+		return
+	}
+	w.linef("func (%s) %s(ctx context.Context%s) (%serr error) {\nerr = %s\nreturn\n}", receiver, name, params, results, call)
+}
+
+// localNames returns the names that the parameters and results of a method cannot have.
+func localNames(receiver string) map[string]bool {
+	return map[string]bool{"ctx": true, "err": true, receiver: true, "context": true, "any": true, "nil": true, "error": true}
+}
+
+// results returns the results of a function, each before a comma, and their addresses, each after one. It adds the names to taken.
+func (w *goWriter) results(taken map[string]bool, f *function) (results, into string) {
 	for _, r := range f.results {
 		id := "result"
 		if r.Name != "_" && r.Name != "" {
 			id = r.Name
 		}
 		id = unique(taken, id)
-		fmt.Fprintf(&results, "%s %s, ", id, w.typeOf(r.Schema))
-		fmt.Fprintf(&into, ", &%s", id)
+		results, into = results+id+" "+w.typeOf(r.Schema)+", ", into+", &"+id
 	}
-	call := fmt.Sprintf("%s.invoke(ctx, %q, %s, []any{%s}%s)", transport, f.name, key, args, &into)
-	w.linef("\n// %s calls %s.", name, f.name)
-	if len(f.results) == 0 {
-		w.linef("func (%s) %s(ctx context.Context%s) error {\nreturn %s\n}", receiver, name, params, call)
-		return
-	}
-	w.linef("func (%s) %s(ctx context.Context%s) (%serr error) {\nerr = %s\nreturn\n}", receiver, name, params, &results, call)
+	return results, into
 }
 
 // parameters returns the parameters of a function, each after a comma, and the list of their names. It adds the names to taken.

@@ -105,6 +105,11 @@ export class Client {
 		w.function(unique(w.methods, camel(f.short)), "undefined", f)
 	}
 	types := w.queries()
+	w.starts("undefined", w.methods, w.funcs)
+	w.attaches(w.funcs)
+	for _, e := range w.entities {
+		w.attaches(e.methods)
+	}
 	fmt.Fprint(&w.code, "}\n")
 	fmt.Fprint(&w.types, "}\n", types)
 	w.declareAll(w.names, w.declare)
@@ -157,6 +162,7 @@ export class %s {
 	for _, f := range e.methods {
 		w.function(unique(taken, camel(f.short)), "this.key", f)
 	}
+	w.starts("this.key", taken, e.methods)
 	fmt.Fprint(&w.code, "}\n")
 	fmt.Fprint(&w.types, "}\n")
 }
@@ -167,6 +173,18 @@ var reserved = strings.Fields(`arguments await catch class debugger delete do en
 
 // function writes a method that sends a request. key is JavaScript text.
 func (w *tsWriter) function(name, key string, f *function) {
+	params, args, types := w.parameters(f)
+	send, doc := "call", ""
+	if f.process != nil {
+		send, doc = "run", " That runs as a process, which goes on if the signal aborts, and may consist of several transactions."
+	}
+	result, body := w.returning(f, fmt.Sprintf("this[transport].%s(%s, %s, [%s], options)", send, quoted(f.name), key, args))
+	fmt.Fprintf(&w.code, "\n  async %s(%s) {\n    %s\n  }\n", name, params, body)
+	fmt.Fprintf(&w.types, "  /** Calls %s.%s */\n  %s(%s): Promise<%s>\n", f.name, doc, name, types, result)
+}
+
+// parameters returns the parameters of a method in JavaScript, the arguments of its request, and its parameters in TypeScript.
+func (w *tsWriter) parameters(f *function) (declared, passed, typed string) {
 	taken := maps.Clone(w.taken)
 	for _, word := range reserved {
 		taken[word] = true
@@ -186,8 +204,12 @@ func (w *tsWriter) function(name, key string, f *function) {
 		}
 	}
 	params, types = append(params, "options"), append(types, "options?: Options")
-	call := fmt.Sprintf("this[transport].call(%s, %s, [%s], options)", quoted(f.name), key, strings.Join(args, ", "))
-	result, into := "void", ""
+	return strings.Join(params, ", "), strings.Join(args, ", "), strings.Join(types, ", ")
+}
+
+// returning returns the type of a function's results, and the statements that return them. call is an expression for the promise of the response.
+func (w *tsWriter) returning(f *function, call string) (result, into string) {
+	result = "void"
 	switch len(f.results) {
 	case 0:
 		into = "await " + call
@@ -205,8 +227,7 @@ func (w *tsWriter) function(name, key string, f *function) {
 		result = "[" + strings.Join(parts, ", ") + "]"
 		into = fmt.Sprintf("const results = await %s\n    return [%s]", call, strings.Join(values, ", "))
 	}
-	fmt.Fprintf(&w.code, "\n  async %s(%s) {\n    %s\n  }\n", name, strings.Join(params, ", "), into)
-	fmt.Fprintf(&w.types, "  /** Calls %s. */\n  %s(%s): Promise<%s>\n", f.name, name, strings.Join(types, ", "), result)
+	return result, into
 }
 
 // wrap returns text for the value of an expression, with the declared types: floats are numbers, and references are in place of keys. Keys

@@ -17,7 +17,7 @@ export interface Options {
   signal?: AbortSignal
 }
 
-/** An error that the program has answered with. The request has changed nothing, unless the code is Unavailable: then it may have run. */
+/** An error that the program has answered with. The request has changed nothing, unless it has called a process, or the code is Unavailable: then it may have run. */
 export class ProgramError extends Error {
   /** Application if the method has returned an error; Panic, NotFound, InvalidArgument, … */
   readonly code: string

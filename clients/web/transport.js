@@ -1,4 +1,4 @@
-/** An error that the program has answered with. The request has changed nothing, unless the code is Unavailable: then it may have run. */
+/** An error that the program has answered with. The request has changed nothing, unless it has called a process, or the code is Unavailable: then it may have run. */
 export class ProgramError extends Error {
   constructor(problem) {
     super(`${problem.code}: ${problem.detail}`)
@@ -34,8 +34,12 @@ function proxyError({ status, headers }, text) {
 /** Returns the pause that a proxy has asked for with an error. */
 const retryAfter = error => error?.[proxy]?.after ?? 0
 
+/** Returns whether an error says that a process has stopped. Whatever the code, it has had effects, and only an operator can make it go on. */
+const hasStopped = error => error instanceof ProgramError && error.code !== 'Application' && error.message.includes(' has stopped: after `sfc ps retry ')
+
 /** Returns whether a request that has ended with an error can have another outcome if it is sent again. */
-const repeatable = error => !(error instanceof ProgramError) || (error[proxy]?.temporary ?? ['Overloaded', 'Unavailable'].includes(error.code))
+const repeatable = error =>
+  !(error instanceof ProgramError) || (error[proxy]?.temporary ?? (['Overloaded', 'Unavailable'].includes(error.code) && !hasStopped(error)))
 
 /** Returns what a promise returns, unless the signal aborts before. */
 function unlessAborted(signal, promise) {
@@ -76,6 +80,12 @@ const digits = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_
 function newID(ahead = 0) {
   const second = Math.floor((Date.now() + ahead) / 1000).toString(32).toUpperCase().padStart(8, '0')
   return `call-${second}${Array.from(crypto.getRandomValues(new Uint8Array(22)), n => digits[n & 63]).join('')}`
+}
+
+/** Refuses an id that the answer might not repeat. */
+function checkID(id) {
+  if (typeof id === 'string' && /^[!-~]{1,255}$/.test(id)) return
+  throw new ProgramError({ code: 'InvalidArgument', detail: `request id "${String(id)}": want a string of 1 to 255 visible ASCII characters` })
 }
 
 // Integers that a number cannot hold travel as texts with this mark while JSON is written or read.
@@ -180,6 +190,8 @@ async function * linesOf(response) {
 
 const connections = 6 // for the requests that are made at the same time; a browser opens no more
 const maxFlushes = 32 // beyond it requests gather, or the retries of a large batch would each open a connection
+const maxRounds = 2 // of waits for processes; they leave a browser connections for other requests
+const shortestRound = 100 // in milliseconds
 
 /** Sends requests to a program. Those that are made at the same time travel together. */
 class Transport {
@@ -187,6 +199,9 @@ class Transport {
   #settings
   #waiting = [] // requests to send together
   #flushes = 0 // that are under way
+  #waiters = new globalThis.Set() // for processes, to send in the next round
+  #nextRound // its timer
+  #rounds = [] // that are under way, oldest first
   #maxBatch = 64 << 10 // in characters; proxies limit the length of a body, and nginx may not forward the rest of a long one
   #ahead = 0 // how far the clock of the program is ahead of the one here, in milliseconds
 
@@ -208,12 +223,109 @@ class Transport {
     throw problem?.code && problem.status === response.status && !diverted ? new ProgramError(problem) : proxyError(response, text)
   }
 
-  /** Sends a request, and returns its result. If there is no answer, it sends the request again, with the same id. */
-  call(method, key, args, { id: chosen, signal } = {}) {
-    if (chosen != null && !(typeof chosen === 'string' && /^[!-~]{1,255}$/.test(chosen))) { // the answer might not have the same id
-      throw new ProgramError({ code: 'InvalidArgument', detail: `request id "${String(chosen)}": want a string of 1 to 255 visible ASCII characters` })
+  /** Sends a request, and returns its result. */
+  call(method, key, args, options) {
+    return this.#result(this.#request(method, key, args, options), method, options)
+  }
+
+  /** Is like call for a function that runs as a process. It must not wait in its batch, whose connection other requests need. */
+  run(method, key, args, options) {
+    return this.#result(this.#request(method, key, args, options, true), method, options)
+  }
+
+  async #result(response, method, options) {
+    const { id, location, result } = await response
+    return location ? this.#wait(method, id, options) : result
+  }
+
+  /** Starts a process, and returns the id of the request. */
+  async start(method, key, args, options) {
+    return (await this.#request(method, key, args, options, true)).id
+  }
+
+  /** Returns the handle of a process. typed converts the promise of its result. */
+  handle(method, id, typed) {
+    checkID(id)
+    const cancel = async ({ signal } = {}) => {
+      const path = `${this.#path('requests', id)}/cancel`
+      await repeat(signal, async () => textOf(await this.#fetch(path, { method: 'POST', signal })))
     }
-    const rest = encode({ method, key: key === undefined ? undefined : keyText(key), arguments: args }).slice(1)
+    return { id, wait: options => typed(this.#wait(method, id, options)), cancel }
+  }
+
+  /** Returns the result of a process. That outlasts a failure of the server, so only the signal ends the attempts. */
+  async #wait(method, id, { signal } = {}) {
+    const line = JSON.stringify({ id, method, attach: true })
+    for (let pause = firstPause; ; pause = Math.min(2 * pause, maxPause)) {
+      signal?.throwIfAborted()
+      const waiter = { id, line }
+      let least = 0
+      try {
+        const answer = await unlessAborted(signal, new Promise((resolve, reject) => {
+          this.#waiters.add(Object.assign(waiter, { resolve, reject }))
+          this.#nextRound ??= setTimeout(() => this.#beginRound())
+        }))
+        if (!answer.location) return answer.result
+        pause = firstPause
+      } catch (error) {
+        if (signal?.aborted || !repeatable(error)) throw error
+        least = retryAfter(error)
+      } finally {
+        this.#waiters.delete(waiter)
+        waiter.round?.waiters.delete(waiter)
+        if (signal?.aborted && waiter.round?.waiters.size === 0) waiter.round.end()
+      }
+      await sleep(signal, least, pause)
+    }
+  }
+
+  /**
+   * Sends the new waiters together. If there are too many rounds, the new one replaces the youngest and takes its waiters. The older ones run to
+   * their ends, so each waiter gets its answer however slow the network is.
+   */
+  async #beginRound() {
+    this.#nextRound = undefined
+    if (this.#waiters.size === 0) return
+    const replaced = this.#rounds[maxRounds - 1]
+    if (replaced?.until > performance.now()) {
+      this.#nextRound = setTimeout(() => this.#beginRound(), firstPause)
+      return
+    }
+    replaced?.end()
+    const waiters = new globalThis.Set([...replaced?.waiters ?? [], ...this.#waiters])
+    this.#waiters.clear()
+    const batches = []
+    const forget = () => { this.#rounds = this.#rounds.filter(r => r !== round) }
+    const end = () => {
+      forget()
+      for (const b of batches) b.exchange.abort()
+    }
+    const round = { waiters, end, until: performance.now() + shortestRound + waiters.size / 4 }
+    this.#rounds.push(round)
+    for (const w of waiters) {
+      w.round = round
+      const fits = b => b.byID.has(w.id) ? b.byID.get(w.id)[0].line === w.line : b.length + w.line.length < this.#maxBatch
+      if (!batches.some(fits)) batches.push({ byID: new Map(), length: 0, exchange: new globalThis.AbortController() })
+      const b = batches.find(fits) ?? batches.at(-1)
+      if (!b.byID.has(w.id)) {
+        b.byID.set(w.id, [])
+        b.length += w.line.length + 1
+      }
+      b.byID.get(w.id).push(w)
+    }
+    const request = same => ({
+      ...same[0],
+      resolve: answer => same.forEach((w, i) => w.resolve(i === 0 ? answer : structuredClone(answer))),
+      reject: error => same.forEach(w => w.round === round && w.reject(error)),
+    })
+    await Promise.all(batches.map(b => this.#post(Array.from(b.byID.values(), request), b.exchange)))
+    forget()
+  }
+
+  /** Sends a request, and returns its answer. If there is none, it sends the request again, with the same id. */
+  #request(method, key, args, { id: chosen, signal } = {}, async) {
+    if (chosen != null) checkID(chosen)
+    const rest = encode({ method, key: key === undefined ? undefined : keyText(key), async, arguments: args }).slice(1)
     let id = chosen
     let sent, renew, final
     let unknown // the last error after which the request may have run
@@ -223,6 +335,7 @@ class Transport {
       try {
         return await this.#send(id, `{"id":${JSON.stringify(id)},${rest}`)
       } catch (error) {
+        if (hasStopped(error)) throw error
         // These answers are final for the id, and the request has not run. An id can only have expired at once if the clock here is wrong.
         renew = chosen === undefined && error.id === id && (error.code === 'Conflict' || (error.code === 'Expired' && !sent))
         if (renew) id = unknown = undefined
@@ -235,7 +348,7 @@ class Transport {
         throw (unaware.includes(error.code) || !error.id) && unknown ? unknown : error
       }
     }
-    return repeat(signal, attempt, error => !final && (renew || repeatable(error)))
+    return repeat(signal, attempt, error => !final && !hasStopped(error) && (renew || repeatable(error)))
   }
 
   #send(id, line) {
@@ -278,18 +391,17 @@ class Transport {
   }
 
   /** Sends a batch, and settles its requests. If some have no answer, it returns the reason. */
-  async #post(batch) {
+  async #post(batch, exchange = new globalThis.AbortController()) {
     const requests = new Map(batch.map(r => [r.id, r]))
     const body = batch.map(r => r.line).join('\n')
-    const exchange = new globalThis.AbortController()
     let failure = new Error('the program has closed the connection')
     try {
       for await (const text of linesOf(await this.#fetch('/v1/requests', { method: 'POST', body, signal: exchange.signal }))) {
         const answer = decode(text)
         const request = requests.get(answer.id)
         requests.delete(answer.id)
-        if (answer.code) request?.reject(new ProgramError(answer))
-        else request?.resolve(answer.result)
+        if (answer.code && !answer.location) request?.reject(new ProgramError(answer))
+        else request?.resolve(answer)
       }
     } catch (error) {
       failure = error

@@ -12,7 +12,7 @@ import (
 
 // Typed has the sources that are part of typed clients.
 //
-//go:embed transport.go transport_proxy.go typed.go
+//go:embed transport.go transport_process.go transport_proxy.go typed.go
 var Typed embed.FS
 
 // A Stream sends requests of many callers over one connection, as typed clients do: it repeats them until they have an answer. It is safe
@@ -25,7 +25,7 @@ func (c *Client) Stream() *Stream { return &Stream{newTransport(c.Endpoint, With
 // Call sends a request. An error means that no valid response arrived, so it is unknown whether the request ran. Errors of the API are in
 // the Answer.
 func (s *Stream) Call(ctx context.Context, r Request) (Answer, error) {
-	x, err := s.request(r)
+	x, err := requestOf(r)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -35,7 +35,7 @@ func (s *Stream) Call(ctx context.Context, r Request) (Answer, error) {
 
 // CallOnce sends a request like [Stream.Call], but over a connection of its own, and only once.
 func (s *Stream) CallOnce(ctx context.Context, r Request) (Answer, error) {
-	x, err := s.request(r)
+	x, err := requestOf(r)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -47,6 +47,9 @@ func (s *Stream) CallOnce(ctx context.Context, r Request) (Answer, error) {
 		return answerOf(x.id, nil, err)
 	}
 	result, err := resultOf(line, x.id)
+	if errors.Is(err, errRunning) {
+		return s.Attach(ctx, x.id)
+	}
 	return answerOf(x.id, result, err)
 }
 
@@ -57,7 +60,7 @@ func (s *Stream) CallRaw(ctx context.Context, method, key string, arguments []by
 	return answerOf(x.id, result, err)
 }
 
-func (s *Stream) request(r Request) (*request, error) {
+func requestOf(r Request) (*request, error) {
 	arguments, err := json.Marshal(append([]any{}, r.Args...))
 	x := &request{id: r.ID, method: r.Name, key: r.Key, arguments: arguments, deadline: r.Deadline}
 	if r.Type != "" {

@@ -39,6 +39,7 @@ type transport struct {
 	ahead    atomic.Int64  // how far the clock of the program is ahead of the one here, in nanoseconds
 	http     http.Client   // for states, and for requests that are sent alone
 	slots    chan struct{} // semaphore for the requests that are sent alone
+	waits    chan struct{} // likewise for those that wait for a process
 
 	mu     sync.Mutex
 	conn   *connection // the last one; nil before the first request
@@ -47,7 +48,7 @@ type transport struct {
 }
 
 func newTransport(endpoint func() string, options ...Option) *transport {
-	t := &transport{endpoint: endpoint, slots: make(chan struct{}, maxAlone)}
+	t := &transport{endpoint: endpoint, slots: make(chan struct{}, maxAlone), waits: make(chan struct{}, maxWaitsAlone)}
 	for _, o := range options {
 		o(t)
 	}
@@ -64,6 +65,10 @@ type request struct {
 	arguments []byte // JSON: an array, or an object with their names
 	deadline  time.Time
 	doubt     error // set by call: the last error after which the request may have run
+
+	process bool // the function is known to run as a process
+	async   bool // the response does not wait for the process
+	attach  bool // the request starts nothing, and asks for the result of the process with its id
 }
 
 // Times of repetitions. The pause doubles with each attempt.
@@ -112,7 +117,7 @@ func wait(ctx context.Context, least, pause time.Duration) bool {
 func repeatable(err error) bool {
 	var e *Error
 	if errors.As(err, &e) {
-		return e.Code == "Overloaded" || e.Code == "Unavailable" && !migrationFailed(e.Message)
+		return (e.Code == "Overloaded" || e.Code == "Unavailable" && !migrationFailed(e.Message)) && !hasStopped(e.Code, e.Message)
 	}
 	if p := (*proxyError)(nil); errors.As(err, &p) {
 		return p.temporary()
@@ -129,7 +134,7 @@ func migrationFailed(message string) bool {
 var unaware = []string{"Overloaded", "DeadlineExceeded", "Expired", "Unauthenticated", "PermissionDenied"}
 
 // call sends a request, and returns its result as JSON. If there is no answer, it sends the request again, with the same id. So the request takes
-// effect at most once. If r has no id, call sets it.
+// effect at most once. If r has no id, call sets it. If the request starts a process, call waits for that unless r.async is set.
 //
 // Once an attempt may have run, only an answer of the program that has looked up the id ends the doubt.
 func (t *transport) call(ctx context.Context, r *request) (result json.RawMessage, err error) {
@@ -137,18 +142,21 @@ func (t *transport) call(ctx context.Context, r *request) (result json.RawMessag
 		r.deadline = until
 	}
 	chosen, sent := r.id != "", false
+	startOnly, running := r.async, false
 	var unknown error // the last one after which the request may have run
 	err = repeat(ctx, func() (again bool, err error) {
 		if r.id == "" {
 			r.id, sent = t.ids.next(time.Now().Add(time.Duration(t.ahead.Load()))), false
 		}
 		result, err = t.send(ctx, r)
-		if err == nil {
+		if running = errors.Is(err, errRunning); err == nil || running {
 			return false, nil
 		}
 		again = repeatable(err)
 		var e *Error
 		switch errors.As(err, &e); {
+		case e != nil && hasStopped(e.Code, e.Message):
+			unknown = nil
 		case e == nil || e.Code == "Unavailable":
 			unknown = err
 		case unknown != nil && e.ID == "": // the connection was refused, which says nothing about the request
@@ -162,11 +170,14 @@ func (t *transport) call(ctx context.Context, r *request) (result json.RawMessag
 		sent = true
 		return again, err
 	})
+	if running && !startOnly {
+		return t.await(ctx, r.id, r.method)
+	}
 	r.doubt = unknown
 	return result, err
 }
 
-// send sends a request once. If it has an answer, the error is nil or an [*Error]. Otherwise it is unknown whether the request has run.
+// send sends a request once. If it has an answer, the error is nil, errRunning or an [*Error]. Otherwise it is unknown whether the request has run.
 func (t *transport) send(ctx context.Context, r *request) (json.RawMessage, error) {
 	if !utf8.ValidString(r.key) {
 		return nil, &Error{Code: "InvalidArgument", Message: fmt.Sprintf("key %q is not valid UTF-8", r.key), Method: r.method}
@@ -212,12 +223,11 @@ func (t *transport) setAlone(alone bool) {
 
 // sendAlone sends a request in an HTTP request of its own, and returns the line with the answer.
 func (t *transport) sendAlone(ctx context.Context, r *request) ([]byte, error) {
-	select {
-	case t.slots <- struct{}{}:
-		defer func() { <-t.slots }()
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	slots, err := t.takeSlot(ctx, r)
+	if err != nil {
+		return nil, err
 	}
+	defer func() { <-slots }()
 	body, err := t.do(ctx, http.MethodPost, "/v1/requests", r.appendLine(nil), silence)
 	if err != nil {
 		return nil, err
@@ -305,10 +315,14 @@ func resultOf(answer []byte, id string) (json.RawMessage, error) {
 	}
 	var a struct {
 		Error
-		Result json.RawMessage
+		Result   json.RawMessage
+		Location string
 	}
 	if err := json.Unmarshal(answer, &a); err != nil {
 		return nil, fmt.Errorf("answer %.200q: %w", answer, err)
+	}
+	if a.Location != "" {
+		return nil, errRunning
 	}
 	if a.Code != "" {
 		return nil, &a.Error
@@ -500,6 +514,9 @@ func (c *connection) send(ctx context.Context, r *request) ([]byte, error) {
 	for c.calls[r.id] != nil { // the answers to both could not be told apart
 		other := c.calls[r.id]
 		c.mu.Unlock()
+		if r.async { // the other one may wait for the process
+			return nil, errNoStream
+		}
 		select {
 		case <-other.done:
 		case <-ctx.Done():
@@ -639,6 +656,12 @@ func (r *request) appendLine(b []byte) []byte {
 	}
 	if !r.deadline.IsZero() {
 		b = append(r.deadline.UTC().AppendFormat(append(b, `,"deadline":"`...), time.RFC3339Nano), '"')
+	}
+	if r.async {
+		b = append(b, `,"async":true`...)
+	}
+	if r.attach {
+		b = append(b, `,"attach":true`...)
 	}
 	if len(r.arguments) > 0 {
 		b = append(append(b, `,"arguments":`...), r.arguments...)

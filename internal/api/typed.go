@@ -23,7 +23,7 @@ import (
 )
 
 // An Error is the answer to a request that has failed, and has changed nothing. If Code is Unavailable, the request may also have run,
-// without an answer.
+// without an answer. If the request has called a process, the steps that this has taken keep their effects.
 type Error struct {
 	Code    string   `json:"code"`             // Application if the method has returned an error; Panic, NotFound, InvalidArgument, …
 	Message string   `json:"detail"`           // of the error that the method has returned, for example
@@ -92,13 +92,22 @@ func WithID(ctx context.Context, id string) context.Context {
 
 // invoke calls a method or function, and decodes its results into the variables that results point to.
 func (t *transport) invoke(ctx context.Context, method, key string, arguments []any, results ...any) error {
-	text, err := json.Marshal(arguments)
+	return t.invokeAs(ctx, &request{method: method, key: key}, arguments, results)
+}
+
+// invokeAs is like invoke for a request that lacks only its id and its arguments.
+func (t *transport) invokeAs(ctx context.Context, r *request, arguments, results []any) (err error) {
+	r.arguments, err = json.Marshal(arguments)
 	if err != nil {
-		return &Error{Code: "InvalidArgument", Message: fmt.Sprintf("arguments of %s: %v", method, err), Method: method}
+		return &Error{Code: "InvalidArgument", Message: fmt.Sprintf("arguments of %s: %v", r.method, err), Method: r.method}
 	}
-	id, _ := ctx.Value(idKey{}).(string)
-	r := &request{id: id, method: method, key: key, arguments: text}
+	r.id, _ = ctx.Value(idKey{}).(string)
 	answer, err := t.call(ctx, r)
+	return t.decode(r, answer, err, results)
+}
+
+// decode passes the outcome of r on to its caller.
+func (t *transport) decode(r *request, answer json.RawMessage, err error, results []any) error {
 	var e *Error
 	if errors.As(err, &e) && e.Fields != nil {
 		e.t = t
@@ -114,7 +123,7 @@ func (t *transport) invoke(ctx context.Context, method, key string, arguments []
 		err = json.Unmarshal(answer, &results)
 	}
 	if err != nil {
-		return fmt.Errorf("%s has run, but its result is not the expected one (is this client of the same version as the program?): %w", method, err)
+		return fmt.Errorf("%s has run, but its result is not the expected one (is this client of the same version as the program?): %w", r.method, err)
 	}
 	for _, r := range results {
 		bind(reflect.ValueOf(r), t)

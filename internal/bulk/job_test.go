@@ -239,3 +239,16 @@ func TestJournalOfFormat1(t *testing.T) {
 	_, err = Open(t.Context(), x.dir, x.name, j.method, 0, nil)
 	require.ErrorContains(t, err, "it has format 2, and this sfc reads format 1")
 }
+
+func TestAStoppedProcessKeepsItsID(t *testing.T) {
+	x := newTester(t)
+	x.Retry = true
+	ids := map[string]bool{}
+	x.refuse = func(r api.Line) string {
+		ids[r.ID] = true
+		return "Panic why (process 1 has stopped: after `sfc ps retry 1`, ask again with the same id)"
+	}
+	x.want("a,1", "Panic", "")
+	x.want("a,1", "Panic", "")
+	require.Len(t, ids, 1)
+}

@@ -85,6 +85,7 @@ func (r *run) attempt(ctx context.Context, x item, before entry) (Outcome, error
 	switch {
 	case a.Code == "":
 		e.State = done
+	case a.Stopped(): // an operator can retry the process, so no later run may start another one
 	case a.MigrationFailed(): // other entities are not affected, and the next run sends the request again
 		e = before
 	case a.Code == "Unavailable":
