@@ -166,6 +166,8 @@ func playOne(t T, s Session, surface calls.Surface, r *calls.Request, id string)
 		return mustAnswer(t, r.Text)(s.State(t.Context(), r.Type, r.Key))
 	case r.Advance != nil:
 		return mustAnswer(t, r.Text)(s.Advance(t.Context(), *r.Advance))
+	case surface.IsProcess(r):
+		return mustAnswer(t, r.Text)(surface.DoProcess(t.Context(), s.Raw, r, id))
 	}
 	request := Request(surface.Request(r)).With(id)
 	return mustAnswer(t, r.Text)(s.Call(t.Context(), request))
@@ -271,6 +273,9 @@ func isUnwritten(state string, a Answer) bool { return state == "null" && a.Code
 func normal(a Answer) string {
 	if a.Code == "" {
 		return canonical(a.Value)
+	}
+	if a.Stopped() { // without the advice, which has the id of the process
+		a.Detail, _, _ = strings.Cut(a.Detail, " (process ")
 	}
 	return NormalError(a.Code, a.Detail)
 }

@@ -9,13 +9,13 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/driver"
 	"github.com/stateful-entities/sfc/frontend/plain"
 	"github.com/stateful-entities/sfc/internal/api"
@@ -82,6 +82,8 @@ func play(t testing.TB, p *process, program string, c *testCase, functions map[s
 func playAt(t testing.TB, p *process, program string, c *testCase, functions map[string][]parameter, later time.Duration) record {
 	var r record
 	known := map[string]driver.Answer{}
+	changes := map[string]bool{} // the ids of processes, whose answers change
+	ids := (&conformance.Case{Script: c.script}).IDs()
 	var advanced time.Duration
 	pause := time.Second + later/1000 // other intervals between requests
 	if slices.ContainsFunc(c.script, func(r *calls.Request) bool { return r.Advance != nil }) {
@@ -97,16 +99,18 @@ func playAt(t testing.TB, p *process, program string, c *testCase, functions map
 			advanced += *request.Advance
 		}
 		a, seen := known[request.ID]
-		if !seen || request.ID == "" {
+		if !seen || request.ID == "" || request.Verb != "" || changes[request.ID] {
 			l := call(program, i, request, functions)
 			l.Time = l.Time.Add(later + time.Duration(i)*pause + advanced) // other times of day
-			l.ID = strconv.Itoa(i) + request.ID                            // the same for the oracle and the generated programs
+			l.ID = ids[i]                                                  // the same for the oracle and the generated programs
 			a = p.ask(t, l).Answer
 			known[request.ID] = a
+			changes[request.ID] = changes[request.ID] || request.Verb != "" || a.Error != nil && a.Error.Code == "Unavailable"
 		}
 		r.answers = append(r.answers, a)
 	}
 	r.states = p.ask(t, line{Request: driver.Request{Op: "states", Program: program}}).States
+	delete(r.states, "SfcSignal") // hidden records, such as those of canceled contexts: plain Go needs none
 	return r
 }
 

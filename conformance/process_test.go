@@ -124,6 +124,11 @@ func call(program string, n int, r *calls.Request, functions map[string][]parame
 	if r.Advance != nil {
 		l.Op = "advance"
 	}
+	if r.Verb == calls.Start {
+		l.Op = "begin"
+	} else if r.Verb != "" {
+		l.Op = r.Verb
+	}
 	if r.Type != "" {
 		l.Function = r.Type + "." + r.Name
 	}

@@ -165,6 +165,9 @@ func (h *Handler) description(w http.ResponseWriter, _ *http.Request) {
 	if x, forgets := h.exec.(interface{ IDRetention() time.Duration }); forgets {
 		w.Header().Set(api.HeaderRetention, strconv.FormatInt(int64(x.IDRetention()/time.Second), 10))
 	}
+	if h.clock != nil {
+		w.Header().Set(api.HeaderVirtualClock, "true")
+	}
 	w.Write(h.openAPI)
 }
 

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -16,20 +17,30 @@ import (
 func callCommand() *cli.Command {
 	return &cli.Command{
 		Name: "call", Usage: "send a request, or a script of requests, to a server",
-		ArgsUsage: "Type/key Method [argument…] | Function [argument…] | get Type/key",
+		ArgsUsage: "[start] Type/key Method [argument…] | [start] Function [argument…] | get Type/key | attach ID | cancel ID",
 		Description: "An argument is JSON, or a bare word that is converted to the type of the parameter.\n" +
+			"A call of a function with //sfc:process waits for its result. With start, it prints the request id instead.\n" +
+			"attach waits for the result of that request, and cancel ends the context of its process.\n" +
 			"With -f, each line of the file is a request with an optional expected response:\n\n" +
 			"    User/alice BuyItem 2 pen   => true\n" +
 			"    User/alice Deposit -5      => error Application \"negative\"",
 		Flags: append(endpointFlags(),
 			&cli.StringFlag{Name: "file", Aliases: []string{"f"}, Usage: "`script` of requests, or - for stdin"},
 			&cli.StringFlag{Name: "id", Usage: "request `id`; a repeated id takes effect once"},
+			&cli.DurationFlag{Name: "timeout", Usage: "stop waiting after this `duration`; a process goes on", DefaultText: "none"},
 			formatFlag(),
 		),
 		Action: func(c *cli.Context) error {
 			cl, err := client(c)
 			if err != nil {
 				return err
+			}
+			if d := c.Duration("timeout"); d < 0 {
+				return usage("--timeout: want a duration such as 30s, got %s", d)
+			} else if d > 0 {
+				var cancel context.CancelFunc
+				c.Context, cancel = context.WithTimeout(c.Context, d)
+				defer cancel()
 			}
 			if c.IsSet("file") {
 				return callScript(c, cl)
@@ -42,13 +53,15 @@ func callCommand() *cli.Command {
 // callOne sends the request on the command line.
 func callOne(c *cli.Context, client *calls.Client) error {
 	r, err := calls.NewRequest(each(c.Args().Slice(), calls.NewWord))
+	if err == nil {
+		err = r.SetID(c.String("id"))
+	}
 	if err != nil {
 		return usage("call: %v", err)
 	}
-	r.ID = c.String("id")
 	a, err := client.Do(c.Context, r)
 	if err != nil {
-		return unreachable(client, err)
+		return unanswered(c, client, err)
 	}
 	asJSON := c.String("format") == "json"
 	switch {
@@ -57,8 +70,16 @@ func callOne(c *cli.Context, client *calls.Client) error {
 	case asJSON:
 		return writeJSON(c.App.Writer, answerJSON(a))
 	}
-	fmt.Fprintln(c.App.Writer, string(a.Value))
+	fmt.Fprintln(c.App.Writer, printed(r, a))
 	return nil
+}
+
+// printed returns what the command prints for a request that has succeeded.
+func printed(r *calls.Request, a api.Answer) string {
+	if r.Verb == calls.Start {
+		return a.ID
+	}
+	return string(a.Value)
 }
 
 // callScript sends the requests of a script and reports unexpected responses.
@@ -74,11 +95,11 @@ func callScript(c *cli.Context, client *calls.Client) error {
 	asJSON := c.String("format") == "json"
 	failures, err := calls.Run(c.Context, script, client.Do, func(r *calls.Request, a api.Answer) {
 		if r.Want == nil && a.Code == "" && !asJSON {
-			fmt.Fprintln(c.App.Writer, string(a.Value))
+			fmt.Fprintln(c.App.Writer, printed(r, a))
 		}
 	})
 	if err != nil {
-		return unreachable(client, err)
+		return unanswered(c, client, err)
 	}
 	return reportScript(c, name, len(script), failures, asJSON)
 }

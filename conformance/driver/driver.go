@@ -23,7 +23,7 @@ import (
 
 // A Request is one line of input.
 type Request struct {
-	Op         string            `json:"op"` // call, advance, states, processes, or start (create an empty world for the program)
+	Op         string            `json:"op"` // call, begin (a process), attach, cancel, advance, states, processes, or start (create an empty world for the program)
 	Program    string            `json:"program"`
 	Driver     string            `json:"driver"`     // for start: direct, chaos or messages
 	Seed       uint64            `json:"seed"`       // for start: determines the order of messages
@@ -70,6 +70,7 @@ type world struct {
 	started int                // number of processes that were started
 	ran     int                // number of processes that have run
 	outside map[string]Outside // by the IDs of programs
+	callers map[string]*caller // by the ids of their requests
 	upgrade func() error       // replaces the program; nil if that is not wanted, or done
 
 	switches int       // see runner.Turn
@@ -82,8 +83,9 @@ type process struct {
 	runner.Start
 	id     int // number of the process
 	due    time.Time
-	stack  []byte // of a process that sleeps; nil if it has not begun
-	answer []byte // of the sleep
+	stack  []byte  // of a process that sleeps; nil if it has not begun
+	answer []byte  // of the sleep
+	caller *caller // nil unless a client has called it
 
 	tokens  []string // for which its goroutines listen
 	answers []runner.CallAnswer
@@ -129,11 +131,8 @@ func ServeLinked(in io.Reader, out io.Writer, programs map[string]func() *runner
 			}
 		case w == nil:
 			err = fmt.Errorf("program %q was not started", r.Program)
-		case r.Op == "call":
-			if err = w.advance(r.Time); err == nil {
-				a = w.call(r)
-				err = w.advance(r.Time)
-			}
+		case r.Op == "call", r.Op == "begin", r.Op == "attach", r.Op == "cancel":
+			a, err = w.serveCaller(r)
 		case r.Op == "advance":
 			if err = w.advance(r.Time); w.upgrade != nil {
 				if why := w.upgrade(); why != nil {
@@ -172,7 +171,7 @@ func start(r Request, program func() *runner.Program) (*world, error) {
 	if r.Limits.Depth == 0 {
 		r.Limits.Depth = depths[r.Driver]
 	}
-	w := &world{program: p, codec: jsonvalue.For(p), limits: r.Limits.OrDefault()}
+	w := &world{program: p, codec: jsonvalue.For(p), limits: r.Limits.OrDefault(), callers: map[string]*caller{}}
 	m := runner.NewMemory(p)
 	m.PageSize = pageSize
 	w.store = m
@@ -209,6 +208,13 @@ func (w *world) call(r Request) Answer {
 	if fn == nil {
 		return refused("NotFound", "no function %q", r.Function)
 	}
+	if r.Op == "begin" && !fn.Process {
+		return refused("InvalidArgument", "%s has no directive //sfc:process", fn.Name)
+	}
+	return w.callFunc(fn, r)
+}
+
+func (w *world) callFunc(fn *runner.Func, r Request) Answer {
 	if fn.Entity != nil {
 		if why := fn.Entity.KeyFault(r.Key); why != "" {
 			return refused("InvalidArgument", "%s: %s", fn.Entity.Name, why)
@@ -231,11 +237,22 @@ func (w *world) call(r Request) Answer {
 	if out.Err != nil {
 		return Answer{Error: &Failure{Code: out.Err.Code, Message: out.Err.Message, At: out.Err.At}, Output: output.String()}
 	}
-	results := out.Frame.Results()
-	if fn.HasError {
+	if fn.Process {
+		w.follow(c, out.Started[0])
+		return Answer{}
+	}
+	a := w.results(out.Frame)
+	a.Output = output.String()
+	return a
+}
+
+// results returns the answer for a function that has succeeded.
+func (w *world) results(f runner.Frame) Answer {
+	results := f.Results()
+	if f.Func().HasError {
 		results = results[:len(results)-1]
 	}
-	a := Answer{Results: []json.RawMessage{}, Output: output.String()}
+	a := Answer{Results: []json.RawMessage{}}
 	for _, result := range results {
 		text, err := w.codec.Variable(result, math.MaxInt)
 		if err != nil {
@@ -269,7 +286,7 @@ func (w *world) turn(p process) error {
 	if p.Func.Outside == runner.Wake {
 		return w.wake(p)
 	}
-	if _, messages := w.store.(*runner.Messages); !messages && !p.Func.Waits {
+	if _, messages := w.store.(*runner.Messages); !messages && !p.Func.Waits && p.caller == nil {
 		frame, err := w.program.DecodeFrame(p.Func, p.Arguments)
 		if err == nil { // if the request fails, it is undone
 			w.request(runner.Call{Func: p.Func, Key: p.Key, NilReference: p.Key == "", Frame: frame, Request: w.processRequest(p), Debug: &w.output})
@@ -280,7 +297,7 @@ func (w *world) turn(p process) error {
 	request := w.processRequest(p)
 	for {
 		request.ID = w.newID(request.ID)
-		end := w.proceed(w.limits, &runner.Turn{
+		end := w.proceedFor(p.caller, &runner.Turn{
 			Func: p.Func, Arguments: p.Arguments, Stack: p.stack, Answer: p.answer, Call: runner.Call{Func: p.Func, Key: p.Key, Request: request, Debug: &w.output},
 			NewID: func() string { return w.newID(request.ID) }, Ran: func(*runner.Call, bool) {},
 			Answers: p.answers, Tokens: p.tokens, Switches: w.switches,

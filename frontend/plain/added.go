@@ -268,10 +268,10 @@ func (a *addition) twin(fn *ast.FuncDecl) {
 		}
 	case constructor:
 		a.constructor(obj, copiesOnReturn(a.pkg, fn))
-		a.list(obj.Name(), obj.Name(), sig)
+		a.list(obj.Name(), obj.Name(), obj)
 	case function:
 		a.function(obj)
-		a.list(obj.Name(), obj.Name(), sig)
+		a.list(obj.Name(), obj.Name(), obj)
 	}
 }
 
@@ -297,18 +297,18 @@ func copiesOnReturn(p *packages.Package, fn *ast.FuncDecl) bool {
 
 // list adds a function to those that clients can request, if it is exported. The string expr is the function as a Go
 // expression, such as (*User).BuyItem.
-func (a *addition) list(name, expr string, sig *types.Signature) {
+func (a *addition) list(name, expr string, fn *types.Func) {
 	if !token.IsExported(name[strings.LastIndexByte(name, '.')+1:]) {
 		return
 	}
 	var params []string
-	for v := range sig.Params().Variables() {
+	for v := range fn.Signature().Params().Variables() {
 		if n, ok := types.Unalias(v.Type()).(*types.Named); ok && n.Obj().Pkg() != nil && n.Obj().Pkg().Path() == "context" {
 			continue
 		}
 		params = append(params, strconv.Quote(v.Name()))
 	}
-	fmt.Fprintf(&a.listed, "%q: {Params: []string{%s}, Fn: %s},\n", name, strings.Join(params, ", "), expr)
+	fmt.Fprintf(&a.listed, "%q: {Params: []string{%s}, Fn: %s, Process: %t},\n", name, strings.Join(params, ", "), expr, a.called[fn.FullName()])
 }
 
 // A callText holds the parts of a signature that the source of a wrapper needs.
@@ -385,10 +385,14 @@ func (a *addition) method(e *entity, m *types.Func, copies bool) {
 	if copies {
 		name = copyPrefix + name
 	} else {
-		a.list(e.name+"."+name, fmt.Sprintf("(*%s).%s", e.typ, name), m.Signature())
+		a.list(e.name+"."+name, fmt.Sprintf("(*%s).%s", e.typ, name), m)
 	}
 	if a.inProcess[m.FullName()] {
-		fmt.Fprintf(&a.code, "func (sfcR *%s) %s(%s) %s {\n%s\n}\n\n", e.typ, name, s.params, s.results, s.returning("sfcR"+own))
+		body := s.returning("sfcR" + own)
+		if a.called[m.FullName()] {
+			body = "defer sfcworld.Called(sfcR)()\n" + body
+		}
+		fmt.Fprintf(&a.code, "func (sfcR *%s) %s(%s) %s {\n%s\n}\n\n", e.typ, name, s.params, s.results, body)
 		return
 	}
 	a.wrapper(fmt.Sprintf("(sfcR *%s) %s", e.typ, name), s, s.unless("Local(sfcR)", "sfcR"+own),
@@ -415,7 +419,7 @@ func (a *addition) keyTwin(e *entity, m *types.Func) {
 }
 
 `, e.typ, key)
-	a.list(e.name+".Key", "sfcKeyOf"+e.typ, m.Signature())
+	a.list(e.name+".Key", "sfcKeyOf"+e.typ, m)
 }
 
 // constructor writes the wrapper of a constructor. If copies is set, the wrapper copies the state of the new entity.
@@ -423,8 +427,12 @@ func (a *addition) constructor(fn *types.Func, copies bool) {
 	a.wrapper(fn.Name(), a.signature(fn.Signature()), "", "EnterFunc()", ownPrefix+fn.Name(), fmt.Sprintf("sfcO0 = sfcworld.Create(%t, sfcO0)", copies))
 }
 
-// function writes the wrapper of a function. The wrapper begins a request, unless one is running.
+// function writes the wrapper of a function. The wrapper begins a request, unless one is running, or the function is a process that waits.
 func (a *addition) function(fn *types.Func) {
 	s := a.signature(fn.Signature())
+	if a.called[fn.FullName()] && a.waits[fn.FullName()] {
+		fmt.Fprintf(&a.code, "func %s(%s) %s {\ndefer sfcworld.Called[struct{}](nil)()\n%s\n}\n\n", fn.Name(), s.params, s.results, s.returning(ownPrefix+fn.Name()))
+		return
+	}
 	a.wrapper(fn.Name(), s, s.unless("Inside()", ownPrefix+fn.Name()), "EnterFunc()", ownPrefix+fn.Name(), "")
 }

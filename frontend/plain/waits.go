@@ -32,7 +32,8 @@ type waiting struct {
 	blocking  map[any]blocking          // the strongest operation in each function
 	names     map[any][]any             // the functions and literals that each function calls or uses as values, without starting them
 	methods   map[any]bool              // the methods of entities
-	exported  []any                     // the functions that clients can request
+	exported  []any                     // the functions that clients can request as transactions
+	called    map[any]bool              // those with the directive //sfc:process
 	inProcess map[any]bool              // the methods of entities that are no transactions, because they wait and only processes call them
 }
 
@@ -56,6 +57,7 @@ func (s *source) findWaiting() {
 		calls: map[any][]call{}, held: map[types.Object][]ast.Expr{}, owner: map[types.Object]any{}, loose: map[types.Object]bool{},
 		begun: map[ast.Expr]bool{}, parts: map[*ast.FuncLit]bool{}, waits: map[any]bool{}, near: map[string]bool{},
 		home: map[any]*packages.Package{}, blocking: map[any]blocking{}, names: map[any][]any{}, methods: map[any]bool{}, inProcess: map[any]bool{},
+		called: map[any]bool{},
 	}
 	for _, p := range s.all {
 		for _, f := range p.Syntax {
@@ -153,7 +155,9 @@ func (r *rewriter) findCalls(n ast.Node, in any) {
 				if how == method {
 					r.methods[fn.FullName()] = true
 				}
-				if how != notWrapped && fn.Exported() {
+				if isCalled(n) {
+					r.called[fn.FullName()], r.starts = true, true
+				} else if how != notWrapped && fn.Exported() {
 					r.exported = append(r.exported, fn.FullName())
 				}
 				r.findCalls(n.Body, fn.FullName())

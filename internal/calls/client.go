@@ -57,6 +57,9 @@ func (c *Client) Do(ctx context.Context, r *Request) (api.Answer, error) {
 	if r.Type == "" && c.surface.types[r.Name] {
 		return api.Answer{Code: "InvalidArgument", Detail: keyMissing(r)}, nil
 	}
+	if c.surface.IsProcess(r) {
+		return c.doProcess(ctx, r)
+	}
 	return c.stream.CallOnce(ctx, c.surface.Request(r))
 }
 

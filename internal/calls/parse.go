@@ -21,7 +21,9 @@
 // The word outside sets what a function outside of the program returns from now on: a value or an error variable. Several results are a
 // JSON array, and null stands for none. So a single result that is an array or null is in brackets, as in [[1,2]].
 //
-// In quotes, get, advance and outside are names of functions.
+// The word start before a request for a process does not wait for its result. `attach ID` gets that, and `cancel ID` ends its context.
+//
+// In quotes, get, advance, outside, start, attach and cancel are names of functions.
 //
 // [Parse] reads a script. [Run] runs it with any function that can do a request, such as [Client.Do].
 package calls
@@ -53,6 +55,7 @@ type Request struct {
 	Args []Word
 	Want *Want // expected answer; nil: any result that is not an error
 
+	Verb    string         // [Start], [Attach] or [Cancel]; "" for all other requests
 	Advance *time.Duration // moves the clock by this; nil for all other requests
 	Outside *api.Outside   // sets the results of a function outside of the program; nil for all other requests
 }
@@ -121,7 +124,9 @@ func parseLine(line string) (*Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.ID = id
+	if err := r.SetID(id); err != nil {
+		return nil, err
+	}
 	r.Text = strings.TrimSpace(line[:len(line)-len(s.rest)])
 	if arrow {
 		r.Text = strings.TrimSpace(strings.TrimSuffix(r.Text, "=>"))
@@ -160,7 +165,7 @@ func newOutside(r *Request) (*Request, error) {
 }
 
 // NewRequest returns the request that consists of the given words: `Type/key Method args…`, `Function args…`,
-// `get Type/key` or `advance DURATION`.
+// `get Type/key`, `advance DURATION`, `start` and a call, `attach ID` or `cancel ID`.
 func NewRequest(words []Word) (*Request, error) {
 	if len(words) == 0 {
 		return nil, errors.New("want Type/key Method, a function, or get Type/key")
@@ -171,6 +176,9 @@ func NewRequest(words []Word) (*Request, error) {
 	}
 	if target == "advance" && words[0].Bare {
 		return newAdvance(words[1:])
+	}
+	if words[0].Bare && (target == Start || target == Attach || target == Cancel) {
+		return newVerb(target, words[1:])
 	}
 	r := &Request{}
 	if r.Get = target == "get" && words[0].Bare; r.Get {

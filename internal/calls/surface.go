@@ -14,6 +14,7 @@ import (
 type Surface struct {
 	parameters map[string][]schema // by function or Type.Method
 	types      map[string]bool     // the entity types
+	processes  map[string]bool     // by function or Type.Method: whether it has the directive //sfc:process
 }
 
 // A schema is the part of a parameter's JSON Schema that the client needs.
@@ -31,7 +32,8 @@ func ReadSurface(openAPI []byte) (Surface, error) {
 	var doc struct {
 		Paths map[string]struct {
 			Post *struct {
-				OperationID string `json:"operationId"`
+				OperationID string    `json:"operationId"`
+				Process     *struct{} `json:"x-sfc-process"`
 				Parameters  []struct {
 					Name   string
 					Schema schema
@@ -42,7 +44,7 @@ func ReadSurface(openAPI []byte) (Surface, error) {
 	if err := json.Unmarshal(openAPI, &doc); err != nil {
 		return Surface{}, fmt.Errorf("/openapi.json: %w", err)
 	}
-	s := Surface{map[string][]schema{}, map[string]bool{}}
+	s := Surface{map[string][]schema{}, map[string]bool{}, map[string]bool{}}
 	for name, path := range doc.Paths {
 		if ty, ok := strings.CutSuffix(strings.TrimPrefix(name, "/v1/"), "/{key}"); ok {
 			s.types[ty] = true
@@ -55,6 +57,7 @@ func ReadSurface(openAPI []byte) (Surface, error) {
 			list = append(list, p.Schema)
 		}
 		s.parameters[path.Post.OperationID] = list
+		s.processes[path.Post.OperationID] = path.Post.Process != nil
 	}
 	return s, nil
 }
@@ -62,11 +65,7 @@ func ReadSurface(openAPI []byte) (Surface, error) {
 // Request converts a request of a script to a request of the HTTP API. It uses the types of the parameters to convert
 // bare words to JSON.
 func (s Surface) Request(r *Request) api.Request {
-	name := r.Name
-	if r.Type != "" {
-		name = r.Type + "." + r.Name
-	}
-	return api.Request{ID: r.ID, Type: r.Type, Key: r.Key, Name: r.Name, Args: arguments(r.Args, s.parameters[name])}
+	return api.Request{ID: r.ID, Type: r.Type, Key: r.Key, Name: r.Name, Args: arguments(r.Args, s.parameters[r.function()])}
 }
 
 // arguments converts words to JSON. types contains the schemas of the parameters, or fewer if not all are known.

@@ -26,8 +26,9 @@ type process struct {
 // A queue holds the processes that are still to run, in this order.
 type queue struct {
 	waiting []process
-	started int // number of processes that were started
-	ran     int // number of processes that Serve has run
+	started int                // number of processes that were started
+	ran     int                // number of processes that Serve has run
+	called  map[string]*called // by the ids of their requests, for Serve
 
 	goroutines atomic.Int64 // number of the goroutines of processes that have not ended, in tests
 	over       atomic.Bool  // the test has ended

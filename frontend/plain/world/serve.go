@@ -24,8 +24,9 @@ type Program struct {
 // A Function is a function that clients can request: an exported function, or an exported method of an entity type. The
 // first parameter of a method is its receiver.
 type Function struct {
-	Params []string // names of the parameters, without receiver and context
-	Fn     any
+	Params  []string // names of the parameters, without receiver and context
+	Fn      any
+	Process bool // it has the directive //sfc:process
 }
 
 // functions holds the registered functions, by import path and name, such as User.BuyItem or NewItem.
@@ -37,7 +38,7 @@ func Functions(pkg string, fns map[string]Function) { functions[pkg] = fns }
 
 // A Request is a line of input.
 type Request struct {
-	Op       string            `json:"op"`       // call, advance, states, describe, reset, or copy
+	Op       string            `json:"op"`       // call, begin (a process), attach, cancel, advance, states, describe, reset, or copy
 	Program  string            `json:"program"`  // import path
 	Function string            `json:"function"` // User.BuyItem, NewItem
 	Key      string            `json:"key"`      // of the entity, if Function is a method
@@ -116,10 +117,16 @@ func answer(r Request, programs []Program) (Answer, error) {
 		w.processes.advance(r.Time)
 		current.last = r.Time.UTC()
 		return Answer{}, nil
-	case "call":
+	case "attach", "cancel":
+		w.processes.advance(r.Time)
+		return w.processes.follow(r), nil
+	case "call", "begin":
 		w.processes.advance(r.Time)
 		a := programs[i].call(r)
 		w.processes.advance(r.Time)
+		if c := w.processes.called[r.ID]; c != nil && r.Op == "call" {
+			a = c.answer
+		}
 		return a, nil
 	}
 	return Answer{}, fmt.Errorf("no operation %q", r.Op)
@@ -181,6 +188,9 @@ func (p Program) call(r Request) Answer {
 	if !ok {
 		return refused("NotFound", "no function %q", r.Function)
 	}
+	if r.Op == "begin" && !f.Process {
+		return refused("InvalidArgument", "%s has no directive //sfc:process", r.Function)
+	}
 	fn := reflect.ValueOf(f.Fn)
 	method := strings.Contains(r.Function, ".")
 	types := f.arguments(method)
@@ -214,6 +224,9 @@ func (p Program) call(r Request) Answer {
 		args = append(args, v)
 	}
 	current.next = func() (string, time.Time) { return r.ID, r.Time.UTC() }
+	if f.Process {
+		return w.processes.begin(r.ID, method, fn, args)
+	}
 	return run(fn, args)
 }
 
