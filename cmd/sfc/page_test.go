@@ -86,7 +86,12 @@ func (v visitor) picture(name string, height int) {
 
 // example runs a program of the folder examples and returns its address.
 func example(t *testing.T, name string, args ...string) string {
-	args = append([]string{"run", "--listen", "127.0.0.1:0", "--data", t.TempDir(), filepath.Join("..", "..", "examples", name)}, args...)
+	return serveFolder(t, filepath.Join("..", "..", "examples", name), args...)
+}
+
+// serveFolder runs the program in a folder and returns its address.
+func serveFolder(t *testing.T, dir string, args ...string) string {
+	args = append([]string{"run", "--listen", "127.0.0.1:0", "--data", t.TempDir(), dir}, args...)
 	cmd := exec.Command("sfc", args...)
 	var log strings.Builder
 	cmd.Stderr = &log
@@ -175,6 +180,7 @@ func TestPage(t *testing.T) {
 	t.Run("chat", visitChat)
 	t.Run("native", visitNative)
 	t.Run("processes", visitProcesses)
+	t.Run("workflows", visitWorkflows)
 	t.Run("replicated", visitReplicated)
 	t.Run("statefun", visitStatefun)
 }
@@ -284,13 +290,13 @@ func visitProcesses(t *testing.T) {
 	v.click(".menu a", "Processes")
 	v.see("tbody tr:not(.failed)", "Order.expire")
 	v.see("tr.failed", "bank.Charge has no answer in this test")
-	v.click("label", "only failed")
+	v.fill("[name=state]", "failed")
 	v.see("tbody:not(:has(tr:not(.failed)))", "pay")
 	v.click("tr.failed button", "Retry")
 	v.see("tr.failed", "bank.Charge has no answer in this test")
-	v.click("tr.failed button", "Drop")
+	v.click("tr.failed button:enabled", "Drop")
 	v.click("tr.failed button", "Really drop")
-	v.see(".empty", "No process has failed")
+	v.see(".empty", "No process matches")
 	require.Empty(t, v.Problems())
 }
 

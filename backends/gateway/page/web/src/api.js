@@ -17,13 +17,13 @@ export class Problem extends Error {
 }
 
 // send returns the text of a response. body is JSON text, or undefined for GET.
-export async function send(path, body, more) {
+export async function send(path, body, more, signal) {
   const headers = { ...more }, token = sessionStorage.getItem(tokenKey)
   if (token !== null) headers.Authorization = `Bearer ${token}`
   if (body !== undefined) headers['Content-Type'] = 'application/json'
   let response, text
   try {
-    response = await fetch(path, { method: body === undefined ? 'GET' : 'POST', headers, body })
+    response = await fetch(path, { method: body === undefined ? 'GET' : 'POST', headers, body, signal })
     text = await response.text()
   } catch {
     throw new Problem({ code: 'Unreachable', detail: 'The program does not answer. Is it still running?' })

@@ -1,12 +1,13 @@
 // This file has the form that calls a function, method or constructor.
 import { useRef, useState } from 'preact/hooks'
 import { get, parse, path, send, write } from './api.js'
+import { Attach, Called } from './called.tsx'
 import { Entity, Trouble, Value, duration, link, useFocus, useLive } from './parts.jsx'
 import { typeText } from './program.js'
 
 // Signature shows a function with its parameters and result.
 export const Signature = ({ f }) => <code class="signature">
-  <b>{f.short}</b>({f.params.map((p, i) => <>{i > 0 && ', '}{p.name} <i>{typeText(p.schema)}</i></>)}) <i>{typeText(f.result)}</i>
+  <b>{f.short}</b>({f.params.map((p, i) => <>{i > 0 && ', '}{p.name} <i>{typeText(p.schema)}</i></>)}) <i>{typeText(f.result)}</i>{f.process && <> <span class="badge">process</span></>}
 </code>
 
 // kindOf returns which input a schema has: number, flag, text, lines (one element a line) or json.
@@ -82,18 +83,33 @@ export function CallForm({ f, program, entity, done }) {
   const [json, setJSON] = useState(null) // the arguments as text, if the user writes them
   const [outcome, setOutcome] = useState(null)
   const [busy, setBusy] = useState(false)
+  const [called, setCalled] = useState(null) // the request that has started a process, and the schema of its result if that is known
+  const [waiting, setWaiting] = useState(false)
   const form = useFocus()
   const pending = useRef({}) // the request whose outcome is unknown, and its id
   const args = () => '[' + f.params.map((p, i) => encode(values[i], p.schema, program)).join(', ') + ']'
+
+  function follow(request, wait) {
+    setOutcome(null)
+    setCalled(request)
+    setWaiting(wait)
+  }
 
   async function submit(event) {
     event.preventDefault()
     const at = f.type ? path('v1', f.type, key, f.short) : path('v1', f.short), body = json ?? args()
     if (pending.current.text !== at + body) pending.current = { text: at + body, id: newID() }
     setBusy(true)
+    setCalled(null)
     const next = { id: pending.current.id }
     try {
-      next.result = parse(await send(at, body, { 'Idempotency-Key': next.id })).result
+      const response = parse(await send(at, body, { 'Idempotency-Key': next.id, ...(f.process && { Prefer: 'respond-async' }) }))
+      if (response.location) {
+        pending.current = {}
+        setBusy(false)
+        return follow({ id: next.id, schema: f.result }, event.submitter?.name !== 'start')
+      }
+      next.result = response.result
     } catch (problem) {
       next.problem = problem
     }
@@ -108,7 +124,7 @@ export function CallForm({ f, program, entity, done }) {
     done?.(next)
   }
 
-  return <form class="call" ref={form} onSubmit={submit}>
+  return <><form class="call" ref={form} onSubmit={submit}>
     {f.type && entity === undefined && <div class="field">
       <label for="call-key">{f.type} <span class="dim">key</span></label>
       <KeyInput id="call-key" type={f.type} value={key} onInput={e => setKey(e.currentTarget.value)} required autocomplete="off" />
@@ -118,11 +134,15 @@ export function CallForm({ f, program, entity, done }) {
       : <div class="field"><label for="call-json">arguments <span class="dim">JSON: a list, or an object by name</span></label>
         <textarea id="call-json" rows="5" value={json} onInput={e => setJSON(e.currentTarget.value)} spellcheck={false} /></div>}
     <div class="actions">
-      <button class="primary" disabled={busy}>{busy ? 'Running…' : outcome?.unknown ? 'Try again' : f.creates ? `Create ${f.creates}` : `Call ${f.short}`}</button>
+      <button class="primary" disabled={busy || waiting}>{busy ? 'Running…' : outcome?.unknown ? 'Try again' : f.creates ? `Create ${f.creates}` : `Call ${f.short}`}</button>
+      {f.process && <button name="start" disabled={busy || waiting} title="Start the process, and do not wait for its result">Start</button>}
       {f.params.length > 0 && <button type="button" class="quiet" onClick={() => setJSON(json === null ? args() : null)}>{json === null ? 'Write JSON' : 'Use fields'}</button>}
     </div>
     {outcome && <Outcome {...outcome} f={f} program={program} />}
+    {called && <Called key={called.id} id={called.id} cancelable={f.process.cancelable} waiting={waiting} setWaiting={wait => { setWaiting(wait); done?.() }}
+      show={result => <Value value={result} schema={called.schema} program={program} whole />} />}
   </form>
+  {f.process && <Attach attach={id => follow({ id }, true)} />}</>
 }
 
 function Outcome({ result, problem, unknown, record, f, program }) {

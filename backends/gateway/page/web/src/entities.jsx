@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks'
 import { get, path } from './api.js'
 import { CallForm, Signature } from './call.jsx'
 import { Time, Trouble, Value, link, useLive } from './parts.jsx'
+import { Related } from './process-table.tsx'
 import { typeText } from './program.js'
 import { Requests } from './requests.jsx'
 
@@ -23,7 +24,7 @@ export function Overview({ program }) {
         {t.methods.length > 0 && <><h3>Methods</h3>{calls(t.methods)}</>}
         <a class="button" href={link('type', t.name)}>Show all {t.name} entities</a>
       </section>)}
-      {free.length > 0 && <section class="card"><h2>Functions</h2><p class="dim">Each call is one transaction over all entities that it uses.</p>{calls(free)}</section>}
+      {free.length > 0 && <section class="card"><h2>Functions</h2><p class="dim">Each call is one transaction over all entities that it uses{free.some(f => f.process) && ', unless it starts a process'}.</p>{calls(free)}</section>}
     </div>
   </>
 }
@@ -113,7 +114,7 @@ function ByKey({ type }) {
   </>
 }
 
-// One shows one entity: its state, its methods and its last requests.
+// One shows one entity: its state, its methods, its processes and its last requests.
 export function One({ program, name, entity }) {
   const type = program.types.get(name)
   const [open, setOpen] = useState(null)
@@ -130,6 +131,7 @@ export function One({ program, name, entity }) {
         <button class="toggle" aria-expanded={open === f.name} onClick={() => setOpen(open === f.name ? null : f.name)}><Signature f={f} /></button>
         {open === f.name && <CallForm f={f} program={program} entity={entity} done={reload} />}
       </section>)}</div></>}
+    <Related title="Processes" filter={{ entity: `${name}/${entity}` }} />
     <h2>Last requests</h2>
     <Requests entity={`${name}/${entity}`} />
   </>

@@ -7,17 +7,19 @@ import { One, Overview, Type } from './entities.jsx'
 import { Graphs } from './graph.jsx'
 import { Health, metrics } from './health.jsx'
 import { Trouble, link, useFocus, useLive } from './parts.jsx'
+import { OneProcess } from './process.tsx'
 import { Processes } from './processes.jsx'
 import { program } from './program.js'
 import { Latest } from './requests.jsx'
 
-const segments = () => location.hash.slice(1).split('/').slice(1).map(s => { try { return decodeURIComponent(s) } catch { return s } }).filter((s, i) => i > 0 || s)
+const query = /(?<=^#\/processes)\?(.*)/
+const segments = () => location.hash.replace(query, '').slice(1).split('/').slice(1).map(s => { try { return decodeURIComponent(s) } catch { return s } }).filter((s, i) => i > 0 || s)
 
 function View({ at, program }) {
   const [view, name, entity] = at
   switch (view) {
     case 'requests': return <Latest />
-    case 'processes': return <Processes />
+    case 'processes': return name ? <OneProcess key={name} id={name} /> : <Processes query={location.hash.match(query)?.[1] ?? ''} />
     case 'health': return <Health />
   }
   if (!program) return null

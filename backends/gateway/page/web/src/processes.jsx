@@ -1,45 +1,46 @@
-// This file shows the processes of the program, and repeats or drops those whose call has failed.
-import { useState } from 'preact/hooks'
-import { get, send } from './api.js'
-import { Entity, Trouble, useLive } from './parts.jsx'
+// This file lists the processes of the program. The filter is part of the address.
+import { useLayoutEffect, useState } from 'preact/hooks'
+import { send } from './api.js'
+import { listLink, useProcesses } from './process-api.ts'
+import { ProcessTrouble } from './process-parts.tsx'
+import { ProcessTable } from './process-table.tsx'
 
-// state returns for what a process waits, or nothing if its call has failed.
-function state(p) {
-  if (p.attempts) return `${p.waits}, ${p.attempts} attempts`
-  return `${p.waits ? p.waits + ', ' : ''}due ${new Date(p.due).toLocaleString()}`
+function Filters({ query }) {
+  const given = Object.fromEntries([...new URLSearchParams(query)].filter(([name]) => name !== 'after'))
+  const [draft, setDraft] = useState(given)
+  useLayoutEffect(() => setDraft(given), [query])
+  const apply = filter => { setDraft(filter); location.hash = listLink(filter) }
+  const input = (name, label, example) => <label>{label}
+    <input name={name} data-filter value={draft[name] ?? ''} onInput={e => setDraft({ ...draft, [name]: e.currentTarget.value })} placeholder={example}
+      spellcheck={false} autocomplete="off" autocapitalize="off" /></label>
+  return <form class="filter labeled" role="search" onSubmit={e => { e.preventDefault(); apply(draft) }}>
+    {input('entity', 'entity', 'Type/key')}{input('function', 'function', 'Type.method')}
+    <label>state<select name="state" value={draft.state ?? ''} onChange={e => apply({ ...draft, state: e.currentTarget.value })}>
+      <option value="">not ended</option>{['running', 'retrying', 'waiting', 'failed', 'ended'].map(s => <option value={s}>{s}</option>)}
+    </select></label>
+    {input('olderThan', 'older than', 'such as 48h')}{input('newerThan', 'newer than', 'such as 5m')}
+    {['request', 'parent', 'oldCode'].map(name => given[name] && input(name, name))}
+    <button>Filter</button>
+    {query && <button type="button" class="quiet" onClick={() => apply({})}>Clear</button>}
+  </form>
 }
 
-function Process({ p, change }) {
-  const [sure, setSure] = useState(false)
-  return <tr class={p.code ? 'failed' : ''}>
-    <td class="number">{String(p.id)}</td>
-    <td><code>{p.method}</code>{p.oldVersion > 0 && <div class="dim">old code of version {String(p.oldVersion)}</div>}</td>
-    <td>{p.code ? <Trouble problem={p} /> : <>{state(p)}{p.detail && <div class="dim">{p.detail}</div>}</>}</td>
-    <td class="wide">{p.entity && <Entity name={p.entity} />}</td>
-    <td><span class="refs">
-      {p.code && <button onClick={() => change(`${p.id}/retry`)} title="Repeat the failed call">Retry</button>}
-      {p.code && <button onClick={() => change(`${p.id}/restart`)} title="Begin again with the first arguments">Restart</button>}
-      <button onClick={() => sure ? change(`${p.id}/drop`) : setSure(true)} title="Give the process up">{sure ? 'Really drop' : 'Drop'}</button>
-    </span></td>
-  </tr>
-}
-
-// Processes is the view of the calls that requests have started and that have not succeeded yet.
-export function Processes() {
-  const [failed, setFailed] = useState(false)
+// Processes is the view of the processes that match a query of the HTTP API.
+export function Processes({ query }) {
+  const filter = Object.fromEntries(new URLSearchParams(query))
   const [refused, setRefused] = useState(null)
-  const { value, problem, reload } = useLive(() => get(`/v1/processes?failed=${failed}`), 1, [failed])
-  const change = path => send(`/v1/processes/${path}`, '').then(() => setRefused(null), setRefused).then(reload)
+  const { value, problem, reload } = useProcesses(filter, 1)
+  const resume = () => send('/v1/processes/resume', '').then(() => setRefused(null), setRefused).then(reload)
   return <>
-    <header><h1>Processes</h1>
-      <label class="switch"><input type="checkbox" checked={failed} onChange={e => setFailed(e.currentTarget.checked)} /> only failed</label></header>
-    <Trouble problem={problem ?? refused} />
-    {value?.held && <p class="notice"><b>No process goes on</b> until you let them. <button onClick={() => change('resume')}>Resume</button></p>}
-    {value?.processes.length > 0 && <div class="scroll"><table class="processes">
-      <thead><tr><th>id</th><th>method</th><th>state</th><th class="wide">on</th><th /></tr></thead>
-      <tbody>{value.processes.map(p => <Process key={String(p.id)} p={p} change={change} />)}</tbody>
-    </table></div>}
-    {value?.next > 0 && <p class="dim">There are more processes: <code>sfc ps</code> lists all of them.</p>}
-    {value?.processes.length === 0 && <p class="empty">{failed ? 'No process has failed.' : 'No process waits.'}</p>}
+    <header><h1>Processes</h1></header>
+    <Filters query={query} />
+    <ProcessTrouble problem={problem ?? refused} />
+    {value?.held && <p class="notice"><b>No process goes on</b> until you let them. <button onClick={resume}>Resume</button></p>}
+    {value && <ProcessTable list={value.processes} changed={reload} />}
+    {value?.processes.length === 0 && <p class="empty">{query ? 'No process matches.' : 'No process waits.'}</p>}
+    <nav class="pager" aria-label="pages">
+      {filter.after && <a class="button" href={listLink({ ...filter, after: '' })}>First page</a>}
+      {value?.next > 0 && <a class="button" href={listLink({ ...filter, after: String(value.next) })}>Next page</a>}
+    </nav>
   </>
 }

@@ -2,7 +2,7 @@
 
 // A program has entity types with their fields, and functions that clients can request:
 //   types      {name, key: schema, fields: {name: schema}, methods: [function], constructors: [function]}
-//   functions  {name, short, type, creates, params: [{name, schema, optional}], result: schema}
+//   functions  {name, short, type, creates, params: [{name, schema, optional}], result: schema, process: {cancelable}}
 export function program(doc) {
   const resolve = schema => schema?.$ref ? doc.components.schemas[schema.$ref.split('/').pop()] : schema
   const result = operation => operation.responses['200'].content['application/json'].schema.properties
@@ -22,7 +22,7 @@ export function program(doc) {
     const [, , first, , method] = path.split('/')
     const f = {
       name: operation.operationId, short: method ?? first, type: method && first, creates: operation['x-sfc-creates'],
-      params: operation['x-sfc-parameters'], result: result(operation).result,
+      params: operation['x-sfc-parameters'], result: result(operation).result, process: operation['x-sfc-process'],
     }
     functions.set(f.name, f)
     if (f.type) types.get(f.type)?.methods.push(f)
