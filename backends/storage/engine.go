@@ -84,6 +84,7 @@ type Engine struct {
 	queue     chan *task
 	processes chan *task // calls of processes
 	scheduler *process.Scheduler
+	decoded   decoded
 	waiters   tracker.Waiters
 	swept     uint64 // no ended process has an earlier position
 	firstDue  firstDue

@@ -231,7 +231,7 @@ func (s *view) process(id uint64) (*process.Process, error) {
 	if text == nil {
 		return nil, process.Unknown(id)
 	}
-	return decodeProcess(id, text)
+	return s.e.decodeProcess(id, text)
 }
 
 func decodeProcess(id uint64, text []byte) (*process.Process, error) {

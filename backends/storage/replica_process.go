@@ -42,7 +42,7 @@ func (e *Engine) indexedProcess(key []byte) (*process.Process, error) {
 	if b == nil || err != nil {
 		return nil, err
 	}
-	return decodeProcess(id, b)
+	return e.decodeProcess(id, b)
 }
 
 // writeProcesses adds the writes to the group. Each new process takes the next id, even if a later write removes it, so the ids do not depend on how
