@@ -137,7 +137,7 @@ func (t *Thread) calleeEnded(last bool) {
 		c.Answer, c.JSON = own.Answer, own.JSON
 	}
 	out := in.outcome(c)
-	t.noteRequest(c, out.Err)
+	t.noteRequest(c, out.Err, in.started)
 	if g.call, g.commit = nil, out.Err == nil; g.commit {
 		t.started = append(t.started, in.started...)
 	}

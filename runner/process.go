@@ -235,7 +235,7 @@ func (t *Thread) transact(c Call) {
 	p.changed = p.changed || effects
 	t.started = append(t.started, out.Started...)
 	p.turn.Ran(&c, effects)
-	t.noteRequest(&c, out.Err)
+	t.noteRequest(&c, out.Err, out.Started)
 	t.took(out, c.within != nil)
 }
 

@@ -27,6 +27,7 @@ func (t *Thread) Start(f Frame, key string, after time.Duration) {
 	t.payCrossing()
 	if t.mode == inProcess { // only its memory limits what a process starts
 		t.Charge(int64(len(body)) + 256)
+		t.noteStart(fn)
 	}
 	t.Free(f)
 	t.started = append(t.started, Start{Func: fn, Key: key, Arguments: body, After: max(after, 0)})

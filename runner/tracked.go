@@ -42,8 +42,15 @@ func (t *Thread) noteWait() {
 	t.note(s)
 }
 
-// noteRequest notes the outcome of a request. It leaves out operations on signals, and successful reads of fields.
-func (t *Thread) noteRequest(c *Call, fail *Failure) {
+// noteStart notes that the frames of the process start another one. That is no split point, so only Go's stack has its line.
+func (t *Thread) noteStart(fn *Func) {
+	if fn.File != "" && t.process.hasHistory() {
+		t.process.turn.Call.Track.Note(track.Step{Kind: track.Start, Function: fn.Name, At: userBase(t.place(false))})
+	}
+}
+
+// noteRequest notes the outcome of a request, and the processes that it starts. It leaves out operations on signals, and successful reads of fields.
+func (t *Thread) noteRequest(c *Call, fail *Failure, started []Start) {
 	if !t.process.hasHistory() || c.do != nil || c.Func.File == "" || fail == nil && strings.Contains(c.Func.Name, "$get") {
 		return
 	}
@@ -52,9 +59,14 @@ func (t *Thread) noteRequest(c *Call, fail *Failure) {
 		s.Entity = c.Func.Entity.Name + "/" + c.Key
 	}
 	if fail != nil {
-		s.Error = fail.Message
+		s.Error, started = fail.Message, nil
 	}
 	t.note(s)
+	for _, x := range started {
+		if x.Func.File != "" {
+			t.note(track.Step{Kind: track.Start, Function: x.Func.Name})
+		}
+	}
 }
 
 // goroutineReturned takes the results in t.Ret, if the goroutine has run a function that a client has called.

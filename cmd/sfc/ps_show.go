@@ -36,7 +36,7 @@ func showProcess(c *cli.Context, client *calls.Client, id uint64) (api.Answer, e
 	}
 	if len(d.History) > 0 {
 		w.line("")
-		w.line("history%s:", ifSet(", without the first %d steps", d.Omitted))
+		w.line("history%s:", ifSet(", without %d earlier steps", d.Omitted))
 	}
 	for _, e := range d.History {
 		w.event(e)

@@ -26,7 +26,7 @@ type Dump struct {
 	Variables  bool            `json:"variables"`            // whether the token may see variables and the result
 	Bytes      int             `json:"bytes"`                // of the stored variables
 	History    []Event         `json:"history"`              // oldest first
-	Omitted    int             `json:"omitted,omitempty"`    // the number of steps before these
+	Omitted    int             `json:"omitted,omitempty"`    // the number of steps that it has lost
 	Result     json.RawMessage `json:"result,omitempty"`     // that its callers get
 	Error      string          `json:"error,omitempty"`      // likewise
 }

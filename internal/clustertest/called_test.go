@@ -158,6 +158,7 @@ func testResponses(c callers) {
 	c.call("NewJob", "k")
 	c.post("l", "Leave", `["k"]`, `200 "left"`)
 	c.post("x", "requests/l/cancel", "", "400 InvalidArgument the process has no context")
+	require.Equal(c.t, "start count called.go:81 0", stepsOf(c.show("request=l"))[0])
 	child := c.show(fmt.Sprint("parent=", c.show("request=l").ID))
 	require.Equal(c.t, []any{"count", 64, 37}, []any{child.Method, len(child.History), child.Omitted})
 	c.advance(time.Hour)

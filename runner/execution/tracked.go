@@ -51,11 +51,6 @@ func (p *Process) noteTurn(end runner.TurnEnd, before []Call, now time.Time) {
 		}
 	}
 	t.Pending = append(t.Pending, later...)
-	for _, s := range end.Started {
-		if s.Func.File != "" && len(t.History)+len(t.Pending) > 0 { // a single transaction gets no history from this
-			t.Note(track.Step{Kind: track.Start, Function: s.Func.Name})
-		}
-	}
 	if f := p.Failure; f != nil {
 		t.Note(track.Step{Kind: track.Failed, At: f.At[strings.LastIndexByte(f.At, '/')+1:], Entity: f.Entity, Error: f.Code + ": " + f.Message})
 	}

@@ -166,22 +166,17 @@ func (d *Describer) Dump(p *process.Process, unfit error, variables bool) *api.D
 	return x
 }
 
-// history returns the steps in a track. The end of an outside call gets the line and the time of its beginning.
+// history returns the steps in a track.
 func history(t *track.Track) (list []api.Event, omitted int) {
 	steps, omitted := t.Steps()
 	list = []api.Event{}
-	begun := map[uint64]api.Event{}
 	for _, s := range steps {
 		e := api.Event{
 			Time: time.Unix(0, s.Time).UTC(), Kind: s.Kind.String(), At: s.At, Function: dump.WaitName(s.Function), Entity: s.Entity,
 			Attempts: s.Attempts, Last: s.Last, Error: s.Error,
 		}
-		switch s.Kind {
-		case track.Outside:
-			begun[s.Call] = e
-		case track.Answered, track.GivenUp:
-			e.At, e.Since = begun[s.Call].At, begun[s.Call].Time
-		default:
+		if s.Since != 0 {
+			e.Since = time.Unix(0, s.Since).UTC()
 		}
 		list = append(list, e)
 	}
