@@ -35,6 +35,8 @@ type Application struct {
 	// Prepare, if not nil, is called before jobs are canceled for a new one, and can prevent that. upgrade is set if the jobs may belong to
 	// another server.
 	Prepare func(upgrade bool) error
+	// BeforeRestore, if not nil, is called before jobs are canceled for one with another state, and can prevent that.
+	BeforeRestore func(context.Context) error
 	// Submit submits a job, and returns when Flink has it.
 	Submit func(context.Context, Submission) error
 	// Probe returns an error unless requests travel through the engine and back. If own is set, this version must answer them.
@@ -239,6 +241,11 @@ func (m *Manager) replace(ctx context.Context, c change, say Progress) error {
 	}
 	if m.Prepare != nil {
 		if err := m.Prepare(c.own); err != nil {
+			return err
+		}
+	}
+	if c.restore && m.BeforeRestore != nil {
+		if err := m.BeforeRestore(ctx); err != nil {
 			return err
 		}
 	}

@@ -271,3 +271,13 @@ func TestOutdatedJobIsReplaced(t *testing.T) {
 	require.NoError(t, m.tend(t.Context(), true, say))
 	require.Contains(t, c.only(t).From, first.ID, "no operator has canceled the job, so it starts again")
 }
+
+func TestRestoreIsAnnouncedFirst(t *testing.T) {
+	c, ctx := newModel(t), t.Context()
+	m := c.manager("1")
+	m.BeforeRestore = func(context.Context) error { return context.Canceled }
+	require.NoError(t, m.Upgrade(ctx, quiet))
+	before := c.only(t)
+	require.ErrorIs(t, m.Restore(ctx, "/saved/savepoint-5fc002-0123", 0, quiet), context.Canceled)
+	require.Equal(t, before, c.only(t))
+}

@@ -74,6 +74,10 @@ func (t Topics) admit(r *txn.Request) *sfc.Error {
 		return nil
 	case txn.Report:
 		return nil
+	case txn.Collect:
+		if why := state.CollectionRefusal(); why != nil {
+			return why
+		}
 	}
 	if restored := state.Restore.Time; r.Time.Before(restored) && time.Until(restored) <= runner.MaxAhead {
 		r.Time = restored

@@ -72,6 +72,9 @@ func (a *App) Manage(app flink.Application, version string, o MonitorOptions) er
 		}
 		return a.Answers(ctx, "")
 	}
+	if a.control != nil {
+		app.BeforeRestore = a.control.SetRewound
+	}
 	a.manager = &flink.Manager{Application: app}
 	err := a.manager.Upgrade(context.Background(), func(step string) { o.Log.Info("starting the Flink job", "step", step) })
 	if errors.Is(err, flink.ErrNoState) { // the server must listen for the command that restores it

@@ -28,8 +28,9 @@ type State struct {
 	Snapshot Snapshot `json:"snapshot"`
 	Final    bool     `json:"final"` // writes are refused
 	Restore  Restore  `json:"restore"`
-	Held     bool     `json:"held"`   // no process goes on
-	Leader   string   `json:"leader"` // the gateway that schedules processes; see leader.go
+	Held     bool     `json:"held"`    // no process goes on
+	Leader   string   `json:"leader"`  // the gateway that schedules processes; see leader.go
+	Rewound  int64    `json:"rewound"` // the last epoch in which the engine was set back to a savepoint
 
 	programs []*Program // see programs.go
 	tenure   tenure
@@ -79,6 +80,14 @@ type Restore struct {
 
 // Loading reports whether a backup is being restored.
 func (s *State) Loading() bool { return s.Restore.Sum != "" && !s.Restore.Done }
+
+// CollectionRefusal returns an error if the engine may have handles of signals that the mirrors of this epoch have seen go, and otherwise nil.
+func (s *State) CollectionRefusal() *sfc.Error {
+	if s.Rewound == 0 || s.Rewound != s.Epoch() {
+		return nil
+	}
+	return execution.Errorf("Unavailable", "the job may have been restored from a savepoint: run `sfc cluster mirror`")
+}
 
 // Refusal returns the error for a request that the deployment does not accept at present, or nil.
 func (s *State) Refusal(writes bool) *sfc.Error {
@@ -247,6 +256,16 @@ func (c *Control) SetFinal(ctx context.Context, final bool) error {
 // SetHeld holds the processes, or lets them go on.
 func (c *Control) SetHeld(ctx context.Context, held bool) error {
 	return c.enforce(ctx, "held", held, Lease)
+}
+
+// SetRewound must be called before the engine is set back to a savepoint. The engine then refuses to delete signals until the next epoch. A gap
+// in the feed would not do: it does not stop the deletions that are on their way, or that the engine replays.
+func (c *Control) SetRewound(ctx context.Context) error {
+	s, err := c.Read(ctx)
+	if err != nil || s.Epoch() == 0 {
+		return err
+	}
+	return c.enforce(ctx, "rewound", s.Epoch(), Lease)
 }
 
 // SetRestore begins, ends or abandons a restore.

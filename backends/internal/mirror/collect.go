@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -46,6 +47,8 @@ func (r *replica) observe(t *txn.Transaction) {
 			if marks != nil {
 				marks.Bytes(p.Value)
 			}
+		case p.Access == txn.Read && slices.ContainsFunc(t.Parts, func(q *txn.Part) bool { return q.ID != "" }):
+			// A leg that only reads has no id. This is a repeated request that has found its process, which may never be stored again.
 		case p.Access == txn.Read, p.Access == txn.Reported && !p.Time.IsZero():
 			if r.Reading == nil {
 				r.Reading = map[string]int64{}

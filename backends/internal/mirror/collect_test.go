@@ -40,10 +40,12 @@ func (d *deployment) withSignals() func(*mirror.Options) {
 	return func(o *mirror.Options) { o.Program = p }
 }
 
-// emit writes a transaction of one part into the feed.
-func (d *deployment) emit(p txn.Part) {
-	p.Epoch, p.Of = d.control.Epoch(), 1
-	records, err := feed.Records(names.Feed, []txn.Part{p})
+// emit writes a transaction into the feed.
+func (d *deployment) emit(parts ...txn.Part) {
+	for i := range parts {
+		parts[i].Epoch, parts[i].Of = d.control.Epoch(), len(parts)
+	}
+	records, err := feed.Records(names.Feed, parts)
 	require.NoError(d.t, err)
 	d.divert(records)
 }
@@ -137,4 +139,34 @@ func TestEngineOnlyCollectsUnchangedSignals(t *testing.T) {
 		require.Equal(t, "1", collect("SfcSignal", dropped, epoch, sum, time.Hour))
 		d.hasSignals(held)
 	})
+}
+
+func TestRepeatedCallDoesNotStopCollection(t *testing.T) {
+	deploy(t, func(_ *testing.T, d *deployment) {
+		d.emit(txn.Part{Key: "again", Access: txn.Read, ID: "again"}, txn.Part{Key: txn.ProcessKey("ended", 0), Access: txn.Read})
+		d.join(d.withSignals())
+		pass(time.Minute)
+		d.hasSignals()
+	})
+}
+
+func TestNoCollectionAfterSavepointIsRestored(t *testing.T) {
+	for _, stored := range []bool{false, true} {
+		deploy(t, func(t *testing.T, d *deployment) {
+			signals := d.withSignals()
+			if stored {
+				_, err := d.controlLog.Append([]byte("rewound"), fmt.Appendf(nil, `{"rewound":%d,"version":1}`, d.control.Epoch()))
+				require.NoError(t, err)
+				_, err = d.control.Read(t.Context())
+				require.NoError(t, err)
+			} else {
+				require.NoError(t, d.control.SetRewound(t.Context()))
+			}
+			d.join(signals)
+			pass(time.Minute)
+			d.hasSignals(held, dropped)
+			require.NoError(t, d.control.SetEpoch(t.Context(), feed.NewEpoch()))
+			require.Nil(t, d.control.Last().CollectionRefusal())
+		})
+	}
 }
