@@ -15,14 +15,20 @@ const (
 	lockHolderFunc   = "sfc.lockHolder"
 	abandonFunc      = "sfc.abandon"
 	abandonTimerFunc = "sfc.abandonTimer"
+	finishCloseFunc  = "sfc.finishClose"
 )
 
 // Abandon returns what p becomes when an operator restarts it, or else drops it, at the time now. nil means that the process ends.
 //
 // If p waits for a signal, holds a lock or is a timer that an entity keeps, the result has the field Abandoned set. The caller should then run its
 // turn at once, even if processes are held. That turn withdraws p, and then restarts or ends it.
+//
+// A process that only completes a committed operation on a signal stays as it is, unless it has failed. Others would wait for ever without it.
 func (p *Process) Abandon(program *runner.Program, restart bool, now time.Time) *Process {
 	after := *p
+	if p.Failure == nil && p.completesOperation(program) {
+		return &after
+	}
 	if after.Restart(now); restart {
 		after.noteOperator(track.Restarted, now)
 	} else {
@@ -46,6 +52,12 @@ func (p *Process) Abandon(program *runner.Program, restart bool, now time.Time) 
 		return after.ended(now)
 	}
 	return &after
+}
+
+// completesOperation reports whether p is a wake, or a further batch of a close or of a withdrawal, that the program can run.
+func (p *Process) completesOperation(program *runner.Program) bool {
+	f, name := program.Func(p.Function), declared(p.Function)
+	return f != nil && (f.Outside == runner.Wake || name == finishCloseFunc || name == abandonFunc && p.Abandoned == nil)
 }
 
 // claimsFor returns a frame of the function with the given name. It returns nil if there are no claims, or the program has no such function.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -30,4 +31,15 @@ func TestDropATimerInOldCode(t *testing.T) {
 	}}
 	require.NotNil(t, (&Process{Function: timerFunc + "#1"}).Abandon(program, false, time.Time{}))
 	require.Equal(t, []string{"alarm", "run"}, claims)
+}
+
+func TestDropKeepsWhatCompletesAnOperation(t *testing.T) {
+	for _, f := range []*runner.Func{{Name: finishCloseFunc}, {Name: finishCloseFunc + "#1"}, {Name: abandonFunc}, {Name: "sfc.wake", Outside: runner.Wake}} {
+		f.New = func() runner.Frame { return &fixedFrame{} }
+		program, p := &runner.Program{Funcs: []*runner.Func{f}}, &Process{Function: f.Name, Due: time.Unix(1, 0)}
+		require.Equal(t, p, p.Abandon(program, false, time.Unix(2, 0)))
+		require.Nil(t, p.Abandon(&runner.Program{}, false, time.Time{}), "the program lacks the function")
+		p.Failure = &sfc.Error{}
+		require.Nil(t, p.Abandon(program, false, time.Time{}))
+	}
 }

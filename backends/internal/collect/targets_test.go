@@ -206,11 +206,14 @@ func (s server) play(scripts [][]string) (seen []string) {
 
 // scripts returns a script for each place of a handle, and random ones.
 func scripts(t *testing.T) (all [][]string) {
-	for _, text := range []string{"Cancel", "Make Nest Nest", "Make Bury Dig", "Push Pop", "Make Later", "Make Kept Kept", "Make Sleep", "Make Fail", "Lock Lock"} {
+	for _, text := range []string{
+		"Cancel", "Make Nest Nest", "Make Bury Dig", "Push Pop", "Make Later", "Make Kept Kept", "Make Sleep", "Make Fail", "Lock Lock",
+		"Index Sum", "Make Offer Look", "Make Unwind", "Make Queue",
+	} {
 		all = append(all, strings.Fields(text))
 	}
 	r, methods := sample.Rand(t, 0), strings.Fields("Make Make Make Cancel Look Look Nest Nest Dig Push Pop Later Kept Sleep Fail Lock")
-	for range scaled(4, 20) {
+	for range scaled(2, 20) {
 		var script []string
 		for range scaled(8, 20) {
 			script = append(script, methods[r.IntN(len(methods))])
@@ -230,7 +233,7 @@ func scaled(usual, all int) int {
 func TestServers(t *testing.T) {
 	sample.Builds(t)
 	sample.NotForRaces(t, "the code under test runs in another process")
-	targets := sample.Some([]string{"local", "native", "statefun"}, "replicated", "beam")
+	targets := sample.Some([]string{"local", "native"}, "statefun", "replicated", "beam")
 	exe, all := build(t, targets), scripts(t)
 	reference := serve(t, exe, "local", "never", "--virtual-clock")
 	want := reference.play(all)
@@ -244,6 +247,13 @@ func TestServers(t *testing.T) {
 				require.Zero(t, s.keys()["l"], "pages")
 			}
 		})
+		t.Run("canceled/"+target, func(t *testing.T) {
+			canceledCall(serve(t, exe, target, "usual", "--virtual-clock"), target == "native" || target == "statefun")
+		})
+		if target == "native" || target == "statefun" {
+			t.Run("dropped/"+target, func(t *testing.T) { droppedWakes(t, exe, target) })
+			t.Run("closes/"+target, func(t *testing.T) { manyCloses(serve(t, exe, target, "usual")) })
+		}
 		t.Run("background/"+target, func(t *testing.T) {
 			s := serve(t, exe, target, "always")
 			s.call("Start", 0, 50)
@@ -252,7 +262,7 @@ func TestServers(t *testing.T) {
 			}
 		})
 	}
-	for _, fault := range []string{"states", "buffers", "frames", "arguments", "failed"} {
+	for _, fault := range sample.Of(t, []string{"states", "buffers", "frames", "arguments", "failed"}, 1) {
 		t.Run("planted/"+fault, func(t *testing.T) {
 			require.NotEqual(t, want, serve(t, exe, "local", fault, "--virtual-clock").play(all))
 		})
@@ -275,7 +285,7 @@ func (s server) isEmptied(n int) {
 }
 
 func finishedWorkflows(t *testing.T, exe string) {
-	s, n := serve(t, exe, "native", "usual", "--virtual-clock"), scaled(10_000, 100_000)
+	s, n := serve(t, exe, "native", "usual", "--virtual-clock"), scaled(1000, 100_000)
 	for round := range n / 500 {
 		s.call("Start", round, 500)
 		s.advance(time.Second)

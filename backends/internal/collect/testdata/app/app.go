@@ -47,6 +47,7 @@ type Box struct {
 	cancels []context.CancelFunc
 	timer   *time.Timer
 	mended  bool
+	index   map[int]chan int
 	mu      sync.Mutex
 }
 
@@ -132,6 +133,84 @@ func (b *Box) Push() {
 func (b *Box) Pop() {
 	if len(b.list) > 0 {
 		b.probe, b.list = values{b.list[0]}, b.list[1:]
+	}
+}
+
+// Index keeps handles in a map, and Sum reads them.
+func (b *Box) Index() {
+	b.index = map[int]chan int{}
+	for i := range 9 {
+		b.index[i] = closed(i)
+	}
+}
+
+func (b *Box) Sum() (sum int) {
+	for _, c := range b.index {
+		sum += len(c)
+	}
+	return sum
+}
+
+// Offer leaves the probe to a sender that is blocked.
+func (b *Box) Offer() {
+	c, p := make(chan probe), b.take()
+	b.probe = nested{c}
+	go func() {
+		select {
+		case c <- p:
+		case <-time.After(9 * time.Hour):
+		}
+	}()
+}
+
+// Unwind has the probe only in the value of a panic.
+func (b *Box) Unwind() {
+	go func() {
+		defer func() {
+			time.Sleep(79 * time.Minute)
+			p, _ := recover().(probe)
+			b.report(p)
+		}()
+		panic(b.take())
+	}()
+}
+
+// Queue has the probe only in a channel of a process.
+func (b *Box) Queue() {
+	go func() {
+		c := make(chan [1]probe, 1)
+		go func() { c <- [1]probe{b.take()} }()
+		time.Sleep(83 * time.Minute)
+		b.report((<-c)[0])
+	}()
+}
+
+// Serve keeps its context, which it only asks long after it may have been canceled.
+//
+//sfc:process
+func (b *Box) Serve(ctx context.Context) {
+	time.Sleep(10 * time.Hour)
+	b.keep(ctx)
+}
+
+func (b *Box) keep(ctx context.Context) { b.probe = child{ctx} }
+
+// Gather starts n processes that wait for a new signal, and Dismiss closes all such signals before it starts further processes.
+func (b *Box) Gather(n int) {
+	c := make(chan int)
+	b.list = append(b.list, c)
+	for range n {
+		go func() { <-c }()
+	}
+}
+
+func (b *Box) Dismiss(starts int) {
+	for _, c := range b.list {
+		close(c)
+	}
+	b.list = nil
+	for range starts {
+		go b.Mend()
 	}
 }
 
