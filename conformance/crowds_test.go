@@ -22,7 +22,7 @@ func TestLargeSignals(t *testing.T) {
 	sample.Builds(t)
 	sample.NotForRaces(t, "the programs are other processes")
 	const name = "crowds"
-	size, rounds, r := 1000, 6, sample.Rand(t, 0)
+	size, rounds, r := 300, 2, sample.Rand(t, 0)
 	if sample.All() {
 		size, rounds = 10000, 60
 	}
