@@ -28,6 +28,8 @@ func (t *Thread) Start(f Frame, key string, after time.Duration) {
 	t.payCrossing()
 	if !counts { // only memory limits these
 		t.Charge(int64(len(body)) + 256)
+	}
+	if t.mode == inProcess {
 		t.noteStart(fn)
 	}
 	t.Free(f)
