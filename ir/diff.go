@@ -481,6 +481,7 @@ func (d *differ) signature(f, g *Func) {
 	if f.Creates != g.Creates {
 		d.note(true, "creates %q, created %q", g.Creates, f.Creates)
 	}
+	d.process(f, g)
 	if f.Variadic && !g.Variadic {
 		d.note(true, "its last parameter is not variadic any more: requests may leave it out")
 	}

@@ -205,13 +205,20 @@ func (p *pair) twin(f *ir.Func, m mode) *ir.Func {
 	})
 }
 
+// keepsName reports whether f is the body of a function with //sfc:process that both versions declare. So it has not been renamed, even if it has
+// another form, such as one with a context.
+func (p *pair) keepsName(f *ir.Func) bool {
+	before, after := p.old.Func(inWords(f)), p.new.Func(inWords(f))
+	return before != nil && after != nil && (before.Process || after.Process)
+}
+
 // successor returns the function of the new code that f has become, or nil. An edited literal has one only if no other literal of its kind in the same
 // function has been edited, added or removed. The same goes for a started function whose name is gone, among those of the whole program.
 func (p *pair) successor(f *ir.Func) *ir.Func {
 	switch {
 	case f == nil:
 		return nil
-	case !isPart(f) && (p.new.namesake(f) != nil || !p.old.started[f] || isLibrary(f) || f.Outside != ""):
+	case !isPart(f) && (p.new.namesake(f) != nil || !p.old.started[f] || isLibrary(f) || f.Outside != "" || p.keepsName(f)):
 		return p.new.namesake(f)
 	case f.Kept != nil && p.old == p.new:
 		return p.new.Func(f.Kept.Next)
@@ -225,7 +232,8 @@ func (p *pair) successor(f *ir.Func) *ir.Func {
 		alike := func(v *version) []*ir.Func {
 			return filter(v.Funcs, func(g *ir.Func) bool {
 				if !isPart(f) {
-					return g.Kept == nil && !isPart(g) && !isLibrary(g) && v.started[g] && sameSignature(f, g) && (p.old.Func(g.Name) == nil || p.new.Func(g.Name) == nil)
+					return g.Kept == nil && !isPart(g) && !isLibrary(g) && v.started[g] && sameSignature(f, g) && (p.old.Func(g.Name) == nil || p.new.Func(g.Name) == nil) &&
+						!p.keepsName(g)
 				}
 				return g.Kept == nil && isPart(g) && around(g) == around(f) && sameSignature(f, g) && v.closures[g] == p.old.closures[f]
 			})

@@ -143,7 +143,7 @@ func (p *pair) identify(f, g *ir.Func, strict bool) error {
 
 // mayBeAnother reports whether the successor g of a declared function has neither its name nor its code.
 func (p *pair) mayBeAnother(f, g *ir.Func) bool {
-	return !isPart(f) && origin(f) != g.Name && p.sameFunc(f, g, tolerant) != nil
+	return !isPart(f) && p.new.namesake(f) != g && p.sameFunc(f, g, tolerant) != nil
 }
 
 // fitsArguments returns nil if g can read the stored arguments of f.

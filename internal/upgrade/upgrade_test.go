@@ -128,6 +128,8 @@ var edits = []edit{
 	{"renamed function", plain, []string{"run(", "work("}, "new new"},
 	{"renamed and edited", plain, []string{"run(", "work(", "ship(n)", "ship(1)"}, "old old"},
 	{"timer with a renamed method", "j.timer = time.AfterFunc(1, j.expire) }\nfunc (j *Job) expire() { j.ship(1)", []string{"expire", "idle", "ship", "send"}, "old unchanged"},
+	{"gained directive", "go Tick(j) }\nfunc Tick(j *Job) { j.ship(1)", []string{"func Tick", "//sfc:process\nfunc Tick", "ship(1)", "ship(2)"}, "new new"},
+	{"lost directive", "}\n//sfc:process\nfunc Tick(j *Job) { j.ship(1)", []string{"//sfc:process", "", "ship(1)", "ship(2)"}, "new unchanged"},
 	{"no longer started", "go fee(n)", []string{"go fee(n)", "j.ship(fee(n))"}, "unchanged new"},
 	{"started literal", "go func() { WAIT; j.ship(1) }()", []string{"ship(1)", "ship(2)"}, "new new new"},
 	{"swapped literals", "go func() { WAIT; j.ship(1) }()\ngo func() { WAIT; j.ship(2) }()", []string{"ship(1)", "ship(20)", "ship(2)", "ship(10)"}, "new old old old old"},
