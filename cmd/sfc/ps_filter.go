@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 
 	"github.com/urfave/cli/v2"
@@ -65,6 +66,7 @@ func chosenProcesses(c *cli.Context, client *calls.Client, verb string, ids []st
 		return nil, usage("ps %s cannot change processes that have ended", verb)
 	}
 	found, err := allProcesses(c.Context, client, filter)
+	found.Processes = slices.DeleteFunc(found.Processes, func(p api.Process) bool { return !appliesTo(verb, &p) })
 	switch {
 	case err != nil:
 		return nil, unreachable(client, err)
@@ -78,4 +80,15 @@ func chosenProcesses(c *cli.Context, client *calls.Client, verb string, ids []st
 	}
 	fmt.Fprintf(c.App.ErrWriter, "sfc: matching processes: %d\n", len(found.Processes))
 	return each(found.Processes, func(p api.Process) uint64 { return p.ID }), nil
+}
+
+// appliesTo reports whether a verb can do anything for a process.
+func appliesTo(verb string, p *api.Process) bool {
+	switch verb {
+	case "retry":
+		return p.Code != "" || p.Attempts > 0
+	case "cancel":
+		return p.Cancelable
+	}
+	return true
 }

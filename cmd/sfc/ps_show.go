@@ -82,7 +82,7 @@ func (w dumpWriter) summary(d *api.Dump) {
 	w.line("process %d [%s]: %s%s%s", d.ID, d.State, d.Method, ifSet(" of %s", d.Entity), ifSet(" (old code of version %d)", d.OldVersion))
 	hidden := ""
 	if !d.Variables {
-		hidden = "not shown: the token needs the scope for states"
+		hidden = "not shown: the token lacks the scope for states, or the entity is internal"
 	}
 	for _, x := range [][2]string{
 		{"arguments", progress.Shorten(string(d.Arguments), longestShown)},
