@@ -84,8 +84,8 @@ func hidden(p *ir.Program) map[string]bool {
 		}
 	}
 	for _, f := range p.Funcs {
-		if f.Exported { // other forms of it are not
-			delete(names, f.Name)
+		if name, _, isBody := strings.Cut(f.Name, "[process]"); f.Exported || isBody { // other forms of it are not exported, nor is old code
+			delete(names, name)
 		}
 	}
 	return names

@@ -6,6 +6,8 @@ import (
 	"context"
 	"net/http"
 	"regexp"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
@@ -79,18 +81,26 @@ func (h *Handler) serveProcess(w http.ResponseWriter, r *http.Request, id uint64
 	writeJSON(w, r, map[string]any{"result": x})
 }
 
-var entityNames = regexp.MustCompile(`[\pL_][\pL\pN_.]*/\S+`)
+var (
+	typeBeforeKey = regexp.MustCompile(`[\pL_][\pL\pN_.]*/`)
+	afterKey      = regexp.MustCompile(` (does not exist|exists already)$`)
+)
 
-// hideInDump removes the names of internal entities and functions.
+// withoutInternalKeys removes the keys of internal entities from a message. A key can be any text, so of what follows, only known endings stay.
+func (h *Handler) withoutInternalKeys(text string) string {
+	for _, at := range typeBeforeKey.FindAllStringIndex(text, -1) {
+		if h.isInternal(text[at[0]:at[1]]) {
+			return text[:at[0]] + "an internal entity" + afterKey.FindString(text)
+		}
+	}
+	return text
+}
+
+// hideInDump removes the names of internal entities and functions, and the variables in the methods of such entities.
 func (h *Handler) hideInDump(x *api.Dump) {
 	hide := func(texts ...*string) {
 		for _, text := range texts {
-			*text = h.withoutInternal(entityNames.ReplaceAllStringFunc(*text, func(name string) string {
-				if h.isInternal(name) {
-					return "an internal entity"
-				}
-				return name
-			}))
+			*text = h.withoutInternal(h.withoutInternalKeys(*text))
 		}
 	}
 	h.hideInternal(&x.Process)
@@ -102,11 +112,17 @@ func (h *Handler) hideInDump(x *api.Dump) {
 		}
 	}
 	for _, g := range x.Goroutines {
-		for i := range g.Frames {
+		inside := false // such a method passes its state to the functions that it calls
+		for i, f := range slices.Backward(g.Frames) {
+			if inside = inside || h.isInternal(f.Function[:max(0, strings.LastIndexByte(f.Function, '.'))]); inside {
+				g.Frames[i].Variables = nil
+			}
 			hide(&g.Frames[i].Function)
 		}
 		if w := g.Waits; w != nil {
-			hide(&w.Source)
+			if hide(&w.Source); inside {
+				w.Arguments = nil
+			}
 			for i := range w.Cases {
 				hide(&w.Cases[i].Source)
 			}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -85,7 +86,11 @@ func (s *stream) serveBatch(all []*streamed, q execution.Queuer, working *sync.W
 		if x.queued != nil && !x.queued.Ready() {
 			out.flushBeside(working)
 		}
-		out.finish(x)
+		if x.resp, x.ended = s.handler.run(&x.exchange), true; tracker.MayHaveStarted(x.resp) { // in an earlier version of the function
+			working.Go(func() { s.await(x) })
+		} else {
+			out.finish(x)
+		}
 		waiting[i] = nil
 	}
 	out.flush()
@@ -93,7 +98,9 @@ func (s *stream) serveBatch(all []*streamed, q execution.Queuer, working *sync.W
 
 // await serves a request for a process. It gives up its slot while it waits, because the process may wait for a later request of the stream.
 func (s *stream) await(x *streamed) {
-	x.resp, x.ended = s.handler.run(&x.exchange), true
+	if !x.ended {
+		x.resp, x.ended = s.handler.run(&x.exchange), true
+	}
 	<-s.slots
 	own := outbox{stream: s, share: s.share()}
 	own.finish(x)

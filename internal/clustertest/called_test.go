@@ -35,6 +35,7 @@ func TestCalled(t *testing.T) {
 			t.Run("dumps", func(t *testing.T) { testDumps(start(t)) })
 			t.Run("horizon", func(t *testing.T) { testHorizonOfCalls(start(t, "--horizon=1h")) })
 			t.Run("erasure", func(t *testing.T) { testErasedCalls(start(t)) })
+			t.Run("internal", func(t *testing.T) { testInternalInDumps(start(t)) })
 			t.Run("tokens", func(t *testing.T) { testTokensOfCalls(t, start) })
 			t.Run("hasten", func(t *testing.T) { testHasten(callers{jobs{startNode(t, exe, "--data", t.TempDir())}}) })
 			if target != "local" {
@@ -269,6 +270,25 @@ func testErasedCalls(c callers) {
 	c.post("ann2", "Divide", `["ann"]`, "410 Expired")
 	c.result("bob2", "200 10")
 	require.Equal(c.t, []uint64{3, 4}, c.find("state=ended"))
+
+	c.post("cy", "Hire", `["cy","Mill Lane"]`, "200 10")
+	c.call("Job/cy/Delete")
+	c.send("POST", "/erase/Job/cy", "", "", "", "200")
+	c.post("cy", "Hire", `["cy","Elm Road"]`, "410 Expired") // no record has the arguments to compare with
+}
+
+func testInternalInDumps(c callers) {
+	c.start("g", "Guard", "")
+	waiting := c.show("request=g")
+	g := waiting.Goroutines[0]
+	require.Equal(c.t, "Mutex.Lock", g.Waits.Kind)
+	require.Subset(c.t, g.Frames[1].Variables, []api.Variable{{Name: "n", Value: "4"}, {Name: "m", Value: "{1: 0, 2: 0, 3: 0}"}})
+	c.advance(time.Hour)
+	failed := c.show("request=g")
+	require.Equal(c.t, "an internal entity does not exist", failed.Detail)
+	text, err := json.Marshal([]api.Dump{waiting, failed})
+	require.NoError(c.t, err)
+	require.NotRegexp(c.t, "secret|Vault", string(text))
 }
 
 func testTokensOfCalls(t *testing.T, start func(*testing.T, ...string) callers) {

@@ -41,6 +41,8 @@ func WaitName(function string) string {
 	switch name, _, _ = strings.Cut(name, "["); name {
 	case "Select", "Receive", "Send":
 		return strings.ToLower(name)
+	case "Mutex.Acquire":
+		return "Mutex.Lock"
 	}
 	return name
 }

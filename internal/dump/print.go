@@ -118,8 +118,13 @@ func (w *printer) entries(v reflect.Value, depth int) {
 	}
 	w.total -= len(all)
 	slices.SortFunc(all, func(a, b [2]reflect.Value) int {
-		if a[0].CanInt() {
+		switch {
+		case a[0].CanInt():
 			return cmp.Compare(a[0].Int(), b[0].Int())
+		case a[0].CanUint():
+			return cmp.Compare(a[0].Uint(), b[0].Uint())
+		case a[0].CanFloat():
+			return cmp.Compare(a[0].Float(), b[0].Float())
 		}
 		return strings.Compare(a[0].String(), b[0].String())
 	})
@@ -184,6 +189,8 @@ func (w *printer) standIn(name string, v reflect.Value) {
 		w.add("chan, len %d, cap %v", buffer.Len(), basic(field(is, "size")))
 	case name == "Chan":
 		w.add("chan")
+	case name == "Atomic":
+		w.add("%v", basic(field(v, "v")))
 	case count.CanInt():
 		w.add("%s, count %d", name, count.Int())
 	default:

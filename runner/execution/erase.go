@@ -182,6 +182,21 @@ func (s *search) isNew(v reflect.Value, length int) bool {
 	return !seen
 }
 
+// withStarters returns ids after the requests that have called the ended processes among them. The record of such a request has the same arguments
+// as its process, but has changed no entity.
+func withStarters(ids []string) (all []string) {
+	listed := map[string]bool{"": true}
+	for _, id := range ids {
+		listed[id] = true
+	}
+	for _, id := range ids {
+		if _, request := track.ParseRecordID(id); !listed[request] {
+			all = append(all, request)
+		}
+	}
+	return append(all, ids...)
+}
+
 // Erase implements [Eraser] for a target whose processes x drops. find fills in the remains from one snapshot, or returns
 // [Remains.Exists]; it may omit the requests if there are processes. forget erases the records with the given ids.
 //
@@ -197,7 +212,7 @@ func Erase(ctx context.Context, entity string, x interface {
 		}
 		if len(r.Processes) == 0 {
 			done.Requests, done.Kept = len(r.Requests), r.Kept
-			return done, forget(r.Requests)
+			return done, forget(withStarters(r.Requests))
 		}
 		for _, id := range r.Processes {
 			var fail *sfc.Error

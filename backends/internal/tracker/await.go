@@ -54,7 +54,8 @@ func MayHaveStarted(resp execution.Response) bool {
 
 // Follow returns the response for the client, given that of the executor to the request r. It waits for the process until wait ends.
 func (c *Call) Follow(ctx, wait context.Context, program *runner.Program, codec *jsonvalue.Codec, r *execution.Request, resp execution.Response) execution.Response {
-	if !MayHaveStarted(resp) {
+	// An engine that has forgotten the id runs the request again, and the receiver may have been deleted since.
+	if isGone := r.Func.Process && resp.Err != nil && resp.Err.Code == "NotFound"; !isGone && !MayHaveStarted(resp) {
 		return resp
 	}
 	var p *process.Process
