@@ -127,7 +127,8 @@ func isLibraryType(name string) bool {
 }
 
 func isLibrary(f *ir.Func) bool {
-	return strings.HasPrefix(f.Name, libraryPrefix) || isLibraryType(f.Entity) || f.Outside == ir.Sleep || strings.HasSuffix(origin(f), "$go")
+	receiver, _, _ := strings.Cut(f.Name, ".") // a part of a method may have no Entity
+	return strings.HasPrefix(f.Name, libraryPrefix) || isLibraryType(f.Entity) || isLibraryType(receiver) || f.Outside == ir.Sleep || strings.HasSuffix(origin(f), "$go")
 }
 
 func isMissing(f *ir.Func) bool { return f.Kept != nil && f.Kept.Missing != "" }
