@@ -54,7 +54,7 @@ func psCommand() *cli.Command {
 
 func listProcesses(c *cli.Context, client *calls.Client) error {
 	asJSON := c.String("format") == "json"
-	found, err := allProcesses(c.Context, client, processFilter(c))
+	found, err := matchingProcesses(c, client, true)
 	switch {
 	case err != nil:
 		return unreachable(client, err)

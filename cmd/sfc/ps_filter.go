@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -14,7 +16,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/calls"
 )
 
-// processFilters has the flags, with their parameters in the HTTP API. The server checks the values.
+// processFilters has the flags, with their parameters in the HTTP API.
 var processFilters = []struct{ flag, parameter, usage string }{
 	{"entity", "entity", "only processes with this `Type/key`, or any entity of this Type, as receiver or argument"},
 	{"function", "function", "only processes of the function with this `name`, or of a literal in it"},
@@ -27,7 +29,15 @@ var processFilters = []struct{ flag, parameter, usage string }{
 
 func processFilterFlags() (flags []cli.Flag) {
 	for _, f := range processFilters {
-		flags = append(flags, &cli.StringFlag{Name: f.flag, Usage: f.usage})
+		flag := &cli.StringFlag{Name: f.flag, Usage: f.usage}
+		if flags = append(flags, flag); strings.HasSuffix(f.flag, "-than") {
+			flag.Action = func(_ *cli.Context, given string) error {
+				if d, err := time.ParseDuration(given); err != nil || d <= 0 {
+					return usage("--%s: want a positive duration, such as 90s or 48h, got %q", f.flag, given)
+				}
+				return nil
+			}
+		}
 	}
 	return append(flags, &cli.BoolFlag{Name: "old-code", Usage: "only processes that run old code"}, &cli.BoolFlag{Name: "failed", Usage: "the same as --state=failed"})
 }
@@ -45,6 +55,22 @@ func processFilter(c *cli.Context) url.Values {
 		}
 	}
 	return query
+}
+
+// matchingProcesses returns the processes that match the filters. If ended is set, those of a request include the ended ones.
+func matchingProcesses(c *cli.Context, client *calls.Client, ended bool) (api.Processes, error) {
+	filter := processFilter(c)
+	found, err := allProcesses(c.Context, client, filter)
+	if err == nil && found.Code == "" && ended && filter.Has("request") && !filter.Has("state") && !filter.Has("failed") {
+		live := found.Processes
+		filter.Set("state", api.StateEnded)
+		found, err = allProcesses(c.Context, client, filter)
+		found.Processes = append(live, found.Processes...)
+	}
+	if err == nil && found.Code == "" && len(found.Processes) == 0 && filter.Has("function") {
+		fmt.Fprintf(c.App.ErrWriter, "sfc: nothing matches the function %q: write its name as sfc ps lists it, such as Order.pay for a method\n", filter.Get("function"))
+	}
+	return found, err
 }
 
 // chosenProcesses returns the processes for a verb: those with the given ids, or else those that match the filters.
@@ -65,7 +91,7 @@ func chosenProcesses(c *cli.Context, client *calls.Client, verb string, ids []st
 	case verb != "show" && filter.Get("state") == api.StateEnded:
 		return nil, usage("ps %s cannot change processes that have ended", verb)
 	}
-	found, err := allProcesses(c.Context, client, filter)
+	found, err := matchingProcesses(c, client, verb == "show")
 	found.Processes = slices.DeleteFunc(found.Processes, func(p api.Process) bool { return !appliesTo(verb, &p) })
 	switch {
 	case err != nil:

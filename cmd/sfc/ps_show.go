@@ -31,6 +31,9 @@ func showProcess(c *cli.Context, client *calls.Client, id uint64) (api.Answer, e
 	}
 	w := dumpWriter{c.App.Writer}
 	w.summary(&d)
+	if d.Code != "" && len(d.Goroutines) > 0 {
+		w.line("  a retry continues from here:")
+	}
 	for i, g := range d.Goroutines {
 		w.goroutine(i+1, g)
 	}
@@ -80,7 +83,10 @@ func (w dumpWriter) summary(d *api.Dump) {
 		d.State = "dropped"
 	}
 	w.line("process %d [%s]: %s%s%s", d.ID, d.State, d.Method, ifSet(" of %s", d.Entity), ifSet(" (old code of version %d)", d.OldVersion))
-	hidden := ""
+	hidden, problem := "", "failure"
+	if d.Code == "" {
+		problem = "last error"
+	}
 	if !d.Variables {
 		hidden = "not shown: the token lacks the scope for states, or the entity is internal"
 	}
@@ -89,7 +95,7 @@ func (w dumpWriter) summary(d *api.Dump) {
 		{"started", moment(d.Started) + ifSet(" by request %s", d.Request) + ifSet(" by process %d", d.Parent)},
 		{"caller", d.Caller}, {"due", moment(d.Until)}, {"ended", moment(d.Ended)},
 		{"result", progress.Shorten(string(d.Result), longestShown)}, {"error", d.Error},
-		{"failure", ifSet("%s: ", d.Code) + d.Detail + ifSet(" (%s)", d.At)},
+		{problem, ifSet("%s: ", d.Code) + d.Detail + ifSet(" (%s)", d.At)},
 		{"goroutines", ifSet("unreadable: %s", d.Unreadable)}, {"variables", hidden},
 	} {
 		if x[1] != "" {
@@ -131,5 +137,5 @@ func (w dumpWriter) event(e api.Event) {
 	if e.Attempts > 1 || e.Last != "" {
 		details += fmt.Sprintf(", attempts: %d%s", e.Attempts, ifSet(" (%s)", e.Last))
 	}
-	w.line("  %s  %s%s%s%s%s%s", e.Time.UTC().Format("2006-01-02T15:04:05.000Z"), e.Kind, ifSet(" %s", e.Function), ifSet(" of %s", e.Entity), ifSet(" at %s", e.At), details, ifSet(": %s", e.Error))
+	w.line("  %s  %s%s%s%s%s%s", e.Time.UTC().Format("2006-01-02T15:04:05.000Z"), e.Kind, ifSet(" %s", e.Function), ifSet(" on %s", e.Entity), ifSet(" at %s", e.At), details, ifSet(": %s", e.Error))
 }

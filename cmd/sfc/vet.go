@@ -79,7 +79,11 @@ func requests(s *source) []request {
 		if f.Entity != "" {
 			path = "/v1/" + f.Entity + "/{key}/" + strings.TrimPrefix(f.Name, f.Entity+".")
 		}
-		list = append(list, request{Name: f.Name, Path: path, Signature: speller{s.program}.signature(f)})
+		signature := speller{s.program}.signature(f)
+		if f.Process {
+			signature += " //sfc:process"
+		}
+		list = append(list, request{Name: f.Name, Path: path, Signature: signature})
 	}
 	for _, o := range s.omitted {
 		list = append(list, request{Name: o.Name, Why: o.Why})

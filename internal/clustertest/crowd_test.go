@@ -5,6 +5,7 @@ package clustertest
 import (
 	"maps"
 	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -85,15 +86,16 @@ func testOverdueCrowd(t *testing.T, exe string) {
 	j.waits()
 }
 
-// testStoredCrowd restores a backup with segments, pages and an unfinished close in the first version of their format, and lets the timeouts pass
+// testStoredCrowd restores a backup with segments, pages and an unfinished close in the first version of their format. Its timeouts pass
 // before the first batch. SFC_UPDATE=1 writes the backup if it is missing.
 func testStoredCrowd(t *testing.T, exe string) {
 	const stored = "testdata/crowd-v1.tar"
 	if _, err := os.Stat(stored); err != nil && sample.Update() {
-		args := []string{"--data", t.TempDir(), "--virtual-clock"}
+		args := []string{"--data", t.TempDir()} // under a virtual clock, each request also runs held processes
 		n := startNode(t, exe, args...)
 		n.call("NewHall", "h", 100)
 		n.call("Hall/h/Join", 40, 1)
+		n.awaitHall(hall{Waiting: 40})
 		require.NoError(t, n.Stop())
 		n = startNode(t, exe, append(args, "--hold")...)
 		n.call("Hall/h/Send", 1, 100)
@@ -101,8 +103,8 @@ func testStoredCrowd(t *testing.T, exe string) {
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(stored, text, 0o600))
 	}
-	j := jobs{startNode(t, exe, "--data", t.TempDir(), "--virtual-clock", "--restore", stored)}
-	j.advance(2 * time.Hour)
+	j := jobs{startNode(t, exe, "--data", t.TempDir(), "--restore", stored)}
+	j.waits(append(slices.Repeat([]string{"Hall.wait select"}, 40), "sfc.wake", "sfc.finishClose")...)
 	j.ok(j.client.ResumeProcesses(t.Context()))
 	j.call("Hall/h/Drain")
 	j.awaitHall(hall{40, map[string]int{"job": 1, "canceled": 39, "left": 100}})

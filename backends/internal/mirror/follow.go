@@ -317,7 +317,7 @@ func (u *update) transaction(t *txn.Transaction) {
 		if p.Access == txn.Written && p.Type != "" {
 			written = append(written, p.Name())
 		}
-		if x := p.Record; x != nil && !(p.Type == "" && txn.IsProcess(p.Key)) {
+		if x := p.Record; x != nil && (p.Type != "" || !txn.IsProcess(p.Key)) {
 			record = execution.Record{
 				Time: x.Time, Method: x.Method, Entity: x.Entity, Caller: x.Caller, Arguments: x.Arguments,
 				Response: execution.Response{ID: x.ID, Result: x.Result, Err: x.Answer().Error, Changed: x.Changed},

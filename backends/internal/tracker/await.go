@@ -163,7 +163,7 @@ func ResponseOf(p *process.Process) execution.Response {
 		resp.Err = new(*p.Failure)
 		resp.Err.Method = p.Track.Called
 		// Generated clients recognize this text, because such a failure may have a code that they would otherwise retry.
-		resp.Err.Message += fmt.Sprintf(" (process %d has stopped: after `sfc ps retry %[1]d`, ask again with the same id)", cmp.Or(p.ID, p.Track.ID))
+		resp.Err.Message += fmt.Sprintf(" (process %d has stopped: after `sfc ps retry %[1]d` or restart, ask again with the same id)", cmp.Or(p.ID, p.Track.ID))
 	case x.Err != nil:
 		resp.Err = new(*x.Err)
 		resp.Err.Method = p.Track.Called

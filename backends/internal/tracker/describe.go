@@ -5,6 +5,7 @@ package tracker
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/process"
@@ -69,7 +70,9 @@ func (d *Describer) Summary(p *process.Process, unfit error) api.Process {
 	}
 	switch {
 	case p.Track.HasEnded():
-		s.State = api.StateEnded
+		if s.State = api.StateEnded; p.Track.Response != nil && p.Track.Response.Err != nil {
+			s.Detail = p.Track.Response.Err.Message
+		}
 	case p.Failure != nil:
 		s.State = api.StateFailed
 	case s.Attempts > 0:
@@ -132,12 +135,15 @@ func (d *Describer) Find(ctx context.Context, id uint64) (found *process.Process
 			return found, unfit, nil
 		}
 	}
-	return nil, nil, process.Unknown(id)
+	return nil, nil, execution.Errorf("NotFound", "no process %d is running, and none has left a history", id)
 }
 
 // Dump returns the full description of p. variables says whether it includes values.
 func (d *Describer) Dump(p *process.Process, unfit error, variables bool) *api.Dump {
 	x := &api.Dump{Process: d.Summary(p, unfit), Variables: variables, Bytes: len(p.Stack), Goroutines: []api.Goroutine{}}
+	if p.Track.HasEnded() {
+		x.Detail = "" // the field Error has it
+	}
 	x.History, x.Omitted = history(&p.Track)
 	var visible func(*runner.EntityType) bool
 	if variables {
@@ -174,6 +180,9 @@ func history(t *track.Track) (list []api.Event, omitted int) {
 		e := api.Event{
 			Time: time.Unix(0, s.Time).UTC(), Kind: s.Kind.String(), At: s.At, Function: dump.WaitName(s.Function), Entity: s.Entity,
 			Attempts: s.Attempts, Last: s.Last, Error: s.Error,
+		}
+		if field, access, _ := strings.Cut(e.Function, "$"); access > "a" { // a literal has a number there
+			e.Function = field
 		}
 		if s.Since != 0 {
 			e.Since = time.Unix(0, s.Since).UTC()
