@@ -3,6 +3,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -30,8 +31,10 @@ func expiryKey(position, id uint64) []byte {
 
 // fillTrack adds to the batch b what a change means for callers and histories.
 func (g *group) fillTrack(b *pebble.Batch, c processChange) error {
-	if c.before == nil && c.after != nil && c.after.Track.Called != "" {
-		return b.Set(calledKey(c.after.Track.Request), number(c.after.ID), nil)
+	if p := cmp.Or(c.after, c.ended); c.before == nil && p != nil && p.Track.Called != "" {
+		if err := b.Set(calledKey(p.Track.Request), number(p.ID), nil); err != nil {
+			return err
+		}
 	}
 	p := c.ended
 	if p == nil {

@@ -231,7 +231,7 @@ func (x *executor) take(t *task) {
 	var resp execution.Response
 	var err error
 	if t.process != nil {
-		x.turn(t)
+		x.turn(t, t.process)
 	} else if resp, err = x.answer(t); err != nil {
 		x.e.fail(x.e.watch.explain(err))
 		return

@@ -50,12 +50,17 @@ func (x *executor) start(t *task, started []runner.Start, now time.Time) {
 		x.lastProcess++
 		p := process.New(x.lastProcess, s, &t.Request, now)
 		p.Program, p.Track = x.e.stored.Number, by.Track(x.e.program, s, now)
-		x.changeProcess(processChange{after: p})
+		// A caller waits, so the first turn shares the commit of the request. The scheduler cannot interfere, because it does not know p yet.
+		if p.Track.Called != "" && s.After == 0 && !x.e.Held() && x.e.options.VirtualClock == nil && !x.e.options.Passive {
+			x.turn(&task{Request: execution.Request{Caller: p.Caller}, process: p}, nil)
+		} else {
+			x.changeProcess(processChange{after: p})
+		}
 	}
 }
 
-// turn runs a turn of the process of the task t, and adds the effects to the group.
-func (x *executor) turn(t *task) {
+// turn runs a turn of the process of the task t, and adds the effects to the group. stored is the process as the database has it, or nil.
+func (x *executor) turn(t *task, stored *process.Process) {
 	now := x.now()
 	x.store.changed = []string{}
 	p := *t.process
@@ -71,7 +76,7 @@ func (x *executor) turn(t *task) {
 		x.store.changed = []string{}
 	})
 	x.start(t, started, now)
-	x.changeProcess(processChange{before: t.process, after: after})
+	x.changeProcess(processChange{before: stored, after: after})
 }
 
 func (x *executor) changeProcess(c processChange) {

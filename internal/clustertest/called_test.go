@@ -217,6 +217,8 @@ func testDumps(c callers) {
 }
 
 func testHasten(c callers) {
+	c.post("at-once", "Flash", `[[]]`, "200 0") // by a real clock, native stores it only as ended
+	c.result("at-once", "200 0")
 	c.start("f", "Flash", `[["a","old","offline"]]`)
 	for attempts := 1; attempts <= 3; attempts++ {
 		require.Eventually(c.t, func() bool { d := c.show("request=f"); return d.Attempts == attempts && len(d.Goroutines) == 2 }, time.Minute, 50*time.Millisecond)
