@@ -60,7 +60,7 @@ func TestProcessOfFormerDirectiveDelaysNoOtherLine(t *testing.T) {
 	require.NoError(t, err)
 	resp, err := server.Client().Do(r)
 	require.NoError(t, err)
-	defer resp.Body.Close()
+	defer func() { _ = resp.Body.Close() }()
 	lines := bufio.NewScanner(resp.Body)
 	for lines.Text() == "" {
 		require.True(t, lines.Scan())

@@ -19,7 +19,7 @@ func TestEditsOfCalledFunctions(t *testing.T) {
 	changes := func(old, now *ir.Program) map[string]bool {
 		breaking := map[string]bool{}
 		for _, c := range ir.Diff(old, now) {
-			breaking[c.Where] = c.Breaking
+			breaking[c.Where] = !c.Compatible
 		}
 		return breaking
 	}
