@@ -34,7 +34,7 @@ var rules = []rule{
 	{"frontend/internal", []string{"ir", "frontend/internal"}},
 	{"frontend/alias", []string{"ir", "frontend/library"}},
 	{"frontend/plain", []string{"", "internal/diag"}},
-	{"runner", []string{"", "runner", "internal/stack", "internal/track", "internal/called"}},
+	{"runner", []string{"", "runner", "internal/stack", "internal/track", "internal/called", "internal/meter"}},
 	{"runner/execution", []string{"", "runner", "internal/api", "internal/track", "internal/called", "internal/dump"}},
 	{"runner/codegen", []string{"", "ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},

@@ -50,15 +50,15 @@ func (t *Thread) Take() int64 {
 	if n <= 0 {
 		t.outOfSteps()
 	}
-	t.Budget -= n
+	t.Spend(n)
 	return n - 1
 }
 
 // Spend subtracts steps from those that the request has left, and stops the request if they are too few. It must be called
 // before the work is done.
 func (t *Thread) Spend(steps int64) {
-	if steps < 0 || steps > t.Budget {
-		t.outOfSteps()
+	if steps < 0 || steps > t.Budget-t.stepMark {
+		t.checkSteps(steps)
 	}
 	t.Budget -= steps
 }
@@ -66,8 +66,8 @@ func (t *Thread) Spend(steps int64) {
 // Charge subtracts bytes from the memory that the request may still allocate, and stops the request if too little is left.
 // It must be called before the allocation. A negative number comes from an overflow, and also stops the request.
 func (t *Thread) Charge(bytes int64) {
-	if bytes < 0 || bytes > t.bytes {
-		t.outOfMemory()
+	if bytes < 0 || bytes > t.bytes-t.byteMark {
+		t.checkBytes(bytes)
 	}
 	t.bytes -= bytes
 }
@@ -77,18 +77,32 @@ func (t *Thread) Charge(bytes int64) {
 func (t *Thread) Enter(units int) {
 	t.Budget--
 	t.Depth += units
-	if t.Budget < 0 || t.Depth > t.limits.Depth {
-		t.refuse(units)
+	if t.Budget < t.stepMark || t.Depth > t.limits.Depth {
+		t.refuse()
 	}
 }
 
-// refuse stops the request because Enter has passed a limit.
-func (t *Thread) refuse(units int) {
-	t.Depth -= units
-	if t.Budget < 0 {
+// refuse stops the request if Enter has passed a limit, and not only the mark of a meter.
+func (t *Thread) refuse() {
+	if t.checkSteps(0); t.Depth > t.limits.Depth {
+		t.tooDeep()
+	}
+}
+
+// checkSteps stops the request if it has too few steps left, or if its meter says so.
+func (t *Thread) checkSteps(steps int64) {
+	if steps < 0 || steps > t.Budget {
 		t.outOfSteps()
 	}
-	t.tooDeep()
+	t.refill(steps, 0)
+}
+
+// checkBytes is like checkSteps for memory.
+func (t *Thread) checkBytes(bytes int64) {
+	if bytes < 0 || bytes > t.bytes {
+		t.outOfMemory()
+	}
+	t.refill(0, bytes)
 }
 
 // Up subtracts units from the depth of calls. A function that has called Enter calls Up before it returns.

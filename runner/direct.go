@@ -50,6 +50,7 @@ func runDirect(p *Program, w Store, l Limits, c Call, m mode) Outcome {
 	t := threads.Get().(*Thread)
 	t.begin(l, &c, m)
 	t.entities.store = w
+	t.attachMeter(w)
 	t.trace, t.unshaken = c.Trace, cmp.Or(c.ChaosBytes, math.MaxInt64)
 	if c.within != nil {
 		t.handed = c.within.handed
@@ -61,6 +62,7 @@ func runDirect(p *Program, w Store, l Limits, c Call, m mode) Outcome {
 	}
 	t.trace.endAll(true) // of requests that were stopped
 	out := t.outcome(&c)
+	t.report(0, 0)
 	if out.Err == nil {
 		if changes := t.entities.changes(); len(changes) > 0 {
 			out.changed = true

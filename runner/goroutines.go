@@ -223,7 +223,7 @@ func (gs *goroutines) next(now time.Time) int {
 func (t *Thread) switchTo(g *coroutine) {
 	t.resume(g.suspended)
 	t.process.goroutines.running = goroutineState{main: g.main}
-	t.Budget, t.bytes = t.limits.Steps, t.limits.Bytes
+	t.renewLimits()
 	if g.outside == nil {
 		return
 	}

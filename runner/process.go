@@ -71,8 +71,10 @@ func Continue(p *Program, w Store, l Limits, turn *Turn) TurnEnd {
 	defer p.release(t)
 	t.begin(l, &turn.Call, inProcess)
 	t.process = &waitingProcess{store: w, turn: turn, saved: turn.Stack}
+	t.attachMeter(w)
 	t.attempt(t.resumeProcess)
 	t.runProcess()
+	t.report(0, 0)
 	return t.endTurn()
 }
 
@@ -203,6 +205,9 @@ func sameName(name string) string { return name }
 func (t *Thread) callInProcess(f Frame) Op {
 	switch fn := f.Func(); {
 	case fn.Outside != "":
+		if fn.Outside == outsideSleep && t.meter != nil { // it counts from the time of the turn
+			t.meter.Clock = true
+		}
 		if !t.control(f) {
 			t.Ret, t.process.outside = nil, f
 		}
@@ -260,7 +265,8 @@ func (t *Thread) took(out Outcome, shared bool) {
 	if out.Err != nil && out.returned == nil {
 		panic(Stop{Code: out.Err.Code, Message: out.Err.Message, at: out.Err.At})
 	}
-	t.Ret, t.Budget, t.bytes = out.returned, t.limits.Steps, t.limits.Bytes
+	t.Ret = out.returned
+	t.renewLimits()
 }
 
 // doInProcess makes a request that does nothing but call do.

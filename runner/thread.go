@@ -12,6 +12,11 @@ type Thread struct {
 	Budget int64 // steps left, without those that a loop has prepaid with Take
 	Depth  int   // depth in use; see Limits.Depth
 
+	// The checks in bounds.go compare what is left of a limit with a mark instead of zero, so that a meter costs no second comparison.
+	// The marks are zero without a meter, and never negative. In an embedded struct, they would keep Enter from being inlined.
+	stepMark, byteMark int64
+	metering
+
 	prog        *Program
 	facts       *tables
 	request     Request
@@ -96,6 +101,7 @@ func (t *Thread) end() {
 	t.out, t.watch, t.trace = Event{}, watched{}, nil
 	t.stopped, t.panicked, t.handed, t.stopping = nil, nil, nil, false
 	t.sparse, t.started, t.process = nil, nil, nil
+	t.stepMark, t.byteMark, t.metering = 0, 0, metering{}
 }
 
 // Self returns the state of the current entity, as a pointer to its struct. It returns nil for a nil receiver and

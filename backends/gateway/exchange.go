@@ -80,6 +80,24 @@ func (h *Handler) finish(x *exchange, w http.ResponseWriter) {
 	h.respond(w, x.share, x.resp)
 }
 
+// A laggard is an [execution.Queued] that later requests may overtake.
+type laggard interface {
+	// Lags waits until the response has arrived, ctx ends, or the executor knows that later requests may overtake this one. It reports
+	// whether the last is the case.
+	Lags(ctx context.Context) bool
+}
+
+// lags is [laggard.Lags] until the deadline of the request.
+func (x *exchange) lags() bool {
+	q, ok := x.queued.(laggard)
+	if !ok || x.req.Deadline.IsZero() {
+		return ok && q.Lags(x.ctx)
+	}
+	ctx, cancel := context.WithDeadline(x.ctx, x.req.Deadline)
+	defer cancel()
+	return q.Lags(ctx)
+}
+
 func (h *Handler) run(x *exchange) Response {
 	ctx := x.ctx
 	if !x.req.Deadline.IsZero() && (x.queued == nil || !x.queued.Ready()) {

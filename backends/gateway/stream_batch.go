@@ -48,8 +48,8 @@ func (s *stream) readBatch(many bool) (all []*streamed, more bool) {
 
 // serveBatch serves requests, and sends their responses. If q is nil, there must be at most one.
 //
-// It waits for the requests in their order, in which q responds. Only a deadline can end one before its predecessors, so a request
-// with an earlier deadline than theirs gets a goroutine of its own.
+// It waits for the requests in their order, in which q responds. So that none delays its successors, a request gets a goroutine of its own
+// if it lags, or has an earlier deadline than its predecessors.
 func (s *stream) serveBatch(all []*streamed, q execution.Queuer, working *sync.WaitGroup) {
 	out := outbox{stream: s, share: s.share(), reply: reply{text: make([]byte, 0, 80*len(all))}}
 	waiting := all[:0]
@@ -84,7 +84,11 @@ func (s *stream) serveBatch(all []*streamed, q execution.Queuer, working *sync.W
 	clear(all[len(waiting):])
 	for i, x := range waiting {
 		if x.queued != nil && !x.queued.Ready() {
-			out.flushBeside(working)
+			if out.flushBeside(working); i < len(waiting)-1 && x.lags() {
+				working.Go(func() { s.await(x) })
+				waiting[i] = nil
+				continue
+			}
 		}
 		if x.resp, x.ended = s.handler.run(&x.exchange), true; tracker.MayHaveStarted(x.resp) { // in an earlier version of the function
 			working.Go(func() { s.await(x) })
@@ -96,7 +100,7 @@ func (s *stream) serveBatch(all []*streamed, q execution.Queuer, working *sync.W
 	out.flush()
 }
 
-// await serves a request for a process. It gives up its slot while it waits, because the process may wait for a later request of the stream.
+// await serves a request that lags, or is for a process. It gives up its slot while it waits for the process, because the process may wait for a later request of the stream.
 func (s *stream) await(x *streamed) {
 	if !x.ended {
 		x.resp, x.ended = s.handler.run(&x.exchange), true

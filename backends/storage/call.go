@@ -29,10 +29,27 @@ type task struct {
 	process *process.Process      // the process whose call this is; nil for requests of clients
 	changes []processChange       // if set, the task only changes these processes, and has no request
 	work    func(*executor) error // if set, the task only calls this function
+
+	after *task                               // if set, the task runs only when that one has run
+	then  func(*executor, execution.Response) // if set, it gets the response, in the same group
+
+	ran  bool                    // it is in a group
+	job  *job                    // nil until the task is set aside
+	late chan execution.Response // takes the place of answer, which is then closed, when the task is set aside
+}
+
+// reply sends the response of a task whose group is on disk.
+func (t *task) reply() {
+	if t.late != nil {
+		t.late <- t.response
+	} else {
+		t.answer <- t.response
+	}
 }
 
 // begin claims a task. It returns true to its first caller, and false afterwards. The executor claims a task before it runs
-// the task. [Engine.Call] claims it when it stops waiting for the response. If Call is first, the task never runs.
+// the task. [Engine.Call] claims it when it stops waiting for the response. If Call is first, the task never runs. The executor
+// gives up its claim while the task is parked.
 func (t *task) begin() bool { return t.begun.CompareAndSwap(false, true) }
 
 // NewRequest returns a request for a function such as "Transfer", or for a method such as "User.BuyItem" of the entity
@@ -90,35 +107,85 @@ func (e *Engine) Enqueue(r execution.Request) (execution.Queued, execution.Respo
 		return nil, t.Refuse(e.gone())
 	}
 	e.prefetch(r)
+	if e.parked.Load() == 0 || e.waiting() < cap(e.queue) {
+		select {
+		case e.queue <- t:
+			return t, execution.Response{}
+		default:
+		}
+	}
+	return nil, t.Refuse(execution.Errorf("Overloaded", "%d requests are waiting", cap(e.queue)))
+}
+
+// waiting returns the number of clients' requests that wait to run.
+func (e *Engine) waiting() int { return len(e.queue) + int(e.parked.Load()) }
+
+// Ready implements [execution.Queued].
+func (t *task) Ready() bool {
+	if len(t.answer) > 0 {
+		return true
+	}
 	select {
-	case e.queue <- t:
-		return t, execution.Response{}
+	case resp, ok := <-t.answer:
+		return !t.putBack(resp, ok) || len(t.late) > 0
 	default:
-		return nil, t.Refuse(execution.Errorf("Overloaded", "%d requests are waiting", cap(e.queue)))
+		return false
 	}
 }
 
-// Ready implements [execution.Queued].
-func (t *task) Ready() bool { return len(t.answer) > 0 }
-
-// Wait implements [execution.Queued].
-func (t *task) Wait(ctx context.Context) execution.Response {
-	if t.Ready() {
-		return <-t.answer
+// putBack undoes a receive from t.answer, and reports whether the task has been set aside.
+func (t *task) putBack(resp execution.Response, ok bool) bool {
+	if ok {
+		t.answer <- resp
 	}
-	e := t.engine
+	return !ok
+}
+
+// Lags waits until the response has arrived, the task is set aside, or ctx ends. It reports whether the task was set aside, so that later
+// ones may get their responses first.
+func (t *task) Lags(ctx context.Context) bool { return t.lags(ctx, t.engine) }
+
+func (t *task) lags(ctx context.Context, e *Engine) bool {
 	select {
-	case resp := <-t.answer:
-		return resp
+	case resp, ok := <-t.answer:
+		return t.putBack(resp, ok)
 	case <-ctx.Done():
 	case <-e.over:
 	}
-	select { // both channels may have been ready
-	case resp := <-t.answer:
-		return resp
-	default:
+	return false
+}
+
+// Wait implements [execution.Queued].
+func (t *task) Wait(ctx context.Context) execution.Response {
+	if len(t.answer) > 0 {
+		return <-t.answer
 	}
-	return t.Refuse(e.left(ctx, t))
+	if resp, ok := t.await(ctx, t.engine); ok {
+		return resp
+	}
+	return t.Refuse(t.engine.left(ctx, t))
+}
+
+// await waits for the response. It returns false if ctx ends first, or the engine sends no more responses.
+func (t *task) await(ctx context.Context, e *Engine) (resp execution.Response, ok bool) {
+	for answer := t.answer; ; answer = t.late {
+		select {
+		case resp, ok = <-answer:
+		case <-ctx.Done():
+		case <-e.over:
+		}
+		if ok {
+			return resp, true
+		}
+		select { // several channels may have been ready
+		case resp, ok = <-answer:
+			if ok {
+				return resp, true
+			}
+		default:
+			return resp, false
+		}
+	}
 }
 
 // left returns the error for a request whose response did not arrive before Call stopped waiting.

@@ -71,7 +71,9 @@ func (e *Engine) finish(g *group, idle chan<- struct{}) error {
 		}
 	}
 	for _, t := range g.tasks {
-		t.answer <- t.response
+		if t.reply(); t.late != nil && t.process != nil {
+			e.scheduler.Wake() // it has passed over the process meanwhile; see lagging.go
+		}
 	}
 	idle <- struct{}{}
 	return nil

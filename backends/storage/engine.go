@@ -3,9 +3,9 @@
 // Package storage is the transactional storage engine. It is the executor of the target native, and the mirror of the targets
 // statefun and beam (replica.go). Go programs that embed an engine call [Open].
 //
-// One goroutine, the executor, runs requests one after another on decoded entities in memory (executor.go, store.go).
-// Each request is a transaction, and no two overlap: the order of execution is a serial order, so strict
-// serializability needs no locks.
+// One goroutine, the executor, runs short requests one after another on decoded entities in memory (executor.go, store.go).
+// Workers run long ones optimistically on private copies, and the executor validates and commits these between the others
+// (parallel.go). Each request is a transaction, and the order of the commits is a serial order.
 //
 // One Pebble database holds the states, the history, the program and the clock (layout.go). The history has an entry
 // for each request that ran, with its arguments and its response. Read-only requests have none, and neither have those
@@ -82,7 +82,9 @@ type Engine struct {
 	encoders sync.Pool // of *runner.Encoder
 
 	queue     chan *task
-	processes chan *task // calls of processes
+	processes chan *task   // calls of processes
+	parked    atomic.Int64 // clients' requests that have left the queue, and wait for a worker or an entity
+	lagging   lagging
 	scheduler *process.Scheduler
 	decoded   decoded
 	waiters   tracker.Waiters

@@ -19,7 +19,7 @@ import (
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// An executor runs requests on one goroutine. No other goroutine uses its fields, except idle.
+// An executor commits requests in one order, on one goroutine. No other goroutine uses its fields, except idle and inbox.
 type executor struct {
 	e             *Engine
 	store         *store
@@ -41,6 +41,9 @@ type executor struct {
 
 	entries    []Entry // allocated in advance
 	transactor *execution.Transactor
+	resumed    time.Time // when the executor last stopped waiting
+
+	pool
 }
 
 // A group is a set of requests whose effects are written to disk together, in one batch.
@@ -103,6 +106,7 @@ func newExecutor(e *Engine) (*executor, error) {
 	if e.term != nil && e.term.Change != nil {
 		x.store.putVisible = x.putAndEmit
 	}
+	x.openPool()
 	x.idle <- struct{}{}
 	var err error
 	x.ids, err = newIDFilter(e.db)
@@ -113,13 +117,8 @@ func newExecutor(e *Engine) (*executor, error) {
 // queue is empty.
 func (x *executor) run(groups chan<- *group) {
 	defer close(groups)
-	for {
-		t := x.next()
-		if t == nil {
-			break
-		}
-		x.group = &group{}
-		x.take(t)
+	x.resumed = time.Now()
+	for x.group = (&group{}); x.await(); x.group = (&group{}) {
 		if !x.fill() {
 			return
 		}
@@ -136,23 +135,44 @@ func (x *executor) run(groups chan<- *group) {
 	x.stop(groups)
 }
 
-// next waits for a request or the call of a process, and returns it. It returns nil if the engine has failed, or if it is being
-// closed and the queue is empty.
-func (x *executor) next() *task {
-	select {
-	case t := <-x.e.queue:
-		return t
-	case t := <-x.e.processes:
-		return t
-	case <-x.e.failed:
-		return nil
-	case <-x.e.closing:
+// await runs tasks until the group has one. It returns false if the engine has failed, or if it is being closed and no request is left.
+func (x *executor) await() bool {
+	for len(x.group.tasks) == 0 && !x.e.hasFailed() {
+		if x.rescan {
+			x.unpark()
+			continue
+		}
+		closing := x.e.closing
+		if len(x.running) > 0 {
+			closing = nil
+		}
+		var t *task
+		var ev event
+		x.pause()
+		select {
+		case t = <-x.e.queue:
+		case t = <-x.e.processes:
+		case ev = <-x.events():
+		case <-x.e.failed:
+		case <-closing:
+			if len(x.e.queue) == 0 {
+				return false
+			}
+		}
+		x.handle(t, ev)
 	}
-	select {
-	case t := <-x.e.queue:
-		return t
-	default:
-		return nil
+	return !x.e.hasFailed()
+}
+
+// pause must be called before the executor waits, and handle after that. They measure the time in which it works.
+func (x *executor) pause() { x.e.metrics.executing.Add(time.Since(x.resumed).Seconds()) }
+
+// handle takes the task or the event that has ended a wait. Both may be zero.
+func (x *executor) handle(t *task, ev event) {
+	if x.resumed = time.Now(); t != nil {
+		x.take(t)
+	} else if ev.attempt != nil {
+		x.serve(ev)
 	}
 }
 
@@ -164,20 +184,25 @@ func (x *executor) next() *task {
 func (x *executor) fill() bool {
 	for x.drain() {
 		var queue, processes chan *task
+		var events chan event
 		if !x.full() {
-			queue, processes = x.e.queue, x.e.processes
+			queue, processes, events = x.e.queue, x.e.processes, x.events()
 		}
+		var t *task
+		var ev event
+		x.pause()
 		select {
-		case t := <-queue:
-			x.take(t)
-		case t := <-processes:
-			x.take(t)
+		case t = <-queue:
+		case t = <-processes:
+		case ev = <-events:
 		case <-x.idle:
 			x.applied()
 			runtime.Gosched()
+			x.handle(nil, event{})
 			return x.drain()
 		case <-x.e.failed:
 		}
+		x.handle(t, ev)
 	}
 	return false
 }
@@ -189,11 +214,17 @@ func (x *executor) drain() bool {
 		if x.full() {
 			return true
 		}
+		if x.rescan {
+			x.unpark()
+			continue
+		}
 		select {
 		case t := <-x.e.queue:
 			x.take(t)
 		case t := <-x.e.processes:
 			x.take(t)
+		case ev := <-x.events():
+			x.serve(ev)
 		default:
 			return true
 		}
@@ -206,40 +237,47 @@ func (x *executor) full() bool {
 	return len(g.tasks) >= x.e.options.Group || g.bytes+x.store.bytes >= maxBatch || g.results >= maxBatch
 }
 
-// take determines the response to a task, and adds the task to the group. It runs the request unless
-// [execution.Request.Admit] refuses that, for example because an earlier request had the same id. If the client no longer
-// waits, take does nothing.
+// take determines the response to a task, and adds the task to the group, unless it sets the task aside (parallel.go). It runs
+// the request unless [execution.Request.Admit] refuses that, for example because an earlier request had the same id. If the
+// client no longer waits, take does nothing.
 func (x *executor) take(t *task) {
 	if !t.begin() {
 		return // its caller has given up
 	}
-	if t.work != nil {
-		if err := t.work(x); err != nil {
-			x.e.fail(x.e.watch.explain(err))
-			return
-		}
-		x.group.tasks = append(x.group.tasks, t)
+	if x.mustWait(t) {
+		x.park(t)
 		return
 	}
-	if t.changes != nil {
+	var err error
+	switch {
+	case t.work != nil:
+		if err = t.work(x); err == nil {
+			x.complete(t, execution.Response{})
+		}
+	case t.changes != nil:
 		for _, c := range t.changes {
 			x.changeProcess(c)
 		}
-		x.group.tasks = append(x.group.tasks, t)
-		return
+		x.complete(t, execution.Response{})
+	default:
+		err = x.execute(t)
 	}
-	var resp execution.Response
-	var err error
-	if t.process != nil {
-		x.turn(t, t.process)
-	} else if resp, err = x.answer(t); err != nil {
+	if err != nil {
 		x.e.fail(x.e.watch.explain(err))
-		return
 	}
-	t.response = resp
+	x.boundCache()
+}
+
+// complete adds a task with its response to the group.
+func (x *executor) complete(t *task, resp execution.Response) {
+	if t.then != nil {
+		t.then(x, resp)
+	} else {
+		t.response = resp
+	}
+	t.ran, t.after, t.job = true, nil, nil
 	x.group.tasks = append(x.group.tasks, t)
 	x.group.results += len(resp.Result)
-	x.boundCache()
 }
 
 func (x *executor) boundCache() {
@@ -249,29 +287,31 @@ func (x *executor) boundCache() {
 	}
 }
 
-func (x *executor) answer(t *task) (execution.Response, error) {
-	now := x.now()
+// admit reports whether a client's request may run at the time now. If not, resp is its response.
+func (x *executor) admit(t *task, now time.Time) (resp execution.Response, runs bool, err error) {
 	entry, err := x.lookup(t, now)
 	if errors.As(err, new(badEntry)) { // the damage concerns only this request
-		return t.Refuse(execution.Errorf("Unavailable", "request %q has run: %v", t.ID, err)), nil
+		return t.Refuse(execution.Errorf("Unavailable", "request %q has run: %v", t.ID, err)), false, nil
 	}
 	if err != nil {
-		return execution.Response{}, err
+		return resp, false, err
 	}
 	var before *execution.Earlier
 	if entry != nil {
 		before = &execution.Earlier{Response: entry.response(), Expired: entry.Position == 0, Same: entry.isFor(t, x.e.program, x.e.stored), Caller: entry.Caller}
 	}
-	if resp, runs := t.Admit(before, now); !runs {
-		return resp, nil
+	if resp, runs = t.Admit(before, now); runs && x.isFinalFor(t) {
+		return t.Refuse(execution.Final()), false, nil
 	}
-	if x.e.final.Load() && !t.Func.ReadOnly {
-		return t.Refuse(execution.Final()), nil
-	}
-	x.store.changed = []string{}
-	resp := x.transactor.Run(x.store, &t.Request, now)
+	return resp, runs, nil
+}
+
+// isFinalFor reports whether a final backup forbids a client's request.
+func (x *executor) isFinalFor(t *task) bool { return x.e.final.Load() && !t.Func.ReadOnly }
+
+// answer completes a client's request that has run at the time now, and whose changes are in the store.
+func (x *executor) answer(t *task, resp execution.Response, now time.Time) {
 	resp.Changed = x.store.changed
-	x.store.Abort() // restores states that the transaction changed but did not commit
 	if resp.Err != nil {
 		x.e.metrics.aborts.WithLabelValues(resp.Err.Code).Inc()
 	}
@@ -279,7 +319,7 @@ func (x *executor) answer(t *task) (execution.Response, error) {
 		x.record(t, now, resp)
 	}
 	x.start(t, resp.Started, now)
-	return resp, nil
+	x.complete(t, resp)
 }
 
 // lookup returns the entry of an earlier request with the same id as t, or nil if there was no such request. If the

@@ -32,6 +32,9 @@ func (e *Engine) SetFinal(ctx context.Context, final bool) error {
 	if final {
 		e.final.Store(true)
 		return e.scheduler.Do(ctx, func() error { // what has changed the folder before is on disk after this
+			if err := e.settle(func(uint64) bool { return true }); err != nil {
+				return err
+			}
 			return e.onExecutor(func(*executor) error { return nil })
 		})
 	}

@@ -20,6 +20,10 @@ type metrics struct {
 	misses    prometheus.Counter
 	cached    prometheus.Gauge
 	aborts    *prometheus.CounterVec
+	executing prometheus.Counter
+	working   prometheus.Counter
+	parallel  prometheus.Counter
+	conflicts prometheus.Counter
 	processes *process.Metrics
 	signals   []prometheus.Collector
 	collect   prometheus.Registerer // nil if nobody collects them
@@ -28,8 +32,8 @@ type metrics struct {
 func newMetrics(e *Engine) *metrics {
 	return &metrics{
 		queue: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "sfc_engine_queue_requests", Help: "Requests in the executor's queue.",
-		}, func() float64 { return float64(len(e.queue)) }),
+			Name: "sfc_engine_queue_requests", Help: "Requests that wait for the executor, a worker or an entity.",
+		}, func() float64 { return float64(e.waiting()) }),
 		group: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "sfc_engine_group_requests", Help: "Requests in each group commit.",
 			Buckets: prometheus.ExponentialBuckets(1, 2, 13), // to 4096
@@ -50,6 +54,18 @@ func newMetrics(e *Engine) *metrics {
 		aborts: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "sfc_engine_aborts_total", Help: "Requests that were rolled back, by the label code.",
 		}, []string{"code"}),
+		executing: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "sfc_engine_executor_seconds_total", Help: "Time in which the executor has run or committed requests.",
+		}),
+		working: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "sfc_engine_worker_seconds_total", Help: "Time in which workers have run requests, summed over the workers.",
+		}),
+		parallel: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "sfc_engine_parallel_runs_total", Help: "Runs of requests and of turns of processes on workers.",
+		}),
+		conflicts: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "sfc_engine_conflicts_total", Help: "Runs on workers that were discarded and repeated.",
+		}),
 		processes: process.NewMetrics(e.CountProcesses, e.options.Clock, e.options.Outside),
 		signals:   e.collector.Metrics(),
 		collect:   e.options.Metrics,
@@ -57,7 +73,7 @@ func newMetrics(e *Engine) *metrics {
 }
 
 func (m *metrics) all() []prometheus.Collector {
-	return append([]prometheus.Collector{m.queue, m.group, m.sync, m.hits, m.misses, m.cached, m.aborts, m.processes}, m.signals...)
+	return append([]prometheus.Collector{m.queue, m.group, m.sync, m.hits, m.misses, m.cached, m.aborts, m.executing, m.working, m.parallel, m.conflicts, m.processes}, m.signals...)
 }
 
 // register registers the metrics with Options.Metrics, if that is set. It returns an error if another engine is already

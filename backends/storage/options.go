@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"runtime"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -28,6 +29,11 @@ type Options struct {
 	Limits runner.Limits // of each request; default runner.DefaultLimits
 	// Queue is how many requests may wait to run, default 4096. Further ones are refused as Overloaded.
 	Queue int
+	// Workers is how many long requests and turns of processes run in parallel, default GOMAXPROCS and at least 2. With 1, all run
+	// one after another.
+	Workers int
+	// ForceWorkers runs even the shortest requests on workers, for tests.
+	ForceWorkers bool
 	// Group is the maximum number of requests in one commit, default 1024.
 	Group int
 	// Cache is the memory for entities in bytes, default 256 MiB. It is an estimate, computed from the length of the
@@ -72,6 +78,9 @@ type Options struct {
 func (o Options) orDefault() Options {
 	o.Limits = o.Limits.OrDefault()
 	o.Queue = cmp.Or(o.Queue, option.Queue.Default)
+	if o.Workers = cmp.Or(o.Workers, max(2, runtime.GOMAXPROCS(0))); o.Passive { // updates bypass the store
+		o.Workers = 1
+	}
 	o.Group = cmp.Or(o.Group, defaultGroup)
 	o.Cache = cmp.Or(o.Cache, option.Cache.Default<<20)
 	o.Blocks = cmp.Or(o.Blocks, defaultBlocks)
@@ -101,7 +110,7 @@ func (o Options) check() error {
 	for _, x := range []struct {
 		name string
 		of   int64
-	}{{"Queue", int64(o.Queue)}, {"Group", int64(o.Group)}, {"Cache", o.Cache}, {"Blocks", o.Blocks}, {"PageSize", int64(o.PageSize)}, {"Horizon", int64(o.Horizon)}} {
+	}{{"Queue", int64(o.Queue)}, {"Workers", int64(o.Workers)}, {"Group", int64(o.Group)}, {"Cache", o.Cache}, {"Blocks", o.Blocks}, {"PageSize", int64(o.PageSize)}, {"Horizon", int64(o.Horizon)}} {
 		if x.of < 0 {
 			return fmt.Errorf("option %s: want more than nothing, got %d", x.name, x.of)
 		}

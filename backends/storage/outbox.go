@@ -89,22 +89,21 @@ func (w *store) differs(c runner.Change, encoded *runner.Paged) bool {
 func (l *leading) Consume(source string, inputs []standby.Input) error {
 	key, tasks := sourceKey(source), make([]*task, len(inputs))
 	for i, in := range inputs {
-		var request *task
-		var resp execution.Response
-		if in.Request != nil {
-			request, resp.Err = l.newTask(*in.Request)
-		}
-		tasks[i] = &task{answer: make(chan execution.Response, 1), work: func(x *executor) (err error) {
-			resp := resp // the result must not outlive its group
-			if request != nil {
-				resp, err = x.answer(request)
-			}
+		reply := func(x *executor, resp execution.Response) {
 			x.emit(in.Reply(resp))
 			x.group.puts = append(x.group.puts, keyValue{key, in.Cursor})
-			x.boundCache()
-			return err
-		}}
+		}
+		var refusal execution.Response
+		if in.Request != nil {
+			tasks[i], refusal.Err = l.newTask(*in.Request)
+		}
+		if t := tasks[i]; t != nil {
+			t.engine, t.then = nil, reply
+		} else {
+			tasks[i] = &task{answer: make(chan execution.Response, 1), work: func(x *executor) error { reply(x, refusal); return nil }}
+		}
 	}
+	inOrder(tasks)
 	return l.runTasks(tasks)
 }
 

@@ -51,32 +51,45 @@ func (x *executor) start(t *task, started []runner.Start, now time.Time) {
 		p := process.New(x.lastProcess, s, &t.Request, now)
 		p.Program, p.Track = x.e.stored.Number, by.Track(x.e.program, s, now)
 		// A caller waits, so the first turn shares the commit of the request. The scheduler cannot interfere, because it does not know p yet.
-		if p.Track.Called != "" && s.After == 0 && !x.e.Held() && x.e.options.VirtualClock == nil && !x.e.options.Passive {
-			x.turn(&task{Request: execution.Request{Caller: p.Caller}, process: p}, nil)
-		} else {
+		atOnce := p.Track.Called != "" && s.After == 0 && !x.e.Held() && x.e.options.VirtualClock == nil && !x.e.options.Passive
+		if !atOnce || !x.firstTurn(&task{Request: execution.Request{Caller: p.Caller}, process: p}) {
 			x.changeProcess(processChange{after: p})
 		}
 	}
 }
 
-// turn runs a turn of the process of the task t, and adds the effects to the group. stored is the process as the database has it, or nil.
-func (x *executor) turn(t *task, stored *process.Process) {
-	now := x.now()
+// turn runs a turn of the process of the task t in place, and adds the effects to the group. stored is the process as the database has it, or nil.
+func (x *executor) turn(t *task, stored *process.Process, now time.Time) {
 	x.store.changed = []string{}
-	p := *t.process
-	p.Track.On = !x.e.options.NoProcessHistory
-	after, started := process.RunTurn(x.transactor, x.store, &p, now, func(m process.Made) {
-		if m.Response.Changed = x.store.changed; m.Recorded {
-			x.record(&task{Request: m.Request, arguments: m.Arguments}, now, m.Response)
-		}
-		if m.Response.Err != nil {
-			x.e.metrics.aborts.WithLabelValues(m.Response.Err.Code).Inc()
-		}
+	after, started := x.e.runTurn(x.transactor, x.store, t.process, now, func(m process.Made) {
+		x.recordStep(m, now)
 		x.store.Abort()
-		x.store.changed = []string{}
 	})
+	x.endTurn(t, stored, after, started, now)
+}
+
+// endTurn adds what a process has become in a turn to the group, with the processes that it has started.
+func (x *executor) endTurn(t *task, stored, after *process.Process, started []runner.Start, now time.Time) {
 	x.start(t, started, now)
 	x.changeProcess(processChange{before: stored, after: after})
+}
+
+// runTurn is [process.RunTurn] with the engine's options. It does not change p.
+func (e *Engine) runTurn(x *execution.Transactor, w runner.Store, p *process.Process, now time.Time, made func(process.Made)) (*process.Process, []runner.Start) {
+	own := *p
+	own.Track.On = !e.options.NoProcessHistory
+	return process.RunTurn(x, w, &own, now, made)
+}
+
+// recordStep records a request of a process, whose changes are in the store.
+func (x *executor) recordStep(m process.Made, now time.Time) {
+	if m.Response.Changed = x.store.changed; m.Recorded {
+		x.record(&task{Request: m.Request, arguments: m.Arguments}, now, m.Response)
+	}
+	if m.Response.Err != nil {
+		x.e.metrics.aborts.WithLabelValues(m.Response.Err.Code).Inc()
+	}
+	x.store.changed = []string{}
 }
 
 func (x *executor) changeProcess(c processChange) {
@@ -199,6 +212,7 @@ func (s *view) eachOutside(f func(*process.Process)) error {
 
 // Due returns the processes whose calls are due; see process.Store.
 func (e *Engine) Due(now time.Time, limit int) (list []*process.Process, next time.Time, err error) {
+	e.lagging.collect()
 	from := e.firstDue.take()
 	err = e.view(context.Background(), func(s *view) error {
 		return s.scan(dueKey(from, 0), []byte{prefixDue + 1}, func(key, _ []byte) (bool, error) {
@@ -208,6 +222,9 @@ func (e *Engine) Due(now time.Time, limit int) (list []*process.Process, next ti
 			}
 			if len(list) == 0 {
 				e.firstDue.lower(due)
+			}
+			if e.lagging.get(id) != nil {
+				return true, nil
 			}
 			if next = due; due.After(now) || len(list) == limit {
 				return false, nil
@@ -272,17 +289,15 @@ func (e *Engine) Answer(ctx context.Context, function string, results []json.Raw
 	return e.scheduler.Answer(ctx, function, results, err)
 }
 
-// Run makes the calls of processes; see process.Store.
-func (e *Engine) Run(list []*process.Process) error {
-	tasks := make([]*task, len(list))
-	for i, p := range list {
-		tasks[i] = &task{Request: execution.Request{Caller: p.Caller}, process: p, answer: make(chan execution.Response, 1)}
-	}
-	return e.runTasks(tasks)
-}
-
 // runTasks passes tasks of processes to the executor, and waits until their effects are on disk.
 func (e *Engine) runTasks(tasks []*task) error {
+	if err := e.submit(tasks); err != nil {
+		return err
+	}
+	return e.awaitAll(tasks...)
+}
+
+func (e *Engine) submit(tasks []*task) error {
 	for _, t := range tasks {
 		select {
 		case e.processes <- t:
@@ -290,14 +305,23 @@ func (e *Engine) runTasks(tasks []*task) error {
 			return e.gone()
 		}
 	}
+	return nil
+}
+
+func (e *Engine) awaitAll(tasks ...*task) error {
 	for _, t := range tasks {
-		select {
-		case <-t.answer:
-		case <-e.over:
+		if _, ok := t.await(context.Background(), e); !ok {
 			return e.gone()
 		}
 	}
 	return nil
+}
+
+// inOrder makes each task wait for its predecessor, even if that is set aside.
+func inOrder(tasks []*task) {
+	for i := 1; i < len(tasks); i++ {
+		tasks[i].after = tasks[i-1]
+	}
 }
 
 // EachProcess calls f with each process whose id is above after, in their order and from one snapshot, until f returns false or an error.
@@ -405,6 +429,9 @@ func (e *Engine) change(ctx context.Context, id uint64, f func(*process.Process)
 		if e.final.Load() {
 			return execution.Final()
 		}
+		if err := e.settle(func(lagging uint64) bool { return lagging == id }); err != nil {
+			return err
+		}
 		var c processChange
 		err := e.view(ctx, func(s *view) (err error) {
 			if c.before, err = s.process(id); err == nil {
@@ -419,7 +446,7 @@ func (e *Engine) change(ctx context.Context, id uint64, f func(*process.Process)
 		if err != nil || c.after == nil || c.after.Abandoned == nil {
 			return err
 		}
-		return e.Run([]*process.Process{c.after})
+		return e.runTasks([]*task{turnOf(c.after)})
 	})
 }
 

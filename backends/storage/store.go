@@ -47,6 +47,7 @@ type store struct {
 	changed  []string  // entities that the last committed transaction wrote, as Type/key
 
 	putVisible func(runner.Change, *runner.Paged) // replaces put for changes that clients may see; may be nil
+	conflicts  *conflicts                         // is told of each write
 }
 
 var _ runner.Store = (*store)(nil)
@@ -255,6 +256,12 @@ func (w *store) Commit(changes []runner.Change, maxState int) error {
 		}
 		encoded[i] = x
 	}
+	w.putAll(changes, encoded)
+	return nil
+}
+
+// putAll adds the changes of a transaction to the group. The elements of encoded are as for [store.put].
+func (w *store) putAll(changes []runner.Change, encoded []*runner.Paged) {
 	for i, c := range changes {
 		if w.putVisible != nil && !c.Type.Internal {
 			w.putVisible(c, encoded[i])
@@ -263,7 +270,6 @@ func (w *store) Commit(changes []runner.Change, maxState int) error {
 		}
 	}
 	w.backups = w.backups[:0]
-	return nil
 }
 
 // put adds a change to the group. encoded is the encoded state. If it is nil although the change does not delete the entity, the state is encoded
@@ -291,6 +297,7 @@ func (w *store) put(c runner.Change, encoded *runner.Paged) {
 		x.length = s.bound(c.State)
 	}
 	w.add(x)
+	w.conflicts.wrote(entityID{c.Type, c.Key})
 	w.changed = append(w.changed, c.Type.Name+"/"+c.Key)
 }
 
@@ -326,14 +333,8 @@ type stateWrite struct {
 func (w *store) sealed() ([]stateWrite, indexChange, error) {
 	list, indexes := make([]stateWrite, len(w.group)), indexChange{}
 	for i, x := range w.group {
-		if x.stale {
-			b, err := w.enc.State(x.ty, x.state, math.MaxInt)
-			if err != nil {
-				return nil, indexes, err
-			}
-			x.bytes, x.stale = append(make([]byte, 0, len(b)), b...), false
-			x.length = len(b)
-			w.cache.weigh(x)
+		if err := w.refresh(x); err != nil {
+			return nil, indexes, err
 		}
 		list[i] = stateWrite{x.ty, x.key, x.bytes, len(x.pages) == 0}
 		if !isPage(x.key) {
@@ -344,6 +345,21 @@ func (w *store) sealed() ([]stateWrite, indexChange, error) {
 	}
 	w.pinned, w.group, w.bytes = w.group, w.pinned[:0], 0
 	return list, indexes, nil
+}
+
+// refresh encodes the state of an entity if it is stale. The running transaction must not have changed it.
+func (w *store) refresh(x *entity) error {
+	if !x.stale {
+		return nil
+	}
+	b, err := w.enc.State(x.ty, x.state, math.MaxInt)
+	if err != nil {
+		return err
+	}
+	x.bytes, x.stale = append(make([]byte, 0, len(b)), b...), false
+	x.length = len(b)
+	w.cache.weigh(x)
+	return nil
 }
 
 // applied must be called when the writes that the method sealed has returned are in the database. The cache may then

@@ -91,5 +91,12 @@ func alias(t Type[string], words map[string]string) Type[string] {
 	}
 }
 
-// optional returns the type t with the empty text as a value of its own.
-func optional(t Type[string]) Type[string] { return alias(t, map[string]string{"": ""}) }
+// optional returns the type t with the empty text for the zero value.
+func optional[T any](t Type[T]) Type[T] {
+	return func(given string) (zero T, want string) {
+		if given == "" {
+			return zero, ""
+		}
+		return t(given)
+	}
+}

@@ -4,7 +4,8 @@ package execution
 
 import "context"
 
-// A Queuer is an [Executor] that responds to requests in the order in which they were enqueued.
+// A Queuer is an [Executor] that responds to requests in the order in which they were enqueued, except for those that take long or wait for
+// one that does.
 type Queuer interface {
 	// CanEnqueue reports whether Enqueue is a substitute for x.Call, and is not likely to block. It returns false if x only embeds the
 	// Queuer, because x may have a Call of its own.

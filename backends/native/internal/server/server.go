@@ -44,6 +44,8 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 			option.Cache.Flag(fs, &cacheMiB)
 			option.Queue.Flag(fs, &o.Queue)
 			option.PageSize.Flag(fs, &o.PageSize)
+			option.NativeWorkers.Flag(fs, &o.Workers)
+			option.ForceWorkers.Flag(fs, &o.ForceWorkers)
 			if option.Replicate.Flag(fs, &replicate); replication != nil {
 				replication.Flags(fs)
 			}
