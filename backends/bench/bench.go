@@ -100,6 +100,9 @@ func measure(ctx context.Context, p *runner.Program, text []byte, what plan.Plan
 	if what.Suite == plan.Growth {
 		return report, a.growth(ctx, dir, report, say)
 	}
+	if what.Suite == plan.Parallel {
+		return report, a.parallel(ctx, dir, report, say)
+	}
 	if what.Suite != plan.Overhead {
 		if err := a.rows(ctx, dir, report, say); err != nil {
 			return report, err

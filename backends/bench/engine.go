@@ -22,7 +22,7 @@ import (
 // functions are the functions of the application that the benchmark calls.
 type functions struct {
 	newAccount, newDocument, newJournal *runner.Func
-	edit, editNoted                     *runner.Func
+	edit, editNoted, audit              *runner.Func
 	of                                  [kinds]*runner.Func
 	book                                struct{ create, fill, append, add, entry *runner.Func }
 	register                            struct{ create, fill, post, add *runner.Func }
@@ -42,7 +42,7 @@ func findFunctions(p *runner.Program) (functions, error) {
 	}
 	f = functions{
 		newAccount: find("NewAccount"), newDocument: find("NewDocument"), newJournal: find("NewJournal"),
-		edit: find("Document.Edit"), editNoted: find("Document.EditNoted"),
+		edit: find("Document.Edit"), editNoted: find("Document.EditNoted"), audit: find("Account.Audit"),
 		of: [kinds]*runner.Func{read: find("Account.Read"), update: find("Account.Update"), transfer: find("Account.Transfer")},
 	}
 	f.book.create, f.book.fill, f.book.append, f.book.add, f.book.entry = find("NewBook"), find("Book.Fill"), find("Book.Append"), find("Book.Add"), find("Book.Entry")

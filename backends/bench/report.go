@@ -25,8 +25,9 @@ type Report struct {
 	Points    []Point    `json:"points,omitempty"` // of the paper's figures
 	Pipelines []Pipeline `json:"pipelines,omitempty"`
 
-	costs   []cost
-	warmups []string
+	costs       []cost
+	warmups     []string
+	serialShare float64 // of the suite parallel
 }
 
 // Machine describes the machine that ran the benchmark.
@@ -123,7 +124,8 @@ func (r *Report) write(w io.Writer, format string) error {
 			*Report
 			Costs   []cost   `json:"costs,omitempty"`
 			Warmups []string `json:"warmups,omitempty"`
-		}{r, r.costs, r.warmups})
+			Serial  float64  `json:"serial_share,omitempty"`
+		}{r, r.costs, r.warmups, r.serialShare})
 	}
 	_, err := io.WriteString(w, r.text())
 	return err
@@ -148,6 +150,9 @@ func (r *Report) text() string {
 			rows = append(rows, row.cells())
 		}
 		b.WriteString("\n" + table(rows))
+	}
+	if r.serialShare > 0 {
+		b.WriteString("\n" + serialShareText(r.serialShare))
 	}
 	if len(r.Overhead) > 0 {
 		rows := [][]string{{"state", "request", "splitting", "instrumentation", "codec", "storage", "rest", "splitting + instrumentation", "aim", ""}}

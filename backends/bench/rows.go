@@ -240,8 +240,12 @@ func (a *app) compare(ctx context.Context, r comparison, number uint64) (Row, []
 }
 
 // take measures the side s for one round, and appends the result to *to.
-func (a *app) take(ctx context.Context, r round, s side, to *[]sample) error {
+func (a *app) take(ctx context.Context, r round, s side, to *[]sample) (err error) {
 	settle(ctx)
+	if d, ok := s.(disturbed); ok {
+		stop := d.disturb(ctx)
+		defer func() { err = errors.Join(err, stop()) }()
+	}
 	r.lead = a.lead(r)
 	one, err := r.run(ctx, s, a.records)
 	*to = append(*to, one)
@@ -303,9 +307,12 @@ func microseconds(d time.Duration) float64 { return float64(d) / float64(time.Mi
 
 // title returns the name of the row.
 func (r Row) title() string {
-	parts := []string{wayNames[r.Way], workloadNames[r.Workload], keyNames(r.Keys), fmt.Sprintf("%d clients", r.Clients)}
+	parts := []string{wayNames[r.Way], cmp.Or(workloadNames[r.Workload], r.Workload), keyNames(r.Keys), fmt.Sprintf("%d clients", r.Clients)}
 	if r.Clients == 1 {
 		parts[3] = "1 client"
+	}
+	if workloadNames[r.Workload] == "" { // its name says which keys it uses
+		parts = slices.Delete(parts, 2, 3)
 	}
 	if r.Rate > 0 {
 		parts = append(parts, count(r.Rate)+"/s asked")

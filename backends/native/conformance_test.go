@@ -13,10 +13,17 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-func TestConformance(t *testing.T) {
+func TestConformance(t *testing.T) { conform(t) }
+
+func TestConformanceOnWorkers(t *testing.T) {
+	sample.Slow(t, "it runs the suite a second time")
+	conform(t, "--force-workers", "--workers", "4")
+}
+
+func conform(t *testing.T, flags ...string) {
 	sample.NotForRaces(t, "it sees nothing of the target's processes")
 	target := conformancetest.NewProcess(t, native.Backend{})
-	paged := target.With(target.Name(), "--page-size", "4") // so short that small lists and maps have several pages
+	paged := target.With(target.Name(), append(flags, "--page-size", "4")...) // so short that small lists and maps have several pages
 	only := func(x conformance.Test) bool { return conformance.Quick(x) || x.Name == "bounds/hostile_clients" }
 	o := conformancetest.Options(t, conformancetest.Usual, only)
 	o.Effort = max(o.Effort, 0.25) // with fewer kills, a missing sync may go unnoticed

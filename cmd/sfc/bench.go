@@ -49,6 +49,7 @@ func benchCommand() *cli.Command {
 			&cli.Float64Flag{Name: "rate", Usage: "`requests` per second in an open loop; 0 means a closed loop"},
 			&cli.BoolFlag{Name: "overhead", Usage: "measure only the breakdown of a request's time, by state size"},
 			&cli.BoolFlag{Name: "growth", Usage: "measure only how latency depends on the size of an entity"},
+			&cli.BoolFlag{Name: "parallel", Usage: "measure only the workers of native, in turns with one worker; also with --workload=" + workloadTPCC},
 			&cli.StringFlag{Name: "sizes", Usage: "`list` of state sizes for --overhead, in bytes", DefaultText: joinInts(d.Sizes)},
 			&cli.IntFlag{Name: "accounts", Usage: "`number` of accounts", DefaultText: fmt.Sprintf("%d, other targets: %d", d.Accounts, s.Accounts)},
 			&cli.IntFlag{Name: "field", Usage: "`bytes` in each of an account's ten fields", Value: d.Field},
@@ -87,7 +88,7 @@ func planOf(c *cli.Context) (plan.Plan, error) {
 	}
 	p := plan.Default().On(c.String("target"), engine)
 	if c.IsSet("compare") {
-		for _, name := range []string{"target", "workload", "keys", "over", "clients", "rate", "overhead", "growth", "sizes", "profile"} {
+		for _, name := range []string{"target", "workload", "keys", "over", "clients", "rate", "overhead", "growth", "parallel", "sizes", "profile"} {
 			if c.IsSet(name) {
 				return p, usage("--compare measures the paper's figures as they are: it goes without --%s", name)
 			}
@@ -96,7 +97,7 @@ func planOf(c *cli.Context) (plan.Plan, error) {
 		p.Engine = engine
 	}
 	if c.IsSet("emit") {
-		others := []string{"compare", "workload", "keys", "over", "clients", "rate", "overhead", "growth", "sizes", "profile", "duration", "engine", "warmup"}
+		others := []string{"compare", "workload", "keys", "over", "clients", "rate", "overhead", "growth", "parallel", "sizes", "profile", "duration", "engine", "warmup"}
 		if i := slices.IndexFunc(others, c.IsSet); i >= 0 {
 			return p, usage("--emit=transform has one workload, and runs to its end: it goes without --%s", others[i])
 		}
@@ -121,7 +122,7 @@ func planOf(c *cli.Context) (plan.Plan, error) {
 	if c.IsSet("clients") || c.IsSet("rate") {
 		p.Suite = plan.Cells
 	}
-	for name, suite := range map[string]string{"overhead": plan.Overhead, "growth": plan.Growth} {
+	for name, suite := range map[string]string{"overhead": plan.Overhead, "growth": plan.Growth, "parallel": plan.Parallel} {
 		if !c.Bool(name) {
 			continue
 		}

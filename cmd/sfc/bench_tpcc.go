@@ -26,6 +26,11 @@ const workloadTPCC = "tpcc"
 // planTPCC returns the plan that the flags describe.
 func planTPCC(c *cli.Context) (p tpcc.Plan, err error) {
 	valid := []string{"workload", "target", "engine", "clients", "duration", "seed", "quick", "data", "format", "warehouses", "kills"}
+	if c.Bool("parallel") {
+		if valid = append(valid, "parallel", "rounds"); c.String("target") != plan.Native || c.IsSet("rounds") && c.Int("rounds") < 1 {
+			return p, usage("--parallel wants the target %s and at least one round", plan.Native)
+		}
+	}
 	for _, name := range c.LocalFlagNames() {
 		if !slices.Contains(valid, name) {
 			return p, usage("--workload=%s goes without --%s", workloadTPCC, name)
@@ -81,16 +86,22 @@ func benchTPCC(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	args := []string{"--listen", "127.0.0.1:0", "--data", filepath.Join(dir, "data")}
-	if c.IsSet("engine") {
-		args = append(args, "--engine", c.String("engine"))
+	measure := func(args ...string) (result *tpcc.Result, err error) {
+		data := filepath.Join(dir, "data")
+		if c.IsSet("engine") {
+			args = append(args, "--engine", c.String("engine"))
+		}
+		server := child.NewServer(exe, append(args, "--listen", "127.0.0.1:0", "--data", data)...)
+		if err := server.Restart(c.Context); err != nil {
+			return nil, err
+		}
+		defer func() { err = errors.Join(err, server.Stop(), os.RemoveAll(data)) }()
+		return p.Measure(c.Context, server, say)
 	}
-	server := child.NewServer(exe, args...)
-	if err := server.Restart(c.Context); err != nil {
-		return err
+	if c.Bool("parallel") {
+		return compareWorkers(c, measure)
 	}
-	defer func() { err = errors.Join(err, server.Stop()) }()
-	result, err := p.Measure(c.Context, server, say)
+	result, err := measure()
 	if err != nil {
 		return err
 	}
@@ -98,4 +109,35 @@ func benchTPCC(c *cli.Context) (err error) {
 		return json.NewEncoder(c.App.Writer).Encode(result)
 	}
 	return result.WriteText(c.App.Writer)
+}
+
+// compareWorkers measures TPC-C with the default number of workers and with one, in turns, and writes the medians. measure starts a new
+// server with the given flags.
+func compareWorkers(c *cli.Context, measure func(args ...string) (*tpcc.Result, error)) error {
+	rounds := 3
+	if c.IsSet("rounds") {
+		rounds = c.Int("rounds")
+	} else if c.Bool("quick") {
+		rounds = 1
+	}
+	var rates [2][]float64
+	for turn := range 2 * rounds {
+		side := (turn + 1) / 2 % 2 // the order alternates, since it may favor one side
+		result, err := measure([][]string{nil, {"--workers=1"}}[side]...)
+		if err != nil {
+			return err
+		}
+		rates[side] = append(rates[side], result.PerMinute())
+	}
+	median := func(list []float64) float64 {
+		list = slices.Sorted(slices.Values(list))
+		return (list[(rounds-1)/2] + list[rounds/2]) / 2
+	}
+	workers, serial := median(rates[0]), median(rates[1])
+	if c.String("format") == "json" {
+		return json.NewEncoder(c.App.Writer).Encode(map[string]any{"new_orders_per_minute": rates[0], "with_one_worker": rates[1], "ratio": workers / serial})
+	}
+	_, err := fmt.Fprintf(c.App.Writer, "%.0f new orders a minute %.0f, with one worker %.0f %.0f; ratio %.2f; the twelve consistency conditions hold\n",
+		workers, rates[0], serial, rates[1], workers/serial)
+	return err
 }

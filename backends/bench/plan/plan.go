@@ -20,6 +20,7 @@ const (
 	Cells     = "cells"     // all combinations of workloads, keys, clients and ways
 	Overhead  = "overhead"  // how the time of a request is distributed, by size of the state
 	Growth    = "growth"    // how the time of a request depends on the size of the entity
+	Parallel  = "parallel"  // the workers of native against serial execution
 	Figures   = "figures"   // the paper's Figures 3 and 4, on several targets
 	Pipelines = "pipelines" // the transform of the target beam, and a hand-written DoFn
 )
@@ -176,10 +177,10 @@ func (p Plan) Check() error {
 		return fmt.Errorf("target %q: want native, statefun or beam", p.Target)
 	case (p.Target == StateFun || p.Engine != "") && p.Engine != Local && p.Engine != Flink:
 		return fmt.Errorf("engine %q: want embedded or spawn", p.Engine)
-	case p.Target != Native && (p.Suite == Overhead || p.Suite == Growth || slices.Contains(p.Ways, HTTP) || slices.Contains(p.Ways, Stream)):
+	case p.Target != Native && (p.Suite == Overhead || p.Suite == Growth || p.Suite == Parallel || slices.Contains(p.Ways, HTTP) || slices.Contains(p.Ways, Stream)):
 		return fmt.Errorf("the target %s is measured by its rows alone, in one way", p.Target)
-	case !slices.Contains([]string{Aims, Cells, Overhead, Growth, Figures, Pipelines}, p.Suite):
-		return fmt.Errorf("suite %q: want aims, cells, overhead, growth, figures or pipelines", p.Suite)
+	case !slices.Contains([]string{Aims, Cells, Overhead, Growth, Parallel, Figures, Pipelines}, p.Suite):
+		return fmt.Errorf("suite %q: want aims, cells, overhead, growth, parallel, figures or pipelines", p.Suite)
 	case (p.Suite == Figures) != (len(p.Compare) > 0):
 		return errors.New("figures compare targets, and nothing else does")
 	case p.Plot != "" && p.Suite != Figures:

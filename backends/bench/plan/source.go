@@ -7,7 +7,7 @@ import (
 	"io/fs"
 )
 
-//go:embed ledger/ledger.go ledger/document.go ledger/book.go
+//go:embed ledger/ledger.go ledger/document.go ledger/book.go ledger/work.go
 var files embed.FS
 
 // Source returns a file system with the application's package in the folder ledger.

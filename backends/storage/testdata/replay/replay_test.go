@@ -29,7 +29,7 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 
-	"replay/program"
+	program "replay/program"
 )
 
 //go:embed program.json
@@ -158,7 +158,7 @@ func replay(t *testing.T, r *rand.Rand, verbs []string, o storage.Options) {
 
 	// Under a virtual clock, processes never run. Their steps are replayed as requests.
 	target := local.Target(p, text, runner.Limits{})
-	oracle, err := target.Open(gateway.Options{Log: slog.New(slog.NewTextHandler(&wantLogged, nil)), Clock: execution.NewClock(time.Now())})
+	oracle, err := target.Open(gateway.Options{Log: slog.New(slog.NewTextHandler(&wantLogged, nil)), Clock: &execution.Clock{}})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, oracle.Close()) }()
 	history, err := e.History(ctx, 0, math.MaxInt32)
