@@ -33,7 +33,7 @@ func TestMetrics(t *testing.T) {
 # TYPE sfc_engine_aborts_total counter
 sfc_engine_aborts_total{code="AlreadyExists"} 1
 sfc_engine_aborts_total{code="NotFound"} 1
-# HELP sfc_engine_queue_requests Requests in the executor's queue.
+# HELP sfc_engine_queue_requests Requests that wait for the executor, a worker or an entity.
 # TYPE sfc_engine_queue_requests gauge
 sfc_engine_queue_requests 0
 `), "sfc_engine_aborts_total", "sfc_engine_queue_requests"))

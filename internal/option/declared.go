@@ -66,7 +66,7 @@ var (
 	PageSize = declare("page-size", number(math.MaxInt32, "bytes"), "1024", "size of the pages that store large slices and maps, in `bytes`")
 
 	NativeWorkers = declare(Workers.Name, optional(number(4096, "")), "", "`number` of long requests that run in parallel; by default one for each processor, and at least 2; with 1, all requests run serially")
-	ForceWorkers  = declare("force-workers", boolean, "false", "for tests: run even the shortest requests on workers").flagOnly()
+	ForceWorkers  = declare("force-workers", boolean, "false", "for tests: run even the shortest requests on workers")
 
 	Native = slices.Concat(Set{
 		Horizon.Option, ProcessHistory.Option, History.Option, Cache.Option, Queue.Option, PageSize.Option, NativeWorkers.Option,
