@@ -25,11 +25,12 @@ func psCommand() *cli.Command {
 		Description: "A process is started by a go statement, time.AfterFunc or //sfc:process, and is listed until it finishes.\n" +
 			"If one of its calls fails, the process stops and keeps the error:\n\n" +
 			"    sfc ps show 7     print its goroutines, their variables and its history\n" +
-			"    sfc ps retry 7    repeat the failed call, or an outside call that is in its delay\n" +
+			"    sfc ps retry 7    repeat the failed step, or an outside call that is in its delay\n" +
 			"    sfc ps restart 7  start again with the original arguments\n" +
 			"    sfc ps cancel 7   end the context of a function with //sfc:process\n" +
 			"    sfc ps move 7     show how its old code differs from the new; with --yes, continue in the new\n" +
 			"    sfc ps drop 7     delete the process\n\n" +
+			"A retry does not repeat an outside call that has returned to the process, even with an error: a restart does.\n" +
 			"In place of ids, each verb takes the filters, as in sfc ps retry --function=pay --state=failed.\n" +
 			"After sfc restore, and with --hold, processes are held until sfc ps resume.",
 		Flags: append(append(endpointFlags(), processFilterFlags()...),

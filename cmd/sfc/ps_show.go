@@ -32,7 +32,7 @@ func showProcess(c *cli.Context, client *calls.Client, id uint64) (api.Answer, e
 	w := dumpWriter{c.App.Writer}
 	w.summary(&d)
 	if d.Code != "" && len(d.Goroutines) > 0 {
-		w.line("  a retry continues from here:")
+		w.line("  a retry continues from here; only a restart repeats an outside call that has returned, even with an error:")
 	}
 	for i, g := range d.Goroutines {
 		w.goroutine(i+1, g)

@@ -61,7 +61,7 @@ export function Goroutines({ p }: { p: Dump }) {
   const groups = groupsOf(p.goroutines, search)
   return <section class="goroutines">
     <h2>{count(p.goroutines.length, 'goroutine')}</h2>
-    {p.code && <p class="dim">This is where the process was before the step that has failed. A retry continues from here.</p>}
+    {p.code && <p class="dim">This is where the process was before the step that has failed. A retry continues from here. Only a restart repeats an outside call that has returned, even with an error.</p>}
     {(p.goroutines.length > 1 || search) && <div class="filter" role="search">
       <input data-filter value={search} onInput={e => setSearch(e.currentTarget.value)} aria-label="search the goroutines"
         placeholder="search lines, variables and errors" spellcheck={false} autocomplete="off" autocapitalize="off" />
