@@ -52,6 +52,17 @@ func preferenceIn(values []string) (p preference) {
 	return p
 }
 
+// preferenceOf returns the values of the header that a line of a stream stands for.
+func preferenceOf(x *api.Line) (values []string) {
+	if x.Async {
+		values = append(values, "respond-async")
+	}
+	if x.Wait > 0 {
+		values = append(values, "wait="+strconv.FormatUint(uint64(x.Wait), 10))
+	}
+	return values
+}
+
 // waitFor returns the context that ends a client's wait for a process.
 func (h *Handler) waitFor(ctx context.Context, r *http.Request, p preference) (context.Context, func()) {
 	ctx, cancel := context.WithTimeout(ctx, p.wait)

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -66,6 +67,17 @@ func TestProcessOfFormerDirectiveDelaysNoOtherLine(t *testing.T) {
 		require.True(t, lines.Scan())
 	}
 	require.Contains(t, lines.Text(), `"id":"b"`)
+}
+
+func TestALineLimitsItsWait(t *testing.T) {
+	h := NewHandler(gatewaytest.Program(), nil, expiring{})
+	h.tracker = &oneProcess{track: track.Track{Request: "a", Called: "NewCounter"}}
+	const lines = `{"id":"a","method":"NewCounter","wait":1,"arguments":[1]}` + "\n" + `{"id":"a","attach":true,"wait":2}` + "\n"
+	w, began := httptest.NewRecorder(), time.Now()
+	h.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "http://localhost/v1/requests", strings.NewReader(lines)))
+	require.Equal(t, 2, strings.Count(w.Body.String(), `"location"`), w.Body.String())
+	require.GreaterOrEqual(t, time.Since(began), 2*time.Second)
+	require.Less(t, time.Since(began), longestWait)
 }
 
 func TestForgottenRequestWithDeletedReceiver(t *testing.T) {

@@ -36,6 +36,9 @@ func usualLine(text []byte) (x api.Line, ok bool) {
 	x.Method = member(`,"method":"`)
 	x.Key = member(`,"key":"`)
 	x.Deadline = member(`,"deadline":"`)
+	if after, found := bytes.CutPrefix(rest, []byte(`,"wait":1`)); found {
+		x.Wait, rest = 1, after
+	}
 	rest, ok = bytes.CutPrefix(rest, []byte(`,"arguments":`))
 	rest, ends := bytes.CutSuffix(rest, []byte("}\n"))
 	x.Arguments = bytes.TrimSpace(rest)

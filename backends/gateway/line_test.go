@@ -10,7 +10,7 @@ import (
 )
 
 func TestUsualLineAgreesWithJSON(t *testing.T) {
-	const line = `{"id":"a","method":"T.M","key":"k","deadline":"d","arguments":[1,{"x":"}"}]}` + "\n"
+	const line = `{"id":"a","method":"T.M","key":"k","deadline":"d","wait":1,"arguments":[1,{"x":"}"}]}` + "\n"
 	_, ok := usualLine([]byte(line))
 	require.True(t, ok)
 	for from := range len(line) {

@@ -173,6 +173,7 @@ func (d *describer) fixed() {
 				"id": text, "method": object{"type": "string", "description": "such as User.Buy, or a function"}, "key": text,
 				"arguments": object{"description": "as for a single request"}, "deadline": object{"type": "string", "format": "date-time"},
 				"async":  object{"type": "boolean", "description": "like the header Prefer: respond-async"},
+				"wait":   object{"type": "integer", "minimum": 1, "description": "like the header Prefer: wait=N"},
 				"attach": object{"type": "boolean", "description": "start nothing, and wait for the process that has this id; method may be empty"},
 			},
 		}}}},

@@ -273,9 +273,7 @@ func (s *stream) parse(w http.ResponseWriter, line *streamed) bool {
 		writeProblem(w, denied(r, f.Name), x.ID)
 		return false
 	}
-	if x.Async {
-		line.prefer = []string{"respond-async"}
-	}
+	line.prefer = preferenceOf(&x)
 	h.begin(&line.exchange, r, f, x.Key, func(req *Request) *sfc.Error {
 		req.ID, req.Client = x.ID, true
 		if len(x.Arguments) > h.limits.Message {

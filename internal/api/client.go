@@ -49,6 +49,7 @@ type Line struct {
 	Arguments json.RawMessage `json:"arguments,omitempty"` // as in the body of a single request
 	Deadline  string          `json:"deadline,omitempty"`  // RFC 3339
 	Async     bool            `json:"async,omitempty"`     // like the header Prefer: respond-async
+	Wait      uint32          `json:"wait,omitempty"`      // like the header Prefer: wait=N, unless it is 0
 	Attach    bool            `json:"attach,omitempty"`    // like GET /v1/requests/ID/result
 }
 

@@ -659,6 +659,9 @@ func (r *request) appendLine(b []byte) []byte {
 	}
 	if r.async {
 		b = append(b, `,"async":true`...)
+	} else if r.process && r.deadline.IsZero() {
+		// Only a client that knows of the process waits beyond its patience, so it asks to be told after a second.
+		b = append(b, `,"wait":1`...)
 	}
 	if r.attach {
 		b = append(b, `,"attach":true`...)

@@ -61,6 +61,26 @@ func TestAWaitOutlastsThePatience(t *testing.T) {
 	})
 }
 
+func TestACallOutlastsAnEarlyCrash(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		c := responding(func(l Line) string {
+			if time.Since(began) > time.Minute {
+				return `"result":7`
+			}
+			if untilCrash := 2*time.Second - time.Since(began); l.Wait == 0 || time.Duration(l.Wait)*time.Second > untilCrash {
+				time.Sleep(untilCrash)
+				return ""
+			}
+			time.Sleep(time.Duration(l.Wait) * time.Second)
+			return stillRunning
+		})
+		var n int
+		require.NoError(t, c.invokeProcess(t.Context(), "F", "", []any{1}, &n))
+		require.Equal(t, 7, n)
+	})
+}
+
 func TestAWaitEndsWithItsContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(WithID(t.Context(), "r-1"), time.Second)
