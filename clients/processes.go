@@ -49,7 +49,7 @@ func (h *%[3]s) Wait(ctx context.Context) (%[4]serr error) {
 		if f.process.Cancelable {
 			w.linef(`
 // Cancel ends the context of the process, and does not wait for it to return.
-func (h *%s) Cancel(ctx context.Context) error { return h.t.cancel(ctx, h.id) }`, handle)
+func (h *%s) Cancel(ctx context.Context) error { return h.t.cancel(ctx, h.id, %q) }`, handle, f.name)
 		}
 	}
 }

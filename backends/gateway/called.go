@@ -128,7 +128,7 @@ func (h *Handler) serveCalled(w http.ResponseWriter, r *http.Request, id string,
 		writeProblem(w, fail, "")
 		return
 	}
-	h.serveCall(w, r, id, "", cancel)
+	h.serveCall(w, r, id, r.URL.Query().Get("method"), cancel)
 }
 
 // serveCall is like serveCalled for a valid id. Unless function is empty, the request must have called it.

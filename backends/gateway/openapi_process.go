@@ -21,13 +21,14 @@ func (d *describer) called(f *ir.Func, operation object) {
 	operation["description"] = "Starts a process, once for each id, and responds with its result. If it waits, it is no transaction."
 	waiting(operation)
 	id := parameter("path", "id", object{"type": "string"}, "the request's id")
+	method := parameter("query", "method", object{"type": "string"}, "the function that the request must have called, such as Job.Await")
 	d.add("/v1/requests/{id}/result", "get", waiting(object{
 		"operationId": "requests.result", "summary": "waits for the result of the process that the same caller has started with a request",
-		"parameters": []any{id}, "responses": responses(answer(object{"nullable": true}, []string{"result"})),
+		"parameters": []any{id, method}, "responses": responses(answer(object{"nullable": true}, []string{"result"})),
 	}))
 	d.add("/v1/requests/{id}/cancel", "post", object{
 		"operationId": "requests.cancel", "summary": "ends the context of the process that the same caller has started with a request",
-		"parameters": []any{id}, "responses": responses(answer(nothing(), []string{"result"})),
+		"parameters": []any{id, method}, "responses": responses(answer(nothing(), []string{"result"})),
 	})
 }
 

@@ -247,7 +247,7 @@ class Transport {
   handle(method, id, typed) {
     checkID(id)
     const cancel = async ({ signal } = {}) => {
-      const path = `${this.#path('requests', id)}/cancel`
+      const path = `${this.#path('requests', id)}/cancel?method=${encodeURIComponent(method)}`
       await repeat(signal, async () => textOf(await this.#fetch(path, { method: 'POST', signal })))
     }
     return { id, wait: options => typed(this.#wait(method, id, options)), cancel }

@@ -86,12 +86,12 @@ func (t *transport) attach(ctx context.Context, id, method string, results ...an
 	return t.decode(&request{method: method}, answer, err, results)
 }
 
-// cancel ends the context of a process.
-func (t *transport) cancel(ctx context.Context, id string) error {
+// cancel ends the context of a process. method must be that of its request.
+func (t *transport) cancel(ctx context.Context, id, method string) error {
 	if err := checkID(id); err != nil {
 		return err
 	}
-	path := "/v1/requests/" + strings.ReplaceAll(url.PathEscape(id), ".", "%2E") + "/cancel"
+	path := "/v1/requests/" + strings.ReplaceAll(url.PathEscape(id), ".", "%2E") + "/cancel?method=" + url.QueryEscape(method)
 	return repeat(ctx, func() (again bool, err error) {
 		body, err := t.do(ctx, http.MethodPost, path, nil, silence)
 		if err != nil {

@@ -135,21 +135,21 @@ func TestAHandleSurvivesLostResponses(t *testing.T) {
 	responses := []string{`{"id":"a/.","location":"/there"}`, `{"id":"a/.","result":null}`, `{"id":"a/.","result":7}`}
 	c := aloneOver(roundTripper(func(r *http.Request) (*http.Response, error) {
 		body, err := io.ReadAll(r.Body)
-		if sent = append(sent, r.URL.EscapedPath()+strings.TrimSpace(string(body))); len(sent)%2 == 1 {
+		if sent = append(sent, r.URL.RequestURI()+strings.TrimSpace(string(body))); len(sent)%2 == 1 {
 			return nil, io.EOF
 		}
 		return response(http.StatusOK, responses[len(sent)/2-1]), err
 	}))
 	id, err := c.start(WithID(t.Context(), "a/."), "F", "", []any{1})
 	require.NoError(t, err)
-	require.NoError(t, c.cancel(t.Context(), id))
+	require.NoError(t, c.cancel(t.Context(), id, "F"))
 	var n int
 	require.NoError(t, c.attach(t.Context(), id, "F", &n))
 	require.Equal(t, 7, n)
 	require.ErrorContains(t, c.attach(t.Context(), "", "F"), "InvalidArgument")
 	const (
 		start  = `/v1/requests{"id":"a/.","method":"F","async":true,"arguments":[1]}`
-		cancel = `/v1/requests/a%2F%2E/cancel`
+		cancel = `/v1/requests/a%2F%2E/cancel?method=F`
 		attach = `/v1/requests{"id":"a/.","method":"F","attach":true}`
 	)
 	require.Equal(t, []string{start, start, cancel, cancel, attach, attach}, sent)
