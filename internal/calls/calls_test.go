@@ -115,6 +115,7 @@ func TestParseRefuses(t *testing.T) {
 func TestCheck(t *testing.T) {
 	value := func(s string) api.Answer { return api.Answer{Value: json.RawMessage(s)} }
 	failed := api.Answer{Code: "NotFound", Detail: `User/"x" does not exist`}
+	late := api.Answer{Code: "Application", Errors: []string{"loan.ErrLate", "bank.ErrDeclined"}}
 	for _, tc := range []struct {
 		want   *Want
 		answer api.Answer
@@ -129,6 +130,8 @@ func TestCheck(t *testing.T) {
 		{&Want{Value: bare("9007199254740993")}, value(`9007199254740992`), false}, {&Want{Value: bare("x")}, failed, false},
 		{&Want{Code: "NotFound"}, failed, true}, {&Want{Code: "NotFound", Part: `"x" does`}, failed, true}, {&Want{Code: "NotFound", Part: "y"}, failed, false},
 		{&Want{Code: "Panic"}, failed, false}, {&Want{Code: "NotFound"}, value(`1`), false},
+		{&Want{Code: "loan.ErrLate"}, late, true}, {&Want{Code: "bank.ErrDeclined"}, late, true}, {&Want{Code: "Application"}, late, true},
+		{&Want{Code: "bank.ErrLate"}, late, false}, {&Want{Code: "loan.ErrDeclined"}, late, false}, {&Want{Code: "loan.ErrLate"}, failed, false},
 	} {
 		require.Equal(t, tc.fine, Check(&Request{Want: tc.want}, tc.answer) == nil, "%v %v", tc.want, tc.answer)
 	}

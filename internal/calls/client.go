@@ -5,6 +5,7 @@ package calls
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 
 	"github.com/stateful-entities/sfc/internal/api"
@@ -41,8 +42,18 @@ func (c *Client) load(ctx context.Context) (api.Answer, error) {
 }
 
 // Do sends a request and returns the answer, which may be an error of the API. It returns an error if there is no
-// valid answer.
+// valid answer. If r expects an error variable, all those in the answer have their packages, as in scripts.
 func (c *Client) Do(ctx context.Context, r *Request) (api.Answer, error) {
+	a, err := c.do(ctx, r)
+	for i, name := range a.Errors {
+		if r.Want.isVariable() && !strings.Contains(name, ".") {
+			a.Errors[i] = c.surface.name + "." + name
+		}
+	}
+	return a, err
+}
+
+func (c *Client) do(ctx context.Context, r *Request) (api.Answer, error) {
 	switch {
 	case r.Get:
 		return c.State(ctx, r.Type, r.Key)

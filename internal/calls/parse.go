@@ -69,7 +69,7 @@ type Word struct {
 // A Want is an expected answer.
 type Want struct {
 	Value Word   // result or state
-	Code  string // error code; "" if no error is expected
+	Code  string // error code or package.Variable; "" if no error is expected
 	Part  string // part of the error message
 }
 

@@ -61,14 +61,20 @@ func Check(r *Request, a api.Answer) *Failure {
 	case w == nil:
 		return &Failure{r.File, r.Line, r.Text, "no error", text(a)}
 	case w.Code != "":
-		if a.Code == w.Code && strings.Contains(a.Detail, w.Part) {
+		if (a.Code == w.Code || w.isVariable() && slices.Contains(a.Errors, w.Code)) && strings.Contains(a.Detail, w.Part) {
 			return nil
+		}
+		if w.isVariable() && len(a.Errors) > 0 {
+			return &Failure{r.File, r.Line, r.Text, w.String(), text(a) + " (" + strings.Join(a.Errors, ", ") + ")"}
 		}
 	case a.Code == "" && w.Value.matches(a.Value):
 		return nil
 	}
 	return &Failure{r.File, r.Line, r.Text, w.String(), text(a)}
 }
+
+// isVariable reports whether w, which may be nil, expects an error variable.
+func (w *Want) isVariable() bool { return w != nil && strings.Contains(w.Code, ".") }
 
 func (w *Want) String() string {
 	switch {

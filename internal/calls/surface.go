@@ -12,6 +12,7 @@ import (
 
 // A Surface describes what can be requested from an endpoint: the entity types, and the types of all parameters.
 type Surface struct {
+	name       string              // of the program's package
 	parameters map[string][]schema // by function or Type.Method
 	types      map[string]bool     // the entity types
 	processes  map[string]bool     // by function or Type.Method: whether it has the directive //sfc:process
@@ -30,6 +31,7 @@ func (s schema) isText() bool { return s.Type == "string" || len(s.AllOf) > 0 &&
 // ReadSurface parses the contents of /openapi.json.
 func ReadSurface(openAPI []byte) (Surface, error) {
 	var doc struct {
+		Info  struct{ Title string }
 		Paths map[string]struct {
 			Post *struct {
 				OperationID string    `json:"operationId"`
@@ -44,7 +46,7 @@ func ReadSurface(openAPI []byte) (Surface, error) {
 	if err := json.Unmarshal(openAPI, &doc); err != nil {
 		return Surface{}, fmt.Errorf("/openapi.json: %w", err)
 	}
-	s := Surface{map[string][]schema{}, map[string]bool{}, map[string]bool{}}
+	s := Surface{doc.Info.Title, map[string][]schema{}, map[string]bool{}, map[string]bool{}}
 	for name, path := range doc.Paths {
 		if ty, ok := strings.CutSuffix(strings.TrimPrefix(name, "/v1/"), "/{key}"); ok {
 			s.types[ty] = true
