@@ -64,7 +64,9 @@ func (h *Handler) serveProcess(w http.ResponseWriter, r *http.Request, id uint64
 	}
 	d := h.describer()
 	p, unfit, err := d.Find(r.Context(), id)
-	if err == nil && cancel {
+	if err == nil && cancel && p.Track.HasEnded() {
+		err = Errorf("NotFound", "process %d has ended: there is nothing to cancel", id)
+	} else if err == nil && cancel {
 		if fail := h.cancel(r, p); fail != nil {
 			err = fail
 		}

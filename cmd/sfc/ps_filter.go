@@ -67,7 +67,11 @@ func matchingProcesses(c *cli.Context, client *calls.Client, ended bool) (api.Pr
 		found, err = allProcesses(c.Context, client, filter)
 		found.Processes = append(live, found.Processes...)
 	}
-	if err == nil && found.Code == "" && len(found.Processes) == 0 && filter.Has("function") {
+	none := err == nil && found.Code == "" && len(found.Processes) == 0
+	if none && filter.Has("entity") {
+		fmt.Fprintf(c.App.ErrWriter, "sfc: nothing matches the entity %q: write it as sfc ps lists it, such as Order/o1, or Order for all of that type\n", filter.Get("entity"))
+	}
+	if none && filter.Has("function") {
 		fmt.Fprintf(c.App.ErrWriter, "sfc: nothing matches the function %q: write its name as sfc ps lists it, such as Order.pay for a method\n", filter.Get("function"))
 	}
 	return found, err

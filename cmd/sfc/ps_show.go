@@ -35,7 +35,7 @@ func showProcess(c *cli.Context, client *calls.Client, id uint64) (api.Answer, e
 		w.line("  a retry continues from here; only a restart repeats an outside call that has returned, even with an error:")
 	}
 	for i, g := range d.Goroutines {
-		w.goroutine(i+1, g)
+		w.goroutine(i+1, g, d.Code != "")
 	}
 	if len(d.History) > 0 {
 		w.line("")
@@ -104,8 +104,11 @@ func (w dumpWriter) summary(d *api.Dump) {
 	}
 }
 
-func (w dumpWriter) goroutine(n int, g api.Goroutine) {
+func (w dumpWriter) goroutine(n int, g api.Goroutine, failed bool) {
 	wait := cmp.Or(g.Waits, &api.Wait{Kind: "runnable"})
+	if failed && g.Waits == nil {
+		wait.Kind = "stopped"
+	}
 	w.line("")
 	w.line("goroutine %d [%s%s%s]:", n, wait.Kind, ifSet(", until %s", moment(wait.Until)), ifSet(", failed attempts: %d", wait.Attempts))
 	if wait.Source != "" && len(wait.Cases) == 0 {
@@ -135,7 +138,10 @@ func (w dumpWriter) event(e api.Event) {
 		details = " after " + e.Time.Sub(e.Since).Round(time.Millisecond).String()
 	}
 	if e.Attempts > 1 || e.Last != "" {
-		details += fmt.Sprintf(", attempts: %d%s", e.Attempts, ifSet(" (%s)", e.Last))
+		details += fmt.Sprintf(", attempts: %d", e.Attempts)
+	}
+	if e.Last != e.Error {
+		details += ifSet(" (%s)", e.Last)
 	}
 	w.line("  %s  %s%s%s%s%s%s", e.Time.UTC().Format("2006-01-02T15:04:05.000Z"), e.Kind, ifSet(" %s", e.Function), ifSet(" on %s", e.Entity), ifSet(" at %s", e.At), details, ifSet(": %s", e.Error))
 }

@@ -32,7 +32,7 @@ function Entry({ s, newDay }: { s: Run, newDay: boolean }) {
       {words[s.kind] ?? s.kind} <code><b>{s.function}</b></code>{s.entity && <> on <Entity name={s.entity} /></>}
       {seconds > 0 && ` after ${duration(seconds)}`}{(s.attempts ?? 0) > 1 && `, ${s.attempts} attempts`} <code class="dim at">{s.at}</code>
       {(s.times ?? 1) > 1 && <> <span class="badge at">{s.times} times</span></>}
-      {s.last && <div class="dim">last failed attempt: {s.last}</div>}
+      {s.last && s.last !== s.error && <div class="dim">last failed attempt: {s.last}</div>}
       {s.error && <div class="bad">{s.error}</div>}
     </div>
   </li>
