@@ -34,10 +34,11 @@ type attempt struct {
 
 	// These belong to the worker until it has finished.
 	*workspace
-	isLarge bool // it has a place in large
-	copies  map[entityID]*privateCopy
-	steps   []step
-	took    time.Duration
+	processors int
+	isLarge    bool // it has a place in large
+	copies     map[entityID]*privateCopy
+	steps      []step
+	took       time.Duration
 
 	response execution.Response // of a request
 	after    *process.Process   // the rest is the result of a turn
@@ -94,7 +95,10 @@ func newAttempt(e *Engine, w *workspace, t *task, now time.Time) *attempt {
 func (a *attempt) work() {
 	began := time.Now()
 	a.meter.Steps, a.meter.Bytes, a.meter.Refill = yieldSteps, a.limit/int64(a.engine.options.Workers)*sharedLimits, a.refill
+	a.processors = runtime.GOMAXPROCS(0)
+	a.engine.busy.Add(1)
 	a.run()
+	a.engine.busy.Add(-1)
 	runner.TakeStop() // or it would stay recorded for a goroutine that has ended
 	a.meter.Refill, a.took = nil, time.Since(began)
 	a.inbox <- event{attempt: a, finished: true}
@@ -126,8 +130,9 @@ func (a *attempt) refill() bool {
 		}
 	}
 	if m.Steps < 0 {
-		m.Steps = yieldSteps
-		runtime.Gosched()
+		if m.Steps = yieldSteps; int(a.engine.busy.Load()) >= a.processors { // otherwise it would only wake an idle thread
+			runtime.Gosched()
+		}
 	}
 	a.stopped = a.isDoomed() || a.engine.hasFailed()
 	return !a.stopped

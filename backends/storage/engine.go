@@ -84,6 +84,7 @@ type Engine struct {
 	queue     chan *task
 	processes chan *task   // calls of processes
 	parked    atomic.Int64 // clients' requests that have left the queue, and wait for a worker or an entity
+	busy      atomic.Int32 // workers
 	lagging   lagging
 	scheduler *process.Scheduler
 	decoded   decoded
