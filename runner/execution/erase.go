@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"iter"
+	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -70,7 +71,8 @@ func (r *Remains) AddProcess(program *runner.Program, p *Process) {
 	request, unreadable := p.Request(program, p.Due)
 	owned := unreadable == nil && cmp.Or(request.receiver(), request.owner()) == r.Entity
 	if p.Track.HasEnded() {
-		if owned || r.isIn(&p.Track) || hasText(p.Arguments, key) || unreadable != nil && p.Key == key || unreadable == nil && (&search{entity: r.Entity}).inFrame(request.Frame) {
+		named := unreadable != nil && p.Key == key || unreadable == nil && (&search{entity: r.Entity, key: key}).inFrame(request.Frame)
+		if owned || named || r.isIn(&p.Track) || hasText(p.Arguments, key, unreadable != nil) {
 			r.Requests = append(r.Requests, track.RecordID(p.ID, p.Track))
 		}
 		return
@@ -96,15 +98,44 @@ func (r *Remains) isIn(t *track.Track) bool {
 	})
 }
 
-// hasText reports whether an encoded frame, of any version of the program, contains a string.
-func hasText(frame []byte, text string) bool {
-	head := []byte{0x79, byte(len(text) >> 8), byte(len(text))} // of a text in CBOR
-	if len(text) < 24 {
-		head = []byte{0x60 | byte(len(text))}
-	} else if len(text) < 256 {
-		head = []byte{0x78, byte(len(text))}
+// hasText reports whether an encoded frame, of any version of the program, has a string with the given text. The keys of maps cannot be told from
+// the names of fields, and only count if keys is set.
+func hasText(frame []byte, text string, keys bool) bool {
+	const cborBytes, cborText, cborArray, cborMap, cborTag = 2, 3, 4, 5, 6
+	type container struct {
+		left  uint64 // items
+		isMap bool
 	}
-	return bytes.Contains(frame, append(head, text...))
+	for open := []container{{left: math.MaxUint64}}; len(frame) > 0 && len(open) > 0; {
+		major, n, head := frame[0]>>5, uint64(frame[0]&31), 1
+		if n >= 24 {
+			head, n = min(1+1<<(n-24), len(frame)), 0
+			for _, b := range frame[1:head] {
+				n = n<<8 | uint64(b)
+			}
+		}
+		if frame = frame[head:]; major == cborTag {
+			continue
+		}
+		in := &open[len(open)-1]
+		isKey := in.isMap && in.left%2 == 0
+		switch in.left--; major {
+		case cborBytes, cborText:
+			n = min(n, uint64(len(frame)))
+			if major == cborText && string(frame[:n]) == text && (keys || !isKey) {
+				return true
+			}
+			frame = frame[n:]
+		case cborArray:
+			open = append(open, container{left: n})
+		case cborMap:
+			open = append(open, container{left: 2 * n, isMap: true})
+		}
+		for len(open) > 0 && open[len(open)-1].left == 0 {
+			open = open[:len(open)-1]
+		}
+	}
+	return false
 }
 
 // timerOwner returns the entity that a timer which an entity keeps belongs to, as Type/key. It returns "" if r is no such timer, or its function
