@@ -88,14 +88,37 @@ func (r *Remains) AddProcess(program *runner.Program, p *Process) {
 // isIn reports whether the history or the response of a process names the entity.
 func (r *Remains) isIn(t *track.Track) bool {
 	_, key, _ := strings.Cut(r.Entity, "/")
-	quoted, _ := json.Marshal(key) // any string can be encoded
-	if x := t.Response; x != nil && (bytes.Contains(x.Result, quoted) || x.Err != nil && x.Err.Entity == r.Entity) {
+	if x := t.Response; x != nil && (hasString(x.Result, key) || x.Err != nil && x.Err.Entity == r.Entity) {
 		return true
 	}
 	steps, _ := t.Steps()
 	return slices.ContainsFunc(steps, func(s track.Step) bool {
 		return s.Entity == r.Entity || strings.Contains(" "+s.Error+" ", " "+r.Entity+" ")
 	})
+}
+
+// hasString reports whether a JSON text has the given string, however that is escaped.
+func hasString(value []byte, text string) bool {
+	for {
+		start := bytes.IndexByte(value, '"')
+		if start < 0 {
+			return false
+		}
+		end, escaped := start+1, false
+		for ; end < len(value) && value[end] != '"'; end++ {
+			if value[end] == '\\' {
+				end, escaped = end+1, true
+			}
+		}
+		if end >= len(value) {
+			return false
+		}
+		var s string
+		if !escaped && string(value[start+1:end]) == text || escaped && json.Unmarshal(value[start:end+1], &s) == nil && s == text {
+			return true
+		}
+		value = value[end+1:]
+	}
 }
 
 // hasText reports whether an encoded frame, of any version of the program, has a string with the given text. The keys of maps cannot be told from

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -46,5 +47,24 @@ func TestErasureMatchesWholeArguments(t *testing.T) {
 		{"the key of a map in an unreadable frame", "ann", "\x81\xa1\x63ann\x01", nil, true},
 	} {
 		require.Equal(t, c.want, erases(c.key, Process{Arguments: []byte(c.frame)}, c.args), c.name)
+	}
+}
+
+func TestErasureFindsTheKeyInAResult(t *testing.T) {
+	for _, c := range []struct {
+		key, result string
+		want        bool
+	}{
+		{"ann", `["bob","ann"]`, true},
+		{"ann", `{"ann":1}`, true},
+		{"ann", `"anna"`, false},
+		{"ann", `"to \"ann"`, false},
+		{"ann", `"ann\`, false},
+		{"Ann & Bob <a@b>", `"Ann & Bob <a@b>"`, true},
+		{"a&b", `["\\","a\u0026b"]`, true},
+		{",", `["a","b"]`, false},
+	} {
+		p := Process{Track: track.Track{Response: &track.Response{Result: []byte(c.result)}}}
+		require.Equal(t, c.want, erases(c.key, p, nil), "%s in %s", c.key, c.result)
 	}
 }
