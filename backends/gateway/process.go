@@ -95,7 +95,10 @@ func (h *Handler) listProcesses(w http.ResponseWriter, r *http.Request) {
 // hideInternal removes from a process what clients may not know.
 func (h *Handler) hideInternal(p *api.Process) {
 	fail := h.shown(&sfc.Error{Code: p.Code, Message: p.Detail, Entity: p.Entity, At: p.At})
-	p.Method, p.Detail, p.At = h.withoutInternal(p.Method), h.withoutInternal(h.withoutInternalKeys(fail.Message)), fail.At
+	if !h.wasRequested(p, p.Method) {
+		p.Method = h.withoutInternal(p.Method)
+	}
+	p.Detail, p.At = h.withoutInternal(h.withoutInternalKeys(fail.Message)), fail.At
 	p.Source, p.Entities = h.withoutInternal(p.Source), slices.DeleteFunc(p.Entities, h.isInternal)
 	if h.isInternal(p.Entity) {
 		p.Entity, p.Entities, p.Arguments = "", nil, nil

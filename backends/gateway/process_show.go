@@ -98,6 +98,13 @@ func (h *Handler) withoutInternalKeys(text string) string {
 	return text
 }
 
+// wasRequested reports whether function is the one that a client has called as the process p, or a literal in it. Its name is no secret, even if
+// an upgrade has left only its old code.
+func (h *Handler) wasRequested(p *api.Process, function string) bool {
+	name, _, _ := strings.Cut(function, "$")
+	return p.Called && name == p.Method && !h.isInternal(name[:max(0, strings.LastIndexByte(name, '.'))])
+}
+
 // hideInDump removes the names of internal entities and functions, and the variables in the methods of such entities.
 func (h *Handler) hideInDump(x *api.Dump) {
 	hide := func(texts ...*string) {
@@ -109,7 +116,10 @@ func (h *Handler) hideInDump(x *api.Dump) {
 	hide(&x.Unreadable)
 	for i := range x.History {
 		e := &x.History[i]
-		if hide(&e.Function, &e.Error); h.isInternal(e.Entity) {
+		if !h.wasRequested(&x.Process, e.Function) {
+			hide(&e.Function)
+		}
+		if hide(&e.Error); h.isInternal(e.Entity) {
 			e.Entity = ""
 		}
 	}
@@ -119,7 +129,9 @@ func (h *Handler) hideInDump(x *api.Dump) {
 			if inside = inside || h.isInternal(f.Function[:max(0, strings.LastIndexByte(f.Function, '.'))]); inside {
 				g.Frames[i].Variables = nil
 			}
-			hide(&g.Frames[i].Function)
+			if !h.wasRequested(&x.Process, f.Function) {
+				hide(&g.Frames[i].Function)
+			}
 		}
 		if w := g.Waits; w != nil {
 			if hide(&w.Source); inside {
