@@ -232,7 +232,7 @@ func (w *Engine) record(r gateway.Request, arguments []byte, resp gateway.Respon
 		rec := &record{request: r, arguments: arguments, Record: gateway.Record{
 			Response: resp, Position: w.last, Time: now, Method: r.Func.Name, Entity: r.Entity(), Caller: r.Caller,
 		}}
-		rec.request.Frame, rec.request.Body, rec.Trace = nil, nil, nil
+		rec.request.Frame, rec.request.Body, rec.Trace, rec.Started = nil, nil, nil, nil // a repeat starts nothing
 		w.kept += rec.size()
 		w.records[r.ID] = rec
 		w.order = append(w.order, rec)
