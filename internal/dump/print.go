@@ -149,7 +149,7 @@ func (w *printer) special(v reflect.Value) bool {
 		}
 		return true
 	}
-	if name, ok := strings.CutPrefix(t.Name(), "sfc_"); ok {
+	if name, ok := strings.CutPrefix(t.Name(), "sfc_"); ok && (!strings.HasPrefix(name, "Chan") || field(v, "is").IsValid()) { // else it is the program's
 		w.standIn(name, v)
 		return true
 	}
