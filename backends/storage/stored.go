@@ -288,13 +288,13 @@ func put(b *pebble.Batch, key []byte, s *stored) error {
 	return b.Set(key, text, nil)
 }
 
-// compact removes insignificant space from JSON. It returns other text as it is.
+// compact returns JSON as [put] stores it: without insignificant space, and with escapes for <, > and &. It returns other text as it is.
 func compact(text []byte) []byte {
-	var b bytes.Buffer
-	if json.Compact(&b, text) != nil {
+	b, err := json.Marshal(json.RawMessage(text))
+	if err != nil {
 		return text
 	}
-	return b.Bytes()
+	return b
 }
 
 // tell logs the differences between the previous version of the program and the current one. It omits breaking changes
