@@ -28,12 +28,12 @@ var rules = []rule{
 	{"frontend", []string{"ir", "internal/diag", "internal/near", "frontend"}},
 	{"frontend/library", nil},                     // the steps, each of which knows those before it
 	{"frontend/library/concurrent", []string{""}}, // entity code
-	{"frontend/source", []string{"internal/diag", "frontend/library"}},
+	{"frontend/source", []string{"internal/diag", "frontend/library", "frontend/internal/outside"}},
 	{"frontend/check", []string{"ir", "internal/diag", "internal/near", "frontend/library", "frontend/source", "frontend/alias"}},
 	{"frontend/lower", []string{"ir", "internal/diag", "frontend/library", "frontend/source", "frontend/check", "frontend/internal"}},
 	{"frontend/internal", []string{"ir", "frontend/internal"}},
 	{"frontend/alias", []string{"ir", "frontend/library"}},
-	{"frontend/plain", []string{"", "internal/diag"}},
+	{"frontend/plain", []string{"", "internal/diag", "frontend/internal/outside"}},
 	{"runner", []string{"", "runner", "internal/stack", "internal/track", "internal/called", "internal/meter"}},
 	{"runner/execution", []string{"", "runner", "internal/api", "internal/track", "internal/called", "internal/dump"}},
 	{"runner/codegen", []string{"", "ir"}},

@@ -58,8 +58,10 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 	}
 	t := tie{
 		Tool: o.Tool, Program: strings.ReplaceAll(p.ID, "\n", " "), Folder: folder, Limits: o.Limits.OrDefault(),
-		Runtime: r, Package: path.Base(r.Import), Defaults: o.Target, Outside: outsidePackages(p, o), Shared: sharedVariables(p), Traces: o.Traces,
+		Runtime: r, Package: path.Base(r.Import), Defaults: o.Target, Shared: sharedVariables(p), Traces: o.Traces, Links: &links{},
 	}
+	t.Outside = outsidePackages(p, o, t.Links)
+	t.Links.addTypes(p)
 	if o.Library != "" {
 		t.Name, t.Generated = identifier(path.Base(o.Library)), o.Library+"/"+folder
 		b.Files[t.Name+".go"], err = t.write(libraryFile)
@@ -97,6 +99,7 @@ type tie struct {
 	Defaults              map[string]string // values of the target's flags
 	Outside               []outsidePackage
 	Shared                []sharedVariable
+	Links                 *links
 	Traces                bool
 }
 
@@ -105,18 +108,21 @@ type outsidePackage struct {
 	gateway.Outside
 	ID     string      // name of the import
 	Funcs  [][2]string // names in the program, and in the package
+	Linked [][2]string // names in the program, and expressions
 	Errors [][2]string
 	Types  [][2]string // error types: names in the program, and in Go
 }
 
 // outsidePackages returns the packages whose functions the processes of p call.
-func outsidePackages(p *ir.Program, o Options) (list []outsidePackage) {
+func outsidePackages(p *ir.Program, o Options, l *links) (list []outsidePackage) {
 	for i, x := range p.Outside {
 		out := outsidePackage{Outside: o.Outside[x.Path], ID: fmt.Sprintf("outside%d", i+1)}
 		out.Package = x.Path
-		name := ""
+		name := identifier(path.Base(x.Path))
 		for _, f := range p.Funcs {
-			if of, ok := strings.CutPrefix(f.Outside, x.Path+"."); ok {
+			if of, ok := strings.CutPrefix(f.Outside, x.Path+"."); ok && f.Link != "" {
+				out.Linked = append(out.Linked, [2]string{f.Name, l.expression(f.Link)})
+			} else if ok {
 				out.Funcs = append(out.Funcs, [2]string{f.Name, of})
 				name, _, _ = strings.Cut(f.Name, ".")
 			}
@@ -182,8 +188,11 @@ import (
 	_ "embed"
 
 	program {{printf "%q" .Generated}}
-{{range .Outside}}	{{.ID}} {{printf "%q" .Package}}
-{{end}}{{range .Shared}}	{{.ID}} {{printf "%q" .Package}}
+{{range .Outside}}{{if or .Funcs .Errors .Types}}	{{.ID}} {{printf "%q" .Package}}
+{{end}}{{end}}{{range .Shared}}	{{.ID}} {{printf "%q" .Package}}
+{{end}}{{range $i, $path := .Links.Imports}}	link{{$i}} {{printf "%q" $path}}
+{{end}}{{range .Links.Initialized}}	_ {{printf "%q" .}}
+{{end}}{{if .Links.Hidden}}	_ "unsafe"
 {{end}}
 	"github.com/stateful-entities/sfc/backends/gateway"
 {{- if .Traces}}
@@ -198,7 +207,10 @@ import (
 
 //go:embed program.ir.json
 var text []byte
-
+{{range $i, $v := .Links.Hidden}}
+//go:linkname hidden{{$i}} {{index $v 0}}
+var hidden{{$i}} {{index $v 1}}
+{{end}}
 // limits bound each request.
 var limits = runner.Limits{
 	Steps:       {{.Limits.Steps}},
@@ -234,6 +246,14 @@ func target() gateway.Target {
 			Functions: func() map[string]any {
 				return map[string]any{ {{- range .Funcs}}{{printf "%q" (index . 0)}}: {{$id}}.{{index . 1}}, {{end -}} }
 			},
+			{{- if .Linked}}
+			Linked: map[string]func() any{ {{- range .Linked}}
+				{{printf "%q" (index . 0)}}: func() any { return {{index . 1}} },{{end}}
+			},
+			{{- end}}
+			{{- if $.Links.Types}}
+			Types: map[string]any{ {{- range $.Links.Types}}{{printf "%q" (index . 0)}}: new({{index . 1}}), {{end -}} },
+			{{- end}}
 			Errors: map[string]error{ {{- range .Errors}}{{printf "%q" (index . 0)}}: {{$id}}.{{index . 1}}, {{end -}} },
 			Variables: variables,
 			ErrorTypes: errorTypes,

@@ -64,6 +64,11 @@ func (f *finisher) positions(plan *blocking.Plan) map[token.Position]bool {
 			all[f.Fset.Position(key.End)] = mode.Waits
 		}
 	}
+	for _, m := range f.Clients {
+		for _, fun := range m.Calls {
+			all[f.Fset.Position(ast.Unparen(fun).End())] = true
+		}
+	}
 	return all
 }
 

@@ -65,7 +65,8 @@ type Result struct {
 	// Constants has the values of the constants that typed clients get, by name. Each is a bool, string, int64, uint64 or float64.
 	Constants map[string]any
 	// Blocking has the ends of the send statements, and of the selectors of methods of mutexes, that the compiler has found to matter beyond one
-	// transaction. The value says whether the operation waits. Otherwise it panics if it would block.
+	// transaction. The value says whether the operation waits. Otherwise it panics if it would block. It also has the ends of the selectors
+	// of methods that run outside of the program.
 	Blocking map[token.Position]bool
 	work     int // that package alias has done, for tests
 }
@@ -125,6 +126,7 @@ func (o Options) retained() []string {
 // must be more of them, compile adds them, and its results mean nothing.
 func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool) (*Result, error) {
 	l.Outside, l.Bounded, l.Waiting = o.Outside, o.Bounded, map[string]bool{}
+	defer l.Clients.Restore()
 	l.Retain(o.retained())
 	var modes blocking.Plan
 	var first error // before any retreat
@@ -136,11 +138,26 @@ func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool)
 		if err == nil {
 			continue
 		}
+		if l.Clients.Move(l.Packages, l.Outside, func(n ast.Node) bool { return hasError(l, n, diag.Of(err)) }) {
+			first, modes = nil, blocking.Plan{}
+			clear(l.Waiting)
+			continue
+		}
 		if first = cmp.Or(first, err); !modes.Retreat(func(fn *ir.Func) bool { return isRefused(l, fn, diag.Of(err)) }) {
 			return nil, first
 		}
 		clear(l.Waiting)
 	}
+}
+
+// hasError reports whether an error in the list is in the node n.
+func hasError(l *source.Program, n ast.Node, list diag.List) bool {
+	from, to := l.Fset.Position(n.Pos()), l.Fset.Position(n.End())
+	return slices.ContainsFunc(list, func(d *diag.Diagnostic) bool {
+		at := d.Pos
+		return !d.Warning && at.File == from.Filename && (from.Line < at.Line || from.Line == at.Line && (from.Column <= at.Col || at.Col == 0)) &&
+			(at.Line < to.Line || at.Line == to.Line && at.Col < to.Column)
+	})
 }
 
 // attempt is like compile, but returns neither a result nor an error if it has added to callbacks, modes or l.Waiting.

@@ -274,6 +274,7 @@ type Func struct {
 	Self     string   `ir:"self,opt"`         // name of the own receiver; closures inside a method have it too
 	Creates  string   `ir:"creates,opt"`      // constructor: the entity type that it creates
 	Outside  string   `ir:"outside,opt"`      // what the engine does in place of the body: Sleep, or call this function of the host
+	Link     string   `ir:"link,opt"`         // the Go expression for a function outside that is a method or an instance; see docs/ir.md
 	Digest   string   `ir:"digest,opt"`       // of the source of a function outside; it has no effect
 	Kept     *Kept    `ir:"kept,opt"`         // set if it is code of an earlier version
 	Exported bool     `ir:"exported,opt"`     // may be requested by clients

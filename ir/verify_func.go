@@ -2,7 +2,10 @@
 
 package ir
 
-import "slices"
+import (
+	"regexp"
+	"slices"
+)
 
 // maxIrreducible is the largest number of blocks in a function whose control-flow graph is irreducible. The Go
 // compiler needs minutes for larger ones.
@@ -47,6 +50,9 @@ func (v *verifier) signature(f *Func) {
 	}
 	if f.Outside != "" && (f.Exported || f.Self != "" || len(f.Captures) > 0) {
 		v.fail("what runs outside is a function that no client can request")
+	}
+	if f.Link != "" && !link.MatchString(f.Link) {
+		v.fail("link %q: want a quoted import path with selectors or type arguments", f.Link)
 	}
 	if n := len(f.Params); f.Variadic && (n == 0 || f.Params[n-1].Type == nil || f.Params[n-1].Type.Kind != ListKind) {
 		v.fail("a variadic function's last parameter is a list")
@@ -307,3 +313,6 @@ func reducible(f *Func) bool {
 	}
 	return len(preds) == 1
 }
+
+// link matches the values of Func.Link. Generated code contains them, so they must have no call and no comment.
+var link = regexp.MustCompile(`^"[^"\\\s]+"\.(?:[\pL\pN_.,;*\[\]{} ]|"(?:[^"\\\n]|\\.)*"|\.\(\*?"[^"\\\s]+"|\)\.)+$`)

@@ -19,7 +19,8 @@ type Border struct {
 
 	// The package variables that both sides have. A pointer to their memory is replaced by the one with the same name.
 	inside, outside *constants
-	types           map[string]error // zero values of the error types outside, by the names of these in the program
+	types           map[string]error              // zero values of the error types outside, by the names of these in the program
+	twins           map[reflect.Type]reflect.Type // see ShareTypes; in both directions
 	// lent has the constants of the program that only it has and that the present call has got, by their copies.
 	lent map[any]reflect.Value
 }
@@ -175,7 +176,7 @@ func (c *copier) copy(to, from reflect.Value) {
 	}
 	switch from.Kind() {
 	case reflect.Struct:
-		if from.Type() == to.Type() { // a type of the library, such as time.Time
+		if t := from.Type(); t == to.Type() && t.Name() != "" && !c.isGenerated(t) { // a type of the library, such as time.Time
 			to.Set(from)
 			return
 		}
@@ -188,7 +189,10 @@ func (c *copier) copy(to, from reflect.Value) {
 		}
 	case reflect.Pointer, reflect.Map, reflect.Slice:
 		c.memory(to, from)
+	case reflect.Interface:
+		c.boxed(to, from)
 	default:
+		c.checkPlain(from)
 		to.Set(from.Convert(to.Type()))
 	}
 }

@@ -145,7 +145,11 @@ func newCaller(o Outside, store Store, held bool) *caller {
 		p.Timeout, p.Parallel = cmp.Or(p.Timeout, defaultTimeout), cmp.Or(p.Parallel, defaultParallel)
 		q := &outsidePackage{held: held, Outside: p, border: runner.NewBorder(o.Program, p.Package, p.Errors), attempts: map[callID]Attempts{}, delays: map[callID]*time.Timer{}}
 		q.border.Share(p.Variables, p.ErrorTypes)
+		q.border.ShareTypes(p.Types)
 		c.all = append(c.all, q)
+		for name := range p.Linked {
+			c.packages[name] = q
+		}
 		for name := range p.Functions() {
 			c.packages[name] = q
 		}
@@ -265,8 +269,21 @@ func (c *caller) repeat(p *outsidePackage, id callID, pause time.Duration) {
 
 // retries returns the options of the function that has the given name in the program.
 func (p *outsidePackage) retries(function string) execution.Retries {
-	_, name, _ := strings.Cut(function, ".")
-	return p.RetriesOf[name].Or(p.Retries)
+	name, _, _ := strings.Cut(function, "[")
+	return p.RetriesOf[name[strings.LastIndexByte(name, '.')+1:]].Or(p.Retries)
+}
+
+// function returns the function that has the given name in the program.
+func (p *outsidePackage) function(name string) (f reflect.Value, err error) {
+	if p.Linked[name] == nil {
+		return reflect.ValueOf(p.Functions()[name]), nil
+	}
+	defer func() {
+		if r := recover(); r != nil {
+			err = fmt.Errorf("panic: %v", r)
+		}
+	}()
+	return reflect.ValueOf(p.Linked[name]()), nil
 }
 
 // noted returns the attempts that are noted for a call.
@@ -329,7 +346,10 @@ func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Cal
 	if err != nil {
 		return nil, err
 	}
-	f := reflect.ValueOf(p.Functions()[call.Function])
+	f, unknown := p.function(call.Function)
+	if unknown != nil {
+		return unknown, nil
+	}
 	border := p.border.ForCall()
 	args, err := border.Arguments(frame, f.Type())
 	if err != nil {

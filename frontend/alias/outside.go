@@ -4,6 +4,7 @@ package alias
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -40,6 +41,9 @@ func (a *analysis) tree(key string, content *ir.Type) *object {
 func (a *analysis) boxesFromOutside(key string, t *ir.Type) *set {
 	out := &set{}
 	for _, c := range a.implementers(t) {
+		if strings.HasPrefix(key, resultKey) && t.Kind == ir.Any && ir.FindType(a.p, c, true, staysInside) != nil {
+			continue
+		}
 		k := key + ":box:" + c.String()
 		o := a.byKey[k]
 		if o == nil {
@@ -53,6 +57,12 @@ func (a *analysis) boxesFromOutside(key string, t *ir.Type) *set {
 	}
 	return out
 }
+
+// resultKey begins the keys of the results of functions outside, which are modeled like arguments of requests.
+const resultKey = "result:"
+
+// staysInside reports whether functions outside can neither get nor return values of type t.
+func staysInside(t *ir.Type) bool { return t.Kind == ir.RefKind || t.Kind == ir.FuncKind }
 
 // implementers returns the concrete types of the program that implement the interface type t.
 func (a *analysis) implementers(t *ir.Type) []*ir.Type {

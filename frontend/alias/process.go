@@ -34,10 +34,10 @@ func (a *analysis) outsideResults(in *instance, o *op, stub *instance) {
 			continue
 		}
 		for _, l := range a.types.leaves(v.typ) {
-			if constants.empty() && a.types.shape(l.typ) == ifaceShape { // an error
+			if constants.empty() && a.types.shape(l.typ) == ifaceShape && ir.Implements(a.p, l.typ, ir.Basic(ir.Error)) {
 				continue
 			}
-			fresh := a.fromOutside(fmt.Sprintf("result:%d:%p:%d", in.id, o, i), l.typ)
+			fresh := a.fromOutside(fmt.Sprintf("%s%d:%p:%d", resultKey, in.id, o, i), l.typ)
 			for p := range reach(fresh).all() {
 				if p.o.kind == argument {
 					a.fill(p.o, constants)

@@ -42,7 +42,8 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 		Program: l, surface: clients, waitingLocks: map[ast.Node]bool{},
 		bodies: map[*types.Func]*body{}, inits: map[*types.Var]*body{}, keys: map[*source.Entity]map[*types.Var]bool{}, badFields: map[*types.Var]bool{},
 		instances: map[*types.TypeParam][]instance{}, receiverParams: map[*types.TypeParam]*types.TypeParam{},
-		foreignSeen: map[string]bool{}, filled: map[types.Object]map[int]bool{}, shown: map[*ast.CallExpr][]*source.Entity{},
+		boxedOutside: map[*packages.Package][]types.Type{},
+		foreignSeen:  map[string]bool{}, filled: map[types.Object]map[int]bool{}, shown: map[*ast.CallExpr][]*source.Entity{},
 	}
 	c.checkPlatform()
 	c.declare()
@@ -103,6 +104,7 @@ type Checker struct {
 	panicInterfaces []*types.Interface                     // interface types of the arguments of panic; recover may return what they hold
 	foreignSeen     map[string]bool                        // paths of packages of other modules that are reported
 	filled          map[types.Object]map[int]bool          // results of filledParams
+	boxedOutside    map[*packages.Package][]types.Type     // results of boxedIn
 	usedOutside     map[*types.Var]bool                    // see UsedOutside
 	initial         map[*body]bool                         // bodies that initialisation runs
 	shown           map[*ast.CallExpr][]*source.Entity     // see ShownEntities

@@ -138,7 +138,7 @@ func (c *Checker) allowed(b *body, n ast.Node, pkg *types.Package, does, name st
 		if slices.Contains(c.Outside, b.pkg.PkgPath) && b.fn == nil {
 			d.WithHelp("let a function of package %s return the value: the program computes its own instance of a variable", b.pkg.Name)
 		} else if slices.Contains(c.Outside, b.pkg.PkgPath) {
-			d.WithHelp("call %s from a function of package %s: its functions run outside of the program, but its methods do not", b.name, b.pkg.Name)
+			d.WithHelp("call %s on a package variable, or from a function of package %s: only then does it run outside of the program", b.name, b.pkg.Name)
 		}
 		d.WithHelp("%s", row.Instead)
 	case !c.foreignSeen[path]:

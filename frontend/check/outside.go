@@ -26,9 +26,10 @@ func (c *Checker) checkOutside(b *body, id *ast.Ident, above []ast.Node) {
 		use, up = sel, parent(around(sel, above))
 	}
 	if _, generic := b.info().Instances[id]; generic {
-		c.refuse("SF1603", b, use, "uses the generic function "+types.ExprString(use.(ast.Expr)), "a function outside of the program is linked by its name").
-			WithHelp("add a function without type parameters to its package, which calls it")
-		return
+		switch x := up.(type) {
+		case *ast.IndexExpr, *ast.IndexListExpr:
+			use, up = x, parent(around(x, above))
+		}
 	}
 	call, ok := up.(*ast.CallExpr)
 	if ok && source.Started(b.info(), call) == use { // a timer makes the call, which has neither arguments nor results
@@ -42,15 +43,21 @@ func (c *Checker) checkOutside(b *body, id *ast.Ident, above []ast.Node) {
 	c.checkFilled(b, call)
 	c.checkErrorArrives(b, call, parent(around(call, above)))
 	sig := b.info().TypeOf(call.Fun).Underlying().(*types.Signature)
-	for i, v := range slices.Concat(slices.Collect(sig.Params().Variables()), slices.Collect(sig.Results().Variables())) {
-		if i == 0 && v.Type().String() == "context.Context" || isError(v.Type()) {
-			continue
-		}
-		if bad := c.staysInside(v.Type()); bad != nil {
-			c.refuse("SF1603", b, call, "calls "+types.ExprString(call.Fun), "a value of type "+types.TypeString(bad, types.RelativeTo(c.Main.Types))+" cannot leave the program").
-				WithHelp("pass plain data: the key in place of an entity, and a concrete type or JSON in place of an interface")
-			return
-		}
+	boxed, bad := c.OutsideTypes(c.OutsideFunc(b.info(), call.Fun), sig)
+	if bad != nil {
+		c.refuseInside(b, call, call, bad)
+		return
+	}
+	c.checkBoxedArguments(b, call, around(call, above))
+	c.boxResults(b, call, boxed)
+}
+
+// refuseInside reports that a value of type bad, at the node n of an outside call, cannot be copied.
+func (c *Checker) refuseInside(b *body, n ast.Node, call *ast.CallExpr, bad types.Type) {
+	d := c.refuse("SF1603", b, n, "calls "+types.ExprString(call.Fun), "a value of type "+types.TypeString(bad, types.RelativeTo(c.Main.Types))+" cannot leave the program").
+		WithHelp("pass plain data: the key in place of an entity, and a concrete type or JSON in place of an interface with methods")
+	if n, ok := bad.(*types.Named); ok && !types.IsInterface(n) && c.EntityOf(n) == nil {
+		d.WithHelp("or keep the client in a package variable, and call its methods there")
 	}
 }
 
@@ -99,11 +106,12 @@ func (c *Checker) derivesContexts() (derives bool) {
 }
 
 // staysInside returns the type of a part of t that cannot be copied to a function outside: a function, a channel, an entity, an
-// interface, or a type of the library that cannot be stored, such as http.Client. It returns nil if there is none.
+// interface with methods, or a type of the library that cannot be stored, such as http.Client. It returns nil if there is none.
 func (c *Checker) staysInside(t types.Type) types.Type {
 	return source.FindPart(t, func(t types.Type) (found, inside bool) {
 		if source.IsCode(t) || c.RefTo(t) != nil || types.IsInterface(t) {
-			return !isError(t), false
+			_, open := t.(*types.TypeParam) // package lower checks each instance
+			return !isError(t) && !isAny(t) && !open, false
 		}
 		if n, ok := t.(*types.Named); ok && n.Obj().Pkg() != nil && !c.ours(n.Obj().Pkg()) {
 			return !library.CanStore(n.Obj().Pkg().Path() + "." + n.Obj().Name()), false
@@ -142,6 +150,12 @@ func (c *Checker) filledParams(o types.Object) map[int]bool {
 	}
 	filled := map[int]bool{}
 	c.filled[o] = filled // also for calls of o in its own body
+	if m := c.Clients[o]; m != nil {
+		for i := range c.filledParams(m.Func.Origin()) {
+			filled[i-1] = true
+		}
+		return filled
+	}
 	code, names, info := c.codeOf(o)
 	if code == nil {
 		return nil

@@ -26,6 +26,7 @@ import (
 // value's methods. Two other things count as boxes because they have the same effect: values that clients send, and type
 // arguments.
 type box struct {
+	toAny   bool       // the interface has no methods
 	typ     types.Type // type of the value
 	at      ast.Node
 	in      *body
@@ -563,5 +564,5 @@ func (c *Checker) box(b *body, dst types.Type, x ast.Expr, library bool) {
 	if _, open := t.(*types.TypeParam); !open && types.IsInterface(t) {
 		return
 	}
-	c.boxes = append(c.boxes, box{typ: t, at: x, in: b, library: library})
+	c.boxes = append(c.boxes, box{typ: t, at: x, in: b, library: library, toAny: isAny(dst)})
 }

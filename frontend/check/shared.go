@@ -59,6 +59,7 @@ func (c *Checker) checkShared() {
 			}
 			if fn := c.OutsideFunc(b.info(), id); fn != nil {
 				o.name(fn, true)
+				o.client(fn, place{b, id})
 			} else if v, ok := b.info().Uses[id].(*types.Var); ok && c.inits[v] != nil && uses[v].in == nil && c.seesChanges(b, v) {
 				uses[v], order = place{b, id}, append(order, v)
 			}
@@ -95,6 +96,20 @@ func (c *Checker) checkShared() {
 			WithRelated(c.Position(write.at), "changed here").
 			WithHelp("get the value from a function outside, in a process")
 		d.Warning = !refused
+	}
+}
+
+// client adds the code behind fn, if that stands for a method of a client which is called at the given place. The client counts as changed
+// unless the source of the method shows otherwise.
+func (o *outsideCode) client(fn types.Object, at place) {
+	m := o.Clients[fn]
+	if m == nil {
+		return
+	}
+	method := m.Func.Origin()
+	o.name(m.Var, true)
+	if o.name(method, true); o.bodies[method] == nil || o.filledParams(method)[0] {
+		o.changed[m.Var] = at
 	}
 }
 

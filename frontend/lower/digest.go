@@ -13,6 +13,9 @@ import (
 // digest returns a hash of the declaration of o, and of those in its package that it mentions, directly or not. Comments and positions do not
 // count. It returns "" for a package whose source is not loaded.
 func (c *compiler) digest(o types.Object) string {
+	if m := c.Clients[o]; m != nil {
+		o = m.Func.Origin()
+	}
 	p := c.Package[o.Pkg()]
 	if p == nil {
 		return ""

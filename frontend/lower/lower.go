@@ -204,7 +204,7 @@ func (c *compiler) requests() {
 func (c *compiler) retain(r source.Retained) {
 	at := source.Place(r.Obj)
 	if r.Outside {
-		newFn(c, c.Main, &ir.Func{}).declareOutside(r.Obj, r.Obj.Type().Underlying().(*types.Signature), at)
+		newFn(c, c.Main, &ir.Func{}).declareOutside(r.Obj, nil, r.Obj.Type().Underlying().(*types.Signature), at)
 		return
 	}
 	switch o := r.Obj.(type) {

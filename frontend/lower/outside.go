@@ -8,7 +8,9 @@ import (
 	"go/types"
 	"regexp"
 	"slices"
+	"strings"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -26,7 +28,8 @@ func (f *fn) prepareOutside(o types.Object, sig *types.Signature, e *ast.CallExp
 	p := f.newCall(sig, e)
 	p.context = f.plan.Contexts && takesContext(sig) && !f.isRequestContext(e.Args[0])
 	f.args(p, sig, e, true)
-	name := f.declareOutside(o, sig, e)
+	_, targs := f.staticFunc(e.Fun)
+	name := f.declareOutside(o, targs, sig, e)
 	p.emit = func(args []ir.Expr, into []string) {
 		f.do(&ir.Call{Func: name, Args: args, Into: into, At: f.at})
 	}
@@ -38,12 +41,12 @@ func (f *fn) prepareOutside(o types.Object, sig *types.Signature, e *ast.CallExp
 
 // declareOutside returns the name that the function o has in the program. The first call for a function also declares it. Its body only
 // returns, since the engine does the work.
-func (f *fn) declareOutside(o types.Object, sig *types.Signature, at ast.Node) string {
-	name := f.OutsideName(o)
+func (f *fn) declareOutside(o types.Object, targs []types.Type, sig *types.Signature, at ast.Node) string {
+	name, link := f.linkOutside(o, targs, at)
 	if f.funcs[name] != nil {
 		return name
 	}
-	out := &ir.Func{Name: name, Outside: o.Pkg().Path() + "." + o.Name(), Variadic: sig.Variadic()}
+	out := &ir.Func{Name: name, Outside: o.Pkg().Path() + "." + o.Name(), Link: link, Variadic: sig.Variadic()}
 	if o.Pkg().Path() == "time" {
 		out.Outside = ir.Sleep
 	} else {
@@ -62,8 +65,36 @@ func (f *fn) declareOutside(o types.Object, sig *types.Signature, at ast.Node) s
 		end.Values = append(end.Values, f.zero(t))
 	}
 	out.Blocks = []*ir.Block{{Name: "b0", End: end}}
+	boxed, bad := f.checker.OutsideTypes(o, sig)
+	if bad != nil && targs != nil {
+		f.report("SF1603", at, "pass plain data, such as the key in place of an entity", "a value of type %s cannot leave the program", types.TypeString(bad, types.RelativeTo(f.Main.Types)))
+	}
+	for _, t := range boxed { // so that the program can store such values
+		f.boxes(t, at)
+		out.Blocks[0].Do = append(out.Blocks[0].Do, &ir.Eval{X: &ir.Box{X: f.zero(f.typ(t, at)), To: ir.Basic(ir.Any)}})
+	}
 	f.add(out)
 	return name
+}
+
+// linkOutside returns the name in the program of an outside function with the given type arguments, and the value of ir.Func.Link.
+func (f *fn) linkOutside(o types.Object, targs []types.Type, at ast.Node) (name, link string) {
+	var err error
+	name = f.OutsideName(o)
+	if m := f.Clients[o]; m != nil {
+		link, err = m.Link()
+	} else if targs != nil {
+		var texts []string
+		for _, t := range targs {
+			texts = append(texts, strings.ReplaceAll(f.typ(t, at).String(), " ", "_"))
+		}
+		name += "[" + strings.Join(texts, ",") + "]"
+		link, err = outside.Instance(o, targs)
+	}
+	if err != nil {
+		f.report("SF1603", at, "export it from a package that can be imported", "a server cannot link with %s: %v", name, err)
+	}
+	return name, link
 }
 
 var notInName = regexp.MustCompile(`\W`)

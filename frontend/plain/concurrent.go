@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 )
 
 const errgroup = "(*golang.org/x/sync/errgroup.Group)."
@@ -170,23 +172,20 @@ func (s *source) isOutside(o types.Object) bool {
 // outsideFunc wraps f, which is called, in a call to world.Outside if it is a function outside of the program and the packages are rewritten for
 // tests. It reports whether it has done so.
 func (r *rewriter) outsideFunc(f ast.Expr) bool {
-	o := r.callee(f)
-	if r.options == nil || !r.isOutside(o) || r.pkg.TypesInfo.Instances[name(ast.Unparen(f))].Type != nil {
+	if r.options == nil {
 		return false
 	}
-	qualifier := ""
-	switch x := ast.Unparen(f).(type) {
-	case *ast.SelectorExpr:
-		qualifier = x.X.(*ast.Ident).Name + "."
-	case *ast.Ident:
-	default:
+	o := r.callee(f)
+	if m := outside.Find(r.pkg.TypesInfo, f, r.outside); m != nil && r.decided[r.pkg.Fset.Position(ast.Unparen(f).End())] {
+		o = outside.Methods{}.Declare(m)
+	} else if !r.isOutside(o) {
 		return false
 	}
 	var errs []string
 	for _, name := range o.Pkg().Scope().Names() {
 		v := o.Pkg().Scope().Lookup(name)
 		if _, isType := v.(*types.TypeName); !isType && v.Exported() && types.AssignableTo(v.Type(), types.Universe.Lookup("error").Type()) {
-			errs = append(errs, qualifier+name)
+			errs = append(errs, strings.TrimPrefix(r.imported(o.Pkg())+"."+name, "."))
 		}
 	}
 	all := r.options[o.Pkg().Path()]
@@ -198,9 +197,31 @@ func (r *rewriter) outsideFunc(f ast.Expr) bool {
 	if _, isVar := o.(*types.Var); isVar {
 		r.wrap("OutsideVar("+policy+", &", f, "")
 	} else {
-		r.wrap("Outside("+policy+", ", f, "")
+		r.wrap("Outside("+policy+", ", f, r.inferred(f))
 	}
 	return true
+}
+
+// inferred adds the type arguments that a call of f infers to those that f lists. If f has no list, it returns one, or "" if f is not generic.
+func (r *rewriter) inferred(f ast.Expr) string {
+	var args []string
+	given, end := 0, token.NoPos
+	switch x := ast.Unparen(f).(type) {
+	case *ast.IndexExpr:
+		given, end = 1, x.Index.End()
+	case *ast.IndexListExpr:
+		given, end = len(x.Indices), x.Indices[len(x.Indices)-1].End()
+	}
+	for _, t := range slices.Collect(r.pkg.TypesInfo.Instances[name(ast.Unparen(f))].TypeArgs.Types())[given:] {
+		args = append(args, types.TypeString(t, r.imported))
+	}
+	if args != nil && given == 0 {
+		return "[" + strings.Join(args, ", ") + "]"
+	}
+	if args != nil {
+		r.insert(end, ", "+strings.Join(args, ", "))
+	}
+	return ""
 }
 
 // A blocking says whether a function has an operation of its own that blocks. A greater one includes the smaller ones.

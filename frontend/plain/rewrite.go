@@ -44,6 +44,7 @@ type rewriter struct {
 	edits    []edit
 	world    bool              // the file must import package world
 	used     map[string]string // by import name: a name of that package, to keep the import in use
+	imports  []*types.Package  // further ones that the file needs
 	problems []error
 }
 
@@ -66,6 +67,9 @@ func (s *source) rewrite(p *packages.Package, f *ast.File, worldPath string, wan
 	}
 	if r.world {
 		r.insert(f.Name.End(), fmt.Sprintf("; import %s %q", worldName, worldPath))
+	}
+	for i, p := range r.imports {
+		r.insert(f.Name.End(), fmt.Sprintf("; import sfcimport%d %q", i, p.Path()))
 	}
 	if len(r.problems) > 0 {
 		return "", r.problems[0]
@@ -324,6 +328,17 @@ func (r *rewriter) importName(p *types.Package) string {
 		return ""
 	}
 	return p.Name()
+}
+
+// imported is like importName for a package that the file may not import, or under another name.
+func (r *rewriter) imported(p *types.Package) string {
+	if p == r.pkg.Types {
+		return ""
+	}
+	if !slices.Contains(r.imports, p) {
+		r.imports = append(r.imports, p)
+	}
+	return fmt.Sprint("sfcimport", slices.Index(r.imports, p))
 }
 
 // selector rewrites names of other packages; see hostName. It also rewrites the calls that an entity method makes on its

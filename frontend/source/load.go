@@ -23,6 +23,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/internal/diag"
 )
@@ -40,7 +41,8 @@ type Program struct {
 	library  map[*types.Package]bool // library packages that were loaded with their source
 	root     string                  // directory of the module; file names are relative to it
 
-	Outside []string // import paths of packages whose functions run outside of the program
+	Outside []string        // import paths of packages whose functions run outside of the program
+	Clients outside.Methods // methods that do so too
 	// Bounded reports whether the attempts of a function in one of these packages are bounded. It may be nil.
 	Bounded func(path, function string) bool
 	// Waiting has the full names of the methods of entities that wait in a call of a func value, a send or a lock, as an earlier compilation has shown.
@@ -172,7 +174,7 @@ func sameModule(root, p *packages.Package) bool {
 // Arrange makes a Program from packages that are loaded already. root is the package to compile. full must contain root, and
 // the packages of the program that it imports, with syntax and types. It may contain others. pure is as for [Load].
 func Arrange(root *packages.Package, full []*packages.Package, pure ...string) (*Program, error) {
-	l := &Program{Package: map[*types.Package]*packages.Package{}}
+	l := &Program{Package: map[*types.Package]*packages.Package{}, Clients: outside.Methods{}}
 	byPath := map[string]*packages.Package{}
 	for _, p := range full {
 		byPath[p.PkgPath] = p

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 )
 
 // unimported precedes the keys in the Imports of a root package that no import declaration stands for.
@@ -84,6 +86,25 @@ func (l *Program) Retain(names []string) {
 	for _, p := range l.withOutside() {
 		for _, name := range p.Scope().Names() {
 			l.offer(p.Scope().Lookup(name), prefixes[p]+".", offer)
+			if v, ok := p.Scope().Lookup(name).(*types.Var); ok {
+				l.offerMethods(v, names, offer)
+			}
+		}
+	}
+}
+
+// offerMethods calls visit for those of the names that may be methods of the client v which run outside.
+func (l *Program) offerMethods(v *types.Var, names []string, visit func(string, Retained)) {
+	for _, name := range names {
+		parts := strings.Split(strings.TrimPrefix(name, "func "), ".")
+		for i, part := range parts[:min(2, len(parts))] {
+			if part != v.Name() {
+				continue
+			}
+			if m := outside.Select(v, parts[i+1:], l.Outside); m != nil {
+				fn := l.Clients.Declare(m)
+				visit("func "+l.OutsideName(fn), Retained{Obj: fn, Outside: true})
+			}
 		}
 	}
 }

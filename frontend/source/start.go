@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/tools/go/packages"
 	"golang.org/x/tools/go/types/typeutil"
 )
 
@@ -79,7 +80,7 @@ func (l *Program) Kept() (list []*types.Func) {
 }
 
 // OutsideFunc returns the function or the variable that e names if it is declared in one of the packages in Outside, whose functions
-// run outside of the program. The variable must hold a function. Otherwise, OutsideFunc returns nil.
+// run outside of the program. The variable must hold a function. It also returns the functions in l.Clients. Otherwise, OutsideFunc returns nil.
 func (l *Program) OutsideFunc(info *types.Info, e ast.Expr) types.Object {
 	var id *ast.Ident
 	switch e := ast.Unparen(e).(type) {
@@ -87,10 +88,14 @@ func (l *Program) OutsideFunc(info *types.Info, e ast.Expr) types.Object {
 		id = e
 	case *ast.SelectorExpr:
 		id = e.Sel
+	case *ast.IndexExpr:
+		return l.OutsideFunc(info, e.X)
+	case *ast.IndexListExpr:
+		return l.OutsideFunc(info, e.X)
 	default:
 		return nil
 	}
-	if o := info.Uses[id]; o != nil && l.isOutsideFunc(o) {
+	if o := info.Uses[id]; o != nil && (l.Clients[o] != nil || l.isOutsideFunc(o)) {
 		return o
 	}
 	return nil
@@ -108,6 +113,13 @@ func (l *Program) isOutsideFunc(o types.Object) bool {
 // name, the folders around the package come first, as in stripe_client.Charge. Stored processes contain the name, so it must not depend
 // on the order in which functions are met.
 func (l *Program) OutsideName(o types.Object) string {
+	if m := l.Clients[o]; m != nil {
+		client := m.Var.Name()
+		if m.Var.Pkg() != l.Main.Types || slices.ContainsFunc(l.Imported(), func(p *packages.Package) bool { return p.Name == client }) {
+			client = l.OutsideName(m.Var)
+		}
+		return client + "." + strings.Join(m.Path, ".")
+	}
 	folders := strings.Split(o.Pkg().Path(), "/")
 	n := 0 // of the folders above the package that the name needs
 	rivals := l.Imported()

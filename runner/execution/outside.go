@@ -17,7 +17,12 @@ type Outside struct {
 	RetriesOf map[string]Retries
 	// Functions returns the functions by their names in the program. It is called for each call, since some are variables.
 	Functions func() map[string]any
-	Errors    map[string]error // the error variables of the package, by their names in the program
+	// Linked is like Functions for methods of clients and instances of generic functions. An element is called for each attempt, and
+	// may panic, as for a client that is nil.
+	Linked map[string]func() any
+	// Types has a pointer to a variable of each type that the functions may get or return as any, by its name in the program.
+	Types  map[string]any
+	Errors map[string]error // the error variables of the package, by their names in the program
 	// Variables has pointers to the package variables that the functions have in common with the program, by their names there.
 	Variables map[string]any
 	// ErrorTypes has a zero value of each error type of the packages outside that the program uses, by its name there, such as "ptr bank.Error".

@@ -1,0 +1,109 @@
+// This file writes the Go expressions that link a program with methods of clients, instances of generic functions, and types in interfaces.
+
+package backends
+
+import (
+	"cmp"
+	"fmt"
+	"go/token"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// links collects what such expressions need.
+type links struct {
+	Imports []string    // paths; the name of each is link and its index
+	Hidden  [][2]string // variables that are not exported: the symbol and the type. The name of each is hidden and its index
+	Types   [][2]string // names in the program, and in Go
+}
+
+func (l *links) qualifier(path string) string {
+	if !slices.Contains(l.Imports, path) {
+		l.Imports = append(l.Imports, path)
+	}
+	return fmt.Sprint("link", slices.Index(l.Imports, path))
+}
+
+var (
+	quoted         = regexp.MustCompile(`"(?:[^"\\]|\\.)*"\.?`)
+	hiddenVariable = regexp.MustCompile(`^"([^"]+)"\.([\pL\pN_]+)\.\((.*)\)((?:\.[\pL\pN_]+)+)$`)
+)
+
+// expression translates the value of ir.Func.Link.
+func (l *links) expression(link string) string {
+	if m := hiddenVariable.FindStringSubmatch(link); m != nil {
+		last := strings.LastIndexByte(m[1], '/') + 1
+		v := [2]string{m[1][:last] + strings.ReplaceAll(m[1][last:], ".", "%2e") + "." + m[2], l.expression(m[3])} // as the linker escapes it
+		if !slices.Contains(l.Hidden, v) {
+			l.Hidden = append(l.Hidden, v)
+		}
+		return fmt.Sprint("hidden", slices.Index(l.Hidden, v), m[4])
+	}
+	return quoted.ReplaceAllStringFunc(link, func(text string) string {
+		if path, ok := strings.CutSuffix(text[1:], `".`); ok {
+			return l.qualifier(path) + "."
+		}
+		return text // a struct tag
+	})
+}
+
+// Initialized returns the packages with hidden variables, which must be imported for their initializers.
+func (l *links) Initialized() (paths []string) {
+	for _, v := range l.Hidden {
+		path := strings.ReplaceAll(v[0][:strings.LastIndexByte(v[0], '.')], "%2e", ".")
+		if !slices.Contains(paths, path) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// addTypes adds the dynamic types of p that outside functions can name, if one of these has a parameter or result with the type any.
+func (l *links) addTypes(p *ir.Program) {
+	hasAny := func(v *ir.Local) bool {
+		return ir.FindType(p, v.Type, true, func(t *ir.Type) bool { return t.Kind == ir.Any }) != nil
+	}
+	if !slices.ContainsFunc(p.Funcs, func(f *ir.Func) bool {
+		return strings.Contains(f.Outside, ".") && slices.ContainsFunc(slices.Concat(f.Params, f.Results), hasAny)
+	}) {
+		return
+	}
+	for _, t := range ir.DynamicTypes(p) {
+		if text, ok := goType(p, t); ok && strings.Contains(text, `"`) {
+			l.Types = append(l.Types, [2]string{t.String(), l.expression(text)})
+		}
+	}
+}
+
+// goType returns a type in the form of ir.Func.Link. It returns false if the type, or a part, is not exported by another package than that of p.
+func goType(p *ir.Program, t *ir.Type) (text string, ok bool) {
+	if t.Elem != nil {
+		text, ok = goType(p, t.Elem)
+	}
+	switch t.Kind {
+	case ir.PtrKind:
+		return "*" + text, ok
+	case ir.ListKind:
+		return "[]" + text, ok
+	case ir.ArrayKind:
+		return fmt.Sprintf("[%d]%s", t.Len, text), ok
+	case ir.MapKind:
+		key, known := goType(p, t.Key)
+		return "map[" + key + "]" + text, ok && known
+	case ir.NamedKind:
+		d := p.Type(t.Name)
+		name := cmp.Or(d.Local, d.Name)
+		name = name[strings.IndexByte(name, '.')+1:]
+		_, _, visible := ir.Linked(p, &ir.Var{Outside: d.Package + "." + name})
+		return fmt.Sprintf("%q.%s", d.Package, name), visible && d.Package != "" && token.IsIdentifier(name) && !strings.HasPrefix(d.Name, "sfc.") &&
+			!strings.Contains(d.Name, "@") && p.Entity(d.Name) == nil
+	case ir.Bool, ir.Int, ir.Uint, ir.String, ir.Any, ir.Error:
+		return t.String(), true
+	case ir.I8, ir.I16, ir.I32, ir.I64, ir.U8, ir.U16, ir.U32, ir.U64, ir.F32, ir.F64:
+		return strings.NewReplacer("i", "int", "u", "uint", "f", "float").Replace(t.String()), true
+	}
+	return "", false
+}

@@ -1,0 +1,115 @@
+// This file checks the values of type any that pass between the program and its outside functions.
+
+package check
+
+import (
+	"go/ast"
+	"go/types"
+	"slices"
+
+	"golang.org/x/tools/go/packages"
+
+	"github.com/stateful-entities/sfc/frontend/source"
+)
+
+func isAny(t types.Type) bool {
+	face, ok := t.Underlying().(*types.Interface)
+	_, open := t.(*types.TypeParam)
+	return ok && face.Empty() && !open
+}
+
+// OutsideTypes returns the types that the outside function o, with the signature sig, may put into its results of type any. The program must be
+// able to store them. bad is the type of a part of the signature that cannot be copied, or nil.
+func (c *Checker) OutsideTypes(o types.Object, sig *types.Signature) (boxed []types.Type, bad types.Type) {
+	for i, v := range slices.Concat(slices.Collect(sig.Params().Variables()), slices.Collect(sig.Results().Variables())) {
+		if i == 0 && v.Type().String() == "context.Context" {
+			continue
+		}
+		if bad := c.staysInside(v.Type()); bad != nil {
+			return nil, bad
+		}
+	}
+	for v := range sig.Results().Variables() {
+		if source.FindPart(v.Type(), func(t types.Type) (found, inside bool) { return isAny(t), true }) != nil {
+			return c.boxedIn(c.Package[o.Pkg()]), nil
+		}
+	}
+	return nil, nil
+}
+
+// boxedIn returns the types of plain data that a package, or one of the program that it imports, converts to any and keeps.
+func (c *Checker) boxedIn(p *packages.Package) []types.Type {
+	if list, ok := c.boxedOutside[p]; ok || p == nil {
+		return list
+	}
+	var list []types.Type
+	add := func(t types.Type) {
+		isOpen := source.FindPart(t, func(t types.Type) (found, inside bool) { _, found = t.(*types.TypeParam); return found, true }) != nil
+		if !isOpen && c.staysInside(t) == nil && !types.AssignableTo(t, types.Universe.Lookup("error").Type()) &&
+			!slices.ContainsFunc(list, func(known types.Type) bool { return types.Identical(known, t) }) {
+			list = append(list, t)
+		}
+	}
+	for _, imported := range p.Types.Imports() {
+		if q := c.Package[imported]; q != nil && q.Module != nil && p.Module != nil && q.Module.Path == p.Module.Path {
+			for _, t := range c.boxedIn(q) {
+				add(t)
+			}
+		}
+	}
+	for _, file := range p.Syntax {
+		for _, d := range file.Decls {
+			b := &body{node: d, pkg: p}
+			if f, ok := d.(*ast.FuncDecl); ok {
+				b = c.bodies[p.TypesInfo.Defs[f.Name].(*types.Func)]
+			}
+			for _, x := range c.boxesIn(b, d, nil) {
+				add(types.Default(x.typ))
+			}
+		}
+	}
+	c.boxedOutside[p] = list
+	return list
+}
+
+// boxesIn returns the conversions to any in a node of the body b, except those for the library. It does not record them.
+func (c *Checker) boxesIn(b *body, node ast.Node, above []ast.Node) []box {
+	boxes, panics := c.boxes, c.panicInterfaces
+	defer func() { c.boxes, c.panicInterfaces = boxes, panics }()
+	c.boxes, c.panicInterfaces = nil, nil
+	ast.PreorderStack(node, slices.Clone(above), func(n ast.Node, above []ast.Node) bool {
+		c.boxesOf(b, n, above)
+		return true
+	})
+	return slices.DeleteFunc(c.boxes, func(x box) bool { return !x.toAny || x.library || x.panics })
+}
+
+// checkBoxedArguments refuses entities and functions that the arguments of an outside call convert to any. Those that get there in another
+// way stop the process.
+func (c *Checker) checkBoxedArguments(b *body, call *ast.CallExpr, above []ast.Node) {
+	var direct func(e ast.Expr, at ast.Node) bool
+	direct = func(e ast.Expr, at ast.Node) bool {
+		switch e := ast.Unparen(e).(type) {
+		case *ast.KeyValueExpr:
+			return direct(e.Value, at)
+		case *ast.CompositeLit:
+			if slices.ContainsFunc(e.Elts, func(e ast.Expr) bool { return direct(e, at) }) {
+				return true
+			}
+		}
+		return e == at
+	}
+	for _, x := range c.boxesIn(b, call, above) {
+		isArgument := slices.ContainsFunc(call.Args, func(e ast.Expr) bool { return direct(e, x.at) })
+		if bad := c.staysInside(x.typ); isArgument && bad != nil && !types.IsInterface(bad) && !types.AssignableTo(x.typ, types.Universe.Lookup("error").Type()) {
+			c.refuseInside(b, x.at, call, bad)
+		}
+	}
+}
+
+// boxResults records the values that an outside call in b may return as any.
+func (c *Checker) boxResults(b *body, call *ast.CallExpr, boxed []types.Type) {
+	for _, t := range boxed {
+		c.boxes = append(c.boxes, box{typ: t, at: call, in: b})
+	}
+}
