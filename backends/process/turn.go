@@ -18,6 +18,12 @@ type Made struct {
 	Recorded  bool               // whether it belongs in the history
 }
 
+// A repeatingStore is a store on which a turn may be discarded and run again.
+type repeatingStore interface {
+	// NextID replaces [api.NewID]. It returns the same sequence in each run of a turn.
+	NextID(now time.Time) string
+}
+
 // RunTurn runs a turn of the process p on the entities in the store w, and calls made after each of its requests. It returns what has become of the
 // process, nil if it has ended, and the processes that it has started.
 func RunTurn(x *execution.Transactor, w runner.Store, p *Process, now time.Time, made func(Made)) (*Process, []runner.Start) {
@@ -35,13 +41,18 @@ func runTurn(x *execution.Transactor, w runner.Store, p *Process, as *execution.
 	if during.Failure != nil {
 		return during, nil
 	}
+	newID := api.NewID
+	if s, ok := w.(repeatingStore); ok {
+		newID = s.NextID
+		r.ID = newID(now)
+	}
 	if as != nil {
 		r, turn.Func = *as, as.Func
 	}
 	var end runner.TurnEnd
 	changed := false
 	if r.Func.Waits || turn.Call.Track != nil {
-		turn.NewID = func() string { return api.NewID(now) }
+		turn.NewID = func() string { return newID(now) }
 		turn.Ran = func(c *runner.Call, effects bool) {
 			changed = changed || effects
 			id := c.Request.ID

@@ -34,6 +34,7 @@ type attempt struct {
 
 	// These belong to the worker until it has finished.
 	*workspace
+	turnIDs
 	processors int
 	isLarge    bool // it has a place in large
 	copies     map[entityID]*privateCopy
@@ -87,8 +88,12 @@ const (
 	largeAttempts = 2
 )
 
-func newAttempt(e *Engine, w *workspace, t *task, now time.Time) *attempt {
-	return &attempt{engine: e, workspace: w, task: t, job: t.job, now: now, copies: map[entityID]*privateCopy{}}
+func (x *executor) newAttempt(w *workspace, t *task, now time.Time) *attempt {
+	a := &attempt{engine: x.e, workspace: w, task: t, job: t.job, now: now, copies: map[entityID]*privateCopy{}}
+	if t.process != nil {
+		a.turnIDs.all = x.keptIDs[t.process.ID]
+	}
+	return a
 }
 
 // work runs the attempt on a worker.

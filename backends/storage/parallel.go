@@ -31,6 +31,8 @@ type pool struct {
 	jobs   uint64        // the number of the youngest job
 	parked []*task       // oldest first
 	rescan bool          // whether a parked task may be able to run
+
+	keptIDs map[uint64][]string // by process: the ids of a turn whose runs have all been discarded so far
 }
 
 // A job is what the executor knows of a task that it has set aside.
@@ -52,6 +54,7 @@ const maxOutdated = 3
 func (x *executor) openPool() {
 	x.store.conflicts, x.long = &x.conflicts, make([]bool, len(x.e.program.Funcs))
 	x.inbox, x.large = make(chan event, 2*x.e.options.Workers), make(chan struct{}, largeAttempts)
+	x.keptIDs = map[uint64][]string{}
 	x.trial = trial{workspace: newWorkspace(x.e), store: x.store}
 	x.trial.meter.Refill = x.trial.refill
 }
@@ -215,7 +218,7 @@ func (x *executor) launch(t *task, now time.Time) {
 	} else {
 		w = newWorkspace(x.e)
 	}
-	a := newAttempt(x.e, w, t, now)
+	a := x.newAttempt(w, t, now)
 	a.inbox, a.large, a.replies, a.seen = x.inbox, x.large, make(chan reply, 1), map[entityID]bool{}
 	x.begin(a)
 	x.e.metrics.parallel.Inc()
@@ -254,6 +257,7 @@ func (x *executor) finish(a *attempt) {
 	if lost {
 		x.e.metrics.conflicts.Inc()
 		j.note(a.workspace)
+		x.keepIDs(a)
 		j.losses++
 		j.inPlace = a.isTooLarge() || j.outdated == maxOutdated
 		j.long = !j.inPlace

@@ -13,10 +13,12 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/internal/standby"
+	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -260,6 +262,49 @@ func TestLongTurnDelaysNoOtherProcess(t *testing.T) {
 	require.Equal(t, "NotFound", code(<-dropped), "the command waits for the turn")
 	s.eventually("get:a", "2")
 	s.counted(1, 0)
+}
+
+func TestEachRunOfATurnDrawsTheSameNumbers(t *testing.T) {
+	s := newStage(t, Options{Limits: runner.Limits{Bytes: 1 << 20}})
+	drawn := map[uint64]bool{}
+	same := func(runs int) {
+		t.Helper()
+		first := <-s.draws
+		for range runs - 1 {
+			require.Equal(t, first, <-s.draws)
+		}
+		require.False(t, drawn[first], "another process has drawn the number")
+		drawn[first] = true
+	}
+
+	s.run("go:draw,long,get:a,gate:g,add:b") // a trial, a loss and a success
+	s.reach("g")
+	s.run("add:a")
+	s.pass("g")
+	s.reach("g")
+	s.pass("g")
+	same(3)
+
+	s.run("go:draw,long,log:5000,add:b") // a trial, an attempt that is too large, and a run in place
+	same(3)
+
+	require.NoError(t, s.onExecutor(func(x *executor) error { // the first turn of a called process has a trial of its own
+		fn := s.program.Func("Run")
+		arguments, err := s.program.EncodeFrame(&script{fn: fn, text: "draw long add:b"})
+		x.lastProcess++
+		p := process.New(x.lastProcess, runner.Start{Func: fn, Arguments: arguments}, &execution.Request{}, x.now())
+		if err == nil && !x.firstTurn(turnOf(p)) {
+			x.changeProcess(processChange{after: p})
+		}
+		return err
+	}))
+	same(3)
+
+	s.eventually("get:b", "3")
+	require.NoError(t, s.onExecutor(func(x *executor) error {
+		assert.Empty(t, x.keptIDs)
+		return nil
+	}))
 }
 
 func TestRecordsOfAPartitionStayInOrder(t *testing.T) {

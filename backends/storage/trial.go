@@ -89,9 +89,10 @@ func (x *executor) try(t *task, now time.Time) bool {
 // store could not undo, so it writes to private copies.
 func (x *executor) tryTurn(t *task, stored *process.Process, now time.Time) bool {
 	w := x.beginTrial(t)
-	a := newAttempt(x.e, w.workspace, t, now)
+	a := x.newAttempt(w.workspace, t, now)
 	a.trial = w
 	if a.run(); !x.endTrial(t) {
+		x.keepIDs(a)
 		return false
 	}
 	x.install(a, now)
