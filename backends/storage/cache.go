@@ -16,6 +16,7 @@ type entity struct {
 	deleted bool   // the entity does not exist
 	length  int    // of bytes; an upper bound if stale
 	unused  int    // bytes of capacity in state that bytes does not contain
+	paged   int    // bytes of the pages that have been decoded into state
 	size    int64
 	pages   []runner.PageSet // of the committed state
 	indexed []string         // keys in indexes, for the committed state

@@ -49,6 +49,9 @@ func (s storedPages) Page(id runner.PageID) ([]byte, error) {
 	if x == nil || x.deleted {
 		return nil, missingPage(id)
 	}
+	if of := s.w.cache.of[s.ty.ID][s.key]; of != nil {
+		of.paged += len(x.bytes)
+	}
 	return x.bytes, nil
 }
 

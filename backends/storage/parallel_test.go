@@ -209,6 +209,27 @@ func TestMemoryOfAttemptsIsBounded(t *testing.T) {
 	}
 }
 
+func TestPatienceCoversDecodedPages(t *testing.T) {
+	s := newStage(t, Options{})
+	ty, id := s.program.Types[0], runner.PageID{Field: "List"}
+	require.NoError(t, s.onExecutor(func(x *executor) error {
+		x.store.scalar[ty.ID] = nil
+		x.store.cache.add(&entity{ty: ty, key: pageKey("a", id), bytes: make([]byte, 1000)})
+		patience := func() time.Duration {
+			w := x.beginTrial(&task{})
+			_, err := w.Load(ty, "a")
+			assert.NoError(t, err)
+			return w.patience
+		}
+		before := patience()
+		_, err := storedPages{x.store, ty, "a"}.Page(id)
+		assert.EqualValues(t, 1000*decodeCost, patience()-before)
+		x.store.release(entityID{ty, "a"})
+		assert.Equal(t, before, patience(), "the next state has no pages yet")
+		return err
+	}))
+}
+
 func TestParkedRequestsCountAsWaiting(t *testing.T) {
 	s := newStage(t, Options{Queue: 2})
 	s.send("add:a long gate:g")

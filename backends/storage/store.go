@@ -169,6 +169,7 @@ func (w *store) Load(ty *runner.EntityType, key string) (any, error) {
 		return nil, err
 	}
 	if x.state == nil {
+		x.paged = 0
 		x.state, x.pages, err = decodeState(w.program, ty, key, x.bytes, storedPages{w, ty, key}, false)
 		if x.indexed == nil && err == nil {
 			x.indexed = indexKeys(ty, key, x.state)

@@ -122,7 +122,8 @@ func (w *trial) Load(ty *runner.EntityType, key string) (any, error) {
 	w.touch(ty, key, false)
 	state, err := w.store.Load(ty, key)
 	if state != nil && w.store.scalar[ty.ID] == nil { // a worker would have to decode it again
-		w.patience += time.Duration(decodeCost * w.store.cache.of[ty.ID][key].length)
+		x := w.store.cache.of[ty.ID][key]
+		w.patience += time.Duration(decodeCost * (x.length + x.paged))
 	}
 	return state, err
 }
