@@ -4,8 +4,9 @@ package runner
 
 import "github.com/stateful-entities/sfc/internal/meter"
 
-// metering is the state of a thread whose store has a meter. It is zero otherwise.
+// metering is the state of a thread whose store has a meter, or is a repeater. It is zero otherwise.
 type metering struct {
+	repeater                     meter.Repeater
 	meter                        *meter.Meter
 	reportedSteps, reportedBytes int64 // what was left of the limits at the last report
 }
@@ -16,6 +17,7 @@ func (t *Thread) attachMeter(w Store) {
 		t.metering = metering{meter: m.Meter(), reportedSteps: t.Budget, reportedBytes: t.bytes}
 		t.report(0, 0)
 	}
+	t.repeater, _ = w.(meter.Repeater)
 }
 
 // report charges the meter for what the thread has used since the last report, and for the steps and bytes that it is about to use.

@@ -3,7 +3,9 @@
 package runner
 
 import (
+	crand "crypto/rand"
 	"crypto/sha256"
+	"encoding/base32"
 	"fmt"
 	"io"
 	"log"
@@ -36,6 +38,21 @@ func (t *Thread) Rand() *rand.Rand {
 func (t *Thread) Rand1() *rand1.Rand {
 	t.Rand()
 	return rand1.New(source1{t.random.source})
+}
+
+// Entropy returns r, unless r is crypto/rand.Reader and the store has a replacement for it. Generated code passes each reader through it.
+func (t *Thread) Entropy(r io.Reader) io.Reader {
+	if t.repeater == nil || r != crand.Reader {
+		return r
+	}
+	return t.repeater.Entropy()
+}
+
+// RandomText replaces crypto/rand.Text.
+func (t *Thread) RandomText() string {
+	var b [20]byte
+	_, _ = t.Entropy(crand.Reader).Read(b[:]) // it never fails
+	return base32.StdEncoding.EncodeToString(b[:])[:26]
 }
 
 // RandN replaces rand.N of math/rand/v2. It uses the random generator of the request.

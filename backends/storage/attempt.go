@@ -34,12 +34,12 @@ type attempt struct {
 
 	// These belong to the worker until it has finished.
 	*workspace
-	turnIDs
 	processors int
 	isLarge    bool // it has a place in large
 	copies     map[entityID]*privateCopy
 	steps      []step
 	took       time.Duration
+	counted    time.Time // up to which the metrics have its time
 
 	response execution.Response // of a request
 	after    *process.Process   // the rest is the result of a turn
@@ -89,22 +89,21 @@ const (
 )
 
 func (x *executor) newAttempt(w *workspace, t *task, now time.Time) *attempt {
-	a := &attempt{engine: x.e, workspace: w, task: t, job: t.job, now: now, copies: map[entityID]*privateCopy{}}
-	if t.process != nil {
-		a.turnIDs.all = x.keptIDs[t.process.ID]
-	}
-	return a
+	w.drawer = x.drawerOf(t)
+	return &attempt{engine: x.e, workspace: w, task: t, job: t.job, now: now, copies: map[entityID]*privateCopy{}}
 }
 
 // work runs the attempt on a worker.
 func (a *attempt) work() {
 	began := time.Now()
+	a.counted = began
 	a.meter.Steps, a.meter.Bytes, a.meter.Refill = yieldSteps, a.limit/int64(a.engine.options.Workers)*sharedLimits, a.refill
 	a.processors = runtime.GOMAXPROCS(0)
 	a.engine.busy.Add(1)
 	a.run()
 	a.engine.busy.Add(-1)
 	runner.TakeStop() // or it would stay recorded for a goroutine that has ended
+	a.countTime()
 	a.meter.Refill, a.took = nil, time.Since(began)
 	a.inbox <- event{attempt: a, finished: true}
 }
@@ -115,6 +114,12 @@ func (a *attempt) run() {
 		return
 	}
 	a.after, a.started = a.engine.runTurn(a.transactor, a, a.task.process, a.now, func(m process.Made) { a.steps = append(a.steps, step{made: &m}) })
+}
+
+func (a *attempt) countTime() {
+	now := time.Now()
+	a.engine.metrics.working.Add(now.Sub(a.counted).Seconds())
+	a.counted = now
 }
 
 // isDoomed reports whether the attempt cannot commit any more. A read-only request that is stale has still read one consistent state, at a
@@ -135,6 +140,7 @@ func (a *attempt) refill() bool {
 		}
 	}
 	if m.Steps < 0 {
+		a.countTime()
 		if m.Steps = yieldSteps; int(a.engine.busy.Load()) >= a.processors { // otherwise it would only wake an idle thread
 			runtime.Gosched()
 		}

@@ -107,14 +107,12 @@ func (e *Engine) Enqueue(r execution.Request) (execution.Queued, execution.Respo
 		return nil, t.Refuse(e.gone())
 	}
 	e.prefetch(r)
-	if e.parked.Load() == 0 || e.waiting() < cap(e.queue) {
-		select {
-		case e.queue <- t:
-			return t, execution.Response{}
-		default:
-		}
+	select {
+	case e.queue <- t:
+		return t, execution.Response{}
+	default:
+		return nil, t.Refuse(execution.Errorf("Overloaded", "%d requests are waiting", cap(e.queue)))
 	}
-	return nil, t.Refuse(execution.Errorf("Overloaded", "%d requests are waiting", cap(e.queue)))
 }
 
 // waiting returns the number of clients' requests that wait to run.

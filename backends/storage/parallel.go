@@ -32,7 +32,7 @@ type pool struct {
 	parked []*task       // oldest first
 	rescan bool          // whether a parked task may be able to run
 
-	keptIDs map[uint64][]string // by process: the ids of a turn whose runs have all been discarded so far
+	turnDraws map[uint64]draws // by process, for a turn whose runs have all been discarded so far
 }
 
 // A job is what the executor knows of a task that it has set aside.
@@ -44,6 +44,7 @@ type job struct {
 	clock     bool              // a run has depended on its time
 	losses    int               // discarded attempts
 	outdated  int               // those of them whose time was outdated
+	draws     draws             // of its discarded runs, if it is a request
 	blocker   *attempt          // for which it waits, if that is known
 }
 
@@ -54,7 +55,7 @@ const maxOutdated = 3
 func (x *executor) openPool() {
 	x.store.conflicts, x.long = &x.conflicts, make([]bool, len(x.e.program.Funcs))
 	x.inbox, x.large = make(chan event, 2*x.e.options.Workers), make(chan struct{}, largeAttempts)
-	x.keptIDs = map[uint64][]string{}
+	x.turnDraws = map[uint64]draws{}
 	x.trial = trial{workspace: newWorkspace(x.e), store: x.store}
 	x.trial.meter.Refill = x.trial.refill
 }
@@ -113,7 +114,7 @@ func (x *executor) runInPlace(t *task, now time.Time) {
 		return
 	}
 	x.store.changed = []string{}
-	resp := x.transactor.Run(x.store, &t.Request, now)
+	resp := x.transactor.Run(x.storeFor(t), &t.Request, now)
 	x.store.Abort() // restores states that the transaction changed but did not commit
 	x.answer(t, resp, now)
 }
@@ -175,8 +176,13 @@ func (x *executor) mustWait(t *task) bool {
 	return false
 }
 
-// park sets a task aside until it can run. Those who wait for it learn that it lags.
+// park sets a task aside until it can run. Those who wait for it learn that it lags. A request is refused here if too many wait, and not
+// when it arrives, so that the requests for one busy entity cannot keep out all others.
 func (x *executor) park(t *task) {
+	if n := cap(x.e.queue); t.engine != nil && t.late == nil && int(x.e.parked.Load()) >= n && x.mustWait(t) {
+		x.complete(t, t.Refuse(execution.Errorf("Overloaded", "%d requests are waiting for long requests", n)))
+		return
+	}
 	i, _ := slices.BinarySearchFunc(x.parked, x.jobOf(t).number, func(other *task, n uint64) int { return cmp.Compare(other.job.number, n) })
 	x.parked = slices.Insert(x.parked, i, t)
 	x.rescan = x.rescan || !x.mustWait(t)
@@ -248,7 +254,6 @@ func (x *executor) finish(a *attempt) {
 	t, j := a.task, a.job
 	x.end(a)
 	x.rescan = len(x.parked) > 0
-	x.e.metrics.working.Add(a.took.Seconds())
 	lost := a.isDoomed() || x.isReserved(j.number, a.workspace)
 	if !lost && x.isOutdated(a) {
 		j.outdated++
@@ -257,7 +262,7 @@ func (x *executor) finish(a *attempt) {
 	if lost {
 		x.e.metrics.conflicts.Inc()
 		j.note(a.workspace)
-		x.keepIDs(a)
+		x.keepDraws(t, a.workspace)
 		j.losses++
 		j.inPlace = a.isTooLarge() || j.outdated == maxOutdated
 		j.long = !j.inPlace

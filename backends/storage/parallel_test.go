@@ -230,7 +230,7 @@ func TestPatienceCoversDecodedPages(t *testing.T) {
 	}))
 }
 
-func TestParkedRequestsCountAsWaiting(t *testing.T) {
+func TestParkedRequestsAreBounded(t *testing.T) {
 	s := newStage(t, Options{Queue: 2})
 	s.send("add:a long gate:g")
 	s.reach("g")
@@ -238,7 +238,8 @@ func TestParkedRequestsCountAsWaiting(t *testing.T) {
 	late.Deadline = time.Now()
 	kept, abandoned := s.waits("add:a get:a"), s.enqueue(late)
 	require.True(t, abandoned.Lags(t.Context()))
-	require.Equal(t, "Overloaded", text(s.Call(t.Context(), s.request("", "Run", "add:b"))))
+	require.Equal(t, "Overloaded", text(s.Call(t.Context(), s.request("", "Run", "add:a"))))
+	require.Equal(t, "1", s.run("add:b get:b"), "a request that need not wait")
 	ended, cancel := context.WithDeadline(t.Context(), late.Deadline)
 	defer cancel()
 	require.Equal(t, "DeadlineExceeded", text(abandoned.Wait(ended)))
@@ -285,16 +286,16 @@ func TestLongTurnDelaysNoOtherProcess(t *testing.T) {
 	s.counted(1, 0)
 }
 
-func TestEachRunOfATurnDrawsTheSameNumbers(t *testing.T) {
+func TestEachRunDrawsTheSameNumbers(t *testing.T) {
 	s := newStage(t, Options{Limits: runner.Limits{Bytes: 1 << 20}})
-	drawn := map[uint64]bool{}
+	drawn := map[string]bool{}
 	same := func(runs int) {
 		t.Helper()
 		first := <-s.draws
 		for range runs - 1 {
 			require.Equal(t, first, <-s.draws)
 		}
-		require.False(t, drawn[first], "another process has drawn the number")
+		require.False(t, drawn[first], "another task has drawn the number")
 		drawn[first] = true
 	}
 
@@ -321,9 +322,21 @@ func TestEachRunOfATurnDrawsTheSameNumbers(t *testing.T) {
 	}))
 	same(3)
 
+	request := s.send("draw long get:a gate:h add:c")
+	s.reach("h")
+	s.run("add:a")
+	s.pass("h")
+	s.reach("h")
+	s.pass("h")
+	s.result(request)
+	same(3)
+
+	s.run("draw long log:5000 add:c")
+	same(3)
+
 	s.eventually("get:b", "3")
 	require.NoError(t, s.onExecutor(func(x *executor) error {
-		assert.Empty(t, x.keptIDs)
+		assert.Empty(t, x.turnDraws)
 		return nil
 	}))
 }

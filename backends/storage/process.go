@@ -61,11 +61,7 @@ func (x *executor) start(t *task, started []runner.Start, now time.Time) {
 // turn runs a turn of the process of the task t in place, and adds the effects to the group. stored is the process as the database has it, or nil.
 func (x *executor) turn(t *task, stored *process.Process, now time.Time) {
 	x.store.changed = []string{}
-	var w runner.Store = x.store
-	if ids := x.keptIDs[t.process.ID]; ids != nil {
-		w = repeatStore{x.store, &turnIDs{all: ids}}
-	}
-	after, started := x.e.runTurn(x.transactor, w, t.process, now, func(m process.Made) {
+	after, started := x.e.runTurn(x.transactor, x.storeFor(t), t.process, now, func(m process.Made) {
 		x.recordStep(m, now)
 		x.store.Abort()
 	})
@@ -98,7 +94,7 @@ func (x *executor) recordStep(m process.Made, now time.Time) {
 
 func (x *executor) changeProcess(c processChange) {
 	if c.before != nil {
-		delete(x.keptIDs, c.before.ID)
+		delete(x.turnDraws, c.before.ID)
 	}
 	if p := c.after; p != nil {
 		x.group.bytes += 384 + (len(p.Arguments)+len(p.Stack)+len(p.Track.History))*4/3

@@ -33,14 +33,14 @@ import (
 //	log:n     logs n lines
 //	bytes:n   charges for n bytes
 //	go:s      starts a process with the script s, which has commas for spaces
-//	draw      passes a random number to the test, even if the run is discarded
+//	draw      passes random numbers of math/rand and crypto/rand to the test, even if the run is discarded
 //	fail      returns an error
 type stage struct {
 	*testing.T
 	*Engine
 	gates sync.Map // of *gate
 	lines atomic.Int64
-	draws chan uint64
+	draws chan string
 	ended chan struct{}
 }
 
@@ -50,7 +50,7 @@ type gate struct {
 }
 
 func newStage(t *testing.T, o Options) *stage {
-	s := &stage{T: t, draws: make(chan uint64, 100), ended: make(chan struct{})}
+	s := &stage{T: t, draws: make(chan string, 100), ended: make(chan struct{})}
 	p := gatewaytest.Program()
 	for _, name := range []string{"Run", "Read"} {
 		fn := &runner.Func{Name: name, ID: len(p.Funcs), Exported: true, Params: []string{"script"}, Results: 2, HasError: true, Suspends: true, ReadOnly: name == "Read"}
@@ -182,7 +182,7 @@ func (f *script) Step(t *runner.Thread) runner.Op {
 		case "go":
 			t.Start(&script{fn: f.fn, text: strings.ReplaceAll(of, ",", " ")}, "", 0)
 		case "draw":
-			f.stage.draws <- t.Rand().Uint64()
+			f.stage.draws <- fmt.Sprint(t.Rand().Uint64(), t.RandomText(), t.RandomText())
 		case "fail":
 			f.err = errors.New("failed at" + f.result)
 		default:

@@ -45,6 +45,7 @@ type trial struct {
 func (x *executor) beginTrial(t *task) *trial {
 	w := &x.trial
 	w.reset()
+	w.drawer = x.drawerOf(t)
 	w.number, w.since, w.patience, w.reserved = math.MaxUint64, time.Time{}, longRun, false
 	w.meter.Steps, w.meter.Bytes = sliceSteps, sliceBytes
 	if t.job != nil {
@@ -78,6 +79,7 @@ func (x *executor) try(t *task, now time.Time) bool {
 	resp := w.transactor.Run(w, &t.Request, now)
 	x.store.Abort()
 	if !x.endTrial(t) { // nothing runs after Commit, so that has had the same verdict
+		x.keepDraws(t, w.workspace)
 		return false
 	}
 	x.accept(w.workspace)
@@ -92,7 +94,7 @@ func (x *executor) tryTurn(t *task, stored *process.Process, now time.Time) bool
 	a := x.newAttempt(w.workspace, t, now)
 	a.trial = w
 	if a.run(); !x.endTrial(t) {
-		x.keepIDs(a)
+		x.keepDraws(t, w.workspace)
 		return false
 	}
 	x.install(a, now)

@@ -21,6 +21,7 @@ type workspace struct {
 	handler    slog.Handler
 	limit      int64 // of held
 
+	drawer
 	meter   meter.Meter
 	touched []access // may have an entity several times
 	records []slog.Record

@@ -560,7 +560,7 @@ packages:
     hidden: {Int: digits, Rat: digits}
     types: {Int: text, Rat: text, Word: value, Float: refused, Accuracy: value, RoundingMode: value, ErrNaN: refused}
 
-  - path: crypto/rand # a request that is run again draws other numbers, but nobody has seen the first ones
+  - path: crypto/rand # a request that is run again may draw other numbers, but nobody has seen the first ones
     allow:
       - {names: Text, steps: "16", bytes: "32"}
       - {names: Read, effects: w0, steps: len(0)/16+16}

@@ -1,6 +1,8 @@
 // Package meter lets a store supervise the transactions that run on it, and stop them.
 package meter
 
+import "io"
+
 // A Meter counts down what transactions and the process that makes them use. It belongs to the goroutine that runs them.
 // Unless it stops a request, it changes nothing that the request can observe, including its limits.
 type Meter struct {
@@ -11,6 +13,12 @@ type Meter struct {
 	Clock bool
 	// Refill reports whether the request may continue, and then raises Steps and Bytes. Otherwise the request stops with the code Conflict.
 	Refill func() bool
+}
+
+// A Repeater is a runner.Store on which a request may be discarded and run again.
+type Repeater interface {
+	// Entropy replaces crypto/rand.Reader. It gives each run of the request the same secret bytes.
+	Entropy() io.Reader
 }
 
 // A Store is a runner.Store whose transactions are metered.

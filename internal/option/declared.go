@@ -65,7 +65,7 @@ var (
 	Cache    = declare("cache", mebibytes, "256", "size of the entity cache, in `MiB`")
 	PageSize = declare("page-size", number(math.MaxInt32, "bytes"), "1024", "size of the pages that store large slices and maps, in `bytes`")
 
-	NativeWorkers = declare(Workers.Name, optional(number(4096, "")), "", "`number` of long requests that run in parallel; by default one for each processor, and at least 2; with 1, all requests run serially")
+	NativeWorkers = declare(Workers.Name, optional(number(4096, "")), "", "`number` of long requests that run in parallel, at most 4096; by default one for each processor, and at least 2; with 1, all requests run serially")
 	ForceWorkers  = declare("force-workers", boolean, "false", "for tests: run even the shortest requests on workers")
 
 	Native = slices.Concat(Set{

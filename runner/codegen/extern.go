@@ -97,6 +97,9 @@ func (w *body) externCall(in *ir.CallExtern, x *ir.Extern, args []string, steps,
 		} else if i < len(x.Params) {
 			hosted[i] = w.toGeneric(x, x.Params[i], a)
 		}
+		if i < len(x.Params) && x.Params[i].String() == "io.Reader" {
+			hosted[i] = "t.Entropy(" + hosted[i] + ")"
+		}
 	}
 	if x.Variadic && len(hosted) > 0 {
 		hosted[len(hosted)-1] += "..."
@@ -168,6 +171,12 @@ func (w *body) hostCall(x *ir.Extern, args []string) string {
 		return w.use(w.out, pkg) + "." + name + "(" + strings.Join(append([]string{"t"}, args...), ", ") + ")"
 	}
 	importPath, id, typeArgs := hostName(x.Name, x.Method)
+	switch importPath + "." + id { // here and not as a Replacement, which would change the hash of programs
+	case "crypto/rand.Text":
+		return "t.RandomText()"
+	case "crypto/rand.Read":
+		return "t.Entropy(" + w.use(w.out, importPath) + ".Reader).Read(" + args[0] + ")"
+	}
 	if x.Method {
 		return args[0] + "." + id + "(" + strings.Join(args[1:], ", ") + ")"
 	}

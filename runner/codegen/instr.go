@@ -352,11 +352,16 @@ func (w *body) callInterface(b *ir.Block, j int, in *ir.CallInterface) {
 	}
 	name := methodName(in.Method)
 	spread := ""
-	if m := ir.SigOf(w.p, iface, in.Method); m != nil && m.Variadic {
+	m := ir.SigOf(w.p, iface, in.Method)
+	if m != nil && m.Variadic {
 		spread = "..."
 	}
+	receiver := subject
+	if in.Method == "Read" && m != nil && isRead(m) {
+		receiver = "t.Entropy(" + subject + ")"
+	}
 	call := func(args []string) string {
-		return w.assign(in.Into) + fmt.Sprintf("%s.%s(%s%s)", subject, name, strings.Join(args, ", "), spread)
+		return w.assign(in.Into) + fmt.Sprintf("%s.%s(%s%s)", receiver, name, strings.Join(args, ", "), spread)
 	}
 	fallback := []string{call(args)}
 	if u.Kind == ir.Error || u.Kind == ir.Host || w.mayBeHost(iface) {
@@ -375,6 +380,11 @@ func (w *body) callInterface(b *ir.Block, j int, in *ir.CallInterface) {
 		subject = "any(" + subject + ")"
 	}
 	w.dispatch(b, j, in.At, dispatch{subject, bound, cases, fallback, hoisted}, in.Into)
+}
+
+// isRead reports whether sig is the signature of the method of io.Reader.
+func isRead(sig *ir.Type) bool {
+	return !sig.Variadic && fmt.Sprint(sig.Params, sig.Results) == "[list u8] [int error]"
 }
 
 // mayBeHost reports whether a value of the standard library may implement an interface. It cannot if the interface
