@@ -33,7 +33,7 @@ var callees = []callee{
 	{name: "function with a context", fun: "addWith", args: "ctx, l, s"},
 	{name: "function with results", fun: "measure", args: "l, s"},
 	{name: "function with the results of a call", fun: "add", args: "both(l, s)"},
-	{name: "function that returns an error", fun: "fails", args: "l", asValue: "SF1604"},
+	{name: "function that returns an error", fun: "fails", args: "l"},
 	{name: "variadic function", fun: "addAll", args: `l, s, "more"`},
 	{name: "variadic function with a slice", fun: "addAll", args: "l, []string{s, s}..."},
 	{name: "generic function", fun: "addAny", args: "l, s"},

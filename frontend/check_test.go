@@ -316,7 +316,6 @@ var refusedConstructs = []struct{ name, code, imports, stmt string }{
 	{"template", "SF1302", "text/template", `_ = template.New("x").Funcs(nil)`},
 	{"iterator", "SF1504", "iter", `next, stop := iter.Pull(func(func(int) bool) {}); next(); stop()`},
 	{"sfcvalue", "SF1120", source.SfcPath, `f := sfc.Exists; _ = f`},
-	{"goerror", "SF1604", "", "go func() error { return nil }()"},
 	{"timer", "SF1605", "time", "defer time.AfterFunc(1, func() {})"},
 }
 

@@ -135,6 +135,11 @@ func copyDiagnostic(f finding) *diag.Diagnostic {
 			WithHelp("set it in the constructor only; what users may change is a field of its own").
 			WithHelp("or make a new entity under the new key and delete the old one with sfc.Delete")
 	case alias.Constant:
+		if f.isSynchronized() {
+			return along(f, "SF1204", "uses the package variable %s to synchronize: it is not stored, not rolled back, and other machines have another one", f.What).
+				WithHelp("keep the channel or lock in a field of an entity, which all processes can reach: `sfc.Get[Pool](\"main\").slots`").
+				WithHelp("or, to limit concurrent outside calls, set `parallel` for their package in sfc.yaml")
+		}
 		d := along(f, "SF1204", "writes to what the package variable %s holds: it belongs to one process: it is not stored, not rolled back, and other machines have another one", f.What)
 		if f.State {
 			return d.WithHelp("it is kept in state: keep a copy there, by `slices.Clone`, `maps.Clone` or a copying function where pointers are nested")
@@ -172,6 +177,13 @@ func copyDiagnostic(f finding) *diag.Diagnostic {
 		WithHelp("or accept the copy: put `//sfc:copy` on this line")
 }
 
+// isSynchronized reports whether a finding about a package variable is in the implementation of a channel, lock or the like.
+func (f finding) isSynchronized() bool {
+	v := f.in.IR.Var(f.What)
+	return v != nil && len(f.Chain) > 0 && f.Chain[len(f.Chain)-1] == f.At &&
+		ir.FindType(f.in.IR, v.Type, true, func(t *ir.Type) bool { return strings.HasPrefix(t.Name, "sfc.") }) != nil
+}
+
 // startDiagnostic returns the diagnostic for a process that gets a copy, if somebody may see the difference.
 func startDiagnostic(f finding) *diag.Diagnostic {
 	code, text, sees := "SF1401", "%s is a copy, but %s writes to it", "whoever has the original"
@@ -202,6 +214,9 @@ func (f *finding) leave() (callee string) {
 // calls pay (shop.go:31), which …".
 func along(f finding, code, format string, args ...any) *diag.Diagnostic {
 	f.leave()
+	for n := len(f.Chain); n > 0 && f.Chain[n-1] == f.At; n-- { // the code of channels and locks has the place of its use
+		f.Chain = f.Chain[:n-1]
+	}
 	root, calls, which := f.At.Func, "", ""
 	for i, c := range f.Chain {
 		calls += fmt.Sprintf(" calls %s (%s:%d)", inWords(f.Callee(i)), path.Base(c.File), c.Line)

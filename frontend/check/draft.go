@@ -120,14 +120,15 @@ func (c *Checker) isDraft(b *body, id *ast.Ident) bool {
 }
 
 // handedOn reports whether the draft variable id is used there for more than the draft itself: it is passed on, stored,
-// returned by a function literal, or used by a process, also by one that its method starts. above holds the nodes around id.
+// returned by a function literal, or used by a process, also by a method that is called on it. above holds the nodes around id.
 func (c *Checker) handedOn(b *body, id *ast.Ident, e *source.Entity, above []ast.Node) bool {
 	if b.inStarted(id) || slices.ContainsFunc(above, func(n ast.Node) bool { return source.Started(b.info(), n) != nil }) {
 		return true
 	}
 	switch up := parent(above).(type) {
 	case *ast.SelectorExpr:
-		return c.receiverStarts(c.ownCallee(b, up, above), map[*body]bool{}) != nil
+		callee := c.ownCallee(b, up, above)
+		return c.receiverStarts(callee, map[*body]bool{}) != nil || c.receiverEscapes(callee, map[*body]bool{}) != nil
 	case *ast.ReturnStmt:
 		return ast.Unparen(up.Results[0]) != id || insideLiteral(above)
 	case *ast.BinaryExpr:

@@ -21,8 +21,8 @@ func (c *Checker) checkLanguage(b *body) {
 		return
 	}
 	ast.PreorderStack(b.node, nil, func(n ast.Node, above []ast.Node) bool {
-		if f := source.Started(b.info(), n); f != nil {
-			c.checkProcess(b, n, f, above)
+		if source.Started(b.info(), n) != nil {
+			c.checkProcess(b, n)
 		}
 		switch n := n.(type) {
 		case *ast.RangeStmt:

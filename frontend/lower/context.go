@@ -197,6 +197,44 @@ func (f *fn) prepareCancel(sig *types.Signature, e *ast.CallExpr) *prepared {
 	if sig.Params().Len() > 0 {
 		name = "CancelCause"
 	}
+	if name == "CancelCause" && f.cancelsLocally(e.Fun) { // so that the points-to analysis sees no copy of the cause
+		name = "CancelLocal"
+	}
 	p.arg(f.expr(e.Fun), f.irType(e.Fun))
 	return f.prepareConcurrent(p, f.concurrent(name).(*types.Func), nil, sig, e)
+}
+
+// cancelsLocally reports whether fun is a variable that only ever holds the second result of one call of context.WithCancelCause, whose
+// context stays in its process.
+func (f *fn) cancelsLocally(fun ast.Expr) (local bool) {
+	v, info := f.named(ast.Unparen(fun)), f.pkg.TypesInfo
+	if v == nil || f.root == nil {
+		return false
+	}
+	for n := range ast.Preorder(f.root) {
+		if s, ok := n.(*ast.AssignStmt); ok && len(s.Lhs) == 2 && len(s.Rhs) == 1 {
+			id, _ := s.Lhs[1].(*ast.Ident)
+			if call, ok := s.Rhs[0].(*ast.CallExpr); ok && info.Defs[id] == v {
+				made, _ := f.staticFunc(call.Fun)
+				local = made != nil && made.FullName() == "context.WithCancelCause" && !f.plan.Chosen[call.Rparen]
+			}
+		}
+	}
+	source.EachWrite(f.root, func(place ast.Expr, _ ast.Node) {
+		id, _ := ast.Unparen(place).(*ast.Ident)
+		local = local && info.Uses[id] != v
+	})
+	return local
+}
+
+// emptyCancel lowers a function literal without statements as a context.CancelFunc: that of a context which nobody has.
+func (f *fn) emptyCancel(lit *ast.FuncLit) operand {
+	name := "WithCancel"
+	shared, offer := f.chosen(&ast.CallExpr{Rparen: lit.Body.Rbrace})
+	if shared {
+		name += "Shared"
+	}
+	made := f.callConcurrent(name, nil, f.requestContext(lit)())
+	offer()
+	return nameOf(made[1])
 }

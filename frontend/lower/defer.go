@@ -134,6 +134,9 @@ func (f *fn) deferredCall(e *ast.CallExpr) func() {
 
 // prepareDeferred is like prepare, for a call that is deferred.
 func (f *fn) prepareDeferred(e *ast.CallExpr) *prepared {
+	if p := f.prepareDeleteElsewhere(e); p != nil {
+		return p
+	}
 	p := f.prepare(e)
 	p.deferred = true
 	if emit := p.emit; p.method != nil {

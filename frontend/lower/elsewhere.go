@@ -177,6 +177,46 @@ func (f *fn) deleteElsewhere(e *ast.CallExpr) bool {
 	return true
 }
 
+// prepareDeleteElsewhere prepares a deferred call of delete on a field of another entity, or returns nil. Go takes the map at the defer
+// statement. So the entity can only delete from its field later if no code replaces the map there.
+func (f *fn) prepareDeleteElsewhere(e *ast.CallExpr) *prepared {
+	if f.builtinName(e) != "delete" {
+		return nil
+	}
+	sel, ok := ast.Unparen(e.Args[0]).(*ast.SelectorExpr)
+	if !ok || len(f.elsewhere(sel)) != 1 || len(f.selection(sel).path) != 1 || f.Accepts(e) {
+		return nil
+	}
+	field := f.selection(sel).obj.(*types.Var)
+	if f.isReplaced(field) {
+		f.report("SF1112", e, "defer a function literal, which takes the map when it runs: `defer func() { delete(…) }()`",
+			"%s is a part of another entity, which may replace the map before the deferred call", exprText(sel))
+	}
+	m := f.typeOf(sel).Underlying().(*types.Map)
+	p := &prepared{deferred: true}
+	p.arg(f.expr(sel.X), f.irType(sel.X))
+	p.arg(f.mapKey(e.Args[1], m), f.typ(m.Key(), e))
+	p.emit = func(args []ir.Expr, _ []string) {
+		f.setEntry(f.foreignField(func() ir.Expr { return args[0] }, field, e)(), args[1], nil, false)
+	}
+	return p
+}
+
+// isReplaced reports whether the program may assign to a field of an entity that exists. Assignments to a draft do not count.
+func (c *compiler) isReplaced(field *types.Var) (replaced bool) {
+	for fn, d := range c.Funcs {
+		info := d.Pkg.TypesInfo
+		draft, handsOut := c.checker.HandsOut(fn)
+		source.EachWrite(d.Decl, func(place ast.Expr, _ ast.Node) {
+			if sel, ok := ast.Unparen(place).(*ast.SelectorExpr); ok && info.Uses[sel.Sel] == field {
+				id, _ := sel.X.(*ast.Ident)
+				replaced = replaced || draft == nil || handsOut > 0 || info.Uses[id] != draft
+			}
+		})
+	}
+	return replaced
+}
+
 // appendElsewhere lowers the assignment l = append(l, …) if l is in another entity. It reports whether it is. The entity
 // appends to the list itself, so that the list is not copied.
 func (f *fn) appendElsewhere(l, r ast.Expr) bool {

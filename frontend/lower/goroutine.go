@@ -28,9 +28,14 @@ func (f *fn) cannotCopy(start *ir.Start) bool {
 // goStmt lowers a go statement.
 func (f *fn) goStmt(call *ast.CallExpr) {
 	start := f.started(call, nil)
-	switch chosen, offer := f.chosen(call); {
+	chosen, offer := f.chosen(call)
+	shares := start != nil && f.role == check.InProcesses && (chosen || f.cannotCopy(start))
+	if start != nil && f.returnsError(call) && (start.On == nil || shares) { // the error of an entity's method fails its process by itself
+		f.failOnError(start, call)
+	}
+	switch {
 	case start == nil:
-	case f.role == check.InProcesses && (chosen || f.cannotCopy(start)):
+	case shares:
 		f.callConcurrent("Go", nil, f.taskFor(start))
 	case f.copiesArguments(start, call):
 		if f.effect(start); f.role == check.InProcesses {

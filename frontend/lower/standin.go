@@ -189,6 +189,9 @@ func (f *fn) convertStandIn(op operand, at ast.Node, from, to types.Type) operan
 	case types.IsInterface(to) && !isContext(to) && (source.IsChan(from) || source.StandIn(source.Deref(from)) != ""):
 		return f.unsupported("SF1202", at, "pass it with its own type, or in a struct", "a value of type %s cannot be put into an interface", from)
 	case isCancel(to) && !isCancel(from):
+		if lit, ok := at.(*ast.FuncLit); ok && len(lit.Body.List) == 0 {
+			return f.emptyCancel(lit)
+		}
 		return f.unsupported("SF1202", at, "declare the variable as a func(), to which a context.CancelFunc can be assigned", "only the functions of package context can make a %s", to)
 	case isCancel(from) && !isCancel(to):
 		name, sig := "AsFunc", from.Underlying().(*types.Signature)

@@ -14,6 +14,8 @@ import (
 	"go/types"
 	"slices"
 
+	"golang.org/x/tools/go/types/typeutil"
+
 	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
@@ -39,6 +41,7 @@ func (f *fn) started(call *ast.CallExpr, after operand) *ir.Start {
 		twin := f.callsTwin(p, m, own)
 		f.args(p, m.Signature(), own, true)
 		start.Func, start.On, start.Args = f.methodOrTwin(f.entity, m, call, twin), &ir.Name{Name: f.out.Self}, built(p.args)
+		f.startedResults[start] = len(p.results)
 	} else {
 		f.startCall(start, sig, call)
 	}
@@ -153,10 +156,51 @@ func (f *fn) startCall(start *ir.Start, sig *types.Signature, call *ast.CallExpr
 		m.out.Params = append(m.out.Params, l)
 		params = append(params, &ir.Name{Name: l.Name})
 	}
-	f.emitIn(m, func() { p.emit(params, drops(len(p.results))) })
-	m.end(&ir.Return{At: f.at})
+	into, end := drops(len(p.results)), &ir.Return{At: f.at}
+	if f.returnsError(call) {
+		failure := m.temp(ir.Basic(ir.Error))
+		into[len(into)-1], end.Values = failure, []ir.Expr{&ir.Name{Name: failure}}
+		m.out.Results = []*ir.Local{{Name: "_", Type: ir.Basic(ir.Error)}}
+	}
+	f.emitIn(m, func() { p.emit(params, into) })
+	m.end(end)
 	m.tidy()
 	f.startBody(start, m, args, true)
+}
+
+// returnsError reports whether a call that is started returns an error, which fails the process. Those of the library are dropped.
+func (f *fn) returnsError(call *ast.CallExpr) bool {
+	sig, ok := f.typeOf(call.Fun).Underlying().(*types.Signature)
+	if !ok || sig.Results().Len() == 0 || !types.Identical(sig.Results().At(sig.Results().Len()-1).Type(), types.Universe.Lookup("error").Type()) {
+		return false
+	}
+	fn, ok := typeutil.Callee(f.pkg.TypesInfo, call).(*types.Func)
+	return !ok || f.Package[fn.Pkg()] != nil
+}
+
+// failOnError changes start to run a function that makes its call, and panics if that returns an error.
+func (f *fn) failOnError(start *ir.Start, call *ast.CallExpr) {
+	m := f.apart(f.partName(), call, types.NewSignatureType(nil, nil, nil, nil, nil, false))
+	operands := present(append([]ir.Expr{start.On}, start.Args...)...)
+	var params []ir.Expr
+	for i, x := range operands {
+		l := &ir.Local{Name: m.unique(fmt.Sprintf("_%d", i+1)), Type: f.exprType(x)}
+		m.out.Params, params = append(m.out.Params, l), append(params, &ir.Name{Name: l.Name})
+	}
+	failure := &ir.Name{Name: m.temp(ir.Basic(ir.Error))}
+	into := append(drops(f.startedResults[start]-1), failure.Name)
+	if m.node = f.node; start.On == nil {
+		m.do(&ir.Call{Func: start.Func, Args: params, Into: into, At: f.at})
+	} else {
+		m.split(func(then string) ir.Term {
+			return &ir.Invoke{Method: start.Func, On: params[0], Args: params[1:], Into: into, Then: then, Copy: start.Copy, At: f.at}
+		})
+	}
+	m.when(&ir.IsNil{X: failure}, func() { m.end(&ir.Return{At: f.at}) })
+	m.end(&ir.Panic{X: &ir.Convert{X: failure, To: ir.Basic(ir.Any)}, At: f.at})
+	m.tidy()
+	f.add(m.out)
+	start.Func, start.On, start.Args, f.startedResults[start] = m.out.Name, nil, operands, 0
 }
 
 // startBody completes the start of a process that runs m with the given arguments. If m does nothing but call a function with its own

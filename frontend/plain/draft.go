@@ -1,4 +1,4 @@
-// This file finds the methods that need an entity as their receiver, because they give it to a process.
+// This file finds the methods that need an entity as their receiver, because they pass it on or give it to a process.
 
 package plain
 
@@ -10,7 +10,7 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// startsWith reports whether sel selects a method of the variable v that gives its receiver to a process, itself or in another method of
+// startsWith reports whether sel selects a method of the variable v that passes its receiver on or gives it to a process, itself or in another method of
 // the receiver. seen has the methods that have been looked at.
 func (s *source) startsWith(info *types.Info, sel *ast.SelectorExpr, v types.Object, seen map[types.Object]bool) bool {
 	id, _ := ast.Unparen(sel.X).(*ast.Ident)
@@ -41,6 +41,13 @@ func (s *source) startsWithReceiver(p *packages.Package, fn *ast.FuncDecl, seen 
 		}
 		if id, ok := n.(*ast.Ident); !ok || p.TypesInfo.Uses[id] != self {
 			return true
+		}
+		switch up := above[len(above)-1].(type) {
+		case *ast.SelectorExpr, *ast.ParenExpr:
+		case *ast.BinaryExpr:
+			found = found || !p.TypesInfo.Types[up.X].IsNil() && !p.TypesInfo.Types[up.Y].IsNil()
+		default:
+			found = true
 		}
 		needed := true // false for a field or method that is evaluated before the process starts
 		var sel ast.Expr

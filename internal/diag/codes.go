@@ -109,7 +109,6 @@ var codes = []Code{
 	{"SF1601", "request that waits", ""},
 	{"SF1602", "field of an entity in a process that waits", ""},
 	{"SF1603", "value that cannot be copied to a process or out of the program", ""},
-	{"SF1604", "error of a process that nobody handles", ""},
 	{"SF1605", "deferred or indirect call of time.AfterFunc", ""},
 	{"SF1606", "process that sleeps for a long time", ""},
 	{"SF1607", "process keeps a copy that may become stale", ""},

@@ -231,6 +231,9 @@ func CancelCause(f CancelFunc, cause error) {
 	f.scope.cancel(cause)
 }
 
+// CancelLocal is [CancelCause] for a context that has no signal of its own.
+func CancelLocal(f CancelFunc, cause error) { f.scope.cancel(cause) }
+
 // AsFunc converts a context.CancelFunc to a function.
 func AsFunc(f CancelFunc) func() {
 	if f == (CancelFunc{}) {

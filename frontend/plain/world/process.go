@@ -45,7 +45,7 @@ func Go[F any](waits, copies bool, f F, captured ...any) F {
 		if Inside() {
 			current.started = append(current.started, newProcess(waits, copies, fn, args, captured))
 		} else {
-			go invoke(fn, args)
+			go runStarted(fn, args)
 		}
 		return zeroResults(fn.Type())
 	}).Interface().(F)
@@ -66,6 +66,13 @@ func invoke(fn reflect.Value, args []reflect.Value) []reflect.Value {
 	return fn.Call(args)
 }
 
+// runStarted calls the function of a go statement. An error that it returns fails the process.
+func runStarted(fn reflect.Value, args []reflect.Value) {
+	if results := invoke(fn, args); returnsError(fn.Type()) && !results[len(results)-1].IsNil() {
+		panic(results[len(results)-1].Interface())
+	}
+}
+
 // newProcess returns a process that calls fn. See [Go] for the parameters.
 func newProcess(waits, copies bool, fn reflect.Value, args []reflect.Value, captured []any) process {
 	if copies || current.copyAll {
@@ -77,7 +84,7 @@ func newProcess(waits, copies bool, fn reflect.Value, args []reflect.Value, capt
 		}
 		copyAll(pointers)
 	}
-	return process{waits: waits, call: func() { invoke(fn, args) }}
+	return process{waits: waits, call: func() { runStarted(fn, args) }}
 }
 
 // launch commits a request that has succeeded, and puts its processes into the queue. In tests, a goroutine or a timer wakes the queue for each.
