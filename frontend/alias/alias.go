@@ -47,7 +47,7 @@
 // gives the same results with sharing and with copying, except for calls that the program marks with //sfc:copy, and for warnings.
 //
 // The work is limited. A large program is analyzed again with a single context for each function, which is less precise.
-// If that is still too much work, the program is rejected.
+// If that is still too much work, its independent parts are analyzed one by one (parts.go). If one is too large, the program is rejected.
 package alias
 
 import (
@@ -136,38 +136,69 @@ const (
 
 // A Report is the result of an analysis.
 type Report struct {
-	Findings []Finding // sorted by place; empty if the program is accepted
-	Work     int       // units of work that all attempts took together
-	a        *analysis
+	Findings []Finding   // sorted by place; empty if the program is accepted
+	Work     int         // units of work that all attempts took together
+	parts    []*analysis // one, unless the program is analyzed in parts; see parts.go
 }
 
 // Check analyzes the program p, which must have passed ir.Verify, and reports what it finds. plain contains the names of
 // the library types whose values contain no pointers.
 func Check(p *ir.Program, plain map[string]bool) *Report {
 	types := &types{p: p, leavesOf: map[string][]leaf{}, plain: plain}
-	a := newAnalysis(p, types, maxInstances, PreciseWork)
-	fs, ok := a.attempt()
-	units := a.work
-	if !ok {
-		a = newAnalysis(p, types, 0, CoarseWork)
-		fs, ok = a.attempt()
-		units += a.work
-	}
-	if ok && a.contexts == 0 && len(fs) > 0 {
-		again := newAnalysis(p, types, maxInstances, thoroughWork)
-		if exact, ok := again.attempt(); ok {
-			a, fs = again, exact
+	roots := rootsOf(p)
+	whole := analyze(p, types, roots)
+	r := &Report{Work: whole.work}
+	parts := []*part{whole}
+	if !whole.settled {
+		split, work := analyzeApart(p, types, roots)
+		if r.Work += work; split != nil {
+			parts = split
 		}
-		units += again.work
 	}
-	if !ok {
-		fs = []Finding{a.tooLarge()}
+	for _, x := range parts {
+		x.a.limit = math.MaxInt // Given takes little work
+		r.Findings, r.parts = append(r.Findings, x.findings...), append(r.parts, x.a)
+		if x.ok {
+			r.Findings = slices.Concat(r.Findings, x.a.known.concurrent(x.findings), x.a.known.parted())
+		}
 	}
-	a.limit = math.MaxInt // Given takes little work
-	if ok {
-		fs = slices.Concat(fs, a.known.concurrent(fs), a.known.parted())
+	r.Findings = distinct(r.Findings)
+	return r
+}
+
+// A part is the result of analyzing some roots, and all that they call.
+type part struct {
+	a        *analysis
+	findings []Finding
+	work     int
+	ok       bool // an attempt has ended
+	settled  bool // no more precise attempt could remove findings
+}
+
+// analyze makes the attempts that are described at the limits.
+func analyze(p *ir.Program, types *types, roots []*ir.Func) *part {
+	x := &part{}
+	try := func(contexts, limit int) bool {
+		a := newAnalysis(p, types, contexts, limit)
+		fs, ok := a.attempt(roots)
+		if x.work += a.work; ok || !x.ok {
+			x.a, x.findings, x.ok = a, fs, ok
+		}
+		return ok
 	}
-	return &Report{distinct(fs), units, a}
+	x.settled = try(maxInstances, PreciseWork) || try(0, CoarseWork) && (len(x.findings) == 0 || try(maxInstances, thoroughWork))
+	if !x.ok {
+		x.findings = []Finding{x.a.tooLarge()}
+	}
+	return x
+}
+
+// gather returns what find finds in all parts.
+func (r *Report) gather(find func(*facts) []Finding) (all []Finding) {
+	for _, a := range r.parts {
+		all = append(all, find(a.known)...)
+	}
+	return distinct(all)
 }
 
 // Given returns the dynamic types of the interface values that may reach the library function extern, as the argument for
@@ -178,18 +209,20 @@ func Check(p *ir.Program, plain map[string]bool) *Report {
 // the values come from a request or from the library.
 func (r *Report) Given(extern string, param int, file string, first, last int) (types map[string]Place, known bool) {
 	types = map[string]Place{}
-	for _, in := range r.a.insts {
-		if fn := in.f.fn; fn.File != file || fn.At < first || fn.At > last {
-			continue
-		}
-		for o := range in.f.ops() {
-			if name, _, _ := strings.Cut(o.name, "["); o.kind != opExtern || name != extern {
+	for _, a := range r.parts {
+		for _, in := range a.insts {
+			if fn := in.f.fn; fn.File != file || fn.At < first || fn.At > last {
 				continue
 			}
-			known = true
-			for p := range reach(r.a.all(in, o.args[param])).all() {
-				if p.o.box && p.o.typ != nil && types[p.o.typ.String()].Line == 0 {
-					types[p.o.typ.String()] = p.o.class.boxedAt
+			for o := range in.f.ops() {
+				if name, _, _ := strings.Cut(o.name, "["); o.kind != opExtern || name != extern {
+					continue
+				}
+				known = true
+				for p := range reach(a.all(in, o.args[param])).all() {
+					if p.o.box && p.o.typ != nil && types[p.o.typ.String()].Line == 0 {
+						types[p.o.typ.String()] = p.o.class.boxedAt
+					}
 				}
 			}
 		}
@@ -198,7 +231,7 @@ func (r *Report) Given(extern string, param int, file string, first, last int) (
 }
 
 // attempt runs the analysis. It returns false if that takes more work than allowed.
-func (a *analysis) attempt() (fs []Finding, ok bool) {
+func (a *analysis) attempt(roots []*ir.Func) (fs []Finding, ok bool) {
 	defer func() {
 		if r := recover(); r != nil {
 			if _, spent := r.(exhausted); !spent {
@@ -207,17 +240,17 @@ func (a *analysis) attempt() (fs []Finding, ok bool) {
 			fs, ok = nil, false
 		}
 	}()
-	a.run()
+	a.run(roots)
 	a.known = a.facts()
 	return a.known.check(), true
 }
 
 // tooLarge returns a finding of the kind TooLarge. Its place is the declaration of the function that took most of the
-// work.
+// work, apart from those that have no source.
 func (a *analysis) tooLarge() Finding {
 	most := a.insts[0].f
 	for _, in := range a.insts {
-		if in.f.work > most.work {
+		if in.f.fn.File != "" && (in.f.work > most.work || most.fn.File == "") {
 			most = in.f
 		}
 	}

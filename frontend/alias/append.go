@@ -149,8 +149,9 @@ func (f *facts) chains(os *objects) int {
 //	g.byName[name] = &g.players[0]
 //
 // Whether both places still share the memory afterwards depends on the capacity of the list. There is no finding if the program has chosen it.
-func (r *Report) Grown() []Finding {
-	f := r.a.known
+func (r *Report) Grown() []Finding { return r.gather((*facts).grownLists) }
+
+func (f *facts) grownLists() []Finding {
 	places := map[*object]map[string]bool{} // by list: the places that refer to it
 	for o := range f.stateObjects().all() {
 		for _, h := range o.mem {

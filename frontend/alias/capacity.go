@@ -23,7 +23,19 @@ import (
 // chosen a capacity beyond their length, those that it shortens and may extend again, and those whose capacity may decide a result. It must be called after [Report.Grown] and
 // [Report.Reallocated], which find the latter.
 func (r *Report) Capacities() []*ir.Type {
-	f := r.a.known
+	kept := map[string]*ir.Type{}
+	for _, a := range r.parts {
+		a.known.keepCapacities()
+		maps.Copy(kept, a.known.kept)
+	}
+	var list []*ir.Type
+	for _, text := range slices.Sorted(maps.Keys(kept)) {
+		list = append(list, kept[text])
+	}
+	return list
+}
+
+func (f *facts) keepCapacities() {
 	extended := &objects{a: f.a}
 	for _, in := range f.a.insts {
 		for o := range in.f.ops() {
@@ -51,11 +63,6 @@ func (r *Report) Capacities() []*ir.Type {
 			}
 		}
 	}
-	var list []*ir.Type
-	for _, text := range slices.Sorted(maps.Keys(f.kept)) {
-		list = append(list, f.kept[text])
-	}
-	return list
 }
 
 // keep adds the element type of the list o to the result of [Report.Capacities].
@@ -130,8 +137,9 @@ func (f *facts) keepsCapacity(e *edge) bool {
 
 // Reallocated returns a finding for each append to a list of a state if an element may be written afterwards, while a variable still
 // refers to the array from before. There is no finding if the program has chosen the capacity.
-func (r *Report) Reallocated() []Finding {
-	f := r.a.known
+func (r *Report) Reallocated() []Finding { return r.gather((*facts).reallocatedLists) }
+
+func (f *facts) reallocatedLists() []Finding {
 	var out []Finding
 	for _, in := range f.a.insts {
 		for _, w := range in.events {

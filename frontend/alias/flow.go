@@ -142,8 +142,8 @@ func newAnalysis(p *ir.Program, types *types, contexts, limit int) *analysis {
 	return a
 }
 
-// run analyzes the initialization of package variables, and then everything that requests can call.
-func (a *analysis) run() {
+// run analyzes the initialization of package variables, and then the roots and everything that they can call.
+func (a *analysis) run(roots []*ir.Func) {
 	if f := a.p.Func(a.p.Init); f != nil {
 		a.setup = true
 		a.instance(f, nil, nil)
@@ -153,10 +153,7 @@ func (a *analysis) run() {
 		}
 		a.setup = false
 	}
-	for _, f := range a.p.Funcs {
-		if !f.Exported && !(f.Entity != "" && len(f.Captures) == 0) {
-			continue
-		}
+	for _, f := range roots {
 		in := a.instance(f, nil, nil)
 		if in.f.self != nil {
 			a.put(in, in.f.self, "", one(pointer{o: a.entities[f.Entity]}))

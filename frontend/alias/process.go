@@ -64,7 +64,10 @@ func constantPointers(s *set) *set {
 // the entity's side meanwhile. At is the call that copies the value, Write the write, and Other the wait. waits reports whether the
 // function with the given name waits.
 func (r *Report) Stale(waits func(name string) bool) []Finding {
-	f := r.a.known
+	return r.gather(func(f *facts) []Finding { return f.staleCopies(waits) })
+}
+
+func (f *facts) staleCopies(waits func(name string) bool) []Finding {
 	var out []Finding
 	for _, e := range f.a.edges {
 		if e.x.at.accept || e.x.at.starts || e.from.init || e.x.callee != nil && e.x.callee.f.fn.Outside != "" {
@@ -138,11 +141,16 @@ func (in *instance) sourceCalls() (calls []site) {
 // Escaping returns the calls in the program's source to functions without source that allocate a variable which gets into a state or to a process.
 // If crossing is true for the type of the variable, any copy of it counts.
 func (r *Report) Escaping(crossing func(*ir.Type) bool) (steps []ir.Step) {
-	f := r.a.known
-	if f == nil {
-		return nil
+	for _, a := range r.parts {
+		if a.known != nil {
+			steps = append(steps, a.known.escaping(crossing)...)
+		}
 	}
-	for _, o := range r.a.objects {
+	return steps
+}
+
+func (f *facts) escaping(crossing func(*ir.Type) bool) (steps []ir.Step) {
+	for _, o := range f.a.objects {
 		if in := o.allocatedAt.in; in == nil || in.f.fn.File != "" || o.init || o.typ == nil {
 			continue
 		}
