@@ -43,7 +43,7 @@ func (f *finisher) waits() {
 func (f *finisher) noteWaitingMethods() {
 	for _, fn := range f.IR.Funcs {
 		at := f.Nodes[fn]
-		if fn.Self == "" || at == nil || f.Waiting == nil || !f.facts.Func(fn.Name).Waits {
+		if fn.Self == "" || at == nil || f.Waiting == nil || !f.facts.Func(fn.Name).WaitsByType {
 			continue
 		}
 		for m, d := range f.Funcs {

@@ -33,6 +33,10 @@ type FuncFacts struct {
 	Splits    []*Split            // its split points, in order of blocks and instructions
 	Live      map[string][]string // for the blocks that follow a split terminator: variables that the frame keeps
 
+	// WaitsByType is like Waits, but also set for a transaction that only passes functions that do not wait to one that calls them, if other
+	// functions of their type wait.
+	WaitsByType bool
+
 	// Repeatable reports that nothing which it calls or invokes can take random numbers from the operating system. An engine that discards
 	// runs of another function, depending on what they do, would bias those numbers.
 	Repeatable bool
@@ -571,6 +575,15 @@ func ranks(p *Program, edges []*Edge) map[string]int {
 	if len(taken) == len(p.Entities) {
 		return declared
 	}
+	callers := map[string]map[string]bool{} // by type: the other types that call it, and have no rank yet
+	for _, e := range edges {
+		if _, entity := declared[e.From]; entity && e.From != e.To {
+			if callers[e.To] == nil {
+				callers[e.To] = map[string]bool{}
+			}
+			callers[e.To][e.From] = true
+		}
+	}
 	ranked := map[string]int{}
 	for len(ranked) < len(declared) {
 		best, fewest := "", 0
@@ -578,25 +591,14 @@ func ranks(p *Program, edges []*Edge) map[string]int {
 			if _, done := ranked[e.Name]; done {
 				continue
 			}
-			if n := callersLeft(e.Name, edges, declared, ranked); best == "" || n < fewest {
+			if n := len(callers[e.Name]); best == "" || n < fewest {
 				best, fewest = e.Name, n
 			}
 		}
 		ranked[best] = len(ranked)
-	}
-	return ranked
-}
-
-// callersLeft returns how many entity types call the given type and have no rank yet. The given type itself does not
-// count.
-func callersLeft(to string, edges []*Edge, entities, ranked map[string]int) int {
-	callers := map[string]bool{}
-	for _, e := range edges {
-		_, entity := entities[e.From]
-		_, done := ranked[e.From]
-		if e.To == to && e.From != to && entity && !done {
-			callers[e.From] = true
+		for _, of := range callers {
+			delete(of, best)
 		}
 	}
-	return len(callers)
+	return ranked
 }
