@@ -44,7 +44,7 @@ var rules = []rule{
 	{"backends/internal", []string{"", "ir", "runner", "internal", "backends/process", "backends/storage"}},
 	{"backends/internal/cluster", []string{"", "runner", "internal", "backends/internal", "backends/gateway", "backends/process", "backends/storage"}},
 	{"backends/beam", []string{"", "ir", "runner", "internal", "backends", "clients"}},
-	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "internal/textfile", "internal/option", "internal/upgrade", "internal/track", "internal/called", "backends/gateway", "backends/internal/standby", "backends/internal/tracker", "backends/internal/ballast"}},
+	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "internal/textfile", "internal/option", "internal/upgrade", "internal/track", "internal/called", "internal/webhook", "backends/gateway", "backends/internal/standby", "backends/internal/tracker", "backends/internal/ballast"}},
 	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/topics", "backends/gateway", "backends/internal"}},
 	{"internal", []string{"", "ir", "internal"}},
 	{"internal/called", []string{"", "runner", "internal/track"}},

@@ -4,3 +4,6 @@ outside: # for the examples
   github.com/stateful-entities/sfc/examples/booking/bank: {timeout: 30s, parallel: 16}
   github.com/stateful-entities/sfc/examples/booking/mail: {timeout: 30s}
   github.com/stateful-entities/sfc/examples/delivery/courier: {timeout: 30s, parallel: 64}
+webhooks:
+  github.com/stateful-entities/sfc/examples/booking:
+    /webhooks/payments: {function: Paid, scheme: standard}

@@ -41,6 +41,8 @@ type Options struct {
 	Target map[string]string // the target's own options from sfc.yaml
 	// Outside has the options from sfc.yaml of the packages in ir.Program.Outside, by import path. Only Timeout, Parallel, Retries and RetriesOf are set.
 	Outside map[string]gateway.Outside
+	// Webhooks has the webhooks that sfc.yaml declares for the program.
+	Webhooks []gateway.Webhook
 	// Traces says whether the program can send traces. Without that, it builds faster.
 	Traces bool
 	// Library is the import path of a package to generate instead of a program, or empty. The package is at the root

@@ -59,6 +59,7 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 	t := tie{
 		Tool: o.Tool, Program: strings.ReplaceAll(p.ID, "\n", " "), Folder: folder, Limits: o.Limits.OrDefault(),
 		Runtime: r, Package: path.Base(r.Import), Defaults: o.Target, Shared: sharedVariables(p), Traces: o.Traces, Links: &links{},
+		Webhooks: o.Webhooks,
 	}
 	t.Outside = outsidePackages(p, o, t.Links)
 	t.Links.addTypes(p)
@@ -99,6 +100,7 @@ type tie struct {
 	Defaults              map[string]string // values of the target's flags
 	Outside               []outsidePackage
 	Shared                []sharedVariable
+	Webhooks              []gateway.Webhook
 	Links                 *links
 	Traces                bool
 }
@@ -231,6 +233,11 @@ func target() gateway.Target {
 {{- if .Defaults}}
 	t.Defaults = map[string]string{ {{- range $name, $value := .Defaults}}
 		{{printf "%q: %q" $name $value}},{{end}}
+	}
+{{- end}}
+{{- if .Webhooks}}
+	t.Webhooks = []gateway.Webhook{ {{- range .Webhooks}}
+		{ {{- printf "Name: %q, Function: %q, Scheme: %q, Headers: %#v, Tolerance: %d" .Name .Function .Scheme .Headers .Tolerance -}} },{{end}}
 	}
 {{- end}}
 {{- if .Outside}}

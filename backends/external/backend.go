@@ -129,7 +129,7 @@ func (b *Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, er
 	}
 	in, err := json.Marshal(request{
 		Protocol: Protocol, Program: text, Tool: o.Tool, Limits: o.Limits.OrDefault(), Options: o.Target,
-		Module: o.Module, GoMod: string(o.GoMod), GoSum: string(o.GoSum), Library: o.Library, Traces: o.Traces,
+		Module: o.Module, GoMod: string(o.GoMod), GoSum: string(o.GoSum), Library: o.Library, Traces: o.Traces, Webhooks: o.Webhooks,
 	})
 	if err != nil {
 		return nil, err

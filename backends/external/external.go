@@ -10,7 +10,8 @@
 //	sfc-backend-NAME lower        with a request on standard input:
 //	← {"protocol": "sfc-backend/v1", "program": {the IR, verified and complete}, "tool": "sfc v1.2.3",
 //	   "limits": {"steps": …, "depth": …, "bytes": …, "invocations": …, "entities": …, "state": …, "message": …},
-//	   "options": {those of sfc.yaml}, "module": "sfc.bundle", "goMod": …, "goSum": …, "library": "", "traces": true}
+//	   "options": {those of sfc.yaml}, "module": "sfc.bundle", "goMod": …, "goSum": …, "library": "", "traces": true,
+//	   "webhooks": [{"name": …, "function": …, "scheme": …, "headers": […], "tolerance": nanoseconds}]}
 //	→ {"protocol": "sfc-backend/v1", "files": {"main.go": "package main…"}, "binary": {"logo.png": base64}}
 //	→ {"protocol": "sfc-backend/v1", "problems": [{"message": …, "file": …, "line": 0, "col": 0, "help": […]}]}
 //
@@ -27,6 +28,7 @@ import (
 	"encoding/json"
 
 	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -57,6 +59,7 @@ type request struct {
 	GoSum    string            `json:"goSum"`
 	Library  string            `json:"library"`
 	Traces   bool              `json:"traces"`
+	Webhooks []gateway.Webhook `json:"webhooks,omitempty"`
 }
 
 // answer is the JSON that an executable writes if its argument is lower. It contains either files or problems.

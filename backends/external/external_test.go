@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
@@ -88,6 +89,7 @@ func TestBackendInGo(t *testing.T) {
 	o := backends.Options{
 		Tool: "sfc v1", GoMod: []byte("module sfc.bundle\n"), GoSum: []byte("x v1 h1:1\n"), Module: "sfc.bundle",
 		Limits: runner.Limits{Depth: 7}, Target: map[string]string{"color": "red"}, Library: "example.com/lib", Traces: true,
+		Webhooks: []gateway.Webhook{{Name: "pay", Function: "Paid", Scheme: "stripe", Headers: []string{"A"}, Tolerance: 7}},
 	}
 	direct, err := quick{}.Lower(p, withDefaults(o))
 	require.NoError(t, err)

@@ -63,7 +63,7 @@ func answerLower(b backends.Backend, stdin io.Reader) (*answer, error) {
 	ir.Complete(p)
 	bundle, err := b.Lower(p, backends.Options{
 		Tool: r.Tool, GoMod: []byte(r.GoMod), GoSum: []byte(r.GoSum), Module: r.Module, Limits: r.Limits,
-		Target: r.Options, Library: r.Library, Traces: r.Traces,
+		Target: r.Options, Library: r.Library, Traces: r.Traces, Webhooks: r.Webhooks,
 	})
 	if problems := (Problems)(nil); errors.As(err, &problems) {
 		return &answer{Protocol: Protocol, Problems: problems}, nil

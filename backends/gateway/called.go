@@ -134,6 +134,10 @@ func (h *Handler) serveCalled(w http.ResponseWriter, r *http.Request, id string,
 // serveCall is like serveCalled for a valid id. Unless function is empty, the request must have called it.
 func (h *Handler) serveCall(w http.ResponseWriter, r *http.Request, id, function string, cancel bool) {
 	x := &exchange{ctx: r.Context(), req: Request{ID: id}}
+	if fail := h.webhooks.refusal(r, &x.req, false); fail != nil {
+		writeProblem(w, fail, id)
+		return
+	}
 	if fail := h.attach(x); fail != nil {
 		writeProblem(w, fail, id)
 		return

@@ -3,6 +3,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"time"
@@ -28,6 +29,7 @@ type exchange struct {
 	deadline time.Time     // by the clock of the machine
 	call     *tracker.Call // nil unless the request is for a process
 	async    bool          // whether the client prefers status 202
+	signed   bool          // whether it is the verified delivery of a webhook
 
 	end      func(*sfc.Error) (time.Time, time.Duration)
 	endTrace func(*Request, Response, time.Time)
@@ -47,6 +49,9 @@ func (h *Handler) begin(x *exchange, r *http.Request, f *runner.Func, key string
 	x.end, x.endTrace = h.metrics.begin(f.Name), h.traces.Begin(r, f.Name)
 	x.req = Request{Func: f, Key: key, Caller: callerOf(r), Trace: h.page || x.endTrace != nil}
 	fail := prepare(&x.req)
+	if !x.signed {
+		fail = cmp.Or(h.webhooks.refusal(r, &x.req, h.clock != nil), fail)
+	}
 	if x.origin, x.deadline = r, x.req.Deadline; fail == nil && f.Process {
 		fail = h.attach(x)
 	}
@@ -60,11 +65,20 @@ func (h *Handler) begin(x *exchange, r *http.Request, f *runner.Func, key string
 
 // finish waits for the response of x, and writes it.
 func (h *Handler) finish(x *exchange, w http.ResponseWriter) {
+	if h.conclude(x) {
+		respondRunning(w, x.share, x.req.ID, x.async)
+		return
+	}
+	h.respond(w, x.share, x.resp)
+}
+
+// conclude waits for the response of x. It reports whether x has started a process that has not returned.
+func (h *Handler) conclude(x *exchange) (running bool) {
 	if !x.ended {
 		x.resp = h.run(x)
 	}
 	h.follow(x)
-	running := x.resp.Err == tracker.ErrRunning
+	running = x.resp.Err == tracker.ErrRunning
 	if running { // no failure, for metrics and traces
 		x.resp.Err, x.resp.Result = nil, []byte(track.Accepted)
 	}
@@ -73,11 +87,7 @@ func (h *Handler) finish(x *exchange, w http.ResponseWriter) {
 	if x.endTrace != nil {
 		x.endTrace(&x.req, x.resp, began.Add(took))
 	}
-	if running {
-		respondRunning(w, x.share, x.req.ID, x.async)
-		return
-	}
-	h.respond(w, x.share, x.resp)
+	return running
 }
 
 // A laggard is an [execution.Queued] that later requests may overtake.

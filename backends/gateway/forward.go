@@ -91,7 +91,7 @@ func (f *forwarder) single(out *http.Request, x *held) (done bool, err error) {
 			return true, nil
 		}
 		_ = x.control.SetReadDeadline(time.Now().Add(readTimeout)) // the request may have been held for longer
-		body, fail := x.h.body(x.w, x.r)
+		body, fail := x.h.rawBody(x.w, x.r)                        // a signature may cover it
 		if fail != nil {
 			writeProblem(x.w, fail, "")
 			return true, nil
@@ -108,7 +108,8 @@ func (f *forwarder) single(out *http.Request, x *held) (done bool, err error) {
 	}
 	path := x.r.URL.Path
 	if reads := x.r.Method == http.MethodGet || x.r.Method == http.MethodHead || path == "/query"; !reads && sent.Load() > 0 {
-		if x.doubt = true; x.r.Header.Get(HeaderID) == "" || !strings.HasPrefix(path, "/v1/") || strings.HasPrefix(path, "/v1/processes") {
+		hasID := isWebhook(x.r) || x.r.Header.Get(HeaderID) != "" && strings.HasPrefix(path, "/v1/") && !strings.HasPrefix(path, "/v1/processes")
+		if x.doubt = true; !hasID {
 			writeProblem(x.w, errLeaderLost, "")
 			return true, err
 		}

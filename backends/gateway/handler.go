@@ -52,6 +52,7 @@ type Handler struct {
 	last     lastRequests
 	started  time.Time
 	traces   Exporter
+	webhooks webhooks
 	stopping context.Context // ends when the program begins to stop
 
 	processes ProcessExecutor // exec, if it runs processes; nil otherwise
@@ -110,6 +111,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	r, share := h.memory.shared(r)
 	defer share.release()
+	if isWebhook(r) {
+		h.serveWebhook(w, r)
+		return
+	}
 	path := r.URL.EscapedPath()
 	if rest, ok := strings.CutPrefix(path, "/v1/"); ok {
 		h.serveV1(w, r, strings.Split(rest, "/"))
@@ -437,7 +442,8 @@ func (h *Handler) decode(ctx context.Context, req *Request, body []byte) (fail *
 	return fail
 }
 
-func (h *Handler) body(w http.ResponseWriter, r *http.Request) (body []byte, fail *sfc.Error) {
+// rawBody returns the body of a request as it was sent.
+func (h *Handler) rawBody(w http.ResponseWriter, r *http.Request) (body []byte, fail *sfc.Error) {
 	share := shareOf(r)
 	var err error
 	from := http.MaxBytesReader(w, r.Body, int64(h.limits.Message))
@@ -450,9 +456,19 @@ func (h *Handler) body(w http.ResponseWriter, r *http.Request) (body []byte, fai
 		share.waitForClient(func() { io.Copy(io.Discard, from) }) // many clients read no response before they have sent everything
 		return nil, fail
 	}
-	if err == nil {
-		body, err = textfile.UTF8(body)
+	if err != nil {
+		return nil, Errorf("InvalidArgument", "the body cannot be read: %v", err)
 	}
+	return body, nil
+}
+
+// body returns the body of a request in UTF-8.
+func (h *Handler) body(w http.ResponseWriter, r *http.Request) ([]byte, *sfc.Error) {
+	body, fail := h.rawBody(w, r)
+	if fail != nil {
+		return nil, fail
+	}
+	body, err := textfile.UTF8(body)
 	if err != nil {
 		return nil, Errorf("InvalidArgument", "the body cannot be read: %v", err)
 	}

@@ -52,6 +52,7 @@ func TestUsersOfAnIssuer(t *testing.T) {
 		{"another audience", signed(claims(server.URL, "ann", "bank", time.Hour)), 401, "audience"},
 		{"another issuer", signed(claims("https://login.example", "ann", "shop", time.Hour)), 401, "different provider"},
 		{"no subject", signed(claims(server.URL, "", "shop", time.Hour)), 401, "no subject"},
+		{"the name of a webhook", signed(claims(server.URL, "sfc-webhook:pay", "shop", time.Hour)), 401, "reserved for webhooks"},
 		{"the name of a token", signed(claims(server.URL, "admin", "shop", time.Hour)), 401, "so no user can have it"},
 	} {
 		w := show(h, tc.token)

@@ -86,6 +86,10 @@ func isNamed(r *http.Request) bool {
 // requests that fail the guard's checks.
 func (g guard) protect(h http.Handler) http.Handler {
 	return g.origins.handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if isWebhook(r) { // the handler verifies its signature
+			h.ServeHTTP(w, r)
+			return
+		}
 		if g.local && isNamed(r) {
 			writeProblem(w, Errorf("Unauthenticated", "%q is not this machine: with --token-file FILE, or --insecure, a program has any name", r.Host), "")
 			return

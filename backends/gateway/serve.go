@@ -42,6 +42,7 @@ type Target struct {
 	Flags    func(fs *flag.FlagSet) // defines the target's own flags; may be nil
 	Defaults map[string]string      // values of those flags if neither the command line nor their variables SFC_* set them
 	Outside  []Outside              // packages whose functions processes call outside of the program
+	Webhooks []Webhook              // paths at which other services deliver signed events
 	Open     func(Options) (Executor, error)
 	// Traces returns an exporter of traces, as tracing.New does. If it is nil, the program refuses to start when [TracesWanted] returns true.
 	Traces func(program, target string) (Exporter, error)
@@ -81,6 +82,7 @@ type flags struct {
 	listen, data, tokenFile string
 	tlsCert, tlsKey         string
 	origins                 string
+	webhookSecrets          string
 	memory                  int64 // in MiB
 	insecure                bool
 	page                    bool
@@ -96,6 +98,7 @@ func parse(t Target, args []string, stderr io.Writer) (flags, error) {
 	option.TokenFile.Flag(fs, &f.tokenFile)
 	option.TLSCert.Flag(fs, &f.tlsCert)
 	option.TLSKey.Flag(fs, &f.tlsKey)
+	option.WebhookSecrets.Flag(fs, &f.webhookSecrets)
 	option.AllowOrigin.Flag(fs, &f.origins)
 	option.RequestMemory.Flag(fs, &f.memory)
 	option.Insecure.Flag(fs, &f.insecure)
@@ -212,6 +215,15 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	if err != nil {
 		return fmt.Errorf("the program's IR: %w", err)
 	}
+	hooks, err := readWebhooks(t.Webhooks, program, f.webhookSecrets)
+	if err != nil {
+		return err
+	}
+	if len(t.Webhooks) > 0 && f.webhookSecrets == "" && !f.virtual {
+		warnings = append(warnings, "the webhooks refuse all deliveries: add --webhook-secrets FOLDER")
+	} else if len(t.Webhooks) == 0 && f.webhookSecrets != "" {
+		warnings = append(warnings, "--webhook-secrets has no effect: sfc.yaml declares no webhooks for this program")
+	}
 	openAPI, err := OpenAPI(program)
 	if err != nil {
 		return err
@@ -257,6 +269,7 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	h.metrics, h.traces, h.target, h.data = m, traces, t.Name, f.data
 	h.limits, h.memory = t.Limits.OrDefault(), newMemory(f.memory<<20)
 	h.page, h.graph, h.hidden = f.page, program, hidden(program)
+	h.webhooks, h.webhooks.log = hooks, log
 	m.describe(program, t.Name)
 	api := guard.protect(h)
 	if router, ok := exec.(standby.Router); ok {

@@ -17,6 +17,7 @@ import (
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/near"
 	"github.com/stateful-entities/sfc/internal/textfile"
+	"github.com/stateful-entities/sfc/internal/webhook"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -182,6 +183,9 @@ func newToken(words []string) (t Token, err error) {
 	if len(words) > 1 {
 		t.Name, t.Scope = words[1], words[2:]
 	}
+	if strings.HasPrefix(t.Name, webhook.Reserved) {
+		return t, fmt.Errorf("the name %q is reserved for webhooks: choose one that does not begin with %q", t.Name, webhook.Reserved)
+	}
 	for _, word := range t.Scope {
 		if !slices.Contains(scopeWords, word) && !unicode.IsUpper([]rune(word)[0]) { // clients can only request exported names
 			return t, fmt.Errorf("a scope has no word %q: want functions such as NewOrder, methods such as User.Buy or User.*, or %s",
@@ -221,6 +225,9 @@ func tokenOf(r *http.Request, tokens []Token) (*Token, *sfc.Error) {
 	name, fail := signed.issuer.subject(r.Context(), text)
 	if fail != nil {
 		return nil, fail
+	}
+	if strings.HasPrefix(name, webhook.Reserved) {
+		return nil, Errorf("Unauthenticated", "the name %q is reserved for webhooks, so no user can have it", name)
 	}
 	if slices.ContainsFunc(tokens, func(t Token) bool { return t.Name == name }) {
 		return nil, Errorf("Unauthenticated", "the token file has a token with the name %q, so no user can have it", name)

@@ -80,7 +80,7 @@ func (s *source) fits(target backends.Backend) (*module.Module, error) {
 func (s *source) options(target backends.Backend) backends.Options {
 	o := backends.Options{
 		Tool: "sfc " + module.Version(), Limits: runner.Limits(s.config.Limits), Target: s.config.Targets[target.Name()],
-		Outside: map[string]gateway.Outside{}, Traces: s.traces,
+		Outside: map[string]gateway.Outside{}, Traces: s.traces, Webhooks: s.webhooks,
 	}
 	if name := option.Replicate.Name; target.Name() == nativeTarget && !s.replication {
 		o.Target = option.Unreplicated(o.Target) // a test must not write to the log that sfc.yaml names

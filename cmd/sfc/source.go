@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
@@ -28,6 +29,7 @@ type source struct {
 	consts      map[string]any // for typed clients; nil for an IR file
 	module      *module.Module // the user's; nil for an IR file outside a module
 	config      *module.Config
+	webhooks    []gateway.Webhook
 	arg         string // the argument
 	dir         string // absolute path of the folder with the package or IR file
 	isIR        bool
@@ -69,7 +71,7 @@ func load(arg string, before func(*source) (earlier, error)) (*source, error) {
 		if s.config, err = module.ReadConfig(s.module.Dir); err != nil {
 			return nil, err
 		}
-		if err := cmp.Or(s.config.CheckOutside(s.module.Path, s.module.Dir), s.checkOptions()); err != nil {
+		if err := cmp.Or(s.config.CheckOutside(s.module.Path, s.module.Dir), s.config.CheckWebhooks(s.module.Path, s.module.Dir), s.checkOptions()); err != nil {
 			return nil, err
 		}
 	}
@@ -91,6 +93,9 @@ func load(arg string, before func(*source) (earlier, error)) (*source, error) {
 	}
 	if err == nil {
 		err = s.keep(old)
+	}
+	if err == nil {
+		s.webhooks, err = s.config.WebhooksOf(s.program)
 	}
 	if err != nil {
 		return nil, err

@@ -30,6 +30,8 @@ type Config struct {
 	Limits  Limits                       `yaml:"limits"`  // for each request
 	Targets map[string]map[string]string `yaml:"targets"` // options by target and name
 
+	Webhooks map[string]map[string]Webhook `yaml:"webhooks"` // by the import path of a program, and the path of the URL
+
 	places map[string]diag.Position // of keys, by their path; see Place
 }
 

@@ -19,18 +19,19 @@ const (
 
 // Options of every program.
 var (
-	Listen        = declare("listen", text, "127.0.0.1:8484", "`host:port` to listen on; port 0 picks a free one")
-	Data          = declare("data", text, "", "data `folder`")
-	TokenFile     = declare("token-file", text, "", "`file` with a bearer token, its name and its scope on each line; without it, clients are not authenticated")
-	TLSCert       = declare("tls-cert", text, "", "PEM `file` with the certificate chain for HTTPS")
-	TLSKey        = declare("tls-key", text, "", "PEM `file` with the certificate's private key")
-	AllowOrigin   = declare("allow-origin", text, "", "comma-separated `origins` whose web pages can use the API")
-	RequestMemory = declare("request-memory", mebibytes, "256", "memory for all requests and responses together, in `MiB`")
-	Insecure      = declare("insecure", boolean, "false", "allow a non-loopback address without tokens or HTTPS")
-	Page          = declare("page", boolean, "true", "serve the web console at /")
-	VirtualClock  = declare("virtual-clock", boolean, "false", "for tests: stop the clock until a client advances it")
+	Listen         = declare("listen", text, "127.0.0.1:8484", "`host:port` to listen on; port 0 picks a free one")
+	Data           = declare("data", text, "", "data `folder`")
+	TokenFile      = declare("token-file", text, "", "`file` with a bearer token, its name and its scope on each line; without it, clients are not authenticated")
+	TLSCert        = declare("tls-cert", text, "", "PEM `file` with the certificate chain for HTTPS")
+	TLSKey         = declare("tls-key", text, "", "PEM `file` with the certificate's private key")
+	WebhookSecrets = declare("webhook-secrets", text, "", "`folder` with a file of secrets for each webhook; without it, webhooks refuse all deliveries")
+	AllowOrigin    = declare("allow-origin", text, "", "comma-separated `origins` whose web pages can use the API")
+	RequestMemory  = declare("request-memory", mebibytes, "256", "memory for all requests and responses together, in `MiB`")
+	Insecure       = declare("insecure", boolean, "false", "allow a non-loopback address without tokens or HTTPS")
+	Page           = declare("page", boolean, "true", "serve the web console at /")
+	VirtualClock   = declare("virtual-clock", boolean, "false", "for tests: stop the clock until a client advances it")
 
-	Program = Set{Listen.Option, Data.Option, TokenFile.Option, TLSCert.Option, TLSKey.Option, AllowOrigin.Option, RequestMemory.Option, Insecure.Option, Page.Option, VirtualClock.Option}
+	Program = Set{Listen.Option, Data.Option, TokenFile.Option, TLSCert.Option, TLSKey.Option, WebhookSecrets.Option, AllowOrigin.Option, RequestMemory.Option, Insecure.Option, Page.Option, VirtualClock.Option}
 )
 
 var (

@@ -1,0 +1,101 @@
+// This file turns a delivery into the arguments of an ordinary request, which every target can decode.
+
+package webhook
+
+import (
+	"bytes"
+	"cmp"
+	"encoding"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// Arguments returns the arguments of the function as a JSON array. t is the type of its first parameter.
+func (h Hook) Arguments(t reflect.Type, header http.Header, body []byte) ([]byte, error) {
+	args := []any{body}
+	if t != reflect.TypeFor[[]byte]() {
+		var text json.RawMessage
+		if err := json.Unmarshal(body, &text); err != nil {
+			return nil, err
+		}
+		args[0] = known(t, text)
+	}
+	for _, name := range h.Headers {
+		args = append(args, strings.Join(header.Values(name), ", "))
+	}
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	err := e.Encode(args)
+	return bytes.TrimSpace(b.Bytes()), err
+}
+
+// known returns text without the members that are null or have no field in t. As in encoding/json, a name may differ in case. What does
+// not fit t is left for the decoder to report.
+func known(t reflect.Type, text json.RawMessage) any {
+	for seen := map[reflect.Type]bool{}; t.Kind() == reflect.Pointer && !seen[t]; t = t.Elem() {
+		seen[t] = true
+	}
+	var list []json.RawMessage
+	var members map[string]json.RawMessage
+	out := map[string]any{}
+	switch k, p := t.Kind(), reflect.PointerTo(t); {
+	case p.Implements(reflect.TypeFor[json.Unmarshaler]()), p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]()):
+		return text
+	case (k == reflect.Slice || k == reflect.Array) && json.Unmarshal(text, &list) == nil && list != nil:
+		elements := make([]any, len(list))
+		for i, x := range list {
+			elements[i] = known(t.Elem(), x)
+		}
+		return elements
+	case k != reflect.Map && k != reflect.Struct || json.Unmarshal(text, &members) != nil || members == nil:
+		return text
+	case k == reflect.Map:
+		for name, x := range members {
+			out[name] = known(t.Elem(), x)
+		}
+		return out
+	}
+	fields, names := fieldsOf(t), slices.Sorted(maps.Keys(members))
+	for field, of := range fields {
+		x := members[field]
+		for _, name := range names {
+			if x == nil && fields[name] == nil && strings.EqualFold(name, field) {
+				x = members[name]
+			}
+		}
+		if x != nil && string(x) != "null" {
+			out[field] = known(of, x)
+		}
+	}
+	return out
+}
+
+// fieldsOf returns the types of the fields of a struct, and of those that it embeds, by their names in JSON.
+func fieldsOf(t reflect.Type) map[string]reflect.Type {
+	fields := map[string]reflect.Type{}
+	structs := []reflect.Type{t}
+	for i := 0; i < len(structs); i++ {
+		for f := range structs[i].Fields() {
+			tag, inner := f.Tag.Get("json"), f.Type
+			if inner.Kind() == reflect.Pointer {
+				inner = inner.Elem()
+			}
+			embeds := (f.Anonymous || f.Tag.Get("sfc") == "embedded") && inner.Kind() == reflect.Struct
+			switch name, _, _ := strings.Cut(tag, ","); {
+			case tag == "-" || !f.IsExported() && !embeds:
+			case embeds && name == "":
+				if !slices.Contains(structs, inner) {
+					structs = append(structs, inner)
+				}
+			case fields[cmp.Or(name, f.Name)] == nil:
+				fields[cmp.Or(name, f.Name)] = f.Type
+			}
+		}
+	}
+	return fields
+}
