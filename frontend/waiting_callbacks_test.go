@@ -15,7 +15,7 @@ import "time"
 
 func nap(int)  { time.Sleep(time.Hour) }
 func skip(int) {}
-func Start()   { go call(nap) }
+func Start()   { go func() { call(nap) }() }
 
 type runner interface{ run(func(int)) }
 type direct struct{}
@@ -29,6 +29,8 @@ func captured(f func(int))    { func() { f(1) }() }
 func deferred(f func(int))    { defer f(1) }
 func pointed(f func(int))     { p := &f; *p = nap; f(1) }
 func both(f func(int))        { f(1); nap(1) }
+func ping(n int)              { pong(n); nap(1) }
+func pong(n int)              { if n > 0 { ping(n - 1) } }
 func swap(n int, f, g func(int)) {
 	if f(n); n > 0 {
 		swap(n-1, g, f)
@@ -38,7 +40,7 @@ func swap(n int, f, g func(int)) {
 	calls := map[string]bool{
 		"call(skip)": false, "second(nap, skip)": false, "swap(3, skip, skip)": false, "direct{}.run(skip)": false,
 		"call(nap)": true, "second(skip, nap)": true, "assigned(skip, nap)": true, "captured(nap)": true, "deferred(nap)": true, "pointed(skip)": true,
-		"both(skip)": true, "swap(3, skip, nap)": true, "runner(direct{}).run(nap)": true, "f := call; f(nap)": true, "call(func(int) { call(nap) })": true,
+		"ping(1)": true, "both(skip)": true, "swap(3, skip, nap)": true, "runner(direct{}).run(nap)": true, "f := call; f(nap)": true, "call(func(int) { call(nap) })": true,
 	}
 	files, folders := map[string]string{}, map[string]string{}
 	for call := range calls {

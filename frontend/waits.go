@@ -134,15 +134,37 @@ func (f *finisher) refuseWaiting(fn *ir.Func) {
 	}
 }
 
-// waitingCall returns a function that waits and that fn calls, and the call. It leaves out the functions in seen.
+// waitingCall returns a function that waits and that fn calls, and the call. It leaves out those that only wait by way of the functions in seen.
 func (f *finisher) waitingCall(fn *ir.Func, seen []*ir.Func) (next *ir.Func, call ir.Step) {
 	scope := ir.NewScope(f.IR, fn)
 	for step := range fn.Steps() {
 		for _, to := range f.facts.Callees(scope, step) {
-			if f.facts.Func(to.Name).Waits && !slices.Contains(seen, to) {
+			if f.facts.Func(to.Name).Waits && f.leadsToWait(to, seen) {
 				return to, step
 			}
 		}
 	}
 	return nil, nil
+}
+
+// leadsToWait reports whether fn is, or may call, a function that waits by itself, without passing a function in seen.
+func (f *finisher) leadsToWait(fn *ir.Func, seen []*ir.Func) bool {
+	passed := map[*ir.Func]bool{}
+	for _, g := range seen {
+		passed[g] = true
+	}
+	for list := []*ir.Func{fn}; len(list) > 0; list = list[1:] {
+		g := list[0]
+		if passed[g] || !f.facts.Func(g.Name).Waits {
+			continue
+		}
+		if passed[g] = true; g.Outside != "" || g.File == "" {
+			return true
+		}
+		scope := ir.NewScope(f.IR, g)
+		for step := range g.Steps() {
+			list = append(list, f.facts.Callees(scope, step)...)
+		}
+	}
+	return false
 }
