@@ -15,11 +15,12 @@ import (
 
 func clientCommand() *cli.Command {
 	return &cli.Command{
-		Name: "client", Usage: "generate a typed client in Go or TypeScript", ArgsUsage: "[package | file.yaml]",
+		Name: "client", Usage: "generate a typed client in Go, TypeScript or Python", ArgsUsage: "[package | file.yaml]",
 		Description: "--lang=go writes a Go package. --lang=ts writes a JavaScript module with TypeScript declarations.\n" +
-			"Neither has dependencies. Run the command again when the program changes.",
+			"Neither has dependencies. --lang=python writes a Python package, which needs httpx.\n" +
+			"Run the command again when the program changes.",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "lang", Usage: "`language`: go or ts", Value: "go", Action: oneOf("lang", "go", "ts")},
+			&cli.StringFlag{Name: "lang", Usage: "`language`: go, ts or python", Value: "go", Action: oneOf("lang", "go", "ts", "python")},
 			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "output `folder`"},
 		},
 		Action: func(c *cli.Context) error {
@@ -47,7 +48,10 @@ func writeClient(c *cli.Context, arg, dir string) error {
 	}
 	options := clients.Options{Constants: s.consts}
 	name, write := s.program.Name, options.TypeScript
-	if c.String("lang") == "go" {
+	switch c.String("lang") {
+	case "python":
+		write = options.Python
+	case "go":
 		write = options.Go
 		if full, err := filepath.Abs(dir); err == nil && goName.MatchString(filepath.Base(full)) && !token.IsKeyword(filepath.Base(full)) {
 			name = filepath.Base(full) // as packages are usually named
