@@ -101,17 +101,30 @@ installed() {
   command -v "$1" >/dev/null || compgen -G "/usr/lib/postgresql/*/bin/$1" >/dev/null
 }
 
-# need COMMAND PACKAGE installs the Debian package if the command is missing. It fails the stage if that does not help.
-need() {
+# apt_install PACKAGE tries to install a Debian package.
+apt_install() {
   local sudo=
-  installed "$1" && return
   if command -v apt-get >/dev/null; then
-    echo "installing $2"
+    echo "installing $1"
     [ "$(id -u)" = 0 ] || sudo='sudo -n'
-    { $sudo apt-get update && $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$2"; } >"$work/apt.log" 2>&1 ||
+    { $sudo apt-get update && $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$1"; } >"$work/apt.log" 2>&1 ||
       tail "$work/apt.log" >&2
   fi
+}
+
+# need COMMAND PACKAGE installs the Debian package if the command is missing. It fails the stage if that does not help.
+need() {
+  installed "$1" && return
+  apt_install "$2"
   installed "$1" || die "the stage $current needs $1: install it, or pass --skip $current"
+}
+
+# need_python puts a python3 with httpx, mypy and ruff into PATH.
+need_python() {
+  local bin
+  python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv
+  bin=$(scripts/python-tools) || die "the stage $current needs Python 3.11 or later with venv: install it, or pass --skip $current"
+  [ "$(command -v python3)" = "$bin/python3" ] || PATH=$bin:$PATH
 }
 
 need_test_tools() {

@@ -4,7 +4,7 @@
 //	SFC_SEED    the seed of all random choices; 1 by default
 //	SFC_SLOW    if 1, the slow tests run too, each with a sample of its cases
 //	SFC_ALL     if 1, the slow and the heavy tests run too, and all tests take all of their cases
-//	SFC_WITH    the tools that tests may use besides Go, separated by commas: node, browser, nginx, engines
+//	SFC_WITH    the tools that tests may use besides Go, separated by commas: node, python, browser, nginx, engines
 //	SFC_UPDATE  if 1, tests rewrite their golden files
 package sample
 
@@ -117,6 +117,7 @@ type Tool string
 // The tools.
 const (
 	Node    Tool = "node"    // Node.js and npm
+	Python  Tool = "python"  // python3 with the packages that scripts/python-tools installs
 	Browser Tool = "browser" // Chromium
 	Nginx   Tool = "nginx"
 	Engines Tool = "engines" // Java, the libraries that `sfc engines fetch` downloads, and Docker Compose
@@ -127,8 +128,8 @@ func Has(t testing.TB, tool Tool) bool {
 	t.Helper()
 	named := strings.FieldsFunc(os.Getenv("SFC_WITH"), func(r rune) bool { return r == ',' || r == ' ' })
 	for _, name := range named {
-		if !slices.Contains([]Tool{Node, Browser, Nginx, Engines}, Tool(name)) {
-			t.Fatalf("SFC_WITH names %q: want node, browser, nginx or engines", name)
+		if !slices.Contains([]Tool{Node, Python, Browser, Nginx, Engines}, Tool(name)) {
+			t.Fatalf("SFC_WITH names %q: want node, python, browser, nginx or engines", name)
 		}
 	}
 	return slices.Contains(named, string(tool))
