@@ -1,4 +1,4 @@
-// This file runs both generated clients behind nginx.
+// This file runs the generated clients behind nginx.
 
 package clients
 
@@ -34,6 +34,7 @@ func TestBehindNginx(t *testing.T) {
 	sample.Slow(t, "it builds a client, and waits for the timeouts of streams")
 	sample.With(t, sample.Nginx)
 	sample.With(t, sample.Node)
+	sample.With(t, sample.Python)
 	const (
 		streaming = "proxy_http_version 1.1; proxy_request_buffering off;"
 		unlimited = "client_max_body_size 0;"
@@ -53,8 +54,9 @@ func TestBehindNginx(t *testing.T) {
 	}{
 		{name: "no proxy", only: "go", direct: true, calls: 256, size: large},
 		{name: "documented", only: "go", config: documented, calls: 256, size: large},
-		{name: "documented", only: "ts", config: documented, calls: 30, size: large},
-		{name: "documented, small", config: documented, calls: 2000},
+		{name: "documented", only: "ts threads asyncio", config: documented, calls: 30, size: large},
+		{name: "documented, small", only: "go ts", config: documented, calls: 2000},
+		{name: "documented, small", only: "threads asyncio", config: documented, calls: 300},
 		{name: "streaming", only: "go", config: streaming, calls: 256, size: large},
 		{name: "streaming, cut", only: "go", config: streaming, calls: 3000, size: 1000},
 		{name: "defaults", calls: 11, size: large},
@@ -64,8 +66,8 @@ func TestBehindNginx(t *testing.T) {
 		{name: "lost, then 429", config: "limit_req zone=calls; limit_req_status 429;", lose: true, calls: 1},
 		{name: "lost as 404", config: "error_page 502 /missing;", lose: true, calls: 1, unknown: 1},
 	} {
-		for _, language := range []string{"go", "ts"} {
-			if c.only != "" && c.only != language {
+		for _, language := range []string{"go", "ts", "threads", "asyncio"} { // the last two are Python
+			if c.only != "" && !slices.Contains(strings.Fields(c.only), language) {
 				continue
 			}
 			t.Run(c.name+"/"+language, func(t *testing.T) {
@@ -115,6 +117,10 @@ func buildUsers(t *testing.T) map[string][]string {
 	require.NoError(t, err)
 	_, err = Write(filepath.Join(dir, "bank"), files)
 	require.NoError(t, err)
+	files, err = Options{}.Python(description, "bank")
+	require.NoError(t, err)
+	_, err = Write(filepath.Join(dir, "pybank"), files)
+	require.NoError(t, err)
 	files, err = TypeScript(description, "bank")
 	require.NoError(t, err)
 	files["go.mod"], files["package.json"] = []byte("module example.com/user\n\ngo 1.26\n"), []byte(`{"type":"module"}`)
@@ -122,7 +128,11 @@ func buildUsers(t *testing.T) map[string][]string {
 	require.NoError(t, err)
 	out, err := exec.Command("go", "build", "-C", dir, "-o", "user.exe").CombinedOutput()
 	require.NoError(t, err, string(out))
-	return map[string][]string{"go": {filepath.Join(dir, "user.exe")}, "ts": {"node", filepath.Join(dir, "main.mjs")}}
+	script := filepath.Join(dir, "main.py")
+	return map[string][]string{
+		"go": {filepath.Join(dir, "user.exe")}, "ts": {"node", filepath.Join(dir, "main.mjs")},
+		"threads": {"python3", script, "threads"}, "asyncio": {"python3", script, "asyncio"},
+	}
 }
 
 // A noted is a frame with one more argument, which it ignores.

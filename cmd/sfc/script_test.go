@@ -33,7 +33,7 @@ func TestScripts(t *testing.T) {
 	if testing.Short() {
 		files = slices.DeleteFunc(files, func(f string) bool { return slices.Contains([]string{"beam.txtar", "native.txtar"}, filepath.Base(f)) })
 	}
-	runScripts(t, files, false)
+	runScripts(t, files, false, false)
 }
 
 func TestScriptsThatBuild(t *testing.T) {
@@ -42,11 +42,11 @@ func TestScriptsThatBuild(t *testing.T) {
 	files := slices.DeleteFunc(scripts(t, "builds", "*.txtar"), func(f string) bool {
 		return !sample.All() && slices.Contains(largest, strings.TrimSuffix(filepath.Base(f), ".txtar"))
 	})
-	runScripts(t, files, sample.Has(t, sample.Node))
+	runScripts(t, files, sample.Has(t, sample.Node), sample.Has(t, sample.Python))
 }
 
-// runScripts runs scripts. node is the value of their condition [node].
-func runScripts(t *testing.T, files []string, node bool) {
+// runScripts runs scripts. node and python are the values of their conditions [node] and [python].
+func runScripts(t *testing.T, files []string, node, python bool) {
 	checkout, err := filepath.Abs(filepath.Join("..", ".."))
 	if err != nil {
 		t.Fatal(err)
@@ -73,10 +73,11 @@ func runScripts(t *testing.T, files []string, node bool) {
 			"serve": serve, "crash": crash, "shutdown": shutdown, "until": until,
 		},
 		Condition: func(name string) (bool, error) {
-			if name != "node" {
+			holds, known := map[string]bool{"node": node, "python": python}[name]
+			if !known {
 				return false, fmt.Errorf("unknown condition %q", name)
 			}
-			return node, nil
+			return holds, nil
 		},
 		ContinueOnError:     true,
 		RequireExplicitExec: true,
