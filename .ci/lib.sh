@@ -131,6 +131,7 @@ need_test_tools() {
   need npm npm
   need curl curl
   need pgrep procps
+  need openssl openssl
   PATH=$PATH:/usr/sbin # where Debian installs nginx
   need nginx nginx-light
 }
