@@ -102,7 +102,7 @@ func (a *attempt) work() {
 	a.engine.busy.Add(1)
 	a.run()
 	a.engine.busy.Add(-1)
-	runner.TakeStop() // or it would stay recorded for a goroutine that has ended
+	_, _ = runner.TakeStop() // or it would stay recorded for a goroutine that has ended
 	a.countTime()
 	a.meter.Refill, a.took = nil, time.Since(began)
 	a.inbox <- event{attempt: a, finished: true}

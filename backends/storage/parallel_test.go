@@ -65,7 +65,7 @@ func TestLoserRunsAgainWithReservations(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newStage(t, Options{Cache: 1}) // entities are evicted at once
-			long := s.enqueue(s.request("long", "Run", "long log:1 go:add:c add:b "+c.reads+" gate:g"))
+			long := s.enqueue(s.request("long", "Run", "long log:1 start:add:c add:b "+c.reads+" gate:g"))
 			s.reach("g")
 			require.Nil(t, do(t, s.Engine, "", c.function, c.key, c.body).Err)
 			s.pass("g")
@@ -76,7 +76,7 @@ func TestLoserRunsAgainWithReservations(t *testing.T) {
 			require.EqualValues(t, 1, s.lines.Load())
 			s.counted(2, 1)
 			if c.name == "failure" {
-				require.Equal(t, "failed at 5", s.Call(t.Context(), s.request("long", "Run", "long log:1 go:add:c add:b get:a fail gate:g")).Err.Message)
+				require.Equal(t, "failed at 5", s.Call(t.Context(), s.request("long", "Run", "long log:1 start:add:c add:b get:a fail gate:g")).Err.Message)
 				require.Equal(t, 1.0, testutil.ToFloat64(s.metrics.aborts))
 				require.Equal(t, "1", s.result(short))
 				return
@@ -272,10 +272,10 @@ func TestFinalBackupRefusesARunningWrite(t *testing.T) {
 
 func TestLongTurnDelaysNoOtherProcess(t *testing.T) {
 	s := newStage(t, Options{})
-	s.run("go:add:a,long,gate:g go:add:a")
+	s.run("start:add:a,long,gate:g start:add:a")
 	s.reach("g")
 	for i := 1; i <= 3; i++ {
-		s.run("go:add:b")
+		s.run("start:add:b")
 		s.eventually("get:a get:b", fmt.Sprint("0 ", i))
 	}
 	dropped := make(chan error)
@@ -299,7 +299,7 @@ func TestEachRunDrawsTheSameNumbers(t *testing.T) {
 		drawn[first] = true
 	}
 
-	s.run("go:draw,long,get:a,gate:g,add:b") // a trial, a loss and a success
+	s.run("start:draw,long,get:a,gate:g,add:b") // a trial, a loss and a success
 	s.reach("g")
 	s.run("add:a")
 	s.pass("g")
@@ -307,7 +307,7 @@ func TestEachRunDrawsTheSameNumbers(t *testing.T) {
 	s.pass("g")
 	same(3)
 
-	s.run("go:draw,long,log:5000,add:b") // a trial, an attempt that is too large, and a run in place
+	s.run("start:draw,long,log:5000,add:b") // a trial, an attempt that is too large, and a run in place
 	same(3)
 
 	require.NoError(t, s.onExecutor(func(x *executor) error { // the first turn of a called process has a trial of its own

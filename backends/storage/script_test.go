@@ -32,7 +32,7 @@ import (
 //	next      deposits 1 to the account whose name the test passes through the gate "next"
 //	log:n     logs n lines
 //	bytes:n   charges for n bytes
-//	go:s      starts a process with the script s, which has commas for spaces
+//	start:s   starts a process with the script s, which has commas for spaces
 //	draw      passes random numbers of math/rand and crypto/rand to the test, even if the run is discarded
 //	fail      returns an error
 type stage struct {
@@ -179,7 +179,7 @@ func (f *script) Step(t *runner.Thread) runner.Op {
 			}
 		case "bytes":
 			t.Charge(int64(n))
-		case "go":
+		case "start":
 			t.Start(&script{fn: f.fn, text: strings.ReplaceAll(of, ",", " ")}, "", 0)
 		case "draw":
 			f.stage.draws <- fmt.Sprint(t.Rand().Uint64(), t.RandomText(), t.RandomText())

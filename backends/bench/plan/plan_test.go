@@ -52,5 +52,5 @@ func TestCheckNamesWhatIsWrong(t *testing.T) {
 func TestSourceIsThePackage(t *testing.T) {
 	names, err := fs.Glob(Source(), "ledger/*.go")
 	require.NoError(t, err)
-	require.Equal(t, []string{"ledger/book.go", "ledger/document.go", "ledger/ledger.go"}, names)
+	require.Equal(t, []string{"ledger/book.go", "ledger/document.go", "ledger/ledger.go", "ledger/work.go"}, names)
 }
