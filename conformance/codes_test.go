@@ -18,7 +18,7 @@ import (
 // codes are all codes that a response may have.
 var codes = []string{
 	"InvalidArgument", "Unauthenticated", "PermissionDenied", "Unimplemented", "Overloaded", "Expired", "DeadlineExceeded", "Unavailable",
-	"NotFound", "AlreadyExists", "Application", "Panic", "LimitExceeded", "Conflict",
+	"NotFound", "AlreadyExists", "Application", "Panic", "LimitExceeded", "Conflict", "Aborted", "Deadlock",
 }
 
 // TestEachCodeIsCaused reads the table of codes in docs/backends.md. It must have exactly the codes of the gateway.
@@ -49,6 +49,13 @@ func TestEachCodeIsCaused(t *testing.T) {
 		require.Contains(t, string(reference), fmt.Sprintf("\n| `%s` | %d | ", code, gateway.Status(code)))
 		causes := table[code]
 		require.NotEmpty(t, causes, "docs/backends.md says nothing of %s", code)
+		if m := regexp.MustCompile(`^outside the suite, by \[.*\]\((.*)\)$`).FindStringSubmatch(causes); m != nil {
+			require.Contains(t, []string{"Aborted", "Deadlock"}, code, "only processes end with these")
+			test, err := os.ReadFile("../docs/" + m[1])
+			require.NoError(t, err)
+			require.Contains(t, string(test), " "+code)
+			continue
+		}
 		named := regexp.MustCompile("`([a-z_]+/[a-z0-9_]+)`").FindAllStringSubmatch(causes, -1)
 		require.NotEmpty(t, named, code)
 		for _, m := range named {
