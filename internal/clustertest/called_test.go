@@ -319,19 +319,21 @@ func testTokensOfCalls(t *testing.T, start func(*testing.T, ...string) callers) 
 // testStoredCalls restores a backup with the first version of tracks. SFC_UPDATE=1 writes the backup if it is missing.
 func testStoredCalls(t *testing.T, start func(*testing.T, ...string) callers) {
 	const stored = "testdata/called-v1.tar"
+	const century = "876000" // hours; the backup has real times, so neither its timeout nor its records may end
+	const horizon = "--horizon=" + century + "h"
 	if _, err := os.Stat(stored); err != nil && sample.Update() {
-		c := start(t)
+		c := start(t, horizon)
 		c.call("NewJob", "j")
-		c.start("a", "Job/j/Await", `[1]`)
+		c.start("a", "Job/j/Await", "["+century+"]")
 		c.post("d", "Divide", `["j"]`, "200 10")
 		text, err := os.ReadFile(c.backup())
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(stored, text, 0o600))
 	}
-	c := start(t, "--restore", stored)
+	c := start(t, horizon, "--restore", stored)
 	c.ok(c.client.ResumeProcesses(t.Context()))
 	c.post("d", "Divide", `["j"]`, "200 10")
-	c.start("a", "Job/j/Await", `[1]`)
+	c.start("a", "Job/j/Await", "["+century+"]")
 	c.post("x", "requests/a/cancel", "", "200")
 	c.result("a", "422 Application context canceled")
 	c.count("j", 1)

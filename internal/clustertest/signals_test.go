@@ -59,7 +59,7 @@ func TestSignalsOnFlink(t *testing.T) {
 			j := jobs{startNode(t, b.compile(target, b.root, signalsFolder), "--data", t.TempDir(), "--workers=2")}
 			testContendedLock(j, func() {})
 			j.begin("restarted", "Await", "after")
-			j.waits("Job.await time.Sleep")
+			j.waits("Job.await select")
 			j.change(0, "restart")
 			j.call("Job/restarted/Vote", 1)
 			j.waits()
@@ -202,7 +202,7 @@ func testOverdue(j jobs) {
 func testHandedValues(j jobs, hold func() jobs) {
 	j.begin("restarted", "Await", "after")
 	j.begin("dropped", "Await", "after")
-	j.waits("Job.await time.Sleep", "Job.await time.Sleep")
+	j.waits("Job.await select", "Job.await select")
 	j = hold()
 	j.call("VoteAll", []string{"restarted", "dropped"}, 1)
 	j.call("VoteAll", []string{"restarted", "dropped"}, 2)
