@@ -46,7 +46,7 @@ func (t *Thread) refill(steps, bytes int64) {
 	t.report(steps, bytes)
 }
 
-// renewLimits gives a process the whole limits for its next step.
+// renewLimits resets the limits of a process for its next step.
 func (t *Thread) renewLimits() {
 	t.report(0, 0)
 	t.Budget, t.bytes = t.limits.Steps, t.limits.Bytes
