@@ -163,6 +163,7 @@ type callGraph struct {
 	values     map[string][]*Func  // functions that are used as func values, by type
 	methods    []*Method           // methods of types other than entities that the host library may call
 	interfaces map[string][]callee // callees of method calls on interfaces, by interface and method
+	withMethod map[string][]*Type  // see receivers
 	out        map[string][]callee // callees, by the name of the caller
 	hosted     map[string]bool     // interface types whose values may be mutable objects of the host library, see findHosted
 }
@@ -361,9 +362,9 @@ func (g *callGraph) faceCallees(iface *Type, method string) []callee {
 		return list
 	}
 	var list []callee
-	for _, t := range ConcreteTypes(g.p) {
-		if t.Kind == NamedKind || !Implements(g.p, t, iface) {
-			continue // *T has all methods of T
+	for _, t := range g.receivers(iface, method) {
+		if !Implements(g.p, t, iface) {
+			continue
 		}
 		h := calls
 		if t.Kind == RefKind {
@@ -375,6 +376,44 @@ func (g *callGraph) faceCallees(iface *Type, method string) []callee {
 	}
 	g.interfaces[key] = list
 	return list
+}
+
+// receivers returns the pointer and reference types that may implement iface, in the order of ConcreteTypes: those that have its rarest method.
+// Other types are left out, because *T has all methods of T.
+func (g *callGraph) receivers(iface *Type, method string) []*Type {
+	if g.withMethod == nil {
+		g.withMethod = typesByMethod(g.p)
+	}
+	list := g.withMethod[method+" "+SigOf(g.p, iface, method).String()]
+	sigs, _ := Sigs(g.p, iface)
+	for _, s := range sigs {
+		if other := g.withMethod[s.Name+" "+s.Type.String()]; len(other) < len(list) {
+			list = other
+		}
+	}
+	return list
+}
+
+// typesByMethod returns the pointer and reference types of p by the name and type of each of their methods.
+func typesByMethod(p *Program) map[string][]*Type {
+	names, all := map[string][]string{}, map[string][]*Type{}
+	for _, f := range p.Funcs {
+		names[f.Entity] = append(names[f.Entity], strings.TrimPrefix(f.Name, f.Entity+"."))
+	}
+	for _, d := range p.Types {
+		for _, m := range d.Methods {
+			names[d.Name] = append(names[d.Name], m.Name)
+		}
+	}
+	for _, t := range ConcreteTypes(p) {
+		for _, name := range slices.Compact(slices.Sorted(slices.Values(names[cmp.Or(t.Elem, t).Name]))) {
+			if f, sig := MethodOf(p, t, name); f != nil && t.Kind != NamedKind {
+				key := name + " " + sig.String()
+				all[key] = append(all[key], t)
+			}
+		}
+	}
+	return all
 }
 
 // externCallees returns the functions that x, a function of the host library, may call back. For a parameter of a func
@@ -479,6 +518,7 @@ func (x *Facts) fixpoint(p *Program, rule func(facts, of *FuncFacts, c callee) b
 // exists. If the called method uses further entities, the edges to them begin at the method's own entity type.
 func (x *Facts) findEdges(p *Program) {
 	seen, started := map[Edge]bool{}, Started(p)
+	edges := collect(x.graph, func(h how) bool { return h != invokes }, x.edgesOf)
 	for _, f := range p.Funcs {
 		from := f.Entity
 		switch {
@@ -488,11 +528,9 @@ func (x *Facts) findEdges(p *Program) {
 		default:
 			continue
 		}
-		for _, g := range x.graph.reach(f, func(h how) bool { return h != invokes }) {
-			for _, e := range x.edgesOf(g) {
-				e.From = from
-				seen[e] = true
-			}
+		for e := range edges.all(f) {
+			e.From = from
+			seen[e] = true
 		}
 	}
 	for e := range seen {

@@ -73,13 +73,10 @@ func (x *Facts) findReached(p *Program) {
 		}
 		own[f] = types
 	}
+	locks := collect(x.graph, func(how) bool { return true }, func(f *Func) []string { return slices.Collect(maps.Keys(own[f])) })
 	for _, f := range p.Funcs {
-		facts, locks := x.funcs[f.Name], map[string]bool{}
-		for _, g := range x.graph.reach(f, func(how) bool { return true }) {
-			maps.Copy(locks, own[g])
-			facts.Recursive = facts.Recursive || slices.ContainsFunc(x.graph.out[g.Name], func(c callee) bool { return c.to == f })
-		}
-		facts.Locks = slices.Sorted(maps.Keys(locks))
+		facts := x.funcs[f.Name]
+		facts.Recursive, facts.Locks = locks.of[f].cyclic, slices.Sorted(locks.all(f))
 	}
 }
 
@@ -149,9 +146,12 @@ func (x *Facts) LateAssignments(p *Program) map[*Set]string {
 			onlyInit[g] = true
 		}
 	}
+	reached := collect(x.graph, all, func(f *Func) []*Func {
+		return slices.DeleteFunc([]*Func{f}, func(f *Func) bool { return !onlyInit[f] })
+	})
 	for _, f := range p.Funcs {
 		if f.Exported || f.Self != "" {
-			for _, g := range x.graph.reach(f, all) {
+			for g := range reached.all(f) {
 				delete(onlyInit, g)
 			}
 		}

@@ -5,16 +5,22 @@ package ir
 import (
 	"slices"
 	"strings"
+	"sync/atomic"
 )
 
 // An index maps the names of declarations to their positions in the lists of the program. It is a cache: find checks
 // every result against the program, and builds a new index if the program has changed.
 type index struct {
 	types, entities, vars, externs, funcs map[string]int
+
+	stale atomic.Int32 // lookups that it has failed
 }
 
+// maxStale is the number of linear searches that cost about as much as a new index.
+const maxStale = 64
+
 func (p *Program) makeIndex() *index {
-	ix := &index{map[string]int{}, map[string]int{}, map[string]int{}, map[string]int{}, map[string]int{}}
+	ix := &index{types: map[string]int{}, entities: map[string]int{}, vars: map[string]int{}, externs: map[string]int{}, funcs: map[string]int{}}
 	for i, d := range p.Types {
 		ix.types[d.Name] = i
 	}
@@ -44,7 +50,9 @@ func find[D any](p *Program, list []*D, name string, positions func(*index) map[
 	}
 	for _, d := range list {
 		if nameOf(d) == name {
-			p.index.Store(p.makeIndex())
+			if ix == nil || ix.stale.Add(1) > maxStale {
+				p.index.Store(p.makeIndex())
+			}
 			return d
 		}
 	}
@@ -179,8 +187,9 @@ func FindType(p *Program, t *Type, pointers bool, is func(*Type) bool) *Type {
 				return t
 			}
 			var inside []*Type
-			switch d := p.Type(t.Name); {
-			case t.Kind == NamedKind && d != nil:
+			switch {
+			case t.Kind == NamedKind && p.Type(t.Name) != nil:
+				d := p.Type(t.Name)
 				declared = append(declared, t.Name)
 				inside = append(inside, d.Is)
 				for _, f := range d.Struct {

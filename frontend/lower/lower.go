@@ -45,6 +45,7 @@ type compiler struct {
 	funcs    map[string]*ir.Func   // by name
 	queue    []func()              // each lowers the body of a function
 	names    *typeNames
+	viewed   ir.Program           // the result of view, which keeps its index
 	boxed    typeutil.Map         // types whose values are converted to interfaces
 	foreign  map[*ir.Type]bool    // types of places where a field of another entity begins; see elsewhere.go
 	externs  map[string]bool      // names of the library functions that are declared

@@ -263,8 +263,9 @@ func (f *fn) isResult(name string) bool {
 
 // view returns a program with everything that has been declared so far. It is needed to find the types of expressions.
 func (f *fn) view() *ir.Program {
-	p := &ir.Program{ID: f.prog.ID, Entities: f.prog.Entities, Vars: f.prog.Vars, Externs: f.prog.Externs, Funcs: f.prog.Funcs}
-	for _, d := range f.compiler.names.order {
+	p := &f.viewed
+	p.ID, p.Entities, p.Vars, p.Externs, p.Funcs = f.prog.ID, f.prog.Entities, f.prog.Vars, f.prog.Externs, f.prog.Funcs
+	for _, d := range f.compiler.names.order[len(p.Types):] {
 		p.Types = append(p.Types, d.def)
 	}
 	return p

@@ -16,11 +16,12 @@ type Graph struct {
 	scopes         map[*ir.Func]*ir.Scope
 	callees        map[ir.Step][]*ir.Func
 	calls, callers map[*ir.Func][]*ir.Func
+	withMethod     map[string][]*ir.Type // results of receivers
 }
 
 // NewGraph returns the call graph of a program with the given facts.
 func NewGraph(p *ir.Program, facts *ir.Facts) *Graph {
-	g := &Graph{p, facts, map[*ir.Func]*ir.Scope{}, map[ir.Step][]*ir.Func{}, map[*ir.Func][]*ir.Func{}, map[*ir.Func][]*ir.Func{}}
+	g := &Graph{p, facts, map[*ir.Func]*ir.Scope{}, map[ir.Step][]*ir.Func{}, map[*ir.Func][]*ir.Func{}, map[*ir.Func][]*ir.Func{}, map[string][]*ir.Type{}}
 	for _, fn := range p.Funcs {
 		g.scopes[fn] = ir.NewScope(p, fn)
 		for step := range fn.Steps() {
@@ -39,13 +40,27 @@ func (g *Graph) invoked(fn *ir.Func, step ir.Step) (list []*ir.Func) {
 		return []*ir.Func{g.Program.Func(s.Method)}
 	case *ir.CallInterface:
 		face, err := g.scopes[fn].TypeOf(s.Recv)
-		for _, e := range g.Program.Entities {
-			ref := ir.RefType(e.Name)
-			if m, _ := ir.MethodOf(g.Program, ref, s.Method); m != nil && err == nil && ir.Implements(g.Program, ref, face) {
+		for _, ref := range g.receivers(s.Method) {
+			if m, _ := ir.MethodOf(g.Program, ref, s.Method); err == nil && ir.Implements(g.Program, ref, face) {
 				list = append(list, m)
 			}
 		}
 	}
+	return list
+}
+
+// receivers returns the types of the references that have a method with the given name.
+func (g *Graph) receivers(method string) []*ir.Type {
+	list, ok := g.withMethod[method]
+	if ok {
+		return list
+	}
+	for _, e := range g.Program.Entities {
+		if m, _ := ir.MethodOf(g.Program, ir.RefType(e.Name), method); m != nil {
+			list = append(list, ir.RefType(e.Name))
+		}
+	}
+	g.withMethod[method] = list
 	return list
 }
 
