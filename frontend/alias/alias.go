@@ -47,7 +47,7 @@
 // gives the same results with sharing and with copying, except for calls that the program marks with //sfc:copy, and for warnings.
 //
 // The work is limited. A large program is analyzed again with a single context for each function, which is less precise.
-// If that is still too much work, its independent parts are analyzed one by one (parts.go). If one is too large, the program is rejected.
+// If that is still too much work, its parts are analyzed one by one (parts.go). If one is too large, the program is rejected.
 package alias
 
 import (
@@ -132,6 +132,7 @@ const (
 	PreciseWork  = 15_000_000
 	CoarseWork   = 40_000_000
 	thoroughWork = 80_000_000
+	unlimited    = math.MaxInt
 )
 
 // A Report is the result of an analysis.
@@ -156,7 +157,6 @@ func Check(p *ir.Program, plain map[string]bool) *Report {
 		}
 	}
 	for _, x := range parts {
-		x.a.limit = math.MaxInt // Given takes little work
 		r.Findings, r.parts = append(r.Findings, x.findings...), append(r.parts, x.a)
 		if x.ok {
 			r.Findings = slices.Concat(r.Findings, x.a.known.concurrent(x.findings), x.a.known.parted())
@@ -187,6 +187,7 @@ func analyze(p *ir.Program, types *types, roots []*ir.Func) *part {
 		return ok
 	}
 	x.settled = try(maxInstances, PreciseWork) || try(0, CoarseWork) && (len(x.findings) == 0 || try(maxInstances, thoroughWork))
+	x.a.limit = unlimited // the further questions take little work
 	if !x.ok {
 		x.findings = []Finding{x.a.tooLarge()}
 	}
@@ -242,7 +243,9 @@ func (a *analysis) attempt(roots []*ir.Func) (fs []Finding, ok bool) {
 	}()
 	a.run(roots)
 	a.known = a.facts()
-	return a.known.check(), true
+	fs = a.known.check()
+	a.ended = true
+	return fs, true
 }
 
 // tooLarge returns a finding of the kind TooLarge. Its place is the declaration of the function that took most of the

@@ -151,9 +151,10 @@ func (f *facts) chains(os *objects) int {
 // Whether both places still share the memory afterwards depends on the capacity of the list. There is no finding if the program has chosen it.
 func (r *Report) Grown() []Finding { return r.gather((*facts).grownLists) }
 
-func (f *facts) grownLists() []Finding {
-	places := map[*object]map[string]bool{} // by list: the places that refer to it
-	for o := range f.stateObjects().all() {
+// placesIn returns, for each original, the places in the objects that refer to it or to its copies.
+func placesIn(os *objects) map[*object]map[string]bool {
+	places := map[*object]map[string]bool{}
+	for o := range os.all() {
 		for _, h := range o.mem {
 			for p := range h.all() {
 				if places[p.o.class] == nil {
@@ -163,10 +164,20 @@ func (f *facts) grownLists() []Finding {
 			}
 		}
 	}
+	return places
+}
+
+func (f *facts) grownLists() []Finding {
+	places, inOne := placesIn(f.stateObjects()), map[*object]bool{} // no concrete list belongs to two states
+	for _, state := range f.a.entities {
+		for o, in := range placesIn(f.a.objectsOf(reach(one(pointer{o: state})))) {
+			inOne[o] = inOne[o] || len(in) > 1
+		}
+	}
 	var out []Finding
 	for _, in := range f.a.insts {
 		for _, w := range in.events {
-			if w.behindLength && w.mem && f.inEntity(w.o) && len(places[w.o.class]) > 1 && f.unspecified(w) {
+			if w.behindLength && w.mem && f.inEntity(w.o) && len(places[w.o.class]) > 1 && f.unspecified(w) && inOne[w.o.class] {
 				out = append(out, Finding{Kind: Grown, At: in.place(w.at)})
 			}
 		}

@@ -119,6 +119,7 @@ type analysis struct {
 	panics   *set // what all instances together may panic with
 	rows     map[string]*row
 	changed  bool
+	ended    bool             // within its limit
 	setup    bool             // package variables are being initialized
 	contexts int              // number of instances after which callers share further ones
 	merged   bool             // some callers share an instance

@@ -3,6 +3,7 @@
 package alias
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -98,36 +99,46 @@ func (f *facts) sentinels() *objects {
 // values. It looks for *T in the parameters and results of entities' methods, exported functions and started ones, in declared
 // types, and in lists and maps inside interface values.
 func (a *analysis) barePointers() map[string]bool {
-	out := map[string]bool{}
-	var look func(t *ir.Type)
-	look = func(t *ir.Type) {
-		if t == nil {
-			return
-		}
-		if t.Kind == ir.PtrKind && t.Elem != nil {
-			out[t.Elem.Name] = true
-		}
-		look(t.Key)
-		look(t.Elem)
+	if a.types.bare == nil {
+		a.types.bare = declaredPointers(a.p)
 	}
-	for _, d := range a.p.Types {
-		look(d.Is)
-		for _, field := range d.Struct {
-			look(field.Type)
-		}
-	}
+	out := maps.Clone(a.types.bare)
 	for _, o := range a.objects {
 		if o.box && o.typ != nil && o.typ.Kind != ir.PtrKind {
-			look(o.typ)
+			notePointers(out, o.typ)
 		}
 	}
-	started := ir.Started(a.p)
-	for _, fn := range a.p.Funcs {
+	return out
+}
+
+// notePointers adds to out the name of each type T for which *T occurs in t.
+func notePointers(out map[string]bool, t *ir.Type) {
+	if t == nil {
+		return
+	}
+	if t.Kind == ir.PtrKind && t.Elem != nil {
+		out[t.Elem.Name] = true
+	}
+	notePointers(out, t.Key)
+	notePointers(out, t.Elem)
+}
+
+// declaredPointers returns the part of barePointers that follows from the declarations of p.
+func declaredPointers(p *ir.Program) map[string]bool {
+	out := map[string]bool{}
+	for _, d := range p.Types {
+		notePointers(out, d.Is)
+		for _, field := range d.Struct {
+			notePointers(out, field.Type)
+		}
+	}
+	started := ir.Started(p)
+	for _, fn := range p.Funcs {
 		if fn.Entity == "" && !fn.Exported && !started[fn] {
 			continue
 		}
 		for _, l := range slices.Concat(fn.Params, fn.Results) {
-			look(l.Type)
+			notePointers(out, l.Type)
 		}
 	}
 	return out

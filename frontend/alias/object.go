@@ -172,6 +172,7 @@ type types struct {
 	p        *ir.Program
 	leavesOf map[string][]leaf // results of leaves, by type
 	plain    map[string]bool   // library types whose values contain no pointers
+	bare     map[string]bool   // result of declaredPointers; computed on demand
 }
 
 // under returns the underlying type of t. Structs and interfaces exist only as declarations. For them, under returns the
