@@ -29,9 +29,9 @@ var rules = []rule{
 	{"frontend/library", nil},                     // the steps, each of which knows those before it
 	{"frontend/library/concurrent", []string{""}}, // entity code
 	{"frontend/source", []string{"internal/diag", "frontend/library", "frontend/internal/outside"}},
-	{"frontend/check", []string{"ir", "internal/diag", "internal/near", "frontend/library", "frontend/source", "frontend/alias"}},
+	{"frontend/check", []string{"ir", "internal/diag", "internal/near", "frontend/library", "frontend/source", "frontend/alias", "frontend/internal/outside"}},
 	{"frontend/lower", []string{"ir", "internal/diag", "frontend/library", "frontend/source", "frontend/check", "frontend/internal"}},
-	{"frontend/internal", []string{"ir", "frontend/internal"}},
+	{"frontend/internal", []string{"ir", "internal/golink", "frontend/internal"}},
 	{"frontend/alias", []string{"ir", "frontend/library"}},
 	{"frontend/plain", []string{"", "internal/diag", "frontend/internal/outside"}},
 	{"runner", []string{"", "runner", "internal/stack", "internal/track", "internal/called", "internal/meter"}},

@@ -6,10 +6,10 @@ import (
 	"cmp"
 	"fmt"
 	"go/token"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/golink"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -27,26 +27,15 @@ func (l *links) qualifier(path string) string {
 	return fmt.Sprint("link", slices.Index(l.Imports, path))
 }
 
-var (
-	quoted         = regexp.MustCompile(`"(?:[^"\\]|\\.)*"\.?`)
-	hiddenVariable = regexp.MustCompile(`^"([^"]+)"\.([\pL\pN_]+)\.\((.*)\)((?:\.[\pL\pN_]+)+)$`)
-)
-
 // expression translates the value of ir.Func.Link.
 func (l *links) expression(link string) string {
-	if m := hiddenVariable.FindStringSubmatch(link); m != nil {
-		last := strings.LastIndexByte(m[1], '/') + 1
-		v := [2]string{m[1][:last] + strings.ReplaceAll(m[1][last:], ".", "%2e") + "." + m[2], l.expression(m[3])} // as the linker escapes it
+	return golink.Expand(link, l.qualifier, func(path, name, typ string) string {
+		last := strings.LastIndexByte(path, '/') + 1
+		v := [2]string{path[:last] + strings.ReplaceAll(path[last:], ".", "%2e") + "." + name, l.expression(typ)} // as the linker escapes it
 		if !slices.Contains(l.Hidden, v) {
 			l.Hidden = append(l.Hidden, v)
 		}
-		return fmt.Sprint("hidden", slices.Index(l.Hidden, v), m[4])
-	}
-	return quoted.ReplaceAllStringFunc(link, func(text string) string {
-		if path, ok := strings.CutSuffix(text[1:], `".`); ok {
-			return l.qualifier(path) + "."
-		}
-		return text // a struct tag
+		return fmt.Sprint("hidden", slices.Index(l.Hidden, v))
 	})
 }
 

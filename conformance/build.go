@@ -152,7 +152,7 @@ func (p *Process) buildCases(ctx context.Context, dir string, sources []source) 
 		return &executable{err: err}
 	}
 	for merge := true; len(libraries) > 0; {
-		exe := p.linkCases(ctx, c, dir, bundleOfCases(root, libraries, merge), slices.Collect(maps.Keys(libraries)))
+		exe := p.linkCases(ctx, c, dir, bundleOfCases(withSources(root, sources), libraries, merge), slices.Collect(maps.Keys(libraries)))
 		exe.refused = refused
 		switch {
 		case exe.err == nil:

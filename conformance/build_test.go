@@ -18,7 +18,6 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/backends/local"
-	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/internal/cache"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/sample"
@@ -173,7 +172,7 @@ func TestCompileEachAgreesWithCompile(t *testing.T) {
 	r := sample.Rand(t, 1)
 	for _, c := range sample.Of(t, all, 4) {
 		sources = append(sources, source{c.Name, c.Files})
-		startsProcesses[c.Name] = c.startsProcesses() || c.Name == "values/unreached_methods" // where no request reaches
+		startsProcesses[c.Name] = c.startsProcesses() || outsideOf(c.Name) != nil || c.Name == "values/unreached_methods" // where no request reaches
 	}
 	dir := t.TempDir()
 	require.NoError(t, writeModule(dir, CasesModule))
@@ -186,7 +185,7 @@ func TestCompileEachAgreesWithCompile(t *testing.T) {
 		if err == nil && sample.All() && r.IntN(8) > 0 { // a package alone takes half a second
 			return
 		}
-		alone, errAlone := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./" + s.folder})
+		alone, errAlone := compileAlone(dir, s.folder)
 		if strings.HasPrefix(s.folder, "bad/") {
 			require.Error(t, errAlone)
 			require.EqualError(t, err, errAlone.Error())
@@ -290,4 +289,21 @@ func TestCaseThatDoesNotCompileFailsAlone(t *testing.T) {
 	require.Len(t, results, 2)
 	require.Equal(t, Passed, results[0].Outcome, results[0].Log)
 	require.Contains(t, results[1].Log, "undefined: undefined")
+}
+
+// TestOutsideCases runs the cases with outside packages on local. TestGeneratedProgramsEqualPlainGo only checks their results in plain Go.
+func TestOutsideCases(t *testing.T) {
+	sample.Builds(t)
+	sample.NotForRaces(t, "the programs are other processes")
+	target := NewProcess(local.Backend{})
+	defer func() { require.NoError(t, target.Close()) }()
+	var results []Result
+	Run(t, target, Options{
+		Only: func(x Test) bool { return strings.HasPrefix(x.Name, casePrefix+"outside/") },
+		Seen: func(_ Test, r Result) { results = append(results, r) },
+	})
+	require.NotEmpty(t, results)
+	for _, r := range results {
+		require.Equal(t, Passed, r.Outcome, r.Log)
+	}
 }

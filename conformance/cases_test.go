@@ -29,6 +29,9 @@ type testCase struct {
 	upgrade *upgrade // to another version while its processes wait; nil if it has none
 }
 
+// hasSDK reports whether c has an outside package of its own. Only a bundle can link with that; see TestOutsideCases.
+func (c *testCase) hasSDK() bool { return strings.HasPrefix(c.name, "outside/") }
+
 // root returns the folder of the project's module.
 func root(t testing.TB) string {
 	dir, err := filepath.Abs("..")

@@ -134,6 +134,9 @@ func runFrontend(ctx context.Context, dir string, sources []source, finish func(
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+		if outsideOf(folders[i]) != nil {
+			r, err = compileAlone(dir, folders[i])
+		}
 		if err != nil {
 			finish(sources[i], nil, err)
 		} else {

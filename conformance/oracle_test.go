@@ -32,7 +32,7 @@ func TestGeneratedProgramsEqualPlainGo(t *testing.T) {
 	}
 	dir := layOut(t, cases)
 	oracle := startOracle(t, dir, cases)
-	g := generateAll(t, dir, cases)
+	g := generateAll(t, dir, slices.DeleteFunc(slices.Clone(cases), (*testCase).hasSDK))
 	programs := startProcess(t, g.path)
 	answers := readExpected(t)
 	r := sample.Rand(t, 0)
@@ -49,6 +49,9 @@ func TestGeneratedProgramsEqualPlainGo(t *testing.T) {
 			}
 			if !strings.HasPrefix(c.name, "examples/") {
 				answers.check(t, c, expected(want, runPlainAt(t, oracle, c, functions, c.acceptsCopies(), later)))
+			}
+			if c.hasSDK() {
+				return
 			}
 			if why, failed := g.failed[c.name]; failed {
 				t.Fatal(why)

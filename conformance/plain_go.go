@@ -192,7 +192,7 @@ func languageCases() []Test {
 	var tests []Test
 	for _, c := range all {
 		needs := backends.Features{backends.Transactions, backends.Recursion, backends.Lifecycle}
-		if c.startsProcesses() {
+		if c.startsProcesses() || outsideOf(c.Name) != nil {
 			needs = append(needs, backends.Processes)
 		}
 		if c.callsProcesses() {
@@ -226,6 +226,9 @@ func playCase(t T, r *Bench, c *Case) {
 	ids := c.IDs()
 	for i, request := range c.Script {
 		a := playOne(t, s, surface, request, ids[i])
+		if outsideOf(c.Name) != nil {
+			a = awaited(t, s, a, ids[i])
+		}
 		if want.Requests[i] == "" || request.Get && isUnwritten(want.Requests[i], a) {
 			continue
 		}

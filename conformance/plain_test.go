@@ -55,10 +55,14 @@ func startOracle(t testing.TB, dir string, cases []*testCase) *process {
 
 func buildOracle(dir, out string, cases []*testCase) error {
 	var patterns []string
+	outside := []string{outsidePath}
 	for _, c := range cases {
 		patterns = append(patterns, "./"+c.name)
+		if c.hasSDK() {
+			outside = append(outside, "cases/"+c.name+"/sdk")
+		}
 	}
-	return plain.Build(context.Background(), plain.Options{Dir: dir, Patterns: slices.Compact(patterns), Out: out, Outside: []string{outsidePath}})
+	return plain.Build(context.Background(), plain.Options{Dir: dir, Patterns: slices.Compact(patterns), Out: out, Outside: outside})
 }
 
 func runPlain(t testing.TB, oracle *process, c *testCase, functions map[string][]parameter, copies bool) record {

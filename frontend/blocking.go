@@ -22,6 +22,11 @@ func (f *finisher) decideBlocking(plan *blocking.Plan, marked func() *lower.Resu
 		return false
 	}
 	probe := &finisher{Program: f.Program, Result: marked(), checked: f.checked}
+	for _, fn := range probe.IR.Funcs {
+		if unmarked := f.IR.Func(fn.Name); unmarked != nil {
+			fn.Atomic = unmarked.Atomic
+		}
+	}
 	r := plan.Decide(probe.IR, probe.Marks)
 	for _, m := range r.Methods {
 		f.Waiting[m] = true
@@ -65,8 +70,8 @@ func (f *finisher) positions(plan *blocking.Plan) map[token.Position]bool {
 		}
 	}
 	for _, m := range f.Clients {
-		for _, fun := range m.Calls {
-			all[f.Fset.Position(ast.Unparen(fun).End())] = true
+		for _, call := range m.Calls {
+			all[f.Fset.Position(ast.Unparen(call.Fun).End())] = true
 		}
 	}
 	return all

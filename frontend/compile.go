@@ -28,6 +28,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/internal/blocking"
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/lower"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/diag"
@@ -125,29 +126,48 @@ func (o Options) retained() []string {
 // compile compiles the program l. callbacks contains the library calls whose callee is compiled from its source. If there
 // must be more of them, compile adds them, and its results mean nothing.
 func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool) (*Result, error) {
-	l.Outside, l.Bounded, l.Waiting = o.Outside, o.Bounded, map[string]bool{}
+	l.Outside, l.Bounded, l.Waiting, l.Inits = o.Outside, o.Bounded, map[string]bool{}, outside.Inits{}
 	defer l.Clients.Restore()
 	l.Retain(o.retained())
+	code := &outside.Code{Packages: l.Packages, Outside: l.Outside, Inits: l.Inits, Copies: func(t types.Type) bool { return check.Copies(l, t) }}
+	for _, entry := range o.retained() {
+		if name, ok := strings.CutPrefix(entry, "func "); ok && o.Previous != nil {
+			if m := code.Revive(o.Previous.Func(name)); m != nil {
+				l.Retained = append(l.Retained, source.Retained{Obj: l.Clients.Declare(m), Outside: true})
+			}
+		}
+	}
+	// Whether functions wait decides the transactions of processes. So the points-to analysis only has a say in programs that are refused without it.
+	precise := false
 	var modes blocking.Plan
 	var first error // before any retreat
 	for known := len(callbacks); ; {
-		r, err := attempt(o, l, callbacks, &modes)
+		r, err := attempt(o, l, callbacks, &modes, precise)
 		if r != nil || len(callbacks) > known {
 			return r, nil
 		}
 		if err == nil {
 			continue
 		}
-		if l.Clients.Move(l.Packages, l.Outside, func(n ast.Node) bool { return hasError(l, n, diag.Of(err)) }) {
+		refused := func(n ast.Node) bool { return hasError(l, n, diag.Of(err)) }
+		if len(o.Outside) > 0 && (l.Inits.Move(code, refused) || l.Clients.Move(code, refused, l.OutsideName)) {
 			first, modes = nil, blocking.Plan{}
 			clear(l.Waiting)
 			continue
 		}
 		if first = cmp.Or(first, err); !modes.Retreat(func(fn *ir.Func) bool { return isRefused(l, fn, diag.Of(err)) }) {
-			return nil, first
+			if precise || !hasCode(first, "SF1601", "SF1602") {
+				return nil, first
+			}
+			precise, first, modes = true, nil, blocking.Plan{}
 		}
 		clear(l.Waiting)
 	}
+}
+
+// hasCode reports whether err has a diagnostic with one of the codes.
+func hasCode(err error, codes ...string) bool {
+	return slices.ContainsFunc(diag.Of(err), func(d *diag.Diagnostic) bool { return slices.Contains(codes, d.Code) })
 }
 
 // hasError reports whether an error in the list is in the node n.
@@ -161,7 +181,7 @@ func hasError(l *source.Program, n ast.Node, list diag.List) bool {
 }
 
 // attempt is like compile, but returns neither a result nor an error if it has added to callbacks, modes or l.Waiting.
-func attempt(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool, modes *blocking.Plan) (*Result, error) {
+func attempt(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool, modes *blocking.Plan, precise bool) (*Result, error) {
 	clients := source.FindSurface(l)
 	checked := check.Check(l, clients)
 	var refused diag.List // by an earlier step, in functions that are then left out
@@ -191,7 +211,7 @@ func attempt(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool,
 			continue
 		}
 		chosen := len(plan.Chosen)
-		f := &finisher{Program: l, Result: lowered, checked: checked, callbacks: callbacks, chosen: plan.Chosen, updates: map[*diag.Diagnostic]ast.Node{}}
+		f := &finisher{Program: l, Result: lowered, checked: checked, callbacks: callbacks, chosen: plan.Chosen, precise: precise, updates: map[*diag.Diagnostic]ast.Node{}}
 		if f.finish(o.Previous); len(plan.Chosen) > chosen {
 			continue
 		}

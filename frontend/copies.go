@@ -19,8 +19,7 @@ import (
 // checkCopies adds the findings of package alias. Most of them are places where the program would give other answers than
 // plain Go, because calls to other entities copy arguments and results, and because states are stored as copies. If none
 // of the findings refuses the program, checkCopies also adds those of Checker.Confirm.
-func (f *finisher) checkCopies() {
-	r := alias.Check(f.IR, f.PlainHost)
+func (f *finisher) checkCopies(r *alias.Report) {
 	f.work = r.Work
 	if f.choose(r) {
 		return

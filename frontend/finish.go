@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/lower"
 	"github.com/stateful-entities/sfc/frontend/source"
@@ -26,6 +27,8 @@ type finisher struct {
 	callbacks map[lower.LibraryCall]bool    // library calls whose callee is compiled from its source
 	chosen    map[token.Pos]bool            // of the plan; if the finisher adds to it, its results mean nothing
 	updates   map[*diag.Diagnostic]ast.Node // the findings of refuseUpdates, with their assignments
+	precise   bool                          // the points-to analysis may show that functions do not wait
+	waiting   map[*ir.Func]bool             // if precise is set: the result of alias.Report.Waiting
 	verified  bool
 	work      int // that package alias has done, as in alias.Report
 }
@@ -57,10 +60,14 @@ func (f *finisher) finish(previous *ir.Program) {
 		}
 	}
 	f.verified = true
+	r := alias.Check(f.IR, f.PlainHost)
+	if f.precise {
+		f.markAtomic(r)
+	}
 	f.noteSources()
 	f.waits()
 	f.later()
-	f.checkCopies()
+	f.checkCopies(r)
 }
 
 // entityCall returns a step that reaches another entity, in the function from or in one that it may call, and the function with that step.

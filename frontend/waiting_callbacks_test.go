@@ -11,7 +11,17 @@ func TestRequestWaitsOnlyIfItsCallbackMay(t *testing.T) {
 	t.Parallel()
 	const helpers = `package app
 
-import "time"
+import (
+	"slices"
+	"time"
+)
+
+type hooks struct{ on, off func(int) }
+
+var table = map[string]func(int){"a": skip}
+var _ = slices.Max([]int{1})
+
+func pick(f func(int)) func(int) { return f }
 
 func nap(int)  { time.Sleep(time.Hour) }
 func skip(int) {}
@@ -39,6 +49,10 @@ func swap(n int, f, g func(int)) {
 `
 	calls := map[string]bool{
 		"call(skip)": false, "second(nap, skip)": false, "swap(3, skip, skip)": false, "direct{}.run(skip)": false,
+		"captured(skip)": false, "deferred(skip)": false, "runner(direct{}).run(skip)": false, "hooks{on: skip, off: nap}.on(1)": false,
+		"for _, f := range []func(int){skip} { f(1) }": false, "table[`a`](1)": false, "call(pick(skip))": false, "slices.Clone([]func(int){skip})[0](1)": false,
+		"hooks{on: skip, off: nap}.off(1)": true, "append([]func(int){skip}, nap)[1](1)": true, "call(pick(nap))": true, "any(nap).(func(int))(1)": true,
+		"slices.Clone([]func(int){nap})[0](1)": true, "defer func() { recover().(func(int))(1) }(); panic(nap)": true,
 		"call(nap)": true, "second(skip, nap)": true, "assigned(skip, nap)": true, "captured(nap)": true, "deferred(nap)": true, "pointed(skip)": true,
 		"ping(1)": true, "both(skip)": true, "swap(3, skip, nap)": true, "runner(direct{}).run(nap)": true, "f := call; f(nap)": true, "call(func(int) { call(nap) })": true,
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -31,13 +32,28 @@ func (f *finisher) waits() {
 		if !f.facts.Func(fn.Name).Waits || fn.Outside != "" || closures[fn.Name] {
 			continue
 		}
-		if fn.Exported || fn.Self != "" || fn.Creates != "" {
+		if isTransaction(fn) {
 			f.refuseWaiting(fn)
 			continue
 		}
 		f.refuseUpdates(fn)
 	}
 }
+
+// markAtomic marks the functions that waits would refuse, although the points-to analysis shows that they do not wait. All others stay as they
+// are, since a mark changes the transactions of the processes that call them.
+func (f *finisher) markAtomic(r *alias.Report) {
+	f.waiting = r.Waiting()
+	for _, fn := range f.IR.Funcs {
+		if waits, reached := f.waiting[fn]; reached && !waits && fn.File != "" && len(fn.Captures) == 0 && f.facts.Func(fn.Name).Waits {
+			fn.Atomic = isTransaction(fn) || len(f.lostUpdates(fn)) > 0
+		}
+	}
+	f.facts = ir.Complete(f.IR)
+}
+
+// isTransaction reports whether fn must not wait, unless it is a closure.
+func isTransaction(fn *ir.Func) bool { return fn.Exported || fn.Self != "" || fn.Creates != "" }
 
 // noteWaitingMethods adds to f.Waiting the methods that were lowered as transactions, but wait and can run in their process instead, or are never called.
 func (f *finisher) noteWaitingMethods() {
@@ -60,25 +76,37 @@ var fieldAccess = regexp.MustCompile(`^([^.$]+\.[\pL\pN_]*)[^$]*\$(get|address|s
 // refuseUpdates refuses the assignments that fn, which waits, makes to fields of entities that it has read. Operations that the entity
 // performs on the field's current value, such as += and append, lose no change of another request, and are accepted.
 func (f *finisher) refuseUpdates(fn *ir.Func) {
+	for step := range fn.Steps() {
+		_, invokes := step.(*ir.Invoke)
+		if pos, isOperation := f.Choices[step]; invokes && isOperation {
+			f.chosen[pos] = true
+		}
+	}
+	for _, in := range f.lostUpdates(fn) {
+		d := f.refuse("SF1602", fn, in, "%s waits, and may change the field %s: that would be a transaction of its own, apart from the reads before it", inWords(fn.Name), fieldAccess.FindStringSubmatch(in.Method)[1]).
+			WithHelp("make the change in a method that the process calls")
+		f.updates[d] = f.Nodes[in]
+	}
+}
+
+// lostUpdates returns the assignments that refuseUpdates refuses.
+func (f *finisher) lostUpdates(fn *ir.Func) (list []*ir.Invoke) {
 	read := map[string]bool{}
 	for step := range fn.Steps() {
 		in, ok := step.(*ir.Invoke)
 		if !ok {
 			continue
 		}
-		pos, isOperation := f.Choices[in]
+		_, isOperation := f.Choices[in]
 		switch m := fieldAccess.FindStringSubmatch(in.Method); {
-		case isOperation:
-			f.chosen[pos] = true
-		case m == nil || m[2] == "":
+		case isOperation || m == nil || m[2] == "":
 		case m[2] == "get" || m[2] == "address":
 			read[m[1]] = true
 		case read[m[1]]:
-			d := f.refuse("SF1602", fn, in, "%s waits, and may change the field %s: that would be a transaction of its own, apart from the reads before it", inWords(fn.Name), m[1]).
-				WithHelp("make the change in a method that the process calls")
-			f.updates[d] = f.Nodes[in]
+			list = append(list, in)
 		}
 	}
+	return list
 }
 
 // waitIn returns a verb phrase for a call to a function that waits by itself: one outside, or one of package concurrent.
@@ -119,7 +147,7 @@ func (f *finisher) refuseWaiting(fn *ir.Func) {
 				d.WithHelp("or, if only processes call %s: give it a name that begins with a lower-case letter, so that clients cannot request it", root.Name)
 			}
 			if byValue {
-				d.WithHelp("or, if another function is meant: a func value may be any function of its type, so let those that wait have other parameters")
+				d.WithHelp("or, if another function is meant: keep the functions that wait in other variables, lists and maps than those that requests call")
 			}
 			for _, add := range related {
 				add(d)
@@ -139,12 +167,12 @@ func (f *finisher) waitingCall(fn *ir.Func, seen []*ir.Func) (next *ir.Func, cal
 	scope := ir.NewScope(f.IR, fn)
 	for step := range fn.Steps() {
 		for _, to := range f.facts.Callees(scope, step) {
-			if f.facts.Func(to.Name).Waits && f.leadsToWait(to, seen) {
-				return to, step
+			if f.facts.Func(to.Name).Waits && (next == nil || !f.waiting[next] && f.waiting[to]) && f.leadsToWait(to, seen) {
+				next, call = to, step
 			}
 		}
 	}
-	return nil, nil
+	return next, call
 }
 
 // leadsToWait reports whether fn is, or may call, a function that waits by itself, without passing a function in seen.

@@ -279,6 +279,7 @@ type Func struct {
 	Kept     *Kept    `ir:"kept,opt"`         // set if it is code of an earlier version
 	Exported bool     `ir:"exported,opt"`     // may be requested by clients
 	Process  bool     `ir:"process,opt"`      // it only starts a process, whose results clients get in place of its own
+	Atomic   bool     `ir:"atomic,opt"`       // it does not wait, even if func values and interfaces of the types that it calls may
 	Params   []*Local `ir:"params,opt,pairs"` // never cells; the first one is the receiver, if this is a method of a plain type
 	Variadic bool     `ir:"variadic,opt"`
 	Results  []*Local `ir:"results,opt,pairs"`  // the names are documentation only, "_" if there is none: Return has the values

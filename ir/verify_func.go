@@ -51,8 +51,11 @@ func (v *verifier) signature(f *Func) {
 	if f.Outside != "" && (f.Exported || f.Self != "" || len(f.Captures) > 0) {
 		v.fail("what runs outside is a function that no client can request")
 	}
-	if f.Link != "" && !link.MatchString(f.Link) {
-		v.fail("link %q: want a quoted import path with selectors or type arguments", f.Link)
+	if f.Outside != "" && f.Atomic {
+		v.fail("what runs outside is not atomic")
+	}
+	if f.Link != "" && !isLink(f.Link) {
+		v.fail("link %q: want a quoted import path with selectors or type arguments, or a function literal", f.Link)
 	}
 	if n := len(f.Params); f.Variadic && (n == 0 || f.Params[n-1].Type == nil || f.Params[n-1].Type.Kind != ListKind) {
 		v.fail("a variadic function's last parameter is a list")
@@ -314,5 +317,25 @@ func reducible(f *Func) bool {
 	return len(preds) == 1
 }
 
-// link matches the values of Func.Link. Generated code contains them, so they must have no call and no comment.
-var link = regexp.MustCompile(`^"[^"\\\s]+"\.(?:[\pL\pN_.,;*\[\]{} ]|"(?:[^"\\\n]|\\.)*"|\.\(\*?"[^"\\\s]+"|\)\.)+$`)
+var (
+	linkString = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"`)
+	linkCode   = regexp.MustCompile(`^(?:"\.|func\()[\pL\pN_.,;:=&+*\[\]{}() "]+$`)
+)
+
+// isLink reports whether text has the form of Func.Link. Generated code contains it, so it must have no comment, and not end the expression
+// around it.
+func isLink(text string) bool {
+	code, depth := linkString.ReplaceAllString(text, `"`), 0
+	for _, r := range linkString.ReplaceAllString(text, "") {
+		switch r {
+		case '(', '[', '{':
+			depth++
+		case ')', ']', '}':
+			depth--
+		}
+		if r == '"' || depth < 0 || depth == 0 && (r == ';' || r == ',') {
+			return false
+		}
+	}
+	return depth == 0 && linkCode.MatchString(code)
+}

@@ -35,7 +35,7 @@ func (x *Facts) findWaiting(p *Program) {
 	})
 	spared := x.sparedTransactions(p)
 	spread(func(facts *FuncFacts) bool {
-		isNew := !facts.Waits && !spared[facts.of]
+		isNew := !facts.Waits && !spared[facts.of] && !facts.of.Atomic
 		facts.Waits = facts.Waits || isNew
 		return isNew
 	})

@@ -6,7 +6,9 @@ package runner
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 	"strings"
 	"unsafe"
 )
@@ -180,7 +182,11 @@ func (c *copier) copy(to, from reflect.Value) {
 			to.Set(from)
 			return
 		}
-		for i := range from.NumField() {
+		n := from.NumField()
+		if from.Type().String() == "http.Response" { // the program only has its first fields
+			n = to.NumField()
+		}
+		for i := range n {
 			c.copy(settable(to.Field(i)), settable(from.Field(i)))
 		}
 	case reflect.Array:
@@ -378,6 +384,11 @@ func (c *copier) withText(err error) error {
 	for _, e := range wrapped(err) {
 		inner = append(inner, c.error(e))
 	}
+	if same := c.matched(err); same != nil && len(inner) == 1 {
+		inner[0] = newWrap(typeWraps, inner[0].Error(), append(same, inner[0]))
+	} else if same != nil {
+		return newWrap(typeWraps, err.Error(), append(inner, same...)) // errors.Unwrap does not show them
+	}
 	switch len(inner) {
 	case 0:
 		return errors.New(err.Error())
@@ -385,6 +396,22 @@ func (c *copier) withText(err error) error {
 		return newWrap(typeWrap, err.Error(), inner[0])
 	}
 	return newWrap(typeWraps, err.Error(), inner)
+}
+
+// matched returns what corresponds to the error variables that only the method Is of err matches. An error without that method must wrap them.
+func (c *copier) matched(err error) (same []error) {
+	x, ok := err.(interface{ Is(error) bool })
+	if !ok || c.out {
+		return nil
+	}
+	for _, variables := range []map[string]error{c.errs, hostSentinels} {
+		for _, name := range slices.Sorted(maps.Keys(variables)) {
+			if v, ours := variables[name], c.program.tables().named[name]; v != nil && ours != nil && x.Is(v) && !errors.Is(errors.Join(wrapped(err)...), v) {
+				same = append(same, ours)
+			}
+		}
+	}
+	return same
 }
 
 // typeName returns the name in the program of the error type t from outside, or "". Packages may have the same name, so the name that t

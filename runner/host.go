@@ -25,6 +25,7 @@ import (
 //   - regexp.Regexp: the text of the expression;
 //   - a basic kind, such as time.Month or json.Number: a value of that kind;
 //   - a slice, such as json.RawMessage or sort.IntSlice: a slice, which may share memory with others;
+//   - http.Header: an array with the map;
 //   - mail.Address, or an error that is a struct, such as strconv.NumError: its fields;
 //   - any other type: what MarshalBinary or else MarshalText returns.
 func (e *Enc) Host(p any) {
@@ -167,7 +168,7 @@ func (d *Dec) Boxed() {
 	}
 }
 
-// list writes the value that p points to if it is a slice. It reports whether it did.
+// list writes the value that p points to if it is a slice or a map. It reports whether it did.
 func (e *Enc) list(p any) bool {
 	switch p := p.(type) {
 	case *json.RawMessage:
@@ -179,12 +180,17 @@ func (e *Enc) list(p any) bool {
 	case *sort.StringSlice:
 		EncList(e, *p, (*Enc).String)
 	default:
-		return false
+		h := header(p)
+		if h == nil {
+			return false
+		}
+		e.Array(1) // so that a pointer to a nil map differs from a nil pointer
+		EncMap(e, *h, (*Enc).String, encList((*Enc).String))
 	}
 	return true
 }
 
-// list reads the value that p points to if it is a slice. It reports whether it did.
+// list reads the value that p points to if it is a slice or a map. It reports whether it did.
 func (d *Dec) list(p any) bool {
 	switch p := p.(type) {
 	case *json.RawMessage:
@@ -196,9 +202,22 @@ func (d *Dec) list(p any) bool {
 	case *sort.StringSlice:
 		*p = DecList(d, (*Dec).String)
 	default:
-		return false
+		h := header(p)
+		if h == nil {
+			return false
+		}
+		d.ArrayOf(1)
+		*h = DecMap(d, (*Dec).String, decList((*Dec).String))
 	}
 	return true
+}
+
+// header returns p if it is an *http.Header, or else nil. Programs without one need not link its package.
+func header(p any) *map[string][]string {
+	if v := reflect.ValueOf(p); v.Type().String() == "*http.Header" {
+		return (*map[string][]string)(v.UnsafePointer())
+	}
+	return nil
 }
 
 // kind writes v if it is of a basic kind, and reports whether it did. Host calls kind before it looks for a marshaler,

@@ -159,8 +159,11 @@ func (t *Thread) Call(f Frame) Op {
 	if t.mode == inProcess {
 		return t.callInProcess(f)
 	}
-	top := &t.stack[len(t.stack)-1]
-	t.push(f, f.Func(), top.self, top.home, false)
+	top, fn := &t.stack[len(t.stack)-1], f.Func()
+	if fn.Outside != "" { // an atomic function has got a value that only an earlier version of the program makes
+		t.stop(Stop{Code: "Unavailable", Message: "a transaction calls " + fn.Name + ", which waits: replace the stored value that leads there"})
+	}
+	t.push(f, fn, top.self, top.home, false)
 	return Calling
 }
 

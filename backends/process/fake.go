@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -37,27 +38,35 @@ type delayed struct {
 // "DeadlineExceeded", the function hangs until its context ends. Answer is for schedulers that are held.
 func (s *Scheduler) Answer(ctx context.Context, function string, results []json.RawMessage, err string) error {
 	return s.Do(ctx, func() error {
-		c := s.calls
-		fn := c.program.Func(function)
-		if fn == nil || c.packages[function] == nil {
-			return NotCalled(function)
-		}
-		if code, text, _ := strings.Cut(err, ": "); code == "Unavailable" || code == "DeadlineExceeded" {
-			return c.fakeFailure(fn, code, text)
-		}
-		p := c.packages[function]
-		err := errorOf(p.Outside, err)
-		var declared error
-		text := err
-		if p.Errors[err] != nil {
-			declared, text = p.border.Error(p.Errors[err]), p.Errors[err].Error()
-		}
-		b, fail := fakeResults(c.program, fn, results, err, declared)
-		if fail == nil {
-			c.fakes[function] = fake{results: b, declared: text}
+		fail := NotCalled(function)
+		for _, name := range slices.Sorted(maps.Keys(s.calls.packages)) {
+			if fn := s.calls.program.Func(name); fn != nil && (name == function || strings.HasPrefix(name, function+"[@")) { // all compound calls of it
+				if fail = s.calls.setFake(fn, results, err); fail != nil {
+					break
+				}
+			}
 		}
 		return fail
 	})
+}
+
+// setFake does the work of [Scheduler.Answer] for one function.
+func (c *caller) setFake(fn *runner.Func, results []json.RawMessage, err string) error {
+	if code, text, _ := strings.Cut(err, ": "); code == "Unavailable" || code == "DeadlineExceeded" {
+		return c.fakeFailure(fn, code, text)
+	}
+	p := c.packages[fn.Name]
+	err = errorOf(p.Outside, err)
+	var declared error
+	text := err
+	if p.Errors[err] != nil {
+		declared, text = p.border.Error(p.Errors[err]), p.Errors[err].Error()
+	}
+	b, fail := fakeResults(c.program, fn, results, err, declared)
+	if fail == nil {
+		c.fakes[fn.Name] = fake{results: b, declared: text}
+	}
+	return fail
 }
 
 // fakeFailure makes fn fail without an outcome. code and text are as for [Scheduler.Answer].
@@ -149,7 +158,8 @@ func (s *Scheduler) answerHeld() (some bool, err error) {
 			continue
 		}
 		if a.results, a.text = f.results, f.declared; !known {
-			a.failure = &sfc.Error{Code: "Unavailable", Message: call.Function + " has no answer in this test: add a line `outside " + call.Function + " => …` before", Method: p.Function}
+			name, _, _ := strings.Cut(call.Function, "[@")
+			a.failure = &sfc.Error{Code: "Unavailable", Message: name + " has no answer in this test: add a line `outside " + name + " => …` before", Method: p.Function}
 		}
 		switch pause, again := c.conclude(pkg, call.Function, &a, f.unknown); {
 		case again:

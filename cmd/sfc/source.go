@@ -10,6 +10,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
@@ -116,7 +117,8 @@ func isFolder(arg string) bool {
 
 // compile compiles the package that s.arg names. before is the previous version of the program, or nil.
 func (s *source) compile(before *ir.Program, retain ...string) error {
-	o := frontend.Options{Pattern: s.arg, Pure: s.config.Pure, Outside: sortedNames(s.config.Outside), Previous: before, Listed: s.listed, Retain: retain}
+	// The program uses the types of its outside packages, also if these are in other modules.
+	o := frontend.Options{Pattern: s.arg, Pure: slices.Concat(s.config.Pure, sortedNames(s.config.Outside)), Outside: sortedNames(s.config.Outside), Previous: before, Listed: s.listed, Retain: retain}
 	o.Bounded = func(path, function string) bool {
 		return s.config.Outside[path].Attempts > 0 || s.config.Outside[path].Functions[function].Attempts > 0
 	}

@@ -105,6 +105,8 @@ type Checker struct {
 	foreignSeen     map[string]bool                        // paths of packages of other modules that are reported
 	filled          map[types.Object]map[int]bool          // results of filledParams
 	boxedOutside    map[*packages.Package][]types.Type     // results of boxedIn
+	assertions      []assertion                            // result of errorAssertions
+	written         map[types.Object]bool                  // the fields that the program assigns to; computed by unsetKey
 	usedOutside     map[*types.Var]bool                    // see UsedOutside
 	initial         map[*body]bool                         // bodies that initialisation runs
 	shown           map[*ast.CallExpr][]*source.Entity     // see ShownEntities
@@ -213,7 +215,9 @@ func (c *Checker) declareFunc(p *packages.Package, d *ast.FuncDecl) {
 	c.noteReceiver(fn)
 	if d.Name.Name == "init" && d.Recv == nil {
 		b.name = "init of package " + p.Name
-		c.starts = append(c.starts, b)
+		if c.Inits[d] == nil {
+			c.starts = append(c.starts, b)
+		}
 	}
 }
 

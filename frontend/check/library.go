@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/tools/go/types/typeutil"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/diag"
@@ -178,8 +179,17 @@ func (c *Checker) onBadField(b *body, above []ast.Node) bool {
 }
 
 func (c *Checker) checkLibraryVar(b *body, id *ast.Ident, v *types.Var) {
+	if outside.IsOmitted(v) {
+		c.refuse("SF1603", b, id, "uses the field "+v.Name()+" of an http.Response", "only its status, protocol and header enter the program").
+			WithHelp("read it in a function of an outside package, and return data")
+	}
 	if v.Pkg() == nil || v.IsField() || v.Parent() != v.Pkg().Scope() {
 		return
+	}
+	if init := c.Inits.Setter(v); init != nil {
+		c.refuse("SF1204", b, id, "uses the package variable "+v.Name(), "an init function that can only run outside of the program may set it").
+			WithRelated(c.Position(init.Name), "this function does what entity code cannot, such as I/O").
+			WithHelp("set the variable in its declaration or in another init function, or get its value from an outside function")
 	}
 	if c.ours(v.Pkg()) {
 		if isGenerator(v.Type()) && !b.init {
@@ -205,7 +215,7 @@ func isGenerator(t types.Type) bool {
 }
 
 func (c *Checker) checkLibraryType(b *body, id *ast.Ident, o *types.TypeName) {
-	if !c.foreign(o.Pkg()) || o.IsAlias() || source.StandIn(o.Type()) != "" {
+	if !c.foreign(o.Pkg()) || o.IsAlias() || source.StandIn(o.Type()) != "" || outside.IsResponse(o.Type()) {
 		return
 	}
 	if _, ok := o.Type().(*types.TypeParam); ok {

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/tools/go/types/typeutil"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
@@ -41,6 +42,7 @@ func (c *Checker) checkOutside(b *body, id *ast.Ident, above []ast.Node) {
 		return
 	}
 	c.checkFilled(b, call)
+	c.checkNetworkErrors(b, c.OutsideFunc(b.info(), call.Fun))
 	c.checkErrorArrives(b, call, parent(around(call, above)))
 	sig := b.info().TypeOf(call.Fun).Underlying().(*types.Signature)
 	boxed, bad := c.OutsideTypes(c.OutsideFunc(b.info(), call.Fun), sig)
@@ -56,8 +58,9 @@ func (c *Checker) checkOutside(b *body, id *ast.Ident, above []ast.Node) {
 func (c *Checker) refuseInside(b *body, n ast.Node, call *ast.CallExpr, bad types.Type) {
 	d := c.refuse("SF1603", b, n, "calls "+types.ExprString(call.Fun), "a value of type "+types.TypeString(bad, types.RelativeTo(c.Main.Types))+" cannot leave the program").
 		WithHelp("pass plain data: the key in place of an entity, and a concrete type or JSON in place of an interface with methods")
-	if n, ok := bad.(*types.Named); ok && !types.IsInterface(n) && c.EntityOf(n) == nil {
-		d.WithHelp("or keep the client in a package variable, and call its methods there")
+	if c.EntityOf(bad) == nil {
+		d.WithHelp("or keep a client in a package variable, and make handles, options and readers in the call itself: `store.Bucket(name).Put(ctx, bytes.NewReader(data))`").
+			WithHelp("or add a function to an outside package that uses the stream, iterator or callback there, and returns data")
 	}
 }
 
@@ -107,8 +110,19 @@ func (c *Checker) derivesContexts() (derives bool) {
 
 // staysInside returns the type of a part of t that cannot be copied to a function outside: a function, a channel, an entity, an
 // interface with methods, or a type of the library that cannot be stored, such as http.Client. It returns nil if there is none.
-func (c *Checker) staysInside(t types.Type) types.Type {
+func (c *Checker) staysInside(t types.Type) types.Type { return c.cannotCross(t, false) }
+
+// Copies reports whether values of type t can be copied from the program l to an outside function.
+func Copies(l *source.Program, t types.Type) bool {
+	return (&Checker{Program: l}).staysInside(t) == nil
+}
+
+// cannotCross is like staysInside. If result is set, it accepts an http.Response, of which the program gets the first fields.
+func (c *Checker) cannotCross(t types.Type, result bool) types.Type {
 	return source.FindPart(t, func(t types.Type) (found, inside bool) {
+		if result && outside.IsResponse(t) {
+			return false, false
+		}
 		if source.IsCode(t) || c.RefTo(t) != nil || types.IsInterface(t) {
 			_, open := t.(*types.TypeParam) // package lower checks each instance
 			return !isError(t) && !isAny(t) && !open, false
@@ -126,13 +140,13 @@ func (c *Checker) checkFilled(b *body, call *ast.CallExpr) {
 	if c.Accepts(call) {
 		return
 	}
-	filled := c.filledParams(c.OutsideFunc(b.info(), call.Fun))
+	o := c.OutsideFunc(b.info(), call.Fun)
 	for i, x := range call.Args {
 		place, address := ast.Unparen(x), false
 		if u, ok := place.(*ast.UnaryExpr); ok && u.Op == token.AND {
 			place, address = ast.Unparen(u.X), true
 		}
-		if source.RootVar(b.info(), place) != nil && (address || filled[i]) {
+		if source.RootVar(b.info(), place) != nil && c.loses(o, i, b.info().TypeOf(x), address) {
 			c.refuse("SF1603", b, x, "passes "+types.ExprString(x)+" out of the program", "what is written there would be lost, because the function gets a copy").
 				WithHelp("let the function return the value").
 				WithHelp("or accept the copy: put `//sfc:copy` on this line")
@@ -150,12 +164,6 @@ func (c *Checker) filledParams(o types.Object) map[int]bool {
 	}
 	filled := map[int]bool{}
 	c.filled[o] = filled // also for calls of o in its own body
-	if m := c.Clients[o]; m != nil {
-		for i := range c.filledParams(m.Func.Origin()) {
-			filled[i-1] = true
-		}
-		return filled
-	}
 	code, names, info := c.codeOf(o)
 	if code == nil {
 		return nil

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
@@ -18,23 +19,34 @@ func isAny(t types.Type) bool {
 	return ok && face.Empty() && !open
 }
 
-// OutsideTypes returns the types that the outside function o, with the signature sig, may put into its results of type any. The program must be
+// OutsideTypes returns the types that the outside function o, with the signature sig, may put into its results of type any or error. The program must be
 // able to store them. bad is the type of a part of the signature that cannot be copied, or nil.
 func (c *Checker) OutsideTypes(o types.Object, sig *types.Signature) (boxed []types.Type, bad types.Type) {
 	for i, v := range slices.Concat(slices.Collect(sig.Params().Variables()), slices.Collect(sig.Results().Variables())) {
 		if i == 0 && v.Type().String() == "context.Context" {
 			continue
 		}
-		if bad := c.staysInside(v.Type()); bad != nil {
+		if bad := c.cannotCross(v.Type(), i >= sig.Params().Len()); bad != nil {
 			return nil, bad
 		}
 	}
-	for v := range sig.Results().Variables() {
-		if source.FindPart(v.Type(), func(t types.Type) (found, inside bool) { return isAny(t), true }) != nil {
-			return c.boxedIn(c.Package[o.Pkg()]), nil
+	returns := func(is func(types.Type) bool) bool {
+		return slices.ContainsFunc(slices.Collect(sig.Results().Variables()), func(v *types.Var) bool {
+			return source.FindPart(v.Type(), func(t types.Type) (found, inside bool) { return is(t), !outside.IsResponse(t) }) != nil
+		})
+	}
+	if returns(isError) {
+		boxed = c.assertedErrors(o)
+	}
+	for _, t := range boxed {
+		if bad := c.cannotCross(t, true); bad != nil {
+			return nil, t
 		}
 	}
-	return nil, nil
+	if returns(isAny) {
+		boxed = append(boxed, c.boxedIn(c.Package[o.Pkg()])...)
+	}
+	return boxed, nil
 }
 
 // boxedIn returns the types of plain data that a package, or one of the program that it imports, converts to any and keeps.
@@ -43,8 +55,14 @@ func (c *Checker) boxedIn(p *packages.Package) []types.Type {
 		return list
 	}
 	var list []types.Type
+	foreign := p.Module != nil && c.Main.Module != nil && p.Module.Path != c.Main.Module.Path
 	add := func(t types.Type) {
 		isOpen := source.FindPart(t, func(t types.Type) (found, inside bool) { _, found = t.(*types.TypeParam); return found, true }) != nil
+		if foreign && source.FindPart(t, func(t types.Type) (found, inside bool) {
+			return types.NewMethodSet(types.NewPointer(t)).Len() > 0, true
+		}) != nil {
+			return // all methods of an SDK's types would have to be entity code
+		}
 		if !isOpen && c.staysInside(t) == nil && !types.AssignableTo(t, types.Universe.Lookup("error").Type()) &&
 			!slices.ContainsFunc(list, func(known types.Type) bool { return types.Identical(known, t) }) {
 			list = append(list, t)

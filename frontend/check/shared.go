@@ -107,8 +107,13 @@ func (o *outsideCode) client(fn types.Object, at place) {
 		return
 	}
 	method := m.Func.Origin()
+	if m.Compound != nil {
+		for _, used := range m.Compound.Uses {
+			o.name(used, true)
+		}
+	}
 	o.name(m.Var, true)
-	if o.name(method, true); o.bodies[method] == nil || o.filledParams(method)[0] {
+	if o.name(method, true); m.Compound != nil || o.bodies[method] == nil || o.filledParams(method)[0] {
 		o.changed[m.Var] = at
 	}
 }

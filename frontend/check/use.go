@@ -187,15 +187,18 @@ func (c *Checker) unsetKey(e *source.Entity) *types.Var {
 	if f == nil || f.Type() != types.Typ[types.String] || !slices.Contains(slices.Collect(e.Obj.Type().Underlying().(*types.Struct).Fields()), f) {
 		return nil
 	}
-	for _, b := range c.bodies {
-		written := false
-		source.EachWrite(b.node, func(place ast.Expr, _ ast.Node) {
-			sel, ok := ast.Unparen(place).(*ast.SelectorExpr)
-			written = written || ok && b.info().Uses[sel.Sel] == f
-		})
-		if written {
-			return nil
+	if c.written == nil {
+		c.written = map[types.Object]bool{}
+		for _, b := range c.bodies {
+			source.EachWrite(b.node, func(place ast.Expr, _ ast.Node) {
+				if sel, ok := ast.Unparen(place).(*ast.SelectorExpr); ok {
+					c.written[b.info().Uses[sel.Sel]] = true
+				}
+			})
 		}
+	}
+	if c.written[f] {
+		return nil
 	}
 	return f
 }

@@ -31,6 +31,7 @@ import (
 	mathbits "math/bits"
 	mathrand "math/rand"
 	mathrandv2 "math/rand/v2"
+	nethttp "net/http"
 	netmail "net/mail"
 	netnetip "net/netip"
 	"path"
@@ -411,6 +412,7 @@ var libraryFunctions = map[string]any{
 	"math/rand/v2.Uint64":                 mathrandv2.Uint64,
 	"math/rand/v2.Uint64N":                mathrandv2.Uint64N,
 	"math/rand/v2.UintN":                  mathrandv2.UintN,
+	"net/http.StatusText":                 nethttp.StatusText,
 	"net/mail.ParseAddress":               netmail.ParseAddress,
 	"net/mail.ParseAddressList":           netmail.ParseAddressList,
 	"net/mail.ParseDate":                  netmail.ParseDate,
@@ -716,6 +718,7 @@ var libraryReceivers = map[string]reflect.Type{
 	"math/rand/v2.Rand":                   reflect.TypeFor[mathrandv2.Rand](),
 	"math/rand/v2.Source":                 reflect.TypeFor[mathrandv2.Source](),
 	"math/rand/v2.Zipf":                   reflect.TypeFor[mathrandv2.Zipf](),
+	"net/http.Header":                     reflect.TypeFor[nethttp.Header](),
 	"net/mail.Address":                    reflect.TypeFor[netmail.Address](),
 	"net/netip.Addr":                      reflect.TypeFor[netnetip.Addr](),
 	"net/netip.AddrPort":                  reflect.TypeFor[netnetip.AddrPort](),

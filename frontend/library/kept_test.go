@@ -13,6 +13,7 @@ import (
 	"math/big"
 	rand1 "math/rand"
 	"math/rand/v2"
+	"net/http"
 	"net/mail"
 	"net/netip"
 	"reflect"
@@ -65,6 +66,7 @@ func keptValues(r *rand.Rand) map[string][]any {
 		"net/netip.Addr":                      {new(netip.Addr), ptrTo(netip.MustParseAddr("10.1.2.3")), ptrTo(netip.MustParseAddr("::ffff:1.2.3.4")), ptrTo(netip.MustParseAddr("fe80::1%eth0"))},
 		"net/netip.AddrPort":                  {new(netip.AddrPort), ptrTo(netip.AddrPortFrom(netip.Addr{}, 80)), ptrTo(netip.MustParseAddrPort("[::1]:80"))},
 		"net/netip.Prefix":                    {new(netip.Prefix), ptrTo(netip.PrefixFrom(netip.IPv6Loopback(), 200)), ptrTo(netip.MustParsePrefix("10.0.0.0/8"))},
+		"net/http.Header":                     {new(http.Header), &http.Header{"A": {text, ""}}},
 		"net/mail.Address":                    {new(mail.Address), &mail.Address{Name: text, Address: "a@b"}},
 		"html/template.CSS":                   {ptrTo(template.CSS(text))},
 		"html/template.HTML":                  {ptrTo(template.HTML(text))},

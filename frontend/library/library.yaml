@@ -676,6 +676,13 @@ packages:
       - {names: Error.* ErrorCode.*, why: 'it is made anew, with the names that types have in the source', instead: 'use the text of the error'}
     types: {Template: local, CSS: value, HTML: value, HTMLAttr: value, JS: value, JSStr: value, Srcset: value, URL: value, Error: refused, ErrorCode: refused}
 
+  - path: net/http
+    allow:
+      - {names: StatusText}
+      - {names: Header.Get, steps: len(1)/8+4, bytes: 2*len(1)+16}
+      - {names: Header.Values, effects: r0, steps: len(1)/8+4, bytes: 2*len(1)+16}
+    types: {Header: saver}
+
   - path: net/mail
     allow:
       - {names: ParseAddress ParseAddressList, steps: len(0)+len(0)*len(0)/1024+16, bytes: 32*len(0)+len(0)*len(0)/32+256}
@@ -719,5 +726,5 @@ refused:
   - {names: testing testing/*, why: 'it belongs into _test.go files', instead: 'move the helper into a _test.go file'}
   - {names: flag expvar, code: SF1303, why: 'the command line belongs to one process', instead: 'take the value as an argument, or keep it in an entity'}
   - {names: log/syslog, code: SF1303, why: 'it talks to another process', instead: 'log.Printf, which goes to the log of the target'}
-  - {names: encoding/xml encoding/gob, why: 'it looks into values by reflection, references included', instead: 'encoding/json'}
+  - {names: encoding/xml encoding/gob, why: 'it looks into values by reflection, references included', instead: 'use encoding/json, or encode in a function of an outside package'}
   - {names: archive/* compress/*, why: 'it makes tables and buffers that last from request to request', instead: 'pack the data where it leaves, and store it plain'}

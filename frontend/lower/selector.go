@@ -6,6 +6,7 @@ import (
 	"go/ast"
 	"go/types"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -76,7 +77,7 @@ func (f *fn) field(x operand, t types.Type, i int, at ast.Node) (operand, types.
 	of := source.Target(t)
 	v := of.Underlying().(*types.Struct).Field(i)
 	var it *ir.Type
-	if n, ok := of.(*types.Named); ok && !f.Declares(n.Obj()) && source.StandIn(n) == "" {
+	if n, ok := of.(*types.Named); ok && !f.Declares(n.Obj()) && source.StandIn(n) == "" && !outside.IsResponse(n) {
 		it = f.typ(v.Type(), at)
 	}
 	return func() ir.Expr { return &ir.Field{X: x(), Name: v.Name(), Type: it} }, v.Type()

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/tools/go/types/typeutil"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
@@ -221,6 +222,9 @@ func (n *typeNames) fields(t *ir.TypeDef, s *types.Struct, at ast.Node) []*ir.Fi
 	var list []*ir.FieldDef
 	for i := range s.NumFields() {
 		f := s.Field(i)
+		if outside.IsOmitted(f) {
+			break
+		}
 		tag := s.Tag(i)
 		if t.Alias && !f.Exported() && f.Pkg() != n.c.Main.Types { // a type without a name is identified by its fields and tags
 			tag = strings.TrimSpace(fmt.Sprintf("%s package:%q", tag, f.Pkg().Path()))
@@ -350,7 +354,7 @@ func (c *compiler) namedType(t *types.Named, at ast.Node) *ir.Type {
 			c.needContexts(at)
 		}
 		return c.typ(c.standIn(t), at)
-	case c.Declares(obj), types.IsInterface(t):
+	case c.Declares(obj), types.IsInterface(t), outside.IsResponse(t):
 		return ir.NamedType(c.names.declared(t, at).Name)
 	}
 	return c.hostType(t)

@@ -119,7 +119,7 @@ func (f *fn) initPackage(p *packages.Package) {
 	}
 	for _, file := range p.Syntax {
 		for _, d := range file.Decls {
-			if d, ok := d.(*ast.FuncDecl); ok && d.Recv == nil && d.Name.Name == "init" && d.Body != nil && (f.usesVars(p) || f.setsVars(p, d.Body)) {
+			if d, ok := d.(*ast.FuncDecl); ok && d.Recv == nil && d.Name.Name == "init" && d.Body != nil && f.Inits[d] == nil && (f.usesVars(p) || f.setsVars(p, d.Body)) {
 				f.cellsOf(d)
 				f.out.File = f.File(d.Pos())
 				sig := p.TypesInfo.Defs[d.Name].Type().(*types.Signature)

@@ -169,6 +169,14 @@ func (s *source) isOutside(o types.Object) bool {
 	return o != nil && o.Pkg() != nil && o.Parent() == o.Pkg().Scope() && slices.Contains(s.outside, o.Pkg().Path())
 }
 
+// clientOwner returns the outside package of f if the compiler has decided that this method runs outside, or else nil.
+func (r *rewriter) clientOwner(f ast.Expr) *types.Package {
+	if !r.decided[r.pkg.Fset.Position(ast.Unparen(f).End())] {
+		return nil
+	}
+	return (&outside.Code{Packages: r.all, Outside: r.outside}).Owner(r.pkg.TypesInfo, f)
+}
+
 // outsideFunc wraps f, which is called, in a call to world.Outside if it is a function outside of the program and the packages are rewritten for
 // tests. It reports whether it has done so.
 func (r *rewriter) outsideFunc(f ast.Expr) bool {
@@ -176,8 +184,8 @@ func (r *rewriter) outsideFunc(f ast.Expr) bool {
 		return false
 	}
 	o := r.callee(f)
-	if m := outside.Find(r.pkg.TypesInfo, f, r.outside); m != nil && r.decided[r.pkg.Fset.Position(ast.Unparen(f).End())] {
-		o = outside.Methods{}.Declare(m)
+	if owner := r.clientOwner(f); owner != nil {
+		o = types.NewFunc(o.Pos(), owner, o.Name(), nil)
 	} else if !r.isOutside(o) {
 		return false
 	}

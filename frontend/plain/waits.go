@@ -317,7 +317,7 @@ func (r *rewriter) mayWait(f ast.Expr) bool {
 		return r.waits[lit]
 	}
 	o := r.callee(f)
-	if r.isOutside(o) {
+	if r.isOutside(o) || r.clientOwner(f) != nil {
 		return true
 	}
 	fn, ok := o.(*types.Func)

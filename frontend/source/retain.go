@@ -101,7 +101,7 @@ func (l *Program) offerMethods(v *types.Var, names []string, visit func(string, 
 			if part != v.Name() {
 				continue
 			}
-			if m := outside.Select(v, parts[i+1:], l.Outside); m != nil {
+			if m := (&outside.Code{Packages: l.Packages, Outside: l.Outside}).Select(v, parts[i+1:]); m != nil {
 				fn := l.Clients.Declare(m)
 				visit("func "+l.OutsideName(fn), Retained{Obj: fn, Outside: true})
 			}

@@ -113,12 +113,13 @@ func (l *Program) isOutsideFunc(o types.Object) bool {
 // name, the folders around the package come first, as in stripe_client.Charge. Stored processes contain the name, so it must not depend
 // on the order in which functions are met.
 func (l *Program) OutsideName(o types.Object) string {
-	if m := l.Clients[o]; m != nil {
-		client := m.Var.Name()
-		if m.Var.Pkg() != l.Main.Types || slices.ContainsFunc(l.Imported(), func(p *packages.Package) bool { return p.Name == client }) {
-			client = l.OutsideName(m.Var)
-		}
-		return client + "." + strings.Join(m.Path, ".")
+	if m := l.Clients[o]; m != nil && m.Compound != nil {
+		return m.Compound.Name
+	} else if m != nil {
+		return l.OutsideName(m.Var) + "." + strings.Join(m.Path, ".")
+	}
+	if o.Pkg() == l.Main.Types && !l.isOutsideFunc(o) && !slices.ContainsFunc(l.Imported(), func(p *packages.Package) bool { return p.Name == o.Name() }) {
+		return o.Name() // a client
 	}
 	folders := strings.Split(o.Pkg().Path(), "/")
 	n := 0 // of the folders above the package that the name needs

@@ -29,6 +29,7 @@ func FuncName(name string) string {
 	if strings.Contains(name, "#") {
 		name = oldCode.ReplaceAllString(name, "")
 	}
+	name, _, _ = strings.Cut(name, "[@") // the hash of a compound call
 	return forms.Replace(name)
 }
 

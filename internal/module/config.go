@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"reflect"
 	"regexp"
@@ -65,20 +66,36 @@ type Limits struct {
 	Message     int   `yaml:"message"`
 }
 
-// CheckOutside returns an error if a package in c.Outside does not belong to the module. path is the module's path, and dir its folder.
+// CheckOutside returns an error if a package in c.Outside belongs neither to the module nor to one that it requires.
+// path is the module's path, and dir its folder.
 func (c *Config) CheckOutside(path, dir string) error {
 	for _, p := range slices.Sorted(maps.Keys(c.Outside)) {
-		rest, inside := strings.CutPrefix(p, path+"/")
-		if info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(rest))); !inside || err != nil || !info.IsDir() {
-			return problem(c.Place("outside", p), "the module has no package %q: want an import path such as %q", p, path+"/bank")
+		folder := folderOf(p, path, dir)
+		if info, err := os.Stat(folder); err != nil || !info.IsDir() {
+			return problem(c.Place("outside", p), "the module has no package %q: want an import path such as %q, or one in a module that go.mod requires", p, path+"/bank")
 		}
 		for _, name := range slices.Sorted(maps.Keys(c.Outside[p].Functions)) {
-			if !token.IsExported(name) || !mentions(filepath.Join(dir, filepath.FromSlash(rest)), name) {
+			if !token.IsExported(name) || !mentions(folder, name) {
 				return problem(c.Place("outside", p, "functions", name), "package %q has no exported function %q: want its name alone, such as \"Charge\"", p, name)
 			}
 		}
 	}
 	return nil
+}
+
+// folderOf returns the folder of the package p, which is below the module with the given path and folder, or in one that this requires. It may
+// return "" if there is none.
+func folderOf(p, path, dir string) string {
+	if rest, inside := strings.CutPrefix(p, path+"/"); inside {
+		return filepath.Join(dir, filepath.FromSlash(rest))
+	}
+	cmd := exec.Command("go", "list", "-find", "-f", "{{if and .Module (not .Module.Main)}}{{.ImportPath}} {{.Dir}}{{end}}", "--", p)
+	cmd.Dir = dir
+	out, _ := cmd.Output()
+	if folder, ok := strings.CutPrefix(strings.TrimSpace(string(out)), p+" "); ok {
+		return folder
+	}
+	return ""
 }
 
 // mentions reports whether a Go file in dir has the given word. That is enough to find a misspelled name without loading the package.

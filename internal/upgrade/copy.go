@@ -55,7 +55,9 @@ func (k *copier) function(f *ir.Func) string {
 		name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("%s takes or returns other values than before: keep its old signature under this name, and give the new one another", described(k.new.Func(kept.Name)))
 	default:
 		k.want("func", kept.Name)
-		if !strings.Contains(kept.Name, "[") { // only a call makes an instance of a generic function
+		if strings.Contains(kept.Name, "[@") {
+			name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("the call of %s no longer compiles: declare the client and the functions that it uses as before", described(f))
+		} else if !strings.Contains(kept.Name, "[") { // only a call makes an instance of a generic function
 			name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("%s is gone: declare it again, even if nothing calls it", described(f))
 		}
 	}

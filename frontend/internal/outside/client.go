@@ -1,42 +1,40 @@
 // This file finds the methods of clients that must run outside of the program.
 
-// Package outside turns methods of clients, and instances of generic functions, into outside functions.
+// Package outside turns methods of clients, compound calls, and instances of generic functions, into outside functions.
 //
-// A client is a package variable that is declared in an outside package, or has a type of one. A call of its method stays entity code if it
+// A client is a package variable that is declared in an outside package, or holds a type of one. A call of its method stays entity code if it
 // can, because released programs depend on that. So the compiler first tries it as such, and moves it outside when it is refused.
 package outside
 
 import (
+	"cmp"
 	"go/ast"
+	"go/token"
 	"go/types"
 	"slices"
+	"strings"
 
 	"golang.org/x/tools/go/packages"
+	"golang.org/x/tools/go/types/typeutil"
 )
 
-// A Method is a method of a client, or of a field of one, as in llm.Default.Chat.Send.
+// A Method is a method of a client, or of a field of one, as in llm.Default.Chat.Send. Or it stands for a compound call.
 type Method struct {
-	Var   *types.Var
-	Path  []string                   // the fields, and then the method
-	Func  *types.Func                // as declared
-	Owner *types.Package             // the outside package whose options and final errors apply
-	Calls map[*ast.CallExpr]ast.Expr // that were changed, with their former selectors
+	Var      *types.Var                     // nil if a compound call begins with a function
+	Path     []string                       // the fields, and then the method; nil for a compound call
+	Compound *Compound                      // or nil
+	Func     *types.Func                    // as declared; the last one of a compound call
+	Owner    *types.Package                 // the outside package whose options and final errors apply
+	Calls    map[*ast.CallExpr]ast.CallExpr // that were changed, as they were before
 }
 
 // Methods has the methods that run outside, by the functions that stand for them.
 type Methods map[types.Object]*Method
 
 // Select returns the method that the selectors in path lead to from v. It returns nil unless v is a client, and all of them are exported.
-// outside has the import paths of the outside packages.
-func Select(v *types.Var, path []string, outside []string) *Method {
-	m, t := &Method{Var: v, Path: path, Calls: map[*ast.CallExpr]ast.Expr{}}, v.Type()
-	if slices.Contains(outside, v.Pkg().Path()) {
-		m.Owner = v.Pkg()
-	}
+func (c *Code) Select(v *types.Var, path []string) *Method {
+	m, t := &Method{Var: v, Path: path, Owner: c.ownerOf(v, path)}, v.Type()
 	for _, name := range path {
-		if n := named(t); m.Owner == nil && n != nil && n.Obj().Pkg() != nil && slices.Contains(outside, n.Obj().Pkg().Path()) {
-			m.Owner = n.Obj().Pkg()
-		}
 		o, _, _ := types.LookupFieldOrMethod(t, true, nil, name)
 		if o == nil {
 			return nil
@@ -50,78 +48,109 @@ func Select(v *types.Var, path []string, outside []string) *Method {
 	return m
 }
 
-func named(t types.Type) *types.Named {
-	if p, ok := types.Unalias(t).(*types.Pointer); ok {
-		t = p.Elem()
-	}
-	n, _ := types.Unalias(t).(*types.Named)
-	return n
-}
-
-// Find is like [Select] for the expression fun, which is called.
-func Find(info *types.Info, fun ast.Expr, outside []string) *Method {
-	var path []string
-	for {
-		id, _ := ast.Unparen(fun).(*ast.Ident)
-		if sel, ok := ast.Unparen(fun).(*ast.SelectorExpr); ok && info.Selections[sel] != nil {
-			path, fun = slices.Insert(path, 0, sel.Sel.Name), sel.X
-			continue
-		} else if ok {
-			id = sel.Sel
-		}
-		if v, ok := info.Uses[id].(*types.Var); ok && v.Parent() == v.Pkg().Scope() {
-			return Select(v, path, outside)
-		}
-		return nil
-	}
-}
-
 // Declare returns the function that stands for m. It has the method's name and parameters, and belongs to m.Owner.
 func (ms Methods) Declare(m *Method) *types.Func {
 	for fn, known := range ms {
-		if known.Var == m.Var && slices.Equal(known.Path, m.Path) {
+		if m.Compound == nil && known.Var == m.Var && slices.Equal(known.Path, m.Path) {
 			return fn.(*types.Func)
 		}
 	}
 	sig := m.Func.Signature()
+	if m.Compound != nil {
+		sig = m.Compound.sig
+	}
 	fn := types.NewFunc(m.Func.Pos(), m.Owner, m.Func.Name(), types.NewSignatureType(nil, nil, nil, sig.Params(), sig.Results(), sig.Variadic()))
-	ms[fn] = m
+	ms[fn], m.Calls = m, map[*ast.CallExpr]ast.CallExpr{}
 	return fn
 }
 
-// Move replaces each call of a client's method that cannot be entity code by a call of the function that stands for it, in the syntax and the type
-// information of the packages. refused reports whether a node contains the position of an error. Move reports whether it has replaced a call.
-func (ms Methods) Move(all []*packages.Package, outside []string, refused func(ast.Node) bool) (moved bool) {
-	code := declarations(all)
-	for _, p := range all {
-		if slices.Contains(outside, p.PkgPath) {
+// A mover decides which calls must run outside.
+type mover struct {
+	*Code
+	declared code
+	refused  func(ast.Node) bool
+	name     func(types.Object) string
+}
+
+// Move replaces each call that cannot be entity code, and can be that of a Method, by a call of the function that stands for it, in the syntax and
+// the type information of the packages. refused reports whether a node contains the position of an error, and name returns the name of a client or
+// an outside function in the program. Move reports whether it has replaced a call.
+func (ms Methods) Move(c *Code, refused func(ast.Node) bool, name func(types.Object) string) (moved bool) {
+	x := mover{c, declarations(c.Packages), refused, name}
+	for _, p := range c.Packages {
+		if slices.Contains(c.Outside, p.PkgPath) {
 			continue
 		}
 		for _, file := range p.Syntax {
-			for n := range ast.Preorder(file) {
-				call, ok := n.(*ast.CallExpr)
-				if !ok {
-					continue
+			ast.PreorderStack(file, nil, func(n ast.Node, above []ast.Node) bool {
+				if call, ok := n.(*ast.CallExpr); ok && slices.ContainsFunc(above, runsLate) {
+					if m := x.method(p.TypesInfo, call); m != nil {
+						ms.replace(p.TypesInfo, call, m)
+						moved = true
+					}
 				}
-				m := Find(p.TypesInfo, call.Fun, outside)
-				if m == nil || code[m.Var] == nil || !refused(call.Fun) && !code.reaches(m, refused) {
-					continue
-				}
-				fn, id := ms.Declare(m), &ast.Ident{NamePos: call.Fun.Pos(), Name: types.ExprString(ast.Unparen(call.Fun))}
-				ms[fn].Calls[call] = call.Fun
-				p.TypesInfo.Uses[id], p.TypesInfo.Types[id] = fn, p.TypesInfo.Types[call.Fun]
-				call.Fun, moved = id, true
-			}
+				return true
+			})
 		}
 	}
 	return moved
 }
 
+// runsLate reports whether n is a function that may run after initialization. The initializer of a client stays as it is.
+func runsLate(n ast.Node) bool {
+	d, declared := n.(*ast.FuncDecl)
+	_, literal := n.(*ast.FuncLit)
+	return literal || declared && (d.Recv != nil || d.Name.Name != "init")
+}
+
+// method returns what must stand for call, or nil.
+func (x mover) method(info *types.Info, call *ast.CallExpr) (m *Method) {
+	fn, ok := typeutil.Callee(info, call).(*types.Func)
+	root, path := Chain(info, call.Fun)
+	if !ok || x.Owner(info, call.Fun) == nil {
+		return nil
+	}
+	v, isVar := root.(*types.Var)
+	compound := slices.ContainsFunc(call.Args, func(e ast.Expr) bool { return x.hasSetting(info, e) })
+	if isVar && x.declared[v] == nil || !compound && !x.refused(call.Fun) && (path == nil || !x.declared.reaches(x.refused, root, fn)) {
+		return nil
+	}
+	if isVar {
+		m = x.Select(v, path)
+	}
+	if sel, ok := ast.Unparen(call.Fun).(*ast.SelectorExpr); ok && path != nil && m == nil {
+		if compound = compound || !x.Copies(info.TypeOf(sel.X)) || x.declared.reaches(x.refused, fn); !compound {
+			return nil // a method of the data that an outside call returns
+		}
+	}
+	for i, p := range slices.Collect(info.TypeOf(call.Fun).(*types.Signature).Params().Variables()) {
+		compound = compound || !x.Copies(p.Type()) && (i > 0 || !isContext(p.Type()))
+	}
+	if compound {
+		return cmp.Or(x.compound(info, call), m) // the check of m says what cannot be copied
+	}
+	return m
+}
+
+func (ms Methods) replace(info *types.Info, call *ast.CallExpr, m *Method) {
+	fn, typ := ms.Declare(m), info.Types[call.Fun]
+	ms[fn].Calls[call] = *call
+	if m.Compound != nil {
+		typ.Type, call.Args, call.Ellipsis = fn.Type(), nil, token.NoPos
+		for _, o := range m.Compound.Params {
+			call.Args = append(call.Args, o.expr)
+		}
+	}
+	_, path := Chain(info, call.Fun)
+	id := &ast.Ident{NamePos: call.Fun.Pos(), Name: strings.Join(append([]string{types.ExprString(links(info, call.Fun)[0])}, path...), ".")}
+	info.Uses[id], info.Types[id], call.Fun = fn, typ, id
+}
+
 // Restore undoes Move in the syntax, which other programs may share.
 func (ms Methods) Restore() {
 	for _, m := range ms {
-		for call, fun := range m.Calls {
-			call.Fun = fun
+		for call, was := range m.Calls {
+			*call = was
 		}
 	}
 	clear(ms)
@@ -159,8 +188,13 @@ func declarations(all []*packages.Package) code {
 	return c
 }
 
-// reaches reports whether a call of m as entity code needs a declaration that is refused. A method of an interface may be any with its name.
-func (c code) reaches(m *Method, refused func(ast.Node) bool) bool {
+// reaches reports whether entity code that uses the objects needs a declaration that is refused. A method of an interface may be any with its name.
+func (c code) reaches(refused func(ast.Node) bool, objects ...types.Object) bool {
+	return c.search(func(d *declaration) bool { return refused(d.node) }, objects...)
+}
+
+// search reports whether found is true for one of the declarations that the objects need.
+func (c code) search(found func(*declaration) bool, objects ...types.Object) bool {
 	seen := map[types.Object]bool{}
 	var visit func(types.Object) bool
 	visit = func(o types.Object) bool {
@@ -180,7 +214,7 @@ func (c code) reaches(m *Method, refused func(ast.Node) bool) bool {
 			}
 		}
 		d := c[o]
-		if d == nil || refused(d.node) {
+		if d == nil || found(d) {
 			return d != nil
 		}
 		for n := range ast.Preorder(d.node) {
@@ -190,5 +224,5 @@ func (c code) reaches(m *Method, refused func(ast.Node) bool) bool {
 		}
 		return false
 	}
-	return visit(m.Var) || visit(m.Func)
+	return slices.ContainsFunc(objects, visit)
 }

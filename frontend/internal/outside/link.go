@@ -10,17 +10,30 @@ import (
 
 // Link returns the expression for a method. The error says why a server cannot link with it.
 func (m *Method) Link() (string, error) {
-	client, path := fmt.Sprintf("%q.%s", m.Var.Pkg().Path(), m.Var.Name()), strings.Join(m.Path, ".")
-	switch n := named(m.Var.Type()); {
-	case m.Var.Pkg().Name() == "main":
-		return "", fmt.Errorf("the variable %s is in a package main, which nothing can import", m.Var.Name())
-	case m.Var.Exported():
-		return client + "." + path, nil
-	case n == nil || !isImportable(n):
-		return "", fmt.Errorf("neither the variable %s nor its type is exported", m.Var.Name())
+	if m.Compound != nil {
+		return m.Compound.Literal, nil
 	}
-	t, err := spell(m.Var.Type(), 0)
-	return client + ".(" + t + ")." + path, err
+	client, err := variable(m.Var)
+	return client + "." + strings.Join(m.Path, "."), err
+}
+
+// variable returns the expression for a package variable.
+func variable(v *types.Var) (string, error) {
+	name, t := fmt.Sprintf("%q.%s", v.Pkg().Path(), v.Name()), v.Type()
+	_, isBasic := types.Unalias(t).(*types.Basic)
+	switch n := named(t); {
+	case v.Pkg().Name() == "main":
+		return "", fmt.Errorf("the variable %s is in a package main, which nothing can import", v.Name())
+	case v.Exported():
+		return name, nil
+	case n != nil && isImportable(n), isBasic:
+	case types.IsInterface(t): // interfaces with the same methods have the same method tables
+		t = t.Underlying()
+	default:
+		return "", fmt.Errorf("neither the variable %s nor its type is exported", v.Name())
+	}
+	text, err := spell(t, 0)
+	return name + ".(" + text + ")", err
 }
 
 // Instance returns the expression for an instance of a generic function. The error says why a server cannot link with it.
@@ -31,7 +44,7 @@ func Instance(fn types.Object, args []types.Type) (string, error) {
 
 func isImportable(n *types.Named) bool {
 	o := n.Obj()
-	return o.Exported() && o.Parent() == o.Pkg().Scope() && o.Pkg().Name() != "main"
+	return o.Pkg() != nil && o.Exported() && o.Parent() == o.Pkg().Scope() && o.Pkg().Name() != "main"
 }
 
 func spellAll(list []types.Type, depth int) (string, error) {
@@ -77,6 +90,31 @@ func spell(t types.Type, depth int) (text string, err error) {
 			fields = append(fields, fmt.Sprintf("%s%s %q", name, part(f.Type()), t.Tag(i)))
 		}
 		text = "struct{" + strings.Join(fields, "; ") + "}"
+	case *types.Interface:
+		var methods []string
+		for m := range t.Methods() {
+			if !m.Exported() {
+				return "", fmt.Errorf("the method %s is not exported", m.Name())
+			}
+			methods = append(methods, m.Name()+strings.TrimPrefix(part(m.Type()), "func"))
+		}
+		if text = "any"; methods != nil {
+			text = "interface{" + strings.Join(methods, "; ") + "}"
+		}
+	case *types.Signature:
+		var params, results []string
+		for v := range t.Params().Variables() {
+			params = append(params, part(v.Type()))
+		}
+		for v := range t.Results().Variables() {
+			results = append(results, part(v.Type()))
+		}
+		if n := len(params) - 1; t.Variadic() {
+			params[n] = "..." + strings.TrimPrefix(params[n], "[]")
+		}
+		text = "func(" + strings.Join(params, ", ") + ") (" + strings.Join(results, ", ") + ")"
+	case *types.Chan, *types.TypeParam:
+		return "", fmt.Errorf("it has the type %s", t)
 	case *types.Named:
 		return spellNamed(t, depth)
 	default:

@@ -3,12 +3,14 @@
 package world
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -66,7 +68,14 @@ func (p Policy) call(fn reflect.Value, args []reflect.Value) ([]reflect.Value, e
 		limit = parent
 	}
 	delay := min(p.Backoff, p.MaxBackoff)
+	var rewinds []func()
+	for _, v := range args {
+		rewinds = append(rewinds, readersIn(v, maxReaderDepth)...)
+	}
 	for n := 1; !ended(limit); n++ {
+		for _, rewind := range rewinds {
+			rewind()
+		}
 		ctx, cancel := context.WithTimeout(parent, p.Timeout)
 		if takesContext {
 			args[0] = reflect.ValueOf(ctx)
@@ -107,6 +116,37 @@ func (p Policy) call(fn reflect.Value, args []reflect.Value) ([]reflect.Value, e
 		}
 	}
 	return nil, limit.Err()
+}
+
+// maxReaderDepth bounds the search of readersIn, since arguments may be cyclic.
+const maxReaderDepth = 8
+
+// readersIn returns a function that restores each reader that v holds in an interface. A server makes these again for each attempt.
+func readersIn(v reflect.Value, depth int) (rewinds []func()) {
+	if depth == 0 || !v.IsValid() || !v.CanInterface() {
+		return nil
+	}
+	switch v.Kind() {
+	case reflect.Interface, reflect.Pointer:
+		switch v.Interface().(type) {
+		case *bytes.Reader, *bytes.Buffer, *strings.Reader:
+			if v.Kind() == reflect.Interface && v.NumMethod() > 0 && !v.Elem().IsNil() {
+				reader := v.Elem().Elem()
+				was := reflect.ValueOf(reader.Interface())
+				return []func(){func() { reader.Set(was) }}
+			}
+		}
+		return readersIn(v.Elem(), depth-1)
+	case reflect.Struct:
+		for i := range v.NumField() {
+			rewinds = append(rewinds, readersIn(v.Field(i), depth-1)...)
+		}
+	case reflect.Slice:
+		for i := range v.Len() {
+			rewinds = append(rewinds, readersIn(v.Index(i), depth-1)...)
+		}
+	}
+	return rewinds
 }
 
 // ended reports whether ctx has ended. Timers that are due at the same time fire in any order, so it waits for that of a deadline that has come.

@@ -1,0 +1,120 @@
+// This file finds the error types of outside packages that the program must have although it does not name them.
+//
+// An error keeps its type in an outside call only if the program has that type; otherwise it becomes one with the same text. A program could
+// notice that by asking for a method, as in err.(interface{ Temporary() bool }).
+
+package check
+
+import (
+	"go/ast"
+	"go/types"
+	"slices"
+
+	"golang.org/x/tools/go/packages"
+	"golang.org/x/tools/go/types/typeutil"
+
+	"github.com/stateful-entities/sfc/frontend/source"
+)
+
+// An assertion asks whether an error implements an interface.
+type assertion struct {
+	face *types.Interface
+	at   ast.Node
+}
+
+// errorAssertions returns those of the program that an error with only a text, and what it wraps, may answer differently.
+func (c *Checker) errorAssertions() []assertion {
+	if c.assertions != nil {
+		return c.assertions
+	}
+	c.assertions = []assertion{}
+	for _, p := range c.Packages {
+		if slices.Contains(c.Outside, p.PkgPath) || p.Module == nil {
+			continue
+		}
+		for _, file := range p.Syntax {
+			ast.PreorderStack(file, nil, func(n ast.Node, above []ast.Node) bool {
+				for _, t := range assertedTypes(p.TypesInfo, n, above) {
+					if face, ok := t.Underlying().(*types.Interface); ok && !onlyHas(face, "Error", "Unwrap") {
+						c.assertions = append(c.assertions, assertion{face, n})
+					}
+				}
+				return true
+			})
+		}
+	}
+	return c.assertions
+}
+
+// assertedTypes returns the types that n compares the dynamic type of a value with. above holds the nodes around it.
+func assertedTypes(info *types.Info, n ast.Node, above []ast.Node) (list []types.Type) {
+	switch n := n.(type) {
+	case *ast.TypeAssertExpr:
+		if n.Type != nil {
+			list = append(list, info.TypeOf(n.Type))
+		}
+	case *ast.CaseClause:
+		if _, ok := above[len(above)-2].(*ast.TypeSwitchStmt); ok {
+			for _, x := range n.List {
+				list = append(list, info.TypeOf(x))
+			}
+		}
+	case *ast.Ident: // errors.AsType, or a generic function that may call it
+		list = slices.Collect(info.Instances[n].TypeArgs.Types())
+	case *ast.CallExpr:
+		if fn := typeutil.StaticCallee(info, n); fn != nil && fn.FullName() == "errors.As" && len(n.Args) == 2 {
+			list = append(list, source.Deref(info.TypeOf(n.Args[1])))
+		}
+	}
+	return list
+}
+
+// onlyHas reports whether each method of face has one of the names.
+func onlyHas(face *types.Interface, names ...string) bool {
+	return !slices.ContainsFunc(slices.Collect(face.Methods()), func(m *types.Func) bool { return !slices.Contains(names, m.Name()) })
+}
+
+// errorTypes returns the error types of the package of the outside function o, and of those of the same module that it imports.
+func (c *Checker) errorTypes(o types.Object) (list []types.Type) {
+	pkgs := []*types.Package{o.Pkg()}
+	sameModule := func(p, q *packages.Package) bool {
+		return p != nil && q != nil && p.Module != nil && q.Module != nil && p.Module.Path == q.Module.Path
+	}
+	for i := 0; i < len(pkgs); i++ {
+		for _, q := range pkgs[i].Imports() {
+			if sameModule(c.Package[q], c.Package[o.Pkg()]) && !slices.Contains(pkgs, q) {
+				pkgs = append(pkgs, q)
+			}
+		}
+		for _, name := range pkgs[i].Scope().Names() {
+			d := pkgs[i].Scope().Lookup(name)
+			if t, ok := d.Type().(*types.Named); ok && t.Obj() == d && t.TypeParams().Len() == 0 && !types.IsInterface(t) && c.EntityOf(t) == nil {
+				list = append(list, t, types.NewPointer(t))
+			}
+		}
+	}
+	return slices.DeleteFunc(list, func(t types.Type) bool { return !types.AssignableTo(t, types.Universe.Lookup("error").Type()) })
+}
+
+// assertedErrors returns the error types that o may return, and that pass an assertion of the program.
+func (c *Checker) assertedErrors(o types.Object) []types.Type {
+	if isStandard(o.Pkg().Path()) && !c.ours(o.Pkg()) || len(c.errorAssertions()) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(c.errorTypes(o), func(t types.Type) bool {
+		return !slices.ContainsFunc(c.errorAssertions(), func(a assertion) bool { return types.Implements(t, a.face) })
+	})
+}
+
+// checkNetworkErrors warns of assertions that the errors of package net would pass, if these can arrive from o: after its last attempt, or inside a
+// final error. The program cannot have their types.
+func (c *Checker) checkNetworkErrors(b *body, o types.Object) {
+	wraps := func(t types.Type) bool { return types.NewMethodSet(t).Lookup(nil, "Unwrap") != nil }
+	for _, a := range c.errorAssertions() {
+		if onlyHas(a.face, "Error", "Unwrap", "Timeout", "Temporary") && (c.Bounded != nil && c.Bounded(o.Pkg().Path(), o.Name()) || slices.ContainsFunc(c.errorTypes(o), wraps)) {
+			c.note("SF1608", a.at, "this does not match the network errors of package "+o.Pkg().Name(), "only their text, and what they wrap, enter the program", b).
+				WithHelp("to recognize a timeout, use `errors.Is(err, context.DeadlineExceeded)`").
+				WithHelp("or let the package return an error type of its own").AsWarning()
+		}
+	}
+}
