@@ -25,6 +25,7 @@ const (
 	Recorded Feature = "recorded" // a request id takes effect once, and its response is recorded
 	Durable  Feature = "durable"  // acknowledged requests survive crashes
 	Queries  Feature = "queries"  // GET /v1/{Type} lists entities
+	Webhooks Feature = "webhooks" // the program serves Options.Webhooks, and refuses unsigned calls of their functions
 )
 
 // Features is a set of features.
@@ -32,7 +33,7 @@ type Features []Feature
 
 // AllFeatures returns all features.
 func AllFeatures() Features {
-	return Features{Transactions, Recursion, Lifecycle, Processes, Recorded, Durable, Queries, Results}
+	return Features{Transactions, Recursion, Lifecycle, Processes, Recorded, Durable, Queries, Results, Webhooks}
 }
 
 // Has reports whether f is in the set.

@@ -19,7 +19,7 @@
 // module whose program accepts the flags of every generated program and serves the HTTP API; package backends/gateway
 // does both. sfc compile also writes bundles that are no Go modules, but sfc cannot build them. Both sides ignore
 // unknown fields; changes of existing fields need a new protocol version. lower must be deterministic and without
-// side effects, as sfc may call it repeatedly.
+// side effects, as sfc may call it repeatedly. sfc refuses a program with webhooks unless the target has the feature webhooks.
 //
 // To write a backend in Go, implement [backends.Backend] and call [Main]; docs/backends.md has an example.
 package external

@@ -26,7 +26,7 @@ type quick struct{}
 
 func (quick) Name() string                { return "quick" }
 func (quick) Doc() string                 { return "writes down what it was asked" }
-func (quick) Features() backends.Features { return backends.Features{backends.Transactions} }
+func (quick) Features() backends.Features { return backends.Features{backends.Webhooks} }
 func (quick) Options() []string           { return []string{"color"} }
 
 func (quick) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error) {
@@ -104,6 +104,16 @@ func TestBackendInGo(t *testing.T) {
 	o.Target["color"] = "none"
 	_, err = b.Lower(p, o)
 	require.ErrorContains(t, err, "exit status 1\nit is dark")
+}
+
+func TestWebhooksNeedTheFeature(t *testing.T) {
+	executables(t, map[string]string{"old": `cat >/dev/null; echo '{"protocol":"sfc-backend/v1","name":"old","doc":"d","features":["recorded"],"files":{"a":""}}'`})
+	b, err := Find("old")
+	require.NoError(t, err)
+	_, err = b.Lower(program(t), backends.Options{})
+	require.NoError(t, err)
+	_, err = b.Lower(program(t), backends.Options{Webhooks: []gateway.Webhook{{Name: "pay", Function: "Paid"}}})
+	require.ErrorContains(t, err, `target old has no webhooks, so it would serve "Paid" without`)
 }
 
 // withDefaults returns options as they arrive through the protocol, which always sets the limits.
