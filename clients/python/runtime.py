@@ -16,6 +16,7 @@ import email.utils
 import functools
 import json
 import math
+import os
 import random
 import re
 import secrets
@@ -38,7 +39,8 @@ S = TypeVar("S")
 # Values
 
 RFC3339 = re.compile(
-    r"(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:\.(\d{1,9}))?(?:Z|([+-])(\d\d):(\d\d))",
+    r"(\d{4})-(\d\d)-(\d\d)T([01]\d|2[0-3]):([0-5]\d):([0-5]\d)(?:\.(\d{1,9}))?"
+    r"(?:Z|([+-])(\d\d):(\d\d))",
     re.ASCII,
 )
 
@@ -319,6 +321,9 @@ class ProgramError(Error):
     """The program has refused a request or rolled it back. The steps that a process has taken
     keep their effects. Each error variable of the program is a subclass."""
 
+    def __reduce__(self) -> tuple[Any, ...]:
+        return error_of, self.args, vars(self)  # pickle cannot find a class with several bases
+
     def find(self, cls: type[T]) -> T | None:
         """Returns the value of an error type of the program that the error is or wraps."""
         for name, value in (self.args[0].get("fields") or {}).items():
@@ -472,7 +477,8 @@ class Attempts:
     """The time that one operation has, and the pauses between its attempts."""
 
     def __init__(self, timeout: float | None, patience: float = PATIENCE) -> None:
-        self.end = math.inf if timeout is None else time.monotonic() + timeout
+        # Neither locks nor datetime take a timeout such as sys.maxsize.
+        self.end = math.inf if timeout is None or timeout > 1e9 else time.monotonic() + timeout
         self.patience = patience if timeout is None else math.inf
         self.give_up = math.inf
         self.pause = FIRST_PAUSE
@@ -529,8 +535,8 @@ class Rules:
     """The plans of a client."""
 
     def __init__(self, endpoint: str, token: str | None) -> None:
-        url = urllib.parse.urlsplit(endpoint)
-        if url.scheme not in ("http", "https") or not url.hostname:
+        url = urllib.parse.urlsplit(endpoint := endpoint.strip())
+        if url.scheme not in ("http", "https") or not url.hostname or set(endpoint) & set("?#"):
             raise ValueError(f"endpoint {endpoint!r}: want a URL such as http://127.0.0.1:8484")
         self.endpoint = endpoint.rstrip("/")
         self.headers = {"Content-Type": "application/x-ndjson"}
@@ -757,7 +763,7 @@ class Rules:
     ) -> Plan[Page[Any, Any]]:
         selection = {k: v for k, v in query.items() if v is not None} | {"type": cls._type}
         body = encode({"select": [selection]}, "any", "the query").encode()
-        silence = QUERY_SILENCE if timeout is None else max(timeout, QUERY_SILENCE)
+        silence = QUERY_SILENCE if timeout is None else max(min(timeout, 1e9), QUERY_SILENCE)
         (found,) = yield from self.fetch("/query", body, "select", timeout, silence)
         page: Page[Any, Any] = Page([], [], found.get("next") or None)
         for g in plain(found.get("groups") or []):
@@ -795,8 +801,11 @@ class Pool(Generic[T]):
         self.new = new
         self.idle: list[T] = []
         self.all: set[T] = set()
+        self.pid = os.getpid()
 
     def take(self) -> T:
+        if self.pid != os.getpid():  # after a fork, processes would read each other's responses
+            self.idle, self.all, self.pid = [], set(), os.getpid()
         try:
             return self.idle.pop()
         except IndexError:
@@ -977,6 +986,9 @@ class Reference(Generic[K]):
     def key(self) -> K:
         """The key of the entity."""
         return self._value
+
+    def __deepcopy__(self, memo: object) -> Self:
+        return self  # it never changes, and its connections cannot be copied
 
     def _path(self) -> str:
         return f"/v1/{segment(self._type)}/{segment(self._text)}"

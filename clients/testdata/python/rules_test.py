@@ -9,6 +9,7 @@ import ssl
 import unittest
 from datetime import UTC, datetime, timedelta, timezone
 from decimal import Decimal
+from unittest import mock
 
 import client as odd
 import httpx
@@ -118,11 +119,30 @@ class Threads(unittest.TestCase):
     def test_errors_have_classes(self):
         problem = refusal("Application", errors=["ErrTwo", "Error"], fields={"Short": {"Missing": 2}})
         e = self.fails(odd.ErrTwo, self.client(problem).count)
+        e = pickle.loads(pickle.dumps(e))
         self.assertIsInstance(e, odd.Error_)
         self.assertNotIsInstance(e, odd.ErrOne)
         self.assertEqual((e.find(odd.Short), e.find(odd.Names)), (odd.Short(missing=2), None))
         e = self.fails(odd.Unavailable, self.client(httpx.Response(404)).count)
         self.assertEqual(pickle.loads(pickle.dumps(e)).id, e.id)
+
+    def test_a_forked_process_has_its_own_connections(self):
+        c = self.client({"result": 1}, {"result": 2}, {"result": 3})
+        c._t.pool.new = new = mock.Mock(wraps=c._t.pool.new)
+        self.done(c.count())
+        with mock.patch("os.getpid", return_value=0):
+            self.done(c.count())
+            self.done(c.count())
+        self.assertEqual(new.call_count, 2)
+
+    def test_endpoints_and_timeouts(self):
+        self.assertEqual(odd.Client("http://127.0.0.1:1/\n", tls=TLS)._t.endpoint, "http://127.0.0.1:1")
+        self.fails(ValueError, lambda: odd.Client("http://127.0.0.1:1/#/types"))
+        self.assertEqual(self.done(self.client({"result": 1}).count(timeout=2**63)), 1)
+
+    def test_matches_can_be_copied(self):
+        ref = self.client().client("k")
+        self.assertEqual(dataclasses.asdict(odd.Match(ref, None, None))["ref"], ref)
 
     def test_wait_starts_nothing(self):
         running = {"location": "/"}
@@ -197,6 +217,7 @@ class Threads(unittest.TestCase):
         self.assertEqual(t, odd.Time("1969-12-31T23:30:00.000000007-00:30"))
         self.assertEqual(odd.Time().unix_nano(), -62135596800 * 10**9)
         self.assertLess(odd.Time("0000-02-29T00:00:00Z"), odd.Time())
+        self.fails(ValueError, lambda: odd.Time("2026-01-01T25:00:00Z"))
         odd_zone = datetime(1970, 1, 1, tzinfo=timezone(timedelta(seconds=1)))
         self.assertEqual(odd.Time(odd_zone).unix_nano(), -(10**9))
 
