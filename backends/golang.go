@@ -13,6 +13,8 @@ import (
 	"text/template"
 	"unicode"
 
+	"golang.org/x/mod/module"
+
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
@@ -52,6 +54,9 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 		return nil, err
 	}
 	folder := codegen.PackageName(p)
+	if module.CheckImportPath(folder) != nil || folder == "vendor" { // such as café or aux
+		folder = "app"
+	}
 	b := &Bundle{Files: map[string][]byte{"program.ir.json": text}}
 	for name, text := range generated {
 		b.Files[folder+"/"+name] = text

@@ -20,7 +20,6 @@ import (
 	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/ir"
-	"github.com/stateful-entities/sfc/runner/codegen"
 )
 
 // Transform is the target beam in the form of a composite transform for the user's own pipeline. It implements backends.Backend.
@@ -48,6 +47,7 @@ func (Transform) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, err
 	// The transform replaces the one Go file at the root, which would connect the program to the gateway.
 	files := slices.Collect(maps.Keys(b.Files))
 	name := strings.TrimSuffix(files[slices.IndexFunc(files, func(f string) bool { return path.Dir(f) == "." && path.Ext(f) == ".go" })], ".go")
+	folder := path.Dir(files[slices.IndexFunc(files, func(f string) bool { return path.Dir(f) != "." })])
 	used := map[string]string{}
 	for _, key := range []string{option.Group.Name, option.GroupSeparator.Name, option.Horizon.Name} {
 		if o.Target[key] != "" {
@@ -57,7 +57,7 @@ func (Transform) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, err
 	var text bytes.Buffer
 	err = transformFile.Execute(&text, map[string]any{
 		"Tool": o.Tool, "Name": name, "Program": strings.ReplaceAll(p.ID, "\n", " "), "Runtime": transformPackage,
-		"Generated": o.Library + "/" + codegen.PackageName(p), "Limits": o.Limits.OrDefault(), "Options": used,
+		"Generated": o.Library + "/" + folder, "Limits": o.Limits.OrDefault(), "Options": used,
 	})
 	if err != nil {
 		return nil, err

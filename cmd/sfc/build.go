@@ -240,6 +240,10 @@ func goBuild(ctx context.Context, build func(ctx context.Context, dir, exe strin
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+	if _, rest, found := strings.Cut(string(out), "ambiguous import: found package "); found && err != nil {
+		pkg, _, _ := strings.Cut(rest, " ")
+		return fmt.Errorf("package %q is also in a module that sfc needs, and Go cannot link both: give its module a path of your own, in go.mod, sfc.yaml and the imports", pkg)
+	}
 	if err != nil {
 		text := bytes.TrimSpace(out)
 		return diag.List{diag.New("SF9001", diag.Position{}, "the Go compiler refuses the generated code in %s: %v\n%s", relative(dir), err, text)}

@@ -4,6 +4,7 @@ package module
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -64,7 +65,8 @@ func compose(path string, user, own *Module, libraries, linked bool) (mod, sum [
 		sum = append(slices.Clone(sum), user.Sum...)
 		addReplaces(replaces, user)
 		if linked {
-			versions[user.Path] = "v0.0.0"
+			_, major, _ := module.SplitPathVersion(user.Path)
+			versions[user.Path] = cmp.Or(module.PathMajorPrefix(major), "v0") + ".0.0"
 			replaces[module.Version{Path: user.Path}] = module.Version{Path: user.Dir}
 		}
 	}
