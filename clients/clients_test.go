@@ -108,6 +108,33 @@ func Due(at *time.Time) bool { return at != nil }
 
 func New(x float64) float64 { return x }
 
+type Käse struct{ A int }
+
+type Köse struct{ B int }
+
+type Заказ struct{ C int }
+
+type Товар struct{ D int }
+
+type Box[T any] struct{ V T }
+
+func Alike(a Käse, b Köse, c Заказ, d Товар, e Box[Käse], f Box[Köse]) {}
+
+//sfc:entity
+type Дом struct{ E string }
+
+func (x *Дом) Key() string { return x.E }
+
+//sfc:entity
+type Кот struct{ F string }
+
+func (x *Кот) Key() string { return x.F }
+
+//sfc:entity
+type Record struct{ G string }
+
+func (x *Record) Key() string { return x.G }
+
 type RunHandle struct{ N int }
 
 //sfc:process
@@ -136,10 +163,12 @@ func (c *Client) StartRun() {}
 	require.NoError(t, err, string(out))
 	text := string(files["client.go"])
 	for _, part := range []string{"`json:\"世界\"`", "string `json:\"Text\"`", "`json:\"-,\"`", "By map[string]int", "Close_(ctx", "func (r *ClientRef) Then(",
+		"KSe struct {\n\tA ", "Köse struct {\n\tB ", "Заказ struct {\n\tC ", "Товар struct {\n\tD ", "V KSe ", "V Köse ", "\tE string", "\tF string", "\tG string",
 		"type Page struct", "QueryClient(ctx context.Context, p Page)", "QueryClient_(ctx", "Error_ string", "const WithID_ = 3",
 		"type RunHandle struct {\n\tN ", "StartRun(ctx context.Context) error", "StartRun_(ctx context.Context, r_ ...int)", "AttachRun_(id string) *RunHandle_"} {
 		require.Contains(t, text, part)
 	}
+	require.Contains(t, string(api), "what is kept of a request", "the entity type Record has a schema of its own")
 	require.NotContains(t, text, "None")
 	require.NotContains(t, text, "Cancel(", "no process has a context")
 

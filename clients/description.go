@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"go/token"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 )
@@ -57,6 +59,7 @@ type value struct {
 type schema struct {
 	Ref        string `json:"$ref"`
 	Entity     string `json:"x-sfc-ref"` // the value is a reference to an entity of this type
+	Title      string // the name of the type, if that of the component lacks some of its letters
 	Type       string
 	Format     string
 	Nullable   bool
@@ -160,6 +163,15 @@ func (p *program) add(path []string, does map[string]*operation) {
 		f.name += "." + f.short
 		e.methods = append(e.methods, f)
 	}
+}
+
+// typeName takes a name for a declared type in Go or TypeScript. It prefers that of the component, on which the code of users may depend.
+func (p *program) typeName(taken map[string]bool, ref string) string {
+	name := exported(strings.TrimSuffix(path.Base(ref), ".value"))
+	if title := p.types[ref].Title; title != "" && (taken[name] || !token.IsExported(name)) {
+		name = pascal(title)
+	}
+	return unique(taken, name)
 }
 
 // declareAll calls declare for each type that has a name and is not declared yet, and for those that get one meanwhile.

@@ -8,7 +8,6 @@ import (
 	"go/format"
 	"go/token"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 	"unicode"
@@ -272,7 +271,7 @@ func (w *goWriter) typeOf(s *schema) string {
 	switch {
 	case s.Ref != "":
 		if w.names[s.Ref] == "" {
-			w.names[s.Ref] = unique(w.taken, exported(strings.TrimSuffix(path.Base(s.Ref), ".value")))
+			w.names[s.Ref] = w.typeName(w.taken, s.Ref)
 		}
 		return w.names[s.Ref]
 	case s.Entity != "":

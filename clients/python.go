@@ -372,7 +372,7 @@ func (w *pyWriter) zero(s *schema) string {
 // named returns the name of a declared type.
 func (w *pyWriter) named(ref string) string {
 	if w.names[ref] == "" {
-		w.names[ref] = w.module.take(pascal(strings.TrimSuffix(path.Base(ref), ".value")))
+		w.names[ref] = w.module.take(pascal(cmp.Or(w.types[ref].Title, strings.TrimSuffix(path.Base(ref), ".value"))))
 	}
 	return w.names[ref]
 }

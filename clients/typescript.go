@@ -364,7 +364,7 @@ func (w *tsWriter) typeOf(s *schema) string {
 		return "number | bigint" + orNull(s)
 	case s.Ref != "":
 		if w.names[s.Ref] == "" {
-			w.names[s.Ref] = unique(w.taken, exported(strings.TrimSuffix(path.Base(s.Ref), ".value")))
+			w.names[s.Ref] = w.typeName(w.taken, s.Ref)
 		}
 		return w.names[s.Ref]
 	case len(s.AllOf) == 1:

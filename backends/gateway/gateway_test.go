@@ -23,8 +23,8 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-func validate(t *testing.T, p *ir.Program) *openapi3.T {
-	text, err := OpenAPI(p)
+func validate(t *testing.T, p *ir.Program, hooks ...Webhook) *openapi3.T {
+	text, err := describeAPI(p, hooks)
 	require.NoError(t, err)
 	doc, err := openapi3.NewLoader().LoadFromData(text)
 	require.NoError(t, err)
@@ -92,6 +92,23 @@ func TestOpenAPIOfEveryType(t *testing.T) {
 	require.True(t, named.Properties["e"].Value.Type.Is("string"))
 	require.Equal(t, "byte", named.Properties["e"].Value.Format)
 	require.True(t, named.Properties["i"].Value.Type.Is("array"))
+}
+
+func TestOpenAPIOfWebhooks(t *testing.T) {
+	p := gatewaytest.Described()
+	p.Types = append(p.Types, &ir.TypeDef{Name: "Event", Struct: []*ir.FieldDef{{Name: "A", Type: ir.Basic(ir.Int)}}})
+	for name, body := range map[string]*ir.Type{"Paid": ir.NamedType("Event"), "Pushed": ir.ListType(ir.Basic(ir.U8))} {
+		p.Funcs = append(p.Funcs, &ir.Func{Name: name, Exported: true, Params: []*ir.Local{{Name: "body", Type: body}}})
+	}
+	doc := validate(t, p, Webhook{Name: "pay", Function: "Paid", Scheme: "standard", Headers: []string{"webhook-id", "Kind"}}, Webhook{Name: "code", Function: "Pushed", Scheme: "github"})
+	pay, required := doc.Paths.Find("/webhooks/pay").Post, map[string]bool{}
+	for _, x := range pay.Parameters {
+		required[x.Value.Name] = x.Value.Required
+	}
+	require.Equal(t, map[string]bool{"Webhook-Signature": true, "Webhook-Id": true, "Webhook-Timestamp": true, "Kind": false}, required)
+	require.Empty(t, *pay.Security)
+	require.Contains(t, pay.RequestBody.Value.Content["application/json"].Schema.Value.Properties, "A")
+	require.Equal(t, "binary", doc.Paths.Find("/webhooks/code").Post.RequestBody.Value.Content["*/*"].Schema.Value.Format)
 }
 
 func TestOpenAPIOfVariadicFunctions(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"go/token"
 	"reflect"
 	"strings"
+	"unicode"
 
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/ir"
@@ -40,8 +41,11 @@ const (
 )
 
 // OpenAPI returns the description of a program's API as JSON.
-func OpenAPI(p *ir.Program) ([]byte, error) {
-	d := &describer{p: p, schemas: object{}, paths: object{}}
+func OpenAPI(p *ir.Program) ([]byte, error) { return describeAPI(p, nil) }
+
+// describeAPI is like OpenAPI, and adds webhooks, which must fit the program.
+func describeAPI(p *ir.Program, hooks []Webhook) ([]byte, error) {
+	d := &describer{p: p, schemas: object{}, paths: object{}, components: map[string]string{}}
 	d.fixed()
 	d.processes()
 	d.inState = true
@@ -59,6 +63,11 @@ func OpenAPI(p *ir.Program) ([]byte, error) {
 			continue
 		}
 		if err := d.request(f); err != nil {
+			return nil, err
+		}
+	}
+	for _, hook := range hooks {
+		if err := d.webhook(hook); err != nil {
 			return nil, err
 		}
 	}
@@ -114,6 +123,7 @@ type describer struct {
 	inState        bool // whether the types are parts of states, which show unexported fields at every depth
 	p              *ir.Program
 	schemas, paths object
+	components     map[string]string // keys of schemas, by the names of types with their suffixes
 }
 
 func (d *describer) fixed() {
@@ -307,12 +317,10 @@ func (d *describer) entity(e *ir.Entity) error {
 	if err != nil {
 		return err
 	}
-	state, err := d.structSchema(ir.NamedType(e.Name), true)
+	ref, err := d.component(e.Name, "", func() (object, error) { return d.structSchema(ir.NamedType(e.Name), true) })
 	if err != nil {
 		return err
 	}
-	d.schemas[componentName(e.Name)] = state
-	ref := object{"$ref": "#/components/schemas/" + componentName(e.Name)}
 	d.paths["/v1/"+e.Name+"/{key}"] = object{"get": object{
 		"operationId": e.Name + ".state", "summary": "the committed state of one " + e.Name,
 		"parameters": []any{
@@ -434,6 +442,28 @@ func (d *describer) results(f *ir.Func) (together object, ordered []any, err err
 	default:
 		return object{"type": "array", "items": object{}, "minItems": n, "maxItems": n}, ordered, nil
 	}
+}
+
+// component returns a reference to the schema of the type id, which it gets from describe the first time. A name that is taken gets
+// underscores before the suffix. If the name lacks letters of id, the schema has id as its title.
+func (d *describer) component(id, suffix string, describe func() (object, error)) (object, error) {
+	name := d.components[id+suffix]
+	if name == "" {
+		for name = componentName(id); d.schemas[name+suffix] != nil; {
+			name += "_"
+		}
+		name += suffix
+		d.components[id+suffix], d.schemas[name] = name, object{} // ends the recursion if the type contains itself
+		s, err := describe()
+		if err != nil {
+			return nil, err
+		}
+		if strings.ContainsFunc(id, func(r rune) bool { return r > unicode.MaxASCII && unicode.IsLetter(r) }) {
+			s["title"] = id
+		}
+		d.schemas[name] = s
+	}
+	return object{"$ref": "#/components/schemas/" + name}, nil
 }
 
 // componentName returns a type name as a name for an OpenAPI component. It replaces the characters that OpenAPI does

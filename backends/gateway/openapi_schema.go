@@ -121,19 +121,13 @@ func (d *describer) named(t *ir.Type) (object, error) {
 		return s, err
 	}
 	// The suffix distinguishes the schema of values from that of states: values contain only exported fields.
-	name := componentName(id) + ".value"
-	if _, done := d.schemas[name]; !done {
-		d.schemas[name] = nil // ends the recursion if the type contains itself
+	return d.component(id, ".value", func() (object, error) {
 		s, err := describe(u)
-		if err != nil {
-			return nil, err
-		}
-		if d.marshals(t) {
+		if err == nil && d.marshals(t) {
 			s[customKey] = true
 		}
-		d.schemas[name] = s
-	}
-	return object{"$ref": "#/components/schemas/" + name}, nil
+		return s, err
+	})
 }
 
 // marshals reports whether t, or a pointer to it, has a marshaler.

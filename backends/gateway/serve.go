@@ -224,7 +224,7 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	} else if len(t.Webhooks) == 0 && f.webhookSecrets != "" {
 		warnings = append(warnings, "--webhook-secrets has no effect: sfc.yaml declares no webhooks for this program")
 	}
-	openAPI, err := OpenAPI(program)
+	openAPI, err := describeAPI(program, t.Webhooks)
 	if err != nil {
 		return err
 	}

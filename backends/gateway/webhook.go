@@ -164,3 +164,29 @@ func (h *Handler) settled(x *exchange) (settled bool, code string) {
 	}
 	return true, code
 }
+
+// webhook describes the path of a webhook. That of its function must be described already.
+func (d *describer) webhook(hook Webhook) error {
+	text, needed := object{"type": "string"}, webhook.SignatureHeaders(hook.Scheme)
+	var params []object
+	for i, name := range slices.Concat(needed, hook.Headers) {
+		if !slices.ContainsFunc(params, func(p object) bool { return strings.EqualFold(p["name"].(string), name) }) {
+			params = append(params, object{"in": "header", "name": name, "required": i < len(needed), "schema": text})
+		}
+	}
+	content := object{"*/*": object{"schema": object{"type": "string", "format": "binary"}}}
+	if t := d.p.Func(hook.Function).Params[0].Type; t.Kind != ir.ListKind {
+		schema, err := d.schema(t)
+		if err != nil {
+			return err
+		}
+		content = object{"application/json": object{"schema": schema}}
+	}
+	d.add(webhook.Root+hook.Name, "post", object{
+		"operationId": "webhooks." + hook.Name, "summary": "passes an event to " + hook.Function + ", if it is signed by the scheme " + hook.Scheme,
+		"security": []object{}, "parameters": params, "requestBody": object{"required": true, "content": content},
+		"responses": responses(object{"type": "object", "required": []string{"id"}, "properties": object{"id": text, "error": text}}),
+	})
+	d.paths["/v1/"+hook.Function].(object)["post"].(object)["description"] = "It receives a webhook, so a call needs a token whose scope names it."
+	return nil
+}

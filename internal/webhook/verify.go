@@ -73,25 +73,34 @@ func (h Hook) key(secret string) (key []byte, err error) {
 // shifted matches an id to which a forger has moved the time and the start of the body. The signed text would be the same.
 var shifted = regexp.MustCompile(`\.\d{10}(\.|$)`)
 
+// SignatureHeaders returns the headers that a delivery needs. The first has the signatures.
+func SignatureHeaders(scheme string) []string {
+	switch scheme {
+	case Stripe:
+		return []string{"Stripe-Signature"}
+	case GitHub:
+		return []string{"X-Hub-Signature-256"}
+	}
+	return []string{"Webhook-Signature", "Webhook-Id", "Webhook-Timestamp"}
+}
+
 // Verify returns the id of the event in a delivery. It returns an error unless one of the keys has made one of its signatures, at about
 // the time now. The id depends only on what is signed.
 func (h Hook) Verify(keys [][]byte, header http.Header, body []byte, now time.Time) (event string, err error) {
-	var name, stamp, prefix string
+	var stamp, prefix string
 	var signatures []string
-	encode := hex.EncodeToString
+	name, encode := SignatureHeaders(h.Scheme)[0], hex.EncodeToString
 	switch h.Scheme {
 	case Standard:
-		name, event, stamp = "Webhook-Signature", header.Get("Webhook-Id"), header.Get("Webhook-Timestamp")
+		event, stamp = header.Get("Webhook-Id"), header.Get("Webhook-Timestamp")
 		if event == "" || stamp == "" || shifted.MatchString(event) {
 			return "", errors.New("want the headers Webhook-Id, with an id alone, and Webhook-Timestamp")
 		}
 		signatures, prefix, encode = items(header, name, " ", "v1,"), event+"."+stamp+".", base64.StdEncoding.EncodeToString
 	case Stripe:
-		name = "Stripe-Signature"
 		stamp = cmp.Or(items(header, name, ",", "t=")...)
 		signatures, prefix = items(header, name, ",", "v1="), stamp+"."
 	case GitHub:
-		name = "X-Hub-Signature-256"
 		signatures = items(header, name, ",", "sha256=")
 	}
 	valid := false
