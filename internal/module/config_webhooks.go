@@ -4,12 +4,15 @@ package module
 
 import (
 	"cmp"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
+
+	"golang.org/x/mod/module"
 
 	"github.com/stateful-entities/sfc/internal/webhook"
 	"github.com/stateful-entities/sfc/ir"
@@ -44,8 +47,10 @@ func (c *Config) hooks(pkg string) (list []webhook.Hook, err error) {
 func (c *Config) CheckWebhooks(path, dir string) error {
 	for _, pkg := range slices.Sorted(maps.Keys(c.Webhooks)) {
 		rest, inside := strings.CutPrefix(pkg+"/", path+"/")
-		if info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(rest))); !inside || strings.HasSuffix(pkg, "/") || err != nil || !info.IsDir() {
-			return problem(c.Place("webhooks", pkg), "the module has no package %q: want the import path of a program, such as %q", pkg, path)
+		// Under a path that no program has, the functions would be served without signatures.
+		sources, _ := fs.Glob(os.DirFS(filepath.Join(dir, filepath.FromSlash(rest))), "*.go") // the pattern is valid
+		if !inside || module.CheckImportPath(pkg) != nil || len(sources) == 0 {
+			return problem(c.Place("webhooks", pkg), "the module has no package %q: want the import path of a program, as `go list` prints it", pkg)
 		}
 		if _, err := c.hooks(pkg); err != nil {
 			return err

@@ -7,11 +7,14 @@ import (
 	"cmp"
 	"encoding"
 	"encoding/json"
+	"errors"
 	"maps"
 	"net/http"
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/stateful-entities/sfc/runner"
 )
 
 // Arguments returns the arguments of the function as a JSON array. t is the type of its first parameter.
@@ -21,6 +24,9 @@ func (h Hook) Arguments(t reflect.Type, header http.Header, body []byte) ([]byte
 		var text json.RawMessage
 		if err := json.Unmarshal(body, &text); err != nil {
 			return nil, err
+		}
+		if string(text) == "null" {
+			return nil, errors.New("want an object, got null")
 		}
 		args[0] = known(t, text)
 	}
@@ -37,15 +43,20 @@ func (h Hook) Arguments(t reflect.Type, header http.Header, body []byte) ([]byte
 // known returns text without the members that are null or have no field in t. As in encoding/json, a name may differ in case. What does
 // not fit t is left for the decoder to report.
 func known(t reflect.Type, text json.RawMessage) any {
+	if string(text) == "null" {
+		return zero(t)
+	}
 	for seen := map[reflect.Type]bool{}; t.Kind() == reflect.Pointer && !seen[t]; t = t.Elem() {
 		seen[t] = true
 	}
 	var list []json.RawMessage
 	var members map[string]json.RawMessage
 	out := map[string]any{}
-	switch k, p := t.Kind(), reflect.PointerTo(t); {
-	case p.Implements(reflect.TypeFor[json.Unmarshaler]()), p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]()):
+	switch k := t.Kind(); {
+	case unmarshals(t):
 		return text
+	case k == reflect.Interface && t.NumMethod() == 0: // with an escape, the decoder takes the member for data, and not for a type of the program
+		return json.RawMessage(bytes.ReplaceAll(text, []byte(`"$type"`), []byte(`"\u0024type"`)))
 	case (k == reflect.Slice || k == reflect.Array) && json.Unmarshal(text, &list) == nil && list != nil:
 		elements := make([]any, len(list))
 		for i, x := range list {
@@ -73,6 +84,29 @@ func known(t reflect.Type, text json.RawMessage) any {
 		}
 	}
 	return out
+}
+
+func unmarshals(t reflect.Type) bool {
+	p := reflect.PointerTo(t)
+	return p.Implements(reflect.TypeFor[json.Unmarshaler]()) || p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]())
+}
+
+// zero returns what stands for an element that is null. It runs no marshaler of the program.
+func zero(t reflect.Type) any {
+	switch k := t.Kind(); {
+	case unmarshals(t), t.Implements(reflect.TypeFor[runner.Ref]()):
+	case k == reflect.Bool:
+		return false
+	case k >= reflect.Int && k <= reflect.Float64, t == reflect.TypeFor[json.Number]():
+		return 0
+	case k == reflect.String:
+		return ""
+	case k == reflect.Struct:
+		return struct{}{}
+	case k == reflect.Array:
+		return slices.Repeat([]any{zero(t.Elem())}, t.Len())
+	}
+	return nil
 }
 
 // fieldsOf returns the types of the fields of a struct, and of those that it embeds, by their names in JSON.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc/ir"
@@ -70,7 +71,7 @@ func (h Hook) Check() (key string, err error) {
 		return "tolerance", fmt.Errorf("the scheme %q signs no time: delete the tolerance", h.Scheme)
 	}
 	for _, name := range h.Headers {
-		if !headerForm.MatchString(name) {
+		if !headerForm.MatchString(name) || strings.EqualFold(name, "Host") { // package http removes that one
 			return "headers", fmt.Errorf("headers: want names such as X-GitHub-Event, got %q", name)
 		}
 	}

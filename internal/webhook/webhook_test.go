@@ -13,6 +13,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
 // The signatures of event at the time 1700000000 were made by each scheme's Python library: by Webhook.sign of standardwebhooks 1.4.2, with the
@@ -143,4 +146,31 @@ func TestArguments(t *testing.T) {
 	got, err = Hook{}.Arguments(reflect.TypeFor[[]byte](), nil, []byte("\xff\xfe\x00"))
 	require.NoError(t, err)
 	require.Equal(t, `["//4A"]`, string(got))
+}
+
+func TestBodiesAreReadAsByEncodingJSON(t *testing.T) {
+	type body struct {
+		Texts map[string]string
+		Flags []bool
+		Lines []struct{ N int }
+		Pairs [][2]float64
+		Times []time.Time
+		Maybe []*int
+		Data  map[string]any
+	}
+	text := []byte(`{"texts":{"a":null}, "flags":[true, null], "lines":[null], "pairs":[null,[1,null]], "times":[null], "maybe":[null],
+		"data":{"a":{"$type":"int","$value":1}, "b":[{"$value":"\"$type","$type":"Other"}], "c":null}}`)
+	var want, got [1]body
+	require.NoError(t, json.Unmarshal(text, &want[0]))
+	args, err := Hook{}.Arguments(reflect.TypeFor[body](), nil, text)
+	require.NoError(t, err)
+	require.NoError(t, jsonvalue.For(&runner.Program{}).Decode(args, "body", &got))
+	require.Equal(t, want, got)
+	_, err = Hook{}.Arguments(reflect.TypeFor[*body](), nil, []byte(" null\n"))
+	require.ErrorContains(t, err, "want an object")
+}
+
+func TestHostIsNoHeaderOfAFunction(t *testing.T) {
+	_, err := Hook{Name: "pay", Function: "Paid", Scheme: Stripe, Headers: []string{"host"}}.Check()
+	require.ErrorContains(t, err, `got "host"`)
 }
