@@ -65,7 +65,7 @@ func (Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error
 		Target: "beam", Import: "github.com/stateful-entities/sfc/backends/beam/pipeline", Options: options, Stages: engines.BeamStage,
 	})
 	if err == nil && o.Library == "" {
-		addFiles(b, p, o.Target)
+		addFiles(b, p, o.Target, len(o.Webhooks) > 0)
 	}
 	return b, err
 }

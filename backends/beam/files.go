@@ -18,9 +18,9 @@ import (
 var readme string
 
 // addFiles adds the files for a Flink cluster to the generated module b.
-func addFiles(b *backends.Bundle, p *ir.Program, options map[string]string) {
+func addFiles(b *backends.Bundle, p *ir.Program, options map[string]string, webhooks bool) {
 	prefix := topics.Prefix(topics.Deployment(p.ID, options[option.Deployment.Name]))
 	b.Files["flink-conf.yaml"] = []byte(engines.FlinkConf(flink.Configuration()))
-	b.Files["compose.yaml"] = []byte(engines.Compose("beam", prefix, options))
+	b.Files["compose.yaml"] = []byte(engines.Compose("beam", prefix, options, webhooks))
 	b.Files["README.md"] = []byte(strings.NewReplacer("PROGRAM", p.Name, "TOPICS", prefix).Replace(readme))
 }

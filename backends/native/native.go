@@ -56,7 +56,7 @@ func (Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error
 	}
 	b, err := backends.LowerGo(p, o, r)
 	if servers, _ := option.ServersIn(given); err == nil && servers > 0 && o.Library == "" {
-		b.Files["compose.yaml"] = []byte(engines.Compose(r.Target, topics.Prefix(topics.Deployment(p.ID, given[option.LogDeployment.Name])), given))
+		b.Files["compose.yaml"] = []byte(engines.Compose(r.Target, topics.Prefix(topics.Deployment(p.ID, given[option.LogDeployment.Name])), given, len(o.Webhooks) > 0))
 	}
 	return b, err
 }

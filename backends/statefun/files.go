@@ -30,7 +30,7 @@ type cluster struct {
 }
 
 // addFiles adds the files for a Flink cluster to the generated module b: settings, compose.yaml and a README.md.
-func addFiles(b *backends.Bundle, p *ir.Program, options map[string]string) error {
+func addFiles(b *backends.Bundle, p *ir.Program, options map[string]string, webhooks bool) error {
 	var types []string
 	for _, e := range p.Entities {
 		types = append(types, e.Name)
@@ -58,7 +58,7 @@ func addFiles(b *backends.Bundle, p *ir.Program, options map[string]string) erro
 		settings["env.java.opts"] = "-Djava.security.auth.login.config=" + c.JAASPath
 	}
 	b.Files["flink-conf.yaml"] = []byte(module.FlinkConf(settings))
-	b.Files["compose.yaml"] = []byte(engines.Compose("statefun", m.Name, options))
+	b.Files["compose.yaml"] = []byte(engines.Compose("statefun", m.Name, options, webhooks))
 	var text bytes.Buffer
 	if err := readme.Execute(&text, c); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,16 +32,17 @@ var composeOptions = map[string]map[string]string{
 
 type composed struct {
 	Services map[string]struct {
-		Command, Ports []string
-		Secrets        []any
-		Restart        string
+		Command, Ports       []string
+		Secrets              []any
+		Volumes, Environment []string
+		Restart              string
 	}
 	Secrets map[string]struct{ File string }
 }
 
 func compose(t *testing.T, engine, options string) (c composed) {
 	t.Helper()
-	require.NoError(t, yaml.Unmarshal([]byte(Compose(engine, "shop-1a2b3c4d", composeOptions[options])), &c))
+	require.NoError(t, yaml.Unmarshal([]byte(Compose(engine, "shop-1a2b3c4d", composeOptions[options], options == "large")), &c))
 	return c
 }
 
@@ -74,12 +76,22 @@ func TestComposeHasReplicatedServers(t *testing.T) {
 	assert.Len(t, compose(t, "native", "external").Services["server-1"].Secrets, 4)
 }
 
+func TestComposeGivesOnlyServersTheSecretsOfWebhooks(t *testing.T) {
+	for _, engine := range []string{"native", "statefun", "beam"} {
+		for name, s := range compose(t, engine, "large").Services {
+			assert.Equal(t, strings.HasPrefix(name, "server"), slices.Contains(s.Volumes, "./webhook-secrets:/run/webhooks:ro"), name)
+			assert.Equal(t, strings.HasPrefix(name, "server"), slices.Contains(s.Environment, "SFC_WEBHOOK_SECRETS=/run/webhooks"), name)
+		}
+		assert.NotContains(t, Compose(engine, "shop", nil, false), "webhook")
+	}
+}
+
 func TestComposeUsesTheTransactionTimeoutOfItsBrokers(t *testing.T) {
 	const flag = "--transaction-timeout"
-	assert.Contains(t, Compose("statefun", "shop", nil), flag+"=168h")
-	assert.NotContains(t, Compose("statefun", "shop", map[string]string{"transaction-timeout": "1h"}), flag)
-	assert.NotContains(t, Compose("statefun", "shop", composeOptions["external"]), flag)
-	assert.NotContains(t, Compose("beam", "shop", nil), flag)
+	assert.Contains(t, Compose("statefun", "shop", nil, false), flag+"=168h")
+	assert.NotContains(t, Compose("statefun", "shop", map[string]string{"transaction-timeout": "1h"}, false), flag)
+	assert.NotContains(t, Compose("statefun", "shop", composeOptions["external"], false), flag)
+	assert.NotContains(t, Compose("beam", "shop", nil, false), flag)
 }
 
 func TestComposeWithExternalKafka(t *testing.T) {
@@ -119,7 +131,7 @@ func TestComposeConfig(t *testing.T) {
 	for engine, server := range map[string]string{"statefun": "server", "beam": "server", "native": "server-1"} {
 		for name, options := range composeOptions {
 			dir := t.TempDir()
-			require.NoError(t, os.WriteFile(filepath.Join(dir, "compose.yaml"), []byte(Compose(engine, "_My.shop-1a2b3c4d", options)), 0o600))
+			require.NoError(t, os.WriteFile(filepath.Join(dir, "compose.yaml"), []byte(Compose(engine, "_My.shop-1a2b3c4d", options, name == "large")), 0o600))
 			cmd := exec.CommandContext(t.Context(), command[0], append(command[1:], "config", "--format=json")...)
 			var warnings strings.Builder
 			cmd.Dir, cmd.Stderr = dir, &warnings

@@ -58,16 +58,21 @@ func (f *composeFile) addServers(options map[string]string) {
 		name := nameOf(server, i+1)
 		f.flags["advertise"] = "http://" + name + ":8484"
 		f.service(name, "build: {context: ., target: "+server+"}", "stop_grace_period: 30s", "depends_on: ["+brokers+"]")
-		f.list("volumes", name+":"+dataPath)
 		f.volumes = append(f.volumes, name)
-		f.serve(8484 + i)
+		f.serve(8484+i, name+":"+dataPath)
 	}
 }
 
 // serve adds the fields that let the current service serve at a port of the host.
-func (f *composeFile) serve(port int) {
+func (f *composeFile) serve(port int, volumes ...string) {
+	environment := []string{option.Variable(option.Insecure.Name) + "=true"}
+	if f.webhooks {
+		environment = append(environment, option.Variable(option.WebhookSecrets.Name)+"=/run/webhooks")
+		volumes = append(volumes, "./webhook-secrets:/run/webhooks:ro")
+	}
+	f.list("volumes", volumes...)
 	f.list("command", lines("--%s=%s", f.flags)...)
-	f.list("environment", option.Variable(option.Insecure.Name)+"=true")
+	f.list("environment", environment...)
 	f.list("ports", fmt.Sprintf("127.0.0.1:%d:8484", port))
 	f.list("secrets", slices.Sorted(maps.Keys(f.secrets))...)
 }
