@@ -37,6 +37,15 @@ func TestCalled(t *testing.T) {
 			t.Run("erasure", func(t *testing.T) { testErasedCalls(start(t)) })
 			t.Run("internal", func(t *testing.T) { testInternalInDumps(start(t)) })
 			t.Run("tokens", func(t *testing.T) { testTokensOfCalls(t, start) })
+			t.Run("webhooks", func(t *testing.T) {
+				n := startNode(t, exe, append(durable(t, target), webhookSecrets)...)
+				testWebhooks(n, func() {
+					if target != "local" {
+						require.NoError(t, n.Kill())
+						require.NoError(t, n.Restart(t.Context()))
+					}
+				})
+			})
 			t.Run("hasten", func(t *testing.T) { testHasten(callers{jobs{startNode(t, exe, "--data", t.TempDir())}}) })
 			if target != "local" {
 				t.Run("stored", func(t *testing.T) { testStoredCalls(t, start) })
@@ -52,6 +61,16 @@ func TestCalledOnFlink(t *testing.T) {
 		t.Run(target, func(t *testing.T) {
 			c := callers{jobs{startNode(t, b.compile(target, b.root, calledPackage), "--data", t.TempDir(), "--workers=2", "--horizon=10s")}}
 			testForgottenStart(c)
+		})
+	}
+}
+
+func TestWebhooksOnFlink(t *testing.T) {
+	sample.With(t, sample.Engines)
+	b := newBuilder(t)
+	for _, target := range []string{"statefun", "beam"} {
+		t.Run(target, func(t *testing.T) {
+			testWebhooks(startNode(t, b.compile(target, b.root, calledPackage), "--data", t.TempDir(), "--workers=1", webhookSecrets), func() {})
 		})
 	}
 }

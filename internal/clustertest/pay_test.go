@@ -34,6 +34,7 @@ type builder struct {
 	t         testing.TB
 	root, dir string
 	flags     []string // of sfc compile
+	config    string   // what edited appends to sfc.yaml
 }
 
 func newBuilder(t testing.TB) builder {
@@ -41,7 +42,7 @@ func newBuilder(t testing.TB) builder {
 	own, err := module.Find(".")
 	require.NoError(t, err)
 	module.Changed(module.Sources(own.Dir))
-	b := builder{t, own.Dir, t.TempDir(), nil}
+	b := builder{t, own.Dir, t.TempDir(), nil, ""}
 	b.run(own.Dir, "go", "build", "-ldflags=-s -w", "-o", b.dir, "./cmd/sfc")
 	return b
 }
@@ -69,6 +70,11 @@ func (b builder) pay(target string, edits ...string) string { return b.edited("p
 func (b builder) edited(name, target string, edits ...string) string {
 	dir := filepath.Join(b.t.TempDir(), name)
 	require.NoError(b.t, os.CopyFS(dir, os.DirFS("testdata/"+name)))
+	if b.config != "" {
+		text, err := os.ReadFile(filepath.Join(dir, "sfc.yaml"))
+		require.NoError(b.t, err)
+		require.NoError(b.t, os.WriteFile(filepath.Join(dir, "sfc.yaml"), append(text, b.config...), 0o600))
+	}
 	text, err := os.ReadFile(filepath.Join(dir, name+".go"))
 	require.NoError(b.t, err)
 	require.NoError(b.t, os.WriteFile(filepath.Join(dir, name+".go"), []byte(strings.NewReplacer(edits...).Replace(string(text))), 0o600))

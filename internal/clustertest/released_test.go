@@ -31,7 +31,7 @@ func TestReleasesContinue(t *testing.T) {
 		{"a210fe60", map[string]string{"statefun": "--workers=2", "beam": "--workers=2"}},
 	} {
 		t.Run(release.commit, func(t *testing.T) {
-			today, old := newBuilder(t), builder{t, t.TempDir(), t.TempDir(), nil}
+			today, old := newBuilder(t), builder{t, t.TempDir(), t.TempDir(), nil, ""}
 			archive := filepath.Join(old.dir, "release.tar")
 			old.run(today.root, "git", "archive", "--output", archive, release.commit)
 			old.run(old.root, "tar", "-xf", archive)

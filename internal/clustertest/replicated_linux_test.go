@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -65,7 +66,7 @@ func startTrio(t *testing.T, kafka *engines.Spawned, exe string, kinds []string)
 func (r *trio) data(i int) string { return filepath.Join(r.dir, strconv.Itoa(i)) }
 
 func (r *trio) args(i int) []string {
-	return []string{"--replicate", "--kafka=" + r.kafka.Kafka, "--deployment=" + filepath.Base(r.t.Name()), "--snapshot-after=1", "--data=" + r.data(i)}
+	return []string{"--replicate", "--kafka=" + r.kafka.Kafka, "--deployment=" + filepath.Base(r.t.Name()), "--snapshot-after=1", webhookSecrets, "--data=" + r.data(i)}
 }
 
 // groupOf returns the group id of a server within [inOwnNetwork]. No process has such an id.
@@ -215,10 +216,16 @@ func (r *trio) contents(i int) map[string]string {
 
 func TestReplicatedFailover(t *testing.T) {
 	sample.With(t, sample.Engines)
-	exe := newBuilder(t).pay("native", withLists("")...)
+	b, edit := newBuilder(t), withLists("")
+	b.config = "webhooks: {example.com/pay: {/webhooks/now: {function: Receive, scheme: stripe}, /webhooks/later: {function: ReceiveLater, scheme: stripe}}}"
+	text, err := os.ReadFile("testdata/called/webhooks.go")
+	require.NoError(t, err)
+	_, hooks, _ := strings.Cut(string(text), "package called")
+	exe := b.pay("native", edit[0], edit[1]+hooks)
 	r := startTrio(t, spawnBrokers(t, 1), exe, allKinds)
 	s := openShop(t, 400*time.Millisecond, r.nodes...)
-	r.survive("a killed leader", r.killLeader)
+	_, standbys := r.roles()
+	testWebhooks(standbys[0], func() { r.survive("a killed leader", r.killLeader) })
 	r.judgeAll(s)
 }
 
