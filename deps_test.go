@@ -49,6 +49,7 @@ var rules = []rule{
 	{"internal", []string{"", "ir", "internal"}},
 	{"internal/called", []string{"", "runner", "internal/track"}},
 	{"internal/dump", []string{"runner", "internal/api", "internal/stack"}},
+	{"internal/webhook", []string{"ir", "runner", "internal/textfile"}},
 	{"internal/upgrade", []string{"ir", "runner", "internal/stack"}},
 	{"conformance", []string{"", "ir", "runner", "frontend", "backends", "internal", "conformance"}},
 	{"clients", []string{"internal/api"}},
