@@ -242,11 +242,11 @@ func MethodOf(p *Program, t *Type, name string) (*Func, *Type) {
 			return f, FuncType(f)
 		}
 		return nil, nil
-	case base.Kind != NamedKind || p.Entity(base.Name) != nil:
+	case base.Kind != NamedKind:
 		return nil, nil
 	}
 	f := boundMethod(p, d, name, t.Kind == PtrKind)
-	if f == nil || len(f.Params) == 0 {
+	if f == nil || len(f.Params) == 0 || p.Entity(base.Name) != nil { // last, since a lookup that fails is a linear search
 		return nil, nil
 	}
 	ft := FuncType(f)

@@ -51,15 +51,16 @@ const runnerPath = "github.com/stateful-entities/sfc/runner"
 func Generate(p *ir.Program, opts Options) (map[string][]byte, error) {
 	g := &gen{
 		p: p, opts: opts,
-		global:  newNames(nil),
-		files:   map[string]*file{},
-		imports: map[string]string{},
-		types:   map[string]string{},
-		funcs:   map[string]*fun{},
-		varID:   map[string]string{},
-		dyn:     slices.DeleteFunc(ir.DynamicTypes(p), ir.BuiltIn),
-		codecs:  map[string]*codec{},
-		fnTypes: map[string]*fnType{},
+		global:    newNames(nil),
+		files:     map[string]*file{},
+		imports:   map[string]string{},
+		types:     map[string]string{},
+		funcs:     map[string]*fun{},
+		varID:     map[string]string{},
+		receivers: map[string][]*ir.Type{},
+		dyn:       slices.DeleteFunc(ir.DynamicTypes(p), ir.BuiltIn),
+		codecs:    map[string]*codec{},
+		fnTypes:   map[string]*fnType{},
 
 		weighers: map[string]string{},
 		sliced:   map[string]bool{},
@@ -99,6 +100,8 @@ type gen struct {
 	dyn     []*ir.Type         // types that interface values may hold, except those that the runner knows
 	codecs  map[string]*codec  // by type and form
 	fnTypes map[string]*fnType // by func type
+
+	receivers map[string][]*ir.Type // by method name, alone or with an interface; see implementers
 
 	weighers map[string]string // type → function that charges for comparing its strings
 	weighing []string          // lines of these functions

@@ -13,8 +13,9 @@ import (
 
 // findOverlaps adds to g.inner, g.fields, g.sliced and g.alike what is possible within each state, and within a process.
 func (g *gen) findOverlaps() {
+	dynamic := ir.DynamicTypes(g.p)
 	for _, e := range g.p.Entities {
-		g.noteOverlaps(g.typesIn(ir.NamedType(e.Name)))
+		g.noteOverlaps(g.typesIn(dynamic, ir.NamedType(e.Name)))
 	}
 	var variables []*ir.Type
 	waits := g.waits()
@@ -32,12 +33,11 @@ func (g *gen) findOverlaps() {
 			variables = append(variables, l.Type)
 		}
 	}
-	g.noteOverlaps(g.typesIn(variables...))
+	g.noteOverlaps(g.typesIn(dynamic, variables...))
 }
 
-// typesIn returns the given types, and those of all values that they can lead to.
-func (g *gen) typesIn(next ...*ir.Type) (all []*ir.Type) {
-	dynamic := ir.DynamicTypes(g.p)
+// typesIn returns the given types, and those of all values that they can lead to. dynamic is the result of ir.DynamicTypes.
+func (g *gen) typesIn(dynamic []*ir.Type, next ...*ir.Type) (all []*ir.Type) {
 	for seen := map[string]bool{}; len(next) > 0; next = next[1:] {
 		t := next[0]
 		if t == nil || seen[t.String()] {
@@ -49,12 +49,15 @@ func (g *gen) typesIn(next ...*ir.Type) (all []*ir.Type) {
 		for _, f := range fields {
 			next = append(next, f.Type)
 		}
-		if ir.IsInterface(g.p, t) {
-			next = append(next, slices.DeleteFunc(slices.Clone(dynamic), func(d *ir.Type) bool { return !ir.Implements(g.p, d, t) })...)
+		if sigs, ok := ir.Sigs(g.p, t); ok {
+			noEntity := len(sigs) > 0 && !slices.ContainsFunc(g.implementers(t, sigs[0].Name), isReference) // which is much faster to find out
+			next = append(next, slices.DeleteFunc(slices.Clone(dynamic), func(d *ir.Type) bool { return noEntity && isReference(d) || !ir.Implements(g.p, d, t) })...)
 		}
 	}
 	return all
 }
+
+func isReference(t *ir.Type) bool { return t.Kind == ir.RefKind }
 
 // noteOverlaps records how values of the given types may point into each other.
 func (g *gen) noteOverlaps(types []*ir.Type) {

@@ -407,8 +407,14 @@ func (g *gen) writeMethods(f *file, d *ir.TypeDef) {
 
 // implementers returns the program's types that implement iface and have the method with the given name.
 func (g *gen) implementers(iface *ir.Type, name string) []*ir.Type {
-	return slices.DeleteFunc(ir.ConcreteTypes(g.p), func(t *ir.Type) bool {
-		f, _ := ir.MethodOf(g.p, t, name)
-		return f == nil || g.underlying(iface).Kind != ir.Host && !ir.Implements(g.p, t, iface)
-	})
+	if _, ok := g.receivers[name]; !ok {
+		g.receivers[name] = slices.DeleteFunc(ir.ConcreteTypes(g.p), func(t *ir.Type) bool { f, _ := ir.MethodOf(g.p, t, name); return f == nil })
+	}
+	key := name + " " + iface.String()
+	if _, ok := g.receivers[key]; !ok {
+		g.receivers[key] = slices.Clone(slices.DeleteFunc(slices.Clone(g.receivers[name]), func(t *ir.Type) bool {
+			return g.underlying(iface).Kind != ir.Host && !ir.Implements(g.p, t, iface)
+		}))
+	}
+	return slices.Clone(g.receivers[key])
 }
