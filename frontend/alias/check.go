@@ -37,7 +37,7 @@ func (f *facts) check() []Finding {
 			out = append(out, g)
 		}
 	}
-	return slices.Concat(out, f.identity(), f.constants(), f.stateCaps(), f.keys(), f.raised())
+	return slices.Concat(out, f.identity(), f.constants(), f.stateCaps(), f.keys(), f.raised(), f.drafts())
 }
 
 // crossing returns a finding if the program could observe that a call to another entity passes a copy, and not the
