@@ -67,6 +67,26 @@ func (l *links) addTypes(p *ir.Program) {
 	}
 }
 
+// goTypeArguments is like goType for the list between the brackets of an instance's name. The result has brackets, unless the list is empty.
+func goTypeArguments(p *ir.Program, list string) (string, bool) {
+	if list == "" {
+		return "", true
+	}
+	t, err := ir.ParseType("func(" + list + ")")
+	if err != nil {
+		return "", false
+	}
+	var texts []string
+	for _, arg := range t.Params {
+		text, ok := goType(p, arg)
+		if !ok {
+			return "", false
+		}
+		texts = append(texts, text)
+	}
+	return "[" + strings.Join(texts, ", ") + "]", true
+}
+
 // goType returns a type in the form of ir.Func.Link. It returns false if the type, or a part, is not exported by another package than that of p.
 func goType(p *ir.Program, t *ir.Type) (text string, ok bool) {
 	if t.Elem != nil {
@@ -84,10 +104,17 @@ func goType(p *ir.Program, t *ir.Type) (text string, ok bool) {
 		return "map[" + key + "]" + text, ok && known
 	case ir.NamedKind:
 		d := p.Type(t.Name)
+		if d == nil {
+			return "", false
+		}
 		name := cmp.Or(d.Local, d.Name)
+		name, args, _ := strings.Cut(name, "[")
 		name = name[strings.IndexByte(name, '.')+1:]
+		if args, ok = goTypeArguments(p, strings.TrimSuffix(args, "]")); !ok {
+			return "", false
+		}
 		_, _, visible := ir.Linked(p, &ir.Var{Outside: d.Package + "." + name})
-		return fmt.Sprintf("%q.%s", d.Package, name), visible && d.Package != "" && token.IsIdentifier(name) && !strings.HasPrefix(d.Name, "sfc.") &&
+		return fmt.Sprintf("%q.%s%s", d.Package, name, args), visible && d.Package != "" && token.IsIdentifier(name) && !strings.HasPrefix(d.Name, "sfc.") &&
 			!strings.Contains(d.Name, "@") && p.Entity(d.Name) == nil
 	case ir.Bool, ir.Int, ir.Uint, ir.String, ir.Any, ir.Error:
 		return t.String(), true

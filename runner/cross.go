@@ -384,18 +384,16 @@ func (c *copier) withText(err error) error {
 	for _, e := range wrapped(err) {
 		inner = append(inner, c.error(e))
 	}
-	if same := c.matched(err); same != nil && len(inner) == 1 {
+	_, joined := err.(interface{ Unwrap() []error })
+	if same := c.matched(err); same != nil && len(inner) == 1 && !joined {
 		inner[0] = newWrap(typeWraps, inner[0].Error(), append(same, inner[0]))
-	} else if same != nil {
+	} else if same != nil || joined {
 		return newWrap(typeWraps, err.Error(), append(inner, same...)) // errors.Unwrap does not show them
 	}
-	switch len(inner) {
-	case 0:
+	if inner == nil {
 		return errors.New(err.Error())
-	case 1:
-		return newWrap(typeWrap, err.Error(), inner[0])
 	}
-	return newWrap(typeWraps, err.Error(), inner)
+	return newWrap(typeWrap, err.Error(), inner[0])
 }
 
 // matched returns what corresponds to the error variables that only the method Is of err matches. An error without that method must wrap them.
@@ -406,7 +404,15 @@ func (c *copier) matched(err error) (same []error) {
 	}
 	for _, variables := range []map[string]error{c.errs, hostSentinels} {
 		for _, name := range slices.Sorted(maps.Keys(variables)) {
-			if v, ours := variables[name], c.program.tables().named[name]; v != nil && ours != nil && x.Is(v) && !errors.Is(errors.Join(wrapped(err)...), v) {
+			v := variables[name]
+			if v == nil || !x.Is(v) || errors.Is(errors.Join(wrapped(err)...), v) {
+				continue
+			}
+			ours := c.program.tables().named[name]
+			if ours == nil && reflect.TypeOf(v).Kind() != reflect.Pointer { // a constant
+				ours = c.typed(v)
+			}
+			if ours != nil {
 				same = append(same, ours)
 			}
 		}

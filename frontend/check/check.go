@@ -107,6 +107,8 @@ type Checker struct {
 	boxedOutside    map[*packages.Package][]types.Type     // results of boxedIn
 	assertions      []assertion                            // result of errorAssertions
 	written         map[types.Object]bool                  // the fields that the program assigns to; computed by unsetKey
+	askedOutside    []types.Type                           // for which outside functions test the errors that the program passes
+	usesAs          bool                                   // the program calls errors.As or AsType
 	usedOutside     map[*types.Var]bool                    // see UsedOutside
 	initial         map[*body]bool                         // bodies that initialisation runs
 	shown           map[*ast.CallExpr][]*source.Entity     // see ShownEntities

@@ -23,6 +23,10 @@ import (
 func (c *Checker) checkLibrary(b *body) {
 	info := b.info()
 	ast.PreorderStack(b.node, nil, func(n ast.Node, above []ast.Node) bool {
+		if outside.UsesHeaderAsMap(info, n) {
+			c.refuse("SF1302", b, n, "uses an http.Header as a map", "programs only have its methods Get and Values").
+				WithHelp("convert it to or from `map[string][]string`")
+		}
 		switch n := n.(type) {
 		case *ast.ImportSpec:
 			return false

@@ -42,6 +42,7 @@ func (c *Checker) checkOutside(b *body, id *ast.Ident, above []ast.Node) {
 		return
 	}
 	c.checkFilled(b, call)
+	c.checkPassedErrors(b, call)
 	c.checkNetworkErrors(b, c.OutsideFunc(b.info(), call.Fun))
 	c.checkErrorArrives(b, call, parent(around(call, above)))
 	sig := b.info().TypeOf(call.Fun).Underlying().(*types.Signature)
@@ -146,7 +147,12 @@ func (c *Checker) checkFilled(b *body, call *ast.CallExpr) {
 		if u, ok := place.(*ast.UnaryExpr); ok && u.Op == token.AND {
 			place, address = ast.Unparen(u.X), true
 		}
-		if source.RootVar(b.info(), place) != nil && c.loses(o, i, b.info().TypeOf(x), address) {
+		if source.RootVar(b.info(), place) == nil {
+			x = c.addressIn(b.info(), o, i, x)
+		} else if !c.loses(o, i, b.info().TypeOf(x), address) {
+			x = nil
+		}
+		if x != nil {
 			c.refuse("SF1603", b, x, "passes "+types.ExprString(x)+" out of the program", "what is written there would be lost, because the function gets a copy").
 				WithHelp("let the function return the value").
 				WithHelp("or accept the copy: put `//sfc:copy` on this line")
@@ -177,14 +183,14 @@ func (c *Checker) filledParams(o types.Object) map[int]bool {
 	set := func(place, value ast.Expr) {
 		if id, ok := place.(*ast.Ident); ok {
 			if v, ok := info.ObjectOf(id).(*types.Var); ok {
-				if i, ok := param[source.RootVar(info, value)]; ok {
+				if i, ok := param[rootOf(info, value)]; ok {
 					param[v] = i
 				}
 			}
 		}
 	}
 	fills := func(place ast.Expr) {
-		if i, ok := param[source.RootVar(info, place)]; ok {
+		if i, ok := param[rootOf(info, place)]; ok {
 			filled[i] = true
 		}
 	}
@@ -194,6 +200,17 @@ func (c *Checker) filledParams(o types.Object) map[int]bool {
 			set(n.Value, n.X)
 		case *ast.AssignStmt:
 			source.EachAssigned(n, set)
+			if assert, ok := n.Rhs[0].(*ast.TypeAssertExpr); ok {
+				set(n.Lhs[0], assert)
+			}
+		case *ast.TypeSwitchStmt:
+			if assign, ok := n.Assign.(*ast.AssignStmt); ok {
+				for _, clause := range n.Body.List {
+					if i, ok := param[rootOf(info, assign.Rhs[0])]; ok {
+						param[info.Implicits[clause].(*types.Var)] = i
+					}
+				}
+			}
 		case *ast.CallExpr:
 			for _, x := range c.writtenArgs(info, n) {
 				fills(x)
@@ -207,6 +224,24 @@ func (c *Checker) filledParams(o types.Object) map[int]bool {
 		}
 	})
 	return filled
+}
+
+// rootOf is like source.RootVar, but also looks through type assertions.
+func rootOf(info *types.Info, place ast.Expr) *types.Var {
+	if v := source.RootVar(info, place); v != nil || place == nil {
+		return v
+	}
+	switch x := ast.Unparen(place).(type) {
+	case *ast.TypeAssertExpr:
+		return rootOf(info, x.X)
+	case *ast.SelectorExpr:
+		return rootOf(info, x.X)
+	case *ast.IndexExpr:
+		return rootOf(info, x.X)
+	case *ast.StarExpr:
+		return rootOf(info, x.X)
+	}
+	return nil
 }
 
 // codeOf returns the body of the function o, or of the function that the variable o is declared with, and the names of its parameters. The
@@ -294,7 +329,7 @@ func (c *Checker) writtenArgs(info *types.Info, call *ast.CallExpr) (written []a
 	}
 	for i, x := range args {
 		reads := !c.ours(fn.Pkg()) && readers.MatchString(fn.Name()) // into its arguments
-		if (writes[i] || reads) && (isReference(info, x) || isShared(info, x)) {
+		if (writes[i] || reads) && (isReference(info, x) || isAny(info.TypeOf(x)) || isShared(info, x)) {
 			written = append(written, x)
 		}
 	}

@@ -59,13 +59,19 @@ func (c *Checker) boxedIn(p *packages.Package) []types.Type {
 	add := func(t types.Type) {
 		isOpen := source.FindPart(t, func(t types.Type) (found, inside bool) { _, found = t.(*types.TypeParam); return found, true }) != nil
 		if foreign && source.FindPart(t, func(t types.Type) (found, inside bool) {
-			return types.NewMethodSet(types.NewPointer(t)).Len() > 0, true
+			_, isStruct := t.Underlying().(*types.Struct)
+			return isStruct && types.NewMethodSet(types.NewPointer(t)).Len() > 0, true
 		}) != nil {
-			return // all methods of an SDK's types would have to be entity code
+			return // all methods of an SDK's structs would have to be entity code
 		}
 		if !isOpen && c.staysInside(t) == nil && !types.AssignableTo(t, types.Universe.Lookup("error").Type()) &&
 			!slices.ContainsFunc(list, func(known types.Type) bool { return types.Identical(known, t) }) {
 			list = append(list, t)
+		}
+	}
+	for _, o := range p.TypesInfo.Uses {
+		if fn, ok := o.(*types.Func); ok && fn.Name() == "UseNumber" && fn.Pkg().Path() == "encoding/json" {
+			add(fn.Pkg().Scope().Lookup("Number").Type())
 		}
 	}
 	for _, imported := range p.Types.Imports() {

@@ -9,6 +9,7 @@ import (
 	"go/ast"
 	"go/types"
 	"slices"
+	"strings"
 
 	"golang.org/x/tools/go/packages"
 	"golang.org/x/tools/go/types/typeutil"
@@ -22,7 +23,8 @@ type assertion struct {
 	at   ast.Node
 }
 
-// errorAssertions returns those of the program that an error with only a text, and what it wraps, may answer differently.
+// errorAssertions returns those of the program that an error with only a text, and what it wraps, may answer differently. It also sets
+// c.askedOutside and c.usesAs.
 func (c *Checker) errorAssertions() []assertion {
 	if c.assertions != nil {
 		return c.assertions
@@ -34,6 +36,11 @@ func (c *Checker) errorAssertions() []assertion {
 		}
 		for _, file := range p.Syntax {
 			ast.PreorderStack(file, nil, func(n ast.Node, above []ast.Node) bool {
+				if id, ok := n.(*ast.Ident); ok && c.OutsideFunc(p.TypesInfo, id) != nil {
+					c.askedOutside = append(c.askedOutside, c.askedBy(p.TypesInfo.Uses[id], map[types.Object]bool{})...)
+				} else if fn, ok := p.TypesInfo.Uses[id].(*types.Func); ok && strings.HasPrefix(fn.FullName(), "errors.As") {
+					c.usesAs = true
+				}
 				for _, t := range assertedTypes(p.TypesInfo, n, above) {
 					if face, ok := t.Underlying().(*types.Interface); ok && !onlyHas(face, "Error", "Unwrap") {
 						c.assertions = append(c.assertions, assertion{face, n})
@@ -98,12 +105,61 @@ func (c *Checker) errorTypes(o types.Object) (list []types.Type) {
 
 // assertedErrors returns the error types that o may return, and that pass an assertion of the program.
 func (c *Checker) assertedErrors(o types.Object) []types.Type {
-	if isStandard(o.Pkg().Path()) && !c.ours(o.Pkg()) || len(c.errorAssertions()) == 0 {
+	if isStandard(o.Pkg().Path()) && !c.ours(o.Pkg()) {
 		return nil
 	}
 	return slices.DeleteFunc(c.errorTypes(o), func(t types.Type) bool {
-		return !slices.ContainsFunc(c.errorAssertions(), func(a assertion) bool { return types.Implements(t, a.face) })
+		if slices.ContainsFunc(c.errorAssertions(), func(a assertion) bool { return types.Implements(t, a.face) }) {
+			return false
+		}
+		passed := slices.ContainsFunc(c.askedOutside, func(asked types.Type) bool { return types.AssignableTo(t, asked) }) && c.keepsType(t)
+		return !passed && (!c.usesAs || types.NewMethodSet(t).Lookup(nil, "As") == nil || c.cannotCross(t, true) != nil)
 	})
+}
+
+// keepsType reports whether an error of type t can keep it on its way into the program and out again.
+func (c *Checker) keepsType(t types.Type) bool {
+	n := source.Deref(t).(*types.Named).Obj()
+	return n.Exported() && slices.Contains(c.Outside, n.Pkg().Path()) && c.cannotCross(t, true) == nil
+}
+
+// askedBy returns the types for which the outside function o may test an error that it gets, as a function IsNotFound does. It follows the calls that
+// pass errors on.
+func (c *Checker) askedBy(o types.Object, seen map[types.Object]bool) (list []types.Type) {
+	if m := c.Clients[o]; m != nil {
+		o = m.Func.Origin()
+	}
+	sig := o.Type().Underlying().(*types.Signature)
+	code, _, info := c.codeOf(o)
+	if seen[o] || code == nil || !slices.ContainsFunc(slices.Collect(sig.Params().Variables()), func(v *types.Var) bool { return isError(v.Type()) }) {
+		return nil
+	}
+	seen[o] = true
+	ast.PreorderStack(code, nil, func(n ast.Node, above []ast.Node) bool {
+		if call, ok := n.(*ast.CallExpr); ok && typeutil.StaticCallee(info, call) != nil {
+			list = append(list, c.askedBy(typeutil.StaticCallee(info, call).Origin(), seen)...)
+		}
+		list = append(list, assertedTypes(info, n, above)...)
+		return true
+	})
+	return slices.DeleteFunc(list, func(t types.Type) bool {
+		face, ok := t.Underlying().(*types.Interface)
+		return ok && onlyHas(face, "Error", "Unwrap")
+	})
+}
+
+// checkPassedErrors warns if an outside call in the body b tests an error for a type that the program cannot give back.
+func (c *Checker) checkPassedErrors(b *body, call *ast.CallExpr) {
+	o := c.OutsideFunc(b.info(), call.Fun)
+	for _, asked := range c.askedBy(o, map[types.Object]bool{}) {
+		for _, t := range c.errorTypes(o) {
+			if types.AssignableTo(t, asked) && !c.keepsType(t) {
+				c.refuse("SF1608", b, call, "calls "+types.ExprString(call.Fun), "it tests for "+c.typeName(t)+", and an error loses that type in the program").
+					WithHelp("test the error in the outside function that gets it first, and return an exported error").AsWarning()
+				return
+			}
+		}
+	}
 }
 
 // checkNetworkErrors warns of assertions that the errors of package net would pass, if these can arrive from o: after its last attempt, or inside a

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/diag"
@@ -303,6 +304,10 @@ func (s *shown) look(t types.Type, depth int, path string) {
 	}
 	if p, ok := t.(*types.TypeParam); ok {
 		s.instance(p, depth, path)
+		return
+	}
+	if outside.IsResponse(t) { // Go would show its other fields, too
+		s.address, s.path = "an http.Response", path
 		return
 	}
 	if kind := source.StandIn(t); kind != "" && s.verb != 'T' && (kind != "Mutex" || s.verb != jsonVerb) {

@@ -126,6 +126,11 @@ func (c *Checker) seesChanges(b *body, v *types.Var) bool {
 	}
 	switch v.Type().Underlying().(type) {
 	case *types.Pointer, *types.Slice, *types.Map:
+		for _, m := range c.Clients {
+			if m.Var == v && b.fn == nil {
+				return true
+			}
+		}
 		return b.fn == nil && b.pkg.Types != v.Pkg() && !slices.Contains(c.Outside, b.pkg.PkgPath)
 	}
 	return false

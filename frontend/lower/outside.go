@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -89,7 +90,13 @@ func (f *fn) linkOutside(o types.Object, targs []types.Type, at ast.Node) (name,
 			texts = append(texts, strings.ReplaceAll(f.typ(t, at).String(), " ", "_"))
 		}
 		name += "[" + strings.Join(texts, ",") + "]"
-		link, err = outside.Instance(o, targs)
+		inInterface := slices.ContainsFunc(variables(o.Type().(*types.Signature).Results()), func(v *types.Var) bool {
+			return source.FindPart(v.Type(), func(t types.Type) (found, inside bool) {
+				_, found = t.(*types.Interface)
+				return found, !types.IsInterface(t)
+			}) != nil
+		})
+		link, err = outside.Instance(o, targs, inInterface)
 	}
 	if err != nil {
 		f.report("SF1603", at, "export it from a package that can be imported", "a server cannot link with %s: %v", name, err)

@@ -48,6 +48,8 @@ func (k *copier) function(f *ir.Func) string {
 	switch {
 	case isLibrary(f) && !isPart(f) && k.out.Func(kept.Name) == nil && !k.isTaken(kept.Name): // engines and stored calls know some by name
 		name = kept.Name
+	case strings.HasSuffix(f.Link, "]") && !k.isTaken(kept.Name): // an instance of a generic outside function, whose name is in stored calls
+		name = kept.Name
 	case !shared || isLibrary(f) || k.becameProcessCode(f) && !isMissing(f):
 	case (k.lasting || k.old.started[f]) && f.Outside == "" && !isMissing(f): // a transaction that is all of a process is its code
 		k.want("func", kept.Name)

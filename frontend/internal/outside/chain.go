@@ -110,7 +110,7 @@ func (c *Code) isClient(v *types.Var) bool {
 	return c.ownerOf(v, nil) != nil
 }
 
-// heldBy returns the type of v. If that is an interface of the program, it returns the type of the initializer.
+// heldBy returns the type of v. If that is an interface of the program, it returns the type of the first value that v gets.
 func (c *Code) heldBy(v *types.Var) types.Type {
 	for _, p := range c.Packages {
 		if p.Types != v.Pkg() || !types.IsInterface(v.Type()) || c.listed(v.Type()) != nil {
@@ -119,6 +119,16 @@ func (c *Code) heldBy(v *types.Var) types.Type {
 		for _, i := range p.TypesInfo.InitOrder {
 			if len(i.Lhs) == 1 && i.Lhs[0] == v {
 				return p.TypesInfo.TypeOf(i.Rhs)
+			}
+		}
+		for _, file := range p.Syntax {
+			for n := range ast.Preorder(file) {
+				if set, ok := n.(*ast.AssignStmt); ok && packageLevel(p.TypesInfo, set.Lhs[0]) == v {
+					if results, ok := p.TypesInfo.TypeOf(set.Rhs[0]).(*types.Tuple); ok {
+						return results.At(0).Type()
+					}
+					return p.TypesInfo.TypeOf(set.Rhs[0])
+				}
 			}
 		}
 	}

@@ -67,6 +67,7 @@ func (ms Methods) Declare(m *Method) *types.Func {
 // A mover decides which calls must run outside.
 type mover struct {
 	*Code
+	moved    Methods
 	declared code
 	refused  func(ast.Node) bool
 	name     func(types.Object) string
@@ -76,7 +77,7 @@ type mover struct {
 // the type information of the packages. refused reports whether a node contains the position of an error, and name returns the name of a client or
 // an outside function in the program. Move reports whether it has replaced a call.
 func (ms Methods) Move(c *Code, refused func(ast.Node) bool, name func(types.Object) string) (moved bool) {
-	x := mover{c, declarations(c.Packages), refused, name}
+	x := mover{c, ms, declarations(c.Packages), refused, name}
 	for _, p := range c.Packages {
 		if slices.Contains(c.Outside, p.PkgPath) {
 			continue
@@ -84,7 +85,7 @@ func (ms Methods) Move(c *Code, refused func(ast.Node) bool, name func(types.Obj
 		for _, file := range p.Syntax {
 			ast.PreorderStack(file, nil, func(n ast.Node, above []ast.Node) bool {
 				if call, ok := n.(*ast.CallExpr); ok && slices.ContainsFunc(above, runsLate) {
-					if m := x.method(p.TypesInfo, call); m != nil {
+					if m := x.method(p.TypesInfo, call, above[len(above)-1]); m != nil {
 						ms.replace(p.TypesInfo, call, m)
 						moved = true
 					}
@@ -103,16 +104,22 @@ func runsLate(n ast.Node) bool {
 	return literal || declared && (d.Recv != nil || d.Name.Name != "init")
 }
 
-// method returns what must stand for call, or nil.
-func (x mover) method(info *types.Info, call *ast.CallExpr) (m *Method) {
+// method returns what must stand for call, or nil. up is the node around it.
+func (x mover) method(info *types.Info, call *ast.CallExpr, up ast.Node) (m *Method) {
 	fn, ok := typeutil.Callee(info, call).(*types.Func)
 	root, path := Chain(info, call.Fun)
 	if !ok || x.Owner(info, call.Fun) == nil {
 		return nil
 	}
 	v, isVar := root.(*types.Var)
+	needed := []types.Object{root, fn}
+	if isVar && types.IsInterface(v.Type()) { // a value in an interface has all its methods
+		for sel := range types.NewMethodSet(x.heldBy(v)).Methods() {
+			needed = append(needed, sel.Obj())
+		}
+	}
 	compound := slices.ContainsFunc(call.Args, func(e ast.Expr) bool { return x.hasSetting(info, e) })
-	if isVar && x.declared[v] == nil || !compound && !x.refused(call.Fun) && (path == nil || !x.declared.reaches(x.refused, root, fn)) {
+	if isVar && x.declared[v] == nil || !compound && !x.refused(call.Fun) && (path == nil || !x.declared.reaches(x.refused, needed...)) {
 		return nil
 	}
 	if isVar {
@@ -127,7 +134,9 @@ func (x mover) method(info *types.Info, call *ast.CallExpr) (m *Method) {
 		compound = compound || !x.Copies(p.Type()) && (i > 0 || !isContext(p.Type()))
 	}
 	if compound {
-		return cmp.Or(x.compound(info, call), m) // the check of m says what cannot be copied
+		_, started := up.(*ast.GoStmt)
+		_, deferred := up.(*ast.DeferStmt)
+		return cmp.Or(x.compound(info, call, started || deferred), m) // the check of m says what cannot be copied
 	}
 	return m
 }

@@ -31,9 +31,10 @@ type Compound struct {
 
 // An Operand is a part of a compound call that the program evaluates.
 type Operand struct {
-	In   []Argument // those that contain it, outermost first
-	expr ast.Expr
-	typ  types.Type
+	In     []Argument // those that contain it, outermost first
+	Nested bool       // it is no whole argument of the last call, so that it gets there in a field or a closure
+	expr   ast.Expr
+	typ    types.Type
 }
 
 // An Argument is an argument of a function or method. A receiver has the index 0.
@@ -52,18 +53,22 @@ type composer struct {
 	info    *types.Info
 	context ast.Expr
 	in      []Argument
+	delayed bool // by a go or defer statement
+	last    *ast.CallExpr
+	acted   bool // an inner call may have had an effect; see effects.go
+	early   bool // an option has read variables earlier than in Go
 	failed  bool
 }
 
 // compound returns the method that stands for call, or nil if call has a part that can neither be stored nor be made outside.
-func (x mover) compound(info *types.Info, call *ast.CallExpr) *Method {
+func (x mover) compound(info *types.Info, call *ast.CallExpr, delayed bool) *Method {
 	root, path := Chain(info, call.Fun)
 	fn, _ := typeutil.Callee(info, call).(*types.Func)
 	owner := x.Owner(info, call.Fun)
 	if owner == nil || fn == nil {
 		return nil
 	}
-	w := &composer{mover: x, info: info}
+	w := &composer{mover: x, info: info, delayed: delayed, last: call}
 	body := w.call(call)
 	var names, results []string
 	for i, o := range w.Params {
@@ -77,7 +82,7 @@ func (x mover) compound(info *types.Info, call *ast.CallExpr) *Method {
 	for v := range returns.Variables() {
 		results = append(results, w.spell(v.Type()))
 	}
-	if w.failed {
+	if w.failed || delayed && (w.acted || w.early) {
 		return nil
 	}
 	if results != nil {
@@ -130,6 +135,9 @@ func (w *composer) spell(t types.Type) string {
 
 // value returns the text for e, which is assigned to the type want.
 func (w *composer) value(e ast.Expr, want types.Type) string {
+	if c, ok := packageLevel(w.info, e).(*types.Const); ok && w.listed(c.Type()) == c.Pkg() && !isImportable(named(c.Type())) { // no parameter can have its type
+		return fmt.Sprintf("%q.%s", c.Pkg().Path(), c.Name())
+	}
 	switch t := w.info.TypeOf(e); {
 	case isContext(want):
 		if w.context = cmp.Or(w.context, e); !isContext(t) || !w.isInert(e, nil) || types.ExprString(e) != types.ExprString(w.context) { // it is evaluated first, and once
@@ -143,10 +151,15 @@ func (w *composer) value(e ast.Expr, want types.Type) string {
 		return "nil"
 	case w.Copies(t) && w.listed(t) != nil: // data in an interface of its own package
 		want = t
+	case t.String() == "*bytes.Buffer" && want.String() != "io.Reader": // it could write to the program's bytes
+		return w.fail()
 	default:
 		return w.made(e)
 	}
-	w.Params = append(w.Params, Operand{slices.Clone(w.in), e, want})
+	if w.acted && w.waitsIn(w.info, e) || w.early && !w.isInert(e, nil) {
+		return w.fail()
+	}
+	w.Params = append(w.Params, Operand{slices.Clone(w.in), !slices.Contains(w.last.Args, e), e, want})
 	return fmt.Sprint("a", len(w.Params)-1)
 }
 
@@ -220,6 +233,7 @@ func (w *composer) call(e *ast.CallExpr) string {
 	if e.Ellipsis.IsValid() {
 		args[len(args)-1] += "..."
 	}
+	w.acted = w.acted || e != w.last && !w.isQuiet(w.info, e, 0)
 	return fun + "(" + strings.Join(args, ", ") + ")"
 }
 
@@ -286,6 +300,7 @@ func (w *composer) option(e *ast.FuncLit) string {
 		if id, _ := x.(*ast.Ident); w.info.Uses[id] != param {
 			return w.fail()
 		}
+		w.early = w.early || w.info.Types[set.Rhs[0]].Value == nil
 		body = append(body, "o"+path+" = "+w.value(set.Rhs[0], w.info.TypeOf(set.Lhs[0])))
 	}
 	return fmt.Sprintf("func(o %s) { %s }", w.spell(param.Type()), strings.Join(body, "; "))
@@ -304,7 +319,7 @@ func (w *composer) isInert(e ast.Expr, v *types.Var) bool {
 				return false
 			}
 		case *ast.CallExpr:
-			if fn := typeutil.StaticCallee(w.info, n); !w.info.Types[n.Fun].IsType() && (fn == nil || fn.Pkg().Path() != "context") {
+			if !w.isQuiet(w.info, n, 0) {
 				return false
 			}
 		}

@@ -37,8 +37,13 @@ func variable(v *types.Var) (string, error) {
 }
 
 // Instance returns the expression for an instance of a generic function. The error says why a server cannot link with it.
-func Instance(fn types.Object, args []types.Type) (string, error) {
-	list, err := spellAll(args, 0)
+// If exact is set, no type is replaced by its underlying type.
+func Instance(fn types.Object, args []types.Type, exact bool) (string, error) {
+	depth := 0
+	if exact {
+		depth = maxDepth
+	}
+	list, err := spellAll(args, depth)
 	return fmt.Sprintf("%q.%s[%s]", fn.Pkg().Path(), fn.Name(), list), err
 }
 
@@ -68,6 +73,9 @@ func spell(t types.Type, depth int) (text string, err error) {
 			text, err = spell(t, depth)
 		}
 		return text
+	}
+	if a, ok := t.(*types.Alias); ok && a.Obj().Exported() && a.TypeArgs().Len() == 0 && strings.Contains(types.Unalias(a).String(), "/internal") {
+		return fmt.Sprintf("%q.%s", a.Obj().Pkg().Path(), a.Obj().Name()), nil // only the alias can be imported
 	}
 	switch t := types.Unalias(t).(type) {
 	case *types.Pointer:
@@ -129,8 +137,11 @@ func spellNamed(t *types.Named, depth int) (string, error) {
 	case o.Pkg() == nil:
 		return o.Name(), nil
 	case !isImportable(t) && (t.NumMethods() > 0 || depth == maxDepth):
-		return "", fmt.Errorf("the type %s has methods or is recursive, and no other package can name it", o.Name())
+		return "", fmt.Errorf("the type %s has methods, is recursive or may come back in an interface, and no other package can name it", o.Name())
 	case !isImportable(t):
+		if _, ok := t.Underlying().(*types.Struct); !ok && depth == 0 { // a type switch would take it for its underlying type
+			return "", fmt.Errorf("no other package can name the type %s", o.Name())
+		}
 		return spell(t.Underlying(), depth+1)
 	case t.TypeArgs().Len() == 0:
 		return fmt.Sprintf("%q.%s", o.Pkg().Path(), o.Name()), nil

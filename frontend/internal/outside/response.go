@@ -2,7 +2,10 @@
 
 package outside
 
-import "go/types"
+import (
+	"go/ast"
+	"go/types"
+)
 
 // responseFields is the number of its first fields that are plain data: Status, StatusCode, Proto, ProtoMajor, ProtoMinor and Header.
 const responseFields = 6
@@ -11,6 +14,25 @@ const responseFields = 6
 func IsResponse(t types.Type) bool {
 	n, ok := t.(*types.Named)
 	return ok && n.Obj().Name() == "Response" && n.Obj().Pkg().Path() == "net/http"
+}
+
+// UsesHeaderAsMap reports whether n is a literal, an index expression, a loop or a call of a builtin function whose map is an http.Header.
+func UsesHeaderAsMap(info *types.Info, n ast.Node) bool {
+	var x ast.Expr
+	switch n := n.(type) {
+	case *ast.CompositeLit:
+		x = n
+	case *ast.IndexExpr:
+		x = n.X
+	case *ast.RangeStmt:
+		x = n.X
+	case *ast.CallExpr:
+		if info.Types[n.Fun].IsBuiltin() && len(n.Args) > 0 {
+			x = n.Args[0]
+		}
+	}
+	t := named(info.TypeOf(x))
+	return t != nil && t.Obj().Name() == "Header" && t.Obj().Pkg().Path() == "net/http"
 }
 
 // IsOmitted reports whether v is a field of http.Response that programs do not have.
