@@ -155,7 +155,7 @@ func (c *Checker) checkPassedErrors(b *body, call *ast.CallExpr) {
 		for _, t := range c.errorTypes(o) {
 			if types.AssignableTo(t, asked) && !c.keepsType(t) {
 				c.refuse("SF1608", b, call, "calls "+types.ExprString(call.Fun), "it tests for "+c.typeName(t)+", and an error loses that type in the program").
-					WithHelp("test the error in the outside function that gets it first, and return an exported error").AsWarning()
+					WithHelp("test the error in the outside function that gets it first, and return an exported error").Warning = true
 				return
 			}
 		}
@@ -170,7 +170,7 @@ func (c *Checker) checkNetworkErrors(b *body, o types.Object) {
 		if onlyHas(a.face, "Error", "Unwrap", "Timeout", "Temporary") && (c.Bounded != nil && c.Bounded(o.Pkg().Path(), o.Name()) || slices.ContainsFunc(c.errorTypes(o), wraps)) {
 			c.note("SF1608", a.at, "this does not match the network errors of package "+o.Pkg().Name(), "only their text, and what they wrap, enter the program", b).
 				WithHelp("to recognize a timeout, use `errors.Is(err, context.DeadlineExceeded)`").
-				WithHelp("or let the package return an error type of its own").AsWarning()
+				WithHelp("or let the package return an error type of its own").Warning = true
 		}
 	}
 }
