@@ -293,8 +293,7 @@ func TestCaseThatDoesNotCompileFailsAlone(t *testing.T) {
 
 // TestOutsideCases runs the cases with outside packages on local. TestGeneratedProgramsEqualPlainGo only checks their results in plain Go.
 func TestOutsideCases(t *testing.T) {
-	sample.Builds(t)
-	sample.NotForRaces(t, "the programs are other processes")
+	sample.Slow(t, "it links a server")
 	target := NewProcess(local.Backend{})
 	defer func() { require.NoError(t, target.Close()) }()
 	var results []Result
