@@ -130,6 +130,7 @@ need_python() {
 need_test_tools() {
   need npm npm
   need curl curl
+  need gcc gcc # for the race detector
   need pgrep procps
   need openssl openssl
   PATH=$PATH:/usr/sbin # where Debian installs nginx

@@ -85,7 +85,7 @@ func (t *Thread) move(n int, size uintptr) {
 	}
 }
 
-// Room returns s unchanged. Generated code calls it before it appends n elements to s. Room charges for the memory that
+// Room returns s, or its copy from [Writable]. Generated code calls it before it appends n elements to s. Room charges for the memory that
 // append will allocate, and for copying the n elements if they are many.
 func Room[S ~[]E, E any](t *Thread, s S, n int) S {
 	if n > 1 {
@@ -97,6 +97,8 @@ func Room[S ~[]E, E any](t *Thread, s S, n int) S {
 			grown = c + c/4 + 192
 		}
 		t.Charge(int64(max(grown, len(s)+n)) * int64(reflect.TypeFor[E]().Size()))
+	} else if n > 0 && frozen.Load() != nil {
+		return Writable(t, s)
 	}
 	return s
 }

@@ -90,7 +90,7 @@ func Extend[S ~[]T, T any](t *Thread, all *S, l **List[T], items ...T) {
 	t.move(len(items), size)
 	t.Charge(2 * int64(len(items)) * int64(size))
 	if *l == nil {
-		*all = append(*all, items...)
+		*all = append(Writable(t, *all), items...)
 		return
 	}
 	(*l).reserve(items)

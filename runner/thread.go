@@ -30,6 +30,7 @@ type Thread struct {
 	callback    bool                   // runs outside of a request; see Callback
 	called      bool                   // runs a method that the standard library called; see Called
 	sparse      map[unsafe.Pointer]int // maps that were large, with the number of entries they had; see NoteDeletion
+	thawed      map[thawedKey]any      // its copies of the arrays of package variables; see Writable
 
 	mode     mode
 	process  *waitingProcess // inProcess
@@ -100,7 +101,7 @@ func (t *Thread) end() {
 	t.entities.forget()
 	t.out, t.watch, t.trace = Event{}, watched{}, nil
 	t.stopped, t.panicked, t.handed, t.stopping = nil, nil, nil, false
-	t.sparse, t.started, t.process = nil, nil, nil
+	t.sparse, t.thawed, t.started, t.process = nil, nil, nil, nil
 	t.stepMark, t.byteMark, t.metering = 0, 0, metering{}
 }
 

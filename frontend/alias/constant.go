@@ -4,6 +4,7 @@
 package alias
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -21,12 +22,26 @@ func (f *facts) constants() []Finding {
 			continue
 		}
 		for _, w := range in.events {
-			if v := holders[w.o]; v != "" && !w.behindLength {
+			if v := cmp.Or(holders[w.o], w.hostVariable()); v != "" && !w.behindLength { // runner.Writable diverts the appends
 				out = append(out, Finding{Kind: Constant, At: in.place(w.at), What: v, Chain: in.chain(), State: f.state.has(w.o) && f.inEntity(w.o)})
 			}
 		}
 	}
 	return out
+}
+
+// handedOut has the types of which library functions return shared values, as Time.Location does, each with a variable that holds such a value.
+var handedOut = map[string]string{"go:time.Location": "time.UTC", "go:hash/crc32.Table": "hash/crc32.IEEETable"}
+
+// hostVariable returns the variable of the library whose memory w may change, or "".
+func (w *event) hostVariable() string {
+	switch {
+	case w.effect == 'W' || w.effect == 'b': // these count for all that an argument reaches, such as a location beside a decoded field
+		return ""
+	case w.at.kind == opStore && w.path == "" && w.o.typ != nil && w.o.madeBy != nil && w.o.madeBy.kind == opExtern:
+		return handedOut[w.o.typ.Name]
+	}
+	return w.o.hostVar
 }
 
 // variables returns a map from objects to the names of package variables that refer to them, directly or through other

@@ -334,6 +334,9 @@ func (a *analysis) load(in *instance, dst *value, from *set, sub string, t *ir.T
 				a.giveHidden(p.part(sub + l.path)) // a value that the library or a request has made
 			}
 			a.put(in, dst, l.path, fromMemory(p.o.at(p.path+sub+l.path)))
+			if p.o.hostVar != "" && a.types.shape(l.typ) != hostShape {
+				a.put(in, dst, l.path, fromMemory(one(pointer{o: p.o})))
+			}
 			if p.path+sub != "" && a.types.shape(p.o.typ) == hostShape { // a field of a library type: anything in the object
 				for q := range p.o.at("").all() {
 					if kind := a.types.hiddenKind(l.typ); kind != "" && q.o.class.hidden == "" {
@@ -404,6 +407,9 @@ func (a *analysis) step(in *instance, o *op) {
 		n := a.object(globalKey+o.name, global, o.typ)
 		n.box = a.types.shape(o.typ) == ifaceShape
 		n.opaque, n.init = n.box, true
+		if !n.box {
+			n.hostVar = o.name[len("go:"):]
+		}
 		a.put(in, o.dst, "", one(pointer{o: n}))
 	case opPhi:
 		for _, x := range o.args {

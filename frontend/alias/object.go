@@ -55,6 +55,8 @@ type object struct {
 	bodies []*instance // of the function of a goroutine: the instances that run it
 	hidden string      // the kind of hidden memory that it is, or ""; see hidden.go
 	owner  *object     // of hidden memory: the object that has it first, or nil
+
+	hostVar string // the variable of the library, such as unicode.Scripts, for all of whose memory the object stands
 }
 
 // A memory tells what pointers to an object refer to if the type of its contents is that of a list or map.

@@ -4,6 +4,7 @@ package alias
 
 import (
 	"fmt"
+	"reflect"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -383,8 +384,16 @@ func (b *builder) slice(e *ir.Slice) *value {
 		return nil
 	}
 	o := &op{kind: opSlice, args: []*value{v}, whole: e.Max != nil, extends: mayExtend(e)}
-	o.short = e.Hi != nil && e.Max == nil
+	o.short = e.Hi != nil && (e.Max == nil || leavesRoom(e))
 	return b.result(b.emit(o), b.a.typeOf(b.f.fn, e))
+}
+
+// leavesRoom reports whether a full slice expression shows that it cuts a list below the new capacity, as s[:1:2] and s[:n:cap(s)] do.
+func leavesRoom(e *ir.Slice) bool {
+	_, fixed := e.Hi.(*ir.Lit)
+	_, all := e.Max.(*ir.Cap)
+	_, uncut := e.Hi.(*ir.Len)
+	return (fixed || all && !uncut) && !reflect.DeepEqual(e.Hi, e.Max)
 }
 
 func (b *builder) convert(e *ir.Convert) *value {

@@ -101,6 +101,12 @@ func (w *body) externCall(in *ir.CallExtern, x *ir.Extern, args []string, steps,
 			hosted[i] = "t.Entropy(" + hosted[i] + ")"
 		}
 	}
+	effects, _ := ir.ParseEffects(x.Effects, len(x.Params)) // the verifier has refused invalid effects
+	for _, e := range effects {
+		if e.Kind == 's' {
+			hosted[e.Arg] = w.writable(x.Params[e.Arg], hosted[e.Arg])
+		}
+	}
 	if x.Variadic && len(hosted) > 0 {
 		hosted[len(hosted)-1] += "..."
 	}
@@ -133,6 +139,11 @@ func (w *body) externCall(in *ir.CallExtern, x *ir.Extern, args []string, steps,
 	w.charge(in.At, "t.Spend", steps.ofResult(temps[0], args))
 	w.charge(in.At, "t.Charge", bytes.ofResult(temps[0], args))
 	w.stmt(in.At, strings.Join(left, ", ")+" = "+strings.Join(carry, ", "), "}")
+}
+
+// writable returns the text of a list of type t, as an argument to which the library may append.
+func (w *body) writable(t *ir.Type, list string) string {
+	return fmt.Sprintf("%s[%s](t, %s)", w.runner("Writable"), w.goType(w.out, t), list)
 }
 
 // toGeneric is like toHost for an argument of x. If x is generic, and a type argument is a func type, x takes values of this type as they are. It

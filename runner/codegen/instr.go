@@ -371,6 +371,9 @@ func (w *body) callInterface(b *ir.Block, j int, in *ir.CallInterface) {
 				args[i] = w.toHost(w.typeOf(w.fn, a), args[i])
 			}
 		}
+		if bytes := ir.ListType(ir.Basic(ir.U8)); m != nil && len(m.Params) > 0 && len(m.Results) > 0 && m.Params[0].Equal(bytes) && m.Results[0].Equal(bytes) {
+			args[0] = w.writable(bytes, args[0]) // all methods of the library that append have this form, such as Sum and AppendText
+		}
 		if name == "ReadFrom" && len(in.Args) == 1 && w.typeOf(w.fn, in.Args[0]).String() == "io.Reader" {
 			args[0] = fmt.Sprintf("%s(t, %s)", w.runner("Metered"), args[0])
 		}

@@ -27,6 +27,7 @@ func (g *gen) writeProgram() {
 	if g.p.Init != "" {
 		f.linef("%s(runner.Callback())", g.funcs[g.p.Init].id)
 	}
+	g.writeFreeze(f)
 	g.findOverlaps()
 	g.joinAlike()
 	for i, e := range g.p.Entities {
@@ -58,6 +59,18 @@ func (g *gen) writeProgram() {
 	}
 	g.writeFuncs(f, funcs)
 	f.linef("\nvar %s = []*runner.DynType{\n%s\n}", dyn, strings.Join(dynTypes, "\n"))
+}
+
+// writeFreeze writes the call that protects the package variables from appends.
+func (g *gen) writeFreeze(f *file) {
+	if len(g.p.Vars) == 0 {
+		return
+	}
+	f.lines("runner.Freeze(")
+	for _, v := range g.p.Vars {
+		f.linef("&%s,", g.varID[v.Name])
+	}
+	f.lines(")")
 }
 
 // writeVariables writes Program.Sentinels and Program.Variables.

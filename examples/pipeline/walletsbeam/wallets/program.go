@@ -14,6 +14,9 @@ func Program() *runner.Program { return program() }
 
 var program = sync.OnceValue(func() *runner.Program {
 	init_2(runner.Callback())
+	runner.Freeze(
+		&ErrFunds,
+	)
 	t_Wallet = runner.EntityType{
 		Name:   "Wallet",
 		ID:     0,

@@ -1,0 +1,59 @@
+// This file runs the language cases concurrently under the race detector.
+
+package conformance
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/backends/local"
+	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// crowded is the backend local, whose servers run each request several times at once; see testdata/crowd.
+type crowded struct{ local.Backend }
+
+func (c crowded) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error) {
+	b, err := c.Backend.Lower(p, o)
+	if err == nil && o.Library != "" {
+		file := soleGoFile(b.Files)
+		edit := strings.NewReplacer("import (", "import (\n\""+module.Path+"/conformance/testdata/crowd\"", "func Target(", "func alone(")
+		b.Files[file] = []byte(edit.Replace(string(b.Files[file])) + "\nfunc Target() gateway.Target { return crowd.Of(alone) }\n")
+	}
+	return b, err
+}
+
+// TestCasesHaveNoRaces leaves out the cases with outside packages, whose variables the deployments would share.
+func TestCasesHaveNoRaces(t *testing.T) {
+	sample.NotForRaces(t, "it builds its own server with the race detector")
+	sample.Slow(t, "it links a server")
+	all, err := Cases()
+	require.NoError(t, err)
+	all = slices.DeleteFunc(all, func(c *Case) bool { return outsideOf(c.Name) != nil })
+	chosen := map[string]bool{casePrefix + "values/package_appends": true}
+	for _, c := range sample.Of(t, all, 4) {
+		chosen[casePrefix+c.Name] = true
+	}
+	reports := t.TempDir()
+	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -race")
+	t.Setenv("GORACE", "atexit_sleep_ms=0 log_path="+filepath.Join(reports, "race"))
+	target := NewProcess(crowded{})
+	defer func() { require.NoError(t, target.Close()) }()
+	report := Run(t, target, Options{Only: func(x Test) bool { return chosen[x.Name] }})
+	files, err := os.ReadDir(reports)
+	require.NoError(t, err)
+	for _, f := range files {
+		text, err := os.ReadFile(filepath.Join(reports, f.Name()))
+		require.NoError(t, err)
+		t.Errorf("%s", text)
+	}
+	require.Equal(t, len(chosen), report.Extended.Passed)
+}
