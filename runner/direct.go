@@ -28,7 +28,7 @@ type Call struct {
 	NilReference bool
 	// ChaosBytes is the number of bytes after whose encoding [Chaos] goes on like [Direct]. 0 means that it never does.
 	ChaosBytes int64
-	// Track, if not nil, receives the steps of a process. If Answer is set too, it also receives an error that the process returns.
+	// Track, if not nil, receives the steps of a process and the entities that it touches. If Answer is set too, it also receives an error that the process returns.
 	Track *track.Track
 
 	within *Thread       // the process that makes the request, if arguments and results belong to its memory; they are not copied then
@@ -59,6 +59,11 @@ func runDirect(p *Program, w Store, l Limits, c Call, m mode) Outcome {
 	t.run()
 	if c.within != nil {
 		c.within.handed = t.handed
+	}
+	if c.Track != nil {
+		for _, x := range t.entities.order {
+			touch(c.Track, x.ty, x.key)
+		}
 	}
 	t.trace.endAll(true) // of requests that were stopped
 	out := t.outcome(&c)

@@ -213,6 +213,7 @@ func (t *Thread) callInProcess(f Frame) Op {
 		}
 		t.noteWait()
 	case fn.Waits:
+		t.noteOperands(f)
 		t.Ret = nil
 		t.push(f, fn, nil, nil, false)
 	default:
@@ -235,6 +236,7 @@ func (t *Thread) transact(c Call) {
 		t.beginRequest(&c)
 		return
 	}
+	c.Track = p.turn.Call.Track
 	out := runDirect(t.prog, p.store, t.limits, c, directly)
 	effects := out.Err == nil && (out.changed || len(out.Started) > 0)
 	p.changed = p.changed || effects

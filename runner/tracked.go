@@ -3,6 +3,7 @@
 package runner
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 
@@ -40,6 +41,26 @@ func (t *Thread) noteWait() {
 		}
 	}
 	t.note(s)
+}
+
+// touch adds an entity to a track. It leaves out the internal ones, which nobody can ask for.
+func touch(to *track.Track, ty *EntityType, key string) {
+	if !ty.Internal && key != "" {
+		to.Touch(ty.Name, key)
+	}
+}
+
+// noteOperands notes the entities that a function which waits has as its receiver and arguments. It may wait before any transaction touches them.
+func (t *Thread) noteOperands(f Frame) {
+	to := t.process.turn.Call.Track
+	if to == nil || f.Func().File == "" {
+		return
+	}
+	for _, x := range f.Args() {
+		if ref, ok := x.(Ref); ok && reflect.TypeOf(x).Elem().Kind() == reflect.String { // not a struct that embeds a reference
+			touch(to, ref.EntityType(), ref.RefKey())
+		}
+	}
 }
 
 // noteStart notes that the frames of the process start another one. That is no split point, so only Go's stack has its line.

@@ -18,7 +18,7 @@ import (
 
 // processFilters has the flags, with their parameters in the HTTP API.
 var processFilters = []struct{ flag, parameter, usage string }{
-	{"entity", "entity", "only processes with this `Type/key`, or any entity of this Type, as receiver or argument"},
+	{"entity", "entity", "only processes that have received or touched this `Type/key`, or any entity of this Type"},
 	{"function", "function", "only processes of the function with this `name`, or of a literal in it"},
 	{"state", "state", "only processes in this `state`: running, retrying, waiting, failed or ended"},
 	{"older-than", "olderThan", "only processes that were started at least this `time` ago"},

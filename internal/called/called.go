@@ -64,7 +64,7 @@ func Answer(t *track.Track, encode func(runner.Frame) (json.RawMessage, *sfc.Err
 		if fail != nil {
 			return fail
 		}
-		t.Returned = &track.Response{Result: result}
+		t.Returned = &track.Response{Result: result, Labels: InResults(f).Record(t)}
 		return nil
 	}
 }

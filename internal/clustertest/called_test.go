@@ -35,6 +35,8 @@ func TestCalled(t *testing.T) {
 			t.Run("dumps", func(t *testing.T) { testDumps(start(t)) })
 			t.Run("horizon", func(t *testing.T) { testHorizonOfCalls(start(t, "--horizon=1h")) })
 			t.Run("erasure", func(t *testing.T) { testErasedCalls(start(t)) })
+			t.Run("touched", func(t *testing.T) { testTouched(start(t, "--process-history=false")) })
+			t.Run("appends", func(t *testing.T) { testAppendsToVariables(start(t)) })
 			t.Run("internal", func(t *testing.T) { testInternalInDumps(start(t)) })
 			t.Run("tokens", func(t *testing.T) { testTokensOfCalls(t, start) })
 			t.Run("webhooks", func(t *testing.T) {

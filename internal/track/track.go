@@ -17,7 +17,7 @@ import (
 // Accepted is the recorded result of a request for a function with the directive //sfc:process. Gateways replace it by the response of the process.
 const Accepted = `{"$process":"started"}`
 
-// A Track is stored with a process, as JSON. Its slices are never changed in place, so a copy of the struct is independent.
+// A Track is stored with a process, as JSON. Its slices and maps are never changed in place, so a copy of the struct is independent.
 type Track struct {
 	Started int64  `json:",omitempty"` // in nanoseconds since 1970; 0 for a process of an earlier release
 	Request string `json:",omitempty"` // the id of the request that has started it
@@ -30,6 +30,9 @@ type Track struct {
 
 	On      bool   `json:",omitempty"` // whether steps are recorded; the scheduler sets it for each turn
 	History []byte `json:",omitempty"` // see history.go
+
+	Touched map[string]keySet `json:"Touched v1,omitempty"` // by entity type, even if On is not set; see touched.go
+	Labels  []string          `json:",omitempty"`           // of its arguments, once it has ended; see called.Mentions
 
 	Ended   int64 `json:",omitempty"` // like Started; 0 while the process lives
 	Dropped bool  `json:",omitempty"`
@@ -44,6 +47,7 @@ type Track struct {
 // A Response is what the callers of a process get.
 type Response struct {
 	Result []byte     `json:",omitempty"` // JSON
+	Labels []string   `json:",omitempty"` // of Result; see called.Mentions
 	Err    *sfc.Error `json:",omitempty"`
 }
 

@@ -49,7 +49,7 @@ func (p *Process) Abandon(program *runner.Program, restart bool, now time.Time) 
 			after.Abandoned = &Process{Abandoned: own}
 		}
 	} else if !restart {
-		return after.ended(now)
+		return after.ended(program, now)
 	}
 	return &after
 }

@@ -8,7 +8,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"iter"
 	"math"
 	"reflect"
 	"slices"
@@ -16,8 +15,10 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/called"
 	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
 // An Erasure says what [Eraser.Erase] has removed.
@@ -51,12 +52,11 @@ func (r *Remains) Exists() *sfc.Error {
 func (r *Remains) AddRecord(program *runner.Program, entity string, resp Response, f *runner.Func, arguments []byte) {
 	found := entity == r.Entity || slices.Contains(resp.Changed, r.Entity) || resp.Err != nil && resp.Err.Entity == r.Entity
 	if !found && f != nil {
-		frame, err := program.DecodeFrame(f, arguments)
-		s := search{entity: r.Entity}
-		if ty, key, _ := strings.Cut(r.Entity, "/"); resp.Err != nil && f.Creates != nil && f.Creates.Name == ty {
-			s.key = key
+		if frame, err := program.DecodeFrame(f, arguments); err == nil {
+			ty, key, _ := strings.Cut(r.Entity, "/")
+			m := called.InArguments(frame)
+			found = m.HasEntity(r.Entity) || resp.Err != nil && f.Creates != nil && f.Creates.Name == ty && m.HasString(key)
 		}
-		found = err == nil && s.inFrame(frame)
 	}
 	if found {
 		r.Requests = append(r.Requests, resp.ID)
@@ -64,31 +64,88 @@ func (r *Remains) AddRecord(program *runner.Program, entity string, resp Respons
 }
 
 // AddProcess adds p to Processes if it belongs to the entity and has had no effect. A process that has had one may be half-way through
-// a payment, so an operator must decide. It is added to Kept, as is every other process whose arguments or history have the entity or its key.
+// a payment, so an operator must decide. It is added to Kept, as is every other process that has touched the entity, or names it.
 // Such a process that has ended is added to Requests.
 func (r *Remains) AddProcess(program *runner.Program, p *Process) {
-	_, key, _ := strings.Cut(r.Entity, "/")
 	request, unreadable := p.Request(program, p.Due)
 	owned := unreadable == nil && cmp.Or(request.receiver(), request.owner()) == r.Entity
-	if p.Track.HasEnded() {
-		named := unreadable != nil && p.Key == key || unreadable == nil && (&search{entity: r.Entity, key: key}).inFrame(request.Frame)
-		if owned || named || r.isIn(&p.Track) || hasText(p.Arguments, key, unreadable != nil) {
+	concerned := owned || r.isIn(&p.Track) || r.isInArguments(program, p, request.Frame) || r.isInResult(program, p)
+	switch {
+	case p.Track.HasEnded():
+		if concerned {
 			r.Requests = append(r.Requests, track.RecordID(p.ID, p.Track))
 		}
-		return
-	}
-	switch {
 	case owned && (p.Stack == nil || p.Idle), unreadable == nil && request.timerOwner() == r.Entity:
 		r.Processes = append(r.Processes, p.ID)
-	case owned, unreadable != nil, r.isIn(&p.Track), p.Failure != nil && p.Failure.Entity == r.Entity, (&search{entity: r.Entity, key: key}).inFrame(request.Frame):
+	case concerned, unreadable != nil, p.Failure != nil && p.Failure.Entity == r.Entity:
 		r.Kept = append(r.Kept, p.ID)
 	}
 }
 
-// isIn reports whether the history or the response of a process names the entity.
-func (r *Remains) isIn(t *track.Track) bool {
+// isInArguments reports whether the arguments of p have a reference to the entity, or its key as a string. frame has them, or is nil if the program
+// cannot decode them.
+func (r *Remains) isInArguments(program *runner.Program, p *Process, frame runner.Frame) bool {
+	ty, key, _ := strings.Cut(r.Entity, "/")
+	if slices.Contains(p.Track.Labels, key) { // if that is a reference to the entity, the track has it
+		return false
+	}
+	if frame == nil {
+		isOfOther := func(other *runner.EntityType) bool {
+			return other.Name != ty && strings.HasPrefix(p.Function, other.Name+".")
+		}
+		return p.Key == key && !slices.ContainsFunc(program.Types, isOfOther) || hasText(p.Arguments, key, true)
+	}
+	m := called.InArguments(frame)
+	mayBeLost := p.Track.HasEnded() && !m.HasLabel(key) // in a field that the program no longer has
+	return m.HasEntity(r.Entity) || m.HasString(key) || mayBeLost && hasText(p.Arguments, key, false)
+}
+
+// isInResult is like isInArguments for the result of p.
+func (r *Remains) isInResult(program *runner.Program, p *Process) bool {
 	_, key, _ := strings.Cut(r.Entity, "/")
-	if x := t.Response; x != nil && (hasString(x.Result, key) || x.Err != nil && x.Err.Entity == r.Entity) {
+	x := p.Track.Response
+	if x == nil || !hasString(x.Result, key) {
+		return false
+	}
+	if x.Labels != nil {
+		return !slices.Contains(x.Labels, key)
+	}
+	frame := decodeResult(program, program.Func(p.Function), x.Result) // earlier releases have recorded no labels
+	if frame == nil {
+		return true
+	}
+	m := called.InResults(frame)
+	return m.HasEntity(r.Entity) || !m.HasLabel(key)
+}
+
+// decodeResult is the inverse of [Result]. It returns nil if f is nil, or the text does not fit its results.
+func decodeResult(program *runner.Program, f *runner.Func, text []byte) runner.Frame {
+	if f == nil {
+		return nil
+	}
+	frame := f.New()
+	results, texts := frame.Results(), []json.RawMessage{text}
+	if f.HasError {
+		results = results[:len(results)-1]
+	}
+	if len(results) != 1 {
+		texts = nil
+		if json.Unmarshal(text, &texts) != nil || len(texts) != len(results) {
+			return nil
+		}
+	}
+	codec := jsonvalue.For(program)
+	for i, into := range results {
+		if codec.Decode(texts[i], "result", into) != nil {
+			return nil
+		}
+	}
+	return frame
+}
+
+// isIn reports whether a process has touched the entity, or names it in its history or its error.
+func (r *Remains) isIn(t *track.Track) bool {
+	if x := t.Response; t.HasTouched(r.Entity) || x != nil && x.Err != nil && x.Err.Entity == r.Entity {
 		return true
 	}
 	steps, _ := t.Steps()
@@ -175,65 +232,6 @@ func (r *Request) timerOwner() (owner string) {
 		}
 	}
 	return owner
-}
-
-// A search looks for an entity in values.
-type search struct {
-	entity string          // Type/key
-	key    string          // unless empty, a string with this text counts, too
-	seen   map[[3]any]bool // pointers, slices and maps
-}
-
-func (s *search) inFrame(f runner.Frame) bool { return s.in(reflect.ValueOf(f.Args())) }
-
-// in reports whether the entity can be reached from v.
-func (s *search) in(v reflect.Value) bool {
-	var parts iter.Seq2[reflect.Value, reflect.Value]
-	switch v.Kind() {
-	case reflect.String:
-		if ref, ok := reflect.Zero(v.Type()).Interface().(runner.Ref); ok {
-			return ref.EntityType().Name+"/"+v.String() == s.entity
-		}
-		return s.key != "" && v.String() == s.key
-	case reflect.Interface:
-		return s.in(v.Elem())
-	case reflect.Pointer:
-		return s.isNew(v, 0) && s.in(v.Elem())
-	case reflect.Struct:
-		for i := range v.NumField() {
-			if s.in(v.Field(i)) {
-				return true
-			}
-		}
-	case reflect.Slice, reflect.Array:
-		if v.Type().Elem().Kind() > reflect.Complex128 && (v.Kind() == reflect.Array || s.isNew(v, v.Len())) {
-			parts = v.Seq2()
-		}
-	case reflect.Map:
-		if s.isNew(v, 0) {
-			parts = v.Seq2()
-		}
-	default:
-	}
-	if parts != nil {
-		for key, value := range parts {
-			if s.in(key) || s.in(value) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// isNew reports whether the pointer, slice or map v is visited for the first time.
-func (s *search) isNew(v reflect.Value, length int) bool {
-	if s.seen == nil {
-		s.seen = map[[3]any]bool{}
-	}
-	key := [...]any{v.Type(), v.UnsafePointer(), length}
-	seen := s.seen[key]
-	s.seen[key] = true
-	return !seen
 }
 
 // withStarters returns ids after the requests that have called the ended processes among them. The record of such a request has the same arguments

@@ -68,3 +68,47 @@ func TestErasureFindsTheKeyInAResult(t *testing.T) {
 		require.Equal(t, c.want, erases(c.key, p, nil), "%s in %s", c.key, c.result)
 	}
 }
+
+type (
+	userKey  string
+	orderKey string
+)
+
+func (userKey) EntityType() *runner.EntityType  { return &runner.EntityType{Name: "User"} }
+func (k userKey) RefKey() string                { return string(k) }
+func (orderKey) EntityType() *runner.EntityType { return &runner.EntityType{Name: "Order"} }
+func (k orderKey) RefKey() string               { return string(k) }
+
+func TestErasureTellsTypesInArguments(t *testing.T) {
+	p := Process{Arguments: []byte("\x81\x6242")}
+	require.True(t, erases("42", p, []any{new(userKey("42"))}))
+	require.False(t, erases("42", p, []any{new(orderKey("42"))}))
+	require.True(t, erases("42", p, []any{new(orderKey("42")), new("42")}))
+
+	p.Track.Labels = []string{"42"}
+	require.False(t, erases("42", p, nil), "the function is gone")
+	p.Track.Touch("User", "42")
+	require.True(t, erases("42", p, nil))
+}
+
+// receiptFrame has one result.
+type receiptFrame struct {
+	skippedFrame
+	receipt struct {
+		User  userKey
+		Order orderKey `json:"order"`
+		Notes map[string]string
+	}
+}
+
+func (f *receiptFrame) Results() []any { return []any{&f.receipt} }
+
+func TestErasureTellsTypesInResultsWithoutLabels(t *testing.T) {
+	program := &runner.Program{Funcs: []*runner.Func{{Name: "F", New: func() runner.Frame { return &receiptFrame{} }}}}
+	result := &track.Response{Result: []byte(`{"User":"u","order":"o","Notes":{"k":"v"}}`)}
+	for key, want := range map[string]int{"u": 1, "k": 1, "v": 1, "o": 0, "order": 0, "Notes": 0} {
+		r := Remains{Entity: "User/" + key}
+		r.AddProcess(program, &Process{Function: "F", Arguments: []byte("\x80"), Track: track.Track{Ended: 1, Response: result}})
+		require.Len(t, r.Requests, want, key)
+	}
+}

@@ -94,7 +94,7 @@ func (p *Process) EndTurn(program *runner.Program, end runner.TurnEnd, effects b
 		}
 	}
 	if after.noteTurn(end, p.Calls, now); ends {
-		return after.ended(now)
+		return after.ended(program, now)
 	}
 	return &after
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/called"
 	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -73,13 +74,16 @@ func (p *Process) noteDropped() {
 }
 
 // ended returns what remains of p when it ends at the time now. That is nil unless it has a caller or a history.
-func (p *Process) ended(now time.Time) *Process {
+func (p *Process) ended(program *runner.Program, now time.Time) *Process {
 	t, own := p.Track, p.own()
 	if t.Called == "" && (!t.On || t.History == nil) {
 		return nil
 	}
 	if t.Ended = now.UnixNano(); t.Called != "" && t.Response == nil { // its entity was deleted before it had an effect
 		t.Response = &track.Response{Err: cmp.Or(p.Failure, Errorf("Aborted", "the process has ended without a result"))}
+	}
+	if r, unreadable := own.Request(program, now); unreadable == nil { // no upgrade keeps the arguments of an ended process readable
+		t.Labels = called.InArguments(r.Frame).Record(&t)
 	}
 	return &Process{ID: p.ID, Due: now, Function: own.Function, Key: own.Key, Arguments: own.Arguments, Caller: p.Caller, Track: t}
 }

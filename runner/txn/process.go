@@ -266,6 +266,7 @@ func (s *step) proceed(x message) error {
 // decideLeg decides the transaction of a leg that has ended. p is the process during the turn.
 func (s *step) decideLeg(x message, p *execution.Process, leg runner.Leg) error {
 	running := s.cell.process.turn
+	touched := s.touch(p, x.held)
 	changed := leg.Commit && slices.ContainsFunc(x.held, func(h hold) bool { return h.changed })
 	if end := leg.End; end != nil && (changed || leg.Ahead == nil || running.legs >= runner.MaxTurn) {
 		if end.Failure != nil {
@@ -286,7 +287,7 @@ func (s *step) decideLeg(x message, p *execution.Process, leg runner.Leg) error 
 	if t.parts > 1 {
 		s.emit(s.part(t, nil, false))
 	}
-	if running.ahead = leg.Ahead; len(p.Track.Pending) > 0 {
+	if running.ahead = leg.Ahead; touched || len(p.Track.Pending) > 0 {
 		p.Track.Commit(x.now())
 		if running.during, err = json.Marshal(p); err != nil {
 			return err
@@ -302,6 +303,7 @@ func (s *step) stopLeg(x message, why sfc.Error) error {
 	if err != nil {
 		return err
 	}
+	s.touch(p, x.held)
 	why = *bounded(&why)
 	why.Method, why.Message = cmp.Or(why.Method, p.Function), why.Message[:min(len(why.Message), maxName)]
 	return s.endLeg(x, p.EndTurn(s.Program, runner.TurnEnd{Failure: &runner.Failure{Error: why}, Stack: p.Stack}, false, x.now()), false, nil)

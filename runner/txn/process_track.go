@@ -30,10 +30,29 @@ func (s *step) origin(r *Request) (called.Origin, error) {
 // callOf describes the process p, which is in a turn, to the runner.
 func (s *step) callOf(p *execution.Process, r runner.Request) runner.Call {
 	c := runner.Call{Func: s.Program.Func(p.Function), Key: p.Key, Debug: s.debug(), Request: r}
-	if p.Abandoned == nil && (c.Func.Waits || p.Track.Called != "") {
+	if s.isTracked(p) {
 		c.Track, c.Answer, c.JSON = &p.Track, called.Answer(&p.Track, s.Result), s.arguments.Result
 	}
 	return c
+}
+
+// isTracked reports whether the turns of p add to its track, as [execution.Process.BeginTurn] decides.
+func (s *step) isTracked(p *execution.Process) bool {
+	f := s.Program.Func(p.Function)
+	return p.Abandoned == nil && (f != nil && f.Waits || p.Track.Called != "")
+}
+
+// touch adds the entities that a leg has locked to the track of p, except internal ones. It reports whether any is new.
+func (s *step) touch(p *execution.Process, held []hold) (added bool) {
+	if !s.isTracked(p) {
+		return false
+	}
+	for _, h := range held {
+		if h.at.Type >= 0 && !s.Program.Types[h.at.Type].Internal {
+			added = p.Track.Touch(s.Program.Types[h.at.Type].Name, h.at.Key) || added
+		}
+	}
+	return added
 }
 
 // spawned creates a process, unless the address has or has had one. That happens if a client repeats a request whose own address has forgotten it.

@@ -92,7 +92,11 @@ func (d *Describer) List(ctx context.Context, f Filter, after uint64, limit int,
 		bare := *p
 		bare.Stack = nil // the filter needs no frames, which take longest to decode
 		s := d.Summary(&bare, unfit)
-		if hide(&s); !f.Matches(&s, d.now) {
+		receiver := s.Entity
+		if hide(&s); s.Entity != receiver { // the entities of a hidden receiver are hidden too
+			bare.Track = track.Track{}
+		}
+		if !f.Matches(&s, &bare.Track, d.now) {
 			return true
 		}
 		if len(list) == limit {

@@ -10,12 +10,13 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // A Filter selects the processes that match all of its fields that are set.
 type Filter struct {
-	Entity   string // Type/key, or Type: the receiver, or an argument
+	Entity   string // Type/key, or Type: the receiver, an argument, or one that the process has touched
 	Function string // including the literals in it
 	State    string
 	Request  string
@@ -50,14 +51,14 @@ func ParseFilter(given map[string]string) (Filter, *sfc.Error) {
 	return f, nil
 }
 
-// Matches reports whether f selects p at the time now.
-func (f *Filter) Matches(p *api.Process, now time.Time) bool {
+// Matches reports whether f selects p, whose track is t, at the time now.
+func (f *Filter) Matches(p *api.Process, t *track.Track, now time.Time) bool {
 	isEntity := func(name string) bool {
 		ty, _, _ := strings.Cut(name, "/")
 		return f.Entity == name || f.Entity == ty
 	}
 	age := now.Sub(p.Started)
-	return (f.Entity == "" || isEntity(p.Entity) || slices.ContainsFunc(p.Entities, isEntity)) &&
+	return (f.Entity == "" || isEntity(p.Entity) || slices.ContainsFunc(p.Entities, isEntity) || t.HasTouched(f.Entity)) &&
 		(f.Function == "" || p.Method == f.Function || strings.HasPrefix(p.Method, f.Function+"$") || strings.HasPrefix(p.Method, f.Function+"[")) &&
 		(f.State == "" || p.State == f.State) && (f.Request == "" || p.Request == f.Request) && (f.Parent == 0 || p.Parent == f.Parent) &&
 		(!f.OldCode || p.OldVersion > 0) && (f.Older == 0 || !p.Started.IsZero() && age >= f.Older) && (f.Newer == 0 || age < f.Newer)
