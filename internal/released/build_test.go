@@ -131,7 +131,9 @@ func build(t *testing.T, samples []stored) string {
 
 		generate(s.decode(t), s.fromIR())
 
-		if !compiled[s.program] {
+		if s == desks { // only the previous version has its old code
+			generate(s.upgrade(t, dir), s.fromSource())
+		} else if !compiled[s.program] {
 			compiled[s.program] = true
 			r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./" + s.program, Outside: []string{path + "/" + s.program + "/bank"}})
 			require.NoError(t, err, s.program)

@@ -1,4 +1,4 @@
-// This file lets the targets statefun and beam go on with the processes, the feed and the mirror of a release.
+// This file lets statefun, beam and replicated native go on with the processes, the logs and the mirror of a release.
 
 package released
 
@@ -25,10 +25,12 @@ const clusterTargets = `package main
 
 import (
 	"example.com/samples/edited"
+	"example.com/samples/kept"
 	"example.com/samples/library"
 
 	"github.com/stateful-entities/sfc/backends/beam/pipeline"
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/backends/native/replicated"
 	"github.com/stateful-entities/sfc/backends/statefun/server"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -36,6 +38,7 @@ import (
 var targets = map[string]func() gateway.Target{
 	"native": library.Target, "statefun": on(library.Target, server.Target), "beam": on(library.Target, pipeline.Target),
 	"edited statefun": on(edited.Target, server.Target), "edited beam": on(edited.Target, pipeline.Target),
+	"desks statefun": on(kept.Target, server.Target), "desks beam": on(kept.Target, pipeline.Target), "desks replicated": on(kept.Target, replicated.Target),
 }
 
 func on(program func() gateway.Target, target func(*runner.Program, []byte, runner.Limits) gateway.Target) func() gateway.Target {
@@ -58,6 +61,7 @@ func TestProcessesOfClusters(t *testing.T) {
 	require.NoError(t, err)
 	writeLibrary(t, r.Program, path+"/library", filepath.Join(dir, "library"))
 	writeLibrary(t, jobs.upgrade(t, dir, slices.Concat(afterWaits, beforeWaits)...), path+"/edited", filepath.Join(dir, "edited"))
+	writeLibrary(t, desks.upgrade(t, dir), path+"/kept", filepath.Join(dir, "kept"))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "targets.go"), []byte(clusterTargets), 0o600))
 	exe := filepath.Join(dir, "samples")
 	out, err := module.BuildQuickly(t.Context(), dir, exe)
@@ -94,6 +98,26 @@ func TestProcessesOfClusters(t *testing.T) {
 			}, flags...))
 		})
 	}
+	for _, name := range []string{"statefun", "beam", "replicated", "replicated without a folder"} {
+		t.Run("desks on "+name, func(t *testing.T) {
+			t.Parallel()
+			target, joins := strings.CutSuffix(name, " without a folder") // loads the snapshot and the log
+			s, data := stored{desks.release, "desks-" + target}, filepath.Join(t.TempDir(), "data")
+			if !joins {
+				s.folder(t, data)
+			}
+			var flags []string
+			if target != "statefun" {
+				flags = []string{"--kafka", s.broker(t, shard.NamesOf(path+"/desks"))}
+			}
+			if target == "replicated" {
+				flags = append(flags, "--replicate")
+			}
+			require.NoError(t, s.tryServe(t, exe, "desks "+target, data, func(client *calls.Client) {
+				checkDesks(t, func(use func(*calls.Client)) { use(client) })
+			}, flags...))
+		})
+	}
 }
 
 // broker returns the address of a Kafka broker with the topics of the sample. Each record keeps its offset. The offsets of deleted records and of the
@@ -110,6 +134,9 @@ func (s stored) broker(t *testing.T, names shard.Names) string {
 	var topics map[string]kafka.Batch
 	require.NoError(t, json.Unmarshal(s.read(t, "topics.json"), &topics))
 	for topic, b := range topics {
+		if strings.Contains(topic, ".-native-") {
+			require.NoError(t, client.CreateLogs(topic))
+		}
 		var records []kafka.Record
 		filler := kafka.Record{Topic: topic, Key: []byte("barrier"), Value: []byte{}}
 		for _, r := range append(b.Records, kafka.Record{Offset: b.End}) {

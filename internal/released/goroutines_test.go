@@ -20,6 +20,15 @@ var mistakenKept = stored{"e62e5706", "mistaken"}
 
 var jobs = stored{"a210fe60", "jobs"}
 
+// desks has old code, durable locks and ended processes.
+var desks = stored{"fab77b21", "desks"}
+
+// checkDesks restarts the program while a process in old code holds the lock. That resets the clock, so only the second script moves it.
+func checkDesks(t *testing.T, start start) {
+	start(func(c *calls.Client) { resume(t, c, "desks/check.txt") })
+	start(func(c *calls.Client) { finish(t, c, "desks/again.txt") })
+}
+
 // Edits of jobs, as pairs of a text and its replacement. The stored processes must take the first, and none of the second.
 var (
 	afterWaits  = []string{"no decision", "too late", `"counted `, `"total `, `"sum `, `"paid `, `"digits `, `"number `, "audit: ", "review: "}

@@ -22,7 +22,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}, {"6a4b7a0", "notices"}, {"4239056", "routes"}, jobs}
+var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}, {"6a4b7a0", "notices"}, {"4239056", "routes"}, jobs, desks}
 
 // TestNative opens each sample with the program in each of its forms, checks the values, and lets the processes go on.
 func TestNative(t *testing.T) {
@@ -30,7 +30,7 @@ func TestNative(t *testing.T) {
 	sample.NotForRaces(t, "the program is another process")
 	exe := build(t, append(nativeSamples, mistaken))
 	for _, s := range nativeSamples {
-		check := map[string]func(*testing.T, start){"kinds": checkKinds, "codes": checkCodes, "orders": checkOrders, "notices": checkNotices, "routes": checkRoutes, "jobs": checkJobs}[s.program]
+		check := map[string]func(*testing.T, start){"kinds": checkKinds, "codes": checkCodes, "orders": checkOrders, "notices": checkNotices, "routes": checkRoutes, "jobs": checkJobs, "desks": checkDesks}[s.program]
 		for name, c := range map[string]struct {
 			fill     func(t *testing.T, dir string)
 			programs []string // all but the last only open the folder
@@ -58,6 +58,11 @@ func TestNative(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "data")
 		jobs.folder(t, dir)
 		checkEditedJobs(t, func(use func(*calls.Client)) { jobs.serve(t, exe, jobs.upgraded(), dir, use) }, afterWaits)
+	})
+	t.Run("fab77b21/jobs/folder", func(t *testing.T) { // desks covers the IR and the library of this release
+		s, dir := stored{"fab77b21", "jobs"}, filepath.Join(t.TempDir(), "data")
+		s.folder(t, dir)
+		checkJobs(t, func(use func(*calls.Client)) { s.serve(t, exe, s.fromSource(), dir, use) })
 	})
 	t.Run("backend of d2c7477", func(t *testing.T) {
 		dir := t.TempDir()

@@ -2,11 +2,11 @@
 # usage: write.sh RELEASE PROGRAM [TARGET]
 # Builds sfc at the commit RELEASE, lets it run PROGRAM (a folder beside this script) on the target native, and keeps what it has
 # written as RELEASE/PROGRAM.zip. The program ledger runs on statefun and beam instead.
-# The program jobs can also run on the TARGET statefun or beam, which gives RELEASE/jobs-TARGET.zip.
+# The programs jobs and desks can also run on the TARGET statefun, beam or replicated, which gives RELEASE/PROGRAM-TARGET.zip.
 # A sample is written once: when a test fails on it, the fault is in the code.
 set -euo pipefail
 release=$1 program=$2 here=$(cd "$(dirname "$0")" && pwd) tmp=$(mktemp -d) pid=
-target=${3:-native} sample=$program${3:+-$3} flags=() broker=
+target=${3:-native} sample=$program${3:+-$3} flags=() previous=() broker=
 trap '[ -z "$broker" ] || kill -9 "$broker"; [ -z "$pid" ] || kill -9 "$pid"; rm -rf "$tmp"' EXIT
 export SFC_MODULE=${CHECKOUT:-$tmp/checkout} SFC_ENDPOINT=http://127.0.0.1:${PORT:-8484}
 if [ ! -d "$SFC_MODULE" ]; then
@@ -25,7 +25,7 @@ go mod edit -require github.com/stateful-entities/sfc@v0.0.0 -replace "github.co
 
 # play runs the program on the folder data, and sends it the requests of a script.
 play() {
-  sfc compile --target="$target" -o bundle "./$program"
+  sfc compile --target="${target/replicated/native}" "${previous[@]}" -o bundle "./$program"
   go build -C bundle -o "$tmp/program" .
   "$tmp/program" "${flags[@]}" --data data --listen "${SFC_ENDPOINT#http://}" >"$tmp/log" &
   pid=$!
@@ -61,22 +61,36 @@ if [ "$program" = ledger ]; then
   exit
 fi
 
-if [ "$target" = beam ]; then
+if [ "$target" = beam ] || [ "$target" = replicated ]; then
   go build -C "$here/broker" -o "$tmp/broker" .
-  "$tmp/broker" >"$tmp/address" &
+  "$tmp/broker" "example.com/samples/$program" "$target" >"$tmp/address" &
   broker=$!
   until [ -s "$tmp/address" ]; do kill -0 "$broker"; sleep 0.1; done
-  flags=(--kafka "$(cat "$tmp/address")" --partitions 1)
+  [ "$target" != beam ] || flags=(--kafka "$(cat "$tmp/address")" --partitions 1)
 fi
 
 if [ -f "$program/earlier.txt" ]; then
   # Only the first release accepted a field that is gone without a directive, and a struct type without a name that grows.
   [ "$release" != d2c7477 ] || sed -i -e 's#// in version 1: ##' -e '/since version 2/d' "$program/$program.go"
   rm -f "$program/later.go"
+  [ "$program" != desks ] || sed -i 's/"v2 /"v1 /' desks/desks.go
   play earlier.txt
   crash
   cp "$here/$program/"*.go "$program"
-  rm -r bundle
+  mv bundle earlier
+  [ "$program" != desks ] || previous=(--previous earlier)
+fi
+if [ "$target" = replicated ]; then
+  # The folder seeds the log, so the earlier requests are in a snapshot, and the others in the log after it.
+  flags=(--replicate --kafka "$(cat "$tmp/address")" --advertise "$SFC_ENDPOINT")
+  play write.txt
+  date -u -d '1 second' +%Y-%m-%dT%H:%M:%SZ >time
+  crash
+  kill "$broker"
+  wait "$broker"
+  broker=
+  keep data time topics.json
+  exit
 fi
 if [ "$target" != native ]; then
   # One half of the processes is in a snapshot, and the other in the feed after it.
@@ -98,7 +112,7 @@ play write.txt
 sfc backup -o backup.tar
 date -u -d '1 second' +%Y-%m-%dT%H:%M:%SZ >time
 crash
-sfc compile --target=native --library -o "r$release/$program/library" "./$program"
-sfc compile --emit=ir --format=yaml "./$program" >program.yaml
+sfc compile --target=native --library "${previous[@]}" -o "r$release/$program/library" "./$program"
+sfc compile --emit=ir --format=yaml "${previous[@]}" "./$program" >program.yaml
 mv "r$release/$program/library" library
 keep data backup.tar time library program.yaml

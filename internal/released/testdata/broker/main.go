@@ -1,4 +1,5 @@
-// Broker is a Kafka broker for write.sh. It prints its address. At SIGTERM it writes the records of the program jobs on beam to topics.json.
+// Broker is a Kafka broker for write.sh. It prints its address. At SIGTERM it writes the records of a program to topics.json.
+// Its arguments are the id of the program, and "beam" or "replicated".
 package main
 
 import (
@@ -7,6 +8,7 @@ import (
 	"log"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/stateful-entities/sfc/backends/beam/shard"
@@ -22,8 +24,13 @@ func main() {
 	<-end
 	client, err := kafka.Connect(broker.Addresses(), kafka.Security{})
 	check(err)
-	n, topics := shard.NamesOf("example.com/samples/jobs"), map[string]kafka.Batch{}
-	for _, topic := range []string{n.Generations, n.Log, n.Requests, n.Messages, n.Feed().Feed, n.Feed().Snapshots, n.Feed().Control} {
+	n, topics := shard.NamesOf(os.Args[1]), map[string]kafka.Batch{}
+	names := []string{n.Generations, n.Log, n.Requests, n.Messages, n.Feed().Feed, n.Feed().Snapshots, n.Feed().Control}
+	if os.Args[2] == "replicated" {
+		prefix := strings.TrimSuffix(n.Log, "beam-log")
+		names = []string{prefix + "native-log", prefix + "native-snapshots"}
+	}
+	for _, topic := range names {
 		var b kafka.Batch
 		check(client.Each(topic, func(r kafka.Record) error { b.Records = append(b.Records, r); return nil }))
 		b.End, err = client.End(topic, 0)
