@@ -75,10 +75,15 @@ func (u *undoneCheck) undoneIn(fn *ir.Func) ir.Step {
 // transactions returns the functions with an error result that waiting functions call as transactions, each with one of the calls.
 func (u *undoneCheck) transactions() map[*ir.Func]spot {
 	calls := map[*ir.Func]spot{}
+	started := map[string]bool{}
+	for fn := range ir.Started(u.IR) {
+		started[fn.Name] = true
+	}
 	for _, fn := range u.IR.Funcs {
+		inProcess := u.graph.Waits(fn) || ir.CheckedCall(fn) != "" && !started[fn.Name] // the error of a goroutine undoes its call too
 		for step := range fn.Steps() {
 			for _, to := range u.graph.Callees(step) {
-				if u.graph.Waits(fn) && !u.graph.Waits(to) && to.File != "" && paths.ReturnsError(to) && (to.Suspends || to.Self != "") {
+				if inProcess && !u.graph.Waits(to) && to.File != "" && paths.ReturnsError(to) && (to.Suspends || to.Self != "") {
 					calls[to] = spot{fn, step}
 				}
 			}

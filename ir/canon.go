@@ -107,6 +107,7 @@ func Hash(p *Program) string {
 		e.Rank = ranks[e.Name]
 	}
 	c.Version = 0
+	c.Webhooks = nil // they say who may call the code, so stored data does not depend on them
 	for _, f := range c.Funcs {
 		canonicalize(f)
 	}

@@ -145,6 +145,8 @@ type Program struct {
 	// length. Other lists are stored without these.
 	Capacities []*Type `ir:"capacities,opt"`
 	Roots      []*Root `ir:"roots,opt"`
+	// Webhooks names the functions that receive webhooks. A server must refuse the calls of them that it has not authenticated.
+	Webhooks []string `ir:"webhooks,opt"`
 
 	index     atomic.Pointer[index] // cache of the positions of declarations, see find
 	positions map[any]position      // set by Decode: positions of declarations, blocks, instructions and terminators

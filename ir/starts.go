@@ -55,6 +55,38 @@ func callerOf(f *Func, file string, line int) *Func {
 	return caller
 }
 
+// CheckedCall returns the function of a go statement if f is the part that calls it and panics with its error, and "" otherwise.
+//
+// Stored frames depend on the body of f, so it has no mark. No source has its form: a variable that is both tested and raised is no temporary.
+func CheckedCall(f *Func) (callee string) {
+	if !isPart(f.Name) || len(f.Results)+len(f.Captures) > 0 || len(f.Locals) != 1 || !f.Locals[0].Temp || f.Locals[0].Type.Kind != Error {
+		return ""
+	}
+	isError := func(x Expr) bool { n, ok := x.(*Name); return ok && n.Name == f.Locals[0].Name }
+	calls, tests, raises := 0, false, false
+	for step := range f.Steps() {
+		switch s := step.(type) {
+		case *Call:
+			callee, calls = s.Func, calls+1
+		case *Invoke:
+			callee, calls = s.Method, calls+1
+		case *If:
+			x, ok := s.Cond.(*IsNil)
+			tests = ok && isError(x.X)
+		case *Panic:
+			x, ok := s.X.(*Convert)
+			raises = ok && isError(x.X)
+		case *Return, *Jump:
+		default:
+			return ""
+		}
+	}
+	if calls != 1 || !tests || !raises {
+		return ""
+	}
+	return callee
+}
+
 // Owners returns, for the function of each timer and each started literal, the indexes of the parameters that may hold the
 // entity which the process belongs to. The first of them that holds a reference counts. A process whose entity has been
 // deleted ends without an error.

@@ -106,6 +106,11 @@ func (v *verifier) program() {
 	unique(v, "function", v.p.Funcs, func(d *Func) string { return d.Name })
 	v.ranks()
 	v.roots()
+	for _, name := range v.p.Webhooks {
+		if f := v.p.Func(name); f == nil || !f.Exported || f.Entity != "" {
+			v.fail("webhooks: %q must be an exported function or constructor", name)
+		}
+	}
 	if v.p.Init != "" {
 		f := v.p.Func(v.p.Init)
 		switch {

@@ -3,6 +3,7 @@
 package runner
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"go/token"
@@ -29,6 +30,7 @@ type Outcome struct {
 // A Failure is the reason why a request was aborted. Its code is one of these:
 //
 //   - Application: the root function returned an error;
+//   - Unavailable: the function of a webhook returned an [*Error] with this code;
 //   - Panic: a panic left the root function;
 //   - NotFound, AlreadyExists or InvalidArgument: a panic left the root function, and its value was an [*Error] with this
 //     code;
@@ -38,6 +40,8 @@ type Outcome struct {
 type Failure struct {
 	Error
 	ID string // id of the request
+	// Canceled is set if the function has returned context.Canceled, or an error that wraps it. That ends a process, and does not fail it.
+	Canceled bool `json:"-"`
 }
 
 // String returns the code and the message.
@@ -81,10 +85,42 @@ func rootError(p *Program, c *Call, f Frame) *Failure {
 	}
 	fail := newFailure(c, "Application", "")
 	hostCall(fail, func() { fail.Message, fail.Errors = told(err, err.Error), strings.Join(p.errorNames(nil, err, 0), " ") })
+	if c.Func.Webhook {
+		hostCall(fail, func() {
+			if wraps(err, asksForRedelivery) {
+				fail.Code, fail.Errors = "Unavailable", ""
+			}
+		})
+	}
+	hostCall(fail, func() { fail.Canceled = wraps(err, isCanceled) })
 	if c.JSON != nil && fail.Code == "Application" {
 		hostCall(fail, func() { fail.Fields = p.errorFields(err, c.JSON) })
 	}
 	return fail
+}
+
+func isCanceled(err error) bool { return err == context.Canceled }
+
+func asksForRedelivery(err error) bool {
+	e, ok := err.(*Error)
+	return ok && e != nil && e.Code == "Unavailable"
+}
+
+// wraps reports whether err is or wraps an error that matches. Unlike [errors.Is], it ends even if errors wrap each other.
+func wraps(err error, matches func(error) bool) bool {
+	list := []error{err}
+	for i := 0; i < min(len(list), maxWrapped); i++ {
+		if matches(list[i]) {
+			return true
+		}
+		switch err := list[i].(type) {
+		case interface{ Unwrap() error }:
+			list = append(list, err.Unwrap())
+		case interface{ Unwrap() []error }:
+			list = append(list, err.Unwrap()...)
+		}
+	}
+	return false
 }
 
 // maxWrapped is how many times an error can be wrapped so that clients still learn its name.
@@ -126,6 +162,9 @@ func panicFailure(prog *Program, c *Call, p *Panic) *Failure {
 	fail := newFailure(c, "Panic", "")
 	if p.Method != "" { // otherwise the panic was raised before the root function ran
 		fail.At, fail.Method, fail.Entity = p.At, p.Method, p.Entity
+	}
+	if p.returned != nil {
+		hostCall(fail, func() { fail.Canceled = wraps(p.returned.err, isCanceled) })
 	}
 	if e, ok := p.Val.(*Error); ok && e != nil {
 		switch e.Code {

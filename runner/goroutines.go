@@ -78,6 +78,7 @@ type coroutine struct {
 	until time.Time // when it goes on at the latest, or zero
 
 	blocked *bool  // it goes on when this is false; derived from its frames
+	now     *int64 // see selectTime
 	fault   *Error // the call panics with it. It is not stored: until the goroutine has run, the call counts as unanswered
 }
 
@@ -153,6 +154,7 @@ func (t *Thread) runGoroutines() {
 		i := gs.next(t.request.Time)
 		if i < 0 {
 			gs.busy = 0
+			gs.setTime(0)
 			t.checkDeadlock()
 			return
 		}
@@ -164,6 +166,7 @@ func (t *Thread) runGoroutines() {
 		}
 		g := gs.others[i]
 		gs.others = slices.Delete(gs.others, i, i+1)
+		gs.advanceTo(g)
 		t.attempt(func() { t.switchTo(g) })
 		t.run()
 	}
@@ -186,7 +189,7 @@ func (t *Thread) suspend() *coroutine {
 	return g
 }
 
-// derive sets the fields blocked and until from the arguments of park or limit. A call that cannot return an error cannot be given up.
+// derive sets the fields blocked, until and now from the arguments of park or limit. A call that cannot return an error cannot be given up.
 func (g *coroutine) derive() {
 	f := g.outside
 	if f != nil && g.limit != nil && f.Func().HasError {
@@ -196,6 +199,12 @@ func (g *coroutine) derive() {
 	}
 	args := f.Args()
 	g.blocked, g.until = *args[0].(**bool), *args[1].(*time.Time)
+	g.now = g.selectTime()
+}
+
+// isReady reports whether g can go on, whatever the time is.
+func (g *coroutine) isReady() bool {
+	return g.outside == nil || g.woken || g.fault != nil || g.blocked != nil && !*g.blocked
 }
 
 // next returns the index of the goroutine that runs next, or -1 if all wait. Those whose time has come go last, in the order of their times, so that
@@ -203,7 +212,7 @@ func (g *coroutine) derive() {
 func (gs *goroutines) next(now time.Time) int {
 	due, ready := -1, -1
 	for i, g := range gs.others {
-		if g.outside == nil || g.woken || g.fault != nil || g.blocked != nil && !*g.blocked {
+		if g.isReady() {
 			if gs.busy < timeSlice {
 				return i
 			} else if ready < 0 {
@@ -289,6 +298,7 @@ func (t *Thread) takeAnswers() {
 	if len(answers) == 0 {
 		return
 	}
+	p.goroutines.setTime(0)
 	b, err := t.tryStack()
 	for ; err == errTooLong && len(answered) > 0; b, err = t.tryStack() { // the longest results become faults
 		g := slices.MaxFunc(answered, func(a, b *coroutine) int { return len(answers[a.call].Results) - len(answers[b.call].Results) })
@@ -313,10 +323,9 @@ func (gs *goroutines) deferWakes(wokenAt map[string]time.Time, now time.Time) {
 	}
 	for _, g := range gs.others {
 		if at := wokenAt[g.token]; at.After(first) && !at.After(now) && g.outside != nil && g.outside.Func().Outside == outsidePark {
-			if g.token, g.woken = "", false; g.until.IsZero() || at.Before(g.until) {
-				*g.outside.Args()[1].(*time.Time) = at
-				g.derive()
-			}
+			g.token, g.woken = "", false
+			*g.outside.Args()[1].(*time.Time) = at // even if a tick is earlier: it would only find the select decided
+			g.derive()
 		}
 	}
 }

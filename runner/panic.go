@@ -23,6 +23,8 @@ type Panic struct {
 	At     string // file:line in the user's source
 	Entity string // the entity where it began, as Type/key; "" outside entities
 	Method string // the function where it began
+
+	returned *goError // set by [Thread.GoFailed]. Such a panic ends in the step that raises it, so this is never stored
 }
 
 // Recover replaces the builtin recover. It returns the value of the panic, or nil if p is nil, which means that

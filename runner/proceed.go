@@ -140,7 +140,10 @@ func (t *Thread) calleeEnded(last bool) {
 	t.noteRequest(c, out.Err, in.started)
 	if g.call, g.commit = nil, out.Err == nil; g.commit {
 		t.started = append(t.started, in.started...)
+		out.Started = in.started
 	}
+	t.process.goroutines.afterRequest(c, out.Started)
+	out = t.dropError(c, out)
 	if last && out.panicked != nil && len(t.stack) > 0 {
 		g.thrown = out.panicked
 		return

@@ -243,7 +243,8 @@ func (t *Thread) transact(c Call) {
 	t.started = append(t.started, out.Started...)
 	p.turn.Ran(&c, effects)
 	t.noteRequest(&c, out.Err, out.Started)
-	t.took(out, c.within != nil)
+	p.goroutines.afterRequest(&c, out.Started)
+	t.took(t.dropError(&c, out), c.within != nil)
 }
 
 // took passes the outcome of a request to the process. shared says that the request has run in the memory of the process.

@@ -100,11 +100,13 @@ func (t *Thread) goroutineReturned() {
 }
 
 // respond takes the outcome of the function of the process. An error that it has returned is the response, if a client waits for one. Any other
-// failure stops the process. Call.Answer has taken the results already.
+// failure stops the process, unless it was canceled. Call.Answer has taken the results already.
 func (t *Thread) respond(out Outcome) {
 	p := t.process
 	if p.responded = p.turn.Call.Answer != nil && out.returned != nil; !p.responded {
-		t.stopped = out.Err
+		if out.Err != nil && !out.Err.Canceled {
+			t.stopped = out.Err
+		}
 	} else if out.Err != nil {
 		p.turn.Call.Track.Returned = &track.Response{Err: &out.Err.Error}
 	}

@@ -61,7 +61,7 @@ func runTurn(x *execution.Transactor, w runner.Store, p *Process, as *execution.
 		end = x.Continue(w, &r, now, turn)
 	} else {
 		resp := x.Run(w, &r, now)
-		if end.Started, resp.Started = resp.Started, nil; resp.Err != nil {
+		if end.Started, resp.Started = resp.Started, nil; resp.Err != nil && !resp.Canceled {
 			end.Failure = &runner.Failure{Error: *resp.Err}
 		}
 		made(Made{r, p.Arguments, resp, r.Func.IsRecorded(resp.Err)})

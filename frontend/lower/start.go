@@ -168,7 +168,7 @@ func (f *fn) startCall(start *ir.Start, sig *types.Signature, call *ast.CallExpr
 	f.startBody(start, m, args, true)
 }
 
-// returnsError reports whether a call that is started returns an error, which fails the process. Those of the library are dropped.
+// returnsError reports whether a call that is started returns an error, which may fail the process. Those of the library are dropped.
 func (f *fn) returnsError(call *ast.CallExpr) bool {
 	sig, ok := f.typeOf(call.Fun).Underlying().(*types.Signature)
 	if !ok || sig.Results().Len() == 0 || !types.Identical(sig.Results().At(sig.Results().Len()-1).Type(), types.Universe.Lookup("error").Type()) {
@@ -178,7 +178,8 @@ func (f *fn) returnsError(call *ast.CallExpr) bool {
 	return !ok || f.Package[fn.Pkg()] != nil
 }
 
-// failOnError changes start to run a function that makes its call, and panics if that returns an error.
+// failOnError changes start to run a function that makes its call, and panics if that returns an error. [ir.CheckedCall] must recognize
+// that function, so that the runner can drop the error of a goroutine.
 func (f *fn) failOnError(start *ir.Start, call *ast.CallExpr) {
 	m := f.apart(f.partName(), call, types.NewSignatureType(nil, nil, nil, nil, nil, false))
 	operands := present(append([]ir.Expr{start.On}, start.Args...)...)

@@ -73,7 +73,7 @@ type Case struct {
 // An Event is a step in the history of a process.
 type Event struct {
 	Time     time.Time `json:"time"`
-	Kind     string    `json:"kind"` // transaction, outside, answered, given up, wait, start, failed, retried or restarted
+	Kind     string    `json:"kind"` // transaction, outside, answered, given up, wait, start, failed, retried, restarted or returned
 	At       string    `json:"at,omitempty"`
 	Function string    `json:"function,omitempty"`
 	Entity   string    `json:"entity,omitempty"`

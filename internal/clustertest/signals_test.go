@@ -164,13 +164,15 @@ func testSignals(j jobs) {
 	j.ends("timer", "false;false;due;")
 }
 
+// pass moves the clock while no process gets a turn.
+func (j jobs) pass(d time.Duration) {
+	j.ok(j.client.SetFinal(j.t.Context(), true))
+	j.advance(d)
+	j.ok(j.client.SetFinal(j.t.Context(), false))
+}
+
 // testOverdue sends signals before and after timeouts, when the processes have had no turn for some time.
 func testOverdue(j jobs) {
-	pass := func(d time.Duration) {
-		j.ok(j.client.SetFinal(j.t.Context(), true))
-		j.advance(d)
-		j.ok(j.client.SetFinal(j.t.Context(), false))
-	}
 	for _, x := range []struct {
 		after time.Duration
 		vote  int
@@ -181,7 +183,7 @@ func testOverdue(j jobs) {
 			ids = append(ids, fmt.Sprint(i, form, x.after, "-", x.vote))
 			j.begin(ids[len(ids)-1], "Await", form)
 		}
-		pass(x.after)
+		j.pass(x.after)
 		require.Empty(j.t, j.log(ids[0]), "the process is overdue")
 		j.call("VoteAll", ids, x.vote)
 		for _, id := range ids {
@@ -189,11 +191,11 @@ func testOverdue(j jobs) {
 		}
 	}
 	j.begin("worker", "Work")
-	pass(time.Hour)
+	j.pass(time.Hour)
 	j.call("Job/worker/Item", 7)
 	j.ends("worker", "7;")
 	j.begin("stopped", "Remind", "due")
-	pass(2 * time.Hour)
+	j.pass(2 * time.Hour)
 	j.call("Job/stopped/Stop")
 	j.ends("stopped", "false;due;")
 }

@@ -34,10 +34,11 @@ const (
 	Failed
 	Retried
 	Restarted
+	Returned // the function of a go statement has returned an error, which is dropped
 )
 
 func (k Kind) String() string {
-	if names := [...]string{"transaction", "outside", "answered", "given up", "wait", "start", "failed", "retried", "restarted"}; int(k) < len(names) {
+	if names := [...]string{"transaction", "outside", "answered", "given up", "wait", "start", "failed", "retried", "restarted", "returned"}; int(k) < len(names) {
 		return names[k]
 	}
 	return "unknown"

@@ -362,7 +362,7 @@ func (g *gen) arrayStruct(f *file, t *ir.Type, d *ir.TypeDef) (both coding) {
 }
 
 // releasedFields has the numbers of fields that types of package concurrent have in release a210fe60, whose processes may hold them as arrays.
-var releasedFields = map[string]int{"sfc.Mutex": 7, "sfc.CancelFunc": 2, "sfc.offer": 5, "sfc.listener": 4, "sfc.status": 4}
+var releasedFields = map[string]int{"sfc.Mutex": 7, "sfc.CancelFunc": 2, "sfc.offer": 5, "sfc.listener": 4, "sfc.status": 4, "sfc.waiter": 6, "sfc.outcome": 4}
 
 // namedFields returns the fields of a struct type, except those with the name "_".
 func namedFields(d *ir.TypeDef) []*ir.FieldDef {

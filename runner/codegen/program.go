@@ -243,6 +243,7 @@ func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
 		{"Exported", fn.f.Exported}, {"Variadic", fn.f.Variadic}, {"HasError", hasError}, {"Writes", fn.facts.Effects == ir.Writes},
 		{"ReadOnly", fn.facts.ReadOnly}, {"Suspends", fn.facts.Suspends}, {"CopyArgs", copyArgs}, {"CopyResults", copyResults},
 		{"Process", fn.f.Process}, {"Waits", fn.facts.Waits}, {"Repeatable", fn.f.Exported && fn.facts.Suspends && fn.facts.Repeatable},
+		{"Webhook", slices.Contains(g.p.Webhooks, fn.f.Name)},
 	} {
 		if flag.set {
 			f.linef("%s: true,", flag.name)

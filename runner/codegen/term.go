@@ -26,6 +26,11 @@ func (w *body) term(i int, b *ir.Block) {
 	case *ir.Return:
 		w.ret(t)
 	case *ir.Panic:
+		if callee := ir.CheckedCall(w.fn.f); callee != "" {
+			w.stmt(t.At, fmt.Sprintf("t.GoFailed(%q, %s)", callee, w.expr(t.X)))
+			w.ret(&ir.Return{At: t.At})
+			break
+		}
 		w.stmt(t.At, "panic("+w.expr(t.X)+")")
 	case *ir.Repanic:
 		w.use(w.out, runnerPath)

@@ -46,6 +46,8 @@ type Response struct {
 	Changed []string        `json:"changed,omitzero"` // entities written, created or deleted, as Type/key; nil if not known
 	Trace   *runner.Trace   `json:"-"`                // what the request did; nil if Request.Trace is false, and if the request did not run now
 	Started []runner.Start  `json:"-"`                // the processes that the request has started; the executor keeps them
+
+	Canceled bool `json:"-"` // only for the call of a process; see [runner.Failure]
 }
 
 // An Entity is an element in the result of a query: an entity's key and state. If the state cannot be decoded or

@@ -54,7 +54,7 @@ func (t *Transactor) Run(w runner.Store, r *Request, now time.Time) Response {
 		Request: runner.Request{ID: r.ID, Time: now, Deadline: r.Deadline, Caller: r.Caller},
 	})
 	if out.Err != nil {
-		return Response{ID: r.ID, Err: &out.Err.Error, Trace: trace}
+		return Response{ID: r.ID, Err: &out.Err.Error, Trace: trace, Canceled: r.Process && out.Err.Canceled}
 	}
 	return Response{ID: r.ID, Result: t.result, Trace: trace, Started: out.Started}
 }

@@ -2,11 +2,7 @@
 
 package concurrent
 
-import (
-	"time"
-
-	"github.com/stateful-entities/sfc"
-)
+import "github.com/stateful-entities/sfc"
 
 // batch is the number of claims that one transaction withdraws, grants or completes, so that it stays within the limits.
 const batch = 64
@@ -29,11 +25,8 @@ func (m *mailbox) abandon(token string) {
 	m.inUse++
 	if r := m.remove(token, true); r.value == nil {
 		m.grant()
-	} else if peer := m.next(false, time.Time{}); peer.found {
-		m.complete(peer, r.value, true)
 	} else {
-		m.buffer = append([]payload{r.value}, m.buffer...)
-		m.missed = nil
+		m.giveBack(outcome{ok: true, value: r.value})
 	}
 	m.inUse--
 	m.deleteIfIdle()

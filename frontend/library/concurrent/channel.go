@@ -28,7 +28,7 @@ type Op[T any] struct {
 // find that all channels of a select escape if one does.
 type slot[T any] struct {
 	Value T      // to send, or received
-	OK    bool   // the second result of a receive
+	OK    bool   // the second result of a receive; for a send, whether it is that of [SendNow]
 	at    parked // zero unless it is enqueued
 }
 
@@ -68,7 +68,9 @@ func Send[T any](c Chan[T], v T) { Select(Sending(c, v)) }
 
 // SendNow is c <- v in a request.
 func SendNow[T any](c Chan[T], v T) {
-	if o := Sending(c, v); Poll(o) < 0 && !sendAhead(o.status().offers) {
+	o := Sending(c, v)
+	o.slot.OK = true
+	if Poll(o) < 0 && !sendAhead(o.status().offers) {
 		panic(runtimeError("the send would block, and a request cannot wait: send in a select with a default case"))
 	}
 }
@@ -144,7 +146,7 @@ func (q *queue[T]) status(o *Op[T]) status {
 	if p := q.peer(o); p != nil {
 		return status{ready: true, peer: p.at.waiter}
 	}
-	return status{ready: q.closed || o.send && len(q.buffer) < q.size || !o.send && len(q.buffer) > 0}
+	return status{local: true, ready: q.closed || o.send && len(q.buffer) < q.size || !o.send && len(q.buffer) > 0}
 }
 
 func (q *queue[T]) perform(o *Op[T], _ outcome) {

@@ -67,7 +67,7 @@ func (m *mailbox) completeBatch() bool {
 				break
 			}
 			if x.found {
-				m.complete(x, nil, false)
+				m.complete(x, outcome{at: m.closed.UnixNano()})
 			}
 			// The next batch does not know s.closed, so this one must end with a step that lasts.
 			if work += max(1, len(x.listener.signals)); work >= batch && len(s.closed) == known {
@@ -85,7 +85,7 @@ func (m *mailbox) completeEarly(token string) {
 		s := search{send: d == 1, at: m.closed, token: token}
 		for x := m.candidateByToken(s); x.found; x = m.candidateByToken(s) {
 			if m.confirm(x.listener, &s) {
-				m.decide(x, nil, false)
+				m.decide(x, outcome{at: m.closed.UnixNano()})
 				return
 			}
 		}

@@ -62,6 +62,7 @@ func (s *scope) ended() (e ending) {
 func (s *scope) status() (all status) {
 	all.ready = s.ended().err != nil
 	for ; s != nil; s = s.parent {
+		all.local = all.local || s.own != nil
 		if earlier(s.deadline, all.due) {
 			all.due = s.deadline
 		}

@@ -22,6 +22,7 @@ type status struct {
 	due    time.Time // when it becomes ready by itself, or zero
 	offers []offer   // what signals must be asked
 	ticks  bool      // due is that of a ticker, which is no timeout
+	local  bool      // another goroutine of the process can make it ready
 }
 
 // An outcome is the result of the case with the given index, if done is set.
@@ -29,6 +30,7 @@ type outcome struct {
 	done, ok bool // ok is false if the channel is closed
 	index    int
 	value    payload // only from a signal
+	at       int64   // when it was sent or closed, in nanoseconds since 1970; 0 if it cannot be given back
 }
 
 // A waiter is a select that blocks. Whoever clears blocked decides how it continues.
@@ -41,6 +43,9 @@ type waiter struct {
 	token     string
 	signals   []string // at which it is registered under token
 	signaled  outcome
+	// Now is the time at which the running timer of the process was due, like outcome.at, or 0. The runner sets it by its name while blocked is
+	// set. So it tells when a punctual process would have completed the select.
+	Now int64
 }
 
 // parked is a case of a waiter.
@@ -59,7 +64,7 @@ func (p parked) resume() {
 // settle withdraws w from its signals, and reports whether one of them has completed it before. A select completes only once, so this must
 // precede any other completion. A peer's transaction may fail afterwards, so w keeps its signals, and withdraws again when it continues.
 func (w *waiter) settle() bool {
-	if r := withdraw(w.token, w.signals); r.done {
+	if r := withdraw(w.token, w.signals, w.Now); r.done {
 		w.signaled, w.blocked = r, false
 	}
 	return w.signaled.done
@@ -72,9 +77,10 @@ func (w *waiter) settle() bool {
 // missed and its timeouts in the order of their times. After a wait, which the order is a mere index for, the signals have been asked already.
 func survey(cases []Case, order int) (index int, all status) {
 	var expires time.Time
-	timeout := 0
+	timeout, local := 0, false
 	for _, i := range permutation(len(cases), order) {
 		s := cases[i].status()
+		local = local || s.local
 		if !s.ticks && earlier(s.due, expires) {
 			timeout, expires = i, s.due
 		}
@@ -91,7 +97,7 @@ func survey(cases []Case, order int) (index int, all status) {
 		}
 	}
 	for i := range all.offers {
-		all.offers[i].expires = expires
+		all.offers[i].expires, all.offers[i].local = expires, local
 	}
 	if !all.ready && len(all.offers) > 0 && !expires.IsZero() {
 		index = timeout

@@ -35,7 +35,7 @@ func (message[T]) isMessage() {}
 func (s signal[T]) status(o *Op[T]) status {
 	x := offer{id: s.id, size: s.size, send: o.send}
 	if o.send {
-		x.value = message[T]{o.slot.Value}
+		x.value, x.plain = message[T]{o.slot.Value}, o.slot.OK
 	}
 	return status{offers: []offer{x}}
 }
@@ -77,6 +77,8 @@ type offer struct {
 	timer   lateTimer // the shared timer whose channel this is, or nil
 	at      time.Time // when a timer was due to send it; zero means now
 	behind  bool      // the select has timed out, and only takes what it has missed before that
+	local   bool      // another goroutine of the process can complete the select
+	plain   bool      // it is the plain send of a request, which may leave its value in any signal; see [sendAhead]
 }
 
 // A lateTimer is a shared timer whose process may be overdue. It is an interface so that programs without such timers have no code for them.
@@ -152,7 +154,14 @@ func exchange(offers []offer, token string) outcome {
 			ensureMailbox(o.id)
 		}
 		if m := sfc.Get[mailbox](o.id); buffered || sfc.Exists(m) {
-			if r := m.try(o); r.done {
+			r := m.try(o)
+			if r.done && r.at != 0 && o.local && token != "" { // the process is overdue, so its timers must run before the select settles
+				ensureMailbox(o.id)
+				m.enlist(listener{offer: o, token: token, signals: signalsOf(offers), result: r})
+				go wake(token)
+				return outcome{}
+			}
+			if r.done {
 				return r
 			}
 		}
@@ -232,18 +241,25 @@ func (m *mailbox) try(o offer) outcome {
 	m.inUse++
 	r, peer := outcome{done: true, index: o.index}, m.next(!o.send, o.at)
 	m.inUse--
+	if !o.send && !peer.found && len(m.missed) > 0 && !m.missed[0].IsZero() {
+		r.at = m.missed[0].UnixNano()
+	}
 	switch {
 	case o.send && !m.closed.IsZero():
 	case o.send && peer.found:
 		r.ok = true
-		m.complete(peer, o.value, true)
+		sent := outcome{ok: true, value: o.value}
+		if o.size > 0 || o.plain { // any other sender now knows that the value is received
+			sent.at = orNow(o.at).UnixNano()
+		}
+		m.complete(peer, sent)
 	case o.send && m.length() < o.size:
 		r.ok = true
 		m.keep(o)
 	case !o.send && (peer.found || len(m.buffer) > 0):
 		if peer.found {
 			m.push(peer.listener.value, time.Time{})
-			m.complete(peer, nil, true)
+			m.complete(peer, outcome{ok: true})
 		}
 		r.ok, r.value = true, m.pop()
 	default:
@@ -254,15 +270,15 @@ func (m *mailbox) try(o offer) outcome {
 }
 
 // complete decides a select, and wakes its process.
-func (m *mailbox) complete(x match, value payload, ok bool) {
-	m.decide(x, value, ok)
+func (m *mailbox) complete(x match, r outcome) {
+	m.decide(x, r)
 	go wake(x.listener.token)
 }
 
 // decide sets the result of a listener. It removes the other offers of the same select in the same transaction, so that no second value is handed to it.
-func (m *mailbox) decide(x match, value payload, ok bool) {
+func (m *mailbox) decide(x match, r outcome) {
 	l := x.listener
-	if r := (outcome{done: true, ok: ok, index: l.index, value: value}); x.page == 0 {
+	if r.done, r.index = true, l.index; x.page == 0 {
 		m.setResult(x.position, r)
 	} else {
 		sfc.Get[mailbox](pageKey(m.id, x.page)).setResult(x.position, r)
@@ -304,8 +320,9 @@ func (m *mailbox) removeHere(token string, all bool) (r outcome) {
 	return r
 }
 
-// withdraw removes a select from the signals with the given ids, and returns the result that one of them has for it.
-func withdraw(token string, ids []string) (result outcome) {
+// withdraw removes a select from the signals with the given ids, and returns the result that one of them has for it. now is
+// waiter.Now: a result from a later time is given back, because a punctual select would have ended before it.
+func withdraw(token string, ids []string, now int64) (result outcome) {
 	for i := 1; i < len(ids); i++ { // before any removal, since an overdue timer may still go before a close
 		if m := sfc.Get[mailbox](ids[i]); sfc.Exists(m) {
 			m.completeEarly(token)
@@ -313,7 +330,7 @@ func withdraw(token string, ids []string) (result outcome) {
 	}
 	for _, id := range ids {
 		if m := sfc.Get[mailbox](id); sfc.Exists(m) {
-			if r := m.withdraw(token); r.done {
+			if r := m.withdraw(token, now); r.done {
 				result = r
 			}
 		}
@@ -321,9 +338,35 @@ func withdraw(token string, ids []string) (result outcome) {
 	return result
 }
 
-func (m *mailbox) withdraw(token string) outcome {
+func (m *mailbox) withdraw(token string, now int64) outcome {
+	m.inUse++
 	m.completeEarly(token)
-	return m.remove(token, true)
+	r := m.remove(token, true)
+	switch {
+	case now == 0 || r.at <= now:
+	case !r.ok:
+		r = outcome{}
+	case m.closed.IsZero(): // otherwise the other receivers may have ended, and the value would be lost
+		m.giveBack(r)
+		r = outcome{}
+	}
+	m.inUse--
+	m.deleteIfIdle()
+	return r
+}
+
+// giveBack passes a value that a select has not taken to the next receiver, even if the buffer is full.
+func (m *mailbox) giveBack(r outcome) {
+	if peer := m.next(false, time.Time{}); peer.found {
+		m.complete(peer, r)
+		return
+	}
+	m.buffer = append([]payload{r.value}, m.buffer...)
+	if r.at == 0 {
+		m.missed = nil
+	} else {
+		m.missed = append([]time.Time{time.Unix(0, r.at).UTC()}, m.missed...)
+	}
 }
 
 // inspect returns the number of values in a signal, and when and why it was closed.
