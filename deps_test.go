@@ -45,7 +45,7 @@ var rules = []rule{
 	{"backends/internal/cluster", []string{"", "runner", "internal", "backends/internal", "backends/gateway", "backends/process", "backends/storage"}},
 	{"backends/beam", []string{"", "ir", "runner", "internal", "backends", "clients"}},
 	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "internal/textfile", "internal/option", "internal/upgrade", "internal/track", "internal/called", "internal/webhook", "backends/gateway", "backends/internal/standby", "backends/internal/tracker", "backends/internal/ballast"}},
-	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/topics", "backends/gateway", "backends/internal"}},
+	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/topics", "internal/webhook", "backends/gateway", "backends/internal"}},
 	{"internal", []string{"", "ir", "internal"}},
 	{"internal/called", []string{"", "runner", "internal/track"}},
 	{"internal/dump", []string{"runner", "internal/api", "internal/stack"}},

@@ -25,7 +25,7 @@ const (
 	Recorded Feature = "recorded" // a request id takes effect once, and its response is recorded
 	Durable  Feature = "durable"  // acknowledged requests survive crashes
 	Queries  Feature = "queries"  // GET /v1/{Type} lists entities
-	Webhooks Feature = "webhooks" // the program serves Options.Webhooks, and refuses unsigned calls of their functions
+	Webhooks Feature = "webhooks" // the program serves Options.Webhooks, and refuses unsigned calls of ir.Program.Webhooks
 )
 
 // Features is a set of features.

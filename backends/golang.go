@@ -16,6 +16,7 @@ import (
 	"golang.org/x/mod/module"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/internal/webhook"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/codegen"
@@ -45,6 +46,7 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 	if err := r.Options.check(r.Target, o.Target); err != nil {
 		return nil, err
 	}
+	webhook.Mark(p, o.Webhooks)
 	text, err := ir.Encode(p, ir.JSON)
 	if err != nil {
 		return nil, err

@@ -54,8 +54,8 @@ func (p *Process) build(ctx context.Context, name, dir string) error {
 		return fmt.Errorf("there is no language case %q: use a name that Cases returns", name)
 	}
 	wanted := func(string) bool { return true }
-	if name == errandProgram { // the tests of processes run long before those of the cases
-		wanted = func(string) bool { return false }
+	if name == errandProgram { // the tests of processes and webhooks run long before those of the cases
+		wanted = func(other string) bool { return p.webhooksOf(other) != nil }
 	} else if selected, ok := ctx.Value(casesKey{}).(func() []string); ok {
 		wanted = func(other string) bool { return slices.Contains(selected(), other) }
 	}
@@ -202,7 +202,8 @@ func (p *Process) lowerCases(ctx context.Context, cases map[string]*ir.Program, 
 		if root == nil {
 			root = p.requirements(cases[name], o)
 		}
-		if one, err := p.backend.Lower(cases[name], backends.Options{Tool: o.Tool, Target: p.linked(), Library: module.BundlePath + "/" + name}); err != nil {
+		hooks := p.markWebhooks(name, cases[name])
+		if one, err := p.backend.Lower(cases[name], backends.Options{Tool: o.Tool, Target: p.linked(), Library: module.BundlePath + "/" + name, Webhooks: hooks}); err != nil {
 			refused[name] = err
 		} else {
 			libraries[name] = one.Files

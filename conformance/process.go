@@ -150,6 +150,15 @@ func (p *Process) StartProgram(ctx context.Context, name string, s Settings) (Se
 	if s.Virtual {
 		args = append(args, "--virtual-clock")
 	}
+	hooks, secrets := p.webhooksOf(name), data+".secrets"
+	for _, hook := range hooks {
+		if err := writeFile(secrets, hook.Name, []byte(webhookSecret)); err != nil {
+			return nil, err
+		}
+	}
+	if hooks != nil {
+		args = append(args, "--"+option.WebhookSecrets.Name, secrets)
+	}
 	return p.serve(ctx, exe, args, data, "")
 }
 

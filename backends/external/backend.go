@@ -18,6 +18,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/webhook"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -123,9 +124,9 @@ func (b *Backend) Options() []string { return b.about.Options }
 
 // Lower runs the executable to generate the bundle. If the target cannot run the program, the error says why.
 func (b *Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error) {
-	if len(o.Webhooks) > 0 && !b.Features().Has(backends.Webhooks) { // it would ignore the field
-		h := o.Webhooks[0]
-		return nil, diag.List{diag.New("SF3002", diag.Position{}, "target %s has no webhooks, so it would serve %q without checking the signatures of webhook %q", b.Name(), h.Function, h.Name).
+	webhook.Mark(p, o.Webhooks)
+	if len(p.Webhooks) > 0 && !b.Features().Has(backends.Webhooks) { // it would ignore the field
+		return nil, diag.List{diag.New("SF3002", diag.Position{}, "target %s has no webhooks, so it would serve %q without checking signatures", b.Name(), p.Webhooks[0]).
 			WithHelp("choose another target, or a version of this one that promises the feature %q", backends.Webhooks)}
 	}
 	text, err := ir.Encode(p, ir.JSON)

@@ -224,6 +224,11 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	} else if len(t.Webhooks) == 0 && f.webhookSecrets != "" {
 		warnings = append(warnings, "--webhook-secrets has no effect: sfc.yaml declares no webhooks for this program")
 	}
+	for _, name := range program.Webhooks {
+		if hooks.pathOf(name) == "" {
+			warnings = append(warnings, fmt.Sprintf("%q receives a webhook, but has no path: compile the program in the module whose sfc.yaml declares it", name))
+		}
+	}
 	openAPI, err := describeAPI(program, t.Webhooks)
 	if err != nil {
 		return err

@@ -57,15 +57,28 @@ func (w *webhooks) refusal(r *http.Request, req *Request, testing bool) *sfc.Err
 	if strings.HasPrefix(req.ID, webhook.Reserved) {
 		return Errorf("InvalidArgument", "request id %q is reserved for webhooks: choose one that does not begin with %q", req.ID, webhook.Reserved)
 	}
-	for i := range w.list {
-		if req.Func == nil || req.Func.Name != w.list[i].Function {
-			continue
-		}
-		if t, _ := r.Context().Value(tokenKey{}).(*Token); t == nil && !testing || t != nil && !slices.Contains(t.Scope, req.Func.Name) {
-			return Errorf("PermissionDenied", "%s receives a webhook: send a signed delivery to %s, or a token whose scope names the function", req.Func.Name, webhook.Root+w.list[i].Name)
+	if req.Func == nil {
+		return nil
+	}
+	path := w.pathOf(req.Func.Name)
+	if path == "" && !req.Func.Webhook {
+		return nil
+	}
+	if t, _ := r.Context().Value(tokenKey{}).(*Token); t == nil && testing || t != nil && slices.Contains(t.Scope, req.Func.Name) {
+		return nil
+	}
+	path = cmp.Or(path, "a server that is compiled with its sfc.yaml")
+	return Errorf("PermissionDenied", "%s receives a webhook: send a signed delivery to %s, or a token whose scope names the function", req.Func.Name, path)
+}
+
+// pathOf returns the path of a webhook that calls the given function, or "".
+func (w *webhooks) pathOf(function string) string {
+	for _, hook := range w.list {
+		if hook.Function == function {
+			return webhook.Root + hook.Name
 		}
 	}
-	return nil
+	return ""
 }
 
 // serveWebhook serves a path below /webhooks/. Senders repeat a delivery until its status is 2xx, so an event gets status 200 as soon as
@@ -100,14 +113,20 @@ func (h *Handler) serveWebhook(w http.ResponseWriter, r *http.Request) {
 		}
 		return h.decode(x.ctx, req, args)
 	})
+	refused := x.ended
 	h.conclude(x)
 	settled, code := h.settled(x)
-	if code != "" {
-		h.webhooks.log.Warn("the event of a webhook has failed", "id", x.req.ID, "code", code, "acknowledged", settled)
-	}
+	const failed = "the event of a webhook has failed"
 	if !settled {
+		h.webhooks.log.Warn(failed, "id", x.req.ID, "code", code, "acknowledged", false, "error", fmt.Sprintf("%.1000s", x.resp.Err.Message), "at", x.resp.Err.At)
+		if !refused && code != "Overloaded" {
+			x.resp = Response{ID: x.req.ID, Err: Errorf("Unavailable", "the event has failed with the code %s: deliver it again", code)}
+		}
 		h.respond(w, x.share, x.resp)
 		return
+	}
+	if code != "" {
+		h.webhooks.log.Warn(failed, "id", x.req.ID, "code", code, "acknowledged", true)
 	}
 	x.share.release()
 	w.Header().Set("Content-Type", "application/json")
@@ -146,12 +165,12 @@ func (h *Handler) settled(x *exchange) (settled bool, code string) {
 	switch fail.Code {
 	case "Expired":
 		return true, ""
-	case "Application", "Panic":
+	case "Application":
 		return true, fail.Code
 	case "Unavailable", "Overloaded", "Conflict":
 		return false, fail.Code
 	}
-	// The request has run and failed, or was refused, or differs from an earlier delivery.
+	// The request was rolled back or refused. It only has a record if it differs from an earlier delivery, or an earlier release has run it.
 	rec, err := h.recordOf(x.ctx, x.req.ID)
 	if err != nil {
 		if asError(err).Code == "Expired" {

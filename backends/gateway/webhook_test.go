@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
 	"github.com/stateful-entities/sfc/backends/internal/standby"
 )
 
@@ -77,7 +78,7 @@ func TestOnlySettledWebhooksAreAcknowledged(t *testing.T) {
 	}{
 		{"Expired", "Expired", true}, {"Application", "NotFound", true}, {"InvalidArgument", "", true}, {"InvalidArgument", "Expired", true},
 		{"InvalidArgument", "NotFound", false}, {"InvalidArgument", "Unavailable", false}, {"NotFound", "NotFound", false},
-		{"Unavailable", "", false}, {"Overloaded", "", false}, {"Conflict", "", false},
+		{"Unavailable", "", false}, {"Overloaded", "", false}, {"Conflict", "", false}, {"Panic", "NotFound", false}, {"Panic", "", true},
 	} {
 		h := &Handler{exec: lookingUp{code: c.record}}
 		got, _ := h.settled(&exchange{ctx: t.Context(), resp: Response{Err: Errorf(c.response, "failed")}})
@@ -88,4 +89,19 @@ func TestOnlySettledWebhooksAreAcknowledged(t *testing.T) {
 func TestNoTokenHasTheNameOfAWebhook(t *testing.T) {
 	_, err := ReadTokens(tokenFile(t, "s3cret sfc-webhook:pay"))
 	require.ErrorContains(t, err, "reserved for webhooks")
+}
+
+func TestPlainHandlerRefusesTheFunctionOfAWebhook(t *testing.T) {
+	p := gatewaytest.Program()
+	p.Func("NewCounter").Webhook = true
+	for path, body := range map[string]string{"/v1/NewCounter": "[1]", "/v1/requests": `{"id":"r","method":"NewCounter","arguments":[1]}` + "\n"} {
+		server := httptest.NewServer(NewHandler(p, nil, closing{}))
+		t.Cleanup(server.Close)
+		resp, err := server.Client().Post(server.URL+path, "application/json", strings.NewReader(body))
+		require.NoError(t, err)
+		got, err := io.ReadAll(resp.Body)
+		require.NoError(t, err)
+		require.NoError(t, resp.Body.Close())
+		require.Contains(t, string(got), "PermissionDenied", path)
+	}
 }

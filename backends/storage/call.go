@@ -13,6 +13,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/webhook"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -55,10 +56,14 @@ func (t *task) begin() bool { return t.begun.CompareAndSwap(false, true) }
 // NewRequest returns a request for a function such as "Transfer", or for a method such as "User.BuyItem" of the entity
 // with the given key. body is JSON: an array of arguments, an object with arguments by name, or empty. If id is empty,
 // the request gets a new id. If an earlier request had the same id, [Engine.Call] returns the response to that one.
+// The function of a webhook is refused with PermissionDenied.
 func (e *Engine) NewRequest(id, function, key string, body []byte) (execution.Request, error) {
 	for _, f := range e.program.Funcs {
 		if f.Name != function || !f.Exported {
 			continue
+		}
+		if f.Webhook {
+			return execution.Request{}, webhook.Unsigned(f.Name)
 		}
 		r := execution.Request{ID: id, Client: id != "", Func: f, Key: key}
 		if id == "" {

@@ -18,6 +18,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/typenames"
+	"github.com/stateful-entities/sfc/internal/webhook"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -97,6 +98,7 @@ func load(arg string, before func(*source) (earlier, error)) (*source, error) {
 	}
 	if err == nil {
 		s.webhooks, err = s.config.WebhooksOf(s.program)
+		webhook.Mark(s.program, s.webhooks)
 	}
 	if err != nil {
 		return nil, err

@@ -43,7 +43,7 @@ var essential = []string{
 	"plain_go/bank", "plain_go/cells", "plain_go/language", "plain_go/lifecycle", "plain_go/peers", "plain_go/tree", "plain_go/values",
 	"atomicity/error", "atomicity/many_halfway", "strict/list_append", "strict/write_skew", "exactly_once/duplicates_at_once", "bounds/state",
 	"lifecycle/one_creator", "reentrancy/callback", "deadlines/passed", "input/malformed_json", "queries/same_as_states", "durability/kill",
-	"processes/kills",
+	"processes/kills", "webhooks/unsigned", "webhooks/redelivery",
 }
 
 // Essential reports whether a test is in a short, fixed list that covers every promise. The list includes a kill under load and a check of
@@ -55,14 +55,17 @@ func Essential(x conformance.Test) bool { return slices.Contains(essential, x.Na
 func RunOnCluster(t *testing.T, target conformance.Target) {
 	t.Helper()
 	short := func(x conformance.Test) bool {
+		if strings.HasPrefix(x.Name, "webhooks/") { // each would start another cluster
+			return false
+		}
 		return Essential(x) && (x.Name == "plain_go/bank" || !strings.HasPrefix(x.Name, "plain_go/"))
 	}
 	o := Options(t, short, Essential)
 	selected := o.Only
-	// A test of durability or of processes starts its own cluster. It gets a separate run, because even an idle cluster keeps a processor busy.
+	// A test of durability or of another program starts its own cluster. It gets a separate run, because even an idle cluster keeps a processor busy.
 	for _, own := range []bool{false, true} {
 		o.Only = func(x conformance.Test) bool {
-			return selected(x) && (strings.HasPrefix(x.Name, "durability/") || x.Promise == conformance.Processes) == own
+			return selected(x) && (strings.HasPrefix(x.Name, "durability/") || slices.Contains(x.Able, conformance.CanPrograms)) == own
 		}
 		conformance.Run(t, target, o)
 	}

@@ -3,6 +3,7 @@
 package clustertest
 
 import (
+	"bytes"
 	"crypto/hmac"
 	"crypto/sha256"
 	"fmt"
@@ -23,7 +24,7 @@ func (n *node) deliver(hook, secret string, age time.Duration, body string) (res
 		header := http.Header{"Stripe-Signature": {fmt.Sprintf("t=%d,v1=%x", at, mac.Sum(nil))}}
 		resp, text, err := n.client.Raw(n.t.Context(), http.MethodPost, "/webhooks/"+hook, header, []byte(body))
 		require.NoError(t, err)
-		require.NotEqual(t, http.StatusServiceUnavailable, resp.StatusCode, "%s", text)
+		require.True(t, resp.StatusCode != http.StatusServiceUnavailable || bytes.Contains(text, []byte("code NotFound")), "%s", text)
 		response = fmt.Sprintf("%d %s", resp.StatusCode, text)
 	}, 3*time.Minute, 50*time.Millisecond)
 	return response
@@ -32,24 +33,28 @@ func (n *node) deliver(hook, secret string, age time.Duration, body string) (res
 // testWebhooks sends forged, stale, valid and repeated deliveries. It calls fault before the repeated ones.
 func testWebhooks(n *node, fault func()) {
 	const secret = "whsec_only-for-this-test"
-	accept := func(hook, id, members, failure string) {
+	accept := func(hook, id, members string) {
 		got := n.deliver(hook, secret, 0, fmt.Sprintf(`{"id":%q,%s}`, id, members))
-		require.Contains(n.t, got, fmt.Sprintf(`200 {"id":"sfc-webhook:%s:%s"%s}`, hook, id, failure))
+		require.Contains(n.t, got, fmt.Sprintf(`200 {"id":"sfc-webhook:%s:%s"}`, hook, id))
 	}
 	valid := func() {
-		accept("now", "e1", `"inbox":"a","note":{"$type":"int","$value":1},"other":0`, "")
-		accept("now", "e2", `"inbox":"b"`, `,"error":"NotFound"`)
-		accept("later", "e1", `"inbox":"a","note":"later"`, "")
+		accept("now", "e1", `"inbox":"a","note":{"$type":"int","$value":1},"other":0`)
+		accept("later", "e1", `"inbox":"a","note":"later"`)
 	}
 	n.call("NewInbox", "a")
 	require.Regexp(n.t, "^401 .*no valid signature", n.deliver("now", "a guess", 0, `{"id":"e1","inbox":"a"}`))
 	require.Regexp(n.t, "^401 .*is not within", n.deliver("now", secret, time.Hour, `{"id":"e1","inbox":"a"}`))
 	valid()
+	require.Regexp(n.t, "^503 .*code NotFound", n.deliver("now", secret, 0, `{"id":"e2","inbox":"b"}`))
 	n.call("NewInbox", "b")
 	fault()
+	accept("now", "e2", `"inbox":"b","note":"early"`)
+	var b struct{ Notes []string }
+	n.state("Inbox", "b", &b)
+	require.Equal(n.t, []string{"early"}, b.Notes)
 	valid()
-	accept("now", "e1", `"inbox":"a","note":"changed"`, "")
-	accept("later", "e1", `"inbox":"a","note":"changed"`, "")
+	accept("now", "e1", `"inbox":"a","note":"changed"`)
+	accept("later", "e1", `"inbox":"a","note":"changed"`)
 	n.call("Inbox/a/Open")
 	require.EventuallyWithT(n.t, func(t *assert.CollectT) {
 		a, err := n.client.State(n.t.Context(), "Inbox", "a")

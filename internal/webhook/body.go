@@ -10,6 +10,7 @@ import (
 	"errors"
 	"maps"
 	"net/http"
+	"net/url"
 	"reflect"
 	"slices"
 	"strings"
@@ -21,6 +22,13 @@ import (
 func (h Hook) Arguments(t reflect.Type, header http.Header, body []byte) ([]byte, error) {
 	args := []any{body}
 	if t != reflect.TypeFor[[]byte]() {
+		if h.Scheme == GitHub && bytes.HasPrefix(body, []byte("payload=")) { // the body decides, because Content-Type is not signed
+			form, err := url.ParseQuery(string(body))
+			if err != nil {
+				return nil, err
+			}
+			body = []byte(form.Get("payload"))
+		}
 		var text json.RawMessage
 		if err := json.Unmarshal(body, &text); err != nil {
 			return nil, err

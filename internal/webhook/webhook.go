@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/ir"
+	"github.com/stateful-entities/sfc/runner"
 )
 
 const (
@@ -97,6 +98,21 @@ func (h Hook) Fits(p *ir.Program) error {
 		}
 	}
 	return nil
+}
+
+// Mark adds the functions of hooks to p.Webhooks.
+func Mark(p *ir.Program, hooks []Hook) {
+	for _, h := range hooks {
+		if !slices.Contains(p.Webhooks, h.Function) {
+			p.Webhooks = append(p.Webhooks, h.Function)
+		}
+	}
+}
+
+// Unsigned returns the error for a request that reaches the function of a webhook without a gateway.
+func Unsigned(function string) *runner.Error {
+	why := fmt.Sprintf("%q receives a webhook: send a signed delivery to a gateway", function)
+	return &runner.Error{Code: "PermissionDenied", Message: why, Method: function}
 }
 
 func isBody(p *ir.Program, t *ir.Type) bool {

@@ -192,7 +192,10 @@ func (p *Program) prepare(r Request) (c call, err error) {
 	case unencodable:
 		return c, fmt.Errorf("the arguments of %s have no JSON form: %s", r.Method, []byte(r.Arguments))
 	case "":
-		if c.fn = p.code.Func(r.Method); c.fn == nil || !requestable(c.fn) {
+		if c.fn = p.code.Func(r.Method); c.fn != nil && c.fn.Webhook {
+			return c, fmt.Errorf("%q receives a webhook, and the transform verifies no signatures: request another function", r.Method)
+		}
+		if c.fn == nil || !requestable(c.fn) {
 			return c, fmt.Errorf("the program has no method or function %q that can be requested%s", r.Method, near.HintOrList(r.Method, p.methods))
 		}
 		c.entity = c.fn.Entity
@@ -233,7 +236,7 @@ func (p *Program) prepare(r Request) (c call, err error) {
 }
 
 func requestable(fn *runner.Func) bool {
-	return fn.Exported && (fn.Entity == nil || !fn.Entity.Internal)
+	return fn.Exported && !fn.Webhook && (fn.Entity == nil || !fn.Entity.Internal)
 }
 
 // methods yields the names of all that can be requested.

@@ -15,6 +15,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/cluster"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/webhook"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
@@ -83,6 +84,13 @@ func (t Topics) admit(r *txn.Request) *sfc.Error {
 		r.Time = restored
 	}
 	f := t.Machine.Program.Func(r.Method)
+	switch {
+	case r.Kind != txn.Call || r.Verified:
+	case f != nil && f.Webhook:
+		return webhook.Unsigned(f.Name)
+	case strings.HasPrefix(r.ID, webhook.Reserved):
+		return &sfc.Error{Code: "InvalidArgument", Message: fmt.Sprintf("request id %q is reserved for webhooks: choose another one", r.ID)}
+	}
 	return state.Refusal(r.Kind == txn.Turn || r.Kind == txn.Replace || r.Kind == txn.Erase || r.Kind == txn.Collect || r.Kind == txn.Call && f != nil && !f.ReadOnly)
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/webhook"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
@@ -262,6 +263,7 @@ func (x *Executor) Call(ctx context.Context, r gateway.Request) gateway.Response
 	}
 	a, fail := x.ask(ctx, txn.Request{
 		ID: r.ID, Client: r.Client, Method: r.Func.Name, Key: r.Key, Arguments: arguments(r.Body), Deadline: r.Deadline, Caller: r.Caller, Trace: r.Trace,
+		Verified: r.Func.Webhook || strings.HasPrefix(r.ID, webhook.Reserved), // the handler has refused all others
 	})
 	// A final backup waits until the leases from before it have expired. So if one still holds, the backup will contain this request.
 	if fail := x.refusal(context.WithoutCancel(ctx), &r); fail != nil {

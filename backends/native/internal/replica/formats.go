@@ -52,6 +52,8 @@ func (f formats) request(r *txn.Request, size *int64) (*execution.Request, *sfc.
 	switch {
 	case r.Kind != txn.Call:
 		return nil, execution.Errorf("InvalidArgument", "the request has the kind %.100q: leave that field out", r.Kind)
+	case r.Verified: // no gateway writes to this topic
+		return nil, execution.Errorf("PermissionDenied", "the request has the field verified: leave it out")
 	case fn == nil || !fn.Exported || fn.Entity != nil && fn.Entity.Internal:
 		return nil, execution.Errorf("NotFound", "no function or method %.200q can be requested", r.Method)
 	}
