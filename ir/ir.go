@@ -147,6 +147,8 @@ type Program struct {
 	Roots      []*Root `ir:"roots,opt"`
 	// Webhooks names the functions that receive webhooks. A server must refuse the calls of them that it has not authenticated.
 	Webhooks []string `ir:"webhooks,opt"`
+	// Constants has the constants of the program's enumerations, and its other integer constants.
+	Constants []*Constant `ir:"constants,opt,keyed"`
 
 	index     atomic.Pointer[index] // cache of the positions of declarations, see find
 	positions map[any]position      // set by Decode: positions of declarations, blocks, instructions and terminators
@@ -176,6 +178,7 @@ type TypeDef struct {
 	Iface   []*Sig      `ir:"interface,opt,pairs"` // interface type: the method set, sorted by name
 	Empty   string      `ir:"empty,opt"`           // "struct" or "interface", for a type without fields or methods
 	At      string      `ir:"at,opt"`              // file:line
+	Kept    *Kept       `ir:"kept,opt"`            // set if only an earlier version declares it
 }
 
 // A FieldDef is a field of a struct type.
@@ -237,6 +240,7 @@ type Var struct {
 	At      string `ir:"at,opt"`
 	Outside string `ir:"outside,opt"` // the variable of the host that functions outside use in its place, as in example.com/bank.Visa
 	Kept    *Kept  `ir:"kept,opt"`
+	Was     string `ir:"was,opt"` // its name in earlier versions (//sfc:was)
 }
 
 // An Extern declares a function of the host library that the program calls. Effects, Steps, Bytes and Replacement come
@@ -291,6 +295,12 @@ type Func struct {
 	Suspends  bool   `ir:"suspends,opt"` // has a split point
 	Recursive bool   `ir:"recursive,opt"`
 	Effects   string `ir:"effects,opt"` // effects on the own state and on package variables: "", "reads" or "writes"
+
+	// Only upgrades read these:
+	Was       string      `ir:"was,opt"`             // its name in earlier versions (//sfc:was)
+	Past      string      `ir:"past,opt"`            // its processes may have run an earlier version of what this names
+	Names     []string    `ir:"names,opt"`           // function outside: the declared names of its parameters, and then of its results
+	Constants []*Constant `ir:"constants,opt,keyed"` // those of enumerations that its source mentions
 
 	Blocks []*Block `ir:"blocks,keyed"` // the first is the entry
 }

@@ -4,7 +4,7 @@ package ir
 
 import "slices"
 
-// Kept marks a function or package variable as a copy from an earlier version of the program.
+// Kept marks a function, type or package variable as a copy from an earlier version of the program.
 type Kept struct {
 	Name    string `ir:"name"` // in that version
 	Version int    `ir:"version"`
@@ -25,6 +25,13 @@ type Root struct {
 	Owners    []int    `ir:"owners,opt"`    // see [Owners]
 	Arguments []string `ir:"arguments,opt"` // hashes of the code that has computed its arguments
 	Results   []string `ir:"results,opt"`   // hashes of the transactions whose results it may hold
+}
+
+// A Constant is a named value of the source. Code has only its value, so it has no effect; it lets an upgrade notice that a value has changed its meaning.
+type Constant struct {
+	Name  string `ir:"name,key"`
+	Of    string `ir:"of,opt"` // its enumeration, if any: the name of its type, or else of its first constant
+	Value string `ir:"value"`
 }
 
 // Callee returns the function that i calls if the method of its receiver is m. One of the two may have a pointer receiver where the other has none.

@@ -140,7 +140,7 @@ func (e *Enc) errors(err error) {
 func (d *Dec) knownError(name string) any {
 	switch name {
 	case nameSentinel:
-		name = d.String()
+		name = d.constantName()
 		err, ok := d.p.tables().named[name]
 		if !ok {
 			d.fail("no sentinel %q in this program", name)
@@ -148,7 +148,7 @@ func (d *Dec) knownError(name string) any {
 		return err
 	case nameTyped:
 		d.ArrayOf(2)
-		name = d.String()
+		name = d.constantName()
 		stored := d.Any()
 		if err := d.p.tables().named[name]; reflect.TypeOf(err) == reflect.TypeOf(stored) {
 			return err

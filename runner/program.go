@@ -129,7 +129,8 @@ type DynType struct {
 type Sentinel struct {
 	Name  string
 	Value error
-	Typed bool // its type is not error, but a pointer. A copy is stored with the name, for versions that lack the variable
+	Typed bool   // its type is not error, but a pointer. A copy is stored with the name, for versions that lack the variable
+	Was   string // the name under which earlier versions have stored it, or ""
 }
 
 // An Op is the reason why Step returned.

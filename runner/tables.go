@@ -85,6 +85,9 @@ func newTables(p *Program) *tables {
 	}
 	for _, s := range p.Sentinels {
 		tb.named[s.Name], tb.typed[s.Name] = s.Value, s.Typed
+		if s.Was != "" && tb.named[s.Was] == nil {
+			tb.named[s.Was] = s.Value
+		}
 		if isComparable(s.Value) && (!s.Typed || tb.names[s.Value] == "") {
 			tb.names[s.Value] = s.Name
 		}

@@ -26,7 +26,7 @@ func (c *Checker) checkDirectives() {
 				for _, line := range g.List {
 					name, rest, ok := source.CutDirective(line.Text)
 					if name == "was" && renamed {
-						c.declared("SF1005", line, "a field has one //sfc:was: this is the second").
+						c.declared("SF1005", line, "a declaration has one //sfc:was: this is the second").
 							WithHelp("rename it again when no stored state has the oldest name any more: a request that changes an entity stores it under the newest")
 					}
 					renamed = renamed || name == "was"
@@ -46,7 +46,7 @@ var places = map[string]struct{ marks, help string }{
 	"entity":   {"the type declared directly below it", "put it on the line above `type T struct`, without an empty line between"},
 	"internal": {"an exported function or method, or an entity type", "put it on the line above `func`, or beside //sfc:entity"},
 	"index":    {"a field of an entity", "put it on the line above the field, or behind it"},
-	"was":      {"a field of a struct, a type at package level, or a package", "put it on the line above the field, the type or the package clause"},
+	"was":      {"a field, a function, a package, or one type or variable at package level", "put it on the line above the declaration or the package clause"},
 	"migrate":  {"a function", "put it on the line above `func`, of a function that is no method"},
 	"process":  {"an exported function or method", "put it on the line above `func`, and begin the name with a capital letter"},
 	"drop":     {"a struct type", "put it on the line above `type T struct`"},
@@ -142,6 +142,7 @@ func directivesInPlace(f *ast.File) map[*ast.Comment]bool {
 		}
 	}
 	mark("was", f.Doc)
+	eachRenamable(f, func(_ *ast.Ident, docs ...*ast.CommentGroup) { mark("was", docs...) })
 	eachType(f, func(d *ast.GenDecl, s *ast.TypeSpec) { mark("was", source.TypeDocs(d, s)...) })
 	ast.Inspect(f, func(n ast.Node) bool {
 		switch n := n.(type) {

@@ -82,7 +82,7 @@ func eachType(f *ast.File, visit func(*ast.GenDecl, *ast.TypeSpec)) {
 	}
 }
 
-// checkFormerName checks the directive //sfc:was in a line if it marks a type or a package, and reports whether it does.
+// checkFormerName checks the directive //sfc:was in a line if it marks anything but a field, and reports whether it does.
 func (c *Checker) checkFormerName(line *ast.Comment, was string) (marks bool) {
 	has := func(g *ast.CommentGroup) bool { return g != nil && slices.Contains(g.List, line) }
 	for _, p := range c.Packages {
@@ -91,6 +91,12 @@ func (c *Checker) checkFormerName(line *ast.Comment, was string) (marks bool) {
 				c.checkFormerPath(line, p.Types, was)
 				return true
 			}
+			eachRenamable(f, func(name *ast.Ident, docs ...*ast.CommentGroup) {
+				if slices.ContainsFunc(docs, has) {
+					marks = true
+					c.checkFormerObject(line, p, p.TypesInfo.Defs[name], was)
+				}
+			})
 			eachType(f, func(d *ast.GenDecl, s *ast.TypeSpec) {
 				if obj, ok := p.TypesInfo.Defs[s.Name].(*types.TypeName); ok && slices.ContainsFunc(source.TypeDocs(d, s), has) {
 					marks = true

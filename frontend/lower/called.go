@@ -38,6 +38,7 @@ func (c *compiler) starter(obj *types.Func, e *source.Entity) {
 		out.Name, out.Entity, out.Self = e.Name+"."+out.Name, e.Name, f.unique(check.ReceiverName(e))
 		start.On = &ir.Name{Name: out.Self}
 	}
+	out.Was = c.FormerName(obj, out.Name)
 	if c.checker.Waits(obj) {
 		start.Func, start.Args, start.On = c.runsHere(obj, d.Decl.Name, twin), []ir.Expr{start.On}, nil
 	} else {

@@ -14,6 +14,7 @@ import (
 // constant returns a literal of a type whose underlying type is basic. The type checker has made sure that the value
 // fits.
 func (f *fn) constant(v constant.Value, t types.Type, n ast.Node) operand {
+	f.noteConstants(f.out, f.pkg.TypesInfo, n)
 	t = types.Default(t)
 	it := f.typ(t, n)
 	if it.Kind == ir.Host {

@@ -7,18 +7,26 @@ import (
 	"fmt"
 	"go/ast"
 	"go/types"
+	"regexp"
 	"slices"
+
+	"golang.org/x/tools/go/types/typeutil"
+
+	"github.com/stateful-entities/sfc/ir"
 )
 
-// digest returns a hash of the declaration of o, and of those in its package that it mentions, directly or not. Comments and positions do not
-// count. It returns "" for a package whose source is not loaded.
-func (c *compiler) digest(o types.Object) string {
+// describeSource sets the fields of f that describe the declaration of o, and those in its package that it mentions, directly or not. It does
+// nothing for a package whose source is not loaded.
+//
+// The digest consists of two hashes. The first ignores comments and positions, and is all that earlier releases have. The second also ignores log
+// lines, and the names of functions and variables.
+func (c *compiler) describeSource(f *ir.Func, o types.Object) {
 	if m := c.Clients[o]; m != nil {
 		o = m.Func.Origin()
 	}
 	p := c.Package[o.Pkg()]
 	if p == nil {
-		return ""
+		return
 	}
 	declared := map[types.Object]ast.Node{}
 	for _, file := range p.Syntax {
@@ -35,8 +43,11 @@ func (c *compiler) digest(o types.Object) string {
 			return true
 		})
 	}
-	var text []byte
+	var text, essence []byte
+	numbers := map[types.Object]int{}
 	for list, i := []types.Object{o}, 0; i < len(list) && declared[list[i]] != nil; i++ {
+		c.noteConstants(f, p.TypesInfo, declared[list[i]])
+		essence = appendEssence(essence, p.TypesInfo, declared[list[i]], numbers)
 		for n := range ast.Preorder(declared[list[i]]) {
 			text = append(text, ownText(n)...)
 			id, _ := n.(*ast.Ident)
@@ -45,7 +56,60 @@ func (c *compiler) digest(o types.Object) string {
 			}
 		}
 	}
-	return fmt.Sprintf("%.8x", sha256.Sum256(text))
+	f.Digest = fmt.Sprintf("%.8x %.8x", sha256.Sum256(text), sha256.Sum256(essence))
+}
+
+// appendEssence describes a declaration without its log lines. The functions and variables that it declares get numbers in place of their names.
+func appendEssence(text []byte, info *types.Info, declaration ast.Node, numbers map[types.Object]int) []byte {
+	ast.Inspect(declaration, func(n ast.Node) bool {
+		if _, isComment := n.(*ast.CommentGroup); isComment || isLogLine(info, n) {
+			return false
+		}
+		text = fmt.Appendf(text, "%T", n) // nil ends a node
+		switch n := n.(type) {
+		case *ast.Ident:
+			if v, ok := info.Defs[n].(*types.Var); info.Defs[n] != nil && (!ok || !v.IsField()) {
+				numbers[info.Defs[n]] = len(numbers)
+			}
+			if number, ok := numbers[info.ObjectOf(n)]; ok {
+				text = fmt.Append(text, number)
+			} else {
+				text = append(text, n.Name...)
+			}
+		case *ast.BinaryExpr:
+			text = fmt.Append(text, n.Op)
+		case *ast.UnaryExpr:
+			text = fmt.Append(text, n.Op)
+		case *ast.SliceExpr:
+			text = fmt.Append(text, n.Low == nil)
+		case *ast.CallExpr:
+			text = fmt.Append(text, n.Ellipsis.IsValid())
+		case *ast.BasicLit, *ast.AssignStmt, *ast.IncDecStmt, *ast.BranchStmt:
+			text = append(text, ownText(n)...)
+		}
+		return true
+	})
+	return text
+}
+
+// logCall matches the functions that write the log, and those that only prepare its arguments.
+var logCall = regexp.MustCompile(`^((log|fmt|\(\*log\.Logger\))\.(Print|Sprint)|\(?\*?log/slog\.|\(error\)\.Error)`)
+
+// isLogLine reports whether n is a call that only writes the log.
+func isLogLine(info *types.Info, n ast.Node) (is bool) {
+	if _, ok := n.(*ast.ExprStmt); !ok {
+		return false
+	}
+	for part := range ast.Preorder(n) {
+		if call, ok := part.(*ast.CallExpr); ok {
+			to, ok := typeutil.Callee(info, call).(*types.Func)
+			if !ok || !logCall.MatchString(to.FullName()) {
+				return false
+			}
+			is = true
+		}
+	}
+	return is
 }
 
 // ownText describes what the children of a node leave open.

@@ -3,6 +3,7 @@
 package lower
 
 import (
+	"cmp"
 	"go/ast"
 	"go/token"
 	"go/types"
@@ -19,6 +20,7 @@ type lockSite struct {
 	*blocking.Site
 	mode   blocking.Mode
 	entity ast.Expr // where Path begins
+	stored string   // Path with the former names of renamed fields, so that all versions use the same durable lock
 }
 
 // lockCall describes the call of the method m of a mutex, which fun names.
@@ -41,22 +43,23 @@ func (f *fn) lockCall(m *types.Func, fun ast.Expr) lockSite {
 
 // locate sets the fields of l that say which mutex it uses: the one that the embedded fields in path lead to from x.
 func (f *fn) locate(l *lockSite, x ast.Expr, path []int) {
-	plain, names := true, ""
+	plain, names, stored := true, "", ""
 	for first := true; ; {
-		t, here := f.typeOf(x), ""
+		t, here, former := f.typeOf(x), "", ""
 		last, _ := f.named(x).(*types.Var)
 		for _, i := range path {
 			last = source.Target(t).Underlying().(*types.Struct).Field(i)
 			t, here = last.Type(), here+"."+last.Name()
+			former += "." + cmp.Or(f.Was[last.Origin()], last.Name())
 			plain = plain && !source.IsPtr(t)
 		}
 		if first && last != nil && !source.IsPtr(t) {
 			l.Variable = last.Origin()
 		}
-		names, first = here+names, first && last == nil
+		names, stored, first = here+names, former+stored, first && last == nil
 		if e := f.RefTo(f.typeOf(x)); e != nil {
 			if l.OfEntity, l.entity = true, x; plain {
-				l.Path = e.Name + names
+				l.Path, l.stored = e.Name+names, e.Name+stored
 			}
 			return
 		}
@@ -101,7 +104,7 @@ func (f *fn) durableLock(l lockSite) operand {
 		key = &ir.KeyOf{X: f.value(l.entity)}
 	}
 	text, number := ir.Basic(ir.String), ir.Basic(ir.I64)
-	args := []ir.Expr{&ir.Lit{Type: text, Value: l.Path}, f.zero(text), &ir.Convert{X: key, To: number}}
+	args := []ir.Expr{&ir.Lit{Type: text, Value: l.stored}, f.zero(text), &ir.Convert{X: key, To: number}}
 	if keyType.Underlying().(*types.Basic).Kind() == types.String {
 		args[1], args[2] = &ir.Convert{X: key, To: text}, f.zero(number)
 	}

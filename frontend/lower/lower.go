@@ -58,6 +58,8 @@ type compiler struct {
 
 	nodes map[any]ast.Node // see Result.Nodes
 
+	constants map[types.Object]*ir.Constant // of enumerations
+
 	plan           Plan
 	wantsContexts  bool                       // see Result.Contexts
 	choices        map[ir.Step]token.Pos      // see Result.Choices
@@ -126,6 +128,7 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 		c.prog.ID, c.prog.Path = was, l.Main.PkgPath
 	}
 	c.names = newTypeNames(c)
+	c.declareEnumerations()
 	c.requests()
 	c.drain()
 	for _, r := range c.Retained {
@@ -289,7 +292,7 @@ func (c *compiler) funcOrTwin(obj *types.Func, targs []types.Type, twin bool) st
 		return name
 	}
 	d := c.Funcs[obj]
-	out := &ir.Func{Name: name, File: c.File(obj.Pos()), At: c.Line(obj.Pos())}
+	out := &ir.Func{Name: name, Was: c.FormerName(obj, name), File: c.File(obj.Pos()), At: c.Line(obj.Pos())}
 	if site != nil {
 		out.File, out.At = site.file, site.at
 	}

@@ -144,7 +144,7 @@ func (c *compiler) runsHere(m *types.Func, e ast.Node, twin bool) string {
 	if c.funcs[name] != nil {
 		return name
 	}
-	out := &ir.Func{Name: name, File: c.File(m.Pos()), At: c.Line(m.Pos())}
+	out := &ir.Func{Name: name, Was: c.FormerName(m, name), File: c.File(m.Pos()), At: c.Line(m.Pos())}
 	c.add(out)
 	why := "functions cannot go there"
 	if c.checker.Waits(m) {

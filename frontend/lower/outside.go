@@ -3,6 +3,7 @@
 package lower
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/types"
@@ -47,22 +48,24 @@ func (f *fn) declareOutside(o types.Object, targs []types.Type, sig *types.Signa
 	if f.funcs[name] != nil {
 		return name
 	}
-	out := &ir.Func{Name: name, Outside: o.Pkg().Path() + "." + o.Name(), Link: link, Variadic: sig.Variadic()}
+	out := &ir.Func{Name: name, Was: f.FormerName(o, name), Outside: o.Pkg().Path() + "." + o.Name(), Link: link, Variadic: sig.Variadic()}
 	if o.Pkg().Path() == "time" {
 		out.Outside = ir.Sleep
 	} else {
 		f.outsidePackage(o.Pkg())
-		out.Digest = f.digest(o)
+		f.describeSource(out, o)
 	}
 	end := &ir.Return{}
 	for i, v := range variables(sig.Params()) {
 		if i > 0 || !isContext(v.Type()) {
 			out.Params = append(out.Params, &ir.Local{Name: fmt.Sprintf("a%d", i+1), Type: f.typ(v.Type(), at)})
+			out.Names = append(out.Names, cmp.Or(v.Name(), "_"))
 		}
 	}
 	for _, v := range variables(sig.Results()) {
 		t := f.typ(v.Type(), at)
 		out.Results = append(out.Results, &ir.Local{Name: "_", Type: t})
+		out.Names = append(out.Names, cmp.Or(v.Name(), "_"))
 		end.Values = append(end.Values, f.zero(t))
 	}
 	out.Blocks = []*ir.Block{{Name: "b0", End: end}}

@@ -215,6 +215,11 @@ func (f *fn) startBody(start *ir.Start, m *fn, args []ir.Expr, direct bool) {
 		return
 	}
 	*f.lits--
+	for _, x := range m.out.Constants {
+		if !slices.Contains(f.out.Constants, x) {
+			f.out.Constants = append(f.out.Constants, x)
+		}
+	}
 	argument := func(x ir.Expr) ir.Expr {
 		if n, ok := x.(*ir.Name); ok {
 			return args[slices.IndexFunc(m.out.Params, func(p *ir.Local) bool { return p.Name == n.Name })]

@@ -24,7 +24,7 @@ func (c *compiler) varName(o *types.Var, n ast.Node) string {
 	}
 	name := c.qualified(o.Pkg(), o.Name())
 	c.varNames[o] = name
-	v := &ir.Var{Name: name, Type: c.typ(o.Type(), n), At: c.At(o.Pos())}
+	v := &ir.Var{Name: name, Was: c.FormerName(o, name), Type: c.typ(o.Type(), n), At: c.At(o.Pos())}
 	isDeclaredError := slices.Contains(c.Outside, o.Pkg().Path()) && types.AssignableTo(o.Type(), types.Universe.Lookup("error").Type())
 	if isDeclaredError || c.checker.UsedOutside(o) && c.Own(c.File(o.Pos())) {
 		v.Outside = o.Pkg().Path() + "." + o.Name()

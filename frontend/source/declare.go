@@ -84,6 +84,7 @@ func (l *Program) declareSpec(p *packages.Package, d *ast.GenDecl, s ast.Spec) {
 		for _, name := range s.Names {
 			if v, ok := p.TypesInfo.Defs[name].(*types.Var); ok && !library.Lookup(p.PkgPath+"."+name.Name).Allowed {
 				l.Vars[v] = p
+				l.Was[v], _ = Directive("was", append(TypeDocs(d, &ast.TypeSpec{Doc: s.Doc}), s.Comment)...)
 			}
 		}
 	case *ast.TypeSpec:

@@ -55,7 +55,7 @@ type Program struct {
 	Entities
 	Funcs   map[*types.Func]*Func
 	Vars    map[*types.Var]*packages.Package // package variables
-	Was     map[*types.Var]string            // earlier names of fields
+	Was     map[*types.Var]string            // earlier names of fields and package variables
 	Indexed map[*types.Var]bool              // fields with the directive //sfc:index
 	TypeWas map[*types.TypeName]string       // earlier names of types
 	Drops   map[*types.TypeName][]string     // names of former fields whose stored values are dropped

@@ -75,10 +75,12 @@ func (l *Program) Retain(names []string) {
 		wanted[strings.NewReplacer("(*", "", ").", ".", "[process]", "").Replace(name)] = true
 	}
 	offer := func(name string, r Retained) {
-		if wanted[name] {
+		kind, present, _ := strings.Cut(name, " ")
+		former := kind + " " + l.FormerName(r.Obj, present)
+		if wanted[name] || wanted[former] {
 			l.Retained = append(l.Retained, r)
 		}
-		if r.Twin = true; wanted[name+"[context]"] {
+		if r.Twin = true; wanted[name+"[context]"] || wanted[former+"[context]"] {
 			l.Retained = append(l.Retained, r)
 		}
 	}

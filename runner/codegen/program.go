@@ -83,6 +83,9 @@ func (g *gen) writeVariables(f *file) {
 			typed = ", Typed: true"
 		}
 		if ir.IsSentinel(g.p, v) && (typed == "" || slices.ContainsFunc(g.dyn, v.Type.Equal)) {
+			if v.Was != "" {
+				typed += fmt.Sprintf(", Was: %q", v.Was)
+			}
 			f.linef("if %s != nil {\np.Sentinels = append(p.Sentinels, runner.Sentinel{Name: %q, Value: %s%s})\n}", id, v.Name, id, typed)
 		}
 	}
