@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -32,13 +33,15 @@ type adopter struct {
 	chain    *upgrade.Chain
 }
 
-func newAdopter(p *runner.Program, programs []*stored, now *stored) *adopter {
+func newAdopter(p *runner.Program, programs []*stored, now *stored, log *slog.Logger) *adopter {
 	programs = append(slices.DeleteFunc(slices.Clone(programs), func(s *stored) bool { return s.Number == now.Number }), now)
 	var versions []*ir.Program
 	for _, s := range programs {
 		versions = append(versions, s.program)
 	}
-	return &adopter{p, now, programs, upgrade.NewChain(versions...)}
+	chain := upgrade.NewChain(versions...)
+	chain.Warn = func(text string) { log.Warn(text + " (SF2007)") }
+	return &adopter{p, now, programs, chain}
 }
 
 // writer returns the index of the program that has written p, or upgrade.Unknown.
@@ -130,12 +133,12 @@ func censusOf(db *pebble.DB) (*upgrade.Census, error) {
 	if err != nil {
 		return nil, err
 	}
-	a, c := newAdopter(nil, programs, programs[len(programs)-1]), &upgrade.Census{Complete: true}
+	a, c := newAdopter(nil, programs, programs[len(programs)-1], slog.New(slog.DiscardHandler)), &upgrade.Census{Complete: true}
 	for _, s := range a.programs {
 		c.Versions = append(c.Versions, &upgrade.Version{IR: s.IR, Program: s.program})
 	}
 	err = eachStoredProcess(db, func(p *process.Process) error { c.Add(a.chain, p, a.writer(p)); return nil })
-	for len(c.Versions) > 1 && len(c.Versions[0].Groups) == 0 {
+	for len(c.Versions) > 1 && !c.Versions[0].Matters() {
 		c.Versions = c.Versions[1:]
 	}
 	return c, err
@@ -184,8 +187,8 @@ func StartsProcesses(text []byte) bool {
 
 // adoptProcesses adds the stored processes to the batch b, in the form of the program now, which is older or newer than the one that wrote
 // them. programs has all programs that may have written some. adoptProcesses returns an error if the program cannot let them go on.
-func adoptProcesses(db *pebble.DB, b *pebble.Batch, p *runner.Program, programs []*stored, now *stored) error {
-	a, faults := newAdopter(p, programs, now), UnfitError{}
+func adoptProcesses(db *pebble.DB, b *pebble.Batch, p *runner.Program, programs []*stored, now *stored, log *slog.Logger) error {
+	a, faults := newAdopter(p, programs, now, log), UnfitError{}
 	err := eachStoredProcess(db, func(x *process.Process) error {
 		if x.Program == now.Number {
 			return nil

@@ -45,7 +45,7 @@ func (e *Engine) Resume(ctx context.Context) error {
 	}
 	b := e.db.NewBatch()
 	defer b.Close()
-	if err := adoptProcesses(e.db, b, e.program, programs, programs[len(programs)-1]); err != nil {
+	if err := adoptProcesses(e.db, b, e.program, programs, programs[len(programs)-1], e.options.Log); err != nil {
 		return err
 	}
 	if err := e.commitBatch(b, pebble.Sync); err != nil {

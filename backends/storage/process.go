@@ -44,12 +44,13 @@ const processTasks = 1024
 func (x *executor) start(t *task, started []runner.Start, now time.Time) {
 	by := called.Origin{Request: t.ID, Func: t.Func}
 	if t.process != nil {
-		by.Process = t.process.ID
+		by.Process, by.ChangedPast = t.process.ID, t.process.Past.Changed
 	}
 	for _, s := range started {
 		x.lastProcess++
 		p := process.New(x.lastProcess, s, &t.Request, now)
 		p.Program, p.Track = x.e.stored.Number, by.Track(x.e.program, s, now)
+		p.Past.Changed = by.ChangedPast
 		// A caller waits, so the first turn shares the commit of the request. The scheduler cannot interfere, because it does not know p yet.
 		atOnce := p.Track.Called != "" && s.After == 0 && !x.e.Held() && x.e.options.VirtualClock == nil && !x.e.options.Passive
 		if !atOnce || !x.firstTurn(&task{Request: execution.Request{Caller: p.Caller}, process: p}) {

@@ -118,7 +118,7 @@ func (w *writers) load(e *Engine) error {
 	if err != nil {
 		return err
 	}
-	w.adopter, w.hashes = newAdopter(e.program, programs, programs[len(programs)-1]), map[int]string{}
+	w.adopter, w.hashes = newAdopter(e.program, programs, programs[len(programs)-1], e.options.Log), map[int]string{}
 	for _, s := range programs {
 		w.hashes[s.Number] = s.hash()
 	}

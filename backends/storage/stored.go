@@ -96,7 +96,7 @@ func checkSchema(db *pebble.DB, commit commitFunc, p *runner.Program, text []byt
 				return nil, err
 			}
 		}
-		if err := before.adopt(db, b, p, held); err != nil || b.Empty() {
+		if err := before.adopt(db, b, p, held, o.Log); err != nil || b.Empty() {
 			return before, err
 		}
 		return before, commit(b, pebble.Sync)
@@ -110,7 +110,7 @@ func checkSchema(db *pebble.DB, commit commitFunc, p *runner.Program, text []byt
 		if err := replace(db, b, p, before, now, o); err != nil {
 			return nil, err
 		}
-		if err := now.adopt(db, b, p, held, before); err != nil {
+		if err := now.adopt(db, b, p, held, o.Log, before); err != nil {
 			return nil, err
 		}
 	}
@@ -133,7 +133,7 @@ func checkSchema(db *pebble.DB, commit commitFunc, p *runner.Program, text []byt
 
 // adopt adds the processes of earlier programs to the batch b, in the form of the program s, unless they are held. more has programs that
 // may have written some, besides s and those that the database keeps as older ones.
-func (s *stored) adopt(db *pebble.DB, b *pebble.Batch, p *runner.Program, held bool, more ...*stored) error {
+func (s *stored) adopt(db *pebble.DB, b *pebble.Batch, p *runner.Program, held bool, log *slog.Logger, more ...*stored) error {
 	if held {
 		return nil
 	}
@@ -151,7 +151,7 @@ func (s *stored) adopt(db *pebble.DB, b *pebble.Batch, p *runner.Program, held b
 	if older, err = withWriters(db, append(older, more...)); err != nil {
 		return err
 	}
-	return adoptProcesses(db, b, p, older, s)
+	return adoptProcesses(db, b, p, older, s, log)
 }
 
 // replace checks whether a new program can replace the previous one. It returns an error if the new program cannot read

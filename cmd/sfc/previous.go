@@ -184,7 +184,11 @@ func (s *source) checkWaits(old earlier) error {
 	}
 	var l diag.List
 	warned := map[[2]string]bool{}
-	for _, w := range notable(upgrade.Compare(old.census, s.program).Waits) {
+	report := upgrade.Compare(old.census, s.program)
+	for _, text := range report.Warnings {
+		s.warnings.Add(diag.New("SF2007", diag.Position{}, "%s", text).AsWarning())
+	}
+	for _, w := range notable(report.Waits) {
 		d := diag.New("SF2006", diag.Position{}, "%s", describeWait(w, ": "))
 		switch key := [2]string{w.Process, w.Why}; {
 		case old.census.Drop && preventsUpgrade(w):

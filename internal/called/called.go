@@ -24,6 +24,8 @@ type Origin struct {
 	Request string
 	Func    *runner.Func // of the request; may be nil
 	Process uint64       // if Request is empty
+
+	ChangedPast string // of that process
 }
 
 // Track returns the track of a process that o starts at the time now.

@@ -121,6 +121,7 @@ var codes = []Code{
 	{"SF2004", "change is not compatible with stored state", "convert the field with `//sfc:migrate`, name it with `//sfc:was old`, give it up with `//sfc:drop old`, or start from nothing (`--fresh`)"},
 	{"SF2005", "data folder belongs to another program", "choose another folder, or the program whose it is; `sfc run --fresh` deletes the states of the one before"},
 	{"SF2006", "waiting process cannot continue", "the server does not start while a process is there: keep what its old code needs, or let it finish first"},
+	{"SF2007", "process runs parts of two versions", "if an effect has moved between the two, keep the old function under its name, and give the new one another"},
 
 	{"SF3001", "unknown target", "`sfc targets` lists the targets"},
 	{"SF3002", "target cannot do what the program needs", "`sfc targets` says what each target can do"},

@@ -6,6 +6,20 @@ package stack
 type Outline struct {
 	Func       string      `json:"function"`
 	Goroutines []Goroutine `json:"goroutines,omitempty"` // in the order of the encoding; none if the process has not begun
+
+	Past     Past     `json:"past,omitzero"`
+	Errors   []string `json:"errors,omitempty"`   // the error variables and types whose values it holds
+	Operated bool     `json:"operated,omitempty"` // it goes on at an operator's command: it has failed, or is restarted
+}
+
+// A Past is zero if the program that has stored a process could have brought it to its state. It is a stored format, of version 1.
+type Past struct {
+	Changed string `json:"changed"` // a function or type that has changed since the process, or one that led to its start, has used it
+
+	// These let an upgrade notice that the change has been undone. They only count while the process has had no further turn.
+	Program string `json:"program,omitempty"` // the hash of the last version under which the Past was zero
+	Place   string `json:"place,omitempty"`   // a hash of the frames in that version
+	Turns   uint64 `json:"turns,omitempty"`
 }
 
 // A Goroutine is a stack of frames, outermost first.
@@ -42,9 +56,12 @@ type Mapping struct {
 	Dynamic func(name string) (string, error)
 	// Constant returns the present name of a place in a package variable.
 	Constant func(name string) string
+	// Outside returns the present name of an outside function.
+	Outside func(name string) string
 }
 
 // Same returns the mapping that changes nothing.
 func Same(o Outline) *Mapping {
-	return &Mapping{o, nil, func(name string) (string, error) { return name, nil }, func(name string) string { return name }}
+	same := func(name string) string { return name }
+	return &Mapping{o, nil, func(name string) (string, error) { return name, nil }, same, same}
 }

@@ -4,6 +4,7 @@ package upgrade
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -30,7 +31,11 @@ type Version struct {
 	Held    []string        `json:"held,omitempty"` // the closures among Program.Roots that its processes may hold
 
 	byOutline map[string]*Group
+	hasRun    bool // the past of a process that a later version has stored
 }
+
+// Matters reports whether a counted process depends on v.
+func (v *Version) Matters() bool { return len(v.Groups) > 0 || v.hasRun }
 
 // A Group is the processes that are at the same place.
 type Group struct {
@@ -64,13 +69,9 @@ func (c *Census) Add(chain *Chain, p *execution.Process, writer int) {
 		return
 	}
 	v, o, failed := c.Versions[chain.known(writer)], m.Outline, p.Failure != nil
-	distinct := map[string]stack.Goroutine{} // the number and order of equal goroutines do not matter
-	for _, g := range o.Goroutines {
-		distinct[fmt.Sprint(g)] = g
-	}
-	o.Goroutines = nil
-	for _, key := range slices.Sorted(maps.Keys(distinct)) {
-		o.Goroutines = append(o.Goroutines, distinct[key])
+	o.Goroutines = distinct(o.Goroutines)
+	if ran := chain.ranBy(o.Past, chain.known(writer)); ran >= 0 {
+		c.Versions[ran].hasRun = true
 	}
 	if v.byOutline == nil {
 		v.byOutline = map[string]*Group{}
@@ -84,6 +85,25 @@ func (c *Census) Add(chain *Chain, p *execution.Process, writer int) {
 			v.Held = append(v.Held, r.Func)
 		}
 	}
+}
+
+// distinct returns one of each kind of goroutine, sorted. The number and order of equal goroutines do not matter.
+func distinct(all []stack.Goroutine) (list []stack.Goroutine) {
+	kinds := map[string]stack.Goroutine{}
+	for _, g := range all {
+		text, _ := json.Marshal(g) // it has only strings and numbers
+		kinds[string(text)] = g
+	}
+	for _, key := range slices.Sorted(maps.Keys(kinds)) {
+		list = append(list, kinds[key])
+	}
+	return list
+}
+
+// placeOf returns a hash of where a process is.
+func placeOf(o stack.Outline) string {
+	text, _ := json.Marshal(stack.Outline{Func: o.Func, Goroutines: distinct(o.Goroutines)})
+	return fmt.Sprintf("%.8x", sha256.Sum256(text))
 }
 
 // DecodeCensus reads and verifies the JSON of a census. name is for messages.

@@ -13,6 +13,10 @@ import (
 
 // A Chain is the versions of a program in the order of their deployment. It analyzes them on first use.
 type Chain struct {
+	// Warn, if not nil, gets each warning of [Chain.Adopt] once; see Report.Warnings.
+	Warn func(string)
+
+	warned   map[string]bool
 	programs []*ir.Program
 	versions map[int]*version
 	pairs    map[[2]int]*pair
@@ -20,7 +24,7 @@ type Chain struct {
 
 // NewChain returns the chain of the given versions. The last one is the present program.
 func NewChain(programs ...*ir.Program) *Chain {
-	return &Chain{programs, map[int]*version{}, map[[2]int]*pair{}}
+	return &Chain{nil, map[string]bool{}, programs, map[int]*version{}, map[[2]int]*pair{}}
 }
 
 func (c *Chain) last() int { return len(c.programs) - 1 }
@@ -43,19 +47,46 @@ func acceptAny(*stack.Mapping) error { return nil }
 func (c *Chain) place(writer int, stored *stack.Mapping, accept func(*stack.Mapping) error) (placement, error) {
 	versions, mappings := []int{writer}, []*stack.Mapping{stored}
 	for next := writer + 1; next < c.last(); next++ {
-		if to, err := c.pair(versions[0], next).place(mappings[0], false, acceptAny); err == nil {
+		if to, err := c.step(versions[0], next, mappings[0], acceptAny); err == nil {
 			versions, mappings = slices.Insert(versions, 0, next), slices.Insert(mappings, 0, to.Mapping)
 		}
 	}
 	var first error
 	for i, m := range mappings {
-		to, err := c.pair(versions[i], c.last()).place(m, false, accept)
+		to, err := c.step(versions[i], c.last(), m, accept)
 		if err == nil {
 			return to, nil
 		}
 		first = cmp.Or(first, err)
 	}
 	return placement{}, fmt.Errorf("%s: %w", c.version(writer).wait(stored.Outline), first)
+}
+
+// step places a process of the version from in the version to.
+//
+// If the process has rested since its past first changed, that change may have been undone. So step first takes it back to the version that has
+// really run it, which is possible because the code ahead of it has stayed the same, and compares that version.
+func (c *Chain) step(from, to int, m *stack.Mapping, accept func(*stack.Mapping) error) (placement, error) {
+	if ran := c.ranBy(m.Past, from); ran >= 0 {
+		back, err := c.pair(from, ran).place(m, false, acceptAny)
+		if err == nil && back.Verdict == Unchanged && placeOf(back.Outline) == m.Past.Place {
+			back.Past = stack.Past{}
+			if found, err := c.pair(ran, to).place(back.Mapping, false, acceptAny); err == nil && found.Past.Changed == "" && accept(found.Mapping) == nil {
+				return found, nil
+			}
+		}
+	}
+	return c.pair(from, to).place(m, false, accept)
+}
+
+// ranBy returns the index of the version that past names, among those before the given one, or -1.
+func (c *Chain) ranBy(past stack.Past, before int) int {
+	for i := before - 1; i >= 0 && past.Program != ""; i-- {
+		if c.version(i).hash() == past.Program {
+			return i
+		}
+	}
+	return -1
 }
 
 // move returns the mapping for [Chain.Move].

@@ -5,17 +5,24 @@
 // The code of a process consists of the functions that wait, with their literals, pure helpers and package variables. Transactions, outside
 // functions and types are shared: old and new code use those of the latest version.
 //
-// The compiler calls [Keep], which copies all changed code of processes from the previous version. A server calls [Chain.Adopt] for each process. The
-// process continues in the new code if all that can precede its waits is the same there (match.go), and otherwise in the copy.
+// The compiler calls [Keep], which copies all changed code of processes from the previous version. A server calls [Chain.Adopt] for each process,
+// which applies these rules (rules.go):
+//
+//  1. If the code that the process can still run is unchanged, it goes on (future.go).
+//  2. Otherwise it takes the new code if its whole past is unchanged (match.go, past.go).
+//  3. Otherwise it finishes in the copy, and so do the waiting functions that it starts (starts.go).
+//  4. If its past has changed, both versions must agree on what passes between them (agree.go).
 //
 // Nothing in this package is safe for concurrent use.
 package upgrade
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -33,6 +40,8 @@ type version struct {
 	closures map[*ir.Func]bool
 	values   map[*ir.Func]bool // declared functions that are used as func values
 	started  map[*ir.Func]bool // as they are stored
+	timed    map[*ir.Func]bool // started by timers that entities keep
+	renamed  map[string]string // the present names of functions, by their former ones
 
 	graphs    map[*ir.Func]*graph
 	layouts   map[*ir.Func]string
@@ -41,13 +50,32 @@ type version struct {
 	inits     map[string]*ir.Func // see initOf
 	results   map[*ir.Func]string
 	ownInits  map[*ir.Var]*ir.Func
+
+	hash         func() string
+	dynamic      func() []*ir.Type
+	implementers map[string][]*ir.Type // by interface type
+	exchanges    map[*node][]*ir.TypeDef
+	running      map[*node][]*ir.Func
+	startsFrom   map[*ir.Func][]*node
+	users        map[*ir.Func]map[*ir.Func][]*node // see runsOnce
+	closing      map[*node]bool
+	outlooks     map[string]*outlook
+	errors       map[string]symbol
+	symbols      map[*ir.Func]symbols    // see known
+	made         map[*ir.Func][]*ir.Func // see findValues
+	materials    map[*ir.Func]map[any]bool
 }
 
 func newVersion(p *ir.Program) *version {
 	v := &version{
 		Program: p, facts: ir.Analyze(p), closures: map[*ir.Func]bool{}, values: map[*ir.Func]bool{}, started: map[*ir.Func]bool{},
 		graphs: map[*ir.Func]*graph{}, layouts: map[*ir.Func]string{}, missing: map[any]*ir.Func{}, arguments: map[*ir.Func][]string{},
-		results: map[*ir.Func]string{}, ownInits: map[*ir.Var]*ir.Func{},
+		results: map[*ir.Func]string{}, ownInits: map[*ir.Var]*ir.Func{}, timed: map[*ir.Func]bool{}, renamed: map[string]string{},
+		implementers: map[string][]*ir.Type{}, exchanges: map[*node][]*ir.TypeDef{}, running: map[*node][]*ir.Func{}, startsFrom: map[*ir.Func][]*node{},
+		outlooks: map[string]*outlook{}, symbols: map[*ir.Func]symbols{}, made: map[*ir.Func][]*ir.Func{}, materials: map[*ir.Func]map[any]bool{},
+		users:   map[*ir.Func]map[*ir.Func][]*node{},
+		hash:    sync.OnceValue(func() string { return ir.Hash(p)[:16] }),
+		dynamic: sync.OnceValue(func() []*ir.Type { return ir.DynamicTypes(p) }),
 	}
 	for _, r := range p.Roots {
 		v.closures[p.Func(r.Func)] = r.Closure
@@ -56,7 +84,13 @@ func newVersion(p *ir.Program) *version {
 		v.started[ir.StartedAs(p, f.Name)] = true
 	}
 	for _, f := range p.Funcs {
+		if f.Was != "" && f.Kept == nil {
+			v.renamed[f.Was] = f.Name
+		}
 		for step := range f.Steps() {
+			if s, ok := step.(*ir.Start); ok && strings.HasPrefix(f.Name, timerPrefix) {
+				v.timed[p.Func(s.Func)] = true
+			}
 			if c, ok := step.(*ir.Closure); ok {
 				v.closures[p.Func(c.Func)] = true
 			}
@@ -185,7 +219,7 @@ func (v *version) reach(f *ir.Func, follow func(*node) bool) []*ir.Func {
 
 // code returns the functions that a process of f may run itself, and the shared ones that these call.
 func (v *version) code(f *ir.Func) []*ir.Func {
-	return v.reach(f, func(n *node) bool { _, starts := n.step.(*ir.Start); return !starts && !v.isShared(n.in.Func) })
+	return v.reach(f, func(n *node) bool { return !n.isStart() && !v.isShared(n.in.Func) })
 }
 
 // missingIn returns a placeholder that f may reach, or nil.
@@ -259,9 +293,19 @@ func described(f *ir.Func) string {
 
 // namesake returns the function of v with the name of f, or nil. The name of a body changes when it gains or loses //sfc:process.
 func (v *version) namesake(f *ir.Func) *ir.Func {
-	name := strings.TrimSuffix(origin(f), "[process]")
+	name := v.present(origin(f))
+	if v.Func(name) == nil && f.Was != "" && v.Func(v.present(f.Was)) != nil {
+		name = v.present(f.Was)
+	}
+	name = strings.TrimSuffix(name, "[process]")
 	if g := v.Func(name); g == nil || !g.Process || f.Process {
 		return g
 	}
 	return v.Func(name + "[process]")
+}
+
+// present returns the name that a function, or a part of one, has in v after //sfc:was.
+func (v *version) present(name string) string {
+	declared, _, _ := strings.Cut(name, "$")
+	return cmp.Or(v.renamed[declared], declared) + name[len(declared):]
 }

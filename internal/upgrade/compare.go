@@ -17,19 +17,22 @@ type mode uint8
 
 const (
 	exact    mode = iota
-	tolerant      // of the steps that skip.go finds
-	deep          // like tolerant, but it also compares the bodies of shared functions
+	ahead         // tolerates the steps that skip.go finds
+	tolerant      // like ahead, and ignores the bodies of the named functions that are started
+	deep          // like ahead, but also compares shared functions, all that is started, and types
 )
 
 // A pair compares two versions.
 type pair struct {
 	old, new *version
+	own      [2]*ir.Func // in the mode deep, the starts of these two count as the same
 
-	known   map[comparison]error
-	assumed []comparison // those in known without a difference, in order
-	twins   map[comparison]*ir.Func
-	frames  map[frameQuestion]*frameAnswer
-	faults  map[any]error
+	known    map[comparison]error
+	assumed  []comparison // those in known without a difference, in order
+	twins    map[comparison]*ir.Func
+	frames   map[frameQuestion]*frameAnswer
+	faults   map[any]error
+	disputed map[symbol]error
 }
 
 type comparison struct {
@@ -44,9 +47,15 @@ func newPair(old, new *version) *pair {
 }
 
 // A difference is the first step of the new version that does not do what the old one does. It is empty until a caller in the user's source is known.
-type difference struct{ at *node }
+type difference struct {
+	at   *node
+	what string // if set, it names what has changed instead
+}
 
 func (d difference) Error() string {
+	if d.what != "" {
+		return d.what + " has changed in the past of the process"
+	}
 	if d.at == nil {
 		return "code that may have run has changed"
 	}
@@ -56,7 +65,7 @@ func (d difference) Error() string {
 // locate gives a difference the position of n unless it has one in the user's source.
 func locate(err error, n *node) error {
 	if d, ok := errors.AsType[difference](err); ok && (d.at == nil || d.at.in.File == "") {
-		return difference{n}
+		return difference{n, d.what}
 	}
 	return err
 }
@@ -69,12 +78,44 @@ func sameTypes(a, b []*ir.Local) bool {
 	return slices.EqualFunc(a, b, func(x, y *ir.Local) bool { return x.Type.Equal(y.Type) })
 }
 
+// declaredNames returns the names of the parameters and of the results of f. Earlier releases have recorded none for an outside function.
+func declaredNames(f *ir.Func) (params, results []string) {
+	names := f.Names
+	if names == nil && f.Outside == "" {
+		for _, l := range slices.Concat(f.Params, f.Results) {
+			names = append(names, l.Name)
+		}
+	}
+	n := min(len(f.Params), len(names))
+	return names[:n], names[n:]
+}
+
+// movedIn returns a name that has another place in after than in before, or "".
+func movedIn(before, after []string) string {
+	for i, name := range before {
+		if k := slices.Index(after, name); k >= 0 && k != i && name != "_" {
+			return name
+		}
+	}
+	return ""
+}
+
 // movedParameter returns the name of a parameter that has another place in g than in f, or "".
 func movedParameter(f, g *ir.Func) string {
-	for i, x := range f.Params {
-		if k := slices.IndexFunc(g.Params, func(y *ir.Local) bool { return y.Name == x.Name }); k >= 0 && k != i && x.Name != "_" && f.Outside == "" {
-			return x.Name
-		}
+	before, _ := declaredNames(f)
+	after, _ := declaredNames(g)
+	return movedIn(before, after)
+}
+
+// movedName describes a parameter or result that has another place in g than in f, or returns "".
+func movedName(f, g *ir.Func) string {
+	if name := movedParameter(f, g); name != "" {
+		return "the parameter " + name
+	}
+	_, before := declaredNames(f)
+	_, after := declaredNames(g)
+	if name := movedIn(before, after); name != "" {
+		return "the result " + name
 	}
 	return ""
 }
@@ -102,7 +143,7 @@ func (p *pair) methods(n *node) []*ir.Func {
 // latest returns the function of the new version that old code calls in place of the shared function f, or nil.
 func (p *pair) latest(f *ir.Func) *ir.Func {
 	g := p.new.namesake(f)
-	if g == nil || !sameSignature(f, g) || movedParameter(f, g) != "" || p.becameProcessCode(f) || (f.Outside == "") != (g.Outside == "") && !isMissing(f) {
+	if g == nil || !sameSignature(f, g) || movedName(f, g) != "" || p.becameProcessCode(f) || (f.Outside == "") != (g.Outside == "") && !isMissing(f) {
 		return nil
 	}
 	return g
@@ -131,8 +172,10 @@ func (p *pair) sameFunc(f, g *ir.Func, m mode) error {
 func (p *pair) compareFuncs(f, g *ir.Func, m mode) error {
 	shared := p.old.isShared(f)
 	switch {
-	case shared && p.latest(f) == g && (m != deep || isLibrary(f)):
+	case shared && p.latest(f) == g && (m != deep || isRuntime(f) || f.Outside != "" && sameSource(f, g)):
 		return nil
+	case m == deep && f.Outside != "":
+		return difference{what: inWords(f)}
 	case !sameSignature(f, g):
 	case isMissing(g):
 		if origin(f) == origin(g) && (shared || p.old.originalLayout(f) == g.Kept.Layout) {
@@ -158,15 +201,17 @@ func (v *version) originalLayout(f *ir.Func) string {
 
 // sameVar returns nil if the package variables x and y have the same value.
 func (p *pair) sameVar(x, y *ir.Var, m mode) error {
-	if varOrigin(x) != varOrigin(y) || !x.Type.Equal(y.Type) {
+	renamed := y.Kept == nil && (y.Was == varOrigin(x) || x.Was != "" && p.new.Var(x.Name) == nil && (x.Was == y.Name || x.Was == y.Was))
+	sameName := x.Name == y.Name || renamed
+	if varOrigin(x) != varOrigin(y) && !renamed || !x.Type.Equal(y.Type) {
 		return difference{}
 	}
 	switch f, g := p.old.initOf(x), p.new.initOf(y); {
-	case p.old.isSharedVar(x) && x.Name == y.Name, f == nil && g == nil:
+	case p.old.isSharedVar(x) && sameName, f == nil && g == nil:
 		return nil
 	case f == nil || g == nil:
 		return difference{}
-	case x.Name == y.Name && p.old.registersShared(x):
+	case sameName && p.old.registersShared(x):
 		return nil
 	case y.Kept != nil:
 		return p.sameFunc(p.old.ownInit(x), p.new.ownInit(y), m)
@@ -194,8 +239,10 @@ func (p *pair) twin(f *ir.Func, m mode) *ir.Func {
 			}
 			return d
 		}
+		namesake := p.new.namesake(f)
 		all := filter(p.new.Funcs, func(g *ir.Func) bool {
-			return (origin(f) == origin(g) || isPart(f) && isPart(g) && (m == exact || around(f) == around(g))) && sameSignature(f, g)
+			nearby := isPart(f) && isPart(g) && (m == exact || around(f) == around(g) || p.new.present(around(f)) == around(g))
+			return (origin(f) == origin(g) || g == namesake || nearby) && sameSignature(f, g)
 		})
 		slices.SortStableFunc(all, func(a, b *ir.Func) int { return cmp.Compare(distance(a), distance(b)) })
 		if i := slices.IndexFunc(all, func(g *ir.Func) bool { return p.sameFunc(f, g, m) == nil }); i >= 0 {
@@ -235,7 +282,7 @@ func (p *pair) successor(f *ir.Func) *ir.Func {
 					return g.Kept == nil && !isPart(g) && !isLibrary(g) && v.started[g] && sameSignature(f, g) && (p.old.Func(g.Name) == nil || p.new.Func(g.Name) == nil) &&
 						!p.keepsName(g)
 				}
-				return g.Kept == nil && isPart(g) && around(g) == around(f) && sameSignature(f, g) && v.closures[g] == p.old.closures[f]
+				return g.Kept == nil && isPart(g) && around(g) == v.present(around(f)) && sameSignature(f, g) && v.closures[g] == p.old.closures[f]
 			})
 		}
 		before, after := alike(p.old), alike(p.new)

@@ -53,14 +53,16 @@ func (k *copier) function(f *ir.Func) string {
 	case !shared || isLibrary(f) || k.becameProcessCode(f) && !isMissing(f):
 	case (k.lasting || k.old.started[f]) && f.Outside == "" && !isMissing(f): // a transaction that is all of a process is its code
 		k.want("func", kept.Name)
-	case k.new.Func(kept.Name) != nil:
-		name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("%s takes or returns other values than before: keep its old signature under this name, and give the new one another", described(k.new.Func(kept.Name)))
+	case k.new.namesake(f) != nil && movedName(f, k.new.namesake(f)) != "":
+		name, kept.Missing = kept.Name+goneSuffix, moved(f, k.new.namesake(f)).Error()
+	case k.new.namesake(f) != nil:
+		name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("%s takes or returns other values than before: keep its old signature under this name, and give the new one another", described(k.new.namesake(f)))
 	default:
 		k.want("func", kept.Name)
 		if strings.Contains(kept.Name, "[@") {
 			name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("the call of %s no longer compiles: declare the client and the functions that it uses as before", described(f))
 		} else if !strings.Contains(kept.Name, "[") { // only a call makes an instance of a generic function
-			name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("%s is gone: declare it again, even if nothing calls it", described(f))
+			name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("%s is gone: declare it again, even if nothing calls it, or give its new name a //sfc:was", described(f))
 		}
 	}
 	for k.isTaken(name) {
@@ -122,12 +124,11 @@ func (k *copier) link(step ir.Step, n *node) {
 		s.Method = k.function(n.funcs[0])
 	case *ir.Closure:
 		s.Func = k.function(n.funcs[0])
-	case *ir.Start: // a process that begins takes the new code if it can
-		f := n.funcs[0]
-		if g := k.new.namesake(f); g != nil && !isPart(f) && sameSignature(f, g) && movedParameter(f, g) == "" && (!k.old.waits(f) || k.sameArguments(f, g) == nil) {
+	case *ir.Start:
+		if g := k.newestFor(n); g != nil {
 			s.Func = g.Name
 		} else {
-			s.Func = k.function(f)
+			s.Func = k.function(n.funcs[0])
 		}
 	case *ir.CallInterface:
 		s.Instead = nil
@@ -245,6 +246,12 @@ func (k *copier) typ(t *ir.Type) {
 func (k *copier) copyType(d *ir.TypeDef, entity *ir.Entity) {
 	c := clone(d)
 	c.Methods = nil
+	if !isLibraryType(d.Name) {
+		c.Kept = cmp.Or(c.Kept, &ir.Kept{Name: d.Name, Version: k.old.Version})
+	}
+	if k.disputes()[symbol{dynamicType, d.Name}] != nil {
+		k.want("type", d.Name)
+	}
 	if slices.ContainsFunc(k.old.Outside, func(x *ir.Outside) bool { return x.Path == d.Package }) { // a server must not link with the original
 		c.Package += goneSuffix
 		k.want("type", d.Name)

@@ -16,6 +16,7 @@ type frameQuestion struct {
 	root, f, g    *ir.Func
 	pc            int  // 0 if f has returned
 	inside, first bool // see match
+	outside       bool // it waits for an outside call
 	policy        policy
 }
 
@@ -27,13 +28,20 @@ type frameAnswer struct {
 	err      error
 }
 
-func (x *placer) ask(f *ir.Func, pc int, g *ir.Func, inside, first bool) *frameAnswer {
-	q := frameQuestion{x.root, f, g, pc, inside, first, x.policy}
+// ask places a frame of f. callees are the frames above it.
+func (x *placer) ask(f *ir.Func, pc int, g *ir.Func, callees []stack.Frame, first bool) *frameAnswer {
+	q := frameQuestion{root: x.root, f: f, g: g, pc: pc, first: first, policy: x.policy}
+	if len(callees) > 0 {
+		q.inside, q.outside = !callees[0].Pending, callees[0].Pending && callees[0].PC == 0
+	}
 	a := cached(x.frames, q, func() *frameAnswer {
 		if isMissing(g) {
 			return &frameAnswer{err: unreachable(g)}
 		}
 		a := x.matchFrame(q)
+		if a.err == nil && q.policy == certain {
+			a.err = x.samePast(q, a)
+		}
 		if a.err != nil && q.policy >= retrying {
 			a = x.alignFrame(q)
 		}
@@ -57,8 +65,11 @@ func (x *placer) ask(f *ir.Func, pc int, g *ir.Func, inside, first bool) *frameA
 func (p *pair) matchFrame(q frameQuestion) *frameAnswer {
 	m := p.newMatch(q.f, q.g, exact)
 	if p.sameFunc(q.f, q.g, exact) != nil {
+		if q.policy == onward {
+			return p.matchFuture(q)
+		}
 		m.mode = tolerant
-		m.mayDiffer = func(n *node) bool { return n.spawned() != nil && p.old.runsOnce(n.spawned(), q.root) }
+		m.mayDiffer = q.spawnsOnce
 	}
 	if q.pc > 0 {
 		m.wait, m.inside, m.first = m.f.splits[q.pc-1], q.inside, q.first
@@ -74,6 +85,24 @@ func (p *pair) matchFrame(q frameQuestion) *frameAnswer {
 		a.values, a.err = m.values(a.to)
 	}
 	return a
+}
+
+func (q frameQuestion) spawnsOnce(n *node) bool {
+	return n.spawned() != nil && n.in.of.runsOnce(n.spawned(), q.root)
+}
+
+// samePast returns nil if also the shared functions and the types are unchanged that the frame in q may have used. An outside call that has no
+// outcome yet is still to come.
+func (p *pair) samePast(q frameQuestion, a *frameAnswer) error {
+	if p.sameFunc(q.f, q.g, deep) == nil {
+		return nil
+	}
+	m := p.newMatch(q.f, q.g, deep)
+	m.mayDiffer, m.open = q.spawnsOnce, a.open
+	if q.pc > 0 {
+		m.wait, m.region, m.inside = a.from, a.from.prefix(), q.inside || q.outside
+	}
+	return m.run()
 }
 
 func (p *pair) checkFrame(a *frameAnswer) error {
@@ -111,16 +140,17 @@ func (a *frameAnswer) apply(frame stack.Frame) stack.Frame {
 
 // runsOnce reports whether a process of root runs f at most once. Only then does a frame of f tell all that f has done.
 func (v *version) runsOnce(f, root *ir.Func) bool {
-	users := map[*ir.Func][]*node{}
-	for _, g := range v.code(root) {
-		for _, n := range v.graph(g).nodes {
-			if _, starts := n.step.(*ir.Start); !starts {
+	users := cached(v.users, root, func() map[*ir.Func][]*node {
+		users := map[*ir.Func][]*node{}
+		for _, g := range v.code(root) {
+			for _, n := range filter(v.graph(g).nodes, func(n *node) bool { return !n.isStart() }) {
 				for _, used := range v.uses(n) {
 					users[used] = append(users[used], n)
 				}
 			}
 		}
-	}
+		return users
+	})
 	for ; f != root; f = users[f][0].in.Func { // root reaches f, so a cycle has a function with two users
 		if n := users[f]; len(n) != 1 || n[0].callee() != f && n[0].spawned() != f || n[0].later()[n[0]] {
 			return false

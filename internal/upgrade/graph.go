@@ -42,6 +42,8 @@ type node struct {
 	fields   []*ir.FieldDef
 	funcs    []*ir.Func
 	vars     []*ir.Var
+	timers   []*ir.Func // that start the functions of the timers which it makes for an entity
+	boxes    []*ir.Type // of the values that it puts into interfaces
 
 	logs bool  // it only serves the log
 	skip *node // if set, the step needs no counterpart, and this one follows it
@@ -155,9 +157,16 @@ func (n *node) describe(shape *strings.Builder, v reflect.Value) {
 		field(structOf(n.in.scope, x.X), x.Name, x.X)
 	case *ir.StructLit:
 		shape.WriteString("struct " + x.Type.String())
+		if start := p.Func(x.Type.Name + ".start"); start != nil && strings.HasPrefix(start.Name, timerPrefix) {
+			n.timers = append(n.timers, start)
+		}
 		for _, f := range x.Fields {
 			field(x.Type, f.Name, f.To)
 		}
+	case *ir.Box:
+		t, _ := n.in.scope.TypeOf(x.X) // the program is verified
+		n.boxes = append(n.boxes, t)
+		n.describeFields(shape, v.Elem())
 	case string, int, bool:
 		fmt.Fprint(shape, x)
 	default:

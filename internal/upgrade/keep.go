@@ -33,6 +33,7 @@ func Keep(c *Census, now *ir.Program, rebuild Builder) (*ir.Program, error) {
 		return nil, fmt.Errorf("the old code of processes cannot be kept: %w", err)
 	}
 	previous := c.Latest()
+	newPair(newVersion(previous), newVersion(kept)).notePasts()
 	if changed := ir.Hash(kept) != ir.Hash(previous); changed && (rebuild != nil || kept.Version > previous.Version) {
 		kept.Version = max(now.Version, previous.Version+1)
 	} else if rebuild != nil {
@@ -51,6 +52,11 @@ func (c *Census) keepAll(now *ir.Program, wanted map[string]bool) (_ *ir.Program
 			continue
 		}
 		old := chain.version(i)
+		for _, f := range filter(old.Funcs, func(f *ir.Func) bool { return needed[f.Name] }) { // it may yet start old code
+			for _, g := range old.reach(f, func(n *node) bool { return n.in.Kept != nil }) {
+				needed[g.Name] = needed[g.Name] || old.started[g]
+			}
+		}
 		isNeeded := func(f *ir.Func) bool { // the latest version may yet start its own functions
 			return !c.Drop && (needed[f.Name] || i == last && (!c.Complete || f.Kept == nil && old.root(f) == nil))
 		}
@@ -98,6 +104,11 @@ func (k *copier) copyRoots(needed func(*ir.Func) bool) {
 			k.addRoot(&ir.Root{Func: k.function(held), Closure: true})
 		}
 	}
+	for name, s := range k.old.errorSymbols() { // a process may hold one that no code mentions any more
+		if _, err := k.heldErrors([]string{name}); err != nil {
+			k.want(map[string]string{errorVariable: "var", dynamicType: "type"}[s.kind], name)
+		}
+	}
 	for _, name := range []string{"sfc.abandon", "sfc.abandonTimer", "sfc.cancelCall"} { // see execution.Process.Abandon and called.CancelFunc
 		if f := k.old.Func(name); f != nil && len(k.out.Roots) > 0 {
 			k.function(f)
@@ -127,7 +138,7 @@ func (v *version) handedOut(f *ir.Func) (list []*ir.Func) {
 	for _, g := range v.code(f) {
 		t := ir.FuncType(g)
 		if v.waits(f) && v.isShared(g) && slices.ContainsFunc(slices.Concat(t.Params, t.Results), v.hasFunc) {
-			all := v.reach(g, func(n *node) bool { _, starts := n.step.(*ir.Start); return !starts && n.in.Self == "" })
+			all := v.reach(g, func(n *node) bool { return !n.isStart() && n.in.Self == "" })
 			list = append(list, filter(all, func(h *ir.Func) bool { return v.closures[h] })...)
 		}
 	}

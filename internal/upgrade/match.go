@@ -64,7 +64,7 @@ func (m *match) define(s numbers, x, y string) {
 // run returns the first difference.
 func (m *match) run() error {
 	if !sameTypes(m.f.Params, m.g.Params) || !sameTypes(m.f.Captures, m.g.Captures) {
-		return difference{m.g.nodes[0]}
+		return difference{at: m.g.nodes[0]}
 	}
 	s := make(numbers, len(m.f.index)+len(m.g.index))
 	m.define(s, m.f.Self, m.g.Self)
@@ -79,7 +79,13 @@ func (m *match) run() error {
 	}
 	clearSlots(m.f, m.oldVar)
 	clearSlots(m.g, m.newVar)
-	for m.flow(m.f.nodes[0], m.g.nodes[0], s); len(m.queue) > 0; m.queue = m.queue[1:] {
+	m.flow(m.f.nodes[0], m.g.nodes[0], s)
+	return m.drain()
+}
+
+// drain compares the steps in the queue, and all that follow them.
+func (m *match) drain() error {
+	for ; len(m.queue) > 0; m.queue = m.queue[1:] {
 		at := m.queue[0]
 		if err := m.step(at[0], at[1], m.states[at]); err != nil {
 			return locate(err, at[1])
@@ -142,13 +148,22 @@ func (m *match) meet(known, s numbers) (lost bool) {
 
 // step compares a and b, and continues behind them.
 func (m *match) step(a, b *node, s numbers) error {
-	equal := func(x, y string) bool { return s[m.oldVar(x)] == s[m.newVar(y)] && s[m.oldVar(x)] != 0 }
+	equal := func(x, y string) bool { return m.equal(s, x, y) }
 	if !slices.EqualFunc(a.reads, b.reads, equal) || len(a.sets) != len(b.sets) && (a != m.wait || !m.inside) {
 		return difference{}
 	}
 	if err := m.sameOperation(a, b); err != nil {
 		return err
 	}
+	return m.leave(a, b, s)
+}
+
+func (m *match) equal(s numbers, x, y string) bool {
+	return s[m.oldVar(x)] == s[m.newVar(y)] && s[m.oldVar(x)] != 0
+}
+
+// leave continues behind a and b, and where their panics go.
+func (m *match) leave(a, b *node, s numbers) error {
 	if m.within(a.unwind) || m.region == nil && b.unwind != nil {
 		if a.unwind == nil || b.unwind == nil {
 			return difference{}
@@ -174,7 +189,6 @@ func (m *match) after(a, b *node, before numbers) numbers {
 
 // sameOperation compares all of two steps but their variables.
 func (m *match) sameOperation(a, b *node) error {
-	sameField := func(x, y *ir.FieldDef) bool { return x.Name == y.Name || x.Name == y.Was || x.Was == y.Name }
 	if a.shape != b.shape || !slices.Equal(a.literals, b.literals) || !slices.EqualFunc(a.fields, b.fields, sameField) {
 		return difference{}
 	}
@@ -186,7 +200,7 @@ func (m *match) sameOperation(a, b *node) error {
 			return err
 		}
 	}
-	if before, after := a.deferred(), b.deferred(); m.region != nil && len(before)+len(after) > 0 {
+	if before, after := a.deferred(), b.deferred(); m.region != nil && m.mode != deep && len(before)+len(after) > 0 {
 		if !slices.EqualFunc(before, after, func(x, y *node) bool { return x == m.wait || m.sameOperation(x, y) == nil }) {
 			return difference{}
 		}
@@ -196,19 +210,19 @@ func (m *match) sameOperation(a, b *node) error {
 
 // changesOutcome reports whether a type has gained or lost the methods that an assertion asks for.
 func (p *pair) changesOutcome(assert *ir.Assert) bool {
-	return slices.ContainsFunc(ir.DynamicTypes(p.old.Program), func(t *ir.Type) bool {
+	return slices.ContainsFunc(p.old.dynamic(), func(t *ir.Type) bool {
 		return p.new.Type(cmp.Or(t.Elem, t).Name) != nil && ir.Implements(p.old.Program, t, assert.Type) != ir.Implements(p.new.Program, t, assert.Type)
 	})
 }
 
 func (m *match) sameFuncs(a, b *node) error {
 	unfinished := a == m.wait && m.inside && !slices.ContainsFunc(a.exits(), m.within)
-	_, starts := a.step.(*ir.Start)
+	starts := a.isStart()
 	for i, f := range a.funcs {
 		g := b.funcs[i]
 		switch {
 		case i == 0 && unfinished && (starts || a.callee() != nil):
-		case i == 0 && starts && !isPart(f) && origin(f) == g.Name && sameSignature(f, g) && movedParameter(f, g) == "": // a process of its own
+		case i == 0 && starts && m.startsAlike(a, b):
 		case m.sameFunc(f, g, m.mode) == nil:
 		case m.mayDiffer != nil && m.mayDiffer(a):
 			m.open[f] = g
@@ -227,6 +241,9 @@ func (m *match) sameFuncs(a, b *node) error {
 		if err := m.sameFunc(f, g, m.mode); err != nil {
 			return err
 		}
+	}
+	if m.mode == deep && !unfinished {
+		return m.sameBeyond(a, b)
 	}
 	return nil
 }

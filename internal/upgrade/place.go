@@ -1,4 +1,4 @@
-// This file finds the place of a stored process in the next version of its program.
+// This file maps the frames and values of a stored process to the functions of the next version.
 
 package upgrade
 
@@ -20,10 +20,14 @@ type policy uint8
 
 const (
 	same     policy = iota // in code that equals its own
+	onward                 // in new code that equals its own from its waits on
 	certain                // in new code that could have reached its state
+	trusting               // like certain, but of shared functions only those count whose results it may hold
 	retrying               // in new code that differs only where the process may come again, and makes the same calls there
 	forced                 // in new code that its variables fit
 )
+
+func (p policy) comparesPast() bool { return p == certain || p == trusting }
 
 // A placer makes one attempt to place one process.
 type placer struct {
@@ -33,58 +37,6 @@ type placer struct {
 	partial bool                  // the outline has only some of the goroutines
 	open    map[*ir.Func]*ir.Func // the literals of goroutines that have changed, with their successors
 	notes   []string              // what differs, for an operator
-}
-
-// A placement says where a process continues.
-type placement struct {
-	*stack.Mapping
-	Verdict Verdict
-	Why     string // for Old: why not in the new code; for New: a condition, or ""
-}
-
-// A Verdict says in which code a process continues.
-type Verdict string
-
-// The verdicts.
-const (
-	Unchanged Verdict = "unchanged"
-	New       Verdict = "new"
-	Old       Verdict = "old"
-	Refused   Verdict = "refused"
-)
-
-// errNotKept is wrapped by the errors for processes whose old code the program lacks.
-var errNotKept = errors.New("the program was compiled without the old code: compile it with --previous and the running server's URL, its data folder or its program.ir.json")
-
-// place returns the first placement of a process that accept accepts.
-func (p *pair) place(m *stack.Mapping, partial bool, accept func(*stack.Mapping) error) (placement, error) {
-	f := p.old.Func(m.Func)
-	if f == nil {
-		return placement{}, fmt.Errorf("its version has no function %s", m.Func)
-	}
-	attempt := func(how policy, g *ir.Func, verdict Verdict, why string) (placement, error) {
-		x := &placer{pair: p, policy: how, root: f, partial: partial}
-		to, err := x.process(m, g)
-		if err != nil {
-			return placement{}, err
-		}
-		return placement{to, verdict, cmp.Or(why, strings.Join(x.notes, "; "))}, accept(to)
-	}
-	twin, next := p.twin(f, exact), p.successor(f)
-	if twin != nil && twin.Name == origin(twin) && (next == nil || p.sameFunc(f, next, exact) == nil) {
-		return attempt(same, cmp.Or(next, twin), Unchanged, "")
-	}
-	why := p.identify(f, next, hasBegun(m.Outline) || twin != nil)
-	if why == nil {
-		var to placement
-		if to, why = attempt(certain, next, New, ""); why == nil {
-			return to, nil
-		}
-	}
-	if twin == nil {
-		return placement{}, cmp.Or(p.goneEntity(f), fmt.Errorf("%w, and %w", why, errNotKept))
-	}
-	return attempt(same, twin, Old, why.Error())
 }
 
 // goneEntity returns an error if the code of f cannot be kept, because it mentions an entity type that the new version lacks.
@@ -110,9 +62,8 @@ func hasBegun(o stack.Outline) bool {
 	return len(o.Goroutines) > 1 || len(o.Goroutines) == 1 && (o.Goroutines[0].Frames[0].PC != 0 || o.Goroutines[0].Frames[0].Pending)
 }
 
-// identify returns nil if the new version would have started g where the old one has started f. Unless strict is set, a declared function only needs
-// fitting parameters.
-func (p *pair) identify(f, g *ir.Func, strict bool) error {
+// canReplace returns nil if g, which may be nil, can be the function of a process that was started with f.
+func (p *pair) canReplace(f, g *ir.Func) error {
 	switch {
 	case g == nil && isPart(f):
 		return errors.New("the function literal is gone, or cannot be told from another one that has changed")
@@ -120,8 +71,16 @@ func (p *pair) identify(f, g *ir.Func, strict bool) error {
 		return fmt.Errorf("the new code does not start %s", inWords(f))
 	case p.mayBeAnother(f, g):
 		return fmt.Errorf("%s is gone, and %s may be another function", inWords(f), described(g))
-	case p.fitsArguments(f, g) != nil, !isPart(f) && (!strict || !p.old.waits(f) || isLibrary(f)):
-		return p.fitsArguments(f, g)
+	}
+	return p.fitsArguments(f, g)
+}
+
+// identify returns nil if the new version would have started g with the arguments with which the old one has started f. Unless strict is set, a
+// declared function only needs fitting parameters.
+func (p *pair) identify(f, g *ir.Func, strict bool) error {
+	switch err := p.canReplace(f, g); {
+	case err != nil, p.old.alwaysNewest(f), !isPart(f) && !strict:
+		return err
 	case p.sameFunc(f, g, tolerant) == nil:
 		return nil
 	case !isPart(f):
@@ -207,11 +166,14 @@ func (x *placer) process(m *stack.Mapping, g *ir.Func) (*stack.Mapping, error) {
 	if g.Self == "" && !x.new.canStart(g) {
 		return nil, fmt.Errorf("the new code does not start it, and %w", errNotKept)
 	}
+	if x.policy == onward && !hasBegun(m.Outline) && x.sameFunc(x.root, g, ahead) != nil {
+		return nil, difference{}
+	}
 	if err := x.fitsArguments(x.root, g); err != nil || !hasBegun(m.Outline) {
 		return to, cmp.Or(err, unreachable(x.new.missingIn(g)))
 	}
-	if x.policy == certain && !slices.ContainsFunc(m.Goroutines, func(g stack.Goroutine) bool { return g.Main }) { // its function has returned
-		if a := x.ask(x.root, 0, g, false, true); a.err != nil {
+	if x.policy.comparesPast() && !slices.ContainsFunc(m.Goroutines, func(g stack.Goroutine) bool { return g.Main }) { // its function has returned
+		if a := x.ask(x.root, 0, g, nil, true); a.err != nil {
 			return nil, a.err
 		}
 	}
@@ -245,9 +207,11 @@ func (x *placer) process(m *stack.Mapping, g *ir.Func) (*stack.Mapping, error) {
 func (x *placer) checkOpen(running map[string]bool) error {
 	for _, f := range slices.SortedFunc(maps.Keys(x.open), func(a, b *ir.Func) int { return strings.Compare(a.Name, b.Name) }) {
 		switch g := x.open[f]; {
-		case running[f.Name] || x.policy != certain:
+		case running[f.Name] || !x.policy.comparesPast():
 		case x.partial:
 			x.notes = append(x.notes, fmt.Sprintf("if the goroutine of %s:%d still waits", f.File, f.At))
+		case x.policy == certain:
+			return cmp.Or(x.sameFunc(f, g, deep), x.sameFunc(f, g, tolerant))
 		default:
 			return x.sameFunc(f, g, tolerant)
 		}
@@ -260,17 +224,20 @@ func (x *placer) goroutine(from stack.Goroutine, root *ir.Func) (frames []stack.
 	var caller *node // in the new version
 	for i, frame := range from.Frames {
 		f, g := x.old.Func(frame.Func), root
-		if f == nil || frame.PC > len(x.old.graph(f).splits) {
-			return nil, fmt.Errorf("its version has no such frame of %s", frame.Func)
+		if x.policy == onward && frame.PC > 0 && x.old.closures[f] && x.current(f) == nil && x.old.runsOnce(f, x.root) {
+			x.open[f] = x.successor(f) // this frame is all that is left of the literal
 		}
 		if i > 0 || !from.Main {
 			if g, err = x.callee(f, caller); err != nil {
 				return nil, err
 			}
 		}
+		if x.policy == onward && !isLibrary(g) && !frame.Pending && !x.new.material(root)[g] {
+			return nil, difference{what: inWords(f)}
+		}
 		if frame.Func = g.Name; frame.PC <= 0 {
 			frames, err = append(frames, frame), x.call(f, g, frame)
-		} else if a := x.ask(f, frame.PC, g, i+1 < len(from.Frames) && !from.Frames[i+1].Pending, i == 0 && from.Main); a.err != nil {
+		} else if a := x.ask(f, frame.PC, g, from.Frames[i+1:], i == 0 && from.Main); a.err != nil {
 			err = a.err
 		} else {
 			frames, caller = append(frames, a.apply(frame)), a.to
@@ -305,8 +272,10 @@ func (x *placer) value(f *ir.Func) (*ir.Func, error) {
 	switch {
 	case x.open[f] != nil:
 		return x.open[f], nil
+	case x.policy == onward:
+		g = x.current(f)
 	case x.policy == same, g != nil && g.Kept == nil:
-	case x.policy == certain:
+	case x.policy.comparesPast():
 		g = cmp.Or(x.twin(f, tolerant), g)
 	case isLibrary(f):
 	default:
@@ -330,8 +299,8 @@ func (x *placer) call(f, g *ir.Func, frame stack.Frame) error {
 		return x.fitAll(f, f.Results, g.Results)
 	case x.new.missingIn(g) != nil:
 		return unreachable(x.new.missingIn(g))
-	case x.old.waits(f) != x.new.waits(g) || (f.Outside == "") != (g.Outside == ""):
-		return difference{x.new.graph(g).nodes[0]}
+	case x.policy == onward && x.sameFunc(f, g, ahead) != nil, x.old.waits(f) != x.new.waits(g) || (f.Outside == "") != (g.Outside == ""):
+		return difference{at: x.new.graph(g).nodes[0]}
 	}
 	return x.fitAll(f, f.Params, g.Params)
 }
@@ -340,6 +309,7 @@ func (x *placer) call(f, g *ir.Func, frame stack.Frame) error {
 func (x *placer) names(m *stack.Mapping, root *ir.Func) *stack.Mapping {
 	return &stack.Mapping{
 		Outline:  stack.Outline{Func: root.Name},
+		Outside:  func(name string) string { return x.outside(m.Outside(name)) },
 		Constant: func(name string) string { return x.constant(m.Constant(name)) },
 		Dynamic: func(name string) (string, error) {
 			name, err := m.Dynamic(name)
@@ -351,11 +321,19 @@ func (x *placer) names(m *stack.Mapping, root *ir.Func) *stack.Mapping {
 	}
 }
 
+// outside translates the name of a function for which the process waits.
+func (p *pair) outside(name string) string {
+	if f := p.old.Func(name); f != nil && p.latest(f) != nil {
+		return p.latest(f).Name
+	}
+	return name
+}
+
 // constant translates the name of a place, which begins with that of its package variable.
 func (x *placer) constant(name string) string {
 	for _, v := range x.old.Vars {
 		if rest, ok := strings.CutPrefix(name, v.Name); ok && (rest == "" || strings.ContainsAny(rest[:1], ".*[")) {
-			if y := x.twinVar(v); y != nil && x.policy == same {
+			if y := x.twinVar(v); y != nil && (x.policy == same || y.Kept == nil) {
 				return y.Name + rest
 			}
 			return varOrigin(v) + rest

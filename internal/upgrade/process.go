@@ -23,9 +23,11 @@ func (c *Chain) Adopt(p *execution.Process, writer int, program *runner.Program)
 	next := *p
 	if p.Abandoned != nil && p.Abandoned.Function != "" {
 		next.Abandoned = new(*p.Abandoned)
+		next.Abandoned.Turns, next.Abandoned.Past = p.Turns, p.Past
 		if err := c.Adopt(next.Abandoned, writer, program); err != nil {
 			return err
 		}
+		next.Past = next.Abandoned.Past
 		*p = next // the call that cleans up is the present program's
 		return nil
 	}
@@ -33,10 +35,26 @@ func (c *Chain) Adopt(p *execution.Process, writer int, program *runner.Program)
 		return nil
 	}
 	m, err := c.read(p, writer)
-	if err == nil {
-		_, err = c.place(c.known(writer), m, func(m *stack.Mapping) error { return rewrite(p, program, m) })
+	if err != nil {
+		return err
 	}
-	return err
+	to, err := c.place(c.known(writer), m, func(m *stack.Mapping) error {
+		next = *p
+		return rewrite(&next, program, m)
+	})
+	if err != nil {
+		return err
+	}
+	next.Past = to.Past
+	if to.Past.Program != "" {
+		next.Past.Turns = p.Turns
+	}
+	*p = next
+	if to.Warning != "" && c.Warn != nil && !c.warned[to.Warning] {
+		c.warned[to.Warning] = true
+		c.Warn(to.Warning)
+	}
+	return nil
 }
 
 func (c *Chain) known(writer int) int {
@@ -67,9 +85,10 @@ func (c *Chain) Move(p *execution.Process, program *runner.Program, retry bool) 
 	v := c.version(c.last())
 	switch {
 	case err == nil:
+		p.Past = stack.Past{Changed: cmp.Or(p.Past.Changed, inWords(v.Func(p.Function)))}
 		return differences, nil
 	case retry && p.Stack == nil:
-		return nil, unreachable(v.missingIn(v.Func(p.Function)))
+		return nil, cmp.Or(unreachable(v.missingIn(v.Func(p.Function))), c.pair(c.last(), c.last()).agree(stack.Outline{Func: p.Function}))
 	case retry:
 		return nil, nil
 	}
@@ -93,8 +112,10 @@ func rewrite(p *execution.Process, program *runner.Program, m *stack.Mapping) (e
 		next.Stack, err = runner.RemapStack(program, p.Stack, m)
 	}
 	call(m.Func, &next.Arguments)
-	call(p.Waits, &next.Call)
+	next.Waits = m.Outside(p.Waits)
+	call(next.Waits, &next.Call)
 	for i := range next.Calls {
+		next.Calls[i].Function = m.Outside(next.Calls[i].Function)
 		call(next.Calls[i].Function, &next.Calls[i].Arguments)
 	}
 	if err == nil {
@@ -113,7 +134,13 @@ func (c *Chain) read(p *execution.Process, writer int) (m *stack.Mapping, err er
 		return nil
 	}
 	m = stack.Same(stack.Outline{Func: p.Function})
+	m.Past.Changed, m.Errors = p.Past.Changed, v.errorsIn(slices.Concat(p.Arguments, p.Stack))
+	m.Operated = p.Failure != nil || p.Stack == nil && p.Turns > 0
+	if p.Past.Turns == p.Turns {
+		m.Past.Program, m.Past.Place = p.Past.Program, p.Past.Place
+	}
 	if writer == Unknown {
+		m.Past = stack.Past{Changed: cmp.Or(p.Past.Changed, "the program")}
 		find = func(name, layout string) *ir.Func { return v.original(name, layout, p.Version) }
 		m.Dynamic = func(name string) (string, error) {
 			if rest, ok := strings.CutPrefix(name, "closure "); ok {

@@ -46,31 +46,47 @@ func TestRandomEdits(t *testing.T) {
 	sample.Slow(t, "it builds four versions of a program")
 	for _, n := range sample.Some([]uint64{0}, 1, 2, 3, 4, 5, 6, 7) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
-			g, dir := &generator{Rand: sample.Rand(t, n)}, t.ArtifactDir() // -artifacts keeps it
-			writeRandomModule(t, dir, g.versions(randomProcesses))
-			exe := filepath.Join(t.TempDir(), "random")
-			out, err := module.BuildQuickly(t.Context(), dir, exe)
-			require.NoError(t, err, "%s", out)
-			cmd := exec.CommandContext(t.Context(), exe, "-test.v")
-			cmd.Dir, cmd.Stdout, cmd.Stderr = dir, t.Output(), t.Output()
-			require.NoError(t, cmd.Run())
+			g, m := &generator{Rand: sample.Rand(t, n)}, newRandomModule(t, "testdata/random")
+			m.writeVersions(g.versions(randomProcesses))
+			m.run()
 		})
 	}
 }
 
-func writeRandomModule(t *testing.T, dir string, sources []string) {
-	write := func(name, text string) {
-		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700))
-		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
-	}
+// A randomFolder has a command that checks several versions of a program.
+type randomFolder struct {
+	t   *testing.T
+	dir string
+}
+
+func (m *randomFolder) write(name, text string) {
+	require.NoError(m.t, os.MkdirAll(filepath.Dir(filepath.Join(m.dir, name)), 0o700))
+	require.NoError(m.t, os.WriteFile(filepath.Join(m.dir, name), []byte(text), 0o600))
+}
+
+func (m *randomFolder) run() {
+	exe := filepath.Join(m.t.TempDir(), "random")
+	out, err := module.BuildQuickly(m.t.Context(), m.dir, exe)
+	require.NoError(m.t, err, "%s", out)
+	cmd := exec.CommandContext(m.t.Context(), exe, "-test.v")
+	cmd.Dir, cmd.Stdout, cmd.Stderr = m.dir, m.t.Output(), m.t.Output()
+	require.NoError(m.t, cmd.Run())
+}
+
+func newRandomModule(t *testing.T, command string) *randomFolder {
+	m := &randomFolder{t, t.ArtifactDir()} // -artifacts keeps it
 	own, err := module.Find(".")
 	require.NoError(t, err)
 	for name, more := range map[string]string{"go.sum": "", "go.mod": fmt.Sprintf("require %s v0.0.0\nreplace %[1]s => %q\n", module.Path, own.Dir)} {
 		text, err := os.ReadFile(filepath.Join(own.Dir, name))
 		require.NoError(t, err)
-		write(name, strings.Replace(string(text), module.Path, randomModule, 1)+more)
+		m.write(name, strings.Replace(string(text), module.Path, randomModule, 1)+more)
 	}
-	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/random")))
+	require.NoError(t, os.CopyFS(m.dir, os.DirFS(command)))
+	return m
+}
+
+func (m *randomFolder) writeVersions(sources []string) {
 	starts := ""
 	for i := range randomProcesses + len(written) {
 		starts += fmt.Sprintf("func() { Start%d(&Job{}) },", i)
@@ -81,23 +97,17 @@ func writeRandomModule(t *testing.T, dir string, sources []string) {
 		for i, body := range written {
 			source += fmt.Sprintf("func Start%d(j *Job) { go run%[1]d(j) }\nfunc run%[1]d(j *Job) { time.Sleep(1); %s }\n", randomProcesses+i, sides.ReplaceAllString(body, fmt.Sprint("$", v%2+1)))
 		}
-		write("p/p.go", source)
-		write(fmt.Sprintf("plain%d/p.go", v), strings.ReplaceAll(source, "j.N++; fmt.Println", "out.Record")+"type _ fmt.Stringer\nvar Starts = []func(){"+starts+"}\n")
-		p = compileAfter(t, dir, p)
-		files, err := codegen.Generate(p, codegen.Options{})
-		require.NoError(t, err)
-		files["ir.json"], err = ir.Encode(p, ir.JSON)
-		require.NoError(t, err)
-		for name, text := range files {
-			write(fmt.Sprintf("v%d/%s", v, name), string(text))
-		}
+		m.write("p/p.go", source)
+		m.write(fmt.Sprintf("plain%d/p.go", v), strings.ReplaceAll(source, "j.N++; fmt.Println", "out.Record")+"type _ fmt.Stringer\nvar Starts = []func(){"+starts+"}\n")
+		p = m.generate(v, p, "out")
 	}
 }
 
-// compileAfter compiles the package p as sfc compile does. previous may be nil.
-func compileAfter(t *testing.T, dir string, previous *ir.Program) *ir.Program {
+// generate compiles the package p as sfc compile does, into the package of the version v. previous may be nil.
+func (m *randomFolder) generate(v int, previous *ir.Program, outside string) *ir.Program {
+	t, dir := m.t, m.dir
 	build := func(retain []string) (*ir.Program, error) {
-		r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./p", Outside: []string{randomModule + "/out"}, Previous: previous, Retain: retain})
+		r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./p", Outside: []string{randomModule + "/" + outside}, Previous: previous, Retain: retain})
 		if err != nil {
 			return nil, err
 		}
@@ -108,5 +118,12 @@ func compileAfter(t *testing.T, dir string, previous *ir.Program) *ir.Program {
 		p, err = Keep(Of(previous), p, build)
 	}
 	require.NoError(t, err)
+	files, err := codegen.Generate(p, codegen.Options{})
+	require.NoError(t, err)
+	files["ir.json"], err = ir.Encode(p, ir.JSON)
+	require.NoError(t, err)
+	for name, text := range files {
+		m.write(fmt.Sprintf("v%d/%s", v, name), string(text))
+	}
 	return p
 }

@@ -42,13 +42,20 @@ func (w Wait) String() string {
 type Report struct {
 	Waits   []Wait   `json:"waits"`
 	Changed []string `json:"changed"` // transactions and outside functions that processes call
+	// Warnings name a change in the past of a process, and one ahead of it that it will run. An effect that has moved between the two is lost or doubled.
+	Warnings []string `json:"warnings"`
 }
 
 // Compare reports on the upgrade from c to now, which should be a result of [Keep].
 func Compare(c *Census, now *ir.Program) Report {
 	chain := c.chain(now)
 	p := chain.pair(chain.last()-1, chain.last())
-	r, index := Report{[]Wait{}, []string{}}, map[string]int{}
+	r, index := Report{[]Wait{}, []string{}, []string{}}, map[string]int{}
+	warn := func(to placement, _ error) {
+		if to.Warning != "" && !slices.Contains(r.Warnings, to.Warning) {
+			r.Warnings = append(r.Warnings, to.Warning)
+		}
+	}
 	add := func(w Wait, to placement, err error) *Wait {
 		if w.Verdict, w.Why = to.Verdict, to.Why; err != nil {
 			w.Verdict, w.Why = Refused, strings.TrimPrefix(err.Error(), w.String()+": ")
@@ -61,12 +68,19 @@ func Compare(c *Census, now *ir.Program) Report {
 			if c.Complete && (f.Kept != nil || p.old.root(f) != nil) { // no further process begins there, so the counted ones tell all
 				break
 			}
+			o.Errors = p.possibleErrors(o)
 			to, err := p.place(stack.Same(o), true, acceptAny)
+			if f.Past != "" && !c.Complete && to.Warning == "" {
+				o.Past.Changed = f.Past
+				warn(p.place(stack.Same(o), true, acceptAny))
+			}
 			o.Goroutines = o.Goroutines[max(0, len(o.Goroutines)-1):]
-			add(p.old.wait(o), to, err)
+			if w := add(p.old.wait(o), to, err); !w.Brief || !c.Complete {
+				warn(to, err)
+			}
 		}
 		for _, called := range filter(p.old.code(f), func(g *ir.Func) bool { return p.old.isShared(g) && !isLibrary(g) && !isMissing(g) }) {
-			if g := p.latest(called); g != nil && (p.sameFunc(called, g, deep) != nil || called.Digest != "" && called.Digest != g.Digest) && !slices.Contains(r.Changed, described(g)) {
+			if g := p.latest(called); g != nil && p.sameFunc(called, g, deep) != nil && !slices.Contains(r.Changed, described(g)) {
 				r.Changed = append(r.Changed, described(g))
 			}
 		}
@@ -74,6 +88,7 @@ func Compare(c *Census, now *ir.Program) Report {
 	for i, v := range c.Versions {
 		for _, g := range v.Groups {
 			to, err := chain.place(i, stack.Same(g.Outline), acceptAny)
+			warn(to, err)
 			w := add(chain.version(i).wait(g.Outline), to, err)
 			if w.Count += g.Count; g.Failed {
 				w.Failed += g.Count

@@ -1,4 +1,4 @@
-// This file notices that a process holds the result of a transaction that has changed. New code may expect another meaning, such as cents for euros.
+// This file notices, at a retry or move, that a process holds the result of a transaction that has changed. New code may expect another meaning, such as cents for euros.
 
 package upgrade
 
@@ -87,7 +87,7 @@ func (v *version) resultsOf(f *ir.Func) (hashes []string) {
 // sameResults returns nil if the transactions whose results the frame in q may hold are unchanged. Old code would do no better unless more than its
 // logs has changed. to is where the frame continues, or nil if it has returned.
 func (p *pair) sameResults(q frameQuestion, to *node) error {
-	if q.policy == same || p.sameFunc(q.root, cmp.Or(p.successor(q.root), q.g), tolerant) == nil {
+	if q.policy < trusting || p.sameFunc(q.root, cmp.Or(p.successor(q.root), q.g), tolerant) == nil {
 		return nil
 	}
 	steps, known := p.new.graph(q.g).nodes, p.old.resultsOf(q.root)

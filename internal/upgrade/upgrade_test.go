@@ -67,9 +67,9 @@ var edits = []edit{
 	{"log", plain, []string{"WAIT", `log.Print(fmt.Sprint(n), fee(n), j.N, time.Now()); WAIT`}, "new new"},
 	{"logged error", plain, []string{"j.charge(n)", `if err := j.charge(n); err != nil { log.Print(err.Error()) }`}, "new new"},
 	{"log that reads", "x := &item{}; WAIT; j.ship(x.n)", []string{"WAIT", `log.Print(label(x)); WAIT`}, "new new"},
-	{"log that writes", "x := &item{}; WAIT; j.ship(x.n)", []string{"WAIT", `log.Print(bump(x)); WAIT`}, "new old"},
-	{"logged stop", "t := time.NewTimer(5); WAIT\n<-t.C", []string{"WAIT", `if !t.Stop() { println() }; WAIT`}, "new old old"},
-	{"log that panics", plain, []string{"WAIT", `if n > 5 { log.Panic(n) }; WAIT`}, "new old"},
+	{"log that writes", "x := &item{}; WAIT; j.ship(x.n)", []string{"WAIT", `log.Print(bump(x)); WAIT`}, "new unchanged"},
+	{"logged stop", "t := time.NewTimer(5); WAIT\n<-t.C", []string{"WAIT", `if !t.Stop() { println() }; WAIT`}, "new unchanged unchanged"},
+	{"log that panics", plain, []string{"WAIT", `if n > 5 { log.Panic(n) }; WAIT`}, "new unchanged"},
 	{"log that captures", "f := func() { j.ship(1); n++ }; f(); WAIT; f()", []string{"j.ship(1)", "println(n); j.ship(1)"}, "new new"},
 	{"log in a started literal", "go func() { j.ship(1); WAIT; j.ship(n) }()", []string{"j.ship(1)", "println(n); j.ship(1)"}, "new new new"},
 	{"log in goroutines", "c := make(chan int)\nfor range 2 { go func() { j.ship(1); c <- n }() }\n<-c", []string{"j.ship(1)", "println(n); j.ship(1)"}, "new new new"},
@@ -77,11 +77,11 @@ var edits = []edit{
 	{"other branch", "if n < 0 { j.ship(1); return }; WAIT", []string{"ship(1)", "ship(2)"}, "new new"},
 	{"later defer", plain, []string{"j.ship(n)", "defer j.ship(n); j.ship(1)"}, "new new"},
 	{"doubled wait", plain, []string{"WAIT", "WAIT; WAIT"}, "new new"},
-	{"between waits", "WAIT; j.ship(1)\nWAIT", []string{"ship(1)", "ship(2)"}, "new new old"},
+	{"between waits", "WAIT; j.ship(1)\nWAIT", []string{"ship(1)", "ship(2)"}, "new new unchanged"},
 	{"moved behind", plain, []string{"j.charge(n); WAIT", "WAIT; j.charge(n)"}, "new old"},
 	{"moved ahead", plain, []string{"WAIT; j.ship(n)", "j.ship(n); WAIT"}, "new old"},
-	{"duration", plain, []string{"WAIT", "time.Sleep(2)"}, "new old"},
-	{"cents", "x := n; WAIT; j.ship(x)", []string{"x := n", "x := n * 100"}, "new old"},
+	{"duration", plain, []string{"WAIT", "time.Sleep(2)"}, "new unchanged"},
+	{"cents", "x := n; WAIT; j.ship(x)", []string{"x := n", "x := n * 100"}, "new unchanged"},
 	{"cents in the arguments", plain, []string{"j, amount)", "j, amount * 100)", "ship(n)", "ship(n / 100)"}, "old old"},
 	{"cents in a caller", plain, []string{"go run(j, amount)", "launch(j, amount * 100) }\nfunc launch(j *Job, n int) { go run(j, n)", "ship(n)", "ship(n / 100)"}, "old old"},
 	{"cents through a pointer", plain, []string{"go run", "p := &amount; *p *= 100; go run", "ship(n)", "ship(n / 100)"}, "old old"},
@@ -90,53 +90,53 @@ var edits = []edit{
 	{"condition of an argument", "if n > 0 { n++ }; go wait(j, n) }\nfunc wait(j *Job, n int) { WAIT; j.ship(n)", []string{"n > 0", "n < 0", "ship(n)", "ship(-n)"}, "new old old"},
 	{"cents through a slice", "s := []int{n}; u := s[:1]; u[0] *= 1; go wait(j, s[0]) }\nfunc wait(j *Job, n int) { WAIT; j.ship(n)", []string{"*= 1", "*= 100", "ship(n)", "ship(n / 100)"}, "new old old"},
 	{"cents through a func value", "f := launch; f(j, 9) }\nfunc launch(j *Job, n int) { go func() { WAIT; j.ship(n) }()", []string{"9", "900", "ship(n)", "ship(n / 100)"}, "old old new"},
-	{"checked argument", plain, []string{"go run", "if amount < 0 { panic(amount) }; go run", "ship(n)", "ship(-n)"}, "new new"},
+	{"checked argument", plain, []string{"go run", "if amount < 0 { panic(amount) }; go run", "ship(n)", "ship(-n)"}, "old old"},
 	{"further caller", plain, []string{"func fee", "func Again(j *Job) { j.Start(7) }\nfunc fee", "ship(n)", "ship(-n)"}, "new new"},
 	{"cents in a result", "x := j.Other(); WAIT; j.ship(x * 100)", []string{"return other", "return other * 100", "x * 100", "x"}, "new old"},
 	{"result after the wait", "WAIT; j.ship(j.Other() * 100)", []string{"return other", "return other * 100", "() * 100", "()"}, "new new"},
-	{"result and log", "x := j.Other(); WAIT; j.ship(x)", []string{"return other", "return other * 100", "WAIT", "println(); WAIT"}, "new new"},
+	{"result and log", "x := j.Other(); WAIT; j.ship(x)", []string{"return other", "return other * 100", "WAIT", "println(); WAIT"}, "new unchanged"},
 	{"cents in a field", "x := j.N; WAIT; j.ship(x * 100)", []string{"x * 100", "x", "func fee", "//sfc:migrate Job 1\nfunc cents(old struct{ N int }) struct{ N int } { old.N *= 100; return old }\nfunc fee"}, "new old"},
-	{"log with an effect", "p := &item{}; WAIT; j.ship(p.n) }\nfunc (p *item) String() string { p.n++; return p.name", []string{"WAIT", "log.Print(p); WAIT"}, "new old"},
+	{"log with an effect", "p := &item{}; WAIT; j.ship(p.n) }\nfunc (p *item) String() string { p.n++; return p.name", []string{"WAIT", "log.Print(p); WAIT"}, "new unchanged"},
 	{"assertion", "_, ok := any(item{}).(fmt.Stringer); WAIT; if ok { j.ship(1) }", []string{"ship(1)", "ship(2)", "func fee", "func (item) String() string { return `` }\nfunc fee"}, "new old"},
-	{"registry of errors", "j.charge(len(codes)); WAIT; panic(errA) }\nvar errA, codes = mk(1), map[int]error{}\nfunc mk(k int) error { codes[k] = errors.New(`a`); return codes[k]", []string{"mk(1)", "mk(2)", "(len(", "(1+len("}, "new old"},
-	{"initializer with an effect", "j.charge(k); WAIT }\nfunc (*item) Error() string { return `` }\nvar errItem error = &item{}\nvar k = raise(1)\nfunc raise(n int) int { errItem.(*item).n++; return n", []string{"raise(1)", "raise(2)"}, "new refused"},
-	{"constant", "x := 1; WAIT; j.ship(x)", []string{"x := 1", "x := 2"}, "new old"},
-	{"swapped operands", "x, y := n+1, n+2; j.charge(x); WAIT; j.ship(x+y)", []string{"charge(x)", "charge(y)"}, "new old"},
+	{"registry of errors", "j.charge(len(codes)); WAIT; panic(errA) }\nvar errA, codes = mk(1), map[int]error{}\nfunc mk(k int) error { codes[k] = errors.New(`a`); return codes[k]", []string{"mk(1)", "mk(2)", "(len(", "(1+len(", "WAIT", "WAIT; j.ship(9)"}, "new old"},
+	{"initializer with an effect", "j.charge(k); WAIT }\nfunc (*item) Error() string { return `` }\nvar errItem error = &item{}\nvar k = raise(1)\nfunc raise(n int) int { errItem.(*item).n++; return n", []string{"raise(1)", "raise(2)", "WAIT", "WAIT; j.ship(9)"}, "new refused"},
+	{"constant", "x := 1; WAIT; j.ship(x)", []string{"x := 1", "x := 2"}, "new unchanged"},
+	{"swapped operands", "x, y := n+1, n+2; j.charge(x); WAIT; j.ship(x+y)", []string{"charge(x)", "charge(y)"}, "new unchanged"},
 	{"not stored", "n++; j.charge(n); WAIT; j.ship(1)", []string{"ship(1)", "ship(n)"}, "new old"},
 	{"stored as an argument", "j.charge(n); WAIT; j.ship(1)", []string{"ship(1)", "ship(n)"}, "new new"},
-	{"condition", "if n > 0 { WAIT }", []string{"n > 0", "n > 1"}, "new old"},
+	{"condition", "if n > 0 { WAIT }", []string{"n > 0", "n > 1"}, "new unchanged"},
 	{"loop", "for range n { WAIT; j.ship(1) }", []string{"ship(1)", "ship(2)"}, "new old"},
 	{"copy in a loop", "x, y := n, n; for range 3 { j.ship(x); WAIT; x++; j.ship(y) }", []string{"ship(x)", "ship(y)"}, "new old"},
 	{"deferred", "defer j.ship(1); WAIT; j.ship(2)", []string{"defer j.ship", "defer j.charge"}, "new old"},
-	{"helper before", "j.charge(fee(n)); WAIT", []string{"n / 10", "n / 20"}, "new old"},
+	{"helper before", "j.charge(fee(n)); WAIT", []string{"n / 10", "n / 20"}, "new unchanged"},
 	{"helper after", "WAIT; j.charge(fee(n))", []string{"n / 10", "n / 20"}, "new new"},
 	{"variable", "j.charge(rate); WAIT; j.ship(rate)", []string{"5, 6", "4, 6"}, "new old"},
-	{"literal in a variable", "j.charge(steps[0](n)); WAIT", []string{"70", "71"}, "new old"},
+	{"literal in a variable", "j.charge(steps[0](n)); WAIT", []string{"70", "71", "WAIT", "WAIT; j.ship(9)"}, "new old"},
 	{"closure", "f := func() { j.ship(1) }; f(); WAIT; f()", []string{"ship(1)", "ship(2)"}, "new old"},
 	{"callee", "pause(j)\npause(j)", []string{"23", "24"}, "new new old"},
-	{"interface", "use(card{}, j)\nWAIT", []string{"33", "34"}, "new new old"},
-	{"pointer receiver", "use(&card{}, j)", []string{"(card) pay", "(*card) pay"}, "new old"},
-	{"method begins to wait", "use(cash{}, j); WAIT }\ntype cash struct{}\nfunc (cash) pay(j *Job) { j.ship(1)", []string{"j.ship(1)", "WAIT"}, "new old"},
-	{"callback in an initializer", "j.charge(rate); WAIT }\nfunc init() { strings.Map(func(r rune) rune { rate++; return r }, `a`)", []string{"`a`", "`ab`"}, "new old"},
-	{"variable with an error", "j.charge(k); WAIT; panic(e) }\nvar k, e = two()\nfunc two() (int, error) { return 81, nil", []string{"81", "82"}, "new old"},
+	{"interface", "use(card{}, j)\nWAIT", []string{"33", "34"}, "new new unchanged"},
+	{"pointer receiver", "use(&card{}, j)", []string{"(card) pay", "(*card) pay"}, "new unchanged"},
+	{"method begins to wait", "use(cash{}, j); WAIT }\ntype cash struct{}\nfunc (cash) pay(j *Job) { j.ship(1)", []string{"j.ship(1)", "WAIT", "WAIT", "WAIT; j.ship(9)"}, "new old"},
+	{"callback in an initializer", "j.charge(rate); WAIT }\nfunc init() { strings.Map(func(r rune) rune { rate++; return r }, `a`)", []string{"`a`", "`ab`", "WAIT", "WAIT; j.ship(9)"}, "new old"},
+	{"variable with an error", "j.charge(k); WAIT; panic(e) }\nvar k, e = two()\nfunc two() (int, error) { return 81, nil", []string{"81", "82", "WAIT", "WAIT; j.ship(9)"}, "new old"},
 	{"method of a generic type", "x := g[int]{}; use(x, j); _ = x; j.charge(1); j.ship(1) }\ntype g[T any] struct{}\nfunc (g[T]) pay(j *Job) { WAIT", []string{"use(x,", "use(card{},"}, "new old"},
 	{"gone implementation", "WAIT; use(cash{}, j) }\nfunc Card() { var p payer = card{}; _ = p }\ntype cash struct{}\nfunc (cash) pay(j *Job) { j.ship(1)", []string{"WAIT;", "j.ship(1); WAIT;", "= card{}", "= cash{}"}, "new old refused"},
 	{"local type", "type t struct{ a, b int }; x := t{1, 2}; WAIT; j.ship(x.a)", []string{"a, b int", "a int", "1, 2", "1"}, "new refused"},
 	{"goroutine", "c := make(chan int)\ngo func() { WAIT; close(c); j.ship(1) }()\n<-c", []string{"ship(1)", "ship(2)"}, "new new new"},
-	{"goroutines", "c := make(chan int)\nfor range n { go func() { WAIT; close(c); j.ship(1) }() }\n<-c", []string{"ship(1)", "ship(2)"}, "new old old"},
+	{"goroutines", "c := make(chan int)\nfor range n { go func() { WAIT; close(c); j.ship(1) }() }\n<-c", []string{"ship(1)", "ship(2)"}, "new old unchanged"},
 	{"last channel", "<-time.After(1)", []string{"<-time.After(1)", "j.ship(1)"}, "new old"},
 	{"renamed function", plain, []string{"run(", "work("}, "new new"},
 	{"renamed and edited", plain, []string{"run(", "work(", "ship(n)", "ship(1)"}, "old old"},
 	{"timer with a renamed method", "j.timer = time.AfterFunc(1, j.expire) }\nfunc (j *Job) expire() { j.ship(1)", []string{"expire", "idle", "ship", "send"}, "old unchanged"},
-	{"gained directive", "go Tick(j) }\nfunc Tick(j *Job) { j.ship(1)", []string{"func Tick", "//sfc:process\nfunc Tick", "ship(1)", "ship(2)"}, "new new"},
-	{"lost directive", "}\n//sfc:process\nfunc Tick(j *Job) { j.ship(1)", []string{"//sfc:process", "", "ship(1)", "ship(2)"}, "new unchanged"},
+	{"gained directive", "go Tick(j) }\nfunc Tick(j *Job) { j.ship(1)", []string{"func Tick", "//sfc:process\nfunc Tick", "ship(1)", "ship(2)"}, "new unchanged"},
+	{"lost directive", "}\n//sfc:process\nfunc Tick(j *Job) { j.ship(1)", []string{"//sfc:process", "", "ship(1)", "ship(2)"}, "unchanged unchanged"},
 	{"no longer started", "go fee(n)", []string{"go fee(n)", "j.ship(fee(n))"}, "unchanged new"},
 	{"started literal", "go func() { WAIT; j.ship(1) }()", []string{"ship(1)", "ship(2)"}, "new new new"},
 	{"swapped literals", "go func() { WAIT; j.ship(1) }()\ngo func() { WAIT; j.ship(2) }()", []string{"ship(1)", "ship(20)", "ship(2)", "ship(10)"}, "new old old old old"},
 	{"timer", "j.timer = time.AfterFunc(1, func() { j.N = 1; j.ship(2) })", []string{"N = 1", "N = 2"}, "unchanged old"},
 	{"gone variable", "j.charge(1); WAIT; panic(errLate)", []string{"j.charge(1); WAIT; panic(errLate)", "WAIT"}, "new old"},
 	{"gone entity type", plain, []string{"Job", "Task"}, "refused refused"},
-	{"gone before", plain, []string{"charge", "bill"}, "new old"},
+	{"gone before", plain, []string{"charge", "bill"}, "new unchanged"},
 	{"gone after", plain, []string{"charge(n);", "charge(1);", "ship", "send"}, "new refused"},
 	{"signature", plain, []string{"charge(n);", "charge(1);", "ship(n int)", "ship(n int, _ ...int)"}, "new refused"},
 	{"type", "x := item{n: n}; WAIT; j.ship(int(x.n))", []string{"n int }", "n float64 }", "n: n", "n: float64(n)"}, "new refused"},
@@ -149,6 +149,14 @@ func compileEdits(t *testing.T, edits []edit) (programs []*ir.Program) {
 	for _, e := range edits {
 		old := strings.Replace(program, "BODY", e.body, 1)
 		for _, text := range []string{old, strings.NewReplacer(e.replace...).Replace(old)} {
+			for _, path := range []string{"encoding/json", "sort", "sync"} {
+				if strings.Contains(text, filepath.Base(path)+".") {
+					text = strings.Replace(text, "import (", fmt.Sprintf("import (%q; ", path), 1)
+				}
+			}
+			if strings.Contains(text, "j.mu") {
+				text = strings.NewReplacer("import (", `import ("sync"; `, "*time.Timer }", "*time.Timer; mu sync.Mutex }").Replace(text)
+			}
 			folder := fmt.Sprint("p", len(folders))
 			folders = append(folders, folder)
 			require.NoError(t, os.Mkdir(filepath.Join(dir, folder), 0o700))
@@ -174,7 +182,10 @@ func follow(t *testing.T, c *Census, now *ir.Program) *ir.Program {
 	return kept
 }
 
-func TestEdits(t *testing.T) {
+func TestEdits(t *testing.T) { testEdits(t, edits, false) }
+
+// testEdits checks the verdicts. If warnings is set, "warned" follows them for an edit that gets a warning.
+func testEdits(t *testing.T, edits []edit, warnings bool) {
 	programs := compileEdits(t, edits)
 	for i, e := range edits {
 		t.Run(e.name, func(t *testing.T) {
@@ -191,6 +202,10 @@ func TestEdits(t *testing.T) {
 					if !w.Brief {
 						all = append(all, string(w.Verdict))
 					}
+				}
+				if list := Compare(Of(old), now).Warnings; warnings && len(list) > 0 {
+					t.Log(list)
+					all = append(all, "warned")
 				}
 				return strings.Join(all, " ")
 			}
@@ -212,7 +227,8 @@ func TestEdits(t *testing.T) {
 			require.Equal(t, now.Version, again.Version)
 
 			for _, w := range Compare(Of(now), follow(t, Of(now), old)).Waits {
-				require.False(t, w.Version > 0 && w.Verdict == Refused, "going back: %v: %s", w, w.Why)
+				oneWay := warnings && (strings.Contains(e.want, "refused") || strings.Contains(w.Why, "its values would be lost"))
+				require.False(t, w.Version > 0 && w.Verdict == Refused && !oneWay, "going back: %v: %s", w, w.Why)
 			}
 
 			idle := Of(now)

@@ -204,7 +204,7 @@ func (n *node) runsOnce() bool {
 // slice returns an initializer for x that has only the given instructions of g, with or without its control flow.
 func (g *graph) slice(x *ir.Var, nodes []*node, branches bool) *ir.Func {
 	file, _, _ := strings.Cut(x.At, ":")
-	f := &ir.Func{Name: "init[" + x.Name + "]", File: cmp.Or(file, g.File), At: g.At}
+	f := &ir.Func{Name: "init[" + x.Name + "]", File: cmp.Or(file, g.File), At: g.At, Constants: g.Constants}
 	has, straight := map[any]bool{}, &ir.Block{Name: "b0", End: &ir.Return{}}
 	for _, n := range nodes {
 		has[n.step], has[n.slot] = true, true

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/stack"
 	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -31,6 +32,9 @@ type Process struct {
 	// Abandoned is set while the call cleans up; see [Process.Abandon]. It has the function, key and arguments to restart with, if any.
 	// Otherwise its own field Abandoned may have those that the process has had.
 	Abandoned *Process `json:",omitempty"`
+
+	// Past is for the upgrades of this module's targets. The processes that this one starts inherit Past.Changed.
+	Past stack.Past `json:"past v1,omitzero"`
 
 	// Track is for the targets of this module. While it is zero, a process that ends becomes nil.
 	Track track.Track `json:",omitzero"`

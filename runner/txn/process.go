@@ -104,6 +104,7 @@ func (s *step) spawn(t tag, r *Request, started []runner.Start, now time.Time) e
 	}
 	for i, x := range started {
 		p, key := execution.NewProcess(x, r.Caller, now), ProcessKey(s.seed(r), i)
+		p.Past.Changed = by.ChangedPast
 		if p.Hash, p.Version, p.Track = s.Program.Hash, s.Program.Version, by.Track(s.Program, x, now); p.Track.Called != "" {
 			key = track.Address(r.ID)
 		}

@@ -24,7 +24,7 @@ func (s *step) origin(r *Request) (called.Origin, error) {
 	if err != nil {
 		return called.Origin{}, err
 	}
-	return called.Origin{Process: p.Track.ID}, nil
+	return called.Origin{Process: p.Track.ID, ChangedPast: p.Past.Changed}, nil
 }
 
 // callOf describes the process p, which is in a turn, to the runner.

@@ -8,6 +8,7 @@ import (
 	"log"
 	"maps"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -40,6 +41,7 @@ var (
 	programs = []*runner.Program{v0.Program(), v1.Program(), v2.Program(), v3.Program()}
 	plain    = [][]func(){plain0.Starts, plain1.Starts, plain2.Starts, plain3.Starts}
 	irs      []*ir.Program
+	hashes   []string
 	chains   []*upgrade.Chain // by their last version
 	censuses = map[outcome]*upgrade.Census{}
 	counts   = map[string]int{}
@@ -56,6 +58,7 @@ func main() {
 	log.SetOutput(io.Discard)
 	for v := range programs {
 		irs = append(irs, must(ir.Decode(must(os.ReadFile(fmt.Sprintf("v%d/ir.json", v))), "ir.json")))
+		hashes = append(hashes, ir.Hash(irs[v]))
 		chains = append(chains, upgrade.NewChain(irs...))
 	}
 	testing.Main(func(_, _ string) (bool, error) { return true, nil }, []testing.InternalTest{{Name: "processes", F: func(t *testing.T) {
@@ -109,15 +112,15 @@ func (r run) adopt(t *testing.T, version int, harmless bool) run {
 	p := *r.process
 	require.NoError(t, chains[version].Adopt(&p, r.version, programs[version]), "%s to plain%d", r.history, version)
 	o := outcome{version, p.OldVersion() > 0, p.Goroutines}
-	if o.old && harmless && !strings.Contains(r.effects["0"], "end") {
+	if p.Past.Changed != "" && harmless && !strings.Contains(r.effects["0"], "end") {
 		t.Fatalf("%s does not take the code of plain%d: %s", r.history, version, counted(r.addTo(nil, version))[0].Why)
 	}
 	censuses[o] = r.addTo(censuses[o], version)
 	counts[map[bool]string{false: "runs in new code", true: "runs in old code"}[o.old]]++
-	if !o.old {
+	if p.Past.Changed == "" {
 		r.code = version
-	} else if version > r.version+1 {
-		r.code = p.OldVersion() - 1
+	} else if p.Past.Program != "" {
+		r.code = slices.IndexFunc(hashes, func(hash string) bool { return strings.HasPrefix(hash, p.Past.Program) })
 	}
 	r.process, r.version, r.history = &p, version, fmt.Sprintf("%s as %s of plain%d ", r.history, p.Function, version)
 	return r

@@ -1,0 +1,202 @@
+// This file finds the names and numbers on whose meaning two versions disagree.
+
+package upgrade
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// A symbol is something that two versions must both know, and in the same meaning, if it passes between them.
+type symbol struct{ kind, name string }
+
+// The kinds of symbols.
+const (
+	errorVariable = "error variable"
+	dynamicType   = "type"
+	enumeration   = "enumeration"
+	durableLock   = "lock"
+)
+
+type symbols map[symbol]bool
+
+// mentioned returns the symbols in some steps. The constants of a function count for each of its steps.
+func (v *version) mentioned(steps []*node) symbols {
+	found := symbols{}
+	for _, n := range steps {
+		for _, x := range n.vars {
+			found[symbol{errorVariable, x.Name}] = true
+		}
+		for _, t := range n.boxed() {
+			for t.Elem != nil {
+				t = t.Elem
+			}
+			found[symbol{dynamicType, t.Name}] = true
+		}
+		for _, c := range n.in.Constants {
+			found[symbol{enumeration, c.Of}] = true
+		}
+		if name := lockOf(n.step); name != "" {
+			found[symbol{durableLock, name}] = true
+		}
+		if path, _, ok := cutLast(n.in.Outside); ok { // an outside function may return any error of its package
+			for _, x := range filter(v.Vars, func(x *ir.Var) bool { return x.Outside != "" }) {
+				found[symbol{errorVariable, x.Name}] = true
+			}
+			for _, d := range filter(v.Types, func(d *ir.TypeDef) bool { return d.Package == path }) {
+				found[symbol{dynamicType, d.Name}] = true
+			}
+		}
+	}
+	return found
+}
+
+func cutLast(name string) (before, last string, found bool) {
+	i := strings.LastIndexByte(name, '.')
+	return name[:max(i, 0)], name[i+1:], i >= 0
+}
+
+// lockOf returns the name of the durable lock that a step looks up, such as "Job.mu", or "".
+func lockOf(step ir.Step) string {
+	if call, ok := step.(*ir.Call); ok && strings.HasPrefix(call.Func, "sfc.MutexOf") && len(call.Args) > 0 {
+		if name, ok := call.Args[0].(*ir.Lit); ok {
+			return fmt.Sprint(name.Value)
+		}
+	}
+	return ""
+}
+
+// currentSteps returns the steps of v that are no old code.
+func (v *version) currentSteps() (steps []ir.Step) {
+	for _, f := range filter(v.Funcs, func(f *ir.Func) bool { return f.Kept == nil }) {
+		steps = slices.AppendSeq(steps, f.Steps())
+	}
+	return steps
+}
+
+// disputes returns the symbols of the old version that the new one lacks or has changed, each with the way out.
+func (p *pair) disputes() map[symbol]error {
+	if p.disputed != nil {
+		return p.disputed
+	}
+	p.disputed = map[symbol]error{}
+	for _, x := range filter(p.old.Vars, func(x *ir.Var) bool { return x.Kept == nil && ir.IsSentinel(p.old.Program, x) }) {
+		if y := p.twinVar(x); y == nil || y.Kept != nil {
+			p.disputed[symbol{errorVariable, x.Name}] = gone(symbol{errorVariable, x.Name})
+		}
+	}
+	asserted := map[string]bool{}
+	for _, step := range p.old.currentSteps() {
+		if s, ok := step.(*ir.Assert); ok {
+			asserted[cmp.Or(s.Type.Elem, s.Type).Name] = !ir.IsInterface(p.old.Program, s.Type)
+		}
+	}
+	for _, d := range filter(p.old.Types, func(d *ir.TypeDef) bool { return d.Kept == nil && !isLibraryType(d.Name) }) {
+		if now := p.new.Type(d.Name); (now == nil || now.Kept != nil) && (asserted[d.Name] || isErrorType(d)) {
+			p.disputed[symbol{dynamicType, d.Name}] = gone(symbol{dynamicType, d.Name})
+		}
+	}
+	for _, c := range slices.Backward(p.old.Constants) {
+		if c.Of == "" || p.isOnlyRemoved(c) {
+			continue
+		}
+		if err := p.sameConstant(c); err != nil {
+			p.disputed[symbol{enumeration, c.Of}] = err
+		}
+	}
+	p.disputeLocks()
+	return p.disputed
+}
+
+func isErrorType(d *ir.TypeDef) bool {
+	return !isLibraryType(d.Name) && slices.ContainsFunc(d.Methods, func(m *ir.Method) bool { return m.Name == "Error" })
+}
+
+func gone(s symbol) error {
+	name := madeUp.ReplaceAllString(s.name, "")
+	return fmt.Errorf("the %s %s is gone: if it has another name now, say //sfc:was %[2]s above it, or else declare it again", s.kind, name)
+}
+
+func (v *version) constant(is func(*ir.Constant) bool) *ir.Constant {
+	if i := slices.IndexFunc(v.Constants, is); i >= 0 {
+		return v.Constants[i]
+	}
+	return nil
+}
+
+func named(v *version, name string) *ir.Constant {
+	return v.constant(func(x *ir.Constant) bool { return x.Name == name })
+}
+
+// isOnlyRemoved reports whether c is gone from an enumeration that has gained no constant which could stand for it.
+func (p *pair) isOnlyRemoved(c *ir.Constant) bool {
+	return named(p.new, c.Name) == nil && p.new.constant(func(x *ir.Constant) bool { return p.maySucceed(c, x) }) == nil
+}
+
+// maySucceed reports whether x is a new name in the enumeration of c. One without a type has no lasting name, so any such enumeration may be it.
+func (p *pair) maySucceed(c, x *ir.Constant) bool {
+	bothUntyped := x.Of != "" && p.old.Type(c.Of) == nil && p.new.Type(x.Of) == nil
+	return (x.Of == c.Of || bothUntyped) && named(p.old, x.Name) == nil
+}
+
+// sameConstant returns nil if the value of c has its meaning in the new version. If the name is gone, a new name must have that value, in an
+// enumeration of the same size: the constant has then only been renamed.
+func (p *pair) sameConstant(c *ir.Constant) error {
+	size := func(v *version, of string) int {
+		return len(filter(v.Constants, func(x *ir.Constant) bool { return x.Of == of }))
+	}
+	if named(p.old, c.Name) == nil { // old code knows it by an earlier name
+		c = cmp.Or(p.old.constant(func(x *ir.Constant) bool { return x.Of == c.Of && x.Value == c.Value }), c)
+	}
+	now := cmp.Or(named(p.new, c.Name), p.new.constant(func(x *ir.Constant) bool {
+		return x.Value == c.Value && p.maySucceed(c, x) && size(p.old, c.Of) == size(p.new, x.Of)
+	}))
+	switch {
+	case now == nil:
+		return fmt.Errorf("the constant %s is gone: declare it again, with the value %s", c.Name, c.Value)
+	case now.Value != c.Value:
+		return fmt.Errorf("the constant %s has changed from %s to %s: keep its value, and add new constants at the end", c.Name, c.Value, now.Value)
+	}
+	return nil
+}
+
+// disputeLocks adds the durable locks that new code does not take, unless their entity has no mutex left that could be meant.
+func (p *pair) disputeLocks() {
+	locks := func(v *version) map[string]bool {
+		names := map[string]bool{}
+		for _, step := range v.currentSteps() {
+			names[lockOf(step)] = true
+		}
+		return names
+	}
+	before, after := locks(p.old), locks(p.new)
+	for name := range before {
+		entity, _, _ := strings.Cut(name, ".")
+		_, field, _ := cutLast(name)
+		had, has := p.old.mutexes(entity, ir.NamedType(entity)), p.new.mutexes(entity, ir.NamedType(entity))
+		switch {
+		case after[name]:
+		case slices.Contains(has, name):
+			p.disputed[symbol{durableLock, name}] = fmt.Errorf("the new code would not respect the lock %s, because it never holds it while it waits: "+
+				"keep a function that does, with `var _ = f`, or remove the mutex", name)
+		case !slices.Contains(had, name), slices.ContainsFunc(has, func(other string) bool { return !slices.Contains(had, other) }):
+			p.disputed[symbol{durableLock, name}] = fmt.Errorf("the lock %s is gone: say //sfc:was %s above the mutex that takes its place", name, field)
+		}
+	}
+}
+
+// mutexes returns the names that the mutexes in a value of type t have as durable locks, if path leads to that value.
+func (v *version) mutexes(path string, t *ir.Type) (names []string) {
+	if ir.IsLock(t) {
+		return []string{path}
+	}
+	fields, _ := ir.Fields(v.Program, t)
+	for _, f := range fields {
+		names = append(names, v.mutexes(path+"."+cmp.Or(f.Was, f.Name), f.Type)...)
+	}
+	return names
+}
