@@ -392,6 +392,7 @@ func (e *Engine) CountProcesses(now time.Time) (c process.Counts, err error) {
 func (e *Engine) Retry(ctx context.Context, id uint64) error {
 	return e.change(ctx, id, func(p *process.Process) (*process.Process, error) {
 		after := *p
+		_ = e.Adopt(&after) // by the rules for a failed process; adopt reports the error
 		if err := after.Retry(e.options.Clock()); err != nil {
 			return nil, err
 		}

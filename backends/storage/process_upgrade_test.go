@@ -76,7 +76,7 @@ func upgradeProcesses(t *testing.T) {
 	exe := upgrades(t, map[string]string{
 		"v1":      delivery,
 		"grown":   with("type Item struct{ Name string }", "type Item struct {\n\tN    int\n\tName string\n}"),
-		"other":   with("time.Minute", "time.Hour"),
+		"other":   with("time.Minute)\n\to.Note(\"shipped", "time.Hour)\n\to.Note(\"sent"),
 		"renamed": with("expire", "lapse"),
 		"more":    with("func (o *Order) Later() {", "func (o *Order) Later() {\n\ttime.AfterFunc(time.Second, func() { o.Note(\"new\"); o.Note(\"newer\") })"),
 		"before":  with("Wait() {", "Wait() {\n\ttime.AfterFunc(time.Hour, func() { o.Note(\"new\") })"),

@@ -124,7 +124,11 @@ func (m *Mirror) Move(ctx context.Context, id uint64, dry bool) (move api.Move, 
 // change is like replaceProcess for a process that is retried, restarted or dropped.
 func (m *Mirror) change(ctx context.Context, id uint64, f func(process.Process) (*process.Process, error)) error {
 	return m.replaceProcess(ctx, id, func(db *storage.Engine, p *process.Process) (*process.Process, error) {
-		after, err := f(*p)
+		before := *p
+		if p.Failure != nil { // the rules for a failed process only apply while it is one
+			_ = db.Adopt(&before) // if it does not fit, it may after a restart
+		}
+		after, err := f(before)
 		if err != nil || after == nil || after.Track.HasEnded() {
 			return after, err
 		}

@@ -1,0 +1,3 @@
+module example.com/past
+
+go 1.26
