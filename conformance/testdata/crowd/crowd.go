@@ -5,6 +5,7 @@ package crowd
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -44,13 +45,23 @@ func Of(target func() gateway.Target) gateway.Target {
 	return t
 }
 
-// start runs t until the process ends, and returns its API.
+// start runs t until the process ends, and returns its API. It takes that from a first request, because only then is the server set up.
 func start(t gateway.Target) http.Handler {
-	ready := make(chan http.Handler)
+	ready := make(chan http.Handler, 1)
 	t.Wrap = func(api http.Handler) http.Handler {
-		ready <- api
-		return api
+		return http.HandlerFunc(func(http.ResponseWriter, *http.Request) { ready <- api })
 	}
-	go func() { os.Exit(gateway.Run(context.Background(), t, os.Args[1:], io.Discard, io.Discard)) }()
+	said, stdout := io.Pipe()
+	go func() { os.Exit(gateway.Run(context.Background(), t, os.Args[1:], stdout, io.Discard)) }()
+	var url string
+	if _, err := fmt.Fscanf(said, "listening on %s", &url); err != nil {
+		panic(err)
+	}
+	_ = said.Close()
+	resp, err := http.Get(url)
+	if err != nil {
+		panic(err)
+	}
+	_ = resp.Body.Close()
 	return <-ready
 }
