@@ -19,7 +19,7 @@ import (
 // nothing for a package whose source is not loaded.
 //
 // The digest consists of two hashes. The first ignores comments and positions, and is all that earlier releases have. The second also ignores log
-// lines, and the names of functions and variables.
+// lines, and the names of functions and variables, and it includes init functions and the methods behind interfaces.
 func (c *compiler) describeSource(f *ir.Func, o types.Object) {
 	if m := c.Clients[o]; m != nil {
 		o = m.Func.Origin()
@@ -29,11 +29,15 @@ func (c *compiler) describeSource(f *ir.Func, o types.Object) {
 		return
 	}
 	declared := map[types.Object]ast.Node{}
+	var implicit []types.Object
 	for _, file := range p.Syntax {
 		ast.Inspect(file, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.FuncDecl:
 				declared[p.TypesInfo.Defs[n.Name]] = n
+				if n.Recv != nil || n.Name.Name == "init" {
+					implicit = append(implicit, p.TypesInfo.Defs[n.Name])
+				}
 				return false
 			case *ast.ValueSpec:
 				for _, name := range n.Names {
@@ -44,19 +48,44 @@ func (c *compiler) describeSource(f *ir.Func, o types.Object) {
 		})
 	}
 	var text, essence []byte
-	numbers := map[types.Object]int{}
-	for list, i := []types.Object{o}, 0; i < len(list) && declared[list[i]] != nil; i++ {
-		c.noteConstants(f, p.TypesInfo, declared[list[i]])
-		essence = appendEssence(essence, p.TypesInfo, declared[list[i]], numbers)
-		for n := range ast.Preorder(declared[list[i]]) {
+	for _, d := range mentionedBy(p.TypesInfo, o, declared, nil) {
+		for n := range ast.Preorder(d) {
 			text = append(text, ownText(n)...)
+		}
+	}
+	numbers := map[types.Object]int{}
+	for _, d := range mentionedBy(p.TypesInfo, o, declared, implicit) {
+		c.noteConstants(f, p.TypesInfo, d)
+		essence = appendEssence(essence, p.TypesInfo, d, numbers)
+	}
+	f.Digest = fmt.Sprintf("%.8x %.8x", sha256.Sum256(text), sha256.Sum256(essence))
+}
+
+// mentionedBy returns the declaration of o, and those that it mentions, directly or not. Of the functions in implicit, a package variable counts as a
+// mention of each init, and a method of an interface as one of each method with its name.
+func mentionedBy(info *types.Info, o types.Object, declared map[types.Object]ast.Node, implicit []types.Object) (found []ast.Node) {
+	list := []types.Object{o}
+	add := func(x types.Object) {
+		if x != nil && declared[x] != nil && !slices.Contains(list, x) {
+			list = append(list, x)
+		}
+	}
+	for i := 0; i < len(list) && declared[list[i]] != nil; i++ {
+		found = append(found, declared[list[i]])
+		for n := range ast.Preorder(found[i]) {
 			id, _ := n.(*ast.Ident)
-			if used := p.TypesInfo.Uses[id]; used != nil && declared[used] != nil && !slices.Contains(list, used) {
-				list = append(list, used)
+			used := info.Uses[id]
+			add(used)
+			_, isVar := used.(*types.Var)
+			_, isFunc := used.(*types.Func)
+			for _, x := range implicit {
+				if isVar && declared[used] != nil && x.Name() == "init" || isFunc && declared[used] == nil && x.Name() == used.Name() {
+					add(x)
+				}
 			}
 		}
 	}
-	f.Digest = fmt.Sprintf("%.8x %.8x", sha256.Sum256(text), sha256.Sum256(essence))
+	return found
 }
 
 // appendEssence describes a declaration without its log lines. The functions and variables that it declares get numbers in place of their names.

@@ -18,12 +18,14 @@ func (c *compiler) declareEnumerations() {
 	var all []*types.Const
 	group := map[*types.Const]string{}
 	sizes, usesIota, quantities := map[string]int{}, map[string]bool{}, map[types.Type]bool{}
+	c.derived = map[types.Object]ast.Node{}
 	for _, p := range c.Packages {
 		for _, file := range p.Syntax {
 			if !c.Own(c.File(file.Pos())) {
 				continue
 			}
 			findQuantities(p.TypesInfo, file, quantities)
+			c.findInitializers(p.TypesInfo, file)
 			for _, d := range file.Decls {
 				list, counted := constantsOf(p.TypesInfo, d)
 				for _, o := range list {
@@ -66,6 +68,19 @@ func constantsOf(info *types.Info, d ast.Decl) (list []*types.Const, counted boo
 	return list, counted
 }
 
+// findInitializers adds the constants of a file to c.derived.
+func (c *compiler) findInitializers(info *types.Info, file *ast.File) {
+	for n := range ast.Preorder(file) {
+		if s, ok := n.(*ast.ValueSpec); ok && len(s.Values) == len(s.Names) {
+			for i, name := range s.Names {
+				if o, ok := info.Defs[name].(*types.Const); ok {
+					c.derived[o] = s.Values[i]
+				}
+			}
+		}
+	}
+}
+
 // findQuantities adds the number types with which a file calculates to found. The constants of such a type, as of Cents, are amounts.
 func findQuantities(info *types.Info, file *ast.File, found map[types.Type]bool) {
 	note := func(op token.Token, x ast.Expr) {
@@ -93,6 +108,8 @@ func (c *compiler) noteConstants(f *ir.Func, info *types.Info, n ast.Node) {
 		id, _ := part.(*ast.Ident)
 		if x := c.constants[info.Uses[id]]; x != nil && !slices.Contains(f.Constants, x) {
 			f.Constants = append(f.Constants, x)
+		} else if o := info.Uses[id]; x == nil && c.derived[o] != nil {
+			c.noteConstants(f, c.Package[o.Pkg()].TypesInfo, c.derived[o])
 		}
 	}
 }

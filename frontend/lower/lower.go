@@ -59,6 +59,7 @@ type compiler struct {
 	nodes map[any]ast.Node // see Result.Nodes
 
 	constants map[types.Object]*ir.Constant // of enumerations
+	derived   map[types.Object]ast.Node     // the initializers of the other constants
 
 	plan           Plan
 	wantsContexts  bool                       // see Result.Contexts

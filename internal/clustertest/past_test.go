@@ -13,7 +13,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-// TestChangedPast also restores a backup with the first version of the record of a past. SFC_UPDATE=1 writes the backup if it is missing.
+// TestChangedPast also restores a backup with the first version of the record of a past, a dropped error, and a select that a goroutine can end.
+// SFC_UPDATE=1 writes the backup if it is missing.
 func TestChangedPast(t *testing.T) {
 	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds three versions of a program for three targets")
@@ -41,6 +42,7 @@ func TestChangedPast(t *testing.T) {
 				text, err := os.ReadFile(n.backup())
 				require.NoError(t, err)
 				require.NoError(t, os.WriteFile(stored, text, 0o600))
+				return // the backup is final
 			}
 			require.NoError(t, n.Stop())
 

@@ -121,10 +121,8 @@ func (p *pair) ownDisputes(o *outlook, held []string) map[symbol]error {
 				used[s] = used[s] || origin(o.root) == "sfc.lockHolder" || o.held["sfc.waiter"] != nil && v.known(o.root)[s]
 			case s.kind != enumeration:
 				used[s] = used[s] || slices.Contains(held, s.name)
-			case v.Type(s.name) != nil:
-				used[s] = o.held[s.name] != nil
-			default: // any number may be one of its constants
-				used[s] = o.held.hasNumber() && v.known(o.root)[s]
+			default:
+				used[s] = v.holdsConstant(o, s)
 			}
 			if used[s] {
 				own[s] = err
@@ -140,6 +138,14 @@ func (p *pair) ownDisputes(o *outlook, held []string) map[symbol]error {
 		seen[n.in] = true
 	}
 	return own
+}
+
+// holdsConstant reports whether a process may hold a value of an enumeration. If that has no type, any number may be one.
+func (v *version) holdsConstant(o *outlook, s symbol) bool {
+	if v.Type(s.name) != nil {
+		return o.held[s.name] != nil
+	}
+	return o.held.hasNumber() && v.known(o.root)[s]
 }
 
 func (set typeSet) hasNumber() bool {

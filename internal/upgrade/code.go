@@ -58,6 +58,7 @@ type version struct {
 	running      map[*node][]*ir.Func
 	startsFrom   map[*ir.Func][]*node
 	users        map[*ir.Func]map[*ir.Func][]*node // see runsOnce
+	sending      map[string][]*ir.Func             // by element type
 	closing      map[*node]bool
 	outlooks     map[string]*outlook
 	errors       map[string]symbol
@@ -73,7 +74,7 @@ func newVersion(p *ir.Program) *version {
 		results: map[*ir.Func]string{}, ownInits: map[*ir.Var]*ir.Func{}, timed: map[*ir.Func]bool{}, renamed: map[string]string{},
 		implementers: map[string][]*ir.Type{}, exchanges: map[*node][]*ir.TypeDef{}, running: map[*node][]*ir.Func{}, startsFrom: map[*ir.Func][]*node{},
 		outlooks: map[string]*outlook{}, symbols: map[*ir.Func]symbols{}, made: map[*ir.Func][]*ir.Func{}, materials: map[*ir.Func]map[any]bool{},
-		users:   map[*ir.Func]map[*ir.Func][]*node{},
+		sending: map[string][]*ir.Func{}, users: map[*ir.Func]map[*ir.Func][]*node{},
 		hash:    sync.OnceValue(func() string { return ir.Hash(p)[:16] }),
 		dynamic: sync.OnceValue(func() []*ir.Type { return ir.DynamicTypes(p) }),
 	}

@@ -207,6 +207,8 @@ func (p *pair) sameVar(x, y *ir.Var, m mode) error {
 		return difference{}
 	}
 	switch f, g := p.old.initOf(x), p.new.initOf(y); {
+	case m == deep && f != nil && g != nil:
+		return p.sameFunc(f, g, m)
 	case p.old.isSharedVar(x) && sameName, f == nil && g == nil:
 		return nil
 	case f == nil || g == nil:
@@ -300,6 +302,10 @@ func (p *pair) successor(f *ir.Func) *ir.Func {
 		pairOff(exact, true)
 		pairOff(exact, false)
 		pairOff(tolerant, true)
+		if callee := ir.CheckedCall(f); callee != "" { // it stands for the named function of a go statement
+			before = filter(before, func(x *ir.Func) bool { return ir.CheckedCall(x) == callee })
+			after = filter(after, func(y *ir.Func) bool { return ir.CheckedCall(y) == p.new.present(callee) })
+		}
 		if found == nil && len(before) == 1 && len(after) == 1 {
 			return after[0]
 		}

@@ -16,7 +16,7 @@ type frameQuestion struct {
 	root, f, g    *ir.Func
 	pc            int  // 0 if f has returned
 	inside, first bool // see match
-	outside       bool // it waits for an outside call
+	blocked       bool // it waits for an outside call, or in the library
 	policy        policy
 }
 
@@ -32,7 +32,10 @@ type frameAnswer struct {
 func (x *placer) ask(f *ir.Func, pc int, g *ir.Func, callees []stack.Frame, first bool) *frameAnswer {
 	q := frameQuestion{root: x.root, f: f, g: g, pc: pc, first: first, policy: x.policy}
 	if len(callees) > 0 {
-		q.inside, q.outside = !callees[0].Pending, callees[0].Pending && callees[0].PC == 0
+		q.inside, q.blocked = !callees[0].Pending, callees[0].Pending && callees[0].PC == 0
+	} else if pc > 0 { // the outlines of a report leave out the frames of the library
+		to := x.old.graph(f).splits[pc-1].callee()
+		q.blocked = to != nil && isLibrary(to) && x.old.waits(to)
 	}
 	a := cached(x.frames, q, func() *frameAnswer {
 		if isMissing(g) {
@@ -100,7 +103,7 @@ func (p *pair) samePast(q frameQuestion, a *frameAnswer) error {
 	m := p.newMatch(q.f, q.g, deep)
 	m.mayDiffer, m.open = q.spawnsOnce, a.open
 	if q.pc > 0 {
-		m.wait, m.region, m.inside = a.from, a.from.prefix(), q.inside || q.outside
+		m.wait, m.region, m.inside = a.from, a.from.prefix(), q.inside || q.blocked
 	}
 	return m.run()
 }

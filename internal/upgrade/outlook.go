@@ -50,6 +50,9 @@ func (v *version) outlook(of stack.Outline) *outlook {
 			default:
 				n := v.graph(f).splits[frame.PC-1]
 				later := n.later()
+				for _, f := range v.senders(n) {
+					enter(f, true)
+				}
 				v.hold(o, slices.Concat(n.stored, f.Captures))
 				o.steps = append(o.steps, filter(n.in.nodes, func(m *node) bool { return later[m] })...)
 			}
@@ -60,7 +63,7 @@ func (v *version) outlook(of stack.Outline) *outlook {
 		}
 		for i := 0; i < len(o.steps); i++ {
 			if n := o.steps[i]; !n.logs {
-				for _, f := range v.runs(n) {
+				for _, f := range slices.Concat(v.runs(n), v.senders(n)) {
 					enter(f, v.isShared(f) || !slices.Contains(v.uses(n), f) || n.isStart() && f == n.funcs[0] && v.startsNewest(n))
 				}
 			}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/stack"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -80,6 +81,12 @@ func (m *match) sameBeyond(a, b *node) error {
 			return err
 		}
 	}
+	for _, f := range m.old.senders(a) {
+		g := m.new.namesake(f)
+		if g == nil || m.sameFunc(f, g, deep) != nil {
+			return difference{what: inWords(f)}
+		}
+	}
 	_, byHost := a.step.(*ir.CallExtern)
 	for _, d := range m.old.exchanged(a) {
 		if err := m.sameType(d, byHost, a.hostMethods); err != nil {
@@ -118,9 +125,22 @@ func (p *pair) sameType(d *ir.TypeDef, visible bool, called func(*ir.TypeDef) []
 
 func sameField(x, y *ir.FieldDef) bool { return x.Name == y.Name || x.Name == y.Was || x.Was == y.Name }
 
-// sameSource reports whether two outside functions have a hash in common, or one has none.
+// sameSource compares two outside functions by the last hash that both have, if any.
 func sameSource(f, g *ir.Func) bool {
-	return f.Digest == "" || g.Digest == "" || slices.ContainsFunc(strings.Fields(f.Digest), func(hash string) bool { return strings.Contains(g.Digest, hash) })
+	before, after := strings.Fields(f.Digest), strings.Fields(g.Digest)
+	last := min(len(before), len(after)) - 1
+	return last < 0 || before[last] == after[last]
+}
+
+// sameNumbers returns nil unless a process may hold a value of an enumeration whose constants have changed. It may have read that from anywhere.
+func (p *pair) sameNumbers(of stack.Outline) error {
+	for _, c := range p.old.Constants {
+		s := symbol{enumeration, c.Of}
+		if p.disputes()[s] != nil && hasBegun(of) && p.old.holdsConstant(p.old.outlook(of), s) {
+			return difference{what: "the enumeration of " + c.Name}
+		}
+	}
+	return nil
 }
 
 // culprit names what has changed, given why a process of root does not take the new code.

@@ -61,7 +61,7 @@ func (v *version) declared(set typeSet) []*ir.TypeDef {
 	return filter(v.Types, func(d *ir.TypeDef) bool { return set[d.Name] != nil && !isLibraryType(d.Name) })
 }
 
-// exchanged returns the declared types whose values n gives to Go's library, or gets from a transaction or an outside function.
+// exchanged returns the declared types whose values n gives to Go's library, or gets from a transaction, a signal or an outside function.
 func (v *version) exchanged(n *node) []*ir.TypeDef {
 	return cached(v.exchanges, n, func() []*ir.TypeDef {
 		set := typeSet{}
@@ -79,6 +79,9 @@ func (v *version) exchanged(n *node) []*ir.TypeDef {
 					v.addParts(set, l.Type)
 				}
 			}
+		}
+		for _, element := range n.received() {
+			v.addParts(set, ir.NamedType("sfc.message["+element+"]"))
 		}
 		return v.declared(set)
 	})

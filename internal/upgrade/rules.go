@@ -119,7 +119,7 @@ func (d *decision) withSamePast() (placement, error) {
 			err = d.sameStarters(f, g)
 		}
 	}
-	if err != nil {
+	if err := cmp.Or(err, d.sameNumbers(d.stored.Outline)); err != nil {
 		return placement{}, err
 	}
 	if !d.unchanged {

@@ -21,6 +21,7 @@ const (
 	applying = " }\ntype act int\nconst (open act = iota; bill; refund)\nfunc (j *Job) apply(a act) { if a == refund { j.N++ }"
 	untyped  = " }\nconst (open = iota; bill; refund)\nfunc (j *Job) apply(a int) { if a == refund { j.N++ }"
 	moving   = " }\nfunc (j *Job) move(from, to int) (sent, left int) { j.N = from - to; return"
+	telling  = " }\ntype news struct{ A int }\nfunc (j *Job) Tell() { j.news <- news{}"
 	locked   = "j.mu.Lock(); WAIT; j.mu.Unlock()"
 )
 
@@ -34,6 +35,7 @@ var ruleEdits = []edit{
 	{"deferred ahead", "defer j.ship(n); j.charge(1); WAIT", pastAnd(), "new unchanged"},
 	{"callee ahead", "pause(j)", []string{"21", "20"}, "new unchanged"},
 	{"goroutine ahead", "c := make(chan int)\ngo func() { j.charge(1); WAIT; close(c) }()\n<-c", pastAnd(), "new unchanged new"},
+	{"starts that return errors", "go a(j)\ngo b(j) }\nfunc a(j *Job) error { j.charge(1); WAIT; return nil }\nfunc b(j *Job) error { j.charge(1); WAIT; return errLate", pastAnd(), "new old unchanged old unchanged"},
 	{"other variable ahead", "x, y := n+1, n+2; j.charge(1); WAIT; j.ship(x-y)", pastAnd("x-y", "y-x"), "new old"},
 	{"pointer into a variable", "p := table[:1]; WAIT; j.ship(p[0]) }\nvar table = []int{41,", []string{"41", "42"}, "new old"},
 
@@ -49,6 +51,10 @@ var ruleEdits = []edit{
 	{"unrelated callback", "j.charge(len(fmt.Sprint(n))); WAIT; j.ship(1) }\nfunc Show() string { return fmt.Sprint(item{}) }\nfunc (item) String() string { return `a`", []string{"`a`", "`b`", "ship(1)", "ship(2)"}, "new new"},
 	{"decoded type", "var o order; json.Unmarshal(nil, &o); WAIT; j.ship(o.A) }\ntype order struct{ A int", []string{"A int", "A, B int", "o.A", "o.B"}, "new old"},
 	{"type of an argument", "WAIT }\ntype order struct{ A int }\n//sfc:process\nfunc Buy(j *Job, o order) { WAIT; j.ship(o.A)", []string{"A int", "A, B int", "o.A", "o.B"}, "old old unchanged unchanged"},
+	{"sender", "<-j.news\nWAIT; j.ship(1)" + telling, []string{"; j.ship(1)", "", "j.news <-", "j.ship(1); j.news <-"}, "new new old"},
+	{"sender ahead", "j.charge(1); <-j.news" + telling, pastAnd("j.news <-", "j.ship(1); j.news <-"), "new unchanged warned"},
+	{"received type", "m := <-j.news\nWAIT; j.ship(m.A)" + telling, []string{"A int", "A, B int", "m.A", "m.B"}, "new new old"},
+	{"text of an error", "s := j.take().Error(); WAIT; if s == `late` { j.ship(1) }" + taking, []string{"late", "slow"}, "new old"},
 	{"both transactions", plain, []string{"j.N += n", "j.N -= n", "j.N *= n", "j.N /= n"}, "unchanged unchanged warned"},
 	{"transaction ahead", plain, []string{"j.N *= n", "j.N /= n"}, "unchanged unchanged"},
 
@@ -65,6 +71,8 @@ var ruleEdits = []edit{
 	{"inserted constant", "j.apply(bill); WAIT; j.apply(refund)" + applying, []string{"; bill", "; hold; bill"}, "new refused"},
 	{"held constant", "a := refund; WAIT; j.apply(a)" + applying, []string{"; bill", "; hold; bill"}, "new refused"},
 	{"untyped constant", "j.apply(bill); WAIT; j.apply(refund)" + untyped, []string{"; bill", "; hold; bill"}, "new refused"},
+	{"constant from a field", "m := j.N; WAIT; j.apply(m)" + untyped, []string{"; bill", "; hold; bill"}, "unchanged refused"},
+	{"derived constant", "const undo = refund; j.charge(1); WAIT; j.apply(undo)" + untyped, pastAnd("; bill", "; hold; bill"), "new refused"},
 	{"appended constant", "j.charge(1); WAIT; j.apply(refund)" + applying, pastAnd("; refund", "; refund; hold"), "new unchanged"},
 	{"removed constant", "a := bill; j.charge(1); WAIT; j.apply(a)" + applying, pastAnd("; refund", "", "== refund", "> bill"), "new unchanged warned"},
 	{"pinned constants", "j.charge(1); WAIT; j.apply(refund)" + untyped, pastAnd("iota; bill; refund", "0; bill = 1; refund = 2"), "new unchanged"},

@@ -154,6 +154,9 @@ func compileEdits(t *testing.T, edits []edit) (programs []*ir.Program) {
 					text = strings.Replace(text, "import (", fmt.Sprintf("import (%q; ", path), 1)
 				}
 			}
+			if strings.Contains(text, "j.news") {
+				text = strings.NewReplacer("ID: id", "ID: id, news: make(chan news, 1)", "*time.Timer }", "*time.Timer; news chan news }").Replace(text)
+			}
 			if strings.Contains(text, "j.mu") {
 				text = strings.NewReplacer("import (", `import ("sync"; `, "*time.Timer }", "*time.Timer; mu sync.Mutex }").Replace(text)
 			}

@@ -13,12 +13,13 @@ type Order struct {
 	ID    string
 	Steps []string
 	last  error
+	stop  chan bool
 	guard sync.Mutex
 }
 
 var errEmpty = errors.New("sold out")
 
-func NewOrder(id string) *Order { return &Order{ID: id} }
+func NewOrder(id string) *Order { return &Order{ID: id, stop: make(chan bool)} }
 func (o *Order) Key() string    { return o.ID }
 func (o *Order) note(s string)  { o.Steps = append(o.Steps, s) }
 func (o *Order) take() error    { return errEmpty }
@@ -39,8 +40,21 @@ func (o *Order) pack() {
 }
 
 func deliver(o *Order) {
-	time.Sleep(876000 * time.Hour) // a century, so that the stored sample still waits
-	o.note("ship")
+	ready, due := make(chan bool), make(chan bool)
+	go after(0, ready)
+	<-ready
+	go after(876000*time.Hour, due) // a century, so that the stored sample still waits
+	select {
+	case <-due:
+		o.note("ship")
+	case <-o.stop:
+	}
+}
+
+func after(d time.Duration, done chan bool) error {
+	time.Sleep(d)
+	close(done)
+	return errEmpty
 }
 
 func (o *Order) Inspect() { go o.inspect() }
