@@ -60,19 +60,9 @@ func cutLast(name string) (before, last string, found bool) {
 	return name[:max(i, 0)], name[i+1:], i >= 0
 }
 
-// lockOf returns the name of the durable lock that a step looks up, such as "Job.mu", or "".
-func lockOf(step ir.Step) string {
-	if call, ok := step.(*ir.Call); ok && strings.HasPrefix(call.Func, "sfc.MutexOf") && len(call.Args) > 0 {
-		if name, ok := call.Args[0].(*ir.Lit); ok {
-			return fmt.Sprint(name.Value)
-		}
-	}
-	return ""
-}
-
-// currentSteps returns the steps of v that are no old code.
-func (v *version) currentSteps() (steps []ir.Step) {
-	for _, f := range filter(v.Funcs, func(f *ir.Func) bool { return f.Kept == nil }) {
+// currentSteps returns the steps of p that are no old code.
+func currentSteps(p *ir.Program) (steps []ir.Step) {
+	for _, f := range filter(p.Funcs, func(f *ir.Func) bool { return f.Kept == nil }) {
 		steps = slices.AppendSeq(steps, f.Steps())
 	}
 	return steps
@@ -90,7 +80,7 @@ func (p *pair) disputes() map[symbol]error {
 		}
 	}
 	asserted := map[string]bool{}
-	for _, step := range p.old.currentSteps() {
+	for _, step := range currentSteps(p.old.Program) {
 		if s, ok := step.(*ir.Assert); ok {
 			asserted[cmp.Or(s.Type.Elem, s.Type).Name] = !ir.IsInterface(p.old.Program, s.Type)
 		}
@@ -162,41 +152,4 @@ func (p *pair) sameConstant(c *ir.Constant) error {
 		return fmt.Errorf("the constant %s has changed from %s to %s: keep its value, and add new constants at the end", c.Name, c.Value, now.Value)
 	}
 	return nil
-}
-
-// disputeLocks adds the durable locks that new code does not take, unless their entity has no mutex left that could be meant.
-func (p *pair) disputeLocks() {
-	locks := func(v *version) map[string]bool {
-		names := map[string]bool{}
-		for _, step := range v.currentSteps() {
-			names[lockOf(step)] = true
-		}
-		return names
-	}
-	before, after := locks(p.old), locks(p.new)
-	for name := range before {
-		entity, _, _ := strings.Cut(name, ".")
-		_, field, _ := cutLast(name)
-		had, has := p.old.mutexes(entity, ir.NamedType(entity)), p.new.mutexes(entity, ir.NamedType(entity))
-		switch {
-		case after[name]:
-		case slices.Contains(has, name):
-			p.disputed[symbol{durableLock, name}] = fmt.Errorf("the new code would not respect the lock %s, because it never holds it while it waits: "+
-				"keep a function that does, with `var _ = f`, or remove the mutex", name)
-		case !slices.Contains(had, name), slices.ContainsFunc(has, func(other string) bool { return !slices.Contains(had, other) }):
-			p.disputed[symbol{durableLock, name}] = fmt.Errorf("the lock %s is gone: say //sfc:was %s above the mutex that takes its place", name, field)
-		}
-	}
-}
-
-// mutexes returns the names that the mutexes in a value of type t have as durable locks, if path leads to that value.
-func (v *version) mutexes(path string, t *ir.Type) (names []string) {
-	if ir.IsLock(t) {
-		return []string{path}
-	}
-	fields, _ := ir.Fields(v.Program, t)
-	for _, f := range fields {
-		names = append(names, v.mutexes(path+"."+cmp.Or(f.Was, f.Name), f.Type)...)
-	}
-	return names
 }

@@ -46,6 +46,7 @@ func Keep(c *Census, now *ir.Program, rebuild Builder) (*ir.Program, error) {
 func (c *Census) keepAll(now *ir.Program, wanted map[string]bool) (_ *ir.Program, err error) {
 	chain := c.chain()
 	last := len(c.Versions) - 1
+	keepLockNames(c.Latest(), now)
 	now = reordered(chain.version(last), now)
 	for i, needed := range slices.Backward(c.needed(chain)) {
 		if i < last && len(needed) == 0 {

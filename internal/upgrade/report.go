@@ -51,7 +51,7 @@ func Compare(c *Census, now *ir.Program) Report {
 	chain := c.chain(now)
 	p := chain.pair(chain.last()-1, chain.last())
 	r, index := Report{[]Wait{}, []string{}, []string{}}, map[string]int{}
-	warn := func(to placement, _ error) {
+	warn := func(to placement) {
 		if to.Warning != "" && !slices.Contains(r.Warnings, to.Warning) {
 			r.Warnings = append(r.Warnings, to.Warning)
 		}
@@ -70,13 +70,19 @@ func Compare(c *Census, now *ir.Program) Report {
 			}
 			o.Errors = p.possibleErrors(o)
 			to, err := p.place(stack.Same(o), true, acceptAny)
-			if f.Past != "" && !c.Complete && to.Warning == "" {
+			if f.Past != "" && !c.Complete && err == nil && to.Past.Changed == "" { // it may be from a still earlier version
 				o.Past.Changed = f.Past
-				warn(p.place(stack.Same(o), true, acceptAny))
+				other, refusal := p.place(stack.Same(o), true, acceptAny)
+				warn(other)
+				if refusal != nil {
+					err = fmt.Errorf("if it began before %s changed, %w", f.Past, refusal)
+				} else if other.Verdict == Old {
+					to.Why = cmp.Or(to.Why, "unless it began before "+f.Past+" changed")
+				}
 			}
 			o.Goroutines = o.Goroutines[max(0, len(o.Goroutines)-1):]
 			if w := add(p.old.wait(o), to, err); !w.Brief || !c.Complete {
-				warn(to, err)
+				warn(to)
 			}
 		}
 		for _, called := range filter(p.old.code(f), func(g *ir.Func) bool { return p.old.isShared(g) && !isLibrary(g) && !isMissing(g) }) {
@@ -88,7 +94,7 @@ func Compare(c *Census, now *ir.Program) Report {
 	for i, v := range c.Versions {
 		for _, g := range v.Groups {
 			to, err := chain.place(i, stack.Same(g.Outline), acceptAny)
-			warn(to, err)
+			warn(to)
 			w := add(chain.version(i).wait(g.Outline), to, err)
 			if w.Count += g.Count; g.Failed {
 				w.Failed += g.Count

@@ -114,3 +114,10 @@ func TestPastOfEarlierVersions(t *testing.T) {
 		require.Equal(t, want, to.Verdict)
 	}
 }
+
+func TestLockOfAnEarlierReleaseKeepsItsName(t *testing.T) {
+	p := compileEdits(t, []edit{{body: locked, replace: []string{"*time.Timer }", "*time.Timer\nmu sync.Mutex //sfc:was guard\n}", "j.mu", "(j).mu"}}})
+	ir.FieldOf(p[0], ir.NamedType("Job"), "mu").Was = "guard" // as fab77b21 compiles the second source
+	require.Equal(t, map[string]bool{"Job.guard": true}, locksOf(p[1]))
+	require.Equal(t, map[string]bool{"Job.mu": true}, locksOf(follow(t, Of(p[0]), p[1])))
+}
