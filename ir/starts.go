@@ -105,6 +105,9 @@ func Owners(p *Program) map[string][]int {
 				continue
 			}
 			to := p.Func(s.Func)
+			if named := p.Func(CheckedCall(to)); named != nil && s.After == nil && named.Self == "" && !strings.ContainsAny(named.Name, "($") {
+				continue // go f(x) belongs to no entity, whether or not f returns an error
+			}
 			self := slices.IndexFunc(s.Args, func(x Expr) bool { n, ok := x.(*Name); return ok && n.Name == f.Self })
 			if self >= 0 && !callsFirstParam(to) {
 				owners[s.Func] = []int{self}

@@ -120,7 +120,7 @@ func reportChanges(c *cli.Context, changes []ir.Change, report upgrade.Report) e
 		}
 		err := writeJSON(c.App.Writer, map[string]any{
 			"compatible": compatible, "changes": append([]ir.Change{}, changes...), "processes": refusals, "waits": report.Waits, "changed": report.Changed,
-			"warnings": report.Warnings,
+			"warnings": append(report.Warnings, report.Renumbered...),
 		})
 		return cmp.Or(err, failUnless(compatible))
 	}
@@ -141,7 +141,7 @@ func reportChanges(c *cli.Context, changes []ir.Change, report upgrade.Report) e
 	if slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible && ch.Stored != "" }) {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: a field of an interface type, such as any, could hold a changed type: `sfc compat --backup FILE NEW` tells whether one does")
 	}
-	if len(changes)+len(notable(report.Waits))+len(report.Changed)+len(report.Warnings) == 0 {
+	if len(changes)+len(notable(report.Waits))+len(report.Changed)+len(report.Warnings)+len(report.Renumbered) == 0 {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: nothing that stored states or clients could notice has changed")
 	}
 	return failUnless(compatible)
@@ -185,6 +185,9 @@ func writeWaits(out io.Writer, report upgrade.Report) {
 	}
 	for _, name := range report.Changed {
 		fmt.Fprintf(out, "changed for all processes: %s\n", name)
+	}
+	for _, text := range report.Renumbered {
+		fmt.Fprintf(out, "warning: %s (SF2004)\n", text)
 	}
 	for _, text := range report.Warnings {
 		fmt.Fprintf(out, "warning: %s (SF2007)\n", text)

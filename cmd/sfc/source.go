@@ -18,6 +18,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/typenames"
+	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/internal/webhook"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -160,6 +161,11 @@ func (s *source) follows(old earlier) error {
 	}
 	var l diag.List
 	typenames.Upgrade(old.program, s.program)
+	if old.states {
+		for _, text := range upgrade.Renumbered(old.program, s.program) {
+			s.warnings.Add(diag.New("SF2004", diag.Position{}, "%s", text).AsWarning())
+		}
+	}
 	outlined := map[string]bool{"": true}
 	for _, c := range ir.Diff(old.program, s.program) {
 		d := diag.New("SF2004", diag.Position{}, "%s", c)

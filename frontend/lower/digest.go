@@ -111,6 +111,8 @@ func appendEssence(text []byte, info *types.Info, declaration ast.Node, numbers 
 			text = fmt.Append(text, n.Op)
 		case *ast.SliceExpr:
 			text = fmt.Append(text, n.Low == nil)
+		case *ast.ForStmt:
+			text = fmt.Append(text, n.Init == nil)
 		case *ast.CallExpr:
 			text = fmt.Append(text, n.Ellipsis.IsValid())
 		case *ast.BasicLit, *ast.AssignStmt, *ast.IncDecStmt, *ast.BranchStmt:

@@ -153,3 +153,22 @@ func (p *pair) sameConstant(c *ir.Constant) error {
 	}
 	return nil
 }
+
+// Renumbered describes the constants that have changed their values although states may hold the old ones, one for each entity type. It leaves out
+// the types that have gained a migration.
+func Renumbered(old, now *ir.Program) (list []string) {
+	for _, e := range old.Entities {
+		if after := now.Entity(e.Name); after == nil || after.Migrations != e.Migrations {
+			continue
+		}
+		for _, c := range old.Constants {
+			i := slices.IndexFunc(now.Constants, func(x *ir.Constant) bool { return x.Name == c.Name && x.Value != c.Value })
+			if i >= 0 && c.Of != "" && ir.FindType(old, ir.NamedType(e.Name), true, ir.NamedType(c.Of).Equal) != nil {
+				list = append(list, fmt.Sprintf("the constant %s has changed from %s to %s, but stored states of %s keep their values: add new constants at the end, or write a migration",
+					c.Name, c.Value, now.Constants[i].Value, e.Name))
+				break
+			}
+		}
+	}
+	return list
+}

@@ -112,12 +112,22 @@ func (p *pair) warning(of stack.Outline, past string) string {
 	for _, f := range newest {
 		g := p.new.namesake(f)
 		if g != nil && !isRuntime(f) && p.sameFunc(f, g, deep) != nil {
-			return mixture(o.root, past, g)
+			return mixture(o.root, past, described(g))
+		}
+	}
+	for _, n := range o.steps { // what Go's library does depends on the newest types
+		if _, byHost := n.step.(*ir.CallExtern); !byHost {
+			continue
+		}
+		for _, d := range p.old.exchanged(n) {
+			if p.sameType(d, true, n.hostMethods) != nil {
+				return mixture(o.root, past, fmt.Sprintf("encoding of %s (%s)", madeUp.ReplaceAllString(d.Name, ""), n.position()))
+			}
 		}
 	}
 	return ""
 }
 
-func mixture(root *ir.Func, past string, ahead *ir.Func) string {
-	return fmt.Sprintf("%s has changed in the past of a process of %s, which will also run the changed %s", past, inWords(root), described(ahead))
+func mixture(root *ir.Func, past, ahead string) string {
+	return fmt.Sprintf("%s has changed in the past of a process of %s, which will also run the changed %s", past, inWords(root), ahead)
 }

@@ -50,11 +50,15 @@ func (c *Chain) Adopt(p *execution.Process, writer int, program *runner.Program)
 		next.Past.Turns = p.Turns
 	}
 	*p = next
-	if to.Warning != "" && c.Warn != nil && !c.warned[to.Warning] {
-		c.warned[to.Warning] = true
-		c.Warn(to.Warning)
-	}
+	c.warn(to.Warning)
 	return nil
+}
+
+func (c *Chain) warn(text string) {
+	if text != "" && c.Warn != nil && !c.warned[text] {
+		c.warned[text] = true
+		c.Warn(text)
+	}
 }
 
 func (c *Chain) known(writer int) int {
@@ -85,7 +89,15 @@ func (c *Chain) Move(p *execution.Process, program *runner.Program, retry bool) 
 	v := c.version(c.last())
 	switch {
 	case err == nil:
-		p.Past = stack.Past{Changed: cmp.Or(p.Past.Changed, inWords(v.Func(p.Function)))}
+		f := v.Func(p.Function)
+		p.Past = stack.Past{Changed: cmp.Or(p.Past.Changed, inWords(f))}
+		if p.Past.Changed != inWords(f) { // the differences of its own frames do not show that
+			warning := mixture(f, p.Past.Changed, described(f))
+			differences = append(differences, warning)
+			if retry {
+				c.warn(warning)
+			}
+		}
 		return differences, nil
 	case retry && p.Stack == nil:
 		return nil, cmp.Or(unreachable(v.missingIn(v.Func(p.Function))), c.pair(c.last(), c.last()).agree(stack.Outline{Func: p.Function}))

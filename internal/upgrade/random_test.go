@@ -27,6 +27,10 @@ const (
 
 // written has the bodies of processes that the generator cannot make. Versions alternate between the two sides of «…¦…».
 var written = []string{
+	`err := errOne; time.Sleep(1); if err == errOne && err != errTwo { j.add(0, 0, 1) } }
+	var errOne, errTwo = errors.New("one"), errors.New("two")
+	var errEither = «errOne¦errTwo»
+	func Zlast(j *Job) { go func() { go func() { time.Sleep(1); panic(errEither) }() }()`,
 	`var p interface{ next() int } = &counter{}; j.add(0, 0, p.next()); j.add(0, 0, p.next()) }
 	type counter struct{ n int }
 	func (c «¦*»counter) next() int { c.n++; return c.n`,
@@ -66,7 +70,11 @@ func (m *randomFolder) write(name, text string) {
 
 func (m *randomFolder) run() {
 	exe := filepath.Join(m.t.TempDir(), "random")
-	out, err := module.BuildQuickly(m.t.Context(), m.dir, exe)
+	build := func() ([]byte, error) { return module.BuildQuickly(m.t.Context(), m.dir, exe) }
+	if strings.Contains(os.Getenv("GOFLAGS"), "-overlay") { // BuildQuickly would replace it with its own
+		build = exec.CommandContext(m.t.Context(), "go", "build", "-C", m.dir, "-gcflags=./...=-N -l", "-o", exe).CombinedOutput
+	}
+	out, err := build()
 	require.NoError(m.t, err, "%s", out)
 	cmd := exec.CommandContext(m.t.Context(), exe, "-test.v")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = m.dir, m.t.Output(), m.t.Output()

@@ -43,14 +43,15 @@ type Report struct {
 	Waits   []Wait   `json:"waits"`
 	Changed []string `json:"changed"` // transactions and outside functions that processes call
 	// Warnings name a change in the past of a process, and one ahead of it that it will run. An effect that has moved between the two is lost or doubled.
-	Warnings []string `json:"warnings"`
+	Warnings   []string `json:"warnings"`
+	Renumbered []string `json:"-"` // see [Renumbered]
 }
 
 // Compare reports on the upgrade from c to now, which should be a result of [Keep].
 func Compare(c *Census, now *ir.Program) Report {
 	chain := c.chain(now)
 	p := chain.pair(chain.last()-1, chain.last())
-	r, index := Report{[]Wait{}, []string{}, []string{}}, map[string]int{}
+	r, index := Report{[]Wait{}, []string{}, []string{}, Renumbered(c.Latest(), now)}, map[string]int{}
 	warn := func(to placement) {
 		if to.Warning != "" && !slices.Contains(r.Warnings, to.Warning) {
 			r.Warnings = append(r.Warnings, to.Warning)

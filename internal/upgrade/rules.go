@@ -142,7 +142,7 @@ func (d *decision) withChangedPast(why error, past string) (to placement, err er
 	if trusted && (!d.unchanged || !hasBegun(o) && disagreement != nil) && d.identify(f, g, hasBegun(o) || d.copy != nil) == nil {
 		if to, err = d.attempt(trusting, g, New, d.accept); err == nil {
 			if !isRuntime(f) {
-				to.Warning = mixture(f, past, g)
+				to.Warning = mixture(f, past, described(g))
 			}
 			return to, nil
 		}
@@ -155,12 +155,24 @@ func (d *decision) withChangedPast(why error, past string) (to placement, err er
 	case err == nil, d.unchanged:
 	case d.copy == nil:
 		err = cmp.Or(d.goneEntity(f), fmt.Errorf("%w, and %w", why, errNotKept))
+	case d.missingValue() != nil:
+		err = unreachable(d.missingValue())
 	default:
 		to, err = d.attempt(same, d.copy, Old, d.accept)
 		to.Why = why.Error()
 	}
 	to.Warning = d.warning(o, past)
 	return to, err
+}
+
+// missingValue returns a placeholder that a function value of the process may reach, or nil. The build must know that without the values.
+func (d *decision) missingValue() *ir.Func {
+	for _, f := range d.old.outlook(d.stored.Outline).values {
+		if g := d.twin(f, exact); g != nil && d.new.missingIn(g) != nil {
+			return d.new.missingIn(g)
+		}
+	}
+	return nil
 }
 
 // withSameFuture places the process in the new code if all that it can still run is unchanged.

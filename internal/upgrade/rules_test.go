@@ -55,6 +55,7 @@ var ruleEdits = []edit{
 	{"sender ahead", "j.charge(1); <-j.news" + telling, pastAnd("j.news <-", "j.ship(1); j.news <-"), "new unchanged warned"},
 	{"received type", "m := <-j.news\nWAIT; j.ship(m.A)" + telling, []string{"A int", "A, B int", "m.A", "m.B"}, "new new old"},
 	{"text of an error", "s := j.take().Error(); WAIT; if s == `late` { j.ship(1) }" + taking, []string{"late", "slow"}, "new old"},
+	{"changed encoding", "b, _ := json.Marshal(order{}); WAIT; json.Unmarshal(b, &order{}) }\ntype order struct{ A int", []string{"A int", "A int `json:\"a\"`"}, "unchanged unchanged warned"},
 	{"both transactions", plain, []string{"j.N += n", "j.N -= n", "j.N *= n", "j.N /= n"}, "unchanged unchanged warned"},
 	{"transaction ahead", plain, []string{"j.N *= n", "j.N /= n"}, "unchanged unchanged"},
 
@@ -81,6 +82,7 @@ var ruleEdits = []edit{
 	{"amount", "j.add(low); WAIT; j.add(low) }\ntype cents int\nconst low, high cents = 41, 50\nfunc (j *Job) add(c cents) { j.N += int(c + high)", []string{"41", "42"}, "new old"},
 	{"swapped results", "j.charge(1); WAIT; a, _ := j.move(1, 2); j.ship(a)" + moving, pastAnd("sent, left", "left, sent", "a, _", "_, a"), "new refused"},
 	{"swapped parameters of an interface", "var m interface{ move(int, int) (int, int) } = j; j.charge(1); WAIT; m.move(1, 2)" + moving, pastAnd("from, to", "to, from", "1, 2", "2, 1"), "new refused"},
+	{"held call of a gone transaction", "f := func() { j.ship(1) }; j.charge(1); WAIT; f()", pastAnd("ship", "send"), "new refused"},
 	{"former transaction", "for range n { WAIT; j.ship(1) }", []string{"func (j *Job) ship", "//sfc:was ship\nfunc (j *Job) send", "ship(1)", "send(2)", "ship", "send"}, "new old"},
 	{"former workflow", plain, []string{"func run", "//sfc:was run\nfunc work", "run(", "work(", "ship(n)", "ship(1)"}, "new new"},
 	{"renamed lock", locked, []string{"j.mu", "j.guard", "N int;", "N int; guard sync.Mutex;"}, "new refused refused"},
@@ -120,4 +122,19 @@ func TestLockOfAnEarlierReleaseKeepsItsName(t *testing.T) {
 	ir.FieldOf(p[0], ir.NamedType("Job"), "mu").Was = "guard" // as fab77b21 compiles the second source
 	require.Equal(t, map[string]bool{"Job.guard": true}, locksOf(p[1]))
 	require.Equal(t, map[string]bool{"Job.mu": true}, locksOf(follow(t, Of(p[0]), p[1])))
+}
+
+func TestRenumberedConstantsOfStates(t *testing.T) {
+	p := compileEdits(t, []edit{
+		{body: "j.apply(bill)" + applying, replace: []string{"N int;", "N int; Acts []act;"}},
+		{body: "j.apply(bill)" + applying, replace: []string{"N int;", "N int; Acts []act;", "; bill", "; hold; bill"}},
+	})
+	require.Empty(t, Renumbered(p[0], p[3]), "no state has held one")
+	require.Empty(t, Renumbered(p[1], p[1]))
+	require.Regexp(t, `bill has changed from 1 to 2, but stored states of Job`, Renumbered(p[1], p[3]))
+}
+
+func TestStartedFunctionWithAnErrorHasNoOwner(t *testing.T) {
+	p := compileEdits(t, []edit{{body: "go a(j) }\nfunc a(j *Job) error { WAIT; return j.charge(1)"}})
+	require.Empty(t, ir.Owners(p[0]))
 }

@@ -5,6 +5,7 @@ package codegen
 import (
 	"cmp"
 	"fmt"
+	"go/token"
 	"maps"
 	"reflect"
 	"slices"
@@ -76,7 +77,7 @@ func (g *gen) writeFreeze(f *file) {
 // writeVariables writes Program.Sentinels and Program.Variables.
 func (g *gen) writeVariables(f *file) {
 	var all []string
-	for _, v := range g.p.Vars {
+	for _, v := range g.aliasesFirst() {
 		id, typed := g.varID[v.Name], ""
 		all = append(all, fmt.Sprintf("%q: &%s,", v.Name, id))
 		if v.Type.Kind == ir.PtrKind {
@@ -92,6 +93,26 @@ func (g *gen) writeVariables(f *file) {
 	if len(all) > 0 && g.waits() {
 		f.linef("p.Variables = map[string]any{\n%s\n}", strings.Join(all, "\n"))
 	}
+}
+
+// aliasesFirst returns the package variables, beginning with the unexported errors that are set to another variable. An error is stored under its last name, and
+// a later version may give an alias another value.
+func (g *gen) aliasesFirst() (list []*ir.Var) {
+	for step := range cmp.Or(g.p.Func(g.p.Init), &ir.Func{}).Steps() {
+		set, ok := step.(*ir.Set)
+		if !ok {
+			continue
+		}
+		place, assigns := set.Place.(*ir.Global)
+		if _, copies := set.To.(*ir.Global); !assigns || !copies {
+			continue
+		}
+		known := token.IsExported(place.Name[strings.LastIndexByte(place.Name, '.')+1:]) // to clients, by this name
+		if v := g.p.Var(place.Name); v != nil && v.Type.Kind == ir.Error && !known && !slices.Contains(list, v) {
+			list = append(list, v)
+		}
+	}
+	return append(list, slices.DeleteFunc(slices.Clone(g.p.Vars), func(v *ir.Var) bool { return slices.Contains(list, v) })...)
 }
 
 // waits reports whether the program has functions that wait.
