@@ -35,7 +35,7 @@ var rules = []rule{
 	{"frontend/alias", []string{"ir", "frontend/library"}},
 	{"frontend/plain", []string{"", "internal/diag", "frontend/internal/outside"}},
 	{"runner", []string{"", "runner", "internal/stack", "internal/track", "internal/called", "internal/meter"}},
-	{"runner/execution", []string{"", "runner", "internal/api", "internal/track", "internal/called", "internal/dump"}},
+	{"runner/execution", []string{"", "runner", "internal/api", "internal/stack", "internal/track", "internal/called", "internal/dump"}},
 	{"runner/codegen", []string{"", "ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
 	{"backends/process", []string{"", "ir", "runner", "internal/api", "internal/track", "internal/dump"}}, // what runs requests does not import the HTTP server

@@ -37,6 +37,7 @@ const acceptedProcesses = 101
 // TestProcessCorpus checks that each program does what it does as plain Go, or is refused, as processCorpusFile says. It runs a sample of them,
 // all with SFC_ALL, or those that the flag -cases selects.
 func TestProcessCorpus(t *testing.T) {
+	sample.Slow(t, "it builds many programs")
 	sample.Builds(t)
 	sample.NotForRaces(t, "the programs are other processes")
 	all := processCorpus(t)

@@ -19,6 +19,7 @@ import (
 // TestLargeSignals compares random operations with those on Go's channels. It also checks that the work is linear: however many values or processes
 // wait, each transaction stays within the same small limits.
 func TestLargeSignals(t *testing.T) {
+	sample.Slow(t, "it builds a large program")
 	sample.Builds(t)
 	sample.NotForRaces(t, "the programs are other processes")
 	const name = "crowds"

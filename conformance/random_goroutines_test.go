@@ -15,6 +15,7 @@ import (
 
 // TestRandomGoroutinesEqualPlainGo checks that random scenarios are accepted, and write what they write as plain Go.
 func TestRandomGoroutinesEqualPlainGo(t *testing.T) {
+	sample.Slow(t, "it builds a large program")
 	count := uint64(1)
 	if sample.All() {
 		count = 3

@@ -18,7 +18,6 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/internal/diag"
-	"github.com/stateful-entities/sfc/internal/webhook"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -124,9 +123,12 @@ func (b *Backend) Options() []string { return b.about.Options }
 
 // Lower runs the executable to generate the bundle. If the target cannot run the program, the error says why.
 func (b *Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error) {
-	webhook.Mark(p, o.Webhooks)
-	if len(p.Webhooks) > 0 && !b.Features().Has(backends.Webhooks) { // it would ignore the field
-		return nil, diag.List{diag.New("SF3002", diag.Position{}, "target %s has no webhooks, so it would serve %q without checking signatures", b.Name(), p.Webhooks[0]).
+	guarded := slices.Clone(p.Webhooks)
+	for _, h := range o.Webhooks {
+		guarded = append(guarded, h.Function)
+	}
+	if len(guarded) > 0 && !b.Features().Has(backends.Webhooks) { // it would ignore the field
+		return nil, diag.List{diag.New("SF3002", diag.Position{}, "target %s has no webhooks, so it would serve %q without checking signatures", b.Name(), guarded[0]).
 			WithHelp("choose another target, or a version of this one that promises the feature %q", backends.Webhooks)}
 	}
 	text, err := ir.Encode(p, ir.JSON)

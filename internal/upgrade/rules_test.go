@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/internal/stack"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -91,7 +92,10 @@ var ruleEdits = []edit{
 	{"removed lock", locked, []string{locked, "WAIT"}, "new old old"},
 }
 
-func TestRules(t *testing.T) { testEdits(t, ruleEdits, true) }
+func TestRules(t *testing.T) {
+	sample.Slow(t, "it compiles a hundred programs")
+	testEdits(t, ruleEdits, true)
+}
 
 func TestCycleOfStartsEndsInNewCode(t *testing.T) {
 	p := compileEdits(t, []edit{{body: "j.charge(1); WAIT; go child(j)" + child + "; go run(j, 3)", replace: pastAnd("ship(7)", "ship(8)")}})
