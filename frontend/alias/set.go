@@ -121,7 +121,7 @@ func (s *set) numbers() []int {
 	if s.empty() {
 		return nil
 	}
-	all := s.bits.AppendTo(nil)
+	all := s.bits.AppendTo(make([]int, 0, s.bits.Len()))
 	s.in.spend(len(all))
 	return all
 }

@@ -98,20 +98,35 @@ func (l *Program) imported(paths ...string) (map[string]*packages.Package, error
 		}
 	}
 	visit(l.Main.Types)
-	if missing := slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return have[path] != nil && have[path].Complete() }); len(missing) > 0 {
-		found, err := packages.Load(&packages.Config{Dir: l.root, Mode: packages.NeedName | packages.NeedExportFile}, missing...)
-		for i := 0; i < len(found) && err == nil; i++ {
-			err = l.complete(found[i], have)
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
 	known := map[string]*packages.Package{}
 	for _, path := range paths {
+		if have[path] == nil || !have[path].Complete() {
+			if err := l.findExports(paths); err != nil {
+				return nil, err
+			}
+			if err := l.complete(l.exports[path], have); err != nil {
+				return nil, err
+			}
+		}
 		known[path] = &packages.Package{Types: have[path]}
 	}
 	return known, nil
+}
+
+// findExports adds packages to l.exports, unless it has them all.
+func (l *Program) findExports(paths []string) error {
+	missing := func(path string) bool { return l.exports[path] == nil }
+	if !slices.ContainsFunc(paths, missing) {
+		return nil
+	}
+	found, err := packages.Load(&packages.Config{Dir: l.root, Mode: packages.NeedName | packages.NeedExportFile}, paths...)
+	for _, p := range found {
+		l.exports[p.PkgPath] = p
+	}
+	if err == nil && slices.ContainsFunc(paths, missing) {
+		return fmt.Errorf("the go command does not list the packages %q: check the installation of Go", paths)
+	}
+	return err
 }
 
 // complete reads the export data of p into have.

@@ -41,6 +41,10 @@ type Program struct {
 	library  map[*types.Package]bool // library packages that were loaded with their source
 	root     string                  // directory of the module; file names are relative to it
 
+	// exports has packages of the standard library with the files of their export data, by import path. Clones and programs that were loaded
+	// together share it, because each run of the go command takes longer than lowering a small program.
+	exports map[string]*packages.Package
+
 	Outside []string        // import paths of packages whose functions run outside of the program
 	Clients outside.Methods // methods that do so too
 	Inits   outside.Inits   // init functions that do so too
@@ -175,7 +179,7 @@ func sameModule(root, p *packages.Package) bool {
 // Arrange makes a Program from packages that are loaded already. root is the package to compile. full must contain root, and
 // the packages of the program that it imports, with syntax and types. It may contain others. pure is as for [Load].
 func Arrange(root *packages.Package, full []*packages.Package, pure ...string) (*Program, error) {
-	l := &Program{Package: map[*types.Package]*packages.Package{}, Clients: outside.Methods{}}
+	l := &Program{Package: map[*types.Package]*packages.Package{}, Clients: outside.Methods{}, exports: map[string]*packages.Package{}}
 	byPath := map[string]*packages.Package{}
 	for _, p := range full {
 		byPath[p.PkgPath] = p
