@@ -33,17 +33,16 @@ import (
 
 const scenarioFolder = "testdata/goroutines"
 
-// TestGoroutinesEqualPlainGo runs the scenarios in scenarioFolder. Each file besides journal.go is a program. It runs a sample of them, or
+// TestGoroutinesEqualPlainGo runs the scenarios in scenarioFolder. Each file besides journal.go is a program. It runs all of them, or
 // those that the flag -cases selects.
 func TestGoroutinesEqualPlainGo(t *testing.T) {
+	sample.Slow(t, "it builds six large programs")
 	paths, err := filepath.Glob(filepath.Join(scenarioFolder, "*.go"))
 	require.NoError(t, err)
 	some := regexp.MustCompile(*someCases)
 	paths = slices.DeleteFunc(paths, func(path string) bool { return filepath.Base(path) == "journal.go" || !some.MatchString(path) })
 	if len(paths) == 0 {
 		t.Skip("no program matches -cases")
-	} else if *someCases == "" {
-		paths = sample.Of(t, paths, 2)
 	}
 	sources := map[string]string{}
 	for _, path := range paths {
@@ -166,10 +165,8 @@ func testScenarios(t *testing.T, sources map[string]string) {
 // results of the others.
 func compileScenarios(t *testing.T, dir, name string, scenarios []*scenario) (variant, []*scenario) {
 	for {
-		r, err := frontend.Compile(frontend.Options{
-			Dir: dir, Pattern: "./" + name, Outside: []string{outsidePath},
-			Overlay: map[string][]byte{filepath.Join(dir, name, "starts.go"): []byte(starts(scenarios))},
-		})
+		assert.NoError(t, os.WriteFile(filepath.Join(dir, name, "starts.go"), []byte(starts(scenarios)), 0o600))
+		r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./" + name, Outside: []string{outsidePath}})
 		var v variant
 		if err == nil {
 			v, err = generate(name, r.Program)
@@ -237,7 +234,7 @@ func runBubbles(t *testing.T, dir string, programs []string, scenarios []*scenar
 	text, err := json.Marshal(scenarios)
 	require.NoError(t, err)
 	write(t, filepath.Join(dir, "bubbles", "in.json"), string(text))
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-count=1", "-timeout=1m", "-ldflags=-s -w", "./bubbles")
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-count=1", "-ldflags=-s -w", "./bubbles")
 	cmd.Dir = dir
 	text, err = cmd.CombinedOutput()
 	require.NoError(t, err, "%.5000s", text)

@@ -28,6 +28,7 @@ func programCount() uint64 {
 // TestRandomProgramsEqualPlainGo checks that each random program is either refused, because copying could be observed, or
 // behaves as plain Go and does not depend on whether values are shared or copied. The first program has the seed of the run.
 func TestRandomProgramsEqualPlainGo(t *testing.T) {
+	sample.Slow(t, "it builds large programs")
 	testRandom(t, programCount(), 20, 0.95, randomProgram)
 }
 
@@ -91,12 +92,16 @@ func testSeeds(t *testing.T, first, count, together uint64, share float64, gener
 	}
 	t.Logf("%d of %d accepted", accepted, count)
 	// A refusal is no error by itself, so a compiler that refuses everything would pass without this check.
-	require.GreaterOrEqual(t, accepted, leastAccepted(count, share), "too many programs are refused")
+	require.GreaterOrEqual(t, accepted, leastAccepted(t, count, share), "too many programs are refused")
 }
 
-// leastAccepted returns the given share of count, less four standard deviations.
-func leastAccepted(count uint64, share float64) int {
+// leastAccepted returns the given share of count. A small sample of the default seed always has the same programs, so it gets no allowance
+// for chance, which would let one of eight suffice. Other samples get four standard deviations.
+func leastAccepted(t *testing.T, count uint64, share float64) int {
 	mean := share * float64(count)
+	if sample.Seed(t) == 1 && count < 100 {
+		return int(math.Round(mean))
+	}
 	return max(1, int(mean-4*math.Sqrt(mean*(1-share))))
 }
 

@@ -10,6 +10,7 @@ import (
 	"go/types"
 	"maps"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -32,6 +33,12 @@ var helperForms = []helperForm{
 	{"table", "var NAMEs = map[string]func(PARAMS) RESULTS{\"step\": NAME}\nfunc NAME(PARAMS) RESULTS {\nBODY\n}", "NAMEs[\"step\"](ARGS)"},
 }
 
+// A helper whose last result is an error is rolled back when it returns one to a waiting process, of which SF1610 warns. The refactorer can write that
+// result as undoingError. Replacing it with keepingError follows the advice of the warning: the call then has no result of type error.
+const undoingError, keepingError = "/* moved */ error", "any"
+
+var lastError = regexp.MustCompile(`(^|, )error(\)?)$`)
+
 // A refactorer rewrites packages of the module in dir.
 type refactorer struct {
 	t        *testing.T
@@ -39,6 +46,8 @@ type refactorer struct {
 	dir      string
 	imported map[string]*types.Package
 	helpers  int
+
+	marksErrors bool // see undoingError
 }
 
 func newRefactorer(t *testing.T, r *rand.Rand) *refactorer {
@@ -98,7 +107,7 @@ func (x *refactorer) refactor(text string, others []string, from, rest, n int) (
 		x.helpers++
 		form := helperForms[x.r.IntN(len(helperForms))]
 		// The type checker rejects the moves that leave a loop, a label, a local type or a declaration behind.
-		if g, err := x.check(f.apply(moves[x.r.IntN(len(moves))], form, fmt.Sprint("moved", x.helpers)), others); err == nil {
+		if g, err := x.check(f.apply(moves[x.r.IntN(len(moves))], form, fmt.Sprint("moved", x.helpers), x.marksErrors), others); err == nil {
 			f, forms = g, append(forms, form.name)
 		}
 	}
@@ -205,7 +214,7 @@ func (f *typedFile) isConstant(fn *ast.FuncDecl, v *types.Var) bool {
 }
 
 // apply returns the text of the file after a move into a helper with the given form and name, or "" if the form does not fit.
-func (f *typedFile) apply(m move, form helperForm, name string) string {
+func (f *typedFile) apply(m move, form helperForm, name string, marksErrors bool) string {
 	from, to := m.nodes[0].Pos(), m.nodes[len(m.nodes)-1].End()
 	var params, args []string
 	var body, recv, self, results, call string
@@ -236,6 +245,15 @@ func (f *typedFile) apply(m move, form helperForm, name string) string {
 	}
 	if m.results != nil {
 		results, call = f.slice(m.results.Pos(), m.results.End()), "return "
+	}
+	if marksErrors && lastError.MatchString(results) {
+		results = lastError.ReplaceAllString(results, "${1}"+undoingError+"$2")
+		others := ""
+		for i := range m.results.NumFields() - 1 {
+			others += fmt.Sprint("result", i, ", ")
+		}
+		call = "{ " + others + "last := "
+		form.call += "; err, _ := any(last).(error); return " + others + "err }"
 	}
 	fill := strings.NewReplacer("NAME", name, "PARAMS", strings.Join(params, ", "), "ARGS", strings.Join(args, ", "), "RESULTS", results,
 		"BODY", body+f.slice(at, to), "RECV", recv, "SELF", self).Replace

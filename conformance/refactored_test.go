@@ -23,7 +23,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-var refactoredCount = flag.Int("refactored", 0, "least number of refactored scenarios (default 40); a tenth as many whole programs are refactored")
+var refactoredCount = flag.Int("refactored", 0, "least number of refactored scenarios (default 40); a tenth as many whole programs are refactored (default 16)")
 
 // A tally counts the outcomes of refactored programs, by the code of their diagnostic. Those under "" equal plain Go.
 type tally map[string]int
@@ -38,16 +38,15 @@ func (c tally) total() (n int) {
 // require checks the share that equals plain Go. Without that, a compiler would pass that refuses everything.
 func (c tally) require(t *testing.T, share float64) {
 	t.Logf("%d of %d equal plain Go; by diagnostic: %v", c[""], c.total(), c)
-	require.GreaterOrEqual(t, c[""], leastAccepted(uint64(c.total()), share), "too many programs are refused")
+	require.GreaterOrEqual(t, c[""], leastAccepted(t, uint64(c.total()), share), "too many programs are refused")
 }
 
 // TestRefactoredScenariosEqualPlainGo refactors random scenarios, and those in scenarioFolder.
 func TestRefactoredScenariosEqualPlainGo(t *testing.T) {
-	sample.Builds(t)
 	sample.Slow(t, "it builds some large programs")
-	sample.NotForRaces(t, "the programs are other processes")
 	r := sample.Rand(t, 0)
 	x, count := newRefactorer(t, r), tally{}
+	x.marksErrors = true
 	paths, err := filepath.Glob(filepath.Join(scenarioFolder, "[^j]*.go"))
 	require.NoError(t, err)
 	for round, failed := 0, 0; count.total() < cmp.Or(*refactoredCount, 40) && failed < 10; round++ {
@@ -58,7 +57,7 @@ func TestRefactoredScenariosEqualPlainGo(t *testing.T) {
 			failed++
 		}
 	}
-	count.require(t, 0.85)
+	count.require(t, 0.9)
 }
 
 // refactorScenarios returns a program in which some scenarios are refactored, and these. Their lines include their helpers.
@@ -114,26 +113,32 @@ func testRefactored(t *testing.T, x *refactorer, sources map[string]string, coun
 
 var announced = regexp.MustCompile(`cannot wait|LimitExceeded: (steps|bytes allocated)`)
 
-// excuse returns the code of a warning that explains why s has another outcome than in plain Go, or "". SF1609 only explains the failures that it announces.
+// excuse returns "SF1609" if s has that warning and fails as it announces, and otherwise "". No warning excuses a wrong result.
 func (s *scenario) excuse(outcome []string) string {
-	for _, code := range s.warnings {
-		if code == "SF1607" || code == "SF1610" || code == "SF1609" && announced.MatchString(strings.Join(outcome, "")) {
-			return code
-		}
+	if slices.Contains(s.warnings, "SF1609") && announced.MatchString(strings.Join(outcome, "")) {
+		return "SF1609"
 	}
 	return ""
 }
 
-// compileRefactored compiles a program without the scenarios that are refused, and notes their diagnostics in them.
+// compileRefactored compiles a program without the scenarios that are refused, and notes their diagnostics in them. It follows the
+// advice of the warning SF1610.
 func compileRefactored(t *testing.T, dir, name, text string, scenarios []*scenario) variant {
 	for {
-		r, err := frontend.Compile(frontend.Options{
-			Dir: dir, Pattern: "./" + name, Outside: []string{outsidePath},
-			Overlay: map[string][]byte{filepath.Join(dir, name, "starts.go"): []byte(starts(scenarios)), filepath.Join(dir, name, "p.go"): []byte(text)},
-		})
+		assert.NoError(t, os.WriteFile(filepath.Join(dir, name, "p.go"), []byte(text), 0o600))
+		assert.NoError(t, os.WriteFile(filepath.Join(dir, name, "starts.go"), []byte(starts(scenarios)), 0o600))
+		r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./" + name, Outside: []string{outsidePath}})
 		if err == nil {
+			compiled := text
 			for _, s := range scenarios {
 				s.warnings = s.codes(r.Warnings, true)
+				if slices.Contains(s.warnings, "SF1610") {
+					advised := strings.ReplaceAll(s.source, undoingError, keepingError)
+					text, s.source = strings.Replace(text, s.source, advised, 1), advised
+				}
+			}
+			if text != compiled {
+				continue
 			}
 			v, err := generate(name, r.Program)
 			assert.NoError(t, err)
@@ -168,16 +173,18 @@ func (s *scenario) codes(list diag.List, warnings bool) (codes []string) {
 
 // TestRefactoredProcessesEqualPlainGo refactors the language cases with processes, and random programs with processes.
 func TestRefactoredProcessesEqualPlainGo(t *testing.T) {
-	sample.Builds(t)
 	sample.Slow(t, "it builds a package for each program")
-	sample.NotForRaces(t, "the programs are other processes")
 	r := sample.Rand(t, 0)
 	x, count := newRefactorer(t, r), tally{}
 	written := slices.DeleteFunc(allCases(t), func(c *testCase) bool {
 		return !strings.HasPrefix(c.name, "processes/") || len(c.files) > 1 || c.acceptsCopies()
 	})
 	var cases []*testCase
-	for i := range cmp.Or(*refactoredCount, 80) / 10 {
+	programs := 16
+	if sample.All() {
+		programs = 50
+	}
+	for i := range cmp.Or(*refactoredCount/10, programs) {
 		c := *written[r.IntN(len(written))]
 		if i%2 == 1 {
 			p, err := pruned(randomProcesses(r))
