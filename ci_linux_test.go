@@ -72,7 +72,7 @@ esac
 
 func TestSoakFails(t *testing.T) {
 	bin := t.TempDir()
-	for _, name := range []string{"go", "git", "npm", "python3", "curl", "pgrep", "nginx", "chromium"} {
+	for _, name := range []string{"go", "git", "npm", "python3", "curl", "gcc", "openssl", "pgrep", "nginx", "chromium"} {
 		require.NoError(t, os.WriteFile(filepath.Join(bin, name), []byte(fakeGo), 0o700))
 	}
 	soak := func(other string, args ...string) (string, error) {

@@ -42,7 +42,7 @@ func TestDocumentsTellTheTruth(t *testing.T) {
 
 // TestDocumentsTellTheTruthFromTheStart runs the README, whose reader has not installed sfc yet.
 func TestDocumentsTellTheTruthFromTheStart(t *testing.T) {
-	sample.Builds(t)
+	sample.Slow(t, "it builds sfc and an example")
 	own, err := sources.Find(".")
 	require.NoError(t, err)
 	sources.Changed(sources.Sources(own.Dir)) // lets Go's test cache notice the packages that only the commands use

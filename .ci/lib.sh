@@ -3,7 +3,10 @@
 # A script sets the array `stages`, defines stage_NAME for each, and calls choose_stages and run_stages.
 
 # Compilers and linkers take half of the time. With more memory, they and the tests spend less of it on garbage collection.
-export GOGC="${GOGC:-300}" GOMEMLIMIT="${GOMEMLIMIT:-6GiB}"
+export GOGC="${GOGC:-700}" GOMEMLIMIT="${GOMEMLIMIT:-4GiB}"
+# Debug information would take a seventh of the compiler's time, and half of the linker's.
+GOFLAGS="-gcflags=all=-dwarf=false -ldflags=-w $(go env GOFLAGS)"
+export GOFLAGS
 unset SFC_SLOW SFC_ALL SFC_WITH SFC_UPDATE # each stage sets its own; with SFC_UPDATE, wrong results would pass
 
 work=$(mktemp -d)

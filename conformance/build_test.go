@@ -273,7 +273,7 @@ func (s spoiling) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, er
 }
 
 func TestCaseThatDoesNotCompileFailsAlone(t *testing.T) {
-	sample.Builds(t)
+	sample.Slow(t, "it links a server")
 	target := NewProcess(spoiling{added: map[string]string{
 		"calls/and_or":       "\nvar _ = gateway.Target{Program: nil}\n", // compiles only if it is not merged
 		"calls/bool_results": "\nvar _ = undefined\n",

@@ -65,7 +65,6 @@ func (e *E) Last(n, _ int) string { return show(e.xs[:len(e.xs)+n][len(e.xs)+n-1
 
 // TestCapacitiesEqualPlainGo checks that stored lists behave as slices in memory do, in pages or not, and with an array that they share or not.
 func TestCapacitiesEqualPlainGo(t *testing.T) {
-	sample.NotForRaces(t, "the programs are other processes")
 	sample.Slow(t, "it builds ten programs")
 	r := rand.New(rand.NewPCG(sample.Seed(t), 0))
 	methods := strings.Fields("Make Push Push PushAll PushAll Pop Pop Extend Extend Shift Set Share Split Split Fail Last")

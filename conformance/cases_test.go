@@ -111,10 +111,8 @@ func layOut(t testing.TB, cases []*testCase) string {
 	return dir
 }
 
-// newModule creates a module that requires sfc from this checkout. For the rest of the test, the go command ignores the names of folders. So
-// the build cache serves the same code again in the next run, and in another checkout.
+// newModule creates a module that requires sfc from this checkout.
 func newModule(t testing.TB, name string) string {
-	t.Setenv("GOFLAGS", strings.TrimSuffix(os.Getenv("GOFLAGS"), " -trimpath")+" -trimpath")
 	dir := t.TempDir()
 	mod, err := os.ReadFile(filepath.Join(root(t), "go.mod"))
 	require.NoError(t, err)

@@ -38,8 +38,6 @@ const acceptedProcesses = 101
 // all with SFC_ALL, or those that the flag -cases selects.
 func TestProcessCorpus(t *testing.T) {
 	sample.Slow(t, "it builds many programs")
-	sample.Builds(t)
-	sample.NotForRaces(t, "the programs are other processes")
 	all := processCorpus(t)
 	expected, comments := readCorpusFile(t, processCorpusFile)
 	some, imports := regexp.MustCompile(*someCases), importer.ForCompiler(token.NewFileSet(), "source", nil)

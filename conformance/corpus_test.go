@@ -59,8 +59,7 @@ func (p corpusProgram) name() string {
 
 // TestCorpus checks that programs still do what corpusFile says. It runs a sample of them, or those that the flag -cases selects.
 func TestCorpus(t *testing.T) {
-	sample.Builds(t)
-	sample.NotForRaces(t, "the programs are other processes")
+	sample.Slow(t, "it builds many programs")
 	all := corpus(t, isPure)
 	expected, comments := readCorpusFile(t, corpusFile)
 	var programs []corpusProgram

@@ -20,8 +20,6 @@ import (
 // wait, each transaction stays within the same small limits.
 func TestLargeSignals(t *testing.T) {
 	sample.Slow(t, "it builds a large program")
-	sample.Builds(t)
-	sample.NotForRaces(t, "the programs are other processes")
 	const name = "crowds"
 	size, rounds, r := 300, 2, sample.Rand(t, 0)
 	if sample.All() {

@@ -24,7 +24,7 @@ import (
 
 // TestExpectedOfScripts runs the application's scripts with plain Go.
 func TestExpectedOfScripts(t *testing.T) {
-	sample.Builds(t)
+	sample.Slow(t, "it builds an oracle of its own")
 	dir := t.TempDir()
 	require.NoError(t, conformance.WriteApp(dir))
 	out := filepath.Join(t.TempDir(), "oracle")

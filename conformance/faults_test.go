@@ -72,7 +72,6 @@ func stale(t *runner.Thread) any {
 
 // TestSeededFaultsAreFound builds the faulty programs as one executable.
 func TestSeededFaultsAreFound(t *testing.T) {
-	sample.NotForRaces(t, "the programs are other processes")
 	sample.Slow(t, "it builds programs for each fault")
 	faults := sample.Of(t, faults, 3)
 	needed := map[string]bool{}

@@ -20,6 +20,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner/codegen"
 )
@@ -196,7 +197,11 @@ func generateAll(t testing.TB, dir string, cases []*testCase) generated {
 		variants = append(variants, v)
 	}
 	slices.SortFunc(variants, func(a, b variant) int { return strings.Compare(a.name, b.name) })
-	g := buildGenerated(t, variants, module.Build)
+	build := module.BuildQuickly
+	if sample.All() {
+		build = module.Build
+	}
+	g := buildGenerated(t, variants, build)
 	for name, why := range failed {
 		g.failed[name] = why
 	}

@@ -33,7 +33,6 @@ func TestLimitsThatCannotWorkAreRefused(t *testing.T) {
 // engine must still answer.
 func TestLimitsOfMessageTargets(t *testing.T) {
 	sample.Slow(t, "it sends hundreds of megabytes through Kafka")
-	sample.NotForRaces(t, "the targets are other processes")
 	for _, c := range sample.Of(t, []struct {
 		backend     backends.Backend
 		local, real []string

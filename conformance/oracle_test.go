@@ -3,7 +3,9 @@
 package conformance_test
 
 import (
+	"cmp"
 	"flag"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,8 +23,9 @@ func TestMain(m *testing.M) { sample.Main(m) }
 
 // TestGeneratedProgramsEqualPlainGo tests the main promise of the project: accepted programs behave as plain Go.
 func TestGeneratedProgramsEqualPlainGo(t *testing.T) {
-	sample.Builds(t)
-	sample.NotForRaces(t, "the programs are other processes")
+	if *someCases == "" && !sample.Update() {
+		sample.Slow(t, "it builds all language cases")
+	}
 	cases := allCases(t)
 	require.Greater(t, len(cases), 120)
 	if *someCases != "" {
@@ -30,11 +33,35 @@ func TestGeneratedProgramsEqualPlainGo(t *testing.T) {
 		cases = slices.DeleteFunc(cases, func(c *testCase) bool { return !some.MatchString(c.name) })
 		require.NotEmpty(t, cases, "no case matches -cases %q", *someCases)
 	}
+	answers := readExpected(t)
+	testCases(t, cases, answers)
+	answers.write(t)
+}
+
+// TestSomeProgramsEqualPlainGo does the same for the shortest case of each folder.
+func TestSomeProgramsEqualPlainGo(t *testing.T) {
+	length := func(c *testCase) (n int) {
+		for _, text := range c.files {
+			n += len(text)
+		}
+		return n
+	}
+	cases := slices.DeleteFunc(allCases(t), (*testCase).hasSDK)
+	slices.SortStableFunc(cases, func(a, b *testCase) int {
+		return cmp.Or(strings.Compare(path.Dir(a.name), path.Dir(b.name)), length(a)-length(b))
+	})
+	cases = slices.CompactFunc(cases, func(a, b *testCase) bool { return path.Dir(a.name) == path.Dir(b.name) })
+	testCases(t, cases, readExpected(t))
+}
+
+// testCases runs cases as plain Go, and as generated code under each driver.
+func testCases(t *testing.T, cases []*testCase, answers answerBook) {
+	sample.Builds(t)
+	sample.NotForRaces(t, "the programs are other processes")
 	dir := layOut(t, cases)
 	oracle := startOracle(t, dir, cases)
 	g := generateAll(t, dir, slices.DeleteFunc(slices.Clone(cases), (*testCase).hasSDK))
 	programs := startProcess(t, g.path)
-	answers := readExpected(t)
 	r := sample.Rand(t, 0)
 	seeds := []uint64{r.Uint64(), r.Uint64(), r.Uint64()} // of the order of messages
 	for _, c := range cases {
@@ -63,7 +90,6 @@ func TestGeneratedProgramsEqualPlainGo(t *testing.T) {
 			}
 		})
 	}
-	answers.write(t)
 }
 
 func runGenerated(t testing.TB, programs *process, program string, c *testCase, functions map[string][]parameter, under string, seed uint64) record {

@@ -43,7 +43,6 @@ var symptoms = map[string]string{
 }
 
 func TestFaultsOfProcessesAreCaught(t *testing.T) {
-	sample.NotForRaces(t, "the programs are other processes")
 	sample.Slow(t, "it builds a target for each fault, and waits half a minute for a lost timer")
 	const test = "processes/once"
 	for _, fault := range sample.Of(t, slices.Sorted(maps.Keys(faultyStarts)), 1) {

@@ -33,7 +33,6 @@ func (c crowded) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, err
 
 // TestCasesHaveNoRaces leaves out the cases with outside packages, whose variables the deployments would share.
 func TestCasesHaveNoRaces(t *testing.T) {
-	sample.NotForRaces(t, "it builds its own server with the race detector")
 	sample.Slow(t, "it links a server")
 	all, err := Cases()
 	require.NoError(t, err)

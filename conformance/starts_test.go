@@ -212,7 +212,6 @@ func (c callee) refusal(form, place string, waits bool) string {
 // TestStartsEqualPlainGo checks that each statement that starts a process, at each place, with each kind of callee, with and without a
 // wait, does what plain Go does, or is refused with the expected code.
 func TestStartsEqualPlainGo(t *testing.T) {
-	sample.NotForRaces(t, "the programs are other processes")
 	sample.Slow(t, "it compiles two thousand cells")
 	var cases []*testCase
 	names, codes := map[*testCase]string{}, map[*testCase]string{}

@@ -22,7 +22,7 @@ import (
 // TestEveryAllowedFunctionCompiles compiles a program that calls each allowed function with parameters of its own
 // types.
 func TestEveryAllowedFunctionCompiles(t *testing.T) {
-	sample.Builds(t)
+	sample.Slow(t, "it compiles many programs")
 	t.Parallel()
 	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedTypes}, library.Packages()...)
 	require.NoError(t, err)

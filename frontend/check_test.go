@@ -54,7 +54,6 @@ func newTestModule(t *testing.T, files map[string]string) *testModule {
 	}
 	m.write(t, all)
 	config := &packages.Config{Mode: packages.LoadSyntax | packages.NeedModule, Dir: m.dir, ParseFile: source.ParseFile}
-	config.BuildFlags = []string{"-trimpath"} // loading compiles the packages; this lets the build cache serve them in the next folder, too
 	full, err := packages.Load(config, append([]string{"./..."}, library.Compiled...)...)
 	require.NoError(t, err)
 	for _, p := range full {
@@ -346,6 +345,7 @@ var table = map[string]int{}
 // TestEveryRefusedConstructIsFoundEverywhere puts each construct into a method, into a helper two calls deep, and into
 // a function literal.
 func TestEveryRefusedConstructIsFoundEverywhere(t *testing.T) {
+	sample.Slow(t, "it compiles many programs")
 	t.Parallel()
 	places := map[string]string{
 		"method":  "func (t *T) M() {\n\t%s\n}",

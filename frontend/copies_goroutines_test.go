@@ -89,6 +89,7 @@ func checkSharing(t *testing.T, cases [][2]string) {
 
 // TestCopiesWhileGoroutinesRun combines each way to start a goroutine with each way to use memory on both sides.
 func TestCopiesWhileGoroutinesRun(t *testing.T) {
+	sample.Slow(t, "it compiles many programs")
 	t.Parallel()
 	starts := []string{
 		"go func() {%s}()", "new(sync.WaitGroup).Go(func() {%s})", "time.AfterFunc(1, func() {%s})", "spawn(func() {%s})",
@@ -139,6 +140,7 @@ func TestCopiesWhileGoroutinesRun(t *testing.T) {
 }
 
 func TestCopiesOfHiddenMemory(t *testing.T) {
+	sample.Slow(t, "it compiles many programs")
 	t.Parallel()
 	const (
 		buffer = "var w bytes.Buffer; w.WriteString(`ab`); "

@@ -18,7 +18,7 @@ import (
 // TestWritesOfTheLibrary combines each way to write the bytes xs with each way to share them. The verdict must be that for the first way, a
 // plain assignment.
 func TestWritesOfTheLibrary(t *testing.T) {
-	sample.Builds(t)
+	sample.Slow(t, "it compiles many programs")
 	t.Parallel()
 	const prelude = `package p
 

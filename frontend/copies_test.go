@@ -142,7 +142,7 @@ func (b *B) Run(c *B) int {
 
 // TestVariantsOfOneMethod checks the analysis with variants of one method. Where a code is given, plain Go answers 2, and copies would give another answer.
 func TestVariantsOfOneMethod(t *testing.T) {
-	sample.Builds(t)
+	sample.Slow(t, "it compiles many programs")
 	t.Parallel()
 	const (
 		twice = "; b.add(1); first := b.x; %s; b.add(2); return first[0]"
@@ -218,7 +218,7 @@ func runVariants(t *testing.T, m *testModule, names []string) string {
 		fmt.Fprintf(&calls, "println(%q, %[1]s.NewB(\"b\").Run(%[1]s.NewB(\"c\")))\n", name)
 	}
 	m.write(t, map[string]string{"main.go": fmt.Sprintf("package main\n%sfunc main() {\n%s}\n", &imports, &calls)})
-	run := exec.Command("go", "run", "-trimpath", ".")
+	run := exec.Command("go", "run", ".")
 	run.Dir = m.dir
 	out, err := run.CombinedOutput()
 	require.NoError(t, err, "%s", out)

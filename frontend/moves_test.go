@@ -124,7 +124,7 @@ func TestStepsOfAProcessAreNoMove(t *testing.T) {
 
 // TestMoves checks each body of moves and falseMoves with each of moveTypes.
 func TestMoves(t *testing.T) {
-	sample.Builds(t)
+	sample.Slow(t, "it compiles many programs")
 	t.Parallel()
 	files := map[string]string{}
 	var accepted, refused []string

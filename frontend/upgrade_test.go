@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -108,6 +109,7 @@ func boxedIn(t *testing.T, p *ir.Program, funcs ...string) (names []string) {
 
 // TestChangesNameNoMadeUpTypes checks the messages about channels and timers, and that their advice works.
 func TestChangesNameNoMadeUpTypes(t *testing.T) {
+	sample.Slow(t, "it compiles many programs")
 	t.Parallel()
 	const (
 		entity = "package p\nimport `time`\nvar _ time.Time\n//sfc:entity\ntype S struct { k string; c chan D; t *time.Timer }\n" +

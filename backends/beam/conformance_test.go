@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/stateful-entities/sfc/backends/beam"
+	_ "github.com/stateful-entities/sfc/backends/beam/pipeline" // see conformancetest.NewProcess
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/conformancetest"
 	"github.com/stateful-entities/sfc/internal/sample"

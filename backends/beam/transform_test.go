@@ -37,7 +37,6 @@ type failures struct {
 func (f *failures) Errorf(string, ...any) { f.count++ }
 
 func TestTransformGivesPlainGo(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the target's processes")
 	sample.Slow(t, "it builds the language cases")
 	target := conformancetest.NewProcess(t, served{})
 	wanted := func(x conformance.Test) bool {

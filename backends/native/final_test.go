@@ -19,7 +19,6 @@ import (
 
 // The source stands still from the final backup on. Both it and the copy finish all orders once they may.
 func TestFinalBackupHoldsProcesses(t *testing.T) {
-	sample.NotForRaces(t, "the code under test runs in another process")
 	sample.Slow(t, "it builds a program")
 	const orders = 60
 	exe, dir := buildShop(t), t.TempDir()

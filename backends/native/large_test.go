@@ -22,7 +22,6 @@ import (
 // place that its request has returned.
 func TestLargeEntityUnderKills(t *testing.T) {
 	sample.Slow(t, "it builds a program, and kills it several times under load")
-	sample.NotForRaces(t, "it sees nothing of the target's processes")
 	const clients, kills = 16, 4
 	each := max(50, int(1500*sample.Effort())) // of each client
 	target := conformancetest.NewProcess(t, native.Backend{})

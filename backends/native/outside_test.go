@@ -136,7 +136,6 @@ func buildShop(t *testing.T) string {
 // have been called at least once for each order, and never twice at the same time. At the end, two hung calls take all the room of the
 // bank, and nothing else waits.
 func TestCallsOutside(t *testing.T) {
-	sample.NotForRaces(t, "the code under test runs in another process")
 	sample.Slow(t, "it builds a program, and kills it several times")
 	exe, dir := buildShop(t), t.TempDir()
 	seed := sample.Seed(t)

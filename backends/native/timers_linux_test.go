@@ -22,7 +22,7 @@ import (
 // TestTimersTakeNoMemory starts a program on a folder with many timers. It must need hardly more memory than on an empty one.
 func TestTimersTakeNoMemory(t *testing.T) {
 	sample.Slow(t, "it builds a program, and stores up to a million timers")
-	sample.NotForRaces(t, "it sees nothing of the program's process")
+	t.Setenv("GOGC", "100") // of the server
 	exe, dir := buildShop(t), t.TempDir()
 	timers := 100_000
 	if sample.All() {

@@ -53,7 +53,7 @@ func TestIdleConnections(t *testing.T) {
 		os.Args = []string{"served", "--listen", "127.0.0.1:0", "--data", dir}
 		ServerMain()
 	}
-	sample.Slow(t, "it opens 10,000 connections, and waits for several seconds")
+	sample.SlowAndConcurrent(t, "it opens 10,000 connections, and waits for several seconds")
 	const few = 256 // descriptors of the program
 	dir := t.TempDir()
 	c, at, log := serve(t, fmt.Sprintf(`ulimit -n %d && exec "$0" "$@"`, few), dir)

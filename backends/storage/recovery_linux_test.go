@@ -25,6 +25,7 @@ var peakMemory = regexp.MustCompile(`VmHWM:\s+(\d+) kB`)
 // needed much more memory than the transaction, the program might run, but not start again.
 func TestMemoryOfRecovery(t *testing.T) {
 	sample.Slow(t, "it writes, copies and recovers 120 MiB")
+	t.Setenv("GOGC", "100") // of the server
 	const batch = 120 << 20
 	left, inLogs := "", int64(0)
 	for left == "" { // until the folder is copied before the batch is flushed from the log to a table

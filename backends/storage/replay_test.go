@@ -65,7 +65,7 @@ func replay(t *testing.T, dir string, rounds int, flags ...string) (string, erro
 }
 
 func TestCommittedOrderReplaysOnLocal(t *testing.T) {
-	sample.Builds(t)
+	sample.SlowAndConcurrent(t, "it builds and runs the tests of another module")
 	rounds := 2
 	if sample.All() {
 		rounds = 40
@@ -77,7 +77,6 @@ func TestCommittedOrderReplaysOnLocal(t *testing.T) {
 
 func TestPlantedFaultsOfValidationAreCaught(t *testing.T) {
 	sample.Slow(t, "it compiles the engine again for each fault")
-	sample.NotForRaces(t, "the faults are no data races")
 	dir := replayModule(t)
 	for _, fault := range []struct{ name, cases, file, good, bad string }{
 		{"entities are not validated", "forced", "parallel.go", "if !ev.page {", "if b, _ := x.store.encoded(ev.entityID); b == nil {"},

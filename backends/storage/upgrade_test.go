@@ -287,7 +287,7 @@ func run(e *storage.Engine, line string) any {
 }
 `)
 	exe := filepath.Join(dir, "upgrades")
-	text, err := module.Build(t.Context(), dir, exe)
+	text, err := module.BuildQuickly(t.Context(), dir, exe)
 	require.NoError(t, err, "%s", text)
 	return exe
 }

@@ -27,8 +27,7 @@ import (
 )
 
 func TestKilledJobsCountOnce(t *testing.T) {
-	sample.Builds(t)
-	sample.NotForRaces(t, "the commands run in other processes")
+	sample.Slow(t, "it builds a program, and kills it several times")
 	killJobs(t, "native", 1200, func(string, time.Duration, int) {}) // more than a page
 	if sample.All() {
 		killJobs(t, "statefun", 300, func(string, time.Duration, int) {})

@@ -135,8 +135,7 @@ func serveColumns(t *testing.T, columns []column) func(stdin string, args ...str
 }
 
 func TestExportAndImportKeepValues(t *testing.T) {
-	sample.Builds(t)
-	sample.NotForRaces(t, "the commands run in other processes")
+	sample.Slow(t, "it builds a program")
 	r, columns := sample.Rand(t, 1), basicColumns()
 	for range 60 {
 		columns = append(columns, wrapColumn(r, columns[r.IntN(len(columns))]))

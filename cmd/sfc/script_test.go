@@ -53,6 +53,9 @@ func runScripts(t *testing.T, files []string, node, python bool) {
 	}
 	// The home folder of the scripts is empty, so the Go tool needs these variables to find its caches.
 	caches := map[string]string{"GOPROXY": "off", "GOFLAGS": "", "GOTOOLCHAIN": "local", "CHECKOUT": checkout}
+	if flags := os.Getenv("GOFLAGS"); strings.Contains(flags, "-gcflags") { // without them, all dependencies would be compiled again
+		caches["GOFLAGS"] = flags
+	}
 	for _, name := range []string{"GOCACHE", "GOMODCACHE"} {
 		out, err := exec.Command("go", "env", name).Output()
 		if err != nil {
@@ -199,7 +202,7 @@ func until(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: until TEXT command…")
 	}
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
 		err := ts.Exec(args[1], args[2:]...)
 		if strings.Contains(ts.ReadFile("stdout"), args[0]) {
 			return

@@ -18,8 +18,9 @@ import (
 
 // NewProcess returns the target of a backend, and closes it when the test ends. It skips the test if go test runs with -short.
 //
-// The target's programs link with packages that the test does not import. Go's test cache notices their changes only because NewProcess
-// looks at all source files of the module. Importing them would add seconds to linking the test.
+// The test should import the runtime that the target's programs link with. Then go test compiles it before the test's time limit begins,
+// which takes minutes with an empty build cache. NewProcess looks at all source files of the module, so that Go's test cache also notices
+// changes of packages that the test does not import.
 func NewProcess(t testing.TB, b backends.Backend) *conformance.Process {
 	sample.Builds(t)
 	own, err := module.Find(".")

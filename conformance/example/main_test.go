@@ -15,7 +15,6 @@ import (
 func TestConformance(t *testing.T) {
 	target := conformance.NewProcess(backend{})
 	defer func() { require.NoError(t, target.Close()) }()
-	sample.NotForRaces(t, "the code under test runs in another process")
 	sample.Slow(t, "it builds one more target")
 	conformance.Run(t, target, conformancetest.Options(t, conformancetest.Essential, conformance.Quick))
 }

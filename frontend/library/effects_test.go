@@ -102,6 +102,7 @@ func covers(row Row, o observation) bool {
 }
 
 func TestEffectsAreThoseOfTheLibrary(t *testing.T) {
+	sample.Slow(t, "it reads much of the standard library")
 	silence(t)
 	used := map[string]bool{} // exceptions
 	for _, name := range slices.Sorted(maps.Keys(table().rows)) {

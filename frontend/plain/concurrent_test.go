@@ -3,7 +3,6 @@
 package plain
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,7 +15,7 @@ import (
 )
 
 func TestConcurrentProcessesInTests(t *testing.T) {
-	sample.Builds(t)
+	sample.Slow(t, "it builds and runs the tests of another module")
 	archive, err := os.ReadFile("testdata/concurrent.txtar")
 	require.NoError(t, err)
 	dir := unpack(t, string(archive))
@@ -29,7 +28,7 @@ func TestConcurrentProcessesInTests(t *testing.T) {
 	}})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, remove()) }()
-	c := exec.Command("go", "test", "-vet=off", fmt.Sprint("-trimpath=", !sample.All()), "-count=20", "-timeout=1m", "-overlay", file, ".")
+	c := exec.Command("go", "test", "-vet=off", "-count=20", "-overlay", file, ".")
 	c.Dir = dir
 	text, err := c.CombinedOutput()
 	require.NoError(t, err, "%s", text)

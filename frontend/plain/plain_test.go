@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -199,7 +198,7 @@ func Say(word string) int {
 }
 
 func TestOverlayLetsTestsMeetAWorld(t *testing.T) {
-	sample.Builds(t)
+	sample.Slow(t, "it builds and runs the tests of another module")
 	dir := unpack(t, lonely)
 	goTest := func(args ...string) (string, error) {
 		c := exec.Command("go", append([]string{"test", "-vet=off", "-count=1"}, args...)...)
@@ -424,13 +423,12 @@ func TestManyGoroutines(t *testing.T) {
 
 // TestProcessesInTests runs Go tests that make time pass, and one whose goroutines make requests at the same time.
 func TestProcessesInTests(t *testing.T) {
-	sample.Builds(t)
+	sample.Slow(t, "it builds and runs the tests of another module")
 	dir := unpack(t, shop)
 	file, remove, err := Overlay(dir, []string{"."}, nil)
 	require.NoError(t, err)
 	defer func() { require.NoError(t, remove()) }()
-	trim := fmt.Sprint("-trimpath=", !sample.All()) // lets the build cache serve the next folder, too; users do not set it
-	c := exec.Command("go", "test", "-vet=off", trim, "-count=20", "-overlay", file, ".")
+	c := exec.Command("go", "test", "-vet=off", "-count=20", "-overlay", file, ".")
 	c.Dir = dir
 	text, err := c.CombinedOutput()
 	require.NoError(t, err, "%s", text)

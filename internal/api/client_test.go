@@ -90,7 +90,7 @@ func answering(buffered bool, answer func(Line) string) *httptest.Server {
 
 // TestSendsAloneIfNoStreamPasses puts a typed client behind a proxy that waits for the end of each request.
 func TestSendsAloneIfNoStreamPasses(t *testing.T) {
-	sample.Slow(t, "it waits for the timeout of a stream")
+	sample.SlowAndConcurrent(t, "it waits for the timeout of a stream")
 	t.Parallel() // it waits for most of the time
 	var seen atomic.Int64
 	server := answering(true, func(l Line) string { return fmt.Sprintf(`"result":%d`, seen.Add(1)) })
@@ -181,7 +181,7 @@ func TestIDsOfClients(t *testing.T) {
 
 // TestLeavesDeadConnections cuts the connection of a client silently, as a firewall does that has forgotten it.
 func TestLeavesDeadConnections(t *testing.T) {
-	sample.Slow(t, "it waits 15 s until the client gives up the connection")
+	sample.SlowAndConcurrent(t, "it waits 15 s until the client gives up the connection")
 	t.Parallel() // it waits for most of the time
 	server := answering(false, func(l Line) string { return `"result":` + string(l.Arguments) })
 	defer server.Close()

@@ -22,7 +22,6 @@ import (
 const calledPackage = "./internal/clustertest/testdata/called"
 
 func TestCalled(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds a program for several targets")
 	b := newBuilder(t)
 	for _, target := range sample.Some([]string{"native", "statefun"}, "local", "beam") {

@@ -15,7 +15,6 @@ import (
 )
 
 func TestCrowds(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Heavy(t)
 	b := newBuilder(t)
 	for _, target := range []string{"native", "statefun", "beam", "local"} {

@@ -60,7 +60,6 @@ func (b builder) delivery(target string, version int) string {
 }
 
 func TestDeliveryEdits(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds twelve versions of a program for three targets")
 	b := newBuilder(t)
 	for _, target := range sample.Some([]string{"native"}, "statefun", "beam") {

@@ -24,7 +24,6 @@ func payVersions(t *testing.T, target string) (first, moved, unfit string) {
 }
 
 func TestCheckPrecedesTheUpgrade(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the target's processes")
 	sample.Slow(t, "it builds three versions of a program")
 	first, moved, unfit := payVersions(t, "beam")
 	args := slices.Clip(append(durable(t, "beam")[2:], "--virtual-clock"))

@@ -14,7 +14,6 @@ import (
 )
 
 func TestGoroutineErrorsAndTimeouts(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds a program for three targets")
 	b := newBuilder(t)
 	for _, target := range []string{"native", "statefun", "beam"} {

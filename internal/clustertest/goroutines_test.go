@@ -67,7 +67,6 @@ func answering(t testing.TB) (name string, answer func()) {
 }
 
 func TestGoroutines(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds a program for four targets")
 	b := newBuilder(t)
 	for _, target := range sample.Some([]string{"beam"}, "local", "native", "statefun") {

@@ -28,7 +28,6 @@ import (
 )
 
 func TestMove(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds three targets")
 	n, s, b := conformancetest.NewProcess(t, native.Backend{}), conformancetest.NewProcess(t, statefun.Backend{}), conformancetest.NewProcess(t, beam.Backend{})
 	move := func(t *testing.T, args ...string) {

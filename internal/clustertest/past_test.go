@@ -16,7 +16,6 @@ import (
 // TestChangedPast also restores a backup with the first version of the record of a past, a dropped error, and a select that a goroutine can end.
 // SFC_UPDATE=1 writes the backup if it is missing.
 func TestChangedPast(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds three versions of a program for three targets")
 	const stored = "testdata/past-v1.tar"
 	edits := []string{

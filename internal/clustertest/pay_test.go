@@ -43,9 +43,18 @@ func newBuilder(t testing.TB) builder {
 	require.NoError(t, err)
 	module.Changed(module.Sources(own.Dir))
 	b := builder{t, own.Dir, t.TempDir(), nil, ""}
-	b.run(own.Dir, "go", "build", "-ldflags=-s -w", "-o", b.dir, "./cmd/sfc")
+	if sfcCommand == nil {
+		b.run(own.Dir, "go", "build", "-ldflags=-w", "-o", b.dir, "./cmd/sfc")
+		sfcCommand, err = os.ReadFile(filepath.Join(b.dir, "sfc"))
+	} else {
+		err = os.WriteFile(filepath.Join(b.dir, "sfc"), sfcCommand, 0o700)
+	}
+	require.NoError(t, err)
 	return b
 }
+
+// sfcCommand has the executable of sfc once a test has linked it.
+var sfcCommand []byte
 
 func (b builder) run(dir, name string, args ...string) {
 	cmd := exec.Command(name, args...)
@@ -58,7 +67,11 @@ func (b builder) run(dir, name string, args ...string) {
 func (b builder) compile(target, dir, pkg string) string {
 	bundle, exe := filepath.Join(b.dir, filepath.Base(filepath.Join(dir, pkg))+"-"+target), filepath.Join(b.t.TempDir(), "program")
 	b.run(dir, filepath.Join(b.dir, "sfc"), append(append([]string{"compile", "--target", target, "-o", bundle}, b.flags...), pkg)...)
-	out, err := module.Build(b.t.Context(), bundle, exe) // unlike go build, it adds nothing to the build cache for a new folder
+	build := module.BuildQuickly
+	if _, timed := b.t.(*testing.B); timed || sample.All() {
+		build = module.Build
+	}
+	out, err := build(b.t.Context(), bundle, exe) // unlike go build, it adds nothing to the build cache for a new folder
 	require.NoError(b.t, err, "%s", out)
 	return exe
 }

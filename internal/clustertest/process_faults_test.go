@@ -173,7 +173,6 @@ func (s *shop) judge() {
 
 // TestLeaderIsKilled needs no real engines. Beam runs on Prism in a second server, which also takes over as the leader.
 func TestLeaderIsKilled(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the target's processes")
 	sample.Slow(t, "a takeover takes several seconds")
 	exe, args := newBuilder(t).pay("beam"), durable(t, "beam")
 	engine := startNode(t, exe, args...)
@@ -192,7 +191,6 @@ func TestLeaderIsKilled(t *testing.T) {
 
 // A leader that has the old version of the program gives way once the engine has the new one.
 func TestOldLeaderGivesWay(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the target's processes")
 	sample.Slow(t, "a takeover takes several seconds")
 	b, args, bank := newBuilder(t), durable(t, "beam"), newBank(t)
 	old := b.pay("beam")

@@ -17,7 +17,6 @@ import (
 )
 
 func TestOperatingProcesses(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds three versions of a program for three targets")
 	b := newBuilder(t)
 	for _, target := range sample.Some([]string{"statefun"}, "native", "beam") {
@@ -216,7 +215,6 @@ func testMoveIntoNewCode(t *testing.T, first, second string, args []string) {
 
 // A deployment that has run without a feed gets a version that starts processes. They wait until it has a mirror, which must find them in the engine.
 func TestProcessesBeforeTheFirstMirror(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds two versions of a program for two targets")
 	b := newBuilder(t)
 	for _, target := range sample.Some([]string{"statefun"}, "beam") {
@@ -249,7 +247,6 @@ func TestProcessesBeforeTheFirstMirror(t *testing.T) {
 
 // An order of examples/booking waits for its timer and for the bank on native. It is moved to each other target, and from there back.
 func TestTimerMoves(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds three targets")
 	b := newBuilder(t)
 	native := b.compile("native", b.root, "./examples/booking")

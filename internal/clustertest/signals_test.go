@@ -18,7 +18,6 @@ import (
 const signalsFolder = "./internal/clustertest/testdata/signals"
 
 func TestSignals(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds a program for four targets")
 	b := newBuilder(t)
 	for _, target := range sample.Some([]string{"native"}, "local", "statefun", "beam") {

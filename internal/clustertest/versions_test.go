@@ -87,7 +87,6 @@ func (b builder) crm(version int) string {
 }
 
 func TestVersions(t *testing.T) {
-	sample.NotForRaces(t, "it sees nothing of the targets' processes")
 	sample.Slow(t, "it builds five versions of a program for three targets")
 	b := newBuilder(t)
 	for _, target := range sample.Some([]string{"native"}, "statefun", "beam") {

@@ -17,6 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // A freezer is a listener whose connections deliver nothing while it is locked.
@@ -64,6 +66,7 @@ func (w *watchdog) admits(address string) bool {
 }
 
 func TestSilentBroker(t *testing.T) {
+	sample.SlowAndConcurrent(t, "it waits for timeouts")
 	cluster, listeners, c := scripted(t, 3)
 	var last atomic.Value
 	r, err := c.Read("t", 0, Start, func(r Record) { last.Store(string(r.Value)) })

@@ -26,7 +26,6 @@ import (
 
 // TestFormerNamesCompile compiles testdata/names, and both packages of the example backend.
 func TestFormerNamesCompile(t *testing.T) {
-	sample.NotForRaces(t, "it only compiles")
 	sample.Slow(t, "it compiles against most packages")
 	dir := newModule(t, "example.com/former")
 	require.NoError(t, os.CopyFS(filepath.Join(dir, "names"), os.DirFS("testdata/names")))

@@ -59,13 +59,15 @@ func (s stored) decode(t *testing.T) *ir.Program {
 
 // upgrade compiles the program in the module in dir, with the sample as its previous version. edits are pairs of a text and its replacement.
 func (s stored) upgrade(t *testing.T, dir string, edits ...string) *ir.Program {
-	o := frontend.Options{Dir: dir, Pattern: "./" + s.program, Outside: []string{"example.com/samples/" + s.program + "/bank"}, Previous: s.decode(t), Overlay: map[string][]byte{}}
+	o := frontend.Options{Dir: dir, Pattern: "./" + s.program, Outside: []string{"example.com/samples/" + s.program + "/bank"}, Previous: s.decode(t)}
 	files, err := filepath.Glob(filepath.Join(dir, s.program, "*.go"))
 	require.NoError(t, err)
 	for _, name := range files {
 		text, err := os.ReadFile(name)
 		require.NoError(t, err)
-		o.Overlay[name] = []byte(strings.NewReplacer(edits...).Replace(string(text)))
+		// With an overlay, the frontend would have to check the source of the standard library.
+		require.NoError(t, os.WriteFile(name, []byte(strings.NewReplacer(edits...).Replace(string(text))), 0o600))
+		defer func() { require.NoError(t, os.WriteFile(name, text, 0o600)) }()
 	}
 	r, err := frontend.Compile(o)
 	require.NoError(t, err, s)

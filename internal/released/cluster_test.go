@@ -52,7 +52,6 @@ func on(program func() gateway.Target, target func(*runner.Program, []byte, runn
 `
 
 func TestProcessesOfClusters(t *testing.T) {
-	sample.NotForRaces(t, "the program is another process")
 	sample.Slow(t, "it links a program with both engines")
 	const path = "example.com/samples"
 	dir := newModule(t, path)

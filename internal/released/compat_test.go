@@ -18,7 +18,7 @@ import (
 )
 
 func TestTypesOfTheFirstReleaseAreMatched(t *testing.T) {
-	sample.Builds(t)
+	sample.Slow(t, "it compiles many programs")
 	dir := newModule(t, "example.com/samples")
 	require.NoError(t, os.CopyFS(filepath.Join(dir, "kinds"), os.DirFS("testdata/kinds")))
 	source, err := os.ReadFile("testdata/kinds/kinds.go")

@@ -24,7 +24,6 @@ import (
 // On statefun, the same version of the program goes on in the stored frames. A newer version, and each submission on beam, begins the
 // transactions again.
 func TestStateFunAndBeam(t *testing.T) {
-	sample.NotForRaces(t, "the program is another process")
 	sample.Slow(t, "it links a program with a Kafka broker")
 	source := newModule(t, "example.com/samples")
 	require.NoError(t, os.CopyFS(filepath.Join(source, "ledger"), os.DirFS("testdata/ledger")))

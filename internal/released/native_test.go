@@ -26,8 +26,7 @@ var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7
 
 // TestNative opens each sample with the program in each of its forms, checks the values, and lets the processes go on.
 func TestNative(t *testing.T) {
-	sample.Builds(t)
-	sample.NotForRaces(t, "the program is another process")
+	sample.Slow(t, "it builds each sample in three forms")
 	exe := build(t, append(nativeSamples, mistaken))
 	for _, s := range nativeSamples {
 		check := map[string]func(*testing.T, start){"kinds": checkKinds, "codes": checkCodes, "orders": checkOrders, "notices": checkNotices, "routes": checkRoutes, "jobs": checkJobs, "desks": checkDesks}[s.program]

@@ -94,12 +94,21 @@ func Heavy(t testing.TB) {
 	}
 }
 
-// Slow skips a test for which the five minutes of go test have no room, unless SFC_SLOW is set, [All] returns true or the race detector is on.
-// why says what takes the time.
+// Slow skips a test for which the five minutes of go test have no room, unless SFC_SLOW is set or [All] returns true. why says what takes the time.
 func Slow(t testing.TB, why string) {
 	t.Helper()
-	if !isSet("SFC_SLOW") && !All() && !race || testing.Short() {
+	wanted := isSet("SFC_SLOW") || All()
+	if !wanted || testing.Short() {
 		t.Skip(why + "; SFC_SLOW=1 runs it")
+	}
+}
+
+// SlowAndConcurrent is like [Slow], but the test also runs whenever the race detector is on. It is for code that runs concurrently in the
+// test's own process; the detector sees nothing of a child process.
+func SlowAndConcurrent(t testing.TB, why string) {
+	t.Helper()
+	if !race || testing.Short() {
+		Slow(t, why)
 	}
 }
 

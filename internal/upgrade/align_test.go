@@ -8,11 +8,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/internal/stack"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 func TestRetryAndMove(t *testing.T) {
+	sample.Slow(t, "it compiles many versions of a program")
 	edits := []edit{
 		{"argument in a loop", "for i := range n { WAIT; j.ship(10 / i) }", []string{"10 / i", "10 / (i + 1)"}, "retry"},
 		{"bound of a loop", "for i := 0; i <= n; i++ { WAIT; j.ship(i) }", []string{"i <= n", "i < n"}, "retry"},

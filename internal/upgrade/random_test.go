@@ -46,7 +46,6 @@ var written = []string{
 var sides = regexp.MustCompile(`«(.*?)¦(.*?)»`)
 
 func TestRandomEdits(t *testing.T) {
-	sample.NotForRaces(t, "the program is another process")
 	sample.Slow(t, "it builds four versions of a program")
 	for _, n := range sample.Some([]uint64{0}, 1, 2, 3, 4, 5, 6, 7) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {

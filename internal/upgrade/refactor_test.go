@@ -18,7 +18,6 @@ import (
 )
 
 func TestRandomRefactorings(t *testing.T) {
-	sample.NotForRaces(t, "the program is another process")
 	sample.Slow(t, "it builds three versions of a program")
 	for _, n := range sample.Some([]uint64{0}, 1, 2, 3, 4, 5, 6, 7) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
@@ -67,7 +66,7 @@ func TestRandomRefactoringsNeedEachRule(t *testing.T) {
 			m.write(c.file, strings.Replace(string(text), c.right, c.wrong, 1))
 			m.write("overlay.json", fmt.Sprintf(`{"Replace": {%q: %q}}`, file, filepath.Join(m.dir, c.file)))
 			cmd := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-run", "^TestRandomRefactorings$/^0$", ".")
-			cmd.Env = append(os.Environ(), "SFC_SEED=1", "GOFLAGS=-buildvcs=false -overlay="+filepath.Join(m.dir, "overlay.json"))
+			cmd.Env = append(os.Environ(), "SFC_SEED=1", "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=false -overlay="+filepath.Join(m.dir, "overlay.json"))
 			out, err := cmd.CombinedOutput()
 			require.Error(t, err)
 			require.Contains(t, string(out), "a mixture of versions")

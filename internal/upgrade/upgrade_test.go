@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/frontend"
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
 	irgraph "github.com/stateful-entities/sfc/ir/graph"
 	"github.com/stateful-entities/sfc/runner/codegen"
@@ -185,7 +186,10 @@ func follow(t *testing.T, c *Census, now *ir.Program) *ir.Program {
 	return kept
 }
 
-func TestEdits(t *testing.T) { testEdits(t, edits, false) }
+func TestEdits(t *testing.T) {
+	sample.Slow(t, "it compiles two versions of a program for each edit")
+	testEdits(t, edits, false)
+}
 
 // testEdits checks the verdicts. If warnings is set, "warned" follows them for an edit that gets a warning.
 func testEdits(t *testing.T, edits []edit, warnings bool) {

@@ -231,7 +231,6 @@ func build(t *testing.T, list []*script) string {
 		}
 	}
 	write("main.go", fmt.Sprintf(driver, imports.String(), table.String()))
-	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -trimpath") // the build cache then serves the next folder, too
 	vet := exec.Command("go", "vet", "./...")
 	vet.Dir = dir
 	out, err := vet.CombinedOutput()
@@ -260,7 +259,7 @@ func drive(t *testing.T, exe string, s *script, driver string, steps int64) (out
 }
 
 func TestGeneratedProgramsGiveTheRightAnswers(t *testing.T) {
-	sample.Builds(t)
+	sample.Slow(t, "it vets and builds many programs")
 	list, without := scripts(t), endless(t)
 	exe := build(t, append(list, without))
 	t.Run(without.name, func(t *testing.T) { requireBounds(t, exe, without) })

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -77,6 +78,7 @@ func TestShed(t *testing.T) {
 
 // Many readers wait for one entity, and each gets a long result. Neither the queue nor a step grows with their number.
 func TestManyReadersWait(t *testing.T) {
+	sample.Slow(t, "it simulates many schedules")
 	const readers, result = 100, 900 << 10
 	x := newModel(3, nil, []method{m(0, call_(1)), m(1, read()), m(1, write(), call_(3)), m(2, read())})
 	mc, w := x.machine(), newWorld(x, 3, nil)

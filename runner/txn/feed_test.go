@@ -40,6 +40,7 @@ type rules struct {
 }
 
 func TestFeedGivesConsistentSnapshots(t *testing.T) {
+	sample.Slow(t, "it simulates many schedules")
 	histories := uint64(60)
 	if sample.All() {
 		histories = 1000
@@ -53,6 +54,7 @@ func TestFeedGivesConsistentSnapshots(t *testing.T) {
 }
 
 func TestSimplerRulesFail(t *testing.T) {
+	sample.Slow(t, "it simulates many schedules")
 	for name, r := range map[string]rules{
 		"records applied as they arrive": {unordered: true}, "snapshots at checkpoints": {atCheckpoints: true},
 		"parts only where written": {onlyWritten: true}, "parts only where written, on Beam": {onlyWritten: true, beam: true},

@@ -83,6 +83,7 @@ func (v variant) search(sc scenario) *search {
 }
 
 func TestGatheringsInEveryOrder(t *testing.T) {
+	sample.Slow(t, "it simulates many schedules")
 	for _, sc := range scenarios {
 		if (len(sc.txns) > 2 || sc.txns[0].hasty) && !sample.All() {
 			continue
@@ -97,6 +98,7 @@ func TestGatheringsInEveryOrder(t *testing.T) {
 }
 
 func TestGatheringsWithEveryCrash(t *testing.T) {
+	sample.Slow(t, "it simulates many schedules")
 	for _, sc := range sample.Of(t, scenarios, 6) {
 		for _, v := range sample.Of(t, variants, 2) {
 			if len(sc.txns) == 2 && !sc.txns[0].hasty && (sample.All() || sc.txns[0].copies == 0) {
@@ -119,6 +121,7 @@ func TestRandomGatherings(t *testing.T) {
 }
 
 func TestManyClientsGather(t *testing.T) {
+	sample.Slow(t, "it simulates many schedules")
 	for _, v := range sample.Of(t, variants, 2) {
 		manyClients(t, v.apply)
 	}

@@ -50,11 +50,11 @@ func plan(module fs.FS, stage string) ([]string, error) {
 		}
 		var slow, alone []string
 		for _, t := range packages[dir] {
-			if t.uses("sample.Slow", "sample.Node", "sample.Python") {
+			if t.uses("sample.Slow", "sample.SlowAndConcurrent", "sample.Node", "sample.Python") {
 				slow = append(slow, t.name)
 			}
 			engines := t.uses("sample.Engines")
-			if engines || t.uses("sample.Slow", "sample.Heavy", "sample.Builds", "conformancetest.NewProcess") {
+			if engines || t.uses("sample.Slow", "sample.SlowAndConcurrent", "sample.Heavy", "sample.Builds", "conformancetest.NewProcess") {
 				alone = append(alone, t.name)
 				if stage == "engines" && engines || stage == "all" && !engines {
 					add(dir+"/"+t.name, "-run", t.name)

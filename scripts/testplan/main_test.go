@@ -14,6 +14,7 @@ func TestPlan(t *testing.T) {
 			func TestMain() {}
 			func TestQuick() { other.deploy() }
 			func TestSlow() { sample.Slow(t) }
+			func TestRacy() { sample.SlowAndConcurrent(t) }
 			func TestHeavy() { sample.Heavy(t) }
 			func TestOnFlink() { t.Run("x", deploy) }`)},
 		"a/b_test.go": {Data: []byte(`package a
@@ -24,9 +25,9 @@ func TestPlan(t *testing.T) {
 		"nested/a_test.go":     {Data: []byte(`package a; func TestNested() {}`)},
 	}
 	for stage, want := range map[string][]string{
-		"slow":    {"a ./a -run ^(TestSlow)$"},
+		"slow":    {"a ./a -run ^(TestSlow|TestRacy)$"},
 		"engines": {"a/TestOnFlink ./a -run ^(TestOnFlink)$"},
-		"all":     {". ./", "a/TestSlow ./a -run ^(TestSlow)$", "a/TestHeavy ./a -run ^(TestHeavy)$", "a ./a -skip ^(TestSlow|TestHeavy|TestOnFlink)$"},
+		"all":     {". ./", "a/TestSlow ./a -run ^(TestSlow)$", "a/TestRacy ./a -run ^(TestRacy)$", "a/TestHeavy ./a -run ^(TestHeavy)$", "a ./a -skip ^(TestSlow|TestRacy|TestHeavy|TestOnFlink)$"},
 	} {
 		got, err := plan(module, stage)
 		require.NoError(t, err)

@@ -23,7 +23,7 @@ import (
 )
 
 func TestSecondDeploymentHasOtherShards(t *testing.T) {
-	sample.Slow(t, "it waits for leases to expire")
+	sample.SlowAndConcurrent(t, "it waits for leases to expire")
 	broker, err := kafka.StartBroker(nil)
 	require.NoError(t, err)
 	t.Cleanup(broker.Close)

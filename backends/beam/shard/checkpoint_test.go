@@ -65,6 +65,7 @@ func (o *owner) leave(key string, value []byte) {
 }
 
 func TestWhenACopyIsUsed(t *testing.T) {
+	sample.SlowAndConcurrent(t, "it opens a shard many times")
 	for _, c := range []struct {
 		name      string
 		meanwhile func(h *harness) *harness

@@ -125,7 +125,7 @@ func TestCrashedHostDoesNotBlockTheLog(t *testing.T) {
 
 // A host learns that a shard has moved only from being fenced.
 func TestShardsMoveBetweenHosts(t *testing.T) {
-	sample.Slow(t, "each move opens several shards again")
+	sample.SlowAndConcurrent(t, "each move opens several shards again")
 	const shards, hosts = 4, 2
 	h := withoutOwners(t, shards, nil)
 	var assigned [shards]atomic.Int64

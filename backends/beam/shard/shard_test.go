@@ -224,7 +224,7 @@ func depositWhile(t *testing.T, h *harness, change func(*rand.Rand) bool) {
 // TestLogIsShortened checks that shards keep their logs short if the broker does not compact them, and that the rest of a
 // log still contains the whole state.
 func TestLogIsShortened(t *testing.T) {
-	sample.Slow(t, "it fills a log, and waits for answers to expire")
+	sample.SlowAndConcurrent(t, "it fills a log, and waits for answers to expire")
 	h := newHarness(t, 1, func(o *Options) { o.Shorten, o.Horizon = true, 300*time.Millisecond })
 	require.Nil(t, h.ask("open", "NewAccount", "", `["a", 0]`).Err)
 	const big = 100_000 // length of an answer, whose characters take six bytes each
@@ -303,7 +303,7 @@ func TestNewestSubmissionOwnsTheShards(t *testing.T) {
 }
 
 func TestSubmitAgain(t *testing.T) {
-	sample.Slow(t, "each submission waits for the broker")
+	sample.SlowAndConcurrent(t, "each submission waits for the broker")
 	h := newHarness(t, 2, nil)
 	defer h.close()
 	again := func(mine Generation) (Generation, error) {
@@ -324,7 +324,6 @@ func TestSubmitAgain(t *testing.T) {
 
 // TestControls checks that TestDepositsCountOnce fails if an invariant of the package is broken on purpose.
 func TestControls(t *testing.T) {
-	sample.NotForRaces(t, "the code under test runs in another process")
 	sample.Slow(t, "it builds and runs tests of this package again for each defect")
 	controls := []struct{ name, file, text, by string }{
 		{"the older owner can still write", "open.go", `o.connect(fmt.Sprintf("%s-%d", o.Names.Log, number)`, `o.connect(rand.Text()`},

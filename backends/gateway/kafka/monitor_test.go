@@ -17,10 +17,12 @@ import (
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/internal/child"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 
 func TestOutageOfOnePartition(t *testing.T) {
+	sample.SlowAndConcurrent(t, "it waits for timeouts")
 	a := &App{}
 	defer func() { require.NoError(t, a.Close()) }()
 	broker, err := a.StartBroker()

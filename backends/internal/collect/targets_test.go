@@ -89,7 +89,7 @@ func build(t *testing.T, targets []string) string {
 	add(after, "after")
 	put("app.go", `package main; import ("`+own+`/backends/gateway"`+imports+`); var targets = map[string]func() gateway.Target{`+list+`}`)
 	put("main.go", read("testdata/main.go.txt"))
-	out, err := exec.Command("go", "build", "-C", dir, "-ldflags=-s -w", "-o", "app").CombinedOutput()
+	out, err := exec.Command("go", "build", "-C", dir, "-gcflags=./...=-dwarf=false -l", "-ldflags=-s -w", "-o", "app").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	return filepath.Join(dir, "app")
 }
@@ -231,8 +231,7 @@ func scaled(usual, all int) int {
 }
 
 func TestServers(t *testing.T) {
-	sample.Builds(t)
-	sample.NotForRaces(t, "the code under test runs in another process")
+	sample.Slow(t, "it builds a program for all targets")
 	targets := sample.Some([]string{"local", "native"}, "statefun", "replicated", "beam")
 	exe, all := build(t, targets), scripts(t)
 	reference := serve(t, exe, "local", "never", "--virtual-clock")

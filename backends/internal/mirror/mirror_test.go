@@ -20,6 +20,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 func TestMirrorsAgree(t *testing.T) {
@@ -75,6 +76,7 @@ func TestStopAppliesAnsweredRequests(t *testing.T) {
 }
 
 func TestSnapshotsBoundTheFeed(t *testing.T) {
+	sample.SlowAndConcurrent(t, "it waits for snapshots")
 	t.Parallel()
 	often := func(o *mirror.Options) { o.SnapshotAfter = 1 }
 	e, dir := withFeed(t), t.TempDir()
@@ -113,6 +115,7 @@ func TestTheOnlyMirrorDeletesTheFeed(t *testing.T) {
 }
 
 func TestGaps(t *testing.T) {
+	sample.SlowAndConcurrent(t, "it waits for a mirror after each gap")
 	t.Parallel()
 	for name, c := range map[string]struct {
 		fault      func(e *engine)

@@ -156,7 +156,7 @@ func TestLargeBatchIsPutOff(t *testing.T) {
 
 // TestWithoutAProcessor checks that requests are refused if there is neither a slot for them nor room to put them off.
 func TestWithoutAProcessor(t *testing.T) {
-	sample.Slow(t, "it sends 50 MiB, and waits for a slot in vain")
+	sample.SlowAndConcurrent(t, "it sends 50 MiB, and waits for a slot in vain")
 	a := newAddress(t)
 	for range cap(a.handler.slots) {
 		a.handler.slots <- struct{}{}

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 // values waits until a topic has n records, and returns their values.
@@ -23,6 +24,7 @@ func (d *deployment) values(topic string, n int) (values []string) {
 }
 
 func TestTopicsThroughFailovers(t *testing.T) {
+	sample.SlowAndConcurrent(t, "it waits for many failovers")
 	d := newDeployment(t)
 	d.timing.vacancy = 3
 	m := d.start("", "--kafka-requests", "--kafka-changes")

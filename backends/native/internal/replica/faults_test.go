@@ -19,6 +19,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/chain"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -36,6 +37,7 @@ func TestLostRecordsAndAcknowledgements(t *testing.T) {
 }
 
 func TestFaultWithinBatch(t *testing.T) {
+	sample.SlowAndConcurrent(t, "it waits for many failovers")
 	for _, fault := range []string{"crash", "claim", "duplicate"} {
 		for _, kind := range []chain.Kind{chain.Chunk, chain.Batch} {
 			t.Run(fmt.Sprint(fault, kind), func(t *testing.T) {

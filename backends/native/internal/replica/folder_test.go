@@ -35,6 +35,7 @@ func (d *deployment) first(topic string) int64 {
 }
 
 func TestJoinFromSnapshot(t *testing.T) {
+	sample.SlowAndConcurrent(t, "it waits for snapshots")
 	d := newDeployment(t)
 	leader, late := d.start("", "--snapshot-after=1"), d.start("")
 	require.Equal(t, `"ann"`, late.call(api.Request{Name: "NewAccount", Args: []any{"ann", 0}}))

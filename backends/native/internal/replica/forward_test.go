@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/internal/standby"
+	"github.com/stateful-entities/sfc/internal/sample"
 )
 
 const bumpLine = `{"id":"r","method":"Counter.Bump","key":"1"}` + "\n"
@@ -60,6 +61,7 @@ func TestStandbyRespondsLikeLeader(t *testing.T) {
 }
 
 func TestLeaderFailsDuringRequest(t *testing.T) {
+	sample.SlowAndConcurrent(t, "it waits for many failovers")
 	const lost = "may have run the request"
 	for name, c := range map[string]struct {
 		method, path, body, want string
@@ -114,6 +116,7 @@ func TestClientLeavesWithinLine(t *testing.T) {
 }
 
 func TestHeldStream(t *testing.T) {
+	sample.SlowAndConcurrent(t, "it waits for a failover")
 	d := newDeployment(t)
 	m := d.start("")
 	require.Equal(t, "1", m.call(create))

@@ -123,7 +123,6 @@ func (d *deployment) serve(f http.HandlerFunc) string {
 
 func TestGenerated(t *testing.T) {
 	sample.Slow(t, "it builds a program, and waits for outside calls to time out")
-	sample.NotForRaces(t, "the program is another process")
 	exe := buildVersions(t)
 	for name, test := range map[string]func(generated){
 		"handover": callsThroughHandover, "failover": callsThroughFailover, "poison": poisonedCall, "upgrades": upgrades,
