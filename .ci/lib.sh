@@ -4,15 +4,12 @@
 
 # Compilers and linkers take half of the time. With more memory, they and the tests spend less of it on garbage collection.
 export GOGC="${GOGC:-700}" GOMEMLIMIT="${GOMEMLIMIT:-4GiB}"
-# Debug information would take a seventh of the compiler's time, and half of the linker's.
-GOFLAGS="-gcflags=all=-dwarf=false -ldflags=-w $(go env GOFLAGS)"
-export GOFLAGS
 unset SFC_SLOW SFC_ALL SFC_WITH SFC_UPDATE # each stage sets its own; with SFC_UPDATE, wrong results would pass
 
 work=$(mktemp -d)
 chmod 711 "$work" # PostgreSQL runs as another user
 export TMPDIR=$work # a program that a test kills leaves its files behind
-named=() skipped=() chosen=() summary=() current=
+named=() skipped=() chosen=() summary=() background="" current=
 
 die() {
   echo "$0: $*" >&2
@@ -91,6 +88,7 @@ finish() {
     end_stage
     [ $status != 0 ] || status=1
   fi
+  [ -z "$background" ] || kill -KILL -- "-$background" 2>/dev/null || true
   rm -rf "$work"
   if [ -n "${began:-}" ]; then
     printf '%s\n' '' "${summary[@]}" "$(printf '%-8s %6s' total "$(clock $SECONDS)")"

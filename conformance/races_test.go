@@ -42,7 +42,7 @@ func TestCasesHaveNoRaces(t *testing.T) {
 		chosen[casePrefix+c.Name] = true
 	}
 	reports := t.TempDir()
-	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -race")
+	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -race -gcflags=all=-dwarf=false") // as in .ci/run, to share its build cache
 	t.Setenv("GORACE", "atexit_sleep_ms=0 log_path="+filepath.Join(reports, "race"))
 	target := NewProcess(crowded{})
 	defer func() { require.NoError(t, target.Close()) }()

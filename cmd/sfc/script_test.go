@@ -52,10 +52,7 @@ func runScripts(t *testing.T, files []string, node, python bool) {
 		t.Fatal(err)
 	}
 	// The home folder of the scripts is empty, so the Go tool needs these variables to find its caches.
-	caches := map[string]string{"GOPROXY": "off", "GOFLAGS": "", "GOTOOLCHAIN": "local", "CHECKOUT": checkout}
-	if flags := os.Getenv("GOFLAGS"); strings.Contains(flags, "-gcflags") { // without them, all dependencies would be compiled again
-		caches["GOFLAGS"] = flags
-	}
+	caches := map[string]string{"GOPROXY": "off", "GOFLAGS": "-ldflags=-w", "GOTOOLCHAIN": "local", "CHECKOUT": checkout}
 	for _, name := range []string{"GOCACHE", "GOMODCACHE"} {
 		out, err := exec.Command("go", "env", name).Output()
 		if err != nil {

@@ -54,7 +54,7 @@ func BenchmarkSteps(b *testing.B) {
 	writeProgram(b, dir, calls.String(), imports)
 	cmd := exec.Command("go", "run", ".")
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
-	cmd.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -mod=mod", "GOWORK=off")
+	cmd.Env = append(os.Environ(), "GOFLAGS=-mod=mod", "GOWORK=off")
 	out, err := cmd.Output()
 	require.NoError(b, err)
 	report(b, out)
