@@ -36,7 +36,7 @@ func TestRandomProgramsEqualPlainGo(t *testing.T) {
 // of its own: a call of a func value waits if any function of its type in the package does.
 func TestRandomProcessesEqualPlainGo(t *testing.T) {
 	sample.Slow(t, "it builds a package for each program")
-	testRandom(t, (programCount()+19)/20, 1, 0.8, randomProcesses)
+	testRandom(t, max(10, programCount()/20), 1, 0.8, randomProcesses)
 }
 
 // testRandom tests programs, with a number of them in each package. share is the part of such programs that the compiler is known to accept.
@@ -95,14 +95,15 @@ func testSeeds(t *testing.T, first, count, together uint64, share float64, gener
 	require.GreaterOrEqual(t, accepted, leastAccepted(t, count, share), "too many programs are refused")
 }
 
-// leastAccepted returns the given share of count. A small sample of the default seed always has the same programs, so it gets no allowance
-// for chance, which would let one of eight suffice. Other samples get four standard deviations.
+// leastAccepted returns the given share of count, less four standard deviations for chance. In a small sample that would let one program
+// suffice. The default seed always gives the same programs, so its allowance is at most a fifth.
 func leastAccepted(t *testing.T, count uint64, share float64) int {
 	mean := share * float64(count)
-	if sample.Seed(t) == 1 && count < 100 {
-		return int(math.Round(mean))
+	allowance := 4 * math.Sqrt(mean*(1-share))
+	if sample.Seed(t) == 1 {
+		allowance = min(allowance, mean/5)
 	}
-	return max(1, int(mean-4*math.Sqrt(mean*(1-share))))
+	return max(1, int(math.Round(mean-allowance)))
 }
 
 // failing returns a reducer of programs that fail with a verdict of the given kind.

@@ -207,5 +207,5 @@ func TestRefactoredProcessesEqualPlainGo(t *testing.T) {
 			assert.True(t, v.kind == "" || strings.HasPrefix(v.kind, "SF1"), "%s: %s\n%v", v.kind, v.text, c.files)
 		}
 	}
-	count.require(t, 0.6)
+	count.require(t, 0.8)
 }
