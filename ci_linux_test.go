@@ -54,6 +54,18 @@ func TestEveryTestIsRun(t *testing.T) {
 	}
 }
 
+// TestRaceStageHasTheConcurrentTests checks the packages of those tests that the stage long leaves to the stage race.
+func TestRaceStageHasTheConcurrentTests(t *testing.T) {
+	lists := regexp.MustCompile(`local sequential='(.*)'\s+local spawning='(.*)'`).FindStringSubmatch(read(t, ".ci/run"))
+	require.NotNil(t, lists)
+	concurrent := regexp.MustCompile(`\tsample\.SlowAndConcurrent\(`)
+	for _, file := range projectFiles(t, "_test.go") {
+		if concurrent.MatchString(read(t, file)) {
+			assert.NotRegexp(t, "/("+lists[1]+"|"+lists[2]+")$", path.Join("/sfc", path.Dir(file)))
+		}
+	}
+}
+
 // script returns a command that runs bash. It reads the scripts, so that Go's test cache notices their changes.
 func script(t *testing.T, args ...string) *exec.Cmd {
 	for _, name := range []string{".ci/soak", ".ci/lib.sh", "scripts/testplan/main.go", "scripts/testplan/find.go"} {

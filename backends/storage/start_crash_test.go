@@ -46,7 +46,7 @@ func openIndexVersion(t *testing.T, version int, o Options) *Engine {
 }
 
 func TestCrashesOfAStart(t *testing.T) {
-	sample.SlowAndConcurrent(t, "it opens a database for each crash")
+	sample.Slow(t, "it opens a database for each crash")
 	rng, first := sample.Rand(t, 1), crashable()
 	clone := func(fs *vfs.MemFS) *vfs.MemFS {
 		return fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rng})

@@ -6,7 +6,7 @@
 //
 // It prints a line for each job: a name, and the arguments for go test.
 //
-//	slow     the tests that only SFC_SLOW=1 or SFC_WITH=node,python runs, with a job for each package
+//	slow     the tests that only SFC_SLOW=1 or SFC_WITH=node,python runs, with a job for each package; not those that the race detector runs
 //	engines  the tests that need Flink or Kafka, with a job for each test
 //	all      all but those; a test that may take long has its own job, and the other tests of a package share one
 package main
@@ -50,7 +50,7 @@ func plan(module fs.FS, stage string) ([]string, error) {
 		}
 		var slow, alone []string
 		for _, t := range packages[dir] {
-			if t.uses("sample.Slow", "sample.SlowAndConcurrent", "sample.Node", "sample.Python") {
+			if t.uses("sample.Slow", "sample.Node", "sample.Python") {
 				slow = append(slow, t.name)
 			}
 			engines := t.uses("sample.Engines")
