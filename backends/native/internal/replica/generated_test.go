@@ -52,7 +52,7 @@ func buildVersions(t *testing.T) string {
 	source, imports, targets := read("testdata/app/app.go"), "", ""
 	for name, text := range map[string]string{
 		"first":   source,
-		"hasty":   strings.Replace(source, "time.Hour", "time.Millisecond", 1),
+		"hasty":   strings.Replace(source, "time.Hour", "time.Millisecond); j.Cut(0", 1), // changes the past and the future of nap
 		"indexed": strings.Replace(source, "Done int", "Done int //sfc:index", 1),
 		"scaled":  source + "\n//sfc:migrate Job 1\nfunc scale(old struct{ Done int }) (now struct{ Done int }) { now.Done = 100 * old.Done; return now }\n",
 	} {
