@@ -43,12 +43,10 @@ func LoadEach(config packages.Config, folders []string) []*Program {
 	if len(paths) == 0 {
 		return programs
 	}
-	config.ParseFile = ParseFile
-	full, err := list(config, packages.LoadSyntax|packages.NeedModule, paths...)
+	full, exports, err := loadSyntax(config, listed, paths)
 	if err != nil {
 		return programs
 	}
-	exports := map[string]*packages.Package{}
 	for i, root := range roots {
 		own := modulePackages(root)
 		if !slices.ContainsFunc(full, func(p *packages.Package) bool { return len(p.Errors) > 0 && slices.Contains(own, p.PkgPath) }) {

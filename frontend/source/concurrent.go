@@ -4,8 +4,8 @@ package source
 
 import (
 	"fmt"
-	"go/ast"
 	"go/parser"
+	"go/token"
 	"go/types"
 	"io/fs"
 	"maps"
@@ -46,15 +46,21 @@ func Delete(any) {}`
 
 // AddConcurrent declares package concurrent, which has the stand-ins for channels and the like, and returns it. It is not added to l.Packages.
 func (l *Program) AddConcurrent() (*packages.Package, error) {
-	known, err := l.imported("context", "crypto/sha256", "log/slog", "math/rand/v2", "strconv", "time")
+	p, err := l.concurrent()
+	if err == nil {
+		l.Package[p.Types] = p
+		l.declarePackage(p)
+	}
+	return p, err
+}
+
+func (l *Program) loadConcurrent() (*packages.Package, error) {
+	known, err := l.imported(concurrentImports...)
 	if err != nil {
 		return nil, err
 	}
 	check := func(path string, texts map[string]any) (*packages.Package, error) {
-		p := &packages.Package{PkgPath: path, Fset: l.Fset, TypesInfo: &types.Info{
-			Types: map[ast.Expr]types.TypeAndValue{}, Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{}, Implicits: map[ast.Node]types.Object{},
-			Instances: map[*ast.Ident]types.Instance{}, Selections: map[*ast.SelectorExpr]*types.Selection{},
-		}}
+		p := &packages.Package{PkgPath: path, Fset: l.Fset, TypesInfo: newInfo()}
 		for _, name := range slices.Sorted(maps.Keys(texts)) {
 			file, err := parser.ParseFile(l.Fset, name, texts[name], parser.ParseComments|parser.SkipObjectResolution)
 			if err != nil {
@@ -77,12 +83,7 @@ func (l *Program) AddConcurrent() (*packages.Package, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := check(SfcPath+"/concurrent", texts)
-	if err == nil {
-		l.Package[p.Types] = p
-		l.declarePackage(p)
-	}
-	return p, err
+	return check(SfcPath+"/concurrent", texts)
 }
 
 // imported returns packages of the standard library, by their paths. Their types are identical to those that the program has of them.
@@ -104,7 +105,7 @@ func (l *Program) imported(paths ...string) (map[string]*packages.Package, error
 			if err := l.findExports(paths); err != nil {
 				return nil, err
 			}
-			if err := l.complete(l.exports[path], have); err != nil {
+			if err := readExport(l.Fset, l.exports[path], have); err != nil {
 				return nil, err
 			}
 		}
@@ -129,8 +130,8 @@ func (l *Program) findExports(paths []string) error {
 	return err
 }
 
-// complete reads the export data of p into have.
-func (l *Program) complete(p *packages.Package, have map[string]*types.Package) error {
+// readExport reads the export data of p into have.
+func readExport(fset *token.FileSet, p *packages.Package, have map[string]*types.Package) error {
 	f, err := os.Open(p.ExportFile)
 	if err != nil {
 		return fmt.Errorf("export data of package %s: %w", p.PkgPath, err)
@@ -138,7 +139,7 @@ func (l *Program) complete(p *packages.Package, have map[string]*types.Package) 
 	defer func() { _ = f.Close() }()
 	r, err := gcexportdata.NewReader(f) //nolint:staticcheck // go/importer cannot complete the packages that go/packages has made
 	if err == nil {
-		_, err = gcexportdata.Read(r, l.Fset, have, p.PkgPath)
+		_, err = gcexportdata.Read(r, fset, have, p.PkgPath)
 	}
 	return err
 }

@@ -20,6 +20,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"golang.org/x/tools/go/packages"
 
@@ -43,7 +44,8 @@ type Program struct {
 
 	// exports has packages of the standard library with the files of their export data, by import path. Clones and programs that were loaded
 	// together share it, because each run of the go command takes longer than lowering a small program.
-	exports map[string]*packages.Package
+	exports    map[string]*packages.Package
+	concurrent func() (*packages.Package, error) // loads that package once
 
 	Outside []string        // import paths of packages whose functions run outside of the program
 	Clients outside.Methods // methods that do so too
@@ -67,7 +69,7 @@ type Program struct {
 }
 
 // listMode loads the import graph and the names of files.
-const listMode = packages.NeedName | packages.NeedImports | packages.NeedDeps | packages.NeedModule | packages.NeedFiles | packages.NeedEmbedPatterns
+const listMode = packages.NeedName | packages.NeedImports | packages.NeedDeps | packages.NeedModule | packages.NeedFiles | packages.NeedEmbedPatterns | packages.NeedTypesSizes
 
 // List finds the package that pattern names, and all that it imports, but does not read their code. pattern is as for go build; "" means the
 // package in the working directory. config has the working directory. An error is a
@@ -95,8 +97,7 @@ func Load(config packages.Config, root *packages.Package, pure, callees []string
 	}
 	_, retained := withoutRetained(root)
 	paths := append(modulePackages(root, pure...), retained...)
-	config.ParseFile = ParseFile
-	full, err := list(config, packages.LoadSyntax|packages.NeedModule, append(paths, callees...)...)
+	full, exports, err := loadSyntax(config, []*packages.Package{root}, append(paths, callees...))
 	if err != nil {
 		return nil, err
 	}
@@ -107,6 +108,7 @@ func Load(config packages.Config, root *packages.Package, pure, callees []string
 	if err != nil {
 		return nil, err
 	}
+	l.exports = exports
 	for _, p := range full {
 		if slices.Contains(callees, p.PkgPath) {
 			if err := l.declareLibrary(p); err != nil {
@@ -211,6 +213,7 @@ func Arrange(root *packages.Package, full []*packages.Package, pure ...string) (
 	} else if len(l.Main.GoFiles) > 0 {
 		l.root = filepath.Dir(l.Main.GoFiles[0])
 	}
+	l.concurrent = sync.OnceValues(l.loadConcurrent)
 	l.declare()
 	return l, nil
 }

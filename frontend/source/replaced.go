@@ -5,6 +5,7 @@ package source
 
 import (
 	"bytes"
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -143,4 +144,9 @@ func ParseFile(fset *token.FileSet, name string, text []byte) (*ast.File, error)
 type imports map[string]*packages.Package
 
 // Import implements [types.Importer].
-func (i imports) Import(path string) (*types.Package, error) { return i[path].Types, nil }
+func (i imports) Import(path string) (*types.Package, error) {
+	if i[path] == nil {
+		return nil, fmt.Errorf("package %q is not loaded", path)
+	}
+	return i[path].Types, nil
+}
