@@ -23,16 +23,16 @@ type rule struct {
 // The order of the rules does not matter.
 var rules = []rule{
 	{"", nil}, // package sfc
-	{"ir", []string{"internal/textfile", "internal/near"}},
+	{"ir", []string{"internal/textfile", "internal/near", "internal/funcname"}},
 	{"internal/diag", nil},
-	{"frontend", []string{"ir", "internal/diag", "internal/near", "frontend"}},
+	{"frontend", []string{"ir", "internal/diag", "internal/near", "internal/callgraph", "internal/funcname", "frontend"}},
 	{"frontend/library", nil},                     // the steps, each of which knows those before it
 	{"frontend/library/concurrent", []string{""}}, // entity code
 	{"frontend/source", []string{"internal/diag", "frontend/library", "frontend/internal/outside"}},
 	{"frontend/check", []string{"ir", "internal/diag", "internal/near", "frontend/library", "frontend/source", "frontend/alias", "frontend/internal/outside"}},
 	{"frontend/lower", []string{"ir", "internal/diag", "frontend/library", "frontend/source", "frontend/check", "frontend/internal"}},
-	{"frontend/internal", []string{"ir", "internal/golink", "frontend/internal"}},
-	{"frontend/alias", []string{"ir", "frontend/library"}},
+	{"frontend/internal", []string{"ir", "internal/golink", "internal/callgraph", "frontend/internal"}},
+	{"frontend/alias", []string{"ir", "internal/callgraph", "frontend/library"}},
 	{"frontend/plain", []string{"", "internal/diag", "frontend/internal/outside"}},
 	{"runner", []string{"", "runner", "internal/stack", "internal/track", "internal/called", "internal/meter"}},
 	{"runner/execution", []string{"", "runner", "internal/api", "internal/stack", "internal/track", "internal/called", "internal/dump"}},
@@ -48,9 +48,9 @@ var rules = []rule{
 	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/topics", "internal/webhook", "backends/gateway", "backends/internal"}},
 	{"internal", []string{"", "ir", "internal"}},
 	{"internal/called", []string{"", "runner", "internal/track"}},
-	{"internal/dump", []string{"runner", "internal/api", "internal/stack"}},
+	{"internal/dump", []string{"runner", "internal/api", "internal/stack", "internal/funcname"}},
 	{"internal/webhook", []string{"ir", "runner", "internal/textfile"}},
-	{"internal/upgrade", []string{"ir", "runner", "internal/stack"}},
+	{"internal/upgrade", []string{"ir", "runner", "internal/stack", "internal/clone", "internal/funcname"}},
 	{"conformance", []string{"", "ir", "runner", "frontend", "backends", "internal", "conformance"}},
 	{"clients", []string{"internal/api"}},
 	{"examples", []string{"", "examples"}},

@@ -4,6 +4,7 @@ package conformance_test
 
 import (
 	"fmt"
+	"go/token"
 	"maps"
 	"os"
 	"path/filepath"
@@ -35,12 +36,13 @@ const observed = "SF14"
 type trial struct {
 	dir      string // of the module
 	verdicts map[*testCase]verdict
+	stacks   map[token.Position][]string
 	guard    sync.Mutex
 }
 
 // judgeAll returns the verdicts on all cases.
 func judgeAll(t testing.TB, cases []*testCase) map[*testCase]verdict {
-	j := &trial{dir: layOut(t, cases), verdicts: map[*testCase]verdict{}}
+	j := &trial{dir: layOut(t, cases), verdicts: map[*testCase]verdict{}, stacks: map[token.Position][]string{}}
 	packages := map[string][]*testCase{}
 	for _, c := range cases {
 		packages[c.name] = append(packages[c.name], c)
@@ -110,6 +112,9 @@ func (j *trial) compile(name string, cases []*testCase) (*ir.Program, []*testCas
 			return nil, nil, nil
 		}
 		if err == nil {
+			j.guard.Lock()
+			defer j.guard.Unlock()
+			maps.Copy(j.stacks, r.Stacks)
 			return r.Program, cases, nil
 		}
 		refused := map[string]verdict{}
@@ -153,7 +158,7 @@ func (j *trial) run(t testing.TB, packages map[string][]*testCase, variants []va
 		left = append(left, packages[v.name]...)
 	}
 	path, built := filepath.Join(t.TempDir(), "oracle"), make(chan error)
-	go func() { built <- buildOracle(j.dir, path, left) }()
+	go func() { built <- buildOracle(j.dir, path, left, j.stacks) }()
 	g := buildGenerated(t, variants, module.BuildQuickly)
 	require.NoError(t, <-built)
 	for name, why := range g.failed {

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"go/token"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/driver"
+	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/frontend/plain"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/calls"
@@ -49,11 +51,19 @@ func (c *testCase) contains(part string) bool {
 // startOracle builds and starts the oracle with all cases.
 func startOracle(t testing.TB, dir string, cases []*testCase) *process {
 	out := filepath.Join(t.TempDir(), "oracle")
-	require.NoError(t, buildOracle(dir, out, cases))
+	stacks := map[token.Position][]string{}
+	for _, c := range cases {
+		if c.name == "processes/transactions_by_call" { // types do not tell its transactions; its script has the expected results
+			r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./" + c.name})
+			require.NoError(t, err)
+			stacks = r.Stacks
+		}
+	}
+	require.NoError(t, buildOracle(dir, out, cases, stacks))
 	return startProcess(t, out)
 }
 
-func buildOracle(dir, out string, cases []*testCase) error {
+func buildOracle(dir, out string, cases []*testCase, stacks map[token.Position][]string) error {
 	var patterns []string
 	outside := []string{outsidePath}
 	for _, c := range cases {
@@ -62,7 +72,7 @@ func buildOracle(dir, out string, cases []*testCase) error {
 			outside = append(outside, "cases/"+c.name+"/sdk")
 		}
 	}
-	return plain.Build(context.Background(), plain.Options{Dir: dir, Patterns: slices.Compact(patterns), Out: out, Outside: outside})
+	return plain.Build(context.Background(), plain.Options{Dir: dir, Patterns: slices.Compact(patterns), Out: out, Outside: outside, Stacks: stacks})
 }
 
 func runPlain(t testing.TB, oracle *process, c *testCase, functions map[string][]parameter, copies bool) record {

@@ -107,7 +107,8 @@ func tell[T any](l *Log, v T) { l.Add("tell", v) }
 
 func Reset() { go out.Reset(context.Background()) }
 
-var errOdd, errEmpty = errors.New("odd"), errors.New("empty")
+var errOdd = errors.New("odd")
+var errEmpty = errors.New("empty")
 
 func odd(n int) error {
 	if n%%2 == 0 {

@@ -33,7 +33,7 @@ func TestRandomProgramsEqualPlainGo(t *testing.T) {
 }
 
 // TestRandomProcessesEqualPlainGo does the same for programs whose processes wait, and that are upgraded meanwhile. They are fewer, because each has a package
-// of its own: a call of a func value waits if any function of its type in the package does.
+// of its own.
 func TestRandomProcessesEqualPlainGo(t *testing.T) {
 	sample.Slow(t, "it builds a package for each program")
 	testRandom(t, max(10, programCount()/20), 1, 0.8, randomProcesses)

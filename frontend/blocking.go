@@ -5,81 +5,71 @@ package frontend
 import (
 	"go/ast"
 	"go/token"
-	"slices"
 
 	"github.com/stateful-entities/sfc/frontend/internal/blocking"
-	"github.com/stateful-entities/sfc/frontend/lower"
-	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// decideBlocking adds to the plan, and reports whether it has. marked returns the program with marks.
-//
-// It withdraws the findings about assignments under a durable lock, which keeps the other writers out as it does in Go.
-func (f *finisher) decideBlocking(plan *blocking.Plan, marked func() *lower.Result) bool {
-	if len(f.Marks) == 0 || len(ir.Started(f.IR))+len(f.Kept())+len(f.Retained) == 0 {
+// locking is what package blocking has found in the program with marks.
+type locking struct {
+	guarded map[ast.Node]bool // the statements that always run under a durable lock
+	diags   diag.List
+}
+
+// learnModes adds the modes of sends and locks to the plan, and reports whether any is new.
+func (c *compilation) learnModes() bool {
+	c.locking = locking{guarded: map[ast.Node]bool{}}
+	if len(c.Marks) == 0 {
 		return false
 	}
-	probe := &finisher{Program: f.Program, Result: marked(), checked: f.checked}
-	for _, fn := range probe.IR.Funcs {
-		if unmarked := f.IR.Func(fn.Name); unmarked != nil {
-			fn.Atomic = unmarked.Atomic
-		}
-	}
-	r := plan.Decide(probe.IR, probe.Marks)
+	r := c.plan.Blocking.Extend(c.calls, c.Marks, func(fn *ir.Func) ast.Node { return c.declaration(fn.File, fn.At) })
 	for _, m := range r.Methods {
-		f.Waiting[m] = true
+		c.Waiting[m] = true
 	}
-	guarded := map[ast.Node]bool{}
 	for step, is := range r.Guarded {
-		all, seen := guarded[probe.Nodes[step]]
-		guarded[probe.Nodes[step]] = is && (all || !seen)
+		all, seen := c.locking.guarded[c.Nodes[step]]
+		c.locking.guarded[c.Nodes[step]] = is && (all || !seen)
 	}
-	f.Diags = slices.DeleteFunc(f.Diags, func(d *diag.Diagnostic) bool { return f.updates[d] != nil && guarded[f.updates[d]] })
 	for _, found := range r.Findings {
-		if d := probe.blockingDiagnostic(found); d != nil {
-			f.Diags.Add(d)
+		if d := c.blockingDiagnostic(found); d != nil {
+			c.locking.diags.Add(d)
 		}
 	}
 	return r.Changed
 }
 
-// isRefused reports whether the declaration that fn comes from contains an error of the list, or a position that is related to one.
-func isRefused(l *source.Program, fn *ir.Func, list diag.List) bool {
-	for _, f := range l.Funcs {
-		from, to := l.Fset.Position(f.Decl.Pos()), l.Fset.Position(f.Decl.End())
-		inside := func(r diag.Related) bool {
-			return r.Pos.File == from.Filename && from.Line <= r.Pos.Line && r.Pos.Line <= to.Line
-		}
-		if from.Line <= fn.At && fn.At <= to.Line && l.File(f.Decl.Pos()) == fn.File {
-			return slices.ContainsFunc(list, func(d *diag.Diagnostic) bool {
-				return !d.Warning && (inside(diag.Related{Pos: d.Pos}) || slices.ContainsFunc(d.Related, inside))
-			})
+// unmark notes that the modes are final. The program is lowered again if it has steps that only mark a site.
+func (c *compilation) unmark() outcome {
+	marked := c.plan.Marks
+	c.plan.Marks = false
+	for _, site := range c.Marks {
+		if marked && site.Op != blocking.Send {
+			return learned
 		}
 	}
-	return false
+	return next
 }
 
 // positions returns the value of Result.Blocking.
-func (f *finisher) positions(plan *blocking.Plan) map[token.Position]bool {
+func (c *compilation) positions() map[token.Position]bool {
 	all := map[token.Position]bool{}
-	for key, mode := range plan.Modes {
+	for key, mode := range c.plan.Blocking.Modes {
 		if key.Op != blocking.Address {
-			all[f.Fset.Position(key.End)] = mode.Waits
+			all[c.Fset.Position(key.End)] = mode.Waits
 		}
 	}
-	for _, m := range f.Clients {
+	for _, m := range c.Clients {
 		for _, call := range m.Calls {
-			all[f.Fset.Position(ast.Unparen(call.Fun).End())] = true
+			all[c.Fset.Position(ast.Unparen(call.Fun).End())] = true
 		}
 	}
 	return all
 }
 
 // blockingDiagnostic returns the diagnostic for a finding, or nil if it needs none.
-func (f *finisher) blockingDiagnostic(found blocking.Finding) (d *diag.Diagnostic) {
-	at := f.Position(found.At)
+func (c *compilation) blockingDiagnostic(found blocking.Finding) (d *diag.Diagnostic) {
+	at := c.Position(found.At)
 	if found.Op == blocking.Send {
 		d = diag.New("SF1609", at, "a process may run this send as a part of a transaction, which cannot wait: it panics if it would block").AsWarning()
 		if found.Requested {
@@ -93,7 +83,7 @@ func (f *finisher) blockingDiagnostic(found blocking.Finding) (d *diag.Diagnosti
 		return diag.New("SF1609", at, "a process may call %s here, where it cannot wait: it panics if another goroutine is involved", found.Op).
 			WithHelp("call it in a function that neither a request nor a package variable names").AsWarning()
 	}
-	held := f.at(found.Held.Func, found.Held.Step)
+	held := c.at(found.Held.Func, found.Held.Step)
 	if found.Promoted {
 		at = held
 	}

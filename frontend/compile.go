@@ -1,4 +1,4 @@
-// This file compiles a package in three steps: load, check, lower. finish.go completes the program.
+// This file has the entry point. passes.go has the passes that decide what a program means, and finish.go the last ones.
 
 // Package frontend compiles a Go package to the IR, an [ir.Program]. The packages that work with the result do not know the
 // syntax of Go.
@@ -10,6 +10,7 @@
 //   - Package source loads the package, with the packages of its module that it imports.
 //   - Package check refuses programs that break the rules of sfc, as far as the Go source shows it.
 //   - Package lower translates the functions to the IR.
+//   - Package alias finds what pointers and calls may lead to. From that, this package decides what is shared and what waits.
 //   - This package completes and verifies the IR. It refuses what only the whole program in the IR shows, such as places
 //     where it would behave unlike plain Go because calls to other entities copy their arguments.
 //
@@ -17,8 +18,6 @@
 package frontend
 
 import (
-	"cmp"
-	"go/ast"
 	"go/token"
 	"go/types"
 	"slices"
@@ -26,8 +25,6 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
-	"github.com/stateful-entities/sfc/frontend/check"
-	"github.com/stateful-entities/sfc/frontend/internal/blocking"
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/lower"
 	"github.com/stateful-entities/sfc/frontend/source"
@@ -69,7 +66,10 @@ type Result struct {
 	// transaction. The value says whether the operation waits. Otherwise it panics if it would block. It also has the ends of the selectors
 	// of methods that run outside of the program.
 	Blocking map[token.Position]bool
-	work     int // that package alias has done, for tests
+	// Stacks has the ends of the functions and literals. The value is nil for one that never waits. Otherwise it has patterns for its
+	// calling contexts: a line that says "true" if it waits, and then one for each caller with its possible positions, such as "/a.go:7/".
+	Stacks map[token.Position][]string
+	work   int // that package alias has done, for tests
 }
 
 // An Omission is an exported function or method that clients cannot request.
@@ -125,112 +125,30 @@ func (o Options) retained() []string {
 
 // compile compiles the program l. callbacks contains the library calls whose callee is compiled from its source. If there
 // must be more of them, compile adds them, and its results mean nothing.
-func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool) (*Result, error) {
+func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool) (_ *Result, err error) {
 	l.Outside, l.Bounded, l.Waiting, l.Inits = o.Outside, o.Bounded, map[string]bool{}, outside.Inits{}
 	defer l.Clients.Restore()
+	c := &compilation{Program: l, callbacks: callbacks}
+	defer func() {
+		if r := recover(); r != nil {
+			err = further(c.omitted, diag.List{diag.New("SF9001", diag.Position{}, "completing the program: %v", r)}).Err()
+		}
+	}()
 	l.Retain(o.retained())
-	code := &outside.Code{Packages: l.Packages, Outside: l.Outside, Inits: l.Inits, Copies: func(t types.Type) bool { return check.Copies(l, t) }}
 	for _, entry := range o.retained() {
 		if name, ok := strings.CutPrefix(entry, "func "); ok && o.Previous != nil {
-			if m := code.Revive(o.Previous.Func(name)); m != nil {
+			if m := c.outsideCode().Revive(o.Previous.Func(name)); m != nil {
 				l.Retained = append(l.Retained, source.Retained{Obj: l.Clients.Declare(m), Outside: true})
 			}
 		}
 	}
-	// Whether functions wait decides the transactions of processes. So the points-to analysis only has a say in programs that are refused without it.
-	precise := false
-	var modes blocking.Plan
-	var first error // before any retreat
-	for known := len(callbacks); ; {
-		r, err := attempt(o, l, callbacks, &modes, precise)
-		if r != nil || len(callbacks) > known {
-			return r, nil
-		}
-		if err == nil {
-			continue
-		}
-		refused := func(n ast.Node) bool { return hasError(l, n, diag.Of(err)) }
-		if len(o.Outside) > 0 && (l.Inits.Move(code, refused) || l.Clients.Move(code, refused, l.OutsideName)) {
-			first, modes = nil, blocking.Plan{}
-			clear(l.Waiting)
-			continue
-		}
-		if first = cmp.Or(first, err); !modes.Retreat(func(fn *ir.Func) bool { return isRefused(l, fn, diag.Of(err)) }) {
-			if precise || !hasCode(first, "SF1601", "SF1602") {
-				return nil, first
-			}
-			precise, first, modes = true, nil, blocking.Plan{}
-		}
-		clear(l.Waiting)
+	if c.run() && c.report() {
+		c.finish(o.Previous)
 	}
-}
-
-// hasCode reports whether err has a diagnostic with one of the codes.
-func hasCode(err error, codes ...string) bool {
-	return slices.ContainsFunc(diag.Of(err), func(d *diag.Diagnostic) bool { return slices.Contains(codes, d.Code) })
-}
-
-// hasError reports whether an error in the list is in the node n.
-func hasError(l *source.Program, n ast.Node, list diag.List) bool {
-	from, to := l.Fset.Position(n.Pos()), l.Fset.Position(n.End())
-	return slices.ContainsFunc(list, func(d *diag.Diagnostic) bool {
-		at := d.Pos
-		return !d.Warning && at.File == from.Filename && (from.Line < at.Line || from.Line == at.Line && (from.Column <= at.Col || at.Col == 0)) &&
-			(at.Line < to.Line || at.Line == to.Line && at.Col < to.Column)
-	})
-}
-
-// attempt is like compile, but returns neither a result nor an error if it has added to callbacks, modes or l.Waiting.
-func attempt(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool, modes *blocking.Plan, precise bool) (*Result, error) {
-	clients := source.FindSurface(l)
-	checked := check.Check(l, clients)
-	var refused diag.List // by an earlier step, in functions that are then left out
-	if checked.Diags.Refused() {
-		refused, checked.Diags = checked.Diags, nil
+	if err := further(c.omitted, c.Diags).Err(); err != nil {
+		return nil, err
 	}
-	known, waiting := len(callbacks), len(l.Waiting)
-	plan := lower.Plan{Chosen: map[token.Pos]bool{}, Blocking: *modes}
-	for { // each further round has chosen or omitted more
-		var ok bool
-		if plan.Omitted, ok = functionsWith(l, refused); !ok {
-			return nil, refused.Err()
-		}
-		lowered := lower.Planned(l, clients, checked, callbacks, plan)
-		if len(callbacks) > known {
-			return nil, nil
-		}
-		if lowered.Contexts {
-			plan.Contexts = true
-			continue
-		}
-		if lowered.Diags.Refused() {
-			before := len(refused)
-			if refused = further(refused, lowered.Diags); len(refused) == before {
-				return nil, refused.Err()
-			}
-			continue
-		}
-		chosen := len(plan.Chosen)
-		f := &finisher{Program: l, Result: lowered, checked: checked, callbacks: callbacks, chosen: plan.Chosen, precise: precise, updates: map[*diag.Diagnostic]ast.Node{}}
-		if f.finish(o.Previous); len(plan.Chosen) > chosen {
-			continue
-		}
-		marked := func() *lower.Result {
-			plan.Marks = true
-			return lower.Planned(l, clients, checked, callbacks, plan)
-		}
-		if len(l.Waiting) > waiting || f.verified && f.decideBlocking(modes, marked) {
-			return nil, nil
-		}
-		if err := further(refused, f.Diags).Err(); err != nil {
-			return nil, err
-		}
-		if f.verified {
-			f.undone()
-			f.polling()
-		}
-		return &Result{Program: f.IR, Warnings: f.Diags, Omitted: clients.Omitted, Constants: clients.Constants(), Blocking: f.positions(modes), work: f.work}, nil
-	}
+	return &Result{Program: c.IR, Warnings: c.Diags, Omitted: c.surface.Omitted, Constants: c.surface.Constants(), Blocking: c.positions(), Stacks: c.stacks(), work: c.work}, nil
 }
 
 // functionsWith returns the functions that contain the errors in a list, and reports whether all of them are in function bodies.

@@ -13,20 +13,18 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/funcname"
 	"github.com/stateful-entities/sfc/ir"
 )
 
 // checkCopies adds the findings of package alias. Most of them are places where the program would give other answers than
 // plain Go, because calls to other entities copy arguments and results, and because states are stored as copies. If none
 // of the findings refuses the program, checkCopies also adds those of Checker.Confirm.
-func (f *finisher) checkCopies(r *alias.Report) {
-	f.work = r.Work
-	if f.choose(r) {
-		return
-	}
+func (c *compilation) checkCopies() {
+	r := c.memory
 	var l diag.List
 	for _, found := range r.Findings {
-		d := copyDiagnostic(finding{found, f})
+		d := copyDiagnostic(finding{found, c})
 		if found.Unsure {
 			if d.AsWarning(); found.Kind != alias.Parted {
 				d.WithHelp("or, if the other goroutine has finished by then: wait for it with a sync.WaitGroup or an errgroup, which the compiler can follow")
@@ -36,26 +34,26 @@ func (f *finisher) checkCopies(r *alias.Report) {
 			l = append(l, d) // Add would drop all but the first finding about the arguments of a call
 		}
 	}
-	f.Diags = append(f.Diags, l...)
+	c.Diags = append(c.Diags, l...)
 	if l.Refused() {
 		return
 	}
-	f.Diags = append(f.Diags, f.checked.Confirm(r, f.TypeName)...)
+	c.Diags = append(c.Diags, c.confirmed().errors...)
 	for _, found := range r.Grown() {
-		f.refuse("SF1208", f.IR.Func(found.At.Func), found.At.Step, "%s appends to a list, but another part of the state refers to the same memory: whether the two share it afterwards depends on a capacity that Go does not specify", inWords(found.At.Func)).
+		c.refuse("SF1208", c.IR.Func(found.At.Func), found.At.Step, "%s appends to a list, but another part of the state refers to the same memory: whether the two share it afterwards depends on a capacity that Go does not specify", inWords(found.At.Func)).
 			WithHelp("keep the position in the list instead of a pointer or a part of it").
 			WithHelp("or keep pointers in the list: `[]*Player`").AsWarning()
 	}
 	for _, found := range r.Reallocated() {
-		f.refuse("SF1208", f.IR.Func(found.At.Func), found.At.Step, "%s appends to a list while a variable refers to its elements: whether a later write reaches both depends on a capacity that Go does not specify", inWords(found.At.Func)).
-			WithRelated(finding{found, f}.position(found.Write), "an element is written here").
+		c.refuse("SF1208", c.IR.Func(found.At.Func), found.At.Step, "%s appends to a list while a variable refers to its elements: whether a later write reaches both depends on a capacity that Go does not specify", inWords(found.At.Func)).
+			WithRelated(finding{found, c}.position(found.Write), "an element is written here").
 			WithHelp("take the pointer or the slice after the append, or keep the position instead").
 			WithHelp("or choose a capacity that is enough: `make([]T, 0, n)`").AsWarning()
 	}
-	f.IR.Capacities = r.Capacities()
-	for _, found := range r.Stale(func(name string) bool { return f.facts.Func(name).Waits }) {
-		at := finding{found, f}.position
-		f.refuse("SF1607", f.IR.Func(found.At.Func), found.At.Step, "%s is a copy, which the process uses after it has waited, but %s may write to the entity's side meanwhile", found.What, inWords(found.Write.Func)).
+	c.IR.Capacities = r.Capacities()
+	for _, found := range r.Stale(func(name string) bool { return c.calls.Waits(c.IR.Func(name)) }) {
+		at := finding{found, c}.position
+		c.refuse("SF1607", c.IR.Func(found.At.Func), found.At.Step, "%s is a copy, which the process uses after it has waited, but %s may write to the entity's side meanwhile", found.What, inWords(found.Write.Func)).
 			WithRelated(at(found.Other), "the process waits here").
 			WithRelated(at(found.Write), "written here: plain Go shows this to the process, sfc does not").
 			WithHelp("ask the entity again after the wait").
@@ -63,44 +61,23 @@ func (f *finisher) checkCopies(r *alias.Report) {
 	}
 }
 
-// choose adds to the plan what the analysis shows the need for, and reports whether there is any. A go statement whose copies would be noticed
-// becomes a goroutine. A channel, timer or context that is stored, or copied to a process, becomes one that can be copied. So does a channel or timer
-// that is passed to an entity; a context is only read there.
-func (f *finisher) choose(r *alias.Report) bool {
-	known := len(f.chosen)
-	choose := func(step ir.Step) {
-		if pos, ok := f.Choices[step]; ok {
-			f.chosen[pos] = true
-		}
-	}
-	for _, found := range r.Findings {
-		if found.Start {
-			choose(found.At.Step)
-		}
-	}
-	if len(f.chosen) > known { // what these goroutines get is no longer copied
-		return true
-	}
-	for _, step := range r.Escaping(func(t *ir.Type) bool { return t.Name != "sfc.scope" }) {
-		choose(step)
-	}
-	return len(f.chosen) > known
+// confirmed returns what package check could only suspect.
+func (c *compilation) confirmed() *survey {
+	defer func(earlier diag.List) { c.checked.Diags = earlier }(c.checked.Diags)
+	return &survey{errors: c.checked.Confirm(c.memory, c.TypeName), places: c.checked.Unsupported()}
 }
 
 const sentinelHelp = "an error keeps its identity if a package variable holds it, and it is passed and stored as an `error`"
 
-// A finding is a finding of package alias about the program in the finisher.
+// A finding is a finding of package alias about the program in the compilation.
 type finding struct {
 	alias.Finding
-	in *finisher
+	in *compilation
 }
 
 // copyDiagnostic returns the diagnostic for a finding.
 func copyDiagnostic(f finding) *diag.Diagnostic {
 	at := f.at()
-	if strings.Contains(f.What, " SfcSignal.") || strings.Contains(f.What, "SfcTimer") {
-		f.What = "what passes through a channel or timer of an entity"
-	}
 	if f.Start && (f.Kind == alias.Writes || f.Kind == alias.Kept) {
 		return startDiagnostic(f)
 	}
@@ -239,14 +216,11 @@ func inWords(fn string) string {
 	return name
 }
 
-// irNames removes what tells apart the functions that come from one declaration, as in (*Order).run[context].
-var irNames = strings.NewReplacer("[context]", "", "[process]", "", "(*", "", ").", ".")
-
 // declared returns the name of the declared function that fn belongs to, and whether fn is a function literal in it. A part of a
 // function that has become a method, such as User.NewUser$0, belongs to NewUser. A method such as Lot.words$get, which accesses a
 // field for others, is described by that field.
 func declared(fn string) (name string, literal bool) {
-	name, part, _ := strings.Cut(irNames.Replace(fn), "$")
+	name, part, _ := strings.Cut(funcname.Declared(fn), "$")
 	if rest := strings.TrimLeft(part, "0"); rest != part {
 		_, name, _ = strings.Cut(name, ".")
 		return name, rest != ""

@@ -1,5 +1,4 @@
-// This file completes a program after all functions are lowered: it sets ranks and version, derives facts, verifies the
-// program, and refuses what only the finished program shows.
+// This file has the last two passes: one reports what only the IR shows, and one completes the program.
 
 package frontend
 
@@ -10,76 +9,58 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/frontend/check"
-	"github.com/stateful-entities/sfc/frontend/lower"
-	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// A finisher completes a program whose functions are lowered.
-type finisher struct {
-	*source.Program
-	*lower.Result
-	checked   *check.Checker
-	facts     *ir.Facts
-	callbacks map[lower.LibraryCall]bool    // library calls whose callee is compiled from its source
-	chosen    map[token.Pos]bool            // of the plan; if the finisher adds to it, its results mean nothing
-	updates   map[*diag.Diagnostic]ast.Node // the findings of refuseUpdates, with their assignments
-	precise   bool                          // the points-to analysis may show that functions do not wait
-	waiting   map[*ir.Func]bool             // if precise is set: the result of alias.Report.Waiting
-	verified  bool
-	work      int // that package alias has done, as in alias.Report
+// report adds the diagnostics that need the IR, and reports whether the program is accepted. It decides nothing.
+func (c *compilation) report() bool {
+	c.unmarked()
+	errorsOf := func(s *survey) func() { return func() { c.Diags.Add(s.errors...) } }
+	for _, rule := range []func(){errorsOf(c.initialisation()), errorsOf(c.lateAssignments()), errorsOf(c.callable), c.keys, c.migrations} {
+		rule()
+		if c.Diags.Refused() { // later errors might only be consequences
+			return false
+		}
+	}
+	c.waits()
+	c.Diags.Add(c.storable.errors...)
+	c.checkCopies()
+	c.Diags.Add(c.locking.diags...)
+	if c.Diags.Refused() || len(c.omitted) > 0 {
+		return false
+	}
+	c.undone()
+	c.polling()
+	return true
 }
 
-// finish completes the program and checks it. previous is the previous version of the program, or nil.
-func (f *finisher) finish(previous *ir.Program) {
-	defer func() {
-		if r := recover(); r != nil {
-			f.Diags.Add(diag.New("SF9001", diag.Position{}, "completing the program: %v", r))
-		}
-	}()
-	if len(f.IR.Funcs) == 0 {
-		f.Diags.Add(diag.New("SF0004", f.Position(f.Main.Syntax[0].Name), "nothing in package %s can be requested", f.Main.Types.Name()).
-			WithHelp("export a function, or mark a struct type with //sfc:entity"))
-		return
+// finish records the transactions in the IR, and completes and verifies it. previous is the previous version of the program, or nil.
+func (c *compilation) finish(previous *ir.Program) {
+	c.noteSources()
+	known := len(c.IR.Funcs)
+	for _, e := range c.calls.Record() {
+		c.warnOfLost(e)
 	}
-	f.unmarked()
-	ir.WrapOutsideStarts(f.IR)
-	ir.AddMigrators(f.IR)
-	ir.Normalize(f.IR)
-	f.rank(previous)
-	defer f.version(previous) // checkCopies adds to the meaning
-	f.facts = ir.Complete(f.IR)
-	f.noteWaitingMethods()
-	for _, check := range []func(){f.initialisation, f.lateAssignments, f.handedOver, f.keys, f.migrations, f.verify} {
-		known := len(f.callbacks)
-		if check(); f.Diags.Refused() || len(f.callbacks) > known {
-			return
-		}
+	if len(c.IR.Funcs) > known {
+		ir.Complete(c.IR)
 	}
-	f.verified = true
-	r := alias.Check(f.IR, f.PlainHost)
-	if f.precise {
-		f.markAtomic(r)
-	}
-	f.noteSources()
-	f.waits()
-	f.later()
-	f.checkCopies(r)
+	c.rank(previous)
+	c.verify()
+	c.version(previous)
 }
 
 // entityCall returns a step that reaches another entity, in the function from or in one that it may call, and the function with that step.
 // The function from must reach one.
-func (f *finisher) entityCall(from *ir.Func) (*ir.Func, ir.Step) {
+func (c *compilation) entityCall(from *ir.Func) (*ir.Func, ir.Step) {
 	called := []*ir.Func{from}
 	for n := 0; n < len(called); n++ {
-		scope := ir.NewScope(f.IR, called[n])
-		for _, s := range f.facts.Func(called[n].Name).Splits {
+		scope := ir.NewScope(c.IR, called[n])
+		for _, s := range c.facts.Func(called[n].Name).Splits {
 			var next []*ir.Func
 			if s.Index < len(s.Block.Do) {
-				next = slices.DeleteFunc(f.facts.Callees(scope, s.Block.Do[s.Index]), func(to *ir.Func) bool { return !f.facts.Func(to.Name).Suspends })
+				next = slices.DeleteFunc(c.facts.Callees(scope, s.Block.Do[s.Index]), func(to *ir.Func) bool { return !c.facts.Func(to.Name).Suspends })
 			}
 			if len(next) == 0 {
 				return called[n], splitStep(s)
@@ -96,91 +77,102 @@ func (f *finisher) entityCall(from *ir.Func) (*ir.Func, ir.Step) {
 
 // keys refuses Key methods that package check cannot judge: those that read fields of another entity, or that may write through a pointer, slice
 // or map.
-func (f *finisher) keys() {
-	for _, e := range f.IR.Entities {
-		key := f.IR.Func(e.Key)
-		switch facts := f.facts.Func(e.Key); {
+func (c *compilation) keys() {
+	for _, e := range c.IR.Entities {
+		key := c.IR.Func(e.Key)
+		switch facts := c.facts.Func(e.Key); {
 		case facts.Suspends:
-			fn, step := f.entityCall(key)
-			f.Diags.Add(check.KeyDoes(f.at(fn, step), inWords(fn.Name), "reaches another entity").
+			fn, step := c.entityCall(key)
+			c.Diags.Add(check.KeyDoes(c.at(fn, step), inWords(fn.Name), "reaches another entity").
 				WithHelp("or use the key of the other entity, which a pointer to its type knows: `other.Key()`"))
 		case facts.Effects == ir.Writes:
-			f.Diags.Add(check.KeyDoes(f.at(key, nil), inWords(key.Name), "may write to what the entity holds"))
+			c.Diags.Add(check.KeyDoes(c.at(key, nil), inWords(key.Name), "may write to what the entity holds"))
 		}
 	}
 }
 
 // verify checks that the program follows the rules of the IR. If it does not, the compiler has a defect.
-func (f *finisher) verify() {
-	if err := ir.Verify(f.IR); err != nil {
+func (c *compilation) verify() {
+	if err := ir.Verify(c.IR); err != nil {
 		for p := range strings.SplitSeq(err.Error(), "\n") {
-			f.Diags.Add(diag.New("SF9001", diag.Position{}, "the compiler made a program that breaks a rule: %s", p))
+			c.Diags.Add(diag.New("SF9001", diag.Position{}, "the compiler made a program that breaks a rule: %s", p))
 		}
 	}
 }
 
 // refuse reports a finding at a step of a function, or at its declaration if the step is nil.
-func (f *finisher) refuse(code string, fn *ir.Func, s ir.Step, format string, args ...any) *diag.Diagnostic {
-	d := diag.New(code, f.at(fn, s), format, args...)
-	f.Diags.Add(d)
+func (c *compilation) refuse(code string, fn *ir.Func, s ir.Step, format string, args ...any) *diag.Diagnostic {
+	d := diag.New(code, c.at(fn, s), format, args...)
+	c.Diags.Add(d)
 	return d
 }
 
 // at returns the position of a step of a function, or of its declaration if the step is nil.
-func (f *finisher) at(fn *ir.Func, s ir.Step) diag.Position {
-	n, line := f.Nodes[fn], fn.At
+func (c *compilation) at(fn *ir.Func, s ir.Step) diag.Position {
+	n, line := c.node(fn, s)
+	switch file := c.file(fn.File); {
+	case n != nil:
+		return c.Position(n)
+	case file != nil:
+		return diag.Position{File: c.Fset.Position(file.Pos()).Filename, Line: line}
+	}
+	return diag.Position{File: fn.File, Line: line}
+}
+
+// pos is like at, in another form.
+func (c *compilation) pos(fn *ir.Func, s ir.Step) token.Pos {
+	if n, _ := c.node(fn, s); n != nil {
+		return n.Pos()
+	}
+	return token.NoPos
+}
+
+// node returns the source for at, or nil. For what the compiler has added, that is the first statement on its line, or the first part of one.
+func (c *compilation) node(fn *ir.Func, s ir.Step) (found ast.Node, line int) {
+	found, line = c.Nodes[fn], fn.At
 	if s != nil {
-		n, line = f.Nodes[s], ir.Line(s)
+		found, line = c.Nodes[s], ir.Line(s)
 	}
-	if n != nil {
-		return f.Position(n)
-	}
-	return f.line(fn.File, line) // the compiler has added it
-}
-
-// line returns the position of what begins on a line of a file that the IR names: of the first statement, or of the first part of one.
-func (f *finisher) line(file string, line int) diag.Position {
-	at := diag.Position{File: f.source(file), Line: line}
-	for _, p := range f.Packages {
-		for _, syntax := range p.Syntax {
-			if f.File(syntax.Pos()) != file {
-				continue
-			}
-			ast.Inspect(syntax, func(n ast.Node) bool {
-				if n == nil || at.Col > 0 || f.Fset.Position(n.End()).Line < line {
-					return false
-				}
-				from, to := f.Fset.Position(n.Pos()), f.Fset.Position(n.End())
-				if _, isFile := n.(*ast.File); isFile || from.Line != line {
-					return true
-				}
-				if at.Col = from.Column; to.Line == line {
-					at.EndCol = to.Column
-				}
-				return false
-			})
-			return at
-		}
-	}
-	return at
-}
-
-// source returns the absolute name of a file that the IR names.
-func (f *finisher) source(name string) string {
-	for _, p := range f.Packages {
-		for _, file := range p.Syntax {
-			if f.File(file.Pos()) == name {
-				return f.Fset.Position(file.Pos()).Filename
+	if d := c.declaration(fn.File, line); found == nil && d != nil {
+		for n := range ast.Preorder(d) {
+			if c.Line(n.Pos()) == line {
+				return n, line
 			}
 		}
 	}
-	return name
+	return found, line
+}
+
+// declaration returns the declaration at a line of a file that the IR names, or nil.
+func (c *compilation) declaration(name string, line int) ast.Node {
+	file := c.file(name)
+	if file == nil {
+		return nil
+	}
+	i, _ := slices.BinarySearchFunc(file.Decls, line, func(d ast.Decl, line int) int { return c.Line(d.End()) - line })
+	if i == len(file.Decls) {
+		return nil
+	}
+	return file.Decls[i]
+}
+
+// file returns a file that the IR names, or nil.
+func (c *compilation) file(name string) *ast.File {
+	if c.files == nil {
+		c.files = map[string]*ast.File{}
+		for _, p := range slices.Backward(c.Packages) {
+			for _, file := range p.Syntax {
+				c.files[c.File(file.Pos())] = file
+			}
+		}
+	}
+	return c.files[name]
 }
 
 // rank sets the rank of each entity type, its place in the lock order. Types of the previous program keep their ranks.
 // New types follow, callers before callees unless they call each other.
-func (f *finisher) rank(previous *ir.Program) {
-	ranks := ir.Ranks(f.IR)
+func (c *compilation) rank(previous *ir.Program) {
+	ranks := c.facts.Ranks
 	old := map[string]int{}
 	next := 0
 	if previous != nil {
@@ -190,7 +182,7 @@ func (f *finisher) rank(previous *ir.Program) {
 		}
 	}
 	var fresh []*ir.Entity
-	for _, e := range f.IR.Entities {
+	for _, e := range c.IR.Entities {
 		if r, ok := old[e.Name]; ok {
 			e.Rank = r
 		} else {
@@ -207,12 +199,12 @@ func (f *finisher) rank(previous *ir.Program) {
 
 // version sets the version number of the program: that of the previous program if both have the same meaning, else the next
 // one.
-func (f *finisher) version(previous *ir.Program) {
+func (c *compilation) version(previous *ir.Program) {
 	if previous == nil {
 		return
 	}
-	f.IR.Version = previous.Version
-	if ir.Hash(f.IR) != ir.Hash(previous) {
-		f.IR.Version++
+	c.IR.Version = previous.Version
+	if ir.Hash(c.IR) != ir.Hash(previous) {
+		c.IR.Version++
 	}
 }

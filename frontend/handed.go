@@ -20,16 +20,17 @@ import (
 
 // handedOver refuses functions and methods that reach another entity, if the library may call them. These are func
 // arguments of library calls, and methods of values that are converted to interfaces.
-func (f *finisher) handedOver() {
-	h := &handOver{finisher: f, seen: map[string]bool{}}
-	for _, fn := range f.IR.Funcs {
+func (c *compilation) handedOver() *survey {
+	h := &handOver{survey: &survey{compilation: c}, seen: map[string]bool{}}
+	for _, fn := range c.IR.Funcs {
 		h.function(fn)
 	}
+	return h.survey
 }
 
 // handOver is the state of handedOver.
 type handOver struct {
-	*finisher
+	*survey
 	seen map[string]bool // what has been checked: methods, and types for one use
 }
 

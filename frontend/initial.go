@@ -13,30 +13,33 @@ import (
 
 // initialisation refuses a program that may create or call an entity before the first request, in a function or a func value that its
 // initialisation calls. A call in an initialiser itself has been refused when it was lowered.
-func (f *finisher) initialisation() {
-	if f.IR.Init == "" || !f.IR.Func(f.IR.Init).Suspends {
-		return
+func (c *compilation) initialisation() *survey {
+	s := &survey{compilation: c}
+	if c.IR.Init == "" || !c.IR.Func(c.IR.Init).Suspends {
+		return s
 	}
-	init := f.IR.Func(f.IR.Init)
-	first := splitStep(f.facts.Func(init.Name).Splits[0])
-	at, who := f.at(init, first), "initialisation"
-	if v := f.initialised(f.Nodes[first]); v != nil {
-		at, who = f.Position(source.Place(v)), "the initialiser of "+v.Name()
+	init := c.IR.Func(c.IR.Init)
+	first := splitStep(c.facts.Func(init.Name).Splits[0])
+	s.places = append(s.places, c.pos(init, first))
+	at, who := c.at(init, first), "initialisation"
+	if v := c.initialised(c.Nodes[first]); v != nil {
+		at, who = c.Position(source.Place(v)), "the initialiser of "+v.Name()
 	}
-	fn, step := f.entityCall(init)
+	fn, step := c.entityCall(init)
 	if _, creates := step.(*ir.Create); creates {
-		f.Diags.Add(diag.New("SF1511", at, "%s creates an entity of type %s, but there are none before the first request", who, fn.Creates).
-			WithHelp("create it in a function that is requested, and name it where it is needed: `sfc.Get[%s](%s)`", fn.Creates, onlyLiteral(f.Nodes[first])))
-		return
+		s.errors.Add(diag.New("SF1511", at, "%s creates an entity of type %s, but there are none before the first request", who, fn.Creates).
+			WithHelp("create it in a function that is requested, and name it where it is needed: `sfc.Get[%s](%s)`", fn.Creates, onlyLiteral(c.Nodes[first])))
+		return s
 	}
-	f.Diags.Add(diag.New("SF1511", at, "%s may call an entity, but there are none before the first request", who).
-		WithRelated(f.at(fn, step), "this is the call").
+	s.errors.Add(diag.New("SF1511", at, "%s may call an entity, but there are none before the first request", who).
+		WithRelated(c.at(fn, step), "this is the call").
 		WithHelp("call it in a method or function that is requested"))
+	return s
 }
 
 // initialised returns the package variable whose initialiser contains n, or nil.
-func (f *finisher) initialised(n ast.Node) *types.Var {
-	for _, p := range f.Packages {
+func (c *compilation) initialised(n ast.Node) *types.Var {
+	for _, p := range c.Packages {
 		for _, i := range p.TypesInfo.InitOrder {
 			if n != nil && i.Rhs.Pos() <= n.Pos() && n.End() <= i.Rhs.End() {
 				return i.Lhs[0]
@@ -58,16 +61,18 @@ func onlyLiteral(call ast.Node) string {
 
 // lateAssignments refuses a function that the initialisation uses, that assigns a package variable, and that a request may call later, through
 // a func value.
-func (f *finisher) lateAssignments() {
-	late := f.facts.LateAssignments(f.IR)
-	for _, fn := range f.IR.Funcs {
+func (c *compilation) lateAssignments() *survey {
+	s := &survey{compilation: c}
+	late := c.facts.LateAssignments(c.IR)
+	for _, fn := range c.IR.Funcs {
 		for _, b := range fn.Blocks {
 			for _, step := range b.Do {
 				if set, ok := step.(*ir.Set); ok && late[set] != "" {
-					f.refuse("SF1204", fn, set, "package variable %s is written after initialisation, if a request calls %s", late[set], inWords(fn.Name)).
+					s.refuse("SF1204", fn, set, "package variable %s is written after initialisation, if a request calls %s", late[set], inWords(fn.Name)).
 						WithHelp("keep it in the state of an entity")
 				}
 			}
 		}
 	}
+	return s
 }

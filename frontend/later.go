@@ -10,18 +10,19 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// later refuses programs that would have to store a library value that cannot be stored.
-func (f *finisher) later() {
-	l := &laterCheck{finisher: f}
+// unstorable refuses programs that would have to store a library value that cannot be stored.
+func (c *compilation) unstorable() *survey {
+	l := &laterCheck{survey: &survey{compilation: c}}
 	l.findHeld()
-	for _, e := range f.IR.Entities {
+	for _, e := range c.IR.Entities {
 		l.state(e)
 	}
-	for _, fn := range f.IR.Funcs {
+	for _, fn := range c.IR.Funcs {
 		if l.facts.Func(fn.Name).Suspends {
 			l.frame(fn)
 		}
 	}
+	return l.survey
 }
 
 // A spot is a step of a function.
@@ -30,9 +31,9 @@ type spot struct {
 	step ir.Step
 }
 
-// laterCheck is the state of the method later.
+// laterCheck is the state of the method unstorable.
 type laterCheck struct {
-	*finisher
+	*survey
 	held map[string]held // interface types that may hold library values that cannot be stored
 }
 

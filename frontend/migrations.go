@@ -11,34 +11,34 @@ import (
 
 // migrations checks the migrations of all entity types. A state may be migrated many times before it is stored again, also by queries. So the result
 // must depend on the state alone.
-func (f *finisher) migrations() {
+func (c *compilation) migrations() {
 	const help = "a migration only computes new fields from old ones: do the rest in a method, and call that for all entities with `sfc backfill`"
-	for _, e := range f.IR.Entities {
-		for _, m := range ir.Migrations(f.IR, e) {
+	for _, e := range c.IR.Entities {
+		for _, m := range ir.Migrations(c.IR, e) {
 			name := m.Func.Name
-			fn, step := f.facts.Impure(f.IR, m.Func)
+			fn, step := c.facts.Impure(c.IR, m.Func)
 			switch _, starts := step.(*ir.Start); {
-			case f.facts.Func(name).Suspends:
-				fn, step = f.entityCall(m.Func)
+			case c.facts.Func(name).Suspends:
+				fn, step = c.entityCall(m.Func)
 				if fn.Outside != "" || fn.File == "" {
 					fn, step = m.Func, nil
 				}
-				f.refuse("SF1124", fn, step, "migration %s reaches another entity, or waits", name).WithHelp(help)
+				c.refuse("SF1124", fn, step, "migration %s reaches another entity, or waits", name).WithHelp(help)
 			case starts:
-				f.refuse("SF1124", fn, step, "migration %s starts a process", name).WithHelp(help)
+				c.refuse("SF1124", fn, step, "migration %s starts a process", name).WithHelp(help)
 			case fn != nil:
-				f.refuse("SF1124", fn, step, "migration %s uses the time, the caller or random numbers", name).WithHelp(help)
+				c.refuse("SF1124", fn, step, "migration %s uses the time, the caller or random numbers", name).WithHelp(help)
 			}
 			for _, fd := range slices.Concat(m.Reads, m.Sets) {
-				if ir.FindType(f.IR, fd.Type, true, isStandIn) != nil {
-					f.refuse("SF1123", m.Func, nil, "field %s of migration %s holds a channel, timer or context, which cannot be migrated", fd.Name, name).
+				if ir.FindType(c.IR, fd.Type, true, isStandIn) != nil {
+					c.refuse("SF1123", m.Func, nil, "field %s of migration %s holds a channel, timer or context, which cannot be migrated", fd.Name, name).
 						WithHelp("keep those in fields of their own, which the migration does not name")
 					break
 				}
 			}
 		}
-		if fn, fault, help := ir.MigrationFault(f.IR, e); fn != nil {
-			f.refuse("SF1123", fn, nil, "migration %s %s", fn.Name, fault).WithHelp("%s", help)
+		if fn, fault, help := ir.MigrationFault(c.IR, e); fn != nil {
+			c.refuse("SF1123", fn, nil, "migration %s %s", fn.Name, fault).WithHelp("%s", help)
 		}
 	}
 }

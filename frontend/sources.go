@@ -12,15 +12,15 @@ import (
 )
 
 // noteSources sets the field Source of the calls in which a goroutine can wait.
-func (f *finisher) noteSources() {
+func (c *compilation) noteSources() {
 	waits := map[string]bool{}
-	for _, fn := range f.IR.Funcs {
-		waits[fn.Name] = f.facts.Func(fn.Name).Waits && (fn.File == "" || fn.Outside != "") && fn.Name != "sfc.Go" && fn.Name != "sfc.BeginCall"
+	for _, fn := range c.IR.Funcs {
+		waits[fn.Name] = c.facts.Func(fn.Name).Waits && (fn.File == "" || fn.Outside != "") && fn.Name != "sfc.Go" && fn.Name != "sfc.BeginCall"
 	}
-	for _, fn := range f.IR.Funcs {
+	for _, fn := range c.IR.Funcs {
 		for step := range fn.Steps() {
 			if call, ok := step.(*ir.Call); ok && waits[call.Func] {
-				call.Source = sourceOf(f.Nodes[step])
+				call.Source = sourceOf(c.Nodes[step])
 			}
 		}
 	}

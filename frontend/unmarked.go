@@ -11,20 +11,20 @@ import (
 
 // unmarked warns of a type with a key that is no entity, if the program has no entities at all, or if a method of an entity takes a pointer to it and
 // a function makes such pointers.
-func (f *finisher) unmarked() {
-	if len(f.Entities) == 0 {
-		for _, name := range f.Main.Types.Scope().Names() {
-			if t, ok := f.Main.Types.Scope().Lookup(name).(*types.TypeName); ok && f.warnUnmarked(t, "nothing in package "+f.Main.Types.Name()+" is stored") {
+func (c *compilation) unmarked() {
+	if len(c.Entities) == 0 {
+		for _, name := range c.Main.Types.Scope().Names() {
+			if t, ok := c.Main.Types.Scope().Lookup(name).(*types.TypeName); ok && c.warnUnmarked(t, "nothing in package "+c.Main.Types.Name()+" is stored") {
 				return
 			}
 		}
 		return
 	}
-	for _, e := range f.SortedEntities() {
+	for _, e := range c.SortedEntities() {
 		for m := range e.Obj.Type().(*types.Named).Methods() {
 			for v := range m.Signature().Params().Variables() {
-				if t, ok := source.Deref(v.Type()).(*types.Named); ok && source.IsPtr(v.Type()) && f.Package[t.Obj().Pkg()] != nil && made(t.Obj()) {
-					f.warnUnmarked(t.Obj(), e.Name+"."+m.Name()+" gets a value that nothing stores")
+				if t, ok := source.Deref(v.Type()).(*types.Named); ok && source.IsPtr(v.Type()) && c.Package[t.Obj().Pkg()] != nil && made(t.Obj()) {
+					c.warnUnmarked(t.Obj(), e.Name+"."+m.Name()+" gets a value that nothing stores")
 				}
 			}
 		}
@@ -32,13 +32,13 @@ func (f *finisher) unmarked() {
 }
 
 // warnUnmarked warns of t if it has a method that can be the key of an entity, and is none. It reports whether that is so.
-func (f *finisher) warnUnmarked(t *types.TypeName, so string) bool {
+func (c *compilation) warnUnmarked(t *types.TypeName, so string) bool {
 	m, path, _ := types.LookupFieldOrMethod(types.NewPointer(t.Type()), true, t.Pkg(), "Key")
 	key, ok := m.(*types.Func)
-	if !ok || len(path) > 1 || f.Entities[t] != nil || key.Signature().Params().Len() > 0 || key.Signature().Results().Len() != 1 {
+	if !ok || len(path) > 1 || c.Entities[t] != nil || key.Signature().Params().Len() > 0 || key.Signature().Results().Len() != 1 {
 		return false
 	}
-	f.Diags.Add(diag.New("SF1121", f.Position(source.Place(key)), "%s has a key, but is no entity: %s", t.Name(), so).AsWarning())
+	c.Diags.Add(diag.New("SF1121", c.Position(source.Place(key)), "%s has a key, but is no entity: %s", t.Name(), so).AsWarning())
 	return true
 }
 

@@ -4,109 +4,69 @@ package frontend
 
 import (
 	"fmt"
+	"go/ast"
+	"go/types"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/stateful-entities/sfc/frontend/alias"
-	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
 
 // waits refuses functions that clients can request, and methods of entities, if they may wait: a request that waits would hold all
 // entities that it has touched. It also refuses processes that wait, and read and then change a field of an entity.
-func (f *finisher) waits() {
-	if !slices.ContainsFunc(f.IR.Funcs, func(fn *ir.Func) bool { return fn.Outside != "" }) {
-		return
+func (c *compilation) waits() {
+	for _, fn := range c.waitingFuncs() {
+		if callgraph.IsTransaction(fn) {
+			c.refuseWaiting(fn)
+			continue
+		}
+		for _, in := range c.lostUpdates(fn) {
+			field, _ := accessed(in)
+			c.refuse("SF1602", fn, in, "%s waits, and may change the field %s: that would be a transaction of its own, apart from the reads before it", inWords(fn.Name), field).
+				WithHelp("make the change in a method that the process calls")
+		}
 	}
+}
+
+// waitingFuncs returns the functions of the program that wait in some context, without closures.
+func (c *compilation) waitingFuncs() []*ir.Func {
 	closures := map[string]bool{}
-	for _, fn := range f.IR.Funcs {
+	for _, fn := range c.IR.Funcs {
 		for step := range fn.Steps() {
-			if c, ok := step.(*ir.Closure); ok {
-				closures[c.Func] = true
+			if x, ok := step.(*ir.Closure); ok {
+				closures[x.Func] = true
 			}
 		}
 	}
-	for _, fn := range f.IR.Funcs {
-		if !f.facts.Func(fn.Name).Waits || fn.Outside != "" || closures[fn.Name] {
-			continue
-		}
-		if isTransaction(fn) {
-			f.refuseWaiting(fn)
-			continue
-		}
-		f.refuseUpdates(fn)
-	}
+	return slices.DeleteFunc(slices.Clone(c.IR.Funcs), func(fn *ir.Func) bool { return !c.calls.Waits(fn) || fn.Outside != "" || closures[fn.Name] })
 }
 
-// markAtomic marks the functions that waits would refuse, although the points-to analysis shows that they do not wait. All others stay as they
-// are, since a mark changes the transactions of the processes that call them.
-func (f *finisher) markAtomic(r *alias.Report) {
-	f.waiting = r.Waiting()
-	for _, fn := range f.IR.Funcs {
-		if waits, reached := f.waiting[fn]; reached && !waits && fn.File != "" && len(fn.Captures) == 0 && f.facts.Func(fn.Name).Waits {
-			fn.Atomic = isTransaction(fn) || len(f.lostUpdates(fn)) > 0
+// learnWaitingMethods adds to c.Waiting the methods that were lowered as transactions, but wait, and reports whether there are new ones. They run
+// in their process if they can. For one that is never called, its types decide.
+func (c *compilation) learnWaitingMethods() bool {
+	known, reached, declared := len(c.Waiting), c.checked.Functions(), map[ast.Node]*types.Func{}
+	for m, d := range c.Funcs {
+		declared[d.Decl], declared[d.Decl.Name] = m, m
+	}
+	for _, fn := range c.IR.Funcs {
+		m := declared[c.Nodes[fn]]
+		if fn.Self != "" && m != nil && (c.calls.Waits(fn) || !reached[m] && c.facts.Func(fn.Name).WaitsByType) {
+			c.Waiting[m.FullName()] = true
 		}
 	}
-	f.facts = ir.Complete(f.IR)
+	return len(c.Waiting) > known
 }
 
-// isTransaction reports whether fn must not wait, unless it is a closure.
-func isTransaction(fn *ir.Func) bool { return fn.Exported || fn.Self != "" || fn.Creates != "" }
-
-// noteWaitingMethods adds to f.Waiting the methods that were lowered as transactions, but wait and can run in their process instead, or are never called.
-func (f *finisher) noteWaitingMethods() {
-	for _, fn := range f.IR.Funcs {
-		at := f.Nodes[fn]
-		if fn.Self == "" || at == nil || f.Waiting == nil || !f.facts.Func(fn.Name).WaitsByType {
-			continue
-		}
-		for m, d := range f.Funcs {
-			if d.Decl.Pos() <= at.Pos() && at.Pos() <= d.Decl.Name.Pos() && (f.checked.NamesWaiting(m) || !f.checked.Functions()[m]) {
-				f.Waiting[m.FullName()] = true
-			}
-		}
+// warnOfLost warns of a call that does not wait, but cannot be a transaction.
+func (c *compilation) warnOfLost(e *callgraph.Edge) {
+	fn, step := e.From.Func, e.Step
+	if fn.File == "" {
+		fn, step = e.To.Func, nil
 	}
-}
-
-// fieldAccess matches the name of a method that package lower makes for an access to a field: the field, and the kind of access.
-var fieldAccess = regexp.MustCompile(`^([^.$]+\.[\pL\pN_]*)[^$]*\$(get|address|set|entry|delete|)`)
-
-// refuseUpdates refuses the assignments that fn, which waits, makes to fields of entities that it has read. Operations that the entity
-// performs on the field's current value, such as += and append, lose no change of another request, and are accepted.
-func (f *finisher) refuseUpdates(fn *ir.Func) {
-	for step := range fn.Steps() {
-		_, invokes := step.(*ir.Invoke)
-		if pos, isOperation := f.Choices[step]; invokes && isOperation {
-			f.chosen[pos] = true
-		}
-	}
-	for _, in := range f.lostUpdates(fn) {
-		d := f.refuse("SF1602", fn, in, "%s waits, and may change the field %s: that would be a transaction of its own, apart from the reads before it", inWords(fn.Name), fieldAccess.FindStringSubmatch(in.Method)[1]).
-			WithHelp("make the change in a method that the process calls")
-		f.updates[d] = f.Nodes[in]
-	}
-}
-
-// lostUpdates returns the assignments that refuseUpdates refuses.
-func (f *finisher) lostUpdates(fn *ir.Func) (list []*ir.Invoke) {
-	read := map[string]bool{}
-	for step := range fn.Steps() {
-		in, ok := step.(*ir.Invoke)
-		if !ok {
-			continue
-		}
-		_, isOperation := f.Choices[in]
-		switch m := fieldAccess.FindStringSubmatch(in.Method); {
-		case isOperation || m == nil || m[2] == "":
-		case m[2] == "get" || m[2] == "address":
-			read[m[1]] = true
-		case read[m[1]]:
-			list = append(list, in)
-		}
-	}
-	return list
+	c.refuse("SF1611", fn, step, "%s is no transaction here, also for callers that give it nothing that waits: they share this call with one that does", inWords(e.To.Func.Name)).
+		AsWarning().WithHelp("call the function around it by its name, and not through an interface or a func value")
 }
 
 // waitIn returns a verb phrase for a call to a function that waits by itself: one outside, or one of package concurrent.
@@ -123,76 +83,49 @@ func waitIn(fn *ir.Func) string {
 	return "calls " + name
 }
 
-// refuseWaiting reports that fn waits, with the calls that lead to the function for which it does.
-func (f *finisher) refuseWaiting(fn *ir.Func) {
-	root, text := fn, inWords(fn.Name)
-	var related []func(*diag.Diagnostic)
-	byValue := false
-	for seen := []*ir.Func{fn}; ; seen = append(seen, fn) {
-		next, call := f.waitingCall(fn, seen)
-		if next == nil {
-			return // it waits only by calling itself
-		}
-		if _, ok := call.(*ir.CallFunc); ok {
-			byValue = true
-		}
-		if next.Outside != "" || next.File == "" {
-			d := f.refuse("SF1601", fn, call, "%s %s: a request that waits holds everything that it has touched", text, waitIn(next)).
-				WithHelp("start a process that waits: `go f(x)`, where clients cannot request f").
-				WithHelp("or make the call later: `time.AfterFunc(d, f)`")
-			if root.Exported && root.Creates == "" {
-				d.WithHelp("or let clients wait for its result: with `//sfc:process` above %s, a request starts it as a process, and it is no transaction", root.Name)
-			}
-			if root.Exported && root.Self == "" {
-				d.WithHelp("or, if only processes call %s: give it a name that begins with a lower-case letter, so that clients cannot request it", root.Name)
-			}
-			if byValue {
-				d.WithHelp("or, if another function is meant: keep the functions that wait in other variables, lists and maps than those that requests call")
-			}
-			for _, add := range related {
-				add(d)
-			}
-			return
-		}
-		at := f.at(fn, call)
-		text += fmt.Sprintf(" calls %s (%s:%d), which", inWords(next.Name), path.Base(fn.File), ir.Line(call))
-		said := inWords(fn.Name) + " calls " + inWords(next.Name)
-		related = append(related, func(d *diag.Diagnostic) { d.WithRelated(at, "%s", said) })
-		fn = next
+// refuseWaiting reports that root waits, with the calls that lead to the function for which it does.
+func (c *compilation) refuseWaiting(root *ir.Func) {
+	way := wayToWait(c.calls.Of(root), map[*callgraph.Node]bool{})
+	if len(way) == 0 {
+		c.refuse("SF1601", root, nil, "%s may wait: a request that waits holds everything that it has touched", inWords(root.Name))
+		return
+	}
+	text, last := inWords(root.Name), way[len(way)-1]
+	for _, e := range way[:len(way)-1] {
+		text += fmt.Sprintf(" calls %s (%s:%d), which", inWords(e.To.Func.Name), path.Base(e.From.Func.File), ir.Line(e.Step))
+	}
+	d := c.refuse("SF1601", last.From.Func, last.Step, "%s %s: a request that waits holds everything that it has touched", text, waitIn(last.To.Func)).
+		WithHelp("start a process that waits: `go f(x)`, where clients cannot request f").
+		WithHelp("or make the call later: `time.AfterFunc(d, f)`")
+	if root.Exported && root.Creates == "" {
+		d.WithHelp("or let clients wait for its result: with `//sfc:process` above %s, a request starts it as a process, and it is no transaction", root.Name)
+	}
+	if root.Exported && root.Self == "" {
+		d.WithHelp("or, if only processes call %s: give it a name that begins with a lower-case letter, so that clients cannot request it", root.Name)
+	}
+	if slices.ContainsFunc(way, func(e *callgraph.Edge) bool { _, byValue := e.Step.(*ir.CallFunc); return byValue }) {
+		d.WithHelp("or, if another function is meant: keep the functions that wait in other variables, lists and maps than those that requests call")
+	}
+	for _, e := range way[:len(way)-1] {
+		d.WithRelated(c.at(e.From.Func, e.Step), "%s calls %s", inWords(e.From.Func.Name), inWords(e.To.Func.Name))
 	}
 }
 
-// waitingCall returns a function that waits and that fn calls, and the call. It leaves out those that only wait by way of the functions in seen.
-func (f *finisher) waitingCall(fn *ir.Func, seen []*ir.Func) (next *ir.Func, call ir.Step) {
-	scope := ir.NewScope(f.IR, fn)
-	for step := range fn.Steps() {
-		for _, to := range f.facts.Callees(scope, step) {
-			if f.facts.Func(to.Name).Waits && (next == nil || !f.waiting[next] && f.waiting[to]) && f.leadsToWait(to, seen) {
-				next, call = to, step
+// wayToWait returns the first chain of calls from one of the nodes to a function that waits by itself, or nil. It avoids the nodes in seen.
+func wayToWait(from []*callgraph.Node, seen map[*callgraph.Node]bool) []*callgraph.Edge {
+	for _, n := range from {
+		seen[n] = true
+		for _, e := range n.Out {
+			if e.Kind != callgraph.Call || !e.To.Waits || seen[e.To] {
+				continue
+			}
+			if e.To.Func.Outside != "" || e.To.Func.File == "" {
+				return []*callgraph.Edge{e}
+			}
+			if rest := wayToWait([]*callgraph.Node{e.To}, seen); rest != nil {
+				return append([]*callgraph.Edge{e}, rest...)
 			}
 		}
 	}
-	return next, call
-}
-
-// leadsToWait reports whether fn is, or may call, a function that waits by itself, without passing a function in seen.
-func (f *finisher) leadsToWait(fn *ir.Func, seen []*ir.Func) bool {
-	passed := map[*ir.Func]bool{}
-	for _, g := range seen {
-		passed[g] = true
-	}
-	for list := []*ir.Func{fn}; len(list) > 0; list = list[1:] {
-		g := list[0]
-		if passed[g] || !f.facts.Func(g.Name).Waits {
-			continue
-		}
-		if passed[g] = true; g.Outside != "" || g.File == "" {
-			return true
-		}
-		scope := ir.NewScope(f.IR, g)
-		for step := range g.Steps() {
-			list = append(list, f.facts.Callees(scope, step)...)
-		}
-	}
-	return false
+	return nil
 }

@@ -58,7 +58,7 @@ func TestLongFunctionsAreFollowed(t *testing.T) {
 func TestWhatIsTooTangledIsRefused(t *testing.T) {
 	t.Parallel()
 	sample.Slow(t, "it takes the analysis to its limits twice")
-	m := newTestModule(t, map[string]string{"app/app.go": tangled(10)})
+	m := newTestModule(t, map[string]string{"app/app.go": tangled(20)})
 	var first string
 	for range 2 {
 		_, err := m.result(t, "app")

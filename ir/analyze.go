@@ -8,6 +8,8 @@ package ir
 
 import (
 	"cmp"
+	"maps"
+	"math/big"
 	"slices"
 	"strings"
 )
@@ -317,6 +319,28 @@ func (g *callGraph) noteValue(name string) {
 
 // callees returns the functions that a step may call.
 func (g *callGraph) callees(s *Scope, step Step) []callee {
+	list := g.calleesByType(s, step)
+	if !isLocal(step) {
+		return list
+	}
+	list = slices.DeleteFunc(slices.Clone(list), func(c callee) bool { return c.how == invokes })
+	for i := range list {
+		list[i].how = callsBack // neither can suspend
+	}
+	return list
+}
+
+func isLocal(step Step) bool {
+	switch s := step.(type) {
+	case *CallFunc:
+		return s.Local
+	case *CallInterface:
+		return s.Local
+	}
+	return false
+}
+
+func (g *callGraph) calleesByType(s *Scope, step Step) []callee {
 	switch i := step.(type) {
 	case *Invoke:
 		if to := g.p.Func(i.Method); to != nil {
@@ -517,7 +541,7 @@ func (x *Facts) fixpoint(p *Program, rule func(facts, of *FuncFacts, c callee) b
 // each entity type that its code uses: it calls a method of such an entity, creates or deletes one, or checks whether one
 // exists. If the called method uses further entities, the edges to them begin at the method's own entity type.
 func (x *Facts) findEdges(p *Program) {
-	seen, started := map[Edge]bool{}, Started(p)
+	reached, started := map[string]*big.Int{}, Started(p)
 	edges := collect(x.graph, func(h how) bool { return h != invokes }, x.edgesOf)
 	for _, f := range p.Funcs {
 		from := f.Entity
@@ -528,17 +552,25 @@ func (x *Facts) findEdges(p *Program) {
 		default:
 			continue
 		}
-		for e := range edges.all(f) {
-			e.From = from
-			seen[e] = true
+		reached[from] = cmp.Or(reached[from], new(big.Int))
+		reached[from].Or(reached[from], &edges.of[f].facts)
+	}
+	order := make([]int, len(edges.facts))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(i, j int) int {
+		a, b := edges.facts[i], edges.facts[j]
+		return cmp.Or(strings.Compare(a.To, b.To), strings.Compare(a.Method, b.Method))
+	})
+	for _, from := range slices.Sorted(maps.Keys(reached)) {
+		bits := reached[from]
+		for _, i := range order {
+			if bits.Bit(i) == 1 {
+				x.Edges = append(x.Edges, &Edge{From: from, To: edges.facts[i].To, Method: edges.facts[i].Method})
+			}
 		}
 	}
-	for e := range seen {
-		x.Edges = append(x.Edges, &e)
-	}
-	slices.SortFunc(x.Edges, func(a, b *Edge) int {
-		return cmp.Or(strings.Compare(a.From, b.From), strings.Compare(a.To, b.To), strings.Compare(a.Method, b.Method))
-	})
 }
 
 // edgesOf returns an edge for each place where the body of f calls, creates, deletes or looks up another entity, or starts a

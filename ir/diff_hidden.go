@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/stateful-entities/sfc/internal/funcname"
 )
 
 // hiddenEntities says what the made-up entity types keep.
@@ -80,7 +82,7 @@ func boxedPlace(p *Program, t *Type) string {
 	if starter := p.Func(t.Name + ".start"); starter != nil && strings.HasPrefix(t.Name, "sfc.timer_") {
 		for step := range starter.Steps() {
 			if start, ok := step.(*Start); ok {
-				name, _, isLiteral := strings.Cut(strings.NewReplacer("(*", "", ").", ".", "[context]", "", "[process]", "").Replace(start.Func), "$")
+				name, _, isLiteral := strings.Cut(funcname.Declared(start.Func), "$")
 				if isLiteral {
 					name = "literal in " + name
 				}

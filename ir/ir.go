@@ -364,6 +364,7 @@ type (
 		Into   []string `ir:"into,opt,local"`
 		At     int      `ir:"at,opt"`
 		Source string   `ir:"source,opt"` // of a call that waits, for goroutine dumps; it has no effect
+		Atomic bool     `ir:"atomic,opt"` // a process makes it as one transaction, even if the callee waits for other callers
 	}
 	// CallInterface calls a method of an interface value. If the value is a reference, this is an invocation.
 	CallInterface struct {
@@ -375,13 +376,17 @@ type (
 		At     int      `ir:"at,opt"`
 		// Instead names [Kept] functions that take the place of the methods with the same receiver type.
 		Instead []string `ir:"instead,opt"`
+		Atomic  bool     `ir:"atomic,opt"` // as for Call
+		Local   bool     `ir:"local,opt"`  // the callee does not suspend, even if others of its type do
 	}
 	// CallFunc calls a func value.
 	CallFunc struct {
-		Fn   Expr     `ir:"callfunc,op"`
-		Args []Expr   `ir:"args,opt"`
-		Into []string `ir:"into,opt,local"`
-		At   int      `ir:"at,opt"`
+		Fn     Expr     `ir:"callfunc,op"`
+		Args   []Expr   `ir:"args,opt"`
+		Into   []string `ir:"into,opt,local"`
+		At     int      `ir:"at,opt"`
+		Atomic bool     `ir:"atomic,opt"` // as for Call
+		Local  bool     `ir:"local,opt"`  // the callee does not suspend, even if others of its type do
 	}
 	// CallExtern calls a declared function of the host library.
 	CallExtern struct {

@@ -44,6 +44,9 @@ func (p *Program) makeIndex() *index {
 func find[D any](p *Program, list []*D, name string, positions func(*index) map[string]int, nameOf func(*D) string) *D {
 	ix := p.index.Load()
 	if ix != nil {
+		if _, declared := positions(ix)[""]; name == "" && !declared { // the name of most types
+			return nil
+		}
 		if i, ok := positions(ix)[name]; ok && i < len(list) && nameOf(list[i]) == name {
 			return list[i]
 		}
@@ -246,7 +249,10 @@ func MethodOf(p *Program, t *Type, name string) (*Func, *Type) {
 		return nil, nil
 	}
 	f := boundMethod(p, d, name, t.Kind == PtrKind)
-	if f == nil || len(f.Params) == 0 || p.Entity(base.Name) != nil { // last, since a lookup that fails is a linear search
+	if f == nil || len(f.Params) == 0 {
+		return nil, nil
+	}
+	if mayBeEntity := f.Entity != "" || f.Params[0].Type == nil || f.Params[0].Type.Kind == RefKind; mayBeEntity && p.Entity(base.Name) != nil { // a lookup that fails is a linear search
 		return nil, nil
 	}
 	ft := FuncType(f)

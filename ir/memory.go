@@ -342,12 +342,16 @@ func (m *memory) values(list []Expr) []*region {
 }
 
 func (m *memory) callInstr(step Step) {
+	applied := map[string]bool{} // the summaries of func values, of which many are alike
 	for _, c := range m.x.graph.callees(m.s, step) {
 		switch i := step.(type) {
 		case *Call:
 			m.bind(i.Into, m.call(c.to, m.values(i.Args), nil, false)...)
 		case *CallFunc:
-			m.bind(i.Into, m.call(c.to, m.values(i.Args), m.value(i.Fn).load(), false)...)
+			if of := m.callee(c.to); of != nil && !applied[of.text] {
+				applied[of.text] = true
+				m.bind(i.Into, m.call(c.to, m.values(i.Args), m.value(i.Fn).load(), false)...)
+			}
 		case *CallInterface:
 			args := m.values(i.Args)
 			if c.how == invokes {

@@ -458,7 +458,7 @@ func sameEdges(a, b []*Edge) bool {
 		}
 		return m
 	}
-	return maps.Equal(set(a), set(b))
+	return slices.EqualFunc(a, b, func(x, y *Edge) bool { return *x == *y }) || maps.Equal(set(a), set(b))
 }
 
 // funcFacts compares the derived facts that f contains with the results of [Analyze], which are in the parameter facts. f

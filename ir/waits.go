@@ -48,12 +48,16 @@ func (x *Facts) callers(p *Program) map[string][]string {
 		s := x.graph.scopes[f.Name]
 		values := x.FuncValues(s)
 		for step := range f.Steps() {
-			callees := x.Callees(s, step)
+			if isLocal(step) {
+				continue
+			}
+			var callees []*Func
 			switch i := step.(type) {
 			case *CallFunc:
 				callees = values.of(i.Fn)
 			case *CallExtern:
-				callees = nil
+			default:
+				callees = x.Callees(s, step)
 			}
 			for _, g := range callees {
 				callers[g.Name] = append(callers[g.Name], f.Name)

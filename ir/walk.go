@@ -24,10 +24,13 @@ func (b *Block) Steps() []Step {
 func (f *Func) Steps() iter.Seq[Step] {
 	return func(yield func(Step) bool) {
 		for _, b := range f.Blocks {
-			for _, s := range b.Steps() {
+			for _, s := range b.Do {
 				if !yield(s) {
 					return
 				}
+			}
+			if !yield(b.End) {
+				return
 			}
 		}
 	}
@@ -62,6 +65,18 @@ func Operands(node any) (list []Expr) {
 	v := reflect.ValueOf(node)
 	if node == nil || v.IsNil() {
 		return nil
+	}
+	switch s := node.(type) { // the most frequent steps, without reflection
+	case *Jump:
+		return nil
+	case *Set:
+		if s.Place != nil && s.To != nil {
+			return []Expr{s.Place, s.To}
+		}
+	case *Call:
+		if s.On == nil {
+			return append(list, s.Args...)
+		}
 	}
 	v = v.Elem()
 	for _, f := range shapes[v.Type()].fields {

@@ -168,6 +168,15 @@ func (t *Thread) Call(f Frame) Op {
 	return Calling
 }
 
+// CallAtomic is like [Thread.Call], but a process makes the call as one transaction, even if the function waits for other callers.
+func (t *Thread) CallAtomic(f Frame) Op {
+	if t.mode != inProcess || f.Func().Outside != "" {
+		return t.Call(f)
+	}
+	t.transact(Call{Func: f.Func(), Frame: f, within: t})
+	return Calling
+}
+
 // Invoke runs a frame on another entity, with copies of the arguments. If the entity does not exist, the invocation panics
 // with an [*Error] of code NotFound. An empty key means a call on a nil reference: the frame then runs at the caller's
 // entity, but with a nil receiver.

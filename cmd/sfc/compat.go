@@ -12,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/stateful-entities/sfc/internal/callgraph"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/internal/typenames"
@@ -54,9 +55,9 @@ func compatCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			report := upgrade.Compare(old, s.program)
+			report, losses := upgrade.Compare(old, s.program), lostTransactions(old.Latest(), s.program)
 			typenames.Upgrade(old.Latest(), s.program)
-			return reportChanges(c, ir.Diff(old.Latest(), s.program), report)
+			return reportChanges(c, ir.Diff(old.Latest(), s.program), report, losses)
 		},
 	}
 }
@@ -97,6 +98,7 @@ func tryBackup(c *cli.Context) error {
 		return err
 	}
 	writeWaits(c.App.Writer, upgrade.Compare(old, s.program))
+	writeLosses(c.App.Writer, lostTransactions(old.Latest(), s.program))
 	exe, err := s.build(c.Context, to, c.App.ErrWriter)
 	if err != nil {
 		return err
@@ -108,7 +110,7 @@ func tryBackup(c *cli.Context) error {
 }
 
 // reportChanges prints the changes, and what becomes of the processes.
-func reportChanges(c *cli.Context, changes []ir.Change, report upgrade.Report) error {
+func reportChanges(c *cli.Context, changes []ir.Change, report upgrade.Report, losses []callgraph.Loss) error {
 	prevented := slices.ContainsFunc(report.Waits, preventsUpgrade)
 	compatible := !prevented && !slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible })
 	if c.String("format") == "json" {
@@ -120,7 +122,7 @@ func reportChanges(c *cli.Context, changes []ir.Change, report upgrade.Report) e
 		}
 		err := writeJSON(c.App.Writer, map[string]any{
 			"compatible": compatible, "changes": append([]ir.Change{}, changes...), "processes": refusals, "waits": report.Waits, "changed": report.Changed,
-			"warnings": append(report.Warnings, report.Renumbered...),
+			"warnings": append(report.Warnings, report.Renumbered...), "lost_transactions": losses,
 		})
 		return cmp.Or(err, failUnless(compatible))
 	}
@@ -135,13 +137,14 @@ func reportChanges(c *cli.Context, changes []ir.Change, report upgrade.Report) e
 		fmt.Fprintf(c.App.Writer, "to keep the stored values, complete this migration:\n%s\n", outline)
 	}
 	writeWaits(c.App.Writer, report)
+	writeLosses(c.App.Writer, losses)
 	if !compatible && !prevented && !slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible && !ch.Clients }) {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: only clients are affected: the new version can read all stored states")
 	}
 	if slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible && ch.Stored != "" }) {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: a field of an interface type, such as any, could hold a changed type: `sfc compat --backup FILE NEW` tells whether one does")
 	}
-	if len(changes)+len(notable(report.Waits))+len(report.Changed)+len(report.Warnings)+len(report.Renumbered) == 0 {
+	if len(changes)+len(losses)+len(notable(report.Waits))+len(report.Changed)+len(report.Warnings)+len(report.Renumbered) == 0 {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: nothing that stored states or clients could notice has changed")
 	}
 	return failUnless(compatible)
@@ -191,5 +194,15 @@ func writeWaits(out io.Writer, report upgrade.Report) {
 	}
 	for _, text := range report.Warnings {
 		fmt.Fprintf(out, "warning: %s (SF2007)\n", text)
+	}
+}
+
+func lostTransactions(old, now *ir.Program) []callgraph.Loss {
+	return callgraph.Losses(callsOf(old).Workflows(), callsOf(now).Workflows())
+}
+
+func writeLosses(out io.Writer, losses []callgraph.Loss) {
+	for _, l := range losses {
+		fmt.Fprintf(out, "warning: %s is no longer a transaction in the workflow %s: it waits, so an error does not undo its changes\n", l.Function, l.Workflow)
 	}
 }

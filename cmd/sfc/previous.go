@@ -18,6 +18,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/funcname"
 	"github.com/stateful-entities/sfc/internal/progress"
 	"github.com/stateful-entities/sfc/internal/scratch"
 	"github.com/stateful-entities/sfc/internal/upgrade"
@@ -210,7 +211,7 @@ func tellKept(talk io.Writer, p *ir.Program) {
 	for _, f := range p.Funcs {
 		if k := f.Kept; k != nil && k.Missing == "" && !strings.HasPrefix(k.Name, "sfc.") && f.File != "" {
 			name, _, _ := strings.Cut(k.Name, "$")
-			names[fmt.Sprintf("%s (version %d)", strings.NewReplacer("(*", "", ").", ".", "[context]", "", "[process]", "").Replace(name), k.Version)] = true
+			names[fmt.Sprintf("%s (version %d)", funcname.Declared(name), k.Version)] = true
 		}
 	}
 	const most = 8

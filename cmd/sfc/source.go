@@ -28,6 +28,7 @@ type source struct {
 	program     *ir.Program
 	warnings    diag.List
 	omitted     []frontend.Omission // exported functions that cannot be requested
+	stacks      map[token.Position][]string
 	blocking    map[token.Position]bool
 	consts      map[string]any // for typed clients; nil for an IR file
 	module      *module.Module // the user's; nil for an IR file outside a module
@@ -140,7 +141,7 @@ func (s *source) compile(before *ir.Program, retain ...string) error {
 		return err
 	}
 	s.program, s.warnings, s.omitted = result.Program, result.Warnings, result.Omitted
-	s.consts, s.blocking = result.Constants, result.Blocking
+	s.consts, s.blocking, s.stacks = result.Constants, result.Blocking, result.Stacks
 	return nil
 }
 

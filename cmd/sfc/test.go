@@ -75,7 +75,7 @@ func goTest(c *cli.Context, dir string, s *source) (ok bool, err error) {
 		}
 		options[path] = plain.Outside{Timeout: x.Timeout, Retries: plain.Retries(x.Retries), Functions: of}
 	}
-	overlay, remove, err := plain.OverlayBlocking(dir, []string{"."}, options, s.blocking)
+	overlay, remove, err := plain.OverlayStacks(dir, []string{"."}, options, s.blocking, s.stacks)
 	if err != nil {
 		return false, err
 	}

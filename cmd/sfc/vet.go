@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -10,7 +11,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/stateful-entities/sfc/frontend/alias"
+	"github.com/stateful-entities/sfc/internal/callgraph"
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner/codegen"
 )
 
@@ -18,7 +22,7 @@ func vetCommand() *cli.Command {
 	return &cli.Command{
 		Name: "vet", Usage: "check a package or an IR file", ArgsUsage: "[package | file.yaml]",
 		Flags: []cli.Flag{
-			&cli.BoolFlag{Name: "v", Usage: "list the functions that clients can call, and why they cannot call others"},
+			&cli.BoolFlag{Name: "v", Usage: "list the functions that clients can call, why they cannot call others, and the transactions of workflows"},
 			&cli.StringFlag{Name: "format", Usage: "output `format`: text, json or sarif", Value: "text", Action: oneOf("format", "text", "json", "sarif")},
 		},
 		Action: func(c *cli.Context) error {
@@ -30,7 +34,7 @@ func vetCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			if _, err := codegen.Generate(s.program, codegen.Options{}); err != nil { // some programs cannot be expressed in Go
+			if err := checkCode(s); err != nil {
 				return diag.List{diag.New("SF1511", diag.Position{}, "%v", err)}
 			}
 			format := findingFormats[c.String("format")]
@@ -40,12 +44,28 @@ func vetCommand() *cli.Command {
 			if !c.Bool("v") {
 				return nil
 			}
-			if format == diag.JSON {
-				return writeJSON(c.App.Writer, requests(s))
+			list, calls := requests(s), callsOf(s.program)
+			workflows := calls.Workflows()
+			if format != diag.JSON {
+				return cmp.Or(writeRequests(c.App.Writer, list), writeWorkflows(c.App.Writer, workflows))
 			}
-			return writeRequests(c.App.Writer, requests(s))
+			for i, r := range list {
+				if r.Path != "" {
+					list[i].Workflows = calls.StartedBy(s.program.Func(r.Name), workflows)
+				}
+			}
+			return writeJSON(c.App.Writer, list)
 		},
 	}
+}
+
+// checkCode returns an error if the program cannot be expressed in Go.
+func checkCode(s *source) error {
+	if !s.isIR {
+		return codegen.Check(s.program)
+	}
+	_, err := codegen.Generate(s.program, codegen.Options{})
+	return err
 }
 
 func writeRequests(to io.Writer, list []request) error {
@@ -60,12 +80,34 @@ func writeRequests(to io.Writer, list []request) error {
 	return w.Flush()
 }
 
+// callsOf returns the call graph of a verified program. It is empty if the program has no processes, or is too complex.
+func callsOf(p *ir.Program) *callgraph.Graph {
+	empty := callgraph.New(p, nil)
+	if len(ir.Started(p)) == 0 {
+		return empty
+	}
+	return cmp.Or(alias.Check(p, nil).Calls(ir.Analyze(p)), empty)
+}
+
+func writeWorkflows(to io.Writer, list []*callgraph.Workflow) error {
+	w := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
+	for _, flow := range list {
+		fmt.Fprintf(w, "\nworkflow %s (%s)\n", flow.Name, flow.At)
+		for _, p := range flow.Parts {
+			fmt.Fprintf(w, "  %s\t%s\t%s\n", p.Kind, p.Name, p.At)
+		}
+	}
+	return w.Flush()
+}
+
 // A request describes how clients can request a function, or why they cannot.
 type request struct {
 	Name      string `json:"name"`
 	Path      string `json:"path,omitempty"` // for POST; empty if it cannot be requested
 	Signature string `json:"signature,omitempty"`
 	Why       string `json:"why,omitempty"` // why it cannot be requested
+
+	Workflows []*callgraph.Workflow `json:"workflows,omitempty"` // that it starts, itself or through others
 }
 
 // requests returns the functions that clients can request, and then the other exported ones.

@@ -29,7 +29,7 @@
 //  2. flow.go propagates pointers until nothing changes any more. It models the program with copying: each crossing makes
 //     new objects, and the analysis records what they are copies of. The program with sharing needs no analysis of its
 //     own, since both do the same up to the first difference. call.go handles calls, extern.go calls to the standard
-//     library, and outside.go the arguments of requests.
+//     library, concurrent.go channels and contexts, and outside.go the arguments of requests.
 //  3. effect.go collects all writes, and live.go finds what each function still uses after an operation.
 //  4. check.go reports a crossing if one side may write to its object and the other side may use its own afterwards;
 //     append.go decides when appends count as such writes, and move.go when a state gives up the original. identity.go
@@ -40,20 +40,19 @@
 // Package frontend turns the findings into error messages (copies.go there).
 //
 // In this package, a pointer is anything that refers to memory: also a slice, a map, a func value or an interface value.
-// An instance is a function in one calling context (flow.go). An object is memory that the analysis does not distinguish,
+// An instance is a function in one calling context (context.go). An object is memory that the analysis does not distinguish,
 // such as all that is allocated at one place in one instance, or the states of all entities of one type (object.go).
 //
 // The analysis is conservative. It may reject a program that never shows a difference, but a program that it accepts
 // gives the same results with sharing and with copying, except for calls that the program marks with //sfc:copy, and for warnings.
 //
-// The work is limited. A large program is analyzed again with a single context for each function, which is less precise.
-// If that is still too much work, its parts are analyzed one by one (parts.go). If one is too large, the program is rejected.
+// What it finds in a function depends only on the code that calls it, that it calls, or that shares memory with it. So the calling contexts
+// (context.go) and the limit of work belong to each root, not to the program.
 package alias
 
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -108,99 +107,69 @@ const (
 	Key                     // a write to a part of the state from which the Key method of the entity type What computes the key
 	Raised                  // a panic with a reference to an entity of type What, which has an Error or String method
 	Grown                   // an append to a list of state whose memory the state also refers to from another place; a warning
-	TooLarge                // the program is too complex to analyze; At is the function that took most of the work
+	TooLarge                // the program is too complex to analyze; At is a function that has exceeded the limit
 	Stale                   // a process keeps a copy across a wait, and a request may write to the original; a warning
 	Reallocated             // whether the append At moves a list of state decides what Write changes; a warning
 	Parted                  // At changes a number of math/big whose digits another one shares until they are stored
 )
 
-// Limits of the analysis. Check first makes a precise attempt. It analyzes a function separately for each chain of calls
-// that leads to it. These separate analyses are called instances. When there are maxInstances of them, or maxForFunction of one
-// function, one further instance of the function stands for all other chains.
+// Limits of the analysis. Work is counted in units (see numbering), not in time, so that the result does not depend on the machine.
 //
-// If the precise attempt takes more than PreciseWork, Check makes a second attempt, which analyzes every function only once.
-// That is faster but less precise, so it may find differences that do not exist. If it finds any, Check makes another precise
-// attempt, of up to thoroughWork, and reports what that finds. If the second attempt takes more than CoarseWork, the program
-// is rejected with TooLarge.
-//
-// Work is counted in units (see numbering), not in time, so that the result does not depend on the machine. Ordinary
-// programs take about 400 units a line.
+// Each root may take PreciseWork, and workForOp for each operation of its instances. If it takes more, the analysis begins again with a single
+// instance of each function that this root leads to. If these together take more than CoarseWork, the program is rejected with TooLarge.
 const (
-	maxInstances   = 3000
-	maxForFunction = 32
+	PreciseWork = 15_000_000
+	CoarseWork  = 40_000_000
 
-	PreciseWork  = 15_000_000
-	CoarseWork   = 40_000_000
-	thoroughWork = 80_000_000
-	unlimited    = math.MaxInt
+	workForOp     = 200
+	workForObject = 100 // and for an edge, so that the limits also bound the memory
 )
 
 // A Report is the result of an analysis.
 type Report struct {
-	Findings []Finding   // sorted by place; empty if the program is accepted
-	Work     int         // units of work that all attempts took together
-	parts    []*analysis // one, unless the program is analyzed in parts; see parts.go
+	Findings []Finding // sorted by place; empty if the program is accepted
+	Work     int       // units of work that all attempts took together
+	a        *analysis
+	byFunc   map[Place][]*instance // by the declaration of their function; computed on demand
 }
 
 // Check analyzes the program p, which must have passed ir.Verify, and reports what it finds. plain contains the names of
 // the library types whose values contain no pointers.
-func Check(p *ir.Program, plain map[string]bool) *Report {
-	types := &types{p: p, leavesOf: map[string][]leaf{}, plain: plain}
-	roots := rootsOf(p)
-	whole := analyze(p, types, roots)
-	r := &Report{Work: whole.work}
-	parts := []*part{whole}
-	if !whole.settled {
-		split, work := analyzeApart(p, types, roots)
-		if r.Work += work; split != nil {
-			parts = split
+func Check(p *ir.Program, plain map[string]bool) *Report { return check(p, plain, true) }
+
+func check(p *ir.Program, plain map[string]bool, models bool) *Report {
+	r, types := &Report{}, &types{p: p, leavesOf: map[*ir.Type][]leaf{}, plain: plain}
+	var tangles [][]*ir.Func // for each root that has exceeded its limit, what it leads to
+	for {
+		r.a = newAnalysis(p, types, models)
+		for _, funcs := range tangles {
+			t := &tree{dynamic: map[*ir.Func]int{}, credit: new(CoarseWork)}
+			for _, fn := range funcs {
+				r.a.coarse[fn] = t
+			}
 		}
-	}
-	for _, x := range parts {
-		r.Findings, r.parts = append(r.Findings, x.findings...), append(r.parts, x.a)
-		if x.ok {
-			r.Findings = slices.Concat(r.Findings, x.a.known.concurrent(x.findings), x.a.known.parted())
+		findings, ok := r.a.attempt()
+		r.Work += r.a.work
+		if ok {
+			r.Findings = distinct(findings)
+			return r
 		}
+		root := r.a.payer.root
+		if fn := root.f.fn; r.a.coarse[fn] != nil {
+			r.a.known, r.a.payer = nil, nil
+			r.Findings = []Finding{{Kind: TooLarge, At: Place{File: fn.File, Line: fn.At, Func: fn.Name}}}
+			return r
+		}
+		var funcs []*ir.Func
+		for _, in := range root.leads() {
+			funcs = append(funcs, in.f.fn)
+		}
+		tangles = append(tangles, funcs)
 	}
-	r.Findings = distinct(r.Findings)
-	return r
 }
 
-// A part is the result of analyzing some roots, and all that they call.
-type part struct {
-	a        *analysis
-	findings []Finding
-	work     int
-	ok       bool // an attempt has ended
-	settled  bool // no more precise attempt could remove findings
-}
-
-// analyze makes the attempts that are described at the limits.
-func analyze(p *ir.Program, types *types, roots []*ir.Func) *part {
-	x := &part{}
-	try := func(contexts, limit int) bool {
-		a := newAnalysis(p, types, contexts, limit)
-		fs, ok := a.attempt(roots)
-		if x.work += a.work; ok || !x.ok {
-			x.a, x.findings, x.ok = a, fs, ok
-		}
-		return ok
-	}
-	x.settled = try(maxInstances, PreciseWork) || try(0, CoarseWork) && (len(x.findings) == 0 || try(maxInstances, thoroughWork))
-	x.a.limit = unlimited // the further questions take little work
-	if !x.ok {
-		x.findings = []Finding{x.a.tooLarge()}
-	}
-	return x
-}
-
-// gather returns what find finds in all parts.
-func (r *Report) gather(find func(*facts) []Finding) (all []Finding) {
-	for _, a := range r.parts {
-		all = append(all, find(a.known)...)
-	}
-	return distinct(all)
-}
+// gather returns what find finds, sorted.
+func (r *Report) gather(find func(*facts) []Finding) []Finding { return distinct(find(r.a.known)) }
 
 // Given returns the dynamic types of the interface values that may reach the library function extern, as the argument for
 // the parameter with index param, or inside of it. It considers only the calls in functions that are declared in file between
@@ -210,11 +179,16 @@ func (r *Report) gather(find func(*facts) []Finding) (all []Finding) {
 // the values come from a request or from the library.
 func (r *Report) Given(extern string, param int, file string, first, last int) (types map[string]Place, known bool) {
 	types = map[string]Place{}
-	for _, a := range r.parts {
+	a := r.a
+	if r.byFunc == nil {
+		r.byFunc = map[Place][]*instance{}
 		for _, in := range a.insts {
-			if fn := in.f.fn; fn.File != file || fn.At < first || fn.At > last {
-				continue
-			}
+			at := Place{File: in.f.fn.File, Line: in.f.fn.At}
+			r.byFunc[at] = append(r.byFunc[at], in)
+		}
+	}
+	for line := first; line <= last; line++ {
+		for _, in := range r.byFunc[Place{File: file, Line: line}] {
 			for o := range in.f.ops() {
 				if name, _, _ := strings.Cut(o.name, "["); o.kind != opExtern || name != extern {
 					continue
@@ -232,7 +206,7 @@ func (r *Report) Given(extern string, param int, file string, first, last int) (
 }
 
 // attempt runs the analysis. It returns false if that takes more work than allowed.
-func (a *analysis) attempt(roots []*ir.Func) (fs []Finding, ok bool) {
+func (a *analysis) attempt() (fs []Finding, ok bool) {
 	defer func() {
 		if r := recover(); r != nil {
 			if _, spent := r.(exhausted); !spent {
@@ -241,23 +215,9 @@ func (a *analysis) attempt(roots []*ir.Func) (fs []Finding, ok bool) {
 			fs, ok = nil, false
 		}
 	}()
-	a.run(roots)
+	a.run()
 	a.known = a.facts()
-	fs = a.known.check()
-	a.ended = true
-	return fs, true
-}
-
-// tooLarge returns a finding of the kind TooLarge. Its place is the declaration of the function that took most of the
-// work, apart from those that have no source.
-func (a *analysis) tooLarge() Finding {
-	most := a.insts[0].f
-	for _, in := range a.insts {
-		if in.f.fn.File != "" && (in.f.work > most.work || most.fn.File == "") {
-			most = in.f
-		}
-	}
-	return Finding{Kind: TooLarge, At: Place{File: most.fn.File, Line: most.fn.At, Func: most.fn.Name}}
+	return a.known.check(), true
 }
 
 // distinct sorts the findings. If several have the same At, Kind and What, it keeps only the first one, and prefers one that is not Unsure.

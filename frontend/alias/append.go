@@ -6,10 +6,7 @@
 
 package alias
 
-import (
-	"fmt"
-	"slices"
-)
+import "slices"
 
 // collides looks for two appends that show whether the recipient's slice is a copy. After
 //
@@ -114,7 +111,7 @@ func (f *facts) cutShort(o *object) bool {
 	if f.cut == nil {
 		f.cut = &objects{a: f.a}
 		for _, in := range f.a.insts {
-			for _, s := range in.vals {
+			for _, s := range slices.Concat(in.vals...) {
 				for p := range s.all() {
 					if p.short {
 						f.cut.put(p.o)
@@ -152,15 +149,19 @@ func (f *facts) chains(os *objects) int {
 func (r *Report) Grown() []Finding { return r.gather((*facts).grownLists) }
 
 // placesIn returns, for each original, the places in the objects that refer to it or to its copies.
-func placesIn(os *objects) map[*object]map[string]bool {
-	places := map[*object]map[string]bool{}
+func (f *facts) placesIn(os *objects) map[*object]map[[2]any]bool {
+	places := map[*object]map[[2]any]bool{}
 	for o := range os.all() {
 		for _, h := range o.mem {
 			for p := range h.all() {
 				if places[p.o.class] == nil {
-					places[p.o.class] = map[string]bool{}
+					places[p.o.class] = map[[2]any]bool{}
 				}
-				places[p.o.class][fmt.Sprint(o.class.id, h.path)] = true
+				var holder any = o.class
+				if made := o.class.allocatedAt.at; made != nil && f.alone(p.o) { // however many contexts make it
+					holder = made
+				}
+				places[p.o.class][[2]any{holder, h.path}] = true
 			}
 		}
 	}
@@ -168,9 +169,9 @@ func placesIn(os *objects) map[*object]map[string]bool {
 }
 
 func (f *facts) grownLists() []Finding {
-	places, inOne := placesIn(f.stateObjects()), map[*object]bool{} // no concrete list belongs to two states
-	for _, state := range f.a.entities {
-		for o, in := range placesIn(f.a.objectsOf(reach(one(pointer{o: state})))) {
+	places, inOne := f.placesIn(f.stateObjects()), map[*object]bool{} // no concrete list belongs to two states
+	for _, state := range f.a.states {
+		for o, in := range f.placesIn(f.a.objectsOf(reach(one(pointer{o: state})))) {
 			inOne[o] = inOne[o] || len(in) > 1
 		}
 	}

@@ -50,6 +50,9 @@ func (a *analysis) callInterface(in *instance, o *op) {
 			opaque = true
 			continue
 		}
+		if p.o == a.byKey[foreignKey] {
+			a.callForeign(in, o)
+		}
 		f := a.method(p.o.typ, o.name)
 		if f == nil {
 			continue
@@ -85,31 +88,23 @@ func (a *analysis) receive(callee *instance, box pointer) {
 	}
 }
 
-// note records in m that o calls callee. It reports whether that is new.
-func note(m map[*instance][]*op, callee *instance, o *op) bool {
-	if slices.Contains(m[callee], o) {
-		return false
+// callee returns the instance of f that runs when the operation o calls f, on another entity if invoke is set. It also records this call.
+func (a *analysis) callee(in *instance, o *op, f *ir.Func, invoke bool) (callee *instance) {
+	if i := slices.IndexFunc(in.called[o], func(x *instance) bool { return x.f.fn == f }); i >= 0 {
+		return in.called[o][i]
 	}
-	m[callee] = append(m[callee], o)
-	return true
-}
-
-// calls adds callee to the functions that the operation o of this instance may call.
-func (in *instance) calls(o *op, callee *instance) {
-	if in.called[o] == nil {
-		in.called[o] = map[*instance]bool{}
-	}
-	in.called[o][callee] = true
-}
-
-// own returns the instance of f that runs when the operation o calls f directly. It also records this call.
-func (a *analysis) own(in *instance, o *op, f *ir.Func) *instance {
-	callee := a.instance(f, in, o)
-	if note(in.own, callee, o) {
+	if invoke {
+		callee = a.invoked(o, f)
+		callee.invokers = append(callee.invokers, site{in, o})
+	} else {
+		callee = a.direct(in, o, f)
 		callee.incoming = append(callee.incoming, site{in, o})
+		a.notify(&callee.readers)
 	}
-	in.calls(o, callee)
-	a.raise(in, callee.raises)
+	if in.called == nil {
+		in.called = map[*op][]*instance{}
+	}
+	in.called[o] = append(in.called[o], callee)
 	return callee
 }
 
@@ -117,10 +112,7 @@ func (a *analysis) own(in *instance, o *op, f *ir.Func) *instance {
 // in s.
 func (a *analysis) raise(in *instance, s *set) {
 	if in.raises.add(s) {
-		a.changed = true
-	}
-	if a.panics.add(s) {
-		a.changed = true
+		a.notify(&in.readers)
 	}
 }
 
@@ -129,17 +121,7 @@ func (a *analysis) raise(in *instance, s *set) {
 // is a method of another entity. Then arguments, results and panic values are copied. If f is the body of a closure,
 // closure is the func value that is called.
 func (a *analysis) apply(in *instance, o *op, f *ir.Func, self *set, closure *object, args []*value, invoke bool) *instance {
-	var callee *instance
-	if invoke {
-		callee = a.instance(f, nil, o)
-		note(in.invoked, callee, o)
-		in.calls(o, callee)
-		if !o.starts { // nobody sees the panic of a process
-			a.raise(in, a.copies(a.cross(in, o, callee, true), callee.raises, "the panic of "+f.Name))
-		}
-	} else {
-		callee = a.own(in, o, f)
-	}
+	callee := a.callee(in, o, f, invoke)
 	a.put(callee, callee.f.self, "", self)
 	if closure != nil {
 		a.bind(callee, closure)
@@ -156,6 +138,15 @@ func (a *analysis) apply(in *instance, o *op, f *ir.Func, self *set, closure *ob
 			}
 			a.put(callee, p, l.path, s)
 		}
+	}
+	if callee.tree == in.tree && !callee.merged { // so that the caller goes on with all results
+		a.drain(callee)
+	}
+	callee.readers.add(a.reader)
+	if !invoke {
+		a.raise(in, callee.raises)
+	} else if !o.starts && !callee.raises.empty() { // nobody sees the panic of a process
+		a.raise(in, a.copies(a.cross(in, o, callee, true), callee.raises, "the panic of "+f.Name))
 	}
 	a.takeResults(in, o, callee, invoke)
 	if f.Outside != "" && !invoke {
@@ -223,7 +214,8 @@ func (f *form) returns() []*op {
 
 // bind sets the captured variables in callee, the body of a closure. They come from the closure's func value.
 func (a *analysis) bind(callee *instance, closure *object) {
-	if closure.starts != nil && !slices.Contains(closure.bodies, callee) {
+	if !slices.Contains(callee.closures, closure) {
+		callee.closures = append(callee.closures, closure)
 		closure.bodies = append(closure.bodies, callee)
 	}
 	for i, c := range callee.f.captures {
@@ -250,11 +242,9 @@ func (a *analysis) create(in *instance, o *op) {
 // cross returns the crossing for one direction of the call o to callee: for its results if result is set, and for its
 // arguments otherwise. It creates the crossing if there is none yet.
 func (a *analysis) cross(in *instance, o *op, callee *instance, result bool) *crossing {
-	k := crossKey{o, callee, result}
-	if in.crosses[k] == nil {
-		in.crosses[k] = &crossing{in: in, at: o, callee: callee, result: result, copies: map[pointer]pointer{}}
-	}
-	return in.crosses[k]
+	return cached(a.crosses, crossKey{site{in, o}, callee, result}, func() *crossing {
+		return &crossing{in: in, at: o, callee: callee, result: result, copies: map[pointer]pointer{}}
+	})
 }
 
 // copies returns pointers to copies of the objects that s refers to. x is the operation that copies them, such as a call
@@ -279,18 +269,18 @@ func (a *analysis) copyOf(x *crossing, p pointer, what string) pointer {
 	if p.o.kind == function || p.o.kind == library {
 		return p
 	}
-	if p.o.box && !p.o.opaque && len(a.types.leaves(p.o.typ)) == 0 { // numbers and strings share nothing
+	if a.isToken(p.o) { // numbers and strings share nothing
 		return p
 	}
-	key := fmt.Sprintf("copy:%d:%d:%p:%v", p.o.class.id, x.in.id, x.at, x.result)
 	t, part, path := p.o.typ, "", p.path
 	if p.o.kind == entity { // only this part of the state is copied
 		t, part, path = a.types.at(p.o.typ, p.path), p.path, ""
-		key += part
 	}
-	o := a.byKey[key]
+	key := copyKey{p.o.class, part, site{x.in, x.at}, x.result}
+	o := a.copied[key]
 	if o == nil {
-		o = a.object(key, copied, t)
+		o = a.newObject(copied, t)
+		a.copied[key] = o
 		o.box, o.opaque, o.form = p.o.box, p.o.opaque, p.o.form
 		if p.o.kind != entity {
 			o.class = p.o.class
@@ -302,19 +292,34 @@ func (a *analysis) copyOf(x *crossing, p pointer, what string) pointer {
 		a.edgeKeys[k] = e
 		a.edges = append(a.edges, e)
 		p.o.copies = append(p.o.copies, e)
-		a.changed = true
+		o.sources = append(o.sources, e)
+		a.spend(workForObject)
+		a.refill(e)
 	}
 	return pointer{o: o, path: path, short: p.short}
 }
 
+// A copyKey identifies a copy.
+type copyKey struct {
+	class *object
+	part  string
+	site
+	result bool
+}
+
+// refill notes that the original of e may have contents that its copy lacks.
+func (a *analysis) refill(e *edge) {
+	if !e.unfilled {
+		e.unfilled = true
+		a.unfilled = append(a.unfilled, e)
+	}
+}
+
 // copyContents updates the copies of all objects whose contents have grown since they were copied.
 func (a *analysis) copyContents() {
-	for i := 0; i < len(a.edges); i++ {
-		e := a.edges[i]
-		if e.version == e.from.version {
-			continue
-		}
-		e.version = e.from.version
+	for ; len(a.unfilled) > 0; a.unfilled = a.unfilled[1:] {
+		e := a.unfilled[0]
+		e.unfilled, a.payer = false, e.x.in.tree
 		for path, s := range e.from.under(e.part) {
 			a.putMem(e.to, path, a.copies(e.x, s, e.what))
 		}

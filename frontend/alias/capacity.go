@@ -23,10 +23,10 @@ import (
 // chosen a capacity beyond their length, those that it shortens and may extend again, and those whose capacity may decide a result. It must be called after [Report.Grown] and
 // [Report.Reallocated], which find the latter.
 func (r *Report) Capacities() []*ir.Type {
-	kept := map[string]*ir.Type{}
-	for _, a := range r.parts {
-		a.known.keepCapacities()
-		maps.Copy(kept, a.known.kept)
+	r.a.known.keepCapacities()
+	kept := r.a.known.kept
+	if r.a.p.Func("SfcSignal.release") != nil { // it cuts a list, which its model does not show
+		kept["sfc.listener"] = ir.NamedType("sfc.listener")
 	}
 	var list []*ir.Type
 	for _, text := range slices.Sorted(maps.Keys(kept)) {

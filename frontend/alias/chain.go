@@ -306,7 +306,7 @@ func (r rewind) outdated(in *instance, at *op, v *value) bool {
 	case opAppend, opSlice, opCopy, opPart, opStruct, opUpdate:
 		return slices.ContainsFunc(d.args, func(x *value) bool { return r.outdated(in, d, x) })
 	case opCall, opCallFunc, opCallFace:
-		for callee := range in.called[d] {
+		for _, callee := range in.called[d] {
 			if slices.ContainsFunc(callee.f.returns(), func(ret *op) bool {
 				return slices.ContainsFunc(ret.args, func(x *value) bool { return r.outdated(callee, ret, x) })
 			}) {

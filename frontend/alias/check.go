@@ -24,7 +24,10 @@
 
 package alias
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // check returns the findings of all rules.
 func (f *facts) check() []Finding {
@@ -33,17 +36,24 @@ func (f *facts) check() []Finding {
 		if e.x.at.accept {
 			continue
 		}
+		f.a.payer = e.x.in.tree
 		if g, ok := f.crossing(e); ok && (g.Kind == Room || !f.moved(e)) {
 			out = append(out, g)
 		}
 	}
-	return slices.Concat(out, f.identity(), f.constants(), f.stateCaps(), f.keys(), f.raised(), f.drafts())
+	out = append(out, f.identity()...)
+	f.a.payer = nil
+	out = slices.Concat(out, f.constants(), f.stateCaps(), f.keys(), f.raised(), f.drafts())
+	return slices.Concat(out, f.concurrent(out), f.parted())
 }
 
 // crossing returns a finding if the program could observe that a call to another entity passes a copy, and not the
 // original object. e records which object is copied.
 func (f *facts) crossing(e *edge) (Finding, bool) {
 	if e.from.init && !f.written(f.family(e.to)) { // a constant, which the recipient does not write to
+		return Finding{}, false
+	}
+	if !cached(f.mutable, e.from, func() bool { return f.written(f.family(e.from)) }) {
 		return Finding{}, false
 	}
 	taken := f.family(e.to)
@@ -67,7 +77,7 @@ func (f *facts) crossing(e *edge) (Finding, bool) {
 		if w.behindLength && !givenGrows {
 			continue
 		}
-		if g, ok := f.looks(lookers, w, again); ok {
+		if g, ok := f.looks(lookers, w, again); ok && !f.unread(e, w) {
 			return f.finding(e, w, g, false), true
 		}
 	}
@@ -83,6 +93,56 @@ func (f *facts) crossing(e *edge) (Finding, bool) {
 		}
 	}
 	return Finding{}, false
+}
+
+// unread reports whether w assigns to a field of an argument's copy, and the sender's side never reads that field after the crossing:
+//
+//	j.file(r)    // sets r.Filed
+//	j.note(r.ID)
+func (f *facts) unread(e *edge, w *event) bool {
+	o := e.from
+	setsField := w.at.kind == opStore && strings.HasPrefix(w.path, ".")
+	private := o.kind != copied && len(o.copies) == 1 && len(f.sharers[o]) == 0 && !f.state.has(o)
+	if !setsField || !private || e.x.result || e.x.at.starts {
+		return false
+	}
+	return !slices.ContainsFunc(f.readsOf(o), func(r *event) bool { return overlap(r.path, w.path) && (r.mem || f.after(r, e)) })
+}
+
+// readsOf returns the operations that may read o. What a root returns is read by its caller.
+func (f *facts) readsOf(o *object) []*event {
+	if f.reads != nil {
+		return f.reads[o]
+	}
+	f.reads = map[*object][]*event{}
+	for _, in := range f.a.insts {
+		for at := range in.f.ops() {
+			if (at.kind != opReturn || in.parent != nil) && f.read(in, at).empty() {
+				continue
+			}
+			for _, v := range at.args {
+				for p := range f.operandReads(in, at, v).all() {
+					f.reads[p.o] = append(f.reads[p.o], &event{in: in, at: at, val: v, o: p.o, path: p.path, mem: p.mem, through: p.o})
+				}
+			}
+		}
+	}
+	return f.reads[o]
+}
+
+// operandReads returns pointers to the memory that the operation at reads through its operand v.
+func (f *facts) operandReads(in *instance, at *op, v *value) *set {
+	all := f.a.all(in, v)
+	if at.kind == opLoad || at.kind == opUse {
+		return all
+	}
+	for p := range all.all() {
+		all.put(pointer{o: p.o, mem: p.mem}) // a crossing copies the whole object
+		for _, inside := range p.o.under("") {
+			all.add(reach(inside))
+		}
+	}
+	return all
 }
 
 // sides returns the given and the taken objects of e.

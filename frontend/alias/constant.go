@@ -5,11 +5,7 @@ package alias
 
 import (
 	"cmp"
-	"maps"
 	"slices"
-	"strings"
-
-	"github.com/stateful-entities/sfc/ir"
 )
 
 // constants returns a finding for each write that a request makes to a package variable, or to memory that a package
@@ -47,11 +43,19 @@ func (w *event) hostVariable() string {
 // variables returns a map from objects to the names of package variables that refer to them, directly or through other
 // objects. It contains the variables themselves, and the objects that were allocated while the variables were initialized.
 func (f *facts) variables() map[*object]string {
+	if f.named != nil {
+		return f.named
+	}
 	out := map[*object]string{}
-	for _, name := range slices.Sorted(maps.Keys(f.a.byKey)) {
-		variable, ok := strings.CutPrefix(name, globalKey)
-		g := f.a.byKey[name]
-		if !ok || g.kind != global || ir.IsHostName(variable) {
+	f.named = out
+	var names []string
+	for _, v := range f.a.p.Vars {
+		names = append(names, v.Name)
+	}
+	slices.Sort(names)
+	for _, variable := range names {
+		g := f.a.byKey[globalKey+variable]
+		if g == nil {
 			continue
 		}
 		for p := range reach(one(pointer{o: g})).all() {
@@ -76,7 +80,7 @@ func (f *facts) heldByEntity(o *object) bool {
 func (f *facts) stateObjects() *objects {
 	if f.entities == nil {
 		roots := &set{}
-		for _, e := range f.a.entities {
+		for _, e := range f.a.states {
 			roots.put(pointer{o: e})
 		}
 		f.entities, f.stored = f.a.objectsOf(reach(roots)), f.a.objectsOf(reach(roots))
@@ -91,11 +95,7 @@ func (f *facts) stateObjects() *objects {
 func (in *instance) chain() []Place {
 	var steps []Place
 	for ; in.parent != nil; in = in.parent {
-		calls := in.parent.own[in]
-		if len(calls) == 0 {
-			break
-		}
-		steps = append(steps, in.parent.place(calls[0]))
+		steps = append(steps, in.parent.place(in.incoming[0].at))
 	}
 	slices.Reverse(steps)
 	return steps

@@ -43,12 +43,21 @@ type facts struct {
 	shared   *objects               // the lists that may be in several places; see alone
 	kept     map[string]*ir.Type    // the result of Report.Capacities so far, by text
 
-	goroutines []*goroutine
-	waiters    map[*instance]bool // results of waits
+	mutable map[*object]bool      // whether anything writes to the family of an object
+	reaches map[string]*objects   // results of liveObjects, by the pointers in the variables
+	loose   map[*object]bool      // what package variables and panics lead to
+	named   map[*object]string    // result of variables
+	reads   map[*object][]*event  // computed on demand
+	fields  map[*object][]pointer // the fields of states that lead to an object
+
+	sharers   map[*object][]*goroutine // by the objects in goroutine.shared
+	startedAt map[site]*goroutine
+	signalers map[pointer][]site // by group or channel: the calls that may end a wait for it
+	waiters   map[*instance]bool // those that may wait or end a wait, or lead to one that does
 }
 
 func (a *analysis) facts() *facts {
-	f := &facts{a: a, writes: map[*object][]*event{}, holders: map[*object][]site{}, started: map[*object]*crossing{}, afters: map[afterKey]bool{}, steadies: map[chainOf]bool{}, calls: map[[2]*instance][]*op{}, liveAt: map[site]*objects{}, families: map[*object]*objects{}, waiters: map[*instance]bool{}, kept: map[string]*ir.Type{}}
+	f := &facts{a: a, reaches: map[string]*objects{}, mutable: map[*object]bool{}, writes: map[*object][]*event{}, holders: map[*object][]site{}, started: map[*object]*crossing{}, afters: map[afterKey]bool{}, steadies: map[chainOf]bool{}, calls: map[[2]*instance][]*op{}, liveAt: map[site]*objects{}, families: map[*object]*objects{}, waiters: map[*instance]bool{}, kept: map[string]*ir.Type{}}
 	roots := &set{}
 	for _, o := range a.objects {
 		if o.kind == entity || o.kind == global {
@@ -62,12 +71,17 @@ func (a *analysis) facts() *facts {
 		}
 	}
 	for _, in := range a.insts {
+		a.payer = in.tree
 		for o := range in.f.ops() {
 			f.collect(in, o)
 		}
 	}
+	a.payer = nil
 	f.collectHidden()
+	f.findGoroutines()
+	f.findWays()
 	for _, in := range a.insts {
+		a.payer = in.tree
 		for o := range in.f.ops() {
 			if in.called[o] == nil {
 				continue
@@ -77,6 +91,7 @@ func (a *analysis) facts() *facts {
 			}
 		}
 	}
+	a.payer = nil
 	return f
 }
 
@@ -150,13 +165,7 @@ func (f *facts) collect(in *instance, o *op) {
 
 // changeable returns s without the interface values in variables of the library: reading from rand.Reader changes nothing.
 func changeable(s *set) *set {
-	out := &set{}
-	for p := range s.all() {
-		if p.o.kind != global || !p.o.opaque {
-			out.put(p)
-		}
-	}
-	return out
+	return s.filter(func(p pointer) bool { return p.o.kind != global || !p.o.opaque })
 }
 
 // changing matches the methods of writers, readers and random sources that change them.
@@ -188,41 +197,6 @@ func (f *facts) writesTo(os *objects) iter.Seq[*event] {
 			}
 		}
 	}
-}
-
-// leads returns the set of instances that may run during a call to in: in itself, and all instances that it calls, directly
-// or not.
-func (in *instance) leads() map[*instance]bool {
-	if in.leadsTo != nil {
-		return in.leadsTo
-	}
-	in.leadsTo = map[*instance]bool{}
-	var walk func(x *instance)
-	walk = func(x *instance) {
-		if in.leadsTo[x] {
-			return
-		}
-		in.leadsTo[x] = true
-		for c := range x.own {
-			walk(c)
-		}
-		for c := range x.invoked {
-			walk(c)
-		}
-	}
-	walk(in)
-	return in.leadsTo
-}
-
-// during reports whether one instance may run while another one waits in a call. at is the call, in is the instance that
-// waits, and to is the instance that may run.
-func during(in *instance, at *op, to *instance) bool {
-	for c := range in.called[at] {
-		if c.leads()[to] {
-			return true
-		}
-	}
-	return false
 }
 
 // callsTo returns the calls that one instance makes and during which another one may run. in is the caller, and to is the

@@ -6,6 +6,7 @@ package alias
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -29,7 +30,7 @@ func (a *analysis) row(name string) *row {
 func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 	src := &set{}
 	for _, v := range o.args {
-		src.add(reach(a.all(in, v)))
+		src.add(follow(a.all(in, v), func(x *object) bool { return wraps(o) && wraps(x.class.madeBy) }))
 	}
 	if r.uses != 0 {
 		for _, v := range o.args {
@@ -43,6 +44,10 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 				a.callInside(in, o, p, src)
 			}
 		}
+	}
+	if wraps(o) && !in.setup { // sentinels need to know their parts
+		a.libraryResults(in, o, nil, nil, src)
+		return
 	}
 	shared, elements, inside, itself := &set{}, &set{}, &set{}, false
 	for _, e := range r.effects {
@@ -93,6 +98,10 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 	}
 }
 
+// wraps reports whether o, which may be nil, calls fmt.Errorf. Its result has its text, so the next layer that wraps it need not
+// look inside. Otherwise n layers would take cubic time.
+func wraps(o *op) bool { return o != nil && o.kind == opExtern && o.name == "go:fmt.Errorf" }
+
 // loaded reports whether v may contain a pointer that was loaded from memory. An interface value takes this mark from its contents, and
 // [unboxed] restores it. Otherwise sort.Slice(a.list, less) would look like a write to a list that the function has just made.
 func (a *analysis) loaded(in *instance, v *value) bool {
@@ -122,9 +131,7 @@ func (a *analysis) fillAt(p pointer, src *set) {
 		return
 	}
 	for _, l := range a.inner(at) {
-		r := a.fitting(src, l.typ)
-		r.remove(p)
-		a.putMem(p.o, p.path+l.path, r)
+		a.putMem(p.o, p.path+l.path, src.filter(func(q pointer) bool { return q != p && a.types.fits(q, l.typ) }))
 	}
 }
 
@@ -164,7 +171,11 @@ func (a *analysis) libraryResults(in *instance, o *op, shared, elements, inside 
 			continue
 		}
 		for _, l := range a.types.leaves(v.typ) {
-			n := a.libraryObject(fmt.Sprintf("ext:%d:%p:%d:%s", in.id, o, i, l.path), l.typ)
+			key := a.fieldKey(in, v)
+			if key == "" || !inPlace.MatchString(o.name) {
+				key = fmt.Sprintf("ext:%d:%p", in.id, o)
+			}
+			n := a.libraryObject(key+":"+strconv.Itoa(i)+l.path, l.typ)
 			n.madeBy = o
 			a.put(in, v, l.path, one(pointer{o: n}))
 			a.put(in, v, l.path, a.fitting(shared, l.typ))
@@ -181,7 +192,7 @@ func (a *analysis) libraryResults(in *instance, o *op, shared, elements, inside 
 				}
 			}
 			for _, x := range a.inner(n.typ) {
-				a.putMem(n, x.path, a.decoded(fmt.Sprintf("ext:%d:%p", in.id, o), x.typ))
+				a.putMem(n, x.path, a.decoded(key, x.typ))
 			}
 		}
 	}
@@ -239,7 +250,12 @@ func (a *analysis) callBack(in *instance, o *op, v *value, src *set) {
 // called applies a call that the library makes to f during the call o. The library may pass any pointer of src to the
 // parameters, beginning with the one at index first. It also gets the results, so called adds the pointers in them to src.
 func (a *analysis) called(in *instance, o *op, f *ir.Func, first int, src *set) *instance {
-	callee := a.own(in, o, f)
+	callee := a.callee(in, o, f, false)
+	callee.readers.add(a.reader)
+	a.raise(in, callee.raises)
+	if in.back == nil {
+		in.back = map[*op]bool{}
+	}
 	in.back[o] = true
 	for i, p := range callee.f.params {
 		if i >= first {
@@ -276,11 +292,10 @@ func (a *analysis) callMethods(in *instance, o *op, box pointer, src *set, uses 
 	if n.Kind == ir.PtrKind {
 		n = n.Elem
 	}
-	d := a.p.Type(n.Name)
-	if n.Kind != ir.NamedKind || d == nil {
+	if n.Kind != ir.NamedKind {
 		return
 	}
-	for _, m := range d.Methods {
+	for _, m := range a.p.Type(n.Name).Methods {
 		f := a.method(t, m.Name)
 		if f == nil || ir.UsedByHost(m.Name)&uses == 0 {
 			continue

@@ -1,5 +1,5 @@
-// This file computes what each value and each place in memory may point to. It applies the operations of all functions
-// again and again until no set of pointers grows any more.
+// This file computes what each value and each place in memory may point to. solve.go applies the operations of all
+// instances until no set of pointers grows any more.
 //
 // Each operation is a constraint that one set includes another:
 //
@@ -34,33 +34,6 @@ func cached[K comparable, V any](results map[K]V, k K, compute func() V) V {
 	return v
 }
 
-// A slot identifies a place that can hold a pointer inside a value: value is the id of the value, and path leads to the
-// place.
-type slot struct {
-	value int
-	path  string
-}
-
-// An instance is a function together with a chain of direct calls that leads to it. The chain begins at a function that a
-// request or another entity called. So a function that is called at two places usually has two instances.
-type instance struct {
-	id       int
-	f        *form
-	parent   *instance
-	vals     map[slot]*set
-	own      map[*instance][]*op        // direct callees, with the calls
-	invoked  map[*instance][]*op        // methods of other entities that it calls, with the calls
-	called   map[*op]map[*instance]bool // all callees of a call
-	back     map[*op]bool               // calls to library functions that call functions of the program
-	crosses  map[crossKey]*crossing
-	events   []*event
-	leadsTo  map[*instance]bool // result of leads
-	incoming []site             // the direct calls to this instance
-	raises   *set               // what it may panic with
-	setup    bool               // runs only while package variables are initialized
-	merged   bool               // it or a caller stands for several chains of calls
-}
-
 // A site is an operation of an instance.
 type site struct {
 	in *instance
@@ -68,7 +41,7 @@ type site struct {
 }
 
 type crossKey struct {
-	at     *op
+	site
 	callee *instance
 	result bool
 }
@@ -97,7 +70,7 @@ type edge struct {
 	from, to *object // the object to is the copy
 	part     string  // path of the copied part, if from is the state of an entity
 	what     string  // describes from, for findings
-	version  int     // version of from when its contents were last copied
+	unfilled bool    // from has changed since its contents were last copied
 }
 
 // An analysis is the state of one attempt to analyze a program.
@@ -106,35 +79,44 @@ type analysis struct {
 	types    *types
 	scopes   map[*ir.Func]*ir.Scope
 	forms    map[*ir.Func]*form
-	values   int
 	entities map[string]*object
+	states   []*object // the entities and mailboxes
 	*numbering
-	objects  []*object
-	byKey    map[string]*object
-	insts    []*instance
-	instKeys map[string]*instance
-	edges    []*edge
-	known    *facts // computed when the analysis is complete
-	edgeKeys map[[2]int]*edge
-	panics   *set // what all instances together may panic with
-	rows     map[string]*row
-	changed  bool
-	ended    bool             // within its limit
-	setup    bool             // package variables are being initialized
-	contexts int              // number of instances after which callers share further ones
-	merged   bool             // some callers share an instance
-	count    map[*ir.Func]int // instances of each function
+	objects   []*object
+	byKey     map[string]*object
+	allocated map[site]*object
+	copied    map[copyKey]*object
+	insts     []*instance
+	contexts  map[context]*instance
+	crosses   map[crossKey]*crossing
+	edges     []*edge
+	known     *facts // computed when the analysis is complete
+	edgeKeys  map[[2]int]*edge
+	rows      map[string]*row
+	queue     []*instance // those with pending operations
+	unfilled  []*edge
+	setup     bool               // package variables are being initialized
+	models    bool               // false to analyze all of package concurrent, which tests the models
+	coarse    map[*ir.Func]*tree // the functions that have a single instance, with the tree of that
+
+	// Caches:
+	credits          map[*ir.Func]*int
+	closed, detaches map[*ir.Func]bool
+	usages           map[*ir.Func]usage
+	helpersOf        map[*ir.Func][]*ir.Func
+	crowds           map[*ir.Func]map[*ir.Func]bool
+	implementersOf   map[string][]*ir.Type
 }
 
-// newAnalysis returns an analysis of p that has not started. At first, each chain of calls gets its own instance of a
-// function. When there are contexts instances, or maxForFunction of one function, all further callers of a function share one. limit is
-// the most work that the analysis may do, in units.
-func newAnalysis(p *ir.Program, types *types, contexts, limit int) *analysis {
+// newAnalysis returns an analysis of p that has not started.
+func newAnalysis(p *ir.Program, types *types, models bool) *analysis {
 	a := &analysis{
-		p: p, contexts: contexts, numbering: &numbering{numbers: map[pointer]int{}, limit: limit}, types: types,
+		p: p, numbering: &numbering{}, types: types, models: models, coarse: map[*ir.Func]*tree{},
 		scopes: map[*ir.Func]*ir.Scope{}, forms: map[*ir.Func]*form{}, entities: map[string]*object{},
-		byKey: map[string]*object{}, instKeys: map[string]*instance{}, edgeKeys: map[[2]int]*edge{},
-		panics: &set{}, rows: map[string]*row{}, count: map[*ir.Func]int{},
+		byKey: map[string]*object{}, allocated: map[site]*object{}, copied: map[copyKey]*object{},
+		contexts: map[context]*instance{}, crosses: map[crossKey]*crossing{}, edgeKeys: map[[2]int]*edge{}, rows: map[string]*row{},
+		credits: map[*ir.Func]*int{}, closed: map[*ir.Func]bool{}, detaches: map[*ir.Func]bool{}, usages: map[*ir.Func]usage{},
+		helpersOf: map[*ir.Func][]*ir.Func{}, crowds: map[*ir.Func]map[*ir.Func]bool{}, implementersOf: map[string][]*ir.Type{},
 	}
 	for _, e := range p.Entities {
 		a.entities[e.Name] = a.object("entity:"+e.Name, entity, ir.NamedType(e.Name))
@@ -144,18 +126,22 @@ func newAnalysis(p *ir.Program, types *types, contexts, limit int) *analysis {
 }
 
 // run analyzes the initialization of package variables, and then the roots and everything that they can call.
-func (a *analysis) run(roots []*ir.Func) {
+func (a *analysis) run() {
 	if f := a.p.Func(a.p.Init); f != nil {
 		a.setup = true
-		a.instance(f, nil, nil)
+		a.root(f)
 		a.settle()
 		for _, o := range a.objects {
 			o.init = o.kind == allocated
 		}
 		a.setup = false
 	}
-	for _, f := range roots {
-		in := a.instance(f, nil, nil)
+	for _, f := range a.p.Funcs {
+		isMethod := f.Entity != "" && len(f.Captures) == 0 && a.p.Func(a.p.Entity(f.Entity).Key).File != ""
+		if !f.Exported && !isMethod {
+			continue
+		}
+		in := a.root(f)
 		if in.f.self != nil {
 			a.put(in, in.f.self, "", one(pointer{o: a.entities[f.Entity]}))
 		}
@@ -177,74 +163,21 @@ func (a *analysis) run(roots []*ir.Func) {
 	a.settle()
 }
 
-// settle applies all operations again and again, until the sets of pointers do not change any more.
-func (a *analysis) settle() {
-	for a.changed = true; a.changed; {
-		a.changed = false
-		for i := 0; i < len(a.insts); i++ {
-			in := a.insts[i]
-			before := a.work
-			for _, k := range in.f.blocks {
-				a.spend(len(k.ops))
-				for _, o := range k.ops {
-					a.step(in, o)
-				}
-			}
-			in.f.work += a.work - before
-		}
-		a.copyContents()
-	}
-}
-
 // object returns the object with the given key. If there is none, it creates one of the given kind, with contents of type
 // t.
 func (a *analysis) object(key string, kind objectKind, t *ir.Type) *object {
-	o := a.byKey[key]
-	if o == nil {
-		o = &object{id: len(a.objects), in: a.numbering, kind: kind, typ: t}
-		o.class = o
-		a.byKey[key] = o
-		a.objects = append(a.objects, o)
-		a.changed = true
-	}
-	return o
+	return cached(a.byKey, key, func() *object { return a.newObject(kind, t) })
 }
 
-// instance returns the instance of f that runs at the call site. For a direct call, from is the calling instance. For a
-// call to another entity, from is nil. If a request calls f, both from and site are nil.
-func (a *analysis) instance(f *ir.Func, from *instance, site *op) *instance {
-	key, setup, merged := f.Name, a.setup, false
-	if from != nil {
-		setup, merged = from.setup, from.merged
+func (a *analysis) newObject(kind objectKind, t *ir.Type) *object {
+	o := &object{id: len(a.objects), in: a.numbering, kind: kind, typ: t}
+	o.class = o
+	a.objects = append(a.objects, o)
+	if kind == entity {
+		a.states = append(a.states, o)
 	}
-	switch {
-	case from != nil:
-		for p := from; p != nil; p = p.parent { // for recursive calls, the instance that is running already
-			if p.f.fn == f {
-				return p
-			}
-		}
-		if (len(a.insts) >= a.contexts || a.count[f] >= maxForFunction) && !isMaker(f) {
-			from, a.merged, merged = nil, true, true
-			break
-		}
-		key = fmt.Sprintf("%s<%d:%p", f.Name, from.id, site)
-	case site != nil && len(a.insts) < a.contexts:
-		key = fmt.Sprintf("%s@%p", f.Name, site) // one for each call in the source
-	}
-	in := a.instKeys[key]
-	if in == nil {
-		in = &instance{
-			id: len(a.insts), f: a.form(f), parent: from, vals: map[slot]*set{}, own: map[*instance][]*op{},
-			invoked: map[*instance][]*op{}, called: map[*op]map[*instance]bool{}, back: map[*op]bool{}, raises: &set{}, crosses: map[crossKey]*crossing{}, setup: setup,
-		}
-		a.instKeys[key] = in
-		a.count[f]++
-		a.insts = append(a.insts, in)
-		a.changed = true
-	}
-	in.setup, in.merged = in.setup && setup, in.merged || merged
-	return in
+	a.spend(workForObject)
+	return o
 }
 
 func (a *analysis) form(f *ir.Func) *form {
@@ -268,7 +201,12 @@ func (a *analysis) get(in *instance, v *value, path string) *set {
 	if v == nil {
 		return nil
 	}
-	return in.vals[slot{v.id, path}]
+	for _, h := range in.vals[v.id] {
+		if h.path == path {
+			return h.set
+		}
+	}
+	return nil
 }
 
 // put adds the pointers in s to those that the value v may hold at path.
@@ -276,12 +214,15 @@ func (a *analysis) put(in *instance, v *value, path string, s *set) {
 	if v == nil || s.empty() {
 		return
 	}
-	k := slot{v.id, path}
-	if in.vals[k] == nil {
-		in.vals[k] = &set{}
+	at := a.get(in, v, path)
+	if at == nil {
+		at = &set{}
+		in.vals[v.id] = append(in.vals[v.id], held{path, at})
 	}
-	if in.vals[k].add(s) {
-		a.changed = true
+	if at.add(s) {
+		for _, o := range v.users {
+			a.pend(in, o)
+		}
 	}
 }
 
@@ -289,8 +230,8 @@ func (a *analysis) put(in *instance, v *value, path string, s *set) {
 func (a *analysis) all(in *instance, v *value) *set {
 	out := &set{}
 	if v != nil {
-		for _, l := range a.types.leaves(v.typ) {
-			out.add(a.get(in, v, l.path))
+		for _, h := range in.vals[v.id] {
+			out.add(h.set)
 		}
 	}
 	return out
@@ -301,14 +242,16 @@ func (a *analysis) putMem(o *object, path string, s *set) {
 	if s.empty() {
 		return
 	}
-	at := o.at(path)
+	at := o.find(path)
 	if at == nil {
 		at = &set{}
 		o.mem = append(o.mem, &held{path, at})
 	}
 	if at.add(throughLocals(s)) {
-		o.version++
-		a.changed = true
+		a.notify(&o.readers)
+		for _, e := range o.copies {
+			a.refill(e)
+		}
 	}
 }
 
@@ -371,7 +314,7 @@ func (in *instance) place(o *op) Place {
 
 // fresh returns the object that the operation o allocates in the given instance. The contents have type t.
 func (a *analysis) fresh(in *instance, o *op, t *ir.Type) *object {
-	return a.object(fmt.Sprintf("new:%d:%p", in.id, o), allocated, t)
+	return cached(a.allocated, site{in, o}, func() *object { return a.newObject(allocated, t) })
 }
 
 // step applies the operation o: it adds the pointers that o moves or creates to the variables and objects that hold them
@@ -464,18 +407,22 @@ func (a *analysis) step(in *instance, o *op) {
 		a.call(in, o)
 	case opCreate:
 		a.create(in, o)
+	case opReturn:
+		a.notify(&in.readers)
+	case opDerive:
+		a.put(in, o.dst, "", o.derive(arg(0)))
+	case opSend, opReceive:
+		a.exchange(in, o)
 	}
 }
 
 // recovered returns the pointers that a call to recover may return in the given instance. recover returns the value of a
 // panic that was raised in this instance, in one of its callers, or in a function that these called.
 func (a *analysis) recovered(in *instance) *set {
-	if a.merged { // the callers are not known
-		return a.panics
-	}
 	out := &set{}
-	for ; in != nil; in = in.parent {
-		out.add(in.raises)
+	for _, caller := range in.stack(func(x *instance) bool { return a.isClosed(x.f.fn) && defers(x.f.fn) }) {
+		caller.readers.add(a.reader)
+		out.add(caller.raises)
 	}
 	return out
 }
@@ -498,6 +445,7 @@ func (a *analysis) closure(in *instance, o *op) {
 		n = a.object("func:"+o.fn.Name, function, nil)
 	} else {
 		n = a.fresh(in, o, nil)
+		n.closedAt = site{in, o}
 	}
 	n.kind, n.fn = function, a.form(o.fn)
 	if isTask(o.fn) && !slices.Contains(n.starts, site{in, o}) {
@@ -518,11 +466,19 @@ func cellPath(i int) string { return "cell" + strconv.Itoa(i) }
 // contents models copying between lists: each destination list gets the elements of all source lists. The set to has
 // pointers to the destinations, and the set from has pointers to the sources.
 func (a *analysis) contents(to, from *set) {
+	var paths []string
+	elements := map[string]*set{}
 	for p := range from.all() {
 		for rest, s := range p.o.under(p.path + "[]") {
-			for q := range to.all() {
-				a.putMem(q.o, q.path+"[]"+rest, s)
+			if elements[rest] == nil {
+				paths, elements[rest] = append(paths, rest), &set{}
 			}
+			elements[rest].add(s)
+		}
+	}
+	for _, rest := range paths {
+		for q := range to.all() {
+			a.putMem(q.o, q.path+"[]"+rest, elements[rest])
 		}
 	}
 }
@@ -532,6 +488,9 @@ func (a *analysis) contents(to, from *set) {
 func (a *analysis) append(in *instance, o *op) {
 	old := a.get(in, o.args[0], "")
 	n := a.fresh(in, o, o.typ)
+	if key := a.fieldKey(in, o.dst); key != "" {
+		n = a.object(key, allocated, o.typ)
+	}
 	n.form, n.spareCapacity, n.madeBy = elements, true, o
 	grown := one(pointer{o: n})
 	a.put(in, o.dst, "", old)
@@ -650,11 +609,5 @@ func (a *analysis) inner(t *ir.Type) []leaf {
 
 // fitting returns the pointers of src that a variable of type t may hold.
 func (a *analysis) fitting(src *set, t *ir.Type) *set {
-	r := &set{}
-	for p := range src.all() {
-		if a.types.fits(p, t) {
-			r.put(p)
-		}
-	}
-	return r
+	return src.filter(func(p pointer) bool { return a.types.fits(p, t) })
 }

@@ -30,9 +30,10 @@ import (
 
 // A value is an SSA value that contains pointers.
 type value struct {
-	id  int
-	typ *ir.Type
-	def *op // nil for parameters, captured cells and the method's own receiver
+	id    int // in its form
+	users []*op
+	typ   *ir.Type
+	def   *op // nil for parameters, captured cells and the method's own receiver
 }
 
 // definition returns the operation that defines v, or nil if there is none. v is nil for an operand without pointers, such as a nil slice.
@@ -84,6 +85,9 @@ const (
 	opReturn                 // return args
 	opPanic                  // panic(args[0])
 	opRecover                // dst is the value of a panic
+	opDerive                 // dst is derive(args[0]); this and the following occur only in models
+	opSend                   // the mailboxes of the tokens recv get a copy of args[0]
+	opReceive                // dst is a copy of what the mailboxes of the tokens recv hold
 )
 
 // An op is one operation of a block.
@@ -110,6 +114,8 @@ type op struct {
 	step          ir.Step // that it comes from
 	block         *block
 	index         int // in block.ops
+	number        int // in form.list
+	derive        func(*set) *set
 }
 
 // A block is a basic block.
@@ -134,7 +140,11 @@ type form struct {
 	self     *value   // pointer to the entity's state, for methods
 	blocks   []*block
 	live     map[*op]map[*value]bool // the values in use after an operation; computed on demand
-	work     int                     // units spent on all instances of the function
+	list     []*op                   // the operations of all blocks
+	values   int                     // their number
+	modeled  bool                    // see concurrent.go
+	waits    bool                    // by itself
+	wakes    bool                    // it may let another goroutine or process go on
 	in       *numbering
 	ways     map[way]*intsets.Sparse // results of entered, in live.go
 	spans    map[span]bool           // results of aliveSince, in live.go
@@ -156,16 +166,11 @@ type builder struct {
 }
 
 // ops returns an iterator over all operations of f.
-func (f *form) ops() iter.Seq[*op] {
-	return func(yield func(*op) bool) {
-		for _, k := range f.blocks {
-			for _, o := range k.ops {
-				if !yield(o) {
-					return
-				}
-			}
-		}
-	}
+func (f *form) ops() iter.Seq[*op] { return slices.Values(f.list) }
+
+// has reports whether f has an operation of the given kind.
+func (f *form) has(kind opKind) bool {
+	return slices.ContainsFunc(f.list, func(o *op) bool { return o.kind == kind })
 }
 
 // build translates a function to SSA form.
@@ -183,7 +188,6 @@ func (a *analysis) build(fn *ir.Func) *form {
 	if fn.Self != "" {
 		b.f.self = b.value(ir.PtrType(ir.NamedType(fn.Entity)), nil)
 	}
-	demoted := b.carried()
 	for _, p := range fn.Params {
 		v := b.valueIf(p.Type)
 		b.f.params = append(b.f.params, v)
@@ -195,15 +199,35 @@ func (a *analysis) build(fn *ir.Func) *form {
 		b.cells[c.Name] = true
 		entry.vars[c.Name] = v
 	}
-	for _, name := range demoted {
+	defer b.number()
+	b.f.waits, b.from = fn.Outside != "", fn.Blocks[0].End
+	if a.models && b.model() {
+		return b.f
+	}
+	b.from = nil
+	for _, name := range b.carried() {
 		init := entry.vars[name]
 		b.cells[name] = true
 		o := b.emit(&op{kind: opAlloc, typ: b.types[name], args: []*value{init}})
 		entry.vars[name] = b.result(o, ir.PtrType(b.types[name]))
 	}
 	b.fill()
-	b.number()
 	return b.f
+}
+
+// model makes the entry block all of the form, and reports true, if the function has a model.
+func (b *builder) model() bool {
+	results, ok := model{b}.results()
+	if ok {
+		b.emit(&op{kind: opReturn, args: results})
+		b.f.modeled, b.f.blocks, b.cur.succs = true, b.f.blocks[:1], nil
+	}
+	return ok
+}
+
+// defers reports whether code of fn runs after a panic.
+func defers(fn *ir.Func) bool {
+	return slices.ContainsFunc(fn.Blocks, func(k *ir.Block) bool { return k.Unwind != nil })
 }
 
 // makeBlocks makes the blocks and edges of the control-flow graph. It adds an entry block, which defines the parameters. The
@@ -239,6 +263,9 @@ func (b *builder) makeBlocks() {
 // point of a block, so the code that runs after it may see any value that the variable had in the block. SSA form cannot
 // express this: there, the code after a block sees only the last value.
 func (b *builder) carried() []string {
+	if !defers(b.f.fn) {
+		return nil
+	}
 	alive := map[string]bool{}
 	live := ir.LiveVars(b.a.scope(b.f.fn))
 	for _, k := range b.f.fn.Blocks {
@@ -358,18 +385,28 @@ func (b *builder) read(name string, k *block) *value {
 	return phi.dst
 }
 
-// number sets the fields index and block of all operations.
+// number lists the operations in the form and in their operands, and tells them their places.
 func (b *builder) number() {
 	for _, k := range b.f.blocks {
 		for i, o := range k.ops {
-			o.index, o.block = i, k
+			o.index, o.block, o.number = i, k, len(b.f.list)
+			b.f.list = append(b.f.list, o)
+			operands := append([]*value{o.recv}, o.args...)
+			if o.kind == opCall || o.kind == opClosure || o.kind == opFunc {
+				operands = append(operands, b.f.self)
+			}
+			for _, v := range operands {
+				if v != nil {
+					v.users = append(v.users, o)
+				}
+			}
 		}
 	}
 }
 
 func (b *builder) value(t *ir.Type, def *op) *value {
-	b.a.values++
-	return &value{id: b.a.values, typ: t, def: def}
+	b.f.values++
+	return &value{id: b.f.values - 1, typ: t, def: def}
 }
 
 // valueIf returns a new value of type t, or nil if such values contain no pointers.

@@ -17,6 +17,7 @@ import (
 type goroutine struct {
 	start  site               // makes the func value that it runs
 	bodies []*instance        // of that func value
+	insts  []*instance        // the keys of runs
 	runs   map[*instance]bool // what they lead to
 	shared *objects           // what the func value reaches: no other memory is known both inside and outside of the goroutine
 	reads  map[*object][]site // of shared objects; computed on demand
@@ -26,34 +27,62 @@ type goroutine struct {
 // isTask reports whether f is the body of a goroutine. Only those have a parameter of the type Task of package concurrent.
 func isTask(f *ir.Func) bool { return len(f.Params) == 1 && f.Params[0].Type.Name == "sfc.Task" }
 
-// findGoroutines sets f.goroutines.
+// findGoroutines sets the facts about goroutines.
 func (f *facts) findGoroutines() {
+	f.sharers, f.startedAt, f.signalers = map[*object][]*goroutine{}, map[site]*goroutine{}, map[pointer][]site{}
 	for _, o := range f.a.objects {
 		for _, start := range o.starts {
 			g := &goroutine{start: start, bodies: o.bodies, runs: map[*instance]bool{}, shared: f.a.objectsOf(reach(one(pointer{o: o})))}
 			for _, body := range g.bodies {
-				for in := range body.leads() {
-					g.runs[in] = true
+				g.insts = append(g.insts, body.leads()...)
+			}
+			for _, in := range g.insts {
+				g.runs[in] = true
+			}
+			for x := range g.shared.all() {
+				f.sharers[x] = append(f.sharers[x], g)
+			}
+			f.startedAt[start] = g
+		}
+	}
+	for _, in := range f.a.insts {
+		if in.f.waits || in.f.wakes {
+			walk(in, f.waiters, (*instance).callers)
+		}
+		for at := range in.f.ops() {
+			if s := (site{in, at}); calls(s, "WaitGroup.Go", "Group.Go", "Group.TryGo", "WaitGroup.Done", "Send", "SendNow", "Sending", "Close") {
+				for _, p := range f.operand(s) {
+					f.signalers[p] = append(f.signalers[p], s)
 				}
 			}
-			f.goroutines = append(f.goroutines, g)
 		}
 	}
 }
 
+// isShared reports whether a goroutine shares o or a copy of it, and anything writes to one of them.
+func (f *facts) isShared(o *object) bool {
+	for x := range f.family(o).all() {
+		if len(f.sharers[x]) > 0 {
+			return f.written(f.family(o))
+		}
+	}
+	return false
+}
+
 // concurrent returns a finding for each crossing that a pending goroutine may observe, unless known has one for it.
 func (f *facts) concurrent(known []Finding) (out []Finding) {
-	if f.findGoroutines(); len(f.goroutines) == 0 {
+	if len(f.startedAt) == 0 {
 		return nil
 	}
+	reported, shared := map[Place]bool{}, map[*object]bool{}
+	for _, k := range known {
+		reported[k.At] = true
+	}
 	for _, e := range f.a.edges {
-		if e.x.at.accept || e.from.init {
+		if e.x.at.accept || e.from.init || !cached(shared, e.from, func() bool { return f.isShared(e.from) }) || reported[e.x.in.place(e.x.at)] {
 			continue
 		}
 		for found := range f.overlapping(e) {
-			if slices.ContainsFunc(known, func(k Finding) bool { return k.At == found.At }) {
-				break
-			}
 			if out = append(out, found); !found.Unsure {
 				break
 			}
@@ -74,9 +103,6 @@ func (f *facts) overlapping(e *edge) iter.Seq[Finding] {
 			return yield(found)
 		}
 		given, taken := f.sides(e)
-		if !slices.ContainsFunc(f.goroutines, func(g *goroutine) bool { return g.shared.meets(f.family(e.from)) }) {
-			return
-		}
 		for w := range f.writesTo(taken) {
 			if l, c := f.looksLater(given, w); !w.behindLength && !report(w, l, c, false) {
 				return
@@ -108,20 +134,18 @@ func (f *facts) looksLater(os *objects, w *event) (l look, most chance) {
 			l, most = look{place: at.in.place(at.at)}, c
 		}
 	}
-	for _, g := range f.goroutines {
-		for o := range os.all() {
-			if g.shared.has(o) {
-				for _, read := range f.readsOf(g)[o] {
-					if c := f.overlaps(g, read, write); c > most && slices.ContainsFunc(read.at.args, func(v *value) bool { return f.published(g, read, v, o) }) {
-						note(read, c)
-					}
+	for o := range os.all() {
+		for _, g := range f.sharers[o] {
+			for _, read := range f.readsIn(g)[o] {
+				if c := f.overlaps(g, read, write); c > most && slices.ContainsFunc(read.at.args, func(v *value) bool { return f.published(g, read, v, o) }) {
+					note(read, c)
 				}
 			}
-			if g.runs[w.in] && g.shared.has(w.o) {
-				for _, h := range f.holders[o] {
-					if f.switches(h) {
-						note(h, f.overlaps(g, write, h))
-					}
+		}
+		for _, g := range f.sharers[w.o] {
+			for _, h := range f.holders[o] {
+				if g.runs[w.in] && f.switches(h) {
+					note(h, f.overlaps(g, write, h))
 				}
 			}
 		}
@@ -132,8 +156,8 @@ func (f *facts) looksLater(os *objects, w *event) (l look, most chance) {
 // writesLater is like after for a write in another goroutine than that of the crossing.
 func (f *facts) writesLater(w *event, e *edge) (most chance) {
 	write, x := site{w.in, w.at}, site{e.x.in, e.x.at}
-	for _, g := range f.goroutines {
-		if w.o != e.from || !g.shared.has(w.o) {
+	for _, g := range f.sharers[w.o] {
+		if w.o != e.from {
 			continue
 		}
 		c := f.overlaps(g, write, x)
@@ -180,24 +204,21 @@ func (f *facts) published(g *goroutine, s site, v *value, o *object) bool {
 
 // switches reports whether other goroutines may run during the operation of s.
 func (f *facts) switches(s site) bool {
-	for callee := range s.in.called[s.at] {
-		if !s.at.starts && (s.at.kind == opInvoke || f.waits(callee)) {
+	for _, callee := range s.in.called[s.at] {
+		if !s.at.starts && (s.at.kind == opInvoke || f.waiters[callee]) {
 			return true
 		}
 	}
 	return false
 }
 
-// readsOf returns the operations of g that may read shared objects.
-func (f *facts) readsOf(g *goroutine) map[*object][]site {
+// readsIn returns the operations of g that may read shared objects.
+func (f *facts) readsIn(g *goroutine) map[*object][]site {
 	if g.reads != nil {
 		return g.reads
 	}
 	g.reads = map[*object][]site{}
-	for _, in := range f.a.insts {
-		if !g.runs[in] {
-			continue
-		}
+	for _, in := range g.insts {
 		for at := range in.f.ops() {
 			for o := range f.a.objectsOf(f.read(in, at)).all() {
 				g.reads[o] = append(g.reads[o], site{in, at})
@@ -221,7 +242,7 @@ func (f *facts) read(in *instance, o *op) *set {
 		return all
 	case opUse, opListCopy:
 		return all
-	case opExtern, opInvoke, opCreate, opPanic:
+	case opExtern, opInvoke, opCreate, opPanic, opSend:
 		return reach(all)
 	case opCall:
 		if o.fn.Outside != "" {

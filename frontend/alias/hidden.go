@@ -166,9 +166,9 @@ func (f *facts) partsAt(h site, w *event) bool {
 		return false
 	}
 	stored := f.switches(h)
-	for callee := range h.in.called[h.at] {
-		for in := range callee.leads() {
-			stored = stored || len(in.invoked) > 0
+	for _, callee := range h.in.called[h.at] {
+		for _, in := range callee.leads() {
+			stored = stored || len(in.invokers) > 0 || in.f.modeled && in.f.fn.Suspends
 		}
 	}
 	if !stored {

@@ -16,6 +16,7 @@ func (f *facts) identity() []Finding {
 	var out []Finding
 	sentinels := f.sentinels()
 	for _, in := range f.a.insts {
+		f.a.payer = in.tree
 		for o := range in.f.ops() {
 			if g, ok := f.compares(in, o, sentinels); ok {
 				out = append(out, g)
@@ -39,7 +40,7 @@ func (f *facts) compares(in *instance, o *op, sentinels *objects) (Finding, bool
 				case class != q.o.class || p.path != q.path || sentinels.has(class):
 				case class.init && f.inEntity(class) && (p.o != q.o || f.heldByEntity(p.o)):
 					return Finding{Kind: Identity, At: in.place(o), What: f.variables()[class], State: true}, true
-				case p.o == q.o && p.o.kind != copied:
+				case p.o == q.o && p.o.kind != copied, f.madeApart(p.o, q.o):
 				default:
 					e := f.edgeInto(p.o, q.o, o.kind == opCap)
 					if e == nil || e.x.at.accept || o.kind == opCap && f.chosen(f.a.get(in, o.args[0], "")) {
@@ -144,13 +145,25 @@ func declaredPointers(p *ir.Program) map[string]bool {
 	return out
 }
 
+// madeApart reports whether p and q, which have one class, are results of different calls to an instance that keeps neither. They are
+// then different objects in plain Go, too.
+func (f *facts) madeApart(p, q *object) bool {
+	if p == q || p == p.class || q == q.class {
+		return false
+	}
+	return !slices.ContainsFunc(p.class.copies, func(e *edge) bool {
+		taken := f.family(e.to)
+		return (taken.has(p) || taken.has(q)) && (!e.x.result || f.held(e)) || taken.has(p) && taken.has(q)
+	})
+}
+
 // edgeInto returns an edge whose copy is p or q, or nil if there is none. If p and q are the same object, edgeInto skips
 // edges whose original is no longer in use. It does not skip them if capacity is set, as for a call to cap.
 func (f *facts) edgeInto(p, q *object, capacity bool) *edge {
-	for _, e := range f.a.edges {
-		if e.to != p && e.to != q {
-			continue
-		}
+	if q.id < p.id {
+		p, q = q, p
+	}
+	for _, e := range slices.Concat(p.sources, q.sources) {
 		if p != q || capacity || f.held(e) {
 			return e
 		}

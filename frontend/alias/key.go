@@ -35,11 +35,11 @@ type keyPart struct {
 func (f *facts) readByKeys() map[*object][]keyPart {
 	out := map[*object][]keyPart{}
 	for _, e := range f.a.p.Entities {
-		in := f.a.instKeys[e.Key]
+		in := f.a.contexts[context{fn: f.a.p.Func(e.Key)}]
 		if in == nil {
 			continue
 		}
-		for reader := range in.leads() {
+		for _, reader := range in.leads() {
 			for o := range reader.f.ops() {
 				f.noteRead(out, e.Name, reader, o)
 			}

@@ -4,6 +4,7 @@
 package alias
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -96,7 +97,7 @@ func (f *facts) liveObjects(in *instance, o *op) *objects {
 		for v := range in.f.liveAfter(o) {
 			roots.add(f.a.all(in, v))
 		}
-		return f.a.objectsOf(reach(roots))
+		return cached(f.reaches, fmt.Sprint(roots.numbers), func() *objects { return f.a.objectsOf(reach(roots)) })
 	})
 }
 

@@ -27,31 +27,39 @@ func (f *facts) moved(e *edge) bool {
 	if e.from.kind == entity || e.x.result && e.x.at.kind != opInvoke || f.outsideFields(e) {
 		return false
 	}
-	for _, t := range f.a.p.Entities {
-		state := f.a.entities[t.Name]
-		for _, h := range state.mem {
-			if !leadsTo(h.set, e.from) {
-				continue
-			}
-			m := &move{f: f, edge: e, field: pointer{o: state, path: h.path}, entered: map[*instance]bool{}}
-			if strings.Contains(h.path, "[]") || !m.overwrittenBefore() && !m.overwrittenAfter() { // "[]" stands for several places
-				return false
-			}
+	for _, field := range f.fields[e.from] {
+		m := &move{f: f, edge: e, field: field, entered: map[*instance]bool{}}
+		if strings.Contains(field.path, "[]") || !m.overwrittenBefore() && !m.overwrittenAfter() { // "[]" stands for several places
+			return false
 		}
 	}
 	return true
+}
+
+// findWays sets f.fields and f.loose.
+func (f *facts) findWays() {
+	f.fields, f.loose = map[*object][]pointer{}, map[*object]bool{}
+	for _, o := range f.a.objects {
+		if o.kind == global {
+			behindPointers(one(pointer{o: o}), f.loose)
+		}
+	}
+	for _, in := range f.a.insts {
+		behindPointers(in.raises, f.loose)
+	}
+	for _, state := range f.a.states {
+		for _, h := range state.mem {
+			for o := range behindPointers(h.set, map[*object]bool{}) {
+				f.fields[o] = append(f.fields[o], pointer{o: state, path: h.path})
+			}
+		}
+	}
 }
 
 // outsideFields reports whether the original of e can be reached after the crossing without reading a field of an entity: from a
 // variable of a frame, a package variable, a panic value, or a library function that calls the program back.
 func (f *facts) outsideFields(e *edge) bool {
 	roots := &set{}
-	roots.add(f.a.panics)
-	for _, o := range f.a.objects {
-		if o.kind == global {
-			roots.put(pointer{o: o})
-		}
-	}
 	live := func(s site) {
 		for v := range s.in.f.liveAfter(s.at) {
 			roots.add(f.a.all(s.in, v))
@@ -66,25 +74,23 @@ func (f *facts) outsideFields(e *edge) bool {
 			live(h)
 		}
 	}
-	return leadsTo(roots, e.from)
+	return f.loose[e.from] || leadsTo(roots, e.from)
 }
 
 // leadsTo reports whether o can be reached from the pointers in from, other than through a field of an entity.
-func leadsTo(from *set, o *object) bool {
-	seen := map[*object]bool{}
-	var leads func(h *held) bool
-	leads = func(h *held) bool {
-		for p := range h.all() {
-			if p.o.kind == entity || seen[p.o] {
-				continue
-			}
-			if seen[p.o] = true; p.o == o || slices.ContainsFunc(p.o.mem, leads) {
-				return true
+func leadsTo(from *set, o *object) bool { return behindPointers(from, map[*object]bool{})[o] }
+
+// behindPointers adds the objects that from leads to, in that sense, to seen, and returns seen.
+func behindPointers(from *set, seen map[*object]bool) map[*object]bool {
+	for p := range from.all() {
+		if p.o.kind != entity && !seen[p.o] {
+			seen[p.o] = true
+			for _, h := range p.o.mem {
+				behindPointers(h.set, seen)
 			}
 		}
-		return false
 	}
-	return leads(&held{set: from})
+	return seen
 }
 
 // A move is a search for the assignments that remove the original of an edge from one field.
@@ -165,13 +171,12 @@ func (m *move) isNew(in *instance, user *op, v *value) bool {
 // will do, since the field is the only way to the original. A panic may end a path if it undoes the whole request.
 func (m *move) overwrittenAfter() bool {
 	x := m.x
-	for _, in := range m.f.a.insts {
-		for o := range in.called {
-			catches := !o.starts && (o.block.unwind != nil || in.back[o])
-			stepwise := o.starts && x.result && x.in.f.fn.Entity == "" // a process may commit after each call to an entity
-			if (catches || stepwise) && during(in, o, x.in) {
-				return false
-			}
+	for call := range x.in.callsAbove() {
+		in, o := call.in, call.at
+		catches := !o.starts && (o.block.unwind != nil || in.back[o])
+		stepwise := o.starts && x.result && x.in.f.fn.Entity == "" // a process may commit after each call to an entity
+		if catches || stepwise {
+			return false
 		}
 	}
 	if x.result {
@@ -205,7 +210,7 @@ func (m *move) forward(in *instance, k *block, i int, returns func() bool) bool 
 
 // overwrites reports whether the callee of o always overwrites the field of its entity before anything reads it.
 func (m *move) overwrites(in *instance, o *op) bool {
-	for callee := range in.called[o] { // there is one
+	for _, callee := range in.called[o] { // there is one
 		return cached(m.entered, callee, func() bool {
 			m.entered[callee] = false // for recursive calls
 			return m.forward(callee, callee.f.blocks[0], 0, func() bool { return false })
@@ -355,13 +360,11 @@ func (m *move) accesses(in *instance, o *op, writes bool) bool {
 
 // calleeAccesses is like accesses for the functions that may run during o.
 func (m *move) calleeAccesses(in *instance, o *op, writes bool) bool {
-	if in.called[o] == nil {
-		return false
+	var callees []*instance
+	for _, first := range in.called[o] {
+		callees = append(callees, first.leads()...)
 	}
-	for _, callee := range m.f.a.insts {
-		if !during(in, o, callee) {
-			continue
-		}
+	for _, callee := range callees {
 		for c := range callee.f.ops() {
 			if m.accesses(callee, c, writes) {
 				return true

@@ -38,10 +38,12 @@ type object struct {
 	kind          objectKind
 	typ           *ir.Type // type of the contents: the struct of a pointer, the list type of a list; nil if unknown
 	class         *object  // the original that this is a copy of, directly or through other copies; itself if there is none
-	version       int      // increases whenever mem changes
+	numbers       []int32  // of the pointers to it
+	readers       readers  // of mem
 	mem           []*held  // what the places of the object hold, in order of creation
 	fn            *form    // of a function: its body
 	copies        []*edge  // the crossings that copy the object
+	sources       []*edge  // the crossings that make it as a copy
 	init          bool     // allocated while package variables were initialized; constant afterwards
 	box           bool     // the value inside an interface value; its dynamic type is typ
 	boxedAt       Place    // where a box was made; zero if a request or the library did that
@@ -51,10 +53,11 @@ type object struct {
 	spareCapacity bool     // a list that may have spare capacity; its copies have none
 	form          memory   // tells a variable of a list or map type from a list or map
 
-	starts []site      // of the function of a goroutine: the operations that make it
-	bodies []*instance // of the function of a goroutine: the instances that run it
-	hidden string      // the kind of hidden memory that it is, or ""; see hidden.go
-	owner  *object     // of hidden memory: the object that has it first, or nil
+	closedAt site        // of a closure: the operation that makes it
+	starts   []site      // of the function of a goroutine: the operations that make it
+	bodies   []*instance // of the function of a goroutine: the instances that run it
+	hidden   string      // the kind of hidden memory that it is, or ""; see hidden.go
+	owner    *object     // of hidden memory: the object that has it first, or nil
 
 	hostVar string // the variable of the library, such as unicode.Scripts, for all of whose memory the object stands
 }
@@ -76,6 +79,12 @@ type held struct {
 
 // at returns the pointers that the place at path holds. It returns nil if nothing was stored there yet.
 func (o *object) at(path string) *set {
+	o.readers.add(o.in.reader)
+	return o.find(path)
+}
+
+// find is like at for an operation that does not depend on the result.
+func (o *object) find(path string) *set {
 	for _, h := range o.mem {
 		if h.path == path {
 			return h.set
@@ -90,6 +99,7 @@ func (o *object) at(path string) *set {
 func (o *object) under(path string) iter.Seq2[string, *set] {
 	return func(yield func(string, *set) bool) {
 		o.in.spend(len(o.mem))
+		o.readers.add(o.in.reader)
 		for _, h := range o.mem {
 			if within(h.path, path) && !yield(h.path[len(path):], h.set) {
 				return
@@ -100,19 +110,19 @@ func (o *object) under(path string) iter.Seq2[string, *set] {
 
 // reach returns the pointers in the set from, and all pointers that can be reached through them. In the result, all
 // pointers are marked as loaded from memory.
-func reach(from *set) *set { return follow(from, true) }
+func reach(from *set) *set { return follow(from, func(*object) bool { return false }) }
 
 // open is like reach, but does not enter func values: their holder can call them, but not read what they capture.
-func open(from *set) *set { return follow(from, false) }
+func open(from *set) *set { return follow(from, func(o *object) bool { return o.kind == function }) }
 
-// follow implements reach and open. If captured is set, it also follows the pointers that func values have captured.
-func follow(from *set, captured bool) *set {
+// follow is like reach, but does not enter the objects for which closed is true.
+func follow(from *set, closed func(*object) bool) *set {
 	out := &set{}
 	walked := map[*object]bool{}
 	var walk func(p pointer)
 	walk = func(p pointer) {
 		p.mem = true
-		if !out.put(p) || walked[p.o] || p.o.kind == function && !captured {
+		if !out.put(p) || walked[p.o] || closed(p.o) {
 			return
 		}
 		prefix := ""
@@ -172,9 +182,9 @@ const (
 // A types value answers questions about the types of one program.
 type types struct {
 	p        *ir.Program
-	leavesOf map[string][]leaf // results of leaves, by type
-	plain    map[string]bool   // library types whose values contain no pointers
-	bare     map[string]bool   // result of declaredPointers; computed on demand
+	leavesOf map[*ir.Type][]leaf // results of leaves, by type
+	plain    map[string]bool     // library types whose values contain no pointers
+	bare     map[string]bool     // result of declaredPointers; computed on demand
 }
 
 // under returns the underlying type of t. Structs and interfaces exist only as declarations. For them, under returns the
@@ -220,7 +230,7 @@ func (ts *types) leaves(t *ir.Type) []leaf {
 	if t == nil {
 		return nil
 	}
-	return cached(ts.leavesOf, t.String(), func() []leaf { return ts.flat(t) })
+	return cached(ts.leavesOf, t, func() []leaf { return ts.flat(t) })
 }
 
 // flat does the work of leaves, which caches the results.

@@ -3,7 +3,6 @@
 package alias
 
 import (
-	"math"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -11,7 +10,7 @@ import (
 
 // TestUnderTakesWholeNames checks that under(".a") visits the field a and its parts, but not the field ab.
 func TestUnderTakesWholeNames(t *testing.T) {
-	o := &object{in: &numbering{limit: math.MaxInt}}
+	o := &object{in: &numbering{}}
 	for _, path := range []string{".a", ".a.x", ".a[]", ".ab", ".ab.x"} {
 		o.mem = append(o.mem, &held{path, &set{}})
 	}

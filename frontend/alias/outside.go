@@ -40,6 +40,9 @@ func (a *analysis) tree(key string, content *ir.Type) *object {
 // boxesFromOutside returns the interface values of type t that a request may pass.
 func (a *analysis) boxesFromOutside(key string, t *ir.Type) *set {
 	out := &set{}
+	if strings.HasPrefix(key, resultKey) {
+		out = a.foreign()
+	}
 	for _, c := range a.implementers(t) {
 		if strings.HasPrefix(key, resultKey) && t.Kind == ir.Any && ir.FindType(a.p, c, true, staysInside) != nil {
 			continue
@@ -66,7 +69,9 @@ func staysInside(t *ir.Type) bool { return t.Kind == ir.RefKind || t.Kind == ir.
 
 // implementers returns the concrete types of the program that implement the interface type t.
 func (a *analysis) implementers(t *ir.Type) []*ir.Type {
-	return slices.DeleteFunc(ir.ConcreteTypes(a.p), func(c *ir.Type) bool { return !ir.Implements(a.p, c, t) })
+	return cached(a.implementersOf, t.String(), func() []*ir.Type {
+		return slices.DeleteFunc(ir.ConcreteTypes(a.p), func(c *ir.Type) bool { return !ir.Implements(a.p, c, t) })
+	})
 }
 
 // method returns the function that implements a method of the concrete type c, or nil if there is none.

@@ -7,7 +7,6 @@
 package alias
 
 import (
-	"maps"
 	"slices"
 	"strings"
 )
@@ -94,7 +93,7 @@ func (f *facts) operand(s site) []pointer {
 
 // awaited returns the group or channel that s certainly waits for.
 func (f *facts) awaited(s site) (pointer, bool) {
-	if calls(s, "WaitGroup.Wait", "Group.Wait", "Receive") && throughLocals(f.a.all(s.in, s.at.args[0])).bits.Len() == 1 {
+	if calls(s, "WaitGroup.Wait", "Group.Wait", "Receive") && len(slices.Collect(throughLocals(f.a.all(s.in, s.at.args[0])).all())) == 1 {
 		if ps := f.operand(s); len(ps) == 1 && ps[0].o.allocatedAt.in != nil && !strings.Contains(ps[0].path, "[]") {
 			return ps[0], true
 		}
@@ -108,21 +107,25 @@ func (f *facts) joinBy(g *goroutine, p pointer) (j join, ok bool) {
 	remakes := func(s site) bool { return s == made }
 	var releases []site
 	member := false
-	for _, in := range f.a.insts {
-		for at := range in.f.ops() {
-			switch s := (site{in, at}); {
-			case calls(s, "WaitGroup.Go", "Group.Go", "Group.TryGo") && g.startedBy(s):
-				member = slices.Equal(f.operand(s), []pointer{p})
-			case calls(s, "Timer.Reset") && slices.ContainsFunc(g.bodies, func(body *instance) bool { return during(in, at, body) }): // starts g again
+	for _, body := range g.bodies {
+		for s := range body.callsAbove() {
+			if calls(s, "Timer.Reset") { // starts g again
 				return j, false
-			case calls(s, "WaitGroup.Done") && g.runs[in] && slices.Equal(f.operand(s), []pointer{p}):
-				releases = append(releases, s)
-			case calls(s, "Send", "SendNow", "Sending", "Close") && slices.Contains(f.operand(s), p):
-				if !g.runs[in] || f.reached(g, remakes, g.start)[g.start] { // the value may come from another goroutine
-					return j, false
-				}
-				releases = append(releases, s)
 			}
+		}
+	}
+	for _, s := range f.signalers[p] {
+		only := len(f.operand(s)) == 1
+		switch {
+		case calls(s, "WaitGroup.Go", "Group.Go", "Group.TryGo") && g.startedBy(s):
+			member = only
+		case calls(s, "WaitGroup.Done") && g.runs[s.in] && only:
+			releases = append(releases, s)
+		case calls(s, "Send", "SendNow", "Sending", "Close"):
+			if !g.runs[s.in] || f.reached(g, remakes, g.start)[g.start] { // the value may come from another goroutine
+				return j, false
+			}
+			releases = append(releases, s)
 		}
 	}
 	if !member && len(releases) == 0 {
@@ -130,9 +133,11 @@ func (f *facts) joinBy(g *goroutine, p pointer) (j join, ok bool) {
 	}
 	j.pending = f.reached(g, func(s site) bool { q, ok := f.awaited(s); return ok && q == p }, g.start)
 	if !member {
-		for _, inner := range f.goroutines { // these may outlast a release
-			if g.runs[inner.start.in] && inner != g {
-				releases = append(releases, site{inner.start.in, &op{block: inner.start.at.block, index: inner.start.at.index - 1}})
+		for _, in := range g.insts {
+			for at := range in.f.ops() {
+				if inner := f.startedAt[site{in, at}]; inner != nil && inner != g { // it may outlast a release
+					releases = append(releases, site{in, &op{block: at.block, index: at.index - 1}})
+				}
 			}
 		}
 		j.late = f.reached(g, func(site) bool { return false }, releases...)
@@ -146,18 +151,6 @@ func (f *facts) joinBy(g *goroutine, p pointer) (j join, ok bool) {
 			return (at != g.start.at || made.in == g.start.in) && made.in.f.follows(at, made.at, nil)
 		})
 	return j, !several && !j.pending[made]
-}
-
-// waits reports whether a call to in may wait.
-func (f *facts) waits(in *instance) bool {
-	return cached(f.waiters, in, func() bool {
-		for callee := range in.leads() {
-			if callee.f.fn.Outside != "" {
-				return true
-			}
-		}
-		return false
-	})
 }
 
 // A search follows the control flow through calls, returns and the starts of goroutines. It neither enters nor leaves the goroutine g.
@@ -193,9 +186,11 @@ func (s *search) resume(at site) {
 			s.resume(call)
 		}
 	}
-	for _, g := range s.f.goroutines {
-		if g != s.g && slices.Contains(g.bodies, at.in) {
-			s.resume(g.start)
+	for _, closure := range at.in.closures {
+		for _, start := range closure.starts {
+			if start != s.g.start {
+				s.resume(start)
+			}
 		}
 	}
 }
@@ -229,15 +224,20 @@ func (s *search) walk(in *instance, k *block, i int, seen map[*block]bool) (retu
 
 // recovers reports whether a panic may end in the frame of in or in one of its callers. Any other panic stops all goroutines.
 func recovers(in *instance) bool {
-	for ; in != nil; in = in.parent {
-		for callee := range in.own {
-			for _, c := range append([]*instance{callee}, slices.Collect(maps.Keys(callee.own))...) { // a deferred call may be wrapped
-				for o := range c.f.ops() {
-					if o.kind == opRecover {
-						return true
-					}
-				}
-			}
+	for _, caller := range in.stack(func(*instance) bool { return false }) {
+		if defers(caller.f.fn) && callsRecover(caller, 2) { // a deferred call may be wrapped
+			return true
+		}
+	}
+	return false
+}
+
+// callsRecover reports whether a chain of at most depth direct calls leads from in to a function that recovers.
+func callsRecover(in *instance, depth int) bool {
+	recovers := func(c *instance) bool { return c.f.has(opRecover) || depth > 1 && callsRecover(c, depth-1) }
+	for at, callees := range in.called {
+		if at.kind != opInvoke && slices.ContainsFunc(callees, recovers) {
+			return true
 		}
 	}
 	return false
@@ -248,15 +248,13 @@ func (s *search) passes(at site) bool {
 	if s.reached[at] = true; s.stop(at) {
 		return false
 	}
-	for _, g := range s.f.goroutines {
-		if g.start == at && g != s.g {
-			for _, body := range g.bodies {
-				s.enter(body)
-			}
+	if g := s.f.startedAt[at]; g != nil && g != s.g {
+		for _, body := range g.bodies {
+			s.enter(body)
 		}
 	}
 	passes := len(at.in.called[at.at]) == 0 || at.at.starts || at.in.back[at.at] || at.at.kind == opCallFace
-	for callee := range at.in.called[at.at] {
+	for _, callee := range at.in.called[at.at] {
 		passes = isTask(callee.f.fn) || s.enter(callee) || passes
 	}
 	return passes

@@ -4,8 +4,8 @@ package alias
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -35,6 +35,7 @@ func (a *analysis) outsideResults(in *instance, o *op, stub *instance) {
 		}
 		for _, l := range a.types.leaves(v.typ) {
 			if constants.empty() && a.types.shape(l.typ) == ifaceShape && ir.Implements(a.p, l.typ, ir.Basic(ir.Error)) {
+				a.put(in, v, l.path, a.foreign())
 				continue
 			}
 			fresh := a.fromOutside(fmt.Sprintf("%s%d:%p:%d", resultKey, in.id, o, i), l.typ)
@@ -45,6 +46,35 @@ func (a *analysis) outsideResults(in *instance, o *op, stub *instance) {
 			}
 			a.put(in, v, l.path, fresh)
 			a.put(in, v, l.path, a.fitting(constants, l.typ))
+		}
+	}
+}
+
+// foreign returns the token that stands for the interface values from outside whose types the analysis does not know.
+func (a *analysis) foreign() *set {
+	o := a.object(foreignKey, argument, ir.Basic(ir.Bool))
+	o.box = true
+	return one(pointer{o: o})
+}
+
+const foreignKey = "foreign"
+
+// AssertsOutside reports whether a type assertion between two lines of a file may get a value that an outside function has returned.
+func (r *Report) AssertsOutside(file string, first, last int) bool {
+	foreign := r.a.byKey[foreignKey]
+	return foreign != nil && slices.ContainsFunc(r.a.insts, func(in *instance) bool {
+		return in.f.fn.File == file && slices.ContainsFunc(in.f.list, func(o *op) bool {
+			return o.kind == opAssert && first <= ir.Line(o.step) && ir.Line(o.step) <= last && r.a.known.refersTo(in, o.args[0], foreign)
+		})
+	})
+}
+
+// callForeign applies the method call o on that token, which may be an error of any other package.
+func (a *analysis) callForeign(in *instance, o *op) {
+	for _, t := range a.implementers(ir.Basic(ir.Error)) {
+		f := a.method(t, o.name)
+		if t.Kind == ir.PtrKind && f != nil && f.Suspends && strings.Contains(t.Elem.Name, ".") && ir.Implements(a.p, t, o.typ) {
+			a.apply(in, o, f, nil, nil, append([]*value{nil}, o.args[1:]...), false)
 		}
 	}
 }
@@ -77,6 +107,9 @@ func (f *facts) staleCopies(waits func(name string) bool) []Finding {
 		if !e.x.result {
 			kept, stored = e.from, e.to
 		}
+		if !f.state.has(stored) || len(f.writes[stored]) == 0 {
+			continue
+		}
 		wait, ok := f.waitHolding(kept, waits)
 		if !ok && e.x.result { // it may reach the process as the copy of a copy
 			for o := range f.family(kept).all() {
@@ -85,7 +118,7 @@ func (f *facts) staleCopies(waits func(name string) bool) []Finding {
 				}
 			}
 		}
-		if !ok || !f.state.has(stored) {
+		if !ok {
 			continue
 		}
 		for _, w := range f.writes[stored] {
@@ -101,20 +134,14 @@ func (f *facts) staleCopies(waits func(name string) bool) []Finding {
 // waitHolding returns a call that waits, and after which its frame may still use o.
 func (f *facts) waitHolding(o *object, waits func(name string) bool) (site, bool) {
 	for _, h := range f.holders[o] {
-		for callee := range h.in.called[h.at] {
-			if !h.at.starts && waits(callee.f.fn.Name) {
+		for _, callee := range h.in.called[h.at] {
+			if !h.at.starts && f.waiters[callee] && waits(callee.f.fn.Name) {
 				return h, true
 			}
 		}
 	}
 	return site{}, false
 }
-
-var makers = regexp.MustCompile(`^sfc\.(Make|New|After|With|derive|local|scope\.until)`)
-
-// isMaker reports whether f makes a channel, timer or context. Such a function has an instance for each call, whatever the limits. Otherwise one
-// channel that escapes would make all others signals. None of them is recursive, so the number of instances stays bounded.
-func isMaker(f *ir.Func) bool { return f.File == "" && makers.MatchString(f.Name) }
 
 // sourceCalls returns the calls in the program's source that lead to in, if its function has no source itself, as those for channels.
 func (in *instance) sourceCalls() (calls []site) {
@@ -123,11 +150,7 @@ func (in *instance) sourceCalls() (calls []site) {
 	}
 	seen := map[*instance]bool{in: true}
 	for list := []*instance{in}; len(list) > 0; list = list[1:] {
-		sites := slices.Clone(list[0].incoming)
-		if from := list[0].parent; from != nil && len(from.invoked[list[0]]) > 0 {
-			sites = append(sites, site{from, from.invoked[list[0]][0]})
-		}
-		for _, s := range sites {
+		for _, s := range list[0].incoming {
 			if s.in.f.fn.File != "" {
 				calls = append(calls, s)
 			} else if !seen[s.in] {
@@ -141,15 +164,10 @@ func (in *instance) sourceCalls() (calls []site) {
 // Escaping returns the calls in the program's source to functions without source that allocate a variable which gets into a state or to a process.
 // If crossing is true for the type of the variable, any copy of it counts.
 func (r *Report) Escaping(crossing func(*ir.Type) bool) (steps []ir.Step) {
-	for _, a := range r.parts {
-		if a.known != nil {
-			steps = append(steps, a.known.escaping(crossing)...)
-		}
+	f := r.a.known
+	if f == nil {
+		return nil
 	}
-	return steps
-}
-
-func (f *facts) escaping(crossing func(*ir.Type) bool) (steps []ir.Step) {
 	for _, o := range f.a.objects {
 		if in := o.allocatedAt.in; in == nil || in.f.fn.File != "" || o.init || o.typ == nil {
 			continue

@@ -1,10 +1,11 @@
-// This file defines sets of pointers and sets of objects. Both are bit sets over numbers that are assigned in order of
-// creation. So unions are fast, and iteration has a defined order.
+// This file defines sets of pointers and sets of objects. Both have numbers that are assigned in order of creation. So unions
+// are fast, and iteration has a defined order.
 
 package alias
 
 import (
 	"iter"
+	"slices"
 
 	"golang.org/x/tools/container/intsets"
 )
@@ -24,71 +25,64 @@ func (p pointer) part(path string) pointer { return pointer{o: p.o, path: p.path
 // mem flag have the numbers n and n+1: n is even and stands for the pointer without the flag. A numbering also counts the
 // work of the analysis.
 type numbering struct {
-	numbers map[pointer]int
-	list    []pointer
-	work    int // in units: roughly one for each pointer visited, and one for each machine word of a set that is added to another
-	limit   int // of work
+	list   []pointer
+	work   int   // in units: roughly one for each pointer visited
+	payer  *tree // whose credit the work takes; nil if it is not limited
+	reader site  // the operation that is being applied, or zero
 }
 
 // exhausted is the value that spend panics with; [analysis.attempt] recovers it.
 type exhausted struct{}
 
-// spend adds units to the work done. If the sum exceeds the limit, it ends the attempt with a panic.
+// spend adds units to the work done. If the payer lacks the credit, it ends the attempt with a panic.
 func (n *numbering) spend(units int) {
 	n.work += units
-	if n.work > n.limit {
+	if n.payer == nil {
+		return
+	}
+	*n.payer.credit -= units
+	if *n.payer.credit < 0 {
 		panic(exhausted{})
 	}
 }
 
 // number returns the number of p, and assigns one if p is new.
-func (n *numbering) number(p pointer) int {
-	mem := 0
+func (n *numbering) number(p pointer) int32 {
+	var mem int32
 	if p.mem {
 		p.mem, mem = false, 1
 	}
-	k, ok := n.numbers[p]
-	if !ok {
-		k = len(n.list)
-		out := p
-		out.mem = true
-		n.list = append(n.list, p, out)
-		n.numbers[p] = k
+	for _, k := range p.o.numbers {
+		if n.list[k] == p {
+			return k | mem
+		}
 	}
+	k, loaded := int32(len(n.list)), p
+	loaded.mem = true
+	n.list, p.o.numbers = append(n.list, p, loaded), append(p.o.numbers, k)
 	return k | mem
 }
 
 // A set is a set of pointers. A nil *set is empty; nothing may be added to it.
 type set struct {
-	in   *numbering
-	bits intsets.Sparse
+	in      *numbering
+	numbers []int32 // sorted
 }
 
 // one returns a set that contains only p.
-func one(p pointer) *set {
-	s := &set{}
-	s.put(p)
-	return s
-}
+func one(p pointer) *set { return &set{p.o.in, []int32{p.o.in.number(p)}} }
 
 // put adds a pointer and reports whether it is new.
 func (s *set) put(p pointer) (changed bool) {
 	s.in = p.o.in
-	return s.insert(s.in.number(p))
-}
-
-func (s *set) insert(number int) (changed bool) {
 	s.in.spend(1)
-	if s.bits.Insert(number) {
-		s.in.spend(memoryUnits)
-		return true
+	k := s.in.number(p)
+	i, found := slices.BinarySearch(s.numbers, k)
+	if !found {
+		s.numbers = slices.Insert(s.numbers, i, k)
 	}
-	return false
+	return !found
 }
-
-// memoryUnits is the number of units that are added to the work for each new pointer in a set. The limit of work thereby
-// also limits the memory of the analysis, which keeps all sets until it ends.
-const memoryUnits = 4
 
 // add adds all pointers of t and reports whether any is new.
 func (s *set) add(t *set) (changed bool) {
@@ -96,41 +90,44 @@ func (s *set) add(t *set) (changed bool) {
 		return false
 	}
 	s.in = t.in
-	n := t.bits.Len()
-	s.in.spend(1 + n/wordBits)
-	old := s.bits.Len()
-	if !s.bits.UnionWith(&t.bits) {
-		return false
+	s.in.spend(len(t.numbers))
+	missing, rest := make([]int32, 0, small), s.numbers
+	for _, k := range t.numbers {
+		if len(rest) > 0 && rest[0] < k {
+			i, _ := slices.BinarySearch(rest, k)
+			rest = rest[i:]
+		}
+		if len(rest) > 0 && rest[0] == k {
+			rest = rest[1:]
+		} else {
+			missing = append(missing, k)
+		}
 	}
-	s.in.spend(memoryUnits * (s.bits.Len() - old))
-	return true
+	old := len(s.numbers) - 1
+	s.numbers = append(s.numbers, missing...)
+	for i, k := range slices.Backward(missing) { // merge from the end
+		for ; old >= 0 && s.numbers[old] > k; old-- {
+			s.numbers[old+i+1] = s.numbers[old]
+		}
+		s.numbers[old+i+1] = k
+	}
+	return len(missing) > 0
 }
 
-const wordBits = 64
+// small is a number of pointers that few sets exceed.
+const small = 16
 
-func (s *set) remove(p pointer) {
-	if !s.empty() {
-		s.bits.Remove(s.in.number(p))
-	}
-}
-
-func (s *set) empty() bool { return s == nil || s.bits.IsEmpty() }
-
-// numbers returns the numbers of the pointers, in increasing order.
-func (s *set) numbers() []int {
-	if s.empty() {
-		return nil
-	}
-	all := s.bits.AppendTo(make([]int, 0, s.bits.Len()))
-	s.in.spend(len(all))
-	return all
-}
+func (s *set) empty() bool { return s == nil || len(s.numbers) == 0 }
 
 // all returns an iterator over the pointers, in the order of their numbers. It does not visit pointers that are added
 // during the iteration.
 func (s *set) all() iter.Seq[pointer] {
 	return func(yield func(pointer) bool) {
-		for _, k := range s.numbers() {
+		if s.empty() {
+			return
+		}
+		s.in.spend(len(s.numbers))
+		for _, k := range append(make([]int32, 0, small), s.numbers...) {
 			if !yield(s.in.list[k]) {
 				return
 			}
@@ -138,25 +135,32 @@ func (s *set) all() iter.Seq[pointer] {
 	}
 }
 
+// filter returns the pointers of s for which keep is true.
+func (s *set) filter(keep func(pointer) bool) *set {
+	out := &set{}
+	for p := range s.all() {
+		if keep(p) {
+			out.put(p)
+		}
+	}
+	return out
+}
+
 // fromMemory returns a copy of s in which all pointers are marked as loaded from memory.
-func fromMemory(s *set) *set {
+func fromMemory(s *set) *set { return s.withMark(1) }
+
+// throughLocals returns a copy of s in which no pointer is marked as loaded from memory.
+func throughLocals(s *set) *set { return s.withMark(0) }
+
+func (s *set) withMark(mem int32) *set {
 	if s.empty() {
 		return nil
 	}
-	r := &set{in: s.in}
-	for _, k := range s.numbers() {
-		r.insert(k | 1)
+	numbers := make([]int32, len(s.numbers))
+	for i, k := range s.numbers {
+		numbers[i] = k&^1 | mem
 	}
-	return r
-}
-
-// throughLocals returns a copy of s in which no pointer is marked as loaded from memory.
-func throughLocals(s *set) *set {
-	r := &set{in: s.in}
-	for _, k := range s.numbers() {
-		r.insert(k &^ 1)
-	}
-	return r
+	return &set{s.in, slices.Compact(numbers)}
 }
 
 // An objects value is a set of objects. A nil *objects is empty.

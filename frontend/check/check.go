@@ -39,7 +39,7 @@ import (
 // entities is checked before the use of the library, so that calls on a field that is refused are not reported again.
 func Check(l *source.Program, clients *source.Surface) *Checker {
 	c := &Checker{
-		Program: l, surface: clients, waitingLocks: map[ast.Node]bool{},
+		Program: l, surface: clients, nodes: map[*diag.Diagnostic]ast.Node{}, waitingLocks: map[ast.Node]bool{},
 		bodies: map[*types.Func]*body{}, inits: map[*types.Var]*body{}, keys: map[*source.Entity]map[*types.Var]bool{}, badFields: map[*types.Var]bool{},
 		instances: map[*types.TypeParam][]instance{}, receiverParams: map[*types.TypeParam]*types.TypeParam{},
 		boxedOutside: map[*packages.Package][]types.Type{},
@@ -86,11 +86,22 @@ func (c *Checker) Functions() map[*types.Func]bool {
 	return reached
 }
 
+// Unsupported returns the places of the constructs that entity code cannot have.
+func (c *Checker) Unsupported() (places []token.Pos) {
+	for _, d := range c.Diags {
+		if n := c.nodes[d]; n != nil && !d.Warning {
+			places = append(places, n.Pos())
+		}
+	}
+	return places
+}
+
 // A Checker checks one program, and collects the findings.
 type Checker struct {
 	*source.Program
 	surface         *source.Surface
 	Diags           diag.List
+	nodes           map[*diag.Diagnostic]ast.Node // that the findings are about
 	bodies          map[*types.Func]*body
 	inits           map[*types.Var]*body // package variables with an initialiser
 	starts          []*body              // init functions
@@ -269,6 +280,7 @@ func (c *Checker) note(code string, n ast.Node, what, why string, b *body) *diag
 		d.WithRelated(c.Position(step.at), "%s %s %s", step.from.name, step.verb(), step.name)
 	}
 	c.Diags.Add(d)
+	c.nodes[d] = n
 	return d
 }
 
@@ -318,6 +330,7 @@ func (c *Checker) chain(b *body, what string) string {
 func (c *Checker) declared(code string, n ast.Node, format string, args ...any) *diag.Diagnostic {
 	d := diag.New(code, c.Position(n), format, args...)
 	c.Diags.Add(d)
+	c.nodes[d] = n
 	return d
 }
 

@@ -39,6 +39,7 @@ func (c *Checker) Confirm(r *alias.Report, typeName func(types.Type) string) dia
 		}
 		s.report()
 	}
+	c.confirmAssertions(r)
 	c.Diags.Sort()
 	return c.Diags
 }

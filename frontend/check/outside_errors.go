@@ -14,6 +14,7 @@ import (
 	"golang.org/x/tools/go/packages"
 	"golang.org/x/tools/go/types/typeutil"
 
+	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
@@ -21,6 +22,8 @@ import (
 type assertion struct {
 	face *types.Interface
 	at   ast.Node
+	in   ast.Node   // the statement around it if the IR has a type assertion for it, and otherwise nil
+	lost types.Type // an error type that would pass it, but cannot enter the program; or nil
 }
 
 // errorAssertions returns those of the program that an error with only a text, and what it wraps, may answer differently. It also sets
@@ -43,7 +46,7 @@ func (c *Checker) errorAssertions() []assertion {
 				}
 				for _, t := range assertedTypes(p.TypesInfo, n, above) {
 					if face, ok := t.Underlying().(*types.Interface); ok && !onlyHas(face, "Error", "Unwrap") {
-						c.assertions = append(c.assertions, assertion{face, n})
+						c.assertions = append(c.assertions, assertion{face: face, at: n, in: assertingStmt(n, above)})
 					}
 				}
 				return true
@@ -51,6 +54,31 @@ func (c *Checker) errorAssertions() []assertion {
 		}
 	}
 	return c.assertions
+}
+
+// assertingStmt returns the value of assertion.in for the node n. above holds the nodes around it.
+func assertingStmt(n ast.Node, above []ast.Node) ast.Node {
+	switch n.(type) {
+	case *ast.CaseClause:
+		return above[len(above)-2]
+	case *ast.TypeAssertExpr:
+		for _, up := range slices.Backward(above) {
+			if _, ok := up.(ast.Stmt); ok {
+				return up
+			}
+		}
+	}
+	return nil
+}
+
+// confirmAssertions refuses the assertions that an error from outside may reach without the type that would pass them.
+func (c *Checker) confirmAssertions(r *alias.Report) {
+	for _, a := range c.assertions {
+		if a.lost != nil && r.AssertsOutside(c.File(a.in.Pos()), c.Line(a.in.Pos()), c.Line(a.in.End())) {
+			c.declared("SF1603", a.at, "an error of type %s would pass this assertion, but cannot enter the program: it contains a %s", c.typeName(a.lost), c.typeName(c.cannotCross(a.lost, true))).
+				WithHelp("test the error in the outside function, and return plain data or an exported error")
+		}
+	}
 }
 
 // assertedTypes returns the types that n compares the dynamic type of a value with. above holds the nodes around it.
@@ -109,8 +137,14 @@ func (c *Checker) assertedErrors(o types.Object) []types.Type {
 		return nil
 	}
 	return slices.DeleteFunc(c.errorTypes(o), func(t types.Type) bool {
-		if slices.ContainsFunc(c.errorAssertions(), func(a assertion) bool { return types.Implements(t, a.face) }) {
-			return false
+		for i, a := range c.errorAssertions() {
+			switch {
+			case !types.Implements(t, a.face):
+			case a.in == nil || c.cannotCross(t, true) == nil:
+				return false
+			default:
+				c.assertions[i].lost = t
+			}
 		}
 		passed := slices.ContainsFunc(c.askedOutside, func(asked types.Type) bool { return types.AssignableTo(t, asked) }) && c.keepsType(t)
 		return !passed && (!c.usesAs || types.NewMethodSet(t).Lookup(nil, "As") == nil || c.cannotCross(t, true) != nil)

@@ -237,7 +237,7 @@ func (c *Checker) callees(b *body) iter.Seq2[*body, bool] {
 // implementation returns the method of type t that a call through an interface reaches, or nil if t does not implement
 // the interface.
 func (c *Checker) implementation(t types.Type, call faceCall) *types.Func {
-	if types.IsInterface(t) || !types.Implements(t, call.face) {
+	if _, basic := t.(*types.Basic); basic || types.IsInterface(t) || !types.Implements(t, call.face) {
 		return nil
 	}
 	o, _, _ := types.LookupFieldOrMethod(t, true, call.method.Pkg(), call.method.Name())

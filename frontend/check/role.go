@@ -196,20 +196,10 @@ func (c *Checker) waitsIn(b *body, code ast.Node) (waits bool) {
 	return waits
 }
 
-// NamesWaiting reports whether the code that fn names, without starting it, includes a function or literal that waits. If not, a func value that
-// fn calls probably only has the type of one that waits, and fn must not silently cease to be a transaction.
-func (c *Checker) NamesWaiting(fn *types.Func) bool {
-	named := map[*body]bool{}
-	c.spread(c.bodies[fn], named, nil)
-	for b := range named {
-		for n := range ast.Preorder(b.node) {
-			if _, isLiteral := n.(*ast.FuncLit); b.waits || isLiteral && !b.inStarted(n) && c.waitsIn(b, n) {
-				return true
-			}
-		}
-	}
-	return false
-}
+// NamesWaiting reports whether fn is known to wait.
+//
+// Deprecated: The call graph of the IR decides what waits.
+func (c *Checker) NamesWaiting(fn *types.Func) bool { return c.bodies[fn] != nil && c.bodies[fn].waits }
 
 // sendsElsewhere reports whether the method b has a send statement on a channel that is no field of its entity.
 func (c *Checker) sendsElsewhere(b *body) (sends bool) {

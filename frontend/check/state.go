@@ -131,11 +131,11 @@ func (w *stateWalk) refuse(code, what, help string) *diag.Diagnostic {
 // checkKeys refuses Key methods that do more than read fields, and assignments to the fields that they read.
 func (c *Checker) checkKeys() {
 	for _, e := range c.SortedEntities() {
-		fields := c.keysOf(e)
-		for _, b := range c.reached {
-			if b.entity == e || c.Creates(b.fn) == e {
-				c.checkKeyWrites(b, fields)
-			}
+		c.keysOf(e)
+	}
+	for _, b := range c.reached {
+		if e := cmp.Or(b.entity, c.Creates(b.fn)); e != nil {
+			c.checkKeyWrites(b, c.keysOf(e))
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"go/token"
 	"go/types"
 
-	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -49,14 +48,6 @@ func (f *fn) send(name string, s *ast.SendStmt) []string {
 	c, elem := f.channel(s.Chan)
 	v := f.exprTo(s.Value, elem[0])
 	return f.callConcurrent(name, elem, c(), v())
-}
-
-func (f *fn) sendStmt(s *ast.SendStmt) {
-	if f.role == check.InProcesses || f.sendWaits(s) {
-		f.send("Send", s)
-	} else {
-		f.send("SendNow", s)
-	}
 }
 
 func (f *fn) rangeChannel(s *ast.RangeStmt, label string) {

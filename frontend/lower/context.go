@@ -229,6 +229,9 @@ func (f *fn) cancelsLocally(fun ast.Expr) (local bool) {
 
 // emptyCancel lowers a function literal without statements as a context.CancelFunc: that of a context which nobody has.
 func (f *fn) emptyCancel(lit *ast.FuncLit) operand {
+	if _, inFunc := f.root.(*ast.FuncDecl); !inFunc || f.starting { // a package variable is constant
+		return nameOf(f.callConcurrent("NoCancel", nil)[0])
+	}
 	name := "WithCancel"
 	shared, offer := f.chosen(&ast.CallExpr{Rparen: lit.Body.Rbrace})
 	if shared {

@@ -123,7 +123,7 @@ func newFn(c *compiler, p *packages.Package, out *ir.Func) *fn {
 
 // substitute returns the substitution that replaces the type parameters of a function, or those of its receiver, by targs.
 func (c *compiler) substitute(sig *types.Signature, targs []types.Type) substitution {
-	s := substitution{c: c, targs: targs, args: map[*types.TypeParam]types.Type{}, local: map[*types.TypeName]*types.Named{}}
+	s := substitution{c: c, targs: targs, args: map[*types.TypeParam]types.Type{}, local: map[*types.TypeName]*types.Named{}, known: map[*types.Named]*types.Named{}}
 	params := sig.TypeParams()
 	if sig.RecvTypeParams().Len() > 0 {
 		params = sig.RecvTypeParams()

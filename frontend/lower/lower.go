@@ -62,12 +62,15 @@ type compiler struct {
 	derived   map[types.Object]ast.Node     // the initializers of the other constants
 
 	plan           Plan
-	wantsContexts  bool                       // see Result.Contexts
-	choices        map[ir.Step]token.Pos      // see Result.Choices
-	marks          map[ir.Step]*blocking.Site // see Result.Marks
-	standIns       *types.Package             // package concurrent, once it is needed
-	actions        map[string]string          // by the names of the actions of timers: the results of meaningOf
-	startedResults map[*ir.Start]int          // the numbers of results of the started functions
+	wantsContexts  bool                                   // see Result.Contexts
+	choices        map[ir.Step]token.Pos                  // see Result.Choices
+	marks          map[ir.Step]*blocking.Site             // see Result.Marks
+	unbuffered     map[*types.Package]map[*types.Var]bool // results of madeUnbuffered
+	obstacles      []token.Pos                            // see Result.Unsupported
+	withMethod     map[string][]*source.Entity            // by the id of the method
+	standIns       *types.Package                         // package concurrent, once it is needed
+	actions        map[string]string                      // by the names of the actions of timers: the results of meaningOf
+	startedResults map[*ir.Start]int                      // the numbers of results of the started functions
 
 	recovering map[*ir.Func]string // functions that recover a panic which they are handed, with the slot that holds it
 	forwards   map[*ir.Func]bool   // functions that only forward their call to another one
@@ -87,6 +90,8 @@ type Result struct {
 	Contexts bool                       // the program needs Plan.Contexts; all else in the result means nothing
 	Choices  map[ir.Step]token.Pos      // the steps that have an alternative, with their keys in Plan.Chosen
 	Marks    map[ir.Step]*blocking.Site // a step for each use of a mutex, and each send that cannot wait; see Plan.Marks
+
+	Unsupported []token.Pos // the constructs that have no IR
 }
 
 // Lower translates the functions of the program l that clients can request, and all functions that these refer to. checked
@@ -121,6 +126,8 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 		context:    types.NewContext(),
 
 		choices:        map[ir.Step]token.Pos{},
+		unbuffered:     map[*types.Package]map[*types.Var]bool{},
+		withMethod:     map[string][]*source.Entity{},
 		actions:        map[string]string{},
 		marks:          map[ir.Step]*blocking.Site{},
 		startedResults: map[*ir.Start]int{},
@@ -131,7 +138,12 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 	c.names = newTypeNames(c)
 	c.declareEnumerations()
 	c.requests()
-	c.drain()
+	for len(c.queue) > 0 && !c.wantsContexts {
+		c.lowerNext()
+	}
+	if c.wantsContexts {
+		return &Result{IR: c.prog, Diags: c.diags, Contexts: true}
+	}
 	for _, r := range c.Retained {
 		c.retain(r)
 		c.drain()
@@ -143,7 +155,7 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 	c.handPanics()
 	return &Result{
 		IR: c.prog, Diags: c.diags, Nodes: c.nodes, PlainHost: c.plainHost, TypeName: func(t types.Type) string { return c.typ(t, nil).String() },
-		Contexts: c.wantsContexts, Choices: c.choices, Marks: c.marks,
+		Contexts: c.wantsContexts, Choices: c.choices, Marks: c.marks, Unsupported: c.obstacles,
 	}
 }
 
@@ -161,6 +173,7 @@ func (c *compiler) report(code string, n ast.Node, help, format string, args ...
 		d.WithHelp("%s", help)
 	}
 	c.diags.Add(d)
+	c.obstacles = append(c.obstacles, n.Pos())
 }
 
 // requests adds the entity types to the program, and queues the functions and methods that clients can request. It also
@@ -247,10 +260,14 @@ func (c *compiler) exported(name string) {
 // drain lowers the functions in the queue, and those that are queued meanwhile.
 func (c *compiler) drain() {
 	for len(c.queue) > 0 {
-		next := c.queue[0]
-		c.queue = c.queue[1:]
-		next()
+		c.lowerNext()
 	}
+}
+
+func (c *compiler) lowerNext() {
+	next := c.queue[0]
+	c.queue = c.queue[1:]
+	next()
 }
 
 // add adds a function to the program. This happens before its body is lowered, so that a recursive call finds it.
@@ -323,7 +340,7 @@ func (c *compiler) funcOrTwin(obj *types.Func, targs []types.Type, twin bool) st
 // never called. If such a function cannot be lowered, lower drops the findings and replaces the body by an unreachable
 // one.
 func (c *compiler) lower(d *source.Func, out *ir.Func, targs []types.Type, recv *source.Entity) {
-	before, wantsContexts := len(c.diags), c.wantsContexts
+	before, obstacles, wantsContexts := len(c.diags), c.obstacles, c.wantsContexts
 	if !c.plan.Omitted[d.Obj] {
 		lowerDecl(c, d, out, targs, recv)
 		if len(c.diags) == before || c.reached[d.Obj] || c.starting || c.site != nil || c.isConcurrent(d.Obj.Pkg()) {
@@ -335,7 +352,7 @@ func (c *compiler) lower(d *source.Func, out *ir.Func, targs []types.Type, recv 
 		return strings.HasPrefix(f.Name, out.Name+"$") || strings.Contains(f.Name, "."+out.Name+"$0") // literals, and parts that became methods
 	})
 	c.lowerEmpty(d, out, targs, recv)
-	c.diags = c.diags[:before]
+	c.diags, c.obstacles = c.diags[:before], obstacles
 }
 
 // lowerEmpty sets the signature of out to that of d, and its body to one that must not be reached.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"go/ast"
 	"go/types"
+	"slices"
 
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
@@ -185,7 +186,13 @@ func (f *fn) prepareFace(p *prepared, x operand, t types.Type, m *types.Func, si
 // that runs here. The type of the value is t. After such a call, the code continues at the block that entitiesHere returns. The block
 // is nil if there is no such type.
 func (f *fn) entitiesHere(t types.Type, m *types.Func, sig *types.Signature, e *ast.CallExpr, args []ir.Expr, into []string) (done *ir.Block) {
-	for _, en := range f.SortedEntities() {
+	if _, known := f.withMethod[m.Id()]; !known {
+		f.withMethod[m.Id()] = slices.DeleteFunc(f.SortedEntities(), func(en *source.Entity) bool {
+			o, _, _ := types.LookupFieldOrMethod(en.Obj.Type(), true, m.Pkg(), m.Name())
+			return o == nil
+		})
+	}
+	for _, en := range f.withMethod[m.Id()] {
 		ref := types.NewPointer(en.Obj.Type())
 		o, path, _ := types.LookupFieldOrMethod(ref, true, m.Pkg(), m.Name())
 		own, ok := o.(*types.Func)

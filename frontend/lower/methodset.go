@@ -149,11 +149,15 @@ func (c *compiler) bind(t types.Type, m *types.Func, path []int, n ast.Node) *ir
 
 // methodSets completes the method sets, and adds the types to the program. It sorts all declarations by name.
 func (c *compiler) methodSets() {
+	ofEntity := map[string][]*ir.Func{}
+	for _, f := range c.prog.Funcs {
+		ofEntity[f.Entity] = append(ofEntity[f.Entity], f)
+	}
 	for _, e := range c.SortedEntities() {
 		def := c.names.declared(e.Obj.Type().(*types.Named), e.Spec)
-		for _, f := range c.prog.Funcs {
+		for _, f := range ofEntity[e.Name] {
 			name, ok := strings.CutPrefix(f.Name, e.Name+".")
-			if !ok || f.Entity != e.Name || strings.Contains(name, "$") ||
+			if !ok || strings.Contains(name, "$") ||
 				slices.ContainsFunc(def.Methods, func(m *ir.Method) bool { return m.Func == f.Name }) {
 				continue
 			}

@@ -8,6 +8,7 @@ import (
 	"go/types"
 	"slices"
 
+	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/internal/blocking"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
@@ -30,22 +31,23 @@ func (f *fn) mark(s *blocking.Site) {
 	}
 }
 
-// sendWaits reports whether the send s can wait, though its role does not say so.
-func (f *fn) sendWaits(s *ast.SendStmt) bool {
+// sendStmt lowers a send. One that cannot wait is its own mark.
+func (f *fn) sendStmt(s *ast.SendStmt) {
 	site, mode := f.newSite(blocking.Send, s)
-	if mode.Waits {
-		return true
+	if f.role == check.InProcesses || mode.Waits {
+		f.send("Send", s)
+		return
 	}
-	if v := variableOf(f.pkg.TypesInfo, s.Chan); v != nil && f.plan.Marks {
-		site.Unbuffered = f.madeUnbuffered(v)
+	if v := variableOf(f.pkg.TypesInfo, s.Chan); v != nil {
+		site.Unbuffered = v.Kind() == types.ParamVar || f.madeUnbuffered(v)
 		sel, isField := ast.Unparen(s.Chan).(*ast.SelectorExpr)
 		site.Single = isField && f.isSelf(sel.X)
 	}
-	f.mark(site)
-	return false
+	f.send("SendNow", s)
+	f.marks[f.cur.Do[len(f.cur.Do)-1]] = site
 }
 
-// callWaits is like sendWaits for the call e of the method m of a stand-in.
+// callWaits reports whether the call e of the method m of a stand-in can wait, though its role does not say so.
 func (f *fn) callWaits(m *types.Func, e *ast.CallExpr) bool {
 	if name := m.FullName(); name != "(*time.Timer).Reset" && name != "(*sync.Once).Do" {
 		return false
@@ -69,20 +71,21 @@ func variableOf(info *types.Info, e ast.Expr) *types.Var {
 	return nil
 }
 
-// madeUnbuffered reports whether the program assigns a new channel without a buffer to v or, if v is a parameter, to a variable that can be passed as v.
-func (c *compiler) madeUnbuffered(v *types.Var) (found bool) {
+// madeUnbuffered reports whether the package of v assigns a new channel without a buffer to it.
+func (c *compiler) madeUnbuffered(v *types.Var) bool {
 	p := c.Package[v.Pkg()]
-	if p == nil {
-		return false
+	if p == nil || c.unbuffered[v.Pkg()] != nil {
+		return c.unbuffered[v.Pkg()][v]
 	}
+	found := map[*types.Var]bool{}
+	c.unbuffered[v.Pkg()] = found
 	assigns := func(place, value ast.Expr) {
 		call, ok := ast.Unparen(value).(*ast.CallExpr)
 		if !ok || source.Builtin(p.TypesInfo, call) != "make" {
 			return
 		}
-		if variableOf(p.TypesInfo, place) == v || v.Kind() == types.ParamVar && types.AssignableTo(p.TypesInfo.TypeOf(call), v.Type()) {
-			size := p.TypesInfo.Types[call.Args[len(call.Args)-1]].Value
-			found = found || len(call.Args) == 1 || size != nil && constant.Sign(size) == 0
+		if size := p.TypesInfo.Types[call.Args[len(call.Args)-1]].Value; len(call.Args) == 1 || size != nil && constant.Sign(size) == 0 {
+			found[variableOf(p.TypesInfo, place)] = true
 		}
 	}
 	for _, file := range p.Syntax {
@@ -93,7 +96,7 @@ func (c *compiler) madeUnbuffered(v *types.Var) (found bool) {
 			}
 		}
 	}
-	return found
+	return found[v]
 }
 
 // keepStartedMethods adds a method for each one that the plan has made wait, and that stored processes may name. It starts the waiting one.

@@ -111,6 +111,7 @@ func (f *fn) startLiteral(start *ir.Start, lit *ast.FuncLit, sig *types.Signatur
 	p.context = f.plan.Contexts
 	f.args(p, sig, call, true)
 	m := f.apart(f.partName(), lit, f.sub.signature(sig))
+	f.record(m.out, lit)
 	m.role, m.explicit = check.InProcesses, p.context
 	m.scope.backward = source.JumpsBack(lit.Body)
 	vars := f.passVars(m, lit, true)

@@ -421,6 +421,7 @@ type substitution struct {
 	targs []types.Type // the values of args, in the order of the parameters
 	args  map[*types.TypeParam]types.Type
 	local map[*types.TypeName]*types.Named // the types that the function declares: each instance has its own
+	known map[*types.Named]*types.Named    // results of named for instances of generic types
 }
 
 // apply returns t with its type parameters replaced.
@@ -511,9 +512,12 @@ func (s substitution) named(t *types.Named) types.Type {
 		}
 		return s.local[obj]
 	}
-	var targs []types.Type
-	for a := range t.TypeArgs().Types() {
-		targs = append(targs, s.apply(a))
+	if s.known[t] == nil {
+		var targs []types.Type
+		for a := range t.TypeArgs().Types() {
+			targs = append(targs, s.apply(a))
+		}
+		s.known[t] = instantiate(s.c, t.Origin(), targs)
 	}
-	return instantiate(s.c, t.Origin(), targs)
+	return s.known[t]
 }

@@ -24,7 +24,7 @@ import (
 
 //go:embed world/clock.go world/error.go world/fields.go world/input.go world/memory.go world/order.go world/output.go
 //go:embed world/panic.go world/process.go world/request.go world/serve.go world/turn.go world/wait.go world/world.go
-//go:embed world/called.go world/lock.go world/outside.go world/signal.go world/timer.go
+//go:embed world/called.go world/lock.go world/outside.go world/signal.go world/stack.go world/timer.go
 var worldFiles embed.FS
 
 // Names that are added to the user's module. They exist in the overlay only.
@@ -67,10 +67,11 @@ func takeOutput() *os.File {
 
 // Options are the arguments of Build.
 type Options struct {
-	Dir      string   // any folder of the module
-	Patterns []string // the programs, as package patterns of the go command
-	Out      string   // path of the executable to write
-	Outside  []string // import paths of packages whose functions run outside of the programs
+	Dir      string                      // any folder of the module
+	Patterns []string                    // the programs, as package patterns of the go command
+	Out      string                      // path of the executable to write
+	Outside  []string                    // import paths of packages whose functions run outside of the programs
+	Stacks   map[token.Position][]string // of their frontend.Results; without these, a call may wait if a function of its type does
 }
 
 // Build writes an executable that runs one or more programs as plain Go. It reads requests from stdin and writes answers to
@@ -81,6 +82,7 @@ func Build(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
+	s.stacks = o.Stacks
 	dir, err := os.MkdirTemp("", "sfc-plain-")
 	if err != nil {
 		return err
@@ -145,11 +147,16 @@ func OverlayWith(dir string, patterns []string, outside map[string]Outside) (fil
 
 // OverlayBlocking is like [OverlayWith], and treats sends and locks as the compiler has decided. blocking is that of a frontend.Result.
 func OverlayBlocking(dir string, patterns []string, outside map[string]Outside, blocking map[token.Position]bool) (file string, remove func() error, err error) {
+	return OverlayStacks(dir, patterns, outside, blocking, nil)
+}
+
+// OverlayStacks is like [OverlayBlocking], and also has the transactions that the compiler has found. stacks is that of a frontend.Result.
+func OverlayStacks(dir string, patterns []string, outside map[string]Outside, blocking map[token.Position]bool, stacks map[token.Position][]string) (file string, remove func() error, err error) {
 	s, err := load(dir, true, patterns, slices.Sorted(maps.Keys(outside)))
 	if err != nil {
 		return "", nil, err
 	}
-	s.options, s.decided = outside, blocking
+	s.options, s.decided, s.stacks = outside, blocking, stacks
 	temp, err := os.MkdirTemp("", "sfc-plain-")
 	if err != nil {
 		return "", nil, err

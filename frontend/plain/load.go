@@ -37,14 +37,15 @@ import (
 // A source is a module whose packages are rewritten.
 type source struct {
 	module   *packages.Module
-	roots    []*packages.Package     // the packages that were asked for, in order of import path
-	all      []*packages.Package     // these and all packages of the module that they import; under test, with their test files
-	entities map[string]*entity      // by import path and name, as in example.com/shop.User
-	hasSfc   bool                    // the packages can import package sfc
-	starts   bool                    // a rewritten file starts processes
-	outside  []string                // import paths of packages whose functions run outside of the program: they stay as they are
-	options  map[string]Outside      // how tests call these functions; nil for the oracle, which calls each once
-	decided  map[token.Position]bool // see OverlayBlocking
+	roots    []*packages.Package         // the packages that were asked for, in order of import path
+	all      []*packages.Package         // these and all packages of the module that they import; under test, with their test files
+	entities map[string]*entity          // by import path and name, as in example.com/shop.User
+	hasSfc   bool                        // the packages can import package sfc
+	starts   bool                        // a rewritten file starts processes
+	outside  []string                    // import paths of packages whose functions run outside of the program: they stay as they are
+	options  map[string]Outside          // how tests call these functions; nil for the oracle, which calls each once
+	decided  map[token.Position]bool     // see OverlayBlocking
+	stacks   map[token.Position][]string // see OverlayStacks
 	waiting
 }
 

@@ -169,8 +169,9 @@ func (r *rewriter) decl(d ast.Decl) {
 	if fn.Body == nil {
 		return
 	}
-	if how := r.wraps(r.pkg, fn); how == notWrapped || how == function {
-		r.request(r.pkg.TypesInfo.Defs[fn.Name].(*types.Func).FullName(), fn.Type, fn.Body)
+	name := r.pkg.TypesInfo.Defs[fn.Name].(*types.Func).FullName()
+	if how := r.wraps(r.pkg, fn); how == notWrapped || how == function || r.some[name] {
+		r.request(name, fn.Type, fn.Body)
 	}
 	r.made, r.literals = nil, nil
 	if r.wraps(r.pkg, fn) == constructor {

@@ -26,6 +26,8 @@ type waiting struct {
 	begun  map[ast.Expr]bool           // functions that processes call
 	parts  map[*ast.FuncLit]bool       // literals that are called where they stand
 	waits  map[any]bool                // the functions that wait
+	never  map[any]bool                // those that do not, according to the compiler
+	some   map[any]bool                // those that do in some calls, according to the compiler
 	near   map[string]bool             // import paths of the packages whose functions these may call
 
 	home      map[any]*packages.Package // of each function
@@ -57,7 +59,7 @@ func (s *source) findWaiting() {
 		calls: map[any][]call{}, held: map[types.Object][]ast.Expr{}, owner: map[types.Object]any{}, loose: map[types.Object]bool{},
 		begun: map[ast.Expr]bool{}, parts: map[*ast.FuncLit]bool{}, waits: map[any]bool{}, near: map[string]bool{},
 		home: map[any]*packages.Package{}, blocking: map[any]blocking{}, names: map[any][]any{}, methods: map[any]bool{}, inProcess: map[any]bool{},
-		called: map[any]bool{},
+		called: map[any]bool{}, never: map[any]bool{}, some: map[any]bool{},
 	}
 	for _, p := range s.all {
 		for _, f := range p.Syntax {
@@ -75,7 +77,7 @@ func (s *source) findWaiting() {
 		}
 		s.findBlocking()
 		for fn, calls := range s.calls {
-			if slices.ContainsFunc(calls, func(c call) bool { return c.mayWait(c.fun) }) {
+			if !s.never[fn] && slices.ContainsFunc(calls, func(c call) bool { return c.mayWait(c.fun) }) {
 				s.waits[fn] = true
 			}
 		}
@@ -117,7 +119,7 @@ func (s *source) findBlocking() {
 		spread(fn)
 	}
 	for m := range s.methods {
-		s.inProcess[m] = !requested[m] && s.blocking[m] >= onParameter
+		s.inProcess[m] = s.some[m] || !requested[m] && s.blocking[m] >= onParameter
 	}
 	for m := range s.methods {
 		if !s.inProcess[m] {
@@ -136,6 +138,11 @@ func (r *rewriter) findCalls(n ast.Node, in any) {
 	named := map[*ast.Ident]bool{} // those that are called, or belong to a selector
 	cases := map[ast.Node]bool{}   // the operations in selects
 	r.home[in] = r.pkg
+	patterns, decided := r.stacks[r.pkg.Fset.Position(n.End())]
+	r.never[in] = decided && patterns == nil
+	if patterns != nil && in != nil {
+		r.some[in], r.waits[in] = true, true
+	}
 	ast.Inspect(n, func(n ast.Node) bool {
 		if f := r.started(n); f != nil {
 			r.begun[ast.Unparen(f)] = true
@@ -352,10 +359,13 @@ func (r *rewriter) valueWaits(sig *types.Signature) bool {
 
 // request makes the function with the given type and body a request when a process calls it that waits, unless the function waits, too.
 func (r *rewriter) request(fn any, typ *ast.FuncType, body *ast.BlockStmt) {
-	if r.test || !r.near[r.pkg.PkgPath] || r.waits[fn] {
-		return
+	switch patterns := r.stacks[r.pkg.Fset.Position(body.End())]; {
+	case r.test || !r.near[r.pkg.PkgPath]:
+	case len(patterns) > 1:
+		r.insert(body.Lbrace+1, fmt.Sprintf(" defer %s(%#v, %s)();", r.inWorld("TransactAt"), patterns, r.lastError(typ.Results)))
+	case !r.waits[fn]:
+		r.insert(body.Lbrace+1, fmt.Sprintf(" defer %s(%s)();", r.inWorld("Transact"), r.lastError(typ.Results)))
 	}
-	r.insert(body.Lbrace+1, fmt.Sprintf(" defer %s(%s)();", r.inWorld("Transact"), r.lastError(typ.Results)))
 }
 
 // lastError returns a pointer to the last result if this is an error, and "" otherwise. It gives the results names if they have none.

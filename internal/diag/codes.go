@@ -115,6 +115,7 @@ var codes = []Code{
 	{"SF1608", "check of an error that never arrives", ""},
 	{"SF1609", "send or lock that cannot wait", ""},
 	{"SF1610", "change that an error undoes", ""},
+	{"SF1611", "call that is a transaction only for some callers", ""},
 
 	{"SF2001", "IR file cannot be read", "`sfc schema` gives the JSON Schema of such files"},
 	{"SF2002", "invalid IR", "`sfc schema` gives the JSON Schema of such files; `sfc compile --emit=ir` shows one that is right"},

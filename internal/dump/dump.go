@@ -15,12 +15,12 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/funcname"
 	"github.com/stateful-entities/sfc/internal/stack"
 	"github.com/stateful-entities/sfc/runner"
 )
 
 var (
-	forms   = strings.NewReplacer("(*", "", ").", ".", "[context]", "", "[process]", "")
 	oldCode = regexp.MustCompile(`#+\d+`)
 )
 
@@ -30,7 +30,7 @@ func FuncName(name string) string {
 		name = oldCode.ReplaceAllString(name, "")
 	}
 	name, _, _ = strings.Cut(name, "[@") // the hash of a compound call
-	return forms.Replace(name)
+	return funcname.Declared(name)
 }
 
 // WaitName returns the Go operation that a function of package concurrent implements. For other functions it is like [FuncName].

@@ -65,7 +65,6 @@ func (s stored) upgrade(t *testing.T, dir string, edits ...string) *ir.Program {
 	for _, name := range files {
 		text, err := os.ReadFile(name)
 		require.NoError(t, err)
-		// With an overlay, the frontend would have to check the source of the standard library.
 		require.NoError(t, os.WriteFile(name, []byte(strings.NewReplacer(edits...).Replace(string(text))), 0o600))
 		defer func() { require.NoError(t, os.WriteFile(name, text, 0o600)) }()
 	}
@@ -144,6 +143,7 @@ func build(t *testing.T, samples []stored) string {
 	}
 	generate(mistakenKept.decode(t), mistakenKept.fromIR())
 	generate(mistaken.upgrade(t, dir), mistaken.upgraded())
+	generate(divided.upgrade(t, dir), divided.upgraded())
 	generate(jobs.upgrade(t, dir, slices.Concat(afterWaits, beforeWaits)...), jobs.upgraded())
 	formerBackend.extract(t, "journal", filepath.Join(dir, "journal"))
 	fmt.Fprintf(&imports, "import %q\n", path+"/journal")

@@ -53,6 +53,11 @@ func TestNative(t *testing.T) {
 		}
 	}
 	t.Run(mistaken.String(), func(t *testing.T) { testMistaken(t, exe) })
+	t.Run(divided.String(), func(t *testing.T) {
+		dir := filepath.Join(t.TempDir(), "data")
+		divided.folder(t, dir)
+		require.NoError(t, divided.tryServe(t, exe, divided.upgraded(), dir, func(c *calls.Client) { finish(t, c, "divided/check.txt") }))
+	})
 	t.Run(jobs.String()+"/edited", func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "data")
 		jobs.folder(t, dir)

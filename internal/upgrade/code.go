@@ -24,6 +24,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/stateful-entities/sfc/internal/funcname"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -268,7 +269,7 @@ func (v *version) shows(name string) (found bool) {
 
 // inWords returns the name of f for messages.
 func inWords(f *ir.Func) string {
-	name := strings.NewReplacer("(*", "", ").", ".", "[context]", "", "[process]", "").Replace(around(f))
+	name := funcname.Declared(around(f))
 	switch {
 	case strings.HasPrefix(name, "sfc.timer"):
 		return "a timer"

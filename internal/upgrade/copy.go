@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/clone"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -98,7 +99,7 @@ func (k *copier) want(kind, name string) {
 }
 
 func (k *copier) copyFunc(f *ir.Func, name string, kept *ir.Kept) {
-	c := clone(f)
+	c := clone.Of(f)
 	c.Name, c.Kept, c.Exported = name, kept, false
 	k.out.Funcs, k.sources["function "+name] = append(k.out.Funcs, c), f
 	if kept.Missing != "" {
@@ -140,7 +141,7 @@ func (k *copier) link(step ir.Step, n *node) {
 		slices.Sort(s.Instead)
 	case *ir.CallExtern:
 		if x := k.old.Extern(s.Extern); k.out.Extern(x.Name) == nil {
-			k.out.Externs, k.sources["extern "+x.Name] = append(k.out.Externs, clone(x)), n.in.Func
+			k.out.Externs, k.sources["extern "+x.Name] = append(k.out.Externs, clone.Of(x)), n.in.Func
 			eachType(reflect.ValueOf(x), k.typ)
 		}
 	}
@@ -244,7 +245,7 @@ func (k *copier) typ(t *ir.Type) {
 }
 
 func (k *copier) copyType(d *ir.TypeDef, entity *ir.Entity) {
-	c := clone(d)
+	c := clone.Of(d)
 	c.Methods = nil
 	if !isLibraryType(d.Name) {
 		c.Kept = cmp.Or(c.Kept, &ir.Kept{Name: d.Name, Version: k.old.Version})
@@ -284,33 +285,5 @@ func eachType(v reflect.Value, visit func(*ir.Type)) {
 		for i := range v.NumField() {
 			eachType(v.Field(i), visit)
 		}
-	}
-}
-
-// clone returns a deep copy of the exported fields of a part of a program.
-func clone[T any](x *T) *T {
-	var c *T
-	copyValue(reflect.ValueOf(&c).Elem(), reflect.ValueOf(x))
-	return c
-}
-
-func copyValue(to, from reflect.Value) {
-	switch {
-	case !to.CanSet():
-	case from.Kind() == reflect.Interface && !from.IsNil():
-		copyValue(to, from.Elem())
-	case from.Kind() == reflect.Pointer && !from.IsNil():
-		c := reflect.New(from.Type().Elem())
-		for i := range c.Elem().NumField() {
-			copyValue(c.Elem().Field(i), from.Elem().Field(i))
-		}
-		to.Set(c)
-	case from.Kind() == reflect.Slice && !from.IsNil():
-		to.Set(reflect.MakeSlice(from.Type(), from.Len(), from.Len()))
-		for i := range from.Len() {
-			copyValue(to.Index(i), from.Index(i))
-		}
-	default:
-		to.Set(from)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/clone"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -72,7 +73,7 @@ func (c *Census) keepAll(now *ir.Program, wanted map[string]bool) (_ *ir.Program
 func keep(old *version, now *ir.Program, needed func(*ir.Func) bool, wanted map[string]bool) (*ir.Program, error) {
 	p := newPair(old, newVersion(now))
 	for unfit := map[any][]string{}; ; {
-		k := &copier{pair: p, out: clone(now), unfit: unfit, wanted: wanted, names: map[any]string{}, sources: map[string]any{}}
+		k := &copier{pair: p, out: clone.Of(now), unfit: unfit, wanted: wanted, names: map[any]string{}, sources: map[string]any{}}
 		k.copyRoots(needed)
 		if len(k.sources) == 0 && len(k.out.Roots) == len(now.Roots) {
 			return now, nil

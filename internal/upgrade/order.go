@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/stateful-entities/sfc/internal/clone"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -20,7 +21,7 @@ func reordered(old *version, now *ir.Program) *ir.Program {
 		literals = append(literals, filter(old.code(root), func(f *ir.Func) bool { return isPart(f) && !isLibrary(f) && f.Self == "" })...)
 	}
 	for range maxNesting * min(1, len(literals)) {
-		v, changed := newVersion(clone(now)), false
+		v, changed := newVersion(clone.Of(now)), false
 		for _, f := range literals {
 			if g := v.Func(f.Name); g != nil && g.Self == "" && v.closures[g] == old.closures[f] && v.reorder(g, orderOf(old.graph(f), v.graph(g))) {
 				changed = true

@@ -180,7 +180,7 @@ func (g *generator) edit(p *randomProcess) {
 	case 1:
 		*b = slices.Insert(slices.Delete(*b, i, i+1), k, s)
 	case 2:
-		*b = slices.Insert(*b, k, clone(s))
+		*b = slices.Insert(*b, k, clone.Of(s))
 	case 3:
 		*b = slices.Delete(*b, i, i+1)
 	case 4:

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/frontend"
+	"github.com/stateful-entities/sfc/internal/clone"
 	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
 	irgraph "github.com/stateful-entities/sfc/ir/graph"
@@ -176,7 +177,7 @@ func compileEdits(t *testing.T, edits []edit) (programs []*ir.Program) {
 
 // follow returns now with the old code of c, as a server reads it.
 func follow(t *testing.T, c *Census, now *ir.Program) *ir.Program {
-	kept, err := Keep(c, clone(now), func([]string) (*ir.Program, error) { return clone(now), nil })
+	kept, err := Keep(c, clone.Of(now), func([]string) (*ir.Program, error) { return clone.Of(now), nil })
 	require.NoError(t, err)
 	text, err := ir.Encode(kept, ir.JSON)
 	require.NoError(t, err)

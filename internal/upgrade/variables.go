@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/clone"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -38,7 +39,7 @@ func (v *version) initOf(x *ir.Var) *ir.Func {
 // ownInit returns the initializer of x without the assignments that a copy of it may lack. They stay if x may hold what they assign.
 func (v *version) ownInit(x *ir.Var) *ir.Func {
 	return cached(v.ownInits, x, func() *ir.Func {
-		f := clone(v.initOf(x))
+		f := clone.Of(v.initOf(x))
 		f.Name = "init$" + x.Name // facts are found by name, and describe other steps
 		v.unassign(f, func(y *ir.Var) bool {
 			return v.isSharedVar(y) && ir.FindType(v.Program, x.Type, true, func(t *ir.Type) bool {

@@ -49,7 +49,31 @@ const runnerPath = "github.com/stateful-entities/sfc/runner"
 // Generate returns the files of the Go package for p, as a map from file name to content. The program must have passed
 // [ir.Verify]. If Go cannot express a part of the program, the error says where this part is.
 func Generate(p *ir.Program, opts Options) (map[string][]byte, error) {
-	g := &gen{
+	g := newGen(p, opts)
+	g.hash = ir.Hash(p)
+	g.prepare()
+	for _, f := range g.order {
+		g.function(f)
+	}
+	g.writeProgram()
+	g.writeCodecs()
+	g.writeTypes()
+	if err := errors.Join(g.errs...); err != nil {
+		return nil, err
+	}
+	return g.output()
+}
+
+// Check returns the error of [Generate] for a program that the frontend has made. It is much faster, because it only writes the types.
+func Check(p *ir.Program) error {
+	g := newGen(p, Options{})
+	g.declare()
+	g.writeTypes()
+	return errors.Join(g.errs...)
+}
+
+func newGen(p *ir.Program, opts Options) *gen {
+	return &gen{
 		p: p, opts: opts,
 		global:    newNames(nil),
 		files:     map[string]*file{},
@@ -58,6 +82,9 @@ func Generate(p *ir.Program, opts Options) (map[string][]byte, error) {
 		funcs:     map[string]*fun{},
 		varID:     map[string]string{},
 		receivers: map[string][]*ir.Type{},
+		concrete:  ir.ConcreteTypes(p),
+		ofEntity:  map[string][]*fun{},
+		shapes:    map[*ir.Type]string{},
 		dyn:       slices.DeleteFunc(ir.DynamicTypes(p), ir.BuiltIn),
 		codecs:    map[string]*codec{},
 		fnTypes:   map[string]*fnType{},
@@ -71,17 +98,6 @@ func Generate(p *ir.Program, opts Options) (map[string][]byte, error) {
 		selfRefs: map[string]bool{},
 		paged:    map[string]string{},
 	}
-	g.prepare()
-	for _, f := range g.order {
-		g.function(f)
-	}
-	g.writeProgram()
-	g.writeCodecs()
-	g.writeTypes()
-	if err := errors.Join(g.errs...); err != nil {
-		return nil, err
-	}
-	return g.output()
 }
 
 // gen holds the data of one call to [Generate].
@@ -101,6 +117,9 @@ type gen struct {
 	codecs  map[string]*codec  // by type and form
 	fnTypes map[string]*fnType // by func type
 
+	concrete  []*ir.Type
+	ofEntity  map[string][]*fun     // by entity type
+	shapes    map[*ir.Type]string   // results of shape
 	receivers map[string][]*ir.Type // by method name, alone or with an interface; see implementers
 
 	weighers map[string]string // type → function that charges for comparing its strings

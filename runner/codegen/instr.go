@@ -198,7 +198,7 @@ func (w *body) call(b *ir.Block, j int, in *ir.Call) {
 				first[1] = "f.draft"
 			}
 		}
-		w.suspend(in.At, w.splitAt(b, j), fmt.Sprintf("t.Call(%s(%s))", to.maker(), w.args(first, in.Args)))
+		w.suspend(in.At, w.splitAt(b, j), callFrame(to, in.Atomic, w.args(first, in.Args)))
 		w.resume(in.At, w.splitAt(b, j), in.Into, []*fun{to})
 		return
 	}
@@ -348,7 +348,9 @@ func (w *body) callInterface(b *ir.Block, j int, in *ir.CallInterface) {
 	var cases []oneCase
 	bound := w.temp()
 	for _, t := range w.implementers(iface, in.Method) {
-		cases = append(cases, w.faceCase(t, in, bound, args))
+		if c := w.faceCase(t, in, bound, args); !in.Local || c.op == "" {
+			cases = append(cases, c)
+		}
 	}
 	name := methodName(in.Method)
 	spread := ""
@@ -402,6 +404,14 @@ func (w *body) hoistsAny(list []ir.Expr) bool {
 	return slices.ContainsFunc(list, func(e ir.Expr) bool { return !w.simple(e) })
 }
 
+// callFrame returns the operation that calls a function which suspends.
+func callFrame(to *fun, atomic bool, args string) string {
+	if atomic {
+		return fmt.Sprintf("t.CallAtomic(%s(%s))", to.maker(), args)
+	}
+	return fmt.Sprintf("t.Call(%s(%s))", to.maker(), args)
+}
+
 // faceCase returns the case of an interface call that handles receivers of type t.
 func (w *body) faceCase(t *ir.Type, in *ir.CallInterface, bound string, args []string) oneCase {
 	name := in.Method
@@ -427,7 +437,7 @@ func (w *body) faceCase(t *ir.Type, in *ir.CallInterface, bound string, args []s
 	}
 	all := strings.Join(append([]string{"t", recv}, args...), ", ")
 	if to.suspends() {
-		c.op = fmt.Sprintf("t.Call(%s(%s))", to.maker(), all)
+		c.op = callFrame(to, in.Atomic, all)
 	} else {
 		c.call = fmt.Sprintf("%s(%s)", to.id, all)
 	}
@@ -459,10 +469,10 @@ func (w *body) callFunc(b *ir.Block, j int, in *ir.CallFunc) {
 		}
 		if to.closure {
 			first := []string{"t", bound}
-			cases = append(cases, oneCase{typ: "*" + to.clo(), callee: to, op: fmt.Sprintf("t.Call(%s(%s))", to.maker(), strings.Join(append(first, args...), ", "))})
+			cases = append(cases, oneCase{typ: "*" + to.clo(), callee: to, op: callFrame(to, in.Atomic, strings.Join(append(first, args...), ", "))})
 		}
 		if to.value {
-			cases = append(cases, oneCase{typ: "fv_" + to.id, callee: to, op: fmt.Sprintf("t.Call(%s(%s))", to.maker(), strings.Join(append([]string{"t"}, args...), ", "))})
+			cases = append(cases, oneCase{typ: "fv_" + to.id, callee: to, op: callFrame(to, in.Atomic, strings.Join(append([]string{"t"}, args...), ", "))})
 		}
 	}
 	call := fmt.Sprintf("%s.Call(%s)", subject, strings.Join(append([]string{"t"}, args...), ", "))

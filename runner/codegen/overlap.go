@@ -6,6 +6,7 @@
 package codegen
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/stateful-entities/sfc/ir"
@@ -13,7 +14,7 @@ import (
 
 // findOverlaps adds to g.inner, g.fields, g.sliced and g.alike what is possible within each state, and within a process.
 func (g *gen) findOverlaps() {
-	dynamic := ir.DynamicTypes(g.p)
+	dynamic := g.heldTypes()
 	for _, e := range g.p.Entities {
 		g.noteOverlaps(g.typesIn(dynamic, ir.NamedType(e.Name)))
 	}
@@ -36,8 +37,8 @@ func (g *gen) findOverlaps() {
 	g.noteOverlaps(g.typesIn(dynamic, variables...))
 }
 
-// typesIn returns the given types, and those of all values that they can lead to. dynamic is the result of ir.DynamicTypes.
-func (g *gen) typesIn(dynamic []*ir.Type, next ...*ir.Type) (all []*ir.Type) {
+// typesIn returns the given types, and those of all values that they can lead to. dynamic is the result of heldTypes.
+func (g *gen) typesIn(dynamic func(*ir.Type) []*ir.Type, next ...*ir.Type) (all []*ir.Type) {
 	for seen := map[string]bool{}; len(next) > 0; next = next[1:] {
 		t := next[0]
 		if t == nil || seen[t.String()] {
@@ -49,15 +50,40 @@ func (g *gen) typesIn(dynamic []*ir.Type, next ...*ir.Type) (all []*ir.Type) {
 		for _, f := range fields {
 			next = append(next, f.Type)
 		}
-		if sigs, ok := ir.Sigs(g.p, t); ok {
-			noEntity := len(sigs) > 0 && !slices.ContainsFunc(g.implementers(t, sigs[0].Name), isReference) // which is much faster to find out
-			next = append(next, slices.DeleteFunc(slices.Clone(dynamic), func(d *ir.Type) bool { return noEntity && isReference(d) || !ir.Implements(g.p, d, t) })...)
+		if ir.IsInterface(g.p, t) {
+			next = append(next, dynamic(t)...)
 		}
 	}
 	return all
 }
 
-func isReference(t *ir.Type) bool { return t.Kind == ir.RefKind }
+// heldTypes returns a function that lists those of ir.DynamicTypes that implement an interface, in their order.
+func (g *gen) heldTypes() func(*ir.Type) []*ir.Type {
+	dynamic, places := ir.DynamicTypes(g.p), map[string]int{}
+	var others []int // these are not declared
+	for i, d := range dynamic {
+		places[d.String()] = i
+		if kind := cmp.Or(d.Elem, d).Kind; kind != ir.NamedKind && kind != ir.RefKind {
+			others = append(others, i)
+		}
+	}
+	return func(face *ir.Type) (list []*ir.Type) {
+		sigs, _ := ir.Sigs(g.p, face)
+		if len(sigs) == 0 {
+			return dynamic
+		}
+		found := slices.DeleteFunc(slices.Clone(others), func(i int) bool { return !ir.Implements(g.p, dynamic[i], face) })
+		for _, t := range g.implementers(face, sigs[0].Name) {
+			if i, ok := places[t.String()]; ok {
+				found = append(found, i)
+			}
+		}
+		for _, i := range slices.Sorted(slices.Values(found)) {
+			list = append(list, dynamic[i])
+		}
+		return list
+	}
+}
 
 // noteOverlaps records how values of the given types may point into each other.
 func (g *gen) noteOverlaps(types []*ir.Type) {
@@ -116,6 +142,10 @@ func (g *gen) encField(fd *ir.FieldDef) string {
 
 // shape returns a text that is the same for types between whose pointers Go can convert.
 func (g *gen) shape(t *ir.Type) (text string) {
+	if known, ok := g.shapes[t]; ok {
+		return known
+	}
+	defer func() { g.shapes[t] = text }()
 	u := g.underlying(t)
 	if u.Kind == ir.Duration {
 		u = ir.Basic(ir.I64)

@@ -33,19 +33,29 @@ func (f *fun) desc() string   { return "fn_" + f.id }
 func (f *fun) maker() string  { return "new_" + f.id }
 func (f *fun) clo() string    { return "cl_" + f.id }
 
-// prepare chooses the identifiers of the program's declarations, and determines what to generate for each function.
+// prepare determines what to generate for each function.
 func (g *gen) prepare() {
-	facts := ir.Analyze(g.p)
-	g.hash, g.facts = ir.Hash(g.p), facts
+	g.declare()
+	g.facts = ir.Analyze(g.p)
+	for _, fn := range g.order {
+		fn.facts = g.facts.Func(fn.f.Name)
+	}
+	g.findFrames()
+	g.findPaged()
+	g.nameImports()
+}
+
+// declare chooses the identifiers of the program's declarations, and finds how each function is used.
+func (g *gen) declare() {
 	g.nameTypes()
 	for _, v := range g.p.Vars {
 		g.varID[v.Name] = g.global.pick(identifier(v.Name))
 	}
 	for _, f := range g.p.Funcs {
-		fn := &fun{f: f, facts: facts.Func(f.Name), scope: ir.NewScope(g.p, f)}
+		fn := &fun{f: f, facts: &ir.FuncFacts{Suspends: f.Suspends}, scope: ir.NewScope(g.p, f)}
 		fn.id = g.global.pick(identifier(f.Name), "", "f_", "fn_", "new_", "cl_", "fv_")
 		g.funcs[f.Name] = fn
-		g.order = append(g.order, fn)
+		g.order, g.ofEntity[f.Entity] = append(g.order, fn), append(g.ofEntity[f.Entity], fn)
 	}
 	for _, fn := range g.order {
 		g.findRoles(fn)
@@ -58,9 +68,6 @@ func (g *gen) prepare() {
 		}
 	}
 	g.findDrafts()
-	g.findFrames()
-	g.findPaged()
-	g.nameImports()
 }
 
 // nameTypes chooses the identifiers of types. It first reserves the identifiers that Go and the runner use.

@@ -285,7 +285,7 @@ func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
 	if len(fn.facts.Locks) > 0 {
 		var ids []string
 		for i, e := range g.p.Entities {
-			if slices.Contains(fn.facts.Locks, e.Name) {
+			if _, locks := slices.BinarySearch(fn.facts.Locks, e.Name); locks {
 				ids = append(ids, strconv.Itoa(i))
 			}
 		}

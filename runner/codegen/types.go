@@ -213,8 +213,8 @@ func (g *gen) methodsOf(t *ir.Type) []method {
 		}
 	}
 	if t.Kind == ir.RefKind {
-		for _, fn := range g.order {
-			if name, ok := strings.CutPrefix(fn.f.Name, t.Name+"."); ok && fn.f.Entity == t.Name && !strings.ContainsAny(name, ".$[#") {
+		for _, fn := range g.ofEntity[t.Name] {
+			if name, ok := strings.CutPrefix(fn.f.Name, t.Name+"."); ok && !strings.ContainsAny(name, ".$[#") {
 				add(name)
 			}
 		}
@@ -407,14 +407,32 @@ func (g *gen) writeMethods(f *file, d *ir.TypeDef) {
 
 // implementers returns the program's types that implement iface and have the method with the given name.
 func (g *gen) implementers(iface *ir.Type, name string) []*ir.Type {
-	if _, ok := g.receivers[name]; !ok {
-		g.receivers[name] = slices.DeleteFunc(ir.ConcreteTypes(g.p), func(t *ir.Type) bool { f, _ := ir.MethodOf(g.p, t, name); return f == nil })
-	}
 	key := name + " " + iface.String()
 	if _, ok := g.receivers[key]; !ok {
-		g.receivers[key] = slices.Clone(slices.DeleteFunc(slices.Clone(g.receivers[name]), func(t *ir.Type) bool {
+		list := g.withMethod(name, "")
+		sigs, _ := ir.Sigs(g.p, iface)
+		for _, s := range sigs { // the rarest method leaves the fewest to test
+			if other := g.withMethod(s.Name, " of "+s.Type.String()); len(other) < len(list) {
+				list = other
+			}
+		}
+		g.receivers[key] = slices.Clone(slices.DeleteFunc(slices.Clone(list), func(t *ir.Type) bool {
 			return g.underlying(iface).Kind != ir.Host && !ir.Implements(g.p, t, iface)
 		}))
 	}
 	return slices.Clone(g.receivers[key])
+}
+
+// withMethod returns the types that have the named method. typed is empty, or " of " and the type that it must have.
+func (g *gen) withMethod(name, typed string) []*ir.Type {
+	if _, ok := g.receivers[name]; !ok {
+		g.receivers[name] = nil
+		for _, t := range g.concrete {
+			if f, sig := ir.MethodOf(g.p, t, name); f != nil {
+				key := name + " of " + sig.String()
+				g.receivers[name], g.receivers[key] = append(g.receivers[name], t), append(g.receivers[key], t)
+			}
+		}
+	}
+	return g.receivers[name+typed]
 }

@@ -3,15 +3,17 @@
 package blocking
 
 import (
+	"go/ast"
 	"go/types"
 	"slices"
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/internal/paths"
+	"github.com/stateful-entities/sfc/internal/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// A Report is the result of [Plan.Decide].
+// A Report is the result of [Plan.Extend].
 type Report struct {
 	Changed  bool     // the plan has new decisions, so the program must be lowered again
 	Methods  []string // the values of Site.Method that wait from now on
@@ -41,18 +43,22 @@ type use struct {
 
 type decider struct {
 	*Plan
-	*paths.Graph
+	*callgraph.Graph
+	declaration func(*ir.Func) ast.Node
 	Report
 	started                        map[*ir.Func]bool
 	inRequest, inProcess, inEntity map[*ir.Func]bool
 	requested                      map[Key]bool // sites that have a use in a request
 }
 
-// Decide adds decisions to the plan. program is lowered according to it, and marks has a step for each use of a site.
-func (p *Plan) Decide(program *ir.Program, marks map[ir.Step]*Site) *Report {
-	d := &decider{Plan: p, Graph: paths.NewGraph(program, ir.Analyze(program)), started: ir.Started(program), requested: map[Key]bool{}}
+// Extend adds decisions to the plan. The program of g is lowered according to it, and marks has a step for each use of a site. declaration returns
+// the source of a function, or nil.
+func (p *Plan) Extend(g *callgraph.Graph, marks map[ir.Step]*Site, declaration func(*ir.Func) ast.Node) *Report {
+	program := g.Program
+	d := &decider{Plan: p, Graph: g, declaration: declaration, started: ir.Started(program), requested: map[Key]bool{}}
 	if p.Modes == nil {
-		*p = Plan{map[Key]Mode{}, map[string]bool{}, map[decision][]*ir.Func{}, map[decision]bool{}, map[Key]bool{}}
+		newForm := func() form { return form{map[ast.Node][]ast.Node{}, map[ast.Node]bool{}} }
+		*p = Plan{map[Key]Mode{}, map[string]bool{}, newForm(), newForm(), map[Key]bool{}}
 		for _, s := range marks {
 			p.direct[s.Key] = s.Direct
 		}
@@ -60,9 +66,11 @@ func (p *Plan) Decide(program *ir.Program, marks map[ir.Step]*Site) *Report {
 			p.Started[fn.Name] = fn.Self != ""
 		}
 	}
-	d.inRequest = d.Below(func(fn *ir.Func) bool { return fn.Exported || fn.Creates != "" || fn.Name == program.Init })
-	d.inProcess = d.Below(func(fn *ir.Func) bool { return d.started[fn] || d.Waits(fn) })
-	d.inEntity = d.Below(func(fn *ir.Func) bool { return fn.Self != "" })
+	d.inRequest = d.Reached(func(n *callgraph.Node) bool {
+		return n.Func.Exported || n.Func.Creates != "" || n.Func.Name == program.Init
+	})
+	d.inProcess = d.Reached(func(n *callgraph.Node) bool { return d.started[n.Func] || n.Waits })
+	d.inEntity = d.Reached(func(n *callgraph.Node) bool { return n.Func.Self != "" })
 	d.Guarded = map[ir.Step]bool{}
 	var sends, locks []use
 	for _, fn := range program.Funcs {
@@ -71,7 +79,8 @@ func (p *Plan) Decide(program *ir.Program, marks map[ir.Step]*Site) *Report {
 			if s == nil || !d.inRequest[fn] && !d.inProcess[fn] {
 				continue
 			}
-			if d.requested[s.Key] = d.requested[s.Key] || d.inRequest[fn]; s.Op == Send || s.Op == Reset || s.Op == Do {
+			d.requested[s.Key] = d.requested[s.Key] || d.inRequest[fn]
+			if s.Op == Send || s.Op == Reset || s.Op == Do {
 				sends = append(sends, use{s, Place{fn, step}})
 			} else {
 				locks = append(locks, use{s, Place{fn, step}})
@@ -101,41 +110,73 @@ func (d *decider) set(u use, m Mode) {
 	}
 }
 
-// allows reports whether a decision of the tier t can be made about u, and notes that it is. A function that waits already is no suspect.
-func (d *decider) allows(u use, t tier) bool {
-	x := decision{u.Key, t}
-	if !d.denied[x] {
-		d.made[x] = append(append(d.made[x], u.Func), slices.DeleteFunc(d.Above(u.Func), d.Waits)...)
-	}
-	return !d.denied[x]
+// transactions returns the nodes that would cease to be, or be part of, one transaction if u waited.
+func (d *decider) transactions(u use) []*callgraph.Node {
+	return slices.DeleteFunc(callgraph.Above(d.Of(u.Func), callgraph.Runs), func(n *callgraph.Node) bool { return n.Waits })
 }
 
-// send decides about a send that cannot wait yet. It may be right as it is, if the buffer has room or the receiver always comes first. The more likely it
-// is to block, the more may change so that it can wait: a transaction that writes, and then the code that stored processes need.
+// give gives the form f to the function of u and to the transactions around it, unless one of them is excluded. It reports whether it has.
+func (d *decider) give(f form, u use) bool {
+	funcs := append(callgraph.Funcs(d.transactions(u)), u.Func)
+	if slices.ContainsFunc(funcs, func(fn *ir.Func) bool { return f.excluded[d.declaration(fn)] }) {
+		return false
+	}
+	for _, fn := range funcs {
+		own, uses := d.declaration(fn), []*ir.Func{fn}
+		if fn.Self != "" {
+			uses = callgraph.Funcs(callgraph.Below(d.Of(fn), callgraph.Call))
+		}
+		for _, used := range uses {
+			if at := d.declaration(used); own != nil && at != nil && (used == fn || used.Self == "") {
+				f.given[own] = append(f.given[own], at)
+			}
+		}
+	}
+	return true
+}
+
+// send decides about a send that cannot wait yet. In code that only processes run, it waits unless that would split a transaction that writes.
 func (d *decider) send(u use) {
 	if !d.inProcess[u.Func] {
 		return
 	}
-	above := d.Above(u.Func)
-	stored := slices.ContainsFunc(above, func(fn *ir.Func) bool { return d.Waits(fn) || strings.Contains(fn.Name, "$") })
-	writes := slices.ContainsFunc(above, func(fn *ir.Func) bool {
-		return slices.ContainsFunc(d.Facts.Func(fn.Name).Locks, func(entity string) bool { return entity != "SfcSignal" })
-	})
-	repeats := d.Repeats(u.Func, u.Step)
-	fills := repeats && u.Single && !slices.ContainsFunc(above, paths.ReturnsError)
-	if !d.requested[u.Key] && (u.Unbuffered && repeats || !stored && (u.Unbuffered || fills || !writes)) && d.allows(u, waitingSends) {
+	if !d.requested[u.Key] && d.shouldWait(u) && d.give(d.divided, u) {
 		d.set(u, Mode{Waits: true})
 	}
 	d.Findings = append(d.Findings, Finding{Site: u.Site, Requested: d.requested[u.Key]})
 }
 
+// shouldWait reports whether the transactions around a send have nothing else to undo, or are of no use because it is sure to block: the channel has
+// no buffer, or a loop fills it. Unless both hold, the latter only counts for a transaction that is a whole process.
+func (d *decider) shouldWait(u use) bool {
+	above := callgraph.Above(d.Of(u.Func), callgraph.Runs)
+	whole := !slices.ContainsFunc(above, func(n *callgraph.Node) bool { return n.Waits || strings.Contains(n.Func.Name, "$") })
+	writes := slices.ContainsFunc(callgraph.Below(d.transactions(u), callgraph.Runs), func(n *callgraph.Node) bool {
+		return n.Writes || !whole && slices.ContainsFunc(n.Out, func(e *callgraph.Edge) bool { return e.Kind == callgraph.Start })
+	})
+	unbuffered := u.Unbuffered && slices.ContainsFunc(d.Channels[u.Step], makesUnbuffered)
+	repeats := d.Repeats(u.Func, u.Step)
+	fills := repeats && u.Single && !slices.ContainsFunc(callgraph.Funcs(above), paths.ReturnsError)
+	return !writes || unbuffered && repeats || whole && (unbuffered || fills)
+}
+
+// makesUnbuffered reports whether a step that makes a channel has the size 0.
+func makesUnbuffered(step ir.Step) bool {
+	call, ok := step.(*ir.Call)
+	if !ok || len(call.Args) != 1 {
+		return false
+	}
+	size, ok := call.Args[0].(*ir.Lit)
+	return ok && size.Value == int64(0)
+}
+
 // call decides about a Reset, which must start a goroutine if its timer runs one, or a Do, which blocks while another goroutine waits in it.
 func (d *decider) call(u use) {
-	needed := u.Op == Reset && d.Program.Func("sfc.AfterFunc") != nil || u.Op == Do && d.Facts.Func("sfc.Once.DoNow").Waits
+	needed := u.Op == Reset && d.Program.Func("sfc.AfterFunc") != nil || u.Op == Do && d.Waits(d.Program.Func("sfc.Once.DoNow"))
 	if !needed || !d.inProcess[u.Func] || d.inEntity[u.Func] {
 		return
 	}
-	if u.Op == Reset && !d.requested[u.Key] && d.allows(u, waitingSends) {
+	if u.Op == Reset && !d.requested[u.Key] && d.give(d.divided, u) {
 		d.set(u, Mode{Waits: true})
 	}
 	d.Findings = append(d.Findings, Finding{Site: u.Site})
@@ -191,7 +232,7 @@ func (d *decider) mutex(class []use) {
 	// A Lock and its Unlock may be in functions with different roles. Neither may be skipped then.
 	if has(func(u use) bool { return !u.Skipped && !u.OfEntity && u.Op != Address }) && has(func(u use) bool { return h.unbalanced(u.Func) }) {
 		for _, u := range class {
-			if u.Skipped && !u.OfEntity && d.allows(u, unsureChecks) {
+			if u.Skipped && !u.OfEntity && d.give(d.checked, u) {
 				d.set(u, Mode{Checked: true})
 			}
 		}
@@ -219,7 +260,7 @@ func (d *decider) mutex(class []use) {
 		m := Mode{Checked: true, Durable: named(u) || handedOut && u.Variable == nil && !u.Promoted}
 		m.Waits = u.Op != Address && !d.requested[u.Key] && (named(u) || m.Durable && !u.OfEntity || !d.inState(u)) && d.mayWait(u, h)
 		m.Kept = m.Durable && !m.Waits && h.unbalanced(u.Func)
-		if (m.Durable || !u.Waits && u.Op != Address) && (h.certain || d.allows(u, unsureChecks)) {
+		if (m.Durable || !u.Waits && u.Op != Address) && (h.certain || d.give(d.checked, u)) {
 			d.set(u, m)
 		}
 		if u.Locks() {
@@ -237,11 +278,5 @@ func (d *decider) mutex(class []use) {
 
 // mayWait reports whether the function of u, which only processes run, should wait for the lock.
 func (d *decider) mayWait(u use, h *held) bool {
-	switch {
-	case d.Waits(u.Func):
-		return true
-	case h.unbalanced(u.Func):
-		return h.certain && d.allows(u, waitingHelpers)
-	}
-	return h.certain && d.allows(u, waitingSections)
+	return d.Waits(u.Func) || h.certain && d.give(d.divided, u)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/internal/paths"
+	"github.com/stateful-entities/sfc/internal/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -36,50 +37,53 @@ func (h holding) plus(n int8) holding {
 type held struct {
 	*decider
 	uses      map[ir.Step]use
-	summaries map[*ir.Func][]paths.Outcome[holding]
-	complete  map[*ir.Func][]paths.Outcome[holding] // the summaries of a first pass, for doubts
-	always    map[ir.Step]bool                      // whether the function holds one on all paths to the step
+	summaries map[*callgraph.Node][]paths.Outcome[holding]
+	complete  map[*callgraph.Node][]paths.Outcome[holding] // the summaries of a first pass, for doubts
+	always    map[ir.Step]bool                             // whether the function holds one on all paths to the step
 
 	beyond  Place // where one is held beyond a transaction; zero if none is
 	certain bool  // no doubt was needed to find that
 }
 
 func (d *decider) findHeld(class []use) *held {
-	h := &held{decider: d, uses: map[ir.Step]use{}, summaries: map[*ir.Func][]paths.Outcome[holding]{}, always: map[ir.Step]bool{}}
-	var funcs []*ir.Func
+	h := &held{decider: d, uses: map[ir.Step]use{}, summaries: map[*callgraph.Node][]paths.Outcome[holding]{}, always: map[ir.Step]bool{}}
+	var nodes []*callgraph.Node
 	for _, u := range class {
-		h.uses[u.Step], funcs = u, append(funcs, u.Func)
+		h.uses[u.Step], nodes = u, append(nodes, d.Of(u.Func)...)
 	}
-	funcs = d.Above(funcs...)
-	paths.Summarize(d.Graph, funcs, h.summaries, h.transfer)
+	nodes = callgraph.Above(nodes, callgraph.Runs)
+	paths.Summarize(d.Program, nodes, h.summaries, h.transfer)
 	h.complete, h.beyond, h.certain = maps.Clone(h.summaries), Place{}, false
-	paths.Summarize(d.Graph, funcs, h.summaries, h.transfer)
+	paths.Summarize(d.Program, nodes, h.summaries, h.transfer)
 	for _, u := range class {
 		if u.Tries() && u.OfEntity { // it needs a result
 			h.found(u.Place, true)
 		}
 	}
-	for _, fn := range funcs {
-		for _, o := range h.summaries[fn] {
-			if isRoot := fn.Exported || d.started[fn]; o.Property.count > 0 && (isRoot || d.Waits(fn)) {
-				h.found(Place{Func: fn}, isRoot && !h.doubts(fn, o) && (o.Last == paths.No || !paths.ReturnsError(fn)))
+	for _, n := range nodes {
+		fn := n.Func
+		for _, o := range h.summaries[n] {
+			if isRoot := fn.Exported || d.started[fn]; o.Property.count > 0 && (isRoot || n.Waits) {
+				h.found(Place{Func: fn}, isRoot && !h.doubts(n, o) && (o.Last == paths.No || !paths.ReturnsError(fn)))
 			}
 		}
 	}
 	return h
 }
 
-// doubts reports whether fn may never return with the locks of the outcome o. That is so if it can return the same without them: it probably
+// doubts reports whether n may never return with the locks of the outcome o. That is so if it can return the same without them: it probably
 // locks and unlocks under one condition, or in two loops. Such a lock is checked, but no transaction is split for it.
-func (h *held) doubts(fn *ir.Func, o paths.Outcome[holding]) bool {
-	return o.Property.doubted || slices.ContainsFunc(h.complete[fn], func(other paths.Outcome[holding]) bool {
-		return other.Property.count <= 0 && other.Last == o.Last && !h.Waits(fn)
+func (h *held) doubts(n *callgraph.Node, o paths.Outcome[holding]) bool {
+	return o.Property.doubted || slices.ContainsFunc(h.complete[n], func(other paths.Outcome[holding]) bool {
+		return other.Property.count <= 0 && other.Last == o.Last && !n.Waits
 	})
 }
 
 // unbalanced reports whether fn may return with more or fewer locks than it was called with.
 func (h *held) unbalanced(fn *ir.Func) bool {
-	return slices.ContainsFunc(h.summaries[fn], func(o paths.Outcome[holding]) bool { return o.Property.count != 0 })
+	return slices.ContainsFunc(h.Of(fn), func(n *callgraph.Node) bool {
+		return slices.ContainsFunc(h.summaries[n], func(o paths.Outcome[holding]) bool { return o.Property.count != 0 })
+	})
 }
 
 func (h *held) found(at Place, certain bool) {
@@ -88,7 +92,7 @@ func (h *held) found(at Place, certain bool) {
 	}
 }
 
-func (h *held) transfer(fn *ir.Func, step ir.Step, before holding) (list []paths.Outcome[holding]) {
+func (h *held) transfer(n *callgraph.Node, step ir.Step, before holding) (list []paths.Outcome[holding]) {
 	always, seen := h.always[step]
 	h.always[step] = before.holds() && (always || !seen)
 	add := func(n int8, last paths.Truth) {
@@ -106,11 +110,11 @@ func (h *held) transfer(fn *ir.Func, step ir.Step, before holding) (list []paths
 		}
 		return list
 	}
-	callees := h.Callees(step)
-	if h.Waits(fn) {
-		works := slices.ContainsFunc(callees, h.touchesEntities) || callees == nil && ir.IsSplit(step)
-		if before.holds() && (works && before.worked || slices.ContainsFunc(callees, h.Waits)) {
-			h.found(Place{fn, step}, !before.doubted)
+	callees := n.Callees(step)
+	if n.Waits {
+		works := slices.ContainsFunc(callees, touchesEntities) || callees == nil && ir.IsSplit(step)
+		if before.holds() && (works && before.worked || slices.ContainsFunc(callees, func(to *callgraph.Node) bool { return to.Waits })) {
+			h.found(Place{n.Func, step}, !before.doubted)
 		}
 		before.worked = before.worked || works
 	}
@@ -130,8 +134,8 @@ func (h *held) transfer(fn *ir.Func, step ir.Step, before holding) (list []paths
 	return list
 }
 
-// touchesEntities reports whether a call of fn by a process is a transaction that does more than lock or unlock.
-func (h *held) touchesEntities(fn *ir.Func) bool {
-	facts := h.Facts.Func(fn.Name)
-	return !strings.HasPrefix(fn.Name, "sfc.Mutex") && (facts.Suspends || fn.Self != "" && facts.Effects != "")
+// touchesEntities reports whether a call of n by a process is a transaction that does more than lock or unlock.
+func touchesEntities(n *callgraph.Node) bool {
+	fn := n.Func
+	return !strings.HasPrefix(fn.Name, "sfc.Mutex") && (n.Works && fn.Suspends || fn.Self != "" && fn.Effects != "")
 }

@@ -3,7 +3,7 @@
 // Package blocking decides what becomes of the sends and locks in code that does not evidently belong to a process.
 //
 // At first, package lower skips such a lock, and makes such a send panic if it would block. That is right for requests, and it is the code in which
-// stored processes wait. [Plan.Decide] then finds where it is not enough, and the program is lowered again.
+// stored processes wait. [Plan.Extend] then finds where it is not enough, and the program is lowered again.
 package blocking
 
 import (
@@ -12,8 +12,6 @@ import (
 	"go/types"
 	"slices"
 	"strings"
-
-	"github.com/stateful-entities/sfc/ir"
 )
 
 // The values of Site.Op besides the names of the methods of mutexes.
@@ -46,7 +44,7 @@ type Site struct {
 	Direct   bool       // the mutex is that of an entity, and the function certainly waits
 	Deferred bool       // it is marked at its defer statement, and not where it runs
 
-	Unbuffered bool // the channel is made without a buffer
+	Unbuffered bool // the channel is made without a buffer, or is a parameter
 	Single     bool // the channel is a field of the receiver
 }
 
@@ -67,25 +65,14 @@ type Mode struct {
 	Kept    bool // the function may return with the lock held
 }
 
-// A tier is a kind of decision that may get a program refused which is right without it. They are given up in this order.
-type tier int
-
-const (
-	waitingSends    tier = iota // functions wait because they send
-	waitingSections             // functions wait because they lock and unlock
-	waitingHelpers              // functions wait because they lock or unlock
-	unsureChecks                // a lock is checked, though no wait is known during which it is held
-)
-
 // A Plan has the decisions about a program. Its zero value has none.
 type Plan struct {
 	Modes map[Key]Mode // by Site.Key
 	// Started has the names of the methods of entities that are started as processes before any decision. Stored processes may have these names.
 	Started map[string]bool
 
-	made   map[decision][]*ir.Func // with the functions that it changes
-	denied map[decision]bool
-	direct map[Key]bool // Site.Direct before any decision
+	divided, checked form         // the functions that wait for a send or lock, and those whose locks are checked without a known need
+	direct           map[Key]bool // Site.Direct before any decision
 }
 
 // HandsOutLocks reports whether the program takes the address of a durable lock.
@@ -98,25 +85,28 @@ func (p *Plan) HandsOutLocks() bool {
 	return false
 }
 
-type decision struct {
-	Key
-	tier tier
+// A form is a change to functions that not all of them allow.
+type form struct {
+	given    map[ast.Node][]ast.Node // by declaration: itself, and the helpers whose role follows from its own
+	excluded map[ast.Node]bool
 }
 
-// Retreat must be called if the program is refused. It gives up some decisions for good, and removes the others, which are made again. It prefers
-// those that change a function for which refused is true. Retreat reports whether there was anything to give up.
-func (p *Plan) Retreat(refused func(*ir.Func) bool) bool {
-	known := len(p.denied)
-	for _, suspect := range []func(*ir.Func) bool{refused, func(*ir.Func) bool { return true }} {
-		for t := waitingSends; t <= unsureChecks && len(p.denied) == known; t++ {
-			for d, funcs := range p.made {
-				if d.tier == t && slices.ContainsFunc(funcs, suspect) {
-					p.denied[d] = true
-				}
+// Exclude notes that the declarations with an obstacle cannot have the form that the plan gives them: they are indivisible, or their mutex cannot
+// be written to. If there are any, it reports true and removes all modes.
+func (p *Plan) Exclude(hasObstacle func(ast.Node) bool) bool {
+	for _, f := range []form{p.divided, p.checked} {
+		known := len(f.excluded)
+		for d, uses := range f.given {
+			if slices.ContainsFunc(uses, hasObstacle) {
+				f.excluded[d] = true
 			}
 		}
+		if len(f.excluded) > known {
+			clear(p.Modes)
+			clear(p.divided.given)
+			clear(p.checked.given)
+			return true
+		}
 	}
-	clear(p.Modes)
-	clear(p.made)
-	return len(p.denied) > known
+	return false
 }

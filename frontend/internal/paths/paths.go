@@ -10,6 +10,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stateful-entities/sfc/internal/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -29,28 +30,29 @@ type Outcome[P comparable] struct {
 	Last     Truth
 }
 
-// A Transfer returns the possible outcomes of a step of fn that begins with the property p. It must only ever return finitely many properties.
+// A Transfer returns the possible outcomes of a step of n that begins with the property p. It must only ever return finitely many properties.
 // For a switch, the result No means that it takes its default.
-type Transfer[P comparable] func(fn *ir.Func, step ir.Step, p P) []Outcome[P]
+type Transfer[P comparable] func(n *callgraph.Node, step ir.Step, p P) []Outcome[P]
 
-// Summarize sets summaries to the outcomes with which the functions may return if they begin with the zero property. transfer may read the
+// Summarize sets summaries to the outcomes with which the nodes may return if they begin with the zero property. transfer may read the
 // summaries of callees, which grow until they are complete.
-func Summarize[P comparable](g *Graph, funcs []*ir.Func, summaries map[*ir.Func][]Outcome[P], transfer Transfer[P]) {
-	queued := map[*ir.Func]bool{}
-	for _, fn := range funcs {
-		summaries[fn], queued[fn] = []Outcome[P]{}, true
+func Summarize[P comparable](p *ir.Program, nodes []*callgraph.Node, summaries map[*callgraph.Node][]Outcome[P], transfer Transfer[P]) {
+	queued := map[*callgraph.Node]bool{}
+	for _, n := range nodes {
+		summaries[n], queued[n] = []Outcome[P]{}, true
 	}
-	for queue := slices.Clone(funcs); len(queue) > 0; queue = queue[1:] {
-		fn := queue[0]
-		w := &walker[P]{scope: g.Scope(fn), transfer: transfer, entered: map[entry[P]]known{}, returns: slices.Clone(summaries[fn])}
+	for queue := slices.Clone(nodes); len(queue) > 0; queue = queue[1:] {
+		n := queue[0]
+		w := &walker[P]{node: n, scope: ir.NewScope(p, n.Func), transfer: transfer, entered: map[entry[P]]known{}, returns: slices.Clone(summaries[n])}
 		w.walk()
-		if queued[fn] = false; len(w.returns) == len(summaries[fn]) {
+		queued[n] = false
+		if len(w.returns) == len(summaries[n]) {
 			continue
 		}
-		summaries[fn] = w.returns
-		for _, caller := range g.callers[fn] {
-			if summaries[caller] != nil && !queued[caller] {
-				queue, queued[caller] = append(queue, caller), true
+		summaries[n] = w.returns
+		for _, e := range n.In {
+			if summaries[e.From] != nil && !queued[e.From] {
+				queue, queued[e.From] = append(queue, e.From), true
 			}
 		}
 	}
@@ -68,6 +70,7 @@ type entry[P comparable] struct {
 }
 
 type walker[P comparable] struct {
+	node     *callgraph.Node
 	scope    *ir.Scope
 	transfer Transfer[P]
 	entered  map[entry[P]]known
@@ -84,7 +87,7 @@ func (w *walker[P]) walk() {
 		} else if u := at.block.Unwind; u != nil {
 			w.enter(entry[P]{w.scope.Func.Block(u.To), 0, at.property, true}, vars)
 		}
-		for _, o := range w.transfer(w.scope.Func, step, at.property) {
+		for _, o := range w.transfer(w.node, step, at.property) {
 			taken := step
 			if s, ok := step.(*ir.Switch); ok && o.Last == No {
 				taken = &ir.Jump{To: s.Default}
@@ -196,4 +199,9 @@ func (vars known) of(e ir.Expr) Truth {
 		}
 	}
 	return Maybe
+}
+
+// ReturnsError reports whether the last result of fn is an error.
+func ReturnsError(fn *ir.Func) bool {
+	return len(fn.Results) > 0 && fn.Results[len(fn.Results)-1].Type.Kind == ir.Error
 }

@@ -217,6 +217,9 @@ func (f CancelFunc) canceledAbove() bool {
 	return false
 }
 
+// NoCancel returns a function that does nothing. Its scope has ended, so nothing writes to it.
+func NoCancel() CancelFunc { return CancelFunc{scope: &scope{canceled: ending{err: context.Canceled}}} }
+
 // Cancel calls a context.CancelFunc.
 func Cancel(f CancelFunc) { CancelCause(f, nil) }
 

@@ -1,0 +1,281 @@
+// This file decides which calls of a function are analyzed apart.
+//
+// Invariant: the instances below a root depend only on the code that the root calls. So no other code can make its analysis less precise.
+//
+// Each chain of calls from a root has its own instance, with three exceptions:
+//
+//   - A function that no caller can influence has one instance; see shared.go.
+//   - Layers of functions that each call the next one twice have exponentially many chains. A function with too many chains from a
+//     root has one instance for each call in the source, and one for all calls from such functions. Other roots have their own.
+//   - If a root exceeds its limit of work all the same, each function that it leads to has one instance.
+
+package alias
+
+import (
+	"slices"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// An instance is a function in one calling context.
+type instance struct {
+	id     int
+	f      *form
+	tree   *tree
+	parent *instance // its first direct caller, or nil
+	base   *instance // the nearest of it and its parents that is a root, or that a func value, an interface or the library calls
+
+	vals     [][]held            // by the number of the value
+	called   map[*op][]*instance // all callees of a call
+	back     map[*op]bool        // calls to library functions that call functions of the program
+	incoming []site              // the direct calls to this instance
+	invokers []site              // the calls from other entities, and the starts as a process
+	closures []*object           // the func values through which it is called
+	events   []*event
+	raises   *set          // what it may panic with
+	above    map[site]bool // the calls during which it may run; computed on demand
+	setup    bool          // runs only while package variables are initialized
+	merged   bool          // it or a caller stands for several chains of calls
+	task
+}
+
+// A tree is a root with the instances that it calls directly. A root is an instance that requests or other entities call, or that has no context.
+type tree struct {
+	root    *instance
+	dynamic map[*ir.Func]int // the number of instances that are their own base
+	credit  *int             // units of work that it may still take
+}
+
+// A context identifies an instance.
+type context struct {
+	fn            *ir.Func
+	from          *instance
+	at            *op
+	shared, setup bool
+}
+
+// maxChains is the number of chains that a function may have for each call of it, or of the most called function on the way. So a helper may
+// have any number of callers, and five layers may double the chains.
+const maxChains = 16
+
+// instance returns the instance for c. A new one is a root, unless inside is not nil.
+func (a *analysis) instance(c context, inside *tree) (in *instance, isNew bool) {
+	if in = a.contexts[c]; in != nil {
+		return in, false
+	}
+	f := a.form(c.fn)
+	in = &instance{id: len(a.insts), f: f, tree: inside, vals: make([][]held, f.values), raises: &set{}, setup: a.setup}
+	if inside == nil {
+		in.tree = &tree{root: in, dynamic: map[*ir.Func]int{}, credit: a.creditOf(c.fn)}
+	}
+	in.base = in
+	*in.tree.credit += workForOp * len(f.list)
+	a.contexts[c], a.insts = in, append(a.insts, in)
+	a.schedule(in)
+	return in, true
+}
+
+// creditOf returns the credit for a new root. Methods that call each other in a cycle share theirs, so that a tangle of them is soon given up.
+func (a *analysis) creditOf(root *ir.Func) *int {
+	if !root.Recursive {
+		return new(PreciseWork)
+	}
+	if a.credits[root] != nil {
+		return a.credits[root]
+	}
+	callers, cycle := map[*ir.Func][]*ir.Func{}, map[*ir.Func]bool{}
+	walk(root, map[*ir.Func]bool{}, func(f *ir.Func) (callees []*ir.Func) {
+		for o := range a.form(f).ops() {
+			if o.fn != nil {
+				callees, callers[o.fn] = append(callees, o.fn), append(callers[o.fn], f)
+			}
+		}
+		return callees
+	})
+	credit := new(PreciseWork)
+	for _, f := range callers[root] {
+		walk(f, cycle, func(f *ir.Func) []*ir.Func { a.credits[f] = credit; return callers[f] })
+	}
+	return credit
+}
+
+// root returns the instance of f that requests call.
+func (a *analysis) root(f *ir.Func) *instance {
+	in, _ := a.instance(context{fn: f}, a.coarse[f])
+	if in.tree.root == nil {
+		in.tree.root = in
+	}
+	in.setup = in.setup && a.setup
+	in.merged = a.coarse[f] != nil
+	return in
+}
+
+// invoked returns the instance of f that o calls on another entity, or starts as a process.
+func (a *analysis) invoked(o *op, f *ir.Func) *instance {
+	c := context{fn: f, at: o}
+	switch {
+	case a.coarse[f] != nil:
+		return a.root(f)
+	case a.isClosed(f), !o.starts && a.argumentUse(f) == 0:
+		c = context{fn: f, shared: true}
+	}
+	in, _ := a.instance(c, nil)
+	return in
+}
+
+// direct returns the instance of f that the operation o of from calls directly.
+func (a *analysis) direct(from *instance, o *op, f *ir.Func) *instance {
+	t, static := from.tree, o.kind == opCall
+	if a.coarse[t.root.f.fn] != nil && f.File != "" {
+		a.coarse[f] = t
+		return a.root(f)
+	}
+	if a.coarse[f] != nil && (f.Recursive || len(a.crowded(f)) > 0) { // it would exceed the limit again
+		return a.root(f)
+	}
+	for running := from; running != nil && running.tree == t; running = running.parent {
+		if running.f.fn == f {
+			return running
+		}
+		if static && running == from.base { // a helper that its own callback calls again does not recurse
+			break
+		}
+	}
+	c := context{fn: f, from: from, at: o}
+	switch {
+	case a.isClosed(f):
+		c, t = context{fn: f, shared: true, setup: from.setup}, nil
+	case static && a.crowded(from.base.f.fn)[f]:
+		c.from, c.shared = from.base, true
+		if a.crowded(from.base.f.fn)[from.f.fn] {
+			c.at = nil
+		}
+	case !static && t.dynamic[f] >= 2*maxChains:
+		c.from, c.shared = t.root, true
+	}
+	in, isNew := a.instance(c, t)
+	if isNew {
+		in.parent, in.setup = from, from.setup
+		in.merged = t != nil && (c.shared || from.merged)
+	}
+	switch {
+	case !isNew || t == nil:
+	case static:
+		in.base = from.base
+	default:
+		t.dynamic[f]++
+	}
+	return in
+}
+
+// crowded returns the functions to which base has too many chains of static calls, and those that these call.
+func (a *analysis) crowded(base *ir.Func) map[*ir.Func]bool {
+	return cached(a.crowds, base, func() map[*ir.Func]bool {
+		calls := map[*ir.Func]int{}
+		walk(base, map[*ir.Func]bool{}, func(f *ir.Func) []*ir.Func {
+			for _, to := range a.helpers(f) {
+				calls[to]++
+			}
+			return a.helpers(f)
+		})
+		crowded, running, chains := map[*ir.Func]bool{}, map[*ir.Func]bool{}, map[*ir.Func]int{}
+		var visit func(f *ir.Func, widest int)
+		visit = func(f *ir.Func, widest int) {
+			if running[f] || crowded[f] {
+				return
+			}
+			calls[f] = max(widest, calls[f])
+			chains[f]++
+			if chains[f] > maxChains*calls[f] {
+				walk(f, crowded, a.helpers)
+				return
+			}
+			running[f] = true
+			for _, to := range a.helpers(f) {
+				visit(to, calls[f])
+			}
+			running[f] = false
+		}
+		visit(base, 1)
+		return crowded
+	})
+}
+
+// helpers returns the callee of each static call in f that needs a context. Those of package concurrent always get their own: otherwise one
+// channel that escapes would make all others signals.
+func (a *analysis) helpers(f *ir.Func) []*ir.Func {
+	return cached(a.helpersOf, f, func() (list []*ir.Func) {
+		for o := range a.form(f).ops() {
+			if o.kind == opCall && o.fn.File != "" && !a.isClosed(o.fn) {
+				list = append(list, o.fn)
+			}
+		}
+		return list
+	})
+}
+
+// walk adds x to seen, and all that next leads to from it.
+func walk[T comparable](x T, seen map[T]bool, next func(T) []T) {
+	if seen[x] {
+		return
+	}
+	seen[x] = true
+	for _, y := range next(x) {
+		walk(y, seen, next)
+	}
+}
+
+// leads returns the instances that may run during a call to in, with in itself, in the order of their creation.
+func (in *instance) leads() []*instance {
+	var all []*instance
+	walk(in, map[*instance]bool{}, func(x *instance) (callees []*instance) {
+		all = append(all, x)
+		for _, list := range x.called {
+			callees = append(callees, list...)
+		}
+		return callees
+	})
+	slices.SortFunc(all, func(x, y *instance) int { return x.id - y.id })
+	return all
+}
+
+// callsAbove returns the calls during which in may run.
+func (in *instance) callsAbove() map[site]bool {
+	if in.above != nil {
+		return in.above
+	}
+	in.above = map[site]bool{}
+	walk(in, map[*instance]bool{}, func(x *instance) []*instance {
+		for _, call := range slices.Concat(x.incoming, x.invokers) {
+			in.above[call] = true
+		}
+		return x.callers()
+	})
+	return in.above
+}
+
+// callers returns the instances that call, invoke or start in.
+func (in *instance) callers() (all []*instance) {
+	for _, call := range slices.Concat(in.incoming, in.invokers) {
+		all = append(all, call.in)
+	}
+	return all
+}
+
+// during reports whether to may run while in waits in its call at.
+func during(in *instance, at *op, to *instance) bool { return to.callsAbove()[site{in, at}] }
+
+// stack returns in and the instances whose frames may be below its own. It ends at a caller for which last is true.
+func (in *instance) stack(last func(*instance) bool) (all []*instance) {
+	walk(in, map[*instance]bool{}, func(x *instance) (callers []*instance) {
+		all = append(all, x)
+		if x != in && last(x) {
+			return nil
+		}
+		for _, call := range x.incoming {
+			callers = append(callers, call.in)
+		}
+		return callers
+	})
+	return all
+}

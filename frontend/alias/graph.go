@@ -1,0 +1,79 @@
+// This file returns the call graph that the analysis has built.
+
+package alias
+
+import (
+	"slices"
+
+	"github.com/stateful-entities/sfc/internal/callgraph"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// Calls returns the call graph of the program, with a node for each instance. facts are those of the program. It returns nil if the program is too large.
+func (r *Report) Calls(facts *ir.Facts) *callgraph.Graph {
+	a := r.a
+	if a.known == nil {
+		return nil
+	}
+	g := callgraph.New(a.p, facts)
+	for _, in := range a.insts {
+		n := g.Add(in.f.fn)
+		n.Waits, n.Signal = in.f.waits, a.getsSignal(in)
+		n.Works = n.Works || in.f.modeled && in.f.fn.Suspends
+		n.Writes = n.Writes || slices.ContainsFunc(in.events, func(w *event) bool { return a.known.heldByEntity(w.o) })
+	}
+	for _, in := range a.insts {
+		n := g.Nodes[in.id]
+		for o := range in.f.ops() {
+			for _, callee := range in.called[o] {
+				g.Link(n, o.step, kindOf(o, callee), g.Nodes[callee.id])
+			}
+			if calls(site{in, o}, "SendNow") {
+				for p := range a.all(in, o.args[0]).all() {
+					g.Channels[o.step] = append(g.Channels[o.step], p.o.class.boxedAt.Step)
+				}
+			}
+		}
+		for _, closure := range in.closures {
+			if made := closure.closedAt; made.in != nil {
+				g.Link(g.Nodes[made.in.id], made.at.step, callgraph.Make, n)
+			}
+		}
+	}
+	g.Complete()
+	return g
+}
+
+// getsSignal returns the value of callgraph.Node.Signal.
+func (a *analysis) getsSignal(in *instance) bool {
+	if in.f.fn.File != "" || len(in.f.params) == 0 {
+		return false
+	}
+	return !a.all(in, in.f.params[0]).filter(func(p pointer) bool { return a.isToken(p.o) || !p.o.at(".action").empty() }).empty()
+}
+
+func kindOf(o *op, callee *instance) callgraph.Kind {
+	switch {
+	case o.starts:
+		return callgraph.Start
+	case o.kind == opInvoke, o.kind == opCallFace && callee.f.self != nil:
+		return callgraph.Invoke
+	case o.kind == opExtern:
+		return callgraph.Callback
+	}
+	return callgraph.Call
+}
+
+// Waiting reports for each function that the analysis has reached whether it may wait in any of its calling contexts. It returns nil if the
+// program is too large.
+func (r *Report) Waiting() map[*ir.Func]bool {
+	g := r.Calls(ir.Analyze(r.a.p))
+	if g == nil {
+		return nil
+	}
+	all := map[*ir.Func]bool{}
+	for _, in := range r.a.insts {
+		all[in.f.fn] = g.Waits(in.f.fn)
+	}
+	return all
+}
