@@ -128,7 +128,7 @@ func (o Options) retained() []string {
 func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool) (_ *Result, err error) {
 	l.Outside, l.Bounded, l.Waiting, l.Inits = o.Outside, o.Bounded, map[string]bool{}, outside.Inits{}
 	defer l.Clients.Restore()
-	c := &compilation{Program: l, callbacks: callbacks}
+	c := &compilation{Program: l, previous: o.Previous, callbacks: callbacks}
 	defer func() {
 		if r := recover(); r != nil {
 			err = further(c.omitted, diag.List{diag.New("SF9001", diag.Position{}, "completing the program: %v", r)}).Err()
@@ -143,7 +143,7 @@ func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool)
 		}
 	}
 	if c.run() && c.report() {
-		c.finish(o.Previous)
+		c.finish()
 	}
 	if err := further(c.omitted, c.Diags).Err(); err != nil {
 		return nil, err

@@ -36,8 +36,8 @@ func (c *compilation) report() bool {
 	return true
 }
 
-// finish records the transactions in the IR, and completes and verifies it. previous is the previous version of the program, or nil.
-func (c *compilation) finish(previous *ir.Program) {
+// finish records the transactions in the IR, and completes and verifies it.
+func (c *compilation) finish() {
 	c.noteSources()
 	known := len(c.IR.Funcs)
 	for _, e := range c.calls.Record() {
@@ -46,9 +46,9 @@ func (c *compilation) finish(previous *ir.Program) {
 	if len(c.IR.Funcs) > known {
 		ir.Complete(c.IR)
 	}
-	c.rank(previous)
+	c.rank(c.previous)
 	c.verify()
-	c.version(previous)
+	c.version(c.previous)
 }
 
 // entityCall returns a step that reaches another entity, in the function from or in one that it may call, and the function with that step.

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/internal/diag"
 )
 
@@ -32,6 +33,18 @@ func TestOneRootCallsManyFeatures(t *testing.T) {
 	t.Parallel()
 	calls := strings.Repeat("{ e := event(`a`); e.Tags[0] = `b`; _ = a.note(event(`c`)); e.Tags[0] = `d` }\n", 100)
 	accepted(t, features("func All(a *Account) {\n"+calls+"}")(1))
+}
+
+func TestRecursionThroughInterfacesIsCheap(t *testing.T) {
+	t.Parallel()
+	var b, all strings.Builder
+	b.WriteString("package app\ntype env struct{ n *int }\ntype expr interface{ eval(*env) *env }\n")
+	for i := range 14 {
+		fill(&b, "type op$0 struct{ x, y expr }\nfunc (o *op$0) eval(e *env) *env { return o.x.eval(o.y.eval(&env{e.n})) }\n", i)
+		fill(&all, "&op$0{x, x}, ", i)
+	}
+	b.WriteString("func Eval(n int) { var x expr; for i := range n { x = []expr{" + all.String() + "}[i] }; x.eval(&env{}) }")
+	assert.Less(t, accepted(t, b.String()).work, alias.PreciseWork/10)
 }
 
 // features returns a function that makes a program with n copies of a feature.

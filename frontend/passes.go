@@ -21,6 +21,8 @@ import (
 // A compilation is the state of the passes.
 type compilation struct {
 	*source.Program
+	previous *ir.Program      // or nil
+	before   *callgraph.Graph // of previous; computed on demand
 
 	// These facts decide how code is lowered, but only lowered code shows them. So do Clients, Inits and Waiting of the program.
 	callbacks map[lower.LibraryCall]bool // library calls whose callee is compiled from its source
@@ -130,6 +132,9 @@ func (c *compilation) analyze() outcome {
 	if c.calls == nil {
 		c.checkCopies()
 		return stop
+	}
+	if c.markStored() {
+		c.calls = c.memory.Calls(c.facts)
 	}
 	return next
 }

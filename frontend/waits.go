@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/internal/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -59,6 +60,26 @@ func (c *compilation) learnWaitingMethods() bool {
 	return len(c.Waiting) > known
 }
 
+// markStored sets ir.TypeDef.Stored, and reports whether it is set for any type.
+func (c *compilation) markStored() (marked bool) {
+	if c.previous == nil {
+		return false
+	}
+	waits := func(m *ir.Method) bool { return c.IR.Func(m.Func).File != "" && c.calls.Waits(c.IR.Func(m.Func)) }
+	for _, d := range c.IR.Types {
+		old := c.previous.Type(d.Name)
+		if old == nil || c.calls.Stored[d.Name] || !slices.ContainsFunc(d.Methods, waits) {
+			continue
+		}
+		if c.before == nil && ir.Verify(c.previous) == nil {
+			c.before = alias.Check(c.previous, c.PlainHost).Calls(ir.Analyze(c.previous))
+		}
+		d.Stored = old.Stored || c.before == nil || c.before.Stored[d.Name]
+		marked = marked || d.Stored
+	}
+	return marked
+}
+
 // warnOfLost warns of a call that does not wait, but cannot be a transaction.
 func (c *compilation) warnOfLost(e *callgraph.Edge) {
 	fn, step := e.From.Func, e.Step
@@ -66,7 +87,8 @@ func (c *compilation) warnOfLost(e *callgraph.Edge) {
 		fn, step = e.To.Func, nil
 	}
 	c.refuse("SF1611", fn, step, "%s is no transaction here, also for callers that give it nothing that waits: they share this call with one that does", inWords(e.To.Func.Name)).
-		AsWarning().WithHelp("call the function around it by its name, and not through an interface or a func value")
+		AsWarning().WithHelp("call the function around it by its name, and not through an interface or a func value").
+		WithHelp("or give the callers that wait a copy of the function under another name")
 }
 
 // waitIn returns a verb phrase for a call to a function that waits by itself: one outside, or one of package concurrent.

@@ -179,6 +179,8 @@ type TypeDef struct {
 	Empty   string      `ir:"empty,opt"`           // "struct" or "interface", for a type without fields or methods
 	At      string      `ir:"at,opt"`              // file:line
 	Kept    *Kept       `ir:"kept,opt"`            // set if only an earlier version declares it
+	// Stored says that a method of it waits, and that states may have its values in interfaces, although this version puts none there.
+	Stored bool `ir:"stored,opt"`
 }
 
 // A FieldDef is a field of a struct type.

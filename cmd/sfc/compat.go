@@ -9,6 +9,7 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -55,9 +56,9 @@ func compatCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			report, losses := upgrade.Compare(old, s.program), lostTransactions(old.Latest(), s.program)
+			report, transactions := upgrade.Compare(old, s.program), compareTransactions(old.Latest(), s.program)
 			typenames.Upgrade(old.Latest(), s.program)
-			return reportChanges(c, ir.Diff(old.Latest(), s.program), report, losses)
+			return reportChanges(c, ir.Diff(old.Latest(), s.program), report, transactions)
 		},
 	}
 }
@@ -98,7 +99,7 @@ func tryBackup(c *cli.Context) error {
 		return err
 	}
 	writeWaits(c.App.Writer, upgrade.Compare(old, s.program))
-	writeLosses(c.App.Writer, lostTransactions(old.Latest(), s.program))
+	compareTransactions(old.Latest(), s.program).write(c.App.Writer)
 	exe, err := s.build(c.Context, to, c.App.ErrWriter)
 	if err != nil {
 		return err
@@ -110,7 +111,7 @@ func tryBackup(c *cli.Context) error {
 }
 
 // reportChanges prints the changes, and what becomes of the processes.
-func reportChanges(c *cli.Context, changes []ir.Change, report upgrade.Report, losses []callgraph.Loss) error {
+func reportChanges(c *cli.Context, changes []ir.Change, report upgrade.Report, transactions regrouped) error {
 	prevented := slices.ContainsFunc(report.Waits, preventsUpgrade)
 	compatible := !prevented && !slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible })
 	if c.String("format") == "json" {
@@ -122,7 +123,7 @@ func reportChanges(c *cli.Context, changes []ir.Change, report upgrade.Report, l
 		}
 		err := writeJSON(c.App.Writer, map[string]any{
 			"compatible": compatible, "changes": append([]ir.Change{}, changes...), "processes": refusals, "waits": report.Waits, "changed": report.Changed,
-			"warnings": append(report.Warnings, report.Renumbered...), "lost_transactions": losses,
+			"warnings": append(report.Warnings, report.Renumbered...), "lost_transactions": transactions.lost, "new_transactions": transactions.gained,
 		})
 		return cmp.Or(err, failUnless(compatible))
 	}
@@ -137,14 +138,14 @@ func reportChanges(c *cli.Context, changes []ir.Change, report upgrade.Report, l
 		fmt.Fprintf(c.App.Writer, "to keep the stored values, complete this migration:\n%s\n", outline)
 	}
 	writeWaits(c.App.Writer, report)
-	writeLosses(c.App.Writer, losses)
+	transactions.write(c.App.Writer)
 	if !compatible && !prevented && !slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible && !ch.Clients }) {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: only clients are affected: the new version can read all stored states")
 	}
 	if slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible && ch.Stored != "" }) {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: a field of an interface type, such as any, could hold a changed type: `sfc compat --backup FILE NEW` tells whether one does")
 	}
-	if len(changes)+len(losses)+len(notable(report.Waits))+len(report.Changed)+len(report.Warnings)+len(report.Renumbered) == 0 {
+	if len(changes)+len(transactions.lost)+len(transactions.gained)+len(notable(report.Waits))+len(report.Changed)+len(report.Warnings)+len(report.Renumbered) == 0 {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: nothing that stored states or clients could notice has changed")
 	}
 	return failUnless(compatible)
@@ -197,12 +198,19 @@ func writeWaits(out io.Writer, report upgrade.Report) {
 	}
 }
 
-func lostTransactions(old, now *ir.Program) []callgraph.Loss {
-	return callgraph.Losses(callsOf(old).Workflows(), callsOf(now).Workflows())
+// regrouped has the functions that have ceased, or begun, to be transactions.
+type regrouped struct{ lost, gained []callgraph.Loss }
+
+func compareTransactions(old, now *ir.Program) regrouped {
+	before, after := callsOf(old).Workflows(), callsOf(now).Workflows()
+	return regrouped{callgraph.Losses(before, after), callgraph.Losses(after, before)}
 }
 
-func writeLosses(out io.Writer, losses []callgraph.Loss) {
-	for _, l := range losses {
-		fmt.Fprintf(out, "warning: %s is no longer a transaction in the workflow %s: it waits, so an error does not undo its changes\n", l.Function, l.Workflow)
+func (r regrouped) write(out io.Writer) {
+	for _, l := range r.lost {
+		fmt.Fprintf(out, "warning: %s is no longer a transaction in the workflow %s (called at %s): it waits, so each of its calls commits alone\n", l.Function, l.Workflow, strings.Join(l.Calls, ", "))
+	}
+	for _, l := range r.gained {
+		fmt.Fprintf(out, "note: %s is now one transaction in the workflow %s: only the error that it returns undoes changes\n", l.Function, l.Workflow)
 	}
 }

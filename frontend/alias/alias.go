@@ -139,11 +139,12 @@ func Check(p *ir.Program, plain map[string]bool) *Report { return check(p, plain
 
 func check(p *ir.Program, plain map[string]bool, models bool) *Report {
 	r, types := &Report{}, &types{p: p, leavesOf: map[*ir.Type][]leaf{}, plain: plain}
-	var tangles [][]*ir.Func // for each root that has exceeded its limit, what it leads to
+	var tangles [][]*ir.Func // each root that has exceeded its limit, with what it leads to
 	for {
 		r.a = newAnalysis(p, types, models)
 		for _, funcs := range tangles {
-			t := &tree{dynamic: map[*ir.Func]int{}, credit: new(CoarseWork)}
+			t := &tree{coarse: true, credit: new(CoarseWork)}
+			r.a.exceeded[funcs[0]] = true
 			for _, fn := range funcs {
 				r.a.coarse[fn] = t
 			}
@@ -155,12 +156,12 @@ func check(p *ir.Program, plain map[string]bool, models bool) *Report {
 			return r
 		}
 		root := r.a.payer.root
-		if fn := root.f.fn; r.a.coarse[fn] != nil {
+		if fn := root.f.fn; r.a.payer.coarse || r.a.exceeded[fn] {
 			r.a.known, r.a.payer = nil, nil
 			r.Findings = []Finding{{Kind: TooLarge, At: Place{File: fn.File, Line: fn.At, Func: fn.Name}}}
 			return r
 		}
-		var funcs []*ir.Func
+		funcs := []*ir.Func{root.f.fn}
 		for _, in := range root.leads() {
 			funcs = append(funcs, in.f.fn)
 		}

@@ -94,7 +94,7 @@ func (a *analysis) callee(in *instance, o *op, f *ir.Func, invoke bool) (callee 
 		return in.called[o][i]
 	}
 	if invoke {
-		callee = a.invoked(o, f)
+		callee = a.invoked(in, o, f)
 		callee.invokers = append(callee.invokers, site{in, o})
 	} else {
 		callee = a.direct(in, o, f)

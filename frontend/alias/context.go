@@ -2,17 +2,20 @@
 //
 // Invariant: the instances below a root depend only on the code that the root calls. So no other code can make its analysis less precise.
 //
-// Each chain of calls from a root has its own instance, with three exceptions:
+// Each chain of calls from a root has its own instance, with these exceptions:
 //
 //   - A function that no caller can influence has one instance; see shared.go.
 //   - Layers of functions that each call the next one twice have exponentially many chains. A function with too many chains from a
 //     root has one instance for each call in the source, and one for all calls from such functions. Other roots have their own.
-//   - If a root exceeds its limit of work all the same, each function that it leads to has one instance.
+//   - A recursive call has the instance that is running.
+//   - If a root exceeds its limit of work all the same, each function that it leads to has one instance for such roots.
 
 package alias
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -24,6 +27,7 @@ type instance struct {
 	tree   *tree
 	parent *instance // its first direct caller, or nil
 	base   *instance // the nearest of it and its parents that is a root, or that a func value, an interface or the library calls
+	nest   *nest     // nil unless it or one of its parents is called in such a way
 
 	vals     [][]held            // by the number of the value
 	called   map[*op][]*instance // all callees of a call
@@ -41,15 +45,23 @@ type instance struct {
 
 // A tree is a root with the instances that it calls directly. A root is an instance that requests or other entities call, or that has no context.
 type tree struct {
-	root    *instance
-	dynamic map[*ir.Func]int // the number of instances that are their own base
-	credit  *int             // units of work that it may still take
+	root   *instance
+	coarse bool // it has one instance of each function
+	depth  int  // the number of invocations above it that have an instance for each caller
+	credit *int // units of work that it may still take
+}
+
+// A nest is all that runs during an outermost call of a func value or interface. Its chains cannot be counted in advance.
+type nest struct {
+	chains    map[context]int // by function and call
+	recursive map[*ir.Func]bool
 }
 
 // A context identifies an instance.
 type context struct {
 	fn            *ir.Func
 	from          *instance
+	nest          *nest
 	at            *op
 	shared, setup bool
 }
@@ -66,7 +78,7 @@ func (a *analysis) instance(c context, inside *tree) (in *instance, isNew bool) 
 	f := a.form(c.fn)
 	in = &instance{id: len(a.insts), f: f, tree: inside, vals: make([][]held, f.values), raises: &set{}, setup: a.setup}
 	if inside == nil {
-		in.tree = &tree{root: in, dynamic: map[*ir.Func]int{}, credit: a.creditOf(c.fn)}
+		in.tree = &tree{root: in, credit: a.creditOf(c.fn)}
 	}
 	in.base = in
 	*in.tree.credit += workForOp * len(f.list)
@@ -110,38 +122,53 @@ func (a *analysis) root(f *ir.Func) *instance {
 	return in
 }
 
-// invoked returns the instance of f that o calls on another entity, or starts as a process.
-func (a *analysis) invoked(o *op, f *ir.Func) *instance {
+// invoked returns the instance of f that the operation o of from calls on another entity, or starts as a process. Each call in the source has one.
+// If the arguments may bring their own methods, so has each of its contexts, since these decide what waits.
+func (a *analysis) invoked(from *instance, o *op, f *ir.Func) *instance {
 	c := context{fn: f, at: o}
 	switch {
-	case a.coarse[f] != nil:
-		return a.root(f)
+	case from.tree.coarse || a.exceeded[f]:
+		return a.coarseInstance(from, f)
 	case a.isClosed(f), !o.starts && a.argumentUse(f) == 0:
 		c = context{fn: f, shared: true}
+	case from.tree.depth < maxDepth && a.gets(f.Params, a.isOwnInterface):
+		c.from = from
 	}
 	in, _ := a.instance(c, nil)
+	if c.from != nil {
+		in.tree.depth = from.tree.depth + 1
+	}
 	return in
+}
+
+// maxDepth ends the chains of invocations, which may be recursive.
+const maxDepth = 3
+
+// gets reports whether one of the variables can lead to a type for which is holds.
+func (a *analysis) gets(vars []*ir.Local, is func(*ir.Type) bool) bool {
+	return slices.ContainsFunc(vars, func(l *ir.Local) bool { return ir.FindType(a.p, l.Type, true, is) != nil })
+}
+
+func (a *analysis) isOwnInterface(t *ir.Type) bool {
+	return t.Kind == ir.NamedKind && !strings.HasPrefix(t.Name, "sfc.") && ir.IsInterface(a.p, t)
+}
+
+// coarseInstance returns the only instance of f for the roots that have exceeded their limit.
+func (a *analysis) coarseInstance(from *instance, f *ir.Func) *instance {
+	a.coarse[f] = cmp.Or(a.coarse[f], from.tree)
+	return a.root(f)
 }
 
 // direct returns the instance of f that the operation o of from calls directly.
 func (a *analysis) direct(from *instance, o *op, f *ir.Func) *instance {
 	t, static := from.tree, o.kind == opCall
-	if a.coarse[t.root.f.fn] != nil && f.File != "" {
-		a.coarse[f] = t
-		return a.root(f)
+	if t.coarse && f.File != "" || a.exceeded[f] && a.isClosed(f) {
+		return a.coarseInstance(from, f)
 	}
-	if a.coarse[f] != nil && (f.Recursive || len(a.crowded(f)) > 0) { // it would exceed the limit again
-		return a.root(f)
+	if running := a.running(from, f, static); running != nil {
+		return running
 	}
-	for running := from; running != nil && running.tree == t; running = running.parent {
-		if running.f.fn == f {
-			return running
-		}
-		if static && running == from.base { // a helper that its own callback calls again does not recurse
-			break
-		}
-	}
-	c := context{fn: f, from: from, at: o}
+	c, call, n := context{fn: f, from: from, at: o}, context{fn: f, at: o}, from.nest
 	switch {
 	case a.isClosed(f):
 		c, t = context{fn: f, shared: true, setup: from.setup}, nil
@@ -150,22 +177,55 @@ func (a *analysis) direct(from *instance, o *op, f *ir.Func) *instance {
 		if a.crowded(from.base.f.fn)[from.f.fn] {
 			c.at = nil
 		}
-	case !static && t.dynamic[f] >= 2*maxChains:
-		c.from, c.shared = t.root, true
+	case static || f.File == "":
+	case n == nil:
+		n = &nest{map[context]int{}, map[*ir.Func]bool{}}
+		if others := from.called[o]; len(others) > 0 {
+			n = cmp.Or(others[len(others)-1].nest, n)
+		}
+	case n.recursive[f] || n.recursive[from.f.fn] || n.chains[call] >= maxChains:
+		c = context{fn: f, nest: n, shared: true}
+	default:
+		n.chains[call]++
 	}
 	in, isNew := a.instance(c, t)
 	if isNew {
 		in.parent, in.setup = from, from.setup
-		in.merged = t != nil && (c.shared || from.merged)
 	}
-	switch {
-	case !isNew || t == nil:
-	case static:
-		in.base = from.base
-	default:
-		t.dynamic[f]++
+	if isNew && t != nil {
+		in.nest, in.merged = n, c.shared || from.merged
+		if static {
+			in.base = from.base
+		}
 	}
 	return in
+}
+
+// running returns the instance of f that a recursive call by from has, or nil. A function that gets callbacks may call itself once with others.
+func (a *analysis) running(from *instance, f *ir.Func, static bool) *instance {
+	var chain, found []*instance
+	for in := from; in != nil && in.tree == from.tree; in = in.parent {
+		if len(found) == 0 {
+			chain = append(chain, in)
+		}
+		if in.f.fn == f {
+			found = append(found, in)
+		}
+		if static && in == from.base { // a helper that its own callback calls again does not recurse
+			break
+		}
+	}
+	isFunc := func(t *ir.Type) bool { return t.Kind == ir.FuncKind }
+	mayRepeat := len(found) == 1 && (!static || len(chain) == 1) && a.gets(slices.Concat(f.Params, f.Captures), isFunc)
+	if len(found) == 0 || mayRepeat {
+		return nil
+	}
+	if !static && from.nest != nil {
+		for _, in := range chain {
+			from.nest.recursive[in.f.fn] = true
+		}
+	}
+	return found[0]
 }
 
 // crowded returns the functions to which base has too many chains of static calls, and those that these call.

@@ -98,6 +98,7 @@ type analysis struct {
 	setup     bool               // package variables are being initialized
 	models    bool               // false to analyze all of package concurrent, which tests the models
 	coarse    map[*ir.Func]*tree // the functions that have a single instance, with the tree of that
+	exceeded  map[*ir.Func]bool  // the roots among them that have exceeded their limit
 
 	// Caches:
 	credits          map[*ir.Func]*int
@@ -111,7 +112,7 @@ type analysis struct {
 // newAnalysis returns an analysis of p that has not started.
 func newAnalysis(p *ir.Program, types *types, models bool) *analysis {
 	a := &analysis{
-		p: p, numbering: &numbering{}, types: types, models: models, coarse: map[*ir.Func]*tree{},
+		p: p, numbering: &numbering{}, types: types, models: models, exceeded: map[*ir.Func]bool{}, coarse: map[*ir.Func]*tree{},
 		scopes: map[*ir.Func]*ir.Scope{}, forms: map[*ir.Func]*form{}, entities: map[string]*object{},
 		byKey: map[string]*object{}, allocated: map[site]*object{}, copied: map[copyKey]*object{},
 		contexts: map[context]*instance{}, crosses: map[crossKey]*crossing{}, edgeKeys: map[[2]int]*edge{}, rows: map[string]*row{},

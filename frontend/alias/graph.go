@@ -3,6 +3,7 @@
 package alias
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/stateful-entities/sfc/internal/callgraph"
@@ -18,7 +19,7 @@ func (r *Report) Calls(facts *ir.Facts) *callgraph.Graph {
 	g := callgraph.New(a.p, facts)
 	for _, in := range a.insts {
 		n := g.Add(in.f.fn)
-		n.Waits, n.Signal = in.f.waits, a.getsSignal(in)
+		n.Waits, n.Merged, n.Signal = in.f.waits, in.merged, a.getsSignal(in)
 		n.Works = n.Works || in.f.modeled && in.f.fn.Suspends
 		n.Writes = n.Writes || slices.ContainsFunc(in.events, func(w *event) bool { return a.known.heldByEntity(w.o) })
 	}
@@ -27,6 +28,9 @@ func (r *Report) Calls(facts *ir.Facts) *callgraph.Graph {
 		for o := range in.f.ops() {
 			for _, callee := range in.called[o] {
 				g.Link(n, o.step, kindOf(o, callee), g.Nodes[callee.id])
+			}
+			if o.kind == opCallFace && in.f.fn.File != "" && a.known.mayBeStored(a.all(in, o.args[0])) {
+				n.OnStored = append(n.OnStored, o.step.(*ir.CallInterface))
 			}
 			if calls(site{in, o}, "SendNow") {
 				for p := range a.all(in, o.args[0]).all() {
@@ -40,8 +44,18 @@ func (r *Report) Calls(facts *ir.Facts) *callgraph.Graph {
 			}
 		}
 	}
+	for o := range a.known.stateObjects().all() {
+		if o.box && o.typ != nil {
+			g.Stored[cmp.Or(o.typ.Elem, o.typ).Name] = true
+		}
+	}
 	g.Complete()
 	return g
+}
+
+// mayBeStored reports whether a value with the pointers s may come from a state. If it has none, only an earlier version can have set it.
+func (f *facts) mayBeStored(s *set) bool {
+	return s.empty() || !s.filter(func(p pointer) bool { return f.inEntity(p.o.class) }).empty()
 }
 
 // getsSignal returns the value of callgraph.Node.Signal.

@@ -19,14 +19,16 @@ import (
 
 // A Node is a function in one calling context.
 type Node struct {
-	Func    *ir.Func
-	In, Out []*Edge
-	Waits   bool
-	Works   bool // it may reach an entity or start a process, so it matters whether it is one transaction
-	Writes  bool // its own code may change, create or delete an entity of the program
-	Signal  bool // it belongs to package concurrent, and its first argument may be a signal, a shared timer or the CancelFunc of a shared context
-	assumed bool // see assumeRest
-	id      int
+	Func     *ir.Func
+	In, Out  []*Edge
+	Waits    bool
+	Works    bool                // it may reach an entity or start a process, so it matters whether it is one transaction
+	Writes   bool                // its own code may change, create or delete an entity of the program
+	Signal   bool                // it belongs to package concurrent, and its first argument may be a signal, a shared timer or the CancelFunc of a shared context
+	Merged   bool                // it stands for several contexts, because they are too many
+	OnStored []*ir.CallInterface // its calls whose receiver may come from a state
+	assumed  bool                // see assumeRest
+	id       int
 }
 
 // Callees returns the nodes that a step of n may call, also on other entities. Starting a process is no call.
@@ -67,14 +69,16 @@ type Graph struct {
 	Nodes   []*Node
 	// Channels has, for each send that cannot wait, the calls that may have made its channel.
 	Channels map[ir.Step][]ir.Step
+	// Stored has the names of the types whose values the program may store in interfaces.
+	Stored map[string]bool
 
 	of      map[*ir.Func][]*Node
-	waiting map[any]bool // the functions and steps that wait in some context
+	waiting map[*ir.Func]bool // the functions that wait in some context
 }
 
 // New returns a graph without nodes.
 func New(p *ir.Program, facts *ir.Facts) *Graph {
-	return &Graph{p, facts, nil, map[ir.Step][]ir.Step{}, map[*ir.Func][]*Node{}, map[any]bool{}}
+	return &Graph{p, facts, nil, map[ir.Step][]ir.Step{}, map[string]bool{}, map[*ir.Func][]*Node{}, map[*ir.Func]bool{}}
 }
 
 // Add adds a node, and returns it.
@@ -101,9 +105,6 @@ func (g *Graph) Complete() {
 	g.assumeRest()
 	for _, n := range Above(g.Where(func(n *Node) bool { return n.Waits }), Call) {
 		n.Waits, g.waiting[n.Func] = true, true
-		for _, e := range n.In {
-			g.waiting[e.Step] = g.waiting[e.Step] || e.Kind == Call
-		}
 	}
 	for _, n := range Above(g.Where(func(n *Node) bool { return n.Works }), Runs) {
 		n.Works = true
@@ -145,6 +146,24 @@ func (g *Graph) assumeRest() {
 			assume(fn)
 		}
 	}
+	for _, d := range g.Program.Types {
+		if d.Stored {
+			g.linkStored(ir.PtrType(ir.NamedType(d.Name)), assume)
+		}
+	}
+}
+
+// linkStored adds the calls by processes to the methods of a type whose values only earlier versions have stored.
+func (g *Graph) linkStored(t *ir.Type, nodeOf func(*ir.Func) *Node) {
+	for _, n := range g.Nodes {
+		for _, call := range n.OnStored {
+			m, _ := ir.MethodOf(g.Program, t, call.Method)
+			fits := m != nil && slices.Contains(g.Facts.Callees(ir.NewScope(g.Program, n.Func), call), m)
+			if fits && !slices.ContainsFunc(Funcs(Above([]*Node{n}, Runs)), IsTransaction) {
+				g.Link(n, call, Call, nodeOf(m))
+			}
+		}
+	}
 }
 
 // target returns the field in which a step names a function, or nil.
@@ -170,9 +189,6 @@ func (g *Graph) Of(fn *ir.Func) []*Node { return slices.Clip(g.of[fn]) }
 
 // Waits reports whether fn waits in some context.
 func (g *Graph) Waits(fn *ir.Func) bool { return g.waiting[fn] }
-
-// WaitsAt reports whether a step waits in some context.
-func (g *Graph) WaitsAt(step ir.Step) bool { return g.waiting[step] }
 
 // Where returns the nodes for which is holds.
 func (g *Graph) Where(is func(*Node) bool) []*Node {

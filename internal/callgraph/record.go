@@ -68,7 +68,7 @@ func (g *Graph) Record() (lost []*Edge) {
 		r.explore(r.groups[i])
 	}
 	r.minimize()
-	lost = r.lost()
+	lost = append(r.lost(), g.confused()...)
 	r.rewrite(pinned)
 	return lost
 }
@@ -111,7 +111,7 @@ func (r *recorder) group(nodes []*Node) *group {
 func (r *recorder) explore(x *group) {
 	edges := map[ir.Step][]*Edge{}
 	for _, n := range x.nodes {
-		x.atomic = x.atomic || r.mixed[n] && slices.ContainsFunc(n.In, func(e *Edge) bool { return e.fromProcess() && !e.canMark() })
+		x.atomic = x.atomic || r.mixed[n] && slices.ContainsFunc(n.In, func(e *Edge) bool { return e.Kind == Make || e.fromProcess() && !e.canMark() })
 		for _, e := range n.Out {
 			edges[e.Step] = append(edges[e.Step], e)
 		}
@@ -187,6 +187,20 @@ func (r *recorder) lost() (list []*Edge) {
 			if e.fromProcess() && (stepwise[e] || e.From.Func.File == "") {
 				list = append(list, e)
 			}
+		}
+	}
+	return list
+}
+
+// confused returns a call of each merged node that calls entities, and that waits only for some of the functions that it is given.
+func (g *Graph) confused() (list []*Edge) {
+	for _, n := range g.Where(func(n *Node) bool { return n.Merged && n.Waits && len(n.In) > 0 && n.Func.File != "" }) {
+		invokes := slices.ContainsFunc(n.Out, func(e *Edge) bool { return e.Kind == Invoke })
+		certain := slices.ContainsFunc(n.Out, func(e *Edge) bool {
+			return e.Kind == Call && !slices.ContainsFunc(n.Callees(e.Step), func(to *Node) bool { return !to.Waits })
+		})
+		if invokes && !certain {
+			list = append(list, n.In[0])
 		}
 	}
 	return list

@@ -20,7 +20,7 @@ type Workflow struct {
 	Parts []Part `json:"parts"`
 
 	roots           []*Node
-	atomic, divided map[string]int // by name: the calls of a function that are, or are not, within a transaction
+	atomic, divided map[string][]string // by name: the calls of a function that are, or are not, within a transaction
 }
 
 // A Part is a transaction, goroutine or process that a workflow begins.
@@ -36,7 +36,7 @@ func (g *Graph) Workflows() []*Workflow {
 	for _, n := range g.Where((*Node).isStarted) {
 		name := n.name()
 		if byName[name] == nil {
-			byName[name] = &Workflow{Name: name, At: place(n.Func, n.Func.At), Parts: []Part{}, atomic: map[string]int{}, divided: map[string]int{}}
+			byName[name] = &Workflow{Name: name, At: place(n.Func, n.Func.At), Parts: []Part{}, atomic: map[string][]string{}, divided: map[string][]string{}}
 		}
 		byName[name].roots = append(byName[name].roots, n)
 	}
@@ -95,10 +95,10 @@ func (g *Graph) describe(w *Workflow) {
 		if !inside && n.Func.File != "" && (atomic || !g.Facts.Func(n.Func.Name).Waits) {
 			inside = true
 			if n.Works || n.Func.Self != "" {
-				add("transaction", n.body(), at)
+				add("transaction", n.transaction(), at)
 			}
 		}
-		w.count(n, inside)
+		w.count(n, at, inside)
 		if seen[visit{n, inside}] {
 			return
 		}
@@ -131,26 +131,40 @@ func (n *Node) body() *Node {
 	return n
 }
 
-func (w *Workflow) count(n *Node, inside bool) {
+// transaction is like body, unless that has results: its error would not undo the transaction n.
+func (n *Node) transaction() *Node {
+	if len(n.body().Func.Results) > len(n.Func.Results) {
+		return n
+	}
+	return n.body()
+}
+
+// count notes a call of n. The literals of one function count together, since an edit renumbers them.
+func (w *Workflow) count(n *Node, at string, inside bool) {
+	name, _, _ := strings.Cut(funcname.Declared(cmp.Or(ir.CheckedCall(n.Func), n.Func.Name)), "$")
+	if name != n.name() {
+		name = "a function literal in " + name
+	}
 	switch {
 	case n.Func.File == "" || !n.Works && n.Func.Self == "":
 	case inside:
-		w.atomic[n.name()]++
+		w.atomic[name] = append(w.atomic[name], at)
 	default:
-		w.divided[n.name()]++
+		w.divided[name] = append(w.divided[name], at)
 	}
 }
 
 // A Loss is a function that has been a transaction in a workflow, or a part of one, and now waits there.
 type Loss struct {
-	Workflow string `json:"workflow"`
-	Function string `json:"function"`
+	Workflow string   `json:"workflow"`
+	Function string   `json:"function"`
+	Calls    []string `json:"calls"` // the places of those that wait
 }
 
 // Losses compares the workflows of two versions of a program. New workflows are compared with those that are gone, since they may be renamed.
 func Losses(before, after []*Workflow) []Loss {
 	old, list := map[string]*Workflow{}, []Loss{}
-	gone := &Workflow{atomic: map[string]int{}, divided: map[string]int{}}
+	gone := &Workflow{atomic: map[string][]string{}, divided: map[string][]string{}}
 	for _, w := range before {
 		old[w.Name] = w
 		if !slices.ContainsFunc(after, func(now *Workflow) bool { return now.Name == w.Name }) {
@@ -161,8 +175,8 @@ func Losses(before, after []*Workflow) []Loss {
 	for _, now := range after {
 		was := cmp.Or(old[now.Name], gone)
 		for _, name := range slices.Sorted(maps.Keys(now.divided)) {
-			if now.atomic[name] < was.atomic[name] && now.divided[name] > was.divided[name] {
-				list = append(list, Loss{now.Name, name})
+			if len(now.atomic[name]) < len(was.atomic[name]) && len(now.divided[name]) > len(was.divided[name]) {
+				list = append(list, Loss{now.Name, name, slices.Compact(slices.Sorted(slices.Values(now.divided[name])))})
 			}
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/stateful-entities/sfc/internal/clone"
 )
 
 // Each goroutine has its own number l. Only the effects with the same number have an order.

@@ -152,7 +152,9 @@ func (d *decider) shouldWait(u use) bool {
 	above := callgraph.Above(d.Of(u.Func), callgraph.Runs)
 	whole := !slices.ContainsFunc(above, func(n *callgraph.Node) bool { return n.Waits || strings.Contains(n.Func.Name, "$") })
 	writes := slices.ContainsFunc(callgraph.Below(d.transactions(u), callgraph.Runs), func(n *callgraph.Node) bool {
-		return n.Writes || !whole && slices.ContainsFunc(n.Out, func(e *callgraph.Edge) bool { return e.Kind == callgraph.Start })
+		starts := slices.ContainsFunc(n.Out, func(e *callgraph.Edge) bool { return e.Kind == callgraph.Start })
+		ends := n.Func.Name == "sfc.closeSignal" || n.Signal && (n.Func.Name == "sfc.CancelCause" || n.Func.Name == "sfc.Timer.set")
+		return n.Writes || !whole && (starts || ends)
 	})
 	unbuffered := u.Unbuffered && slices.ContainsFunc(d.Channels[u.Step], makesUnbuffered)
 	repeats := d.Repeats(u.Func, u.Step)
