@@ -38,6 +38,7 @@ func (c *compilation) report() bool {
 
 // finish records the transactions in the IR, and completes and verifies it.
 func (c *compilation) finish() {
+	c.memory = nil // so that it is free for the verifier
 	c.noteSources()
 	known := len(c.IR.Funcs)
 	for _, e := range c.calls.Record() {

@@ -43,9 +43,9 @@
 //	Set           set          to
 //	NewCell       cell         to
 //	Eval          eval
-//	Call          call         [on] [args] [into] [source]
-//	CallInterface callface     method [args] [into] [accept] [instead]
-//	CallFunc      callfunc     [args] [into]
+//	Call          call         [on] [args] [into] [source] [atomic]
+//	CallInterface callface     method [args] [into] [accept] [instead] [atomic] [local]
+//	CallFunc      callfunc     [args] [into] [atomic] [local]
 //	CallExtern    extern       [args] [into]
 //	Append        append       [elems] [spread] into
 //	Copy          copy         from [into]

@@ -249,10 +249,7 @@ func MethodOf(p *Program, t *Type, name string) (*Func, *Type) {
 		return nil, nil
 	}
 	f := boundMethod(p, d, name, t.Kind == PtrKind)
-	if f == nil || len(f.Params) == 0 {
-		return nil, nil
-	}
-	if mayBeEntity := f.Entity != "" || f.Params[0].Type == nil || f.Params[0].Type.Kind == RefKind; mayBeEntity && p.Entity(base.Name) != nil { // a lookup that fails is a linear search
+	if f == nil || len(f.Params) == 0 || p.Entity(base.Name) != nil { // last, since a lookup that fails is a linear search
 		return nil, nil
 	}
 	ft := FuncType(f)

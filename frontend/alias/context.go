@@ -228,37 +228,43 @@ func (a *analysis) running(from *instance, f *ir.Func, static bool) *instance {
 	return found[0]
 }
 
-// crowded returns the functions to which base has too many chains of static calls, and those that these call.
+// crowded returns the functions to which base has too many chains of static calls, and those that these call. Two are too many for a function
+// that has crowded ones itself: separating only the top of deep layers would multiply the work, and gain little.
 func (a *analysis) crowded(base *ir.Func) map[*ir.Func]bool {
-	return cached(a.crowds, base, func() map[*ir.Func]bool {
-		calls := map[*ir.Func]int{}
-		walk(base, map[*ir.Func]bool{}, func(f *ir.Func) []*ir.Func {
-			for _, to := range a.helpers(f) {
-				calls[to]++
-			}
-			return a.helpers(f)
-		})
-		crowded, running, chains := map[*ir.Func]bool{}, map[*ir.Func]bool{}, map[*ir.Func]int{}
-		var visit func(f *ir.Func, widest int)
-		visit = func(f *ir.Func, widest int) {
-			if running[f] || crowded[f] {
-				return
-			}
-			calls[f] = max(widest, calls[f])
-			chains[f]++
-			if chains[f] > maxChains*calls[f] {
-				walk(f, crowded, a.helpers)
-				return
-			}
-			running[f] = true
-			for _, to := range a.helpers(f) {
-				visit(to, calls[f])
-			}
-			running[f] = false
+	isDeep := func(f *ir.Func) bool {
+		return cached(a.deep, f, func() bool { return len(a.countChains(f, func(*ir.Func) bool { return false })) > 0 })
+	}
+	return cached(a.crowds, base, func() map[*ir.Func]bool { return a.countChains(base, isDeep) })
+}
+
+func (a *analysis) countChains(base *ir.Func, isDeep func(*ir.Func) bool) map[*ir.Func]bool {
+	calls := map[*ir.Func]int{}
+	walk(base, map[*ir.Func]bool{}, func(f *ir.Func) []*ir.Func {
+		for _, to := range a.helpers(f) {
+			calls[to]++
 		}
-		visit(base, 1)
-		return crowded
+		return a.helpers(f)
 	})
+	crowded, running, chains := map[*ir.Func]bool{}, map[*ir.Func]bool{}, map[*ir.Func]int{}
+	var visit func(f *ir.Func, widest int)
+	visit = func(f *ir.Func, widest int) {
+		if running[f] || crowded[f] {
+			return
+		}
+		calls[f] = max(widest, calls[f])
+		chains[f]++
+		if chains[f] > maxChains*calls[f] || chains[f] > 1 && isDeep(f) {
+			walk(f, crowded, a.helpers)
+			return
+		}
+		running[f] = true
+		for _, to := range a.helpers(f) {
+			visit(to, calls[f])
+		}
+		running[f] = false
+	}
+	visit(base, 1)
+	return crowded
 }
 
 // helpers returns the callee of each static call in f that needs a context. Those of package concurrent always get their own: otherwise one

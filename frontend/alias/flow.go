@@ -101,12 +101,12 @@ type analysis struct {
 	exceeded  map[*ir.Func]bool  // the roots among them that have exceeded their limit
 
 	// Caches:
-	credits          map[*ir.Func]*int
-	closed, detaches map[*ir.Func]bool
-	usages           map[*ir.Func]usage
-	helpersOf        map[*ir.Func][]*ir.Func
-	crowds           map[*ir.Func]map[*ir.Func]bool
-	implementersOf   map[string][]*ir.Type
+	credits                map[*ir.Func]*int
+	closed, detaches, deep map[*ir.Func]bool
+	usages                 map[*ir.Func]usage
+	helpersOf              map[*ir.Func][]*ir.Func
+	crowds                 map[*ir.Func]map[*ir.Func]bool
+	implementersOf         map[string][]*ir.Type
 }
 
 // newAnalysis returns an analysis of p that has not started.
@@ -116,7 +116,7 @@ func newAnalysis(p *ir.Program, types *types, models bool) *analysis {
 		scopes: map[*ir.Func]*ir.Scope{}, forms: map[*ir.Func]*form{}, entities: map[string]*object{},
 		byKey: map[string]*object{}, allocated: map[site]*object{}, copied: map[copyKey]*object{},
 		contexts: map[context]*instance{}, crosses: map[crossKey]*crossing{}, edgeKeys: map[[2]int]*edge{}, rows: map[string]*row{},
-		credits: map[*ir.Func]*int{}, closed: map[*ir.Func]bool{}, detaches: map[*ir.Func]bool{}, usages: map[*ir.Func]usage{},
+		credits: map[*ir.Func]*int{}, deep: map[*ir.Func]bool{}, closed: map[*ir.Func]bool{}, detaches: map[*ir.Func]bool{}, usages: map[*ir.Func]usage{},
 		helpersOf: map[*ir.Func][]*ir.Func{}, crowds: map[*ir.Func]map[*ir.Func]bool{}, implementersOf: map[string][]*ir.Type{},
 	}
 	for _, e := range p.Entities {

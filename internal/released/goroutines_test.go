@@ -18,7 +18,7 @@ var mistaken = stored{"a210fe60", "mistaken"}
 // mistakenKept has the IR of mistaken, compiled with that of the release as the previous version.
 var mistakenKept = stored{"e62e5706", "mistaken"}
 
-// divided has processes that will call a function which the release has wrongly divided into several transactions.
+// divided has processes that call a function which the release has wrongly divided into several transactions.
 var divided = stored{"fab77b21", "divided"}
 
 var jobs = stored{"a210fe60", "jobs"}

@@ -151,10 +151,11 @@ func (d *decider) send(u use) {
 func (d *decider) shouldWait(u use) bool {
 	above := callgraph.Above(d.Of(u.Func), callgraph.Runs)
 	whole := !slices.ContainsFunc(above, func(n *callgraph.Node) bool { return n.Waits || strings.Contains(n.Func.Name, "$") })
+	mayFail := slices.ContainsFunc(callgraph.Funcs(d.transactions(u)), paths.ReturnsError)
 	writes := slices.ContainsFunc(callgraph.Below(d.transactions(u), callgraph.Runs), func(n *callgraph.Node) bool {
 		starts := slices.ContainsFunc(n.Out, func(e *callgraph.Edge) bool { return e.Kind == callgraph.Start })
 		ends := n.Func.Name == "sfc.closeSignal" || n.Signal && (n.Func.Name == "sfc.CancelCause" || n.Func.Name == "sfc.Timer.set")
-		return n.Writes || !whole && (starts || ends)
+		return n.Writes || !whole && (starts || ends && mayFail)
 	})
 	unbuffered := u.Unbuffered && slices.ContainsFunc(d.Channels[u.Step], makesUnbuffered)
 	repeats := d.Repeats(u.Func, u.Step)

@@ -25,6 +25,17 @@ func (a *Account) Quick()  { go func() { later(a, quick) }() }
 func (a *Account) Slow()   { go func() { later(a, slow) }() }
 func (a *Account) Queue()  { go a.queue() }
 
+func (a *Account) Loop() {
+	go func() {
+		for range 2 {
+			a.acquire()
+			_, _ = own(a, quick), shared(a, quick)
+			time.Sleep(time.Hour)
+			<-a.slots
+		}
+	}()
+}
+
 func (a *Account) queue() {
 	time.Sleep(time.Hour)
 	a.acquire()
