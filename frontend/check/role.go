@@ -51,7 +51,7 @@ func (c *Checker) findRoles() {
 			roots = append(roots, r.Fn)
 			continue
 		}
-		c.spread(c.bodies[r.Fn.Origin()], requested, nil)
+		c.spreadRequest(c.bodies[r.Fn.Origin()], requested, true)
 	}
 	for _, b := range c.reached {
 		b.requested = requested[b]
@@ -71,7 +71,7 @@ func (c *Checker) findRoles() {
 	}
 	for _, b := range c.reached {
 		if !started[b] {
-			c.spread(b, requested, func(to *body) bool { return b.retained && !to.retained })
+			c.spreadRequest(b, requested, !b.retained)
 		}
 	}
 	for b := range started {
@@ -104,6 +104,21 @@ func (c *Checker) spread(b *body, set map[*body]bool, skip func(*body) bool) {
 		set[b] = true
 		c.eachCallee(b, false, func(to *body) { c.spread(to, set, skip) })
 	}
+}
+
+// spreadRequest is like spread for code that must not wait. So its calls through interfaces do not lead to methods that wait: these only have the
+// same type, or else the program is refused. Unless all is set, it only adds retained bodies.
+func (c *Checker) spreadRequest(b *body, set map[*body]bool, all bool) {
+	if b == nil || set[b] || !all && !b.retained {
+		return
+	}
+	set[b] = true
+	c.eachCallee(b, false, func(to *body) {
+		onlyByType := to != nil && to.fn != nil && to.waits && !b.waits && !slices.ContainsFunc(b.calls, func(u use) bool { return u.fn == to.fn })
+		if !onlyByType {
+			c.spreadRequest(to, set, all)
+		}
+	})
 }
 
 // eachCallee calls visit for the bodies that b names in the functions that it starts, or in the rest of its code.
