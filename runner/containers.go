@@ -182,12 +182,17 @@ func EncPtr[T any](e *Enc, p *T, to func(*Enc, *T)) {
 		e.Nil()
 		return
 	}
+	e.pointer(p, unsafe.Sizeof(*p), func() { to(e, p) })
+}
+
+// pointer writes p, a pointer to a variable of the given size, which the function variable writes.
+func (e *Enc) pointer(p any, size uintptr, variable func()) {
 	if e.constants != nil && e.constant(p) {
 		return
 	}
 	e.enter()
-	if unsafe.Sizeof(*p) == 0 || e.enterShared(unsafe.Pointer(p)) {
-		to(e, p)
+	if size == 0 || e.enterShared(reflect.ValueOf(p).UnsafePointer()) {
+		variable()
 	}
 	e.leave()
 }
@@ -309,13 +314,16 @@ func DecVars[T any](d *Dec, elem func(*Dec, *T)) []T {
 
 // DecArray reads the head of an array that [EncArray] wrote. all is the slice of the whole array variable. The caller must
 // then read the elements into it.
-func DecArray[T any](d *Dec, all []T) {
+func DecArray[T any](d *Dec, all []T) { d.arrayHead(len(all), func() any { return all }) }
+
+// arrayHead does the work of [DecArray] for an array of n elements.
+func (d *Dec) arrayHead(n int, all func() any) {
 	if d.isTag(tagHome) {
 		d.tag()
 		d.ArrayOf(2)
-		d.home(d.Uint(), all)
+		d.home(d.Uint(), all())
 	}
-	d.ArrayOf(len(all))
+	d.ArrayOf(n)
 }
 
 // Bytes reads a byte string, or nil.

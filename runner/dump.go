@@ -2,9 +2,14 @@
 
 package runner
 
-import "github.com/stateful-entities/sfc/internal/stack"
+import (
+	"reflect"
+
+	"github.com/stateful-entities/sfc/internal/stack"
+)
 
 func init() {
+	stack.Fields = func(frame any) reflect.Value { return structOf(frame.(Frame)) }
 	stack.Decode = func(program any, stored []byte) ([]stack.Suspended, error) {
 		return program.(*Program).decodeForDump(stored)
 	}

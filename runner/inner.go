@@ -13,8 +13,17 @@ import (
 // EncInner is like [EncPtr], but p may point to an element of a slice or array, or to a field whose encoding begins with
 // [EncField]. The function list writes a slice. All pointers to variables of type T must be written by EncInner.
 func EncInner[T any](e *Enc, p *T, to func(*Enc, *T), list func(*Enc, []T)) {
-	if size := unsafe.Sizeof(*p); p == nil || !e.Graph || size == 0 {
-		EncPtr(e, p, to)
+	if p == nil {
+		e.Nil()
+		return
+	}
+	e.inner(p, unsafe.Sizeof(*p), func() { to(e, p) }, func() { list(e, unsafe.Slice(p, 1)) })
+}
+
+// inner is like [Enc.pointer] for [EncInner]. The function slice writes the slice that stands for p.
+func (e *Enc) inner(p any, size uintptr, variable, slice func()) {
+	if !e.Graph || size == 0 {
+		e.pointer(p, size, variable)
 		return
 	} else if e.constants != nil && e.constant(p) {
 		return
@@ -22,7 +31,7 @@ func EncInner[T any](e *Enc, p *T, to func(*Enc, *T), list func(*Enc, []T)) {
 		e.enter()
 		e.looked += sharedItem
 		if e.share.covered(w, size, size, false) {
-			to(e, p)
+			variable()
 		}
 		e.leave()
 		return
@@ -30,16 +39,16 @@ func EncInner[T any](e *Enc, p *T, to func(*Enc, *T), list func(*Enc, []T)) {
 		e.fail("memory that was not there when the encoding began")
 	} else if !sp.isHome && !sp.list {
 		e.enter()
-		encAlone(e, sp, p, to)
+		encAlone(e, sp, variable)
 		e.leave()
 		return
 	}
 	e.tag(tagInner)
-	list(e, unsafe.Slice(p, 1))
+	slice()
 }
 
 // encAlone writes a pointer to a variable that is not a part of another value. The encoding is that of [EncPtr].
-func encAlone[T any](e *Enc, sp *span, p *T, to func(*Enc, *T)) {
+func encAlone(e *Enc, sp *span, variable func()) {
 	if sp.number < 0 {
 		e.tag(tagShared)
 		e.Uint(uint64(-1 - sp.number))
@@ -49,7 +58,7 @@ func encAlone[T any](e *Enc, sp *span, p *T, to func(*Enc, *T)) {
 		sp.number = e.share.number()
 		e.tag(tagShareable)
 	}
-	to(e, p)
+	variable()
 }
 
 // DecInner reads a pointer that [EncInner] or [EncPtr] wrote.
@@ -95,10 +104,15 @@ func DecInnerArray[T any](d *Dec, n int, list func(*Dec) []T) ([]T, bool) {
 func decInner[T any](d *Dec, n int, list func(*Dec) []T) []T {
 	d.tag()
 	all := list(d)
-	if len(all) != n && (all != nil || d.runs != 2) {
-		d.fail("a pointer to %d elements, not %d", len(all), n)
-	}
+	d.checkInner(len(all), n, all == nil)
 	return all
+}
+
+// checkInner fails unless the slice that stands for a pointer has the wanted length, or its array comes later.
+func (d *Dec) checkInner(length, want int, isNil bool) {
+	if length != want && (!isNil || d.runs != 2) {
+		d.fail("a pointer to %d elements, not %d", length, want)
+	}
 }
 
 // EncField must be called before the value of a field is written if the program takes the field's address. It writes

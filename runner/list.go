@@ -86,6 +86,14 @@ func ListLen[S ~[]T, T any](all S, l *List[T]) int {
 // Extend does what *all = append(*all, items...) does. It charges for the elements, whatever the capacity is: this must cost the
 // same whether the list is in pages or not.
 func Extend[S ~[]T, T any](t *Thread, all *S, l **List[T], items ...T) {
+	extend(t, unnamed(all), l, items)
+}
+
+// unnamed converts a pointer to a slice. Go compiles a generic function for each S, but only once for all T that are pointers. So the long
+// functions do without S.
+func unnamed[S ~[]T, T any](all *S) *[]T { return (*[]T)(unsafe.Pointer(all)) }
+
+func extend[T any](t *Thread, all *[]T, l **List[T], items []T) {
 	size := reflect.TypeFor[T]().Size()
 	t.move(len(items), size)
 	t.Charge(2 * int64(len(items)) * int64(size))
@@ -213,6 +221,10 @@ func Part[S ~[]T, T any](all S, l *List[T], low, high int) S {
 
 // EncPaged writes a list in a field of a state. The function whole writes a list that is not in pages.
 func EncPaged[S ~[]T, T any](e *Enc, field string, all *S, l **List[T], whole func(*Enc, S)) {
+	encPaged(e, field, unnamed(all), l, func(e *Enc, items []T) { whole(e, items) })
+}
+
+func encPaged[T any](e *Enc, field string, all *[]T, l **List[T], whole func(*Enc, []T)) {
 	if *l != nil {
 		if (*l).trim(); e.pages == nil || (*l).bytes < inlineFrom*e.pages.size {
 			Whole(all, l)
@@ -247,7 +259,7 @@ func EncPaged[S ~[]T, T any](e *Enc, field string, all *S, l **List[T], whole fu
 		paged.loaded[len(paged.loaded)] = &listPage[T]{items: items, dirty: true}
 	}
 	e.buf, e.spare = e.buf[:start], spare
-	paged.write(e, field, func(e *Enc, items []T) { whole(e, items) })
+	paged.write(e, field, whole)
 }
 
 // standsAlone calls [Enc.standsAlone] for the decoded pages, and marks them as changed, if the elements hold pointers.
@@ -298,7 +310,11 @@ func (l *List[T]) described(d *Dec) (bytes int, ok bool) {
 
 // DecPaged reads a list that [EncPaged] wrote.
 func DecPaged[S ~[]T, T any](d *Dec, all *S, l **List[T], whole func(*Dec) S) {
-	x := &List[T]{loaded: map[int]*listPage[T]{}, decode: func(d *Dec) []T { return whole(d) }}
+	decPaged(d, unnamed(all), l, func(d *Dec) []T { return whole(d) })
+}
+
+func decPaged[T any](d *Dec, all *[]T, l **List[T], whole func(*Dec) []T) {
+	x := &List[T]{loaded: map[int]*listPage[T]{}, decode: whole}
 	var ok bool
 	if x.bytes, ok = x.described(d); !ok {
 		*all = whole(d)
@@ -311,7 +327,7 @@ func DecPaged[S ~[]T, T any](d *Dec, all *S, l **List[T], whole func(*Dec) S) {
 	d.unused += d.reserve(x.spare, size) * int(size)
 	x.pageReader, x.keeps = d.reader(), d.p.keeps(reflect.TypeFor[T]())
 	d.sets = append(d.sets, x.set(x.field, x.bytes))
-	*all, *l = S{}, x // not nil, as the program may ask
+	*all, *l = []T{}, x // not nil, as the program may ask
 	if d.entire {
 		Whole(all, l)
 	}

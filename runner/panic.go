@@ -153,7 +153,7 @@ func waitingPlace(stack []slot) string {
 		if len(s.fn.Lines) == 0 || s.f == nil {
 			continue
 		}
-		if pc := int(reflect.ValueOf(s.f).Elem().FieldByName("pc").Int()); pc > 0 && pc <= len(s.fn.Lines) {
+		if pc := int(structOf(s.f).FieldByName("pc").Int()); pc > 0 && pc <= len(s.fn.Lines) {
 			return userBase(s.fn.File) + ":" + strconv.Itoa(s.fn.Lines[pc-1])
 		}
 	}

@@ -95,7 +95,7 @@ type Func struct {
 	CopyResults bool   // the same for the results
 	File        string // position of the declaration in the user's source
 	Line        int
-	Lines       []int // of its split points; only set if it waits, or the program has functions without a File, such as those for channels
+	Lines       []int // of its split points
 	New         func() Frame
 	Zero        func(Frame) // clears a frame for reuse; nil: frames of this function are not pooled
 }
@@ -120,6 +120,8 @@ type DynType struct {
 	Zero any // a zero value of the type; for a pointer type a typed nil
 	Enc  func(e *Enc, v any)
 	Dec  func(d *Dec) any
+
+	Codec int // if Enc is nil: the index of the codec from which [Link] sets the three fields above
 
 	// Deprecated: Is is ignored: Zero identifies the type.
 	Is func(v any) bool

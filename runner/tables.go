@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"unsafe"
 )
 
 // frameUnit is the size of a frame that counts as one unit of depth, in bytes.
@@ -59,7 +60,7 @@ func newTables(p *Program) *tables {
 			panic(fmt.Sprintf("program %s: function %s has ID %d at index %d", p.ID, fn.Name, fn.ID, i))
 		}
 		f := fn.New()
-		if ty := reflect.TypeOf(f).Elem(); i == 0 {
+		if ty := structOf(f).Type(); i == 0 {
 			tb.pkg = escapePath(ty.PkgPath())
 		}
 		tb.funcs = append(tb.funcs, factsOf(fn, f))
@@ -128,7 +129,10 @@ func joinAlike(pairs [][2]reflect.Type) map[uintptr]uintptr {
 }
 
 func factsOf(fn *Func, f Frame) funcFacts {
-	size := int(reflect.TypeOf(f).Elem().Size())
+	size := int(structOf(f).Type().Size())
+	if h, ok := f.(*Head); ok { // limits must not depend on the release that has generated the code
+		size -= int(unsafe.Sizeof(*h))
+	}
 	return funcFacts{
 		units:   (size + frameUnit - 1) / frameUnit,
 		args:    fn.CopyArgs || anyText(f.Args()),

@@ -56,7 +56,7 @@ type frame struct {
 }
 
 func frameOf(x any) frame {
-	f := frame{fn: x.(runner.Frame).Func(), v: reflect.Indirect(reflect.ValueOf(x))}
+	f := frame{fn: x.(runner.Frame).Func(), v: stack.Fields(x)}
 	if pc := field(f.v, "pc"); pc.CanInt() {
 		f.pc = int(pc.Int())
 	}

@@ -2,7 +2,10 @@
 
 package stack
 
-import "time"
+import (
+	"reflect"
+	"time"
+)
 
 // A Suspended is a goroutine with the values of its variables.
 type Suspended struct {
@@ -15,3 +18,6 @@ type Suspended struct {
 
 // Decode returns the goroutines of a process of a *runner.Program. Package runner sets it, so that it need not export the function.
 var Decode func(program any, stored []byte) ([]Suspended, error)
+
+// Fields returns the struct with the variables of a runner.Frame. Package runner sets it.
+var Fields func(frame any) reflect.Value

@@ -233,6 +233,7 @@ func (g *gen) writeClosure(w *body) {
 	}
 	out.linef("type %s struct {", fn.clo())
 	for _, c := range fn.f.Captures {
+		fn.captures = append(fn.captures, w.names[c.Name])
 		out.linef("%s *%s%s", w.names[c.Name], g.goType(out, c.Type), w.variableTag(c))
 	}
 	out.lines("}\n")

@@ -15,12 +15,12 @@
 //
 //	types.go      types, references, and methods that the standard library may call
 //	NAME_sfc.go   the functions of the user's file NAME.go
-//	codec.go      encoders and decoders of types
+//	codec.go      the table of codecs, and the encoders and decoders of states and maps
 //	program.go    the function Program
 //
 // # Functions
 //
-// The blocks of a function become labels, and its jumps become goto statements. The method Step of a frame begins
+// The blocks of a function become labels, and its jumps become goto statements. The function Step of a frame begins
 // with a switch that jumps to the current continuation. A variable is a field of the frame only if it is live across
 // a split point or used after an unwind edge. All others are local variables of Step. Step gets the receiver anew
 // each time it is called.
@@ -89,6 +89,9 @@ func newGen(p *ir.Program, opts Options) *gen {
 		codecs:    map[string]*codec{},
 		fnTypes:   map[string]*fnType{},
 
+		entryIndex:  map[any]int{},
+		dispatchers: map[string]string{},
+
 		weighers: map[string]string{},
 		sliced:   map[string]bool{},
 		inner:    map[string]bool{},
@@ -121,6 +124,12 @@ type gen struct {
 	ofEntity  map[string][]*fun     // by entity type
 	shapes    map[*ir.Type]string   // results of shape
 	receivers map[string][]*ir.Type // by method name, alone or with an interface; see implementers
+
+	waits       bool              // the program has functions that wait
+	entries     []string          // lines of the table of codecs
+	entryIndex  map[any]int       // see entry
+	unwritten   []func(*file)     // write the codecs that are used
+	dispatchers map[string]string // by signature and body; see dispatcher
 
 	weighers map[string]string // type → function that charges for comparing its strings
 	weighing []string          // lines of these functions

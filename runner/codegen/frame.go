@@ -1,5 +1,4 @@
-// This file writes frames: the struct, Step, Unwind, and the codec. The codec depends on the continuation, since
-// other variables are live at each split point.
+// This file writes frames: the struct, its functions Step and Unwind, and its description; see runner.FrameType.
 
 package codegen
 
@@ -11,7 +10,7 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// writeSuspending writes the frame type of a function that can reach another entity, with all its methods.
+// writeSuspending writes the frame type of a function that can reach another entity, with its functions.
 func (g *gen) writeSuspending(w *body) {
 	w.form = stepping
 	w.findSteps()
@@ -24,7 +23,7 @@ func (g *gen) writeSuspending(w *body) {
 	g.writeFrame(w, out)
 	g.writeStep(w, out)
 	g.writeUnwind(w, out)
-	g.writeFrameCodec(w, out)
+	w.describeFrame()
 	if w.fn.closure {
 		out.linef("// Call is never called: a call of this closure is a frame of its own.")
 		out.linef("func (*%s) Call%s { panic(%q) }\n", w.fn.clo(), g.threadSignature(out, ir.FuncType(w.fn.f)), w.fn.f.Name+" calls other entities: the host library cannot call it")
@@ -69,12 +68,11 @@ func (w *body) keptLocals() []*ir.Local {
 	return slices.DeleteFunc(slices.Clone(w.fn.f.Locals), func(l *ir.Local) bool { return !w.kept[l.Name] })
 }
 
-// writeFrame writes the struct type of a frame, the function that creates such frames, and the methods Func, Args and
-// Results.
+// writeFrame writes the struct type of a frame, and the function that creates such frames.
 func (g *gen) writeFrame(w *body, out *file) {
 	fn := w.fn
 	out.linef("// %s is a call of %s.", fn.frame(), fn.f.Name)
-	out.linef("type %s struct {\n_ [0]func()\npc int%s", fn.frame(), w.waitsTag()) // a type that cannot be compared needs no code for ==
+	out.linef("type %s struct {\nFunc runner.Head\npc int%s", fn.frame(), w.waitsTag())
 	if len(w.edges) > 0 && w.form == stepping {
 		out.lines("unw int // unwind edge in force, 0 for none")
 	}
@@ -84,32 +82,24 @@ func (g *gen) writeFrame(w *body, out *file) {
 	if w.hasDraft() {
 		out.linef("draft *%s // the receiver, if it is under construction", g.types[fn.f.Entity])
 	}
-	var args, results []string
 	for _, p := range fn.f.Params {
 		out.linef("%s %s%s", w.names[p.Name], w.goType(out, p.Type), w.variableTag(p))
-		args = append(args, "&f."+w.names[p.Name])
 	}
 	for _, l := range w.keptLocals() {
 		out.linef("%s %s%s", w.names[l.Name], w.localType(l), w.variableTag(l))
 	}
 	for i, r := range resultsOf(fn.f) {
 		out.linef("r%d %s", i, g.goType(out, r))
-		results = append(results, fmt.Sprintf("&f.r%d", i))
 	}
 	out.lines("}\n")
 	if fn.made {
 		g.writeMaker(w, out)
 	}
-	out.linef("func (*%s) Func() *runner.Func { return &%s }", fn.frame(), fn.desc())
-	out.linef("func (f *%s) Args() []any { return %s }", fn.frame(), anyList(args))
-	out.linef("func (f *%s) Results() []any { return %s }\n", fn.frame(), anyList(results))
 }
 
-func anyList(list []string) string {
-	if len(list) == 0 {
-		return "nil"
-	}
-	return "[]any{" + strings.Join(list, ", ") + "}"
+// openFrameFunc begins a function that gets the address of a frame. rest is its signature from the second parameter on.
+func (w *body) openFrameFunc(out *file, prefix, rest string) {
+	out.linef("func %s%s(run %s.Pointer, %s {\nf := (*%s)(run)\n_ = f", prefix, w.fn.id, w.use(out, "unsafe"), rest, w.fn.frame())
 }
 
 // hasClo reports whether the frame has a field for its closure, and hasDraft whether it has a field for a draft.
@@ -133,14 +123,14 @@ func (g *gen) writeMaker(w *body, out *file) {
 	for _, p := range fn.f.Params {
 		add(w.names[p.Name], g.goType(out, p.Type))
 	}
-	out.linef("func %s(%s) *%s {\nf := t.New(&%s).(*%s)", fn.maker(), strings.Join(params, ", "), fn.frame(), fn.desc(), fn.frame())
+	out.linef("func %s(%s) *runner.Head {\nf := (*%s)(t.Make(&%s))", fn.maker(), strings.Join(params, ", "), fn.frame(), fn.desc())
 	out.lines(sets...)
-	out.lines("return f", "}\n")
+	out.lines("return &f.Func", "}\n")
 }
 
 func (g *gen) writeStep(w *body, out *file) {
 	fn := w.fn
-	out.linef("func (f *%s) Step(t *runner.Thread) runner.Op {", fn.frame())
+	w.openFrameFunc(out, "step_", "t *runner.Thread) runner.Op")
 	w.declare(out)
 	w.payVariables(out)
 	if w.selfUsed {
@@ -164,85 +154,61 @@ func (g *gen) writeStep(w *body, out *file) {
 	out.lines("}\n")
 }
 
-// writeUnwind writes the frame's method Unwind, unless the function has no unwind edges. See runner.Unwinder.
+// writeUnwind writes the frame's function Unwind, unless the function has no unwind edges. See runner.Unwinder.
 func (g *gen) writeUnwind(w *body, out *file) {
 	if len(w.edges) == 0 {
 		return
 	}
-	out.linef("func (f *%s) Unwind(caught *runner.Panic) bool {\nif f.unw == 0 {\nreturn false\n}", w.fn.frame())
+	w.openFrameFunc(out, "unwind_", "caught *runner.Panic) bool")
+	out.lines("if f.unw == 0 {", "return false", "}")
 	w.switchEdges(out, "f.unw")
 	out.linef("f.pc = %d + f.unw\nreturn true\n}\n", len(w.splits))
 }
 
-// writeFrameCodec writes the frame's methods Enc and Dec. What they encode depends on pc: the arguments before the first
-// step, the live variables at a split point, and the results at the end.
-func (g *gen) writeFrameCodec(w *body, out *file) {
+// describeFrame sets the frame's entry in the table. What is encoded depends on pc: the arguments before the first step, the live
+// variables at a split point, and the results at the end.
+func (w *body) describeFrame() {
 	fn := w.fn
-	g.use(out, runnerPath)
-	var all coding
-	point := func(pc string, values coding) {
-		all.enc = append(append(all.enc, "case "+pc+":"), values.enc...)
-		all.dec = append(append(all.dec, "case "+pc+":"), values.dec...)
-	}
-	point("0", w.codecOf(fn.f.Params))
-	for i, split := range w.splits {
-		vars := split.Stored(fn.scope)
-		live := w.codecOf(vars)
-		for k := len(live.dec) - len(vars); k < len(live.dec) && fn.facts.Waits; k++ { // other code may have stored the frame
-			live.dec[k] = "if d.Variable() {\n" + live.dec[k] + "\n}"
-		}
+	points := []string{w.storedFields(fn.f.Params)}
+	for _, split := range w.splits {
+		live := w.storedFields(split.Stored(fn.scope))
 		if edge := w.edgeOf(split.Block); edge != 0 {
-			live.dec = append(live.dec, fmt.Sprintf("f.unw = %d", edge))
+			live = fmt.Sprint(edge, " ", live)
 		}
-		point(fmt.Sprint(i+1), live)
+		points = append(points, live)
 	}
-	var results coding
+	var results []string
 	for i, r := range resultsOf(fn.f) {
-		results.add(g.codecCall(out, r, fmt.Sprintf("f.r%d", i), fn.stored))
+		results = append(results, w.fieldWord(w.results[i], r, fn.stored))
 	}
-	point("runner.Done", results)
-	out.linef("func (f *%s) Enc(e *runner.Enc) {\ne.Pc(f.pc)", fn.frame())
-	writeSwitch(out, all.enc)
-	out.linef("func (f *%s) Dec(d *runner.Dec) {\nf.pc = d.Pc()", fn.frame())
-	writeSwitch(out, all.dec)
+	points = append(points, strings.Join(results, " "))
+	more := ""
+	if len(w.edges) > 0 {
+		more += ", Unwind: unwind_" + fn.id
+	}
+	if fn.made {
+		more += ", Pooled: true"
+	}
+	fn.entry = fmt.Sprintf("{Func: &%s, Type: (*%s)(nil), Step: step_%s%s, Live: %q}", fn.desc(), fn.frame(), fn.id, more, strings.Join(points, "; "))
 }
 
-// writeSwitch writes the rest of a method: a switch over f.pc with the cases in lines, and the closing brace of the method.
-// It omits empty cases, and the whole switch if all are empty.
-func writeSwitch(out *file, lines []string) {
-	var kept []string
-	for i, line := range lines {
-		if strings.HasPrefix(line, "case ") && (i+1 == len(lines) || strings.HasPrefix(lines[i+1], "case ")) {
-			continue
-		}
-		kept = append(kept, line)
-	}
-	if len(kept) > 0 {
-		out.lines("switch f.pc {")
-		out.lines(kept...)
-		out.lines("}")
-	}
-	out.lines("}\n")
-}
-
-// codecOf returns statements that write and read the frame's closure and draft, if it has them, and the given variables.
-func (w *body) codecOf(vars []*ir.Local) (both coding) {
-	out := w.fileOf(w.fn.f)
+// storedFields describes the frame's closure and draft, if it has them, and the given variables.
+func (w *body) storedFields(vars []*ir.Local) string {
+	var words []string
 	if w.hasClo() {
-		c := w.cloCodec(w.fn)
-		both.add(fmt.Sprintf("runner.EncPtr(e, f.clo, put_%s)", c.id), fmt.Sprintf("f.clo = runner.DecPtr(d, fill_%s)", c.id))
+		words = append(words, fmt.Sprint("clo:", w.closureEntry(w.fn)))
 	}
 	if w.hasDraft() {
-		both.add(w.codecCall(out, ir.PtrType(ir.NamedType(w.fn.f.Entity)), "f.draft", false))
+		words = append(words, w.fieldWord("draft", ir.PtrType(ir.NamedType(w.fn.f.Entity)), false))
 	}
 	for _, l := range vars {
 		t := l.Type
 		if l.Cell {
 			t = ir.PtrType(t)
 		}
-		both.add(w.codecCall(out, t, "f."+w.names[l.Name], w.fn.stored))
+		words = append(words, w.fieldWord(w.names[l.Name], t, w.fn.stored))
 	}
-	return both
+	return strings.Join(words, " ")
 }
 
 // writeWrapper writes a frame for a function that cannot reach another entity. Requests and invocations need such a
@@ -259,7 +225,7 @@ func (g *gen) writeWrapper(w *body, out *file) {
 	fn.onDraft = false // the plain function has a parameter for the draft, the frame has no field for it
 	defer func() { fn.onDraft = onDraft }()
 	g.writeFrame(w, out)
-	out.linef("func (f *%s) Step(t *runner.Thread) runner.Op {", fn.frame())
+	w.openFrameFunc(out, "step_", "t *runner.Thread) runner.Op")
 	args := []string{"t"}
 	if fn.f.Self != "" {
 		self := w.names[fn.f.Self]
@@ -278,5 +244,5 @@ func (g *gen) writeWrapper(w *body, out *file) {
 		call = strings.Join(left, ", ") + " = " + call
 	}
 	out.lines(call, "f.pc = runner.Done", "return runner.Return", "}\n")
-	g.writeFrameCodec(w, out)
+	w.describeFrame()
 }

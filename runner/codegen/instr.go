@@ -199,7 +199,7 @@ func (w *body) call(b *ir.Block, j int, in *ir.Call) {
 			}
 		}
 		w.suspend(in.At, w.splitAt(b, j), callFrame(to, in.Atomic, w.args(first, in.Args)))
-		w.resume(in.At, w.splitAt(b, j), in.Into, []*fun{to})
+		w.resume(in.At, w.splitAt(b, j), in.Into, to)
 		return
 	}
 	first := []string{"t"}
@@ -217,33 +217,14 @@ func (w *body) suspend(at, split int, op string) {
 	w.stmt(at, fmt.Sprintf("f.pc = %d", split), "return "+op)
 }
 
-// resume writes the code that continues after a call to one of the callees. This code takes the results from the frame
-// that has returned.
-func (w *body) resume(at, split int, into []string, callees []*fun) {
+// resume writes the code that continues after a call to a function with the results of callee. This code takes the results from
+// the frame that has returned.
+func (w *body) resume(at, split int, into []string, callee *fun) {
 	w.out.same(fmt.Sprintf("%s:", w.contLabel(split)))
-	callees = slices.CompactFunc(callees, func(a, b *fun) bool { return a == b }) // T and *T share their methods
-	left := w.assign(into)
-	take := func(frame string) string {
-		var list []string
-		for i := range into {
-			list = append(list, fmt.Sprintf("%s.r%d", frame, i))
+	for i, name := range into {
+		if left := w.target(name); left != "_" {
+			w.stmt(at, fmt.Sprintf("%s = *t.Result(%d).(*%s)", left, i, w.goType(w.out, callee.f.Results[i].Type)))
 		}
-		return left + strings.Join(list, ", ")
-	}
-	switch {
-	case left == "":
-	case len(callees) == 1 && len(into) == 1:
-		w.stmt(at, take(fmt.Sprintf("t.Ret.(*%s)", callees[0].frame())))
-	case len(callees) == 1:
-		ret := w.temp()
-		w.stmt(at, "{", fmt.Sprintf("%s := t.Ret.(*%s)", ret, callees[0].frame()), take(ret), "}")
-	default:
-		ret := w.temp()
-		lines := []string{fmt.Sprintf("switch %s := t.Ret.(type) {", ret)}
-		for _, c := range callees {
-			lines = append(lines, fmt.Sprintf("case *%s:", c.frame()), take(ret))
-		}
-		w.stmt(at, append(lines, "}")...)
 	}
 	w.stmt(at, "t.Free(t.Ret)")
 }
@@ -255,66 +236,6 @@ func (w *body) contLabel(split int) string {
 		w.labels[key] = w.marks.pick(fmt.Sprintf("c%d", split))
 	}
 	return w.labels[key]
-}
-
-// oneCase is a case in the type switch of a dynamic call. It handles one possible type of the receiver.
-type oneCase struct {
-	typ    string // the Go type
-	callee *fun
-	op     string // what Step returns, if the call suspends
-	call   string // the call, if it does not suspend
-}
-
-// dispatch describes a dynamic call: subject is the receiver, and bound the variable that holds it within the cases.
-type dispatch struct {
-	subject, bound string
-	cases          []oneCase
-	fallback       []string // the lines of the default case
-	inBlock        bool     // the call is in a block that must be closed
-}
-
-// dispatch writes a dynamic call as a type switch. Each case calls its callee directly or, if the callee suspends, ends
-// Step. The default case makes an ordinary method call, for all other types and for nil. After the switch follows the
-// code that continues after a suspension.
-func (w *body) dispatch(b *ir.Block, j, at int, d dispatch, into []string) {
-	left, lines := w.assign(into), d.fallback
-	split, join := w.splitAt(b, j), ""
-	var callees []*fun
-	if len(d.cases) > 0 {
-		var leave []string // the end of each case that does not suspend
-		if split > 0 && w.form == stepping {
-			join = w.marks.pick(fmt.Sprintf("j%d", split))
-			leave = []string{"goto " + join}
-		}
-		lines = []string{fmt.Sprintf("switch %s := %s.(type) {", d.bound, d.subject)}
-		if !usesBound(d.cases, d.bound) {
-			lines[0] = fmt.Sprintf("switch %s.(type) {", d.subject)
-		}
-		for _, c := range d.cases {
-			lines = append(lines, "case "+c.typ+":")
-			if c.op != "" {
-				lines = append(lines, fmt.Sprintf("f.pc = %d", split), "return "+c.op)
-				callees = append(callees, c.callee)
-			} else {
-				lines = append(append(lines, left+c.call), leave...)
-			}
-		}
-		lines = slices.Concat(lines, []string{"default:"}, d.fallback, leave, []string{"}"})
-	}
-	w.stmt(at, lines...)
-	if d.inBlock { // before the first label, since Go does not allow jumps into blocks
-		w.out.same("}")
-	}
-	if len(callees) > 0 {
-		w.resume(at, split, into, callees)
-	}
-	if join != "" {
-		w.out.same(join + ":")
-	}
-}
-
-func usesBound(cases []oneCase, bound string) bool {
-	return slices.ContainsFunc(cases, func(c oneCase) bool { return strings.Contains(c.op+c.call, bound) })
 }
 
 // hoist returns the texts of args. It first assigns those that are not simple to temporary variables, so that they
@@ -345,12 +266,14 @@ func (w *body) callInterface(b *ir.Block, j int, in *ir.CallInterface) {
 		subject = w.code(in.Recv).in(operandPrec) // a cell is written as *x
 	}
 	args := w.hoist(in.At, in.Args)
-	var cases []oneCase
-	bound := w.temp()
-	for _, t := range w.implementers(iface, in.Method) {
-		if c := w.faceCase(t, in, bound, args); !in.Local || c.op == "" {
-			cases = append(cases, c)
+	d := dispatch{args: slices.Clone(args), inBlock: hoisted}
+	d.cases = func(bound string, args []string) (cases []oneCase) {
+		for _, t := range w.implementers(iface, in.Method) {
+			if c := w.faceCase(t, in, bound, args); !in.Local || c.op == "" {
+				cases = append(cases, c)
+			}
 		}
+		return cases
 	}
 	name := methodName(in.Method)
 	spread := ""
@@ -384,7 +307,8 @@ func (w *body) callInterface(b *ir.Block, j int, in *ir.CallInterface) {
 	if u.Kind == ir.Host {
 		subject = "any(" + subject + ")"
 	}
-	w.dispatch(b, j, in.At, dispatch{subject, bound, cases, fallback, hoisted}, in.Into)
+	d.subject, d.signature, d.fallback = subject, m, fallback
+	w.dispatch(b, j, in.At, d, in.Into)
 }
 
 // isRead reports whether sig is the signature of the method of io.Reader.
@@ -460,8 +384,13 @@ func (w *body) callFunc(b *ir.Block, j int, in *ir.CallFunc) {
 	subject := w.temp()
 	w.stmt(in.At, subject+" := "+fn.s)
 	args := w.hoist(in.At, in.Args)
-	bound := w.temp()
-	var cases []oneCase
+	call := fmt.Sprintf("%s.Call(%s)", subject, strings.Join(append([]string{"t"}, args...), ", "))
+	cases := func(bound string, args []string) []oneCase { return w.funcCases(in, bound, args) }
+	w.dispatch(b, j, in.At, dispatch{subject, args, w.underlying(t), cases, []string{w.assign(in.Into) + call}, true}, in.Into)
+}
+
+// funcCases returns a case for each function that in may call, and that suspends.
+func (w *body) funcCases(in *ir.CallFunc, bound string, args []string) (cases []oneCase) {
 	for _, f := range w.facts.Callees(w.fn.scope, in) {
 		to := w.funcs[f.Name]
 		if !to.suspends() {
@@ -475,8 +404,7 @@ func (w *body) callFunc(b *ir.Block, j int, in *ir.CallFunc) {
 			cases = append(cases, oneCase{typ: "fv_" + to.id, callee: to, op: callFrame(to, in.Atomic, strings.Join(append([]string{"t"}, args...), ", "))})
 		}
 	}
-	call := fmt.Sprintf("%s.Call(%s)", subject, strings.Join(append([]string{"t"}, args...), ", "))
-	w.dispatch(b, j, in.At, dispatch{subject, bound, cases, []string{w.assign(in.Into) + call}, true}, in.Into)
+	return cases
 }
 
 func (w *body) appendTo(in *ir.Append) {

@@ -19,7 +19,7 @@ func (g *gen) findOverlaps() {
 		g.noteOverlaps(g.typesIn(dynamic, ir.NamedType(e.Name)))
 	}
 	var variables []*ir.Type
-	waits := g.waits()
+	waits := g.waits
 	for _, fn := range g.order {
 		var stored []*ir.Local
 		switch {

@@ -24,7 +24,10 @@ type fun struct {
 	called  bool // is called by another function of the same entity, or on a draft
 	calls   bool // calls other functions; calling it then costs a step
 
-	lines []int // of its split points, once its frame is written
+	// These are set when the function is written.
+	lines    []int    // of its split points
+	captures []string // the fields of its closure
+	entry    string   // its runner.FrameType
 }
 
 func (f *fun) suspends() bool { return f.facts.Suspends }
@@ -40,6 +43,7 @@ func (g *gen) prepare() {
 	for _, fn := range g.order {
 		fn.facts = g.facts.Func(fn.f.Name)
 	}
+	g.waits = slices.ContainsFunc(g.p.Funcs, func(f *ir.Func) bool { return f.Outside != "" })
 	g.findFrames()
 	g.findPaged()
 	g.nameImports()
@@ -53,7 +57,7 @@ func (g *gen) declare() {
 	}
 	for _, f := range g.p.Funcs {
 		fn := &fun{f: f, facts: &ir.FuncFacts{Suspends: f.Suspends}, scope: ir.NewScope(g.p, f)}
-		fn.id = g.global.pick(identifier(f.Name), "", "f_", "fn_", "new_", "cl_", "fv_")
+		fn.id = g.global.pick(identifier(f.Name), "", "f_", "fn_", "new_", "cl_", "fv_", "step_", "unwind_")
 		g.funcs[f.Name] = fn
 		g.order, g.ofEntity[f.Entity] = append(g.order, fn), append(g.ofEntity[f.Entity], fn)
 	}
@@ -74,7 +78,7 @@ func (g *gen) declare() {
 func (g *gen) nameTypes() {
 	g.global.avoids = ir.TakenName
 	g.global.reserve(predeclared...)
-	g.global.reserve("Program", "program", "runner")
+	g.global.reserve("Program", "program", "runner", codecTable, codecEntries)
 	g.imports[runnerPath] = "runner"
 	for _, own := range []bool{true, false} { // types of the program's own package keep their names
 		for _, d := range g.p.Types {

@@ -31,18 +31,11 @@ func (g *gen) writeProgram() {
 	g.writeFreeze(f)
 	g.findOverlaps()
 	g.joinAlike()
-	for i, e := range g.p.Entities {
-		g.writeEntity(f, i, e)
-	}
-	funcs, dyn := g.global.pick("funcs"), g.global.pick("dynTypes")
-	f.linef("p := &runner.Program{ID: %q, Name: %q, Version: %d, Hash: %q, Funcs: %s, Dyn: %s}", g.p.ID, g.p.Name, g.p.Version, g.hash, funcs, dyn)
-	if len(g.p.Entities) > 0 {
-		f.lines("p.Types = []*runner.EntityType{")
-		for _, e := range g.p.Entities {
-			f.linef("&%s,", g.descID(e.Name))
-		}
-		f.lines("}")
-	}
+	funcs, dyn := g.global.pick("frameTypes"), g.global.pick("dynTypes")
+	f.linef("p := &runner.Program{ID: %q, Name: %q, Version: %d, Hash: %q, Dyn: %s}", g.p.ID, g.p.Name, g.p.Version, g.hash, dyn)
+	f.linef("%s, p.Funcs = %s, runner.Link(%[2]s, %s, %s)", codecTable, codecEntries, funcs, dyn)
+	entities := g.global.pick("entityTypes")
+	f.linef("for _, x := range %s {\n*x.variable = x.value\np.Types = append(p.Types, x.variable)\n}", entities)
 	dynTypes := g.dynDescriptors(f)
 	g.writeAlike(f)
 	g.writeTypeNames(f)
@@ -58,6 +51,11 @@ func (g *gen) writeProgram() {
 	for _, e := range g.p.Entities {
 		f.linef("\nvar %s runner.EntityType", g.descID(e.Name))
 	}
+	f.linef("\nvar %s = []struct {\nvariable *runner.EntityType\nvalue runner.EntityType\n}{", entities)
+	for i, e := range g.p.Entities {
+		g.writeEntity(f, i, e)
+	}
+	f.lines("}")
 	g.writeFuncs(f, funcs)
 	f.linef("\nvar %s = []*runner.DynType{\n%s\n}", dyn, strings.Join(dynTypes, "\n"))
 }
@@ -90,7 +88,7 @@ func (g *gen) writeVariables(f *file) {
 			f.linef("if %s != nil {\np.Sentinels = append(p.Sentinels, runner.Sentinel{Name: %q, Value: %s%s})\n}", id, v.Name, id, typed)
 		}
 	}
-	if len(all) > 0 && g.waits() {
+	if len(all) > 0 && g.waits {
 		f.linef("p.Variables = map[string]any{\n%s\n}", strings.Join(all, "\n"))
 	}
 }
@@ -113,11 +111,6 @@ func (g *gen) aliasesFirst() (list []*ir.Var) {
 		}
 	}
 	return append(list, slices.DeleteFunc(slices.Clone(g.p.Vars), func(v *ir.Var) bool { return slices.Contains(list, v) })...)
-}
-
-// waits reports whether the program has functions that wait.
-func (g *gen) waits() bool {
-	return slices.ContainsFunc(g.p.Funcs, func(f *ir.Func) bool { return f.Outside != "" })
 }
 
 // joinAlike makes all types between which the program converts pointers share one name in g.storage. The program may take a pointer
@@ -171,7 +164,7 @@ func (g *gen) writeEntity(f *file, i int, e *ir.Entity) {
 	keyType := key.f.Results[0].Type
 	call := g.keyText(keyType, fmt.Sprintf("%s(runner.Callback(), state.(*%s))", key.id, id))
 	intKey := g.underlying(keyType).Kind != ir.String
-	f.linef("%s = runner.EntityType{\nName: %q,\nID: %d,\nRank: %d,\nIntKey: %t,\nGraph: %t,", g.descID(e.Name), e.Name, i, g.facts.Ranks[e.Name], intKey, g.keepsSharing(e.Name))
+	f.linef("{&%s, runner.EntityType{\nName: %q,\nID: %d,\nRank: %d,\nIntKey: %t,\nGraph: %t,", g.descID(e.Name), e.Name, i, g.facts.Ranks[e.Name], intKey, g.keepsSharing(e.Name))
 	if e.Internal {
 		f.linef("Internal: true,")
 	}
@@ -186,8 +179,8 @@ func (g *gen) writeEntity(f *file, i int, e *ir.Entity) {
 	}
 	f.linef("New: func() any { return new(%s) },", id)
 	f.linef("Key: func(state any) string { return %s },", call)
-	f.linef("Enc: func(e *runner.Enc, state any) { %s(e, state.(*%s)) },", g.putFunc(state, true), id)
-	f.linef("Dec: func(d *runner.Dec) any {\nv := runner.New[%s](d)\n%s(d, v)\nreturn v\n},\n}", id, g.fillFunc(state, true))
+	f.linef("Enc: func(e *runner.Enc, state any) { %s(e, %s.Pointer(state.(*%s))) },", g.putFunc(state, true), g.use(f, "unsafe"), id)
+	f.linef("Dec: func(d *runner.Dec) any {\nv := runner.New[%s](d)\n%s(d, %s.Pointer(v))\nreturn v\n},\n}},", id, g.fillFunc(state, true), g.use(f, "unsafe"))
 }
 
 // indexes returns the elements of the list EntityType.Indexes.
@@ -224,26 +217,28 @@ func (g *gen) indexes(f *file, e *ir.Entity) (list []string) {
 	return list
 }
 
-// writeFuncs writes the descriptors of the functions that have frames, and a variable with the given name that lists them.
+// writeFuncs writes the descriptors of the functions that have frames, and a variable with the given name that describes the frames.
 func (g *gen) writeFuncs(f *file, name string) {
 	var list []string
 	owners := ir.Owners(g.p)
 	for _, fn := range g.order {
 		if fn.framed {
 			g.writeFunc(f, len(list), fn, owners[fn.f.Name])
-			list = append(list, "&"+fn.desc()+",\n")
+			list = append(list, fn.entry+",\n")
 		}
 	}
-	f.linef("\nvar %s = []*runner.Func{\n%s}", name, strings.Join(list, ""))
+	f.linef("\nvar %s = []runner.FrameType{\n%s}", name, strings.Join(list, ""))
 }
 
 func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
-	f.linef("\nvar %s = runner.Func{\nName: %q,\nID: %d,", fn.desc(), fn.f.Name, id)
+	var fields []string
+	add := func(form string, args ...any) { fields = append(fields, fmt.Sprintf(form, args...)) }
+	add("Name: %q, ID: %d", fn.f.Name, id)
 	if fn.f.Self != "" && fn.f.Entity != "" {
-		f.linef("Entity: &%s,", g.descID(fn.f.Entity))
+		add("Entity: &%s", g.descID(fn.f.Entity))
 	}
 	if fn.f.Creates != "" {
-		f.linef("Creates: &%s,", g.descID(fn.f.Creates))
+		add("Creates: &%s", g.descID(fn.f.Creates))
 	}
 	var params []string
 	copyArgs, copyResults := false, false
@@ -252,14 +247,14 @@ func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
 		copyArgs = copyArgs || ir.HasPointers(g.p, p.Type)
 	}
 	if len(params) > 0 {
-		f.linef("Params: []string{%s},", strings.Join(params, ", "))
+		add("Params: []string{%s}", strings.Join(params, ", "))
 	}
 	hasError := false
 	for _, r := range fn.f.Results {
 		copyResults = copyResults || ir.HasPointers(g.p, r.Type)
 		hasError = r.Type.Kind == ir.Error
 	}
-	f.linef("Results: %d,", len(fn.f.Results))
+	add("Results: %d", len(fn.f.Results))
 	for _, flag := range []struct {
 		name string
 		set  bool
@@ -270,17 +265,17 @@ func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
 		{"Webhook", slices.Contains(g.p.Webhooks, fn.f.Name)},
 	} {
 		if flag.set {
-			f.linef("%s: true,", flag.name)
+			add("%s: true", flag.name)
 		}
 	}
 	if fn.facts.Waits {
-		f.linef("Layout: %q,", g.facts.BodyHash(fn.f))
+		add("Layout: %q", g.facts.BodyHash(fn.f))
 	}
 	if fn.f.Outside != "" {
-		f.linef("Outside: %q,", fn.f.Outside)
+		add("Outside: %q", fn.f.Outside)
 	}
 	if len(owners) > 0 {
-		f.linef("Owners: %#v,", owners)
+		add("Owners: %#v", owners)
 	}
 	if len(fn.facts.Locks) > 0 {
 		var ids []string
@@ -289,19 +284,15 @@ func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
 				ids = append(ids, strconv.Itoa(i))
 			}
 		}
-		f.linef("Locks: []int{%s},", strings.Join(ids, ", "))
+		add("Locks: []int{%s}", strings.Join(ids, ", "))
 	}
 	if fn.f.File != "" {
-		f.linef("File: %q,\nLine: %d,", fn.f.File, fn.f.At)
-		if len(fn.lines) > 0 && (fn.facts.Waits || slices.ContainsFunc(g.p.Funcs, func(f *ir.Func) bool { return f.File == "" && f.Outside == "" && f.Suspends })) {
-			f.linef("Lines: %#v,", fn.lines)
+		add("File: %q, Line: %d", fn.f.File, fn.f.At)
+		if len(fn.lines) > 0 {
+			add("Lines: %#v", fn.lines)
 		}
 	}
-	f.linef("New: func() runner.Frame { return new(%s) },", fn.frame())
-	if fn.made {
-		f.linef("Zero: func(f runner.Frame) { *f.(*%s) = %s{} },", fn.frame(), fn.frame())
-	}
-	f.lines("}")
+	f.linef("var %s = runner.Func{%s}", fn.desc(), strings.Join(fields, ", "))
 }
 
 // dynDescriptors returns the elements of Program.Dyn: the types from dynTypes, and the types that represent closures and functions in func
@@ -309,10 +300,13 @@ func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
 // next program may have another function literal with the same number.
 func (g *gen) dynDescriptors(f *file) []string {
 	types := g.dyn
-	waits := g.waits()
+	waits := g.waits
 	var lines []string
 	entry := func(name, zero, enc, dec string) {
 		lines = append(lines, fmt.Sprintf("{\nName: %q,\nZero: %s,\nEnc: func(e *runner.Enc, v any) { %s },\nDec: func(d *runner.Dec) any { %s },\n},", name, zero, enc, dec))
+	}
+	linked := func(name string, codec int, more string) {
+		lines = append(lines, fmt.Sprintf("{Name: %q, Codec: %d%s},", name, codec, more))
 	}
 	for _, t := range types {
 		if t.Kind == ir.FuncKind {
@@ -321,22 +315,23 @@ func (g *gen) dynDescriptors(f *file) []string {
 			entry(t.String(), ft.boxed+"{}", fmt.Sprintf("e.Any(v.(%s).F)", ft.boxed), fmt.Sprintf("v, _ := d.Any().(%s); return %s{F: v}", ft.id, ft.boxed))
 			continue
 		}
-		typ := g.goType(f, t)
-		entry(t.String(), "*new("+typ+")", fmt.Sprintf("%s(e, v.(%s))", g.encFunc(t, true), typ), fmt.Sprintf("return %s(d)", g.decFunc(t, true)))
+		zero := ""
+		if t.Kind == ir.NamedKind && g.underlying(t).Kind == ir.Host {
+			zero = ", Zero: *new(" + g.goType(f, t) + ")"
+		}
+		linked(t.String(), g.entryOf(t, true), zero)
 	}
 	for _, fn := range g.order {
 		if fn.closure {
-			c := g.cloCodec(fn)
-			typ := "*" + fn.clo()
 			name := "closure " + fn.f.Name
 			if waits {
 				name += " " + g.facts.BodyHash(fn.f)
 			}
-			entry(name, "("+typ+")(nil)", fmt.Sprintf("runner.EncPtr(e, v.(%s), put_%s)", typ, c.id), fmt.Sprintf("return runner.DecPtr(d, fill_%s)", c.id))
+			linked(name, g.closureEntry(fn), "")
 		}
 		if fn.value {
 			typ := "fv_" + fn.id
-			entry("func "+fn.f.Name, typ+"{}", "e.Nil()", fmt.Sprintf("d.Nil(); return %s{}", typ))
+			linked("func "+fn.f.Name, g.entry(typ, func(*file) string { return described(typ, "nil") }), "")
 		}
 	}
 	return lines

@@ -71,7 +71,7 @@ func (w *body) invoke(split int, t *ir.Invoke) {
 		first = append(first, "nil")
 	}
 	w.suspend(t.At, split, w.invocation(to, w.args(first, t.Args), w.refText(t.On)))
-	w.resume(t.At, split, t.Into, []*fun{to})
+	w.resume(t.At, split, t.Into, to)
 }
 
 // invocation returns a call of runner.Thread.Invoke. args has the arguments for the maker of the frame.
@@ -112,7 +112,7 @@ func (w *body) invokeByShortcut(split int, t *ir.Invoke) {
 	w.out.same("goto "+after, "}")
 	w.suspend(t.At, split, w.invocation(to, "t"+args, key))
 	w.out.same("}")
-	w.resume(t.At, split, t.Into, []*fun{to})
+	w.resume(t.At, split, t.Into, to)
 	w.out.same(after + ":")
 }
 
