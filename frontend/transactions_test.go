@@ -115,3 +115,23 @@ func TestStoredValueOfEarlierVersionMayWait(t *testing.T) {
 	assert.False(t, divides(version("quick", version("quick", nil)), "Quick"))
 	assert.True(t, divides(version("quick", version("quick", version("slow", nil))), "Quick"))
 }
+
+func TestEntityThatWaitsAffectsOnlyItsCallers(t *testing.T) {
+	t.Parallel()
+	const more = `
+func (j *J) run()      { time.Sleep(1); j.n++ }
+func use(j *J, s step) { move(j, s) }
+func Request(j *J)     { move(j, quick{}) }
+
+//sfc:process
+func Entity(j *J) { use(j, j) }
+`
+	m := newTestModule(t, map[string]string{"app/app.go": transactionsHeader + more, "bad/app.go": transactionsHeader + more + "func Bad(j *J) { move(j, j) }"})
+	r, err := m.result(t, "app")
+	require.NoError(t, err)
+	assert.True(t, r.Program.Func("Request").Exported)
+	assert.False(t, divides(r.Program, "Quick"))
+	assert.True(t, divides(r.Program, "Entity"))
+	_, err = m.result(t, "bad")
+	assert.ErrorContains(t, err, "SF1601")
+}

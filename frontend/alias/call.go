@@ -14,6 +14,9 @@ import (
 func (a *analysis) call(in *instance, o *op) {
 	switch o.kind {
 	case opCall:
+		if o.guard != nil && !a.mayHold(in, o.guard) {
+			return
+		}
 		self := a.get(in, in.f.self, "")
 		if o.recv != nil {
 			self = a.get(in, o.recv, "")

@@ -104,6 +104,7 @@ type op struct {
 	paths         []string
 	fn            *ir.Func
 	recv          *value
+	guard         *op     // opCall: the assertion that must hold for it to run, or nil
 	short         bool    // opSlice: may cut the slice below the length of its array
 	extends       bool    // opSlice: may reach beyond the length of args[0]
 	spareCapacity bool    // opList: made with a capacity
@@ -161,6 +162,7 @@ type builder struct {
 	cells  map[string]bool     // variables that stay in memory; their value is a pointer to them
 	byName map[string]*block
 
+	guards   map[[2]string]*op // by block and variable; see noteGuard
 	assigned map[string]int    // how often each variable has been assigned so far
 	means    map[string]string // the texts of variables, as far as the current block shows them; see text
 }
@@ -175,7 +177,7 @@ func (f *form) has(kind opKind) bool {
 
 // build translates a function to SSA form.
 func (a *analysis) build(fn *ir.Func) *form {
-	b := &builder{a: a, f: &form{fn: fn, in: a.numbering, ways: map[way]*intsets.Sparse{}, spans: map[span]bool{}}, types: map[string]*ir.Type{}, cells: map[string]bool{}, byName: map[string]*block{}, assigned: map[string]int{}, means: map[string]string{}}
+	b := &builder{a: a, f: &form{fn: fn, in: a.numbering, ways: map[way]*intsets.Sparse{}, spans: map[span]bool{}}, types: map[string]*ir.Type{}, cells: map[string]bool{}, byName: map[string]*block{}, assigned: map[string]int{}, means: map[string]string{}, guards: map[[2]string]*op{}}
 	for _, l := range slices.Concat(fn.Params, fn.Captures, fn.Locals) {
 		b.types[l.Name] = l.Type
 		if l.Cell {

@@ -27,7 +27,7 @@ func (b *builder) step(step ir.Step) {
 		o := b.emit(&op{kind: opAlloc, typ: b.types[i.Local], args: []*value{b.expr(i.To)}})
 		b.cur.vars[i.Local] = b.result(o, ir.PtrType(b.types[i.Local]))
 	case *ir.Call:
-		o := &op{kind: opCall, fn: b.a.p.Func(i.Func), name: i.Func}
+		o := &op{kind: opCall, fn: b.a.p.Func(i.Func), name: i.Func, guard: b.guardOf(i)}
 		if i.On != nil {
 			o.recv = b.expr(i.On)
 		}
@@ -71,7 +71,9 @@ func (b *builder) step(step ir.Step) {
 		o := &op{kind: opMapKeys, args: []*value{b.expr(i.Map)}}
 		b.targets(o, i.Into, []*ir.Type{ir.ListType(u.Key), ir.ListType(u.Elem)})
 	case *ir.Assert:
-		b.assign(i.Into[0], b.yield(&op{kind: opAssert, typ: i.Type, args: []*value{b.expr(i.X)}}, i.Type))
+		o := &op{kind: opAssert, typ: i.Type, args: []*value{b.expr(i.X)}}
+		b.assign(i.Into[0], b.yield(o, i.Type))
+		b.noteGuard(i, o)
 	case *ir.New:
 		o := b.emit(&op{kind: opAlloc, typ: i.Type, args: []*value{b.expr(i.To)}})
 		b.assign(i.Into, b.result(o, ir.PtrType(i.Type)))
