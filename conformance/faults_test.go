@@ -29,10 +29,10 @@ type fault struct {
 
 var faults = []fault{
 	{name: "reads before calls", cases: []string{"order/fields"}, program: readEarly},
-	{name: "missing copy of a result", cases: []string{"copies/results_are_copies"}, code: lines(`^\s*CopyResults: +true,$`)},
-	{name: "missing copy of an argument", cases: []string{"copies/arguments_are_copies"}, code: lines(`^\s*CopyArgs: +true,$`)},
-	{name: "missing rollback", cases: []string{"txn/root_error"}, code: lines(`^\s*HasError: +true,$`)},
-	{name: "lost write", cases: []string{"calls/reentrance"}, code: lines(`^\s*Writes: +true,$`)},
+	{name: "missing copy of a result", cases: []string{"copies/results_are_copies"}, code: replaced(`, CopyResults: true`, "")},
+	{name: "missing copy of an argument", cases: []string{"copies/arguments_are_copies"}, code: replaced(`, CopyArgs: true`, "")},
+	{name: "missing rollback", cases: []string{"txn/root_error"}, code: replaced(`, HasError: true`, "")},
+	{name: "lost write", cases: []string{"calls/reentrance"}, code: replaced(`, Writes: true`, "")},
 	{name: "lost defer", cases: []string{"calls/defer_call"}, program: disarm},
 	{name: "unsorted range", cases: []string{"calls/range_over_map"}, code: replaced(`runner\.SortedKeys\(`, `unsorted(`), helper: `
 import (
@@ -152,12 +152,12 @@ func replaced(pattern, by string) func(string) (string, int) {
 // lines returns a function that deletes the lines that match a pattern.
 func lines(pattern string) func(string) (string, int) { return replaced(pattern, "") }
 
-var frameCase = regexp.MustCompile(`(?m)^(\tcase [1-9]\d*:\n)\t\t[^\n]*\bf\.\w+[^\n]*\n`)
+var frameCase = regexp.MustCompile(`(; )\w+:\d+([^;"\n]*;)`)
 
-// dropLive omits the first variable of each saved frame.
+// dropLive omits the first variable of saved frames.
 func dropLive(text string) (string, int) {
 	n := len(frameCase.FindAllString(text, -1))
-	return frameCase.ReplaceAllString(text, "$1"), n
+	return frameCase.ReplaceAllString(text, "$1$2"), n
 }
 
 // readEarly moves the read of a field from after a call to before it.

@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"bytes"
 	"os"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/runner/codegen"
 )
 
 // TestWorkIsLinear checks that ten times the features take at most eleven times the work, however they share entities and helpers.
@@ -153,4 +155,19 @@ func service(t *testing.T, n int) string {
 		fill(&b, string(workflow), i)
 	}
 	return b.String()
+}
+
+func TestGeneratedCodeIsLinear(t *testing.T) {
+	t.Parallel()
+	lines := func(n int) (sum int) {
+		files, err := codegen.Generate(accepted(t, service(t, n)).Program, codegen.Options{})
+		require.NoError(t, err)
+		for _, text := range files {
+			sum += bytes.Count(text, []byte("\n"))
+		}
+		return sum
+	}
+	a, b, c := lines(10), lines(15), lines(20)
+	assert.InDelta(t, b-a, c-b, 5)
+	assert.Less(t, c-b, 5*1400, "lines for five workflows")
 }
