@@ -84,7 +84,7 @@ esac
 
 func TestSoakFails(t *testing.T) {
 	bin := t.TempDir()
-	for _, name := range []string{"go", "git", "npm", "python3", "curl", "gcc", "openssl", "pgrep", "nginx", "chromium"} {
+	for _, name := range []string{"go", "git", "npm", "python3", "curl", "gcc", "openssl", "pgrep", "nginx", "dlv", "chromium"} {
 		require.NoError(t, os.WriteFile(filepath.Join(bin, name), []byte(fakeGo), 0o700))
 	}
 	soak := func(other string, args ...string) (string, error) {

@@ -152,7 +152,7 @@ func newSession(t *testing.T, bin string) *session {
 	s := &session{t: t, port: port, tmp: t.TempDir(), dir: t.TempDir(), shell: exec.Command("bash", "--norc", "--noprofile", "-o", "pipefail")}
 	s.shell.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -ldflags=-w", // debug information takes half of the linker's time
 		"GOBIN="+bin, "PATH="+bin+":"+os.Getenv("PATH"),
-		"SFC_LISTEN=127.0.0.1:"+port, "SFC_ENDPOINT=http://127.0.0.1:"+port, "NO_COLOR=1", "TMPDIR="+t.TempDir())
+		"SFC_LISTEN=127.0.0.1:"+port, "SFC_ENDPOINT=http://127.0.0.1:"+port, "NO_COLOR=1", "SFC_PROGRESS=off", "TMPDIR="+t.TempDir())
 	s.shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	s.in, err = s.shell.StdinPipe()
 	require.NoError(t, err)

@@ -136,6 +136,10 @@ need_test_tools() {
   need openssl openssl
   PATH=$PATH:/usr/sbin # where Debian installs nginx
   need nginx nginx-light
+  local delve=v1.28.0 bin
+  bin=${XDG_CACHE_HOME:-$HOME/.cache}/sfc/tools/dlv-$delve
+  PATH=$bin:$PATH
+  installed dlv || GOBIN=$bin go install -ldflags=-w "github.com/go-delve/delve/cmd/dlv@$delve"
 }
 
 need_engines() {

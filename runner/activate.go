@@ -242,7 +242,7 @@ func (a *activation) resume() error {
 		if err != nil {
 			return err
 		}
-		t.throw(p)
+		t.throw(t.reached(p))
 	}
 	return nil
 }

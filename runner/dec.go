@@ -23,6 +23,7 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"strings"
 	"time"
 	"unicode/utf8"
 )
@@ -458,8 +459,11 @@ func (d *Dec) Panic() *Panic {
 	if d.Nil() {
 		return nil
 	}
-	d.ArrayOf(4)
+	traced := d.ArrayOfEither(5, 4)
 	p := &Panic{Val: d.Any(), At: d.String(), Entity: d.String(), Method: d.String()}
+	if traced {
+		p.traceback = &traceback{inner: strings.Split(d.String(), "\n")}
+	}
 	if p.Val == nil {
 		d.fail("a panic without a value")
 	}

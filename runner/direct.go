@@ -32,6 +32,7 @@ type Call struct {
 	Track *track.Track
 
 	within *Thread       // the process that makes the request, if arguments and results belong to its memory; they are not copied then
+	nested bool          // a frame of a process makes the request, and may recover its panic
 	do     func(*Thread) // what a process does in place of a call; nil: run Frame
 }
 

@@ -79,8 +79,8 @@
 //
 // The encoding is deterministic CBOR (RFC 8949, section 4.2.1). A struct in a state or in an interface value is a map
 // keyed by field name; elsewhere it is an array of its fields. Map keys are in the bytewise order of their encodings.
-// Generated code writes with [Enc], [EncList], [EncMap] and [EncPtr], and reads with [Dec] and the matching
-// functions.
+// Generated code describes most types by a [Codec], and frames by a [FrameType]. For states and maps, it calls [Enc] and
+// [Dec] itself, as the code of earlier releases does for everything.
 //
 // In a graph, memory that is reached by several paths is written once (tags 28 and 29), and slices of the same array
 // still share it after decoding. Memory that is reached once is encoded as it would be outside a graph.

@@ -100,9 +100,13 @@ func (t *Thread) caught(r any) {
 		}
 		t.halt(r, at)
 	case rethrown:
+		if r.p.traceback == nil { // it comes from the runner, or from a method that the library has called
+			r.p = new(*r.p)
+			r.p.traceback = t.raised()
+		}
 		t.throw(t.located(r.p))
 	default:
-		t.throw(t.located(&Panic{Val: t.prog.errorInSourceNames(r), At: t.place(true)}))
+		t.throw(t.located(&Panic{Val: t.prog.errorInSourceNames(r), At: t.place(true), traceback: t.raised()}))
 	}
 }
 

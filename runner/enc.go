@@ -9,6 +9,7 @@ import (
 	"math"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 	"unicode/utf8"
@@ -355,11 +356,15 @@ func (e *Enc) Panic(p *Panic) {
 		e.Nil()
 		return
 	}
-	e.Array(4)
+	lines := p.traceback.lines()
+	e.Array(4 + min(len(lines), 1))
 	e.Any(p.Val)
 	e.String(p.At)
 	e.String(p.Entity)
 	e.String(p.Method)
+	if len(lines) > 0 {
+		e.String(strings.Join(lines, "\n"))
+	}
 }
 
 // enter counts a level of nesting, and panics with a [Stop] if there are more than maxNesting. It must be called before

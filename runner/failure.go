@@ -180,6 +180,9 @@ func panicFailure(prog *Program, c *Call, p *Panic) *Failure {
 		}
 	}
 	hostCall(fail, func() { fail.Message = told(p.Val, func() string { return panicText(p.Val, prog.inSourceNames) }) })
+	if !c.nested && p.returned == nil {
+		logPanic(c, fail, p)
+	}
 	return fail
 }
 

@@ -123,11 +123,13 @@ func (t *Thread) crossed(f Frame, fn *Func, reachMemory bool, what string) Frame
 
 // copyPanic copies a panic that leaves an entity.
 func (p *Program) copyPanic(x *Panic) (*Panic, error) {
-	b, err := p.encodePanic(x)
+	q := &Panic{Val: x.Val, At: x.At, Entity: x.Entity, Method: x.Method}
+	b, err := p.encodePanic(q)
 	if err == nil {
-		err = p.read(b, func(d *Dec) { x = d.Panic() })
+		err = p.read(b, func(d *Dec) { q = d.Panic() })
 	}
-	return x, err
+	q.traceback = x.traceback
+	return q, err
 }
 
 func (p *Program) encodePanic(x *Panic) ([]byte, error) {

@@ -24,7 +24,8 @@ type Panic struct {
 	Entity string // the entity where it began, as Type/key; "" outside entities
 	Method string // the function where it began
 
-	returned *goError // set by [Thread.GoFailed]. Such a panic ends in the step that raises it, so this is never stored
+	traceback *traceback // may be nil
+	returned  *goError   // set by [Thread.GoFailed]. Such a panic ends in the step that raises it, so this is never stored
 }
 
 // Recover replaces the builtin recover. It returns the value of the panic, or nil if p is nil, which means that
@@ -79,7 +80,7 @@ func (t *Thread) Caught(r any) *Panic {
 	if t.prog != nil {
 		r = t.prog.errorInSourceNames(r)
 	}
-	return &Panic{Val: r, At: findPlace(callerPackage(), true, userBase)}
+	return &Panic{Val: r, At: findPlace(callerPackage(), true, userBase), traceback: t.raised()}
 }
 
 // callerPackage returns the package of the innermost function on the stack that is not in the runner.
@@ -134,7 +135,7 @@ func findPlace(pkg string, raised bool, user func(file string) string) string {
 		switch {
 		case f.Function == "runtime.gopanic":
 			raised = false
-		case strings.HasSuffix(f.Function, "runner.(*Thread).loop"), strings.HasSuffix(f.Function, "runner.(*Thread).attempt"):
+		case isDriver(f.Function):
 			return "" // the frames below belong to the driver
 		case !raised && packageOf(f.Function) == pkg:
 			if file := user(f.File); file != "" {
@@ -145,6 +146,11 @@ func findPlace(pkg string, raised bool, user func(file string) string) string {
 			return ""
 		}
 	}
+}
+
+// isDriver reports whether a Go function is one that runs the frames of a thread.
+func isDriver(function string) bool {
+	return strings.HasSuffix(function, "runner.(*Thread).loop") || strings.HasSuffix(function, "runner.(*Thread).attempt")
 }
 
 // waitingPlace returns the position of the innermost call on a stack of suspended frames that is in the user's source, or "" if none is known.

@@ -145,7 +145,7 @@ func (t *Thread) calleeEnded(last bool) {
 	t.process.goroutines.afterRequest(c, out.Started)
 	out = t.dropError(c, out)
 	if last && out.panicked != nil && len(t.stack) > 0 {
-		g.thrown = out.panicked
+		g.thrown = t.reached(out.panicked)
 		return
 	}
 	t.took(out, c.within != nil)
@@ -237,7 +237,7 @@ func (t *Thread) encodeLeg(e *Enc, r *record) {
 func (t *Thread) decodeLeg(d *Dec, r *record) {
 	g := t.process.leg
 	t.decodeAhead(d)
-	g.call = &Call{Func: d.function(), Key: d.String(), Request: g.callee.request}
+	g.call = &Call{Func: d.function(), Key: d.String(), Request: g.callee.request, Debug: t.debug.w, nested: len(t.stack) > 0}
 	if d.Bool() {
 		g.call.within = t
 	}

@@ -230,7 +230,7 @@ func (t *Thread) transact(c Call) {
 	if p.goroutines != nil {
 		p.goroutines.busy++
 	}
-	c.Request, c.Debug = t.request, p.turn.Call.Debug
+	c.Request, c.Debug, c.nested = t.request, p.turn.Call.Debug, len(t.stack) > 0
 	c.Request.ID = p.turn.NewID()
 	if p.leg != nil {
 		t.beginRequest(&c)
@@ -263,7 +263,7 @@ func (t *Thread) took(out Outcome, shared bool) {
 		if x.At == "" { // it was raised before the function ran
 			x = &Panic{Val: x.Val, At: t.place(false)}
 		}
-		panic(rethrown{x})
+		panic(rethrown{t.reached(x)})
 	}
 	if out.Err != nil && out.returned == nil {
 		panic(Stop{Code: out.Err.Code, Message: out.Err.Message, at: out.Err.At})

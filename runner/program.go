@@ -35,6 +35,8 @@ type Program struct {
 	// Names maps the names of generated types to the names that Go would print, where these differ:
 	// "app.money_Amount" to "money.Amount".
 	Names map[string]string
+	// Symbols has a line for each function of the user's source: its generated name, its own name and its file, separated by tabs.
+	Symbols []string
 
 	once  sync.Once
 	ready *tables // derived from the fields above

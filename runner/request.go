@@ -127,29 +127,3 @@ func (t *Thread) logPanic(text string) {
 	log.New(t.Debug(), "", 0).Print(text)
 	panic(text)
 }
-
-// debugLog writes debug output to w, with the request id, the entity and the function in front.
-type debugLog struct {
-	w io.Writer // nil: discard
-	t *Thread
-}
-
-// Write writes p as one line or more, with a single call to w.Write. It ignores errors, which the program must not see.
-func (d *debugLog) Write(p []byte) (int, error) {
-	if d.w == nil {
-		return len(p), nil
-	}
-	where := ""
-	if n := len(d.t.stack); n > 0 {
-		top := &d.t.stack[n-1]
-		if where = top.fn.Name; top.home != nil {
-			where = top.home.name() + " " + where
-		}
-	}
-	line := fmt.Appendf(nil, "[%s] %s: %s", d.t.request.ID, where, p)
-	if line[len(line)-1] != '\n' {
-		line = append(line, '\n')
-	}
-	_, _ = d.w.Write(line)
-	return len(p), nil
-}

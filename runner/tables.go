@@ -33,6 +33,7 @@ type tables struct {
 	threads    sync.Pool                  // of *Thread
 	encoders   sync.Pool                  // of *Enc that have encoded no graph
 	large      largeStates
+	symbols    func() map[string]symbol
 }
 
 // funcFacts is what the runner derives from a Func.
@@ -52,6 +53,7 @@ func newTables(p *Program) *tables {
 	tb := &tables{byName: map[string]*Func{}, dyn: map[string]*DynType{}, named: map[string]error{}, names: map[error]string{}}
 	tb.known, tb.knownNames = knownTypes()
 	tb.typed, tb.constants = map[string]bool{}, &constants{variables: p.Variables}
+	tb.symbols = sync.OnceValue(func() map[string]symbol { return symbolsOf(p) })
 	tb.threads.New = func() any { return newThread(p) }
 	tb.encoders.New = func() any { return newEnc(p) }
 	files := map[string]bool{}

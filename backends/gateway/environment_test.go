@@ -24,7 +24,7 @@ func TestVariablesSetEveryFlag(t *testing.T) {
 	}
 	f, err := parse(testTarget(nil), nil, io.Discard)
 	require.NoError(t, err)
-	require.Equal(t, flags{listen: "[::1]:1", data: "d", tokenFile: "t", tlsCert: "c", tlsKey: "k", origins: "o", memory: 7, insecure: true, virtual: true}, f)
+	require.Equal(t, flags{listen: "[::1]:1", data: "d", tokenFile: "t", tlsCert: "c", tlsKey: "k", origins: "o", memory: 7, insecure: true, virtual: true, logFormat: "text"}, f)
 }
 
 func TestFlagBeforeVariableBeforeFile(t *testing.T) {

@@ -42,6 +42,7 @@ type Handler struct {
 	codec    *jsonvalue.Codec
 	exec     Executor
 	openAPI  []byte
+	profiles bool // see --pprof
 	types    map[string]*runner.EntityType
 	funcs    map[string]*runner.Func            // exported functions and constructors
 	methods  map[string]map[string]*runner.Func // by entity type
@@ -131,7 +132,12 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		return
 	}
+	if isProfile(r) {
+		path = profilePath
+	}
 	switch path {
+	case profilePath:
+		methods, serve, scope = []string{http.MethodGet}, h.serveProfile, scopeCluster
 	case "/query":
 		methods, serve, scope = []string{http.MethodPost}, h.query, scopeQueries
 	case "/clock":

@@ -4,17 +4,19 @@ package gateway
 
 import (
 	"io"
-	"log/slog"
 	"sync"
 	"time"
+
+	"github.com/stateful-entities/sfc/internal/logging"
 )
 
 // A logWriter passes lines to another writer, which may block: for example to a pipe whose reader has stalled. Requests do not
 // wait for it. If it does not take the lines in time, the logWriter drops new ones, and later logs how many.
 type logWriter struct {
-	to    io.Writer
-	wake  chan struct{} // has capacity for one value
-	ended chan struct{}
+	to     io.Writer
+	format string        // of its own lines; must be set before the first Write
+	wake   chan struct{} // has capacity for one value
+	ended  chan struct{}
 
 	mu      sync.Mutex
 	pending []byte
@@ -64,7 +66,7 @@ func (l *logWriter) run() {
 			l.to.Write(lines)
 		}
 		if lost > 0 {
-			slog.New(slog.NewTextHandler(l.to, nil)).Warn("lines of this log were lost, because nobody read it", "lines", lost)
+			logging.New(l.to, l.format).Warn("lines of this log were lost, because nobody read it", "lines", lost)
 		}
 		for _, written := range waiting {
 			close(written)

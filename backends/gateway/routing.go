@@ -54,7 +54,7 @@ func (g *routing) handOverAfter(ctx context.Context) context.Context {
 }
 
 func (g *routing) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if isPublic(r) || r.URL.Path == "/metrics" || r.URL.Path == "/cluster" {
+	if isPublic(r) || isProfile(r) || r.URL.Path == "/metrics" || r.URL.Path == "/cluster" {
 		g.local.ServeHTTP(w, r)
 		return
 	}

@@ -27,6 +27,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/internal/ballast"
 	"github.com/stateful-entities/sfc/backends/internal/standby"
+	"github.com/stateful-entities/sfc/internal/logging"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
@@ -87,6 +88,8 @@ type flags struct {
 	insecure                bool
 	page                    bool
 	virtual                 bool
+	logFormat               string
+	profiles                bool
 }
 
 func parse(t Target, args []string, stderr io.Writer) (flags, error) {
@@ -103,6 +106,8 @@ func parse(t Target, args []string, stderr io.Writer) (flags, error) {
 	option.RequestMemory.Flag(fs, &f.memory)
 	option.Insecure.Flag(fs, &f.insecure)
 	option.Page.Flag(fs, &f.page)
+	option.LogFormat.Flag(fs, &f.logFormat)
+	option.Pprof.Flag(fs, &f.profiles)
 	option.VirtualClock.Flag(fs, &f.virtual)
 	if t.Flags != nil {
 		t.Flags(fs)
@@ -184,7 +189,18 @@ func Run(ctx context.Context, t Target, args []string, stdout, stderr io.Writer)
 	if err != nil {
 		return 2
 	}
-	return exitCode(t, serve(ctx, t, f, stdout, stderr), stderr)
+	if f.logFormat != "json" {
+		return exitCode(t, serve(ctx, t, f, stdout, stderr), stderr)
+	}
+	log := logging.New(stderr, f.logFormat)
+	if logging.Default() == nil { // outside functions log there
+		slog.SetDefault(log)
+	}
+	if err := serve(ctx, t, f, stdout, stderr); err != nil {
+		log.Error(err.Error())
+		return 1
+	}
+	return 0
 }
 
 func exitCode(t Target, err error, stderr io.Writer) int {
@@ -196,6 +212,7 @@ func exitCode(t Target, err error, stderr io.Writer) int {
 }
 
 func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) error {
+	defer runtime.KeepAlive(ballast.New())
 	tokens, warnings, err := readTokens(f.tokenFile, t.Program)
 	if err != nil {
 		return err
@@ -243,7 +260,8 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	}
 	logged := newLogWriter(stderr)
 	defer logged.Close()
-	log := slog.New(slog.NewTextHandler(logged, nil))
+	logged.format = f.logFormat
+	log := logging.New(logged, f.logFormat)
 	warnOfProtocol(log)
 	for _, w := range warnings {
 		log.Warn(w)
@@ -274,6 +292,7 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	h.metrics, h.traces, h.target, h.data = m, traces, t.Name, f.data
 	h.limits, h.memory = t.Limits.OrDefault(), newMemory(f.memory<<20)
 	h.page, h.graph, h.hidden = f.page, program, hidden(program)
+	h.profiles = f.profiles
 	h.webhooks, h.webhooks.log = hooks, log
 	m.describe(program, t.Name)
 	api := guard.protect(h)
@@ -289,7 +308,6 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	if f.page {
 		text += "open " + address + "/ in a browser\n"
 	}
-	defer runtime.KeepAlive(ballast.New())
 	logged.Flush()               // what the start has logged precedes the address
 	io.WriteString(stdout, text) // at once: many readers take the first line only
 	drain := sync.OnceFunc(func() {

@@ -40,7 +40,7 @@ const (
 	scopeProgram   = "program"   // read the IR, and count the processes at each wait
 	scopeBackup    = "backup"    // copy all data
 	scopeMetrics   = "metrics"   // read the metrics
-	scopeCluster   = "cluster"   // operate the job on Flink, rebuild the mirror, and stop writes for a final backup
+	scopeCluster   = "cluster"   // operate the job on Flink, rebuild the mirror, read profiles, and stop writes for a final backup
 	scopeErase     = "erase"     // erase what remains of deleted entities
 )
 

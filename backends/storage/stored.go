@@ -141,6 +141,9 @@ func (s *stored) adopt(db *pebble.DB, b *pebble.Batch, p *runner.Program, held b
 	if err != nil || adopted == uint64(s.Number) {
 		return err
 	}
+	if some, err := hasKeys(db, []byte{prefixProcess}, []byte{prefixProcess + 1}); err != nil || !some { // decoding programs takes long
+		return cmp.Or(err, b.Set(keyAdopted, number(uint64(s.Number)), nil))
+	}
 	if err := s.decode(); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/stateful-entities/sfc/internal/logging"
 	"github.com/stateful-entities/sfc/internal/meter"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
@@ -76,7 +77,11 @@ type heldLog struct {
 const recordBytes = 512
 
 func (l heldLog) Handle(_ context.Context, r slog.Record) error {
-	if l.w.hold(recordBytes + len(r.Message)); !l.w.stopped {
+	size := recordBytes + len(r.Message)
+	for a := range r.Attrs {
+		size += logging.Size(a)
+	}
+	if l.w.hold(size); !l.w.stopped {
 		l.w.records = append(l.w.records, r.Clone())
 	}
 	return nil

@@ -155,7 +155,9 @@ const stamp = ".built"
 // same time.
 func (s *source) build(ctx context.Context, target backends.Backend, talk io.Writer) (string, error) {
 	s.traces, _ = gateway.TracesWanted() // the program has the same environment, and reports an error in it
+	done := progress.IfSlow(talk, "sfc: generating the code of "+s.program.ID)
 	bundle, err := s.lower(target)
+	done()
 	if err != nil {
 		return "", err
 	}
@@ -168,6 +170,11 @@ func (s *source) build(ctx context.Context, target backends.Backend, talk io.Wri
 		return "", err
 	}
 	defer lock.Close()
+	if s.debug {
+		if err := s.locateSources(bundle, dir); err != nil {
+			return "", err
+		}
+	}
 	if err := bundle.Write(dir); err != nil {
 		return "", err
 	}
@@ -176,7 +183,9 @@ func (s *source) build(ctx context.Context, target backends.Backend, talk io.Wri
 		exe += ".exe"
 	}
 	sum, compile := fingerprint(bundle), module.BuildFunc
-	if s.quick {
+	if s.debug {
+		sum, compile = sum+" debug", module.BuildForDebugging
+	} else if s.quick {
 		sum, compile = sum+" quick", module.BuildQuicklyFunc
 	}
 	current := built(dir, exe, sum)

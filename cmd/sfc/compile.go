@@ -14,6 +14,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/progress"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -27,6 +28,7 @@ func compileCommand() *cli.Command {
 			&cli.StringFlag{Name: "target", Usage: "`name` of the target", EnvVars: []string{"SFC_TARGET"}},
 			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "output `folder`, which must be new, empty or an earlier bundle"},
 			&cli.BoolFlag{Name: "library", Usage: "write an importable package in your module instead of a server"},
+			debugFlag(),
 			&cli.StringFlag{Name: "emit", Usage: "another `form` than a server: ir (printed), or transform (a package for your own Beam pipeline)"},
 			&cli.StringFlag{Name: "format", Usage: "`format` of the IR (yaml or json), or of diagnostics (text or json)", Value: "yaml", Action: oneOf("format", "yaml", "json", "text")},
 			&cli.StringFlag{Name: "previous", Usage: "the deployed `version`: an IR file, bundle, data folder, backup or server URL", DefaultText: "the bundle in the output folder"},
@@ -138,11 +140,16 @@ func compileBundle(c *cli.Context, arg string) error {
 	if transform {
 		to = beam.Transform{}
 	}
+	done := progress.IfSlow(c.App.ErrWriter, "sfc: generating the code of "+s.program.ID)
 	if c.Bool("library") || transform {
 		bundle, err = s.lowerLibrary(to, dir)
 		next = "%s is a package to import (`go mod tidy` gets what it links with)"
 	} else {
 		bundle, err = s.lower(to)
+	}
+	done()
+	if err == nil && c.Bool("debug") {
+		err = s.locateSources(bundle, dir)
 	}
 	if err != nil {
 		return err

@@ -28,6 +28,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/progress"
 	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -39,6 +40,7 @@ func runCommand() *cli.Command {
 			&cli.StringFlag{Name: "target", Usage: "`name` of the target", Value: defaultTarget, EnvVars: []string{"SFC_TARGET"}},
 			&cli.BoolFlag{Name: "fresh", Usage: "delete the program's data in .sfc first"},
 			&cli.BoolFlag{Name: "watch", Usage: "rebuild and restart when a source file changes"},
+			debugFlag(),
 			&cli.BoolFlag{Name: option.Hold.Name, Usage: option.Hold.Help},
 			&cli.StringFlag{Name: option.Restore.Name, Usage: option.Restore.Help},
 			&cli.StringFlag{Name: option.AcceptLoss.Name, Usage: option.AcceptLoss.Help},
@@ -136,15 +138,22 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 		}
 		options = append(options, "--advertise="+r.c.String(name))
 	}
+	done := progress.IfSlow(r.talk, "sfc: analyzing "+r.arg)
 	s, err := r.load(to, durable)
+	done()
 	if err != nil {
 		return nil, err
 	}
 	if len(s.warnings) > 0 {
 		writeFindings(s.warnings, diag.Plain, r.c.App.Writer, r.talk)
 	}
-	s.quick = r.c.Bool("watch")
+	s.quick, s.debug = r.c.Bool("watch"), r.c.Bool("debug")
 	p := &prepared{program: s.program, args: append(shared, "--listen", r.listen)}
+	if s.debug {
+		p.started = func(pid int) {
+			fmt.Fprintf(r.talk, "sfc: to debug the program, attach your editor to it, or run: dlv attach %d\n", pid)
+		}
+	}
 	data := r.dataFolder(s, to)
 	if r.c.String("data") == "" && durable && s.isIR && r.running.Load() == nil { // the folder is named after the program, and that of a package after its path
 		fmt.Fprintf(r.talk, "sfc: the data of %s is in %s; --data names another folder, such as that of its package\n", r.arg, relative(data))

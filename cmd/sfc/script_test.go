@@ -52,7 +52,7 @@ func runScripts(t *testing.T, files []string, node, python bool) {
 		t.Fatal(err)
 	}
 	// The home folder of the scripts is empty, so the Go tool needs these variables to find its caches.
-	caches := map[string]string{"GOPROXY": "off", "GOFLAGS": "-ldflags=-w", "GOTOOLCHAIN": "local", "CHECKOUT": checkout}
+	caches := map[string]string{"GOPROXY": "off", "GOFLAGS": "-ldflags=-w", "GOTOOLCHAIN": "local", "CHECKOUT": checkout, "SFC_PROGRESS": "off"}
 	for _, name := range []string{"GOCACHE", "GOMODCACHE"} {
 		out, err := exec.Command("go", "env", name).Output()
 		if err != nil {
@@ -73,7 +73,7 @@ func runScripts(t *testing.T, files []string, node, python bool) {
 			"serve": serve, "crash": crash, "shutdown": shutdown, "until": until,
 		},
 		Condition: func(name string) (bool, error) {
-			holds, known := map[string]bool{"node": node, "python": python}[name]
+			holds, known := map[string]bool{"node": node, "python": python, "delve": sample.Has(t, sample.Delve)}[name]
 			if !known {
 				return false, fmt.Errorf("unknown condition %q", name)
 			}
@@ -125,7 +125,7 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 	s := ts.Value(running).(*served)
 	*s = served{cmd: exec.Command("sfc", args...), stdout: &bytes.Buffer{}, stderr: &bytes.Buffer{}, read: make(chan struct{})}
 	s.cmd.Dir, s.cmd.Stderr = ts.MkAbs("."), s.stderr
-	for _, name := range []string{"PATH", "HOME", "GOCACHE", "GOMODCACHE", "GOPROXY", "GOFLAGS", "GOTOOLCHAIN", "TMPDIR", "SFC_MODULE", "SFC_TARGET", "MODEL_KEY"} {
+	for _, name := range []string{"PATH", "HOME", "GOCACHE", "GOMODCACHE", "GOPROXY", "GOFLAGS", "GOTOOLCHAIN", "TMPDIR", "SFC_MODULE", "SFC_TARGET", "SFC_PROGRESS", "MODEL_KEY"} {
 		if value := ts.Getenv(name); value != "" {
 			s.cmd.Env = append(s.cmd.Env, name+"="+value)
 		}

@@ -135,7 +135,11 @@ func (f *fleet) keep(ctx context.Context, i int, exe string, args []string, stdo
 				fmt.Fprintln(stdout, line)
 			}
 		}}, &lineWriter{each: func(line string) {
-			fmt.Fprintf(stderr, "%s: %s\n", name, line)
+			if rest, isJSON := strings.CutPrefix(line, `{"time":`); isJSON {
+				fmt.Fprintf(stderr, "{\"server\":%q,\"time\":%s\n", name, rest)
+			} else {
+				fmt.Fprintf(stderr, "%s: %s\n", name, line)
+			}
 			if strings.Contains(line, option.UnfitMessage) {
 				f.unfit.Store(true)
 			}

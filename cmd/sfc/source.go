@@ -38,6 +38,7 @@ type source struct {
 	dir         string // absolute path of the folder with the package or IR file
 	isIR        bool
 	quick       bool // build it quickly, because it changes again soon
+	debug       bool // build it for a debugger
 	traces      bool // the executable can send traces
 	replication bool // a program for native links replication
 

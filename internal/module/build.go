@@ -45,6 +45,13 @@ func BuildQuicklyFunc(ctx context.Context, dir, exe string, compiling func(pkg s
 	return build(ctx, dir, exe, "-dwarf=false -l", compiling)
 }
 
+// BuildForDebugging is like [BuildFunc], with debug information, and without optimizations in the bundle.
+func BuildForDebugging(ctx context.Context, dir, exe string, compiling func(pkg string)) ([]byte, error) {
+	return build(ctx, dir, exe, debugFlags, compiling)
+}
+
+const debugFlags = "-N -l"
+
 // build builds a bundle with flags for the compiler, which hold only for the packages of the bundle.
 func build(ctx context.Context, dir, exe, flags string, compiling func(pkg string)) ([]byte, error) {
 	out, err := buildOnce(ctx, dir, exe, flags, compiling)
@@ -61,10 +68,10 @@ func buildOnce(ctx context.Context, dir, exe, flags string, compiling func(pkg s
 	}
 	defer os.Remove(overlay)
 	self, _ := debug.ReadBuildInfo()
-	args := append(sharedTags(ctx, self), "-v="+strconv.FormatBool(compiling != nil), "-overlay", overlay, "-gcflags=./...="+flags, "-ldflags=-w", "-o", exe, ".")
+	args := append(sharedTags(ctx, self), "-v="+strconv.FormatBool(compiling != nil), "-overlay", overlay, "-gcflags=./...="+flags, "-ldflags=-w="+strconv.FormatBool(flags != debugFlags), "-o", exe, ".")
 	cmd := goCommand(ctx, root, "build", args...)
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" { // the compiler spends a quarter of its time on garbage collection otherwise
-		cmd.Env = append(cmd.Env, "GOGC=off", "GOMEMLIMIT=1GiB")
+		cmd.Env = append(cmd.Env, collectorFor(dir)...)
 	}
 	if compiling == nil {
 		return cmd.CombinedOutput()
@@ -73,6 +80,23 @@ func buildOnce(ctx context.Context, dir, exe, flags string, compiling func(pkg s
 	cmd.Stdout, cmd.Stderr = out, out
 	err = cmd.Run()
 	return append(out.messages, out.partial...), err
+}
+
+// collectorFor returns the settings of the garbage collector for building the bundle in dir. The compiler needs some hundred bytes for each byte of a
+// package, and would collect all the time if that came close to its limit.
+func collectorFor(dir string) []string {
+	const large = 2 << 20
+	var size int64
+	files, _ := fs.Glob(os.DirFS(dir), "*/*.go") // the pattern is valid
+	for _, name := range files {
+		if info, err := os.Stat(filepath.Join(dir, name)); err == nil {
+			size += info.Size()
+		}
+	}
+	if size > large {
+		return []string{"GOGC=200"}
+	}
+	return []string{"GOGC=off", "GOMEMLIMIT=1GiB"}
 }
 
 // withoutC is the build tag with which Pebble omits a C library for a compression that sfc does not use.

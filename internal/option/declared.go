@@ -29,9 +29,11 @@ var (
 	RequestMemory  = declare("request-memory", mebibytes, "256", "memory for all requests and responses together, in `MiB`")
 	Insecure       = declare("insecure", boolean, "false", "allow a non-loopback address without tokens or HTTPS")
 	Page           = declare("page", boolean, "true", "serve the web console at /")
+	LogFormat      = declare("log-format", word("text", "json"), "text", "`format` of the log: text or json")
+	Pprof          = declare("pprof", boolean, "false", "serve Go's profiles below /debug/pprof/, to tokens with the scope cluster")
 	VirtualClock   = declare("virtual-clock", boolean, "false", "for tests: stop the clock until a client advances it")
 
-	Program = Set{Listen.Option, Data.Option, TokenFile.Option, TLSCert.Option, TLSKey.Option, WebhookSecrets.Option, AllowOrigin.Option, RequestMemory.Option, Insecure.Option, Page.Option, VirtualClock.Option}
+	Program = Set{Listen.Option, Data.Option, TokenFile.Option, TLSCert.Option, TLSKey.Option, WebhookSecrets.Option, AllowOrigin.Option, RequestMemory.Option, Insecure.Option, Page.Option, LogFormat.Option, Pprof.Option, VirtualClock.Option}
 )
 
 var (

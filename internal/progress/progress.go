@@ -175,3 +175,23 @@ func Shorten(text string, n int) string {
 	}
 	return string(runes[:max(0, n-1)]) + "…"
 }
+
+// patience is how long a step may take without saying what it does.
+const patience = 2 * time.Second
+
+// IfSlow shows the title of a step once that has taken two seconds. The step must call done before it writes to the same writer.
+//
+// Only a file gets the title, because other writers may not be safe for concurrent use. SFC_PROGRESS=off suppresses it, for output that must not
+// depend on the speed of the machine.
+func IfSlow(to io.Writer, title string) (done func()) {
+	if _, isFile := to.(*os.File); !isFile || os.Getenv("SFC_PROGRESS") == "off" {
+		return func() {}
+	}
+	started := make(chan *Work, 1)
+	timer := time.AfterFunc(patience, func() { started <- Start(to, title, nil) })
+	return func() {
+		if shown := !timer.Stop(); shown {
+			(<-started).Stop()
+		}
+	}
+}

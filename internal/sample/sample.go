@@ -129,6 +129,7 @@ const (
 	Python  Tool = "python"  // python3 with the packages that scripts/python-tools installs
 	Browser Tool = "browser" // Chromium
 	Nginx   Tool = "nginx"
+	Delve   Tool = "delve"   // the command dlv
 	Engines Tool = "engines" // Java, the libraries that `sfc engines fetch` downloads, and Docker Compose
 )
 
@@ -137,8 +138,8 @@ func Has(t testing.TB, tool Tool) bool {
 	t.Helper()
 	named := strings.FieldsFunc(os.Getenv("SFC_WITH"), func(r rune) bool { return r == ',' || r == ' ' })
 	for _, name := range named {
-		if !slices.Contains([]Tool{Node, Python, Browser, Nginx, Engines}, Tool(name)) {
-			t.Fatalf("SFC_WITH names %q: want node, python, browser, nginx or engines", name)
+		if !slices.Contains([]Tool{Node, Python, Browser, Nginx, Delve, Engines}, Tool(name)) {
+			t.Fatalf("SFC_WITH names %q: want node, python, browser, nginx, delve or engines", name)
 		}
 	}
 	return slices.Contains(named, string(tool))

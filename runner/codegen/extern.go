@@ -208,12 +208,11 @@ func (w *body) debugCall(x *ir.Extern, args []string) string {
 	case importPath == "log" && strings.HasPrefix(id, "Print"):
 		return fmt.Sprintf("%s.New(t.Debug(), \"\", 0).%s(%s)", w.use(w.out, "log"), id, list)
 	case importPath == "log/slog" && !x.Method:
-		slog := w.use(w.out, "log/slog")
 		id = strings.TrimSuffix(id, "Context")
 		if strings.HasPrefix(id, "Log") {
 			list = "nil, " + list // the context
 		}
-		return fmt.Sprintf("%s.New(%s.NewTextHandler(t.Debug(), nil)).%s(%s)", slog, slog, id, list)
+		return fmt.Sprintf("t.Logger().%s(%s)", id, list)
 	}
 	return ""
 }

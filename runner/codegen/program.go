@@ -47,7 +47,14 @@ func (g *gen) writeProgram() {
 		}
 		f.lines("}")
 	}
-	f.lines("return p", "})")
+	symbols := g.global.pick("sourceSymbols")
+	f.lines("p.Symbols = "+symbols, "return p", "})\n", "var "+symbols+" = []string{")
+	for _, fn := range g.order {
+		if fn.f.File != "" {
+			f.linef("%q,", fn.id+"\t"+fn.f.Name+"\t"+fn.f.File)
+		}
+	}
+	f.lines("}")
 	for _, e := range g.p.Entities {
 		f.linef("\nvar %s runner.EntityType", g.descID(e.Name))
 	}

@@ -5,11 +5,11 @@ package execution
 import (
 	"encoding/json"
 	"log/slog"
-	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/called"
+	"github.com/stateful-entities/sfc/internal/logging"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
@@ -27,12 +27,13 @@ type Transactor struct {
 	result  json.RawMessage
 	answer  func(runner.Frame) error       // the method value t.encode, allocated once
 	json    func(any, int) ([]byte, error) // likewise, t.codec.Result
+	debug   logging.Sink                   // likewise, t.logEntry
 }
 
 // NewTransactor returns a transactor for the requests of a program. Debug output of entity code goes to log.
 func NewTransactor(p *runner.Program, limits runner.Limits, log *slog.Logger) *Transactor {
 	t := &Transactor{program: p, codec: jsonvalue.For(p), limits: limits.OrDefault(), log: log}
-	t.answer, t.json = t.encode, t.codec.Result
+	t.answer, t.json, t.debug = t.encode, t.codec.Result, t.logEntry
 	return t
 }
 
@@ -49,7 +50,7 @@ func (t *Transactor) Run(w runner.Store, r *Request, now time.Time) Response {
 		trace = &runner.Trace{Spans: make([]runner.Span, 0, 2)}
 	}
 	out := drive(t.program, w, t.limits, runner.Call{
-		Func: r.Func, Key: r.Key, Frame: r.Frame, Debug: (*debugLog)(t), Answer: t.answer, Trace: trace, NilReference: r.Process && r.Key == "",
+		Func: r.Func, Key: r.Key, Frame: r.Frame, Debug: t.debug, Answer: t.answer, Trace: trace, NilReference: r.Process && r.Key == "",
 		JSON:    t.json,
 		Request: runner.Request{ID: r.ID, Time: now, Deadline: r.Deadline, Caller: r.Caller},
 	})
@@ -66,7 +67,7 @@ func (t *Transactor) Program() *runner.Program { return t.program }
 func (t *Transactor) Continue(w runner.Store, r *Request, now time.Time, turn runner.Turn) runner.TurnEnd {
 	t.request = r
 	turn.Call = runner.Call{
-		Func: r.Func, Key: r.Key, Debug: (*debugLog)(t), Request: runner.Request{ID: r.ID, Time: now, Caller: r.Caller}, Track: turn.Call.Track, JSON: t.json,
+		Func: r.Func, Key: r.Key, Debug: t.debug, Request: runner.Request{ID: r.ID, Time: now, Caller: r.Caller}, Track: turn.Call.Track, JSON: t.json,
 		Answer: called.Answer(turn.Call.Track, func(f runner.Frame) (json.RawMessage, *sfc.Error) { return Result(t.codec, f, t.limits.Message) }),
 	}
 	return runner.Continue(t.program, w, t.limits, &turn)
@@ -84,12 +85,10 @@ func (t *Transactor) encode(f runner.Frame) error {
 	return nil
 }
 
-// debugLog is an io.Writer for the debug output of the running request.
-type debugLog Transactor
-
-// Write logs text as one message.
-func (d *debugLog) Write(text []byte) (int, error) {
-	r := d.request
-	d.log.Info(strings.TrimSuffix(string(text), "\n"), "entity", r.Entity(), "method", r.Func.Name, "request", r.ID)
-	return len(text), nil
+// logEntry logs the output of the running request.
+func (t *Transactor) logEntry(e *logging.Entry) {
+	if e.Entity == "" {
+		e.Entity = t.request.Entity()
+	}
+	e.Log(t.log)
 }

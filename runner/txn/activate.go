@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/logging"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -211,18 +212,23 @@ func (s *step) result(a *Answer) func(runner.Frame) error {
 }
 
 func (s *step) debug() io.Writer {
-	if s.Debug == nil {
+	if s.Debug == nil && s.Log == nil {
 		return nil
 	}
-	return debugLog(s.Debug)
+	return logging.Sink(s.output)
 }
 
-// debugLog is an io.Writer that calls a function.
-type debugLog func([]byte)
-
-func (d debugLog) Write(text []byte) (int, error) {
-	d(text)
-	return len(text), nil
+func (m *Machine) output(e *logging.Entry) {
+	if m.hold != nil {
+		m.hold(e)
+		return
+	}
+	if m.Debug != nil && e.Text != nil {
+		m.Debug(e.Text)
+	}
+	if m.Log != nil {
+		e.Log(m.Log)
+	}
 }
 
 // alone returns the lock mode that must be available for a request that touches only this address.

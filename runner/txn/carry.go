@@ -14,6 +14,7 @@ package txn
 import (
 	"slices"
 
+	"github.com/stateful-entities/sfc/internal/logging"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -65,11 +66,9 @@ func (s *step) unpack(x *message) {
 // large to carry, it discards the proxy's work and sends x to the root, which does the same work again.
 func (s *step) continueRoot(x message) error {
 	var sent []addressed
-	var printed [][]byte
+	var printed []*logging.Entry
 	m, c, ev := *s.Machine, x.carried, withOwnTrace(*x.event)
-	if s.Debug != nil {
-		m.Debug = func(text []byte) { printed = append(printed, slices.Clone(text)) }
-	}
+	m.hold = func(e *logging.Entry) { printed = append(printed, e) }
 	proxy := &step{Machine: &m, at: x.root, c: &Cell{Value: c.committed}, cell: cell{holders: []holder{c.holder}, running: []Request{*c.request}}, now: s.now, proxy: &sent}
 	if err := proxy.activate(x, ev); err != nil {
 		return err
@@ -79,8 +78,8 @@ func (s *step) continueRoot(x message) error {
 	}) {
 		return s.send(x.root, x)
 	}
-	for _, text := range printed {
-		s.Debug(text)
+	for _, e := range printed {
+		s.output(e)
 	}
 	for _, y := range sent {
 		if err := s.forward(y.to, y.message); err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stateful-entities/sfc/internal/logging"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -29,7 +30,7 @@ type trial struct {
 
 	used    []used
 	bytes   int
-	printed [][]byte
+	printed []*logging.Entry
 	result  Answer
 	out     runner.Outcome
 	unfit   bool // the request must not be gathered
@@ -56,8 +57,8 @@ func (s *step) try(x *message) (*trial, error) {
 	if fail != nil {
 		return t, nil
 	}
-	if s.Debug != nil {
-		c.Debug = debugLog(t.keepOutput)
+	if c.Debug != nil {
+		c.Debug = logging.Sink(t.keepOutput)
 	}
 	t.unfit, t.result, c.Answer = false, Answer{ID: r.ID, Trace: c.Trace}, s.result(&t.result)
 	l := s.Limits.OrDefault()
@@ -72,11 +73,11 @@ func (s *step) try(x *message) (*trial, error) {
 }
 
 // keepOutput keeps debug output for the decision.
-func (t *trial) keepOutput(text []byte) {
-	if t.bytes += len(text); t.bytes > trialBytes {
+func (t *trial) keepOutput(e *logging.Entry) {
+	if t.bytes += len(e.Text); t.bytes > trialBytes {
 		t.unfit = true
 	} else {
-		t.printed = append(t.printed, slices.Clone(text))
+		t.printed = append(t.printed, e)
 	}
 }
 
@@ -159,8 +160,8 @@ func (t *trial) decide() error {
 	if t.out.Clock {
 		x.floor = t.time
 	}
-	for _, text := range t.printed {
-		s.Debug(text)
+	for _, e := range t.printed {
+		s.output(e)
 	}
 	slices.SortFunc(t.used, func(a, b used) int { return s.order(a.at, b.at) })
 	// The answer must not precede all parts. If this step emits none for an entity, it emits one for the request.

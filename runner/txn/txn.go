@@ -17,10 +17,12 @@ package txn
 import (
 	"bytes"
 	"encoding/json"
+	"log/slog"
 	"time"
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/called"
+	"github.com/stateful-entities/sfc/internal/logging"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
@@ -35,6 +37,7 @@ type Machine struct {
 	cache      *recordCache
 	statistics *statistics
 	neighbor   func(runner.Address) *Cell // may be nil
+	hold       logging.Sink               // takes the output of a step that may be discarded; may be nil
 
 	// Tests change these.
 	maxCarried, minJournaled, maxHeld, maxTrials int
@@ -44,7 +47,7 @@ type Machine struct {
 // New returns a machine.
 func New(o Options) *Machine {
 	s := &statistics{counts: map[uint64]accesses{}, debts: map[string]int{}}
-	m := &Machine{o, map[string]*runner.Func{}, jsonvalue.For(o.Program), &recordCache{}, s, nil, maxCarried, minJournaled, maxHeld, maxTrials, s.heat}
+	m := &Machine{o, map[string]*runner.Func{}, jsonvalue.For(o.Program), &recordCache{}, s, nil, nil, maxCarried, minJournaled, maxHeld, maxTrials, s.heat}
 	for _, f := range o.Program.Funcs {
 		if f.Exported || f.Name == called.CancelFunc {
 			m.functions[f.Name] = f
@@ -63,6 +66,8 @@ type Options struct {
 	State func(state any) (json.RawMessage, *sfc.Error)
 	// Debug, if not nil, receives the debug output of entity code. Output may appear twice if a step is repeated.
 	Debug func(text []byte)
+	// Log, if not nil, receives the same output with its levels and attributes, and the stacks of panics.
+	Log *slog.Logger
 	// Deployment, if not nil, says whether steps write a feed.
 	Deployment Deployment
 }

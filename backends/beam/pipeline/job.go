@@ -87,8 +87,10 @@ type workerLog struct{}
 
 func (workerLog) Write(record []byte) (int, error) {
 	text, severity := strings.TrimSuffix(string(record), "\n"), log.SevInfo
-	if strings.HasPrefix(text, "level=WARN") || strings.HasPrefix(text, "level=ERROR") {
+	if strings.HasPrefix(text, "level=WARN") {
 		severity = log.SevWarn
+	} else if strings.HasPrefix(text, "level=ERROR") {
+		severity = log.SevError
 	}
 	// Without a source position, the runner uses one logger for all records, whose name is empty.
 	const noCaller = 1 << 20

@@ -3,8 +3,11 @@
 package pipeline
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"log/slog"
+	"os"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -24,6 +27,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/mirror"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/group"
+	"github.com/stateful-entities/sfc/internal/logging"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/internal/topics"
 	"github.com/stateful-entities/sfc/runner"
@@ -221,7 +225,9 @@ func (a *app) runOnPrism(j job) error {
 var startBeam = sync.OnceFunc(func() {
 	log.LogLevel = "error"
 	registerAll()
-	beam.Init()
+	own := logging.Default()
+	beam.Init() // it replaces the default logger, which outside functions use
+	slog.SetDefault(slog.New(quietBeam{cmp.Or(own, slog.Handler(slog.NewTextHandler(os.Stderr, nil)))}))
 })
 
 // prismService starts Prism in this process at the first call, and returns its job service. All applications of the

@@ -85,7 +85,7 @@ func NewMachine(p *runner.Program, o gateway.Options) *txn.Machine {
 		Program: p, Limits: limits,
 		Result: func(f runner.Frame) (json.RawMessage, *sfc.Error) { return gateway.Result(codec, f, limits.Message) },
 		State:  func(state any) (json.RawMessage, *sfc.Error) { return gateway.StateOf(codec, state) },
-		Debug:  func(text []byte) { o.Log.Info(strings.TrimSuffix(string(text), "\n")) },
+		Log:    o.Log,
 	})
 }
 

@@ -1,0 +1,64 @@
+// This file passes what entity code prints and logs to the writer for debug output.
+
+package runner
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"strings"
+
+	"github.com/stateful-entities/sfc/internal/funcname"
+	"github.com/stateful-entities/sfc/internal/logging"
+)
+
+// debugLog writes debug output to w, with the request id, the entity and the function.
+type debugLog struct {
+	w io.Writer // nil: discard
+	t *Thread
+}
+
+// Write writes p as one message.
+func (d *debugLog) Write(p []byte) (int, error) {
+	if d.w != nil {
+		d.write(&logging.Entry{Message: strings.TrimSuffix(string(p), "\n")}, p)
+	}
+	return len(p), nil
+}
+
+// write adds the origin to e, whose form for plain writers is text.
+func (d *debugLog) write(e *logging.Entry, text []byte) {
+	e.Request = d.t.request.ID
+	if n := len(d.t.stack); n > 0 {
+		e.Entity, e.Method = d.t.stack[n-1].home.name(), d.t.stack[n-1].fn.Name
+	}
+	e.Text = fmt.Appendf(nil, "[%s] %s: %s\n", e.Request, strings.TrimPrefix(e.Entity+" "+e.Method, " "), bytes.TrimSuffix(text, []byte("\n")))
+	e.Method = funcname.Declared(e.Method)
+	logging.Write(d.w, e)
+}
+
+// Logger replaces slog.Default. It writes to the target's log.
+func (t *Thread) Logger() *slog.Logger { return slog.New(logHandler{textHandler, &t.debug}) }
+
+var textHandler = slog.NewTextHandler(io.Discard, nil)
+
+// logHandler has the levels of slog's default handler. Generated code calls neither WithAttrs nor WithGroup.
+type logHandler struct {
+	slog.Handler
+	to *debugLog
+}
+
+func (h logHandler) Handle(ctx context.Context, r slog.Record) error {
+	e := &logging.Entry{Level: r.Level, Message: r.Message}
+	for a := range r.Attrs {
+		e.Attrs = append(e.Attrs, logging.Freeze(a))
+	}
+	var text bytes.Buffer
+	r = slog.NewRecord(r.Time, r.Level, r.Message, 0)
+	r.AddAttrs(e.Attrs...)
+	err := slog.NewTextHandler(&text, nil).Handle(ctx, r)
+	h.to.write(e, text.Bytes())
+	return err
+}
