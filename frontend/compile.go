@@ -42,6 +42,10 @@ type Options struct {
 	// Bounded reports whether the attempts of a function in one of these packages are bounded. If it is nil, none are.
 	Bounded func(path, function string) bool
 
+	// Public has the import paths of further packages whose functions clients may call, by the import path of the program. They belong to the
+	// program even if it does not import them.
+	Public map[string][]string
+
 	// Retain names what the program must have even if its code does not use it, because the process code of an earlier version does. An entry is
 	// "func NAME", "var NAME" or "type NAME" with a name in the IR, or "package PATH" for a package that the program may no longer import.
 	// Names that the source does not declare are ignored, and so are instances of generics and local types.
@@ -86,6 +90,9 @@ func Compile(o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := importPublic(config, root, o.Public[root.PkgPath]); err != nil {
+		return nil, err
+	}
 	var paths []string
 	for _, entry := range o.retained() {
 		if path, ok := strings.CutPrefix(entry, "package "); ok {
@@ -127,6 +134,7 @@ func (o Options) retained() []string {
 // must be more of them, compile adds them, and its results mean nothing.
 func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool) (_ *Result, err error) {
 	l.Outside, l.Bounded, l.Waiting, l.Inits = o.Outside, o.Bounded, map[string]bool{}, outside.Inits{}
+	l.Public = o.Public[l.Main.PkgPath]
 	defer l.Clients.Restore()
 	c := &compilation{Program: l, previous: o.Previous, callbacks: callbacks}
 	defer func() {

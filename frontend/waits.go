@@ -122,7 +122,9 @@ func (c *compilation) refuseWaiting(root *ir.Func) {
 	if root.Exported && root.Creates == "" {
 		d.WithHelp("or let clients wait for its result: with `//sfc:process` above %s, a request starts it as a process, and it is no transaction", root.Name)
 	}
-	if root.Exported && root.Self == "" {
+	if root.Exported && root.Self == "" && c.Main.Types.Scope().Lookup(root.Name) == nil { // of a public package
+		d.WithHelp("or, if only processes call %s: hide it from clients with `//sfc:internal`", root.Name)
+	} else if root.Exported && root.Self == "" {
 		d.WithHelp("or, if only processes call %s: give it a name that begins with a lower-case letter, so that clients cannot request it", root.Name)
 	}
 	if slices.ContainsFunc(way, func(e *callgraph.Edge) bool { _, byValue := e.Step.(*ir.CallFunc); return byValue }) {

@@ -478,7 +478,7 @@ func (d *differ) signature(f, g *Func) {
 		d.note(true, "is gone, or not exported any more")
 		return
 	}
-	if f.Creates != g.Creates {
+	if f.Creates != "" && f.Creates != g.Creates { // requests and responses stay the same if a function becomes a constructor
 		d.note(true, "creates %q, created %q", g.Creates, f.Creates)
 	}
 	d.process(f, g)

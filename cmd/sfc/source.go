@@ -76,7 +76,8 @@ func load(arg string, before func(*source) (earlier, error)) (*source, error) {
 		if s.config, err = module.ReadConfig(s.module.Dir); err != nil {
 			return nil, err
 		}
-		if err := cmp.Or(s.config.CheckOutside(s.module.Path, s.module.Dir), s.config.CheckWebhooks(s.module.Path, s.module.Dir), s.checkOptions()); err != nil {
+		if err := cmp.Or(s.config.CheckOutside(s.module.Path, s.module.Dir), s.config.CheckWebhooks(s.module.Path, s.module.Dir),
+			s.config.CheckPublic(s.module.Path, s.module.Dir), s.checkOptions()); err != nil {
 			return nil, err
 		}
 	}
@@ -124,6 +125,7 @@ func isFolder(arg string) bool {
 func (s *source) compile(before *ir.Program, retain ...string) error {
 	// The program uses the types of its outside packages, also if these are in other modules.
 	o := frontend.Options{Pattern: s.arg, Pure: slices.Concat(s.config.Pure, sortedNames(s.config.Outside)), Outside: sortedNames(s.config.Outside), Previous: before, Listed: s.listed, Retain: retain}
+	o.Public = s.config.Public
 	o.Bounded = func(path, function string) bool {
 		return s.config.Outside[path].Attempts > 0 || s.config.Outside[path].Functions[function].Attempts > 0
 	}

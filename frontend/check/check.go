@@ -63,6 +63,7 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 	c.checkKeys()
 	c.checkMigrations()
 	c.checkCalled()
+	c.checkPublic()
 	for _, b := range c.reached {
 		c.checkReceiver(b)
 		c.checkEntityUse(b)

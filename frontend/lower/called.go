@@ -4,6 +4,7 @@
 package lower
 
 import (
+	"cmp"
 	"go/ast"
 	"go/types"
 
@@ -17,22 +18,11 @@ const bodySuffix = "[process]"
 
 // starter adds the function that clients request in the place of obj, which is a method of e unless that is nil.
 func (c *compiler) starter(obj *types.Func, e *source.Entity) {
-	d, sig := c.Funcs[obj], obj.Signature()
-	out := &ir.Func{Name: obj.Name(), File: c.File(obj.Pos()), At: c.Line(obj.Pos()), Exported: true, Process: true, Variadic: sig.Variadic()}
-	f := newFn(c, d.Pkg, out)
+	d, f := c.Funcs[obj], c.entry(obj)
 	defer f.guard(d.Decl)
-	f.node, f.at = d.Decl.Name, out.At
-	f.start(f.newBlock())
-	twin := takesContext(sig)
-	for i := range sig.Params().Len() {
-		if v := sig.Params().At(i); i > 0 || !twin {
-			name := v.Name()
-			if name == "" {
-				name = "_"
-			}
-			f.param(nil, name, v.Type(), d.Decl.Name)
-		}
-	}
+	f.requestParams(obj)
+	out, twin := f.out, takesContext(obj.Signature())
+	out.Process = true
 	start := &ir.Start{Copy: true, At: f.at} // nothing else has the arguments
 	if e != nil {
 		out.Name, out.Entity, out.Self = e.Name+"."+out.Name, e.Name, f.unique(check.ReceiverName(e))
@@ -52,16 +42,39 @@ func (c *compiler) starter(obj *types.Func, e *source.Entity) {
 	}
 	f.do(start)
 	ret := &ir.Return{At: f.at}
-	for v := range sig.Results().Variables() {
-		r := &ir.Local{Name: "_", Type: f.typ(v.Type(), d.Decl.Name)}
-		if v.Name() != "" {
-			r.Name = v.Name()
-		}
-		out.Results, ret.Values = append(out.Results, r), append(ret.Values, f.zero(r.Type))
+	f.requestResults(obj)
+	for _, r := range out.Results {
+		ret.Values = append(ret.Values, f.zero(r.Type))
 	}
 	f.end(ret)
 	c.record(out, d.Decl.Name)
 	c.add(out)
+}
+
+// entry begins a function that clients request in the place of obj.
+func (c *compiler) entry(obj *types.Func) *fn {
+	out := &ir.Func{Name: obj.Name(), File: c.File(obj.Pos()), At: c.Line(obj.Pos()), Exported: true, Variadic: obj.Signature().Variadic()}
+	f := newFn(c, c.Funcs[obj].Pkg, out)
+	f.node, f.at = c.Funcs[obj].Decl.Name, out.At
+	f.start(f.newBlock())
+	return f
+}
+
+// requestParams declares the parameters of obj that clients send.
+func (f *fn) requestParams(obj *types.Func) {
+	sig := obj.Signature()
+	for i := range sig.Params().Len() {
+		if v := sig.Params().At(i); i > 0 || !takesContext(sig) {
+			f.param(nil, cmp.Or(v.Name(), "_"), v.Type(), f.Funcs[obj].Decl.Name)
+		}
+	}
+}
+
+// requestResults declares the results of obj.
+func (f *fn) requestResults(obj *types.Func) {
+	for v := range obj.Signature().Results().Variables() {
+		f.out.Results = append(f.out.Results, &ir.Local{Name: cmp.Or(v.Name(), "_"), Type: f.typ(v.Type(), f.Funcs[obj].Decl.Name)})
+	}
 }
 
 // callContext returns a new context that the client can cancel, and adds the function with which gateways do so.

@@ -191,6 +191,8 @@ func (c *compiler) requests() {
 			c.starter(r.Fn, r.Entity)
 		case r.Entity != nil:
 			c.exported(c.entityMethod(r.Entity, r.Fn, r.Entity.Spec))
+		case c.Funcs[r.Fn] != nil && r.Fn.Pkg() != c.Main.Types:
+			c.public(r.Fn)
 		case c.Funcs[r.Fn] != nil:
 			c.exported(c.funcName(r.Fn, nil))
 		}

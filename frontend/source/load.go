@@ -47,6 +47,7 @@ type Program struct {
 	exports    map[string]*packages.Package
 	concurrent func() (*packages.Package, error) // loads that package once
 
+	Public  []string        // import paths of packages besides Main whose functions clients may call
 	Outside []string        // import paths of packages whose functions run outside of the program
 	Clients outside.Methods // methods that do so too
 	Inits   outside.Inits   // init functions that do so too

@@ -33,7 +33,7 @@ type Omission struct {
 	Why  string // completes a sentence that begins with "it": "is generic"
 }
 
-// A request is an exported function of the program's package, or an exported method of an entity type.
+// A request is an exported function of the program's package or of a public one, or an exported method of an entity type.
 type request struct {
 	Fn     *types.Func
 	name   string
@@ -79,10 +79,13 @@ func FindSurface(l *Program) *Surface {
 	return s
 }
 
-func (s *Surface) findRequests() {
-	scope := s.Main.Types.Scope()
-	for _, name := range scope.Names() {
-		f, ok := scope.Lookup(name).(*types.Func)
+// findFunctions finds the functions that clients can request in a public package.
+func (s *Surface) findFunctions(p *types.Package) {
+	for _, name := range p.Scope().Names() {
+		f, ok := p.Scope().Lookup(name).(*types.Func)
+		if p != s.Main.Types {
+			name = p.Name() + "." + name
+		}
 		switch {
 		case !ok || !f.Exported() || !s.requestable(name, f.Signature()):
 		case s.isInternal(f):
@@ -93,7 +96,19 @@ func (s *Surface) findRequests() {
 			s.Requests = append(s.Requests, request{Fn: f, name: name})
 		}
 	}
-	s.omitConstructors()
+}
+
+func (s *Surface) findRequests() {
+	s.findFunctions(s.Main.Types)
+	for _, p := range s.Imported() {
+		switch {
+		case p == s.Main:
+		case slices.Contains(s.Public, p.PkgPath):
+			s.findFunctions(p.Types)
+		default:
+			s.omitUnlisted(p.Types)
+		}
+	}
 	for _, e := range s.SortedEntities() {
 		set := types.NewMethodSet(types.NewPointer(e.Obj.Type()))
 		for i := range set.Len() {
@@ -114,17 +129,15 @@ func (s *Surface) findRequests() {
 	}
 }
 
-// omitConstructors records the exported functions of other packages that return an entity, as constructors do.
-func (s *Surface) omitConstructors() {
-	for _, p := range s.Imported() {
-		for _, name := range p.Types.Scope().Names() {
-			f, ok := p.Types.Scope().Lookup(name).(*types.Func)
-			if !ok || p == s.Main || !f.Exported() || f.Signature().Results().Len() == 0 {
-				continue
-			}
-			if e := s.RefTo(f.Signature().Results().At(0).Type()); e != nil && !e.Internal {
-				s.omit(p.Types.Name()+"."+name, fmt.Sprintf("is not in package %s: add a function there that calls it", s.Main.Types.Name()))
-			}
+// omitUnlisted records the exported functions of a package that is not public, if they have //sfc:process, or return an entity as constructors do.
+func (s *Surface) omitUnlisted(p *types.Package) {
+	for _, name := range p.Scope().Names() {
+		f, ok := p.Scope().Lookup(name).(*types.Func)
+		if !ok || !f.Exported() || s.returnsInternal(f) {
+			continue
+		}
+		if results := f.Signature().Results(); s.IsProcess(f) || results.Len() > 0 && s.RefTo(results.At(0).Type()) != nil {
+			s.omit(p.Name()+"."+name, fmt.Sprintf("is not in package %s: list its package under public in sfc.yaml", s.Main.Types.Name()))
 		}
 	}
 }

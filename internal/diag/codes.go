@@ -49,6 +49,7 @@ var codes = []Code{
 	{"SF1004", "function without a Go body", ""},
 	{"SF1005", "unknown //sfc: directive", ""},
 	{"SF1006", "//sfc: directive in the wrong place", ""},
+	{"SF1007", "name of a public function is taken", ""},
 
 	{"SF1101", "entity type has no Key method", ""},
 	{"SF1102", "Key method of the wrong form", ""},

@@ -31,6 +31,7 @@ type Config struct {
 	Limits  Limits                       `yaml:"limits"`  // for each request
 	Targets map[string]map[string]string `yaml:"targets"` // options by target and name
 
+	Public   map[string][]string           `yaml:"public"`   // by the import path of a program: further packages whose functions clients may call
 	Webhooks map[string]map[string]Webhook `yaml:"webhooks"` // by the import path of a program, and the path of the URL
 
 	places map[string]diag.Position // of keys, by their path; see Place

@@ -46,10 +46,8 @@ func (c *Config) hooks(pkg string) (list []webhook.Hook, err error) {
 // CheckWebhooks returns an error if a webhook is not valid, or its package is not in the module. path is the module's path, and dir its folder.
 func (c *Config) CheckWebhooks(path, dir string) error {
 	for _, pkg := range slices.Sorted(maps.Keys(c.Webhooks)) {
-		rest, inside := strings.CutPrefix(pkg+"/", path+"/")
 		// Under a path that no program has, the functions would be served without signatures.
-		sources, _ := fs.Glob(os.DirFS(filepath.Join(dir, filepath.FromSlash(rest))), "*.go") // the pattern is valid
-		if !inside || module.CheckImportPath(pkg) != nil || len(sources) == 0 {
+		if !hasPackage(path, dir, pkg) {
 			return problem(c.Place("webhooks", pkg), "the module has no package %q: want the import path of a program, as `go list` prints it", pkg)
 		}
 		if _, err := c.hooks(pkg); err != nil {
@@ -57,6 +55,13 @@ func (c *Config) CheckWebhooks(path, dir string) error {
 		}
 	}
 	return nil
+}
+
+// hasPackage reports whether pkg is the import path of a package in the module with the given path and folder.
+func hasPackage(path, dir, pkg string) bool {
+	rest, inside := strings.CutPrefix(pkg+"/", path+"/")
+	sources, _ := fs.Glob(os.DirFS(filepath.Join(dir, filepath.FromSlash(rest))), "*.go") // the pattern is valid
+	return inside && module.CheckImportPath(pkg) == nil && len(sources) > 0
 }
 
 // WebhooksOf returns the webhooks of a program. It returns an error if the function of one does not fit.
