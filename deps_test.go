@@ -33,7 +33,7 @@ var rules = []rule{
 	{"frontend/lower", []string{"ir", "internal/diag", "frontend/library", "frontend/source", "frontend/check", "frontend/internal"}},
 	{"frontend/internal", []string{"ir", "internal/golink", "internal/callgraph", "frontend/internal"}},
 	{"frontend/alias", []string{"ir", "internal/callgraph", "frontend/library"}},
-	{"frontend/plain", []string{"", "internal/diag", "frontend/internal/outside"}},
+	{"frontend/plain", []string{"", "internal/cover", "internal/diag", "frontend/internal/outside"}},
 	{"runner", []string{"", "runner", "internal/stack", "internal/track", "internal/called", "internal/meter", "internal/logging", "internal/funcname"}},
 	{"runner/execution", []string{"", "runner", "internal/api", "internal/stack", "internal/track", "internal/called", "internal/dump", "internal/logging"}},
 	{"runner/codegen", []string{"", "ir"}},

@@ -35,6 +35,9 @@ func order(app *cli.App, args []string) ([]string, error) {
 	if verb == nil {
 		return nil, usage("no verb %q%s (sfc help lists the verbs)", name, near.Hint(name, verbNames(app)))
 	}
+	if name == "test" {
+		return orderTest(args[1:])
+	}
 	flags, words, err := split(verb, args[1:])
 	if err != nil {
 		return nil, err

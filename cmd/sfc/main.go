@@ -21,9 +21,13 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/gotest"
 )
 
 func main() {
+	if len(os.Args) > 3 && os.Args[1] == gotest.ToolVerb {
+		os.Exit(runTool(os.Args[2], os.Args[3:]))
+	}
 	if os.Getenv("GOGC") == "" { // the compiler keeps little of what it allocates
 		debug.SetGCPercent(300)
 	}

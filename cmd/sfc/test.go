@@ -3,9 +3,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"os/exec"
@@ -16,46 +18,93 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/frontend/plain"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/calls"
 	"github.com/stateful-entities/sfc/internal/child"
+	"github.com/stateful-entities/sfc/internal/gotest"
+	"github.com/stateful-entities/sfc/internal/module"
 )
 
 func testCommand() *cli.Command {
 	return &cli.Command{
-		Name: "test", Usage: "run a package's Go tests with transactions, and then its calls.txt", ArgsUsage: "[package]",
-		Flags: []cli.Flag{
+		Name: "test", Usage: "run the Go tests of packages with transactions, and then their calls.txt", ArgsUsage: "[packages] [flags of go test]",
+		Description: "It takes patterns such as ./..., and the flags of go test, such as -race, -count, -json and -coverprofile.",
+		Flags: []cli.Flag{ // those of go test are here only for the help
 			&cli.StringFlag{Name: "run", Usage: "run only the tests that match this `pattern`"},
 			&cli.BoolFlag{Name: "v", Usage: "show each test"},
+			&cli.BoolFlag{Name: "cover", Usage: "report the coverage of the Go tests"},
 			&cli.StringFlag{Name: "target", Usage: "`name` of the target for calls.txt", Value: "local", EnvVars: []string{"SFC_TARGET"}},
 		},
-		Action: func(c *cli.Context) error {
-			arg, err := onePackage(c)
-			if err != nil {
-				return err
-			}
-			if !isFolder(arg) {
-				return usage("test wants the folder of a package, got %q", arg)
-			}
-			s, err := loadWarned(c, arg) // an invalid program is not tested
-			if err != nil {
-				return err
-			}
-			goOK, err := goTest(c, arg, s)
-			if err != nil {
-				return err
-			}
-			if c.IsSet("run") { // only some Go tests are wanted
-				return failUnless(goOK)
-			}
-			callsOK, err := testCalls(c, s, arg)
-			if err != nil {
-				return err
-			}
-			return failUnless(goOK && callsOK)
-		},
+		Action: runTests,
 	}
+}
+
+// orderTest is like order for the words after "test". They all become arguments, because most are for go test.
+func orderTest(words []string) ([]string, error) {
+	args, err := gotest.Parse(words, "target")
+	if err != nil {
+		return nil, usage("%v", err)
+	}
+	if slices.Contains(args.Own, "--help") {
+		return []string{"test", "--help"}, nil
+	}
+	return slices.Concat([]string{"test"}, args.Own, []string{"--"}, words), nil
+}
+
+// testArgs parses the arguments, and makes this process see the files that go test will.
+func testArgs(c *cli.Context) (*gotest.Args, error) {
+	args, err := gotest.Parse(c.Args().Slice(), "target")
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Chdir(cmp.Or(args.Value("C"), ".")); err != nil {
+		return nil, err
+	}
+	defaults, _ := exec.CommandContext(c.Context, "go", "env", "GOFLAGS").Output() // go list fails too then, and says why
+	args.SetDefaults(string(defaults))
+	if args.Has("overlay") {
+		return nil, usage("test cannot use the overlay %q, because it has its own: remove -overlay", args.Value("overlay"))
+	}
+	if len(args.Packages) == 0 {
+		args.Packages = []string{"."}
+	}
+	return args, os.Setenv("GOFLAGS", args.GOFLAGS("tags", "mod", "modfile", "trimpath", "race", "msan", "asan"))
+}
+
+func runTests(c *cli.Context) error {
+	args, err := testArgs(c)
+	if err != nil {
+		return err
+	}
+	matched, err := module.Match(args.Packages)
+	if err != nil {
+		return err
+	}
+	groups := groupTests(matched)
+	for _, name := range []string{"fuzz", "cpuprofile", "memprofile", "blockprofile", "mutexprofile", "trace"} {
+		if len(matched) > 1 && args.Has(name) {
+			return usage("-%s takes one package, got %d", name, len(matched))
+		}
+	}
+	if o := args.Value("o"); len(matched) > 1 && o != "" && o != os.DevNull && !isFolder(o) && !os.IsPathSeparator(o[len(o)-1]) {
+		return usage("-o: want a folder for several packages, got %q", o)
+	}
+	r, passed := &gotest.Runner{Args: args, Stdout: c.App.Writer, Stderr: c.App.ErrWriter}, true
+	all := func(test func(*testGroup, *cli.Context, *gotest.Runner) (bool, error)) error {
+		for _, g := range groups {
+			ok, err := test(g, c, r)
+			if err != nil || !ok && args.Has("failfast") {
+				return cmp.Or(err, errReported)
+			}
+			passed = passed && ok
+		}
+		return nil
+	}
+	err = all((*testGroup).goTest)
+	if err == nil && !args.Has("run", "list", "fuzz", "c", "n") { // otherwise only some Go tests are wanted, or none
+		err = cmp.Or(os.Setenv("GOFLAGS", args.GOFLAGS("tags")), all((*testGroup).testScript))
+	}
+	return cmp.Or(err, failUnless(passed))
 }
 
 func failUnless(ok bool) error {
@@ -65,40 +114,9 @@ func failUnless(ok bool) error {
 	return errReported
 }
 
-// goTest runs `go test` with an overlay that lets the entities run as plain Go. It reports whether all tests have passed.
-func goTest(c *cli.Context, dir string, s *source) (ok bool, err error) {
-	options := map[string]plain.Outside{}
-	for path, x := range s.config.Outside {
-		of := map[string]plain.Retries{}
-		for name, r := range x.Functions {
-			of[name] = plain.Retries(r)
-		}
-		options[path] = plain.Outside{Timeout: x.Timeout, Retries: plain.Retries(x.Retries), Functions: of}
-	}
-	overlay, remove, err := plain.OverlayStacks(dir, []string{"."}, options, s.blocking, s.stacks)
-	if err != nil {
-		return false, err
-	}
-	defer remove()
-	args := []string{"test", "-vet=off", "-overlay", overlay} // vet would look for the files of the overlay on disk
-	if c.Bool("v") {
-		args = append(args, "-v")
-	}
-	if c.IsSet("run") {
-		args = append(args, "-run", c.String("run"))
-	}
-	cmd := exec.CommandContext(c.Context, "go", append(args, ".")...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, c.App.Writer, c.App.ErrWriter
-	err = cmd.Run()
-	if _, failed := err.(*exec.ExitError); failed {
-		return false, nil
-	}
-	return err == nil, err
-}
-
 // testCalls runs the requests of the package's calls.txt, if it exists, on a new instance of the program. It prints the
 // unexpected answers, and reports whether there were none.
-func testCalls(c *cli.Context, s *source, dir string) (ok bool, err error) {
+func testCalls(c *cli.Context, s *source, dir string, out io.Writer) (ok bool, err error) {
 	file := filepath.Join(dir, "calls.txt")
 	if _, err := os.Stat(file); os.IsNotExist(err) {
 		return true, nil
@@ -134,13 +152,13 @@ func testCalls(c *cli.Context, s *source, dir string) (ok bool, err error) {
 		return false, err
 	}
 	for _, f := range failures {
-		fmt.Fprintln(c.App.Writer, f)
+		fmt.Fprintln(out, f)
 	}
 	verdict := "ok  "
 	if len(failures) > 0 {
 		verdict = "FAIL"
 	}
-	fmt.Fprintf(c.App.Writer, "%s\t%s\t%d requests on %s\n", verdict, file, len(script), to.Name())
+	fmt.Fprintf(out, "%s\t%s\t%d requests on %s\n", verdict, file, len(script), to.Name())
 	return len(failures) == 0, nil
 }
 

@@ -4,6 +4,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -14,49 +15,114 @@ import (
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/internal/callgraph"
 	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner/codegen"
 )
 
 func vetCommand() *cli.Command {
 	return &cli.Command{
-		Name: "vet", Usage: "check a package or an IR file", ArgsUsage: "[package | file.yaml]",
+		Name: "vet", Usage: "check packages or an IR file", ArgsUsage: "[packages | file.yaml]",
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "v", Usage: "list the functions that clients can call, why they cannot call others, and the transactions of workflows"},
 			&cli.StringFlag{Name: "format", Usage: "output `format`: text, json or sarif", Value: "text", Action: oneOf("format", "text", "json", "sarif")},
 		},
-		Action: func(c *cli.Context) error {
-			arg, err := onePackage(c)
-			if err != nil {
-				return err
-			}
-			s, err := load(arg, nil)
-			if err != nil {
-				return err
-			}
-			if err := checkCode(s); err != nil {
-				return diag.List{diag.New("SF1511", diag.Position{}, "%v", err)}
-			}
-			format := findingFormats[c.String("format")]
-			if format != diag.Plain && !c.Bool("v") || len(s.warnings) > 0 {
-				writeFindings(s.warnings, format, c.App.Writer, c.App.ErrWriter)
-			}
-			if !c.Bool("v") {
-				return nil
-			}
-			list, calls := requests(s), callsOf(s.program)
-			workflows := calls.Workflows()
-			if format != diag.JSON {
-				return cmp.Or(writeRequests(c.App.Writer, list), writeWorkflows(c.App.Writer, workflows))
-			}
-			for i, r := range list {
-				if r.Path != "" {
-					list[i].Workflows = calls.StartedBy(s.program.Func(r.Name), workflows)
-				}
-			}
-			return writeJSON(c.App.Writer, list)
-		},
+		Action: vet,
 	}
+}
+
+func vet(c *cli.Context) error {
+	programs, err := programsOf(c.Args().Slice())
+	if err != nil {
+		return err
+	}
+	var found diag.List
+	var sources []*source
+	for _, arg := range sortedNames(programs) {
+		s, err := load(arg, nil)
+		if list, refused := errors.AsType[diag.List](programs[arg].Explain(err)); refused {
+			found.Add(list...)
+			continue
+		} else if err != nil {
+			return err
+		}
+		if err := checkCode(s); err != nil {
+			found.Add(diag.New("SF1511", diag.Position{}, "%v", err))
+		}
+		found.Add(s.warnings...)
+		sources = append(sources, s)
+	}
+	if found.Refused() {
+		return found
+	}
+	format := findingFormats[c.String("format")]
+	if format != diag.Plain && !c.Bool("v") || len(found) > 0 {
+		writeFindings(found, format, c.App.Writer, c.App.ErrWriter)
+	}
+	if !c.Bool("v") {
+		return nil
+	}
+	return writeSurfaces(c.App.Writer, sources, format)
+}
+
+// programsOf returns arguments for load. A pattern with a wildcard stands for the programs that its packages belong to; other arguments map to nil.
+func programsOf(args []string) (map[string]*module.Package, error) {
+	programs := map[string]*module.Package{}
+	if len(args) == 0 {
+		args = []string{"."}
+	}
+	for _, arg := range args {
+		if !strings.Contains(arg, "...") {
+			programs[arg] = nil
+			continue
+		}
+		matched, err := module.Match([]string{arg})
+		if err != nil {
+			return nil, err
+		}
+		for _, p := range matched {
+			for _, program := range p.Programs {
+				programs[relative(program.Dir)] = program
+			}
+		}
+	}
+	if len(programs) == 0 {
+		return nil, diag.List{diag.New("SF0004", diag.Position{}, "no package in %q belongs to a program", strings.Join(args, " ")).
+			WithHelp("mark a struct type with //sfc:entity, or name the package without a wildcard")}
+	}
+	return programs, nil
+}
+
+// writeSurfaces writes the requests and workflows of programs. If there are several, it names them.
+func writeSurfaces(to io.Writer, sources []*source, format diag.Format) error {
+	var all []request
+	for _, s := range sources {
+		list, calls := requests(s), callsOf(s.program)
+		workflows, name := calls.Workflows(), ""
+		if len(sources) > 1 {
+			name = cmp.Or(s.program.Path, s.program.ID)
+		}
+		if format != diag.JSON {
+			if name != "" {
+				fmt.Fprintf(to, "# %s\n", name)
+			}
+			if err := cmp.Or(writeRequests(to, list), writeWorkflows(to, workflows)); err != nil {
+				return err
+			}
+			continue
+		}
+		for _, r := range list {
+			r.Program = name
+			if r.Path != "" {
+				r.Workflows = calls.StartedBy(s.program.Func(r.Name), workflows)
+			}
+			all = append(all, r)
+		}
+	}
+	if format != diag.JSON {
+		return nil
+	}
+	return writeJSON(to, all)
 }
 
 // checkCode returns an error if the program cannot be expressed in Go.
@@ -102,6 +168,7 @@ func writeWorkflows(to io.Writer, list []*callgraph.Workflow) error {
 
 // A request describes how clients can request a function, or why they cannot.
 type request struct {
+	Program   string `json:"program,omitempty"` // its import path, if there are several
 	Name      string `json:"name"`
 	Path      string `json:"path,omitempty"` // for POST; empty if it cannot be requested
 	Signature string `json:"signature,omitempty"`

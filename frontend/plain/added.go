@@ -43,14 +43,18 @@ func (s *source) wraps(p *packages.Package, fn *ast.FuncDecl) wrapping {
 	case sig.TypeParams().Len() > 0 || fn.Name.Name == "init" || fn.Name.Name == "main":
 	case s.constructs(p, fn, sig):
 		return constructor
+	case s.public != nil && hasDirective(fn, "internal"): // it may wait; see enter
 	case fn.Name.IsExported() && s.isRoot(p) && !callsRecover(p, fn):
 		return function
 	}
 	return notWrapped
 }
 
-// isRoot reports whether p is one of the packages that were asked for.
+// isRoot reports whether clients may call the functions of p.
 func (s *source) isRoot(p *packages.Package) bool {
+	if s.public != nil {
+		return slices.Contains(s.public, p.PkgPath)
+	}
 	return slices.ContainsFunc(s.roots, func(q *packages.Package) bool { return q.PkgPath == p.PkgPath })
 }
 
@@ -138,7 +142,7 @@ func (s *source) added(p *packages.Package, world string, wanted map[string]bool
 		fmt.Fprintf(&a.setup, "%s.Concurrent()\n", worldName)
 	}
 	name := p.Name
-	if name == "main" {
+	if name == "main" && s.public == nil {
 		name = "app"
 	}
 	var out bytes.Buffer

@@ -20,6 +20,8 @@ import (
 	"time"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/stateful-entities/sfc/internal/cover"
 )
 
 //go:embed world/clock.go world/error.go world/fields.go world/input.go world/memory.go world/order.go world/output.go
@@ -157,6 +159,11 @@ func OverlayStacks(dir string, patterns []string, outside map[string]Outside, bl
 		return "", nil, err
 	}
 	s.options, s.decided, s.stacks = outside, blocking, stacks
+	return s.testOverlay()
+}
+
+// testOverlay writes the overlay for go test.
+func (s *source) testOverlay() (file string, remove func() error, err error) {
 	temp, err := os.MkdirTemp("", "sfc-plain-")
 	if err != nil {
 		return "", nil, err
@@ -175,8 +182,9 @@ func OverlayStacks(dir string, patterns []string, outside map[string]Outside, bl
 // An overlay is a set of files that replace or extend those on disk.
 type overlay struct {
 	*source
-	dir     string            // of the new files
-	Replace map[string]string // the file to use for each path; "" hides it
+	dir     string                  // of the new files
+	Replace map[string]string       // the file to use for each path; "" hides it
+	edits   map[string][]cover.Edit // of the rewritten files
 }
 
 // add adds a file to the overlay.
@@ -188,7 +196,7 @@ func (v *overlay) add(path string, text []byte) error {
 
 // write writes the overlay file and returns its path.
 func (v *overlay) write() (file string, err error) {
-	text, err := json.Marshal(struct{ Replace map[string]string }{v.Replace})
+	text, err := json.Marshal(cover.Overlay{Replace: v.Replace, Edits: v.edits})
 	if err != nil {
 		return "", err
 	}
@@ -199,21 +207,24 @@ func (v *overlay) write() (file string, err error) {
 // rewriteAll adds the rewritten packages to the overlay, with their added files and package world.
 func (v *overlay) rewriteAll() error {
 	v.findWaiting()
+	v.edits = map[string][]cover.Edit{}
 	worldPath := path.Join(v.module.Path, worldDir)
 	wanted := map[string]bool{}
 	for _, p := range v.all {
 		for _, f := range p.Syntax {
-			text, err := v.rewrite(p, f, worldPath, wanted)
+			text, edits, err := v.rewrite(p, f, worldPath, wanted)
 			if err != nil {
 				return err
 			}
-			if err := v.add(p.Fset.Position(f.FileStart).Filename, []byte(text)); err != nil {
+			name := p.Fset.Position(f.FileStart).Filename
+			v.edits[name] = edits
+			if err := v.add(name, []byte(text)); err != nil {
 				return err
 			}
 		}
 	}
 	for _, p := range v.all {
-		if strings.HasSuffix(p.Name, "_test") {
+		if strings.HasSuffix(p.Name, "_test") || len(p.Syntax) == 0 {
 			continue
 		}
 		text, err := v.added(p, worldPath, wanted)

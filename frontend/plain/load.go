@@ -22,6 +22,7 @@
 package plain
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"go/ast"
@@ -46,6 +47,8 @@ type source struct {
 	options  map[string]Outside          // how tests call these functions; nil for the oracle, which calls each once
 	decided  map[token.Position]bool     // see OverlayBlocking
 	stacks   map[token.Position][]string // see OverlayStacks
+	public   []string                    // see Tests; nil for other overlays
+	stateful map[string]bool             // import paths of the packages of that program that declare or import entities
 	waiting
 }
 
@@ -65,6 +68,11 @@ func load(dir string, tests bool, patterns, outside []string) (*source, error) {
 	if err != nil {
 		return nil, err
 	}
+	return newSource(ps, patterns, outside)
+}
+
+// newSource is like load for the packages ps, which the patterns have matched.
+func newSource(ps []*packages.Package, patterns, outside []string) (*source, error) {
 	s := &source{entities: map[string]*entity{}, outside: outside}
 	var problems []error
 	packages.Visit(ps, nil, func(p *packages.Package) {
@@ -104,6 +112,31 @@ func loadTyped(dir string, tests bool, patterns []string) ([]*packages.Package, 
 		}
 	}
 	return ps, err
+}
+
+// loadTested is like loadTyped for the packages tested, with their tests, and for others without. All are import paths. It first finds the
+// packages of the module that these import, so that no other module is read from source.
+func loadTested(dir string, tested, others []string) ([]*packages.Package, error) {
+	config := &packages.Config{Dir: dir, Tests: true, Mode: packages.NeedName | packages.NeedImports | packages.NeedDeps | packages.NeedModule | packages.NeedForTest}
+	unwanted := func(p *packages.Package) bool {
+		return !slices.Contains(tested, cmp.Or(p.ForTest, p.ID)) && !slices.Contains(others, p.ID)
+	}
+	ps, err := packages.Load(config, slices.Concat(tested, others)...)
+	if err != nil {
+		return nil, err
+	}
+	paths := slices.Concat(tested, others)
+	config.Mode = packages.LoadSyntax | packages.NeedModule | packages.NeedForTest
+	for p := range packages.Postorder(slices.DeleteFunc(ps, unwanted)) {
+		switch {
+		case p.ForTest != "" && strings.TrimSuffix(p.PkgPath, "_test") != p.ForTest: // no pattern names this variant
+			config.Mode |= packages.NeedDeps
+		case p.ForTest == "" && p.Module != nil && p.Module.Main && p.PkgPath != sfcPath:
+			paths = append(paths, p.PkgPath)
+		}
+	}
+	ps, err = packages.Load(config, paths...)
+	return slices.DeleteFunc(ps, unwanted), err
 }
 
 // reach sets s.all to the packages of the module that ps contains or imports, and s.hasSfc if package sfc is among the

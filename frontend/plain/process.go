@@ -143,6 +143,8 @@ func (r *rewriter) variables(x ast.Expr) (used []types.Object) {
 }
 
 // isCalled reports whether fn has the directive //sfc:process.
-func isCalled(fn *ast.FuncDecl) bool {
-	return fn.Doc != nil && slices.ContainsFunc(fn.Doc.List, func(c *ast.Comment) bool { return strings.Fields(c.Text)[0] == "//sfc:process" })
+func isCalled(fn *ast.FuncDecl) bool { return hasDirective(fn, "process") }
+
+func hasDirective(fn *ast.FuncDecl, name string) bool {
+	return fn.Doc != nil && slices.ContainsFunc(fn.Doc.List, func(c *ast.Comment) bool { return strings.Fields(c.Text)[0] == "//sfc:"+name })
 }

@@ -4,7 +4,6 @@
 package plain
 
 import (
-	"cmp"
 	"fmt"
 	"go/ast"
 	"go/printer"
@@ -16,6 +15,8 @@ import (
 	"strings"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/stateful-entities/sfc/internal/cover"
 )
 
 // Names that are added to the user's packages.
@@ -48,12 +49,12 @@ type rewriter struct {
 	problems []error
 }
 
-// rewrite returns the new text of a file. It adds to wanted the methods that need a copying wrapper.
-func (s *source) rewrite(p *packages.Package, f *ast.File, worldPath string, wanted map[string]bool) (string, error) {
+// rewrite returns the new text of a file, and the edits that lead to it. It adds to wanted the methods that need a copying wrapper.
+func (s *source) rewrite(p *packages.Package, f *ast.File, worldPath string, wanted map[string]bool) (string, []cover.Edit, error) {
 	name := p.Fset.Position(f.FileStart).Filename
 	text, err := os.ReadFile(name)
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
 	r := &rewriter{
 		source: s, pkg: p, test: strings.HasSuffix(name, "_test.go"),
@@ -62,7 +63,7 @@ func (s *source) rewrite(p *packages.Package, f *ast.File, worldPath string, wan
 	for _, d := range f.Decls {
 		r.decl(d)
 	}
-	if f.Name.Name == "main" {
+	if f.Name.Name == "main" && s.public == nil { // the oracle imports it
 		r.replace(f.Name, "app")
 	}
 	if r.world {
@@ -72,16 +73,17 @@ func (s *source) rewrite(p *packages.Package, f *ast.File, worldPath string, wan
 		r.insert(f.Name.End(), fmt.Sprintf("; import sfcimport%d %q", i, p.Path()))
 	}
 	if len(r.problems) > 0 {
-		return "", r.problems[0]
+		return "", nil, r.problems[0]
 	}
-	out := apply(string(text), r.edits)
-	if !strings.HasSuffix(out, "\n") {
-		out += "\n"
-	}
+	end := "\n"
 	for _, name := range slices.Sorted(maps.Keys(r.used)) {
-		out += fmt.Sprintf("var _ = %s.%s\n", name, r.used[name])
+		end += fmt.Sprintf("var _ = %s.%s\n", name, r.used[name])
 	}
-	return out, nil
+	var edits []cover.Edit
+	for _, e := range append(r.edits, edit{len(text), len(text), end}) {
+		edits = append(edits, cover.Edit{From: e.from, To: e.to, Text: e.text})
+	}
+	return cover.Apply(string(text), edits), edits, nil
 }
 
 // copyLines returns the lines to which a //sfc:copy applies: the line of the directive if there is code on it, else the
@@ -110,20 +112,6 @@ func copyLines(fset *token.FileSet, f *ast.File) map[int]bool {
 		}
 	}
 	return lines
-}
-
-// apply applies edits to a text.
-func apply(text string, edits []edit) string {
-	slices.SortStableFunc(edits, func(a, b edit) int { return cmp.Compare(a.from, b.from) })
-	var b strings.Builder
-	at := 0
-	for _, e := range edits {
-		b.WriteString(text[at:e.from])
-		b.WriteString(e.text)
-		at = e.to
-	}
-	b.WriteString(text[at:])
-	return b.String()
 }
 
 func (r *rewriter) offset(p token.Pos) int { return r.pkg.Fset.Position(p).Offset }
@@ -170,14 +158,15 @@ func (r *rewriter) decl(d ast.Decl) {
 		return
 	}
 	name := r.pkg.TypesInfo.Defs[fn.Name].(*types.Func).FullName()
-	if how := r.wraps(r.pkg, fn); how == notWrapped || how == function || r.some[name] {
+	entered := r.enter(name, fn)
+	if how := r.wraps(r.pkg, fn); !entered && (how == notWrapped || how == function || r.some[name]) {
 		r.request(name, fn.Type, fn.Body)
 	}
 	r.made, r.literals = nil, nil
 	if r.wraps(r.pkg, fn) == constructor {
 		r.made = r.pkg.TypesInfo.Defs[fn.Name].(*types.Func).Signature().Results().At(0).Type()
 	}
-	if r.test && strings.HasPrefix(fn.Name.Name, "Test") && fn.Recv == nil && fn.Name.Name != "TestMain" {
+	if r.test && r.beginsEmpty(fn) {
 		r.insert(fn.Body.Lbrace+1, fmt.Sprintf(" defer %s(true)();", r.inWorld("Sub")))
 	}
 	if draft, first := r.handsOut(fn); first != nil && r.wraps(r.pkg, fn) == constructor {
@@ -502,8 +491,8 @@ func (r *rewriter) testCall(c *ast.CallExpr) {
 		return
 	}
 	switch m.FullName() {
-	case "(*testing.T).Run":
-		if body, ok := c.Args[1].(*ast.FuncLit); ok {
+	case "(*testing.T).Run", "(*testing.B).Run", "(*testing.F).Fuzz":
+		if body, ok := c.Args[len(c.Args)-1].(*ast.FuncLit); ok {
 			r.insert(body.Body.Lbrace+1, fmt.Sprintf(" defer %s(false)();", r.inWorld("Sub")))
 		}
 	case "testing/synctest.Test":

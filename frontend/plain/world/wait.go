@@ -127,10 +127,15 @@ func (q *queue) turn(p process) {
 // Transact begins a request if a process that waits calls it outside of one. Functions that do not wait call it first, and defer end.
 // results has a pointer to the last result if this is an error.
 func Transact(results ...any) (end func()) {
-	if Inside() {
+	if Inside() || self() == nil {
 		return func() {}
 	}
-	if self() == nil {
+	return Requested(results...)
+}
+
+// Requested is like [Transact], but also begins a request if a test makes the call.
+func Requested(results ...any) (end func()) {
+	if Inside() {
 		return func() {}
 	}
 	c := EnterFunc()

@@ -1,0 +1,122 @@
+// This file runs the Go tests of several packages, each with the transactions of its program.
+
+package main
+
+import (
+	"cmp"
+	"errors"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/stateful-entities/sfc/frontend/plain"
+	"github.com/stateful-entities/sfc/internal/cover"
+	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/gotest"
+	"github.com/stateful-entities/sfc/internal/module"
+)
+
+// A testGroup has the packages for one run of go test.
+type testGroup struct {
+	module   string          // its folder
+	program  *module.Package // nil for plain Go
+	source   *source         // of the program, once it is compiled
+	packages []string        // import paths
+}
+
+// groupTests groups packages by their programs. A package that the user has named is a program of its own if it can be one.
+func groupTests(matched []*module.Package) (groups []*testGroup) {
+	for _, p := range matched {
+		g := &testGroup{module: p.Module.Dir}
+		if p.Stateful && len(p.Programs) > 0 {
+			g.program = p.Programs[0]
+		}
+		if p.Named && !p.Outside && g.program != p {
+			if s, err := load(relative(p.Dir), nil); err == nil {
+				g.program, g.source = p, s
+			}
+		}
+		if i := slices.IndexFunc(groups, func(x *testGroup) bool { return x.module == g.module && x.program == g.program }); i >= 0 {
+			g = groups[i]
+		} else {
+			groups = append(groups, g)
+		}
+		g.packages = append(g.packages, p.ImportPath)
+	}
+	return groups
+}
+
+// goTest runs the Go tests, and reports whether all have passed. An invalid program is not tested.
+func (g *testGroup) goTest(c *cli.Context, r *gotest.Runner) (ok bool, err error) {
+	dir := g.module
+	if here, err := os.Getwd(); err == nil {
+		if m, err := module.Find(here); err == nil && m.Dir == dir {
+			dir = here // flags may have relative paths
+		}
+	}
+	if g.program == nil {
+		return r.Run(c.Context, dir, "", g.packages)
+	}
+	overlay, remove, err := g.overlay(c)
+	if err != nil {
+		report(err, diag.Plain, c.App.Writer, c.App.ErrWriter)
+		return false, errors.Join(each(g.packages, func(path string) error { return r.Report(path, "FAIL\t"+path+" [build failed]\n", false) })...)
+	}
+	ok, err = r.Run(c.Context, dir, overlay, g.packages)
+	return ok, errors.Join(err, remove())
+}
+
+// overlay compiles the program, and writes an overlay that lets its entities run as plain Go.
+func (g *testGroup) overlay(c *cli.Context) (file string, remove func() error, err error) {
+	if g.source == nil {
+		g.source, err = load(relative(g.program.Dir), nil)
+		if err != nil {
+			return "", nil, g.program.Explain(err)
+		}
+	}
+	s, path := g.source, g.program.ImportPath
+	if len(s.warnings) > 0 {
+		writeFindings(s.warnings, diag.Plain, c.App.Writer, c.App.ErrWriter)
+	}
+	t := plain.Tests{
+		Dir: g.module, Packages: g.packages, Public: append([]string{path}, s.config.Public[path]...),
+		Outside: map[string]plain.Outside{}, Blocking: s.blocking, Stacks: s.stacks,
+	}
+	for path, x := range s.config.Outside {
+		of := map[string]plain.Retries{}
+		for name, r := range x.Functions {
+			of[name] = plain.Retries(r)
+		}
+		t.Outside[path] = plain.Outside{Timeout: x.Timeout, Retries: plain.Retries(x.Retries), Functions: of}
+	}
+	return t.Overlay()
+}
+
+// testScript plays the calls.txt of the program, if that is among the packages. It reports whether all answers are as expected.
+func (g *testGroup) testScript(c *cli.Context, r *gotest.Runner) (ok bool, err error) {
+	if g.source == nil || !slices.Contains(g.packages, g.program.ImportPath) {
+		return true, nil
+	}
+	var output strings.Builder
+	ok, err = testCalls(c, g.source, g.source.arg, &output)
+	if ok && output.Len() == 0 { // there is no script
+		return true, nil
+	}
+	return ok, cmp.Or(err, r.Report(g.program.ImportPath+"/calls.txt", output.String(), ok))
+}
+
+// runTool runs a tool for a go test that measures coverage with an overlay, and returns the exit code.
+func runTool(overlay string, args []string) int {
+	err := cover.Tool(overlay, args, func(args []string) error {
+		cmd := exec.Command(args[0], args[1:]...)
+		cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+		return cmd.Run()
+	})
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return exit.ExitCode()
+	}
+	return report(err, diag.Plain, os.Stdout, os.Stderr)
+}
