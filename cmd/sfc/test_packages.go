@@ -35,7 +35,7 @@ func groupTests(matched []*module.Package) (groups []*testGroup) {
 			g.program = p.Programs[0]
 		}
 		if p.Named && !p.Outside && g.program != p {
-			if s, err := load(relative(p.Dir), nil); err == nil {
+			if s, err := load(p.Dir, nil); err == nil {
 				g.program, g.source = p, s
 			}
 		}
@@ -61,6 +61,9 @@ func (g *testGroup) goTest(c *cli.Context, r *gotest.Runner) (ok bool, err error
 		return r.Run(c.Context, dir, "", g.packages)
 	}
 	overlay, remove, err := g.overlay(c)
+	if err != nil && g.source != nil && len(g.packages) > 1 { // the tests of some package do not compile
+		return g.goTestEach(c, r)
+	}
 	if err != nil {
 		report(err, diag.Plain, c.App.Writer, c.App.ErrWriter)
 		return false, errors.Join(each(g.packages, func(path string) error { return r.Report(path, "FAIL\t"+path+" [build failed]\n", false) })...)
@@ -69,10 +72,25 @@ func (g *testGroup) goTest(c *cli.Context, r *gotest.Runner) (ok bool, err error
 	return ok, errors.Join(err, remove())
 }
 
+// goTestEach is like goTest, with a run for each package.
+func (g *testGroup) goTestEach(c *cli.Context, r *gotest.Runner) (bool, error) {
+	passed := true
+	for _, path := range g.packages {
+		alone := *g
+		alone.packages = []string{path}
+		ok, err := alone.goTest(c, r)
+		if err != nil {
+			return false, err
+		}
+		passed = passed && ok
+	}
+	return passed, nil
+}
+
 // overlay compiles the program, and writes an overlay that lets its entities run as plain Go.
 func (g *testGroup) overlay(c *cli.Context) (file string, remove func() error, err error) {
 	if g.source == nil {
-		g.source, err = load(relative(g.program.Dir), nil)
+		g.source, err = load(g.program.Dir, nil) // an absolute path, so that positions keep its symbolic links, as the overlay does
 		if err != nil {
 			return "", nil, g.program.Explain(err)
 		}
@@ -80,6 +98,7 @@ func (g *testGroup) overlay(c *cli.Context) (file string, remove func() error, e
 	s, path := g.source, g.program.ImportPath
 	if len(s.warnings) > 0 {
 		writeFindings(s.warnings, diag.Plain, c.App.Writer, c.App.ErrWriter)
+		s.warnings = nil
 	}
 	t := plain.Tests{
 		Dir: g.module, Packages: g.packages, Public: append([]string{path}, s.config.Public[path]...),
@@ -101,7 +120,7 @@ func (g *testGroup) testScript(c *cli.Context, r *gotest.Runner) (ok bool, err e
 		return true, nil
 	}
 	var output strings.Builder
-	ok, err = testCalls(c, g.source, g.source.arg, &output)
+	ok, err = testCalls(c, g.source, relative(g.program.Dir), &output)
 	if ok && output.Len() == 0 { // there is no script
 		return true, nil
 	}

@@ -514,7 +514,7 @@ outer:
 	s, err := load(dir, false, []string{"."}, nil)
 	require.NoError(t, err)
 	wanted := map[string]bool{}
-	out, err := s.rewrite(s.all[0], s.all[0].Syntax[0], "lines/w", wanted)
+	out, _, err := s.rewrite(s.all[0], s.all[0].Syntax[0], "lines/w", wanted)
 	require.NoError(t, err)
 	before, after := strings.Split(text, "\n"), strings.Split(out, "\n")
 	for _, unchanged := range []string{

@@ -75,7 +75,10 @@ func (s *source) rewrite(p *packages.Package, f *ast.File, worldPath string, wan
 	if len(r.problems) > 0 {
 		return "", nil, r.problems[0]
 	}
-	end := "\n"
+	end := ""
+	if !strings.HasSuffix(string(text), "\n") {
+		end = "\n"
+	}
 	for _, name := range slices.Sorted(maps.Keys(r.used)) {
 		end += fmt.Sprintf("var _ = %s.%s\n", name, r.used[name])
 	}

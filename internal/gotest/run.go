@@ -31,7 +31,7 @@ func (r *Runner) Run(ctx context.Context, dir, overlay string, packages []string
 	if err != nil {
 		return false, err
 	}
-	defer os.RemoveAll(temp)
+	defer func() { err = errors.Join(err, os.RemoveAll(temp)) }()
 	profile := filepath.Join(temp, "profile")
 	flags, err := r.flagsFor(overlay, profile)
 	if err != nil {
