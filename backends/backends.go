@@ -48,6 +48,9 @@ type Options struct {
 	// Library is the import path of a package to generate instead of a program, or empty. The package is at the root
 	// of the bundle and belongs to the module that imports it, so GoMod, GoSum and Module are not used.
 	Library string
+
+	// Sources, if not empty, is the folder of the user's module, and prepares the code for debuggers.
+	Sources string
 }
 
 // MessageLimits returns the limits for a target that sends a message for each call to another entity. Steps, Depth,

@@ -51,7 +51,7 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	generated, err := codegen.Generate(p, codegen.Options{Tool: o.Tool})
+	generated, err := codegen.Generate(p, codegen.Options{Tool: o.Tool, Sources: o.Sources})
 	if err != nil {
 		return nil, err
 	}

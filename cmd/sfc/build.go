@@ -82,6 +82,9 @@ func (s *source) options(target backends.Backend) backends.Options {
 		Tool: "sfc " + module.Version(), Limits: runner.Limits(s.config.Limits), Target: s.config.Targets[target.Name()],
 		Outside: map[string]gateway.Outside{}, Traces: s.traces, Webhooks: s.webhooks,
 	}
+	if s.debug {
+		o.Sources = filepath.ToSlash(filepath.Dir(s.work()))
+	}
 	if name := option.Replicate.Name; target.Name() == nativeTarget && !s.replication {
 		o.Target = option.Unreplicated(o.Target) // a test must not write to the log that sfc.yaml names
 	} else if target.Name() == nativeTarget && o.Target[name] == "" {
@@ -170,11 +173,6 @@ func (s *source) build(ctx context.Context, target backends.Backend, talk io.Wri
 		return "", err
 	}
 	defer lock.Close()
-	if s.debug {
-		if err := s.locateSources(bundle, dir); err != nil {
-			return "", err
-		}
-	}
 	if err := bundle.Write(dir); err != nil {
 		return "", err
 	}

@@ -133,6 +133,7 @@ func compileBundle(c *cli.Context, arg string) error {
 		return err
 	}
 	s.setOptions(to, options)
+	s.debug = c.Bool("debug")
 	s.traces, s.replication = true, !c.Bool("library") || option.Replicates(s.config.Targets[nativeTarget])
 	dir, next := c.String("output"), "`go build` in %s makes the program, sfc.bundle"
 	var bundle *backends.Bundle
@@ -148,9 +149,6 @@ func compileBundle(c *cli.Context, arg string) error {
 		bundle, err = s.lower(to)
 	}
 	done()
-	if err == nil && c.Bool("debug") {
-		err = s.locateSources(bundle, dir)
-	}
 	if err != nil {
 		return err
 	}

@@ -124,6 +124,10 @@ func flagNames(verb *cli.Command) []string {
 	return names
 }
 
+func debugFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "debug", Usage: "prepare the program for Delve, with the absolute paths of its source files"}
+}
+
 // formatFlag returns the flag --format for commands that can print text or JSON.
 func formatFlag() *cli.StringFlag {
 	return &cli.StringFlag{Name: "format", Usage: "output `format`: text or json", Value: "text", Action: oneOf("format", "text", "json")}

@@ -28,7 +28,6 @@ import (
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/option"
-	"github.com/stateful-entities/sfc/internal/progress"
 	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -138,9 +137,7 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 		}
 		options = append(options, "--advertise="+r.c.String(name))
 	}
-	done := progress.IfSlow(r.talk, "sfc: analyzing "+r.arg)
 	s, err := r.load(to, durable)
-	done()
 	if err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/progress"
 	"github.com/stateful-entities/sfc/internal/typenames"
 	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/internal/webhook"
@@ -92,6 +93,7 @@ func load(arg string, before func(*source) (earlier, error)) (*source, error) {
 			return nil, err
 		}
 	}
+	defer progress.IfSlow(os.Stderr, "sfc: analyzing "+relative(arg))()
 	if s.isIR {
 		err = s.verify()
 	} else {

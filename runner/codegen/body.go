@@ -19,6 +19,8 @@ type body struct {
 	out  *file
 	line int // line in the user's source that was written last; 0: none
 
+	begun map[int]int // line → the number of labels before its first code; see at
+
 	local *names            // identifiers in the function
 	names map[string]string // variable → identifier
 	read  map[string]bool   // variables that the function reads
@@ -89,7 +91,7 @@ func (g *gen) function(fn *fun) {
 
 func (g *gen) newBody(fn *fun, out *file) *body {
 	w := &body{
-		gen: g, fn: fn, out: &file{name: out.name, imports: out.imports},
+		gen: g, fn: fn, out: &file{name: out.name, imports: out.imports, exact: out.exact}, begun: map[int]int{},
 		local: newNames(g.global), names: map[string]string{}, read: map[string]bool{}, uses: map[string]int{}, extensions: map[ir.Step]*ir.Append{}, kept: map[string]bool{},
 		place: map[string]int{}, labels: map[string]string{}, marks: newNames(nil), jumps: map[string]bool{},
 	}
@@ -247,7 +249,16 @@ func (w *body) at(line int) place {
 	if line == 0 || w.fn.f.File == "" {
 		return place{}
 	}
-	return place{w.fn.f.File, line}
+	if _, ok := w.begun[line]; !ok {
+		w.begun[line] = w.out.labels
+	}
+	// Delve sets a breakpoint at the lowest address of a line. In Step, that may be the code after a call, which a panic never reaches.
+	// So only the first block of a line has the path by which editors know the file.
+	isRest := w.form != plain && w.begun[line] != w.out.labels
+	if w.opts.Sources == "" || isRest {
+		return place{w.fn.f.File, line}
+	}
+	return place{w.opts.Sources + "/" + w.fn.f.File, line}
 }
 
 // localType returns the Go type with which the variable l is declared. For a cell, this is a pointer type.
@@ -317,6 +328,7 @@ func (g *gen) writePlain(w *body) {
 	w.findBegin()
 	out := g.fileOf(w.fn.f)
 	w.writeBlocks()
+	end := w.prologue(out)
 	out.lines(w.head())
 	w.declare(out)
 	if w.steps == prepaid {
@@ -325,6 +337,7 @@ func (g *gen) writePlain(w *body) {
 	if w.selfUsed && w.fn.closure {
 		out.linef("%s, _ := t.Self().(*%s)", w.names[w.fn.f.Self], w.types[w.fn.f.Entity])
 	}
+	end()
 	w.payVariables(out)
 	if w.begin == 0 {
 		w.payCall(out)
@@ -338,6 +351,17 @@ func (g *gen) writePlain(w *body) {
 	if w.fn.framed {
 		g.writeWrapper(w, out)
 	}
+}
+
+// prologue gives the declarations that are written until end is called a position before the function's statements, if the code is for debuggers.
+// Delve hides the variables of later lines.
+func (w *body) prologue(out *file) (end func()) {
+	if out.exact && w.form == plain {
+		out.glue = w.at(w.fn.f.At)
+	} else if out.exact && w.fn.f.File != "" {
+		out.glue = place{w.fn.f.File, 1}
+	}
+	return func() { out.glue = place{} }
 }
 
 // payCall writes the charge for a call of the function: a step, if it calls others, and its depth, if it is recursive.

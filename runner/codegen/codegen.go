@@ -42,6 +42,8 @@ import (
 // Options are the options of [Generate].
 type Options struct {
 	Tool string // name and version of the generator, for the file headers: "sfc v1.2.3"; default "sfc"
+	// Sources, if not empty, prepares the code for debuggers. It is the absolute path, with slashes, to which the files of the IR are relative.
+	Sources string
 }
 
 const runnerPath = "github.com/stateful-entities/sfc/runner"
@@ -161,7 +163,7 @@ func (g *gen) fail(f *ir.Func, at int, form string, args ...any) {
 // file returns the generated file with the given name. It creates the file on first use.
 func (g *gen) file(name string) *file {
 	if g.files[name] == nil {
-		g.files[name] = &file{name: name, imports: map[string]string{}}
+		g.files[name] = &file{name: name, imports: map[string]string{}, exact: g.opts.Sources != ""}
 	}
 	return g.files[name]
 }

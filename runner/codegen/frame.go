@@ -130,6 +130,7 @@ func (g *gen) writeMaker(w *body, out *file) {
 
 func (g *gen) writeStep(w *body, out *file) {
 	fn := w.fn
+	end := w.prologue(out)
 	w.openFrameFunc(out, "step_", "t *runner.Thread) runner.Op")
 	w.declare(out)
 	w.payVariables(out)
@@ -140,6 +141,7 @@ func (g *gen) writeStep(w *body, out *file) {
 			out.linef("if f.draft != nil {\n%s = f.draft\n}", self)
 		}
 	}
+	end()
 	if len(w.splits)+len(w.edges) > 0 {
 		out.lines("switch f.pc {")
 		for split := 1; split <= len(w.splits); split++ {

@@ -20,6 +20,11 @@ type file struct {
 	body    bytes.Buffer
 	imports map[string]string // import path → identifier
 	at      place             // position that the compiler assigns to the next line
+
+	exact  bool  // for debuggers: lines whose position does not matter to panics get that of the last statement
+	last   place // of that statement
+	glue   place // of glue code; see body.prologue
+	labels int   // number of labels so far
 }
 
 // place is a line in a user's file. The zero place means the generated file itself.
@@ -34,8 +39,8 @@ const glueLine = "//line :1"
 
 // lines writes lines of glue code, which belong to no line of the user's source.
 func (f *file) lines(lines ...string) {
-	f.move(place{})
-	f.write(place{}, lines...)
+	f.move(f.glue)
+	f.write(f.glue, lines...)
 }
 
 // linef formats and writes glue code.
@@ -43,9 +48,10 @@ func (f *file) linef(form string, args ...any) { f.lines(fmt.Sprintf(form, args.
 
 // write writes lines that all belong to the same place.
 func (f *file) write(at place, lines ...string) {
+	f.last = at
 	for _, text := range lines {
 		for _, line := range strings.Split(text, "\n") {
-			if !quiet(line) {
+			if f.exact || !quiet(line) {
 				f.move(at)
 			}
 			f.body.WriteString(line)
@@ -66,6 +72,12 @@ func quiet(line string) bool {
 // same writes lines whose position does not matter, such as labels and jumps.
 func (f *file) same(lines ...string) {
 	for _, line := range lines {
+		if strings.HasSuffix(line, ":") && !strings.HasPrefix(line, "case ") {
+			f.labels, f.last = f.labels+1, place{}
+		}
+		if f.exact {
+			f.move(f.last)
+		}
 		f.body.WriteString(line)
 		f.body.WriteByte('\n')
 		if f.at.file != "" {
