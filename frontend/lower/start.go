@@ -239,9 +239,12 @@ func (f *fn) startBody(start *ir.Start, m *fn, args []ir.Expr, direct bool) {
 // soleCall returns the function that f calls if f does nothing else, and passes on each of its parameters once, and constants. on is the
 // reference for a method of an entity type, and nil for other functions.
 func soleCall(f *ir.Func) (name string, on ir.Expr, args []ir.Expr, results int) {
+	returns := false // otherwise its jumps are a loop
 	for step := range f.Steps() {
 		switch s := step.(type) {
-		case *ir.Return, *ir.Jump:
+		case *ir.Return:
+			returns = true
+		case *ir.Jump:
 			continue
 		case *ir.Call:
 			if name != "" || s.On != nil {
@@ -267,7 +270,7 @@ func soleCall(f *ir.Func) (name string, on ir.Expr, args []ir.Expr, results int)
 			return "", nil, nil, 0
 		}
 	}
-	if len(used) != len(f.Params) {
+	if !returns || len(used) != len(f.Params) {
 		return "", nil, nil, 0
 	}
 	return name, on, args, results
