@@ -28,8 +28,8 @@ type Runtime struct {
 	// Import is the path of the runtime package. The package has a function Target with parameters of type
 	// *runner.Program, []byte (the IR as JSON) and runner.Limits. It returns the description of the program for the gateway.
 	Import string
-	// Library is Go source that a library contains in addition to Program and Target. It may use the package at
-	// Import and the identifiers program, text and limits.
+	// Library is Go source that a library contains in addition to Program, Target and Handler. It may use the package at
+	// Import and the identifiers program, text, limits and target.
 	Library       string
 	LibraryImport string // path of a further package that Library uses; may be empty
 	Options       Values // of the target
@@ -297,4 +297,7 @@ func Program() *runner.Program { return program.Program() }
 
 // Target describes the program to package gateway: gateway.Main serves it over HTTP, with the flags of sfc run.
 func Target() gateway.Target { return target() }
+
+// Handler starts the program, and returns the handler of its HTTP API, webhooks and console. The caller must close it.
+func Handler(o gateway.EmbedOptions) (*gateway.Embedded, error) { return gateway.Embed(target(), o) }
 {{.Library}}`))

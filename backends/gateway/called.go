@@ -101,20 +101,17 @@ func (h *Handler) follow(x *exchange) {
 	x.resp = x.call.Follow(x.ctx, wait, h.program, h.codec, &x.req, x.resp)
 }
 
-func locationOf(id string) string {
-	return "/v1/requests/" + strings.ReplaceAll(url.PathEscape(id), ".", "%2E") + "/result"
-}
-
 // respondRunning tells a client that the process of its request has not returned, and where it can wait.
-func respondRunning(w http.ResponseWriter, share *share, id string, async bool) {
-	w.Header().Set("Location", locationOf(id))
+func (h *Handler) respondRunning(w http.ResponseWriter, share *share, id string, async bool) {
+	location := h.prefix + "/v1/requests/" + strings.ReplaceAll(url.PathEscape(id), ".", "%2E") + "/result"
+	w.Header().Set("Location", location)
 	if !async {
 		p := problemOf(tracker.ErrRunning)
-		p.ID, p.Location = id, locationOf(id)
+		p.ID, p.Location = id, location
 		p.writeCounted(w, share)
 		return
 	}
-	text, _ := json.Marshal(map[string]string{"id": id, "location": locationOf(id)}) // any string can be encoded
+	text, _ := json.Marshal(map[string]string{"id": id, "location": location}) // any string can be encoded
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Preference-Applied", "respond-async")
 	w.WriteHeader(http.StatusAccepted)
@@ -160,7 +157,7 @@ func (h *Handler) serveCall(w http.ResponseWriter, r *http.Request, id, function
 		resp = x.call.Wait(wait, p)
 	}
 	if w.Header().Set("Cache-Control", "no-store"); resp.Err == tracker.ErrRunning {
-		respondRunning(w, shareOf(r), id, prefers.async && !cancel)
+		h.respondRunning(w, shareOf(r), id, prefers.async && !cancel)
 		return
 	}
 	h.respond(w, shareOf(r), resp)

@@ -48,7 +48,7 @@ type connection struct {
 	gone  bool
 }
 
-// connectionKey is the key of a request's *connection in its context.
+// connectionKey is the key of a request's *connection or *borrowed in its context.
 type connectionKey struct{}
 
 func newConnections(l net.Listener, m *memory) *connections {

@@ -66,7 +66,7 @@ func (h *Handler) begin(x *exchange, r *http.Request, f *runner.Func, key string
 // finish waits for the response of x, and writes it.
 func (h *Handler) finish(x *exchange, w http.ResponseWriter) {
 	if h.conclude(x) {
-		respondRunning(w, x.share, x.req.ID, x.async)
+		h.respondRunning(w, x.share, x.req.ID, x.async)
 		return
 	}
 	h.respond(w, x.share, x.resp)

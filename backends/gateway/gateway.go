@@ -10,7 +10,7 @@
 //
 // At / it serves a page for people (package page), which uses these resources.
 //
-// A generated program calls [Main] with its [Target]. The other functions are for tests and for embedding.
+// A generated program calls [Main] with its [Target]. [Embed] serves it in another program's server instead.
 package gateway
 
 import (

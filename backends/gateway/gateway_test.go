@@ -24,7 +24,7 @@ import (
 )
 
 func validate(t *testing.T, p *ir.Program, hooks ...Webhook) *openapi3.T {
-	text, err := describeAPI(p, hooks)
+	text, err := describeAPI(p, hooks, "")
 	require.NoError(t, err)
 	doc, err := openapi3.NewLoader().LoadFromData(text)
 	require.NoError(t, err)

@@ -42,6 +42,7 @@ type Handler struct {
 	codec    *jsonvalue.Codec
 	exec     Executor
 	openAPI  []byte
+	prefix   string // precedes all paths for clients; requests arrive without it
 	types    map[string]*runner.EntityType
 	funcs    map[string]*runner.Func            // exported functions and constructors
 	methods  map[string]map[string]*runner.Func // by entity type
@@ -157,7 +158,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "/metrics":
 		serve, scope = h.metrics.serve, scopeMetrics
 	default:
-		writeProblem(w, Errorf("NotFound", "no resource %q: requests are below /v1/, their description is /openapi.json", r.URL.Path), "")
+		writeProblem(w, Errorf("NotFound", "no resource %q: requests are below %s/v1/, their description is %[2]s/openapi.json", h.prefix+r.URL.Path, h.prefix), "")
 		return
 	}
 	if allow(w, r, methods...) && (isPublic(r) || permit(w, r, scope)) {

@@ -63,11 +63,14 @@ type share struct {
 type shareKey = execution.BudgetKey
 
 // shared returns a request whose context contains a share: that of its connection, or a new one if r has not arrived over a
-// connection, as in tests.
+// connection of the gateway.
 func (m *memory) shared(r *http.Request) (*http.Request, *share) {
 	s := &share{of: m}
-	if conn, ok := r.Context().Value(connectionKey{}).(*connection); ok {
+	switch conn := r.Context().Value(connectionKey{}).(type) {
+	case *connection:
 		s = conn.share
+	case *borrowed:
+		s.conn = conn
 	}
 	return r.WithContext(context.WithValue(r.Context(), shareKey{}, s)), s
 }

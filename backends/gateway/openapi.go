@@ -41,10 +41,10 @@ const (
 )
 
 // OpenAPI returns the description of a program's API as JSON.
-func OpenAPI(p *ir.Program) ([]byte, error) { return describeAPI(p, nil) }
+func OpenAPI(p *ir.Program) ([]byte, error) { return describeAPI(p, nil, "") }
 
 // describeAPI is like OpenAPI, and adds webhooks, which must fit the program.
-func describeAPI(p *ir.Program, hooks []Webhook) ([]byte, error) {
+func describeAPI(p *ir.Program, hooks []Webhook, prefix string) ([]byte, error) {
 	d := &describer{p: p, schemas: object{}, paths: object{}, components: map[string]string{}}
 	d.fixed()
 	d.processes()
@@ -74,7 +74,7 @@ func describeAPI(p *ir.Program, hooks []Webhook) ([]byte, error) {
 	if err := d.errorTypes(); err != nil {
 		return nil, err
 	}
-	return json.MarshalIndent(object{
+	document := object{
 		"openapi": "3.0.3",
 		"info": object{
 			"title": p.Name, "version": fmt.Sprint(p.Version), "x-sfc-program": p.ID, ErrorsKey: errorVars(p),
@@ -83,7 +83,11 @@ func describeAPI(p *ir.Program, hooks []Webhook) ([]byte, error) {
 		"paths":      d.paths,
 		"components": object{"schemas": d.schemas, "securitySchemes": object{"token": object{"type": "http", "scheme": "bearer"}}},
 		"security":   []object{{}, {"token": []string{}}}, // without a token file no token is required
-	}, "", "  ")
+	}
+	if prefix != "" {
+		document["servers"] = []object{{"url": prefix}}
+	}
+	return json.MarshalIndent(document, "", "  ")
 }
 
 // errorVars returns the names of the exported error variables.

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/netip"
 	"strings"
 
 	"github.com/stateful-entities/sfc/backends/gateway/page"
@@ -82,12 +83,22 @@ func isNamed(r *http.Request) bool {
 	return host != "" && host != "localhost" && net.ParseIP(strings.Trim(host, "[]")) == nil
 }
 
+// isRemote reports whether a request has arrived at an address that other machines can reach. It stands in for [checkListen] in a user's server.
+func isRemote(r *http.Request) bool {
+	at, ok := r.Context().Value(http.LocalAddrContextKey).(interface{ AddrPort() netip.AddrPort })
+	return ok && !at.AddrPort().Addr().IsLoopback()
+}
+
 // protect returns a handler that refuses requests of web pages of other origins, unless --allow-origin names them, and
 // requests that fail the guard's checks.
 func (g guard) protect(h http.Handler) http.Handler {
 	return g.origins.handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if isWebhook(r) { // the handler verifies its signature
 			h.ServeHTTP(w, r)
+			return
+		}
+		if g.local && isRemote(r) {
+			writeProblem(w, Errorf("Unauthenticated", "the program only serves its own machine: give it --token-file FILE, or --insecure to serve anybody"), "")
 			return
 		}
 		if g.local && isNamed(r) {

@@ -26,11 +26,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/stateful-entities/sfc/backends/internal/ballast"
-	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/internal/option"
-	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
-	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // A Target describes a generated program, and how to open the executor that runs its requests.
@@ -122,8 +119,9 @@ func parse(t Target, args []string, stderr io.Writer) (flags, error) {
 		return f, err
 	}
 	if fs.NArg() > 0 {
-		fmt.Fprintf(stderr, "unexpected argument %q\n", fs.Arg(0))
-		return f, errors.New("usage")
+		err := fmt.Errorf("unexpected argument %q", fs.Arg(0))
+		fmt.Fprintln(stderr, err)
+		return f, err
 	}
 	return f, nil
 }
@@ -196,44 +194,7 @@ func exitCode(t Target, err error, stderr io.Writer) int {
 }
 
 func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) error {
-	tokens, warnings, err := readTokens(f.tokenFile, t.Program)
-	if err != nil {
-		return err
-	}
-	certificate, err := readCertificate(f.tlsCert, f.tlsKey)
-	if err != nil {
-		return err
-	}
-	if err := checkListen(f, tokens); err != nil {
-		return err
-	}
-	guard, err := newGuard(f, tokens)
-	if err != nil {
-		return err
-	}
-	program, err := ir.Decode(t.IR, "program.ir.json")
-	if err != nil {
-		return fmt.Errorf("the program's IR: %w", err)
-	}
-	hooks, err := readWebhooks(t.Webhooks, program, f.webhookSecrets)
-	if err != nil {
-		return err
-	}
-	if len(t.Webhooks) > 0 && f.webhookSecrets == "" && !f.virtual {
-		warnings = append(warnings, "the webhooks refuse all deliveries: add --webhook-secrets FOLDER")
-	} else if len(t.Webhooks) == 0 && f.webhookSecrets != "" {
-		warnings = append(warnings, "--webhook-secrets has no effect: sfc.yaml declares no webhooks for this program")
-	}
-	for _, name := range program.Webhooks {
-		if hooks.pathOf(name) == "" {
-			warnings = append(warnings, fmt.Sprintf("%q receives a webhook, but has no path: compile the program in the module whose sfc.yaml declares it", name))
-		}
-	}
-	openAPI, err := describeAPI(program, t.Webhooks)
-	if err != nil {
-		return err
-	}
-	traces, err := openExporter(t)
+	s, err := newService(t, f, "")
 	if err != nil {
 		return err
 	}
@@ -244,46 +205,15 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	logged := newLogWriter(stderr)
 	defer logged.Close()
 	log := slog.New(slog.NewTextHandler(logged, nil))
-	warnOfProtocol(log)
-	for _, w := range warnings {
-		log.Warn(w)
-	}
-	m := newMetrics()
-	m.registry.MustRegister(largeStates{t.Program})
-	execution.LogLargeStates(t.Program, log)
-	defer t.Program.OnLargeState(nil)
-	var clock *Clock
-	if f.virtual {
-		clock = &Clock{}
-	}
 	scheme := "http"
-	if certificate != nil {
+	if s.certificate != nil {
 		scheme = "https"
 	}
 	address := fmt.Sprintf("%s://%s", scheme, listener.Addr())
-	exec, err := openTarget(ctx, t, Options{Data: f.data, Limits: t.Limits, Log: log, Metrics: m.registry, Clock: clock, Outside: t.Outside, URL: address, flush: logged.Close})
-	if err != nil || exec == nil {
+	s.target.Open = func(o Options) (Executor, error) { return openTarget(ctx, t, o) }
+	if err := s.open(ctx, Options{Log: log, URL: address, flush: logged.Close}); err != nil || s.handler == nil {
 		listener.Close()
 		return err
-	}
-	h := NewHandler(t.Program, openAPI, exec)
-	if h.clock = clock; clock != nil && h.processes == nil {
-		listener.Close()
-		return errors.Join(fmt.Errorf("--virtual-clock: the target %s has no processes", t.Name), exec.Close())
-	}
-	h.metrics, h.traces, h.target, h.data = m, traces, t.Name, f.data
-	h.limits, h.memory = t.Limits.OrDefault(), newMemory(f.memory<<20)
-	h.page, h.graph, h.hidden = f.page, program, hidden(program)
-	h.webhooks, h.webhooks.log = hooks, log
-	m.describe(program, t.Name)
-	api := guard.protect(h)
-	if router, ok := exec.(standby.Router); ok {
-		routing := newRouting(h, router, certificate, log)
-		defer routing.transport.CloseIdleConnections()
-		api, ctx = guard.protect(routing), routing.handOverAfter(ctx)
-	}
-	if t.Wrap != nil {
-		api = t.Wrap(api)
 	}
 	text := "listening on " + address + "\n"
 	if f.page {
@@ -292,23 +222,10 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	defer runtime.KeepAlive(ballast.New())
 	logged.Flush()               // what the start has logged precedes the address
 	io.WriteString(stdout, text) // at once: many readers take the first line only
-	drain := sync.OnceFunc(func() {
-		if d, ok := exec.(drainer); ok {
-			d.Drain(context.WithoutCancel(ctx))
-		}
+	return s.run(func(stopping context.Context) error {
+		return serveHTTP(stopping, s.handler, s.api, listener, s.certificate, log)
 	})
-	defer context.AfterFunc(ctx, drain)() // while the last requests run
-	err = serveHTTP(ctx, h, api, listener, certificate, log)
-	drain()
-	err = errors.Join(err, exec.Close())
-	if lost := traces.Close(); lost != nil {
-		log.Warn(lost.Error())
-	}
-	return err
 }
-
-// A drainer is an executor that lets its outside calls finish before it is closed. It bounds the wait itself.
-type drainer interface{ Drain(context.Context) }
 
 // openGCPercent is the percentage by which the heap may grow between two garbage collections while a target opens
 // (GOGC).
@@ -348,7 +265,6 @@ const (
 // serveHTTP serves until ctx ends, and then waits up to stopTimeout for running requests. After that it disconnects the clients
 // of the others. When it returns, no call of the executor is running.
 func serveHTTP(ctx context.Context, h *Handler, protected http.Handler, l net.Listener, certificate *tls.Config, log *slog.Logger) error {
-	h.stopping = ctx
 	var running sync.RWMutex // read-locked by each request
 	server := &http.Server{
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

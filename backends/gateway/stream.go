@@ -305,10 +305,7 @@ func (h *Handler) function(r *http.Request, name string) (*runner.Func, *sfc.Err
 
 // share returns an empty share.
 func (s *stream) share() *share {
-	if s.conn == nil {
-		return &share{of: s.handler.memory}
-	}
-	return &share{of: s.handler.memory, conn: s.conn}
+	return &share{of: s.handler.memory, conn: shareOf(s.request).conn}
 }
 
 // begin waits until the next request of the stream can run. It returns false if the connection is closed. While no request runs, the server

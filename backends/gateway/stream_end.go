@@ -27,5 +27,10 @@ func duplex(stopping context.Context, w http.ResponseWriter, r *http.Request) (e
 	}
 }
 
-// acceptStream lets the client keep its connection, because the response is no refusal.
-func acceptStream(w http.ResponseWriter) { w.Header().Del("Connection") }
+// acceptStream lets the client keep its connection, because the response is no refusal. A borrowed connection is never kept: behind
+// a user's middleware, nothing could close it later.
+func acceptStream(w http.ResponseWriter) {
+	if _, ok := w.(*borrowed); !ok {
+		w.Header().Del("Connection")
+	}
+}

@@ -64,10 +64,13 @@ func (Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error
 // open is the Go source of the function Open. Only a package that is generated as a library contains it.
 const open = `
 // Open opens the data folder dir, and creates it if it does not exist. If o.Limits is the zero value, the limits from
-// sfc.yaml apply to each request.
+// sfc.yaml apply to each request. If o.Outside is nil, processes call the outside packages that sfc.yaml lists.
 func Open(dir string, o engine.Options) (*engine.Engine, error) {
 	if o.Limits == (runner.Limits{}) {
 		o.Limits = limits
+	}
+	if o.Outside == nil {
+		o.Outside = target().Outside
 	}
 	return engine.Open(dir, program.Program(), text, o)
 }

@@ -77,15 +77,15 @@ func (v visitor) checkLayout() {
 }
 
 // impatient returns the address of a proxy for a program. It ends each wait for a result at once, and adds a process 9000 that
-// runs old code.
+// runs old code. The console is below a prefix.
 func impatient(t *testing.T, program string) string {
 	t.Helper()
 	target, err := url.Parse(program)
 	require.NoError(t, err)
 	proxy := httputil.NewSingleHostReverseProxy(target)
 	var moves atomic.Int64
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.RequestURI {
+	server := httptest.NewServer(http.StripPrefix("/my/fleet", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.RequestURI() {
 		case "/v1/processes/9000":
 			_, _ = io.WriteString(w, `{"result":{"id":9000,"method":"Old",`+
 				map[int64]string{0: `"oldVersion":1,`}[moves.Load()]+`"variables":true,"goroutines":[],"history":[]}}`)
@@ -100,9 +100,9 @@ func impatient(t *testing.T, program string) string {
 			}
 			proxy.ServeHTTP(w, r)
 		}
-	}))
+	})))
 	t.Cleanup(server.Close)
-	return server.URL
+	return server.URL + "/my/fleet/"
 }
 
 func visitWorkflows(t *testing.T) {
@@ -193,7 +193,7 @@ func (v visitor) callAndAttach() {
 	v.see(".called:has(a)", "Waiting for the result")
 	v.checkLayout()
 	v.read(fmt.Sprintf(`fetch(%q, { method: "POST", body: '["!"]', headers: { Authorization: "Bearer all" } }).then(r => r.text())`,
-		"/v1/Fleet/"+url.PathEscape(markup)+"/Approve"))
+		"v1/Fleet/"+url.PathEscape(markup)+"/Approve"))
 	v.see(".called", "Done: "+markup+"!")
 	require.Equal(v.t, address, v.openProcess())
 	v.see(".result", markup+"!")
@@ -218,6 +218,14 @@ func (v visitor) cancelProcesses() {
 	v.confirm("Cancel")
 	v.see(".result", "withdrawn: "+markup)
 	v.checkLayout()
+
+	v.submit("Start", "Review", "north", markup)
+	v.see(".called", "Started")
+	v.goTo("#/processes?request=" + v.read(`document.querySelector(".called .request").textContent`))
+	v.see(".processes .entity", "Fleet/north")
+	v.click(".processes button", "Cancel")
+	v.click(".processes button", "Really cancel")
+	v.see(".empty", "No process matches")
 }
 
 func (v visitor) repairProcesses() {

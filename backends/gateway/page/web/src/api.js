@@ -1,6 +1,8 @@
 // This file sends requests to the HTTP API, and reads and writes JSON without changing long integers.
 
-const tokenKey = 'sfc-token'
+// prefix precedes the paths of the API. One origin may have several programs, each with its own token.
+const prefix = new URL('.', location.href).pathname.slice(0, -1)
+const tokenKey = `sfc-token${prefix}`
 
 // onToken is called when the API wants a token, or another one. The page sets it.
 let onToken = () => {}
@@ -23,7 +25,7 @@ export async function send(path, body, more, signal) {
   if (body !== undefined) headers['Content-Type'] = 'application/json'
   let response, text
   try {
-    response = await fetch(path, { method: body === undefined ? 'GET' : 'POST', headers, body, signal })
+    response = await fetch(location.origin + prefix + path, { method: body === undefined ? 'GET' : 'POST', headers, body, signal })
     text = await response.text()
   } catch {
     throw new Problem({ code: 'Unreachable', detail: 'The program does not answer. Is it still running?' })

@@ -65,7 +65,7 @@ export function Graphs({ program, name }) {
       </select></label></header>
     <p class="dim">{name
       ? <>The blocks between which the function is split. It waits at each call to another entity, and continues in a round block, where the frame keeps the variables that are needed. Numbers are lines of <code>{value?.file ?? 'the source'}</code>.</>
-      : 'Entity types are operators, and calls between them are edges. Boxes are functions that clients call.'}</p>
+      : 'Entity types are operators, and calls between them are edges. Boxes are workflows, and functions that clients call.'}</p>
     <Trouble problem={problem} />
     {shown && <Drawing graph={shown} title={name ? `state machine of ${name}` : 'dataflow graph'} address={address} />}
   </>

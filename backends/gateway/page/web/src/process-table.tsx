@@ -29,7 +29,7 @@ function Row({ p, changed }: { p: Process, changed: () => void }) {
       {p.oldVersion && <div class="dim">old code of version {p.oldVersion}</div>}
     </td>
     <td><State p={p} /> <Status p={p} /></td>
-    <td class="wide"><Actions p={p} only={p.code ? ['retry', 'restart', 'drop'] : ['retry', 'drop']} done={changed} /></td>
+    <td class="wide"><Actions p={p} only={p.code ? ['retry', 'restart', 'drop'] : ['retry', 'cancel', 'drop']} done={changed} /></td>
   </tr>
 }
 
