@@ -24,6 +24,7 @@ type rule struct {
 var rules = []rule{
 	{"", nil}, // package sfc
 	{"ir", []string{"internal/textfile", "internal/near", "internal/funcname"}},
+	{"ir/graph", []string{"ir", "internal/funcname", "internal/callee"}},
 	{"internal/diag", nil},
 	{"frontend", []string{"ir", "internal/diag", "internal/near", "internal/callgraph", "internal/funcname", "frontend"}},
 	{"frontend/library", nil},                     // the steps, each of which knows those before it
@@ -36,7 +37,8 @@ var rules = []rule{
 	{"frontend/plain", []string{"", "internal/diag", "frontend/internal/outside"}},
 	{"runner", []string{"", "runner", "internal/stack", "internal/track", "internal/called", "internal/meter"}},
 	{"runner/execution", []string{"", "runner", "internal/api", "internal/stack", "internal/track", "internal/called", "internal/dump"}},
-	{"runner/codegen", []string{"", "ir"}},
+	{"runner/codegen", []string{"", "ir", "internal/callee"}},
+	{"internal/callee", []string{"ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
 	{"backends/process", []string{"", "ir", "runner", "internal/api", "internal/track", "internal/dump"}}, // what runs requests does not import the HTTP server
 	{"backends/storage", []string{"", "ir", "runner", "internal", "backends/process", "backends/gateway/where", "backends/internal/collect", "backends/internal/rollback", "backends/internal/standby", "backends/internal/tracker"}},
@@ -44,7 +46,7 @@ var rules = []rule{
 	{"backends/internal", []string{"", "ir", "runner", "internal", "backends/process", "backends/storage"}},
 	{"backends/internal/cluster", []string{"", "runner", "internal", "backends/internal", "backends/gateway", "backends/process", "backends/storage"}},
 	{"backends/beam", []string{"", "ir", "runner", "internal", "backends", "clients"}},
-	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "internal/textfile", "internal/option", "internal/upgrade", "internal/track", "internal/called", "internal/webhook", "backends/gateway", "backends/internal/standby", "backends/internal/tracker", "backends/internal/ballast"}},
+	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "internal/textfile", "internal/option", "internal/upgrade", "internal/track", "internal/called", "internal/callee", "internal/webhook", "backends/gateway", "backends/internal/standby", "backends/internal/tracker", "backends/internal/ballast"}},
 	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/topics", "internal/webhook", "backends/gateway", "backends/internal"}},
 	{"internal", []string{"", "ir", "internal"}},
 	{"internal/called", []string{"", "runner", "internal/track"}},

@@ -98,6 +98,17 @@ type Func struct {
 	Lines       []int // of its split points; only set if it waits, or the program has functions without a File, such as those for channels
 	New         func() Frame
 	Zero        func(Frame) // clears a frame for reuse; nil: frames of this function are not pooled
+
+	// Runs is set if a process of this function only stands for a call of another one. If the callee depends on the dynamic type of the
+	// first argument, the keys are the names of these types. Otherwise the only key is "".
+	Runs map[string]Callee
+}
+
+// A Callee is the function under whose name operators see a process. It does not affect how the process runs.
+type Callee struct {
+	Name     string
+	Params   []string // its names for the arguments of the process
+	Receiver string   // the one of Params that is its receiver, if any
 }
 
 // Func returns the function with the given name, or nil if the program has none with a frame.

@@ -3,6 +3,7 @@
 package runner
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"strings"
@@ -66,16 +67,19 @@ func (t *Thread) noteOperands(f Frame) {
 // noteStart notes that the frames of the process start another one. That is no split point, so only Go's stack has its line.
 func (t *Thread) noteStart(fn *Func) {
 	if fn.File != "" && t.process.hasHistory() {
-		t.process.turn.Call.Track.Note(track.Step{Kind: track.Start, Function: fn.Name, At: userBase(t.place(false))})
+		t.process.turn.Call.Track.Note(track.Step{Kind: track.Start, Function: fn.startedName(), At: userBase(t.place(false))})
 	}
 }
+
+// startedName returns the name of f in a history.
+func (f *Func) startedName() string { return cmp.Or(f.Runs[""].Name, f.Name) }
 
 // noteRequest notes the outcome of a request, and the processes that it starts. It leaves out operations on signals, and successful reads of fields.
 func (t *Thread) noteRequest(c *Call, fail *Failure, started []Start) {
 	if !t.process.hasHistory() || c.do != nil || c.Func.File == "" || fail == nil && strings.Contains(c.Func.Name, "$get") {
 		return
 	}
-	s := track.Step{Kind: track.Transaction, Function: c.Func.Name}
+	s := track.Step{Kind: track.Transaction, Function: c.Func.startedName()}
 	if c.Func.Entity != nil && keyFault(c.Key) == "" {
 		s.Entity = c.Func.Entity.Name + "/" + c.Key
 	}
@@ -85,7 +89,7 @@ func (t *Thread) noteRequest(c *Call, fail *Failure, started []Start) {
 	t.note(s)
 	for _, x := range started {
 		if x.Func.File != "" {
-			t.note(track.Step{Kind: track.Start, Function: x.Func.Name})
+			t.note(track.Step{Kind: track.Start, Function: x.Func.startedName()})
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/stateful-entities/sfc/backends/gateway/page"
+	"github.com/stateful-entities/sfc/internal/callee"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/ir/graph"
 )
@@ -36,13 +37,13 @@ func servePage(w http.ResponseWriter, r *http.Request, file *page.File) {
 }
 
 // serveGraph serves GET /graph: the dataflow graph of the program, or with ?method=User.BuyItem the state machine of a function. It
-// shows only functions that clients can request, and no names of internal entities, functions and methods.
+// shows only workflows and functions that clients can request, and no names of internal entities, functions and methods.
 func (h *Handler) serveGraph(w http.ResponseWriter, r *http.Request) {
 	name := r.URL.Query().Get("method")
 	if name == "" {
 		writeJSON(w, r, graph.Operators(h.graph, func(node string) bool {
 			f := h.graph.Func(node)
-			return h.hides(node) || f != nil && !f.Exported
+			return h.hides(node) || strings.HasPrefix(node, "sfc.") || f != nil && !f.Exported && (f.Entity != "" || f.Creates != "")
 		}))
 		return
 	}
@@ -51,7 +52,8 @@ func (h *Handler) serveGraph(w http.ResponseWriter, r *http.Request) {
 		writeProblem(w, Errorf("NotFound", "no function %q can be requested", name), "")
 		return
 	}
-	g := graph.StateMachine(f)
+	g := graph.StateMachine(callee.Body(h.graph, f))
+	g.Name = name
 	for i := range g.Nodes {
 		for j := range g.Nodes[i].Lines {
 			line := &g.Nodes[i].Lines[j]

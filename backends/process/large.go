@@ -36,7 +36,7 @@ func (l *large) note(p *Process) {
 	}
 	l.forget(p.ID)
 	l.of[p.ID] = size
-	function, variable := dump.FuncName(p.Function), dump.Largest(l.Program, p.Stack)
+	function, variable := dump.ProcessName(l.Program, p.Function, p.Arguments), dump.Largest(l.Program, p.Stack)
 	l.Log.Warn("the variables of a process approach the limit message: keep large values in entities, and bound the goroutines",
 		"process", p.ID, "function", function, "bytes", size, "limit", limit, "largest", variable)
 	if l.Metrics != nil {

@@ -74,7 +74,7 @@ func (s *Scheduler) Stored(p *Process) {
 		s.Wake()
 	}
 	if p.Failure != nil {
-		s.calls.log.Warn("a process has failed", "process", p.ID, "function", dump.FuncName(p.Function), "error", p.Failure.Error(), "at", p.Failure.At)
+		s.calls.log.Warn("a process has failed", "process", p.ID, "function", dump.ProcessName(s.calls.program, p.Function, p.Arguments), "error", p.Failure.Error(), "at", p.Failure.At)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/stateful-entities/sfc/internal/callee"
 	"github.com/stateful-entities/sfc/internal/near"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/ir/graph"
@@ -34,7 +35,8 @@ func graphCommand() *cli.Command {
 				if f == nil {
 					return usage("the program has no function %q%s", name, near.Hint(name, each(s.program.Funcs, func(f *ir.Func) string { return f.Name })))
 				}
-				g = graph.StateMachine(f)
+				g = graph.StateMachine(callee.Body(s.program, f))
+				g.Name = name
 			}
 			draw := g.Mermaid
 			if c.String("format") == "dot" {

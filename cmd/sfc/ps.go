@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -110,7 +111,8 @@ func processRow(p api.Process) []string {
 		p.Method += fmt.Sprintf(" (old code of version %d)", p.OldVersion)
 	}
 	waits := strings.TrimSpace(p.Where + " " + progress.Shorten(p.Source, longestArguments))
-	return []string{strconv.FormatUint(p.ID, 10), due, p.Method, p.Entity, progress.Shorten(string(p.Arguments), longestArguments), problem, waits}
+	entity := cmp.Or(p.Entity, cmp.Or(p.Entities...))
+	return []string{strconv.FormatUint(p.ID, 10), due, p.Method, entity, progress.Shorten(string(p.Arguments), longestArguments), problem, waits}
 }
 
 // changeProcesses executes the verbs of ps. An error response for one process does not keep the others from being changed.

@@ -31,7 +31,7 @@ type Process struct {
 	Where      string    `json:"where,omitempty"`    // file:line at which its first goroutine waits
 	Source     string    `json:"source,omitempty"`   // of that wait
 	Until      time.Time `json:"until,omitzero"`     // when it goes on at the latest, if it waits
-	Entities   []string  `json:"entities,omitempty"` // those among its arguments
+	Entities   []string  `json:"entities,omitempty"` // those among its arguments, or else one of the calls in which it waits
 	Started    time.Time `json:"started,omitzero"`   // absent if an earlier release has started it
 	Ended      time.Time `json:"ended,omitzero"`
 	Dropped    bool      `json:"dropped,omitempty"`

@@ -142,7 +142,7 @@ func testFlows(t *testing.T, n *node, orders int) {
 		n.call("Order/idle/Touch", 1000+(i%3-1)*i)
 	}
 	n.call("Order/idle/Replace", 60)
-	n.waits("sfc.timer timer")
+	n.waits("Order.idle timer")
 	n.call("Order/idle/Touch", 0)
 	n.waits()
 	require.Equal(t, []string{"idle"}, n.flow("idle").Results)

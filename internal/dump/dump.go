@@ -98,6 +98,7 @@ func goroutine(s stack.Suspended, w *printer) api.Goroutine {
 	g := api.Goroutine{Main: s.Main, Frames: []api.Frame{}}
 	wait := &api.Wait{Until: s.Until.UTC(), Call: s.Call}
 	var cases reflect.Value
+	forwards := false // the only frame so far stands for the next one
 	eachFrame(s, func(f frame, variables []variable) {
 		if f.fn.File == "" {
 			if wait.Kind == "" {
@@ -106,6 +107,10 @@ func goroutine(s stack.Suspended, w *printer) api.Goroutine {
 			return
 		}
 		wait.Kind, wait.Source, cases = "", f.source(), reflect.Value{}
+		if forwards {
+			g.Frames = g.Frames[:0]
+		}
+		forwards = len(g.Frames) == 0 && f.fn.Runs != nil
 		g.Frames = append(g.Frames, api.Frame{Function: FuncName(f.fn.Name), At: f.at(), Variables: w.variables(variables)})
 	})
 	if slices.Reverse(g.Frames); s.Outside == nil {

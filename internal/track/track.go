@@ -37,6 +37,9 @@ type Track struct {
 	Ended   int64 `json:",omitempty"` // like Started; 0 while the process lives
 	Dropped bool  `json:",omitempty"`
 
+	Name      string `json:"Name v1,omitempty"`      // once it has ended, if it has stood for a call; see runner.Callee
+	Restarted bool   `json:"Restarted v1,omitempty"` // an earlier run may have had effects
+
 	// The rest only lasts for a turn.
 
 	Outcomes []Outcome `json:",omitempty"` // from the scheduler

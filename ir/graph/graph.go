@@ -4,9 +4,12 @@
 package graph
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/callee"
+	"github.com/stateful-entities/sfc/internal/funcname"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -39,7 +42,7 @@ type Edge struct {
 	Text string `json:"text,omitempty"` // label
 }
 
-// Operators returns the dataflow graph of a complete program: the operators (one per entity type) and the functions that
+// Operators returns the dataflow graph of a complete program: the operators (one per entity type) and the functions and workflows that
 // call them. It leaves out the entity types and functions that hide names, and their edges. A hidden method, as in
 // "User.BuyItem", becomes the label "internal". hide may be nil.
 func Operators(p *ir.Program, hide func(name string) bool) *Graph {
@@ -57,10 +60,17 @@ func Operators(p *ir.Program, hide func(name string) bool) *Graph {
 			add(e.Name, true)
 		}
 	}
-	seen := map[ir.Edge]bool{}
+	for _, f := range p.Funcs {
+		if f.Process && f.Exported && !hidden(f.Name) {
+			add(f.Name, false)
+		}
+	}
+	seen, callees := map[ir.Edge]bool{}, callee.All(p)
 	for _, edge := range p.Edges {
-		e := *edge // old code counts under its original name
-		e.From, _, _ = strings.Cut(e.From, "#")
+		e := *edge
+		e.From = funcname.Declared(cmp.Or(callees[e.From][""].Name, e.From))
+		e.From, _, _ = strings.Cut(e.From, "#")                        // old code counts under its original name
+		e.Method, _, _ = strings.Cut(funcname.Declared(e.Method), "$") // and an access under that of its field
 		e.Method, _, _ = strings.Cut(e.Method, "#")
 		if seen[e] || hidden(e.From) || hidden(e.To) {
 			continue

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/callee"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -227,17 +228,17 @@ func (g *gen) indexes(f *file, e *ir.Entity) (list []string) {
 // writeFuncs writes the descriptors of the functions that have frames, and a variable with the given name that lists them.
 func (g *gen) writeFuncs(f *file, name string) {
 	var list []string
-	owners := ir.Owners(g.p)
+	owners, callees := ir.Owners(g.p), callee.All(g.p)
 	for _, fn := range g.order {
 		if fn.framed {
-			g.writeFunc(f, len(list), fn, owners[fn.f.Name])
+			g.writeFunc(f, len(list), fn, owners[fn.f.Name], callees[fn.f.Name])
 			list = append(list, "&"+fn.desc()+",\n")
 		}
 	}
 	f.linef("\nvar %s = []*runner.Func{\n%s}", name, strings.Join(list, ""))
 }
 
-func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
+func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int, runs map[string]callee.Callee) {
 	f.linef("\nvar %s = runner.Func{\nName: %q,\nID: %d,", fn.desc(), fn.f.Name, id)
 	if fn.f.Self != "" && fn.f.Entity != "" {
 		f.linef("Entity: &%s,", g.descID(fn.f.Entity))
@@ -281,6 +282,9 @@ func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
 	}
 	if len(owners) > 0 {
 		f.linef("Owners: %#v,", owners)
+	}
+	if len(runs) > 0 {
+		f.linef("Runs: %s,", strings.ReplaceAll(fmt.Sprintf("%#v", runs), "callee.Callee{", "runner.Callee{"))
 	}
 	if len(fn.facts.Locks) > 0 {
 		var ids []string

@@ -30,6 +30,7 @@ func (p *Process) Abandon(program *runner.Program, restart bool, now time.Time) 
 		return &after
 	}
 	if after.Restart(now); restart {
+		after.Track.Restarted = true
 		after.noteOperator(track.Restarted, now)
 	} else {
 		after.noteDropped()

@@ -72,7 +72,7 @@ func (p *Process) EndTurn(program *runner.Program, end runner.TurnEnd, effects b
 	case end.Failure != nil:
 		after.Failure = &end.Failure.Error
 		r := &Request{Func: program.Func(p.Function), Key: p.Key}
-		ends = after.Idle && (!r.Func.Waits && Ends(r, after.Failure) || p.Orphaned(program, after.Failure))
+		ends = after.Idle && (!r.Func.Waits && Ends(r, after.Failure) || p.Orphaned(program, after.Failure) || p.answersWith(program, after.Failure))
 	case end.Stack == nil && p.restarts():
 		after.Function, after.Key, after.Arguments, after.Abandoned = p.Abandoned.Function, p.Abandoned.Key, p.Abandoned.Arguments, nil
 	case end.Stack == nil:
@@ -141,6 +141,13 @@ func (p *Process) unavailable(err error) *sfc.Error {
 // entity does not exist any more. Otherwise, the process stays.
 func Ends(r *Request, outcome *sfc.Error) bool {
 	return outcome == nil || outcome.Code == "NotFound" && r.Func.Entity != nil && outcome.Entity == r.Entity()
+}
+
+// answersWith reports whether a failure of p before any effect is just the response to its client, as that of a request would be. Nobody would
+// learn of it if p has responded already, or if a go statement, a timer or a webhook has started it.
+func (p *Process) answersWith(program *runner.Program, outcome *sfc.Error) bool {
+	f := program.Func(p.Track.Called)
+	return outcome.Code == "NotFound" && f != nil && !f.Webhook && p.Track.Response == nil && !p.Track.Restarted
 }
 
 // Orphaned reports whether the call of p has failed with the given error because the entity that p belongs to does not exist

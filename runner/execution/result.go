@@ -83,12 +83,17 @@ func ArgumentsOf(p *runner.Program, c *jsonvalue.Codec, f *runner.Func, encoded 
 	if err != nil {
 		return nil
 	}
+	return byName(c, f.Params, frame.Args())
+}
+
+// byName returns a JSON object with the values that args point to, or nil if one has no JSON form.
+func byName(c *jsonvalue.Codec, names []string, args []any) json.RawMessage {
 	text := []byte{'{'}
-	for i, a := range frame.Args() {
+	for i, a := range args {
 		if i > 0 {
 			text = append(text, ',')
 		}
-		name, err := json.Marshal(f.Params[i])
+		name, err := json.Marshal(names[i])
 		if err != nil {
 			return nil
 		}

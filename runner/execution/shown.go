@@ -4,6 +4,8 @@ package execution
 
 import (
 	"cmp"
+	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,12 +19,18 @@ import (
 func (p *Process) Shown(program *runner.Program, codec *jsonvalue.Codec) api.Process {
 	t := &p.Track
 	shown := api.Process{
-		ID: p.ID, Due: p.Due, Method: dump.FuncName(p.Function), Caller: p.Caller, Waits: p.Waits, OldVersion: p.OldVersion(),
+		ID: p.ID, Due: p.Due, Method: dump.FuncName(cmp.Or(t.Name, p.Function)), Caller: p.Caller, Waits: p.Waits, OldVersion: p.OldVersion(),
 		Started: timeOf(t.Started), Ended: timeOf(t.Ended), Request: t.Request, Parent: t.Parent, Called: t.Called != "", Dropped: t.Dropped,
 		Cancelable: t.Signal != "" && !t.HasEnded(),
 	}
 	if r, fail := p.Request(program, p.Due); fail == nil {
 		shown.Entity, shown.Arguments = cmp.Or(r.receiver(), r.timerOwner()), ArgumentsOf(program, codec, r.Func, p.Arguments)
+		if call := dump.CallOf(program, r.Frame); call.Name != "" && (!t.HasEnded() || call.Name == t.Name) { // upgrades skip ended processes
+			shown.Method, shown.Arguments = call.Name, byName(codec, call.Params, call.Args)
+			if i := slices.Index(call.Params, call.Receiver); i >= 0 {
+				shown.Entity = cmp.Or(entityIn(reflect.ValueOf(call.Args[i])), shown.Entity)
+			}
+		}
 		for _, x := range r.Frame.Args() {
 			if ref, ok := x.(runner.Ref); ok && ref.RefKey() != "" && !ref.EntityType().Internal {
 				shown.Entities = append(shown.Entities, ref.EntityType().Name+"/"+ref.RefKey())
@@ -30,6 +38,11 @@ func (p *Process) Shown(program *runner.Program, codec *jsonvalue.Codec) api.Pro
 		}
 		if owner := r.owner(); len(shown.Entities) == 0 && owner != "" {
 			shown.Entities = []string{owner}
+		}
+	}
+	if shown.Entity == "" && len(shown.Entities) == 0 && p.Stack != nil {
+		if e := dump.FirstEntity(program, p.Stack); e != "" {
+			shown.Entities = []string{e}
 		}
 	}
 	if p.Failure != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/called"
+	"github.com/stateful-entities/sfc/internal/dump"
 	"github.com/stateful-entities/sfc/internal/track"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -79,11 +80,12 @@ func (p *Process) ended(program *runner.Program, now time.Time) *Process {
 	if t.Called == "" && (!t.On || t.History == nil) {
 		return nil
 	}
-	if t.Ended = now.UnixNano(); t.Called != "" && t.Response == nil { // its entity was deleted before it had an effect
+	if t.Ended = now.UnixNano(); t.Called != "" && t.Response == nil { // it has missed an entity before it had an effect
 		t.Response = &track.Response{Err: cmp.Or(p.Failure, Errorf("Aborted", "the process has ended without a result"))}
 	}
 	if r, unreadable := own.Request(program, now); unreadable == nil { // no upgrade keeps the arguments of an ended process readable
 		t.Labels = called.InArguments(r.Frame).Record(&t)
+		t.Name = dump.CallOf(program, r.Frame).Name
 	}
 	return &Process{ID: p.ID, Due: now, Function: own.Function, Key: own.Key, Arguments: own.Arguments, Caller: p.Caller, Track: t}
 }

@@ -3,6 +3,7 @@
 package execution
 
 import (
+	"cmp"
 	"encoding/json"
 	"log/slog"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/called"
+	"github.com/stateful-entities/sfc/internal/dump"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
@@ -90,6 +92,6 @@ type debugLog Transactor
 // Write logs text as one message.
 func (d *debugLog) Write(text []byte) (int, error) {
 	r := d.request
-	d.log.Info(strings.TrimSuffix(string(text), "\n"), "entity", r.Entity(), "method", r.Func.Name, "request", r.ID)
+	d.log.Info(strings.TrimSuffix(string(text), "\n"), "entity", r.Entity(), "method", dump.FuncName(cmp.Or(r.Func.Runs[""].Name, r.Func.Name)), "request", r.ID)
 	return len(text), nil
 }

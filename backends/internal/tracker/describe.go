@@ -57,6 +57,9 @@ func (d *Describer) attemptsOf(p *process.Process) map[uint64]execution.FailedAt
 // Summary returns the entry for p in a list. unfit is as for [Tracker].
 func (d *Describer) Summary(p *process.Process, unfit error) api.Process {
 	s := p.Shown(d.program, d.codec)
+	if unfit != nil && !p.Track.HasEnded() { // in this program, its function may stand for another call
+		s.Method = dump.FuncName(p.Function)
+	}
 	for _, a := range d.attemptsOf(p) {
 		if cmp.Or(a.Count-s.Attempts, cmp.Compare(a.Last, s.Detail)) > 0 {
 			s.Attempts, s.Detail = a.Count, a.Last
@@ -96,7 +99,12 @@ func (d *Describer) List(ctx context.Context, f Filter, after uint64, limit int,
 		if hide(&s); s.Entity != receiver { // the entities of a hidden receiver are hidden too
 			bare.Track = track.Track{}
 		}
-		if !f.Matches(&s, &bare.Track, d.now) {
+		stored := s // filters also match the name under which the process is stored
+		if f.Function != "" {
+			stored.Method = dump.FuncName(p.Function)
+			hide(&stored)
+		}
+		if !f.Matches(&s, &bare.Track, d.now) && !f.Matches(&stored, &bare.Track, d.now) {
 			return true
 		}
 		if len(list) == limit {
