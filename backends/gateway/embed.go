@@ -27,7 +27,7 @@ type EmbedOptions struct {
 	// Args has flags of a server, such as "--data=orders", except --listen, --tls-cert and --tls-key. As for a server, the variables
 	// SFC_* and sfc.yaml set the others.
 	Args []string
-	// Log is the log of the program. If it is nil, [slog.Default] is used.
+	// Log is the log of the program. If it is nil, the log is text on standard error, as that of a server.
 	Log *slog.Logger
 }
 
@@ -68,7 +68,7 @@ func Embed(t Target, o EmbedOptions) (*Embedded, error) {
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	if err := s.open(ctx, Options{Log: cmp.Or(o.Log, slog.Default())}); err != nil {
+	if err := s.open(ctx, Options{Log: cmp.Or(o.Log, slog.New(slog.NewTextHandler(os.Stderr, nil)))}); err != nil {
 		stop()
 		return nil, err
 	}
