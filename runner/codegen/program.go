@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/callee"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -227,17 +228,17 @@ func (g *gen) indexes(f *file, e *ir.Entity) (list []string) {
 // writeFuncs writes the descriptors of the functions that have frames, and a variable with the given name that describes the frames.
 func (g *gen) writeFuncs(f *file, name string) {
 	var list []string
-	owners := ir.Owners(g.p)
+	owners, callees := ir.Owners(g.p), callee.All(g.p)
 	for _, fn := range g.order {
 		if fn.framed {
-			g.writeFunc(f, len(list), fn, owners[fn.f.Name])
+			g.writeFunc(f, len(list), fn, owners[fn.f.Name], callees[fn.f.Name])
 			list = append(list, fn.entry+",\n")
 		}
 	}
 	f.linef("\nvar %s = []runner.FrameType{\n%s}", name, strings.Join(list, ""))
 }
 
-func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
+func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int, runs map[string]callee.Callee) {
 	var fields []string
 	add := func(form string, args ...any) { fields = append(fields, fmt.Sprintf(form, args...)) }
 	add("Name: %q, ID: %d", fn.f.Name, id)
@@ -283,6 +284,9 @@ func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int) {
 	}
 	if len(owners) > 0 {
 		add("Owners: %#v", owners)
+	}
+	if len(runs) > 0 {
+		add("Runs: %s", strings.ReplaceAll(fmt.Sprintf("%#v", runs), "callee.Callee{", "runner.Callee{"))
 	}
 	if len(fn.facts.Locks) > 0 {
 		var ids []string

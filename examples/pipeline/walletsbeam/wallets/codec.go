@@ -4,26 +4,14 @@
 package wallets
 
 import (
+	"unsafe"
+
 	"github.com/stateful-entities/sfc/runner"
 )
 
-func enc_error(e *runner.Enc, v error) {
-	e.Any(v)
-}
-
-func dec_error(d *runner.Dec) error {
-	return runner.DecFace[error](d)
-}
-
-func enc_WalletRef(e *runner.Enc, v WalletRef) {
-	e.Ref(string(v))
-}
-
-func dec_WalletRef(d *runner.Dec) WalletRef {
-	return WalletRef(d.Ref())
-}
-
-func put_s_Wallet(e *runner.Enc, v *Wallet) {
+func put_s_Wallet(e *runner.Enc, p unsafe.Pointer) {
+	v := (*Wallet)(p)
+	_ = v
 	e.Map(4)
 	e.String("Note")
 	e.String(v.Note)
@@ -35,7 +23,9 @@ func put_s_Wallet(e *runner.Enc, v *Wallet) {
 	e.Int(int64(v.Balance))
 }
 
-func fill_s_Wallet(d *runner.Dec, v *Wallet) {
+func fill_s_Wallet(d *runner.Dec, p unsafe.Pointer) {
+	v := (*Wallet)(p)
+	_ = v
 	for n := d.Map(); n > 0; n-- {
 		switch d.Field(v) {
 		case "Note":
@@ -50,4 +40,14 @@ func fill_s_Wallet(d *runner.Dec, v *Wallet) {
 			d.Skip()
 		}
 	}
+}
+
+// _codecs_ is set by Program. An initializer would form a cycle with the functions above.
+var _codecs_ []runner.Codec
+
+var _entries_ = []runner.Codec{
+	0: {Type: (*WalletRef)(nil), Form: "basic"},
+	1: {Type: (*string)(nil), Form: "basic"},
+	2: {Type: (*int)(nil), Form: "basic"},
+	3: {Type: (*error)(nil), Form: "interface"},
 }

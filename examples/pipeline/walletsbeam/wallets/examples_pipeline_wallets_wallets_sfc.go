@@ -5,23 +5,22 @@ package wallets
 
 import (
 	"errors"
+	"unsafe"
 
 	"github.com/stateful-entities/sfc/runner"
 )
 
 // f_Merge is a call of Merge.
 type f_Merge struct {
-	_    [0]func()
+	Func runner.Head
 	pc   int
 	from WalletRef
 	to   WalletRef
 }
 
-func (*f_Merge) Func() *runner.Func { return &fn_Merge }
-func (f *f_Merge) Args() []any      { return []any{&f.from, &f.to} }
-func (f *f_Merge) Results() []any   { return nil }
-
-func (f *f_Merge) Step(t *runner.Thread) runner.Op {
+func step_Merge(run unsafe.Pointer, t *runner.Thread) runner.Op {
+	f := (*f_Merge)(run)
+	_ = f
 	var t1 int
 	switch f.pc {
 	case 1:
@@ -50,7 +49,7 @@ func (f *f_Merge) Step(t *runner.Thread) runner.Op {
 	}
 c1:
 //line examples/pipeline/wallets/wallets.go:53
-	t1 = t.Ret.(*f_Wallet_Deposit).r0
+	t1 = *t.Result(0).(*int)
 	t.Free(t.Ret)
 after1:
 	{
@@ -79,40 +78,12 @@ after2:
 c3:
 	f.pc = runner.Done
 	return runner.Return
-//line examples_pipeline_wallets_wallets_sfc.go:83
-}
-
-func (f *f_Merge) Enc(e *runner.Enc) {
-	e.Pc(f.pc)
-	switch f.pc {
-	case 0:
-		e.Ref(string(f.from))
-		e.Ref(string(f.to))
-	case 1:
-		e.Ref(string(f.from))
-		e.Ref(string(f.to))
-	case 2:
-		e.Ref(string(f.from))
-	}
-}
-
-func (f *f_Merge) Dec(d *runner.Dec) {
-	f.pc = d.Pc()
-	switch f.pc {
-	case 0:
-		f.from = WalletRef(d.Ref())
-		f.to = WalletRef(d.Ref())
-	case 1:
-		f.from = WalletRef(d.Ref())
-		f.to = WalletRef(d.Ref())
-	case 2:
-		f.from = WalletRef(d.Ref())
-	}
+//line examples_pipeline_wallets_wallets_sfc.go:82
 }
 
 // f_NewWallet is a call of NewWallet.
 type f_NewWallet struct {
-	_       [0]func()
+	Func    runner.Head
 	pc      int
 	owner   string
 	balance int
@@ -120,11 +91,9 @@ type f_NewWallet struct {
 	r0      WalletRef
 }
 
-func (*f_NewWallet) Func() *runner.Func { return &fn_NewWallet }
-func (f *f_NewWallet) Args() []any      { return []any{&f.owner, &f.balance} }
-func (f *f_NewWallet) Results() []any   { return []any{&f.r0} }
-
-func (f *f_NewWallet) Step(t *runner.Thread) runner.Op {
+func step_NewWallet(run unsafe.Pointer, t *runner.Thread) runner.Op {
+	f := (*f_NewWallet)(run)
+	_ = f
 	var t1 *Wallet
 	switch f.pc {
 	case 1:
@@ -144,182 +113,96 @@ c1:
 	f.r0 = f.t2
 	f.pc = runner.Done
 	return runner.Return
-//line examples_pipeline_wallets_wallets_sfc.go:148
-}
-
-func (f *f_NewWallet) Enc(e *runner.Enc) {
-	e.Pc(f.pc)
-	switch f.pc {
-	case 0:
-		e.String(f.owner)
-		e.Int(int64(f.balance))
-	case 1:
-		e.Ref(string(f.t2))
-	case runner.Done:
-		e.Ref(string(f.r0))
-	}
-}
-
-func (f *f_NewWallet) Dec(d *runner.Dec) {
-	f.pc = d.Pc()
-	switch f.pc {
-	case 0:
-		f.owner = d.String()
-		f.balance = int(d.Int())
-	case 1:
-		f.t2 = WalletRef(d.Ref())
-	case runner.Done:
-		f.r0 = WalletRef(d.Ref())
-	}
+//line examples_pipeline_wallets_wallets_sfc.go:117
 }
 
 func Wallet_Annotate(t *runner.Thread, w *Wallet, note string) {
 //line examples/pipeline/wallets/wallets.go:49
 	w.Note = note
 	return
-//line examples_pipeline_wallets_wallets_sfc.go:181
+//line examples_pipeline_wallets_wallets_sfc.go:124
 }
 
 // f_Wallet_Annotate is a call of Wallet.Annotate.
 type f_Wallet_Annotate struct {
-	_    [0]func()
+	Func runner.Head
 	pc   int
 	note string
 }
 
-func (*f_Wallet_Annotate) Func() *runner.Func { return &fn_Wallet_Annotate }
-func (f *f_Wallet_Annotate) Args() []any      { return []any{&f.note} }
-func (f *f_Wallet_Annotate) Results() []any   { return nil }
-
-func (f *f_Wallet_Annotate) Step(t *runner.Thread) runner.Op {
+func step_Wallet_Annotate(run unsafe.Pointer, t *runner.Thread) runner.Op {
+	f := (*f_Wallet_Annotate)(run)
+	_ = f
 	w, _ := t.Self().(*Wallet)
 	Wallet_Annotate(t, w, f.note)
 	f.pc = runner.Done
 	return runner.Return
 }
 
-func (f *f_Wallet_Annotate) Enc(e *runner.Enc) {
-	e.Pc(f.pc)
-	switch f.pc {
-	case 0:
-		e.String(f.note)
-	}
-}
-
-func (f *f_Wallet_Annotate) Dec(d *runner.Dec) {
-	f.pc = d.Pc()
-	switch f.pc {
-	case 0:
-		f.note = d.String()
-	}
-}
-
 func Wallet_Deposit(t *runner.Thread, w *Wallet, amount int) int {
 //line examples/pipeline/wallets/wallets.go:34
 	w.Balance = w.Balance + amount
 	return w.Balance
-//line examples_pipeline_wallets_wallets_sfc.go:222
+//line examples_pipeline_wallets_wallets_sfc.go:147
 }
 
 // f_Wallet_Deposit is a call of Wallet.Deposit.
 type f_Wallet_Deposit struct {
-	_      [0]func()
+	Func   runner.Head
 	pc     int
 	amount int
 	r0     int
 }
 
-func new_Wallet_Deposit(t *runner.Thread, amount int) *f_Wallet_Deposit {
-	f := t.New(&fn_Wallet_Deposit).(*f_Wallet_Deposit)
+func new_Wallet_Deposit(t *runner.Thread, amount int) *runner.Head {
+	f := (*f_Wallet_Deposit)(t.Make(&fn_Wallet_Deposit))
 	f.amount = amount
-	return f
+	return &f.Func
 }
 
-func (*f_Wallet_Deposit) Func() *runner.Func { return &fn_Wallet_Deposit }
-func (f *f_Wallet_Deposit) Args() []any      { return []any{&f.amount} }
-func (f *f_Wallet_Deposit) Results() []any   { return []any{&f.r0} }
-
-func (f *f_Wallet_Deposit) Step(t *runner.Thread) runner.Op {
+func step_Wallet_Deposit(run unsafe.Pointer, t *runner.Thread) runner.Op {
+	f := (*f_Wallet_Deposit)(run)
+	_ = f
 	w, _ := t.Self().(*Wallet)
 	f.r0 = Wallet_Deposit(t, w, f.amount)
 	f.pc = runner.Done
 	return runner.Return
 }
 
-func (f *f_Wallet_Deposit) Enc(e *runner.Enc) {
-	e.Pc(f.pc)
-	switch f.pc {
-	case 0:
-		e.Int(int64(f.amount))
-	case runner.Done:
-		e.Int(int64(f.r0))
-	}
-}
-
-func (f *f_Wallet_Deposit) Dec(d *runner.Dec) {
-	f.pc = d.Pc()
-	switch f.pc {
-	case 0:
-		f.amount = int(d.Int())
-	case runner.Done:
-		f.r0 = int(d.Int())
-	}
-}
-
 func Wallet_Key(t *runner.Thread, w *Wallet) string {
 //line examples/pipeline/wallets/wallets.go:30
 	return w.Owner
-//line examples_pipeline_wallets_wallets_sfc.go:273
+//line examples_pipeline_wallets_wallets_sfc.go:176
 }
 
 // f_Wallet_Key is a call of Wallet.Key.
 type f_Wallet_Key struct {
-	_  [0]func()
-	pc int
-	r0 string
+	Func runner.Head
+	pc   int
+	r0   string
 }
 
-func (*f_Wallet_Key) Func() *runner.Func { return &fn_Wallet_Key }
-func (f *f_Wallet_Key) Args() []any      { return nil }
-func (f *f_Wallet_Key) Results() []any   { return []any{&f.r0} }
-
-func (f *f_Wallet_Key) Step(t *runner.Thread) runner.Op {
+func step_Wallet_Key(run unsafe.Pointer, t *runner.Thread) runner.Op {
+	f := (*f_Wallet_Key)(run)
+	_ = f
 	w, _ := t.Self().(*Wallet)
 	f.r0 = Wallet_Key(t, w)
 	f.pc = runner.Done
 	return runner.Return
 }
 
-func (f *f_Wallet_Key) Enc(e *runner.Enc) {
-	e.Pc(f.pc)
-	switch f.pc {
-	case runner.Done:
-		e.String(f.r0)
-	}
-}
-
-func (f *f_Wallet_Key) Dec(d *runner.Dec) {
-	f.pc = d.Pc()
-	switch f.pc {
-	case runner.Done:
-		f.r0 = d.String()
-	}
-}
-
 // f_Wallet_Pay is a call of Wallet.Pay.
 type f_Wallet_Pay struct {
-	_      [0]func()
+	Func   runner.Head
 	pc     int
 	to     WalletRef
 	amount int
 	r0     error
 }
 
-func (*f_Wallet_Pay) Func() *runner.Func { return &fn_Wallet_Pay }
-func (f *f_Wallet_Pay) Args() []any      { return []any{&f.to, &f.amount} }
-func (f *f_Wallet_Pay) Results() []any   { return []any{&f.r0} }
-
-func (f *f_Wallet_Pay) Step(t *runner.Thread) runner.Op {
+func step_Wallet_Pay(run unsafe.Pointer, t *runner.Thread) runner.Op {
+	f := (*f_Wallet_Pay)(run)
+	_ = f
 	w, _ := t.Self().(*Wallet)
 	switch f.pc {
 	case 1:
@@ -362,29 +245,7 @@ after1:
 	f.r0 = nil
 	f.pc = runner.Done
 	return runner.Return
-//line examples_pipeline_wallets_wallets_sfc.go:366
-}
-
-func (f *f_Wallet_Pay) Enc(e *runner.Enc) {
-	e.Pc(f.pc)
-	switch f.pc {
-	case 0:
-		e.Ref(string(f.to))
-		e.Int(int64(f.amount))
-	case runner.Done:
-		enc_error(e, f.r0)
-	}
-}
-
-func (f *f_Wallet_Pay) Dec(d *runner.Dec) {
-	f.pc = d.Pc()
-	switch f.pc {
-	case 0:
-		f.to = WalletRef(d.Ref())
-		f.amount = int(d.Int())
-	case runner.Done:
-		f.r0 = dec_error(d)
-	}
+//line examples_pipeline_wallets_wallets_sfc.go:249
 }
 
 func init_2(t *runner.Thread) {
@@ -396,5 +257,5 @@ func init_2(t *runner.Thread) {
 //line examples/pipeline/wallets/wallets.go:14
 	ErrFunds = t1
 	return
-//line examples_pipeline_wallets_wallets_sfc.go:400
+//line examples_pipeline_wallets_wallets_sfc.go:261
 }

@@ -5,6 +5,7 @@ package wallets
 
 import (
 	"sync"
+	"unsafe"
 
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -17,24 +18,11 @@ var program = sync.OnceValue(func() *runner.Program {
 	runner.Freeze(
 		&ErrFunds,
 	)
-	t_Wallet = runner.EntityType{
-		Name:   "Wallet",
-		ID:     0,
-		Rank:   1,
-		IntKey: false,
-		Graph:  false,
-		New:    func() any { return new(Wallet) },
-		Key:    func(state any) string { return Wallet_Key(runner.Callback(), state.(*Wallet)) },
-		Enc:    func(e *runner.Enc, state any) { put_s_Wallet(e, state.(*Wallet)) },
-		Dec: func(d *runner.Dec) any {
-			v := runner.New[Wallet](d)
-			fill_s_Wallet(d, v)
-			return v
-		},
-	}
-	p := &runner.Program{ID: "github.com/stateful-entities/sfc/examples/pipeline/wallets", Name: "wallets", Version: 1, Hash: "76dbc10570587464b2201d3e895bb01908e840177ceb2fbb4fc0610941d00317", Funcs: funcs, Dyn: dynTypes}
-	p.Types = []*runner.EntityType{
-		&t_Wallet,
+	p := &runner.Program{ID: "github.com/stateful-entities/sfc/examples/pipeline/wallets", Name: "wallets", Version: 1, Hash: "76dbc10570587464b2201d3e895bb01908e840177ceb2fbb4fc0610941d00317", Dyn: dynTypes}
+	_codecs_, p.Funcs = _entries_, runner.Link(_entries_, frameTypes, dynTypes)
+	for _, x := range entityTypes {
+		*x.variable = x.value
+		p.Types = append(p.Types, x.variable)
 	}
 	p.Names = map[string]string{
 		"wallets.WalletRef": "*wallets.Wallet",
@@ -42,113 +30,58 @@ var program = sync.OnceValue(func() *runner.Program {
 	if ErrFunds != nil {
 		p.Sentinels = append(p.Sentinels, runner.Sentinel{Name: "ErrFunds", Value: ErrFunds})
 	}
+	p.Symbols = sourceSymbols
 	return p
 })
 
+var sourceSymbols = []string{
+	"Merge\tMerge\texamples/pipeline/wallets/wallets.go",
+	"NewWallet\tNewWallet\texamples/pipeline/wallets/wallets.go",
+	"Wallet_Annotate\tWallet.Annotate\texamples/pipeline/wallets/wallets.go",
+	"Wallet_Deposit\tWallet.Deposit\texamples/pipeline/wallets/wallets.go",
+	"Wallet_Key\tWallet.Key\texamples/pipeline/wallets/wallets.go",
+	"Wallet_Pay\tWallet.Pay\texamples/pipeline/wallets/wallets.go",
+	"init_2\tinit\texamples/pipeline/wallets/wallets.go",
+}
+
 var t_Wallet runner.EntityType
 
-var fn_Merge = runner.Func{
-	Name:       "Merge",
-	ID:         0,
-	Params:     []string{"from", "to"},
-	Results:    0,
-	Exported:   true,
-	Suspends:   true,
-	Repeatable: true,
-	Locks:      []int{0},
-	File:       "examples/pipeline/wallets/wallets.go",
-	Line:       52,
-	New:        func() runner.Frame { return new(f_Merge) },
+var entityTypes = []struct {
+	variable *runner.EntityType
+	value    runner.EntityType
+}{
+	{&t_Wallet, runner.EntityType{
+		Name:   "Wallet",
+		ID:     0,
+		Rank:   1,
+		IntKey: false,
+		Graph:  false,
+		New:    func() any { return new(Wallet) },
+		Key:    func(state any) string { return Wallet_Key(runner.Callback(), state.(*Wallet)) },
+		Enc:    func(e *runner.Enc, state any) { put_s_Wallet(e, unsafe.Pointer(state.(*Wallet))) },
+		Dec: func(d *runner.Dec) any {
+			v := runner.New[Wallet](d)
+			fill_s_Wallet(d, unsafe.Pointer(v))
+			return v
+		},
+	}},
 }
+var fn_Merge = runner.Func{Name: "Merge", ID: 0, Params: []string{"from", "to"}, Results: 0, Exported: true, Suspends: true, Repeatable: true, Locks: []int{0}, File: "examples/pipeline/wallets/wallets.go", Line: 52, Lines: []int{53, 53, 54}}
+var fn_NewWallet = runner.Func{Name: "NewWallet", ID: 1, Creates: &t_Wallet, Params: []string{"owner", "balance"}, Results: 1, Exported: true, Suspends: true, Repeatable: true, Locks: []int{0}, File: "examples/pipeline/wallets/wallets.go", Line: 27, Lines: []int{27}}
+var fn_Wallet_Annotate = runner.Func{Name: "Wallet.Annotate", ID: 2, Entity: &t_Wallet, Params: []string{"note"}, Results: 0, Exported: true, Writes: true, Locks: []int{0}, File: "examples/pipeline/wallets/wallets.go", Line: 49}
+var fn_Wallet_Deposit = runner.Func{Name: "Wallet.Deposit", ID: 3, Entity: &t_Wallet, Params: []string{"amount"}, Results: 1, Exported: true, Writes: true, Locks: []int{0}, File: "examples/pipeline/wallets/wallets.go", Line: 33}
+var fn_Wallet_Key = runner.Func{Name: "Wallet.Key", ID: 4, Entity: &t_Wallet, Results: 1, Exported: true, ReadOnly: true, File: "examples/pipeline/wallets/wallets.go", Line: 30}
+var fn_Wallet_Pay = runner.Func{Name: "Wallet.Pay", ID: 5, Entity: &t_Wallet, Params: []string{"to", "amount"}, Results: 1, Exported: true, HasError: true, Writes: true, Suspends: true, CopyResults: true, Repeatable: true, Locks: []int{0}, File: "examples/pipeline/wallets/wallets.go", Line: 39, Lines: []int{44}}
 
-var fn_NewWallet = runner.Func{
-	Name:       "NewWallet",
-	ID:         1,
-	Creates:    &t_Wallet,
-	Params:     []string{"owner", "balance"},
-	Results:    1,
-	Exported:   true,
-	Suspends:   true,
-	Repeatable: true,
-	Locks:      []int{0},
-	File:       "examples/pipeline/wallets/wallets.go",
-	Line:       27,
-	New:        func() runner.Frame { return new(f_NewWallet) },
-}
-
-var fn_Wallet_Annotate = runner.Func{
-	Name:     "Wallet.Annotate",
-	ID:       2,
-	Entity:   &t_Wallet,
-	Params:   []string{"note"},
-	Results:  0,
-	Exported: true,
-	Writes:   true,
-	Locks:    []int{0},
-	File:     "examples/pipeline/wallets/wallets.go",
-	Line:     49,
-	New:      func() runner.Frame { return new(f_Wallet_Annotate) },
-}
-
-var fn_Wallet_Deposit = runner.Func{
-	Name:     "Wallet.Deposit",
-	ID:       3,
-	Entity:   &t_Wallet,
-	Params:   []string{"amount"},
-	Results:  1,
-	Exported: true,
-	Writes:   true,
-	Locks:    []int{0},
-	File:     "examples/pipeline/wallets/wallets.go",
-	Line:     33,
-	New:      func() runner.Frame { return new(f_Wallet_Deposit) },
-	Zero:     func(f runner.Frame) { *f.(*f_Wallet_Deposit) = f_Wallet_Deposit{} },
-}
-
-var fn_Wallet_Key = runner.Func{
-	Name:     "Wallet.Key",
-	ID:       4,
-	Entity:   &t_Wallet,
-	Results:  1,
-	Exported: true,
-	ReadOnly: true,
-	File:     "examples/pipeline/wallets/wallets.go",
-	Line:     30,
-	New:      func() runner.Frame { return new(f_Wallet_Key) },
-}
-
-var fn_Wallet_Pay = runner.Func{
-	Name:        "Wallet.Pay",
-	ID:          5,
-	Entity:      &t_Wallet,
-	Params:      []string{"to", "amount"},
-	Results:     1,
-	Exported:    true,
-	HasError:    true,
-	Writes:      true,
-	Suspends:    true,
-	CopyResults: true,
-	Repeatable:  true,
-	Locks:       []int{0},
-	File:        "examples/pipeline/wallets/wallets.go",
-	Line:        39,
-	New:         func() runner.Frame { return new(f_Wallet_Pay) },
-}
-
-var funcs = []*runner.Func{
-	&fn_Merge,
-	&fn_NewWallet,
-	&fn_Wallet_Annotate,
-	&fn_Wallet_Deposit,
-	&fn_Wallet_Key,
-	&fn_Wallet_Pay,
+var frameTypes = []runner.FrameType{
+	{Func: &fn_Merge, Type: (*f_Merge)(nil), Step: step_Merge, Live: "from:0 to:0; from:0 to:0; from:0; ; "},
+	{Func: &fn_NewWallet, Type: (*f_NewWallet)(nil), Step: step_NewWallet, Live: "owner:1 balance:2; t2:0; r0:0"},
+	{Func: &fn_Wallet_Annotate, Type: (*f_Wallet_Annotate)(nil), Step: step_Wallet_Annotate, Live: "note:1; "},
+	{Func: &fn_Wallet_Deposit, Type: (*f_Wallet_Deposit)(nil), Step: step_Wallet_Deposit, Pooled: true, Live: "amount:2; r0:2"},
+	{Func: &fn_Wallet_Key, Type: (*f_Wallet_Key)(nil), Step: step_Wallet_Key, Live: "; r0:1"},
+	{Func: &fn_Wallet_Pay, Type: (*f_Wallet_Pay)(nil), Step: step_Wallet_Pay, Live: "to:0 amount:2; ; r0:3"},
 }
 
 var dynTypes = []*runner.DynType{
-	{
-		Name: "ref Wallet",
-		Zero: *new(WalletRef),
-		Enc:  func(e *runner.Enc, v any) { enc_WalletRef(e, v.(WalletRef)) },
-		Dec:  func(d *runner.Dec) any { return dec_WalletRef(d) },
-	},
+	{Name: "ref Wallet", Codec: 0},
 }
