@@ -135,3 +135,20 @@ func Entity(j *J) { use(j, j) }
 	_, err = m.result(t, "bad")
 	assert.ErrorContains(t, err, "SF1601")
 }
+
+func TestEntityThatWaitsIsFoundOnEachWay(t *testing.T) {
+	t.Parallel()
+	const more = "func (j *J) run() { time.Sleep(1); j.n++ }\nfunc (j *J) Keep() { j.kept = j }\nfunc use(j *J, _ step) { j.add(); %s }"
+	uses := []string{"j.kept.run()", "j.same(j).run()", "c := make(chan step); go func() { time.Sleep(1); c <- j }(); (<-c).run()", "step(struct{ step }{j}).run()"}
+	files := map[string]string{}
+	for i, use := range uses {
+		files[fmt.Sprint("p", i, "/app.go")] = transactionsHeader + fmt.Sprintf(more, use)
+	}
+	m := newTestModule(t, files)
+	for i, use := range uses {
+		r, err := m.result(t, fmt.Sprint("p", i))
+		require.NoError(t, err, use)
+		assert.True(t, alias.Check(r.Program, nil).Waiting()[r.Program.Func("(*J).run")], use)
+		assert.True(t, divides(r.Program, "Quick"), use)
+	}
+}

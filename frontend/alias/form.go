@@ -394,6 +394,9 @@ func (b *builder) number() {
 			o.index, o.block, o.number = i, k, len(b.f.list)
 			b.f.list = append(b.f.list, o)
 			operands := append([]*value{o.recv}, o.args...)
+			if o.guard != nil {
+				operands = append(operands, o.guard.args[0])
+			}
 			if o.kind == opCall || o.kind == opClosure || o.kind == opFunc {
 				operands = append(operands, b.f.self)
 			}
