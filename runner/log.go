@@ -18,6 +18,16 @@ import (
 type debugLog struct {
 	w io.Writer // nil: discard
 	t *Thread
+
+	request string // for entries; see Call.loggedID
+}
+
+// loggedID returns the id under which users look for the output of c. That of a process is the request that has started it.
+func (c *Call) loggedID() string {
+	if c.Track != nil && c.Track.Request != "" {
+		return c.Track.Request
+	}
+	return c.Request.ID
 }
 
 // Write writes p as one message.
@@ -30,11 +40,11 @@ func (d *debugLog) Write(p []byte) (int, error) {
 
 // write adds the origin to e, whose form for plain writers is text.
 func (d *debugLog) write(e *logging.Entry, text []byte) {
-	e.Request = d.t.request.ID
+	e.Request = d.request
 	if n := len(d.t.stack); n > 0 {
 		e.Entity, e.Method = d.t.stack[n-1].home.name(), d.t.stack[n-1].fn.Name
 	}
-	e.Text = fmt.Appendf(nil, "[%s] %s: %s\n", e.Request, strings.TrimPrefix(e.Entity+" "+e.Method, " "), bytes.TrimSuffix(text, []byte("\n")))
+	e.Text = fmt.Appendf(nil, "[%s] %s: %s\n", d.t.request.ID, strings.TrimPrefix(e.Entity+" "+e.Method, " "), bytes.TrimSuffix(text, []byte("\n")))
 	e.Method = funcname.Declared(e.Method)
 	logging.Write(d.w, e)
 }

@@ -85,7 +85,7 @@ func (t *Thread) begin(l Limits, c *Call, m mode) {
 	t.limits = l.OrDefault()
 	t.request = c.Request
 	t.request.Time = t.request.Time.UTC().Round(0)
-	t.debug = debugLog{w: c.Debug, t: t}
+	t.debug = debugLog{w: c.Debug, t: t, request: c.loggedID()}
 	t.random = randomness{}
 	t.mode, t.clock = m, false
 	t.Budget, t.bytes, t.invocations, t.started = t.limits.Steps, t.limits.Bytes, 0, nil

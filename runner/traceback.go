@@ -148,6 +148,6 @@ func (tb *tables) symbolOf(function string) (s symbol, isStep bool) {
 func logPanic(c *Call, fail *Failure, p *Panic) {
 	logging.Write(c.Debug, &logging.Entry{
 		Level: slog.LevelError, Message: "panic: " + fail.Message, Attrs: []slog.Attr{slog.String("stack", strings.Join(p.traceback.lines(), "\n"))},
-		Request: fail.ID, Entity: fail.Entity, Method: funcname.Declared(fail.Method),
+		Request: c.loggedID(), Entity: fail.Entity, Method: funcname.Declared(fail.Method),
 	})
 }

@@ -4,6 +4,7 @@ package main
 
 import (
 	"io"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -29,7 +30,7 @@ func graphCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			g := graph.Operators(s.program, nil)
+			g := graph.Operators(s.program, isLibrary)
 			if name := c.String("method"); name != "" {
 				f := s.program.Func(name)
 				if f == nil {
@@ -46,4 +47,10 @@ func graphCommand() *cli.Command {
 			return err
 		},
 	}
+}
+
+// isLibrary reports whether a function or entity type belongs to the implementation of channels, timers and contexts.
+func isLibrary(name string) bool {
+	first, _, _ := strings.Cut(name, ".")
+	return first == "sfc" || first == "SfcSignal" || first == "SfcTimer"
 }

@@ -37,7 +37,7 @@ func runCommand() *cli.Command {
 		Name: "run", Usage: "build and serve a package or an IR file", ArgsUsage: "[package | file.yaml]",
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "target", Usage: "`name` of the target", Value: defaultTarget, EnvVars: []string{"SFC_TARGET"}},
-			&cli.BoolFlag{Name: "fresh", Usage: "delete the program's data in .sfc first"},
+			&cli.BoolFlag{Name: "fresh", Usage: "delete the program's data in .sfc first; with --watch, at each restart"},
 			&cli.BoolFlag{Name: "watch", Usage: "rebuild and restart when a source file changes"},
 			debugFlag(),
 			&cli.BoolFlag{Name: option.Hold.Name, Usage: option.Hold.Help},

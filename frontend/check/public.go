@@ -12,6 +12,9 @@ import (
 // checkPublic refuses a function of a public package that could not be declared in the program's package, because its name is taken.
 func (c *Checker) checkPublic() {
 	taken := map[string]types.Object{}
+	for _, e := range c.SortedEntities() {
+		taken[e.Name] = e.Obj
+	}
 	for _, r := range c.surface.Requests {
 		if r.Entity != nil || r.Fn.Pkg() == c.Main.Types {
 			continue

@@ -158,16 +158,20 @@ func ofInterface(p *ir.Program, f *ir.Func, call *ir.CallInterface) map[string]C
 // calledBy returns c with names for the parameters of f, which calls it with args. A parameter that f does not pass on keeps its own name.
 func (c Callee) calledBy(f *ir.Func, args []ir.Expr) Callee {
 	out := Callee{Name: c.Name, Params: own(f).Params}
+	passed := map[int]bool{}
 	for i, name := range out.Params {
 		k := slices.IndexFunc(args, func(x ir.Expr) bool { n, ok := x.(*ir.Name); return ok && n.Name == name })
 		if k < 0 || len(args) != len(c.Params) {
 			continue
 		}
-		if !slices.Contains(out.Params, c.Params[k]) {
-			out.Params[i] = c.Params[k]
-		}
+		out.Params[i], passed[i] = c.Params[k], true
 		if c.Params[k] == c.Receiver {
 			out.Receiver = out.Params[i]
+		}
+	}
+	for i, name := range out.Params {
+		if taken := slices.Contains(out.Params[:i], name) || slices.Contains(out.Params[i+1:], name); taken && !passed[i] {
+			out.Params[i] = name + " (captured)"
 		}
 	}
 	return out

@@ -50,3 +50,9 @@ func TestFreezeDetaches(t *testing.T) {
 	require.Contains(t, written(t, "json", Freeze(slog.Any("k", loop))), `"k":"&{Next:0x`)
 	require.Contains(t, written(t, "text", Freeze(slog.Any("k", (*ownText)(nil)))), `k=<nil>`)
 }
+
+func TestOriginGivesWayToOwnKeys(t *testing.T) {
+	var b strings.Builder
+	(&Entry{Attrs: []slog.Attr{slog.String("method", "card")}, Entity: "A/k", Method: "A.Pay"}).Log(New(&b, "text"))
+	require.Contains(t, b.String(), " method=card entity=A/k sfc_method=A.Pay ")
+}

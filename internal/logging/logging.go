@@ -26,6 +26,11 @@ type Entry struct {
 // Log writes the entry to log.
 func (e *Entry) Log(log *slog.Logger) {
 	origin := []slog.Attr{slog.String("entity", e.Entity), slog.String("method", e.Method), slog.String("request", e.Request)}
+	for i, own := range origin {
+		if slices.ContainsFunc(e.Attrs, func(a slog.Attr) bool { return a.Key == own.Key }) { // most readers of JSON would drop one
+			origin[i].Key = "sfc_" + own.Key
+		}
+	}
 	log.LogAttrs(context.Background(), e.Level, e.Message, slices.Concat(e.Attrs, origin)...)
 }
 

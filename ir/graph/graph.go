@@ -65,13 +65,14 @@ func Operators(p *ir.Program, hide func(name string) bool) *Graph {
 			add(f.Name, false)
 		}
 	}
-	seen, callees := map[ir.Edge]bool{}, callee.All(p)
+	seen, callees, public := map[ir.Edge]bool{}, callee.All(p), publicNames(p)
 	for _, edge := range p.Edges {
 		e := *edge
 		e.From = funcname.Declared(cmp.Or(callees[e.From][""].Name, e.From))
 		e.From, _, _ = strings.Cut(e.From, "#")                        // old code counts under its original name
 		e.Method, _, _ = strings.Cut(funcname.Declared(e.Method), "$") // and an access under that of its field
 		e.Method, _, _ = strings.Cut(e.Method, "#")
+		e.From = cmp.Or(public[e.From], e.From)
 		if seen[e] || hidden(e.From) || hidden(e.To) {
 			continue
 		}
@@ -90,6 +91,19 @@ func Operators(p *ir.Program, hide func(name string) bool) *Graph {
 		g.Edges[i].Text += ", " + label
 	}
 	return g
+}
+
+// publicNames returns the names by which clients call the functions of further packages, by their qualified names.
+func publicNames(p *ir.Program) map[string]string {
+	names := map[string]string{}
+	for _, f := range p.Funcs {
+		name := funcname.Declared(f.Name)
+		_, bare, _ := strings.Cut(name, ".")
+		if g := p.Func(bare); g != nil && g.Exported && g.File != "" && g.File == f.File && g.At == f.At {
+			names[name] = bare
+		}
+	}
+	return names
 }
 
 // StateMachine returns the control-flow graph of a function. Its nodes are blocks. A block is round if the function

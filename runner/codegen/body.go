@@ -353,12 +353,12 @@ func (g *gen) writePlain(w *body) {
 	}
 }
 
-// prologue gives the declarations that are written until end is called a position before the function's statements, if the code is for debuggers.
-// Delve hides the variables of later lines.
+// prologue gives the declarations that are written until end is called a position before the function's statements. Delve hides the variables of
+// later lines, and pprof lists a function from its first one.
 func (w *body) prologue(out *file) (end func()) {
-	if out.exact && w.form == plain {
+	if !out.exact || w.form == plain {
 		out.glue = w.at(w.fn.f.At)
-	} else if out.exact && w.fn.f.File != "" {
+	} else if w.fn.f.File != "" {
 		out.glue = place{w.fn.f.File, 1}
 	}
 	return func() { out.glue = place{} }

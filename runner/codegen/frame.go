@@ -37,6 +37,9 @@ func (w *body) findKept() {
 	for _, p := range w.fn.f.Params {
 		w.kept[p.Name] = true
 	}
+	for _, l := range w.fn.f.Locals {
+		w.kept[l.Name] = w.out.exact && !l.Temp // a debugger would show zero for a variable of an earlier Step
+	}
 	for _, s := range w.fn.facts.Splits {
 		for _, n := range s.Live {
 			w.kept[n] = true

@@ -41,6 +41,9 @@ const glueLine = "//line :1"
 func (f *file) lines(lines ...string) {
 	f.move(f.glue)
 	f.write(f.glue, lines...)
+	if !f.exact { // only the first line of a function matters
+		f.glue = place{}
+	}
 }
 
 // linef formats and writes glue code.

@@ -59,7 +59,7 @@ func (f *Filter) Matches(p *api.Process, t *track.Track, now time.Time) bool {
 	}
 	age := now.Sub(p.Started)
 	return (f.Entity == "" || isEntity(p.Entity) || slices.ContainsFunc(p.Entities, isEntity) || t.HasTouched(f.Entity)) &&
-		(f.Function == "" || p.Method == f.Function || strings.HasPrefix(p.Method, f.Function+"$") || strings.HasPrefix(p.Method, f.Function+"[")) &&
+		(f.Function == "" || p.Method == f.Function || t.Called == f.Function || strings.HasPrefix(p.Method, f.Function+"$") || strings.HasPrefix(p.Method, f.Function+"[")) &&
 		(f.State == "" || p.State == f.State) && (f.Request == "" || p.Request == f.Request) && (f.Parent == 0 || p.Parent == f.Parent) &&
 		(!f.OldCode || p.OldVersion > 0) && (f.Older == 0 || !p.Started.IsZero() && age >= f.Older) && (f.Newer == 0 || age < f.Newer)
 }

@@ -18,9 +18,13 @@ type f_Merge struct {
 	to   WalletRef
 }
 
+//line examples/pipeline/wallets/wallets.go:52
 func step_Merge(run unsafe.Pointer, t *runner.Thread) runner.Op {
+//line examples/pipeline/wallets/wallets.go:52
 	f := (*f_Merge)(run)
+//line examples/pipeline/wallets/wallets.go:52
 	_ = f
+//line examples_pipeline_wallets_wallets_sfc.go:28
 	var t1 int
 	switch f.pc {
 	case 1:
@@ -78,7 +82,7 @@ after2:
 c3:
 	f.pc = runner.Done
 	return runner.Return
-//line examples_pipeline_wallets_wallets_sfc.go:82
+//line examples_pipeline_wallets_wallets_sfc.go:86
 }
 
 // f_NewWallet is a call of NewWallet.
@@ -91,9 +95,13 @@ type f_NewWallet struct {
 	r0      WalletRef
 }
 
+//line examples/pipeline/wallets/wallets.go:27
 func step_NewWallet(run unsafe.Pointer, t *runner.Thread) runner.Op {
+//line examples/pipeline/wallets/wallets.go:27
 	f := (*f_NewWallet)(run)
+//line examples/pipeline/wallets/wallets.go:27
 	_ = f
+//line examples_pipeline_wallets_wallets_sfc.go:105
 	var t1 *Wallet
 	switch f.pc {
 	case 1:
@@ -113,14 +121,16 @@ c1:
 	f.r0 = f.t2
 	f.pc = runner.Done
 	return runner.Return
-//line examples_pipeline_wallets_wallets_sfc.go:117
+//line examples_pipeline_wallets_wallets_sfc.go:125
 }
 
+//line examples/pipeline/wallets/wallets.go:49
 func Wallet_Annotate(t *runner.Thread, w *Wallet, note string) {
+//line examples_pipeline_wallets_wallets_sfc.go:130
 //line examples/pipeline/wallets/wallets.go:49
 	w.Note = note
 	return
-//line examples_pipeline_wallets_wallets_sfc.go:124
+//line examples_pipeline_wallets_wallets_sfc.go:134
 }
 
 // f_Wallet_Annotate is a call of Wallet.Annotate.
@@ -139,11 +149,13 @@ func step_Wallet_Annotate(run unsafe.Pointer, t *runner.Thread) runner.Op {
 	return runner.Return
 }
 
+//line examples/pipeline/wallets/wallets.go:33
 func Wallet_Deposit(t *runner.Thread, w *Wallet, amount int) int {
+//line examples_pipeline_wallets_wallets_sfc.go:155
 //line examples/pipeline/wallets/wallets.go:34
 	w.Balance = w.Balance + amount
 	return w.Balance
-//line examples_pipeline_wallets_wallets_sfc.go:147
+//line examples_pipeline_wallets_wallets_sfc.go:159
 }
 
 // f_Wallet_Deposit is a call of Wallet.Deposit.
@@ -169,10 +181,12 @@ func step_Wallet_Deposit(run unsafe.Pointer, t *runner.Thread) runner.Op {
 	return runner.Return
 }
 
+//line examples/pipeline/wallets/wallets.go:30
 func Wallet_Key(t *runner.Thread, w *Wallet) string {
+//line examples_pipeline_wallets_wallets_sfc.go:187
 //line examples/pipeline/wallets/wallets.go:30
 	return w.Owner
-//line examples_pipeline_wallets_wallets_sfc.go:176
+//line examples_pipeline_wallets_wallets_sfc.go:190
 }
 
 // f_Wallet_Key is a call of Wallet.Key.
@@ -200,9 +214,13 @@ type f_Wallet_Pay struct {
 	r0     error
 }
 
+//line examples/pipeline/wallets/wallets.go:39
 func step_Wallet_Pay(run unsafe.Pointer, t *runner.Thread) runner.Op {
+//line examples/pipeline/wallets/wallets.go:39
 	f := (*f_Wallet_Pay)(run)
+//line examples/pipeline/wallets/wallets.go:39
 	_ = f
+//line examples_pipeline_wallets_wallets_sfc.go:224
 	w, _ := t.Self().(*Wallet)
 	switch f.pc {
 	case 1:
@@ -245,10 +263,12 @@ after1:
 	f.r0 = nil
 	f.pc = runner.Done
 	return runner.Return
-//line examples_pipeline_wallets_wallets_sfc.go:249
+//line examples_pipeline_wallets_wallets_sfc.go:267
 }
 
+//line examples/pipeline/wallets/wallets.go:1
 func init_2(t *runner.Thread) {
+//line examples_pipeline_wallets_wallets_sfc.go:272
 	var t1 error
 //line examples/pipeline/wallets/wallets.go:14
 	t.Charge(64)
@@ -257,5 +277,5 @@ func init_2(t *runner.Thread) {
 //line examples/pipeline/wallets/wallets.go:14
 	ErrFunds = t1
 	return
-//line examples_pipeline_wallets_wallets_sfc.go:261
+//line examples_pipeline_wallets_wallets_sfc.go:281
 }
