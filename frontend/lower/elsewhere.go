@@ -254,7 +254,8 @@ func (f *fn) appendElsewhere(l, r ast.Expr) bool {
 }
 
 // calledElsewhere reports whether the method m of x, which s selects, must be called by another entity, because x is a part of that
-// entity which m may change. Functions cannot be sent there: a method that takes one gets a copy.
+// entity which m may change. Functions cannot be sent there: a method that takes one gets a copy. So does that of an interface
+// which may hold an entity whose method waits.
 func (f *fn) calledElsewhere(x ast.Expr, s *selection, m *types.Func, sig *types.Signature) bool {
 	if r := m.Signature().Recv().Type(); !source.IsPtr(r) && !types.IsInterface(r) {
 		return false
@@ -270,6 +271,9 @@ func (f *fn) calledElsewhere(x ast.Expr, s *selection, m *types.Func, sig *types
 		if i < len(s.path)-1 {
 			t = source.Target(t).Underlying().(*types.Struct).Field(field).Type()
 		}
+	}
+	if types.IsInterface(t) && len(f.runningHere(t, m)) > 0 {
+		return false
 	}
 	for _, v := range append(variables(sig.Params()), variables(sig.Results())...) {
 		if _, ok := f.sub.apply(v.Type()).Underlying().(*types.Signature); ok {

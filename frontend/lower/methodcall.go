@@ -186,19 +186,9 @@ func (f *fn) prepareFace(p *prepared, x operand, t types.Type, m *types.Func, si
 // that runs here. The type of the value is t. After such a call, the code continues at the block that entitiesHere returns. The block
 // is nil if there is no such type.
 func (f *fn) entitiesHere(t types.Type, m *types.Func, sig *types.Signature, e *ast.CallExpr, args []ir.Expr, into []string) (done *ir.Block) {
-	if _, known := f.withMethod[m.Id()]; !known {
-		f.withMethod[m.Id()] = slices.DeleteFunc(f.SortedEntities(), func(en *source.Entity) bool {
-			o, _, _ := types.LookupFieldOrMethod(en.Obj.Type(), true, m.Pkg(), m.Name())
-			return o == nil
-		})
-	}
-	for _, en := range f.withMethod[m.Id()] {
+	for _, en := range f.runningHere(t, m) {
 		ref := types.NewPointer(en.Obj.Type())
-		o, path, _ := types.LookupFieldOrMethod(ref, true, m.Pkg(), m.Name())
-		own, ok := o.(*types.Func)
-		if !ok || !f.checker.RunsAtCaller(own) || !types.Implements(ref, t.Underlying().(*types.Interface)) {
-			continue
-		}
+		own, path, _ := types.LookupFieldOrMethod(ref, true, m.Pkg(), m.Name())
 		if done == nil {
 			done = f.newBlock()
 		}
@@ -206,12 +196,29 @@ func (f *fn) entitiesHere(t types.Type, m *types.Func, sig *types.Signature, e *
 		f.do(&ir.Assert{X: args[0], Type: f.typ(ref, e), Into: []string{x, is}, At: f.at})
 		f.end(&ir.If{Cond: &ir.Name{Name: is}, Then: here.Name, Else: next.Name, At: f.at})
 		f.start(here)
-		p := f.prepareOn(f.newCall(sig, e), nameOf(x), ref, path, own, plainSig(sig), &ast.CallExpr{Fun: e.Fun})
+		p := f.prepareOn(f.newCall(sig, e), nameOf(x), ref, path, own.(*types.Func), plainSig(sig), &ast.CallExpr{Fun: e.Fun})
 		p.emit(append([]ir.Expr{f.receiverHere(p.args[0], e)()}, args[1:]...), into)
 		f.jump(done)
 		f.start(next)
 	}
 	return done
+}
+
+// runningHere returns the entity types that implement the interface t, and whose method m runs at its caller.
+func (f *fn) runningHere(t types.Type, m *types.Func) (list []*source.Entity) {
+	if _, known := f.withMethod[m.Id()]; !known {
+		f.withMethod[m.Id()] = slices.DeleteFunc(f.SortedEntities(), func(en *source.Entity) bool {
+			o, _, _ := types.LookupFieldOrMethod(en.Obj.Type(), true, m.Pkg(), m.Name())
+			own, ok := o.(*types.Func)
+			return !ok || !f.checker.RunsAtCaller(own)
+		})
+	}
+	for _, en := range f.withMethod[m.Id()] {
+		if types.Implements(types.NewPointer(en.Obj.Type()), t.Underlying().(*types.Interface)) {
+			list = append(list, en)
+		}
+	}
+	return list
 }
 
 // preparePlain prepares a call to a method of plain data or of a library type. The receiver becomes the first argument.
