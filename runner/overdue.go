@@ -15,7 +15,7 @@ func (g *coroutine) selectTime() *int64 {
 	if g.blocked == nil || len(g.stack) == 0 || g.outside.Func().Outside != outsidePark {
 		return nil
 	}
-	frame := reflect.ValueOf(g.stack[len(g.stack)-1].f).Elem()
+	frame := structOf(g.stack[len(g.stack)-1].f)
 	for i := range frame.NumField() {
 		v := frame.Field(i)
 		if v.Kind() != reflect.Pointer || v.Elem().Kind() != reflect.Struct || v.UnsafePointer() != reflect.ValueOf(g.blocked).UnsafePointer() {
