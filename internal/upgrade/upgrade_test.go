@@ -122,7 +122,7 @@ var edits = []edit{
 	{"callback in an initializer", "j.charge(rate); WAIT }\nfunc init() { strings.Map(func(r rune) rune { rate++; return r }, `a`)", []string{"`a`", "`ab`", "WAIT", "WAIT; j.ship(9)"}, "new old"},
 	{"variable with an error", "j.charge(k); WAIT; panic(e) }\nvar k, e = two()\nfunc two() (int, error) { return 81, nil", []string{"81", "82", "WAIT", "WAIT; j.ship(9)"}, "new old"},
 	{"method of a generic type", "x := g[int]{}; use(x, j); _ = x; j.charge(1); j.ship(1) }\ntype g[T any] struct{}\nfunc (g[T]) pay(j *Job) { WAIT", []string{"use(x,", "use(card{},"}, "new old"},
-	{"gone implementation", "WAIT; use(cash{}, j) }\nfunc Card() { var p payer = card{}; _ = p }\ntype cash struct{}\nfunc (cash) pay(j *Job) { j.ship(1)", []string{"WAIT;", "j.ship(1); WAIT;", "= card{}", "= cash{}"}, "new old refused"},
+	{"gone implementation", "WAIT; use(pick(j), j) }\nfunc pick(j *Job) payer { j.ship(2); var p payer = card{}; return p }\ntype cash struct{}\nfunc (cash) pay(j *Job) { j.ship(1)", []string{"WAIT;", "j.ship(1); WAIT;", "= card{}", "= cash{}"}, "new old refused"},
 	{"local type", "type t struct{ a, b int }; x := t{1, 2}; WAIT; j.ship(x.a)", []string{"a, b int", "a int", "1, 2", "1"}, "new refused"},
 	{"goroutine", "c := make(chan int)\ngo func() { WAIT; close(c); j.ship(1) }()\n<-c", []string{"ship(1)", "ship(2)"}, "new new new"},
 	{"goroutines", "c := make(chan int)\nfor range n { go func() { WAIT; close(c); j.ship(1) }() }\n<-c", []string{"ship(1)", "ship(2)"}, "new old unchanged"},
