@@ -4,11 +4,9 @@ package backends
 
 import (
 	"bytes"
-	"fmt"
 	"go/format"
 	"go/token"
 	"path"
-	"slices"
 	"strings"
 	"text/template"
 	"unicode"
@@ -65,11 +63,14 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 	}
 	t := tie{
 		Tool: o.Tool, Program: strings.ReplaceAll(p.ID, "\n", " "), Folder: folder, Limits: o.Limits.OrDefault(),
-		Runtime: r, Package: path.Base(r.Import), Defaults: o.Target, Shared: sharedVariables(p), Traces: o.Traces, Links: &links{},
+		Runtime: r, Package: path.Base(r.Import), Defaults: o.Target, Traces: o.Traces, Links: &links{},
 		Webhooks: o.Webhooks,
 	}
 	t.Outside = outsidePackages(p, o, t.Links)
 	t.Links.addTypes(p)
+	if len(t.Outside) > 0 {
+		t.Links.addShared(p)
+	}
 	if o.Library != "" {
 		t.Name, t.Generated = identifier(path.Base(o.Library)), o.Library+"/"+folder
 		b.Files[t.Name+".go"], err = t.write(libraryFile)
@@ -105,82 +106,10 @@ type tie struct {
 	Package               string // name of the runtime package
 	Limits                runner.Limits
 	Defaults              map[string]string // values of the target's flags
-	Outside               []outsidePackage
-	Shared                []sharedVariable
+	Outside               []*outsidePackage
 	Webhooks              []gateway.Webhook
 	Links                 *links
 	Traces                bool
-}
-
-// An outsidePackage is a package that the program links with because processes call its functions.
-type outsidePackage struct {
-	gateway.Outside
-	ID     string      // name of the import
-	Funcs  [][2]string // names in the program, and in the package
-	Linked [][2]string // names in the program, and expressions
-	Errors [][2]string
-	Types  [][2]string // error types: names in the program, and in Go
-}
-
-// outsidePackages returns the packages whose functions the processes of p call.
-func outsidePackages(p *ir.Program, o Options, l *links) (list []outsidePackage) {
-	for i, x := range p.Outside {
-		out := outsidePackage{Outside: o.Outside[x.Path], ID: fmt.Sprintf("outside%d", i+1)}
-		out.Package = x.Path
-		name := identifier(path.Base(x.Path))
-		for _, f := range p.Funcs {
-			if of, ok := strings.CutPrefix(f.Outside, x.Path+"."); ok && f.Link != "" {
-				out.Linked = append(out.Linked, [2]string{f.Name, l.expression(f.Link)})
-			} else if ok {
-				out.Funcs = append(out.Funcs, [2]string{f.Name, of})
-				name, _, _ = strings.Cut(f.Name, ".")
-			}
-		}
-		for _, v := range x.Errors {
-			out.Errors = append(out.Errors, [2]string{errorName(p, x.Path+"."+v, name+"."+v), v})
-		}
-		for _, t := range ir.DynamicTypes(p) {
-			named, star := t, ""
-			if t.Kind == ir.PtrKind {
-				named, star = t.Elem, "*"
-			}
-			_, own, _ := strings.Cut(named.Name, ".")
-			if d := p.Type(named.Name); d != nil && d.Package == x.Path && token.IsIdentifier(own) && token.IsExported(own) && ir.Implements(p, t, ir.Basic(ir.Error)) {
-				out.Types = append(out.Types, [2]string{t.String(), star + out.ID + "." + own})
-			}
-		}
-		list = append(list, out)
-	}
-	return list
-}
-
-// errorName returns the name in p of the error variable that the host knows as outside. It is usual, unless that belongs to a variable of
-// another package with the same name.
-func errorName(p *ir.Program, outside, usual string) string {
-	if i := slices.IndexFunc(p.Vars, func(v *ir.Var) bool { return v.Outside == outside }); i >= 0 {
-		return p.Vars[i].Name
-	}
-	if v := p.Var(usual); v != nil && v.Outside != "" {
-		return outside
-	}
-	return usual
-}
-
-// A sharedVariable is a package variable that the program has in common with its functions outside.
-type sharedVariable struct {
-	Name        string // in the program
-	ID, Package string // name and path of the import
-	Variable    string // name in the package
-}
-
-// sharedVariables returns the variables of p whose memory must keep its identity in calls outside.
-func sharedVariables(p *ir.Program) (list []sharedVariable) {
-	for _, v := range p.Vars {
-		if importPath, name, ok := ir.Linked(p, v); ok {
-			list = append(list, sharedVariable{v.Name, fmt.Sprintf("shared%d", len(list)+1), importPath, name})
-		}
-	}
-	return list
 }
 
 func (t tie) write(file *template.Template) ([]byte, error) {
@@ -197,9 +126,7 @@ import (
 	_ "embed"
 
 	program {{printf "%q" .Generated}}
-{{range .Outside}}{{if or .Funcs .Errors .Types}}	{{.ID}} {{printf "%q" .Package}}
-{{end}}{{end}}{{range .Shared}}	{{.ID}} {{printf "%q" .Package}}
-{{end}}{{range $i, $path := .Links.Imports}}	link{{$i}} {{printf "%q" $path}}
+{{range $i, $path := .Links.Imports}}	link{{$i}} {{printf "%q" $path}}
 {{end}}{{range .Links.Initialized}}	_ {{printf "%q" .}}
 {{end}}{{if .Links.Hidden}}	_ "unsafe"
 {{end}}
@@ -218,7 +145,7 @@ import (
 var text []byte
 {{range $i, $v := .Links.Hidden}}
 //go:linkname hidden{{$i}} {{index $v 0}}
-var hidden{{$i}} {{index $v 1}}
+{{$.Links.Declaration $i}}
 {{end}}
 // limits bound each request.
 var limits = runner.Limits{
@@ -248,9 +175,9 @@ func target() gateway.Target {
 	}
 {{- end}}
 {{- if .Outside}}
-	variables := map[string]any{ {{- range .Shared}}{{printf "%q" .Name}}: &{{.ID}}.{{.Variable}}, {{end -}} }
-	errorTypes := map[string]error{ {{- range .Outside}}{{range .Types}}{{printf "%q" (index . 0)}}: *new({{index . 1}}), {{end}}{{end -}} }
-	t.Outside = []gateway.Outside{ {{- range .Outside}}{{$id := .ID}}
+	variables := map[string]any{ {{- range .Links.Variables}}{{printf "%q" (index . 0)}}: &{{index . 1}}, {{end -}} }
+	errorTypes := map[string]error{ {{- range .Links.ErrorTypes}}{{printf "%q" (index . 0)}}: *new({{index . 1}}), {{end -}} }
+	t.Outside = []gateway.Outside{ {{- range .Outside}}
 		{
 			Package: {{printf "%q" .Package}}, Timeout: {{printf "%d" .Timeout}}, Parallel: {{.Parallel}},
 			{{- if or .Retries.Attempts .Retries.Backoff .Retries.MaxBackoff .RetriesOf}}
@@ -258,7 +185,7 @@ func target() gateway.Target {
 			RetriesOf: map[string]gateway.Retries{ {{- range $name, $r := .RetriesOf}}{{printf "%q" $name}}: {{template "retries" $r}}, {{end -}} },
 			{{- end}}
 			Functions: func() map[string]any {
-				return map[string]any{ {{- range .Funcs}}{{printf "%q" (index . 0)}}: {{$id}}.{{index . 1}}, {{end -}} }
+				return map[string]any{ {{- range .Funcs}}{{printf "%q" (index . 0)}}: {{index . 1}}, {{end -}} }
 			},
 			{{- if .Linked}}
 			Linked: map[string]func() any{ {{- range .Linked}}
@@ -268,7 +195,9 @@ func target() gateway.Target {
 			{{- if $.Links.Types}}
 			Types: map[string]any{ {{- range $.Links.Types}}{{printf "%q" (index . 0)}}: new({{index . 1}}), {{end -}} },
 			{{- end}}
-			Errors: map[string]error{ {{- range .Errors}}{{printf "%q" (index . 0)}}: {{$id}}.{{index . 1}}, {{end -}} },
+			Errors: map[string]error{ {{- range .Errors}}{{printf "%q" (index . 0)}}: {{index . 1}}, {{end -}} },
+			FinalTypes: []any{ {{- range .Final}}new({{.}}), {{end -}} },
+			OnlyExported: {{.OnlyExported}},
 			Variables: variables,
 			ErrorTypes: errorTypes,
 		},{{end}}

@@ -16,8 +16,10 @@ import (
 // links collects what such expressions need.
 type links struct {
 	Imports []string    // paths; the name of each is link and its index
-	Hidden  [][2]string // variables that are not exported: the symbol and the type. The name of each is hidden and its index
-	Types   [][2]string // names in the program, and in Go
+	Hidden  [][2]string // variables and functions that are not exported: the symbol and the type. The name of each is hidden and its index
+	blank   []string    // paths of packages that must be initialized
+
+	Types, ErrorTypes, Variables [][2]string // names in the program, and in Go
 }
 
 func (l *links) qualifier(path string) string {
@@ -39,8 +41,17 @@ func (l *links) expression(link string) string {
 	})
 }
 
-// Initialized returns the packages with hidden variables, which must be imported for their initializers.
-func (l *links) Initialized() (paths []string) {
+// Declaration returns the declaration of an element of l.Hidden.
+func (l *links) Declaration(i int) string {
+	if signature, ok := strings.CutPrefix(l.Hidden[i][1], "func("); ok {
+		return fmt.Sprintf("func hidden%d(%s", i, signature)
+	}
+	return fmt.Sprintf("var hidden%d %s", i, l.Hidden[i][1])
+}
+
+// Initialized returns the packages that must be imported for their initializers.
+func (l *links) Initialized() []string {
+	paths := slices.DeleteFunc(slices.Clone(l.blank), func(path string) bool { return slices.Contains(l.Imports, path) })
 	for _, v := range l.Hidden {
 		path := strings.ReplaceAll(v[0][:strings.LastIndexByte(v[0], '.')], "%2e", ".")
 		if !slices.Contains(paths, path) {
@@ -87,7 +98,8 @@ func goTypeArguments(p *ir.Program, list string) (string, bool) {
 	return "[" + strings.Join(texts, ", ") + "]", true
 }
 
-// goType returns a type in the form of ir.Func.Link. It returns false if the type, or a part, is not exported by another package than that of p.
+// goType returns a type in the form of ir.Func.Link. It returns false if the type, or a part, is not exported, or belongs to the package of p
+// and the server does not import that.
 func goType(p *ir.Program, t *ir.Type) (text string, ok bool) {
 	if t.Elem != nil {
 		text, ok = goType(p, t.Elem)
@@ -113,8 +125,12 @@ func goType(p *ir.Program, t *ir.Type) (text string, ok bool) {
 		if args, ok = goTypeArguments(p, strings.TrimSuffix(args, "]")); !ok {
 			return "", false
 		}
-		_, _, visible := ir.Linked(p, &ir.Var{Outside: d.Package + "." + name})
-		return fmt.Sprintf("%q.%s%s", d.Package, name, args), visible && d.Package != "" && token.IsIdentifier(name) && !strings.HasPrefix(d.Name, "sfc.") &&
+		pkg, own := d.Package, cmp.Or(p.Path, p.ID)
+		if pkg == "" && slices.ContainsFunc(p.Outside, func(x *ir.Outside) bool { return x.Path == own }) {
+			pkg = own
+		}
+		_, _, visible := ir.Linked(p, &ir.Var{Outside: pkg + "." + name})
+		return fmt.Sprintf("%q.%s%s", pkg, name, args), visible && pkg != "" && d.Kept == nil && token.IsIdentifier(name) && !strings.HasPrefix(d.Name, "sfc.") &&
 			!strings.Contains(d.Name, "@") && p.Entity(d.Name) == nil
 	case ir.Bool, ir.Int, ir.Uint, ir.String, ir.Any, ir.Error:
 		return t.String(), true

@@ -121,7 +121,7 @@ func Compile(o Options) (*Result, error) {
 func (o Options) retained() []string {
 	return slices.DeleteFunc(slices.Clone(o.Retain), func(entry string) bool {
 		name, ok := strings.CutPrefix(entry, "func ")
-		if !ok || o.Previous == nil || o.Previous.Func(name) == nil {
+		if !ok || o.Previous == nil || o.Previous.Func(name) == nil || o.Previous.Func(name).Policy != nil {
 			return false
 		}
 		host := o.Previous.Func(name).Outside

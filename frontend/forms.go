@@ -24,7 +24,7 @@ import (
 
 // decideForms learns from the obstacles that only the IR shows.
 func (c *compilation) decideForms() outcome {
-	if len(c.Outside)+len(c.plan.Blocking.Modes) == 0 {
+	if len(c.Outside)+len(c.IR.Outside)+len(c.plan.Blocking.Modes) == 0 {
 		return next
 	}
 	obstacles := slices.Concat(c.callable.places, c.storable.places, c.confirmed().places)
@@ -70,11 +70,17 @@ func (c *compilation) learnForms(obstacles []token.Pos) bool {
 // moveOutside reports whether it has found init functions, or else calls of clients, that cannot be entity code.
 func (c *compilation) moveOutside(blocked func(ast.Node) bool) bool {
 	code := c.outsideCode()
-	return len(c.Outside) > 0 && (c.Inits.Move(code, blocked) || c.Clients.Move(code, blocked, c.OutsideName))
+	return len(c.Outside)+len(code.Marked) > 0 && (c.Inits.Move(code, blocked) || c.Clients.Move(code, blocked, c.OutsideName))
 }
 
 func (c *compilation) outsideCode() *outside.Code {
-	return &outside.Code{Packages: c.Packages, Outside: c.Outside, Inits: c.Inits, Copies: func(t types.Type) bool { return check.Copies(c.Program, t) }}
+	var marked []types.Object
+	for fn := range c.Funcs {
+		if c.Policy(fn) != nil {
+			marked = append(marked, fn)
+		}
+	}
+	return &outside.Code{Marked: marked, Packages: c.Packages, Outside: c.Outside, Inits: c.Inits, Copies: func(t types.Type) bool { return check.Copies(c.Program, t) }}
 }
 
 // A survey is the result of applying one rule to the IR.

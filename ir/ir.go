@@ -270,7 +270,20 @@ type Extern struct {
 // functions.
 type Outside struct {
 	Path   string   `ir:"path,key"`
-	Errors []string `ir:"errors,opt"` // its variables that hold errors. A call that returns one of these, or an error that wraps one, has an outcome
+	Errors []string `ir:"errors,opt,short"` // its variables that hold errors. A call that returns one of these, or an error that wraps one, has an outcome
+	Types  []string `ir:"types,opt"`        // its exported names of error types, to which the same applies
+	// Exported says that no other type of the package is final, except for instances of exported generic ones.
+	Exported bool `ir:"exported,opt"`
+}
+
+// A Policy has the options of one outside function, which replace those of its package. Durations have the form 1m30s. Zero means the default.
+type Policy struct {
+	Errors     []string `ir:"errors"` // the paths of the packages in Program.Outside whose errors are final
+	Timeout    string   `ir:"timeout,opt"`
+	Parallel   int      `ir:"parallel,opt"`
+	Attempts   int      `ir:"attempts,opt"`
+	Backoff    string   `ir:"backoff,opt"`
+	MaxBackoff string   `ir:"maxbackoff,opt"`
 }
 
 // A Func is a function, a method, a constructor, or the body of a closure.
@@ -283,6 +296,7 @@ type Func struct {
 	Creates  string   `ir:"creates,opt"`      // constructor: the entity type that it creates
 	Outside  string   `ir:"outside,opt"`      // what the engine does in place of the body: Sleep, or call this function of the host
 	Link     string   `ir:"link,opt"`         // the Go expression for a function outside that is a method or an instance; see docs/ir.md
+	Policy   *Policy  `ir:"policy,opt"`       // of a function outside that has its own options
 	Digest   string   `ir:"digest,opt"`       // of the source of a function outside; it has no effect
 	Kept     *Kept    `ir:"kept,opt"`         // set if it is code of an earlier version
 	Exported bool     `ir:"exported,opt"`     // may be requested by clients

@@ -151,6 +151,9 @@ func structOf(t reflect.Type) (reflect.Type, bool) {
 	return t.Elem(), true
 }
 
+// hasShortList reports whether a list may stand for the whole element.
+func (sh *shape) hasShortList() bool { return sh.short != nil && sh.short.typ.Kind() == reflect.Slice }
+
 // sole returns the second field of a struct type that consists only of a name and one other field. For other types it
 // returns nil. Elements of such a type are written as `name: value`, without the key of the field.
 func (sh *shape) sole() *fieldShape {

@@ -248,7 +248,7 @@ func (d *decoder) entry(list reflect.Value, f *fieldShape, name string, key, n *
 	switch {
 	case sole != nil:
 		d.value(x.Elem().Field(sole.index), sole, n)
-	case sh.short != nil && n.kind == textNode:
+	case sh.short != nil && n.kind == textNode, sh.hasShortList() && n.kind == listNode:
 		d.value(x.Elem().Field(sh.short.index), sh.short, n)
 	default:
 		if fn, ok := x.Interface().(*Func); ok && n.get("file") != nil {

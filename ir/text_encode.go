@@ -182,6 +182,9 @@ func (e *encoder) entry(v reflect.Value, sh *shape, f *fieldShape) (string, *nod
 		return key, e.value(v.Field(sole.index), sole), true
 	}
 	n := e.fields(v, sh)
+	if sh.hasShortList() && len(n.keys) == 0 { // the hashes of released programs depend on this form
+		return key, e.value(v.Field(sh.short.index), sh.short), true
+	}
 	if sh.short != nil && len(n.keys) == 1 && n.keys[0].text == sh.short.name {
 		return key, n.items[0], true
 	}

@@ -5,6 +5,7 @@ package ir
 import (
 	"regexp"
 	"slices"
+	"time"
 )
 
 // maxIrreducible is the largest number of blocks in a function whose control-flow graph is irreducible. The Go
@@ -50,6 +51,9 @@ func (v *verifier) signature(f *Func) {
 	}
 	if f.Outside != "" && (f.Exported || f.Self != "" || len(f.Captures) > 0) {
 		v.fail("what runs outside is a function that no client can request")
+	}
+	if f.Policy != nil {
+		v.policy(f)
 	}
 	if f.Outside != "" && f.Atomic {
 		v.fail("what runs outside is not atomic")
@@ -338,4 +342,23 @@ func isLink(text string) bool {
 		}
 	}
 	return depth == 0 && linkCode.MatchString(code)
+}
+
+func (v *verifier) policy(f *Func) {
+	if f.Outside == "" {
+		v.fail("only an outside function can have a policy")
+	}
+	for _, text := range []string{f.Policy.Timeout, f.Policy.Backoff, f.Policy.MaxBackoff} {
+		if d, _ := time.ParseDuration(text); d <= 0 && text != "" {
+			v.fail("its policy has the duration %q: want a positive one, such as 5s", text)
+		}
+	}
+	if f.Policy.Attempts < 0 || f.Policy.Parallel < 0 {
+		v.fail("its policy has a negative number")
+	}
+	for _, path := range f.Policy.Errors {
+		if !slices.ContainsFunc(v.p.Outside, func(x *Outside) bool { return x.Path == path }) {
+			v.fail("its policy names the package %q, which the program does not list under outside", path)
+		}
+	}
 }

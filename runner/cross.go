@@ -428,10 +428,21 @@ func (b *Border) typeName(t reflect.Type) string {
 			return name
 		}
 	}
-	if name := strings.Replace(t.String(), "*", "ptr ", 1); b.types[name] == nil {
+	if name := strings.Replace(b.nameOf(t), "*", "ptr ", 1); b.types[name] == nil {
 		return name
 	}
 	return ""
+}
+
+// nameOf returns the name of a named type, or a pointer to one, as the program qualifies it.
+func (b *Border) nameOf(t reflect.Type) string {
+	switch {
+	case t.Kind() == reflect.Pointer && t.Name() == "":
+		return "*" + b.nameOf(t.Elem())
+	case t.String() == b.program.Name+"."+t.Name() && (t.PkgPath() == b.pkg || t.PkgPath() == b.program.ID):
+		return t.Name()
+	}
+	return t.String()
 }
 
 // typed returns an error of the other side whose type corresponds to that of err. It returns nil if that side does not have the type.

@@ -46,7 +46,7 @@ func (c *copier) twinOf(t reflect.Type) reflect.Type {
 		return nil
 	}
 	if t.Name() != "" && t.PkgPath() != "" && !c.isGenerated(t) {
-		if d := c.program.tables().dyn[t.String()]; d != nil {
+		if d := c.program.tables().dyn[c.nameOf(t)]; d != nil {
 			return reflect.TypeOf(d.Zero)
 		}
 		return nil

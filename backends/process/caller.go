@@ -8,9 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"path/filepath"
 	"reflect"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -123,6 +125,7 @@ type caller struct {
 type outsidePackage struct {
 	execution.Outside
 	border    *runner.Border
+	final     finalErrors
 	mu        sync.Mutex
 	held      bool // no call is made
 	running   int
@@ -144,6 +147,7 @@ func newCaller(o Outside, store Store, held bool) *caller {
 	for _, p := range o.Packages {
 		p.Timeout, p.Parallel = cmp.Or(p.Timeout, defaultTimeout), cmp.Or(p.Parallel, defaultParallel)
 		q := &outsidePackage{held: held, Outside: p, border: runner.NewBorder(o.Program, p.Package, p.Errors), attempts: map[callID]Attempts{}, delays: map[callID]*time.Timer{}}
+		q.final = finalErrors{p.Package, p.OnlyExported, slices.Collect(maps.Values(p.Errors)), p.FinalTypes}
 		q.border.Share(p.Variables, p.ErrorTypes)
 		q.border.ShareTypes(p.Types)
 		c.all = append(c.all, q)
@@ -378,7 +382,7 @@ func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Cal
 	}
 	if n := len(results); n > 0 {
 		err, _ := results[n-1].Interface().(error)
-		if a.final = err != nil; a.final && !p.border.Declares(err) {
+		if a.final = err != nil; a.final && !p.final.match(err) {
 			unknown = err
 		} else if a.final {
 			a.text = fmt.Sprint(err)

@@ -17,6 +17,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/gotest"
 	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/ir"
 )
 
 // A testGroup has the packages for one run of go test.
@@ -105,11 +106,12 @@ func (g *testGroup) overlay(c *cli.Context) (file string, remove func() error, e
 		Outside: map[string]plain.Outside{}, Blocking: s.blocking, Stacks: s.stacks,
 	}
 	for path, x := range s.config.Outside {
+		exported := slices.ContainsFunc(s.program.Outside, func(x *ir.Outside) bool { return x.Path == path && x.Exported })
 		of := map[string]plain.Retries{}
 		for name, r := range x.Functions {
 			of[name] = plain.Retries(r)
 		}
-		t.Outside[path] = plain.Outside{Timeout: x.Timeout, Retries: plain.Retries(x.Retries), Functions: of}
+		t.Outside[path] = plain.Outside{OnlyExported: exported, Timeout: x.Timeout, Retries: plain.Retries(x.Retries), Functions: of}
 	}
 	return t.Overlay()
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/golink"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -24,7 +25,7 @@ func (a *analysis) outsideResults(in *instance, o *op, stub *instance) {
 			continue
 		}
 		held := constantPointers(one(pointer{o: g}))
-		if _, _, linked := ir.Linked(a.p, v); !linked {
+		if golink.Variable(a.p, v) == "" {
 			held = a.copies(a.cross(in, o, stub, true), held, "the result of "+stub.f.fn.Name)
 		}
 		constants.add(held)

@@ -27,6 +27,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/diag"
 )
@@ -42,6 +43,7 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 		Program: l, surface: clients, nodes: map[*diag.Diagnostic]ast.Node{}, waitingLocks: map[ast.Node]bool{},
 		bodies: map[*types.Func]*body{}, inits: map[*types.Var]*body{}, keys: map[*source.Entity]map[*types.Var]bool{}, badFields: map[*types.Var]bool{},
 		instances: map[*types.TypeParam][]instance{}, receiverParams: map[*types.TypeParam]*types.TypeParam{},
+		code:         l.OutsideCode(),
 		boxedOutside: map[*packages.Package][]types.Type{},
 		foreignSeen:  map[string]bool{}, filled: map[types.Object]map[int]bool{}, shown: map[*ast.CallExpr][]*source.Entity{},
 	}
@@ -74,6 +76,8 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 	}
 	c.checkCallbacks()
 	c.checkShared()
+	c.checkMarked()
+	c.checkErrorsArrive()
 	c.Diags.Sort()
 	return c
 }
@@ -125,7 +129,10 @@ type Checker struct {
 	initial         map[*body]bool                         // bodies that initialisation runs
 	shown           map[*ast.CallExpr][]*source.Entity     // see ShownEntities
 	waitingLocks    map[ast.Node]bool                      // see LocksAndWaits
-	suspected       []*shown                               // findings that depend on what an interface holds; see Confirm
+	code            *outside.Code
+	outsideCalls    []outsideCall  // in reached code
+	marked          []types.Object // the functions with //sfc:outside that reached code names
+	suspected       []*shown       // findings that depend on what an interface holds; see Confirm
 
 	instances      map[*types.TypeParam][]instance       // type arguments, by type parameter
 	receiverParams map[*types.TypeParam]*types.TypeParam // from the type parameters of method receivers to those of their types

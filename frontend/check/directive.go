@@ -7,12 +7,13 @@ import (
 	"go/token"
 	"strings"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/near"
 )
 
 // directiveNames lists all directives.
-var directiveNames = []string{"entity", "internal", "copy", "index", "was", "drop", "migrate", "process"}
+var directiveNames = []string{"entity", "internal", "copy", "index", "was", "drop", "migrate", "process", "outside"}
 
 // checkDirectives refuses directives that are unknown, misspelt, or in a place where they have no meaning. If they were
 // ignored like ordinary comments, the program would silently mean something else.
@@ -49,6 +50,7 @@ var places = map[string]struct{ marks, help string }{
 	"was":      {"a field, a function, a package, or one type or variable at package level", "put it on the line above the declaration or the package clause"},
 	"migrate":  {"a function", "put it on the line above `func`, of a function that is no method"},
 	"process":  {"an exported function or method", "put it on the line above `func`, and begin the name with a capital letter"},
+	"outside":  {"a function", "put it on the line above `func`, of a function that is neither a method nor init; that function may call methods"},
 	"drop":     {"a struct type", "put it on the line above `type T struct`"},
 }
 
@@ -64,6 +66,11 @@ func (c *Checker) checkDirective(line *ast.Comment, name, rest string, inPlace b
 		if rest != "" {
 			c.declared("SF1005", line, "//sfc:%s has no option %q", name, rest).WithHelp("write //sfc:%s", name)
 		}
+	case "outside":
+		if _, err := outside.ParseOptions(rest); err != nil {
+			c.declared("SF1005", line, "//sfc:outside %v", err).
+				WithHelp("write any of these options: //sfc:outside timeout=30s parallel=16 attempts=3 backoff=1s max-backoff=5m")
+		}
 	case "was":
 		if !c.checkFormerName(line, rest) && !token.IsIdentifier(rest) {
 			c.declared("SF1005", line, "//sfc:was wants the field's earlier name, got %q", rest).WithHelp("write //sfc:was oldName")
@@ -73,7 +80,7 @@ func (c *Checker) checkDirective(line *ast.Comment, name, rest string, inPlace b
 		if meant := near.Name(name, directiveNames); meant != "" {
 			d.WithHelp("did you mean //sfc:%s?", meant)
 		}
-		d.WithHelp("the directives are //sfc:entity, //sfc:internal, //sfc:copy, //sfc:index, //sfc:was, //sfc:drop, //sfc:migrate and //sfc:process")
+		d.WithHelp("the directives are //sfc:entity, //sfc:internal, //sfc:copy, //sfc:index, //sfc:was, //sfc:drop, //sfc:migrate, //sfc:process and //sfc:outside")
 	}
 }
 
@@ -111,7 +118,7 @@ func almostDirective(comment string) string {
 	}
 	meant := near.Name(words[0], directiveNames)
 	switch {
-	case meant == "entity" && (len(words) == 1 || strings.Contains(words[1], "=")),
+	case (meant == "entity" || meant == "outside") && (len(words) == 1 || strings.Contains(words[1], "=")),
 		(meant == "copy" || meant == "internal" || meant == "index" || meant == "process") && len(words) == 1,
 		meant == "was" && len(words) == 2, meant == "drop" && len(words) == 2, meant == "migrate" && len(words) == 3:
 		return "//sfc:" + strings.Join(append([]string{meant}, words[1:]...), " ")
@@ -156,6 +163,9 @@ func directivesInPlace(f *ast.File) map[*ast.Comment]bool {
 			if n.Name.IsExported() {
 				mark("internal", n.Doc)
 				mark("process", n.Doc)
+			}
+			if n.Recv == nil && n.Name.Name != "init" {
+				mark("outside", n.Doc)
 			}
 			if n.Recv == nil {
 				mark("migrate", n.Doc)

@@ -149,7 +149,7 @@ func (c *Checker) allowed(b *body, n ast.Node, pkg *types.Package, does, name st
 	case !c.foreignSeen[path]:
 		c.foreignSeen[path] = true
 		c.refuse("SF1001", b, n, does+" "+name, "package "+path+" is neither in the module nor declared pure").
-			WithHelp("copy the few functions that you need into the module").
+			WithHelp("use it in a function with //sfc:outside that a process calls, or copy the few functions that you need into the module").
 			WithHelp("or declare it in sfc.yaml, if it computes and does nothing else: `pure: [%s]`", path)
 	}
 	return false
@@ -185,7 +185,7 @@ func (c *Checker) onBadField(b *body, above []ast.Node) bool {
 func (c *Checker) checkLibraryVar(b *body, id *ast.Ident, v *types.Var) {
 	if outside.IsOmitted(v) {
 		c.refuse("SF1603", b, id, "uses the field "+v.Name()+" of an http.Response", "only its status, protocol and header enter the program").
-			WithHelp("read it in a function of an outside package, and return data")
+			WithHelp("read it in a function with //sfc:outside, and return data")
 	}
 	if v.Pkg() == nil || v.IsField() || v.Parent() != v.Pkg().Scope() {
 		return

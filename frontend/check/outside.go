@@ -32,19 +32,22 @@ func (c *Checker) checkOutside(b *body, id *ast.Ident, above []ast.Node) {
 			use, up = x, parent(around(x, above))
 		}
 	}
+	o := b.info().Uses[id]
+	if c.Policy(o) != nil && !slices.Contains(c.marked, o) {
+		c.marked = append(c.marked, o)
+	}
 	call, ok := up.(*ast.CallExpr)
 	if ok && source.Started(b.info(), call) == use { // a timer makes the call, which has neither arguments nor results
 		return
 	}
 	if !ok || ast.Unparen(call.Fun) != use {
-		c.refuse("SF1603", b, use, "uses "+types.ExprString(use.(ast.Expr))+" as a value", "it runs outside of the program, and only a call can go there").
-			WithHelp("write a function literal that calls it")
+		c.checkOutsideValue(b, o, use.(ast.Expr))
 		return
 	}
 	c.checkFilled(b, call)
 	c.checkPassedErrors(b, call)
 	c.checkNetworkErrors(b, c.OutsideFunc(b.info(), call.Fun))
-	c.checkErrorArrives(b, call, parent(around(call, above)))
+	c.outsideCalls = append(c.outsideCalls, outsideCall{o, b, call, parent(around(call, above))})
 	sig := b.info().TypeOf(call.Fun).Underlying().(*types.Signature)
 	boxed, bad := c.OutsideTypes(c.OutsideFunc(b.info(), call.Fun), sig)
 	if bad != nil {
@@ -55,58 +58,25 @@ func (c *Checker) checkOutside(b *body, id *ast.Ident, above []ast.Node) {
 	c.boxResults(b, call, boxed)
 }
 
+// checkOutsideValue checks the use of the outside function o as a value, in the expression use.
+func (c *Checker) checkOutsideValue(b *body, o types.Object, use ast.Expr) {
+	boxed, bad := c.OutsideTypes(o, b.info().TypeOf(use).Underlying().(*types.Signature))
+	if c.Policy(o) == nil || bad != nil || len(c.filledParams(o)) > 0 {
+		c.refuse("SF1603", b, use, "uses "+types.ExprString(use)+" as a value", "it runs outside of the program, and only a call can go there").
+			WithHelp("write a function literal that calls it")
+		return
+	}
+	c.outsideCalls = append(c.outsideCalls, outsideCall{callee: o, in: b, at: use})
+	c.boxResults(b, use, boxed)
+}
+
 // refuseInside reports that a value of type bad, at the node n of an outside call, cannot be copied.
 func (c *Checker) refuseInside(b *body, n ast.Node, call *ast.CallExpr, bad types.Type) {
 	d := c.refuse("SF1603", b, n, "calls "+types.ExprString(call.Fun), "a value of type "+types.TypeString(bad, types.RelativeTo(c.Main.Types))+" cannot leave the program").
 		WithHelp("pass plain data: the key in place of an entity, and a concrete type or JSON in place of an interface with methods")
 	if c.EntityOf(bad) == nil {
-		d.WithHelp("or keep a client in a package variable, and make handles, options and readers in the call itself: `store.Bucket(name).Put(ctx, bytes.NewReader(data))`").
-			WithHelp("or add a function to an outside package that uses the stream, iterator or callback there, and returns data")
+		d.WithHelp("or use the value in a function with //sfc:outside that takes and returns data")
 	}
-}
-
-// checkErrorArrives warns if the body b uses the error of an outside call that is repeated until it succeeds. up is the node around the call.
-func (c *Checker) checkErrorArrives(b *body, call *ast.CallExpr, up ast.Node) {
-	o := c.OutsideFunc(b.info(), call.Fun)
-	sig := o.Type().Underlying().(*types.Signature)
-	if n := sig.Results().Len(); n == 0 || !isError(sig.Results().At(n-1).Type()) || c.Bounded != nil && c.Bounded(o.Pkg().Path(), o.Name()) {
-		return
-	}
-	switch up := up.(type) {
-	case *ast.ExprStmt, *ast.GoStmt, *ast.DeferStmt:
-		return
-	case *ast.AssignStmt:
-		if id, ok := up.Lhs[len(up.Lhs)-1].(*ast.Ident); ok && id.Name == "_" {
-			return
-		}
-	}
-	if sig.Params().Len() > 0 && source.StandIn(sig.Params().At(0).Type()) == "Context" && c.derivesContexts() {
-		inner, ok := ast.Unparen(call.Args[0]).(*ast.CallExpr)
-		if !ok || len(inner.Args) > 0 { // it is neither context.Background() nor context.TODO()
-			return
-		}
-	}
-	failure := types.Universe.Lookup("error").Type()
-	for _, name := range o.Pkg().Scope().Names() {
-		if x := o.Pkg().Scope().Lookup(name); types.AssignableTo(x.Type(), failure) || types.AssignableTo(types.NewPointer(x.Type()), failure) {
-			return
-		}
-	}
-	c.refuse("SF1608", b, call, "uses the error of "+types.ExprString(call.Fun), "package "+o.Pkg().Name()+" declares no final errors, so the call is repeated until it succeeds").
-		WithHelp("bound the attempts in sfc.yaml: `functions: {%s: {attempts: 3}}`", o.Name()).
-		WithHelp("or pass a context with a deadline, or export the errors that are final").AsWarning()
-}
-
-// derivesContexts reports whether the program makes contexts that can end.
-func (c *Checker) derivesContexts() (derives bool) {
-	for _, p := range c.Packages {
-		for _, o := range p.TypesInfo.Uses {
-			if fn, ok := o.(*types.Func); ok && !slices.Contains(c.Outside, p.PkgPath) && strings.HasPrefix(library.StandIn(library.NameOf(fn)), "With") {
-				derives = true
-			}
-		}
-	}
-	return derives
 }
 
 // staysInside returns the type of a part of t that cannot be copied to a function outside: a function, a channel, an entity, an

@@ -132,7 +132,7 @@ func (c *Checker) checkBoxedArguments(b *body, call *ast.CallExpr, above []ast.N
 }
 
 // boxResults records the values that an outside call in b may return as any.
-func (c *Checker) boxResults(b *body, call *ast.CallExpr, boxed []types.Type) {
+func (c *Checker) boxResults(b *body, call ast.Expr, boxed []types.Type) {
 	for _, t := range boxed {
 		c.boxes = append(c.boxes, box{typ: t, at: call, in: b})
 	}

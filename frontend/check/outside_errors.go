@@ -15,6 +15,7 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 
 	"github.com/stateful-entities/sfc/frontend/alias"
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
@@ -40,12 +41,12 @@ func (c *Checker) errorAssertions() []assertion {
 		for _, file := range p.Syntax {
 			ast.PreorderStack(file, nil, func(n ast.Node, above []ast.Node) bool {
 				if id, ok := n.(*ast.Ident); ok && c.OutsideFunc(p.TypesInfo, id) != nil {
-					c.askedOutside = append(c.askedOutside, c.askedBy(p.TypesInfo.Uses[id], map[types.Object]bool{})...)
+					c.askedOutside = append(c.askedOutside, c.askedBy(p.TypesInfo.Uses[id])...)
 				} else if fn, ok := p.TypesInfo.Uses[id].(*types.Func); ok && strings.HasPrefix(fn.FullName(), "errors.As") {
 					c.usesAs = true
 				}
-				for _, t := range assertedTypes(p.TypesInfo, n, above) {
-					if face, ok := t.Underlying().(*types.Interface); ok && !onlyHas(face, "Error", "Unwrap") {
+				for _, t := range outside.AssertedTypes(p.TypesInfo, n, above) {
+					if face, ok := t.Underlying().(*types.Interface); ok && !outside.OnlyHas(face, "Error", "Unwrap") {
 						c.assertions = append(c.assertions, assertion{face: face, at: n, in: assertingStmt(n, above)})
 					}
 				}
@@ -81,37 +82,12 @@ func (c *Checker) confirmAssertions(r *alias.Report) {
 	}
 }
 
-// assertedTypes returns the types that n compares the dynamic type of a value with. above holds the nodes around it.
-func assertedTypes(info *types.Info, n ast.Node, above []ast.Node) (list []types.Type) {
-	switch n := n.(type) {
-	case *ast.TypeAssertExpr:
-		if n.Type != nil {
-			list = append(list, info.TypeOf(n.Type))
-		}
-	case *ast.CaseClause:
-		if _, ok := above[len(above)-2].(*ast.TypeSwitchStmt); ok {
-			for _, x := range n.List {
-				list = append(list, info.TypeOf(x))
-			}
-		}
-	case *ast.Ident: // errors.AsType, or a generic function that may call it
-		list = slices.Collect(info.Instances[n].TypeArgs.Types())
-	case *ast.CallExpr:
-		if fn := typeutil.StaticCallee(info, n); fn != nil && fn.FullName() == "errors.As" && len(n.Args) == 2 {
-			list = append(list, source.Deref(info.TypeOf(n.Args[1])))
-		}
-	}
-	return list
-}
-
-// onlyHas reports whether each method of face has one of the names.
-func onlyHas(face *types.Interface, names ...string) bool {
-	return !slices.ContainsFunc(slices.Collect(face.Methods()), func(m *types.Func) bool { return !slices.Contains(names, m.Name()) })
-}
-
 // errorTypes returns the error types of the package of the outside function o, and of those of the same module that it imports.
 func (c *Checker) errorTypes(o types.Object) (list []types.Type) {
 	pkgs := []*types.Package{o.Pkg()}
+	if c.Policy(o) != nil {
+		pkgs = slices.DeleteFunc(c.code.ErrorPackages(o), func(p *types.Package) bool { return !c.ours(p) })
+	}
 	sameModule := func(p, q *packages.Package) bool {
 		return p != nil && q != nil && p.Module != nil && q.Module != nil && p.Module.Path == q.Module.Path
 	}
@@ -154,38 +130,55 @@ func (c *Checker) assertedErrors(o types.Object) []types.Type {
 // keepsType reports whether an error of type t can keep it on its way into the program and out again.
 func (c *Checker) keepsType(t types.Type) bool {
 	n := source.Deref(t).(*types.Named).Obj()
-	return n.Exported() && slices.Contains(c.Outside, n.Pkg().Path()) && c.cannotCross(t, true) == nil
+	linked := slices.Contains(c.Outside, n.Pkg().Path()) || slices.ContainsFunc(c.marked, func(o types.Object) bool { return o.Pkg() == n.Pkg() })
+	return n.Exported() && linked && c.cannotCross(t, true) == nil
 }
 
-// askedBy returns the types for which the outside function o may test an error that it gets, as a function IsNotFound does. It follows the calls that
-// pass errors on.
-func (c *Checker) askedBy(o types.Object, seen map[types.Object]bool) (list []types.Type) {
+// eachErrorCode calls visit for each node of the outside function o, if that takes an error, and of the functions to which it may pass it on.
+func (c *Checker) eachErrorCode(o types.Object, seen map[types.Object]bool, visit func(info *types.Info, n ast.Node, above []ast.Node)) {
 	if m := c.Clients[o]; m != nil {
 		o = m.Func.Origin()
 	}
 	sig := o.Type().Underlying().(*types.Signature)
 	code, _, info := c.codeOf(o)
 	if seen[o] || code == nil || !slices.ContainsFunc(slices.Collect(sig.Params().Variables()), func(v *types.Var) bool { return isError(v.Type()) }) {
-		return nil
+		return
 	}
 	seen[o] = true
 	ast.PreorderStack(code, nil, func(n ast.Node, above []ast.Node) bool {
 		if call, ok := n.(*ast.CallExpr); ok && typeutil.StaticCallee(info, call) != nil {
-			list = append(list, c.askedBy(typeutil.StaticCallee(info, call).Origin(), seen)...)
+			c.eachErrorCode(typeutil.StaticCallee(info, call).Origin(), seen, visit)
 		}
-		list = append(list, assertedTypes(info, n, above)...)
+		visit(info, n, above)
 		return true
+	})
+}
+
+// askedBy returns the types for which the outside function o may test an error that it gets, as a function IsNotFound does.
+func (c *Checker) askedBy(o types.Object) (list []types.Type) {
+	c.eachErrorCode(o, map[types.Object]bool{}, func(info *types.Info, n ast.Node, above []ast.Node) {
+		list = append(list, outside.AssertedTypes(info, n, above)...)
 	})
 	return slices.DeleteFunc(list, func(t types.Type) bool {
 		face, ok := t.Underlying().(*types.Interface)
-		return ok && onlyHas(face, "Error", "Unwrap")
+		return ok && outside.OnlyHas(face, "Error", "Unwrap")
 	})
 }
 
 // checkPassedErrors warns if an outside call in the body b tests an error for a type that the program cannot give back.
 func (c *Checker) checkPassedErrors(b *body, call *ast.CallExpr) {
 	o := c.OutsideFunc(b.info(), call.Fun)
-	for _, asked := range c.askedBy(o, map[types.Object]bool{}) {
+	if c.Policy(o) != nil { // see checkHiddenTypes
+		return
+	}
+	c.eachErrorCode(o, map[types.Object]bool{}, func(info *types.Info, n ast.Node, _ []ast.Node) {
+		_, target := errorTest(info, n)
+		if _, isVar := target.(*types.Var); isVar && outside.IsErrorName(target) && !target.Exported() {
+			c.refuse("SF1608", b, call, "calls "+types.ExprString(call.Fun), "it tests for "+target.Name()+", and an error loses that identity in the program").
+				WithHelp("test the error in the outside function that gets it first, and return an exported error").AsWarning()
+		}
+	})
+	for _, asked := range c.askedBy(o) {
 		for _, t := range c.errorTypes(o) {
 			if types.AssignableTo(t, asked) && !c.keepsType(t) {
 				c.refuse("SF1608", b, call, "calls "+types.ExprString(call.Fun), "it tests for "+c.typeName(t)+", and an error loses that type in the program").
@@ -201,7 +194,7 @@ func (c *Checker) checkPassedErrors(b *body, call *ast.CallExpr) {
 func (c *Checker) checkNetworkErrors(b *body, o types.Object) {
 	wraps := func(t types.Type) bool { return types.NewMethodSet(t).Lookup(nil, "Unwrap") != nil }
 	for _, a := range c.errorAssertions() {
-		if onlyHas(a.face, "Error", "Unwrap", "Timeout", "Temporary") && (c.Bounded != nil && c.Bounded(o.Pkg().Path(), o.Name()) || slices.ContainsFunc(c.errorTypes(o), wraps)) {
+		if outside.OnlyHas(a.face, "Error", "Unwrap", "Timeout", "Temporary") && (c.isBounded(o) || slices.ContainsFunc(c.errorTypes(o), wraps)) {
 			c.note("SF1608", a.at, "this does not match the network errors of package "+o.Pkg().Name(), "only their text, and what they wrap, enter the program", b).
 				WithHelp("to recognize a timeout, use `errors.Is(err, context.DeadlineExceeded)`").
 				WithHelp("or let the package return an error type of its own").Warning = true

@@ -139,7 +139,7 @@ func (p *printing) argument(a ast.Expr, verb rune) {
 	if _, told := source.ShownName(t); told && verb == 'T' && s.reference == nil {
 		return // package lower replaces the argument by this name; see typename.go there
 	}
-	if isError(t) && (verb == 'T' || verb == '#') && !s.found() && p.b.role != InRequests && len(p.Outside) > 0 {
+	if isError(t) && (verb == 'T' || verb == '#') && !s.found() && p.b.role != InRequests && len(p.Outside)+len(p.marked) > 0 {
 		p.refuse("SF1510", p.b, a, "gives "+p.name+" an error to show its type", "the error of an outside call has another type in the generated program").
 			WithHelp("print its text with %%v, or test its type with errors.As").AsWarning()
 	}

@@ -712,8 +712,8 @@ packages:
 
 # Packages that are refused as a whole. The first pattern that matches counts. PATH/* matches everything below PATH.
 refused:
-  - {names: net/http net net/*, code: SF1303, why: 'a request may be run again after a crash, and a network call cannot be taken back', instead: 'put the code that uses the network into a package of its own, list it under `outside` in sfc.yaml, and call it from a process (docs/processes.md); or return what is to be sent, and let the client send it'}
-  - {names: os os/*, code: SF1303, why: 'files, environment and processes belong to one machine; they are not rolled back and not there after a move', instead: 'call it from a process, in a package that sfc.yaml lists under `outside` (docs/processes.md); or take what you need as an argument of the method'}
+  - {names: net/http net net/*, code: SF1303, why: 'a request may be run again after a crash, and a network call cannot be taken back', instead: 'put the code that uses the network into a function with //sfc:outside, and call that from a process (docs/processes.md); or return what is to be sent, and let the client send it'}
+  - {names: os os/*, code: SF1303, why: 'files, environment and processes belong to one machine; they are not rolled back and not there after a move', instead: 'put it into a function with //sfc:outside, and call that from a process (docs/processes.md); or take what you need as an argument of the method'}
   - {names: syscall syscall/* runtime/cgo, code: SF1303, why: 'it talks to the operating system', instead: 'take what you need as an argument of the method'}
   - {names: io/fs io/ioutil embed, code: SF1303, why: 'it reads files', instead: 'take the contents as an argument, or embed the file in a variable of type string by `//go:embed`'}
   - {names: database/sql database/*, code: SF1303, why: 'a database of its own does not commit and roll back with the request', instead: 'keep the data in entities: they are the database'}
@@ -726,5 +726,5 @@ refused:
   - {names: testing testing/*, why: 'it belongs into _test.go files', instead: 'move the helper into a _test.go file'}
   - {names: flag expvar, code: SF1303, why: 'the command line belongs to one process', instead: 'take the value as an argument, or keep it in an entity'}
   - {names: log/syslog, code: SF1303, why: 'it talks to another process', instead: 'log.Printf, which goes to the log of the target'}
-  - {names: encoding/xml encoding/gob, why: 'it looks into values by reflection, references included', instead: 'use encoding/json, or encode in a function of an outside package'}
+  - {names: encoding/xml encoding/gob, why: 'it looks into values by reflection, references included', instead: 'use encoding/json, or encode in a function with //sfc:outside'}
   - {names: archive/* compress/*, why: 'it makes tables and buffers that last from request to request', instead: 'pack the data where it leaves, and store it plain'}

@@ -70,6 +70,9 @@ func (f *fn) funcValue(e ast.Expr) operand {
 		return f.unsupported("SF1511", e, "use a function literal that does the same", "this func value is not supported")
 	}
 	sig := f.typeOf(e).Underlying().(*types.Signature)
+	if f.Policy(obj) != nil {
+		return f.outsideValue(obj, targs, sig, e)
+	}
 	if f.Package[obj.Pkg()] != nil || f.fromSource(obj, targs, e) {
 		name := f.declaredFunc(obj, targs, e, f.hasTwin(obj))
 		return func() ir.Expr { return &ir.FuncVal{Func: name} }

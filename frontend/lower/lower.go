@@ -27,6 +27,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/internal/blocking"
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/ir"
@@ -34,6 +35,7 @@ import (
 
 // A compiler is the state of one compilation.
 type compiler struct {
+	outside *outside.Code
 	*source.Program
 	diags    diag.List
 	checker  *check.Checker // has accepted the program
@@ -104,6 +106,7 @@ func Lower(l *source.Program, clients *source.Surface, checked *check.Checker, c
 // Planned is like [Lower], but follows a plan.
 func Planned(l *source.Program, clients *source.Surface, checked *check.Checker, compile map[LibraryCall]bool, plan Plan) *Result {
 	c := &compiler{
+		outside:  l.OutsideCode(),
 		Program:  l.Clone(),
 		plan:     plan,
 		surface:  clients,

@@ -55,6 +55,13 @@ func (f *fn) declareOutside(o types.Object, targs []types.Type, sig *types.Signa
 		f.outsidePackage(o.Pkg())
 		f.describeSource(out, o)
 	}
+	if out.Policy = f.Policy(o); out.Policy != nil {
+		for _, p := range f.outside.ErrorPackages(o) {
+			out.Policy.Errors = append(out.Policy.Errors, p.Path())
+			f.outsidePackage(p)
+		}
+		f.linkProgram()
+	}
 	end := &ir.Return{}
 	for i, v := range variables(sig.Params()) {
 		if i > 0 || !isContext(v.Type()) {
@@ -100,6 +107,8 @@ func (f *fn) linkOutside(o types.Object, targs []types.Type, at ast.Node) (name,
 			}) != nil
 		})
 		link, err = outside.Instance(o, targs, inInterface)
+	} else if f.Policy(o) != nil {
+		link, err = outside.LinkMarked(o)
 	}
 	if err != nil {
 		f.report("SF1603", at, "export it from a package that can be imported", "a server cannot link with %s: %v", name, err)
@@ -114,12 +123,30 @@ func (c *compiler) outsidePackage(p *types.Package) {
 	if slices.ContainsFunc(c.prog.Outside, func(x *ir.Outside) bool { return x.Path == p.Path() }) {
 		return
 	}
-	x := &ir.Outside{Path: p.Path()}
-	for _, name := range p.Scope().Names() {
-		v := p.Scope().Lookup(name) // a variable or a constant
-		if _, isType := v.(*types.TypeName); !isType && v.Exported() && types.AssignableTo(v.Type(), types.Universe.Lookup("error").Type()) {
-			x.Errors = append(x.Errors, name)
+	c.prog.Outside = append(c.prog.Outside, c.outside.Finals(p))
+}
+
+// linkProgram makes the server import the packages of the program, since any init function may set what a marked function uses.
+func (c *compiler) linkProgram() {
+	for _, p := range c.Imported() {
+		isRoot := p == c.Main || slices.Contains(c.Public, p.PkgPath)
+		if isRoot && p.Name != "main" {
+			c.outsidePackage(p.Types)
 		}
 	}
-	c.prog.Outside = append(c.prog.Outside, x)
+}
+
+// outsideValue lowers the outside function o as a value, which e names.
+func (f *fn) outsideValue(o types.Object, targs []types.Type, sig *types.Signature, e ast.Expr) operand {
+	t, inner := f.irType(e), f.closure(e)
+	name := f.declareOutside(o, targs, sig, e)
+	p := inner.newCall(sig, e)
+	p.emit = func(args []ir.Expr, into []string) {
+		inner.do(&ir.Call{Func: name, Args: args, Into: into, At: f.line(e.Pos())})
+	}
+	if f.plan.Contexts && takesContext(sig) {
+		inner.limitCall(p)
+	}
+	inner.forward(t, nil, p.emit)
+	return f.makeClosure(inner, t)
 }

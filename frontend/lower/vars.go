@@ -3,6 +3,7 @@
 package lower
 
 import (
+	"cmp"
 	"go/ast"
 	"go/types"
 	"slices"
@@ -38,6 +39,7 @@ func (c *compiler) varName(o *types.Var, n ast.Node) string {
 func (c *compiler) initialise() {
 	c.starting = true
 	defer func() { c.starting = false }()
+	defer c.linkErrors()
 	for {
 		vars := len(c.varNames)
 		if vars == 0 {
@@ -55,6 +57,20 @@ func (c *compiler) initialise() {
 			return
 		}
 		c.forget(funcs)
+	}
+}
+
+// linkErrors gives the program's instance of each final error the identity of the server's.
+func (c *compiler) linkErrors() {
+	hosts := map[string]string{}
+	for o, name := range c.varNames {
+		isFinal := func(x *ir.Outside) bool { return x.Path == o.Pkg().Path() && slices.Contains(x.Errors, o.Name()) }
+		if slices.ContainsFunc(c.prog.Outside, isFinal) {
+			hosts[name] = o.Pkg().Path() + "." + o.Name()
+		}
+	}
+	for _, v := range c.prog.Vars {
+		v.Outside = cmp.Or(v.Outside, hosts[v.Name])
 	}
 }
 

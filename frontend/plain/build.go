@@ -26,7 +26,7 @@ import (
 
 //go:embed world/clock.go world/error.go world/fields.go world/input.go world/memory.go world/order.go world/output.go
 //go:embed world/panic.go world/process.go world/request.go world/serve.go world/turn.go world/wait.go world/world.go
-//go:embed world/called.go world/lock.go world/outside.go world/signal.go world/stack.go world/timer.go
+//go:embed world/called.go world/final.go world/lock.go world/outside.go world/signal.go world/stack.go world/timer.go
 var worldFiles embed.FS
 
 // Names that are added to the user's module. They exist in the overlay only.
@@ -130,7 +130,8 @@ func Overlay(dir string, patterns, outside []string) (file string, remove func()
 
 // Outside says how tests call the functions of a package outside of the program. A zero field means the default of sfc.yaml.
 type Outside struct {
-	Timeout time.Duration // after which the context of an attempt ends
+	OnlyExported bool          // its unexported error types are not final
+	Timeout      time.Duration // after which the context of an attempt ends
 	Retries
 	Functions map[string]Retries // by their names in the package; they override the fields of Retries
 }

@@ -3,14 +3,11 @@
 package plain
 
 import (
-	"cmp"
-	"fmt"
 	"go/ast"
 	"go/token"
 	"go/types"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 )
@@ -164,9 +161,9 @@ func (r *rewriter) concurrentMethod(x *ast.SelectorExpr) bool {
 	return true
 }
 
-// isOutside reports whether o is declared at the top level of a package outside of the program.
+// isOutside reports whether o is declared at the top level of a package outside of the program, or has //sfc:outside.
 func (s *source) isOutside(o types.Object) bool {
-	return o != nil && o.Pkg() != nil && o.Parent() == o.Pkg().Scope() && slices.Contains(s.outside, o.Pkg().Path())
+	return s.markOf(o) != nil || o != nil && o.Pkg() != nil && o.Parent() == o.Pkg().Scope() && slices.Contains(s.outside, o.Pkg().Path())
 }
 
 // clientOwner returns the outside package of f if the compiler has decided that this method runs outside, or else nil.
@@ -189,21 +186,12 @@ func (r *rewriter) outsideFunc(f ast.Expr) bool {
 	} else if !r.isOutside(o) {
 		return false
 	}
-	var errs []string
-	for _, name := range o.Pkg().Scope().Names() {
-		v := o.Pkg().Scope().Lookup(name)
-		if _, isType := v.(*types.TypeName); !isType && v.Exported() && types.AssignableTo(v.Type(), types.Universe.Lookup("error").Type()) {
-			errs = append(errs, strings.TrimPrefix(r.imported(o.Pkg())+"."+name, "."))
-		}
-	}
-	all := r.options[o.Pkg().Path()]
-	own := all.Functions[o.Name()]
-	backoff := cmp.Or(own.Backoff, all.Backoff, time.Second)
-	policy := fmt.Sprintf("%s{Name: %q, Package: %q, Timeout: %d, Backoff: %d, MaxBackoff: %d, Attempts: %d, Errors: []error{%s}}",
-		r.inWorld("Policy"), o.Pkg().Name()+"."+o.Name(), o.Pkg().Path(), cmp.Or(all.Timeout, 30*time.Second), backoff,
-		cmp.Or(own.MaxBackoff, all.MaxBackoff, max(backoff, 5*time.Minute)), cmp.Or(own.Attempts, all.Attempts), strings.Join(errs, ", "))
+	policy := r.policy(o)
 	if _, isVar := o.(*types.Var); isVar {
 		r.wrap("OutsideVar("+policy+", &", f, "")
+	} else if r.markOf(o) != nil { // walk would wrap it again
+		r.insert(f.Pos(), r.inWorld("Outside("+policy+", "))
+		r.insert(f.End(), r.inferred(f)+")")
 	} else {
 		r.wrap("Outside("+policy+", ", f, r.inferred(f))
 	}

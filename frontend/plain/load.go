@@ -33,6 +33,8 @@ import (
 	"strings"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 )
 
 // A source is a module whose packages are rewritten.
@@ -49,6 +51,8 @@ type source struct {
 	stacks   map[token.Position][]string // see OverlayStacks
 	public   []string                    // see Tests; nil for other overlays
 	stateful map[string]bool             // import paths of the packages of that program that declare or import entities
+	marks    map[string]*mark            // by the full names of functions
+	code     *outside.Code
 	waiting
 }
 
@@ -93,6 +97,7 @@ func newSource(ps []*packages.Package, patterns, outside []string) (*source, err
 		return nil, fmt.Errorf("no package of a module matches %q", patterns)
 	}
 	s.reach(ps)
+	s.findMarks()
 	for _, p := range s.all {
 		s.findEntities(p)
 	}

@@ -147,6 +147,9 @@ func (r *rewriter) decl(d ast.Decl) {
 		r.walk(d)
 		return
 	}
+	if hasDirective(fn, "outside") {
+		return
+	}
 	if r.wrapped(fn) {
 		r.replace(fn.Name, ownPrefix+fn.Name.Name)
 	}
@@ -256,6 +259,10 @@ func (r *rewriter) wrapped(fn *ast.FuncDecl) bool {
 
 func (r *rewriter) walk(n ast.Node) {
 	ast.Inspect(n, func(n ast.Node) bool {
+		if x, ok := n.(ast.Expr); ok && !r.test && r.markOf(r.pkg.TypesInfo.Uses[name(x)]) != nil { // used as a value
+			r.outsideFunc(x)
+			return false
+		}
 		switch n := n.(type) {
 		case *ast.GoStmt:
 			return r.goStmt(n)

@@ -156,7 +156,10 @@ func (r *rewriter) findCalls(n ast.Node, in any) {
 				cases[n.Comm], cases[received(n.Comm)] = true, true
 			}
 		case *ast.FuncDecl:
-			if n.Body != nil {
+			if hasDirective(n, "outside") {
+				name := r.pkg.TypesInfo.Defs[n.Name].(*types.Func).FullName()
+				r.home[name], r.blocking[name] = r.pkg, always
+			} else if n.Body != nil {
 				fn := r.pkg.TypesInfo.Defs[n.Name].(*types.Func)
 				how := r.wraps(r.pkg, n)
 				if how == method {

@@ -80,7 +80,8 @@ func (l *Program) Kept() (list []*types.Func) {
 }
 
 // OutsideFunc returns the function or the variable that e names if it is declared in one of the packages in Outside, whose functions
-// run outside of the program. The variable must hold a function. It also returns the functions in l.Clients. Otherwise, OutsideFunc returns nil.
+// run outside of the program. The variable must hold a function. It also returns the functions in l.Clients, and those with //sfc:outside.
+// Otherwise, OutsideFunc returns nil.
 func (l *Program) OutsideFunc(info *types.Info, e ast.Expr) types.Object {
 	var id *ast.Ident
 	switch e := ast.Unparen(e).(type) {
@@ -102,6 +103,9 @@ func (l *Program) OutsideFunc(info *types.Info, e ast.Expr) types.Object {
 }
 
 func (l *Program) isOutsideFunc(o types.Object) bool {
+	if l.Policy(o) != nil {
+		return true
+	}
 	if o.Pkg() == nil || o.Parent() != o.Pkg().Scope() || !slices.Contains(l.Outside, o.Pkg().Path()) {
 		return false
 	}
@@ -117,6 +121,9 @@ func (l *Program) OutsideName(o types.Object) string {
 		return m.Compound.Name
 	} else if m != nil {
 		return l.OutsideName(m.Var) + "." + strings.Join(m.Path, ".")
+	}
+	if o.Pkg() == l.Main.Types && l.Policy(o) != nil {
+		return o.Name()
 	}
 	if o.Pkg() == l.Main.Types && !l.isOutsideFunc(o) && !slices.ContainsFunc(l.Imported(), func(p *packages.Package) bool { return p.Name == o.Name() }) {
 		return o.Name() // a client

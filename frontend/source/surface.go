@@ -88,6 +88,8 @@ func (s *Surface) findFunctions(p *types.Package) {
 		}
 		switch {
 		case !ok || !f.Exported() || !s.requestable(name, f.Signature()):
+		case s.Policy(f) != nil:
+			s.omit(name, "is an outside function")
 		case s.isInternal(f):
 			s.omit(name, "is internal")
 		case s.returnsInternal(f):

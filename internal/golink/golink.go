@@ -2,8 +2,11 @@
 package golink
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/stateful-entities/sfc/ir"
 )
 
 // token matches a string with what may follow an import path, or a parenthesis.
@@ -47,4 +50,17 @@ func cutAtClose(s string) (before, after string) {
 		}
 	}
 	return s, ""
+}
+
+// Variable returns the link of the variable that outside functions use in place of v, or "" if a server cannot name it.
+func Variable(p *ir.Program, v *ir.Var) string {
+	path, name, exported := ir.Linked(p, v)
+	_, _, visible := ir.Linked(p, &ir.Var{Outside: path + ".X"})
+	switch {
+	case exported:
+		return fmt.Sprintf("%q.%s", path, name)
+	case path != "" && visible && v.Type.Kind == ir.Error:
+		return fmt.Sprintf("%q.%s.(error)", path, name)
+	}
+	return ""
 }

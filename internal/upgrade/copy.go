@@ -103,7 +103,7 @@ func (k *copier) copyFunc(f *ir.Func, name string, kept *ir.Kept) {
 	c.Name, c.Kept, c.Exported = name, kept, false
 	k.out.Funcs, k.sources["function "+name] = append(k.out.Funcs, c), f
 	if kept.Missing != "" {
-		c.Outside, c.Link, c.Locals, c.Blocks = "", "", nil, []*ir.Block{{Name: "b0", End: &ir.Unreachable{Why: kept.Missing}}}
+		c.Outside, c.Link, c.Policy, c.Locals, c.Blocks = "", "", nil, nil, []*ir.Block{{Name: "b0", End: &ir.Unreachable{Why: kept.Missing}}}
 	} else {
 		for i, step := range slices.Collect(c.Steps()) {
 			k.link(step, k.old.graph(f).nodes[i])

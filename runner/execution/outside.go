@@ -27,6 +27,10 @@ type Outside struct {
 	Variables map[string]any
 	// ErrorTypes has a zero value of each error type of the packages outside that the program uses, by its name there, such as "ptr bank.Error".
 	ErrorTypes map[string]error
+	// FinalTypes has a pointer to a variable of each type that is final if errors.As matches it, or a pointer to it.
+	FinalTypes []any
+	// OnlyExported says that the unexported error types of the package are not final.
+	OnlyExported bool
 }
 
 // Retries says how often a call that has no outcome is made. A zero field means its default.

@@ -16,6 +16,14 @@ type Code struct {
 	Outside  []string // the import paths of the outside packages
 	Inits    Inits
 	Copies   func(types.Type) bool // reports whether values of a type can be copied to an outside function; only for [Methods.Move]
+	Marked   []types.Object        // the functions with //sfc:outside; only for [Inits.Move]
+
+	// These are computed when they are needed.
+	declared  code
+	completed map[*types.Package]*types.Package
+	modules   map[string]*packages.Module // by import path
+	tested    map[string]bool             // the import paths of the predicates that the program uses
+	asserted  []*types.Interface          // that it asserts
 }
 
 // nameIn returns the name that e consists of, apart from a package and type arguments, or nil.

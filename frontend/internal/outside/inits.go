@@ -13,10 +13,13 @@ import (
 // Inits has the init functions that are no part of the program, with the package variables that each may set or change.
 type Inits map[*ast.FuncDecl]map[*types.Var]bool
 
-// Move adds the init functions that are refused, and belong to an outside package or set a client. It reports whether there are any.
+// Move adds the init functions that are refused, and belong to an outside package, or set a client or a variable of a marked function.
+// It reports whether there are any.
 // refused is as for [Methods.Move].
 func (all Inits) Move(c *Code, refused func(ast.Node) bool) (moved bool) {
 	declared := declarations(c.Packages)
+	needed := map[*declaration]bool{}
+	declared.search(func(d *declaration) bool { needed[d] = true; return false }, c.Marked...)
 	for o, d := range declared {
 		decl, ok := d.node.(*ast.FuncDecl)
 		if !ok || runsLate(decl) || all[decl] != nil || !declared.reaches(refused, o) {
@@ -26,7 +29,7 @@ func (all Inits) Move(c *Code, refused func(ast.Node) bool) (moved bool) {
 		declared.search(func(d *declaration) bool { d.noteChanged(changed); return false }, o)
 		belongs := slices.ContainsFunc(c.Outside, func(path string) bool { return strings.HasPrefix(o.Pkg().Path()+"/", path+"/") })
 		for v := range changed {
-			belongs = belongs || c.isClient(v)
+			belongs = belongs || c.isClient(v) || needed[declared[v]]
 		}
 		if belongs {
 			all[decl], moved = changed, true
@@ -35,7 +38,7 @@ func (all Inits) Move(c *Code, refused func(ast.Node) bool) (moved bool) {
 	return moved
 }
 
-// noteChanged adds the package variables that d names, except for errors, numbers and strings that it only reads.
+// noteChanged adds the package variables that d names, except for errors, numbers and strings that it only reads, also in fields.
 func (d *declaration) noteChanged(changed map[*types.Var]bool) {
 	ast.PreorderStack(d.node, nil, func(n ast.Node, above []ast.Node) bool {
 		e, _ := n.(ast.Expr)
@@ -43,8 +46,11 @@ func (d *declaration) noteChanged(changed map[*types.Var]bool) {
 		if !ok {
 			return true
 		}
-		_, constant := v.Type().Underlying().(*types.Basic)
-		constant = constant || v.Type() == types.Universe.Lookup("error").Type()
+		for d.wraps(above[len(above)-1]) {
+			e, above = above[len(above)-1].(ast.Expr), above[:len(above)-1]
+		}
+		_, constant := d.info.TypeOf(e).Underlying().(*types.Basic)
+		constant = constant || d.info.TypeOf(e) == errorType
 		switch up := above[len(above)-1].(type) {
 		case *ast.AssignStmt:
 			constant = constant && !slices.Contains(up.Lhs, e)
@@ -58,6 +64,13 @@ func (d *declaration) noteChanged(changed map[*types.Var]bool) {
 		}
 		return false
 	})
+}
+
+// wraps reports whether n is a parenthesis or selects a field.
+func (d *declaration) wraps(n ast.Node) bool {
+	sel, _ := n.(*ast.SelectorExpr)
+	_, isParen := n.(*ast.ParenExpr)
+	return isParen || d.info.Selections[sel] != nil && d.info.Selections[sel].Kind() == types.FieldVal
 }
 
 // Setter returns the first of the functions that may set or change v, or nil.

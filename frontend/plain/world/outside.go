@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -21,6 +21,8 @@ type Policy struct {
 	Timeout, Backoff, MaxBackoff time.Duration
 	Attempts                     int
 	Errors                       []error // the exported error variables of the package
+	Types                        []any   // pointers to variables of its exported error types
+	OnlyExported                 bool    // its other error types are not final
 }
 
 // Outside returns the function to call in place of the function f outside of the program.
@@ -30,7 +32,7 @@ func Outside[F any](p Policy, f F) F { return OutsideVar(p, &f) }
 func OutsideVar[F any](p Policy, f *F) F {
 	fn := reflect.ValueOf(f).Elem()
 	return reflect.MakeFunc(fn.Type(), func(args []reflect.Value) []reflect.Value {
-		if Inside() { // a request cannot wait
+		if Inside() || inAttempt() { // a request cannot wait
 			return invoke(fn, args)
 		}
 		results, err := p.call(fn, args)
@@ -84,6 +86,8 @@ func (p Policy) call(fn reflect.Value, args []reflect.Value) ([]reflect.Value, e
 		panicked, done := errors.New("it has ended its goroutine"), make(chan struct{})
 		f := reflect.ValueOf(fn.Interface())
 		spawn(self(), func() {
+			attempts.Store(goroutine(), true)
+			defer attempts.Delete(goroutine())
 			defer close(done)
 			defer cancel()
 			defer func() {
@@ -163,23 +167,13 @@ func (p Policy) isFinal(results []reflect.Value) bool {
 		return true
 	}
 	err, _ := results[len(results)-1].Interface().(error)
-	return err == nil || p.declares(err)
+	return err == nil || finalErrors{p.Package, p.OnlyExported, p.Errors, p.Types}.match(err)
 }
 
-// declares reports whether err, or an error that it wraps, is a variable of the package or has one of its types.
-func (p Policy) declares(err error) bool {
-	if err == nil {
-		return false
-	}
-	t := reflect.TypeOf(err)
-	if t.Kind() == reflect.Pointer {
-		t = t.Elem()
-	}
-	if t.PkgPath() == p.Package || reflect.ValueOf(err).Comparable() && slices.Contains(p.Errors, err) {
-		return true
-	}
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		return slices.ContainsFunc(joined.Unwrap(), p.declares)
-	}
-	return p.declares(errors.Unwrap(err))
+// attempts has the numbers of the goroutines that run outside functions. The helpers that these call are plain Go, although they are rewritten.
+var attempts sync.Map
+
+func inAttempt() bool {
+	_, ok := attempts.Load(goroutine())
+	return ok
 }

@@ -135,7 +135,7 @@ func Transact(results ...any) (end func()) {
 
 // Requested is like [Transact], but also begins a request if a test makes the call.
 func Requested(results ...any) (end func()) {
-	if Inside() {
+	if Inside() || inAttempt() {
 		return func() {}
 	}
 	c := EnterFunc()

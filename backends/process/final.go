@@ -1,0 +1,47 @@
+// This file decides whether an error is final. Packages process and world both have it, because world is copied into modules that lack sfc.
+
+package process
+
+import (
+	"errors"
+	"go/token"
+	"reflect"
+	"slices"
+)
+
+// finalErrors describes the errors that complete an outside call.
+type finalErrors struct {
+	pkg          string // import path; its types are final, which includes instances of generic ones
+	onlyExported bool   // of these types
+	values       []error
+	types        []any // pointers to variables
+}
+
+// match reports whether err is final. It is not if one of its methods panics, as those of a nil pointer may.
+func (f finalErrors) match(err error) bool {
+	defer func() { _ = recover() }()
+	is := func(target error) bool { return errors.Is(err, target) }
+	as := func(t reflect.Type) bool {
+		return t.Implements(reflect.TypeFor[error]()) && errors.As(err, reflect.New(t).Interface())
+	}
+	hasType := func(p any) bool { return as(reflect.TypeOf(p)) || as(reflect.TypeOf(p).Elem()) }
+	return f.declares(err) || slices.ContainsFunc(f.values, is) || slices.ContainsFunc(f.types, hasType)
+}
+
+// declares reports whether err, or an error that it wraps, has a final type of the package.
+func (f finalErrors) declares(err error) bool {
+	if err == nil {
+		return false
+	}
+	t := reflect.TypeOf(err)
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	if t.PkgPath() == f.pkg && (!f.onlyExported || token.IsExported(t.Name())) {
+		return true
+	}
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		return slices.ContainsFunc(joined.Unwrap(), f.declares)
+	}
+	return f.declares(errors.Unwrap(err))
+}

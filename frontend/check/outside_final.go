@@ -1,0 +1,242 @@
+// This file warns where a process handles an error that cannot arrive, because its outside call is retried instead.
+
+package check
+
+import (
+	"go/ast"
+	"go/token"
+	"go/types"
+	"slices"
+	"strings"
+
+	"golang.org/x/tools/go/types/typeutil"
+
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/frontend/source"
+)
+
+// An outsideCall is a call of an outside function, or its use as a value.
+type outsideCall struct {
+	callee types.Object
+	in     *body
+	at     ast.Expr // the call, or the value
+	up     ast.Node // the node around it
+}
+
+// isBounded reports whether the attempts of the outside function o are bounded.
+func (c *Checker) isBounded(o types.Object) bool {
+	if p := c.Policy(o); p != nil {
+		return p.Attempts > 0
+	}
+	return c.Bounded != nil && c.Bounded(o.Pkg().Path(), o.Name())
+}
+
+func (c *Checker) checkErrorsArrive() {
+	if len(c.outsideCalls) == 0 {
+		return
+	}
+	endless := c.withoutDeadline()
+	for _, x := range c.outsideCalls {
+		variable, used := x.errorVariable()
+		if !used || c.isBounded(x.callee) {
+			continue
+		}
+		name, expires := types.ExprString(x.at), false
+		if call, ok := x.at.(*ast.CallExpr); ok {
+			name, expires = types.ExprString(call.Fun), !endless[x.in] && passesContext(x.in.info(), call)
+		}
+		bound := "in sfc.yaml: `functions: {" + x.callee.Name() + ": {attempts: 3}}`"
+		lacks := "package " + x.callee.Pkg().Name() + " declares"
+		if c.Policy(x.callee) != nil {
+			bound, lacks = "in its directive: `//sfc:outside attempts=3`", "it returns"
+		}
+		finals := c.finalNames(x.callee)
+		if len(finals) == 0 && !expires {
+			c.refuse("SF1608", x.in, x.at, "uses the error of "+name, lacks+" no final errors, so the call is repeated until it succeeds").
+				WithHelp("bound the attempts %s", bound).
+				WithHelp("or pass a context with a deadline, or export the errors that are final").AsWarning()
+			continue
+		}
+		x.eachTest(variable, func(at ast.Node, target types.Object) {
+			if !c.mayMatch(finals, target) {
+				c.refuse("SF1608", x.in, at, "tests the error of "+name+" for "+target.Name(), "that is no final error, so the call is repeated instead").
+					WithHelp("let the function wrap it in an exported error of package %s", x.callee.Pkg().Name()).
+					WithHelp("or bound the attempts %s", bound).AsWarning()
+			}
+		})
+	}
+}
+
+// errorVariable returns the variable that gets the error of the call, or nil. It reports whether there is an error that is not discarded.
+func (x outsideCall) errorVariable() (v types.Object, used bool) {
+	results := x.callee.Type().Underlying().(*types.Signature).Results()
+	if results.Len() == 0 || !isError(results.At(results.Len()-1).Type()) {
+		return nil, false
+	}
+	switch up := x.up.(type) {
+	case *ast.ExprStmt, *ast.GoStmt, *ast.DeferStmt:
+		return nil, false
+	case *ast.AssignStmt:
+		if id, ok := up.Lhs[len(up.Lhs)-1].(*ast.Ident); ok && len(up.Rhs) == 1 {
+			return x.in.named(id), id.Name != "_"
+		}
+	}
+	return nil, true
+}
+
+// eachTest calls visit for each comparison of the variable v with an error variable or type, from the call to the next assignment to v.
+func (x outsideCall) eachTest(v types.Object, visit func(at ast.Node, target types.Object)) {
+	info, end := x.in.info(), x.in.node.End()
+	source.EachWrite(x.in.node, func(place ast.Expr, _ ast.Node) {
+		if x.in.named(place) == v && place.Pos() > x.at.Pos() {
+			end = min(end, place.Pos())
+		}
+	})
+	for n := range ast.Preorder(x.in.node) { // after its block, v may have another error
+		switch n.(type) {
+		case *ast.BlockStmt, *ast.CaseClause, *ast.CommClause:
+			if n.Pos() <= x.at.Pos() && x.at.Pos() < n.End() {
+				end = min(end, n.End())
+			}
+		}
+	}
+	for n := range ast.Preorder(x.in.node) {
+		err, target := errorTest(info, n)
+		inRange := x.at.End() <= n.Pos() && n.Pos() < end
+		if v != nil && inRange && outside.IsErrorName(target) && x.in.named(err) == v {
+			visit(n, target)
+		}
+	}
+}
+
+// errorTest returns the operands of n if that has the form err == target, or calls errors.Is, As or AsType.
+func errorTest(info *types.Info, n ast.Node) (err ast.Expr, target types.Object) {
+	variable := func(x ast.Expr) types.Object { return typeutil.Callee(info, &ast.CallExpr{Fun: x}) }
+	typeName := func(t types.Type) types.Object {
+		if named, ok := source.Deref(t).(*types.Named); ok && !types.IsInterface(named) {
+			return named.Obj()
+		}
+		return nil
+	}
+	switch n := n.(type) {
+	case *ast.BinaryExpr:
+		if n.Op == token.EQL || n.Op == token.NEQ {
+			return n.X, variable(n.Y)
+		}
+	case *ast.CallExpr:
+		switch fn := typeutil.StaticCallee(info, n); {
+		case fn == nil:
+		case fn.FullName() == "errors.Is" && len(n.Args) == 2:
+			return n.Args[0], variable(n.Args[1])
+		case fn.FullName() == "errors.As" && len(n.Args) == 2:
+			return n.Args[0], typeName(source.Deref(info.TypeOf(n.Args[1])))
+		case fn.FullName() == "errors.AsType":
+			return n.Args[0], typeName(info.TypeOf(n).(*types.Tuple).At(0).Type())
+		}
+	}
+	return nil, nil
+}
+
+// finalNames returns the error variables and types that can complete a call of the outside function o. Of the package of a marked function, only
+// those count that its code names: the others belong to entities.
+func (c *Checker) finalNames(o types.Object) (list []types.Object) {
+	pkgs := []*types.Package{o.Pkg()}
+	if c.Policy(o) != nil {
+		pkgs = c.code.ErrorPackages(o)[1:]
+		c.code.Inspect(o, func(info *types.Info, n ast.Node) {
+			id, _ := n.(*ast.Ident)
+			if x := info.Uses[id]; outside.IsErrorName(x) && x.Exported() && x.Pkg() == o.Pkg() {
+				list = append(list, x)
+			}
+		})
+	}
+	for _, p := range pkgs {
+		all := !c.code.Finals(p).Exported
+		for _, name := range p.Scope().Names() {
+			x := p.Scope().Lookup(name)
+			if _, isType := x.(*types.TypeName); outside.IsErrorName(x) && (x.Exported() || isType && all) {
+				list = append(list, x)
+			}
+		}
+	}
+	return list
+}
+
+// mayMatch reports whether an error that ends a call may match target. finals is the result of finalNames.
+func (c *Checker) mayMatch(finals []types.Object, target types.Object) bool {
+	if path := target.Pkg().Path(); path == "context" || path == source.SfcPath {
+		return true
+	}
+	return slices.ContainsFunc(finals, func(final types.Object) bool {
+		if v, ok := final.(*types.Var); ok && c.inits[v] != nil && mentionsObject(c.inits[v], target) {
+			return true
+		}
+		methods := types.NewMethodSet(types.NewPointer(source.Deref(final.Type())))
+		wraps := methods.Lookup(nil, "Unwrap") != nil || methods.Lookup(nil, "Is") != nil || methods.Lookup(nil, "As") != nil
+		hasType := !isError(final.Type()) && types.AssignableTo(source.Deref(target.Type()), source.Deref(final.Type()))
+		return final == target || wraps || hasType
+	})
+}
+
+func mentionsObject(b *body, o types.Object) bool {
+	for n := range ast.Preorder(b.node) {
+		if id, ok := n.(*ast.Ident); ok && b.info().Uses[id] == o {
+			return true
+		}
+	}
+	return false
+}
+
+// passesContext reports whether the first argument of a call is a context, other than context.Background() or context.TODO().
+func passesContext(info *types.Info, call *ast.CallExpr) bool {
+	if len(call.Args) == 0 || source.StandIn(info.TypeOf(call.Args[0])) != "Context" {
+		return false
+	}
+	inner, isCall := ast.Unparen(call.Args[0]).(*ast.CallExpr)
+	return !isCall || len(inner.Args) > 0
+}
+
+// withoutDeadline returns the bodies to which some chain of calls leads on which no function sets a deadline.
+func (c *Checker) withoutDeadline() map[*body]bool {
+	endless := map[*body]bool{}
+	var spread func(b *body)
+	spread = func(b *body) {
+		if endless[b] || c.setsDeadline(b, map[*body]bool{}) {
+			return
+		}
+		endless[b] = true
+		for to := range c.callees(b) {
+			spread(to)
+		}
+	}
+	for _, b := range c.reached {
+		if b.from == nil {
+			spread(b)
+		}
+	}
+	return endless
+}
+
+// setsDeadline reports whether b makes a context with a deadline, itself or in a helper that returns a context or takes a function.
+func (c *Checker) setsDeadline(b *body, seen map[*body]bool) bool {
+	seen[b] = true
+	for n := range ast.Preorder(b.node) {
+		id, _ := n.(*ast.Ident)
+		fn, ok := b.info().Uses[id].(*types.Func)
+		if !ok {
+			continue
+		}
+		if name := fn.FullName(); strings.HasPrefix(name, "context.WithTimeout") || strings.HasPrefix(name, "context.WithDeadline") {
+			return true
+		}
+		to, results := c.bodies[fn.Origin()], fn.Signature().Results()
+		if to == nil || seen[to] {
+			continue
+		}
+		givesContext := results.Len() > 0 && source.StandIn(results.At(0).Type()) == "Context" || c.TakesFunc(fn)
+		if givesContext && c.setsDeadline(to, seen) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,79 @@
+// This file describes how tests call an outside function.
+
+package plain
+
+import (
+	"cmp"
+	"fmt"
+	"go/ast"
+	"go/types"
+	"strings"
+	"time"
+
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	program "github.com/stateful-entities/sfc/frontend/source"
+)
+
+// A mark describes a function with the directive //sfc:outside.
+type mark struct {
+	options Outside
+	errors  []*types.Package // whose exported errors are final
+}
+
+// findMarks sets s.marks and s.code.
+func (s *source) findMarks() {
+	s.marks, s.code = map[string]*mark{}, &outside.Code{Packages: s.all, Outside: s.outside}
+	for _, p := range s.all {
+		for _, file := range p.Syntax {
+			for _, d := range file.Decls {
+				fn, ok := d.(*ast.FuncDecl)
+				if !ok || !hasDirective(fn, "outside") {
+					continue
+				}
+				text, _ := program.Directive("outside", fn.Doc)
+				policy, _ := outside.ParseOptions(text) // the compiler reports the error
+				o := p.TypesInfo.Defs[fn.Name].(*types.Func)
+				m := &mark{Outside{OnlyExported: true}, s.code.ErrorPackages(o)}
+				m.options.Timeout, m.options.Attempts = duration(policy.Timeout), policy.Attempts
+				m.options.Backoff, m.options.MaxBackoff = duration(policy.Backoff), duration(policy.MaxBackoff)
+				s.marks[o.FullName()] = m
+			}
+		}
+	}
+}
+
+// markOf returns the description of o, or nil if it is no function with //sfc:outside.
+func (s *source) markOf(o types.Object) *mark {
+	if fn, ok := o.(*types.Func); ok && len(s.marks) > 0 {
+		return s.marks[fn.FullName()]
+	}
+	return nil
+}
+
+// policy returns a literal of type world.Policy for the outside function o.
+func (r *rewriter) policy(o types.Object) string {
+	m := cmp.Or(r.markOf(o), &mark{r.options[o.Pkg().Path()], []*types.Package{o.Pkg()}})
+	var values, pointers []string
+	for _, p := range m.errors {
+		qualified := func(name string) string { return strings.TrimPrefix(r.imported(p)+"."+name, ".") }
+		finals := r.code.Finals(p)
+		for _, name := range finals.Errors {
+			values = append(values, qualified(name))
+		}
+		for _, name := range finals.Types {
+			pointers = append(pointers, "(*"+qualified(name)+")(nil)")
+		}
+	}
+	all, own := m.options, m.options.Functions[o.Name()]
+	backoff := cmp.Or(own.Backoff, all.Backoff, time.Second)
+	return fmt.Sprintf("%s{Name: %q, Package: %q, Timeout: %d, Backoff: %d, MaxBackoff: %d, Attempts: %d, Errors: []error{%s}, Types: []interface{}{%s}, OnlyExported: %t}",
+		r.inWorld("Policy"), o.Pkg().Name()+"."+o.Name(), o.Pkg().Path(), cmp.Or(all.Timeout, 30*time.Second), backoff,
+		cmp.Or(own.MaxBackoff, all.MaxBackoff, max(backoff, 5*time.Minute)), cmp.Or(own.Attempts, all.Attempts),
+		strings.Join(values, ", "), strings.Join(pointers, ", "), all.OnlyExported)
+}
+
+// duration parses a field of an ir.Policy.
+func duration(text string) time.Duration {
+	d, _ := time.ParseDuration(text) // it is valid or empty
+	return d
+}

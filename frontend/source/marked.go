@@ -1,0 +1,33 @@
+// This file finds the functions with the directive //sfc:outside.
+
+package source
+
+import (
+	"go/types"
+
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// Policy returns the options of the function o if it has the directive //sfc:outside, and otherwise nil.
+func (l *Program) Policy(o types.Object) *ir.Policy {
+	fn, _ := o.(*types.Func)
+	f := l.Funcs[fn]
+	if f == nil || f.Decl.Recv != nil {
+		return nil
+	}
+	options, marked := Directive("outside", f.Decl.Doc)
+	if !marked {
+		return nil
+	}
+	p, _ := outside.ParseOptions(options) // package check reports the error
+	return p
+}
+
+// OutsideCode returns the program for package outside. l.Outside must not change afterwards.
+func (l *Program) OutsideCode() *outside.Code {
+	if l.code == nil {
+		l.code = &outside.Code{Packages: l.Packages, Outside: l.Outside}
+	}
+	return l.code
+}
