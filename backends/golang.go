@@ -197,6 +197,7 @@ func target() gateway.Target {
 			{{- end}}
 			Errors: map[string]error{ {{- range .Errors}}{{printf "%q" (index . 0)}}: {{index . 1}}, {{end -}} },
 			FinalTypes: []any{ {{- range .Final}}new({{.}}), {{end -}} },
+			FinalPackages: {{printf "%#v" .FinalPackages}},
 			OnlyExported: {{.OnlyExported}},
 			Variables: variables,
 			ErrorTypes: errorTypes,

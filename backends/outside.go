@@ -56,7 +56,7 @@ func outsidePackages(p *ir.Program, o Options, l *links) (list []*outsidePackage
 // withPolicy returns the description, without the function, for one that has the given policy and import path.
 func withPolicy(p *ir.Program, policy *ir.Policy, importPath string, l *links) *outsidePackage {
 	out := &outsidePackage{Outside: gateway.Outside{
-		Package: importPath, OnlyExported: true, Timeout: duration(policy.Timeout), Parallel: policy.Parallel,
+		Package: importPath, FinalPackages: policy.Errors, OnlyExported: true, Timeout: duration(policy.Timeout), Parallel: policy.Parallel,
 		Retries: gateway.Retries{Attempts: policy.Attempts, Backoff: duration(policy.Backoff), MaxBackoff: duration(policy.MaxBackoff)},
 	}}
 	for _, x := range p.Outside {

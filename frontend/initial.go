@@ -31,6 +31,11 @@ func (c *compilation) initialisation() *survey {
 			WithHelp("create it in a function that is requested, and name it where it is needed: `sfc.Get[%s](%s)`", fn.Creates, onlyLiteral(c.Nodes[first])))
 		return s
 	}
+	if call, ok := first.(*ir.Call); ok && c.IR.Func(call.Func).Policy != nil {
+		s.errors.Add(diag.New("SF1511", at, "%s calls the outside function %s, but only a process can", who, call.Func).
+			WithHelp("call it in a process, or use the variable only in outside functions"))
+		return s
+	}
 	s.errors.Add(diag.New("SF1511", at, "%s may call an entity, but there are none before the first request", who).
 		WithRelated(c.at(fn, step), "this is the call").
 		WithHelp("call it in a method or function that is requested"))

@@ -147,7 +147,7 @@ func newCaller(o Outside, store Store, held bool) *caller {
 	for _, p := range o.Packages {
 		p.Timeout, p.Parallel = cmp.Or(p.Timeout, defaultTimeout), cmp.Or(p.Parallel, defaultParallel)
 		q := &outsidePackage{held: held, Outside: p, border: runner.NewBorder(o.Program, p.Package, p.Errors), attempts: map[callID]Attempts{}, delays: map[callID]*time.Timer{}}
-		q.final = finalErrors{p.Package, p.OnlyExported, slices.Collect(maps.Values(p.Errors)), p.FinalTypes}
+		q.final = finalErrors{append([]string{p.Package}, p.FinalPackages...), p.OnlyExported, slices.Collect(maps.Values(p.Errors)), p.FinalTypes}
 		q.border.Share(p.Variables, p.ErrorTypes)
 		q.border.ShareTypes(p.Types)
 		c.all = append(c.all, q)

@@ -23,14 +23,17 @@ func (c *Checker) checkDirectives() {
 			used := directivesInPlace(f)
 			c.checkDrops(f, used)
 			for _, g := range f.Comments {
-				renamed := false
+				renamed, marked := false, false
 				for _, line := range g.List {
 					name, rest, ok := source.CutDirective(line.Text)
 					if name == "was" && renamed {
 						c.declared("SF1005", line, "a declaration has one //sfc:was: this is the second").
 							WithHelp("rename it again when no stored state has the oldest name any more: a request that changes an entity stores it under the newest")
 					}
-					renamed = renamed || name == "was"
+					if name == "outside" && marked {
+						c.declared("SF1005", line, "a function has one //sfc:outside: this is the second").WithHelp("put all options on one line")
+					}
+					renamed, marked = renamed || name == "was", marked || name == "outside"
 					if meant := almostDirective(line.Text); meant != "" {
 						c.declared("SF1005", line, "%q is an ordinary comment", line.Text).WithHelp("write %s, in small letters and without a space before the name", meant)
 					} else if ok {
@@ -50,7 +53,7 @@ var places = map[string]struct{ marks, help string }{
 	"was":      {"a field, a function, a package, or one type or variable at package level", "put it on the line above the declaration or the package clause"},
 	"migrate":  {"a function", "put it on the line above `func`, of a function that is no method"},
 	"process":  {"an exported function or method", "put it on the line above `func`, and begin the name with a capital letter"},
-	"outside":  {"a function", "put it on the line above `func`, of a function that is neither a method nor init; that function may call methods"},
+	"outside":  {"a function other than a method or init", "put it on the line above `func`; such a function may call methods"},
 	"drop":     {"a struct type", "put it on the line above `type T struct`"},
 }
 

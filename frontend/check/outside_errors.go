@@ -172,11 +172,12 @@ func (c *Checker) checkPassedErrors(b *body, call *ast.CallExpr) {
 		return
 	}
 	c.eachErrorCode(o, map[types.Object]bool{}, func(info *types.Info, n ast.Node, _ []ast.Node) {
-		_, target := errorTest(info, n)
-		if _, isVar := target.(*types.Var); isVar && outside.IsErrorName(target) && !target.Exported() {
-			c.refuse("SF1608", b, call, "calls "+types.ExprString(call.Fun), "it tests for "+target.Name()+", and an error loses that identity in the program").
-				WithHelp("test the error in the outside function that gets it first, and return an exported error").AsWarning()
-		}
+		eachErrorTest(info, n, func(_ ast.Expr, target types.Object) {
+			if _, isVar := target.(*types.Var); isVar && !target.Exported() {
+				c.refuse("SF1608", b, call, "calls "+types.ExprString(call.Fun), "it tests for "+target.Name()+", and an error loses that identity in the program").
+					WithHelp("test the error in the outside function that gets it first, and return an exported error").AsWarning()
+			}
+		})
 	})
 	for _, asked := range c.askedBy(o) {
 		for _, t := range c.errorTypes(o) {

@@ -58,7 +58,7 @@ func (c *Checker) checkErrorsArrive() {
 			continue
 		}
 		x.eachTest(variable, func(at ast.Node, target types.Object) {
-			if !c.mayMatch(finals, target) {
+			if !c.mayMatch(finals, target) && !c.joinsErrors(x.callee) {
 				c.refuse("SF1608", x.in, at, "tests the error of "+name+" for "+target.Name(), "that is no final error, so the call is repeated instead").
 					WithHelp("let the function wrap it in an exported error of package %s", x.callee.Pkg().Name()).
 					WithHelp("or bound the attempts %s", bound).AsWarning()
@@ -76,6 +76,10 @@ func (x outsideCall) errorVariable() (v types.Object, used bool) {
 	switch up := x.up.(type) {
 	case *ast.ExprStmt, *ast.GoStmt, *ast.DeferStmt:
 		return nil, false
+	case *ast.ValueSpec:
+		if id := up.Names[len(up.Names)-1]; len(up.Values) == 1 {
+			return x.in.named(id), id.Name != "_"
+		}
 	case *ast.AssignStmt:
 		if id, ok := up.Lhs[len(up.Lhs)-1].(*ast.Ident); ok && len(up.Rhs) == 1 {
 			return x.in.named(id), id.Name != "_"
@@ -101,48 +105,104 @@ func (x outsideCall) eachTest(v types.Object, visit func(at ast.Node, target typ
 		}
 	}
 	for n := range ast.Preorder(x.in.node) {
-		err, target := errorTest(info, n)
-		inRange := x.at.End() <= n.Pos() && n.Pos() < end
-		if v != nil && inRange && outside.IsErrorName(target) && x.in.named(err) == v {
-			visit(n, target)
-		}
+		inRange := x.at.End() <= n.End() && n.Pos() < end
+		eachErrorTest(info, n, func(err ast.Expr, target types.Object) {
+			isResult := err == x.at || v != nil && x.in.named(err) == v && err.Pos() > x.at.Pos()
+			if inRange && isResult {
+				visit(n, target)
+			}
+		})
 	}
 }
 
-// errorTest returns the operands of n if that has the form err == target, or calls errors.Is, As or AsType.
-func errorTest(info *types.Info, n ast.Node) (err ast.Expr, target types.Object) {
-	variable := func(x ast.Expr) types.Object { return typeutil.Callee(info, &ast.CallExpr{Fun: x}) }
-	typeName := func(t types.Type) types.Object {
-		if named, ok := source.Deref(t).(*types.Named); ok && !types.IsInterface(named) {
-			return named.Obj()
-		}
-		return nil
-	}
+// comparisons returns the pairs of values that n compares, with an operator, a switch or errors.Is. The operands of an operator are listed in both orders.
+func comparisons(info *types.Info, n ast.Node) (pairs [][2]ast.Expr) {
 	switch n := n.(type) {
 	case *ast.BinaryExpr:
 		if n.Op == token.EQL || n.Op == token.NEQ {
-			return n.X, variable(n.Y)
+			return [][2]ast.Expr{{n.X, n.Y}, {n.Y, n.X}}
+		}
+	case *ast.SwitchStmt:
+		if n.Tag == nil {
+			return nil
+		}
+		for _, clause := range n.Body.List {
+			for _, x := range clause.(*ast.CaseClause).List {
+				pairs = append(pairs, [2]ast.Expr{n.Tag, x})
+			}
 		}
 	case *ast.CallExpr:
-		switch fn := typeutil.StaticCallee(info, n); {
-		case fn == nil:
-		case fn.FullName() == "errors.Is" && len(n.Args) == 2:
-			return n.Args[0], variable(n.Args[1])
-		case fn.FullName() == "errors.As" && len(n.Args) == 2:
-			return n.Args[0], typeName(source.Deref(info.TypeOf(n.Args[1])))
-		case fn.FullName() == "errors.AsType":
-			return n.Args[0], typeName(info.TypeOf(n).(*types.Tuple).At(0).Type())
+		if fn := typeutil.StaticCallee(info, n); fn != nil && fn.FullName() == "errors.Is" && len(n.Args) == 2 {
+			return [][2]ast.Expr{{n.Args[0], n.Args[1]}}
 		}
 	}
-	return nil, nil
+	return pairs
+}
+
+// namedBy returns the object that x names, with or without a package, or nil.
+func namedBy(info *types.Info, x ast.Expr) types.Object {
+	switch x := ast.Unparen(x).(type) {
+	case *ast.Ident:
+		return info.Uses[x]
+	case *ast.SelectorExpr:
+		return info.Uses[x.Sel]
+	}
+	return nil
+}
+
+// eachErrorTest calls visit for each error variable, constant or concrete type for which n tests an error.
+func eachErrorTest(info *types.Info, n ast.Node, visit func(err ast.Expr, target types.Object)) {
+	for _, pair := range comparisons(info, n) {
+		if target := namedBy(info, pair[1]); outside.IsErrorName(target) {
+			visit(pair[0], target)
+		}
+	}
+	call, ok := n.(*ast.CallExpr)
+	if !ok {
+		return
+	}
+	var t types.Type
+	switch fn := typeutil.StaticCallee(info, call); {
+	case fn != nil && fn.FullName() == "errors.As" && len(call.Args) == 2:
+		t = source.Deref(info.TypeOf(call.Args[1]))
+	case fn != nil && fn.FullName() == "errors.AsType":
+		t = info.TypeOf(call).(*types.Tuple).At(0).Type()
+	default:
+		return
+	}
+	if named, ok := source.Deref(t).(*types.Named); ok && !types.IsInterface(named) && outside.IsErrorName(named.Obj()) {
+		visit(call.Args[0], named.Obj())
+	}
+}
+
+// joinsErrors reports whether the outside function o makes one error of several, so that any error may arrive beside a final one.
+func (c *Checker) joinsErrors(o types.Object) (joins bool) {
+	if m := c.Clients[o]; m != nil {
+		o = m.Func.Origin()
+	}
+	c.code.Inspect(o, func(info *types.Info, n ast.Node) {
+		switch n := n.(type) {
+		case *ast.BasicLit:
+			joins = joins || strings.Count(n.Value, "%w") > 1
+		case *ast.Ident:
+			fn, ok := info.Uses[n].(*types.Func)
+			joins = joins || ok && fn.FullName() == "errors.Join"
+		}
+	})
+	return joins
 }
 
 // finalNames returns the error variables and types that can complete a call of the outside function o. Of the package of a marked function, only
-// those count that its code names: the others belong to entities.
+// those count that its code names or that stand for another error: the others belong to entities.
 func (c *Checker) finalNames(o types.Object) (list []types.Object) {
 	pkgs := []*types.Package{o.Pkg()}
 	if c.Policy(o) != nil {
 		pkgs = c.code.ErrorPackages(o)[1:]
+		for _, i := range c.Package[o.Pkg()].TypesInfo.InitOrder { // as in var ErrMissing = fs.ErrNotExist
+			if i.Lhs[0].Exported() && outside.IsErrorName(namedBy(c.Package[o.Pkg()].TypesInfo, i.Rhs)) {
+				list = append(list, i.Lhs[0])
+			}
+		}
 		c.code.Inspect(o, func(info *types.Info, n ast.Node) {
 			id, _ := n.(*ast.Ident)
 			if x := info.Uses[id]; outside.IsErrorName(x) && x.Exported() && x.Pkg() == o.Pkg() {

@@ -22,6 +22,7 @@ func (c *Checker) checkMarked() {
 		}
 		c.checkNoEntities(o)
 		c.checkHiddenTypes(o)
+		c.checkHiddenPointers(o)
 	}
 }
 
@@ -47,15 +48,11 @@ func (c *Checker) checkNoEntities(o types.Object) {
 	}
 }
 
-// checkHiddenTypes refuses assertions of unexported types that the program may pass to the marked function o in an interface. A server cannot
+// checkHiddenTypes refuses tests for unexported types that the program may pass to the marked function o in an interface. A server cannot
 // make values of such a type.
 func (c *Checker) checkHiddenTypes(o types.Object) {
-	takes := func(is func(types.Type) bool) bool {
-		return slices.ContainsFunc(slices.Collect(o.Type().(*types.Signature).Params().Variables()), func(v *types.Var) bool {
-			return source.FindPart(v.Type(), func(t types.Type) (found, inside bool) { return is(t), true }) != nil
-		})
-	}
-	takesAny, takesError := takes(isAny), takes(isError)
+	params := o.Type().(*types.Signature).Params()
+	takesAny, takesError := hasPart(params, isAny), hasPart(params, isError)
 	hidden := func(t types.Type) (found, inside bool) {
 		n, isNamed := t.(*types.Named)
 		return isNamed && c.ours(n.Obj().Pkg()) && !n.Obj().Exported(), !isNamed
@@ -72,7 +69,7 @@ func (c *Checker) checkHiddenTypes(o types.Object) {
 			return
 		}
 		ast.PreorderStack(n, nil, func(n ast.Node, above []ast.Node) bool {
-			for _, asked := range outside.AssertedTypes(info, n, above) {
+			for _, asked := range slices.Concat(outside.AssertedTypes(info, n, above), comparedTypes(info, n)) {
 				face, isFace := asked.Underlying().(*types.Interface)
 				i := slices.IndexFunc(passed, func(t types.Type) bool { return types.AssignableTo(t, asked) })
 				if i >= 0 && (!isFace || !outside.OnlyHas(face, "Error", "Unwrap")) {
@@ -82,5 +79,51 @@ func (c *Checker) checkHiddenTypes(o types.Object) {
 			}
 			return true
 		})
+	})
+}
+
+// hasPart reports whether is holds for a part of one of the variables' types.
+func hasPart(list *types.Tuple, is func(types.Type) bool) bool {
+	return slices.ContainsFunc(slices.Collect(list.Variables()), func(v *types.Var) bool {
+		return source.FindPart(v.Type(), func(t types.Type) (found, inside bool) { return is(t), true }) != nil
+	})
+}
+
+// comparedTypes returns the concrete types of the values that n compares with an interface.
+func comparedTypes(info *types.Info, n ast.Node) (list []types.Type) {
+	for _, pair := range comparisons(info, n) {
+		if t := info.TypeOf(pair[1]); types.IsInterface(info.TypeOf(pair[0])) && !types.IsInterface(t) {
+			list = append(list, t)
+		}
+	}
+	return list
+}
+
+// checkHiddenPointers refuses the unexported pointer variables that entity code shares with the marked function o, if their identity would be lost:
+// in an argument that o compares with one, or in an error that it returns. Package alias finds the comparisons of other results.
+func (c *Checker) checkHiddenPointers(o types.Object) {
+	sig := o.Type().(*types.Signature)
+	check := func(info *types.Info, x ast.Expr, crosses func(types.Type) bool) {
+		v, ok := namedBy(info, x).(*types.Var)
+		shared := ok && c.inits[v] != nil && c.inits[v].seen
+		if shared && !v.Exported() && source.IsPtr(v.Type()) && crosses(v.Type()) {
+			c.declared("SF1603", x, "%s has its own instance of %s, which does not equal that of the program", o.Name(), v.Name()).WithHelp("export the variable")
+		}
+	}
+	asArgument := func(t types.Type) bool {
+		return hasPart(sig.Params(), func(part types.Type) bool { return types.AssignableTo(t, part) })
+	}
+	asError := func(t types.Type) bool {
+		return hasPart(sig.Results(), func(part types.Type) bool { return isError(part) && types.AssignableTo(t, part) })
+	}
+	c.code.Inspect(o, func(info *types.Info, n ast.Node) {
+		if id, ok := n.(*ast.Ident); ok {
+			check(info, id, asError)
+		}
+		for _, pair := range comparisons(info, n) {
+			if !info.Types[pair[0]].IsNil() {
+				check(info, pair[1], asArgument)
+			}
+		}
 	})
 }

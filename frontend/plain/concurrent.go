@@ -3,9 +3,11 @@
 package plain
 
 import (
+	"fmt"
 	"go/ast"
 	"go/token"
 	"go/types"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -186,7 +188,9 @@ func (r *rewriter) outsideFunc(f ast.Expr) bool {
 	} else if !r.isOutside(o) {
 		return false
 	}
-	policy := r.policy(o)
+	at := r.pkg.Fset.Position(f.End())
+	policy := fmt.Sprintf("sfcPolicy%x_%d()", filepath.Base(at.Filename), at.Offset) // at package level, where no variable shadows the errors
+	r.appended += fmt.Sprintf("func %s %s { return %s }\n", policy, r.inWorld("Policy"), r.policy(o))
 	if _, isVar := o.(*types.Var); isVar {
 		r.wrap("OutsideVar("+policy+", &", f, "")
 	} else if r.markOf(o) != nil { // walk would wrap it again

@@ -53,9 +53,10 @@ func (s *source) markOf(o types.Object) *mark {
 // policy returns a literal of type world.Policy for the outside function o.
 func (r *rewriter) policy(o types.Object) string {
 	m := cmp.Or(r.markOf(o), &mark{r.options[o.Pkg().Path()], []*types.Package{o.Pkg()}})
-	var values, pointers []string
+	var paths, values, pointers []string
 	for _, p := range m.errors {
 		qualified := func(name string) string { return strings.TrimPrefix(r.imported(p)+"."+name, ".") }
+		paths = append(paths, p.Path())
 		finals := r.code.Finals(p)
 		for _, name := range finals.Errors {
 			values = append(values, qualified(name))
@@ -66,10 +67,10 @@ func (r *rewriter) policy(o types.Object) string {
 	}
 	all, own := m.options, m.options.Functions[o.Name()]
 	backoff := cmp.Or(own.Backoff, all.Backoff, time.Second)
-	return fmt.Sprintf("%s{Name: %q, Package: %q, Timeout: %d, Backoff: %d, MaxBackoff: %d, Attempts: %d, Errors: []error{%s}, Types: []interface{}{%s}, OnlyExported: %t}",
+	return fmt.Sprintf("%s{Name: %q, Package: %q, Timeout: %d, Backoff: %d, MaxBackoff: %d, Attempts: %d, Errors: []error{%s}, Types: []interface{}{%s}, Packages: %#v, OnlyExported: %t}",
 		r.inWorld("Policy"), o.Pkg().Name()+"."+o.Name(), o.Pkg().Path(), cmp.Or(all.Timeout, 30*time.Second), backoff,
 		cmp.Or(own.MaxBackoff, all.MaxBackoff, max(backoff, 5*time.Minute)), cmp.Or(own.Attempts, all.Attempts),
-		strings.Join(values, ", "), strings.Join(pointers, ", "), all.OnlyExported)
+		strings.Join(values, ", "), strings.Join(pointers, ", "), paths, all.OnlyExported)
 }
 
 // duration parses a field of an ir.Policy.

@@ -43,6 +43,7 @@ type rewriter struct {
 	copies   map[int]bool    // lines marked with //sfc:copy
 	wanted   map[string]bool // methods for which a copying wrapper is called
 	edits    []edit
+	appended string            // further declarations
 	world    bool              // the file must import package world
 	used     map[string]string // by import name: a name of that package, to keep the import in use
 	imports  []*types.Package  // further ones that the file needs
@@ -83,7 +84,7 @@ func (s *source) rewrite(p *packages.Package, f *ast.File, worldPath string, wan
 		end += fmt.Sprintf("var _ = %s.%s\n", name, r.used[name])
 	}
 	var edits []cover.Edit
-	for _, e := range append(r.edits, edit{len(text), len(text), end}) {
+	for _, e := range append(r.edits, edit{len(text), len(text), end + r.appended}) {
 		edits = append(edits, cover.Edit{From: e.from, To: e.to, Text: e.text})
 	}
 	return cover.Apply(string(text), edits), edits, nil

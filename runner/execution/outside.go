@@ -29,7 +29,9 @@ type Outside struct {
 	ErrorTypes map[string]error
 	// FinalTypes has a pointer to a variable of each type that is final if errors.As matches it, or a pointer to it.
 	FinalTypes []any
-	// OnlyExported says that the unexported error types of the package are not final.
+	// FinalPackages has the import paths of further packages whose error types are final.
+	FinalPackages []string
+	// OnlyExported says that the unexported error types of these packages are not final.
 	OnlyExported bool
 }
 

@@ -20,6 +20,7 @@ type Code struct {
 
 	// These are computed when they are needed.
 	declared  code
+	assigned  map[types.Object][]*declaration
 	completed map[*types.Package]*types.Package
 	modules   map[string]*packages.Module // by import path
 	tested    map[string]bool             // the import paths of the predicates that the program uses

@@ -4,7 +4,6 @@ package outside
 
 import (
 	"fmt"
-	"go/ast"
 	"go/types"
 	"strconv"
 	"strings"
@@ -41,36 +40,6 @@ func ParseOptions(text string) (*ir.Policy, error) {
 		seen[name] = true
 	}
 	return p, nil
-}
-
-// Inspect calls visit for each node of the function fn, and of the functions of its module that it names, directly or not. It follows the
-// initializers of variables that hold functions, but no calls through interfaces, and does not enter outside packages.
-func (c *Code) Inspect(fn types.Object, visit func(*types.Info, ast.Node)) {
-	if c.declared == nil {
-		c.declared = declarations(c.Packages)
-	}
-	seen := map[types.Object]bool{fn: true}
-	for queue := []types.Object{fn}; len(queue) > 0; queue = queue[1:] {
-		d := c.declared[queue[0]]
-		if d == nil {
-			continue
-		}
-		for n := range ast.Preorder(d.node) {
-			visit(d.info, n)
-			id, _ := n.(*ast.Ident)
-			o := d.info.Uses[id]
-			if f, ok := o.(*types.Func); ok {
-				o = f.Origin()
-			}
-			if o == nil || seen[o] || c.declared[o] == nil {
-				continue
-			}
-			seen[o] = true
-			if _, isCode := o.Type().Underlying().(*types.Signature); isCode && c.isOwn(o.Pkg()) {
-				queue = append(queue, o)
-			}
-		}
-	}
 }
 
 // LinkMarked returns the value of ir.Func.Link for a marked function without type parameters. The error says why a server cannot link with it.

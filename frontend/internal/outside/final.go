@@ -49,7 +49,7 @@ func (c *Code) Finals(p *types.Package) *ir.Outside {
 	return x
 }
 
-// testsErrors reports whether the program can recognize the unexported error types of the outside package p: with a predicate of p, or by
+// testsErrors reports whether the program can recognize the unexported error types of the outside package p: with a predicate of p or an importer, or by
 // asserting a method that one of them has.
 func (c *Code) testsErrors(p *types.Package) bool {
 	if !slices.Contains(c.Outside, p.Path()) {
@@ -73,8 +73,11 @@ func (c *Code) findTests() {
 			continue
 		}
 		for _, o := range user.TypesInfo.Uses {
-			if isPredicate(o) {
+			if isPredicate(o) && slices.Contains(c.Outside, o.Pkg().Path()) {
 				c.tested[o.Pkg().Path()] = true
+				for _, q := range o.Pkg().Imports() {
+					c.tested[q.Path()] = true
+				}
 			}
 		}
 		for _, file := range user.Syntax {
@@ -100,7 +103,7 @@ func isPredicate(o types.Object) bool {
 	return !isError(sig.Results().At(0)) && slices.ContainsFunc(slices.Collect(sig.Params().Variables()), isError)
 }
 
-// ErrorPackages returns the packages whose exported errors are final for the marked function fn: its own, and then those that it calls, if they are
+// ErrorPackages returns the packages whose exported errors are final for the marked function fn: its own, and then those that it uses, if they are
 // outside packages or belong to other modules. The standard library does not count, since its errors are those of the network.
 func (c *Code) ErrorPackages(fn types.Object) []*types.Package {
 	list := []*types.Package{fn.Pkg()}
@@ -117,8 +120,17 @@ func (c *Code) ErrorPackages(fn types.Object) []*types.Package {
 	c.Inspect(fn, func(info *types.Info, n ast.Node) {
 		switch n := n.(type) {
 		case *ast.Ident:
-			if f, ok := info.Uses[n].(*types.Func); ok {
-				add(f.Pkg())
+			switch o := info.Uses[n].(type) {
+			case *types.Func:
+				add(o.Pkg())
+			case *types.Var: // a function, a client or an error
+				if !o.IsField() {
+					add(o.Pkg())
+				}
+			}
+		case *ast.CompositeLit: // a client, which may be called through an interface
+			if t := named(info.TypeOf(n)); t != nil {
+				add(t.Obj().Pkg())
 			}
 		case *ast.SelectorExpr: // the method may be promoted from another package
 			if s := info.Selections[n]; s != nil && s.Kind() == types.MethodVal && named(s.Recv()) != nil {

@@ -11,8 +11,8 @@ import (
 
 // finalErrors describes the errors that complete an outside call.
 type finalErrors struct {
-	pkg          string // import path; its types are final, which includes instances of generic ones
-	onlyExported bool   // of these types
+	packages     []string // import paths; their types are final, which includes instances of generic ones
+	onlyExported bool     // of these types
 	values       []error
 	types        []any // pointers to variables
 }
@@ -28,7 +28,7 @@ func (f finalErrors) match(err error) bool {
 	return f.declares(err) || slices.ContainsFunc(f.values, is) || slices.ContainsFunc(f.types, hasType)
 }
 
-// declares reports whether err, or an error that it wraps, has a final type of the package.
+// declares reports whether err, or an error that it wraps, has a final type of the packages.
 func (f finalErrors) declares(err error) bool {
 	if err == nil {
 		return false
@@ -37,7 +37,7 @@ func (f finalErrors) declares(err error) bool {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	if t.PkgPath() == f.pkg && (!f.onlyExported || token.IsExported(t.Name())) {
+	if slices.Contains(f.packages, t.PkgPath()) && (!f.onlyExported || token.IsExported(t.Name())) {
 		return true
 	}
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"reflect"
+	"regexp"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"time"
@@ -20,9 +22,10 @@ type Policy struct {
 	Package                      string // import path
 	Timeout, Backoff, MaxBackoff time.Duration
 	Attempts                     int
-	Errors                       []error // the exported error variables of the package
-	Types                        []any   // pointers to variables of its exported error types
-	OnlyExported                 bool    // its other error types are not final
+	Errors                       []error  // the exported error variables of the package
+	Types                        []any    // pointers to variables of its exported error types
+	Packages                     []string // further ones whose error types are final
+	OnlyExported                 bool     // its other error types are not final
 }
 
 // Outside returns the function to call in place of the function f outside of the program.
@@ -86,8 +89,7 @@ func (p Policy) call(fn reflect.Value, args []reflect.Value) ([]reflect.Value, e
 		panicked, done := errors.New("it has ended its goroutine"), make(chan struct{})
 		f := reflect.ValueOf(fn.Interface())
 		spawn(self(), func() {
-			attempts.Store(goroutine(), true)
-			defer attempts.Delete(goroutine())
+			defer beginAttempt()()
 			defer close(done)
 			defer cancel()
 			defer func() {
@@ -167,13 +169,30 @@ func (p Policy) isFinal(results []reflect.Value) bool {
 		return true
 	}
 	err, _ := results[len(results)-1].Interface().(error)
-	return err == nil || finalErrors{p.Package, p.OnlyExported, p.Errors, p.Types}.match(err)
+	return err == nil || finalErrors{append([]string{p.Package}, p.Packages...), p.OnlyExported, p.Errors, p.Types}.match(err)
 }
 
 // attempts has the numbers of the goroutines that run outside functions. The helpers that these call are plain Go, although they are rewritten.
 var attempts sync.Map
 
+func beginAttempt() (end func()) {
+	id := fmt.Sprint(goroutine())
+	attempts.Store(id, true)
+	return func() { attempts.Delete(id) }
+}
+
+var creator = regexp.MustCompile(`\ncreated by .* in goroutine (\d+)\n`)
+
+// inAttempt reports whether the caller is such a goroutine, or has been started by one.
 func inAttempt() bool {
-	_, ok := attempts.Load(goroutine())
-	return ok
+	some := false
+	attempts.Range(func(_, _ any) bool { some = true; return false })
+	if !some || self() != nil { // reading the stack is slow
+		return false
+	}
+	_, found := attempts.Load(fmt.Sprint(goroutine()))
+	if m := creator.FindSubmatch(debug.Stack()); m != nil && !found {
+		_, found = attempts.Load(string(m[1]))
+	}
+	return found
 }

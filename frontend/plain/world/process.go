@@ -44,6 +44,11 @@ func Go[F any](waits, copies bool, f F, captured ...any) F {
 		defer Transact()()
 		if Inside() {
 			current.started = append(current.started, newProcess(waits, copies, fn, args, captured))
+		} else if inAttempt() {
+			go func() {
+				defer beginAttempt()()
+				invoke(fn, args)
+			}()
 		} else {
 			go runStarted(fn, args)
 		}
