@@ -29,11 +29,11 @@ var rules = []rule{
 	{"frontend", []string{"ir", "internal/diag", "internal/near", "internal/callgraph", "internal/funcname", "frontend"}},
 	{"frontend/library", nil},                     // the steps, each of which knows those before it
 	{"frontend/library/concurrent", []string{""}}, // entity code
-	{"frontend/source", []string{"internal/diag", "frontend/library", "frontend/internal/outside"}},
+	{"frontend/source", []string{"ir", "internal/diag", "frontend/library", "frontend/internal/outside"}},
 	{"frontend/check", []string{"ir", "internal/diag", "internal/near", "frontend/library", "frontend/source", "frontend/alias", "frontend/internal/outside"}},
 	{"frontend/lower", []string{"ir", "internal/diag", "frontend/library", "frontend/source", "frontend/check", "frontend/internal"}},
 	{"frontend/internal", []string{"ir", "internal/golink", "internal/callgraph", "frontend/internal"}},
-	{"frontend/alias", []string{"ir", "internal/callgraph", "frontend/library"}},
+	{"frontend/alias", []string{"ir", "internal/callgraph", "internal/golink", "frontend/library"}},
 	{"frontend/plain", []string{"", "internal/cover", "internal/diag", "frontend/internal/outside"}},
 	{"runner", []string{"", "runner", "internal/stack", "internal/track", "internal/called", "internal/meter", "internal/logging", "internal/funcname"}},
 	{"runner/execution", []string{"", "runner", "internal/api", "internal/stack", "internal/track", "internal/called", "internal/dump", "internal/logging"}},

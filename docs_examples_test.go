@@ -16,7 +16,7 @@ import (
 func TestDocumentsShowTheExamples(t *testing.T) {
 	for document, patterns := range map[string][]string{
 		"docs/backends.md":  {"conformance/example/*.go", "conformance/example/*/*.go", "backends/*/*_test.go"},
-		"docs/processes.md": {"examples/booking/*.go", "examples/recipes/*.go", "cmd/sfc/testdata/script/builds/outside_clients.txtar"},
+		"docs/processes.md": {"examples/booking/*.go", "examples/recipes/*.go", "cmd/sfc/testdata/script/builds/outside_*.txtar"},
 		"docs/webhooks.md":  {"examples/booking/*.go"},
 		"docs/ir.md":        {"examples/ir/*.yaml"},
 		"docs/clients.md":   {"examples/client/*.go"},

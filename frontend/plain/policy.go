@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"go/ast"
 	"go/types"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
-	program "github.com/stateful-entities/sfc/frontend/source"
 )
 
 // A mark describes a function with the directive //sfc:outside.
@@ -22,6 +22,7 @@ type mark struct {
 
 // findMarks sets s.marks and s.code.
 func (s *source) findMarks() {
+	const directive = "//sfc:outside"
 	s.marks, s.code = map[string]*mark{}, &outside.Code{Packages: s.all, Outside: s.outside}
 	for _, p := range s.all {
 		for _, file := range p.Syntax {
@@ -30,7 +31,8 @@ func (s *source) findMarks() {
 				if !ok || !hasDirective(fn, "outside") {
 					continue
 				}
-				text, _ := program.Directive("outside", fn.Doc)
+				i := slices.IndexFunc(fn.Doc.List, func(c *ast.Comment) bool { return strings.HasPrefix(c.Text, directive) })
+				text := strings.TrimPrefix(fn.Doc.List[i].Text, directive)
 				policy, _ := outside.ParseOptions(text) // the compiler reports the error
 				o := p.TypesInfo.Defs[fn.Name].(*types.Func)
 				m := &mark{Outside{OnlyExported: true}, s.code.ErrorPackages(o)}
