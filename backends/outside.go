@@ -31,7 +31,7 @@ func outsidePackages(p *ir.Program, o Options, l *links) (list []*outsidePackage
 		shared.Package, shared.OnlyExported = x.Path, x.Exported
 		for _, f := range p.Funcs {
 			name, ok := strings.CutPrefix(f.Outside, x.Path+".")
-			if !ok {
+			if !ok || strings.Contains(name, ".") { // as for the paths yaml and yaml.v3
 				continue
 			}
 			to := shared

@@ -175,7 +175,7 @@ func (c *Checker) checkPassedErrors(b *body, call *ast.CallExpr) {
 		eachErrorTest(info, n, func(_ ast.Expr, target types.Object) {
 			if _, isVar := target.(*types.Var); isVar && !target.Exported() {
 				c.refuse("SF1608", b, call, "calls "+types.ExprString(call.Fun), "it tests for "+target.Name()+", and an error loses that identity in the program").
-					WithHelp("test the error in the outside function that gets it first, and return an exported error").AsWarning()
+					WithHelp("test the error in the outside function that gets it first, and return an exported error").Warning = true
 			}
 		})
 	})

@@ -54,14 +54,14 @@ func (c *Checker) checkErrorsArrive() {
 		if len(finals) == 0 && !expires {
 			c.refuse("SF1608", x.in, x.at, "uses the error of "+name, lacks+" no final errors, so the call is repeated until it succeeds").
 				WithHelp("bound the attempts %s", bound).
-				WithHelp("or pass a context with a deadline, or export the errors that are final").AsWarning()
+				WithHelp("or pass a context with a deadline, or export the errors that are final").Warning = true
 			continue
 		}
 		x.eachTest(variable, func(at ast.Node, target types.Object) {
 			if !c.mayMatch(finals, target) && !c.joinsErrors(x.callee) {
 				c.refuse("SF1608", x.in, at, "tests the error of "+name+" for "+target.Name(), "that is no final error, so the call is repeated instead").
 					WithHelp("let the function wrap it in an exported error of package %s", x.callee.Pkg().Name()).
-					WithHelp("or bound the attempts %s", bound).AsWarning()
+					WithHelp("or bound the attempts %s", bound).Warning = true
 			}
 		})
 	}
