@@ -60,7 +60,7 @@ func TestRetain(t *testing.T) {
 		kind, name, _ := strings.Cut(entry, " ")
 		require.NotNil(t, map[string]any{"func": p.Func(name), "var": p.Var(name), "type": p.Type(name)}[kind], entry)
 	}
-	require.Contains(t, p.Outside, &ir.Outside{Path: "example.com/app/bank", Errors: []string{"ErrDeclined"}, Exported: true})
+	require.Contains(t, p.Outside, &ir.Outside{Path: "example.com/app/bank", Errors: []string{"ErrDeclined"}, Types: []string{"Error"}, Exported: true})
 	require.Nil(t, p.Type("money.Euro"), "clients could send it")
 	for _, f := range p.Funcs {
 		if was := plain.Func(f.Name); was != nil || f.Exported {
