@@ -60,7 +60,7 @@ func (c *compiler) initialise() {
 	}
 }
 
-// linkErrors gives the program's instance of each final error the identity of the server's.
+// linkErrors sets ir.Var.Outside for each final error, so that it keeps its identity in outside calls.
 func (c *compiler) linkErrors() {
 	hosts := map[string]string{}
 	for o, name := range c.varNames {

@@ -353,7 +353,7 @@ func (g *gen) writePlain(w *body) {
 	}
 }
 
-// prologue gives the declarations that are written until end is called a position before the function's statements. Delve hides the variables of
+// prologue positions the following declarations before the function's statements, until end is called. Delve hides the variables of
 // later lines, and pprof lists a function from its first one.
 func (w *body) prologue(out *file) (end func()) {
 	if !out.exact || w.form == plain {
