@@ -31,13 +31,13 @@ var rules = []rule{
 	{"frontend/library/concurrent", []string{""}}, // entity code
 	{"frontend/source", []string{"ir", "internal/diag", "frontend/library", "frontend/internal/outside"}},
 	{"frontend/check", []string{"ir", "internal/diag", "internal/near", "frontend/library", "frontend/source", "frontend/alias", "frontend/internal/outside"}},
-	{"frontend/lower", []string{"ir", "internal/diag", "frontend/library", "frontend/source", "frontend/check", "frontend/internal"}},
+	{"frontend/lower", []string{"ir", "internal/stack", "internal/diag", "frontend/library", "frontend/source", "frontend/check", "frontend/internal"}},
 	{"frontend/internal", []string{"ir", "internal/golink", "internal/callgraph", "frontend/internal"}},
-	{"frontend/alias", []string{"ir", "internal/callgraph", "internal/golink", "frontend/library"}},
+	{"frontend/alias", []string{"ir", "internal/stack", "internal/callgraph", "internal/golink", "frontend/library"}},
 	{"frontend/plain", []string{"", "internal/cover", "internal/diag", "frontend/internal/outside"}},
 	{"runner", []string{"", "runner", "internal/stack", "internal/track", "internal/called", "internal/meter", "internal/logging", "internal/funcname"}},
 	{"runner/execution", []string{"", "runner", "internal/api", "internal/stack", "internal/track", "internal/called", "internal/dump", "internal/logging"}},
-	{"runner/codegen", []string{"", "ir", "internal/callee"}},
+	{"runner/codegen", []string{"", "ir", "internal/stack", "internal/callee"}},
 	{"internal/callee", []string{"ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
 	{"backends/process", []string{"", "ir", "runner", "internal/api", "internal/track", "internal/dump"}}, // what runs requests does not import the HTTP server

@@ -61,13 +61,14 @@ func (l *links) Initialized() []string {
 	return paths
 }
 
-// addTypes adds the dynamic types of p that outside functions can name, if one of these has a parameter or result with the type any.
+// addTypes adds the dynamic types of p that outside functions can name, if one of these has a parameter or result with the type any, or may
+// get the values of a context.
 func (l *links) addTypes(p *ir.Program) {
 	hasAny := func(v *ir.Local) bool {
 		return ir.FindType(p, v.Type, true, func(t *ir.Type) bool { return t.Kind == ir.Any }) != nil
 	}
 	if !slices.ContainsFunc(p.Funcs, func(f *ir.Func) bool {
-		return strings.Contains(f.Outside, ".") && slices.ContainsFunc(slices.Concat(f.Params, f.Results), hasAny)
+		return strings.Contains(f.Outside, ".") && (p.Func("sfc.WithValue") != nil || slices.ContainsFunc(slices.Concat(f.Params, f.Results), hasAny))
 	}) {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"go/ast"
 	"go/token"
+	"go/types"
 	"path"
 	"slices"
 	"strings"
@@ -39,6 +40,7 @@ func (c *compilation) checkCopies() {
 		return
 	}
 	c.Diags = append(c.Diags, c.confirmed().errors...)
+	c.checkWrites()
 	for _, found := range r.Grown() {
 		c.refuse("SF1208", c.IR.Func(found.At.Func), found.At.Step, "%s appends to a list, but another part of the state refers to the same memory: whether the two share it afterwards depends on a capacity that Go does not specify", inWords(found.At.Func)).
 			WithHelp("keep the position in the list instead of a pointer or a part of it").
@@ -59,6 +61,20 @@ func (c *compilation) checkCopies() {
 			WithHelp("ask the entity again after the wait").
 			WithHelp("or accept the copy: put `//sfc:copy` on this line").AsWarning()
 	}
+}
+
+// checkWrites tells each outside call which memory it must not write to, and refuses those that evidently do.
+func (c *compilation) checkWrites() {
+	c.memory.MarkOutsideCalls()
+	for step, written := range c.Written {
+		for _, label := range step.(*ir.Call).Shared {
+			if x := written[label]; x != nil {
+				c.Diags.Add(diag.New("SF1603", c.Position(x), "an outside function writes through %s, which plain Go would share with an entity, another process or a package variable", types.ExprString(x)).
+					WithHelp("pass a copy in a local variable, and store it after the call"))
+			}
+		}
+	}
+	c.Diags.Sort()
 }
 
 // confirmed returns what package check could only suspect.

@@ -48,23 +48,26 @@ func (c *compilation) decideForms() outcome {
 
 // learnForms reports whether the obstacles decide the form of any code. If so, it forgets the facts that depend on that.
 func (c *compilation) learnForms(obstacles []token.Pos) bool {
-	if len(obstacles) == 0 {
-		return false
-	}
-	slices.Sort(obstacles)
-	blocked := func(n ast.Node) bool {
-		i, _ := slices.BinarySearch(obstacles, n.Pos())
-		return i < len(obstacles) && obstacles[i] < n.End()
-	}
 	switch {
-	case c.moveOutside(blocked):
+	case len(obstacles)+len(c.checked.Partial) == 0:
+		return false
+	case c.moveOutside(containsAny(slices.Concat(obstacles, c.checked.Partial))):
 		c.plan = lower.Plan{}
-	case !c.plan.Blocking.Exclude(blocked):
+	case len(obstacles) == 0 || !c.plan.Blocking.Exclude(containsAny(obstacles)):
 		return false
 	}
 	clear(c.Waiting)
 	c.checked = nil
 	return true
+}
+
+// containsAny returns a function that reports whether a node contains one of the places.
+func containsAny(places []token.Pos) func(ast.Node) bool {
+	slices.Sort(places)
+	return func(n ast.Node) bool {
+		i, _ := slices.BinarySearch(places, n.Pos())
+		return i < len(places) && places[i] < n.End()
+	}
 }
 
 // moveOutside reports whether it has found init functions, or else calls of clients, that cannot be entity code.
@@ -80,7 +83,11 @@ func (c *compilation) outsideCode() *outside.Code {
 			marked = append(marked, fn)
 		}
 	}
-	return &outside.Code{Marked: marked, Packages: c.Packages, Outside: c.Outside, Inits: c.Inits, Copies: func(t types.Type) bool { return check.Copies(c.Program, t) }}
+	return &outside.Code{
+		Marked: marked, Packages: c.Packages, Outside: c.Outside, Inits: c.Inits,
+		Copies:  func(t types.Type) bool { return check.Copies(c.Program, t) },
+		Crosses: func(t types.Type) bool { return check.Crosses(c.Program, t) },
+	}
 }
 
 // A survey is the result of applying one rule to the IR.

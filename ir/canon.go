@@ -134,6 +134,11 @@ func (x *Facts) BodyHash(f *Func) string {
 	}
 	c := clone(reflect.ValueOf(f)).Interface().(*Func)
 	canonicalize(c)
+	for step := range c.Steps() {
+		if call, ok := step.(*Call); ok { // other code decides these, and frames do not depend on them
+			call.Back, call.Shared, call.Lossy = false, nil, false
+		}
+	}
 	// Stored frames contain this hash, and those of earlier releases come from bodies that start functions outside directly.
 	eachFuncName(c, func(name *string) { *name = strings.TrimSuffix(*name, outsideCaller) })
 	e := &encoder{p: s.Program, meaning: true}

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"unsafe"
+
+	"github.com/stateful-entities/sfc/internal/stack"
 )
 
 // A Border copies the arguments and results of calls to one package outside of the program.
@@ -25,6 +27,7 @@ type Border struct {
 	twins           map[reflect.Type]reflect.Type // see ShareTypes; in both directions
 	// lent has the constants of the program that only it has and that the present call has got, by their copies.
 	lent map[any]reflect.Value
+	loan *loan // of the present call
 }
 
 // NewBorder returns a Border for the package with the given import path. errs has its error variables, by the names that they have
@@ -37,7 +40,7 @@ func NewBorder(p *Program, pkg string, errs map[string]error) *Border {
 // got, the program gets the constant back.
 func (b *Border) ForCall() *Border {
 	one := *b
-	one.lent = map[any]reflect.Value{}
+	one.lent, one.loan = map[any]reflect.Value{}, &loan{encoded: map[unsafe.Pointer][]byte{}}
 	return &one
 }
 
@@ -109,6 +112,7 @@ func (b *Border) Arguments(f Frame, t reflect.Type) (args []reflect.Value, err e
 		first = 1
 	}
 	c := b.copier(true)
+	defer c.lend()
 	args = make([]reflect.Value, len(f.Args()))
 	return args, c.all(func() error {
 		for i, p := range f.Args() {
@@ -123,15 +127,19 @@ func (b *Border) Arguments(f Frame, t reflect.Type) (args []reflect.Value, err e
 
 // Results copies results of a function outside to the variables that to has pointers to.
 func (b *Border) Results(to []any, results []reflect.Value) error {
-	c := b.copier(false)
-	return c.all(func() error {
-		for i, p := range to {
-			if err := c.try(reflect.ValueOf(p).Elem(), addressable(results[i])); err != nil { // so that unexported fields can be read
-				return fmt.Errorf("result %d: %w", i+1, err)
-			}
+	alone := *b
+	alone.loan = nil
+	c := alone.copier(false)
+	return c.all(func() error { return c.results(to, results) })
+}
+
+func (c *copier) results(to []any, results []reflect.Value) error {
+	for i, p := range to {
+		if err := c.try(reflect.ValueOf(p).Elem(), addressable(results[i])); err != nil { // so that unexported fields can be read
+			return fmt.Errorf("result %d: %w", i+1, err)
 		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // A copier copies values whose types have the same structure. Memory that several paths lead to is still shared in the copy.
@@ -142,6 +150,9 @@ type copier struct {
 
 	arrays map[arrayOf]reflect.Value // the part of each that slices cover
 	again  bool                      // an array was copied before all of its slices were known
+
+	pairs       []memoryPair // from the copies that leave the program to their originals
+	returnsLoan bool         // an original has taken the place of a copy
 }
 
 // memoryOf identifies a pointer, map or slice, and the type of its copy.
@@ -170,6 +181,9 @@ var errorType = reflect.TypeFor[error]()
 
 // copy copies from to the variable to. Both must be addressable. It panics if their types do not fit.
 func (c *copier) copy(to, from reflect.Value) {
+	if to.Type().Size() == 0 { // such as a discarded result that is no data
+		return
+	}
 	if to.Type() == errorType {
 		if err, _ := from.Interface().(error); err != nil {
 			to.Set(reflect.ValueOf(c.error(err)))
@@ -178,17 +192,7 @@ func (c *copier) copy(to, from reflect.Value) {
 	}
 	switch from.Kind() {
 	case reflect.Struct:
-		if t := from.Type(); t == to.Type() && t.Name() != "" && !c.isGenerated(t) { // a type of the library, such as time.Time
-			to.Set(from)
-			return
-		}
-		n := from.NumField()
-		if from.Type().String() == "http.Response" { // the program only has its first fields
-			n = to.NumField()
-		}
-		for i := range n {
-			c.copy(settable(to.Field(i)), settable(from.Field(i)))
-		}
+		c.fields(to, from)
 	case reflect.Array:
 		for i := range from.Len() {
 			c.copy(to.Index(i), from.Index(i))
@@ -201,6 +205,34 @@ func (c *copier) copy(to, from reflect.Value) {
 		c.checkPlain(from)
 		to.Set(from.Convert(to.Type()))
 	}
+}
+
+// fields copies a struct.
+func (c *copier) fields(to, from reflect.Value) {
+	ours := to.Type()
+	if c.out {
+		ours = from.Type()
+	}
+	switch {
+	case from.Type() != to.Type() || !c.program.isLibraryStruct(ours):
+		for i := range ours.NumField() { // the program only has the first fields of an http.Response
+			if f := settable(from.Field(i)); !isNilCode(f) && !isOmitted(ours.Field(i)) {
+				c.copy(settable(to.Field(i)), f)
+			}
+		}
+	case c.out && c.loan != nil:
+		if encoded := c.program.assign(to, from); encoded != nil {
+			c.loan.encoded[to.Addr().UnsafePointer()] = encoded
+		}
+	default:
+		to.Set(from)
+	}
+}
+
+func isOmitted(f reflect.StructField) bool { return strings.HasPrefix(string(f.Tag), stack.OmittedTag) }
+
+func isNilCode(v reflect.Value) bool {
+	return (v.Kind() == reflect.Func || v.Kind() == reflect.Chan) && v.IsNil()
 }
 
 // memory copies a pointer, map or slice with what it leads to.
@@ -216,6 +248,18 @@ func (c *copier) memory(to, from reflect.Value) {
 		to.Set(v)
 		return
 	}
+	if v := c.original(from, to.Type()); v.IsValid() {
+		to.Set(v)
+		return
+	}
+	c.clone(to, from)
+	if c.out {
+		c.pairs = append(c.pairs, memoryPair{from: to, to: from})
+	}
+}
+
+// clone copies a pointer, map or slice to new memory.
+func (c *copier) clone(to, from reflect.Value) {
 	if from.Kind() == reflect.Slice {
 		c.slice(to, from)
 		return
@@ -291,7 +335,7 @@ func (c *copier) all(copy func() error) error {
 		if err := copy(); err != nil || !c.again {
 			return err
 		}
-		c.again = false
+		c.again, c.pairs = false, nil
 		clear(c.made)
 	}
 }

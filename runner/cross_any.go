@@ -3,6 +3,7 @@
 package runner
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 )
@@ -30,15 +31,13 @@ func (c *copier) boxed(to, from reflect.Value) {
 		to.Set(reflect.ValueOf(c.error(err)))
 		return
 	}
-	if twin := c.twins[t]; twin != nil {
-		t = twin
-	} else if d := c.twinOf(t); d != nil {
-		t = d
-	}
-	v := reflect.New(t).Elem()
+	v := reflect.New(c.dynamicType(t)).Elem()
 	c.copy(v, addressable(from.Elem()))
 	to.Set(v)
 }
+
+// dynamicType returns the type that a value of type t in an interface has on the other side.
+func (c *copier) dynamicType(t reflect.Type) reflect.Type { return cmp.Or(c.twins[t], c.twinOf(t), t) }
 
 // twinOf returns the program's type for one of an outside package that cannot be linked because it is not exported, or nil.
 func (c *copier) twinOf(t reflect.Type) reflect.Type {
@@ -50,6 +49,11 @@ func (c *copier) twinOf(t reflect.Type) reflect.Type {
 			return reflect.TypeOf(d.Zero)
 		}
 		return nil
+	}
+	if t.Kind() == reflect.Pointer && t.Elem().PkgPath() != "" && !c.isGenerated(t.Elem()) {
+		if d := c.program.tables().dyn["ptr "+c.nameOf(t.Elem())]; d != nil {
+			return reflect.TypeOf(d.Zero)
+		}
 	}
 	var elem reflect.Type
 	if k := t.Kind(); k == reflect.Pointer || k == reflect.Slice || k == reflect.Map {

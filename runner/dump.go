@@ -15,7 +15,8 @@ func init() {
 	}
 }
 
-func (p *Program) decodeForDump(stored []byte) (all []stack.Suspended, err error) {
+// decodeCoroutines returns all goroutines of a stored process.
+func (p *Program) decodeCoroutines(stored []byte) ([]*coroutine, error) {
 	t := newThread(p)
 	t.process = &waitingProcess{}
 	if err := p.Decode(stored, func(d *Dec) { t.decodeStack(d, sameName) }); err != nil {
@@ -26,6 +27,11 @@ func (p *Program) decodeForDump(stored []byte) (all []stack.Suspended, err error
 		list[0].goroutineState = gs.running
 		list = append(list, gs.others...)
 	}
+	return list, nil
+}
+
+func (p *Program) decodeForDump(stored []byte) (all []stack.Suspended, err error) {
+	list, err := p.decodeCoroutines(stored)
 	for _, g := range list {
 		s := stack.Suspended{Main: g.main, Call: g.call, Until: g.until, Outside: g.outside}
 		for _, x := range g.stack {
@@ -35,5 +41,5 @@ func (p *Program) decodeForDump(stored []byte) (all []stack.Suspended, err error
 			all = append(all, s)
 		}
 	}
-	return all, nil
+	return all, err
 }

@@ -36,6 +36,9 @@ type Waiting struct {
 	Running bool      // one of them has only paused: the process goes on at once
 	Until   time.Time // when the first can go on without an answer; zero if none can
 	Calls   []OutsideCall
+	// Canceled has the numbers of the calls whose contexts have ended, and which their goroutines have not given up yet. Those that cannot return an
+	// error are also in Calls.
+	Canceled []uint64
 	// Tokens has the tokens for which goroutines listen. The process must get a turn for each process of a [Wake] function with one of them.
 	Tokens []string
 }
@@ -59,8 +62,9 @@ type goroutines struct {
 	running  goroutineState // its frames are those of the thread, which has none if all wait
 	others   []*coroutine   // in the order in which they began to wait
 	calls    uint64
-	busy     uint64 // transactions and switches in the present time slice
-	switches int    // in this turn
+	busy     uint64          // transactions and switches in the present time slice
+	switches int             // in this turn
+	held     map[uint64]bool // see Turn.Held
 }
 
 type goroutineState struct {
@@ -207,11 +211,19 @@ func (g *coroutine) isReady() bool {
 	return g.outside == nil || g.woken || g.fault != nil || g.blocked != nil && !*g.blocked
 }
 
+// isHeld reports whether only an answer lets g go on in this turn.
+func (gs *goroutines) isHeld(g *coroutine) bool {
+	return gs.held[g.call] && g.outside != nil && g.fault == nil
+}
+
 // next returns the index of the goroutine that runs next, or -1 if all wait. Those whose time has come go last, in the order of their times, so that
 // a late turn has the order of a punctual one. At the end of a time slice they go first.
 func (gs *goroutines) next(now time.Time) int {
 	due, ready := -1, -1
 	for i, g := range gs.others {
+		if gs.isHeld(g) {
+			continue
+		}
 		if g.isReady() {
 			if gs.busy < timeSlice {
 				return i
@@ -283,6 +295,7 @@ func (t *Thread) takeAnswers() {
 	wake(&p.goroutines.running)
 	p.goroutines.deferWakes(p.turn.WokenAt, t.request.Time)
 	var answered []*coroutine
+	undo := map[*coroutine]func(){}
 	for _, g := range p.goroutines.others {
 		wake(&g.goroutineState)
 		if a, ok := answers[g.call]; ok && g.outside != nil {
@@ -291,7 +304,8 @@ func (t *Thread) takeAnswers() {
 				g.fail(fn, a.Fault)
 				continue
 			}
-			g.outside, g.ret, g.limit = nil, t.decodeFrame(fn, a.Results), nil
+			g.ret, undo[g] = t.receive(g.suspended, a.Results)
+			g.outside, g.limit = nil, nil
 			answered = append(answered, g)
 		}
 	}
@@ -307,6 +321,7 @@ func (t *Thread) takeAnswers() {
 		if !fn.HasError {
 			break
 		}
+		undo[g]()
 		g.fail(fn, TooLong(fn.Name, t.limits))
 	}
 	p.saved = t.checkStack(b, err) // nobody is asked again for the answers
@@ -317,7 +332,7 @@ func (t *Thread) takeAnswers() {
 func (gs *goroutines) deferWakes(wokenAt map[string]time.Time, now time.Time) {
 	first := now
 	for _, g := range gs.others {
-		if g.outside != nil && !g.until.IsZero() && g.until.Before(first) {
+		if g.outside != nil && !gs.isHeld(g) && !g.until.IsZero() && g.until.Before(first) {
 			first = g.until
 		}
 	}
@@ -353,10 +368,17 @@ func (t *Thread) waiting() *Waiting {
 		if listens(g.goroutineState); g.outside == nil {
 			continue
 		}
+		expired := gs.isHeld(g) && !g.until.IsZero() && !g.until.After(t.request.Time)
+		if expired || g.call != 0 && g.limit != nil && !**g.limit.Args()[0].(**bool) {
+			w.Canceled = append(w.Canceled, g.call)
+			if g.outside.Func().HasError {
+				continue
+			}
+		}
 		if !g.until.IsZero() && (w.Until.IsZero() || g.until.Before(w.Until)) {
 			w.Until = g.until
 		}
-		if g.call != 0 && (g.blocked == nil || *g.blocked) {
+		if g.call != 0 {
 			c := OutsideCall{Number: g.call, Frame: g.outside}
 			if g.limit != nil {
 				c.Deadline = *g.limit.Args()[1].(*time.Time)
@@ -410,6 +432,9 @@ func (t *Thread) decodeGoroutines(d *Dec) *goroutines {
 		return goroutineState{main: d.Bool(), token: d.String(), woken: d.Bool(), limit: decodePending(d, false)}
 	}
 	gs := &goroutines{calls: d.Uint(), busy: d.Uint(), running: state()}
+	if turn := t.process.turn; turn != nil {
+		gs.held = turn.Held
+	}
 	for range d.Array() {
 		gs.others = append(gs.others, &coroutine{goroutineState: state(), call: d.Uint(), until: d.Time(), suspended: t.decodeSuspended(d)})
 	}

@@ -20,6 +20,7 @@ type FrameType struct {
 	// A leading number is the value of the field unw there. The fields clo and draft, if any, precede the variables.
 	Live string
 
+	codecs  []Codec
 	points  []continuation
 	args    []codedField
 	results continuation
@@ -32,6 +33,7 @@ type continuation struct {
 }
 
 func (ft *FrameType) link(codecs []Codec) {
+	ft.codecs = codecs
 	t := reflect.TypeOf(ft.Type).Elem()
 	for text := range strings.SplitSeq(ft.Live, ";") {
 		words, unw := strings.Fields(text), 0
@@ -71,6 +73,9 @@ func structOf(f Frame) reflect.Value {
 }
 
 func (h *Head) pc() *int { return (*int)(unsafe.Add(unsafe.Pointer(h), unsafe.Sizeof(*h))) }
+
+// tag returns the tag of the field pc.
+func (h *Head) tag() reflect.StructTag { return reflect.TypeOf(h.of.Type).Elem().Field(1).Tag }
 
 // Func returns the function of the frame.
 func (h *Head) Func() *Func { return h.of.Func }

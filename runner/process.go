@@ -26,7 +26,8 @@ type Turn struct {
 	// The rest is for processes whose last turn has returned a TurnEnd.Waiting.
 
 	Answers []CallAnswer
-	Tokens  []string // those of Waiting.Tokens that have not been woken; all other goroutines that listen are
+	Held    map[uint64]bool // the numbers of the calls that do not end with their contexts in this turn, because an attempt may be running
+	Tokens  []string        // those of Waiting.Tokens that have not been woken; all other goroutines that listen are
 	// WokenAt has the times at which tokens were woken, if the turn is overdue.
 	WokenAt map[string]time.Time
 	// Switches is the number of switches between goroutines after which the turn ends; 0 means some thousands. With 1, tests store a process at each wait.
@@ -158,14 +159,16 @@ func (t *Thread) resumeProcess() {
 // takeAnswer ends the call outside for which the process waits. Results for which its variables have no room become a fault.
 func (t *Thread) takeAnswer(answer []byte, fault *Error) {
 	p := t.process
-	fn := p.outside.Func()
+	fn, g := p.outside.Func(), t.suspended()
 	p.outside = nil
 	if fault == nil {
-		t.Ret = t.decodeFrame(fn, answer)
+		var undo func()
+		t.Ret, undo = t.receive(g, answer)
 		if b, err := t.tryStack(); err != errTooLong || fn.Results == 0 {
 			p.saved = t.checkStack(b, err) // nobody is asked again for the answer
 			return
 		}
+		undo()
 		fault = TooLong(fn.Name, t.limits)
 	}
 	if t.Ret = nil; !fn.HasError {

@@ -232,14 +232,17 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 		}
 		defer release() // after the answer, which a handover must wait for
 	}
+	limited, settled := c.begin(id, call, p.Timeout)
+	defer settled() // after the answer
 	if deaths >= maxDeaths {
 		fail = fmt.Errorf("the program has died %d times during this call: correct the function and retry the process, or drop it", deaths)
 		c.log.Error("a call outside is not made again, because it may be what kills the program", "process", id.process, "function", call.Function, "deaths", deaths)
-	} else if c.draining.Load() { // it has waited for a lease, or for another suspect
+	} else if limited == nil || c.draining.Load() { // it has waited for a lease, or for another suspect
 		end()
 		return
 	} else {
-		unknown, fail = c.make(ctx, p, call, &a)
+		unknown, fail = c.make(limited, p, call, x.Stack, &a)
+		call.Canceled = limited.Err() != nil
 		end()
 	}
 	if fail != nil {
@@ -297,11 +300,6 @@ func (p *outsidePackage) noted(id callID) Attempts {
 	return p.attempts[id]
 }
 
-// isGivenUp reports whether the process ends the call by itself at the time now, because its deadline has passed.
-func (c *caller) isGivenUp(call execution.Call, now time.Time) bool {
-	return !call.Deadline.IsZero() && !call.Deadline.After(now) && c.program.Func(call.Function).HasError
-}
-
 // conclude counts an attempt of a function that has given the answer a, or has had no outcome because of the error unknown. It reports whether
 // another attempt follows, and after what time. If none does, a is complete.
 func (c *caller) conclude(p *outsidePackage, function string, a *answer, unknown error) (pause time.Duration, again bool) {
@@ -342,9 +340,9 @@ func (c *caller) note(p *outsidePackage, id callID, n int, why string) int {
 	return a.Count
 }
 
-// make makes a call, and stores the results in a. unknown is the reason why the call has no outcome. fail is why the values cannot cross
-// the border.
-func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Call, a *answer) (unknown, fail error) {
+// make makes a call, and stores the results in a. stack is that of its process. unknown is the reason why the call has no outcome. fail is why the
+// values cannot cross the border.
+func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Call, stack []byte, a *answer) (unknown, fail error) {
 	fn := c.program.Func(call.Function)
 	frame, err := c.program.DecodeFrame(fn, call.Arguments)
 	if err != nil {
@@ -366,7 +364,11 @@ func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Cal
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	if len(args) < f.Type().NumIn() {
-		args = append([]reflect.Value{reflect.ValueOf(ctx)}, args...)
+		withValues, err := border.Context(ctx, frame, stack, call.Number)
+		if err != nil {
+			return nil, err
+		}
+		args = append([]reflect.Value{reflect.ValueOf(withValues)}, args...)
 	}
 	results, unknown := invoke(ctx, f, args, func() {
 		const hangs = "it has not returned, although its context has ended"
@@ -388,8 +390,8 @@ func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Cal
 			a.text = fmt.Sprint(err)
 		}
 	}
-	a.results, err = runner.Answer(c.program, fn, func(to []any) { fail = border.Results(to, results) })
-	if fail = cmp.Or(fail, err); fail != nil && unknown != nil { // the results only matter at the last attempt, and then the text will do
+	a.results, fail = border.Answer(frame, results)
+	if fail != nil && unknown != nil { // the results only matter at the last attempt, and then the text will do
 		a.results, fail = nil, nil
 	}
 	return unknown, fail

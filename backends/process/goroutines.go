@@ -39,6 +39,11 @@ type liveCall struct {
 	ctx    context.Context // ends when the process does not wait for the call any more
 	cancel func()
 	answer *answer
+
+	attempts  context.Context // also ends when the context in the process is canceled
+	interrupt func()
+	running   *time.Timer // ends the wait for the attempt that is under way, or nil
+	closed    bool        // no further attempt begins
 }
 
 // contextOf returns the context that ends when nobody waits for the call id.
@@ -80,22 +85,17 @@ func (c *caller) update(p *Process, delay time.Duration) {
 	now := &liveProcess{p.Turns, map[callID]*liveCall{}}
 	for _, call := range p.Calls {
 		id := callID{p.ID, call.Turn, call.Number}
-		if known := before.calls[id]; known != nil {
-			if now.calls[id] = known; known.answer != nil {
-				l.answered[p.ID] = true
-			}
-			continue
+		live := before.calls[id]
+		if live == nil {
+			live = c.open(id, call.Function, delay)
 		}
-		ctx, cancel := context.WithCancel(c.ctx)
-		now.calls[id] = &liveCall{ctx: ctx, cancel: func() {
-			if cancel(); c.packages[call.Function] != nil {
-				c.packages[call.Function].forget(id)
-			}
-		}}
-		if delay > 0 {
-			time.AfterFunc(delay, func() { c.call(id, call.Function) })
-		} else {
-			c.call(id, call.Function)
+		now.calls[id] = live
+		if call.Canceled {
+			c.heed(live, call, time.Now())
+		}
+		if live.answer != nil || live.isOver() {
+			l.answered[p.ID] = true
+			l.wake()
 		}
 	}
 	for id, call := range before.calls {
@@ -106,6 +106,23 @@ func (c *caller) update(p *Process, delay time.Duration) {
 	if l.of[p.ID] = now; len(now.calls) == 0 {
 		delete(l.of, p.ID)
 	}
+}
+
+// open returns a new call of a function, whose first attempt follows after the delay.
+func (c *caller) open(id callID, function string, delay time.Duration) *liveCall {
+	ctx, cancel := context.WithCancel(c.ctx)
+	live := &liveCall{ctx: ctx, cancel: func() {
+		if cancel(); c.packages[function] != nil {
+			c.packages[function].forget(id)
+		}
+	}}
+	live.attempts, live.interrupt = context.WithCancel(ctx)
+	if delay > 0 {
+		time.AfterFunc(delay, func() { c.call(id, function) })
+	} else {
+		c.call(id, function)
+	}
+	return live
 }
 
 // keep holds an answer for the next turn of its process.
@@ -130,20 +147,29 @@ func (l *liveCalls) takeAnswered() []uint64 {
 // maxAnswers is the number of bytes of answers after which the others wait for the next turn.
 const maxAnswers = 1 << 20
 
-// attach adds the answers that are known to p. It reports whether p needs a turn: it is due, or has events and was not asked for a turn yet.
-func (l *liveCalls) attach(p *Process, due bool) bool {
+// attach adds the answers that are known to p, and the calls that it may give up. It reports whether p needs a turn: it is due, or has events and was
+// not asked for a turn yet.
+func (s *Scheduler) attach(p *Process, due bool) bool {
+	l, now := &s.calls.live, s.clock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	size := 0
-	p.Calls = slices.Clone(p.Calls)
+	p.Calls, p.Patient, p.GivenUp = slices.Clone(p.Calls), !s.held, nil
 	for _, c := range p.Calls {
-		if call := l.find(callID{p.ID, c.Turn, c.Number}); call != nil && call.answer != nil && size < maxAnswers {
-			give(p, *call.answer)
-			size += len(call.answer.results)
+		live := l.find(callID{p.ID, c.Turn, c.Number})
+		if live == nil { // update will follow
+			continue
+		}
+		s.calls.heed(live, c, now)
+		if live.isOver() {
+			p.GivenUp = append(p.GivenUp, c.Number)
+		} else if live.answer != nil && size < maxAnswers {
+			give(p, *live.answer)
+			size += len(live.answer.results)
 		}
 	}
 	turns, asked := l.asked[p.ID]
-	goesOn := due || len(p.Answers)+len(p.Woken) > 0 || p.Refused != nil
+	goesOn := due || len(p.Answers)+len(p.Woken)+len(p.GivenUp) > 0 || p.Refused != nil
 	p.CountOnly = p.CountOnly && !goesOn // a turn stores the counts too
 	if !due && asked && turns == p.Turns || !goesOn && !p.CountOnly {
 		return false
@@ -189,7 +215,7 @@ func (s *Scheduler) turns(due []*Process) ([]*Process, error) {
 			isDue[p.ID] = true
 		}
 	}
-	list = slices.DeleteFunc(list, func(p *Process) bool { return p.Goroutines && !s.calls.live.attach(p, isDue[p.ID]) })
+	list = slices.DeleteFunc(list, func(p *Process) bool { return p.Goroutines && !s.attach(p, isDue[p.ID]) })
 	for _, p := range list {
 		s.calls.tellAttempts(p) // the turn may give the calls up
 	}

@@ -3,7 +3,6 @@
 package driver
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -53,9 +52,7 @@ func (w *world) callOutside(call runner.Frame) ([]byte, error) {
 	if f.Type().IsVariadic() {
 		invoke = f.CallSlice
 	}
-	var fail error
-	answer, err := runner.Answer(w.program, fn, func(to []any) { fail = border.Results(to, invoke(args)) })
-	return answer, cmp.Or(fail, err)
+	return border.Answer(call, invoke(args))
 }
 
 // replace moves the states and processes of w to another version of its program. r is the request that started w. If the

@@ -95,6 +95,7 @@ type analysis struct {
 	rows      map[string]*row
 	queue     []*instance // those with pending operations
 	unfilled  []*edge
+	filled    map[pointer]bool   // by fillArguments
 	setup     bool               // package variables are being initialized
 	models    bool               // false to analyze all of package concurrent, which tests the models
 	coarse    map[*ir.Func]*tree // the functions that have a single instance, with the tree of that
@@ -114,7 +115,7 @@ func newAnalysis(p *ir.Program, types *types, models bool) *analysis {
 	a := &analysis{
 		p: p, numbering: &numbering{}, types: types, models: models, exceeded: map[*ir.Func]bool{}, coarse: map[*ir.Func]*tree{},
 		scopes: map[*ir.Func]*ir.Scope{}, forms: map[*ir.Func]*form{}, entities: map[string]*object{},
-		byKey: map[string]*object{}, allocated: map[site]*object{}, copied: map[copyKey]*object{},
+		byKey: map[string]*object{}, allocated: map[site]*object{}, copied: map[copyKey]*object{}, filled: map[pointer]bool{},
 		contexts: map[context]*instance{}, crosses: map[crossKey]*crossing{}, edgeKeys: map[[2]int]*edge{}, rows: map[string]*row{},
 		credits: map[*ir.Func]*int{}, deep: map[*ir.Func]bool{}, closed: map[*ir.Func]bool{}, detaches: map[*ir.Func]bool{}, usages: map[*ir.Func]usage{},
 		helpersOf: map[*ir.Func][]*ir.Func{}, crowds: map[*ir.Func]map[*ir.Func]bool{}, implementersOf: map[string][]*ir.Type{},
@@ -161,7 +162,10 @@ func (a *analysis) run() {
 			}
 		}
 	}
-	a.settle()
+	for grown := true; grown; grown = a.fillArguments() {
+		a.settle()
+	}
+	a.settle() // the last round may have copied constants
 }
 
 // object returns the object with the given key. If there is none, it creates one of the given kind, with contents of type

@@ -11,10 +11,10 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// outsideResults adds to the results of the call o new memory, and the constants that a function outside may return: those that it has got as
-// arguments, and those of the package variables that it uses. Pointers to these keep their identity, unless the variable cannot be
-// linked. Lists and maps are always copies. stub is the instance of the function's placeholder.
-func (a *analysis) outsideResults(in *instance, o *op, stub *instance) {
+// outsideConstants returns the constants that the function outside may hand back at the call o: those that it has got as arguments, and those of the
+// package variables that it uses. Pointers to these keep their identity, unless the variable cannot be linked. Lists and maps are always
+// copies. stub is the instance of the function's placeholder.
+func (a *analysis) outsideConstants(in *instance, o *op, stub *instance) *set {
 	constants := &set{}
 	for _, v := range o.args {
 		constants.add(constantPointers(a.all(in, v)))
@@ -30,6 +30,12 @@ func (a *analysis) outsideResults(in *instance, o *op, stub *instance) {
 		}
 		constants.add(held)
 	}
+	return constants
+}
+
+// outsideResults adds these constants and new memory to the results of the call o.
+func (a *analysis) outsideResults(in *instance, o *op, stub *instance) {
+	constants := a.outsideConstants(in, o, stub)
 	for i, v := range o.dsts {
 		if v == nil {
 			continue

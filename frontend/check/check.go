@@ -44,6 +44,7 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 		bodies: map[*types.Func]*body{}, inits: map[*types.Var]*body{}, keys: map[*source.Entity]map[*types.Var]bool{}, badFields: map[*types.Var]bool{},
 		instances: map[*types.TypeParam][]instance{}, receiverParams: map[*types.TypeParam]*types.TypeParam{},
 		code:         l.OutsideCode(),
+		discarded:    map[resultOf]bool{},
 		boxedOutside: map[*packages.Package][]types.Type{},
 		foreignSeen:  map[string]bool{}, filled: map[types.Object]map[int]bool{}, shown: map[*ast.CallExpr][]*source.Entity{},
 	}
@@ -60,6 +61,7 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 	c.reach()
 	c.findInitial()
 	c.findRoles()
+	c.checkFields()
 	c.checkTypeDeclarations()
 	c.checkStates()
 	c.checkKeys()
@@ -122,7 +124,7 @@ type Checker struct {
 	filled          map[types.Object]map[int]bool          // results of filledParams
 	boxedOutside    map[*packages.Package][]types.Type     // results of boxedIn
 	assertions      []assertion                            // result of errorAssertions
-	written         map[types.Object]bool                  // the fields that the program assigns to; computed by unsetKey
+	written         map[types.Object]bool                  // the fields that the program assigns to; computed by isAssigned
 	askedOutside    []types.Type                           // for which outside functions test the errors that the program passes
 	usesAs          bool                                   // the program calls errors.As or AsType
 	usedOutside     map[*types.Var]bool                    // see UsedOutside
@@ -133,6 +135,11 @@ type Checker struct {
 	outsideCalls    []outsideCall  // in reached code
 	marked          []types.Object // the functions with //sfc:outside that reached code names
 	suspected       []*shown       // findings that depend on what an interface holds; see Confirm
+
+	// Partial has the places of the outside calls that omit a value or write through an argument. If the code around one can run outside, it does.
+	Partial   []token.Pos
+	omitted   map[*types.Var]*omission // by field
+	discarded map[resultOf]bool        // the results that are no data
 
 	instances      map[*types.TypeParam][]instance       // type arguments, by type parameter
 	receiverParams map[*types.TypeParam]*types.TypeParam // from the type parameters of method receivers to those of their types

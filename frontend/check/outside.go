@@ -4,7 +4,6 @@ package check
 
 import (
 	"go/ast"
-	"go/token"
 	"go/types"
 	"regexp"
 	"slices"
@@ -44,38 +43,52 @@ func (c *Checker) checkOutside(b *body, id *ast.Ident, above []ast.Node) {
 		c.checkOutsideValue(b, o, use.(ast.Expr))
 		return
 	}
-	c.checkFilled(b, call)
 	c.checkPassedErrors(b, call)
 	c.checkNetworkErrors(b, c.OutsideFunc(b.info(), call.Fun))
-	c.outsideCalls = append(c.outsideCalls, outsideCall{o, b, call, parent(around(call, above))})
-	sig := b.info().TypeOf(call.Fun).Underlying().(*types.Signature)
-	boxed, bad := c.OutsideTypes(c.OutsideFunc(b.info(), call.Fun), sig)
-	if bad != nil {
-		c.refuseInside(b, call, call, bad)
-		return
+	if len(c.WrittenArgs(b.info(), call)) > 0 {
+		c.Partial = append(c.Partial, call.Pos())
 	}
-	c.checkBoxedArguments(b, call, around(call, above))
-	c.boxResults(b, call, boxed)
+	x := outsideCall{callee: o, in: b, at: call, up: parent(around(call, above))}
+	x.boxed = c.checkBoxedArguments(x, call, around(call, above))
+	c.addOutsideCall(x)
 }
 
 // checkOutsideValue checks the use of the outside function o as a value, in the expression use.
 func (c *Checker) checkOutsideValue(b *body, o types.Object, use ast.Expr) {
-	boxed, bad := c.OutsideTypes(o, b.info().TypeOf(use).Underlying().(*types.Signature))
-	if c.Policy(o) == nil || bad != nil || len(c.filledParams(o)) > 0 {
+	if c.Policy(o) == nil {
 		c.refuse("SF1603", b, use, "uses "+types.ExprString(use)+" as a value", "it runs outside of the program, and only a call can go there").
 			WithHelp("write a function literal that calls it")
 		return
 	}
-	c.outsideCalls = append(c.outsideCalls, outsideCall{callee: o, in: b, at: use})
-	c.boxResults(b, use, boxed)
+	c.addOutsideCall(outsideCall{callee: o, in: b, at: use})
 }
 
-// refuseInside reports that a value of type bad, at the node n of an outside call, cannot be copied.
-func (c *Checker) refuseInside(b *body, n ast.Node, call *ast.CallExpr, bad types.Type) {
-	d := c.refuse("SF1603", b, n, "calls "+types.ExprString(call.Fun), "a value of type "+types.TypeString(bad, types.RelativeTo(c.Main.Types))+" cannot leave the program").
-		WithHelp("pass plain data: the key in place of an entity, and a concrete type or JSON in place of an interface with methods")
-	if c.EntityOf(bad) == nil {
-		d.WithHelp("or use the value in a function with //sfc:outside that takes and returns data")
+// addOutsideCall records x, and the values that it may return in interfaces.
+func (c *Checker) addOutsideCall(x outsideCall) {
+	if accepted := c.checkSignature(x); !accepted {
+		return
+	}
+	c.outsideCalls = append(c.outsideCalls, x)
+	boxed, bad := c.OutsideTypes(x.callee, c.Stored(x.callee, x.signature()))
+	if bad != nil {
+		c.refuseInside(x, x.at, bad, nil)
+	}
+	for _, t := range boxed {
+		c.boxes = append(c.boxes, box{typ: t, at: x.at, in: x.in})
+	}
+}
+
+// refuseInside reports that a value of type bad, at the node n of an outside call, cannot be copied. field, if not nil, holds it.
+func (c *Checker) refuseInside(x outsideCall, n ast.Node, bad types.Type, field *types.Var) {
+	what := "a value of type " + types.TypeString(bad, types.RelativeTo(c.Main.Types))
+	if field != nil {
+		what += " in the field " + field.Name()
+	}
+	d := c.refuse("SF1603", x.in, n, "calls "+x.name(), what+" cannot leave the program")
+	if c.EntityOf(bad) != nil {
+		d.WithHelp("pass the key in place of the entity")
+	} else {
+		d.WithHelp(wayOut)
 	}
 }
 
@@ -90,7 +103,12 @@ func Copies(l *source.Program, t types.Type) bool {
 
 // cannotCross is like staysInside. If result is set, it accepts an http.Response, of which the program gets the first fields.
 func (c *Checker) cannotCross(t types.Type, result bool) types.Type {
-	return source.FindPart(t, func(t types.Type) (found, inside bool) {
+	return source.FindPart(t, c.noData(result))
+}
+
+// noData returns the argument of source.FindPart for cannotCross.
+func (c *Checker) noData(result bool) func(types.Type) (found, inside bool) {
+	return func(t types.Type) (found, inside bool) {
 		if result && outside.IsResponse(t) {
 			return false, false
 		}
@@ -102,33 +120,20 @@ func (c *Checker) cannotCross(t types.Type, result bool) types.Type {
 			return !library.CanStore(n.Obj().Pkg().Path() + "." + n.Obj().Name()), false
 		}
 		return false, true
-	})
+	}
 }
 
-// checkFilled refuses arguments that a function outside writes to, if the program may look at them afterwards. call is the call of the
-// function in the body b.
-func (c *Checker) checkFilled(b *body, call *ast.CallExpr) {
+// WrittenArgs returns the arguments of an outside call through which its source evidently writes, unless the call has //sfc:copy. They only serve to
+// report early what would stop the process.
+func (c *Checker) WrittenArgs(info *types.Info, call *ast.CallExpr) []ast.Expr {
 	if c.Accepts(call) {
-		return
+		return nil
 	}
-	o := c.OutsideFunc(b.info(), call.Fun)
-	for i, x := range call.Args {
-		place, address := ast.Unparen(x), false
-		if u, ok := place.(*ast.UnaryExpr); ok && u.Op == token.AND {
-			place, address = ast.Unparen(u.X), true
-		}
-		if source.RootVar(b.info(), place) == nil {
-			x = c.addressIn(b.info(), o, i, x)
-		} else if !c.loses(o, i, b.info().TypeOf(x), address) {
-			x = nil
-		}
-		if x != nil {
-			c.refuse("SF1603", b, x, "passes "+types.ExprString(x)+" out of the program", "what is written there would be lost, because the function gets a copy").
-				WithHelp("let the function return the value").
-				WithHelp("or accept the copy: put `//sfc:copy` on this line")
-			return
-		}
+	written := *call
+	if m := c.Clients[c.OutsideFunc(info, call.Fun)]; m != nil && m.Calls[call].Fun != nil {
+		written = m.Calls[call]
 	}
+	return slices.DeleteFunc(c.writtenArgs(info, &written), func(x ast.Expr) bool { return !slices.Contains(call.Args, x) })
 }
 
 // filledParams returns the indices of the parameters through which the function o writes to memory that its caller may share. The receiver

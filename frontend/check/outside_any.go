@@ -9,7 +9,6 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
-	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
@@ -22,17 +21,18 @@ func isAny(t types.Type) bool {
 // OutsideTypes returns the types that the outside function o, with the signature sig, may put into its results of type any or error. The program must be
 // able to store them. bad is the type of a part of the signature that cannot be copied, or nil.
 func (c *Checker) OutsideTypes(o types.Object, sig *types.Signature) (boxed []types.Type, bad types.Type) {
-	for i, v := range slices.Concat(slices.Collect(sig.Params().Variables()), slices.Collect(sig.Results().Variables())) {
-		if i == 0 && v.Type().String() == "context.Context" {
-			continue
-		}
-		if bad := c.cannotCross(v.Type(), i >= sig.Params().Len()); bad != nil {
+	params := crossing(sig)
+	for i, v := range slices.AppendSeq(params, sig.Results().Variables()) {
+		if bad, _ := c.obstacleIn(v.Type(), i >= len(params), c.mayOmit); bad != nil {
 			return nil, bad
 		}
 	}
 	returns := func(is func(types.Type) bool) bool {
 		return slices.ContainsFunc(slices.Collect(sig.Results().Variables()), func(v *types.Var) bool {
-			return source.FindPart(v.Type(), func(t types.Type) (found, inside bool) { return is(t), !outside.IsResponse(t) }) != nil
+			return source.FindPart(v.Type(), func(t types.Type) (found, inside bool) {
+				absent, _ := c.noData(false)(t)
+				return is(t), !absent
+			}) != nil
 		})
 	}
 	if returns(isError) {
@@ -109,8 +109,8 @@ func (c *Checker) boxesIn(b *body, node ast.Node, above []ast.Node) []box {
 }
 
 // checkBoxedArguments refuses entities and functions that the arguments of an outside call convert to any. Those that get there in another
-// way stop the process.
-func (c *Checker) checkBoxedArguments(b *body, call *ast.CallExpr, above []ast.Node) {
+// way stop the process. It returns the other types there that may have omitted fields.
+func (c *Checker) checkBoxedArguments(o outsideCall, call *ast.CallExpr, above []ast.Node) (passed []types.Type) {
 	var direct func(e ast.Expr, at ast.Node) bool
 	direct = func(e ast.Expr, at ast.Node) bool {
 		switch e := ast.Unparen(e).(type) {
@@ -123,17 +123,17 @@ func (c *Checker) checkBoxedArguments(b *body, call *ast.CallExpr, above []ast.N
 		}
 		return e == at
 	}
-	for _, x := range c.boxesIn(b, call, above) {
+	for _, x := range c.boxesIn(o.in, call, above) {
 		isArgument := slices.ContainsFunc(call.Args, func(e ast.Expr) bool { return direct(e, x.at) })
-		if bad := c.staysInside(x.typ); isArgument && bad != nil && !types.IsInterface(bad) && !types.AssignableTo(x.typ, types.Universe.Lookup("error").Type()) {
-			c.refuseInside(b, x.at, call, bad)
+		part := c.staysInside(x.typ)
+		if !isArgument || part != nil && types.IsInterface(part) || types.AssignableTo(x.typ, types.Universe.Lookup("error").Type()) {
+			continue
+		}
+		if bad, field := c.obstacleIn(x.typ, false, c.mayOmit); bad != nil {
+			c.refuseInside(o, x.at, bad, field)
+		} else {
+			passed = append(passed, x.typ)
 		}
 	}
-}
-
-// boxResults records the values that an outside call in b may return as any.
-func (c *Checker) boxResults(b *body, call ast.Expr, boxed []types.Type) {
-	for _, t := range boxed {
-		c.boxes = append(c.boxes, box{typ: t, at: call, in: b})
-	}
+	return passed
 }

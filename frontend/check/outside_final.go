@@ -19,8 +19,17 @@ import (
 type outsideCall struct {
 	callee types.Object
 	in     *body
-	at     ast.Expr // the call, or the value
-	up     ast.Node // the node around it
+	at     ast.Expr     // the call, or the value
+	up     ast.Node     // the node around it
+	boxed  []types.Type // that its arguments convert to any
+}
+
+// name returns the function of x as it is written.
+func (x outsideCall) name() string {
+	if call, ok := x.at.(*ast.CallExpr); ok {
+		return types.ExprString(call.Fun)
+	}
+	return types.ExprString(x.at)
 }
 
 // isBounded reports whether the attempts of the outside function o are bounded.
@@ -41,10 +50,8 @@ func (c *Checker) checkErrorsArrive() {
 		if !used || c.isBounded(x.callee) {
 			continue
 		}
-		name, expires := types.ExprString(x.at), false
-		if call, ok := x.at.(*ast.CallExpr); ok {
-			name, expires = types.ExprString(call.Fun), !endless[x.in] && passesContext(x.in.info(), call)
-		}
+		call, isCall := x.at.(*ast.CallExpr)
+		name, expires := x.name(), isCall && !endless[x.in] && passesContext(x.in.info(), call)
 		bound := "in sfc.yaml: `functions: {" + x.callee.Name() + ": {attempts: 3}}`"
 		lacks := "package " + x.callee.Pkg().Name() + " declares"
 		if c.Policy(x.callee) != nil {

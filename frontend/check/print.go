@@ -393,7 +393,11 @@ func (s *shown) fields(t types.Type, u *types.Struct, depth int, path string) {
 		if s.verb == templateVerb && hidden || s.verb == jsonVerb && (hidden || reflect.StructTag(u.Tag(i)).Get("json") == "-") {
 			continue
 		}
-		s.look(f.Type(), depth+1, strings.TrimPrefix(path+"."+f.Name(), "."))
+		field := strings.TrimPrefix(path+"."+f.Name(), ".")
+		if s.omitted[f.Origin()] != nil && !s.found() {
+			s.address, s.path = "a field that cannot pass through outside calls", field
+		}
+		s.look(f.Type(), depth+1, field)
 	}
 }
 

@@ -72,8 +72,9 @@ func (c *Checker) checkShared() {
 		}
 	}
 	o.findWrites()
+	o.checkContextValues()
 	c.usedOutside = o.used
-	certain := o.changed
+	certain, escaped := o.changed, o.escapes()
 	o.used, o.changed = map[*types.Var]bool{}, map[*types.Var]place{}
 	for _, p := range c.Packages {
 		for _, name := range p.Types.Scope().Names() {
@@ -88,12 +89,16 @@ func (c *Checker) checkShared() {
 		if !refused {
 			write = o.changed[v]
 		}
+		does, label := " changes it", "changed here"
+		if write.in == nil {
+			write, does, label = escaped[v], " may change it", "code that the compiler cannot follow gets it here"
+		}
 		if write.in == nil {
 			continue
 		}
 		d := c.refuse("SF1204", uses[v].in, uses[v].at, "reads the package variable "+v.Pkg().Name()+"."+v.Name(),
-			write.in.name+" changes it outside of the program, which would still see the initial value").
-			WithRelated(c.Position(write.at), "changed here").
+			write.in.name+does+" outside of the program, which would still see the initial value").
+			WithRelated(c.Position(write.at), "%s", label).
 			WithHelp("get the value from a function outside, in a process")
 		d.Warning = !refused
 	}

@@ -187,6 +187,14 @@ func (c *Checker) unsetKey(e *source.Entity) *types.Var {
 	if f == nil || f.Type() != types.Typ[types.String] || !slices.Contains(slices.Collect(e.Obj.Type().Underlying().(*types.Struct).Fields()), f) {
 		return nil
 	}
+	if c.isAssigned(f) {
+		return nil
+	}
+	return f
+}
+
+// isAssigned reports whether any function assigns to the field f.
+func (c *Checker) isAssigned(f *types.Var) bool {
 	if c.written == nil {
 		c.written = map[types.Object]bool{}
 		for _, b := range c.bodies {
@@ -197,10 +205,7 @@ func (c *Checker) unsetKey(e *source.Entity) *types.Var {
 			})
 		}
 	}
-	if c.written[f] {
-		return nil
-	}
-	return f
+	return c.written[f]
 }
 
 // hasKey reports whether the literal lit sets all fields from which the key of the entity type e is computed.

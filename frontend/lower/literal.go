@@ -81,6 +81,9 @@ func (f *fn) structLit(e *ast.CompositeLit, t types.Type, u *types.Struct) opera
 			}
 			x = kv.Value
 		}
+		if omitted, _ := f.checker.Omits(v); omitted { // x is nil
+			continue
+		}
 		op := f.exprTo(x, v.Type())
 		if v.Name() != "_" {
 			fields = append(fields, field{v, op})

@@ -66,6 +66,7 @@ type compiler struct {
 	plan           Plan
 	wantsContexts  bool                                   // see Result.Contexts
 	choices        map[ir.Step]token.Pos                  // see Result.Choices
+	written        map[ir.Step]map[string]ast.Expr        // see Result.Written
 	marks          map[ir.Step]*blocking.Site             // see Result.Marks
 	unbuffered     map[*types.Package]map[*types.Var]bool // results of madeUnbuffered
 	obstacles      []token.Pos                            // see Result.Unsupported
@@ -89,9 +90,10 @@ type Result struct {
 	PlainHost map[string]bool         // library types whose values contain no pointers, by their name in the program
 	TypeName  func(types.Type) string // returns the name that a type has in the program
 
-	Contexts bool                       // the program needs Plan.Contexts; all else in the result means nothing
-	Choices  map[ir.Step]token.Pos      // the steps that have an alternative, with their keys in Plan.Chosen
-	Marks    map[ir.Step]*blocking.Site // a step for each use of a mutex, and each send that cannot wait; see Plan.Marks
+	Contexts bool                            // the program needs Plan.Contexts; all else in the result means nothing
+	Choices  map[ir.Step]token.Pos           // the steps that have an alternative, with their keys in Plan.Chosen
+	Written  map[ir.Step]map[string]ast.Expr // by outside call and label: the result of check.Checker.WrittenArgs
+	Marks    map[ir.Step]*blocking.Site      // a step for each use of a mutex, and each send that cannot wait; see Plan.Marks
 
 	Unsupported []token.Pos // the constructs that have no IR
 }
@@ -129,6 +131,7 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 		context:    types.NewContext(),
 
 		choices:        map[ir.Step]token.Pos{},
+		written:        map[ir.Step]map[string]ast.Expr{},
 		unbuffered:     map[*types.Package]map[*types.Var]bool{},
 		withMethod:     map[string][]*source.Entity{},
 		actions:        map[string]string{},
@@ -158,7 +161,7 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 	c.handPanics()
 	return &Result{
 		IR: c.prog, Diags: c.diags, Nodes: c.nodes, PlainHost: c.plainHost, TypeName: func(t types.Type) string { return c.typ(t, nil).String() },
-		Contexts: c.wantsContexts, Choices: c.choices, Marks: c.marks, Unsupported: c.obstacles,
+		Contexts: c.wantsContexts, Choices: c.choices, Written: c.written, Marks: c.marks, Unsupported: c.obstacles,
 	}
 }
 
@@ -227,7 +230,7 @@ func (c *compiler) requests() {
 func (c *compiler) retain(r source.Retained) {
 	at := source.Place(r.Obj)
 	if r.Outside {
-		newFn(c, c.Main, &ir.Func{}).declareOutside(r.Obj, nil, r.Obj.Type().Underlying().(*types.Signature), at)
+		newFn(c, c.Main, &ir.Func{}).declareOutside(r.Obj, nil, c.checker.Stored(r.Obj, r.Obj.Type().Underlying().(*types.Signature)), at)
 		return
 	}
 	switch o := r.Obj.(type) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
+	"github.com/stateful-entities/sfc/internal/stack"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -27,18 +28,44 @@ func (f *fn) outsideFunc(fun ast.Expr) types.Object {
 
 // prepareOutside prepares the call e of the function o, whose signature is sig.
 func (f *fn) prepareOutside(o types.Object, sig *types.Signature, e *ast.CallExpr) *prepared {
+	sig = f.checker.Stored(o, sig)
 	p := f.newCall(sig, e)
 	p.context = f.plan.Contexts && takesContext(sig) && !f.isRequestContext(e.Args[0])
 	f.args(p, sig, e, true)
 	_, targs := f.staticFunc(e.Fun)
 	name := f.declareOutside(o, targs, sig, e)
+	back, written := !f.Accepts(e) && (p.context || f.takesMemory(name)), f.writtenArgs(sig, e)
 	p.emit = func(args []ir.Expr, into []string) {
-		f.do(&ir.Call{Func: name, Args: args, Into: into, At: f.at})
+		call := &ir.Call{Func: name, Args: args, Into: into, At: f.at, Back: back}
+		f.written[call] = written
+		f.do(call)
 	}
 	if p.context {
 		f.limitCall(p)
 	}
 	return p
+}
+
+// takesMemory reports whether the named outside function could write through an argument.
+func (f *fn) takesMemory(name string) bool {
+	return slices.ContainsFunc(f.funcs[name].Params, func(l *ir.Local) bool { return ir.HasPointers(f.view(), l.Type) })
+}
+
+// writtenArgs returns the value of Result.Written for the outside call e.
+func (f *fn) writtenArgs(sig *types.Signature, e *ast.CallExpr) map[string]ast.Expr {
+	written, first, last := map[string]ast.Expr{}, 0, sig.Params().Len()-1
+	if takesContext(sig) {
+		first = 1
+	}
+	for _, x := range f.checker.WrittenArgs(f.pkg.TypesInfo, e) {
+		i := slices.Index(e.Args, x)
+		at := stack.LabelOf(min(i, last) - first)
+		if sig.Variadic() && i >= last && !e.Ellipsis.IsValid() {
+			at = at.Behind()
+		}
+		written[string(at)] = x
+	}
+	return written
 }
 
 // declareOutside returns the name that the function o has in the program. The first call for a function also declares it. Its body only
@@ -142,7 +169,7 @@ func (f *fn) outsideValue(o types.Object, targs []types.Type, sig *types.Signatu
 	name := f.declareOutside(o, targs, sig, e)
 	p := inner.newCall(sig, e)
 	p.emit = func(args []ir.Expr, into []string) {
-		inner.do(&ir.Call{Func: name, Args: args, Into: into, At: f.line(e.Pos())})
+		inner.do(&ir.Call{Func: name, Args: args, Into: into, At: f.line(e.Pos()), Back: !f.Accepts(e) && (takesContext(sig) || f.takesMemory(name))})
 	}
 	if f.plan.Contexts && takesContext(sig) {
 		inner.limitCall(p)

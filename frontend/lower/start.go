@@ -210,6 +210,9 @@ func (f *fn) failOnError(start *ir.Start, call *ast.CallExpr) {
 func (f *fn) startBody(start *ir.Start, m *fn, args []ir.Expr, direct bool) {
 	m.out.Variadic = false // args has a list for the variadic parameter
 	name, on, passed, results := soleCall(m.out)
+	for step := range m.out.Steps() {
+		direct = direct && len(f.written[step]) == 0 // only a call has the labels to check these writes against
+	}
 	if name == "" || !direct {
 		f.add(m.out)
 		start.Func, start.Args, f.startedResults[start] = m.out.Name, args, len(m.out.Results)

@@ -15,6 +15,7 @@ import (
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
+	"github.com/stateful-entities/sfc/internal/stack"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -232,7 +233,15 @@ func (n *typeNames) fields(t *ir.TypeDef, s *types.Struct, at ast.Node) []*ir.Fi
 		if n.c.hidesField(f) {
 			tag = hidden
 		}
-		list = append(list, &ir.FieldDef{Name: f.Name(), Type: n.c.typ(f.Type(), at), Tag: tag, Embedded: f.Embedded(), Was: n.c.Was[f], Index: n.c.Indexed[f]})
+		typ := f.Type()
+		omitted, isData := n.c.checker.Omits(f)
+		if omitted {
+			tag = stack.OmittedTag
+		}
+		if omitted && !isData {
+			typ = types.NewStruct(nil, nil)
+		}
+		list = append(list, &ir.FieldDef{Name: f.Name(), Type: n.c.typ(typ, at), Tag: tag, Embedded: f.Embedded(), Was: n.c.Was[f], Index: n.c.Indexed[f]})
 	}
 	return list
 }

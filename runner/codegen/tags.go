@@ -1,4 +1,4 @@
-// This file tags the frames and closures of functions that wait, for goroutine dumps. Package dump reads the tags.
+// This file tags the frames and closures of functions that wait, for goroutine dumps and outside calls. Packages dump and runner read the tags.
 
 package codegen
 
@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/stack"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -41,12 +42,23 @@ func (w *body) variableTag(l *ir.Local) string {
 	return tagLiteral(fmt.Sprintf("v:%q", name))
 }
 
-// waitsTag returns the tag of the field pc: the source of the wait at each continuation.
+// waitsTag returns the tag of the field pc: the source of the wait at each continuation, and what the runner must know about outside calls.
 func (w *body) waitsTag() string {
 	var tags []string
+	if strings.Contains(w.fn.f.Outside, ".") && w.p.Func("sfc.WithValue") != nil {
+		tags = append(tags, stack.ValuesTag+`:"true"`)
+	}
 	for i, s := range w.splits {
-		if call, ok := s.Block.Steps()[s.Index].(*ir.Call); ok && call.Source != "" {
+		call, ok := s.Block.Steps()[s.Index].(*ir.Call)
+		if ok && call.Source != "" {
 			tags = append(tags, fmt.Sprintf("w%d:%q", i+1, call.Source))
+		}
+		if ok && call.Back {
+			words := strings.Join(call.Shared, " ")
+			if call.Lossy {
+				words += " " + stack.Lossy
+			}
+			tags = append(tags, fmt.Sprintf("%s%d:%q", stack.BackTag, i+1, words))
 		}
 	}
 	return tagLiteral(strings.Join(tags, " "))

@@ -48,7 +48,7 @@ func (p *Process) BeginTurn(program *runner.Program, now time.Time) (during *Pro
 	}
 	if p.Goroutines {
 		next.Tokens = slices.DeleteFunc(slices.Clone(p.Tokens), func(token string) bool { return slices.Contains(p.Woken, token) })
-		turn.Answers, turn.Tokens, turn.WokenAt = p.Answers, next.Tokens, p.WokenAt
+		turn.Answers, turn.Tokens, turn.WokenAt, turn.Held = p.Answers, next.Tokens, p.WokenAt, p.held()
 	} else if p.Answer == nil && p.Fault == nil && p.Waits != "" { // for time
 		var err error
 		if turn.Answer, err = runner.Answer(program, program.Func(p.Waits), func([]any) {}); err != nil {
@@ -58,6 +58,21 @@ func (p *Process) BeginTurn(program *runner.Program, now time.Time) (during *Pro
 	}
 	next.Waits, next.Call, next.Idle = "", nil, p.Stack == nil || p.Idle
 	return &next, r, turn
+}
+
+// held returns the value of runner.Turn.Held.
+func (p *Process) held() map[uint64]bool {
+	if !p.Patient {
+		return nil
+	}
+	held := make(map[uint64]bool, len(p.Calls))
+	for _, c := range p.Calls {
+		held[c.Number] = true
+	}
+	for _, number := range p.GivenUp {
+		delete(held, number)
+	}
+	return held
 }
 
 // EndTurn returns what p becomes when its turn ends at the time now, or nil if the process ends. effects says whether a request in the turn has changed
@@ -93,6 +108,9 @@ func (p *Process) EndTurn(program *runner.Program, end runner.TurnEnd, effects b
 			after.Failure = p.unavailable(err)
 		}
 	}
+	if after.Waits != "" || after.Failure != nil || ends {
+		after.Patient, after.GivenUp = false, nil
+	}
 	if after.noteTurn(end, p.Calls, now); ends {
 		return after.ended(program, now)
 	}
@@ -106,6 +124,10 @@ func (p *Process) waitFor(program *runner.Program, w *runner.Waiting, before []C
 	for _, c := range before {
 		known[c.Number] = c
 	}
+	canceled := map[uint64]bool{}
+	for _, number := range w.Canceled {
+		canceled[number] = true
+	}
 	for _, c := range w.Calls {
 		call, ok := known[c.Number]
 		if !ok {
@@ -115,7 +137,15 @@ func (p *Process) waitFor(program *runner.Program, w *runner.Waiting, before []C
 			}
 			call = Call{Number: c.Number, Turn: p.Turns, Function: c.Frame.Func().Name, Arguments: arguments, Deadline: c.Deadline}
 		}
+		call.Canceled = canceled[c.Number]
+		delete(canceled, c.Number)
 		p.Calls = append(p.Calls, call)
+	}
+	for _, call := range before {
+		if p.Patient && canceled[call.Number] {
+			call.Canceled = true
+			p.Calls = append(p.Calls, call)
+		}
 	}
 	switch {
 	case w.Running:

@@ -67,6 +67,11 @@ type Process struct {
 	Woken   []string             `json:",omitempty"` // of Tokens
 	WokenAt map[string]time.Time `json:",omitempty"` // for those of Woken that came after Due
 
+	// If Patient is set, only those of Calls end with their contexts whose numbers are in GivenUp; see [runner.Turn.Held]. Both fields are kept while
+	// the process goes on at once.
+	Patient bool     `json:",omitempty"`
+	GivenUp []uint64 `json:",omitempty"`
+
 	CountOnly bool `json:"-"` // only failed attempts have changed: in place of a turn, the process is stored as it is, with Turns incremented
 
 	// These are for engines that keep each process at an address of its own.
@@ -84,6 +89,7 @@ type Call struct {
 	Arguments []byte
 	Deadline  time.Time      `json:",omitzero"`
 	Failed    FailedAttempts `json:",omitzero"`
+	Canceled  bool           `json:"Canceled v1,omitempty"` // its context has ended
 }
 
 // FailedAttempts are the attempts of an outside call that have had no outcome. They are only stored if [Retries] limits their number.
@@ -140,7 +146,7 @@ func (p *Process) Retry(now time.Time) error {
 // Restart makes a process begin again at the time now, with its first arguments. It leaves the process registered at signals; see [Process.Abandon].
 func (p *Process) Restart(now time.Time) {
 	p.Due, p.Failure, p.Stack, p.Waits, p.Call = now, nil, nil, "", nil
-	p.Goroutines = false
+	p.Goroutines, p.GivenUp = false, nil
 	p.stopWaiting()
 	p.Turns++
 }

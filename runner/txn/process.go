@@ -173,7 +173,7 @@ func (s *step) compareAndSet(r *Request) error {
 		}
 		here.turn = &turn{id: r.ID, during: during}
 		first := Request{Kind: Turn, Method: r.Process.Function, Time: r.Time, Caller: r.Process.Caller, Reply: r.Reply}
-		early := len(r.Process.Answers)+len(r.Process.Woken) > 0 || r.Process.Refused != nil
+		early := len(r.Process.Answers)+len(r.Process.Woken)+len(r.Process.GivenUp) > 0 || r.Process.Refused != nil
 		if !early && first.Time.Before(r.Process.Due) { // the scheduler's clock may have been set back
 			first.Time = r.Process.Due
 		}

@@ -255,6 +255,7 @@ func (t *term) afterMove(p *process.Process) *process.Process {
 func (t *term) askForTurn(p *process.Process) *sfc.Error {
 	next := *p
 	next.Track.On, next.Track.ID = t.o.History, p.ID
+	next.Patient = t.o.Clock == nil // an attempt can begin between the legs of any turn
 	kind, err := txn.Turn, t.db.Adopt(&next)
 	if errors.Is(err, storage.ErrNewer) {
 		return execution.Errorf(txn.OtherVersion, "%v: upgrade this gateway", err)

@@ -16,6 +16,7 @@ type Code struct {
 	Outside  []string // the import paths of the outside packages
 	Inits    Inits
 	Copies   func(types.Type) bool // reports whether values of a type can be copied to an outside function; only for [Methods.Move]
+	Crosses  func(types.Type) bool // is like Copies, but accepts structs from which some fields must be omitted
 	Marked   []types.Object        // the functions with //sfc:outside; only for [Inits.Move]
 
 	// These are computed when they are needed.
@@ -97,7 +98,7 @@ func (c *Code) ownerOf(v *types.Var, path []string) *types.Package {
 	if slices.Contains(c.Outside, v.Pkg().Path()) {
 		return v.Pkg()
 	}
-	for t := c.heldBy(v); ; path = path[1:] {
+	for t := c.HeldBy(v); ; path = path[1:] {
 		if p := c.listed(t); p != nil || len(path) == 0 {
 			return p
 		}
@@ -119,8 +120,8 @@ func (c *Code) isClient(v *types.Var) bool {
 	return c.ownerOf(v, nil) != nil
 }
 
-// heldBy returns the type of v. If that is an interface of the program, it returns the type of the first value that v gets.
-func (c *Code) heldBy(v *types.Var) types.Type {
+// HeldBy returns the type of v. If that is an interface of the program, it returns the type of the first value that v gets.
+func (c *Code) HeldBy(v *types.Var) types.Type {
 	for _, p := range c.Packages {
 		if p.Types != v.Pkg() || !types.IsInterface(v.Type()) || c.listed(v.Type()) != nil {
 			continue

@@ -114,7 +114,7 @@ func (x mover) method(info *types.Info, call *ast.CallExpr, up ast.Node) (m *Met
 	v, isVar := root.(*types.Var)
 	needed := []types.Object{root, fn}
 	if isVar && types.IsInterface(v.Type()) { // a value in an interface has all its methods
-		for sel := range types.NewMethodSet(x.heldBy(v)).Methods() {
+		for sel := range types.NewMethodSet(x.HeldBy(v)).Methods() {
 			needed = append(needed, sel.Obj())
 		}
 	}
@@ -126,7 +126,7 @@ func (x mover) method(info *types.Info, call *ast.CallExpr, up ast.Node) (m *Met
 		m = x.Select(v, path)
 	}
 	if sel, ok := ast.Unparen(call.Fun).(*ast.SelectorExpr); ok && path != nil && m == nil {
-		if compound = compound || !x.Copies(info.TypeOf(sel.X)) || x.declared.reaches(x.refused, fn); !compound {
+		if compound = compound || !x.Copies(info.TypeOf(sel.X)) || x.declared.reaches(x.refused, fn) || isVar && x.usesClient(fn, v); !compound {
 			return nil // a method of the data that an outside call returns
 		}
 	}
@@ -139,6 +139,20 @@ func (x mover) method(info *types.Info, call *ast.CallExpr, up ast.Node) (m *Met
 		return cmp.Or(x.compound(info, call, started || deferred), m) // the check of m says what cannot be copied
 	}
 	return m
+}
+
+// usesClient reports whether the method of a handle may use a field of the client v, or one that points to it.
+func (x mover) usesClient(method *types.Func, v *types.Var) bool {
+	client := named(x.HeldBy(v))
+	return client != nil && x.declared.search(func(d *declaration) bool {
+		for n := range ast.Preorder(d.node) {
+			sel, _ := n.(*ast.SelectorExpr)
+			if s := d.info.Selections[sel]; s != nil && (named(s.Type()) == client || named(s.Recv()) == client) {
+				return true
+			}
+		}
+		return false
+	}, method)
 }
 
 func (ms Methods) replace(info *types.Info, call *ast.CallExpr, m *Method) {

@@ -31,16 +31,8 @@ type Compound struct {
 
 // An Operand is a part of a compound call that the program evaluates.
 type Operand struct {
-	In     []Argument // those that contain it, outermost first
-	Nested bool       // it is no whole argument of the last call, so that it gets there in a field or a closure
-	expr   ast.Expr
-	typ    types.Type
-}
-
-// An Argument is an argument of a function or method. A receiver has the index 0.
-type Argument struct {
-	Callee types.Object
-	Index  int
+	expr ast.Expr
+	typ  types.Type
 }
 
 // wrappers lists the functions of the standard library that a compound call can contain.
@@ -52,7 +44,6 @@ type composer struct {
 	Compound
 	info    *types.Info
 	context ast.Expr
-	in      []Argument
 	delayed bool // by a go or defer statement
 	last    *ast.CallExpr
 	acted   bool // an inner call may have had an effect; see effects.go
@@ -154,12 +145,17 @@ func (w *composer) value(e ast.Expr, want types.Type) string {
 	case t.String() == "*bytes.Buffer" && want.String() != "io.Reader": // it could write to the program's bytes
 		return w.fail()
 	default:
-		return w.made(e)
+		before := *w
+		text := w.made(e)
+		if !w.failed || !w.Crosses(want) {
+			return text
+		}
+		*w = before // the program evaluates it, without the fields that are no data
 	}
 	if w.acted && w.waitsIn(w.info, e) || w.early && !w.isInert(e, nil) {
 		return w.fail()
 	}
-	w.Params = append(w.Params, Operand{slices.Clone(w.in), !slices.Contains(w.last.Args, e), e, want})
+	w.Params = append(w.Params, Operand{e, want})
 	return fmt.Sprint("a", len(w.Params)-1)
 }
 
@@ -211,8 +207,7 @@ func (w *composer) object(o types.Object, e ast.Expr) string {
 }
 
 func (w *composer) call(e *ast.CallExpr) string {
-	fn, ok := typeutil.Callee(w.info, e).(*types.Func)
-	if !ok {
+	if _, ok := typeutil.Callee(w.info, e).(*types.Func); !ok {
 		return w.fail()
 	}
 	fun, sig := w.made(e.Fun), w.info.TypeOf(e.Fun).(*types.Signature)
@@ -226,27 +221,13 @@ func (w *composer) call(e *ast.CallExpr) string {
 		if sig.Variadic() && i >= last && !e.Ellipsis.IsValid() {
 			want = want.(*types.Slice).Elem()
 		}
-		w.in = append(w.in, ArgumentOf(fn, i))
 		args = append(args, w.value(x, want))
-		w.in = w.in[:len(w.in)-1]
 	}
 	if e.Ellipsis.IsValid() {
 		args[len(args)-1] += "..."
 	}
 	w.acted = w.acted || e != w.last && !w.isQuiet(w.info, e, 0)
 	return fun + "(" + strings.Join(args, ", ") + ")"
-}
-
-// ArgumentOf returns the argument that is number i between the parentheses of a call of o.
-func ArgumentOf(o types.Object, i int) Argument {
-	if fn, ok := o.(*types.Func); ok {
-		o = fn.Origin()
-	}
-	sig := o.Type().Underlying().(*types.Signature)
-	if i = min(i, sig.Params().Len()-1); sig.Recv() != nil {
-		i++
-	}
-	return Argument{o, i}
 }
 
 func (w *composer) composite(e *ast.CompositeLit) string {

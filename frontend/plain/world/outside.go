@@ -3,7 +3,6 @@
 package world
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +10,6 @@ import (
 	"reflect"
 	"regexp"
 	"runtime/debug"
-	"strings"
 	"sync"
 	"time"
 )
@@ -55,32 +53,22 @@ func returnsError(t reflect.Type) bool {
 	return t.NumOut() > 0 && t.Out(t.NumOut()-1) == reflect.TypeFor[error]()
 }
 
-// withoutValues is a context that ends with another one. Values do not leave the program.
-type withoutValues struct{ context.Context }
-
-func (withoutValues) Value(any) any { return nil }
-
 // call makes attempts until one has an outcome or none is left, and returns the results of the last one. It returns an error instead if that has
 // panicked, or if fn returns an error and the caller's context has ended.
 func (p Policy) call(fn reflect.Value, args []reflect.Value) ([]reflect.Value, error) {
 	parent := context.Background()
 	takesContext := len(args) > 0 && fn.Type().In(0) == reflect.TypeFor[context.Context]()
 	if takesContext && !args[0].IsNil() {
-		parent = withoutValues{args[0].Interface().(context.Context)}
+		parent = args[0].Interface().(context.Context)
 	}
 	limit := context.Background()
 	if returnsError(fn.Type()) {
 		limit = parent
 	}
 	delay := min(p.Backoff, p.MaxBackoff)
-	var rewinds []func()
-	for _, v := range args {
-		rewinds = append(rewinds, readersIn(v, maxReaderDepth)...)
-	}
 	for n := 1; !ended(limit); n++ {
-		for _, rewind := range rewinds {
-			rewind()
-		}
+		before := snapshotOf(args)
+		expired := time.After(p.Timeout)
 		ctx, cancel := context.WithTimeout(parent, p.Timeout)
 		if takesContext {
 			args[0] = reflect.ValueOf(ctx)
@@ -103,14 +91,21 @@ func (p Policy) call(fn reflect.Value, args []reflect.Value) ([]reflect.Value, e
 		select {
 		case <-done:
 		case <-limit.Done():
+			select {
+			case <-done:
+			case <-expired:
+				return nil, limit.Err()
+			}
 		}
+		if panicked == nil && (p.isFinal(results) || n == p.Attempts && !ended(limit)) {
+			return results, nil
+		}
+		before.restore()
 		switch {
 		case ended(limit):
 			continue
-		case panicked != nil && n == p.Attempts:
+		case n == p.Attempts:
 			return nil, &Error{Code: "Unavailable", Message: fmt.Sprintf("%s: %v", p.Name, panicked), Method: p.Name}
-		case panicked == nil && (n == p.Attempts || p.isFinal(results)):
-			return results, nil
 		}
 		select {
 		case <-time.After(delay):
@@ -122,37 +117,6 @@ func (p Policy) call(fn reflect.Value, args []reflect.Value) ([]reflect.Value, e
 		}
 	}
 	return nil, limit.Err()
-}
-
-// maxReaderDepth bounds the search of readersIn, since arguments may be cyclic.
-const maxReaderDepth = 8
-
-// readersIn returns a function that restores each reader that v holds in an interface. A server makes these again for each attempt.
-func readersIn(v reflect.Value, depth int) (rewinds []func()) {
-	if depth == 0 || !v.IsValid() || !v.CanInterface() {
-		return nil
-	}
-	switch v.Kind() {
-	case reflect.Interface, reflect.Pointer:
-		switch v.Interface().(type) {
-		case *bytes.Reader, *bytes.Buffer, *strings.Reader:
-			if v.Kind() == reflect.Interface && v.NumMethod() > 0 && !v.Elem().IsNil() {
-				reader := v.Elem().Elem()
-				was := reflect.ValueOf(reader.Interface())
-				return []func(){func() { reader.Set(was) }}
-			}
-		}
-		return readersIn(v.Elem(), depth-1)
-	case reflect.Struct:
-		for i := range v.NumField() {
-			rewinds = append(rewinds, readersIn(v.Field(i), depth-1)...)
-		}
-	case reflect.Slice:
-		for i := range v.Len() {
-			rewinds = append(rewinds, readersIn(v.Index(i), depth-1)...)
-		}
-	}
-	return rewinds
 }
 
 // ended reports whether ctx has ended. Timers that are due at the same time fire in any order, so it waits for that of a deadline that has come.

@@ -1,0 +1,59 @@
+// This file finds the values of contexts that cannot arrive at outside functions.
+
+package check
+
+import (
+	"go/ast"
+	"go/types"
+
+	"golang.org/x/tools/go/types/typeutil"
+
+	"github.com/stateful-entities/sfc/frontend/source"
+)
+
+// checkContextValues warns of such a value if outside code asks for a key of its type.
+func (o *outsideCode) checkContextValues() {
+	var asked typeutil.Map // ast.Node, by the type of the key
+	for _, p := range o.parts {
+		o.libraryCalls(p.in, func(call *ast.CallExpr, fn *types.Func) {
+			if fn.FullName() == "(context.Context).Value" {
+				asked.Set(p.in.info().TypeOf(call.Args[0]), call)
+			}
+		})
+	}
+	if asked.Len() == 0 {
+		return
+	}
+	for _, b := range o.reached {
+		o.libraryCalls(b, func(call *ast.CallExpr, fn *types.Func) {
+			if fn.FullName() != "context.WithValue" || len(call.Args) != 3 {
+				return
+			}
+			key := b.info().TypeOf(call.Args[1])
+			at, isAsked := asked.At(key).(ast.Node)
+			if why := o.whyLost(key, b.info().TypeOf(call.Args[2])); isAsked && why != "" {
+				o.refuse("SF1603", b, call, "puts a value into a context that outside functions do not get", why).
+					WithRelated(o.Position(at), "one asks for it here").
+					WithHelp("use data of an exported type, under a key such as `type key struct{}`").Warning = true
+			}
+		})
+	}
+}
+
+// whyLost returns why an entry of a context with these types does not arrive, or "".
+func (c *Checker) whyLost(key, value types.Type) string {
+	hidden := source.FindPart(value, func(t types.Type) (found, inside bool) {
+		n, named := t.(*types.Named)
+		return named && c.ours(n.Obj().Pkg()) && !n.Obj().Exported(), !named
+	})
+	_, toStruct := source.Deref(key).Underlying().(*types.Struct)
+	switch bad := c.staysInside(value); {
+	case bad != nil:
+		return "a value of type " + c.typeName(bad) + " is no data"
+	case hidden != nil:
+		return "a server cannot make a value of the unexported type " + c.typeName(hidden)
+	case source.IsPtr(key) && !toStruct:
+		return "its key is a pointer, and they have another one"
+	}
+	return ""
+}

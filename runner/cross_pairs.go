@@ -1,0 +1,126 @@
+// This file relates the memory of one graph of values to that of its copy.
+
+package runner
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"sort"
+	"unsafe"
+)
+
+// A memoryPair is a pointer, slice or map, with its counterpart in another graph.
+type memoryPair struct {
+	from, to reflect.Value
+	reach    uintptr // the greatest end of this slice and those that begin before it
+}
+
+// memoryPairs finds the counterparts of pointers, maps, slices and parts of slices. All calls of add must precede those of find.
+type memoryPairs struct {
+	exact  map[memoryOf]reflect.Value
+	all    []memoryPair // in the order of their addition
+	sorted []memoryPair // the slices, by address; computed on demand
+}
+
+// identityOf identifies the memory that v refers to. It returns false if there is none, or if it never changes.
+func identityOf(v reflect.Value) (memoryOf, bool) {
+	key := memoryOf{at: v.UnsafePointer(), len: -1, to: v.Type().Elem()}
+	if v.Kind() == reflect.Slice {
+		key.len = v.Len()
+	}
+	empty := key.len == 0 || v.Kind() != reflect.Map && key.to.Size() == 0
+	return key, !v.IsNil() && !empty && v.Type() != locationType
+}
+
+// add records the counterpart of from, and reports whether that is new.
+func (m *memoryPairs) add(from, to reflect.Value) bool {
+	key, ok := identityOf(from)
+	if !ok || m.exact[key].IsValid() {
+		return false
+	}
+	if m.exact == nil {
+		m.exact = map[memoryOf]reflect.Value{}
+	}
+	from, to = addressable(from), addressable(to) // their variables may change
+	m.exact[key], m.all = to, append(m.all, memoryPair{from: from, to: to})
+	return true
+}
+
+// find returns the counterpart of v as a value of type t, or the zero Value.
+func (m *memoryPairs) find(v reflect.Value, t reflect.Type) reflect.Value {
+	key, ok := identityOf(v)
+	to := m.exact[key]
+	if ok && !to.IsValid() && v.Kind() == reflect.Slice {
+		to = m.window(v)
+	}
+	if !to.IsValid() || !to.CanConvert(t) {
+		return reflect.Value{}
+	}
+	if to.Kind() == reflect.Slice {
+		to = to.Slice3(0, v.Len(), min(v.Cap(), to.Cap()))
+	}
+	return to.Convert(t)
+}
+
+// window returns the counterpart of a slice that contains v, from the first element of v on.
+func (m *memoryPairs) window(v reflect.Value) reflect.Value {
+	if m.sorted == nil {
+		m.sorted = slices.DeleteFunc(slices.Clone(m.all), func(p memoryPair) bool { return p.from.Kind() != reflect.Slice })
+		slices.SortFunc(m.sorted, func(a, b memoryPair) int { return cmp.Compare(a.from.Pointer(), b.from.Pointer()) })
+		for i, p := range m.sorted {
+			m.sorted[i].reach = max(endOf(p.from), m.sorted[max(i-1, 0)].reach)
+		}
+	}
+	elem := v.Type().Elem()
+	later := sort.Search(len(m.sorted), func(i int) bool { return m.sorted[i].from.Pointer() > v.Pointer() })
+	for i := later - 1; i >= 0 && m.sorted[i].reach >= endOf(v); i-- {
+		if p := m.sorted[i]; p.from.Type().Elem() == elem && endOf(p.from) >= endOf(v) {
+			return p.to.Slice(int((v.Pointer()-p.from.Pointer())/elem.Size()), p.to.Len())
+		}
+	}
+	return reflect.Value{}
+}
+
+func endOf(xs reflect.Value) uintptr { return xs.Pointer() + uintptr(xs.Len())*xs.Type().Elem().Size() }
+
+// variablesOf returns a slice of the variables that the pointer or slice v refers to.
+func variablesOf(v reflect.Value) reflect.Value {
+	if v.Kind() == reflect.Pointer {
+		return reflect.SliceAt(v.Type().Elem(), v.UnsafePointer(), 1)
+	}
+	return v
+}
+
+// eachLeaf calls visit for the corresponding leaves behind two pointers or slices, with their numbers. ours has a type of the program. A leaf is a
+// variable, a field or an element that is neither an array nor a struct of the program.
+func (p *Program) eachLeaf(ours, other reflect.Value, visit func(n int, ours, other reflect.Value)) {
+	n := 0
+	var walk func(a, b reflect.Value)
+	elements := func(a, b reflect.Value) {
+		for i := range a.Len() {
+			walk(a.Index(i), b.Index(i))
+		}
+	}
+	walk = func(a, b reflect.Value) {
+		switch {
+		case a.Kind() == reflect.Array:
+			elements(a, b)
+		case a.Kind() == reflect.Struct && !p.isLibraryStruct(a.Type()):
+			for i := range a.NumField() {
+				if !isOmitted(a.Type().Field(i)) {
+					walk(settable(a.Field(i)), settable(b.Field(i)))
+				}
+			}
+		default:
+			visit(n, a, b)
+			n++
+		}
+	}
+	elements(variablesOf(ours), variablesOf(other))
+}
+
+// sameBits reports whether two pieces of memory of the given size are equal.
+func sameBits(a, b unsafe.Pointer, size uintptr) bool {
+	return unsafe.String((*byte)(a), size) == unsafe.String((*byte)(b), size)
+}

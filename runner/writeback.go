@@ -1,0 +1,251 @@
+// This file applies the writes of an outside function to the process.
+//
+// The answer has the original arguments, and the process has the present ones. Both have the same shape, unless another goroutine has raced with
+// the call. So one walk over both finds the memory of the process for each original.
+
+package runner
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/stateful-entities/sfc/internal/stack"
+)
+
+// receive applies the answer to the call for which g waits, and returns the frame with the results. undo takes the writes back.
+func (t *Thread) receive(g suspended, answer []byte) (results Frame, undo func()) {
+	w := t.decodeAnswer(g.outside.Func(), answer)
+	if w.call == nil {
+		return w.results, func() {}
+	}
+	r := &receiver{program: t.prog, seen: map[memoryOf]bool{}, shared: map[memoryOf]stack.Label{}}
+	if tag, back := g.callTag(); back { // otherwise the originals get the writes, because results may point to them
+		r.rules = strings.Fields(tag)
+		r.pair(&w, g)
+		if why := r.obstacle(&w); why != "" {
+			t.stop(Stop{Code: "Unavailable", Message: fmt.Sprintf("%s %s (SF1603)", g.outside.Func().Name, why), at: waitingPlace(g.stack)})
+		}
+	}
+	for _, p := range w.results.Results() {
+		r.rebind(reflect.ValueOf(p).Elem())
+	}
+	for _, x := range w.writes {
+		if live := r.find(x.target, x.target.Type()); live.IsValid() {
+			x.target = live
+		}
+		if !t.prog.isPackageMemory(x.target) {
+			r.rebind(x.image)
+			r.rebind(x.deleted)
+			r.inverses = append(r.inverses, t.prog.apply(x))
+		}
+	}
+	return w.results, func() {
+		for _, x := range slices.Backward(r.inverses) {
+			t.prog.apply(x)
+		}
+	}
+}
+
+// caller returns the frame that has made the outside call of g, or nil if there is none with a [FrameType].
+func (g suspended) caller() *Head {
+	if len(g.stack) == 0 {
+		return nil
+	}
+	h, _ := g.stack[len(g.stack)-1].f.(*Head)
+	return h
+}
+
+// callTag returns the words that describe the outside call of g, and reports whether its writes come back.
+func (g suspended) callTag() (string, bool) {
+	h := g.caller()
+	if h == nil {
+		return "", false
+	}
+	return h.tag().Lookup(stack.BackTag + strconv.Itoa(*h.pc()))
+}
+
+// A receiver applies one answer.
+type receiver struct {
+	memoryPairs // from the originals to the memory of the process
+
+	program  *Program
+	rules    []string                 // see stack.BackTag
+	shared   map[memoryOf]stack.Label // the originals that must not be written
+	queue    []func()                 // breadth first, because a race is least likely to have changed the shortest path
+	seen     map[memoryOf]bool        // by rebind
+	inverses []write
+}
+
+func (r *receiver) pair(w *writeBack, g suspended) {
+	live := g.outside.Args()
+	for i, p := range w.call.Args() {
+		r.walk(reflect.ValueOf(p).Elem(), reflect.ValueOf(live[i]).Elem(), stack.LabelOf(i), "")
+	}
+	_, values := g.contextValues()
+	r.walk(reflect.ValueOf(w.values), reflect.ValueOf(values), "", "")
+	for ; len(r.queue) > 0; r.queue = r.queue[1:] {
+		r.queue[0]()
+	}
+}
+
+// walk pairs the memory that two values lead to. shared is the label of the first shared memory on the way to them, or empty.
+func (r *receiver) walk(was, is reflect.Value, at, shared stack.Label) {
+	if !was.IsValid() || !is.IsValid() || was.Type() != is.Type() {
+		return
+	}
+	switch was.Kind() {
+	case reflect.Interface:
+		r.walk(was.Elem(), is.Elem(), at, shared)
+	case reflect.Struct:
+		was, is = addressable(was), addressable(is)
+		for i := range was.NumField() {
+			f := was.Type().Field(i)
+			r.walk(settable(was.Field(i)), settable(is.Field(i)), at.Field(f.Name, f.Anonymous || f.Tag.Get("sfc") == "embedded"), shared)
+		}
+	case reflect.Array:
+		r.walkElements(was, is, at, shared)
+	case reflect.Pointer, reflect.Slice, reflect.Map:
+		constant := was.UnsafePointer() == is.UnsafePointer()
+		if constant || is.IsNil() || is.Kind() == reflect.Slice && is.Len() != was.Len() {
+			return
+		}
+		if shared == "" && slices.Contains(r.rules, string(at)) {
+			shared = at
+		}
+		if isNew := r.add(was, is); isNew {
+			key, _ := identityOf(was)
+			r.shared[key] = shared
+			r.queue = append(r.queue, func() { r.walkElements(variablesOf(was), variablesOf(is), at.Behind(), shared) })
+		}
+	default:
+	}
+}
+
+// walkElements is like walk for the elements of two arrays, slices or maps.
+func (r *receiver) walkElements(was, is reflect.Value, at, shared stack.Label) {
+	switch {
+	case was.Kind() != reflect.Map:
+		for i := 0; i < was.Len() && mayRefer(was.Type().Elem()); i++ {
+			r.walk(was.Index(i), is.Index(i), at, shared)
+		}
+	case was.Type().Key().Kind() <= reflect.Complex128 || was.Type().Key().Kind() == reflect.String:
+		for k, x := range was.Seq2() {
+			r.walk(x, is.MapIndex(k), at, shared)
+		}
+	case was.Len() == is.Len(): // the keys may have pointers
+		live := keysInOrder(is)
+		for i, k := range keysInOrder(was) {
+			r.walk(k, live[i], at, shared)
+			r.walk(was.MapIndex(k), is.MapIndex(live[i]), at, shared)
+		}
+	}
+}
+
+func mayRefer(t reflect.Type) bool {
+	return t.Kind() > reflect.Complex128 && t.Kind() != reflect.String
+}
+
+// keysInOrder returns the keys of a map in the order of [Entries].
+func keysInOrder(m reflect.Value) []reflect.Value {
+	return slices.SortedFunc(m.Seq(), func(a, b reflect.Value) int {
+		if order := (comparison{}).of(a, b); order != 0 {
+			return order
+		}
+		return comparison{}.of(m.MapIndex(a), m.MapIndex(b))
+	})
+}
+
+// obstacle returns why the process cannot get the result of plain Go, or "".
+func (r *receiver) obstacle(w *writeBack) string {
+	const wayOut = "pass a copy in a local variable, or discard the write with //sfc:copy"
+	if w.incomplete || w.lost != "" && !slices.Contains(r.rules, stack.Lossy) {
+		return fmt.Sprintf("has written a value to its arguments that cannot enter the program: %s: convert it in a function with //sfc:outside", w.lost)
+	}
+	for _, x := range w.writes {
+		key, _ := identityOf(x.target)
+		switch at, paired := r.shared[key]; {
+		case !paired:
+			return "has written to a package variable, or to a part of its arguments that another goroutine has replaced: " + wayOut
+		case at != "":
+			return fmt.Sprintf("has written to %s, which plain Go would share with an entity, another process or a package variable: %s", at.InWords(), wayOut)
+		}
+	}
+	return ""
+}
+
+// apply makes a write, and returns the one that takes it back.
+func (p *Program) apply(w write) (inverse write) {
+	if w.target.Kind() != reflect.Map {
+		inverse = write{target: w.target, image: snapshotOf(w.target), changed: w.changed}
+		p.eachLeaf(w.target, w.image, func(n int, to, from reflect.Value) {
+			if w.isMarked(n) {
+				p.assign(to, from)
+			}
+		})
+		return inverse
+	}
+	inverse = write{target: w.target, image: emptyLike(w.target), deleted: w.image}
+	for _, touched := range []reflect.Value{w.deleted, w.image} {
+		for k := range touched.Seq() {
+			inverse.image.SetMapIndex(k, w.target.MapIndex(k))
+			w.target.SetMapIndex(k, w.image.MapIndex(k))
+		}
+	}
+	return inverse
+}
+
+// rebind replaces the originals that the variable v leads to by the memory of the process. It reports whether v itself has changed.
+func (r *receiver) rebind(v reflect.Value) (changed bool) {
+	switch v.Kind() {
+	case reflect.Interface:
+		if v.IsNil() {
+			return false
+		}
+		x := addressable(v.Elem())
+		changed = r.rebind(x)
+		if changed {
+			v.Set(x)
+		}
+	case reflect.Struct:
+		for i := range v.NumField() {
+			changed = r.rebind(settable(v.Field(i))) || changed
+		}
+	case reflect.Array:
+		return r.rebindElements(v)
+	case reflect.Pointer, reflect.Slice, reflect.Map:
+		if live := r.find(v, v.Type()); live.IsValid() {
+			key, _ := identityOf(live)
+			r.seen[key] = true // v may be met again, through an overlapping slice
+			v.Set(live)
+			return true
+		}
+		if key, ok := identityOf(v); ok && !r.seen[key] {
+			r.seen[key] = true
+			r.rebindElements(variablesOf(v))
+		}
+	default:
+	}
+	return changed
+}
+
+// rebindElements is like rebind for the elements of an array, a slice or a map.
+func (r *receiver) rebindElements(v reflect.Value) (changed bool) {
+	if v.Kind() != reflect.Map {
+		for i := 0; i < v.Len() && mayRefer(v.Type().Elem()); i++ {
+			changed = r.rebind(v.Index(i)) || changed
+		}
+		return changed
+	}
+	for old, x := range snapshotOf(v).Seq2() {
+		key, value := addressable(old), addressable(x)
+		newKey, newValue := r.rebind(key), r.rebind(value)
+		if newKey || newValue {
+			v.SetMapIndex(old, reflect.Value{})
+			v.SetMapIndex(key, value)
+		}
+	}
+	return false
+}
