@@ -8,8 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/calls"
 )
 
 // outsideOf returns the import paths of the outside packages of the named case. Each case in the folder outside has one, in its folder sdk.
@@ -33,6 +35,29 @@ func awaited(t T, s Session, a Answer, id string) Answer {
 		a = mustAnswer(t, "attach "+id)(api.Sender(s.Raw).Poll(t.Context(), id))
 	}
 	return a
+}
+
+// isCrashCase reports whether c calls outside functions, and only from workflows without arguments, which can run at the same time.
+func isCrashCase(c *Case) bool {
+	return outsideOf(c.Name) != nil && !slices.ContainsFunc(c.Script, func(r *calls.Request) bool { return r.Type != "" || len(r.Args) > 0 })
+}
+
+// crashDuring starts the workflows of such a case, and kills the service during their calls, if it is durable. Its script then repeats the requests.
+func crashDuring(t T, b *Bench, service Service, c *Case) {
+	k, canKill := service.(Killer)
+	if !canKill || !isCrashCase(c) || !slices.Contains(b.target.Features(), backends.Durable) {
+		return
+	}
+	s := service.Session()
+	surface := surfaceOf(t, s)
+	for i, id := range c.IDs() {
+		playOne(t, s, surface, c.Script[i], id)
+	}
+	time.Sleep(time.Duration(b.Rand(t, c.Name).IntN(100)) * time.Millisecond)
+	if err := k.Kill(); err != nil {
+		fatal(t, "the process does not stop: %v", err)
+	}
+	restart(t, k)
 }
 
 // withSources returns the root of a module that can import those of the cases that have outside packages.

@@ -224,6 +224,7 @@ func playCase(t T, r *Bench, c *Case) {
 	s := service.Session()
 	surface := surfaceOf(t, s)
 	ids := c.IDs()
+	crashDuring(t, r, service, c)
 	for i, request := range c.Script {
 		a := playOne(t, s, surface, request, ids[i])
 		if outsideOf(c.Name) != nil {

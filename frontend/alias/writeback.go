@@ -162,7 +162,8 @@ func (f *facts) hasTwin(o *object, s site) bool {
 
 // hides is like crossing for one write.
 func (f *facts) hides(e *edge, w *event) bool {
-	if e.x.at.accept || !f.held(e) || w.o == e.from && !f.precedes(e, site{w.in, w.at}, map[site]bool{}) {
+	moves := e.x.at.kind == opReceive // the mailbox does not keep the original
+	if moves || e.x.at.accept || !f.held(e) || w.o == e.from && !f.precedes(e, site{w.in, w.at}, map[site]bool{}) {
 		return false
 	}
 	given, others := f.sides(e)

@@ -5,19 +5,21 @@ package check
 import (
 	"go/ast"
 	"go/types"
+	"slices"
 
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// clientParts has the clients of which the program has no instance, by their struct types and by those that their fields point to.
+// clientParts has the clients of which the program has no instance, by their struct types, and by the fields that get a part of one.
 type clientParts struct {
 	*Checker
-	whole, inner map[types.Type]*types.Var
+	whole map[types.Type]*types.Var
+	inner map[*types.Var]*types.Var
 }
 
 // clientParts returns the variables whose methods processes call, and the pointers that only outside code uses and that depend on the machine.
 func (c *Checker) clientParts() clientParts {
-	all, called := clientParts{c, map[types.Type]*types.Var{}, map[types.Type]*types.Var{}}, map[types.Object]bool{}
+	all, called := clientParts{c, map[types.Type]*types.Var{}, map[*types.Var]*types.Var{}}, map[types.Object]bool{}
 	for _, m := range c.Clients {
 		called[m.Var] = true
 	}
@@ -42,11 +44,60 @@ func (all clientParts) add(v *types.Var, t types.Type) {
 		return
 	}
 	all.whole[source.Deref(t)] = v
-	for _, f := range fieldsOf(t) {
-		if source.IsPtr(f.Type()) && all.declaredStruct(source.Deref(f.Type())) != nil {
-			all.inner[source.Deref(f.Type())] = v
+	p := all.Package[source.Deref(t).(*types.Named).Obj().Pkg()]
+	set := func(field types.Object, value ast.Expr) {
+		f, ok := field.(*types.Var)
+		if !ok || !f.IsField() || f.Exported() {
+			return
+		}
+		address, _ := value.(*ast.UnaryExpr)
+		if address != nil {
+			value = address.X
+		}
+		if from := source.RootVar(p.TypesInfo, value); from != nil && source.Deref(from.Type()) == source.Deref(t) && (isMutable(f.Type()) || !all.needs(f)) {
+			all.inner[f] = v
 		}
 	}
+	for _, file := range p.Syntax {
+		eachLiteralField(p.TypesInfo, file, set)
+		source.EachAssigned(file, func(place, value ast.Expr) {
+			if sel, ok := place.(*ast.SelectorExpr); ok {
+				set(p.TypesInfo.Uses[sel.Sel], value)
+			}
+		})
+	}
+}
+
+// eachLiteralField calls visit for the elements of the struct literals in a node.
+func eachLiteralField(info *types.Info, node ast.Node, visit func(field types.Object, value ast.Expr)) {
+	for n := range ast.Preorder(node) {
+		lit, ok := n.(*ast.CompositeLit)
+		if !ok {
+			continue
+		}
+		fields := fieldsOf(info.TypeOf(lit))
+		for i, x := range lit.Elts[:min(len(fields), len(lit.Elts))] {
+			if pair, keyed := x.(*ast.KeyValueExpr); keyed {
+				visit(info.Uses[pair.Key.(*ast.Ident)], pair.Value)
+			} else {
+				visit(fields[i], x)
+			}
+		}
+	}
+}
+
+// needs reports whether the program names the field f, or passes it to an outside function. It then keeps a string or a number from a client.
+func (c *Checker) needs(f *types.Var) bool {
+	for _, b := range c.reached {
+		for n := range ast.Preorder(b.node) {
+			if id, ok := n.(*ast.Ident); ok && b.info().Uses[id] == f {
+				return true
+			}
+		}
+	}
+	return slices.ContainsFunc(c.outsideCalls, func(x outsideCall) bool {
+		return hasPart(x.signature().Params(), func(t types.Type) bool { return slices.Contains(fieldsOf(t), f) })
+	})
 }
 
 // usesMachine reports whether the initialization of v uses package os.
@@ -60,14 +111,7 @@ func (c *Checker) usesMachine(v *types.Var) bool {
 	return uses
 }
 
-// in returns the client that a value of type t may hold, or nil. If inner is set, a pointer to a part of the client counts too.
-func (all clientParts) in(t types.Type, inner bool) (client *types.Var) {
-	all.directPart(t, func(t types.Type) (found, inside bool) {
-		client = all.whole[t]
-		if client == nil && inner && source.IsPtr(t) {
-			client = all.inner[source.Deref(t)]
-		}
-		return client != nil, true
-	})
-	return client
+// in returns the client that a value of type t may hold, or nil.
+func (all clientParts) in(t types.Type) *types.Var {
+	return all.whole[all.directPart(t, func(t types.Type) (found, inside bool) { return all.whole[t] != nil, true })]
 }

@@ -10,11 +10,9 @@ import (
 	"go/ast"
 	"go/types"
 	"maps"
-	"reflect"
 	"slices"
 
 	"github.com/stateful-entities/sfc/frontend/source"
-	"github.com/stateful-entities/sfc/internal/diag"
 )
 
 // An omission has the calls whose arguments and results have an omitted field.
@@ -194,11 +192,11 @@ func (c *Checker) omitFields(x outsideCall, clients clientParts) {
 	omit := func(t types.Type, result bool, note func(*omission)) {
 		c.obstacleIn(t, result, func(f *types.Var, bad types.Type) bool {
 			o := &omission{isData: c.staysInside(f.Type()) == nil}
-			switch client := clients.in(f.Type(), !f.Exported()); {
+			switch client := cmp.Or(clients.in(f.Type()), clients.inner[f]); {
 			case bad != nil:
 				o.why = "a value of type " + c.typeName(bad) + " is no data"
 			case client != nil && (o.isData || !f.Embedded()):
-				o.why = "it may hold the client " + client.Name() + ", which is never stored"
+				o.why = "it may hold a part of the client " + client.Name() + ", which is never stored"
 			default:
 				return false
 			}
@@ -217,7 +215,7 @@ func (c *Checker) omitFields(x outsideCall, clients clientParts) {
 		omit(t, false, func(o *omission) { o.passed = append(o.passed, x) })
 	}
 	for i, v := range slices.Collect(sig.Results().Variables()) {
-		switch client := clients.in(v.Type(), false); {
+		switch client := clients.in(v.Type()); {
 		case client != nil && x.discards(i):
 			c.discarded[resultOf{x.callee, i, v.Type().String()}] = true
 		case client != nil:
@@ -232,104 +230,6 @@ func (c *Checker) omitFields(x outsideCall, clients clientParts) {
 	for _, t := range slices.Concat(boxed, c.errorTypes(x.callee)) {
 		if c.cannotCross(t, true) == nil {
 			omit(t, true, nil)
-		}
-	}
-}
-
-const wayOut = "use it in a function with //sfc:outside that takes and returns data"
-
-// checkOmitted refuses the uses of omitted fields in b.
-func (c *Checker) checkOmitted(b *body) {
-	info := b.info()
-	check := func(at ast.Node, used ...*types.Var) {
-		for _, f := range used {
-			o := c.omitted[f.Origin()]
-			if o == nil {
-				continue
-			}
-			d := c.refuse("SF1603", b, at, "uses the field "+f.Name(), "it cannot pass through an outside call, because "+o.why).WithHelp(wayOut)
-			if calls := slices.Concat(o.returned, o.passed); len(calls) > 0 {
-				d.WithRelated(c.Position(calls[0].at), "this call has a struct with the field")
-			}
-		}
-	}
-	ast.Inspect(b.node, func(n ast.Node) bool {
-		switch n := n.(type) {
-		case *ast.KeyValueExpr:
-			f, ok := b.named(n.Key).(*types.Var)
-			if ok && !info.Types[n.Value].IsNil() {
-				check(n.Key, f)
-			}
-		case *ast.SelectorExpr:
-			check(n.Sel, selectedFields(info.Selections[n])...)
-		case *ast.CompositeLit:
-			for i, f := range fieldsOf(info.TypeOf(n)) {
-				if len(n.Elts) == 0 {
-					break
-				}
-				if _, keyed := n.Elts[0].(*ast.KeyValueExpr); !keyed && !info.Types[n.Elts[i]].IsNil() {
-					check(n.Elts[i], f)
-				}
-			}
-		case *ast.CallExpr:
-			if !info.Types[n.Fun].IsType() {
-				break
-			}
-			if to, from := fieldsOf(info.TypeOf(n)), fieldsOf(info.TypeOf(n.Args[0])); len(to) == len(from) && !slices.Equal(to, from) {
-				check(n, slices.Concat(to, from)...)
-			}
-		}
-		return true
-	})
-}
-
-// fieldsOf returns the fields of a struct type, or of the one that t points to.
-func fieldsOf(t types.Type) []*types.Var {
-	if s, ok := source.Deref(t).Underlying().(*types.Struct); ok {
-		return slices.Collect(s.Fields())
-	}
-	return nil
-}
-
-// selectedFields returns the fields that s, which may be nil, passes through or selects.
-func selectedFields(s *types.Selection) (list []*types.Var) {
-	if s == nil {
-		return nil
-	}
-	path, t := s.Index(), s.Recv()
-	if s.Kind() != types.FieldVal {
-		path = path[:len(path)-1]
-	}
-	for _, i := range path {
-		if fields := fieldsOf(t); i < len(fields) {
-			list, t = append(list, fields[i]), fields[i].Type()
-		}
-	}
-	return list
-}
-
-// checkPassedOn reports an omitted field that one outside call may set, and that another one or a client may read.
-func (c *Checker) checkPassedOn(f *types.Var, o *omission) {
-	report := func(from, to outsideCall) *diag.Diagnostic {
-		return c.refuse("SF1603", to.in, to.at, "calls "+to.name(), "it does not get the field "+f.Name()+" that "+from.name()+" may set, because "+o.why).
-			WithRelated(c.Position(from.at), "called here").
-			WithHelp("make both calls in one function with //sfc:outside")
-	}
-	switch last := len(o.passed) - 1; {
-	case source.StandIn(f.Type()) == "Context": // each attempt has its own
-	case last >= 0 && len(o.returned) > 0:
-		report(o.returned[0], o.passed[last])
-	case last > 0 && o.passed[0].at != o.passed[last].at && c.isAssigned(f):
-		report(o.passed[0], o.passed[last]).Warning = true
-	}
-	for _, v := range c.surface.Values {
-		s := c.declaredStruct(source.Deref(v.Type))
-		if s == nil || !f.Exported() {
-			continue
-		}
-		if i := slices.Index(fieldsOf(s), f); i >= 0 && reflect.StructTag(s.Tag(i)).Get("json") != "-" {
-			c.declared("SF1603", source.Place(v.At), "the JSON of %s would lack the field %s, which cannot pass through an outside call, because %s", c.typeName(v.Type), f.Name(), o.why).
-				WithHelp("use a type of your own in requests and responses")
 		}
 	}
 }

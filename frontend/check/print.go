@@ -155,6 +155,9 @@ func (s *shown) report() {
 	p, a := s.printing, s.arg
 	var d *diag.Diagnostic
 	switch {
+	case s.absent != nil:
+		p.refuseOmitted(p.b, a, "gives "+p.name, s.absent)
+		return
 	case s.reference != nil && p.b.self != nil && p.b.named(a) == p.b.self && s.path == "":
 		name := s.reference.Obj.Name()
 		d = p.refuse("SF1309", p.b, a, "gives "+p.name+" a whole "+name, "the state of an entity is read and written by its own methods, field by field")
@@ -215,6 +218,7 @@ type shown struct {
 	address   string                // finding: "a pointer", "a func", …
 	name      string                // finding: the name of a type, or "a func"
 	method    string                // finding: a method that a template may call
+	absent    *types.Var            // finding, with address: an omitted field
 	path      string                // where in the argument the finding is
 }
 
@@ -395,7 +399,7 @@ func (s *shown) fields(t types.Type, u *types.Struct, depth int, path string) {
 		}
 		field := strings.TrimPrefix(path+"."+f.Name(), ".")
 		if s.omitted[f.Origin()] != nil && !s.found() {
-			s.address, s.path = "a field that cannot pass through outside calls", field
+			s.address, s.path, s.absent = "a field", field, f
 		}
 		s.look(f.Type(), depth+1, field)
 	}

@@ -126,7 +126,9 @@ func (x mover) method(info *types.Info, call *ast.CallExpr, up ast.Node) (m *Met
 		m = x.Select(v, path)
 	}
 	if sel, ok := ast.Unparen(call.Fun).(*ast.SelectorExpr); ok && path != nil && m == nil {
-		if compound = compound || !x.Copies(info.TypeOf(sel.X)) || x.declared.reaches(x.refused, fn) || isVar && x.usesClient(fn, v); !compound {
+		ofHandle := isVar && (fn.Signature().Results().Len() == 0 || x.usesClient(fn, v)) // on a copy, it would have no effect
+		compound = compound || ofHandle || !x.Copies(info.TypeOf(sel.X)) || x.declared.reaches(x.refused, fn)
+		if !compound {
 			return nil // a method of the data that an outside call returns
 		}
 	}

@@ -1,0 +1,107 @@
+// This file refuses what could show that a field is omitted; see outside_fields.go.
+
+package check
+
+import (
+	"go/ast"
+	"go/types"
+	"reflect"
+	"slices"
+
+	"github.com/stateful-entities/sfc/frontend/source"
+	"github.com/stateful-entities/sfc/internal/diag"
+)
+
+const wayOut = "use it in a function with //sfc:outside that takes and returns data"
+
+// refuseOmitted refuses what b does with the field f at a node, if f is omitted.
+func (c *Checker) refuseOmitted(b *body, at ast.Node, does string, f *types.Var) {
+	o := c.omitted[f.Origin()]
+	if o == nil {
+		return
+	}
+	d := c.refuse("SF1603", b, at, does+" the field "+f.Name(), "it cannot pass through an outside call, because "+o.why).WithHelp(wayOut)
+	if calls := slices.Concat(o.returned, o.passed); len(calls) > 0 {
+		d.WithRelated(c.Position(calls[0].at), "this call has a struct with the field")
+	}
+}
+
+// checkOmitted refuses the uses of omitted fields in b.
+func (c *Checker) checkOmitted(b *body) {
+	info := b.info()
+	check := func(at ast.Node, used ...*types.Var) {
+		for _, f := range used {
+			c.refuseOmitted(b, at, "uses", f)
+		}
+	}
+	eachLiteralField(info, b.node, func(f types.Object, value ast.Expr) {
+		if !info.Types[value].IsNil() {
+			check(value, f.(*types.Var))
+		}
+	})
+	ast.Inspect(b.node, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.SelectorExpr:
+			check(n.Sel, selectedFields(info.Selections[n])...)
+		case *ast.CallExpr:
+			if !info.Types[n.Fun].IsType() {
+				break
+			}
+			if to, from := fieldsOf(info.TypeOf(n)), fieldsOf(info.TypeOf(n.Args[0])); len(to) == len(from) && !slices.Equal(to, from) {
+				check(n, slices.Concat(to, from)...)
+			}
+		}
+		return true
+	})
+}
+
+// fieldsOf returns the fields of a struct type, or of the one that t points to.
+func fieldsOf(t types.Type) []*types.Var {
+	if s, ok := source.Deref(t).Underlying().(*types.Struct); ok {
+		return slices.Collect(s.Fields())
+	}
+	return nil
+}
+
+// selectedFields returns the fields that s, which may be nil, passes through or selects.
+func selectedFields(s *types.Selection) (list []*types.Var) {
+	if s == nil {
+		return nil
+	}
+	path, t := s.Index(), s.Recv()
+	if s.Kind() != types.FieldVal {
+		path = path[:len(path)-1]
+	}
+	for _, i := range path {
+		if fields := fieldsOf(t); i < len(fields) {
+			list, t = append(list, fields[i]), fields[i].Type()
+		}
+	}
+	return list
+}
+
+// checkPassedOn reports an omitted field that one outside call may set, and that another one or a client may read.
+func (c *Checker) checkPassedOn(f *types.Var, o *omission) {
+	report := func(from, to outsideCall) *diag.Diagnostic {
+		return c.refuse("SF1603", to.in, to.at, "calls "+to.name(), "it does not get the field "+f.Name()+" that "+from.name()+" may set, because "+o.why).
+			WithRelated(c.Position(from.at), "called here").
+			WithHelp("make both calls in one function with //sfc:outside")
+	}
+	switch last := len(o.passed) - 1; {
+	case source.StandIn(f.Type()) == "Context": // each attempt has its own
+	case last >= 0 && len(o.returned) > 0:
+		report(o.returned[0], o.passed[last])
+	case last > 0 && o.passed[0].at != o.passed[last].at && c.isAssigned(f):
+		report(o.passed[0], o.passed[last]).Warning = true
+	}
+	for _, v := range c.surface.Values {
+		s := c.declaredStruct(source.Deref(v.Type))
+		if s == nil || !f.Exported() {
+			continue
+		}
+		if i := slices.Index(fieldsOf(s), f); i >= 0 && reflect.StructTag(s.Tag(i)).Get("json") != "-" {
+			c.declared("SF1603", source.Place(v.At), "the JSON of %s would lack the field %s, which cannot pass through an outside call, because %s", c.typeName(v.Type), f.Name(), o.why).
+				WithHelp("use a type of your own in requests and responses")
+		}
+	}
+}
