@@ -134,7 +134,7 @@ func (o Options) retained() []string {
 // must be more of them, compile adds them, and its results mean nothing.
 func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool) (_ *Result, err error) {
 	l.Outside, l.Bounded, l.Waiting, l.Inits = o.Outside, o.Bounded, map[string]bool{}, outside.Inits{}
-	l.Public = o.Public[l.Main.PkgPath]
+	l.Public, l.Settings = o.Public[l.Main.PkgPath], outside.Settings{}
 	defer l.Clients.Restore()
 	c := &compilation{Program: l, previous: o.Previous, callbacks: callbacks}
 	defer func() {
@@ -150,7 +150,7 @@ func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool)
 			}
 		}
 	}
-	if c.run() && c.report() {
+	if c.runWithSettings() && c.report() {
 		c.finish()
 	}
 	if err := further(c.omitted, c.Diags).Err(); err != nil {

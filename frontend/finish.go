@@ -18,7 +18,7 @@ import (
 func (c *compilation) report() bool {
 	c.unmarked()
 	errorsOf := func(s *survey) func() { return func() { c.Diags.Add(s.errors...) } }
-	for _, rule := range []func(){errorsOf(c.initialisation()), errorsOf(c.lateAssignments()), errorsOf(c.callable), c.keys, c.migrations} {
+	for _, rule := range []func(){errorsOf(c.initialisation()), errorsOf(c.lateAssignments()), errorsOf(c.callable), c.keys, c.migrations, c.settings} {
 		rule()
 		if c.Diags.Refused() { // later errors might only be consequences
 			return false

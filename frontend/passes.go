@@ -80,6 +80,11 @@ func (c *compilation) checkSource() outcome {
 	c.checked = check.Check(c.Program, c.surface)
 	c.plan.Chosen, c.plan.Omitted, c.plan.Marks = map[token.Pos]bool{}, map[*types.Func]bool{}, true
 	c.Result, c.omitted, c.locking = &lower.Result{}, nil, locking{}
+	kept := c.keepInits()
+	if kept {
+		c.forgetForms()
+		return learned
+	}
 	if c.learnForms(c.checked.Unsupported()) {
 		return learned
 	}

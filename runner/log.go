@@ -54,10 +54,14 @@ func (t *Thread) Logger() *slog.Logger { return slog.New(logHandler{textHandler,
 
 var textHandler = slog.NewTextHandler(io.Discard, nil)
 
-// logHandler has the levels of slog's default handler. Generated code calls neither WithAttrs nor WithGroup.
+// logHandler passes records to a debugLog. Generated code calls neither WithAttrs nor WithGroup.
 type logHandler struct {
 	slog.Handler
 	to *debugLog
+}
+
+func (h logHandler) Enabled(ctx context.Context, level slog.Level) bool {
+	return level >= slog.LevelInfo || slog.Default().Enabled(ctx, level)
 }
 
 func (h logHandler) Handle(ctx context.Context, r slog.Record) error {

@@ -28,6 +28,8 @@ type Program struct {
 	// Variables has pointers to the package variables of a program whose processes wait, by name. What they lead to keeps its
 	// identity in stored frames and in calls outside.
 	Variables map[string]any
+	// Environment has the names of the environment variables that the initialization has read, and whether each was set.
+	Environment map[string]bool
 	// Capacities lists the element types of the slices that keep their capacity in stored states; see ir.Program.
 	Capacities []reflect.Type
 	// Alike lists pairs of types between which the program converts pointers.

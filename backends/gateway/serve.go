@@ -3,6 +3,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -52,6 +53,8 @@ type Target struct {
 	Other func(args []string) func(context.Context) error
 	// Commands has what the program does instead of serving if its first argument names one. Each gets the remaining arguments.
 	Commands map[string]func(ctx context.Context, t Target, args []string) error
+
+	log *slog.Logger // the default logger, if the initialization of the program has set one
 }
 
 // Options are passed to Target.Open.
@@ -158,10 +161,13 @@ func setOthers(fs *flag.FlagSet, t Target) error {
 }
 
 // Main runs a program with the arguments of the process and then exits. The exit code is 0 after SIGINT or SIGTERM, 2
-// if the arguments are wrong, and 1 for other errors.
+// if the arguments are wrong, and 1 for other errors. If [slog.SetDefault] has been called, the server logs there.
 func Main(t Target) {
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // otherwise the process dies when the reader of its log does
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	if logging.Default() != nil {
+		t.log = slog.Default()
+	}
 	code := Run(ctx, t, os.Args[1:], os.Stdout, os.Stderr)
 	stop()
 	os.Exit(code)
@@ -190,7 +196,7 @@ func Run(ctx context.Context, t Target, args []string, stdout, stderr io.Writer)
 	if f.logFormat != "json" {
 		return exitCode(t, serve(ctx, t, f, stdout, stderr), stderr)
 	}
-	log := logging.New(stderr, f.logFormat)
+	log := cmp.Or(t.log, logging.New(stderr, f.logFormat))
 	if logging.Default() == nil { // outside functions log there
 		slog.SetDefault(log)
 	}
@@ -222,7 +228,7 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	logged := newLogWriter(stderr)
 	defer logged.Close()
 	logged.format = f.logFormat
-	log := logging.New(logged, f.logFormat)
+	log := cmp.Or(t.log, logging.New(logged, f.logFormat))
 	scheme := "http"
 	if s.certificate != nil {
 		scheme = "https"

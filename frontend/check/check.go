@@ -126,6 +126,7 @@ type Checker struct {
 	askedOutside    []types.Type                           // for which outside functions test the errors that the program passes
 	usesAs          bool                                   // the program calls errors.As or AsType
 	usedOutside     map[*types.Var]bool                    // see UsedOutside
+	missedInits     []*ast.FuncDecl                        // see MissedInits
 	initial         map[*body]bool                         // bodies that initialisation runs
 	shown           map[*ast.CallExpr][]*source.Entity     // see ShownEntities
 	waitingLocks    map[ast.Node]bool                      // see LocksAndWaits
@@ -148,6 +149,7 @@ type body struct {
 	entity      *source.Entity // the entity type, if it is a method of one
 	self        types.Object   // the receiver of an entity method
 	init        bool           // only reached by initialisation
+	late        bool           // reached by a request of this version
 	retained    bool           // only reached through Program.Retained
 	seen        bool           // has been reached
 	from        *body          // the body that reached it first; nil for a root, which clients or the initialisation run

@@ -5,7 +5,10 @@ package check
 
 import (
 	"go/ast"
+	"go/token"
 	"strings"
+
+	"golang.org/x/tools/go/types/typeutil"
 
 	"github.com/stateful-entities/sfc/frontend/library"
 )
@@ -94,4 +97,32 @@ func runsLater(b *body, above []ast.Node) bool {
 		}
 	}
 	return false
+}
+
+// HostUses returns the places that are refused for what they use of the standard library or of other modules.
+func (c *Checker) HostUses() (places []token.Pos) {
+	for d, n := range c.nodes {
+		if !d.Warning && (strings.HasPrefix(d.Code, "SF13") || d.Code == "SF1001") {
+			places = append(places, n.Pos())
+		}
+	}
+	return places
+}
+
+// MissedInits returns the init functions that run outside of the program, although it uses variables that they may set.
+func (c *Checker) MissedInits() []*ast.FuncDecl { return c.missedInits }
+
+// isSetup reports whether b may use what row describes because only the initialisation runs it. Package frontend checks the func values that b makes.
+func (c *Checker) isSetup(b *body, row library.Row) bool {
+	return row.Initial && c.Settings.Allowed && !b.late
+}
+
+// isPrintedTo reports whether a variable of another package is the writer in a call such as fmt.Fprintf. above holds the nodes around its name.
+func isPrintedTo(b *body, above []ast.Node) bool {
+	call, ok := parent(above[:len(above)-1]).(*ast.CallExpr)
+	if !ok {
+		return false
+	}
+	fn := typeutil.StaticCallee(b.info(), call)
+	return fn != nil && strings.HasPrefix(fn.FullName(), "fmt.Fprint") && call.Args[0] == parent(above)
 }

@@ -40,7 +40,7 @@ func (c *Checker) checkLibrary(b *body) {
 			case *types.Func:
 				c.checkLibraryFunc(b, n, o, above)
 			case *types.Var:
-				c.checkLibraryVar(b, n, o)
+				c.checkLibraryVar(b, n, o, above)
 			case *types.TypeName:
 				c.checkLibraryType(b, n, o)
 			}
@@ -85,6 +85,7 @@ func (c *Checker) checkLibraryFunc(b *body, id *ast.Ident, fn *types.Func, above
 		c.checkStandIn(b, id, fn, above)
 		return
 	}
+	row.Allowed = row.Allowed || c.isSetup(b, row)
 	if !c.allowed(b, id, fn.Pkg(), "calls", c.nameOf(fn), row) {
 		return
 	}
@@ -145,6 +146,9 @@ func (c *Checker) allowed(b *body, n ast.Node, pkg *types.Package, does, name st
 		} else if slices.Contains(c.Outside, b.pkg.PkgPath) {
 			d.WithHelp("call %s on a package variable, or from a function of package %s: only then does it run outside of the program", b.name, b.pkg.Name)
 		}
+		if decl, _ := b.node.(*ast.FuncDecl); len(c.Settings.Kept[decl]) > 0 && c.Settings.Linkable {
+			d.WithHelp("to configure the server, use another init function, which sets no variable that entity code uses")
+		}
 		d.WithHelp("%s", row.Instead)
 	case !c.foreignSeen[path]:
 		c.foreignSeen[path] = true
@@ -182,7 +186,7 @@ func (c *Checker) onBadField(b *body, above []ast.Node) bool {
 	return ok && c.badFields[v]
 }
 
-func (c *Checker) checkLibraryVar(b *body, id *ast.Ident, v *types.Var) {
+func (c *Checker) checkLibraryVar(b *body, id *ast.Ident, v *types.Var, above []ast.Node) {
 	if outside.IsOmitted(v) {
 		c.refuse("SF1603", b, id, "uses the field "+v.Name()+" of an http.Response", "only its status, protocol and header enter the program").
 			WithHelp("read it in a function with //sfc:outside, and return data")
@@ -191,6 +195,7 @@ func (c *Checker) checkLibraryVar(b *body, id *ast.Ident, v *types.Var) {
 		return
 	}
 	if init := c.Inits.Setter(v); init != nil {
+		c.missedInits = append(c.missedInits, init)
 		c.refuse("SF1204", b, id, "uses the package variable "+v.Name(), "an init function that can only run outside of the program may set it").
 			WithRelated(c.Position(init.Name), "this function does what entity code cannot, such as I/O").
 			WithHelp("set the variable in its declaration or in another init function, or get its value from an outside function")
@@ -204,7 +209,9 @@ func (c *Checker) checkLibraryVar(b *body, id *ast.Ident, v *types.Var) {
 		return
 	}
 	if c.foreign(v.Pkg()) {
-		c.allowed(b, id, v.Pkg(), "uses", v.Pkg().Name()+"."+v.Name(), library.Lookup(v.Pkg().Path()+"."+v.Name()))
+		row := library.Lookup(v.Pkg().Path() + "." + v.Name())
+		row.Allowed = row.Allowed || c.isSetup(b, row) && isPrintedTo(b, above)
+		c.allowed(b, id, v.Pkg(), "uses", v.Pkg().Name()+"."+v.Name(), row)
 	}
 }
 

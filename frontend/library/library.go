@@ -53,6 +53,7 @@ type Row struct {
 	Calls       bool   // it may call a func argument, or methods of its arguments
 	Debug       bool   // it writes to the log of the target, perhaps more than once for a request
 	Iter        bool   // it returns an iterator; except as an argument of another library call, it is compiled from its source
+	Initial     bool   // it is refused, except in the initialization of packages
 	Fresh       bool   // its arguments must be literals, because it keeps their memory
 	Shows       string // the arguments that it looks into: "print" (variadic), "format" (variadic, after a format), "json" (all), "binary" or "template" (the last), or ""
 	Replacement string `yaml:"twin"` // the function that generated code calls in its place

@@ -22,7 +22,7 @@
 #   fresh    its arguments must be literals, because it keeps their memory in a way that effects cannot say
 #
 # A row under `refuse` has a code (SF1302 if it is left out), a reason (why) and a way out (instead). Type.* stands for the
-# type and all its methods.
+# type and all its methods. With `initial`, the initialization of packages may use it all the same, through its twin.
 #
 # `hidden` names the types with memory behind unexported fields that can change in place. Copies of a value share it, and so do results (r0).
 #   digits  every write to the value may overwrite it
@@ -584,7 +584,10 @@ packages:
       - {names: Panicln, calls: true, shows: print, steps: size(0)/4+8, bytes: 4*size(0), twin: LogPanicln}
       - {names: Panicf, calls: true, shows: format, steps: pad(0)/8+size(1)/4+8, bytes: pad(0)+4*size(1), twin: LogPanicf}
     refuse:
-      - {names: Fatal Fatalf Fatalln Logger.Fatal Logger.Fatalf Logger.Fatalln, code: SF1303, why: 'it ends the process, and with it every other request', instead: 'return an error, or panic: either rolls back this request'}
+      - {names: Fatal, initial: true, calls: true, twin: LogFatal, code: SF1303, why: 'it ends the process, and with it every other request', instead: 'return an error, or panic: either rolls back this request'}
+      - {names: Fatalf, initial: true, calls: true, twin: LogFatalf, code: SF1303, why: 'it ends the process, and with it every other request', instead: 'return an error, or panic: either rolls back this request'}
+      - {names: Fatalln, initial: true, calls: true, twin: LogFatalln, code: SF1303, why: 'it ends the process, and with it every other request', instead: 'return an error, or panic: either rolls back this request'}
+      - {names: Logger.Fatal Logger.Fatalf Logger.Fatalln, code: SF1303, why: 'it ends the process, and with it every other request', instead: 'return an error, or panic: either rolls back this request'}
       - {names: Default Flags New Output Prefix SetFlags SetOutput SetPrefix Writer Logger.*, why: 'the target decides where its log goes; it adds entity, method and request id itself', instead: 'log.Printf, or slog.Info'}
 
   - path: log/slog
@@ -608,6 +611,14 @@ packages:
       - {names: New NewJSONHandler NewLogLogger NewMultiHandler NewRecord NewTextHandler SetDefault SetLogLoggerLevel Logger.* Handler.* HandlerOptions.* JSONHandler.* MultiHandler.* TextHandler.* Record.* Source.* LevelVar.*, why: 'the target decides where its log goes and in which form', instead: 'slog.Info("text", "key", value)'}
     hidden: {Value: lent}
     types: {Attr: saver, Value: saver, Kind: value, Level: value, Leveler: iface, LogValuer: iface}
+
+  - path: os
+    refuse:
+      - {names: Getenv, initial: true, twin: Getenv, code: SF1303, why: 'only the initialization of packages can read the environment', instead: 'read it into a package variable, and use that: `var region = os.Getenv("REGION")`'}
+      - {names: LookupEnv, initial: true, twin: LookupEnv, code: SF1303, why: 'only the initialization of packages can read the environment', instead: 'read it into a package variable, and use that: `var region = os.Getenv("REGION")`'}
+      - {names: ExpandEnv, initial: true, twin: ExpandEnv, code: SF1303, why: 'only the initialization of packages can read the environment', instead: 'read it into a package variable, and use that: `var region = os.Getenv("REGION")`'}
+      - {names: Exit, initial: true, twin: Exit, code: SF1303, why: 'it ends the process, and with it every other request', instead: 'return an error, or panic: either rolls back this request'}
+      - {names: Stderr, initial: true, twin: Stderr, code: SF1303, why: 'the target decides where its log goes', instead: 'log.Printf, or slog.Info'}
 
   - path: context
     allow:

@@ -75,7 +75,7 @@ func (f *fn) extern(obj *types.Func, targs []types.Type, sig *types.Signature, r
 	base := library.NameOf(obj)
 	name := f.externName(obj, targs)
 	row := library.Lookup(base)
-	if !row.Allowed {
+	if allowed := row.Allowed || row.Initial && f.Settings.Allowed; !allowed {
 		f.report(row.Code, n, row.Instead, "%s is not allowed: %s", base, row.Why)
 		return name
 	}

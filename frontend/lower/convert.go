@@ -24,6 +24,9 @@ func (f *fn) exprTo(e ast.Expr, to types.Type) operand {
 	if f.isNil(e) {
 		return f.null(to, e)
 	}
+	if f.Settings.Allowed && f.isStderr(e) && to.String() == "io.Writer" {
+		return f.stderr(f.typ(to, e))
+	}
 	return f.convert(f.expr(e), e, f.typeOf(e), to, mark)
 }
 

@@ -40,9 +40,12 @@ func (c *compiler) initialise() {
 	c.starting = true
 	defer func() { c.starting = false }()
 	defer c.linkErrors()
+	if c.Settings.Linkable && (len(c.Inits) > 0 || len(c.Settings.Kept) > 0 && len(c.prog.Outside) > 0) {
+		c.linkProgram()
+	}
 	for {
 		vars := len(c.varNames)
-		if vars == 0 {
+		if vars+len(c.Settings.Kept) == 0 {
 			return
 		}
 		funcs := len(c.prog.Funcs)
@@ -135,7 +138,7 @@ func (f *fn) initPackage(p *packages.Package) {
 	}
 	for _, file := range p.Syntax {
 		for _, d := range file.Decls {
-			if d, ok := d.(*ast.FuncDecl); ok && d.Recv == nil && d.Name.Name == "init" && d.Body != nil && f.Inits[d] == nil && (f.usesVars(p) || f.setsVars(p, d.Body)) {
+			if d, ok := d.(*ast.FuncDecl); ok && d.Recv == nil && d.Name.Name == "init" && d.Body != nil && f.Inits[d] == nil && f.needsInit(p, d) {
 				f.cellsOf(d)
 				f.out.File = f.File(d.Pos())
 				sig := p.TypesInfo.Defs[d.Name].Type().(*types.Signature)
@@ -143,6 +146,12 @@ func (f *fn) initPackage(p *packages.Package) {
 			}
 		}
 	}
+}
+
+// needsInit reports whether the init function d of p may set a variable in use, or check a setting.
+func (c *compiler) needsInit(p *packages.Package, d *ast.FuncDecl) bool {
+	mayCheck := c.Settings.Kept[d] != nil || len(c.Settings.Kept) > 0 && c.Own(c.File(d.Pos()))
+	return mayCheck || c.usesVars(p) || c.setsVars(p, d.Body)
 }
 
 // cellsOf looks for the variables that are declared below the node n and must be cells, and records them.
@@ -214,4 +223,19 @@ func (c *compiler) setsVarsIn(p *packages.Package, n ast.Node, seen map[*types.F
 		return !found
 	})
 	return found
+}
+
+// isStderr reports whether e is os.Stderr.
+func (f *fn) isStderr(e ast.Expr) bool {
+	sel, ok := e.(*ast.SelectorExpr)
+	return ok && sel.Sel.Name == "Stderr" && f.pkg.TypesInfo.Uses[sel.Sel].Pkg().Path() == "os"
+}
+
+// stderr lowers os.Stderr as a call that returns the interface type t, because the IR has no files.
+func (f *fn) stderr(t *ir.Type) operand {
+	const name = "go:os.Stderr"
+	f.libraryFunc(name, nil, t)
+	into := f.temp(t)
+	f.do(&ir.CallExtern{Extern: name, Into: []string{into}, At: f.at})
+	return nameOf(into)
 }

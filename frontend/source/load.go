@@ -47,11 +47,12 @@ type Program struct {
 	exports    map[string]*packages.Package
 	concurrent func() (*packages.Package, error) // loads that package once
 
-	Public  []string        // import paths of packages besides Main whose functions clients may call
-	Outside []string        // import paths of packages whose functions run outside of the program
-	Clients outside.Methods // methods that do so too
-	Inits   outside.Inits   // init functions that do so too
-	code    *outside.Code   // see OutsideCode
+	Public   []string        // import paths of packages besides Main whose functions clients may call
+	Outside  []string        // import paths of packages whose functions run outside of the program
+	Clients  outside.Methods // methods that do so too
+	Inits    outside.Inits   // init functions that do so too
+	Settings outside.Settings
+	code     *outside.Code // see OutsideCode
 	// Bounded reports whether the attempts of a function in one of these packages are bounded. It may be nil.
 	Bounded func(path, function string) bool
 	// Waiting has the full names of the methods of entities that wait in a call of a func value, a send or a lock, as an earlier compilation has shown.

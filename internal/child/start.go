@@ -23,6 +23,9 @@ const (
 	stopTime  = 30 * time.Second // how long it may take to end
 )
 
+// listening precedes the address that a program writes when it is ready.
+const listening = "listening on "
+
 // A Program is a running process that serves the HTTP API.
 type Program struct {
 	*os.Process
@@ -41,7 +44,7 @@ func Serve(ctx context.Context, cmd *exec.Cmd) (*Program, error) {
 	}
 	select {
 	case first := <-line:
-		if url, ok := strings.CutPrefix(strings.TrimSpace(first), "listening on "); ok {
+		if url, ok := strings.CutPrefix(strings.TrimSpace(first), listening); ok {
 			return &Program{cmd.Process, url, ended}, nil
 		}
 		err = errors.New("the program does not say where it listens")
@@ -79,7 +82,7 @@ func (p *Program) End(s os.Signal) error {
 	}
 }
 
-// start starts a process. The channel line receives the first line that the process writes to stdout.
+// start starts a process. The channel line receives the line of its stdout that has the address, or else the last one.
 func start(cmd *exec.Cmd) (line chan string, ended chan error, err error) {
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -96,7 +99,10 @@ func start(cmd *exec.Cmd) (line chan string, ended chan error, err error) {
 			return
 		}
 		lines := bufio.NewReader(out)
-		first, _ := lines.ReadString('\n')
+		first, err := lines.ReadString('\n')
+		for err == nil && !strings.HasPrefix(first, listening) { // the program may log there
+			first, err = lines.ReadString('\n')
+		}
 		line <- first
 		io.Copy(io.Discard, lines) // Wait closes the pipe
 		ended <- cmd.Wait()

@@ -46,6 +46,9 @@ const (
 	cellsPath = "/cells" // the folder of Beam's workers
 )
 
+// settingsFile is the field that gives the same environment to each service that runs the program.
+const settingsFile = "    env_file: [{path: settings.env, required: false}]\n"
+
 // SecurityOf returns the settings for connections to Kafka that are among the options of a target.
 func SecurityOf(options map[string]string) kafka.Security {
 	return kafka.Security{
@@ -209,6 +212,7 @@ func (f *composeFile) flinkService(n node, image string, secrets []string, argum
 		volumes = append(volumes, volumeAt(CheckpointsPath))
 	} else if n.role == taskManager {
 		volumes = append(volumes, volumeAt(cellsPath))
+		f.WriteString(settingsFile)
 	}
 	f.WriteString("    depends_on: {chown: {condition: service_completed_successfully}}\n")
 	f.list("volumes", volumes...)

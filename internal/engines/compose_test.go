@@ -36,6 +36,7 @@ type composed struct {
 		Secrets              []any
 		Volumes, Environment []string
 		Restart              string
+		EnvFile              []struct{ Path string } `yaml:"env_file"`
 	}
 	Secrets map[string]struct{ File string }
 }
@@ -83,6 +84,15 @@ func TestComposeGivesOnlyServersTheSecretsOfWebhooks(t *testing.T) {
 			assert.Equal(t, strings.HasPrefix(name, "server"), slices.Contains(s.Environment, "SFC_WEBHOOK_SECRETS=/run/webhooks"), name)
 		}
 		assert.NotContains(t, Compose(engine, "shop", nil, false), "webhook")
+	}
+}
+
+func TestComposePassesSettingsToTheProgram(t *testing.T) {
+	for _, engine := range []string{"native", "statefun", "beam"} {
+		for name, s := range compose(t, engine, "large").Services {
+			runsProgram := strings.HasPrefix(name, "server") || engine == "beam" && strings.HasPrefix(name, "taskmanager")
+			assert.Equal(t, runsProgram, len(s.EnvFile) == 1, name)
+		}
 	}
 }
 

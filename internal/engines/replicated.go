@@ -72,6 +72,7 @@ func (f *composeFile) serve(port int, volumes ...string) {
 	}
 	f.list("volumes", volumes...)
 	f.list("command", lines("--%s=%s", f.flags)...)
+	f.WriteString(settingsFile)
 	f.list("environment", environment...)
 	f.list("ports", fmt.Sprintf("127.0.0.1:%d:8484", port))
 	f.list("secrets", slices.Sorted(maps.Keys(f.secrets))...)

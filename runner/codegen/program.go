@@ -26,7 +26,11 @@ func (g *gen) writeProgram() {
 	f.lines("// Program describes this package to the runner. Its first call sets the package variables.",
 		"func Program() *runner.Program { return program() }\n",
 		"var program = "+sync+".OnceValue(func() *runner.Program {")
-	if g.p.Init != "" {
+	environment := ""
+	if g.p.Init != "" && slices.ContainsFunc(g.p.Externs, isInitial) {
+		environment = g.global.pick("environment")
+		f.linef("%s := runner.Initialize(%s)", environment, g.funcs[g.p.Init].id)
+	} else if g.p.Init != "" {
 		f.linef("%s(runner.Callback())", g.funcs[g.p.Init].id)
 	}
 	g.writeFreeze(f)
@@ -35,6 +39,9 @@ func (g *gen) writeProgram() {
 	funcs, dyn := g.global.pick("frameTypes"), g.global.pick("dynTypes")
 	f.linef("p := &runner.Program{ID: %q, Name: %q, Version: %d, Hash: %q, Dyn: %s}", g.p.ID, g.p.Name, g.p.Version, g.hash, dyn)
 	f.linef("%s, p.Funcs = %s, runner.Link(%[2]s, %s, %s)", codecTable, codecEntries, funcs, dyn)
+	if environment != "" {
+		f.linef("p.Environment = %s", environment)
+	}
 	entities := g.global.pick("entityTypes")
 	f.linef("for _, x := range %s {\n*x.variable = x.value\np.Types = append(p.Types, x.variable)\n}", entities)
 	dynTypes := g.dynDescriptors(f)
@@ -66,6 +73,11 @@ func (g *gen) writeProgram() {
 	f.lines("}")
 	g.writeFuncs(f, funcs)
 	f.linef("\nvar %s = []*runner.DynType{\n%s\n}", dyn, strings.Join(dynTypes, "\n"))
+}
+
+// isInitial reports whether x works only within runner.Initialize.
+func isInitial(x *ir.Extern) bool {
+	return strings.HasPrefix(x.Name, "go:os.") || strings.HasPrefix(x.Name, "go:log.Fatal")
 }
 
 // writeFreeze writes the call that protects the package variables from appends.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"strings"
 	"time"
 
 	jobpb "github.com/apache/beam/sdks/v2/go/pkg/beam/model/jobmanagement_v1"
@@ -28,6 +29,9 @@ const checkpointing = time.Second
 func (a *app) startOnFlink() (err error) {
 	startBeam()
 	s, j := a.settings, a.newJob()
+	if len(j.Environment) > 0 && a.Spawned == nil { // Beam discards the output of a worker whose initialization fails
+		a.Options.Log.Info("the task managers need these environment variables too", "names", strings.Join(j.Environment, ","))
+	}
 	if s.workerPath == "" {
 		if a.settings.workerPath, err = os.Executable(); err != nil {
 			return err

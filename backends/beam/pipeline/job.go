@@ -19,6 +19,7 @@ import (
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/engines"
+	"github.com/stateful-entities/sfc/internal/environment"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	naming "github.com/stateful-entities/sfc/internal/topics"
 	"github.com/stateful-entities/sfc/runner"
@@ -41,6 +42,8 @@ type job struct {
 	Folder     string // for the cells; if empty, each worker chooses one
 	Changes    bool   // write committed states to a topic
 	Shorten    bool   // delete old records of the logs, because the broker does not compact them
+
+	Environment []string `json:",omitempty"` // names of the settings that the server has
 }
 
 // here holds the workers of this process, and the program for them if Beam has started the process. It is a global
@@ -68,6 +71,10 @@ func workerOf(j job) (*worker, error) {
 		return nil, fmt.Errorf("the executable %q on this task manager is not the version of the program that the job was submitted with: install that version there", path)
 	}
 	log := slog.New(slog.NewTextHandler(workerLog{}, &slog.HandlerOptions{ReplaceAttr: withoutTime}))
+	if err := environment.Check(here.target.Program.Environment, j.Environment); err != nil {
+		log.Error("a task manager cannot run the program", "error", err)
+		return nil, err
+	}
 	s := gatewaykafka.Settings{Brokers: j.Brokers, Security: j.Security, Log: log}
 	c, err := s.Connect()
 	if err != nil {

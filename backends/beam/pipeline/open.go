@@ -26,6 +26,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/cluster/choice"
 	"github.com/stateful-entities/sfc/backends/internal/mirror"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/environment"
 	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/logging"
 	"github.com/stateful-entities/sfc/internal/option"
@@ -144,7 +145,7 @@ func (a *app) newJob() job {
 	return job{
 		ID: id, Server: gatewaykafka.Fingerprint(id), Program: gatewaykafka.Fingerprint(string(a.IR), a.Options.Limits),
 		Deployment: s.deployment, Brokers: s.Brokers, Security: s.Security, Shards: s.Partitions, Horizon: s.Horizon, MaxMemory: s.memory, Changes: s.Changes, Shorten: a.imitated,
-		Folder: cellsFolder(s.workerData, a.Options.Data, !s.OnFlink || a.Spawned != nil),
+		Folder: cellsFolder(s.workerData, a.Options.Data, !s.OnFlink || a.Spawned != nil), Environment: environment.Names(a.Program.Environment),
 	}
 }
 

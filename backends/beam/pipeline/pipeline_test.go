@@ -78,3 +78,12 @@ func TestWorkersRefuseAnotherVersion(t *testing.T) {
 	_, err := workerOf(job{ID: "j", Program: gatewaykafka.Fingerprint("version 2", runner.Limits{})})
 	require.ErrorContains(t, err, "is not the version of the program that the job was submitted with")
 }
+
+func TestWorkersNameMissingSettings(t *testing.T) {
+	server := &app{}
+	server.Program = &runner.Program{Environment: map[string]bool{"KEY": true, "LIMIT": true, "ZONE": false}}
+	here.target = gateway.Target{Program: &runner.Program{Environment: map[string]bool{"KEY": true, "LIMIT": false, "ZONE": false}}}
+	defer func() { here.target = gateway.Target{} }()
+	_, err := workerOf(server.newJob())
+	require.ErrorContains(t, err, "set LIMIT, and restart it")
+}

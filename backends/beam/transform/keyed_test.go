@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/runner"
 )
 
 // cells is the state of one key on a runner.
@@ -280,4 +281,12 @@ func TestCoder(t *testing.T) {
 	for n := range text {
 		require.Error(t, decode(text[:n], new(Response)))
 	}
+}
+
+func TestWorkersNameMissingSettings(t *testing.T) {
+	j, err := Register(&runner.Program{ID: "settings", Environment: map[string]bool{"LIMIT": true}}, runner.Limits{}, nil).newJob(Options{})
+	require.NoError(t, err)
+	Register(&runner.Program{ID: "settings", Environment: map[string]bool{"LIMIT": false}}, runner.Limits{}, nil)
+	_, err = j.program()
+	require.ErrorContains(t, err, "set LIMIT, and restart it")
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/apache/beam/sdks/v2/go/pkg/beam"
 	"github.com/apache/beam/sdks/v2/go/pkg/beam/core/graph/window"
 
+	"github.com/stateful-entities/sfc/internal/environment"
 	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
@@ -78,12 +79,14 @@ type job struct {
 	Groups    group.Rule
 	Horizon   time.Duration
 	NoChanges bool
+
+	Environment []string `json:",omitempty"` // names of the settings that the pipeline was built with
 }
 
 // program returns the program of the job.
 func (j job) program() (*Program, error) {
 	if p, ok := programs.Load(j.Program); ok {
-		return p.(*Program), nil
+		return p.(*Program), environment.Check(p.(*Program).code.Environment, j.Environment)
 	}
 	id, _, _ := strings.Cut(j.Program, " ")
 	return nil, fmt.Errorf("this worker does not have the version of %s that the pipeline was built with: give it the same executable", id)
@@ -133,7 +136,7 @@ func (p *Program) Apply(s beam.Scope, requests beam.PCollection, o Options) Outp
 // newJob combines the options of a use of the transform with those of the program.
 func (p *Program) newJob(o Options) (j job, err error) {
 	compiled, _ := time.ParseDuration(p.options[option.Horizon.Name]) // 0 if it is not set
-	j = job{p.name, group.Rule{Separator: o.Separator, All: o.OneGroup}, cmp.Or(o.Horizon, compiled, option.Horizon.Default), o.NoChanges}
+	j = job{p.name, group.Rule{Separator: o.Separator, All: o.OneGroup}, cmp.Or(o.Horizon, compiled, option.Horizon.Default), o.NoChanges, environment.Names(p.code.Environment)}
 	switch {
 	case o.OneGroup && o.Separator != "":
 		return j, fmt.Errorf("the options OneGroup and Separator %q exclude each other: set one of them", o.Separator)

@@ -5,12 +5,15 @@ package cluster
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/cluster/choice"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/mirror"
 	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/environment"
+	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/internal/scratch"
 )
 
@@ -50,6 +53,20 @@ func (s *Server) announce(ctx context.Context, o MirrorOptions, hold bool) error
 		}
 	}
 	return s.control.SetProgram(ctx, feed.Program{Number: state.Newest().Number + 1, Hash: o.Program.Hash, Version: o.Program.Version}, o.IR)
+}
+
+// announceEnvironment tells separate function servers the names of this gateway's settings. Beam's workers get them with their job.
+func (s *Server) announceEnvironment() error {
+	c, names := s.Config, strings.Join(environment.Names(s.Program.Environment), " ")
+	if c.target != choice.StateFun || c.Engine != option.Remote || c.Role == choice.Functions || names == s.control.Last().Environment {
+		return nil
+	}
+	if err := s.feed.create(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	return s.control.SetEnvironment(ctx, names)
 }
 
 // checkUpgrade runs [mirror.Mirror.CheckUpgrade] in the data folder, or else in a temporary one.

@@ -141,6 +141,9 @@ func (s *Server) open(t Target) error {
 	if err := s.announce(context.Background(), m, c.Hold || c.Restore != ""); err != nil {
 		return err
 	}
+	if err := s.announceEnvironment(); err != nil {
+		return err
+	}
 	s.beforeUpgrade = func(ctx context.Context) error {
 		elsewhere := m
 		elsewhere.Data = "" // the running mirror has the folder

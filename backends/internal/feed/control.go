@@ -32,6 +32,9 @@ type State struct {
 	Leader   string   `json:"leader"`  // the gateway that schedules processes; see leader.go
 	Rewound  int64    `json:"rewound"` // the last epoch in which the engine was set back to a savepoint
 
+	// Environment has the names of the settings of the gateway that has started last, separated by spaces.
+	Environment string `json:"environment v1"`
+
 	programs []*Program // see programs.go
 	tenure   tenure
 	next     int64     // offset of the next record
@@ -251,6 +254,11 @@ func (c *Control) SetFinal(ctx context.Context, final bool) error {
 		return c.enforce(ctx, "final", true, Lease)
 	}
 	return c.enforce(ctx, "final", false, refusingLease)
+}
+
+// SetEnvironment sets State.Environment.
+func (c *Control) SetEnvironment(ctx context.Context, names string) error {
+	return c.enforce(ctx, "environment v1", names, Lease)
 }
 
 // SetHeld holds the processes, or lets them go on.

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -24,6 +25,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/statefun/functions"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/environment"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -101,6 +103,9 @@ func (a *app) serveFunctions(control *feed.Control) {
 		})),
 		ErrorLog: slog.NewLogLogger(a.Options.Log.Handler(), slog.LevelWarn), ReadHeaderTimeout: time.Minute,
 	}
+	if a.settings.Role == choice.Functions && len(a.Program.Environment) > 0 {
+		s.Handler = a.checkEnvironment(control, s.Handler)
+	}
 	go s.Serve(a.listener)
 	a.Started(func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
@@ -113,6 +118,22 @@ func (a *app) serveFunctions(control *feed.Control) {
 	if a.local != nil {
 		a.Started(a.closeLocal) // before the function server, whose end it would take for a failure
 	}
+}
+
+// checkEnvironment returns a handler that fails while this server lacks a setting of the gateway, which may start later. Flink repeats such calls.
+func (a *app) checkEnvironment(control *feed.Control, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		state, err := control.Get(r.Context())
+		if err == nil {
+			err = environment.Check(a.Program.Environment, strings.Fields(state.Environment))
+		}
+		if err != nil {
+			a.Options.Log.Error("this function server does not serve", "error", err)
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 // createTopics creates the topics that do not exist.

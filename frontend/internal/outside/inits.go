@@ -25,8 +25,7 @@ func (all Inits) Move(c *Code, refused func(ast.Node) bool) (moved bool) {
 		if !ok || runsLate(decl) || all[decl] != nil || !declared.reaches(refused, o) {
 			continue
 		}
-		changed := map[*types.Var]bool{}
-		declared.search(func(d *declaration) bool { d.noteChanged(changed); return false }, o)
+		changed := declared.changedBy(o)
 		belongs := slices.ContainsFunc(c.Outside, func(path string) bool { return strings.HasPrefix(o.Pkg().Path()+"/", path+"/") })
 		for v := range changed {
 			belongs = belongs || c.isClient(v) || needed[declared[v]]
@@ -38,7 +37,15 @@ func (all Inits) Move(c *Code, refused func(ast.Node) bool) (moved bool) {
 	return moved
 }
 
+// changedBy returns the result of [declaration.noteChanged] for the function fn and all that it needs.
+func (c code) changedBy(fn types.Object) map[*types.Var]bool {
+	changed := map[*types.Var]bool{}
+	c.search(func(d *declaration) bool { d.noteChanged(changed); return false }, fn)
+	return changed
+}
+
 // noteChanged adds the package variables that d names, except for errors, numbers and strings that it only reads, also in fields.
+// The value is false for a struct without references that it only copies.
 func (d *declaration) noteChanged(changed map[*types.Var]bool) {
 	ast.PreorderStack(d.node, nil, func(n ast.Node, above []ast.Node) bool {
 		e, _ := n.(ast.Expr)
@@ -51,19 +58,34 @@ func (d *declaration) noteChanged(changed map[*types.Var]bool) {
 		}
 		_, constant := d.info.TypeOf(e).Underlying().(*types.Basic)
 		constant = constant || d.info.TypeOf(e) == errorType
+		reads, byValue := true, false
 		switch up := above[len(above)-1].(type) {
 		case *ast.AssignStmt:
-			constant = constant && !slices.Contains(up.Lhs, e)
+			reads = !slices.Contains(up.Lhs, e)
 		case *ast.UnaryExpr:
-			constant = constant && up.Op != token.AND
-		case *ast.IncDecStmt, *ast.RangeStmt, *ast.SelectorExpr:
-			constant = false
+			reads = up.Op != token.AND
+		case *ast.IncDecStmt, *ast.RangeStmt:
+			reads = false
+		case *ast.SelectorExpr:
+			method, ok := d.info.Uses[up.Sel].(*types.Func)
+			reads, byValue = false, ok && isFlat(method.Signature().Recv().Type())
 		}
-		if !constant {
-			changed[v] = true
+		if !constant || !reads {
+			_, basic := v.Type().Underlying().(*types.Basic)
+			copies := !basic && (byValue || reads && isFlat(d.info.TypeOf(e)))
+			changed[v] = changed[v] || !copies
 		}
 		return false
 	})
+}
+
+// isFlat reports whether t is a basic type, or a struct of flat types.
+func isFlat(t types.Type) bool {
+	if s, ok := t.Underlying().(*types.Struct); ok {
+		return !slices.ContainsFunc(slices.Collect(s.Fields()), func(f *types.Var) bool { return !isFlat(f.Type()) })
+	}
+	_, basic := t.Underlying().(*types.Basic)
+	return basic
 }
 
 // wraps reports whether n is a parenthesis or selects a field.

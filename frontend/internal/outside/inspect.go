@@ -11,10 +11,7 @@ import (
 // Inspect calls visit for each node of the function fn, and of what it names, directly or not: functions, the values that variables are
 // initialized with, and those methods of named types that this code calls through interfaces. It does not enter other modules or outside packages.
 func (c *Code) Inspect(fn types.Object, visit func(*types.Info, ast.Node)) {
-	if c.declared == nil {
-		c.declared, c.assigned = declarations(c.Packages), c.assignments()
-	}
-	queue := []*declaration{c.declared[fn]}
+	queue := []*declaration{c.all()[fn]}
 	seen, dynamic := map[types.Object]bool{fn: true}, map[string]bool{}
 	var methods []*types.Func
 	add := func(o types.Object) {

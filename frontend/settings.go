@@ -1,0 +1,137 @@
+// This file lets the initialization of a program read the environment and configure its host.
+
+package frontend
+
+import (
+	"go/ast"
+	"go/token"
+	"go/types"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/frontend/check"
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/frontend/library"
+	"github.com/stateful-entities/sfc/frontend/lower"
+	"github.com/stateful-entities/sfc/frontend/source"
+	"github.com/stateful-entities/sfc/internal/callgraph"
+	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// runWithSettings is like [compilation.run], but goes on if the program is refused for its use of the host:
+//
+//  1. The init functions that use the host become plain Go in the server.
+//  2. The remaining initialization may read the environment. It gets back the init functions whose variables entity code uses.
+//
+// So the environment is an obstacle until all forms are decided, and the keys of clients stay outside.
+func (c *compilation) runWithSettings() bool {
+	done := c.run()
+	if !c.refusedFor("SF13", "SF1001", "SF1204") {
+		return done
+	}
+	c.Settings.Kept = outside.Inits{}
+	c.Settings.Linkable = c.Main.Name != "main" && !c.OutsideCode().CallsAtStart(source.SfcPath)
+	for c.refusedFor("SF13", "SF1001") {
+		moved := c.hostInits()
+		if !moved {
+			break
+		}
+		c.forgetForms()
+		done = c.run()
+	}
+	unset := !c.Settings.Linkable && len(c.Settings.Kept) > 0 && len(c.Outside) > 0 // for outside functions
+	if unset || !c.refusedFor("SF1303", "SF1204") {
+		return done
+	}
+	c.Settings.Allowed = true
+	c.forgetForms()
+	return c.run()
+}
+
+// forgetForms discards the facts that depend on which code is entity code.
+func (c *compilation) forgetForms() {
+	c.plan, c.checked = lower.Plan{}, nil
+	clear(c.Waiting)
+}
+
+// refusedFor reports whether there is an error whose code has one of the prefixes.
+func (c *compilation) refusedFor(prefixes ...string) bool {
+	return slices.ContainsFunc(c.omitted, func(d *diag.Diagnostic) bool {
+		return !d.Warning && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(d.Code, p) })
+	})
+}
+
+// hostInits leaves the init functions that use the host to the server, if it can run them, and reports whether there were such functions.
+func (c *compilation) hostInits() (moved bool) {
+	places, code := c.checked.HostUses(), c.outsideCode()
+	usesHost := func(n ast.Node) bool {
+		return slices.ContainsFunc(places, func(p token.Pos) bool { return n.Pos() <= p && p < n.End() })
+	}
+	for decl, changed := range code.Using(usesHost) {
+		if c.Settings.Linkable && !code.Names(decl, c.concernsEntities) {
+			c.Inits[decl], moved = changed, true
+		} else {
+			c.Settings.Kept[decl] = changed
+		}
+	}
+	return moved
+}
+
+// sharedWithHost lists what plain Go could change without entity code seeing it as it would in Go.
+var sharedWithHost = []string{"os.Setenv", "os.Unsetenv", "os.Clearenv", "time.Local", "math/rand.Seed"}
+
+// concernsEntities reports whether an init function that names o would mean something else as plain Go.
+func (c *compilation) concernsEntities(o types.Object) bool {
+	path := o.Pkg().Path()
+	return path == source.SfcPath || c.EntityOf(o.Type()) != nil || slices.Contains(sharedWithHost, path+"."+o.Name())
+}
+
+// keepInits makes entity code of the init functions whose variables it uses, each only once, and reports whether there are any.
+func (c *compilation) keepInits() (kept bool) {
+	for _, decl := range c.checked.MissedInits() {
+		if c.Settings.Allowed && c.Settings.Kept[decl] == nil {
+			c.Settings.Kept[decl], kept = c.Inits[decl], true
+			delete(c.Inits, decl)
+		}
+	}
+	return kept
+}
+
+// settings refuses the requests that read the environment or end the process through func values, and the keys and migrations that depend on settings.
+func (c *compilation) settings() {
+	if !c.Settings.Allowed {
+		return
+	}
+	roots := c.calls.Where(func(n *callgraph.Node) bool { return callgraph.IsTransaction(n.Func) })
+	for _, fn := range callgraph.Funcs(callgraph.Below(roots, callgraph.Runs|callgraph.Start)) {
+		for step := range fn.Steps() {
+			call, ok := step.(*ir.CallExtern)
+			if !ok {
+				continue
+			}
+			if row := library.Lookup(strings.TrimPrefix(call.Extern, "go:")); row.Initial {
+				c.refuse(row.Code, fn, step, "a request or process may use %s through a func value: %s", row.Name, row.Why).WithHelp("%s", row.Instead)
+			}
+		}
+	}
+	for _, e := range c.IR.Entities {
+		if key := c.IR.Func(e.Key); c.readsSetting(key) {
+			c.Diags.Add(check.KeyDoes(c.at(key, nil), inWords(key.Name), "depends on the environment"))
+		}
+		for _, m := range ir.Migrations(c.IR, e) {
+			if c.readsSetting(m.Func) {
+				c.refuse("SF1124", m.Func, nil, "migration %s depends on the environment", m.Func.Name).
+					WithHelp("use a constant, or set the field in a method, and call that for all entities with `sfc backfill`")
+			}
+		}
+	}
+}
+
+// readsSetting reports whether fn may use a package variable whose value depends on the environment.
+func (c *compilation) readsSetting(fn *ir.Func) bool {
+	return c.OutsideCode().Names(c.declaration(fn.File, fn.At), func(o types.Object) bool {
+		v, _ := o.(*types.Var)
+		return c.Settings.Kept.Setter(v) != nil || o.Pkg().Path() == "os"
+	})
+}
