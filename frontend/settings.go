@@ -6,6 +6,7 @@ import (
 	"go/ast"
 	"go/token"
 	"go/types"
+	"maps"
 	"slices"
 	"strings"
 
@@ -44,9 +45,19 @@ func (c *compilation) runWithSettings() bool {
 	if unset || !c.refusedFor("SF1303", "SF1204") {
 		return done
 	}
+	for _, inits := range []outside.Inits{c.Inits, c.Settings.Kept} {
+		for _, changed := range inits {
+			maps.DeleteFunc(changed, func(v *types.Var, _ bool) bool { return c.isLibrary(v.Pkg()) }) // such as os.Stderr
+		}
+	}
 	c.Settings.Allowed = true
 	c.forgetForms()
 	return c.run()
+}
+
+// isLibrary reports whether p belongs to the standard library, or is no part of the program.
+func (c *compilation) isLibrary(p *types.Package) bool {
+	return c.Package[p] == nil || slices.Contains(library.Compiled, p.Path())
 }
 
 // forgetForms discards the facts that depend on which code is entity code.
