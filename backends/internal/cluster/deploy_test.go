@@ -16,7 +16,7 @@ import (
 func TestOnlyGatewaysAnnounceTheirSettings(t *testing.T) {
 	c := &Config{target: choice.StateFun, Choice: choice.Choice{Engine: option.Remote, Role: choice.Functions}}
 	s := &Server{Config: c, Program: &runner.Program{Environment: map[string]bool{"LIMIT": true, "KEY": true, "ZONE": false}}}
-	defer s.Close()
+	defer func() { require.NoError(t, s.Close()) }()
 	var err error
 	c.Brokers, err = s.StartBroker()
 	require.NoError(t, err)

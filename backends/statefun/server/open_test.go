@@ -37,7 +37,7 @@ func TestFunctionServerNamesMissingSettings(t *testing.T) {
 	defer broker.Close()
 	client, err := kafka.Options{}.Connect(broker.Addresses(), kafka.Security{})
 	require.NoError(t, err)
-	defer client.Close()
+	defer func() { require.NoError(t, client.Close()) }()
 	require.NoError(t, client.Create(1, "control"))
 	log := client.Partition("control", 0)
 	_, err = log.Append([]byte("environment v1"), []byte(`{"environment v1":"KEY LIMIT UNUSED","version":1}`))
