@@ -17,6 +17,9 @@ func (c *Checker) checkMarked() {
 		switch generic := o.Type().(*types.Signature).TypeParams().Len() > 0; {
 		case o.Pkg().Name() == "main":
 			c.declared("SF1603", name, "a server cannot link with %s, because nothing can import a package main", o.Name()).WithHelp("rename the package")
+		case o == c.marked[0] && c.code.CallsAtStart(source.SfcPath):
+			c.declared("SF1603", name, "a server cannot link with %s: it would run the initializers of your packages as plain Go, and one calls package sfc", o.Name()).
+				WithHelp("call sfc.Get in a function, in place of a package variable")
 		case generic && !o.Exported():
 			c.declared("SF1603", name, "a server cannot link with %s, which is generic and not exported", o.Name()).WithHelp("export it: clients still cannot call it")
 		}
