@@ -39,6 +39,10 @@ func TestEveryTestIsRun(t *testing.T) {
 			assert.Contains(t, read(t, script), "\nexec go test ./...\n")
 			continue
 		}
+		if strings.HasPrefix(dir, "examples/oms/") {
+			assert.Contains(t, read(t, ".ci/run"), " go test -C examples/oms ./...\n")
+			continue
+		}
 		built, err := build.Default.MatchFile(dir, path.Base(file))
 		require.NoError(t, err)
 		assert.True(t, built, "%s is not built on Linux", file)

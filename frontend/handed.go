@@ -154,21 +154,28 @@ func (h *handOver) streams() bool {
 // methods checks the methods of the type t that the library may call. use says for which purposes it may call them. methods
 // does the same for the types of the elements, keys and fields of t.
 func (h *handOver) methods(t *ir.Type, use ir.HostUse) {
-	key := fmt.Sprint(use, " ", t)
-	if h.seen[key] {
+	if t == nil {
+		return
+	}
+	h.methods(t.Key, use)
+	h.methods(t.Elem, use)
+	if t.Kind != ir.NamedKind {
+		return
+	}
+	key, d := fmt.Sprint(use, " ", t.Name), h.IR.Type(t.Name)
+	if h.seen[key] || d == nil {
 		return
 	}
 	h.seen[key] = true
-	ir.FindType(h.IR, t, true, func(t *ir.Type) bool {
-		if d := h.IR.Type(t.Name); t.Kind == ir.NamedKind && d != nil {
-			for _, m := range d.Methods {
-				if ir.UsedByHost(m.Name)&use != 0 {
-					h.method(m)
-				}
-			}
+	for _, m := range d.Methods {
+		if ir.UsedByHost(m.Name)&use != 0 {
+			h.method(m)
 		}
-		return false
-	})
+	}
+	h.methods(d.Is, use)
+	for _, f := range d.Struct {
+		h.methods(f.Type, use)
+	}
 }
 
 // method refuses m if it reaches another entity. It also refuses m if m may call a func value that uses the receiver of an

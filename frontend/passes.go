@@ -38,9 +38,10 @@ type compilation struct {
 	locking            locking
 	callable, storable *survey // of handedOver and unstorable
 
-	omitted diag.List            // why the functions in plan.Omitted have no IR
-	work    int                  // that package alias has done
-	files   map[string]*ast.File // by their names in the IR
+	tentative bool                 // the passes run again if they refuse a use of the host
+	omitted   diag.List            // why the functions in plan.Omitted have no IR
+	work      int                  // that package alias has done
+	files     map[string]*ast.File // by their names in the IR
 }
 
 // An outcome says what follows a pass.
@@ -216,7 +217,7 @@ func (c *compilation) omit(list *diag.List) outcome {
 	known := len(c.omitted)
 	c.omitted, *list = further(c.omitted, *list), nil
 	funcs, inBodies := functionsWith(c.Program, c.omitted)
-	if !inBodies || len(c.omitted) == known {
+	if !inBodies || len(c.omitted) == known || c.tentative && c.isRefusedForHost() {
 		return stop
 	}
 	c.plan.Omitted = funcs

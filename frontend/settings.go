@@ -27,8 +27,9 @@ import (
 //
 // So the environment is an obstacle until all forms are decided, and the keys of clients stay outside.
 func (c *compilation) runWithSettings() bool {
+	c.tentative = true
 	done := c.run()
-	if !c.refusedFor("SF13", "SF1001", "SF1204") {
+	if !c.isRefusedForHost() {
 		return done
 	}
 	c.Settings.Kept = outside.Inits{}
@@ -41,9 +42,14 @@ func (c *compilation) runWithSettings() bool {
 		c.forgetForms()
 		done = c.run()
 	}
+	if !c.isRefusedForHost() {
+		return done
+	}
+	c.tentative = false
+	c.forgetForms()
 	unset := !c.Settings.Linkable && len(c.Settings.Kept) > 0 && len(c.Outside) > 0 // for outside functions
 	if unset || !c.refusedFor("SF1303", "SF1204") {
-		return done
+		return c.run()
 	}
 	for _, inits := range []outside.Inits{c.Inits, c.Settings.Kept} {
 		for _, changed := range inits {
@@ -51,7 +57,6 @@ func (c *compilation) runWithSettings() bool {
 		}
 	}
 	c.Settings.Allowed = true
-	c.forgetForms()
 	return c.run()
 }
 
@@ -65,6 +70,8 @@ func (c *compilation) forgetForms() {
 	c.plan, c.checked = lower.Plan{}, nil
 	clear(c.Waiting)
 }
+
+func (c *compilation) isRefusedForHost() bool { return c.refusedFor("SF13", "SF1001", "SF1204") }
 
 // refusedFor reports whether there is an error whose code has one of the prefixes.
 func (c *compilation) refusedFor(prefixes ...string) bool {

@@ -284,12 +284,21 @@ func (g *callGraph) findHosted() {
 
 // show adds the names of all declared types that occur in t to the map shown.
 func (g *callGraph) show(t *Type, shown map[string]bool) {
-	FindType(g.p, t, true, func(t *Type) bool {
-		if t.Kind == NamedKind {
-			shown[t.Name] = true
+	if t == nil || t.Kind == NamedKind && shown[t.Name] {
+		return
+	}
+	g.show(t.Key, shown)
+	g.show(t.Elem, shown)
+	if t.Kind != NamedKind {
+		return
+	}
+	shown[t.Name] = true
+	if d := g.p.Type(t.Name); d != nil {
+		g.show(d.Is, shown)
+		for _, f := range d.Struct {
+			g.show(f.Type, shown)
 		}
-		return false
-	})
+	}
 }
 
 // findValues records the functions that f uses as func values.

@@ -179,11 +179,11 @@ func IsInterface(p *Program, t *Type) bool {
 // fields and elements, and those behind declared names. If pointers is set, also what lists, maps and pointers lead to
 // counts. FindType returns nil if there is no such type.
 func FindType(p *Program, t *Type, pointers bool, is func(*Type) bool) *Type {
-	var declared []string // types that have been searched, since types may be recursive
+	declared := map[string]bool{} // types that have been searched, since types may be recursive
 	var find func(parts ...*Type) *Type
 	find = func(parts ...*Type) *Type {
 		for _, t := range parts {
-			if t == nil || t.Kind == NamedKind && slices.Contains(declared, t.Name) {
+			if t == nil || t.Kind == NamedKind && declared[t.Name] {
 				continue
 			}
 			if is(t) {
@@ -193,8 +193,8 @@ func FindType(p *Program, t *Type, pointers bool, is func(*Type) bool) *Type {
 			switch {
 			case t.Kind == NamedKind && p.Type(t.Name) != nil:
 				d := p.Type(t.Name)
-				declared = append(declared, t.Name)
-				inside = append(inside, d.Is)
+				declared[t.Name] = true
+				inside = append(make([]*Type, 0, 1+len(d.Struct)), d.Is)
 				for _, f := range d.Struct {
 					inside = append(inside, f.Type)
 				}

@@ -23,7 +23,7 @@ jobs:
       matrix:
         script: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '["run format lint api compare cross", "run test", "run long", "run race browser engines"]'
+          && '["run format lint api compare cross", "run test oms", "run long", "run race browser engines"]'
           || '["soak --time 4h compare tests", "soak --time 4h faults", "soak --time 90m suite seeds fuzz"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 330

@@ -66,7 +66,7 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 			}
 		case 'W':
 			for p := range open(arg).all() {
-				for _, l := range a.inner(p.o.typ) {
+				for _, l := range slices.DeleteFunc(a.inner(p.o.typ), a.isUnused) {
 					a.putMem(p.o, l.path, a.decoded(fmt.Sprintf("dec:%d:%p", in.id, o), l.typ))
 				}
 				a.fillAt(pointer{o: p.o}, src)
@@ -227,7 +227,7 @@ func (a *analysis) decoded(key string, t *ir.Type) *set {
 	}
 	o := a.libraryObject(k, t)
 	if !o.box && o.kind != library {
-		for _, l := range a.inner(o.typ) {
+		for _, l := range slices.DeleteFunc(a.inner(o.typ), a.isUnused) {
 			a.putMem(o, l.path, a.decoded(key, l.typ))
 		}
 	}

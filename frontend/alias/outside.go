@@ -32,9 +32,51 @@ func (a *analysis) tree(key string, content *ir.Type) *object {
 	}
 	o := a.object(k, argument, content)
 	for _, l := range a.inner(content) {
-		a.putMem(o, l.path, a.fromOutside(key, l.typ))
+		if !a.isUnused(l) {
+			a.putMem(o, l.path, a.fromOutside(key, l.typ))
+		}
 	}
 	return o
+}
+
+// isUnused reports whether l is a field that leads to a type of an SDK, and that no function selects. Memory that is decoded there needs no objects:
+// only the library can reach it, and only through an object that has one. An SDK may link thousands of types in this way.
+func (a *analysis) isUnused(l leaf) bool {
+	t, dot := l.typ, strings.LastIndexByte(l.path, '.')
+	for t.Elem != nil {
+		t = t.Elem
+	}
+	if dot < 0 || strings.HasSuffix(l.path, "]") || t.Kind != ir.NamedKind {
+		return false
+	}
+	if a.selected == nil {
+		a.findSelected()
+	}
+	return a.sdks[a.p.Type(t.Name).Package] && !a.selected[l.path[dot+1:]+" "+l.typ.String()]
+}
+
+// findSelected sets a.sdks and a.selected.
+func (a *analysis) findSelected() {
+	a.sdks, a.selected = map[string]bool{}, map[string]bool{}
+	for _, f := range a.p.Funcs {
+		if dot := strings.LastIndexByte(f.Outside, '.'); dot > 0 && f.Policy == nil {
+			a.sdks[f.Outside[:dot]] = true
+		} else if f.Policy != nil && len(f.Policy.Errors) > 0 {
+			for _, path := range f.Policy.Errors[1:] { // the first is its own package
+				a.sdks[path] = true
+			}
+		}
+	}
+	if len(a.sdks) == 0 {
+		return
+	}
+	for _, f := range a.p.Funcs {
+		ir.WalkExprs(f, func(e ir.Expr) {
+			if field, ok := e.(*ir.Field); ok {
+				a.selected[field.Name+" "+a.typeOf(f, e).String()] = true
+			}
+		})
+	}
 }
 
 // boxesFromOutside returns the interface values of type t that a request may pass.
@@ -53,7 +95,9 @@ func (a *analysis) boxesFromOutside(key string, t *ir.Type) *set {
 			o = a.object(k, argument, c)
 			o.box = true
 			for _, l := range a.types.leaves(c) {
-				a.putMem(o, l.path, a.fromOutside(key, l.typ))
+				if !a.isUnused(l) {
+					a.putMem(o, l.path, a.fromOutside(key, l.typ))
+				}
 			}
 		}
 		out.put(pointer{o: o})

@@ -107,7 +107,7 @@ func (a *analysis) fillArguments() (grown bool) {
 			enter:    func(p pointer, _ stack.Label) bool { return !p.o.init && p.o.kind != global && p.o.kind != entity },
 			place: func(p pointer, t *ir.Type) {
 				shape, empty := a.types.shape(t), p.o.find(p.path).empty()
-				if shape == funcShape || !empty && shape != ifaceShape || a.filled[p] {
+				if shape == funcShape || !empty && shape != ifaceShape || a.filled[p] || a.isUnused(leaf{p.path, t}) {
 					return
 				}
 				a.filled[p], grown = true, true

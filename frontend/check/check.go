@@ -26,6 +26,7 @@ import (
 	"strings"
 
 	"golang.org/x/tools/go/packages"
+	"golang.org/x/tools/go/types/typeutil"
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
@@ -141,6 +142,9 @@ type Checker struct {
 	Partial   []token.Pos
 	omitted   map[*types.Var]*omission // by field
 	discarded map[resultOf]bool        // the results that are no data
+
+	methodSets typeutil.MethodSetCache
+	decodable  map[shownType]bool // types in which decoding JSON has no finding
 
 	instances      map[*types.TypeParam][]instance       // type arguments, by type parameter
 	receiverParams map[*types.TypeParam]*types.TypeParam // from the type parameters of method receivers to those of their types

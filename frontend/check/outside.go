@@ -68,11 +68,12 @@ func (c *Checker) addOutsideCall(x outsideCall) {
 	if accepted := c.checkSignature(x); !accepted {
 		return
 	}
-	c.outsideCalls = append(c.outsideCalls, x)
 	boxed, bad := c.OutsideTypes(x.callee, c.Stored(x.callee, x.signature()))
 	if bad != nil {
 		c.refuseInside(x, x.at, bad, nil)
 	}
+	x.returned = boxed
+	c.outsideCalls = append(c.outsideCalls, x)
 	for _, t := range boxed {
 		c.boxes = append(c.boxes, box{typ: t, at: x.at, in: x.in})
 	}

@@ -15,11 +15,13 @@ type clientParts struct {
 	*Checker
 	whole map[types.Type]*types.Var
 	inner map[*types.Var]*types.Var
+
+	checked map[types.Type]bool // the types in interfaces whose fields are omitted already
 }
 
 // clientParts returns the variables whose methods processes call, and the pointers that only outside code uses and that depend on the machine.
 func (c *Checker) clientParts() clientParts {
-	all, called := clientParts{c, map[types.Type]*types.Var{}, map[*types.Var]*types.Var{}}, map[types.Object]bool{}
+	all, called := clientParts{c, map[types.Type]*types.Var{}, map[*types.Var]*types.Var{}, map[types.Type]bool{}}, map[types.Object]bool{}
 	for _, m := range c.Clients {
 		called[m.Var] = true
 	}

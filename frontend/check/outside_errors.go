@@ -97,8 +97,7 @@ func (c *Checker) errorTypes(o types.Object) (list []types.Type) {
 				pkgs = append(pkgs, q)
 			}
 		}
-		for _, name := range pkgs[i].Scope().Names() {
-			d := pkgs[i].Scope().Lookup(name)
+		for _, d := range c.code.ErrorNames(pkgs[i]) {
 			if t, ok := d.Type().(*types.Named); ok && t.Obj() == d && t.TypeParams().Len() == 0 && !types.IsInterface(t) && c.EntityOf(t) == nil {
 				list = append(list, t, types.NewPointer(t))
 			}

@@ -191,11 +191,15 @@ func (c *Checker) checkFields() {
 func (c *Checker) omitFields(x outsideCall, clients clientParts) {
 	omit := func(t types.Type, result bool, note func(*omission)) {
 		c.obstacleIn(t, result, func(f *types.Var, bad types.Type) bool {
-			o := &omission{isData: c.staysInside(f.Type()) == nil}
-			switch client := cmp.Or(clients.in(f.Type()), clients.inner[f]); {
+			client := cmp.Or(clients.in(f.Type()), clients.inner[f])
+			if bad == nil && client == nil {
+				return false
+			}
+			o := &omission{isData: bad == nil && c.staysInside(f.Type()) == nil}
+			switch {
 			case bad != nil:
 				o.why = "a value of type " + c.typeName(bad) + " is no data"
-			case client != nil && (o.isData || !f.Embedded()):
+			case o.isData || !f.Embedded():
 				o.why = "it may hold a part of the client " + client.Name() + ", which is never stored"
 			default:
 				return false
@@ -226,9 +230,10 @@ func (c *Checker) omitFields(x outsideCall, clients clientParts) {
 			omit(v.Type(), true, func(o *omission) { o.returned = append(o.returned, x) })
 		}
 	}
-	boxed, _ := c.OutsideTypes(x.callee, sig)
-	for _, t := range slices.Concat(boxed, c.errorTypes(x.callee)) {
-		if c.cannotCross(t, true) == nil {
+	for _, t := range slices.Concat(x.returned, c.errorTypes(x.callee)) {
+		known := clients.checked[source.Deref(t)]
+		clients.checked[source.Deref(t)] = true
+		if !known && len(clients.whole) > 0 && c.cannotCross(t, true) == nil {
 			omit(t, true, nil)
 		}
 	}

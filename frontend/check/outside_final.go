@@ -17,11 +17,12 @@ import (
 
 // An outsideCall is a call of an outside function, or its use as a value.
 type outsideCall struct {
-	callee types.Object
-	in     *body
-	at     ast.Expr     // the call, or the value
-	up     ast.Node     // the node around it
-	boxed  []types.Type // that its arguments convert to any
+	callee   types.Object
+	in       *body
+	at       ast.Expr     // the call, or the value
+	up       ast.Node     // the node around it
+	boxed    []types.Type // that its arguments convert to any
+	returned []types.Type // that its results may have in interfaces
 }
 
 // name returns the function of x as it is written.
@@ -219,9 +220,8 @@ func (c *Checker) finalNames(o types.Object) (list []types.Object) {
 	}
 	for _, p := range pkgs {
 		all := !c.code.Finals(p).Exported
-		for _, name := range p.Scope().Names() {
-			x := p.Scope().Lookup(name)
-			if _, isType := x.(*types.TypeName); outside.IsErrorName(x) && (x.Exported() || isType && all) {
+		for _, x := range c.code.ErrorNames(p) {
+			if _, isType := x.(*types.TypeName); x.Exported() || isType && all {
 				list = append(list, x)
 			}
 		}

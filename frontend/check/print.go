@@ -135,7 +135,17 @@ func (p *printing) argument(a ast.Expr, verb rune) {
 		t = s.Elem()
 	}
 	s := &shown{printing: p, verb: verb, seen: map[shownType]bool{}, whole: t, arg: a}
+	shares := p.decodes() && !types.IsInterface(t) // each UnmarshalJSON of an SDK may lead to all its types
+	if shares && p.decodable != nil {
+		s.seen = p.decodable
+	}
 	s.argument(a, t)
+	if shares {
+		p.decodable = s.seen
+	}
+	if shares && s.found() {
+		p.decodable = nil
+	}
 	if _, told := source.ShownName(t); told && verb == 'T' && s.reference == nil {
 		return // package lower replaces the argument by this name; see typename.go there
 	}
@@ -461,10 +471,10 @@ func (c *Checker) panicked(x box) bool {
 // speaks reports whether a type has a method that the call uses instead of looking inside the value, such as String. It also
 // reports true for json.Token, which holds nothing but texts, numbers and the like.
 func (s *shown) speaks(t types.Type) bool {
-	if types.TypeString(t, nil) == "encoding/json.Token" {
+	if n, ok := t.(*types.Named); ok && n.Obj().Name() == "Token" && n.Obj().Pkg().Path() == "encoding/json" {
 		return true
 	}
-	if f := types.NewMethodSet(t).Lookup(nil, "Format"); f != nil && !strings.ContainsRune("Tp{[.", s.verb) && f.Type().(*types.Signature).Params().Len() == 2 {
+	if f := s.methodSets.MethodSet(t).Lookup(nil, "Format"); f != nil && !strings.ContainsRune("Tp{[.", s.verb) && f.Type().(*types.Signature).Params().Len() == 2 {
 		return true // by its method of fmt.Formatter
 	}
 	names := []string{"Error", "String"}
@@ -481,10 +491,10 @@ func (s *shown) speaks(t types.Type) bool {
 		return false
 	}
 	for _, name := range names {
-		if sel := types.NewMethodSet(t).Lookup(nil, name); sel != nil {
+		if sel := s.methodSets.MethodSet(t).Lookup(nil, name); sel != nil {
 			return true
 		}
-		if s.verb == jsonVerb && types.NewMethodSet(types.NewPointer(t)).Lookup(nil, name) != nil {
+		if _, basic := t.(*types.Basic); !basic && s.verb == jsonVerb && s.methodSets.MethodSet(types.NewPointer(t)).Lookup(nil, name) != nil {
 			return true
 		}
 	}

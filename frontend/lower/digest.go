@@ -29,15 +29,17 @@ func (c *compiler) describeSource(f *ir.Func, o types.Object) {
 		return
 	}
 	declared := map[types.Object]ast.Node{}
-	var implicit []types.Object
+	implicit := map[string][]types.Object{}
 	for _, file := range p.Syntax {
 		ast.Inspect(file, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.FuncDecl:
 				declared[p.TypesInfo.Defs[n.Name]] = n
 				if n.Recv != nil || n.Name.Name == "init" {
-					implicit = append(implicit, p.TypesInfo.Defs[n.Name])
+					implicit[n.Name.Name] = append(implicit[n.Name.Name], p.TypesInfo.Defs[n.Name])
 				}
+				return false
+			case *ast.TypeSpec:
 				return false
 			case *ast.ValueSpec:
 				for _, name := range n.Names {
@@ -63,7 +65,7 @@ func (c *compiler) describeSource(f *ir.Func, o types.Object) {
 
 // mentionedBy returns the declaration of o, and those that it mentions, directly or not. Of the functions in implicit, a package variable counts as a
 // mention of each init, and a method of an interface as one of each method with its name.
-func mentionedBy(info *types.Info, o types.Object, declared map[types.Object]ast.Node, implicit []types.Object) (found []ast.Node) {
+func mentionedBy(info *types.Info, o types.Object, declared map[types.Object]ast.Node, implicit map[string][]types.Object) (found []ast.Node) {
 	list := []types.Object{o}
 	add := func(x types.Object) {
 		if x != nil && declared[x] != nil && !slices.Contains(list, x) {
@@ -78,10 +80,14 @@ func mentionedBy(info *types.Info, o types.Object, declared map[types.Object]ast
 			add(used)
 			_, isVar := used.(*types.Var)
 			_, isFunc := used.(*types.Func)
-			for _, x := range implicit {
-				if isVar && declared[used] != nil && x.Name() == "init" || isFunc && declared[used] == nil && x.Name() == used.Name() {
-					add(x)
-				}
+			name := ""
+			if isVar && declared[used] != nil {
+				name = "init"
+			} else if isFunc && declared[used] == nil {
+				name = used.Name()
+			}
+			for _, x := range implicit[name] {
+				add(x)
 			}
 		}
 	}

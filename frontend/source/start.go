@@ -110,7 +110,7 @@ func (l *Program) isOutsideFunc(o types.Object) bool {
 		return false
 	}
 	_, ok := o.Type().Underlying().(*types.Signature)
-	return ok && o.Exported()
+	return ok && o.Exported() && !l.OutsideCode().ServesEncoding(o)
 }
 
 // OutsideName returns the name of the function outside o, such as bank.Charge. If another package of the same name declares the same

@@ -268,14 +268,14 @@ func (s *Surface) bring(face *types.Interface, at *types.Var, by *request) {
 				continue
 			}
 			n, ok := o.Type().(*types.Named)
-			if !ok || n.TypeParams().Len() > 0 || s.EntityOf(n) == nil && !s.readable(n) {
+			if !ok || n.TypeParams().Len() > 0 || !types.Implements(types.NewPointer(n), face) {
 				continue
 			}
 			t := types.Type(n)
 			if s.EntityOf(n) != nil || !types.Implements(t, face) {
 				t = types.NewPointer(n)
 			}
-			if types.Implements(t, face) {
+			if s.EntityOf(n) != nil || s.readable(n) {
 				s.ClientNamed = append(s.ClientNamed, clientNamed{t, at, *by})
 				s.visit(t, at, by)
 			}

@@ -20,12 +20,14 @@ type Code struct {
 	Marked   []types.Object        // the functions with //sfc:outside; only for [Inits.Move]
 
 	// These are computed when they are needed.
-	declared  code
-	assigned  map[types.Object][]*declaration
-	completed map[*types.Package]*types.Package
-	modules   map[string]*packages.Module // by import path
-	tested    map[string]bool             // the import paths of the predicates that the program uses
-	asserted  []*types.Interface          // that it asserts
+	declared   code
+	encoding   map[types.Object]bool // see ServesEncoding
+	errorNames map[*types.Package][]types.Object
+	assigned   map[types.Object][]*declaration
+	completed  map[*types.Package]*types.Package
+	modules    map[string]*packages.Module // by import path
+	tested     map[string]bool             // the import paths of the predicates that the program uses
+	asserted   []*types.Interface          // that it asserts
 }
 
 // nameIn returns the name that e consists of, apart from a package and type arguments, or nil.

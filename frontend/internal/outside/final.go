@@ -32,14 +32,32 @@ func IsErrorName(o types.Object) bool {
 	return types.AssignableTo(t, errorType) || types.AssignableTo(types.NewPointer(t), errorType)
 }
 
+// ErrorNames returns the declarations of p for which [IsErrorName] is true.
+func (c *Code) ErrorNames(p *types.Package) []types.Object {
+	if c.errorNames == nil {
+		c.errorNames = map[*types.Package][]types.Object{}
+	}
+	list, known := c.errorNames[p]
+	if known {
+		return list
+	}
+	for _, name := range p.Scope().Names() {
+		if o := p.Scope().Lookup(name); IsErrorName(o) {
+			list = append(list, o)
+		}
+	}
+	c.errorNames[p] = list
+	return list
+}
+
 // Finals describes the final errors of the package p.
 func (c *Code) Finals(p *types.Package) *ir.Outside {
 	x := &ir.Outside{Path: p.Path(), Exported: !c.testsErrors(p)}
-	for _, name := range p.Scope().Names() {
-		o := p.Scope().Lookup(name)
+	for _, o := range c.ErrorNames(p) {
+		name := o.Name()
 		generic, _ := o.Type().(interface{ TypeParams() *types.TypeParamList })
 		switch _, isType := o.(*types.TypeName); {
-		case !o.Exported() || !IsErrorName(o):
+		case !o.Exported():
 		case !isType:
 			x.Errors = append(x.Errors, name)
 		case generic == nil || generic.TypeParams().Len() == 0:
@@ -58,10 +76,10 @@ func (c *Code) testsErrors(p *types.Package) bool {
 	if c.tested == nil {
 		c.findTests()
 	}
-	return c.tested[p.Path()] || slices.ContainsFunc(p.Scope().Names(), func(name string) bool {
-		t, isType := p.Scope().Lookup(name).(*types.TypeName)
+	return c.tested[p.Path()] || slices.ContainsFunc(c.ErrorNames(p), func(o types.Object) bool {
+		t, isType := o.(*types.TypeName)
 		implements := func(face *types.Interface) bool { return types.Implements(types.NewPointer(t.Type()), face) }
-		return isType && !t.Exported() && IsErrorName(t) && slices.ContainsFunc(c.asserted, implements)
+		return isType && !t.Exported() && slices.ContainsFunc(c.asserted, implements)
 	})
 }
 
