@@ -26,7 +26,7 @@ var rules = []rule{
 	{"ir", []string{"internal/textfile", "internal/near", "internal/funcname"}},
 	{"ir/graph", []string{"ir", "internal/funcname", "internal/callee"}},
 	{"internal/diag", nil},
-	{"frontend", []string{"ir", "internal/diag", "internal/near", "internal/callgraph", "internal/funcname", "frontend"}},
+	{"frontend", []string{"ir", "internal/stack", "internal/diag", "internal/near", "internal/callgraph", "internal/funcname", "frontend"}},
 	{"frontend/library", nil},                     // the steps, each of which knows those before it
 	{"frontend/library/concurrent", []string{""}}, // entity code
 	{"frontend/source", []string{"ir", "internal/diag", "frontend/library", "frontend/internal/outside"}},

@@ -15,6 +15,7 @@ import (
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/funcname"
+	"github.com/stateful-entities/sfc/internal/stack"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -65,10 +66,15 @@ func (c *compilation) checkCopies() {
 
 // checkWrites tells each outside call which memory it must not write to, and refuses those that evidently do.
 func (c *compilation) checkWrites() {
-	c.memory.MarkOutsideCalls()
+	for _, found := range c.memory.MarkOutsideCalls() {
+		c.refuse("SF1401", c.IR.Func(found.At.Func), found.At.Step, "%s may hand back an argument of which there are two copies, and %s writes to what it hands back", found.What, inWords(found.Write.Func)).
+			WithRelated(finding{found, c}.position(found.Write), "written here: plain Go would show this in both").
+			WithHelp("pass a copy in a local variable").
+			WithHelp("or accept the copy: put `//sfc:copy` on this line").AsWarning()
+	}
 	for step, written := range c.Written {
 		for _, label := range step.(*ir.Call).Shared {
-			if x := written[label]; x != nil {
+			if x := written[string(stack.Label(label).Untyped())]; x != nil {
 				c.Diags.Add(diag.New("SF1603", c.Position(x), "an outside function writes through %s, which plain Go would share with an entity, another process or a package variable", types.ExprString(x)).
 					WithHelp("pass a copy in a local variable, and store it after the call"))
 			}

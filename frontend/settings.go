@@ -97,7 +97,7 @@ func (c *compilation) hostInits() (moved bool) {
 }
 
 // sharedWithHost lists what plain Go could change without entity code seeing it as it would in Go.
-var sharedWithHost = []string{"os.Setenv", "os.Unsetenv", "os.Clearenv", "time.Local", "math/rand.Seed"}
+var sharedWithHost = []string{"os.Setenv", "os.Unsetenv", "os.Clearenv", "syscall.Setenv", "syscall.Unsetenv", "syscall.Clearenv", "time.Local", "math/rand.Seed"}
 
 // concernsEntities reports whether an init function that names o would mean something else as plain Go.
 func (c *compilation) concernsEntities(o types.Object) bool {
@@ -148,8 +148,18 @@ func (c *compilation) settings() {
 
 // readsSetting reports whether fn may use a package variable whose value depends on the environment.
 func (c *compilation) readsSetting(fn *ir.Func) bool {
-	return c.OutsideCode().Names(c.declaration(fn.File, fn.At), func(o types.Object) bool {
+	code := c.OutsideCode()
+	inits := code.Using(func(ast.Node) bool { return true })
+	var isSetting func(o types.Object) bool
+	isSetting = func(o types.Object) bool {
 		v, _ := o.(*types.Var)
-		return c.Settings.Kept.Setter(v) != nil || o.Pkg().Path() == "os"
-	})
+		for decl := inits.Setter(v); decl != nil; decl = inits.Setter(v) {
+			delete(inits, decl)
+			if code.Names(decl, isSetting) {
+				return true
+			}
+		}
+		return o.Pkg().Path() == "os"
+	}
+	return code.Names(c.declaration(fn.File, fn.At), isSetting)
 }

@@ -136,7 +136,7 @@ func (x *Facts) BodyHash(f *Func) string {
 	canonicalize(c)
 	for step := range c.Steps() {
 		if call, ok := step.(*Call); ok { // other code decides these, and frames do not depend on them
-			call.Back, call.Shared, call.Lossy = false, nil, false
+			call.Back, call.Shared, call.Lossy, call.Gives = false, nil, false, false
 		}
 	}
 	// Stored frames contain this hash, and those of earlier releases come from bodies that start functions outside directly.

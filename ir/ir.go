@@ -386,6 +386,7 @@ type (
 		Back   bool     `ir:"back,opt"`   // what the function writes through its arguments comes back
 		Shared []string `ir:"shared,opt"` // the labels of the memory there to which a write stops the process
 		Lossy  bool     `ir:"lossy,opt"`  // nothing reads the interfaces there, so they need not get values that are no data
+		Gives  bool     `ir:"gives,opt"`  // nothing uses the maps there afterwards, so the function may go on writing to them
 	}
 	// CallInterface calls a method of an interface value. If the value is a reference, this is an invocation.
 	CallInterface struct {

@@ -28,12 +28,13 @@ type Border struct {
 	// lent has the constants of the program that only it has and that the present call has got, by their copies.
 	lent map[any]reflect.Value
 	loan *loan // of the present call
+	last *lastStack
 }
 
 // NewBorder returns a Border for the package with the given import path. errs has its error variables, by the names that they have
 // in the program, such as bank.ErrDeclined.
 func NewBorder(p *Program, pkg string, errs map[string]error) *Border {
-	return &Border{program: p, pkg: pkg, errs: errs}
+	return &Border{program: p, pkg: pkg, errs: errs, last: &lastStack{}}
 }
 
 // ForCall returns a Border for the arguments and results of one call. If the function returns the copy of a constant that it has
@@ -112,6 +113,9 @@ func (b *Border) Arguments(f Frame, t reflect.Type) (args []reflect.Value, err e
 		first = 1
 	}
 	c := b.copier(true)
+	if h, ok := f.(*Head); ok && b.loan != nil {
+		b.loan.lends = h.tag().Get(stack.LendsTag)
+	}
 	defer c.lend()
 	args = make([]reflect.Value, len(f.Args()))
 	return args, c.all(func() error {
@@ -151,8 +155,9 @@ type copier struct {
 	arrays map[arrayOf]reflect.Value // the part of each that slices cover
 	again  bool                      // an array was copied before all of its slices were known
 
-	pairs       []memoryPair // from the copies that leave the program to their originals
-	returnsLoan bool         // an original has taken the place of a copy
+	pairs       []memoryPair            // from the copies that leave the program to their originals
+	within      map[memoryOf]memoryPair // for originals that are parts of others: the other one, and an earlier copy of it
+	returnsLoan bool                    // an original has taken the place of a copy
 }
 
 // memoryOf identifies a pointer, map or slice, and the type of its copy.
@@ -252,6 +257,12 @@ func (c *copier) memory(to, from reflect.Value) {
 		to.Set(v)
 		return
 	}
+	if key, _ := identityOf(from); c.within[key].from.IsValid() {
+		outer := memoryPair{from: c.within[key].from, to: reflect.New(c.within[key].to.Type()).Elem()}
+		c.memory(outer.to, outer.from)
+		to.Set(outer.part(from).Convert(to.Type()))
+		return
+	}
 	c.clone(to, from)
 	if c.out {
 		c.pairs = append(c.pairs, memoryPair{from: to, to: from})
@@ -332,11 +343,33 @@ func (c *copier) slice(to, from reflect.Value) {
 // all calls copy, which copies values that may share memory, until the copies share it too.
 func (c *copier) all(copy func() error) error {
 	for {
-		if err := copy(); err != nil || !c.again {
+		if err := copy(); err != nil {
 			return err
+		}
+		if !c.again && c.within == nil {
+			c.findParts()
+		}
+		if !c.again {
+			return nil
 		}
 		c.again, c.pairs = false, nil
 		clear(c.made)
+	}
+}
+
+// findParts sets c.within, and c.again if an original and a part of it have separate copies, as in f(&x, &x.n).
+func (c *copier) findParts() {
+	var copies memoryPairs
+	for _, p := range c.pairs {
+		copies.add(p.to, p.from)
+	}
+	c.within = map[memoryOf]memoryPair{}
+	for _, p := range copies.all {
+		outer, part := copies.around(p.from)
+		if part.IsValid() && part.Pointer() != p.to.Pointer() && part.CanConvert(p.to.Type()) {
+			key, _ := identityOf(p.from)
+			c.within[key], c.again = outer, true
+		}
 	}
 }
 

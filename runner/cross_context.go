@@ -5,8 +5,10 @@
 package runner
 
 import (
+	"bytes"
 	"context"
 	"reflect"
+	"sync"
 	"unsafe"
 
 	"github.com/stateful-entities/sfc/internal/stack"
@@ -37,7 +39,7 @@ func (b *Border) Context(parent context.Context, call Frame, stored []byte, numb
 	if h, ok := call.(*Head); !ok || h.tag().Get(stack.ValuesTag) == "" {
 		return parent, nil
 	}
-	all, err := b.program.decodeCoroutines(stored)
+	all, err := b.last.decode(b.program, stored)
 	ctx := &valuesContext{Context: parent, border: *b}
 	ctx.border.loan = nil // the function may use ctx on any goroutine, and after it has returned
 	for _, g := range all {
@@ -56,6 +58,24 @@ func (b *Border) Context(parent context.Context, call Frame, stored []byte, numb
 		}
 	}
 	return ctx, err
+}
+
+// A lastStack has the goroutines that were decoded last, since all calls of a turn need the same ones. Nothing writes to them.
+type lastStack struct {
+	mu     sync.Mutex
+	stored []byte
+	all    []*coroutine
+	err    error
+}
+
+func (l *lastStack) decode(p *Program, stored []byte) ([]*coroutine, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !bytes.Equal(l.stored, stored) {
+		l.stored = stored
+		l.all, l.err = p.decodeCoroutines(stored)
+	}
+	return l.all, l.err
 }
 
 // A valuesContext has keys of the program's types, because a server cannot make a value of another package's unexported type.

@@ -13,14 +13,14 @@ import (
 // A memoryPair is a pointer, slice or map, with its counterpart in another graph.
 type memoryPair struct {
 	from, to reflect.Value
-	reach    uintptr // the greatest end of this slice and those that begin before it
+	reach    uintptr // the greatest end of this memory and of all that begins before it
 }
 
-// memoryPairs finds the counterparts of pointers, maps, slices and parts of slices. All calls of add must precede those of find.
+// memoryPairs finds the counterparts of pointers, maps and slices, and of their parts. All calls of add must precede those of find.
 type memoryPairs struct {
 	exact  map[memoryOf]reflect.Value
 	all    []memoryPair // in the order of their addition
-	sorted []memoryPair // the slices, by address; computed on demand
+	sorted []memoryPair // the pointers and slices, by address; computed on demand
 }
 
 // identityOf identifies the memory that v refers to. It returns false if there is none, or if it never changes.
@@ -51,8 +51,8 @@ func (m *memoryPairs) add(from, to reflect.Value) bool {
 func (m *memoryPairs) find(v reflect.Value, t reflect.Type) reflect.Value {
 	key, ok := identityOf(v)
 	to := m.exact[key]
-	if ok && !to.IsValid() && v.Kind() == reflect.Slice {
-		to = m.window(v)
+	if ok && !to.IsValid() {
+		_, to = m.around(v)
 	}
 	if !to.IsValid() || !to.CanConvert(t) {
 		return reflect.Value{}
@@ -63,26 +63,73 @@ func (m *memoryPairs) find(v reflect.Value, t reflect.Type) reflect.Value {
 	return to.Convert(t)
 }
 
-// window returns the counterpart of a slice that contains v, from the first element of v on.
-func (m *memoryPairs) window(v reflect.Value) reflect.Value {
+// around returns the outermost other pair whose memory contains that of v, and the counterpart of v there. part is the zero Value if there is none.
+func (m *memoryPairs) around(v reflect.Value) (outer memoryPair, part reflect.Value) {
+	if v.Kind() == reflect.Map {
+		return outer, part
+	}
 	if m.sorted == nil {
-		m.sorted = slices.DeleteFunc(slices.Clone(m.all), func(p memoryPair) bool { return p.from.Kind() != reflect.Slice })
-		slices.SortFunc(m.sorted, func(a, b memoryPair) int { return cmp.Compare(a.from.Pointer(), b.from.Pointer()) })
+		m.sorted = slices.DeleteFunc(slices.Clone(m.all), func(p memoryPair) bool { return p.from.Kind() == reflect.Map })
+		slices.SortFunc(m.sorted, func(a, b memoryPair) int {
+			return cmp.Or(cmp.Compare(a.from.Pointer(), b.from.Pointer()), cmp.Compare(endOf(b.from), endOf(a.from)))
+		})
 		for i, p := range m.sorted {
 			m.sorted[i].reach = max(endOf(p.from), m.sorted[max(i-1, 0)].reach)
 		}
 	}
-	elem := v.Type().Elem()
-	later := sort.Search(len(m.sorted), func(i int) bool { return m.sorted[i].from.Pointer() > v.Pointer() })
-	for i := later - 1; i >= 0 && m.sorted[i].reach >= endOf(v); i-- {
-		if p := m.sorted[i]; p.from.Type().Elem() == elem && endOf(p.from) >= endOf(v) {
-			return p.to.Slice(int((v.Pointer()-p.from.Pointer())/elem.Size()), p.to.Len())
+	first := sort.Search(len(m.sorted), func(i int) bool { return m.sorted[i].reach >= endOf(v) })
+	for _, p := range m.sorted[first:] {
+		if p.from.Pointer() > v.Pointer() {
+			break
+		}
+		same := p.from.Type().Elem() == v.Type().Elem() && endOf(p.from)-p.from.Pointer() == endOf(v)-v.Pointer()
+		if endOf(p.from) < endOf(v) || same && (p.from.Kind() != reflect.Slice || v.Kind() != reflect.Pointer) {
+			continue
+		}
+		if part := p.part(v); part.IsValid() {
+			return p, part
 		}
 	}
-	return reflect.Value{}
+	return outer, part
 }
 
-func endOf(xs reflect.Value) uintptr { return xs.Pointer() + uintptr(xs.Len())*xs.Type().Elem().Size() }
+// part returns the counterpart of the pointer or slice v, whose memory is within that of p.from. It returns the zero Value if that has none.
+func (p memoryPair) part(v reflect.Value) reflect.Value {
+	from, to, want := variablesOf(p.from), variablesOf(p.to), v.Type().Elem()
+	for {
+		switch {
+		case v.Kind() == reflect.Pointer && from.Type() == want && from.CanAddr() && from.UnsafeAddr() == v.Pointer():
+			return to.Addr()
+		case from.Kind() != to.Kind(): // an omitted field
+			return reflect.Value{}
+		case from.Kind() == reflect.Struct:
+			i := from.NumField() - 1
+			for from.Field(i).UnsafeAddr() > v.Pointer() {
+				i--
+			}
+			if i >= to.NumField() {
+				return reflect.Value{}
+			}
+			from, to = settable(from.Field(i)), settable(to.Field(i))
+		case from.Kind() == reflect.Array, from.Kind() == reflect.Slice && from.Pointer() == p.from.Pointer():
+			i := int((v.Pointer() - from.Index(0).UnsafeAddr()) / from.Type().Elem().Size())
+			if v.Kind() == reflect.Slice && from.Type().Elem() == want {
+				return to.Slice3(i, i+v.Len(), min(i+v.Cap(), to.Cap()))
+			}
+			from, to = from.Index(i), to.Index(i)
+		default:
+			return reflect.Value{}
+		}
+	}
+}
+
+// endOf returns the address behind what the pointer or slice v refers to.
+func endOf(v reflect.Value) uintptr {
+	if v.Kind() == reflect.Pointer {
+		return v.Pointer() + v.Type().Elem().Size()
+	}
+	return v.Pointer() + uintptr(v.Len())*v.Type().Elem().Size()
+}
 
 // variablesOf returns a slice of the variables that the pointer or slice v refers to.
 func variablesOf(v reflect.Value) reflect.Value {

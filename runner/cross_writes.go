@@ -15,21 +15,31 @@ import (
 	"fmt"
 	"reflect"
 	"unsafe"
+
+	"github.com/stateful-entities/sfc/internal/stack"
 )
 
 // A loan is the memory that one attempt gets.
 type loan struct {
 	memoryPairs // from the copies to the originals
 
+	lends     string                    // the value of stack.LendsTag
 	values    []any                     // the originals of the context's values
 	snapshots []reflect.Value           // shallow copies, in the order of the pairs
 	encoded   map[unsafe.Pointer][]byte // the library's structs, which may change behind their own pointers
 }
 
-// lend adds the copies that c has made to the loan, if there is one.
+// lend adds the copies that c has made to the loan. It leaves out those that no caller looks at again: the function may have handed a map to a
+// goroutine, and to read it then would be fatal.
 func (c *copier) lend() {
+	if c.loan == nil || c.loan.lends == "" {
+		return
+	}
 	for _, p := range c.pairs {
-		if c.loan != nil && c.loan.add(p.from, p.to) {
+		if p.from.Kind() == reflect.Map && c.loan.lends != stack.Maps {
+			continue
+		}
+		if isNew := c.loan.add(p.from, p.to); isNew {
 			c.loan.snapshots = append(c.loan.snapshots, snapshotOf(p.from))
 		}
 	}
@@ -70,6 +80,9 @@ func (c *copier) original(v reflect.Value, t reflect.Type) reflect.Value {
 	if !ours.IsValid() || c.program.isPackageMemory(ours) {
 		return reflect.Value{}
 	}
+	if key, _ := identityOf(v); v.Kind() == reflect.Pointer && !c.loan.exact[key].IsValid() {
+		c.program.inherited.Store(true) // the program may never make such a pointer into another value itself
+	}
 	c.returnsLoan = true
 	return ours
 }
@@ -83,7 +96,7 @@ func (p *Program) isPackageMemory(v reflect.Value) bool {
 // context. b must come from [Border.ForCall], and call is the frame that [Border.Arguments] has got.
 func (b *Border) Answer(call Frame, results []reflect.Value) ([]byte, error) {
 	w := &writeBack{results: returned(call.Func()), call: call}
-	if _, described := call.(*Head); described { // the code of earlier releases has no table of codecs
+	if len(b.loan.all) > 0 {
 		answer, err := b.answerWithWrites(w, results)
 		if err == nil {
 			return answer, nil
@@ -125,7 +138,7 @@ type differ struct {
 }
 
 func (d *differ) leaves(p memoryPair, snapshot reflect.Value) {
-	size := endOf(variablesOf(p.from)) - p.from.Pointer()
+	size := endOf(p.from) - p.from.Pointer()
 	if len(d.loan.encoded) == 0 && sameBits(p.from.UnsafePointer(), snapshot.UnsafePointer(), size) {
 		return
 	}

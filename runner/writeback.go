@@ -75,6 +75,7 @@ type receiver struct {
 	rules    []string                 // see stack.BackTag
 	shared   map[memoryOf]stack.Label // the originals that must not be written
 	queue    []func()                 // breadth first, because a race is least likely to have changed the shortest path
+	last     []func()                 // for maps whose keys may be pointers, which other paths identify better
 	seen     map[memoryOf]bool        // by rebind
 	inverses []write
 }
@@ -85,9 +86,13 @@ func (r *receiver) pair(w *writeBack, g suspended) {
 		r.walk(reflect.ValueOf(p).Elem(), reflect.ValueOf(live[i]).Elem(), stack.LabelOf(i), "")
 	}
 	_, values := g.contextValues()
-	r.walk(reflect.ValueOf(w.values), reflect.ValueOf(values), "", "")
-	for ; len(r.queue) > 0; r.queue = r.queue[1:] {
+	r.walkElements(reflect.ValueOf(w.values), reflect.ValueOf(values), stack.LabelOf(len(live)), "")
+	for len(r.queue)+len(r.last) > 0 {
+		if len(r.queue) == 0 {
+			r.queue, r.last = r.last, nil
+		}
 		r.queue[0]()
+		r.queue = r.queue[1:]
 	}
 }
 
@@ -98,7 +103,9 @@ func (r *receiver) walk(was, is reflect.Value, at, shared stack.Label) {
 	}
 	switch was.Kind() {
 	case reflect.Interface:
-		r.walk(was.Elem(), is.Elem(), at, shared)
+		if !was.IsNil() {
+			r.walk(was.Elem(), is.Elem(), at.Holding(r.program.dynamicName(was.Elem().Type())), shared)
+		}
 	case reflect.Struct:
 		was, is = addressable(was), addressable(is)
 		for i := range was.NumField() {
@@ -112,7 +119,7 @@ func (r *receiver) walk(was, is reflect.Value, at, shared stack.Label) {
 		if constant || is.IsNil() || is.Kind() == reflect.Slice && is.Len() != was.Len() {
 			return
 		}
-		if shared == "" && slices.Contains(r.rules, string(at)) {
+		if shared == "" && (slices.Contains(r.rules, string(at)) || slices.Contains(r.rules, string(at.Untyped()))) {
 			shared = at
 		}
 		if isNew := r.add(was, is); isNew {
@@ -135,12 +142,32 @@ func (r *receiver) walkElements(was, is reflect.Value, at, shared stack.Label) {
 		for k, x := range was.Seq2() {
 			r.walk(x, is.MapIndex(k), at, shared)
 		}
-	case was.Len() == is.Len(): // the keys may have pointers
-		live := keysInOrder(is)
-		for i, k := range keysInOrder(was) {
-			r.walk(k, live[i], at, shared)
-			r.walk(was.MapIndex(k), is.MapIndex(live[i]), at, shared)
+	default:
+		r.last = append(r.last, func() { r.walkKeys(was, is, at, shared) })
+	}
+}
+
+// walkKeys is like walkElements for maps whose keys may be pointers. An unknown pointer is paired with the only one to an equal value.
+func (r *receiver) walkKeys(was, is reflect.Value, at, shared stack.Label) {
+	keys := slices.SortedFunc(is.Seq(), comparison{}.of)
+	for k, x := range was.Seq2() {
+		var live reflect.Value
+		if k.Kind() == reflect.Pointer {
+			id, _ := identityOf(k)
+			live = r.exact[id]
 		}
+		i, found := slices.BinarySearchFunc(keys, k, comparison{}.of)
+		unique := found && (i+1 == len(keys) || comparison{}.of(keys[i+1], k) != 0)
+		if !live.IsValid() && unique {
+			live = keys[i]
+		}
+		if !live.IsValid() {
+			id, _ := identityOf(was)
+			delete(r.shared, id)
+			continue
+		}
+		r.walk(k, live, at, shared)
+		r.walk(x, is.MapIndex(live.Convert(k.Type())), at, shared)
 	}
 }
 
@@ -148,32 +175,12 @@ func mayRefer(t reflect.Type) bool {
 	return t.Kind() > reflect.Complex128 && t.Kind() != reflect.String
 }
 
-// keysInOrder returns the keys of a map in the order of [Entries].
-func keysInOrder(m reflect.Value) []reflect.Value {
-	return slices.SortedFunc(m.Seq(), func(a, b reflect.Value) int {
-		if order := (comparison{}).of(a, b); order != 0 {
-			return order
-		}
-		return comparison{}.of(m.MapIndex(a), m.MapIndex(b))
-	})
-}
-
-// obstacle returns why the process cannot get the result of plain Go, or "".
-func (r *receiver) obstacle(w *writeBack) string {
-	const wayOut = "pass a copy in a local variable, or discard the write with //sfc:copy"
-	if w.incomplete || w.lost != "" && !slices.Contains(r.rules, stack.Lossy) {
-		return fmt.Sprintf("has written a value to its arguments that cannot enter the program: %s: convert it in a function with //sfc:outside", w.lost)
+// dynamicName returns the name that a type in an interface has in the IR, or "".
+func (p *Program) dynamicName(t reflect.Type) string {
+	if d := p.tables().byType[t]; d != nil {
+		return d.Name
 	}
-	for _, x := range w.writes {
-		key, _ := identityOf(x.target)
-		switch at, paired := r.shared[key]; {
-		case !paired:
-			return "has written to a package variable, or to a part of its arguments that another goroutine has replaced: " + wayOut
-		case at != "":
-			return fmt.Sprintf("has written to %s, which plain Go would share with an entity, another process or a package variable: %s", at.InWords(), wayOut)
-		}
-	}
-	return ""
+	return p.tables().known[t].name
 }
 
 // apply makes a write, and returns the one that takes it back.

@@ -96,6 +96,7 @@ type analysis struct {
 	queue     []*instance // those with pending operations
 	unfilled  []*edge
 	filled    map[pointer]bool   // by fillArguments
+	linked    map[*object]bool   // what it has put there
 	setup     bool               // package variables are being initialized
 	models    bool               // false to analyze all of package concurrent, which tests the models
 	coarse    map[*ir.Func]*tree // the functions that have a single instance, with the tree of that
@@ -116,7 +117,7 @@ func newAnalysis(p *ir.Program, types *types, models bool) *analysis {
 	a := &analysis{
 		p: p, numbering: &numbering{}, types: types, models: models, exceeded: map[*ir.Func]bool{}, coarse: map[*ir.Func]*tree{},
 		scopes: map[*ir.Func]*ir.Scope{}, forms: map[*ir.Func]*form{}, entities: map[string]*object{},
-		byKey: map[string]*object{}, allocated: map[site]*object{}, copied: map[copyKey]*object{}, filled: map[pointer]bool{},
+		byKey: map[string]*object{}, allocated: map[site]*object{}, copied: map[copyKey]*object{}, filled: map[pointer]bool{}, linked: map[*object]bool{},
 		contexts: map[context]*instance{}, crosses: map[crossKey]*crossing{}, edgeKeys: map[[2]int]*edge{}, rows: map[string]*row{},
 		credits: map[*ir.Func]*int{}, deep: map[*ir.Func]bool{}, closed: map[*ir.Func]bool{}, detaches: map[*ir.Func]bool{}, usages: map[*ir.Func]usage{},
 		helpersOf: map[*ir.Func][]*ir.Func{}, crowds: map[*ir.Func]map[*ir.Func]bool{}, implementersOf: map[string][]*ir.Type{},

@@ -22,8 +22,8 @@ func writesBack(o *op) bool {
 // An argumentWalk visits the memory that the arguments of a call lead to.
 type argumentWalk struct {
 	*analysis
-	enter func(p pointer, at stack.Label) bool // reports whether to look behind a pointer
-	place func(p pointer, t *ir.Type)          // gets each place there that can hold one
+	enter func(p pointer, t *ir.Type, at stack.Label) bool // reports whether to look behind a pointer of type t
+	place func(p pointer, t *ir.Type)                      // gets each place there that can hold one
 	seen  map[labeled]bool
 }
 
@@ -36,6 +36,16 @@ func (w argumentWalk) arguments(s site) {
 	w.seen = map[labeled]bool{}
 	for i, v := range s.at.args {
 		w.eachLeaf(s.at.fn.Params[i].Type, "", stack.LabelOf(i), func(l leaf, at stack.Label) { w.pointers(w.get(s.in, v, l.path), l.typ, at) })
+	}
+	for v := range s.in.f.liveAfter(s.at) { // as in the runner, the result of BeginCall leads to the context
+		if v.def == nil || v.def.name != "sfc.BeginCall" {
+			continue
+		}
+		for p := range reach(w.get(s.in, v.def.args[0], ".values")).all() {
+			if p.o.typ != nil && p.o.typ.Name == "sfc.entry" {
+				w.pointers(p.o.find(".value"), anyPointer, stack.LabelOf(len(s.at.args)))
+			}
+		}
 	}
 }
 
@@ -71,8 +81,8 @@ func (w argumentWalk) pointers(s *set, t *ir.Type, at stack.Label) {
 		}
 		switch {
 		case p.o.box && !p.o.opaque:
-			w.eachLeaf(p.o.typ, "", at, follow)
-		case !w.enter(p, at):
+			w.eachLeaf(p.o.typ, "", at.Holding(p.o.typ.String()), follow)
+		case !w.enter(p, u, at):
 		case u.Kind == ir.PtrKind:
 			w.eachLeaf(u.Elem, p.path, at.Behind(), follow)
 		case u.Kind == ir.ListKind:
@@ -104,14 +114,20 @@ func (a *analysis) fillArguments() (grown bool) {
 		constants := a.outsideConstants(s.in, s.at, a.callee(s.in, s.at, s.at.fn, false))
 		argumentWalk{
 			analysis: a,
-			enter:    func(p pointer, _ stack.Label) bool { return !p.o.init && p.o.kind != global && p.o.kind != entity },
+			enter: func(p pointer, _ *ir.Type, _ stack.Label) bool {
+				return !p.o.init && p.o.kind != global && p.o.kind != entity
+			},
 			place: func(p pointer, t *ir.Type) {
 				shape, empty := a.types.shape(t), p.o.find(p.path).empty()
 				if shape == funcShape || !empty && shape != ifaceShape || a.filled[p] || a.isUnused(leaf{p.path, t}) {
 					return
 				}
 				a.filled[p], grown = true, true
-				a.putMem(p.o, p.path, a.decoded(fmt.Sprintf("back:%d:%p:%s", s.in.id, s.at, p.path), t))
+				fresh := a.decoded(fmt.Sprintf("back:%d:%p:%s", s.in.id, s.at, p.path), t)
+				a.putMem(p.o, p.path, fresh)
+				for q := range reach(fresh).all() {
+					a.linked[q.o] = true
+				}
 				if empty {
 					a.putMem(p.o, p.path, a.fitting(constants, t))
 				}
@@ -121,30 +137,80 @@ func (a *analysis) fillArguments() (grown bool) {
 	return grown
 }
 
-// MarkOutsideCalls sets the fields Shared and Lossy of the program's calls.
-func (r *Report) MarkOutsideCalls() {
-	f, read := r.a.known, map[*ir.Call]bool{}
+// MarkOutsideCalls sets the fields Shared, Lossy and Gives of the program's calls. It returns a finding for each call whose result may be shared
+// memory of its arguments, if the program writes to that result.
+func (r *Report) MarkOutsideCalls() (found []Finding) {
+	f, read, kept := r.a.known, map[*ir.Call]bool{}, map[*ir.Call]bool{}
 	r.a.eachWriteBack(func(s site) {
 		r.a.payer = nil // the analysis cannot begin again
-		call := s.at.step.(*ir.Call)
+		call, twins := s.at.step.(*ir.Call), &set{}
+		isMap := func(t *ir.Type) bool { return t.Kind == ir.MapKind || t.Kind == ir.Host || ir.IsInterface(r.a.p, t) } // or may be one
 		argumentWalk{
 			analysis: r.a,
-			enter: func(p pointer, at stack.Label) bool {
+			enter: func(p pointer, t *ir.Type, at stack.Label) bool {
 				shared := f.hasTwin(p.o, s)
-				if shared && !slices.Contains(call.Shared, string(at)) {
+				if shared || f.family(p.o).meets(f.state) { // before or after the call
+					twins.put(p)
+				}
+				if shared {
 					call.Shared = append(call.Shared, string(at))
+				}
+				if ir.FindType(r.a.p, t, true, isMap) != nil {
+					kept[call] = kept[call] || shared || f.isUsedAfter(p.o, s)
+					call.Gives = !kept[call]
 				}
 				return !shared
 			},
 			place: func(p pointer, t *ir.Type) {
-				if r.a.types.shape(t) == ifaceShape {
-					read[call] = read[call] || slices.ContainsFunc(f.readsOf(p.o), func(e *event) bool { return e.at != s.at && overlap(e.path, p.path) })
-					call.Lossy = !read[call]
+				if r.a.types.shape(t) != ifaceShape {
+					return
 				}
+				reads := func(e *event) bool {
+					return overlap(e.path, p.path) && (s != site{e.in, e.at} || f.passesAgain(p.o, s))
+				}
+				read[call] = read[call] || slices.ContainsFunc(f.readsOf(p.o), reads)
+				call.Lossy = !read[call]
 			},
 		}.arguments(s)
-		slices.Sort(call.Shared)
+		call.Shared = slices.Compact(slices.Sorted(slices.Values(call.Shared)))
+		if w := f.writeToResult(s, twins); w != nil {
+			found = append(found, Finding{Kind: Writes, At: s.in.place(s.at), What: call.Func, Write: w.in.place(w.at), Unsure: true})
+		}
 	})
+	return distinct(found)
+}
+
+// isUsedAfter reports whether a frame or a goroutine may use o after the call s.
+func (f *facts) isUsedAfter(o *object, s site) bool {
+	_, waits := f.waiting(o, s.in)
+	return waits || len(f.sharers[o]) > 0 || f.liveObjects(s.in, s.at).has(o)
+}
+
+// passesAgain reports whether a loop may pass the same o to the call s again.
+func (f *facts) passesAgain(o *object, s site) bool {
+	return slices.ContainsFunc(f.holders[o], func(h site) bool {
+		return h.in.f.follows(h.at, h.at, nil) && (h == s || during(h.in, h.at, s.in))
+	})
+}
+
+// writeToResult returns a write to a struct or map that s returns or puts into its arguments, if that has the type of one behind the given
+// pointers. Otherwise it returns nil.
+func (f *facts) writeToResult(s site, given *set) *event {
+	alike := map[string]bool{}
+	for p := range reach(given).all() {
+		if shape := f.a.types.shape(p.o.typ); !f.a.linked[p.o] && (shape == structShape || shape == mapShape) {
+			alike[p.o.typ.String()] = true
+		}
+	}
+	for _, v := range slices.Concat(s.at.dsts, s.at.args) {
+		for p := range reach(f.a.all(s.in, v)).all() {
+			isNew := p.o.kind == argument && slices.Contains(s.at.dsts, v) || f.a.linked[p.o]
+			if isNew && len(f.writes[p.o]) > 0 && alike[p.o.typ.String()] {
+				return f.writes[p.o][0]
+			}
+		}
+	}
+	return nil
 }
 
 // hasTwin reports whether plain Go could show a write to o, during the call s, through a package variable or through the other side of a crossing.

@@ -44,9 +44,24 @@ func (c *Checker) OutsideTypes(o types.Object, sig *types.Signature) (boxed []ty
 		}
 	}
 	if returns(isAny) {
-		boxed = append(boxed, c.boxedIn(c.Package[o.Pkg()])...)
+		return append(boxed, c.boxedIn(c.Package[o.Pkg()])...), nil
+	}
+	if hasPart(types.NewTuple(crossing(sig)...), isAny) { // it may write there. Few functions do, so they must not turn methods into entity code
+		for _, t := range c.boxedIn(c.Package[o.Pkg()]) {
+			if !c.hasMethods(t) {
+				boxed = append(boxed, t)
+			}
+		}
 	}
 	return boxed, nil
+}
+
+// hasMethods reports whether the program declares a method for a part of t.
+func (c *Checker) hasMethods(t types.Type) bool {
+	return source.FindPart(t, func(t types.Type) (found, inside bool) {
+		n, named := t.(*types.Named)
+		return named && c.ours(n.Obj().Pkg()) && n.NumMethods() > 0, true
+	}) != nil
 }
 
 // boxedIn returns the types of plain data that a package, or one of the program that it imports, converts to any and keeps.

@@ -10,20 +10,21 @@ import (
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// clientParts has the clients of which the program has no instance, by their struct types, and by the fields that get a part of one.
+// clientParts has the clients of which the program has no instance, by their struct types, and by the fields that may get a part of one.
 type clientParts struct {
 	*Checker
-	whole map[types.Type]*types.Var
-	inner map[*types.Var]*types.Var
+	whole  map[types.Type]*types.Var
+	inner  map[*types.Var]*types.Var
+	called map[*types.Var]bool // the clients whose methods processes call
 
 	checked map[types.Type]bool // the types in interfaces whose fields are omitted already
 }
 
 // clientParts returns the variables whose methods processes call, and the pointers that only outside code uses and that depend on the machine.
 func (c *Checker) clientParts() clientParts {
-	all, called := clientParts{c, map[types.Type]*types.Var{}, map[*types.Var]*types.Var{}, map[types.Type]bool{}}, map[types.Object]bool{}
+	all := clientParts{c, map[types.Type]*types.Var{}, map[*types.Var]*types.Var{}, map[*types.Var]bool{}, map[types.Type]bool{}}
 	for _, m := range c.Clients {
-		called[m.Var] = true
+		all.called[m.Var] = true
 	}
 	for _, p := range c.Packages {
 		for _, name := range p.Types.Scope().Names() {
@@ -31,7 +32,7 @@ func (c *Checker) clientParts() clientParts {
 			if !ok || c.inits[v] == nil || c.inits[v].seen {
 				continue
 			}
-			if called[v] {
+			if all.called[v] {
 				all.add(v, c.code.HeldBy(v))
 			} else if source.IsPtr(v.Type()) && types.NewMethodSet(v.Type()).Len() > 0 && c.usesMachine(v) {
 				all.add(v, v.Type())
@@ -42,21 +43,26 @@ func (c *Checker) clientParts() clientParts {
 }
 
 func (all clientParts) add(v *types.Var, t types.Type) {
-	if all.declaredStruct(source.Deref(t)) == nil || all.whole[source.Deref(t)] != nil {
+	if all.declaredStruct(source.Deref(t)) == nil || all.called[all.whole[source.Deref(t)]] {
 		return
 	}
 	all.whole[source.Deref(t)] = v
-	p := all.Package[source.Deref(t).(*types.Named).Obj().Pkg()]
+	p, own := all.Package[source.Deref(t).(*types.Named).Obj().Pkg()], fieldsOf(t)
 	set := func(field types.Object, value ast.Expr) {
 		f, ok := field.(*types.Var)
-		if !ok || !f.IsField() || f.Exported() {
+		if !ok || !f.IsField() || slices.Contains(own, f) {
 			return
 		}
-		address, _ := value.(*ast.UnaryExpr)
-		if address != nil {
-			value = address.X
+		pointsAlike := func(x *types.Var) bool {
+			return source.IsPtr(x.Type()) && fieldsOf(x.Type()) != nil && types.Identical(x.Type(), f.Type())
 		}
-		if from := source.RootVar(p.TypesInfo, value); from != nil && source.Deref(from.Type()) == source.Deref(t) && (isMutable(f.Type()) || !all.needs(f)) {
+		derived := !f.Exported() && slices.ContainsFunc(own, pointsAlike)
+		for n := range ast.Preorder(value) {
+			id, _ := n.(*ast.Ident)
+			from, _ := p.TypesInfo.Uses[id].(*types.Var)
+			derived = derived || slices.Contains(own, from) && (!f.Exported() || pointsAlike(from))
+		}
+		if derived {
 			all.inner[f] = v
 		}
 	}
@@ -88,20 +94,6 @@ func eachLiteralField(info *types.Info, node ast.Node, visit func(field types.Ob
 	}
 }
 
-// needs reports whether the program names the field f, or passes it to an outside function. It then keeps a string or a number from a client.
-func (c *Checker) needs(f *types.Var) bool {
-	for _, b := range c.reached {
-		for n := range ast.Preorder(b.node) {
-			if id, ok := n.(*ast.Ident); ok && b.info().Uses[id] == f {
-				return true
-			}
-		}
-	}
-	return slices.ContainsFunc(c.outsideCalls, func(x outsideCall) bool {
-		return hasPart(x.signature().Params(), func(t types.Type) bool { return slices.Contains(fieldsOf(t), f) })
-	})
-}
-
 // usesMachine reports whether the initialization of v uses package os.
 func (c *Checker) usesMachine(v *types.Var) bool {
 	uses := c.Inits.Setter(v) != nil
@@ -113,7 +105,19 @@ func (c *Checker) usesMachine(v *types.Var) bool {
 	return uses
 }
 
-// in returns the client that a value of type t may hold, or nil.
-func (all clientParts) in(t types.Type) *types.Var {
-	return all.whole[all.directPart(t, func(t types.Type) (found, inside bool) { return all.whole[t] != nil, true })]
+// in returns the client that a value of type t may hold, or nil. A variable that is only suspected of being a client counts if hidden is set.
+func (all clientParts) in(t types.Type, hidden bool) *types.Var {
+	return all.whole[all.directPart(t, func(t types.Type) (found, inside bool) {
+		v := all.whole[t]
+		return v != nil && (hidden || all.called[v]), true
+	})]
+}
+
+// warnOfCopy warns if the field f, in a result of x, may have a part of a client.
+func (all clientParts) warnOfCopy(x outsideCall, f *types.Var) {
+	if v := all.inner[f]; v != nil && !all.Accepts(x.at) {
+		all.refuse("SF1603", x.in, x.at, "calls "+x.name(), "the field "+f.Name()+" of its result may be a copy of a part of the client "+v.Name()+", and is stored with the process").
+			WithHelp("if that part is secret or changes, " + wayOut).
+			WithHelp("or accept the copy: put `//sfc:copy` on this line").Warning = true
+	}
 }

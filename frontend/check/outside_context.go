@@ -4,7 +4,9 @@ package check
 
 import (
 	"go/ast"
+	"go/format"
 	"go/types"
+	"strings"
 
 	"golang.org/x/tools/go/types/typeutil"
 
@@ -14,10 +16,12 @@ import (
 // checkContextValues warns of such a value if outside code asks for a key of its type.
 func (o *outsideCode) checkContextValues() {
 	var asked typeutil.Map // ast.Node, by the type of the key
+	var last ast.Node
 	for _, p := range o.parts {
 		o.libraryCalls(p.in, func(call *ast.CallExpr, fn *types.Func) {
 			if fn.FullName() == "(context.Context).Value" {
 				asked.Set(p.in.info().TypeOf(call.Args[0]), call)
+				last = call
 			}
 		})
 	}
@@ -31,6 +35,9 @@ func (o *outsideCode) checkContextValues() {
 			}
 			key := b.info().TypeOf(call.Args[1])
 			at, isAsked := asked.At(key).(ast.Node)
+			if types.IsInterface(key) { // it may be any
+				at, isAsked = last, true
+			}
 			if why := o.whyLost(key, b.info().TypeOf(call.Args[2])); isAsked && why != "" {
 				o.refuse("SF1603", b, call, "puts a value into a context that outside functions do not get", why).
 					WithRelated(o.Position(at), "one asks for it here").
@@ -52,8 +59,29 @@ func (c *Checker) whyLost(key, value types.Type) string {
 		return "a value of type " + c.typeName(bad) + " is no data"
 	case hidden != nil:
 		return "a server cannot make a value of the unexported type " + c.typeName(hidden)
-	case source.IsPtr(key) && !toStruct:
+	case strings.Contains(key.String(), "["):
+		return "a server may not recognize a key of a generic type"
+	case source.IsPtr(key) && (!toStruct || c.hasEqualVariables(key)):
 		return "its key is a pointer, and they have another one"
 	}
 	return ""
+}
+
+// hasEqualVariables reports whether two package variables of type t have the same initializer.
+func (c *Checker) hasEqualVariables(t types.Type) bool {
+	seen := map[string]bool{}
+	for _, p := range c.Packages {
+		for _, i := range p.TypesInfo.InitOrder {
+			if !types.Identical(i.Lhs[0].Type(), t) {
+				continue
+			}
+			var text strings.Builder
+			_ = format.Node(&text, c.Fset, i.Rhs) // a builder does not fail
+			if seen[text.String()] {
+				return true
+			}
+			seen[text.String()] = true
+		}
+	}
+	return false
 }

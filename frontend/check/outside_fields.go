@@ -12,6 +12,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
@@ -31,7 +32,7 @@ func (c *Checker) Omits(f *types.Var) (omitted, isData bool) {
 // declaredStruct returns the fields of t if it is a named struct type of the program, and otherwise nil.
 func (c *Checker) declaredStruct(t types.Type) *types.Struct {
 	n, named := t.(*types.Named)
-	if !named || !c.ours(n.Obj().Pkg()) || c.LibraryBase(t) != nil {
+	if !named || !c.ours(n.Obj().Pkg()) || c.LibraryBase(t) != nil || slices.Contains(library.Compiled, n.Obj().Pkg().Path()) {
 		return nil
 	}
 	s, _ := t.Underlying().(*types.Struct)
@@ -191,8 +192,11 @@ func (c *Checker) checkFields() {
 func (c *Checker) omitFields(x outsideCall, clients clientParts) {
 	omit := func(t types.Type, result bool, note func(*omission)) {
 		c.obstacleIn(t, result, func(f *types.Var, bad types.Type) bool {
-			client := cmp.Or(clients.in(f.Type()), clients.inner[f])
+			client := clients.in(f.Type(), !f.Exported())
 			if bad == nil && client == nil {
+				if result && note != nil {
+					clients.warnOfCopy(x, f)
+				}
 				return false
 			}
 			o := &omission{isData: bad == nil && c.staysInside(f.Type()) == nil}
@@ -200,7 +204,7 @@ func (c *Checker) omitFields(x outsideCall, clients clientParts) {
 			case bad != nil:
 				o.why = "a value of type " + c.typeName(bad) + " is no data"
 			case o.isData || !f.Embedded():
-				o.why = "it may hold a part of the client " + client.Name() + ", which is never stored"
+				o.why = "it may hold the client " + client.Name() + ", which is never stored"
 			default:
 				return false
 			}
@@ -219,7 +223,7 @@ func (c *Checker) omitFields(x outsideCall, clients clientParts) {
 		omit(t, false, func(o *omission) { o.passed = append(o.passed, x) })
 	}
 	for i, v := range slices.Collect(sig.Results().Variables()) {
-		switch client := clients.in(v.Type()); {
+		switch client := clients.in(v.Type(), false); {
 		case client != nil && x.discards(i):
 			c.discarded[resultOf{x.callee, i, v.Type().String()}] = true
 		case client != nil:

@@ -4,6 +4,7 @@ package check
 
 import (
 	"go/ast"
+	"go/token"
 	"go/types"
 	"reflect"
 	"slices"
@@ -43,6 +44,15 @@ func (c *Checker) checkOmitted(b *body) {
 		switch n := n.(type) {
 		case *ast.SelectorExpr:
 			check(n.Sel, selectedFields(info.Selections[n])...)
+		case *ast.BinaryExpr:
+			source.FindPart(info.TypeOf(n.X), func(t types.Type) (found, inside bool) {
+				_, isStruct := t.Underlying().(*types.Struct)
+				_, isArray := t.Underlying().(*types.Array)
+				if isStruct {
+					check(n, fieldsOf(t)...)
+				}
+				return false, isStruct || isArray
+			})
 		case *ast.CallExpr:
 			if !info.Types[n.Fun].IsType() {
 				break
@@ -91,7 +101,7 @@ func (c *Checker) checkPassedOn(f *types.Var, o *omission) {
 	case source.StandIn(f.Type()) == "Context": // each attempt has its own
 	case last >= 0 && len(o.returned) > 0:
 		report(o.returned[0], o.passed[last])
-	case last > 0 && o.passed[0].at != o.passed[last].at && c.isAssigned(f):
+	case last >= 0 && (o.passed[0].at != o.passed[last].at || o.passed[0].mayRepeat()) && c.isSet(f):
 		report(o.passed[0], o.passed[last]).Warning = true
 	}
 	for _, v := range c.surface.Values {
@@ -104,4 +114,46 @@ func (c *Checker) checkPassedOn(f *types.Var, o *omission) {
 				WithHelp("use a type of your own in requests and responses")
 		}
 	}
+}
+
+// mayRepeat reports whether x may get the same argument twice: a parameter of its caller, or a variable from before a loop.
+func (x outsideCall) mayRepeat() bool {
+	call, ok := x.at.(*ast.CallExpr)
+	if !ok {
+		return true
+	}
+	var fresh token.Pos // variables from here on are new for each call
+	for n := range ast.Preorder(x.in.node) {
+		var block *ast.BlockStmt
+		switch n := n.(type) {
+		case *ast.FuncDecl:
+			block = n.Body
+		case *ast.FuncLit:
+			block = n.Body
+		case *ast.ForStmt:
+			block = n.Body
+		case *ast.RangeStmt:
+			block = n.Body
+		}
+		if block != nil && n.Pos() <= call.Pos() && call.Pos() < n.End() {
+			fresh = block.Pos()
+		}
+	}
+	return slices.ContainsFunc(call.Args, func(e ast.Expr) bool {
+		isStruct := fieldsOf(x.in.info().TypeOf(e)) != nil
+		if address, ok := e.(*ast.UnaryExpr); ok {
+			e = address.X
+		}
+		v := source.RootVar(x.in.info(), e)
+		return isStruct && v != nil && v.Pos() < fresh
+	})
+}
+
+// isSet reports whether any assignment or literal gives the field f a value.
+func (c *Checker) isSet(f *types.Var) bool {
+	set := c.isAssigned(f)
+	for _, b := range c.bodies {
+		eachLiteralField(b.info(), b.node, func(field types.Object, value ast.Expr) { set = set || field == f && !b.info().Types[value].IsNil() })
+	}
+	return set
 }

@@ -15,12 +15,16 @@ const (
 	Lossy   = "lossy"
 	// ValuesTag is a key there for an outside function, if the contexts of the program may have values.
 	ValuesTag = "values"
+	// LendsTag is another such key, if the writes of any of its calls come back. Its value is Maps unless all of these have ir.Call.Gives.
+	LendsTag = "lends"
+	Maps     = "maps"
 	// OmittedTag is the whole tag of a field that is not copied to or from outside functions.
 	OmittedTag = `json:"-" sfc:"omitted"`
 )
 
 // A Label names the pointers, slices and maps at some places in the arguments of a call. It consists of the index of the argument, the last field
 // on the way that is not embedded, and a star for each later pointer, slice or map, but at most four. So a recursive type has few labels.
+// In an interface, a colon and the dynamic type follow, if that is known. The values of a context count as a further argument.
 //
 // In f(n, &Cart{Lines: []*Line{l}}), the pointer to the cart has the label 1, the slice has 1.Lines, and l has 1.Lines*.
 type Label string
@@ -29,7 +33,7 @@ type Label string
 func LabelOf(argument int) Label { return Label(strconv.Itoa(argument)) }
 
 func (l Label) split() (argument, field string) {
-	argument, field, _ = strings.Cut(strings.TrimRight(string(l), "*"), ".")
+	argument, field, _ = strings.Cut(strings.TrimRight(string(l.Untyped()), "*"), ".")
 	return argument, field
 }
 
@@ -44,10 +48,22 @@ func (l Label) Field(name string, embedded bool) Label {
 
 // Behind returns the label of what a pointer, slice or map with the label l refers to.
 func (l Label) Behind() Label {
+	l = l.Untyped()
 	if strings.HasSuffix(string(l), "****") {
 		return l
 	}
 	return l + "*"
+}
+
+// Holding returns the label of a value of the named type in an interface with the label l.
+func (l Label) Holding(typ string) Label {
+	return l.Untyped() + ":" + Label(strings.ReplaceAll(typ, " ", "_"))
+}
+
+// Untyped returns l without a dynamic type.
+func (l Label) Untyped() Label {
+	place, _, _ := strings.Cut(string(l), ":")
+	return Label(place)
 }
 
 // InWords describes l for a message.

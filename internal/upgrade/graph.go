@@ -186,7 +186,7 @@ func (n *node) describeFields(shape *strings.Builder, v reflect.Value) {
 	for i := range v.NumField() {
 		tag, x := v.Type().Field(i).Tag.Get("ir"), v.Field(i)
 		switch key, _, _ := strings.Cut(tag, ","); key {
-		case "at", "accept", "unreachable", "instead", "source", "back", "shared", "lossy":
+		case "at", "accept", "unreachable", "instead", "source", "back", "shared", "lossy", "gives":
 		case "call", "invoke", "closure", "start", "func":
 			n.funcs = append(n.funcs, n.in.of.Func(x.String()))
 		case "cell":

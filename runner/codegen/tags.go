@@ -48,6 +48,9 @@ func (w *body) waitsTag() string {
 	if strings.Contains(w.fn.f.Outside, ".") && w.p.Func("sfc.WithValue") != nil {
 		tags = append(tags, stack.ValuesTag+`:"true"`)
 	}
+	if lends := w.lendsTag(); lends != "" {
+		tags = append(tags, fmt.Sprintf("%s:%q", stack.LendsTag, lends))
+	}
 	for i, s := range w.splits {
 		call, ok := s.Block.Steps()[s.Index].(*ir.Call)
 		if ok && call.Source != "" {
@@ -62,4 +65,24 @@ func (w *body) waitsTag() string {
 		}
 	}
 	return tagLiteral(strings.Join(tags, " "))
+}
+
+// lendsTag returns the value of stack.LendsTag, or "".
+func (w *body) lendsTag() (lends string) {
+	if w.fn.f.Outside == "" {
+		return ""
+	}
+	for _, f := range w.p.Funcs {
+		for step := range f.Steps() {
+			call, ok := step.(*ir.Call)
+			if !ok || !call.Back || call.Func != w.fn.f.Name {
+				continue
+			}
+			if !call.Gives {
+				return stack.Maps
+			}
+			lends = "true"
+		}
+	}
+	return lends
 }

@@ -95,7 +95,7 @@ func (x mover) compound(info *types.Info, call *ast.CallExpr, delayed bool) *Met
 func (x mover) hasSetting(info *types.Info, e ast.Expr) bool {
 	if v, ok := packageLevel(info, e).(*types.Var); ok {
 		_, basic := v.Type().Underlying().(*types.Basic)
-		return basic && (x.Inits.Setter(v) != nil || x.declared.reaches(x.refused, v))
+		return basic && (x.Inits.mentions(v) || x.declared.reaches(x.refused, v))
 	}
 	switch e := ast.Unparen(e).(type) {
 	case *ast.CallExpr:

@@ -45,7 +45,7 @@ func (c code) changedBy(fn types.Object) map[*types.Var]bool {
 }
 
 // noteChanged adds the package variables that d names, except for errors, numbers and strings that it only reads, also in fields.
-// The value is false for a struct without references that it only copies.
+// The value is false for a variable of which it only takes the length, or a copy without references.
 func (d *declaration) noteChanged(changed map[*types.Var]bool) {
 	ast.PreorderStack(d.node, nil, func(n ast.Node, above []ast.Node) bool {
 		e, _ := n.(ast.Expr)
@@ -66,13 +66,14 @@ func (d *declaration) noteChanged(changed map[*types.Var]bool) {
 			reads = up.Op != token.AND
 		case *ast.IncDecStmt, *ast.RangeStmt:
 			reads = false
+		case *ast.CallExpr:
+			byValue = d.info.Uses[nameIn(d.info, up.Fun)] == types.Universe.Lookup("len")
 		case *ast.SelectorExpr:
 			method, ok := d.info.Uses[up.Sel].(*types.Func)
 			reads, byValue = false, ok && isFlat(method.Signature().Recv().Type())
 		}
 		if !constant || !reads {
-			_, basic := v.Type().Underlying().(*types.Basic)
-			copies := !basic && (byValue || reads && isFlat(d.info.TypeOf(e)))
+			copies := byValue || reads && isFlat(d.info.TypeOf(e))
 			changed[v] = changed[v] || !copies
 		}
 		return false
@@ -103,4 +104,14 @@ func (all Inits) Setter(v *types.Var) (first *ast.FuncDecl) {
 		}
 	}
 	return first
+}
+
+// mentions reports whether v is among the variables of one of the functions, even if that only copies it.
+func (all Inits) mentions(v *types.Var) bool {
+	for _, changed := range all {
+		if _, ok := changed[v]; ok {
+			return true
+		}
+	}
+	return false
 }
