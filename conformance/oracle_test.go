@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/driver"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
@@ -66,6 +67,10 @@ func testCases(t *testing.T, cases []*testCase, answers answerBook) {
 	seeds := []uint64{r.Uint64(), r.Uint64(), r.Uint64()} // of the order of messages
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
+			if conformance.IsCrashCase(c.name) {
+				answers.check(t, c, conformance.RunUnmodified(t, dir, c.name, c.script))
+				return
+			}
 			functions := describe(t, oracle, c)
 			want := runPlain(t, oracle, c, functions, false)
 			checkScript(t, c, want)

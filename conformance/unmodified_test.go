@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"encoding/json"
 	"fmt"
 	"os/exec"
 	"strings"
@@ -10,34 +11,23 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/calls"
 )
 
-func TestCrashCasesEqualUnmodifiedGo(t *testing.T) {
-	sample.Slow(t, "it builds programs")
-	all, err := Cases()
-	require.NoError(t, err)
-	answers, err := readAnswers()
-	require.NoError(t, err)
-	dir := t.TempDir()
-	var imports, body string
-	var want []string
-	for i, c := range all {
-		if !isCrashCase(c) {
-			continue
-		}
-		for name, text := range c.Files {
-			require.NoError(t, writeFile(dir, c.Name+"/"+name, []byte(text)))
-		}
-		imports += fmt.Sprintf("import p%d %q\n", i, CasesModule+"/"+c.Name)
-		for _, r := range c.Script {
-			body += fmt.Sprintf("json.NewEncoder(os.Stdout).Encode(p%d.%s())\n", i, strings.Fields(r.Text)[0])
-		}
-		want = append(want, answers[c.Name].Requests...)
+var IsCrashCase = isCrashCase
+
+// RunUnmodified returns the answers of the named case in the module in dir. Its script must only call functions without arguments.
+func RunUnmodified(t *testing.T, dir, name string, script []*calls.Request) Answers {
+	text := fmt.Sprintf(`package main; import ("encoding/json"; "os"; p %q); func main() {`, CasesModule+"/"+name)
+	for _, r := range script {
+		text += fmt.Sprintf("json.NewEncoder(os.Stdout).Encode(p.%s())\n", strings.Fields(r.Text)[0])
 	}
-	require.NoError(t, writeFile(dir, "go.mod", []byte("module "+CasesModule+"\n\ngo 1.26\n")))
-	require.NoError(t, writeFile(dir, "main.go", []byte(`package main; import ("encoding/json"; "os");`+imports+"func main() {\n"+body+"}\n")))
-	out, err := exec.CommandContext(t.Context(), "go", "run", "-C", dir, ".").CombinedOutput()
+	require.NoError(t, writeFile(dir, name+"/main/main.go", []byte(text+"}\n")))
+	out, err := exec.CommandContext(t.Context(), "go", "run", "-C", dir, "./"+name+"/main").CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	require.Equal(t, want, strings.Split(strings.TrimSpace(string(out)), "\n"))
+	got := Answers{Requests: strings.Split(strings.TrimSpace(string(out)), "\n"), States: map[string]json.RawMessage{}}
+	for i, r := range script {
+		require.JSONEq(t, r.Want.Value.Text, got.Requests[i], r.Text)
+	}
+	return got
 }

@@ -246,7 +246,7 @@ func (f *facts) after(w *event, e *edge) bool {
 			_, waits := f.waiting(w.o, x.in) // the function may be called again with the same object
 			return waits
 		}
-		return true
+		return x.at.starts || len(f.sharers[w.o]) > 0 || f.mayFollow(x, site{w.in, w.at}, map[site]bool{})
 	}
 	return cached(f.afters, afterKey{x, w.at, w.val, w.through, w.in}, func() bool {
 		return f.afterUp(w.through, func(in *instance) []*op {
@@ -256,6 +256,20 @@ func (f *facts) after(w *event, e *edge) bool {
 			return f.callsTo(in, x.in)
 		}, use{w.in, w.at, w.val}, map[use]bool{})
 	})
+}
+
+// mayFollow reports whether s may run after x below a frame that leads to both by direct calls. Memory that no state or goroutine has is only
+// known there.
+func (f *facts) mayFollow(x *crossing, s site, seen map[site]bool) bool {
+	if seen[s] {
+		return false
+	}
+	seen[s] = true
+	before := func(mark *op) bool { return s.in.f.follows(mark, s.at, nil) || mark == s.at && s.in.back[mark] }
+	if s.in == x.in && before(x.at) || slices.ContainsFunc(f.callsTo(s.in, x.in), before) {
+		return true
+	}
+	return slices.ContainsFunc(s.in.incoming, func(up site) bool { return f.mayFollow(x, up, seen) })
 }
 
 // An afterKey identifies a write and a crossing. It is the key of the map facts.afters, which caches the results of the

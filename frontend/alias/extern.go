@@ -22,7 +22,11 @@ func (a *analysis) row(name string) *row {
 	return cached(a.rows, name, func() *row {
 		e := a.p.Extern(name)
 		effects, _ := ir.ParseEffects(e.Effects, len(e.Params)) // the verifier has refused invalid effects
-		return &row{effects, e.Uses(a.p)}
+		uses := e.Uses(a.p)
+		if name == "go:errors.As" { // it sets its target, but decodes nothing
+			uses &^= ir.OnTargets
+		}
+		return &row{effects, uses}
 	})
 }
 

@@ -103,6 +103,7 @@ type analysis struct {
 	exceeded  map[*ir.Func]bool  // the roots among them that have exceeded their limit
 
 	// Caches:
+	asserted               map[string]bool // see isAsserted
 	sdks, selected         map[string]bool // import paths; fields, each with its type
 	credits                map[*ir.Func]*int
 	closed, detaches, deep map[*ir.Func]bool

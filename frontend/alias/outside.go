@@ -86,7 +86,7 @@ func (a *analysis) boxesFromOutside(key string, t *ir.Type) *set {
 		out = a.foreign()
 	}
 	for _, c := range a.implementers(t) {
-		if strings.HasPrefix(key, resultKey) && t.Kind == ir.Any && ir.FindType(a.p, c, true, staysInside) != nil {
+		if strings.HasPrefix(key, resultKey) && t.Kind == ir.Any && (!a.isAsserted(c) || ir.FindType(a.p, c, true, staysInside) != nil) {
 			continue
 		}
 		k := key + ":box:" + c.String()
@@ -103,6 +103,31 @@ func (a *analysis) boxesFromOutside(key string, t *ir.Type) *set {
 		out.put(pointer{o: o})
 	}
 	return out
+}
+
+// isAsserted reports whether a type assertion may accept a value of the concrete type c. Otherwise only the library can look at such a value in an
+// any from outside, so the foreign token stands for it.
+func (a *analysis) isAsserted(c *ir.Type) bool {
+	if a.asserted == nil {
+		a.asserted = map[string]bool{}
+		for _, f := range a.p.Funcs {
+			for step := range f.Steps() {
+				if x, ok := step.(*ir.Assert); ok && modelName(f) == "" && x.Type.Kind != ir.Any && x.Type.Kind != ir.Error {
+					a.noteAsserted(x.Type)
+				}
+			}
+		}
+	}
+	return a.asserted[c.String()]
+}
+
+func (a *analysis) noteAsserted(t *ir.Type) {
+	a.asserted[t.String()] = true
+	if ir.IsInterface(a.p, t) {
+		for _, c := range a.implementers(t) {
+			a.asserted[c.String()] = true
+		}
+	}
 }
 
 // resultKey begins the keys of the results of functions outside, which are modeled like arguments of requests.

@@ -41,8 +41,9 @@ func (a *analysis) outsideResults(in *instance, o *op, stub *instance) {
 			continue
 		}
 		for _, l := range a.types.leaves(v.typ) {
-			if constants.empty() && a.types.shape(l.typ) == ifaceShape && ir.Implements(a.p, l.typ, ir.Basic(ir.Error)) {
+			if a.types.shape(l.typ) == ifaceShape && ir.Implements(a.p, l.typ, ir.Basic(ir.Error)) && !a.errorsMayHold(constants) {
 				a.put(in, v, l.path, a.foreign())
+				a.put(in, v, l.path, a.fitting(constants, l.typ))
 				continue
 			}
 			fresh := a.fromOutside(fmt.Sprintf("%s%d:%p:%d", resultKey, in.id, o, i), l.typ)
@@ -55,6 +56,13 @@ func (a *analysis) outsideResults(in *instance, o *op, stub *instance) {
 			a.put(in, v, l.path, a.fitting(constants, l.typ))
 		}
 	}
+}
+
+// errorsMayHold reports whether an error of one of the program's types may be one of the pointers in s, or lead to one.
+func (a *analysis) errorsMayHold(s *set) bool {
+	pointers := s.filter(func(p pointer) bool { return !p.o.box })
+	fits := func(t *ir.Type) bool { return t.Kind == ir.PtrKind && !a.fitting(pointers, t).empty() }
+	return !pointers.empty() && slices.ContainsFunc(a.implementers(ir.Basic(ir.Error)), func(t *ir.Type) bool { return ir.FindType(a.p, t, true, fits) != nil })
 }
 
 // foreign returns the token that stands for the interface values from outside whose types the analysis does not know.

@@ -45,6 +45,7 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 		bodies: map[*types.Func]*body{}, inits: map[*types.Var]*body{}, keys: map[*source.Entity]map[*types.Var]bool{}, badFields: map[*types.Var]bool{},
 		instances: map[*types.TypeParam][]instance{}, receiverParams: map[*types.TypeParam]*types.TypeParam{},
 		code:         l.OutsideCode(),
+		implements:   map[[2]types.Type]bool{},
 		discarded:    map[resultOf]bool{},
 		boxedOutside: map[*packages.Package][]types.Type{},
 		foreignSeen:  map[string]bool{}, filled: map[types.Object]map[int]bool{}, shown: map[*ast.CallExpr][]*source.Entity{},
@@ -125,7 +126,7 @@ type Checker struct {
 	filled          map[types.Object]map[int]bool          // results of filledParams
 	boxedOutside    map[*packages.Package][]types.Type     // results of boxedIn
 	assertions      []assertion                            // result of errorAssertions
-	written         map[types.Object]bool                  // the fields that the program assigns to; computed by isAssigned
+	written         map[types.Object]bool                  // the fields that the program assigns to; computed by unsetKey
 	askedOutside    []types.Type                           // for which outside functions test the errors that the program passes
 	usesAs          bool                                   // the program calls errors.As or AsType
 	usedOutside     map[*types.Var]bool                    // see UsedOutside
@@ -143,8 +144,10 @@ type Checker struct {
 	omitted   map[*types.Var]*omission // by field
 	discarded map[resultOf]bool        // the results that are no data
 
-	methodSets typeutil.MethodSetCache
-	decodable  map[shownType]bool // types in which decoding JSON has no finding
+	returnedTypes typeutil.Map           // that outside calls have added to boxes
+	implements    map[[2]types.Type]bool // results of types.Implements
+	methodSets    typeutil.MethodSetCache
+	decodable     map[shownType]bool // types in which decoding JSON has no finding
 
 	instances      map[*types.TypeParam][]instance       // type arguments, by type parameter
 	receiverParams map[*types.TypeParam]*types.TypeParam // from the type parameters of method receivers to those of their types

@@ -75,7 +75,9 @@ func (c *Checker) addOutsideCall(x outsideCall) {
 	x.returned = boxed
 	c.outsideCalls = append(c.outsideCalls, x)
 	for _, t := range boxed {
-		c.boxes = append(c.boxes, box{typ: t, at: x.at, in: x.in})
+		if known := c.returnedTypes.Set(t, true); known == nil {
+			c.boxes = append(c.boxes, box{typ: t, at: x.at, in: x.in})
+		}
 	}
 }
 

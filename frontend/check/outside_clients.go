@@ -24,7 +24,7 @@ type clientParts struct {
 func (c *Checker) clientParts() clientParts {
 	all := clientParts{c, map[types.Type]*types.Var{}, map[*types.Var]*types.Var{}, map[*types.Var]bool{}, map[types.Type]bool{}}
 	for _, m := range c.Clients {
-		all.called[m.Var] = true
+		all.called[m.Var] = m.Var != nil
 	}
 	for _, p := range c.Packages {
 		for _, name := range p.Types.Scope().Names() {
@@ -67,12 +67,23 @@ func (all clientParts) add(v *types.Var, t types.Type) {
 		}
 	}
 	for _, file := range p.Syntax {
-		eachLiteralField(p.TypesInfo, file, set)
-		source.EachAssigned(file, func(place, value ast.Expr) {
+		eachFieldValue(p.TypesInfo, file, set)
+	}
+}
+
+// eachFieldValue is like eachLiteralField, and also visits the assignments to fields. If a call gives several values, each field gets the call.
+func eachFieldValue(info *types.Info, node ast.Node, visit func(field types.Object, value ast.Expr)) {
+	eachLiteralField(info, node, visit)
+	for n := range ast.Preorder(node) {
+		set, ok := n.(*ast.AssignStmt)
+		if !ok {
+			continue
+		}
+		for i, place := range set.Lhs {
 			if sel, ok := place.(*ast.SelectorExpr); ok {
-				set(p.TypesInfo.Uses[sel.Sel], value)
+				visit(info.Uses[sel.Sel], set.Rhs[min(i, len(set.Rhs)-1)])
 			}
-		})
+		}
 	}
 }
 

@@ -21,10 +21,11 @@ import (
 
 // An assertion asks whether an error implements an interface.
 type assertion struct {
-	face *types.Interface
-	at   ast.Node
-	in   ast.Node   // the statement around it if the IR has a type assertion for it, and otherwise nil
-	lost types.Type // an error type that would pass it, but cannot enter the program; or nil
+	face  *types.Interface
+	at    ast.Node
+	in    ast.Node   // the statement around it if the IR has a type assertion for it, and otherwise nil
+	lost  types.Type // an error type that would pass it, but cannot enter the program; or nil
+	ofSDK bool       // it is in a package below an outside package, where it hardly gets an error of the program
 }
 
 // errorAssertions returns those of the program that an error with only a text, and what it wraps, may answer differently. It also sets
@@ -38,6 +39,7 @@ func (c *Checker) errorAssertions() []assertion {
 		if slices.Contains(c.Outside, p.PkgPath) || p.Module == nil {
 			continue
 		}
+		ofSDK := !p.Module.Main && slices.ContainsFunc(c.Outside, func(path string) bool { return strings.HasPrefix(p.PkgPath, path+"/") })
 		for _, file := range p.Syntax {
 			ast.PreorderStack(file, nil, func(n ast.Node, above []ast.Node) bool {
 				if id, ok := n.(*ast.Ident); ok && c.OutsideFunc(p.TypesInfo, id) != nil {
@@ -47,7 +49,7 @@ func (c *Checker) errorAssertions() []assertion {
 				}
 				for _, t := range outside.AssertedTypes(p.TypesInfo, n, above) {
 					if face, ok := t.Underlying().(*types.Interface); ok && !outside.OnlyHas(face, "Error", "Unwrap") {
-						c.assertions = append(c.assertions, assertion{face: face, at: n, in: assertingStmt(n, above)})
+						c.assertions = append(c.assertions, assertion{face: face, at: n, in: assertingStmt(n, above), ofSDK: ofSDK})
 					}
 				}
 				return true
@@ -115,9 +117,9 @@ func (c *Checker) assertedErrors(o types.Object) []types.Type {
 		for i, a := range c.errorAssertions() {
 			switch {
 			case !types.Implements(t, a.face):
-			case a.in == nil || c.cannotCross(t, true) == nil:
+			case a.in == nil && !a.ofSDK || c.cannotCross(t, true) == nil:
 				return false
-			default:
+			case a.in != nil:
 				c.assertions[i].lost = t
 			}
 		}
@@ -194,7 +196,7 @@ func (c *Checker) checkPassedErrors(b *body, call *ast.CallExpr) {
 func (c *Checker) checkNetworkErrors(b *body, o types.Object) {
 	wraps := func(t types.Type) bool { return types.NewMethodSet(t).Lookup(nil, "Unwrap") != nil }
 	for _, a := range c.errorAssertions() {
-		if outside.OnlyHas(a.face, "Error", "Unwrap", "Timeout", "Temporary") && (c.isBounded(o) || slices.ContainsFunc(c.errorTypes(o), wraps)) {
+		if !a.ofSDK && outside.OnlyHas(a.face, "Error", "Unwrap", "Timeout", "Temporary") && (c.isBounded(o) || slices.ContainsFunc(c.errorTypes(o), wraps)) {
 			c.note("SF1608", a.at, "this does not match the network errors of package "+o.Pkg().Name(), "only their text, and what they wrap, enter the program", b).
 				WithHelp("to recognize a timeout, use `errors.Is(err, context.DeadlineExceeded)`").
 				WithHelp("or let the package return an error type of its own").Warning = true

@@ -8,6 +8,7 @@ import (
 	"go/types"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/diag"
@@ -149,11 +150,12 @@ func (x outsideCall) mayRepeat() bool {
 	})
 }
 
-// isSet reports whether any assignment or literal gives the field f a value.
-func (c *Checker) isSet(f *types.Var) bool {
-	set := c.isAssigned(f)
-	for _, b := range c.bodies {
-		eachLiteralField(b.info(), b.node, func(field types.Object, value ast.Expr) { set = set || field == f && !b.info().Types[value].IsNil() })
+// isSet reports whether an assignment or literal gives the field f a value. Methods such as UnmarshalJSON do not count, since they make results.
+func (c *Checker) isSet(f *types.Var) (set bool) {
+	for fn, b := range c.bodies {
+		if !strings.HasPrefix(fn.Name(), "Unmarshal") {
+			eachFieldValue(b.info(), b.node, func(field types.Object, value ast.Expr) { set = set || field == f && !b.info().Types[value].IsNil() })
+		}
 	}
 	return set
 }

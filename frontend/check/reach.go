@@ -240,7 +240,15 @@ func (c *Checker) callees(b *body) iter.Seq2[*body, bool] {
 // implementation returns the method of type t that a call through an interface reaches, or nil if t does not implement
 // the interface.
 func (c *Checker) implementation(t types.Type, call faceCall) *types.Func {
-	if _, basic := t.(*types.Basic); basic || types.IsInterface(t) || !types.Implements(t, call.face) {
+	if _, basic := t.(*types.Basic); basic || types.IsInterface(t) {
+		return nil
+	}
+	implements, known := c.implements[[2]types.Type{t, call.face}]
+	if !known {
+		implements = types.Implements(t, call.face)
+		c.implements[[2]types.Type{t, call.face}] = implements
+	}
+	if !implements {
 		return nil
 	}
 	o, _, _ := types.LookupFieldOrMethod(t, true, call.method.Pkg(), call.method.Name())

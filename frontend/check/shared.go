@@ -18,8 +18,10 @@ import (
 type outsideCode struct {
 	*Checker
 	seen    map[part]bool
-	parts   []part                  // the keys of seen, in the order in which they were found
-	used    map[*types.Var]bool     // the package variables that it names
+	parts   []part               // the keys of seen, in the order in which they were found
+	used    map[*types.Var]bool  // the package variables that it names
+	read    map[*types.Var]place // those that the program reads, with the first use
+	names   map[part][]types.Object
 	aliases map[types.Object][]view // by variable, and by function for its results
 	changed map[*types.Var]place    // package variables that it writes after initialisation, with the first write
 }
@@ -50,6 +52,7 @@ func (c *Checker) UsedOutside(v *types.Var) bool { return c.usedOutside[v] }
 func (c *Checker) checkShared() {
 	o := &outsideCode{Checker: c, seen: map[part]bool{}, used: map[*types.Var]bool{}, aliases: map[types.Object][]view{}, changed: map[*types.Var]place{}}
 	uses := map[*types.Var]place{}
+	o.read, o.names = uses, map[part][]types.Object{}
 	var order []*types.Var
 	for _, b := range c.reached {
 		ast.Inspect(b.node, func(n ast.Node) bool {
@@ -169,6 +172,8 @@ func (o *outsideCode) visit(p part) {
 	}
 	o.seen[p], o.parts = true, append(o.parts, p)
 	called := map[ast.Node]bool{}
+	var names []types.Object
+	defer func() { o.names[p] = names }()
 	ast.Inspect(p.node, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.CallExpr:
@@ -182,9 +187,22 @@ func (o *outsideCode) visit(p part) {
 				o.visit(part{p.in, n, true})
 			}
 		case *ast.Ident:
-			o.name(p.in.info().Uses[n], p.late || !called[n])
+			used := p.in.info().Uses[n]
+			if fn, ok := used.(*types.Func); ok {
+				used = fn.Origin()
+			}
+			names = append(names, used)
+			o.name(used, p.late || !called[n])
 		}
 		return true
+	})
+}
+
+// matters reports whether p names a variable that the program reads, or an alias of one.
+func (o *outsideCode) matters(p part) bool {
+	return slices.ContainsFunc(o.names[p], func(x types.Object) bool {
+		v, _ := x.(*types.Var)
+		return o.read[v].in != nil || o.aliases[x] != nil
 	})
 }
 
@@ -194,11 +212,13 @@ func (o *outsideCode) findWrites() {
 	for grown := true; grown; {
 		grown = false
 		for _, p := range o.parts {
-			grown = o.findAliases(p) || grown
+			if o.matters(p) {
+				grown = o.findAliases(p) || grown
+			}
 		}
 	}
 	for _, p := range o.parts {
-		if !p.late {
+		if !p.late || !o.matters(p) {
 			continue
 		}
 		source.EachWrite(p.node, func(x ast.Expr, at ast.Node) {
@@ -300,7 +320,7 @@ func (o *outsideCode) partOf(v *types.Var, t types.Type) (list []view) {
 	if v == nil || t == nil {
 		return nil
 	}
-	if o.inits[v] != nil {
+	if o.read[v].in != nil {
 		list = append(list, view{v, t})
 	}
 	for _, a := range o.aliases[v] {

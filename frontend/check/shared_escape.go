@@ -16,9 +16,12 @@ import (
 func (o *outsideCode) escapes() map[*types.Var]place {
 	escaped := map[*types.Var]place{}
 	for _, p := range o.parts {
+		if !p.late || !o.matters(p) {
+			continue
+		}
 		for n := range ast.Preorder(p.node) {
 			call, ok := n.(*ast.CallExpr)
-			if !ok || !p.late {
+			if !ok {
 				continue
 			}
 			for _, x := range o.unfollowed(p.in.info(), call) {

@@ -187,14 +187,6 @@ func (c *Checker) unsetKey(e *source.Entity) *types.Var {
 	if f == nil || f.Type() != types.Typ[types.String] || !slices.Contains(slices.Collect(e.Obj.Type().Underlying().(*types.Struct).Fields()), f) {
 		return nil
 	}
-	if c.isAssigned(f) {
-		return nil
-	}
-	return f
-}
-
-// isAssigned reports whether any function assigns to the field f.
-func (c *Checker) isAssigned(f *types.Var) bool {
 	if c.written == nil {
 		c.written = map[types.Object]bool{}
 		for _, b := range c.bodies {
@@ -205,7 +197,10 @@ func (c *Checker) isAssigned(f *types.Var) bool {
 			})
 		}
 	}
-	return c.written[f]
+	if c.written[f] {
+		return nil
+	}
+	return f
 }
 
 // hasKey reports whether the literal lit sets all fields from which the key of the entity type e is computed.

@@ -8,12 +8,18 @@ import (
 	"go/ast"
 	"go/types"
 	"regexp"
-	"slices"
 
 	"golang.org/x/tools/go/types/typeutil"
 
 	"github.com/stateful-entities/sfc/ir"
 )
+
+// Describe adds the digests and constants of the outside functions to the IR. That reads much of an SDK, so only the last pass does it.
+func (r *Result) Describe() {
+	for _, describe := range r.undescribed {
+		describe()
+	}
+}
 
 // describeSource sets the fields of f that describe the declaration of o, and those in its package that it mentions, directly or not. It does
 // nothing for a package whose source is not loaded.
@@ -66,10 +72,10 @@ func (c *compiler) describeSource(f *ir.Func, o types.Object) {
 // mentionedBy returns the declaration of o, and those that it mentions, directly or not. Of the functions in implicit, a package variable counts as a
 // mention of each init, and a method of an interface as one of each method with its name.
 func mentionedBy(info *types.Info, o types.Object, declared map[types.Object]ast.Node, implicit map[string][]types.Object) (found []ast.Node) {
-	list := []types.Object{o}
+	list, seen := []types.Object{o}, map[types.Object]bool{o: true}
 	add := func(x types.Object) {
-		if x != nil && declared[x] != nil && !slices.Contains(list, x) {
-			list = append(list, x)
+		if x != nil && declared[x] != nil && !seen[x] {
+			list, seen[x] = append(list, x), true
 		}
 	}
 	for i := 0; i < len(list) && declared[list[i]] != nil; i++ {

@@ -67,6 +67,7 @@ type compiler struct {
 	wantsContexts  bool                                   // see Result.Contexts
 	choices        map[ir.Step]token.Pos                  // see Result.Choices
 	written        map[ir.Step]map[string]ast.Expr        // see Result.Written
+	undescribed    []func()                               // see Result.Describe
 	marks          map[ir.Step]*blocking.Site             // see Result.Marks
 	unbuffered     map[*types.Package]map[*types.Var]bool // results of madeUnbuffered
 	obstacles      []token.Pos                            // see Result.Unsupported
@@ -93,7 +94,9 @@ type Result struct {
 	Contexts bool                            // the program needs Plan.Contexts; all else in the result means nothing
 	Choices  map[ir.Step]token.Pos           // the steps that have an alternative, with their keys in Plan.Chosen
 	Written  map[ir.Step]map[string]ast.Expr // by outside call and label: the result of check.Checker.WrittenArgs
-	Marks    map[ir.Step]*blocking.Site      // a step for each use of a mutex, and each send that cannot wait; see Plan.Marks
+
+	undescribed []func()
+	Marks       map[ir.Step]*blocking.Site // a step for each use of a mutex, and each send that cannot wait; see Plan.Marks
 
 	Unsupported []token.Pos // the constructs that have no IR
 }
@@ -102,7 +105,9 @@ type Result struct {
 // is the result of package check, which must have accepted the program. For the calls in compile, the library function is
 // translated too.
 func Lower(l *source.Program, clients *source.Surface, checked *check.Checker, compile map[LibraryCall]bool) *Result {
-	return Planned(l, clients, checked, compile, Plan{})
+	r := Planned(l, clients, checked, compile, Plan{})
+	r.Describe()
+	return r
 }
 
 // Planned is like [Lower], but follows a plan.
@@ -161,7 +166,7 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 	c.handPanics()
 	return &Result{
 		IR: c.prog, Diags: c.diags, Nodes: c.nodes, PlainHost: c.plainHost, TypeName: func(t types.Type) string { return c.typ(t, nil).String() },
-		Contexts: c.wantsContexts, Choices: c.choices, Written: c.written, Marks: c.marks, Unsupported: c.obstacles,
+		Contexts: c.wantsContexts, Choices: c.choices, Written: c.written, undescribed: c.undescribed, Marks: c.marks, Unsupported: c.obstacles,
 	}
 }
 

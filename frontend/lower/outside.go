@@ -80,7 +80,7 @@ func (f *fn) declareOutside(o types.Object, targs []types.Type, sig *types.Signa
 		out.Outside = ir.Sleep
 	} else {
 		f.outsidePackage(o.Pkg())
-		f.describeSource(out, o)
+		f.undescribed = append(f.undescribed, func() { f.describeSource(out, o) })
 	}
 	if out.Policy = f.Policy(o); out.Policy != nil {
 		for _, p := range f.outside.ErrorPackages(o) {
