@@ -43,7 +43,7 @@
 //	Set           set          to
 //	NewCell       cell         to
 //	Eval          eval
-//	Call          call         [on] [args] [into] [source] [atomic]
+//	Call          call         [on] [args] [into] [source] [atomic] [back] [shared] [lossy] [gives]
 //	CallInterface callface     method [args] [into] [accept] [instead] [atomic] [local]
 //	CallFunc      callfunc     [args] [into] [atomic] [local]
 //	CallExtern    extern       [args] [into]
