@@ -529,6 +529,8 @@ func (c *copier) typed(err error) error {
 	if c.out {
 		if d := tb.byType[from]; d != nil && c.types[d.Name] != nil {
 			zero = c.types[d.Name]
+		} else if d != nil {
+			zero = c.hiddenError(d.Name)
 		}
 	} else if d := tb.dyn[c.typeName(from)]; d != nil {
 		zero = d.Zero

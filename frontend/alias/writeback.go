@@ -107,7 +107,7 @@ func (a *analysis) eachWriteBack(visit func(site)) {
 	a.payer = nil
 }
 
-// fillArguments gives the memory that outside functions may allocate to the places in their arguments, and reports whether that is new.
+// fillArguments adds the memory that outside functions may allocate to the places in their arguments, and reports whether that is new.
 // If the program stores pointers in a place itself, their objects also stand for that memory. So no false aliases arise if a function only reads.
 func (a *analysis) fillArguments() (grown bool) {
 	a.eachWriteBack(func(s site) {

@@ -183,7 +183,7 @@ func (c *Checker) checkPassedErrors(b *body, call *ast.CallExpr) {
 	for _, asked := range c.askedBy(o) {
 		for _, t := range c.errorTypes(o) {
 			if types.AssignableTo(t, asked) && !c.keepsType(t) {
-				c.refuse("SF1608", b, call, "calls "+types.ExprString(call.Fun), "it tests for "+c.typeName(t)+", and an error loses that type in the program").
+				c.refuse("SF1608", b, call, "calls "+types.ExprString(call.Fun), "it tests for "+c.typeName(t)+", and an error may lose that type in the program").
 					WithHelp("test the error in the outside function that gets it first, and return an exported error").Warning = true
 				return
 			}

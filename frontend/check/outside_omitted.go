@@ -96,12 +96,12 @@ func (c *Checker) checkPassedOn(f *types.Var, o *omission) {
 	report := func(from, to outsideCall) *diag.Diagnostic {
 		return c.refuse("SF1603", to.in, to.at, "calls "+to.name(), "it does not get the field "+f.Name()+" that "+from.name()+" may set, because "+o.why).
 			WithRelated(c.Position(from.at), "called here").
-			WithHelp("make both calls in one function with //sfc:outside")
+			WithHelp("if the value passes from one call to the other, make both in one function with //sfc:outside")
 	}
 	switch last := len(o.passed) - 1; {
 	case source.StandIn(f.Type()) == "Context": // each attempt has its own
 	case last >= 0 && len(o.returned) > 0:
-		report(o.returned[0], o.passed[last])
+		report(o.returned[0], o.passed[last]).Warning = !o.isData && o.returned[0].in != o.passed[last].in // the two may be unrelated
 	case last >= 0 && (o.passed[0].at != o.passed[last].at || o.passed[0].mayRepeat()) && c.isSet(f):
 		report(o.passed[0], o.passed[last]).Warning = true
 	}
