@@ -22,10 +22,11 @@ func (c *Checker) refuseOmitted(b *body, at ast.Node, does string, f *types.Var)
 	if o == nil {
 		return
 	}
-	d := c.refuse("SF1603", b, at, does+" the field "+f.Name(), "it cannot pass through an outside call, because "+o.why).WithHelp(wayOut)
+	d := c.refuse("SF1603", b, at, does+" the field "+f.Name(), "it cannot pass through an outside call, because "+o.why)
 	if calls := slices.Concat(o.returned, o.passed); len(calls) > 0 {
-		d.WithRelated(c.Position(calls[0].at), "this call has a struct with the field")
+		d = d.WithRelated(c.Position(calls[0].at), "this call has a struct with the field")
 	}
+	d.WithHelp(wayOut)
 }
 
 // checkOmitted refuses the uses of omitted fields in b.
