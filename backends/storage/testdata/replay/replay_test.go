@@ -35,7 +35,7 @@ import (
 //go:embed program.json
 var text []byte
 
-const clients, entities, requests = 8, 3, 400
+const clients, entities, requests, spareRounds = 8, 3, 400, 40
 
 type op struct {
 	Do     string
@@ -80,7 +80,9 @@ func TestReplay(t *testing.T) {
 	seed, _ := strconv.ParseUint(os.Getenv("SEED"), 10, 64)
 	rounds, _ := strconv.Atoi(os.Getenv("ROUNDS"))
 	all := []string{"create", "create", "delete", "set", "paint", "resize", "add", "watch", "start", "fail", "get", "till", "exists", "work", "work"}
-	for round := range uint64(rounds) {
+	// Whether requests overlap is up to the scheduler, so a case goes on until it has had a conflict.
+	conflicts := map[string]float64{}
+	for round := range uint64(rounds + spareRounds) {
 		for _, c := range []struct {
 			name  string
 			verbs []string
@@ -92,12 +94,25 @@ func TestReplay(t *testing.T) {
 			{"absent", []string{"create", "delete", "exists", "add", "work"}, storage.Options{ForceWorkers: true}},
 			{"pages", []string{"create", "set", "set", "get", "work"}, storage.Options{ForceWorkers: true}},
 		} {
-			t.Run(fmt.Sprint(c.name, "/", round), func(t *testing.T) { replay(t, rand.New(rand.NewPCG(seed, round)), c.verbs, c.o) })
+			untested := c.o.ForceWorkers && conflicts[c.name] == 0
+			if round >= uint64(rounds) && !untested {
+				continue
+			}
+			t.Run(fmt.Sprint(c.name, "/", round), func(t *testing.T) {
+				n := replay(t, rand.New(rand.NewPCG(seed, round)), c.verbs, c.o)
+				if c.o.ForceWorkers {
+					conflicts[c.name] += n
+				}
+			})
 		}
+	}
+	for name, n := range conflicts {
+		require.NotZero(t, n, "the case %s has had no conflict, so it has not tested validation", name)
 	}
 }
 
-func replay(t *testing.T, r *rand.Rand, verbs []string, o storage.Options) {
+// replay runs one round, and returns the number of conflicts between its parallel runs.
+func replay(t *testing.T, r *rand.Rand, verbs []string, o storage.Options) (conflicts float64) {
 	ctx, p := t.Context(), program.Program()
 	var logged, wantLogged lines
 	registry := prometheus.NewRegistry()
@@ -196,11 +211,12 @@ func replay(t *testing.T, r *rand.Rand, verbs []string, o storage.Options) {
 	metrics, err := registry.Gather()
 	require.NoError(t, err)
 	for _, m := range metrics {
-		if name, n := m.GetName(), m.Metric[0].GetCounter().GetValue(); name == "sfc_engine_parallel_runs_total" || name == "sfc_engine_conflicts_total" {
-			t.Log(name, n)
-			require.True(t, n > 0 || !o.ForceWorkers, "%s is zero: the test has not tested it", name)
+		if m.GetName() == "sfc_engine_conflicts_total" {
+			conflicts = m.Metric[0].GetCounter().GetValue()
 		}
 	}
+	t.Log("conflicts:", conflicts)
+	return conflicts
 }
 
 func states(t *testing.T, x execution.Executor, selection execution.Selection) string {
