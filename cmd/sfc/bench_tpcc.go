@@ -78,7 +78,7 @@ func benchTPCC(c *cli.Context) (err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	say := func(format string, args ...any) { fmt.Fprintf(c.App.ErrWriter, "sfc: "+format+"\n", args...) }
 	say("compiling the program for %s", to.Name())
-	s, err := loadBench(dir, examples.TPCC(), "tpcc")
+	s, err := loadBench(c.Context, dir, examples.TPCC(), "tpcc")
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func clientCommand() *cli.Command {
 }
 
 func writeClient(c *cli.Context, arg, dir string) error {
-	s, err := load(arg, nil)
+	s, err := load(c.Context, arg, nil)
 	if err != nil {
 		return err
 	}

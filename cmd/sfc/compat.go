@@ -4,6 +4,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -45,14 +46,14 @@ func compatCommand() *cli.Command {
 			old, err := readCensus(c, c.Args().First())
 			if errors.Is(err, errNoVersion) {
 				var s *source
-				if s, err = load(c.Args().First(), nil); err == nil {
+				if s, err = load(c.Context, c.Args().First(), nil); err == nil {
 					old = upgrade.Of(s.program)
 				}
 			}
 			if err != nil {
 				return err
 			}
-			s, err := loadAfter(old, c.Args().Get(1))
+			s, err := loadAfter(c.Context, old, c.Args().Get(1))
 			if err != nil {
 				return err
 			}
@@ -64,8 +65,8 @@ func compatCommand() *cli.Command {
 }
 
 // loadAfter compiles a package as the version that follows old. It takes an IR file as it is.
-func loadAfter(old *upgrade.Census, arg string) (*source, error) {
-	s, err := load(arg, func(s *source) (earlier, error) {
+func loadAfter(ctx context.Context, old *upgrade.Census, arg string) (*source, error) {
+	s, err := load(ctx, arg, func(s *source) (earlier, error) {
 		if s.isIR {
 			return earlier{}, nil
 		}
@@ -94,7 +95,7 @@ func tryBackup(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	s, err := loadAfter(old, c.Args().First())
+	s, err := loadAfter(c.Context, old, c.Args().First())
 	if err != nil {
 		return err
 	}

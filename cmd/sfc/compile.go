@@ -80,7 +80,7 @@ func before(c *cli.Context) func(*source) (earlier, error) {
 }
 
 func loadWarned(c *cli.Context, arg string) (*source, error) {
-	s, err := load(arg, before(c))
+	s, err := load(c.Context, arg, before(c))
 	if err == nil && len(s.warnings) > 0 {
 		writeFindings(s.warnings, diag.Plain, c.App.Writer, c.App.ErrWriter)
 	}

@@ -26,7 +26,7 @@ func graphCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			s, err := load(arg, nil)
+			s, err := load(c.Context, arg, nil)
 			if err != nil {
 				return err
 			}

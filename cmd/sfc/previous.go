@@ -3,6 +3,8 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -162,7 +164,7 @@ func hasProcesses(c *upgrade.Census) bool {
 }
 
 // keep adds the old code that the processes of the previous version may need.
-func (s *source) keep(old earlier) (err error) {
+func (s *source) keep(ctx context.Context, old earlier) (err error) {
 	if old.census == nil || old.program.ID != s.program.ID {
 		return nil
 	}
@@ -170,12 +172,12 @@ func (s *source) keep(old earlier) (err error) {
 	if !s.isIR {
 		rebuild = func(retain []string) (*ir.Program, error) {
 			again := *s
-			err := again.compile(old.program, retain...)
+			err := again.compile(ctx, old.program, retain...)
 			return again.program, err
 		}
 	}
 	s.program, err = upgrade.Keep(old.census, s.program, rebuild)
-	return err
+	return cmp.Or(ctx.Err(), err) // an interrupted compilation is no reason to lose old code
 }
 
 // checkWaits warns of the waits at which the program cannot continue a process. It returns an error if processes are known to be there.

@@ -214,9 +214,9 @@ func (r *session) load(to backends.Backend, durable bool) (*source, error) {
 		}
 		return old, nil
 	}
-	s, err := load(r.arg, previous)
+	s, err := load(r.c.Context, r.arg, previous)
 	if err == nil && skipped && startsProcesses(s.program) {
-		return load(r.arg, previous)
+		return load(r.c.Context, r.arg, previous)
 	}
 	return s, err
 }

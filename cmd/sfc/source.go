@@ -4,12 +4,15 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
+	"fmt"
 	"go/token"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -57,7 +60,7 @@ func isIRFile(arg string) bool {
 
 // load compiles a package or reads an IR file. If before is not nil, load calls it to get the previous version of the
 // program. before can use the fields of the source that describe its location.
-func load(arg string, before func(*source) (earlier, error)) (*source, error) {
+func load(ctx context.Context, arg string, before func(*source) (earlier, error)) (*source, error) {
 	s := &source{isIR: isIRFile(arg), arg: arg, dir: arg}
 	switch {
 	case s.isIR:
@@ -97,10 +100,10 @@ func load(arg string, before func(*source) (earlier, error)) (*source, error) {
 	if s.isIR {
 		err = s.verify()
 	} else {
-		err = s.compile(old.program)
+		err = s.compile(ctx, old.program)
 	}
 	if err == nil {
-		err = s.keep(old)
+		err = s.keep(ctx, old)
 	}
 	if err == nil {
 		s.webhooks, err = s.config.WebhooksOf(s.program)
@@ -124,7 +127,7 @@ func isFolder(arg string) bool {
 }
 
 // compile compiles the package that s.arg names. before is the previous version of the program, or nil.
-func (s *source) compile(before *ir.Program, retain ...string) error {
+func (s *source) compile(ctx context.Context, before *ir.Program, retain ...string) error {
 	// The program uses the types of its outside packages, also if these are in other modules.
 	o := frontend.Options{Pattern: s.arg, Pure: slices.Concat(s.config.Pure, sortedNames(s.config.Outside)), Outside: sortedNames(s.config.Outside), Previous: before, Listed: s.listed, Retain: retain}
 	o.Public = s.config.Public
@@ -141,13 +144,35 @@ func (s *source) compile(before *ir.Program, retain ...string) error {
 	} else if strings.HasPrefix(s.arg, ".") || filepath.IsAbs(s.arg) {
 		return diag.List{diag.New("SF0001", diag.Position{}, "there is no folder %q", s.arg)}
 	}
-	result, err := frontend.Compile(o)
+	result, err := compileUntil(ctx, o)
 	if err != nil {
 		return err
 	}
 	s.program, s.warnings, s.omitted = result.Program, result.Warnings, result.Omitted
 	s.consts, s.blocking, s.stacks = result.Constants, result.Blocking, result.Stacks
 	return nil
+}
+
+// compileUntil is like [frontend.Compile], but returns as soon as ctx ends. The compiler then goes on until the command exits.
+func compileUntil(ctx context.Context, o frontend.Options) (*frontend.Result, error) {
+	var result *frontend.Result
+	var err error
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer func() {
+			if p := recover(); p != nil {
+				err = fmt.Errorf("a bug in sfc: %v (SF9001)\n%s", p, debug.Stack())
+			}
+		}()
+		result, err = frontend.Compile(o)
+	}()
+	select {
+	case <-done:
+		return result, err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 const rollbackHelp = "to go back to an earlier version, add --rollback"

@@ -80,7 +80,7 @@ func runTests(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	groups := groupTests(matched)
+	groups := groupTests(c.Context, matched)
 	for _, name := range []string{"fuzz", "cpuprofile", "memprofile", "blockprofile", "mutexprofile", "trace"} {
 		if len(matched) > 1 && args.Has(name) {
 			return usage("-%s takes one package, got %d", name, len(matched))

@@ -4,6 +4,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"os"
 	"os/exec"
@@ -29,14 +30,14 @@ type testGroup struct {
 }
 
 // groupTests groups packages by their programs. A package that the user has named is a program of its own if it can be one.
-func groupTests(matched []*module.Package) (groups []*testGroup) {
+func groupTests(ctx context.Context, matched []*module.Package) (groups []*testGroup) {
 	for _, p := range matched {
 		g := &testGroup{module: p.Module.Dir}
 		if p.Stateful && len(p.Programs) > 0 {
 			g.program = p.Programs[0]
 		}
 		if p.Named && !p.Outside && g.program != p {
-			if s, err := load(p.Dir, nil); err == nil {
+			if s, err := load(ctx, p.Dir, nil); err == nil {
 				g.program, g.source = p, s
 			}
 		}
@@ -91,7 +92,7 @@ func (g *testGroup) goTestEach(c *cli.Context, r *gotest.Runner) (bool, error) {
 // overlay compiles the program, and writes an overlay that lets its entities run as plain Go.
 func (g *testGroup) overlay(c *cli.Context) (file string, remove func() error, err error) {
 	if g.source == nil {
-		g.source, err = load(g.program.Dir, nil) // an absolute path, so that positions keep its symbolic links, as the overlay does
+		g.source, err = load(c.Context, g.program.Dir, nil) // an absolute path, so that positions keep its symbolic links, as the overlay does
 		if err != nil {
 			return "", nil, g.program.Explain(err)
 		}

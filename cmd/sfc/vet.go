@@ -39,7 +39,7 @@ func vet(c *cli.Context) error {
 	var found diag.List
 	var sources []*source
 	for _, arg := range sortedNames(programs) {
-		s, err := load(arg, nil)
+		s, err := load(c.Context, arg, nil)
 		if list, refused := errors.AsType[diag.List](programs[arg].Explain(err)); refused {
 			found.Add(list...)
 			continue
