@@ -148,6 +148,11 @@ func (c *compilation) settings() {
 
 // readsSetting reports whether fn may use a package variable whose value depends on the environment.
 func (c *compilation) readsSetting(fn *ir.Func) bool {
+	return c.OutsideCode().Names(c.declaration(fn.File, fn.At), c.fromEnvironment())
+}
+
+// fromEnvironment returns a predicate for one search. It holds for package os, and for the variables that init functions set from it.
+func (c *compilation) fromEnvironment() func(types.Object) bool {
 	code := c.OutsideCode()
 	inits := code.Using(func(ast.Node) bool { return true })
 	var isSetting func(o types.Object) bool
@@ -161,5 +166,5 @@ func (c *compilation) readsSetting(fn *ir.Func) bool {
 		}
 		return o.Pkg().Path() == "os"
 	}
-	return code.Names(c.declaration(fn.File, fn.At), isSetting)
+	return isSetting
 }

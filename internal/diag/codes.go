@@ -117,6 +117,7 @@ var codes = []Code{
 	{"SF1609", "send or lock that cannot wait", ""},
 	{"SF1610", "change that an error undoes", ""},
 	{"SF1611", "call that is a transaction only for some callers", ""},
+	{"SF1612", "process points to an element of a setting", ""},
 
 	{"SF2001", "IR file cannot be read", "`sfc schema` gives the JSON Schema of such files"},
 	{"SF2002", "invalid IR", "`sfc schema` gives the JSON Schema of such files; `sfc compile --emit=ir` shows one that is right"},

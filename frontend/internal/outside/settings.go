@@ -39,6 +39,16 @@ func (c *Code) all() code {
 
 // Names reports whether the declaration n, or one that it needs, names an object for which is holds.
 func (c *Code) Names(n ast.Node, is func(types.Object) bool) bool {
+	for o, d := range c.all() {
+		if d.node == n {
+			return c.Needs(o, is)
+		}
+	}
+	return false
+}
+
+// Needs is like [Code.Names] for the declaration of root.
+func (c *Code) Needs(root types.Object, is func(types.Object) bool) bool {
 	names := func(d *declaration) bool {
 		for n := range ast.Preorder(d.node) {
 			id, _ := n.(*ast.Ident)
@@ -48,12 +58,7 @@ func (c *Code) Names(n ast.Node, is func(types.Object) bool) bool {
 		}
 		return false
 	}
-	for o, d := range c.all() {
-		if d.node == n {
-			return c.all().search(names, o)
-		}
-	}
-	return false
+	return c.all().search(names, root)
 }
 
 // CallsAtStart reports whether the initialization of the packages leads to a function of the given package, by static calls.
