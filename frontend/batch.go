@@ -29,7 +29,7 @@ func CompileEach(dir string, folders []string) iter.Seq2[*Result, error] {
 func compileLoaded(o Options, l *source.Program) (*Result, error) {
 	if l != nil {
 		callbacks := map[lower.LibraryCall]bool{}
-		if r, err := compile(o, l, callbacks); len(callbacks) == 0 {
+		if r, err := compile(o, l, nil, callbacks); len(callbacks) == 0 {
 			return r, err
 		}
 	}

@@ -91,7 +91,7 @@ func (m *testModule) result(t *testing.T, folder string) (*Result, error) {
 	l, err := source.Arrange(root, slices.Collect(maps.Values(m.pkgs)))
 	require.NoError(t, err)
 	o, callbacks := Options{Dir: m.dir, Pattern: "./" + folder, Outside: m.outside()}, map[lower.LibraryCall]bool{}
-	if r, err := compile(o, l, callbacks); len(callbacks) == 0 {
+	if r, err := compile(o, l, nil, callbacks); len(callbacks) == 0 {
 		return r, err
 	}
 	return Compile(o)

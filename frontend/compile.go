@@ -83,7 +83,7 @@ type Omission = source.Omission
 // the later steps check the other functions, and the list has their findings too.
 //
 // If a library function calls back code that reaches another entity, that function must be compiled too. This shows only in
-// the finished program, so Compile then starts again.
+// the finished program, so Compile starts again unless it has loaded its source.
 func Compile(o Options) (*Result, error) {
 	config := packages.Config{Dir: o.Dir, Overlay: o.Overlay}
 	root, err := source.List(config, o.Pattern)
@@ -104,17 +104,28 @@ func Compile(o Options) (*Result, error) {
 		o.Listed(source.Files(root))
 	}
 	callbacks := map[lower.LibraryCall]bool{}
+	callees := o.likelyCallees(root)
 	for {
-		known := len(callbacks)
-		l, err := source.Load(config, root, o.Pure, libraryPackages(callbacks))
+		l, err := source.Load(config, root, o.Pure, callees)
 		if err != nil {
 			return nil, err
 		}
-		r, err := compile(o, l, callbacks)
-		if len(callbacks) == known {
+		r, err := compile(o, l, callees, callbacks)
+		if isLoaded(callbacks, callees) {
 			return r, err
 		}
+		callees = append(callees, libraryPackages(callbacks)...)
 	}
+}
+
+// likelyCallees returns the packages of the library whose source is loaded before it is needed, because loading other modules again costs far more.
+func (o Options) likelyCallees(root *packages.Package) (paths []string) {
+	for p := range packages.Postorder([]*packages.Package{root}) {
+		if len(o.Pure) > 0 && slices.Contains([]string{"maps", "slices", "sort", "strings"}, p.PkgPath) {
+			paths = append(paths, p.PkgPath)
+		}
+	}
+	return paths
 }
 
 // retained returns o.Retain without the outside functions of o.Previous whose package is no longer an outside package.
@@ -131,17 +142,18 @@ func (o Options) retained() []string {
 }
 
 // compile compiles the program l. callbacks contains the library calls whose callee is compiled from its source. If there
-// must be more of them, compile adds them, and its results mean nothing.
-func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool) (_ *Result, err error) {
+// must be more of them, compile adds them. Its results mean nothing unless their packages are among callees, which l was loaded with.
+func compile(o Options, l *source.Program, callees []string, callbacks map[lower.LibraryCall]bool) (_ *Result, err error) {
 	l.Outside, l.Bounded, l.Waiting, l.Inits = o.Outside, o.Bounded, map[string]bool{}, outside.Inits{}
 	l.Public, l.Settings = o.Public[l.Main.PkgPath], outside.Settings{}
 	defer l.Clients.Restore()
-	c := &compilation{Program: l, previous: o.Previous, callbacks: callbacks}
+	c := &compilation{Program: l, callees: callees, loaded: l.Funcs, previous: o.Previous, callbacks: callbacks}
 	defer func() {
 		if r := recover(); r != nil {
 			err = further(c.omitted, diag.List{diag.New("SF9001", diag.Position{}, "completing the program: %v", r)}).Err()
 		}
 	}()
+	c.offerCallees()
 	l.Retain(o.retained())
 	for _, entry := range o.retained() {
 		if name, ok := strings.CutPrefix(entry, "func "); ok && o.Previous != nil {
@@ -150,6 +162,7 @@ func compile(o Options, l *source.Program, callbacks map[lower.LibraryCall]bool)
 			}
 		}
 	}
+	c.surface = source.FindSurface(l)
 	if c.runWithSettings() && c.report() {
 		c.finish()
 	}

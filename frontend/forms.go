@@ -77,17 +77,21 @@ func (c *compilation) moveOutside(blocked func(ast.Node) bool) bool {
 }
 
 func (c *compilation) outsideCode() *outside.Code {
+	if c.forms != nil {
+		return c.forms
+	}
 	var marked []types.Object
 	for fn := range c.Funcs {
 		if c.Policy(fn) != nil {
 			marked = append(marked, fn)
 		}
 	}
-	return &outside.Code{
+	c.forms = &outside.Code{
 		Marked: marked, Packages: c.Packages, Outside: c.Outside, Inits: c.Inits,
 		Copies:  func(t types.Type) bool { return check.Copies(c.Program, t) },
 		Crosses: func(t types.Type) bool { return check.Crosses(c.Program, t) },
 	}
+	return c.forms
 }
 
 // A survey is the result of applying one rule to the IR.

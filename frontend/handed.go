@@ -79,6 +79,11 @@ func libraryPackages(calls map[lower.LibraryCall]bool) []string {
 	return slices.Sorted(maps.Keys(paths))
 }
 
+// isLoaded reports whether the packages of all called functions are among callees.
+func isLoaded(calls map[lower.LibraryCall]bool, callees []string) bool {
+	return !slices.ContainsFunc(libraryPackages(calls), func(path string) bool { return !slices.Contains(callees, path) })
+}
+
 // boxed checks the methods of the type t, whose values are converted to the interface type face. Which methods the
 // library may call depends on face.
 func (h *handOver) boxed(t, face *ir.Type) {

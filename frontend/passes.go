@@ -6,11 +6,13 @@ import (
 	"go/ast"
 	"go/token"
 	"go/types"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/frontend/check"
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/lower"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/callgraph"
@@ -21,8 +23,10 @@ import (
 // A compilation is the state of the passes.
 type compilation struct {
 	*source.Program
-	previous *ir.Program      // or nil
-	before   *callgraph.Graph // of previous; computed on demand
+	callees  []string                     // the packages of the library whose source is loaded
+	loaded   map[*types.Func]*source.Func // the functions of the program and of callees
+	previous *ir.Program                  // or nil
+	before   *callgraph.Graph             // of previous; computed on demand
 
 	// These facts decide how code is lowered, but only lowered code shows them. So do Clients, Inits and Waiting of the program.
 	callbacks map[lower.LibraryCall]bool // library calls whose callee is compiled from its source
@@ -38,6 +42,7 @@ type compilation struct {
 	locking            locking
 	callable, storable *survey // of handedOver and unstorable
 
+	forms     *outside.Code        // see outsideCode
 	tentative bool                 // the passes run again if they refuse a use of the host
 	omitted   diag.List            // why the functions in plan.Omitted have no IR
 	work      int                  // that package alias has done
@@ -77,7 +82,6 @@ func (c *compilation) checkSource() outcome {
 	if c.checked != nil {
 		return next
 	}
-	c.surface = source.FindSurface(c.Program)
 	c.checked = check.Check(c.Program, c.surface)
 	c.plan.Chosen, c.plan.Omitted, c.plan.Marks = map[token.Pos]bool{}, map[*types.Func]bool{}, true
 	c.Result, c.omitted, c.locking = &lower.Result{}, nil, locking{}
@@ -102,7 +106,7 @@ func (c *compilation) lowerSource() outcome {
 	c.Result = lower.Planned(c.Program, c.surface, c.checked, c.callbacks, c.plan)
 	switch {
 	case len(c.callbacks) > known:
-		return stop
+		return c.learnCallbacks()
 	case c.Contexts:
 		c.plan.Contexts = true
 		return learned
@@ -124,13 +128,34 @@ func (c *compilation) lowerSource() outcome {
 	return next
 }
 
+// learnCallbacks discards what was learned from the IR before callbacks has grown. It stops the passes if the source of a callee is not loaded.
+func (c *compilation) learnCallbacks() outcome {
+	if !isLoaded(c.callbacks, c.callees) {
+		return stop
+	}
+	c.offerCallees()
+	if len(c.plan.Chosen)+len(c.plan.Blocking.Modes)+len(c.Waiting)+len(c.omitted) > 0 {
+		c.forgetForms()
+	}
+	return learned
+}
+
+// offerCallees leaves the program with the source of only those callees that callbacks needs, so that loading others does not affect the IR.
+func (c *compilation) offerCallees() {
+	needed := libraryPackages(c.callbacks)
+	c.Funcs = maps.Clone(c.loaded)
+	maps.DeleteFunc(c.Funcs, func(_ *types.Func, d *source.Func) bool {
+		return c.Package[d.Pkg.Types] == nil && !slices.Contains(needed, d.Pkg.PkgPath)
+	})
+}
+
 // analyze finds what each pointer may point to, and what each call may reach.
 func (c *compilation) analyze() outcome {
 	c.facts = ir.Complete(c.IR)
 	known := len(c.callbacks)
 	c.callable = c.handedOver()
 	if len(c.callbacks) > known {
-		return stop
+		return c.learnCallbacks()
 	}
 	c.memory = alias.Check(c.IR, c.PlainHost)
 	c.work += c.memory.Work

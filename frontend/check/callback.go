@@ -89,8 +89,9 @@ func (c *Checker) checkCallbacks() {
 			c.callback(to, source.Place(x.At), reported)
 		}
 	}
+	seen := map[typeUse]bool{}
 	for _, x := range c.boxes {
-		c.libraryMethods(x, c.usedByLibrary(x), func(to *body) { c.callback(to, x.at, reported) })
+		c.libraryMethods(x, c.usedByLibrary(x), seen, func(to *body) { c.callback(to, x.at, reported) })
 	}
 }
 

@@ -13,10 +13,18 @@ import (
 func (c *Checker) checkCalled() {
 	open := *c.Program
 	open.Public = nil
-	for _, p := range c.Packages {
-		if !slices.Contains(c.Outside, p.PkgPath) {
-			open.Public = append(open.Public, p.PkgPath)
+	marked := map[*types.Func]*source.Func{}
+	for fn, d := range c.Funcs {
+		if !fn.Exported() || !c.IsProcess(fn) || !slices.Contains(c.Imported(), d.Pkg) {
+			continue
 		}
+		marked[fn] = d
+		if !slices.Contains(c.Outside, d.Pkg.PkgPath) {
+			open.Public = append(open.Public, d.Pkg.PkgPath)
+		}
+	}
+	if len(marked) == 0 {
+		return
 	}
 	requested := map[*types.Func]bool{}
 	for _, r := range source.FindSurface(&open).Requests {
@@ -24,9 +32,8 @@ func (c *Checker) checkCalled() {
 			requested[r.Fn] = r.Entity == nil || r.Fn != r.Entity.KeyMethod()
 		}
 	}
-	for fn, d := range c.Funcs {
+	for fn, d := range marked {
 		switch {
-		case !c.IsProcess(fn) || !fn.Exported() || !slices.Contains(c.Imported(), d.Pkg):
 		case !requested[fn]:
 			c.declared("SF1006", d.Decl.Name, "//sfc:process marks a function that clients can call as a process, and %s is none", fn.Name()).
 				WithHelp("mark an exported function, or a method other than Key that an entity type declares itself; it must not be generic or internal, and its values need a JSON form")

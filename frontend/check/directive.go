@@ -5,6 +5,7 @@ package check
 import (
 	"go/ast"
 	"go/token"
+	"slices"
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
@@ -20,8 +21,11 @@ var directiveNames = []string{"entity", "internal", "copy", "index", "was", "dro
 func (c *Checker) checkDirectives() {
 	for _, p := range c.Packages {
 		for _, f := range p.Syntax {
-			used := directivesInPlace(f)
-			c.checkDrops(f, used)
+			var used map[*ast.Comment]bool
+			if hasDirectives(f) {
+				used = directivesInPlace(f)
+				c.checkDrops(f, used)
+			}
 			for _, g := range f.Comments {
 				renamed, marked := false, false
 				for _, line := range g.List {
@@ -127,6 +131,13 @@ func almostDirective(comment string) string {
 		return "//sfc:" + strings.Join(append([]string{meant}, words[1:]...), " ")
 	}
 	return ""
+}
+
+// hasDirectives reports whether a comment of f is a directive.
+func hasDirectives(f *ast.File) bool {
+	return slices.ContainsFunc(f.Comments, func(g *ast.CommentGroup) bool {
+		return slices.ContainsFunc(g.List, func(line *ast.Comment) bool { return strings.HasPrefix(line.Text, "//sfc:") })
+	})
 }
 
 // directivesInPlace returns the directives //sfc:entity that belong to a type declaration, the directives //sfc:was that belong

@@ -27,7 +27,9 @@ func (c *Checker) checkEntityTypes() {
 	}
 	for _, p := range c.Packages {
 		for _, f := range p.Syntax {
-			c.checkLocalEntities(f)
+			if hasDirectives(f) {
+				c.checkLocalEntities(f)
+			}
 		}
 	}
 }

@@ -240,6 +240,9 @@ func (c *Checker) checkLibraryType(b *body, id *ast.Ident, o *types.TypeName) {
 // checkCgo refuses packages that import "C".
 func (c *Checker) checkCgo() {
 	for _, p := range c.Packages {
+		if slices.Equal(p.GoFiles, p.CompiledGoFiles) { // cgo would have replaced some
+			continue
+		}
 		for _, name := range p.GoFiles {
 			fset := token.NewFileSet()
 			f, err := parser.ParseFile(fset, name, nil, parser.ImportsOnly)

@@ -66,11 +66,18 @@ func (c *Checker) hasMethods(t types.Type) bool {
 
 // boxedIn returns the types of plain data that a package, or one of the program that it imports, converts to any and keeps.
 func (c *Checker) boxedIn(p *packages.Package) []types.Type {
-	if list, ok := c.boxedOutside[p]; ok || p == nil {
+	if p == nil {
+		return nil
+	}
+	foreign := p.Module != nil && c.Main.Module != nil && p.Module.Path != c.Main.Module.Path
+	results := c.boxedOutside
+	if foreign { // they hold for later checks too
+		results = c.code.Boxed
+	}
+	if list, ok := results[p]; ok {
 		return list
 	}
 	var list []types.Type
-	foreign := p.Module != nil && c.Main.Module != nil && p.Module.Path != c.Main.Module.Path
 	add := func(t types.Type) {
 		isOpen := source.FindPart(t, func(t types.Type) (found, inside bool) { _, found = t.(*types.TypeParam); return found, true }) != nil
 		if foreign && source.FindPart(t, func(t types.Type) (found, inside bool) {
@@ -107,7 +114,7 @@ func (c *Checker) boxedIn(p *packages.Package) []types.Type {
 			}
 		}
 	}
-	c.boxedOutside[p] = list
+	results[p] = list
 	return list
 }
 

@@ -154,7 +154,7 @@ func (x outsideCall) mayRepeat() bool {
 // isSet reports whether an assignment or literal gives the field f a value. Methods such as UnmarshalJSON do not count, since they make results.
 func (c *Checker) isSet(f *types.Var) (set bool) {
 	for fn, b := range c.bodies {
-		if !strings.HasPrefix(fn.Name(), "Unmarshal") {
+		if !set && (f.Exported() || fn.Pkg() == f.Pkg()) && !strings.HasPrefix(fn.Name(), "Unmarshal") {
 			eachFieldValue(b.info(), b.node, func(field types.Object, value ast.Expr) { set = set || field == f && !b.info().Types[value].IsNil() })
 		}
 	}

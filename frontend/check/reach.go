@@ -115,7 +115,7 @@ func (c *Checker) retainedBodies() (list []*body) {
 					calls = append(calls, faceCall{method: m, face: face})
 				}
 			}
-			c.libraryMethods(box{typ: o.Type()}, ir.AnyUse, func(to *body) { list = append(list, to) })
+			c.libraryMethods(box{typ: o.Type()}, ir.AnyUse, map[typeUse]bool{}, func(to *body) { list = append(list, to) })
 		}
 	}
 	for _, call := range calls {
@@ -134,11 +134,12 @@ func (c *Checker) retainedBodies() (list []*body) {
 // clientTypes records the types that clients can send where a parameter contains an interface. It calls root for the
 // methods that the gateway calls when it reads and writes JSON.
 func (c *Checker) clientTypes(root func(*types.Func)) {
+	seen := map[typeUse]bool{}
 	for _, x := range c.surface.ClientNamed {
 		if in := c.bodies[x.By.Fn.Origin()]; in != nil {
 			b := box{typ: x.Type, at: source.Place(x.At), in: in, client: true}
 			c.boxes = append(c.boxes, b)
-			c.libraryMethods(b, ir.AnyUse, func(to *body) {
+			c.libraryMethods(b, ir.AnyUse, seen, func(to *body) {
 				if to != nil {
 					root(to.fn)
 				}
@@ -158,6 +159,7 @@ func (c *Checker) follow(queue []*body) {
 	for _, b := range queue {
 		b.seen = true
 	}
+	seen := map[typeUse]bool{}
 	for len(queue) > 0 {
 		b := queue[0]
 		queue = queue[1:]
@@ -190,7 +192,7 @@ func (c *Checker) follow(queue []*body) {
 				}
 			}
 			if i >= boxes {
-				c.libraryMethods(x, ir.AnyUse, func(to *body) { enter(to, x.at, x.in) })
+				c.libraryMethods(x, ir.AnyUse, seen, func(to *body) { enter(to, x.at, x.in) })
 			}
 		}
 	}
@@ -259,13 +261,27 @@ func (c *Checker) implementation(t types.Type, call faceCall) *types.Func {
 	return m.Origin()
 }
 
+// A typeUse is a type with what the library does with its values.
+type typeUse struct {
+	typ types.Type
+	use ir.HostUse
+}
+
 // libraryMethods calls visit for the methods of the program that the library may call on the value that is converted to an
 // interface at x, or on a value inside of it. use says what the library does with the value.
-func (c *Checker) libraryMethods(x box, use ir.HostUse, visit func(*body)) {
+// It skips the types in seen, and adds the others.
+func (c *Checker) libraryMethods(x box, use ir.HostUse, seen map[typeUse]bool, visit func(*body)) {
 	source.FindPart(x.typ, func(t types.Type) (found, inside bool) {
+		if seen[typeUse{t, use}] {
+			return false, false
+		}
+		seen[typeUse{t, use}] = true
 		n, ok := source.Deref(t).(*types.Named)
 		if !ok || !c.ours(n.Obj().Pkg()) {
 			return false, !ok
+		}
+		if source.IsPtr(t) && t != n { // n is next
+			return false, true
 		}
 		for m := range n.Origin().Methods() {
 			ofSQL := m.Name() == "Scan" && m.Signature().Params().Len() == 1 // databases call it, and package fmt does not

@@ -18,12 +18,13 @@ import (
 type outsideCode struct {
 	*Checker
 	seen    map[part]bool
-	parts   []part               // the keys of seen, in the order in which they were found
-	used    map[*types.Var]bool  // the package variables that it names
-	read    map[*types.Var]place // those that the program reads, with the first use
-	names   map[part][]types.Object
-	aliases map[types.Object][]view // by variable, and by function for its results
-	changed map[*types.Var]place    // package variables that it writes after initialisation, with the first write
+	parts   []*visited                  // the keys of seen, in the order in which they were found
+	used    map[*types.Var]bool         // the package variables that it names
+	read    map[*types.Var]place        // those that the program reads, with the first use
+	users   map[types.Object][]*visited // of variables and functions
+	methods map[*types.Named]int        // how many of them have been added
+	aliases map[types.Object][]view     // by variable, and by function for its results
+	changed map[*types.Var]place        // package variables that it writes after initialisation, with the first write
 }
 
 // A part is a piece of a body. late is set if it may run after initialisation.
@@ -31,6 +32,13 @@ type part struct {
 	in   *body
 	node ast.Node
 	late bool
+}
+
+// A visited is a part with the state of its analysis.
+type visited struct {
+	part
+	matters bool // it names a variable that the program reads, or an alias of one
+	settled bool // findAliases has seen it since the aliases that it names have last grown
 }
 
 // A view is an alias of a package variable: it says that a value of type typ, which refers to memory of a package variable, may be in another value.
@@ -52,14 +60,16 @@ func (c *Checker) UsedOutside(v *types.Var) bool { return c.usedOutside[v] }
 func (c *Checker) checkShared() {
 	o := &outsideCode{Checker: c, seen: map[part]bool{}, used: map[*types.Var]bool{}, aliases: map[types.Object][]view{}, changed: map[*types.Var]place{}}
 	uses := map[*types.Var]place{}
-	o.read, o.names = uses, map[part][]types.Object{}
+	o.read, o.users, o.methods = uses, map[types.Object][]*visited{}, map[*types.Named]int{}
 	var order []*types.Var
+	setsValues := false
 	for _, b := range c.reached {
 		ast.Inspect(b.node, func(n ast.Node) bool {
 			id, ok := n.(*ast.Ident)
 			if !ok {
 				return true
 			}
+			setsValues = setsValues || id.Name == "WithValue"
 			if fn := c.OutsideFunc(b.info(), id); fn != nil {
 				o.name(fn, true)
 				o.client(fn, place{b, id})
@@ -75,7 +85,9 @@ func (c *Checker) checkShared() {
 		}
 	}
 	o.findWrites()
-	o.checkContextValues()
+	if setsValues {
+		o.checkContextValues()
+	}
 	c.usedOutside = o.used
 	certain, escaped := o.changed, o.escapes()
 	o.used, o.changed = map[*types.Var]bool{}, map[*types.Var]place{}
@@ -158,8 +170,9 @@ func (o *outsideCode) name(x types.Object, late bool) {
 		}
 	case *types.TypeName: // its methods may be called through interfaces
 		if n, ok := x.Type().(*types.Named); ok {
-			for m := range n.Methods() {
-				o.name(m, true)
+			for i := o.methods[n]; i < n.NumMethods(); i = o.methods[n] { // each of them names n again
+				o.methods[n]++
+				o.name(n.Method(i), true)
 			}
 		}
 	}
@@ -170,10 +183,9 @@ func (o *outsideCode) visit(p part) {
 	if o.seen[p] {
 		return
 	}
-	o.seen[p], o.parts = true, append(o.parts, p)
+	user := &visited{part: p}
+	o.seen[p], o.parts = true, append(o.parts, user)
 	called := map[ast.Node]bool{}
-	var names []types.Object
-	defer func() { o.names[p] = names }()
 	ast.Inspect(p.node, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.CallExpr:
@@ -181,57 +193,70 @@ func (o *outsideCode) visit(p part) {
 			if sel, ok := fun.(*ast.SelectorExpr); ok {
 				fun = sel.Sel
 			}
-			called[fun] = true
+			if !p.late {
+				called[fun] = true
+			}
 		case *ast.GoStmt, *ast.FuncLit:
 			if !p.late && !called[n] {
 				o.visit(part{p.in, n, true})
 			}
 		case *ast.Ident:
 			used := p.in.info().Uses[n]
-			if fn, ok := used.(*types.Func); ok {
-				used = fn.Origin()
+			switch x := used.(type) {
+			case *types.Func:
+				o.noteUser(x.Origin(), user)
+			case *types.Var:
+				if x.IsField() {
+					return true
+				}
+				o.noteUser(x, user)
 			}
-			names = append(names, used)
 			o.name(used, p.late || !called[n])
 		}
 		return true
 	})
 }
 
-// matters reports whether p names a variable that the program reads, or an alias of one.
-func (o *outsideCode) matters(p part) bool {
-	return slices.ContainsFunc(o.names[p], func(x types.Object) bool {
-		v, _ := x.(*types.Var)
-		return o.read[v].in != nil || o.aliases[x] != nil
-	})
+// noteUser records that p names x.
+func (o *outsideCode) noteUser(x types.Object, p *visited) {
+	if list := o.users[x]; len(list) == 0 || list[len(list)-1] != p {
+		o.users[x] = append(list, p)
+		p.matters = p.matters || o.aliases[x] != nil
+	}
 }
 
 // findWrites fills changed. It follows memory through variables and results, regardless of the order of statements, and into
 // the parameters that [Checker.filledParams] finds. It does not find all writes that are possible.
 func (o *outsideCode) findWrites() {
+	for v := range o.read {
+		for _, p := range o.users[v] {
+			p.matters = true
+		}
+	}
 	for grown := true; grown; {
 		grown = false
 		for _, p := range o.parts {
-			if o.matters(p) {
-				grown = o.findAliases(p) || grown
+			if p.matters && !p.settled {
+				p.settled = true
+				grown = o.findAliases(p.part) || grown
 			}
 		}
 	}
 	for _, p := range o.parts {
-		if !p.late || !o.matters(p) {
+		if !p.late || !p.matters {
 			continue
 		}
 		source.EachWrite(p.node, func(x ast.Expr, at ast.Node) {
 			if _, address := at.(*ast.UnaryExpr); !address {
-				o.write(p, x, at)
+				o.write(p.part, x, at)
 			}
 		})
 		ast.Inspect(p.node, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.CallExpr:
-				o.writesOfCall(p, n)
+				o.writesOfCall(p.part, n)
 			case *ast.SelectorExpr:
-				o.writesOfMethod(p, n)
+				o.writesOfMethod(p.part, n)
 			}
 			return true
 		})
@@ -245,6 +270,9 @@ func (o *outsideCode) findAliases(p part) (grown bool) {
 		for _, a := range o.aliasesIn(info, value) {
 			if !slices.ContainsFunc(o.aliases[to], func(b view) bool { return a.of == b.of && types.Identical(a.typ, b.typ) }) {
 				o.aliases[to], grown = append(o.aliases[to], a), true
+				for _, user := range o.users[to] {
+					user.matters, user.settled = true, false
+				}
 			}
 		}
 	}

@@ -16,7 +16,7 @@ import (
 func (o *outsideCode) escapes() map[*types.Var]place {
 	escaped := map[*types.Var]place{}
 	for _, p := range o.parts {
-		if !p.late || !o.matters(p) {
+		if !p.late || !p.matters {
 			continue
 		}
 		for n := range ast.Preorder(p.node) {

@@ -41,7 +41,11 @@ func (c *Checker) checkEntityUse(b *body) {
 
 // checkTypeDeclarations refuses type declarations that contain an entity type as a value.
 func (c *Checker) checkTypeDeclarations() {
+	entities := c.SortedEntities()
 	for _, p := range c.Packages {
+		if !slices.ContainsFunc(entities, func(e *source.Entity) bool { return e.Pkg == p || p.Imports[e.Pkg.PkgPath] != nil }) {
+			continue
+		}
 		for _, f := range p.Syntax {
 			for _, d := range f.Decls {
 				g, ok := d.(*ast.GenDecl)

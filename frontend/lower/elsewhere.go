@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"go/ast"
 	"go/types"
+	"slices"
 
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
@@ -204,7 +205,14 @@ func (f *fn) prepareDeleteElsewhere(e *ast.CallExpr) *prepared {
 
 // isReplaced reports whether the program may assign to a field of an entity that exists. Assignments to a draft do not count.
 func (c *compiler) isReplaced(field *types.Var) (replaced bool) {
+	sees := map[*types.Package]bool{field.Pkg(): true}
+	for _, p := range c.Packages {
+		sees[p.Types] = sees[p.Types] || slices.ContainsFunc(p.Types.Imports(), func(q *types.Package) bool { return sees[q] })
+	}
 	for fn, d := range c.Funcs {
+		if c.Package[field.Pkg()] != nil && !sees[d.Pkg.Types] {
+			continue
+		}
 		info := d.Pkg.TypesInfo
 		draft, handsOut := c.checker.HandsOut(fn)
 		source.EachWrite(d.Decl, func(place ast.Expr, _ ast.Node) {

@@ -10,6 +10,9 @@ import (
 // CutDirective splits a comment of the form //sfc:name rest. ok is false for any other comment.
 func CutDirective(comment string) (name, rest string, ok bool) {
 	text, ok := strings.CutPrefix(comment, "//sfc:")
+	if !ok {
+		return "", "", false
+	}
 	name, rest, _ = strings.Cut(strings.ReplaceAll(text, "\t", " "), " ")
 	return name, strings.TrimSpace(rest), ok
 }

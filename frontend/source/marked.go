@@ -5,6 +5,8 @@ package source
 import (
 	"go/types"
 
+	"golang.org/x/tools/go/packages"
+
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -27,7 +29,7 @@ func (l *Program) Policy(o types.Object) *ir.Policy {
 // OutsideCode returns the program for package outside. l.Outside must not change afterwards.
 func (l *Program) OutsideCode() *outside.Code {
 	if l.code == nil {
-		l.code = &outside.Code{Packages: l.Packages, Outside: l.Outside}
+		l.code = &outside.Code{Packages: l.Packages, Outside: l.Outside, Boxed: map[*packages.Package][]types.Type{}}
 	}
 	return l.code
 }

@@ -19,6 +19,9 @@ type Code struct {
 	Crosses  func(types.Type) bool // is like Copies, but accepts structs from which some fields must be omitted
 	Marked   []types.Object        // the functions with //sfc:outside; only for [Inits.Move]
 
+	// Boxed has the types that packages of other modules convert to any, as far as package check has needed them.
+	Boxed map[*packages.Package][]types.Type
+
 	// These are computed when they are needed.
 	declared   code
 	encoding   map[types.Object]bool // see ServesEncoding

@@ -13,6 +13,7 @@ import (
 	"go/types"
 	"slices"
 	"strings"
+	"sync"
 
 	"golang.org/x/tools/go/packages"
 	"golang.org/x/tools/go/types/typeutil"
@@ -77,7 +78,7 @@ type mover struct {
 // the type information of the packages. refused reports whether a node contains the position of an error, and name returns the name of a client or
 // an outside function in the program. Move reports whether it has replaced a call.
 func (ms Methods) Move(c *Code, refused func(ast.Node) bool, name func(types.Object) string) (moved bool) {
-	x := mover{c, ms, declarations(c.Packages), refused, name}
+	x := mover{c, ms, c.all(), refused, name}
 	for _, p := range c.Packages {
 		if slices.Contains(c.Outside, p.PkgPath) {
 			continue
@@ -213,6 +214,17 @@ func declarations(all []*packages.Package) code {
 	return c
 }
 
+// methods returns the methods by their names.
+func (c code) methods() map[string][]types.Object {
+	byName := map[string][]types.Object{}
+	for o := range c {
+		if f, ok := o.(*types.Func); ok && f.Signature().Recv() != nil {
+			byName[f.Name()] = append(byName[f.Name()], f)
+		}
+	}
+	return byName
+}
+
 // reaches reports whether entity code that uses the objects needs a declaration that is refused. A method of an interface may be any with its name.
 func (c code) reaches(refused func(ast.Node) bool, objects ...types.Object) bool {
 	return c.search(func(d *declaration) bool { return refused(d.node) }, objects...)
@@ -221,21 +233,20 @@ func (c code) reaches(refused func(ast.Node) bool, objects ...types.Object) bool
 // search reports whether found is true for one of the declarations that the objects need.
 func (c code) search(found func(*declaration) bool, objects ...types.Object) bool {
 	seen := map[types.Object]bool{}
+	methods := sync.OnceValue(c.methods)
 	var visit func(types.Object) bool
 	visit = func(o types.Object) bool {
 		fn, isFunc := o.(*types.Func)
 		if isFunc {
 			o = fn.Origin()
 		}
-		if o == nil || seen[o] {
+		if o == nil || !isFunc && c[o] == nil || seen[o] {
 			return false
 		}
 		seen[o] = true
 		if isFunc && fn.Signature().Recv() != nil && types.IsInterface(fn.Signature().Recv().Type()) {
-			for other := range c {
-				if f, ok := other.(*types.Func); ok && f.Name() == fn.Name() && f.Signature().Recv() != nil && visit(f) {
-					return true
-				}
+			if slices.ContainsFunc(methods()[fn.Name()], visit) {
+				return true
 			}
 		}
 		d := c[o]

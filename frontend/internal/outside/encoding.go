@@ -17,7 +17,7 @@ func (c *Code) ServesEncoding(o types.Object) bool {
 		return c.encoding[o]
 	}
 	c.encoding = map[types.Object]bool{}
-	declared := declarations(c.Packages)
+	declared := c.all()
 	var visit func(d *declaration)
 	visit = func(d *declaration) {
 		for n := range ast.Preorder(d.node) {

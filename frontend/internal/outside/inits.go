@@ -17,7 +17,7 @@ type Inits map[*ast.FuncDecl]map[*types.Var]bool
 // It reports whether there are any.
 // refused is as for [Methods.Move].
 func (all Inits) Move(c *Code, refused func(ast.Node) bool) (moved bool) {
-	declared := declarations(c.Packages)
+	declared := c.all()
 	needed := map[*declaration]bool{}
 	declared.search(func(d *declaration) bool { needed[d] = true; return false }, c.Marked...)
 	for o, d := range declared {
