@@ -8,7 +8,9 @@ import (
 	"go/ast"
 	"go/types"
 	"regexp"
+	"strconv"
 
+	"golang.org/x/tools/go/packages"
 	"golang.org/x/tools/go/types/typeutil"
 
 	"github.com/stateful-entities/sfc/ir"
@@ -34,6 +36,49 @@ func (c *compiler) describeSource(f *ir.Func, o types.Object) {
 	if p == nil {
 		return
 	}
+	if c.outlines[p.Types] == nil {
+		c.outlines[p.Types] = outlineOf(p)
+	}
+	var text, essence []byte
+	for _, d := range c.outlines[p.Types].mentionedBy(o, false) {
+		for n := range ast.Preorder(d.node) {
+			text = append(text, ownText(n)...)
+		}
+	}
+	numbers := map[types.Object]int{}
+	for _, d := range c.outlines[p.Types].mentionedBy(o, true) {
+		for _, id := range d.values {
+			c.noteConstants(f, p.TypesInfo, id)
+		}
+		essence = d.appendEssence(essence, numbers)
+	}
+	f.Digest = fmt.Sprintf("%.8x %.8x", sha256.Sum256(text), sha256.Sum256(essence))
+}
+
+// An outline has the functions, variables and constants of a package. Each is read once, because all functions of an SDK mention much the same code.
+type outline struct {
+	info     *types.Info
+	declared map[types.Object]ast.Node
+	implicit map[string][]types.Object // methods and init functions, by name
+	read     map[ast.Node]*excerpt
+}
+
+// An excerpt is what digests need of a declaration.
+type excerpt struct {
+	node    ast.Node
+	uses    []types.Object // functions, and what the package declares
+	values  []*ast.Ident   // uses of constants
+	essence []phrase
+}
+
+// A phrase is a piece of text, and the identifier that follows it, if any.
+type phrase struct {
+	text, name string
+	object     types.Object
+	declares   bool // a function or variable
+}
+
+func outlineOf(p *packages.Package) *outline {
 	declared := map[types.Object]ast.Node{}
 	implicit := map[string][]types.Object{}
 	for _, file := range p.Syntax {
@@ -55,44 +100,54 @@ func (c *compiler) describeSource(f *ir.Func, o types.Object) {
 			return true
 		})
 	}
-	var text, essence []byte
-	for _, d := range mentionedBy(p.TypesInfo, o, declared, nil) {
-		for n := range ast.Preorder(d) {
-			text = append(text, ownText(n)...)
-		}
-	}
-	numbers := map[types.Object]int{}
-	for _, d := range mentionedBy(p.TypesInfo, o, declared, implicit) {
-		c.noteConstants(f, p.TypesInfo, d)
-		essence = appendEssence(essence, p.TypesInfo, d, numbers)
-	}
-	f.Digest = fmt.Sprintf("%.8x %.8x", sha256.Sum256(text), sha256.Sum256(essence))
+	return &outline{p.TypesInfo, declared, implicit, map[ast.Node]*excerpt{}}
 }
 
-// mentionedBy returns the declaration of o, and those that it mentions, directly or not. Of the functions in implicit, a package variable counts as a
+// excerpt returns that of a declaration.
+func (p *outline) excerpt(declaration ast.Node) *excerpt {
+	if d := p.read[declaration]; d != nil {
+		return d
+	}
+	d := &excerpt{node: declaration, essence: essenceOf(p.info, declaration)}
+	p.read[declaration] = d
+	for n := range ast.Preorder(declaration) {
+		id, _ := n.(*ast.Ident)
+		used := p.info.Uses[id]
+		if _, isFunc := used.(*types.Func); isFunc || p.declared[used] != nil {
+			d.uses = append(d.uses, used)
+		}
+		if _, isConst := used.(*types.Const); isConst {
+			d.values = append(d.values, id)
+		}
+	}
+	return d
+}
+
+// mentionedBy returns the declaration of o, and those that it mentions, directly or not. If implicit is set, a package variable counts as a
 // mention of each init, and a method of an interface as one of each method with its name.
-func mentionedBy(info *types.Info, o types.Object, declared map[types.Object]ast.Node, implicit map[string][]types.Object) (found []ast.Node) {
+func (p *outline) mentionedBy(o types.Object, implicit bool) (found []*excerpt) {
 	list, seen := []types.Object{o}, map[types.Object]bool{o: true}
 	add := func(x types.Object) {
-		if x != nil && declared[x] != nil && !seen[x] {
+		if x != nil && !seen[x] && p.declared[x] != nil {
 			list, seen[x] = append(list, x), true
 		}
 	}
-	for i := 0; i < len(list) && declared[list[i]] != nil; i++ {
-		found = append(found, declared[list[i]])
-		for n := range ast.Preorder(found[i]) {
-			id, _ := n.(*ast.Ident)
-			used := info.Uses[id]
+	added := map[string]bool{}
+	for i := 0; i < len(list) && p.declared[list[i]] != nil; i++ {
+		found = append(found, p.excerpt(p.declared[list[i]]))
+		for _, used := range found[i].uses {
 			add(used)
-			_, isVar := used.(*types.Var)
-			_, isFunc := used.(*types.Func)
 			name := ""
-			if isVar && declared[used] != nil {
+			if _, isVar := used.(*types.Var); isVar {
 				name = "init"
-			} else if isFunc && declared[used] == nil {
+			} else if p.declared[used] == nil {
 				name = used.Name()
 			}
-			for _, x := range implicit[name] {
+			if !implicit || added[name] {
+				continue
+			}
+			added[name] = true
+			for _, x := range p.implicit[name] {
 				add(x)
 			}
 		}
@@ -100,8 +155,25 @@ func mentionedBy(info *types.Info, o types.Object, declared map[types.Object]ast
 	return found
 }
 
-// appendEssence describes a declaration without its log lines. The functions and variables that it declares get numbers in place of their names.
-func appendEssence(text []byte, info *types.Info, declaration ast.Node, numbers map[types.Object]int) []byte {
+// appendEssence appends d.essence. The functions and variables that d declares get numbers in place of their names.
+func (d *excerpt) appendEssence(text []byte, numbers map[types.Object]int) []byte {
+	for _, p := range d.essence {
+		text = append(text, p.text...)
+		if p.declares {
+			numbers[p.object] = len(numbers)
+		}
+		if number, ok := numbers[p.object]; ok {
+			text = strconv.AppendInt(text, int64(number), 10)
+		} else {
+			text = append(text, p.name...)
+		}
+	}
+	return text
+}
+
+// essenceOf describes a declaration without its log lines.
+func essenceOf(info *types.Info, declaration ast.Node) (list []phrase) {
+	var text []byte
 	ast.Inspect(declaration, func(n ast.Node) bool {
 		if _, isComment := n.(*ast.CommentGroup); isComment || isLogLine(info, n) {
 			return false
@@ -109,14 +181,9 @@ func appendEssence(text []byte, info *types.Info, declaration ast.Node, numbers 
 		text = fmt.Appendf(text, "%T", n) // nil ends a node
 		switch n := n.(type) {
 		case *ast.Ident:
-			if v, ok := info.Defs[n].(*types.Var); info.Defs[n] != nil && (!ok || !v.IsField()) {
-				numbers[info.Defs[n]] = len(numbers)
-			}
-			if number, ok := numbers[info.ObjectOf(n)]; ok {
-				text = fmt.Append(text, number)
-			} else {
-				text = append(text, n.Name...)
-			}
+			v, isVar := info.Defs[n].(*types.Var)
+			list = append(list, phrase{string(text), n.Name, info.ObjectOf(n), info.Defs[n] != nil && (!isVar || !v.IsField())})
+			text = text[:0]
 		case *ast.BinaryExpr:
 			text = fmt.Append(text, n.Op)
 		case *ast.UnaryExpr:
@@ -132,7 +199,7 @@ func appendEssence(text []byte, info *types.Info, declaration ast.Node, numbers 
 		}
 		return true
 	})
-	return text
+	return append(list, phrase{text: string(text)})
 }
 
 // logCall matches the functions that write the log, and those that only prepare its arguments.

@@ -47,14 +47,15 @@ type compiler struct {
 	funcs    map[string]*ir.Func   // by name
 	queue    []func()              // each lowers the body of a function
 	names    *typeNames
-	viewed   ir.Program           // the result of view, which keeps its index
-	boxed    typeutil.Map         // types whose values are converted to interfaces
-	foreign  map[*ir.Type]bool    // types of places where a field of another entity begins; see elsewhere.go
-	externs  map[string]bool      // names of the library functions that are declared
-	compile  map[LibraryCall]bool // library calls whose callee is compiled from its source
-	passed   map[ast.Node]bool    // calls whose result is an iterator that goes to the library; see libraryIterator
-	site     *librarySite         // the call whose callee is being compiled from its source, or nil
-	starting bool                 // what is lowered now is for the initialisation, and no request that was seen so far needs it
+	viewed   ir.Program                  // the result of view, which keeps its index
+	boxed    typeutil.Map                // types whose values are converted to interfaces
+	foreign  map[*ir.Type]bool           // types of places where a field of another entity begins; see elsewhere.go
+	outlines map[*types.Package]*outline // see describeSource
+	externs  map[string]bool             // names of the library functions that are declared
+	compile  map[LibraryCall]bool        // library calls whose callee is compiled from its source
+	passed   map[ast.Node]bool           // calls whose result is an iterator that goes to the library; see libraryIterator
+	site     *librarySite                // the call whose callee is being compiled from its source, or nil
+	starting bool                        // what is lowered now is for the initialisation, and no request that was seen so far needs it
 
 	plainHost map[string]bool // library types whose values contain no pointers, by their name in the program
 
@@ -124,10 +125,10 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 		unbound:  map[string]*types.Func{},
 		varNames: map[*types.Var]string{},
 		funcs:    map[string]*ir.Func{},
-		externs:  map[string]bool{},
-		foreign:  map[*ir.Type]bool{},
-		compile:  compile,
-		passed:   map[ast.Node]bool{},
+		outlines: map[*types.Package]*outline{}, externs: map[string]bool{},
+		foreign: map[*ir.Type]bool{},
+		compile: compile,
+		passed:  map[ast.Node]bool{},
 
 		nodes:      map[any]ast.Node{},
 		plainHost:  map[string]bool{},
