@@ -117,7 +117,7 @@ func (r *rewriter) concurrentCall(c *ast.CallExpr) bool {
 		}
 		r.wrap("Task(", c.Args[len(c.Args)-1], "")
 		return true
-	case !r.outsideFunc(c.Fun):
+	case !r.outsideFunc(c.Fun, r.accepts(c)):
 		return false
 	}
 	for _, x := range c.Args {
@@ -177,8 +177,8 @@ func (r *rewriter) clientOwner(f ast.Expr) *types.Package {
 }
 
 // outsideFunc wraps f, which is called, in a call to world.Outside if it is a function outside of the program and the packages are rewritten for
-// tests. It reports whether it has done so.
-func (r *rewriter) outsideFunc(f ast.Expr) bool {
+// tests. It reports whether it has done so. copies says that the call has //sfc:copy.
+func (r *rewriter) outsideFunc(f ast.Expr, copies bool) bool {
 	if r.options == nil {
 		return false
 	}
@@ -190,7 +190,7 @@ func (r *rewriter) outsideFunc(f ast.Expr) bool {
 	}
 	at := r.pkg.Fset.Position(f.End())
 	policy := fmt.Sprintf("sfcPolicy%x_%d()", filepath.Base(at.Filename), at.Offset) // at package level, where no variable shadows the errors
-	r.appended += fmt.Sprintf("func %s %s { return %s }\n", policy, r.inWorld("Policy"), r.policy(o))
+	r.appended += fmt.Sprintf("func %s %s { return %s }\n", policy, r.inWorld("Policy"), r.policy(o, copies))
 	if _, isVar := o.(*types.Var); isVar {
 		r.wrap("OutsideVar("+policy+", &", f, "")
 	} else if r.markOf(o) != nil { // walk would wrap it again

@@ -53,7 +53,7 @@ func (s *source) markOf(o types.Object) *mark {
 }
 
 // policy returns a literal of type world.Policy for the outside function o.
-func (r *rewriter) policy(o types.Object) string {
+func (r *rewriter) policy(o types.Object, copies bool) string {
 	m := cmp.Or(r.markOf(o), &mark{r.options[o.Pkg().Path()], []*types.Package{o.Pkg()}})
 	var paths, values, pointers []string
 	for _, p := range m.errors {
@@ -69,10 +69,10 @@ func (r *rewriter) policy(o types.Object) string {
 	}
 	all, own := m.options, m.options.Functions[o.Name()]
 	backoff := cmp.Or(own.Backoff, all.Backoff, time.Second)
-	return fmt.Sprintf("%s{Name: %q, Package: %q, Timeout: %d, Backoff: %d, MaxBackoff: %d, Attempts: %d, Errors: []error{%s}, Types: []interface{}{%s}, Packages: %#v, OnlyExported: %t}",
+	return fmt.Sprintf("%s{Name: %q, Package: %q, Timeout: %d, Backoff: %d, MaxBackoff: %d, Attempts: %d, Errors: []error{%s}, Types: []interface{}{%s}, Packages: %#v, OnlyExported: %t, Copies: %t}",
 		r.inWorld("Policy"), o.Pkg().Name()+"."+o.Name(), o.Pkg().Path(), cmp.Or(all.Timeout, 30*time.Second), backoff,
 		cmp.Or(own.MaxBackoff, all.MaxBackoff, max(backoff, 5*time.Minute)), cmp.Or(own.Attempts, all.Attempts),
-		strings.Join(values, ", "), strings.Join(pointers, ", "), paths, all.OnlyExported)
+		strings.Join(values, ", "), strings.Join(pointers, ", "), paths, all.OnlyExported, copies)
 }
 
 // duration parses a field of an ir.Policy.

@@ -89,7 +89,7 @@ func (r *rewriter) copyVariables(start ast.Node, f ast.Expr) bool {
 // gets copies, it also adds pointers to the variables that f captures.
 func (r *rewriter) process(f ast.Expr, copies bool) {
 	r.starts = true
-	if r.outsideFunc(f) {
+	if r.outsideFunc(f, copies) {
 		return
 	}
 	switch x := ast.Unparen(f).(type) {

@@ -261,7 +261,7 @@ func (r *rewriter) wrapped(fn *ast.FuncDecl) bool {
 func (r *rewriter) walk(n ast.Node) {
 	ast.Inspect(n, func(n ast.Node) bool {
 		if x, ok := n.(ast.Expr); ok && !r.test && r.markOf(r.pkg.TypesInfo.Uses[name(x)]) != nil { // used as a value
-			r.outsideFunc(x)
+			r.outsideFunc(x, false)
 			return false
 		}
 		switch n := n.(type) {

@@ -13,8 +13,9 @@ import (
 
 // An argumentSnapshot has shallow copies of the memory that arguments lead to.
 type argumentSnapshot struct {
-	seen  map[[3]any]bool
-	undos []func()
+	seen      map[[3]any]bool
+	undos     []func()
+	connected bool // they lead to a connection
 }
 
 func snapshotOf(args []reflect.Value) *argumentSnapshot {
@@ -23,6 +24,19 @@ func snapshotOf(args []reflect.Value) *argumentSnapshot {
 		s.visit(v)
 	}
 	return s
+}
+
+// copyArguments replaces the arguments that are data by deep copies.
+func copyArguments(args []reflect.Value) {
+	var pointers []any
+	for i, v := range args {
+		hasMethods := v.Kind() == reflect.Interface && v.NumMethod() > 0
+		if !hasMethods && !snapshotOf(args[i:i+1]).connected {
+			args[i] = addressable(v)
+			pointers = append(pointers, args[i].Addr().Interface())
+		}
+	}
+	copyAll(pointers)
 }
 
 func (s *argumentSnapshot) restore() {
@@ -48,7 +62,11 @@ func (s *argumentSnapshot) visit(v reflect.Value) {
 			s.visit(x)
 		}
 	case reflect.Pointer:
-		if !v.IsNil() && !isConnection(v.Type().Elem()) {
+		switch {
+		case v.IsNil():
+		case isConnection(v.Type().Elem()):
+			s.connected = s.connected || !opaque(v.Type())
+		default:
 			s.visit(reflect.SliceAt(v.Type().Elem(), v.UnsafePointer(), 1))
 		}
 	case reflect.Slice, reflect.Map:

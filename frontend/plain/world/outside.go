@@ -24,6 +24,7 @@ type Policy struct {
 	Types                        []any    // pointers to variables of its exported error types
 	Packages                     []string // further ones whose error types are final
 	OnlyExported                 bool     // its other error types are not final
+	Copies                       bool     // the call discards its writes
 }
 
 // Outside returns the function to call in place of the function f outside of the program.
@@ -64,6 +65,9 @@ func (p Policy) call(fn reflect.Value, args []reflect.Value) ([]reflect.Value, e
 	limit := context.Background()
 	if returnsError(fn.Type()) {
 		limit = parent
+	}
+	if p.Copies {
+		copyArguments(args)
 	}
 	delay := min(p.Backoff, p.MaxBackoff)
 	for n := 1; !ended(limit); n++ {
