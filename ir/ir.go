@@ -382,7 +382,7 @@ type (
 		Source string   `ir:"source,opt"` // of a call that waits, for goroutine dumps; it has no effect
 		Atomic bool     `ir:"atomic,opt"` // a process makes it as one transaction, even if the callee waits for other callers
 
-		// These are for calls of host functions; see docs/ir.md.
+		// These are for calls of host functions, and those that lead to them; see docs/ir.md.
 		Back   bool     `ir:"back,opt"`   // what the function writes through its arguments comes back
 		Shared []string `ir:"shared,opt"` // the labels of the memory there to which a write stops the process
 		Lossy  bool     `ir:"lossy,opt"`  // nothing reads the interfaces there, so they need not get values that are no data

@@ -108,15 +108,31 @@ func wrapped(err error) []error {
 
 // Arguments returns copies of the arguments in the frame f, for a function of the type t. They do not include a context.
 func (b *Border) Arguments(f Frame, t reflect.Type) (args []reflect.Value, err error) {
-	first := 0
-	if t.NumIn() > len(f.Args()) { // the context
-		first = 1
-	}
 	c := b.copier(true)
+	args, err = c.arguments(f, t)
 	if h, ok := f.(*Head); ok && b.loan != nil {
 		b.loan.lends = h.tag().Get(stack.LendsTag)
 	}
-	defer c.lend()
+	if err != nil || b.loan == nil || b.loan.lends == "" {
+		return args, err
+	}
+	var roomy Frame
+	if c.hasSlices {
+		roomy = b.withRoom(f)
+	}
+	if roomy != nil {
+		wider := b.copier(true)
+		wider.lengths = map[memoryOf]int{}
+		if all, err := wider.arguments(roomy, t); err == nil { // what lies behind the length of a []any need not be data
+			c, args, b.loan.roomy, b.loan.lengths = wider, all, roomy, wider.lengths
+		}
+	}
+	c.lend()
+	return args, nil
+}
+
+func (c *copier) arguments(f Frame, t reflect.Type) (args []reflect.Value, err error) {
+	first := t.NumIn() - len(f.Args()) // 1 if there is a context
 	args = make([]reflect.Value, len(f.Args()))
 	return args, c.all(func() error {
 		for i, p := range f.Args() {
@@ -154,6 +170,9 @@ type copier struct {
 
 	arrays map[arrayOf]reflect.Value // the part of each that slices cover
 	again  bool                      // an array was copied before all of its slices were known
+
+	hasSlices bool             // it has copied one
+	lengths   map[memoryOf]int // see loan.lengths; nil if spare capacity is not copied
 
 	pairs       []memoryPair            // from the copies that leave the program to their originals
 	within      map[memoryOf]memoryPair // for originals that are parts of others: the other one, and an earlier copy of it
@@ -257,6 +276,10 @@ func (c *copier) memory(to, from reflect.Value) {
 		to.Set(v)
 		return
 	}
+	if c.lendsRoom(from) {
+		c.roomy(to, from)
+		return
+	}
 	if key, _ := identityOf(from); c.within[key].from.IsValid() {
 		outer := memoryPair{from: c.within[key].from, to: reflect.New(c.within[key].to.Type()).Elem()}
 		c.memory(outer.to, outer.from)
@@ -309,6 +332,7 @@ type arrayOf struct {
 
 // slice copies a slice. Slices of one array share its copy. That must cover them all, so slice sets c.again if it learns of a new part.
 func (c *copier) slice(to, from reflect.Value) {
+	c.hasSlices = true
 	size := from.Type().Elem().Size()
 	if from.Len() == 0 || size == 0 {
 		to.Set(reflect.MakeSlice(to.Type(), from.Len(), from.Len()))

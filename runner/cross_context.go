@@ -5,10 +5,8 @@
 package runner
 
 import (
-	"bytes"
 	"context"
 	"reflect"
-	"sync"
 	"unsafe"
 
 	"github.com/stateful-entities/sfc/internal/stack"
@@ -34,19 +32,15 @@ func (g suspended) contextValues() (keys, values []any) {
 }
 
 // Context returns parent with copies of the values that the program has passed in the context of a call. A value that is no data becomes nil.
-// stored is the TurnEnd.Stack of the process, and number is OutsideCall.Number or 0. b must come from [Border.ForCall].
-func (b *Border) Context(parent context.Context, call Frame, stored []byte, number uint64) (context.Context, error) {
+// [Border.Locate] must have been called.
+func (b *Border) Context(parent context.Context, call Frame) (context.Context, error) {
 	if h, ok := call.(*Head); !ok || h.tag().Get(stack.ValuesTag) == "" {
 		return parent, nil
 	}
-	all, err := b.last.decode(b.program, stored)
+	g, err := b.waiter()
 	ctx := &valuesContext{Context: parent, border: *b}
 	ctx.border.loan = nil // the function may use ctx on any goroutine, and after it has returned
-	for _, g := range all {
-		if g.outside != nil && g.call == number {
-			ctx.keys, b.loan.values = g.contextValues()
-		}
-	}
+	ctx.keys, b.loan.values = g.contextValues()
 	ctx.values = make([]any, len(ctx.keys))
 	for i := range ctx.values {
 		c := b.copier(true)
@@ -58,24 +52,6 @@ func (b *Border) Context(parent context.Context, call Frame, stored []byte, numb
 		}
 	}
 	return ctx, err
-}
-
-// A lastStack has the goroutines that were decoded last, since all calls of a turn need the same ones. Nothing writes to them.
-type lastStack struct {
-	mu     sync.Mutex
-	stored []byte
-	all    []*coroutine
-	err    error
-}
-
-func (l *lastStack) decode(p *Program, stored []byte) ([]*coroutine, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if !bytes.Equal(l.stored, stored) {
-		l.stored = stored
-		l.all, l.err = p.decodeCoroutines(stored)
-	}
-	return l.all, l.err
 }
 
 // A valuesContext has keys of the program's types, because a server cannot make a value of another package's unexported type.

@@ -27,6 +27,11 @@ type loan struct {
 	values    []any                     // the originals of the context's values
 	snapshots []reflect.Value           // shallow copies, in the order of the pairs
 	encoded   map[unsafe.Pointer][]byte // the library's structs, which may change behind their own pointers
+
+	stack   []byte // see Border.Locate
+	number  uint64
+	roomy   Frame            // the originals, if they have their capacity
+	lengths map[memoryOf]int // of the slices among them, by their whole capacity
 }
 
 // lend adds the copies that c has made to the loan. It leaves out those that no caller looks at again: the function may have handed a map to a
@@ -95,6 +100,7 @@ func (p *Program) isPackageMemory(v reflect.Value) bool {
 // Answer returns the value for Turn.Answer after an attempt: its results, and what it has written through its arguments and the values of its
 // context. b must come from [Border.ForCall], and call is the frame that [Border.Arguments] has got.
 func (b *Border) Answer(call Frame, results []reflect.Value) ([]byte, error) {
+	call = cmp.Or(b.loan.roomy, call)
 	w := &writeBack{results: returned(call.Func()), call: call}
 	if len(b.loan.all) > 0 {
 		answer, err := b.answerWithWrites(w, results)
@@ -138,13 +144,16 @@ type differ struct {
 }
 
 func (d *differ) leaves(p memoryPair, snapshot reflect.Value) {
-	size := endOf(p.from) - p.from.Pointer()
-	if len(d.loan.encoded) == 0 && sameBits(p.from.UnsafePointer(), snapshot.UnsafePointer(), size) {
+	key, _ := identityOf(p.to)
+	first := uintptr(d.loan.lengths[key]) * p.from.Type().Elem().Size() // another pair has the bytes before it
+	size := endOf(p.from) - p.from.Pointer() - first
+	if len(d.loan.encoded) == 0 && sameBits(unsafe.Add(p.from.UnsafePointer(), first), unsafe.Add(snapshot.UnsafePointer(), first), size) {
 		return
 	}
 	w := write{target: p.to, image: emptyLike(p.to)}
 	d.program.eachLeaf(w.image, p.from, func(n int, ours, theirs reflect.Value) {
-		if theirs.Type().Size() == 0 || d.isUnchanged(theirs, unsafe.Add(snapshot.UnsafePointer(), theirs.UnsafeAddr()-p.from.Pointer())) {
+		offset := theirs.UnsafeAddr() - p.from.Pointer()
+		if offset < first || theirs.Type().Size() == 0 || d.isUnchanged(theirs, unsafe.Add(snapshot.UnsafePointer(), offset)) {
 			return
 		}
 		if taken := d.take(ours, theirs); taken {

@@ -21,9 +21,9 @@ func (t *Thread) receive(g suspended, answer []byte) (results Frame, undo func()
 	if w.call == nil {
 		return w.results, func() {}
 	}
-	r := &receiver{program: t.prog, seen: map[memoryOf]bool{}, shared: map[memoryOf]stack.Label{}}
-	if tag, back := g.callTag(); back { // otherwise the originals get the writes, because results may point to them
-		r.rules = strings.Fields(tag)
+	r := &receiver{program: t.prog, seen: map[memoryOf]bool{}, room: map[memoryOf]bool{}, shared: map[memoryOf]stack.Label{}}
+	if rules, back := g.rules(); back { // otherwise the originals get the writes, because results may point to them
+		r.rules = rules
 		r.pair(&w, g)
 		if why := r.obstacle(&w); why != "" {
 			t.stop(Stop{Code: "Unavailable", Message: fmt.Sprintf("%s %s (SF1603)", g.outside.Func().Name, why), at: waitingPlace(g.stack)})
@@ -58,13 +58,26 @@ func (g suspended) caller() *Head {
 	return h
 }
 
-// callTag returns the words that describe the outside call of g, and reports whether its writes come back.
-func (g suspended) callTag() (string, bool) {
-	h := g.caller()
-	if h == nil {
-		return "", false
+// rules returns the words that describe the outside call of g, and reports whether its writes come back. A label only counts if each call on the
+// stack that has labels has this one.
+func (g suspended) rules() (words []string, back bool) {
+	words, back = g.caller().backTag()
+	for _, s := range g.stack {
+		h, _ := s.f.(*Head)
+		if labels, narrows := h.backTag(); narrows {
+			words = slices.DeleteFunc(words, func(w string) bool { return w != stack.Lossy && !slices.Contains(labels, w) })
+		}
 	}
-	return h.tag().Lookup(stack.BackTag + strconv.Itoa(*h.pc()))
+	return words, back
+}
+
+// backTag returns the words of stack.BackTag for the call in which h waits. h may be nil.
+func (h *Head) backTag() (words []string, found bool) {
+	if h == nil {
+		return nil, false
+	}
+	tag, found := h.tag().Lookup(stack.BackTag + strconv.Itoa(*h.pc()))
+	return strings.Fields(tag), found
 }
 
 // A receiver applies one answer.
@@ -74,8 +87,9 @@ type receiver struct {
 	program  *Program
 	rules    []string                 // see stack.BackTag
 	shared   map[memoryOf]stack.Label // the originals that must not be written
+	room     map[memoryOf]bool        // those that are only the whole capacity of a slice
 	queue    []func()                 // breadth first, because a race is least likely to have changed the shortest path
-	last     []func()                 // for maps whose keys may be pointers, which other paths identify better
+	last     []func()                 // for spare capacity and maps whose keys may be pointers, which other paths identify better
 	seen     map[memoryOf]bool        // by rebind
 	inverses []write
 }
@@ -119,7 +133,7 @@ func (r *receiver) walk(was, is reflect.Value, at, shared stack.Label) {
 		if constant || is.IsNil() || is.Kind() == reflect.Slice && is.Len() != was.Len() {
 			return
 		}
-		if shared == "" && (slices.Contains(r.rules, string(at)) || slices.Contains(r.rules, string(at.Untyped()))) {
+		if shared == "" && r.isListed(at, "") {
 			shared = at
 		}
 		if isNew := r.add(was, is); isNew {
@@ -127,8 +141,28 @@ func (r *receiver) walk(was, is reflect.Value, at, shared stack.Label) {
 			r.shared[key] = shared
 			r.queue = append(r.queue, func() { r.walkElements(variablesOf(was), variablesOf(is), at.Behind(), shared) })
 		}
+		if was.Kind() == reflect.Slice && was.Len() < was.Cap() && was.Cap() <= is.Cap() {
+			r.last = append(r.last, func() { r.walkRoom(was.Slice(0, was.Cap()), is.Slice(0, was.Cap()), at, shared) })
+		}
 	default:
 	}
+}
+
+func (r *receiver) isListed(at stack.Label, suffix string) bool {
+	return slices.Contains(r.rules, string(at)+suffix) || slices.Contains(r.rules, string(at.Untyped())+suffix)
+}
+
+// walkRoom is like walk for the whole capacity of two slices. Whoever shares them only sees a write there if they have been shortened.
+func (r *receiver) walkRoom(was, is reflect.Value, at, shared stack.Label) {
+	if isNew := r.add(was, is); !isNew {
+		return
+	}
+	key, _ := identityOf(was)
+	r.shared[key], r.room[key] = "", true
+	if r.isListed(at, stack.Shortened) {
+		r.shared[key] = at
+	}
+	r.walkElements(was, is, at.Behind(), shared)
 }
 
 // walkElements is like walk for the elements of two arrays, slices or maps.

@@ -24,7 +24,7 @@ func (r *receiver) obstacle(w *writeBack) string {
 			return "has written to a package variable, to one of several equal keys of a map, or to memory that another goroutine has replaced: " + wayOut
 		case at != "":
 			return fmt.Sprintf("has written to %s, which plain Go would share with an entity, another process or a package variable: %s", at.InWords(), wayOut)
-		case r.conflicts(x):
+		case !r.room[key] && r.conflicts(x): // appends to one slice also overwrite each other in Go
 			return "has written to a variable that another goroutine has changed meanwhile, and no lock protects its copy: let the function return the change"
 		}
 		if isNew := written.add(r.exact[key], x.target); !isNew {

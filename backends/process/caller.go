@@ -353,6 +353,7 @@ func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Cal
 		return unknown, nil
 	}
 	border := p.border.ForCall()
+	border.Locate(stack, call.Number)
 	args, err := border.Arguments(frame, f.Type())
 	if err != nil {
 		return nil, err
@@ -364,7 +365,7 @@ func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Cal
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	if len(args) < f.Type().NumIn() {
-		withValues, err := border.Context(ctx, frame, stack, call.Number)
+		withValues, err := border.Context(ctx, frame)
 		if err != nil {
 			return nil, err
 		}

@@ -16,7 +16,7 @@ import (
 // writesBack reports whether o is an outside call whose writes come back.
 func writesBack(o *op) bool {
 	call, ok := o.step.(*ir.Call)
-	return ok && o.kind == opCall && call.Back
+	return ok && o.kind == opCall && call.Back && o.fn.Outside != ""
 }
 
 // An argumentWalk visits the memory that the arguments of a call lead to.
@@ -68,7 +68,7 @@ func (w argumentWalk) eachLeaf(t *ir.Type, path string, at stack.Label, visit fu
 func (w argumentWalk) pointers(s *set, t *ir.Type, at stack.Label) {
 	u, _ := w.types.under(t)
 	for _, p := range slices.Collect(s.all()) {
-		key := labeled{pointer{o: p.o, path: p.path}, at}
+		key := labeled{pointer{o: p.o, path: p.path, short: p.short}, at}
 		if w.seen[key] {
 			continue
 		}
@@ -141,6 +141,7 @@ func (a *analysis) fillArguments() (grown bool) {
 // memory of its arguments, if the program writes to that result.
 func (r *Report) MarkOutsideCalls() (found []Finding) {
 	f, read, kept := r.a.known, map[*ir.Call]bool{}, map[*ir.Call]bool{}
+	labels := map[site][]string{}
 	r.a.eachWriteBack(func(s site) {
 		r.a.payer = nil // the analysis cannot begin again
 		call, twins := s.at.step.(*ir.Call), &set{}
@@ -153,7 +154,10 @@ func (r *Report) MarkOutsideCalls() (found []Finding) {
 					twins.put(p)
 				}
 				if shared {
-					call.Shared = append(call.Shared, string(at))
+					labels[s] = append(labels[s], string(at))
+				}
+				if shared && p.short {
+					labels[s] = append(labels[s], string(at)+stack.Shortened)
 				}
 				if ir.FindType(r.a.p, t, true, isMap) != nil {
 					kept[call] = kept[call] || shared || f.isUsedAfter(p.o, s)
@@ -172,12 +176,44 @@ func (r *Report) MarkOutsideCalls() (found []Finding) {
 				call.Lossy = !read[call]
 			},
 		}.arguments(s)
-		call.Shared = slices.Compact(slices.Sorted(slices.Values(call.Shared)))
+		call.Shared = unionOf(call.Shared, labels[s])
 		if w := f.writeToResult(s, twins); w != nil {
 			found = append(found, Finding{Kind: Writes, At: s.in.place(s.at), What: call.Func, Write: w.in.place(w.at), Unsure: true})
 		}
 	})
+	r.a.markCallers(labels)
 	return distinct(found)
+}
+
+func unionOf(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}
+
+// markCallers sets Back and Shared of the calls during which only some labels of an outside call apply. labels has those of each instance. With
+//
+//	do("PUT", cart.Lines)
+//	do("GET", &local)
+//
+// the outside call in do has a label for the entity's lines, and the second call of do takes it away.
+func (a *analysis) markCallers(labels map[site][]string) {
+	possible, listed := map[*ir.Call][]string{}, map[*ir.Call][]string{}
+	a.eachWriteBack(func(s site) {
+		a.payer = nil
+		all := s.at.step.(*ir.Call).Shared
+		if len(all) == 0 {
+			return
+		}
+		for up := range s.in.callsAbove() {
+			if call, ok := up.at.step.(*ir.Call); ok && up.in.f.fn.File != "" {
+				possible[call], listed[call] = unionOf(possible[call], labels[s]), unionOf(listed[call], all)
+			}
+		}
+	})
+	for call, some := range possible {
+		if len(some) < len(listed[call]) {
+			call.Back, call.Shared = true, some
+		}
+	}
 }
 
 // isUsedAfter reports whether a frame or a goroutine may use o after the call s.

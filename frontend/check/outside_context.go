@@ -1,4 +1,4 @@
-// This file finds the values of contexts that cannot arrive at outside functions.
+// This file finds the values and causes of contexts that cannot arrive at outside functions.
 
 package check
 
@@ -16,14 +16,20 @@ import (
 // checkContextValues warns of such a value if outside code asks for a key of its type.
 func (o *outsideCode) checkContextValues() {
 	var asked typeutil.Map // ast.Node, by the type of the key
-	var last ast.Node
+	var last, cause ast.Node
 	for _, p := range o.parts {
 		o.libraryCalls(p.in, func(call *ast.CallExpr, fn *types.Func) {
-			if fn.FullName() == "(context.Context).Value" {
+			switch fn.FullName() {
+			case "(context.Context).Value":
 				asked.Set(p.in.info().TypeOf(call.Args[0]), call)
 				last = call
+			case "context.Cause":
+				cause = call
 			}
 		})
+	}
+	if cause != nil {
+		o.checkCauses(cause)
 	}
 	if asked.Len() == 0 {
 		return
@@ -42,6 +48,22 @@ func (o *outsideCode) checkContextValues() {
 				o.refuse("SF1603", b, call, "puts a value into a context that outside functions do not get", why).
 					WithRelated(o.Position(at), "one asks for it here").
 					WithHelp("use data of an exported type, under a key such as `type key struct{}`").Warning = true
+			}
+		})
+	}
+}
+
+// checkCauses warns of the contexts that can have a cause. Outside code asks for one at the given call.
+func (o *outsideCode) checkCauses(asked ast.Node) {
+	for _, b := range o.reached {
+		o.libraryCalls(b, func(call *ast.CallExpr, fn *types.Func) {
+			name := fn.FullName()
+			setsCause := strings.HasPrefix(name, "context.With") && strings.HasSuffix(name, "Cause") || strings.HasSuffix(name, "/errgroup.WithContext")
+			if setsCause && !o.Accepts(call) {
+				o.refuse("SF1603", b, call, "makes a context whose cause outside functions do not get", "context.Cause gives them the context's error").
+					WithRelated(o.Position(asked), "one asks for it here").
+					WithHelp("call context.Cause in the process").
+					WithHelp("or accept that: put `//sfc:copy` on this line").Warning = true
 			}
 		})
 	}

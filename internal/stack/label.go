@@ -9,10 +9,12 @@ import (
 
 // Keys and values in the tags of generated structs.
 const (
-	// BackTag and the number of a continuation are a key in the tag of a frame's field pc, if the writes of the outside call there come back.
+	// BackTag and the number of a continuation are a key in the tag of a frame's field pc, if the call there has ir.Call.Back.
 	// Its words are the labels of ir.Call.Shared, and Lossy if ir.Call.Lossy is set.
 	BackTag = "b"
 	Lossy   = "lossy"
+	// Shortened follows a label there if the spare capacity of its slices is shared too.
+	Shortened = "+"
 	// ValuesTag is a key there for an outside function, if the contexts of the program may have values.
 	ValuesTag = "values"
 	// LendsTag is another such key, if the writes of any of its calls come back. Its value is Maps unless all of these have ir.Call.Gives.
