@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/backends/internal/cluster/choice"
+	"github.com/stateful-entities/sfc/internal/choice"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/option"

@@ -26,7 +26,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/internal/cluster"
-	"github.com/stateful-entities/sfc/backends/internal/cluster/choice"
+	"github.com/stateful-entities/sfc/internal/choice"
 	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
