@@ -57,7 +57,7 @@ func (Transform) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, err
 	var text bytes.Buffer
 	err = transformFile.Execute(&text, map[string]any{
 		"Tool": o.Tool, "Name": name, "Program": strings.ReplaceAll(p.ID, "\n", " "), "Runtime": transformPackage,
-		"Generated": o.Library + "/" + folder, "Limits": o.Limits.OrDefault(), "Options": used, "Outside": p.Outside,
+		"Generated": o.Library + "/" + folder, "Limits": o.Limits.OrDefault(), "Options": used,
 	})
 	if err != nil {
 		return nil, err
@@ -88,9 +88,6 @@ import (
 	"github.com/apache/beam/sdks/v2/go/pkg/beam"
 
 	program {{printf "%q" .Generated}}
-{{- range .Outside}}
-	_ {{printf "%q" .Path}}
-{{- end}}
 	{{printf "%q" .Runtime}}
 	"github.com/stateful-entities/sfc/runner"
 )
