@@ -78,6 +78,9 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 	}
 	t.Generated = o.Module + "/" + folder
 	b.Files["go.mod"], b.Files["go.sum"] = o.GoMod, o.GoSum
+	if err := addWorker(b, p, t); err != nil {
+		return nil, err
+	}
 	addDockerfile(b, o, r)
 	b.Files["main.go"], err = t.write(mainFile)
 	return b, err
@@ -97,7 +100,7 @@ func identifier(name string) string {
 	return name
 }
 
-// A tie is the data for the templates mainFile and libraryFile, which connect a generated package to a runtime.
+// A tie is the data for the templates mainFile, workerFile and libraryFile, which connect a generated package to a runtime.
 type tie struct {
 	Runtime
 	Tool, Program, Folder string
@@ -110,6 +113,7 @@ type tie struct {
 	Webhooks              []gateway.Webhook
 	Links                 *links
 	Traces                bool
+	Worker                bool // for workerFile
 }
 
 func (t tie) write(file *template.Template) ([]byte, error) {
@@ -120,10 +124,14 @@ func (t tie) write(file *template.Template) ([]byte, error) {
 	return format.Source(b.Bytes()) // sorts imports and aligns values
 }
 
-// common is a template for the imports and declarations that mainFile and libraryFile have in common.
+// common is a template for the imports and declarations that mainFile, workerFile and libraryFile have in common.
 const common = `
 import (
 	_ "embed"
+{{- if .Worker}}
+	"errors"
+	{{if eq .Target "statefun"}}"flag"{{end}}
+{{- end}}
 
 	program {{printf "%q" .Generated}}
 {{range $i, $path := .Links.Imports}}	link{{$i}} {{printf "%q" $path}}

@@ -157,6 +157,11 @@ const stamp = ".built"
 // the generated code has not changed since it was last compiled, build does not compile it again. Several processes may call build at the
 // same time.
 func (s *source) build(ctx context.Context, target backends.Backend, talk io.Writer) (string, error) {
+	return s.buildIn(ctx, s.bundleDir(target), target, talk)
+}
+
+// buildIn is like build, and uses the folder dir.
+func (s *source) buildIn(ctx context.Context, dir string, target backends.Backend, talk io.Writer) (string, error) {
 	s.traces, _ = gateway.TracesWanted() // the program has the same environment, and reports an error in it
 	done := progress.IfSlow(talk, "sfc: generating the code of "+s.program.ID)
 	bundle, err := s.lower(target)
@@ -167,7 +172,6 @@ func (s *source) build(ctx context.Context, target backends.Backend, talk io.Wri
 	if err := s.makeWork(); err != nil {
 		return "", err
 	}
-	dir := s.bundleDir(target)
 	lock, err := folder.WaitLock(ctx, dir+".lock")
 	if err != nil {
 		return "", err

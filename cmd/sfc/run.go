@@ -168,10 +168,14 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 	if p.exe, err = s.build(ctx, to, r.talk); err != nil {
 		return nil, err
 	}
+	worker, err := r.buildWorker(ctx, s, to)
+	if err != nil {
+		return nil, err
+	}
 	if r.c.String("data") != "" || durable {
 		p.args = append(p.args, "--data", data)
 	}
-	p.args = append(p.args, options...)
+	p.args = slices.Concat(p.args, options, worker)
 	if r.c.Bool("fresh") {
 		p.clear = func() error { return forget(to, data) }
 	}

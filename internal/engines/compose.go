@@ -25,6 +25,9 @@ const (
 	beamFlinkImage = "flink:1.19.0-java11" // with Java 17, flink-conf.yaml would have to open packages for reflection
 )
 
+// WorkerFile is the main file of a bundle's workers. In a bundle without it, they use the server's executable.
+const WorkerFile = "worker.go"
+
 // BeamStage is the stage of a Dockerfile that builds the image of Beam's task managers.
 const BeamStage = `
 # A Flink task manager, which starts the executable as a Beam worker.
