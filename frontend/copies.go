@@ -67,7 +67,7 @@ func (c *compilation) checkCopies() {
 // checkWrites tells each outside call which memory it must not write to, and refuses those that evidently do.
 func (c *compilation) checkWrites() {
 	for _, found := range c.memory.MarkOutsideCalls() {
-		c.refuse("SF1401", c.IR.Func(found.At.Func), found.At.Step, "%s may hand back an argument of which there are two copies, and %s writes to what it hands back", found.What, inWords(found.Write.Func)).
+		c.refuse("SF1401", c.IR.Func(found.At.Func), found.At.Step, "%s may hand back an argument of which there are two copies, and %s writes to one of them", found.What, inWords(found.Write.Func)).
 			WithRelated(finding{found, c}.position(found.Write), "written here: plain Go would show this in both").
 			WithHelp("pass a copy in a local variable").
 			WithHelp("or accept the copy: put `//sfc:copy` on this line").AsWarning()

@@ -135,8 +135,11 @@ func (x *Facts) BodyHash(f *Func) string {
 	c := clone(reflect.ValueOf(f)).Interface().(*Func)
 	canonicalize(c)
 	for step := range c.Steps() {
-		if call, ok := step.(*Call); ok { // other code decides these, and frames do not depend on them
-			call.Back, call.Shared, call.Lossy, call.Gives = false, nil, false, false
+		if back, shared := Labels(step); back != nil { // other code decides these, and frames do not depend on them
+			*back, *shared = false, nil
+		}
+		if call, ok := step.(*Call); ok {
+			call.Lossy, call.Gives = false, false
 		}
 	}
 	// Stored frames contain this hash, and those of earlier releases come from bodies that start functions outside directly.

@@ -44,8 +44,8 @@
 //	NewCell       cell         to
 //	Eval          eval
 //	Call          call         [on] [args] [into] [source] [atomic] [back] [shared] [lossy] [gives]
-//	CallInterface callface     method [args] [into] [accept] [instead] [atomic] [local]
-//	CallFunc      callfunc     [args] [into] [atomic] [local]
+//	CallInterface callface     method [args] [into] [accept] [instead] [atomic] [local] [back] [shared]
+//	CallFunc      callfunc     [args] [into] [atomic] [local] [back] [shared]
 //	CallExtern    extern       [args] [into]
 //	Append        append       [elems] [spread] into
 //	Copy          copy         from [into]
@@ -400,6 +400,8 @@ type (
 		Instead []string `ir:"instead,opt"`
 		Atomic  bool     `ir:"atomic,opt"` // as for Call
 		Local   bool     `ir:"local,opt"`  // the callee does not suspend, even if others of its type do
+		Back    bool     `ir:"back,opt"`   // as for Call
+		Shared  []string `ir:"shared,opt"`
 	}
 	// CallFunc calls a func value.
 	CallFunc struct {
@@ -409,6 +411,8 @@ type (
 		At     int      `ir:"at,opt"`
 		Atomic bool     `ir:"atomic,opt"` // as for Call
 		Local  bool     `ir:"local,opt"`  // the callee does not suspend, even if others of its type do
+		Back   bool     `ir:"back,opt"`   // as for Call
+		Shared []string `ir:"shared,opt"`
 	}
 	// CallExtern calls a declared function of the host library.
 	CallExtern struct {

@@ -332,3 +332,16 @@ func isHost(p *Program, t *Type) bool {
 	}
 	return t.Kind == Host || t.Kind == Time || t.Kind == Duration
 }
+
+// Labels returns pointers to the fields Back and Shared of a step. They are nil if it has none.
+func Labels(s Step) (back *bool, shared *[]string) {
+	switch s := s.(type) {
+	case *Call:
+		return &s.Back, &s.Shared
+	case *CallInterface:
+		return &s.Back, &s.Shared
+	case *CallFunc:
+		return &s.Back, &s.Shared
+	}
+	return nil, nil
+}

@@ -20,6 +20,7 @@ type writeBack struct {
 	call    Frame // the original arguments; nil if there are only results
 	values  []any // those of the context
 	writes  []write
+	roomy   bool // the originals are encoded with their spare capacity, which a result may have, or which may lead to a target
 
 	lost       string // why a value that the function has written to an interface is missing
 	incomplete bool   // all writes are missing for that reason
@@ -63,7 +64,7 @@ func (w *writeBack) encode(p *Program, whole bool) ([]byte, error) {
 			codecs[i].Put(e, v.Addr().UnsafePointer())
 		}
 	}
-	return p.encodeWithConstants(func(e *Enc) {
+	return p.encodeWithConstants(!w.roomy, func(e *Enc) {
 		w.results.Enc(e)
 		e.Uint(writesFormat)
 		e.String(w.lost)

@@ -49,6 +49,13 @@ func (m *memoryPairs) add(from, to reflect.Value) bool {
 
 // find returns the counterpart of v as a value of type t, or the zero Value.
 func (m *memoryPairs) find(v reflect.Value, t reflect.Type) reflect.Value {
+	if v.Kind() == reflect.Slice && v.Len() == 0 && v.Cap() > 0 { // only its capacity identifies it
+		first := m.find(v.Slice(0, 1), t)
+		if !first.IsValid() {
+			return first
+		}
+		return first.Slice(0, 0)
+	}
 	key, ok := identityOf(v)
 	to := m.exact[key]
 	if ok && !to.IsValid() {

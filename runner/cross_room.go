@@ -44,18 +44,64 @@ func (b *Border) waiter() (suspended, error) {
 	return suspended{}, err
 }
 
-// withRoom returns the arguments in call with their capacity. It returns nil if another goroutine has changed them since.
+// withRoom returns the arguments in call with their capacity. It returns nil if another goroutine has changed which of them share memory.
 func (b *Border) withRoom(call Frame) Frame {
 	g, _ := b.waiter() // the next turn reports an error
 	if g.outside == nil {
 		return nil
 	}
 	was, _ := b.program.EncodeFrame(call) // it has been decoded
-	is, err := b.program.EncodeFrame(g.outside)
-	if err != nil || !bytes.Equal(was, is) {
-		return nil
+	isOriginal := func(f Frame) bool {
+		is, err := b.program.EncodeFrame(f)
+		return err == nil && bytes.Equal(was, is)
 	}
-	return g.outside
+	if isOriginal(g.outside) {
+		return g.outside
+	}
+	private := *b
+	private.last = &lastStack{}
+	g, _ = private.waiter()
+	seen := map[memoryOf]bool{}
+	for i, p := range g.outside.Args() {
+		b.program.rewind(reflect.ValueOf(p), reflect.ValueOf(call.Args()[i]), seen)
+	}
+	if isOriginal(g.outside) {
+		return g.outside
+	}
+	return nil
+}
+
+// rewind takes back what other goroutines have changed behind the pointer or slice is, and keeps its memory where it can.
+func (p *Program) rewind(is, was reflect.Value, seen map[memoryOf]bool) {
+	key, ok := identityOf(is)
+	if !ok || seen[key] || p.isPackageMemory(is) {
+		return
+	}
+	seen[key] = true
+	p.eachLeaf(is, was, func(_ int, is, was reflect.Value) {
+		now, then := is, was
+		if is.Kind() == reflect.Interface {
+			now, then = is.Elem(), was.Elem()
+		}
+		if isAlike(now, then) && !p.mayBeGlobal(now.Type()) {
+			p.rewind(now, then, seen)
+		} else if !reflect.DeepEqual(is.Interface(), was.Interface()) {
+			is.Set(was)
+		}
+	})
+}
+
+// mayBeGlobal reports whether a decoded pointer of type t may be one that all processes have, such as io.EOF.
+func (p *Program) mayBeGlobal(t reflect.Type) bool {
+	return t.Kind() == reflect.Pointer && (t.Implements(errorType) || p.isLibraryStruct(t.Elem()))
+}
+
+// isAlike reports whether a and b are pointers or slices to the same number of variables of one type.
+func isAlike(a, b reflect.Value) bool {
+	refers := func(v reflect.Value) bool {
+		return (v.Kind() == reflect.Pointer || v.Kind() == reflect.Slice) && !v.IsNil()
+	}
+	return refers(a) && refers(b) && a.Type() == b.Type() && variablesOf(a).Len() == variablesOf(b).Len()
 }
 
 // lendsRoom reports whether v is a slice whose spare capacity is copied. An append never writes to the array of a package variable.

@@ -116,6 +116,9 @@ func (b *Border) Answer(call Frame, results []reflect.Value) ([]byte, error) {
 }
 
 func (b *Border) answerWithWrites(w *writeBack, results []reflect.Value) ([]byte, error) {
+	for whole := range b.loan.lengths {
+		w.roomy = w.roomy || mayRefer(whole.to)
+	}
 	c := b.copier(false)
 	err := c.all(func() (err error) {
 		w.values, w.writes = b.loan.values, nil
@@ -133,6 +136,7 @@ func (b *Border) answerWithWrites(w *writeBack, results []reflect.Value) ([]byte
 	if err != nil {
 		return nil, err
 	}
+	w.roomy = w.roomy || c.returnsLoan
 	return w.encode(b.program, len(w.writes) > 0 || w.lost != "" || c.returnsLoan)
 }
 
@@ -209,7 +213,7 @@ func (d *differ) take(ours, theirs reflect.Value) bool {
 		return err == nil
 	}
 	if err == nil {
-		_, err = d.program.encodeWithConstants(func(e *Enc) { e.Any(ours.Interface()) })
+		_, err = d.program.encodeWithConstants(true, func(e *Enc) { e.Any(ours.Interface()) })
 	}
 	if err != nil {
 		d.of.lost = fmt.Sprintf("it has the type %T", theirs.Interface())

@@ -148,19 +148,19 @@ func (p *Program) decodePanic(b []byte) (x *Panic, err error) {
 // EncodeFrame encodes a frame: its arguments before it has run, its results after it has returned. Equal arguments
 // have equal encodings. What package variables lead to is written by name.
 func (p *Program) EncodeFrame(f Frame) ([]byte, error) {
-	b, err := p.encodeWithConstants(f.Enc)
+	b, err := p.encodeWithConstants(true, f.Enc)
 	if err != nil {
 		return nil, fmt.Errorf("frame of %s: %w", f.Func().Name, err)
 	}
 	return b, nil
 }
 
-func (p *Program) encodeWithConstants(write func(*Enc)) ([]byte, error) {
+func (p *Program) encodeWithConstants(clip bool, write func(*Enc)) ([]byte, error) {
 	e := newEnc(p)
 	if len(p.Variables) > 0 {
 		e.constants = p.tables().constants
 	}
-	return e.encode(true, true, maxEncoded, write)
+	return e.encode(true, clip, maxEncoded, write)
 }
 
 // DecodeFrame decodes a frame of fn.

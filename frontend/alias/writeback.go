@@ -6,6 +6,7 @@
 package alias
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -137,8 +138,8 @@ func (a *analysis) fillArguments() (grown bool) {
 	return grown
 }
 
-// MarkOutsideCalls sets the fields Shared, Lossy and Gives of the program's calls. It returns a finding for each call whose result may be shared
-// memory of its arguments, if the program writes to that result.
+// MarkOutsideCalls sets the fields Shared, Lossy and Gives of the program's calls. It returns a finding for each call whose result may be
+// memory of its arguments, if an entity has one of the two and the program writes to the other.
 func (r *Report) MarkOutsideCalls() (found []Finding) {
 	f, read, kept := r.a.known, map[*ir.Call]bool{}, map[*ir.Call]bool{}
 	labels := map[site][]string{}
@@ -156,7 +157,7 @@ func (r *Report) MarkOutsideCalls() (found []Finding) {
 				if shared {
 					labels[s] = append(labels[s], string(at))
 				}
-				if shared && p.short {
+				if shared && p.short && !f.isGivenShort(p.o) {
 					labels[s] = append(labels[s], string(at)+stack.Shortened)
 				}
 				if ir.FindType(r.a.p, t, true, isMap) != nil {
@@ -177,7 +178,7 @@ func (r *Report) MarkOutsideCalls() (found []Finding) {
 			},
 		}.arguments(s)
 		call.Shared = unionOf(call.Shared, labels[s])
-		if w := f.writeToResult(s, twins); w != nil {
+		if w := cmp.Or(f.writeToResult(s, twins), f.writeToArgument(s)); w != nil {
 			found = append(found, Finding{Kind: Writes, At: s.in.place(s.at), What: call.Func, Write: w.in.place(w.at), Unsure: true})
 		}
 	})
@@ -196,7 +197,7 @@ func unionOf(a, b []string) []string {
 //
 // the outside call in do has a label for the entity's lines, and the second call of do takes it away.
 func (a *analysis) markCallers(labels map[site][]string) {
-	possible, listed := map[*ir.Call][]string{}, map[*ir.Call][]string{}
+	possible, listed := map[ir.Step][]string{}, map[ir.Step][]string{}
 	a.eachWriteBack(func(s site) {
 		a.payer = nil
 		all := s.at.step.(*ir.Call).Shared
@@ -204,16 +205,26 @@ func (a *analysis) markCallers(labels map[site][]string) {
 			return
 		}
 		for up := range s.in.callsAbove() {
-			if call, ok := up.at.step.(*ir.Call); ok && up.in.f.fn.File != "" {
+			if call := up.at.step; up.in.f.fn.File != "" {
 				possible[call], listed[call] = unionOf(possible[call], labels[s]), unionOf(listed[call], all)
 			}
 		}
 	})
 	for call, some := range possible {
-		if len(some) < len(listed[call]) {
-			call.Back, call.Shared = true, some
+		if back, shared := ir.Labels(call); back != nil && len(some) < len(listed[call]) {
+			*back, *shared = true, some
 		}
 	}
+}
+
+// isGivenShort reports whether the list o is the process's own, and was shortened before each crossing, as by a deletion. The other side then lacks its end too.
+func (f *facts) isGivenShort(o *object) bool {
+	isWhole := func(e *edge) bool {
+		return !slices.ContainsFunc(e.x.at.args, func(v *value) bool {
+			return v != nil && !reach(f.a.all(e.x.in, v)).filter(func(p pointer) bool { return p.o == o && p.short }).empty()
+		})
+	}
+	return len(o.sources) == 0 && !slices.ContainsFunc(o.copies, isWhole)
 }
 
 // isUsedAfter reports whether a frame or a goroutine may use o after the call s.
@@ -229,24 +240,63 @@ func (f *facts) passesAgain(o *object, s site) bool {
 	})
 }
 
-// writeToResult returns a write to a struct or map that s returns or puts into its arguments, if that has the type of one behind the given
-// pointers. Otherwise it returns nil.
-func (f *facts) writeToResult(s site, given *set) *event {
-	alike := map[string]bool{}
-	for p := range reach(given).all() {
-		if shape := f.a.types.shape(p.o.typ); !f.a.linked[p.o] && (shape == structShape || shape == mapShape) {
-			alike[p.o.typ.String()] = true
-		}
-	}
+// handedBack returns the objects that s returns or puts into its arguments. Each may be an argument of its type.
+func (f *facts) handedBack(s site) (list []*object) {
 	for _, v := range slices.Concat(s.at.dsts, s.at.args) {
 		for p := range reach(f.a.all(s.in, v)).all() {
-			isNew := p.o.kind == argument && slices.Contains(s.at.dsts, v) || f.a.linked[p.o]
-			if isNew && len(f.writes[p.o]) > 0 && alike[p.o.typ.String()] {
-				return f.writes[p.o][0]
+			if p.o.kind == argument && slices.Contains(s.at.dsts, v) || f.a.linked[p.o] {
+				list = append(list, p.o)
 			}
 		}
 	}
-	return nil
+	return list
+}
+
+// writeTo returns a write to the struct, map or list o for which counts is true, or nil. An append does not count.
+func (f *facts) writeTo(o *object, counts func(*event) bool) *event {
+	shape := f.a.types.shape(o.typ)
+	i := slices.IndexFunc(f.writes[o], func(w *event) bool { return !w.behindLength && counts(w) })
+	if i < 0 || shape != structShape && shape != mapShape && shape != listShape {
+		return nil
+	}
+	return f.writes[o][i]
+}
+
+// writeToResult returns a write to what s hands back, if that has the type of an object behind the given pointers. Otherwise it returns nil.
+func (f *facts) writeToResult(s site, given *set) (w *event) {
+	alike := map[string]bool{}
+	for p := range reach(given).all() {
+		if !f.a.linked[p.o] {
+			alike[p.o.typ.String()] = true
+		}
+	}
+	for _, o := range f.handedBack(s) {
+		if alike[o.typ.String()] {
+			w = cmp.Or(w, f.writeTo(o, func(*event) bool { return true }))
+		}
+	}
+	return w
+}
+
+// writeToArgument returns a later write to an argument of s, if an entity gets a result of its type. Otherwise it returns nil.
+func (f *facts) writeToArgument(s site) (w *event) {
+	stored := map[string]bool{}
+	for _, o := range f.handedBack(s) {
+		if !f.a.linked[o] && f.family(o).meets(f.state) {
+			stored[o.typ.String()] = true
+		}
+	}
+	isLater := func(e *event) bool {
+		return e.in != s.in || s.in.f.follows(s.at, e.at, nil)
+	}
+	for _, v := range s.at.args {
+		for p := range reach(f.a.all(s.in, v)).all() {
+			if len(stored) > 0 && stored[p.o.typ.String()] && f.isUsedAfter(p.o, s) {
+				w = cmp.Or(w, f.writeTo(p.o, isLater))
+			}
+		}
+	}
+	return w
 }
 
 // hasTwin reports whether plain Go could show a write to o, during the call s, through a package variable or through the other side of a crossing.

@@ -52,13 +52,14 @@ func (w *body) waitsTag() string {
 		tags = append(tags, fmt.Sprintf("%s:%q", stack.LendsTag, lends))
 	}
 	for i, s := range w.splits {
-		call, ok := s.Block.Steps()[s.Index].(*ir.Call)
+		step := s.Block.Steps()[s.Index]
+		call, ok := step.(*ir.Call)
 		if ok && call.Source != "" {
 			tags = append(tags, fmt.Sprintf("w%d:%q", i+1, call.Source))
 		}
-		if ok && call.Back {
-			words := strings.Join(call.Shared, " ")
-			if call.Lossy {
+		if back, shared := ir.Labels(step); back != nil && *back {
+			words := strings.Join(*shared, " ")
+			if ok && call.Lossy {
 				words += " " + stack.Lossy
 			}
 			tags = append(tags, fmt.Sprintf("%s%d:%q", stack.BackTag, i+1, words))

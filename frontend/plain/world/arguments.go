@@ -13,9 +13,8 @@ import (
 
 // An argumentSnapshot has shallow copies of the memory that arguments lead to.
 type argumentSnapshot struct {
-	seen      map[[3]any]bool
-	undos     []func()
-	connected bool // they lead to a connection
+	seen  map[[3]any]bool
+	parts [][2]reflect.Value // each slice or map, and its copy
 }
 
 func snapshotOf(args []reflect.Value) *argumentSnapshot {
@@ -26,23 +25,28 @@ func snapshotOf(args []reflect.Value) *argumentSnapshot {
 	return s
 }
 
-// copyArguments replaces the arguments that are data by deep copies.
-func copyArguments(args []reflect.Value) {
+func (s *argumentSnapshot) restore() {
+	for _, part := range s.parts {
+		if hasChanged(part) {
+			refill(part[0], part[1])
+		}
+	}
+}
+
+// discard is like restore after a completed call. Its results may point into the arguments, and keep what the call has written there.
+func (s *argumentSnapshot) discard(results []reflect.Value) {
+	if !slices.ContainsFunc(s.parts, hasChanged) {
+		return
+	}
 	var pointers []any
-	for i, v := range args {
-		hasMethods := v.Kind() == reflect.Interface && v.NumMethod() > 0
-		if !hasMethods && !snapshotOf(args[i:i+1]).connected {
-			args[i] = addressable(v)
-			pointers = append(pointers, args[i].Addr().Interface())
+	for i, v := range results {
+		if v.Type() != reflect.TypeFor[error]() {
+			results[i] = addressable(v)
+			pointers = append(pointers, results[i].Addr().Interface())
 		}
 	}
 	copyAll(pointers)
-}
-
-func (s *argumentSnapshot) restore() {
-	for _, undo := range s.undos {
-		undo()
-	}
+	s.restore()
 }
 
 func (s *argumentSnapshot) visit(v reflect.Value) {
@@ -62,11 +66,7 @@ func (s *argumentSnapshot) visit(v reflect.Value) {
 			s.visit(x)
 		}
 	case reflect.Pointer:
-		switch {
-		case v.IsNil():
-		case isConnection(v.Type().Elem()):
-			s.connected = s.connected || !opaque(v.Type())
-		default:
+		if !v.IsNil() && !isConnection(v.Type().Elem()) {
 			s.visit(reflect.SliceAt(v.Type().Elem(), v.UnsafePointer(), 1))
 		}
 	case reflect.Slice, reflect.Map:
@@ -75,7 +75,7 @@ func (s *argumentSnapshot) visit(v reflect.Value) {
 			return
 		}
 		s.seen[key] = true
-		s.undos = append(s.undos, restorerOf(reflect.ValueOf(v.Interface())))
+		s.parts = append(s.parts, [2]reflect.Value{reflect.ValueOf(v.Interface()), shallowCopy(v)})
 		for _, x := range v.Seq2() {
 			s.visit(x)
 		}
@@ -103,30 +103,33 @@ func isConnection(t reflect.Type) bool {
 	return false
 }
 
-// restorerOf returns a function that restores the elements of a slice or a map, if they have changed.
-func restorerOf(v reflect.Value) func() {
+func shallowCopy(v reflect.Value) reflect.Value {
 	if v.Kind() == reflect.Slice {
-		was := reflect.AppendSlice(reflect.Zero(v.Type()), v)
-		bits := func(xs reflect.Value) string {
-			return unsafe.String((*byte)(xs.UnsafePointer()), uintptr(xs.Len())*xs.Type().Elem().Size())
-		}
-		return func() {
-			if bits(v) != bits(was) {
-				reflect.Copy(v, was)
-			}
-		}
+		return reflect.AppendSlice(reflect.Zero(v.Type()), v)
 	}
-	was := reflect.MakeMap(v.Type())
-	fill := func(to, from reflect.Value) {
-		to.Clear()
-		for k, x := range from.Seq2() {
-			to.SetMapIndex(k, x)
-		}
+	m := reflect.MakeMap(v.Type())
+	refill(m, v)
+	return m
+}
+
+// refill gives a slice or a map the elements of another one.
+func refill(to, from reflect.Value) {
+	if to.Kind() == reflect.Slice {
+		reflect.Copy(to, from)
+		return
 	}
-	fill(was, v)
-	return func() {
-		if !reflect.DeepEqual(v.Interface(), was.Interface()) {
-			fill(v, was)
-		}
+	to.Clear()
+	for k, x := range from.Seq2() {
+		to.SetMapIndex(k, x)
 	}
+}
+
+func hasChanged(part [2]reflect.Value) bool {
+	if part[0].Kind() == reflect.Map {
+		return !reflect.DeepEqual(part[0].Interface(), part[1].Interface())
+	}
+	bits := func(xs reflect.Value) string {
+		return unsafe.String((*byte)(xs.UnsafePointer()), uintptr(xs.Len())*xs.Type().Elem().Size())
+	}
+	return bits(part[0]) != bits(part[1])
 }

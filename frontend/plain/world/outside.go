@@ -66,9 +66,6 @@ func (p Policy) call(fn reflect.Value, args []reflect.Value) ([]reflect.Value, e
 	if returnsError(fn.Type()) {
 		limit = parent
 	}
-	if p.Copies {
-		copyArguments(args)
-	}
 	delay := min(p.Backoff, p.MaxBackoff)
 	for n := 1; !ended(limit); n++ {
 		before := snapshotOf(args)
@@ -102,6 +99,9 @@ func (p Policy) call(fn reflect.Value, args []reflect.Value) ([]reflect.Value, e
 			}
 		}
 		if panicked == nil && (p.isFinal(results) || n == p.Attempts && !ended(limit)) {
+			if p.Copies {
+				before.discard(results)
+			}
 			return results, nil
 		}
 		before.restore()
