@@ -278,25 +278,37 @@ func (f *facts) writeToResult(s site, given *set) (w *event) {
 	return w
 }
 
-// writeToArgument returns a later write to an argument of s, if an entity gets a result of its type. Otherwise it returns nil.
+// writeToArgument looks for an argument of s that stays in use, while an entity gets a result of its type. It returns a later write to either, or nil.
 func (f *facts) writeToArgument(s site) (w *event) {
-	stored := map[string]bool{}
+	stored := map[string]*event{} // by type: a write to the entity's copy, or nil
 	for _, o := range f.handedBack(s) {
-		if !f.a.linked[o] && f.family(o).meets(f.state) {
-			stored[o.typ.String()] = true
+		if f.a.linked[o] || !f.family(o).meets(f.state) {
+			continue
+		}
+		for same := range f.family(o).all() {
+			stored[o.typ.String()] = cmp.Or(stored[o.typ.String()], f.writeTo(same, func(*event) bool { return same != o }))
 		}
 	}
-	isLater := func(e *event) bool {
-		return e.in != s.in || s.in.f.follows(s.at, e.at, nil)
-	}
+	isLater := func(e *event) bool { return e.in != s.in || s.in.f.follows(s.at, e.at, nil) }
 	for _, v := range s.at.args {
 		for p := range reach(f.a.all(s.in, v)).all() {
-			if len(stored) > 0 && stored[p.o.typ.String()] && f.isUsedAfter(p.o, s) {
-				w = cmp.Or(w, f.writeTo(p.o, isLater))
+			if other, alike := stored[p.o.typ.String()]; alike && f.isUsedAfter(p.o, s) {
+				w = cmp.Or(w, f.writeTo(p.o, isLater), other, f.passedLater(p.o, s))
 			}
 		}
 	}
 	return w
+}
+
+// passedLater returns another outside call in the function of s that may get o afterwards, as a write. Otherwise it returns nil.
+func (f *facts) passedLater(o *object, s site) *event {
+	passes := func(v *value) bool { return v != nil && leadsTo(f.a.all(s.in, v), o) }
+	for later := range s.in.f.ops() {
+		if later != s.at && writesBack(later) && s.in.f.follows(s.at, later, nil) && slices.ContainsFunc(later.args, passes) {
+			return &event{in: s.in, at: later, o: o}
+		}
+	}
+	return nil
 }
 
 // hasTwin reports whether plain Go could show a write to o, during the call s, through a package variable or through the other side of a crossing.
