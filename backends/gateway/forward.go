@@ -9,6 +9,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -42,7 +43,40 @@ func newForwarder(router standby.Router, certificate *tls.Config, log *slog.Logg
 		DialContext: f.dialer.DialContext, TLSClientConfig: config, TLSHandshakeTimeout: f.dialer.Timeout,
 		MaxIdleConnsPerHost: 256, IdleConnTimeout: idleTimeout / 2, DisableCompression: true,
 	}
+	router.UseProbe(f.probe)
 	return f
+}
+
+func (f *forwarder) newRequest(ctx context.Context, method, leader, path string) (*http.Request, error) {
+	out, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(leader, "/")+path, nil)
+	if err == nil && f.secure && out.URL.Scheme != "https" {
+		return nil, errors.New("this server has TLS, and the leader has none")
+	}
+	return out, err
+}
+
+// probe is a [standby.Probe].
+func (f *forwarder) probe(ctx context.Context, leader string) error {
+	var connected atomic.Bool
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
+	out, err := f.newRequest(httptrace.WithClientTrace(ctx, trace), http.MethodGet, leader, "/healthz")
+	if err != nil {
+		return err
+	}
+	out.Header.Set(headerForwarded, f.deployment)
+	resp, err := f.transport.RoundTrip(out)
+	if err != nil && ctx.Err() != nil && connected.Load() {
+		return standby.ErrSlow
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { _ = resp.Body.Close() }()      // it is only read
+	_, _ = io.CopyN(io.Discard, resp.Body, 1<<10) // so that the connection is used again
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("%w: it responds with status %d", errNotLeader, resp.StatusCode)
+	}
+	return nil
 }
 
 // forward makes one attempt to have the leader serve x. It returns false if x has no response yet, and may be sent again.
@@ -54,10 +88,7 @@ func (f *forwarder) forward(route standby.Route, x *held) (done bool) {
 	if isEndless(x.r) {
 		defer context.AfterFunc(x.h.stopping, later)()
 	}
-	out, err := http.NewRequestWithContext(ctx, x.r.Method, strings.TrimSuffix(route.URL, "/")+x.r.URL.RequestURI(), nil)
-	if err == nil && f.secure && out.URL.Scheme != "https" {
-		err = errors.New("this server has TLS, and the leader has none")
-	}
+	out, err := f.newRequest(ctx, x.r.Method, route.URL, x.r.URL.RequestURI())
 	if err == nil {
 		out.Header = x.r.Header.Clone()
 		for _, name := range []string{"Connection", "Expect", "Upgrade", "Origin", "Sec-Fetch-Site"} { // this server has checked the origin

@@ -189,7 +189,7 @@ func (h *Handler) ready(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if router, ok := h.exec.(standby.Router); ok && !r.URL.Query().Has("engine") && router.Ready() != nil {
-		writeProblem(w, Errorf("Unavailable", "this server cannot take over: /readyz?engine has the reason"), "")
+		writeProblem(w, Errorf("Unavailable", "this server cannot serve or cannot take over: /readyz?engine has the reason"), "")
 		return
 	}
 	if r.URL.Query().Has("engine") {

@@ -79,22 +79,22 @@ func (x *held) writer() http.ResponseWriter {
 
 var errLeaderLost = Errorf("Unavailable", "the leader has not answered, and may have run the request: ask again with the same id")
 
-// doubting writes the response to a repeated request. It replaces the refusals that precede the lookup of the id, because they
-// would say that nothing has changed.
+// doubting writes the response to a repeated request. It replaces each refusal that may precede the lookup of the id, because that
+// would say that nothing has changed. For example, the new leader may have a version without the method.
 type doubting struct {
 	http.ResponseWriter
 	replaced bool
 }
 
 func (d *doubting) WriteHeader(status int) {
-	switch status {
-	case http.StatusTooManyRequests, http.StatusGatewayTimeout, http.StatusUnauthorized, http.StatusForbidden, http.StatusGone:
-		d.replaced = true
-		d.Header().Del("Content-Length")
-		writeProblem(d.ResponseWriter, errLeaderLost, "")
-	default:
+	hasRun := status < http.StatusBadRequest || status == http.StatusUnprocessableEntity
+	if hasRun || status == http.StatusServiceUnavailable {
 		d.ResponseWriter.WriteHeader(status)
+		return
 	}
+	d.replaced = true
+	d.Header().Del("Content-Length")
+	writeProblem(d.ResponseWriter, errLeaderLost, "")
 }
 
 func (d *doubting) Write(p []byte) (int, error) {

@@ -54,6 +54,12 @@ func (g *routing) handOverAfter(ctx context.Context) context.Context {
 }
 
 func (g *routing) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if from := r.Header.Get(headerForwarded); from != "" && isPublic(r) { // the probe of a standby
+		if from != g.deployment || g.router.Route().URL != "" {
+			misdirected(w)
+			return
+		}
+	}
 	if isPublic(r) || isProfile(r) || r.URL.Path == "/metrics" || r.URL.Path == "/cluster" {
 		g.local.ServeHTTP(w, r)
 		return

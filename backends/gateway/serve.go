@@ -234,11 +234,16 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 		scheme = "https"
 	}
 	address := fmt.Sprintf("%s://%s", scheme, listener.Addr())
+	serving, stop := context.WithCancel(context.Background())
+	defer stop()
+	front, served := &gate{make(chan struct{}), serving, s}, make(chan error, 1)
+	go func() { served <- serveHTTP(serving, s.memory, front, listener, s.certificate, log) }()
 	s.target.Open = func(o Options) (Executor, error) { return openTarget(ctx, t, o) }
 	if err := s.open(ctx, Options{Log: log, URL: address, flush: logged.Close}); err != nil || s.handler == nil {
-		listener.Close()
-		return err
+		stop()
+		return errors.Join(err, <-served)
 	}
+	close(front.opened)
 	text := "listening on " + address + "\n"
 	if f.page {
 		text += "open " + address + "/ in a browser\n"
@@ -246,7 +251,8 @@ func serve(ctx context.Context, t Target, f flags, stdout, stderr io.Writer) err
 	logged.Flush()               // what the start has logged precedes the address
 	io.WriteString(stdout, text) // at once: many readers take the first line only
 	return s.run(func(stopping context.Context) error {
-		return serveHTTP(stopping, s.handler, s.api, listener, s.certificate, log)
+		defer context.AfterFunc(stopping, stop)()
+		return <-served
 	})
 }
 
@@ -287,7 +293,7 @@ const (
 
 // serveHTTP serves until ctx ends, and then waits up to stopTimeout for running requests. After that it disconnects the clients
 // of the others. When it returns, no call of the executor is running.
-func serveHTTP(ctx context.Context, h *Handler, protected http.Handler, l net.Listener, certificate *tls.Config, log *slog.Logger) error {
+func serveHTTP(ctx context.Context, m *memory, protected http.Handler, l net.Listener, certificate *tls.Config, log *slog.Logger) error {
 	var running sync.RWMutex // read-locked by each request
 	server := &http.Server{
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -305,7 +311,7 @@ func serveHTTP(ctx context.Context, h *Handler, protected http.Handler, l net.Li
 	// time-out of package http ends it.
 	server.Protocols = new(http.Protocols)
 	server.Protocols.SetHTTP1(true)
-	bounded := newConnections(l, h.memory)
+	bounded := newConnections(l, m)
 	bounded.attach(server)
 	failed := make(chan error, 1)
 	go func() {

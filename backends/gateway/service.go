@@ -28,6 +28,7 @@ type service struct {
 	hooks       webhooks
 	openAPI     []byte
 	traces      Exporter
+	memory      *memory
 
 	// open sets the rest.
 
@@ -82,7 +83,7 @@ func newService(t Target, f flags, prefix string) (*service, error) {
 	}
 	return &service{
 		target: t, flags: f, prefix: prefix, warnings: warnings, certificate: certificate, guard: guard,
-		program: program, hooks: hooks, openAPI: openAPI, traces: traces,
+		program: program, hooks: hooks, openAPI: openAPI, traces: traces, memory: newMemory(f.memory << 20),
 	}, nil
 }
 
@@ -113,7 +114,7 @@ func (s *service) open(ctx context.Context, o Options) error {
 	}
 	h.clock, h.stopping, h.prefix, h.profiles = o.Clock, ctx, s.prefix, f.profiles
 	h.metrics, h.traces, h.target, h.data = m, s.traces, t.Name, f.data
-	h.limits, h.memory = t.Limits.OrDefault(), newMemory(f.memory<<20)
+	h.limits, h.memory = t.Limits.OrDefault(), s.memory
 	h.page, h.graph, h.hidden = f.page, s.program, hidden(s.program)
 	h.webhooks, h.webhooks.log = s.hooks, s.log
 	m.describe(s.program, t.Name)

@@ -27,6 +27,7 @@ type follower struct {
 func (f follower) Route() standby.Route {
 	return standby.Route{Context: context.Background(), URL: f.leader}
 }
+func (follower) UseProbe(standby.Probe)       {}
 func (follower) Peers() (string, *tls.Config) { return "d", &tls.Config{} }
 func (follower) Ready() error                 { return nil }
 func (follower) Drain()                       {}

@@ -20,6 +20,8 @@ type server struct {
 	chunks, data      string
 	last              ID
 	starts            byte
+	term              byte // counts the valid claims
+	cut               bool // its connection has broken, and it has not found its tip since
 	leads             bool
 	pending           message // zero if none
 	reads             int     // 1 + the length of the data that reads waiting for pending must see; 0 for none
@@ -40,6 +42,7 @@ type world struct {
 	nSent, nLog    int
 	acknowledged   string
 	crashed, twice bool
+	shortened      bool
 	violation      string
 }
 
@@ -54,7 +57,10 @@ func (m message) record() Record { return Record{m.kind, m.id, m.follows, []byte
 
 func (w *world) step(s *server, offset int, m message) {
 	state := State{Position: s.Position, Settled: s.Settled, chunks: []byte(s.chunks)}
-	batch, _ := state.Step(int64(offset), m.record())
+	batch, counts := state.Step(int64(offset), m.record())
+	if counts && m.kind == Term {
+		s.term++
+	}
 	s.Position, s.Settled, s.chunks, s.data = state.Position, state.Settled, string(state.chunks), s.data+string(batch)
 	decided, valid := state.Outcome(s.pending.record())
 	if s.pending.kind == Notice || !decided {
@@ -89,11 +95,47 @@ func (w *world) truth() (data string) {
 	return data
 }
 
+// judge returns a violation if s could serve what the log lacks, could replace that by a snapshot, or is kept from joining without a reason.
+func (m *model) judge(w *world, s server) string {
+	var ends Ends
+	var tip ID
+	terms, onChain := 0, false
+	for _, i := range w.log[:w.nLog] {
+		if r := w.sent[i]; r.follows == tip {
+			if r.kind == Term {
+				ends, terms = ends.With(tip), terms+1
+			}
+			tip, onChain = r.id, onChain || r.id == s.Position.Tip
+		}
+	}
+	joins, _ := ends.With(tip).Has(s.Position.Tip, terms-int(s.term))
+	switch isPrefix := strings.HasPrefix(w.truth(), s.data); {
+	case !isPrefix && !s.cut:
+		return "a folder has what the log lacks"
+	case !isPrefix && (joins || m.flaw == "joining across any gap"):
+		return "a join deletes the last copy"
+	case onChain && !joins:
+		return "a prefix of the log cannot join"
+	}
+	return ""
+}
+
+// reconnect lets s go on if the log has its tip.
+func (m *model) reconnect(w *world, s *server) {
+	state := State{Position: s.Position, Settled: s.Settled}
+	if m.flaw != "reading on after a broken connection" {
+		state.Rewind()
+	}
+	if state.IsEmpty() || int(state.Offset) < w.nLog && w.sent[w.log[state.Offset]].id == state.Tip {
+		s.Position, s.cut = state.Position, false
+	}
+}
+
 // explore returns the first violation that can follow w.
 func (m *model) explore(w world) (violation string) {
 	for _, s := range w.servers {
-		if w.violation == "" && !strings.HasPrefix(w.truth(), s.data) {
-			return "a folder has what the log lacks"
+		if w.violation == "" {
+			w.violation = m.judge(&w, s)
 		}
 	}
 	hash := maphash.Comparable(m.seed, w)
@@ -116,7 +158,19 @@ func (m *model) explore(w world) (violation string) {
 			w.nLog++
 		})
 	}
+	for length := range w.nLog { // the log loses its tail, which breaks all connections
+		try(!w.shortened && !w.crashed, func(w *world) {
+			clear(w.log[length:])
+			w.nLog, w.shortened, w.twice = length, true, true
+			w.acknowledged = min(w.acknowledged, w.truth())
+			w.servers[0].cut, w.servers[1].cut = true, true
+		})
+	}
 	for i, s := range w.servers {
+		if s.cut {
+			try(true, func(w *world) { m.reconnect(w, &w.servers[i]) })
+			continue
+		}
 		waits := s.pending.kind != Notice
 		for _, kind := range []Kind{Term, Batch, Chunk, Empty} {
 			try(!waits && w.nSent < m.sends && s.leads == (kind != Term) && (w.nSent > 0 || i == 0), func(w *world) {
@@ -139,8 +193,8 @@ func (m *model) explore(w world) (violation string) {
 		try(m.flaw == "reading without the log" && s.leads && len(s.data) < len(w.acknowledged), func(w *world) { w.violation = "stale read" })
 		try(m.flaw == "sharing a record in flight" && waits, func(w *world) { w.servers[i].reads = 1 + len(w.acknowledged) })
 		for _, wiped := range []bool{false, true} {
-			try(!w.crashed && s.last.Sequence > 0, func(w *world) {
-				fresh := server{Position: s.Settled, Settled: s.Settled, data: s.data, starts: 1}
+			try(!w.crashed && !w.shortened && s.last.Sequence > 0, func(w *world) {
+				fresh := server{Position: s.Settled, Settled: s.Settled, data: s.data, term: s.term, starts: 1}
 				if wiped {
 					fresh = server{}
 				}
@@ -172,7 +226,10 @@ func TestAllOrders(t *testing.T) {
 }
 
 func TestFlawsAreCaught(t *testing.T) {
-	for _, flaw := range []string{"trusting any acknowledgement", "reading without the log", "sharing a record in flight", "counting starts in the folder"} {
+	for _, flaw := range []string{
+		"trusting any acknowledgement", "reading without the log", "sharing a record in flight", "counting starts in the folder",
+		"joining across any gap", "reading on after a broken connection",
+	} {
 		require.NotEmpty(t, check(t, flaw, 4), flaw)
 	}
 }
@@ -194,4 +251,15 @@ func TestFormat(t *testing.T) {
 	}
 	_, err = Decode(slices.Replace(stored, 7, 8, 2))
 	require.ErrorContains(t, err, "upgrade this server")
+}
+
+func TestEnds(t *testing.T) {
+	id := ID{[16]byte{'a'}, 2}
+	ends := Ends{}.With(id)
+	require.Equal(t, "a"+strings.Repeat("\x00", 22)+"\x02", string(ends), "the stored form")
+	for ago := range maxEnds + 1 {
+		has, known := ends.Has(id, ago)
+		require.Equal(t, []bool{ago < maxEnds, ago < maxEnds}, []bool{has, known})
+		ends = ends.With(ID{})
+	}
 }

@@ -53,6 +53,7 @@ func Decode(value []byte) (Record, error) {
 	if b[0] != version || Kind(b[1]) > Term {
 		return Record{}, fmt.Errorf("it has the version %d and the kind %d, which this release of sfc does not know: upgrade this server", b[0], b[1])
 	}
-	id := func(b []byte) ID { return ID{[16]byte(b), binary.BigEndian.Uint64(b[16:])} }
-	return Record{Kind(b[1]), id(b[2:]), id(b[2+idSize:]), value[headerSize:]}, nil
+	return Record{Kind(b[1]), decodeID(b[2:]), decodeID(b[2+idSize:]), value[headerSize:]}, nil
 }
+
+func decodeID(b []byte) ID { return ID{[16]byte(b), binary.BigEndian.Uint64(b[16:])} }

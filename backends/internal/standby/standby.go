@@ -6,6 +6,7 @@ package standby
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
@@ -99,12 +100,20 @@ type Route struct {
 	HoldUntil time.Time
 }
 
+// A Probe returns an error unless the leader answers at a URL.
+type Probe func(ctx context.Context, url string) error
+
+// ErrSlow is the error of a [Probe] that has connected.
+var ErrSlow = errors.New("it does not respond in time")
+
 // A Router is the executor of a replicated server.
 type Router interface {
 	Route() Route
 	// Peers returns the name of the deployment, and the configuration for HTTPS connections to its servers.
 	Peers() (deployment string, config *tls.Config)
-	// Ready returns an error if the server is of no use to its deployment, so that a rolling upgrade must not continue.
+	// UseProbe is called once, before the server takes requests.
+	UseProbe(Probe)
+	// Ready returns an error if the server would refuse requests, or if a rolling upgrade must not continue.
 	Ready() error
 	// Drain is called when the server is about to stop, while it still takes requests.
 	Drain()

@@ -104,6 +104,9 @@ func TestWithoutKafka(t *testing.T) {
 		require.Regexp(t, "^503 .*Kafka", m.send("GET", "/readyz?engine", ""))
 	}
 	d.eventually(func() bool { return servers[1].node.Route().URL == "" })
+	for _, m := range servers {
+		d.eventually(func() bool { return !m.isReady("") })
+	}
 	d.down.Store(false)
 	for i, m := range servers {
 		d.eventually(func() bool { return strings.HasPrefix(m.send("GET", "/readyz?engine", ""), "200 ") })

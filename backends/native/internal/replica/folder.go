@@ -86,7 +86,7 @@ func (n *node) prepareFolder() error {
 		}
 	}
 	if !marked {
-		if err := n.writeMark(); err != nil {
+		if err := n.writeMark(n.dir); err != nil {
 			return n.halt(err)
 		}
 	}
@@ -107,7 +107,7 @@ func (n *node) seed() (err error) {
 		err = n.folder.Apply(nil, encode(term{Origin: rand.Text(), Backup: n.restore.sum}))
 	}
 	if err = n.inFolder(err); err == nil {
-		err = n.writeMark()
+		err = n.writeMark(n.dir)
 	}
 	if err == nil {
 		err = n.resume()
@@ -115,10 +115,10 @@ func (n *node) seed() (err error) {
 	return n.halt(err)
 }
 
-// writeMark marks the folder atomically and durably.
-func (n *node) writeMark() error {
-	name := filepath.Join(n.dir, standby.MarkFile)
-	if err := os.MkdirAll(n.dir, 0o755); err != nil {
+// writeMark marks a folder atomically and durably.
+func (n *node) writeMark(dir string) error {
+	name := filepath.Join(dir, standby.MarkFile)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return n.inFolder(err)
 	}
 	file, err := os.Create(name + ".new")
@@ -129,7 +129,7 @@ func (n *node) writeMark() error {
 	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
 		err = os.Rename(file.Name(), name)
 	}
-	syncFolder(n.dir)
+	syncFolder(dir)
 	return n.inFolder(err)
 }
 

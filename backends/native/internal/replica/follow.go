@@ -6,6 +6,7 @@
 package replica
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -59,12 +60,22 @@ func (n *node) follow() error {
 		n.open()
 	}
 	if vacant && current && n.obstacle == nil && !n.defers() {
-		return n.lead()
+		return n.takeOver()
 	}
 	if current {
 		feed.Sleep(n.ctx, n.heartbeat/10) // so that one fetch and one sync serve many batches
 	}
 	return nil
+}
+
+// takeOver leads for a term, unless that would replace a lost log by an empty one.
+func (n *node) takeOver() error {
+	if n.state.IsEmpty() && !n.seeds {
+		if unused, err := n.checkUnused(); !unused {
+			return err
+		}
+	}
+	return n.lead()
 }
 
 func (n *node) isVacant() bool {
@@ -100,7 +111,7 @@ func (n *node) checkProgram() {
 	if err != nil && (n.obstacle == nil || n.obstacle == errJoining) {
 		n.log.Error(option.UnfitMessage, "error", err)
 	}
-	if err == nil && !n.wasFit { // the log says so before /readyz does
+	if err == nil && n.fitUnder == "" { // the log says so before /readyz does
 		n.noticing.Lock()
 		defer n.noticing.Unlock()
 		var x notice
@@ -108,7 +119,12 @@ func (n *node) checkProgram() {
 		// Without a writer, it is no measure of silence. After an error, the next notice serves.
 		_, _ = n.produce(n.ctx, chain.Record{Data: encode(x)}.Encode(), 0)
 	}
-	n.publish(func() { n.obstacle, n.wasFit = err, n.wasFit || err == nil })
+	n.publish(func() {
+		n.obstacle = err
+		if err == nil {
+			n.fitUnder = cmp.Or(n.fitUnder, n.term.Leader.Program, n.self.Program)
+		}
+	})
 }
 
 // observe learns from a record who is alive. The caller holds n.mu.

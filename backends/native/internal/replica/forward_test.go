@@ -67,12 +67,14 @@ func TestLeaderFailsDuringRequest(t *testing.T) {
 		method, path, body, want string
 		header                   []string
 	}{
-		"read":       {"GET", "/v1/Counter/1", "", `"n":0`, nil},
-		"write":      {"POST", "/v1/Counter/1/Bump", "[]", lost, nil},
-		"with id":    {"POST", "/v1/Counter/1/Bump", "[]", `"result":1`, []string{"Idempotency-Key", "r"}},
-		"too late":   {"POST", "/v1/Counter/1/Bump", "[]", lost, []string{"Idempotency-Key", "r", "Sfc-Deadline", "2001-01-01T00:00:00Z"}},
-		"batch":      {"POST", "/v1/requests", bumpLine, `"result":1`, nil},
-		"long batch": {"POST", "/v1/requests", strings.Repeat(bumpLine, 1000), lost, nil},
+		"read":         {"GET", "/v1/Counter/1", "", `"n":0`, nil},
+		"write":        {"POST", "/v1/Counter/1/Bump", "[]", lost, nil},
+		"with id":      {"POST", "/v1/Counter/1/Bump", "[]", `"result":1`, []string{"Idempotency-Key", "r"}},
+		"too late":     {"POST", "/v1/Counter/1/Bump", "[]", lost, []string{"Idempotency-Key", "r", "Sfc-Deadline", "2001-01-01T00:00:00Z"}},
+		"new method":   {"POST", "/v1/Counter/1/Bonus", "[]", lost, []string{"Idempotency-Key", "r"}},
+		"new argument": {"POST", "/v1/Counter/1/Bump", "[1]", lost, []string{"Idempotency-Key", "r"}},
+		"batch":        {"POST", "/v1/requests", bumpLine, `"result":1`, nil},
+		"long batch":   {"POST", "/v1/requests", strings.Repeat(bumpLine, 1000), lost, nil},
 	} {
 		for _, frozen := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, frozen), func(t *testing.T) {

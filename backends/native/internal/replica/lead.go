@@ -92,6 +92,9 @@ func (n *node) lead() error {
 // claim returns the term that would follow the present one. For a folder that seeds the log, it writes the first snapshot.
 func (n *node) claim() (t term, err error) {
 	t = n.term
+	if t.Number > 0 {
+		t.Ends = t.Ends.With(n.state.Tip)
+	}
 	if n.seeds && t.Snapshot.Key == "" {
 		n.log.Info("seeding the log from the data folder")
 		if t.Snapshot, err = n.writeSnapshot(n.ctx, n.folder, n.covered()); err != nil {

@@ -78,13 +78,6 @@ func (n *node) produce(ctx context.Context, value []byte, length int64) (int64, 
 	return offset, nil
 }
 
-// diverged stops the server, because its folder is no prefix of the log.
-func (n *node) diverged(how string) error {
-	return n.halt(fmt.Errorf("data folder %q does not continue in topic %q: %s. Either the folder is of another deployment, or Kafka has lost records. "+
-		"To keep the folder's data, run the server's command detach, and start it with a new --deployment; to keep the topic's, move the folder away",
-		n.dir, n.topic("log"), how))
-}
-
 func (n *node) fetch(ctx context.Context, from int64) (kafka.Batch, error) {
 	return await(ctx, n, func() (kafka.Batch, error) { return n.reader.Fetch(from, fetchWait) })
 }
@@ -92,6 +85,10 @@ func (n *node) fetch(ctx context.Context, from int64) (kafka.Batch, error) {
 // read takes the next records, if some arrive soon. It stops at the one that decides the record own, which may be nil: an engine must not
 // see the writes of its successor.
 func (n *node) read(ctx context.Context, own *chain.Record) error {
+	if !n.verified {
+		n.state.Rewind()
+		n.election.silence = 0 // it is counted again
+	}
 	from, verifies := n.state.Next, !n.verified && !n.state.IsEmpty()
 	if verifies {
 		from = n.state.Offset
@@ -128,6 +125,9 @@ func (n *node) read(ctx context.Context, own *chain.Record) error {
 
 // take takes the next record of the log.
 func (n *node) take(offset int64, r chain.Record) error {
+	if err := n.heed(r); err != nil {
+		return err
+	}
 	next := n.term
 	if r.Kind == chain.Term && r.Follows == n.state.Tip {
 		next = term{}

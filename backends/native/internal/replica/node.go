@@ -3,8 +3,8 @@
 // Package replica replicates the storage engine through a log in Kafka, by the rule of package chain.
 //
 // One goroutine, the loop, reads and extends the chain, and is the only writer of the data folder. As a standby it applies the leader's write
-// batches (follow.go). As the leader it runs a storage engine, appends its batches, and applies each when it is valid (lead.go). So a folder
-// never has what the log lacks, and a deposed leader only drops its engine.
+// batches (follow.go). As the leader it runs a storage engine, appends its batches, and applies each when it is valid (lead.go). So a deposed
+// leader only drops its engine, and a folder never has what the log lacks, unless Kafka loses records (loss.go).
 package replica
 
 import (
@@ -55,6 +55,7 @@ type node struct {
 	reader, producer, snapshots *kafka.Partition
 	bridged                     sync.Map // see node.partition
 	formats                     formats
+	contact                     contact
 
 	// Only the loop uses these.
 	folder   standby.Folder
@@ -78,7 +79,9 @@ type published struct {
 	trouble   error             // with Kafka, until a record has been written and read
 	stalled   error             // of the bridge
 	obstacle  error             // why this server cannot take over
-	wasFit    bool              // obstacle has been nil
+	stranger  error             // see node.heed
+	lost      string            // the result of announcement.id for a snapshot from which no server can join
+	fitUnder  string            // the leader's program when obstacle was first nil, or empty
 	seeds     bool
 	draining  bool
 	leader    *leader // nil for a standby

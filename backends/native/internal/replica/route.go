@@ -3,7 +3,6 @@
 package replica
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -62,16 +61,6 @@ func (n *node) Route() standby.Route {
 
 // Peers implements [standby.Router].
 func (n *node) Peers() (string, *tls.Config) { return n.topic("log"), n.tls }
-
-// Ready implements [standby.Router]. A server that an upgrade has left behind stays ready, because it still forwards.
-func (n *node) Ready() error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.wasFit {
-		return nil
-	}
-	return fmt.Errorf("this server cannot take over: %w", cmp.Or(n.obstacle, errJoining))
-}
 
 func unavailable(trouble error) error {
 	return fmt.Errorf("the replicated log in Kafka is unavailable: %w", trouble)

@@ -1,28 +1,21 @@
 // This file bounds the log with snapshots, from which servers with a gap join.
 //
 // Invariant: the newest valid announcement names a whole snapshot, and the log has all records from its offset on. A leader deletes only
-// what precedes a valid announcement, so even a deposed one keeps the invariant.
+// what precedes a valid announcement, so even a deposed one keeps the invariant. Kafka can break it, so the leader checks it regularly, and
+// then writes another snapshot.
 
 package replica
 
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"maps"
-	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/chain"
-	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/snapshot"
 	"github.com/stateful-entities/sfc/backends/internal/standby"
-	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/progress"
-	"github.com/stateful-entities/sfc/internal/scratch"
 )
 
 // snapshotEvery is the longest time between snapshots. They also make brokers close the segments that have deleted ones.
@@ -34,12 +27,14 @@ type keeper struct {
 	trimmed string      // key of the snapshot before which everything is deleted
 	after   time.Time   // of the next attempt
 	pause   time.Duration
+	checked time.Time // when the invariant was
 }
 
 type upkeep struct {
-	trimmed string
-	written announcement
-	err     error
+	onlyChecked bool
+	trimmed     string
+	written     announcement
+	err         error
 }
 
 // keepLogBounded starts or concludes the work that is due. The loop calls it between batches.
@@ -52,33 +47,94 @@ func (l *leader) keepLogBounded() {
 		return
 	}
 	last, due := n.term.Snapshot, n.isSnapshotDue()
-	trims := last.Key != k.trimmed && (due || time.Since(last.Time).Abs() > n.keep)
-	if !due && !trims || n.store(true) != nil {
+	var work func() upkeep
+	switch lost := n.isSnapshotLost(); {
+	case !lost && time.Since(k.checked) > n.trimEvery:
+		k.checked = time.Now()
+		work = func() upkeep { return upkeep{onlyChecked: true, err: n.checkSnapshot(last)} }
+	case !lost && last.Key != k.trimmed && (due || time.Since(last.Time).Abs() > n.keep): // no snapshot is added while old ones cannot be deleted
+		work = func() upkeep { return upkeep{trimmed: last.Key, err: n.trim(l.ctx, last)} }
+	case lost || due:
+		if err := n.store(true); err != nil {
+			return
+		}
+		folder, at := n.folder, n.covered()
+		work = func() (u upkeep) {
+			u.written, u.err = n.writeSnapshot(l.ctx, folder, at)
+			return u
+		}
+	default:
 		return
 	}
-	done, folder, at := make(chan upkeep, 1), n.folder, n.covered()
+	done := make(chan upkeep, 1)
 	k.busy = done
-	n.calls.Go(func() {
-		var u upkeep
-		if trims { // no further snapshot is added while old ones cannot be deleted
-			u.trimmed, u.err = last.Key, cmp.Or(n.reader.Delete(last.Offset), n.snapshots.Delete(last.Start))
-		} else {
-			u.written, u.err = n.writeSnapshot(l.ctx, folder, at)
-		}
-		done <- u
-	})
+	n.calls.Go(func() { done <- work() })
+}
+
+var errNoSnapshot = errors.New("no server can join, because Kafka has lost the newest snapshot or the records after it: check the retention of the topics")
+
+// id tells announcements apart, also the one without a snapshot.
+func (a announcement) id() string { return "snapshot " + a.Key }
+
+// isSnapshotLost reports whether the invariant is known to be broken. The caller is the loop, or holds n.mu.
+func (n *node) isSnapshotLost() bool { return n.lost == n.term.Snapshot.id() }
+
+// checkSnapshot returns errNoSnapshot if records that a join needs are missing. It also leaves the record for [node.checkUnused].
+func (n *node) checkSnapshot(a announcement) error {
+	topic := n.topic("snapshots")
+	partitions, err := n.client.Exists(topic)
+	if err == nil && partitions == 0 {
+		err = n.client.CreateLogs(topic)
+	}
+	end, err1 := n.client.End(topic, 0)
+	first, err2 := n.reader.First()
+	if err := cmp.Or(err, err1, err2); err != nil {
+		return err
+	}
+	found := true
+	if a.Key != "" {
+		found, err = snapshot.Exists(n.snapshots, a.Location)
+	} else if end == 0 {
+		_, err = n.snapshots.Barrier()
+	}
+	if err == nil && (!found || first > a.Offset) {
+		return errNoSnapshot
+	}
+	return err
+}
+
+// trim deletes what a snapshot replaces, after it has read the snapshot back.
+func (n *node) trim(ctx context.Context, a announcement) error {
+	err := n.checkSnapshot(a)
+	log, err1 := n.reader.First()
+	snapshots, err2 := n.snapshots.First()
+	if err := cmp.Or(err, err1, err2); err != nil || log == a.Offset && snapshots == a.Start {
+		return err
+	}
+	whole, err := snapshot.IsWhole(ctx, n.snapshots, a.Location)
+	if !whole {
+		return cmp.Or(err, errNoSnapshot)
+	}
+	return cmp.Or(n.reader.Delete(a.Offset), n.snapshots.Delete(a.Start))
 }
 
 func (l *leader) conclude(u upkeep) {
 	n, k := l.n, &l.keeper
 	switch k.busy = nil; {
+	case u.err == errNoSnapshot:
+		k.after = time.Now().Add(k.pause) // the first replacement is written at once
+		k.pause = min(max(2*k.pause, n.patience), time.Hour)
+		n.log.Error(u.err.Error())
+		n.publish(func() { n.lost = n.term.Snapshot.id() })
+	case u.err != nil && u.onlyChecked: // the next check follows soon
+		n.log.Warn("the newest snapshot cannot be checked", "error", u.err)
 	case u.err != nil:
 		k.pause = min(max(2*k.pause, n.patience), time.Hour)
 		k.after = time.Now().Add(k.pause)
 		n.log.Warn("the log cannot be trimmed, and grows", "error", u.err, "retry", k.pause)
 	case u.trimmed != "":
 		k.trimmed, k.pause = u.trimmed, 0
-	default:
+	case !u.onlyChecked:
 		t := n.term
 		if t.Snapshot = u.written; l.append(chain.Term, encode(t)) == nil {
 			n.log.Info("a snapshot is written", "size", progress.Bytes(t.Snapshot.Size), "offset", t.Snapshot.Offset)
@@ -109,81 +165,4 @@ func (n *node) writeSnapshot(ctx context.Context, folder standby.Folder, a annou
 	a.Location, err = snapshot.Write(ctx, n.snapshots, n.dir, n.program.ID, folder.Backup)
 	a.Time = time.Now()
 	return a, err
-}
-
-// join replaces the database by the newest snapshot. Until one is loaded whole, the folder stays as it is, and the server cannot claim.
-func (n *node) join() error {
-	n.election.joined, n.election.recheck = false, time.Time{}
-	n.publish(func() { n.obstacle = errJoining })
-	list, err := n.announced()
-	if err != nil {
-		return err
-	}
-	for _, t := range list {
-		if err := n.checkOrigin(t); err != nil {
-			return err
-		}
-		if err = n.load(t.Snapshot); !errors.Is(err, kafka.ErrDeleted) {
-			break
-		}
-	}
-	if len(list) > 0 && err == nil {
-		return nil
-	}
-	n.publish(func() { n.obstacle = errGap })
-	feed.Sleep(n.ctx, n.hold)
-	return fmt.Errorf("%w, and topic %q has no snapshot to join from: a running leader writes one; otherwise restore a backup with a new --deployment (%w)",
-		errGap, n.topic("snapshots"), cmp.Or(err, errors.New("none is announced")))
-}
-
-// announced returns the terms with the snapshots that the log continues, the newest first.
-//
-// Without the beginning of the log, nobody can tell which records are valid. But even a deposed leader's snapshot has only valid ones.
-// The exception is the seed of a claim that has lost, so only the first claim, and terms that follow some record, count.
-func (n *node) announced() ([]term, error) {
-	first, err := await(n.ctx, n, n.reader.First)
-	if err != nil {
-		return nil, err
-	}
-	found, begun := map[string]term{}, first > 0
-	err = n.scan(first, func(r chain.Record) bool {
-		var t term
-		if r.Kind == chain.Term && (!begun || r.Follows != chain.ID{}) && json.Unmarshal(r.Data, &t) == nil {
-			if begun = true; t.Snapshot.Key != "" && t.Snapshot.Offset >= first {
-				found[t.Snapshot.Key] = t
-			}
-		}
-		n.progress.Do(func() { n.log.Info("searching the log for the newest snapshot") })
-		return true
-	})
-	return slices.SortedFunc(maps.Values(found), func(a, b term) int { return cmp.Compare(b.Snapshot.Offset, a.Snapshot.Offset) }), err
-}
-
-// load replaces the database by a snapshot.
-func (n *node) load(a announcement) error {
-	const prefix = ".join-"
-	scratch.Clean(n.dir, prefix)
-	half, err := scratch.New(n.dir, prefix)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = half.Remove() }() // the next load removes what is left
-	n.log.Info("loading a snapshot", "size", progress.Bytes(a.Size))
-	dir := filepath.Join(half.Path, "new")
-	if err := snapshot.Load(n.ctx, loading{n.snapshots, n, a}, a.Location, dir); err != nil {
-		return err
-	}
-	return n.halt(n.replaceDatabase(dir, filepath.Join(half.Path, "old")))
-}
-
-// loading is the log of snapshots, and reports how much of one is read.
-type loading struct {
-	feed.Log
-	n *node
-	a announcement
-}
-
-func (l loading) Fetch(from int64, wait time.Duration) (kafka.Batch, error) {
-	l.n.progress.Do(func() { l.n.log.Info("loading a snapshot", "percent", 100*(from-l.a.Start)/(l.a.End-l.a.Start)) })
-	return l.Log.Fetch(from, wait)
 }

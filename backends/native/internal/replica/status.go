@@ -20,15 +20,15 @@ import (
 
 var _ gateway.ClusterExecutor = (*node)(nil)
 
-// CheckEngine implements [gateway.ClusterExecutor]: a leader has recently extended the log.
+// CheckEngine implements [gateway.ClusterExecutor]: a leader has recently extended the log, and answers.
 func (n *node) CheckEngine(context.Context) error {
-	unfit := n.Ready()
+	_, unreachable := n.probeLeader()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.trouble != nil {
 		return unavailable(n.trouble)
 	}
-	if err := cmp.Or(unfit, n.route.why); err != nil {
+	if err := cmp.Or(n.unfit(), n.route.why, unreachable); err != nil {
 		return err
 	}
 	if time.Since(n.heard) > n.expiry() {
@@ -73,10 +73,12 @@ func (n *node) Operate(ctx context.Context, o gateway.Operation, _ func(string))
 		add("standby", s.member, detail)
 	}
 	lines = append(lines, fmt.Sprintf("log      topic %s, read up to offset %d", n.topic("log"), n.next))
-	if s := n.term.Snapshot; s.Key != "" {
+	if s := n.term.Snapshot; n.isSnapshotLost() {
+		problem = cmp.Or(problem, errNoSnapshot)
+	} else if s.Key != "" {
 		lines = append(lines, fmt.Sprintf("snapshot %s at offset %d, written %s", progress.Bytes(s.Size), s.Offset, s.Time.UTC().Format(time.RFC3339)))
 	}
-	if problem = cmp.Or(problem, n.stalled); problem != nil {
+	if problem = cmp.Or(problem, n.stalled, n.stranger); problem != nil {
 		lines = append(lines, "problem  "+problem.Error())
 	}
 	return strings.Join(lines, "\n"), nil
@@ -103,7 +105,10 @@ func (n *node) register(r prometheus.Registerer) {
 		}
 		return sum
 	})
-	gauge("sfc_replica_snapshot_timestamp_seconds", "When the newest snapshot was written, or else when the log began.", func() int64 {
+	gauge("sfc_replica_snapshot_timestamp_seconds", "When the newest snapshot was written, or else when the log began. 0 on a leader that finds it lost.", func() int64 {
+		if n.isSnapshotLost() {
+			return 0
+		}
 		return max(n.term.Snapshot.Time.Unix(), 0)
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stateful-entities/sfc/backends/internal/chain"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 )
 
@@ -21,12 +22,13 @@ type member struct {
 
 // A term is the data of a record of kind Term. It replaces the previous one, and is stored in each folder.
 type term struct {
-	Origin   string   `json:"origin"`           // random; tells this log from others of the same name
-	Backup   string   `json:"backup,omitempty"` // checksum of the backup that has seeded the log
-	Number   uint64   `json:"number"`           // counts the claims
-	Leader   member   `json:"leader"`
-	Resigned bool     `json:"resigned,omitempty"`
-	Programs []string `json:"programs"` // the last ones that have led, in the order in which they first did
+	Origin   string     `json:"origin"`           // random; tells this log from others of the same name
+	Backup   string     `json:"backup,omitempty"` // checksum of the backup that has seeded the log
+	Number   uint64     `json:"number"`           // counts the claims
+	Leader   member     `json:"leader"`
+	Resigned bool       `json:"resigned,omitempty"`
+	Ends     chain.Ends `json:"ends v1,omitempty"` // of the earlier terms; a leader of release fab77b21 drops them
+	Programs []string   `json:"programs"`          // the last ones that have led, in the order in which they first did
 	// Quiet is how long after the next claim outside calls of this or an earlier leader may be running.
 	Quiet    time.Duration `json:"quiet"`
 	Snapshot announcement  `json:"snapshot"`
@@ -49,9 +51,10 @@ type announcement struct {
 type notice struct {
 	member
 	Lag      int64     `json:"lag"`
-	Obstacle string    `json:"obstacle,omitempty"` // why it cannot take over
-	Seeds    bool      `json:"seeds,omitempty"`    // it has the data for an empty log
-	Stranded bool      `json:"stranded,omitempty"` // it needs a new snapshot
+	Obstacle string    `json:"obstacle,omitempty"`   // why it cannot take over
+	Seeds    bool      `json:"seeds,omitempty"`      // it has the data for an empty log
+	Stranded bool      `json:"stranded,omitempty"`   // it needs a new snapshot
+	Objects  string    `json:"objects v1,omitempty"` // the origin of its folder, if the log lacks records of that; see loss.go
 	Sent     time.Time `json:"sent"`
 
 	seen time.Time

@@ -1,0 +1,53 @@
+// This file recognizes a log that has lost its tail.
+//
+// Kafka acknowledges a record before it syncs it. After a power failure, the log may be shorter than what a server has read, and another
+// server may continue it from there:
+//
+//	folder:  a1 a2 a3
+//	log:     a1 a2 b1 b2
+//
+// While the log has the offset of a3, the server finds b1 there. Once that is trimmed, only [Ends] shows that the term of a has ended with a2.
+
+package chain
+
+import (
+	"encoding/binary"
+	"slices"
+)
+
+// Rewind forgets the invalid records after the tip. A server must call it after a broken connection, and must then find the tip at its offset:
+// valid records may have replaced the others.
+func (s *State) Rewind() {
+	switch {
+	case s.IsEmpty():
+		*s = State{}
+	case s.Tip == s.Settled.Tip:
+		s.Position = s.Settled
+	default:
+		s.Next = s.Offset + 1
+	}
+}
+
+// Ends has the encoded id of the last valid record of each of the latest terms, in their order. It is stored.
+type Ends []byte
+
+const maxEnds = 1000
+
+// With returns e with a further term.
+func (e Ends) With(last ID) Ends {
+	kept := e[max(0, len(e)-(maxEnds-1)*idSize):]
+	return binary.BigEndian.AppendUint64(slices.Concat(kept, last.Writer[:]), last.Sequence)
+}
+
+// Has reports whether the chain has a record that was valid the given number of terms before the last one in e. known is false if e does
+// not go back that far.
+func (e Ends) Has(id ID, ago int) (has, known bool) {
+	switch {
+	case ago < 0:
+		return false, true
+	case ago >= len(e)/idSize:
+		return false, false
+	}
+	last := decodeID(e[len(e)-(ago+1)*idSize:])
+	return id.Writer == last.Writer && id.Sequence <= last.Sequence, true
+}

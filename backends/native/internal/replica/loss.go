@@ -1,0 +1,104 @@
+// This file stops a deployment whose log has lost acknowledged records.
+//
+// Only a folder that has these records can show the loss. Its server appends an objection and exits. No server reads past an objection, so
+// that log is never served again: an operator chooses a folder, which seeds a new one.
+
+package replica
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/stateful-entities/sfc/backends/internal/chain"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+)
+
+const wayBack = "run the server's command detach on each folder, and start the one with the highest position with a new --deployment"
+
+// diverged stops the server, because its folder is no prefix of the log. Any goroutine may call it.
+func (n *node) diverged(how string) error {
+	n.object()
+	return n.halt(fmt.Errorf("data folder %q does not continue in topic %q: %s. If the folder is of another deployment, move it away. "+
+		"Otherwise Kafka has lost records: %s", n.dir, n.topic("log"), how, wayBack))
+}
+
+// object appends an objection if the folder has followed a log. If that fails, the next start tries again.
+func (n *node) object() {
+	x := notice{member: n.self, Obstacle: "its folder has records that the log lacks", Sent: time.Now()}
+	n.publish(func() {
+		if !n.seeds {
+			x.Objects = n.term.Origin
+		}
+	})
+	ctx, cancel := context.WithTimeout(n.ctx, n.patience)
+	defer cancel()
+	for ; x.Objects != "" && ctx.Err() == nil; feed.Sleep(ctx, n.heartbeat) {
+		if _, err := n.produce(ctx, chain.Record{Data: encode(x)}.Encode(), 0); err == nil {
+			return
+		}
+	}
+}
+
+// noticeIn returns the notice in r, or the zero value.
+func noticeIn(r chain.Record) (x notice) {
+	if r.Kind != chain.Notice || json.Unmarshal(r.Data, &x) != nil {
+		return notice{}
+	}
+	return x
+}
+
+// heed stops the server if r objects to its history. A folder of another origin is only reported, since it may be a leftover.
+func (n *node) heed(r chain.Record) error {
+	x := noticeIn(r)
+	if x.Objects == "" || x.ID == n.self.ID || n.state.IsEmpty() { // see checkUnused for an empty log
+		return nil
+	}
+	if x.Objects != n.term.Origin {
+		err := fmt.Errorf("the server %q has data from an earlier topic %q: if Kafka has lost that, this deployment has begun without the data", x.URL, n.topic("log"))
+		n.warnings.Do(func() { n.log.Error(err.Error()) })
+		n.publish(func() { n.stranger = err })
+		return nil
+	}
+	if err := n.store(true); err != nil {
+		return err
+	}
+	return n.halt(fmt.Errorf("topic %q has lost records that the server %q has: %s", n.topic("log"), x.URL, wayBack))
+}
+
+// checkUnused reports whether a server without data may begin the log. It stops the server if the deployment has had another log: each leader
+// leaves a record in the topic of snapshots.
+func (n *node) checkUnused() (unused bool, err error) {
+	end, err := await(n.ctx, n, func() (int64, error) { return n.client.End(n.topic("snapshots"), 0) })
+	if err != nil {
+		return false, err
+	}
+	used, begun := end > 0, false
+	err = n.scan(0, func(r chain.Record) bool { // after End, so that it finds whoever has just written there
+		x := noticeIn(r)
+		used, begun = used || x.Objects != "", x.Seeds || r.Kind == chain.Term && r.Follows == chain.ID{}
+		return !begun
+	})
+	if err != nil || begun {
+		return false, err
+	}
+	if used {
+		return false, n.halt(fmt.Errorf("topic %q is empty, but its deployment has had data: %s. Without a folder, add --restore FILE, "+
+			"or begin again with a new --deployment", n.topic("log"), wayBack))
+	}
+	return true, nil
+}
+
+// checkAncestry stops the server if its folder has records that the chain up to t lacks. t.Ends must include t itself. proven is false if
+// it does not go back to the folder's term.
+func (n *node) checkAncestry(t term) (proven bool, err error) {
+	if err := n.checkOrigin(t); err != nil || n.state.IsEmpty() {
+		return true, err
+	}
+	has, known := t.Ends.Has(n.state.Tip, int(t.Number)-int(n.term.Number))
+	if known && !has {
+		return false, n.diverged(fmt.Sprintf("it has gone on without the folder's last records of term %d", n.term.Number))
+	}
+	return known, nil
+}
