@@ -14,10 +14,10 @@ import (
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/upgrade"
 	"github.com/stateful-entities/sfc/ir"
@@ -106,29 +106,20 @@ func ReadCensus(dir string) (c *upgrade.Census, err error) {
 	if has("mirror", MirrorFile) {
 		dir = filepath.Join(dir, "mirror")
 	}
-	path := filepath.Join(dir, Folder)
-	if found, _ := pebble.Peek(path, vfs.Default); found == nil || !found.Exists {
-		return nil, nil
-	}
-	lock, err := lockFolder(path, vfs.Default)
-	if err != nil {
+	err = database.Read(dir, func(db pebble.Reader) (err error) {
+		c, err = censusOf(db)
+		return err
+	})
+	if errors.Is(err, database.ErrInUse) {
 		return nil, fmt.Errorf("%w; if a server runs, give its URL", err)
 	}
-	defer func() { err = errors.Join(err, lock.Close()) }()
-	db, err := pebble.Open(path, &pebble.Options{
-		Lock: lock, ReadOnly: true, Logger: quiet{},
-		EventListener: &pebble.EventListener{DataCorruption: func(pebble.DataCorruptionInfo) {}}, // the read returns the error
-	})
-	if err != nil {
-		return nil, err
-	}
-	if c, err = censusOf(db); err == nil && (has(MirrorFile) || has(standby.MarkFile)) {
+	if c != nil && (has(MirrorFile) || has(standby.MarkFile)) {
 		c.Complete = false
 	}
-	return c, errors.Join(err, db.Close())
+	return c, err
 }
 
-func censusOf(db *pebble.DB) (*upgrade.Census, error) {
+func censusOf(db pebble.Reader) (*upgrade.Census, error) {
 	programs, err := programsOf(db)
 	if err != nil {
 		return nil, err
@@ -144,7 +135,7 @@ func censusOf(db *pebble.DB) (*upgrade.Census, error) {
 	return c, err
 }
 
-func eachStoredProcess(db *pebble.DB, visit func(*process.Process) error) error {
+func eachStoredProcess(db pebble.Reader, visit func(*process.Process) error) error {
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: []byte{prefixProcess}, UpperBound: []byte{prefixProcess + 1}})
 	if err != nil {
 		return err
@@ -187,7 +178,7 @@ func StartsProcesses(text []byte) bool {
 
 // adoptProcesses adds the stored processes to the batch b, in the form of the program now, which is older or newer than the one that wrote
 // them. programs has all programs that may have written some. adoptProcesses returns an error if the program cannot let them go on.
-func adoptProcesses(db *pebble.DB, b *pebble.Batch, p *runner.Program, programs []*stored, now *stored, log *slog.Logger) error {
+func adoptProcesses(db pebble.Reader, b *pebble.Batch, p *runner.Program, programs []*stored, now *stored, log *slog.Logger) error {
 	a, faults := newAdopter(p, programs, now, log), UnfitError{}
 	err := eachStoredProcess(db, func(x *process.Process) error {
 		if x.Program == now.Number {

@@ -209,7 +209,7 @@ func (e *Engine) left(ctx context.Context, t *task) *sfc.Error {
 func (e *Engine) gone() *sfc.Error {
 	select {
 	case <-e.failed:
-		return execution.Errorf("Unavailable", "%v", e.failure)
+		return execution.Errorf("Unavailable", "%v", context.Cause(e.life))
 	default:
 		return execution.Errorf("Unavailable", "the engine is stopping")
 	}
@@ -242,7 +242,7 @@ func (e *Engine) prefetch(r execution.Request) {
 	if !e.overflowed.Load() {
 		return
 	}
-	_ = e.beside(func() error { // may block forever if the disk fails
+	_ = e.db.Do(func() error { // may block forever if the disk fails
 		e.reading.RLock()
 		defer e.reading.RUnlock()
 		if !e.closed {

@@ -3,17 +3,13 @@
 package storage
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
-	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/sstable"
-	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/internal/scratch"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -46,8 +42,8 @@ func CheckForBackup(dir string, read func(bytes int64), then func(from string, c
 			_ = half.Remove() // the next backup removes what is left
 		}
 	}()
-	return checkFolder(dir, read, func(db *pebble.DB) error {
-		erased, err := hasErased(db)
+	return checkFolder(dir, read, func(db pebble.Reader) error {
+		erased, err := database.HasErased(db)
 		if !erased {
 			return err
 		}
@@ -55,126 +51,29 @@ func CheckForBackup(dir string, read func(bytes int64), then func(from string, c
 			return err
 		}
 		from = filepath.Join(half.Path, "copy")
-		return rewrite(db, from, Options{})
+		return database.Rewrite(db, from, database.Options{})
 	}, func(c *Contents) error { return then(from, c) })
 }
 
 // checkFolder implements [Check]. Unless use is nil, it is called with the verified database.
-func checkFolder(dir string, read func(bytes int64), use func(*pebble.DB) error, then func(*Contents) error) (err error) {
-	path := filepath.Join(filepath.Clean(dir), Folder)
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("data folder %q: %w", dir, err)
-		}
-	}()
-	if _, err := vfs.Default.Stat(path); err != nil {
-		return fmt.Errorf("it holds no database: %w", err)
-	}
-	lock, err := lockFolder(path, vfs.Default)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, lock.Close()) }()
+func checkFolder(dir string, read func(bytes int64), use func(pebble.Reader) error, then func(*Contents) error) error {
 	if read == nil {
 		read = func(int64) {}
 	}
-	c := &checker{path: path, lock: lock, read: read, use: use, watch: &watch{dir: filepath.Clean(dir), tell: func(error) {}}}
-	contents, err := c.check()
-	if err != nil {
-		return err
-	}
-	return then(contents)
-}
-
-// A checker verifies one folder.
-type checker struct {
-	path   string
-	lock   *pebble.Lock
-	read   func(bytes int64)
-	use    func(*pebble.DB) error // may be nil
-	damage atomic.Pointer[error]  // first corruption that the database reported
-	watch  *watch                 // knows which write-ahead log was opened last
-}
-
-func (c *checker) check() (*Contents, error) {
-	desc, err := pebble.Peek(c.path, vfs.Default)
-	if err != nil {
-		return nil, err
-	}
-	if !desc.Exists {
-		return nil, fmt.Errorf("%q holds no database", c.path)
-	}
-	if err := errors.Join(checkGuard(vfs.Default, c.path), checkLogs(vfs.Default, c.path)); err != nil {
-		return nil, err
-	}
-	db, err := pebble.Open(c.path, &pebble.Options{
-		FS: watchFS{vfs.Default, c.watch}, Lock: c.lock, ReadOnly: true, Logger: quiet{}, FormatMajorVersion: pebble.FormatNewest,
-		EventListener: &pebble.EventListener{DataCorruption: func(i pebble.DataCorruptionInfo) {
-			err := damaged(i)
-			c.damage.CompareAndSwap(nil, &err)
-		}},
-	})
-	if err != nil {
-		return nil, c.explain(err)
-	}
 	var contents *Contents
-	if err = c.tables(db); err == nil {
-		contents, err = c.contents(db)
-	}
-	if err == nil && c.use != nil {
-		err = c.use(db)
-	}
-	if err != nil {
-		return nil, errors.Join(c.explain(err), db.Close())
-	}
-	return contents, db.Close()
-}
-
-// tables verifies the checksums of all blocks in all tables, even of blocks whose keys were overwritten or deleted. It
-// skips files that a crash has left behind and that the database does not list.
-func (c *checker) tables(db *pebble.DB) error {
-	levels, err := db.SSTables()
-	if err != nil {
-		return err
-	}
-	for _, level := range levels {
-		for _, t := range level {
-			path := filepath.Join(c.path, fmt.Sprintf("%06d.sst", uint64(t.BackingSSTNum)))
-			if err := c.table(path); err != nil {
-				return fmt.Errorf("file %q is damaged (%w): restore the data folder from a backup", path, err)
-			}
+	inspect := func(db pebble.Reader) (err error) {
+		contents, err = contentsOf(db)
+		if err != nil || use == nil {
+			return err
 		}
+		return use(db)
 	}
-	return nil
+	return inFolder(dir, database.Check(dir, read, inspect, func() error { return then(contents) }))
 }
 
-func (c *checker) table(path string) (err error) {
-	f, err := vfs.Default.Open(path)
-	if err != nil {
-		return err
-	}
-	info, err := f.Stat()
-	if err != nil {
-		return errors.Join(err, f.Close())
-	}
-	from, err := sstable.NewSimpleReadable(f)
-	if err != nil {
-		return errors.Join(err, f.Close())
-	}
-	o := &pebble.Options{Logger: quiet{}}
-	o.EnsureDefaults()
-	r, err := sstable.NewReader(context.Background(), from, o.MakeReaderOptions())
-	if err != nil {
-		return errors.Join(err, from.Close())
-	}
-	err = errors.Join(r.ValidateBlockChecksums(), r.Close())
-	c.read(info.Size())
-	return err
-}
-
-// contents reads all keys and values, and returns a summary. The database verifies checksums as it reads. contents also
+// contentsOf reads all keys and values, and returns a summary. The database verifies checksums as it reads. contentsOf also
 // checks that no position is missing in the history.
-func (c *checker) contents(db *pebble.DB) (*Contents, error) {
+func contentsOf(db pebble.Reader) (*Contents, error) {
 	program, err := readStored(db, keyProgram)
 	if err != nil {
 		return nil, err
@@ -236,23 +135,3 @@ func followed(next uint64, key, value []byte) (uint64, error) {
 	_, err = decodeEntry(position, value)
 	return next + 1, err
 }
-
-// explain returns err, or a better error if a file is damaged or missing. The better error names the file, if it is
-// known, and says what to do.
-func (c *checker) explain(err error) error {
-	if said := c.damage.Load(); said != nil {
-		return *said
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("a file is missing (%w): restore the data folder from a backup", err)
-	}
-	return c.watch.explain(err)
-}
-
-// quiet is a logger that discards messages and panics on fatal errors. Other errors are not lost, because the database
-// also returns them.
-type quiet struct{}
-
-func (quiet) Infof(string, ...any)              {}
-func (quiet) Errorf(string, ...any)             {}
-func (quiet) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }

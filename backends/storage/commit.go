@@ -3,48 +3,24 @@
 package storage
 
 import (
-	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// commit writes each group as one batch, in order, waits until the batch is on disk, and sends the group's replies. When
-// no group follows within idleDelay, it calls writeSyncMarker. It also notes how much of the logs is on disk (guard.go), at
-// most noteEvery after the write.
+// commit writes each group as one batch, in order, waits until the batch is on disk, and sends the group's replies.
 //
 // idle is a channel with one token. The executor takes the token before it ends a group, and commit returns the token
 // after it has sent the replies of a group. So while one group is being committed, the executor adds requests to the
 // next one. If a client sends its next request as soon as it gets a reply, that request can still join the next group.
 func (e *Engine) commit(groups <-chan *group, idle chan<- struct{}) {
 	defer e.end()
-	quiet := time.NewTimer(idleDelay)
-	defer quiet.Stop()
-	var note <-chan time.Time // nil if nothing was written since the last note
-	for {
-		var err error
-		select {
-		case g, more := <-groups:
-			if !more {
-				return
-			}
-			if err = e.finish(g, idle); g.commits && e.term == nil {
-				quiet.Reset(idleDelay)
-			}
-			if g.commits && e.term == nil && note == nil {
-				note = time.After(noteEvery)
-			}
-		case <-quiet.C:
-			err = e.writeSyncMarker()
-		case <-note:
-			err, note = e.logs.note(), nil
-		}
-		if err != nil {
-			e.fail(fmt.Errorf("the log cannot be written to disk: %w", e.watch.explain(err)))
+	for g := range groups {
+		if err := e.finish(g, idle); err != nil {
+			e.fail(fmt.Errorf("the log cannot be written to disk: %w", err))
 			return
 		}
 	}
@@ -79,25 +55,10 @@ func (e *Engine) finish(g *group, idle chan<- struct{}) error {
 	return nil
 }
 
-// idleDelay is how long the committer waits for another group before it calls writeSyncMarker.
-const idleDelay = 10 * time.Millisecond
-
-// noteEvery is the time after which the synced lengths of the logs are written to disk, if the engine has committed groups
-// meanwhile.
-const noteEvery = time.Second
-
-// writeSyncMarker writes an empty record to the log, after the record of the last group, and syncs it. This proves that the
-// last group's record was completely on disk: if that record is invalid later, the file was damaged. Without the proof, a
-// crash might also have interrupted the write of the record (wal.go).
-func (e *Engine) writeSyncMarker() error { return e.db.LogData(nil, pebble.Sync) }
-
 // write writes the changes of a group to disk atomically. After an error it is unknown whether they are on disk.
 func (e *Engine) write(g *group) error {
 	if !g.commits {
-		if e.term != nil { // a successor may have changed what the group has read
-			return e.term.Confirm(e.term.Context)
-		}
-		return nil
+		return e.role.confirm()
 	}
 	b := e.db.NewBatchWithSize(g.bytes + 256*len(g.entries) + 128*len(g.states) + 1024)
 	if err := g.fill(b); err != nil {
@@ -105,29 +66,8 @@ func (e *Engine) write(g *group) error {
 	}
 	began := time.Now()
 	defer func() { e.metrics.sync.Observe(time.Since(began).Seconds()) }()
-	if e.term != nil {
-		return e.replicate(g, b)
-	}
-	if err := e.db.ApplyNoSyncWait(b, pebble.Sync); err != nil {
-		return err
-	}
-	return errors.Join(b.SyncWait(), b.Close())
-}
-
-// replicate commits b, the batch of the group g, through the log.
-func (e *Engine) replicate(g *group, b *pebble.Batch) error {
-	err := b.Set(keyLogged, number(g.last), nil)
-	if g.erases {
-		err = errors.Join(err, b.Set(keyErasure, []byte(rand.Text()), nil))
-	}
-	if g.lastMessage > 0 {
-		err = errors.Join(err, b.Set(keyOutbox, number(g.lastMessage), nil))
-	}
-	if err == nil {
-		err = e.term.Commit(b.Repr())
-	}
-	if err != nil {
-		return err // the log may still use the batch's memory
+	if err := e.role.commitGroup(g, b); err != nil {
+		return err // a log may still use the batch's memory
 	}
 	return b.Close()
 }
@@ -137,13 +77,7 @@ type commitFunc func(*pebble.Batch, *pebble.WriteOptions) error
 
 // commitBatch is the engine's commitFunc.
 func (e *Engine) commitBatch(b *pebble.Batch, o *pebble.WriteOptions) error {
-	if e.term == nil {
-		return b.Commit(o)
-	}
-	if b.Empty() {
-		return nil
-	}
-	return e.term.Commit(slices.Clone(b.Repr()))
+	return e.role.commit(b, o)
 }
 
 // fill adds the changes of the group to the batch b. An entity occurs only once, even if many requests have written it.

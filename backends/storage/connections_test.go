@@ -90,7 +90,7 @@ func TestIdleConnections(t *testing.T) {
 	t.Logf("%d connections are held", idle)
 
 	// The engine rewrites guard-logs about every second while there is work, which takes descriptors.
-	guard := filepath.Join(dir, Folder, logsGuard)
+	guard := filepath.Join(dir, Folder, "guard-logs")
 	for seen, times := "", 0; times < 4; {
 		bump()
 		bumps++

@@ -316,7 +316,7 @@ func within(t *testing.T, what string, check func(t *testing.T)) {
 }
 
 func kindOf(name string) string {
-	if strings.HasPrefix(name, manifestPrefix) {
+	if strings.HasPrefix(name, "MANIFEST-") {
 		return ".list"
 	}
 	return filepath.Ext(name)

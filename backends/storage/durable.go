@@ -57,6 +57,6 @@ func (e *Engine) wait(ctx context.Context, position uint64) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-e.failed:
-		return e.failure
+		return context.Cause(e.life)
 	}
 }

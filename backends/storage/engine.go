@@ -7,7 +7,8 @@
 // Workers run long ones optimistically on private copies, and the executor validates and commits these between the others
 // (parallel.go). Each request is a transaction, and the order of the commits is a serial order.
 //
-// One Pebble database holds the states, the history, the program and the clock (layout.go). The history has an entry
+// One database (internal/database) holds the states, the history, the program and the clock (layout.go). The engine's role
+// decides whether it writes there directly, or through a replicated log (role.go). The history has an entry
 // for each request that ran, with its arguments and its response. Read-only requests have none, and neither have those
 // that failed with code Unavailable: they may run again (entry.go).
 //
@@ -42,22 +43,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
-
-	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/bloom"
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/stateful-entities/sfc/backends/internal/collect"
+	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
-	"github.com/stateful-entities/sfc/internal/openfiles"
-	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
@@ -71,12 +67,9 @@ type Engine struct {
 	codec      *jsonvalue.Codec
 	options    Options
 	stored     *stored // the program as stored in the database
-	db         *pebble.DB
-	disk       *Engine  // owns db: the engine itself, or that of a standby (standby.go)
-	term       *leading // nil without replication
-	lock       *pebble.Lock
-	unlock     func() error // releases lock; further calls do nothing
-	overflowed atomic.Bool  // the cache has been full: some entities are only on disk
+	db         *database.DB
+	role       role
+	overflowed atomic.Bool // the cache has been full: some entities are only on disk
 	metrics    *metrics
 
 	encoders sync.Pool // of *runner.Encoder
@@ -101,18 +94,13 @@ type Engine struct {
 	finalizing sync.Mutex  // locked by SetFinal
 	final      atomic.Bool // writes are refused (final.go)
 
-	closing chan struct{}  // closed by Close
-	failed  chan struct{}  // closed when failure is set
-	over    chan struct{}  // closed when no more replies will be sent: after the last group, or on failure
-	end     func()         // closes over; further calls do nothing
-	once    sync.Once      // for Close
-	working sync.WaitGroup // the executor and the committer
-	watch   *watch
-	logs    *logs
-
-	mu      sync.Mutex
-	opened  bool  // Open has succeeded: later failures are reported to Options.Fatal
-	failure error // why the engine has stopped
+	life    context.Context // ends when the engine fails; its cause is the failure
+	failed  <-chan struct{} // life.Done()
+	closing chan struct{}   // closed by Close
+	over    <-chan struct{} // closed when no more replies will be sent: after the last group, or on failure
+	end     func()          // closes over; further calls do nothing
+	once    sync.Once       // for Close
+	working sync.WaitGroup  // the executor and the committer
 
 	subscribed subscribed
 
@@ -120,7 +108,6 @@ type Engine struct {
 	reading sync.RWMutex // read-locked by readers of db other than the executor; locked by Close
 	closed  bool
 
-	errands  chan func()   // idle goroutines of beside receive from it
 	querying chan struct{} // semaphore for queries, which run on at most half of the processors (rounded up)
 }
 
@@ -128,7 +115,7 @@ var _ execution.Executor = (*Engine)(nil)
 
 // Folder is the name of the subfolder of a data folder that contains the database. The data folder may also contain other
 // files.
-const Folder = "db"
+const Folder = database.Folder
 
 // Open opens a data folder and creates it if it does not exist. text is the program's IR as JSON. Open returns an
 // error if the folder is in use, belongs to another program, is damaged, or contains states that the program cannot
@@ -137,92 +124,53 @@ func Open(dir string, p *runner.Program, text []byte, o Options) (*Engine, error
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	e := newEngine(dir, o)
-	e.setProgram(p)
-	result := make(chan error, 1)
-	go func() { result <- e.open(text) }() // may block forever if the disk fails
-	var err error
-	select {
-	case err = <-result:
-	case <-e.failed:
-		err = errors.Unwrap(e.failure)
-		if e.isOpen() { // open succeeded just before the failure
-			err = <-result
-		} else if e.unlock != nil {
-			err = errors.Join(err, e.unlock())
+	if err := refuseReplicated(dir); err != nil {
+		return nil, inFolder(dir, err)
+	}
+	o = o.orDefault()
+	var e *Engine
+	db, err := database.Open(dir, database.Options{FS: o.fs, Log: o.Log, Blocks: o.Blocks}, func(db *database.DB) error {
+		e = newEngine(db.Context(), db, p, o)
+		owner := alone{e, fileMarks{o.fs, db.Dir()}}
+		e.role = owner
+		if o.Passive {
+			e.role = passive{owner}
 		}
-	}
+		return e.serve(text)
+	})
 	if err != nil {
-		return nil, fmt.Errorf("data folder %q: %w", dir, err)
+		return nil, inFolder(dir, err)
 	}
+	o.reportFailureOf(db)
 	return e, nil
 }
 
-// newEngine returns an engine without a database. The caller must call openDatabase next.
-func newEngine(dir string, o Options) *Engine {
-	e := &Engine{options: o.orDefault(), closing: make(chan struct{}), over: make(chan struct{}), failed: make(chan struct{})}
-	e.errands = make(chan func())
-	e.end = sync.OnceFunc(func() { close(e.over) })
-	e.watch = &watch{dir: filepath.Clean(dir), tell: e.fail}
-	e.disk = e
+// inFolder adds the name of a data folder to an error, unless that is nil.
+func inFolder(dir string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("data folder %q: %w", dir, err)
+}
+
+// newEngine returns an engine that fails when life ends. o must have its defaults. The caller must set its role, and call serve.
+func newEngine(life context.Context, db *database.DB, p *runner.Program, o Options) *Engine {
+	replying, end := context.WithCancel(life)
+	e := &Engine{
+		program: p, codec: jsonvalue.For(p), options: o, db: db,
+		life: life, failed: life.Done(), closing: make(chan struct{}), over: replying.Done(), end: end,
+		queue: make(chan *task, o.Queue), processes: make(chan *task, processTasks),
+		querying: make(chan struct{}, (runtime.GOMAXPROCS(0)+1)/2),
+	}
+	e.encoders.New = func() any { return p.NewEncoder() }
+	if !o.Passive {
+		e.collector = collect.New(p, signalStore{e}, o.VirtualClock, o.Log)
+	}
+	e.metrics = newMetrics(e)
 	return e
 }
 
-// setProgram prepares the engine to run the requests of p.
-func (e *Engine) setProgram(p *runner.Program) {
-	e.program, e.codec = p, jsonvalue.For(p)
-	e.queue, e.processes = make(chan *task, e.options.Queue), make(chan *task, processTasks)
-	e.querying = make(chan struct{}, (runtime.GOMAXPROCS(0)+1)/2)
-	e.encoders.New = func() any { return p.NewEncoder() }
-	if !e.options.Passive {
-		e.collector = collect.New(p, signalStore{e}, e.options.VirtualClock, e.options.Log)
-	}
-	e.metrics = newMetrics(e)
-}
-
-// openDatabase locks the folder, checks its files for damage, and opens the database.
-func (e *Engine) openDatabase() error {
-	fs, dir := watchFS{e.options.fs, e.watch}, filepath.Join(e.watch.dir, Folder)
-	if err := makeFolder(fs, dir); err != nil {
-		return err
-	}
-	lock, err := lockFolder(dir, e.options.fs)
-	if err != nil {
-		return err
-	}
-	e.lock, e.unlock = lock, sync.OnceValue(lock.Close)
-	scratch.Clean(e.watch.dir, execution.BackupPrefix) // an interrupted backup may have filled the disk
-	if err := errors.Join(checkGuard(fs, dir), checkLogs(fs, dir)); err != nil {
-		return errors.Join(err, e.unlock())
-	}
-	guarded, err := guard(fs, dir)
-	if e.logs = guarded.logs; err == nil {
-		e.db, err = pebble.Open(dir, e.databaseOptions(guarded))
-	}
-	if err != nil {
-		return errors.Join(e.unreadable(err), e.unlock())
-	}
-	return nil
-}
-
-func (e *Engine) open(text []byte) error {
-	if err := refuseReplicated(e.watch.dir); err != nil {
-		return err
-	}
-	if err := e.openDatabase(); err != nil {
-		return err
-	}
-	err := e.serve(text)
-	if err != nil && e.hasFailed() {
-		return e.watch.explain(err) // Open has returned already
-	}
-	if err != nil {
-		return errors.Join(e.watch.explain(err), e.db.Close(), e.unlock())
-	}
-	return nil
-}
-
-// serve starts the goroutines of an engine whose database is open.
+// serve starts the goroutines of an engine.
 func (e *Engine) serve(text []byte) error {
 	x, err := e.start(text)
 	if err == nil {
@@ -232,76 +180,32 @@ func (e *Engine) serve(text []byte) error {
 		return err
 	}
 	outside := process.Outside{Program: e.program, Packages: e.options.Outside, Log: e.options.Log, Metrics: e.metrics.processes, StoresAttempts: true, Limits: e.options.Limits}
-	store := process.Store(e)
-	if e.term != nil {
-		store = e.term
-		e.handOver() // nobody else would report a failure
-	} else if !e.options.Passive { // the scheduler of a mirror's leader uses the folder
-		outside.Folder = e.watch.dir
-	}
-	e.scheduler = process.Start(store, e.options.Clock, outside, e.Held() || e.options.VirtualClock != nil || e.options.Passive)
-	if e.final.Load() {
-		e.options.Log.Warn(execution.Final().Message)
-		_ = e.scheduler.Pause(context.Background(), true) // it only fails after Close
-	} else if e.Held() && !e.options.Passive {
-		e.options.Log.Warn(process.HeldWarning)
-	}
-	if err := e.callOutside(); err != nil {
+	if err := e.role.schedule(outside); err != nil {
 		e.fail(err)
 	}
 	groups := make(chan *group)
 	e.working.Go(func() { x.run(groups) })
 	e.working.Go(func() { e.commit(groups, x.idle) })
 	e.collector.Start()
-	if !e.options.Passive {
-		e.working.Go(e.sweepRegularly)
-	}
-	e.handOver()
 	return nil
 }
 
-// makeFolder creates a folder and its missing parents, and syncs each parent so that the new folder survives a crash.
-func makeFolder(fs vfs.FS, dir string) error {
-	if _, err := fs.Stat(dir); err == nil {
-		return nil
+// startScheduler starts the scheduler. If it is idle, it lets no process go on by itself.
+func (e *Engine) startScheduler(store process.Store, outside process.Outside, idle bool) {
+	e.scheduler = process.Start(store, e.options.Clock, outside, idle)
+	if e.final.Load() {
+		e.options.Log.Warn(execution.Final().Message)
+		_ = e.scheduler.Pause(context.Background(), true) // it only fails after Close
 	}
-	above := filepath.Dir(dir)
-	if above != dir {
-		if err := makeFolder(fs, above); err != nil {
-			return err
-		}
-	}
-	if err := fs.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	return syncFolder(fs, above)
 }
 
-const memtableSize = 32 << 20
-
-func (e *Engine) databaseOptions(fs vfs.FS) *pebble.Options {
-	o := &pebble.Options{
-		FS: fs, Lock: e.lock, Logger: (*pebbleLog)(e),
-		FormatMajorVersion: pebble.FormatNewest,               // with older formats damage in the log can look like a torn write
-		CacheSize:          e.options.Blocks + 2*memtableSize, // Pebble deducts the current and the recycled memtable
-		MemTableSize:       memtableSize,
-		MaxOpenFiles:       min(1000, openfiles.Limit()/4), // the gateway uses half of the limit for connections
-		EventListener: &pebble.EventListener{
-			BackgroundError: func(err error) {
-				switch {
-				case e.hasFailed(): // Pebble retries some background work without a pause
-					time.Sleep(time.Second)
-				case !e.isClosing():
-					e.fail(e.watch.explain(err))
-				}
-			},
-			DataCorruption: func(i pebble.DataCorruptionInfo) { e.fail(damaged(i)) },
-		},
+// startActive starts the work that a passive engine leaves to others: it runs processes, and deletes what has expired.
+func (e *Engine) startActive(store process.Store, outside process.Outside) {
+	e.startScheduler(store, outside, e.Held() || e.options.VirtualClock != nil)
+	if e.held.Load() && !e.final.Load() {
+		e.options.Log.Warn(process.HeldWarning)
 	}
-	for i := range o.Levels {
-		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10) // most looked-up request ids are new
-	}
-	return o
+	e.working.Go(e.sweepRegularly)
 }
 
 // start records the engine's program, whose IR is text, in the database. It returns an executor that continues after the
@@ -315,11 +219,6 @@ func (e *Engine) start(text []byte) (*executor, error) {
 		return nil, err
 	}
 	e.stored = stored
-	if e.term == nil {
-		if err := e.dropOutbox(); err != nil {
-			return nil, err
-		}
-	}
 	if err := buildIndexes(e.db, e.commitBatch, e.program, e.options.Log); err != nil {
 		return nil, err
 	}
@@ -328,7 +227,7 @@ func (e *Engine) start(text []byte) (*executor, error) {
 		return nil, err
 	}
 	e.durable.reach(x.last)
-	return x, nil
+	return x, e.role.prepare(x)
 }
 
 // Drain lets the running outside calls finish, which [Engine.Close] would interrupt; see [process.Scheduler.Drain].
@@ -340,7 +239,12 @@ func (e *Engine) Close() error {
 	e.once.Do(func() {
 		defer e.metrics.unregister()
 		e.stop()
-		err = e.closeDatabase()
+		err = e.db.Do(func() error { // a reader may block forever if the disk fails
+			e.reading.Lock()
+			defer e.reading.Unlock()
+			e.closed = true
+			return e.db.Close()
+		})
 	})
 	return err
 }
@@ -353,88 +257,8 @@ func (e *Engine) stop() {
 	<-e.over
 }
 
-func (e *Engine) closeDatabase() error {
-	return e.beside(func() error {
-		e.reading.Lock()
-		defer e.reading.Unlock()
-		e.closed = true
-		// After a flush all data is in tables, which have checksums throughout, and none is in a log.
-		return errors.Join(e.db.Flush(), e.db.Close(), e.unlock())
-	})
-}
-
-// beside runs f on another goroutine, waits for it, and returns its error. If the engine fails first, beside returns the
-// engine's error instead. f may then block forever, so the database stays open and locked until the process ends.
-func (e *Engine) beside(f func() error) error {
-	result := make(chan error, 1)
-	errand := func() {
-		if e.hasFailed() {
-			result <- e.failure
-		} else {
-			result <- f()
-		}
-	}
-	select {
-	case e.errands <- errand:
-	default:
-		go e.runErrands(errand)
-	}
-	select {
-	case err := <-result:
-		return err
-	case <-e.disk.failed: // after the end of a term, f still returns
-		return e.disk.failure
-	}
-}
-
-// runErrands calls errand, and for a second those that follow. The stack of a new goroutine would have to grow for each read of the database.
-func (e *Engine) runErrands(errand func()) {
-	for end := time.After(time.Second); ; {
-		errand()
-		select {
-		case errand = <-e.errands:
-		case <-end:
-			return
-		case <-e.closing:
-			return
-		}
-	}
-}
-
-// fail stops the engine for good because of err. Only the first call has an effect. If Open has already succeeded, fail
-// logs the error and calls Options.Fatal. Otherwise Open returns the error.
-func (e *Engine) fail(err error) {
-	e.mu.Lock()
-	first, opened := e.failure == nil, e.opened
-	if first {
-		e.failure = fmt.Errorf("the engine has stopped: %w", err)
-		if e.term != nil && e.term.Context.Err() != nil { // the server continues as a standby
-			e.failure, opened = context.Cause(e.term.Context), false
-		}
-		e.watch.failed.CompareAndSwap(nil, &e.failure)
-		close(e.failed)
-		e.end()
-	}
-	e.mu.Unlock()
-	if first && opened {
-		e.options.Log.Error(e.failure.Error())
-		e.options.Fatal(e.failure)
-	}
-}
-
-// handOver records that Open has succeeded, unless the engine has failed already. From then on, fail reports errors to
-// Options.Fatal.
-func (e *Engine) handOver() {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.opened = e.failure == nil
-}
-
-func (e *Engine) isOpen() bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.opened
-}
+// fail stops the engine for good because of err. Only the first call has an effect.
+func (e *Engine) fail(err error) { e.role.fail(e.db.Explain(err)) }
 
 func (e *Engine) isClosing() bool {
 	select {
@@ -454,50 +278,23 @@ func (e *Engine) hasFailed() bool {
 	}
 }
 
-// damaged returns the error for a corrupt file.
-func damaged(i pebble.DataCorruptionInfo) error {
-	return fmt.Errorf("file %q is damaged (%v): restore the data folder from a backup", i.Path, i.Details)
-}
-
-// explain returns err, or a better error if err reports a damaged file. The better error names the file, if it is
-// known, and says what to do.
-func (w *watch) explain(err error) error {
-	info, log := pebble.ExtractDataCorruptionInfo(err), w.log.Load()
-	switch {
-	case info != nil:
-		return damaged(*info)
-	case !pebble.IsCorruptionError(err):
+// Remove deletes the database in a data folder. If the data folder is empty afterwards, Remove deletes it too. It
+// returns an error if an engine has the folder open. It does nothing if there is no database.
+func Remove(dir string) error {
+	path := filepath.Join(dir, Folder)
+	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if err := database.Remove(dir); err != nil {
+		return fmt.Errorf("data folder %q: %w", dir, err)
+	}
+	for _, name := range []string{HeldFile, finalFile, RestoredFile, MirrorFile, standby.MarkFile} { // they describe the database
+		if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
+			return err
+		}
+	}
+	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 		return err
-	case log != nil && strings.Contains(err.Error(), "WAL"): // the log that was opened last
-		return fmt.Errorf("file %q is damaged: %w: restore the data folder from a backup", *log, err)
 	}
-	return fmt.Errorf("it is damaged: %w: restore the data folder from a backup", err)
-}
-
-// unreadable returns the error to report if the database cannot be opened because of err. It names the damaged file or,
-// if that is not known, the file that was read last.
-func (e *Engine) unreadable(err error) error {
-	why := e.watch.explain(err)
-	last := e.watch.last.Load()
-	if e.hasFailed() || why != err || last == nil {
-		return why
-	}
-	return fmt.Errorf("a file is damaged or missing: %w (%q was read last): restore the data folder from a backup", err, *last)
-}
-
-// pebbleLog is the logger that the database writes to.
-type pebbleLog Engine
-
-// Infof discards informational messages.
-func (*pebbleLog) Infof(string, ...any) {}
-
-// Errorf logs a message as a warning.
-func (l *pebbleLog) Errorf(format string, args ...any) {
-	l.options.Log.Warn("database: " + fmt.Sprintf(format, args...))
-}
-
-// Fatalf stops the engine. It never returns, because Pebble's code does not expect to continue after a fatal error.
-func (l *pebbleLog) Fatalf(format string, args ...any) {
-	(*Engine)(l).fail(fmt.Errorf(format, args...))
-	select {}
+	return os.Remove(dir)
 }

@@ -16,10 +16,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
@@ -34,6 +36,9 @@ func open(t testing.TB, dir string, o Options) *Engine {
 	t.Cleanup(func() { _ = e.Close() })
 	return e
 }
+
+// raw returns the Pebble database under db, in which tests plant keys.
+func raw(db *database.DB) *pebble.DB { return db.Reader.(*pebble.DB) }
 
 // call runs a request and returns its result, or the code of its error.
 func call(t testing.TB, e *Engine, id, function, key, body string) string {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
@@ -47,7 +48,7 @@ func TestErasureOfManyRecords(t *testing.T) {
 	restored := open(t, dir, Options{})
 	require.Equal(t, "bob", keysInHistory(t, restored))
 	require.Equal(t, "Expired", call(t, restored, "7", "Account.Deposit", "ann", "[1]"))
-	erased, err := hasErased(restored.db)
+	erased, err := database.HasErased(restored.db)
 	require.NoError(t, err)
 	require.False(t, erased, "its files are clean, so its backups can be checkpoints")
 }

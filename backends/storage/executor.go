@@ -15,6 +15,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -39,9 +40,10 @@ type executor struct {
 	ids           *idFilter         // of all groups before the current one
 	group         *group
 
-	entries    []Entry // allocated in advance
-	transactor *execution.Transactor
-	resumed    time.Time // when the executor last stopped waiting
+	entries        []Entry // allocated in advance
+	transactor     *execution.Transactor
+	changeMessages standby.ChangeFunc // nil if changes are not published
+	resumed        time.Time          // when the executor last stopped waiting
 
 	pool
 }
@@ -103,9 +105,6 @@ func newExecutor(e *Engine) (*executor, error) {
 	x.lastTime = x.clock
 	x.newestDeleted = time.Unix(0, int64(deleted)).UTC()
 	x.transactor.Chaos = e.options.Chaos
-	if e.term != nil && e.term.Change != nil {
-		x.store.putVisible = x.putAndEmit
-	}
 	x.openPool()
 	x.idle <- struct{}{}
 	var err error
@@ -123,7 +122,7 @@ func (x *executor) run(groups chan<- *group) {
 			return
 		}
 		if err := x.seal(); err != nil {
-			x.e.fail(x.e.watch.explain(err))
+			x.e.fail(err)
 			return
 		}
 		select {
@@ -263,7 +262,7 @@ func (x *executor) take(t *task) {
 		err = x.execute(t)
 	}
 	if err != nil {
-		x.e.fail(x.e.watch.explain(err))
+		x.e.fail(err)
 	}
 	x.boundCache()
 }

@@ -104,7 +104,7 @@ func work(t *testing.T, f *fault) *disk {
 			break
 		}
 	}
-	if f.happened() && !lacks(f.with) { // Close may return just before Fatal is called
+	if f.happened() && (f.with == syscall.EIO || f.with == syscall.ENOSPC) { // Close may return just before Fatal is called
 		select {
 		case <-told:
 		case <-time.After(30 * time.Second): // the test then reports the missing message
@@ -143,7 +143,7 @@ func (d *disk) halfOfRequests(t *testing.T, e *Engine, half int) {
 		go func() { // it may end with the goroutine
 			defer close(done)
 			if e.db.Flush() == nil {
-				_ = e.db.Compact(context.Background(), []byte("a"), []byte("z"), false)
+				_ = raw(e.db).Compact(context.Background(), []byte("a"), []byte("z"), false)
 			}
 		}()
 		select {

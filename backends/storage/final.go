@@ -18,7 +18,7 @@ const finalFile = "final"
 func (e *Engine) SetFinal(ctx context.Context, final bool) error {
 	e.finalizing.Lock()
 	defer e.finalizing.Unlock()
-	if err := e.setMark(finalFile, final); err != nil {
+	if err := e.role.setMark(finalFile, final); err != nil {
 		return err
 	}
 	// Processes pause before requests are refused, and continue after that: a process whose call is refused would fail.

@@ -16,8 +16,8 @@ const HeldFile = "held"
 
 // findHeld reads from the options and the data folder whether processes are held.
 func (e *Engine) findHeld() error {
-	held, err := e.hasMark(HeldFile)
-	final, failed := e.hasMark(finalFile)
+	held, err := e.role.hasMark(HeldFile)
+	final, failed := e.role.hasMark(finalFile)
 	e.held.Store(e.options.Hold || held)
 	e.final.Store(final)
 	return errors.Join(err, failed)
@@ -51,7 +51,7 @@ func (e *Engine) Resume(ctx context.Context) error {
 	if err := e.commitBatch(b, pebble.Sync); err != nil {
 		return err
 	}
-	if err := e.setMark(HeldFile, false); err != nil {
+	if err := e.role.setMark(HeldFile, false); err != nil {
 		return err
 	}
 	e.held.Store(false)

@@ -21,6 +21,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/stateful-entities/sfc/backends/gateway/where"
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -143,7 +144,7 @@ const (
 
 // buildIndexes makes the indexes in the database those that the program declares. An index is listed as partial from the batch that empties it until it
 // is complete, so after a crash every version of the program builds it again or deletes it.
-func buildIndexes(db *pebble.DB, commit commitFunc, p *runner.Program, log *slog.Logger) error {
+func buildIndexes(db *database.DB, commit commitFunc, p *runner.Program, log *slog.Logger) error {
 	stored, err := get(db, keyIndexes)
 	if err != nil {
 		return err
@@ -188,7 +189,7 @@ func buildIndexes(db *pebble.DB, commit commitFunc, p *runner.Program, log *slog
 }
 
 // listIndexes replaces the list of indexes. In the same batch, it empties those that are now partial or gone.
-func listIndexes(db *pebble.DB, commit commitFunc, before, now map[string]string) error {
+func listIndexes(db *database.DB, commit commitFunc, before, now map[string]string) error {
 	text, err := json.Marshal(now)
 	if err != nil {
 		return err
@@ -209,7 +210,7 @@ func listIndexes(db *pebble.DB, commit commitFunc, before, now map[string]string
 }
 
 // buildIndex builds the i-th index of an entity type, and adds to the list of its unreadable entities.
-func buildIndex(db *pebble.DB, commit commitFunc, p *runner.Program, ty *runner.EntityType, i int) error {
+func buildIndex(db *database.DB, commit commitFunc, p *runner.Program, ty *runner.EntityType, i int) error {
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: typePrefix(ty.Name), UpperBound: typeEnd(ty.Name)})
 	if err != nil {
 		return err

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
@@ -88,9 +89,9 @@ func TestIndexedQueries(t *testing.T) {
 	require.NoError(t, e.Close())
 
 	// Indexes that are missing are built when the folder is opened.
-	require.NoError(t, repair(dir, func(db *pebble.DB) error {
-		require.NoError(t, db.DeleteRange([]byte{prefixIndex}, []byte{prefixIndex + 1}, pebble.Sync))
-		return db.Delete(keyIndexes, pebble.Sync)
+	require.NoError(t, repair(dir, func(db *database.DB) error {
+		require.NoError(t, raw(db).DeleteRange([]byte{prefixIndex}, []byte{prefixIndex + 1}, pebble.Sync))
+		return raw(db).Delete(keyIndexes, pebble.Sync)
 	}))
 	e = open(t, dir, Options{})
 	checkIndexes(t, e)
@@ -99,11 +100,11 @@ func TestIndexedQueries(t *testing.T) {
 	require.NoError(t, e.Close())
 
 	// Entities that are unreadable when an index is built appear in all results.
-	require.NoError(t, repair(dir, func(db *pebble.DB) error {
+	require.NoError(t, repair(dir, func(db *database.DB) error {
 		for _, key := range []string{"a000", "a001", "a150", "a151", "a299"} {
-			require.NoError(t, db.Set(append(typePrefix(accounts.Name), key...), []byte{0xff}, pebble.NoSync))
+			require.NoError(t, raw(db).Set(append(typePrefix(accounts.Name), key...), []byte{0xff}, pebble.NoSync))
 		}
-		return db.Delete(keyIndexes, pebble.Sync)
+		return raw(db).Delete(keyIndexes, pebble.Sync)
 	}))
 	e = open(t, dir, Options{})
 	compare()
@@ -152,7 +153,7 @@ func BenchmarkIndexedQuery(b *testing.B) {
 	e, err := Open(dir, p, gatewaytest.Text(), Options{})
 	require.NoError(b, err)
 	require.NoError(b, e.Close())
-	require.NoError(b, repair(dir, func(db *pebble.DB) error {
+	require.NoError(b, repair(dir, func(db *database.DB) error {
 		for i := range entities {
 			owner := fmt.Sprint("a", i)
 			state, err := p.Encode(false, func(e *runner.Enc) {
@@ -163,11 +164,11 @@ func BenchmarkIndexedQuery(b *testing.B) {
 				e.Int(int64(i / 10))
 			})
 			key, _ := entityKey(p.Types[0], owner) // a key of the type string
-			if err = errors.Join(err, db.Set(key, state, pebble.NoSync)); err != nil {
+			if err = errors.Join(err, raw(db).Set(key, state, pebble.NoSync)); err != nil {
 				return err
 			}
 		}
-		return db.Delete(keyIndexes, pebble.Sync)
+		return raw(db).Delete(keyIndexes, pebble.Sync)
 	}))
 	e, err = Open(dir, p, gatewaytest.Text(), Options{}) // builds the indexes
 	require.NoError(b, err)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -25,7 +26,7 @@ import (
 //	m "clock"       → 8 bytes: nanoseconds since 1970 (UTC); no request has been given a later time
 //	m "cursor"      → how far a mirror has read its feed (replica.go)
 //	m "deleted"     → 8 bytes: nanoseconds since 1970 (UTC); no later generated id was deleted with its entry
-//	m "erased"      → empty: the files of the database may have erased values (rewrite.go)
+//	m "erased"      → empty: the files of the database may have erased values ([database.ErasedKey])
 //	m "first"       → 8 bytes: position of the oldest entry that is kept
 //	m "indexes" → JSON: the indexes, and whether each is complete (index.go)
 //	m "last"        → 8 bytes: position of the newest entry
@@ -77,7 +78,7 @@ var (
 	keyClock   = metaKey("clock")
 	keyCursor  = metaKey("cursor")
 	keyDeleted = metaKey("deleted")
-	keyErased  = metaKey("erased")
+	keyErased  = []byte(database.ErasedKey)
 	keyFirst   = metaKey("first")
 	keyIndexes = metaKey("indexes")
 	keyLast    = metaKey("last")

@@ -167,6 +167,3 @@ func (l *leading) Close() error {
 }
 
 func (l *leading) CanEnqueue(execution.Executor) bool { return l.Engine.CanEnqueue(l.Engine) }
-
-// Backup may outlast the term.
-func (l *leading) Backup(dir string) error { return l.disk.Backup(dir) }

@@ -11,6 +11,9 @@ import (
 	"path/filepath"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 )
 
 // markKey returns the key that counts how often a mark was set or cleared.
@@ -18,34 +21,48 @@ func markKey(name string) []byte { return metaKey(name) }
 
 func isSet(changes uint64) bool { return changes%2 == 1 }
 
-// hasMark reports whether a mark is set.
-func (e *Engine) hasMark(name string) (bool, error) {
-	if e.term != nil {
-		n, err := getNumber(e.db, markKey(name))
-		return isSet(n), err
-	}
-	_, err := os.Stat(filepath.Join(e.watch.dir, name))
+// marks stores the marks of one data folder.
+type marks interface {
+	// hasMark reports whether a mark is set.
+	hasMark(name string) (bool, error)
+	// setMark sets or clears a mark durably.
+	setMark(name string, set bool) error
+}
+
+// fileMarks stores marks as files in the folder dir.
+type fileMarks struct {
+	fs  vfs.FS
+	dir string
+}
+
+func (m fileMarks) hasMark(name string) (bool, error) {
+	_, err := os.Stat(filepath.Join(m.dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
 	return err == nil, err
 }
 
-// setMark sets or clears a mark durably.
-func (e *Engine) setMark(name string, set bool) (err error) {
-	if e.term != nil {
-		return e.setMarkKey(markKey(name), set)
-	}
-	path := filepath.Join(e.watch.dir, name)
+func (m fileMarks) setMark(name string, set bool) (err error) {
+	path := filepath.Join(m.dir, name)
 	if set {
 		err = os.WriteFile(path, nil, 0o600)
 	} else if err = os.Remove(path); errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	return errors.Join(err, syncFolder(e.options.fs, e.watch.dir))
+	return errors.Join(err, database.SyncFolder(m.fs, m.dir))
 }
 
-func (e *Engine) setMarkKey(key []byte, set bool) error {
+// keyMarks stores marks as keys, which an engine commits.
+type keyMarks struct{ e *Engine }
+
+func (m keyMarks) hasMark(name string) (bool, error) {
+	n, err := getNumber(m.e.db, markKey(name))
+	return isSet(n), err
+}
+
+func (m keyMarks) setMark(name string, set bool) error {
+	e, key := m.e, markKey(name)
 	if e.hasFailed() {
 		return e.gone()
 	}

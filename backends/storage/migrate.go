@@ -90,7 +90,7 @@ func (m *migration) storedAs(i int, text string) (names []string) {
 }
 
 // write adds the migration to the batch b, except for the record of the previous program.
-func (m *migration) write(db *pebble.DB, b *pebble.Batch, log *slog.Logger) error {
+func (m *migration) write(db pebble.Reader, b *pebble.Batch, log *slog.Logger) error {
 	for i, s := range m.all[:len(m.all)-2] {
 		if m.texts[i] != nil {
 			if err := put(b, olderKey(s.Number), s); err != nil {
@@ -111,7 +111,7 @@ func (m *migration) write(db *pebble.DB, b *pebble.Batch, log *slog.Logger) erro
 }
 
 // each calls f for the keys in [from, end) whose values may have a former name.
-func (m *migration) each(db *pebble.DB, from, end []byte, f func(key, value []byte) error) error {
+func (m *migration) each(db pebble.Reader, from, end []byte, f func(key, value []byte) error) error {
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: end})
 	if err != nil {
 		return err
@@ -126,7 +126,7 @@ func (m *migration) each(db *pebble.DB, from, end []byte, f func(key, value []by
 
 // state adds the state under the database key k to b, with the present names. It is stored as a whole, and gets its pages again when it is
 // written next.
-func (m *migration) state(db *pebble.DB, b *pebble.Batch, ty *runner.EntityType, k, value []byte) error {
+func (m *migration) state(db pebble.Reader, b *pebble.Batch, ty *runner.EntityType, k, value []byte) error {
 	key, err := keyText(ty, k[len(typePrefix(ty.Name)):])
 	if err != nil {
 		return err

@@ -4,6 +4,7 @@ package storage
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"log/slog"
@@ -13,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
@@ -116,4 +118,15 @@ func (o Options) check() error {
 		}
 	}
 	return nil
+}
+
+// report tells the user of an engine why it has stopped.
+func (o Options) report(failure error) {
+	o.Log.Error(failure.Error())
+	o.Fatal(failure)
+}
+
+// reportFailureOf calls report when db fails.
+func (o Options) reportFailureOf(db *database.DB) {
+	context.AfterFunc(db.Context(), func() { o.report(context.Cause(db.Context())) })
 }

@@ -52,7 +52,7 @@ func (x *executor) putAndEmit(c runner.Change, encoded *runner.Paged) {
 		text, err = x.show(w.cache.get(c.Type, c.Key), c.State)
 	}
 	if before == nil || !bytes.Equal(before, text) {
-		x.emit(x.e.term.Change(c.Type.Name+"/"+c.Key, text, err)...)
+		x.emit(x.changeMessages(c.Type.Name+"/"+c.Key, text, err)...)
 	}
 }
 
@@ -131,7 +131,7 @@ func (l *leading) Forget(first, last uint64) error {
 }
 
 // unpublished returns the number of messages in the outbox.
-func unpublished(db *pebble.DB) (n int, err error) {
+func unpublished(db pebble.Reader) (n int, err error) {
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: []byte{prefixOutbox}, UpperBound: []byte{prefixOutbox + 1}})
 	if err != nil {
 		return 0, err
@@ -156,7 +156,7 @@ func (e *Engine) dropOutbox() error {
 		err = b.Set(keyErased, nil, nil)
 	}
 	if err = errors.Join(err, b.DeleteRange([]byte{prefixOutbox}, []byte{prefixOutbox + 1}, nil)); err == nil {
-		err = b.Commit(pebble.Sync)
+		err = e.db.Commit(b, pebble.Sync)
 	}
 	return errors.Join(err, b.Close())
 }

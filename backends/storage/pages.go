@@ -122,7 +122,7 @@ func pageRange(ty *runner.EntityType, key string) (from, end []byte) {
 }
 
 // readPages returns all pages of an entity.
-func readPages(db *pebble.DB, ty *runner.EntityType, key string) (map[runner.PageID][]byte, error) {
+func readPages(db pebble.Reader, ty *runner.EntityType, key string) (map[runner.PageID][]byte, error) {
 	from, end := pageRange(ty, key)
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: end})
 	if err != nil {

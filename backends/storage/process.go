@@ -150,6 +150,13 @@ func (f *firstDue) lower(at time.Time) {
 	}
 }
 
+// add notes a stored process, which may be nil.
+func (f *firstDue) add(p *process.Process) {
+	if p != nil && p.IsDue() {
+		f.lower(p.Due)
+	}
+}
+
 // take returns the time, and forgets it: the caller finds the processes that are due from then on, and calls lower.
 func (f *firstDue) take() time.Time {
 	f.mu.Lock()
@@ -164,35 +171,24 @@ var endOfTime = time.Unix(1<<62, 0)
 // processesStored must be called when the group is in the database. It tells the scheduler about new processes.
 func (e *Engine) processesStored(g *group) {
 	for _, c := range g.processes {
-		if !e.options.Passive {
-			e.upcoming.update(c, g.clock)
-			e.waiters.Stored(cmp.Or(c.after, c.ended))
+		if e.options.Passive {
+			e.firstDue.add(c.after)
+			continue
 		}
+		e.upcoming.update(c, g.clock) // before the scheduler can find the process
+		e.firstDue.add(c.after)
+		e.waiters.Stored(cmp.Or(c.after, c.ended))
 		if c.after == nil {
-			if c.before != nil && (c.before.Goroutines || len(c.before.Stack) >= e.options.Limits.Message/2) && !e.options.Passive {
+			if c.before != nil && (c.before.Goroutines || len(c.before.Stack) >= e.options.Limits.Message/2) {
 				e.scheduler.Ended(c.before.ID)
 			}
 			continue
 		}
-		if c.after.IsDue() {
-			e.firstDue.lower(c.after.Due)
-		}
 		sameCall := c.before != nil && c.after.Call != nil && c.after.Moves > c.before.Moves
-		if !e.options.Passive && !sameCall {
+		if !sameCall {
 			e.scheduler.Stored(c.after)
 		}
 	}
-}
-
-// callOutside tells the scheduler about the processes that waited for functions outside when the program ended.
-func (e *Engine) callOutside() error {
-	if e.options.Passive {
-		return nil
-	}
-	if e.term != nil {
-		return e.term.inherit()
-	}
-	return e.EachOutside(context.Background(), e.scheduler.Stored)
 }
 
 // EachOutside calls f with each process that waits for a function outside, from one snapshot.

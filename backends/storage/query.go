@@ -14,6 +14,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway/where"
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
@@ -164,30 +165,12 @@ func (e *Engine) record(x *Entry) *execution.Record {
 
 // Backup writes a consistent copy of the database to dir, which must not exist. dir is then a data folder itself. The
 // engine continues to run requests during the backup.
-func (e *Engine) Backup(dir string) error { return e.beside(func() error { return e.backup(dir) }) }
-
-func (e *Engine) backup(dir string) error {
-	e.reading.RLock()
-	defer e.reading.RUnlock()
-	if e.closed {
+func (e *Engine) Backup(dir string) error {
+	err := e.db.Backup(dir)
+	if errors.Is(err, database.ErrClosed) {
 		return e.gone()
 	}
-	fs := e.options.fs
-	if _, err := fs.Stat(dir); err == nil {
-		return fmt.Errorf("backup: %q exists already", dir)
-	}
-	if err := makeFolder(fs, dir); err != nil {
-		return fmt.Errorf("backup: %w", err)
-	}
-	if erased, err := hasErased(e.db); err != nil {
-		return err
-	} else if erased {
-		return rewrite(e.db, dir, e.options)
-	}
-	if err := e.db.Checkpoint(fs.PathJoin(dir, Folder)); err != nil {
-		return fmt.Errorf("backup to %q: %w", dir, err)
-	}
-	return nil
+	return err
 }
 
 // A view is a snapshot of the database.
@@ -201,7 +184,7 @@ type view struct {
 // view takes a snapshot of the database, waits until everything in it is on disk, and calls f with it.
 func (e *Engine) view(ctx context.Context, f func(*view) error) error {
 	var err error
-	if e.beside(func() error { err = e.viewHere(ctx, f); return nil }) != nil {
+	if e.db.Do(func() error { err = e.viewHere(ctx, f); return nil }) != nil {
 		return e.gone()
 	}
 	return err
@@ -210,7 +193,7 @@ func (e *Engine) view(ctx context.Context, f func(*view) error) error {
 func (e *Engine) viewHere(ctx context.Context, f func(*view) error) error {
 	e.reading.RLock()
 	defer e.reading.RUnlock()
-	if e.closed {
+	if e.closed || e.hasFailed() {
 		return e.gone()
 	}
 	s := &view{Snapshot: e.db.NewSnapshot(), e: e}
@@ -220,7 +203,7 @@ func (e *Engine) viewHere(ctx context.Context, f func(*view) error) error {
 		err = f(s)
 	}
 	if err != nil && pebble.IsCorruptionError(err) {
-		e.fail(e.watch.explain(err))
+		e.fail(err)
 	}
 	return err
 }

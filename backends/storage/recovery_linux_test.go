@@ -43,7 +43,7 @@ func TestMemoryOfRecovery(t *testing.T) {
 			continue
 		}
 		require.NoError(t, err)
-		logs, err := filepath.Glob(filepath.Join(copied, Folder, "*"+logSuffix))
+		logs, err := filepath.Glob(filepath.Join(copied, Folder, "*.log"))
 		require.NoError(t, err)
 		inLogs = 0
 		for _, name := range logs {

@@ -11,12 +11,14 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -51,7 +53,7 @@ func (s *State) WriteTo(w io.Writer) (int64, error) {
 // ReadState returns the stored state of an entity, given as Type/key, even if the program cannot decode it.
 func ReadState(dir, entity string) (*State, error) {
 	s := &State{}
-	err := repair(dir, func(db *pebble.DB) (err error) {
+	err := repair(dir, func(db *database.DB) (err error) {
 		if s.programs, err = programsOf(db); err != nil {
 			return err
 		}
@@ -79,7 +81,7 @@ func WriteState(dir, entity string, to *State) error {
 	if err := refuseReplicated(dir); err != nil {
 		return fmt.Errorf("data folder %q: %w", dir, err)
 	}
-	return repair(dir, func(db *pebble.DB) error {
+	return repair(dir, func(db *database.DB) error {
 		programs, err := programsOf(db)
 		if err != nil {
 			return err
@@ -102,7 +104,7 @@ func WriteState(dir, entity string, to *State) error {
 			return err
 		}
 		if to == nil || to.Bytes == nil {
-			return errors.Join(b.Delete(k, nil), b.Commit(pebble.Sync))
+			return errors.Join(b.Delete(k, nil), db.Commit(b, pebble.Sync))
 		}
 		for _, p := range to.programs {
 			if p.Number >= 0 && !slices.ContainsFunc(programs, p.writesAs) {
@@ -114,30 +116,20 @@ func WriteState(dir, entity string, to *State) error {
 				return err
 			}
 		}
-		return errors.Join(b.Set(k, to.Bytes, nil), b.Commit(pebble.Sync))
+		return errors.Join(b.Set(k, to.Bytes, nil), db.Commit(b, pebble.Sync))
 	})
 }
 
 // repair opens the database of an existing folder, calls f, and closes the database.
-func repair(dir string, f func(*pebble.DB) error) error {
-	e := newEngine(dir, Options{})
-	err := e.beside(func() error {
-		if _, err := vfs.Default.Stat(vfs.Default.PathJoin(dir, Folder)); err != nil {
-			return fmt.Errorf("it holds no database: %w", err)
-		}
-		if err := e.openDatabase(); err != nil {
-			return err
-		}
-		return errors.Join(e.watch.explain(f(e.db)), e.db.Flush(), e.db.Close(), e.unlock())
-	})
-	if err != nil {
-		return fmt.Errorf("data folder %q: %w", dir, err)
+func repair(dir string, f func(*database.DB) error) error {
+	if _, err := os.Stat(filepath.Join(dir, Folder)); err != nil {
+		return inFolder(dir, fmt.Errorf("it holds no database: %w", err))
 	}
-	return nil
+	return inFolder(dir, database.With(dir, database.Options{}, f))
 }
 
 // programsOf returns the programs that may have written states or processes in a database. The one that has opened it last is the last.
-func programsOf(db *pebble.DB) ([]*stored, error) {
+func programsOf(db pebble.Reader) ([]*stored, error) {
 	newest, err := readStored(db, keyProgram)
 	if err != nil {
 		return nil, err

@@ -226,7 +226,12 @@ func (e *Engine) DropPages() error {
 	if !e.options.Passive {
 		return errNotPassive
 	}
-	return e.db.DeleteRange([]byte{prefixPage}, []byte{prefixPage + 1}, pebble.Sync)
+	b := e.db.NewBatch()
+	err := b.DeleteRange([]byte{prefixPage}, []byte{prefixPage + 1}, nil)
+	if err == nil {
+		err = e.db.Commit(b, pebble.Sync)
+	}
+	return errors.Join(err, b.Close())
 }
 
 // EachID calls f for each request id that a client may repeat, from one snapshot, until f returns an error. The record is nil if it

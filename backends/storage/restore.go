@@ -13,6 +13,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/progress"
 	"github.com/stateful-entities/sfc/internal/scratch"
@@ -73,12 +74,12 @@ func Restore(name, dir string, p *runner.Program, text []byte, o Options, talk i
 		err = os.WriteFile(filepath.Join(dir, HeldFile), nil, 0o600)
 	}
 	if err == nil {
-		err = errors.Join(os.WriteFile(filepath.Join(dir, RestoredFile), []byte(sum), 0o600), syncFolder(vfs.Default, dir))
+		err = errors.Join(os.WriteFile(filepath.Join(dir, RestoredFile), []byte(sum), 0o600), database.SyncFolder(vfs.Default, dir))
 	}
 	if err != nil {
 		return err
 	}
-	return errors.Join(os.Rename(filepath.Join(whole, Folder), filepath.Join(dir, Folder)), syncFolder(vfs.Default, dir))
+	return errors.Join(os.Rename(filepath.Join(whole, Folder), filepath.Join(dir, Folder)), database.SyncFolder(vfs.Default, dir))
 }
 
 // removeIfEmpty removes the database in a data folder, if there is one. It returns an error unless that is empty.

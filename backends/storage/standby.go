@@ -7,44 +7,46 @@ package storage
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/stateful-entities/sfc/backends/internal/standby"
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// A standbyFolder implements [standby.Folder]. Its engine only owns the database, which it lends to the engine of each term.
+// A standbyFolder implements [standby.Folder]. It owns the database, which it lends to the engine of each term.
 type standbyFolder struct {
-	*Engine
-	text  []byte
-	holds *uint64   // the value of the mark HeldFile when the server had first caught up
-	noted time.Time // when the lengths of the write-ahead logs were last recorded
+	db      *database.DB
+	files   fileMarks // the marks before Seed and after Detach
+	program *runner.Program
+	text    []byte
+	options Options
+	holds   *uint64 // the value of the mark HeldFile when the server had first caught up
 }
 
 // OpenStandby opens a data folder for the servers that sfc generates with replication. Other programs call [Open].
 func OpenStandby(dir string, p *runner.Program, text []byte, o Options) (standby.Folder, error) {
-	e := newEngine(dir, o)
-	e.program = p
-	err := e.beside(func() error {
-		if err := e.openDatabase(); err != nil {
+	if err := o.check(); err != nil {
+		return nil, err
+	}
+	o = o.orDefault()
+	f := &standbyFolder{files: fileMarks{o.fs, dir}, program: p, text: text, options: o}
+	db, err := database.Open(dir, database.Options{FS: o.fs, Log: o.Log, Blocks: o.Blocks, Replicated: true}, func(db *database.DB) error {
+		f.db = db
+		if some, err := hasKeys(db, nil, nil); some || err != nil {
 			return err
 		}
-		if some, err := hasKeys(e.db, nil, nil); some || err != nil {
-			return err
-		}
-		return errors.Join(e.db.Set(keyPosition, nil, pebble.Sync), e.db.Flush()) // see checkSchema for the flush
+		return errors.Join(f.Apply(nil, nil), db.Flush()) // see checkSchema for the flush
 	})
 	if err != nil {
-		return nil, fmt.Errorf("data folder %q: %w", dir, err)
+		return nil, inFolder(dir, err)
 	}
-	e.handOver()
-	return &standbyFolder{Engine: e, text: text}, nil
+	o.reportFailureOf(db)
+	return f, nil
 }
 
 // refuseReplicated returns an error if a data folder belongs to a log.
@@ -84,10 +86,7 @@ func (f *standbyFolder) Apply(position, term []byte, batches ...[]byte) error {
 		}
 	}
 	if err == nil {
-		err = b.Commit(pebble.Sync)
-	}
-	if err == nil && time.Since(f.noted) > noteEvery {
-		err, f.noted = f.logs.note(), time.Now()
+		err = f.db.Commit(b, pebble.Sync)
 	}
 	return errors.Join(err, b.Close())
 }
@@ -120,14 +119,15 @@ func (f *standbyFolder) wouldHold() (bool, error) {
 func (f *standbyFolder) Succeed(old standby.Folder) { f.holds = old.(*standbyFolder).holds }
 
 func (f *standbyFolder) Lead(term standby.Term) (standby.Engine, error) {
-	e := newEngine(f.watch.dir, f.options)
-	e.disk, e.db, e.logs, e.options.Hold = f.Engine, f.db, f.logs, false
-	e.term = &leading{Engine: e, Term: term}
-	e.setProgram(f.program)
-	context.AfterFunc(term.Context, func() { e.fail(context.Cause(term.Context)) })
+	o := f.options
+	o.Hold = false // the mark takes its place
+	life, stop := context.WithCancelCause(term.Context)
+	e := newEngine(life, f.db, f.program, o)
+	l := &leading{Engine: e, Term: term}
+	e.role = replicated{keyMarks{e}, l, stop}
 	held, err := f.wouldHold()
 	if err == nil {
-		err = e.setMark(HeldFile, held)
+		err = e.role.setMark(HeldFile, held)
 	}
 	if err == nil {
 		err = e.serve(f.text)
@@ -135,7 +135,7 @@ func (f *standbyFolder) Lead(term standby.Term) (standby.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	return e.term, nil
+	return l, nil
 }
 
 func (f *standbyFolder) Erased() (string, error) {
@@ -144,22 +144,25 @@ func (f *standbyFolder) Erased() (string, error) {
 }
 
 func (f *standbyFolder) Seed() error {
-	if err := f.findHeld(); err != nil {
+	held, err1 := f.files.hasMark(HeldFile)
+	final, err2 := f.files.hasMark(finalFile)
+	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}
-	if err := f.check(f.held.Load()); err != nil {
+	held = held || f.options.Hold
+	if err := f.check(held); err != nil {
 		return err
 	}
 	b := f.db.NewBatch()
 	last, err := getNumber(f.db, keyLast)
 	err = errors.Join(err, b.Set(keyLogged, number(last), nil))
-	for name, set := range map[string]bool{HeldFile: f.held.Load(), finalFile: f.final.Load()} {
+	for name, set := range map[string]bool{HeldFile: held, finalFile: final} {
 		if err = errors.Join(err, b.Delete(markKey(name), nil)); set {
 			err = errors.Join(err, b.Set(markKey(name), number(1), nil))
 		}
 	}
 	if err == nil {
-		err = b.Commit(pebble.Sync)
+		err = f.db.Commit(b, pebble.Sync)
 	}
 	return errors.Join(err, b.Close())
 }
@@ -174,15 +177,14 @@ func (f *standbyFolder) Detach() (standby.Detached, error) {
 	held := processes || isSet(holds)
 	err := errors.Join(err1, err2, err3, err4, err5)
 	if err == nil {
-		err = errors.Join(f.setMark(HeldFile, held), f.setMark(finalFile, isSet(finals)))
+		err = errors.Join(f.files.setMark(HeldFile, held), f.files.setMark(finalFile, isSet(finals)))
 	}
 	if err == nil {
-		err = f.setMark(standby.MarkFile, false)
+		err = f.files.setMark(standby.MarkFile, false)
 	}
 	return standby.Detached{Position: position, Held: held, Unpublished: messages}, err
 }
 
-func (f *standbyFolder) Close() error {
-	close(f.closing)
-	return f.closeDatabase()
-}
+func (f *standbyFolder) Backup(dir string) error { return f.db.Backup(dir) }
+
+func (f *standbyFolder) Close() error { return f.db.Close() }

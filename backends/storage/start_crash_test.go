@@ -55,7 +55,7 @@ func TestCrashesOfAStart(t *testing.T) {
 	call(t, e, "", "NewAccount", "", `["ann",5]`)
 	call(t, e, "", "NewAccount", "", `["bob",7]`)
 	damaged := append(typePrefix("Account"), "damaged"...)
-	require.NoError(t, e.db.Set(damaged, []byte{0xff}, pebble.Sync))
+	require.NoError(t, raw(e.db).Set(damaged, []byte{0xff}, pebble.Sync))
 	require.NoError(t, e.Close())
 	for _, version := range []int{2, 0} { // builds the index with the damaged state
 		require.NoError(t, openIndexVersion(t, version, Options{fs: first}).Close())
@@ -75,8 +75,8 @@ func TestCrashesOfAStart(t *testing.T) {
 					require.NoError(t, err)
 					require.Len(t, found.Select[0].Entities, 3)
 
-					require.NoError(t, e.db.Delete(damaged, pebble.NoSync))
-					require.NoError(t, e.db.Delete(unreadableKey(e.program.Types[0], damaged), pebble.NoSync))
+					require.NoError(t, raw(e.db).Delete(damaged, pebble.NoSync))
+					require.NoError(t, raw(e.db).Delete(unreadableKey(e.program.Types[0], damaged), pebble.NoSync))
 					checkIndexes(t, e)
 				})
 			}

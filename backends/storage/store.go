@@ -32,7 +32,7 @@ import (
 // ([Engine.prefetch]).
 type store struct {
 	program  *runner.Program
-	db       *pebble.DB
+	db       pebble.Reader
 	cache    *cache
 	scalar   []*scalar // by EntityType.ID; nil for types with other than scalar fields
 	fail     func(error)
@@ -55,7 +55,7 @@ var _ runner.Store = (*store)(nil)
 func newStore(e *Engine) *store {
 	w := &store{
 		program: e.program, db: e.db, cache: newCache(e.program, e.options.Cache), metrics: e.metrics, enc: e.program.NewEncoder(), pageSize: e.options.PageSize,
-		fail: func(err error) { e.fail(e.watch.explain(err)) }, maxState: e.options.Limits.OrDefault().State,
+		fail: e.fail, maxState: e.options.Limits.OrDefault().State,
 	}
 	for _, ty := range e.program.Types {
 		w.scalar = append(w.scalar, newScalar(w.enc, ty))

@@ -18,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/stateful-entities/sfc/backends/internal/rollback"
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/internal/typenames"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
@@ -73,7 +74,7 @@ type params struct {
 
 // checkSchema records p as the program of the database and returns the record. It returns an error if the database belongs
 // to another program, or contains states that p cannot read. The same holds for processes, unless these are held.
-func checkSchema(db *pebble.DB, commit commitFunc, p *runner.Program, text []byte, held bool, o Options) (*stored, error) {
+func checkSchema(db *database.DB, commit commitFunc, p *runner.Program, text []byte, held bool, o Options) (*stored, error) {
 	before, err := readStored(db, keyProgram)
 	if err != nil {
 		return nil, err
@@ -133,7 +134,7 @@ func checkSchema(db *pebble.DB, commit commitFunc, p *runner.Program, text []byt
 
 // adopt adds the processes of earlier programs to the batch b, in the form of the program s, unless they are held. more has programs that
 // may have written some, besides s and those that the database keeps as older ones.
-func (s *stored) adopt(db *pebble.DB, b *pebble.Batch, p *runner.Program, held bool, log *slog.Logger, more ...*stored) error {
+func (s *stored) adopt(db pebble.Reader, b *pebble.Batch, p *runner.Program, held bool, log *slog.Logger, more ...*stored) error {
 	if held {
 		return nil
 	}
@@ -161,7 +162,7 @@ func (s *stored) adopt(db *pebble.DB, b *pebble.Batch, p *runner.Program, held b
 // the stored states, and logs what has changed. If the form of states has changed, replace adds a record of the
 // previous program to the batch b, because later programs must be compared with that program too. It also adds the migration of what the
 // first release has stored (migrate.go). p is the generated code of now.
-func replace(db *pebble.DB, b *pebble.Batch, p *runner.Program, before, now *stored, o Options) error {
+func replace(db pebble.Reader, b *pebble.Batch, p *runner.Program, before, now *stored, o Options) error {
 	log := o.Log
 	if err := before.decode(); err != nil {
 		return err
@@ -255,12 +256,12 @@ func readStored(r pebble.Reader, key []byte) (*stored, error) {
 }
 
 // olderPrograms returns the older programs that may have written some of the states, oldest first.
-func olderPrograms(db *pebble.DB) ([]*stored, error) {
+func olderPrograms(db pebble.Reader) ([]*stored, error) {
 	return programsIn(db, []byte{prefixProgram}, []byte{prefixProgram + 1})
 }
 
 // programsIn returns the programs with keys in [from, end).
-func programsIn(db *pebble.DB, from, end []byte) (list []*stored, err error) {
+func programsIn(db pebble.Reader, from, end []byte) (list []*stored, err error) {
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: end})
 	if err != nil {
 		return nil, err
@@ -315,7 +316,7 @@ func tell(old, now *stored, log *slog.Logger) {
 
 // storedTypes returns the names of the entity types that have entities in the database. It only looks for types that the
 // given programs declare.
-func storedTypes(db *pebble.DB, programs []*stored) ([]string, error) {
+func storedTypes(db pebble.Reader, programs []*stored) ([]string, error) {
 	var names []string
 	for _, p := range programs {
 		for _, e := range p.program.Entities {
@@ -334,12 +335,12 @@ func storedTypes(db *pebble.DB, programs []*stored) ([]string, error) {
 	return names, nil
 }
 
-func hasEntities(db *pebble.DB, ty string) (bool, error) {
+func hasEntities(db pebble.Reader, ty string) (bool, error) {
 	return hasKeys(db, typePrefix(ty), typeEnd(ty))
 }
 
 // holdsType reports whether a state may have a value of one of the named types in an interface. It reads all states. Pages contain no interfaces.
-func holdsType(db *pebble.DB, names []string) (found bool, err error) {
+func holdsType(db pebble.Reader, names []string) (found bool, err error) {
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: []byte{prefixEntity}, UpperBound: []byte{prefixEntity + 1}})
 	if err != nil {
 		return false, err
@@ -351,7 +352,7 @@ func holdsType(db *pebble.DB, names []string) (found bool, err error) {
 }
 
 // statesIn returns the states in a database whose entity types the program has.
-func statesIn(db *pebble.DB, p *runner.Program) rollback.States {
+func statesIn(db pebble.Reader, p *runner.Program) rollback.States {
 	return func(visit func(string, []byte, runner.Pages)) error {
 		for _, ty := range p.Types {
 			prefix := typePrefix(ty.Name)
@@ -372,7 +373,7 @@ func statesIn(db *pebble.DB, p *runner.Program) rollback.States {
 }
 
 // hasKeys reports whether the database has keys in [from, end).
-func hasKeys(db *pebble.DB, from, end []byte) (bool, error) {
+func hasKeys(db pebble.Reader, from, end []byte) (bool, error) {
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: end})
 	if err != nil {
 		return false, err

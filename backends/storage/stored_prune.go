@@ -15,7 +15,7 @@ import (
 const recentPrograms = 8
 
 // prunePrograms adds the deletion of such records to b. all is in the order of the numbers.
-func prunePrograms(db *pebble.DB, b *pebble.Batch, all []*stored) error {
+func prunePrograms(db pebble.Reader, b *pebble.Batch, all []*stored) error {
 	if len(all) <= recentPrograms {
 		return nil
 	}

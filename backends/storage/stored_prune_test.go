@@ -20,7 +20,7 @@ func TestProgramsArePruned(t *testing.T) {
 		text := bytes.ReplaceAll(gatewaytest.Text(), []byte("audit"), fmt.Append(nil, "audit", i))
 		e, err := Open(dir, gatewaytest.Program(), text, Options{Hold: true})
 		require.NoError(t, err)
-		require.NoError(t, e.db.Set(processKey(1), []byte(`{"ID":1,"Program":2}`), pebble.Sync))
+		require.NoError(t, raw(e.db).Set(processKey(1), []byte(`{"ID":1,"Program":2}`), pebble.Sync))
 		programs, err := programsOf(e.db)
 		require.NoError(t, err)
 		numbers = nil

@@ -28,7 +28,7 @@ func TestUndecodableState(t *testing.T) {
 	backup := filepath.Join(t.TempDir(), "backup")
 	require.NoError(t, e.Backup(backup))
 	call(t, e, "", "Account.Deposit", "alice", `[5]`)
-	require.NoError(t, e.db.Set(append(typePrefix("Account"), "alice"...), []byte{0xa1, 0x67}, pebble.Sync))
+	require.NoError(t, raw(e.db).Set(append(typePrefix("Account"), "alice"...), []byte{0xa1, 0x67}, pebble.Sync))
 	require.NoError(t, e.Close())
 	e = open(t, dir, o)
 	for range 2 {
@@ -105,7 +105,7 @@ func TestUndecodableEntry(t *testing.T) {
 	e := open(t, dir, o)
 	require.Equal(t, "1", call(t, e, "made", "NewCounter", "", `[1]`))
 	require.Equal(t, "1", call(t, e, "bump", "Counter.Bump", "1", ``))
-	require.NoError(t, e.db.Set(historyKey(2), []byte{99}, pebble.Sync))
+	require.NoError(t, raw(e.db).Set(historyKey(2), []byte{99}, pebble.Sync))
 	require.NoError(t, e.Close())
 	e = open(t, dir, o)
 	resp := do(t, e, "bump", "Counter.Bump", "1", ``)

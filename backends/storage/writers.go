@@ -45,7 +45,7 @@ func (s *stored) hash() string {
 }
 
 // withWriters returns programs that have opened a database together with its writers, in the order of their deployment.
-func withWriters(db *pebble.DB, programs []*stored) ([]*stored, error) {
+func withWriters(db pebble.Reader, programs []*stored) ([]*stored, error) {
 	writers, err := programsIn(db, writerKey(""), writerKey("\xff"))
 	for _, s := range programs {
 		if i := slices.IndexFunc(writers, func(w *stored) bool { return w.Hash == s.Hash }); i >= 0 {
@@ -108,7 +108,7 @@ func (e *Engine) Writers(ctx context.Context) (known []Writer, used map[string]b
 
 // recoverHashes adds the hashes to the records of a mirror's programs that an earlier release has stored without them. [ir.Hash] may give
 // another result today, so it takes them from the processes, where the version number leaves no doubt.
-func recoverHashes(db *pebble.DB, b *pebble.Batch, programs []*stored) error {
+func recoverHashes(db pebble.Reader, b *pebble.Batch, programs []*stored) error {
 	if cursor, err := get(db, keyCursor); cursor == nil || programs[len(programs)-1].Hash != "" {
 		return err
 	}

@@ -1,6 +1,6 @@
 // This file ensures that only one engine at a time uses a data folder.
 
-package storage
+package database
 
 import (
 	"errors"
@@ -13,9 +13,11 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/internal/folder"
 )
+
+// ErrInUse is the error for a data folder that is locked.
+var ErrInUse = errors.New("it is in use by another process or engine")
 
 // lockFolder locks the folder of a database against other processes and engines.
 func lockFolder(path string, on vfs.FS) (*pebble.Lock, error) {
@@ -29,7 +31,7 @@ func lockFolder(path string, on vfs.FS) (*pebble.Lock, error) {
 	case errors.As(err, new(*fs.PathError)): // the lock file cannot be created
 		return nil, fmt.Errorf("it cannot be locked: %w", diskFailure{err})
 	}
-	return nil, fmt.Errorf("it is in use by another process or engine: %w", err)
+	return nil, fmt.Errorf("%w: %w", ErrInUse, err)
 }
 
 // fileLocks is a file system whose locks belong to open files (flock). Those of Pebble belong to the process (fcntl): they
@@ -49,27 +51,12 @@ func (fileLocks) Lock(name string) (io.Closer, error) {
 	return f, nil
 }
 
-// Remove deletes the database in a data folder. If the data folder is empty afterwards, Remove deletes it too. It
-// returns an error if an engine has the folder open. It does nothing if there is no database.
+// Remove deletes the database in a data folder, unless it is in use.
 func Remove(dir string) error {
 	path := filepath.Join(dir, Folder)
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
 	lock, err := lockFolder(path, vfs.Default)
 	if err != nil {
-		return fmt.Errorf("data folder %q: %w", dir, err)
-	}
-	if err := errors.Join(os.RemoveAll(path), lock.Close()); err != nil {
 		return err
 	}
-	for _, name := range []string{HeldFile, finalFile, RestoredFile, MirrorFile, standby.MarkFile} { // they describe the database
-		if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
-			return err
-		}
-	}
-	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-		return err
-	}
-	return os.Remove(dir)
+	return errors.Join(os.RemoveAll(path), lock.Close())
 }

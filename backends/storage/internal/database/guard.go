@@ -1,7 +1,7 @@
 // This file records the checksum of the database's list of files, and the lengths of its logs. It checks the list
 // when the folder is opened; wal.go checks the logs.
 
-package storage
+package database
 
 import (
 	"errors"
@@ -22,13 +22,13 @@ import (
 
 // Pebble lists its tables in a file MANIFEST-n. Each record there has a checksum, but Pebble takes an invalid record
 // for a torn write and ignores the rest: one flipped bit could hide tables, and their data, without an error. So the
-// engine writes a file guard-MANIFEST-n with the length and checksum of the manifest at its last sync. It does so
+// database writes a file guard-MANIFEST-n with the length and checksum of the manifest at its last sync. It does so
 // before the sync is reported as done; only then does Pebble delete files that the older list still needs. After a
 // crash in between, the manifest may be longer than its guard says, by at most one record.
 
 // The manifest does not name the logs, so Pebble notices neither a missing nor a truncated log. The file guard-logs
 // has a line with name and synced length for each log. A line is added once the log is sure to exist and removed
-// before the log is; lengths are updated within a second after a write (note). [Engine.Close] flushes all logs to tables.
+// before the log is; lengths are updated within a second after a write (note). [DB.Close] flushes all logs to tables.
 
 const (
 	manifestPrefix = "MANIFEST-"
@@ -161,7 +161,7 @@ func (l *logs) begun(f vfs.File, name string) (*log, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	w := &log{File: f, logs: l, name: l.fs.PathBase(name)}
-	if err := syncFolder(l.fs, l.dir); err != nil {
+	if err := SyncFolder(l.fs, l.dir); err != nil {
 		return w, err
 	}
 	l.synced[w.name], l.own[w.name] = 0, w
@@ -304,7 +304,7 @@ func replaceFile(fs vfs.FS, name, text string) error {
 	if err := fs.Rename(name+".new", name); err != nil {
 		return err
 	}
-	return syncFolder(fs, fs.PathDir(name))
+	return SyncFolder(fs, fs.PathDir(name))
 }
 
 func writeSynced(fs vfs.FS, name, text string) error {
@@ -319,7 +319,8 @@ func writeSynced(fs vfs.FS, name, text string) error {
 	return errors.Join(err, f.Close())
 }
 
-func syncFolder(fs vfs.FS, dir string) error {
+// SyncFolder makes the names in a folder durable.
+func SyncFolder(fs vfs.FS, dir string) error {
 	f, err := fs.OpenDir(dir)
 	if err != nil {
 		return err

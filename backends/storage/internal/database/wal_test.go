@@ -1,6 +1,6 @@
 // This file tests that damage in a log is distinguished from a torn end.
 
-package storage
+package database
 
 import (
 	"fmt"
@@ -9,41 +9,34 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-// killed returns the folder of a process that was killed some time after n requests. If again is set, the folder was opened
+// killed returns the folder of a process that was killed some time after it had written n keys. If again is set, the folder was opened
 // a second time before the second half of them.
 func killed(t *testing.T, n, atOnce int, again bool) string {
 	dir := t.TempDir()
-	e := open(t, dir, Options{})
+	db := open(t, dir, Options{})
+	put(t, db, 0, 1)
+	require.NoError(t, db.Flush()) // ends the first log
 	for from := 0; from < n; from += atOnce {
 		if again && from == n/2 {
-			require.NoError(t, e.Close())
-			e = open(t, dir, Options{})
+			require.NoError(t, db.Close())
+			db = open(t, dir, Options{})
 		}
-		var wg sync.WaitGroup
-		for i := from; i < from+atOnce; i++ {
-			wg.Go(func() {
-				assert.Equal(t, strconv.Itoa(i), call(t, e, fmt.Sprint("made-", i), "NewCounter", "", fmt.Sprintf("[%d]", i)))
-			})
-		}
-		wg.Wait()
+		put(t, db, from, atOnce)
 	}
 	require.Eventually(t, func() bool { return isVouchedFor(t, dir) }, time.Minute, time.Millisecond)
 	left := filepath.Join(t.TempDir(), "killed")
 	require.NoError(t, os.CopyFS(left, os.DirFS(dir)))
-	require.NoError(t, e.Close())
+	require.NoError(t, db.Close())
 	return left
 }
 
@@ -71,15 +64,15 @@ func newestLog(t *testing.T, dir string) (path string, text []byte) {
 }
 
 // TestDamagedLogsAreRefused flips bits of the newest log: of a new folder and of one that was opened again, of one
-// block and of several, of short records and of records that span blocks. All of its requests are known to be on
+// block and of several, of short records and of records that span blocks. All of its keys are known to be on
 // disk.
 func TestDamagedLogsAreRefused(t *testing.T) {
 	for _, c := range []struct {
-		requests, atOnce int
-		again            bool
+		keys, atOnce int
+		again        bool
 	}{{8, 1, false}, {8, 1, true}, {400, 1, false}, {2000, 500, false}} {
-		t.Run(fmt.Sprint(c.requests, c.atOnce, c.again), func(t *testing.T) {
-			dir := killed(t, c.requests, c.atOnce, c.again)
+		t.Run(fmt.Sprint(c.keys, c.atOnce, c.again), func(t *testing.T) {
+			dir := killed(t, c.keys, c.atOnce, c.again)
 			path, whole := newestLog(t, dir)
 			rng := sample.Rand(t, 6)
 			refused, flips := 0, int(150*sample.Effort())
@@ -93,12 +86,12 @@ func TestDamagedLogsAreRefused(t *testing.T) {
 				if err != nil {
 					require.ErrorContains(t, err, filepath.Base(path))
 					require.ErrorContains(t, err, "damaged")
-					_, err = Open(dir, gatewaytest.Program(), gatewaytest.Text(), Options{})
-					require.ErrorContains(t, err, filepath.Base(path), "the engine refuses what Check refuses")
+					_, err = Open(dir, Options{}, nothing)
+					require.ErrorContains(t, err, filepath.Base(path), "Open refuses what Check refuses")
 					refused++
 					continue
 				}
-				require.GreaterOrEqual(t, found.Position, uint64(c.requests), "bit %d of %d", bit, 8*len(whole))
+				require.GreaterOrEqual(t, found, c.keys, "bit %d of %d", bit, 8*len(whole))
 			}
 			require.NotZero(t, refused)
 			t.Logf("%d of %d flipped bits are refused", refused, flips)
@@ -106,14 +99,14 @@ func TestDamagedLogsAreRefused(t *testing.T) {
 	}
 }
 
-// TestTornLogsAreRead truncates the newest log anywhere, as crashes do, with or without a later part. The engine
+// TestTornLogsAreRead truncates the newest log anywhere, as crashes do, with or without a later part. The database
 // records the synced length every second; if less than that is left, the log is damaged.
 func TestTornLogsAreRead(t *testing.T) {
 	dir := killed(t, 8, 1, true)
 	path, whole := newestLog(t, dir)
 	synced, err := guardedLogs(vfs.Default, filepath.Join(dir, Folder))
 	require.NoError(t, err)
-	last := uint64(0)
+	last := 0
 	var lengths []int
 	for n := range len(whole) - 1 {
 		lengths = append(lengths, n)
@@ -126,18 +119,18 @@ func TestTornLogsAreRead(t *testing.T) {
 			continue
 		}
 		require.NoError(t, err, "cut at %d of %d", n, len(whole))
-		require.GreaterOrEqual(t, found.Position, last)
-		last = found.Position
+		require.GreaterOrEqual(t, found, last)
+		last = found
 	}
-	require.EqualValues(t, 8, last) // only the empty record after the last request is incomplete
+	require.EqualValues(t, 8, last) // only the empty record after the last commit is incomplete
 }
 
 // TestLogsEndingInZerosAreRead crashes with logs that have been extended, of which the later ones are recycled.
 func TestLogsEndingInZerosAreRead(t *testing.T) {
-	fs, rng, extended := crashable(), sample.Rand(t, 7), 0
-	e := open(t, "data", Options{fs: fs})
+	fs, rng, extended := vfs.NewCrashableMem(), sample.Rand(t, 7), 0
+	db := open(t, "data", Options{FS: fs})
 	for i := 1; i <= 6000; i++ {
-		require.Equal(t, strconv.Itoa(i), call(t, e, "", "NewCounter", "", fmt.Sprintf("[%d]", i)))
+		put(t, db, i, 1)
 		if i%250 != 0 {
 			continue
 		}
@@ -149,8 +142,8 @@ func TestLogsEndingInZerosAreRead(t *testing.T) {
 				extended++
 			}
 		}
-		again := open(t, "data", Options{fs: left})
-		require.NotEmpty(t, state(t, again, "Counter", strconv.Itoa(i)))
+		again := open(t, "data", Options{FS: left})
+		require.Equal(t, i, size(t, again))
 		require.NoError(t, again.Close())
 	}
 	require.NotZero(t, extended)
@@ -158,15 +151,15 @@ func TestLogsEndingInZerosAreRead(t *testing.T) {
 
 // TestBackupsEndWithTheLastRecord backs up logs that have been extended or recycled.
 func TestBackupsEndWithTheLastRecord(t *testing.T) {
-	fs := crashable()
-	e := open(t, "data", Options{fs: fs})
+	fs := vfs.NewCrashableMem()
+	db := open(t, "data", Options{FS: fs})
 	for i := 1; i <= 6000; i++ {
-		require.Equal(t, strconv.Itoa(i), call(t, e, "", "NewCounter", "", fmt.Sprintf("[%d]", i)))
+		put(t, db, i, 1)
 		if i%500 != 0 {
 			continue
 		}
 		dir := fmt.Sprint("copy", i)
-		require.NoError(t, e.Backup(dir))
+		require.NoError(t, db.Backup(dir))
 		names, err := fs.List(dir + "/" + Folder)
 		require.NoError(t, err)
 		for _, name := range names {
@@ -177,18 +170,18 @@ func TestBackupsEndWithTheLastRecord(t *testing.T) {
 				require.LessOrEqual(t, len(last)-validTo(last, uint32(number)), 2*logHeader, "bytes after the last record of %s/%s", dir, name)
 			}
 		}
-		again := open(t, dir, Options{fs: fs})
-		require.NotEmpty(t, state(t, again, "Counter", strconv.Itoa(i)))
+		again := open(t, dir, Options{FS: fs})
+		require.Equal(t, i, size(t, again))
 		require.NoError(t, again.Close())
 	}
 }
 
-// TestLogsCutAfterIdlenessAreRefused checks that no request can disappear from a log if the engine was idle after it for a
+// TestLogsCutAfterIdlenessAreRefused checks that no commit can disappear from a log if the database was idle after it for a
 // while, even if it had been idle before too.
 func TestLogsCutAfterIdlenessAreRefused(t *testing.T) {
 	dir := killed(t, 8, 1, false)
-	e := open(t, dir, Options{})
-	require.Equal(t, "1", call(t, e, "", "Counter.Bump", "1", ``))
+	db := open(t, dir, Options{})
+	put(t, db, 8, 1)
 	path, text := newestLog(t, dir)
 	require.Eventually(t, func() bool {
 		synced, err := guardedLogs(vfs.Default, filepath.Join(dir, Folder))
@@ -198,7 +191,7 @@ func TestLogsCutAfterIdlenessAreRefused(t *testing.T) {
 	}, time.Minute, time.Millisecond)
 	left := filepath.Join(t.TempDir(), "killed")
 	require.NoError(t, os.CopyFS(left, os.DirFS(dir)))
-	require.NoError(t, e.Close())
+	require.NoError(t, db.Close())
 	path, text = newestLog(t, left)
 	for n := range len(text) - 2*logHeader { // less than that can only cut the empty record at the end
 		require.NoError(t, os.WriteFile(path, text[:n], 0o600))
@@ -207,13 +200,13 @@ func TestLogsCutAfterIdlenessAreRefused(t *testing.T) {
 	}
 }
 
-// TestPebbleWritesLogsAsExpected fails if a new version of Pebble writes logs that wal.go does not understand: the engine would
+// TestPebbleWritesLogsAsExpected fails if a new version of Pebble writes logs that wal.go does not understand: the database would
 // refuse healthy folders. If it fails, compare the package record of Pebble with wal.go.
 func TestPebbleWritesLogsAsExpected(t *testing.T) {
 	require.Equal(t, pebble.FormatValueSeparation, pebble.FormatNewest, "databases have a new format: logs may have changed, too")
 	var path string
 	var log []byte
-	for n := 2600; n < 10_000 && len(log) <= 3*logBlock; n += 1300 { // where Pebble begins a new log depends on the sizes of the group commits
+	for n := 2600; n < 10_000 && len(log) <= 3*logBlock; n += 1300 { // where Pebble begins a new log depends on the sizes of the batches
 		path, log = newestLog(t, killed(t, n, 650, true))
 	}
 	number, err := strconv.Atoi(strings.TrimSuffix(filepath.Base(path), logSuffix))

@@ -1,7 +1,7 @@
 // This file checks the write-ahead logs before the database is opened. It detects missing and truncated logs, and
 // damage that Pebble would take for a torn end.
 
-package storage
+package database
 
 import (
 	"bytes"
@@ -21,13 +21,13 @@ import (
 // invalid chunk at the end of the log (a torn write), which is harmless: the record was never acknowledged. A flipped
 // bit in an older record looks the same, but the records from there on were acknowledged and must not be dropped.
 //
-// The engine syncs each record before it writes the next one. So if a valid record begins after an invalid chunk, the
+// [DB.Commit] syncs each record before it writes the next one. So if a valid record begins after an invalid chunk, the
 // invalid chunk had been on disk and was damaged later:
 //
 //	record 1 | invalid | record 3    damage: refuse the folder
 //	record 1 | record 2 | invalid    torn write: drop the end
 //
-// No record follows the last one, so [Engine.writeSyncMarker] writes an empty one when there is no more work.
+// No record follows the last one, so [DB.writeSyncMarker] writes an empty one when there is no more work.
 //
 // Pebble has a weaker check: it compares the synced length that chunks contain, but not for all blocks, and otherwise
 // silently drops the rest of the log. (github.com/cockroachdb/pebble/v2 2.1.7: record.Reader, LogWriter.flushLoop;
@@ -81,8 +81,8 @@ func checkLog(fs vfs.FS, path string, number uint32, synced int64) error {
 	if err != nil {
 		return err
 	}
-	defer f.Close()
-	invalid := int64(-1) // offset of the first invalid chunk
+	defer func() { _ = f.Close() }() // it is only read
+	invalid := int64(-1)             // offset of the first invalid chunk
 	size := int64(0)
 	block := make([]byte, logBlock)
 	for at := int64(0); ; at += logBlock {

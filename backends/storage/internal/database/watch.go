@@ -1,6 +1,6 @@
-// This file stops the engine at the first failed operation on its data folder.
+// This file stops the database at the first failed operation on its data folder.
 
-package storage
+package database
 
 import (
 	"errors"
@@ -22,7 +22,7 @@ import (
 // nothing more is written to the folder. Goroutines that try to write there block forever, and those that read get
 // the failure. Pebble then cannot continue in ways that were never tested.
 
-// watchFS is a file system that stops the engine if an operation on the database fails. An operation on other files, such
+// watchFS is a file system that stops the database if an operation on the database fails. An operation on other files, such
 // as writing a backup, may fail without this effect.
 type watchFS struct {
 	vfs.FS
@@ -45,7 +45,7 @@ func (w *watch) within(name string) bool {
 	return err == nil && (rest == "." || rest == Folder || strings.HasPrefix(rest, Folder+string(filepath.Separator)))
 }
 
-// read runs f, an operation that changes no file. If f fails in the watched folder, read stops the engine. After an
+// read runs f, an operation that changes no file. If f fails in the watched folder, read stops the database. After an
 // earlier failure in that folder, read returns the earlier error and does not run f.
 func (w *watch) read(op, name string, f func() error) error {
 	if before := w.failed.Load(); before != nil && w.within(name) {
@@ -58,7 +58,7 @@ func (w *watch) read(op, name string, f func() error) error {
 	return w.fail(op, name, err)
 }
 
-// write runs f, an operation that changes a file. If f fails in the watched folder, write stops the engine and never
+// write runs f, an operation that changes a file. If f fails in the watched folder, write stops the database and never
 // returns, unless the error is an expected one, such as a missing file. After an earlier failure, write never returns
 // for a file in that folder, and does not run f.
 func (w *watch) write(op, name string, f func() error) error {
@@ -72,7 +72,7 @@ func (w *watch) write(op, name string, f func() error) error {
 	if err == nil || expected(err) {
 		return err
 	}
-	w.fail(op, name, err)
+	_ = w.fail(op, name, err) // it has told the database
 	select {}
 }
 
@@ -104,7 +104,7 @@ func lacks(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ENOMEM)
 }
 
-// fail records a failed operation and stops the engine, unless an earlier operation has failed. It returns the first
+// fail records a failed operation and stops the database, unless an earlier operation has failed. It returns the first
 // failure.
 func (w *watch) fail(op, name string, err error) error {
 	if !errors.As(err, new(*fs.PathError)) && !errors.As(err, new(*os.LinkError)) {
@@ -240,42 +240,42 @@ type watched struct {
 
 // Read reads up to len(p) bytes.
 func (f *watched) Read(p []byte) (n int, err error) {
-	err = f.watch.read("read", f.name, func() (err error) { n, err = f.File.Read(p); return err })
+	err = f.read("read", f.name, func() (err error) { n, err = f.File.Read(p); return err })
 	return n, err
 }
 
 // ReadAt reads at an offset.
 func (f *watched) ReadAt(p []byte, at int64) (n int, err error) {
-	err = f.watch.read("read", f.name, func() (err error) { n, err = f.File.ReadAt(p, at); return err })
+	err = f.read("read", f.name, func() (err error) { n, err = f.File.ReadAt(p, at); return err })
 	return n, err
 }
 
 // Write appends p.
 func (f *watched) Write(p []byte) (n int, err error) {
-	err = f.watch.write("write", f.name, func() (err error) { n, err = f.File.Write(p); return err })
+	err = f.write("write", f.name, func() (err error) { n, err = f.File.Write(p); return err })
 	return n, err
 }
 
 // WriteAt writes at an offset.
 func (f *watched) WriteAt(p []byte, at int64) (n int, err error) {
-	err = f.watch.write("write", f.name, func() (err error) { n, err = f.File.WriteAt(p, at); return err })
+	err = f.write("write", f.name, func() (err error) { n, err = f.File.WriteAt(p, at); return err })
 	return n, err
 }
 
 // Preallocate reserves space.
 func (f *watched) Preallocate(at, length int64) error {
-	return f.watch.write("preallocate", f.name, func() error { return f.File.Preallocate(at, length) })
+	return f.write("preallocate", f.name, func() error { return f.File.Preallocate(at, length) })
 }
 
 // Sync syncs the file.
-func (f *watched) Sync() error { return f.watch.write("sync", f.name, f.File.Sync) }
+func (f *watched) Sync() error { return f.write("sync", f.name, f.File.Sync) }
 
 // SyncData syncs the contents of the file.
-func (f *watched) SyncData() error { return f.watch.write("sync", f.name, f.File.SyncData) }
+func (f *watched) SyncData() error { return f.write("sync", f.name, f.File.SyncData) }
 
 // SyncTo starts to write the first length bytes of the file to disk. If full is true, it has synced the whole file
 // instead.
 func (f *watched) SyncTo(length int64) (full bool, err error) {
-	err = f.watch.write("sync", f.name, func() (err error) { full, err = f.File.SyncTo(length); return err })
+	err = f.write("sync", f.name, func() (err error) { full, err = f.File.SyncTo(length); return err })
 	return full, err
 }
