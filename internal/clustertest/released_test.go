@@ -32,11 +32,8 @@ func TestReleasesContinue(t *testing.T) {
 		{"fab77b21", map[string]string{"statefun": "--workers=2", "beam": "--workers=2"}},
 	} {
 		t.Run(release.commit, func(t *testing.T) {
-			today, old := newBuilder(t), builder{t, t.TempDir(), t.TempDir(), nil, ""}
-			archive := filepath.Join(old.dir, "release.tar")
-			old.run(today.root, "git", "archive", "--output", archive, release.commit)
-			old.run(old.root, "tar", "-xf", archive)
-			old.run(old.root, "go", "build", "-ldflags=-s -w", "-o", old.dir, "./cmd/sfc")
+			today := newBuilder(t)
+			old := today.released(release.commit)
 			for _, target := range []string{"statefun", "beam"} {
 				t.Run(target, func(t *testing.T) {
 					old.t, today.t = t, t
@@ -46,6 +43,16 @@ func TestReleasesContinue(t *testing.T) {
 			}
 		})
 	}
+}
+
+// released returns a builder with the sources of a release.
+func (b builder) released(commit string) builder {
+	old := builder{b.t, b.t.TempDir(), b.t.TempDir(), nil, ""}
+	archive := filepath.Join(old.dir, "release.tar")
+	old.run(b.root, "git", "archive", "--output", archive, commit)
+	old.run(old.root, "tar", "-xf", archive)
+	old.run(old.root, "go", "build", "-ldflags=-s -w", "-o", old.dir, "./cmd/sfc")
+	return old
 }
 
 func testContinues(t *testing.T, hasFeed bool, old, today *node) {

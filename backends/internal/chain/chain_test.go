@@ -163,7 +163,9 @@ func (m *model) explore(w world) (violation string) {
 			clear(w.log[length:])
 			w.nLog, w.shortened, w.twice = length, true, true
 			w.acknowledged = min(w.acknowledged, w.truth())
-			w.servers[0].cut, w.servers[1].cut = true, true
+			for i, s := range w.servers {
+				w.servers[i].cut, w.servers[i].reads = true, min(s.reads, 1+len(w.acknowledged))
+			}
 		})
 	}
 	for i, s := range w.servers {

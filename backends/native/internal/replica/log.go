@@ -57,7 +57,7 @@ func (n *node) append(ctx context.Context, kind chain.Kind, data []byte) error {
 		case decided || errors.Is(err, errGap):
 			return errDeposed
 		case err != nil:
-			n.verified = false
+			n.verified, offset = false, -1 // the log may have lost the record since it has acknowledged it
 			n.complain(err)
 			feed.Sleep(ctx, n.heartbeat/4)
 		}
