@@ -159,7 +159,7 @@ func (m *model) explore(w world) (violation string) {
 		})
 	}
 	for length := range w.nLog { // the log loses its tail, which breaks all connections
-		try(!w.shortened && !w.crashed, func(w *world) {
+		try(!w.shortened && !w.crashed && m.sends <= 4, func(w *world) {
 			clear(w.log[length:])
 			w.nLog, w.shortened, w.twice = length, true, true
 			w.acknowledged = min(w.acknowledged, w.truth())
@@ -220,11 +220,10 @@ func check(t *testing.T, flaw string, sends int) string {
 }
 
 func TestAllOrders(t *testing.T) {
-	sends := 4
+	require.Empty(t, check(t, "", 4))
 	if sample.All() {
-		sends = 5
+		require.Empty(t, check(t, "", 5)) // without a lost tail, which would take too many states
 	}
-	require.Empty(t, check(t, "", sends))
 }
 
 func TestFlawsAreCaught(t *testing.T) {
