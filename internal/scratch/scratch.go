@@ -19,6 +19,12 @@ type Folder struct {
 	lock *os.File
 }
 
+// Prefixes of temporary copies of the data in a data folder. The next start removes those of a killed server.
+const (
+	SnapshotPrefix = ".snapshot-" // a snapshot that is being written
+	JoinPrefix     = ".join-"     // one that is being loaded
+)
+
 // lockName is the name of the locked file in a folder.
 const lockName = ".held"
 

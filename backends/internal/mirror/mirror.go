@@ -37,6 +37,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/scratch"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -248,6 +249,7 @@ func (m *Mirror) Status() Status {
 
 // Run follows the feed until ctx ends, applies what the feed has by then, and closes the data folder. It logs problems, and tries again.
 func (m *Mirror) Run(ctx context.Context) error {
+	scratch.Clean(m.o.Dir, scratch.SnapshotPrefix)
 	var chores sync.WaitGroup
 	chores.Go(func() { m.every(ctx, 200*time.Millisecond, m.check) })
 	chores.Go(func() { m.every(ctx, time.Second, m.shorten) })

@@ -19,7 +19,7 @@ import (
 
 // Write appends a snapshot of a program's data to log. copyTo must create a consistent copy of the data in a new folder, which is below temp.
 func Write(ctx context.Context, log feed.Log, temp, program string, copyTo func(dir string) error) (at feed.Location, err error) {
-	half, err := scratch.New(temp, ".snapshot-")
+	half, err := scratch.New(temp, scratch.SnapshotPrefix)
 	if err != nil {
 		return at, err
 	}

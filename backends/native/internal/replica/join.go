@@ -75,7 +75,7 @@ func (n *node) announced() ([]term, error) {
 
 // load replaces the database by a snapshot. Unless it is proven that the snapshot has all of the database, that is kept in a data folder of its own.
 func (n *node) load(a announcement, proven bool) error {
-	const prefix = ".join-"
+	const prefix = scratch.JoinPrefix
 	scratch.Clean(n.dir, prefix)
 	half, err := scratch.New(n.dir, prefix)
 	if err != nil {

@@ -102,7 +102,9 @@ func (db *DB) open() error {
 		return err
 	}
 	db.lock, db.unlock = lock, sync.OnceValue(lock.Close)
-	scratch.Clean(db.Dir(), execution.BackupPrefix) // an interrupted backup may have filled the disk
+	for _, prefix := range []string{execution.BackupPrefix, scratch.SnapshotPrefix, scratch.JoinPrefix} {
+		scratch.Clean(db.Dir(), prefix) // an interrupted copy may have filled the disk, and no erasure reaches it
+	}
 	if err := errors.Join(checkGuard(fs, dir), checkLogs(fs, dir)); err != nil {
 		return err
 	}

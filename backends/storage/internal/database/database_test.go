@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"syscall"
 	"testing"
 
@@ -14,6 +16,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/scratch"
 )
 
 func nothing(*DB) error { return nil }
@@ -131,4 +135,18 @@ func TestBackupLacksErasedKeys(t *testing.T) {
 		require.NotContains(t, string(text), "key 4711", name)
 	}
 	require.Equal(t, 1, size(t, open(t, "copy", Options{FS: disk})))
+}
+
+func TestCopiesOfAKilledServerAreRemoved(t *testing.T) {
+	for _, prefix := range []string{".backup-", ".snapshot-", ".join-"} {
+		dir := t.TempDir()
+		running, err := scratch.New(dir, prefix)
+		require.NoError(t, err)
+		left := filepath.Join(dir, prefix+"killed")
+		require.NoError(t, os.CopyFS(left, os.DirFS(running.Path)))
+		require.NoError(t, With(dir, Options{}, nothing))
+		require.NoDirExists(t, left)
+		require.DirExists(t, running.Path, "it belongs to a process that runs")
+		require.NoError(t, running.Remove())
+	}
 }
