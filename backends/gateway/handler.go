@@ -174,7 +174,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (h *Handler) description(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	if x, forgets := h.exec.(interface{ IDRetention() time.Duration }); forgets {
+	if x, ok := h.exec.(interface{ IDRetention() time.Duration }); ok && x.IDRetention() > 0 {
 		w.Header().Set(api.HeaderRetention, strconv.FormatInt(int64(x.IDRetention()/time.Second), 10))
 	}
 	if h.clock != nil {

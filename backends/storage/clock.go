@@ -48,11 +48,27 @@ func (x *executor) now() time.Time {
 
 // beyond reports whether an entry is too old to be kept, according to Options.Horizon and Options.HistoryCount.
 func (x *executor) beyond(entry *Entry, now time.Time) bool {
+	return x.pastHorizon(entry, now) || x.last-min(x.last, entry.Position) >= x.e.options.HistoryCount
+}
+
+func (x *executor) pastHorizon(entry *Entry, now time.Time) bool {
 	made := entry.Time
 	if entry.Position <= x.corrected.position && made.After(x.corrected.at) {
 		made = x.corrected.at
 	}
-	return now.Sub(made) > x.e.options.Horizon || x.last-min(x.last, entry.Position) >= x.e.options.HistoryCount
+	return now.Sub(made) > x.e.options.Horizon
+}
+
+// noteDropped counts an entry that Options.HistoryCount deletes before its horizon, and warns at most once an hour.
+func (x *executor) noteDropped(entry *Entry) {
+	x.e.metrics.dropped.Inc()
+	if x.lastTime.Sub(x.warned).Abs() < time.Hour {
+		return
+	}
+	x.warned = x.lastTime
+	o := &x.e.options
+	o.Log.Warn("responses are dropped before the horizon, so repeated requests get Expired sooner: raise the option history, or lower horizon",
+		"history", o.HistoryCount, "horizon", o.Horizon, "age", x.lastTime.Sub(entry.Time).Round(time.Second))
 }
 
 // madeAt returns the time of a request or, if that is later, the time in its id. It returns false if the id contains no time.

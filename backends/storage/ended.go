@@ -65,33 +65,19 @@ func (x *executor) eraseEnded(name string) {
 	}
 }
 
-// sweepRegularly sweeps until the engine stops. A failure of the disk stops the engine by itself.
-func (e *Engine) sweepRegularly() {
-	for {
-		select {
-		case <-time.After(sweepEvery):
-			_ = tracked{e}.Sweep(context.Background())
-		case <-e.closing:
-			return
-		case <-e.over:
-			return
-		}
-	}
-}
-
 // Sweep deletes the ended processes that have expired, and with them the expired entries of the history, which otherwise wait for further
 // requests. Calls must not be concurrent.
 func (e tracked) Sweep(ctx context.Context) error {
 	for trimming := false; !e.isClosing() && ctx.Err() == nil; {
-		deletes, position, err := e.expired(ctx)
-		if err != nil || len(deletes) == 0 && !trimming {
+		writes, position, err := e.expired(ctx)
+		if err != nil || len(writes) == 0 && !trimming {
 			return err
 		}
 		var g *group
 		err = e.onExecutor(func(x *executor) error {
 			x.now()
 			g = x.group
-			g.puts, g.sweeps = append(g.puts, deletes...), true
+			g.puts, g.sweeps = append(g.puts, writes...), true
 			return nil
 		})
 		if err != nil {
@@ -102,8 +88,8 @@ func (e tracked) Sweep(ctx context.Context) error {
 	return nil
 }
 
-// expired returns the keys of the first ended processes that have expired, and the position of the last of them.
-func (e *Engine) expired(ctx context.Context) (deletes []keyValue, position uint64, err error) {
+// expired returns the writes that remove the first ended processes that have expired, and the position of the last of them.
+func (e *Engine) expired(ctx context.Context) (writes []keyValue, position uint64, err error) {
 	position = e.swept
 	err = e.view(ctx, func(s *view) error {
 		return s.scan(expiryKey(position, 0), []byte{prefixExpiry + 1}, func(key, value []byte) (bool, error) {
@@ -114,15 +100,19 @@ func (e *Engine) expired(ctx context.Context) (deletes []keyValue, position uint
 			if !t.IsExpired(e.options.Clock(), e.options.Horizon) && s.position-at < e.options.HistoryCount {
 				return false, nil
 			}
-			position, deletes = at, append(deletes, keyValue{key: slices.Clone(key)}, keyValue{key: endedKey(binary.BigEndian.Uint64(key[9:]))})
+			position, writes = at, append(writes, keyValue{key: slices.Clone(key)}, keyValue{key: endedKey(binary.BigEndian.Uint64(key[9:]))})
 			if len(value) > 8 {
-				deletes = append(deletes, keyValue{key: calledKey(string(value[8:]))})
+				request := string(value[8:])
+				writes = append(writes, keyValue{key: calledKey(request)})
+				if e.options.ForgetIDs > 0 && isChosen(request) {
+					writes = append(writes, keyValue{finishedKey(request), number(at + 1)})
+				}
 			}
-			return len(deletes) < 3*sweepBatch, nil
+			return len(writes) < 3*sweepBatch, nil
 		})
 	})
 	if err != nil {
 		return nil, 0, err
 	}
-	return deletes, position, nil
+	return writes, position, nil
 }

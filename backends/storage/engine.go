@@ -26,8 +26,9 @@
 //
 // The batch that contains the effects of a request also contains its entry in the history. A client that repeats the
 // request, even after a crash, gets the recorded response. Old entries are deleted (Options.Horizon); a request whose
-// entry was deleted is refused if it is repeated. To recognize it, the engine keeps all ids that clients chose; generated
-// ids contain their time. So a request takes effect at most once. Recovery is opening the database: Pebble replays its
+// entry was deleted is refused if it is repeated. To recognize it, the engine keeps the ids that clients chose, unless
+// Options.ForgetIDs is set (forget.go); generated ids contain their time.
+// So a request takes effect at most once. Recovery is opening the database: Pebble replays its
 // log, and no request runs again.
 //
 // Queries do not pass through the executor. They read a snapshot of the database and wait until it is on disk. The
@@ -48,6 +49,7 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/collect"
 	"github.com/stateful-entities/sfc/backends/internal/standby"
@@ -205,7 +207,31 @@ func (e *Engine) startActive(store process.Store, outside process.Outside) {
 	if e.held.Load() && !e.final.Load() {
 		e.options.Log.Warn(process.HeldWarning)
 	}
-	e.working.Go(e.sweepRegularly)
+	e.every(sweepEvery, tracked{e}.Sweep)
+	if e.options.ForgetIDs > 0 {
+		e.every(min(max(e.options.ForgetIDs/milestonesPerPeriod, time.Second), time.Minute), forgetter{e}.run)
+	}
+}
+
+// every starts a goroutine that calls chore after each pause, until the engine stops.
+func (e *Engine) every(pause time.Duration, chore func(context.Context) error) {
+	e.working.Go(func() {
+		var logged string
+		for {
+			select {
+			case <-time.After(pause):
+			case <-e.closing:
+				return
+			case <-e.over:
+				return
+			}
+			err := chore(e.life)
+			if err != nil && err.Error() != logged && !e.isClosing() && !e.hasFailed() {
+				logged = err.Error()
+				e.options.Log.Warn("expired data cannot be deleted", "error", err)
+			}
+		}
+	})
 }
 
 // start records the engine's program, whose IR is text, in the database. It returns an executor that continues after the

@@ -30,6 +30,7 @@ type executor struct {
 	oldest        *Entry            // the entry at first; nil if it has not been read yet
 	newestDeleted time.Time         // the latest time of a generated id that was deleted with its entry
 	lastTime      time.Time         // the time of the last request
+	warned        time.Time         // when noteDropped last logged
 	corrected     correction        // the last one that is known
 	clock         time.Time         // the latest time that requests may be given before the clock must be stored again
 	lastProcess   uint64            // id of the process that was started last
@@ -461,6 +462,9 @@ func (x *executor) trim(g *group) error {
 		}
 		if !x.beyond(x.oldest, x.lastTime) {
 			break
+		}
+		if !x.pastHorizon(x.oldest, x.lastTime) {
+			x.noteDropped(x.oldest)
 		}
 		g.deletes = append(g.deletes, historyKey(x.first))
 		// The time in an id is that of a machine. It says nothing about the id's age by a virtual clock, so the id must stay.

@@ -16,6 +16,7 @@ import (
 //	a ADDRESS       → 8 bytes: id of the process that has or had this address in another engine (replica_process.go)
 //	d ID            → process that has ended (ended.go), as JSON
 //	e TYPE 00 KEY   → state, as deterministic CBOR             KEY: strings as they are; integers: see orderedInt
+//	f REQUEST       → 8 bytes: first position after the end of the process that this request has called (forget.go)
 //	g ID            → process (process.go), as JSON            ID: 8 bytes, big-endian
 //	h POSITION      → entry of the history (entry.go)          POSITION: 8 bytes, big-endian, from 1, without gaps
 //	i TYPE 00 FIELD 00 VALUE KEY → empty: the field of the entity has this value (index.go)    KEY: as for e
@@ -30,13 +31,14 @@ import (
 //	m "first"       → 8 bytes: position of the oldest entry that is kept
 //	m "indexes" → JSON: the indexes, and whether each is complete (index.go)
 //	m "last"        → 8 bytes: position of the newest entry
+//	m "milestones v1" → JSON: times by which positions had been reached (forget.go)
 //	m "process"     → 8 bytes: id of the process that was started last
 //	m "program"     → the program that last opened the folder (stored.go)
 //	m "writer " HASH → a program that may have written processes of a mirror (writers.go)
 //	o ID            → empty: the process with this id waits for a function outside of the program
 //	p NUMBER        → an older program that may have written some of the states (stored.go)    NUMBER: 8 bytes, big-endian
 //	r ID            → 8 bytes: position of the request with this id. If the client chose the id, this key stays when
-//	                  the entry is deleted, so that the id never runs again
+//	                  the entry is deleted, so that the id does not run again (but see forget.go)
 //	t DUE ID        → empty: the process with this id is due   DUE: seconds since 1970 in 8 bytes, nanoseconds in 4, big-endian
 //	w TOKEN         → 8 bytes: id of the process that listens for this token
 //	x POSITION ID   → 8 bytes: when the process has ended, like "clock"; then its REQUEST, if it has one
@@ -57,6 +59,7 @@ const (
 	prefixCalled  = 'k'
 	prefixEnded   = 'd'
 	prefixExpiry  = 'x'
+	prefixFinish  = 'f'
 	prefixEntity  = 'e'
 	prefixOutside = 'o'
 	prefixProcess = 'g'
@@ -84,6 +87,8 @@ var (
 	keyLast    = metaKey("last")
 	keyProcess = metaKey("process")
 	keyProgram = metaKey("program")
+
+	keyMilestones = metaKey("milestones v1")
 
 	keyErasure  = metaKey("erasure")
 	keyLogged   = metaKey("logged")

@@ -24,6 +24,7 @@ type metrics struct {
 	working   prometheus.Counter
 	parallel  prometheus.Counter
 	conflicts prometheus.Counter
+	dropped   prometheus.Counter
 	processes *process.Metrics
 	signals   []prometheus.Collector
 	collect   prometheus.Registerer // nil if nobody collects them
@@ -66,6 +67,9 @@ func newMetrics(e *Engine) *metrics {
 		conflicts: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "sfc_engine_conflicts_total", Help: "Runs on workers that were discarded and repeated.",
 		}),
+		dropped: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "sfc_engine_dropped_responses_total", Help: "Responses that the option history has deleted before the horizon.",
+		}),
 		processes: process.NewMetrics(e.CountProcesses, e.options.Clock, e.options.Outside),
 		signals:   e.collector.Metrics(),
 		collect:   e.options.Metrics,
@@ -73,7 +77,7 @@ func newMetrics(e *Engine) *metrics {
 }
 
 func (m *metrics) all() []prometheus.Collector {
-	return append([]prometheus.Collector{m.queue, m.group, m.sync, m.hits, m.misses, m.cached, m.aborts, m.executing, m.working, m.parallel, m.conflicts, m.processes}, m.signals...)
+	return append([]prometheus.Collector{m.queue, m.group, m.sync, m.hits, m.misses, m.cached, m.aborts, m.executing, m.working, m.parallel, m.conflicts, m.dropped, m.processes}, m.signals...)
 }
 
 // register registers the metrics with Options.Metrics, if that is set. It returns an error if another engine is already

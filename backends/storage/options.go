@@ -47,11 +47,15 @@ type Options struct {
 	PageSize int
 	// Horizon and HistoryCount bound the history: an entry is deleted when it is older than Horizon, default 24
 	// hours, or when there are HistoryCount newer ones, default 10 million. A request with the id of a deleted entry
-	// is refused as Expired.
+	// is refused as Expired. The engine warns if HistoryCount deletes an entry before Horizon.
 	Horizon      time.Duration
 	HistoryCount uint64
-	Clock        func() time.Time // default time.Now
-	Log          *slog.Logger     // default: discard
+	// ForgetIDs is the time after which the engine forgets an id that a client has chosen, so that a request with this id runs
+	// again. It must be at least Horizon. By default, and in a passive engine, such ids are kept for ever.
+	ForgetIDs time.Duration
+
+	Clock func() time.Time // default time.Now
+	Log   *slog.Logger     // default: discard
 	// Metrics is where the engine registers its metrics (sfc_engine_*) until it is closed. By default it registers
 	// none.
 	Metrics prometheus.Registerer
@@ -107,7 +111,7 @@ func (o Options) orDefault() Options {
 	return o
 }
 
-// check returns an error if a field is negative.
+// check returns an error if a field is negative, or if ids would be forgotten before their responses.
 func (o Options) check() error {
 	for _, x := range []struct {
 		name string
@@ -116,6 +120,10 @@ func (o Options) check() error {
 		if x.of < 0 {
 			return fmt.Errorf("option %s: want more than nothing, got %d", x.name, x.of)
 		}
+	}
+	horizon := cmp.Or(o.Horizon, option.Horizon.Default)
+	if o.ForgetIDs != 0 && o.ForgetIDs < horizon {
+		return fmt.Errorf("option forget-ids: %v is shorter than the horizon of %v: raise it, or lower the option horizon", o.ForgetIDs, horizon)
 	}
 	return nil
 }

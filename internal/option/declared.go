@@ -64,15 +64,17 @@ var (
 var (
 	TryBackup = declare("try-backup", text, "", "list the entities in a backup `file` that the program cannot read, and exit; sfc compat uses it").flagOnly()
 
-	History  = declare("history", number[uint64](math.MaxUint64, ""), "10000000", "maximum `number` of recorded responses")
+	History  = declare("history", number[uint64](math.MaxUint64, ""), "10000000", "maximum `number` of recorded responses; the server warns if it drops one before the horizon")
 	Cache    = declare("cache", mebibytes, "256", "size of the entity cache, in `MiB`")
 	PageSize = declare("page-size", number(math.MaxInt32, "bytes"), "1024", "size of the pages that store large slices and maps, in `bytes`")
+
+	ForgetIDs = declare("forget-ids", optional(duration(time.Second, "720h")), "", "`time` after which a request id that a caller has chosen is forgotten, and can run again; at least the horizon; by default never")
 
 	NativeWorkers = declare(Workers.Name, optional(number(4096, "")), "", "`number` of long requests that run in parallel, at most 4096; by default one for each processor, and at least 2; with 1, all requests run serially")
 	ForceWorkers  = declare("force-workers", boolean, "false", "for tests: run even the shortest requests on workers")
 
 	Native = slices.Concat(Set{
-		Horizon.Option, ProcessHistory.Option, History.Option, Cache.Option, Queue.Option, PageSize.Option, NativeWorkers.Option,
+		Horizon.Option, ProcessHistory.Option, History.Option, ForgetIDs.Option, Cache.Option, Queue.Option, PageSize.Option, NativeWorkers.Option,
 		Hold.Option, Restore.Option, AcceptLoss.Option, TryBackup.Option, Chaos.Option, ForceWorkers.Option,
 	}, Replicated)
 )

@@ -62,6 +62,9 @@ func (n *node) Route() standby.Route {
 // Peers implements [standby.Router].
 func (n *node) Peers() (string, *tls.Config) { return n.topic("log"), n.tls }
 
+// IDRetention is like that of the storage engine. The gateway tells it to clients.
+func (n *node) IDRetention() time.Duration { return n.options.ForgetIDs }
+
 func unavailable(trouble error) error {
 	return fmt.Errorf("the replicated log in Kafka is unavailable: %w", trouble)
 }

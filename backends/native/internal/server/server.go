@@ -41,6 +41,7 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 			option.Horizon.Flag(fs, &o.Horizon)
 			option.ProcessHistory.Flag(fs, &history)
 			option.History.Flag(fs, &o.HistoryCount)
+			option.ForgetIDs.Flag(fs, &o.ForgetIDs)
 			option.Cache.Flag(fs, &cacheMiB)
 			option.Queue.Flag(fs, &o.Queue)
 			option.PageSize.Flag(fs, &o.PageSize)
