@@ -147,7 +147,7 @@ func (g guardFS) Remove(name string) error {
 		}
 	case strings.HasPrefix(g.PathBase(name), manifestPrefix):
 		if err := g.FS.Remove(guardName(g.FS, name)); err != nil {
-			if _, missing := g.FS.Stat(guardName(g.FS, name)); missing == nil {
+			if _, missing := g.Stat(guardName(g.FS, name)); missing == nil {
 				return err
 			}
 		}
