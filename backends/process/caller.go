@@ -102,23 +102,24 @@ func LongestTimeout(packages []execution.Outside) (longest time.Duration) {
 // A call has an outcome if the function returns no error, or one that its package declares. Otherwise nobody knows what has happened:
 // the caller then makes the same call again, until it has an outcome or its attempts are used up. The attempts of one call never overlap.
 type caller struct {
-	program  *runner.Program
-	process  func(id uint64) (*Process, error)
-	log      *slog.Logger
-	metrics  *Metrics
-	failing  func(Attempts)
-	ctx      context.Context // ends when the program stops
-	stop     func()
-	answers  chan answer
-	packages map[string]*outsidePackage // by the names of their functions in the program
-	all      []*outsidePackage
-	fakes    map[string]fake // what the functions do in tests; see fake.go
-	delayed  []delayed       // attempts of such calls
-	live     liveCalls
-	journal  *journal
-	shared   *sharedJournal // replaces journal if the store is replicated
-	stores   bool           // see Outside.StoresAttempts
-	draining atomic.Bool    // no attempt begins
+	program    *runner.Program
+	process    func(id uint64) (*Process, error)
+	log        *slog.Logger
+	metrics    *Metrics
+	failing    func(Attempts)
+	ctx        context.Context // ends when the program stops
+	stop       func()
+	answers    chan answer
+	packages   map[string]*outsidePackage // by the names of their functions in the program
+	all        []*outsidePackage
+	fakes      map[string]fake // what the functions do in tests; see fake.go
+	delayed    []delayed       // attempts of such calls
+	live       liveCalls
+	deaths     deathCounter
+	journal    *journal        // may be nil
+	replicated replicatedStore // nil for other stores
+	stores     bool            // see Outside.StoresAttempts
+	draining   atomic.Bool     // no attempt begins
 }
 
 // An outsidePackage is a package with the processes that wait for its functions.
@@ -139,9 +140,12 @@ type outsidePackage struct {
 func newCaller(o Outside, store Store, held bool) *caller {
 	c := &caller{program: o.Program, process: store.Process, log: o.Log, metrics: o.Metrics, failing: o.Failing, stores: o.StoresAttempts, answers: make(chan answer), packages: map[string]*outsidePackage{}, fakes: map[string]fake{}}
 	if s, ok := store.(replicatedStore); ok {
-		c.shared = &sharedJournal{store: s}
+		c.replicated, c.deaths.ledger = s, s
 	} else if len(o.Packages) > 0 {
 		c.journal = openJournal(o.Folder, o.Log)
+	}
+	if c.journal != nil {
+		c.deaths.ledger = c.journal
 	}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	for _, p := range o.Packages {
@@ -224,10 +228,11 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 	}
 	a := answer{callID: id}
 	var unknown, fail error
-	deaths, end := c.journal.begin(id)
-	if c.shared != nil {
-		var release func()
-		if deaths, release = c.shared.begin(id); release == nil {
+	deaths, end := c.deaths.begin(id)
+	if c.replicated != nil {
+		release := c.replicated.BeginAttempt()
+		if release == nil {
+			end()
 			return // the next leader makes the call
 		}
 		defer release() // after the answer, which a handover must wait for
@@ -235,6 +240,7 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 	limited, settled := c.begin(id, call, p.Timeout)
 	defer settled() // after the answer
 	if deaths >= maxDeaths {
+		end()
 		fail = fmt.Errorf("the program has died %d times during this call: correct the function and retry the process, or drop it", deaths)
 		c.log.Error("a call outside is not made again, because it may be what kills the program", "process", id.process, "function", call.Function, "deaths", deaths)
 	} else if limited == nil || c.draining.Load() { // it has waited for a lease, or for another suspect

@@ -74,7 +74,7 @@ func TestFunctionsThatDoNotReturn(t *testing.T) {
 func TestJournal(t *testing.T) {
 	folder, guilty, innocent := t.TempDir(), callID{1, 2, 3}, callID{4, 5, 0}
 	begin := func(j *journal, id callID, want int) func() {
-		deaths, end := j.begin(id)
+		deaths, end := (&deathCounter{ledger: j}).begin(id)
 		require.EqualValues(t, want, deaths)
 		return end
 	}
@@ -85,7 +85,10 @@ func TestJournal(t *testing.T) {
 		} else {
 			begin(j, innocent, map[bool]int{true: start}[start == suspectDeaths])()
 		}
-		begin(j, guilty, start)
+		end := begin(j, guilty, start)
+		if start == maxDeaths {
+			end()
+		}
 		require.NoError(t, j.file.Close())
 	}
 

@@ -69,7 +69,7 @@ func (l *liveCalls) find(id callID) *liveCall {
 }
 
 // update cancels the calls that p does not list any more, and makes the new ones after the given delay.
-func (c *caller) update(p *Process, delay time.Duration) {
+func (c *caller) update(p *Process, delay delayFunc) {
 	l := &c.live
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -109,7 +109,7 @@ func (c *caller) update(p *Process, delay time.Duration) {
 }
 
 // open returns a new call of a function, whose first attempt follows after the delay.
-func (c *caller) open(id callID, function string, delay time.Duration) *liveCall {
+func (c *caller) open(id callID, function string, delay delayFunc) *liveCall {
 	ctx, cancel := context.WithCancel(c.ctx)
 	live := &liveCall{ctx: ctx, cancel: func() {
 		if cancel(); c.packages[function] != nil {
@@ -117,11 +117,7 @@ func (c *caller) open(id callID, function string, delay time.Duration) *liveCall
 		}
 	}}
 	live.attempts, live.interrupt = context.WithCancel(ctx)
-	if delay > 0 {
-		time.AfterFunc(delay, func() { c.call(id, function) })
-	} else {
-		c.call(id, function)
-	}
+	c.callAfter(id, function, delay)
 	return live
 }
 

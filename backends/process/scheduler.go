@@ -65,11 +65,13 @@ func (s *Scheduler) Wake() {
 }
 
 // Stored tells the scheduler that the store has a new or changed process. It does not block.
-func (s *Scheduler) Stored(p *Process) {
-	s.calls.update(p, 0)
+func (s *Scheduler) Stored(p *Process) { s.stored(p, noDelay) }
+
+func (s *Scheduler) stored(p *Process, delay delayFunc) {
+	s.calls.update(p, delay)
 	s.large.note(p)
 	if p.IsOutside() && p.Call != nil {
-		s.calls.call(callID{p.ID, p.CallTurn(), 0}, p.Waits)
+		s.calls.callAfter(callID{p.ID, p.CallTurn(), 0}, p.Waits, delay)
 	} else if p.IsDue() || p.Goroutines {
 		s.Wake()
 	}
@@ -78,12 +80,9 @@ func (s *Scheduler) Stored(p *Process) {
 	}
 }
 
-// Inherited is like [Scheduler.Stored] for a process with goroutines whose calls another scheduler may still be making. They are made after the delay.
-func (s *Scheduler) Inherited(p *Process, delay time.Duration) { s.calls.update(p, delay) }
-
 // Ended tells the scheduler that the process with the given id has ended or was dropped, so that its calls are canceled. It does not block.
 func (s *Scheduler) Ended(id uint64) {
-	s.calls.update(&Process{ID: id, Turns: math.MaxUint64}, 0)
+	s.calls.update(&Process{ID: id, Turns: math.MaxUint64}, noDelay)
 	s.large.note(&Process{ID: id})
 	s.Wake()
 }
@@ -116,7 +115,7 @@ func (s *Scheduler) run() {
 		var err error
 		select {
 		case <-s.stop:
-			if s.calls.shared != nil && !s.held {
+			if s.calls.replicated != nil && !s.held {
 				_, _ = s.step() // stores the answers for goroutines; after an error, the next leader makes their calls again
 			}
 			return

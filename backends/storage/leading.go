@@ -3,6 +3,7 @@
 package storage
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"sync"
@@ -25,6 +26,7 @@ type leading struct {
 	running  atomic.Int64 // attempts
 	stopping atomic.Bool
 	stopOnce sync.Once
+	quiet    time.Time // until when earlier leaders may be making inherited calls
 
 	guard     sync.Mutex
 	inherited map[uint64]uint64  // by process: its field Turns when the term began
@@ -38,31 +40,23 @@ func attemptKey(call [3]uint64) []byte {
 }
 
 // inherit passes the outside calls that are waiting to the scheduler, when those of the previous leader have timed out.
-func (l *leading) inherit() error {
+func (l *leading) inherit() (err error) {
 	l.guard.Lock()
 	defer l.guard.Unlock()
 	l.inherited, l.deaths, l.noted = map[uint64]uint64{}, map[string]uint64{}, map[[3]uint64]bool{}
-	if l.QuietUntil.IsZero() || l.options.VirtualClock != nil {
+	if l.QuietUntil == nil || l.options.VirtualClock != nil {
 		return l.EachOutside(l.Context, l.scheduler.Stored)
 	}
-	quiet := time.Until(l.QuietUntil)
-	var waiting []*process.Process
-	err := l.EachOutside(l.Context, func(p *process.Process) {
-		if l.inherited[p.ID] = p.Turns; p.Goroutines {
-			l.scheduler.Inherited(p, quiet)
-		} else {
+	each := func(ctx context.Context, f func(*process.Process)) error {
+		return l.EachOutside(ctx, func(p *process.Process) {
 			l.inherited[p.ID] = p.CallTurn()
-			waiting = append(waiting, &process.Process{ID: p.ID, Turns: p.CallTurn(), Waits: p.Waits, Call: []byte{}})
-		}
-	})
-	if len(l.inherited) > 0 {
-		l.options.Log.Info("outside calls wait until the attempts of the previous leader have timed out", "calls", len(l.inherited), "for", quiet.Round(time.Second))
+			if p.Goroutines {
+				l.inherited[p.ID] = p.Turns
+			}
+			f(p)
+		})
 	}
-	time.AfterFunc(quiet, func() {
-		for _, p := range waiting {
-			l.scheduler.Stored(p)
-		}
-	})
+	l.quiet, err = l.scheduler.TakeOver(l.Context, each, func(function string, _ time.Duration) time.Time { return l.QuietUntil(function) })
 	if err != nil {
 		return err
 	}
@@ -85,31 +79,36 @@ func (l *leading) readDeaths(s *view) error {
 	return errors.Join(err, b.Close())
 }
 
-// Deaths returns how many leaders in a row may have died during a call, and forgets the count.
+// isInherited reports whether a call was waiting when the term began. The caller holds l.guard.
+func (l *leading) isInherited(call [3]uint64) bool {
+	turns, ok := l.inherited[call[0]]
+	return ok && call[1] <= turns
+}
+
+// Deaths returns how many leaders in a row may have died during a call, or 0 once this one has attempted it.
 func (l *leading) Deaths(call [3]uint64) uint64 {
 	l.guard.Lock()
 	defer l.guard.Unlock()
-	key := string(attemptKey(call))
-	defer delete(l.deaths, key)
-	return l.deaths[key]
+	if !l.isInherited(call) || l.noted[call] {
+		return 0
+	}
+	deaths := max(l.deaths[string(attemptKey(call))], 1) // the first leader of a call notes nothing
+	return min(deaths, l.MaxDeaths())
 }
 
-// BeginAttempt notes an attempt of a call until end is called. It returns nil if this leader must not make the attempt.
-func (l *leading) BeginAttempt(call [3]uint64, deaths uint64) (end func()) {
-	if l.stopping.Load() { // or Stop could count the refused attempt, and the successor would wait for it
-		return nil
-	}
+// NoteDeaths stores the count of an inherited call in the log, until erase is called.
+func (l *leading) NoteDeaths(call [3]uint64, deaths uint64) (erase func()) {
 	l.guard.Lock()
-	turns, inherited := l.inherited[call[0]]
-	if inherited = inherited && call[1] <= turns; inherited {
+	inherited := l.isInherited(call)
+	if inherited {
 		l.noted[call] = true
 	}
 	l.guard.Unlock()
-	note := func(value []byte) error {
-		if !inherited {
-			return nil
-		}
-		return l.onExecutor(func(x *executor) error {
+	if !inherited {
+		return func() {}
+	}
+	note := func(value []byte) {
+		_ = l.onExecutor(func(x *executor) error { // it only fails when the term has ended, and then no attempt begins
 			if l.stopping.Load() { // acquit may have run
 				value = nil
 			}
@@ -117,19 +116,27 @@ func (l *leading) BeginAttempt(call [3]uint64, deaths uint64) (end func()) {
 			return nil
 		})
 	}
-	if l.running.Add(1); l.stopping.Load() || note(number(max(deaths, 1)+1)) != nil || l.Lease(l.Context) != nil {
-		l.running.Add(-1)
+	note(number(deaths))
+	return func() { note(nil) }
+}
+
+// BeginAttempt counts an attempt as running until end is called. It returns nil if this leader must not make the attempt.
+func (l *leading) BeginAttempt() (end func()) {
+	if l.stopping.Load() || l.hasFailed() { // or Stop could count the refused attempt, and the successor would wait for it
 		return nil
 	}
-	return func() {
-		_ = note(nil) // it only fails when the term has ended
-		l.running.Add(-1)
+	l.running.Add(1)
+	end = func() { l.running.Add(-1) }
+	if l.stopping.Load() || l.Lease(l.Context) != nil {
+		end()
+		return nil
 	}
+	return end
 }
 
 func (l *leading) Stop() (calling bool) {
 	l.stopping.Store(true)
-	calling = l.running.Load() > 0 || len(l.inherited) > 0 && time.Now().Before(l.QuietUntil)
+	calling = l.running.Load() > 0 || time.Now().Before(l.quiet)
 	l.stopOnce.Do(func() {
 		l.acquit()
 		l.stop()

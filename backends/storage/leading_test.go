@@ -32,7 +32,12 @@ func TestCleanStopIsNoDeath(t *testing.T) {
 		return n
 	}
 	l.inherited[1] = 1
-	require.NotNil(t, l.BeginAttempt(call, 2))
+	l.deaths[string(attemptKey(call))] = 4
+	l.MaxDeaths = func() uint64 { return 2 }
+	require.EqualValues(t, 2, l.Deaths(call), "the third leader before this one is alive")
+	l.NoteDeaths(call, 3)
+	require.Zero(t, l.Deaths(call))
+	require.NotNil(t, l.BeginAttempt())
 	require.EqualValues(t, 3, deaths())
 	require.True(t, l.Stop())
 	require.NoError(t, l.Close())

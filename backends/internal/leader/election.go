@@ -45,18 +45,18 @@ func (e *Election) Campaign(ctx context.Context) error {
 // Abstain keeps this gateway out of the election for long enough that another one takes over.
 func (e *Election) Abstain() { e.abstains.Store(time.Now().Add(2 * feed.Vacancy).UnixNano()) }
 
-// QuietUntil returns the time until which attempts of an earlier leader may be running.
-func (e *Election) QuietUntil() time.Time {
+// Fenced returns the time until which an earlier leader may begin attempts. It is zero if that leader has resigned.
+func (e *Election) Fenced() time.Time {
 	since, abandoned := e.control.Last().Tenure()
 	if !abandoned {
 		return time.Time{}
 	}
-	return since.Add(feed.Lease + e.attempt)
+	return since.Add(feed.Lease)
 }
 
-// Resign lets another gateway take over at once. That one assumes that no attempt is running, so Resign does nothing before [Election.QuietUntil].
+// Resign lets another gateway take over at once. That one assumes that no attempt is running, so Resign does nothing while one of an earlier leader may be.
 func (e *Election) Resign() {
-	if e.control.Last().Leader != e.name || time.Now().Before(e.QuietUntil()) {
+	if e.control.Last().Leader != e.name || time.Now().Before(e.Fenced().Add(e.attempt)) {
 		return
 	}
 	done := make(chan struct{})

@@ -64,8 +64,8 @@ func New(o Options) *Leader {
 }
 
 // Serve runs a term on db, the database of r, until ctx ends or r fails its check. r must have caught up: an old copy would repeat calls
-// that have long had their outcomes. Outside calls that are already waiting are not made before quietUntil.
-func (l *Leader) Serve(ctx context.Context, db *storage.Engine, r Replica, quietUntil time.Time) {
+// that have long had their outcomes. An outside call that is already waiting is not made until its timeout has passed since [Election.Fenced].
+func (l *Leader) Serve(ctx context.Context, db *storage.Engine, r Replica, fenced time.Time) {
 	t := &term{o: l.o, often: &l.often, db: db, replica: r, asked: map[uint64]int{}, calling: map[uint64]uint64{}}
 	t.ctx, t.end = context.WithCancel(ctx)
 	now := time.Now
@@ -82,7 +82,7 @@ func (l *Leader) Serve(ctx context.Context, db *storage.Engine, r Replica, quiet
 	}
 	close(l.begun)
 	l.term, l.begun = t, make(chan struct{})
-	err := t.takeOver(time.Until(quietUntil))
+	err := t.takeOver(fenced)
 	l.mu.Unlock()
 	for err == nil && t.check() == nil {
 		feed.Sleep(t.ctx, feed.Lease/10)

@@ -68,11 +68,11 @@ func TestHandovers(t *testing.T) {
 
 		a.Resign()
 		expect(b, feed.Vacancy-feed.Lease, b)
-		require.Zero(t, b.QuietUntil())
+		require.Zero(t, b.Fenced())
 
 		b.Abstain()
 		expect(a, 2*feed.Vacancy, a, b)
-		require.True(t, a.QuietUntil().After(time.Now()))
+		require.NotZero(t, a.Fenced())
 		a.Resign() // its successor would not wait for the attempts of b
 		expect(a, feed.Lease)
 	})

@@ -43,32 +43,16 @@ type term struct {
 	asked map[uint64]int // by process: number of turns that were asked for, and whose results the replica lacks
 }
 
-// takeOver passes the outside calls that are already waiting to the scheduler, after the time quiet. The caller must hold Leader.mu.
-func (t *term) takeOver(quiet time.Duration) error {
+// takeOver passes the outside calls that are already waiting to the scheduler; see [Leader.Serve]. The caller must hold Leader.mu.
+func (t *term) takeOver(fenced time.Time) error {
 	t.scheduler.Wake()
-	var waiting []*process.Process
-	err := t.db.EachOutside(t.ctx, func(p *process.Process) {
-		if t.calling[p.ID] = p.CallTurn(); p.Goroutines {
-			t.scheduler.Inherited(p, quiet)
-			return
-		}
-		waiting = append(waiting, &process.Process{ID: p.ID, Turns: p.CallTurn(), Waits: p.Waits, Call: []byte{}})
-	})
-	call := func() {
-		for _, p := range waiting {
-			t.scheduler.Stored(p)
-		}
+	each := func(ctx context.Context, f func(*process.Process)) error {
+		return t.db.EachOutside(ctx, func(p *process.Process) {
+			t.calling[p.ID] = p.CallTurn()
+			f(p)
+		})
 	}
-	if quiet <= 0 || len(waiting) == 0 {
-		call()
-		return err
-	}
-	t.o.Outside.Log.Info("outside calls wait until the attempts of the previous leader have timed out", "calls", len(waiting), "for", quiet.Round(time.Second))
-	t.turns.Go(func() {
-		if feed.Sleep(t.ctx, quiet); t.ctx.Err() == nil {
-			call()
-		}
-	})
+	_, err := t.scheduler.TakeOver(t.ctx, each, func(_ string, timeout time.Duration) time.Time { return fenced.Add(timeout) })
 	return err
 }
 

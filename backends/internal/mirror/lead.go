@@ -124,7 +124,7 @@ func (m *Mirror) serve(ctx context.Context) {
 		return
 	}
 	m.o.Log.Info("this gateway schedules the processes")
-	if m.leader.Serve(ctx, r.db, scheduled{m, r}, m.election.QuietUntil()); ctx.Err() == nil {
+	if m.leader.Serve(ctx, r.db, scheduled{m, r}, m.election.Fenced()); ctx.Err() == nil {
 		m.o.Log.Info("this gateway has stopped scheduling the processes")
 	}
 }

@@ -61,9 +61,11 @@ type Log interface {
 type Term struct {
 	Log
 	Context context.Context // ends with the term
-	// QuietUntil is the time until which outside calls of an earlier leader may be running. It is zero if that one has left none.
-	QuietUntil time.Time
-	Change     ChangeFunc // nil if changes are not published
+	// QuietUntil returns the time until which an earlier leader's calls of an outside function may be running. It is nil if there are none at all.
+	QuietUntil func(function string) time.Time
+	// MaxDeaths returns how many of the preceding leaders in a row may have died. It is set if QuietUntil is.
+	MaxDeaths func() uint64
+	Change    ChangeFunc // nil if changes are not published
 }
 
 // An Upgrader is an executor whose processes outlive a version of their program.

@@ -15,7 +15,6 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/chain"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/standby"
-	"github.com/stateful-entities/sfc/backends/process"
 )
 
 // lease is how long after sending a valid record the leader may begin outside calls. A successor's claim follows that record in the log,
@@ -30,6 +29,7 @@ type leader struct {
 	engine  standby.Engine // set before the route becomes local
 	commits chan commit
 	sent    atomic.Pointer[time.Time] // when the last valid record was first sent
+	quiet   <-chan time.Time          // receives when all attempts of earlier leaders have timed out
 	keeper  keeper
 
 	mu    sync.Mutex
@@ -47,7 +47,7 @@ func (n *node) lead() error {
 	l := &leader{n: n, commits: make(chan commit), reads: make(chan struct{}, 1)}
 	l.ctx, l.end = context.WithCancelCause(n.ctx)
 	defer l.end(nil)
-	quiet := n.term.Quiet
+	before := n.term.quietTimes
 	claim, err := n.claim()
 	if err != nil {
 		return err
@@ -60,8 +60,11 @@ func (n *node) lead() error {
 	n.setRoute(route{why: errStarting}, 24*time.Hour)
 
 	t := standby.Term{Log: l, Context: l.ctx}
-	if quiet > 0 {
-		t.QuietUntil = time.Now().Add(quiet)
+	if before.Quiet > 0 {
+		claimed := time.Now()
+		t.QuietUntil = func(function string) time.Time { return claimed.Add(before.quietOf(function)) }
+		t.MaxDeaths = func() uint64 { return n.maxDeaths(claim.Former) }
+		l.quiet = time.After(before.Quiet)
 	}
 	if claim.Changes {
 		t.Change = changeMessages
@@ -108,8 +111,11 @@ func (n *node) claim() (t term, err error) {
 	if !slices.Contains(t.Programs, n.self.Program) {
 		t.Programs = slices.Concat(t.Programs[max(0, len(t.Programs)+1-maxPrograms):], []string{n.self.Program})
 	}
+	if t.Leader.ID != "" {
+		t.Former = slices.Concat([]string{t.Leader.ID}, t.Former[:min(len(t.Former), maxFormer-1)])
+	}
 	t.Number, t.Leader, t.Resigned, t.bridging = t.Number+1, n.self, false, n.bridgingAfter(t.bridging)
-	t.Quiet = max(t.Quiet, lease+process.LongestTimeout(n.options.Outside))
+	t.quietTimes = quietTimesOf(n.options.Outside, t.quietTimes)
 	return t, nil
 }
 
@@ -133,6 +139,8 @@ func (l *leader) serve(started <-chan struct{}) {
 			if time.Since(*l.sent.Load()) < n.heartbeat/2 || l.append(chain.Empty, nil) == nil {
 				l.keepLogBounded()
 			}
+		case <-l.quiet:
+			l.forgetEarlierTimes()
 		case <-started:
 			if started = nil; l.engine != nil {
 				n.setRoute(route{Route: standby.Route{Local: true}}, 0)
@@ -149,7 +157,7 @@ func (l *leader) serve(started <-chan struct{}) {
 		case calling := <-stopped:
 			t := n.term
 			if t.Resigned = true; !calling {
-				t.Quiet = 0
+				t.quietTimes = quietTimes{}
 			}
 			_ = l.append(chain.Term, encode(t))
 			l.end(errStopping)

@@ -29,9 +29,10 @@ type term struct {
 	Resigned bool       `json:"resigned,omitempty"`
 	Ends     chain.Ends `json:"ends v1,omitempty"` // of the earlier terms; a leader of release fab77b21 drops them
 	Programs []string   `json:"programs"`          // the last ones that have led, in the order in which they first did
-	// Quiet is how long after the next claim outside calls of this or an earlier leader may be running.
-	Quiet    time.Duration `json:"quiet"`
-	Snapshot announcement  `json:"snapshot"`
+	// Former has the ids of the leaders before this one, the latest first. A leader of release fab77b21 drops it.
+	Former []string `json:"former v1,omitempty"`
+	quietTimes
+	Snapshot announcement `json:"snapshot"`
 	bridging
 }
 
