@@ -40,7 +40,7 @@ var rules = []rule{
 	{"runner/codegen", []string{"", "ir", "internal/stack", "internal/callee"}},
 	{"internal/callee", []string{"ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
-	{"backends/process", []string{"", "ir", "runner", "internal/api", "internal/track", "internal/dump"}}, // what runs requests does not import the HTTP server
+	{"backends/process", []string{"", "ir", "runner", "internal/api", "internal/track", "internal/dump", "internal/option"}}, // what runs requests does not import the HTTP server
 	{"backends/storage", []string{"", "ir", "runner", "internal", "backends/process", "backends/gateway/where", "backends/internal/collect", "backends/internal/rollback", "backends/internal/standby", "backends/internal/tracker"}},
 	{"backends/storage/internal/database", []string{"runner/execution", "internal/folder", "internal/openfiles", "internal/scratch"}},
 	{"backends/gateway/where", []string{"", "runner", "internal/api", "internal/near"}},

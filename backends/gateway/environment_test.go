@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -18,13 +19,13 @@ import (
 func TestVariablesSetEveryFlag(t *testing.T) {
 	for name, value := range map[string]string{
 		"SFC_LISTEN": "[::1]:1", "SFC_DATA": "d", "SFC_TOKEN_FILE": "t", "SFC_TLS_CERT": "c", "SFC_TLS_KEY": "k", "SFC_ALLOW_ORIGIN": "o",
-		"SFC_REQUEST_MEMORY": "7", "SFC_INSECURE": "1", "SFC_PAGE": "false", "SFC_VIRTUAL_CLOCK": "true",
+		"SFC_REQUEST_MEMORY": "7", "SFC_INSECURE": "1", "SFC_PAGE": "false", "SFC_VIRTUAL_CLOCK": "true", "SFC_DRAIN_TIMEOUT": "1m",
 	} {
 		t.Setenv(name, value)
 	}
 	f, err := parse(testTarget(nil), nil, io.Discard)
 	require.NoError(t, err)
-	require.Equal(t, flags{listen: "[::1]:1", data: "d", tokenFile: "t", tlsCert: "c", tlsKey: "k", origins: "o", memory: 7, insecure: true, virtual: true, logFormat: "text"}, f)
+	require.Equal(t, flags{listen: "[::1]:1", data: "d", tokenFile: "t", tlsCert: "c", tlsKey: "k", origins: "o", memory: 7, insecure: true, virtual: true, logFormat: "text", drain: time.Minute}, f)
 }
 
 func TestFlagBeforeVariableBeforeFile(t *testing.T) {

@@ -37,10 +37,10 @@ func newRouting(h *Handler, router standby.Router, certificate *tls.Config, log 
 
 // handOverAfter returns the context that stops the server. It ends after ctx, once the router has drained. The handover follows without
 // waiting for slow clients, because no standby can reach this server any more.
-func (g *routing) handOverAfter(ctx context.Context) context.Context {
+func (g *routing) handOverAfter(ctx context.Context, drain time.Duration) context.Context {
 	stopping, stop := context.WithCancel(context.WithoutCancel(ctx))
 	context.AfterFunc(ctx, func() {
-		g.router.Drain()
+		g.router.Drain(drain)
 		stop()
 		if !g.router.Route().Local {
 			return

@@ -90,6 +90,7 @@ type flags struct {
 	virtual                 bool
 	logFormat               string
 	profiles                bool
+	drain                   time.Duration
 }
 
 func parse(t Target, args []string, stderr io.Writer) (flags, error) {
@@ -111,6 +112,10 @@ func parse(t Target, args []string, stderr io.Writer) (flags, error) {
 	option.VirtualClock.Flag(fs, &f.virtual)
 	if t.Flags != nil {
 		t.Flags(fs)
+	}
+	f.drain = option.DrainTimeout.Default
+	if fs.Lookup(option.DrainTimeout.Name) == nil { // an external target may have a flag of that name
+		option.DrainTimeout.Flag(fs, &f.drain)
 	}
 	fs.VisitAll(func(x *flag.Flag) { x.Usage += " [$" + option.Variable(x.Name) + "]" })
 	if usage := fs.Usage; len(t.Commands) > 0 {

@@ -241,7 +241,7 @@ type draining struct {
 }
 
 func (d *draining) Drain(ctx context.Context) {
-	if ctx.Err() == nil {
+	if deadline, _ := ctx.Deadline(); ctx.Err() == nil && time.Until(deadline) > time.Hour {
 		d.drained++
 	}
 }
@@ -254,5 +254,5 @@ func (d *draining) Close() error {
 }
 
 func TestStopDrainsTheExecutor(t *testing.T) {
-	start(t, testTarget(func(Options) (Executor, error) { return &draining{}, nil }), "--listen", "127.0.0.1:0").stop(t)
+	start(t, testTarget(func(Options) (Executor, error) { return &draining{}, nil }), "--drain-timeout=24h", "--listen", "127.0.0.1:0").stop(t)
 }

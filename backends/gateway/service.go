@@ -121,7 +121,7 @@ func (s *service) open(ctx context.Context, o Options) error {
 	s.handler, s.api = h, s.guard.protect(h)
 	if router, ok := exec.(standby.Router); ok {
 		s.routing = newRouting(h, router, s.certificate, s.log)
-		s.api, h.stopping = s.guard.protect(s.routing), s.routing.handOverAfter(ctx)
+		s.api, h.stopping = s.guard.protect(s.routing), s.routing.handOverAfter(ctx, f.drain)
 	}
 	if t.Wrap != nil {
 		s.api = t.Wrap(s.api)
@@ -129,7 +129,7 @@ func (s *service) open(ctx context.Context, o Options) error {
 	return nil
 }
 
-// A drainer is an executor that lets its outside calls finish before it is closed. It bounds the wait itself.
+// A drainer is an executor that lets its outside calls finish before it is closed. The context has the deadline for that.
 type drainer interface{ Drain(context.Context) }
 
 // run calls serve, and then closes the service. When serve returns, no request may be running.
@@ -138,7 +138,9 @@ func (s *service) run(serve func(stopping context.Context) error) error {
 	exec, stopping := s.handler.exec, s.handler.stopping
 	drain := sync.OnceFunc(func() {
 		if d, ok := exec.(drainer); ok {
-			d.Drain(context.WithoutCancel(stopping))
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(stopping), s.flags.drain)
+			defer cancel()
+			d.Drain(ctx)
 		}
 	})
 	defer context.AfterFunc(stopping, drain)() // while the last requests run

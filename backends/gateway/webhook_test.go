@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -30,7 +31,7 @@ func (f follower) Route() standby.Route {
 func (follower) UseProbe(standby.Probe)       {}
 func (follower) Peers() (string, *tls.Config) { return "d", &tls.Config{} }
 func (follower) Ready() error                 { return nil }
-func (follower) Drain()                       {}
+func (follower) Drain(time.Duration)          {}
 func (follower) Resign()                      {}
 
 func TestStandbyForwardsWebhooksUnchanged(t *testing.T) {

@@ -5,10 +5,9 @@ package process
 import (
 	"context"
 	"time"
-)
 
-// drainTimeout leaves room for the rest of a stop in the ten seconds that Docker allows by default.
-const drainTimeout = 5 * time.Second
+	"github.com/stateful-entities/sfc/internal/option"
+)
 
 // A laggingStore is a [Store] whose method Run returns before the turns are durable.
 type laggingStore interface {
@@ -16,11 +15,15 @@ type laggingStore interface {
 	Storing() bool
 }
 
-// Drain begins no further attempts of outside calls. It waits until the running ones have ended and their results are stored, for at most five
-// seconds, or until ctx ends. Processes go on in all other respects until [Scheduler.Close].
+// Drain begins no further attempts of outside calls. It waits until the running ones have ended and their results are stored, or until ctx
+// ends. If ctx has no deadline, it waits at most five seconds. Processes go on in all other respects until [Scheduler.Close].
 func (s *Scheduler) Drain(ctx context.Context) {
 	s.calls.draining.Store(true)
-	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
+	limit := option.DrainTimeout.Default
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = time.Until(deadline)
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	store, lags := s.store.(laggingStore)
 	busy := false
@@ -32,7 +35,7 @@ func (s *Scheduler) Drain(ctx context.Context) {
 		time.Sleep(5 * time.Millisecond)
 	}
 	if busy {
-		s.calls.log.Warn("some outside calls have not finished before the stop, and may be made again", "limit", drainTimeout)
+		s.calls.log.Warn("some outside calls have not finished before the stop, and may be made again: raise --drain-timeout", "limit", limit.Round(time.Millisecond))
 	}
 }
 

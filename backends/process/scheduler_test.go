@@ -3,7 +3,9 @@
 package process
 
 import (
+	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -48,4 +50,22 @@ func TestHandoverStoresAnswersForGoroutines(t *testing.T) {
 		<-s.ended
 		require.Len(t, m.ran, 1)
 	}
+}
+
+func TestDrainWaitsUntilItsDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, attempts := startAttempting(t)
+		s.Stored(&Process{ID: 1, Waits: "hour", Call: []byte{}})
+		drain := func(ctx context.Context) time.Duration {
+			began := time.Now()
+			s.Drain(ctx)
+			return time.Since(began).Round(time.Second)
+		}
+		require.Equal(t, 5*time.Second, drain(t.Context()))
+		ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second)
+		defer cancel()
+		require.Equal(t, 8*time.Second, drain(ctx))
+		<-attempts
+		require.Zero(t, drain(t.Context()))
+	})
 }

@@ -85,6 +85,7 @@ type prepared struct {
 	program *ir.Program
 	exe     string
 	args    []string
+	drain   time.Duration // its option drain-timeout
 	clear   func() error  // called before the start, when no earlier program runs; may be nil
 	started func(pid int) // may be nil
 	fleet   *fleet        // nil for a single process
@@ -155,11 +156,12 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 	if r.c.String("data") == "" && durable && s.isIR && r.running.Load() == nil { // the folder is named after the program, and that of a package after its path
 		fmt.Fprintf(r.talk, "sfc: the data of %s is in %s; --data names another folder, such as that of its package\n", r.arg, relative(data))
 	}
+	all, err := s.effectiveOptions(r.c, to)
+	if err != nil {
+		return nil, err
+	}
+	p.drain = option.DrainTimeout.In(all)
 	if to.Name() == nativeTarget {
-		all, err := s.effectiveOptions(r.c, to)
-		if err != nil {
-			return nil, err
-		}
 		if p.fleet, err = r.newFleet(all, data); err != nil {
 			return nil, err
 		}
@@ -256,7 +258,7 @@ func forget(to backends.Backend, data string) error {
 	return os.RemoveAll(data)
 }
 
-// stopTime is how long a program may take to stop before it is killed.
+// stopTime is how long a program may take to stop before it is killed, besides the time for its outside calls.
 const stopTime = 20 * time.Second
 
 // serve runs the program until it exits. If ctx ends, serve asks it to stop. On Linux, the program is killed when this process ends.
@@ -276,7 +278,7 @@ func (p *prepared) serve(ctx context.Context, stdout, stderr io.Writer) error {
 		killed, err = child.Terminate(cmd.Process)
 		return err
 	}
-	cmd.WaitDelay = stopTime
+	cmd.WaitDelay = stopTime + p.drain
 	runtime.LockOSThread() // the program would end with the thread
 	defer runtime.UnlockOSThread()
 	child.Tie(cmd)

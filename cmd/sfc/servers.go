@@ -118,7 +118,7 @@ func (f *fleet) keep(ctx context.Context, i int, exe string, args []string, stdo
 		args = append(slices.Clone(args), "--data", filepath.Join(f.data, serversFolder, name))
 	}
 	for first := i == 0; ; first = false {
-		p := &prepared{exe: exe, args: append(slices.Clone(args), "--listen", address)}
+		p := &prepared{exe: exe, args: append(slices.Clone(args), "--listen", address), drain: option.DrainTimeout.In(f.options)}
 		if !first {
 			p.args = append(p.args, "--restore=", "--hold=false")
 		}

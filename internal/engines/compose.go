@@ -91,7 +91,7 @@ func Compose(engine, prefix string, options map[string]string, webhooks bool) st
 	} else {
 		f.flags["engine"], f.flags["parallelism"] = option.Remote, strconv.Itoa(parallelism)
 		f.addFlink()
-		f.addServer()
+		f.addServer(options)
 	}
 	if f.needsJAAS {
 		f.secrets[jaas] = quote("./kafka-jaas.conf")
@@ -228,8 +228,8 @@ func (f *composeFile) flinkService(n node, image string, secrets []string, argum
 }
 
 // addServer adds the program. It runs as Flink's user, so that it can read the same secrets and the checkpoints.
-func (f *composeFile) addServer() {
-	f.service(server, "build: {context: ., target: "+server+"}", "user: "+quote(flinkUser), "stop_grace_period: 30s",
+func (f *composeFile) addServer(options map[string]string) {
+	f.service(server, "build: {context: ., target: "+server+"}", "user: "+quote(flinkUser), gracePeriod(options),
 		"depends_on: ["+strings.Join(f.nodes, ", ")+"]")
 	if f.Engine == "statefun" {
 		f.flags["functions"], f.flags["functions-url"] = "0.0.0.0:8000", "http://"+server+":8000/"
@@ -238,6 +238,11 @@ func (f *composeFile) addServer() {
 		f.flags["runner"], f.flags["worker-path"], f.flags[option.WorkerData.Name] = "flink", "/app", cellsPath
 		f.serve(8484, volumeAt(dataPath))
 	}
+}
+
+// gracePeriod returns the field that gives a stopping server the time for its outside calls, and 25 seconds for its last requests and the rest.
+func gracePeriod(options map[string]string) string {
+	return fmt.Sprintf("stop_grace_period: %.0fs", option.DrainTimeout.In(options).Seconds()+25)
 }
 
 // service begins a service that runs until it is stopped. Its fields are lines of YAML.

@@ -160,3 +160,10 @@ func TestComposeConfig(t *testing.T) {
 		}
 	}
 }
+
+func TestGracePeriodCoversOutsideCalls(t *testing.T) {
+	for _, engine := range []string{"native", "statefun", "beam"} {
+		assert.Contains(t, Compose(engine, "shop", nil, false), "stop_grace_period: 30s")
+		assert.Contains(t, Compose(engine, "shop", map[string]string{"drain-timeout": "2m"}, false), "stop_grace_period: 145s")
+	}
+}

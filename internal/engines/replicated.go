@@ -57,7 +57,7 @@ func (f *composeFile) addServers(options map[string]string) {
 	for i := range max(1, servers) {
 		name := nameOf(server, i+1)
 		f.flags["advertise"] = "http://" + name + ":8484"
-		f.service(name, "build: {context: ., target: "+server+"}", "stop_grace_period: 30s", "depends_on: ["+brokers+"]")
+		f.service(name, "build: {context: ., target: "+server+"}", gracePeriod(options), "depends_on: ["+brokers+"]")
 		f.volumes = append(f.volumes, name)
 		f.serve(8484+i, name+":"+dataPath)
 	}

@@ -45,6 +45,7 @@ var (
 var (
 	Horizon        = declare("horizon", duration(1, "48h"), fmt.Sprint(DefaultHorizon.Hours(), "h"), "`time` for which a response stays recorded under its request id")
 	ProcessHistory = declare("process-history", boolean, "true", "record the latest steps of each process that waits, until one horizon after its end")
+	DrainTimeout   = declare("drain-timeout", duration(1, "30s"), "5s", "`time` that a stopping server gives running outside calls")
 	Queue          = declare("queue", count, "4096", "maximum `number` of waiting requests")
 	Chaos          = declare("chaos", boolean, "false", "for tests: encode and decode all frames at each split point").flagOnly()
 	Hold           = declare("hold", boolean, "false", "hold all processes until sfc ps resume").flagOnly()
@@ -57,7 +58,7 @@ var (
 var (
 	LocalQueue = declare(Queue.Name, count, fmt.Sprint(DefaultLocalQueue), Queue.Help)
 
-	Local = Set{Horizon.Option, ProcessHistory.Option, LocalQueue.Option, Chaos.Option}
+	Local = Set{Horizon.Option, ProcessHistory.Option, DrainTimeout.Option, LocalQueue.Option, Chaos.Option}
 )
 
 // Options of the target native.
@@ -74,7 +75,7 @@ var (
 	ForceWorkers  = declare("force-workers", boolean, "false", "for tests: run even the shortest requests on workers")
 
 	Native = slices.Concat(Set{
-		Horizon.Option, ProcessHistory.Option, History.Option, ForgetIDs.Option, Cache.Option, Queue.Option, PageSize.Option, NativeWorkers.Option,
+		Horizon.Option, ProcessHistory.Option, DrainTimeout.Option, History.Option, ForgetIDs.Option, Cache.Option, Queue.Option, PageSize.Option, NativeWorkers.Option,
 		Hold.Option, Restore.Option, AcceptLoss.Option, TryBackup.Option, Chaos.Option, ForceWorkers.Option,
 	}, Replicated)
 )

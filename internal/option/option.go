@@ -64,6 +64,15 @@ func (o Of[T]) Validate(x T) error {
 	return nil
 }
 
+// In returns the value of the option among the given ones, or its default if they have no valid one.
+func (o Of[T]) In(options map[string]string) T {
+	x, want := o.parse(options[o.Name])
+	if options[o.Name] == "" || want != "" {
+		return o.Default
+	}
+	return x
+}
+
 // A value implements [flag.Getter].
 type value[T any] struct {
 	of   Of[T]

@@ -117,8 +117,8 @@ type Router interface {
 	UseProbe(Probe)
 	// Ready returns an error if the server would refuse requests, or if a rolling upgrade must not continue.
 	Ready() error
-	// Drain is called when the server is about to stop, while it still takes requests.
-	Drain()
+	// Drain is called when the server is about to stop, while it still takes requests. Outside calls get the given time to finish.
+	Drain(limit time.Duration)
 	// Resign hands the leadership over, if the server has it, and leaves the deployment.
 	Resign()
 }

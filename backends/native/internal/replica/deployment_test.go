@@ -329,7 +329,7 @@ func (d *deployment) equal(servers ...*machine) {
 	end, err := d.client.End(servers[0].topic("log"), 0)
 	require.NoError(d, err)
 	for _, m := range servers {
-		m.node.Drain()
+		m.node.Drain(time.Minute)
 		d.eventually(func() bool { return m.view().next >= end })
 	}
 	var first map[string]string

@@ -214,14 +214,16 @@ func await[T any](ctx context.Context, n *node, f func() (T, error)) (zero T, _ 
 	}
 }
 
-// resignTimeout and the time for outside calls fit into the ten seconds that Docker allows for a stop by default.
+// resignTimeout and the default time for outside calls fit into the ten seconds that Docker allows for a stop by default.
 const resignTimeout = 3 * time.Second
 
 // Drain implements [standby.Router].
-func (n *node) Drain() {
+func (n *node) Drain(limit time.Duration) {
 	n.publish(func() { n.draining = true })
 	if l, _ := n.leading(); l != nil {
-		l.engine.Drain(l.ctx)
+		ctx, cancel := context.WithTimeout(l.ctx, limit)
+		defer cancel()
+		l.engine.Drain(ctx)
 	}
 }
 
