@@ -34,7 +34,7 @@ var (
 	plain = kind{settings: properties{"cleanup.policy": "delete"}}
 	// Brokers require keys only in compacted topics. The lag keeps them from ever compacting these.
 	keyed = kind{settings: properties{"cleanup.policy": keyedPolicy, "min.compaction.lag.ms": never, "max.compaction.lag.ms": never}}
-	kept  = kind{settings: properties{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}, kept: true}
+	kept  = kind{settings: properties{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1", "segment.bytes": strconv.Itoa(64 << 20)}, kept: true}
 	// Brokers delete only whole segments from their disks, so the age of segments bounds the time for which erased data stays there.
 	replicated = kind{
 		settings: properties{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1", uncleanElection: "false", "segment.ms": strconv.Itoa(3600 * 1000)},
@@ -194,17 +194,24 @@ type properties map[string]string
 
 // configOf returns the settings of a topic or a broker.
 func (c *Client) configOf(resource sarama.ConfigResourceType, name string) (properties, error) {
-	results, err := c.admin.DescribeConfigs([]*sarama.ConfigResource{{Type: resource, Name: name}}, sarama.DescribeConfigsOptions{})
+	entries, err := c.entriesOf(resource, name)
 	s := properties{}
-	for _, r := range results {
-		if r.ErrorCode != sarama.ErrNoError {
-			return nil, r.ErrorCode
-		}
-		for _, e := range r.Configs {
-			s[e.Name] = e.Value
-		}
+	for _, e := range entries {
+		s[e.Name] = e.Value
 	}
 	return s, err
+}
+
+// entriesOf is like configOf, with the sources of the settings.
+func (c *Client) entriesOf(resource sarama.ConfigResourceType, name string) ([]sarama.ConfigEntry, error) {
+	results, err := c.admin.DescribeConfigs([]*sarama.ConfigResource{{Type: resource, Name: name}}, sarama.DescribeConfigsOptions{})
+	if err != nil || len(results) == 0 {
+		return nil, err
+	}
+	if code := results[0].ErrorCode; code != sarama.ErrNoError {
+		return nil, code
+	}
+	return results[0].Configs, nil
 }
 
 // number returns the value of a numeric setting, or otherwise if there is none.

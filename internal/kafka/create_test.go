@@ -172,3 +172,31 @@ func TestReaderReportsErrorsUntilTheyEnd(t *testing.T) {
 	require.NoError(t, Close(r))
 	require.Contains(t, log.String(), `"a topic cannot be read" topic=a partition=0`)
 }
+
+func TestSegmentsAreBounded(t *testing.T) {
+	b, c, log := cluster(t, 1, 0)
+	c.options.Trimmed = 256 << 20
+	existing(t, c, "earlier", 1, replicated.settings)
+	existing(t, c, "chosen", 1, properties{"retention.ms": "-1", "segment.bytes": "500000000"})
+	existing(t, c, "feed", 1, properties{"retention.ms": "-1"})
+	require.NoError(t, c.CreateLogs("new", "earlier", "chosen"))
+	require.NoError(t, c.CreateKept(1, "feed"))
+	for topic, want := range map[string]int64{"new": 32 << 20, "earlier": 32 << 20, "chosen": 500000000, "feed": 64 << 20} {
+		s, err := c.configOf(sarama.TopicResource, topic)
+		require.NoError(t, err)
+		require.Equal(t, want, s.number("segment.bytes", 0), topic)
+		require.Equal(t, "-1", s["retention.ms"], topic)
+	}
+	require.Empty(t, log.String())
+
+	b.ControlKey(kmsg.IncrementalAlterConfigs.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		b.KeepControl()
+		refusal := r.ResponseKind().(*kmsg.IncrementalAlterConfigsResponse)
+		refusal.Resources = []kmsg.IncrementalAlterConfigsResponseResource{{ResourceName: "managed", ErrorCode: int16(sarama.ErrPolicyViolation)}}
+		return refusal, nil, true
+	})
+	existing(t, c, "managed", 1, properties{"retention.ms": "-1"})
+	require.NoError(t, c.CreateLogs("managed"))
+	require.Contains(t, log.String(), `topic=managed want="segment.bytes=33554432"`)
+	require.Contains(t, log.String(), `topic=managed want="segment.ms=3600000"`)
+}

@@ -61,6 +61,8 @@ type admin interface {
 type Options struct {
 	Replicas int          // of new topics; 0 means three, or the number of brokers if that is lower
 	Log      *slog.Logger // receives warnings, and errors that no call returns; nil discards them
+	// Trimmed is the number of bytes after which the topics of [Client.CreateLogs] are trimmed. It decides the size of their segments.
+	Trimmed int64
 
 	silence time.Duration // see defaultSilence
 }
@@ -100,9 +102,11 @@ func (o Options) Connect(brokers []string, s Security) (*Client, error) {
 	return c, nil
 }
 
+const clientID = "sfc"
+
 func config() *sarama.Config {
 	c := sarama.NewConfig()
-	c.ClientID = "sfc"
+	c.ClientID = clientID
 	c.Version = sarama.V3_6_0_0
 	c.Metadata.AllowAutoTopicCreation = false // the topic would get the broker's default settings
 	// A record that is sent again after a failure must not be stored twice.

@@ -58,12 +58,10 @@ func (s Security) tokens() (tokenSource, error) {
 	case err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "":
 		return nil, fmt.Errorf("OAUTHBEARER needs --kafka-token-url: want a URL like https://login.example.com/token or file:///run/token, got %q", s.TokenURL)
 	}
-	secret, err := s.password()
-	if err != nil {
+	if _, err := s.password(); err != nil {
 		return nil, err
 	}
-	grant := clientcredentials.Config{ClientID: s.User, ClientSecret: secret, TokenURL: s.TokenURL, Scopes: strings.Fields(s.Scope)}
-	cached := grant.TokenSource(context.WithValue(context.Background(), oauth2.HTTPClient, &http.Client{Timeout: 10 * time.Second}))
+	cached := oauth2.ReuseTokenSource(nil, clientGrant{s})
 	return func() (string, error) {
 		t, err := cached.Token()
 		if err != nil {
@@ -71,4 +69,17 @@ func (s Security) tokens() (tokenSource, error) {
 		}
 		return t.AccessToken, nil
 	}, nil
+}
+
+// A clientGrant asks for tokens with the present secret of the client.
+type clientGrant struct{ Security }
+
+// Token implements [oauth2.TokenSource].
+func (g clientGrant) Token() (*oauth2.Token, error) {
+	secret, err := g.password()
+	if err != nil {
+		return nil, err
+	}
+	grant := clientcredentials.Config{ClientID: g.User, ClientSecret: secret, TokenURL: g.TokenURL, Scopes: strings.Fields(g.Scope)}
+	return grant.Token(context.WithValue(context.Background(), oauth2.HTTPClient, &http.Client{Timeout: 10 * time.Second}))
 }

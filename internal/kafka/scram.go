@@ -20,13 +20,18 @@ var mechanisms = map[sarama.SASLMechanism]func(scram.Auth) sasl.Mechanism{
 // scramClient is one authentication. It implements sarama.SCRAMClient.
 type scramClient struct {
 	mechanism func(scram.Auth) sasl.Mechanism
+	password  func() (string, error)
 	session   sasl.Session
 	first     []byte // the client's first message
 	done      bool
 }
 
-// Begin sets the user and the password.
-func (s *scramClient) Begin(user, password, _ string) (err error) {
+// Begin sets the user, and reads the password.
+func (s *scramClient) Begin(user, _, _ string) error {
+	password, err := s.password()
+	if err != nil {
+		return err
+	}
 	s.session, s.first, err = s.mechanism(scram.Auth{User: user, Pass: password}).Authenticate(context.Background(), "")
 	return err
 }

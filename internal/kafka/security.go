@@ -99,6 +99,7 @@ func (s Security) certificate(*tls.CertificateRequestInfo) (*tls.Certificate, er
 	return &pair, nil
 }
 
+// password reads the password. It is called each time that the client signs in, so the file can be renewed.
 func (s Security) password() (string, error) {
 	if s.User == "" || s.PasswordFile == "" {
 		return "", errors.New("signing in to Kafka needs a user and a file with the password")
@@ -118,10 +119,14 @@ func (s Security) signIn(c *sarama.Config) (err error) {
 	if c.Net.SASL.Password, err = s.password(); err != nil {
 		return err
 	}
+	if c.Net.SASL.Mechanism == sarama.SASLTypePlaintext {
+		s.renewPlain(c)
+		return nil
+	}
 	mechanism, ok := mechanisms[c.Net.SASL.Mechanism]
-	if !ok && c.Net.SASL.Mechanism != sarama.SASLTypePlaintext {
+	if !ok {
 		return fmt.Errorf("the mechanism of signing in to Kafka: want PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, got %q", s.Mechanism)
 	}
-	c.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &scramClient{mechanism: mechanism} }
+	c.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &scramClient{mechanism: mechanism, password: s.password} }
 	return nil
 }

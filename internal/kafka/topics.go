@@ -22,15 +22,21 @@ func (c *Client) CreateKeyed(partitions int, topics ...string) error {
 	return c.create(partitions, keyed, topics)
 }
 
-// CreateKept is like Create, for topics whose records are kept until [Client.Delete] deletes them.
+// CreateKept is like Create, for topics whose records are kept until [Client.Delete] deletes them. It also bounds the segments of
+// existing ones.
 func (c *Client) CreateKept(partitions int, topics ...string) error {
-	return c.create(partitions, kept, topics)
+	if err := c.create(partitions, kept, topics); err != nil {
+		return err
+	}
+	c.boundSegments(kept, topics)
+	return nil
 }
 
 // CreateLogs is like CreateKept, for topics with one partition that are the only durable copy of their data.
 func (c *Client) CreateLogs(topics ...string) error {
+	k := replicated.withSegmentsFor(c.options.Trimmed)
 	for range 2 { // the second round checks the settings that new topics have from their brokers
-		if err := c.create(1, replicated, topics); err != nil {
+		if err := c.create(1, k, topics); err != nil {
 			return err
 		}
 	}
@@ -41,6 +47,7 @@ func (c *Client) CreateLogs(topics ...string) error {
 			return fmt.Errorf("topic %q has %d partitions: create it with one", topic, n)
 		}
 	}
+	c.boundSegments(k, topics)
 	return nil
 }
 

@@ -52,6 +52,7 @@ type peer struct {
 func newWatchdog(bootstrap []string, conf sarama.Config, silence time.Duration, log *slog.Logger) *watchdog {
 	conf.ClientID += "-watchdog"
 	conf.Net.DialTimeout, conf.Net.ReadTimeout, conf.Net.WriteTimeout = silence*5/4, silence*5/4, silence*5/4
+	dialWith(&conf, &net.Dialer{Timeout: conf.Net.DialTimeout})
 	w := &watchdog{conf: conf, silence: silence, log: log, changed: make(chan struct{}, 1), peers: map[string]*peer{}}
 	w.ctx, w.stop = context.WithCancel(context.Background())
 	w.mu.Lock()
@@ -63,7 +64,7 @@ func newWatchdog(bootstrap []string, conf sarama.Config, silence time.Duration, 
 }
 
 // guard makes the client library open its connections through the watchdog.
-func (w *watchdog) guard(conf *sarama.Config) { conf.Net.Proxy.Enable, conf.Net.Proxy.Dialer = true, w }
+func (w *watchdog) guard(conf *sarama.Config) { dialWith(conf, w) }
 
 // peer returns the peer with an address, and begins to watch it if it is new. The caller holds w.mu.
 func (w *watchdog) peer(address string) *peer {

@@ -179,7 +179,7 @@ func (n *node) publish(f func()) {
 
 func (n *node) connect(brokers []string) error {
 	c, err := await(n.ctx, n, func() (*kafka.Client, error) {
-		c, err := kafka.Options{Replicas: n.replicas, Log: n.log}.Connect(brokers, n.security)
+		c, err := kafka.Options{Replicas: n.replicas, Log: n.log, Trimmed: n.snapshotMiB << 20}.Connect(brokers, n.security)
 		if err != nil {
 			return nil, err
 		}
