@@ -117,6 +117,7 @@ func (s *service) open(ctx context.Context, o Options) error {
 	h.limits, h.memory = t.Limits.OrDefault(), s.memory
 	h.page, h.graph, h.hidden = f.page, s.program, hidden(s.program)
 	h.webhooks, h.webhooks.log = s.hooks, s.log
+	h.webhooks.warnOfRetention(exec)
 	m.describe(s.program, t.Name)
 	s.handler, s.api = h, s.guard.protect(h)
 	if router, ok := exec.(standby.Router); ok {

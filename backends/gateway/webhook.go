@@ -49,6 +49,21 @@ func readWebhooks(list []Webhook, p *ir.Program, dir string) (w webhooks, err er
 	return w, nil
 }
 
+// longestRedelivery covers the retries of senders: the example schedule of Standard Webhooks ends after 75 hours and 35 minutes.
+const longestRedelivery = 76 * time.Hour
+
+// warnOfRetention warns if the executor forgets an event while its sender may still repeat it.
+func (w *webhooks) warnOfRetention(exec Executor) {
+	x, forgets := exec.(interface{ IDRetention() time.Duration })
+	if !forgets || len(w.keys) == 0 {
+		return
+	}
+	if kept := x.IDRetention(); kept > 0 && kept < longestRedelivery {
+		w.log.Warn("a late retry of a webhook would run its event again: keep request ids for longer, on statefun and beam with --horizon=26h",
+			"kept", kept, "want", longestRedelivery)
+	}
+}
+
 // isWebhook reports whether a request needs a signature in place of a token.
 func isWebhook(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, webhook.Root) }
 

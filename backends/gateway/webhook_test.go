@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -106,4 +107,26 @@ func TestPlainHandlerRefusesTheFunctionOfAWebhook(t *testing.T) {
 		require.NoError(t, resp.Body.Close())
 		require.Contains(t, string(got), "PermissionDenied", path)
 	}
+}
+
+// A retaining is an executor that forgets request ids after some time.
+type retaining struct {
+	closing
+	kept time.Duration
+}
+
+func (x retaining) IDRetention() time.Duration { return x.kept }
+
+func TestShortRetentionOfEventsIsLogged(t *testing.T) {
+	logged := func(exec Executor, keys map[string][][]byte) string {
+		var log strings.Builder
+		w := webhooks{keys: keys, log: slog.New(slog.NewTextHandler(&log, nil))}
+		w.warnOfRetention(exec)
+		return log.String()
+	}
+	keys := map[string][][]byte{"pay": nil}
+	require.Contains(t, logged(retaining{kept: 3 * 24 * time.Hour}, keys), "--horizon=26h")
+	require.Empty(t, logged(retaining{kept: 3 * 26 * time.Hour}, keys))
+	require.Empty(t, logged(retaining{kept: time.Hour}, nil))
+	require.Empty(t, logged(closing{}, keys))
 }
