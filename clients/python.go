@@ -232,7 +232,7 @@ func (w *pyWriter) client() {
 	w.functions(members, "None", w.funcs)
 	all := w.funcs
 	for _, e := range w.entities {
-		const params = "*, timeout: float | None = None, **query: _typing.Unpack[Query]"
+		const params = "*, timeout: _rt.Timeout = None, **query: _typing.Unpack[Query]"
 		ref, of := w.ref(e.name), "["+w.ref(e.name)+", "+w.names[e.state.Ref]+"]"
 		w.method(w.def, members.take("query_"+snake(e.name)), params, "Page"+of, docstring("Returns a page of the entities of type %s, or their groups.", e.name),
 			fmt.Sprintf("return _typing.cast(%q, %sself._t.run(self._t.query(%s, query, timeout)))", "Page"+of, w.await, ref))
@@ -291,7 +291,7 @@ func (w *pyWriter) call(f *function, key string) (params, statement string) {
 		}
 		params, args = params+declared+", ", append(args, fmt.Sprintf("(%q, %s, %s)", id, value, shape))
 	}
-	return params + star + "request_id: str | None = None, timeout: float | None = None",
+	return params + star + "request_id: str | None = None, timeout: _rt.Timeout = None",
 		fmt.Sprintf("_call = _rt.Call(%q, %s, [%s], request_id, timeout)", f.name, key, strings.Join(args, ", "))
 }
 

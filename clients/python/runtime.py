@@ -36,6 +36,8 @@ K = TypeVar("K", bound=str | int)
 R = TypeVar("R")
 S = TypeVar("S")
 
+Timeout: TypeAlias = float | timedelta | None  # a number counts seconds
+
 # Values
 
 RFC3339 = re.compile(
@@ -347,6 +349,15 @@ class Lost(Unavailable):
         self.after = after  # the pause that a proxy has asked for
 
 
+class TimedOut(Lost, TimeoutError):
+    """The caller's timeout has passed, and no failure is to blame."""
+
+    def __init__(
+        self, detail: str = "the timeout has passed, which cancels nothing that has started"
+    ) -> None:
+        super().__init__(detail, False)
+
+
 ERROR_VARIABLES: dict[str, type[ProgramError]] = {}
 ERROR_TYPES: dict[str, type] = {}
 
@@ -473,10 +484,15 @@ def emit(plan: Plan[Any]) -> Plan[None]:
     yield Emit((yield from plan))
 
 
+def seconds_of(timeout: Timeout) -> float | None:
+    return timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
+
+
 class Attempts:
     """The time that one operation has, and the pauses between its attempts."""
 
-    def __init__(self, timeout: float | None, patience: float = PATIENCE) -> None:
+    def __init__(self, timeout: Timeout, patience: float = PATIENCE) -> None:
+        timeout = seconds_of(timeout)
         # Neither locks nor datetime take a timeout such as sys.maxsize.
         self.end = math.inf if timeout is None or timeout > 1e9 else time.monotonic() + timeout
         self.patience = patience if timeout is None else math.inf
@@ -487,12 +503,16 @@ class Attempts:
         """Returns the seconds until the timeout, and fails if there are none."""
         left = self.end - time.monotonic()
         if left <= 0:
-            raise Lost("the timeout has passed, which cancels nothing that has started", False)
+            raise TimedOut
         return left
 
     def rest(self, e: Error | None = None) -> Plan[None]:
         """Pauses before the next attempt. It raises e if there is no time for one."""
         now = time.monotonic()
+        if e and now >= self.end and isinstance(e.__cause__, httpx.ReadTimeout | TimeoutError):
+            late = TimedOut()  # the timeout has cut the attempt short
+            late.id = e.id
+            raise late from None
         self.give_up = min(self.give_up, self.end, now + self.patience)
         least = e.after if isinstance(e, Lost) else 0
         if e and now + least >= self.give_up:
@@ -528,7 +548,7 @@ class Call:
     key: str | None
     arguments: Sequence[tuple[str, Any, Shape]]  # name, value and shape
     request_id: str | None
-    timeout: float | None
+    timeout: Timeout
 
 
 class Rules:
@@ -602,7 +622,7 @@ class Rules:
         return b"".join(parts)
 
     def fetch(
-        self, path: str, body: bytes | None, member: str, timeout: float | None, silence: float
+        self, path: str, body: bytes | None, member: str, timeout: Timeout, silence: float
     ) -> Plan[Any]:
         """Returns a member of the response to a request that can be repeated without an id."""
         a = Attempts(timeout)
@@ -700,7 +720,7 @@ class Rules:
         what = f"{method} has run, but its result"
         return expect(answer["result"], shape, self, what, answer["id"])
 
-    def wait(self, method: str, request_id: str, result: Shape, timeout: float | None) -> Plan[Any]:
+    def wait(self, method: str, request_id: str, result: Shape, timeout: Timeout) -> Plan[Any]:
         """Returns the result of a process, which outlasts any failure of the server."""
         a = Attempts(timeout, math.inf)
         while True:
@@ -723,15 +743,15 @@ class Rules:
                     self.waits.release()
             yield from a.rest(failure)
 
-    def cancel(self, method: str, request_id: str, timeout: float | None) -> Plan[None]:
+    def cancel(self, method: str, request_id: str, timeout: Timeout) -> Plan[None]:
         path = f"/v1/requests/{segment(request_id)}/cancel?method={segment(method)}"
         yield from self.fetch(path, b"", "result", timeout, SILENCE)
 
-    def state(self, ref: Reference[Any], timeout: float | None) -> Plan[Any]:
+    def state(self, ref: Reference[Any], timeout: Timeout) -> Plan[Any]:
         state = yield from self.fetch(ref._path(), None, "state", timeout, SILENCE)
         return expect(state, ref._state, self, f"the state of {ref!r}")
 
-    def watch(self, ref: Reference[Any], timeout: float | None) -> Plan[None]:
+    def watch(self, ref: Reference[Any], timeout: Timeout) -> Plan[None]:
         """Emits the states of an entity. If the connection breaks, it opens another."""
         a, last = Attempts(timeout, math.inf), b""
         while True:
@@ -759,10 +779,11 @@ class Rules:
                 yield from a.rest(e)
 
     def query(
-        self, cls: type[Reference[Any]], query: Query, timeout: float | None
+        self, cls: type[Reference[Any]], query: Query, timeout: Timeout
     ) -> Plan[Page[Any, Any]]:
         selection = {k: v for k, v in query.items() if v is not None} | {"type": cls._type}
         body = encode({"select": [selection]}, "any", "the query").encode()
+        timeout = seconds_of(timeout)
         silence = QUERY_SILENCE if timeout is None else max(min(timeout, 1e9), QUERY_SILENCE)
         (found,) = yield from self.fetch("/query", body, "select", timeout, silence)
         page: Page[Any, Any] = Page([], [], found.get("next") or None)
@@ -779,7 +800,7 @@ class Rules:
             page.entities.append(Match(ref, state, error))
         return page
 
-    def pages(self, cls: type[Reference[Any]], query: Query, timeout: float | None) -> Plan[None]:
+    def pages(self, cls: type[Reference[Any]], query: Query, timeout: Timeout) -> Plan[None]:
         """Emits the entities on all pages."""
         while True:
             page = yield from self.query(cls, query, timeout)
@@ -1006,12 +1027,12 @@ class Reference(Generic[K]):
 class Ref(Reference[K], Generic[K, S]):
     _t: Transport
 
-    def state(self, *, timeout: float | None = None) -> S:
+    def state(self, *, timeout: Timeout = None) -> S:
         """Returns the committed state. The error has the code NotFound if there is none."""
         state: S = self._t.run(self._t.state(self, timeout))
         return state
 
-    def watch(self, *, timeout: float | None = None) -> Generator[S | None, None, None]:
+    def watch(self, *, timeout: Timeout = None) -> Generator[S | None, None, None]:
         """Yields the present state and later ones, or None while the entity does not exist."""
         return self._t.stream(self._t.watch(self, timeout))
 
@@ -1019,12 +1040,12 @@ class Ref(Reference[K], Generic[K, S]):
 class AsyncRef(Reference[K], Generic[K, S]):
     _t: AsyncTransport
 
-    async def state(self, *, timeout: float | None = None) -> S:
+    async def state(self, *, timeout: Timeout = None) -> S:
         """Returns the committed state. The error has the code NotFound if there is none."""
         state: S = await self._t.run(self._t.state(self, timeout))
         return state
 
-    def watch(self, *, timeout: float | None = None) -> AsyncGenerator[S | None, None]:
+    def watch(self, *, timeout: Timeout = None) -> AsyncGenerator[S | None, None]:
         """Yields the present state and later ones, or None while the entity does not exist."""
         return self._t.stream(self._t.watch(self, timeout))
 
@@ -1041,7 +1062,7 @@ class Handle(Process, Generic[T]):
 
     _t: Transport
 
-    def wait(self, *, timeout: float | None = None) -> T:
+    def wait(self, *, timeout: Timeout = None) -> T:
         """Returns what the process returns. After a timeout, the process goes on."""
         result: T = self._t.run(self._t.wait(self._method, self.id, self._result, timeout))
         return result
@@ -1050,7 +1071,7 @@ class Handle(Process, Generic[T]):
 class CancelableHandle(Handle[T]):
     """Stands for a process that takes a context."""
 
-    def cancel(self, *, timeout: float | None = None) -> None:
+    def cancel(self, *, timeout: Timeout = None) -> None:
         """Ends the context of the process, and does not wait for it to return."""
         self._t.run(self._t.cancel(self._method, self.id, timeout))
 
@@ -1060,7 +1081,7 @@ class AsyncHandle(Process, Generic[T]):
 
     _t: AsyncTransport
 
-    async def wait(self, *, timeout: float | None = None) -> T:
+    async def wait(self, *, timeout: Timeout = None) -> T:
         """Returns what the process returns. After a timeout, the process goes on."""
         result: T = await self._t.run(self._t.wait(self._method, self.id, self._result, timeout))
         return result
@@ -1069,6 +1090,6 @@ class AsyncHandle(Process, Generic[T]):
 class AsyncCancelableHandle(AsyncHandle[T]):
     """Stands for a process that takes a context."""
 
-    async def cancel(self, *, timeout: float | None = None) -> None:
+    async def cancel(self, *, timeout: Timeout = None) -> None:
         """Ends the context of the process, and does not wait for it to return."""
         await self._t.run(self._t.cancel(self._method, self.id, timeout))

@@ -6,6 +6,7 @@ import inspect
 import json
 import pickle
 import ssl
+import time
 import unittest
 from datetime import UTC, datetime, timedelta, timezone
 from decimal import Decimal
@@ -139,6 +140,28 @@ class Threads(unittest.TestCase):
         self.assertEqual(odd.Client("http://127.0.0.1:1/\n", tls=TLS)._t.endpoint, "http://127.0.0.1:1")
         self.fails(ValueError, lambda: odd.Client("http://127.0.0.1:1/#/types"))
         self.assertEqual(self.done(self.client({"result": 1}).count(timeout=2**63)), 1)
+
+    def test_timeout_may_be_a_timedelta(self):
+        c, hour = self.client({"result": 1}, '{"select":[{"entities":[]}]}'), timedelta(hours=1)
+        self.assertEqual(self.done(c.count(timeout=hour)), 1)
+        self.assertEqual(self.done(c.query_client(timeout=hour)).entities, [])
+        self.fails(TimeoutError, lambda: c.count(timeout=timedelta()))
+
+    def test_timeout_of_a_wait_is_no_outage(self):
+        def wait(failure):
+            def late(_):
+                clock.monotonic = lambda: time.monotonic() + 3600
+                raise failure
+
+            with mock.patch.object(inspect.getmodule(odd.Error), "time", wraps=time) as clock:
+                ref = self.client({"location": "/"}, late).client("x")
+                return self.fails(odd.Unavailable, lambda: ref.await_(timeout=3600))
+
+        e = pickle.loads(pickle.dumps(wait(httpx.ReadTimeout("silence"))))
+        self.assertIsInstance(e, TimeoutError)
+        self.assertRegex(str(e), "^Unavailable: the timeout has passed")
+        self.assertEqual(e.id, self.ids()[0])
+        self.assertNotIsInstance(wait(httpx.ConnectTimeout("down")), TimeoutError)
 
     def test_matches_can_be_copied(self):
         ref = self.client().client("k")
