@@ -61,6 +61,7 @@ type waitingProcess struct {
 	started  []Start // processes that were started before saved was made; the others are in Thread.started
 	outside  Frame   // the call for which the process waits
 
+	unsaved   bool // saved is out of date; see checkpoint
 	responded bool // the function that a client has called has returned in this turn
 
 	goroutines *goroutines // nil until the process needs them
@@ -76,7 +77,11 @@ func Continue(p *Program, w Store, l Limits, turn *Turn) TurnEnd {
 	t.attempt(t.resumeProcess)
 	t.runProcess()
 	t.report(0, 0)
-	return t.endTurn()
+	end := t.endTurn()
+	if end.Failure != nil && t.process.unsaved {
+		t.meter.Rerun()
+	}
+	return end
 }
 
 // runProcess runs the frames of the process, unless they still wait for a call outside. That is so at a retry after the call has panicked.
@@ -288,10 +293,28 @@ func (t *Thread) afterStep() bool {
 		return p.outside != nil || p.requests > 0 || len(t.started) > 0
 	}
 	if p.changed || len(t.started) > 0 {
-		p.saved, p.changed = t.saveStack(), false
-		p.started, t.started = append(p.started, t.started...), nil
+		t.checkpoint()
 	}
 	return p.outside != nil || p.requests >= MaxTurn
+}
+
+// manyGoroutines is the number of waiting goroutines from which saving them at each step costs more than running a failed turn twice.
+const manyGoroutines = 16
+
+// checkpoint notes that a retry must continue from here, because the process has had an effect.
+//
+// If n goroutines take a step each, that encodes n*n stacks, which only a failure needs. So they are not saved if the store can discard the turn.
+// Such a turn must not take effect if it fails.
+func (t *Thread) checkpoint() {
+	p := t.process
+	if p.goroutines != nil && len(p.goroutines.others) >= manyGoroutines && t.meter != nil && t.meter.Rerun != nil {
+		p.unsaved = true
+	}
+	if !p.unsaved {
+		p.saved = t.saveStack()
+	}
+	p.changed = false
+	p.started, t.started = append(p.started, t.started...), nil
 }
 
 // saveStack encodes the frames of the process, and the frame whose results they have not taken yet.

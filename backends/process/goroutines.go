@@ -193,8 +193,9 @@ func (s *Scheduler) turns(due []*Process) ([]*Process, error) {
 			add(p)
 		}
 	}
+	listeners := map[string]*Process{}
 	for _, p := range due {
-		listener, token, err := s.listener(p)
+		listener, token, err := s.listener(p, listeners)
 		switch {
 		case err != nil:
 			return nil, err
@@ -219,7 +220,8 @@ func (s *Scheduler) turns(due []*Process) ([]*Process, error) {
 }
 
 // listener returns the process that p must wake, with the token for which it listens. It returns nil if p is no wake, or nobody listens.
-func (s *Scheduler) listener(p *Process) (*Process, string, error) {
+// known collects the listeners by all their tokens, so that a process is read once, however many of its goroutines are woken.
+func (s *Scheduler) listener(p *Process, known map[string]*Process) (*Process, string, error) {
 	if s.calls.program == nil {
 		return nil, "", nil
 	}
@@ -237,6 +239,14 @@ func (s *Scheduler) listener(p *Process) (*Process, string, error) {
 		return nil, "", nil // its turn fails, and says why
 	}
 	token := *frame.Args()[0].(*string)
+	if known[token] != nil {
+		return known[token], token, nil
+	}
 	listener, err := store.Listener(token)
+	if listener != nil {
+		for _, other := range listener.Tokens {
+			known[other] = listener
+		}
+	}
 	return listener, token, err
 }

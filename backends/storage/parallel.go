@@ -264,7 +264,7 @@ func (x *executor) finish(a *attempt) {
 		j.note(a.workspace)
 		x.keepDraws(t, a.workspace)
 		j.losses++
-		j.inPlace = a.isTooLarge() || j.outdated == maxOutdated
+		j.inPlace = a.mustRunInPlace() || j.outdated == maxOutdated
 		j.long = !j.inPlace
 		x.park(t)
 	} else {

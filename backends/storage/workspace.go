@@ -28,18 +28,28 @@ type workspace struct {
 	records []slog.Record
 	held    int64 // estimated bytes of the records and the private copies
 	stopped bool  // the outcome is incomplete, and must be discarded
+	reruns  bool  // the runner has asked for that
 }
 
 func newWorkspace(e *Engine) *workspace {
 	w := &workspace{enc: e.program.NewEncoder(), handler: e.options.Log.Handler(), limit: e.options.Limits.Bytes}
 	w.transactor = execution.NewTransactor(e.program, e.options.Limits, slog.New(heldLog{w.handler, w}))
 	w.transactor.Chaos = e.options.Chaos
+	w.meter.Rerun = w.rerun
 	return w
+}
+
+// rerun is the meter's. A run that is stopped has only failed because of that.
+func (w *workspace) rerun() {
+	if !w.stopped {
+		w.stopped, w.reruns = true, true
+	}
 }
 
 // reset prepares the workspace for the next run.
 func (w *workspace) reset() {
 	clear(w.touched)
+	w.reruns = false
 	w.touched, w.records, w.held, w.stopped, w.meter.Clock = w.touched[:0], nil, 0, false, false
 }
 
@@ -53,11 +63,11 @@ func (w *workspace) touch(ty *runner.EntityType, key string, writes bool) {
 // hold accounts for memory that is kept until the run ends, and stops the run if that is too much.
 func (w *workspace) hold(bytes int) {
 	w.held += int64(bytes)
-	w.stopped = w.stopped || w.isTooLarge()
+	w.stopped = w.stopped || w.mustRunInPlace()
 }
 
-// isTooLarge reports whether the task must run in place, where nothing is held.
-func (w *workspace) isTooLarge() bool { return w.held > w.limit }
+// mustRunInPlace reports whether the task must run in place, where nothing is held or metered.
+func (w *workspace) mustRunInPlace() bool { return w.held > w.limit || w.reruns }
 
 // writeLog writes the lines of a run that takes effect.
 func (w *workspace) writeLog() {

@@ -13,6 +13,8 @@ type Meter struct {
 	Clock bool
 	// Refill reports whether the request may continue, and then raises Steps and Bytes. Otherwise the request stops with the code Conflict.
 	Refill func() bool
+	// Rerun, if not nil, discards the running turn of a process, which then runs again on a store without a meter.
+	Rerun func()
 }
 
 // A Repeater is a runner.Store on which a request may be discarded and run again.

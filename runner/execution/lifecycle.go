@@ -47,7 +47,11 @@ func (p *Process) BeginTurn(program *runner.Program, now time.Time) (during *Pro
 		turn.Call.Track = &next.Track
 	}
 	if p.Goroutines {
-		next.Tokens = slices.DeleteFunc(slices.Clone(p.Tokens), func(token string) bool { return slices.Contains(p.Woken, token) })
+		woken := make(map[string]bool, len(p.Woken))
+		for _, token := range p.Woken {
+			woken[token] = true
+		}
+		next.Tokens = slices.DeleteFunc(slices.Clone(p.Tokens), func(token string) bool { return woken[token] })
 		turn.Answers, turn.Tokens, turn.WokenAt, turn.Held = p.Answers, next.Tokens, p.WokenAt, p.held()
 	} else if p.Answer == nil && p.Fault == nil && p.Waits != "" { // for time
 		var err error
