@@ -59,7 +59,7 @@ func (w *webhooks) warnOfRetention(exec Executor) {
 		return
 	}
 	if kept := x.IDRetention(); kept > 0 && kept < longestRedelivery {
-		w.log.Warn("a late retry of a webhook would run its event again: keep request ids for longer, on statefun and beam with --horizon=26h",
+		w.log.Warn("a late retry of a webhook would run its event again: set --horizon=26h on statefun and beam, or raise --forget-ids on native",
 			"kept", kept, "want", longestRedelivery)
 	}
 }
