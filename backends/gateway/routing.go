@@ -99,6 +99,9 @@ func (g *routing) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		case <-time.After(pause):
 		case <-stopping.Done():
 		case <-r.Context().Done():
+			if begun := x.stopHeartbeat(); !begun { // a client that has only closed its half would get status 200
+				writeProblem(w, errLeaderLost, "")
+			}
 			return
 		}
 	}

@@ -43,5 +43,6 @@ func (g *gate) serveEarly(w http.ResponseWriter, r *http.Request) {
 	case <-g.serving.Done():
 		panic(http.ErrAbortHandler)
 	case <-r.Context().Done():
+		panic(http.ErrAbortHandler) // a client that has only closed its half would get status 200
 	}
 }

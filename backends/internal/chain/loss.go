@@ -15,6 +15,14 @@ import (
 	"slices"
 )
 
+// Length returns the number of records up to the last valid one. A shorter log has lost it.
+func (p Position) Length() int64 {
+	if p.IsEmpty() {
+		return 0
+	}
+	return p.Offset + 1
+}
+
 // Rewind forgets the invalid records after the tip. A server must call it after a broken connection, and must then find the tip at its offset:
 // valid records may have replaced the others.
 func (s *State) Rewind() {

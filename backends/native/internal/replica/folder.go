@@ -71,6 +71,11 @@ func (n *node) checkFolder(restore string) (err error) {
 // prepareFolder opens the data folder. If that has data from outside of the log, the log must be empty.
 func (n *node) prepareFolder() error {
 	hasData, marked := exists(n.dir, storage.Folder), exists(n.dir, standby.MarkFile)
+	if !marked { // also before a seed, since a --restore that was left among the flags would bring old data back
+		if _, err := n.checkUnused(); err != nil && !errors.Is(err, kafka.ErrDeleted) {
+			return err
+		}
+	}
 	if !marked && (hasData || n.restore.file != "") {
 		empty := true
 		err := n.scan(0, func(r chain.Record) bool { empty = r.Kind == chain.Notice; return empty })
@@ -159,7 +164,7 @@ func (n *node) resume() error {
 		err = json.Unmarshal(text, &t)
 	}
 	n.state, n.verified, n.unstored = chain.Resume(at), false, unstored{}
-	n.publish(func() { n.term, n.next, n.seeds = t, at.Next, at.IsEmpty() && t.Origin != "" })
+	n.publish(func() { n.term, n.next, n.valid, n.seeds = t, at.Next, at.Length(), at.IsEmpty() && t.Origin != "" })
 	return n.inFolder(err)
 }
 
@@ -210,6 +215,10 @@ func Detach(dir string, p *runner.Program, text []byte) (d standby.Detached, err
 	if err != nil {
 		return d, err
 	}
+	var at chain.Position
+	position, _, _ := folder.Position()                   // a folder that cannot follow its log can still be detached
+	_, _ = binary.Decode(position, binary.BigEndian, &at) // it may have no position yet
 	d, err = folder.Detach()
+	d.Offset = at.Offset
 	return d, errors.Join(err, folder.Close())
 }

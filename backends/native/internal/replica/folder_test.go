@@ -136,8 +136,9 @@ func TestFromOneMachineAndBack(t *testing.T) {
 	before = files(m.dir)
 	d.refused("has a deployment already", m.dir)
 	require.Equal(t, before, files(m.dir))
-	lost.start(m.dir).stop()
-	require.Equal(t, "3", lost.start("").call(bump))
+	lost.refused("has had data", "", "--restore", file)
+	lost.start(m.dir, "--deployment=second").stop()
+	require.Equal(t, "3", lost.start("", "--deployment=second").call(bump))
 
 	d.refused("was not seeded from this backup", "", "--restore", file)
 	require.Equal(t, "2", d.start("", "--restore", file, alone).call(bump))

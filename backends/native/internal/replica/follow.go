@@ -183,7 +183,7 @@ func (n *node) sendNotices() {
 	next := func() (value []byte, length int64, leads bool) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		return chain.Record{ID: chain.ID{Writer: n.writer}, Data: encode(n.notice())}.Encode(), n.next, n.leader != nil
+		return chain.Record{ID: chain.ID{Writer: n.writer}, Data: encode(n.notice())}.Encode(), n.valid, n.leader != nil
 	}
 	for worked := time.Now(); n.ctx.Err() == nil; feed.Sleep(n.ctx, 2*n.heartbeat) {
 		var err error
@@ -194,7 +194,9 @@ func (n *node) sendNotices() {
 		n.noticing.Unlock()
 		if err == nil {
 			worked = time.Now()
+			n.publish(func() { n.mute = nil })
 		} else if n.complain(err); time.Since(worked) > n.patience {
+			n.publish(func() { n.mute = unavailable(err) })
 			n.open()
 		}
 	}

@@ -45,8 +45,8 @@ func (n *node) join() error {
 	}
 	n.publish(func() { n.obstacle = errGap })
 	feed.Sleep(n.ctx, n.hold)
-	return fmt.Errorf("%w, and topic %q has no snapshot to join from: a running leader writes one; otherwise restore a backup with a new --deployment (%w)",
-		errGap, n.topic("snapshots"), cmp.Or(err, errors.New("none is announced")))
+	return fmt.Errorf("%w, and topic %q has no snapshot to join from: a running leader writes one; otherwise %s, or restore a backup (%w)",
+		errGap, n.topic("snapshots"), wayBack, cmp.Or(err, errors.New("none is announced")))
 }
 
 // announced returns the terms with the snapshots that the log continues, the newest first. Their field Ends includes themselves.

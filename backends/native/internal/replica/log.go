@@ -41,7 +41,8 @@ func (n *node) append(ctx context.Context, kind chain.Kind, data []byte) error {
 		var err error
 		switch {
 		case offset < n.state.Next:
-			offset, err = n.produce(ctx, value, n.state.Next)
+			offset, err = n.produce(ctx, value, n.state.Length())
+			n.verified = n.verified && offset >= n.state.Next // otherwise the log has lost notices
 		case n.verified && n.state.IsNext(offset):
 			if err = n.take(offset, r); err == nil {
 				err = n.store(false)
@@ -148,7 +149,7 @@ func (n *node) take(offset int64, r chain.Record) error {
 	}
 	n.publish(func() {
 		if n.term, n.next = next, n.state.Next; valid {
-			n.heard, n.seeds = time.Now(), false
+			n.heard, n.seeds, n.valid = time.Now(), false, n.state.Length()
 		}
 		if r.ID.Writer == n.writer {
 			n.trouble = nil

@@ -15,7 +15,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 )
 
-const wayBack = "run the server's command detach on each folder, and start the one with the highest position with a new --deployment"
+const wayBack = "run the server's command detach on each folder, and start the most complete one with a new --deployment (docs/replication.md)"
 
 // diverged stops the server, because its folder is no prefix of the log. Any goroutine may call it.
 func (n *node) diverged(how string) error {
@@ -56,9 +56,10 @@ func (n *node) heed(r chain.Record) error {
 		return nil
 	}
 	if x.Objects != n.term.Origin {
-		err := fmt.Errorf("the server %q has data from an earlier topic %q: if Kafka has lost that, this deployment has begun without the data", x.URL, n.topic("log"))
-		n.warnings.Do(func() { n.log.Error(err.Error()) })
-		n.publish(func() { n.stranger = err })
+		n.publish(func() { n.stranger = x })
+		if err := n.strangerError(); err != nil {
+			n.warnings.Do(func() { n.log.Error(err.Error()) })
+		}
 		return nil
 	}
 	if err := n.store(true); err != nil {
@@ -67,7 +68,15 @@ func (n *node) heed(r chain.Record) error {
 	return n.halt(fmt.Errorf("topic %q has lost records that the server %q has: %s", n.topic("log"), x.URL, wayBack))
 }
 
-// checkUnused reports whether a server without data may begin the log. It stops the server if the deployment has had another log: each leader
+// strangerError describes the last objection of another origin, for a day. The caller is the loop, or holds n.mu.
+func (n *node) strangerError() error {
+	if time.Since(n.stranger.Sent) > 24*time.Hour {
+		return nil
+	}
+	return fmt.Errorf("the server %q has data from an earlier topic %q: if Kafka has lost that, this deployment has begun without the data", n.stranger.URL, n.topic("log"))
+}
+
+// checkUnused reports whether this server may begin the log. It stops the server if the deployment has had another log: each leader
 // leaves a record in the topic of snapshots.
 func (n *node) checkUnused() (unused bool, err error) {
 	end, err := await(n.ctx, n, func() (int64, error) { return n.client.End(n.topic("snapshots"), 0) })
@@ -84,8 +93,8 @@ func (n *node) checkUnused() (unused bool, err error) {
 		return false, err
 	}
 	if used {
-		return false, n.halt(fmt.Errorf("topic %q is empty, but its deployment has had data: %s. Without a folder, add --restore FILE, "+
-			"or begin again with a new --deployment", n.topic("log"), wayBack))
+		return false, n.halt(fmt.Errorf("topic %q is empty, but its deployment has had data: %s. If no folder is left, start an empty one "+
+			"with a new --deployment and --restore FILE", n.topic("log"), wayBack))
 	}
 	return true, nil
 }

@@ -76,6 +76,7 @@ func TestLostTail(t *testing.T) {
 			longer, err := Detach(ahead.dir, ahead.program, ahead.ir)
 			require.NoError(t, err)
 			require.Greater(t, longer.Position, shorter.Position)
+			require.Equal(t, ahead.node.state.Offset, longer.Offset)
 			d.start(ahead.dir, "--deployment=second").stop()
 			require.Equal(t, "4", d.start("", "--deployment=second").call(bump))
 		})

@@ -75,11 +75,13 @@ type published struct {
 	term      term
 	peers     map[string]notice // other standbys, by member.ID
 	next, end int64             // offsets: of the next record to read, and the end of the log
+	valid     int64             // the result of chain.Position.Length
 	heard     time.Time         // when the leader's last record was read
 	trouble   error             // with Kafka, until a record has been written and read
 	stalled   error             // of the bridge
 	obstacle  error             // why this server cannot take over
-	stranger  error             // see node.heed
+	mute      error             // why no notice has been written for long
+	stranger  notice            // see node.heed
 	lost      string            // the result of announcement.id for a snapshot from which no server can join
 	fitUnder  string            // the leader's program when obstacle was first nil, or empty
 	seeds     bool

@@ -74,7 +74,7 @@ func (n *node) Ready() error {
 	if refuses := n.route.why != nil && time.Now().After(n.route.HoldUntil); refuses {
 		return n.route.why
 	}
-	return n.unfit()
+	return cmp.Or(n.mute, n.unfit())
 }
 
 // unfit returns why this server cannot take over. It returns nil for one that an upgrade has left behind: that still forwards, and is replaced

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -69,4 +70,16 @@ func TestHealthChecksDuringStart(t *testing.T) {
 	release()
 	status, _ := d.response(held)
 	require.Equal(t, http.StatusOK, status)
+}
+
+func TestStandbyThatCannotWrite(t *testing.T) {
+	d := newDeployment(t)
+	d.start("")
+	d.timing.patience = 300 * time.Millisecond
+	m := d.start("")
+	d.eventually(func() bool { return m.isReady("") })
+	d.tap.Store(new(func(r chain.Record) fate { return map[chain.Kind]fate{chain.Notice: lost}[r.Kind] }))
+	d.eventually(func() bool { return !m.isReady("") })
+	d.tap.Store(nil)
+	d.eventually(func() bool { return m.isReady("") })
 }

@@ -78,7 +78,7 @@ func (n *node) Operate(ctx context.Context, o gateway.Operation, _ func(string))
 	} else if s.Key != "" {
 		lines = append(lines, fmt.Sprintf("snapshot %s at offset %d, written %s", progress.Bytes(s.Size), s.Offset, s.Time.UTC().Format(time.RFC3339)))
 	}
-	if problem = cmp.Or(problem, n.stalled, n.stranger); problem != nil {
+	if problem = cmp.Or(problem, n.stalled, n.strangerError()); problem != nil {
 		lines = append(lines, "problem  "+problem.Error())
 	}
 	return strings.Join(lines, "\n"), nil
