@@ -45,7 +45,7 @@ func (n *node) join() error {
 	}
 	n.publish(func() { n.obstacle = errGap })
 	feed.Sleep(n.ctx, n.hold)
-	return fmt.Errorf("%w, and topic %q has no snapshot to join from: a running leader writes one; otherwise %s, or restore a backup (%w)",
+	return fmt.Errorf("%w, and topic %q has no snapshot to join from: a running leader writes one; otherwise restore a backup if no folder is complete, or %s (%w)",
 		errGap, n.topic("snapshots"), wayBack, cmp.Or(err, errors.New("none is announced")))
 }
 

@@ -49,7 +49,7 @@ func (n *node) probeLeader() (lasting bool, err error) {
 		return false, nil
 	}
 	lasting = !c.reached || !c.failing.IsZero() && time.Since(c.failing) > 2*n.expiry()
-	return lasting, fmt.Errorf("this standby cannot reach the leader at %q: check the leader's --advertise: %w", r.URL, c.err)
+	return lasting, fmt.Errorf("this standby cannot reach the leader at %q: unless a failover follows, check the leader's --advertise: %w", r.URL, c.err)
 }
 
 func (c *contact) renew(r standby.Route) {
@@ -71,6 +71,9 @@ func (n *node) Ready() error {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if n.draining {
+		return errStopping
+	}
 	if refuses := n.route.why != nil && time.Now().After(n.route.HoldUntil); refuses {
 		return n.route.why
 	}

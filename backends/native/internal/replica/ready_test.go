@@ -82,4 +82,6 @@ func TestStandbyThatCannotWrite(t *testing.T) {
 	d.eventually(func() bool { return !m.isReady("") })
 	d.tap.Store(nil)
 	d.eventually(func() bool { return m.isReady("") })
+	m.node.Drain(0)
+	require.False(t, m.isReady(""))
 }
