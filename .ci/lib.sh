@@ -159,6 +159,15 @@ need_compose() {
   PATH=$work/compose/bin:$PATH
 }
 
+# need_promtool unpacks promtool if it is missing. Debian 12 has it in the package of the server, which an installation would start.
+need_promtool() {
+  installed promtool || apt_install promtool 2>/dev/null
+  installed promtool && return
+  (cd "$work" && apt-get download -qq prometheus && dpkg-deb --extract prometheus_*.deb prometheus) || true
+  PATH=$PATH:$work/prometheus/usr/bin
+  installed promtool || die "the stage $current needs promtool: install it, or pass --skip $current"
+}
+
 # only_tests PATTERN ARGUMENT… runs the tests that match. Unlike go test, it fails if a package has none, or one is skipped.
 only_tests() {
   local log=$work/tests.log

@@ -40,8 +40,8 @@ var options backends.Values = option.Checks[backends.Value](option.Native)
 // the program with it. If o.Library is set, Lower generates a package to import instead, without go.mod and main
 // package. This package has a function Open that opens an engine.
 //
-// The program links replication, and with it Kafka, only if o.Target has an option that concerns it, if only replicate: false. With the option
-// servers or brokers, the module has a compose.yaml.
+// The program links replication, and with it Kafka, only if o.Target has an option that concerns it, if only replicate: false. The module then
+// has manifests for Kubernetes and, with the option servers or brokers, a compose.yaml. Every module has alerting rules for Prometheus.
 func (Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error) {
 	const folder = "github.com/stateful-entities/sfc/backends/native/"
 	r, given := backends.Runtime{Target: "native", Import: folder + "engine", Library: open, Options: options}, o.Target
@@ -55,10 +55,18 @@ func (Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error
 		}
 	}
 	b, err := backends.LowerGo(p, o, r)
-	if servers, _ := option.ServersIn(given); err == nil && servers > 0 && o.Library == "" {
-		b.Files["compose.yaml"] = []byte(engines.Compose(r.Target, topics.Prefix(topics.Deployment(p.ID, given[option.LogDeployment.Name])), given, len(o.Webhooks) > 0))
+	if err != nil || o.Library != "" {
+		return b, err
 	}
-	return b, err
+	prefix, webhooks := topics.Prefix(topics.Deployment(p.ID, given[option.LogDeployment.Name])), len(o.Webhooks) > 0
+	b.Files["alerts.yaml"] = []byte(engines.Alerts(prefix))
+	if option.Replicates(given) {
+		maps.Copy(b.Files, engines.Kubernetes(prefix, given, webhooks))
+	}
+	if servers, _ := option.ServersIn(given); servers > 0 {
+		b.Files["compose.yaml"] = []byte(engines.Compose(r.Target, prefix, given, webhooks))
+	}
+	return b, nil
 }
 
 // open is the Go source of the function Open. Only a package that is generated as a library contains it.

@@ -147,12 +147,16 @@ func (f *composeFile) addKafka(prefix string, options map[string]string) {
 // useKafka connects to the operator's brokers. Each file that an option names becomes a secret, which has the same path in all containers.
 func (f *composeFile) useKafka(options map[string]string) {
 	f.flags["kafka"] = options["kafka"]
-	add := func(name, scheme, file string) {
+	kafkaFiles(options, func(name, scheme, file string) {
 		if strings.HasPrefix(file, "~") { // Compose would expand it
 			file = "./" + file
 		}
 		f.secrets[name], f.flags[name] = quote(file), scheme+"/run/secrets/"+name
-	}
+	})
+}
+
+// kafkaFiles calls add for each option that names a file for connections to Kafka. scheme is what precedes a path in the option's value.
+func kafkaFiles(options map[string]string, add func(name, scheme, file string)) {
 	for _, name := range []string{option.KafkaCA.Name, option.KafkaCert.Name, option.KafkaKey.Name, option.KafkaPasswordFile.Name} {
 		if options[name] != "" {
 			add(name, "", options[name])
@@ -240,9 +244,14 @@ func (f *composeFile) addServer(options map[string]string) {
 	}
 }
 
-// gracePeriod returns the field that gives a stopping server the time for its outside calls, and 25 seconds for its last requests and the rest.
+// stopSeconds returns the time that a stopping server needs: that for its outside calls, and 25 seconds for its last requests and the rest.
+func stopSeconds(options map[string]string) float64 {
+	return option.DrainTimeout.In(options).Seconds() + 25
+}
+
+// gracePeriod returns the field that gives a server the time to stop.
 func gracePeriod(options map[string]string) string {
-	return fmt.Sprintf("stop_grace_period: %.0fs", option.DrainTimeout.In(options).Seconds()+25)
+	return fmt.Sprintf("stop_grace_period: %.0fs", stopSeconds(options))
 }
 
 // service begins a service that runs until it is stopped. Its fields are lines of YAML.
