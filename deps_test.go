@@ -41,10 +41,11 @@ var rules = []rule{
 	{"internal/callee", []string{"ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
 	{"backends/process", []string{"", "ir", "runner", "internal/api", "internal/track", "internal/dump", "internal/option"}}, // what runs requests does not import the HTTP server
-	{"backends/storage", []string{"", "ir", "runner", "internal", "backends/process", "backends/gateway/where", "backends/internal/collect", "backends/internal/rollback", "backends/internal/standby", "backends/internal/tracker"}},
+	{"backends/storage", []string{"", "ir", "runner", "internal", "backends/process", "backends/gateway/where", "backends/internal/archiver", "backends/internal/collect", "backends/internal/rollback", "backends/internal/standby", "backends/internal/tracker"}},
 	{"backends/storage/internal/database", []string{"runner/execution", "internal/folder", "internal/openfiles", "internal/scratch"}},
 	{"backends/gateway/where", []string{"", "runner", "internal/api", "internal/near"}},
 	{"backends/internal", []string{"", "ir", "runner", "internal", "backends/process", "backends/storage"}},
+	{"backends/internal/archiver/archivetest", []string{"internal", "backends/internal/archiver", "backends/storage", "backends/gateway/gatewaytest"}},
 	{"backends/internal/cluster", []string{"", "runner", "internal", "backends/internal", "backends/gateway", "backends/process", "backends/storage"}},
 	{"backends/beam", []string{"", "ir", "runner", "internal", "backends", "clients"}},
 	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "internal/textfile", "internal/option", "internal/upgrade", "internal/track", "internal/called", "internal/callee", "internal/logging", "internal/webhook", "backends/gateway", "backends/internal/standby", "backends/internal/tracker", "backends/internal/ballast"}},
@@ -79,7 +80,8 @@ var only = map[string][]string{
 	"github.com/apache/beam":                  {"backends/beam", "examples/pipeline"},
 	"github.com/IBM/sarama":                   {"internal/kafka"},
 	"github.com/twmb/franz-go":                {"internal/kafka"},
-	"github.com/cockroachdb/pebble":           {"backends/beam/internal/store", "backends/bench", "backends/storage", "backends/statefun/engine", "internal/bulk"},
+	"github.com/cockroachdb/pebble":           {"backends/beam/internal/store", "backends/bench", "backends/internal/archiver", "backends/storage", "backends/statefun/engine", "internal/bulk"},
+	"github.com/minio/minio-go":               {"backends/storage/s3"},
 }
 
 func TestImportsPointOneWay(t *testing.T) {
@@ -109,13 +111,13 @@ func TestImportsPointOneWay(t *testing.T) {
 	}
 }
 
-// The libraries of the targets for clusters would make the first run much slower.
+// The libraries of the targets for clusters, and that of S3, would make the first run much slower.
 func TestCommandLinksNoClusterLibrary(t *testing.T) {
 	pkgs, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedImports | packages.NeedDeps}, "./cmd/sfc", "./backends/native/engine")
 	require.NoError(t, err)
 	require.Len(t, pkgs, 2)
 	for p := range packages.Postorder(pkgs) {
-		require.False(t, within(p.PkgPath, []string{"github.com/IBM/sarama", "github.com/twmb/franz-go", "github.com/apache/beam"}), p.PkgPath)
+		require.False(t, within(p.PkgPath, []string{"github.com/IBM/sarama", "github.com/twmb/franz-go", "github.com/apache/beam", "github.com/minio/minio-go"}), p.PkgPath)
 	}
 }
 

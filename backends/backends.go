@@ -45,6 +45,8 @@ type Options struct {
 	Webhooks []gateway.Webhook
 	// Traces says whether the program can send traces. Without that, it builds faster.
 	Traces bool
+	// S3 says whether the program can archive to an S3-compatible store. Without that, it builds faster.
+	S3 bool
 	// Library is the import path of a package to generate instead of a program, or empty. The package is at the root
 	// of the bundle and belongs to the module that imports it, so GoMod, GoSum and Module are not used.
 	Library string

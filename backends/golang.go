@@ -64,7 +64,7 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 	t := tie{
 		Tool: o.Tool, Program: strings.ReplaceAll(p.ID, "\n", " "), Folder: folder, Limits: o.Limits.OrDefault(),
 		Runtime: r, Package: path.Base(r.Import), Defaults: o.Target, Traces: o.Traces, Links: &links{},
-		Webhooks: o.Webhooks,
+		Webhooks: o.Webhooks, S3: o.S3,
 	}
 	t.Outside = outsidePackages(p, o, t.Links)
 	t.Links.addTypes(p)
@@ -112,7 +112,7 @@ type tie struct {
 	Outside               []*outsidePackage
 	Webhooks              []gateway.Webhook
 	Links                 *links
-	Traces                bool
+	Traces, S3            bool
 	Worker                bool // for workerFile
 }
 
@@ -141,6 +141,9 @@ import (
 	"github.com/stateful-entities/sfc/backends/gateway"
 {{- if .Traces}}
 	"github.com/stateful-entities/sfc/backends/gateway/tracing"
+{{- end}}
+{{- if and .S3 (not .Worker)}}
+	_ "github.com/stateful-entities/sfc/backends/storage/s3"
 {{- end}}
 	{{printf "%q" .Import}}
 {{- if and .Name .LibraryImport}}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
 )
 
 // commit writes each group as one batch, in order, waits until the batch is on disk, and sends the group's replies.
@@ -64,10 +66,14 @@ func (e *Engine) write(g *group) error {
 	if err := g.fill(b); err != nil {
 		return err
 	}
+	note := archiver.Note{Idle: b.Count() == groupKeys, Erased: g.erasures}
+	if err := e.role.fill(g, b); err != nil {
+		return err
+	}
 	began := time.Now()
 	defer func() { e.metrics.sync.Observe(time.Since(began).Seconds()) }()
-	if err := e.role.commitGroup(g, b); err != nil {
-		return err // a log may still use the batch's memory
+	if err := e.writer.Commit(b, pebble.Sync, note); err != nil {
+		return err
 	}
 	return b.Close()
 }
@@ -77,8 +83,11 @@ type commitFunc func(*pebble.Batch, *pebble.WriteOptions) error
 
 // commitBatch is the engine's commitFunc.
 func (e *Engine) commitBatch(b *pebble.Batch, o *pebble.WriteOptions) error {
-	return e.role.commit(b, o)
+	return e.writer.Commit(b, o, archiver.Note{Idle: b.Empty()})
 }
+
+// groupKeys is the number of keys that each group sets. Of these, only the clock can change without other keys.
+const groupKeys = 4
 
 // fill adds the changes of the group to the batch b. An entity occurs only once, even if many requests have written it.
 func (g *group) fill(b *pebble.Batch) error {

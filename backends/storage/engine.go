@@ -51,6 +51,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
 	"github.com/stateful-entities/sfc/backends/internal/collect"
 	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
@@ -71,7 +74,9 @@ type Engine struct {
 	stored     *stored // the program as stored in the database
 	db         *database.DB
 	role       role
-	overflowed atomic.Bool // the cache has been full: some entities are only on disk
+	recorder   *archiver.Recorder // of db
+	writer     *archiver.Writer   // takes all batches, and passes them to the role
+	overflowed atomic.Bool        // the cache has been full: some entities are only on disk
 	metrics    *metrics
 
 	encoders sync.Pool // of *runner.Encoder
@@ -132,13 +137,21 @@ func Open(dir string, p *runner.Program, text []byte, o Options) (*Engine, error
 	o = o.orDefault()
 	var e *Engine
 	db, err := database.Open(dir, database.Options{FS: o.fs, Log: o.Log, Blocks: o.Blocks}, func(db *database.DB) error {
-		e = newEngine(db.Context(), db, p, o)
+		recorder, err := o.Archiver.Attach(db)
+		if err != nil {
+			return err
+		}
+		e = newEngine(db.Context(), db, recorder, p, o)
 		owner := alone{e, fileMarks{o.fs, db.Dir()}}
 		e.role = owner
 		if o.Passive {
 			e.role = passive{owner}
 		}
-		return e.serve(text)
+		if err = e.serve(text); err != nil {
+			e.writer.Close()
+			recorder.Close()
+		}
+		return err
 	})
 	if err != nil {
 		return nil, inFolder(dir, err)
@@ -156,14 +169,15 @@ func inFolder(dir string, err error) error {
 }
 
 // newEngine returns an engine that fails when life ends. o must have its defaults. The caller must set its role, and call serve.
-func newEngine(life context.Context, db *database.DB, p *runner.Program, o Options) *Engine {
+func newEngine(life context.Context, db *database.DB, recorder *archiver.Recorder, p *runner.Program, o Options) *Engine {
 	replying, end := context.WithCancel(life)
 	e := &Engine{
-		program: p, codec: jsonvalue.For(p), options: o, db: db,
+		program: p, codec: jsonvalue.For(p), options: o, db: db, recorder: recorder,
 		life: life, failed: life.Done(), closing: make(chan struct{}), over: replying.Done(), end: end,
 		queue: make(chan *task, o.Queue), processes: make(chan *task, processTasks),
 		querying: make(chan struct{}, (runtime.GOMAXPROCS(0)+1)/2),
 	}
+	e.writer = recorder.NewWriter(func(b *pebble.Batch, o *pebble.WriteOptions) error { return e.role.commit(b, o) })
 	e.encoders.New = func() any { return p.NewEncoder() }
 	if !o.Passive {
 		e.collector = collect.New(p, signalStore{e}, o.VirtualClock, o.Log)
@@ -175,6 +189,9 @@ func newEngine(life context.Context, db *database.DB, p *runner.Program, o Optio
 // serve starts the goroutines of an engine.
 func (e *Engine) serve(text []byte) error {
 	x, err := e.start(text)
+	if err == nil && !e.options.Passive { // a mirror starts it when it has caught up
+		err = e.options.Archiver.Start("")
+	}
 	if err == nil {
 		err = e.metrics.register()
 	}
@@ -269,6 +286,8 @@ func (e *Engine) Close() error {
 			e.reading.Lock()
 			defer e.reading.Unlock()
 			e.closed = true
+			e.writer.Close()
+			e.recorder.Close()
 			return e.db.Close()
 		})
 	})
@@ -314,7 +333,7 @@ func Remove(dir string) error {
 	if err := database.Remove(dir); err != nil {
 		return fmt.Errorf("data folder %q: %w", dir, err)
 	}
-	for _, name := range []string{HeldFile, finalFile, RestoredFile, MirrorFile, standby.MarkFile} { // they describe the database
+	for _, name := range []string{HeldFile, finalFile, RestoredFile, MirrorFile, standby.MarkFile, archiver.SpoolFolder} { // they describe the database
 		if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
 			return err
 		}

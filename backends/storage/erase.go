@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stateful-entities/sfc/internal/archive"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -27,6 +28,9 @@ func (e *Engine) Erase(ctx context.Context, ty *runner.EntityType, key string) (
 			err := e.onExecutor(func(x *executor) error {
 				if final = e.final.Load(); final {
 					return nil
+				}
+				if n == len(ids) {
+					x.group.erasures = append(x.group.erasures, archive.DigestOf(ty.Name+"/"+key))
 				}
 				return x.erase(ids[:n])
 			})
@@ -97,6 +101,9 @@ func (x *executor) erase(ids []string) error {
 	g := x.group
 	g.erases = true
 	for _, id := range ids {
+		if d, ok := archive.DigestIn(id); ok {
+			g.erasures = append(g.erasures, d)
+		}
 		x.eraseEnded(id)
 		if err := x.eraseStored(id); err != nil {
 			return err

@@ -17,6 +17,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/archive"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
@@ -60,6 +61,8 @@ type group struct {
 	sweeps  bool       // whether it deletes a batch of expired entries
 	erases  bool       // whether the group is a part of an erasure
 	erased  []*Entry   // replace the entries at their positions
+
+	erasures []archive.Digest // the entities whose erasure it completes
 
 	updated bool         // by Engine.Apply, which sets the next two fields
 	writes  []stateWrite // states that bypass the cache

@@ -42,6 +42,7 @@ import (
 //	t DUE ID        → empty: the process with this id is due   DUE: seconds since 1970 in 8 bytes, nanoseconds in 4, big-endian
 //	w TOKEN         → 8 bytes: id of the process that listens for this token
 //	x POSITION ID   → 8 bytes: when the process has ended, like "clock"; then its REQUEST, if it has one
+//	z …             → the timeline and position of the folder in its archive (package archiver)
 //
 // Only replicated servers use the following keys (standby.go). Others delete the messages, and ignore the rest.
 //

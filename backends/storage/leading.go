@@ -170,6 +170,7 @@ func (l *leading) Close() error {
 	l.reading.Lock()
 	defer l.reading.Unlock()
 	l.closed = true
+	l.writer.Close()
 	return nil
 }
 

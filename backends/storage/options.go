@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
 	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
@@ -77,6 +78,8 @@ type Options struct {
 	VirtualClock *execution.Clock
 	// Passive is for a folder that is only read, or only gets updates: no process ever goes on, and no outside call is taken up.
 	Passive bool
+	// Archiver is set by servers that have the option archive.
+	Archiver *archiver.Archiver
 
 	fs vfs.FS // replaced by tests
 }

@@ -156,7 +156,7 @@ func (e *Engine) dropOutbox() error {
 		err = b.Set(keyErased, nil, nil)
 	}
 	if err = errors.Join(err, b.DeleteRange([]byte{prefixOutbox}, []byte{prefixOutbox + 1}, nil)); err == nil {
-		err = e.db.Commit(b, pebble.Sync)
+		err = e.commitBatch(b, pebble.Sync)
 	}
 	return errors.Join(err, b.Close())
 }

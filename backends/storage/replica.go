@@ -229,7 +229,7 @@ func (e *Engine) DropPages() error {
 	b := e.db.NewBatch()
 	err := b.DeleteRange([]byte{prefixPage}, []byte{prefixPage + 1}, nil)
 	if err == nil {
-		err = e.db.Commit(b, pebble.Sync)
+		err = e.commitBatch(b, pebble.Sync)
 	}
 	return errors.Join(err, b.Close())
 }

@@ -24,9 +24,9 @@ type role interface {
 	prepare(*executor) error
 	// schedule starts the scheduler, even if it returns an error, and passes it the outside calls that are waiting.
 	schedule(process.Outside) error
-	// commitGroup commits the batch of a group durably. After an error, the batch must not be closed.
-	commitGroup(*group, *pebble.Batch) error
-	// commit is a [commitFunc].
+	// fill adds the role's own keys to the batch of a group.
+	fill(*group, *pebble.Batch) error
+	// commit commits a batch for the engine's writer.
 	commit(*pebble.Batch, *pebble.WriteOptions) error
 	// confirm returns when what was read before the call is known to be up to date.
 	confirm() error
@@ -40,11 +40,14 @@ type alone struct {
 	fileMarks
 }
 
-func (a alone) prepare(*executor) error                              { return a.e.dropOutbox() }
-func (a alone) commitGroup(_ *group, b *pebble.Batch) error          { return a.e.db.Commit(b, pebble.Sync) }
-func (a alone) commit(b *pebble.Batch, o *pebble.WriteOptions) error { return a.e.db.Commit(b, o) }
-func (a alone) confirm() error                                       { return nil }
-func (a alone) fail(err error)                                       { a.e.db.Fail(err) }
+func (a alone) prepare(*executor) error          { return a.e.dropOutbox() }
+func (a alone) fill(*group, *pebble.Batch) error { return nil }
+func (a alone) confirm() error                   { return nil }
+func (a alone) fail(err error)                   { a.e.db.Fail(err) }
+
+func (a alone) commit(b *pebble.Batch, o *pebble.WriteOptions) error {
+	return a.e.recorder.Commit(b, o, b.Repr())
+}
 
 func (a alone) schedule(outside process.Outside) error {
 	outside.Folder = a.dir
@@ -80,7 +83,7 @@ func (r replicated) schedule(outside process.Outside) error {
 	return r.term.inherit()
 }
 
-func (r replicated) commitGroup(g *group, b *pebble.Batch) error {
+func (r replicated) fill(g *group, b *pebble.Batch) error {
 	err := b.Set(keyLogged, number(g.last), nil)
 	if g.erases {
 		err = errors.Join(err, b.Set(keyErasure, []byte(rand.Text()), nil))
@@ -88,17 +91,18 @@ func (r replicated) commitGroup(g *group, b *pebble.Batch) error {
 	if g.lastMessage > 0 {
 		err = errors.Join(err, b.Set(keyOutbox, number(g.lastMessage), nil))
 	}
-	if err != nil {
-		return err
-	}
-	return r.term.Commit(b.Repr())
+	return err
 }
 
 func (r replicated) commit(b *pebble.Batch, _ *pebble.WriteOptions) error {
 	if b.Empty() {
 		return nil
 	}
-	return r.term.Commit(slices.Clone(b.Repr()))
+	err := r.term.Commit(b.Repr())
+	if err != nil { // the log may still use the memory, which Close and Reset would recycle
+		_ = b.SetRepr(slices.Clone(b.Repr()))
+	}
+	return err
 }
 
 func (r replicated) confirm() error { return r.term.Confirm(r.term.Context) }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
 	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/runner"
@@ -20,12 +21,13 @@ import (
 
 // A standbyFolder implements [standby.Folder]. It owns the database, which it lends to the engine of each term.
 type standbyFolder struct {
-	db      *database.DB
-	files   fileMarks // the marks before Seed and after Detach
-	program *runner.Program
-	text    []byte
-	options Options
-	holds   *uint64 // the value of the mark HeldFile when the server had first caught up
+	db       *database.DB
+	recorder *archiver.Recorder
+	files    fileMarks // the marks before Seed and after Detach
+	program  *runner.Program
+	text     []byte
+	options  Options
+	holds    *uint64 // the value of the mark HeldFile when the server had first caught up
 }
 
 // OpenStandby opens a data folder for the servers that sfc generates with replication. Other programs call [Open].
@@ -35,8 +37,11 @@ func OpenStandby(dir string, p *runner.Program, text []byte, o Options) (standby
 	}
 	o = o.orDefault()
 	f := &standbyFolder{files: fileMarks{o.fs, dir}, program: p, text: text, options: o}
-	db, err := database.Open(dir, database.Options{FS: o.fs, Log: o.Log, Blocks: o.Blocks, Replicated: true}, func(db *database.DB) error {
+	db, err := database.Open(dir, database.Options{FS: o.fs, Log: o.Log, Blocks: o.Blocks, Replicated: true}, func(db *database.DB) (err error) {
 		f.db = db
+		if f.recorder, err = o.Archiver.Attach(db); err != nil {
+			return err
+		}
 		if some, err := hasKeys(db, nil, nil); some || err != nil {
 			return err
 		}
@@ -86,7 +91,7 @@ func (f *standbyFolder) Apply(position, term []byte, batches ...[]byte) error {
 		}
 	}
 	if err == nil {
-		err = f.db.Commit(b, pebble.Sync)
+		err = f.recorder.Commit(b, pebble.Sync, batches...)
 	}
 	return errors.Join(err, b.Close())
 }
@@ -122,7 +127,7 @@ func (f *standbyFolder) Lead(term standby.Term) (standby.Engine, error) {
 	o := f.options
 	o.Hold = false // the mark takes its place
 	life, stop := context.WithCancelCause(term.Context)
-	e := newEngine(life, f.db, f.program, o)
+	e := newEngine(life, f.db, f.recorder, f.program, o)
 	l := &leading{Engine: e, Term: term}
 	e.role = replicated{keyMarks{e}, l, stop}
 	held, err := f.wouldHold()
@@ -133,6 +138,7 @@ func (f *standbyFolder) Lead(term standby.Term) (standby.Engine, error) {
 		err = e.serve(f.text)
 	}
 	if err != nil {
+		e.writer.Close()
 		return nil, err
 	}
 	return l, nil
@@ -187,4 +193,9 @@ func (f *standbyFolder) Detach() (standby.Detached, error) {
 
 func (f *standbyFolder) Backup(dir string) error { return f.db.Backup(dir) }
 
-func (f *standbyFolder) Close() error { return f.db.Close() }
+func (f *standbyFolder) Close() error {
+	return f.db.Do(func() error {
+		f.recorder.Close()
+		return f.db.Close()
+	})
+}

@@ -170,16 +170,24 @@ func writeTo(c *cli.Context, name string, write func(io.Writer) error) error {
 
 func restoreCommand() *cli.Command {
 	return &cli.Command{
-		Name: "restore", Usage: "create a data folder from a backup", ArgsUsage: "FILE",
-		Description: "The backup is verified, and restored completely or not at all. FILE can be - for stdin.\n" +
+		Name: "restore", Usage: "create a data folder from a backup or an archive", ArgsUsage: "FILE | ARCHIVE",
+		Description: "The data is verified, and restored completely or not at all. FILE can be - for stdin. ARCHIVE is a folder or s3://BUCKET/PREFIX.\n" +
 			"Start a native server with `sfc run --data FOLDER`. For other targets, use `sfc run --restore FILE` instead.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data", Usage: "new or empty `folder` to restore to"},
+			&cli.StringFlag{Name: "at", Usage: "`time` to which an archive is restored, such as 2027-01-05T09:30:00Z; by default the latest"},
+			&cli.StringFlag{Name: "timeline", Usage: "`name` of the timeline in an archive whose history is restored; see sfc archive"},
 		},
 		Action: func(c *cli.Context) error {
 			dir := c.String("data")
 			if c.NArg() != 1 || dir == "" {
-				return usage("restore wants the file of a backup and --data FOLDER")
+				return usage("restore wants the file of a backup or an archive, and --data FOLDER")
+			}
+			if isArchive(c.Args().First()) {
+				return restoreArchive(c, dir)
+			}
+			if c.IsSet("at") || c.IsSet("timeline") {
+				return usage("--at and --timeline need an archive, and %q is neither a folder nor s3://BUCKET/PREFIX", c.Args().First())
 			}
 			from := c.App.Reader
 			if name := c.Args().First(); name != "-" {

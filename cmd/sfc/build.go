@@ -91,6 +91,12 @@ func (s *source) options(target backends.Backend) backends.Options {
 		o.Target = maps.Collect(maps.All(o.Target))
 		o.Target[name] = "false" // which links it
 	}
+	if option.Targets[target.Name()].Find(option.Archive.Name) != nil {
+		o.S3, o.Target = s.s3, maps.Clone(o.Target)
+		if !s.archives { // nor to the archive
+			delete(o.Target, option.Archive.Name)
+		}
+	}
 	for path, x := range s.config.Outside {
 		of := map[string]execution.Retries{}
 		for name, r := range x.Functions {

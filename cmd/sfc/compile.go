@@ -11,6 +11,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/backends/beam"
+	"github.com/stateful-entities/sfc/internal/archive"
 	"github.com/stateful-entities/sfc/internal/diag"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/option"
@@ -135,6 +136,7 @@ func compileBundle(c *cli.Context, arg string) error {
 	s.setOptions(to, options)
 	s.debug = c.Bool("debug")
 	s.traces, s.replication = true, !c.Bool("library") || option.Replicates(s.config.Targets[nativeTarget])
+	s.archives, s.s3 = true, !c.Bool("library") || archive.IsS3(option.Archive.In(s.config.Targets[to.Name()]))
 	dir, next := c.String("output"), "`go build` in %s makes the program, sfc.bundle"
 	var bundle *backends.Bundle
 	transform := c.String("emit") == emitTransform

@@ -23,6 +23,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/archive"
 	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/child"
 	"github.com/stateful-entities/sfc/internal/diag"
@@ -161,6 +162,7 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 		return nil, err
 	}
 	p.drain = option.DrainTimeout.In(all)
+	s.archives, s.s3 = true, archive.IsS3(option.Archive.In(all))
 	if to.Name() == nativeTarget {
 		if p.fleet, err = r.newFleet(all, data); err != nil {
 			return nil, err

@@ -45,6 +45,8 @@ type source struct {
 	debug       bool // build it for a debugger
 	traces      bool // the executable can send traces
 	replication bool // a program for native links replication
+	archives    bool // the program keeps the option archive
+	s3          bool // and can use an S3-compatible store for it
 
 	listed func(files map[string][]string) // as in [frontend.Options]
 }

@@ -179,8 +179,7 @@ const maxList = 64 << 20
 // folder, compares their checksums, and passes the folder to the function check, which may add files. If check returns an
 // error, Restore fails; otherwise it moves the contents of the temporary folder to dir.
 func Restore(from io.Reader, dir string, seen func(*List), check func(folder string, l *List) error) error {
-	exists, err := isFree(dir)
-	if err != nil {
+	if _, err := isFree(dir); err != nil {
 		return err
 	}
 	t := unpack(from)
@@ -189,6 +188,20 @@ func Restore(from io.Reader, dir string, seen func(*List), check func(folder str
 		return err
 	}
 	seen(l)
+	return Create(dir, func(folder string) error {
+		if err := l.read(t, folder); err != nil {
+			return err
+		}
+		return check(folder, l)
+	})
+}
+
+// Create passes a temporary folder to fill and, unless that fails, moves its contents to dir, which must be missing or empty.
+func Create(dir string, fill func(folder string) error) error {
+	exists, err := isFree(dir)
+	if err != nil {
+		return err
+	}
 	dir = filepath.Clean(dir)
 	// The temporary folder must be on the same file system as dir, which may be a mount point if it exists. If the process
 	// is killed, the next call of New removes the temporary folder.
@@ -205,10 +218,7 @@ func Restore(from io.Reader, dir string, seen func(*List), check func(folder str
 	}
 	whole := filepath.Join(half.Path, "data")
 	if err = os.Mkdir(whole, 0o755); err == nil {
-		err = l.read(t, whole)
-	}
-	if err == nil {
-		err = check(whole, l)
+		err = fill(whole)
 	}
 	switch {
 	case err != nil:
@@ -311,7 +321,7 @@ func readFile(from io.Reader, path string) (sum string, err error) {
 // moveContents moves all files and folders from one folder to another, and syncs the change to disk.
 func moveContents(from, to string) error {
 	entries, err := os.ReadDir(from)
-	for _, e := range entries {
+	for _, e := range slices.Backward(entries) { // the database comes after the marks that describe it
 		err = errors.Join(err, os.Rename(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())))
 	}
 	return errors.Join(err, syncFolder(to))

@@ -54,6 +54,15 @@ var (
 	AcceptLoss = declare("accept-loss", text, "", "comma-separated `fields` that this version lacks, and whose stored values may be lost").flagOnly()
 )
 
+// Options of the targets that have a data folder or a mirror.
+var (
+	Archive          = declare("archive", text, "", "`place` of a continuous backup: a folder, or s3://BUCKET/PREFIX")
+	ArchiveRetention = declare("archive-retention", duration(time.Second, "720h"), "168h", "`time` for which past states can be restored from the archive")
+	ArchiveSpool     = declare("archive-spool", mebibytes, "1024", "room in the data folder for commits that wait for the archive, in `MiB`")
+
+	Archiving = Set{Archive.Option, ArchiveRetention.Option, ArchiveSpool.Option}
+)
+
 // Options of the target local.
 var (
 	LocalQueue = declare(Queue.Name, count, fmt.Sprint(DefaultLocalQueue), Queue.Help)
@@ -77,7 +86,7 @@ var (
 	Native = slices.Concat(Set{
 		Horizon.Option, ProcessHistory.Option, DrainTimeout.Option, History.Option, ForgetIDs.Option, Cache.Option, Queue.Option, PageSize.Option, NativeWorkers.Option,
 		Hold.Option, Restore.Option, AcceptLoss.Option, TryBackup.Option, Chaos.Option, ForceWorkers.Option,
-	}, Replicated)
+	}, Archiving, Replicated)
 )
 
 // Options of the target native with replication.

@@ -33,7 +33,7 @@ var (
 		KafkaSecurity.Option, KafkaCA.Option, KafkaCert.Option, KafkaKey.Option, KafkaMechanism.Option, KafkaUser.Option, KafkaPasswordFile.Option,
 		KafkaTokenURL.Option, KafkaScope.Option, KafkaExtensions.Option, Replicas.Option,
 	}
-	Kafka = slices.Concat(KafkaClient, Set{Partitions.Option, Horizon.Option, ProcessHistory.Option, DrainTimeout.Option, Queue.Option, Timeout.Option, Changes.Option, Feed.Option, Hold.Option, Restore.Option, AcceptLoss.Option})
+	Kafka = slices.Concat(KafkaClient, Set{Partitions.Option, Horizon.Option, ProcessHistory.Option, DrainTimeout.Option, Queue.Option, Timeout.Option, Changes.Option, Feed.Option, Hold.Option, Restore.Option, AcceptLoss.Option}, Archiving)
 )
 
 // deployment is the type of a deployment's name, which is a part of the names of topics.

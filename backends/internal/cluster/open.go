@@ -119,7 +119,7 @@ func (s *Server) open(t Target) error {
 	if c.Log = s.Options.Log; len(c.Ignored) > 0 {
 		c.Log.Warn("some options have no effect on this server: leave them out, or choose another --engine", "options", strings.Join(c.Ignored, ","), "engine", c.Engine)
 	}
-	if err := cmp.Or(c.CheckRestore(), s.prepareFolder()); err != nil {
+	if err := cmp.Or(c.CheckRestore(), s.openArchive(), s.prepareFolder()); err != nil {
 		return err
 	}
 	m := MirrorOptions{Options: s.Options, Program: s.Program, IR: s.IR, Keys: t.Keys, Lossy: t.Lossy}
@@ -247,4 +247,17 @@ func (s *Server) Job() flink.Application {
 		job.Private, job.Grow = true, s.Spawned.Grow
 	}
 	return job
+}
+
+// openArchive prepares the archive of the mirror. A function server has none, and may share its options with the gateways.
+func (s *Server) openArchive() (err error) {
+	c := s.Config
+	switch {
+	case c.archive.Location == "" || c.Role == choice.Functions:
+		return nil
+	case !c.Feed:
+		return errors.New("--archive copies the mirror: leave out --feed=false, or archive on another gateway")
+	}
+	c.archiver, err = c.archive.Open(s.Program, c.Log, s.Options.Metrics)
+	return err
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
 	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/option"
@@ -37,6 +38,9 @@ type Settings struct {
 	Restore    string       // file of a backup
 	AcceptLoss string       // fields whose stored values may be lost
 	Log        *slog.Logger `json:"-"` // receives the client's warnings and errors; may be nil
+
+	archive  archiver.Settings
+	archiver *archiver.Archiver // set by [Server.Open]
 }
 
 // Flags defines the flags for all settings except Brokers, whose flag depends on the target.
@@ -53,6 +57,7 @@ func (s *Settings) Flags(fs *flag.FlagSet) {
 	option.Hold.Flag(fs, &s.Hold)
 	option.Restore.Flag(fs, &s.Restore)
 	option.AcceptLoss.Flag(fs, &s.AcceptLoss)
+	s.archive.Flags(fs)
 }
 
 // Check returns an error if a value is out of range. The flags accept no such values.

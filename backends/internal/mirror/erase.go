@@ -4,10 +4,9 @@ package mirror
 
 import (
 	"context"
-	"time"
 
 	"github.com/stateful-entities/sfc/backends/storage"
-	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/archive"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -30,9 +29,6 @@ func (m *Mirror) Erase(ctx context.Context, ty *runner.EntityType, key string) (
 		return found
 	}
 	return execution.Erase(ctx, ty.Name+"/"+key, m, find, func(ids []string) error {
-		if len(ids) == 0 { // the mirrors must still learn that their files may have old states
-			ids = []string{api.NewID(time.Now())}
-		}
 		w := newWindow(ctx)
 		for _, id := range ids {
 			err := w.start(0, func(ctx context.Context) error {
@@ -44,6 +40,10 @@ func (m *Mirror) Erase(ctx context.Context, ty *runner.EntityType, key string) (
 			}
 		}
 		if err := w.wait(nil); err != nil {
+			return err
+		}
+		// Even without records, the mirrors must learn that their files and archives may have old states.
+		if _, err := m.ask(ctx, txn.Request{Kind: txn.Erase, Key: archive.DigestOf(ty.Name + "/" + key).RequestID()}); err != nil {
 			return err
 		}
 		return m.read(ctx, func(*storage.Engine) error { return nil })

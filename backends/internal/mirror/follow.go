@@ -63,6 +63,7 @@ type replica struct {
 	db         *storage.Engine
 	from       int64           // offset of the next record to read; below Next while the pending records are read again
 	end        int64           // of the feed
+	backlog    int64           // the end of the feed when the replica first read it
 	rebuilding bool            // transactions are ordered although there is a gap
 	local      bool            // the gap may be of this replica alone
 	snapshot   int64           // feed.Snapshot.Feed of the newest one that was seen
@@ -113,6 +114,9 @@ const (
 // step opens the right data folder, or applies the next batch of the feed.
 func (m *Mirror) step(ctx context.Context) error {
 	state, err := m.o.Control.Get(ctx)
+	if err == nil {
+		err = m.identify(ctx, state)
+	}
 	if err != nil {
 		return err
 	}
@@ -147,7 +151,10 @@ func (m *Mirror) step(ctx context.Context) error {
 		if !m.owned && r.Epoch != m.o.Control.Epoch() {
 			m.setGap(r, elsewhere)
 		}
-		if err = m.apply(r, batch); err != nil { // the replica is ahead of its folder
+		if err = m.apply(r, batch); err == nil {
+			err = m.archive(r)
+		}
+		if err != nil { // the replica is ahead of its folder
 			err = errors.Join(err, m.replace(nil))
 		}
 		m.problem = nil
@@ -420,7 +427,8 @@ func (u *update) store() error {
 	}
 	if r.fault() == nil {
 		err = u.leader.Apply(r.db, u.Update)
-	} else { // a scheduler must not act on it
+	} else { // neither a scheduler nor a restore must act on it
+		u.o.Archiver.Suspend()
 		err = r.db.Apply(u.Update)
 	}
 	if err != nil {

@@ -11,6 +11,7 @@
 //	process.go    lists and changes them for operators
 //	programs.go   knows the versions that have written them
 //	erase.go      erases what remains of deleted entities
+//	archive.go    decides when the mirror is archived
 //	collect.go    deletes the records of unreachable signals
 //
 // A read first takes a barrier in the feed, and waits until every transaction with a part before it is applied. The root of a
@@ -30,6 +31,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
 	"github.com/stateful-entities/sfc/backends/internal/collect"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/leader"
@@ -70,8 +72,9 @@ type Options struct {
 	// Ask sends a request to the engine, and returns its answer.
 	Ask func(context.Context, txn.Request) (txn.Answer, *sfc.Error)
 	// Erased, unless nil, is called when the mirror has stored a part of an erasure. It must not block.
-	Erased func()
-	Log    *slog.Logger
+	Erased   func()
+	Archiver *archiver.Archiver // may be nil
+	Log      *slog.Logger
 }
 
 // A Mirror follows the feed of a deployment. It is safe for concurrent use.

@@ -56,7 +56,7 @@ func (m *Mirror) CheckFolder() error {
 		return nil
 	}
 	o := m.storageOptions()
-	o.Hold, o.AcceptLoss = false, m.o.AcceptLoss
+	o.Hold, o.AcceptLoss, o.Archiver = false, m.o.AcceptLoss, m.o.Archiver
 	db, err := storage.Open(m.folder(), m.o.Program, m.o.IR, o)
 	if unfit := (storage.UnfitError{}); errors.As(err, &unfit) {
 		return unfit

@@ -25,7 +25,9 @@ const Folder = "mirror"
 
 // openFolder opens the data folder. A folder without a cursor gets the zero cursor.
 func (m *Mirror) openFolder() (*replica, error) {
-	db, err := storage.Open(m.folder(), m.o.Program, m.o.IR, m.storageOptions())
+	o := m.storageOptions()
+	o.Archiver = m.o.Archiver
+	db, err := storage.Open(m.folder(), m.o.Program, m.o.IR, o)
 	if err != nil {
 		return nil, err
 	}

@@ -23,6 +23,8 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
+	"github.com/stateful-entities/sfc/backends/internal/archiver/archivetest"
 	"github.com/stateful-entities/sfc/backends/internal/chain"
 	"github.com/stateful-entities/sfc/backends/native/internal/server"
 	"github.com/stateful-entities/sfc/backends/storage"
@@ -43,6 +45,8 @@ type deployment struct {
 	tap    atomic.Pointer[func(chain.Record) fate] // sees the beginning of each record before the broker
 	timing timing
 	http   http.Client
+
+	archive *archivetest.Archive // of the servers that start from now on; may be nil
 }
 
 type cutListener struct {
@@ -137,10 +141,12 @@ type machine struct {
 	listens  chan struct{}
 	exited   chan struct{}
 	cancel   func()
+	archiver *archiver.Archiver
 }
 
 func (m *machine) Open(g gateway.Options, o storage.Options, restore string) (gateway.Executor, error) {
 	o.Fatal = func(error) { m.cancel() }
+	o.Archiver = m.archiver
 	x, err := m.Settings.Open(g, o, restore)
 	m.node, _ = x.(*node)
 	return x, err
@@ -159,6 +165,9 @@ func (d *deployment) launch(dir string, args ...string) *machine {
 	p := gatewaytest.Program()
 	m := &machine{Settings: NewSettings(p, d.ir), d: d, dir: cmp.Or(dir, d.TempDir()), listens: make(chan struct{}), exited: make(chan struct{})}
 	m.timing = d.timing
+	if d.archive != nil {
+		m.archiver = d.archive.Archiver()
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	m.cancel = cancel
 	args = append([]string{"--listen=127.0.0.1:0", "--replicate", "--kafka", d.broker, "--data", m.dir}, args...)

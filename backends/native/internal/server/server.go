@@ -10,6 +10,7 @@ import (
 	"os"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
@@ -25,6 +26,7 @@ type Replication interface {
 // Target returns the description of a program. replication is nil if the program does not link it.
 func Target(p *runner.Program, text []byte, limits runner.Limits, replication Replication) gateway.Target {
 	var o storage.Options
+	var archive archiver.Settings
 	var replicate bool
 	flags := new(flag.FlagSet)
 	var cacheMiB int64
@@ -47,6 +49,7 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 			option.PageSize.Flag(fs, &o.PageSize)
 			option.NativeWorkers.Flag(fs, &o.Workers)
 			option.ForceWorkers.Flag(fs, &o.ForceWorkers)
+			archive.Flags(fs)
 			if option.Replicate.Flag(fs, &replicate); replication != nil {
 				replication.Flags(fs)
 			}
@@ -73,6 +76,10 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 				os.Exit(0) // nothing has been started
 			}
 			o.Fatal = func(error) { g.Exit() } // the reason is logged
+			var err error
+			if o.Archiver, err = archive.Open(p, g.Log, g.Metrics); err != nil {
+				return nil, err
+			}
 			switch {
 			case replicate && replication == nil:
 				return nil, errors.New("--replicate: this executable was built without replication: build the bundle that `sfc compile` writes")

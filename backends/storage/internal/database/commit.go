@@ -31,6 +31,7 @@ func (db *DB) Commit(b *pebble.Batch, o *pebble.WriteOptions) error {
 		return ErrClosed
 	}
 	stopTimer(db.marker)
+	db.sequence.Add(uint64(b.Count()))
 	if !o.GetSync() {
 		return db.store.Apply(b, o)
 	}
@@ -50,6 +51,9 @@ func (db *DB) Commit(b *pebble.Batch, o *pebble.WriteOptions) error {
 	}
 	return nil
 }
+
+// Sequence returns Pebble's next sequence number, which grows by the count of each batch, over the whole life of the data folder.
+func (db *DB) Sequence() uint64 { return db.sequence.Load() }
 
 // after calls write after a delay and between commits, unless the database is closed by then. An error stops the database.
 func (db *DB) after(delay time.Duration, write func() error) *time.Timer {

@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -57,6 +58,8 @@ type DB struct {
 	stop    context.CancelCauseFunc
 	inUse   context.Context // ends when closing begins
 	endUse  context.CancelFunc
+
+	sequence atomic.Uint64
 
 	copying sync.RWMutex // read-locked during a backup
 	writing sync.Mutex   // orders the records of the log, and guards the timers
@@ -116,7 +119,9 @@ func (db *DB) open() error {
 		return db.unreadable(err)
 	}
 	db.Reader, db.logs = db.store, guarded.logs
-	return nil
+	now := db.store.NewSnapshot()
+	db.sequence.Store(uint64(db.store.Metrics().Snapshots.EarliestSeqNum))
+	return now.Close()
 }
 
 // With opens a database like [Open], calls f, and closes it.

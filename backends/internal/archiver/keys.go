@@ -1,0 +1,84 @@
+// This file defines what the archiver stores in a database.
+
+package archiver
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/batchrepr"
+
+	"github.com/stateful-entities/sfc/internal/archive"
+)
+
+// The keys all begin with z, which the storage engine does not use.
+var (
+	keyStamp   = []byte("z stamp v1")   // a stamp, in big-endian
+	keyLineage = []byte("z lineage v1") // the lineage of the stamp's timeline, as JSON
+	// keySeal has the [Database.Sequence] at which the database was last known to be in the state of its stamp. It is not replicated.
+	keySeal = []byte("z seal v1")
+	// prefixErasure and a position lead to the time of that commit and its hashes, until they are uploaded. They outlast a full spool.
+	prefixErasure = []byte("z erasure v1")
+)
+
+func erasureKey(position uint64) []byte {
+	return binary.BigEndian.AppendUint64(slices.Clip(prefixErasure), position)
+}
+
+// A stamp is set by each batch of a writer.
+type stamp struct {
+	archive.Point
+	Shipped uint64 // the commits up to this position are uploaded or given up
+}
+
+func (s stamp) encode() []byte {
+	b, _ := binary.Append(nil, binary.BigEndian, s) // the type has a fixed size
+	return b
+}
+
+func (s *stamp) decode(b []byte) error {
+	_, err := binary.Decode(b, binary.BigEndian, s)
+	return err
+}
+
+// stampOf returns the stamp in an encoded batch, or the zero value.
+func stampOf(batch []byte) (s stamp, err error) {
+	for r := batchrepr.Read(batch); ; {
+		_, key, value, ok, err := r.Next()
+		if !ok {
+			return s, err
+		}
+		if bytes.Equal(key, keyStamp) {
+			err := s.decode(value)
+			return s, err
+		}
+	}
+}
+
+// load passes the value of a key to decode, if there is one.
+func load(db pebble.Reader, key []byte, decode func([]byte) error) error {
+	value, closer, err := db.Get(key)
+	if errors.Is(err, pebble.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(decode(value), closer.Close())
+}
+
+// Restored checks that a restored database is at the commit p. It adds to b that all of it is in the archive.
+func Restored(db pebble.Reader, b *pebble.Batch, p archive.Point) error {
+	var s stamp
+	if err := load(db, keyStamp, s.decode); err != nil {
+		return err
+	}
+	if s.Point != p {
+		return fmt.Errorf("the objects lead to position %d of timeline %v, not to %d of %v", s.Position, s.Timeline, p.Position, p.Timeline)
+	}
+	return b.Set(keyStamp, stamp{p, p.Position}.encode(), nil)
+}

@@ -1,0 +1,190 @@
+// This file sends the commits in the spool to the store.
+
+package archiver
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"math"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+	"golang.org/x/time/rate"
+
+	"github.com/stateful-entities/sfc/internal/archive"
+)
+
+// grace is how long a stopping server waits for the store. The spool keeps the rest for the next start.
+const grace = 5 * time.Second
+
+// An upload is the work of a started writer in the background.
+type upload struct {
+	*Archiver
+	w      *Writer
+	header archive.Header
+
+	ctx       context.Context // ends a while after the stop
+	cancel    context.CancelFunc
+	stopping  chan struct{}
+	end       atomic.Uint64 // no later commit may be uploaded
+	announced atomic.Bool   // the header is in the store
+	changed   chan struct{} // has a token if a base may be due
+	room      atomic.Int64  // bytes of commits until one may be
+
+	forced    *rate.Limiter // of the bases that erasures force
+	strangers sync.Once
+}
+
+func startUpload(w *Writer, h archive.Header) *upload {
+	u := &upload{Archiver: w.r.a, w: w, header: h, stopping: make(chan struct{}), changed: make(chan struct{}, 1)}
+	u.forced = rate.NewLimiter(rate.Every(u.Retention/forcedPerRetention), forcedInARow)
+	u.ctx, u.cancel = context.WithCancel(w.r.db.Context())
+	u.end.Store(math.MaxUint64)
+	u.room.Store(minLog)
+	u.Log.Info("archiving", "timeline", h.ID().String())
+	w.r.uploads.Go(u.run)
+	return u
+}
+
+func (u *upload) stopAt(position uint64) {
+	u.end.Store(position)
+	close(u.stopping)
+	time.AfterFunc(grace, u.cancel)
+}
+
+func (u *upload) run() {
+	defer u.cancel()
+	var maintaining sync.WaitGroup
+	maintaining.Go(func() {
+		u.repeat(u.maintain, min(time.Hour, u.Retention/checksPerRetention), 60*u.Interval, u.changed)
+	})
+	u.repeat(u.ship, u.Interval, u.Interval, u.w.filled)
+	err := u.ship()
+	maintaining.Wait()
+	if err == nil && !u.w.progress.get().isRestorable() {
+		err = u.maintain()
+	}
+	if err != nil {
+		u.Log.Warn("the archive may lack the last commits", "error", err)
+	}
+}
+
+// repeat calls f once in each period and for each token, until the stop. After errors, it backs off up to the given time.
+func (u *upload) repeat(f func() error, period, backoff time.Duration, tokens <-chan struct{}) {
+	var pause time.Duration
+	warning := rate.Sometimes{Interval: time.Minute}
+	for {
+		next, early := time.After(period), tokens
+		if err := f(); err == nil {
+			pause = 0
+		} else {
+			u.failures.Add(1)
+			warning.Do(func() { u.Log.Warn("the archive cannot be updated, and the server will try again", "error", err) })
+			pause = min(max(2*pause, u.Interval), backoff)
+			next, early = time.After(pause), nil
+		}
+		select {
+		case <-next:
+		case <-early:
+		case <-u.stopping:
+			return
+		case <-u.ctx.Done():
+			return
+		}
+	}
+}
+
+// last returns the newest commit, or only the position of the last one that may be uploaded.
+func (u *upload) last() archive.Point {
+	p := u.w.progress.get().committed
+	if end := u.end.Load(); end < p.Position {
+		return archive.Point{Position: end}
+	}
+	return p
+}
+
+func (u *upload) write(o archive.Object, content []byte) error {
+	o.Timeline = u.header.ID()
+	return archive.Write(u.ctx, u.Store, o, content)
+}
+
+// ship uploads the commits that precede the call, or declares a gap for them.
+func (u *upload) ship() error {
+	u.w.shipping.Lock()
+	defer u.w.shipping.Unlock()
+	if !u.announced.Load() {
+		text, _ := json.Marshal(u.header) // it has no type that fails
+		if err := u.write(archive.Object{Kind: archive.Start}, text); err != nil {
+			return err
+		}
+		u.announced.Store(true)
+	}
+	for last := u.last().Position; u.w.progress.get().shipped.Position < last; {
+		o, records := u.next()
+		if err := u.shipErasures(o.Last); err != nil {
+			return err
+		}
+		if err := u.write(o, records); err != nil {
+			return err
+		}
+		u.w.progress.update(func(s *positions) {
+			s.shipped = archive.Point{Position: o.Last, Time: o.To}
+			if o.Kind == archive.Gap {
+				s.gap = o.Last
+			}
+		})
+		room := u.room.Add(-int64(len(records)))
+		if o.Kind == archive.Gap || room < 0 {
+			wake(u.changed)
+		}
+	}
+	return nil
+}
+
+// next returns the next object with commits, or a gap if the spool lacks the next commit. No base can precede the present state, so
+// the gap covers the rest of the spool too, unless a base has begun in it.
+func (u *upload) next() (archive.Object, []byte) {
+	r := u.w.r
+	u.w.mu.Lock() // so the file has no commit after last
+	r.mu.Lock()
+	s, last := u.w.progress.get(), u.last()
+	first := s.shipped.Position + 1
+	f, found := r.spool.find(first)
+	r.mu.Unlock()
+	u.w.mu.Unlock()
+	if found {
+		f.last = min(f.last, last.Position)
+		if o, records := r.spool.read(f, first, u.header.Lineage); len(records) > 0 {
+			return o, records
+		}
+	}
+	if s.base.Position >= first {
+		last = s.base
+	}
+	return archive.Object{Kind: archive.Gap, First: first, Last: last.Position, To: last.Time}, nil
+}
+
+// shipErasures uploads the erasures up to a position. They precede their commits, so a restore that knows these knows the erasures too.
+func (u *upload) shipErasures(last uint64) error {
+	w := u.w
+	it, err := w.r.db.NewIter(&pebble.IterOptions{LowerBound: erasureKey(w.sent + 1), UpperBound: erasureKey(max(w.sent, last) + 1)})
+	if err != nil {
+		return err
+	}
+	for ok := it.First(); ok; ok = it.Next() {
+		position := binary.BigEndian.Uint64(it.Key()[len(prefixErasure):])
+		at, hashes := archive.Time(binary.BigEndian.Uint64(it.Value())), it.Value()[8:]
+		if err := u.write(archive.Object{Kind: archive.Erasure, First: position, Last: position, From: at, To: at}, hashes); err != nil {
+			return errors.Join(err, it.Close())
+		}
+		w.mu.Lock()
+		w.sent = position
+		w.mu.Unlock()
+		wake(u.changed)
+	}
+	return it.Close()
+}

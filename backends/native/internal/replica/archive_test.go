@@ -1,0 +1,75 @@
+// This file tests that the leaders of a deployment write one history to its archive.
+
+package replica
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/backends/internal/archiver/archivetest"
+	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/archive"
+)
+
+func TestArchiveAcrossFailovers(t *testing.T) {
+	d, a := newDeployment(t), archivetest.New(t)
+	d.timing.vacancy, d.archive = 5, a
+	servers := []*machine{d.start("")}
+	servers[0].call(create)
+	a.Await(servers[0].archiver)
+	servers = append(servers, d.start(""))
+	l := d.load(servers...)
+	type moment struct {
+		least int // acknowledged before it
+		at    archive.Time
+		most  int // sent before it
+	}
+	var moments []moment
+	for round := range 4 {
+		a.Down.Store(round == 1 || round == 2) // so the standby's spool has what the archive lacks
+		for range 2 {
+			l.continues()
+			moments = append(moments, moment{l.count(), archive.Now(), l.count() + 6})
+		}
+		i := max(0, slices.IndexFunc(servers, (*machine).leads))
+		l.use(servers[1-i])
+		servers[i].kill()
+		l.continues()
+		servers[i] = d.start(servers[i].dir)
+		l.use(servers...)
+	}
+	l.stop()
+	for _, m := range servers {
+		m.stop()
+	}
+	require.NoError(t, a.Faults())
+	require.Len(t, a.Files("base-*"), 1)
+	for _, m := range append(moments, moment{l.count(), archive.Latest, l.count()}) {
+		next, err := strconv.Atoi(a.Call(m.at, 0, "", "Counter.Bump", "1"))
+		require.NoError(t, err)
+		require.True(t, m.least < next && next <= m.most+1, "%d at %v", next-1, m)
+	}
+}
+
+// A leader of an earlier release stamps no batches either.
+func TestArchiveAfterALeaderWithoutIt(t *testing.T) {
+	d, a := newDeployment(t), archivetest.New(t)
+	d.archive = a
+	with := d.start("")
+	with.call(create)
+	a.Await(with.archiver)
+	d.archive = nil
+	without := d.start("")
+	with.stop()
+	require.Equal(t, "1", without.call(bump))
+	d.archive = a
+	with = d.start(with.dir)
+	without.stop()
+	with.call(api.Request{Name: "NewCounter", Args: []any{2}})
+	a.Await(with.archiver)
+	require.Equal(t, "2", a.Call(archive.Latest, 0, "", "Counter.Bump", "1"))
+	require.NoError(t, a.Faults())
+}

@@ -1,0 +1,107 @@
+// This file creates a data folder from an archive.
+
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
+	"github.com/stateful-entities/sfc/internal/archive"
+	"github.com/stateful-entities/sfc/internal/backup"
+	"github.com/stateful-entities/sfc/internal/progress"
+	"github.com/stateful-entities/sfc/runner"
+)
+
+// RestoreArchive implements the command `sfc restore` for an archive. It creates the data folder dir completely or not at all, with
+// its processes held.
+func RestoreArchive(ctx context.Context, plan *archive.Plan, dir string, work *progress.Work) (r archive.Restored, err error) {
+	work.Total(plan.Size())
+	fill := func(db *database.DB) (err error) {
+		if r.Point, err = replay(ctx, plan, db, work); err != nil {
+			return err
+		}
+		work.Note("checking")
+		found, err := contentsOf(db)
+		if err != nil {
+			return err
+		}
+		r.Program, r.Version = found.Program, found.Version
+		undone, err := plan.Undone(ctx, r.Point)
+		if err == nil && len(undone) > 0 {
+			r.Undone, err = findErased(db, undone)
+			r.Unnamed = undone.Others(r.Undone)
+		}
+		return cmp.Or(err, ctx.Err())
+	}
+	err = backup.Create(dir, func(folder string) error {
+		if err := database.With(folder, database.Options{Blocks: 8 << 20}, fill); err != nil {
+			return err
+		}
+		return fileMarks{vfs.Default, folder}.setMark(HeldFile, true) // the original may still run, and a copy must not charge cards again
+	})
+	return r, err
+}
+
+// replay fills an empty database, and returns its last commit.
+func replay(ctx context.Context, plan *archive.Plan, db *database.DB, work *progress.Work) (archive.Point, error) {
+	reached, err := plan.Replay(ctx, func(data []byte) error {
+		var b pebble.Batch
+		if err := b.SetRepr(data); err != nil {
+			return err
+		}
+		return db.Commit(&b, pebble.NoSync)
+	}, work.Add)
+	if err != nil {
+		return reached, err
+	}
+	b := db.NewBatch()
+	if err = archiver.Restored(db, b, reached); err == nil {
+		err = db.Commit(b, pebble.Sync)
+	}
+	return reached, errors.Join(err, b.Close())
+}
+
+// findErased returns the erased entities that a database has, or that its history names, each with the time of its erasure.
+func findErased(db pebble.Reader, erasures archive.Erasures) (map[string]archive.Time, error) {
+	it, err := db.NewIter(&pebble.IterOptions{LowerBound: []byte{prefixEntity}, UpperBound: []byte{prefixHistory + 1}})
+	if err != nil {
+		return nil, err
+	}
+	found := map[string]archive.Time{}
+	for ok := it.First(); ok; ok = it.Next() {
+		for _, entity := range entitiesIn(it.Key(), it.Value()) {
+			if erased := erasures.Find(entity); erased != 0 {
+				found[entity] = erased
+			}
+		}
+	}
+	return found, it.Close()
+}
+
+// entitiesIn returns the entities that a key and its value may concern, as Type/key. It needs no program.
+func entitiesIn(key, value []byte) (entities []string) {
+	switch key[0] {
+	case prefixEntity:
+		ty, rest, _ := strings.Cut(string(key[1:]), "\x00")
+		entities = append(entities, ty+"/"+rest)
+		if number, err := keyText(&runner.EntityType{IntKey: true}, []byte(rest)); err == nil {
+			entities = append(entities, ty+"/"+number)
+		}
+	case prefixHistory:
+		if entry, err := decodeEntry(0, value); err == nil { // contentsOf has reported other entries
+			ty, _, _ := strings.Cut(entry.Function, ".")
+			entities = append(entry.Changed, ty+"/"+entry.Key)
+			if entry.Err != nil {
+				entities = append(entities, entry.Err.Entity)
+			}
+		}
+	}
+	return entities
+}

@@ -1,0 +1,115 @@
+// This file keeps archives in S3-compatible stores.
+
+// Package s3 lets the option archive name an S3-compatible store. A program imports it for that effect:
+//
+//	import _ "github.com/stateful-entities/sfc/backends/storage/s3"
+//
+// It is a package of its own, because its client makes a program build more slowly.
+package s3
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/md5"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	"github.com/stateful-entities/sfc/internal/archive"
+)
+
+func init() { archive.OpenS3 = open }
+
+// store implements [archive.Store].
+type store struct {
+	client         minio.Core
+	bucket, prefix string
+}
+
+func open(bucket, prefix string) (archive.Store, error) {
+	if err := s3utils.CheckValidBucketName(bucket); err != nil {
+		return nil, fmt.Errorf("bucket %q: %w", bucket, err)
+	}
+	endpoint, err := url.Parse(cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com"))
+	isServer := err == nil && (endpoint.Scheme == "https" || endpoint.Scheme == "http") && endpoint.Host != ""
+	if !isServer || endpoint.User != nil || strings.Trim(endpoint.Path, "/") != "" {
+		return nil, errors.New("AWS_ENDPOINT_URL: want a URL like https://s3.example.com, without a user or a path")
+	}
+	providers := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
+	if hasRole() {
+		providers = append(providers, &credentials.IAM{Client: &http.Client{Timeout: 10 * time.Second}})
+	}
+	client, err := minio.NewCore(endpoint.Host, &minio.Options{
+		Creds: credentials.NewChainCredentials(providers), Secure: endpoint.Scheme == "https", MaxRetries: 4,
+		Region: cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
+	})
+	if err != nil {
+		return nil, fmt.Errorf("AWS_ENDPOINT_URL: %w", err)
+	}
+	return &store{*client, bucket, prefix}, nil
+}
+
+// hasRole reports whether to ask for the credentials of the pod, the container or the machine.
+func hasRole() bool {
+	named := cmp.Or(os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE"), os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"), os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI"))
+	return named != "" || !strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true")
+}
+
+// explain adds the way out to the errors of a wrong configuration.
+func (s *store) explain(err error) error {
+	switch r := minio.ToErrorResponse(err); {
+	case r.Code == minio.NoSuchKey:
+		return fs.ErrNotExist
+	case r.Code == minio.NoSuchBucket:
+		return fmt.Errorf("bucket %q does not exist: create it", s.bucket)
+	case r.StatusCode == http.StatusForbidden:
+		return fmt.Errorf("the store refuses (%w): check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and their rights to bucket %q", err, s.bucket)
+	}
+	return err
+}
+
+func (s *store) Put(ctx context.Context, name string, data []byte) error {
+	sum := md5.Sum(data) // the store checks it; not all stores understand other checksums, or signed chunks
+	o := minio.PutObjectOptions{DisableContentSha256: true}
+	_, err := s.client.PutObject(ctx, s.bucket, s.prefix+name, bytes.NewReader(data), int64(len(data)), base64.StdEncoding.EncodeToString(sum[:]), "", o)
+	return s.explain(err)
+}
+
+func (s *store) Get(ctx context.Context, name string) ([]byte, error) {
+	body, _, _, err := s.client.GetObject(ctx, s.bucket, s.prefix+name, minio.GetObjectOptions{})
+	if err != nil {
+		return nil, s.explain(err)
+	}
+	data, err := io.ReadAll(body)
+	return data, errors.Join(err, body.Close())
+}
+
+func (s *store) List(ctx context.Context, f func(name string, size int64)) error {
+	for o := range s.client.ListObjectsIter(ctx, s.bucket, minio.ListObjectsOptions{Prefix: s.prefix, Recursive: true}) {
+		if o.Err != nil {
+			return s.explain(o.Err)
+		}
+		f(strings.TrimPrefix(o.Key, s.prefix), o.Size)
+	}
+	return ctx.Err() // the client ends a canceled listing without an error
+}
+
+func (s *store) Delete(ctx context.Context, name string) error {
+	err := s.explain(s.client.RemoveObject(ctx, s.bucket, s.prefix+name, minio.RemoveObjectOptions{}))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}

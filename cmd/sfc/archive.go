@@ -1,0 +1,183 @@
+// This file implements the command archive, and the command restore for archives.
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/archive"
+	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/progress"
+)
+
+func archiveCommand() *cli.Command {
+	return &cli.Command{
+		Name: "archive", Usage: "list the times that an archive can restore, and verify them", ArgsUsage: "ARCHIVE",
+		Description: "ARCHIVE is what a server has as its option archive: a folder or s3://BUCKET/PREFIX. The command changes nothing.",
+		Flags:       []cli.Flag{&cli.BoolFlag{Name: "verify", Usage: "read all objects, and fail if one is missing or damaged"}},
+		Action: func(c *cli.Context) error {
+			if c.NArg() != 1 || c.Args().First() == "" {
+				return usage("archive wants a folder or s3://BUCKET/PREFIX")
+			}
+			return withArchive(c, func(catalog *archive.Catalog) error {
+				if err := listArchive(c.App.Writer, catalog); err != nil || !c.Bool("verify") {
+					return err
+				}
+				return verifyArchive(c, catalog)
+			})
+		},
+	}
+}
+
+func listArchive(to io.Writer, catalog *archive.Catalog) error {
+	heads := catalog.Heads(archive.Latest)
+	if len(heads) == 0 {
+		return archive.ErrEmpty
+	}
+	table := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "TIMELINE\tBEGAN\tPARENT\tPROGRAM")
+	for _, t := range catalog.Timelines {
+		parent := "-"
+		if t.Parent != nil {
+			parent = fmt.Sprintf("%v at commit %d", t.Parent.ID, t.First-1)
+		}
+		if t.Header.Program != "" {
+			fmt.Fprintf(table, "%v\t%v\t%s\t%s version %d\n", t.ID, t.Began, parent, t.Header.Program, t.Header.Version)
+		}
+	}
+	for _, t := range heads {
+		fmt.Fprintf(table, "\nthe history of timeline %v can be restored\n", t.ID)
+		spans, err := t.Spans()
+		if err != nil {
+			fmt.Fprintf(table, "  to no time: %v\n", err)
+		}
+		for _, s := range spans {
+			fmt.Fprintf(table, "  from %v to %v\n", s.From, s.To)
+			if s.Next != nil {
+				fmt.Fprintf(table, "  gap: %v\n", s.Next)
+			}
+		}
+	}
+	return table.Flush()
+}
+
+func verifyArchive(c *cli.Context, catalog *archive.Catalog) error {
+	work := progress.Start(c.App.ErrWriter, "sfc: verifying", progress.Bytes)
+	work.Total(catalog.Size)
+	faults, err := catalog.Verify(c.Context, work.Add)
+	work.Stop()
+	if err != nil {
+		return err
+	}
+	for _, fault := range faults {
+		fmt.Fprintf(c.App.ErrWriter, "sfc: %v\n", fault)
+	}
+	if len(faults) > 0 {
+		return errors.New("the times that need these objects cannot be restored: put back copies, or delete the damaged ones so that the server writes a new base")
+	}
+	fmt.Fprintf(c.App.ErrWriter, "sfc: verified %s\n", progress.Bytes(catalog.Size))
+	return nil
+}
+
+// isArchive reports whether the argument of the command restore is an archive.
+func isArchive(name string) bool {
+	info, err := os.Stat(name)
+	return strings.Contains(name, "://") || err == nil && info.IsDir()
+}
+
+func restoreArchive(c *cli.Context, dir string) (err error) {
+	at, timeline := archive.Latest, archive.ID(0)
+	if c.IsSet("at") {
+		t, err := time.Parse(time.RFC3339, strings.Replace(strings.ToUpper(strings.TrimSpace(c.String("at"))), " ", "T", 1))
+		if err != nil {
+			return usage("--at: want a time with its zone, like 2027-01-05T09:30:00Z or 2027-01-05T10:30:00+01:00, got %q", c.String("at"))
+		}
+		at = archive.Time(t.Sub(time.Unix(0, 0))) // unlike UnixNano, it does not overflow
+	}
+	if c.IsSet("timeline") {
+		if timeline, err = archive.ParseID(c.String("timeline")); err != nil {
+			return usage("--timeline: %v", err)
+		}
+	}
+	return withArchive(c, func(catalog *archive.Catalog) error {
+		plan, err := catalog.Plan(at, timeline)
+		if err != nil {
+			return err
+		}
+		work := progress.Start(c.App.ErrWriter, "sfc: restoring to "+dir, progress.Bytes)
+		r, err := storage.RestoreArchive(c.Context, plan, dir, work)
+		work.Stop()
+		if err == nil {
+			reportRestore(c.App.ErrWriter, plan, r)
+		}
+		return err
+	})
+}
+
+func reportRestore(to io.Writer, plan *archive.Plan, r archive.Restored) {
+	fmt.Fprintf(to, "sfc: restored %s version %d to %v, commit %d of timeline %v\n", r.Program, r.Version, r.Time, r.Position, r.Timeline)
+	if plan.IsContinued() {
+		fmt.Fprintf(to, "sfc: later timelines continue %v, and are not restored: `sfc archive` lists them\n", plan.Timeline.ID)
+	}
+	for _, entity := range sortedNames(r.Undone) {
+		fmt.Fprintf(to, "sfc: this undoes the erasure of %q at %v: delete and erase it again\n", entity, r.Undone[entity])
+	}
+	for _, erased := range r.Unnamed {
+		fmt.Fprintf(to, "sfc: this undoes an erasure at %v, of an entity that has neither a state nor requests here\n", erased)
+	}
+	fmt.Fprintln(to, "sfc: processes are held until `sfc ps resume`")
+}
+
+// withArchive calls f with the archive in the argument of a command.
+func withArchive(c *cli.Context, f func(*archive.Catalog) error) error {
+	location := c.Args().First()
+	store, err := archive.Open(location)
+	if errors.Is(err, archive.ErrNoS3) {
+		return runWithS3(c)
+	}
+	if err != nil {
+		return fmt.Errorf("archive: %w", err)
+	}
+	done := progress.IfSlow(c.App.ErrWriter, "sfc: listing "+location)
+	catalog, err := archive.Load(c.Context, store)
+	done()
+	if err == nil {
+		err = f(catalog)
+	}
+	if err != nil {
+		return fmt.Errorf("archive %q: %w", location, err)
+	}
+	return nil
+}
+
+// runWithS3 runs the command in a build of sfc with the client of S3. Few commands need that, and all would take longer to build.
+func runWithS3(c *cli.Context) error {
+	done := progress.IfSlow(c.App.ErrWriter, "sfc: building the client of S3 (the first time takes longest)")
+	exe, err := module.BuildCommand(c.Context, os.Getenv("SFC_MODULE"), "s3")
+	done()
+	if err != nil {
+		return fmt.Errorf("building the client of S3: %w: install sfc with `go install -tags s3`, or copy the archive to a folder", err)
+	}
+	args := []string{c.Command.Name}
+	for _, name := range c.LocalFlagNames() {
+		args = append(args, fmt.Sprintf("--%s=%v", name, c.Value(name)))
+	}
+	cmd := exec.CommandContext(c.Context, exe, append(args, c.Args().First())...)
+	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = c.App.Writer, c.App.ErrWriter, 10*time.Second
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // so that it removes its temporary folder
+	err = cmd.Run()
+	if cmd.ProcessState.ExitCode() > 0 {
+		return errReported
+	}
+	return err
+}

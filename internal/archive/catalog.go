@@ -1,0 +1,139 @@
+// This file lists an archive, and arranges its timelines in trees.
+
+package archive
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+)
+
+// A Catalog is what an archive had when it was listed.
+type Catalog struct {
+	Timelines []*Timeline // by the time at which they began; some are only known as ancestors
+	Size      int64       // of all objects, in bytes
+
+	store Store
+	byID  map[ID]*Timeline
+}
+
+// Latest is a time after all commits.
+const Latest = Time(math.MaxInt64)
+
+const listTimeout = 30 * time.Minute
+
+// Load lists a store. A writer passes its own header, which may not be there.
+func Load(ctx context.Context, s Store, own ...Header) (*Catalog, error) {
+	c := &Catalog{store: s, byID: map[ID]*Timeline{}}
+	listing, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	err := s.List(listing, func(name string, size int64) {
+		if o, ok := parseName(name); ok {
+			o.Size = size
+			c.Size += size
+			t := c.timeline(o.Timeline)
+			t.objects = append(t.objects, o)
+		}
+	})
+	if err != nil {
+		return nil, fmt.Errorf("listing the objects: %w", err)
+	}
+	var headers []Object
+	for _, t := range c.Timelines {
+		headers = append(headers, Object{Timeline: t.ID, Kind: Start})
+	}
+	if err := readEach(ctx, s, headers, c.readHeader); err != nil {
+		return nil, err
+	}
+	for _, h := range own {
+		c.add(h)
+	}
+	c.findEnds()
+	slices.SortFunc(c.Timelines, func(a, b *Timeline) int { return cmp.Or(cmp.Compare(a.Began, b.Began), cmp.Compare(a.ID, b.ID)) })
+	return c, nil
+}
+
+// timeline returns a timeline, which it adds if necessary.
+func (c *Catalog) timeline(id ID) *Timeline {
+	if c.byID[id] == nil {
+		c.byID[id] = &Timeline{Branch: Branch{ID: id}}
+		c.Timelines = append(c.Timelines, c.byID[id])
+	}
+	return c.byID[id]
+}
+
+func (c *Catalog) readHeader(o Object, content []byte, err error) error {
+	var h Header
+	if err == nil {
+		if err = json.Unmarshal(content, &h); err != nil || h.ID() != o.Timeline {
+			err = damaged(o)
+		}
+	}
+	switch {
+	case err == nil:
+		c.add(h)
+	case isFault(err):
+		c.byID[o.Timeline].fault = err
+	default:
+		return err
+	}
+	return nil
+}
+
+// add adds what a header says. A parent begins before its child, so no header can make a cycle.
+func (c *Catalog) add(h Header) {
+	var parent *Timeline
+	for _, b := range h.Branches {
+		t := c.timeline(b.ID)
+		if t.First == 0 {
+			t.Branch, t.Header.Key = b, h.Key
+		}
+		if t.Parent == nil && parent != nil && 0 < parent.First && parent.First < t.First {
+			t.Parent = parent
+			parent.children = append(parent.children, t)
+		}
+		parent = t
+	}
+	h.Branches = nil
+	parent.Header = h
+}
+
+// findEnds sets the fields last and latest of the timelines.
+func (c *Catalog) findEnds() {
+	for _, t := range c.Timelines {
+		for _, o := range t.objects {
+			if origin := t.at(o.Last); origin != nil && (o.Kind == Commits || o.Kind == Base) {
+				origin.last, origin.latest = max(origin.last, o.Last), max(origin.latest, o.To)
+			}
+		}
+	}
+	slices.SortFunc(c.Timelines, func(a, b *Timeline) int { return cmp.Compare(b.First, a.First) }) // children first
+	for _, t := range c.Timelines {
+		if t.last > 0 && t.Parent != nil {
+			t.Parent.last = max(t.Parent.last, t.First-1)
+		}
+	}
+}
+
+// Heads returns the newest timeline of each history that existed at a time.
+func (c *Catalog) Heads(at Time) []*Timeline {
+	return slices.DeleteFunc(slices.Clone(c.Timelines), func(t *Timeline) bool { return !t.isHead(at) })
+}
+
+// family returns the timelines whose data has the same origin as that of t: those of its tree, and of all mirrors of a cluster in it.
+func (c *Catalog) family(t *Timeline) []*Timeline {
+	keys, sources := map[string]bool{t.Header.Key: true}, map[string]bool{}
+	for known := 0; known < len(keys)+len(sources); {
+		known = len(keys) + len(sources)
+		for _, u := range c.Timelines {
+			if h := u.Header; h.Source != "" && (keys[h.Key] || sources[h.Source]) {
+				keys[h.Key], sources[h.Source] = true, true
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(c.Timelines), func(u *Timeline) bool { return !keys[u.Header.Key] })
+}

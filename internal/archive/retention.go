@@ -1,0 +1,173 @@
+// This file tells a writer what the archive has of its history, and deletes what has expired.
+
+package archive
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// A Coverage describes the newest base of a history, and what follows it.
+type Coverage struct {
+	Base      Object // the zero value if there is none, or it lacks a part
+	Last      uint64 // position that can be restored from it
+	To        Time   // of that commit
+	BaseSize  int64
+	LogSize   int64 // of the later commits
+	Erased    bool  // an erasure follows the base
+	HasHeader bool
+
+	// Rival is when the newest timeline began that has data of the same origin, and is no ancestor; 0 if there is none.
+	Rival Time
+	// Strangers are the heads whose data has another origin. The retention does not delete them.
+	Strangers []ID
+}
+
+// Coverage returns the coverage of the timeline whose header was passed to [Load].
+func (c *Catalog) Coverage(id ID) (v Coverage) {
+	t := c.byID[id]
+	v.HasHeader = t.fault == nil && len(t.objects) > 0
+	family, ancestry := c.family(t), maps.Collect(t.ancestry())
+	for _, u := range family {
+		if _, isAncestor := ancestry[u]; !isAncestor && u.last > 0 {
+			v.Rival = max(v.Rival, u.Began)
+		}
+	}
+	for _, u := range c.Heads(Latest) {
+		if !slices.Contains(family, u) {
+			v.Strangers = append(v.Strangers, u.ID)
+		}
+	}
+	history := t.history()
+	spans, err := spansOf(t, history, math.MaxUint64)
+	if err != nil {
+		return v
+	}
+	s := spans[len(spans)-1]
+	b := s.bases[len(s.bases)-1]
+	if b.fault != nil {
+		return v
+	}
+	v.Base, v.Last, v.To, v.BaseSize = b.Object, s.last, s.To, sizeOf(b.parts)
+	for _, p := range history {
+		if p.First > b.First {
+			v.LogSize += p.Size
+			v.Erased = v.Erased || p.Kind == Erasure
+		}
+	}
+	return v
+}
+
+// Prune deletes the objects that have expired, for the writer of a timeline, which must not be uploading a base.
+//
+// Each history keeps its newest whole base that is older than its own retention, and all that follows. So it never loses its last base.
+// Another history of the same origin is abandoned, and is deleted, if it has had no commit for both retentions since the two have parted.
+// A writer that has a rival therefore commits from time to time, even if it is idle.
+func (c *Catalog) Prune(ctx context.Context, id ID, now Time) error {
+	// An interrupted deletion must leave neither a base without its parts, nor objects without their header.
+	var stages [3][]Object
+	for _, o := range c.expired(c.byID[id], now) {
+		stage := 1
+		switch o.Kind {
+		case Base:
+			stage = 0
+		case Start:
+			stage = 2
+		}
+		stages[stage] = append(stages[stage], o)
+	}
+	for _, objects := range stages {
+		group, ctx := errgroup.WithContext(ctx)
+		group.SetLimit(parallel)
+		for _, o := range objects {
+			group.Go(func() error {
+				ctx, cancel := context.WithTimeout(ctx, timeout(0))
+				defer cancel()
+				if err := c.store.Delete(ctx, o.Name()); err != nil {
+					return fmt.Errorf("deleting object %q: %w", o.Name(), err)
+				}
+				return nil
+			})
+		}
+		if err := group.Wait(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Catalog) expired(own *Timeline, now Time) (expired []Object) {
+	family, needed := c.family(own), map[*Object]bool{}
+	retention := func(t *Timeline) time.Duration { return cmp.Or(t.Header.Retention, own.Header.Retention) }
+	hasBase := own.markNeeded(needed, now.Add(-retention(own)), false)
+	ancestry := maps.Collect(own.ancestry())
+	for _, t := range family {
+		last, isAncestor := ancestry[t]
+		isOwnPast := isAncestor && t.last <= last
+		if isOwnPast || t.last > 0 && !t.isHead(Latest) {
+			continue
+		}
+		quiet := now.Sub(max(t.Began, t.latest, own.parted(t)))
+		if !hasBase || quiet <= max(retention(own), retention(t)) {
+			t.markNeeded(needed, now.Add(-retention(t)), true)
+		}
+	}
+	for _, t := range family {
+		keepsHeader := t == own || now.Sub(t.Began) <= retention(t)
+		for i, o := range t.objects {
+			if needed[&t.objects[i]] {
+				keepsHeader = true
+			} else if o.Kind != Start {
+				expired = append(expired, o)
+			}
+		}
+		if !keepsHeader && len(t.objects) > 0 {
+			expired = append(expired, Object{Timeline: t.ID, Kind: Start})
+		}
+	}
+	return expired
+}
+
+// markNeeded marks the objects that restore the history of t from a time on, and reports whether they include a whole base. The parts
+// of an unfinished base are only needed if t may be uploading it.
+func (t *Timeline) markNeeded(needed map[*Object]bool, from Time, uploading bool) (hasBase bool) {
+	history := t.history()
+	var floor uint64
+	finished := map[uint64]bool{}
+	for _, b := range basesOf(history) {
+		finished[b.First] = true
+		hasBase = hasBase || b.fault == nil
+		if b.fault == nil && b.To <= from {
+			floor = b.First
+		}
+	}
+	for _, p := range history {
+		keep := p.last > floor
+		if p.Kind == Base || p.Kind == Part {
+			keep = p.First >= floor && (finished[p.First] || uploading && p.Timeline == t.ID)
+		}
+		if keep {
+			needed[p.Object] = true
+		}
+	}
+	return hasBase
+}
+
+// parted returns when the first timeline began that is in the history of t, and not in that of u.
+func (t *Timeline) parted(u *Timeline) (began Time) {
+	common := maps.Collect(u.ancestry())
+	for a := range t.ancestry() {
+		if _, ok := common[a]; ok {
+			break
+		}
+		began = a.Began
+	}
+	return began
+}
