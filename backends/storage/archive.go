@@ -5,7 +5,6 @@ package storage
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -33,7 +32,8 @@ func RestoreArchive(ctx context.Context, plan *archive.Plan, dir string, work *p
 			return err
 		}
 		r.Program, r.Version = found.Program, found.Version
-		undone, err := plan.Undone(ctx, r.Point)
+		undone, faults, err := plan.Undone(ctx, r.Point)
+		r.Doubts = append(plan.Doubts(r.Point), faults...)
 		if err == nil && len(undone) > 0 {
 			r.Undone, err = findErased(db, undone)
 			r.Unnamed = undone.Others(r.Undone)
@@ -61,11 +61,7 @@ func replay(ctx context.Context, plan *archive.Plan, db *database.DB, work *prog
 	if err != nil {
 		return reached, err
 	}
-	b := db.NewBatch()
-	if err = archiver.Restored(db, b, reached); err == nil {
-		err = db.Commit(b, pebble.Sync)
-	}
-	return reached, errors.Join(err, b.Close())
+	return reached, archiver.Restored(db, reached)
 }
 
 // findErased returns the erased entities that a database has, or that its history names, each with the time of its erasure.

@@ -98,11 +98,9 @@ func isArchive(name string) bool {
 func restoreArchive(c *cli.Context, dir string) (err error) {
 	at, timeline := archive.Latest, archive.ID(0)
 	if c.IsSet("at") {
-		t, err := time.Parse(time.RFC3339, strings.Replace(strings.ToUpper(strings.TrimSpace(c.String("at"))), " ", "T", 1))
-		if err != nil {
-			return usage("--at: want a time with its zone, like 2027-01-05T09:30:00Z or 2027-01-05T10:30:00+01:00, got %q", c.String("at"))
+		if at, err = parseMoment(c.String("at")); err != nil {
+			return err
 		}
-		at = archive.Time(t.Sub(time.Unix(0, 0))) // unlike UnixNano, it does not overflow
 	}
 	if c.IsSet("timeline") {
 		if timeline, err = archive.ParseID(c.String("timeline")); err != nil {
@@ -118,16 +116,30 @@ func restoreArchive(c *cli.Context, dir string) (err error) {
 		r, err := storage.RestoreArchive(c.Context, plan, dir, work)
 		work.Stop()
 		if err == nil {
-			reportRestore(c.App.ErrWriter, plan, r)
+			reportRestore(c.App.ErrWriter, r)
 		}
 		return err
 	})
 }
 
-func reportRestore(to io.Writer, plan *archive.Plan, r archive.Restored) {
+// parseMoment parses the flag --at.
+func parseMoment(given string) (archive.Time, error) {
+	text := strings.Replace(strings.ToUpper(strings.TrimSpace(given)), " ", "T", 1)
+	text = strings.NewReplacer(" ", "", "UTC", "Z").Replace(text)
+	for _, clock := range []string{"15:04:05", "15:04"} {
+		for _, zone := range []string{"Z07:00", "Z0700", "Z07"} {
+			if t, err := time.Parse(time.DateOnly+"T"+clock+zone, text); err == nil && t.Year() >= 1970 {
+				return archive.Time(t.Sub(time.Unix(0, 0))), nil // unlike UnixNano, it does not overflow
+			}
+		}
+	}
+	return 0, usage("--at: want a time with its zone, like 2027-01-05T09:30:00Z or 2027-01-05T10:30:00+01:00, got %q", given)
+}
+
+func reportRestore(to io.Writer, r archive.Restored) {
 	fmt.Fprintf(to, "sfc: restored %s version %d to %v, commit %d of timeline %v\n", r.Program, r.Version, r.Time, r.Position, r.Timeline)
-	if plan.IsContinued() {
-		fmt.Fprintf(to, "sfc: later timelines continue %v, and are not restored: `sfc archive` lists them\n", plan.Timeline.ID)
+	for _, doubt := range r.Doubts {
+		fmt.Fprintf(to, "sfc: warning: %v\n", doubt)
 	}
 	for _, entity := range sortedNames(r.Undone) {
 		fmt.Fprintf(to, "sfc: this undoes the erasure of %q at %v: delete and erase it again\n", entity, r.Undone[entity])

@@ -90,7 +90,7 @@ func (c *Catalog) add(h Header) {
 	for _, b := range h.Branches {
 		t := c.timeline(b.ID)
 		if t.First == 0 {
-			t.Branch, t.Header.Key = b, h.Key
+			t.Branch, t.since, t.Header.Key = b, b.Began, h.Key
 		}
 		if t.Parent == nil && parent != nil && 0 < parent.First && parent.First < t.First {
 			t.Parent = parent
@@ -102,19 +102,22 @@ func (c *Catalog) add(h Header) {
 	parent.Header = h
 }
 
-// findEnds sets the fields last and latest of the timelines.
+// findEnds sets the fields last, since and latest of the timelines.
 func (c *Catalog) findEnds() {
 	for _, t := range c.Timelines {
 		for _, o := range t.objects {
 			if origin := t.at(o.Last); origin != nil && (o.Kind == Commits || o.Kind == Base) {
-				origin.last, origin.latest = max(origin.last, o.Last), max(origin.latest, o.To)
+				origin.since = min(origin.since, o.To)
+				if o.Last > origin.last {
+					origin.last, origin.latest = o.Last, o.To
+				}
 			}
 		}
 	}
 	slices.SortFunc(c.Timelines, func(a, b *Timeline) int { return cmp.Compare(b.First, a.First) }) // children first
 	for _, t := range c.Timelines {
 		if t.last > 0 && t.Parent != nil {
-			t.Parent.last = max(t.Parent.last, t.First-1)
+			t.Parent.last, t.Parent.since = max(t.Parent.last, t.First-1), min(t.Parent.since, t.since)
 		}
 	}
 }

@@ -3,13 +3,16 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 )
 
@@ -64,23 +67,26 @@ func (e Erasures) Others(entities map[string]Time) (others []Time) {
 	return others
 }
 
-// Undone returns the erasures that the state after a commit of the plan lacks: the later ones, and those of other branches.
-func (p *Plan) Undone(ctx context.Context, reached Point) (Erasures, error) {
+// Undone returns the erasures that the state after a commit of the plan lacks: the later ones, and those of other branches. The
+// state does not depend on their objects, so it returns their faults apart from other errors.
+func (p *Plan) Undone(ctx context.Context, reached Point) (undone Erasures, faults []error, err error) {
 	var objects []Object
 	shared := p.Timeline.shared()
 	for _, t := range p.catalog.family(p.Timeline) {
+		faults = append(faults, t.lostErasures(min(shared[t], reached.Position))...)
 		for _, o := range t.objects {
 			restored := o.First <= min(shared[t], reached.Position)
-			mirrored := t.mirrors(p.Timeline) && o.To <= reached.Time
+			mirrored := t.mirrors(p.Timeline) && o.Offset <= reached.Offset
 			if o.Kind == Erasure && !restored && !mirrored {
 				objects = append(objects, o)
 			}
 		}
 	}
-	undone := Erasures{}
-	return undone, readEach(ctx, p.catalog.store, objects, func(o Object, hashes []byte, err error) error {
+	undone = Erasures{}
+	err = readEach(ctx, p.catalog.store, objects, func(o Object, hashes []byte, err error) error {
 		if isFault(err) {
-			return fmt.Errorf("%w, so it is not known what was erased at %v: put back a copy of it, or move it away", err, o.To)
+			faults = append(faults, err)
+			return nil
 		}
 		key := p.catalog.byID[o.Timeline].Header.Key
 		if undone[key] == nil {
@@ -91,4 +97,40 @@ func (p *Plan) Undone(ctx context.Context, reached Point) (Erasures, error) {
 		}
 		return err
 	})
+	for i, fault := range faults {
+		faults[i] = fmt.Errorf("%w, so this may undo an erasure that cannot be named", fault)
+	}
+	return undone, faults, err
+}
+
+// erasures returns each object of t whose name announces erasures, with those that the archive has.
+func (t *Timeline) erasures() iter.Seq2[*Object, []*Object] {
+	var all []*Object
+	for i, o := range t.objects {
+		if o.Kind == Erasure {
+			all = append(all, &t.objects[i])
+		}
+	}
+	slices.SortFunc(all, func(a, b *Object) int { return cmp.Compare(a.First, b.First) })
+	from := func(position uint64) int {
+		return sort.Search(len(all), func(i int) bool { return all[i].First >= position })
+	}
+	return func(yield func(*Object, []*Object) bool) {
+		for i, o := range t.objects {
+			announces := (o.Kind == Commits || o.Kind == Gap) && o.Number > 0
+			if announces && !yield(&t.objects[i], all[from(o.First):from(o.Last+1)]) {
+				return
+			}
+		}
+	}
+}
+
+// lostErasures returns the faults of the missing erasures of t that may follow a position.
+func (t *Timeline) lostErasures(after uint64) (faults []error) {
+	for o, found := range t.erasures() {
+		if o.Last > after && len(found) < int(o.Number) {
+			faults = append(faults, &Fault{t.ID.String() + "/erasure-*", fmt.Sprintf("missing for a commit from %d to %d", o.First, o.Last)})
+		}
+	}
+	return faults
 }

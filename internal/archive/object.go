@@ -68,7 +68,8 @@ type Object struct {
 	First, Last uint64 // positions
 	From, To    Time   // of the commits at these positions; a gap may have 0
 	Size        int64
-	Part        int32 // the number of earlier parts of the base
+	Offset      uint64 // see [Point]; of the commit Last
+	Number      int32  // of the earlier parts of a base, or of the erasures that the same timeline has for these commits
 	Kind        Kind
 }
 
@@ -78,7 +79,7 @@ func (o Object) Name() string {
 	if o.Kind == Start {
 		return name
 	}
-	return fmt.Sprintf("%s-%012d-%012d-%d-%d-%d", name, o.First, o.Last, o.From, o.To, o.Part)
+	return fmt.Sprintf("%s-%012d-%012d-%d-%d-%d-%d", name, o.First, o.Last, o.From, o.To, o.Offset, o.Number)
 }
 
 // parseName is the inverse of [Object.Name]. It returns false for the names of other files.
@@ -87,14 +88,14 @@ func parseName(name string) (Object, bool) {
 	fields := strings.Split(file, "-")
 	kind := slices.Index(kindNames, fields[0])
 	id, err := ParseID(folder)
-	var n [5]uint64
+	var n [6]uint64
 	if err != nil || kind < 0 || len(fields) > 1+len(n) {
 		return Object{}, false
 	}
 	for i, field := range fields[1:] {
 		n[i], _ = strconv.ParseUint(field, 10, 63) // the comparison below finds errors
 	}
-	o := Object{Timeline: id, Kind: Kind(kind), First: n[0], Last: n[1], From: Time(n[2]), To: Time(n[3]), Part: int32(n[4])}
+	o := Object{Timeline: id, Kind: Kind(kind), First: n[0], Last: n[1], From: Time(n[2]), To: Time(n[3]), Offset: n[4], Number: int32(n[5])}
 	return o, o.Name() == name && o.First <= o.Last
 }
 

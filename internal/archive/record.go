@@ -11,16 +11,17 @@ import (
 type Point struct {
 	Timeline ID
 	Position uint64
-	Time     Time
+	Time     Time   // it grows with the position, except after a gap
+	Offset   uint64 // how far a mirror had read the feed of its cluster
 }
 
 // recordHead is the length of what precedes a write batch: its point and its length. A CRC-32C of both follows the batch.
-const recordHead = 32
+const recordHead = 40
 
 // AppendRecord appends the record of a commit to b.
 func AppendRecord(b []byte, p Point, batch []byte) []byte {
 	start := len(b)
-	for _, n := range [...]uint64{uint64(p.Timeline), p.Position, uint64(p.Time), uint64(len(batch))} {
+	for _, n := range [...]uint64{uint64(p.Timeline), p.Position, uint64(p.Time), p.Offset, uint64(len(batch))} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
 	b = append(b, batch...)
@@ -31,12 +32,12 @@ func AppendRecord(b []byte, p Point, batch []byte) []byte {
 func CutRecord(b []byte) (p Point, batch, rest []byte) {
 	field := func(i int) uint64 { return binary.BigEndian.Uint64(b[8*i:]) }
 	room := len(b) - recordHead - crc32.Size
-	if room < 0 || field(3) > uint64(room) {
+	if room < 0 || field(4) > uint64(room) {
 		return Point{}, nil, nil
 	}
-	end := recordHead + field(3)
+	end := recordHead + field(4)
 	if binary.BigEndian.Uint32(b[end:]) != crc32.Checksum(b[:end], castagnoli) {
 		return Point{}, nil, nil
 	}
-	return Point{ID(field(0)), field(1), Time(field(2))}, b[recordHead:end:end], b[end+crc32.Size:]
+	return Point{ID(field(0)), field(1), Time(field(2)), field(3)}, b[recordHead:end:end], b[end+crc32.Size:]
 }

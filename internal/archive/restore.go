@@ -15,10 +15,11 @@ import (
 type Plan struct {
 	Timeline *Timeline
 
-	catalog *Catalog
-	at      Time
-	base    base
-	commits []piece
+	catalog  *Catalog
+	at       Time
+	base     base
+	commits  []piece
+	overlaps bool // several spans have its time
 }
 
 // Restored is the outcome of a plan.
@@ -28,6 +29,7 @@ type Restored struct {
 	Version int
 	Undone  map[string]Time // the erased entities that are back, or whose records are, and when they were erased
 	Unnamed []Time          // of the other erasures that the state lacks; their entities are usually younger than it
+	Doubts  []error         // see [Plan.Doubts] and [Plan.Undone]
 }
 
 // Plan returns the plan for the state at a time, in the history of a timeline. If id is 0, the archive must have had only one history then.
@@ -55,30 +57,44 @@ func (c *Catalog) Plan(at Time, id ID) (*Plan, error) {
 	if slices.ContainsFunc(heads[1:], func(t *Timeline) bool { return !t.mirrors(heads[0]) }) {
 		return nil, fmt.Errorf("it has different histories, in the timelines %s: compare them with `sfc archive`, and choose one with --timeline", strings.Join(names, ", "))
 	}
-	// Any mirror will do that comes closest to the time.
-	reach := func(t *Timeline) Time { return min(at, max(t.latest, t.Began)) }
-	slices.SortStableFunc(heads, func(a, b *Timeline) int { return cmp.Compare(reach(b), reach(a)) })
-	p, err := c.plan(at, heads[0])
-	for _, t := range heads[1:] {
-		if err != nil && !isFault(err) && reach(t) == reach(heads[0]) {
-			p, err = c.plan(at, t)
+	return c.planNewest(at, heads)
+}
+
+// planNewest returns the plan of a mirror that had come furthest in the feed. Times do not tell that, since a mirror may lag.
+func (c *Catalog) planNewest(at Time, mirrors []*Timeline) (*Plan, error) {
+	slices.SortStableFunc(mirrors, func(a, b *Timeline) int { return cmp.Compare(b.offsetAt(at), a.offsetAt(at)) })
+	var first error
+	for _, t := range mirrors {
+		p, err := c.plan(at, t)
+		switch {
+		case err != nil:
+			first = cmp.Or(first, err)
+		case t.offsetAt(at) == mirrors[0].offsetAt(at):
+			return p, nil
+		default:
+			return nil, fmt.Errorf("%w; --timeline %v restores a mirror that has fewer requests", first, t.ID)
 		}
 	}
-	return p, err
+	return nil, first
 }
 
 // ErrEmpty is the error for an archive without commits.
-var ErrEmpty = errors.New("it is empty: name the place that a server has as its option archive")
+var ErrEmpty = errors.New("it is empty, missing or no archive: name the place that a server has as its option archive")
 
 func (c *Catalog) plan(at Time, t *Timeline) (*Plan, error) {
 	history, last := t.history(), t.last
-	for a := t; a != nil && a.Began > at; a = a.Parent {
+	for a := t; a != nil && a.since > at; a = a.Parent {
 		last = a.First - 1
 	}
 	spans, _ := spansOf(t, history, last)
-	i := len(spans) - 1
-	for i >= 0 && spans[i].From > at {
-		i--
+	i, overlaps := -1, 0
+	for j, s := range spans { // their times overlap if the clock was set back
+		if s.From <= at && (i < 0 || at == Latest || s.reach(at) > spans[i].reach(at)) {
+			i = j
+		}
+		if s.From <= at && at <= s.To {
+			overlaps++
+		}
 	}
 	if i < 0 {
 		return nil, c.tooEarly(at, t)
@@ -91,7 +107,13 @@ func (c *Catalog) plan(at Time, t *Timeline) (*Plan, error) {
 		}
 		return nil, fmt.Errorf("after %v, %w: restore with %s", s.To, s.Next, ways)
 	}
-	p := &Plan{Timeline: t, catalog: c, at: at}
+	for _, next := range cmp.Or(t.at(last), t).children {
+		follows := t.at(last+1) == next || next.Parent == t && next.First > last
+		if follows && next.Changed && next.After < at && at < next.since {
+			return nil, fmt.Errorf("between %v and %v, the data was changed without the archive: restore with --at %[1]v, or to a later time", next.After, next.Began)
+		}
+	}
+	p := &Plan{Timeline: t, catalog: c, at: at, overlaps: overlaps > 1}
 	for _, b := range s.bases {
 		if b.To <= at {
 			p.base = b
@@ -131,8 +153,27 @@ func (p *Plan) advise(o Object, err error) error {
 	return fmt.Errorf("%w: put back a copy of it or, to start from an earlier base, move %q away", err, p.base.Name())
 }
 
-// IsContinued reports whether another timeline had continued that of the plan by its time.
-func (p *Plan) IsContinued() bool { return p.Timeline.Began <= p.at && !p.Timeline.isHead(p.at) }
+// Doubts returns the reasons why the state after a commit of the plan may not be the one that the user means.
+func (p *Plan) Doubts(reached Point) (doubts []error) {
+	t := p.Timeline
+	if p.overlaps {
+		doubts = append(doubts, errors.New("the server's clock was set back, so the archive has this time twice: check the data"))
+	}
+	if t.since <= p.at && !t.isHead(p.at) {
+		doubts = append(doubts, fmt.Errorf("later timelines continue %v, and are not restored: `sfc archive` lists them", t.ID))
+	}
+	for a := t.at(reached.Position); a != nil && a.Parent != nil; a = a.Parent {
+		if a.Copied && !a.mirrors(a.Parent) && len(a.Parent.objects) > 0 {
+			doubts = append(doubts, fmt.Errorf("since %v, this is the history of a copy: --timeline %v restores the original", a.Began, a.Parent.ID))
+		}
+	}
+	for _, u := range p.catalog.Timelines {
+		if u.last == 0 && len(u.objects) > 0 && reached.Time < u.Began && u.Began <= p.at {
+			doubts = append(doubts, fmt.Errorf("timeline %v began at %v, but the archive has none of its commits", u.ID, u.Began))
+		}
+	}
+	return doubts
+}
 
 func (p *Plan) objects() []Object {
 	objects := slices.Clone(p.base.parts)
@@ -148,7 +189,7 @@ func (p *Plan) Size() int64 { return sizeOf(p.objects()) }
 // Replay passes the write batches that lead from an empty database to the planned state to apply, and returns the last commit. It
 // passes the size of each object to done.
 func (p *Plan) Replay(ctx context.Context, apply func(batch []byte) error, done func(size int64)) (Point, error) {
-	reached, commits := Point{p.base.Timeline, p.base.First, p.base.To}, p.commits
+	reached, commits := Point{p.base.Timeline, p.base.First, p.base.To, p.base.Offset}, p.commits
 	err := readEach(ctx, p.catalog.store, p.objects(), func(o Object, content []byte, err error) error {
 		defer done(o.Size)
 		if err != nil {

@@ -5,6 +5,7 @@ package archive
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -37,7 +38,7 @@ func (c *Catalog) Coverage(id ID) (v Coverage) {
 	family, ancestry := c.family(t), maps.Collect(t.ancestry())
 	for _, u := range family {
 		if _, isAncestor := ancestry[u]; !isAncestor && u.last > 0 {
-			v.Rival = max(v.Rival, u.Began)
+			v.Rival = max(v.Rival, u.since)
 		}
 	}
 	for _, u := range c.Heads(Latest) {
@@ -71,17 +72,25 @@ func (c *Catalog) Coverage(id ID) (v Coverage) {
 // Another history of the same origin is abandoned, and is deleted, if it has had no commit for both retentions since the two have parted.
 // A writer that has a rival therefore commits from time to time, even if it is idle.
 func (c *Catalog) Prune(ctx context.Context, id ID, now Time) error {
-	// An interrupted deletion must leave neither a base without its parts, nor objects without their header.
-	var stages [3][]Object
-	for _, o := range c.expired(c.byID[id], now) {
+	// An interrupted deletion must leave neither a base without its parts, nor commits without their erasures and their header.
+	var stages [4][]Object
+	expired, floors := c.expired(c.byID[id], now)
+	for _, o := range expired {
 		stage := 1
 		switch o.Kind {
 		case Base:
 			stage = 0
-		case Start:
+		case Erasure:
 			stage = 2
+		case Start:
+			stage = 3
 		}
 		stages[stage] = append(stages[stage], o)
+	}
+	if len(stages[0]) > 0 {
+		if err := c.checkBases(ctx, floors); err != nil {
+			return err
+		}
 	}
 	for _, objects := range stages {
 		group, ctx := errgroup.WithContext(ctx)
@@ -103,24 +112,46 @@ func (c *Catalog) Prune(ctx context.Context, id ID, now Time) error {
 	return nil
 }
 
-func (c *Catalog) expired(own *Timeline, now Time) (expired []Object) {
+// checkBases reads the bases that are about to replace earlier ones. It deletes one that is damaged, so that these stay.
+func (c *Catalog) checkBases(ctx context.Context, bases []base) error {
+	for _, b := range bases {
+		err := readEach(ctx, c.store, b.parts, func(_ Object, _ []byte, err error) error { return err })
+		if isFault(err) {
+			return errors.Join(fmt.Errorf("%w, so its base is deleted in place of the earlier one", err), c.store.Delete(ctx, b.Name()))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// expired returns the objects that no history needs, and the oldest base that each keeps.
+func (c *Catalog) expired(own *Timeline, now Time) (expired []Object, floors []base) {
 	family, needed := c.family(own), map[*Object]bool{}
 	retention := func(t *Timeline) time.Duration { return cmp.Or(t.Header.Retention, own.Header.Retention) }
-	hasBase := own.markNeeded(needed, now.Add(-retention(own)), false)
+	floors = append(floors, own.markNeeded(needed, now, retention(own), false))
+	hasBase := floors[0].parts != nil
 	ancestry := maps.Collect(own.ancestry())
 	for _, t := range family {
 		last, isAncestor := ancestry[t]
-		isOwnPast := isAncestor && t.last <= last
-		if isOwnPast || t.last > 0 && !t.isHead(Latest) {
+		hasEnded := isAncestor && t.last <= last || t.last > 0 && !t.isHead(Latest)
+		mayRun := slices.ContainsFunc(t.children, func(child *Timeline) bool { return child.Copied })
+		if t == own || hasEnded && !mayRun {
 			continue
 		}
-		quiet := now.Sub(max(t.Began, t.latest, own.parted(t)))
+		quiet := now.Sub(max(t.since, t.latest, own.parted(t)))
 		if !hasBase || quiet <= max(retention(own), retention(t)) {
-			t.markNeeded(needed, now.Add(-retention(t)), true)
+			floors = append(floors, t.markNeeded(needed, now, retention(t), true))
 		}
 	}
 	for _, t := range family {
-		keepsHeader := t == own || now.Sub(t.Began) <= retention(t)
+		for o, erasures := range t.erasures() {
+			for _, e := range erasures {
+				needed[e] = needed[e] || needed[o]
+			}
+		}
+		keepsHeader := t == own || now.Sub(t.since) <= retention(t)
 		for i, o := range t.objects {
 			if needed[&t.objects[i]] {
 				keepsHeader = true
@@ -132,20 +163,29 @@ func (c *Catalog) expired(own *Timeline, now Time) (expired []Object) {
 			expired = append(expired, Object{Timeline: t.ID, Kind: Start})
 		}
 	}
-	return expired
+	return expired, floors
 }
 
-// markNeeded marks the objects that restore the history of t from a time on, and reports whether they include a whole base. The parts
-// of an unfinished base are only needed if t may be uploading it.
-func (t *Timeline) markNeeded(needed map[*Object]bool, from Time, uploading bool) (hasBase bool) {
-	history := t.history()
+// markNeeded marks the objects that restore the history of t for a retention, and returns the oldest whole base among them, if any. The
+// parts of an unfinished base are only needed if t may be uploading it.
+func (t *Timeline) markNeeded(needed map[*Object]bool, now Time, retention time.Duration, uploading bool) (oldest base) {
+	history, from := t.history(), now.Add(-retention)
+	recent := uint64(math.MaxUint64) // a later base is not old, whatever a wrong clock has said
+	for _, p := range history {
+		if from < p.From && p.From <= now {
+			recent = min(recent, p.First)
+		}
+	}
 	var floor uint64
 	finished := map[uint64]bool{}
 	for _, b := range basesOf(history) {
 		finished[b.First] = true
-		hasBase = hasBase || b.fault == nil
-		if b.fault == nil && b.To <= from {
-			floor = b.First
+		switch {
+		case b.fault != nil:
+		case b.To <= from && b.First < recent:
+			oldest, floor = b, b.First
+		case oldest.parts == nil:
+			oldest = b
 		}
 	}
 	for _, p := range history {
@@ -157,7 +197,7 @@ func (t *Timeline) markNeeded(needed map[*Object]bool, from Time, uploading bool
 			needed[p.Object] = true
 		}
 	}
-	return hasBase
+	return oldest
 }
 
 // parted returns when the first timeline began that is in the history of t, and not in that of u.
@@ -167,7 +207,7 @@ func (t *Timeline) parted(u *Timeline) (began Time) {
 		if _, ok := common[a]; ok {
 			break
 		}
-		began = a.Began
+		began = a.since
 	}
 	return began
 }

@@ -13,7 +13,7 @@ import (
 // A Span is a base and the commits that follow it without a gap.
 type Span struct {
 	From, To Time
-	// Next says why the next commit cannot be restored: a [Fault], or that its writer has not archived it. It is nil at the end of the history.
+	// Next says why the next commit cannot be restored: a [Fault], or that it was not archived or has expired. It is nil at the end of the history.
 	Next error
 
 	last    uint64 // position
@@ -42,12 +42,15 @@ func spansOf(t *Timeline, history []piece, last uint64) (spans []Span, _ error) 
 			spans[n-1].bases = append(spans[n-1].bases, b)
 			continue
 		}
+		if n := len(spans); n > 0 && t.Header.Retention > 0 && Now().Sub(b.To) > t.Header.Retention {
+			spans[n-1].Next = errExpired // another history still needs the earlier base
+		}
 		s := Span{From: b.To, To: b.To, last: b.First, bases: []base{b}}
 		for ; len(commits) > 0 && commits[0].First <= s.last+1; commits = commits[1:] {
 			p := commits[0]
 			p.last = min(p.last, last)
 			if p.last > s.last {
-				s.commits, s.last, s.To = append(s.commits, p), p.last, p.To
+				s.commits, s.last, s.To = append(s.commits, p), p.last, t.timeOf(p)
 			}
 		}
 		if s.last < last {
@@ -65,7 +68,23 @@ func spansOf(t *Timeline, history []piece, last uint64) (spans []Span, _ error) 
 	return spans, nil
 }
 
-var errNotArchived = errors.New("the next commits were not archived")
+var (
+	errNotArchived = errors.New("the next commits were not archived")
+	errExpired     = errors.New("the next commits have expired")
+)
+
+// reach returns about the time of the last commit of a span that is not after the given time.
+func (s Span) reach(at Time) Time {
+	reach := s.From
+	for _, p := range s.commits {
+		if p.To <= at {
+			reach = p.To
+		} else if p.From <= at {
+			reach = max(reach, p.From)
+		}
+	}
+	return reach
+}
 
 // lacks returns the reason why no object in the history of t has the commit at a position.
 func (t *Timeline) lacks(history []piece, position uint64) error {
@@ -91,8 +110,8 @@ func basesOf(history []piece) (bases []base) {
 		}
 		b := base{Object: *p.Object, parts: parts}
 		for i, o := range slices.Backward(parts) {
-			if int(o.Part) != i {
-				o.Kind, o.Part = Part, int32(i)
+			if int(o.Number) != i {
+				o.Kind, o.Number = Part, int32(i)
 				b.fault = missing(o)
 			}
 		}
@@ -134,7 +153,7 @@ func (c *Catalog) Verify(ctx context.Context, done func(size int64)) (faults []e
 		}
 	}
 	for _, t := range c.Timelines {
-		found = append(found, t.fault)
+		found = slices.Concat(found, []error{t.fault}, t.lostErasures(0))
 		err := readEach(ctx, c.store, t.objects, func(o Object, _ []byte, err error) error {
 			done(o.Size)
 			return note(err)

@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"github.com/stateful-entities/sfc/internal/scratch"
 )
@@ -44,6 +45,8 @@ func Open(location string) (Store, error) {
 	}
 	bucket, prefix, _ := strings.Cut(strings.TrimPrefix(location, s3Scheme), "/")
 	switch {
+	case strings.HasPrefix(location, "file://"):
+		return nil, errors.New("want the path of a folder without file://")
 	case strings.ContainsAny(bucket, "@:") || strings.Contains(location, "?") || bucket == "":
 		// The location is not quoted, because it may have a password.
 		return nil, errors.New("want a folder or s3://BUCKET/PREFIX: the server and the credentials belong in AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
@@ -144,7 +147,7 @@ func (f *folder) List(ctx context.Context, each func(name string, size int64)) e
 func (f *folder) sizes(ctx context.Context, sub string) (map[string]int64, error) {
 	return interruptibly(ctx, f, func() (map[string]int64, error) {
 		entries, err := os.ReadDir(f.path(sub))
-		if errors.Is(err, fs.ErrNotExist) {
+		if errors.Is(err, fs.ErrNotExist) || sub != "" && errors.Is(err, syscall.ENOTDIR) {
 			return nil, nil
 		}
 		sizes := map[string]int64{}

@@ -34,6 +34,10 @@ type Branch struct {
 	ID    ID     `json:"id,string"`
 	First uint64 `json:"first"` // the earlier positions are those of its parent's history
 	Began Time   `json:"began"`
+	After Time   `json:"after"` // of the commit before First
+
+	Changed bool `json:"changed,omitempty"` // the data was changed in between, without the archive
+	Copied  bool `json:"copied,omitempty"`  // the data may come from a restore, so the parent may still run
 }
 
 // A Lineage is a timeline with its ancestors. A data folder stores that of its last writer.
@@ -47,10 +51,10 @@ type Lineage struct {
 // maxBranches bounds a lineage. The headers of its ancestors name the earlier ones.
 const maxBranches = 256
 
-// Fork returns the lineage of a new child. The zero Lineage has the root of a new tree as its child.
-func (l Lineage) Fork(first uint64, began Time) Lineage {
+// Fork returns the lineage of a new child, which it names. The zero Lineage has the root of a new tree as its child.
+func (l Lineage) Fork(child Branch) Lineage {
 	kept := l.Branches[max(0, len(l.Branches)+1-maxBranches):]
-	child := Branch{ID(max(1, mathrand.Uint64())), first, began}
+	child.ID = ID(max(1, mathrand.Uint64()))
 	return Lineage{cmp.Or(l.Key, rand.Text()), append(slices.Clip(kept), child)}
 }
 
@@ -87,6 +91,7 @@ type Timeline struct {
 	objects  []Object
 	children []*Timeline
 	last     uint64 // the last position of its own that the archive has, or that a child with commits in the archive continues; 0 if none
+	since    Time   // like Began, unless later commits have earlier times because the clock was set back
 	latest   Time   // of the newest commit of its own that ends an object
 }
 
@@ -133,7 +138,7 @@ func (t *Timeline) history() (list []piece) {
 		}
 	}
 	slices.SortFunc(list, func(a, b piece) int {
-		return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(b.last, a.last), cmp.Compare(a.Part, b.Part), cmp.Compare(a.Timeline, b.Timeline))
+		return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(b.last, a.last), cmp.Compare(a.Number, b.Number), cmp.Compare(a.Timeline, b.Timeline))
 	})
 	return list
 }
@@ -144,9 +149,17 @@ type piece struct {
 	last uint64
 }
 
+// timeOf returns the time of the last commit of a piece in the history of t.
+func (t *Timeline) timeOf(p piece) Time {
+	if next := t.at(p.last + 1); next != nil && next.First == p.last+1 {
+		return next.After
+	}
+	return p.To
+}
+
 // isHead reports whether t had begun at a time, and no child had that continues all of it.
 func (t *Timeline) isHead(at Time) bool {
-	exists := func(t *Timeline) bool { return t.last > 0 && t.Began <= at }
+	exists := func(t *Timeline) bool { return t.last > 0 && t.since <= at }
 	continues := func(child *Timeline) bool { return exists(child) && child.First > t.last }
 	return exists(t) && !slices.ContainsFunc(t.children, continues)
 }
@@ -154,4 +167,16 @@ func (t *Timeline) isHead(at Time) bool {
 // mirrors reports whether t and u are of mirrors of the same cluster.
 func (t *Timeline) mirrors(u *Timeline) bool {
 	return t.Header.Source != "" && t.Header.Source == u.Header.Source
+}
+
+// offsetAt returns about how far the mirror with the history of t had read its feed at a time.
+func (t *Timeline) offsetAt(at Time) (offset uint64) {
+	for a := t; a != nil && (a.mirrors(t) || len(a.objects) == 0); a = a.Parent {
+		for _, o := range a.objects {
+			if o.From <= at && t.at(o.Last) == a.at(o.Last) {
+				offset = max(offset, o.Offset)
+			}
+		}
+	}
+	return offset
 }

@@ -69,6 +69,8 @@ type Archiver struct {
 
 	writer                  atomic.Pointer[Writer] // nil on a standby
 	spooled, failures, gaps atomic.Int64
+	offset                  atomic.Uint64 // see Follow
+	unstamped               atomic.Int64  // the time since which the leader has stamped no batch, or 0
 }
 
 // Start makes the present writer upload its timeline, unless it does. source is as in [archive.Header].
@@ -77,6 +79,13 @@ func (a *Archiver) Start(source string) error {
 		return w.start(source)
 	}
 	return nil
+}
+
+// Follow says how far a mirror will have read its feed with the next commit.
+func (a *Archiver) Follow(offset int64) {
+	if a != nil {
+		a.offset.Store(uint64(offset))
+	}
 }
 
 // Suspend must be called before a mirror commits parts of transactions. No state from then until [Archiver.Start] can be restored.
@@ -94,19 +103,22 @@ func (a *Archiver) Lag() (lag, age time.Duration) {
 	if w := a.current(); w != nil {
 		return w.progress.lag(archive.Now())
 	}
-	return 0, 0
+	if since := a.unstamped.Load(); since != 0 {
+		lag = archive.Now().Sub(archive.Time(since))
+	}
+	return lag, lag
 }
 
 func (a *Archiver) register(with promauto.Factory) {
 	value := func(n *atomic.Int64) func() float64 { return func() float64 { return float64(n.Load()) } }
 	with.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "sfc_archive_lag_seconds", Help: "Time for which the oldest commit that the archive cannot restore has waited; 0 if there is none, and on a standby.",
+		Name: "sfc_archive_lag_seconds", Help: "Time for which the oldest commit that the archive cannot restore has waited; 0 if there is none, and on a standby whose leader archives.",
 	}, func() float64 {
 		lag, _ := a.Lag()
 		return lag.Seconds()
 	})
 	with.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "sfc_archive_age_seconds", Help: "Age of the newest archived commit, or of this server's timeline if it has none. It grows while nothing is written; 0 on a standby.",
+		Name: "sfc_archive_age_seconds", Help: "Age of the newest archived commit, or of this server's timeline if it has none. It grows while nothing is written.",
 	}, func() float64 {
 		_, age := a.Lag()
 		return age.Seconds()

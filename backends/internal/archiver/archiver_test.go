@@ -82,6 +82,10 @@ func refused(t *testing.T, a *archivetest.Archive, at archive.Time, why string) 
 	return err
 }
 
+func awaitBases(t *testing.T, a *archivetest.Archive, n int) {
+	require.Eventually(t, func() bool { return len(a.Files("base-*")) >= n }, time.Minute, time.Millisecond)
+}
+
 // begin returns an archive with a base, and its server.
 func begin(t *testing.T, change ...func(*archiver.Archiver)) (*archivetest.Archive, server) {
 	t.Parallel()
@@ -173,7 +177,8 @@ func TestChangesBehindTheArchiver(t *testing.T) {
 			s := start(t, dir, nil)
 			s.call("", "Account.Deposit", "ann", "[2]")
 			s.stop()
-			require.NoDirExists(t, spool(dir))
+			files, _ := os.ReadDir(spool(dir))
+			require.Empty(t, files)
 		}, "7"},
 		"a repair": {func(t *testing.T, dir string) { require.NoError(t, storage.WriteState(dir, "Account/ann", nil)) }, "NotFound"},
 		"a power failure": {func(t *testing.T, dir string) {
@@ -261,7 +266,9 @@ func TestFork(t *testing.T) {
 		original.bump(1)
 		restored.bump(1)
 	}
-	a.Await(restored.Archiver)
+	_, err = restored.Erase(t.Context(), gatewaytest.Program().Types[0], "forces a base")
+	require.NoError(t, err)
+	awaitBases(t, a, 2)
 	original.stop()
 	restored.stop()
 	_ = refused(t, a, archive.Latest, "choose one with --timeline")
@@ -331,7 +338,8 @@ func TestErasure(t *testing.T) {
 	unborn := s.bump(1)
 	s.call("", "NewAccount", "", `["`+owner+`",5]`)
 	s.call("", "NewCounter", "", "[-7]")
-	alive := s.bump(1)
+	alive := archive.Now()
+	s.bump(1)
 	s.stop()
 	require.NoError(t, errors.Join(storage.WriteState(s.dir, "Account/"+owner, nil), storage.WriteState(s.dir, "Counter/-7", nil)))
 	s = start(t, s.dir, a.Archiver())
@@ -341,7 +349,7 @@ func TestErasure(t *testing.T) {
 		bases := len(a.Files("base-*"))
 		_, err := s.Erase(t.Context(), gatewaytest.Program().Types[i], key)
 		require.NoError(t, err)
-		require.Eventually(t, func() bool { return len(a.Files("base-*")) > bases }, time.Minute, time.Millisecond)
+		awaitBases(t, a, bases+1)
 	}
 	s.stop()
 	both := "[Account/" + owner + " Counter/-7] 0"
@@ -350,6 +358,11 @@ func TestErasure(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, fmt.Sprint(slices.Sorted(maps.Keys(r.Undone)), len(r.Unnamed)))
 	}
+	require.NoError(t, os.Remove(a.Files("erasure-*")[0]))
+	_, r, err := a.Restore(alive, 0)
+	require.NoError(t, err)
+	require.Contains(t, fmt.Sprint(r.Doubts), `/erasure-*" is missing`)
+	require.ErrorContains(t, a.Faults(), `/erasure-*" is missing`)
 	mentions := func(file string) bool {
 		data, err := os.ReadFile(file)
 		require.NoError(t, err)
@@ -363,6 +376,51 @@ func TestErasure(t *testing.T) {
 	require.False(t, slices.ContainsFunc(a.Files("*"), mentions))
 	require.Empty(t, a.Files("erasure-*"))
 	require.Equal(t, 3, count(t, a, archive.Latest, 0))
+}
+
+func TestATimeWithoutTheArchiveIsRefused(t *testing.T) {
+	a, s := begin(t)
+	s.stop()
+	s = start(t, s.dir, nil)
+	during := s.bump(1)
+	s.stop()
+	s = start(t, s.dir, a.Archiver())
+	a.Await(s.Archiver)
+	_ = refused(t, a, during, "the data was changed without the archive")
+}
+
+func TestACopyLeavesAnIdleOriginalAlone(t *testing.T) {
+	a, original := begin(t)
+	original.bump(3)
+	a.Await(original.Archiver)
+	dir, r, err := a.Restore(archive.Latest, 0)
+	require.NoError(t, err)
+	hasty := a.Archiver()
+	hasty.Retention = 100 * time.Millisecond
+	s := start(t, dir, hasty)
+	s.bump(1)
+	awaitBases(t, a, 2)
+	s.stop()
+	_, copied, err := a.Restore(archive.Latest, 0)
+	require.NoError(t, err)
+	require.Contains(t, fmt.Sprint(copied.Doubts), "this is the history of a copy")
+	require.NoError(t, a.Catalog().Prune(t.Context(), copied.Timeline, archive.Now().Add(time.Hour)))
+	original.bump(5)
+	original.stop()
+	require.Equal(t, 8, count(t, a, archive.Latest, r.Timeline))
+}
+
+func TestADamagedBaseReplacesNoOther(t *testing.T) {
+	a, s := begin(t)
+	s.bump(2)
+	_, err := s.Erase(t.Context(), gatewaytest.Program().Types[0], "forces a base")
+	require.NoError(t, err)
+	awaitBases(t, a, 2)
+	s.stop()
+	require.NoError(t, os.Truncate(a.Files("base-*")[1], 0))
+	c := a.Catalog()
+	require.ErrorContains(t, c.Prune(t.Context(), c.Timelines[0].ID, archive.Now().Add(s.Retention)), "is damaged")
+	require.Equal(t, 2, count(t, a, archive.Latest, 0))
 }
 
 // The sample has an archive, and a data folder whose spool has two more commits. It must never change.

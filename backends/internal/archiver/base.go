@@ -130,7 +130,7 @@ func (u *upload) writeBase(reason string) (err error) {
 	if err != nil {
 		return err
 	}
-	o := archive.Object{Kind: archive.Part, First: p.Position, Last: p.Position, From: p.Time, To: p.Time}
+	o := archive.Object{Kind: archive.Part, First: p.Position, Last: p.Position, From: p.Time, To: p.Time, Offset: p.Offset}
 	var b pebble.Batch
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
 		if bytes.Equal(it.Key(), keySeal) || bytes.HasPrefix(it.Key(), prefixErasure) {
@@ -140,7 +140,7 @@ func (u *upload) writeBase(reason string) (err error) {
 		err = errors.Join(failed, b.Set(it.Key(), value, nil))
 		if err == nil && b.Len() >= partSize {
 			err = u.persist(func() error { return u.write(o, b.Repr()) })
-			o.Part++
+			o.Number++
 			b.Reset()
 		}
 	}

@@ -21,7 +21,7 @@ var (
 	keyLineage = []byte("z lineage v1") // the lineage of the stamp's timeline, as JSON
 	// keySeal has the [Database.Sequence] at which the database was last known to be in the state of its stamp. It is not replicated.
 	keySeal = []byte("z seal v1")
-	// prefixErasure and a position lead to the time of that commit and its hashes, until they are uploaded. They outlast a full spool.
+	// prefixErasure and a position lead to the stamp of that commit and its hashes, until they are uploaded. They outlast a full spool.
 	prefixErasure = []byte("z erasure v1")
 )
 
@@ -71,8 +71,27 @@ func load(db pebble.Reader, key []byte, decode func([]byte) error) error {
 	return errors.Join(decode(value), closer.Close())
 }
 
-// Restored checks that a restored database is at the commit p. It adds to b that all of it is in the archive.
-func Restored(db pebble.Reader, b *pebble.Batch, p archive.Point) error {
+// seal adds to b that the database is in the state of its stamp once b is committed. It returns the value of keySeal.
+func seal(db Database, b *pebble.Batch) (uint64, error) {
+	sequence := db.Sequence() + uint64(b.Count()) + 1
+	return sequence, b.Set(keySeal, binary.BigEndian.AppendUint64(nil, sequence), nil)
+}
+
+// restamp commits a stamp to a database that is in its state.
+func restamp(db Database, s stamp) error {
+	b := db.NewBatch()
+	err := b.Set(keyStamp, s.encode(), nil)
+	if err == nil {
+		_, err = seal(db, b)
+	}
+	if err == nil {
+		err = db.Commit(b, pebble.Sync)
+	}
+	return errors.Join(err, b.Close())
+}
+
+// Restored checks that a restored database is at the commit p, and lets a new timeline continue there.
+func Restored(db Database, p archive.Point) error {
 	var s stamp
 	if err := load(db, keyStamp, s.decode); err != nil {
 		return err
@@ -80,5 +99,5 @@ func Restored(db pebble.Reader, b *pebble.Batch, p archive.Point) error {
 	if s.Point != p {
 		return fmt.Errorf("the objects lead to position %d of timeline %v, not to %d of %v", s.Position, s.Timeline, p.Position, p.Timeline)
 	}
-	return b.Set(keyStamp, stamp{p, p.Position}.encode(), nil)
+	return restamp(db, stamp{p, p.Position})
 }

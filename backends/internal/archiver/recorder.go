@@ -7,9 +7,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
-	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -36,6 +36,7 @@ type Recorder struct {
 	a       *Archiver
 	db      Database
 	uploads sync.WaitGroup
+	shipped atomic.Uint64 // like stamp.Shipped, but possibly newer
 	warning rate.Sometimes
 
 	mu    sync.Mutex // held during a commit, so that its other holders see only durable states
@@ -49,7 +50,9 @@ func (a *Archiver) Attach(db Database) (*Recorder, error) {
 	r := &Recorder{a: a, db: db, warning: rate.Sometimes{Interval: time.Minute}}
 	r.spool.dir = filepath.Join(db.Dir(), SpoolFolder)
 	if a == nil {
-		return r, os.RemoveAll(r.spool.dir)
+		r.spool.size = new(atomic.Int64)
+		r.spool.recover(0) // deletes the files, which no erasure would reach
+		return r, nil
 	}
 	err := errors.Join(load(db, keyStamp, r.stamp.decode), load(db, keySeal, func(b []byte) error {
 		_, err := binary.Decode(b, binary.BigEndian, &r.seal)
@@ -79,6 +82,7 @@ func (r *Recorder) Commit(b *pebble.Batch, o *pebble.WriteOptions, batches ...[]
 		}
 		exact = s.Position > 0
 		if !exact {
+			r.a.unstamped.CompareAndSwap(0, int64(archive.Now()))
 			r.warn("the leader does not archive its commits: give the option archive to all servers")
 			continue
 		}
@@ -88,17 +92,18 @@ func (r *Recorder) Commit(b *pebble.Batch, o *pebble.WriteOptions, batches ...[]
 		}
 		last = s
 	}
-	seal := r.seal
+	sealed := r.seal
 	if exact {
-		seal = r.db.Sequence() + uint64(b.Count()) + 1
-		if err := b.Set(keySeal, binary.BigEndian.AppendUint64(nil, seal), nil); err != nil {
+		var err error
+		if sealed, err = seal(r.db, b); err != nil {
 			return err
 		}
+		r.a.unstamped.Store(0)
 	}
 	if err := r.db.Commit(b, pebble.Sync); err != nil {
 		return err
 	}
-	r.stamp, r.seal = last, seal
+	r.stamp, r.seal = last, sealed
 	return nil
 }
 
@@ -127,6 +132,11 @@ func (r *Recorder) Close() {
 	r.uploads.Wait()
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if shipped := r.shipped.Load(); shipped > r.stamp.Shipped && r.isExact() {
+		if err := restamp(r.db, stamp{r.stamp.Point, shipped}); err == nil { // otherwise the next start uploads these commits again
+			r.spool.drop(shipped)
+		}
+	}
 	r.spool.cut()
 	r.spool.removing.Wait()
 }

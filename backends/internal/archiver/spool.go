@@ -5,7 +5,6 @@ package archiver
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -80,7 +79,7 @@ func (s *spool) isFull(batch []byte) bool {
 // append adds a commit. After an error, the caller must drop all files.
 func (s *spool) append(p archive.Point, batch []byte) error {
 	if n := len(s.files); n > 0 && s.files[n-1].last+1 != p.Position {
-		s.drop(math.MaxUint64)
+		s.cut()
 	}
 	if s.open == nil {
 		if err := os.MkdirAll(s.dir, 0o750); err != nil {
@@ -156,7 +155,7 @@ func (s *spool) read(f spoolFile, first uint64, l archive.Lineage) (o archive.Ob
 			start = end
 			continue
 		}
-		o = archive.Object{Timeline: l.ID(), Kind: archive.Commits, First: first, Last: position, From: cmp.Or(o.From, p.Time), To: p.Time}
+		o = archive.Object{Timeline: l.ID(), Kind: archive.Commits, First: first, Last: position, From: cmp.Or(o.From, p.Time), To: p.Time, Offset: p.Offset}
 	}
 	return o, data[start:end]
 }

@@ -125,7 +125,7 @@ func (u *upload) ship() error {
 	}
 	for last := u.last().Position; u.w.progress.get().shipped.Position < last; {
 		o, records := u.next()
-		if err := u.shipErasures(o.Last); err != nil {
+		if err := u.shipErasures(&o); err != nil {
 			return err
 		}
 		if err := u.write(o, records); err != nil {
@@ -137,6 +137,7 @@ func (u *upload) ship() error {
 				s.gap = o.Last
 			}
 		})
+		u.w.r.shipped.Store(o.Last)
 		room := u.room.Add(-int64(len(records)))
 		if o.Kind == archive.Gap || room < 0 {
 			wake(u.changed)
@@ -168,21 +169,27 @@ func (u *upload) next() (archive.Object, []byte) {
 	return archive.Object{Kind: archive.Gap, First: first, Last: last.Position, To: last.Time}, nil
 }
 
-// shipErasures uploads the erasures up to a position. They precede their commits, so a restore that knows these knows the erasures too.
-func (u *upload) shipErasures(last uint64) error {
+// shipErasures uploads the erasures up to the end of an object, and counts those in it, so that a restore notices if one is missing.
+func (u *upload) shipErasures(in *archive.Object) error {
 	w := u.w
-	it, err := w.r.db.NewIter(&pebble.IterOptions{LowerBound: erasureKey(w.sent + 1), UpperBound: erasureKey(max(w.sent, last) + 1)})
+	it, err := w.r.db.NewIter(&pebble.IterOptions{LowerBound: erasureKey(w.sent + 1), UpperBound: erasureKey(max(w.sent, in.Last) + 1)})
 	if err != nil {
 		return err
 	}
 	for ok := it.First(); ok; ok = it.Next() {
-		position := binary.BigEndian.Uint64(it.Key()[len(prefixErasure):])
-		at, hashes := archive.Time(binary.BigEndian.Uint64(it.Value())), it.Value()[8:]
-		if err := u.write(archive.Object{Kind: archive.Erasure, First: position, Last: position, From: at, To: at}, hashes); err != nil {
+		var s stamp
+		if err := s.decode(it.Value()); err != nil {
 			return errors.Join(err, it.Close())
 		}
+		o := archive.Object{Kind: archive.Erasure, First: s.Position, Last: s.Position, From: s.Time, To: s.Time, Offset: s.Offset}
+		if s.Position >= in.First { // a predecessor has uploaded the others
+			if err := u.write(o, it.Value()[binary.Size(s):]); err != nil {
+				return errors.Join(err, it.Close())
+			}
+			in.Number++
+		}
 		w.mu.Lock()
-		w.sent = position
+		w.sent = s.Position
 		w.mu.Unlock()
 		wake(u.changed)
 	}

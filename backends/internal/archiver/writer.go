@@ -3,9 +3,10 @@
 package archiver
 
 import (
-	"encoding/binary"
+	"cmp"
 	"encoding/json"
 	"errors"
+	"os"
 	"sync"
 	"time"
 
@@ -29,6 +30,7 @@ type Writer struct {
 	lineage   archive.Lineage
 	upload    *upload // nil unless the writer is started
 	suspended bool
+	skips     bool   // the next commit skips a position
 	unsent    int64  // bytes since the last token in filled
 	sent      uint64 // the erasures up to this position are uploaded
 	forgotten uint64 // and up to this one deleted from the database
@@ -62,7 +64,7 @@ func (w *Writer) Commit(b *pebble.Batch, o *pebble.WriteOptions, note Note) erro
 	return w.stampAndCommit(b, note)
 }
 
-// maxSkew is how far the clock may go back, as at a failover, while the times of commits still grow.
+// maxSkew is how far the clock may go back, as at a failover, while the times of commits still grow. Beyond it, a position is skipped.
 const maxSkew = time.Minute
 
 // stampAndCommit implements Commit. The caller must hold w.mu.
@@ -73,16 +75,18 @@ func (w *Writer) stampAndCommit(b *pebble.Batch, note Note) error {
 	p, lineage := before, w.lineage
 	var err error
 	if !note.Idle || !exact {
-		p.Time = archive.Now()
-		if before.Time.Sub(p.Time) < maxSkew {
+		p.Time, p.Offset = archive.Now(), cmp.Or(w.r.a.offset.Load(), p.Offset)
+		setBack := before.Time.Sub(p.Time) > maxSkew
+		if !setBack {
 			p.Time = max(p.Time, before.Time+1)
 		}
 		if lineage.ID() == 0 {
-			lineage, err = w.fork(b, before.Position+1, p.Time)
+			lineage, err = w.fork(b, archive.Branch{First: before.Position + 1, Began: p.Time, After: before.Time, Changed: !exact})
 		}
 		p.Timeline, p.Position = lineage.ID(), before.Position+1
-		if !exact || w.suspended {
+		if !exact || setBack || w.skips {
 			p.Position++
+			w.skips = false
 		}
 		err = errors.Join(err, w.noteErasures(b, p, lineage.Key, note.Erased))
 	}
@@ -103,11 +107,13 @@ func (w *Writer) stampAndCommit(b *pebble.Batch, note Note) error {
 }
 
 // fork adds the beginning of a new timeline to b.
-func (w *Writer) fork(b *pebble.Batch, first uint64, began archive.Time) (l archive.Lineage, err error) {
+func (w *Writer) fork(b *pebble.Batch, child archive.Branch) (l archive.Lineage, err error) {
 	if err := load(w.r.db, keyLineage, func(text []byte) error { return json.Unmarshal(text, &l) }); err != nil {
 		return l, err
 	}
-	l = l.Fork(first, began)
+	_, noSpool := os.Stat(w.r.spool.dir) // no backup has one
+	child.Copied = noSpool != nil
+	l = l.Fork(child)
 	text, err := json.Marshal(l)
 	return l, errors.Join(err, b.Set(keyLineage, text, nil))
 }
@@ -121,7 +127,7 @@ func (w *Writer) noteErasures(b *pebble.Batch, p archive.Point, key string, eras
 	if len(erased) == 0 {
 		return err
 	}
-	value := binary.BigEndian.AppendUint64(nil, uint64(p.Time))
+	value := stamp{Point: p}.encode()
 	for _, d := range erased {
 		value = append(value, d.Hash(key)...)
 	}
@@ -155,7 +161,7 @@ func (w *Writer) suspend() {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.suspended = true
+	w.skips, w.suspended = w.skips || !w.suspended, true
 	w.stop()
 }
 

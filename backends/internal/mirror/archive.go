@@ -18,13 +18,13 @@ func (m *Mirror) identify(ctx context.Context, state *feed.State) error {
 	return m.o.Control.Begin(ctx)
 }
 
-// archive starts the archiver if the replica has no gap, and has caught up once. A restore prefers the mirror with the newest commit, which
-// must not be one that has just loaded an old snapshot. The caller must hold m.mu.
+// archive starts the archiver if the replica has no gap, and has caught up once. The caller must hold m.mu.
 func (m *Mirror) archive(r *replica) error {
 	r.backlog = cmp.Or(r.backlog, r.end)
 	state := m.o.Control.Last()
 	if r.fault() != nil || r.from < r.backlog || state.Loading() || state.First == 0 {
 		return nil
 	}
+	m.o.Archiver.Follow(r.Next)
 	return m.o.Archiver.Start(strconv.FormatInt(state.First, 10))
 }

@@ -425,6 +425,7 @@ func (u *update) store() error {
 	if u.Cursor, err = json.Marshal(r.cursor); err != nil || u.err != nil {
 		return errors.Join(err, u.err)
 	}
+	u.o.Archiver.Follow(r.Next)
 	if r.fault() == nil {
 		err = u.leader.Apply(r.db, u.Update)
 	} else { // neither a scheduler nor a restore must act on it
