@@ -159,6 +159,14 @@ need_compose() {
   PATH=$work/compose/bin:$PATH
 }
 
+need_minio() {
+  installed minio && return
+  installed micromamba || die "the stage $current needs the server of MinIO: install it, or pass --skip $current"
+  echo 'installing minio-server'
+  micromamba create --yes --quiet --prefix "$work/minio" --override-channels --channel conda-forge minio-server
+  PATH=$PATH:$work/minio/bin
+}
+
 # need_promtool unpacks promtool if it is missing. Debian 12 has it in the package of the server, which an installation would start.
 need_promtool() {
   installed promtool || apt_install promtool 2>/dev/null

@@ -33,6 +33,7 @@ type trio struct {
 	kafka *engines.Spawned
 	dir   string
 	exe   string // the latest
+	flags []string
 	nodes []*node
 }
 
@@ -43,8 +44,8 @@ func spawnBrokers(t *testing.T, count int) *engines.Spawned {
 	return kafka
 }
 
-func startTrio(t *testing.T, kafka *engines.Spawned, exe string, kinds []string) *trio {
-	r := &trio{t: t, kafka: kafka, dir: t.TempDir()}
+func startTrio(t *testing.T, kafka *engines.Spawned, exe string, kinds []string, flags ...string) *trio {
+	r := &trio{t: t, kafka: kafka, dir: t.TempDir(), flags: flags}
 	addresses, err := engines.FreePorts(3)
 	require.NoError(t, err)
 	for i, address := range addresses {
@@ -66,7 +67,8 @@ func startTrio(t *testing.T, kafka *engines.Spawned, exe string, kinds []string)
 func (r *trio) data(i int) string { return filepath.Join(r.dir, strconv.Itoa(i)) }
 
 func (r *trio) args(i int) []string {
-	return []string{"--replicate", "--kafka=" + r.kafka.Kafka, "--deployment=" + filepath.Base(r.t.Name()), "--snapshot-after=1", webhookSecrets, "--data=" + r.data(i)}
+	own := []string{"--replicate", "--kafka=" + r.kafka.Kafka, "--deployment=" + filepath.Base(r.t.Name()), "--snapshot-after=1", webhookSecrets, "--data=" + r.data(i)}
+	return append(own, r.flags...)
 }
 
 // groupOf returns the group id of a server within [inOwnNetwork]. No process has such an id.
