@@ -36,7 +36,7 @@ func RestoreArchive(ctx context.Context, plan *archive.Plan, dir string, work *p
 		r.Doubts = append(plan.Doubts(r.Point), faults...)
 		if err == nil && len(undone) > 0 {
 			r.Undone, err = findErased(db, undone)
-			r.Unnamed = undone.Others(r.Undone)
+			r.Unnamed = undone.Others(r.Undone, r.Time)
 		}
 		return cmp.Or(err, ctx.Err())
 	}

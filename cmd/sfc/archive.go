@@ -51,6 +51,9 @@ func listArchive(to io.Writer, catalog *archive.Catalog) error {
 		if t.Parent != nil {
 			parent = fmt.Sprintf("%v at commit %d", t.Parent.ID, t.First-1)
 		}
+		if t.Parent != nil && t.Copied {
+			parent += ", copied"
+		}
 		if t.Header.Program != "" {
 			fmt.Fprintf(table, "%v\t%v\t%s\t%s version %d\n", t.ID, t.Began, parent, t.Header.Program, t.Header.Version)
 		}

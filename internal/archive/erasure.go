@@ -54,8 +54,8 @@ func (e Erasures) Find(entity string) (erased Time) {
 	return erased
 }
 
-// Others returns the times of the erasures of all but the given entities, in order.
-func (e Erasures) Others(entities map[string]Time) (others []Time) {
+// Others returns the times of the later erasures of all but the given entities, in order.
+func (e Erasures) Others(entities map[string]Time, after Time) (others []Time) {
 	for key, times := range e {
 		times = maps.Clone(times)
 		for entity := range entities {
@@ -64,7 +64,7 @@ func (e Erasures) Others(entities map[string]Time) (others []Time) {
 		others = slices.AppendSeq(others, maps.Values(times))
 	}
 	slices.Sort(others)
-	return others
+	return slices.DeleteFunc(others, func(t Time) bool { return t <= after })
 }
 
 // Undone returns the erasures that the state after a commit of the plan lacks: the later ones, and those of other branches. The

@@ -52,7 +52,7 @@ func (c *Catalog) Plan(at Time, id ID) (*Plan, error) {
 		if t.First == 0 {
 			return nil, fmt.Errorf("%w, so it is not known which history the timeline continues: choose one with --timeline", t.fault)
 		}
-		names = append(names, fmt.Sprintf("%v (began %v)", t.ID, t.Began))
+		names = append(names, fmt.Sprintf("%v (until %v)", t.ID, max(t.Began, t.latest)))
 	}
 	if slices.ContainsFunc(heads[1:], func(t *Timeline) bool { return !t.mirrors(heads[0]) }) {
 		return nil, fmt.Errorf("it has different histories, in the timelines %s: compare them with `sfc archive`, and choose one with --timeline", strings.Join(names, ", "))
@@ -163,8 +163,10 @@ func (p *Plan) Doubts(reached Point) (doubts []error) {
 		doubts = append(doubts, fmt.Errorf("later timelines continue %v, and are not restored: `sfc archive` lists them", t.ID))
 	}
 	for a := t.at(reached.Position); a != nil && a.Parent != nil; a = a.Parent {
-		if a.Copied && !a.mirrors(a.Parent) && len(a.Parent.objects) > 0 {
-			doubts = append(doubts, fmt.Errorf("since %v, this is the history of a copy: --timeline %v restores the original", a.Began, a.Parent.ID))
+		isUnforked := a.First > a.Parent.last && len(a.Parent.children) == 1 // otherwise the user has chosen
+		if a.Copied && isUnforked && !a.mirrors(a.Parent) && len(a.Parent.objects) > 0 {
+			doubts = append(doubts, fmt.Errorf("since %v, this is the history of a copy, as after a recovery: if that was only a test, restore --timeline %v", a.Began, a.Parent.ID))
+			break
 		}
 	}
 	for _, u := range p.catalog.Timelines {

@@ -98,6 +98,7 @@ var alertCases = []struct {
 	{"stalled", trio(series{"sfc_replica_topics_stalled": "1x30"}), "TopicsStalled"},
 	{"store down", trio(series{"sfc_archive_lag_seconds": "0+60x30"}), "ArchiveBehind"},
 	{"spool full", trio(series{"sfc_archive_gaps_total": "0x9 1x20"}), "ArchiveGap"},
+	{"pruning fails", trio(series{"sfc_archive_failures_total": "0+1x30"}), "ArchiveFails"},
 }
 
 func TestAlerts(t *testing.T) {

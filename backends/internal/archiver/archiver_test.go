@@ -138,6 +138,17 @@ func TestReadsUploadNothing(t *testing.T) {
 	require.Equal(t, puts, a.Puts.Load())
 }
 
+func TestLagOutlastsARestart(t *testing.T) {
+	a, s := begin(t)
+	a.Down.Store(true)
+	committed := s.bump(1)
+	s.stop()
+	s = start(t, s.dir, a.Archiver())
+	least := archive.Now().Sub(committed)
+	lag, _ := s.Lag()
+	require.Greater(t, lag, least)
+}
+
 func TestFullSpool(t *testing.T) {
 	a, s := begin(t, func(x *archiver.Archiver) { x.Spool = 16 << 10 })
 	before := s.bump(1)

@@ -30,9 +30,9 @@ type progressState struct {
 	newest  archive.Time // of the last commit that can be restored
 }
 
-func (p *progressState) begin(s stamp, now archive.Time) {
+func (p *progressState) begin(s stamp, waiting archive.Time) {
 	p.now = positions{committed: s.Point, shipped: archive.Point{Position: s.Shipped}}
-	p.waiting, p.newest = now, now
+	p.waiting, p.newest = waiting, waiting
 }
 
 func (p *progressState) get() positions {

@@ -122,6 +122,21 @@ func (s *spool) find(position uint64) (spoolFile, bool) {
 	return s.files[i], true
 }
 
+// oldest returns about the time of the first commit after a position, or 0 if the spool has none.
+func (s *spool) oldest(position uint64) archive.Time {
+	for _, f := range s.files {
+		if f.last > position {
+			data, _ := os.ReadFile(s.path(f.first)) // only a metric needs it
+			for p, _, rest := archive.CutRecord(data); p.Position > 0; p, _, rest = archive.CutRecord(rest) {
+				if p.Position > position {
+					return p.Time
+				}
+			}
+		}
+	}
+	return 0
+}
+
 // drop deletes the files that have no commit after a position. It does not wait for that: positions grow, so no name is used again.
 func (s *spool) drop(position uint64) {
 	var paths []string

@@ -80,6 +80,9 @@ func (u *upload) repeat(f func() error, period, backoff time.Duration, tokens <-
 	for {
 		next, early := time.After(period), tokens
 		if err := f(); err == nil {
+			if pause > 0 {
+				u.Log.Info("the archive can be updated again")
+			}
 			pause = 0
 		} else {
 			u.failures.Add(1)

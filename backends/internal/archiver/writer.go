@@ -42,7 +42,7 @@ func (r *Recorder) NewWriter(commit CommitFunc) *Writer {
 	if r.a != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		w.progress.begin(r.stamp, archive.Now())
+		w.progress.begin(r.stamp, cmp.Or(r.spool.oldest(r.stamp.Shipped), archive.Now()))
 		r.a.writer.Store(w)
 	}
 	return w

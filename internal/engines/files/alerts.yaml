@@ -92,4 +92,10 @@ groups:
         expr: sum by (job, namespace) (increase(sfc_archive_gaps_total{job="{{name}}"}[1h])) > 0
         labels: {severity: critical}
         annotations:
-          summary: The spool of the archive was full, so the times until the next base cannot be restored.
+          summary: The spool of the archive was full or has failed, so the times until the next base cannot be restored.
+      - alert: SfcArchiveFails
+        expr: sum by (job, namespace) (rate(sfc_archive_failures_total{job="{{name}}"}[5m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The archive cannot be written, listed or pruned, so erased data may stay in it. Read the log.
