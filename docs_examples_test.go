@@ -15,11 +15,11 @@ import (
 // for line.
 func TestDocumentsShowTheExamples(t *testing.T) {
 	for document, patterns := range map[string][]string{
-		"docs/backends.md":  {"conformance/example/*.go", "conformance/example/*/*.go", "backends/*/*_test.go"},
-		"docs/processes.md": {"examples/booking/*.go", "examples/recipes/*.go", "cmd/sfc/testdata/script/builds/outside_*.txtar"},
-		"docs/webhooks.md":  {"examples/booking/*.go"},
-		"docs/ir.md":        {"examples/ir/*.yaml"},
-		"docs/clients.md":   {"examples/client/*.go"},
+		"docs/internals/backends.md":  {"conformance/example/*.go", "conformance/example/*/*.go", "backends/*/*_test.go"},
+		"docs/reference/processes.md": {"examples/booking/*.go", "examples/recipes/*.go", "cmd/sfc/testdata/script/builds/outside_*.txtar"},
+		"docs/guides/webhooks.md":     {"examples/booking/*.go"},
+		"docs/internals/ir.md":        {"examples/ir/*.yaml"},
+		"docs/guides/clients.md":      {"examples/client/*.go"},
 	} {
 		var sources strings.Builder
 		for _, pattern := range patterns {

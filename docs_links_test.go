@@ -79,8 +79,18 @@ func TestMentionedDocumentsExist(t *testing.T) {
 
 func TestReadmeListsAllDocuments(t *testing.T) {
 	for _, file := range projectFiles(t, ".md") {
-		if strings.HasPrefix(file, "docs/") {
+		if strings.HasPrefix(file, "docs/") && path.Dir(file) != "docs" {
 			assert.Contains(t, read(t, "README.md"), "]("+file+")")
 		}
+	}
+}
+
+// The messages and Go documentation of releases name these files, which only lead to the pages. All pages are in subfolders.
+func TestReleasedLinksLeadSomewhere(t *testing.T) {
+	files, err := filepath.Glob("docs/*.md")
+	require.NoError(t, err)
+	require.Equal(t, []string{"docs/backends.md", "docs/effects.md", "docs/ir.md", "docs/language.md", "docs/processes.md"}, files)
+	for _, file := range files {
+		assert.Regexp(t, link, read(t, file))
 	}
 }

@@ -60,10 +60,10 @@ func TestReferenceHasTheRoutes(t *testing.T) {
 func TestSpecificationHasTheKeysOfTheIR(t *testing.T) {
 	keys := regexp.MustCompile("`ir:\"(\\w+)([\\w,]*)\"`").FindAllStringSubmatch(read(t, "ir/ir.go"), -1)
 	require.NotEmpty(t, keys)
-	specification := read(t, "docs/ir.md")
+	specification := read(t, "docs/internals/ir.md")
 	for _, m := range keys {
 		if m[2] != ",key" && m[1] != "errors" { // these are never written
-			assert.True(t, regexp.MustCompile("[`{ ]"+m[1]+"[`?:]").MatchString(specification), "docs/ir.md lacks the key %q", m[1])
+			assert.True(t, regexp.MustCompile("[`{ ]"+m[1]+"[`?:]").MatchString(specification), "docs/internals/ir.md lacks the key %q", m[1])
 		}
 	}
 }

@@ -84,12 +84,12 @@ func TestWrongCommandsAreNoticed(t *testing.T) {
 
 func TestTutorialOnFlink(t *testing.T) {
 	sample.With(t, sample.Engines)
-	runDocument(t, t.TempDir(), sessions(read(t, "docs/tutorial.md"), true))
+	runDocument(t, t.TempDir(), sessions(read(t, "docs/guides/tutorial.md"), true))
 }
 
 func TestReplicationOnKafka(t *testing.T) {
 	sample.With(t, sample.Engines)
-	runDocument(t, t.TempDir(), sessions(read(t, "docs/replication.md"), true))
+	runDocument(t, t.TempDir(), sessions(read(t, "docs/operations/replication.md"), true))
 }
 
 // runDocument runs the steps of a document, with sfc installed in the folder bin.
@@ -266,9 +266,9 @@ func TestMatches(t *testing.T) {
 	require.False(t, matches([]string{"a"}, []string{"a", "b"}))
 }
 
-// TestExamplesInDocumentsCompile checks that the compiler accepts every Go example in docs/language.md that declares an entity.
+// TestExamplesInDocumentsCompile checks that the compiler accepts every Go example in docs/reference/language.md that declares an entity.
 func TestExamplesInDocumentsCompile(t *testing.T) {
-	text, err := os.ReadFile("docs/language.md")
+	text, err := os.ReadFile("docs/reference/language.md")
 	require.NoError(t, err)
 	found := 0
 	for _, block := range goBlock.FindAllStringSubmatch(string(text), -1) {

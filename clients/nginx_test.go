@@ -40,7 +40,7 @@ func TestBehindNginx(t *testing.T) {
 		unlimited = "client_max_body_size 0;"
 		large     = 100_000
 	)
-	manual, err := os.ReadFile(filepath.Join("..", "docs", "clients.md"))
+	manual, err := os.ReadFile(filepath.Join("..", "docs", "guides", "clients.md"))
 	require.NoError(t, err)
 	_, documented, found := strings.Cut(string(manual), "```nginx\n")
 	require.True(t, found)

@@ -21,10 +21,10 @@ var codes = []string{
 	"NotFound", "AlreadyExists", "Application", "Panic", "LimitExceeded", "Conflict", "Aborted", "Deadlock",
 }
 
-// TestEachCodeIsCaused reads the table of codes in docs/backends.md. It must have exactly the codes of the gateway.
+// TestEachCodeIsCaused reads the table of codes in docs/internals/backends.md. It must have exactly the codes of the gateway.
 // Each code needs a test that exists, or a reason why there is none.
 func TestEachCodeIsCaused(t *testing.T) {
-	page, err := os.ReadFile("../docs/backends.md")
+	page, err := os.ReadFile("../docs/internals/backends.md")
 	require.NoError(t, err)
 	source, err := os.ReadFile("../backends/gateway/problem.go")
 	require.NoError(t, err)
@@ -48,10 +48,10 @@ func TestEachCodeIsCaused(t *testing.T) {
 		require.NotEqual(t, 500, gateway.Status(code), code)
 		require.Contains(t, string(reference), fmt.Sprintf("\n| `%s` | %d | ", code, gateway.Status(code)))
 		causes := table[code]
-		require.NotEmpty(t, causes, "docs/backends.md says nothing of %s", code)
+		require.NotEmpty(t, causes, "docs/internals/backends.md says nothing of %s", code)
 		if m := regexp.MustCompile(`^outside the suite, by \[.*\]\((.*)\)$`).FindStringSubmatch(causes); m != nil {
 			require.Contains(t, []string{"Aborted", "Deadlock"}, code, "only processes end with these")
-			test, err := os.ReadFile("../docs/" + m[1])
+			test, err := os.ReadFile("../docs/internals/" + m[1])
 			require.NoError(t, err)
 			require.Contains(t, string(test), " "+code)
 			continue
@@ -59,7 +59,7 @@ func TestEachCodeIsCaused(t *testing.T) {
 		named := regexp.MustCompile("`([a-z_]+/[a-z0-9_]+)`").FindAllStringSubmatch(causes, -1)
 		require.NotEmpty(t, named, code)
 		for _, m := range named {
-			require.True(t, tests[m[1]], "docs/backends.md names the test %q", m[1])
+			require.True(t, tests[m[1]], "docs/internals/backends.md names the test %q", m[1])
 		}
 		if strings.HasPrefix(causes, "no request") {
 			require.Contains(t, []string{"Unavailable", "Conflict"}, code, "all others can be caused")

@@ -5,7 +5,7 @@
 //
 // [Run] takes a [Target], which starts the suite's application (folder app), and returns a [Report]. [NewProcess]
 // returns a target for a backend of sfc, and [NewEndpoint] returns one for an endpoint that is already running.
-// docs/backends.md describes how to write and test a new backend.
+// docs/internals/backends.md describes how to write and test a new backend.
 package conformance
 
 import (

@@ -386,9 +386,9 @@ func TestEveryRefusedConstructIsFoundEverywhere(t *testing.T) {
 	}
 }
 
-// TestLanguagePageProgram checks that the compiler accepts the program in docs/language.md.
+// TestLanguagePageProgram checks that the compiler accepts the program in docs/reference/language.md.
 func TestLanguagePageProgram(t *testing.T) {
-	text, err := os.ReadFile("../docs/language.md")
+	text, err := os.ReadFile("../docs/reference/language.md")
 	require.NoError(t, err)
 	_, rest, ok := strings.Cut(string(text), "```go\n")
 	require.True(t, ok)

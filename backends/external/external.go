@@ -21,7 +21,7 @@
 // unknown fields; changes of existing fields need a new protocol version. lower must be deterministic and without
 // side effects, as sfc may call it repeatedly. sfc refuses a program with webhooks unless the target has the feature webhooks.
 //
-// To write a backend in Go, implement [backends.Backend] and call [Main]; docs/backends.md has an example.
+// To write a backend in Go, implement [backends.Backend] and call [Main]; docs/internals/backends.md has an example.
 package external
 
 import (

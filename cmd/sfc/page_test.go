@@ -81,7 +81,7 @@ func (v visitor) picture(name string, height int) {
 	png, err := v.Screenshot()
 	require.NoError(v.t, err)
 	require.Less(v.t, len(png), 150_000)
-	require.NoError(v.t, os.WriteFile(filepath.Join("..", "..", "docs", name), png, 0o644))
+	require.NoError(v.t, os.WriteFile(filepath.Join("..", "..", "docs", "images", name), png, 0o644))
 }
 
 // example runs a program of the folder examples and returns its address.

@@ -2,7 +2,7 @@
 
 // Command sfc-backend-journal is the target journal, an example of a backend outside of sfc. If the executable is on
 // the path, `sfc run --target=journal` uses it. The runtime of the generated programs is in package journal.
-// docs/backends.md explains the example.
+// docs/internals/backends.md explains the example.
 package main
 
 import (

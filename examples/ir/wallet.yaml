@@ -1,4 +1,4 @@
-# A program that is written directly in the IR (docs/ir.md). In Python it might read:
+# A program that is written directly in the IR (docs/internals/ir.md). In Python it might read:
 #
 #   class Wallet:
 #       def key(self): return self.owner

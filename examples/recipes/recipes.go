@@ -1,4 +1,4 @@
-// Package recipes has the short workflows that docs/processes.md shows.
+// Package recipes has the short workflows that docs/guides/recipes.md shows.
 package recipes
 
 import (

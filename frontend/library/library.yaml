@@ -723,8 +723,8 @@ packages:
 
 # Packages that are refused as a whole. The first pattern that matches counts. PATH/* matches everything below PATH.
 refused:
-  - {names: net/http net net/*, code: SF1303, why: 'a request may be run again after a crash, and a network call cannot be taken back', instead: 'put the code that uses the network into a function with //sfc:outside, and call that from a process (docs/processes.md); or return what is to be sent, and let the client send it'}
-  - {names: os os/*, code: SF1303, why: 'files, environment and processes belong to one machine; they are not rolled back and not there after a move', instead: 'put it into a function with //sfc:outside, and call that from a process (docs/processes.md); or take what you need as an argument of the method'}
+  - {names: net/http net net/*, code: SF1303, why: 'a request may be run again after a crash, and a network call cannot be taken back', instead: 'put the code that uses the network into a function with //sfc:outside, and call that from a process (docs/guides/services.md); or return what is to be sent, and let the client send it'}
+  - {names: os os/*, code: SF1303, why: 'files, environment and processes belong to one machine; they are not rolled back and not there after a move', instead: 'put it into a function with //sfc:outside, and call that from a process (docs/guides/services.md); or take what you need as an argument of the method'}
   - {names: syscall syscall/* runtime/cgo, code: SF1303, why: 'it talks to the operating system', instead: 'take what you need as an argument of the method'}
   - {names: io/fs io/ioutil embed, code: SF1303, why: 'it reads files', instead: 'take the contents as an argument, or embed the file in a variable of type string by `//go:embed`'}
   - {names: database/sql database/*, code: SF1303, why: 'a database of its own does not commit and roll back with the request', instead: 'keep the data in entities: they are the database'}

@@ -130,7 +130,7 @@ var codes = []Code{
 	{"SF3002", "target cannot do what the program needs", "`sfc targets` says what each target can do"},
 	{"SF3003", "unknown option of a target", "`sfc targets` lists the options of each target"},
 	{"SF3004", "output folder cannot be used", "name a folder that is empty or was made by sfc"},
-	{"SF3005", "external backend violates the protocol", "ask who makes the backend: it must read and write what docs/backends.md says"},
+	{"SF3005", "external backend violates the protocol", "ask who makes the backend: it must read and write what docs/internals/backends.md says"},
 	{"SF3006", "target refuses the program", "change what the target refuses, or choose another target (`sfc targets`)"},
 	{"SF3007", "transform has no grouping", "say --group-separator=/ to group entities by the beginning of their keys, --group=all for one group, or --group=entity to keep it so"},
 

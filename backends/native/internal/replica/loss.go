@@ -16,7 +16,7 @@ import (
 )
 
 const wayBack = "run the server's command detach on each folder, and start the most complete one with a new --deployment; " +
-	"if a server has led since the loss, each may have requests that the other lacks (docs/replication.md)"
+	"if a server has led since the loss, each may have requests that the other lacks (docs/operations/replication.md)"
 
 // diverged stops the server, because its folder is no prefix of the log. Any goroutine may call it.
 func (n *node) diverged(how string) error {

@@ -70,7 +70,7 @@ func TestLostTail(t *testing.T) {
 			d.refused("has lost records", behind.dir)
 			d.refused("has lost records", "")
 
-			// The way back, as in docs/replication.md.
+			// The way back, as in docs/operations/replication.md.
 			shorter, err := Detach(behind.dir, behind.program, behind.ir)
 			require.NoError(t, err)
 			longer, err := Detach(ahead.dir, ahead.program, ahead.ir)
