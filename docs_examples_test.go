@@ -17,6 +17,7 @@ func TestDocumentsShowTheExamples(t *testing.T) {
 	for document, patterns := range map[string][]string{
 		"docs/internals/backends.md":  {"conformance/example/*.go", "conformance/example/*/*.go", "backends/*/*_test.go"},
 		"docs/reference/processes.md": {"examples/booking/*.go", "examples/recipes/*.go", "cmd/sfc/testdata/script/builds/outside_*.txtar"},
+		"docs/guides/recipes.md":      {"examples/booking/*.go", "examples/recipes/*.go"},
 		"docs/guides/webhooks.md":     {"examples/booking/*.go"},
 		"docs/internals/ir.md":        {"examples/ir/*.yaml"},
 		"docs/guides/clients.md":      {"examples/client/*.go"},

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -29,15 +30,31 @@ import (
 // status 0, or with another if it ends in `  # fails`. A server runs in the background, also without ` &`; the document has its output up to
 // the line with `listening on`.
 //
-// A block that begins with ```LANGUAGE file=NAME is written to that file. One that begins with ```console engines needs the real engines.
+// A block that begins with ```LANGUAGE file=NAME is written to that file, and one with append=NAME is added to it. One that begins with
+// ```console engines needs the real engines.
 func TestDocumentsTellTheTruth(t *testing.T) {
 	sample.Slow(t, "it builds and starts the programs of the documents, for minutes")
 	bin := t.TempDir()
+	t.Run("path", func(t *testing.T) { runDocument(t, bin, sessions(readPath(t), false)) })
 	for _, name := range projectFiles(t, ".md") {
-		if steps := sessions(read(t, name), false); len(steps) > 0 && name != "README.md" {
+		if steps := sessions(read(t, name), false); len(steps) > 0 && name != "README.md" && !slices.Contains(newcomersPath, name) {
 			t.Run(name, func(t *testing.T) { runDocument(t, bin, steps) })
 		}
 	}
+}
+
+// newcomersPath has the pages that continue each other, in one module and one shell.
+var newcomersPath = []string{"docs/guides/tutorial.md", "docs/guides/workflows.md", "docs/guides/services.md", "docs/guides/production.md"}
+
+func readPath(t *testing.T) (text string) {
+	for _, name := range newcomersPath {
+		text += read(t, name)
+	}
+	return text
+}
+
+func TestThePathIsShort(t *testing.T) {
+	require.Less(t, len(strings.Fields(readPath(t))), 5000)
 }
 
 // TestDocumentsTellTheTruthFromTheStart runs the README, whose reader has not installed sfc yet.
@@ -84,7 +101,7 @@ func TestWrongCommandsAreNoticed(t *testing.T) {
 
 func TestTutorialOnFlink(t *testing.T) {
 	sample.With(t, sample.Engines)
-	runDocument(t, t.TempDir(), sessions(read(t, "docs/guides/tutorial.md"), true))
+	runDocument(t, t.TempDir(), sessions(read(t, "docs/guides/flink.md"), true))
 }
 
 func TestReplicationOnKafka(t *testing.T) {
@@ -120,9 +137,11 @@ func sessions(text string, engines bool) []step {
 				out[len(out)-1].command += "\nEND"
 			}
 			inside = line == "```console" || line == "```console engines" && engines
-			var name string
-			if _, name, file = strings.Cut(line, " file="); file {
-				out = append(out, step{line: i + 1, command: "cat > " + name + " <<'END'"})
+			file = false
+			for word, command := range map[string]string{" file=": "cat > ", " append=": "cat >> "} {
+				if _, name, found := strings.Cut(line, word); found {
+					out, file = append(out, step{line: i + 1, command: command + name + " <<'END'"}), true
+				}
 			}
 		case file:
 			out[len(out)-1].command += "\n" + line
