@@ -57,6 +57,9 @@ func (c *caller) setFake(fn *runner.Func, results []json.RawMessage, err string)
 	}
 	p := c.packages[fn.Name]
 	err = errorOf(p.Outside, err)
+	if own := strings.TrimPrefix(err, c.program.Name+"."); p.Errors[err] == nil && p.Errors[own] != nil {
+		err = own // the program does not qualify its own variables
+	}
 	var declared error
 	text := err
 	if p.Errors[err] != nil {
