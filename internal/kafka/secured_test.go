@@ -167,7 +167,7 @@ func (b *secured) allow(t *testing.T, user string, kind sarama.AclResourceType, 
 	}
 }
 
-// allowDocumented adds the ACLs that docs/operations/kafka.md lists, except Create.
+// allowDocumented adds the ACLs that docs/reference/topics.md lists, except Create.
 func (b *secured) allowDocumented(t *testing.T, user, prefix string) {
 	b.allow(t, user, sarama.AclResourceTopic, prefix+".", sarama.AclOperationRead, sarama.AclOperationWrite, sarama.AclOperationDescribeConfigs, sarama.AclOperationDelete)
 	b.allow(t, user, sarama.AclResourceTransactionalID, prefix+".", sarama.AclOperationWrite)
