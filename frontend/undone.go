@@ -1,4 +1,4 @@
-// This file warns of changes that are undone because a function returns an error to a waiting process.
+// This file warns of changes that are undone because a function that a process runs as a transaction returns an error.
 
 package frontend
 
@@ -8,17 +8,15 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/internal/paths"
+	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
 
 // changes is what a function has changed on a path.
 type changes struct {
-	first    ir.Step // the first step whose effect a rollback undoes, or nil
-	received bool    // one of them takes a value from a signal
-	wrote    bool    // to memory that may be the state of a caller
-	// refused is set if another entity has refused a change, and nothing has changed since. Undoing the changes before that is what transactions are for.
-	refused bool
+	first ir.Step // the first step whose effect a rollback undoes, or nil
+	wrote bool    // to memory that may be the state of a caller
 }
 
 // A choice is the first step of a case of a select, in one context.
@@ -35,13 +33,13 @@ type undoneCheck struct {
 	cases     map[choice]changes // what the operation of the case changes
 }
 
-// undone warns of each function that a waiting process calls as a transaction, and that may return an error after it has changed something.
+// undone warns of each function that a waiting process or a go statement calls as a transaction, and that may return an error after it has changed something.
 func (c *compilation) undone() {
-	if !slices.ContainsFunc(c.IR.Funcs, func(fn *ir.Func) bool { return fn.Outside != "" }) {
-		return
-	}
 	u := &undoneCheck{c, map[*callgraph.Node][]paths.Outcome[changes]{}, map[ir.Step]bool{}, map[choice]changes{}}
 	calls := u.transactions()
+	if len(calls) == 0 {
+		return
+	}
 	roots := c.calls.Where(func(n *callgraph.Node) bool { return calls[n].fn != nil })
 	nodes := callgraph.Below(roots, callgraph.Runs)
 	slices.Reverse(nodes) // callees first
@@ -63,38 +61,46 @@ func (c *compilation) undone() {
 		if to := n.Callees(change); len(to) == 1 && to[0].Func.File != "" && u.undoneIn(to[0]) != nil { // such as for a method value
 			fn, change = to[0].Func, u.undoneIn(to[0])
 		}
-		d := c.refuse("SF1610", fn, change, "%s may return an error to a waiting process after this, which undoes it: the call is a transaction", inWords(fn.Name))
+		d := c.refuse("SF1610", fn, change, "%s may return an error after this, which undoes it: a process runs it as a transaction", inWords(fn.Name))
 		if call.fn.File != "" {
 			d = d.WithRelated(c.at(call.fn, call.step), "the process calls it here")
 		}
 		d.AsWarning().WithHelp("to keep the change, make it in a call without an error result, or return the error before another result: `(error, bool)`").
-			WithHelp("or, if it should not stay, return the error before the change")
+			WithHelp("or, if it should be undone, put `//sfc:rollback` above the function")
 	}
 }
 
-// undoneIn returns a change of n that an error may follow, or nil.
+// undoneIn returns a change of n that an error may undo without the consent of the source, or nil.
 func (u *undoneCheck) undoneIn(n *callgraph.Node) ir.Step {
 	for _, o := range u.summaries[n] {
-		if paths.ReturnsError(n.Func) && o.Last != paths.No && o.Property.first != nil && (o.Property.received || !o.Property.refused) {
+		if paths.ReturnsError(n.Func) && o.Last != paths.No && o.Property.first != nil && !u.wantsRollback(n.Func) {
 			return o.Property.first
 		}
 	}
 	return nil
 }
 
-// transactions returns the functions with an error result that waiting functions call as transactions, each with one of the calls.
+// wantsRollback reports whether fn returns an error, and its declaration, or the one around it, has //sfc:rollback.
+func (u *undoneCheck) wantsRollback(fn *ir.Func) (marked bool) {
+	if d, ok := u.declaration(fn.File, fn.At).(*ast.FuncDecl); ok {
+		_, marked = source.Directive("rollback", d.Doc)
+	}
+	return marked && paths.ReturnsError(fn)
+}
+
+// transactions returns the functions with an error result that waiting functions and go statements call as transactions, each with one of the calls.
 func (u *undoneCheck) transactions() map[*callgraph.Node]spot {
 	calls := map[*callgraph.Node]spot{}
-	started := map[string]bool{}
-	for fn := range ir.Started(u.IR) {
-		started[fn.Name] = true
-	}
+	started := ir.Started(u.IR)
 	for _, fn := range u.IR.Funcs {
-		isGoroutine := ir.CheckedCall(fn) != "" && !started[fn.Name] // its error undoes its call too
+		isGo := ir.CheckedCall(fn) != "" // its error undoes its call too
 		for _, n := range u.calls.Of(fn) {
 			for _, e := range n.Out {
 				to := e.To.Func
-				isTransaction := (n.Waits || isGoroutine) && e.Kind&callgraph.Runs != 0 && !e.To.Waits && (to.Suspends || to.Self != "")
+				isTransaction := (n.Waits || isGo) && e.Kind&callgraph.Runs != 0 && !e.To.Waits && (to.Suspends || to.Self != "" || isGo && started[fn])
+				if s, ok := e.Step.(*ir.Start); ok && s.On != nil && e.Kind == callgraph.Start { // a started method needs no checked call
+					isTransaction = !e.To.Waits && !fn.Process
+				}
 				if isTransaction && to.File != "" && paths.ReturnsError(to) {
 					calls[e.To] = spot{fn, e.Step}
 				}
@@ -115,9 +121,9 @@ func (u *undoneCheck) findCases(n *callgraph.Node) {
 			}
 		case *ir.Switch:
 			for i, op := range operations[u.Nodes[s]] {
-				name, element, _ := strings.Cut(op.Func, "[")
+				_, element, _ := strings.Cut(op.Func, "[")
 				if i < len(s.Cases) && usesSignal(n, op) && u.IR.Func("sfc.Sending["+element) != nil {
-					u.cases[choice{n, n.Func.Block(s.Cases[i].To).Steps()[0]}] = changes{first: s, received: name == "sfc.Receiving"}
+					u.cases[choice{n, n.Func.Block(s.Cases[i].To).Steps()[0]}] = changes{first: s}
 				}
 			}
 		}
@@ -139,8 +145,7 @@ func changesSignal(n *callgraph.Node, call *ir.Call) bool {
 
 // then returns c followed by next.
 func (c changes) then(next changes) changes {
-	c.refused = next.refused || c.refused && next.first == nil
-	if c.received, c.wrote = c.received || next.received, c.wrote || next.wrote; c.first == nil {
+	if c.wrote = c.wrote || next.wrote; c.first == nil {
 		c.first = next.first
 	}
 	return c
@@ -153,14 +158,15 @@ func (u *undoneCheck) transfer(n *callgraph.Node, step ir.Step, c changes) (list
 	}
 	for _, callee := range n.Callees(step) {
 		to := callee.Func
-		_, direct := step.(*ir.Call)
-		refuses := !direct && to.Self != "" && !strings.Contains(to.Name, "$") && paths.ReturnsError(to) && !u.facts.Func(to.Name).ReadOnly
 		for _, o := range u.summaries[callee] {
 			if o.Property.first != nil || o.Property.wrote && u.writes[step] && to.Self == "" {
 				o.Property.first = step
 			}
-			if refuses && o.Last != paths.No && o.Property.first == nil {
-				list = append(list, paths.Outcome[changes]{Property: c.then(changes{refused: true}), Last: paths.Yes})
+			if o.Last != paths.No && u.wantsRollback(to) { // only the changes of a call that succeeds are meant to stay
+				list = append(list, paths.Outcome[changes]{Property: c, Last: paths.Yes})
+				if o.Last == paths.Yes {
+					continue
+				}
 				o.Last = paths.No
 			}
 			list = append(list, paths.Outcome[changes]{Property: c.then(o.Property), Last: o.Last})
@@ -182,6 +188,9 @@ func (u *undoneCheck) own(n *callgraph.Node, step ir.Step) (c changes) {
 		changed = changesSignal(n, s)
 	case *ir.CallFunc, *ir.CallInterface, *ir.Invoke, *ir.Append:
 		changed = false
+	case *ir.CallExtern: // the writes of its callbacks are in their summaries
+		c.wrote = strings.ContainsAny(u.IR.Extern(s.Extern).Effects, "wWbpsk") // see ir.Effect
+		changed = changed && c.wrote
 	case *ir.Set:
 		_, isLocal := s.Place.(*ir.Name)
 		c.wrote = !isLocal

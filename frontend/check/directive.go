@@ -5,6 +5,7 @@ package check
 import (
 	"go/ast"
 	"go/token"
+	"go/types"
 	"slices"
 	"strings"
 
@@ -14,7 +15,7 @@ import (
 )
 
 // directiveNames lists all directives.
-var directiveNames = []string{"entity", "internal", "copy", "index", "was", "drop", "migrate", "process", "outside"}
+var directiveNames = []string{"entity", "internal", "copy", "index", "was", "drop", "migrate", "process", "outside", "rollback"}
 
 // checkDirectives refuses directives that are unknown, misspelt, or in a place where they have no meaning. If they were
 // ignored like ordinary comments, the program would silently mean something else.
@@ -23,7 +24,7 @@ func (c *Checker) checkDirectives() {
 		for _, f := range p.Syntax {
 			var used map[*ast.Comment]bool
 			if hasDirectives(f) {
-				used = directivesInPlace(f)
+				used = directivesInPlace(f, p.TypesInfo)
 				c.checkDrops(f, used)
 			}
 			for _, g := range f.Comments {
@@ -58,6 +59,7 @@ var places = map[string]struct{ marks, help string }{
 	"migrate":  {"a function", "put it on the line above `func`, of a function that is no method"},
 	"process":  {"an exported function or method", "put it on the line above `func`, and begin the name with a capital letter"},
 	"outside":  {"a function other than a method or init", "put it on the line above `func`; such a function may call methods"},
+	"rollback": {"a function whose last result is an error", "put it on the line above `func`; for a literal, above the declared function around it"},
 	"drop":     {"a struct type", "put it on the line above `type T struct`"},
 }
 
@@ -66,7 +68,7 @@ func (c *Checker) checkDirective(line *ast.Comment, name, rest string, inPlace b
 		c.declared("SF1006", line, "//sfc:%s marks %s, and there is none", name, p.marks).WithHelp("%s", p.help)
 	}
 	switch name {
-	case "copy", "drop", "migrate": // copy is allowed on every line; checkDrop and checkMigrations check the others
+	case "copy", "rollback", "drop", "migrate": // a reason may follow the first two; checkDrop and checkMigrations check the others
 	case "entity":
 		c.checkEntityOptions(line, rest)
 	case "internal", "index", "process":
@@ -87,7 +89,7 @@ func (c *Checker) checkDirective(line *ast.Comment, name, rest string, inPlace b
 		if meant := near.Name(name, directiveNames); meant != "" {
 			d.WithHelp("did you mean //sfc:%s?", meant)
 		}
-		d.WithHelp("the directives are //sfc:entity, //sfc:internal, //sfc:copy, //sfc:index, //sfc:was, //sfc:drop, //sfc:migrate, //sfc:process and //sfc:outside")
+		d.WithHelp("the directives are //sfc:entity, //sfc:internal, //sfc:copy, //sfc:index, //sfc:was, //sfc:drop, //sfc:migrate, //sfc:process, //sfc:outside and //sfc:rollback")
 	}
 }
 
@@ -126,11 +128,24 @@ func almostDirective(comment string) string {
 	meant := near.Name(words[0], directiveNames)
 	switch {
 	case (meant == "entity" || meant == "outside") && (len(words) == 1 || strings.Contains(words[1], "=")),
-		(meant == "copy" || meant == "internal" || meant == "index" || meant == "process") && len(words) == 1,
+		(meant == "copy" || meant == "internal" || meant == "index" || meant == "process" || meant == "rollback") && len(words) == 1,
 		meant == "was" && len(words) == 2, meant == "drop" && len(words) == 2, meant == "migrate" && len(words) == 3:
 		return "//sfc:" + strings.Join(append([]string{meant}, words[1:]...), " ")
 	}
 	return ""
+}
+
+// hasErrorResult reports whether the last result of d, or of a literal in it, may be an error.
+func hasErrorResult(d *ast.FuncDecl, info *types.Info) bool {
+	for n := range ast.Preorder(d) {
+		if t, ok := n.(*ast.FuncType); ok && t.Results.NumFields() > 0 {
+			last := info.TypeOf(t.Results.List[len(t.Results.List)-1].Type)
+			if _, generic := last.(*types.TypeParam); generic || types.Identical(last, types.Universe.Lookup("error").Type()) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // hasDirectives reports whether a comment of f is a directive.
@@ -142,7 +157,7 @@ func hasDirectives(f *ast.File) bool {
 
 // directivesInPlace returns the directives //sfc:entity that belong to a type declaration, the directives //sfc:was that belong
 // to a field, and the directives //sfc:internal that belong to an entity type, or to an exported function or method.
-func directivesInPlace(f *ast.File) map[*ast.Comment]bool {
+func directivesInPlace(f *ast.File, info *types.Info) map[*ast.Comment]bool {
 	in := map[*ast.Comment]bool{}
 	mark := func(name string, groups ...*ast.CommentGroup) {
 		for _, g := range groups {
@@ -183,6 +198,9 @@ func directivesInPlace(f *ast.File) map[*ast.Comment]bool {
 			}
 			if n.Recv == nil {
 				mark("migrate", n.Doc)
+			}
+			if n.Doc != nil && hasErrorResult(n, info) {
+				mark("rollback", n.Doc)
 			}
 		case *ast.Field:
 			mark("was", n.Doc, n.Comment)
