@@ -127,7 +127,7 @@ func (all clientParts) in(t types.Type, hidden bool) *types.Var {
 // warnOfCopy warns if the field f, in a result of x, may have a part of a client.
 func (all clientParts) warnOfCopy(x outsideCall, f *types.Var) {
 	if v := all.inner[f]; v != nil && !all.Accepts(x.at) {
-		all.refuse("SF1603", x.in, x.at, "calls "+x.name(), "the field "+f.Name()+" of its result may be a copy of a part of the client "+v.Name()+", and is stored with the process").
+		all.refuse("SF1603", x.in, x.at, "calls "+x.name(), "the field "+f.Name()+" of its result may be a copy of a part of the SDK variable "+v.Name()+", and is stored with the process").
 			WithHelp("if that part is secret or changes, " + wayOut).
 			WithHelp("or accept the copy: put `//sfc:copy` on this line").Warning = true
 	}

@@ -204,7 +204,7 @@ func (c *Checker) omitFields(x outsideCall, clients clientParts) {
 			case bad != nil:
 				o.why = "a value of type " + c.typeName(bad) + " is no data"
 			case o.isData || !f.Embedded():
-				o.why = "it may hold the client " + client.Name() + ", which is never stored"
+				o.why = "it may hold the SDK variable " + client.Name() + ", which is never stored"
 			default:
 				return false
 			}
@@ -227,7 +227,7 @@ func (c *Checker) omitFields(x outsideCall, clients clientParts) {
 		case client != nil && x.discards(i):
 			c.discarded[resultOf{x.callee, i, v.Type().String()}] = true
 		case client != nil:
-			c.refuse("SF1603", x.in, x.at, "calls "+x.name(), "its result may be the client "+client.Name()+", which is never stored").WithHelp(wayOut)
+			c.refuse("SF1603", x.in, x.at, "calls "+x.name(), "its result may be the SDK variable "+client.Name()+", which is never stored").WithHelp(wayOut)
 		case x.discards(i):
 			omit(v.Type(), true, nil)
 		default:

@@ -61,7 +61,7 @@ func (k *copier) function(f *ir.Func) string {
 	default:
 		k.want("func", kept.Name)
 		if strings.Contains(kept.Name, "[@") {
-			name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("the call of %s no longer compiles: declare the client and the functions that it uses as before", described(f))
+			name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("the call of %s no longer compiles: declare the SDK variable and the functions that it uses as before", described(f))
 		} else if !strings.Contains(kept.Name, "[") { // only a call makes an instance of a generic function
 			name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("%s is gone: declare it again, even if nothing calls it, or give its new name a //sfc:was", described(f))
 		}
