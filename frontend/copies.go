@@ -28,7 +28,7 @@ func (c *compilation) checkCopies() {
 	for _, found := range r.Findings {
 		d := copyDiagnostic(finding{found, c})
 		if found.Unsure {
-			if d.AsWarning(); found.Kind != alias.Parted {
+			if d.AsWarning(); found.Kind != alias.Parted && found.Kind != alias.Identity {
 				d.WithHelp("or, if the other goroutine has finished by then: wait for it with a sync.WaitGroup or an errgroup, which the compiler can follow")
 			}
 		}

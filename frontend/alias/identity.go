@@ -18,7 +18,10 @@ func (f *facts) identity() []Finding {
 	for _, in := range f.a.insts {
 		f.a.payer = in.tree
 		for o := range in.f.ops() {
-			if g, ok := f.compares(in, o, sentinels); ok {
+			if g, ok := f.compares(in, o, f.compared(in, o), sentinels); ok {
+				out = append(out, g)
+			} else if g, ok := f.compares(in, o, f.unwrapped(in, o, sentinels), sentinels); ok {
+				g.Unsure = true
 				out = append(out, g)
 			}
 		}
@@ -31,8 +34,8 @@ func (f *facts) identity() []Finding {
 //
 // compares also returns a finding if both pointers may refer to the same object of a package variable, and the state of an
 // entity may contain this object, too. Each request loads the state anew, and with it a new copy of the object.
-func (f *facts) compares(in *instance, o *op, sentinels *objects) (Finding, bool) {
-	for _, pair := range f.compared(in, o) {
+func (f *facts) compares(in *instance, o *op, pairs [][2]*set, sentinels *objects) (Finding, bool) {
+	for _, pair := range pairs {
 		for p := range pair[0].all() {
 			for q := range pair[1].all() {
 				class := p.o.class
@@ -204,6 +207,21 @@ func (f *facts) compared(in *instance, o *op) [][2]*set {
 	case opExtern:
 		if name, _, _ := strings.Cut(o.name, "["); comparing[name] {
 			return [][2]*set{f.searched(in, o)}
+		}
+	}
+	return nil
+}
+
+// unwrapped is like compared, for the errors that errors.Is may find inside its first argument. The analysis does not know which of them Unwrap returns.
+func (f *facts) unwrapped(in *instance, o *op, sentinels *objects) [][2]*set {
+	if o.kind != opExtern || o.name != "go:errors.Is" {
+		return nil
+	}
+	isSentinel := func(x *object) bool { return sentinels.has(x.class) }
+	targets := pointersIn(f.a.all(in, o.args[1]))
+	for p := range targets.all() {
+		if !isSentinel(p.o) {
+			return [][2]*set{{follow(f.a.all(in, o.args[0]), isSentinel), targets}}
 		}
 	}
 	return nil
