@@ -295,6 +295,8 @@ func (o *outsideCode) findAliases(p part) (grown bool) {
 					assign(x, n.X)
 				}
 			}
+		case *ast.CallExpr:
+			o.eachBoxedArgument(info, n, add)
 		case *ast.SendStmt:
 			assign(n.Chan, n.Value)
 		case *ast.ReturnStmt:
@@ -352,7 +354,7 @@ func (o *outsideCode) partOf(v *types.Var, t types.Type) (list []view) {
 		list = append(list, view{v, t})
 	}
 	for _, a := range o.aliases[v] {
-		if contains(t, a.typ) {
+		if contains(t, a.typ) || types.IsInterface(t) && t == v.Type() {
 			list = append(list, a)
 		} else if contains(a.typ, source.Deref(t)) {
 			list = append(list, view{a.of, t})

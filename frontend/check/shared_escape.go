@@ -56,6 +56,21 @@ func (o *outsideCode) unfollowed(info *types.Info, call *ast.CallExpr) []ast.Exp
 	return call.Args
 }
 
+// eachBoxedArgument visits the arguments that a function of the module gets as interface values, with their parameters.
+// [Checker.filledParams] does not see what their methods write.
+func (o *outsideCode) eachBoxedArgument(info *types.Info, call *ast.CallExpr, visit func(param types.Object, arg ast.Expr)) {
+	fn := typeutil.StaticCallee(info, call)
+	if fn == nil || o.bodies[fn.Origin()] == nil {
+		return
+	}
+	params := fn.Origin().Signature().Params()
+	for i := range min(params.Len(), len(call.Args)) {
+		if methods, ok := params.At(i).Type().Underlying().(*types.Interface); ok && methods.NumMethods() > 0 {
+			visit(params.At(i), call.Args[i])
+		}
+	}
+}
+
 // changesReceiver reports whether a method that may implement m writes through its receiver.
 func (c *Checker) changesReceiver(m *types.Func) bool {
 	for fn := range c.bodies {
