@@ -33,6 +33,7 @@ func (c *compilation) report() bool {
 	}
 	c.undone()
 	c.polling()
+	c.clocks()
 	c.heldSettings()
 	return true
 }

@@ -84,6 +84,8 @@ var codes = []Code{
 	{"SF1208", "result that depends on the capacity of a slice in a state", ""},
 	{"SF1209", "method that the library calls reaches another entity", ""},
 	{"SF1211", "method that the library calls asks for the time or random numbers", ""},
+	{"SF1212", "time is measured within one transaction", "bound work by a count, and take the duration of requests from the server's metrics or traces"},
+	{"SF1213", "local time zone", "name the zone: `time.UTC`, or the result of `time.LoadLocation(\"Europe/Paris\")`"},
 
 	{"SF1301", "package of the standard library that is not allowed", ""},
 	{"SF1302", "library function that is not allowed", ""},
