@@ -13,7 +13,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/diag"
 )
 
-// clocks checks the source of each function that is compiled into the program.
+// clocks checks the source of each function that is compiled into the program. It skips other modules, which the user cannot change.
 func (c *compilation) clocks() {
 	waits := map[ast.Node]bool{} // by declaration, including its literals
 	for _, fn := range c.IR.Funcs {
@@ -22,7 +22,7 @@ func (c *compilation) clocks() {
 		}
 	}
 	for _, f := range c.Funcs {
-		if mayWait, compiled := waits[f.Decl]; compiled && c.Package[f.Pkg.Types] != nil {
+		if mayWait, compiled := waits[f.Decl]; compiled && f.Pkg.Module != nil && f.Pkg.Module.Main {
 			code := clockUser{f.Decl, f.Pkg.TypesInfo}
 			c.localZones(code)
 			if !mayWait {
