@@ -82,6 +82,7 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 	c.checkShared()
 	c.checkMarked()
 	c.checkErrorsArrive()
+	c.checkLibraryErrors()
 	c.Diags.Sort()
 	return c
 }

@@ -203,3 +203,61 @@ func (c *Checker) checkNetworkErrors(b *body, o types.Object) {
 		}
 	}
 }
+
+// checkLibraryErrors warns of tests for an error type of the standard library, which no error of an outside call keeps. A test is meant for
+// such an error if it follows the call, or if entity code gets no error from the package of the type.
+func (c *Checker) checkLibraryErrors() {
+	follows, anyUsed := map[ast.Node]bool{}, false
+	for _, x := range c.outsideCalls {
+		if v, used := x.errorVariable(); used {
+			anyUsed = true
+			x.eachTest(v, func(at ast.Node, target types.Object) { // checkErrorsArrive reports the errors that do not even arrive
+				follows[at] = c.isBounded(x.callee) || c.mayMatch(c.finalNames(x.callee), target) || c.joinsErrors(x.callee)
+			})
+		}
+	}
+	if !anyUsed {
+		return
+	}
+	for _, b := range c.reached {
+		if b.pkg.Module == nil || !b.pkg.Module.Main {
+			continue
+		}
+		ast.PreorderStack(b.node, nil, func(n ast.Node, above []ast.Node) bool {
+			tested := outside.AssertedTypes(b.info(), n, above)
+			if _, isName := n.(*ast.Ident); isName { // the call of errors.AsType counts instead
+				return true
+			}
+			eachErrorTest(b.info(), n, func(_ ast.Expr, target types.Object) {
+				if _, isType := target.(*types.TypeName); isType {
+					tested = []types.Type{target.Type()}
+				}
+			})
+			for _, t := range tested {
+				named, ok := source.Deref(t).(*types.Named)
+				if !ok || types.IsInterface(named) || !outside.IsErrorName(named.Obj()) {
+					continue
+				}
+				p := named.Obj().Pkg()
+				if arrives, direct := follows[n]; isStandard(p.Path()) && !c.ours(p) && (arrives || !direct && !c.getsErrorsOf(p)) {
+					c.note("SF1608", n, "this does not match the error of an outside call", "it loses the type "+c.typeName(named)+" when it enters the program", b).
+						WithHelp("test the error in the outside function that gets it first, and return an exported error").Warning = true
+				}
+			}
+			return true
+		})
+	}
+}
+
+// getsErrorsOf reports whether entity code names a function of p that returns an error.
+func (c *Checker) getsErrorsOf(p *types.Package) bool {
+	for _, b := range c.reached {
+		for n := range ast.Preorder(b.node) {
+			id, _ := n.(*ast.Ident)
+			if fn, ok := b.info().Uses[id].(*types.Func); ok && fn.Pkg() == p && hasPart(fn.Signature().Results(), isError) {
+				return true
+			}
+		}
+	}
+	return false
+}
