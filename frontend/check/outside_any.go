@@ -6,9 +6,11 @@ import (
 	"go/ast"
 	"go/types"
 	"slices"
+	"strings"
 
 	"golang.org/x/tools/go/packages"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
@@ -155,7 +157,43 @@ func (c *Checker) checkBoxedArguments(o outsideCall, call *ast.CallExpr, above [
 			c.refuseInside(o, x.at, bad, field)
 		} else {
 			passed = append(passed, x.typ)
+			c.checkLostMethods(o, x)
 		}
 	}
 	return passed
+}
+
+// checkLostMethods warns if the listed package of a call asserts an interface that the argument x only implements in plain Go. The value has a
+// generated type there, and so have the declared types in the signatures of its methods.
+func (c *Checker) checkLostMethods(o outsideCall, x box) {
+	declared := func(t types.Type) bool { n, ok := t.(*types.Named); return ok && c.ours(n.Obj().Pkg()) }
+	differs := func(m *types.Func) bool {
+		return hasPart(m.Signature().Params(), declared) || hasPart(m.Signature().Results(), declared)
+	}
+	if c.Policy(o.callee) != nil || !declared(source.Deref(x.typ)) || !c.hasMethods(x.typ) || c.keepsType(x.typ) {
+		return
+	}
+	inside := func(p *types.Package) bool { return strings.HasPrefix(p.Path()+"/", o.callee.Pkg().Path()+"/") }
+	if name := source.Deref(x.typ).(*types.Named).Obj(); name.Exported() && name.Pkg() != c.Main.Types { // a server can name it
+		return
+	}
+	var asked ast.Node
+	for _, p := range c.Packages {
+		for _, file := range p.Syntax {
+			ast.PreorderStack(file, nil, func(n ast.Node, above []ast.Node) bool {
+				for _, t := range outside.AssertedTypes(p.TypesInfo, n, above) {
+					face, ok := t.Underlying().(*types.Interface)
+					if ok && types.Implements(x.typ, face) && slices.ContainsFunc(slices.Collect(face.Methods()), differs) {
+						asked = n
+					}
+				}
+				return inside(p.Types)
+			})
+		}
+	}
+	if asked != nil {
+		c.refuse("SF1603", o.in, x.at, "calls "+o.name(), "in an any, a value of type "+c.typeName(x.typ)+" loses a method that the package asks for").
+			WithRelated(c.Position(asked), "it asks here").
+			WithHelp("make the call in a function with //sfc:outside that has a parameter of this type").Warning = true
+	}
 }
