@@ -26,3 +26,10 @@ func HasDeadline(ctx context.Context) bool {
 func Dial() error { return &net.DNSError{IsTimeout: true} }
 
 func Open() any { return make(chan int) }
+
+type Grams int
+
+func HasWeight(v any) bool {
+	_, ok := v.(interface{ Weight() Grams })
+	return ok
+}
