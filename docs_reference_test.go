@@ -37,7 +37,7 @@ func TestReferenceHasTheMetrics(t *testing.T) {
 			if strings.HasPrefix(file, "backends/internal/cluster/") || m[2] == "sfc_engine_recoveries_total" {
 				target = "`statefun`, `beam`"
 			} else if strings.HasPrefix(file, "backends/internal/archiver/") {
-				target = "all with an [archive](../backups.md#continuous-backup)"
+				target = "all with an [archive](../operations/backups.md#continuous-backup)"
 			} else if target == "`storage`" {
 				target = "`native`"
 			} else if target == "`gateway`" || target == "`process`" || strings.HasPrefix(file, "backends/internal/collect/") {
