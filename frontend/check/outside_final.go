@@ -229,6 +229,23 @@ func (c *Checker) finalNames(o types.Object) (list []types.Object) {
 	return list
 }
 
+// ReturnedErrors returns the final errors of a function with //sfc:outside that its own package declares as errors.New("text"). Entity code can
+// always initialize these, so adding them to the program refuses nothing.
+func (c *Checker) ReturnedErrors(o types.Object) (list []*types.Var) {
+	info, finals := c.Package[o.Pkg()].TypesInfo, c.finalNames(o)
+	for _, i := range info.InitOrder {
+		call, isCall := i.Rhs.(*ast.CallExpr)
+		if !isCall || !slices.Contains(finals, types.Object(i.Lhs[0])) {
+			continue
+		}
+		callee := typeutil.StaticCallee(info, call)
+		if callee != nil && callee.FullName() == "errors.New" && info.Types[call.Args[0]].Value != nil {
+			list = append(list, i.Lhs[0])
+		}
+	}
+	return list
+}
+
 // mayMatch reports whether an error that ends a call may match target. finals is the result of finalNames.
 func (c *Checker) mayMatch(finals []types.Object, target types.Object) bool {
 	if path := target.Pkg().Path(); path == "context" || path == source.SfcPath {

@@ -88,6 +88,9 @@ func (f *fn) declareOutside(o types.Object, targs []types.Type, sig *types.Signa
 			f.outsidePackage(p)
 		}
 		f.linkProgram()
+		for _, v := range f.checker.ReturnedErrors(o) { // so that responses can name them
+			f.varName(v, at)
+		}
 	}
 	end := &ir.Return{}
 	for i, v := range variables(sig.Params()) {
