@@ -16,6 +16,7 @@ import (
 type Catalog struct {
 	Timelines []*Timeline // by the time at which they began; some are only known as ancestors
 	Size      int64       // of all objects, in bytes
+	Intact    []Object    // the bases that [Catalog.Prune] has read back, and need not read again when it is repeated
 
 	store Store
 	byID  map[ID]*Timeline

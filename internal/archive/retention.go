@@ -19,13 +19,12 @@ import (
 type Coverage struct {
 	Base      Object // the zero value if there is none, or it lacks a part
 	Last      uint64 // position that can be restored from it
-	To        Time   // of that commit
 	BaseSize  int64
 	LogSize   int64 // of the later commits
 	Erased    bool  // an erasure follows the base
 	HasHeader bool
 
-	// Rival is when the newest timeline began that has data of the same origin, and is no ancestor; 0 if there is none.
+	// Rival is when the newest timeline began that has data of the same origin, unless it is an ancestor that has stopped; 0 if there is none.
 	Rival Time
 	// Strangers are the heads whose data has another origin. The retention does not delete them.
 	Strangers []ID
@@ -37,7 +36,8 @@ func (c *Catalog) Coverage(id ID) (v Coverage) {
 	v.HasHeader = t.fault == nil && len(t.objects) > 0
 	family, ancestry := c.family(t), maps.Collect(t.ancestry())
 	for _, u := range family {
-		if _, isAncestor := ancestry[u]; !isAncestor && u.last > 0 {
+		last, isAncestor := ancestry[u]
+		if u.last > last && (!isAncestor || u.latest > t.parted(u)) {
 			v.Rival = max(v.Rival, u.since)
 		}
 	}
@@ -56,7 +56,7 @@ func (c *Catalog) Coverage(id ID) (v Coverage) {
 	if b.fault != nil {
 		return v
 	}
-	v.Base, v.Last, v.To, v.BaseSize = b.Object, s.last, s.To, sizeOf(b.parts)
+	v.Base, v.Last, v.BaseSize = b.Object, s.last, sizeOf(b.parts)
 	for _, p := range history {
 		if p.First > b.First {
 			v.LogSize += p.Size
@@ -115,6 +115,9 @@ func (c *Catalog) Prune(ctx context.Context, id ID, now Time) error {
 // checkBases reads the bases that are about to replace earlier ones. It deletes one that is damaged, so that these stay.
 func (c *Catalog) checkBases(ctx context.Context, bases []base) error {
 	for _, b := range bases {
+		if slices.Contains(c.Intact, b.Object) {
+			continue
+		}
 		err := readEach(ctx, c.store, b.parts, func(_ Object, _ []byte, err error) error { return err })
 		if isFault(err) {
 			return errors.Join(fmt.Errorf("%w, so its base is deleted in place of the earlier one", err), c.store.Delete(ctx, b.Name()))
@@ -122,6 +125,7 @@ func (c *Catalog) checkBases(ctx context.Context, bases []base) error {
 		if err != nil {
 			return err
 		}
+		c.Intact = append(c.Intact, b.Object)
 	}
 	return nil
 }

@@ -284,6 +284,9 @@ func TestFork(t *testing.T) {
 	restored.stop()
 	_ = refused(t, a, archive.Latest, "choose one with --timeline")
 	heads := a.Catalog().Heads(archive.Latest)
+	for _, head := range heads {
+		require.NotZero(t, a.Catalog().Coverage(head.ID).Rival, "each must show that it is alive")
+	}
 	require.Equal(t, 15, count(t, a, archive.Latest, heads[0].ID))
 	require.Equal(t, 5, count(t, a, archive.Latest, heads[1].ID))
 	require.Equal(t, 12, count(t, a, bad, 0), "there was one history then")

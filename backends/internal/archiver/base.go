@@ -56,7 +56,7 @@ func (u *upload) maintain() error {
 				"restore that data if this server should have it, or else give each its own archive", "timelines", fmt.Sprint(v.Strangers))
 		})
 	}
-	pruning := c.Prune(u.ctx, u.header.ID(), now) // a store that forbids deletions still gets bases
+	pruning := u.prune(c, now) // a store that forbids deletions still gets bases
 	if shipping != nil {
 		return shipping
 	}
@@ -70,6 +70,16 @@ func (u *upload) maintain() error {
 		return cmp.Or(u.touch(), pruning)
 	}
 	return pruning
+}
+
+// prune deletes what has expired. While that fails, it downloads each base only once.
+func (u *upload) prune(c *archive.Catalog, now archive.Time) error {
+	c.Intact, u.intact = u.intact, nil
+	err := c.Prune(u.ctx, u.header.ID(), now)
+	if err != nil {
+		u.intact = c.Intact
+	}
+	return err
 }
 
 // touch makes a commit, unless the upload is stopping. The caller must hold u.w.mu.

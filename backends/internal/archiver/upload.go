@@ -36,6 +36,7 @@ type upload struct {
 	room      atomic.Int64  // bytes of commits until one may be
 
 	forced    *rate.Limiter // of the bases that erasures force
+	intact    []archive.Object
 	strangers sync.Once
 }
 
