@@ -3,6 +3,7 @@
 package frontend
 
 import (
+	"cmp"
 	"go/ast"
 	"go/token"
 	"go/types"
@@ -23,10 +24,13 @@ func (c *compilation) clocks() {
 	}
 	for _, f := range c.Funcs {
 		if mayWait, compiled := waits[f.Decl]; compiled && f.Pkg.Module != nil && f.Pkg.Module.Main {
-			code := clockUser{f.Decl, f.Pkg.TypesInfo}
+			code := clockUser{decl: f.Decl, info: f.Pkg.TypesInfo}
 			c.localZones(code)
-			if !mayWait {
-				c.stopwatches(code)
+			if mayWait {
+				continue
+			}
+			for _, call := range c.stopwatches(code) {
+				c.Diags.Add(diag.New("SF1212", c.Position(call), "%s measures time within one transaction, in which the clock stands still", f.Decl.Name).AsWarning())
 			}
 		}
 	}
@@ -41,8 +45,8 @@ func (c *compilation) localZones(f clockUser) {
 	}
 }
 
-// stopwatches warns where a function that does not wait compares two of its own readings of the clock.
-func (c *compilation) stopwatches(f clockUser) {
+// stopwatches returns the calls at which a function that does not wait compares two of its own readings of the clock.
+func (c *compilation) stopwatches(f clockUser) (calls []*ast.CallExpr) {
 	ast.PreorderStack(f.decl, nil, func(n ast.Node, above []ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.FuncLit: // any but a deferred one may run in a later transaction
@@ -50,17 +54,38 @@ func (c *compilation) stopwatches(f clockUser) {
 			return ok && deferred.Call.Fun == n
 		case *ast.CallExpr:
 			if f.measures(n) {
-				c.Diags.Add(diag.New("SF1212", c.Position(n), "%s measures time within one transaction, in which the clock stands still", f.decl.Name).AsWarning())
+				calls = append(calls, n)
+			}
+		case *ast.DeferStmt:
+			if f.given == nil && c.stopsWatch(f, n.Call) {
+				calls = append(calls, n.Call)
 			}
 		}
 		return true
 	})
+	return calls
+}
+
+// stopsWatch reports whether a call in f passes a reading to a function that measures from it, as in defer track(time.Now()).
+func (c *compilation) stopsWatch(f clockUser, call *ast.CallExpr) bool {
+	fn := typeutil.StaticCallee(f.info, call)
+	if fn == nil || c.Funcs[fn.Origin()] == nil {
+		return false
+	}
+	to, params := c.Funcs[fn.Origin()], fn.Origin().Signature().Params()
+	callee := clockUser{to.Decl, to.Pkg.TypesInfo, map[types.Object]*ast.CallExpr{}}
+	own := len(c.stopwatches(callee))
+	for i := range min(params.Len(), len(call.Args)) {
+		callee.given[params.At(i)] = f.reading(call.Args[i])
+	}
+	return len(c.stopwatches(callee)) > own
 }
 
 // A clockUser is the source of a function that may use package time.
 type clockUser struct {
-	decl *ast.FuncDecl
-	info *types.Info
+	decl  *ast.FuncDecl
+	info  *types.Info
+	given map[types.Object]*ast.CallExpr // the readings that a caller passes as parameters
 }
 
 func inPackageTime(o types.Object) bool {
@@ -90,7 +115,8 @@ func (f clockUser) measures(call *ast.CallExpr) bool {
 func (f clockUser) reading(x ast.Expr) *ast.CallExpr {
 	switch x := ast.Unparen(x).(type) {
 	case *ast.Ident:
-		return f.reading(f.onlyValue(f.info.Uses[x]))
+		v := f.info.Uses[x]
+		return cmp.Or(f.given[v], f.reading(f.onlyValue(v)))
 	case *ast.CallExpr:
 		if f.calls(x, "Now") {
 			return x
