@@ -98,9 +98,10 @@ func (r replicated) commit(b *pebble.Batch, _ *pebble.WriteOptions) error {
 	if b.Empty() {
 		return nil
 	}
-	err := r.term.Commit(b.Repr())
+	data := b.Repr() // only once, because it writes to the batch
+	err := r.term.Commit(data)
 	if err != nil { // the log may still use the memory, which Close and Reset would recycle
-		_ = b.SetRepr(slices.Clone(b.Repr()))
+		_ = b.SetRepr(slices.Clone(data))
 	}
 	return err
 }
