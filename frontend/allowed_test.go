@@ -45,7 +45,7 @@ func TestEveryAllowedFunctionCompiles(t *testing.T) {
 	}
 	assert.Greater(t, count, 600)
 	t.Logf("%d functions", count)
-	assert.Empty(t, newTestModule(t, files).compile(t, "calls"))
+	assert.Regexp(t, `^time\.go:\S+ warning: F_time_Time_Local .*\(SF1213\)\n\thelp: .*\s*$`, newTestModule(t, files).compile(t, "calls"), "the only diagnostic")
 }
 
 // exportedFuncs returns the exported functions of a package, and the exported methods of its exported types.
