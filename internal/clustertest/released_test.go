@@ -30,6 +30,7 @@ func TestReleasesContinue(t *testing.T) {
 		{"6a4b7a0", map[string]string{"statefun": "--engine=flink", "beam": "--engine=local"}},
 		{"a210fe60", map[string]string{"statefun": "--workers=2", "beam": "--workers=2"}},
 		{"fab77b21", map[string]string{"statefun": "--workers=2", "beam": "--workers=2"}},
+		{"971087c0", map[string]string{"statefun": "--workers=2", "beam": "--workers=2"}},
 	} {
 		t.Run(release.commit, func(t *testing.T) {
 			today := newBuilder(t)

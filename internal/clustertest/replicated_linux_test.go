@@ -256,14 +256,18 @@ func TestReplicatedFaults(t *testing.T) {
 // TestReplicatedReleaseContinues replaces the servers of a release one by one. It needs the history of the repository.
 func TestReplicatedReleaseContinues(t *testing.T) {
 	sample.With(t, sample.Engines)
-	today := newBuilder(t)
-	release := today.released("fab77b21")
-	old := release.pay("native", withLists("")...)
-	today.flags = []string{"--previous", filepath.Join(release.dir, "pay-native")}
-	indexed := today.pay("native", withLists("//sfc:index")...)
-	r := startTrio(t, spawnBrokers(t, 3), old, allKinds)
-	s := openShop(t, 400*time.Millisecond, r.nodes...)
-	r.survive("a rolling upgrade", func() { r.upgrade(indexed) })
-	r.survive("a killed leader", r.killLeader)
-	r.judgeAll(s)
+	for _, commit := range []string{"fab77b21", "971087c0"} {
+		t.Run(commit, func(t *testing.T) {
+			today := newBuilder(t)
+			release := today.released(commit)
+			old := release.pay("native", withLists("")...)
+			today.flags = []string{"--previous", filepath.Join(release.dir, "pay-native")}
+			indexed := today.pay("native", withLists("//sfc:index")...)
+			r := startTrio(t, spawnBrokers(t, 3), old, allKinds)
+			s := openShop(t, 400*time.Millisecond, r.nodes...)
+			r.survive("a rolling upgrade", func() { r.upgrade(indexed) })
+			r.survive("a killed leader", r.killLeader)
+			r.judgeAll(s)
+		})
+	}
 }

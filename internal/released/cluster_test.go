@@ -25,6 +25,7 @@ const clusterTargets = `package main
 
 import (
 	"example.com/samples/edited"
+	errands "example.com/samples/errandsbuilt"
 	"example.com/samples/kept"
 	"example.com/samples/library"
 
@@ -39,6 +40,7 @@ var targets = map[string]func() gateway.Target{
 	"native": library.Target, "statefun": on(library.Target, server.Target), "beam": on(library.Target, pipeline.Target),
 	"edited statefun": on(edited.Target, server.Target), "edited beam": on(edited.Target, pipeline.Target),
 	"desks statefun": on(kept.Target, server.Target), "desks beam": on(kept.Target, pipeline.Target), "desks replicated": on(kept.Target, replicated.Target),
+	"errands statefun": on(errands.Target, server.Target), "errands beam": on(errands.Target, pipeline.Target), "errands replicated": on(errands.Target, replicated.Target),
 }
 
 func on(program func() gateway.Target, target func(*runner.Program, []byte, runner.Limits) gateway.Target) func() gateway.Target {
@@ -61,6 +63,9 @@ func TestProcessesOfClusters(t *testing.T) {
 	writeLibrary(t, r.Program, path+"/library", filepath.Join(dir, "library"))
 	writeLibrary(t, jobs.upgrade(t, dir, slices.Concat(afterWaits, beforeWaits)...), path+"/edited", filepath.Join(dir, "edited"))
 	writeLibrary(t, desks.upgrade(t, dir), path+"/kept", filepath.Join(dir, "kept"))
+	withOutside, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./errands"})
+	require.NoError(t, err)
+	writeLibrary(t, withOutside.Program, path+"/errandsbuilt", filepath.Join(dir, "errandsbuilt"))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "targets.go"), []byte(clusterTargets), 0o600))
 	exe := filepath.Join(dir, "samples")
 	out, err := module.BuildQuickly(t.Context(), dir, exe)
@@ -97,25 +102,27 @@ func TestProcessesOfClusters(t *testing.T) {
 			}, flags...))
 		})
 	}
-	for _, name := range []string{"statefun", "beam", "replicated", "replicated without a folder"} {
-		t.Run("desks on "+name, func(t *testing.T) {
-			t.Parallel()
-			target, joins := strings.CutSuffix(name, " without a folder") // loads the snapshot and the log
-			s, data := stored{desks.release, "desks-" + target}, filepath.Join(t.TempDir(), "data")
-			if !joins {
-				s.folder(t, data)
-			}
-			var flags []string
-			if target != "statefun" {
-				flags = []string{"--kafka", s.broker(t, shard.NamesOf(path+"/desks"))}
-			}
-			if target == "replicated" {
-				flags = append(flags, "--replicate")
-			}
-			require.NoError(t, s.tryServe(t, exe, "desks "+target, data, func(client *calls.Client) {
-				checkDesks(t, func(use func(*calls.Client)) { use(client) })
-			}, flags...))
-		})
+	for of, check := range map[stored]func(*testing.T, start){desks: checkDesks, errands: checkErrands} {
+		for _, name := range []string{"statefun", "beam", "replicated", "replicated without a folder"} {
+			t.Run(of.program+" on "+name, func(t *testing.T) {
+				t.Parallel()
+				target, joins := strings.CutSuffix(name, " without a folder") // loads the snapshot and the log
+				s, data := stored{of.release, of.program + "-" + target}, filepath.Join(t.TempDir(), "data")
+				if !joins {
+					s.folder(t, data)
+				}
+				var flags []string
+				if target != "statefun" {
+					flags = []string{"--kafka", s.broker(t, shard.NamesOf(path+"/"+of.program))}
+				}
+				if target == "replicated" {
+					flags = append(flags, "--replicate")
+				}
+				require.NoError(t, s.tryServe(t, exe, of.program+" "+target, data, func(client *calls.Client) {
+					check(t, func(use func(*calls.Client)) { use(client) })
+				}, flags...))
+			})
+		}
 	}
 }
 

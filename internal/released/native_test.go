@@ -22,14 +22,19 @@ import (
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
-var nativeSamples = []stored{{"d2c7477", "kinds"}, {"d2c7477", "codes"}, {"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}, {"6a4b7a0", "notices"}, {"4239056", "routes"}, jobs, desks}
+var nativeSamples = []stored{
+	{"d2c7477", "kinds"}, {"d2c7477", "codes"},
+	{"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}, {"6a4b7a0", "notices"},
+	{"4239056", "routes"}, jobs, desks,
+	{"971087c0", "kinds"}, {"971087c0", "desks"}, errands,
+}
 
 // TestNative opens each sample with the program in each of its forms, checks the values, and lets the processes go on.
 func TestNative(t *testing.T) {
 	sample.Slow(t, "it builds each sample in three forms")
 	exe := build(t, append(nativeSamples, mistaken))
 	for _, s := range nativeSamples {
-		check := map[string]func(*testing.T, start){"kinds": checkKinds, "codes": checkCodes, "orders": checkOrders, "notices": checkNotices, "routes": checkRoutes, "jobs": checkJobs, "desks": checkDesks}[s.program]
+		check := map[string]func(*testing.T, start){"kinds": checkKinds, "codes": checkCodes, "orders": checkOrders, "notices": checkNotices, "routes": checkRoutes, "jobs": checkJobs, "desks": checkDesks, "errands": checkErrands}[s.program]
 		for name, c := range map[string]struct {
 			fill     func(t *testing.T, dir string)
 			programs []string // all but the last only open the folder
@@ -63,11 +68,15 @@ func TestNative(t *testing.T) {
 		jobs.folder(t, dir)
 		checkEditedJobs(t, func(use func(*calls.Client)) { jobs.serve(t, exe, jobs.upgraded(), dir, use) }, afterWaits)
 	})
-	t.Run("fab77b21/jobs/folder", func(t *testing.T) { // desks covers the IR and the library of this release
-		s, dir := stored{"fab77b21", "jobs"}, filepath.Join(t.TempDir(), "data")
-		s.folder(t, dir)
-		checkJobs(t, func(use func(*calls.Client)) { s.serve(t, exe, s.fromSource(), dir, use) })
-	})
+	for _, s := range []stored{{"fab77b21", "jobs"}, {"971087c0", "jobs"}} {
+		t.Run(s.String()+"/folder", func(t *testing.T) { // desks covers the IR and the library of these releases
+			dir := filepath.Join(t.TempDir(), "data")
+			s.folder(t, dir)
+			checkJobs(t, func(use func(*calls.Client)) { s.serve(t, exe, s.fromSource(), dir, use) })
+		})
+	}
+	t.Run(errands.String()+"/real calls", func(t *testing.T) { testRealCalls(t, exe) })
+	t.Run(errands.String()+"/archive", func(t *testing.T) { testArchive(t, exe) })
 	t.Run("backend of d2c7477", func(t *testing.T) {
 		dir := t.TempDir()
 		start := func(use func(*calls.Client)) { nativeSamples[0].serve(t, exe, "journal", dir, use) }
@@ -174,10 +183,13 @@ func (s stored) serve(t *testing.T, exe, program, dir string, use func(*calls.Cl
 // tryServe is like serve. If the program does not start, it returns an error with the program's output.
 func (s stored) tryServe(t *testing.T, exe, program, dir string, use func(*calls.Client), flags ...string) error {
 	cmd, said := exec.Command(exe, "--listen", "127.0.0.1:0", "--data", dir), &child.Tail{}
-	cmd.Args = append(cmd.Args, flags...)
 	if program != "journal" { // only targets with processes have a virtual clock
 		cmd.Args = append(cmd.Args, "--virtual-clock")
 	}
+	if strings.HasPrefix(s.program, errands.program) { // its calls are due before a script can answer them
+		cmd.Args = append(cmd.Args, "--hold")
+	}
+	cmd.Args = append(cmd.Args, flags...)
 	cmd.Env, cmd.Stderr = append(os.Environ(), "PROGRAM="+program, "NOW="+strings.TrimSpace(string(s.read(t, "time")))), said
 	running, err := child.Serve(t.Context(), cmd)
 	if err != nil {

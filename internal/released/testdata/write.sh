@@ -2,11 +2,11 @@
 # usage: write.sh RELEASE PROGRAM [TARGET]
 # Builds sfc at the commit RELEASE, lets it run PROGRAM (a folder beside this script) on the target native, and keeps what it has
 # written as RELEASE/PROGRAM.zip. The program ledger runs on statefun and beam instead.
-# The programs jobs and desks can also run on the TARGET statefun, beam or replicated, which gives RELEASE/PROGRAM-TARGET.zip.
+# The programs jobs, desks and errands can also run on the TARGET statefun, beam or replicated, which gives RELEASE/PROGRAM-TARGET.zip.
 # A sample is written once: when a test fails on it, the fault is in the code.
 set -euo pipefail
 release=$1 program=$2 here=$(cd "$(dirname "$0")" && pwd) tmp=$(mktemp -d) pid=
-target=${3:-native} sample=$program${3:+-$3} flags=() previous=() broker=
+target=${3:-native} sample=$program${3:+-$3} flags=() previous=() broker='' archive=
 trap '[ -z "$broker" ] || kill -9 "$broker"; [ -z "$pid" ] || kill -9 "$pid"; rm -rf "$tmp"' EXIT
 export SFC_MODULE=${CHECKOUT:-$tmp/checkout} SFC_ENDPOINT=http://127.0.0.1:${PORT:-8484}
 if [ ! -d "$SFC_MODULE" ]; then
@@ -27,6 +27,7 @@ go mod edit -require github.com/stateful-entities/sfc@v0.0.0 -replace "github.co
 play() {
   sfc compile --target="${target/replicated/native}" "${previous[@]}" -o bundle "./$program"
   go build -C bundle -o "$tmp/program" .
+  : >"$tmp/log" # or the loop below could find the line of an earlier server
   "$tmp/program" "${flags[@]}" --data data --listen "${SFC_ENDPOINT#http://}" >"$tmp/log" &
   pid=$!
   until grep -q '^listening' "$tmp/log"; do kill -0 "$pid"; sleep 0.1; done
@@ -69,12 +70,18 @@ if [ "$target" = beam ] || [ "$target" = replicated ]; then
   [ "$target" != beam ] || flags=(--kafka "$(cat "$tmp/address")" --partitions 1)
 fi
 
+if [ "$program" = errands ] && [ "$target" = native ]; then
+  archive=archive flags=(--archive archive)
+fi
+
 if [ -f "$program/earlier.txt" ]; then
   # Only the first release accepted a field that is gone without a directive, and a struct type without a name that grows.
   [ "$release" != d2c7477 ] || sed -i -e 's#// in version 1: ##' -e '/since version 2/d' "$program/$program.go"
   rm -f "$program/later.go"
   [ "$program" != desks ] || sed -i 's/"v2 /"v1 /' desks/desks.go
   play earlier.txt
+  [ "$program" != errands ] || sfc erase Shop/closed
+  [ -z "$archive" ] || sleep 2 # the server uploads once a second
   crash
   cp "$here/$program/"*.go "$program"
   mv bundle earlier
@@ -110,9 +117,10 @@ if [ "$target" != native ]; then
 fi
 play write.txt
 sfc backup -o backup.tar
+[ -z "$archive" ] || sleep 2
 date -u -d '1 second' +%Y-%m-%dT%H:%M:%SZ >time
 crash
 sfc compile --target=native --library "${previous[@]}" -o "r$release/$program/library" "./$program"
 sfc compile --emit=ir --format=yaml "${previous[@]}" "./$program" >program.yaml
 mv "r$release/$program/library" library
-keep data backup.tar time library program.yaml
+keep data backup.tar time library program.yaml $archive
