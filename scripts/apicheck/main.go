@@ -31,6 +31,11 @@ import (
 const (
 	module   = "github.com/stateful-entities/sfc"
 	releases = "scripts/apicheck/releases/" // has NAME.zip, and NAME.moved.txt if types have moved since
+
+	// movedPackages has a line "FORMER PRESENT" for each internal package that has moved since a
+	// release, with both folders. Other modules cannot import such a package, so its path is no
+	// part of the API, even if exported signatures have its types.
+	movedPackages = releases + "packages.txt"
 )
 
 // noAPI matches the packages that other modules cannot import, or that are programs for sfc to compile.
@@ -63,15 +68,40 @@ func check() error {
 	if err != nil {
 		return err
 	}
+	text, err := os.ReadFile(movedPackages)
+	if err != nil {
+		return err
+	}
+	folders, err := parseMoves(string(text))
+	if err != nil {
+		return fmt.Errorf("%s: %w", movedPackages, err)
+	}
 	for _, file := range files {
-		err = errors.Join(err, checkRelease(strings.TrimSuffix(filepath.Base(file), ".zip"), now))
+		err = errors.Join(err, checkRelease(strings.TrimSuffix(filepath.Base(file), ".zip"), now, folders))
 	}
 	return err
 }
 
+// parseMoves returns the present folder of each package in the text of movedPackages, by its former
+// folder.
+func parseMoves(text string) (map[string]string, error) {
+	folders := map[string]string{}
+	for line := range strings.Lines(text) {
+		words := strings.Fields(line)
+		if len(words) == 0 || words[0] == "#" {
+			continue
+		}
+		if len(words) != 2 || !strings.Contains("/"+words[0], "/internal/") {
+			return nil, fmt.Errorf("the line is %q: want the former and the present folder of an internal package", line)
+		}
+		folders[words[0]] = words[1]
+	}
+	return folders, nil
+}
+
 // checkRelease returns an error if the packages now are not compatible with those of the named release.
-func checkRelease(name string, now []*types.Package) error {
-	release, err := read(releases + name + ".zip")
+func checkRelease(name string, now []*types.Package, folders map[string]string) error {
+	release, err := read(releases+name+".zip", folders)
 	if err != nil {
 		return err
 	}
@@ -161,8 +191,9 @@ func record(dir, file string) error {
 	return os.WriteFile(file, b.Bytes(), 0o644)
 }
 
-// read returns the packages in a file that record has written.
-func read(file string) (api []*types.Package, err error) {
+// read returns the packages in a file that record has written. The internal packages that they
+// refer to get their present folders, as [parseMoves] returns them.
+func read(file string, folders map[string]string) (api []*types.Package, err error) {
 	archive, err := zip.OpenReader(file)
 	if err != nil {
 		return nil, err
@@ -179,6 +210,12 @@ func read(file string) (api []*types.Package, err error) {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 		api = append(api, p)
+	}
+	for former, present := range folders {
+		// A package has no method to change its path, but all of its types point to this value.
+		if p := imports[module+"/"+former]; p != nil {
+			*p = *types.NewPackage(module+"/"+present, p.Name())
+		}
 	}
 	return api, nil
 }

@@ -31,7 +31,7 @@ func TestIncompatibleChangesAreFound(t *testing.T) {
 		"b/b.go":          "package b",
 		"internal/c/c.go": "package c\nfunc Hidden() {}",
 	}), file))
-	release, err := read(file)
+	release, err := read(file, nil)
 	require.NoError(t, err)
 	now, err := load(checkout(t, map[string]string{
 		"a/a.go":          "package a\nimport \"" + module + "/internal/c\"\ntype T = c.T\nfunc F(string) int { return 1 }\nfunc Same[E any](E) {}\nfunc New() {}",
@@ -44,6 +44,29 @@ func TestIncompatibleChangesAreFound(t *testing.T) {
 	assert.ElementsMatch(t, append(others, moved), incompatible(release, now, ""))
 	assert.Equal(t, others, incompatible(release, now, "# comment\n"+moved+"\n"))
 	assert.Empty(t, incompatible(release, release, ""))
+}
+
+func TestInternalPackagesMayMove(t *testing.T) {
+	with := func(folder, result string) string {
+		return checkout(t, map[string]string{
+			"a/a.go":         "package a\nimport \"" + module + "/" + folder + "\"\nfunc F() c." + result + " { panic(0) }",
+			folder + "/c.go": "package c\ntype T struct{}\ntype U int",
+		})
+	}
+	file := filepath.Join(t.TempDir(), "release.zip")
+	require.NoError(t, record(with("internal/c", "T"), file))
+	folders, err := parseMoves("# comment\ninternal/c internal/base/c\n")
+	require.NoError(t, err)
+	for result, changes := range map[string]int{"T": 0, "U": 1} {
+		release, err := read(file, folders)
+		require.NoError(t, err)
+		now, err := load(with("internal/base/c", result))
+		require.NoError(t, err)
+		assert.Len(t, incompatible(release, now, ""), changes, result)
+	}
+
+	_, err = parseMoves("a internal/a\n")
+	assert.ErrorContains(t, err, "folder of an internal package")
 }
 
 func TestMovedNamesAreCompiled(t *testing.T) {
