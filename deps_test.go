@@ -46,11 +46,13 @@ var rules = []rule{
 	{"backends/gateway/where", []string{"", "runner", "internal/api", "internal/near"}},
 	{"backends/internal", []string{"", "ir", "runner", "internal", "backends/process", "backends/storage"}},
 	{"backends/internal/archiver/archivetest", []string{"internal", "backends/internal/archiver", "backends/storage", "backends/gateway/gatewaytest"}},
+	{"backends/internal/records", []string{"", "runner", "internal/kafka", "internal/webhook", "backends/internal/feed"}},
 	{"backends/internal/cluster", []string{"", "runner", "internal", "backends/internal", "backends/gateway", "backends/process", "backends/storage"}},
 	{"backends/beam", []string{"", "ir", "runner", "internal", "backends", "clients"}},
 	{"backends/gateway", []string{"", "ir", "runner", "internal/api", "internal/near", "internal/backup", "internal/folder", "internal/scratch", "internal/openfiles", "internal/textfile", "internal/option", "internal/upgrade", "internal/track", "internal/called", "internal/callee", "internal/logging", "internal/webhook", "backends/gateway", "backends/internal/standby", "backends/internal/tracker", "backends/internal/ballast"}},
 	{"backends/gateway/kafka", []string{"", "runner", "internal/api", "internal/kafka", "internal/topics", "internal/webhook", "backends/gateway", "backends/internal"}},
 	{"internal", []string{"", "ir", "internal"}},
+	{"internal/kafka/broker", nil},
 	{"internal/called", []string{"", "runner", "internal/track"}},
 	{"internal/dump", []string{"runner", "internal/api", "internal/stack", "internal/funcname"}},
 	{"internal/webhook", []string{"ir", "runner", "internal/textfile"}},
@@ -118,6 +120,30 @@ func TestCommandLinksNoClusterLibrary(t *testing.T) {
 	require.Len(t, pkgs, 2)
 	for p := range packages.Postorder(pkgs) {
 		require.False(t, within(p.PkgPath, []string{"github.com/IBM/sarama", "github.com/twmb/franz-go", "github.com/apache/beam", "github.com/minio/minio-go"}), p.PkgPath)
+	}
+}
+
+// A server of native may replicate through Kafka. It needs neither the code of the targets for
+// clusters nor the imitation of a broker, which brings a second client of Kafka with it.
+func TestNativeLinksNoClusterCode(t *testing.T) {
+	unwanted := []string{"github.com/twmb/franz-go/pkg/kfake", "github.com/twmb/franz-go/pkg/kgo", "github.com/apache/beam"}
+	for _, folder := range []string{
+		"backends/beam", "backends/statefun", "backends/gateway/kafka", "backends/internal/cluster",
+		"backends/internal/mirror", "backends/internal/leader", "internal/flink", "internal/environment",
+		"internal/engines", "internal/kafka/broker",
+	} {
+		require.DirExists(t, folder)
+		unwanted = append(unwanted, module+"/"+folder)
+	}
+	linked := []string{"./backends/native/engine", "./backends/native/replicated", "./backends/storage/s3", "./backends/gateway/tracing"}
+	pkgs, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedImports | packages.NeedDeps}, linked...)
+	require.NoError(t, err)
+	require.Len(t, pkgs, len(linked))
+	for p := range packages.Postorder(pkgs) {
+		require.Empty(t, p.Errors)
+		for path := range p.Imports {
+			require.False(t, within(path, unwanted), "%s imports %s", p.PkgPath, path)
+		}
 	}
 }
 

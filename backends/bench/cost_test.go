@@ -18,6 +18,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 )
 
 func TestCountersOfTheKernel(t *testing.T) {
@@ -31,7 +32,7 @@ func TestCountersOfTheKernel(t *testing.T) {
 }
 
 func TestRecordsAndBytesOfARequest(t *testing.T) {
-	broker, err := kafka.StartBroker(nil)
+	broker, err := broker.Start(nil)
 	require.NoError(t, err)
 	defer broker.Close()
 	client, err := kafka.Connect(broker.Addresses(), kafka.Security{})

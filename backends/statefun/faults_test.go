@@ -35,6 +35,7 @@ import (
 	"github.com/stateful-entities/sfc/conformance/conformancetest"
 	"github.com/stateful-entities/sfc/internal/engines"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -294,7 +295,7 @@ func (e *localEngine) Restart(context.Context) (err error) {
 
 func startLocal(t *testing.T, o flink.Options, functions string, program *ir.Program, s *service, parts map[string]part) (string, error) {
 	wire := &line{}
-	broker, err := kafka.StartBroker(wire.listen)
+	broker, err := broker.Start(wire.listen)
 	if err != nil {
 		return "", err
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/internal/browser"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
@@ -244,7 +244,7 @@ func visitStatefun(t *testing.T) {
 }
 
 func visitReplicated(t *testing.T) {
-	broker, err := kafka.StartBroker(nil)
+	broker, err := broker.Start(nil)
 	require.NoError(t, err)
 	t.Cleanup(broker.Close)
 	leader := example(t, "shop", "--servers=1", "--kafka", broker.Addresses()[0])

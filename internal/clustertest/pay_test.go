@@ -24,7 +24,7 @@ import (
 
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/child"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
@@ -100,7 +100,7 @@ func durable(t testing.TB, target string) []string {
 	if target != "beam" {
 		return args
 	}
-	broker, err := kafka.StartBroker(nil)
+	broker, err := broker.Start(nil)
 	require.NoError(t, err)
 	t.Cleanup(broker.Close)
 	return append(args, "--engine=remote", "--kafka="+broker.Addresses()[0])

@@ -8,6 +8,8 @@ import (
 
 	"github.com/IBM/sarama"
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 )
 
 func TestExists(t *testing.T) {
@@ -21,7 +23,7 @@ func TestExists(t *testing.T) {
 }
 
 func TestBrokerInMemoryDoesNotCompactKeyedTopics(t *testing.T) {
-	b, err := StartBroker(nil)
+	b, err := broker.Start(nil)
 	require.NoError(t, err)
 	defer b.Close()
 	c, err := Connect(b.Addresses(), Security{})
@@ -31,7 +33,7 @@ func TestBrokerInMemoryDoesNotCompactKeyedTopics(t *testing.T) {
 	for _, v := range []string{"1", "2", "3"} {
 		require.NoError(t, c.Send(Record{Topic: "b", Key: []byte("k"), Value: []byte(v)}))
 	}
-	b.cluster.Compact()
+	require.NoError(t, b.Compact("b"))
 	require.Equal(t, "1", first(t, c, "b"))
 }
 

@@ -8,11 +8,13 @@ import (
 
 	"github.com/IBM/sarama"
 	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 )
 
 // connect returns a client of a new broker.
 func connect(t *testing.T) *Client {
-	b, err := StartBroker(nil)
+	b, err := broker.Start(nil)
 	require.NoError(t, err)
 	t.Cleanup(b.Close)
 	c, err := Connect(b.Addresses(), Security{})

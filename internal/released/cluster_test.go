@@ -34,6 +34,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/native/replicated"
 	"github.com/stateful-entities/sfc/backends/statefun/server"
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 )
 
 var targets = map[string]func() gateway.Target{
@@ -129,7 +130,7 @@ func TestProcessesOfClusters(t *testing.T) {
 // broker returns the address of a Kafka broker with the topics of the sample. Each record keeps its offset. The offsets of deleted records and of the
 // ends of transactions get records without effect: barriers in the feed, and elsewhere the previous record again.
 func (s stored) broker(t *testing.T, names shard.Names) string {
-	broker, err := kafka.StartBroker(nil)
+	broker, err := broker.Start(nil)
 	require.NoError(t, err)
 	t.Cleanup(broker.Close)
 	client, err := kafka.Connect(broker.Addresses(), kafka.Security{})

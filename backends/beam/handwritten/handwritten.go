@@ -25,6 +25,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/gateway"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
@@ -49,7 +50,7 @@ func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target
 // open starts a Kafka broker in this process, the shards, the pipeline and the gateway's executor. They run until the
 // process ends.
 func open(s *gatewaykafka.Settings, o gateway.Options) (gateway.Executor, error) {
-	broker, err := kafka.StartBroker(nil)
+	broker, err := broker.Start(nil)
 	if err != nil {
 		return nil, err
 	}

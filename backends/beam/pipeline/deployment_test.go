@@ -17,14 +17,14 @@ import (
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
 	"github.com/stateful-entities/sfc/internal/backup"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 
 func TestSecondDeploymentHasOtherShards(t *testing.T) {
 	sample.SlowAndConcurrent(t, "it waits for leases to expire")
-	broker, err := kafka.StartBroker(nil)
+	broker, err := broker.Start(nil)
 	require.NoError(t, err)
 	t.Cleanup(broker.Close)
 	start := func(args ...string) *app {

@@ -106,7 +106,7 @@ func idle(t *testing.T, shards int) *harness {
 }
 
 func (h *harness) compact() *harness {
-	require.NoError(h.t, h.broker.Compact(h.options.Kafka, h.options.Names.Log))
+	require.NoError(h.t, h.broker.Compact(h.options.Names.Log))
 	return h
 }
 

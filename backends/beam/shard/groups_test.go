@@ -13,6 +13,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/rollback"
 	"github.com/stateful-entities/sfc/internal/group"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 )
 
 var bySlash = group.Rule{Separator: "/"}
@@ -42,7 +43,7 @@ func TestGroupsShareAShard(t *testing.T) {
 
 func TestExistingShardsKeepTheirGroups(t *testing.T) {
 	for _, first := range []group.Rule{{}, bySlash} {
-		b, err := kafka.StartBroker(nil)
+		b, err := broker.Start(nil)
 		require.NoError(t, err)
 		t.Cleanup(b.Close)
 		c, err := kafka.Connect(b.Addresses(), kafka.Security{})

@@ -22,6 +22,7 @@ import (
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 	"github.com/stateful-entities/sfc/internal/bend"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 	"github.com/stateful-entities/sfc/internal/sample"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
@@ -31,7 +32,7 @@ import (
 // A harness runs shards as package pipeline does, but without Beam.
 type harness struct {
 	t       *testing.T
-	broker  *kafka.Broker
+	broker  *broker.Broker
 	brokers []string
 	options Options
 	program *runner.Program
@@ -54,7 +55,7 @@ func newHarness(t *testing.T, shards int, adapt func(*Options)) *harness {
 }
 
 func withoutOwners(t *testing.T, shards int, adapt func(*Options)) *harness {
-	b, err := kafka.StartBroker(nil)
+	b, err := broker.Start(nil)
 	require.NoError(t, err)
 	t.Cleanup(b.Close)
 	c, err := kafka.Connect(b.Addresses(), kafka.Security{})

@@ -3,7 +3,6 @@
 package kafka
 
 import (
-	"bytes"
 	"context"
 	"log/slog"
 	"sync/atomic"
@@ -65,11 +64,4 @@ func TestOutageOfOnePartition(t *testing.T) {
 
 	_, err = a.Operate(ctx, gateway.Operation{Name: "status"}, nil)
 	require.ErrorContains(t, err, "manages no Flink job")
-}
-
-func TestDeadLettersFitIntoARecord(t *testing.T) {
-	huge := append(append([]byte(`{"id":"r","time":"`), bytes.Repeat([]byte("<"), 7<<20)...), `"}`...)
-	r, records := Topics{DeadLetters: "dead", Log: slog.New(slog.DiscardHandler)}.Decode(kafka.Record{Key: []byte("k"), Value: huge})
-	require.Nil(t, r)
-	require.Less(t, len(records[0].Value), maxValue)
 }

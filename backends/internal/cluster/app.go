@@ -12,7 +12,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/mirror"
 	"github.com/stateful-entities/sfc/internal/flink"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 )
 
 // An App is an executor with the other parts of the application that run in this process, such as a broker or an engine.
@@ -56,7 +56,7 @@ func (a *App) Close() error {
 
 // StartBroker starts an imitation of a Kafka broker in this process, and returns its address.
 func (a *App) StartBroker() (string, error) {
-	broker, err := kafka.StartBroker(nil)
+	broker, err := broker.Start(nil)
 	if err != nil {
 		return "", err
 	}

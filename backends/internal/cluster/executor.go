@@ -18,6 +18,7 @@ import (
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/records"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/webhook"
@@ -113,7 +114,7 @@ func (x *Executor) receive(r kafka.Record) {
 	if string(r.Key) != x.reply {
 		return
 	}
-	a, err := decodeResponse(r.Value)
+	a, err := records.DecodeAnswer(r.Value)
 	if err != nil {
 		x.options.Log.Error("an answer cannot be read", "topic", r.Topic, "partition", r.Partition, "offset", r.Offset, "error", err)
 		return

@@ -13,13 +13,14 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
 // TestReadsOnAfterAnswersWereDeleted deletes answers that a gateway has not read yet, because it was slow. The gateway must receive later ones.
 func TestReadsOnAfterAnswersWereDeleted(t *testing.T) {
-	broker, err := kafka.StartBroker(nil)
+	broker, err := broker.Start(nil)
 	require.NoError(t, err)
 	defer broker.Close()
 	connect := func() *kafka.Client {

@@ -13,14 +13,16 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"github.com/stateful-entities/sfc/backends/internal/records"
 )
 
 // MonitorOptions configure [App.Monitor].
 type MonitorOptions struct {
-	Delay   time.Duration         // how long the engine holds back a response by design
-	Lag     func() (int64, error) // returns the value of the metric sfc_engine_lag; nil if the engine measures it itself
-	Seen    func([]Status)        // receives the responses to each probe that all partitions have answered; may be nil
-	Metrics prometheus.Registerer // may be nil
+	Delay   time.Duration          // how long the engine holds back a response by design
+	Lag     func() (int64, error)  // returns the value of the metric sfc_engine_lag; nil if the engine measures it itself
+	Seen    func([]records.Status) // receives the responses to each probe that all partitions have answered; may be nil
+	Metrics prometheus.Registerer  // may be nil
 	Log     *slog.Logger
 }
 

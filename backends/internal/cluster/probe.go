@@ -11,30 +11,12 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/stateful-entities/sfc/backends/internal/records"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
-
-// ProbeKind is the kind of a probe. Servers that do not know it answer with NotFound.
-const ProbeKind txn.Kind = "probe"
-
-// A Status is the response to a probe. It describes the process that runs the entities of the probe's partition.
-type Status struct {
-	Version string `json:"version"`          // of the program that it runs
-	Worker  string `json:"worker,omitempty"` // identifies the process; set if the numbers below are
-
-	Offset   int64 `json:"offset,omitempty"` // of the probe
-	Commits  int64 `json:"commits,omitempty"`
-	Memory   int64 `json:"memory,omitempty"`
-	Waits    int64 `json:"waits,omitempty"`    // for locks
-	Restarts int64 `json:"restarts,omitempty"` // of transactions
-	Messages int64 `json:"messages,omitempty"` // sent through Kafka
-}
-
-// Status returns s, so that a status which never changes is its own reporter.
-func (s Status) Status() Status { return s }
 
 // probeKeys returns a record key for each partition of a topic.
 func probeKeys(partitions int) []string {
@@ -50,7 +32,7 @@ func probeKeys(partitions int) []string {
 }
 
 // probe sends a probe to each partition, and returns the responses, by partition. It returns when ctx ends, even if Kafka does not answer.
-func (x *Executor) probe(ctx context.Context) ([]Status, error) {
+func (x *Executor) probe(ctx context.Context) ([]records.Status, error) {
 	topic := x.options.Topic(runner.Address{Type: runner.RequestCell})
 	var waiting []chan txn.Answer
 	ctx, cancel := context.WithCancel(ctx)
@@ -60,17 +42,17 @@ func (x *Executor) probe(ctx context.Context) ([]Status, error) {
 		if err != nil {
 			return err
 		}
-		var records []kafka.Record
+		var probes []kafka.Record
 		for _, key := range probeKeys(n) {
 			reply, answer := x.expect(true)
 			context.AfterFunc(ctx, func() { x.abandon(reply) })
-			r, err := json.Marshal(txn.Request{ID: api.NewID(time.Now()), Kind: ProbeKind, Time: time.Now().UTC(), Reply: reply})
+			r, err := json.Marshal(txn.Request{ID: api.NewID(time.Now()), Kind: records.ProbeKind, Time: time.Now().UTC(), Reply: reply})
 			if err != nil {
 				return err
 			}
-			waiting, records = append(waiting, answer), append(records, kafka.Record{Topic: topic, Key: []byte(key), Value: r})
+			waiting, probes = append(waiting, answer), append(probes, kafka.Record{Topic: topic, Key: []byte(key), Value: r})
 		}
-		return cmp.Or(x.readOn(), x.options.Client.Send(records...))
+		return cmp.Or(x.readOn(), x.options.Client.Send(probes...))
 	}
 	sent := make(chan error, 1)
 	go func() { sent <- send() }()
@@ -82,7 +64,7 @@ func (x *Executor) probe(ctx context.Context) ([]Status, error) {
 	case <-ctx.Done():
 		return nil, errors.New("requests cannot be written to Kafka: the brokers do not acknowledge them in time")
 	}
-	all := make([]Status, len(waiting))
+	all := make([]records.Status, len(waiting))
 	for i, answer := range waiting {
 		select {
 		case a := <-answer:

@@ -31,7 +31,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/child"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
@@ -108,7 +108,7 @@ func serve(t *testing.T, exe, target, mode string, flags ...string) server {
 	case "native":
 		flags = append(flags, "--page-size=4")
 	case "replicated":
-		broker, err := kafka.StartBroker(nil)
+		broker, err := broker.Start(nil)
 		require.NoError(t, err)
 		t.Cleanup(broker.Close)
 		flags = append(flags, "--kafka", broker.Addresses()[0])

@@ -30,6 +30,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/backup"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
@@ -51,7 +52,7 @@ type engine struct {
 
 // newEngine returns an engine without a feed.
 func newEngine(t testing.TB) *engine {
-	broker, err := kafka.StartBroker(nil)
+	broker, err := broker.Start(nil)
 	require.NoError(t, err)
 	t.Cleanup(broker.Close)
 	client, err := kafka.Connect(broker.Addresses(), kafka.Security{})

@@ -23,6 +23,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 	"github.com/stateful-entities/sfc/internal/sample"
 )
 
@@ -90,7 +91,7 @@ type harness struct {
 
 func newHarness(t *testing.T, fault func() bool) *harness {
 	m := module.New("example.com/bank", []string{"Account", "Counter"})
-	b, err := kafka.StartBroker(nil)
+	b, err := broker.Start(nil)
 	require.NoError(t, err)
 	t.Cleanup(b.Close)
 	c, err := kafka.Connect(b.Addresses(), kafka.Security{})

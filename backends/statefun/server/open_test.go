@@ -16,6 +16,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 	"github.com/stateful-entities/sfc/internal/option"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -32,7 +33,7 @@ func TestWarnOfData(t *testing.T) {
 }
 
 func TestFunctionServerNamesMissingSettings(t *testing.T) {
-	broker, err := kafka.StartBroker(nil)
+	broker, err := broker.Start(nil)
 	require.NoError(t, err)
 	defer broker.Close()
 	client, err := kafka.Options{}.Connect(broker.Addresses(), kafka.Security{})

@@ -52,6 +52,9 @@ keep() {
 if [ "$program" = ledger ]; then
   sfc compile --emit=ir --format=yaml ./ledger >program.yaml
   cp -r "$here/driver" .
+  if [ ! -d "$SFC_MODULE/internal/kafka/broker" ]; then # the package kafka of the release has the broker
+    sed -i -e '\#/kafka/broker"#d' -e 's#broker\.Start#kafka.StartBroker#' driver/*.go
+  fi
   go mod edit -module github.com/stateful-entities/sfc/samples
   sfc compile --target=native --library -o library program.yaml
   for target in statefun beam; do

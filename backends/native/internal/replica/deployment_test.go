@@ -31,6 +31,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/child"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -118,7 +119,7 @@ func otherDeployment(t *testing.T) *deployment {
 	d := &deployment{T: t, ir: gatewaytest.Text(), timing: timing{heartbeat: 50 * time.Millisecond, vacancy: 600, patience: time.Minute, hold: time.Minute}}
 	d.timing.trimEvery = time.Minute
 	d.http.Transport = &http.Transport{DisableKeepAlives: true}
-	b, err := kafka.StartBroker(func(network, address string) (net.Listener, error) {
+	b, err := broker.Start(func(network, address string) (net.Listener, error) {
 		l, err := net.Listen(network, address)
 		return cutListener{l, d}, err
 	})

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
-	records "github.com/stateful-entities/sfc/backends/gateway/kafka"
+	"github.com/stateful-entities/sfc/backends/internal/records"
 	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/internal/api"
 	"github.com/stateful-entities/sfc/internal/kafka"

@@ -13,12 +13,13 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/beam/shard"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 )
 
 func main() {
 	end := make(chan os.Signal, 1)
 	signal.Notify(end, syscall.SIGTERM)
-	broker, err := kafka.StartBroker(nil)
+	broker, err := broker.Start(nil)
 	check(err)
 	fmt.Println(broker.Addresses()[0])
 	<-end

@@ -22,6 +22,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/gateway"
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/kafka/broker"
 	"github.com/stateful-entities/sfc/runner/txn"
 	"github.com/stateful-entities/sfc/samples/library"
 )
@@ -51,7 +52,7 @@ func main() {
 	mode, target := os.Args[1], os.Args[2]
 	folder = os.Args[3]
 	time.AfterFunc(5*time.Minute, func() { log.Fatalf("no answers to %v", unanswered()) })
-	client = must(kafka.Connect(must(kafka.StartBroker(nil)).Addresses(), kafka.Security{}))
+	client = must(kafka.Connect(must(broker.Start(nil)).Addresses(), kafka.Security{}))
 	if mode == "write" {
 		map[string]func(){"statefun": writeStateFun, "beam": writeBeam}[target]()
 		save("waiting.json", unanswered())

@@ -2,11 +2,15 @@
 
 package names
 
-import "github.com/stateful-entities/sfc/backends/gateway/kafka"
+import (
+	"github.com/stateful-entities/sfc/backends/beam/shard"
+	"github.com/stateful-entities/sfc/backends/gateway/kafka"
+)
 
 var (
 	_ func(kafka.Options) (*kafka.Executor, error) = kafka.Open
 	_ kafka.Reporter                               = kafka.Status{}
+	_ []kafka.Topics                               = []kafka.Topics{shard.Options{}.Topics, new(shard.Shard).Topics}
 )
 
 func _(x *kafka.App) []any {
@@ -63,5 +67,18 @@ func _(x *kafka.Settings) []any {
 func _(x *kafka.Status) []any {
 	return []any{
 		x.Version, x.Worker, x.Offset, x.Commits, x.Memory, x.Waits, x.Restarts, x.Messages, x.Status,
+	}
+}
+
+func _(x kafka.Topics) []any {
+	return []any{
+		x.Machine, x.Answers, x.DeadLetters, x.Changes, x.Log, x.Reporter.Status, x.Feed, x.Control, x.WithFeed, x.Ready,
+		x.Decode, x.Effects, x.Answer,
+	}
+}
+
+func _(a kafka.Answer, c kafka.Change, l kafka.DeadLetter) []any {
+	return []any{
+		a.Reply, a.Outcome, a.Text, c.Entity, c.State, c.Error, l.Topic, l.Key, l.Value, l.Error,
 	}
 }

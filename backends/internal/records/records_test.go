@@ -1,8 +1,10 @@
-// This file tests which records are admitted as requests.
+// This file tests which records are admitted as requests, and what becomes of the others.
 
-package kafka
+package records
 
 import (
+	"bytes"
+	"log/slog"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -24,4 +26,11 @@ func TestProducersDoNotActAsWebhooks(t *testing.T) {
 		require.Nil(t, r)
 		require.Contains(t, string(answers[0].Value), want)
 	}
+}
+
+func TestDeadLettersFitIntoARecord(t *testing.T) {
+	huge := append(append([]byte(`{"id":"r","time":"`), bytes.Repeat([]byte("<"), 7<<20)...), `"}`...)
+	r, records := Topics{DeadLetters: "dead", Log: slog.New(slog.DiscardHandler)}.Decode(kafka.Record{Key: []byte("k"), Value: huge})
+	require.Nil(t, r)
+	require.Less(t, len(records[0].Value), maxValue)
 }

@@ -1,7 +1,7 @@
 // This file decodes requests and responses. Those that sfc has written itself have their members in a fixed order, and rarely need escapes.
 // It reads them several times faster than package json, to which it leaves all others.
 
-package cluster
+package records
 
 import (
 	"bytes"
@@ -29,15 +29,10 @@ func DecodeRequest(text []byte) (*txn.Request, error) {
 	return r, json.Unmarshal(text, r)
 }
 
-// A response is the value of a record in the topic of responses.
-type response struct {
-	Reply string `json:"reply"`
-	txn.Outcome
-}
-
-func decodeResponse(text []byte) (response, error) {
+// DecodeAnswer is like json.Unmarshal for a new answer.
+func DecodeAnswer(text []byte) (Answer, error) {
 	s := scanner{rest: text}
-	r := response{Reply: s.member(`{"reply":`)}
+	r := Answer{Reply: s.member(`{"reply":`)}
 	begun := len(s.rest) < len(text)
 	if r.ID = s.member(`,"id":`); s.skip(`,"changed":[`) {
 		for more := true; more; more = s.skip(",") {
@@ -51,7 +46,7 @@ func decodeResponse(text []byte) (response, error) {
 	if begun && s.ends() {
 		return r, nil
 	}
-	var other response
+	var other Answer
 	err := json.Unmarshal(text, &other)
 	return other, err
 }

@@ -1,6 +1,8 @@
 // This file runs a broker in this process.
 
-package kafka
+// Package broker imitates a Kafka broker. It is apart from package kafka so that the servers of
+// native do not link it, and it must not import package kafka, whose tests use it.
+package broker
 
 import (
 	"net"
@@ -17,9 +19,9 @@ type Broker struct{ cluster *kfake.Cluster }
 // only when all records of their segment are deleted.
 const segmentInMemory = 4 << 20
 
-// StartBroker starts a broker. It listens with the function listen or, if that is nil, on a free port of the loopback
+// Start starts a broker. It listens with the function listen or, if that is nil, on a free port of the loopback
 // interface.
-func StartBroker(listen func(network, address string) (net.Listener, error)) (*Broker, error) {
+func Start(listen func(network, address string) (net.Listener, error)) (*Broker, error) {
 	options := []kfake.Opt{kfake.NumBrokers(1), kfake.BrokerConfigs(map[string]string{"log.segment.bytes": strconv.Itoa(segmentInMemory)})}
 	if listen != nil {
 		options = append(options, kfake.ListenFn(listen))
@@ -33,14 +35,14 @@ func StartBroker(listen func(network, address string) (net.Listener, error)) (*B
 }
 
 // adaptTopics changes a request to create topics, and leaves it to the broker. Topics keep the broker's small segments. And
-// those of [Client.CreateKeyed] get the policy delete, because this broker ignores min.compaction.lag.ms.
+// those of kafka.Client.CreateKeyed get the policy delete, because this broker ignores min.compaction.lag.ms.
 func adaptTopics(r kmsg.Request) (_ kmsg.Response, _ error, handled bool) {
 	for _, t := range r.(*kmsg.CreateTopicsRequest).Topics {
 		for i, c := range t.Configs {
 			switch {
 			case c.Name == "segment.bytes":
 				t.Configs[i].Value = new(strconv.Itoa(segmentInMemory))
-			case c.Name == "cleanup.policy" && c.Value != nil && *c.Value == keyedPolicy:
+			case c.Name == "cleanup.policy" && c.Value != nil && *c.Value == "compact,delete":
 				t.Configs[i].Value = new("delete")
 			}
 		}

@@ -1,6 +1,6 @@
 // This file compares the decoders of records with package json.
 
-package cluster
+package records
 
 import (
 	"encoding/json"
@@ -32,8 +32,8 @@ func TestRecordsAreReadAsJSON(t *testing.T) {
 		request, err := DecodeRequest([]byte(text))
 		require.Equal(t, json.Unmarshal([]byte(text), &wantRequest), err, text)
 		require.Equal(t, wantRequest, *request, text)
-		var want response
-		got, err := decodeResponse([]byte(text))
+		var want Answer
+		got, err := DecodeAnswer([]byte(text))
 		require.Equal(t, json.Unmarshal([]byte(text), &want), err, text)
 		require.Equal(t, want, got, text)
 	}

@@ -1,6 +1,8 @@
 // This file defines the records that an engine writes to Kafka.
 
-package kafka
+// Package records encodes and decodes the Kafka records between gateways and engines. Replicated
+// native uses it too, so it must not import the package cluster.
+package records
 
 import (
 	"context"
@@ -12,7 +14,6 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/backends/internal/cluster"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/kafka"
 	"github.com/stateful-entities/sfc/internal/webhook"
@@ -97,7 +98,7 @@ func (t Topics) admit(r *txn.Request) *sfc.Error {
 // Decode decodes a request. If the request cannot run, Decode returns nil and a record that says why, for the topic of
 // answers or of dead letters. For a probe it returns nil and the response.
 func (t Topics) Decode(in kafka.Record) (*txn.Request, []kafka.Record) {
-	r, err := cluster.DecodeRequest(in.Value)
+	r, err := DecodeRequest(in.Value)
 	switch {
 	case err != nil:
 	case r.ID == "":
@@ -108,7 +109,7 @@ func (t Topics) Decode(in kafka.Record) (*txn.Request, []kafka.Record) {
 	if err != nil {
 		return nil, []kafka.Record{t.deadLetter(in, err)}
 	}
-	if r.Kind == probeKind {
+	if r.Kind == ProbeKind {
 		return nil, []kafka.Record{t.probed(r, in.Offset)}
 	}
 	if why := t.admit(r); why != nil {
