@@ -7,10 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"go/ast"
-	"go/importer"
 	"go/parser"
 	"go/token"
-	"go/types"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -18,17 +16,14 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/conformance/driver"
-	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/internal/module"
 	"github.com/stateful-entities/sfc/internal/sample"
-	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -180,19 +175,7 @@ func isPure(text string) bool {
 
 // runCorpus returns what becomes of each program.
 func runCorpus(t *testing.T, programs []corpusProgram, pauses bool) []string {
-	var dirs []string
-	for range programs {
-		dirs = append(dirs, newModule(t, "program")) // as for a package main, the import path is the name: some texts show it
-	}
-	imports := &serialImporter{from: importer.ForCompiler(token.NewFileSet(), "source", nil)}
-	code, failed := make([]variant, len(programs)), make([]error, len(programs))
-	twoAtOnce(len(programs), func(i int) {
-		program, err := compileMain(dirs[i], imports, programs[i], pauses)
-		if err == nil {
-			code[i], err = generate(programs[i].name(), program)
-		}
-		failed[i] = err
-	})
+	code, failed := compileCorpus(t, programs, pauses)
 	var variants []variant
 	for i, err := range failed {
 		if err == nil {
@@ -228,48 +211,6 @@ func runCorpus(t *testing.T, programs []corpusProgram, pauses bool) []string {
 		all[i] = verdict
 	})
 	return all
-}
-
-// compileMain compiles a program as an entity. If it is refused as it is, its package variables become fields of the entity, and if that is
-// refused, too, variables of the method.
-func compileMain(dir string, importer types.Importer, p corpusProgram, pauses bool) (_ *ir.Program, refused error) {
-	forms := []mainEntity{
-		{pauses: pauses, state: p.want != ""}, // what the initialisation of package variables prints is not seen
-		{pauses: pauses, state: true},
-		{pauses: pauses, state: true, local: true},
-	}
-	if p.process {
-		forms = []mainEntity{{process: true}, {process: true, state: true, local: true}}
-	}
-	for _, m := range forms {
-		text, err := m.rewrite(importer, p.text)
-		if err != nil {
-			return nil, err
-		}
-		if err := os.WriteFile(filepath.Join(dir, "main.go"), []byte(text), 0o600); err != nil {
-			return nil, err
-		}
-		r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "."})
-		if err == nil {
-			return r.Program, nil
-		}
-		if refused = err; !refusal.MatchString(err.Error()) {
-			break
-		}
-	}
-	return nil, refused
-}
-
-// A serialImporter allows several goroutines to use an importer.
-type serialImporter struct {
-	sync.Mutex
-	from types.Importer
-}
-
-func (s *serialImporter) Import(path string) (*types.Package, error) {
-	s.Lock()
-	defer s.Unlock()
-	return s.from.Import(path)
 }
 
 // refusal matches the code of a refusal.
