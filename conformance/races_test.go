@@ -3,8 +3,6 @@
 package conformance
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -41,18 +39,9 @@ func TestCasesHaveNoRaces(t *testing.T) {
 	for _, c := range sample.Of(t, all, 4) {
 		chosen[casePrefix+c.Name] = true
 	}
-	reports := t.TempDir()
-	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -race -gcflags=all=-dwarf=false") // as in .ci/run, to share its build cache
-	t.Setenv("GORACE", "atexit_sleep_ms=0 log_path="+filepath.Join(reports, "race"))
+	sample.DetectRacesInPrograms(t)
 	target := NewProcess(crowded{})
 	defer func() { require.NoError(t, target.Close()) }()
 	report := Run(t, target, Options{Only: func(x Test) bool { return chosen[x.Name] }})
-	files, err := os.ReadDir(reports)
-	require.NoError(t, err)
-	for _, f := range files {
-		text, err := os.ReadFile(filepath.Join(reports, f.Name()))
-		require.NoError(t, err)
-		t.Errorf("%s", text)
-	}
 	require.Equal(t, len(chosen), report.Extended.Passed)
 }
