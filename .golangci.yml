@@ -7,12 +7,12 @@ linters:
   default: standard
   settings:
     errcheck:
-      exclude-functions: [fmt.Fprint, fmt.Fprintf, fmt.Fprintln, (*github.com/stateful-entities/sfc/internal/diag.Diagnostic).WithHelp]
+      exclude-functions: [fmt.Fprint, fmt.Fprintf, fmt.Fprintln, (*github.com/stateful-entities/sfc/internal/compile/diag.Diagnostic).WithHelp]
   exclusions:
     paths:
       - ^examples/pipeline/walletsbeam/ # generated; its line directives keep the linter from seeing that
     rules:
-      - path: ^internal/released/api_test\.go$ # the deprecated names are what it tests
+      - path: ^internal/testing/released/api_test\.go$ # the deprecated names are what it tests
         linters: [staticcheck]
         text: ^SA1019
 issues:

@@ -21,8 +21,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/frontend"
-	sources "github.com/stateful-entities/sfc/internal/module"
-	"github.com/stateful-entities/sfc/internal/sample"
+	sources "github.com/stateful-entities/sfc/internal/project/module"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // TestDocumentsTellTheTruth runs the ```console blocks of all documents. A line `$ command` is followed by its output (stdout and stderr). All

@@ -7,6 +7,3 @@ outside: # for the examples
 webhooks:
   github.com/stateful-entities/sfc/examples/booking:
     /webhooks/payments: {function: Paid, scheme: standard}
-  github.com/stateful-entities/sfc/internal/clustertest/testdata/called:
-    /webhooks/now: {function: Receive, scheme: stripe}
-    /webhooks/later: {function: ReceiveLater, scheme: stripe}

@@ -7,8 +7,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/stateful-entities/sfc/internal/choice"
-	"github.com/stateful-entities/sfc/internal/engines"
+	"github.com/stateful-entities/sfc/internal/deploy/choice"
+	"github.com/stateful-entities/sfc/internal/deploy/engines"
 )
 
 // dockerfile has verbs for the tool, the version of Go, and the further stages.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
 // Values describes the options of a target: which values each of them takes.

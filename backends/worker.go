@@ -5,8 +5,8 @@ package backends
 import (
 	"text/template"
 
-	"github.com/stateful-entities/sfc/internal/choice"
-	"github.com/stateful-entities/sfc/internal/engines"
+	"github.com/stateful-entities/sfc/internal/deploy/choice"
+	"github.com/stateful-entities/sfc/internal/deploy/engines"
 	"github.com/stateful-entities/sfc/ir"
 )
 

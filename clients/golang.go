@@ -12,7 +12,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 // A goWriter writes a client in Go.

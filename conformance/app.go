@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/stateful-entities/sfc/internal/cache"
-	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/conformance/internal/cache"
+	"github.com/stateful-entities/sfc/internal/project/module"
 	"github.com/stateful-entities/sfc/ir"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/broken"
 	"github.com/stateful-entities/sfc/conformance/conformancetest"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 	"github.com/stateful-entities/sfc/ir"
 )
 

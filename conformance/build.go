@@ -16,9 +16,9 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/internal/cache"
-	"github.com/stateful-entities/sfc/internal/module"
-	"github.com/stateful-entities/sfc/internal/progress"
+	"github.com/stateful-entities/sfc/conformance/internal/cache"
+	"github.com/stateful-entities/sfc/internal/base/progress"
+	"github.com/stateful-entities/sfc/internal/project/module"
 	"github.com/stateful-entities/sfc/ir"
 )
 

@@ -18,9 +18,9 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/backends/local"
-	"github.com/stateful-entities/sfc/internal/cache"
-	"github.com/stateful-entities/sfc/internal/module"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/conformance/internal/cache"
+	"github.com/stateful-entities/sfc/internal/project/module"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 	"github.com/stateful-entities/sfc/ir"
 )
 

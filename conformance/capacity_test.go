@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // capacityProgram has a list whose elements are of the type ELEM. FIELDS are further fields of the entity, and SHARE may let one of

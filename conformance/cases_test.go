@@ -17,7 +17,7 @@ import (
 	_ "github.com/shopspring/decimal"
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/internal/calls"
+	"github.com/stateful-entities/sfc/internal/project/calls"
 )
 
 // A testCase is a package with requests to it.

@@ -17,10 +17,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/stateful-entities/sfc/conformance/internal/cache"
 	"github.com/stateful-entities/sfc/frontend"
-	"github.com/stateful-entities/sfc/internal/cache"
-	"github.com/stateful-entities/sfc/internal/module"
-	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/internal/base/scratch"
+	"github.com/stateful-entities/sfc/internal/project/module"
 	"github.com/stateful-entities/sfc/ir"
 )
 

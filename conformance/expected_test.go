@@ -18,8 +18,8 @@ import (
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/driver"
 	"github.com/stateful-entities/sfc/frontend/plain"
-	"github.com/stateful-entities/sfc/internal/calls"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/project/calls"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // TestExpectedOfScripts runs the application's scripts with plain Go.

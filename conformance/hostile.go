@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 const hostileTest = "bounds/hostile_clients"

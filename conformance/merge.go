@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/project/module"
 )
 
 // files contains the files of a bundle by path.

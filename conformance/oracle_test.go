@@ -15,7 +15,7 @@ import (
 
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/driver"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 var someCases = flag.String("cases", "", "test only the language cases and examples whose names match this regular expression")

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/frontend"
-	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 // outsideOf returns the import paths of the outside packages of the named case. Each case in the folder outside has one, in its folder sdk.

@@ -19,7 +19,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/internal/calls"
+	"github.com/stateful-entities/sfc/internal/project/calls"
 )
 
 //go:embed cases

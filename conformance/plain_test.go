@@ -20,8 +20,8 @@ import (
 	"github.com/stateful-entities/sfc/conformance/driver"
 	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/frontend/plain"
-	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/calls"
+	"github.com/stateful-entities/sfc/internal/http/api"
+	"github.com/stateful-entities/sfc/internal/project/calls"
 )
 
 // A record is the result of running a script.

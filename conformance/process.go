@@ -15,10 +15,10 @@ import (
 	"sync"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/internal/child"
-	"github.com/stateful-entities/sfc/internal/engines"
-	"github.com/stateful-entities/sfc/internal/option"
-	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/internal/base/scratch"
+	"github.com/stateful-entities/sfc/internal/deploy/child"
+	"github.com/stateful-entities/sfc/internal/deploy/engines"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
 // A Process is a target that builds applications and runs them as processes.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/internal/calls"
+	"github.com/stateful-entities/sfc/internal/project/calls"
 )
 
 func processes() []Test {

@@ -15,7 +15,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/local"
 	"github.com/stateful-entities/sfc/backends/statefun"
 	"github.com/stateful-entities/sfc/conformance"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 	"github.com/stateful-entities/sfc/ir"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 func TestRandomContentionEqualsPlainGo(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // TestRandomGoroutinesEqualPlainGo checks that random scenarios are accepted, and write what they write as plain Go.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 var randomCount = flag.Uint64("random", 0, "number of random programs (default 60, or 300 with SFC_ALL)")

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
-	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 // A Session is one client of a service.

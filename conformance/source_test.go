@@ -15,7 +15,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/stateful-entities/sfc/internal/calls"
+	"github.com/stateful-entities/sfc/internal/project/calls"
 )
 
 // A program is a source file with requests.

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/frontend"
-	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/project/module"
 )
 
 // counting matches the statements and calls of generated code that count steps, depth and memory, with what is left without them.

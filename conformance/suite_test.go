@@ -21,7 +21,7 @@ import (
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/conformance/history"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 func TestTestsHaveNamesAndSentences(t *testing.T) {

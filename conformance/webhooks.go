@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/internal/webhook"
+	"github.com/stateful-entities/sfc/internal/http/webhook"
 	"github.com/stateful-entities/sfc/ir"
 )
 

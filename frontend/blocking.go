@@ -7,7 +7,7 @@ import (
 	"go/token"
 
 	"github.com/stateful-entities/sfc/frontend/internal/blocking"
-	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/ir"
 )
 

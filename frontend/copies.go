@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/alias"
-	"github.com/stateful-entities/sfc/internal/diag"
-	"github.com/stateful-entities/sfc/internal/funcname"
-	"github.com/stateful-entities/sfc/internal/stack"
+	"github.com/stateful-entities/sfc/internal/base/funcname"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/internal/workflow/stack"
 	"github.com/stateful-entities/sfc/ir"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/check"
-	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/ir"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/internal/paths"
 	"github.com/stateful-entities/sfc/frontend/source"
-	"github.com/stateful-entities/sfc/internal/callgraph"
+	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
 

@@ -6,7 +6,7 @@ import (
 	"go/types"
 
 	"github.com/stateful-entities/sfc/frontend/source"
-	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
 // unmarked warns of a type with a key that is no entity, if the program has no entities at all, or if a method of an entity takes a pointer to it and

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/stateful-entities/sfc/internal/callgraph"
+	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
 

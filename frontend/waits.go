@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/alias"
-	"github.com/stateful-entities/sfc/internal/callgraph"
+	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
 

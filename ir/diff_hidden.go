@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stateful-entities/sfc/internal/funcname"
+	"github.com/stateful-entities/sfc/internal/base/funcname"
 )
 
 // hiddenEntities says what the made-up entity types keep.

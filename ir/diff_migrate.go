@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stateful-entities/sfc/internal/near"
+	"github.com/stateful-entities/sfc/internal/base/near"
 )
 
 // pending returns the migrations of the new type t that states of the old type f have not had. It returns nil unless both are the same entity type.

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	testrun "github.com/stateful-entities/sfc/internal/sample"
+	testrun "github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // load reads a program from testdata.

@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	testrun "github.com/stateful-entities/sfc/internal/sample"
-	"github.com/stateful-entities/sfc/internal/textfile/saved"
+	"github.com/stateful-entities/sfc/internal/base/textfile/saved"
+	testrun "github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // roundTrip writes and reads a program in both formats, and checks that nothing changes.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"unsafe"
 
-	"github.com/stateful-entities/sfc/internal/stack"
+	"github.com/stateful-entities/sfc/internal/workflow/stack"
 )
 
 // A Border copies the arguments and results of calls to one package outside of the program.

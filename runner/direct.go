@@ -7,7 +7,7 @@ import (
 	"io"
 	"math"
 
-	"github.com/stateful-entities/sfc/internal/track"
+	"github.com/stateful-entities/sfc/internal/workflow/track"
 )
 
 // A Call describes a request: the function, its arguments, and the entity if the function is a method.

@@ -5,7 +5,7 @@ package runner
 import (
 	"reflect"
 
-	"github.com/stateful-entities/sfc/internal/stack"
+	"github.com/stateful-entities/sfc/internal/workflow/stack"
 )
 
 func init() {

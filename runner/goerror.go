@@ -2,7 +2,7 @@
 
 package runner
 
-import "github.com/stateful-entities/sfc/internal/track"
+import "github.com/stateful-entities/sfc/internal/workflow/track"
 
 // A goError is an error that the function of a go statement has returned.
 type goError struct {

@@ -10,8 +10,8 @@ import (
 	"log/slog"
 	"strings"
 
-	"github.com/stateful-entities/sfc/internal/funcname"
-	"github.com/stateful-entities/sfc/internal/logging"
+	"github.com/stateful-entities/sfc/internal/base/funcname"
+	"github.com/stateful-entities/sfc/internal/base/logging"
 )
 
 // debugLog writes debug output to w, with the request id, the entity and the function.

@@ -2,7 +2,7 @@
 
 package runner
 
-import "github.com/stateful-entities/sfc/internal/meter"
+import "github.com/stateful-entities/sfc/internal/base/meter"
 
 // metering is the state of a thread whose store has a meter, or is a repeater. It is zero otherwise.
 type metering struct {

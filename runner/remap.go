@@ -5,7 +5,7 @@ package runner
 import (
 	"errors"
 
-	"github.com/stateful-entities/sfc/internal/stack"
+	"github.com/stateful-entities/sfc/internal/workflow/stack"
 )
 
 // OutlineStack returns the goroutines in a TurnEnd.Stack. It needs no generated code: items returns the number of values in a frame, and may rename it.

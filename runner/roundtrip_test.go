@@ -16,7 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // thing resembles a declared type of a program: it contains other values and refers to itself.

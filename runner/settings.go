@@ -12,7 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/stateful-entities/sfc/internal/logging"
+	"github.com/stateful-entities/sfc/internal/base/logging"
 )
 
 // setup is the state of [Initialize]. It is global because methods that the library calls have threads of their own.

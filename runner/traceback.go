@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/stateful-entities/sfc/internal/funcname"
-	"github.com/stateful-entities/sfc/internal/logging"
+	"github.com/stateful-entities/sfc/internal/base/funcname"
+	"github.com/stateful-entities/sfc/internal/base/logging"
 )
 
 // maxTraceback is the number of calls after which a traceback is cut.

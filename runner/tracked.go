@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stateful-entities/sfc/internal/track"
+	"github.com/stateful-entities/sfc/internal/workflow/track"
 )
 
 // note adds a step at the present position to the history. It leaves out the goroutines that have no code of the user.

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/stateful-entities/sfc/internal/stack"
+	"github.com/stateful-entities/sfc/internal/workflow/stack"
 )
 
 // receive applies the answer to the call for which g waits, and returns the frame with the results. undo takes the writes back.

@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/stateful-entities/sfc/internal/stack"
+	"github.com/stateful-entities/sfc/internal/workflow/stack"
 )
 
 // obstacle returns why the process cannot get the result of plain Go, or "".

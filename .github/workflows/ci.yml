@@ -46,7 +46,7 @@ jobs:
       - uses: actions/cache@v5
         with:
           path: ~/.cache/sfc
-          key: sfc-${{ runner.os }}-${{ github.event_name }}-${{ strategy.job-index }}-${{ hashFiles('go.mod', 'scripts/lint', 'scripts/lint-tools/package-lock.json', 'scripts/lint-tools/requirements.txt', 'internal/engines/*.xml') }}
+          key: sfc-${{ runner.os }}-${{ github.event_name }}-${{ strategy.job-index }}-${{ hashFiles('go.mod', 'scripts/lint', 'scripts/lint-tools/package-lock.json', 'scripts/lint-tools/requirements.txt', 'internal/deploy/engines/*.xml') }}
           restore-keys: sfc-${{ runner.os }}-
       - run: bash .ci/${{ matrix.script }}
         timeout-minutes: ${{ startsWith(matrix.script, 'run') && 60 || 315 }}

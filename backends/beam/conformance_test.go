@@ -9,7 +9,7 @@ import (
 	_ "github.com/stateful-entities/sfc/backends/beam/pipeline" // see conformancetest.NewProcess
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/conformancetest"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // TestConformance uses several shards, so that transactions cross them.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/bench/plan"
-	"github.com/stateful-entities/sfc/internal/engines"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/engines"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 // full is a number of clients that keeps the engines of statefun and beam busy.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 // A meter observes the processes and the brokers of a side.

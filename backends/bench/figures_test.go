@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/bench/plan"
-	testrun "github.com/stateful-entities/sfc/internal/sample"
+	testrun "github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // figures is a report with round numbers. One target keeps up with all rates, the other with all except the last one.

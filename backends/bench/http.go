@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/bench/plan/ledger"
-	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 // An endpoint is an HTTP server that serves the accounts.

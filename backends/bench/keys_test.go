@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	testrun "github.com/stateful-entities/sfc/internal/sample"
+	testrun "github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // random returns a random source and logs its seed.

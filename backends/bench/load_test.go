@@ -17,7 +17,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/bench/plan"
 	"github.com/stateful-entities/sfc/backends/bench/plan/ledger"
-	testrun "github.com/stateful-entities/sfc/internal/sample"
+	testrun "github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // scripted is a side whose behavior the test defines.

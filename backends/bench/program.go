@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/bench/plan"
-	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/child"
+	"github.com/stateful-entities/sfc/internal/deploy/child"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 // A program runs the application on one target, in other processes. Its clients use the transport of generated Go clients, which chooses

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 
-	shared "github.com/stateful-entities/sfc/internal/progress"
+	shared "github.com/stateful-entities/sfc/internal/base/progress"
 )
 
 // progress tells the user which step of the benchmark is running. It writes only between measurements. On a terminal
-// each message replaces the previous one; otherwise each is a line. Package internal/progress is not used because its
+// each message replaces the previous one; otherwise each is a line. Package internal/base/progress is not used because its
 // goroutine would run during measurements.
 type progress struct {
 	to       io.Writer

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/bench/plan"
-	testrun "github.com/stateful-entities/sfc/internal/sample"
+	testrun "github.com/stateful-entities/sfc/internal/testing/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 

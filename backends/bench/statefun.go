@@ -19,7 +19,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	statefun "github.com/stateful-entities/sfc/backends/statefun/server"
-	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/http/api"
 	"github.com/stateful-entities/sfc/runner"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/project/module"
 )
 
 // Link adds the module of a runtime package to o.GoMod and o.GoSum, so that generated code can import the package. It

@@ -11,7 +11,7 @@ import (
 	"os/exec"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/child"
+	"github.com/stateful-entities/sfc/internal/deploy/child"
 )
 
 // A question describes one way to run an executable: its argument, the maximum time, and the maximum length of the

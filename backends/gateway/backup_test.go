@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
-	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/backup"
+	"github.com/stateful-entities/sfc/internal/data/backup"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 // A keeper is an executor that makes backups with a function.

@@ -10,8 +10,8 @@ import (
 	"net/http"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/textfile"
+	"github.com/stateful-entities/sfc/internal/base/textfile"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 // An Operation is a request to a [ClusterExecutor].

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/openfiles"
+	"github.com/stateful-entities/sfc/backends/internal/openfiles"
 )
 
 // Each connection takes a file descriptor, and without a limit clients could take those that the executor needs for

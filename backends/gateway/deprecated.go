@@ -6,7 +6,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 // Cut is the former name of [Snapshot].

@@ -17,8 +17,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/logging"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/base/logging"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
 // EmbedOptions are passed to [Embed].

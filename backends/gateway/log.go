@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/logging"
+	"github.com/stateful-entities/sfc/internal/base/logging"
 )
 
 // A logWriter passes lines to another writer, which may block: for example to a pipe whose reader has stalled. Requests do not

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 

@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"github.com/stateful-entities/sfc/backends/gateway/page"
-	"github.com/stateful-entities/sfc/internal/callee"
+	"github.com/stateful-entities/sfc/internal/workflow/callee"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/ir/graph"
 )

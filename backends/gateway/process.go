@@ -13,8 +13,8 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
-	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/textfile"
+	"github.com/stateful-entities/sfc/internal/base/textfile"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 // serveProcesses serves the paths below /v1/processes. segments are the rest of the path.

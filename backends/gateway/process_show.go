@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
-	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 func (h *Handler) describer() *tracker.Describer {

@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/backends/gateway/page"
-	"github.com/stateful-entities/sfc/internal/textfile"
+	"github.com/stateful-entities/sfc/internal/base/textfile"
 )
 
 // readCertificate returns the TLS configuration for HTTPS. If both file names are empty, it returns nil, and the

@@ -18,7 +18,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/internal/textfile"
+	"github.com/stateful-entities/sfc/internal/base/textfile"
 	"github.com/stateful-entities/sfc/runner"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
-	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/http/api"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
-	"github.com/stateful-entities/sfc/internal/textfile/saved"
+	"github.com/stateful-entities/sfc/internal/base/textfile/saved"
 )
 
 func TestFormsOfTokenFiles(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 	"unicode"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/internal/near"
-	"github.com/stateful-entities/sfc/internal/textfile"
-	"github.com/stateful-entities/sfc/internal/webhook"
+	"github.com/stateful-entities/sfc/internal/base/near"
+	"github.com/stateful-entities/sfc/internal/base/textfile"
+	"github.com/stateful-entities/sfc/internal/http/webhook"
 	"github.com/stateful-entities/sfc/runner"
 )
 

@@ -5,7 +5,7 @@ package local
 
 import (
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 	"github.com/stateful-entities/sfc/ir"
 )
 

@@ -11,7 +11,7 @@ import (
 	_ "github.com/stateful-entities/sfc/backends/native/engine" // see conformancetest.NewProcess
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/conformancetest"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 func TestConformance(t *testing.T) { conform(t) }

@@ -15,7 +15,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/native"
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/conformancetest"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // TestLargeEntityUnderKills lets clients append numbers to one list while the program is killed several times. Each number must be in the list once, at the

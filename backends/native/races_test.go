@@ -10,7 +10,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/native"
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/conformancetest"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // TestServerHasNoRaces runs the suite twice: with short requests on the executor, as by default,

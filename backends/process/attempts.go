@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stateful-entities/sfc/internal/track"
+	"github.com/stateful-entities/sfc/internal/workflow/track"
 )
 
 // Attempts returns the failed attempts of the outside calls for which processes wait.

@@ -6,7 +6,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
 // A laggingStore is a [Store] whose method Run returns before the turns are durable.

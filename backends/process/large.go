@@ -8,7 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/stateful-entities/sfc/internal/dump"
+	"github.com/stateful-entities/sfc/internal/workflow/dump"
 )
 
 // maxLarge is the number of large processes that are reported at a time. They are the largest.

@@ -7,8 +7,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/dump"
+	"github.com/stateful-entities/sfc/internal/http/api"
+	"github.com/stateful-entities/sfc/internal/workflow/dump"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 

@@ -22,7 +22,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/statefun"
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/conformancetest"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // TestClientsCannotStopTheEngine checks that the functions neither take too long nor return too much, whatever clients

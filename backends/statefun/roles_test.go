@@ -17,8 +17,8 @@ import (
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/conformancetest"
-	"github.com/stateful-entities/sfc/internal/engines"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/deploy/engines"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // needEngines skips a test unless it may use the real engines, and fails it if they are not installed.

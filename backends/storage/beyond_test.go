@@ -17,7 +17,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
 	"github.com/stateful-entities/sfc/backends/storage"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // BenchmarkBeyondCache measures deposits to uniformly chosen accounts that fill the cache once, and ten times. Both engines take turns. The block cache has

@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/stateful-entities/sfc/backends/storage/internal/database"
-	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/internal/base/scratch"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 

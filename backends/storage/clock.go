@@ -13,7 +13,7 @@ package storage
 import (
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/api"
+	"github.com/stateful-entities/sfc/internal/http/api"
 	"github.com/stateful-entities/sfc/runner"
 )
 

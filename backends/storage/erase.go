@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/archive"
+	"github.com/stateful-entities/sfc/internal/data/archive"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )

@@ -1,5 +1,5 @@
 // This file tests the migration of folders of the first release with crashes, and with versions that numbered types differently. Package
-// internal/released opens a folder that this release has written.
+// internal/testing/released opens a folder that this release has written.
 
 package storage
 
@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
 )

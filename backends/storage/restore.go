@@ -14,9 +14,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/stateful-entities/sfc/backends/storage/internal/database"
-	"github.com/stateful-entities/sfc/internal/backup"
-	"github.com/stateful-entities/sfc/internal/progress"
-	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/internal/base/progress"
+	"github.com/stateful-entities/sfc/internal/base/scratch"
+	"github.com/stateful-entities/sfc/internal/data/backup"
 	"github.com/stateful-entities/sfc/runner"
 )
 

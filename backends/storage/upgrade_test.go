@@ -17,8 +17,8 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/frontend"
-	"github.com/stateful-entities/sfc/internal/module"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/project/module"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner/codegen"
 )

@@ -6,8 +6,8 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/stateful-entities/sfc/internal/logging"
-	"github.com/stateful-entities/sfc/internal/meter"
+	"github.com/stateful-entities/sfc/internal/base/logging"
+	"github.com/stateful-entities/sfc/internal/base/meter"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/stateful-entities/sfc/internal/bulk"
-	"github.com/stateful-entities/sfc/internal/calls"
+	"github.com/stateful-entities/sfc/cmd/sfc/internal/bulk"
+	"github.com/stateful-entities/sfc/internal/project/calls"
 )
 
 func backfillCommand() *cli.Command {

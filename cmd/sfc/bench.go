@@ -22,8 +22,8 @@ import (
 	"github.com/stateful-entities/sfc/backends/beam"
 	"github.com/stateful-entities/sfc/backends/bench/plan"
 	"github.com/stateful-entities/sfc/backends/native"
-	"github.com/stateful-entities/sfc/internal/module"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
+	"github.com/stateful-entities/sfc/internal/project/module"
 	"github.com/stateful-entities/sfc/ir"
 )
 

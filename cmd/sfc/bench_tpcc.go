@@ -17,7 +17,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/bench/plan"
 	"github.com/stateful-entities/sfc/backends/bench/tpcc"
 	"github.com/stateful-entities/sfc/examples"
-	"github.com/stateful-entities/sfc/internal/child"
+	"github.com/stateful-entities/sfc/internal/deploy/child"
 )
 
 // workloadTPCC is the workload that benchTPCC measures.

@@ -11,11 +11,11 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/backends/beam"
-	"github.com/stateful-entities/sfc/internal/archive"
-	"github.com/stateful-entities/sfc/internal/diag"
-	"github.com/stateful-entities/sfc/internal/module"
-	"github.com/stateful-entities/sfc/internal/option"
-	"github.com/stateful-entities/sfc/internal/progress"
+	"github.com/stateful-entities/sfc/internal/base/progress"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/internal/data/archive"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
+	"github.com/stateful-entities/sfc/internal/project/module"
 	"github.com/stateful-entities/sfc/ir"
 )
 

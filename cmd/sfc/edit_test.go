@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/conformance"
-	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/project/module"
 )
 
 // BenchmarkEdit measures the time from an edit until `sfc run --watch` has started the new version. The ratio is to `go build` of the comparable

@@ -7,8 +7,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/stateful-entities/sfc/internal/engines"
-	"github.com/stateful-entities/sfc/internal/near"
+	"github.com/stateful-entities/sfc/internal/base/near"
+	"github.com/stateful-entities/sfc/internal/deploy/engines"
 )
 
 func enginesCommand() *cli.Command {

@@ -15,10 +15,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/bulk"
-	"github.com/stateful-entities/sfc/internal/calls"
-	"github.com/stateful-entities/sfc/internal/progress"
+	"github.com/stateful-entities/sfc/cmd/sfc/internal/bulk"
+	"github.com/stateful-entities/sfc/internal/base/progress"
+	"github.com/stateful-entities/sfc/internal/http/api"
+	"github.com/stateful-entities/sfc/internal/project/calls"
 )
 
 // export writes all entities of the selections. The first pages of all selections are from one snapshot.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/stateful-entities/sfc/internal/diag"
-	"github.com/stateful-entities/sfc/internal/near"
+	"github.com/stateful-entities/sfc/internal/base/near"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
 // order returns the words of the command line in a new order: the command, its flags, --, and the arguments. This is

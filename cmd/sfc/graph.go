@@ -8,8 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/stateful-entities/sfc/internal/callee"
-	"github.com/stateful-entities/sfc/internal/near"
+	"github.com/stateful-entities/sfc/internal/base/near"
+	"github.com/stateful-entities/sfc/internal/workflow/callee"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/ir/graph"
 )

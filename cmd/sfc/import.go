@@ -13,8 +13,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/stateful-entities/sfc/internal/bulk"
-	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/cmd/sfc/internal/bulk"
+	"github.com/stateful-entities/sfc/internal/base/scratch"
 )
 
 func importCommand() *cli.Command {

@@ -15,8 +15,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/stateful-entities/sfc/internal/bulk"
-	"github.com/stateful-entities/sfc/internal/progress"
+	"github.com/stateful-entities/sfc/cmd/sfc/internal/bulk"
+	"github.com/stateful-entities/sfc/internal/base/progress"
 )
 
 // jobFlags returns the flags of a job. name describes the default of --job.

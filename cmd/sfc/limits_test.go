@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/internal/project/module"
 	"github.com/stateful-entities/sfc/runner"
 )
 

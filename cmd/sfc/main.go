@@ -20,8 +20,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/stateful-entities/sfc/internal/diag"
-	"github.com/stateful-entities/sfc/internal/gotest"
+	"github.com/stateful-entities/sfc/cmd/sfc/internal/gotest"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
 func main() {

@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
 // programFlag returns the flag of an option that every program has.

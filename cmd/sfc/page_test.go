@@ -19,9 +19,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/internal/browser"
-	"github.com/stateful-entities/sfc/internal/kafka/broker"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka/broker"
+	"github.com/stateful-entities/sfc/internal/testing/browser"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // A visitor uses a page.

@@ -18,12 +18,12 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/stateful-entities/sfc/backends/storage"
-	"github.com/stateful-entities/sfc/internal/backup"
-	"github.com/stateful-entities/sfc/internal/diag"
-	"github.com/stateful-entities/sfc/internal/funcname"
-	"github.com/stateful-entities/sfc/internal/progress"
-	"github.com/stateful-entities/sfc/internal/scratch"
-	"github.com/stateful-entities/sfc/internal/upgrade"
+	"github.com/stateful-entities/sfc/internal/base/funcname"
+	"github.com/stateful-entities/sfc/internal/base/progress"
+	"github.com/stateful-entities/sfc/internal/base/scratch"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/internal/data/backup"
+	"github.com/stateful-entities/sfc/internal/workflow/upgrade"
 	"github.com/stateful-entities/sfc/ir"
 )
 

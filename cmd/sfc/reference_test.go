@@ -10,8 +10,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/stateful-entities/sfc/internal/option"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 func TestReferenceHasTheCommands(t *testing.T) {

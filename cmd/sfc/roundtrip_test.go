@@ -16,8 +16,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/internal/child"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/deploy/child"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 const roundTripHead = `package p

@@ -19,8 +19,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/engines"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/engines"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
 // serversFolder is the folder within a data folder for the brokers and the further servers. The first server uses the data folder itself, so

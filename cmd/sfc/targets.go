@@ -16,9 +16,9 @@ import (
 	"github.com/stateful-entities/sfc/backends/local"
 	"github.com/stateful-entities/sfc/backends/native"
 	"github.com/stateful-entities/sfc/backends/statefun"
-	"github.com/stateful-entities/sfc/internal/diag"
-	"github.com/stateful-entities/sfc/internal/near"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/base/near"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
 // defaultTarget is the target of `sfc run`.

@@ -18,11 +18,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/stateful-entities/sfc/backends"
-	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/calls"
-	"github.com/stateful-entities/sfc/internal/child"
-	"github.com/stateful-entities/sfc/internal/gotest"
-	"github.com/stateful-entities/sfc/internal/module"
+	"github.com/stateful-entities/sfc/cmd/sfc/internal/gotest"
+	"github.com/stateful-entities/sfc/internal/deploy/child"
+	"github.com/stateful-entities/sfc/internal/http/api"
+	"github.com/stateful-entities/sfc/internal/project/calls"
+	"github.com/stateful-entities/sfc/internal/project/module"
 )
 
 func testCommand() *cli.Command {

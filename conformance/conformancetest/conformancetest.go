@@ -12,8 +12,8 @@ import (
 
 	"github.com/stateful-entities/sfc/backends"
 	"github.com/stateful-entities/sfc/conformance"
-	"github.com/stateful-entities/sfc/internal/module"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/project/module"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // NewProcess returns the target of a backend, and closes it when the test ends. It skips the test if go test runs with -short.

@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/internal/called"
-	"github.com/stateful-entities/sfc/internal/track"
+	"github.com/stateful-entities/sfc/internal/workflow/called"
+	"github.com/stateful-entities/sfc/internal/workflow/track"
 	"github.com/stateful-entities/sfc/runner"
 )
 

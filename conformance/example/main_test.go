@@ -9,7 +9,7 @@ import (
 
 	"github.com/stateful-entities/sfc/conformance"
 	"github.com/stateful-entities/sfc/conformance/conformancetest"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 func TestConformance(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/frontend/alias"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 	"github.com/stateful-entities/sfc/ir"
 )
 

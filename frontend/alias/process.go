@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stateful-entities/sfc/internal/golink"
+	"github.com/stateful-entities/sfc/internal/compile/golink"
 	"github.com/stateful-entities/sfc/ir"
 )
 

@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stateful-entities/sfc/internal/stack"
+	"github.com/stateful-entities/sfc/internal/workflow/stack"
 	"github.com/stateful-entities/sfc/ir"
 )
 

@@ -30,7 +30,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
-	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
 // Check checks the program l against the rules of sfc. clients describes what clients can reach in it. Check looks at the

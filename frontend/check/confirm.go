@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/stateful-entities/sfc/frontend/alias"
-	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
 // Confirm returns the findings about library calls that checkPrinting could only suspect. It checks these calls again,

@@ -20,7 +20,7 @@ import (
 	"slices"
 
 	"github.com/stateful-entities/sfc/frontend/source"
-	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
 // Creates returns the entity type that the constructor fn creates, or nil if fn is not a constructor of the program. A

@@ -15,7 +15,7 @@ import (
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
-	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
 // checkLibrary refuses functions, variables and types of other packages in a body, unless the table in package library

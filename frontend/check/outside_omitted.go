@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/source"
-	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
 const wayOut = "use it in a function with //sfc:outside that takes and returns data"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
-	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
 // checkStates refuses fields that cannot be stored.

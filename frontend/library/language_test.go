@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stateful-entities/sfc/internal/diag"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // TestReference checks that the generated parts of the reference are up to date.

@@ -21,7 +21,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
-	"github.com/stateful-entities/sfc/internal/cover"
+	"github.com/stateful-entities/sfc/internal/project/cover"
 )
 
 //go:embed world/clock.go world/error.go world/fields.go world/input.go world/memory.go world/order.go world/output.go

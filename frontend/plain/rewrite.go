@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
-	"github.com/stateful-entities/sfc/internal/cover"
+	"github.com/stateful-entities/sfc/internal/project/cover"
 )
 
 // Names that are added to the user's packages.

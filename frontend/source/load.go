@@ -26,7 +26,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/library"
-	"github.com/stateful-entities/sfc/internal/diag"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
 // SfcPath is the import path of package sfc, which entity code may use.

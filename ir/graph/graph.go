@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stateful-entities/sfc/internal/callee"
-	"github.com/stateful-entities/sfc/internal/funcname"
+	"github.com/stateful-entities/sfc/internal/base/funcname"
+	"github.com/stateful-entities/sfc/internal/workflow/callee"
 	"github.com/stateful-entities/sfc/ir"
 )
 

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/stateful-entities/sfc/internal/callee"
+	"github.com/stateful-entities/sfc/internal/workflow/callee"
 	"github.com/stateful-entities/sfc/ir"
 )
 

@@ -5,7 +5,7 @@ package execution
 import (
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/track"
+	"github.com/stateful-entities/sfc/internal/workflow/track"
 	"github.com/stateful-entities/sfc/runner"
 )
 

@@ -7,7 +7,7 @@ import (
 	"errors"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/internal/track"
+	"github.com/stateful-entities/sfc/internal/workflow/track"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )

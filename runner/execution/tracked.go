@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/internal/called"
-	"github.com/stateful-entities/sfc/internal/dump"
-	"github.com/stateful-entities/sfc/internal/track"
+	"github.com/stateful-entities/sfc/internal/workflow/called"
+	"github.com/stateful-entities/sfc/internal/workflow/dump"
+	"github.com/stateful-entities/sfc/internal/workflow/track"
 	"github.com/stateful-entities/sfc/runner"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/internal/logging"
+	"github.com/stateful-entities/sfc/internal/base/logging"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )

@@ -14,7 +14,7 @@ package txn
 import (
 	"slices"
 
-	"github.com/stateful-entities/sfc/internal/logging"
+	"github.com/stateful-entities/sfc/internal/base/logging"
 	"github.com/stateful-entities/sfc/runner"
 )
 

@@ -10,7 +10,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/called"
+	"github.com/stateful-entities/sfc/internal/workflow/called"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )

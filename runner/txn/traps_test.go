@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/internal/bend"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/bend"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // traps are plausible but wrong versions of the rules.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/logging"
+	"github.com/stateful-entities/sfc/internal/base/logging"
 	"github.com/stateful-entities/sfc/runner"
 )
 

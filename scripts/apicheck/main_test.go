@@ -80,7 +80,7 @@ func TestMovedNamesAreCompiled(t *testing.T) {
 		list = append(list, text...)
 	}
 	for _, file := range []string{"names.go", "execution.go", "kafka.go"} {
-		text, err := os.ReadFile("../../internal/released/testdata/names/" + file)
+		text, err := os.ReadFile("../../internal/testing/released/testdata/names/" + file)
 		require.NoError(t, err)
 		uses = append(uses, text...)
 	}

@@ -14,7 +14,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/stateful-entities/sfc/internal/engines"
+	"github.com/stateful-entities/sfc/internal/deploy/engines"
 )
 
 // settings is the template of flink-conf.yaml. It makes Flink restart a failed job, however often the job fails.

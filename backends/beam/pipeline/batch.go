@@ -21,10 +21,10 @@ import (
 	"github.com/apache/beam/sdks/v2/go/pkg/beam/options/jobopts"
 	"github.com/apache/beam/sdks/v2/go/pkg/beam/runners"
 
+	"github.com/stateful-entities/sfc/backends/beam/internal/group"
 	"github.com/stateful-entities/sfc/backends/beam/transform"
 	"github.com/stateful-entities/sfc/backends/gateway"
-	"github.com/stateful-entities/sfc/internal/group"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
 // batchFiles are the files that the command batch writes.

@@ -16,9 +16,9 @@ import (
 	"github.com/apache/beam/sdks/v2/go/pkg/beam/util/grpcx"
 
 	"github.com/stateful-entities/sfc/backends/beam/shard"
-	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/flink"
-	"github.com/stateful-entities/sfc/internal/topics"
+	"github.com/stateful-entities/sfc/backends/internal/cluster/flink"
+	"github.com/stateful-entities/sfc/internal/deploy/topics"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 // checkpointing is the interval of Flink's checkpoints. Requests do not wait for them, because all data is in Kafka.

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/internal/base/scratch"
 )
 
 // cellsFolder returns job.Folder. named is the option worker-data, and data the server's folder. local says whether the workers

@@ -24,11 +24,11 @@ import (
 	"context"
 	"flag"
 
+	"github.com/stateful-entities/sfc/backends/beam/internal/group"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/internal/cluster"
-	"github.com/stateful-entities/sfc/internal/choice"
-	"github.com/stateful-entities/sfc/internal/group"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/choice"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 	"github.com/stateful-entities/sfc/runner"
 )
 

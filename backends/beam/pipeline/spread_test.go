@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
-	"github.com/stateful-entities/sfc/internal/topics"
+	"github.com/stateful-entities/sfc/internal/deploy/topics"
 )
 
 // The expected tasks are those of Flink's KeyGroupRangeAssignment for Beam's FlinkKey, with 2, 7 and 1000 tasks.

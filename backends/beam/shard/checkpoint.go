@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/beam/internal/store"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 // A checkpoint describes the last commit in a store. Its JSON is part of the store's format.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/beam/internal/store"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 const (

@@ -8,7 +8,7 @@ package shard
 
 import (
 	"github.com/stateful-entities/sfc/backends/beam/internal/store"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 

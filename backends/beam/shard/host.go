@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/beam/internal/store"
-	"github.com/stateful-entities/sfc/internal/kafka"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
 // A Host runs the shards of one process. They take their turns together and commit in one Kafka transaction, so messages between

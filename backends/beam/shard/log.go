@@ -23,8 +23,8 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/beam/internal/store"
 	"github.com/stateful-entities/sfc/backends/internal/rollback"
-	"github.com/stateful-entities/sfc/internal/kafka"
-	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/internal/base/scratch"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
 )

@@ -21,7 +21,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 // ErrReplaced is returned if there is a newer submission of the program, which owns the shards.

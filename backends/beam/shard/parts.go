@@ -22,7 +22,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 const (

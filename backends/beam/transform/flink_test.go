@@ -31,8 +31,8 @@ import (
 	"github.com/stateful-entities/sfc/backends/beam/pipeline"
 	"github.com/stateful-entities/sfc/backends/beam/transform"
 	wallets "github.com/stateful-entities/sfc/examples/pipeline/walletsbeam"
-	"github.com/stateful-entities/sfc/internal/engines"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/deploy/engines"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // onFlink starts a cluster with RocksDB, and makes Run use it. It returns the cluster and its folder.

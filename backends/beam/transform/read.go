@@ -14,7 +14,7 @@ import (
 	"github.com/apache/beam/sdks/v2/go/pkg/beam/io/fileio"
 	_ "github.com/apache/beam/sdks/v2/go/pkg/beam/io/filesystem/local" // other file systems are for the pipeline to import
 
-	"github.com/stateful-entities/sfc/internal/textfile"
+	"github.com/stateful-entities/sfc/internal/base/textfile"
 )
 
 // ReadLines returns a PCollection with a [Line] for each line of the files that match a pattern. Unlike textio.Read, it keeps the place of

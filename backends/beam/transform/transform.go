@@ -24,9 +24,9 @@ import (
 	"github.com/apache/beam/sdks/v2/go/pkg/beam"
 	"github.com/apache/beam/sdks/v2/go/pkg/beam/core/graph/window"
 
-	"github.com/stateful-entities/sfc/internal/environment"
-	"github.com/stateful-entities/sfc/internal/group"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/backends/beam/internal/group"
+	"github.com/stateful-entities/sfc/backends/internal/cluster/environment"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )

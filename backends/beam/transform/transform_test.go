@@ -31,7 +31,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/beam/transform"
 	wallets "github.com/stateful-entities/sfc/examples/pipeline/walletsbeam"
 	compiled "github.com/stateful-entities/sfc/examples/pipeline/walletsbeam/wallets"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 

@@ -18,7 +18,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/beam/transform"
 	wallets "github.com/stateful-entities/sfc/examples/pipeline/walletsbeam"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // inCents is what the new version adds to the example, after its field Balance has become Cents.

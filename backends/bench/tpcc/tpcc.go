@@ -17,8 +17,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/child"
+	"github.com/stateful-entities/sfc/internal/deploy/child"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 // A Size says how many entities the benchmark begins with.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // TestPageIsBuiltFromItsSources builds the page again. If it fails, run `npm ci && npm run build` in the folder web.

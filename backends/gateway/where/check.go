@@ -14,7 +14,7 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
-	"github.com/stateful-entities/sfc/internal/near"
+	"github.com/stateful-entities/sfc/internal/base/near"
 )
 
 // check parses and type-checks the expression. In CEL, the literals 10, 10u and 10.0 have different types, and

@@ -16,7 +16,7 @@ import (
 	"cel.dev/cel-go/common/types/traits"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/internal/near"
+	"github.com/stateful-entities/sfc/internal/base/near"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	testrun "github.com/stateful-entities/sfc/internal/sample"
+	testrun "github.com/stateful-entities/sfc/internal/testing/sample"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )

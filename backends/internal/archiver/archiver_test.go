@@ -27,8 +27,8 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/archiver"
 	"github.com/stateful-entities/sfc/backends/internal/archiver/archivetest"
 	"github.com/stateful-entities/sfc/backends/storage"
-	"github.com/stateful-entities/sfc/internal/archive"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/data/archive"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 type server struct {

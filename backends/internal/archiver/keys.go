@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/batchrepr"
 
-	"github.com/stateful-entities/sfc/internal/archive"
+	"github.com/stateful-entities/sfc/internal/data/archive"
 )
 
 // The keys all begin with z, which the storage engine does not use.

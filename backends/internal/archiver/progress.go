@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/archive"
+	"github.com/stateful-entities/sfc/internal/data/archive"
 )
 
 // positions says how far the commits of a writer have come.

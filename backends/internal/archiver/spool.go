@@ -13,8 +13,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/stateful-entities/sfc/internal/archive"
-	"github.com/stateful-entities/sfc/internal/folder"
+	"github.com/stateful-entities/sfc/internal/base/folder"
+	"github.com/stateful-entities/sfc/internal/data/archive"
 )
 
 // SpoolFolder is the name of the spool in a data folder.

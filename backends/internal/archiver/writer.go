@@ -12,7 +12,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/stateful-entities/sfc/internal/archive"
+	"github.com/stateful-entities/sfc/internal/data/archive"
 )
 
 // A CommitFunc passes a batch to [Recorder.Commit], directly or through the replicated log. After an error, all later calls must fail.

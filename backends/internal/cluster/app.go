@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
+	"github.com/stateful-entities/sfc/backends/internal/cluster/flink"
+	"github.com/stateful-entities/sfc/backends/internal/cluster/mirror"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
-	"github.com/stateful-entities/sfc/backends/internal/mirror"
-	"github.com/stateful-entities/sfc/internal/flink"
-	"github.com/stateful-entities/sfc/internal/kafka/broker"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka/broker"
 )
 
 // An App is an executor with the other parts of the application that run in this process, such as a broker or an engine.

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stateful-entities/sfc/backends/internal/cluster/environment"
+	"github.com/stateful-entities/sfc/backends/internal/cluster/mirror"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
-	"github.com/stateful-entities/sfc/backends/internal/mirror"
 	"github.com/stateful-entities/sfc/backends/storage"
-	"github.com/stateful-entities/sfc/internal/choice"
-	"github.com/stateful-entities/sfc/internal/environment"
-	"github.com/stateful-entities/sfc/internal/option"
-	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/internal/base/scratch"
+	"github.com/stateful-entities/sfc/internal/deploy/choice"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
 // stalledFeed is how long the check of a new version waits for a feed that does not advance. The engine may be down.

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
-	"github.com/stateful-entities/sfc/internal/choice"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/choice"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 	"github.com/stateful-entities/sfc/runner"
 )
 

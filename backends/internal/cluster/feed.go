@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 // FeedOptions configure [App.OpenFeed].

@@ -11,8 +11,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
-	"github.com/stateful-entities/sfc/internal/flink"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/backends/internal/cluster/flink"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
 // ClusterSettings are the values of the flags that concern Flink and the engines that a server starts.

@@ -10,7 +10,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 const (

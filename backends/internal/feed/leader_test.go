@@ -13,8 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/internal/kafka"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // compacted is a log that keeps only the last record of each key for longer than a few appends.

@@ -3,7 +3,7 @@
 package records
 
 import (
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 

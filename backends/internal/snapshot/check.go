@@ -7,8 +7,8 @@ import (
 	"errors"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
-	"github.com/stateful-entities/sfc/internal/backup"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/data/backup"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 // Exists reports whether log has the first and the last record of a snapshot.

@@ -13,8 +13,8 @@ import (
 	"path/filepath"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
-	"github.com/stateful-entities/sfc/internal/backup"
-	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/internal/base/scratch"
+	"github.com/stateful-entities/sfc/internal/data/backup"
 )
 
 // Write appends a snapshot of a program's data to log. copyTo must create a consistent copy of the data in a new folder, which is below temp.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
-	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/upgrade"
+	"github.com/stateful-entities/sfc/internal/http/api"
+	"github.com/stateful-entities/sfc/internal/workflow/upgrade"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 // idle is the time between checkpoints while no record waits to be written to Kafka, unless [Options.Interval] is longer.

@@ -36,7 +36,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/rollback"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 // Options are the options of an Engine.

@@ -22,9 +22,9 @@ import (
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
-	"github.com/stateful-entities/sfc/internal/kafka"
-	"github.com/stateful-entities/sfc/internal/kafka/broker"
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka/broker"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // counters are functions that count the messages to each address. A message NAME/HOPS is forwarded to another address,

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 // read starts a reader for each partition of the topics with requests. The readers begin at the offsets of the newest

@@ -16,7 +16,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 // lines is a writer that sends what it gets to a channel, unless the channel is full.

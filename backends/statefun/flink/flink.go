@@ -17,9 +17,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/stateful-entities/sfc/backends/internal/cluster/flink"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
-	"github.com/stateful-entities/sfc/internal/engines"
-	"github.com/stateful-entities/sfc/internal/flink"
+	"github.com/stateful-entities/sfc/internal/deploy/engines"
 )
 
 // Options are the options of [Start].

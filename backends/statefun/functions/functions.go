@@ -40,7 +40,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/backends/statefun/wire"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/txn"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/engines"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/engines"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
 // Limits for what StateFun, the functions and Kafka send to each other. If a response of the functions exceeds

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
-	"github.com/stateful-entities/sfc/internal/topics"
+	"github.com/stateful-entities/sfc/internal/deploy/topics"
 	"github.com/stateful-entities/sfc/runner"
 )
 

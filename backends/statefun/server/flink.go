@@ -12,9 +12,9 @@ import (
 
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 	"github.com/stateful-entities/sfc/backends/internal/cluster"
+	"github.com/stateful-entities/sfc/backends/internal/cluster/flink"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
-	"github.com/stateful-entities/sfc/internal/flink"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 // flinkSettings returns the settings of a Flink cluster that keeps its checkpoints in the data folder.

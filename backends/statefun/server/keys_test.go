@@ -1,4 +1,4 @@
-// This file tests how keys are found in savepoints. internal/clustertest does that with one of Flink.
+// This file tests how keys are found in savepoints. internal/testing/clustertest does that with one of Flink.
 
 package server
 
@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/internal/sample"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 

@@ -10,7 +10,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stateful-entities/sfc/internal/callgraph"
+	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
 

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/folder"
+	"github.com/stateful-entities/sfc/internal/base/folder"
 )
 
 const folderPrefix = "shard-"

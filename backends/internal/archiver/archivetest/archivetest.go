@@ -18,8 +18,8 @@ import (
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
 	"github.com/stateful-entities/sfc/backends/internal/archiver"
 	"github.com/stateful-entities/sfc/backends/storage"
-	"github.com/stateful-entities/sfc/internal/archive"
-	"github.com/stateful-entities/sfc/internal/progress"
+	"github.com/stateful-entities/sfc/internal/base/progress"
+	"github.com/stateful-entities/sfc/internal/data/archive"
 )
 
 // An Archive is a store in a temporary folder.

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/internal/archiver/archivetest"
-	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/archive"
+	"github.com/stateful-entities/sfc/internal/data/archive"
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 func TestArchiveAcrossFailovers(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/standby"
-	"github.com/stateful-entities/sfc/internal/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 const maxInputs = 1024 // that are decoded at a time

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/standby"
-	"github.com/stateful-entities/sfc/internal/api"
-	"github.com/stateful-entities/sfc/internal/upgrade"
+	"github.com/stateful-entities/sfc/internal/http/api"
+	"github.com/stateful-entities/sfc/internal/workflow/upgrade"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )

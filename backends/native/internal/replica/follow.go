@@ -15,7 +15,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/internal/chain"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
-	"github.com/stateful-entities/sfc/internal/option"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
 // deference is the silence after which a standby no longer waits for one with a newer program, in notices.

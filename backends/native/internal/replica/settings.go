@@ -14,10 +14,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stateful-entities/sfc/internal/kafka"
-	"github.com/stateful-entities/sfc/internal/option"
-	"github.com/stateful-entities/sfc/internal/textfile"
-	"github.com/stateful-entities/sfc/internal/topics"
+	"github.com/stateful-entities/sfc/internal/base/textfile"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
+	"github.com/stateful-entities/sfc/internal/deploy/topics"
 	"github.com/stateful-entities/sfc/runner"
 )
 

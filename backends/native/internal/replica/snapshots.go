@@ -15,7 +15,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/chain"
 	"github.com/stateful-entities/sfc/backends/internal/snapshot"
 	"github.com/stateful-entities/sfc/backends/internal/standby"
-	"github.com/stateful-entities/sfc/internal/progress"
+	"github.com/stateful-entities/sfc/internal/base/progress"
 )
 
 // snapshotEvery is the longest time between snapshots. They also make brokers close the segments that have deleted ones.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/stateful-entities/sfc/internal/folder"
+	"github.com/stateful-entities/sfc/internal/base/folder"
 )
 
 // ErasedKey is the key that a batch sets if backups must lack the values that were deleted or overwritten so far.

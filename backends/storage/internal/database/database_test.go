@@ -17,7 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/internal/scratch"
+	"github.com/stateful-entities/sfc/internal/base/scratch"
 )
 
 func nothing(*DB) error { return nil }

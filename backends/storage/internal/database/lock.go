@@ -13,7 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/stateful-entities/sfc/internal/folder"
+	"github.com/stateful-entities/sfc/internal/base/folder"
 )
 
 // ErrInUse is the error for a data folder that is locked.

@@ -1,4 +1,4 @@
-// This file describes what the HTTP API says about processes. The Go package internal/api documents the fields.
+// This file describes what the HTTP API says about processes. The Go package internal/http/api documents the fields.
 import { get } from './api.js'
 import { link, useLive } from './parts.jsx'
 

@@ -1,0 +1,454 @@
+// This file reads the feed, applies its transactions, and detects gaps.
+
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
+	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
+	"github.com/stateful-entities/sfc/runner/txn"
+)
+
+// A cursor says how far a data folder has followed the feed. It is stored as JSON, atomically with the transactions.
+type cursor struct {
+	Version int     `json:"version"`
+	Epoch   int64   `json:"epoch"`
+	Next    int64   `json:"next"`              // offset of the first record that is not read
+	Pending []int64 `json:"pending,omitempty"` // offsets of earlier records that are not applied, in order
+	// Gap says why the folder may differ from the engine. Such a folder answers no reads. It applies each part by itself, and so keeps
+	// collecting the keys that a rebuild needs.
+	Gap string `json:"gap,omitempty"`
+	// Suspects has the addresses in aborted Kafka transactions, with the offset of the last such record. The engine has normally rolled
+	// those steps back. But if it has kept them, only a report from the address shows that.
+	Suspects map[string]int64 `json:"suspects,omitempty"`
+	Read     int64            `json:"read"` // bytes since the newest snapshot
+	// Reading has the addresses of the processes that have read entities since they were stored, with the offset of the first such read.
+	Reading map[string]int64 `json:"reading,omitempty"`
+}
+
+// cursorVersion is the version of the format of a cursor.
+const cursorVersion = 1
+
+// first returns the offset of the first record that the folder still needs.
+func (c *cursor) first() int64 {
+	if len(c.Pending) > 0 {
+		return c.Pending[0]
+	}
+	return c.Next
+}
+
+// maxPending is the memory for transactions that wait for a part, in bytes. Beyond it, the part counts as lost.
+const maxPending = 256 << 20
+
+// maxChecksums bounds replica.checksums.
+const maxChecksums = 1 << 15
+
+// A replica is an open data folder. Mirror.mu guards its fields, except db.
+type replica struct {
+	cursor
+	db         *storage.Engine
+	from       int64           // offset of the next record to read; below Next while the pending records are read again
+	end        int64           // of the feed
+	backlog    int64           // the end of the feed when the replica first read it
+	rebuilding bool            // transactions are ordered although there is a gap
+	local      bool            // the gap may be of this replica alone
+	snapshot   int64           // feed.Snapshot.Feed of the newest one that was seen
+	programs   []*feed.Program // that db has learned
+	decoder    feed.Decoder
+	order      txn.Order
+	barrier    writeBarrier
+	checksums  map[string]int64 // of recently written states, by name; they save reads of db
+}
+
+// fault returns the error for reads of the replica, or nil.
+func (r *replica) fault() error {
+	if r.rebuilding {
+		return execution.Errorf("Unavailable", "the mirror is being rebuilt")
+	}
+	if r.Gap != "" {
+		return gapError(r.Gap)
+	}
+	return nil
+}
+
+// waitsFor returns nil if the replica has applied everything before a barrier, and otherwise what it waits for.
+func (r *replica) waitsFor(barrier int64) error {
+	if r.from < barrier {
+		return fmt.Errorf("it has read the feed up to offset %d of %d; a Kafka transaction of the engine may be open there", r.from, barrier)
+	}
+	if t := r.order.Oldest(); t != nil && t.Offsets[0][0] < barrier {
+		return fmt.Errorf("a transaction at %s lacks a part: if the engine answers requests, the part is lost, so run `sfc cluster mirror`", t.Parts[0].Name())
+	}
+	for name, offset := range r.Suspects {
+		if offset < barrier && !isID(name) {
+			return fmt.Errorf("it checks %s after a failure of the engine", name)
+		}
+	}
+	return nil
+}
+
+// isID reports whether an address is that of a request.
+func isID(name string) bool { return strings.HasPrefix(name, "/") && !txn.IsProcess(name[1:]) }
+
+// Times of the loop that follows the feed.
+const (
+	fetchWait = 100 * time.Millisecond
+	linger    = 50 * time.Millisecond // between two batches while no read waits, so that they are larger and need fewer syncs
+	drainTime = 3 * time.Second       // after which a mirror stops although it lags
+)
+
+// step opens the right data folder, or applies the next batch of the feed.
+func (m *Mirror) step(ctx context.Context) error {
+	state, err := m.o.Control.Get(ctx)
+	if err == nil {
+		err = m.identify(ctx, state)
+	}
+	if err != nil {
+		return err
+	}
+	m.mu.Lock()
+	r, owned, from := m.copy, m.owned, int64(0)
+	if r != nil {
+		if from = r.from; r.snapshot != state.Snapshot.Feed {
+			r.snapshot, r.Read = state.Snapshot.Feed, 0
+		}
+	}
+	stale := r == nil || r.Epoch != state.Epoch() && state.Snapshot.Epoch == state.Epoch()
+	m.mu.Unlock()
+	switch {
+	case r == nil && owned, state.Epoch() == 0:
+		m.pause(ctx, fetchWait)
+		return nil
+	case stale && !owned:
+		return m.open(ctx, r, false)
+	}
+	batch, err := m.o.Feed.Fetch(from, fetchWait)
+	if errors.Is(err, kafka.ErrDeleted) && !owned {
+		return m.open(ctx, r, true)
+	}
+	if err == nil {
+		err = m.readPrograms(ctx, batch)
+	}
+	if err != nil {
+		return err
+	}
+	m.mu.Lock()
+	if m.copy == r && r.from == from {
+		if !m.owned && r.Epoch != m.o.Control.Epoch() {
+			m.setGap(r, elsewhere)
+		}
+		if err = m.apply(r, batch); err == nil {
+			err = m.archive(r)
+		}
+		if err != nil { // the replica is ahead of its folder
+			err = errors.Join(err, m.replace(nil))
+		}
+		m.problem = nil
+		m.announce()
+	}
+	m.mu.Unlock()
+	if len(batch.Records) > 0 && batch.Next >= batch.End {
+		m.pause(ctx, linger)
+	}
+	return err
+}
+
+// drain applies the transactions that the feed has begun, so that [Mirror.CheckFolder] sees every answered request at the next start. It takes no
+// barrier, which would block while Kafka is down, and gives up at the first error.
+func (m *Mirror) drain() {
+	ctx, cancel := context.WithTimeout(context.Background(), drainTime)
+	defer cancel()
+	end := int64(math.MaxInt64)
+	for r := m.current(); r != nil && r == m.current() && ctx.Err() == nil && m.step(ctx) == nil; {
+		m.mu.Lock()
+		end = min(end, r.end)
+		done := r.fault() != nil || r.waitsFor(end) == nil
+		m.mu.Unlock()
+		if done {
+			return
+		}
+	}
+}
+
+// pause waits for a time, but not if a read waits.
+func (m *Mirror) pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-m.hurry:
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
+
+// elsewhere is the gap of a mirror that waits for the first snapshot of an epoch.
+const elsewhere = "another gateway is rebuilding it, or was interrupted"
+
+// setGap notes a gap, unless there is one.
+func (m *Mirror) setGap(r *replica, why string) {
+	if r.Gap == "" {
+		m.o.Log.Error("the mirror has a gap, so it answers no queries and schedules no processes: run `sfc cluster mirror`", "reason", why)
+	}
+	if r.Gap == "" || r.rebuilding {
+		r.Gap, r.rebuilding = why, false
+	}
+}
+
+// An update collects the effects of a batch.
+type update struct {
+	storage.Update
+	*Mirror
+	r         *replica
+	writes    map[string]int   // index in Writes, by name
+	revisions map[string]int64 // of the processes in Processes, by address
+	told      []process.Attempts
+	err       error
+}
+
+// apply applies a batch of the feed. The caller must hold m.mu.
+func (m *Mirror) apply(r *replica, b kafka.Batch) error {
+	if err := m.learn(r); err != nil {
+		return err
+	}
+	if len(r.checksums) > maxChecksums { // only between updates, when db has all writes
+		clear(r.checksums)
+	}
+	u := &update{Mirror: m, r: r, writes: map[string]int{}}
+	for _, record := range b.Records {
+		if record.Offset >= r.Next {
+			r.Read += int64(len(record.Key) + len(record.Value) + 16)
+		} else if _, pending := slices.BinarySearch(r.Pending, record.Offset); !pending {
+			continue
+		}
+		u.take(record)
+	}
+	r.from, r.end = b.Next, b.End
+	r.order.Drain(u.transaction)
+	if r.order.Size() > maxPending {
+		m.setGap(r, "a transaction at "+r.order.Oldest().Parts[0].Name()+" has lacked a part for too long")
+	}
+	if r.Gap != "" && !r.rebuilding {
+		u.flush()
+	}
+	err := u.err
+	if len(u.Writes)+len(u.Records)+len(u.Update.Processes)+len(u.Erased) > 0 { // otherwise the batch is read again after a restart
+		err = u.store()
+	}
+	for _, a := range u.told {
+		if a.Count == hasten {
+			go func() { _ = m.leader.Hasten(m.left, a.Process) }() // it only fails when the term ends
+		} else if p, err := r.db.Process(a.Process); err == nil {
+			m.attempts.update(p.ID, p, a)
+		}
+	}
+	return err
+}
+
+// take processes a record of the feed.
+func (u *update) take(record kafka.Record) {
+	r := u.r
+	if record.Aborted {
+		if u.o.Lossy {
+			u.suspect(string(record.Key), record.Offset)
+			if p, _, _ := new(feed.Decoder).Decode(record); p != nil && p.Record != nil && p.Record.Method != "" {
+				u.suspect("/"+p.ID, record.Offset)
+			}
+		}
+		return
+	}
+	if a, ok := feed.AttemptsIn(record); ok {
+		u.told = append(u.told, a)
+	}
+	p, offsets, err := r.decoder.Decode(record)
+	switch {
+	case err != nil:
+		u.setGap(r, err.Error())
+	case p == nil:
+	case p.Epoch == r.Epoch, p.Access == txn.Erased:
+		r.order.Add(p, offsets...)
+	case p.Access == txn.Written || p.Record != nil: // its transaction was decided in another epoch, so it may never be complete
+		if !r.rebuilding {
+			u.setGap(r, p.Name()+" was written under another feed")
+		}
+		p.Of = 1
+		r.order.Add(p, offsets...)
+	}
+}
+
+func (u *update) suspect(name string, offset int64) {
+	if u.r.Suspects == nil {
+		u.r.Suspects = map[string]int64{}
+	}
+	u.r.Suspects[name] = offset
+}
+
+// flush applies all pending parts in the order of the feed, whether their transactions are complete or not.
+func (u *update) flush() {
+	var parts []*txn.Transaction
+	for _, t := range u.r.order.Pending() {
+		for i, p := range t.Parts {
+			parts = append(parts, &txn.Transaction{Parts: []*txn.Part{p}, Offsets: t.Offsets[i : i+1]})
+		}
+	}
+	slices.SortFunc(parts, func(a, b *txn.Transaction) int { return cmp.Compare(a.Offsets[0][0], b.Offsets[0][0]) })
+	u.r.order = txn.Order{}
+	for _, t := range parts {
+		u.transaction(t)
+	}
+}
+
+// transaction adds the effects of a transaction to the update. It gets a position in the history if it has written or is recorded.
+func (u *update) transaction(t *txn.Transaction) {
+	u.r.observe(t)
+	var record execution.Record
+	var written []string
+	var processes []*txn.Part
+	for _, p := range t.Parts {
+		if p.Access != txn.Read && p.Type != "" {
+			u.write(p, t.Offsets[0][0])
+		} else if p.Access != txn.Read && txn.IsProcess(p.Key) {
+			processes = append(processes, p)
+		}
+		if p.Access == txn.Written && p.Type != "" {
+			written = append(written, p.Name())
+		}
+		if x := p.Record; x != nil && (p.Type != "" || !txn.IsProcess(p.Key)) {
+			record = execution.Record{
+				Time: x.Time, Method: x.Method, Entity: x.Entity, Caller: x.Caller, Arguments: x.Arguments,
+				Response: execution.Response{ID: x.ID, Result: x.Result, Err: x.Answer().Error, Changed: x.Changed},
+			}
+		} else if p.ID != "" {
+			record.ID, record.Time = p.ID, p.Time
+		}
+	}
+	slices.SortFunc(processes, func(a, b *txn.Part) int { return strings.Compare(a.Key, b.Key) }) // in the order in which they were started
+	for _, p := range processes {
+		u.writeProcess(p, t.Offsets[0][0])
+	}
+	first := t.Parts[0]
+	switch {
+	case first.Access == txn.Erased:
+		u.Erased = append(u.Erased, first.Key)
+		return
+	case first.Access == txn.Reported:
+		if known, err := u.r.db.Used(record.ID); known || record.ID == "" {
+			u.err = errors.Join(u.err, err)
+			return
+		}
+	case record.Method == "" && (written == nil || record.ID == ""):
+		return
+	case record.Method == "" || len(written) > txn.MaxChanged: // an answer names only some, and an erasure needs all
+		record.Changed = written
+	}
+	u.applied.Add(1)
+	unordered := first.Access == txn.Reported || first.Epoch != u.r.Epoch || u.r.Gap != "" && !u.r.rebuilding
+	u.Records = append(u.Records, storage.Record{Record: record, Unordered: unordered})
+}
+
+// write adds the state in a part to the update, and compares the state that it replaces with the mirror's.
+func (u *update) write(p *txn.Part, offset int64) {
+	r, name := u.r, p.Name()
+	w := storage.Write{Type: &runner.EntityType{Name: p.Type, IntKey: p.IntKey}, Key: p.Key, State: p.Value}
+	before, known := r.checksums[name]
+	if !known {
+		state, err := r.db.Stored(w.Type, w.Key)
+		before, u.err = txn.Checksum(state), errors.Join(u.err, err)
+	}
+	r.checksums[name] = txn.Checksum(p.Value)
+	if i, ok := u.writes[name]; ok {
+		u.Writes[i] = w
+	} else if before != 0 || p.Value != nil { // otherwise the key may not even be valid
+		u.writes[name], u.Writes = len(u.Writes), append(u.Writes, w)
+	}
+	u.compare(p, before, offset)
+}
+
+// writeProcess is like write, for the part of a process.
+func (u *update) writeProcess(p *txn.Part, offset int64) {
+	before, ok := u.revisions[p.Key]
+	if !ok {
+		stored, err := u.r.db.ProcessAt(p.Key)
+		before, u.err = txn.Revision(stored), errors.Join(u.err, err)
+	}
+	w := storage.ProcessWrite{Address: p.Key}
+	if p.Value != nil && json.Unmarshal(p.Value, &w.Process) != nil || p.Value == nil && p.Record != nil && json.Unmarshal(p.Record.Arguments, &w.Ended) != nil {
+		u.setGap(u.r, "the feed has a process that cannot be read")
+		return
+	}
+	if u.revisions == nil {
+		u.revisions = map[string]int64{}
+	}
+	if w.Process != nil {
+		w.Process.ID = 0 // a loaded process has the one from its backup
+	}
+	u.revisions[p.Key], u.Update.Processes = txn.Revision(w.Process), append(u.Update.Processes, w)
+	u.compare(p, before, offset)
+}
+
+// compare checks a part against what the mirror has had at its address: the checksum of a state, or the revision of a process.
+func (u *update) compare(p *txn.Part, before, offset int64) {
+	r, name := u.r, p.Name()
+	if before != p.Before && r.Gap == "" && u.err == nil {
+		u.setGap(r, "the feed lacks a change of "+name)
+	}
+	if since, ok := r.Suspects[name]; ok && p.Access == txn.Reported && offset > since && (r.Gap == "" || r.rebuilding) {
+		delete(r.Suspects, name)
+	}
+}
+
+// store writes the update to the folder, with the cursor.
+func (u *update) store() error {
+	r := u.r
+	rest, _ := slices.BinarySearch(r.Pending, r.from) // these have not been read again yet
+	r.Pending = append(r.decoder.Offsets(), r.Pending[rest:]...)
+	for _, t := range r.order.Pending() {
+		r.Pending = append(r.Pending, slices.Concat(t.Offsets...)...)
+	}
+	slices.Sort(r.Pending)
+	r.Next = max(r.Next, r.from)
+	if r.Gap == "" && !slices.ContainsFunc(slices.Collect(maps.Keys(r.Suspects)), func(name string) bool { return !isID(name) }) {
+		r.Suspects = nil // all entities are as they should be, so the engine has rolled back
+	}
+	var err error
+	if u.Cursor, err = json.Marshal(r.cursor); err != nil || u.err != nil {
+		return errors.Join(err, u.err)
+	}
+	u.o.Archiver.Follow(r.Next)
+	if r.fault() == nil {
+		err = u.leader.Apply(r.db, u.Update)
+	} else { // neither a scheduler nor a restore must act on it
+		u.o.Archiver.Suspend()
+		err = r.db.Apply(u.Update)
+	}
+	if err != nil {
+		return err
+	}
+	if len(u.Erased) > 0 && u.o.Erased != nil {
+		u.o.Erased()
+	}
+	for _, w := range u.Writes {
+		u.Changed(u.types[w.Type.Name], w.Key)
+	}
+	for _, w := range u.Update.Processes {
+		u.attempts.update(w.ID, w.Process)
+		if r.fault() == nil {
+			u.waiters.Stored(cmp.Or(w.Process, w.Ended))
+		}
+	}
+	return nil
+}
+
+// save stores the cursor of a replica. The caller must hold m.mu.
+func (m *Mirror) save(r *replica) error { return (&update{Mirror: m, r: r}).store() }

@@ -1,0 +1,58 @@
+// This file tests that every durable target remembers a changed past, and follows renamed functions, errors and locks.
+
+package clustertest
+
+import (
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/testing/sample"
+)
+
+// TestChangedPast also restores a backup with the first version of the record of a past, a dropped error, and a select that a goroutine can end.
+// SFC_UPDATE=1 writes the backup if it is missing.
+func TestChangedPast(t *testing.T) {
+	sample.Slow(t, "it builds three versions of a program for three targets")
+	const stored = "testdata/past-v1.tar"
+	edits := []string{
+		`o.note("charge")`, "",
+		"guard sync.Mutex", "mu sync.Mutex //sfc:was guard", "guard", "mu",
+		"var errEmpty", "//sfc:was errEmpty\nvar errSoldOut", "errEmpty", "errSoldOut",
+		"func (o *Order) pack", "//sfc:was pack\nfunc (o *Order) wrap", "o.pack", "o.wrap",
+	}
+	b := newBuilder(t)
+	for _, target := range sample.Some([]string{"native", "statefun"}, "beam") {
+		t.Run(target, func(t *testing.T) {
+			args := slices.Clip(append(durable(t, target), "--virtual-clock"))
+			n := startNode(t, b.edited("past", target), args...)
+			n.call("NewOrder", "o")
+			n.call("Order/o/Place")
+			n.ok(n.client.Advance(t.Context(), time.Second))
+			require.NoError(t, n.Stop())
+
+			n = startNode(t, b.edited("past", target, edits...), args...)
+			n.call("Order/o/Inspect")
+			n.ok(n.client.Advance(t.Context(), 2*time.Hour))
+			if _, err := os.Stat(stored); err != nil && sample.Update() {
+				text, err := os.ReadFile(n.backup())
+				require.NoError(t, err)
+				require.NoError(t, os.WriteFile(stored, text, 0o600))
+				return // the backup is final
+			}
+			require.NoError(t, n.Stop())
+
+			third := b.edited("past", target, append(edits, `o.note("ship")`, `o.note("charge"); o.note("ship")`)...)
+			for _, args := range [][]string{args, append(durable(t, target), "--virtual-clock", "--restore", stored)} {
+				n = startNode(t, third, args...)
+				n.ok(n.client.ResumeProcesses(t.Context()))
+				n.ok(n.client.Advance(t.Context(), 1200000*time.Hour))
+				require.Equal(t, []string{"charge", "packed true true", "inspected", "ship"}, n.order("o").Steps)
+				require.NoError(t, n.Stop())
+			}
+		})
+	}
+}
