@@ -51,7 +51,19 @@ var rules = []rule{
 	{"backends/beam", []string{"", "ir", "runner", "internal", "backends", "clients"}},
 	{"backends/gateway", []string{"", "ir", "runner", "internal/http/api", "internal/base/near", "internal/data/backup", "internal/base/folder", "internal/base/scratch", "backends/internal/openfiles", "internal/base/textfile", "internal/deploy/option", "internal/workflow/upgrade", "internal/workflow/track", "internal/workflow/called", "internal/workflow/callee", "internal/base/logging", "internal/http/webhook", "backends/gateway", "backends/internal/standby", "backends/internal/tracker", "backends/internal/ballast"}},
 	{"backends/gateway/kafka", []string{"", "runner", "internal/http/api", "internal/deploy/kafka", "internal/deploy/topics", "internal/http/webhook", "backends/gateway", "backends/internal"}},
-	{"internal", []string{"", "ir", "internal"}},
+	{"backends/internal/cluster/mirror", []string{"", "ir", "runner", "internal", "backends/internal", "backends/process", "backends/storage"}},
+	{"backends/internal/cluster/leader", []string{"", "runner", "internal", "backends/internal/feed", "backends/process", "backends/storage"}},
+	{"backends/internal/cluster/flink", []string{"internal/deploy"}},
+	// The layers of internal, from the lowest. A folder directly in internal has no rule, so a new
+	// package must join a layer.
+	{"internal/base", nil},
+	{"internal/data", []string{"internal/base"}},
+	{"internal/deploy", []string{"internal/base"}},
+	{"internal/compile", []string{"ir", "internal/base"}},
+	{"internal/http", []string{"internal/base"}},
+	{"internal/workflow", []string{"", "ir", "internal/base"}},
+	{"internal/project", []string{"ir", "internal/base", "internal/compile", "internal/deploy", "internal/http"}},
+	{"internal/testing", []string{"internal"}},
 	{"internal/deploy/kafka/broker", nil},
 	{"internal/workflow/called", []string{"", "runner", "internal/workflow/track"}},
 	{"internal/workflow/dump", []string{"runner", "internal/http/api", "internal/workflow/stack", "internal/base/funcname"}},
@@ -62,6 +74,7 @@ var rules = []rule{
 	{"examples", []string{"", "examples"}},
 	{"examples/pipeline", []string{"", "runner", "backends/beam/transform"}}, // it contains generated code
 	{"scripts", nil},
+	{"cmd/sfc/internal", []string{"internal"}},
 	{"cmd/sfc", []string{"", "ir", "runner", "frontend", "backends", "clients", "internal", "conformance", "examples"}},
 }
 
@@ -120,6 +133,7 @@ func TestCommandLinksNoClusterLibrary(t *testing.T) {
 	require.Len(t, pkgs, 2)
 	for p := range packages.Postorder(pkgs) {
 		require.False(t, within(p.PkgPath, []string{"github.com/IBM/sarama", "github.com/twmb/franz-go", "github.com/apache/beam", "github.com/minio/minio-go"}), p.PkgPath)
+		require.False(t, within(folderOf(p.PkgPath), []string{"internal/testing"}), p.PkgPath)
 	}
 }
 
@@ -129,7 +143,7 @@ func TestNativeLinksNoClusterCode(t *testing.T) {
 	unwanted := []string{"github.com/twmb/franz-go/pkg/kfake", "github.com/twmb/franz-go/pkg/kgo", "github.com/apache/beam"}
 	for _, folder := range []string{
 		"backends/beam", "backends/statefun", "backends/gateway/kafka", "backends/internal/cluster",
-		"internal/deploy/engines", "internal/deploy/kafka/broker",
+		"internal/deploy/engines", "internal/deploy/kafka/broker", "internal/testing",
 	} {
 		require.DirExists(t, folder)
 		unwanted = append(unwanted, module+"/"+folder)
