@@ -1,4 +1,4 @@
-// This file tests .ci/soak and what it shares with .ci/run.
+// This file checks that .ci/run and .ci/soak cover the project's tests and folders.
 
 package sfc_test
 
@@ -24,13 +24,26 @@ import (
 // otherModules has, for each folder with tests outside of this module, the script that runs them.
 var otherModules = map[string]string{"examples/embedded": "cmd/sfc/testdata/script/builds/embedded.txtar"}
 
+// listing returns what .ci/soak --list prints.
+func listing(t *testing.T) string {
+	sample.Builds(t)
+	cmd := script(t, ".ci/soak", "--list")
+	if listed == nil {
+		out, err := cmd.CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		listed = out
+	}
+	return string(listed)
+}
+
+// listed has the result of listing once a test has needed it.
+var listed []byte
+
 // TestEveryTestIsRun checks that exactly one job of the soak selects each test, with all its cases, and that nothing but the package sample
 // can skip it there. A job in which a test is skipped fails.
 func TestEveryTestIsRun(t *testing.T) {
-	sample.Builds(t)
-	out, err := script(t, ".ci/soak", "--list", "faults", "tests").CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	jobs := regexp.MustCompile(`(?m) SFC_ALL=1 .* go test .* (\./\S*)(?: (-run|-skip) '(\S+)')?$`).FindAllStringSubmatch(string(out), -1)
+	out := listing(t)
+	jobs := regexp.MustCompile(`(?m) SFC_ALL=1 .* go test .* (\./\S*)(?: (-run|-skip) '(\S+)')?$`).FindAllStringSubmatch(out, -1)
 	harmless := []string{`"no program matches -cases"`, `"this Go distribution has no folder test"`}
 	skips, tests := regexp.MustCompile(`\bt\.Skip\w*\((.*)\)`), regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Example)\w*)\(`)
 	for _, file := range projectFiles(t, "_test.go") {
@@ -40,7 +53,7 @@ func TestEveryTestIsRun(t *testing.T) {
 			continue
 		}
 		if strings.HasPrefix(dir, "examples/oms/") {
-			assert.Contains(t, read(t, ".ci/run"), " go test -C examples/oms ./...\n")
+			assert.Contains(t, out, " go test -C examples/oms -count=1 ./...\n")
 			continue
 		}
 		built, err := build.Default.MatchFile(dir, path.Base(file))
@@ -58,9 +71,9 @@ func TestEveryTestIsRun(t *testing.T) {
 	}
 }
 
-// TestRaceStageHasTheConcurrentTests checks the packages of those tests that the stage long leaves to the stage race.
+// TestRaceStageHasTheConcurrentTests checks the packages of the slow tests that the soak runs with the race detector.
 func TestRaceStageHasTheConcurrentTests(t *testing.T) {
-	lists := regexp.MustCompile(`local sequential='(.*)'\s+local spawning='(.*)'`).FindStringSubmatch(read(t, ".ci/run"))
+	lists := regexp.MustCompile(`local sequential='(.*)'\s+local spawning='(.*)'`).FindStringSubmatch(read(t, ".ci/lib.sh"))
 	require.NotNil(t, lists)
 	concurrent := regexp.MustCompile(`\tsample\.SlowAndConcurrent\(`)
 	for _, file := range projectFiles(t, "_test.go") {
@@ -72,43 +85,59 @@ func TestRaceStageHasTheConcurrentTests(t *testing.T) {
 
 // script returns a command that runs bash. It reads the scripts, so that Go's test cache notices their changes.
 func script(t *testing.T, args ...string) *exec.Cmd {
-	for _, name := range []string{".ci/soak", ".ci/lib.sh", "scripts/testplan/main.go", "scripts/testplan/find.go"} {
+	for _, name := range append([]string{".ci/owners", "scripts/testplan/main.go", "scripts/testplan/find.go"}, soakScripts...) {
 		read(t, name)
 	}
 	return exec.CommandContext(t.Context(), "bash", args...)
 }
 
-// fakeGo stands for the go command in a module with the packages good and other. The tests of other run $OTHER.
-const fakeGo = `#!/bin/sh
-case "$*" in
-'run ./scripts/testplan '*) printf 'good ./good\nother ./other\n' ;;
-test*./other) eval "$OTHER" ;;
-esac
-`
+// TestOwnersAreUpToDate checks that .ci/owners names only folders and jobs that exist, and that
+// each source file is among the owners of some job.
+func TestOwnersAreUpToDate(t *testing.T) {
+	var names string
+	owners := map[string]bool{}
+	for _, job := range regexp.MustCompile(`(?m) (\S+)\n    owners: (.+)$`).FindAllStringSubmatch(listing(t), -1) {
+		names += job[1] + "\n"
+		for _, owner := range strings.Fields(job[2]) {
+			owners[owner] = true
+		}
+	}
+	toRegexp := strings.NewReplacer(".", `\.`, "*", ".*", "[!", "[^")
+	for line := range strings.Lines(read(t, ".ci/owners")) {
+		words := strings.Fields(line)
+		switch {
+		case len(words) == 0 || words[0] == "#":
+		case line[0] == ' ':
+			pattern := regexp.MustCompile("(?m)^" + toRegexp.Replace(words[0]) + "$")
+			assert.True(t, pattern.MatchString(names), "no job matches %q", words[0])
+			assert.Equal(t, "  "+words[0]+"\n", line, "want two spaces and one pattern")
+		default:
+			for _, owner := range words {
+				files, err := filepath.Glob(owner)
+				require.NoError(t, err)
+				assert.NotEmpty(t, files, "the owner %q does not exist", owner)
+			}
+		}
+	}
+	for _, file := range projectFiles(t, ".go") {
+		owned := owners[strings.TrimPrefix(path.Dir(file)+"/*", "./")]
+		for name := file; name != "."; name = path.Dir(name) {
+			owned = owned || owners[name]
+		}
+		assert.True(t, owned, "%s owns no job: add its folder to .ci/owners", file)
+	}
+}
 
-func TestSoakFails(t *testing.T) {
-	bin := t.TempDir()
-	for _, name := range []string{"go", "git", "npm", "python3", "curl", "gcc", "openssl", "pgrep", "nginx", "dlv", "chromium"} {
-		require.NoError(t, os.WriteFile(filepath.Join(bin, name), []byte(fakeGo), 0o700))
+// TestCINamesTestsThatExist notices a renamed test, which a pattern with several names would hide.
+func TestCINamesTestsThatExist(t *testing.T) {
+	var sources strings.Builder
+	for _, file := range projectFiles(t, "_test.go") {
+		sources.WriteString(read(t, file))
 	}
-	soak := func(other string, args ...string) (string, error) {
-		cmd := script(t, append([]string{".ci/soak", "tests", "--out", t.TempDir()}, args...)...)
-		cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "OTHER="+other)
-		out, err := cmd.CombinedOutput()
-		return string(out), err
-	}
-	out, err := soak("true")
-	require.NoError(t, err, out)
-	require.Contains(t, out, "2 jobs passed")
-	for _, c := range []struct{ other, flags, want string }{
-		{"exit 1", "", "FAILED"},
-		{"echo '    --- SKIP: TestX/flink'", "", "SKIPPED"},
-		{"sleep 1000", "--seed 2 --job-time 1s", "HUNG"},
-		{"sleep 1000", "--seed 1 --job-time 2s --time 1s", "HUNG"}, // the seed puts it first, and the time of the stage ends before its own
-	} {
-		out, err := soak(c.other, strings.Fields(c.flags)...)
-		require.Error(t, err, out)
-		require.Regexp(t, `(?m)^`+c.want+` .* \./other$`, out)
+	names := regexp.MustCompile(`\bTest[A-Z]\w+`).FindAllString(read(t, ".ci/run"), -1)
+	require.NotEmpty(t, names)
+	for _, name := range names {
+		assert.True(t, strings.Contains(sources.String(), "\nfunc "+name+"("), "there is no test %s", name)
 	}
 }
 

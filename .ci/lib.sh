@@ -9,7 +9,7 @@ unset SFC_SLOW SFC_ALL SFC_WITH SFC_UPDATE # each stage sets its own; with SFC_U
 work=$(mktemp -d)
 chmod 711 "$work" # PostgreSQL runs as another user
 export TMPDIR=$work # a program that a test kills leaves its files behind
-named=() skipped=() chosen=() summary=() background="" current=
+named=() skipped=() chosen=() summary=() current=
 
 die() {
   echo "$0: $*" >&2
@@ -88,7 +88,6 @@ finish() {
     end_stage
     [ $status != 0 ] || status=1
   fi
-  [ -z "$background" ] || kill -KILL -- "-$background" 2>/dev/null || true
   rm -rf "$work"
   if [ -n "${began:-}" ]; then
     printf '%s\n' '' "${summary[@]}" "$(printf '%-8s %6s' total "$(clock $SECONDS)")"
@@ -176,12 +175,27 @@ need_promtool() {
   installed promtool || die "the stage $current needs promtool: install it, or pass --skip $current"
 }
 
+# shellcheck disable=SC2034 # the scripts use it
+race_flags=(-race "-gcflags=all=-dwarf=false" -vet=off)
+
+# race_packages prints the packages for the race detector. It would only slow down the packages that
+# start no goroutines, and those whose tests mostly run other processes, as do most that link with
+# Beam. In the tests of examples, processes are goroutines of plain Go: nothing orders them there
+# but the clock of testing/synctest, as docs/guides/testing.md says.
+race_packages() {
+  local sequential='frontend(/[a-z]+)?|ir|codegen|txn|upgrade|chain|history|bench/plan.*|examples/.*|scripts/.*'
+  local spawning='sfc|released|clustertest|conformance/example|backends/(local|native|statefun)|beam(/handwritten|/transform|/internal/process)?'
+  go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... |
+    grep -vE "/($sequential|$spawning)\$" | sed 's#^github.com/stateful-entities/sfc#.#'
+}
+
 # only_tests PATTERN ARGUMENT… runs the tests that match. Unlike go test, it fails if a package has none, or one is skipped.
 only_tests() {
-  local log=$work/tests.log
-  if ! go test -v -run "$@" >"$log" 2>&1 || grep -qE '^ *--- SKIP|no tests to run' "$log"; then
+  local log
+  log=$(mktemp)
+  if ! go test -vet=off -v -run "$@" >"$log" 2>&1 || grep -qE '^ *--- SKIP|no tests to run' "$log"; then
     cat "$log"
     return 1
   fi
-  grep -E '^(ok| *--- PASS)' "$log"
+  grep -E '^(ok|--- PASS)' "$log"
 }

@@ -1,12 +1,11 @@
-// Testplan divides the tests of the module in the current folder into the jobs of a stage of .ci/run or .ci/soak.
+// Testplan divides the tests of the module in the current folder into the jobs of a stage of .ci/soak.
 //
 // Usage:
 //
-//	testplan slow|engines|all
+//	testplan engines|all
 //
 // It prints a line for each job: a name, and the arguments for go test.
 //
-//	slow     the tests that only SFC_SLOW=1 or SFC_WITH=node,python runs, with a job for each package; not those that the race detector runs
 //	engines  the tests that need Flink or Kafka, with a job for each test
 //	all      all but those; a test that may take long has its own job, and the other tests of a package share one
 package main
@@ -21,8 +20,8 @@ import (
 )
 
 func main() {
-	if len(os.Args) != 2 || !slices.Contains([]string{"slow", "engines", "all"}, os.Args[1]) {
-		fmt.Fprintln(os.Stderr, "usage: testplan slow|engines|all")
+	if len(os.Args) != 2 || !slices.Contains([]string{"engines", "all"}, os.Args[1]) {
+		fmt.Fprintln(os.Stderr, "usage: testplan engines|all")
 		os.Exit(2)
 	}
 	jobs, err := plan(os.DirFS("."), os.Args[1])
@@ -48,11 +47,8 @@ func plan(module fs.FS, stage string) ([]string, error) {
 			}
 			jobs = append(jobs, job)
 		}
-		var slow, alone []string
+		var alone []string
 		for _, t := range packages[dir] {
-			if t.uses("sample.Slow", "sample.Node", "sample.Python") {
-				slow = append(slow, t.name)
-			}
 			engines := t.uses("sample.Engines")
 			if engines || t.uses("sample.Slow", "sample.SlowAndConcurrent", "sample.Heavy", "sample.Builds", "conformancetest.NewProcess") {
 				alone = append(alone, t.name)
@@ -60,9 +56,6 @@ func plan(module fs.FS, stage string) ([]string, error) {
 					add(dir+"/"+t.name, "-run", t.name)
 				}
 			}
-		}
-		if stage == "slow" && len(slow) > 0 {
-			add(dir, "-run", slow...)
 		}
 		if stage == "all" && len(alone) < len(packages[dir]) {
 			add(dir, "-skip", alone...)

@@ -25,7 +25,6 @@ func TestPlan(t *testing.T) {
 		"nested/a_test.go":     {Data: []byte(`package a; func TestNested() {}`)},
 	}
 	for stage, want := range map[string][]string{
-		"slow":    {"a ./a -run ^(TestSlow)$"},
 		"engines": {"a/TestOnFlink ./a -run ^(TestOnFlink)$"},
 		"all":     {". ./", "a/TestSlow ./a -run ^(TestSlow)$", "a/TestRacy ./a -run ^(TestRacy)$", "a/TestHeavy ./a -run ^(TestHeavy)$", "a ./a -skip ^(TestSlow|TestRacy|TestHeavy|TestOnFlink)$"},
 	} {
