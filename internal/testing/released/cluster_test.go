@@ -15,6 +15,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/beam/shard"
 	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka/broker"
 	"github.com/stateful-entities/sfc/internal/project/calls"
 	"github.com/stateful-entities/sfc/internal/project/module"
 	"github.com/stateful-entities/sfc/internal/testing/sample"
@@ -34,7 +35,6 @@ import (
 	"github.com/stateful-entities/sfc/backends/native/replicated"
 	"github.com/stateful-entities/sfc/backends/statefun/server"
 	"github.com/stateful-entities/sfc/runner"
-	"github.com/stateful-entities/sfc/internal/deploy/kafka/broker"
 )
 
 var targets = map[string]func() gateway.Target{
