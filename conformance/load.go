@@ -7,6 +7,7 @@ import (
 	crand "crypto/rand"
 	"encoding/json"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"strings"
 	"sync"
@@ -26,6 +27,10 @@ type clients struct {
 	unknown  atomic.Int64
 	gone     atomic.Bool // the service no longer answers, so requests are no longer sent
 	reported sync.Map    // codes and messages that were reported
+
+	// upSince is the time at which the test last started the service again, as [clients.now] returns
+	// it. During a restart, it is the latest possible time.
+	upSince atomic.Int64
 }
 
 // A client is one of several that work concurrently.
@@ -160,7 +165,7 @@ func (c *client) retry(r Request) (history.Op, Answer) {
 		if op.Outcome != history.Unknown {
 			return op, a
 		}
-		if c.now() > begin+patience && !c.gone.Swap(true) {
+		if c.waited(begin) > patience && !c.gone.Swap(true) {
 			c.tell(fmt.Sprintf("no answer in %s: %s", patience, op.String()))
 		}
 		if c.gone.Load() || c.t.Context().Err() != nil {
@@ -168,6 +173,23 @@ func (c *client) retry(r Request) (history.Op, Answer) {
 		}
 		time.Sleep(pause)
 	}
+}
+
+// restart kills the service, and starts it again.
+func (c *clients) restart(k Killer) error {
+	c.upSince.Store(math.MaxInt64)
+	defer func() { c.upSince.Store(int64(c.now())) }()
+	if err := k.Kill(); err != nil {
+		return err
+	}
+	return k.Restart(c.t.Context())
+}
+
+// waited returns the time that the service has had to answer a request that began at the given
+// time. The time until the end of the test's own last restart does not count, because a cluster
+// can take longer than patience to start. So the result is negative during a restart.
+func (c *clients) waited(begin time.Duration) time.Duration {
+	return c.now() - max(begin, time.Duration(c.upSince.Load()))
 }
 
 // check reports whether a request succeeded. It fails the test if the request failed with a code other than Conflict

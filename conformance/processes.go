@@ -156,9 +156,7 @@ func underKills(t T, b *Bench, rnd *rand.Rand, e *clients, n int, send func(*cli
 		defer over.Store(true)
 		for range kills {
 			time.Sleep(time.Duration(moments.IntN(150_000)) * time.Microsecond)
-			if failed = k.Kill(); failed == nil {
-				failed = k.Restart(t.Context())
-			}
+			failed = e.restart(k)
 			if failed != nil {
 				return
 			}

@@ -28,7 +28,7 @@ func (c *Case) callsProcesses() bool {
 
 // A trip is one call of the function Travel.
 type trip struct {
-	t       T
+	*clients
 	session Session
 	id      string
 }
@@ -37,7 +37,7 @@ type trip struct {
 func (x trip) ask(method, path, prefer, body, want string) (location string) {
 	header := http.Header{"Content-Type": {"application/json"}, "Prefer": {prefer}, api.HeaderID: {x.id}}
 	got := ""
-	for end := time.Now().Add(4 * patience); time.Now().Before(end) && x.t.Context().Err() == nil; time.Sleep(pause) {
+	for begin := x.now(); x.waited(begin) < 4*patience && x.t.Context().Err() == nil; time.Sleep(pause) {
 		resp, text, err := x.session.Raw(x.t.Context(), method, path, header, []byte(body))
 		var a struct {
 			Result       json.RawMessage
@@ -91,7 +91,7 @@ func travelers(t T, b *Bench) (*clients, func(*client)) {
 	var trips atomic.Int64
 	session := s.Session()
 	return newClients(t, s, b.Name("trip")), func(c *client) {
-		trip{t, session, c.id()}.travel(int(trips.Add(1)%4), c.rnd.IntN(200))
+		trip{c.clients, session, c.id()}.travel(int(trips.Add(1)%4), c.rnd.IntN(200))
 	}
 }
 
