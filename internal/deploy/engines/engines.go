@@ -70,21 +70,6 @@ func Java(memory, libraries string, arguments ...string) *exec.Cmd {
 	return exec.Command("java", append(all, arguments...)...)
 }
 
-// FreePorts returns n addresses on this machine whose ports are free, such as 127.0.0.1:40123. Another process may take a
-// port before the caller uses it.
-func FreePorts(n int) ([]string, error) {
-	var addresses []string
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		defer l.Close()
-		addresses = append(addresses, l.Addr().String())
-	}
-	return addresses, nil
-}
-
 // Listens returns an error unless a server accepts connections at an address.
 func Listens(address string) error {
 	c, err := net.DialTimeout("tcp", address, time.Second)
