@@ -177,7 +177,11 @@ func (g *gen) fileOf(f *ir.Func) *file {
 			base = "funcs"
 		}
 	}
-	return g.file(strings.ToLower(identifier(base)) + "_sfc.go")
+	name := strings.ToLower(identifier(base))
+	if strings.HasPrefix(name, "_") { // Go ignores such a file; 2fa.go would give one
+		name = "x" + name
+	}
+	return g.file(name + "_sfc.go")
 }
 
 // use imports a package into a file and returns its identifier.
