@@ -32,7 +32,7 @@ import (
 const processCorpusFile = "corpus_processes.txt"
 
 // acceptedProcesses is the least number of programs in processCorpusFile that run as in plain Go.
-const acceptedProcesses = 101
+const acceptedProcesses = 104
 
 // TestProcessCorpus checks that each program does what it does as plain Go, or is refused, as processCorpusFile says. It runs a sample of them,
 // all with SFC_ALL, or those that the flag -cases selects.
@@ -111,7 +111,8 @@ func processCorpus(t *testing.T) []corpusProgram {
 	return programs
 }
 
-// substitutes declares what programs use in place of the packages runtime and testing.
+// substitutes declares what programs use in place of the packages runtime and testing. As in
+// Go, GC lets other goroutines run.
 const substitutes = `package main
 
 import "time"
@@ -124,7 +125,7 @@ func (*testingT) Deadline() (time.Time, bool)        { return time.Time{}, false
 func (t *testingT) Run(_ string, f func(*testingT))  { f(t) }
 func testingShort() bool                             { return true }
 func runtimeGosched()                                { time.Sleep(1) }
-func runtimeGC()                                     {}
+func runtimeGC()                                     { time.Sleep(1) }
 func runtimeGOMAXPROCS(int) int                      { return 2 }
 `
 
