@@ -71,7 +71,7 @@ import (
 		return nil, fmt.Errorf("client in Go: %w", err)
 	}
 	files := map[string][]byte{"client.go": text}
-	for _, file := range []string{"transport.go", "transport_process.go", "transport_proxy.go", "typed.go"} {
+	for _, file := range []string{"transport.go", "transport_process.go", "transport_proxy.go", "transport_text.go", "typed.go"} {
 		source, err := api.Typed.ReadFile(file)
 		if err != nil {
 			return nil, err

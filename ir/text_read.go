@@ -10,7 +10,6 @@ import (
 	"io"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -189,20 +188,10 @@ func (r *jsonReader) token() (json.Token, position, *Problem) {
 	if err != nil {
 		return nil, r.pos, r.problem("%s", strings.TrimPrefix(err.Error(), "json: "))
 	}
-	if s, ok := tok.(string); ok && strings.ContainsRune(s, utf8.RuneError) && loneSurrogate(r.data[start:r.dec.InputOffset()]) {
+	if s, ok := tok.(string); ok && strings.ContainsRune(s, utf8.RuneError) && textfile.HasLoneSurrogate(r.data[start:r.dec.InputOffset()]) {
 		return nil, r.pos, r.problem("a string holds half a surrogate pair")
 	}
 	return tok, r.pos, nil
-}
-
-// surrogate finds \u escapes that stand for surrogates. It matches a pair as a whole, and a single surrogate as group 1. It
-// also matches escaped backslashes, since the second backslash in \\ud800 does not begin an escape.
-var surrogate = regexp.MustCompile(`\\\\|\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2}|(\\u[dD][89a-fA-F][0-9a-fA-F]{2})`)
-
-// loneSurrogate reports whether a JSON string has a \u escape that is only half of a surrogate pair. Package json
-// would silently replace it with U+FFFD.
-func loneSurrogate(raw []byte) bool {
-	return slices.ContainsFunc(surrogate.FindAllSubmatch(raw, -1), func(m [][]byte) bool { return len(m[1]) > 0 })
 }
 
 func (r *jsonReader) value(depth int) (*node, *Problem) {

@@ -94,6 +94,12 @@ const mark = `${newID()} `
 /** Returns the key of an entity as text. String alone would round the digits of a large number. */
 const keyText = key => String(Number.isInteger(key) ? BigInt(key) : key)
 
+/** Refuses JSON in which a string has half a surrogate pair. The program would replace it, so that different keys became one. */
+function wellFormed(json) {
+  if (json.includes('\\ud') && json.replaceAll('\\\\', '').includes('\\ud')) throw new TypeError('a string holds half a surrogate pair: send whole characters')
+  return json
+}
+
 /** Returns a request as JSON. Integers are written with all digits. NaN and infinities become the texts that the program expects. */
 function encode(value) {
   const refusal = (what, holder, key, advice = '') =>
@@ -109,6 +115,7 @@ function encode(value) {
     if (Number.isInteger(v)) return mark + BigInt(v)
     return Number.isFinite(v) ? v : { NaN: 'NaN', Infinity: '+Inf', '-Infinity': '-Inf' }[v]
   })
+  wellFormed(text)
   return text.includes(mark) ? text.replace(new RegExp(`"${mark}(-?\\d+)"`, 'g'), '$1') : text
 }
 
@@ -428,7 +435,7 @@ class Transport {
 
   /** Returns a page of entities. Class is that of their references, and integer says whether their keys are integers. */
   async query(Class, type, integer, query, { signal } = {}) {
-    const body = JSON.stringify({ select: [{ ...query, type }] })
+    const body = wellFormed(JSON.stringify({ select: [{ ...query, type }] }))
     const text = await repeat(signal, async () => textOf(await this.#fetch('/query', { method: 'POST', body, signal })))
     const { entities, groups = [], next } = decode(text).select[0]
     const match = ({ key, state, error }) => {

@@ -50,7 +50,11 @@ func backfill(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	request := surface.Request(&calls.Request{Type: sel.Type, Name: args[1], Args: each(args[2:], calls.NewWord)})
+	words := each(args[2:], calls.NewWord)
+	if err := calls.CheckText(words); err != nil {
+		return usage("backfill: %v", err)
+	}
+	request := surface.Request(&calls.Request{Type: sel.Type, Name: args[1], Args: words})
 	arguments := each(request.Args, func(a any) json.RawMessage { return a.(json.RawMessage) })
 	return job{name: "backfill", things: "entities", limit: sel.Limit, method: m, requests: m.Selected(c.Context, sel, arguments)}.run(c)
 }

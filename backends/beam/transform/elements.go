@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"strings"
 	"time"
+
+	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
 // A Place is where a request stands in a file. It is zero if the request is not from a file.
@@ -41,7 +43,7 @@ type Request struct {
 
 // NewRequest returns a request whose arguments are the JSON forms of Go values. If one has no JSON form, the transform rejects the request.
 func NewRequest(method, key string, arguments ...any) Request {
-	text, err := json.Marshal(append([]any{}, arguments...))
+	text, err := api.Marshal(append([]any{}, arguments...))
 	if err != nil {
 		text, _ = json.Marshal(strings.TrimPrefix(err.Error(), "json: "))
 		return Request{Kind: unencodable, Method: method, Key: key, Arguments: text}

@@ -136,6 +136,9 @@ func parse(text string, at Place) (Request, error) {
 	if !utf8.ValidString(text) {
 		return Request{}, errors.New("the record is not valid UTF-8: save it in that encoding")
 	}
+	if textfile.HasLoneSurrogate([]byte(text)) {
+		return Request{}, errors.New("a string holds half a surrogate pair: write whole characters")
+	}
 	d := json.NewDecoder(strings.NewReader(text))
 	d.DisallowUnknownFields()
 	err := d.Decode(&form)

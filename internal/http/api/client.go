@@ -205,9 +205,12 @@ func (c *Client) Get(ctx context.Context, path string) (Answer, error) {
 	return c.answer(c.Raw(ctx, http.MethodGet, path, nil, nil))
 }
 
+// Marshal is like [json.Marshal], but refuses text that is not valid UTF-8.
+func Marshal(v any) ([]byte, error) { return marshalExact(v) }
+
 // post sends v as JSON in a POST request, and decodes the response of the API.
 func (c *Client) post(ctx context.Context, path string, header http.Header, v any) (Answer, error) {
-	body, err := json.Marshal(v)
+	body, err := marshalExact(v)
 	if err != nil {
 		return Answer{}, err
 	}

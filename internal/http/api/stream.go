@@ -12,7 +12,7 @@ import (
 
 // Typed has the sources that are part of typed clients.
 //
-//go:embed transport.go transport_process.go transport_proxy.go typed.go
+//go:embed transport.go transport_process.go transport_proxy.go transport_text.go typed.go
 var Typed embed.FS
 
 // A Stream sends requests of many callers over one connection, as typed clients do: it repeats them until they have an answer. It is safe
@@ -61,7 +61,7 @@ func (s *Stream) CallRaw(ctx context.Context, method, key string, arguments []by
 }
 
 func requestOf(r Request) (*request, error) {
-	arguments, err := json.Marshal(append([]any{}, r.Args...))
+	arguments, err := marshalExact(append([]any{}, r.Args...))
 	x := &request{id: r.ID, method: r.Name, key: r.Key, arguments: arguments, deadline: r.Deadline}
 	if r.Type != "" {
 		x.method = r.Type + "." + r.Name

@@ -97,7 +97,7 @@ func (t *transport) invoke(ctx context.Context, method, key string, arguments []
 
 // invokeAs is like invoke for a request that lacks only its id and its arguments.
 func (t *transport) invokeAs(ctx context.Context, r *request, arguments, results []any) (err error) {
-	r.arguments, err = json.Marshal(arguments)
+	r.arguments, err = marshalExact(arguments)
 	if err != nil {
 		return &Error{Code: "InvalidArgument", Message: fmt.Sprintf("arguments of %s: %v", r.method, err), Method: r.method}
 	}
@@ -231,7 +231,7 @@ func decodeState[S any](t *transport, text []byte) (*S, error) {
 
 // query sends a query with one selection, and decodes its result into the variable that found points to.
 func (t *transport) query(ctx context.Context, selection, found any) error {
-	request, err := json.Marshal(map[string]any{"select": []any{selection}})
+	request, err := marshalExact(map[string]any{"select": []any{selection}})
 	if err != nil {
 		return err
 	}

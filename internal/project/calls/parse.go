@@ -170,6 +170,9 @@ func NewRequest(words []Word) (*Request, error) {
 	if len(words) == 0 {
 		return nil, errors.New("want Type/key Method, a function, or get Type/key")
 	}
+	if err := CheckText(words); err != nil {
+		return nil, err
+	}
 	target, err := words[0].text()
 	if err != nil {
 		return nil, err
@@ -221,6 +224,16 @@ func newAdvance(words []Word) (*Request, error) {
 		return nil, fmt.Errorf("advance %s: the clock cannot go back", d)
 	}
 	return &Request{Advance: &d}, nil
+}
+
+// CheckText refuses words that JSON would repair, so that different keys would become one.
+func CheckText(words []Word) error {
+	for _, w := range words {
+		if !utf8.ValidString(w.Text) || !w.Bare && textfile.HasLoneSurrogate([]byte(w.Text)) {
+			return fmt.Errorf("%.100q is not valid UTF-8: write it in that encoding", w.Text)
+		}
+	}
+	return nil
 }
 
 // NewWord returns the Word for one argument of a command line. The Word is not bare if text is a valid JSON array,
