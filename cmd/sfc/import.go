@@ -68,6 +68,9 @@ func importFile(c *cli.Context) (err error) {
 		if file.Spaced > 0 {
 			fmt.Fprintf(c.App.ErrWriter, "sfc: spaces around a text are part of it, as in %s:%d\n", file.Name, file.Spaced)
 		}
+		if file.Total > 0 {
+			fmt.Fprintf(c.App.ErrWriter, "sfc: %s:%d seems to hold the totals of the other rows, and is imported like them: remove it unless it is data\n", file.Name, file.Total)
+		}
 	}
 	if c.Bool("dry-run") {
 		defer warn()

@@ -40,8 +40,11 @@ type File struct {
 	Ignored []string
 	// Spaced is the first line in which a key or text begins or ends with a space, or 0.
 	Spaced int
+	// Total is the line of the last row if that row seems to hold the totals of the others, or 0.
+	Total int
 
-	types *Types // of the program for which it is read
+	totals totals
+	types  *Types // of the program for which it is read
 }
 
 // maxIgnored is the maximum length of File.Ignored.
@@ -83,7 +86,7 @@ func (f *File) Requests(m *Method) iter.Seq2[Request, error] {
 }
 
 func (f *File) read(m *Method, yield func(Request) bool) error {
-	f.types = m.types
+	f.types, f.totals = m.types, totals{}
 	inputs, err := f.inputs(m)
 	if err != nil {
 		return err
@@ -223,17 +226,21 @@ func (f *File) place(line int) string { return fmt.Sprintf("%s:%d", f.Name, line
 // request returns the request for a line. value returns the JSON for the input with an index, or nil if there is none.
 func (f *File) request(line int, inputs []input, value func(i int) (json.RawMessage, error)) Request {
 	r := Request{Place: f.place(line)}
+	values := make([]json.RawMessage, len(inputs))
 	for i, in := range inputs {
 		v, err := value(i)
+		values[i] = v
 		if err == nil {
 			err = f.types.checkDigits(in.Schema, v)
 		}
-		if f.Spaced == 0 && (bytes.HasPrefix(v, []byte(`" `)) || bytes.HasSuffix(v, []byte(` "`))) {
+		if f.Spaced == 0 && isSpaced(v) {
 			f.Spaced = line
 		}
 		switch {
 		case err != nil:
 			return f.bad(line, "%s: %v", in.Name, err)
+		case textfile.HasLoneSurrogate(v):
+			return f.bad(line, "%s: a string holds half a surrogate pair: write whole characters", in.Name)
 		case in.isKey:
 			var ok bool
 			if r.Key, ok = keyOf(v); !ok {
@@ -243,5 +250,19 @@ func (f *File) request(line int, inputs []input, value func(i int) (json.RawMess
 			r.Arguments = append(r.Arguments, v)
 		}
 	}
+	isTotal := f.totals.add(values)
+	f.Total = 0
+	if isTotal {
+		f.Total = line
+	}
 	return r
+}
+
+// isSpaced reports whether value is a JSON string that begins or ends with white space.
+func isSpaced(value json.RawMessage) bool {
+	var text string
+	if bytes.HasPrefix(value, []byte(`"`)) {
+		_ = json.Unmarshal(value, &text) // the server refuses what is no string
+	}
+	return text != strings.TrimSpace(text)
 }

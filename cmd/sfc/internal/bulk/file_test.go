@@ -179,3 +179,29 @@ func TestKeysThatARequestNames(t *testing.T) {
 	require.Equal(t, []string{"ann", "bob"}, m.keysOf(Request{Arguments: []json.RawMessage{[]byte(`"ann"`), []byte(`1`), []byte(`"bob"`), []byte(`["x"]`)}}))
 	require.Equal(t, []string{"ann"}, m.keysOf(Request{Arguments: []json.RawMessage{[]byte(`"ann"`), []byte(`1`), []byte(`null`)}}))
 }
+
+func TestRowsThatDeserveAWarning(t *testing.T) {
+	m := newServer(t).method(t, "New")
+	for rows, want := range map[string]struct{ total, spaced int }{
+		"a;2500;\nb;7;\nAll;2507;\n;;\n":  {total: 4},
+		"a;0,10;\nb;0,20;\nSumme;0,30;\n": {total: 4},
+		"a;5;\nb;-5;\nTotal;0;\n":         {total: 4},
+		"a;5;\nGrand total;5;\n":          {total: 3},
+		"a;5;\nb;5;\n":                    {},
+		"a;0;\nb;0;\nc;0;\n":              {},
+		"a;1;\nb;2;\nc;3;\n":              {},
+		"a;4;\nb;2;\nc;6;\nd;1;\n":        {},
+		"a;4;\n b;1;\n":                   {spaced: 3},
+		"a\u00a0;4;\n":                    {spaced: 2},
+		"a\t;4;\n":                        {spaced: 2},
+	} {
+		f := File{Data: strings.NewReader("firstName;price;boss\n" + rows)}
+		for range 2 { // a job reads its file more than once
+			for r, err := range f.Requests(m) {
+				require.NoError(t, err)
+				require.Empty(t, r.Problem)
+			}
+			require.Equal(t, []int{want.total, want.spaced}, []int{f.Total, f.Spaced}, rows)
+		}
+	}
+}
