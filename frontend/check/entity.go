@@ -24,6 +24,7 @@ func (c *Checker) checkEntityTypes() {
 		}
 		c.checkEntityName(e, byName)
 		c.checkKeyMethod(e)
+		c.checkJSONMethods(e)
 	}
 	for _, p := range c.Packages {
 		for _, f := range p.Syntax {
@@ -48,6 +49,18 @@ func (c *Checker) checkEntityForm(e *source.Entity) bool {
 		return false
 	}
 	return true
+}
+
+// checkJSONMethods warns of a method that would define the JSON form of e in plain Go.
+func (c *Checker) checkJSONMethods(e *source.Entity) {
+	methods := types.NewMethodSet(types.NewPointer(e.Obj.Type()))
+	for _, name := range []string{"MarshalJSON", "MarshalText", "UnmarshalJSON", "UnmarshalText"} {
+		if methods.Lookup(nil, name) != nil {
+			c.declared("SF1125", e.Spec.Name, "the server does not use the method %s of entity type %s: it shows a state with its fields, and a reference as its key", name, e.Obj.Name()).
+				WithHelp("hide a field with the tag `json:\"-\"`, or return a struct with the form that clients should see").Warning = true
+			return
+		}
+	}
 }
 
 // checkLocalEntities refuses entity types that are declared inside functions.
