@@ -203,9 +203,13 @@ func (s survey) isDeclared(p *Package) bool {
 	return public || s.Webhooks[p.ImportPath] != nil || err == nil && len(p.GoFiles) > 0
 }
 
+// runnerPath is the import path of the package that all generated code links with.
+const runnerPath = "github.com/stateful-entities/sfc/runner"
+
 // isEntityCode reports whether p is meant to be compiled by sfc. Commands and helpers of tests may use entities as plain Go.
+// So may a package that links a compiled program: a generated library, and the code that embeds it.
 func (s survey) isEntityCode(p *Package) bool {
-	plain := p.Name == "main" || slices.Contains(p.Imports, "testing")
+	plain := p.Name == "main" || slices.Contains(p.Imports, "testing") || slices.Contains(p.Deps, runnerPath)
 	return !p.Outside && (p.marked || s.isDeclared(p) || !plain && s.usesEntities(p.ImportPath))
 }
 
