@@ -70,6 +70,7 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 	t.Links.addTypes(p)
 	if len(t.Outside) > 0 {
 		t.Links.addShared(p)
+		t.Links.addTested(p)
 	}
 	if o.Library != "" {
 		t.Name, t.Generated = identifier(path.Base(o.Library)), o.Library+"/"+folder
@@ -188,6 +189,11 @@ func target() gateway.Target {
 {{- if .Outside}}
 	variables := map[string]any{ {{- range .Links.Variables}}{{printf "%q" (index . 0)}}: &{{index . 1}}, {{end -}} }
 	errorTypes := map[string]error{ {{- range .Links.ErrorTypes}}{{printf "%q" (index . 0)}}: *new({{index . 1}}), {{end -}} }
+	{{- if .Links.Tested}}
+	tested := {{printf "%#v" .Links.Tested}}
+	testedValues := map[string]error{ {{- range $name, $x := .Links.TestedValues}}{{printf "%q" $name}}: {{$x}}, {{end -}} }
+	testedTypes := map[string]any{ {{- range $name, $x := .Links.TestedTypes}}{{printf "%q" $name}}: new({{$x}}), {{end -}} }
+	{{- end}}
 	t.Outside = []gateway.Outside{ {{- range .Outside}}
 		{
 			Package: {{printf "%q" .Package}}, Timeout: {{printf "%d" .Timeout}}, Parallel: {{.Parallel}},
@@ -210,6 +216,9 @@ func target() gateway.Target {
 			FinalTypes: []any{ {{- range .Final}}new({{.}}), {{end -}} },
 			FinalPackages: {{printf "%#v" .FinalPackages}},
 			OnlyExported: {{.OnlyExported}},
+			{{- if $.Links.Tested}}
+			Tested: tested, TestedValues: testedValues, TestedTypes: testedTypes,
+			{{- end}}
 			Variables: variables,
 			ErrorTypes: errorTypes,
 		},{{end}}

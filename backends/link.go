@@ -20,6 +20,9 @@ type links struct {
 	blank   []string    // paths of packages that must be initialized
 
 	Types, ErrorTypes, Variables [][2]string // names in the program, and in Go
+
+	Tested                    map[string][]string // see gateway.Outside
+	TestedValues, TestedTypes map[string]string   // Go expressions, by the names in Tested
 }
 
 func (l *links) qualifier(path string) string {

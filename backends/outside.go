@@ -117,6 +117,34 @@ func (l *links) addShared(p *ir.Program) {
 	}
 }
 
+// addTested adds the errors that the workflows of p test for.
+func (l *links) addTested(p *ir.Program) {
+	l.Tested, l.TestedValues, l.TestedTypes = map[string][]string{}, map[string]string{}, map[string]string{}
+	nameable := map[string]string{} // the links of types, by import path and name
+	for _, d := range p.Types {
+		if link, ok := goType(p, ir.NamedType(d.Name)); ok {
+			nameable[strings.ReplaceAll(link, `"`, "")] = link
+		}
+	}
+	for _, f := range p.Funcs {
+		for _, name := range f.Final {
+			variable := slices.IndexFunc(p.Vars, func(v *ir.Var) bool { return v.Outside == name && golink.Variable(p, v) != "" })
+			typ, value, isConstant := strings.Cut(name, "=")
+			switch link := nameable[typ]; {
+			case variable >= 0:
+				name = p.Vars[variable].Name
+				l.TestedValues[name] = l.expression(golink.Variable(p, p.Vars[variable]))
+			case link == "": // the server only compares the name with that of the error's type
+			case isConstant:
+				l.TestedValues[name] = l.expression(link) + "(" + value + ")"
+			default:
+				l.TestedTypes[name] = l.expression(link)
+			}
+			l.Tested[f.Name] = append(l.Tested[f.Name], name)
+		}
+	}
+}
+
 // duration parses a field of an ir.Policy.
 func duration(text string) time.Duration {
 	d, _ := time.ParseDuration(text) // it is valid or empty

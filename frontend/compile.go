@@ -73,7 +73,10 @@ type Result struct {
 	// Stacks has the ends of the functions and literals. The value is nil for one that never waits. Otherwise it has patterns for its
 	// calling contexts: a line that says "true" if it waits, and then one for each caller with its possible positions, such as "/a.go:7/".
 	Stacks map[token.Position][]string
-	work   int // that package alias has done, for tests
+	// Final has the ends of the functions and literals with which processes begin, each with the
+	// errors of ir.Func.Final. It is nil if the program has no such errors.
+	Final map[token.Position][]string
+	work  int // that package alias has done, for tests
 }
 
 // An Omission is an exported function or method that clients cannot request.
@@ -169,7 +172,7 @@ func compile(o Options, l *source.Program, callees []string, callbacks map[lower
 	if err := further(c.omitted, c.Diags).Err(); err != nil {
 		return nil, err
 	}
-	return &Result{Program: c.IR, Warnings: c.Diags, Omitted: c.surface.Omitted, Constants: c.surface.Constants(), Blocking: c.positions(), Stacks: c.stacks(), work: c.work}, nil
+	return &Result{Program: c.IR, Warnings: c.Diags, Omitted: c.surface.Omitted, Constants: c.surface.Constants(), Blocking: c.positions(), Stacks: c.stacks(), Final: c.finalErrors(), work: c.work}, nil
 }
 
 // functionsWith returns the functions that contain the errors in a list, and reports whether all of them are in function bodies.

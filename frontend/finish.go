@@ -42,6 +42,7 @@ func (c *compilation) report() bool {
 func (c *compilation) finish() {
 	c.memory = nil // so that it is free for the verifier
 	c.noteSources()
+	c.noteFinalErrors()
 	c.Describe()
 	known := len(c.IR.Funcs)
 	for _, e := range c.calls.Record() {

@@ -134,6 +134,7 @@ func (x *Facts) BodyHash(f *Func) string {
 	}
 	c := clone(reflect.ValueOf(f)).Interface().(*Func)
 	canonicalize(c)
+	c.Final = nil // its helpers decide the list, and frames do not depend on it
 	for step := range c.Steps() {
 		if back, shared := Labels(step); back != nil { // other code decides these, and frames do not depend on them
 			*back, *shared = false, nil

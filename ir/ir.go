@@ -297,6 +297,7 @@ type Func struct {
 	Outside  string   `ir:"outside,opt"`      // what the engine does in place of the body: Sleep, or call this function of the host
 	Link     string   `ir:"link,opt"`         // the Go expression for a function outside that is a method or an instance; see docs/ir.md
 	Policy   *Policy  `ir:"policy,opt"`       // of a function outside that has its own options
+	Final    []string `ir:"final,opt"`        // further final errors of a process that begins with it; see docs/internals/ir.md
 	Digest   string   `ir:"digest,opt"`       // of the source of a function outside; it has no effect
 	Kept     *Kept    `ir:"kept,opt"`         // set if it is code of an earlier version
 	Exported bool     `ir:"exported,opt"`     // may be requested by clients

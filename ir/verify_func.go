@@ -52,6 +52,11 @@ func (v *verifier) signature(f *Func) {
 	if f.Outside != "" && (f.Exported || f.Self != "" || len(f.Captures) > 0) {
 		v.fail("what runs outside is a function that no client can request")
 	}
+	for _, name := range f.Final {
+		if !finalName.MatchString(name) {
+			v.fail("the final error %q is not of the form path.Name or path.Type=constant", name)
+		}
+	}
 	if f.Policy != nil {
 		v.policy(f)
 	}
@@ -362,3 +367,6 @@ func (v *verifier) policy(f *Func) {
 		}
 	}
 }
+
+// finalName matches the elements of Func.Final.
+var finalName = regexp.MustCompile(`^[^\s="]+\.[\pL\pN_]+(=(-?\d+|"([^"\\\n]|\\.)*"))?$`)

@@ -99,7 +99,7 @@ func LongestTimeout(packages []execution.Outside) (longest time.Duration) {
 
 // A caller makes calls outside of the program. Each package has goroutines of its own, so none has to wait for another one.
 //
-// A call has an outcome if the function returns no error, or one that its package declares. Otherwise nobody knows what has happened:
+// A call has an outcome if the function returns no error, or a final one. Otherwise nobody knows what has happened:
 // the caller then makes the same call again, until it has an outcome or its attempts are used up. The attempts of one call never overlap.
 type caller struct {
 	program    *runner.Program
@@ -150,8 +150,11 @@ func newCaller(o Outside, store Store, held bool) *caller {
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	for _, p := range o.Packages {
 		p.Timeout, p.Parallel = cmp.Or(p.Timeout, defaultTimeout), cmp.Or(p.Parallel, defaultParallel)
-		q := &outsidePackage{held: held, Outside: p, border: runner.NewBorder(o.Program, p.Package, p.Errors), attempts: map[callID]Attempts{}, delays: map[callID]*time.Timer{}}
-		q.final = finalErrors{append([]string{p.Package}, p.FinalPackages...), p.OnlyExported, slices.Collect(maps.Values(p.Errors)), p.FinalTypes}
+		q := &outsidePackage{held: held, Outside: p, border: runner.NewBorder(o.Program, p.Package, knownErrors(p)), attempts: map[callID]Attempts{}, delays: map[callID]*time.Timer{}}
+		q.final = finalErrors{
+			packages: append([]string{p.Package}, p.FinalPackages...), onlyExported: p.OnlyExported,
+			values: slices.Collect(maps.Values(p.Errors)), types: p.FinalTypes,
+		}
 		q.border.Share(p.Variables, p.ErrorTypes)
 		q.border.ShareTypes(p.Types)
 		c.all = append(c.all, q)
@@ -247,7 +250,7 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 		end()
 		return
 	} else {
-		unknown, fail = c.make(limited, p, call, x.Stack, &a)
+		unknown, fail = c.make(limited, p, call, x, &a)
 		call.Canceled = limited.Err() != nil
 		end()
 	}
@@ -346,9 +349,9 @@ func (c *caller) note(p *outsidePackage, id callID, n int, why string) int {
 	return a.Count
 }
 
-// make makes a call, and stores the results in a. stack is that of its process. unknown is the reason why the call has no outcome. fail is why the
+// make makes a call, and stores the results in a. x is its process. unknown is the reason why the call has no outcome. fail is why the
 // values cannot cross the border.
-func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Call, stack []byte, a *answer) (unknown, fail error) {
+func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Call, x *Process, a *answer) (unknown, fail error) {
 	fn := c.program.Func(call.Function)
 	frame, err := c.program.DecodeFrame(fn, call.Arguments)
 	if err != nil {
@@ -359,7 +362,7 @@ func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Cal
 		return unknown, nil
 	}
 	border := p.border.ForCall()
-	border.Locate(stack, call.Number)
+	border.Locate(x.Stack, call.Number)
 	args, err := border.Arguments(frame, f.Type())
 	if err != nil {
 		return nil, err
@@ -391,7 +394,7 @@ func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Cal
 	}
 	if n := len(results); n > 0 {
 		err, _ := results[n-1].Interface().(error)
-		if a.final = err != nil; a.final && !p.final.match(err) {
+		if a.final = err != nil; a.final && !p.isFinal(err, call.Function, x.Function) {
 			unknown = err
 		} else if a.final {
 			a.text = fmt.Sprint(err)

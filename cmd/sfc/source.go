@@ -33,6 +33,7 @@ type source struct {
 	warnings    diag.List
 	omitted     []frontend.Omission // exported functions that cannot be requested
 	stacks      map[token.Position][]string
+	final       map[token.Position][]string
 	blocking    map[token.Position]bool
 	consts      map[string]any // for typed clients; nil for an IR file
 	module      *module.Module // the user's; nil for an IR file outside a module
@@ -151,7 +152,7 @@ func (s *source) compile(ctx context.Context, before *ir.Program, retain ...stri
 		return err
 	}
 	s.program, s.warnings, s.omitted = result.Program, result.Warnings, result.Omitted
-	s.consts, s.blocking, s.stacks = result.Constants, result.Blocking, result.Stacks
+	s.consts, s.blocking, s.stacks, s.final = result.Constants, result.Blocking, result.Stacks, result.Final
 	return nil
 }
 
@@ -280,8 +281,11 @@ func irProblems(code, file string, err error) error {
 // slashes, such as examples.shop. For the package at the root of a module, it is the last element of the module path. For an
 // IR file, it is the name of the program.
 func (s *source) name() string {
-	if s.isIR || s.module == nil {
+	if s.isIR {
 		return s.program.Name
+	}
+	if s.module == nil { // the compiler is about to say that a module is missing
+		return filepath.Base(s.dir)
 	}
 	below, ok := strings.CutPrefix(s.arg, s.module.Path+"/")
 	if isFolder(s.arg) {

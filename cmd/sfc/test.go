@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/urfave/cli/v2"
@@ -170,10 +171,11 @@ func playFresh(ctx context.Context, program *exec.Cmd, script []*calls.Request) 
 		return nil, err
 	}
 	client := calls.NewClient(p.URL, "")
-	unexpected, err := calls.Run(ctx, script, client.Do, nil)
-	for _, f := range unexpected {
-		failures = append(failures, f)
-	}
+	_, err = calls.Run(ctx, script, client.Do, func(r *calls.Request, a api.Answer) {
+		if unexpected := calls.Check(r, a); unexpected != nil {
+			failures = append(failures, fmt.Errorf("%w%s", unexpected, repeatedCalls(ctx, &client.Client)))
+		}
+	})
 	if err == nil {
 		var failed api.Processes // none if the target has no processes
 		failed, err = client.Processes(ctx, 0, true)
@@ -186,6 +188,19 @@ func playFresh(ctx context.Context, program *exec.Cmd, script []*calls.Request) 
 		}
 	}
 	return failures, errors.Join(err, p.End(syscall.SIGTERM))
+}
+
+// repeatedCalls returns a line for each outside function whose call is being repeated, with the
+// error of an attempt. Such a call often explains an unexpected answer.
+func repeatedCalls(ctx context.Context, client *api.Client) string {
+	lines := map[string]bool{}
+	list, _ := client.Processes(ctx, 0, false) // the failure is reported without this hint, too
+	for _, p := range list.Processes {
+		if p.Attempts > 0 && p.Code == "" {
+			lines[fmt.Sprintf("\n\tthe call of %s is repeated, because its error is not final: %s", p.Waits, p.Detail)] = true
+		}
+	}
+	return strings.Join(sortedNames(lines), "")
 }
 
 func sortedNames[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -104,7 +104,7 @@ func (g *testGroup) overlay(c *cli.Context) (file string, remove func() error, e
 	}
 	t := plain.Tests{
 		Dir: g.module, Packages: g.packages, Public: append([]string{path}, s.config.Public[path]...),
-		Outside: map[string]plain.Outside{}, Blocking: s.blocking, Stacks: s.stacks,
+		Outside: map[string]plain.Outside{}, Blocking: s.blocking, Stacks: s.stacks, Final: s.final,
 	}
 	for path, x := range s.config.Outside {
 		exported := slices.ContainsFunc(s.program.Outside, func(x *ir.Outside) bool { return x.Path == path && x.Exported })

@@ -136,9 +136,10 @@ type Checker struct {
 	shown           map[*ast.CallExpr][]*source.Entity     // see ShownEntities
 	waitingLocks    map[ast.Node]bool                      // see LocksAndWaits
 	code            *outside.Code
-	outsideCalls    []outsideCall  // in reached code
-	marked          []types.Object // the functions with //sfc:outside that reached code names
-	suspected       []*shown       // findings that depend on what an interface holds; see Confirm
+	outsideCalls    []outsideCall            // in reached code
+	marked          []types.Object           // the functions with //sfc:outside that reached code names
+	around          map[*body][]types.Object // see testedAround
+	suspected       []*shown                 // findings that depend on what an interface holds; see Confirm
 
 	// Partial has the places of the outside calls that omit a value or write through an argument. If the code around one can run outside, it does.
 	Partial   []token.Pos

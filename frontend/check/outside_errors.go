@@ -173,12 +173,12 @@ func (c *Checker) checkPassedErrors(b *body, call *ast.CallExpr) {
 		return
 	}
 	c.eachErrorCode(o, map[types.Object]bool{}, func(info *types.Info, n ast.Node, _ []ast.Node) {
-		eachErrorTest(info, n, func(_ ast.Expr, target types.Object) {
-			if _, isVar := target.(*types.Var); isVar && !target.Exported() {
+		for _, test := range outside.ErrorTests(info, n) {
+			if target, isVar := test.Target.(*types.Var); isVar && !target.Exported() {
 				c.refuse("SF1608", b, call, "calls "+types.ExprString(call.Fun), "it tests for "+target.Name()+", and an error loses that identity in the program").
 					WithHelp("test the error in the outside function that gets it first, and return an exported error").Warning = true
 			}
-		})
+		}
 	})
 	for _, asked := range c.askedBy(o) {
 		for _, t := range c.errorTypes(o) {
@@ -211,8 +211,9 @@ func (c *Checker) checkLibraryErrors() {
 	for _, x := range c.outsideCalls {
 		if v, used := x.errorVariable(); used {
 			anyUsed = true
-			x.eachTest(v, func(at ast.Node, target types.Object) { // checkErrorsArrive reports the errors that do not even arrive
-				follows[at] = c.isBounded(x.callee) || c.mayMatch(c.finalNames(x.callee), target) || c.joinsErrors(x.callee)
+			finals := c.finalsOf(x)
+			c.eachTest(x, v, func(_ *body, test outside.ErrorTest) { // checkErrorsArrive reports the errors that do not even arrive
+				follows[test.At] = follows[test.At] || c.isBounded(x.callee) || c.neverArrives(x, finals, test) == ""
 			})
 		}
 	}
@@ -228,11 +229,11 @@ func (c *Checker) checkLibraryErrors() {
 			if _, isName := n.(*ast.Ident); isName { // the call of errors.AsType counts instead
 				return true
 			}
-			eachErrorTest(b.info(), n, func(_ ast.Expr, target types.Object) {
-				if _, isType := target.(*types.TypeName); isType {
-					tested = []types.Type{target.Type()}
+			for _, test := range outside.ErrorTests(b.info(), n) {
+				if test.OfType && test.At == n {
+					tested = []types.Type{test.Type}
 				}
-			})
+			}
 			for _, t := range tested {
 				named, ok := source.Deref(t).(*types.Named)
 				if !ok || types.IsInterface(named) || !outside.IsErrorName(named.Obj()) {

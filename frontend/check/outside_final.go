@@ -4,7 +4,6 @@ package check
 
 import (
 	"go/ast"
-	"go/token"
 	"go/types"
 	"slices"
 	"strings"
@@ -45,34 +44,79 @@ func (c *Checker) checkErrorsArrive() {
 	if len(c.outsideCalls) == 0 {
 		return
 	}
-	endless := c.withoutDeadline()
+	endless, reported := c.withoutDeadline(), map[ast.Node]bool{}
 	for _, x := range c.outsideCalls {
 		variable, used := x.errorVariable()
 		if !used || c.isBounded(x.callee) {
 			continue
 		}
-		call, isCall := x.at.(*ast.CallExpr)
-		name, expires := x.name(), isCall && !endless[x.in] && passesContext(x.in.info(), call)
+		name, expires := x.name(), !endless[x.in] && x.hasContext()
 		bound := "in sfc.yaml: `functions: {" + x.callee.Name() + ": {attempts: 3}}`"
 		lacks := "package " + x.callee.Pkg().Name() + " declares"
 		if c.Policy(x.callee) != nil {
 			bound, lacks = "in its directive: `//sfc:outside attempts=3`", "it returns"
 		}
-		finals := c.finalNames(x.callee)
+		finals := c.finalsOf(x)
 		if len(finals) == 0 && !expires {
 			c.refuse("SF1608", x.in, x.at, "uses the error of "+name, lacks+" no final errors, so the call is repeated until it succeeds").
 				WithHelp("bound the attempts %s", bound).
 				WithHelp("or pass a context with a deadline, or export the errors that are final").Warning = true
 			continue
 		}
-		x.eachTest(variable, func(at ast.Node, target types.Object) {
-			if !c.mayMatch(finals, target) && !c.joinsErrors(x.callee) {
-				c.refuse("SF1608", x.in, at, "tests the error of "+name+" for "+target.Name(), "that is no final error, so the call is repeated instead").
+		if hidden := c.code.UnexportedError(c.declarationOf(x.callee), finals); hidden != nil {
+			c.refuse("SF1608", x.in, x.at, "uses the error of "+name, "it can return the unexported type "+hidden.Name()+", which is no final error, so the call is repeated instead").
+				WithHelp("if that error should end the call, export its type, or wrap it in an exported error").
+				WithHelp("or bound the attempts %s", bound).Warning = true
+		}
+		c.eachTest(x, variable, func(in *body, test outside.ErrorTest) {
+			if target := c.neverArrives(x, finals, test); target != "" && !reported[test.At] {
+				reported[test.At] = true
+				c.refuse("SF1608", in, test.At, "tests the error of "+name+" for "+target, "that is no final error, so the call is repeated instead").
 					WithHelp("let the function wrap it in an exported error of package %s", x.callee.Pkg().Name()).
 					WithHelp("or bound the attempts %s", bound).Warning = true
 			}
 		})
 	}
+}
+
+// neverArrives returns the name of the interface or standard error that a test asks for, if none
+// of the final errors of the call x can match it. Otherwise it returns "".
+func (c *Checker) neverArrives(x outsideCall, finals []types.Object, test outside.ErrorTest) string {
+	face := test.Interface()
+	implements := func(final types.Object) bool {
+		t := final.Type()
+		return mayWrap(t) || types.Implements(t, face) || types.Implements(types.NewPointer(t), face)
+	}
+	switch {
+	case c.joinsErrors(x.callee):
+	case face != nil && !outside.OnlyHas(face, "Error", "Unwrap") && !slices.ContainsFunc(finals, implements):
+		endsAtDeadline := outside.OnlyHas(face, "Error", "Timeout", "Temporary") && x.hasContext()
+		if !endsAtDeadline {
+			return c.typeName(test.Type)
+		}
+	case test.Target != nil && c.code.IsStandard(test.Target.Pkg()) && !c.mayMatch(finals, test.Target):
+		return test.Target.Name()
+	}
+	return ""
+}
+
+// hasContext reports whether x is a call with a context that can end.
+func (x outsideCall) hasContext() bool {
+	call, isCall := x.at.(*ast.CallExpr)
+	return isCall && passesContext(x.in.info(), call)
+}
+
+// declarationOf returns the function that has the source of the outside function o.
+func (c *Checker) declarationOf(o types.Object) types.Object {
+	if m := c.Clients[o]; m != nil {
+		return m.Func.Origin()
+	}
+	return o
+}
+
+// finalsOf returns the error variables and types that can complete the call x.
+func (c *Checker) finalsOf(x outsideCall) []types.Object {
+	return append(c.finalNames(x.callee), c.code.MayReturn(c.declarationOf(x.callee), c.testedAround(x.in))...)
 }
 
 // errorVariable returns the variable that gets the error of the call, or nil. It reports whether there is an error that is not discarded.
@@ -96,99 +140,9 @@ func (x outsideCall) errorVariable() (v types.Object, used bool) {
 	return nil, true
 }
 
-// eachTest calls visit for each comparison of the variable v with an error variable or type, from the call to the next assignment to v.
-func (x outsideCall) eachTest(v types.Object, visit func(at ast.Node, target types.Object)) {
-	info, end := x.in.info(), x.in.node.End()
-	source.EachWrite(x.in.node, func(place ast.Expr, _ ast.Node) {
-		if x.in.named(place) == v && place.Pos() > x.at.Pos() {
-			end = min(end, place.Pos())
-		}
-	})
-	for n := range ast.Preorder(x.in.node) { // after its block, v may have another error
-		switch n.(type) {
-		case *ast.BlockStmt, *ast.CaseClause, *ast.CommClause:
-			if n.Pos() <= x.at.Pos() && x.at.Pos() < n.End() {
-				end = min(end, n.End())
-			}
-		}
-	}
-	for n := range ast.Preorder(x.in.node) {
-		inRange := x.at.End() <= n.End() && n.Pos() < end
-		eachErrorTest(info, n, func(err ast.Expr, target types.Object) {
-			isResult := err == x.at || v != nil && x.in.named(err) == v && err.Pos() > x.at.Pos()
-			if inRange && isResult {
-				visit(n, target)
-			}
-		})
-	}
-}
-
-// comparisons returns the pairs of values that n compares, with an operator, a switch or errors.Is. The operands of an operator are listed in both orders.
-func comparisons(info *types.Info, n ast.Node) (pairs [][2]ast.Expr) {
-	switch n := n.(type) {
-	case *ast.BinaryExpr:
-		if n.Op == token.EQL || n.Op == token.NEQ {
-			return [][2]ast.Expr{{n.X, n.Y}, {n.Y, n.X}}
-		}
-	case *ast.SwitchStmt:
-		if n.Tag == nil {
-			return nil
-		}
-		for _, clause := range n.Body.List {
-			for _, x := range clause.(*ast.CaseClause).List {
-				pairs = append(pairs, [2]ast.Expr{n.Tag, x})
-			}
-		}
-	case *ast.CallExpr:
-		if fn := typeutil.StaticCallee(info, n); fn != nil && fn.FullName() == "errors.Is" && len(n.Args) == 2 {
-			return [][2]ast.Expr{{n.Args[0], n.Args[1]}}
-		}
-	}
-	return pairs
-}
-
-// namedBy returns the object that x names, with or without a package, or nil.
-func namedBy(info *types.Info, x ast.Expr) types.Object {
-	switch x := ast.Unparen(x).(type) {
-	case *ast.Ident:
-		return info.Uses[x]
-	case *ast.SelectorExpr:
-		return info.Uses[x.Sel]
-	}
-	return nil
-}
-
-// eachErrorTest calls visit for each error variable, constant or concrete type for which n tests an error.
-func eachErrorTest(info *types.Info, n ast.Node, visit func(err ast.Expr, target types.Object)) {
-	for _, pair := range comparisons(info, n) {
-		if target := namedBy(info, pair[1]); outside.IsErrorName(target) {
-			visit(pair[0], target)
-		}
-	}
-	call, ok := n.(*ast.CallExpr)
-	if !ok {
-		return
-	}
-	var t types.Type
-	switch fn := typeutil.StaticCallee(info, call); {
-	case fn != nil && fn.FullName() == "errors.As" && len(call.Args) == 2:
-		t = source.Deref(info.TypeOf(call.Args[1]))
-	case fn != nil && fn.FullName() == "errors.AsType":
-		t = info.TypeOf(call).(*types.Tuple).At(0).Type()
-	default:
-		return
-	}
-	if named, ok := source.Deref(t).(*types.Named); ok && !types.IsInterface(named) && outside.IsErrorName(named.Obj()) {
-		visit(call.Args[0], named.Obj())
-	}
-}
-
 // joinsErrors reports whether the outside function o makes one error of several, so that any error may arrive beside a final one.
 func (c *Checker) joinsErrors(o types.Object) (joins bool) {
-	if m := c.Clients[o]; m != nil {
-		o = m.Func.Origin()
-	}
-	c.code.Inspect(o, func(info *types.Info, n ast.Node) {
+	c.code.Inspect(c.declarationOf(o), func(info *types.Info, n ast.Node) {
 		switch n := n.(type) {
 		case *ast.BasicLit:
 			joins = joins || strings.Count(n.Value, "%w") > 1
@@ -255,11 +209,15 @@ func (c *Checker) mayMatch(finals []types.Object, target types.Object) bool {
 		if v, ok := final.(*types.Var); ok && c.inits[v] != nil && mentionsObject(c.inits[v], target) {
 			return true
 		}
-		methods := types.NewMethodSet(types.NewPointer(source.Deref(final.Type())))
-		wraps := methods.Lookup(nil, "Unwrap") != nil || methods.Lookup(nil, "Is") != nil || methods.Lookup(nil, "As") != nil
 		hasType := !isError(final.Type()) && types.AssignableTo(source.Deref(target.Type()), source.Deref(final.Type()))
-		return final == target || wraps || hasType
+		return final == target || mayWrap(final.Type()) || hasType
 	})
+}
+
+// mayWrap reports whether an error of type t may match other errors.
+func mayWrap(t types.Type) bool {
+	methods := types.NewMethodSet(types.NewPointer(source.Deref(t)))
+	return methods.Lookup(nil, "Unwrap") != nil || methods.Lookup(nil, "Is") != nil || methods.Lookup(nil, "As") != nil
 }
 
 func mentionsObject(b *body, o types.Object) bool {

@@ -26,7 +26,7 @@ import (
 
 //go:embed world/clock.go world/error.go world/fields.go world/input.go world/memory.go world/order.go world/output.go
 //go:embed world/panic.go world/process.go world/request.go world/serve.go world/turn.go world/wait.go world/world.go
-//go:embed world/arguments.go world/called.go world/final.go world/lock.go world/outside.go world/signal.go world/stack.go world/timer.go
+//go:embed world/arguments.go world/called.go world/final.go world/lock.go world/outside.go world/signal.go world/stack.go world/tested.go world/timer.go
 var worldFiles embed.FS
 
 // Names that are added to the user's module. They exist in the overlay only.

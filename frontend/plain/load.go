@@ -49,6 +49,7 @@ type source struct {
 	options  map[string]Outside          // how tests call these functions; nil for the oracle, which calls each once
 	decided  map[token.Position]bool     // see OverlayBlocking
 	stacks   map[token.Position][]string // see OverlayStacks
+	final    map[token.Position][]string // see Tests
 	public   []string                    // see Tests; nil for other overlays
 	stateful map[string]bool             // import paths of the packages of that program that declare or import entities
 	marks    map[string]*mark            // by the full names of functions

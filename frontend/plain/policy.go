@@ -80,3 +80,57 @@ func duration(text string) time.Duration {
 	d, _ := time.ParseDuration(text) // it is valid or empty
 	return d
 }
+
+// workflows makes the file tell package world which errors each workflow tests for.
+func (r *rewriter) workflows(file *ast.File) {
+	if r.final == nil || r.test {
+		return
+	}
+	unregistered := map[string]bool{}
+	for _, names := range r.final {
+		for _, name := range names {
+			unregistered[name] = true
+		}
+	}
+	for n := range ast.Preorder(file) {
+		switch n := n.(type) {
+		case *ast.FuncDecl:
+			r.beginWorkflow(n, n.Body)
+		case *ast.FuncLit:
+			r.beginWorkflow(n, n.Body)
+		case *ast.Ident:
+			if o := r.pkg.TypesInfo.Uses[n]; outside.IsErrorName(o) && unregistered[outside.FinalName(o)] {
+				delete(unregistered, outside.FinalName(o))
+				r.registerTested(o)
+			}
+		}
+	}
+}
+
+// beginWorkflow adds a call of world.Workflow to the body of a function that waits.
+func (r *rewriter) beginWorkflow(function ast.Node, body *ast.BlockStmt) {
+	end := r.pkg.Fset.Position(function.End())
+	if r.stacks[end] == nil {
+		return
+	}
+	names, begins := r.final[end]
+	if begins && names == nil {
+		names = []string{}
+	}
+	r.insert(body.Lbrace+1, fmt.Sprintf(" %s(%#v);", r.inWorld("Workflow"), names))
+}
+
+// registerTested adds an init function that registers the error variable, constant or type o.
+func (r *rewriter) registerTested(o types.Object) {
+	qualified := func() string { return strings.TrimPrefix(r.imported(o.Pkg())+"."+o.Name(), ".") }
+	_, isType := o.(*types.TypeName)
+	generic, _ := o.Type().(*types.Named)
+	register, argument := "TestedType", ""
+	switch {
+	case !isType:
+		register, argument = "TestedValue", qualified()
+	case generic == nil || generic.TypeParams().Len() == 0:
+		argument = "(*" + qualified() + ")(nil)"
+	}
+	r.appended += fmt.Sprintf("func init() { %s(%q, %s) }\n", r.inWorld(register), outside.FinalName(o), argument)
+}

@@ -64,11 +64,13 @@ func (s *source) rewrite(p *packages.Package, f *ast.File, worldPath string, wan
 	for _, d := range f.Decls {
 		r.decl(d)
 	}
+	r.workflows(f)
 	if f.Name.Name == "main" && s.public == nil { // the oracle imports it
 		r.replace(f.Name, "app")
 	}
 	if r.world {
 		r.insert(f.Name.End(), fmt.Sprintf("; import %s %q", worldName, worldPath))
+		r.allowGenerics(f)
 	}
 	for i, p := range r.imports {
 		r.insert(f.Name.End(), fmt.Sprintf("; import sfcimport%d %q", i, p.Path()))

@@ -20,6 +20,7 @@ type Tests struct {
 	Outside  map[string]Outside          // by import path
 	Blocking map[token.Position]bool     // of the program's frontend.Result
 	Stacks   map[token.Position][]string // likewise
+	Final    map[token.Position][]string // likewise
 }
 
 // Overlay is like the function [Overlay].
@@ -33,6 +34,7 @@ func (t Tests) Overlay() (file string, remove func() error, err error) {
 		return "", nil, err
 	}
 	s.options, s.decided, s.stacks, s.public = t.Outside, t.Blocking, t.Stacks, t.Public
+	s.final = t.Final
 	s.findStateful()
 	return s.testOverlay()
 }
@@ -74,5 +76,6 @@ func (r *rewriter) enter(name string, fn *ast.FuncDecl) bool {
 func (r *rewriter) beginsEmpty(fn *ast.FuncDecl) bool {
 	name, params := fn.Name.Name, r.pkg.TypesInfo.Defs[fn.Name].(*types.Func).Signature().Params()
 	repeats := params.Len() == 1 && (strings.HasPrefix(name, "Benchmark") || strings.HasPrefix(name, "Fuzz"))
-	return fn.Recv == nil && (repeats || strings.HasPrefix(name, "Test") && name != "TestMain")
+	isExample := params.Len() == 0 && strings.HasPrefix(name, "Example")
+	return fn.Recv == nil && (repeats || isExample || strings.HasPrefix(name, "Test") && name != "TestMain")
 }

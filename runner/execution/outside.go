@@ -33,6 +33,14 @@ type Outside struct {
 	FinalPackages []string
 	// OnlyExported says that the unexported error types of these packages are not final.
 	OnlyExported bool
+	// Tested has the names of further errors that are final for calls without a limit of attempts, by
+	// the function with which the calling process has begun. A variable has its name in the program,
+	// and a type or constant has its name in ir.Func.Final.
+	Tested map[string][]string
+	// TestedValues has the variables and constants among these errors, by the same names.
+	TestedValues map[string]error
+	// TestedTypes has a pointer to a variable of each type among them that the server can name.
+	TestedTypes map[string]any
 }
 
 // Retries says how often a call that has no outcome is made. A zero field means its default.

@@ -11,11 +11,16 @@ import (
 // Inspect calls visit for each node of the function fn, and of what it names, directly or not: functions, the values that variables are
 // initialized with, and those methods of named types that this code calls through interfaces. It does not enter other modules or outside packages.
 func (c *Code) Inspect(fn types.Object, visit func(*types.Info, ast.Node)) {
+	c.inspectWithin(c.isOwn, fn, visit)
+}
+
+// inspectWithin is like [Code.Inspect], but enters the packages for which enters is true.
+func (c *Code) inspectWithin(enters func(*types.Package) bool, fn types.Object, visit func(*types.Info, ast.Node)) {
 	queue := []*declaration{c.all()[fn]}
 	seen, dynamic := map[types.Object]bool{fn: true}, map[string]bool{}
 	var methods []*types.Func
 	add := func(o types.Object) {
-		if !seen[o] && c.declared[o] != nil && c.isOwn(o.Pkg()) {
+		if !seen[o] && c.declared[o] != nil && enters(o.Pkg()) {
 			seen[o] = true
 			queue = append(append(queue, c.declared[o]), c.assigned[o]...)
 		}

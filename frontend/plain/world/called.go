@@ -18,7 +18,7 @@ func Called[T any](receiver *T) (end func()) {
 	Live(receiver) // no process is started on an entity that does not exist
 	defer hold()()
 	id, q := goroutine(), w.processes
-	threads.Store(id, &thread{q, time.Sleep})
+	threads.Store(id, &thread{of: q, sleep: time.Sleep})
 	q.goroutines.Add(1)
 	return func() {
 		threads.Delete(id)

@@ -7,6 +7,8 @@ import (
 	"go/token"
 	"reflect"
 	"slices"
+	"strconv"
+	"strings"
 )
 
 // finalErrors describes the errors that complete an outside call.
@@ -14,7 +16,8 @@ type finalErrors struct {
 	packages     []string // import paths; their types are final, which includes instances of generic ones
 	onlyExported bool     // of these types
 	values       []error
-	types        []any // pointers to variables
+	types        []any    // pointers to variables
+	names        []string // of types and constants, as in ir.Func.Final
 }
 
 // match reports whether err is final. It is not if one of its methods panics, as those of a nil pointer may.
@@ -28,7 +31,8 @@ func (f finalErrors) match(err error) bool {
 	return f.declares(err) || slices.ContainsFunc(f.values, is) || slices.ContainsFunc(f.types, hasType)
 }
 
-// declares reports whether err, or an error that it wraps, has a final type of the packages.
+// declares reports whether err, or an error that it wraps, has a final type of the packages, or
+// one of the names.
 func (f finalErrors) declares(err error) bool {
 	if err == nil {
 		return false
@@ -40,8 +44,26 @@ func (f finalErrors) declares(err error) bool {
 	if slices.Contains(f.packages, t.PkgPath()) && (!f.onlyExported || token.IsExported(t.Name())) {
 		return true
 	}
+	generic, _, _ := strings.Cut(t.Name(), "[")
+	name := t.PkgPath() + "." + generic
+	if slices.Contains(f.names, name) || slices.Contains(f.names, name+"="+constantText(reflect.ValueOf(err))) {
+		return true
+	}
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		return slices.ContainsFunc(joined.Unwrap(), f.declares)
 	}
 	return f.declares(errors.Unwrap(err))
+}
+
+// constantText returns v as a constant of Go, or "" if it is neither an integer nor a string.
+func constantText(v reflect.Value) string {
+	switch {
+	case v.CanInt():
+		return strconv.FormatInt(v.Int(), 10)
+	case v.CanUint():
+		return strconv.FormatUint(v.Uint(), 10)
+	case v.Kind() == reflect.String:
+		return strconv.Quote(v.String())
+	}
+	return ""
 }

@@ -3,9 +3,11 @@
 package world
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"reflect"
 	"regexp"
@@ -111,6 +113,9 @@ func (p Policy) call(fn reflect.Value, args []reflect.Value) ([]reflect.Value, e
 		case n == p.Attempts:
 			return nil, &Error{Code: "Unavailable", Message: fmt.Sprintf("%s: %v", p.Name, panicked), Method: p.Name}
 		}
+		if n == 1 { // go test shows this if the tests fail, which includes a timeout
+			fmt.Fprintf(os.Stderr, "sfc: the call of %s is repeated, because its error is not final: %v\n", p.Name, cmp.Or(panicked, lastError(results)))
+		}
 		select {
 		case <-time.After(delay):
 		case <-limit.Done():
@@ -133,11 +138,18 @@ func ended(ctx context.Context) bool {
 
 // isFinal reports whether the results of an attempt complete the call.
 func (p Policy) isFinal(results []reflect.Value) bool {
+	err := lastError(results)
+	declared := finalErrors{packages: append([]string{p.Package}, p.Packages...), onlyExported: p.OnlyExported, values: p.Errors, types: p.Types}
+	return err == nil || declared.match(err) || p.Attempts == 0 && isTested(err)
+}
+
+// lastError returns the last of the results if that is an error, and otherwise nil.
+func lastError(results []reflect.Value) error {
 	if len(results) == 0 {
-		return true
+		return nil
 	}
 	err, _ := results[len(results)-1].Interface().(error)
-	return err == nil || finalErrors{append([]string{p.Package}, p.Packages...), p.OnlyExported, p.Errors, p.Types}.match(err)
+	return err
 }
 
 // attempts has the numbers of the goroutines that run outside functions. The helpers that these call are plain Go, although they are rewritten.

@@ -21,6 +21,8 @@ type process struct {
 	claim func() bool                  // for a timer: reports whether it fires, because it has not been stopped or reset
 	waits bool                         // it may sleep, so it is not a request
 	next  func() (time.Duration, bool) // lets it go on until it sleeps, or ends; nil if it has not begun; see turn
+
+	tested []string // the errors that the workflow which has started it tests for
 }
 
 // A queue holds the processes that are still to run, in this order.
@@ -89,7 +91,7 @@ func newProcess(waits, copies bool, fn reflect.Value, args []reflect.Value, capt
 		}
 		copyAll(pointers)
 	}
-	return process{waits: waits, call: func() { runStarted(fn, args) }}
+	return process{waits: waits, tested: testedNames(), call: func() { runStarted(fn, args) }}
 }
 
 // launch commits a request that has succeeded, and puts its processes into the queue. In tests, a goroutine or a timer wakes the queue for each.
@@ -140,7 +142,7 @@ func (q *queue) wake(at time.Time) {
 	}
 	for p := range q.until(at) {
 		if p.waits { // others must be able to make requests while it sleeps
-			t := &thread{q, time.Sleep}
+			t := &thread{of: q, sleep: time.Sleep, tested: p.tested}
 			spawn(t, func() { run(func() { t.run(p.call) }) })
 		} else {
 			run(p.run)

@@ -8,13 +8,16 @@ import (
 	"reflect"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 // A thread is a goroutine of a process that waits.
 type thread struct {
-	of    *queue
-	sleep func(time.Duration)
+	of     *queue
+	sleep  func(time.Duration)
+	tested []string    // the errors that its workflow tests for; see Workflow
+	begun  atomic.Bool // it has called Workflow
 }
 
 // threads contains the threads, by the numbers of their goroutines.
@@ -115,7 +118,7 @@ func InBubble[T interface {
 func (q *queue) turn(p process) {
 	if p.next == nil {
 		p.next, _ = iter.Pull(func(yield func(time.Duration) bool) {
-			(&thread{q, func(d time.Duration) { yield(d) }}).run(p.call)
+			(&thread{of: q, sleep: func(d time.Duration) { yield(d) }}).run(p.call)
 		})
 	}
 	if d, slept := p.next(); slept {
