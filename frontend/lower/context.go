@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/tools/go/types/typeutil"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -99,12 +100,45 @@ func (c *compiler) asksContext() bool {
 	return false
 }
 
+// comparesContexts reports whether the program may compare two contexts: with an operator, as keys
+// of a map, or in generic code. Nothing else tells context.TODO from context.Background.
+func comparesContexts(l *source.Program) bool {
+	hasContext := func(t types.Type) bool {
+		return t != nil && source.FindPart(t, func(t types.Type) (found, inside bool) { return isContext(t), !source.IsPtr(t) }) != nil
+	}
+	compares := func(info *types.Info, n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.MapType:
+			return hasContext(info.TypeOf(n.Key))
+		case *ast.Ident:
+			return slices.ContainsFunc(slices.Collect(info.Instances[n].TypeArgs.Types()), isContext)
+		}
+		return slices.ContainsFunc(outside.Comparisons(info, n), func(pair [2]ast.Expr) bool {
+			withNil := info.Types[pair[0]].IsNil() || info.Types[pair[1]].IsNil()
+			return !withNil && hasContext(info.TypeOf(pair[0]))
+		})
+	}
+	for _, p := range l.Packages {
+		if slices.Contains(l.Outside, p.PkgPath) {
+			continue
+		}
+		for _, file := range p.Syntax {
+			for n := range ast.Preorder(file) {
+				if compares(p.TypesInfo, n) {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
 // isRequestContext reports whether e is certainly the context of the request. So are context.Background(), context.TODO(), and nil for a
 // callee that cannot tell the difference.
 func (f *fn) isRequestContext(e ast.Expr) bool {
 	if call, ok := ast.Unparen(e).(*ast.CallExpr); ok {
 		obj, _ := f.staticFunc(call.Fun)
-		return obj != nil && obj.Pkg().Path() == "context" && (obj.Name() == "Background" || obj.Name() == "TODO")
+		return obj != nil && obj.Pkg().Path() == "context" && (obj.Name() == "Background" || obj.Name() == "TODO" && !f.comparesContexts())
 	}
 	return f.isContextVar(e) || f.isNil(e)
 }

@@ -22,6 +22,7 @@ import (
 	"go/types"
 	"slices"
 	"strings"
+	"sync"
 
 	"golang.org/x/tools/go/types/typeutil"
 
@@ -82,6 +83,9 @@ type compiler struct {
 	context    *types.Context
 	depth      int  // nesting depth of the type that typ translates
 	tooDeep    bool // a type that is nested too deeply has been reported
+
+	timerOwners      []string    // the entity types that kept timers belong to
+	comparesContexts func() bool // caches the function of that name
 }
 
 // A Result is a program whose functions are lowered, that is, translated to the IR.
@@ -147,6 +151,7 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 	if was := l.FormerPath(l.Main.Types); was != "" {
 		c.prog.ID, c.prog.Path = was, l.Main.PkgPath
 	}
+	c.comparesContexts = sync.OnceValue(func() bool { return comparesContexts(l) })
 	c.names = newTypeNames(c)
 	c.declareEnumerations()
 	c.requests()
@@ -161,6 +166,7 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 		c.drain()
 	}
 	c.initialise()
+	c.orphanTimers()
 	c.addConcurrentEntities()
 	c.keepStartedMethods()
 	c.methodSets()

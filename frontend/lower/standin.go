@@ -116,6 +116,9 @@ func (f *fn) prepareStandIn(obj *types.Func, sig *types.Signature, e *ast.CallEx
 	if name == "" {
 		return nil
 	}
+	if obj.FullName() == "context.TODO" && f.comparesContexts() {
+		name = "TODO"
+	}
 	if f.concurrent(name+"Now") != nil && f.role != check.InProcesses {
 		name += "Now"
 	}

@@ -58,11 +58,38 @@ func (r *rewriter) goStmt(s *ast.GoStmt) bool {
 // afterFunc rewrites a call to time.AfterFunc. Its result is for [ast.Inspect].
 func (r *rewriter) afterFunc(c *ast.CallExpr) bool {
 	copies := r.copyVariables(c, c.Args[1])
+	if owner := r.timerOwner(c.Args[1]); owner != "" {
+		r.insert(c.Pos(), r.inWorld("Owned(")+owner+", ")
+		defer r.insert(c.Rparen, ")")
+	}
 	r.walk(c.Fun)
 	r.insert(c.Args[0].Pos(), r.how(c.Args[1], copies))
 	r.walk(c.Args[0])
 	r.process(c.Args[1], copies)
 	return false
+}
+
+// timerOwner returns an expression for the entity that a timer with the function f belongs to. It
+// returns "" if there is none, or if the expression has a call, which must not run twice.
+func (r *rewriter) timerOwner(f ast.Expr) string {
+	info := r.pkg.TypesInfo
+	if method, ok := ast.Unparen(f).(*ast.SelectorExpr); ok && info.Selections[method] != nil {
+		receiver := types.ExprString(method.X)
+		if r.entityOf(info.TypeOf(method.X)) == nil || strings.ContainsAny(receiver, "(<") {
+			return ""
+		}
+		return receiver
+	}
+	used := r.variables(f)
+	if slices.Contains(used, r.self) {
+		return r.self.Name()
+	}
+	for _, v := range used {
+		if r.entityOf(v.Type()) != nil {
+			return v.Name()
+		}
+	}
+	return ""
 }
 
 // how returns the arguments that say whether the function f of a process may wait, and whether the process gets copies.

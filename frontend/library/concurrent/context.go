@@ -14,6 +14,9 @@ type Context struct {
 	valid  bool
 	scope  *scope // nil if it never ends
 	values *entry
+	// origin tells contexts apart that have the same scope and values. It is 0 for Background and
+	// 1 for TODO, and each WithoutCancel adds 2.
+	origin int
 }
 
 type entry struct {
@@ -260,8 +263,12 @@ func check(parent Context) {
 	}
 }
 
-// Background is context.Background, context.TODO, and the context of a request.
+// Background is context.Background and the context of a request. It is also context.TODO, unless
+// the program compares contexts.
 func Background() Context { return Context{valid: true} }
+
+// TODO is context.TODO in a program that compares contexts.
+func TODO() Context { return Context{valid: true, origin: 1} }
 
 // WithValue is context.WithValue.
 func WithValue(parent Context, key, value any) Context {
@@ -285,13 +292,13 @@ func checkComparable(key any) {
 // WithoutCancel is context.WithoutCancel.
 func WithoutCancel(parent Context) Context {
 	check(parent)
-	return Context{valid: true, values: parent.values}
+	return Context{valid: true, values: parent.values, origin: parent.origin + 2}
 }
 
 // derive returns a context that ends with s.
 func derive(parent Context, s *scope) Context {
 	check(parent)
-	return Context{true, s, parent.values}
+	return Context{valid: true, scope: s, values: parent.values}
 }
 
 // WithCancel is context.WithCancel and WithCancelCause.

@@ -191,9 +191,11 @@ func Select(cases ...Case) int {
 	}
 }
 
+// enqueue adds the cases to their channels. A peer takes the first case that it finds, so the order
+// is random, as in Go.
 func enqueue(cases []Case, w *waiter) {
-	for i, c := range cases {
-		c.enqueue(parked{w, i})
+	for _, i := range permutation(len(cases), anyOf(cases)) {
+		cases[i].enqueue(parked{w, i})
 	}
 }
 

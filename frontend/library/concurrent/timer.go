@@ -55,6 +55,7 @@ type Timer struct {
 	run    spawner // for AfterFunc with a clock
 	alarm  string
 	action Action // of the alarm
+	bound  bool   // the deletion of its owner can orphan it; false if 971087c0 or an earlier release made it
 }
 
 // NewTimer is time.NewTimer.
@@ -138,7 +139,7 @@ type Action interface {
 
 // NewAlarm is time.AfterFunc for a timer that an entity keeps.
 func NewAlarm(d time.Duration, a Action) *Timer {
-	t := &Timer{alarm: newID(), action: a}
+	t := &Timer{alarm: newID(), action: a, bound: true}
 	t.set(later(d), "")
 	return t
 }
@@ -190,6 +191,8 @@ type alarm struct {
 	token  string // wakes the process; empty if it is awake
 	when   time.Time
 	action Action
+
+	orphaned bool // see orphan.go
 }
 
 func (a *alarm) Key() string { return a.id }
@@ -242,7 +245,7 @@ func (a *alarm) fireIfDue(run, token string) time.Time {
 func (a *alarm) fire() {
 	if t, ok := a.action.(timedAction); ok {
 		t.sendAt(a.when)
-	} else {
+	} else if !a.isReplaced() {
 		a.action.start()
 	}
 	sfc.Delete(a)

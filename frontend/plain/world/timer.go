@@ -14,6 +14,9 @@ type timer struct {
 	run     *int      // identifies the one start of call that may still run; nil if there is none
 	due     time.Time // of a timer with a channel
 	pending bool      // such a timer starts when the request commits
+
+	owner    identity // the entity that it belongs to, or zero
+	orphaned bool     // its owner was deleted while it kept the running timer
 }
 
 // AfterFunc replaces time.AfterFunc. In a request or process, it starts a process, and the result only stands for it in calls of [Timer].
@@ -29,6 +32,32 @@ func AfterFunc(waits, copies bool, d time.Duration, f func(), captured ...any) *
 	return t
 }
 
+// Owned notes the entity that the result t of [AfterFunc] belongs to, and returns t.
+func Owned(owner any, t *time.Timer) *time.Timer {
+	defer hold()()
+	if state := w.timers[t]; state != nil {
+		state.owner = w.ids[owner]
+	}
+	return t
+}
+
+// orphanTimers marks the running timers that an entity keeps and owns, before it is deleted. They
+// do not run on a later entity with the same key.
+func orphanTimers(object any) {
+	state := &snapshot{seen: map[place]bool{}}
+	state.target(reflect.ValueOf(object))
+	for handle, t := range w.timers {
+		isKept := state.seen[place{at: unsafe.Pointer(handle)}]
+		if !isKept || t.owner != w.ids[object] || t.run == nil || t.orphaned {
+			continue
+		}
+		t.orphaned = true
+		if Inside() {
+			current.undo.back = append(current.undo.back, func() { t.orphaned = false })
+		}
+	}
+}
+
 // start starts the process of t. Starts from before stay in the queue, and do nothing when they are due.
 func (t *timer) start(d time.Duration) {
 	p, run := *t.call, new(int)
@@ -37,8 +66,10 @@ func (t *timer) start(d time.Duration) {
 		if t.run != run {
 			return false
 		}
-		t.run = nil
-		return true
+		_, exists := w.live[t.owner]
+		isReplaced := t.orphaned && exists
+		t.run, t.orphaned = nil, false
+		return !isReplaced
 	}
 	current.started = append(current.started, p)
 }
@@ -86,6 +117,7 @@ func (m TimerMethods) set(start bool, d time.Duration) (running bool) {
 		}
 	})
 	running, t.run = stopped || t.pending || t.run != nil, nil
+	t.orphaned = t.orphaned && start
 	if t.call == nil {
 		t.pending, t.due = start, time.Now().Add(d)
 		current.commits = append(current.commits, func() {

@@ -232,7 +232,7 @@ func Exists(ref any) bool {
 // Delete replaces sfc.Delete. It panics with *Error NotFound if the entity does not exist.
 func Delete(ref any) {
 	defer hold()()
-	w.object(ref)
+	orphanTimers(w.object(ref))
 	delete(w.live, w.ids[ref])
 }
 

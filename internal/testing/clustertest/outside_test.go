@@ -3,6 +3,7 @@
 package clustertest
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -18,10 +19,11 @@ import (
 
 func runOutsideCases(t *testing.T, target conformance.Target) {
 	crashing := func(x conformance.Test) bool {
-		return x.Name == "plain_go/cases/outside/writes_come_back" || x.Name == "plain_go/cases/outside/data_and_contexts"
+		name := strings.TrimPrefix(x.Name, "plain_go/cases/outside/")
+		return name == "writes_come_back" || name == "data_and_contexts" || name == "tested_errors"
 	}
 	report := conformance.Run(t, target, conformancetest.Options(t, crashing, crashing))
-	require.Equal(t, 2, report.Extended.Passed)
+	require.Equal(t, 3, report.Extended.Passed)
 }
 
 func TestOutsideCases(t *testing.T) {

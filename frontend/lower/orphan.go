@@ -1,0 +1,253 @@
+// This file makes sfc.Delete orphan the timers that the deleted entity keeps and owns. The file
+// orphan.go of package concurrent says what that means.
+
+package lower
+
+import (
+	"go/types"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/frontend/source"
+	"github.com/stateful-entities/sfc/internal/base/clone"
+	"github.com/stateful-entities/sfc/internal/compile/callgraph"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// timerOwner returns the entity that a timer belongs to, as a field of its action a, with the type of
+// that field. The rule is that of [ir.Owners]. The results are nil if no field is such a reference.
+func (f *fn) timerOwner(action *ir.TypeDef, start *ir.Start) (ir.Expr, *ir.Type) {
+	fields := action.Struct
+	isSelf := func(x ir.Expr) bool { n, ok := x.(*ir.Name); return ok && n.Name == f.out.Self }
+	if self := slices.IndexFunc(start.Args, isSelf); start.On == nil && self >= 0 {
+		fields = fields[self:]
+	}
+	for _, field := range fields {
+		owner, t := ir.Expr(&ir.Field{X: &ir.Name{Name: "a"}, Name: field.Name}), field.Type
+		if t.Kind == ir.PtrKind { // a variable that a literal shares
+			owner, t = &ir.Deref{X: owner}, t.Elem
+		}
+		if t.Kind == ir.RefKind {
+			return owner, t
+		}
+	}
+	return nil, nil
+}
+
+// orphanTimers changes the deletions of the entities that own timers and can keep them.
+func (c *compiler) orphanTimers() {
+	if len(c.timerOwners) == 0 {
+		return
+	}
+	p := newFn(c, c.Main, &ir.Func{}).view()
+	boxed := boxedTypes(p)
+	for _, e := range c.SortedEntities() {
+		search := &timerSearch{program: p, owner: e, boxed: boxed}
+		if !slices.Contains(c.timerOwners, e.Name) || !search.holdsTimers(ir.NamedType(e.Name)) {
+			continue
+		}
+		for _, f := range p.Funcs {
+			for _, b := range f.Blocks {
+				if deletes(p, f, b, e) {
+					deleteThrough(c.deleter(search), f, b)
+					c.nodes[b.Do[len(b.Do)-1]] = c.nodes[f.Blocks[len(f.Blocks)-1].End]
+				}
+			}
+		}
+	}
+	c.drain()
+}
+
+// deletes reports whether the block b of f ends with the deletion of an entity of the type e.
+func deletes(p *ir.Program, f *ir.Func, b *ir.Block, e *source.Entity) bool {
+	destroy, ok := b.End.(*ir.Destroy)
+	if !ok {
+		return false
+	}
+	t, err := ir.NewScope(p, f).TypeOf(destroy.On)
+	return err == nil && ir.Underlying(p, t).Equal(ir.RefType(e.Name))
+}
+
+// deleteThrough changes the deletion at the end of the block b of f to
+//
+//	if !deleter(x) {
+//		sfc.Delete(x) // x is missing, so this fails at the position in the user's source
+//	}
+func deleteThrough(deleter string, f *ir.Func, b *ir.Block) {
+	destroy := b.End.(*ir.Destroy)
+	deleted := &ir.Local{Name: "sfcDeleted_" + b.Name, Type: ir.Basic(ir.Bool), Temp: true}
+	missing := &ir.Block{Name: b.Name + "_missing", Unwind: clone.Of(b.Unwind), End: destroy}
+	f.Locals, f.Blocks = append(f.Locals, deleted), append(f.Blocks, missing)
+	b.Do = append(b.Do, &ir.Call{Func: deleter, Args: []ir.Expr{clone.Of(destroy).On}, Into: []string{deleted.Name}, At: destroy.At})
+	b.End = &ir.If{Cond: &ir.Name{Name: deleted.Name}, Then: destroy.Then, Else: missing.Name, At: destroy.At}
+}
+
+// deleter returns the name of a function that orphans the timers of an entity and deletes it, in
+// one transaction. The function reports whether the entity has existed.
+func (c *compiler) deleter(s *timerSearch) string {
+	e := s.owner
+	name := "sfc.delete_" + e.Name
+	if c.funcs[name] != nil {
+		return name
+	}
+	begin := func(out *ir.Func, result *ir.Type) *fn {
+		out.Results = []*ir.Local{{Name: "_", Type: result}}
+		c.add(out)
+		f := newFn(c, c.Main, out)
+		f.start(f.newBlock())
+		return f
+	}
+	idList := ir.ListType(ir.Basic(ir.String))
+	s.fn = begin(&ir.Func{Name: e.Name + ".sfcTimers", Entity: e.Name, Self: "e"}, idList)
+	s.searchState(idList)
+
+	f := begin(&ir.Func{Name: name, Params: []*ir.Local{{Name: "e", Type: ir.RefType(e.Name)}}}, ir.Basic(ir.Bool))
+	entity, exists, ids := nameOf("e"), f.temp(ir.Basic(ir.Bool)), f.temp(idList)
+	f.split(func(then string) ir.Term { return &ir.Exists{On: entity(), Into: exists, Then: then} })
+	f.when(&ir.Name{Name: exists}, func() {
+		f.split(func(then string) ir.Term {
+			return &ir.Invoke{Method: s.out.Name, On: entity(), Into: []string{ids}, Then: then}
+		})
+		f.callConcurrent("orphan", nil, &ir.Name{Name: ids})
+		f.split(func(then string) ir.Term { return &ir.Destroy{On: entity(), Then: then} })
+	})
+	f.end(&ir.Return{Values: []ir.Expr{&ir.Name{Name: exists}}})
+	return name
+}
+
+// boxedTypes returns the types with timers that p converts to interfaces.
+func boxedTypes(p *ir.Program) (list []*ir.Type) {
+	for _, f := range p.Funcs {
+		scope := ir.NewScope(p, f)
+		ir.WalkExprs(f, func(x ir.Expr) {
+			box, ok := x.(*ir.Box)
+			if !ok {
+				return
+			}
+			t, err := scope.TypeOf(box.X)
+			if err == nil && ir.FindType(p, t, true, isTimer) != nil && !slices.ContainsFunc(list, t.Equal) {
+				list = append(list, t)
+			}
+		})
+	}
+	return list
+}
+
+func isTimer(t *ir.Type) bool { return t.Kind == ir.PtrKind && t.Elem.Name == "sfc.Timer" }
+
+// A timerSearch emits the method that returns the ids of the timers which an entity keeps and owns.
+type timerSearch struct {
+	*fn
+	program *ir.Program
+	owner   *source.Entity
+	boxed   []*ir.Type        // the types with timers that interfaces may hold
+	ids     string            // the variable with the result
+	queues  map[string]string // by recursive type: the variable with the values that are to be searched
+}
+
+// partsOf returns the types that a value of type t directly holds or points to.
+func (s *timerSearch) partsOf(t *ir.Type) (parts []*ir.Type) {
+	u := ir.Underlying(s.program, t)
+	switch {
+	case u == nil, strings.HasPrefix(t.Name, "sfc."), u.Kind == ir.RefKind:
+	case ir.IsInterface(s.program, t):
+		return s.boxed
+	case u.Elem != nil:
+		return []*ir.Type{u.Elem}
+	default:
+		fields, _ := ir.Fields(s.program, t)
+		for _, field := range fields {
+			parts = append(parts, field.Type)
+		}
+	}
+	return parts
+}
+
+// leadsTo reports whether a value of type t can lead to a value of a type for which is holds.
+func (s *timerSearch) leadsTo(t *ir.Type, is func(*ir.Type) bool) bool {
+	return slices.ContainsFunc(callgraph.Closure(s.partsOf(t), s.partsOf), is)
+}
+
+func (s *timerSearch) holdsTimers(t *ir.Type) bool { return s.leadsTo(t, isTimer) }
+
+func (s *timerSearch) searchState(idList *ir.Type) {
+	s.ids, s.queues = s.saved(&ir.Nil{Type: idList}, idList), map[string]string{}
+	s.goOn(s.newBlock()) // searchParts adds its sets to the first block
+	s.searchParts(nameOf("e"), ir.NamedType(s.owner.Name))
+	s.end(&ir.Return{Values: []ir.Expr{&ir.Name{Name: s.ids}}})
+}
+
+// search emits the search of the value x of type t. A recursive type gets a loop over a queue.
+func (s *timerSearch) search(x operand, t *ir.Type) {
+	switch queue := s.queues[t.String()]; {
+	case isTimer(t):
+		longer := s.callConcurrent("appendOwned", []types.Type{s.owner.Obj.Type()}, &ir.Name{Name: s.ids}, x(), &ir.Name{Name: "e"})
+		s.give(s.ids, &ir.Name{Name: longer[0]})
+	case !s.holdsTimers(t):
+	case queue != "":
+		s.do(&ir.Append{List: &ir.Name{Name: queue}, Elems: []ir.Expr{x()}, Into: queue})
+	case s.leadsTo(t, t.Equal):
+		queue = s.temp(ir.ListType(t))
+		s.do(&ir.List{Type: ir.ListType(t), Elems: []ir.Expr{x()}, Into: queue})
+		s.queues[t.String()] = queue
+		s.eachElement(nameOf(queue), func(next operand) { s.searchParts(next, t) })
+		delete(s.queues, t.String())
+	default:
+		s.searchParts(x, t)
+	}
+}
+
+// searchParts emits the search of what the value x of type t holds or points to.
+func (s *timerSearch) searchParts(x operand, t *ir.Type) {
+	u, boolean := ir.Underlying(s.program, t), ir.Basic(ir.Bool)
+	searchElement := func(element operand) { s.search(element, u.Elem) }
+	switch {
+	case ir.IsInterface(s.program, t):
+		for _, dynamic := range s.boxed {
+			value, ok := s.temp(dynamic), s.temp(boolean)
+			s.do(&ir.Assert{X: &ir.Convert{X: x(), To: ir.Basic(ir.Any)}, Type: dynamic, Into: []string{value, ok}})
+			s.when(&ir.Name{Name: ok}, func() { s.search(nameOf(value), dynamic) })
+		}
+	case u.Kind == ir.PtrKind:
+		s.when(&ir.Unary{Op: "not", X: &ir.IsNil{X: x()}}, func() {
+			s.once(x, t, func() { searchElement(func() ir.Expr { return &ir.Deref{X: x()} }) })
+		})
+	case u.Kind == ir.MapKind:
+		values := s.temp(ir.ListType(u.Elem))
+		s.do(&ir.Keys{Map: x(), Into: []string{s.temp(ir.ListType(u.Key)), values}})
+		s.eachElement(nameOf(values), searchElement)
+	case u.Elem != nil:
+		s.eachElement(x, searchElement)
+	default:
+		fields, _ := ir.Fields(s.program, t)
+		for _, field := range fields {
+			s.search(func() ir.Expr { return &ir.Field{X: x(), Name: field.Name} }, field.Type)
+		}
+	}
+}
+
+// once emits code that runs only once for the pointer x of type t, if x may be part of a cycle.
+func (s *timerSearch) once(x operand, t *ir.Type, emit func()) {
+	if !s.leadsTo(t, t.Equal) {
+		emit()
+		return
+	}
+	set, first := ir.MapType(t, ir.Basic(ir.Bool)), s.out.Blocks[0]
+	seen := s.temp(set)
+	first.Do = append(first.Do, &ir.MakeMap{Type: set, Into: seen})
+	s.when(&ir.Unary{Op: "not", X: &ir.Index{X: &ir.Name{Name: seen}, I: x()}}, func() {
+		s.do(&ir.MapSet{Map: &ir.Name{Name: seen}, Key: x(), To: &ir.Lit{Type: set.Elem, Value: true}})
+		emit()
+	})
+}
+
+// eachElement emits a loop over an array or a list, which may grow meanwhile.
+func (s *timerSearch) eachElement(list operand, emit func(element operand)) {
+	i, head := s.saved(integer(0), ir.Basic(ir.Int)), s.newBlock()
+	s.goOn(head)
+	s.when(&ir.Binary{Op: "lt", X: &ir.Name{Name: i}, Y: &ir.Len{X: list()}}, func() {
+		emit(func() ir.Expr { return &ir.Index{X: list(), I: &ir.Name{Name: i}} })
+		s.give(i, &ir.Binary{Op: "add", X: &ir.Name{Name: i}, Y: integer(1)})
+		s.jump(head)
+	})
+}
