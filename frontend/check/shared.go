@@ -52,15 +52,22 @@ type place struct {
 	at ast.Node
 }
 
+func (c *Checker) newOutsideCode() *outsideCode {
+	return &outsideCode{
+		Checker: c, seen: map[part]bool{}, used: map[*types.Var]bool{}, read: map[*types.Var]place{},
+		users: map[types.Object][]*visited{}, methods: map[*types.Named]int{},
+		aliases: map[types.Object][]view{}, changed: map[*types.Var]place{},
+	}
+}
+
 // UsedOutside reports whether code that runs outside of the program may use the package variable v.
 func (c *Checker) UsedOutside(v *types.Var) bool { return c.usedOutside[v] }
 
 // checkShared refuses uses of package variables that the functions outside which the program calls may change. It warns if only
 // other exported functions of their packages do, since a program that embeds this one can call these.
 func (c *Checker) checkShared() {
-	o := &outsideCode{Checker: c, seen: map[part]bool{}, used: map[*types.Var]bool{}, aliases: map[types.Object][]view{}, changed: map[*types.Var]place{}}
-	uses := map[*types.Var]place{}
-	o.read, o.users, o.methods = uses, map[types.Object][]*visited{}, map[*types.Named]int{}
+	o := c.newOutsideCode()
+	uses := o.read
 	var order []*types.Var
 	setsValues := false
 	for _, b := range c.reached {
@@ -89,6 +96,8 @@ func (c *Checker) checkShared() {
 		o.checkContextValues()
 	}
 	c.usedOutside = o.used
+	c.checkRandomVariables()
+	called, unreported := o.parts, map[*types.Var]place{}
 	certain, escaped := o.changed, o.escapes()
 	o.used, o.changed = map[*types.Var]bool{}, map[*types.Var]place{}
 	for _, p := range c.Packages {
@@ -109,6 +118,9 @@ func (c *Checker) checkShared() {
 			write, does, label = escaped[v], " may change it", "code that the compiler cannot follow gets it here"
 		}
 		if write.in == nil {
+			if c.Package[v.Pkg()].Module != nil && !isError(v.Type()) {
+				unreported[v] = uses[v]
+			}
 			continue
 		}
 		d := c.refuse("SF1204", uses[v].in, uses[v].at, "reads the package variable "+v.Pkg().Name()+"."+v.Name(),
@@ -117,6 +129,7 @@ func (c *Checker) checkShared() {
 			WithHelp("get the value from a function outside, in a process")
 		d.Warning = !refused
 	}
+	c.checkSharedMemory(called, unreported)
 }
 
 // client adds the code behind fn, if that stands for a method of a client which is called at the given place. The client counts as changed

@@ -5,7 +5,9 @@ package check
 import (
 	"go/ast"
 	"go/types"
+	"regexp"
 	"slices"
+	"strings"
 
 	"golang.org/x/tools/go/types/typeutil"
 
@@ -43,6 +45,8 @@ func (o *outsideCode) unfollowed(info *types.Info, call *ast.CallExpr) []ast.Exp
 	}
 	fn, declared := typeutil.Callee(info, call).(*types.Func)
 	switch {
+	case info.TypeOf(call.Fun) == types.Typ[types.Invalid]:
+		return filledByUnknown(info, call)
 	case !declared:
 		return call.Args
 	case fn.Pkg() == nil || o.bodies[fn.Origin()] != nil:
@@ -54,6 +58,26 @@ func (o *outsideCode) unfollowed(info *types.Info, call *ast.CallExpr) []ast.Exp
 		return append(slices.Clone(call.Args), sel.X)
 	}
 	return call.Args
+}
+
+// loaders matches the names of functions that fill a configuration.
+var loaders = regexp.MustCompile(`\.(Must)?(Read|Decode|Unmarshal|Scan|Parse|Process|Load|Bind)\w*$|Var$`)
+
+// filledByUnknown returns the arguments that a call may fill, if the package of its function is not
+// loaded; see [source.Program.Embedders].
+func filledByUnknown(info *types.Info, call *ast.CallExpr) (filled []ast.Expr) {
+	if info.TypeOf(call.Fun) != types.Typ[types.Invalid] {
+		return nil
+	}
+	name := types.ExprString(call.Fun)
+	fillsFirst := name == "maps.Copy" || strings.Contains(strings.ToLower(name), "sort")
+	for i, x := range call.Args {
+		_, isAddress := ast.Unparen(x).(*ast.UnaryExpr)
+		if isAddress || loaders.MatchString(name) || fillsFirst && i == 0 {
+			filled = append(filled, x)
+		}
+	}
+	return filled
 }
 
 // eachBoxedArgument visits the arguments that a function of the module gets as interface values, with their parameters.

@@ -47,13 +47,17 @@ func LoadEach(config packages.Config, folders []string) []*Program {
 	if err != nil {
 		return programs
 	}
+	var index func() moduleIndex
 	for i, root := range roots {
 		own := modulePackages(root)
 		if !slices.ContainsFunc(full, func(p *packages.Package) bool { return len(p.Errors) > 0 && slices.Contains(own, p.PkgPath) }) {
 			programs[i], _ = Arrange(root, full) // nil after an error, which Load reports
 		}
 		if programs[i] != nil {
-			programs[i].exports = exports
+			if index == nil {
+				index = programs[i].index
+			}
+			programs[i].exports, programs[i].index = exports, index
 		}
 	}
 	return programs

@@ -46,6 +46,8 @@ type Program struct {
 	// together share it, because each run of the go command takes longer than lowering a small program.
 	exports    map[string]*packages.Package
 	concurrent func() (*packages.Package, error) // loads that package once
+	index      func() moduleIndex                // reads the module once
+	embedders  func() []*packages.Package        // see Embedders
 
 	Public   []string        // import paths of packages besides Main whose functions clients may call
 	Outside  []string        // import paths of packages whose functions run outside of the program
@@ -217,6 +219,7 @@ func Arrange(root *packages.Package, full []*packages.Package, pure ...string) (
 		l.root = filepath.Dir(l.Main.GoFiles[0])
 	}
 	l.concurrent = sync.OnceValues(l.loadConcurrent)
+	l.index, l.embedders = sync.OnceValue(l.indexModule), sync.OnceValue(l.loadEmbedders)
 	l.declare()
 	return l, nil
 }

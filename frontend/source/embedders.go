@@ -1,0 +1,131 @@
+// This file loads the code that embeds a program. The program does not import that code, but runs
+// in one executable with it.
+
+package source
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/tools/go/packages"
+)
+
+// A moduleIndex has the packages of a module, by import path.
+type moduleIndex map[string]indexedPackage
+
+// An indexedPackage has the names of the files of a package, without tests, and their imports.
+type indexedPackage struct{ files, imports []string }
+
+// add adds the package in dir, which has the given import path, and those below it. It skips what
+// it cannot read, because errors in other packages must not refuse the program.
+func (m moduleIndex) add(dir, path string) {
+	entries, _ := os.ReadDir(dir)
+	var p indexedPackage
+	for _, e := range entries {
+		name, full := e.Name(), filepath.Join(dir, e.Name())
+		switch {
+		case name[0] == '.' || name[0] == '_' || slices.Contains(foldersWithoutPackages, name):
+		case e.IsDir():
+			if _, err := os.Stat(filepath.Join(full, "go.mod")); err != nil {
+				m.add(full, path+"/"+name)
+			}
+		case strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go"):
+			file, err := parser.ParseFile(token.NewFileSet(), full, nil, parser.ImportsOnly)
+			if err != nil {
+				continue
+			}
+			p.files = append(p.files, full)
+			for _, spec := range file.Imports {
+				p.imports = append(p.imports, strings.Trim(spec.Path.Value, "\"`"))
+			}
+		}
+	}
+	m[path] = p
+}
+
+var foldersWithoutPackages = []string{"testdata", "vendor", "node_modules"}
+
+// dependencies returns the given import path, and those that it imports directly or indirectly.
+func (m moduleIndex) dependencies(path string) map[string]bool {
+	found := map[string]bool{}
+	for queue := []string{path}; len(queue) > 0; queue = queue[1:] {
+		if !found[queue[0]] {
+			found[queue[0]] = true
+			queue = append(queue, m[queue[0]].imports...)
+		}
+	}
+	return found
+}
+
+// servers returns the packages that can be in one executable with a generated library. Every such
+// library imports the runner, and before it has been generated, its user imports the gateway.
+func (m moduleIndex) servers() []string {
+	all := map[string]bool{}
+	for path := range m {
+		linked := m.dependencies(path)
+		if linked[SfcPath+"/runner"] || linked[SfcPath+"/backends/gateway"] {
+			maps.Copy(all, linked)
+		}
+	}
+	return slices.Sorted(maps.Keys(all))
+}
+
+// Embedders returns the other packages of the module that import a package of the program, and
+// that can be in one executable with a server.
+//
+// Only their imports of the program are resolved, since the others may have to be built or
+// generated first. An expression that depends on these has the type [types.Invalid].
+func (l *Program) Embedders() []*packages.Package { return l.embedders() }
+
+func (l *Program) loadEmbedders() (list []*packages.Package) {
+	own := imports{}
+	for _, p := range l.Packages {
+		if sameModule(l.Main, p) {
+			own[p.PkgPath] = p
+		}
+	}
+	isOwn := func(path string) bool { return own[path] != nil }
+	index := l.index()
+	for _, path := range index.servers() {
+		if !isOwn(path) && slices.ContainsFunc(index[path].imports, isOwn) {
+			list = append(list, l.checkPartly(path, index[path].files, own))
+		}
+	}
+	return list
+}
+
+func (l *Program) indexModule() moduleIndex {
+	index := moduleIndex{}
+	if m := l.Main.Module; m != nil {
+		index.add(m.Dir, m.Path)
+	}
+	return index
+}
+
+// checkPartly loads the files of a package that are not generated, with only the known imports.
+func (l *Program) checkPartly(path string, files []string, known imports) *packages.Package {
+	p := &packages.Package{PkgPath: path, Fset: l.Fset, TypesInfo: newInfo()}
+	for _, name := range files {
+		file, err := parser.ParseFile(l.Fset, name, nil, parser.ParseComments)
+		if err == nil && !ast.IsGenerated(file) {
+			p.Syntax = append(p.Syntax, file)
+		}
+	}
+	config := types.Config{Importer: known, Error: func(error) {}}
+	p.Types, _ = config.Check(path, l.Fset, p.Syntax, p.TypesInfo) // the other imports fail
+	for _, file := range p.Syntax {
+		for n := range ast.Preorder(file) {
+			if e, ok := n.(ast.Expr); ok && p.TypesInfo.TypeOf(e) == nil {
+				p.TypesInfo.Types[e] = types.TypeAndValue{Type: types.Typ[types.Invalid]}
+			}
+		}
+	}
+	return p
+}
