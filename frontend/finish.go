@@ -35,6 +35,7 @@ func (c *compilation) report() bool {
 	c.polling()
 	c.clocks()
 	c.heldSettings()
+	c.startedSettings()
 	return true
 }
 

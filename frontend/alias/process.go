@@ -158,6 +158,26 @@ func (f *facts) waitHolding(o *object, waits func(name string) bool) (site, bool
 	return site{}, false
 }
 
+// StartsWith returns the places that give a copy of memory of a package variable to a process,
+// timer or signal, unless they accept copies. Only memory whose type matters counts.
+func (r *Report) StartsWith(variable string, matters func(*ir.Type) bool) (places []Place) {
+	g := r.a.byKey[globalKey+variable]
+	if g == nil {
+		return nil
+	}
+	held := r.a.objectsOf(reach(one(pointer{o: g})))
+	for _, e := range r.a.edges {
+		isStored := e.x.at.starts || e.x.in.f.fn.File == "" && r.a.known.state.has(e.to)
+		if !isStored || e.x.at.accept || e.x.result {
+			continue
+		}
+		if held.has(e.from.class) && e.from.typ != nil && matters(e.from.typ) {
+			places = append(places, e.x.in.place(e.x.at))
+		}
+	}
+	return places
+}
+
 // sourceCalls returns the calls in the program's source that lead to in, if its function has no source itself, as those for channels.
 func (in *instance) sourceCalls() (calls []site) {
 	if in.f.fn.File != "" {

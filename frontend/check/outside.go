@@ -49,8 +49,19 @@ func (c *Checker) checkOutside(b *body, id *ast.Ident, above []ast.Node) {
 		c.Partial = append(c.Partial, call.Pos())
 	}
 	x := outsideCall{callee: o, in: b, at: call, up: parent(around(call, above))}
+	c.checkLeaks(x, c.Clients[o])
 	x.boxed = c.checkBoxedArguments(x, call, around(call, above))
 	c.addOutsideCall(x)
+}
+
+// checkLeaks warns if a result of x may contain a setting. m is the method that x calls, or nil.
+func (c *Checker) checkLeaks(x outsideCall, m *outside.Method) {
+	if m != nil && m.Compound != nil && m.Compound.Leaks && !c.Accepts(x.at) {
+		const why = "its result may contain the setting that it gets, and is stored with the process"
+		c.refuse("SF1603", x.in, x.at, "calls "+x.name(), why).
+			WithHelp("if the setting is secret, " + wayOut).
+			WithHelp("or accept the copy: put `//sfc:copy` on this line").Warning = true
+	}
 }
 
 // checkOutsideValue checks the use of the outside function o as a value, in the expression use.

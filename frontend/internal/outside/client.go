@@ -119,8 +119,19 @@ func (x mover) method(info *types.Info, call *ast.CallExpr, up ast.Node) (m *Met
 			needed = append(needed, sel.Obj())
 		}
 	}
-	compound := slices.ContainsFunc(call.Args, func(e ast.Expr) bool { return x.hasSetting(info, e) })
-	if isVar && x.declared[v] == nil || !compound && !x.refused(call.Fun) && (path == nil || !x.declared.reaches(x.refused, needed...)) {
+	compound := slices.ContainsFunc(call.Args, func(e ast.Expr) bool { return x.hasSetting(info, e, false) })
+	if isVar && x.declared[v] == nil {
+		return nil
+	}
+	_, started := up.(*ast.GoStmt)
+	_, deferred := up.(*ast.DeferStmt)
+	mustMove := compound || x.refused(call.Fun) || path != nil && x.declared.reaches(x.refused, needed...)
+	if (mustMove || !isVar) && x.getsSetting(info, call) {
+		if whole := x.compound(info, call, started || deferred, true); whole != nil {
+			return whole
+		}
+	}
+	if !mustMove {
 		return nil
 	}
 	if isVar {
@@ -137,9 +148,7 @@ func (x mover) method(info *types.Info, call *ast.CallExpr, up ast.Node) (m *Met
 		compound = compound || !x.Copies(p.Type()) && (i > 0 || !isContext(p.Type()))
 	}
 	if compound {
-		_, started := up.(*ast.GoStmt)
-		_, deferred := up.(*ast.DeferStmt)
-		return cmp.Or(x.compound(info, call, started || deferred), m) // the check of m says what cannot be copied
+		return cmp.Or(x.compound(info, call, started || deferred, false), m) // the check of m says what cannot be copied
 	}
 	return m
 }

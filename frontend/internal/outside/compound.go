@@ -26,6 +26,7 @@ type Compound struct {
 	Literal string         // for ir.Func.Link
 	Uses    []types.Object // the functions and variables in Literal
 	Params  []Operand
+	Leaks   bool // a result may contain one of the settings in the call
 	sig     *types.Signature
 }
 
@@ -45,6 +46,7 @@ type composer struct {
 	info    *types.Info
 	context ast.Expr
 	delayed bool // by a go or defer statement
+	inCalls bool // see hasSetting
 	last    *ast.CallExpr
 	acted   bool // an inner call may have had an effect; see effects.go
 	early   bool // an option has read variables earlier than in Go
@@ -52,14 +54,15 @@ type composer struct {
 }
 
 // compound returns the method that stands for call, or nil if call has a part that can neither be stored nor be made outside.
-func (x mover) compound(info *types.Info, call *ast.CallExpr, delayed bool) *Method {
+// inCalls is as for [mover.hasSetting].
+func (x mover) compound(info *types.Info, call *ast.CallExpr, delayed, inCalls bool) *Method {
 	root, path := Chain(info, call.Fun)
 	fn, _ := typeutil.Callee(info, call).(*types.Func)
 	owner := x.Owner(info, call.Fun)
 	if owner == nil || fn == nil {
 		return nil
 	}
-	w := &composer{mover: x, info: info, delayed: delayed, last: call}
+	w := &composer{mover: x, info: info, delayed: delayed, inCalls: inCalls, last: call}
 	body := w.call(call)
 	var names, results []string
 	for i, o := range w.Params {
@@ -86,31 +89,46 @@ func (x mover) compound(info *types.Info, call *ast.CallExpr, delayed bool) *Met
 	w.sig = types.NewSignatureType(nil, nil, nil, types.NewTuple(params...), returns, false)
 	w.Literal = fmt.Sprintf("func(%s) (%s) { %s }", strings.Join(names, ", "), strings.Join(results, ", "), body)
 	w.Name = fmt.Sprintf("%s[@%08x]", strings.Join(append([]string{x.name(root)}, path...), "."), crc32.ChecksumIEEE([]byte(w.Literal)))
+	w.Leaks = x.returnsSetting(info, call)
 	v, _ := root.(*types.Var)
 	return &Method{Var: v, Func: fn, Owner: owner, Compound: &w.Compound}
 }
 
 // hasSetting reports whether e is a setting, or a literal or sum with one. A setting is a call of os.Getenv, or a package variable of a basic type
 // that only the server can initialize.
-func (x mover) hasSetting(info *types.Info, e ast.Expr) bool {
+// If inCalls is set, it also counts in conversions, and in calls of outside packages that only make
+// a value, such as pay.WithKey(os.Getenv("KEY")).
+func (x mover) hasSetting(info *types.Info, e ast.Expr, inCalls bool) bool {
 	if v, ok := packageLevel(info, e).(*types.Var); ok {
 		_, basic := v.Type().Underlying().(*types.Basic)
 		return basic && (x.Inits.mentions(v) || x.declared.reaches(x.refused, v))
 	}
+	has := func(e ast.Expr) bool { return x.hasSetting(info, e, inCalls) }
 	switch e := ast.Unparen(e).(type) {
 	case *ast.CallExpr:
-		fn := typeutil.StaticCallee(info, e)
-		return fn != nil && fn.FullName() == "os.Getenv"
+		if fn := typeutil.StaticCallee(info, e); fn != nil && fn.FullName() == "os.Getenv" {
+			return true
+		}
+		convertsText := info.Types[e.Fun].IsType() && mayHaveText(info.TypeOf(e))
+		canBeMade := inCalls && (convertsText || x.Owner(info, e.Fun) != nil)
+		return canBeMade && x.getsSetting(info, e) && x.isQuiet(info, e, 0)
 	case *ast.KeyValueExpr:
-		return x.hasSetting(info, e.Value)
+		return has(e.Value)
 	case *ast.UnaryExpr:
-		return x.hasSetting(info, e.X)
+		return has(e.X)
 	case *ast.BinaryExpr:
-		return x.hasSetting(info, e.X) || x.hasSetting(info, e.Y)
+		return has(e.X) || has(e.Y)
 	case *ast.CompositeLit:
-		return slices.ContainsFunc(e.Elts, func(e ast.Expr) bool { return x.hasSetting(info, e) })
+		return slices.ContainsFunc(e.Elts, has)
 	}
 	return false
+}
+
+// getsSetting reports whether the receiver or an argument of a call has a setting.
+func (x mover) getsSetting(info *types.Info, call *ast.CallExpr) bool {
+	has := func(e ast.Expr) bool { return x.hasSetting(info, e, true) }
+	sel, isSelector := ast.Unparen(call.Fun).(*ast.SelectorExpr)
+	return isSelector && has(sel.X) || slices.ContainsFunc(call.Args, has)
 }
 
 func (w *composer) fail() string {
@@ -135,7 +153,7 @@ func (w *composer) value(e ast.Expr, want types.Type) string {
 			return w.fail()
 		}
 		return "ctx"
-	case w.hasSetting(w.info, e):
+	case w.hasSetting(w.info, e, w.inCalls):
 		return w.made(e)
 	case w.Copies(want):
 	case w.info.Types[e].IsNil():
@@ -171,6 +189,9 @@ func (w *composer) made(e ast.Expr) string {
 			return w.made(e.X) + "." + e.Sel.Name
 		}
 	case *ast.CallExpr:
+		if w.info.Types[e.Fun].IsType() && w.hasSetting(w.info, e, w.inCalls) {
+			return "(" + w.spell(w.info.TypeOf(e)) + ")(" + w.made(e.Args[0]) + ")"
+		}
 		return w.call(e)
 	case *ast.UnaryExpr:
 		if lit, ok := e.X.(*ast.CompositeLit); ok && e.Op == token.AND {
@@ -191,7 +212,7 @@ func (w *composer) made(e ast.Expr) string {
 // object returns the text for the function or variable o, which e names.
 func (w *composer) object(o types.Object, e ast.Expr) string {
 	w.Uses = append(w.Uses, o)
-	if v, ok := o.(*types.Var); ok && (w.isClient(v) || w.hasSetting(w.info, e)) {
+	if v, ok := o.(*types.Var); ok && (w.isClient(v) || w.hasSetting(w.info, e, false)) {
 		text, err := variable(v)
 		w.failed = w.failed || err != nil
 		return text

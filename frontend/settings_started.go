@@ -1,0 +1,70 @@
+// This file warns of settings that are stored as the arguments of a process.
+//
+// Unlike a pointer that a process takes itself, its arguments are copies, which it may change. So
+// they are stored with their contents, and not by the name of the package variable.
+
+package frontend
+
+import (
+	"go/types"
+	"slices"
+
+	"github.com/stateful-entities/sfc/frontend/alias"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// startedSettings warns of each process that is started with a struct, slice or map of settings.
+// Only those with text count, because numbers are no secrets.
+func (c *compilation) startedSettings() {
+	if !c.Settings.Allowed {
+		return
+	}
+	reported := map[ir.Step]bool{}
+	for _, v := range c.IR.Vars {
+		if !c.hasText(v.Type) || !c.isSetting(v) {
+			continue
+		}
+		for _, at := range append(c.memory.StartsWith(v.Name, c.hasText), c.startsWithStruct(v)...) {
+			if reported[at.Step] {
+				continue
+			}
+			reported[at.Step] = true
+			const text = "a process gets a copy of the setting %s: it is stored, with any secret in it"
+			c.refuse("SF1612", c.IR.Func(at.Func), at.Step, text, v.Name).AsWarning().
+				WithHelp("let the process read the variable itself, or pass only fields that are no secrets")
+		}
+	}
+}
+
+// hasText reports whether a value of type t may lead to a string or to bytes.
+func (c *compilation) hasText(t *ir.Type) bool {
+	return ir.FindType(c.IR, t, true, func(t *ir.Type) bool {
+		return t.Kind == ir.String || t.Kind == ir.U8 || t.Kind == ir.Any
+	}) != nil
+}
+
+// startsWithStruct returns the starts that pass a struct of v by value, in functions that use v.
+// The points-to analysis does not follow such values, so startsWithStruct judges by types.
+func (c *compilation) startsWithStruct(v *ir.Var) (places []alias.Place) {
+	structs := map[string]bool{}
+	c.eachType(v.Type, func(t *ir.Type) {
+		fields, _ := ir.Fields(c.IR, t)
+		structs[t.String()] = t.Kind == ir.NamedKind && len(fields) > 0 && c.hasText(t)
+	})
+	hasStruct := func(param *ir.Local) bool {
+		return ir.FindType(c.IR, param.Type, false, func(t *ir.Type) bool { return structs[t.String()] }) != nil
+	}
+	isVariable := func(o types.Object) bool { return c.At(o.Pos()) == v.At }
+	for _, fn := range c.IR.Funcs {
+		for step := range fn.Steps() {
+			start, ok := step.(*ir.Start)
+			if !ok || start.Copy || !slices.ContainsFunc(c.IR.Func(start.Func).Params, hasStruct) {
+				continue
+			}
+			if fn.File != "" && c.OutsideCode().Names(c.declaration(fn.File, fn.At), isVariable) {
+				places = append(places, alias.Place{Func: fn.Name, Step: step})
+			}
+		}
+	}
+	return places
+}
