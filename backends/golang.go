@@ -71,6 +71,7 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 	if len(t.Outside) > 0 {
 		t.Links.addShared(p)
 		t.Links.addTested(p)
+		t.Links.addAnchors(p)
 	}
 	if o.Library != "" {
 		t.Name, t.Generated = identifier(path.Base(o.Library)), o.Library+"/"+folder
@@ -223,6 +224,9 @@ func target() gateway.Target {
 			ErrorTypes: errorTypes,
 		},{{end}}
 	}
+{{- end}}
+{{- if .Links.Anchors}}
+	t.Outside[0].Anchors = []func(){ {{- range .Links.Anchors}}hidden{{.}}, {{end -}} }
 {{- end}}
 	return t
 }

@@ -18,6 +18,7 @@ type links struct {
 	Imports []string    // paths; the name of each is link and its index
 	Hidden  [][2]string // variables and functions that are not exported: the symbol and the type. The name of each is hidden and its index
 	blank   []string    // paths of packages that must be initialized
+	Anchors []int       // the indexes in Hidden of ir.Program.Anchors
 
 	Types, ErrorTypes, Variables [][2]string // names in the program, and in Go
 
@@ -55,13 +56,24 @@ func (l *links) Declaration(i int) string {
 // Initialized returns the packages that must be imported for their initializers.
 func (l *links) Initialized() []string {
 	paths := slices.DeleteFunc(slices.Clone(l.blank), func(path string) bool { return slices.Contains(l.Imports, path) })
-	for _, v := range l.Hidden {
+	for i, v := range l.Hidden {
+		if slices.Contains(l.Anchors, i) { // another package imports its package
+			continue
+		}
 		path := strings.ReplaceAll(v[0][:strings.LastIndexByte(v[0], '.')], "%2e", ".")
 		if !slices.Contains(paths, path) {
 			paths = append(paths, path)
 		}
 	}
 	return paths
+}
+
+// addAnchors adds the anchors of p. Nothing calls them, so their signatures do not matter.
+func (l *links) addAnchors(p *ir.Program) {
+	for _, symbol := range p.Anchors {
+		l.Anchors = append(l.Anchors, len(l.Hidden))
+		l.Hidden = append(l.Hidden, [2]string{symbol, "func()"})
+	}
 }
 
 // addTypes adds the dynamic types of p that outside functions can name, if one of these has a parameter or result with the type any, or may

@@ -45,6 +45,7 @@ func (c *compilation) finish() {
 	c.noteSources()
 	c.noteFinalErrors()
 	c.Describe()
+	c.checked.NoteRealTypes(c.IR)
 	known := len(c.IR.Funcs)
 	for _, e := range c.calls.Record() {
 		c.warnOfLost(e)

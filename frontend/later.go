@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/library"
+	"github.com/stateful-entities/sfc/internal/workflow/stack"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -221,8 +222,33 @@ func (l *laterCheck) alive(f *ir.Func, v *ir.Local, at ir.Step) {
 			WithRelated(l.at(x.fn, x.step), "put into an interface here").
 			WithHelp("finish with it before the call, or make it again after")
 	}
-	if t := ir.FindType(l.IR, v.Type, true, host); t != nil {
+	if t := l.storedPart(v.Type, host, map[string]bool{}); t != nil {
 		l.refuse("SF1508", f, at, "%s is of the library type %s, which cannot be kept while another entity is called or a process waits", shown, strings.TrimPrefix(t.Name, "go:")).
 			WithHelp("finish with it before the call, or make it again after")
 	}
+}
+
+// storedPart is like ir.FindType, but skips omitted fields, which are always zero, and the named
+// types in seen.
+func (l *laterCheck) storedPart(t *ir.Type, is func(*ir.Type) bool, seen map[string]bool) *ir.Type {
+	if t == nil || is(t) {
+		return t
+	}
+	parts := []*ir.Type{t.Key, t.Elem}
+	if t.Kind == ir.NamedKind && !seen[t.Name] && l.IR.Type(t.Name) != nil {
+		seen[t.Name] = true
+		d := l.IR.Type(t.Name)
+		parts = append(parts, d.Is)
+		for _, f := range d.Struct {
+			if f.Tag != stack.OmittedTag {
+				parts = append(parts, f.Type)
+			}
+		}
+	}
+	for _, part := range parts {
+		if found := l.storedPart(part, is, seen); found != nil {
+			return found
+		}
+	}
+	return nil
 }

@@ -108,6 +108,8 @@ func Hash(p *Program) string {
 	}
 	c.Version = 0
 	c.Webhooks = nil // they say who may call the code, so stored data does not depend on them
+
+	c.RealTypes, c.Anchors = nil, nil // they only say how a server is linked
 	for _, f := range c.Funcs {
 		canonicalize(f)
 	}

@@ -147,6 +147,12 @@ type Program struct {
 	Roots      []*Root `ir:"roots,opt"`
 	// Webhooks names the functions that receive webhooks. A server must refuse the calls of them that it has not authenticated.
 	Webhooks []string `ir:"webhooks,opt"`
+	// RealTypes names the types of the host, such as example.com/shop.event, that a server may look
+	// up in its executable, to give outside functions values of these in place of generated types.
+	RealTypes []string `ir:"realtypes,opt"`
+	// Anchors has the symbols of the host's functions that convert these types to interfaces. A
+	// server that uses RealTypes must link them, or the linker may remove methods of the types.
+	Anchors []string `ir:"anchors,opt"`
 	// Constants has the constants of the program's enumerations, and its other integer constants.
 	Constants []*Constant `ir:"constants,opt,keyed"`
 

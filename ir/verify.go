@@ -6,6 +6,7 @@ package ir
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -106,6 +107,11 @@ func (v *verifier) program() {
 	unique(v, "function", v.p.Funcs, func(d *Func) string { return d.Name })
 	v.ranks()
 	v.roots()
+	for _, symbol := range v.p.Anchors {
+		if !anchorSymbol.MatchString(symbol) {
+			v.fail("anchors: %q must be the symbol of a function, such as example.com/shop.Buy", symbol)
+		}
+	}
 	for _, name := range v.p.Webhooks {
 		if f := v.p.Func(name); f == nil || !f.Exported || f.Entity != "" {
 			v.fail("webhooks: %q must be an exported function or constructor", name)
@@ -528,3 +534,6 @@ func rootOf(place Expr) Expr {
 		}
 	}
 }
+
+// anchorSymbol matches an element of Program.Anchors.
+var anchorSymbol = regexp.MustCompile(`^[\pL\pN_./%~+(*)-]+\.[\pL\pN_]+$`)

@@ -10,6 +10,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 	"unsafe"
 
 	"github.com/stateful-entities/sfc/internal/workflow/stack"
@@ -238,6 +239,9 @@ func (c *copier) fields(to, from reflect.Value) {
 		ours = from.Type()
 	}
 	switch {
+	case !c.out && from.CanConvert(timeType):
+		at := storableTime(from.Convert(timeType).Interface().(time.Time))
+		to.Set(reflect.ValueOf(at).Convert(to.Type()))
 	case from.Type() != to.Type() || !c.program.isLibraryStruct(ours):
 		for i := range ours.NumField() { // the program only has the first fields of an http.Response
 			if f := settable(from.Field(i)); !isNilCode(f) && !isOmitted(ours.Field(i)) {
@@ -265,7 +269,7 @@ func (c *copier) memory(to, from reflect.Value) {
 		return
 	}
 	if from.Type() == locationType { // it does not change, and times are equal only in the same one
-		to.Set(from)
+		to.Set(reflect.ValueOf(storableLocation(from.Interface().(*time.Location))))
 		return
 	}
 	if v := c.constant(from, to.Type()); v.IsValid() {
@@ -466,7 +470,10 @@ func (c *copier) error(err error) error {
 	if v := c.typed(err); v != nil {
 		return v
 	}
-	twin := c.withText(err)
+	twin := c.libraryError(err)
+	if twin == nil {
+		twin = c.withText(err)
+	}
 	if c.out && c.lent != nil && (name != "" || c.isConstant(err)) {
 		c.lent[twin] = reflect.ValueOf(err)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // ShareTypes tells b which types outside functions have in place of the program's dynamic types. types has a pointer to a variable of each, by
-// its name in the program. It must be called before b is used.
+// its name in the program. It must be called after [Border.Share], and before b is used.
 func (b *Border) ShareTypes(types map[string]any) {
 	b.twins = map[reflect.Type]reflect.Type{}
 	for name, p := range types {
@@ -18,9 +18,10 @@ func (b *Border) ShareTypes(types map[string]any) {
 			b.twins[ours], b.twins[theirs] = theirs, ours
 		}
 	}
+	b.shareRealTypes()
 }
 
-// boxed copies the value in the interface from to the variable to. Outside functions get a value whose type they cannot name with the generated
+// boxed copies the value in the interface from to the variable to. Outside functions get a value whose real type is not available with the generated
 // type, which has the same fields, tags, and methods for the library.
 func (c *copier) boxed(to, from reflect.Value) {
 	if from.IsNil() {

@@ -54,7 +54,7 @@ func (b *Border) Context(parent context.Context, call Frame) (context.Context, e
 	return ctx, err
 }
 
-// A valuesContext has keys of the program's types, because a server cannot make a value of another package's unexported type.
+// A valuesContext has keys of the program's types, because a server may lack their real types.
 type valuesContext struct {
 	context.Context
 	border       Border

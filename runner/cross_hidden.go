@@ -18,7 +18,7 @@ func typesByString(text string) []unsafe.Pointer
 func (b *Border) hiddenError(name string) (zero any) {
 	name, isPointer := strings.CutPrefix(name, "ptr ")
 	for _, p := range typesByString("*" + name) {
-		t := reflect.TypeOf(*(*any)(unsafe.Pointer(&[2]unsafe.Pointer{p})))
+		t := typeAt(p)
 		if !strings.HasPrefix(t.Elem().PkgPath()+"/", b.pkg+"/") {
 			continue
 		}

@@ -26,6 +26,7 @@ import (
 //   - a basic kind, such as time.Month or json.Number: a value of that kind;
 //   - a slice, such as json.RawMessage or sort.IntSlice: a slice, which may share memory with others;
 //   - http.Header: an array with the map;
+//   - http.Request: its request line and host;
 //   - mail.Address, or an error that is a struct, such as strconv.NumError: its fields;
 //   - any other type: what MarshalBinary or else MarshalText returns.
 func (e *Enc) Host(p any) {
@@ -71,7 +72,11 @@ func (e *Enc) Host(p any) {
 		}
 		e.String(string(b))
 	default:
-		e.unknown(p)
+		r, ok := httpRequest(p)
+		if !ok {
+			e.unknown(p)
+		}
+		e.httpRequest(r)
 	}
 }
 
@@ -104,7 +109,11 @@ func (d *Dec) Host(p any) {
 	case encoding.TextUnmarshaler:
 		err = p.UnmarshalText([]byte(d.String()))
 	default:
-		d.fail("no codec for %T", p)
+		r, ok := httpRequest(p)
+		if !ok {
+			d.fail("no codec for %T", p)
+		}
+		d.httpRequest(r)
 	}
 	if err != nil {
 		d.fail("%T: %v", p, err)

@@ -37,6 +37,11 @@ type Program struct {
 	// Names maps the names of generated types to the names that Go would print, where these differ:
 	// "app.money_Amount" to "money.Amount".
 	Names map[string]string
+	// RealTypes maps generated types to the qualified names of the types that outside functions
+	// get in their place, such as "example.com/shop.event[int]"; see ir.Program.
+	RealTypes map[reflect.Type]string
+	// Path is the import path of the program's package, if it differs from ID.
+	Path string
 	// Symbols has a line for each function of the user's source: its generated name, its own name and its file, separated by tabs.
 	Symbols []string
 

@@ -145,6 +145,7 @@ type Checker struct {
 	Partial   []token.Pos
 	omitted   map[*types.Var]*omission // by field
 	discarded map[resultOf]bool        // the results that are no data
+	real      *realTypes               // computed by expectedTypes
 
 	returnedTypes typeutil.Map           // that outside calls have added to boxes
 	implements    map[[2]types.Type]bool // results of types.Implements

@@ -48,7 +48,8 @@ func (c *Checker) OutsideTypes(o types.Object, sig *types.Signature) (boxed []ty
 	if returns(isAny) {
 		return append(boxed, c.boxedIn(c.Package[o.Pkg()])...), nil
 	}
-	if hasPart(types.NewTuple(crossing(sig)...), isAny) { // it may write there. Few functions do, so they must not turn methods into entity code
+	inErrors := returns(isError) && slices.ContainsFunc(c.errorTypes(o), c.storesAny)
+	if inErrors || hasPart(types.NewTuple(crossing(sig)...), isAny) { // it may write there. Few functions do, so they must not turn methods into entity code
 		for _, t := range c.boxedIn(c.Package[o.Pkg()]) {
 			if !c.hasMethods(t) {
 				boxed = append(boxed, t)
@@ -66,6 +67,25 @@ func (c *Checker) hasMethods(t types.Type) bool {
 	}) != nil
 }
 
+// hasTypeParam reports whether a type parameter occurs in t, if only as a type argument. It skips
+// the types in seen.
+func hasTypeParam(t types.Type, seen map[types.Type]bool) bool {
+	t = types.Unalias(t)
+	if seen[t] {
+		return false
+	}
+	seen[t] = true
+	_, found := t.(*types.TypeParam)
+	visit := func(part types.Type) { found = found || hasTypeParam(part, seen) }
+	if n, ok := t.(*types.Named); ok {
+		for arg := range n.TypeArgs().Types() {
+			visit(arg)
+		}
+	}
+	source.EachPart(t, visit)
+	return found
+}
+
 // boxedIn returns the types of plain data that a package, or one of the program that it imports, converts to any and keeps.
 func (c *Checker) boxedIn(p *packages.Package) []types.Type {
 	if p == nil {
@@ -81,14 +101,13 @@ func (c *Checker) boxedIn(p *packages.Package) []types.Type {
 	}
 	var list []types.Type
 	add := func(t types.Type) {
-		isOpen := source.FindPart(t, func(t types.Type) (found, inside bool) { _, found = t.(*types.TypeParam); return found, true }) != nil
 		if foreign && source.FindPart(t, func(t types.Type) (found, inside bool) {
 			_, isStruct := t.Underlying().(*types.Struct)
 			return isStruct && types.NewMethodSet(types.NewPointer(t)).Len() > 0, true
 		}) != nil {
 			return // all methods of an SDK's structs would have to be entity code
 		}
-		if !isOpen && c.staysInside(t) == nil && !types.AssignableTo(t, types.Universe.Lookup("error").Type()) &&
+		if !hasTypeParam(t, map[types.Type]bool{}) && c.staysInside(t) == nil && !types.AssignableTo(t, types.Universe.Lookup("error").Type()) &&
 			!slices.ContainsFunc(list, func(known types.Type) bool { return types.Identical(known, t) }) {
 			list = append(list, t)
 		}
@@ -133,8 +152,8 @@ func (c *Checker) boxesIn(b *body, node ast.Node, above []ast.Node) []box {
 }
 
 // checkBoxedArguments refuses entities and functions that the arguments of an outside call convert to any. Those that get there in another
-// way stop the process. It returns the other types there that may have omitted fields.
-func (c *Checker) checkBoxedArguments(o outsideCall, call *ast.CallExpr, above []ast.Node) (passed []types.Type) {
+// way stop the process. It returns the other conversions there.
+func (c *Checker) checkBoxedArguments(o outsideCall, call *ast.CallExpr, above []ast.Node) (passed []box) {
 	var direct func(e ast.Expr, at ast.Node) bool
 	direct = func(e ast.Expr, at ast.Node) bool {
 		switch e := ast.Unparen(e).(type) {
@@ -156,8 +175,7 @@ func (c *Checker) checkBoxedArguments(o outsideCall, call *ast.CallExpr, above [
 		if bad, field := c.obstacleIn(x.typ, false, c.mayOmit); bad != nil {
 			c.refuseInside(o, x.at, bad, field)
 		} else {
-			passed = append(passed, x.typ)
-			c.checkLostMethods(o, x)
+			passed = append(passed, x)
 		}
 	}
 	return passed
@@ -175,6 +193,9 @@ func (c *Checker) checkLostMethods(o outsideCall, x box) {
 	}
 	inside := func(p *types.Package) bool { return strings.HasPrefix(p.Path()+"/", o.callee.Pkg().Path()+"/") }
 	if name := source.Deref(x.typ).(*types.Named).Obj(); name.Exported() && name.Pkg() != c.Main.Types { // a server can name it
+		return
+	}
+	if c.expectedTypes().types[qualifiedName(source.Deref(x.typ).(*types.Named).Obj())] {
 		return
 	}
 	var asked ast.Node

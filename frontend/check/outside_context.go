@@ -3,9 +3,11 @@
 package check
 
 import (
+	"cmp"
 	"go/ast"
 	"go/format"
 	"go/types"
+	"slices"
 	"strings"
 
 	"golang.org/x/tools/go/types/typeutil"
@@ -16,13 +18,16 @@ import (
 // checkContextValues warns of such a value if outside code asks for a key of its type.
 func (o *outsideCode) checkContextValues() {
 	var asked typeutil.Map // ast.Node, by the type of the key
-	var last, cause ast.Node
+	var last, anyKey, cause ast.Node
 	for _, p := range o.parts {
 		o.libraryCalls(p.in, func(call *ast.CallExpr, fn *types.Func) {
 			switch fn.FullName() {
 			case "(context.Context).Value":
 				asked.Set(p.in.info().TypeOf(call.Args[0]), call)
 				last = call
+				if isOpenKey(p.in.info().TypeOf(call.Args[0])) && o.Own(o.File(call.Pos())) {
+					anyKey = call
+				}
 			case "context.Cause":
 				cause = call
 			}
@@ -41,10 +46,12 @@ func (o *outsideCode) checkContextValues() {
 			}
 			key := b.info().TypeOf(call.Args[1])
 			at, isAsked := asked.At(key).(ast.Node)
-			if types.IsInterface(key) { // it may be any
+			if isOpenKey(key) {
 				at, isAsked = last, true
+			} else if !isAsked && anyKey != nil {
+				at, isAsked = anyKey, true
 			}
-			if why := o.whyLost(key, b.info().TypeOf(call.Args[2])); isAsked && why != "" {
+			if why := o.whyAnyLost(key, b.info().TypeOf(call.Args[2])); isAsked && why != "" {
 				o.refuse("SF1603", b, call, "puts a value into a context that outside functions do not get", why).
 					WithRelated(o.Position(at), "one asks for it here").
 					WithHelp("use data of an exported type, under a key such as `type key struct{}`").Warning = true
@@ -69,20 +76,47 @@ func (o *outsideCode) checkCauses(asked ast.Node) {
 	}
 }
 
+// isOpenKey reports whether a key with the static type t may have one of several types.
+func isOpenKey(t types.Type) bool {
+	n, named := source.Deref(t).(*types.Named)
+	return types.IsInterface(t) || named && slices.ContainsFunc(source.TypeArgs(n), types.IsInterface)
+}
+
+// whyAnyLost is like whyLost, but replaces type parameters by each of their arguments.
+func (c *Checker) whyAnyLost(key, value types.Type) string {
+	for _, k := range c.withInstances(key) {
+		for _, v := range c.withInstances(value) {
+			if why := c.whyLost(k, v); why != "" {
+				return why
+			}
+		}
+	}
+	return ""
+}
+
+// withInstances returns t and, if that is a type parameter, the types that it stands for.
+func (c *Checker) withInstances(t types.Type) []types.Type {
+	list := []types.Type{t}
+	for i := 0; i < len(list); i++ {
+		param, _ := list[i].(*types.TypeParam)
+		for _, x := range c.instancesOf(param) {
+			if !slices.Contains(list, x.typ) {
+				list = append(list, x.typ)
+			}
+		}
+	}
+	return list
+}
+
 // whyLost returns why an entry of a context with these types does not arrive, or "".
 func (c *Checker) whyLost(key, value types.Type) string {
-	hidden := source.FindPart(value, func(t types.Type) (found, inside bool) {
-		n, named := t.(*types.Named)
-		return named && c.ours(n.Obj().Pkg()) && !n.Obj().Exported(), !named
-	})
+	hidden := cmp.Or(c.lostType(value), c.lostType(key))
 	_, toStruct := source.Deref(key).Underlying().(*types.Struct)
 	switch bad := c.staysInside(value); {
 	case bad != nil:
 		return "a value of type " + c.typeName(bad) + " is no data"
 	case hidden != nil:
-		return "a server cannot make a value of the unexported type " + c.typeName(hidden)
-	case strings.Contains(key.String(), "["):
-		return "a server may not recognize a key of a generic type"
+		return "a server cannot make a value of the type " + c.typeName(hidden)
 	case source.IsPtr(key) && (!toStruct || c.hasEqualVariables(key)):
 		return "its key is a pointer, and they have another one"
 	}

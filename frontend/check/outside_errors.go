@@ -204,11 +204,15 @@ func (c *Checker) checkNetworkErrors(b *body, o types.Object) {
 	}
 }
 
-// checkLibraryErrors warns of tests for an error type of the standard library, which no error of an outside call keeps. A test is meant for
+// checkLibraryErrors warns of tests for an error type of the standard library, which the error of an outside call may lose. A test is meant for
 // such an error if it follows the call, or if entity code gets no error from the package of the type.
 func (c *Checker) checkLibraryErrors() {
 	follows, anyUsed := map[ast.Node]bool{}, false
+	inData := map[*body]bool{} // the callers that get errors inside of other values
 	for _, x := range c.outsideCalls {
+		if x.returnsErrorsInData() {
+			anyUsed, inData[x.in] = true, true
+		}
 		if v, used := x.errorVariable(); used {
 			anyUsed = true
 			finals := c.finalsOf(x)
@@ -236,11 +240,11 @@ func (c *Checker) checkLibraryErrors() {
 			}
 			for _, t := range tested {
 				named, ok := source.Deref(t).(*types.Named)
-				if !ok || types.IsInterface(named) || !outside.IsErrorName(named.Obj()) {
+				if !ok || types.IsInterface(named) || !outside.IsErrorName(named.Obj()) || slices.Contains(keptErrors, named.String()) {
 					continue
 				}
 				p := named.Obj().Pkg()
-				if arrives, direct := follows[n]; isStandard(p.Path()) && !c.ours(p) && (arrives || !direct && !c.getsErrorsOf(p)) {
+				if arrives, direct := follows[n]; isStandard(p.Path()) && !c.ours(p) && (arrives || !direct && (inData[b] || !c.getsErrorsOf(p))) {
 					c.note("SF1608", n, "this does not match the error of an outside call", "it loses the type "+c.typeName(named)+" when it enters the program", b).
 						WithHelp("test the error in the outside function that gets it first, and return an exported error").Warning = true
 				}
@@ -248,6 +252,20 @@ func (c *Checker) checkLibraryErrors() {
 			return true
 		})
 	}
+}
+
+// keptErrors lists the error types of the standard library whose values can always be stored, so
+// that they keep their type when they enter the program.
+var keptErrors = []string{
+	"strconv.NumError", "time.ParseError", "encoding/json.SyntaxError", "math/big.ErrNaN",
+	"regexp/syntax.Error",
+}
+
+// returnsErrorsInData reports whether a result of x has errors in its fields or elements.
+func (x outsideCall) returnsErrorsInData() bool {
+	results := slices.Collect(x.signature().Results().Variables())
+	data := slices.DeleteFunc(results, func(v *types.Var) bool { return isError(v.Type()) })
+	return hasPart(types.NewTuple(data...), isError)
 }
 
 // getsErrorsOf reports whether entity code names a function of p that returns an error.

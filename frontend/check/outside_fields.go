@@ -177,6 +177,12 @@ func (c *Checker) checkFields() {
 	for _, x := range calls {
 		c.omitFields(x, clients)
 	}
+	c.omitErrorFields()
+	for _, x := range calls {
+		for _, arg := range x.boxed {
+			c.checkLostMethods(x, arg)
+		}
+	}
 	if len(c.omitted) == 0 {
 		return
 	}
@@ -219,8 +225,8 @@ func (c *Checker) omitFields(x outsideCall, clients clientParts) {
 	for _, v := range crossing(sig) {
 		omit(v.Type(), false, func(o *omission) { o.passed = append(o.passed, x) })
 	}
-	for _, t := range x.boxed {
-		omit(t, false, func(o *omission) { o.passed = append(o.passed, x) })
+	for _, arg := range x.boxed {
+		omit(arg.typ, false, func(o *omission) { o.passed = append(o.passed, x) })
 	}
 	for i, v := range slices.Collect(sig.Results().Variables()) {
 		switch client := clients.in(v.Type(), false); {

@@ -20,7 +20,7 @@ type outsideCall struct {
 	in       *body
 	at       ast.Expr     // the call, or the value
 	up       ast.Node     // the node around it
-	boxed    []types.Type // that its arguments convert to any
+	boxed    []box        // that its arguments convert to any
 	returned []types.Type // that its results may have in interfaces
 }
 

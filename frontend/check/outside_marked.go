@@ -51,19 +51,15 @@ func (c *Checker) checkNoEntities(o types.Object) {
 	}
 }
 
-// checkHiddenTypes refuses tests for unexported types that the program may pass to the marked function o in an interface. A server cannot
-// make values of such a type.
+// checkHiddenTypes refuses tests for unexported types that the program may pass to the marked function o in an interface, if a server
+// lacks their real types.
 func (c *Checker) checkHiddenTypes(o types.Object) {
 	params := o.Type().(*types.Signature).Params()
 	takesAny, takesError := hasPart(params, isAny), hasPart(params, isError)
-	hidden := func(t types.Type) (found, inside bool) {
-		n, isNamed := t.(*types.Named)
-		return isNamed && c.ours(n.Obj().Pkg()) && !n.Obj().Exported(), !isNamed
-	}
 	var passed []types.Type
 	for _, x := range c.boxes {
 		fits := takesAny && x.toAny || takesError && types.AssignableTo(x.typ, types.Universe.Lookup("error").Type())
-		if fits && !x.library && source.FindPart(x.typ, hidden) != nil {
+		if _, lost := c.lostType(x.typ).(*types.Named); fits && !x.library && lost {
 			passed = append(passed, x.typ)
 		}
 	}

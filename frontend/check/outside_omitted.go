@@ -31,12 +31,16 @@ func (c *Checker) refuseOmitted(b *body, at ast.Node, does string, f *types.Var)
 
 // checkOmitted refuses the uses of omitted fields in b.
 func (c *Checker) checkOmitted(b *body) {
-	info := b.info()
-	check := func(at ast.Node, used ...*types.Var) {
+	eachFieldUse(b, func(at ast.Node, used ...*types.Var) {
 		for _, f := range used {
 			c.refuseOmitted(b, at, "uses", f)
 		}
-	}
+	})
+}
+
+// eachFieldUse calls check for the nodes of b that set, select, compare or convert fields.
+func eachFieldUse(b *body, check func(at ast.Node, used ...*types.Var)) {
+	info := b.info()
 	eachLiteralField(info, b.node, func(f types.Object, value ast.Expr) {
 		if !info.Types[value].IsNil() {
 			check(value, f.(*types.Var))

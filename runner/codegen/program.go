@@ -47,6 +47,7 @@ func (g *gen) writeProgram() {
 	dynTypes := g.dynDescriptors(f)
 	g.writeAlike(f)
 	g.writeTypeNames(f)
+	g.writeRealTypes(f)
 	g.writeVariables(f)
 	if len(g.p.Capacities) > 0 {
 		f.linef("p.Capacities = []%s.Type{", g.use(f, "reflect"))

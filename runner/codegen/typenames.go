@@ -37,6 +37,31 @@ func (g *gen) writeTypeNames(f *file) {
 	}
 }
 
+// writeRealTypes writes Program.RealTypes and Program.Path.
+func (g *gen) writeRealTypes(f *file) {
+	if len(g.p.Outside) == 0 {
+		return
+	}
+	if g.p.Path != "" {
+		f.linef("p.Path = %q", g.p.Path)
+	}
+	var lines []string
+	for _, d := range g.p.Types {
+		if d.Alias || d.Kept != nil { // a type of an earlier version may have other fields
+			continue
+		}
+		name := g.shownArgument(ir.NamedType(d.Name))
+		if origin, _, _ := strings.Cut(name, "["); slices.Contains(g.p.RealTypes, origin) {
+			lines = append(lines, fmt.Sprintf("%s.TypeFor[%s](): %q,", g.use(f, "reflect"), g.types[d.Name], name))
+		}
+	}
+	if len(lines) > 0 {
+		f.linef("p.RealTypes = map[%s.Type]string{", g.use(f, "reflect"))
+		f.lines(lines...)
+		f.lines("}")
+	}
+}
+
 // shownType returns the text that Go prints for a type, outside of type arguments. outer holds the types without names around t,
 // because in an invalid program such a type may contain itself.
 func (g *gen) shownType(t *ir.Type, outer ...*ir.TypeDef) string {

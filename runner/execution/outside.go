@@ -27,6 +27,8 @@ type Outside struct {
 	Variables map[string]any
 	// ErrorTypes has a zero value of each error type of the packages outside that the program uses, by its name there, such as "ptr bank.Error".
 	ErrorTypes map[string]error
+	// Anchors has functions that the linker must keep; see ir.Program. They must never be called.
+	Anchors []func()
 	// FinalTypes has a pointer to a variable of each type that is final if errors.As matches it, or a pointer to it.
 	FinalTypes []any
 	// FinalPackages has the import paths of further packages whose error types are final.

@@ -4,11 +4,9 @@ package differences
 
 import "context"
 
-type user struct{ Name string }
-
 //sfc:outside
 func hasUser(ctx context.Context) bool {
-	_, ok := ctx.Value("user").(user)
+	_, ok := ctx.Value("user").(func() string)
 	return ok
 }
 
@@ -17,5 +15,5 @@ func hasUser(ctx context.Context) bool {
 //
 //sfc:process
 func ValueArrives(*Job) bool {
-	return hasUser(context.WithValue(context.Background(), "user", user{"ada"}))
+	return hasUser(context.WithValue(context.Background(), "user", func() string { return "ada" }))
 }

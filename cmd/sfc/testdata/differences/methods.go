@@ -12,4 +12,8 @@ func (parcel) Weight() sdk.Grams { return 5 }
 // sfc: false
 //
 //sfc:process
-func KeepsMethod(*Job) bool { return sdk.HasWeight(parcel{}) }
+func KeepsMethod(*Job) bool {
+	sent := parcel{}
+	type parcel int // a server finds an unexported type by its name, which is now ambiguous
+	return sdk.HasWeight(sent)
+}
