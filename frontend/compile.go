@@ -36,7 +36,7 @@ import (
 type Options struct {
 	Dir      string      // working directory of the go command; "" means the current one
 	Pattern  string      // the package, as for go build; "" means "."
-	Previous *ir.Program // the program before this change, or nil; version number and lock order continue from it
+	Previous *ir.Program // the program before this change, or nil; version number, lock order and package names continue from it
 	Pure     []string    // import paths of packages of other modules that are compiled like the program's own
 	Outside  []string    // import paths of packages whose functions processes call as they are
 	// Bounded reports whether the attempts of a function in one of these packages are bounded. If it is nil, none are.
@@ -49,6 +49,8 @@ type Options struct {
 	// Retain names what the program must have even if its code does not use it, because the process code of an earlier version does. An entry is
 	// "func NAME", "var NAME" or "type NAME" with a name in the IR, or "package PATH" for a package that the program may no longer import.
 	// Names that the source does not declare are ignored, and so are instances of generics and local types.
+	// The entries "was NAME FORMER" for a type and "qualifier PATH NAME" for a package act like
+	// the directive //sfc:was.
 	Retain []string
 
 	// Listed is called before the program's files are read, with the places where they are: patterns by folder, as for [io/fs.Glob], where a
@@ -157,7 +159,8 @@ func compile(o Options, l *source.Program, callees []string, callbacks map[lower
 		}
 	}()
 	c.offerCallees()
-	l.Retain(o.retained())
+	inherited, warnings := c.inheritedNames()
+	l.Retain(append(inherited, o.retained()...))
 	for _, entry := range o.retained() {
 		if name, ok := strings.CutPrefix(entry, "func "); ok && o.Previous != nil {
 			if m := c.outsideCode().Revive(o.Previous.Func(name)); m != nil {
@@ -168,6 +171,7 @@ func compile(o Options, l *source.Program, callees []string, callbacks map[lower
 	c.surface = source.FindSurface(l)
 	if c.runWithSettings() && c.report() {
 		c.finish()
+		c.Diags.Add(warnings...)
 	}
 	if err := further(c.omitted, c.Diags).Err(); err != nil {
 		return nil, err

@@ -16,6 +16,7 @@ type Change struct {
 	Compatible bool   `json:"compatible"` // old states can be read, and requests are answered as before
 	Clients    bool   `json:"-"`          // it affects clients, and not stored states
 	// Stored is the text of a type, if the change matters only where a value of this type is stored in an interface. Otherwise it is empty.
+	// If Clients is set, it is a name that now stands for another type or error variable.
 	Stored string `json:"-"`
 	// Migration is Go source: the outline of a migration that would make this change and the others of its entity type compatible. It may be empty.
 	Migration string `json:"migration,omitempty"`
@@ -58,6 +59,7 @@ func diff(old, new *Program, brief bool) []Change {
 		}
 	}
 	d.clients = true
+	d.passedNames()
 	for _, e := range old.Entities {
 		if to := new.Entity(e.Name); !e.Internal && to != nil && to.Internal {
 			d.breaks("entity type "+e.Name, "is internal: clients cannot read its states any more")

@@ -28,7 +28,7 @@ func (d *differ) boxed() {
 			return true
 		})
 	}
-	d.stored = ""
+	d.storedErrors()
 }
 
 // dynamic compares the old and the new version of the type t. The new program may store values of the types in storable, and can read those in readable.
@@ -39,7 +39,7 @@ func (d *differ) dynamic(t *Type, storable, readable []*Type) {
 		d.note(true, "%s", d.goneAdvice(t, lost))
 		return
 	case FindType(d.old, t, true, d.ambiguous) != nil:
-		d.note(true, "could be taken for another type, because packages, or local types of one function, have the same name: rename the new package, or leave that function as it was")
+		d.note(true, "could be taken for another type, because packages, or local types of one function, have the same name: compile with --previous, or leave that function as it was")
 		return
 	case BuiltIn(t), isHost(d.old, t):
 	case !slices.ContainsFunc(readable, t.Equal):
@@ -89,8 +89,8 @@ func (d *differ) ambiguous(t *Type) (is bool) {
 	if t.Kind != NamedKind || old == nil || now == nil {
 		return d.ambiguous(t.Key) || d.ambiguous(t.Elem)
 	}
-	if old.Package != now.Package && !hasMoved(old) && !hasMoved(now) {
-		return slices.ContainsFunc(d.new.Types, func(other *TypeDef) bool { return other.Package == old.Package })
+	if d.hasPassed(old, now) {
+		return true
 	}
 	if first, _, _ := strings.Cut(t.Name, "$"); strings.Contains(first, "@") && (d.old.Type(first+"$1") != nil || d.new.Type(first+"$1") != nil) {
 		return !slices.Equal(bodiesWith(d.old, first), bodiesWith(d.new, first))

@@ -20,12 +20,12 @@ func CheckStates(versions []*Program, entities []string, holds func(i int, text 
 	for i, old := range versions[:len(versions)-1] {
 		var refused []Change
 		for _, c := range diff(old, now, false) {
-			if !c.Compatible && c.Stored != "" && holds != nil && !holds(i, c.Stored) {
+			if c.Clients || !c.Compatible && c.Stored != "" && holds != nil && !holds(i, c.Stored) {
 				continue
 			}
 			place, _, _ := strings.Cut(c.Where, ", ")
 			e := slices.IndexFunc(old.Entities, func(e *Entity) bool { return entityPlace(e.Name) == place })
-			if !c.Compatible && !c.Clients && (e >= 0 && slices.Contains(entities, old.Entities[e].Name) || e < 0 && len(entities) > 0) {
+			if !c.Compatible && (e >= 0 && slices.Contains(entities, old.Entities[e].Name) || e < 0 && len(entities) > 0) {
 				faults, refused = append(faults, c.String()), append(refused, c)
 			}
 		}

@@ -30,7 +30,7 @@ func (c *compiler) declareEnumerations() {
 				list, counted := constantsOf(p.TypesInfo, d)
 				for _, o := range list {
 					if t, ok := types.Unalias(o.Type()).(*types.Named); ok && c.Package[t.Obj().Pkg()] != nil {
-						group[o] = c.StoredType(t.Obj())
+						group[o] = c.enumerationName(t.Obj())
 					} else if counted {
 						group[o] = c.qualified(p.Types, list[0].Name())
 					}
@@ -51,6 +51,14 @@ func (c *compiler) declareEnumerations() {
 			c.prog.Constants = append(c.prog.Constants, x)
 		}
 	}
+}
+
+// enumerationName returns the name of a type in the IR, without declaring the type.
+func (c *compiler) enumerationName(o *types.TypeName) string {
+	if c.TypeWas[o] != "" {
+		return c.StoredType(o)
+	}
+	return c.qualified(o.Pkg(), o.Name())
 }
 
 // constantsOf returns the constants that d declares, and whether it uses iota.

@@ -60,8 +60,9 @@ type Program struct {
 	// Waiting has the full names of the methods of entities that wait in a call of a func value, a send or a lock, as an earlier compilation has shown.
 	Waiting map[string]bool
 
-	Retained   []Retained       // see [Program.Retain]
-	unimported []*types.Package // see [RetainPackages]
+	Retained   []Retained        // see [Program.Retain]
+	unimported []*types.Package  // see [RetainPackages]
+	qualifiers map[string]string // the inherited names of packages, by import path
 
 	Entities
 	Funcs   map[*types.Func]*Func

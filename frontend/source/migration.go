@@ -69,7 +69,7 @@ func (l *Program) StoredName(p *types.Package) string {
 	if was := l.FormerPath(p); was != "" && p != l.Main.Types {
 		return path.Base(was)
 	}
-	return p.Name()
+	return cmp.Or(l.qualifiers[p.Path()], p.Name())
 }
 
 // StoredType returns the name under which a type at package level is stored, without type arguments: its former name if it has one.

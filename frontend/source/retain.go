@@ -64,8 +64,9 @@ type Retained struct {
 }
 
 // Retain sets l.Retained to the declarations that have one of the given names in the IR, such as "func Order.fail" or "type Step". It leaves out
-// generic and local declarations.
+// generic and local declarations. It also applies the entries that give a package or type a name.
 func (l *Program) Retain(names []string) {
+	l.inherit(names)
 	l.Retained = nil
 	if len(names) == 0 {
 		return

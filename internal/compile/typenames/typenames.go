@@ -32,6 +32,9 @@ func Upgrade(versions ...*ir.Program) []map[string]string {
 			break // only later releases write such names
 		}
 		names := match(p, now, later)
+		if changesPackage(p, now, names) {
+			break
+		}
 		compiled := matchLibrary(p, now, names)
 		if later = names; compiled == nil && !slices.ContainsFunc(p.Types, func(d *ir.TypeDef) bool { return names[d.Name] != d.Name }) {
 			if i == len(texts)-1 {
@@ -47,6 +50,16 @@ func Upgrade(versions ...*ir.Program) []map[string]string {
 		p.Types = append(p.Types, compiled...)
 	}
 	return texts
+}
+
+// changesPackage reports whether a type of old would give up its name to one of another package.
+// That comes from an edit of the program, which [ir.Diff] must see: clients and stored processes
+// still use the name.
+func changesPackage(old, now *ir.Program, names map[string]string) bool {
+	return slices.ContainsFunc(old.Types, func(d *ir.TypeDef) bool {
+		heir := now.Type(d.Name)
+		return names[d.Name] != d.Name && heir != nil && heir.Package != d.Package
+	})
 }
 
 // match returns a map from the names of all types of old to those that they should have; no two get the same. later is the result for the
