@@ -118,7 +118,7 @@ func (t *Thread) beginRequest(c *Call) {
 		in.run()
 	}
 	if fail != nil {
-		t.took(Outcome{Err: fail}, false)
+		t.took(c, Outcome{Err: fail})
 		return
 	}
 	if g.call = c; in.out.Kind == 0 {
@@ -148,7 +148,7 @@ func (t *Thread) calleeEnded(last bool) {
 		g.thrown = t.reached(out.panicked)
 		return
 	}
-	t.took(out, c.within != nil)
+	t.took(c, out)
 }
 
 // resumeAhead continues where the previous leg has ended.

@@ -8,6 +8,9 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/stateful-entities/sfc/internal/base/funcname"
+	"github.com/stateful-entities/sfc/internal/workflow/track"
 )
 
 // A Turn describes how a process goes on.
@@ -252,17 +255,17 @@ func (t *Thread) transact(c Call) {
 	p.turn.Ran(&c, effects)
 	t.noteRequest(&c, out.Err, out.Started)
 	p.goroutines.afterRequest(&c, out.Started)
-	t.took(t.dropError(&c, out), c.within != nil)
+	t.took(&c, t.dropError(&c, out))
 }
 
-// took passes the outcome of a request to the process. shared says that the request has run in the memory of the process.
-func (t *Thread) took(out Outcome, shared bool) {
+// took passes the outcome of the request c to the process.
+func (t *Thread) took(c *Call, out Outcome) {
 	if len(t.stack) == 0 { // the request was all of the process
 		t.respond(out)
 		return
 	}
 	if x := out.panicked; x != nil {
-		if !shared {
+		if c.within == nil { // the request has not run in the memory of the process
 			var err error
 			if x, err = t.prog.copyPanic(x); err != nil {
 				panic(asStop(err))
@@ -274,7 +277,11 @@ func (t *Thread) took(out Outcome, shared bool) {
 		panic(rethrown{t.reached(x)})
 	}
 	if out.Err != nil && out.returned == nil {
-		panic(Stop{Code: out.Err.Code, Message: out.Err.Message, at: out.Err.At})
+		stop := Stop{Code: out.Err.Code, Message: out.Err.Message, at: out.Err.At}
+		if stop.Code == "LimitExceeded" && c.do == nil && c.Func.File != "" {
+			stop.Message = track.InTransaction(stop.Message, funcname.Declared(c.Func.Name))
+		}
+		panic(stop)
 	}
 	t.Ret = out.returned
 	t.renewLimits()

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/base/funcname"
 	"github.com/stateful-entities/sfc/internal/workflow/track"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
@@ -277,7 +278,7 @@ func (s *step) decideLeg(x message, p *execution.Process, leg runner.Leg) error 
 			return s.stopLeg(x, *why)
 		}
 		if i := slices.IndexFunc(x.held, func(h hold) bool { return h.fault != "" }); changed && i >= 0 {
-			return s.stopLeg(x, sfc.Error{Code: "LimitExceeded", Message: x.held[i].fault})
+			return s.stopRequest(x, sfc.Error{Code: "LimitExceeded", Message: x.held[i].fault})
 		}
 		return s.endLeg(x, p.EndTurn(s.Program, *end, changed, x.now()), leg.Commit, end.Started)
 	}
@@ -296,6 +297,23 @@ func (s *step) decideLeg(x message, p *execution.Process, leg runner.Leg) error 
 	}
 	s.forget(r)
 	return s.nextLeg(r)
+}
+
+// stopRequest is like stopLeg for a failure in the request of the leg. If a workflow's request has
+// exceeded a limit, the failure names it.
+func (s *step) stopRequest(x message, why sfc.Error) error {
+	p, err := s.during()
+	if err != nil {
+		return err
+	}
+	knowsFunc := x.kind != start && x.version == s.Program.Version // IDs differ between versions
+	isWorkflow := p.Stack != nil
+	if why.Code == "LimitExceeded" && knowsFunc && isWorkflow {
+		if fn := s.Program.Funcs[x.fn]; fn.File != "" && fn.Name != p.Function {
+			why.Message = track.InTransaction(why.Message, funcname.Declared(fn.Name))
+		}
+	}
+	return s.stopLeg(x, why)
 }
 
 // stopLeg aborts the transaction of a leg in which the process has failed.

@@ -441,7 +441,7 @@ func (s *step) giveUp(x message, a *Answer, refused bool) error {
 		return s.broken(x, "is stopped where nobody asked for it")
 	}
 	if r.Kind == Turn && !refused {
-		return s.stopLeg(x, *a.Error)
+		return s.stopRequest(x, *a.Error)
 	}
 	var t tag
 	if !refused { // a refusal says nothing about the states
