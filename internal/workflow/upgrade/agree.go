@@ -133,7 +133,10 @@ func (p *pair) ownDisputes(o *outlook, held []string) map[symbol]error {
 	for _, n := range o.steps {
 		for _, c := range filter(n.in.Constants, func(*ir.Constant) bool { return !seen[n.in] }) {
 			s := symbol{enumeration, c.Of}
-			own[s] = cmp.Or(own[s], cached(p.faults, any(*c), func() error { return p.sameConstant(c) }))
+			err := cached(p.faults, any(*c), func() error { return p.sameConstant(c) })
+			if err != nil && p.mayUse(o, n.in, c) {
+				own[s] = cmp.Or(own[s], err)
+			}
 		}
 		seen[n.in] = true
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/stateful-entities/sfc/internal/workflow/stack"
 	"github.com/stateful-entities/sfc/ir"
@@ -21,6 +22,8 @@ type Census struct {
 	// Complete says that all processes are counted, so that old code which none of them needs can be dropped.
 	Complete bool `json:"complete"`
 	Drop     bool `json:"-"` // keep only the old code that states refer to
+	// Empty names the entity types that have no entities. Earlier releases report none.
+	Empty []string `json:"empty,omitempty"`
 }
 
 // A Version is one version of a program in a [Census].
@@ -49,6 +52,19 @@ func Of(p *ir.Program) *Census { return &Census{Versions: []*Version{{Program: p
 
 // Latest returns the version that runs.
 func (c *Census) Latest() *ir.Program { return c.Versions[len(c.Versions)-1].Program }
+
+// Diff is like [ir.Diff], but accepts the removal of an entity type that has no entities. c may be
+// nil. The server checks again at its start, because an entity may be created until then.
+func (c *Census) Diff(old, now *ir.Program) []ir.Change {
+	changes := ir.Diff(old, now)
+	for i, change := range changes {
+		name, isEntity := strings.CutPrefix(change.Where, "entity type ")
+		if c != nil && isEntity && now.Entity(name) == nil && slices.Contains(c.Empty, name) {
+			changes[i] = ir.Change{Where: change.Where, What: "is gone, and has no entities", Compatible: true}
+		}
+	}
+	return changes
+}
 
 func (c *Census) chain(more ...*ir.Program) *Chain {
 	var programs []*ir.Program

@@ -9,7 +9,7 @@
 // which applies these rules (rules.go):
 //
 //  1. If the code that the process can still run is unchanged, it goes on (future.go).
-//  2. Otherwise it takes the new code if its whole past is unchanged (match.go, past.go).
+//  2. Otherwise it takes the new code if its whole past is unchanged (match.go, past.go, route.go).
 //  3. Otherwise it finishes in the copy, and so do the waiting functions that it starts (starts.go).
 //  4. If its past has changed, both versions must agree on what passes between them (agree.go).
 //
@@ -59,7 +59,9 @@ type version struct {
 	running      map[*node][]*ir.Func
 	startsFrom   map[*ir.Func][]*node
 	users        map[*ir.Func]map[*ir.Func][]*node // see runsOnce
-	sending      map[string][]*ir.Func             // by element type
+	events       map[any]*event                    // see starting and sending
+	channels     partition                         // see channelOf
+	failing      map[*ir.Func]bool                 // see alwaysFails
 	closing      map[*node]bool
 	outlooks     map[string]*outlook
 	errors       map[string]symbol
@@ -75,7 +77,7 @@ func newVersion(p *ir.Program) *version {
 		results: map[*ir.Func]string{}, ownInits: map[*ir.Var]*ir.Func{}, timed: map[*ir.Func]bool{}, renamed: map[string]string{},
 		implementers: map[string][]*ir.Type{}, exchanges: map[*node][]*ir.TypeDef{}, running: map[*node][]*ir.Func{}, startsFrom: map[*ir.Func][]*node{},
 		outlooks: map[string]*outlook{}, symbols: map[*ir.Func]symbols{}, made: map[*ir.Func][]*ir.Func{}, materials: map[*ir.Func]map[any]bool{},
-		sending: map[string][]*ir.Func{}, users: map[*ir.Func]map[*ir.Func][]*node{},
+		events: map[any]*event{}, failing: map[*ir.Func]bool{}, users: map[*ir.Func]map[*ir.Func][]*node{},
 		hash:    sync.OnceValue(func() string { return ir.Hash(p)[:16] }),
 		dynamic: sync.OnceValue(func() []*ir.Type { return ir.DynamicTypes(p) }),
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -22,6 +23,9 @@ const (
 	deep          // like ahead, but also compares shared functions, all that is started, and types
 )
 
+// isForPast reports whether m compares code that has already run.
+func (m mode) isForPast() bool { return m == tolerant || m == deep }
+
 // A pair compares two versions.
 type pair struct {
 	old, new *version
@@ -33,16 +37,19 @@ type pair struct {
 	frames   map[frameQuestion]*frameAnswer
 	faults   map[any]error
 	disputed map[symbol]error
+	changes  func() []ir.Change
 }
 
 type comparison struct {
-	f, g *ir.Func
-	mode mode
+	f, g    *ir.Func
+	mode    mode
+	outcome outcome
 }
 
 func newPair(old, new *version) *pair {
 	return &pair{
 		old: old, new: new, known: map[comparison]error{}, twins: map[comparison]*ir.Func{}, frames: map[frameQuestion]*frameAnswer{}, faults: map[any]error{},
+		changes: sync.OnceValue(func() []ir.Change { return ir.Diff(old.Program, new.Program) }),
 	}
 }
 
@@ -150,16 +157,19 @@ func (p *pair) latest(f *ir.Func) *ir.Func {
 }
 
 // sameFunc returns nil if a call of f does what a call of g does.
+func (p *pair) sameFunc(f, g *ir.Func, m mode) error { return p.sameCall(f, g, m, outcome{}) }
+
+// sameCall is like sameFunc for the calls of f with the outcome o.
 //
 // A comparison that is under way counts as successful, so that recursion ends. If it fails, the results that may rest on it are withdrawn.
-func (p *pair) sameFunc(f, g *ir.Func, m mode) error {
-	key := comparison{f, g, m}
+func (p *pair) sameCall(f, g *ir.Func, m mode, o outcome) error {
+	key := comparison{f, g, m, o}
 	if err, ok := p.known[key]; ok {
 		return err
 	}
 	mark := len(p.assumed)
 	p.known[key], p.assumed = nil, append(p.assumed, key)
-	err := p.compareFuncs(f, g, m)
+	err := p.compareFuncs(f, g, m, o)
 	if err != nil {
 		for _, withdrawn := range p.assumed[mark:] {
 			delete(p.known, withdrawn)
@@ -169,7 +179,7 @@ func (p *pair) sameFunc(f, g *ir.Func, m mode) error {
 	return err
 }
 
-func (p *pair) compareFuncs(f, g *ir.Func, m mode) error {
+func (p *pair) compareFuncs(f, g *ir.Func, m mode, o outcome) error {
 	shared := p.old.isShared(f)
 	switch {
 	case shared && p.latest(f) == g && (m != deep || isRuntime(f) || f.Outside != "" && sameSource(f, g)):
@@ -183,8 +193,10 @@ func (p *pair) compareFuncs(f, g *ir.Func, m mode) error {
 		}
 	case shared && p.new.isShared(g) && m != deep, f.Outside != g.Outside, p.old.waits(f) != p.new.waits(g), p.old.closures[f] != p.new.closures[g]:
 	case p.old.facts.Func(f.Name).Suspends && !p.new.facts.Func(g.Name).Suspends && m == exact: // the caller would lack a split point
+	case m.isForPast() && p.namesAlike(f, g):
+		return nil
 	default:
-		return p.newMatch(f, g, m).run()
+		return p.newMatch(f, g, m).along(o).run()
 	}
 	return difference{}
 }

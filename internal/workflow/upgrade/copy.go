@@ -57,7 +57,7 @@ func (k *copier) function(f *ir.Func) string {
 	case k.new.namesake(f) != nil && movedName(f, k.new.namesake(f)) != "":
 		name, kept.Missing = kept.Name+goneSuffix, moved(f, k.new.namesake(f)).Error()
 	case k.new.namesake(f) != nil:
-		name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("%s takes or returns other values than before: keep its old signature under this name, and give the new one another", described(k.new.namesake(f)))
+		name, kept.Missing = kept.Name+goneSuffix, fmt.Sprintf("%s takes or returns other values than before: %s", described(k.new.namesake(f)), k.signatureAdvice(f))
 	default:
 		k.want("func", kept.Name)
 		if strings.Contains(kept.Name, "[@") {

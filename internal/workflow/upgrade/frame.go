@@ -77,6 +77,9 @@ func (p *pair) matchFrame(q frameQuestion) *frameAnswer {
 	if q.pc > 0 {
 		m.wait, m.inside, m.first = m.f.splits[q.pc-1], q.inside, q.first
 		m.region = m.wait.prefix()
+		if m.mode.isForPast() {
+			m.route = m.f.route(outcome{wait: m.wait})
+		}
 	}
 	a := &frameAnswer{from: m.wait, open: m.open, err: m.run()}
 	if a.err != nil || q.pc == 0 {
@@ -104,6 +107,7 @@ func (p *pair) samePast(q frameQuestion, a *frameAnswer) error {
 	m.mayDiffer, m.open = q.spawnsOnce, a.open
 	if q.pc > 0 {
 		m.wait, m.region, m.inside = a.from, a.from.prefix(), q.inside || q.blocked
+		m.route = m.f.route(outcome{wait: m.wait})
 	}
 	return m.run()
 }

@@ -21,6 +21,7 @@ type graph struct {
 	nodes  []*node        // the first is the entry
 	splits []*node        // by pc, from 1
 	index  map[string]int // numbers the variables and the receiver
+	routes map[outcome]*route
 }
 
 // A node is a step.
@@ -45,6 +46,8 @@ type node struct {
 	timers   []*ir.Func // that start the functions of the timers which it makes for an entity
 	boxes    []*ir.Type // of the values that it puts into interfaces
 
+	constants []*ir.Lit // the literals with their types
+
 	logs bool  // it only serves the log
 	skip *node // if set, the step needs no counterpart, and this one follows it
 }
@@ -54,6 +57,7 @@ func (v *version) graph(f *ir.Func) *graph {
 		return g
 	}
 	g := &graph{Func: f, of: v, scope: ir.NewScope(v.Program, f), index: map[string]int{f.Self: 0}}
+	g.routes = map[outcome]*route{}
 	v.graphs[f] = g
 	for _, l := range slices.Concat(f.Params, f.Captures, f.Locals, []*ir.Local{{Name: "_"}}) {
 		cached(g.index, l.Name, func() int { return len(g.index) })
@@ -147,6 +151,7 @@ func (n *node) describe(shape *strings.Builder, v reflect.Value) {
 	case *ir.Lit:
 		shape.WriteString(x.Type.String())
 		n.literals = append(n.literals, literalText(x))
+		n.constants = append(n.constants, x)
 	case *ir.Global:
 		if shape.WriteString("var "); p.Var(x.Name) == nil {
 			shape.WriteString(x.Name)
@@ -241,8 +246,8 @@ func (n *node) exits() []*node {
 }
 
 // closure returns the given nodes and all that edges lead to from them.
-func closure(list []*node, edges func(*node) []*node) map[*node]bool {
-	seen := map[*node]bool{}
+func closure[N comparable](list []N, edges func(N) []N) map[N]bool {
+	seen := map[N]bool{}
 	for list = slices.Clone(list); len(list) > 0; list = list[1:] {
 		if !seen[list[0]] {
 			seen[list[0]], list = true, append(list, edges(list[0])...)

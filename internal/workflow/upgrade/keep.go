@@ -23,10 +23,11 @@ func Keep(c *Census, now *ir.Program, rebuild Builder) (*ir.Program, error) {
 	if !slices.ContainsFunc(c.Versions, func(v *Version) bool { return len(ir.Started(v.Program)) > 0 }) {
 		return now, nil
 	}
+	now, renames := c.withFormerNames(now, rebuild)
 	wanted := map[string]bool{}
 	kept, err := c.keepAll(now, wanted)
 	if len(wanted) > 0 && rebuild != nil {
-		if larger, refused := rebuild(slices.Sorted(maps.Keys(wanted))); refused == nil {
+		if larger, refused := rebuild(append(renames, slices.Sorted(maps.Keys(wanted))...)); refused == nil {
 			kept, err = c.keepAll(larger, wanted)
 		}
 	}
@@ -41,6 +42,24 @@ func Keep(c *Census, now *ir.Program, rebuild Builder) (*ir.Program, error) {
 		kept.Version = previous.Version
 	}
 	return kept, nil
+}
+
+// withFormerNames returns now with the former names of renamed types, and the entries for rebuild
+// that give them these names.
+func (c *Census) withFormerNames(now *ir.Program, rebuild Builder) (*ir.Program, []string) {
+	isGone := func(d *ir.TypeDef) bool { return now.Type(d.Name) == nil }
+	if rebuild == nil || !slices.ContainsFunc(c.Latest().Types, isGone) {
+		return now, nil
+	}
+	renames := newPair(newVersion(c.Latest()), newVersion(now)).renamedTypes()
+	if len(renames) == 0 {
+		return now, nil
+	}
+	renamed, refused := rebuild(renames)
+	if refused != nil {
+		return now, nil
+	}
+	return renamed, renames
 }
 
 // keepAll keeps the code of the latest version, and that of earlier ones whose processes have found no place in it.

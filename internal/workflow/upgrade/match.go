@@ -25,6 +25,7 @@ type match struct {
 	f, g   *graph
 	mode   mode
 	region map[*node]bool // nil means the whole function
+	route  *route         // what is known about the calls in the region, or nil
 	wait   *node          // the step at which the old frame is, or nil
 	inside bool           // the callee of that step has not returned, so its own frame says how much of it must be the same
 	first  bool           // the frame is the first of its process, so its arguments are stored too
@@ -43,6 +44,15 @@ func (p *pair) newMatch(f, g *ir.Func, m mode) *match {
 		pair: p, f: p.old.graph(f), g: p.new.graph(g), mode: m,
 		open: map[*ir.Func]*ir.Func{}, states: map[[2]*node]numbers{}, constants: map[string]int{},
 	}
+}
+
+// along limits m to the paths of a call with the outcome o, if there are any, and returns m.
+func (m *match) along(o outcome) *match {
+	if o != (outcome{}) && len(m.f.route(o).steps) > 0 {
+		m.route = m.f.route(o)
+		m.region = m.route.steps
+	}
+	return m
 }
 
 func (m *match) oldVar(name string) int { return m.f.index[name] }
@@ -196,7 +206,7 @@ func (m *match) sameOperation(a, b *node) error {
 		return difference{}
 	}
 	for i, x := range a.vars {
-		if err := m.sameVar(x, b.vars[i], m.mode); err != nil {
+		if err := m.sameVar(x, b.vars[i], m.mode); err != nil && !m.ignoresEdit(a, x, b.vars[i]) {
 			return err
 		}
 	}
@@ -206,6 +216,16 @@ func (m *match) sameOperation(a, b *node) error {
 		}
 	}
 	return m.sameFuncs(a, b)
+}
+
+// ignoresEdit reports whether the past step n would have done the same with the package variable y
+// as with x, although the two differ.
+func (m *match) ignoresEdit(n *node, x, y *ir.Var) bool {
+	if !m.mode.isForPast() || x.Name != y.Name {
+		return false
+	}
+	isReworded := m.old.isPlainError(x) && m.new.isPlainError(y)
+	return isReworded && n.onlyTests() || m.looksUpAlike(n, x, y)
 }
 
 // changesOutcome reports whether a type has gained or lost the methods that an assertion asks for.
@@ -226,6 +246,10 @@ func (m *match) sameFuncs(a, b *node) error {
 		case m.sameFunc(f, g, m.mode) == nil:
 		case m.mayDiffer != nil && m.mayDiffer(a):
 			m.open[f] = g
+		case i == 0:
+			if err := m.sameCall(f, g, m.mode, m.route.outcomeOf(a)); err != nil {
+				return err
+			}
 		default:
 			return m.sameFunc(f, g, m.mode)
 		}

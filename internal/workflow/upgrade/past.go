@@ -14,10 +14,11 @@ import (
 
 // sameStarters returns nil if all that may have started a process of f does the same in the new version, where it starts g.
 //
-// A starter counts as a whole, with the other processes that it starts. Nothing tells how far these have come, so an effect that moves between
+// A starter counts with all its paths through the start, and the other processes that it starts there.
+// Nothing tells how far these have come, so an effect that moves between
 // one of them and f could be lost or doubled.
 func (p *pair) sameStarters(f, g *ir.Func) error {
-	return cached(p.faults, any(comparison{f, g, deep}), func() error {
+	return cached(p.faults, any(comparison{f: f, g: g, mode: deep}), func() error {
 		starters := p.old.starters(f)
 		if len(starters) == 0 {
 			return difference{what: "the code that has started " + inWords(f)}
@@ -35,7 +36,11 @@ func (p *pair) sameStarters(f, g *ir.Func) error {
 			if p.sameFunc(before, after, deep) == nil {
 				continue
 			}
-			if err := apart.sameFunc(before, after, deep); err != nil {
+			known := committed(p.old.starting(f))
+			if before == f || p.old.waits(before) { // a process may fail after the start
+				known = outcome{caused: known.caused}
+			}
+			if err := apart.sameCall(before, after, deep, known); err != nil {
 				return locate(err, p.new.graph(after).nodes[0])
 			}
 		}
@@ -81,10 +86,13 @@ func (m *match) sameBeyond(a, b *node) error {
 			return err
 		}
 	}
-	for _, f := range m.old.senders(a) {
-		g := m.new.namesake(f)
-		if g == nil || m.sameFunc(f, g, deep) != nil {
-			return difference{what: inWords(f)}
+	for _, receive := range a.receives(m.route) {
+		sent := m.old.sending(receive)
+		for _, f := range m.old.causes(sent) {
+			g := m.new.namesake(f)
+			if g == nil || m.sameCall(f, g, deep, committed(sent)) != nil {
+				return difference{what: inWords(f)}
+			}
 		}
 	}
 	_, byHost := a.step.(*ir.CallExtern)

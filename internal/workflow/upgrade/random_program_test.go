@@ -14,21 +14,21 @@ import (
 
 // Each goroutine has its own number l. Only the effects with the same number have an order.
 const randomHeader = `package p
-import ("context"; "errors"; "fmt"; "log"; "slices"; "sync"; "time"; "MODULE/out")
+import ("context"; "errors"; "fmt"; "log"; "slices"; "sync"; "time"; "MODULE/out" IMPORTS)
 type _ log.Logger
 type _ sync.Mutex
 type _ out.Effects
 type _ context.Context
 var errLate = errors.New("late")
 //sfc:entity
-type Job struct { ID string; N int }
+type Job struct { ID string; N int FIELDS }
 func NewJob(id string) *Job { return &Job{ID: id} }
 func (j *Job) Key() string { return j.ID }
 func (j *Job) add(l, k, x int) int { j.N++; fmt.Println(l, "add", k, x, time.Now().Unix()); return (3*x + k) % 1000 }
 func (j *Job) end(k, x int) { j.N++; fmt.Println(0, "end", k, x) }
 func (j *Job) check(x int) { if x%2 == 0 { panic(x) } }
 func both(j *Job, l int, p *int) { *p = j.add(l, 0, j.add(l, 1, *p)) }
-type link struct { n *int; s []int; next *link }
+type link struct { n *int; s []int; next *link FIELDS }
 func twice(f func()) { f(); f() }
 func Idle() { go func() { twice(func() { time.Sleep(1) }) }() } // twice and upTo wait in every version
 func Count() { go func() { for range upTo(1) { time.Sleep(1) } }() }
@@ -89,7 +89,7 @@ var (
 	}
 	// declarations are those of one process. Its function is the first.
 	declarations = []string{
-		"func run@(j *Job, l, x′, argument int) {\n" + memory + "…time.Sleep(time.Second)\nj.end(§, " + digest + ")\n}",
+		"func run@(j *Job, l, x′, argument int) {\n" + usesGrown + memory + "…time.Sleep(time.Second)\n" + holdsGrown + "j.end(§, " + digest + ")\n}",
 		"func wait@(j *Job, l, x′ int) int {\n" + memory + "…time.Sleep(time.Second)\nreturn § + " + digest + "\n}",
 		"func (s slow@) do@(j *Job, l int) int {\nx′ := j.add(l, 0, s.n)\ntime.Sleep(time.Second)\nreturn x′ + §\n}",
 		"func (q quick@) do@(*Job, int) int { return int(q) + § }\nfunc (quick@) size@() int { return § }",
@@ -99,7 +99,7 @@ var (
 		"func pure@(n int) int { return n*§%1000 }",
 		"var rate@, limit@ = §, &link{s: []int{§}}",
 		"var table@ = []func(int) int{pure@, func(n int) int { return n + § }}",
-		"func Start@(j *Job) { go run@(j, 0, @, 7) }", // a transaction, whose edits would not reach a stored process
+		"func Start@(j *Job) error {\nif err := validate(@); err != nil {\nreturn fmt.Errorf(`§: %w`, err)\n}\ngo run@(j, 0, @, 7)\nreturn nil\n}",
 	}
 )
 
@@ -213,8 +213,8 @@ func textOf(list []*statement) string {
 	return all.String()
 }
 
-// versions returns four versions of a program, of which the last is the first again. Every third process gets only harmless edits. Process 0 has
-// a charge that moves across a wait.
+// versions returns four versions of a program, of which the last has the processes of the first again. Every third process gets only harmless edits. Process 0 has
+// a charge that moves across a wait. The program around the processes grows; see growth.
 func (g *generator) versions(processes int) []string {
 	sources := slices.Repeat([]string{randomHeader}, 3)
 	for i := range processes {
@@ -238,5 +238,9 @@ func (g *generator) versions(processes int) []string {
 			}
 		}
 	}
-	return append(sources, sources[0])
+	sources = append(sources, sources[0])
+	for v, x := range g.growths(len(sources)) {
+		sources[v] = x.apply(sources[v])
+	}
+	return sources
 }

@@ -41,6 +41,10 @@ var written = []string{
 	`x := named[int]{3}; j.add(0, 0, «1¦2»); j.add(0, 0, «len(fmt.Sprint(x))¦x.n») }
 	type named[T any] struct{ n T }
 	func (named[T]) String() string { return "a long name"`,
+	`j.mail(welcome); time.Sleep(1); j.mail(reminder) }
+	type template string
+	const welcome, reminder template = "«hi¦hello»", "bye"
+	func (j *Job) mail(t template) { j.add(0, 0, len(t))`,
 }
 
 var sides = regexp.MustCompile(`«(.*?)¦(.*?)»`)
@@ -104,6 +108,7 @@ func (m *randomFolder) writeVersions(sources []string) {
 		for i, body := range written {
 			source += fmt.Sprintf("func Start%d(j *Job) { go run%[1]d(j) }\nfunc run%[1]d(j *Job) { time.Sleep(1); %s }\n", randomProcesses+i, sides.ReplaceAllString(body, fmt.Sprint("$", v%2+1)))
 		}
+		m.write(eventsFolder(v)+"/events.go", eventsSource(v))
 		m.write("p/p.go", source)
 		m.write(fmt.Sprintf("plain%d/p.go", v), strings.ReplaceAll(source, "j.N++; fmt.Println", "out.Record")+"type _ fmt.Stringer\nvar Starts = []func(){"+starts+"}\n")
 		p = m.generate(v, p, "out")

@@ -80,8 +80,8 @@ func (v *version) exchanged(n *node) []*ir.TypeDef {
 				}
 			}
 		}
-		for _, element := range n.received() {
-			v.addParts(set, ir.NamedType("sfc.message["+element+"]"))
+		for _, receive := range n.receives(nil) {
+			v.addParts(set, ir.NamedType("sfc.message["+receive.received()+"]"))
 		}
 		return v.declared(set)
 	})

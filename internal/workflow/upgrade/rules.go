@@ -55,6 +55,9 @@ func (p *pair) place(m *stack.Mapping, partial bool, accept func(*stack.Mapping)
 	if err := p.old.check(m.Outline); err != nil {
 		return placement{}, err
 	}
+	if err := p.sameNames(m.Outline); err != nil {
+		return placement{}, err
+	}
 	held, err := p.heldErrors(m.Errors)
 	if err != nil {
 		return placement{}, err

@@ -72,6 +72,7 @@ var ruleEdits = []edit{
 	{"renamed error type", "for f := new(fault); errors.As(j.take(), &f); { WAIT }" + failing, []string{"fault", "flaw"}, "new refused"},
 	{"inserted constant", "j.apply(bill); WAIT; j.apply(refund)" + applying, []string{"; bill", "; hold; bill"}, "new refused"},
 	{"held constant", "a := refund; WAIT; j.apply(a)" + applying, []string{"; bill", "; hold; bill"}, "new refused"},
+	{"held text", "f := hello; WAIT; j.mail(f)" + mailing, reworded, "new refused"},
 	{"untyped constant", "j.apply(bill); WAIT; j.apply(refund)" + untyped, []string{"; bill", "; hold; bill"}, "new refused"},
 	{"constant from a field", "m := j.N; WAIT; j.apply(m)" + untyped, []string{"; bill", "; hold; bill"}, "unchanged refused"},
 	{"derived constant", "const undo = refund; j.charge(1); WAIT; j.apply(undo)" + untyped, pastAnd("; bill", "; hold; bill"), "new refused"},

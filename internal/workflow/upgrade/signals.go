@@ -21,30 +21,65 @@ func (n *node) elementOf(functions ...string) string {
 	return strings.TrimSuffix(argument, "]")
 }
 
-// received returns the element types of the signals from which a step of the user's code may receive.
-func (n *node) received() (elements []string) {
+// receives returns the operations by which a step of the user's code may have received from a
+// signal. Of a select, only those cases count that are on the route r, unless that is nil.
+func (n *node) receives(r *route) []*node {
 	if n.callee() == nil || isLibrary(n.in.Func) {
 		return nil
 	}
-	elements = []string{n.elementOf("sfc.Receive")}
-	if name := origin(n.callee()); name == "sfc.Select" || name == "sfc.Poll" {
-		prefix := n.prefix()
-		for _, m := range filter(n.in.nodes, func(m *node) bool { return prefix[m] }) {
-			elements = append(elements, m.elementOf("sfc.Receiving"))
-		}
+	var operations []*node
+	switch name, _, _ := strings.Cut(origin(n.callee()), "["); name {
+	case "sfc.Receive":
+		operations = []*node{n}
+	case "sfc.Select", "sfc.Poll":
+		operations = n.cases(r)
 	}
-	return filter(elements, func(t string) bool { return t != "" && n.in.of.Type("sfc.signal["+t+"]") != nil })
+	return filter(operations, func(m *node) bool {
+		return n.in.of.Type("sfc.signal["+m.received()+"]") != nil
+	})
 }
 
-// senders returns the requests that may send what n receives, or close its signal. It knows signals only by their types.
+// received returns the text of T if n is an operation that receives from a chan T, or else "".
+func (n *node) received() string { return n.elementOf("sfc.Receive", "sfc.Receiving") }
+
+// cases is like receives, for all operations of the select n. The step before n lists them, and
+// the one after it switches on the index of the chosen one; see frontend/lower/channel.go.
+func (n *node) cases(r *route) (list []*node) {
+	choice := n.next[0]
+	_, switches := choice.step.(*ir.Switch)
+	isDecided := switches && r != nil && r.steps[n] && !slices.ContainsFunc(r.points[n], r.endsAt)
+	if len(n.prev) != 1 || len(n.prev[0].boxes) == 0 { // it is empty, or has another form
+		return n.in.nodes
+	}
+	for i, name := range n.prev[0].reads {
+		if !isDecided || i >= len(choice.next) || r.steps[choice.next[i]] {
+			list = append(list, filter(n.in.nodes, func(m *node) bool { return m.writes(name) })...)
+		}
+	}
+	return list
+}
+
+// sending returns the event that a request sends to the signal of a receive, or closes it.
+func (v *version) sending(receive *node) *event {
+	element, channel := receive.received(), receive.channelOf()
+	return cached(v.events, any([2]any{element, channel}), func() *event {
+		sends := func(m *node) bool {
+			fits := m.elementOf("sfc.Send", "sfc.SendNow", "sfc.Sending", "sfc.Close") == element
+			return fits && m.channelOf() == channel
+		}
+		return newEvent(sends, func(m *node) bool { return !m.isStart() })
+	})
+}
+
+// causes returns the requests that may cause e.
+func (v *version) causes(e *event) []*ir.Func {
+	return filter(v.requests(), func(f *ir.Func) bool { return e.mayFollow(v, f) })
+}
+
+// senders returns the requests that may send what n receives, or close its signal.
 func (v *version) senders(n *node) (list []*ir.Func) {
-	for _, t := range n.received() {
-		sends := func(m *node) bool { return m.elementOf("sfc.Sending", "sfc.Close") == t }
-		list = append(list, cached(v.sending, t, func() []*ir.Func {
-			return filter(v.requests(), func(f *ir.Func) bool {
-				return slices.ContainsFunc(v.allSteps(func(m *node) bool { return !m.isStart() }, f), sends)
-			})
-		})...)
+	for _, receive := range n.receives(nil) {
+		list = append(list, v.causes(v.sending(receive))...)
 	}
 	return list
 }

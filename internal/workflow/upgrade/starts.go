@@ -16,11 +16,19 @@ func (v *version) requests() []*ir.Func {
 	return filter(v.Funcs, func(f *ir.Func) bool { return f.Exported })
 }
 
+// starting returns the event that a process of f is started.
+func (v *version) starting(f *ir.Func) *event {
+	return cached(v.events, any(f), func() *event {
+		starts := func(n *node) bool { return n.isStart() && ir.StartedAs(v.Program, n.funcs[0].Name) == f }
+		return newEvent(starts, everyStep)
+	})
+}
+
 // starters returns the requests that lead to a start of f, directly or through other processes. f is among them if it may start itself.
 func (v *version) starters(f *ir.Func) []*ir.Func {
 	return filter(append(v.requests(), f), func(from *ir.Func) bool {
 		starts := cached(v.startsFrom, from, func() []*node { return filter(v.allSteps(everyStep, from), (*node).isStart) })
-		return slices.ContainsFunc(starts, func(n *node) bool { return ir.StartedAs(v.Program, n.funcs[0].Name) == f })
+		return slices.ContainsFunc(starts, v.starting(f).is)
 	})
 }
 
