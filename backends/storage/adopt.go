@@ -128,6 +128,15 @@ func censusOf(db pebble.Reader) (*upgrade.Census, error) {
 	for _, s := range a.programs {
 		c.Versions = append(c.Versions, &upgrade.Version{IR: s.IR, Program: s.program})
 	}
+	for _, e := range c.Latest().Entities {
+		some, err := hasEntities(db, e.Name)
+		if err != nil {
+			return nil, err
+		}
+		if !some {
+			c.Empty = append(c.Empty, e.Name)
+		}
+	}
 	err = eachStoredProcess(db, func(p *process.Process) error { c.Add(a.chain, p, a.writer(p)); return nil })
 	for len(c.Versions) > 1 && !c.Versions[0].Matters() {
 		c.Versions = c.Versions[1:]

@@ -59,7 +59,7 @@ func compatCommand() *cli.Command {
 			}
 			report, transactions := upgrade.Compare(old, s.program), compareTransactions(old.Latest(), s.program)
 			typenames.Upgrade(old.Latest(), s.program)
-			return reportChanges(c, ir.Diff(old.Latest(), s.program), report, transactions)
+			return reportChanges(c, old.Diff(old.Latest(), s.program), report, transactions)
 		},
 	}
 }
@@ -143,7 +143,7 @@ func reportChanges(c *cli.Context, changes []ir.Change, report upgrade.Report, t
 	if !compatible && !prevented && !slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible && !ch.Clients }) {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: only clients are affected: the new version can read all stored states")
 	}
-	if slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible && ch.Stored != "" }) {
+	if slices.ContainsFunc(changes, func(ch ir.Change) bool { return !ch.Compatible && !ch.Clients && ch.Stored != "" }) {
 		fmt.Fprintln(c.App.ErrWriter, "sfc: a field of an interface type, such as any, could hold a changed type: `sfc compat --backup FILE NEW` tells whether one does")
 	}
 	if len(changes)+len(transactions.lost)+len(transactions.gained)+len(notable(report.Waits))+len(report.Changed)+len(report.Warnings)+len(report.Renumbered) == 0 {
@@ -212,6 +212,7 @@ func (r regrouped) write(out io.Writer) {
 		fmt.Fprintf(out, "warning: %s is no longer a transaction in the workflow %s (called at %s): it waits, so each of its calls commits alone\n", l.Function, l.Workflow, strings.Join(l.Calls, ", "))
 	}
 	for _, l := range r.gained {
-		fmt.Fprintf(out, "note: %s is now one transaction in the workflow %s: only the error that it returns undoes changes\n", l.Function, l.Workflow)
+		fmt.Fprintf(out, "warning: %s is now one transaction in the workflow %s: it no longer waits, so all its calls share the limits of one request, "+
+			"and only the error that it returns undoes changes\n", l.Function, l.Workflow)
 	}
 }

@@ -180,6 +180,9 @@ func compileUntil(ctx context.Context, o frontend.Options) (*frontend.Result, er
 
 const rollbackHelp = "to go back to an earlier version, add --rollback"
 
+const removalHelp = "to remove an entity type, delete its entities, and give --previous what shows that: " +
+	"the URL of the server, its data folder or a backup"
+
 // follows returns an error if the program cannot replace its previous version, because stored states or clients would no
 // longer fit. Other incompatible changes may only add warnings to s.
 func (s *source) follows(old earlier) error {
@@ -201,7 +204,7 @@ func (s *source) follows(old earlier) error {
 		}
 	}
 	outlined := map[string]bool{"": true}
-	for _, c := range ir.Diff(old.program, s.program) {
+	for _, c := range old.census.Diff(old.program, s.program) {
 		d := diag.New("SF2004", diag.Position{}, "%s", c)
 		if !outlined[c.Migration] {
 			outlined[c.Migration] = true
@@ -217,6 +220,9 @@ func (s *source) follows(old earlier) error {
 			d.Help = nil
 			s.warnings.Add(d.AsWarning().WithHelp("the server checks at its start whether stored values would be lost, and may ask for --accept-loss"))
 		case old.named:
+			if old.program.Entity(strings.TrimPrefix(c.Where, "entity type ")) != nil && strings.HasPrefix(c.What, "is gone") {
+				d.Help = []string{removalHelp}
+			}
 			d.Help = append(d.Help, rollbackHelp)
 			l.Add(d)
 		case strings.HasPrefix(c.What, "is gone") && !strings.Contains(c.Where, ", field "): // allowed if no state has such a value, which only the target knows
