@@ -380,6 +380,9 @@ func (r *session) root() (string, error) {
 	if isIRFile(r.arg) && errors.Is(err, fs.ErrNotExist) {
 		return dir, nil
 	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", diag.List{diag.New("SF0001", diag.Position{}, "the folder %q is in no module", dir).WithHelp("make one with `sfc init` or `go mod init`")}
+	}
 	if err != nil {
 		return "", err
 	}
