@@ -11,7 +11,6 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
-	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 )
 
 // testedAround returns the errors that are tested for in b, in its callers, and in the code that
@@ -30,16 +29,22 @@ func (c *Checker) testedAround(b *body) []types.Object {
 
 // addTestedBelow adds the errors that root and the code below it test for to c.around.
 func (c *Checker) addTestedBelow(root *body) {
-	below := callgraph.Closure([]*body{root}, func(b *body) (next []*body) {
-		for to := range c.callees(b) {
-			next = append(next, to)
+	below, seen := []*body{root}, map[*body]bool{root: true}
+	add := func(b *body) {
+		if !seen[b] {
+			seen[b] = true
+			below = append(below, b)
 		}
-		for _, r := range b.reads {
-			next = append(next, r.of)
+	}
+	for i := 0; i < len(below); i++ {
+		for to := range c.callees(below[i]) {
+			add(to)
 		}
-		return next
-	})
-	if !slices.ContainsFunc(c.outsideCalls, func(x outsideCall) bool { return slices.Contains(below, x.in) }) {
+		for _, r := range below[i].reads {
+			add(r.of)
+		}
+	}
+	if !slices.ContainsFunc(c.outsideCalls, func(x outsideCall) bool { return seen[x.in] }) {
 		return
 	}
 	var functions []ast.Node

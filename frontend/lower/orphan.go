@@ -9,8 +9,6 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/source"
-	"github.com/stateful-entities/sfc/internal/base/clone"
-	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -49,7 +47,7 @@ func (c *compiler) orphanTimers() {
 		for _, f := range p.Funcs {
 			for _, b := range f.Blocks {
 				if deletes(p, f, b, e) {
-					deleteThrough(c.deleter(search), f, b)
+					deleteThrough(c.deleter(search), f, b, e)
 					c.nodes[b.Do[len(b.Do)-1]] = c.nodes[f.Blocks[len(f.Blocks)-1].End]
 				}
 			}
@@ -73,12 +71,20 @@ func deletes(p *ir.Program, f *ir.Func, b *ir.Block, e *source.Entity) bool {
 //	if !deleter(x) {
 //		sfc.Delete(x) // x is missing, so this fails at the position in the user's source
 //	}
-func deleteThrough(deleter string, f *ir.Func, b *ir.Block) {
+func deleteThrough(deleter string, f *ir.Func, b *ir.Block, e *source.Entity) {
 	destroy := b.End.(*ir.Destroy)
 	deleted := &ir.Local{Name: "sfcDeleted_" + b.Name, Type: ir.Basic(ir.Bool), Temp: true}
-	missing := &ir.Block{Name: b.Name + "_missing", Unwind: clone.Of(b.Unwind), End: destroy}
-	f.Locals, f.Blocks = append(f.Locals, deleted), append(f.Blocks, missing)
-	b.Do = append(b.Do, &ir.Call{Func: deleter, Args: []ir.Expr{clone.Of(destroy).On}, Into: []string{deleted.Name}, At: destroy.At})
+	entity := &ir.Local{Name: "sfcEntity_" + b.Name, Type: ir.RefType(e.Name), Temp: true}
+	missing := &ir.Block{Name: b.Name + "_missing", End: destroy}
+	if b.Unwind != nil {
+		missing.Unwind = new(*b.Unwind)
+	}
+	f.Locals, f.Blocks = append(f.Locals, entity, deleted), append(f.Blocks, missing)
+	x := nameOf(entity.Name)
+	b.Do = append(b.Do,
+		&ir.Set{Place: x(), To: destroy.On, At: destroy.At},
+		&ir.Call{Func: deleter, Args: []ir.Expr{x()}, Into: []string{deleted.Name}, At: destroy.At})
+	destroy.On = x()
 	b.End = &ir.If{Cond: &ir.Name{Name: deleted.Name}, Then: destroy.Then, Else: missing.Name, At: destroy.At}
 }
 
@@ -165,7 +171,16 @@ func (s *timerSearch) partsOf(t *ir.Type) (parts []*ir.Type) {
 
 // leadsTo reports whether a value of type t can lead to a value of a type for which is holds.
 func (s *timerSearch) leadsTo(t *ir.Type, is func(*ir.Type) bool) bool {
-	return slices.ContainsFunc(callgraph.Closure(s.partsOf(t), s.partsOf), is)
+	seen := map[*ir.Type]bool{}
+	var visit func(*ir.Type) bool
+	visit = func(part *ir.Type) bool {
+		if seen[part] {
+			return false
+		}
+		seen[part] = true
+		return is(part) || slices.ContainsFunc(s.partsOf(part), visit)
+	}
+	return slices.ContainsFunc(s.partsOf(t), visit)
 }
 
 func (s *timerSearch) holdsTimers(t *ir.Type) bool { return s.leadsTo(t, isTimer) }
