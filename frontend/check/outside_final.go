@@ -161,7 +161,7 @@ func (c *Checker) finalNames(o types.Object) (list []types.Object) {
 	if c.Policy(o) != nil {
 		pkgs = c.code.ErrorPackages(o)[1:]
 		for _, i := range c.Package[o.Pkg()].TypesInfo.InitOrder { // as in var ErrMissing = fs.ErrNotExist
-			if i.Lhs[0].Exported() && outside.IsErrorName(namedBy(c.Package[o.Pkg()].TypesInfo, i.Rhs)) {
+			if i.Lhs[0].Exported() && outside.IsErrorName(outside.NamedBy(c.Package[o.Pkg()].TypesInfo, i.Rhs)) {
 				list = append(list, i.Lhs[0])
 			}
 		}

@@ -90,7 +90,7 @@ func hasPart(list *types.Tuple, is func(types.Type) bool) bool {
 
 // comparedTypes returns the concrete types of the values that n compares with an interface.
 func comparedTypes(info *types.Info, n ast.Node) (list []types.Type) {
-	for _, pair := range comparisons(info, n) {
+	for _, pair := range outside.Comparisons(info, n) {
 		if t := info.TypeOf(pair[1]); types.IsInterface(info.TypeOf(pair[0])) && !types.IsInterface(t) {
 			list = append(list, t)
 		}
@@ -103,7 +103,7 @@ func comparedTypes(info *types.Info, n ast.Node) (list []types.Type) {
 func (c *Checker) checkHiddenPointers(o types.Object) {
 	sig := o.Type().(*types.Signature)
 	check := func(info *types.Info, x ast.Expr, crosses func(types.Type) bool) {
-		v, ok := namedBy(info, x).(*types.Var)
+		v, ok := outside.NamedBy(info, x).(*types.Var)
 		shared := ok && c.inits[v] != nil && c.inits[v].seen
 		if shared && !v.Exported() && source.IsPtr(v.Type()) && crosses(v.Type()) {
 			c.declared("SF1603", x, "%s has its own instance of %s, which does not equal that of the program", o.Name(), v.Name()).WithHelp("export the variable")
@@ -119,7 +119,7 @@ func (c *Checker) checkHiddenPointers(o types.Object) {
 		if id, ok := n.(*ast.Ident); ok {
 			check(info, id, asError)
 		}
-		for _, pair := range comparisons(info, n) {
+		for _, pair := range outside.Comparisons(info, n) {
 			if !info.Types[pair[0]].IsNil() {
 				check(info, pair[1], asArgument)
 			}

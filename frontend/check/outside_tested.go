@@ -110,5 +110,3 @@ func (c *Checker) eachTestIn(b *body, isResult func(ast.Expr) bool, seen map[typ
 		}
 	}
 }
-
-var comparisons, namedBy = outside.Comparisons, outside.NamedBy

@@ -167,4 +167,7 @@ var hostLists = map[string]bool{
 }
 
 // releasedFields has the numbers of fields that types of package concurrent have in release a210fe60, whose processes may hold them as arrays.
-var releasedFields = map[string]int{"sfc.Mutex": 7, "sfc.CancelFunc": 2, "sfc.offer": 5, "sfc.listener": 4, "sfc.status": 4, "sfc.waiter": 6, "sfc.outcome": 4}
+var releasedFields = map[string]int{
+	"sfc.Mutex": 7, "sfc.CancelFunc": 2, "sfc.Context": 3, "sfc.Timer": 5,
+	"sfc.offer": 5, "sfc.listener": 4, "sfc.status": 4, "sfc.waiter": 6, "sfc.outcome": 4,
+}
