@@ -64,7 +64,7 @@ func (o *outsideCode) unfollowed(info *types.Info, call *ast.CallExpr) []ast.Exp
 var loaders = regexp.MustCompile(`\.(Must)?(Read|Decode|Unmarshal|Scan|Parse|Process|Load|Bind)\w*$|Var$`)
 
 // filledByUnknown returns the arguments that a call may fill, if the package of its function is not
-// loaded; see [source.Program.Embedders].
+// loaded; see outside.Code.Embedders.
 func filledByUnknown(info *types.Info, call *ast.CallExpr) (filled []ast.Expr) {
 	if info.TypeOf(call.Fun) != types.Typ[types.Invalid] {
 		return nil

@@ -27,7 +27,7 @@ type memory struct {
 // checkSharedMemory warns of the variables in unreported, which the program reads, if plain Go may
 // change their memory. called is the code of the outside functions.
 func (c *Checker) checkSharedMemory(called []*visited, unreported map[*types.Var]place) {
-	if len(unreported) == 0 || len(called)+len(c.Embedders()) == 0 {
+	if len(unreported) == 0 || len(called)+len(c.code.Embedders()) == 0 {
 		return
 	}
 	transfers := c.transfers()
@@ -73,7 +73,7 @@ func (o *outsideCode) isChanged(v *types.Var) bool { return o.changed[v].in != n
 // visitEmbedders adds the code that embeds the program. All of it counts as late, because the
 // initialization of entity code includes none of it.
 func (o *outsideCode) visitEmbedders() {
-	for _, p := range o.Embedders() {
+	for _, p := range o.Checker.code.Embedders() {
 		for _, file := range p.Syntax {
 			for _, d := range file.Decls {
 				b := &body{name: "package " + p.Types.Name(), node: d, pkg: p}

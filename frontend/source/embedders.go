@@ -77,13 +77,7 @@ func (m moduleIndex) servers() []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// Embedders returns the other packages of the module that import a package of the program, and
-// that can be in one executable with a server.
-//
-// Only their imports of the program are resolved, since the others may have to be built or
-// generated first. An expression that depends on these has the type [types.Invalid].
-func (l *Program) Embedders() []*packages.Package { return l.embedders() }
-
+// loadEmbedders returns the result of outside.Code.Embedders.
 func (l *Program) loadEmbedders() (list []*packages.Package) {
 	own := imports{}
 	for _, p := range l.Packages {

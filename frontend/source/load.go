@@ -47,7 +47,7 @@ type Program struct {
 	exports    map[string]*packages.Package
 	concurrent func() (*packages.Package, error) // loads that package once
 	index      func() moduleIndex                // reads the module once
-	embedders  func() []*packages.Package        // see Embedders
+	embedders  func() []*packages.Package        // calls loadEmbedders once
 
 	Public   []string        // import paths of packages besides Main whose functions clients may call
 	Outside  []string        // import paths of packages whose functions run outside of the program

@@ -30,6 +30,7 @@ func (l *Program) Policy(o types.Object) *ir.Policy {
 func (l *Program) OutsideCode() *outside.Code {
 	if l.code == nil {
 		l.code = &outside.Code{Packages: l.Packages, Outside: l.Outside, Boxed: map[*packages.Package][]types.Type{}}
+		l.code.Embedders = l.embedders
 	}
 	return l.code
 }

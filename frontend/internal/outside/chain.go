@@ -19,6 +19,12 @@ type Code struct {
 	Crosses  func(types.Type) bool // is like Copies, but accepts structs from which some fields must be omitted
 	Marked   []types.Object        // the functions with //sfc:outside; only for [Inits.Move]
 
+	// Embedders returns the other packages of the module that import a package of the program, and
+	// that can be in one executable with a server. Only their imports of the program are resolved,
+	// since the others may have to be built or generated first. An expression that depends on these
+	// has the type [types.Invalid].
+	Embedders func() []*packages.Package
+
 	// Boxed has the types that packages of other modules convert to any, as far as package check has needed them.
 	Boxed map[*packages.Package][]types.Type
 
