@@ -55,13 +55,18 @@ func beginsWorkflow(n *callgraph.Node) bool {
 }
 
 // helpersOf returns the callees of n that can see the error of an outside call. A method of an
-// entity sees one only through its arguments, so its other tests concern the errors of entities.
+// entity sees one only through its arguments or an error in its state. Without these, its tests
+// concern the errors of entities.
 func (c *compilation) helpersOf(n *callgraph.Node) (helpers []*callgraph.Node) {
 	holdsError := func(l *ir.Local) bool {
 		return ir.FindType(c.IR, l.Type, true, func(t *ir.Type) bool { return ir.IsInterface(c.IR, t) }) != nil
 	}
+	storesError := func(entity string) bool {
+		return ir.FindType(c.IR, ir.NamedType(entity), true, ir.Basic(ir.Error).Equal) != nil
+	}
 	for _, e := range n.Out {
-		isBlind := e.Kind == callgraph.Invoke && !slices.ContainsFunc(e.To.Func.Params, holdsError)
+		isBlind := e.Kind == callgraph.Invoke && !slices.ContainsFunc(e.To.Func.Params, holdsError) &&
+			!storesError(e.To.Func.Entity)
 		if e.Kind&callgraph.Runs != 0 && !isBlind {
 			helpers = append(helpers, e.To)
 		}

@@ -79,7 +79,7 @@ func (c *Checker) checkErrorsArrive() {
 	}
 }
 
-// neverArrives returns the name of the interface or standard error that a test asks for, if none
+// neverArrives returns the name of what a test asks for, if the test makes nothing final, and none
 // of the final errors of the call x can match it. Otherwise it returns "".
 func (c *Checker) neverArrives(x outsideCall, finals []types.Object, test outside.ErrorTest) string {
 	face := test.Interface()
@@ -94,7 +94,7 @@ func (c *Checker) neverArrives(x outsideCall, finals []types.Object, test outsid
 		if !endsAtDeadline {
 			return c.typeName(test.Type)
 		}
-	case test.Target != nil && c.code.IsStandard(test.Target.Pkg()) && !c.mayMatch(finals, test.Target):
+	case test.Target != nil && (test.Outside || c.code.IsStandard(test.Target.Pkg())) && !c.mayMatch(finals, test.Target):
 		return test.Target.Name()
 	}
 	return ""

@@ -62,8 +62,82 @@ func (c *Checker) addTestedBelow(root *body) {
 }
 
 // eachTest calls visit for each test of the call's error, which the variable v holds up to the next
-// assignment to v. That includes the tests in the helpers that get the error.
+// assignment to v. That includes the tests in the helpers that get the error, and in the callers
+// of a helper that returns no other error.
 func (c *Checker) eachTest(x outsideCall, v types.Object, visit func(in *body, test outside.ErrorTest)) {
+	seen := map[types.Object]bool{}
+	var follow func(x outsideCall, v types.Object)
+	follow = func(x outsideCall, v types.Object) {
+		isResult := x.errorUses(v)
+		c.eachTestIn(x.in, isResult, seen, visit)
+		if x.in.fn == nil || seen[x.in.fn] || !returnsOnly(x.in, isResult) {
+			return
+		}
+		seen[x.in.fn] = true
+		for _, outer := range c.directCalls(x.in.fn) {
+			if v, used := outer.errorVariable(); used {
+				follow(outer, v)
+			}
+		}
+	}
+	follow(x, v)
+}
+
+// returnsOnly reports whether b returns an error for which isResult is true, perhaps wrapped, and
+// otherwise only nil and errors without a cause.
+func returnsOnly(b *body, isResult func(ast.Expr) bool) (returns bool) {
+	for n := range ast.Preorder(b.node) {
+		end, ok := n.(*ast.ReturnStmt)
+		if !ok {
+			continue
+		}
+		if len(end.Results) == 0 {
+			return false
+		}
+		for _, err := range causesOf(b.info(), end.Results[len(end.Results)-1]) {
+			if !isResult(err) {
+				return false
+			}
+			returns = true
+		}
+	}
+	return returns
+}
+
+// causesOf returns the errors that err wraps if it is nil or a new error, and otherwise err itself.
+func causesOf(info *types.Info, err ast.Expr) []ast.Expr {
+	if info.Types[err].IsNil() {
+		return nil
+	}
+	if call, ok := err.(*ast.CallExpr); ok {
+		fn := typeutil.StaticCallee(info, call)
+		if fn != nil && (fn.FullName() == "fmt.Errorf" || fn.FullName() == "errors.New") {
+			return slices.DeleteFunc(slices.Clone(call.Args), func(arg ast.Expr) bool {
+				return !types.AssignableTo(info.TypeOf(arg), info.TypeOf(err))
+			})
+		}
+	}
+	return []ast.Expr{err}
+}
+
+// directCalls returns the calls of a helper in reached code, as if it were an outside function.
+func (c *Checker) directCalls(helper *types.Func) (list []outsideCall) {
+	for _, b := range c.reached {
+		if !slices.ContainsFunc(b.calls, func(u use) bool { return u.fn == helper }) {
+			continue
+		}
+		ast.PreorderStack(b.node, nil, func(n ast.Node, above []ast.Node) bool {
+			if call, ok := n.(*ast.CallExpr); ok && typeutil.StaticCallee(b.info(), call) == helper {
+				list = append(list, outsideCall{callee: helper, in: b, at: call, up: parent(above)})
+			}
+			return true
+		})
+	}
+	return list
+}
+
+// errorUses returns a function that reports whether an expression is the error of the call x.
+func (x outsideCall) errorUses(v types.Object) func(ast.Expr) bool {
 	end := x.in.node.End()
 	source.EachWrite(x.in.node, func(place ast.Expr, _ ast.Node) {
 		if x.in.named(place) == v && place.Pos() > x.at.Pos() {
@@ -78,10 +152,9 @@ func (c *Checker) eachTest(x outsideCall, v types.Object, visit func(in *body, t
 			}
 		}
 	}
-	isResult := func(err ast.Expr) bool {
+	return func(err ast.Expr) bool {
 		return err == x.at || v != nil && x.in.named(err) == v && x.at.Pos() < err.Pos() && err.Pos() < end
 	}
-	c.eachTestIn(x.in, isResult, map[types.Object]bool{}, visit)
 }
 
 // eachTestIn is like eachTest for the expressions in b for which isResult is true. seen has the
@@ -97,7 +170,13 @@ func (c *Checker) eachTestIn(b *body, isResult func(ast.Expr) bool, seen map[typ
 		if !ok {
 			continue
 		}
-		helper := c.bodies[typeutil.StaticCallee(b.info(), call)]
+		callee := typeutil.StaticCallee(b.info(), call)
+		if slices.ContainsFunc(call.Args, isResult) {
+			for _, test := range c.testsOutside(call, callee) {
+				visit(b, test)
+			}
+		}
+		helper := c.bodies[callee]
 		if helper == nil || !helper.seen {
 			continue
 		}
@@ -109,4 +188,22 @@ func (c *Checker) eachTestIn(b *body, isResult func(ast.Expr) bool, seen map[typ
 			}
 		}
 	}
+}
+
+// testsOutside returns the tests for errors of other packages that a call makes, if its callee is
+// an outside function like `func IsGone(error) bool`. Such tests make nothing final.
+func (c *Checker) testsOutside(call *ast.CallExpr, callee *types.Func) (tests []outside.ErrorTest) {
+	isOutside := slices.ContainsFunc(c.outsideCalls, func(x outsideCall) bool { return x.at == call })
+	if !isOutside || callee == nil || callee.Signature().Results().String() != "(bool)" {
+		return nil
+	}
+	c.code.Inspect(callee, func(info *types.Info, n ast.Node) {
+		for _, test := range outside.ErrorTests(info, n) {
+			if o := test.Target; o != nil && o.Pkg() != callee.Pkg() && c.Own(c.File(o.Pos())) {
+				test.At, test.Outside = call, true
+				tests = append(tests, test)
+			}
+		}
+	})
+	return tests
 }

@@ -5,6 +5,7 @@ package outside
 import (
 	"go/ast"
 	"go/types"
+	"slices"
 	"strings"
 )
 
@@ -15,7 +16,8 @@ func (c *Code) Inspect(fn types.Object, visit func(*types.Info, ast.Node)) {
 }
 
 // inspectWithin is like [Code.Inspect], but enters the packages for which enters is true.
-func (c *Code) inspectWithin(enters func(*types.Package) bool, fn types.Object, visit func(*types.Info, ast.Node)) {
+// implicit names further methods that count as called through interfaces.
+func (c *Code) inspectWithin(enters func(*types.Package) bool, fn types.Object, visit func(*types.Info, ast.Node), implicit ...string) {
 	queue := []*declaration{c.all()[fn]}
 	seen, dynamic := map[types.Object]bool{fn: true}, map[string]bool{}
 	var methods []*types.Func
@@ -47,7 +49,7 @@ func (c *Code) inspectWithin(enters func(*types.Package) bool, fn types.Object, 
 			}
 		}
 		for _, m := range methods {
-			if dynamic[m.Name()] {
+			if dynamic[m.Name()] || slices.Contains(implicit, m.Name()) {
 				add(m)
 			}
 		}

@@ -24,7 +24,7 @@ func (c *Code) MayReturn(fn types.Object, list []types.Object) []types.Object {
 		if o := info.Uses[id]; IsErrorName(o) {
 			isNamed[o], isNamed[concreteError(o.Type())] = true, true
 		}
-	})
+	}, "Is", "As", "Unwrap")
 	return slices.DeleteFunc(slices.Clone(list), func(o types.Object) bool {
 		typ := concreteError(o.Type())
 		return inModule(o.Pkg()) && !isNamed[o] && (typ == nil || !isNamed[typ])

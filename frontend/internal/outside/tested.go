@@ -8,6 +8,7 @@ import (
 	"go/token"
 	"go/types"
 	"slices"
+	"sync"
 
 	"golang.org/x/tools/go/types/typeutil"
 )
@@ -21,6 +22,10 @@ type ErrorTest struct {
 	// an interface, and for a value that the code computes.
 	Target types.Object
 	OfType bool // the test asks for a type
+	// Outside says that an outside function makes the test, and not the workflow.
+	Outside bool
+
+	value ast.Expr // the target, or the map or slice that has it; nil if the test spells out a type
 }
 
 // ErrorTests returns the tests that the node n makes itself. A comparison with nil is no test.
@@ -30,7 +35,7 @@ func ErrorTests(info *types.Info, n ast.Node) (tests []ErrorTest) {
 		isInterface := info.TypeOf(err) != nil && types.IsInterface(info.TypeOf(err))
 		withNil := info.Types[value].IsNil() || info.Types[err].IsNil()
 		if isInterface && !withNil && isErrorType(t) && !IsErrorName(NamedBy(info, err)) {
-			tests = append(tests, ErrorTest{At: n, Err: err, Type: t, Target: errorNamedBy(info, value)})
+			tests = append(tests, ErrorTest{At: n, Err: err, Type: t, Target: errorNamedBy(info, value), value: value})
 		}
 	}
 	forType := func(at ast.Node, err ast.Expr, t types.Type) {
@@ -55,7 +60,7 @@ func ErrorTests(info *types.Info, n ast.Node) (tests []ErrorTest) {
 			}
 		}
 	case *ast.IndexExpr: // a map compares its keys
-		tests = append(tests, lookup(info, n, n.Index)...)
+		tests = append(tests, lookup(info, n, n.X, n.Index)...)
 	case *ast.CallExpr:
 		switch name := calleeName(info, n); {
 		case name == "errors.AsType":
@@ -63,19 +68,22 @@ func ErrorTests(info *types.Info, n ast.Node) (tests []ErrorTest) {
 		case len(n.Args) != 2:
 		case name == "errors.As":
 			forType(n, n.Args[0], pointee(info.TypeOf(n.Args[1])))
+			for i := range tests {
+				tests[i].value = n.Args[1]
+			}
 		case name == "slices.Contains", name == "slices.Index":
-			tests = append(tests, lookup(info, n, n.Args[1])...)
+			tests = append(tests, lookup(info, n, n.Args[0], n.Args[1])...)
 		}
 	}
 	return tests
 }
 
 // lookup returns the test that n makes if it looks for an error in a map or slice.
-func lookup(info *types.Info, n ast.Node, key ast.Expr) []ErrorTest {
+func lookup(info *types.Info, n ast.Node, table, key ast.Expr) []ErrorTest {
 	if !info.Types[key].IsValue() || info.Types[key].IsNil() || info.TypeOf(key) != errorType {
 		return nil
 	}
-	return []ErrorTest{{At: n, Err: key, Type: errorType, Target: errorNamedBy(info, key)}}
+	return []ErrorTest{{At: n, Err: key, Type: errorType, Target: errorNamedBy(info, key), value: table}}
 }
 
 // Comparisons returns the pairs of values that n compares, with an operator, a switch or
@@ -115,34 +123,28 @@ func NamedBy(info *types.Info, x ast.Expr) types.Object {
 }
 
 // Tested returns the error variables, constants and concrete types that the given functions test
-// for, apart from those of the standard library. A function literal only counts if it is listed.
-//
-// A test can get its target from elsewhere, as in
+// for, apart from those of the standard library. A function literal only counts if it is listed,
+// or is called where it stands. A test can get its target from elsewhere, as in
 //
 //	func isAny(err error, targets ...error) bool
-//
-// If there is such a test, every error counts that the functions pass on, assign, or read from a
-// table in a package variable. An error that the functions only return or wrap never counts.
 func (c *Code) Tested(functions []ast.Node) []types.Object {
-	var targets, passed []types.Object
-	indirect := false
+	var targets []types.Object
+	values := sync.OnceValue(func() *flow { return c.newFlow(functions) })
 	for _, function := range functions {
 		info := c.infoOf(function)
-		if info == nil || definesMatches(function) {
+		if info == nil || definesMatches(info, function) {
 			continue
 		}
-		ast.Inspect(function, func(n ast.Node) bool {
-			for _, test := range ErrorTests(info, n) {
-				targets = append(targets, test.Target)
-				indirect = indirect || test.Target == nil && test.Interface() == nil
+		inspectRun(function, func(n ast.Node, _ []ast.Node) {
+			for _, test := range append(ErrorTests(info, n), c.aliasTests(info, n)...) {
+				_, isType := test.Target.(*types.TypeName)
+				if test.Target != nil && isType == test.OfType {
+					targets = append(targets, test.Target)
+				} else if test.Interface() == nil {
+					targets = append(targets, values().targets(info, test)...)
+				}
 			}
-			passed = append(passed, c.passedErrors(info, n)...)
-			_, isLiteral := n.(*ast.FuncLit)
-			return !isLiteral || n == function
 		})
-	}
-	if indirect {
-		targets = append(targets, passed...)
 	}
 	var tested []types.Object
 	for i := 0; i < len(targets); i++ {
@@ -168,36 +170,18 @@ func (t ErrorTest) Interface() *types.Interface {
 	return face
 }
 
-// passedErrors returns the errors that the node n may hand to a test elsewhere.
-func (c *Code) passedErrors(info *types.Info, n ast.Node) (list []types.Object) {
-	var values []ast.Expr
-	switch n := n.(type) {
-	case *ast.CallExpr:
-		if name := calleeName(info, n); name != "fmt.Errorf" && name != "errors.Join" {
-			values = n.Args
-		}
-	case *ast.CompositeLit:
-		values = n.Elts
-	case *ast.KeyValueExpr:
-		values = []ast.Expr{n.Key, n.Value}
-	case *ast.AssignStmt:
-		values = n.Rhs
-	case *ast.ValueSpec:
-		values = n.Values
-	case *ast.Ident:
-		for t := range info.Instances[n].TypeArgs.Types() {
-			list = append(list, concreteError(t))
-		}
-		if table, info := c.initializer(info.Uses[n]); table != nil && !isErrorType(info.TypeOf(table)) {
-			for part := range ast.Preorder(table) { // Go forbids cycles among initializers
-				list = append(list, c.passedErrors(info, part)...)
-			}
-		}
+// aliasTests returns the test that n makes if it calls a variable such as `var Is = errors.Is`.
+func (c *Code) aliasTests(info *types.Info, n ast.Node) []ErrorTest {
+	call, ok := n.(*ast.CallExpr)
+	if !ok || len(call.Args) != 2 {
+		return nil
 	}
-	for _, value := range values {
-		list = append(list, errorNamedBy(info, value))
+	value, declaring := c.initializer(NamedBy(info, call.Fun))
+	fn, ok := NamedBy(declaring, value).(*types.Func)
+	if !ok || fn.FullName() != "errors.Is" && fn.FullName() != "errors.As" {
+		return nil
 	}
-	return slices.DeleteFunc(list, func(o types.Object) bool { return o == nil })
+	return []ErrorTest{{At: n, Err: call.Args[0], Type: errorType, value: call.Args[1]}}
 }
 
 // initializer returns the initial value of the package variable o, or nil.
@@ -227,9 +211,12 @@ func (c *Code) infoOf(n ast.Node) *types.Info {
 
 // definesMatches reports whether function is the method Is or As of an error. Its comparisons
 // answer the tests of other code, and are no tests themselves.
-func definesMatches(function ast.Node) bool {
+func definesMatches(info *types.Info, function ast.Node) bool {
 	d, ok := function.(*ast.FuncDecl)
-	return ok && d.Recv != nil && (d.Name.Name == "Is" || d.Name.Name == "As")
+	if !ok || d.Recv == nil || d.Name.Name != "Is" && d.Name.Name != "As" {
+		return false
+	}
+	return concreteError(signatureOf(info, d).Recv().Type()) != nil
 }
 
 // FinalName returns the element of ir.Func.Final for a result of [Code.Tested].
