@@ -29,6 +29,7 @@ type realTypes struct {
 	namesakes map[string]int          // the number of their types with each qualified name
 	types     map[string]bool         // by qualified name
 	anchors   map[string]bool         // by symbol
+	users     map[*body][]*body       // the reached code that names each function or variable
 }
 
 // NoteRealTypes sets the fields RealTypes and Anchors of p, which is the IR of the checked program.
@@ -79,15 +80,20 @@ func (c *Checker) findRealTypes(imports func(*types.Package) bool) *realTypes {
 			r.link(p.Types)
 		}
 	}
+	if len(r.linked) == 0 {
+		return r
+	}
+	r.users = c.usersOfBodies()
 	for _, x := range c.boxes {
 		if x.library {
 			continue
 		}
-		symbol, anchored := r.anchorOf(x.in)
+		symbols, anchored := r.anchorsOf(x.in)
 		madeOutside := c.returnedTypes.At(x.typ) != nil
-		added := r.add(x.typ, anchored && !x.client || madeOutside)
-		if added && symbol != "" {
-			r.anchors[symbol] = true
+		if r.add(x.typ, anchored && !x.client || madeOutside) {
+			for _, symbol := range symbols {
+				r.anchors[symbol] = true
+			}
 		}
 	}
 	for _, x := range c.namedErrors() {
@@ -155,39 +161,52 @@ func (r *realTypes) needsMethods(t types.Type) bool {
 	}) != nil
 }
 
-// anchorOf returns the symbol of a function that makes the linker keep the code of b, and reports
-// whether there is one. The symbol is empty for an init function, which is always kept.
-func (r *realTypes) anchorOf(b *body) (symbol string, ok bool) {
-	for ; b != nil; b = r.userOf(b) {
-		if b.fn == nil || !r.linked[b.pkg.Types] || !b.pkg.Module.Main {
-			continue
+// anchorsOf returns the symbols of the functions that make the linker keep the code of b, and
+// reports whether it is kept. An init function is always kept, so it needs no symbol. Generic code
+// needs all its users, because each may make another instance.
+func (r *realTypes) anchorsOf(b *body) (symbols []string, kept bool) {
+	seen := map[*body]bool{nil: true}
+	for queue := []*body{b}; len(queue) > 0; queue = queue[1:] {
+		b := queue[0]
+		switch {
+		case seen[b]:
+		case !r.canAnchor(b):
+			queue = append(queue, r.users[b]...)
+		case slices.Contains(r.starts, b):
+			kept = true
+		default:
+			symbols = append(symbols, symbolOf(b.fn))
+			kept = true
 		}
-		if slices.Contains(r.starts, b) {
-			return "", true
-		}
-		sig := b.fn.Signature()
-		isGeneric := sig.TypeParams().Len()+sig.RecvTypeParams().Len() > 0
-		if !isGeneric && b.node.(*ast.FuncDecl).Body != nil {
-			return symbolOf(b.fn), true
-		}
+		seen[b] = true
 	}
-	return "", false
+	return symbols, kept
 }
 
-// userOf returns the body through which b was first reached, or nil.
-func (c *Checker) userOf(b *body) *body {
-	if b.fn != nil {
-		return b.from
+// canAnchor reports whether b is a function that has one symbol in the server.
+func (r *realTypes) canAnchor(b *body) bool {
+	if b.fn == nil || !r.linked[b.pkg.Types] || !b.pkg.Module.Main {
+		return false
 	}
+	sig := b.fn.Signature()
+	isGeneric := sig.TypeParams().Len()+sig.RecvTypeParams().Len() > 0
+	return !isGeneric && b.node.(*ast.FuncDecl).Body != nil
+}
+
+// usersOfBodies returns the value of realTypes.users.
+func (c *Checker) usersOfBodies() map[*body][]*body {
+	users := map[*body][]*body{}
 	for _, user := range c.reached {
-		if user == b {
-			break
+		users[user] = append(users[user], user.from) // it may be reached through an interface
+		for _, call := range user.calls {
+			callee := c.bodies[call.fn]
+			users[callee] = append(users[callee], user)
 		}
-		if slices.ContainsFunc(user.reads, func(x read) bool { return x.of == b }) {
-			return user
+		for _, x := range user.reads {
+			users[x.of] = append(users[x.of], user)
 		}
 	}
-	return nil
+	return users
 }
 
 // symbolOf returns the linker's name for fn, such as example.com/shop%2ev2.(*User).buy.
