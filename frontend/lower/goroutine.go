@@ -204,23 +204,13 @@ func (f *fn) declareAction(def *ir.TypeDef, start *ir.Start) {
 		def.Empty = "struct"
 	}
 	f.record(again, f.node)
-	method := func(name string, body *ir.Block, results ...*ir.Local) *ir.Func {
+	method := func(name string, body *ir.Block, results ...*ir.Local) {
 		m := &ir.Func{Name: def.Name + "." + name, File: f.out.File, At: f.at, Params: []*ir.Local{{Name: "a", Type: ir.NamedType(def.Name)}}, Results: results, Blocks: []*ir.Block{body}}
 		f.add(m)
 		def.Methods = append(def.Methods, &ir.Method{Name: "sfc." + name, Func: m.Name})
-		return m
 	}
 	no := &ir.Lit{Type: ir.Basic(ir.Bool), Value: false}
 	method("start", &ir.Block{Name: "b0", Do: []ir.Instr{again}, End: &ir.Return{}})
 	method("revoke", &ir.Block{Name: "b0", End: &ir.Return{Values: []ir.Expr{no}}}, &ir.Local{Name: "_", Type: no.Type})
-	owner, ownerType := f.timerOwner(def, start)
-	if owner == nil {
-		return
-	}
-	f.timerOwners = append(f.timerOwners, ownerType.Name)
-	method("owner", &ir.Block{Name: "b0", End: &ir.Return{Values: []ir.Expr{owner}}}, &ir.Local{Name: "_", Type: ownerType})
-	owner, _ = f.timerOwner(def, start) // functions share no nodes
-	m := method("ownerExists", &ir.Block{Name: "b0", End: &ir.Exists{On: owner, Into: "ok", Then: "b1"}}, &ir.Local{Name: "_", Type: no.Type})
-	m.Locals = []*ir.Local{{Name: "ok", Type: no.Type, Temp: true}}
-	m.Blocks = append(m.Blocks, &ir.Block{Name: "b1", End: &ir.Return{Values: []ir.Expr{&ir.Name{Name: "ok"}}}})
+	f.declareOwner(def, start)
 }

@@ -12,24 +12,111 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// timerOwner returns the entity that a timer belongs to, as a field of its action a, with the type of
-// that field. The rule is that of [ir.Owners]. The results are nil if no field is such a reference.
-func (f *fn) timerOwner(action *ir.TypeDef, start *ir.Start) (ir.Expr, *ir.Type) {
+// A candidate is a field of the action a that may hold the entity to which a timer belongs.
+type candidate struct {
+	value       operand
+	entity      string // the entity type
+	inInterface bool
+}
+
+// ownerCandidates returns the candidates of a timer in their order. The first one that holds an
+// entity is the owner, as in [ir.Owners].
+func (f *fn) ownerCandidates(action *ir.TypeDef, start *ir.Start) (list []candidate) {
 	fields := action.Struct
 	isSelf := func(x ir.Expr) bool { n, ok := x.(*ir.Name); return ok && n.Name == f.out.Self }
 	if self := slices.IndexFunc(start.Args, isSelf); start.On == nil && self >= 0 {
 		fields = fields[self:]
 	}
 	for _, field := range fields {
-		owner, t := ir.Expr(&ir.Field{X: &ir.Name{Name: "a"}, Name: field.Name}), field.Type
+		stored := func() ir.Expr { return &ir.Field{X: &ir.Name{Name: "a"}, Name: field.Name} }
+		value, t := stored, field.Type
 		if t.Kind == ir.PtrKind { // a variable that a literal shares
-			owner, t = &ir.Deref{X: owner}, t.Elem
+			value = func() ir.Expr { return &ir.Deref{X: stored()} }
+			t = t.Elem
 		}
 		if t.Kind == ir.RefKind {
-			return owner, t
+			return append(list, candidate{value, t.Name, false})
+		}
+		for _, e := range f.entitiesBehind(t) {
+			list = append(list, candidate{value, e.Name, true})
 		}
 	}
-	return nil, nil
+	return list
+}
+
+// entitiesBehind returns the entity types that may implement t, if t is an interface with methods.
+func (f *fn) entitiesBehind(t *ir.Type) []*source.Entity {
+	face := f.view().Type(t.Name)
+	if face == nil || len(face.Iface) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(f.SortedEntities()), func(e *source.Entity) bool {
+		methods := types.NewMethodSet(types.NewPointer(e.Obj.Type()))
+		return slices.ContainsFunc(face.Iface, func(m *ir.Sig) bool {
+			return methods.Lookup(e.Obj.Pkg(), m.Name[strings.LastIndexByte(m.Name, '.')+1:]) == nil
+		})
+	})
+}
+
+// declareOwner adds the methods to an action that tell its owner; see package concurrent.
+func (f *fn) declareOwner(action *ir.TypeDef, start *ir.Start) {
+	candidates := f.ownerCandidates(action, start)
+	if len(candidates) == 0 {
+		return
+	}
+	for _, x := range candidates {
+		f.timerOwners = append(f.timerOwners, x.entity)
+	}
+	if last := candidates[len(candidates)-1]; !last.inInterface {
+		m := f.actionMethod(action, "owner", ir.RefType(last.entity))
+		m.end(&ir.Return{Values: []ir.Expr{last.value()}})
+	}
+	if candidates[0].inInterface {
+		m := f.actionMethod(action, "boxedOwner", ir.Basic(ir.Any))
+		m.returnForOwner(candidates, func(x candidate, _ ir.Expr) ir.Expr {
+			if !x.inInterface {
+				return &ir.Nil{Type: ir.Basic(ir.Any)}
+			}
+			return &ir.Convert{X: x.value(), To: ir.Basic(ir.Any)}
+		})
+	}
+	m := f.actionMethod(action, "ownerExists", ir.Basic(ir.Bool))
+	m.returnForOwner(candidates, func(_ candidate, owner ir.Expr) ir.Expr {
+		exists := m.temp(ir.Basic(ir.Bool))
+		m.split(func(then string) ir.Term { return &ir.Exists{On: owner, Into: exists, Then: then} })
+		return &ir.Name{Name: exists}
+	})
+}
+
+// actionMethod begins a method of an action, whose receiver is called a.
+func (f *fn) actionMethod(action *ir.TypeDef, name string, result *ir.Type) *fn {
+	out := &ir.Func{
+		Name: action.Name + "." + name, File: f.out.File, At: f.at,
+		Params:  []*ir.Local{{Name: "a", Type: ir.NamedType(action.Name)}},
+		Results: []*ir.Local{{Name: "_", Type: result}},
+	}
+	f.add(out)
+	action.Methods = append(action.Methods, &ir.Method{Name: "sfc." + name, Func: out.Name})
+	m := newFn(f.compiler, f.Main, out)
+	m.start(m.newBlock())
+	return m
+}
+
+// returnForOwner emits a return of the result for the first candidate that holds an entity, or
+// else of the zero value.
+func (f *fn) returnForOwner(candidates []candidate, result func(x candidate, owner ir.Expr) ir.Expr) {
+	give := func(value ir.Expr) { f.end(&ir.Return{Values: []ir.Expr{value}}) }
+	for _, x := range candidates {
+		if !x.inInterface {
+			give(result(x, x.value()))
+			return
+		}
+		owner, ok := f.temp(ir.RefType(x.entity)), f.temp(ir.Basic(ir.Bool))
+		boxed := &ir.Convert{X: x.value(), To: ir.Basic(ir.Any)}
+		f.do(&ir.Assert{X: boxed, Type: ir.RefType(x.entity), Into: []string{owner, ok}})
+		f.when(&ir.Name{Name: ok}, func() { give(result(x, &ir.Name{Name: owner})) })
+	}
+	give(&ir.Zero{Type: f.out.Results[0].Type})
 }
 
 // orphanTimers changes the deletions of the entities that own timers and can keep them.
@@ -158,6 +245,8 @@ func (s *timerSearch) partsOf(t *ir.Type) (parts []*ir.Type) {
 	case u == nil, strings.HasPrefix(t.Name, "sfc."), u.Kind == ir.RefKind:
 	case ir.IsInterface(s.program, t):
 		return s.boxed
+	case u.Kind == ir.MapKind:
+		return []*ir.Type{u.Key, u.Elem}
 	case u.Elem != nil:
 		return []*ir.Type{u.Elem}
 	default:
@@ -228,8 +317,9 @@ func (s *timerSearch) searchParts(x operand, t *ir.Type) {
 			s.once(x, t, func() { searchElement(func() ir.Expr { return &ir.Deref{X: x()} }) })
 		})
 	case u.Kind == ir.MapKind:
-		values := s.temp(ir.ListType(u.Elem))
-		s.do(&ir.Keys{Map: x(), Into: []string{s.temp(ir.ListType(u.Key)), values}})
+		keys, values := s.temp(ir.ListType(u.Key)), s.temp(ir.ListType(u.Elem))
+		s.do(&ir.Keys{Map: x(), Into: []string{keys, values}})
+		s.eachElement(nameOf(keys), func(key operand) { s.search(key, u.Key) })
 		s.eachElement(nameOf(values), searchElement)
 	case u.Elem != nil:
 		s.eachElement(x, searchElement)

@@ -59,7 +59,7 @@ func (r *rewriter) goStmt(s *ast.GoStmt) bool {
 func (r *rewriter) afterFunc(c *ast.CallExpr) bool {
 	copies := r.copyVariables(c, c.Args[1])
 	if owner := r.timerOwner(c.Args[1]); owner != "" {
-		r.insert(c.Pos(), r.inWorld("Owned(")+owner+", ")
+		r.insert(c.Pos(), r.inWorld("Owned([]interface{}{")+owner+"}, ")
 		defer r.insert(c.Rparen, ")")
 	}
 	r.walk(c.Fun)
@@ -69,13 +69,17 @@ func (r *rewriter) afterFunc(c *ast.CallExpr) bool {
 	return false
 }
 
-// timerOwner returns an expression for the entity that a timer with the function f belongs to. It
-// returns "" if there is none, or if the expression has a call, which must not run twice.
+// timerOwner lists the expressions that may have the entity to which a timer with the function f
+// belongs. It returns "" if there are none, or if one has a call, which must not run twice.
 func (r *rewriter) timerOwner(f ast.Expr) string {
 	info := r.pkg.TypesInfo
+	mayOwn := func(t types.Type) bool {
+		face, isInterface := t.Underlying().(*types.Interface)
+		return r.entityOf(t) != nil || isInterface && face.NumMethods() > 0
+	}
 	if method, ok := ast.Unparen(f).(*ast.SelectorExpr); ok && info.Selections[method] != nil {
 		receiver := types.ExprString(method.X)
-		if r.entityOf(info.TypeOf(method.X)) == nil || strings.ContainsAny(receiver, "(<") {
+		if !mayOwn(info.TypeOf(method.X)) || strings.ContainsAny(receiver, "(<") {
 			return ""
 		}
 		return receiver
@@ -84,12 +88,13 @@ func (r *rewriter) timerOwner(f ast.Expr) string {
 	if slices.Contains(used, r.self) {
 		return r.self.Name()
 	}
+	var names []string
 	for _, v := range used {
-		if r.entityOf(v.Type()) != nil {
-			return v.Name()
+		if mayOwn(v.Type()) {
+			names = append(names, v.Name())
 		}
 	}
-	return ""
+	return strings.Join(names, ", ")
 }
 
 // how returns the arguments that say whether the function f of a process may wait, and whether the process gets copies.

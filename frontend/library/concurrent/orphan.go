@@ -12,18 +12,29 @@ import "github.com/stateful-entities/sfc"
 // An ownedAction is an [Action] that belongs to an entity of type T.
 type ownedAction[T any] interface{ owner() *T }
 
+// A boxedAction is an [Action] that may have its owner in an interface. If it does not, the method
+// returns nil.
+type boxedAction interface{ boxedOwner() any }
+
 // A replaceableAction is an [Action] that belongs to an entity of any type.
 type replaceableAction interface{ ownerExists() bool }
 
 // appendOwned appends the id of the alarm of t, if t belongs to the entity e.
 func appendOwned[T any](ids []string, t *Timer, e *T) []string {
-	if t == nil || !t.bound {
-		return ids
-	}
-	if a, ok := t.action.(ownedAction[T]); ok && a.owner() == e {
+	if t != nil && t.bound && ownerOf[T](t.action) == e {
 		return append(ids, t.alarm)
 	}
 	return ids
+}
+
+// ownerOf returns the entity that an action belongs to, or nil unless that is of type T.
+func ownerOf[T any](action Action) (owner *T) {
+	if a, ok := action.(boxedAction); ok && a.boxedOwner() != nil {
+		owner, _ = a.boxedOwner().(*T)
+	} else if a, ok := action.(ownedAction[T]); ok {
+		owner = a.owner()
+	}
+	return owner
 }
 
 // orphan marks the alarms with the given ids. It leaves those beyond the first batch to

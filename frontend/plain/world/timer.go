@@ -32,11 +32,15 @@ func AfterFunc(waits, copies bool, d time.Duration, f func(), captured ...any) *
 	return t
 }
 
-// Owned notes the entity that the result t of [AfterFunc] belongs to, and returns t.
-func Owned(owner any, t *time.Timer) *time.Timer {
+// Owned notes that the result t of [AfterFunc] belongs to the first candidate that is an entity,
+// and returns t.
+func Owned(candidates []any, t *time.Timer) *time.Timer {
 	defer hold()()
-	if state := w.timers[t]; state != nil {
-		state.owner = w.ids[owner]
+	state := w.timers[t]
+	for _, x := range candidates {
+		if state != nil && state.owner == (identity{}) && reflect.ValueOf(x).Kind() == reflect.Pointer {
+			state.owner = w.ids[x]
+		}
 	}
 	return t
 }
