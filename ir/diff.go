@@ -225,6 +225,7 @@ func keyText(p *Program, e *Entity) string {
 	}
 	c := clone(reflect.ValueOf(f)).Interface().(*Func)
 	c.Name, c.Exported = "", false
+	c.Kept = nil // the storage of timers outlives the last code that makes one
 	canonicalize(c)
 	was := map[string]string{}
 	fields, _ := Fields(p, NamedType(e.Name))

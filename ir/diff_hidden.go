@@ -99,7 +99,10 @@ func (d *differ) goneAdvice(t, lost *Type) string {
 		lost = t
 	}
 	name, _, _ := strings.Cut(lost.Name, "[")
+	isGone := func(t *Type) bool { return t.Kind == RefKind && d.new.Entity(t.Name) == nil }
 	switch hidden := hiddenName(d.old, lost); {
+	case strings.HasPrefix(hidden, "timer_") && FindType(d.old, lost, true, isGone) != nil:
+		return "needs an entity type that is gone: first let such timers fire, or end them with `sfc ps drop`"
 	case strings.HasPrefix(hidden, "timer_"):
 		return "is gone or has changed: " + usePrevious
 	case hidden != "":

@@ -120,7 +120,8 @@ func (p *pair) ownDisputes(o *outlook, held []string) map[symbol]error {
 			case s.kind == durableLock:
 				used[s] = used[s] || origin(o.root) == "sfc.lockHolder" || o.held["sfc.waiter"] != nil && v.known(o.root)[s]
 			case s.kind != enumeration:
-				used[s] = used[s] || slices.Contains(held, s.name)
+				isInContext := o.held["sfc.Context"] != nil && v.inContexts()[s] && v.known(o.root)[s]
+				used[s] = used[s] || slices.Contains(held, s.name) || isInContext
 			default:
 				used[s] = v.holdsConstant(o, s)
 			}
@@ -159,6 +160,10 @@ func (set typeSet) hasNumber() bool {
 // signal that other code uses too.
 func (v *version) passes(o *outlook, s symbol) bool {
 	if v.mentioned(v.allSteps(everyStep, o.newest...))[s] {
+		return true
+	}
+	isCalling := o.held["sfc.Call"] != nil
+	if v.inContexts()[s] && (isCalling || slices.ContainsFunc(o.newest, getsContext)) {
 		return true
 	}
 	border := typeSet{}

@@ -53,14 +53,23 @@ func Of(p *ir.Program) *Census { return &Census{Versions: []*Version{{Program: p
 // Latest returns the version that runs.
 func (c *Census) Latest() *ir.Program { return c.Versions[len(c.Versions)-1].Program }
 
-// Diff is like [ir.Diff], but accepts the removal of an entity type that has no entities. c may be
-// nil. The server checks again at its start, because an entity may be created until then.
+// Diff is like [ir.Diff], but accepts the removal of an entity type that has no entities, with the
+// functions of its timers. c may be nil. The server checks again at its start, because an entity may
+// be created until then, and only the stored states tell whether such a timer is left.
 func (c *Census) Diff(old, now *ir.Program) []ir.Change {
+	isRemoved := func(t *ir.Type) bool {
+		return c != nil && now.Entity(t.Name) == nil && slices.Contains(c.Empty, t.Name)
+	}
 	changes := ir.Diff(old, now)
 	for i, change := range changes {
 		name, isEntity := strings.CutPrefix(change.Where, "entity type ")
-		if c != nil && isEntity && now.Entity(name) == nil && slices.Contains(c.Empty, name) {
+		isTimer := strings.HasPrefix(change.Stored, timerPrefix)
+		switch {
+		case isEntity && isRemoved(ir.RefType(name)):
 			changes[i] = ir.Change{Where: change.Where, What: "is gone, and has no entities", Compatible: true}
+		case isTimer && ir.FindType(old, ir.NamedType(change.Stored), true, isRemoved) != nil:
+			const what = "is gone with its entity type: the server only starts if no such timer is left"
+			changes[i] = ir.Change{Where: change.Where, What: what, Compatible: true}
 		}
 	}
 	return changes

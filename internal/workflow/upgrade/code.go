@@ -62,6 +62,8 @@ type version struct {
 	events       map[any]*event                    // see starting and sending
 	channels     partition                         // see channelOf
 	failing      map[*ir.Func]bool                 // see alwaysFails
+	domains      map[string]domain                 // by enumeration
+	inContexts   func() symbols                    // see findContextTypes
 	closing      map[*node]bool
 	outlooks     map[string]*outlook
 	errors       map[string]symbol
@@ -78,9 +80,11 @@ func newVersion(p *ir.Program) *version {
 		implementers: map[string][]*ir.Type{}, exchanges: map[*node][]*ir.TypeDef{}, running: map[*node][]*ir.Func{}, startsFrom: map[*ir.Func][]*node{},
 		outlooks: map[string]*outlook{}, symbols: map[*ir.Func]symbols{}, made: map[*ir.Func][]*ir.Func{}, materials: map[*ir.Func]map[any]bool{},
 		events: map[any]*event{}, failing: map[*ir.Func]bool{}, users: map[*ir.Func]map[*ir.Func][]*node{},
+		domains: map[string]domain{},
 		hash:    sync.OnceValue(func() string { return ir.Hash(p)[:16] }),
 		dynamic: sync.OnceValue(func() []*ir.Type { return ir.DynamicTypes(p) }),
 	}
+	v.inContexts = sync.OnceValue(v.findContextTypes)
 	for _, r := range p.Roots {
 		v.closures[p.Func(r.Func)] = r.Closure
 	}

@@ -86,7 +86,7 @@ func (p *pair) disputes() map[symbol]error {
 		}
 	}
 	for _, d := range filter(p.old.Types, func(d *ir.TypeDef) bool { return d.Kept == nil && !isLibraryType(d.Name) }) {
-		if now := p.new.Type(d.Name); (now == nil || now.Kept != nil) && (asserted[d.Name] || isErrorType(d)) {
+		if now := p.new.Type(d.Name); (now == nil || now.Kept != nil) && (asserted[d.Name] || isErrorType(d) || p.old.inContexts()[symbol{dynamicType, d.Name}]) {
 			p.disputed[symbol{dynamicType, d.Name}] = gone(symbol{dynamicType, d.Name})
 		}
 	}
@@ -100,6 +100,33 @@ func (p *pair) disputes() map[symbol]error {
 	}
 	p.disputeLocks()
 	return p.disputed
+}
+
+// findContextTypes returns the types of the keys and values that the program puts into contexts.
+// Outside functions look for them in code that the IR does not have.
+func (v *version) findContextTypes() symbols {
+	found := symbols{}
+	for _, f := range v.Funcs {
+		for _, n := range v.graph(f).nodes {
+			call, isCall := n.step.(*ir.Call)
+			if !isCall || origin(n.callee()) != "sfc.WithValue" {
+				continue
+			}
+			parts := typeSet{}
+			for _, x := range call.Args[1:] {
+				v.addOperand(parts, n.in, x)
+			}
+			for _, d := range v.declared(parts) {
+				found[symbol{dynamicType, d.Name}] = true
+			}
+		}
+	}
+	return found
+}
+
+// getsContext reports whether f gets a context with its values.
+func getsContext(f *ir.Func) bool {
+	return slices.ContainsFunc(f.Params, func(l *ir.Local) bool { return l.Type.Name == "sfc.Context" })
 }
 
 func isErrorType(d *ir.TypeDef) bool {

@@ -4,6 +4,8 @@ package upgrade
 
 import (
 	"fmt"
+	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,28 +34,105 @@ func (v *version) valuesOf(t *ir.Type) (values []any) {
 	return values
 }
 
-// keepsNames reports whether the enumeration t has only gained constants, and all others have the
-// same texts before and after. These two functions return nil if they do not know the text.
+// keepsNames reports whether the enumeration t has only gained constants, and each value that a
+// process can have met has the same text before and after. The results of these two functions are
+// those of [version.resultsFor].
+//
+// If only literals give values of t, a process has met no others. Otherwise a client may have sent
+// the value of a new constant, so the old code must have panicked at it, or given the same text.
 func (p *pair) keepsNames(t *ir.Type, before, after func(value any) []any) bool {
 	values := p.old.valuesOf(t)
 	hasGrown := len(values) > 0 && len(p.new.valuesOf(t)) > len(values)
 	if !hasGrown || p.disputes()[symbol{enumeration, t.Name}] != nil {
 		return false
 	}
-	for _, value := range values {
-		if text := before(value); text == nil || !slices.Equal(text, after(value)) {
-			return false
-		}
-	}
-	var zero any = "" // variables have it even if it is no constant
+	zero, strangers := any(""), []any{"\x00"}
 	if _, isNumber := values[0].(int64); isNumber {
-		zero = int64(0)
+		zero, strangers = int64(0), []any{int64(math.MaxInt8)}
 	}
-	return slices.Equal(before(zero), after(zero))
+	domain := p.old.domainOf(t)
+	values = slices.Concat(values, domain.literals, []any{zero})
+	if domain.isOpen {
+		values = slices.Concat(values, p.new.valuesOf(t), strangers)
+	}
+	return !slices.ContainsFunc(values, func(value any) bool {
+		text := before(value)
+		return text == nil || !slices.Equal(text, panics) && !slices.Equal(text, after(value))
+	})
+}
+
+// A domain says which values of an enumeration a program can have.
+type domain struct {
+	literals []any
+	isOpen   bool // the program also computes, decodes or receives values
+}
+
+func (v *version) domainOf(t *ir.Type) domain {
+	return cached(v.domains, t.Name, func() (d domain) {
+		received := typeSet{}
+		for _, f := range v.Funcs {
+			for _, l := range v.inputsOf(f) {
+				v.addParts(received, l.Type)
+			}
+			for _, n := range v.graph(f).nodes {
+				for _, x := range filter(n.constants, func(x *ir.Lit) bool { return x.Type.Equal(t) }) {
+					d.literals = append(d.literals, literalValue(x))
+				}
+				d.isOpen = d.isOpen || n.computes(t)
+			}
+		}
+		d.isOpen = d.isOpen || received[t.Name] != nil
+		return d
+	})
+}
+
+// inputsOf returns the parameters and results of f through which values can enter the program and
+// stay there.
+func (v *version) inputsOf(f *ir.Func) []*ir.Local {
+	switch {
+	case f.Outside != "":
+		filled := filter(f.Params, func(l *ir.Local) bool { return hasUnit(l) && v.refers(l.Type) })
+		return slices.Concat(filled, f.Results)
+	case !f.Exported:
+		return nil
+	case v.facts.Func(f.Name).ReadOnly && !slices.ContainsFunc(v.allSteps(everyStep, f), (*node).isStart):
+		return nil
+	}
+	return filter(f.Params, hasUnit)
+}
+
+// refers reports whether a callee can write through a value of type t.
+func (v *version) refers(t *ir.Type) bool {
+	return ir.FindType(v.Program, t, false, func(t *ir.Type) bool {
+		return t.Elem != nil || ir.IsInterface(v.Program, t)
+	}) != nil
+}
+
+// decoders matches the functions of Go's library that fill variables of the program's types.
+var decoders = regexp.MustCompile(`Unmarshal|Decode|[sS]can|binary\.Read`)
+
+// computes reports whether n may make a value of type t that is no literal.
+func (n *node) computes(t *ir.Type) bool {
+	if call, ok := n.step.(*ir.CallExtern); ok && decoders.MatchString(call.Extern) {
+		filled := typeSet{}
+		for _, x := range call.Args {
+			n.in.of.addOperand(filled, n.in, x)
+		}
+		return filled[t.Name] != nil
+	}
+	return n.hasExpr(func(x ir.Expr) bool {
+		switch x := x.(type) {
+		case *ir.Convert:
+			return x.To.Equal(t) || n.hasType(x.X, ir.PtrType(t)) || x.To.Equal(ir.PtrType(t))
+		case *ir.Binary, *ir.Unary, *ir.Slice:
+			return n.hasType(x, t)
+		}
+		return false
+	})
 }
 
 // namesAlike reports whether f gives the texts for an enumeration, as a method String does, and g
-// only adds those of new constants. No process has had such a constant in its past.
+// only adds those of new constants.
 func (p *pair) namesAlike(f, g *ir.Func) bool {
 	if len(f.Params) != 1 || len(f.Results) == 0 || f.Outside != "" {
 		return false
@@ -70,7 +149,7 @@ func (p *pair) namesAlike(f, g *ir.Func) bool {
 func (p *pair) looksUpAlike(n *node, x, y *ir.Var) bool {
 	lookUp := func(v *version, x *ir.Var) func(any) []any {
 		return func(key any) []any {
-			if t, _ := v.valueOf(x).(*table); t.at(key) != nil {
+			if t, ok := v.valueOf(x).(*table); ok && key != nil {
 				return []any{t.at(key)}
 			}
 			return nil
@@ -103,6 +182,10 @@ func (p *pair) mayUse(o *outlook, g *graph, c *ir.Constant) bool {
 	if hasNoType || constantValue(c) == nil || o.held[c.Of] != nil || p.isFolded(g, c) {
 		return true
 	}
+	plain := ir.Underlying(p.old.Program, ir.NamedType(c.Of))
+	if o.held[plain.String()] != nil && p.old.unwraps(g, ir.NamedType(c.Of), plain) {
+		return true
+	}
 	var unchanged []any
 	for _, other := range g.Constants {
 		if other.Of == c.Of && other.Value != c.Value && p.sameConstant(other) == nil {
@@ -120,6 +203,32 @@ func (p *pair) mayUse(o *outlook, g *graph, c *ir.Constant) bool {
 		return converts || slices.ContainsFunc(n.constants, mayStemFrom)
 	})
 }
+
+// unwraps reports whether g may get a value of the enumeration t as one of its underlying type
+// plain, by a conversion of its own or as the result of a call.
+func (v *version) unwraps(g *graph, t, plain *ir.Type) bool {
+	steps := slices.Clone(g.nodes)
+	for _, n := range g.nodes {
+		results := typeSet{}
+		for _, name := range ir.Targets(n.step) {
+			if l := g.scope.Local(name); l != nil && l.Type.Kind != ir.Error {
+				v.addParts(results, l.Type)
+			}
+		}
+		if results[plain.String()] != nil {
+			steps = append(steps, v.allSteps(everyStep, v.runs(n)...)...)
+		}
+	}
+	return slices.ContainsFunc(steps, func(n *node) bool {
+		isPassedOn := n.in == g && n.callee() != nil && !slices.ContainsFunc(n.callee().Results, hasData)
+		return !n.logs && !isPassedOn && n.hasExpr(func(x ir.Expr) bool {
+			conversion, ok := x.(*ir.Convert)
+			return ok && n.hasType(conversion.X, t)
+		})
+	})
+}
+
+func hasData(l *ir.Local) bool { return l.Type.Kind != ir.Error }
 
 // isFolded reports whether c may have become a value of another type in g, as in int(c)+1, or a
 // place in a table. For a number, that shows as a difference from the new version of g.

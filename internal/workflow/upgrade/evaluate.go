@@ -4,6 +4,7 @@ package upgrade
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 
@@ -22,8 +23,14 @@ type table struct {
 // none is the value nil of the program.
 type none struct{}
 
+// outOfRange is the value of an expression that panics because of an index.
+type outOfRange struct{}
+
+// panics stands for the results of a call that panics.
+var panics = []any{outOfRange{}}
+
 // An evaluator has the variables of one call. A value is a bool, int64, string, *table or none.
-// All that the evaluator does not support, or that would panic, gives nil.
+// All that the evaluator does not support gives nil.
 type evaluator struct {
 	in      *graph
 	locals  map[string]any
@@ -36,29 +43,68 @@ func (v *version) valueOf(x *ir.Var) any {
 		return nil
 	}
 	e := evaluator{v.graph(v.initOf(x)), map[string]any{}, map[string]any{}}
-	if e.run() == nil {
+	if results := e.run(); results == nil || len(results) > 0 {
 		return nil
 	}
 	return e.globals[x.Name]
 }
 
-// resultsFor returns the results of a function with one parameter, or nil.
+// resultsFor returns the results of a function with one parameter, or nil. If the call ends in
+// steps that the evaluator does not support, the result may be a description of these.
 func (v *version) resultsFor(f *ir.Func, argument any) []any {
 	return evaluator{in: v.graph(f), locals: map[string]any{f.Params[0].Name: argument}}.run()
 }
 
 func (e evaluator) run() []any {
 	n := e.in.nodes[0]
-	for i := 0; i < maxEvaluated && n != nil; i++ {
+	for range maxEvaluated {
 		operands := ir.Operands(n.step)
 		if set, ok := n.step.(*ir.Set); ok {
 			operands = append(ir.SubExprs(set.Place), set.To)
 		}
 		values := e.all(operands)
-		if _, returns := n.step.(*ir.Return); returns || values == nil {
+		_, returns := n.step.(*ir.Return)
+		_, fails := n.step.(*ir.Panic)
+		switch {
+		case n.unwind != nil:
+			return nil
+		case fails || slices.Contains(values, panics[0]):
+			return panics
+		case values == nil:
+			return e.rest(n)
+		case returns:
 			return values
 		}
-		n = e.step(n, values)
+		next := e.step(n, values)
+		if next == nil {
+			return e.rest(n)
+		}
+		n = next
+	}
+	return nil
+}
+
+// rest describes the steps from n to the return, as those of fmt.Sprintf("Status(%d)", s). It
+// returns nil if they branch, or name other code or variables of the program.
+func (e evaluator) rest(n *node) (description []any) {
+	for range e.in.nodes {
+		if len(n.next) > 1 || len(n.funcs)+len(n.vars) > 0 {
+			return nil
+		}
+		description = append(description, fmt.Sprint(n.shape, n.literals))
+		for _, name := range n.reads {
+			description = append(description, e.locals[name])
+		}
+		for i, name := range n.sets {
+			e.locals[name] = [2]int{len(description), i}
+		}
+		if _, fails := n.step.(*ir.Panic); fails {
+			return panics
+		}
+		if len(n.next) == 0 {
+			return description
+		}
+		n = n.next[0]
 	}
 	return nil
 }
@@ -143,6 +189,12 @@ func (e evaluator) value(x ir.Expr) any {
 	if values == nil {
 		return nil
 	}
+	if slices.Contains(values, panics[0]) {
+		if _, mayBeSkipped := x.(*ir.Binary); mayBeSkipped {
+			return nil
+		}
+		return outOfRange{}
+	}
 	switch x := x.(type) {
 	case *ir.Lit:
 		return literalValue(x)
@@ -200,7 +252,7 @@ func (t *table) at(key any) any {
 		return nil
 	}
 	if i, _ := key.(int64); t.length >= 0 && (i < 0 || i >= t.length) {
-		return nil
+		return outOfRange{}
 	}
 	return cmp.Or(t.entries[key], any(""))
 }

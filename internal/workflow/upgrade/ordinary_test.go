@@ -18,6 +18,8 @@ const (
 		"func Pass(g *Gate, j *Job) { go pass(g, j) }\nfunc pass(g *Gate, j *Job) { "
 	passesA = gates + "<-g.a\nWAIT; j.ship(1)"
 	naming  = "j.charge(len(state(n).String())); WAIT; j.ship(1) }\ntype state int\nconst (idle state = iota; busy)\n"
+	literal = "j.charge(len(busy.String())); WAIT; j.ship(1) }\ntype state int\nconst (idle state = iota + 1; busy)\n"
+	byCases = "func (s state) String() string { switch s { case idle: return `i`; case busy: return `b` }; return fmt.Sprint(`none`, int(s))"
 	mailing = " }\ntype form string\nconst (hello form = `none`; bye form = `bye`)\nfunc (j *Job) mail(f form) { j.N += len(f)"
 )
 
@@ -29,7 +31,10 @@ func grownAnd(replace ...string) []string {
 	return fixAnd(append(replace, "; busy)", "; busy; done)")...)
 }
 
-var reworded = fixAnd("none", "nothing")
+var (
+	reworded = fixAnd("none", "nothing")
+	newCase  = grownAnd("`b`", "`b`; case done: return `d`")
+)
 
 var ordinaryEdits = []edit{
 	// Starters. The last verdict is for the empty function run.
@@ -57,10 +62,16 @@ var ordinaryEdits = []edit{
 	{"case that goes on", gates + "select { case <-g.b: case <-g.a: return }\nWAIT; j.ship(1)", reworded, "new new old unchanged"},
 
 	// The names of an enumeration.
-	{"list of names", naming + "var names = []string{`i`, `b`}\nfunc (s state) String() string { if int(s) >= len(names) { return `?` }; return names[s]", grownAnd("`b`", "`b`, `d`"), "new new"},
+	{"list of names", naming + "var names = []string{`i`, `b`}\nfunc (s state) String() string { return names[s]", grownAnd("`b`", "`b`, `d`"), "new new"},
 	{"array of names", naming + "func (s state) String() string { return [...]string{busy: `b`, idle: `i`}[s]", grownAnd("`b`", "`b`, done: `d`"), "new new"},
-	{"map of names", naming + "var names = map[state]string{idle: `i`, busy: `b`}\nfunc (s state) String() string { if x, ok := names[s]; ok { return x }; return `?`", grownAnd("`b`", "`b`, done: `d`"), "new new"},
-	{"switch of names", naming + "func (s state) String() string { switch s { case idle: return `i`; case busy: return `b` }; return fmt.Sprint(int(s))", grownAnd("`b`", "`b`; case done: return `d`"), "new new"},
+	{"map of names", literal + "var names = map[state]string{idle: `i`, busy: `b`}\nfunc (s state) String() string { if x, ok := names[s]; ok { return x }; return `?`", grownAnd("`b`", "`b`, done: `d`"), "new new"},
+	{"switch of names", literal + byCases, newCase, "new new"},
+	{"value in a query", literal + byCases + " }\nfunc (j *Job) Has(s state) bool { return j.N == int(s)", newCase, "new new"},
+	{"value from a client", literal + byCases + " }\nfunc (j *Job) Set(s state) { j.N = int(s)", newCase, "new old"},
+	{"decoded value", literal + byCases + " }\nfunc Parse(b []byte) (s state) { json.Unmarshal(b, &s); return s", newCase, "new old"},
+	{"computed value", naming + byCases, newCase, "new old"},
+	{"name of other values", literal + byCases, grownAnd("none", "nothing"), "new old"},
+	{"guarded list", literal + "var names = []string{``, `i`, `b`}\nfunc (s state) String() string { if int(s) >= len(names) { return `?` }; return names[s]", grownAnd("`b`", "`b`, `d`"), "new new"},
 	{"name in an expression", naming + "var names = []string{`i`, `b`}\nfunc (s state) String() string { return strings.ToUpper(names[s])", grownAnd("`b`", "`b`, `d`"), "new new"},
 	{"shifted name", naming + "var names = []string{`i`, `b`}\nfunc (s state) String() string { return names[s]", grownAnd("`b`", "`d`, `b`"), "new old"},
 	{"all names", naming + "var names = []string{`i`, `b`}\nfunc (s state) String() string { return strings.Join(names, names[s])", grownAnd("`b`", "`b`, `d`"), "new old"},
@@ -70,6 +81,8 @@ var ordinaryEdits = []edit{
 	{"text ahead", "j.mail(hello); WAIT; j.mail(hello)" + mailing, reworded, "new refused"},
 	{"number behind", "j.apply(refund); WAIT; j.apply(bill)" + applying, []string{"; refund", "; hold; refund"}, "new unchanged"},
 	{"number in an expression", "j.apply(refund); WAIT; j.apply(refund | bill)" + applying, []string{"; refund", "; hold; refund"}, "new refused"},
+	{"number held without its type", "a := refund; x := int(a); WAIT; j.raw(x) }\nfunc (j *Job) raw(n int) { j.apply(act(n))" + applying, []string{"; refund", "; hold; refund"}, "new refused"},
+	{"text held without its type", "x := str(hello); WAIT; send(j, x) }\nfunc str(f form) string { return string(f) }\nfunc send(j *Job, s string) { if form(s) == hello { j.ship(3) }" + mailing, reworded, "new refused"},
 	{"converted number", "x := int(refund); WAIT; j.apply(act(x))" + applying, []string{"; refund", "; hold; refund"}, "new refused"},
 }
 

@@ -115,7 +115,8 @@ func (p *pair) sameType(d *ir.TypeDef, visible bool, called func(*ir.TypeDef) []
 	same := d.Is.String() == now.Is.String() && len(d.Struct) == len(now.Struct) && p.disputes()[symbol{enumeration, d.Name}] == nil
 	for i, f := range d.Struct {
 		k := slices.IndexFunc(now.Struct, func(g *ir.FieldDef) bool {
-			return sameField(f, g) && f.Type.Equal(g.Type) && f.Tag == g.Tag && f.Embedded == g.Embedded
+			sameTag := f.Tag == g.Tag || isErrorType(d) && g.Tag == stack.OmittedTag // no code uses it
+			return sameField(f, g) && f.Type.Equal(g.Type) && sameTag && f.Embedded == g.Embedded
 		})
 		same = same && k >= 0 && (!visible || k == i && f.Name == now.Struct[k].Name)
 	}

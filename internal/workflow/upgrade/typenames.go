@@ -120,11 +120,21 @@ func (v *version) structure(d *ir.TypeDef, blank map[string]bool) string {
 }
 
 // usesType reports whether an expression of n has the type t.
-func (n *node) usesType(t *ir.Type) (found bool) {
+func (n *node) usesType(t *ir.Type) bool {
+	return n.hasExpr(func(x ir.Expr) bool { return n.hasType(x, t) })
+}
+
+// hasType reports whether the expression x of n has the type t.
+func (n *node) hasType(x ir.Expr, t *ir.Type) bool {
+	has, err := n.in.scope.TypeOf(x)
+	return err == nil && t.Equal(has)
+}
+
+// hasExpr reports whether is holds for an operand of n, or for a part of one.
+func (n *node) hasExpr(is func(ir.Expr) bool) (found bool) {
 	for _, operand := range ir.Operands(n.step) {
 		ir.WalkExpr(operand, func(x ir.Expr) bool {
-			has, err := n.in.scope.TypeOf(x)
-			found = found || err == nil && t.Equal(has)
+			found = found || is(x)
 			return !found
 		})
 	}

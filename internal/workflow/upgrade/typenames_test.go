@@ -114,3 +114,50 @@ func TestRenamedTypes(t *testing.T) {
 	inInterface := m.compileBox(first, edited("Receipt", "Payment", "b.N +=", "b.Last = r[0]; b.N +="))
 	require.Regexp(t, "^refused .*//sfc:was Receipt", atSleep(first, inInterface))
 }
+
+func TestRenamedKeyOfContext(t *testing.T) {
+	m := newBoxModule(t)
+	const source = `import "context"
+type tenantKey struct{}
+//sfc:outside
+func send(ctx context.Context) bool { return ctx.Value(tenantKey{}) != nil }
+func run(b *Box) { ctx := context.WithValue(context.Background(), tenantKey{}, 1); time.Sleep(1); send(ctx) }`
+	first := m.compileBox(nil, source)
+	renamed := strings.ReplaceAll(source, "tenantKey", "key")
+	require.Regexp(t, "^refused .*//sfc:was tenantKey", atSleep(first, m.compileBox(first, renamed)))
+	directed := strings.Replace(renamed, "type", "//sfc:was tenantKey\ntype", 1)
+	require.Equal(t, "unchanged", atSleep(first, m.compileBox(first, directed)))
+}
+
+// Release 971087c0 has not marked the omitted fields of errors.
+func TestOmittedFieldOfErrorIsNoChange(t *testing.T) {
+	m := newBoxModule(t)
+	const source = `import "net/http"
+type Fault struct{ Request *http.Request }
+func (*Fault) Error() string { return "fault" }
+//sfc:outside
+func send() error { return &Fault{} }
+func run(b *Box) { if _, ok := send().(*Fault); ok { time.Sleep(1); b.N = 7 } }`
+	first := m.compileBox(nil, source)
+	require.NotEmpty(t, first.Type("Fault").Struct[0].Tag)
+	first.Type("Fault").Struct[0].Tag = ""
+	require.Equal(t, "new", atSleep(first, m.compileBox(first, strings.Replace(source, "7", "8", 1))))
+}
+
+func TestRemovedEntityTypeWithTimer(t *testing.T) {
+	m := newBoxModule(t)
+	const run = "func run(b *Box) { time.Sleep(1) }"
+	first := m.compileBox(nil, run+`
+//sfc:entity
+type Visit struct { ID string; idle *time.Timer }
+func NewVisit(id string) *Visit { return &Visit{ID: id} }
+func (v *Visit) Key() string { return v.ID }
+func (v *Visit) Arm() { v.idle = time.AfterFunc(1, v.Arm) }`)
+	second := m.compileBox(first, run)
+	census := Of(first)
+	require.Contains(t, fmt.Sprint(census.Diff(first, second)), "sfc ps drop")
+	census.Empty = []string{"Visit"}
+	for _, c := range census.Diff(first, second) {
+		require.True(t, c.Compatible || c.Clients, c)
+	}
+}
