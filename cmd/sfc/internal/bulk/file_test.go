@@ -187,6 +187,7 @@ func TestRowsThatDeserveAWarning(t *testing.T) {
 		"a;0,10;\nb;0,20;\nSumme;0,30;\n": {total: 4},
 		"a;5;\nb;-5;\nTotal;0;\n":         {total: 4},
 		"a;5;\nGrand total;5;\n":          {total: 3},
+		"a;3,33;\nb;6,66;\nTotal;10;\n":   {total: 4},
 		"a;5;\nb;5;\n":                    {},
 		"a;0;\nb;0;\nc;0;\n":              {},
 		"a;1;\nb;2;\nc;3;\n":              {},

@@ -22,7 +22,8 @@ type totals struct {
 var totalLabel = regexp.MustCompile(`(?i)\b(sub)?(tota+l[es]?|sum(me|a)?|gesamt\w*|ergebnis)\b`)
 
 // add adds a row, and reports whether one of its numbers is the sum of those above it. A sum of
-// fewer than two numbers only counts beside a label, because equal rows are common.
+// fewer than two numbers only counts beside a label, because equal rows are common. So does a sum
+// that is slightly off, as that of rounded numbers is.
 func (t *totals) add(values []json.RawMessage) (isTotal bool) {
 	if t.sums == nil {
 		t.sums, t.used = map[int]float64{}, map[int]int{}
@@ -34,7 +35,8 @@ func (t *totals) add(values []json.RawMessage) (isTotal bool) {
 		}
 		isSum := t.used[i] > 0 && math.Abs(n-t.sums[i]) <= 1e-9*math.Abs(n)+1e-9
 		countsRows := n == float64(t.rows+1) // as in the ids 1, 2 and 3
-		if isSum && (t.used[i] > 1 && !countsRows || hasLabel(values)) {
+		isNear := t.used[i] > 0 && math.Abs(n-t.sums[i]) <= 0.02*math.Abs(n)+1e-9
+		if isSum && t.used[i] > 1 && !countsRows || isNear && hasLabel(values) {
 			isTotal = true
 		}
 		if n != 0 {
