@@ -35,7 +35,7 @@ var rules = []rule{
 	{"frontend/internal", []string{"ir", "internal/compile/golink", "internal/compile/callgraph", "frontend/internal"}},
 	{"frontend/alias", []string{"ir", "internal/workflow/stack", "internal/compile/callgraph", "internal/compile/golink", "frontend/library"}},
 	{"frontend/plain", []string{"", "internal/project/cover", "internal/compile/diag", "frontend/internal/outside"}},
-	{"runner", []string{"", "runner", "internal/workflow/stack", "internal/workflow/track", "internal/workflow/called", "internal/base/meter", "internal/base/logging", "internal/base/funcname"}},
+	{"runner", []string{"", "runner", "internal/workflow/stack", "internal/workflow/track", "internal/workflow/called", "internal/base/meter", "internal/base/logging", "internal/base/funcname", "internal/base/textfile"}},
 	{"runner/execution", []string{"", "runner", "internal/http/api", "internal/workflow/stack", "internal/workflow/track", "internal/workflow/called", "internal/workflow/dump", "internal/base/logging"}},
 	{"runner/codegen", []string{"", "ir", "internal/workflow/stack", "internal/workflow/callee"}},
 	{"internal/workflow/callee", []string{"ir"}},

@@ -194,7 +194,17 @@ func (c *Client) StartRun() {}
 
 func TestAnotherVersionDoesNotEndTheDoubt(t *testing.T) {
 	sample.With(t, sample.Node)
-	script, err := os.ReadFile(filepath.Join("testdata", "doubt.mjs"))
+	runWithTransport(t, "doubt.mjs")
+}
+
+func TestHalfASurrogatePairIsNotSent(t *testing.T) {
+	sample.With(t, sample.Node)
+	runWithTransport(t, "text.mjs")
+}
+
+// runWithTransport runs a script in testdata, after the transport of the TypeScript client.
+func runWithTransport(t *testing.T, name string) {
+	script, err := os.ReadFile(filepath.Join("testdata", name))
 	require.NoError(t, err)
 	node := exec.Command("node", "--input-type=module")
 	node.Stdin = strings.NewReader(transportJS + string(script))

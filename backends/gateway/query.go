@@ -17,6 +17,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/base/textfile"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -137,13 +138,16 @@ func (h *Handler) query(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, r, cut)
 }
 
+// isUnicode reports whether package json can read the strings in text without repairing them.
+func isUnicode(text []byte) bool { return utf8.Valid(text) && !textfile.HasLoneSurrogate(text) }
+
 // selections decodes and validates the body of POST /query.
 func (h *Handler) selections(w http.ResponseWriter, r *http.Request) ([]Selection, *sfc.Error) {
 	body, fail := h.body(w, r)
 	if fail != nil {
 		return nil, fail
 	}
-	if !utf8.Valid(body) { // package json would replace the bytes
+	if !isUnicode(body) { // package json would replace the bytes
 		return nil, errNotUTF8
 	}
 	var q struct {

@@ -259,7 +259,7 @@ func (s *stream) parse(w http.ResponseWriter, line *streamed) bool {
 		return true
 	}
 	f, fail := h.function(r, x.Method)
-	if strings.ContainsRune(x.Key, utf8.RuneError) && !utf8.Valid(text) { // package json has replaced bytes, so that different keys would be one
+	if strings.ContainsRune(x.Key, utf8.RuneError) && !isUnicode(text) { // package json has replaced bytes, so that different keys would be one
 		fail = errNotUTF8
 	}
 	if fail == nil && f.Entity != nil {

@@ -103,11 +103,14 @@ func TestKeysInWindows1252AreRefused(t *testing.T) {
 	h := NewHandler(gatewaytest.Program(), nil, &echo{})
 	for path, body := range map[string]string{
 		"/v1/requests": `{"id":"a","method":"Account.Balance","key":"KEY"}`, "/query": `{"select":[{"type":"Account","key":"KEY"}]}`,
+		"/v1/NewCounter": `["KEY"]`,
 	} {
 		answer := func(key string) string {
 			return request(h, http.MethodPost, path, strings.Replace(body, "KEY", key, 1)).Body.String()
 		}
 		require.Contains(t, answer("zo\xe9"), "not valid UTF-8")
+		require.Contains(t, answer(`zo\ud800`), "not valid UTF-8")
+		require.NotContains(t, answer(`zo\ud83d\ude00`), "not valid UTF-8")
 		require.NotContains(t, answer("zo\uFFFD"), "not valid UTF-8")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/base/textfile"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -29,6 +30,9 @@ func (c *Codec) FrameWithin(text []byte, fn *runner.Func, grow func(bytes int) e
 	}
 	err := c.read(text, func(d *decoder) {
 		d.memory.grow, d.client = grow, true
+		if textfile.HasLoneSurrogate(text) { // replacing it would make different keys equal
+			d.fail("the text is not valid UTF-8: a string holds half a surrogate pair")
+		}
 		a := arguments{names: fn.Params, into: frame.Args(), needed: len(fn.Params)}
 		if fn.Variadic {
 			a.needed--

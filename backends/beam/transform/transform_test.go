@@ -300,6 +300,7 @@ func TestRejected(t *testing.T) {
 		{`{"method":"Wallet.Deposit","key":"a","arguments":[1],"time":"today"}`, `the time is "today"`},
 		{`{"method":"Wallet.Deposit","key":"a","arguments":[1]} {}`, "a line of its own"},
 		{`{"method":"Wallet.Deposit","key":"a` + "\xe9" + `","arguments":[1]}`, "not valid UTF-8"},
+		{`{"method":"Wallet.Deposit","key":"a\ud800","arguments":[1]}`, "half a surrogate pair"},
 		{`{"method":"Wallet.Deposti","key":"a","arguments":[1]}`, "Wallet.Deposit"},
 		{`{"method":"Wallet.Deposit","arguments":[1]}`, "key is empty"},
 		{`{"method":"Wallet.Deposit","key":1.5,"arguments":[1]}`, "want a string or an integer"},
@@ -325,6 +326,13 @@ func TestRejected(t *testing.T) {
 
 	got = run(t, bounded(t, []transform.Request{transform.NewRequest("Wallet.Deposit", "a", math.NaN())}), transform.Options{})
 	require.Contains(t, got.rejected[0].Reason, `no JSON form: "unsupported value: NaN"`)
+
+	binary := []transform.Request{wallets.NewWallet("a\xc8", 1), wallets.Wallet("a\xc8").Deposit(1)}
+	got = run(t, bounded(t, binary), transform.Options{})
+	require.Len(t, got.rejected, len(binary))
+	for _, r := range got.rejected {
+		require.Contains(t, r.Reason, "UTF-8")
+	}
 }
 
 func TestFilesAsPeopleSaveThem(t *testing.T) {

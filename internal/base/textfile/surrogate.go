@@ -4,19 +4,46 @@ package textfile
 
 import (
 	"bytes"
-	"regexp"
-	"slices"
+	"strconv"
+	"unicode"
+	"unicode/utf16"
 )
 
-// surrogate finds \u escapes that stand for surrogates. It matches a pair as a whole, and a single surrogate as group 1. It
-// also matches escaped backslashes, since the second backslash in \\ud800 does not begin an escape.
-var surrogate = regexp.MustCompile(`\\\\|\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2}|(\\u[dD][89a-fA-F][0-9a-fA-F]{2})`)
+// replacement is the escape that package json reads half a surrogate pair as.
+const replacement = `\ufffd`
 
-// HasLoneSurrogate reports whether a JSON string has a \u escape that is only half of a surrogate pair. Package json
-// would silently replace it with U+FFFD.
-func HasLoneSurrogate(raw []byte) bool {
-	if !bytes.Contains(raw, []byte(`\u`)) {
-		return false
+// HasLoneSurrogate reports whether a JSON text has a \u escape that is only half of a surrogate
+// pair. Package json would silently replace it with U+FFFD.
+func HasLoneSurrogate(raw []byte) bool { return fromLoneSurrogate(raw) != nil }
+
+// ReplaceLoneSurrogates overwrites each such escape with that of U+FFFD.
+func ReplaceLoneSurrogates(raw []byte) {
+	for raw = fromLoneSurrogate(raw); raw != nil; raw = fromLoneSurrogate(raw) {
+		copy(raw, replacement)
 	}
-	return slices.ContainsFunc(surrogate.FindAllSubmatch(raw, -1), func(m [][]byte) bool { return len(m[1]) > 0 })
+}
+
+// fromLoneSurrogate returns raw from its first such escape on, or nil.
+func fromLoneSurrogate(raw []byte) []byte {
+	for i := bytes.IndexByte(raw, '\\'); i >= 0; i = bytes.IndexByte(raw, '\\') {
+		raw = raw[i:]
+		switch first := escaped(raw); {
+		case !utf16.IsSurrogate(first):
+			raw = raw[min(2, len(raw)):] // an escaped backslash begins no escape
+		case utf16.DecodeRune(first, escaped(raw[len(replacement):])) == unicode.ReplacementChar:
+			return raw
+		default:
+			raw = raw[2*len(replacement):]
+		}
+	}
+	return nil
+}
+
+// escaped returns the value of the \u escape with which raw begins, or 0.
+func escaped(raw []byte) rune {
+	if len(raw) < len(replacement) || !bytes.HasPrefix(raw, []byte(`\u`)) {
+		return 0
+	}
+	n, _ := strconv.ParseUint(string(raw[2:len(replacement)]), 16, 16) // 0 if it is invalid
+	return rune(n)
 }

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/base/textfile"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -36,6 +37,7 @@ func (h Hook) Arguments(t reflect.Type, header http.Header, body []byte) ([]byte
 		if string(text) == "null" {
 			return nil, errors.New("want an object, got null")
 		}
+		textfile.ReplaceLoneSurrogates(text) // a refusal would lose the event for good
 		args[0] = known(t, text)
 	}
 	for _, name := range h.Headers {

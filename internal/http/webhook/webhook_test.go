@@ -146,6 +146,9 @@ func TestArguments(t *testing.T) {
 	got, err = Hook{}.Arguments(reflect.TypeFor[[]byte](), nil, []byte("\xff\xfe\x00"))
 	require.NoError(t, err)
 	require.Equal(t, `["//4A"]`, string(got))
+	got, err = Hook{}.Arguments(reflect.TypeFor[body](), nil, []byte(`{"note":"cut \ud83d"}`))
+	require.NoError(t, err)
+	require.Equal(t, `[{"Note":"cut \ufffd"}]`, string(got))
 }
 
 func TestBodiesAreReadAsByEncodingJSON(t *testing.T) {
