@@ -26,15 +26,17 @@ var nativeSamples = []stored{
 	{"d2c7477", "kinds"}, {"d2c7477", "codes"},
 	{"6a4b7a0", "kinds"}, {"6a4b7a0", "orders"}, {"6a4b7a0", "notices"},
 	{"4239056", "routes"}, jobs, desks,
-	{"971087c0", "kinds"}, {"971087c0", "desks"}, errands,
+	{"971087c0", "kinds"}, {"971087c0", "desks"}, errands, visits,
 }
+
+var visits = stored{"66d4a124", "visits"}
 
 // TestNative opens each sample with the program in each of its forms, checks the values, and lets the processes go on.
 func TestNative(t *testing.T) {
 	sample.Slow(t, "it builds each sample in three forms")
 	exe := build(t, append(nativeSamples, mistaken))
 	for _, s := range nativeSamples {
-		check := map[string]func(*testing.T, start){"kinds": checkKinds, "codes": checkCodes, "orders": checkOrders, "notices": checkNotices, "routes": checkRoutes, "jobs": checkJobs, "desks": checkDesks, "errands": checkErrands}[s.program]
+		check := map[string]func(*testing.T, start){"kinds": checkKinds, "codes": checkCodes, "orders": checkOrders, "notices": checkNotices, "routes": checkRoutes, "jobs": checkJobs, "desks": checkDesks, "errands": checkErrands, "visits": checkVisits}[s.program]
 		for name, c := range map[string]struct {
 			fill     func(t *testing.T, dir string)
 			programs []string // all but the last only open the folder
@@ -77,6 +79,12 @@ func TestNative(t *testing.T) {
 	}
 	t.Run(errands.String()+"/real calls", func(t *testing.T) { testRealCalls(t, exe) })
 	t.Run(errands.String()+"/archive", func(t *testing.T) { testArchive(t, exe) })
+	t.Run(visits.String()+"/real calls", func(t *testing.T) {
+		for _, program := range []string{visits.fromIR(), visits.library()} {
+			use := func(c *calls.Client) { play(t, c, "visits/real.txt") }
+			require.NoError(t, visits.tryServe(t, exe, program, t.TempDir(), use, "--virtual-clock=false"))
+		}
+	})
 	t.Run("backend of d2c7477", func(t *testing.T) {
 		dir := t.TempDir()
 		start := func(use func(*calls.Client)) { nativeSamples[0].serve(t, exe, "journal", dir, use) }
@@ -103,6 +111,14 @@ func checkKinds(t *testing.T, start start) {
 
 func checkCodes(t *testing.T, start start) {
 	start(func(c *calls.Client) { play(t, c, "codes/check.txt") })
+}
+
+func checkVisits(t *testing.T, start start) {
+	start(func(c *calls.Client) {
+		_, err := c.ResumeProcesses(t.Context())
+		require.NoError(t, err)
+		play(t, c, "visits/check.txt")
+	})
 }
 
 func checkRoutes(t *testing.T, start start) {
