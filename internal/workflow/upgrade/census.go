@@ -54,8 +54,8 @@ func Of(p *ir.Program) *Census { return &Census{Versions: []*Version{{Program: p
 func (c *Census) Latest() *ir.Program { return c.Versions[len(c.Versions)-1].Program }
 
 // Diff is like [ir.Diff], but accepts the removal of an entity type that has no entities, with the
-// functions of its timers. c may be nil. The server checks again at its start, because an entity may
-// be created until then, and only the stored states tell whether such a timer is left.
+// functions of its timers. c may be nil. The server checks again at its start, because an entity
+// may be created until then, and only the stored states tell whether such a timer is left.
 func (c *Census) Diff(old, now *ir.Program) []ir.Change {
 	isRemoved := func(t *ir.Type) bool {
 		return c != nil && now.Entity(t.Name) == nil && slices.Contains(c.Empty, t.Name)
