@@ -45,7 +45,7 @@ func (c *compilation) unmark() outcome {
 	c.plan.Marks = false
 	for _, site := range c.Marks {
 		if marked && site.Op != blocking.Send {
-			return learned
+			return c.learn(sharing, "that no further lock waits")
 		}
 	}
 	return next

@@ -42,6 +42,10 @@ type Options struct {
 	// Bounded reports whether the attempts of a function in one of these packages are bounded. If it is nil, none are.
 	Bounded func(path, function string) bool
 
+	// Immutable has the struct types whose values never change the memory that they point to, each
+	// with its import path, such as "example.com/money.Amount". Their copies need no analysis.
+	Immutable []string
+
 	// Public has the import paths of further packages whose functions clients may call, by the import path of the program. They belong to the
 	// program even if it does not import them.
 	Public map[string][]string
@@ -153,6 +157,7 @@ func compile(o Options, l *source.Program, callees []string, callbacks map[lower
 	l.Public, l.Settings = o.Public[l.Main.PkgPath], outside.Settings{}
 	defer l.Clients.Restore()
 	c := &compilation{Program: l, callees: callees, loaded: l.Funcs, previous: o.Previous, callbacks: callbacks}
+	c.asked.Immutable = o.Immutable
 	defer func() {
 		if r := recover(); r != nil {
 			err = further(c.omitted, diag.List{diag.New("SF9001", diag.Position{}, "completing the program: %v", r)}).Err()
@@ -169,7 +174,7 @@ func compile(o Options, l *source.Program, callees []string, callbacks map[lower
 		}
 	}
 	c.surface = source.FindSurface(l)
-	if c.runWithSettings() && c.report() {
+	if c.run() && c.report() {
 		c.finish()
 		c.Diags.Add(warnings...)
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/alias"
+	"github.com/stateful-entities/sfc/frontend/internal/debug"
 	"github.com/stateful-entities/sfc/internal/base/funcname"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/internal/workflow/stack"
@@ -24,14 +25,18 @@ import (
 // of the findings refuses the program, checkCopies also adds those of Checker.Confirm.
 func (c *compilation) checkCopies() {
 	r := c.memory
-	var l diag.List
+	defer func(before int) { c.work += r.Work - before }(r.Work)
+	handedBack := r.MarkOutsideCalls()
+	c.noteGuessedLabels()
+	c.IR.Capacities = r.Capacities()
+	if debug.NoChecks.On() { // nothing below changes the IR
+		return
+	}
+	r.Check()
+	l := c.guessed
 	for _, found := range r.Findings {
 		d := copyDiagnostic(finding{found, c})
-		if found.Unsure {
-			if d.AsWarning(); found.Kind != alias.Parted && found.Kind != alias.Identity {
-				d.WithHelp("or, if the other goroutine has finished by then: wait for it with a sync.WaitGroup or an errgroup, which the compiler can follow")
-			}
-		}
+		grade(d, found)
 		if !slices.ContainsFunc(l, func(e *diag.Diagnostic) bool { return e.Error() == d.Error() }) {
 			l = append(l, d) // Add would drop all but the first finding about the arguments of a call
 		}
@@ -41,7 +46,7 @@ func (c *compilation) checkCopies() {
 		return
 	}
 	c.Diags = append(c.Diags, c.confirmed().errors...)
-	c.checkWrites()
+	c.checkWrites(handedBack)
 	for _, found := range r.Grown() {
 		c.refuse("SF1208", c.IR.Func(found.At.Func), found.At.Step, "%s appends to a list, but another part of the state refers to the same memory: whether the two share it afterwards depends on a capacity that Go does not specify", inWords(found.At.Func)).
 			WithHelp("keep the position in the list instead of a pointer or a part of it").
@@ -53,24 +58,41 @@ func (c *compilation) checkCopies() {
 			WithHelp("take the pointer or the slice after the append, or keep the position instead").
 			WithHelp("or choose a capacity that is enough: `make([]T, 0, n)`").AsWarning()
 	}
-	c.IR.Capacities = r.Capacities()
 	for _, found := range r.Stale(func(name string) bool { return c.calls.Waits(c.IR.Func(name)) }) {
 		at := finding{found, c}.position
 		c.refuse("SF1607", c.IR.Func(found.At.Func), found.At.Step, "%s is a copy, which the process uses after it has waited, but %s may write to the entity's side meanwhile", found.What, inWords(found.Write.Func)).
 			WithRelated(at(found.Other), "the process waits here").
 			WithRelated(at(found.Write), "written here: plain Go shows this to the process, sfc does not").
 			WithHelp("ask the entity again after the wait").
-			WithHelp("or accept the copy: put `//sfc:copy` on this line").AsWarning()
+			WithHelp(acceptHelp).AsWarning()
 	}
 }
 
-// checkWrites tells each outside call which memory it must not write to, and refuses those that evidently do.
-func (c *compilation) checkWrites() {
-	for _, found := range c.memory.MarkOutsideCalls() {
+// grade makes d, the diagnostic of a finding, a warning unless the analysis is sure. Only a warning
+// offers //sfc:copy, because the directive would turn an error into a wrong answer.
+func grade(d *diag.Diagnostic, found alias.Finding) {
+	d.Warning = found.Unsure || found.Guess != ""
+	isAboutWrite := found.Kind == alias.Writes || found.Kind == alias.Kept || found.Kind == alias.Room
+	if found.Unsure && isAboutWrite {
+		d.WithHelp("or, if the other goroutine has finished by then: wait for it with a sync.WaitGroup or an errgroup, which the compiler can follow")
+	} else if found.Guess != "" {
+		d.Message += " (the compiler is not sure, because " + found.Guess + ")"
+	}
+	if d.Warning && isAboutWrite {
+		d.WithHelp(acceptHelp)
+	}
+}
+
+const acceptHelp = "or, only if nothing reads that write on the other side: put `//sfc:copy` on this line"
+
+// checkWrites warns of the arguments that outside calls may hand back, and refuses the calls that
+// evidently write to memory which they must not write to.
+func (c *compilation) checkWrites(handedBack []alias.Finding) {
+	for _, found := range handedBack {
 		c.refuse("SF1401", c.IR.Func(found.At.Func), found.At.Step, "%s may hand back an argument of which there are two copies, and %s writes to one of them", found.What, inWords(found.Write.Func)).
 			WithRelated(finding{found, c}.position(found.Write), "written here: plain Go would show this in both").
 			WithHelp("pass a copy in a local variable").
-			WithHelp("or accept the copy: put `//sfc:copy` on this line").AsWarning()
+			WithHelp(acceptHelp).AsWarning()
 	}
 	for step, written := range c.Written {
 		for _, label := range step.(*ir.Call).Shared {
@@ -114,7 +136,6 @@ func copyDiagnostic(f finding) *diag.Diagnostic {
 		return diag.New("SF1404", at, "compares pointers of which one may be a copy (%s)", f.What).
 			WithRelated(f.position(f.Write), "%s is a copy, which is made here", f.What).
 			WithHelp("compare a key or the values").
-			WithHelp("or accept the copy: put `//sfc:copy` on the line of that call").
 			WithHelp(sentinelHelp)
 	case alias.Capacity:
 		return diag.New("SF1405", at, "cap of a slice that may be a copy (%s): a copy has no spare capacity", f.What).
@@ -148,31 +169,31 @@ func copyDiagnostic(f finding) *diag.Diagnostic {
 		return along(f, "SF1309", "panics with a reference to %s, whose text is its own: if nobody recovers it, an entity that may be elsewhere would have to be asked", f.What).
 			WithHelp("panic with its key, or with a text")
 	case alias.TooLarge:
-		return diag.New("SF1406", at, "%s and what it calls move too many pointers, slices and maps into each other and across calls to other entities to find out where copies would show", inWords(f.At.Func)).
-			WithHelp("hand other entities plain values: numbers, text, keys, structs without pointers").
-			WithHelp("or take functions that call each other apart: give results back instead of linking arguments, and keep recovered values out of what is stored")
+		return uncheckedDiagnostic(f)
+	case alias.Compared:
+		f.leave()
+		return diag.New("SF1404", f.at(), "compares values of type %s, which have pointers: equal values may differ under ==, and so may a value and its copy", f.What).
+			WithHelp("compare them with a method such as Equal, and use their text as the key of a map")
 	case alias.Parted:
 		return diag.New("SF1402", at, "%s changes a number that may have been copied by value: plain Go shares the digits between both, stored numbers do not", inWords(f.At.Func)).
 			WithHelp("copy it with its method Set: `y.Set(&x)` instead of `y = x`")
 	case alias.Room:
 		return diag.New("SF1405", at, "%s is a copy without the room behind its length, and %s appends to it while the shorter slice stays in use", f.What, inWords(f.Write.Func)).
 			WithRelated(f.position(f.Write), "appended here: in plain Go a second append from the same length may write to the same place").
-			WithHelp("append to `slices.Clone(xs)`, or replace the slice by the longer one: `xs = append(xs, …)`").
-			WithHelp("or accept the copy: put `//sfc:copy` on this line")
+			WithHelp("append to `slices.Clone(xs)`, or replace the slice by the longer one: `xs = append(xs, …)`")
 	case alias.Kept:
 		return diag.New("SF1402", at, "%s is a copy, but %s writes to the original later", f.What, inWords(f.Write.Func)).
 			WithRelated(f.position(f.Write), "written here: plain Go shows this to %s, a call to another entity cannot", looker(f)).
 			WithRelated(f.position(f.Other), "%s", otherSide(f)).
-			WithHelp("give away a copy: `slices.Clone`, `maps.Clone`, or a copying method where pointers are nested").
-			WithHelp("or keep a reference to the owner and ask again").
-			WithHelp("or accept the copy: put `//sfc:copy` on this line")
+			WithHelp("keep a reference to the owner and ask again").
+			WithHelp("or, only if the other side is not meant to see the write, give away a copy: `slices.Clone`, `maps.Clone`, or a copying method where pointers are nested")
 	}
 	return diag.New("SF1401", at, "%s is a copy, but %s writes to it", f.What, inWords(f.Write.Func)).
 		WithRelated(f.position(f.Write), "written here: plain Go shows this to %s, a call to another entity cannot", looker(f)).
 		WithRelated(f.position(f.Other), "%s", otherSide(f)).
-		WithHelp("return the new value and assign it").
-		WithHelp("or give away a copy: `slices.Clone`, `maps.Clone`, or a copying method where pointers are nested").
-		WithHelp("or accept the copy: put `//sfc:copy` on this line")
+		WithHelp("make the change in a method of the entity that has the original").
+		WithHelp("or return the new value and assign it").
+		WithHelp("or, only if the original is not meant to change, give away a copy: `slices.Clone`, `maps.Clone`, or a copying method where pointers are nested")
 }
 
 // isSynchronized reports whether a finding about a package variable is in the implementation of a channel, lock or the like.
@@ -194,8 +215,7 @@ func startDiagnostic(f finding) *diag.Diagnostic {
 		d.WithRelated(f.position(f.Other), "%s", otherSide(f)).
 			WithHelp("let the process call a method of an entity that makes the change")
 	}
-	return d.WithHelp("give the process a copy: `x := x` for a variable, `slices.Clone`, `maps.Clone`, or a copying function where pointers are nested").
-		WithHelp("or accept the copy: put `//sfc:copy` on this line")
+	return d.WithHelp("give the process a copy: `x := x` for a variable, `slices.Clone`, `maps.Clone`, or a copying function where pointers are nested")
 }
 
 // leave makes the finding one about the call that leads from the program into the code of another module, if that is where it is. It
@@ -279,7 +299,7 @@ func (f finding) at() (at diag.Position) {
 	at = f.position(f.At)
 	is := func(ast.Node) bool { return false }
 	switch f.Kind {
-	case alias.Identity:
+	case alias.Identity, alias.Compared:
 		is = isComparison
 	case alias.Capacity, alias.StateCap:
 		is = isCap

@@ -14,7 +14,7 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// report adds the diagnostics that need the IR, and reports whether the program is accepted. It decides nothing.
+// report adds the diagnostics that need the IR, and reports whether the program is accepted. It learns no facts.
 func (c *compilation) report() bool {
 	c.unmarked()
 	errorsOf := func(s *survey) func() { return func() { c.Diags.Add(s.errors...) } }

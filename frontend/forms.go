@@ -16,7 +16,6 @@ import (
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
-	"github.com/stateful-entities/sfc/frontend/lower"
 	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/ir"
@@ -46,18 +45,31 @@ func (c *compilation) decideForms() outcome {
 	return next
 }
 
+// tentativeForms returns the value of alias.Options.Tentative.
+func (c *compilation) tentativeForms() func(*ir.Func) bool {
+	declarations := c.plan.Blocking.Tentative()
+	if len(declarations) == 0 {
+		return nil
+	}
+	funcs := map[*ir.Func]bool{}
+	for _, fn := range c.IR.Funcs {
+		funcs[fn] = declarations[c.declaration(fn.File, fn.At)]
+	}
+	return func(fn *ir.Func) bool { return funcs[fn] }
+}
+
 // learnForms reports whether the obstacles decide the form of any code. If so, it forgets the facts that depend on that.
 func (c *compilation) learnForms(obstacles []token.Pos) bool {
 	switch {
 	case len(obstacles)+len(c.checked.Partial) == 0:
 		return false
 	case c.moveOutside(containsAny(slices.Concat(obstacles, c.checked.Partial))):
-		c.plan = lower.Plan{}
+		c.learn(entityCode, "code that runs outside")
 	case len(obstacles) == 0 || !c.plan.Blocking.Exclude(containsAny(obstacles)):
 		return false
+	default:
+		c.learn(indivisible, "functions that stay one transaction")
 	}
-	clear(c.Waiting)
-	c.checked = nil
 	return true
 }
 

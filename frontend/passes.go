@@ -3,15 +3,18 @@
 package frontend
 
 import (
+	"fmt"
 	"go/ast"
 	"go/token"
 	"go/types"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/frontend/check"
+	"github.com/stateful-entities/sfc/frontend/internal/debug"
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/lower"
 	"github.com/stateful-entities/sfc/frontend/source"
@@ -31,22 +34,25 @@ type compilation struct {
 	// These facts decide how code is lowered, but only lowered code shows them. So do Clients, Inits and Waiting of the program.
 	callbacks map[lower.LibraryCall]bool // library calls whose callee is compiled from its source
 	plan      lower.Plan
+	settled   bool // decideSettings has nothing more to try
 
 	// The results of the passes, in their order:
 	surface *source.Surface
 	checked *check.Checker // nil if it is outdated
 	*lower.Result
 	facts              *ir.Facts
+	asked              alias.Options
 	memory             *alias.Report
 	calls              *callgraph.Graph
 	locking            locking
 	callable, storable *survey // of handedOver and unstorable
 
-	forms     *outside.Code        // see outsideCode
-	tentative bool                 // the passes run again if they refuse a use of the host
-	omitted   diag.List            // why the functions in plan.Omitted have no IR
-	work      int                  // that package alias has done
-	files     map[string]*ast.File // by their names in the IR
+	forms   *outside.Code // see outsideCode
+	guessed diag.List     // what a less precise analysis has decided
+	rounds  int
+	omitted diag.List            // why the functions in plan.Omitted have no IR
+	work    int                  // that package alias has done
+	files   map[string]*ast.File // by their names in the IR
 }
 
 // An outcome says what follows a pass.
@@ -58,13 +64,49 @@ const (
 	stop            // no later pass can work with the program
 )
 
+// A level is a kind of fact. Facts depend only on those of their own and of earlier levels.
+type level uint8
+
+const (
+	entityCode  level = iota // which code is entity code, and which runs outside
+	indivisible              // which functions stay one transaction
+	waiting                  // which methods, sends and locks wait
+	sharing                  // what is shared, and all else that only lowering needs
+)
+
+// learn must be called when a pass has added a fact of the level l. It is the only function that
+// discards facts: those of all later levels. what describes the new fact.
+func (c *compilation) learn(l level, what string) outcome {
+	if debug.Rounds.On() {
+		fmt.Fprintf(os.Stderr, "sfc: round %d has learned %s (%d units of work so far)\n", c.rounds, what, c.work)
+	}
+	c.rounds++
+	if l < indivisible {
+		c.plan = lower.Plan{}
+	}
+	if l < waiting {
+		clear(c.Waiting)
+	}
+	if l < sharing {
+		c.plan.Chosen, c.plan.Omitted, c.plan.Marks = map[token.Pos]bool{}, map[*types.Func]bool{}, true
+		c.checked, c.omitted, c.guessed, c.locking = nil, nil, nil, locking{}
+	}
+	c.Result, c.facts, c.memory, c.calls = &lower.Result{}, nil, nil, nil
+	return learned
+}
+
 // run runs the passes until none of them learns a fact, and reports whether all have run.
 //
-// That ends, because each kind of fact only grows, until a kind that it depends on does. From the most basic, they are: which code runs
-// outside, which functions are indivisible, which methods, sends and locks wait, and what is shared.
+// That ends, because the facts of a level only grow until those of an earlier level do. A round
+// learns all that it can, so far fewer rounds than functions are needed. The bound on the rounds
+// turns a pass that breaks this rule into an internal error.
 func (c *compilation) run() bool {
 	passes := []func() outcome{c.checkSource, c.lowerSource, c.analyze, c.decideSharing, c.decideWaiting, c.decideSplits, c.decideForms}
+	c.learn(entityCode, "the source")
 	for i := 0; i < len(passes); {
+		if c.rounds > 100+len(c.loaded) {
+			panic(fmt.Sprintf("the passes still learn facts after %d rounds", c.rounds))
+		}
 		switch passes[i]() {
 		case next:
 			i++
@@ -83,12 +125,9 @@ func (c *compilation) checkSource() outcome {
 		return next
 	}
 	c.checked = check.Check(c.Program, c.surface)
-	c.plan.Chosen, c.plan.Omitted, c.plan.Marks = map[token.Pos]bool{}, map[*types.Func]bool{}, true
-	c.Result, c.omitted, c.locking = &lower.Result{}, nil, locking{}
 	kept := c.keepInits()
 	if kept {
-		c.forgetForms()
-		return learned
+		return c.learn(entityCode, "init functions that entity code needs")
 	}
 	if c.learnForms(c.checked.Unsupported()) {
 		return learned
@@ -102,14 +141,13 @@ func (c *compilation) checkSource() outcome {
 // lowerSource translates the program to the IR, according to the plan.
 func (c *compilation) lowerSource() outcome {
 	known := len(c.callbacks)
-	c.Result, c.facts, c.memory, c.calls = nil, nil, nil, nil // so that their memory is free
 	c.Result = lower.Planned(c.Program, c.surface, c.checked, c.callbacks, c.plan)
 	switch {
 	case len(c.callbacks) > known:
 		return c.learnCallbacks()
 	case c.Contexts:
 		c.plan.Contexts = true
-		return learned
+		return c.learn(sharing, "that contexts are values")
 	case c.learnForms(c.Unsupported):
 		return learned
 	case c.Diags.Refused():
@@ -133,11 +171,12 @@ func (c *compilation) learnCallbacks() outcome {
 	if !isLoaded(c.callbacks, c.callees) {
 		return stop
 	}
+	const what = "library functions to compile"
 	c.offerCallees()
 	if len(c.plan.Chosen)+len(c.plan.Blocking.Modes)+len(c.Waiting)+len(c.omitted) > 0 {
-		c.forgetForms()
+		return c.learn(entityCode, what)
 	}
-	return learned
+	return c.learn(sharing, what)
 }
 
 // offerCallees leaves the program with the source of only those callees that callbacks needs, so that loading others does not affect the IR.
@@ -149,7 +188,7 @@ func (c *compilation) offerCallees() {
 	})
 }
 
-// analyze finds what each pointer may point to, and what each call may reach.
+// analyze finds what each call may reach, and what the pointers that decide the meaning point to.
 func (c *compilation) analyze() outcome {
 	c.facts = ir.Complete(c.IR)
 	known := len(c.callbacks)
@@ -157,13 +196,16 @@ func (c *compilation) analyze() outcome {
 	if len(c.callbacks) > known {
 		return c.learnCallbacks()
 	}
-	c.memory = alias.Check(c.IR, c.PlainHost)
-	c.work += c.memory.Work
-	c.calls = c.memory.Calls(c.facts)
-	if c.calls == nil {
-		c.checkCopies()
+	if errors := c.checkImmutable(); errors != nil {
+		c.Diags.Add(errors...)
 		return stop
 	}
+	c.asked.Plain, c.asked.Tentative = c.PlainHost, c.tentativeForms()
+	c.asked.Optional = func(step ir.Step) bool { _, ok := c.Choices[step]; return ok }
+	c.asked.Variables = len(c.Outside)+len(c.IR.Outside) > 0
+	c.memory = alias.Decide(c.IR, &c.asked)
+	c.work += c.memory.Work
+	c.calls = c.memory.Calls(c.facts)
 	if c.markStored() {
 		c.calls = c.memory.Calls(c.facts)
 	}
@@ -181,8 +223,9 @@ func (c *compilation) decideSharing() outcome {
 		}
 	}
 	for _, found := range c.memory.Findings {
-		if found.Start {
+		if found.Start && c.asked.Optional(found.At.Step) {
 			choose(found.At.Step)
+			c.noteGuessedGoroutine(found)
 		}
 	}
 	if len(c.plan.Chosen) == known { // otherwise less is copied than it seems
@@ -198,7 +241,7 @@ func (c *compilation) decideSharing() outcome {
 		}
 	}
 	if len(c.plan.Chosen) > known {
-		return learned
+		return c.learn(sharing, "goroutines, signals or updates of fields")
 	}
 	return next
 }
@@ -206,8 +249,7 @@ func (c *compilation) decideSharing() outcome {
 // decideWaiting decides which methods of entities run in their process, and which sends and locks wait.
 func (c *compilation) decideWaiting() outcome {
 	if c.learnWaitingMethods() || c.plan.Marks && c.learnModes() {
-		c.checked = nil
-		return learned
+		return c.learn(waiting, "methods, sends or locks that wait")
 	}
 	return c.unmark()
 }
@@ -237,14 +279,17 @@ func (c *compilation) decideSplits() outcome {
 }
 
 // omit leaves out the functions with the errors in a list, which it empties. The program is refused then. The passes only go on to find the errors
-// in its other functions.
+// in its other functions. But first, decideSettings may remove the cause of the errors.
 func (c *compilation) omit(list *diag.List) outcome {
+	if !c.settled {
+		return c.decideSettings()
+	}
 	known := len(c.omitted)
 	c.omitted, *list = further(c.omitted, *list), nil
 	funcs, inBodies := functionsWith(c.Program, c.omitted)
-	if !inBodies || len(c.omitted) == known || c.tentative && c.isRefusedForHost() {
+	if !inBodies || len(c.omitted) == known {
 		return stop
 	}
 	c.plan.Omitted = funcs
-	return learned
+	return c.learn(sharing, "functions that are refused")
 }

@@ -13,43 +13,31 @@ import (
 	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/library"
-	"github.com/stateful-entities/sfc/frontend/lower"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/callgraph"
-	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// runWithSettings is like [compilation.run], but goes on if the program is refused for its use of the host:
+// decideSettings is the pass for a program that would be refused. The cause may be its use of the
+// host, so the pass tries in turn:
 //
 //  1. The init functions that use the host become plain Go in the server.
 //  2. The remaining initialization may read the environment. It gets back the init functions whose variables entity code uses.
 //
 // So the environment is an obstacle until all forms are decided, and the keys of clients stay outside.
-func (c *compilation) runWithSettings() bool {
-	c.tentative = true
-	done := c.run()
-	if !c.isRefusedForHost() {
-		return done
+func (c *compilation) decideSettings() outcome {
+	if c.Settings.Kept == nil {
+		c.Settings.Kept = outside.Inits{}
+		c.Settings.Linkable = c.Main.Name != "main" && !c.OutsideCode().CallsAtStart(source.SfcPath)
 	}
-	c.Settings.Kept = outside.Inits{}
-	c.Settings.Linkable = c.Main.Name != "main" && !c.OutsideCode().CallsAtStart(source.SfcPath)
-	for c.refusedFor("SF13", "SF1001") {
-		moved := c.hostInits()
-		if !moved {
-			break
-		}
-		c.forgetForms()
-		done = c.run()
+	moved := c.hostInits()
+	if moved {
+		return c.learn(entityCode, "init functions that use the host")
 	}
-	if !c.isRefusedForHost() {
-		return done
-	}
-	c.tentative = false
-	c.forgetForms()
+	c.settled = true
 	unset := !c.Settings.Linkable && len(c.Settings.Kept) > 0 && len(c.Outside) > 0 // for outside functions
-	if unset || !c.refusedFor("SF1303", "SF1204") {
-		return c.run()
+	if unset {
+		return c.learn(entityCode, "that the initialization cannot read the environment")
 	}
 	for _, inits := range []outside.Inits{c.Inits, c.Settings.Kept} {
 		for _, changed := range inits {
@@ -57,27 +45,12 @@ func (c *compilation) runWithSettings() bool {
 		}
 	}
 	c.Settings.Allowed = true
-	return c.run()
+	return c.learn(entityCode, "that the initialization may read the environment")
 }
 
 // isLibrary reports whether p belongs to the standard library, or is no part of the program.
 func (c *compilation) isLibrary(p *types.Package) bool {
 	return c.Package[p] == nil || slices.Contains(library.Compiled, p.Path())
-}
-
-// forgetForms discards the facts that depend on which code is entity code.
-func (c *compilation) forgetForms() {
-	c.plan, c.checked = lower.Plan{}, nil
-	clear(c.Waiting)
-}
-
-func (c *compilation) isRefusedForHost() bool { return c.refusedFor("SF13", "SF1001", "SF1204") }
-
-// refusedFor reports whether there is an error whose code has one of the prefixes.
-func (c *compilation) refusedFor(prefixes ...string) bool {
-	return slices.ContainsFunc(c.omitted, func(d *diag.Diagnostic) bool {
-		return !d.Warning && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(d.Code, p) })
-	})
 }
 
 // hostInits leaves the init functions that use the host to the server, if it can run them, and reports whether there were such functions.

@@ -72,7 +72,7 @@ func (c *compilation) markStored() (marked bool) {
 			continue
 		}
 		if c.before == nil && ir.Verify(c.previous) == nil {
-			c.before = alias.Check(c.previous, c.PlainHost).Calls(ir.Analyze(c.previous))
+			c.before = alias.Decide(c.previous, &alias.Options{Plain: c.PlainHost, Immutable: c.asked.Immutable}).Calls(ir.Analyze(c.previous))
 		}
 		d.Stored = old.Stored || c.before == nil || c.before.Stored[d.Name]
 		marked = marked || d.Stored

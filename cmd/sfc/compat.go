@@ -57,7 +57,7 @@ func compatCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			report, transactions := upgrade.Compare(old, s.program), compareTransactions(old.Latest(), s.program)
+			report, transactions := upgrade.Compare(old, s.program), compareTransactions(old.Latest(), s)
 			typenames.Upgrade(old.Latest(), s.program)
 			return reportChanges(c, old.Diff(old.Latest(), s.program), report, transactions)
 		},
@@ -100,7 +100,7 @@ func tryBackup(c *cli.Context) error {
 		return err
 	}
 	writeWaits(c.App.Writer, upgrade.Compare(old, s.program))
-	compareTransactions(old.Latest(), s.program).write(c.App.Writer)
+	compareTransactions(old.Latest(), s).write(c.App.Writer)
 	exe, err := s.build(c.Context, to, c.App.ErrWriter)
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func reportChanges(c *cli.Context, changes []ir.Change, report upgrade.Report, t
 		}
 		err := writeJSON(c.App.Writer, map[string]any{
 			"compatible": compatible, "changes": append([]ir.Change{}, changes...), "processes": refusals, "waits": report.Waits, "changed": report.Changed,
-			"warnings": append(report.Warnings, report.Renumbered...), "lost_transactions": transactions.lost, "new_transactions": transactions.gained,
+			"warnings": append(report.Warnings, slices.Concat(report.Renumbered, transactions.guessed)...), "lost_transactions": transactions.lost, "new_transactions": transactions.gained,
 		})
 		return cmp.Or(err, failUnless(compatible))
 	}
@@ -199,15 +199,28 @@ func writeWaits(out io.Writer, report upgrade.Report) {
 	}
 }
 
-// regrouped has the functions that have ceased, or begun, to be transactions.
-type regrouped struct{ lost, gained []callgraph.Loss }
+// regrouped has the functions that have ceased, or begun, to be transactions, and what a less
+// precise analysis has decided in the new version.
+type regrouped struct {
+	lost, gained []callgraph.Loss
+	guessed      []string
+}
 
-func compareTransactions(old, now *ir.Program) regrouped {
-	before, after := callsOf(old).Workflows(), callsOf(now).Workflows()
-	return regrouped{callgraph.Losses(before, after), callgraph.Losses(after, before)}
+func compareTransactions(old *ir.Program, now *source) regrouped {
+	before, after := callsOf(old).Workflows(), callsOf(now.program).Workflows()
+	r := regrouped{lost: callgraph.Losses(before, after), gained: callgraph.Losses(after, before)}
+	for _, d := range now.warnings {
+		if d.Code == "SF1407" {
+			r.guessed = append(r.guessed, fmt.Sprintf("%s:%d: %s", relative(d.Pos.File), d.Pos.Line, d.Message))
+		}
+	}
+	return r
 }
 
 func (r regrouped) write(out io.Writer) {
+	for _, text := range r.guessed {
+		fmt.Fprintf(out, "warning: %s (SF1407)\n", text)
+	}
 	for _, l := range r.lost {
 		fmt.Fprintf(out, "warning: %s is no longer a transaction in the workflow %s (called at %s): it waits, so each of its calls commits alone\n", l.Function, l.Workflow, strings.Join(l.Calls, ", "))
 	}

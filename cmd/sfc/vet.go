@@ -25,6 +25,7 @@ func vetCommand() *cli.Command {
 		Name: "vet", Usage: "check packages or an IR file", ArgsUsage: "[packages | file.yaml]",
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "v", Usage: "list the functions that clients can call, why they cannot call others, and the transactions of workflows"},
+			&cli.BoolFlag{Name: "strict", Usage: "fail if there is a warning"},
 			&cli.StringFlag{Name: "format", Usage: "output `format`: text, json or sarif", Value: "text", Action: oneOf("format", "text", "json", "sarif")},
 		},
 		Action: vet,
@@ -52,7 +53,7 @@ func vet(c *cli.Context) error {
 		found.Add(s.warnings...)
 		sources = append(sources, s)
 	}
-	if found.Refused() {
+	if found.Refused() || c.Bool("strict") && len(found) > 0 {
 		return found
 	}
 	format := findingFormats[c.String("format")]
@@ -146,13 +147,12 @@ func writeRequests(to io.Writer, list []request) error {
 	return w.Flush()
 }
 
-// callsOf returns the call graph of a verified program. It is empty if the program has no processes, or is too complex.
+// callsOf returns the call graph of a verified program. It is empty if the program has no processes.
 func callsOf(p *ir.Program) *callgraph.Graph {
-	empty := callgraph.New(p, nil)
 	if len(ir.Started(p)) == 0 {
-		return empty
+		return callgraph.New(p, nil)
 	}
-	return cmp.Or(alias.Check(p, nil).Calls(ir.Analyze(p)), empty)
+	return alias.Decide(p, &alias.Options{}).Calls(ir.Analyze(p))
 }
 
 func writeWorkflows(to io.Writer, list []*callgraph.Workflow) error {

@@ -1,4 +1,4 @@
-// This file defines the entry point of the analysis, Check, and what it reports.
+// This file defines what the analysis reports. runs.go has its entry points.
 
 // Package alias finds the places where a program can observe that calls between entities copy what they pass.
 //
@@ -43,11 +43,12 @@
 // An instance is a function in one calling context (context.go). An object is memory that the analysis does not distinguish,
 // such as all that is allocated at one place in one instance, or the states of all entities of one type (object.go).
 //
-// The analysis is conservative. It may reject a program that never shows a difference, but a program that it accepts
-// gives the same results with sharing and with copying, except for calls that the program marks with //sfc:copy, and for warnings.
+// The analysis is conservative: a program without findings gives the same results with sharing and
+// with copying, except for the calls that it marks with //sfc:copy. A finding that may be false is
+// a warning (guess.go).
 //
-// What it finds in a function depends only on the code that calls it, that it calls, or that shares memory with it. So the calling contexts
-// (context.go) and the limit of work belong to each root, not to the program.
+// The solver runs apart for what a program means and for the checks (runs.go). Each run follows
+// only the types that its question is about (summary.go), and has a budget (budget.go).
 package alias
 
 import (
@@ -71,6 +72,7 @@ type Finding struct {
 	State  bool    // the other side keeps the memory in its state; for Constant and Identity: some entity's state holds it
 	Start  bool    // At starts a process, which gets the copies
 	Unsure bool    // the program may avoid the difference in a way that the analysis cannot follow; a warning
+	Guess  string  // why the finding may be false, or ""; a warning, but the meaning of a program respects it
 	Chain  []Place // for Constant, StateCap, Key and Raised: the calls that lead to At, outermost first
 }
 
@@ -107,70 +109,31 @@ const (
 	Key                     // a write to a part of the state from which the Key method of the entity type What computes the key
 	Raised                  // a panic with a reference to an entity of type What, which has an Error or String method
 	Grown                   // an append to a list of state whose memory the state also refers to from another place; a warning
-	TooLarge                // the program is too complex to analyze; At is a function that has exceeded the limit
+	TooLarge                // a run has exceeded its budget; the request At and the type What have taken the most work; a warning
 	Stale                   // a process keeps a copy across a wait, and a request may write to the original; a warning
 	Reallocated             // whether the append At moves a list of state decides what Write changes; a warning
 	Parted                  // At changes a number of math/big whose digits another one shares until they are stored
+	Compared                // == on values of the immutable type What, which have pointers; a warning
 )
 
-// Limits of the analysis. Work is counted in units (see numbering), not in time, so that the result does not depend on the machine.
-//
-// Each root may take PreciseWork, and workForOp for each operation of its instances. If it takes more, the analysis begins again with a single
-// instance of each function that this root leads to. If these together take more than CoarseWork, the program is rejected with TooLarge.
+// PreciseWork and CoarseWork are amounts of work, in the units of Report.Work. The budgets of the
+// analysis do not depend on them, but on the size of the program.
 const (
 	PreciseWork = 15_000_000
 	CoarseWork  = 40_000_000
-
-	workForOp     = 200
-	workForObject = 100 // and for an edge, so that the limits also bound the memory
 )
 
 // A Report is the result of an analysis.
 type Report struct {
-	Findings []Finding // sorted by place; empty if the program is accepted
+	Findings []Finding // sorted by place
 	Work     int       // units of work that all attempts took together
-	a        *analysis
-	byFunc   map[Place][]*instance // by the declaration of their function; computed on demand
+
+	a       *analysis // the solution for the meaning
+	cause   Finding   // why a is less precise, if it is
+	lists   listReport
+	checked *analysis             // the solution for the checks, or nil
+	byFunc  map[Place][]*instance // by the declaration of their function; computed on demand
 }
-
-// Check analyzes the program p, which must have passed ir.Verify, and reports what it finds. plain contains the names of
-// the library types whose values contain no pointers.
-func Check(p *ir.Program, plain map[string]bool) *Report { return check(p, plain, true) }
-
-func check(p *ir.Program, plain map[string]bool, models bool) *Report {
-	r, types := &Report{}, &types{p: p, leavesOf: map[*ir.Type][]leaf{}, plain: plain}
-	var tangles [][]*ir.Func // each root that has exceeded its limit, with what it leads to
-	for {
-		r.a = newAnalysis(p, types, models)
-		for _, funcs := range tangles {
-			t := &tree{coarse: true, credit: new(CoarseWork)}
-			r.a.exceeded[funcs[0]] = true
-			for _, fn := range funcs {
-				r.a.coarse[fn] = t
-			}
-		}
-		findings, ok := r.a.attempt()
-		r.Work += r.a.work
-		if ok {
-			r.Findings = distinct(findings)
-			return r
-		}
-		root := r.a.payer.root
-		if fn := root.f.fn; r.a.payer.coarse || r.a.exceeded[fn] {
-			r.a.known, r.a.payer = nil, nil
-			r.Findings = []Finding{{Kind: TooLarge, At: Place{File: fn.File, Line: fn.At, Func: fn.Name}}}
-			return r
-		}
-		funcs := []*ir.Func{root.f.fn}
-		for _, in := range root.leads() {
-			funcs = append(funcs, in.f.fn)
-		}
-		tangles = append(tangles, funcs)
-	}
-}
-
-// gather returns what find finds, sorted.
-func (r *Report) gather(find func(*facts) []Finding) []Finding { return distinct(find(r.a.known)) }
 
 // Given returns the dynamic types of the interface values that may reach the library function extern, as the argument for
 // the parameter with index param, or inside of it. It considers only the calls in functions that are declared in file between
@@ -206,27 +169,12 @@ func (r *Report) Given(extern string, param int, file string, first, last int) (
 	return types, known
 }
 
-// attempt runs the analysis. It returns false if that takes more work than allowed.
-func (a *analysis) attempt() (fs []Finding, ok bool) {
-	defer func() {
-		if r := recover(); r != nil {
-			if _, spent := r.(exhausted); !spent {
-				panic(r)
-			}
-			fs, ok = nil, false
-		}
-	}()
-	a.run()
-	a.known = a.facts()
-	return a.known.check(), true
-}
-
-// distinct sorts the findings. If several have the same At, Kind and What, it keeps only the first one, and prefers one that is not Unsure.
+// distinct sorts the findings. If several have the same At, Kind and What, it keeps only the first one, and prefers one that is sure.
 func distinct(fs []Finding) []Finding {
 	doubt := map[bool]int{true: 1}
 	slices.SortStableFunc(fs, func(x, y Finding) int {
 		return cmp.Or(x.At.compare(y.At), cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.What, y.What), doubt[x.Unsure]-doubt[y.Unsure],
-			x.Write.compare(y.Write), x.Other.compare(y.Other))
+			cmp.Compare(x.Guess, y.Guess), x.Write.compare(y.Write), x.Other.compare(y.Other))
 	})
 	return slices.CompactFunc(fs, func(x, y Finding) bool {
 		return x.At == y.At && x.What == y.What && x.Kind == y.Kind

@@ -146,7 +146,7 @@ func (f *facts) chains(os *objects) int {
 //	g.byName[name] = &g.players[0]
 //
 // Whether both places still share the memory afterwards depends on the capacity of the list. There is no finding if the program has chosen it.
-func (r *Report) Grown() []Finding { return r.gather((*facts).grownLists) }
+func (r *Report) Grown() []Finding { return r.listsInStates().grown }
 
 // placesIn returns, for each original, the places in the objects that refer to it or to its copies.
 func (f *facts) placesIn(os *objects) map[*object]map[[2]any]bool {

@@ -145,7 +145,7 @@ func (a *analysis) apply(in *instance, o *op, f *ir.Func, self *set, closure *ob
 	if callee.tree == in.tree && !callee.merged { // so that the caller goes on with all results
 		a.drain(callee)
 	}
-	callee.readers.add(a.reader)
+	callee.readers.add(a.numbering.reader)
 	if !invoke {
 		a.raise(in, callee.raises)
 	} else if !o.starts && !callee.raises.empty() { // nobody sees the panic of a process
@@ -246,7 +246,9 @@ func (a *analysis) create(in *instance, o *op) {
 // arguments otherwise. It creates the crossing if there is none yet.
 func (a *analysis) cross(in *instance, o *op, callee *instance, result bool) *crossing {
 	return cached(a.crosses, crossKey{site{in, o}, callee, result}, func() *crossing {
-		return &crossing{in: in, at: o, callee: callee, result: result, copies: map[pointer]pointer{}}
+		x := &crossing{in: in, at: o, callee: callee, result: result, copies: map[pointer]pointer{}}
+		a.crossings = append(a.crossings, x)
+		return x
 	})
 }
 
@@ -259,6 +261,7 @@ func (a *analysis) copies(x *crossing, s *set, what string) *set {
 		if !ok {
 			to = a.copyOf(x, p, what)
 			x.copies[p] = to
+			x.originals.put(p)
 		}
 		r.put(to)
 	}
@@ -269,7 +272,7 @@ func (a *analysis) copies(x *crossing, s *set, what string) *set {
 // a func value. If x copies an object and also an earlier copy of it, both get the same new copy. Otherwise, a loop that
 // passes a value back and forth would create new objects for ever.
 func (a *analysis) copyOf(x *crossing, p pointer, what string) pointer {
-	if p.o.kind == function || p.o.kind == library {
+	if p.o.kind == function || p.o.kind == library || p.o.kind == summary {
 		return p
 	}
 	if a.isToken(p.o) { // numbers and strings share nothing
@@ -280,6 +283,9 @@ func (a *analysis) copyOf(x *crossing, p pointer, what string) pointer {
 		t, part, path = a.types.at(p.o.typ, p.path), p.path, ""
 	}
 	key := copyKey{p.o.class, part, site{x.in, x.at}, x.result}
+	if a.precision == byType && !a.judgesCrossings { // one copy for all entities, and one for all processes
+		key.site, key.result = site{}, x.at.starts
+	}
 	o := a.copied[key]
 	if o == nil {
 		o = a.newObject(copied, t)

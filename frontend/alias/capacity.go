@@ -20,11 +20,9 @@ import (
 )
 
 // Capacities returns the element types of the lists that stored states must keep the capacity of: those for which the program has
-// chosen a capacity beyond their length, those that it shortens and may extend again, and those whose capacity may decide a result. It must be called after [Report.Grown] and
-// [Report.Reallocated], which find the latter.
+// chosen a capacity beyond their length, those that it shortens and may extend again, and those whose capacity may decide a result.
 func (r *Report) Capacities() []*ir.Type {
-	r.a.known.keepCapacities()
-	kept := r.a.known.kept
+	kept := r.listsInStates().kept
 	if r.a.p.Func("SfcSignal.release") != nil { // it cuts a list, which its model does not show
 		kept["sfc.listener"] = ir.NamedType("sfc.listener")
 	}
@@ -137,7 +135,7 @@ func (f *facts) keepsCapacity(e *edge) bool {
 
 // Reallocated returns a finding for each append to a list of a state if an element may be written afterwards, while a variable still
 // refers to the array from before. There is no finding if the program has chosen the capacity.
-func (r *Report) Reallocated() []Finding { return r.gather((*facts).reallocatedLists) }
+func (r *Report) Reallocated() []Finding { return r.listsInStates().reallocated }
 
 func (f *facts) reallocatedLists() []Finding {
 	var out []Finding

@@ -27,41 +27,66 @@ package alias
 import (
 	"slices"
 	"strings"
+	"sync"
 )
 
 // check returns the findings of all rules.
 func (f *facts) check() []Finding {
-	var out []Finding
-	for _, e := range f.a.edges {
-		if e.x.at.accept {
-			continue
-		}
+	out := slices.Concat(f.noticedCopies(func(*crossing) bool { return true }), f.identity())
+	f.a.payer = nil
+	return slices.Concat(out, f.constants(), f.stateCaps(), f.keys(), f.raised(), f.drafts(), f.parted())
+}
+
+// noticedCopies returns the findings about writes, for the crossings for which counts is true.
+func (f *facts) noticedCopies(counts func(*crossing) bool) (out []Finding) {
+	f.findHolders()
+	edges := slices.DeleteFunc(slices.Clone(f.a.edges), func(e *edge) bool { return e.x.at.accept || !counts(e.x) })
+	for _, e := range edges {
 		f.a.payer = e.x.in.tree
-		if g, ok := f.crossing(e); ok && (g.Kind == Room || !f.moved(e)) {
+		if g, ok := f.crossing(e); ok {
 			out = append(out, g)
 		}
 	}
-	out = append(out, f.identity()...)
 	f.a.payer = nil
-	out = slices.Concat(out, f.constants(), f.stateCaps(), f.keys(), f.raised(), f.drafts())
-	return slices.Concat(out, f.concurrent(out), f.parted())
+	return append(out, f.concurrent(edges, out)...)
 }
 
 // crossing returns a finding if the program could observe that a call to another entity passes a copy, and not the
-// original object. e records which object is copied.
-func (f *facts) crossing(e *edge) (Finding, bool) {
+// original object. e records which object is copied. It prefers a finding that is no guess.
+func (f *facts) crossing(e *edge) (found Finding, ok bool) {
+	isMove := sync.OnceValue(func() bool { return f.moved(e) })
+	f.eachFinding(e, func(g Finding) bool {
+		if g.Kind != Room && isMove() {
+			return false
+		}
+		if !ok || g.Guess == "" {
+			found, ok = g, true
+		}
+		return g.Guess != "" && f.forChecks
+	})
+	return found, ok
+}
+
+// eachFinding calls yield for the writes that show the copy e, until yield returns false.
+func (f *facts) eachFinding(e *edge, yield func(Finding) bool) {
 	if e.from.init && !f.written(f.family(e.to)) { // a constant, which the recipient does not write to
-		return Finding{}, false
+		return
 	}
 	if !cached(f.mutable, e.from, func() bool { return f.written(f.family(e.from)) }) {
-		return Finding{}, false
+		return
 	}
 	taken := f.family(e.to)
 	if w := f.collides(e, taken); w != nil && !f.keepsCapacity(e) {
-		return Finding{Kind: Room, At: e.x.in.place(e.x.at), What: e.what, Write: w.in.place(w.at)}, true
+		found := Finding{Kind: Room, At: e.x.in.place(e.x.at), What: e.what, Write: w.in.place(w.at), Guess: f.guess(e, w)}
+		if !isMade(e.from.class) {
+			found.Guess = guessCapacity
+		}
+		if !yield(found) {
+			return
+		}
 	}
 	if !f.held(e) {
-		return Finding{}, false
+		return
 	}
 	given, _ := f.sides(e)
 	again := f.again(e)
@@ -78,7 +103,9 @@ func (f *facts) crossing(e *edge) (Finding, bool) {
 			continue
 		}
 		if g, ok := f.looks(lookers, w, again); ok && !f.unread(e, w) {
-			return f.finding(e, w, g, false), true
+			if !yield(f.finding(e, w, g, false)) {
+				return
+			}
 		}
 	}
 	for w := range f.writesTo(given) {
@@ -88,11 +115,12 @@ func (f *facts) crossing(e *edge) (Finding, bool) {
 		if e.omits(w) {
 			continue
 		}
-		if g, ok := f.looks(taken, w, false); ok {
-			return f.finding(e, w, g, true), true
+		if g, ok := f.looks(taken, w, false); ok && !f.neverRead(taken, w) {
+			if !yield(f.finding(e, w, g, true)) {
+				return
+			}
 		}
 	}
-	return Finding{}, false
 }
 
 // unread reports whether w assigns to a field of an argument's copy, and the sender's side never reads that field after the crossing:
@@ -321,5 +349,5 @@ func (f *facts) finding(e *edge, w *event, l look, giver bool) Finding {
 		kind = Kept
 	}
 	in := e.x.in
-	return Finding{Kind: kind, At: in.place(e.x.at), What: e.what, Write: w.in.place(w.at), Giver: giver, Other: l.place, State: l.state, Start: e.x.at.starts}
+	return Finding{Kind: kind, At: in.place(e.x.at), What: e.what, Write: w.in.place(w.at), Giver: giver, Other: l.place, State: l.state, Start: e.x.at.starts, Guess: f.guess(e, w)}
 }

@@ -1,6 +1,6 @@
 // This file decides which calls of a function are analyzed apart.
 //
-// Invariant: the instances below a root depend only on the code that the root calls. So no other code can make its analysis less precise.
+// Invariant: within the budget, the instances below a root depend only on the code that the root calls. So no other code can make its analysis less precise.
 //
 // Each chain of calls from a root has its own instance, with these exceptions:
 //
@@ -8,7 +8,7 @@
 //   - Layers of functions that each call the next one twice have exponentially many chains. A function with too many chains from a
 //     root has one instance for each call in the source, and one for all calls from such functions. Other roots have their own.
 //   - A recursive call has the instance that is running.
-//   - If a root exceeds its limit of work all the same, each function that it leads to has one instance for such roots.
+//   - If a run exceeds its budget all the same, the next one has a single instance of most functions; see merge.go.
 
 package alias
 
@@ -45,10 +45,8 @@ type instance struct {
 
 // A tree is a root with the instances that it calls directly. A root is an instance that requests or other entities call, or that has no context.
 type tree struct {
-	root   *instance
-	coarse bool // it has one instance of each function
-	depth  int  // the number of invocations above it that have an instance for each caller
-	credit *int // units of work that it may still take
+	depth int // the number of invocations above it that have an instance for each caller
+	spent int // units of work that it has taken
 }
 
 // A nest is all that runs during an outermost call of a func value or interface. Its chains cannot be counted in advance.
@@ -64,6 +62,7 @@ type context struct {
 	nest          *nest
 	at            *op
 	shared, setup bool
+	merged        bool // for all direct calls
 }
 
 // maxChains is the number of chains that a function may have for each call of it, or of the most called function on the way. So a helper may
@@ -78,63 +77,36 @@ func (a *analysis) instance(c context, inside *tree) (in *instance, isNew bool) 
 	f := a.form(c.fn)
 	in = &instance{id: len(a.insts), f: f, tree: inside, vals: make([][]held, f.values), raises: &set{}, setup: a.setup}
 	if inside == nil {
-		in.tree = &tree{root: in, credit: a.creditOf(c.fn)}
+		in.tree = &tree{}
 	}
 	in.base = in
-	*in.tree.credit += workForOp * len(f.list)
 	a.contexts[c], a.insts = in, append(a.insts, in)
+	a.spend(workForOp * len(f.list))
 	a.schedule(in)
 	return in, true
 }
 
-// creditOf returns the credit for a new root. Methods that call each other in a cycle share theirs, so that a tangle of them is soon given up.
-func (a *analysis) creditOf(root *ir.Func) *int {
-	if !root.Recursive {
-		return new(PreciseWork)
-	}
-	if a.credits[root] != nil {
-		return a.credits[root]
-	}
-	callers, cycle := map[*ir.Func][]*ir.Func{}, map[*ir.Func]bool{}
-	walk(root, map[*ir.Func]bool{}, func(f *ir.Func) (callees []*ir.Func) {
-		for o := range a.form(f).ops() {
-			if o.fn != nil {
-				callees, callers[o.fn] = append(callees, o.fn), append(callers[o.fn], f)
-			}
-		}
-		return callees
-	})
-	credit := new(PreciseWork)
-	for _, f := range callers[root] {
-		walk(f, cycle, func(f *ir.Func) []*ir.Func { a.credits[f] = credit; return callers[f] })
-	}
-	return credit
-}
-
 // root returns the instance of f that requests call.
 func (a *analysis) root(f *ir.Func) *instance {
-	in, _ := a.instance(context{fn: f}, a.coarse[f])
-	if in.tree.root == nil {
-		in.tree.root = in
-	}
+	in, _ := a.instance(context{fn: f}, nil)
 	in.setup = in.setup && a.setup
-	in.merged = a.coarse[f] != nil
 	return in
 }
 
 // invoked returns the instance of f that the operation o of from calls on another entity, or starts as a process. Each call in the source has one.
 // If the arguments may bring their own methods, so has each of its contexts, since these decide what waits.
 func (a *analysis) invoked(from *instance, o *op, f *ir.Func) *instance {
-	c := context{fn: f, at: o}
+	c, merged := context{fn: f, at: o}, false
 	switch {
-	case from.tree.coarse || a.exceeded[f]:
-		return a.coarseInstance(from, f)
 	case a.isClosed(f), !o.starts && a.argumentUse(f) == 0:
 		c = context{fn: f, shared: true}
+	case a.merges(f) && !o.starts:
+		c, merged = context{fn: f, shared: true}, true
 	case from.tree.depth < maxDepth && a.gets(f.Params, a.isOwnInterface):
 		c.from = from
 	}
 	in, _ := a.instance(c, nil)
+	in.merged = merged
 	if c.from != nil {
 		in.tree.depth = from.tree.depth + 1
 	}
@@ -153,18 +125,9 @@ func (a *analysis) isOwnInterface(t *ir.Type) bool {
 	return t.Kind == ir.NamedKind && !strings.HasPrefix(t.Name, "sfc.") && ir.IsInterface(a.p, t)
 }
 
-// coarseInstance returns the only instance of f for the roots that have exceeded their limit.
-func (a *analysis) coarseInstance(from *instance, f *ir.Func) *instance {
-	a.coarse[f] = cmp.Or(a.coarse[f], from.tree)
-	return a.root(f)
-}
-
 // direct returns the instance of f that the operation o of from calls directly.
 func (a *analysis) direct(from *instance, o *op, f *ir.Func) *instance {
 	t, static := from.tree, o.kind == opCall
-	if t.coarse && f.File != "" || a.exceeded[f] && a.isClosed(f) {
-		return a.coarseInstance(from, f)
-	}
 	if running := a.running(from, f, static); running != nil {
 		return running
 	}
@@ -172,6 +135,8 @@ func (a *analysis) direct(from *instance, o *op, f *ir.Func) *instance {
 	switch {
 	case a.isClosed(f):
 		c, t = context{fn: f, shared: true, setup: from.setup}, nil
+	case a.merges(f):
+		c, t = context{fn: f, merged: true, setup: from.setup}, nil
 	case static && a.crowded(from.base.f.fn)[f]:
 		c.from, c.shared = from.base, true
 		if a.crowded(from.base.f.fn)[from.f.fn] {
@@ -190,7 +155,7 @@ func (a *analysis) direct(from *instance, o *op, f *ir.Func) *instance {
 	}
 	in, isNew := a.instance(c, t)
 	if isNew {
-		in.parent, in.setup = from, from.setup
+		in.parent, in.setup, in.merged = from, from.setup, c.merged
 	}
 	if isNew && t != nil {
 		in.nest, in.merged = n, c.shared || from.merged

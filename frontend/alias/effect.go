@@ -30,7 +30,7 @@ type facts struct {
 	a        *analysis
 	state    *objects // what entities and package variables reach
 	writes   map[*object][]*event
-	holders  map[*object][]site     // waiting frames that still use the object
+	holders  map[*object][]site     // waiting frames that still use the object; see findHolders
 	started  map[*object]*crossing  // for objects that processes get: the operations that start these
 	liveAt   map[site]*objects      // results of liveObjects
 	families map[*object]*objects   // results of family
@@ -50,6 +50,9 @@ type facts struct {
 	reads   map[*object][]*event  // computed on demand
 	fields  map[*object][]pointer // the fields of states that lead to an object
 
+	mixed     *objects // see isMixed; computed on demand
+	forChecks bool     // see neverRead; only for the checks, so that the go statements of released programs keep their meaning
+
 	sharers   map[*object][]*goroutine // by the objects in goroutine.shared
 	startedAt map[site]*goroutine
 	signalers map[pointer][]site // by group or channel: the calls that may end a wait for it
@@ -57,7 +60,7 @@ type facts struct {
 }
 
 func (a *analysis) facts() *facts {
-	f := &facts{a: a, reaches: map[string]*objects{}, mutable: map[*object]bool{}, writes: map[*object][]*event{}, holders: map[*object][]site{}, started: map[*object]*crossing{}, afters: map[afterKey]bool{}, steadies: map[chainOf]bool{}, calls: map[[2]*instance][]*op{}, liveAt: map[site]*objects{}, families: map[*object]*objects{}, waiters: map[*instance]bool{}, kept: map[string]*ir.Type{}}
+	f := &facts{a: a, reaches: map[string]*objects{}, mutable: map[*object]bool{}, writes: map[*object][]*event{}, started: map[*object]*crossing{}, afters: map[afterKey]bool{}, steadies: map[chainOf]bool{}, calls: map[[2]*instance][]*op{}, liveAt: map[site]*objects{}, families: map[*object]*objects{}, waiters: map[*instance]bool{}, kept: map[string]*ir.Type{}}
 	roots := &set{}
 	for _, o := range a.objects {
 		if o.kind == entity || o.kind == global {
@@ -71,13 +74,23 @@ func (a *analysis) facts() *facts {
 		}
 	}
 	for _, in := range a.insts {
-		a.payer = in.tree
+		a.payer, in.events = in.tree, nil
 		for o := range in.f.ops() {
 			f.collect(in, o)
 		}
 	}
 	a.payer = nil
 	f.collectHidden()
+	return f
+}
+
+// findHolders adds the facts about frames and goroutines, once. Only the rules about copies need them.
+func (f *facts) findHolders() {
+	if f.holders != nil {
+		return
+	}
+	a := f.a
+	f.holders = map[*object][]site{}
 	f.findGoroutines()
 	f.findWays()
 	for _, in := range a.insts {
@@ -92,7 +105,6 @@ func (a *analysis) facts() *facts {
 		}
 	}
 	a.payer = nil
-	return f
 }
 
 // heldDuring returns the objects that a frame may still use after its call o has returned. in is the instance of the frame.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -73,7 +74,9 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 				for _, l := range slices.DeleteFunc(a.inner(p.o.typ), a.isUnused) {
 					a.putMem(p.o, l.path, a.decoded(fmt.Sprintf("dec:%d:%p", in.id, o), l.typ))
 				}
-				a.fillAt(pointer{o: p.o}, src)
+				if o.name == "go:errors.As" { // a decoder makes memory, but moves no pointers
+					a.fillAt(pointer{o: p.o}, src)
+				}
 			}
 		case 'k':
 			kept := reach(arg)
@@ -205,20 +208,19 @@ func (a *analysis) libraryResults(in *instance, o *op, shared, elements, inside 
 // libraryObject returns the object that stands for memory which the library has allocated. t is the type of the pointer,
 // list, map, func or interface value that refers to the memory.
 func (a *analysis) libraryObject(key string, t *ir.Type) *object {
-	u, _ := a.types.under(t)
-	o := a.object(key, allocated, t)
-	switch a.types.shape(t) {
+	shape := a.types.shape(t)
+	switch shape {
 	case ptrShape:
-		o.typ, o.form = u.Elem, variable
+		return a.memory(key, allocated, ir.Underlying(a.p, t).Elem, variable)
+	case listShape, mapShape:
+		o := a.memory(key, allocated, t, elements)
+		o.spareCapacity = shape == listShape
+		return o
 	case funcShape:
-		o.kind = library
-	case ifaceShape:
-		o.box, o.opaque = true, true
-	case listShape:
-		o.form, o.spareCapacity = elements, true
-	case mapShape:
-		o.form = elements
+		return a.object(key, library, t)
 	}
+	o := a.object(key, allocated, t)
+	o.box, o.opaque = shape == ifaceShape, shape == ifaceShape
 	return o
 }
 
@@ -245,34 +247,56 @@ func (a *analysis) callBack(in *instance, o *op, v *value, src *set) {
 		if p.o.kind != function {
 			continue
 		}
-		callee := a.called(in, o, p.o.fn.fn, 0, src)
+		callee := a.called(in, o, p.o.fn.fn, "", src)
 		a.put(callee, callee.f.self, "", fromMemory(p.o.at("self")))
 		a.bind(callee, p.o)
 	}
 }
 
-// called applies a call that the library makes to f during the call o. The library may pass any pointer of src to the
-// parameters, beginning with the one at index first. It also gets the results, so called adds the pointers in them to src.
-func (a *analysis) called(in *instance, o *op, f *ir.Func, first int, src *set) *instance {
+// called applies a call that the library makes to f during the call o. method is the name by which
+// the library calls f, or "" for a func value.
+//
+// A func value may get any pointer of src, and so may the methods Is and As. Other methods get
+// lists of src, and values that the library has made, such as a fmt.State. The library gets the
+// results, so called adds the pointers in them to src. But an encoder or decoder consumes the
+// bytes of its methods, and only returns their errors.
+func (a *analysis) called(in *instance, o *op, f *ir.Func, method string, src *set) *instance {
 	callee := a.callee(in, o, f, false)
-	callee.readers.add(a.reader)
+	callee.readers.add(a.numbering.reader)
 	a.raise(in, callee.raises)
 	if in.back == nil {
 		in.back = map[*op]bool{}
 	}
 	in.back[o] = true
+	getsAnything := method == "" || method == "Is" || method == "As"
 	for i, p := range callee.f.params {
-		if i >= first {
+		switch {
+		case p == nil, i == 0 && method != "":
+		case getsAnything, a.types.shape(p.typ) == listShape, slices.Contains(streamMethods, method):
 			a.putFitting(callee, p, src)
+		default:
+			for _, l := range a.types.leaves(p.typ) {
+				a.put(callee, p, l.path, a.decoded(fmt.Sprintf("own:%d:%p", in.id, o), l.typ))
+			}
 		}
 	}
+	isCodec := strings.HasPrefix(method, "Marshal") || strings.HasPrefix(method, "Unmarshal")
 	for _, r := range callee.f.returns() {
 		for _, v := range r.args {
-			src.add(reach(a.all(callee, v)))
+			if !isCodec {
+				src.add(reach(a.all(callee, v)))
+			} else if n := len(o.dsts); n > 0 && isError(v) && isError(o.dsts[n-1]) {
+				a.put(in, o.dsts[n-1], "", a.all(callee, v))
+			}
 		}
 	}
 	return callee
 }
+
+// streamMethods are the methods that the library hands a reader or writer of the program.
+var streamMethods = []string{"ReadFrom", "WriteTo"}
+
+func isError(v *value) bool { return v != nil && v.typ.Kind == ir.Error }
 
 // putFitting adds the pointers in src to the value v, each at all places whose type fits.
 func (a *analysis) putFitting(in *instance, v *value, src *set) {
@@ -304,7 +328,7 @@ func (a *analysis) callMethods(in *instance, o *op, box pointer, src *set, uses 
 		if f == nil || ir.UsedByHost(m.Name)&uses == 0 {
 			continue
 		}
-		callee := a.called(in, o, f, 1, src)
+		callee := a.called(in, o, f, m.Name, src)
 		a.receive(callee, box)
 		if p := callee.f.params; m.Name == "Write" && len(p) == 2 && p[1] != nil { // bytes that the library has made
 			a.put(callee, p[1], "", a.decoded(fmt.Sprintf("bytes:%d:%p", in.id, o), p[1].typ))
@@ -356,7 +380,7 @@ func (a *analysis) callAt(in *instance, o *op, p pointer, t *ir.Type, src *set) 
 		if f == nil || f.Entity != "" || ir.UsedByHost(m.Name)&ir.OnValues == 0 {
 			continue
 		}
-		callee := a.called(in, o, f, 1, src)
+		callee := a.called(in, o, f, m.Name, src)
 		if x := callee.f.params[0]; x != nil && a.types.shape(x.typ) == ptrShape {
 			a.put(callee, x, "", fromMemory(one(p)))
 		} else if x != nil {

@@ -54,6 +54,8 @@ type crossing struct {
 	callee *instance // nil for a creation
 	result bool
 	copies map[pointer]pointer // the copies that it makes, by original
+
+	originals set // the keys of copies
 }
 
 // giver returns the instance that has the originals: the callee if results are copied, or else the caller.
@@ -73,15 +75,16 @@ type edge struct {
 	unfilled bool    // from has changed since its contents were last copied
 }
 
-// An analysis is the state of one attempt to analyze a program.
+// An analysis is the state of one run of the solver.
 type analysis struct {
-	p        *ir.Program
-	types    *types
-	scopes   map[*ir.Func]*ir.Scope
-	forms    map[*ir.Func]*form
-	entities map[string]*object
-	states   []*object // the entities and mailboxes
-	*numbering
+	*program
+	numbering       *numbering
+	precision       precision
+	followed        map[string]bool // see summary.go
+	leadsToFollowed map[string]bool // results of follows
+
+	entities  map[string]*object
+	states    []*object // the entities and mailboxes
 	objects   []*object
 	byKey     map[string]*object
 	allocated map[site]*object
@@ -89,49 +92,32 @@ type analysis struct {
 	insts     []*instance
 	contexts  map[context]*instance
 	crosses   map[crossKey]*crossing
+	crossings []*crossing // the same in order
 	edges     []*edge
 	known     *facts // computed when the analysis is complete
 	edgeKeys  map[[2]int]*edge
-	rows      map[string]*row
 	queue     []*instance // those with pending operations
 	unfilled  []*edge
-	filled    map[pointer]bool   // by fillArguments
-	linked    map[*object]bool   // what it has put there
-	setup     bool               // package variables are being initialized
-	models    bool               // false to analyze all of package concurrent, which tests the models
-	coarse    map[*ir.Func]*tree // the functions that have a single instance, with the tree of that
-	exceeded  map[*ir.Func]bool  // the roots among them that have exceeded their limit
-
-	// Caches:
-	asserted               map[string]bool // see isAsserted
-	sdks, selected         map[string]bool // import paths; fields, each with its type
-	credits                map[*ir.Func]*int
-	closed, detaches, deep map[*ir.Func]bool
-	usages                 map[*ir.Func]usage
-	helpersOf              map[*ir.Func][]*ir.Func
-	crowds                 map[*ir.Func]map[*ir.Func]bool
-	implementersOf         map[string][]*ir.Type
+	filled    map[pointer]bool // by fillArguments
+	linked    map[*object]bool // what it has put there
+	setup     bool             // package variables are being initialized
 }
 
 // newAnalysis returns an analysis of p that has not started.
-func newAnalysis(p *ir.Program, types *types, models bool) *analysis {
-	a := &analysis{
-		p: p, numbering: &numbering{}, types: types, models: models, exceeded: map[*ir.Func]bool{}, coarse: map[*ir.Func]*tree{},
-		scopes: map[*ir.Func]*ir.Scope{}, forms: map[*ir.Func]*form{}, entities: map[string]*object{},
+func (p *program) newAnalysis(precision precision, followed map[string]bool) *analysis {
+	return &analysis{
+		program: p, numbering: &numbering{meter: &p.meter}, precision: precision, followed: followed, leadsToFollowed: map[string]bool{},
 		byKey: map[string]*object{}, allocated: map[site]*object{}, copied: map[copyKey]*object{}, filled: map[pointer]bool{}, linked: map[*object]bool{},
-		contexts: map[context]*instance{}, crosses: map[crossKey]*crossing{}, edgeKeys: map[[2]int]*edge{}, rows: map[string]*row{},
-		credits: map[*ir.Func]*int{}, deep: map[*ir.Func]bool{}, closed: map[*ir.Func]bool{}, detaches: map[*ir.Func]bool{}, usages: map[*ir.Func]usage{},
-		helpersOf: map[*ir.Func][]*ir.Func{}, crowds: map[*ir.Func]map[*ir.Func]bool{}, implementersOf: map[string][]*ir.Type{},
+		contexts: map[context]*instance{}, crosses: map[crossKey]*crossing{}, edgeKeys: map[[2]int]*edge{}, entities: map[string]*object{},
 	}
-	for _, e := range p.Entities {
-		a.entities[e.Name] = a.object("entity:"+e.Name, entity, ir.NamedType(e.Name))
-		a.entities[e.Name].form = variable
-	}
-	return a
 }
 
 // run analyzes the initialization of package variables, and then the roots and everything that they can call.
 func (a *analysis) run() {
+	for _, e := range a.p.Entities {
+		a.entities[e.Name] = a.object("entity:"+e.Name, entity, ir.NamedType(e.Name))
+		a.entities[e.Name].form = variable
+	}
 	if f := a.p.Func(a.p.Init); f != nil {
 		a.setup = true
 		a.root(f)
@@ -186,22 +172,6 @@ func (a *analysis) newObject(kind objectKind, t *ir.Type) *object {
 	}
 	a.spend(workForObject)
 	return o
-}
-
-func (a *analysis) form(f *ir.Func) *form {
-	return cached(a.forms, f, func() *form { return a.build(f) })
-}
-
-func (a *analysis) typeOf(f *ir.Func, e ir.Expr) *ir.Type {
-	t, err := a.scope(f).TypeOf(e)
-	if err != nil {
-		panic("alias: the program is not verified: " + err.Error())
-	}
-	return t
-}
-
-func (a *analysis) scope(f *ir.Func) *ir.Scope {
-	return cached(a.scopes, f, func() *ir.Scope { return ir.NewScope(a.p, f) })
 }
 
 // get returns the pointers that the value v may hold at path.
@@ -322,7 +292,15 @@ func (in *instance) place(o *op) Place {
 
 // fresh returns the object that the operation o allocates in the given instance. The contents have type t.
 func (a *analysis) fresh(in *instance, o *op, t *ir.Type) *object {
-	return cached(a.allocated, site{in, o}, func() *object { return a.newObject(allocated, t) })
+	return cached(a.allocated, site{in, o}, func() *object {
+		switch {
+		case o.kind == opAlloc && in.f.fn.File != "": // Report.Escaping needs the variables of package concurrent
+			return a.newMemory(allocated, t, variable)
+		case o.kind == opList, o.kind == opAppend:
+			return a.newMemory(allocated, t, elements)
+		}
+		return a.newObject(allocated, t)
+	})
 }
 
 // step applies the operation o: it adds the pointers that o moves or creates to the variables and objects that hold them
@@ -429,7 +407,7 @@ func (a *analysis) step(in *instance, o *op) {
 func (a *analysis) recovered(in *instance) *set {
 	out := &set{}
 	for _, caller := range in.stack(func(x *instance) bool { return a.isClosed(x.f.fn) && defers(x.f.fn) }) {
-		caller.readers.add(a.reader)
+		caller.readers.add(a.numbering.reader)
 		out.add(caller.raises)
 	}
 	return out
@@ -497,7 +475,7 @@ func (a *analysis) append(in *instance, o *op) {
 	old := a.get(in, o.args[0], "")
 	n := a.fresh(in, o, o.typ)
 	if key := a.fieldKey(in, o.dst); key != "" {
-		n = a.object(key, allocated, o.typ)
+		n = a.memory(key, allocated, o.typ, elements)
 	}
 	n.form, n.spareCapacity, n.madeBy = elements, true, o
 	grown := one(pointer{o: n})
@@ -522,8 +500,7 @@ func (a *analysis) mapKeys(in *instance, o *op) {
 		if i >= len(o.dsts) || o.dsts[i] == nil {
 			continue
 		}
-		n := a.object(fmt.Sprintf("new:%d:%p:%d", in.id, o, i), allocated, o.dsts[i].typ)
-		n.form = elements
+		n := a.memory(fmt.Sprintf("new:%d:%p:%d", in.id, o, i), allocated, o.dsts[i].typ, elements)
 		for p := range a.get(in, o.args[0], "").all() {
 			for rest, s := range p.o.under(p.path + part) {
 				a.putMem(n, "[]"+rest, s)
@@ -568,7 +545,7 @@ func (a *analysis) fromLibrary(in *instance, o *op, p pointer) {
 	if u, _ := a.types.under(t); u.Kind == ir.PtrKind {
 		t = u.Elem
 	}
-	n := a.object(fmt.Sprintf("dyn:%d:%s", p.o.id, o.typ), allocated, t)
+	n := a.memory(fmt.Sprintf("dyn:%d:%s", p.o.id, o.typ), allocated, t, unknown)
 	a.put(in, o.dst, "", one(pointer{o: n, mem: true}))
 	a.putMem(p.o, "", one(pointer{o: n}))
 	a.fill(n, reach(one(p)))

@@ -101,7 +101,8 @@ type op struct {
 	name          string // of opMapGet and opMapSet: see entry
 	place         string // of opFieldPtr, opElemPtr and opPart, if a list is there: see listPlace
 	path          string
-	paths         []string
+	paths         []string // of opStruct; of a load, the only fields that are used, if known
+	compared      *ir.Type // opUse: the immutable type whose values are compared, or nil
 	fn            *ir.Func
 	recv          *value
 	guard         *op     // opCall: the assertion that must hold for it to run, or nil
@@ -146,7 +147,7 @@ type form struct {
 	modeled  bool                    // see concurrent.go
 	waits    bool                    // by itself
 	wakes    bool                    // it may let another goroutine or process go on
-	in       *numbering
+	in       *meter
 	ways     map[way]*intsets.Sparse // results of entered, in live.go
 	spans    map[span]bool           // results of aliveSince, in live.go
 	appended map[*value][]operand    // result of appenders
@@ -154,7 +155,7 @@ type form struct {
 
 // A builder builds the form of one function.
 type builder struct {
-	a      *analysis
+	a      *program
 	f      *form
 	cur    *block
 	from   ir.Step             // the step that is being translated
@@ -165,6 +166,9 @@ type builder struct {
 	guards   map[[2]string]*op // by block and variable; see noteGuard
 	assigned map[string]int    // how often each variable has been assigned so far
 	means    map[string]string // the texts of variables, as far as the current block shows them; see text
+
+	selections map[string]*selection // by variable; computed on demand
+	lastLoad   *op                   // what the latest call of load has emitted, or nil
 }
 
 // ops returns an iterator over all operations of f.
@@ -176,8 +180,8 @@ func (f *form) has(kind opKind) bool {
 }
 
 // build translates a function to SSA form.
-func (a *analysis) build(fn *ir.Func) *form {
-	b := &builder{a: a, f: &form{fn: fn, in: a.numbering, ways: map[way]*intsets.Sparse{}, spans: map[span]bool{}}, types: map[string]*ir.Type{}, cells: map[string]bool{}, byName: map[string]*block{}, assigned: map[string]int{}, means: map[string]string{}, guards: map[[2]string]*op{}}
+func (p *program) build(fn *ir.Func) *form {
+	b := &builder{a: p, f: &form{fn: fn, in: &p.meter, ways: map[way]*intsets.Sparse{}, spans: map[span]bool{}}, types: map[string]*ir.Type{}, cells: map[string]bool{}, byName: map[string]*block{}, assigned: map[string]int{}, means: map[string]string{}, guards: map[[2]string]*op{}}
 	for _, l := range slices.Concat(fn.Params, fn.Captures, fn.Locals) {
 		b.types[l.Name] = l.Type
 		if l.Cell {
@@ -203,9 +207,10 @@ func (a *analysis) build(fn *ir.Func) *form {
 	}
 	defer b.number()
 	b.f.waits, b.from = fn.Outside != "", fn.Blocks[0].End
-	if a.models && b.model() {
+	if p.models && b.model() {
 		return b.f
 	}
+	b.writeReceiver()
 	b.from = nil
 	for _, name := range b.carried() {
 		init := entry.vars[name]

@@ -70,7 +70,7 @@ func (f *facts) isShared(o *object) bool {
 }
 
 // concurrent returns a finding for each crossing that a pending goroutine may observe, unless known has one for it.
-func (f *facts) concurrent(known []Finding) (out []Finding) {
+func (f *facts) concurrent(edges []*edge, known []Finding) (out []Finding) {
 	if len(f.startedAt) == 0 {
 		return nil
 	}
@@ -78,8 +78,8 @@ func (f *facts) concurrent(known []Finding) (out []Finding) {
 	for _, k := range known {
 		reported[k.At] = true
 	}
-	for _, e := range f.a.edges {
-		if e.x.at.accept || e.from.init || !cached(shared, e.from, func() bool { return f.isShared(e.from) }) || reported[e.x.in.place(e.x.at)] {
+	for _, e := range edges {
+		if e.from.init || !cached(shared, e.from, func() bool { return f.isShared(e.from) }) || reported[e.x.in.place(e.x.at)] {
 			continue
 		}
 		for found := range f.overlapping(e) {
@@ -116,7 +116,7 @@ func (f *facts) overlapping(e *edge) iter.Seq[Finding] {
 			late := f.writesLater(w, e)
 			if seen != never && f.held(e) && (w.o != e.from || f.after(w, e)) && !f.moved(e) {
 				late = possible
-			} else if other, ok := f.looks(taken, w, false); ok {
+			} else if other, ok := f.looks(taken, w, false); ok && !f.neverRead(taken, w) {
 				l, seen = other, possible
 			}
 			if !report(w, l, min(seen, late), true) {

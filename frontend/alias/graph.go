@@ -10,12 +10,9 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// Calls returns the call graph of the program, with a node for each instance. facts are those of the program. It returns nil if the program is too large.
+// Calls returns the call graph of the program, with a node for each instance. facts are those of the program.
 func (r *Report) Calls(facts *ir.Facts) *callgraph.Graph {
 	a := r.a
-	if a.known == nil {
-		return nil
-	}
 	g := callgraph.New(a.p, facts)
 	for _, in := range a.insts {
 		n := g.Add(in.f.fn)
@@ -78,13 +75,9 @@ func kindOf(o *op, callee *instance) callgraph.Kind {
 	return callgraph.Call
 }
 
-// Waiting reports for each function that the analysis has reached whether it may wait in any of its calling contexts. It returns nil if the
-// program is too large.
+// Waiting reports for each function that the analysis has reached whether it may wait in any of its calling contexts.
 func (r *Report) Waiting() map[*ir.Func]bool {
 	g := r.Calls(ir.Analyze(r.a.p))
-	if g == nil {
-		return nil
-	}
 	all := map[*ir.Func]bool{}
 	for _, in := range r.a.insts {
 		all[in.f.fn] = g.Waits(in.f.fn)

@@ -3,6 +3,7 @@
 package alias
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -42,7 +43,7 @@ func (f *facts) compares(in *instance, o *op, pairs [][2]*set, sentinels *object
 				switch {
 				case class != q.o.class || p.path != q.path || sentinels.has(class):
 				case class.init && f.inEntity(class) && (p.o != q.o || f.heldByEntity(p.o)):
-					return Finding{Kind: Identity, At: in.place(o), What: f.variables()[class], State: true}, true
+					return Finding{Kind: Identity, At: in.place(o), What: f.variables()[class], State: true, Guess: f.guessOfPointer(p.o)}, true
 				case p.o == q.o && p.o.kind != copied, f.madeApart(p.o, q.o):
 				default:
 					e := f.edgeInto(p.o, q.o, o.kind == opCap)
@@ -53,7 +54,7 @@ func (f *facts) compares(in *instance, o *op, pairs [][2]*set, sentinels *object
 					if o.kind == opCap {
 						kind = Capacity
 					}
-					return Finding{Kind: kind, At: in.place(o), What: e.what, Write: e.x.in.place(e.x.at)}, true
+					return Finding{Kind: kind, At: in.place(o), What: e.what, Write: e.x.in.place(e.x.at), Guess: cmp.Or(f.guessOfPointer(p.o), f.guessOfPointer(q.o))}, true
 				}
 			}
 		}

@@ -21,7 +21,7 @@ func (f *form) liveAfter(o *op) map[*value]bool {
 
 // computeLive sets f.live by the usual backward data-flow analysis.
 func (f *form) computeLive() {
-	f.live = map[*op]map[*value]bool{}
+	live := map[*op]map[*value]bool{} // f must not keep a part of it if the budget ends
 	in := make([]map[*value]bool, len(f.blocks))
 	for i := range in {
 		in[i] = map[*value]bool{}
@@ -36,8 +36,9 @@ func (f *form) computeLive() {
 		}
 	}
 	for _, k := range f.blocks {
-		f.backward(k, in, f.live)
+		f.backward(k, in, live)
 	}
+	f.live = live
 }
 
 // backward returns the values that are live at the beginning of the block k. in contains, for each block, the values that

@@ -29,6 +29,7 @@ const (
 	copied                      // the copy of another object, made at a crossing
 	function                    // a func value and the variables that it captures
 	library                     // a func value that the standard library returned
+	summary                     // all memory of a type that is not followed; see summary.go
 )
 
 // An object is an abstract object: a set of concrete objects that the analysis does not distinguish.
@@ -181,10 +182,12 @@ const (
 
 // A types value answers questions about the types of one program.
 type types struct {
-	p        *ir.Program
-	leavesOf map[*ir.Type][]leaf // results of leaves, by type
-	plain    map[string]bool     // library types whose values contain no pointers
-	bare     map[string]bool     // result of declaredPointers; computed on demand
+	p         *ir.Program
+	leavesOf  map[*ir.Type][]leaf  // results of leaves, by type
+	plain     map[string]bool      // library types whose values contain no pointers
+	names     map[*ir.Type]string  // results of memoryName
+	immutable map[*ir.TypeDef]bool // see immutable.go
+	bare      map[string]bool      // result of declaredPointers; computed on demand
 }
 
 // under returns the underlying type of t. Structs and interfaces exist only as declarations. For them, under returns the
@@ -240,6 +243,9 @@ func (ts *types) flat(t *ir.Type) []leaf {
 	case plain:
 		return nil
 	case structShape:
+		if ts.immutable[d] {
+			return nil
+		}
 		var l []leaf
 		for _, f := range d.Struct {
 			for _, x := range ts.leaves(f.Type) {

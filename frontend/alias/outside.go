@@ -30,7 +30,7 @@ func (a *analysis) tree(key string, content *ir.Type) *object {
 	if o := a.byKey[k]; o != nil {
 		return o
 	}
-	o := a.object(k, argument, content)
+	o := a.memory(k, argument, content, unknown)
 	for _, l := range a.inner(content) {
 		if !a.isUnused(l) {
 			a.putMem(o, l.path, a.fromOutside(key, l.typ))

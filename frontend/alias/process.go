@@ -3,6 +3,7 @@
 package alias
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -109,7 +110,10 @@ func constantPointers(s *set) *set {
 // the entity's side meanwhile. At is the call that copies the value, Write the write, and Other the wait. waits reports whether the
 // function with the given name waits.
 func (r *Report) Stale(waits func(name string) bool) []Finding {
-	return r.gather(func(f *facts) []Finding { return f.staleCopies(waits) })
+	if r.checked == nil {
+		return nil
+	}
+	return r.checked.known.staleCopies(waits)
 }
 
 func (f *facts) staleCopies(waits func(name string) bool) []Finding {
@@ -138,7 +142,7 @@ func (f *facts) staleCopies(waits func(name string) bool) []Finding {
 		}
 		for _, w := range f.writes[stored] {
 			elsewhere := stored.kind == entity && !within(w.path, e.part) && !within(e.part, w.path)
-			if !w.behindLength && (w.mem || stored.kind == entity) && !elsewhere {
+			if !w.behindLength && (w.mem || stored.kind == entity) && !elsewhere && !f.neverRead(f.family(kept), w) {
 				out = append(out, Finding{Kind: Stale, At: e.x.in.place(e.x.at), What: e.what, Write: w.in.place(w.at), Other: wait.in.place(wait.at)})
 			}
 		}
@@ -161,13 +165,14 @@ func (f *facts) waitHolding(o *object, waits func(name string) bool) (site, bool
 // StartsWith returns the places that give a copy of memory of a package variable to a process,
 // timer or signal, unless they accept copies. Only memory whose type matters counts.
 func (r *Report) StartsWith(variable string, matters func(*ir.Type) bool) (places []Place) {
-	g := r.a.byKey[globalKey+variable]
+	a := cmp.Or(r.checked, r.a)
+	g := a.byKey[globalKey+variable]
 	if g == nil {
 		return nil
 	}
-	held := r.a.objectsOf(reach(one(pointer{o: g})))
-	for _, e := range r.a.edges {
-		isStored := e.x.at.starts || e.x.in.f.fn.File == "" && r.a.known.state.has(e.to)
+	held := a.objectsOf(reach(one(pointer{o: g})))
+	for _, e := range a.edges {
+		isStored := e.x.at.starts || e.x.in.f.fn.File == "" && a.known.state.has(e.to)
 		if !isStored || e.x.at.accept || e.x.result {
 			continue
 		}
@@ -200,9 +205,6 @@ func (in *instance) sourceCalls() (calls []site) {
 // If crossing is true for the type of the variable, any copy of it counts.
 func (r *Report) Escaping(crossing func(*ir.Type) bool) (steps []ir.Step) {
 	f := r.a.known
-	if f == nil {
-		return nil
-	}
 	for _, o := range f.a.objects {
 		if in := o.allocatedAt.in; in == nil || in.f.fn.File != "" || o.init || o.typ == nil {
 			continue

@@ -15,7 +15,7 @@ func (f *facts) raised() []Finding {
 			}
 			for p := range f.a.all(in, o.args[0]).all() {
 				if p.o.box && f.a.speaks(p.o.typ) {
-					out = append(out, Finding{Kind: Raised, At: in.place(o), What: p.o.typ.Name, Chain: in.chain()})
+					out = append(out, Finding{Kind: Raised, At: in.place(o), What: p.o.typ.Name, Chain: in.chain(), Guess: f.guessOfPointer(p.o)})
 				}
 			}
 		}

@@ -22,28 +22,11 @@ type pointer struct {
 func (p pointer) part(path string) pointer { return pointer{o: p.o, path: p.path + path, mem: p.mem} }
 
 // A numbering assigns numbers to the pointers of one analysis, in order of creation. Two pointers that differ only in the
-// mem flag have the numbers n and n+1: n is even and stands for the pointer without the flag. A numbering also counts the
-// work of the analysis.
+// mem flag have the numbers n and n+1: n is even and stands for the pointer without the flag.
 type numbering struct {
-	list   []pointer
-	work   int   // in units: roughly one for each pointer visited
-	payer  *tree // whose credit the work takes; nil if it is not limited
-	reader site  // the operation that is being applied, or zero
-}
-
-// exhausted is the value that spend panics with; [analysis.attempt] recovers it.
-type exhausted struct{}
-
-// spend adds units to the work done. If the payer lacks the credit, it ends the attempt with a panic.
-func (n *numbering) spend(units int) {
-	n.work += units
-	if n.payer == nil {
-		return
-	}
-	*n.payer.credit -= units
-	if *n.payer.credit < 0 {
-		panic(exhausted{})
-	}
+	list []pointer
+	*meter
+	reader site // the operation that is being applied, or zero
 }
 
 // number returns the number of p, and assigns one if p is new.
@@ -179,6 +162,19 @@ func (a *analysis) objectsOf(s *set) *objects {
 }
 
 func (s *objects) put(o *object) { s.bits.Insert(o.id) }
+
+func (s *objects) add(t *objects) { s.bits.UnionWith(&t.bits) }
+
+// where returns the objects of s for which keep is true.
+func (s *objects) where(keep func(*object) bool) *objects {
+	out := &objects{a: s.a}
+	for o := range s.all() {
+		if keep(o) {
+			out.put(o)
+		}
+	}
+	return out
+}
 
 func (s *objects) has(o *object) bool { return s != nil && s.bits.Has(o.id) }
 

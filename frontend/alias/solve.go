@@ -68,16 +68,16 @@ func (a *analysis) drain(in *instance) {
 	if in.running {
 		return
 	}
-	caller := a.reader
+	caller := a.numbering.reader
 	in.running = true
 	for slices.Contains(in.pending, true) {
 		for i, o := range in.f.list {
 			if in.pending[i] {
-				in.pending[i], a.reader = false, site{in, o}
+				in.pending[i], a.numbering.reader = false, site{in, o}
 				a.spend(1)
 				a.step(in, o)
 			}
 		}
 	}
-	in.running, a.reader = false, caller
+	in.running, a.numbering.reader = false, caller
 }

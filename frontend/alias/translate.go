@@ -19,9 +19,11 @@ func (b *builder) step(step ir.Step) {
 	switch i := step.(type) {
 	case *ir.Set:
 		means := b.text(i.To)
-		b.set(i.Place, b.expr(i.To))
 		if n, ok := i.Place.(*ir.Name); ok {
+			b.set(n, b.partly(i.To, func() []string { return b.usedFields(n.Name) }))
 			b.means[n.Name] = means
+		} else {
+			b.set(i.Place, b.expr(i.To))
 		}
 	case *ir.NewCell:
 		o := b.emit(&op{kind: opAlloc, typ: b.types[i.Local], args: []*value{b.expr(i.To)}})
@@ -61,10 +63,12 @@ func (b *builder) step(step ir.Step) {
 	case *ir.Clear:
 		b.emit(&op{kind: opClear, args: []*value{b.expr(i.X)}})
 	case *ir.MapSet:
+		b.noteComparison(i.Key)
 		b.emit(&op{kind: opMapSet, name: b.entry(i.Map, i.Key), args: []*value{b.expr(i.Map), b.expr(i.Key), b.expr(i.To)}})
 	case *ir.MapGet:
 		b.assign(i.Into[0], b.mapGet(i.Map, i.Key))
 	case *ir.MapDel:
+		b.noteComparison(i.Key)
 		b.emit(&op{kind: opMapDel, args: []*value{b.expr(i.Map), b.expr(i.Key)}})
 	case *ir.Keys:
 		u, _ := b.a.types.under(b.a.typeOf(b.f.fn, i.Map))
@@ -130,6 +134,9 @@ func (b *builder) set(place ir.Expr, v *value) {
 		b.assigned[n.Name]++
 		b.assign(n.Name, v)
 		return
+	}
+	if b.inImmutable(place) {
+		v = nil
 	}
 	if root, path, ok := b.inLocal(place); ok { // part of a struct or array in SSA form
 		b.assigned[root]++
@@ -217,7 +224,12 @@ func (b *builder) place(e ir.Expr) *value {
 }
 
 func (b *builder) load(ptr *value, t *ir.Type) *value {
-	return b.yield(&op{kind: opLoad, typ: t, args: []*value{ptr}}, t)
+	v := b.yield(&op{kind: opLoad, typ: t, args: []*value{ptr}}, t)
+	b.lastLoad = nil
+	if ptr != nil {
+		b.lastLoad = b.cur.ops[len(b.cur.ops)-1]
+	}
+	return v
 }
 
 func (b *builder) exprs(es []ir.Expr) []*value {
@@ -232,6 +244,7 @@ func (b *builder) exprs(es []ir.Expr) []*value {
 func (b *builder) mapGet(m, k ir.Expr) *value {
 	u, _ := b.a.types.under(b.a.typeOf(b.f.fn, m))
 	mv, kv := b.expr(m), b.expr(k)
+	b.noteComparison(k)
 	if kv != nil {
 		b.emit(&op{kind: opCompare, typ: u, args: []*value{mv, kv}})
 	}
@@ -296,6 +309,7 @@ func (b *builder) expr(e ir.Expr) *value {
 		return nil
 	case *ir.Binary:
 		x, y := b.expr(e.X), b.expr(e.Y)
+		b.noteComparison(e.X, e.Y) // structs have no other operators
 		if (e.Op == "eq" || e.Op == "ne") && (x != nil || y != nil) {
 			b.emit(&op{kind: opCompare, args: []*value{x, y}})
 		}
@@ -346,7 +360,8 @@ func (b *builder) access(e ir.Expr) *value {
 	switch e := e.(type) {
 	case *ir.Field:
 		if !b.isSelf(e.X) && b.a.types.shape(b.a.typeOf(b.f.fn, e.X)) == structShape && !b.inMemory(e.X) {
-			return b.yield(&op{kind: opPart, place: b.listPlace(e, t), path: "." + e.Name, args: []*value{b.expr(e.X)}}, t)
+			field := func() []string { return []string{"." + e.Name} }
+			return b.yield(&op{kind: opPart, place: b.listPlace(e, t), path: "." + e.Name, args: []*value{b.partly(e.X, field)}}, t)
 		}
 	case *ir.Index:
 		switch b.a.types.shape(b.a.typeOf(b.f.fn, e.X)) {

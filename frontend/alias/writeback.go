@@ -144,7 +144,7 @@ func (r *Report) MarkOutsideCalls() (found []Finding) {
 	f, read, kept := r.a.known, map[*ir.Call]bool{}, map[*ir.Call]bool{}
 	labels := map[site][]string{}
 	r.a.eachWriteBack(func(s site) {
-		r.a.payer = nil // the analysis cannot begin again
+		f.findHolders()
 		call, twins := s.at.step.(*ir.Call), &set{}
 		isMap := func(t *ir.Type) bool { return t.Kind == ir.MapKind || t.Kind == ir.Host || ir.IsInterface(r.a.p, t) } // or may be one
 		argumentWalk{
@@ -199,7 +199,6 @@ func unionOf(a, b []string) []string {
 func (a *analysis) markCallers(labels map[site][]string) {
 	possible, listed := map[ir.Step][]string{}, map[ir.Step][]string{}
 	a.eachWriteBack(func(s site) {
-		a.payer = nil
 		all := s.at.step.(*ir.Call).Shared
 		if len(all) == 0 {
 			return

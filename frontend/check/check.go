@@ -112,6 +112,7 @@ type Checker struct {
 	surface         *source.Surface
 	Diags           diag.List
 	nodes           map[*diag.Diagnostic]ast.Node // that the findings are about
+	hostUses        []*diag.Diagnostic            // see HostUses
 	bodies          map[*types.Func]*body
 	inits           map[*types.Var]*body // package variables with an initialiser
 	starts          []*body              // init functions

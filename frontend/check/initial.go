@@ -11,6 +11,7 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 
 	"github.com/stateful-entities/sfc/frontend/library"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
 // findInitial finds the bodies that the initialisation runs, including those that requests run too. It does not run the functions in a table, unless
@@ -60,7 +61,7 @@ func (c *Checker) checkInitial(b *body, n ast.Node, row library.Row, above []ast
 	if strings.HasPrefix(row.Name, "math/rand") {
 		code, why, keep = "SF1307", "whose id could seed it", "the number"
 	}
-	c.refuse(code, b, n, "calls "+library.ShortName(row.Name)+" while the program is initialised",
+	c.refuseHostUse(code, b, n, "calls "+library.ShortName(row.Name)+" while the program is initialised",
 		"there is no request yet "+why+", and package variables are the same in every process").
 		WithHelp("call it in a method or function that is requested, and keep %s in an entity", keep)
 }
@@ -99,11 +100,18 @@ func runsLater(b *body, above []ast.Node) bool {
 	return false
 }
 
+// refuseHostUse is like refuse, for a use of the standard library or of another module.
+func (c *Checker) refuseHostUse(code string, b *body, n ast.Node, what, why string) *diag.Diagnostic {
+	d := c.refuse(code, b, n, what, why)
+	c.hostUses = append(c.hostUses, d)
+	return d
+}
+
 // HostUses returns the places that are refused for what they use of the standard library or of other modules.
 func (c *Checker) HostUses() (places []token.Pos) {
-	for d, n := range c.nodes {
-		if !d.Warning && (strings.HasPrefix(d.Code, "SF13") || d.Code == "SF1001") {
-			places = append(places, n.Pos())
+	for _, d := range c.hostUses {
+		if !d.Warning {
+			places = append(places, c.nodes[d].Pos())
 		}
 	}
 	return places

@@ -24,7 +24,7 @@ func (c *Checker) checkLibrary(b *body) {
 	info := b.info()
 	ast.PreorderStack(b.node, nil, func(n ast.Node, above []ast.Node) bool {
 		if outside.UsesHeaderAsMap(info, n) {
-			c.refuse("SF1302", b, n, "uses an http.Header as a map", "programs only have its methods Get and Values").
+			c.refuseHostUse("SF1302", b, n, "uses an http.Header as a map", "programs only have its methods Get and Values").
 				WithHelp("convert it to or from `map[string][]string`")
 		}
 		switch n := n.(type) {
@@ -93,7 +93,7 @@ func (c *Checker) checkLibraryFunc(b *body, id *ast.Ident, fn *types.Func, above
 	c.checkAfterFunc(b, id, row, above)
 	c.checkOrder(b, id, row)
 	if row.Fresh && !ofLiterals(above) {
-		c.refuse("SF1302", b, id, "calls "+library.ShortName(row.Name), "it keeps the memory of its arguments").
+		c.refuseHostUse("SF1302", b, id, "calls "+library.ShortName(row.Name), "it keeps the memory of its arguments").
 			WithHelp("write the arguments as literals in the call, so that nobody else has that memory")
 	}
 }
@@ -140,7 +140,7 @@ func (c *Checker) allowed(b *body, n ast.Node, pkg *types.Package, does, name st
 	case isStandard(path) && row.Allowed:
 		return true
 	case isStandard(path):
-		d := c.refuse(row.Code, b, n, does+" "+library.ShortName(row.Name), row.Why)
+		d := c.refuseHostUse(row.Code, b, n, does+" "+library.ShortName(row.Name), row.Why)
 		if slices.Contains(c.Outside, b.pkg.PkgPath) && b.fn == nil {
 			d.WithHelp("let a function of package %s return the value: the program computes its own instance of a variable", b.pkg.Name)
 		} else if slices.Contains(c.Outside, b.pkg.PkgPath) {
@@ -152,7 +152,7 @@ func (c *Checker) allowed(b *body, n ast.Node, pkg *types.Package, does, name st
 		d.WithHelp("%s", row.Instead)
 	case !c.foreignSeen[path]:
 		c.foreignSeen[path] = true
-		c.refuse("SF1001", b, n, does+" "+name, "package "+path+" is neither in the module nor declared pure").
+		c.refuseHostUse("SF1001", b, n, does+" "+name, "package "+path+" is neither in the module nor declared pure").
 			WithHelp("use it in a function with //sfc:outside that a process calls, or copy the few functions that you need into the module").
 			WithHelp("or declare it in sfc.yaml, if it computes and does nothing else: `pure: [%s]`", path)
 	}
@@ -202,7 +202,7 @@ func (c *Checker) checkLibraryVar(b *body, id *ast.Ident, v *types.Var, above []
 	}
 	if c.ours(v.Pkg()) {
 		if isGenerator(v.Type()) && !b.init {
-			c.refuse("SF1307", b, id, "draws from the generator "+v.Name(), "it lasts from request to request, so a repeated request would draw other numbers").
+			c.refuseHostUse("SF1307", b, id, "draws from the generator "+v.Name(), "it lasts from request to request, so a repeated request would draw other numbers").
 				WithHelp("use the top-level functions of math/rand/v2: they are seeded by the request id").
 				WithHelp("or make the generator in the method, from a seed: `rand.New(rand.NewPCG(seed, 0))`")
 		}

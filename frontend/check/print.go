@@ -170,20 +170,20 @@ func (s *shown) report() {
 		return
 	case s.reference != nil && p.b.self != nil && p.b.named(a) == p.b.self && s.path == "":
 		name := s.reference.Obj.Name()
-		d = p.refuse("SF1309", p.b, a, "gives "+p.name+" a whole "+name, "the state of an entity is read and written by its own methods, field by field")
+		d = p.refuseHostUse("SF1309", p.b, a, "gives "+p.name+" a whole "+name, "the state of an entity is read and written by its own methods, field by field")
 		if p.decodes() {
 			d.WithHelp("decode into a struct of its own type, and set the fields from that")
 		} else {
 			d.WithHelp("give it a struct with the fields that it should show, as in `struct{ Total int }{%s.Total}`", p.b.self.Name())
 		}
 	case s.reference != nil:
-		d = p.refuse("SF1309", p.b, a, "gives "+p.name+" "+s.words("a reference to "+s.reference.Obj.Name()), "it would look inside an entity that may be elsewhere").
+		d = p.refuseHostUse("SF1309", p.b, a, "gives "+p.name+" "+s.words("a reference to "+s.reference.Obj.Name()), "it would look inside an entity that may be elsewhere").
 			WithHelp("use its key (`.Key()`), or what its methods say")
 	case s.method != "":
-		d = p.refuse("SF1302", p.b, a, "gives "+p.name+" "+s.words("the method "+s.method), "a template may call it, and templates can only call String and Error").
+		d = p.refuseHostUse("SF1302", p.b, a, "gives "+p.name+" "+s.words("the method "+s.method), "a template may call it, and templates can only call String and Error").
 			WithHelp("call the method before, and put its result into a field with another name")
 	case s.address != "" && (s.verb == templateVerb || s.verb == binaryVerb):
-		d = p.refuse("SF1302", p.b, a, "gives "+p.name+" "+s.words(s.address), "it works on plain data only").
+		d = p.refuseHostUse("SF1302", p.b, a, "gives "+p.name+" "+s.words(s.address), "it works on plain data only").
 			WithHelp("give it a struct with the values that it needs")
 	case s.name != "":
 		d = p.refuse("SF1510", p.b, a, "gives "+p.name+" "+s.words(s.name), "it may show the name of the type, which is another one in the generated program")
@@ -193,7 +193,7 @@ func (s *shown) report() {
 			d.WithHelp("use a constant format without %%T and %%#v, or a text of your own")
 		}
 	case s.address != "":
-		d = p.refuse("SF1308", p.b, a, "gives "+p.name+" "+s.words(s.address), "it would show an address, which differs from run to run").
+		d = p.refuseHostUse("SF1308", p.b, a, "gives "+p.name+" "+s.words(s.address), "it would show an address, which differs from run to run").
 			WithHelp("print the fields that you mean, or give the type a String method")
 	}
 	if d != nil && s.boxed != nil {

@@ -266,7 +266,7 @@ func IsLockMethod(m *types.Func) bool {
 func (c *Checker) checkStandIn(b *body, id *ast.Ident, fn *types.Func, above []ast.Node) {
 	name := library.ShortName(library.NameOf(fn))
 	if c.initial[b] && !runsLater(b, above) && (strings.HasPrefix(name, "time.") || strings.HasPrefix(name, "context.With") && name != "context.WithValue") {
-		c.refuse("SF1302", b, id, "calls "+name+" while the program is initialised", "there is no request yet whose time it could be").
+		c.refuseHostUse("SF1302", b, id, "calls "+name+" while the program is initialised", "there is no request yet whose time it could be").
 			WithHelp("call it in a method or function that is requested")
 	}
 	sel, ok := parent(above).(*ast.SelectorExpr)
@@ -282,7 +282,7 @@ func (c *Checker) checkStandIn(b *body, id *ast.Ident, fn *types.Func, above []a
 	ofEntity := c.LocksEntity(b.info(), sel)
 	c.waitingLocks[sel] = ofEntity && c.waitsIn(b, code) && (code != b.node || b.entity == nil || b.inProcess)
 	if strings.Contains(name, ".Try") && b.role == InRequests && !b.inStarted(id) && (!ofEntity || b.requested) {
-		c.refuse("SF1305", b, id, "calls "+name, "a request runs as if alone, so its locks are skipped").
+		c.refuseHostUse("SF1305", b, id, "calls "+name, "a request runs as if alone, so its locks are skipped").
 			WithHelp("keep a bool that says whether the work has begun")
 	}
 }

@@ -25,7 +25,7 @@ func (c *Checker) checkTemplates(b *body) {
 		if sel, ok := n.(*ast.SelectorExpr); ok {
 			s := b.info().Selections[sel]
 			if s != nil && s.Kind() == types.FieldVal && slices.Contains([]string{"text/template", "html/template", "text/template/parse"}, s.Obj().Pkg().Path()) {
-				_ = c.refuse("SF1302", b, sel.Sel, "uses the field "+sel.Sel.Name+" of a template", "each execution runs a copy of the parse tree").
+				_ = c.refuseHostUse("SF1302", b, sel.Sel, "uses the field "+sel.Sel.Name+" of a template", "each execution runs a copy of the parse tree").
 					WithHelp("use the methods Parse, Lookup and Name")
 			}
 		}
@@ -36,7 +36,7 @@ func (c *Checker) checkTemplates(b *body) {
 			continue
 		}
 		if c.executes(x.typ) {
-			_ = c.refuse("SF1302", b, x.at, "converts a template to an interface", "a call through the interface would have no bounds").
+			_ = c.refuseHostUse("SF1302", b, x.at, "converts a template to an interface", "a call through the interface would have no bounds").
 				WithHelp("pass the *template.Template itself, or a func that executes it")
 		}
 	}

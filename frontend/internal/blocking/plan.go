@@ -91,6 +91,19 @@ type form struct {
 	excluded map[ast.Node]bool
 }
 
+// Tentative returns the declarations in which an obstacle would change the plan.
+func (p *Plan) Tentative() map[ast.Node]bool {
+	all := map[ast.Node]bool{}
+	for _, f := range []form{p.divided, p.checked} {
+		for _, uses := range f.given {
+			for _, d := range uses {
+				all[d] = true
+			}
+		}
+	}
+	return all
+}
+
 // Exclude notes that the declarations with an obstacle cannot have the form that the plan gives them: they are indivisible, or their mutex cannot
 // be written to. If there are any, it reports true and removes all modes.
 func (p *Plan) Exclude(hasObstacle func(ast.Node) bool) bool {

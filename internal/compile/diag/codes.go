@@ -102,6 +102,7 @@ var codes = []Code{
 	{"SF1404", "identity of a pointer that may be a copy", ""},
 	{"SF1405", "cap of a slice that may be a copy", ""},
 	{"SF1406", "too much sharing to analyze copies", ""},
+	{"SF1407", "decision of a less precise analysis", ""},
 
 	{"SF1501", "type assertion that can never hold", ""},
 	{"SF1504", "pull iterator, or iterator in an interface", ""},

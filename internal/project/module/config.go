@@ -34,6 +34,8 @@ type Config struct {
 	Public   map[string][]string           `yaml:"public"`   // by the import path of a program: further packages whose functions clients may call
 	Webhooks map[string]map[string]Webhook `yaml:"webhooks"` // by the import path of a program, and the path of the URL
 
+	Immutable []string `yaml:"immutable"` // struct types, each with its import path
+
 	places map[string]diag.Position // of keys, by their path; see Place
 }
 
@@ -67,9 +69,16 @@ type Limits struct {
 	Message     int   `yaml:"message"`
 }
 
-// CheckOutside returns an error if a package in c.Outside belongs neither to the module nor to one that it requires.
+// CheckOutside returns an error if a package in c.Outside or c.Immutable belongs neither to the module nor to one that it requires.
 // path is the module's path, and dir its folder.
 func (c *Config) CheckOutside(path, dir string) error {
+	for _, name := range c.Immutable {
+		dot := strings.LastIndexByte(name, '.')
+		isQualified := dot > 0 && token.IsIdentifier(name[dot+1:])
+		if !isQualified || name[:dot] != path && !mentions(folderOf(name[:dot], path, dir), name[dot+1:]) {
+			return problem(c.Place("immutable"), "there is no type %q: want an import path and a name, such as %q", name, path+"/money.Amount")
+		}
+	}
 	for _, p := range slices.Sorted(maps.Keys(c.Outside)) {
 		folder := folderOf(p, path, dir)
 		if info, err := os.Stat(folder); err != nil || !info.IsDir() {

@@ -1,0 +1,77 @@
+// This file tells the findings that rest on a guess from those that the analysis is sure of.
+
+package alias
+
+import "slices"
+
+// The values of Finding.Guess. Each completes the sentence "the compiler is not sure, because".
+const (
+	guessChannel   = "the value passes through a channel of an entity"
+	guessGoroutine = "a goroutine shares the value"
+	guessCapacity  = "it depends on a capacity that append has chosen"
+	guessLibrary   = "the library may write to anything that its argument leads to"
+	guessMerged    = "it has analyzed several calls of a function as one"
+)
+
+// guess returns why the analysis is not sure that the write w shows the copy e, or "".
+func (f *facts) guess(e *edge, w *event) string {
+	switch {
+	case w.in.f.fn.File == "" && w.at.kind == opStore: // the copy of a lock or channel is useless
+		return f.guessOfWrite(w)
+	case e.x.at.kind == opSend || e.x.at.kind == opReceive:
+		return guessChannel
+	case len(f.sharers[e.from]) > 0 || len(f.sharers[w.o]) > 0:
+		return guessGoroutine
+	case f.isMixed(e.from) || e.x.in.mixes():
+		return guessMerged
+	}
+	return f.guessOfWrite(w)
+}
+
+// guessOfWrite returns why the analysis is not sure that w writes to its object, or "".
+func (f *facts) guessOfWrite(w *event) string {
+	isDeep := w.effect == 'W' || w.effect == 'b'
+	switch {
+	case isDeep && !f.a.objectsOf(unboxed(f.a.all(w.in, w.val))).has(w.through):
+		return guessLibrary
+	case w.o.kind == entity, w.o.kind == global:
+		return ""
+	}
+	return f.guessOfPointer(w.o)
+}
+
+// guessOfPointer returns why the analysis is not sure that a pointer refers to o, or "".
+func (f *facts) guessOfPointer(o *object) string {
+	if f.isMixed(o) {
+		return guessMerged
+	}
+	return ""
+}
+
+// mixes reports whether in stands for several chains of calls whose pointers may differ.
+func (in *instance) mixes() bool {
+	for ; in != nil && in.merged; in = in.parent {
+		if len(in.incoming)+len(in.invokers) > 1 {
+			return true
+		}
+	}
+	return false
+}
+
+// isMixed reports whether a pointer to o passes through an instance that mixes. The analysis may
+// then show the pointer at callers that never get it.
+func (f *facts) isMixed(o *object) bool {
+	if f.mixed == nil {
+		pointers := &set{}
+		for _, in := range f.a.insts {
+			if !in.mixes() {
+				continue
+			}
+			for _, h := range slices.Concat(in.vals...) {
+				pointers.add(h.set)
+			}
+		}
+		f.mixed = f.a.objectsOf(pointers)
+	}
+	return f.mixed.has(o)
+}

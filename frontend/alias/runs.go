@@ -1,0 +1,175 @@
+// This file has the entry points, which ask the solver three questions:
+//
+//  1. What does the program mean? This question always gets an answer, if need be a less precise one.
+//  2. Which lists keep their capacity in states? Beyond the budget, all of them do.
+//  3. Where can the program notice a copy? Beyond the budget, the answer is a warning.
+//
+// Invariant: no answer depends on a later question, so the IR does not depend on the checks.
+
+package alias
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// Options say what [Decide] knows of a program, and what is still open in its meaning.
+type Options struct {
+	// Plain has the names of the library types whose values contain no pointers.
+	Plain map[string]bool
+	// Immutable has the types that the user has declared immutable, such as example.com/money.Amount.
+	Immutable []string
+
+	// Optional reports whether a start can become a goroutine. It may be nil.
+	Optional func(ir.Step) bool
+	// Tentative reports whether a function gets another form if it has a finding. It may be nil.
+	Tentative func(*ir.Func) bool
+	// Variables says that code gets another form if it writes to the memory of package variables.
+	Variables bool
+
+	// Decide records here what it has needed, so that a call for the same source, after another
+	// lowering, does not repeat the attempts that were in vain.
+	precision precision
+	followed  map[string]bool
+	cause     Finding
+}
+
+func (o *Options) isOptional(x *crossing) bool {
+	return x.at.starts && !x.at.accept && o.Optional != nil && o.Optional(x.in.place(x.at).Step)
+}
+
+// Check analyzes the program p, which must have passed ir.Verify, and reports what it finds. plain
+// contains the names of the library types whose values contain no pointers.
+func Check(p *ir.Program, plain map[string]bool) *Report {
+	r := Decide(p, &Options{Plain: plain})
+	r.Check()
+	return r
+}
+
+// Decide finds what the program p means: its calls, and the memory that it cannot copy. The
+// findings of the report are only those that o asks for. If Decide had to be less precise, one of
+// them has the kind TooLarge.
+func Decide(p *ir.Program, o *Options) *Report { return newProgram(p, o, true).decide(o) }
+
+func (p *program) decide(o *Options) *Report {
+	r := &Report{}
+	for {
+		a, ok := p.attempt(question{
+			precision: o.precision,
+			followed:  o.followed,
+			needs:     func(f *facts) *objects { return f.neededForMeaning(o) },
+			answer:    func(f *facts) { r.Findings = distinct(f.decisions(o)) },
+		})
+		if ok {
+			r.a, r.Work, o.followed = a, p.work, a.followed
+			break
+		}
+		if o.precision == byContext {
+			o.cause = a.cause()
+		}
+		o.precision, o.followed = o.precision+1, nil
+	}
+	if o.precision > byContext {
+		r.cause = o.cause
+		r.Findings = append(r.Findings, o.cause)
+	}
+	return r
+}
+
+// decisions returns the findings that o asks for.
+func (f *facts) decisions(o *Options) (found []Finding) {
+	switch {
+	case f.a.precision == byType:
+		found = f.sharedByType(o)
+	case slices.ContainsFunc(f.a.crossings, o.isOptional):
+		found = f.noticedCopies(o.isOptional)
+	}
+	if o.Variables {
+		found = append(found, f.constants()...)
+	}
+	if o.Tentative == nil {
+		return found
+	}
+	isTentative := func(at Place) bool { return at.Func != "" && o.Tentative(f.a.p.Func(at.Func)) }
+	for _, g := range f.check() {
+		if isTentative(g.At) || isTentative(g.Write) {
+			found = append(found, g)
+		}
+	}
+	return found
+}
+
+// sharedByType returns a finding for each optional start that passes memory which is ever changed.
+func (f *facts) sharedByType(o *Options) (found []Finding) {
+	for _, x := range f.a.crossings {
+		if !o.isOptional(x) {
+			continue
+		}
+		isChanged := func(p pointer) bool { return f.written(f.family(p.o.class)) }
+		if !reach(&x.originals).filter(isChanged).empty() {
+			found = append(found, Finding{At: x.in.place(x.at), Start: true, Unsure: true, Guess: guessMerged})
+		}
+	}
+	return found
+}
+
+// Check replaces r.Findings by the places where the program may differ from plain Go. If the search
+// exceeds its budget, the only finding has the kind TooLarge.
+func (r *Report) Check() {
+	defer func() { r.Work = r.a.work }()
+	cause := r.cause
+	for precision := r.a.precision; precision < byType; precision++ {
+		a, ok := r.a.attempt(question{
+			precision: precision,
+			followed:  r.a.followed,
+			earlier:   cmp.Or(r.lists.solution, r.a),
+			needs:     (*facts).neededForChecks,
+			answer: func(f *facts) {
+				f.forChecks = true
+				r.Findings = distinct(append(f.check(), f.comparedImmutables()...))
+			},
+		})
+		if ok {
+			r.checked = a
+			return
+		}
+		if precision == byContext {
+			cause = a.cause()
+		}
+	}
+	r.Findings = []Finding{cause}
+}
+
+// A listReport is the answer to the question about capacities.
+type listReport struct {
+	solution           *analysis           // nil if it has exceeded the budget
+	kept               map[string]*ir.Type // the element types, by their text; nil until it is asked
+	grown, reallocated []Finding
+}
+
+// listsInStates answers the question about capacities, once.
+func (r *Report) listsInStates() listReport {
+	if r.lists.kept == nil && r.a.precision == byContext {
+		r.a.attempt(question{
+			followed: r.a.followed,
+			earlier:  r.a,
+			needs:    (*facts).neededForCapacities,
+			answer: func(f *facts) {
+				f.findHolders()
+				f.keepCapacities()
+				r.lists = listReport{f.a, f.kept, f.grownLists(), f.reallocatedLists()}
+			},
+		})
+	}
+	if r.lists.kept == nil { // a list that keeps its capacity behaves as in Go, so nothing is reported
+		f := r.a.known
+		for o := range f.stateObjects().all() {
+			f.keep(o)
+		}
+		r.lists.kept = f.kept
+	}
+	r.Work = r.a.work
+	return r.lists
+}

@@ -1,0 +1,109 @@
+// This file lets a run of the solver follow only the memory that its question is about.
+//
+// All memory of a type that is not followed is one object, the summary of the type. Crossings do
+// not copy a summary, so it costs next to nothing. But a summary still shows whether memory of its
+// type crosses, is stored or is written to. A question finds the summaries that are too coarse for
+// it, and the solver runs again and follows their types; see demand.go.
+//
+// Invariant: in a finished solution, summaries only point to summaries. So no pointer to another
+// object has passed through a summary, and the solution knows as much about the other objects as
+// one that follows all types. For example, whoever follows *Line also follows []*Line.
+
+package alias
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// memoryName returns the name under which objects with contents of type t are followed. It is the
+// text of the pointer, list or map type that refers to such objects.
+func (ts *types) memoryName(t *ir.Type) string {
+	return cached(ts.names, t, func() string {
+		if shape := ts.shape(t); shape == listShape || shape == mapShape {
+			return ir.Underlying(ts.p, t).String()
+		}
+		return "*" + t.String()
+	})
+}
+
+// follows reports whether the objects with contents of type t are kept apart. Every run follows
+// what may decide a call, drafts, and the types of Go's library and of package concurrent.
+func (a *analysis) follows(t *ir.Type) bool {
+	matters := func(part *ir.Type) bool {
+		switch a.types.shape(part) {
+		case funcShape, ifaceShape, hostShape:
+			return true
+		case listShape, mapShape:
+			return a.followed[a.types.memoryName(part)]
+		case ptrShape:
+			return a.followed[a.types.memoryName(ir.Underlying(a.p, part).Elem)]
+		case structShape:
+			return strings.HasPrefix(part.Name, "sfc.") || a.p.Entity(part.Name) != nil
+		}
+		return false
+	}
+	name := a.types.memoryName(t)
+	return cached(a.leadsToFollowed, name, func() bool {
+		return a.followed[name] || a.types.leadsTo(t, matters, map[string]bool{})
+	})
+}
+
+// leadsTo is like [ir.FindType], but does not look into immutable types, or into the declared
+// types in seen.
+func (ts *types) leadsTo(t *ir.Type, is func(*ir.Type) bool, seen map[string]bool) bool {
+	if t == nil || t.Kind == ir.NamedKind && seen[t.Name] || ts.isImmutable(t) {
+		return false
+	}
+	if is(t) {
+		return true
+	}
+	if t.Kind == ir.NamedKind {
+		seen[t.Name] = true
+	}
+	u, d := ts.under(t)
+	if d == nil {
+		return u != nil && (ts.leadsTo(u.Key, is, seen) || ts.leadsTo(u.Elem, is, seen))
+	}
+	for _, field := range d.Struct {
+		if ts.leadsTo(field.Type, is, seen) {
+			return true
+		}
+	}
+	return false
+}
+
+// newMemory returns a new variable, list or map with contents of type t, or the summary of t.
+func (a *analysis) newMemory(kind objectKind, t *ir.Type, form memory) (o *object) {
+	if a.follows(t) {
+		o = a.newObject(kind, t)
+	} else {
+		o = a.object(fmt.Sprint("summary:", form, " ", t), summary, t)
+	}
+	o.form = form
+	return o
+}
+
+// memory is like newMemory, but returns the same object for the same key.
+func (a *analysis) memory(key string, kind objectKind, t *ir.Type, form memory) *object {
+	return cached(a.byKey, key, func() *object { return a.newMemory(kind, t, form) })
+}
+
+// leakingSummaries returns the summaries that break the invariant. Types alone do not show them
+// all: a []*int may point to the fields of a struct that is followed.
+func (a *analysis) leakingSummaries() *objects {
+	leaking := &objects{a: a}
+	for _, o := range a.objects {
+		if o.kind != summary {
+			continue
+		}
+		for _, h := range o.mem {
+			if !h.filter(func(p pointer) bool { return p.o.kind != summary }).empty() {
+				leaking.put(o)
+			}
+		}
+	}
+	return leaking
+}

@@ -1,0 +1,24 @@
+// Package debug reads the switches with which tests and contributors look into the frontend. They
+// are a list with commas in the environment variable SFC_DEBUG.
+package debug
+
+import (
+	"os"
+	"slices"
+	"strings"
+)
+
+// A Switch is a word in SFC_DEBUG.
+type Switch string
+
+// The switches.
+const (
+	Rounds   Switch = "rounds"   // print what each round of the passes has learned
+	NoChecks Switch = "nochecks" // do not look for copies that the program could notice
+	NoBudget Switch = "nobudget" // let the points-to analysis exceed each budget at once
+)
+
+// On reports whether s is set.
+func (s Switch) On() bool {
+	return slices.Contains(strings.Split(os.Getenv("SFC_DEBUG"), ","), string(s))
+}

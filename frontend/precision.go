@@ -1,0 +1,68 @@
+// This file warns of what the budgets of the points-to analysis have changed or left unchecked.
+
+package frontend
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/stateful-entities/sfc/frontend/alias"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// heavyWork describes a finding of the kind TooLarge.
+func heavyWork(cause alias.Finding) string {
+	request := cmp.Or(inWords(cause.At.Func), "the program")
+	if cause.What == "" {
+		return request + " makes too many calls"
+	}
+	return fmt.Sprintf("%s moves too many values of type %s", request, cause.What)
+}
+
+// uncheckedDiagnostic returns the warning for checks that have exceeded their budget.
+func uncheckedDiagnostic(f finding) *diag.Diagnostic {
+	const text = "copies are not checked in this program, nor are writes through pointers to keys and package variables: %s"
+	return diag.New("SF1406", f.at(), text, heavyWork(f.Finding)).
+		WithHelp("hand other entities plain values: numbers, text, keys, structs without pointers").
+		WithHelp("or, if values of the type never change, list it under `immutable` in sfc.yaml")
+}
+
+// imprecision returns why the run that decides the meaning had to be less precise, or "".
+func (c *compilation) imprecision() string {
+	i := slices.IndexFunc(c.memory.Findings, func(f alias.Finding) bool { return f.Kind == alias.TooLarge })
+	if i < 0 {
+		return ""
+	}
+	return heavyWork(c.memory.Findings[i])
+}
+
+// noteGuessedGoroutine prepares a warning if a start becomes a goroutine by a less precise run.
+func (c *compilation) noteGuessedGoroutine(found alias.Finding) {
+	if why := c.imprecision(); why != "" && found.Guess != "" {
+		const text = "this starts a goroutine, although it might be a process of its own: the analysis is less precise, because %s"
+		c.guessed.Add(diag.New("SF1407", finding{found, c}.at(), text, why).AsWarning().
+			WithHelp("to start a process, pass only values without pointers, slices and maps"))
+	}
+}
+
+// noteGuessedLabels prepares a warning for each outside call that a less precise run forbids to
+// write through some of its arguments.
+func (c *compilation) noteGuessedLabels() {
+	why := c.imprecision()
+	if why == "" {
+		return
+	}
+	for _, fn := range c.IR.Funcs {
+		for step := range fn.Steps() {
+			call, ok := step.(*ir.Call)
+			if !ok || len(call.Shared) == 0 || c.IR.Func(call.Func).Outside == "" {
+				continue
+			}
+			const text = "the process may stop if %s writes through its arguments, even to memory that nothing shares: the analysis is less precise, because %s"
+			c.guessed.Add(diag.New("SF1407", c.at(fn, step), text, call.Func, why).AsWarning().
+				WithHelp("let the function return what it changes"))
+		}
+	}
+}
