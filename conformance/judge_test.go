@@ -105,6 +105,9 @@ func (j *trial) failed(cases []*testCase, kind, text string) (unclear []*testCas
 func (j *trial) compile(name string, cases []*testCase) (*ir.Program, []*testCase, error) {
 	for len(cases) > 0 {
 		r, err := frontend.Compile(frontend.Options{Dir: j.dir, Pattern: "./" + name, Outside: []string{outsidePath}})
+		if err == nil && slices.ContainsFunc(r.Warnings, mayObserve) {
+			err = r.Warnings
+		}
 		if err == nil && len(cases) == 1 && slices.ContainsFunc(r.Program.Funcs, sharesMemory) {
 			j.guard.Lock()
 			defer j.guard.Unlock()
@@ -123,7 +126,7 @@ func (j *trial) compile(name string, cases []*testCase) (*ir.Program, []*testCas
 			if strings.HasPrefix(code, observed) {
 				code = observed
 			}
-			if old := refused[file]; !d.Warning && (old.kind == "" || old.kind == observed) {
+			if old := refused[file]; (!d.Warning || mayObserve(d)) && (old.kind == "" || old.kind == observed) {
 				refused[file] = verdict{code, old.text + "\n" + d.Error()}
 			}
 		}
@@ -145,6 +148,11 @@ func (j *trial) compile(name string, cases []*testCase) (*ir.Program, []*testCas
 		}
 	}
 	return nil, nil, nil
+}
+
+// mayObserve reports whether d warns of a copy that the program may notice, or of unchecked copies.
+func mayObserve(d *diag.Diagnostic) bool {
+	return d.Code == "SF1406" || strings.HasPrefix(d.Code, observed) && strings.Contains(d.Message, "is not sure")
 }
 
 // sharesMemory reports whether fn starts a goroutine within a process. The oracle makes a process of each start, so it has another schedule, and

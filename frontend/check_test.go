@@ -230,7 +230,7 @@ func record(t *testing.T, name string, a *txtar.Archive, got string) {
 
 // raisedElsewhere lists codes that have no golden case. Either cmd/sfc reports them, which has its own tests, or they
 // need a large program (work_test.go).
-var raisedElsewhere = map[string]bool{"SF0005": true, "SF1003": true, "SF1007": true, "SF1406": true, "SF1606": true /* by earlier releases */}
+var raisedElsewhere = map[string]bool{"SF0005": true, "SF1003": true, "SF1007": true, "SF1406": true, "SF1407": true, "SF1606": true /* by earlier releases */}
 
 // TestEveryCodeHasACase checks that each code for a refused source has a golden case.
 func TestEveryCodeHasACase(t *testing.T) {

@@ -108,7 +108,13 @@ func (c *compilation) checkWrites(handedBack []alias.Finding) {
 // confirmed returns what package check could only suspect.
 func (c *compilation) confirmed() *survey {
 	defer func(earlier diag.List) { c.checked.Diags = earlier }(c.checked.Diags)
-	return &survey{errors: c.checked.Confirm(c.memory, c.TypeName), places: c.checked.Unsupported()}
+	s := &survey{errors: c.checked.Confirm(c.memory, c.TypeName), places: c.checked.Unsupported()}
+	for _, d := range s.errors {
+		if c.imprecision != "" && !d.Warning {
+			d.AsWarning().Message += " (the compiler is not sure, because " + c.imprecision + ")"
+		}
+	}
+	return s
 }
 
 const sentinelHelp = "an error keeps its identity if a package variable holds it, and it is passed and stored as an `error`"

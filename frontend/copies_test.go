@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,6 +21,7 @@ import (
 
 // Each program under alias/testdata/differ gives other answers, or other final states, when arguments and results are
 // copied: its calls.txt shows it. It must be refused, by the analysis or because a call cannot carry what it needs.
+// Only those that depend on a capacity which append has chosen get a warning instead.
 func TestProgramsThatDifferAreRefused(t *testing.T) {
 	t.Parallel()
 	caught := 0
@@ -28,6 +30,7 @@ func TestProgramsThatDifferAreRefused(t *testing.T) {
 			t.Errorf("%s: accepted, but copying shows", name)
 			continue
 		}
+		assert.Equal(t, name != "appendtwoentries" && name != "appendtwoholders", diag.Of(err).Refused(), name)
 		for _, d := range diag.Of(err) {
 			if strings.HasPrefix(d.Code, "SF14") {
 				caught++
@@ -58,6 +61,7 @@ func TestProgramsThatAgreeAreAccepted(t *testing.T) {
 }
 
 // compileAll compiles each archive of a folder. It returns the errors by the names of the archives, and nil for those that are accepted.
+// A warning about a guess counts as an error.
 func compileAll(t *testing.T, folder string) map[string]error {
 	t.Helper()
 	archives, err := filepath.Glob(filepath.Join(folder, "*.txtar"))
@@ -73,7 +77,11 @@ func compileAll(t *testing.T, folder string) map[string]error {
 	}
 	m := newTestModule(t, files)
 	for name := range errs {
-		_, errs[name] = m.result(t, name)
+		found := m.findings(t, name)
+		isOtherWarning := func(d *diag.Diagnostic) bool { return d.Warning && !strings.Contains(d.Message, "is not sure") }
+		if found = slices.DeleteFunc(found, isOtherWarning); len(found) > 0 {
+			errs[name] = found
+		}
 	}
 	return errs
 }

@@ -47,12 +47,13 @@ type compilation struct {
 	locking            locking
 	callable, storable *survey // of handedOver and unstorable
 
-	forms   *outside.Code // see outsideCode
-	guessed diag.List     // what a less precise analysis has decided
-	rounds  int
-	omitted diag.List            // why the functions in plan.Omitted have no IR
-	work    int                  // that package alias has done
-	files   map[string]*ast.File // by their names in the IR
+	forms       *outside.Code // see outsideCode
+	imprecision string        // why the analysis is less precise, or ""
+	guessed     diag.List     // what a less precise analysis has decided
+	rounds      int
+	omitted     diag.List            // why the functions in plan.Omitted have no IR
+	work        int                  // that package alias has done
+	files       map[string]*ast.File // by their names in the IR
 }
 
 // An outcome says what follows a pass.
@@ -205,6 +206,7 @@ func (c *compilation) analyze() outcome {
 	c.asked.Variables = len(c.Outside)+len(c.IR.Outside) > 0
 	c.memory = alias.Decide(c.IR, &c.asked)
 	c.work += c.memory.Work
+	c.noteImprecision()
 	c.calls = c.memory.Calls(c.facts)
 	if c.markStored() {
 		c.calls = c.memory.Calls(c.facts)

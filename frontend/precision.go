@@ -5,7 +5,7 @@ package frontend
 import (
 	"cmp"
 	"fmt"
-	"slices"
+	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
@@ -23,24 +23,28 @@ func heavyWork(cause alias.Finding) string {
 
 // uncheckedDiagnostic returns the warning for checks that have exceeded their budget.
 func uncheckedDiagnostic(f finding) *diag.Diagnostic {
-	const text = "copies are not checked in this program, nor are writes through pointers to keys and package variables: %s"
-	return diag.New("SF1406", f.at(), text, heavyWork(f.Finding)).
+	scope := "in this program"
+	if len(f.Unchecked) > 0 {
+		scope = "for " + strings.Join(f.Unchecked, ", ") + " and what such values lead to"
+	}
+	const text = "copies, and writes through pointers to keys and package variables, are not checked %s: %s"
+	return diag.New("SF1406", f.at(), text, scope, heavyWork(f.Finding)).
 		WithHelp("hand other entities plain values: numbers, text, keys, structs without pointers").
 		WithHelp("or, if values of the type never change, list it under `immutable` in sfc.yaml")
 }
 
-// imprecision returns why the run that decides the meaning had to be less precise, or "".
-func (c *compilation) imprecision() string {
-	i := slices.IndexFunc(c.memory.Findings, func(f alias.Finding) bool { return f.Kind == alias.TooLarge })
-	if i < 0 {
-		return ""
+// noteImprecision records why the run that decides the meaning had to be less precise, if it had to.
+func (c *compilation) noteImprecision() {
+	for _, found := range c.memory.Findings {
+		if found.Kind == alias.TooLarge {
+			c.imprecision = heavyWork(found)
+		}
 	}
-	return heavyWork(c.memory.Findings[i])
 }
 
 // noteGuessedGoroutine prepares a warning if a start becomes a goroutine by a less precise run.
 func (c *compilation) noteGuessedGoroutine(found alias.Finding) {
-	if why := c.imprecision(); why != "" && found.Guess != "" {
+	if why := c.imprecision; why != "" && found.Guess != "" {
 		const text = "this starts a goroutine, although it might be a process of its own: the analysis is less precise, because %s"
 		c.guessed.Add(diag.New("SF1407", finding{found, c}.at(), text, why).AsWarning().
 			WithHelp("to start a process, pass only values without pointers, slices and maps"))
@@ -50,7 +54,7 @@ func (c *compilation) noteGuessedGoroutine(found alias.Finding) {
 // noteGuessedLabels prepares a warning for each outside call that a less precise run forbids to
 // write through some of its arguments.
 func (c *compilation) noteGuessedLabels() {
-	why := c.imprecision()
+	why := c.imprecision
 	if why == "" {
 		return
 	}

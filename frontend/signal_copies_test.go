@@ -6,14 +6,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
 // The moves between the records of a signal have no place in the source, so only the send and the receive may be reported.
 func TestCopiesWithinSignalsAreNotReported(t *testing.T) {
 	t.Parallel()
-	_, err := newTestModule(t, map[string]string{"p/p.go": `package p
+	r, err := newTestModule(t, map[string]string{"p/p.go": `package p
 
 type item struct{ n int }
 
@@ -45,8 +43,9 @@ func (a *A) Sum() (sum int) {
 	}
 }
 `}).result(t, "p")
+	require.NoError(t, err)
 	var lines []int
-	for _, d := range diag.Of(err) {
+	for _, d := range r.Warnings {
 		require.Equal(t, "SF1401", d.Code)
 		lines = append(lines, d.Pos.Line)
 	}

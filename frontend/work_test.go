@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/frontend/alias"
-	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
@@ -38,7 +37,6 @@ func TestTangledProgramsAreFollowed(t *testing.T) {
 		source := tangled(n)
 		units := accepted(t, source).work
 		t.Logf("%d lines: %d units", strings.Count(source, "\n"), units)
-		assert.Greater(t, units, alias.PreciseWork, "no program for this test: the first attempt did it")
 		assert.Less(t, units, alias.PreciseWork+alias.CoarseWork)
 	}
 }
@@ -53,25 +51,27 @@ func TestLongFunctionsAreFollowed(t *testing.T) {
 	assert.Less(t, units, alias.PreciseWork)
 }
 
-// TestWhatIsTooTangledIsRefused checks that a program which is too complex for both attempts is rejected, always at the same
-// place.
-func TestWhatIsTooTangledIsRefused(t *testing.T) {
+// TestWhatIsTooTangledIsUnchecked checks that a program which exceeds all budgets is accepted, always
+// with the same warning.
+func TestWhatIsTooTangledIsUnchecked(t *testing.T) {
 	t.Parallel()
 	sample.Slow(t, "it takes the analysis to its limits twice")
 	m := newTestModule(t, map[string]string{"app/app.go": tangled(20)})
 	var first string
 	for range 2 {
-		_, err := m.result(t, "app")
-		found := diag.Of(err)
+		r, err := m.result(t, "app")
+		require.NoError(t, err)
+		t.Log(r.work, "units")
+		found := r.Warnings
 		require.Len(t, found, 1)
 		assert.Equal(t, "SF1406", found[0].Code)
 		assert.Equal(t, "app.go", filepath.Base(found[0].Pos.File))
 		assert.Positive(t, found[0].Pos.Line)
 		assert.NotEmpty(t, found[0].Help)
 		if first == "" {
-			first = err.Error()
+			first = found.Error()
 		}
-		assert.Equal(t, first, err.Error())
+		assert.Equal(t, first, found.Error())
 	}
 }
 

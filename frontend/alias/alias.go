@@ -74,6 +74,10 @@ type Finding struct {
 	Unsure bool    // the program may avoid the difference in a way that the analysis cannot follow; a warning
 	Guess  string  // why the finding may be false, or ""; a warning, but the meaning of a program respects it
 	Chain  []Place // for Constant, StateCap, Key and Raised: the calls that lead to At, outermost first
+
+	// Unchecked has, for TooLarge, the types that are left out with all that they lead to. It is
+	// empty if all types are.
+	Unchecked []string
 }
 
 // Callee returns the name of the function that is called at Chain[i].
@@ -131,7 +135,7 @@ type Report struct {
 	a       *analysis // the solution for the meaning
 	cause   Finding   // why a is less precise, if it is
 	lists   listReport
-	checked *analysis             // the solution for the checks, or nil
+	checked []*analysis           // the solutions for the checks
 	byFunc  map[Place][]*instance // by the declaration of their function; computed on demand
 }
 

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -29,7 +30,8 @@ const (
 	byContext precision = iota
 	// Functions have one instance, unless their callers decide what waits; see analysis.merges.
 	byFunction
-	// As byFunction, and a go statement shares memory if memory of a type that it passes is changed.
+	// As byFunction, and most objects are summaries. A go statement shares memory if memory of a type
+	// that it passes is changed.
 	byType
 )
 
@@ -112,15 +114,9 @@ func (a *analysis) lacks(q question, followed map[string]bool) (lacks bool) {
 // or process and the type that have taken the most work.
 func (a *analysis) cause() Finding {
 	var heaviest *instance
-	pointers := map[*ir.Type]int{}
 	for _, in := range a.insts {
 		if in.f.fn.File != "" && (heaviest == nil || in.tree.spent > heaviest.tree.spent) {
 			heaviest = in
-		}
-		for _, h := range slices.Concat(in.vals...) {
-			for _, k := range h.numbers {
-				pointers[a.numbering.list[k].o.typ]++
-			}
 		}
 	}
 	found := Finding{Kind: TooLarge, Unsure: true}
@@ -132,14 +128,60 @@ func (a *analysis) cause() Finding {
 	}
 	fn := heaviest.f.fn
 	found.At = Place{File: fn.File, Line: fn.At, Func: fn.Name}
-	byName := map[string]int{"": 0}
-	for t, n := range pointers {
-		if t != nil {
-			byName[t.String()] += n
+	if heavy := a.heavyTypes(); len(heavy) > 0 {
+		found.What = spell(heavy[0])
+	}
+	return found
+}
+
+// heavyTypes returns the types of the objects that fill most of the sets, the heaviest first.
+func (a *analysis) heavyTypes() (heavy []*ir.Type) {
+	pointers := make([]int, len(a.objects))
+	count := func(s *set) {
+		for _, k := range s.numbers {
+			pointers[a.numbering.list[k].o.id]++
 		}
 	}
-	found.What = slices.MaxFunc(slices.Sorted(maps.Keys(byName)), func(x, y string) int {
-		return cmp.Compare(byName[x], byName[y])
-	})
-	return found
+	for _, in := range a.insts {
+		for _, h := range slices.Concat(in.vals...) {
+			count(h.set)
+		}
+	}
+	for _, o := range a.objects {
+		for _, h := range o.mem {
+			count(h.set)
+		}
+	}
+	weights, most := map[string]int{}, 0
+	for _, o := range a.objects {
+		if o.typ == nil || o.kind == entity || o.kind == summary || pointers[o.id] == 0 {
+			continue
+		}
+		name := a.types.memoryName(o.typ)
+		if weights[name] == 0 {
+			heavy = append(heavy, o.typ)
+		}
+		weights[name] += pointers[o.id]
+		most = max(most, weights[name])
+	}
+	weight := func(t *ir.Type) int { return weights[a.types.memoryName(t)] }
+	slices.SortStableFunc(heavy, func(x, y *ir.Type) int { return cmp.Compare(weight(y), weight(x)) })
+	return slices.DeleteFunc(heavy, func(t *ir.Type) bool { return 16*weight(t) < most })
+}
+
+// spell returns the type t as Go writes it.
+func spell(t *ir.Type) string {
+	switch t.Kind {
+	case ir.PtrKind:
+		return "*" + spell(t.Elem)
+	case ir.RefKind:
+		return "*" + t.Name
+	case ir.ListKind:
+		return "[]" + spell(t.Elem)
+	case ir.MapKind:
+		return "map[" + spell(t.Key) + "]" + spell(t.Elem)
+	case ir.U8:
+		return "byte"
+	}
+	return strings.TrimPrefix(t.String(), "go:")
 }

@@ -78,7 +78,7 @@ func (f *facts) eachFinding(e *edge, yield func(Finding) bool) {
 	taken := f.family(e.to)
 	if w := f.collides(e, taken); w != nil && !f.keepsCapacity(e) {
 		found := Finding{Kind: Room, At: e.x.in.place(e.x.at), What: e.what, Write: w.in.place(w.at), Guess: f.guess(e, w)}
-		if !isMade(e.from.class) {
+		if f.hasChosenRoom(e.from) {
 			found.Guess = guessCapacity
 		}
 		if !yield(found) {
@@ -116,7 +116,11 @@ func (f *facts) eachFinding(e *edge, yield func(Finding) bool) {
 			continue
 		}
 		if g, ok := f.looks(taken, w, false); ok && !f.neverRead(taken, w) {
-			if !yield(f.finding(e, w, g, true)) {
+			found := f.finding(e, w, g, true)
+			if found.Guess == "" && f.isUnordered(e, w) {
+				found.Guess = guessGoroutine
+			}
+			if !yield(found) {
 				return
 			}
 		}

@@ -106,7 +106,10 @@ func (f *facts) stateCaps() []Finding {
 	var out []Finding
 	for _, in := range f.a.insts {
 		for o := range in.f.ops() {
-			if o.kind == opCap && f.fromState(in, o.args[0]) && !f.chosen(f.a.get(in, o.args[0], "")) {
+			if o.kind != opCap || !f.a.all(in, o.args[0]).filter(isSummary).empty() {
+				continue
+			}
+			if f.fromState(in, o.args[0]) && !f.chosen(f.a.get(in, o.args[0], "")) {
 				out = append(out, Finding{Kind: StateCap, At: in.place(o), Chain: in.chain()})
 			}
 		}

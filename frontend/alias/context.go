@@ -133,7 +133,7 @@ func (a *analysis) direct(from *instance, o *op, f *ir.Func) *instance {
 	}
 	c, call, n := context{fn: f, from: from, at: o}, context{fn: f, at: o}, from.nest
 	switch {
-	case a.isClosed(f):
+	case a.isClosed(f), o.kind == opExtern && a.printsScalar(f):
 		c, t = context{fn: f, shared: true, setup: from.setup}, nil
 	case a.merges(f):
 		c, t = context{fn: f, merged: true, setup: from.setup}, nil

@@ -50,8 +50,9 @@ type facts struct {
 	reads   map[*object][]*event  // computed on demand
 	fields  map[*object][]pointer // the fields of states that lead to an object
 
-	mixed     *objects // see isMixed; computed on demand
-	forChecks bool     // see neverRead; only for the checks, so that the go statements of released programs keep their meaning
+	mixed      *objects // see isMixed; computed on demand
+	inChannels *objects // see isInChannel; computed on demand
+	forChecks  bool     // see neverRead; only for the checks, so that the go statements of released programs keep their meaning
 
 	sharers   map[*object][]*goroutine // by the objects in goroutine.shared
 	startedAt map[site]*goroutine

@@ -71,8 +71,18 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 			}
 		case 'W':
 			for p := range open(arg).all() {
-				for _, l := range slices.DeleteFunc(a.inner(p.o.typ), a.isUnused) {
-					a.putMem(p.o, l.path, a.decoded(fmt.Sprintf("dec:%d:%p", in.id, o), l.typ))
+				if p.o.opaque { // it already stands for all that the library makes inside of it
+					continue
+				}
+				var places []leaf
+				prefix := ""
+				if p.o.kind == entity { // the library only gets a part of the state
+					places, prefix = slices.Clone(a.types.leaves(a.types.at(p.o.typ, p.path))), p.path
+				} else {
+					places = a.inner(p.o.typ)
+				}
+				for _, l := range slices.DeleteFunc(places, a.isUnused) {
+					a.putMem(p.o, prefix+l.path, a.decoded(fmt.Sprintf("dec:%d:%p", in.id, o), l.typ))
 				}
 				if o.name == "go:errors.As" { // a decoder makes memory, but moves no pointers
 					a.fillAt(pointer{o: p.o}, src)
@@ -91,7 +101,8 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 				}
 				itself = true
 			}
-			shared.add(reach(arg))
+			shared.add(open(arg))
+			shared.add(a.resultsOf(in, o, arg))
 		case 'e':
 			if len(o.dsts) > 0 && a.sameElements(o.args[e.Arg], o.dsts[0]) {
 				elements.add(arg)
@@ -103,6 +114,26 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 	if !itself {
 		a.libraryResults(in, o, shared, elements, inside)
 	}
+}
+
+// resultsOf returns what the func values in funcs hand to the library during its call o. The
+// library cannot reach the rest of what they capture.
+func (a *analysis) resultsOf(in *instance, o *op, funcs *set) *set {
+	results := &set{}
+	for _, callee := range in.called[o] {
+		if funcs.filter(func(p pointer) bool { return p.o.fn == callee.f }).empty() {
+			continue
+		}
+		if a.gets(callee.f.fn.Params, func(t *ir.Type) bool { return t.Kind == ir.FuncKind }) {
+			return reach(funcs) // an iterator may yield any of it
+		}
+		for _, r := range callee.f.returns() {
+			for _, v := range r.args {
+				results.add(a.all(callee, v))
+			}
+		}
+	}
+	return reach(results)
 }
 
 // wraps reports whether o, which may be nil, calls fmt.Errorf. Its result has its text, so the next layer that wraps it need not
@@ -153,7 +184,7 @@ func (a *analysis) buffers(s *set) *set {
 	}
 	for p := range open(own).all() {
 		t, _ := a.types.under(a.types.at(p.o.typ, p.path))
-		if a.ownWriter(p) || t != nil && t.Kind == ir.ListKind && len(a.types.leaves(t.Elem)) == 0 {
+		if a.ownWriter(p) || t != nil && t.Kind == ir.ListKind && ir.Underlying(a.p, t.Elem).Kind == ir.U8 {
 			out.put(p)
 		}
 	}
@@ -218,10 +249,12 @@ func (a *analysis) libraryObject(key string, t *ir.Type) *object {
 		return o
 	case funcShape:
 		return a.object(key, library, t)
+	case ifaceShape:
+		o := cached(a.byKey, key, func() *object { return a.newBox(allocated, t) })
+		o.opaque = true
+		return o
 	}
-	o := a.object(key, allocated, t)
-	o.box, o.opaque = shape == ifaceShape, shape == ifaceShape
-	return o
+	return a.memory(key, allocated, t, unknown)
 }
 
 // decoded returns a pointer, list, map, func or interface value that refers to new memory, such as a part of decoded
@@ -276,7 +309,7 @@ func (a *analysis) called(in *instance, o *op, f *ir.Func, method string, src *s
 			a.putFitting(callee, p, src)
 		default:
 			for _, l := range a.types.leaves(p.typ) {
-				a.put(callee, p, l.path, a.decoded(fmt.Sprintf("own:%d:%p", in.id, o), l.typ))
+				a.put(callee, p, l.path, a.decoded(fmt.Sprint("own:", callee.id), l.typ))
 			}
 		}
 	}
@@ -324,8 +357,11 @@ func (a *analysis) callMethods(in *instance, o *op, box pointer, src *set, uses 
 		return
 	}
 	for _, m := range a.p.Type(n.Name).Methods {
+		if ir.UsedByHost(m.Name)&uses == 0 {
+			continue
+		}
 		f := a.method(t, m.Name)
-		if f == nil || ir.UsedByHost(m.Name)&uses == 0 {
+		if f == nil {
 			continue
 		}
 		callee := a.called(in, o, f, m.Name, src)
@@ -376,8 +412,11 @@ func (a *analysis) callAt(in *instance, o *op, p pointer, t *ir.Type, src *set) 
 		recv = &ir.Type{Kind: ir.PtrKind, Elem: t}
 	}
 	for _, m := range a.p.Type(t.Name).Methods {
+		if ir.UsedByHost(m.Name)&ir.OnValues == 0 {
+			continue
+		}
 		f := a.method(recv, m.Name)
-		if f == nil || f.Entity != "" || ir.UsedByHost(m.Name)&ir.OnValues == 0 {
+		if f == nil || f.Entity != "" {
 			continue
 		}
 		callee := a.called(in, o, f, m.Name, src)

@@ -296,6 +296,8 @@ func (a *analysis) fresh(in *instance, o *op, t *ir.Type) *object {
 		switch {
 		case o.kind == opAlloc && in.f.fn.File != "": // Report.Escaping needs the variables of package concurrent
 			return a.newMemory(allocated, t, variable)
+		case o.kind == opBox && in.f.fn.File != "":
+			return a.newBox(allocated, t)
 		case o.kind == opList, o.kind == opAppend:
 			return a.newMemory(allocated, t, elements)
 		}

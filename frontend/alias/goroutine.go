@@ -76,7 +76,7 @@ func (f *facts) concurrent(edges []*edge, known []Finding) (out []Finding) {
 	}
 	reported, shared := map[Place]bool{}, map[*object]bool{}
 	for _, k := range known {
-		reported[k.At] = true
+		reported[k.At] = reported[k.At] || k.Guess != guessGoroutine
 	}
 	for _, e := range edges {
 		if e.from.init || !cached(shared, e.from, func() bool { return f.isShared(e.from) }) || reported[e.x.in.place(e.x.at)] {

@@ -2,12 +2,15 @@
 
 package alias
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // The values of Finding.Guess. Each completes the sentence "the compiler is not sure, because".
 const (
-	guessChannel   = "the value passes through a channel of an entity"
-	guessGoroutine = "a goroutine shares the value"
+	guessChannel   = "the value passes through a channel"
+	guessGoroutine = "a goroutine may make the write before the copy"
 	guessCapacity  = "it depends on a capacity that append has chosen"
 	guessLibrary   = "the library may write to anything that its argument leads to"
 	guessMerged    = "it has analyzed several calls of a function as one"
@@ -18,21 +21,49 @@ func (f *facts) guess(e *edge, w *event) string {
 	switch {
 	case w.in.f.fn.File == "" && w.at.kind == opStore: // the copy of a lock or channel is useless
 		return f.guessOfWrite(w)
-	case e.x.at.kind == opSend || e.x.at.kind == opReceive:
+	case e.x.at.kind == opSend || e.x.at.kind == opReceive || f.isInChannel(w.o):
 		return guessChannel
-	case len(f.sharers[e.from]) > 0 || len(f.sharers[w.o]) > 0:
-		return guessGoroutine
 	case f.isMixed(e.from) || e.x.in.mixes():
 		return guessMerged
 	}
 	return f.guessOfWrite(w)
 }
 
+// isInChannel reports whether a channel of a process may hold something that leads to o. The
+// analysis cannot tell whether the sender has handed o over.
+func (f *facts) isInChannel(o *object) bool {
+	if f.inChannels == nil {
+		sent := &set{}
+		for _, queue := range f.a.objects {
+			if queue.typ == nil || !strings.HasPrefix(queue.typ.Name, "sfc.") {
+				continue
+			}
+			for _, s := range queue.under(".buffer[]") {
+				sent.add(s)
+			}
+		}
+		f.inChannels = f.a.objectsOf(reach(sent))
+	}
+	return f.inChannels.has(o)
+}
+
+// isUnordered reports whether w only counts as later than the copy e because a goroutine shares the
+// original.
+func (f *facts) isUnordered(e *edge, w *event) bool {
+	isShared := w.o == e.from && w.mem && len(f.sharers[w.o]) > 0 && !f.state.has(w.o)
+	return isShared && !f.mayFollow(e.x, site{w.in, w.at}, map[site]bool{})
+}
+
+// hasChosenRoom reports whether append or the library has chosen the capacity of the list o.
+func (f *facts) hasChosenRoom(o *object) bool {
+	made := o.class.madeBy
+	return made != nil && (made.kind == opAppend || made.kind == opExtern && !f.cutShort(o))
+}
+
 // guessOfWrite returns why the analysis is not sure that w writes to its object, or "".
 func (f *facts) guessOfWrite(w *event) string {
-	isDeep := w.effect == 'W' || w.effect == 'b'
 	switch {
-	case isDeep && !f.a.objectsOf(unboxed(f.a.all(w.in, w.val))).has(w.through):
+	case w.effect == 'W' && !f.a.objectsOf(unboxed(f.a.all(w.in, w.val))).has(w.through):
 		return guessLibrary
 	case w.o.kind == entity, w.o.kind == global:
 		return ""

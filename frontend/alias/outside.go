@@ -92,8 +92,8 @@ func (a *analysis) boxesFromOutside(key string, t *ir.Type) *set {
 		k := key + ":box:" + c.String()
 		o := a.byKey[k]
 		if o == nil {
-			o = a.object(k, argument, c)
-			o.box = true
+			o = a.newBox(argument, c)
+			a.byKey[k] = o
 			for _, l := range a.types.leaves(c) {
 				if !a.isUnused(l) {
 					a.putMem(o, l.path, a.fromOutside(key, l.typ))

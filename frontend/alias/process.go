@@ -3,7 +3,6 @@
 package alias
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -110,10 +109,11 @@ func constantPointers(s *set) *set {
 // the entity's side meanwhile. At is the call that copies the value, Write the write, and Other the wait. waits reports whether the
 // function with the given name waits.
 func (r *Report) Stale(waits func(name string) bool) []Finding {
-	if r.checked == nil {
-		return nil
+	var found []Finding
+	for _, a := range r.checked {
+		found = append(found, a.known.staleCopies(waits)...)
 	}
-	return r.checked.known.staleCopies(waits)
+	return distinct(found)
 }
 
 func (f *facts) staleCopies(waits func(name string) bool) []Finding {
@@ -165,7 +165,13 @@ func (f *facts) waitHolding(o *object, waits func(name string) bool) (site, bool
 // StartsWith returns the places that give a copy of memory of a package variable to a process,
 // timer or signal, unless they accept copies. Only memory whose type matters counts.
 func (r *Report) StartsWith(variable string, matters func(*ir.Type) bool) (places []Place) {
-	a := cmp.Or(r.checked, r.a)
+	for _, a := range r.checked {
+		places = append(places, a.startsWith(variable, matters)...)
+	}
+	return places
+}
+
+func (a *analysis) startsWith(variable string, matters func(*ir.Type) bool) (places []Place) {
 	g := a.byKey[globalKey+variable]
 	if g == nil {
 		return nil

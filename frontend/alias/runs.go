@@ -115,31 +115,51 @@ func (f *facts) sharedByType(o *Options) (found []Finding) {
 	return found
 }
 
-// Check replaces r.Findings by the places where the program may differ from plain Go. If the search
-// exceeds its budget, the only finding has the kind TooLarge.
+// Check replaces r.Findings by the places where the program may differ from plain Go.
+//
+// If the search exceeds its budget, Check leaves out the heavy types, so that it stays sure of the
+// others. It then tries the heavy types with less precision. If that fails too, one finding has the
+// kind TooLarge.
 func (r *Report) Check() {
-	defer func() { r.Work = r.a.work }()
-	cause := r.cause
-	for precision := r.a.precision; precision < byType; precision++ {
-		a, ok := r.a.attempt(question{
-			precision: precision,
-			followed:  r.a.followed,
-			earlier:   cmp.Or(r.lists.solution, r.a),
-			needs:     (*facts).neededForChecks,
-			answer: func(f *facts) {
-				f.forChecks = true
-				r.Findings = distinct(append(f.check(), f.comparedImmutables()...))
-			},
-		})
+	defer func() { r.Findings, r.Work = distinct(r.Findings), r.a.work }()
+	r.Findings = nil
+	cause, remains := r.cause, func(*object) bool { return true }
+	if r.a.precision == byContext {
+		givenUp, ok := r.check(byContext, remains)
 		if ok {
-			r.checked = a
 			return
 		}
-		if precision == byContext {
-			cause = a.cause()
+		cause = givenUp.cause()
+		heavy := givenUp.heavyTypes()
+		isHeavy := r.a.types.behind(heavy)
+		if _, ok := r.check(byContext, func(o *object) bool { return !isHeavy(o) }); ok {
+			remains = isHeavy
+			for _, t := range heavy {
+				cause.Unchecked = append(cause.Unchecked, spell(t))
+			}
 		}
 	}
-	r.Findings = []Finding{cause}
+	if r.a.precision < byType {
+		if _, ok := r.check(byFunction, remains); ok {
+			return
+		}
+	}
+	r.Findings = append(r.Findings, cause)
+}
+
+// check makes one attempt to add the findings about the objects for which counts is true.
+func (r *Report) check(precision precision, counts func(*object) bool) (*analysis, bool) {
+	return r.a.attempt(question{
+		precision: precision,
+		followed:  r.a.followed,
+		earlier:   cmp.Or(r.lists.solution, r.a),
+		needs:     func(f *facts) *objects { return f.neededForChecks().where(counts) },
+		answer: func(f *facts) {
+			f.forChecks = true
+			r.Findings = slices.Concat(r.Findings, f.check(), f.comparedImmutables())
+			r.checked = append(r.checked, f.a)
+		},
+	})
 }
 
 // A listReport is the answer to the question about capacities.

@@ -21,6 +21,14 @@ func (a *analysis) isClosed(fn *ir.Func) bool {
 	})
 }
 
+// printsScalar reports whether fn is a method that formats or encodes a receiver without pointers.
+// If the library calls such a method, it gets nothing of the library's caller.
+func (a *analysis) printsScalar(fn *ir.Func) bool {
+	f, name := a.form(fn), fn.Name[strings.LastIndexByte(fn.Name, '.')+1:]
+	prints := name == "Format" || strings.HasPrefix(name, "Marshal")
+	return prints && len(f.params) > 0 && f.params[0] == nil && a.method(fn.Params[0].Type, name) == fn
+}
+
 // mayDetach reports whether fn is or may start a goroutine.
 func (a *analysis) mayDetach(fn *ir.Func) bool {
 	return cached(a.detaches, fn, func() bool {
@@ -117,13 +125,19 @@ func origin(v *value) *value {
 // fieldKey returns the key of one object for all arrays that a field of an entity grows into, if the list v only goes into that field, as in
 // a.log = append(a.log, e). Whoever loads the field gets all of them anyway. Otherwise it returns "".
 func (a *analysis) fieldKey(in *instance, v *value) string {
-	if in.f.self == nil || len(v.users) != 1 || v.users[0].kind != opStore {
+	if len(v.users) != 1 || v.users[0].kind != opStore {
 		return ""
 	}
-	field := definition(v.users[0].args[0])
-	self := slices.Collect(a.get(in, in.f.self, "").all())
-	if field == nil || field.kind != opFieldPtr || field.args[0] != in.f.self || len(self) != 1 || self[0].o.kind != entity {
+	holder, path := v.users[0].args[0], ""
+	for d := definition(holder); d != nil && d.kind == opFieldPtr; d = definition(holder) {
+		holder, path = d.args[0], "."+d.name+path
+	}
+	at := a.get(in, holder, "")
+	if at.empty() || len(at.numbers) > 1 {
 		return ""
 	}
-	return "field:" + in.f.fn.Entity + "." + field.name
+	if p := a.numbering.list[at.numbers[0]]; p.o.kind == entity && p.o.typ != nil {
+		return "field:" + p.o.typ.Name + p.path + path
+	}
+	return ""
 }

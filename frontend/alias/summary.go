@@ -7,7 +7,8 @@
 //
 // Invariant: in a finished solution, summaries only point to summaries. So no pointer to another
 // object has passed through a summary, and the solution knows as much about the other objects as
-// one that follows all types. For example, whoever follows *Line also follows []*Line.
+// one that follows all types. For example, whoever follows *Line also follows []*Line. The least
+// precise run keeps the invariant only for the objects that it needs.
 
 package alias
 
@@ -17,6 +18,8 @@ import (
 
 	"github.com/stateful-entities/sfc/ir"
 )
+
+func isSummary(p pointer) bool { return p.o.kind == summary }
 
 // memoryName returns the name under which objects with contents of type t are followed. It is the
 // text of the pointer, list or map type that refers to such objects.
@@ -30,12 +33,13 @@ func (ts *types) memoryName(t *ir.Type) string {
 }
 
 // follows reports whether the objects with contents of type t are kept apart. Every run follows
-// what may decide a call, drafts, and the types of Go's library and of package concurrent.
+// what may decide a call, drafts, and the types of Go's library and of package concurrent. The
+// least precise run only follows the calls that may wait or reach an entity.
 func (a *analysis) follows(t *ir.Type) bool {
 	matters := func(part *ir.Type) bool {
 		switch a.types.shape(part) {
 		case funcShape, ifaceShape, hostShape:
-			return true
+			return a.precision < byType || a.maySuspend(part)
 		case listShape, mapShape:
 			return a.followed[a.types.memoryName(part)]
 		case ptrShape:
@@ -75,6 +79,16 @@ func (ts *types) leadsTo(t *ir.Type, is func(*ir.Type) bool, seen map[string]boo
 	return false
 }
 
+// behind returns a function that reports whether an object has one of the types, or a type that
+// these lead to. Whoever follows such an object must follow one of the types.
+func (ts *types) behind(list []*ir.Type) func(*object) bool {
+	names, seen := map[string]bool{}, map[string]bool{}
+	for _, t := range list {
+		ts.leadsTo(t, func(part *ir.Type) bool { names[ts.memoryName(part)] = true; return false }, seen)
+	}
+	return func(o *object) bool { return o.typ != nil && names[ts.memoryName(o.typ)] }
+}
+
 // newMemory returns a new variable, list or map with contents of type t, or the summary of t.
 func (a *analysis) newMemory(kind objectKind, t *ir.Type, form memory) (o *object) {
 	if a.follows(t) {
@@ -83,6 +97,18 @@ func (a *analysis) newMemory(kind objectKind, t *ir.Type, form memory) (o *objec
 		o = a.object(fmt.Sprint("summary:", form, " ", t), summary, t)
 	}
 	o.form = form
+	return o
+}
+
+// newBox returns a new interface value that holds a t, or one of the library if t is an interface
+// type. Only the least precise run has summaries of these.
+func (a *analysis) newBox(kind objectKind, t *ir.Type) (o *object) {
+	if a.precision < byType || a.follows(t) {
+		o = a.newObject(kind, t)
+	} else {
+		o = a.object("summary:box "+t.String(), summary, t)
+	}
+	o.box = true
 	return o
 }
 
@@ -95,12 +121,23 @@ func (a *analysis) memory(key string, kind objectKind, t *ir.Type, form memory) 
 // all: a []*int may point to the fields of a struct that is followed.
 func (a *analysis) leakingSummaries() *objects {
 	leaking := &objects{a: a}
+	leaks := func(p pointer) bool {
+		switch {
+		case p.o.kind == summary:
+			return false
+		case a.precision < byType:
+			return true
+		case p.o.kind == function:
+			return p.o.fn.fn.Suspends || len(p.o.mem) > 0
+		}
+		return p.o.typ != nil && a.follows(p.o.typ) || a.isToken(p.o) && p.o != a.byKey[foreignKey]
+	}
 	for _, o := range a.objects {
 		if o.kind != summary {
 			continue
 		}
 		for _, h := range o.mem {
-			if !h.filter(func(p pointer) bool { return p.o.kind != summary }).empty() {
+			if !h.filter(leaks).empty() {
 				leaking.put(o)
 			}
 		}

@@ -1,0 +1,136 @@
+// This file tests that immutable types are scalars to the analysis of copies.
+
+package frontend
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/stateful-entities/sfc/internal/compile/diag"
+)
+
+// Each line of these programs that gets a diagnostic ends with its code, and "?" for a warning.
+const (
+	immutableHead = `package app
+
+import (
+	"slices"
+
+	"github.com/shopspring/decimal"
+)
+
+type Tags struct{ list []string }
+
+func (t *Tags) UnmarshalText(b []byte) error { t.list = []string{string(b)}; return nil }
+
+type Open struct{ List []int }
+type Lazy struct{ get func() int }
+
+func Use() int { return len(Open{}.List) + Lazy{}.get() + slices.Index([]int{}, decimal.Zero.Sign()) }
+`
+	immutableUses = `
+type Noted struct {
+	T
+	Notes []string
+}
+
+//sfc:entity
+type A struct {
+	ID string
+	x  T
+}
+
+func (a *A) Key() string   { return a.ID }
+func (a *A) get() T        { return a.x }
+func (a *A) parse(x *T)    { _ = x.UnmarshalText([]byte("1")) }
+func (a *A) note(n Noted)  { n.Notes[0] = "" }
+func (a *A) Own(b *A)      { x := b.get(); a.parse(&x); a.x = x }
+func (a *A) Lost(b *A)     { var x T; b.parse(&x); a.x = x } // SF1401
+func Note(a *A) string     { n := Noted{Notes: []string{"n"}}; a.note(n); return n.Notes[0] } // SF1401
+`
+	decimalComparisons = `
+func Same(a, b *A) bool   { return a.get() == b.get() } // SF1404?
+func Inside(a, b *A) bool { return [1]T{a.get()} != [1]T{b.get()} } // SF1404?
+func Boxed(a, b *A) bool  { return any(a.get()) == any(b.get()) } // SF1404?
+func Among(a, b *A) bool  { return slices.Contains([]T{a.get()}, b.get()) } // SF1404?
+func Lookup(a *A) int     { return map[T]int{}[a.get()] } // SF1404?
+func Unset(a *A) bool     { return a.get() == T{} }
+func Equal(a, b *A) bool  { return a.get().Equal(b.get()) }
+`
+	fieldReads = `package app
+
+import "fmt"
+
+type Row struct{ N, Fee int }
+
+func (r Row) fee() int { return r.Fee }
+
+//sfc:entity
+type L struct {
+	ID   string
+	Rows []Row
+}
+
+func NewL(id string) *L  { return &L{id, []Row{{}, {}}} }
+func (l *L) Key() string { return l.ID }
+func (l *L) charge()     { l.Rows[1].Fee++ }
+func (l *L) keep(r []Row) int { return r[1].Fee }
+
+func Other(l *L) (n int)    { for _, r := range l.Rows { l.charge(); n += r.N }; return n }
+func Indexed(l *L) int      { rs := l.Rows; l.charge(); return rs[1].N }
+func Ranged(l *L) (n int)   { for _, r := range l.Rows { l.charge(); n += r.Fee }; return n } // SF1402
+func Copied(l *L) int       { rs := l.Rows; l.charge(); r := rs[1]; s := r; return r.N + s.Fee } // SF1402
+func Method(l *L) int       { rs := l.Rows; l.charge(); r := rs[1]; return r.N + r.fee() } // SF1402
+func Captured(l *L) int     { rs := l.Rows; l.charge(); r := rs[1]; return r.N + func() int { return r.Fee }() } // SF1402
+func Pointed(l *L) int      { rs := l.Rows; p := &rs[1].Fee; l.charge(); return *p } // SF1402
+func Compared(l *L) bool    { rs := l.Rows; l.charge(); return rs[0] == rs[1] } // SF1402
+func Printed(l *L) string   { rs := l.Rows; l.charge(); return fmt.Sprint(rs) } // SF1402
+func Returned(l *L) []Row   { rs := l.Rows; l.charge(); return rs } // SF1402
+func Named(l *L) (r Row)    { rs := l.Rows; l.charge(); r = rs[1]; r.N++; return } // SF1402
+func Appended(l *L) int     { rs := l.Rows; l.charge(); return append([]Row{}, rs...)[1].Fee } // SF1402
+func Passed(l *L) int       { rs := l.Rows; l.charge(); return l.keep(rs) } // SF1402
+`
+)
+
+// assertMarked compiles a program, and compares its diagnostics with the comments in it.
+func assertMarked(t *testing.T, source string, immutable ...string) {
+	t.Helper()
+	want, got := map[string]bool{}, map[string]bool{}
+	lines, mark := strings.Split(source, "\n"), regexp.MustCompile(`SF\d+\??$`)
+	for _, line := range lines {
+		if code := mark.FindString(line); code != "" {
+			want[code+" "+line] = true
+		}
+	}
+	_, err := compileWithDecimals(t, source, immutable...)
+	for _, d := range diag.Of(err) {
+		got[fmt.Sprint(d.Code, map[bool]string{true: "?"}[d.Warning], " ", lines[d.Pos.Line-1])] = true
+		if !d.Warning {
+			assert.NotContains(t, strings.Join(d.Help, " "), "//sfc:copy")
+		}
+	}
+	assert.Equal(t, want, got, "%v", err)
+}
+
+func TestImmutableTypes(t *testing.T) {
+	t.Parallel()
+	assertMarked(t, immutableHead+"type T = decimal.Decimal\n"+immutableUses+decimalComparisons)
+	assertMarked(t, immutableHead+"type T = Tags\n"+immutableUses, "app.Tags")
+}
+
+func TestWrongDeclarationsOfImmutableTypes(t *testing.T) {
+	t.Parallel()
+	_, err := compileWithDecimals(t, immutableHead, "app.Open", "app.Lazy", "app.Use")
+	assert.ErrorContains(t, err, `"app.Open" immutable, but other packages may write through its field List`)
+	assert.ErrorContains(t, err, `"app.Lazy" immutable, but its field get leads to a function`)
+	assert.ErrorContains(t, err, `"app.Use" immutable, but its package has no such type`)
+}
+
+func TestWritesToFieldsThatNobodyReads(t *testing.T) {
+	t.Parallel()
+	assertMarked(t, fieldReads)
+}
