@@ -58,6 +58,7 @@ func Inside(a, b *A) bool { return [1]T{a.get()} != [1]T{b.get()} } // SF1404?
 func Boxed(a, b *A) bool  { return any(a.get()) == any(b.get()) } // SF1404?
 func Among(a, b *A) bool  { return slices.Contains([]T{a.get()}, b.get()) } // SF1404?
 func Lookup(a *A) int     { return map[T]int{}[a.get()] } // SF1404?
+func Defined(a, b *A) bool { type M T; return M(a.get()) == M(b.get()) } // SF1404?
 func Unset(a *A) bool     { return a.get() == T{} }
 func Equal(a, b *A) bool  { return a.get().Equal(b.get()) }
 `

@@ -43,7 +43,20 @@ func (ts *types) immutableIn(t *ir.Type) *ir.Type {
 	if len(ts.immutable) == 0 {
 		return nil
 	}
-	return ir.FindType(ts.p, t, false, ts.isImmutable)
+	return ir.FindType(ts.p, t, false, ts.convertsToImmutable)
+}
+
+// convertsToImmutable reports whether t has the fields of an immutable type, as Money has after
+// "type Money decimal.Decimal". A conversion gives it pointers that the analysis does not see.
+func (ts *types) convertsToImmutable(t *ir.Type) bool {
+	_, d := ts.under(t)
+	isSame := func(x, y *ir.FieldDef) bool { return x.Name == y.Name && x.Type.Equal(y.Type) }
+	for immutable := range ts.immutable {
+		if d != nil && slices.EqualFunc(d.Struct, immutable.Struct, isSame) {
+			return true
+		}
+	}
+	return false
 }
 
 // inImmutable reports whether place is a field of a value of an immutable type, or a part of one.
