@@ -19,7 +19,7 @@ func (f *facts) constants() []Finding {
 		}
 		for _, w := range in.events {
 			if v := cmp.Or(holders[w.o], w.hostVariable()); v != "" && !w.behindLength { // runner.Writable diverts the appends
-				out = append(out, Finding{Kind: Constant, At: in.place(w.at), What: v, Chain: in.chain(), State: f.state.has(w.o) && f.inEntity(w.o)})
+				out = append(out, Finding{Kind: Constant, At: in.place(w.at), What: v, Chain: in.chain(), State: f.state.has(w.o) && f.inEntity(w.o), Guess: f.guessOfWrite(w)})
 			}
 		}
 	}
@@ -106,7 +106,10 @@ func (f *facts) stateCaps() []Finding {
 	var out []Finding
 	for _, in := range f.a.insts {
 		for o := range in.f.ops() {
-			if o.kind == opCap && f.fromState(in, o.args[0]) && !f.chosen(f.a.get(in, o.args[0], "")) {
+			if o.kind != opCap || !f.a.all(in, o.args[0]).filter(isSummary).empty() {
+				continue
+			}
+			if f.fromState(in, o.args[0]) && !f.chosen(f.a.get(in, o.args[0], "")) {
 				out = append(out, Finding{Kind: StateCap, At: in.place(o), Chain: in.chain()})
 			}
 		}

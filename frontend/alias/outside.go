@@ -30,7 +30,7 @@ func (a *analysis) tree(key string, content *ir.Type) *object {
 	if o := a.byKey[k]; o != nil {
 		return o
 	}
-	o := a.object(k, argument, content)
+	o := a.memory(k, argument, content, unknown)
 	for _, l := range a.inner(content) {
 		if !a.isUnused(l) {
 			a.putMem(o, l.path, a.fromOutside(key, l.typ))
@@ -92,8 +92,8 @@ func (a *analysis) boxesFromOutside(key string, t *ir.Type) *set {
 		k := key + ":box:" + c.String()
 		o := a.byKey[k]
 		if o == nil {
-			o = a.object(k, argument, c)
-			o.box = true
+			o = a.newBox(argument, c)
+			a.byKey[k] = o
 			for _, l := range a.types.leaves(c) {
 				if !a.isUnused(l) {
 					a.putMem(o, l.path, a.fromOutside(key, l.typ))
