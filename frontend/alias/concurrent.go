@@ -52,11 +52,9 @@ func (m model) results() (results []*value, ok bool) {
 		results = m.sharedContext(p)
 	case "CancelCause":
 		m.f.wakes = true
-		target := m.part(p[0], ".scope")
-		m.write(m.derive(target, withoutTokens), ".canceled.cause", p[1])
-		m.emit(&op{kind: opSend, recv: target, args: p[1:]})
+		m.cancel(m.part(p[0], ".scope"), p[1])
 	case "scope.cancel":
-		m.write(p[0], ".canceled.cause", p[1])
+		m.cancel(m.read(p[0], ".own"), p[1])
 	case "scope.first": // Cause asks the ancestors anyway
 		results = p[1:]
 	case "scope.status":
@@ -141,6 +139,12 @@ func (m model) sharedContext(params []*value) []*value {
 		m.compose(parent.typ, []string{".scope", ".values"}, scope, m.part(parent, ".values")),
 		m.compose(m.f.fn.Results[1].Type, []string{".scope"}, token),
 	}
+}
+
+// cancel gives the cause to the target, which is a local scope or the token of a shared one.
+func (m model) cancel(target, cause *value) {
+	m.write(m.derive(target, withoutTokens), ".canceled.cause", cause)
+	m.emit(&op{kind: opSend, recv: target, args: []*value{cause}})
 }
 
 // scopes reads and returns the scope s and its ancestors.

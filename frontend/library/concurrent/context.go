@@ -93,6 +93,10 @@ func (s *scope) dequeue(at parked) {
 }
 
 func (s *scope) cancel(cause error) {
+	if s.signal != "" { // It is the shared scope of a Group.
+		s.parent.sharedCancel(s.signal).closeOwn(cause)
+		return
+	}
 	if s.ended().err != nil {
 		return
 	}
@@ -220,6 +224,13 @@ func (f CancelFunc) canceledAbove() bool {
 	return false
 }
 
+// closeOwn cancels a context that has a signal of its own.
+func (f CancelFunc) closeOwn(cause error) {
+	if !f.canceledAbove() {
+		closeSignal(f.signal, message[error]{cause})
+	}
+}
+
 // NoCancel returns a function that does nothing. Its scope has ended, so nothing writes to it.
 func NoCancel() CancelFunc { return CancelFunc{scope: &scope{canceled: ending{err: context.Canceled}}} }
 
@@ -229,9 +240,7 @@ func Cancel(f CancelFunc) { CancelCause(f, nil) }
 // CancelCause calls a context.CancelCauseFunc.
 func CancelCause(f CancelFunc, cause error) {
 	if f.signal != "" {
-		if !f.canceledAbove() {
-			closeSignal(f.signal, message[error]{cause})
-		}
+		f.closeOwn(cause)
 		return
 	}
 	_ = *f.scope // a nil dereference, as for a nil function

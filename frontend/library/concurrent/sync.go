@@ -206,6 +206,12 @@ func WithContext(parent Context) (*Group, Context) {
 	return &Group{scope: s}, derive(parent, s)
 }
 
+// WithContextShared is like [WithCancelShared] for errgroup.WithContext.
+func WithContextShared(parent Context) (*Group, Context) {
+	ctx, _ := WithCancelShared(parent)
+	return &Group{scope: ctx.scope}, ctx
+}
+
 // SetLimit is the method of errgroup.Group.
 func (g *Group) SetLimit(n int) {
 	if n >= 0 && g.limited && g.running.busy {
