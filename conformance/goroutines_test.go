@@ -36,7 +36,7 @@ const scenarioFolder = "testdata/goroutines"
 // TestGoroutinesEqualPlainGo runs the scenarios in scenarioFolder. Each file besides journal.go is a program. It runs all of them, or
 // those that the flag -cases selects.
 func TestGoroutinesEqualPlainGo(t *testing.T) {
-	sample.Slow(t, "it builds six large programs")
+	sample.Slow(t, "it builds several large programs")
 	paths, err := filepath.Glob(filepath.Join(scenarioFolder, "*.go"))
 	require.NoError(t, err)
 	some := regexp.MustCompile(*someCases)

@@ -36,7 +36,11 @@ func (c *compilation) checkCopies() {
 	l := c.guessed
 	for _, found := range r.Findings {
 		d := copyDiagnostic(finding{found, c})
-		grade(d, found)
+		if c.isOwnProcess(found) {
+			d.WithHelp("or remove `//sfc:process`: in a process, the statement then starts a goroutine, which shares the memory")
+		} else {
+			grade(d, found)
+		}
 		if !slices.ContainsFunc(l, func(e *diag.Diagnostic) bool { return e.Error() == d.Error() }) {
 			l = append(l, d) // Add would drop all but the first finding about the arguments of a call
 		}

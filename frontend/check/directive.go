@@ -26,6 +26,9 @@ func (c *Checker) checkDirectives() {
 			if hasDirectives(f) {
 				used = directivesInPlace(f, p.TypesInfo)
 				c.checkDrops(f, used)
+				for line := range outside.OwnProcesses(c.Fset, f) {
+					used[line] = true
+				}
 			}
 			for _, g := range f.Comments {
 				renamed, marked := false, false
@@ -57,7 +60,7 @@ var places = map[string]struct{ marks, help string }{
 	"index":    {"a field of an entity", "put it on the line above the field, or behind it"},
 	"was":      {"a field, a function, a package, or one type or variable at package level", "put it on the line above the declaration or the package clause"},
 	"migrate":  {"a function", "put it on the line above `func`, of a function that is no method"},
-	"process":  {"an exported function or method", "put it on the line above `func`, and begin the name with a capital letter"},
+	"process":  {"an exported function or method, or a go statement", "put it on the line above `func`, and begin the name with a capital letter; or behind `go f(x)`"},
 	"outside":  {"a function other than a method or init", "put it on the line above `func`; such a function may call methods"},
 	"rollback": {"a function whose last result is an error", "put it on the line above `func`; for a literal, above the declared function around it"},
 	"drop":     {"a struct type", "put it on the line above `type T struct`"},

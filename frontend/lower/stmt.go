@@ -65,7 +65,11 @@ func (f *fn) stmt(s ast.Stmt) {
 	case *ast.DeferStmt:
 		f.deferStmt(s)
 	case *ast.GoStmt:
-		f.goStmt(s.Call)
+		if f.isOwnProcess(s) {
+			f.ownProcess(s.Call)
+		} else {
+			f.goStmt(s.Call)
+		}
 	case *ast.SendStmt:
 		f.sendStmt(s)
 	case *ast.SelectStmt:
