@@ -139,11 +139,28 @@ func (g *gen) findDrafts() {
 	}
 	for _, fn := range g.order {
 		for step := range fn.f.Steps() {
-			if c, ok := step.(*ir.Closure); ok && fn.onDraft && g.funcs[c.Func].f.Self != "" {
+			if c, ok := step.(*ir.Closure); ok && fn.onDraft && g.usesReceiver(g.funcs[c.Func].f) {
 				g.fail(fn.f, c.At, "a closure over the receiver in a method that is called on an entity under construction")
 			}
 		}
 	}
+}
+
+// usesReceiver reports whether the closure f, or one that it makes, needs the receiver.
+func (g *gen) usesReceiver(f *ir.Func) (uses bool) {
+	ir.WalkExprs(f, func(e ir.Expr) {
+		name, ok := e.(*ir.Name)
+		uses = uses || ok && name.Name == f.Self
+	})
+	for step := range f.Steps() {
+		switch step := step.(type) {
+		case *ir.Call:
+			uses = uses || step.On == nil && g.funcs[step.Func].f.Self != ""
+		case *ir.Closure:
+			uses = uses || g.usesReceiver(g.funcs[step.Func].f)
+		}
+	}
+	return uses
 }
 
 // findFrames determines which functions need a frame, and for which of them generated code creates frames itself.
