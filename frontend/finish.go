@@ -17,15 +17,17 @@ import (
 // report adds the diagnostics that need the IR, and reports whether the program is accepted. It learns no facts.
 func (c *compilation) report() bool {
 	c.unmarked()
-	errorsOf := func(s *survey) func() { return func() { c.Diags.Add(s.errors...) } }
-	for _, rule := range []func(){errorsOf(c.initialisation()), errorsOf(c.lateAssignments()), errorsOf(c.callable), c.keys, c.migrations, c.settings} {
+	for _, rule := range []func(){
+		c.storedFuncs, c.initialisation().reportErrors, c.lateAssignments().reportErrors, c.callable.reportErrors,
+		c.keys, c.entityValues, c.migrations, c.settings,
+	} {
 		rule()
 		if c.Diags.Refused() { // later errors might only be consequences
 			return false
 		}
 	}
 	c.waits()
-	c.Diags.Add(c.storable.errors...)
+	c.storable.reportErrors()
 	c.checkCopies()
 	c.Diags.Add(c.locking.diags...)
 	if c.Diags.Refused() || len(c.omitted) > 0 {
@@ -41,7 +43,7 @@ func (c *compilation) report() bool {
 
 // finish records the transactions in the IR, and completes and verifies it.
 func (c *compilation) finish() {
-	c.memory = nil // so that it is free for the verifier
+	c.memory, c.calls.Values = nil, nil // so that it is free for the verifier
 	c.noteSources()
 	c.noteFinalErrors()
 	c.Describe()

@@ -112,6 +112,8 @@ type survey struct {
 	places []token.Pos // its obstacles
 	spots  []spot      // the same in the IR
 	errors diag.List   // what to report if they remain
+
+	suspicions []suspicion
 }
 
 // refuse notes an obstacle at a step of a function, or at its declaration if the step is nil.

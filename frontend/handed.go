@@ -174,7 +174,7 @@ func (h *handOver) methods(t *ir.Type, use ir.HostUse) {
 	h.seen[key] = true
 	for _, m := range d.Methods {
 		if ir.UsedByHost(m.Name)&use != 0 {
-			h.method(m)
+			h.method(t.Name, m)
 		}
 	}
 	h.methods(d.Is, use)
@@ -184,8 +184,8 @@ func (h *handOver) methods(t *ir.Type, use ir.HostUse) {
 }
 
 // method refuses m if it reaches another entity. It also refuses m if m may call a func value that uses the receiver of an
-// entity method.
-func (h *handOver) method(m *ir.Method) {
+// entity method. of is the name of its type.
+func (h *handOver) method(of string, m *ir.Method) {
 	f := h.IR.Func(m.Func)
 	if f == nil || h.seen["method "+f.Name] {
 		return
@@ -193,13 +193,14 @@ func (h *handOver) method(m *ir.Method) {
 	h.seen["method "+f.Name] = true
 	if !h.facts.Func(f.Name).Suspends {
 		if lit := h.receiverIn(f, map[*ir.Func]bool{}); lit != nil {
-			h.refuse("SF1511", f, nil, "%s may be called by the library, and calls a func value: one that uses the receiver of an entity would find none there", f.Name).
+			h.suspect(h.exposesReceiver, "SF1511", spot{fn: f}, "%s may be called by the library, and calls a func value: one that uses the receiver of an entity would find none there", f.Name).
 				WithRelated(h.at(lit, nil), "this one may be it").
 				WithHelp("copy what it uses of the receiver into variables before")
 		}
 		return
 	}
-	h.refuse("SF1209", f, nil, "%s reaches another entity, but it may be called by the library, which cannot be put aside meanwhile", f.Name).
+	isCalled := func() bool { return h.mayBeCalled(of, m) }
+	h.suspect(isCalled, "SF1209", spot{fn: f}, "%s reaches another entity, but it may be called by the library, which cannot be put aside meanwhile", f.Name).
 		WithHelp("fetch the values first and keep them in the value that is printed, compared or encoded")
 }
 

@@ -127,7 +127,7 @@ func (l *laterCheck) holds(t *ir.Type) bool { return l.held[t.String()].name != 
 func (l *laterCheck) state(e *ir.Entity) {
 	if t := ir.FindType(l.IR, ir.NamedType(e.Name), true, l.holds); t != nil {
 		x := l.held[t.String()]
-		l.refuse("SF1115", x.fn, x.step, "a %s, whose contents sfc cannot store, could get into the state of %s as %s", x.name, e.Name, t).
+		l.suspect(l.storesUnkept, "SF1115", x.spot, "a %s, whose contents sfc cannot store, could get into the state of %s as %s", x.name, e.Name, t).
 			WithHelp("keep it out of interface values that are stored")
 	}
 }
@@ -178,19 +178,18 @@ func (l *laterCheck) crossing(f *ir.Func, scope *ir.Scope, s *ir.Split) {
 	lost := func(t *ir.Type) bool {
 		save, _ := library.LookupType(strings.TrimPrefix(t.Name, "go:"))
 		isError := strings.HasSuffix(t.Name, "Error") // stored as their fields
-		return l.holds(t) || t.Kind == ir.Host && (save == library.SaveNone || save == library.SaveBoxed && !isError)
+		return t.Kind == ir.Host && (save == library.SaveNone || save == library.SaveBoxed && !isError)
 	}
+	const text = "a %s, which cannot be kept, may cross this call to another entity as an argument or result"
+	const help = "pass what it is made from, and make it where it is needed"
 	for _, t := range types {
-		if t = ir.FindType(l.IR, t, true, lost); t == nil {
-			continue
+		if part := ir.FindType(l.IR, t, true, lost); part != nil {
+			l.refuse("SF1508", f, splitStep(s), text, strings.TrimPrefix(part.Name, "go:")).WithHelp(help)
+			return
 		}
-		name := strings.TrimPrefix(t.Name, "go:")
-		if l.holds(t) {
-			name = l.held[t.String()].name
+		if part := ir.FindType(l.IR, t, true, l.holds); part != nil {
+			l.suspect(l.usesUnkept(f), "SF1508", spot{f, splitStep(s)}, text, l.held[part.String()].name).WithHelp(help)
 		}
-		l.refuse("SF1508", f, splitStep(s), "a %s, which cannot be kept, may cross this call to another entity as an argument or result", name).
-			WithHelp("pass what it is made from, and make it where it is needed")
-		return
 	}
 }
 
@@ -218,7 +217,7 @@ func (l *laterCheck) alive(f *ir.Func, v *ir.Local, at ir.Step) {
 	}
 	if t := ir.FindType(l.IR, v.Type, true, l.holds); t != nil {
 		x := l.held[t.String()]
-		l.refuse("SF1508", f, at, "%s may hold a %s, which cannot be kept while another entity is called or a process waits", shown, x.name).
+		l.suspect(l.usesUnkept(f), "SF1508", spot{f, at}, "%s may hold a %s, which cannot be kept while another entity is called or a process waits", shown, x.name).
 			WithRelated(l.at(x.fn, x.step), "put into an interface here").
 			WithHelp("finish with it before the call, or make it again after")
 	}

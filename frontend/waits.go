@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/alias"
+	"github.com/stateful-entities/sfc/frontend/internal/inplace"
 	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -19,6 +20,9 @@ import (
 // entities that it has touched. It also refuses processes that wait, and read and then change a field of an entity.
 func (c *compilation) waits() {
 	for _, fn := range c.waitingFuncs() {
+		if inplace.Is(fn) { // The method that calls it is refused.
+			continue
+		}
 		if callgraph.IsTransaction(fn) {
 			c.refuseWaiting(fn)
 			continue
@@ -53,7 +57,7 @@ func (c *compilation) learnWaitingMethods() bool {
 	}
 	for _, fn := range c.IR.Funcs {
 		m := declared[c.Nodes[fn]]
-		if fn.Self != "" && m != nil && (c.calls.Waits(fn) || !reached[m] && c.facts.Func(fn.Name).WaitsByType) {
+		if fn.Self != "" && !inplace.Is(fn) && m != nil && (c.calls.Waits(fn) || !reached[m] && c.facts.Func(fn.Name).WaitsByType) {
 			c.Waiting[m.FullName()] = true
 		}
 	}

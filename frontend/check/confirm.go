@@ -32,6 +32,8 @@ func (c *Checker) Confirm(r *alias.Report, typeName func(types.Type) string) dia
 				}
 				return gets(t)
 			}
+		} else if !slices.Contains(c.Outside, suspect.within.pkg.PkgPath) { // There, it would decide what runs outside.
+			s.gets = c.boxedForForms(suspect.within)
 		}
 		s.argument(s.arg, s.whole)
 		if s.boxed != nil && !parametric(s.boxed.typ) {

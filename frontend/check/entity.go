@@ -188,18 +188,7 @@ func (c *Checker) onlyReads(b *body) bool {
 	if b.self == nil {
 		return true
 	}
-	reads := !c.TakesFunc(b.fn) && !source.SharedIn(b.info(), b.node)[b.self] && c.bodyLeaves(b) == nil
-	source.EachWrite(b.node, func(place ast.Expr, _ ast.Node) {
-		reads = reads && source.RootVar(b.info(), place) != b.self
-	})
-	ast.PreorderStack(b.node, nil, func(n ast.Node, above []ast.Node) bool {
-		if id, ok := n.(*ast.Ident); ok && b.info().Uses[id] == b.self {
-			_, selects := parent(above).(*ast.SelectorExpr)
-			reads = reads && selects
-		}
-		return true
-	})
-	return reads
+	return !c.TakesFunc(b.fn) && c.bodyLeaves(b) == nil && c.readsOnly(b, b.self)
 }
 
 // checkEarlyCopy refuses method values and deferred calls of entity methods with value receivers, as in f := a.Balance. Go copies the

@@ -390,7 +390,7 @@ func (c *Checker) ownBase(b *body, sel *ast.SelectorExpr) bool {
 		return false
 	}
 	o := b.info().ObjectOf(id)
-	return o != nil && (o == b.self || c.drafts(b)[o] && (c.isDraft(b, id) || c.RestIsMethod(b.fn)))
+	return o != nil && (o == b.self || c.isEntityValue(o.Type()) || c.drafts(b)[o] && (c.isDraft(b, id) || c.RestIsMethod(b.fn)))
 }
 
 // boxesOf records the conversions to interfaces that the node n makes, such as those of assigned values and arguments.

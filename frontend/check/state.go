@@ -52,8 +52,7 @@ func (w *stateWalk) visit(t types.Type) {
 		if t.Kind() == types.UnsafePointer || t.Kind() == types.Uintptr {
 			w.refuse("SF1206", "holds an address of memory, which means nothing after a restart", "store the value itself, or an index")
 		}
-	case *types.Interface:
-		w.dynamic(t)
+	case *types.Interface: // Package frontend checks the values that get there.
 	case *types.Struct:
 		w.fields(t)
 	default:
@@ -107,25 +106,9 @@ func (w *stateWalk) named(t *types.Named) {
 	}
 }
 
-// dynamic refuses a field that contains an interface value of type face, if this value can be a func or a channel. It can
-// have any type that implements face and that the program converts to an interface.
-func (w *stateWalk) dynamic(face *types.Interface) {
-	for _, b := range w.boxes {
-		if b.library || b.instance || w.seen[b.typ] || !types.Implements(b.typ, face) {
-			continue
-		}
-		switch b.typ.Underlying().(type) {
-		case *types.Signature:
-			w.seen[b.typ] = true
-			w.refuse("SF1113", "can hold a "+b.typ.String()+", which cannot be stored", "keep functions and channels out of interface values that are stored").
-				WithRelated(w.Position(b.at), "put into an interface here")
-		}
-	}
-}
-
-func (w *stateWalk) refuse(code, what, help string) *diag.Diagnostic {
+func (w *stateWalk) refuse(code, what, help string) {
 	w.badFields[w.field] = true
-	return w.declared(code, source.Place(w.field), "%s %s", w.path, what).WithHelp("%s", help)
+	w.declared(code, source.Place(w.field), "%s %s", w.path, what).WithHelp("%s", help)
 }
 
 // checkKeys refuses Key methods that do more than read fields, and assignments to the fields that they read.
@@ -146,7 +129,7 @@ func (c *Checker) keysOf(e *source.Entity) map[*types.Var]bool {
 	if c.keys[e] == nil {
 		c.keys[e] = map[*types.Var]bool{}
 		if m := e.KeyMethod(); m != nil && c.bodies[m.Origin()] != nil {
-			c.keyFields(c.bodies[m.Origin()], c.keys[e], map[*body]bool{})
+			c.keyFields(c.bodies[m.Origin()], e, map[*body]bool{})
 		}
 	}
 	return c.keys[e]
@@ -154,7 +137,7 @@ func (c *Checker) keysOf(e *source.Entity) map[*types.Var]bool {
 
 // keyFields collects the fields that a Key method reads, itself or in the functions that it calls. It refuses assignments to
 // fields, and calls that make the key depend on more than the fields.
-func (c *Checker) keyFields(b *body, fields map[*types.Var]bool, seen map[*body]bool) {
+func (c *Checker) keyFields(b *body, e *source.Entity, seen map[*body]bool) {
 	if seen[b] {
 		return
 	}
@@ -163,11 +146,11 @@ func (c *Checker) keyFields(b *body, fields map[*types.Var]bool, seen map[*body]
 	ast.PreorderStack(b.node, nil, func(n ast.Node, above []ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.SelectorExpr:
-			if s := info.Selections[n]; s != nil && s.Kind() == types.FieldVal && c.isSelf(b, n.X) {
-				fields[s.Obj().(*types.Var)] = true
+			if s := info.Selections[n]; s != nil && s.Kind() == types.FieldVal && (c.isSelf(b, n.X) || c.EntityOf(s.Recv()) == e) {
+				c.keys[e][s.Obj().(*types.Var)] = true
 			}
 		case *ast.CallExpr:
-			c.checkKeyCall(b, n, fields, seen)
+			c.checkKeyCall(b, n, e, seen)
 		}
 		return true
 	})
@@ -179,7 +162,7 @@ func (c *Checker) keyFields(b *body, fields map[*types.Var]bool, seen map[*body]
 	})
 }
 
-func (c *Checker) checkKeyCall(b *body, call *ast.CallExpr, fields map[*types.Var]bool, seen map[*body]bool) {
+func (c *Checker) checkKeyCall(b *body, call *ast.CallExpr, e *source.Entity, seen map[*body]bool) {
 	fn, ok := typeutil.Callee(b.info(), call).(*types.Func)
 	if !ok {
 		return
@@ -189,7 +172,7 @@ func (c *Checker) checkKeyCall(b *body, call *ast.CallExpr, fields map[*types.Va
 		return
 	}
 	if to := c.bodies[fn.Origin()]; to != nil {
-		c.keyFields(to, fields, seen)
+		c.keyFields(to, e, seen)
 		return
 	}
 	if row := library.Lookup(library.NameOf(fn)); row.OfRequest() {

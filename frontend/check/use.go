@@ -23,7 +23,9 @@ func (c *Checker) checkEntityUse(b *body) {
 				c.checkTypeMention(b, n, c.Entities[o], above)
 			}
 		case *ast.StarExpr:
-			c.checkDeref(b, n)
+			if !c.isPassedByValue(b, n, above) {
+				c.checkDeref(b, n)
+			}
 		case *ast.SelectorExpr:
 			c.checkEarlyCopy(b, n, above)
 		case *ast.CompositeLit:
@@ -113,6 +115,9 @@ func (c *Checker) checkTypeMention(b *body, id *ast.Ident, e *source.Entity, abo
 	case *ast.Field:
 		if d, ok := b.node.(*ast.FuncDecl); ok && d.Recv != nil && d.Recv.List[0] == up {
 			return // a value receiver, reported with the type
+		}
+		if c.isReadParam(b, up) {
+			return
 		}
 	case *ast.SelectorExpr:
 		return // a method expression

@@ -225,6 +225,9 @@ func (f *fn) prepareStatic(p *prepared, obj *types.Func, targs []types.Type, our
 		}
 		return p
 	}
+	if f.prepareInPlace(p, obj, targs, sig, e) {
+		return p
+	}
 	obj, targs, sig = f.replaced(obj, targs, sig, e)
 	twin := f.callsTwin(p, obj, e)
 	f.args(p, sig, e, true)

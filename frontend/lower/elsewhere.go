@@ -295,7 +295,6 @@ func (f *fn) calledElsewhere(x ast.Expr, s *selection, m *types.Func, sig *types
 // entity makes the call.
 func (f *fn) callElsewhere(p *prepared, name string, accept bool) {
 	call := p.emit
-	p.elsewhere = true
 	p.emit = func(args []ir.Expr, into []string) {
 		addr, isAddr := args[0].(*ir.Addr)
 		if isAddr {

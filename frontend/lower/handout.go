@@ -130,7 +130,7 @@ func (f *fn) passVars(m *fn, part ast.Node, process bool) []ir.Expr {
 			m.param(o, id.Name, f.sub.apply(o.Type()), id)
 			args = append(args, v.place())
 		} else if o == f.self { // a reference, for the other entity
-			m.param(o, id.Name, o.Type(), id)
+			m.param(o, id.Name, f.sub.apply(o.Type()), id)
 			args = append(args, &ir.Name{Name: f.out.Self})
 		}
 		return true

@@ -84,6 +84,8 @@ type compiler struct {
 	depth      int  // nesting depth of the type that typ translates
 	tooDeep    bool // a type that is nested too deeply has been reported
 
+	ownParams map[*ir.Func]ownParam // of the functions that work in place; see own.go
+
 	timerOwners      []string    // the entity types that kept timers belong to
 	comparesContexts func() bool // caches the function of that name
 }
@@ -137,6 +139,7 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 		nodes:      map[any]ast.Node{},
 		plainHost:  map[string]bool{},
 		recovering: map[*ir.Func]string{},
+		ownParams:  map[*ir.Func]ownParam{},
 		forwards:   map[*ir.Func]bool{},
 		context:    types.NewContext(),
 
@@ -302,11 +305,10 @@ func (c *compiler) funcName(obj *types.Func, targs []types.Type) string {
 	return c.funcOrTwin(obj, targs, false)
 }
 
-// funcOrTwin is like funcName. If twin is set, it returns the name of the function's twin; see context.go.
-func (c *compiler) funcOrTwin(obj *types.Func, targs []types.Type, twin bool) string {
-	obj = obj.Origin()
-	name := c.qualified(obj.Pkg(), obj.Name())
-	var recv *source.Entity
+// declaredName returns the name of a function without the suffixes of its forms. For a method of an
+// entity type, it also returns that type.
+func (c *compiler) declaredName(obj *types.Func, targs []types.Type) (name string, recv *source.Entity) {
+	name = c.qualified(obj.Pkg(), obj.Name())
 	if r := obj.Signature().Recv(); r != nil {
 		named := source.Deref(r.Type()).(*types.Named)
 		if recv = c.EntityOf(named); recv != nil {
@@ -317,6 +319,13 @@ func (c *compiler) funcOrTwin(obj *types.Func, targs []types.Type, twin bool) st
 	} else if len(targs) > 0 {
 		name += c.names.arguments(targs)
 	}
+	return name, recv
+}
+
+// funcOrTwin is like funcName. If twin is set, it returns the name of the function's twin; see context.go.
+func (c *compiler) funcOrTwin(obj *types.Func, targs []types.Type, twin bool) string {
+	obj = obj.Origin()
+	name, recv := c.declaredName(obj, targs)
 	if name += suffixIf(twin); !twin && c.IsProcess(obj) {
 		name += bodySuffix
 	}

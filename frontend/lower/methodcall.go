@@ -30,6 +30,9 @@ func (f *fn) prepareMethod(sel *ast.SelectorExpr, s *selection, sig *types.Signa
 		}
 	}
 	own := f.isSelf(sel.X) && !(f.checker.Waits(m) && f.detached == sel)
+	if own && f.worksInPlace() && len(s.path) == 1 && f.checker.RunsAtCaller(m) {
+		own = false // As a method, it would wait for all callers if it waited for this one.
+	}
 	draft := f.draftBase(sel.X)
 	if (own || draft != nil) && len(s.path) == 1 {
 		return f.prepareOwn(p, m, draft, sig, e)
@@ -47,6 +50,7 @@ func (f *fn) prepareMethod(sel *ast.SelectorExpr, s *selection, sig *types.Signa
 		x, t = f.field(x, t, path[0], e)
 		path = path[1:]
 	}
+	p.elsewhere = elsewhere
 	p = f.prepareOn(p, x, t, path, m, sig, e)
 	if elsewhere {
 		f.callElsewhere(p, m.Name(), f.Accepts(e))
@@ -115,6 +119,9 @@ func (f *fn) prepareInvoke(p *prepared, on operand, t types.Type, en *source.Ent
 		f.report("SF1511", e, "call it in a method or function that is requested", "initialisation cannot call an entity: there are none yet")
 	}
 	p.arg(on, f.typ(t, e))
+	if f.checker.RunsAtCaller(m) && f.prepareInPlace(p, m, nil, sig, e) {
+		return p
+	}
 	twin := f.callsTwin(p, m, e)
 	f.args(p, sig, e, true)
 	if f.checker.RunsAtCaller(m) {

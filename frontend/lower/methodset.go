@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/frontend/internal/inplace"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
@@ -157,7 +158,7 @@ func (c *compiler) methodSets() {
 		def := c.names.declared(e.Obj.Type().(*types.Named), e.Spec)
 		for _, f := range ofEntity[e.Name] {
 			name, ok := strings.CutPrefix(f.Name, e.Name+".")
-			if !ok || strings.Contains(name, "$") ||
+			if !ok || strings.Contains(name, "$") || inplace.Is(f) ||
 				slices.ContainsFunc(def.Methods, func(m *ir.Method) bool { return m.Func == f.Name }) {
 				continue
 			}

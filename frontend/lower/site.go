@@ -17,7 +17,7 @@ import (
 // newSite returns the site of the operation op at the node n, and its mode.
 func (f *fn) newSite(op string, n ast.Node) (*blocking.Site, blocking.Mode) {
 	s := &blocking.Site{Op: op, At: n, Key: blocking.Key{End: n.End(), Op: op}}
-	if d, ok := f.root.(*ast.FuncDecl); ok && f.out.Self != "" {
+	if d, ok := f.root.(*ast.FuncDecl); ok && f.out.Self != "" && !f.worksInPlace() {
 		s.Method = f.pkg.TypesInfo.Defs[d.Name].(*types.Func).FullName()
 	}
 	return s, f.plan.Blocking.Modes[s.Key]
@@ -41,7 +41,7 @@ func (f *fn) sendStmt(s *ast.SendStmt) {
 	if v := variableOf(f.pkg.TypesInfo, s.Chan); v != nil {
 		site.Unbuffered = v.Kind() == types.ParamVar || f.madeUnbuffered(v)
 		sel, isField := ast.Unparen(s.Chan).(*ast.SelectorExpr)
-		site.Single = isField && f.isSelf(sel.X)
+		site.Single = isField && f.isSelf(sel.X) && !f.worksInPlace()
 	}
 	f.send("SendNow", s)
 	f.marks[f.cur.Do[len(f.cur.Do)-1]] = site

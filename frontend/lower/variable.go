@@ -32,6 +32,7 @@ func (v *variable) place() ir.Expr {
 }
 
 func (f *fn) receiver(recv *ast.FieldList) {
+	f.ownReceiver()
 	if recv == nil || len(recv.List) == 0 {
 		return
 	}
@@ -40,7 +41,7 @@ func (f *fn) receiver(recv *ast.FieldList) {
 	if names := recv.List[0].Names; len(names) > 0 {
 		obj, name = f.pkg.TypesInfo.Defs[names[0]], names[0].Name
 	}
-	if f.entity != nil {
+	if f.entity != nil && !f.worksInPlace() {
 		if name == "_" {
 			name = "self"
 		}
@@ -83,6 +84,12 @@ func (f *fn) params(typ *ast.FuncType) {
 
 // param declares a parameter. If it must be a cell, its value is copied into one.
 func (f *fn) param(obj types.Object, name string, t types.Type, n ast.Node) {
+	if obj != nil && obj == f.self { // The receiver takes its place.
+		obj, name, t = nil, "_", types.NewPointer(f.entity.Obj.Type())
+	} else if obj != nil && f.isEntityValue(obj.Type()) && f.root != nil {
+		f.report("SF1109", n, "write *"+f.EntityOf(t).Obj.Name()+", a reference",
+			"%s is an entity as a value, which is only possible for one parameter of a function that is only called by its name", name)
+	}
 	it := f.typ(t, n)
 	if name == "_" {
 		name = fmt.Sprintf("_%d", len(f.out.Params)+1)

@@ -292,6 +292,11 @@ func (r *rewriter) walk(n ast.Node) {
 				return false
 			}
 			r.selector(n)
+		case *ast.StarExpr:
+			if of := r.pkg.TypesInfo.Types[n.X]; of.IsValue() && !r.test && !r.isSelf(n.X) && r.entityOf(of.Type) != nil {
+				r.insert(n.X.Pos(), r.inWorld("Live")+"(")
+				r.insert(n.X.End(), ")")
+			}
 		case *ast.RangeStmt:
 			r.rangeStmt(n)
 		case *ast.UnaryExpr:

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/frontend/internal/inplace"
 	"github.com/stateful-entities/sfc/frontend/internal/paths"
 	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/ir"
@@ -123,11 +124,11 @@ func (d *decider) give(f form, u use) bool {
 	}
 	for _, fn := range funcs {
 		own, uses := d.declaration(fn), []*ir.Func{fn}
-		if fn.Self != "" {
+		if fn.Self != "" && !inplace.Is(fn) {
 			uses = callgraph.Funcs(callgraph.Below(d.Of(fn), callgraph.Call))
 		}
 		for _, used := range uses {
-			if at := d.declaration(used); own != nil && at != nil && (used == fn || used.Self == "") {
+			if at := d.declaration(used); own != nil && at != nil && (used == fn || used.Self == "" || inplace.Is(used)) {
 				f.given[own] = append(f.given[own], at)
 			}
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 var (
-	forms     = regexp.MustCompile(`\[(context|process|variant\d+)\]`)
+	forms     = regexp.MustCompile(`\[(context|process|own\d+|variant\d+)\]`)
 	receivers = strings.NewReplacer("(*", "", ").", ".")
 )
 

@@ -71,6 +71,8 @@ type Graph struct {
 	Channels map[ir.Step][]ir.Step
 	// Stored has the names of the types whose values the program may store in interfaces.
 	Stored map[string]bool
+	// Values is nil once the analysis has been discarded.
+	Values Values
 
 	of      map[*ir.Func][]*Node
 	waiting map[*ir.Func]bool // the functions that wait in some context
@@ -78,7 +80,7 @@ type Graph struct {
 
 // New returns a graph without nodes.
 func New(p *ir.Program, facts *ir.Facts) *Graph {
-	return &Graph{p, facts, nil, map[ir.Step][]ir.Step{}, map[string]bool{}, map[*ir.Func][]*Node{}, map[*ir.Func]bool{}}
+	return &Graph{p, facts, nil, map[ir.Step][]ir.Step{}, map[string]bool{}, nil, map[*ir.Func][]*Node{}, map[*ir.Func]bool{}}
 }
 
 // Add adds a node, and returns it.

@@ -1,0 +1,130 @@
+// This file tests the borders of the rules that judge by values, and of functions that work in place.
+
+package frontend
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+const bordersHeader = `package app
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"fmt"
+	"sync"
+	"time"
+)
+
+func _() { _ = []any{context.TODO, hmac.New, sha256.New, fmt.Sprint, sync.OnceFunc} }
+
+//sfc:entity
+type E struct {
+	id   string
+	n    int
+	list []int
+	kept any
+	c    chan any
+}
+
+func NewE(id string) *E  { return &E{id: id, list: []int{1}, c: make(chan any, 1)} }
+func (e *E) Key() string { return e.id }
+func (e *E) Add(n int)   { e.n += n }
+func pause()             { time.Sleep(1) }
+`
+
+func TestRefusalsThatValuesConfirm(t *testing.T) {
+	const run = "func Start(e *E) { go run(e) }\nfunc run(e *E) { pause()\n"
+	const shown = "type shown struct{ e *E }\nfunc (s shown) String() string { s.e.Add(1); return \"\" }\n"
+	const show = "func show(v any) error { return fmt.Errorf(\"%v\", v) }\n"
+	cases := []struct{ code, source string }{
+		{"SF1107", "func (e *E) M() { f(e) }\nfunc f(e *E) { e.id = \"x\" }"},
+		{"SF1601", "func (e *E) M() { f(e) }\nfunc f(e *E) { pause() }"},
+		{"SF1401", "func (e *E) M(o *E) { f(e); f(o) }\nfunc f(e *E) { l := e.list; l[0]++ }"},
+		{"SF1401", "func (e *E) M(o *E) { f(e, o) }\nfunc f(e, o *E) { e = o; l := e.list; l[0]++ }"},
+
+		{"SF1109", "func (e *E) M() { f(*e) }\nfunc f(e E) { e.n++ }"},
+		{"SF1109", "func (e *E) M() { f(*e) }\nfunc f(e E) { e.Add(1) }"},
+		{"SF1109", "func (e *E) M() { f(*e) }\nfunc f(e E) any { return e }"},
+		{"SF1109", "func (e *E) M() { f(*e) }\nfunc f(e E) *int { return &e.n }"},
+		{"SF1109", "func F(e E) int { return e.n }"},
+		{"SF1110", "func (e *E) M() { defer f(*e) }\nfunc f(e E) int { return e.n }"},
+		{"SF1110", "func (e *E) M() { f(*e, e) }\nfunc f(e E, o *E) int { o.Add(1); return e.n }"},
+		{"SF1110", "func (e *E) M() { f(*e, &e.n) }\nfunc f(e E, n *int) int { *n++; return e.n }"},
+		{"SF1110", "func M(a, b *E) { f(*a, *b) }\nfunc f(a E, b E) int { return a.n + b.n }"},
+		{"SF1110", run + "f(*e) }\nfunc f(e E) int { pause(); return e.n }"},
+
+		{"SF1401", run + "n := 0\ngo func() { n++ }() //sfc:process\npause(); e.Add(n) }"},
+		{"SF1402", run + "l := []int{1}\ngo func() { e.Add(l[0]) }() //sfc:process\nl[0]++ }"},
+		{"SF1402", run + "l := []int{1}\ngo func() { pause(); l[0]++ }()\ngo func() { e.Add(l[0]) }() //sfc:process\n}"},
+		{"SF1401", run + "var g sync.WaitGroup; g.Add(1)\ngo g.Done() //sfc:process\ng.Wait() }"},
+		{"SF1401", run + "var m sync.Mutex; m.Lock()\ngo func() { m.Unlock() }() //sfc:process\nm.Lock() }"},
+		{"SF1603", run + "go func(f func()) { f() }(pause) //sfc:process\n}"},
+		{"SF1006", run + "pause() //sfc:process\ngo pause() }"},
+
+		{"SF1113", "func (e *E) M() { e.kept = pause }"},
+		{"SF1113", "func (e *E) M() { e.c <- pause }"},
+		{"SF1113", "func (e *E) Set(v any) { e.kept = []any{v} }\nfunc M(e *E) { e.Set(pause) }"},
+		{"SF1113", "func New() *E { return &E{id: \"a\", kept: pause} }"},
+		{"SF1115", "func (e *E) M() { e.kept = hmac.New(sha256.New, nil) }"},
+		{"SF1508", "func (e *E) h() any { return hmac.New(sha256.New, nil) }\nfunc M(e *E) { e.h() }"},
+
+		{"SF1209", shown + "func M(e *E) { panic(shown{e}) }"},
+		{"SF1209", shown + "type bad struct{ e *E }\nfunc M(e *E) error { return bad{e} }\n" +
+			"func (b bad) Error() string { return fmt.Sprint([]any{shown{b.e}}) }"},
+		{"SF1309", show + "type T struct{ e *E }\nfunc M(e *E) T { return T{e} }\n" +
+			"func (t T) MarshalJSON() ([]byte, error) { return nil, show(t.e) }"},
+		{"SF1309", show + "type T struct{ v any }\nfunc M(e *E) T { return T{e} }\n" +
+			"func (t T) MarshalJSON() ([]byte, error) { return nil, show(t.v) }"},
+	}
+	files := map[string]string{}
+	for i, c := range cases {
+		files[fmt.Sprintf("c%d/app.go", i)] = bordersHeader + c.source
+	}
+	m := newTestModule(t, files)
+	for i, c := range cases {
+		_, err := m.result(t, fmt.Sprint("c", i))
+		var list diag.List
+		if assert.ErrorAs(t, err, &list, c.source) {
+			isWanted := func(d *diag.Diagnostic) bool { return d.Code == c.code && !d.Warning }
+			assert.True(t, slices.ContainsFunc(list, isWanted), "%s\nwant %s, got %v", c.source, c.code, err)
+			assert.NotContains(t, err.Error(), "[own")
+		}
+	}
+}
+
+func TestNamesOfStartedProcesses(t *testing.T) {
+	m := newTestModule(t, map[string]string{"app/app.go": bordersHeader + `
+func (e *E) Start() { begin(e) }
+
+func begin(e *E) { go func() { pause(); run(e) }() }
+
+func (e *E) serve(ctx context.Context) { <-ctx.Done() }
+
+func watch(ctx context.Context) { <-ctx.Done() }
+
+func run(e *E) {
+	ctx, cancel := context.WithCancel(context.Background())
+	go e.serve(ctx) //sfc:process
+	go watch(ctx)
+	cancel()
+}`})
+	r, err := m.result(t, "app")
+	require.NoError(t, err)
+	var names []string
+	for fn := range ir.Started(r.Program) {
+		if fn.File != "" {
+			names = append(names, fn.Name)
+		}
+	}
+	assert.ElementsMatch(t, []string{"begin$1", "(*E).serve[context]"}, names)
+}

@@ -1,0 +1,138 @@
+// This file decides the refusals for which types are only a suspicion, by the values that the
+// analysis has found.
+
+package frontend
+
+import (
+	"go/types"
+	"slices"
+
+	"github.com/stateful-entities/sfc/frontend/source"
+	"github.com/stateful-entities/sfc/internal/compile/callgraph"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// A suspicion is an error that only counts if the values of the program confirm it.
+type suspicion struct {
+	*diag.Diagnostic
+	holds func() bool
+}
+
+// suspect is like refuse, but the error only counts if holds is true after the analysis. The place
+// is an obstacle in any case, so the form of the code depends on its types alone.
+func (s *survey) suspect(holds func() bool, code string, at spot, format string, args ...any) *diag.Diagnostic {
+	d := diag.New(code, s.at(at.fn, at.step), format, args...)
+	s.places = append(s.places, s.pos(at.fn, at.step))
+	s.spots = append(s.spots, at)
+	s.suspicions = append(s.suspicions, suspicion{d, holds})
+	return d
+}
+
+// reportErrors adds the errors of s to those of the program.
+func (s *survey) reportErrors() {
+	for _, x := range s.suspicions {
+		if x.holds() {
+			s.Diags.Add(x.Diagnostic)
+		}
+	}
+	s.Diags.Add(s.errors...)
+}
+
+// storedFuncs refuses the fields of entities into which a func gets inside of an interface value.
+func (c *compilation) storedFuncs() {
+	isFunc := func(v callgraph.Value) bool {
+		if v.In == nil { // No func can be decoded.
+			return false
+		}
+		u := ir.Underlying(c.IR, v.Type)
+		return u != nil && u.Kind == ir.FuncKind
+	}
+	for _, e := range c.SortedEntities() {
+		for field := range e.Obj.Type().Underlying().(*types.Struct).Fields() {
+			values := c.calls.Values.InField(e.Name, field.Name())
+			i := slices.IndexFunc(values, isFunc)
+			if i < 0 {
+				continue
+			}
+			const text = "%s.%s can hold a %s, which cannot be stored"
+			c.Diags.Add(diag.New("SF1113", c.Position(source.Place(field)), text, e.Obj.Name(), field.Name(), values[i].Type).
+				WithRelated(c.at(values[i].In, values[i].Step), "put into an interface here").
+				WithHelp("keep functions and channels out of interface values that are stored"))
+		}
+	}
+}
+
+// isUnkept reports whether v is a value of the library that cannot be stored.
+func isUnkept(v callgraph.Value) bool {
+	return hides[v.Extern] != "" || v.In != nil && unkept(v.Type) != ""
+}
+
+// storesUnkept reports whether such a value may get into a state.
+func (c *compilation) storesUnkept() bool {
+	return slices.ContainsFunc(c.calls.Values.InStates(), isUnkept)
+}
+
+// usesUnkept returns a function that reports whether such a value may get into a variable of fn.
+func (c *compilation) usesUnkept(fn *ir.Func) func() bool {
+	return func() bool {
+		values, known := c.calls.Values.InFunc(fn)
+		if !known && fn.File == "" { // The analysis has a model in place of the code of signals.
+			return c.storesUnkept()
+		}
+		return !known || slices.ContainsFunc(values, isUnkept)
+	}
+}
+
+// exposesReceiver reports whether the library may get a func value that uses the receiver of an
+// entity.
+func (h *handOver) exposesReceiver() bool {
+	return slices.ContainsFunc(h.calls.Values.Exposed(), func(v callgraph.Value) bool {
+		return v.Closure != nil && v.Closure.Self != "" && h.receiverIn(v.Closure, map[*ir.Func]bool{}) != nil
+	})
+}
+
+// mayBeCalled reports whether the library or the server may call the method m of the named type.
+func (h *handOver) mayBeCalled(name string, m *ir.Method) bool {
+	if !slices.Contains([]string{"String", "GoString", "Format"}, m.Name) { // The server calls the others, too.
+		return true
+	}
+	contains := func(t *ir.Type) bool {
+		return ir.FindType(h.IR, t, true, func(part *ir.Type) bool { return part.Name == name }) != nil
+	}
+	exposed := slices.ContainsFunc(h.calls.Values.Exposed(), func(v callgraph.Value) bool { return contains(v.Type) })
+	for _, fn := range h.calledByHost() { // The analysis does not see the calls that the server makes.
+		scope := ir.NewScope(h.IR, fn)
+		ir.WalkExprs(fn, func(e ir.Expr) {
+			if box, ok := e.(*ir.Box); ok {
+				t, _ := scope.TypeOf(box.X)
+				exposed = exposed || contains(t)
+			}
+		})
+	}
+	return exposed
+}
+
+// calledByHost returns the functions that may run in ways that the analysis does not see: methods
+// such as Error and MarshalJSON, the code of stored processes, and all that these may call.
+func (h *handOver) calledByHost() []*ir.Func {
+	var roots []*ir.Func
+	for _, d := range h.IR.Types {
+		for _, m := range d.Methods {
+			if ir.UsedByHost(m.Name) != 0 {
+				roots = append(roots, h.IR.Func(m.Func))
+			}
+		}
+	}
+	for _, fn := range h.IR.Funcs {
+		if _, known := h.calls.Values.InFunc(fn); !known && fn.File != "" {
+			roots = append(roots, fn)
+		}
+	}
+	return callgraph.Closure(roots, func(fn *ir.Func) (callees []*ir.Func) {
+		for _, name := range h.facts.Func(fn.Name).Calls {
+			callees = append(callees, h.IR.Func(name))
+		}
+		return callees
+	})
+}
