@@ -113,10 +113,8 @@ func (c *compilation) checkWrites(handedBack []alias.Finding) {
 func (c *compilation) confirmed() *survey {
 	defer func(earlier diag.List) { c.checked.Diags = earlier }(c.checked.Diags)
 	s := &survey{errors: c.checked.Confirm(c.memory, c.TypeName), places: c.checked.Unsupported()}
-	for _, d := range s.errors {
-		if c.imprecision != "" && !d.Warning {
-			d.AsWarning().Message += " (the compiler is not sure, because " + c.imprecision + ")"
-		}
+	for i, d := range s.errors {
+		s.errors[i] = c.unlessImprecise(d)
 	}
 	return s
 }

@@ -42,12 +42,21 @@ func (c *compilation) noteImprecision() {
 	}
 }
 
+// unlessImprecise returns d, which is about the values that get to a place. It makes d a warning if
+// the analysis of these values is less precise.
+func (c *compilation) unlessImprecise(d *diag.Diagnostic) *diag.Diagnostic {
+	if c.imprecision != "" && !d.Warning {
+		d.AsWarning().Message += " (the compiler is not sure, because " + c.imprecision + ")"
+	}
+	return d
+}
+
 // noteGuessedGoroutine prepares a warning if a start becomes a goroutine by a less precise run.
 func (c *compilation) noteGuessedGoroutine(found alias.Finding) {
 	if why := c.imprecision; why != "" && found.Guess != "" {
 		const text = "this starts a goroutine, although it might be a process of its own: the analysis is less precise, because %s"
 		c.guessed.Add(diag.New("SF1407", finding{found, c}.at(), text, why).AsWarning().
-			WithHelp("to start a process, pass only values without pointers, slices and maps"))
+			WithHelp("to start a process, put `//sfc:process` behind the go statement, or pass only values without pointers"))
 	}
 }
 

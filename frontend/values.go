@@ -33,7 +33,7 @@ func (s *survey) suspect(holds func() bool, code string, at spot, format string,
 func (s *survey) reportErrors() {
 	for _, x := range s.suspicions {
 		if x.holds() {
-			s.Diags.Add(x.Diagnostic)
+			s.Diags.Add(s.unlessImprecise(x.Diagnostic))
 		}
 	}
 	s.Diags.Add(s.errors...)
@@ -56,11 +56,25 @@ func (c *compilation) storedFuncs() {
 				continue
 			}
 			const text = "%s.%s can hold a %s, which cannot be stored"
-			c.Diags.Add(diag.New("SF1113", c.Position(source.Place(field)), text, e.Obj.Name(), field.Name(), values[i].Type).
+			d := diag.New("SF1113", c.Position(source.Place(field)), text, e.Obj.Name(), field.Name(), values[i].Type).
 				WithRelated(c.at(values[i].In, values[i].Step), "put into an interface here").
-				WithHelp("keep functions and channels out of interface values that are stored"))
+				WithHelp("keep functions and channels out of interface values that are stored")
+			d.Warning = !c.fitsField(values[i].Type, e.Name, field.Name())
+			c.Diags.Add(c.unlessImprecise(d))
 		}
 	}
+}
+
+// fitsField reports whether the type of a field of an entity leads to an interface, other than
+// error, that t implements. Releases accept the other ways in which a func may get into the field,
+// and fail the request that stores it.
+func (c *compilation) fitsField(t *ir.Type, entity, name string) bool {
+	holds := func(face *ir.Type) bool {
+		return face.Kind != ir.Error && ir.IsInterface(c.IR, face) && ir.Implements(c.IR, t, face)
+	}
+	return slices.ContainsFunc(c.IR.Type(entity).Struct, func(field *ir.FieldDef) bool {
+		return field.Name == name && ir.FindType(c.IR, field.Type, true, holds) != nil
+	})
 }
 
 // isUnkept reports whether v is a value of the library that cannot be stored.

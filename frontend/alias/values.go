@@ -1,5 +1,5 @@
 // This file tells the rules of package frontend which interface values and func values get where.
-// Every run of the solver follows these values.
+// Every run of the solver follows these values, though the least precise one only by their types.
 
 package alias
 
