@@ -24,7 +24,7 @@ func (c *compilation) entityValues() {
 			continue
 		}
 		const text = "%s gets a copy of a whole %s, but the original may change before it returns"
-		_ = c.refuse("SF1110", fn, nil, text, inWords(fn.Name), fn.Entity).
+		_ = c.unlessImprecise(c.refuse("SF1110", fn, nil, text, inWords(fn.Name), fn.Entity)).
 			WithHelp("pass a *%s, and copy the fields whose old values are needed", fn.Entity)
 	}
 }

@@ -102,7 +102,7 @@ func (c *compilation) learn(l level, what string) outcome {
 // learns all that it can, so far fewer rounds than functions are needed. The bound on the rounds
 // turns a pass that breaks this rule into an internal error.
 func (c *compilation) run() bool {
-	passes := []func() outcome{c.checkSource, c.lowerSource, c.analyze, c.decideSharing, c.decideWaiting, c.decideSplits, c.decideForms}
+	passes := []func() outcome{c.checkSource, c.lowerSource, c.analyze, c.decideSharing, c.decideWaiting, c.decideSplits, c.decideInPlace, c.decideForms}
 	c.learn(entityCode, "the source")
 	for i := 0; i < len(passes); {
 		if c.rounds > 100+len(c.loaded) {

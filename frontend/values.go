@@ -4,9 +4,11 @@
 package frontend
 
 import (
+	"go/token"
 	"go/types"
 	"slices"
 
+	"github.com/stateful-entities/sfc/frontend/internal/inplace"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
@@ -149,4 +151,28 @@ func (h *handOver) calledByHost() []*ir.Func {
 		}
 		return callees
 	})
+}
+
+// decideInPlace takes the functions with closures out of their entity if a method that the library
+// calls would be refused. Such a method can use a reference to an entity, but not a receiver.
+func (c *compilation) decideInPlace() outcome {
+	var withClosures []token.Pos
+	for _, fn := range c.IR.Funcs {
+		if !inplace.Is(fn) || c.plan.Chosen[c.pos(fn, nil)] {
+			continue
+		}
+		for step := range fn.Steps() {
+			if _, ok := step.(*ir.Closure); ok {
+				withClosures = append(withClosures, c.pos(fn, nil))
+			}
+		}
+	}
+	holds := func(s suspicion) bool { return s.holds() }
+	if len(withClosures) == 0 || !slices.ContainsFunc(c.callable.suspicions, holds) {
+		return next
+	}
+	for _, pos := range withClosures {
+		c.plan.Chosen[pos] = true
+	}
+	return c.learn(sharing, "functions that cannot work in place")
 }

@@ -547,16 +547,24 @@ func (a *analysis) fromLibrary(in *instance, o *op, p pointer) {
 	if u, _ := a.types.under(t); u.Kind == ir.PtrKind {
 		t = u.Elem
 	}
-	n := a.memory(fmt.Sprintf("dyn:%d:%s", p.o.id, o.typ), allocated, t, unknown)
-	a.put(in, o.dst, "", one(pointer{o: n, mem: true}))
+	if shape := a.types.shape(o.typ); p.o.kind == copied && (shape == listShape || shape == mapShape) {
+		a.contentsOf(pointer{o: p.o.class}, t) // so that the crossing copies them, and a write to them is found
+	}
+	a.put(in, o.dst, "", one(pointer{o: a.contentsOf(p, t), mem: true}))
+	a.put(in, o.dst, "", a.fitting(reach(one(p)), o.typ))
+}
+
+// contentsOf returns the object of type t that the library may have put into the interface value p.
+func (a *analysis) contentsOf(p pointer, t *ir.Type) *object {
+	n := a.memory(fmt.Sprintf("dyn:%d:%s", p.o.id, t), allocated, t, unknown)
 	a.putMem(p.o, "", one(pointer{o: n}))
 	a.fill(n, reach(one(p)))
-	a.put(in, o.dst, "", a.fitting(reach(one(p)), o.typ))
 	for _, part := range []string{"[]", "{v}"} { // nested values of type any, such as decoded JSON
 		if at := a.types.at(n.typ, part); at != nil && a.types.shape(at) == ifaceShape {
 			a.putMem(n, part, one(p))
 		}
 	}
+	return n
 }
 
 // fill adds the pointers in src to the object o, because any of them may be stored there. Each pointer goes to all places

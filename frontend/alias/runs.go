@@ -145,6 +145,7 @@ func (r *Report) Check() {
 		}
 	}
 	r.Findings = append(r.Findings, cause)
+	r.Findings = append(r.Findings, r.a.known.keys()...) // every run follows the fields of entities
 }
 
 // check makes one attempt to add the findings about the objects for which counts is true.

@@ -122,6 +122,9 @@ func (c *compiler) canWorkInPlace(obj *types.Func, v *types.Var) bool {
 	if c.checker.Creates(obj) != nil || c.IsProcess(obj) {
 		return false
 	}
+	if c.plan.Chosen[obj.Pos()] && !c.isEntityValue(v.Type()) { // The library may call its closures.
+		return false
+	}
 	info, can := d.Pkg.TypesInfo, true
 	isParam := func(n ast.Node) bool {
 		id, ok := n.(*ast.Ident)

@@ -1,4 +1,4 @@
-// This file tests that immutable types are scalars to the analysis of copies.
+// This file tests the findings about immutable types, single fields and decoded values.
 
 package frontend
 
@@ -134,4 +134,33 @@ func TestWrongDeclarationsOfImmutableTypes(t *testing.T) {
 func TestWritesToFieldsThatNobodyReads(t *testing.T) {
 	t.Parallel()
 	assertMarked(t, fieldReads)
+}
+
+func TestWritesToDecodedValues(t *testing.T) {
+	t.Parallel()
+	assertMarked(t, `package app
+import "encoding/json"
+//sfc:entity
+type E struct{ ID string }
+func (e *E) Key() string  { return e.ID }
+func (e *E) set(v any)    { v.(map[string]any)["k"] = 1 }
+func (e *E) deep(v any)   { v.(map[string]any)["k"].([]any)[0] = 1 }
+func (e *E) size(v any) int { return len(v.(map[string]any)) }
+func decode(b []byte) (v any) { _ = json.Unmarshal(b, &v); return v }
+func Set(e *E, b []byte) any  { v := decode(b); e.set(v); return v } // SF1401
+func Deep(e *E, b []byte) any { v := decode(b); e.deep(v); return v } // SF1401
+func Read(e *E, b []byte) any { v := decode(b); e.size(v); return v }
+func Give(e *E, b []byte)     { e.set(decode(b)) }`)
+}
+
+func TestClosuresOfHelpersThatTheLibraryCalls(t *testing.T) {
+	t.Parallel()
+	accepted(t, `package app
+//sfc:entity
+type E struct{ ID string }
+type lazy struct{ text func() string }
+func (l lazy) Error() string { return l.text() }
+func (e *E) Key() string     { return e.ID }
+func (e *E) Text() string    { return failure(e).Error() }
+func failure(e *E) error     { return lazy{func() string { return e.ID }} }`)
 }
