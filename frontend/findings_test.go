@@ -149,6 +149,9 @@ func (e *E) size(v any) int { return len(v.(map[string]any)) }
 func decode(b []byte) (v any) { _ = json.Unmarshal(b, &v); return v }
 func Set(e *E, b []byte) any  { v := decode(b); e.set(v); return v } // SF1401
 func Deep(e *E, b []byte) any { v := decode(b); e.deep(v); return v } // SF1401
+func Map(e *E, b []byte) any  { var m map[string]any; _ = json.Unmarshal(b, &m); e.deep(m); return m } // SF1401
+func (e *E) zero(xs []int)    { clear(xs) }
+func List(e *E, b []byte) any { var xs []int; _ = json.Unmarshal(b, &xs); e.zero(xs); return xs } // SF1401
 func Read(e *E, b []byte) any { v := decode(b); e.size(v); return v }
 func Give(e *E, b []byte)     { e.set(decode(b)) }`)
 }

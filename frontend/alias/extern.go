@@ -74,16 +74,7 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 				if p.o.opaque { // it already stands for all that the library makes inside of it
 					continue
 				}
-				var places []leaf
-				prefix := ""
-				if p.o.kind == entity { // the library only gets a part of the state
-					places, prefix = slices.Clone(a.types.leaves(a.types.at(p.o.typ, p.path))), p.path
-				} else {
-					places = a.inner(p.o.typ)
-				}
-				for _, l := range slices.DeleteFunc(places, a.isUnused) {
-					a.putMem(p.o, prefix+l.path, a.decoded(fmt.Sprintf("dec:%d:%p", in.id, o), l.typ))
-				}
+				a.decodeInto(p, fmt.Sprintf("dec:%d:%p", in.id, o))
 				if o.name == "go:errors.As" { // a decoder makes memory, but moves no pointers
 					a.fillAt(pointer{o: p.o}, src)
 				}
@@ -113,6 +104,26 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 	}
 	if !itself {
 		a.libraryResults(in, o, shared, elements, inside)
+	}
+}
+
+// decodeInto adds new memory to the places that the library can reach through p. key identifies
+// the call.
+func (a *analysis) decodeInto(p pointer, key string) {
+	var places []leaf
+	prefix := ""
+	switch {
+	case p.o.kind == entity: // the library only gets a part of the state
+		places, prefix = a.types.leaves(a.types.at(p.o.typ, p.path)), p.path
+	case p.o.form == variable: // it may hold a list or map, but has no elements itself
+		places = a.types.leaves(p.o.typ)
+	default:
+		places = a.inner(p.o.typ)
+	}
+	for _, l := range places {
+		if !a.isUnused(l) {
+			a.putMem(p.o, prefix+l.path, a.decoded(key, l.typ))
+		}
 	}
 }
 
