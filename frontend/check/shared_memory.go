@@ -73,7 +73,7 @@ func (o *outsideCode) isChanged(v *types.Var) bool { return o.changed[v].in != n
 // visitEmbedders adds the code that embeds the program. All of it counts as late, because the
 // initialization of entity code includes none of it.
 func (o *outsideCode) visitEmbedders() {
-	for _, p := range o.Checker.code.Embedders() {
+	for _, p := range o.code.Embedders() {
 		for _, file := range p.Syntax {
 			for _, d := range file.Decls {
 				b := &body{name: "package " + p.Types.Name(), node: d, pkg: p}
