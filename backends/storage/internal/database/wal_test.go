@@ -34,10 +34,22 @@ func killed(t *testing.T, n, atOnce int, again bool) string {
 		put(t, db, from, atOnce)
 	}
 	require.Eventually(t, func() bool { return isVouchedFor(t, dir) }, time.Minute, time.Millisecond)
-	left := filepath.Join(t.TempDir(), "killed")
-	require.NoError(t, os.CopyFS(left, os.DirFS(dir)))
+	left := copyOfOpen(t, dir)
 	require.NoError(t, db.Close())
 	return left
+}
+
+// copyOfOpen returns a copy of the folder of an open database. It begins again if Pebble deletes an
+// obsolete file meanwhile.
+func copyOfOpen(t *testing.T, dir string) string {
+	for tries := 1; ; tries++ {
+		left := filepath.Join(t.TempDir(), "killed")
+		err := os.CopyFS(left, os.DirFS(dir))
+		if !os.IsNotExist(err) || tries == 100 {
+			require.NoError(t, err)
+			return left
+		}
+	}
 }
 
 // isVouchedFor reports whether the newest log ends with an empty record. Any other record is longer: a batch has a
@@ -189,8 +201,7 @@ func TestLogsCutAfterIdlenessAreRefused(t *testing.T) {
 		_, text = newestLog(t, dir)
 		return isVouchedFor(t, dir) && synced[filepath.Base(path)] >= int64(len(text))
 	}, time.Minute, time.Millisecond)
-	left := filepath.Join(t.TempDir(), "killed")
-	require.NoError(t, os.CopyFS(left, os.DirFS(dir)))
+	left := copyOfOpen(t, dir)
 	require.NoError(t, db.Close())
 	path, text = newestLog(t, left)
 	for n := range len(text) - 2*logHeader { // less than that can only cut the empty record at the end
