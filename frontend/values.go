@@ -7,6 +7,7 @@ import (
 	"go/token"
 	"go/types"
 	"slices"
+	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/internal/inplace"
 	"github.com/stateful-entities/sfc/frontend/source"
@@ -72,7 +73,8 @@ func (c *compilation) storedFuncs() {
 // and fail the request that stores it.
 func (c *compilation) fitsField(t *ir.Type, entity, name string) bool {
 	holds := func(face *ir.Type) bool {
-		return face.Kind != ir.Error && ir.IsInterface(c.IR, face) && ir.Implements(c.IR, t, face)
+		isChannel := strings.HasPrefix(face.Name, "sfc.Chan[") // its fields do not show its elements
+		return isChannel || face.Kind != ir.Error && ir.IsInterface(c.IR, face) && ir.Implements(c.IR, t, face)
 	}
 	return slices.ContainsFunc(c.IR.Type(entity).Struct, func(field *ir.FieldDef) bool {
 		return field.Name == name && ir.FindType(c.IR, field.Type, true, holds) != nil

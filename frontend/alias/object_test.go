@@ -10,7 +10,7 @@ import (
 
 // TestUnderTakesWholeNames checks that under(".a") visits the field a and its parts, but not the field ab.
 func TestUnderTakesWholeNames(t *testing.T) {
-	o := &object{in: &numbering{}}
+	o := &object{in: &numbering{meter: &meter{limit: baseBudget}}}
 	for _, path := range []string{".a", ".a.x", ".a[]", ".ab", ".ab.x"} {
 		o.mem = append(o.mem, &held{path, &set{}})
 	}
