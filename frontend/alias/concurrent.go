@@ -141,7 +141,7 @@ func (m model) sharedContext(params []*value) []*value {
 	}
 }
 
-// cancel gives the cause to the target, which is a local scope or the token of a shared one.
+// cancel stores the cause in the target, which is a local scope or the token of a shared one.
 func (m model) cancel(target, cause *value) {
 	m.write(m.derive(target, withoutTokens), ".canceled.cause", cause)
 	m.emit(&op{kind: opSend, recv: target, args: []*value{cause}})

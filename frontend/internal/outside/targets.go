@@ -179,7 +179,7 @@ func (f *flow) give(v *types.Var, info *types.Info, x ast.Expr) {
 	f.add(holder{v, true}, term{x, info, true})
 }
 
-// giveAll gives values to parameters or results. The last of these gets all that are left over.
+// giveAll assigns values to parameters or results. The last variable gets all that are left over.
 func (f *flow) giveAll(to *types.Tuple, info *types.Info, values []ast.Expr) {
 	for i, x := range values {
 		if to.Len() > 0 {
@@ -201,7 +201,7 @@ func (f *flow) callees(info *types.Info, call *ast.CallExpr) []*types.Signature 
 	})
 }
 
-// pass gives the arguments of a call to its callees. A function of Go's library, such as
+// pass assigns the arguments of a call to its callees. A function of Go's library, such as
 // slices.ContainsFunc, passes the elements of its first argument to the literals that it gets.
 func (f *flow) pass(info *types.Info, call *ast.CallExpr) {
 	callees := f.callees(info, call)
