@@ -294,6 +294,16 @@ func TestCaseThatDoesNotCompileFailsAlone(t *testing.T) {
 // TestOutsideCases runs the cases with outside packages on local. TestGeneratedProgramsEqualPlainGo only checks their results in plain Go.
 func TestOutsideCases(t *testing.T) {
 	sample.Slow(t, "it links a server")
+	testOutsideCases(t)
+}
+
+func TestOutsideCasesWithoutBudget(t *testing.T) {
+	sample.Slow(t, "it links a server")
+	t.Setenv("SFC_DEBUG", "nobudget")
+	testOutsideCases(t)
+}
+
+func testOutsideCases(t *testing.T) {
 	target := NewProcess(local.Backend{})
 	defer func() { require.NoError(t, target.Close()) }()
 	var results []Result

@@ -33,7 +33,7 @@ type source struct {
 
 // key returns the cache key for the IR of s. inputs is the result of [commonInputs].
 func (s source) key(inputs string) cache.Key {
-	all := []string{"ir", inputs, s.folder}
+	all := []string{"ir", inputs, os.Getenv("SFC_DEBUG"), s.folder}
 	for _, name := range slices.Sorted(maps.Keys(s.files)) {
 		all = append(all, name, s.files[name])
 	}

@@ -18,8 +18,8 @@ import (
 func (c *compilation) report() bool {
 	c.unmarked()
 	for _, rule := range []func(){
-		c.storedFuncs, c.initialisation().reportErrors, c.lateAssignments().reportErrors, c.callable.reportErrors,
-		c.keys, c.entityValues, c.migrations, c.settings,
+		c.libraryCallbacks, c.storedFuncs, c.initialisation().reportErrors, c.lateAssignments().reportErrors, c.callable.reportErrors,
+		c.deferredInvocations, c.keys, c.entityValues, c.migrations, c.settings,
 	} {
 		rule()
 		if c.Diags.Refused() { // later errors might only be consequences
@@ -47,7 +47,7 @@ func (c *compilation) finish() {
 	c.noteSources()
 	c.noteFinalErrors()
 	c.Describe()
-	c.checked.NoteRealTypes(c.IR)
+	c.checked.Pending.NoteRealTypes(c.IR)
 	known := len(c.IR.Funcs)
 	for _, e := range c.calls.Record() {
 		c.warnOfLost(e)

@@ -78,6 +78,11 @@ func TestRefusalsThatValuesConfirm(t *testing.T) {
 		{"SF1115", "func (e *E) M() { e.kept = hmac.New(sha256.New, nil) }"},
 		{"SF1508", "func (e *E) h() any { return hmac.New(sha256.New, nil) }\nfunc M(e *E) { e.h() }"},
 
+		{"SF1511", "type g struct{}\nfunc (g) Add(int) { recover() }\nfunc M(e *E) { f(g{}); f(e) }\n" +
+			"func f(a interface{ Add(int) }) { defer a.Add(1) }"},
+		{"SF1211", show + "type T struct{}\nfunc (T) String() string { return time.Now().String() }\n" +
+			"func M() error { return show(struct{ T }{}) }"},
+		{"SF1209", shown + show + "func M(e *E) error { var s fmt.Stringer = shown{e}; return show(s) }"},
 		{"SF1209", shown + "func M(e *E) { panic(shown{e}) }"},
 		{"SF1209", shown + "type bad struct{ e *E }\nfunc M(e *E) error { return bad{e} }\n" +
 			"func (b bad) Error() string { return fmt.Sprint([]any{shown{b.e}}) }"},

@@ -9,7 +9,7 @@ import (
 	"go/types"
 	"slices"
 
-	"github.com/stateful-entities/sfc/frontend/alias"
+	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -24,13 +24,13 @@ func (c *compilation) startedSettings() {
 		if !c.hasText(v.Type) || !c.isSetting(v) {
 			continue
 		}
-		for _, at := range append(c.memory.StartsWith(v.Name, c.hasText), c.startsWithStruct(v)...) {
+		for _, at := range append(c.calls.Values.StartsWith(v.Name, c.hasText), c.startsWithStruct(v)...) {
 			if reported[at.Step] {
 				continue
 			}
 			reported[at.Step] = true
 			const text = "a process gets a copy of the setting %s: it is stored, with any secret in it"
-			c.refuse("SF1612", c.IR.Func(at.Func), at.Step, text, v.Name).AsWarning().
+			c.refuse("SF1612", at.Func, at.Step, text, v.Name).AsWarning().
 				WithHelp("let the process read the variable itself, or pass only fields that are no secrets")
 		}
 	}
@@ -45,7 +45,7 @@ func (c *compilation) hasText(t *ir.Type) bool {
 
 // startsWithStruct returns the starts that pass a struct of v by value, in functions that use v.
 // The points-to analysis does not follow such values, so startsWithStruct judges by types.
-func (c *compilation) startsWithStruct(v *ir.Var) (places []alias.Place) {
+func (c *compilation) startsWithStruct(v *ir.Var) (places []callgraph.Site) {
 	structs := map[string]bool{}
 	c.eachType(v.Type, func(t *ir.Type) {
 		fields, _ := ir.Fields(c.IR, t)
@@ -62,7 +62,7 @@ func (c *compilation) startsWithStruct(v *ir.Var) (places []alias.Place) {
 				continue
 			}
 			if fn.File != "" && c.OutsideCode().Names(c.declaration(fn.File, fn.At), isVariable) {
-				places = append(places, alias.Place{Func: fn.Name, Step: step})
+				places = append(places, callgraph.Site{Func: fn, Step: step})
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/internal/inplace"
+	"github.com/stateful-entities/sfc/frontend/internal/pending"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
@@ -110,9 +111,54 @@ func (h *handOver) exposesReceiver() bool {
 	})
 }
 
+// libraryCallbacks refuses the methods that package check suspects, if the library may call them.
+func (c *compilation) libraryCallbacks() {
+	reported := map[token.Pos]bool{}
+	for _, x := range c.checked.Pending.Callbacks {
+		if !reported[x.Method] && c.confirmsCallback(x) {
+			reported[x.Method] = true
+			c.Diags.Add(c.unlessImprecise(x.Diagnostic))
+		}
+	}
+}
+
+// confirmsCallback reports whether the library may call the method of x, and meet its fault.
+func (c *compilation) confirmsCallback(x pending.Callback) bool {
+	h := &handOver{survey: &survey{compilation: c}}
+	isListed := false
+	for _, d := range c.IR.Types {
+		for _, m := range d.Methods {
+			fn := c.IR.Func(m.Func)
+			if fn == nil || c.pos(fn, nil) != x.Method {
+				continue
+			}
+			isListed = true
+			hasFault := !x.Leaves || c.facts.Func(fn.Name).Suspends
+			if hasFault && h.mayBeCalled(d.Name, m) {
+				return true
+			}
+		}
+	}
+	return !isListed
+}
+
+// deferredInvocations refuses the deferred calls that may hand a panic to another entity.
+func (c *compilation) deferredInvocations() {
+	const text = "the deferred method %s may recover, but this may also be one of %s: a panic does not leave its entity"
+	for _, n := range c.calls.Nodes {
+		for _, e := range n.Out {
+			if c.checked.Pending.Deferred[e.Step] && e.To.Func.Self != "" {
+				c.refuse("SF1511", n.Func, e.Step, text, e.Step.(*ir.CallInterface).Method, e.To.Func.Entity).
+					WithHelp("give the methods different names")
+			}
+		}
+	}
+}
+
 // mayBeCalled reports whether the library or the server may call the method m of the named type.
 func (h *handOver) mayBeCalled(name string, m *ir.Method) bool {
-	if !slices.Contains([]string{"String", "GoString", "Format"}, m.Name) { // The server calls the others, too.
+	prints := slices.Contains([]string{"String", "GoString", "Format"}, m.Name)
+	if !prints && ir.UsedByHost(m.Name)&(ir.OnWriters|ir.OnOthers) == 0 { // The server calls it, too.
 		return true
 	}
 	contains := func(t *ir.Type) bool {

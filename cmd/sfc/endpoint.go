@@ -94,6 +94,9 @@ func answerJSON(a api.Answer) map[string]any {
 			m[name] = text
 		}
 	}
+	if len(a.Errors) > 0 {
+		m["errors"] = a.Errors
+	}
 	if a.Code == "" {
 		m["result"] = a.Value
 	}

@@ -14,7 +14,7 @@ import (
 func (r *Report) Calls(facts *ir.Facts) *callgraph.Graph {
 	a := r.a
 	g := callgraph.New(a.p, facts)
-	g.Values = dynamicValues{a}
+	g.Values = dynamicValues{a, r}
 	for _, in := range a.insts {
 		n := g.Add(in.f.fn)
 		n.Waits, n.Merged, n.Signal = in.f.waits, in.merged, a.getsSignal(in)

@@ -11,17 +11,19 @@ import (
 	"slices"
 	"strings"
 
-	table "github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// findImmutable notes the types that the library's table or the user declares immutable, except
-// those that have no pointers anyway.
+// knownImmutable has the immutable types that need no declaration.
+var knownImmutable = []string{"github.com/google/uuid.UUID", "github.com/shopspring/decimal.Decimal"}
+
+// findImmutable notes the known and the declared immutable types, except those that have no
+// pointers anyway.
 func (ts *types) findImmutable(declared []string) {
 	found := map[*ir.TypeDef]bool{}
 	for _, d := range ts.p.Types {
 		name := cmp.Or(d.Package, ts.p.Path, ts.p.ID) + "." + d.Name[strings.LastIndexByte(d.Name, '.')+1:]
-		isDeclared := table.Immutable(name) || slices.Contains(declared, name)
+		isDeclared := slices.Contains(knownImmutable, name) || slices.Contains(declared, name)
 		if isDeclared && len(d.Struct) > 0 && len(ts.flat(ir.NamedType(d.Name))) > 0 {
 			found[d] = true
 		}

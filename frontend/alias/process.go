@@ -162,15 +162,7 @@ func (f *facts) waitHolding(o *object, waits func(name string) bool) (site, bool
 	return site{}, false
 }
 
-// StartsWith returns the places that give a copy of memory of a package variable to a process,
-// timer or signal, unless they accept copies. Only memory whose type matters counts.
-func (r *Report) StartsWith(variable string, matters func(*ir.Type) bool) (places []Place) {
-	for _, a := range r.checked {
-		places = append(places, a.startsWith(variable, matters)...)
-	}
-	return places
-}
-
+// startsWith is like [callgraph.Values.StartsWith] for one solution.
 func (a *analysis) startsWith(variable string, matters func(*ir.Type) bool) (places []Place) {
 	g := a.byKey[globalKey+variable]
 	if g == nil {

@@ -12,7 +12,19 @@ import (
 )
 
 // dynamicValues implements [callgraph.Values].
-type dynamicValues struct{ a *analysis }
+type dynamicValues struct {
+	a      *analysis
+	report *Report
+}
+
+func (d dynamicValues) StartsWith(variable string, matters func(*ir.Type) bool) (sites []callgraph.Site) {
+	for _, a := range d.report.checked {
+		for _, at := range a.startsWith(variable, matters) {
+			sites = append(sites, callgraph.Site{Func: a.p.Func(at.Func), Step: at.Step})
+		}
+	}
+	return sites
+}
 
 func (d dynamicValues) InField(entity, field string) []callgraph.Value {
 	roots := &set{}

@@ -10,7 +10,9 @@ import (
 	"go/types"
 	"slices"
 
+	"github.com/stateful-entities/sfc/frontend/internal/pending"
 	"github.com/stateful-entities/sfc/frontend/source"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -74,60 +76,60 @@ func (c *Checker) faceLeaves(m *types.Func) bool {
 	return slices.ContainsFunc(c.boxes, func(x box) bool { return c.RefTo(x.typ) != nil && types.Implements(x.typ, face) })
 }
 
-// checkCallbacks refuses methods that the library or the gateway calls, if they reach another entity or use the time or
-// random numbers of a request.
+// checkCallbacks refuses methods that the gateway calls, if they reach another entity or use the
+// time or random numbers of a request. It suspects such methods of values in interfaces.
 func (c *Checker) checkCallbacks() {
 	reported := map[*body]bool{}
 	for _, x := range c.surface.Values {
 		for _, sel := range c.surface.FormMethods(x) {
 			m := sel.Obj().(*types.Func)
 			to := c.bodies[m.Origin()]
+			faults := c.callbackFaults(to, source.Place(x.At))
 			if c.ThroughReference(x.Type, sel.Index()) {
-				c.alone(to, m, source.Place(x.Type.Obj()), source.Place(x.At), reported)
-				continue
+				faults = []pending.Callback{c.leavingCallback(m, source.Place(x.Type.Obj()), source.Place(x.At))}
 			}
-			c.callback(to, source.Place(x.At), reported)
+			if len(faults) > 0 && !reported[to] {
+				reported[to] = true
+				c.Diags.Add(faults[0].Diagnostic)
+				c.nodes[faults[0].Diagnostic] = source.Place(m)
+			}
 		}
 	}
 	seen := map[typeUse]bool{}
 	for _, x := range c.boxes {
-		c.libraryMethods(x, c.usedByLibrary(x), seen, func(to *body) { c.callback(to, x.at, reported) })
+		c.libraryMethods(x, c.usedByLibrary(x), seen, func(to *body) {
+			if !reported[to] {
+				reported[to] = true
+				c.Pending.Callbacks = append(c.Pending.Callbacks, c.callbackFaults(to, x.at)...)
+			}
+		})
 	}
 }
 
-// callback refuses a method that the library or the gateway calls, if the method reaches another entity or uses the time or
-// the random numbers of a request. to is the body of the method. at is the place that lets them call it, such as a
-// conversion to an interface. reported contains the methods that are reported already.
-func (c *Checker) callback(to *body, at ast.Node, reported map[*body]bool) {
-	if to == nil || reported[to] {
-		return
-	}
+// callbackFaults returns the reasons why the library or the gateway cannot call the method with the
+// body to. at is the place that lets them call it, such as a conversion to an interface.
+func (c *Checker) callbackFaults(to *body, at ast.Node) (faults []pending.Callback) {
 	if leaves := c.bodyLeaves(to); leaves != nil {
-		c.alone(to, to.fn, leaves, at, reported)
-		return
+		faults = append(faults, c.leavingCallback(to.fn, leaves, at))
 	}
-	asks := c.bodyAsks(to)
-	if asks == nil {
-		return
+	if asks := c.bodyAsks(to); asks != nil {
+		d := diag.New("SF1211", c.Position(source.Place(to.fn)), "%s asks for the time or for a random number, but it is called on its own, where no request is known", to.name).
+			WithRelated(c.Position(asks), "here it asks").
+			WithRelated(c.Position(at), "by this it gets called").
+			WithHelp("ask in the method that makes the value, and keep the answer in it")
+		faults = append(faults, pending.Callback{Diagnostic: d, Method: to.fn.Pos()})
 	}
-	reported[to] = true
-	c.declared("SF1211", to.node.(*ast.FuncDecl).Name, "%s asks for the time or for a random number, but it is called on its own, where no request is known", to.name).
-		WithRelated(c.Position(asks), "here it asks").
-		WithRelated(c.Position(at), "by this it gets called").
-		WithHelp("ask in the method that makes the value, and keep the answer in it")
+	return faults
 }
 
-// alone reports a method that reaches another entity, although the library or the gateway calls it. m is the method, and to
-// is its body. leaves is the node at which it reaches the entity. at and reported are as for callback.
-func (c *Checker) alone(to *body, m *types.Func, leaves, at ast.Node, reported map[*body]bool) {
-	if reported[to] {
-		return
-	}
-	reported[to] = true
-	c.declared("SF1209", source.Place(m), "%s reaches another entity, but it is called by the library, or by what reads and writes JSON, which cannot be put aside meanwhile", c.nameOf(m)).
+// leavingCallback returns the fault of the method m, which reaches another entity at the node
+// leaves. at is as for callbackFaults.
+func (c *Checker) leavingCallback(m *types.Func, leaves, at ast.Node) pending.Callback {
+	d := diag.New("SF1209", c.Position(source.Place(m)), "%s reaches another entity, but it is called by the library, or by what reads and writes JSON, which cannot be put aside meanwhile", c.nameOf(m)).
 		WithRelated(c.Position(leaves), "here it leaves").
 		WithRelated(c.Position(at), "by this it gets called").
 		WithHelp("fetch the values first and keep them in the value that is printed, compared or encoded")
+	return pending.Callback{Diagnostic: d, Method: m.Pos(), Leaves: true}
 }
 
 // usedByLibrary returns the uses that the library may have for the value that is converted to an interface at x. It can use

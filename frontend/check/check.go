@@ -29,8 +29,10 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/frontend/internal/pending"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/ir"
 )
 
 // Check checks the program l against the rules of sfc. clients describes what clients can reach in it. Check looks at the
@@ -50,13 +52,14 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 		boxedOutside: map[*packages.Package][]types.Type{},
 		foreignSeen:  map[string]bool{}, filled: map[types.Object]map[int]bool{}, shown: map[*ast.CallExpr][]*source.Entity{},
 	}
+	c.Pending = pending.Work{Deferred: map[ir.Step]bool{}, NoteRealTypes: c.noteRealTypes}
 	c.checkPlatform()
 	c.declare()
 	c.checkDirectives()
 	c.checkCgo()
 	c.checkEntityTypes()
 	c.checkIndexes()
-	if c.Diags.Refused() && c.unusable() {
+	if c.malformed {
 		return c
 	}
 	c.declaredInstances()
@@ -103,6 +106,9 @@ func (c *Checker) Unsupported() (places []token.Pos) {
 			places = append(places, n.Pos())
 		}
 	}
+	for _, x := range c.Pending.Callbacks {
+		places = append(places, x.Method)
+	}
 	return places
 }
 
@@ -141,6 +147,11 @@ type Checker struct {
 	marked          []types.Object           // the functions with //sfc:outside that reached code names
 	around          map[*body][]types.Object // see testedAround
 	suspected       []*shown                 // findings that depend on what an interface holds; see Confirm
+
+	// Pending is for package frontend, which decides the rest by the call graph.
+	Pending pending.Work
+	// malformed says that an entity type has an error which would cause many more in function bodies.
+	malformed bool
 
 	// Partial has the places of the outside calls that omit a value or write through an argument. If the code around one can run outside, it does.
 	Partial   []token.Pos
@@ -217,12 +228,6 @@ func (c *Checker) checkPlatform() {
 		c.Diags.Add(diag.New("SF0005", diag.Position{}, "int has 32 bits on the platform that GOARCH names; programs of sfc have 64 everywhere").
 			WithHelp("build for amd64, arm64 or another 64-bit platform"))
 	}
-}
-
-// unusable reports whether the declaration of an entity type has an error that would cause many further findings in
-// function bodies. Check then does not look at the bodies.
-func (c *Checker) unusable() bool {
-	return slices.ContainsFunc(c.Diags, func(d *diag.Diagnostic) bool { return d.Code == "SF1104" || d.Code == "SF1118" })
 }
 
 // declare collects the functions of the program, and the initialisers of its package variables.

@@ -39,11 +39,13 @@ func (c *Checker) checkEntityTypes() {
 // other types.
 func (c *Checker) checkEntityForm(e *source.Entity) bool {
 	if e.Spec.TypeParams != nil {
+		c.malformed = true
 		c.declared("SF1104", e.Spec.Name, "entity type %s is generic: its name stands in the API and in storage, for one type", e.Obj.Name()).
 			WithHelp("declare an entity type for each instance: `type Int%s struct { … }`", e.Obj.Name())
 		return false
 	}
 	if _, ok := e.Obj.Type().Underlying().(*types.Struct); !ok || e.Spec.Assign.IsValid() {
+		c.malformed = true
 		c.declared("SF1118", e.Spec.Name, "entity type %s is no struct: an entity is a named state with fields", e.Obj.Name()).
 			WithHelp("wrap it: `type %s struct { id string; value %s }`", e.Obj.Name(), types.TypeString(e.Obj.Type().Underlying(), types.RelativeTo(e.Obj.Pkg())))
 		return false
@@ -73,6 +75,7 @@ func (c *Checker) checkLocalEntities(f *ast.File) {
 		if g := d.Decl.(*ast.GenDecl); g.Tok == token.TYPE {
 			for _, s := range g.Specs {
 				if _, marked := source.Directive("entity", g.Doc, s.(*ast.TypeSpec).Doc); marked {
+					c.malformed = true
 					c.declared("SF1118", s.(*ast.TypeSpec).Name, "entity type %s is declared in a function: its name would mean nothing outside", s.(*ast.TypeSpec).Name.Name).
 						WithHelp("declare it at package level")
 				}

@@ -69,7 +69,11 @@ func (c *Checker) checkErrorsArrive() {
 				WithHelp("or bound the attempts %s", bound).Warning = true
 		}
 		c.eachTest(x, variable, func(in *body, test outside.ErrorTest) {
-			if target := c.neverArrives(x, finals, test); target != "" && !reported[test.At] {
+			target := c.neverArrives(x, finals, test)
+			if value := c.code.Unnamed(in.node, test); value != nil {
+				target = types.ExprString(value)
+			}
+			if target != "" && !reported[test.At] {
 				reported[test.At] = true
 				c.refuse("SF1608", in, test.At, "tests the error of "+name+" for "+target, "that is no final error, so the call is repeated instead").
 					WithHelp("let the function wrap it in an exported error of package %s", x.callee.Pkg().Name()).

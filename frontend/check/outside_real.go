@@ -32,8 +32,8 @@ type realTypes struct {
 	users     map[*body][]*body       // the reached code that names each function or variable
 }
 
-// NoteRealTypes sets the fields RealTypes and Anchors of p, which is the IR of the checked program.
-func (c *Checker) NoteRealTypes(p *ir.Program) {
+// noteRealTypes sets the fields RealTypes and Anchors of p, which is the IR of the checked program.
+func (c *Checker) noteRealTypes(p *ir.Program) {
 	r := c.findRealTypes(func(pkg *types.Package) bool {
 		return slices.ContainsFunc(p.Outside, func(x *ir.Outside) bool { return x.Path == pkg.Path() })
 	})

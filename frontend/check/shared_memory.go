@@ -48,14 +48,17 @@ func (c *Checker) checkSharedMemory(called []*visited, unreported map[*types.Var
 	o.addUnsureChanges()
 	written := o.writtenMemory()
 	for v, use := range unreported {
-		if !slices.ContainsFunc(sharers[v], o.isChanged) {
-			continue
+		var through *types.Var
+		if slices.ContainsFunc(sharers[v], o.isChanged) {
+			through = o.changedSharer(v, transfers, written)
 		}
-		through := o.changedSharer(v, transfers, written)
+		write, how := o.changed[through], ""
+		if through == nil && hasCode(v.Type()) {
+			through, write = o.capturedWrite(sharers[v])
+		}
 		if through == nil {
 			continue
 		}
-		write, how := o.changed[through], ""
 		if through != v {
 			how = " through the variable " + through.Name()
 		}

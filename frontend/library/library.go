@@ -173,29 +173,23 @@ var table = sync.OnceValue(func() *externTable {
 	return t
 })
 
-// Immutable reports whether the table declares a type of a module in [Pure] immutable. The name has
-// the import path, as in "github.com/shopspring/decimal.Decimal".
-func Immutable(name string) bool { return slices.Contains(table().immutable, name) }
-
 // An externTable is the content of library.yaml, indexed by full names such as "strings.Builder.WriteString".
 type externTable struct {
-	rows      map[string]Row
-	types     map[string]Save
-	hidden    map[string]string
-	immutable []string
-	order     []string        // paths of the packages that are allowed at least in part, in the order of the file
-	allVars   map[string]bool // packages whose variables are all allowed
-	globs     map[string]Row  // refused types with all their methods, such as "strings.Reader"
-	refused   []externRows    // packages that are refused as a whole, in the order of the file
+	rows    map[string]Row
+	types   map[string]Save
+	hidden  map[string]string
+	order   []string        // paths of the packages that are allowed at least in part, in the order of the file
+	allVars map[string]bool // packages whose variables are all allowed
+	globs   map[string]Row  // refused types with all their methods, such as "strings.Reader"
+	refused []externRows    // packages that are refused as a whole, in the order of the file
 }
 
 // usualCode is the diagnostic code of a refusal for which the table names none.
 const usualCode = "SF1302"
 
 type externFile struct {
-	Packages  []externEntry
-	Refused   []externRows
-	Immutable []string
+	Packages []externEntry
+	Refused  []externRows
 }
 
 type externEntry struct {
@@ -221,7 +215,6 @@ func readExterns(text []byte) (*externTable, error) {
 	}
 	t := &externTable{
 		rows: map[string]Row{}, types: map[string]Save{}, hidden: map[string]string{}, allVars: map[string]bool{}, globs: map[string]Row{}, refused: f.Refused,
-		immutable: f.Immutable,
 	}
 	for i := range f.Refused {
 		f.Refused[i].Code = cmp.Or(f.Refused[i].Code, usualCode)

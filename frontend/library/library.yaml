@@ -739,9 +739,3 @@ refused:
   - {names: log/syslog, code: SF1303, why: 'it talks to another process', instead: 'log.Printf, which goes to the log of the target'}
   - {names: encoding/xml encoding/gob, why: 'it looks into values by reflection, references included', instead: 'use encoding/json, or encode in a function with //sfc:outside'}
   - {names: archive/* compress/*, why: 'it makes tables and buffers that last from request to request', instead: 'pack the data where it leaves, and store it plain'}
-
-# Nothing changes the memory behind the fields of these types once a value is made, so copies of
-# them need no analysis.
-immutable:
-  - github.com/google/uuid.UUID
-  - github.com/shopspring/decimal.Decimal

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -131,6 +132,14 @@ func comparesContexts(l *source.Program) bool {
 		}
 	}
 	return false
+}
+
+// warnOfDetached warns of the call e of context.WithoutCancel in a program that compares contexts.
+// The result does not keep its parent, so it cannot tell parents apart that only end differently.
+func (f *fn) warnOfDetached(e *ast.CallExpr) {
+	const text = "the program may compare contexts, and unlike in Go, results of WithoutCancel can be equal although their parents differ"
+	f.diags.Add(diag.New("SF1404", f.Position(e), text).AsWarning().
+		WithHelp("to tell contexts apart, give them a value with context.WithValue"))
 }
 
 // isRequestContext reports whether e is certainly the context of the request. So are context.Background(), context.TODO(), and nil for a

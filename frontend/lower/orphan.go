@@ -208,8 +208,17 @@ func (c *compiler) deleter(s *timerSearch) string {
 	return name
 }
 
-// boxedTypes returns the types with timers that p converts to interfaces.
-func boxedTypes(p *ir.Program) (list []*ir.Type) {
+// boxedTypes returns the types that p converts to interfaces, and that may hold timers. If some
+// type does so itself, then those with further interfaces count too.
+func boxedTypes(p *ir.Program) []*ir.Type {
+	if boxedWith(p, isTimer) == nil {
+		return nil
+	}
+	return boxedWith(p, func(t *ir.Type) bool { return isTimer(t) || ir.IsInterface(p, t) })
+}
+
+// boxedWith returns the types that p converts to interfaces, and that have a part for which is holds.
+func boxedWith(p *ir.Program, is func(*ir.Type) bool) (list []*ir.Type) {
 	for _, f := range p.Funcs {
 		scope := ir.NewScope(p, f)
 		ir.WalkExprs(f, func(x ir.Expr) {
@@ -218,7 +227,7 @@ func boxedTypes(p *ir.Program) (list []*ir.Type) {
 				return
 			}
 			t, err := scope.TypeOf(box.X)
-			if err == nil && ir.FindType(p, t, true, isTimer) != nil && !slices.ContainsFunc(list, t.Equal) {
+			if err == nil && ir.FindType(p, t, true, is) != nil && !slices.ContainsFunc(list, t.Equal) {
 				list = append(list, t)
 			}
 		})
@@ -243,8 +252,10 @@ func (s *timerSearch) partsOf(t *ir.Type) (parts []*ir.Type) {
 	u := ir.Underlying(s.program, t)
 	switch {
 	case u == nil, strings.HasPrefix(t.Name, "sfc."), u.Kind == ir.RefKind:
-	case ir.IsInterface(s.program, t):
+	case t.Kind == ir.Any:
 		return s.boxed
+	case ir.IsInterface(s.program, t): // so that all interfaces share one search
+		return []*ir.Type{ir.Basic(ir.Any)}
 	case u.Kind == ir.MapKind:
 		return []*ir.Type{u.Key, u.Elem}
 	case u.Elem != nil:
@@ -306,8 +317,13 @@ func (s *timerSearch) searchParts(x operand, t *ir.Type) {
 	u, boolean := ir.Underlying(s.program, t), ir.Basic(ir.Bool)
 	searchElement := func(element operand) { s.search(element, u.Elem) }
 	switch {
-	case ir.IsInterface(s.program, t):
+	case ir.IsInterface(s.program, t) && t.Kind != ir.Any:
+		s.search(func() ir.Expr { return &ir.Convert{X: x(), To: ir.Basic(ir.Any)} }, ir.Basic(ir.Any))
+	case t.Kind == ir.Any:
 		for _, dynamic := range s.boxed {
+			if !isTimer(dynamic) && !s.holdsTimers(dynamic) {
+				continue
+			}
 			value, ok := s.temp(dynamic), s.temp(boolean)
 			s.do(&ir.Assert{X: &ir.Convert{X: x(), To: ir.Basic(ir.Any)}, Type: dynamic, Into: []string{value, ok}})
 			s.when(&ir.Name{Name: ok}, func() { s.search(nameOf(value), dynamic) })

@@ -23,7 +23,6 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/source"
-	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -111,7 +110,7 @@ func (c *compiler) handPanics() {
 				case *ir.Closure:
 					h.function(c.funcs[in.Func])
 				case *ir.CallInterface:
-					if i > 0 && handsPanic(b.Do[i-1]) && h.method(in.Method, f, in.At) == 0 {
+					if i > 0 && handsPanic(b.Do[i-1]) && h.method(in) == 0 {
 						b.Do[i-1], b.Do[i+1] = nil, nil
 					}
 				}
@@ -140,7 +139,7 @@ func (h *handing) function(f *ir.Func) {
 	h.done[f] = true
 	if h.forwards[f] {
 		for _, b := range f.Blocks {
-			if slices.ContainsFunc(b.Do, func(i ir.Instr) bool { return h.forwarded(f, i) }) {
+			if slices.ContainsFunc(b.Do, func(i ir.Instr) bool { return h.forwarded(i) }) {
 				return
 			}
 		}
@@ -148,8 +147,8 @@ func (h *handing) function(f *ir.Func) {
 	h.take(f)
 }
 
-// forwarded reports whether the instruction i is the call that f forwards, and its callee takes the panic.
-func (h *handing) forwarded(f *ir.Func, i ir.Instr) bool {
+// forwarded reports whether the instruction i is the call that a function forwards, and its callee takes the panic.
+func (h *handing) forwarded(i ir.Instr) bool {
 	switch i := i.(type) {
 	case *ir.Call:
 		to := h.funcs[i.Func]
@@ -159,16 +158,17 @@ func (h *handing) forwarded(f *ir.Func, i ir.Instr) bool {
 		h.function(to)
 		return true
 	case *ir.CallInterface:
-		return h.method(i.Method, f, i.At) > 0
+		return h.method(i) > 0
 	case *ir.CallFunc: // a func value, which takes it itself
 		return true
 	}
 	return false
 }
 
-// method lets all methods with the given name take the panic that an interface call in f hands over, if one of them recovers. It
-// returns how many recover.
-func (h *handing) method(name string, f *ir.Func, at int) (recover int) {
+// method lets all methods with the name of the called one take the panic that call hands over, if
+// one of them recovers. It returns how many recover.
+func (h *handing) method(call *ir.CallInterface) (recover int) {
+	name := call.Method
 	for g := range h.recovering {
 		if strings.HasSuffix(g.Name, "."+name) {
 			recover++
@@ -183,8 +183,8 @@ func (h *handing) method(name string, f *ir.Func, at int) (recover int) {
 				continue
 			}
 			if to := h.funcs[m.Func]; to != nil && to.Entity != "" {
-				h.diags.Add(diag.New("SF1511", diag.Position{File: f.File, Line: at}, "the deferred method %s may recover, but this may also be one of %s: a panic does not leave its entity", name, to.Entity).
-					WithHelp("give the methods different names"))
+				h.checker.Pending.Deferred[call] = true
+				continue
 			}
 			h.function(h.funcs[m.Func])
 		}

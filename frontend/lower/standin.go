@@ -119,6 +119,9 @@ func (f *fn) prepareStandIn(obj *types.Func, sig *types.Signature, e *ast.CallEx
 	if obj.FullName() == "context.TODO" && f.comparesContexts() {
 		name = "TODO"
 	}
+	if obj.FullName() == "context.WithoutCancel" && f.comparesContexts() {
+		f.warnOfDetached(e)
+	}
 	if f.concurrent(name+"Now") != nil && f.role != check.InProcesses {
 		name += "Now"
 	}

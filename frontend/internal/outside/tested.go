@@ -160,6 +160,28 @@ func (c *Code) Tested(functions []ast.Node) []types.Object {
 	return tested
 }
 
+// Unnamed returns the target of a test in function if it is a field or element of a variable, such
+// as Errs.Lost, that holds no error with a name of its own. Such a test makes nothing final.
+// Otherwise Unnamed returns nil.
+func (c *Code) Unnamed(function ast.Node, test ErrorTest) ast.Expr {
+	info := c.infoOf(function)
+	if info == nil || test.Target != nil || test.OfType || test.value == nil {
+		return nil
+	}
+	isPackageVariable := func(n ast.Node) bool {
+		id, _ := n.(*ast.Ident)
+		v, ok := info.Uses[id].(*types.Var)
+		return ok && v.Kind() == types.PackageVar
+	}
+	if !slices.ContainsFunc(slices.Collect(ast.Preorder(test.value)), isPackageVariable) {
+		return nil
+	}
+	if len(c.newFlow([]ast.Node{function}).targets(info, test)) > 0 {
+		return nil
+	}
+	return test.value
+}
+
 // Interface returns the interface with methods that the test asks for, or nil.
 func (t ErrorTest) Interface() *types.Interface {
 	_, isOpen := t.Type.(*types.TypeParam)

@@ -30,4 +30,14 @@ type Values interface {
 	// ChangesFields reports whether a call of the method fn may write to a field of an entity of
 	// its type. Memory that the fields only point to does not count.
 	ChangesFields(fn *ir.Func) bool
+	// StartsWith returns the steps that give a copy of memory of a package variable to a process,
+	// timer or signal, unless they accept copies. Only memory whose type matters counts. The copies
+	// must have been checked.
+	StartsWith(variable string, matters func(*ir.Type) bool) []Site
+}
+
+// A Site is a step of a function.
+type Site struct {
+	Func *ir.Func
+	Step ir.Step
 }

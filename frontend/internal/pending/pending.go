@@ -1,0 +1,27 @@
+// Package pending holds what the packages check and lower leave to the passes that have the finished
+// IR and its call graph.
+package pending
+
+import (
+	"go/token"
+
+	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// Work is what is left of the checks of one program.
+type Work struct {
+	Callbacks []Callback
+	// Deferred has the calls through interfaces that hand a panic to their callee.
+	Deferred map[ir.Step]bool
+	// NoteRealTypes sets the fields RealTypes and Anchors of the program's IR.
+	NoteRealTypes func(*ir.Program)
+}
+
+// A Callback is an error about a method that Go's library cannot run. The error only counts if the
+// library may get a value with the method.
+type Callback struct {
+	*diag.Diagnostic
+	Method token.Pos // of the name in its declaration
+	Leaves bool      // it reaches another entity; otherwise it needs the time or random numbers
+}
