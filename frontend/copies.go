@@ -15,6 +15,7 @@ import (
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/frontend/internal/debug"
 	"github.com/stateful-entities/sfc/internal/base/funcname"
+	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/internal/workflow/stack"
 	"github.com/stateful-entities/sfc/ir"
@@ -36,7 +37,11 @@ func (c *compilation) checkCopies() {
 	l := c.guessed
 	for _, found := range r.Findings {
 		d := copyDiagnostic(finding{found, c})
+		if c.missesOwnEntity(found) {
+			d.WithHelp("or let the entity call %s by its name or through an interface, so that it works in place: a func value gets copies", inWords(found.At.Func))
+		}
 		if c.isOwnProcess(found) {
+			d.WithHelp("or share only channels and contexts: to wait for the process, let it close a channel")
 			d.WithHelp("or remove `//sfc:process`: in a process, the statement then starts a goroutine, which shares the memory")
 		} else {
 			grade(d, found)
@@ -70,6 +75,21 @@ func (c *compilation) checkCopies() {
 			WithHelp("ask the entity again after the wait").
 			WithHelp(acceptHelp).AsWarning()
 	}
+}
+
+// missesOwnEntity reports whether a finding is in a function that a method calls as a func value,
+// with an entity of the method's type.
+func (c *compilation) missesOwnEntity(found alias.Finding) bool {
+	fn := c.IR.Func(found.At.Func)
+	passesEntity := func(e *callgraph.Edge) bool {
+		_, byValue := e.Step.(*ir.CallFunc)
+		isEntity := func(p *ir.Local) bool { return p.Type.Equal(ir.RefType(e.From.Func.Entity)) }
+		return byValue && slices.ContainsFunc(fn.Params, isEntity)
+	}
+	isAboutWrite := found.Kind == alias.Writes || found.Kind == alias.Kept
+	return isAboutWrite && slices.ContainsFunc(c.calls.Of(fn), func(n *callgraph.Node) bool {
+		return slices.ContainsFunc(n.In, passesEntity)
+	})
 }
 
 // grade makes d, the diagnostic of a finding, a warning unless the analysis is sure. Only a warning
@@ -223,7 +243,7 @@ func startDiagnostic(f finding) *diag.Diagnostic {
 		d.WithRelated(f.position(f.Other), "%s", otherSide(f)).
 			WithHelp("let the process call a method of an entity that makes the change")
 	}
-	return d.WithHelp("give the process a copy: `x := x` for a variable, `slices.Clone`, `maps.Clone`, or a copying function where pointers are nested")
+	return d.WithHelp("only if the other side is not meant to see the write, give the process a copy: `x := x` for a variable, `slices.Clone`, `maps.Clone`, or a copying function where pointers are nested")
 }
 
 // leave makes the finding one about the call that leads from the program into the code of another module, if that is where it is. It

@@ -83,6 +83,10 @@ func (l *L) keep(r []Row) int { return r[1].Fee }
 
 func Other(l *L) (n int)    { for _, r := range l.Rows { l.charge(); n += r.N }; return n }
 func Indexed(l *L) int      { rs := l.Rows; l.charge(); return rs[1].N }
+func Before(l *L) int       { rs := l.Rows; n := rs[1].fee(); l.charge(); return n + rs[1].N }
+func Anew(l *L) (n int)     { for range 2 { rs := l.Rows; n += rs[1].Fee; l.charge(); n += rs[1].N }; return n }
+func Again(l *L) (n int)    { rs := l.Rows; for range 2 { n += rs[1].Fee; l.charge() }; return n } // SF1402
+func Deferred(l *L) (n int) { rs := l.Rows; defer func(r *Row) { n = r.Fee }(&rs[1]); l.charge(); return } // SF1402
 func Ranged(l *L) (n int)   { for _, r := range l.Rows { l.charge(); n += r.Fee }; return n } // SF1402
 func Copied(l *L) int       { rs := l.Rows; l.charge(); r := rs[1]; s := r; return r.N + s.Fee } // SF1402
 func Method(l *L) int       { rs := l.Rows; l.charge(); r := rs[1]; return r.N + r.fee() } // SF1402
@@ -166,4 +170,42 @@ func (l lazy) Error() string { return l.text() }
 func (e *E) Key() string     { return e.ID }
 func (e *E) Text() string    { return failure(e).Error() }
 func failure(e *E) error     { return lazy{func() string { return e.ID }} }`)
+}
+
+func TestFindingsInProcesses(t *testing.T) {
+	t.Parallel()
+	const head = `package app
+import ("errors"; "maps"; "slices"; "sync"; "time"; "github.com/shopspring/decimal")
+type Report struct{ N []int }
+//sfc:entity
+type E struct{ ID string; last *Report; uses map[int]int; sum decimal.Decimal; xs []int }
+func (e *E) Key() string    { return e.ID }
+func (e *E) file(r *Report) { e.last = r }
+func (e *E) Edit()          { e.xs[0]++ }
+func with(m map[int]int) map[int]int { next := map[int]int{}; maps.Copy(next, m); next[1]++; return next }
+func (e *E) bill() error { m := with(e.uses); if e.sum.Add(e.sum).IsZero() { return errors.New("") }; e.uses = m; return nil }
+//sfc:process
+func Joined(e *E) int {
+	var g sync.WaitGroup
+	r := &Report{}
+	for range 2 { g.Go(func() { time.Sleep(1); r.N = append(r.N, 1) }) }
+	g.Wait()
+	slices.Sort(r.N)
+	e.file(r)
+	return len(r.N)
+}
+//sfc:process
+func Bill(e *E) error { time.Sleep(1); return e.bill() }
+`
+	r, err := compileWithDecimals(t, head)
+	if assert.NoError(t, err) {
+		assert.Empty(t, r.Warnings)
+	}
+	assertMarked(t, head+`
+func Once(e *E) int { var l []int; each(func() { l = append(l, 1) }); e.xs = l; return len(l) }
+func Twice(es []*E) { l := []int{1}; for _, e := range es { e.xs = l } } // SF1401
+func Sums(e *E) int { r := &struct{ m map[int]int }{}; for range 2 { r.m = with(r.m) }; e.uses = r.m; return len(r.m) }
+func each(f func()) { f() }
+//sfc:process
+func Early(e *E) { var g sync.WaitGroup; r := &Report{}; g.Go(func() { time.Sleep(1); r.N = nil }); e.file(r); g.Wait() } // SF1402`)
 }

@@ -159,6 +159,9 @@ func (u *undoneCheck) transfer(n *callgraph.Node, step ir.Step, c changes) (list
 	for _, callee := range n.Callees(step) {
 		to := callee.Func
 		for _, o := range u.summaries[callee] {
+			if callee.Sealed && !callee.Works {
+				o.Property = changes{}
+			}
 			if o.Property.first != nil || o.Property.wrote && u.writes[step] && to.Self == "" {
 				o.Property.first = step
 			}
@@ -180,6 +183,9 @@ func (u *undoneCheck) transfer(n *callgraph.Node, step ir.Step, c changes) (list
 
 // own returns what a step changes apart from the functions of the program that it calls.
 func (u *undoneCheck) own(n *callgraph.Node, step ir.Step) (c changes) {
+	if u.writesOwnMemory(n.Func, step) {
+		return c
+	}
 	changed := u.writes[step]
 	switch s := step.(type) {
 	case *ir.Create, *ir.Destroy, *ir.Start:

@@ -57,7 +57,7 @@ func (a *analysis) callInterface(in *instance, o *op) {
 			a.callForeign(in, o)
 		}
 		f := a.method(p.o.typ, o.name)
-		if f == nil {
+		if f == nil || slices.ContainsFunc(o.excluded, p.o.typ.Equal) {
 			continue
 		}
 		if p.o.typ.Kind == ir.RefKind {

@@ -144,7 +144,7 @@ func (f *facts) reallocatedLists() []Finding {
 			if !w.mem || !f.inEntity(w.o) || !mayGrow(w) {
 				continue
 			}
-			if u := f.writeToEither(w); u != nil && f.unspecified(w) {
+			if u := f.writeToEither(w); u != nil && f.unspecified(w) && f.heldByEntity(w.o) {
 				out = append(out, Finding{Kind: Reallocated, At: in.place(w.at), Write: u.in.place(u.at)})
 			}
 		}

@@ -115,7 +115,11 @@ func (f *facts) eachFinding(e *edge, yield func(Finding) bool) {
 		if e.omits(w) {
 			continue
 		}
-		if g, ok := f.looks(taken, w, false); ok && !f.neverRead(taken, w) {
+		isJoined := f.forChecks && f.isUnordered(e, w) && f.writesLater(w, e) == never
+		if isJoined {
+			continue
+		}
+		if g, ok := f.looks(taken, w, false); ok && !f.neverRead(taken, w, !f.runsBeside(w, e)) {
 			found := f.finding(e, w, g, true)
 			if found.Guess == "" && f.isUnordered(e, w) {
 				found.Guess = guessGoroutine
@@ -230,6 +234,10 @@ func (f *facts) again(e *edge) bool {
 	if x.result || !f.liveObjects(x.in, x.at).has(e.from) {
 		return false
 	}
+	runsOnce := !x.in.f.follows(x.at, x.at, nil) && len(f.sharers[e.from]) == 0 && len(x.in.closures) == 0
+	if f.forChecks && runsOnce {
+		return false
+	}
 	for _, v := range x.at.args {
 		for p := range reach(f.a.all(x.in, v)).all() {
 			if p.o == e.from && x.in.f.aliveSince(x.at, x.at, v) {
@@ -334,6 +342,9 @@ func (f *facts) afterUp(o *object, marks func(*instance) []*op, u use, seen map[
 		if u.in.f.aliveSince(mark, u.at, u.v) {
 			return true
 		}
+	}
+	if f.forChecks && isAllocatedHere(u.v) { // whatever the callers pass is another concrete object
+		return false
 	}
 	for _, site := range u.in.incoming {
 		for _, arg := range site.at.args {

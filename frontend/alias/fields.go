@@ -88,12 +88,15 @@ func (b *builder) partly(e ir.Expr, paths func() []string) *value {
 }
 
 // neverRead reports whether w assigns to a field, and nothing reads that field in one of the
-// objects. Clients can read all of a state.
-func (f *facts) neverRead(os *objects, w *event) bool {
+// objects. If isOrdered is set, earlier reads do not count. Clients can read all of a state.
+func (f *facts) neverRead(os *objects, w *event, isOrdered bool) bool {
 	if !f.forChecks || w.at.kind != opStore || w.o.kind == entity || os.meets(f.state) {
 		return false
 	}
 	reads := func(r *event) bool {
+		if isOrdered && !f.mayReadAfter(r, w) {
+			return false
+		}
 		if len(r.at.paths) == 0 {
 			return overlap(r.path, w.path)
 		}
@@ -105,4 +108,21 @@ func (f *facts) neverRead(os *objects, w *event) bool {
 		}
 	}
 	return true
+}
+
+// mayReadAfter reports whether r may read a concrete object that has existed at the write w. Only
+// the order within one goroutine is known, and only for pointers that stay in variables.
+func (f *facts) mayReadAfter(r, w *event) bool {
+	isConcurrent := len(f.sharers[r.o]) > 0 || f.started[r.o] != nil
+	spansWrite := during(r.in, r.at, w.in) && r.at.kind != opInvoke
+	if r.mem || isConcurrent || spansWrite {
+		return true
+	}
+	marks := func(in *instance) []*op {
+		if in == w.in {
+			return append([]*op{w.at}, f.callsTo(in, w.in)...)
+		}
+		return f.callsTo(in, w.in)
+	}
+	return f.afterUp(r.o, marks, use{r.in, r.at, r.val}, map[use]bool{})
 }

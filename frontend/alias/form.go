@@ -101,8 +101,9 @@ type op struct {
 	name          string // of opMapGet and opMapSet: see entry
 	place         string // of opFieldPtr, opElemPtr and opPart, if a list is there: see listPlace
 	path          string
-	paths         []string // of opStruct; of a load, the only fields that are used, if known
-	compared      *ir.Type // opUse: the immutable type whose values are compared, or nil
+	paths         []string   // of opStruct; of a load, the only fields that are used, if known
+	compared      *ir.Type   // opUse: the immutable type whose values are compared, or nil
+	excluded      []*ir.Type // opCallFace: the dynamic types that do not get there
 	fn            *ir.Func
 	recv          *value
 	guard         *op     // opCall: the assertion that must hold for it to run, or nil

@@ -116,7 +116,7 @@ func (f *facts) overlapping(e *edge) iter.Seq[Finding] {
 			late := f.writesLater(w, e)
 			if seen != never && f.held(e) && (w.o != e.from || f.after(w, e)) && !f.moved(e) {
 				late = possible
-			} else if other, ok := f.looks(taken, w, false); ok && !f.neverRead(taken, w) {
+			} else if other, ok := f.looks(taken, w, false); ok && !f.neverRead(taken, w, false) {
 				l, seen = other, possible
 			}
 			if !report(w, l, min(seen, late), true) {
@@ -254,4 +254,15 @@ func (f *facts) read(in *instance, o *op) *set {
 		}
 	}
 	return nil
+}
+
+// runsBeside reports whether w may run in a goroutine or process that goes on beside the frames of
+// the crossing e. Otherwise the order of calls is the order in time.
+func (f *facts) runsBeside(w *event, e *edge) bool {
+	for _, g := range f.startedAt {
+		if g.runs[w.in] != g.runs[e.x.in] {
+			return true
+		}
+	}
+	return e.x.at.starts
 }

@@ -18,6 +18,8 @@ func (r *Report) Calls(facts *ir.Facts) *callgraph.Graph {
 	for _, in := range a.insts {
 		n := g.Add(in.f.fn)
 		n.Waits, n.Merged, n.Signal = in.f.waits, in.merged, a.getsSignal(in)
+		hasPointers := slices.ContainsFunc(in.f.params, func(v *value) bool { return v != nil })
+		n.Sealed = !hasPointers && in.f.self == nil && len(in.f.captures) == 0
 		n.Works = n.Works || in.f.modeled && in.f.fn.Suspends
 		n.Writes = n.Writes || slices.ContainsFunc(in.events, func(w *event) bool { return a.known.heldByEntity(w.o) })
 	}

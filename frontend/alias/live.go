@@ -205,3 +205,13 @@ func (f *form) linkSince(x, u *op, v *value, seen map[*value]bool) bool {
 	}
 	return true // loaded from memory: unknown
 }
+
+// isAllocatedHere reports whether the pointer v refers to what its own call has allocated.
+func isAllocatedHere(v *value) bool {
+	d := definition(v)
+	if d == nil {
+		return false
+	}
+	isPart := d.kind == opFieldPtr || d.kind == opElemPtr
+	return d.kind == opAlloc || d.kind == opList || isPart && isAllocatedHere(d.args[0])
+}

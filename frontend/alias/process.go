@@ -142,7 +142,7 @@ func (f *facts) staleCopies(waits func(name string) bool) []Finding {
 		}
 		for _, w := range f.writes[stored] {
 			elsewhere := stored.kind == entity && !within(w.path, e.part) && !within(e.part, w.path)
-			if !w.behindLength && (w.mem || stored.kind == entity) && !elsewhere && !f.neverRead(f.family(kept), w) {
+			if !w.behindLength && (w.mem || stored.kind == entity) && !elsewhere && !f.neverRead(f.family(kept), w, false) {
 				out = append(out, Finding{Kind: Stale, At: e.x.in.place(e.x.at), What: e.what, Write: w.in.place(w.at), Other: wait.in.place(wait.at)})
 			}
 		}

@@ -38,6 +38,7 @@ func (b *builder) step(step ir.Step) {
 	case *ir.CallInterface:
 		t := b.a.typeOf(b.f.fn, i.Recv)
 		o := &op{kind: opCallFace, name: i.Method, typ: t, accept: i.Copy, args: append([]*value{b.expr(i.Recv)}, b.exprs(i.Args)...)}
+		o.excluded = b.excludedTypes(i)
 		b.targets(o, i.Into, ir.SigOf(b.a.p, t, i.Method).Results)
 	case *ir.CallFunc:
 		t, _ := b.a.types.under(b.a.typeOf(b.f.fn, i.Fn))

@@ -24,6 +24,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"golang.org/x/tools/go/packages"
 	"golang.org/x/tools/go/types/typeutil"
@@ -52,7 +53,7 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 		boxedOutside: map[*packages.Package][]types.Type{},
 		foreignSeen:  map[string]bool{}, filled: map[types.Object]map[int]bool{}, shown: map[*ast.CallExpr][]*source.Entity{},
 	}
-	c.Pending = pending.Work{Deferred: map[ir.Step]bool{}, NoteRealTypes: c.noteRealTypes}
+	c.Pending = pending.Work{Deferred: map[ir.Step]bool{}, Boxed: sync.OnceValue(c.boxedTypes), NoteRealTypes: c.noteRealTypes}
 	c.checkPlatform()
 	c.declare()
 	c.checkDirectives()
@@ -148,7 +149,7 @@ type Checker struct {
 	around          map[*body][]types.Object // see testedAround
 	suspected       []*shown                 // findings that depend on what an interface holds; see Confirm
 
-	// Pending is for package frontend, which decides the rest by the call graph.
+	// Pending is for the later passes of the compiler.
 	Pending pending.Work
 	// malformed says that an entity type has an error which would cause many more in function bodies.
 	malformed bool

@@ -239,6 +239,23 @@ func (c *Checker) callees(b *body) iter.Seq2[*body, bool] {
 	}
 }
 
+// boxedTypes returns the result of [pending.Work.Boxed].
+func (c *Checker) boxedTypes() (list []types.Type) {
+	var seen typeutil.Map
+	for _, x := range c.boxes {
+		n, isNamed := types.Unalias(source.Deref(x.typ)).(*types.Named)
+		if !isNamed || x.instance || x.library || types.IsInterface(n) || parametric(n) {
+			continue
+		}
+		isDeclared := c.ours(n.Obj().Pkg()) && n.Obj().Parent() == n.Obj().Pkg().Scope()
+		if isDeclared && seen.At(x.typ) == nil {
+			seen.Set(x.typ, true)
+			list = append(list, x.typ)
+		}
+	}
+	return list
+}
+
 // implementation returns the method of type t that a call through an interface reaches, or nil if t does not implement
 // the interface.
 func (c *Checker) implementation(t types.Type, call faceCall) *types.Func {

@@ -179,8 +179,18 @@ func (f *fn) prepareFace(p *prepared, x operand, t types.Type, m *types.Func, si
 	p.arg(x, it)
 	f.args(p, sig, e, true)
 	name, accept := f.methodName(m), f.Accepts(e)
+	inPlace := f.methodsInPlace(t, m, sig, e)
 	p.emit = func(args []ir.Expr, into []string) {
 		done := f.entitiesHere(t, m, sig, e, args, into)
+		if len(inPlace) > 0 && !p.deferred { // only the call through the interface takes a panic
+			if done == nil {
+				done = f.newBlock()
+			}
+			args = append([]ir.Expr{&ir.Name{Name: f.saved(args[0], it)}}, args[1:]...)
+			for _, x := range inPlace {
+				f.callInPlace(x, e, args, into, done)
+			}
+		}
 		f.do(&ir.CallInterface{Recv: args[0], Method: name, Args: args[1:], Into: into, Copy: accept, At: f.at})
 		if done != nil {
 			f.goOn(done)

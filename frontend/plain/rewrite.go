@@ -171,6 +171,7 @@ func (r *rewriter) decl(d ast.Decl) {
 	if how := r.wraps(r.pkg, fn); !entered && (how == notWrapped || how == function || r.some[name]) {
 		r.request(name, fn.Type, fn.Body)
 	}
+	r.inPlace(fn)
 	r.made, r.literals = nil, nil
 	if r.wraps(r.pkg, fn) == constructor {
 		r.made = r.pkg.TypesInfo.Defs[fn.Name].(*types.Func).Signature().Results().At(0).Type()

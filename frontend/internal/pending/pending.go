@@ -1,9 +1,9 @@
-// Package pending holds what the packages check and lower leave to the passes that have the finished
-// IR and its call graph.
+// Package pending holds what the packages check and lower leave to later passes.
 package pending
 
 import (
 	"go/token"
+	"go/types"
 
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/ir"
@@ -14,6 +14,8 @@ type Work struct {
 	Callbacks []Callback
 	// Deferred has the calls through interfaces that hand a panic to their callee.
 	Deferred map[ir.Step]bool
+	// Boxed returns the declared types, and pointers to them, that get into interfaces.
+	Boxed func() []types.Type
 	// NoteRealTypes sets the fields RealTypes and Anchors of the program's IR.
 	NoteRealTypes func(*ir.Program)
 }

@@ -33,8 +33,9 @@ type request struct {
 	copyOne bool                             // the next call to an entity does
 	started []process                        // they run if the request succeeds
 
-	methods  int      // number of the calls of entities' methods that are running
-	commits  []func() // effects on channels, timers and contexts, which take place if the request succeeds
+	method   *Invocation // the innermost call of an entity's method, or nil
+	methods  int         // number of the calls of entities' methods that are running
+	commits  []func()    // effects on channels, timers and contexts, which take place if the request succeeds
 	channels map[unsafe.Pointer]*changes
 	skipped  map[any]int // by mutex: number of skipped locks that have not been unlocked
 }
@@ -66,7 +67,9 @@ type Invocation struct {
 	copies   bool // arguments, results and panic values are copied
 	returned bool
 	object   any
-	release  func() // lets other goroutines begin requests, if the call is a request
+	outer    *Invocation // the call of a method around this one, or nil
+	helpers  int         // number of the running functions that work in place on object
+	release  func()      // lets other goroutines begin requests, if the call is a request
 }
 
 // Enter begins a call to an entity's method. args contains pointers to the arguments. Enter replaces the arguments with
@@ -112,7 +115,19 @@ func Object[T any](c *Invocation, ref *T) *T {
 	w.running[object]++
 	current.methods++
 	c.object = object
+	c.outer, current.method = current.method, c
 	return object.(*T)
+}
+
+// InPlace begins a function that has the parameter ref, and returns a function that ends it. If ref
+// is the running entity, the function uses it as a method uses its receiver.
+func InPlace(ref any) (end func()) {
+	if !Inside() || current.method == nil || current.method.object != ref {
+		return func() {}
+	}
+	c := current.method
+	c.helpers++
+	return func() { c.helpers-- }
 }
 
 // Return records that the call returns without a panic.
@@ -127,6 +142,7 @@ func (c *Invocation) Leave(results ...any) {
 	if c.object != nil {
 		w.running[c.object]--
 		current.methods--
+		current.method = c.outer
 	}
 	outermost := current.depth == 0
 	if !c.returned {

@@ -92,13 +92,15 @@ func Reset() {
 }
 
 // Local reports whether a method call on ref is an ordinary one, because ref is nil or its object is not an entity yet.
+// So is a call by a function that works in place on ref.
 func Local[T any](ref *T) bool {
 	if ref == nil {
 		return true
 	}
 	defer hold()()
 	_, known := w.ids[ref]
-	return !known
+	c := current.method
+	return !known || c != nil && c.helpers > 0 && c.object == any(ref)
 }
 
 // Key returns the key of a reference. The entity need not exist.
@@ -112,7 +114,8 @@ func Key[T any, K Keyed](ref *T) K {
 // an *Error if the entity exists (AlreadyExists) or if the key is not valid (InvalidArgument).
 func Create[T any](copies bool, draft *T) *T {
 	defer Transact()()
-	if Local(draft) && draft != nil {
+	defer hold()()
+	if _, known := w.ids[draft]; !known && draft != nil {
 		if copies || current.copyAll {
 			copyState(draft)
 		}

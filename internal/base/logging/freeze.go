@@ -18,6 +18,9 @@ import (
 // It calls the methods of the program that [slog.TextHandler] would call, and no others, so that no result or cost depends on the format of the log.
 // So a value whose JSON needs such a method appears in JSON as its text.
 func Freeze(a slog.Attr) slog.Attr {
+	if ref, ok := a.Value.Any().(interface{ RefKey() string }); ok && reflect.TypeOf(ref).Kind() == reflect.String {
+		return slog.String(a.Key, ref.RefKey()) // the methods of an entity cannot run here
+	}
 	switch a.Value = a.Value.Resolve(); a.Value.Kind() {
 	case slog.KindGroup:
 		members := slices.Clone(a.Value.Group())

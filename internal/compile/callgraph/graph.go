@@ -24,6 +24,7 @@ type Node struct {
 	Waits    bool
 	Works    bool                // it may reach an entity or start a process, so it matters whether it is one transaction
 	Writes   bool                // its own code may change, create or delete an entity of the program
+	Sealed   bool                // it gets no memory from its caller
 	Signal   bool                // it belongs to package concurrent, and its first argument may be a signal, a shared timer or the CancelFunc of a shared context
 	Merged   bool                // it stands for several contexts, because they are too many
 	OnStored []*ir.CallInterface // its calls whose receiver may come from a state

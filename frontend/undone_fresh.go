@@ -1,0 +1,59 @@
+// This file recognizes writes to memory that the writing function has allocated itself.
+
+package frontend
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// writesOwnMemory reports whether a step of fn only writes to what that call of fn has allocated.
+// Such memory gets into a state only by another write.
+func (c *compilation) writesOwnMemory(fn *ir.Func, step ir.Step) bool {
+	switch s := step.(type) {
+	case *ir.MapSet:
+		return isAllocated(fn, s.Map, 0)
+	case *ir.Set:
+		switch place := s.Place.(type) {
+		case *ir.Index:
+			return isAllocated(fn, place.X, 0)
+		case *ir.Field:
+			return isAllocated(fn, place.X, 0)
+		}
+	case *ir.CallExtern:
+		effects, _ := ir.ParseEffects(c.IR.Extern(s.Extern).Effects, len(s.Args)) // the table is tested
+		return !slices.ContainsFunc(effects, func(e ir.Effect) bool {
+			writesArgument := strings.ContainsRune("wps", rune(e.Kind))
+			writesFurther := strings.ContainsRune("Wbk", rune(e.Kind))
+			return writesFurther || writesArgument && !isAllocated(fn, s.Args[e.Arg], 0)
+		})
+	}
+	return false
+}
+
+// isAllocated reports whether x is a local variable of fn that only gets new memory. depth counts
+// the assignments that lead to x.
+func isAllocated(fn *ir.Func, x ir.Expr, depth int) bool {
+	name, ok := x.(*ir.Name)
+	isLocal := ok && slices.ContainsFunc(fn.Locals, func(l *ir.Local) bool { return l.Name == name.Name && !l.Cell })
+	if !isLocal || depth > 3 {
+		return false
+	}
+	for step := range fn.Steps() {
+		switch s := step.(type) {
+		case *ir.New, *ir.MakeMap, *ir.MakeList, *ir.List:
+		case *ir.Set:
+			to, isVariable := s.Place.(*ir.Name)
+			if isVariable && to.Name == name.Name && !isAllocated(fn, s.To, depth+1) {
+				return false
+			}
+		default:
+			if slices.Contains(ir.Targets(step), name.Name) {
+				return false
+			}
+		}
+	}
+	return true
+}
