@@ -80,6 +80,12 @@ func TestRefusalsThatValuesConfirm(t *testing.T) {
 
 		{"SF1511", "type g struct{}\nfunc (g) Add(int) { recover() }\nfunc M(e *E) { f(g{}); f(e) }\n" +
 			"func f(a interface{ Add(int) }) { defer a.Add(1) }"},
+		{"SF1511", "func (e *E) C() { recover() }\ntype w struct{ *E }\n" +
+			"func M(e *E) { var c interface{ C() } = w{e}; defer c.C() }"},
+		{"SF1209", "type T struct{}\nfunc (T) String() string { go w(); return \"\" }\nfunc w() { NewE(\"a\") }\n" +
+			"func M() string { return fmt.Sprint(T{}) }"},
+		{"SF1401", "type H struct{ l []int }\nfunc (e *E) Edit() { e.list[0]++ }\nfunc give(e *E, h *H) *H { e.list = h.l; return h }\n" +
+			"func M(es []*E) { h := &H{[]int{1}}; for _, e := range es { h = give(e, h) } }"},
 		{"SF1211", show + "type T struct{}\nfunc (T) String() string { return time.Now().String() }\n" +
 			"func M() error { return show(struct{ T }{}) }"},
 		{"SF1209", shown + show + "func M(e *E) error { var s fmt.Stringer = shown{e}; return show(s) }"},
@@ -132,4 +138,19 @@ func run(e *E) {
 		}
 	}
 	assert.ElementsMatch(t, []string{"begin$1", "(*E).serve[context]"}, names)
+}
+
+func TestSuspicionsThatValuesDisprove(t *testing.T) {
+	accepted(t, bordersHeader+`
+type stamped struct{}
+func (stamped) String() string { return time.Now().String() }
+func text(v any) string        { return v.(fmt.Stringer).String() }
+func printed(v any) string     { return fmt.Sprint(v) }
+func Stamp() string            { return text(stamped{}) + printed(2) }
+
+type rule interface{ apply(*E) }
+type of[T any] struct{}
+func (of[T]) apply(e *E)    { e.n++ }
+func newRule[T any]() rule  { type local struct{ x T }; return of[local]{} }
+func (e *E) Apply()         { newRule[int]().apply(e) }`)
 }

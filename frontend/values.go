@@ -117,7 +117,7 @@ func (c *compilation) libraryCallbacks() {
 	for _, x := range c.checked.Pending.Callbacks {
 		if !reported[x.Method] && c.confirmsCallback(x) {
 			reported[x.Method] = true
-			c.Diags.Add(c.unlessImprecise(x.Diagnostic))
+			c.Diags.Add(x.Diagnostic) // never a warning, because package fmt hides the failure at run time
 		}
 	}
 }
@@ -133,7 +133,8 @@ func (c *compilation) confirmsCallback(x pending.Callback) bool {
 				continue
 			}
 			isListed = true
-			hasFault := !x.Leaves || c.facts.Func(fn.Name).Suspends
+			works := slices.ContainsFunc(c.calls.Of(fn), func(n *callgraph.Node) bool { return n.Works })
+			hasFault := !x.Leaves || works || c.facts.Func(fn.Name).Suspends
 			if hasFault && h.mayBeCalled(d.Name, m) {
 				return true
 			}
@@ -147,8 +148,14 @@ func (c *compilation) deferredInvocations() {
 	const text = "the deferred method %s may recover, but this may also be one of %s: a panic does not leave its entity"
 	for _, n := range c.calls.Nodes {
 		for _, e := range n.Out {
-			if c.checked.Pending.Deferred[e.Step] && e.To.Func.Self != "" {
-				c.refuse("SF1511", n.Func, e.Step, text, e.Step.(*ir.CallInterface).Method, e.To.Func.Entity).
+			if !c.checked.Pending.Deferred[e.Step] {
+				continue
+			}
+			method := e.Step.(*ir.CallInterface).Method
+			isOfEntity := func(fn *ir.Func) bool { return fn.Self != "" && strings.HasSuffix(fn.Name, "."+method) }
+			callees := callgraph.Funcs(callgraph.Below([]*callgraph.Node{e.To}, callgraph.Runs)) // it may be promoted
+			if i := slices.IndexFunc(callees, isOfEntity); i >= 0 {
+				c.refuse("SF1511", n.Func, e.Step, text, method, callees[i].Entity).
 					WithHelp("give the methods different names")
 			}
 		}

@@ -168,26 +168,11 @@ func (f *facts) placesIn(os *objects) map[*object]map[[2]any]bool {
 	return places
 }
 
-// areDistinct reports whether a result of placesIn has two places, other than one place that the
-// analysis has seen once for each kind of request.
-func areDistinct(places map[[2]any]bool) bool {
-	inSource, trees := map[[2]any]bool{}, map[*tree]bool{}
-	for place := range places {
-		holder, ok := place[0].(*object)
-		if !ok || holder.allocatedAt.in == nil {
-			return len(places) > 1
-		}
-		inSource[[2]any{holder.allocatedAt.at, place[1]}] = true
-		trees[holder.allocatedAt.in.tree] = true
-	}
-	return len(inSource) > 1 || len(trees) < len(places)
-}
-
 func (f *facts) grownLists() []Finding {
 	places, inOne := f.placesIn(f.stateObjects()), map[*object]bool{} // no concrete list belongs to two states
 	for _, state := range f.a.states {
 		for o, in := range f.placesIn(f.a.objectsOf(reach(one(pointer{o: state})))) {
-			inOne[o] = inOne[o] || areDistinct(in)
+			inOne[o] = inOne[o] || len(in) > 1
 		}
 	}
 	var out []Finding

@@ -234,8 +234,7 @@ func (f *facts) again(e *edge) bool {
 	if x.result || !f.liveObjects(x.in, x.at).has(e.from) {
 		return false
 	}
-	runsOnce := !x.in.f.follows(x.at, x.at, nil) && len(f.sharers[e.from]) == 0 && len(x.in.closures) == 0
-	if f.forChecks && runsOnce {
+	if f.forChecks && len(f.sharers[e.from]) == 0 && runsOnce(site{x.in, x.at}) {
 		return false
 	}
 	for _, v := range x.at.args {
@@ -246,6 +245,15 @@ func (f *facts) again(e *edge) bool {
 		}
 	}
 	return false
+}
+
+// runsOnce reports whether no loop, recursion or closure is around s, in its frame or a caller's.
+func runsOnce(s site) bool {
+	in := s.in
+	if in.f.follows(s.at, s.at, nil) || len(in.closures) > 0 || len(in.incoming) > 1 || in.merged {
+		return false
+	}
+	return len(in.incoming) == 0 || in.incoming[0].in.id < in.id && runsOnce(in.incoming[0])
 }
 
 // A look is a possible use of an object after a write. If state is set, a state refers to the object, so that a later

@@ -45,7 +45,7 @@ func (f *facts) neededForChecks() *objects {
 		case hasTwoSides && (f.isChanged(o) || compared.has(o)):
 		case len(keys[o]) > 0 && f.isChanged(o):
 		case measured.has(o) && (hasTwoSides || f.inEntity(o)):
-		case crossed.has(o) && constants.has(o): // see Report.StartsWith
+		case crossed.has(o) && constants.has(o): // see dynamicValues.StartsWith
 		default:
 			continue
 		}

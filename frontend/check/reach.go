@@ -248,7 +248,9 @@ func (c *Checker) boxedTypes() (list []types.Type) {
 			continue
 		}
 		isDeclared := c.ours(n.Obj().Pkg()) && n.Obj().Parent() == n.Obj().Pkg().Scope()
-		if isDeclared && seen.At(x.typ) == nil {
+		isGeneric := x.in != nil && x.in.fn != nil && n.TypeArgs().Len() > 0 && // its arguments may be local types
+			x.in.fn.Signature().TypeParams().Len()+x.in.fn.Signature().RecvTypeParams().Len() > 0
+		if isDeclared && !isGeneric && seen.At(x.typ) == nil {
 			seen.Set(x.typ, true)
 			list = append(list, x.typ)
 		}

@@ -292,6 +292,10 @@ func (s *timerSearch) searchState(idList *ir.Type) {
 	s.end(&ir.Return{Values: []ir.Expr{&ir.Name{Name: s.ids}}})
 }
 
+// maxNested bounds the interface values that are searched inside of one. A map or list may contain
+// itself, and the IR cannot compare these.
+const maxNested = 10_000
+
 // search emits the search of the value x of type t. A recursive type gets a loop over a queue.
 func (s *timerSearch) search(x operand, t *ir.Type) {
 	switch queue := s.queues[t.String()]; {
@@ -299,6 +303,9 @@ func (s *timerSearch) search(x operand, t *ir.Type) {
 		longer := s.callConcurrent("appendOwned", []types.Type{s.owner.Obj.Type()}, &ir.Name{Name: s.ids}, x(), &ir.Name{Name: "e"})
 		s.give(s.ids, &ir.Name{Name: longer[0]})
 	case !s.holdsTimers(t):
+	case queue != "" && t.Kind == ir.Any:
+		hasRoom := &ir.Binary{Op: "lt", X: &ir.Len{X: &ir.Name{Name: queue}}, Y: integer(maxNested)}
+		s.when(hasRoom, func() { s.do(&ir.Append{List: &ir.Name{Name: queue}, Elems: []ir.Expr{x()}, Into: queue}) })
 	case queue != "":
 		s.do(&ir.Append{List: &ir.Name{Name: queue}, Elems: []ir.Expr{x()}, Into: queue})
 	case s.leadsTo(t, t.Equal):

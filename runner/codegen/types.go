@@ -176,10 +176,6 @@ func (g *gen) writeRef(f *file, e *ir.Entity) {
 			g.fail(m.f, m.f.At, "a method of an entity cannot be named %s", m.name)
 			continue
 		}
-		if m.name == "String" && len(m.t.Params) == 0 && len(m.t.Results) == 1 && m.t.Results[0].Kind == ir.String {
-			f.linef("func (r %s) String() string { return string(r) }", id) // only logs call it
-			continue
-		}
 		f.linef("func (%s) %s%s { panic(%q) }", id, m.name, g.signature(f, m.t, false, g.goType), m.f.Name+" is called by the host library")
 	}
 	f.lines("")
