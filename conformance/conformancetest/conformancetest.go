@@ -55,8 +55,12 @@ func Essential(x conformance.Test) bool { return slices.Contains(essential, x.Na
 // The short list has only one of the scripts that compare a target with plain Go, because they send hundreds of requests one after another.
 func RunOnCluster(t *testing.T, target conformance.Target) {
 	t.Helper()
+	runsProcesses := target.Features().Has(backends.Processes) && slices.Contains(target.Abilities(), conformance.CanPrograms)
 	short := func(x conformance.Test) bool {
 		if strings.HasPrefix(x.Name, "webhooks/") { // each would start another cluster
+			return false
+		}
+		if x.Name == "durability/kill" && runsProcesses { // processes/kills takes half the time
 			return false
 		}
 		return Essential(x) && (x.Name == "plain_go/bank" || !strings.HasPrefix(x.Name, "plain_go/"))
