@@ -21,11 +21,13 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"fmt"
+	"log/slog"
+	"slices"
 	"sync"
 	"time"
 )
 
-func _() { _ = []any{context.TODO, hmac.New, sha256.New, fmt.Sprint, sync.OnceFunc} }
+func _() { _ = []any{slog.Any, slices.Sort[[]int], context.TODO, hmac.New, sha256.New, fmt.Sprint, sync.OnceFunc} }
 
 //sfc:entity
 type E struct {
@@ -110,6 +112,51 @@ func TestRefusalsThatValuesConfirm(t *testing.T) {
 			assert.True(t, slices.ContainsFunc(list, isWanted), "%s\nwant %s, got %v", c.source, c.code, err)
 			assert.NotContains(t, err.Error(), "[own")
 		}
+	}
+}
+
+func TestWarningsWhereTheCompilerIsUnsure(t *testing.T) {
+	const edit = "func (e *E) Edit() { e.list[0]++ }\n"
+	const give = edit + "func give(e *E, l []int) []int { e.list = l; return l }\n"
+	const named = "func (e *E) String() string { return `e` }\n"
+	const fails = "func (e *E) Start() { go e.do() }\nfunc (e *E) do() error { "
+	cases := []struct{ code, source string }{
+		{"SF1401", give + "func M(es []*E) { l := []int{1}; for _, e := range es { l = give(e, l) } }"},
+		{"", give + "func M(es []*E) { for _, e := range es { give(e, []int{1}) } }"},
+		{"SF1401", edit + "func M(es []*E, l []int) { if len(es) > 0 { es[0].list = l; M(es[1:], l) } }"},
+		{"SF1401", edit + "func M(es []*E) []int { if len(es) == 0 { return []int{1} }; l := M(es[1:]); es[0].list = l; return l }"},
+		{"", edit + "func M(es []*E) int { l := []int{1}; es[0].list = l; return M(es[1:]) + len(es) }"},
+
+		{"SF1211", "type T struct{}\nfunc (T) String() string { return time.Now().String() }\n" +
+			"func M() string { return fmt.Sprint([]any{map[int]T{1: {}}}) }"},
+		{"SF1209", "type T struct{}\nfunc (T) Error() string { go w(); return `` }\nfunc w() { NewE(`a`) }\n" +
+			"func M() error { return T{} }"},
+
+		{"SF1309", named + "func M(e *E) string { return slog.AnyValue(e).String() }"},
+		{"SF1309", named + "func M(e *E) string { return fmt.Sprint(slog.Group(`g`, `e`, e)) }"},
+		{"SF1308", "func M() string { return slog.Any(`p`, new(int)).String() }"},
+		{"", named + "func M(e *E) { slog.Info(`m`, slog.Any(`e`, e)) }"},
+
+		{"SF1610", fails + "slices.IndexFunc([][]int{e.list}, func(l []int) bool { l[0]++; return true }); return fmt.Errorf(`no`) }"},
+		{"SF1610", fails + "e.bump(e.list); return fmt.Errorf(`no`) }\nfunc (e *E) bump(l []int) { l[0]++ }"},
+		{"SF1610", fails + "l := e.list; func() { l[0]++ }(); return fmt.Errorf(`no`) }"},
+		{"", fails + "e.bump([]int{1}); return fmt.Errorf(`no`) }\nfunc (e *E) bump(l []int) { l[0]++ }"},
+	}
+	files := map[string]string{}
+	for i, c := range cases {
+		files[fmt.Sprintf("c%d/app.go", i)] = bordersHeader + c.source
+	}
+	m := newTestModule(t, files)
+	for i, c := range cases {
+		r, err := m.result(t, fmt.Sprint("c", i))
+		if !assert.NoError(t, err, c.source) {
+			continue
+		}
+		codes := ""
+		for _, d := range r.Warnings {
+			codes += d.Code
+		}
+		assert.Equal(t, c.code, codes, "%s\n%v", c.source, r.Warnings)
 	}
 }
 

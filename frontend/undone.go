@@ -162,7 +162,8 @@ func (u *undoneCheck) transfer(n *callgraph.Node, step ir.Step, c changes) (list
 			if callee.Sealed && !callee.Works {
 				o.Property = changes{}
 			}
-			if o.Property.first != nil || o.Property.wrote && u.writes[step] && to.Self == "" {
+			writesThroughArgument := o.Property.wrote && u.writes[step] && (to.Self == "" || u.takesMemory(to))
+			if o.Property.first != nil || writesThroughArgument {
 				o.Property.first = step
 			}
 			if o.Last != paths.No && u.wantsRollback(to) { // only the changes of a call that succeeds are meant to stay
@@ -179,6 +180,13 @@ func (u *undoneCheck) transfer(n *callgraph.Node, step ir.Step, c changes) (list
 		list = append(list, paths.Outcome[changes]{Property: c})
 	}
 	return list
+}
+
+// takesMemory reports whether a parameter or a captured variable of fn may point into a state.
+func (u *undoneCheck) takesMemory(fn *ir.Func) bool {
+	return slices.ContainsFunc(slices.Concat(fn.Params, fn.Captures), func(l *ir.Local) bool {
+		return l.Name != fn.Self && ir.HasPointers(u.IR, l.Type)
+	})
 }
 
 // own returns what a step changes apart from the functions of the program that it calls.

@@ -117,7 +117,7 @@ func (c *compilation) libraryCallbacks() {
 	for _, x := range c.checked.Pending.Callbacks {
 		if !reported[x.Method] && c.confirmsCallback(x) {
 			reported[x.Method] = true
-			c.Diags.Add(x.Diagnostic) // never a warning, because package fmt hides the failure at run time
+			c.Diags.Add(c.unlessImprecise(x.Diagnostic))
 		}
 	}
 }
@@ -134,7 +134,11 @@ func (c *compilation) confirmsCallback(x pending.Callback) bool {
 			}
 			isListed = true
 			works := slices.ContainsFunc(c.calls.Of(fn), func(n *callgraph.Node) bool { return n.Works })
-			hasFault := !x.Leaves || works || c.facts.Func(fn.Name).Suspends
+			suspends := c.facts.Func(fn.Name).Suspends
+			if suspends && x.Warning { // the warning would hide the error of handOver.method
+				return false
+			}
+			hasFault := !x.Leaves || works || suspends
 			if hasFault && h.mayBeCalled(d.Name, m) {
 				return true
 			}

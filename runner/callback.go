@@ -102,6 +102,27 @@ func (t *Thread) Release() {
 	}
 }
 
+// Uncallable stops the request because the library has called the named method, which reaches
+// another entity. Unlike a panic, the stop takes effect even if package fmt recovers it.
+// Uncallable never returns; its result lets generated code end a function with panic.
+func Uncallable(method string) any {
+	abortCall(Stop{Code: "Unimplemented", Message: method + " calls other entities: the host library cannot call it"})
+	return nil
+}
+
+// needRequest stops the request if t runs a method that the library has called. action says what
+// the method tries to do.
+func (t *Thread) needRequest(action string) {
+	if t.called {
+		t.stopWithoutRequest(action)
+	}
+}
+
+func (t *Thread) stopWithoutRequest(action string) {
+	const text = "a method that the library calls, such as String or Error, cannot "
+	t.stop(Stop{Code: "Unimplemented", Message: text + action + ": do that where the value is made"})
+}
+
 // deepStack reports whether the Go stack has more than calledFrames frames.
 func deepStack() bool {
 	var one [1]uintptr

@@ -19,6 +19,7 @@ func (t *Thread) Request() *Request { return &t.request }
 
 // Now replaces time.Now. It returns the time of the request, in UTC and without a monotonic clock reading.
 func (t *Thread) Now() time.Time {
+	t.needRequest("ask for the time")
 	t.clock = true
 	return t.request.Time
 }
@@ -28,6 +29,7 @@ func (t *Thread) Now() time.Time {
 func (t *Thread) Rand() *rand.Rand {
 	r := &t.random
 	if r.rand == nil {
+		t.needRequest("ask for a random number")
 		r.source = rand.NewChaCha8(sha256.Sum256([]byte(t.request.ID)))
 		r.rand = rand.New(r.source)
 	}

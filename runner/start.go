@@ -19,6 +19,7 @@ const maxStarts = 1000
 // Start notes that the request starts a process, which will run f. If f is a frame of an entity's method, key is the key of
 // the entity, or "" for a nil reference.
 func (t *Thread) Start(f Frame, key string, after time.Duration) {
+	t.needRequest("start a process")
 	fn := f.Func()
 	counts := t.mode != inProcess && fn.Outside != Wake
 	if counts && len(t.started) >= maxStarts && len(t.started)-wakes(t.started) >= maxStarts {

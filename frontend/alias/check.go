@@ -88,8 +88,20 @@ func (f *facts) eachFinding(e *edge, yield func(Finding) bool) {
 	if !f.held(e) {
 		return
 	}
-	given, _ := f.sides(e)
 	again := f.again(e)
+	wantsMore := f.eachWrite(e, again, yield)
+	if wantsMore && !again && f.forChecks && f.mayComeBack(e) {
+		f.eachWrite(e, true, func(found Finding) bool {
+			found.Guess = guessRepeated
+			return yield(found)
+		})
+	}
+}
+
+// eachWrite is the part of eachFinding that looks at the writes of both sides. again is as for
+// looks. eachWrite returns false if yield has returned false.
+func (f *facts) eachWrite(e *edge, again bool, yield func(Finding) bool) bool {
+	given, taken := f.sides(e)
 	chains := f.chains(given)
 	givenGrows := again || chains > 1 || f.grows(given, e)
 	takenGrows := f.grows(taken, nil)
@@ -104,7 +116,7 @@ func (f *facts) eachFinding(e *edge, yield func(Finding) bool) {
 		}
 		if g, ok := f.looks(lookers, w, again); ok && !f.unread(e, w) {
 			if !yield(f.finding(e, w, g, false)) {
-				return
+				return false
 			}
 		}
 	}
@@ -125,10 +137,11 @@ func (f *facts) eachFinding(e *edge, yield func(Finding) bool) {
 				found.Guess = guessGoroutine
 			}
 			if !yield(found) {
-				return
+				return false
 			}
 		}
 	}
+	return true
 }
 
 // unread reports whether w assigns to a field of an argument's copy, and the sender's side never reads that field after the crossing:
@@ -240,6 +253,29 @@ func (f *facts) again(e *edge) bool {
 	for _, v := range x.at.args {
 		for p := range reach(f.a.all(x.in, v)).all() {
 			if p.o == e.from && x.in.f.aliveSince(x.at, x.at, v) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// mayComeBack reports whether another call of the function that copies the object of e may copy the
+// same concrete object, although no frame holds the object meanwhile. The function may pass the
+// object to itself, or return it:
+//
+//	for _, e := range entities {
+//		list = give(e, list)
+//	}
+func (f *facts) mayComeBack(e *edge) bool {
+	x := e.x
+	if x.result || runsOnce(site{x.in, x.at}) {
+		return false
+	}
+	for _, v := range x.at.args {
+		for p := range unboxed(f.a.all(x.in, v)).all() {
+			copying := &event{in: x.in, at: x.at, val: v, o: p.o, through: p.o}
+			if p.o == e.from && f.after(copying, e) {
 				return true
 			}
 		}

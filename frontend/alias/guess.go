@@ -14,6 +14,7 @@ const (
 	guessCapacity  = "it depends on a capacity that append has chosen"
 	guessLibrary   = "the library may write to anything that its argument leads to"
 	guessMerged    = "it has analyzed several calls of a function as one"
+	guessRepeated  = "it depends on whether several calls get the same memory"
 )
 
 // guess returns why the analysis is not sure that the write w shows the copy e, or "".

@@ -95,15 +95,29 @@ func (c *Checker) checkCallbacks() {
 			}
 		}
 	}
+	c.Pending.Callbacks = append(c.Pending.Callbacks, c.boxedFaults(c.usedByLibrary, reported)...)
+
+	// Any other value may get to the library inside of an argument, or to the server as an error.
+	indirectly := func(box) ir.HostUse { return ir.OnErrors | ir.OnValues | ir.OnTargets }
+	for _, fault := range c.boxedFaults(indirectly, reported) {
+		fault.AsWarning()
+		c.Pending.Callbacks = append(c.Pending.Callbacks, fault)
+	}
+}
+
+// boxedFaults returns the faults of the methods that the library calls if it has the given uses for
+// the values in interfaces. It skips the methods in reported, and adds the others.
+func (c *Checker) boxedFaults(uses func(box) ir.HostUse, reported map[*body]bool) (faults []pending.Callback) {
 	seen := map[typeUse]bool{}
 	for _, x := range c.boxes {
-		c.libraryMethods(x, c.usedByLibrary(x), seen, func(to *body) {
+		c.libraryMethods(x, uses(x), seen, func(to *body) {
 			if !reported[to] {
 				reported[to] = true
-				c.Pending.Callbacks = append(c.Pending.Callbacks, c.callbackFaults(to, x.at)...)
+				faults = append(faults, c.callbackFaults(to, x.at)...)
 			}
 		})
 	}
+	return faults
 }
 
 // callbackFaults returns the reasons why the library or the gateway cannot call the method with the

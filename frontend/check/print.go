@@ -25,6 +25,7 @@ import (
 // generated program.
 func (c *Checker) checkPrinting(b *body) {
 	c.checkTemplates(b)
+	c.checkLogValues(b)
 	c.libraryCalls(b, func(call *ast.CallExpr, fn *types.Func) {
 		row := library.Lookup(library.NameOf(fn.Origin()))
 		if row.Shows == "" || !row.Allowed {
@@ -81,6 +82,7 @@ type printing struct {
 	param  int    // index of the parameter that is looked into
 
 	selects map[string]bool // for a template: the result of [Checker.selected]
+	shownAt ast.Node        // if call only makes a slog.Value: a call that turns such a value into text
 
 	// If call is one of a function that passes on its arguments (forwarder.go), these are the call of the library, its body, and
 	// the calls that have been checked instead.
@@ -195,6 +197,9 @@ func (s *shown) report() {
 	case s.address != "":
 		d = p.refuseHostUse("SF1308", p.b, a, "gives "+p.name+" "+s.words(s.address), "it would show an address, which differs from run to run").
 			WithHelp("print the fields that you mean, or give the type a String method")
+	}
+	if d != nil && p.shownAt != nil {
+		d.AsWarning().WithRelated(p.Position(p.shownAt), "this may show it outside of a log")
 	}
 	if d != nil && s.boxed != nil {
 		how := "put into an interface here"

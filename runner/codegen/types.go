@@ -372,7 +372,7 @@ func (g *gen) givenToJSON(name string) bool {
 
 // writeMethods declares the Go methods of a type. Generated code calls the plain functions instead; the methods are
 // for the standard library and for type assertions. Each runs on a thread of its own. A method that can reach another
-// entity panics.
+// entity stops the request.
 func (g *gen) writeMethods(f *file, d *ir.TypeDef) {
 	if u := g.underlying(ir.NamedType(d.Name)); u.Kind == ir.PtrKind {
 		return
@@ -390,11 +390,11 @@ func (g *gen) writeMethods(f *file, d *ir.TypeDef) {
 		}
 		name := methodName(m.Name)
 		head := fmt.Sprintf("func (x %s%s) %s", star, g.types[d.Name], name)
+		g.use(f, runnerPath)
 		if fn.suspends() {
-			f.linef("%s%s { panic(%q) }\n", head, g.signature(f, ft, false, g.goType), m.Func+" calls other entities: the host library cannot call it")
+			f.linef("%s%s { panic(runner.Uncallable(%q)) }\n", head, g.signature(f, ft, false, g.goType), m.Func)
 			continue
 		}
-		g.use(f, runnerPath)
 		recv := "x"
 		if m.Pointer != (fn.f.Params[0].Type.Kind == ir.PtrKind) {
 			recv = map[bool]string{true: "*x", false: "&x"}[m.Pointer]
