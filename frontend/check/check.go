@@ -108,7 +108,9 @@ func (c *Checker) Unsupported() (places []token.Pos) {
 		}
 	}
 	for _, x := range c.Pending.Callbacks {
-		places = append(places, x.Method)
+		if !x.Warning { // a warning must not change the form of a released program
+			places = append(places, x.Method)
+		}
 	}
 	return places
 }
