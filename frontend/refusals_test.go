@@ -126,6 +126,7 @@ func TestWarningsWhereTheCompilerIsUnsure(t *testing.T) {
 		{"SF1401", edit + "func M(es []*E, l []int) { if len(es) > 0 { es[0].list = l; M(es[1:], l) } }"},
 		{"SF1401", edit + "func M(es []*E) []int { if len(es) == 0 { return []int{1} }; l := M(es[1:]); es[0].list = l; return l }"},
 		{"", edit + "func M(es []*E) int { l := []int{1}; es[0].list = l; return M(es[1:]) + len(es) }"},
+		{"", edit + "func M(es []*E, l []int) { if len(es) > 0 { es[0].list = l; M(es[1:], slices.Clone(l)) } }"},
 
 		{"SF1211", "type T struct{}\nfunc (T) String() string { return time.Now().String() }\n" +
 			"func M() string { return fmt.Sprint([]any{map[int]T{1: {}}}) }"},
@@ -134,12 +135,14 @@ func TestWarningsWhereTheCompilerIsUnsure(t *testing.T) {
 
 		{"SF1309", named + "func M(e *E) string { return slog.AnyValue(e).String() }"},
 		{"SF1309", named + "func M(e *E) string { return fmt.Sprint(slog.Group(`g`, `e`, e)) }"},
+		{"SF1309", named + "func M(e *E) string { var s fmt.Stringer = slog.AnyValue(e); return s.String() }"},
 		{"SF1308", "func M() string { return slog.Any(`p`, new(int)).String() }"},
 		{"", named + "func M(e *E) { slog.Info(`m`, slog.Any(`e`, e)) }"},
 
 		{"SF1610", fails + "slices.IndexFunc([][]int{e.list}, func(l []int) bool { l[0]++; return true }); return fmt.Errorf(`no`) }"},
 		{"SF1610", fails + "e.bump(e.list); return fmt.Errorf(`no`) }\nfunc (e *E) bump(l []int) { l[0]++ }"},
 		{"SF1610", fails + "l := e.list; func() { l[0]++ }(); return fmt.Errorf(`no`) }"},
+		{"", fails + "m := map[int]int{}; slices.IndexFunc(e.list, func(x int) bool { m[x]++; return true }); return fmt.Errorf(`no`) }"},
 		{"", fails + "e.bump([]int{1}); return fmt.Errorf(`no`) }\nfunc (e *E) bump(l []int) { l[0]++ }"},
 	}
 	files := map[string]string{}

@@ -162,7 +162,7 @@ func (u *undoneCheck) transfer(n *callgraph.Node, step ir.Step, c changes) (list
 			if callee.Sealed && !callee.Works {
 				o.Property = changes{}
 			}
-			writesThroughArgument := o.Property.wrote && u.writes[step] && (to.Self == "" || u.takesMemory(to))
+			writesThroughArgument := o.Property.wrote && u.writes[step] && (to.Self == "" || u.takesMemory(to) && mayWriteState(callee))
 			if o.Property.first != nil || writesThroughArgument {
 				o.Property.first = step
 			}
@@ -187,6 +187,11 @@ func (u *undoneCheck) takesMemory(fn *ir.Func) bool {
 	return slices.ContainsFunc(slices.Concat(fn.Params, fn.Captures), func(l *ir.Local) bool {
 		return l.Name != fn.Self && ir.HasPointers(u.IR, l.Type)
 	})
+}
+
+// mayWriteState reports whether n or one of its callees may change an entity.
+func mayWriteState(n *callgraph.Node) bool {
+	return slices.ContainsFunc(callgraph.Below([]*callgraph.Node{n}, callgraph.Runs), func(n *callgraph.Node) bool { return n.Writes })
 }
 
 // own returns what a step changes apart from the functions of the program that it calls.

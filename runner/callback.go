@@ -17,6 +17,7 @@ import (
 	"bytes"
 	"runtime"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 )
@@ -198,8 +199,21 @@ func raise(s Stop) {
 // Error of abortPanic panics too, fmt gives up.
 type abortPanic struct{ Stop }
 
-// Error panics, so that package fmt gives up.
-func (e abortPanic) Error() string { panic(e) }
+// Error panics if package fmt has recovered e, so that fmt gives up. All other code that recovers e
+// can print it.
+func (e abortPanic) Error() string {
+	var callers [8]uintptr
+	frames := runtime.CallersFrames(callers[:runtime.Callers(2, callers[:])])
+	for more := true; more; {
+		var frame runtime.Frame
+		frame, more = frames.Next()
+		if frame.Function == "fmt.(*pp).catchPanic" {
+			panic(e)
+		}
+		more = more && strings.HasPrefix(frame.Function, "fmt.")
+	}
+	return e.Stop.Error()
+}
 
 // abortCall is like raise, but panics with an abortPanic. It is for methods that the library called.
 func abortCall(s Stop) {

@@ -194,7 +194,11 @@ func (b *Border) copier(out bool) *copier {
 // try copies from to the variable to. It returns an error if their types do not fit.
 func (c *copier) try(to, from reflect.Value) (err error) {
 	defer func() {
-		if r := recover(); r != nil {
+		r := recover()
+		if stop, stopped := TakeStop(); stopped { // in a method such as Error
+			r = stop
+		}
+		if r != nil {
 			err = fmt.Errorf("%s as %s: %v", from.Type(), to.Type(), r)
 		}
 	}()

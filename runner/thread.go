@@ -132,10 +132,10 @@ func (t *Thread) SelfKey() string {
 
 // New returns a zeroed frame of a function.
 func (t *Thread) New(fn *Func) Frame {
-	free := t.pool[fn.ID]
-	if len(free) == 0 {
+	if fn.ID >= len(t.pool) || len(t.pool[fn.ID]) == 0 { // the thread of a callback has no pool
 		return fn.New()
 	}
+	free := t.pool[fn.ID]
 	last := len(free) - 1
 	t.pool[fn.ID] = free[:last]
 	return free[last]

@@ -23,7 +23,7 @@ func TestMethodsThatTheLibraryCallsHaveNoRequest(t *testing.T) {
 	for want, ask := range map[string]asking{
 		"cannot ask for the time":        func(th *runner.Thread) { th.Now() },
 		"cannot ask for a random number": func(th *runner.Thread) { th.Rand() },
-		"cannot start a process":         func(th *runner.Thread) { th.Start(&fNewItem{}, "", 0) },
+		"cannot start a process":         func(th *runner.Thread) { th.Start(th.New(fnNewItem), "", 0) },
 		"T.String calls other entities":  func(*runner.Thread) { panic(runner.Uncallable("T.String")) },
 	} {
 		assert.Panics(t, func() { _ = fmt.Sprint(ask) }, "package fmt must not recover")
@@ -31,4 +31,12 @@ func TestMethodsThatTheLibraryCallsHaveNoRequest(t *testing.T) {
 		assert.Equal(t, "Unimplemented", stop.Code)
 		assert.Contains(t, stop.Message, want)
 	}
+}
+
+func TestWhoeverRecoversAStopCanPrintIt(t *testing.T) {
+	defer func() {
+		assert.Contains(t, fmt.Sprint(recover()), "cannot ask for the time")
+		runner.TakeStop()
+	}()
+	_ = fmt.Sprint(asking(func(th *runner.Thread) { th.Now() }))
 }

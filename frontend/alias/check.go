@@ -382,6 +382,9 @@ func (f *facts) afterUp(o *object, marks func(*instance) []*op, u use, seen map[
 	}
 	seen[u] = true
 	f.a.spend(1)
+	if made := definition(u.v); f.forChecks && isClone(made) { // the age of its original does not matter
+		return slices.ContainsFunc(marks(u.in), func(mark *op) bool { return u.in.f.follows(mark, u.at, made) })
+	}
 	for _, mark := range marks(u.in) {
 		if u.in.f.aliveSince(mark, u.at, u.v) {
 			return true

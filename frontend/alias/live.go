@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"golang.org/x/tools/container/intsets"
 )
@@ -214,4 +215,13 @@ func isAllocatedHere(v *value) bool {
 	}
 	isPart := d.kind == opFieldPtr || d.kind == opElemPtr
 	return d.kind == opAlloc || d.kind == opList || isPart && isAllocatedHere(d.args[0])
+}
+
+// isClone reports whether o, which may be nil, is a call of slices.Clone or maps.Clone.
+func isClone(o *op) bool {
+	if o == nil || o.kind != opExtern {
+		return false
+	}
+	name, _, _ := strings.Cut(o.name, "[")
+	return name == "go:slices.Clone" || name == "go:maps.Clone"
 }

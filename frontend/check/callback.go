@@ -100,7 +100,7 @@ func (c *Checker) checkCallbacks() {
 	// Any other value may get to the library inside of an argument, or to the server as an error.
 	indirectly := func(box) ir.HostUse { return ir.OnErrors | ir.OnValues | ir.OnTargets }
 	for _, fault := range c.boxedFaults(indirectly, reported) {
-		fault.AsWarning()
+		fault.AsWarning().Message += " (the compiler is not sure that the value gets there)"
 		c.Pending.Callbacks = append(c.Pending.Callbacks, fault)
 	}
 }

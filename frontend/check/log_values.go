@@ -41,13 +41,24 @@ func (c *Checker) textsOfLogValues() []ast.Node {
 			row := library.Lookup(library.NameOf(fn.Origin()))
 			prints := row.Shows != "" && !row.Debug &&
 				slices.ContainsFunc(call.Args, func(a ast.Expr) bool { return hasLogValue(b.info().TypeOf(a)) })
-			receiver := fn.Signature().Recv()
-			if prints || fn.Name() == "String" && receiver != nil && hasLogValue(receiver.Type()) {
+			if prints || c.isStringOfLogValue(fn) {
 				c.logTexts = append(c.logTexts, call)
 			}
 		})
 	}
 	return c.logTexts
+}
+
+// isStringOfLogValue reports whether a call of fn may run the method String of a slog.Value or Attr.
+func (c *Checker) isStringOfLogValue(fn *types.Func) bool {
+	receiver := fn.Signature().Recv()
+	if receiver == nil || fn.Name() != "String" {
+		return false
+	}
+	if types.IsInterface(receiver.Type()) {
+		return slices.ContainsFunc(c.boxes, func(x box) bool { return !x.library && hasLogValue(x.typ) })
+	}
+	return hasLogValue(receiver.Type())
 }
 
 func hasLogValue(t types.Type) bool {

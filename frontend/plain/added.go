@@ -386,8 +386,9 @@ func (c callText) unless(cond, fn string) string {
 // set, arguments and results are copied. A method that runs in the process is always called directly.
 func (a *addition) method(e *entity, m *types.Func, copies bool) {
 	s, name, own := a.signature(m.Signature()), m.Name(), "."+ownPrefix+m.Name()
+	isLocal := "Local(sfcR)"
 	if copies {
-		name = copyPrefix + name
+		name, isLocal = copyPrefix+name, "IsDraft(sfcR)"
 	} else {
 		a.list(e.name+"."+name, fmt.Sprintf("(*%s).%s", e.typ, name), m)
 	}
@@ -399,7 +400,7 @@ func (a *addition) method(e *entity, m *types.Func, copies bool) {
 		fmt.Fprintf(&a.code, "func (sfcR *%s) %s(%s) %s {\n%s\n}\n\n", e.typ, name, s.params, s.results, body)
 		return
 	}
-	a.wrapper(fmt.Sprintf("(sfcR *%s) %s", e.typ, name), s, s.unless("Local(sfcR)", "sfcR"+own),
+	a.wrapper(fmt.Sprintf("(sfcR *%s) %s", e.typ, name), s, s.unless(isLocal, "sfcR"+own),
 		fmt.Sprintf("Enter(%t%s)", copies, s.argPtrs), "sfcworld.Object(sfcC, sfcR)"+own, "")
 }
 

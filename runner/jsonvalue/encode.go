@@ -53,7 +53,7 @@ func (c *Codec) encode(v any, limit int, all bool) (text []byte, err error) {
 		stop, stopped := runner.TakeStop()
 		switch {
 		case stopped: // even if the marshaler has recovered from the panic
-			text, err = nil, &Error{Problem: "a JSON marshaller: " + stop.Message, TooLong: true}
+			text, err = nil, &Error{Problem: "a JSON marshaller: " + stop.Message, TooLong: stop.Code == "LimitExceeded"}
 		case p != nil:
 			failed, ours := p.(*Error)
 			if !ours { // a marshaler of the program has panicked

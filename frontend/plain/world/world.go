@@ -94,13 +94,22 @@ func Reset() {
 // Local reports whether a method call on ref is an ordinary one, because ref is nil or its object is not an entity yet.
 // So is a call by a function that works in place on ref.
 func Local[T any](ref *T) bool {
+	if IsDraft(ref) {
+		return true
+	}
+	defer hold()()
+	c := current.method
+	return c != nil && c.helpers > 0 && c.object == any(ref) && !current.copyOne
+}
+
+// IsDraft is like [Local] for a call with //sfc:copy, which never works in place.
+func IsDraft[T any](ref *T) bool {
 	if ref == nil {
 		return true
 	}
 	defer hold()()
 	_, known := w.ids[ref]
-	c := current.method
-	return !known || c != nil && c.helpers > 0 && c.object == any(ref)
+	return !known
 }
 
 // Key returns the key of a reference. The entity need not exist.
