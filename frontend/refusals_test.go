@@ -118,6 +118,7 @@ func TestRefusalsThatValuesConfirm(t *testing.T) {
 func TestWarningsWhereTheCompilerIsUnsure(t *testing.T) {
 	const edit = "func (e *E) Edit() { e.list[0]++ }\n"
 	const give = edit + "func give(e *E, l []int) []int { e.list = l; return l }\n"
+	const nested = "func (e *E) Edit() { *e.kept.([]*int)[0]++ }\n"
 	const named = "func (e *E) String() string { return `e` }\n"
 	const fails = "func (e *E) Start() { go e.do() }\nfunc (e *E) do() error { "
 	cases := []struct{ code, source string }{
@@ -127,6 +128,9 @@ func TestWarningsWhereTheCompilerIsUnsure(t *testing.T) {
 		{"SF1401", edit + "func M(es []*E) []int { if len(es) == 0 { return []int{1} }; l := M(es[1:]); es[0].list = l; return l }"},
 		{"", edit + "func M(es []*E) int { l := []int{1}; es[0].list = l; return M(es[1:]) + len(es) }"},
 		{"", edit + "func M(es []*E, l []int) { if len(es) > 0 { es[0].list = l; M(es[1:], slices.Clone(l)) } }"},
+		{"SF1401", nested + "func M(es []*E, l []*int) { if len(es) > 0 { es[0].kept = l; M(es[1:], slices.Clone(l)) } }"},
+		{"SF1401", nested + "func give(e *E, l []*int) []*int { e.kept = l; return l }\n" +
+			"func M(es []*E) { l := []*int{new(int)}; for _, e := range es { l = give(e, l) } }"},
 
 		{"SF1211", "type T struct{}\nfunc (T) String() string { return time.Now().String() }\n" +
 			"func M() string { return fmt.Sprint([]any{map[int]T{1: {}}}) }"},

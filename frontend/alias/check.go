@@ -275,12 +275,18 @@ func (f *facts) mayComeBack(e *edge) bool {
 	for _, v := range x.at.args {
 		for p := range unboxed(f.a.all(x.in, v)).all() {
 			copying := &event{in: x.in, at: x.at, val: v, o: p.o, through: p.o}
-			if p.o == e.from && f.after(copying, e) {
+			if f.a.objectsOf(reach(one(p))).has(e.from) && f.after(copying, e) {
 				return true
 			}
 		}
 	}
-	return false
+	contains := func(v *value) bool { // new memory, such as a clone, may still point to the object
+		others := f.a.all(x.in, v).filter(func(p pointer) bool { return p.o != e.from })
+		return f.a.objectsOf(reach(others)).has(e.from)
+	}
+	return slices.ContainsFunc(f.callsTo(x.in, x.in), func(recursion *op) bool {
+		return x.in.f.follows(x.at, recursion, nil) && slices.ContainsFunc(recursion.args, contains)
+	})
 }
 
 // runsOnce reports whether no loop, recursion or closure is around s, in its frame or a caller's.
