@@ -36,7 +36,8 @@ func TestMethodsThatTheLibraryCallsHaveNoRequest(t *testing.T) {
 func TestWhoeverRecoversAStopCanPrintIt(t *testing.T) {
 	defer func() {
 		assert.Contains(t, fmt.Sprint(recover()), "cannot ask for the time")
-		runner.TakeStop()
+		_, stopped := runner.TakeStop()
+		assert.True(t, stopped)
 	}()
 	_ = fmt.Sprint(asking(func(th *runner.Thread) { th.Now() }))
 }
