@@ -124,3 +124,21 @@ func TestCheckFindsFlippedBits(t *testing.T) {
 		require.NoError(t, os.Rename(path+".gone", path))
 	}
 }
+
+func TestDamagedOptionsAreNamed(t *testing.T) {
+	for whole, hurt := range map[string]string{"=pebble.concatenate": "=rebble.concatenate", "threshold=": "threshold5"} {
+		dir := t.TempDir()
+		require.NoError(t, open(t, dir, Options{}).Close())
+		paths, err := filepath.Glob(filepath.Join(dir, Folder, "OPTIONS-*"))
+		require.NoError(t, err)
+		require.Len(t, paths, 1)
+		text, err := os.ReadFile(paths[0])
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(paths[0], []byte(strings.Replace(string(text), whole, hurt, 1)), 0o600))
+
+		want := filepath.Base(paths[0]) + `" is damaged`
+		_, err = check(dir)
+		require.ErrorContains(t, err, want)
+		require.Contains(t, readAll(t, dir), want)
+	}
+}

@@ -3,6 +3,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -83,7 +84,7 @@ func (c *checker) check(use func(pebble.Reader) error) error {
 		}},
 	})
 	if err != nil {
-		return c.explain(err)
+		return cmp.Or(c.watch.damagedOptions(), c.explain(err))
 	}
 	err = c.tables(db)
 	if err == nil {

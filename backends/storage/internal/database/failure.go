@@ -5,6 +5,8 @@ package database
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -83,12 +85,29 @@ func (w *watch) explain(err error) error {
 // unreadable returns the error to report if the database cannot be opened because of err. It names the damaged file or,
 // if that is not known, the file that was read last.
 func (db *DB) unreadable(err error) error {
+	if damage := db.watch.damagedOptions(); damage != nil {
+		return damage
+	}
 	why := db.watch.explain(err)
 	last := db.watch.last.Load()
 	if why != err || last == nil {
 		return why
 	}
 	return fmt.Errorf("a file is damaged or missing: %w (%q was read last): restore the data folder from a backup", err, *last)
+}
+
+// damagedOptions returns an error if the file that was read last has Pebble's options, and Pebble
+// refuses them. That file has no checksum, and Pebble's own errors do not name it.
+func (w *watch) damagedOptions() error {
+	last := w.last.Load()
+	if last == nil || !strings.HasPrefix(filepath.Base(*last), "OPTIONS-") {
+		return nil
+	}
+	text, _ := os.ReadFile(*last) // empty options are compatible
+	if err := pebble.DefaultOptions().CheckCompatibility(filepath.Dir(*last), string(text)); err != nil {
+		return fmt.Errorf("file %q is damaged: %w: restore the data folder from a backup", *last, err)
+	}
+	return nil
 }
 
 // pebbleLog is the logger that the database writes to.
