@@ -140,6 +140,10 @@ func TestWarningsWhereTheCompilerIsUnsure(t *testing.T) {
 		{"SF1309", named + "func M(e *E) string { return slog.AnyValue(e).String() }"},
 		{"SF1309", named + "func M(e *E) string { return fmt.Sprint(slog.Group(`g`, `e`, e)) }"},
 		{"SF1309", named + "func M(e *E) string { var s fmt.Stringer = slog.AnyValue(e); return s.String() }"},
+		{"SF1309", named + "func M(e *E) string { var s interface{ String() string } = slog.AnyValue(e); return s.String() }"},
+		{"SF1309", named + "func M(e *E) string { list := []any{slog.AnyValue(e)}; return fmt.Sprint(list...) }"},
+		{"SF1309", named + "func M(e *E) string { text := slog.AnyValue(e).String; return text() }"},
+		{"", named + "func M(e *E) error { list := []any{slog.Any(`e`, e)}; slog.Info(`m`, list...); return fmt.Errorf(`%w`, context.Canceled) }"},
 		{"SF1308", "func M() string { return slog.Any(`p`, new(int)).String() }"},
 		{"", named + "func M(e *E) { slog.Info(`m`, slog.Any(`e`, e)) }"},
 

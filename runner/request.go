@@ -15,7 +15,10 @@ import (
 )
 
 // Request returns the request that the thread runs.
-func (t *Thread) Request() *Request { return &t.request }
+func (t *Thread) Request() *Request {
+	t.needRequest("ask for the id, the caller or the deadline of the request")
+	return &t.request
+}
 
 // Now replaces time.Now. It returns the time of the request, in UTC and without a monotonic clock reading.
 func (t *Thread) Now() time.Time {

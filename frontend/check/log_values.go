@@ -30,39 +30,48 @@ func (c *Checker) checkLogValues(b *body) {
 	})
 }
 
-// textsOfLogValues returns the calls that may turn a slog.Value into text, other than for a log.
+// textsOfLogValues returns the places that may turn a slog.Value into text, other than for a log.
 func (c *Checker) textsOfLogValues() []ast.Node {
 	if c.logTexts != nil {
 		return c.logTexts
 	}
 	c.logTexts = []ast.Node{}
+	boxed := slices.DeleteFunc(slices.Clone(c.boxes), func(x box) bool { return x.library || !hasLogValue(x.typ, nil) })
 	for _, b := range c.reached {
+		holds := func(e ast.Expr) bool { return hasLogValue(b.info().TypeOf(e), boxed) }
 		c.libraryCalls(b, func(call *ast.CallExpr, fn *types.Func) {
 			row := library.Lookup(library.NameOf(fn.Origin()))
-			prints := row.Shows != "" && !row.Debug &&
-				slices.ContainsFunc(call.Args, func(a ast.Expr) bool { return hasLogValue(b.info().TypeOf(a)) })
-			if prints || c.isStringOfLogValue(fn) {
+			if row.Shows != "" && !row.Debug && slices.ContainsFunc(call.Args, holds) {
 				c.logTexts = append(c.logTexts, call)
 			}
 		})
+		for n := range ast.Preorder(b.node) {
+			if sel, ok := n.(*ast.SelectorExpr); ok && c.isStringOfLogValue(b.info().Uses[sel.Sel], boxed) {
+				c.logTexts = append(c.logTexts, sel)
+			}
+		}
 	}
 	return c.logTexts
 }
 
-// isStringOfLogValue reports whether a call of fn may run the method String of a slog.Value or Attr.
-func (c *Checker) isStringOfLogValue(fn *types.Func) bool {
-	receiver := fn.Signature().Recv()
-	if receiver == nil || fn.Name() != "String" {
+// isStringOfLogValue reports whether obj may stand for the method String of a slog.Value or Attr.
+func (c *Checker) isStringOfLogValue(obj types.Object, boxed []box) bool {
+	fn, ok := obj.(*types.Func)
+	if !ok || fn.Name() != "String" || fn.Signature().Recv() == nil {
 		return false
 	}
-	if types.IsInterface(receiver.Type()) {
-		return slices.ContainsFunc(c.boxes, func(x box) bool { return !x.library && hasLogValue(x.typ) })
-	}
-	return hasLogValue(receiver.Type())
+	receiver := fn.Signature().Recv().Type()
+	isOwn := !types.IsInterface(receiver) && !c.foreign(fn.Pkg()) // its body is searched instead
+	return !isOwn && hasLogValue(receiver, boxed)
 }
 
-func hasLogValue(t types.Type) bool {
+// hasLogValue reports whether a value of type t may contain a slog.Value. boxed lists the places
+// where the program converts such a value to an interface.
+func hasLogValue(t types.Type, boxed []box) bool {
 	return source.FindPart(t, func(part types.Type) (found, inside bool) {
+		if iface, ok := part.Underlying().(*types.Interface); ok {
+			return slices.ContainsFunc(boxed, func(x box) bool { return types.Implements(x.typ, iface) }), false
+		}
 		n, isNamed := part.(*types.Named)
 		return isNamed && n.Obj().Name() == "Value" && n.Obj().Pkg().Path() == "log/slog", true
 	}) != nil
