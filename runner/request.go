@@ -15,9 +15,12 @@ import (
 )
 
 // Request returns the request that the thread runs.
-func (t *Thread) Request() *Request {
-	t.needRequest("ask for the id, the caller or the deadline of the request")
-	return &t.request
+func (t *Thread) Request() *Request { return &t.request }
+
+// Caller replaces sfc.Caller. It returns who has sent the request.
+func (t *Thread) Caller() string {
+	t.needRequest("ask for the caller")
+	return t.request.Caller
 }
 
 // Now replaces time.Now. It returns the time of the request, in UTC and without a monotonic clock reading.

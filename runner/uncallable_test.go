@@ -23,7 +23,7 @@ func TestMethodsThatTheLibraryCallsHaveNoRequest(t *testing.T) {
 	for want, ask := range map[string]asking{
 		"cannot ask for the time":        func(th *runner.Thread) { th.Now() },
 		"cannot ask for a random number": func(th *runner.Thread) { th.Rand() },
-		"cannot ask for the id":          func(th *runner.Thread) { th.Request() },
+		"cannot ask for the caller":      func(th *runner.Thread) { th.Caller() },
 		"cannot start a process":         func(th *runner.Thread) { th.Start(th.New(fnNewItem), "", 0) },
 		"T.String calls other entities":  func(*runner.Thread) { panic(runner.Uncallable("T.String")) },
 	} {

@@ -127,7 +127,7 @@ func (c *Checker) callbackFaults(to *body, at ast.Node) (faults []pending.Callba
 		faults = append(faults, c.leavingCallback(to.fn, leaves, at))
 	}
 	if asks := c.bodyAsks(to); asks != nil {
-		d := diag.New("SF1211", c.Position(source.Place(to.fn)), "%s asks for the time or for a random number, but it is called on its own, where no request is known", to.name).
+		d := diag.New("SF1211", c.Position(source.Place(to.fn)), "%s asks for the time, the caller or a random number, but it is called on its own, where no request is known", to.name).
 			WithRelated(c.Position(asks), "here it asks").
 			WithRelated(c.Position(at), "by this it gets called").
 			WithHelp("ask in the method that makes the value, and keep the answer in it")

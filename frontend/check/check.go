@@ -188,7 +188,7 @@ type body struct {
 	from        *body          // the body that reached it first; nil for a root, which clients or the initialisation run
 	at          ast.Node       // where from refers to it
 	callsEntity ast.Node       // the first call in it that reaches another entity (see leaves), or nil
-	usesContext ast.Node       // the first use in it of the time or of random numbers, or nil
+	usesContext ast.Node       // the first use in it of the time, the caller or random numbers, or nil
 	calls       []use          // the functions of the program that it names
 	reads       []read         // the package variables that it names
 

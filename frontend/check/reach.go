@@ -360,14 +360,15 @@ func (c *Checker) instanceOf(b *body, id *ast.Ident) {
 
 // mention handles a node n at which the body b names the function fn, to call it or to use it as a value. If fn has a
 // body in the program, mention records the use and calls visit with that body. If fn is a method of an interface, mention
-// records it in c.interfaceCalls. Of a library function, it only notes whether it uses the time or random numbers.
+// records it in c.interfaceCalls. Of a library function, it only notes whether it uses the time, the caller or random numbers.
 func (c *Checker) mention(b *body, fn *types.Func, n ast.Node, visit func(*body, ast.Node)) {
 	if to := c.bodies[fn]; to != nil {
 		b.calls = append(b.calls, use{fn, n})
 		visit(to, n)
 		return
 	}
-	if b.usesContext == nil && c.foreign(fn.Pkg()) && library.Lookup(library.NameOf(fn)).OfRequest() {
+	isCaller := fn.Name() == "Caller" && fn.FullName() == source.SfcPath+".Caller"
+	if b.usesContext == nil && (isCaller || c.foreign(fn.Pkg()) && library.Lookup(library.NameOf(fn)).OfRequest()) {
 		b.usesContext = n
 	}
 	recv := fn.Signature().Recv()

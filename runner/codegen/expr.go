@@ -667,7 +667,7 @@ func (w *body) request(e *ir.Request) code {
 	case "deadline":
 		return operand("t.Request().Deadline")
 	case "caller":
-		return operand("t.Request().Caller")
+		return operand("t.Caller()")
 	}
 	return operand("t.Request().ID")
 }
