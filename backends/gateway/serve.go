@@ -274,7 +274,11 @@ func openTarget(ctx context.Context, t Target, o Options) (Executor, error) {
 	}
 	// Recovery may allocate several times as much as it keeps, so that a program could run, but not start again with the same
 	// memory.
-	defer debug.SetGCPercent(debug.SetGCPercent(openGCPercent))
+	usual := debug.SetGCPercent(openGCPercent)
+	defer debug.SetGCPercent(usual)
+	if usual > 100 { // the operator has memory to spare, and collections take up to half of a start
+		debug.SetGCPercent(usual * openGCPercent / 100)
+	}
 	opened := make(chan result, 1) // buffered: openTarget may have returned
 	go func() {
 		exec, err := t.Open(o)
