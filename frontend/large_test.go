@@ -11,11 +11,13 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 	"github.com/stateful-entities/sfc/runner/codegen"
 )
 
 // TestWorkIsLinear checks that ten times the features take at most eleven times the work, however they share entities and helpers.
 func TestWorkIsLinear(t *testing.T) {
+	sample.Slow(t, "it compiles several large programs")
 	t.Parallel()
 	for name, program := range map[string]func(int) string{
 		"own entities": func(n int) string { return service(t, n) },
@@ -158,6 +160,7 @@ func service(t *testing.T, n int) string {
 }
 
 func TestGeneratedCodeIsLinear(t *testing.T) {
+	sample.Slow(t, "it compiles several large programs")
 	t.Parallel()
 	lines := func(n int) (sum int) {
 		files, err := codegen.Generate(accepted(t, service(t, n)).Program, codegen.Options{})

@@ -91,7 +91,7 @@ func count(j *Job) {
 `
 
 func TestSharingSurvivesUpgrades(t *testing.T) {
-	sample.Builds(t)
+	sample.Slow(t, "it builds two versions of a program")
 	sample.NotForRaces(t, "the program is another process")
 	v1, v2 := sharingCommon, strings.Replace(sharingCommon, "&t.N", "new(t.N)", 1)
 	for _, c := range sharings {

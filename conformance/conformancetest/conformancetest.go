@@ -53,14 +53,11 @@ func Essential(x conformance.Test) bool { return slices.Contains(essential, x.Na
 
 // RunOnCluster runs a short list of tests on a target that starts a cluster, or all [Essential] ones if the variable SFC_ALL is set.
 // The short list has only one of the scripts that compare a target with plain Go, because they send hundreds of requests one after another.
+// The subtest "own clusters" has the tests that start a cluster, and "shared cluster" the others.
 func RunOnCluster(t *testing.T, target conformance.Target) {
 	t.Helper()
-	runsProcesses := target.Features().Has(backends.Processes) && slices.Contains(target.Abilities(), conformance.CanPrograms)
 	short := func(x conformance.Test) bool {
 		if strings.HasPrefix(x.Name, "webhooks/") { // each would start another cluster
-			return false
-		}
-		if x.Name == "durability/kill" && runsProcesses { // processes/kills takes half the time
 			return false
 		}
 		return Essential(x) && (x.Name == "plain_go/bank" || !strings.HasPrefix(x.Name, "plain_go/"))
@@ -68,11 +65,12 @@ func RunOnCluster(t *testing.T, target conformance.Target) {
 	o := Options(t, short, Essential)
 	selected := o.Only
 	// A test of durability or of another program starts its own cluster. It gets a separate run, because even an idle cluster keeps a processor busy.
-	for _, own := range []bool{false, true} {
+	for _, name := range []string{"shared cluster", "own clusters"} {
+		own := name == "own clusters"
 		o.Only = func(x conformance.Test) bool {
 			return selected(x) && (strings.HasPrefix(x.Name, "durability/") || slices.Contains(x.Able, conformance.CanPrograms)) == own
 		}
-		conformance.Run(t, target, o)
+		t.Run(name, func(t *testing.T) { conformance.Run(t, target, o) })
 	}
 }
 

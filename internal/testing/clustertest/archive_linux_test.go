@@ -146,6 +146,7 @@ func (l *listLoad) requirePrefix(got, final map[string][]int, at time.Duration) 
 }
 
 func TestArchiveInFolder(t *testing.T) {
+	sample.Slow(t, "it builds a program, and restores its archive ten times")
 	b := newBuilder(t)
 	a := folderArchive(t, b, b.pay("native", withLists("")...))
 	n := startNode(t, a.native, "--data="+t.TempDir(), a.flag())

@@ -69,7 +69,7 @@ func answering(t testing.TB) (name string, answer func()) {
 func TestGoroutines(t *testing.T) {
 	sample.Slow(t, "it builds a program for four targets")
 	b := newBuilder(t)
-	for _, target := range sample.Some([]string{"beam"}, "local", "native", "statefun") {
+	for _, target := range sample.Some([]string{"native", "beam"}, "local", "statefun") {
 		t.Run(target, func(t *testing.T) {
 			exe := b.flows(target)
 			if target == "local" {

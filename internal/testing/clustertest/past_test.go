@@ -24,9 +24,16 @@ func TestChangedPast(t *testing.T) {
 		"var errEmpty", "//sfc:was errEmpty\nvar errSoldOut", "errEmpty", "errSoldOut",
 		"func (o *Order) pack", "//sfc:was pack\nfunc (o *Order) wrap", "o.pack", "o.wrap",
 	}
-	b := newBuilder(t)
+	lastEdits := slices.Concat(edits, []string{`o.note("ship")`, `o.note("charge"); o.note("ship")`})
+	finish := func(n *node) {
+		n.ok(n.client.ResumeProcesses(n.t.Context()))
+		n.ok(n.client.Advance(n.t.Context(), 1200000*time.Hour))
+		require.Equal(n.t, []string{"charge", "packed true true", "inspected", "ship"}, n.order("o").Steps)
+		require.NoError(n.t, n.Stop())
+	}
 	for _, target := range sample.Some([]string{"native", "statefun"}, "beam") {
-		t.Run(target, func(t *testing.T) {
+		t.Run(target+"/upgrades", func(t *testing.T) {
+			b := newBuilder(t)
 			args := slices.Clip(append(durable(t, target), "--virtual-clock"))
 			n := startNode(t, b.edited("past", target), args...)
 			n.call("NewOrder", "o")
@@ -45,14 +52,14 @@ func TestChangedPast(t *testing.T) {
 			}
 			require.NoError(t, n.Stop())
 
-			third := b.edited("past", target, append(edits, `o.note("ship")`, `o.note("charge"); o.note("ship")`)...)
-			for _, args := range [][]string{args, append(durable(t, target), "--virtual-clock", "--restore", stored)} {
-				n = startNode(t, third, args...)
-				n.ok(n.client.ResumeProcesses(t.Context()))
-				n.ok(n.client.Advance(t.Context(), 1200000*time.Hour))
-				require.Equal(t, []string{"charge", "packed true true", "inspected", "ship"}, n.order("o").Steps)
-				require.NoError(t, n.Stop())
-			}
+			finish(startNode(t, b.edited("past", target, lastEdits...), args...))
+		})
+		t.Run(target+"/stored", func(t *testing.T) {
+			b := newBuilder(t)
+			b.lower(target, b.editedSource("past"), ".")
+			b.lower(target, b.editedSource("past", edits...), ".")
+			args := append(durable(t, target), "--virtual-clock", "--restore", stored)
+			finish(startNode(t, b.edited("past", target, lastEdits...), args...))
 		})
 	}
 }

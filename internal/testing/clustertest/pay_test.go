@@ -65,8 +65,19 @@ func (b builder) run(dir, name string, args ...string) {
 
 // compile returns the executable of the package pkg in the folder dir. It is the next version of the one that was compiled there before.
 func (b builder) compile(target, dir, pkg string) string {
-	bundle, exe := filepath.Join(b.dir, filepath.Base(filepath.Join(dir, pkg))+"-"+target), filepath.Join(b.t.TempDir(), "program")
+	return b.build(b.lower(target, dir, pkg))
+}
+
+// lower is like compile, but returns the folder of the bundle, and does not build it.
+func (b builder) lower(target, dir, pkg string) string {
+	bundle := filepath.Join(b.dir, filepath.Base(filepath.Join(dir, pkg))+"-"+target)
 	b.run(dir, filepath.Join(b.dir, "sfc"), append(append([]string{"compile", "--target", target, "-o", bundle}, b.flags...), pkg)...)
+	return bundle
+}
+
+// build returns the executable of a bundle.
+func (b builder) build(bundle string) string {
+	exe := filepath.Join(b.t.TempDir(), "program")
 	build := module.BuildQuickly
 	if _, timed := b.t.(*testing.B); timed || sample.All() {
 		build = module.Build
@@ -81,6 +92,11 @@ func (b builder) pay(target string, edits ...string) string { return b.edited("p
 
 // edited is like pay, for any module in testdata.
 func (b builder) edited(name, target string, edits ...string) string {
+	return b.compile(target, b.editedSource(name, edits...), ".")
+}
+
+// editedSource returns a folder with a copy of a module in testdata. edits are as for pay.
+func (b builder) editedSource(name string, edits ...string) string {
 	dir := filepath.Join(b.t.TempDir(), name)
 	require.NoError(b.t, os.CopyFS(dir, os.DirFS("testdata/"+name)))
 	if b.config != "" {
@@ -91,7 +107,7 @@ func (b builder) edited(name, target string, edits ...string) string {
 	text, err := os.ReadFile(filepath.Join(dir, name+".go"))
 	require.NoError(b.t, err)
 	require.NoError(b.t, os.WriteFile(filepath.Join(dir, name+".go"), []byte(strings.NewReplacer(edits...).Replace(string(text))), 0o600))
-	return b.compile(target, dir, ".")
+	return dir
 }
 
 // durable returns the arguments with which programs of a target keep their data without real engines.

@@ -25,24 +25,27 @@ func TestSignals(t *testing.T) {
 				testSignals(jobs{startNode(t, exe, "--virtual-clock")})
 				return
 			}
-			j := jobs{startNode(t, exe, append(durable(t, target), "--virtual-clock")...)}
-			testSignals(j)
-			testOverdue(j)
-			testErasedTimer(j)
-			require.NoError(t, j.Stop())
-			args := durable(t, target)
-			j = jobs{startNode(t, exe, args...)}
-			testContendedLock(j, func() {
-				require.NoError(t, j.Kill())
-				require.NoError(t, j.Restart(t.Context()))
+			t.Run("waits", func(t *testing.T) {
+				j := jobs{startNode(t, exe, append(durable(t, target), "--virtual-clock")...)}
+				testSignals(j)
+				testOverdue(j)
+				testErasedTimer(j)
 			})
-			testHandedValues(j, func() jobs {
-				require.NoError(t, j.Stop())
-				return jobs{startNode(t, exe, append(args, "--hold")...)}
+			t.Run("restarts", func(t *testing.T) {
+				args := durable(t, target)
+				j := jobs{startNode(t, exe, args...)}
+				testContendedLock(j, func() {
+					require.NoError(t, j.Kill())
+					require.NoError(t, j.Restart(t.Context()))
+				})
+				testHandedValues(j, func() jobs {
+					require.NoError(t, j.Stop())
+					return jobs{startNode(t, exe, append(args, "--hold")...)}
+				})
 			})
-			testStoredLocks(t, exe)
+			t.Run("stored", func(t *testing.T) { testStoredLocks(t, exe) })
 			if target == "native" {
-				testUpgradedSignals(t, b)
+				t.Run("upgrades", func(t *testing.T) { testUpgradedSignals(t, b) })
 			}
 		})
 	}

@@ -88,9 +88,11 @@ func (b builder) crm(version int) string {
 
 func TestVersions(t *testing.T) {
 	sample.Slow(t, "it builds five versions of a program for three targets")
-	b := newBuilder(t)
 	for _, target := range sample.Some([]string{"native"}, "statefun", "beam") {
-		t.Run(target, func(t *testing.T) { testStoredVersions(t, testVersions(t, b, target, durable(t, target), false)) })
+		t.Run(target, func(t *testing.T) {
+			t.Run("upgrades", func(t *testing.T) { testVersions(t, newBuilder(t), target, durable(t, target), false) })
+			t.Run("stored", func(t *testing.T) { testStoredVersions(t, target) })
+		})
 	}
 }
 
@@ -153,8 +155,7 @@ type customer struct {
 }
 
 // testVersions upgrades the program four times and goes back, under load and while processes wait. blind says that the target cannot read its states at the start.
-// It returns the executable of version 4.
-func testVersions(t *testing.T, b builder, target string, args []string, blind bool) string {
+func testVersions(t *testing.T, b builder, target string, args []string, blind bool) {
 	args = slices.Clip(args)
 	exe := make([]string, len(crmEdits))
 	for v := 1; v < len(exe); v++ {
@@ -258,13 +259,17 @@ func testVersions(t *testing.T, b builder, target string, args []string, blind b
 		require.Equal(t, want, got, id)
 	}
 	require.Equal(t, 2*(load.sent[0]+load.sent[1]+load.sent[2]), added)
-	return exe[4]
 }
 
 // storedVersions is a backup with states that have had 0, 1 and 2 migrations, and one whose migration panics. SFC_UPDATE=1 writes it if it is missing.
 const storedVersions = "testdata/crm-v1.tar"
 
-func testStoredVersions(t *testing.T, exe string) {
+func testStoredVersions(t *testing.T, target string) {
+	b := newBuilder(t)
+	for version := 1; version < 4; version++ {
+		b.lower(target, b.crm(version), ".")
+	}
+	exe := b.compile(target, b.crm(4), ".")
 	n := startNode(t, exe, "--data", t.TempDir(), "--restore", storedVersions)
 	for id, phone := range map[string]string{"idle": "+103", "v3": "+106", "v4": "+107"} {
 		var got customer
