@@ -183,7 +183,7 @@ race_flags=(-race "-gcflags=all=-dwarf=false" -vet=off)
 # Beam. In the tests of examples, processes are goroutines of plain Go: nothing orders them there
 # but the clock of testing/synctest, as docs/guides/testing.md says.
 race_packages() {
-  local sequential='frontend(/[a-z]+)?|ir|codegen|txn|upgrade|chain|history|external|page|records|rollback|functions|wire|gotest|driver|near|textfile|choice|option|module|dump|track|bench/plan.*|examples/.*|scripts/.*'
+  local sequential='frontend(/[a-z]+)?|ir|codegen|txn|upgrade|chain|history|external|page|records|rollback|wire|gotest|driver|near|textfile|choice|option|module|dump|track|bench/plan.*|examples/.*|scripts/.*'
   local spawning='sfc|released|clustertest|conformance/example|backends/(local|native|statefun)|beam(/handwritten|/transform|/internal/process)?'
   go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... |
     grep -vE "/($sequential|$spawning)\$" | sed 's#^github.com/stateful-entities/sfc#.#'

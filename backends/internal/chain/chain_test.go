@@ -220,6 +220,7 @@ func check(t *testing.T, flaw string, sends int) string {
 }
 
 func TestAllOrders(t *testing.T) {
+	sample.Slow(t, "it explores all states of the model")
 	require.Empty(t, check(t, "", 4))
 	if sample.All() {
 		require.Empty(t, check(t, "", 5)) // without a lost tail, which would take too many states
