@@ -21,6 +21,10 @@ func TestConformance(t *testing.T) {
 // TestConformanceOnFlink runs a short list of tests on Kafka and on Apache Flink with two workers.
 func TestConformanceOnFlink(t *testing.T) {
 	needEngines(t)
-	target := conformancetest.NewProcess(t, statefun.Backend{}).With("statefun-flink", "--workers=2")
+	workers := "--workers=1" // a second worker competes for the processors
+	if sample.All() {
+		workers = "--workers=2"
+	}
+	target := conformancetest.NewProcess(t, statefun.Backend{}).With("statefun-flink", workers)
 	conformancetest.RunOnCluster(t, target)
 }

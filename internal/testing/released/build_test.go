@@ -18,6 +18,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/native"
 	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/internal/project/module"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 	"github.com/stateful-entities/sfc/internal/workflow/upgrade"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -78,6 +79,12 @@ func (s stored) upgrade(t *testing.T, dir string, edits ...string) *ir.Program {
 // hasOldCode reports whether processes of the sample wait in code that only its IR has.
 func (s stored) hasOldCode() bool { return s.program == "desks" }
 
+// inAllForms reports whether the run also opens the sample with the release's generated code, and
+// with two forms in turn. The two largest programs do so only with SFC_ALL.
+func (s stored) inAllForms() bool {
+	return sample.All() || s.program != jobs.program && s.program != desks.program
+}
+
 // The forms of a program, as the folders of their packages.
 
 // fromSource is the program as it is compiled today.
@@ -137,8 +144,10 @@ func build(t *testing.T, samples []stored) string {
 	}
 	compiled := map[string]bool{}
 	for _, s := range samples {
-		s.extract(t, "library", filepath.Join(dir, s.library()))
-		link(s.library())
+		if s.inAllForms() {
+			s.extract(t, "library", filepath.Join(dir, s.library()))
+			link(s.library())
+		}
 
 		generate(s.decode(t), s.fromIR())
 

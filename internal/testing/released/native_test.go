@@ -48,8 +48,8 @@ func TestNative(t *testing.T) {
 			"IR then source":      {s.folder, []string{s.fromIR(), s.fromSource()}},
 			"library then source": {s.folder, []string{s.library(), s.fromSource()}},
 		} {
-			isLarge := s.program == jobs.program || s.program == desks.program // each start takes seconds
-			if isLarge && len(c.programs) > 1 && !sample.All() {
+			isBasic := len(c.programs) == 1 && c.programs[0] != s.library()
+			if !isBasic && !s.inAllForms() {
 				continue
 			}
 			t.Run(s.String()+"/"+name, func(t *testing.T) {
