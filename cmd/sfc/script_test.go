@@ -52,7 +52,9 @@ func runScripts(t *testing.T, files []string, node, python bool) {
 		t.Fatal(err)
 	}
 	// The home folder of the scripts is empty, so the Go tool needs these variables to find its caches.
-	caches := map[string]string{"GOPROXY": "off", "GOFLAGS": "-ldflags=-w", "GOTOOLCHAIN": "local", "CHECKOUT": checkout, "SFC_PROGRESS": "off"}
+	caches := map[string]string{"GOPROXY": "off", "GOTOOLCHAIN": "local", "CHECKOUT": checkout, "SFC_PROGRESS": "off"}
+	// With other flags than those of this test, the Go tool would compile the runtime again.
+	caches["GOFLAGS"] = os.Getenv("GOFLAGS") + " -ldflags=-w"
 	for _, name := range []string{"GOCACHE", "GOMODCACHE"} {
 		out, err := exec.Command("go", "env", name).Output()
 		if err != nil {
