@@ -20,6 +20,7 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -27,7 +28,7 @@ import (
 	"time"
 )
 
-func _() { _ = []any{slog.Any, slices.Sort[[]int], context.TODO, hmac.New, sha256.New, fmt.Sprint, sync.OnceFunc} }
+func _() { _ = []any{json.Valid, slog.Any, slices.Sort[[]int], context.TODO, hmac.New, sha256.New, fmt.Sprint, sync.OnceFunc} }
 
 //sfc:entity
 type E struct {
@@ -120,6 +121,7 @@ func TestWarningsWhereTheCompilerIsUnsure(t *testing.T) {
 	const give = edit + "func give(e *E, l []int) []int { e.list = l; return l }\n"
 	const nested = "func (e *E) Edit() { *e.kept.([]*int)[0]++ }\n"
 	const named = "func (e *E) String() string { return `e` }\n"
+	const encoder = "func newEncoder() interface{ Encode(any) error } { return json.NewEncoder(sha256.New()) }\n"
 	const fails = "func (e *E) Start() { go e.do() }\nfunc (e *E) do() error { "
 	cases := []struct{ code, source string }{
 		{"SF1401", give + "func M(es []*E) { l := []int{1}; for _, e := range es { l = give(e, l) } }"},
@@ -144,6 +146,10 @@ func TestWarningsWhereTheCompilerIsUnsure(t *testing.T) {
 		{"SF1309", named + "func M(e *E) string { list := []any{slog.AnyValue(e)}; return fmt.Sprint(list...) }"},
 		{"SF1309", named + "func M(e *E) string { text := slog.AnyValue(e).String; return text() }"},
 		{"", named + "func M(e *E) error { list := []any{slog.Any(`e`, e)}; slog.Info(`m`, list...); return fmt.Errorf(`%w`, context.Canceled) }"},
+		{"SF1309", named + "func M(e *E) string { return fmt.Sprint(slog.Group(`g`, `e`, e).Value.Any()) }"},
+		{"SF1309", encoder + "func M(e *E) error { return newEncoder().Encode(e) }"},
+		{"SF1309", encoder + "func M(e *E) error { encode := newEncoder().Encode; return encode(e) }"},
+		{"", encoder + "func M(e *E) error { slog.Info(`m`, `e`, e); return newEncoder().Encode(e.id) }"},
 		{"SF1308", "func M() string { return slog.Any(`p`, new(int)).String() }"},
 		{"", named + "func M(e *E) { slog.Info(`m`, slog.Any(`e`, e)) }"},
 
@@ -152,6 +158,25 @@ func TestWarningsWhereTheCompilerIsUnsure(t *testing.T) {
 		{"SF1610", fails + "l := e.list; func() { l[0]++ }(); return fmt.Errorf(`no`) }"},
 		{"", fails + "m := map[int]int{}; slices.IndexFunc(e.list, func(x int) bool { m[x]++; return true }); return fmt.Errorf(`no`) }"},
 		{"", fails + "e.bump([]int{1}); return fmt.Errorf(`no`) }\nfunc (e *E) bump(l []int) { l[0]++ }"},
+	}
+	for _, use := range []string{ // the source has no expression for the argument that is shown
+		"f := fmt.Sprint; return f(x)",
+		"f := fmt.Sprintf; return f(`%v`, x)",
+		"f := slog.AnyValue; return f(x).String()",
+		"return fmt.Sprint(two(`a`, x))",
+		"return fmt.Sprintf(two(`%v`, x))",
+		"return string(fmt.Appendf(three(`%v`, x)))",
+		"return slog.Any(two(`k`, x)).String()",
+		"return fmt.Sprint(two(`a`, slog.AnyValue(x)))",
+		"return forward(two(`%v`, x))",
+	} {
+		const helpers = "func two[T any](s string, x T) (string, T) { return s, x }\n" +
+			"func three[T any](s string, x T) ([]byte, string, T) { return nil, s, x }\n" +
+			"func forward(format string, args ...any) string { return fmt.Sprintf(format, args...) }\n"
+		for _, c := range []struct{ code, source string }{{"SF1309", "e"}, {"SF1308", "new(int)"}, {"", "1"}} {
+			c.source = named + helpers + "func M(e *E) string { x := " + c.source + "; " + use + " }"
+			cases = append(cases, c)
+		}
 	}
 	files := map[string]string{}
 	for i, c := range cases {

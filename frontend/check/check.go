@@ -132,6 +132,7 @@ type Checker struct {
 	badFields       map[*types.Var]bool                    // fields that are reported; their uses are not reported again
 	keys            map[*source.Entity]map[*types.Var]bool // results of keysOf
 	logTexts        []ast.Node                             // the result of textsOfLogValues
+	inLibrary       map[*types.Func][]*types.Func          // cache of libraryFuncs
 	interfaces      []*types.Interface                     // the result of libraryFaces
 	panicInterfaces []*types.Interface                     // interface types of the arguments of panic; recover may return what they hold
 	foreignSeen     map[string]bool                        // paths of packages of other modules that are reported

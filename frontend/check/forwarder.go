@@ -49,7 +49,7 @@ func (p *printing) callers(args []ast.Expr) ([]site, bool) {
 			if call == nil || len(call.Args) < n-1 { // the function is a value, or gets the results of another call
 				return nil, false
 			}
-			sites = append(sites, site{b, call})
+			sites = append(sites, site{b, withOwnArgs(b.info(), call)})
 		}
 	}
 	return sites, true

@@ -14,7 +14,7 @@ import (
 
 // checkLogValues warns of the values that b puts into a slog.Value, and that fmt could not print.
 func (c *Checker) checkLogValues(b *body) {
-	c.libraryCalls(b, func(call *ast.CallExpr, fn *types.Func) {
+	c.libraryUses(b, func(call *ast.CallExpr, fn *types.Func) {
 		wraps := slices.Contains([]string{"log/slog.Any", "log/slog.AnyValue", "log/slog.Group"}, fn.FullName())
 		if !wraps || len(c.textsOfLogValues()) == 0 {
 			return
@@ -38,15 +38,15 @@ func (c *Checker) textsOfLogValues() []ast.Node {
 	c.logTexts = []ast.Node{}
 	boxed := slices.DeleteFunc(slices.Clone(c.boxes), func(x box) bool { return x.library || !hasLogValue(x.typ, nil) })
 	for _, b := range c.reached {
-		holds := func(e ast.Expr) bool { return hasLogValue(b.info().TypeOf(e), boxed) }
-		c.libraryCalls(b, func(call *ast.CallExpr, fn *types.Func) {
+		holds := func(e ast.Expr) bool { return hasLogValue(b.argType(e), boxed) }
+		c.libraryUses(b, func(call *ast.CallExpr, fn *types.Func) {
 			row := library.Lookup(library.NameOf(fn.Origin()))
 			if row.Shows != "" && !row.Debug && slices.ContainsFunc(call.Args, holds) {
 				c.logTexts = append(c.logTexts, call)
 			}
 		})
 		for n := range ast.Preorder(b.node) {
-			if sel, ok := n.(*ast.SelectorExpr); ok && c.isStringOfLogValue(b.info().Uses[sel.Sel], boxed) {
+			if sel, ok := n.(*ast.SelectorExpr); ok && c.revealsLogValue(b.info().Uses[sel.Sel], boxed) {
 				c.logTexts = append(c.logTexts, sel)
 			}
 		}
@@ -54,10 +54,11 @@ func (c *Checker) textsOfLogValues() []ast.Node {
 	return c.logTexts
 }
 
-// isStringOfLogValue reports whether obj may stand for the method String of a slog.Value or Attr.
-func (c *Checker) isStringOfLogValue(obj types.Object, boxed []box) bool {
+// revealsLogValue reports whether obj may stand for the method String of a slog.Value or Attr,
+// or for Value.Any, whose result may hold further values.
+func (c *Checker) revealsLogValue(obj types.Object, boxed []box) bool {
 	fn, ok := obj.(*types.Func)
-	if !ok || fn.Name() != "String" || fn.Signature().Recv() == nil {
+	if !ok || fn.Name() != "String" && fn.Name() != "Any" || fn.Signature().Recv() == nil {
 		return false
 	}
 	receiver := fn.Signature().Recv().Type()

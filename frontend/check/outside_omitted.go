@@ -27,6 +27,9 @@ func (c *Checker) refuseOmitted(b *body, at ast.Node, does string, f *types.Var)
 		d = d.WithRelated(c.Position(calls[0].at), "this call has a struct with the field")
 	}
 	d.WithHelp(wayOut)
+	if isImplicit(at) {
+		d.AsWarning()
+	}
 }
 
 // checkOmitted refuses the uses of omitted fields in b.

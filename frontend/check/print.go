@@ -26,7 +26,7 @@ import (
 func (c *Checker) checkPrinting(b *body) {
 	c.checkTemplates(b)
 	c.checkLogValues(b)
-	c.libraryCalls(b, func(call *ast.CallExpr, fn *types.Func) {
+	c.libraryUses(b, func(call *ast.CallExpr, fn *types.Func) {
 		row := library.Lookup(library.NameOf(fn.Origin()))
 		if row.Shows == "" || !row.Allowed {
 			return
@@ -53,7 +53,7 @@ func (c *Checker) checkPrinting(b *body) {
 			p.argument(call.Args[len(call.Args)-1], templateVerb)
 		case "print":
 			for _, a := range call.Args[p.param:] {
-				if call.Ellipsis.IsValid() || c.TextMethod(b.info().TypeOf(a), 'v') == nil {
+				if call.Ellipsis.IsValid() || isImplicit(a) || c.TextMethod(b.info().TypeOf(a), 'v') == nil {
 					p.argument(a, 'v')
 				}
 			}
@@ -129,7 +129,7 @@ func (p *printing) format(args []ast.Expr) {
 // argument checks the argument a, which the call formats with verb. If a finding depends on what an interface value holds,
 // it is only suspected: argument keeps it for Confirm.
 func (p *printing) argument(a ast.Expr, verb rune) {
-	t := p.b.info().TypeOf(a)
+	t := p.b.argType(a)
 	if t == nil || t == types.Typ[types.UntypedNil] {
 		return
 	}
@@ -200,6 +200,9 @@ func (s *shown) report() {
 	}
 	if d != nil && p.shownAt != nil {
 		d.AsWarning().WithRelated(p.Position(p.shownAt), "this may show it outside of a log")
+	}
+	if d != nil && isImplicit(a) {
+		d.AsWarning().WithHelp("or call %s directly, with one expression for each argument, so that the compiler sees what it shows", p.name)
 	}
 	if d != nil && s.boxed != nil {
 		how := "put into an interface here"
@@ -314,7 +317,8 @@ func (s *shown) look(t types.Type, depth int, path string) {
 	}
 	s.seen[shownType{t, depth > 0}] = true
 	if e := s.RefTo(t); e != nil {
-		if inList := s.call != s.shows || s.call.Ellipsis.IsValid(); depth > 0 || !inList || s.TextMethod(t, s.verb) == nil {
+		inList := (s.call != s.shows || s.call.Ellipsis.IsValid()) && !isImplicit(s.arg)
+		if depth > 0 || !inList || s.TextMethod(t, s.verb) == nil {
 			s.reference, s.path = e, path
 			return
 		}
