@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -48,6 +49,7 @@ func tryCancel(l *Log) { crowd(l, %[1]d, true) }
 	g := buildGenerated(t, []variant{v}, module.BuildQuickly)
 	require.Empty(t, g.failed)
 	programs := startProcess(t, g.path)
+	programs.patience = 10 * time.Minute // one request runs all transactions of 10 000 processes
 	for i, s := range scenarios {
 		under, seed := "direct", r.Uint64()
 		if s.limits = limits[s.Name]; i%6 == 5 {
