@@ -57,6 +57,30 @@ func TestJoinedProgramsKeepTheirMeaning(t *testing.T) {
 	}
 }
 
+// TestManyWorkflowsStayWithinTheBudget joins so many programs that the fixed part of the analysis's
+// budget is not enough for them.
+func TestManyWorkflowsStayWithinTheBudget(t *testing.T) {
+	sample.Slow(t, "it compiles a large program")
+	r, dir := sample.Rand(t, 0), layOut(t, nil)
+	write(t, filepath.Join(dir, "many", "types.go"), "package p\n"+randomTypes)
+	for i := range 30 {
+		p, err := pruned(randomProcesses(r))
+		require.NoError(t, err)
+		p, err = renamed(p, fmt.Sprint("F", i))
+		require.NoError(t, err)
+		c, err := p.inFolder("many", fmt.Sprint("f", i))
+		require.NoError(t, err)
+		for file, text := range c.files {
+			write(t, filepath.Join(dir, "many", file), text)
+		}
+	}
+	result, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./many", Outside: []string{outsidePath}})
+	require.NoError(t, err)
+	for _, d := range result.Warnings {
+		require.NotContains(t, []string{"SF1406", "SF1407"}, d.Code, "%v", d)
+	}
+}
+
 // independentPrograms returns programs that have only the files types.go and helpers.go in common. If share is set, they use the latter.
 func independentPrograms(t *testing.T, r *rand.Rand, share bool) (cases []*testCase) {
 	for i := range 16 {

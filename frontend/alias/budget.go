@@ -14,9 +14,13 @@ import (
 
 // Work is counted in units, and not in time, so that no result depends on the machine. A unit is
 // roughly one visit of a pointer. What takes memory costs more, so that budgets also bound that.
+//
+// budgetForOp must exceed what ordinary code takes, or a program would lose precision only by
+// growing. Code that consists of workflows takes up to 700 units for an operation.
 const (
-	baseBudget  = 4_000_000 // for each attempt to answer a question
-	budgetForOp = 300       // in addition, for each operation of the program
+	baseBudget       = 4_000_000 // for each run of the solver
+	budgetForOp      = 800       // in addition, for each operation of the program
+	budgetsInAttempt = 3         // for all runs of an attempt together; each run follows more types
 
 	workForObject = 100 // and for an edge
 	workForOp     = 8   // of a new instance
@@ -68,9 +72,13 @@ type question struct {
 // and the run that it has given up. A question with the precision byType has no limit: the numbers
 // of its instances and objects are polynomial in the size of the program.
 func (p *program) attempt(q question) (a *analysis, ok bool) {
-	if q.precision < byType {
-		p.limit = p.work + p.budget
+	end := p.work + budgetsInAttempt*p.budget
+	grantBudget := func() {
+		if q.precision < byType {
+			p.limit = min(p.work+p.budget, end)
+		}
 	}
+	grantBudget()
 	defer func() {
 		p.limit, p.payer = math.MaxInt, nil
 		r := recover()
@@ -85,6 +93,7 @@ func (p *program) attempt(q question) (a *analysis, ok bool) {
 	maps.Copy(followed, q.followed)
 	a = q.earlier
 	for a == nil || a.precision != q.precision || a.lacks(q, followed) {
+		grantBudget()
 		a = p.newAnalysis(q.precision, maps.Clone(followed))
 		a.run()
 		a.known = a.facts()

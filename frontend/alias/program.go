@@ -17,7 +17,7 @@ type program struct {
 	p      *ir.Program
 	types  *types
 	models bool // false to analyze all of package concurrent, which tests the models
-	budget int  // for each attempt
+	budget int  // for each run of the solver
 	// judgesCrossings says that the meaning depends on where an entity has got a copy.
 	judgesCrossings bool
 
