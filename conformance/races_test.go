@@ -35,6 +35,8 @@ func TestCasesHaveNoRaces(t *testing.T) {
 	all, err := Cases()
 	require.NoError(t, err)
 	all = slices.DeleteFunc(all, func(c *Case) bool { return outsideOf(c.Name) != nil })
+	// With -race, gc evaluates the operands of m[k] += v in another order, in plain Go too.
+	all = slices.DeleteFunc(all, func(c *Case) bool { return c.Name == "values/two_bad_indexes" })
 	chosen := map[string]bool{casePrefix + "values/package_appends": true}
 	for _, c := range sample.Of(t, all, 4) {
 		chosen[casePrefix+c.Name] = true
