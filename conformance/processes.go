@@ -81,11 +81,13 @@ func (e *errands) send(c *client) {
 	e.kinds[id] = kind
 }
 
-// judge waits until all errands have come to their end, and checks their steps.
-func (e *errands) judge() {
+// judge waits until all errands have come to their end, but not for longer than limit, and checks
+// their steps.
+func (e *errands) judge(limit time.Duration) {
 	s := e.service.Session()
 	ids := slices.Sorted(maps.Keys(e.kinds))
-	for end := time.Now().Add(patience); len(ids) > 0 && time.Now().Before(end) && e.t.Context().Err() == nil; {
+	begin := time.Now()
+	for len(ids) > 0 && time.Since(begin) < limit && e.t.Context().Err() == nil {
 		if done, _ := e.state(s, ids[0]); !done {
 			time.Sleep(pause)
 			continue
@@ -98,7 +100,7 @@ func (e *errands) judge() {
 			e.t.Errorf("%s, of the kind %s: %s", id, e.kinds[id], fault)
 		}
 	}
-	e.t.Logf("%d errands", len(e.kinds))
+	e.t.Logf("%d errands, awaited for %s", len(e.kinds), time.Since(begin).Round(time.Second))
 }
 
 // state reports whether an errand has all of its steps, and returns what is wrong with it.
@@ -130,7 +132,7 @@ func processesOnce(t T, b *Bench) {
 			e.send(c)
 		}
 	})
-	e.judge()
+	e.judge(patience)
 }
 
 func processesUnderKills(t T, b *Bench) {
@@ -138,7 +140,9 @@ func processesUnderKills(t T, b *Bench) {
 	e := newErrands(t, b)
 	defer stop(t, e.service)
 	underKills(t, b, rnd, e.clients, 4, e.send)
-	e.judge()
+	// A cluster gets little done between two kills. So a crowd may still have hundreds of
+	// transactions to run, one after another, on an engine that has just started.
+	e.judge(10 * patience)
 }
 
 // underKills lets n clients call send, again and again, while their service is killed and restarted.
