@@ -28,7 +28,7 @@ func (c *Checker) refuseOmitted(b *body, at ast.Node, does string, f *types.Var)
 	}
 	d.WithHelp(wayOut)
 	if isImplicit(at) {
-		d.AsWarning()
+		d.Warning = true
 	}
 }
 
