@@ -23,6 +23,9 @@ func TestConformanceOnWorkers(t *testing.T) {
 
 func conform(t *testing.T, flags ...string) {
 	sample.NotForRaces(t, "it sees nothing of the target's processes")
+	// The test bounds/hostile_clients measures the server's memory, which these settings inflate.
+	t.Setenv("GOGC", "")
+	t.Setenv("GOMEMLIMIT", "")
 	target := conformancetest.NewProcess(t, native.Backend{})
 	paged := target.With(target.Name(), append(flags, "--page-size", "4")...) // so short that small lists and maps have several pages
 	only := func(x conformance.Test) bool { return conformance.Quick(x) || x.Name == "bounds/hostile_clients" }
