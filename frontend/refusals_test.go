@@ -123,6 +123,8 @@ func TestWarningsWhereTheCompilerIsUnsure(t *testing.T) {
 	const named = "func (e *E) String() string { return `e` }\n"
 	const encoder = "func newEncoder() interface{ Encode(any) error } { return json.NewEncoder(sha256.New()) }\n"
 	const fails = "func (e *E) Start() { go e.do() }\nfunc (e *E) do() error { "
+	const omits = "type T struct{ A int; F func() }\n//sfc:outside attempts=3\nfunc get() (T, error) { return T{}, nil }\n" +
+		"//sfc:process\nfunc R() string { "
 	cases := []struct{ code, source string }{
 		{"SF1401", give + "func M(es []*E) { l := []int{1}; for _, e := range es { l = give(e, l) } }"},
 		{"", give + "func M(es []*E) { for _, e := range es { give(e, []int{1}) } }"},
@@ -152,6 +154,10 @@ func TestWarningsWhereTheCompilerIsUnsure(t *testing.T) {
 		{"", encoder + "func M(e *E) error { slog.Info(`m`, `e`, e); return newEncoder().Encode(e.id) }"},
 		{"SF1308", "func M() string { return slog.Any(`p`, new(int)).String() }"},
 		{"", named + "func M(e *E) { slog.Info(`m`, slog.Any(`e`, e)) }"},
+
+		{"SF1603", omits + "return fmt.Sprint(get()) }"},
+		{"SF1603", omits + "t, _ := get(); f := fmt.Sprint; return f(t) }"},
+		{"", omits + "t, _ := get(); f := fmt.Sprint; return f(t.A) }"},
 
 		{"SF1610", fails + "slices.IndexFunc([][]int{e.list}, func(l []int) bool { l[0]++; return true }); return fmt.Errorf(`no`) }"},
 		{"SF1610", fails + "e.bump(e.list); return fmt.Errorf(`no`) }\nfunc (e *E) bump(l []int) { l[0]++ }"},
