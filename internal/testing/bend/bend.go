@@ -38,6 +38,8 @@ func Test(t *testing.T, file, text, by, pattern string) (string, error) {
 	overlay, err := json.Marshal(map[string]map[string]string{"Replace": {path: bent}})
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(list, overlay, 0o600))
-	out, err := exec.Command("go", "test", "-vet=off", "-ldflags=-w", "-overlay", list, "-run", pattern, ".").CombinedOutput()
+	command := exec.Command("go", "test", "-vet=off", "-ldflags=-w", "-overlay", list, "-run", pattern, ".")
+	command.Env = append(os.Environ(), "SFC_SLOW=1") // a test that is skipped as slow finds no mistake
+	out, err := command.CombinedOutput()
 	return string(out), err
 }
