@@ -130,15 +130,10 @@ func TestEffectsAreThoseOfTheLibrary(t *testing.T) {
 			}
 		}
 		// Each declared write must show, too. Otherwise the samples would be too poor to find one that is not declared.
-		effects, err := ir.ParseEffects(row.Effects, f.Type().NumIn())
-		require.NoError(t, err, name)
-		for _, e := range effects {
-			word := fmt.Sprintf("%c%d", e.Kind, e.Arg)
-			shows := slices.ContainsFunc(slices.Collect(maps.Keys(seen)), func(o observation) bool { return covers(Row{Effects: word}, o) })
-			if key := name + " " + word; strings.Contains("wWbps", word[:1]) && !shows {
-				used[key] = true
-				assert.NotEmpty(t, unobserved[key], "%s: declared %s, observed %v", name, word, slices.Sorted(maps.Keys(seen)))
-			}
+		for _, word := range unseenWrites(t, name, f, seen) {
+			key := name + " " + word
+			used[key] = true
+			assert.NotEmpty(t, unobserved[key], "%s: declared %s, observed %v", name, word, slices.Sorted(maps.Keys(seen)))
 		}
 	}
 	for _, exceptions := range []map[string]string{notCalled, undeclared, unobserved, unshared, table().hidden} {
@@ -146,6 +141,20 @@ func TestEffectsAreThoseOfTheLibrary(t *testing.T) {
 			assert.True(t, used[key], "the exception %q is not needed", key)
 		}
 	}
+}
+
+// unseenWrites returns the writes that the table declares for f, and that no observation shows.
+func unseenWrites(t *testing.T, name string, f reflect.Value, seen map[observation]bool) (words []string) {
+	effects, err := ir.ParseEffects(table().rows[name].Effects, f.Type().NumIn())
+	require.NoError(t, err, name)
+	for _, e := range effects {
+		word := fmt.Sprintf("%c%d", e.Kind, e.Arg)
+		shows := slices.ContainsFunc(slices.Collect(maps.Keys(seen)), func(o observation) bool { return covers(Row{Effects: word}, o) })
+		if strings.Contains("wWbps", word[:1]) && !shows {
+			words = append(words, word)
+		}
+	}
+	return words
 }
 
 // TestObservations checks the observer with functions whose effects are plain to see.
@@ -229,7 +238,12 @@ func observeAll(t *testing.T, name string, f reflect.Value) (seen map[observatio
 	seen = map[observation]bool{}
 	random, succeeded := sample.Rand(t, 2), strings.HasPrefix(name, "log.Panic")
 	plain := !slices.ContainsFunc(slices.Collect(f.Type().Ins()), func(t reflect.Type) bool { return t.Kind() > reflect.Complex128 && t.Kind() != reflect.String })
-	for i := 0; i < callsOfEach && (!plain || !succeeded) || !succeeded && i < 20*callsOfEach; i++ {
+	for i := range 20 * callsOfEach {
+		// Some writes are rare: fmt.Fscanf writes only if its input, format and operand agree.
+		calledEnough := plain || i >= callsOfEach
+		if calledEnough && succeeded && len(unseenWrites(t, name, f, seen)) == 0 {
+			break
+		}
 		s := &sampler{Rand: random, small: name == "math/big.Int.Exp", given: map[unsafe.Pointer]bool{}}
 		err = observe(s, f, seen)
 		succeeded = succeeded || err == nil
