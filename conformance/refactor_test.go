@@ -50,11 +50,22 @@ type refactorer struct {
 	marksErrors bool // see undoingError
 }
 
-func newRefactorer(t *testing.T, r *rand.Rand) *refactorer {
+// newRefactorer returns a refactorer for random programs, scenarios and the given cases.
+func newRefactorer(t *testing.T, r *rand.Rand, cases ...*testCase) *refactorer {
 	x := &refactorer{t: t, r: r, dir: layOut(t, nil), imported: map[string]*types.Package{}}
-	all, err := packages.Load(&packages.Config{Dir: x.dir, Mode: packages.NeedName | packages.NeedTypes}, strings.Fields(
-		"cases/out github.com/stateful-entities/sfc golang.org/x/sync/errgroup golang.org/x/sync/semaphore "+
-			"bytes cmp context errors fmt iter log/slog maps math math/rand math/rand/v2 regexp runtime slices sort strconv strings sync sync/atomic time")...)
+	paths := strings.Fields(
+		"cases/out github.com/stateful-entities/sfc golang.org/x/sync/errgroup golang.org/x/sync/semaphore " +
+			"bytes cmp context errors fmt iter log/slog maps math math/rand math/rand/v2 regexp runtime slices sort strconv strings sync sync/atomic time")
+	for _, c := range cases {
+		for name, text := range c.files {
+			file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
+			require.NoError(t, err)
+			for _, spec := range file.Imports {
+				paths = append(paths, strings.Trim(spec.Path.Value, `"`))
+			}
+		}
+	}
+	all, err := packages.Load(&packages.Config{Dir: x.dir, Mode: packages.NeedName | packages.NeedTypes}, paths...)
 	require.NoError(t, err)
 	for _, p := range all {
 		x.imported[p.PkgPath] = p.Types

@@ -175,10 +175,10 @@ func (s *scenario) codes(list diag.List, warnings bool) (codes []string) {
 func TestRefactoredProcessesEqualPlainGo(t *testing.T) {
 	sample.Slow(t, "it builds a package for each program")
 	r := sample.Rand(t, 0)
-	x, count := newRefactorer(t, r), tally{}
 	written := slices.DeleteFunc(allCases(t), func(c *testCase) bool {
 		return !strings.HasPrefix(c.name, "processes/") || len(c.files) > 1 || c.acceptsCopies()
 	})
+	x, count := newRefactorer(t, r, written...), tally{}
 	var cases []*testCase
 	programs := 16
 	if sample.All() {
