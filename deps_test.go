@@ -29,15 +29,15 @@ var rules = []rule{
 	{"frontend", []string{"ir", "internal/workflow/stack", "internal/compile/diag", "internal/base/near", "internal/compile/callgraph", "internal/base/funcname", "frontend"}},
 	{"frontend/library", nil},                     // the steps, each of which knows those before it
 	{"frontend/library/concurrent", []string{""}}, // entity code
-	{"frontend/source", []string{"ir", "internal/compile/diag", "frontend/library", "frontend/internal/outside"}},
+	{"frontend/source", []string{"ir", "internal/compile/diag", "frontend/library", "frontend/internal/outside", "frontend/internal/pure"}},
 	{"frontend/check", []string{"ir", "internal/compile/diag", "internal/base/near", "frontend/library", "frontend/source", "frontend/alias", "frontend/internal"}},
 	{"frontend/lower", []string{"ir", "internal/workflow/stack", "internal/compile/diag", "frontend/library", "frontend/source", "frontend/check", "frontend/internal"}},
 	{"frontend/internal", []string{"ir", "internal/compile/diag", "internal/compile/golink", "internal/compile/callgraph", "frontend/internal"}},
 	{"frontend/alias", []string{"ir", "internal/workflow/stack", "internal/compile/callgraph", "internal/compile/golink", "frontend/library", "frontend/internal/debug", "frontend/internal/inplace"}},
 	{"frontend/plain", []string{"", "internal/project/cover", "internal/compile/diag", "frontend/internal/outside"}},
-	{"runner", []string{"", "runner", "internal/workflow/stack", "internal/workflow/track", "internal/workflow/called", "internal/base/meter", "internal/base/logging", "internal/base/funcname", "internal/base/textfile"}},
+	{"runner", []string{"", "runner", "internal/workflow/stack", "internal/workflow/track", "internal/workflow/called", "internal/base/meter", "internal/base/isolate", "internal/base/logging", "internal/base/funcname", "internal/base/textfile"}},
 	{"runner/execution", []string{"", "runner", "internal/http/api", "internal/workflow/stack", "internal/workflow/track", "internal/workflow/called", "internal/workflow/dump", "internal/base/logging"}},
-	{"runner/codegen", []string{"", "ir", "internal/workflow/stack", "internal/workflow/callee"}},
+	{"runner/codegen", []string{"", "ir", "internal/compile/golink", "internal/workflow/stack", "internal/workflow/callee"}},
 	{"internal/workflow/callee", []string{"ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
 	{"backends/process", []string{"", "ir", "runner", "internal/http/api", "internal/workflow/track", "internal/workflow/dump", "internal/deploy/option"}}, // what runs requests does not import the HTTP server
@@ -68,7 +68,7 @@ var rules = []rule{
 	{"internal/workflow/called", []string{"", "runner", "internal/workflow/track"}},
 	{"internal/workflow/dump", []string{"runner", "internal/http/api", "internal/workflow/stack", "internal/base/funcname"}},
 	{"internal/http/webhook", []string{"ir", "runner", "internal/base/textfile"}},
-	{"internal/workflow/upgrade", []string{"ir", "runner", "internal/workflow/stack", "internal/base/clone", "internal/base/funcname"}},
+	{"internal/workflow/upgrade", []string{"ir", "runner", "internal/compile/golink", "internal/workflow/stack", "internal/base/clone", "internal/base/funcname"}},
 	{"conformance", []string{"", "ir", "runner", "frontend", "backends", "internal", "conformance"}},
 	{"clients", []string{"internal/http/api"}},
 	{"examples", []string{"", "examples"}},

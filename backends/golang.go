@@ -66,6 +66,9 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 		Runtime: r, Package: path.Base(r.Import), Defaults: o.Target, Traces: o.Traces, Links: &links{},
 		Webhooks: o.Webhooks, S3: o.S3,
 	}
+	if err := addPure(b, p, t, o.Library == ""); err != nil {
+		return nil, err
+	}
 	t.Outside = outsidePackages(p, o, t.Links)
 	t.Links.addTypes(p)
 	if len(t.Outside) > 0 {
@@ -114,6 +117,7 @@ type tie struct {
 	Outside               []*outsidePackage
 	Webhooks              []gateway.Webhook
 	Links                 *links
+	Pure                  *pureLinks // for pureFile; for workerFile, it is not nil if there is such a file
 	Traces, S3            bool
 	Worker                bool // for workerFile
 }
@@ -138,7 +142,7 @@ import (
 	program {{printf "%q" .Generated}}
 {{range $i, $path := .Links.Imports}}	link{{$i}} {{printf "%q" $path}}
 {{end}}{{range .Links.Initialized}}	_ {{printf "%q" .}}
-{{end}}{{if .Links.Hidden}}	_ "unsafe"
+{{end}}{{if or .Links.Hidden .Pure}}	_ "unsafe"
 {{end}}
 	"github.com/stateful-entities/sfc/backends/gateway"
 {{- if .Traces}}

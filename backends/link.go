@@ -87,6 +87,11 @@ func (l *links) addTypes(p *ir.Program) {
 	}) {
 		return
 	}
+	l.addDynamicTypes(p)
+}
+
+// addDynamicTypes adds the dynamic types of p that plain Go can name.
+func (l *links) addDynamicTypes(p *ir.Program) {
 	for _, t := range ir.DynamicTypes(p) {
 		if text, ok := goType(p, t); ok && strings.Contains(text, `"`) {
 			l.Types = append(l.Types, [2]string{t.String(), l.expression(text)})

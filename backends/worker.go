@@ -5,6 +5,7 @@ package backends
 import (
 	"text/template"
 
+	"github.com/stateful-entities/sfc/internal/compile/golink"
 	"github.com/stateful-entities/sfc/internal/deploy/choice"
 	"github.com/stateful-entities/sfc/internal/deploy/engines"
 	"github.com/stateful-entities/sfc/ir"
@@ -17,6 +18,9 @@ func addWorker(b *Bundle, p *ir.Program, t tie) (err error) {
 		return nil
 	}
 	t.Worker, t.Outside, t.Links = true, nil, &links{}
+	if len(golink.Pure(p)) > 0 {
+		t.Pure = &pureLinks{}
+	}
 	b.Files[engines.WorkerFile], err = t.write(workerFile)
 	return err
 }
@@ -29,7 +33,12 @@ var workerFile = template.Must(template.New(engines.WorkerFile).Parse(`// Code g
 //
 //	go build -o sfc.worker worker.go
 package main
-` + common + `
+` + common + `{{if .Pure}}
+// isWorker makes the user's packages skip the initializers that their pure functions do not need.
+//
+//go:linkname isWorker github.com/stateful-entities/sfc/runner.isWorker
+var isWorker = true
+{{end}}
 func main() {
 	t := target()
 	worker := t

@@ -3,6 +3,7 @@
 package frontend
 
 import (
+	"errors"
 	"iter"
 	"path/filepath"
 
@@ -29,7 +30,8 @@ func CompileEach(dir string, folders []string) iter.Seq2[*Result, error] {
 func compileLoaded(o Options, l *source.Program) (*Result, error) {
 	if l != nil {
 		callbacks := map[lower.LibraryCall]bool{}
-		if r, err := compile(o, l, nil, callbacks); len(callbacks) == 0 {
+		r, err := compile(o, l, nil, callbacks)
+		if _, lacksSource := errors.AsType[missingSourceError](err); len(callbacks) == 0 && !lacksSource {
 			return r, err
 		}
 	}

@@ -20,7 +20,6 @@ import (
 	"golang.org/x/tools/go/packages"
 
 	"github.com/stateful-entities/sfc/frontend/library"
-	"github.com/stateful-entities/sfc/frontend/lower"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/internal/testing/sample"
@@ -47,7 +46,7 @@ func newTestModule(t *testing.T, files map[string]string) *testModule {
 		".sfc/sfc.go": string(own),
 
 		".decimal/go.mod":     "module example.org/decimal\n\ngo 1.26\n",
-		".decimal/decimal.go": "package decimal\n\nfunc Half(n int) int { return n / 2 }\n",
+		".decimal/decimal.go": "package decimal\n\nvar calls int\n\nfunc Half(n int) int { return n / 2 }\n\nfunc Counted(n int) int { calls++; return n }\n",
 	}
 	for name, text := range files {
 		all[name] = text
@@ -90,11 +89,7 @@ func (m *testModule) result(t *testing.T, folder string) (*Result, error) {
 	require.NotNil(t, root, folder)
 	l, err := source.Arrange(root, slices.Collect(maps.Values(m.pkgs)))
 	require.NoError(t, err)
-	o, callbacks := Options{Dir: m.dir, Pattern: "./" + folder, Outside: m.outside()}, map[lower.LibraryCall]bool{}
-	if r, err := compile(o, l, nil, callbacks); len(callbacks) == 0 {
-		return r, err
-	}
-	return Compile(o)
+	return compileLoaded(Options{Dir: m.dir, Pattern: "./" + folder, Outside: m.outside()}, l)
 }
 
 func (m *testModule) plain(t *testing.T, folder string, l diag.List) string {

@@ -18,6 +18,7 @@
 package frontend
 
 import (
+	"errors"
 	"go/token"
 	"go/types"
 	"slices"
@@ -26,6 +27,8 @@ import (
 	"golang.org/x/tools/go/packages"
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
+	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/lower"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
@@ -63,6 +66,8 @@ type Options struct {
 
 	// Overlay maps the absolute paths of Go files to contents that replace them.
 	Overlay map[string][]byte
+
+	found []string // see pure.Libraries
 }
 
 // A Result is a program that was accepted.
@@ -82,7 +87,10 @@ type Result struct {
 	// Final has the ends of the functions and literals with which processes begin, each with the
 	// errors of ir.Func.Final. It is nil if the program has no such errors.
 	Final map[token.Position][]string
-	work  int // that package alias has done, for tests
+	// Source is nil, or has the files with which a bundle must replace the user's module, by their
+	// paths in it. They skip the initializers that processes for pure functions do not need.
+	Source map[string][]byte
+	work   int // that package alias has done, for tests
 }
 
 // An Omission is an exported function or method that clients cannot request.
@@ -115,12 +123,14 @@ func Compile(o Options) (*Result, error) {
 	callbacks := map[lower.LibraryCall]bool{}
 	callees := o.likelyCallees(root)
 	for {
-		l, err := source.Load(config, root, o.Pure, callees)
+		l, err := source.Load(config, root, slices.Concat(o.Pure, o.found), callees)
 		if err != nil {
 			return nil, err
 		}
 		r, err := compile(o, l, callees, callbacks)
-		if isLoaded(callbacks, callees) {
+		if missing, ok := errors.AsType[missingSourceError](err); ok {
+			o.found = append(o.found, missing...)
+		} else if isLoaded(callbacks, callees) {
 			return r, err
 		}
 		callees = append(callees, libraryPackages(callbacks)...)
@@ -155,6 +165,7 @@ func (o Options) retained() []string {
 func compile(o Options, l *source.Program, callees []string, callbacks map[lower.LibraryCall]bool) (_ *Result, err error) {
 	l.Outside, l.Bounded, l.Waiting, l.Inits = o.Outside, o.Bounded, map[string]bool{}, outside.Inits{}
 	l.Public, l.Settings = o.Public[l.Main.PkgPath], outside.Settings{}
+	l.Libraries = pure.Libraries{Listed: slices.Concat(o.Pure, library.Pure), Found: o.found, Linked: map[*types.Func]bool{}}
 	defer l.Clients.Restore()
 	c := &compilation{Program: l, callees: callees, loaded: l.Funcs, previous: o.Previous, callbacks: callbacks}
 	c.asked.Immutable = o.Immutable
@@ -174,14 +185,24 @@ func compile(o Options, l *source.Program, callees []string, callbacks map[lower
 		}
 	}
 	c.surface = source.FindSurface(l)
+	c.deferLibraryInits()
 	if c.run() && c.report() {
 		c.finish()
 		c.Diags.Add(warnings...)
 	}
-	if err := further(c.omitted, c.Diags).Err(); err != nil {
+	if c.missing != nil {
+		return nil, c.missing
+	}
+	if err := c.atUsersCalls(further(c.omitted, c.Diags)).Err(); err != nil {
 		return nil, err
 	}
-	return &Result{Program: c.IR, Warnings: c.Diags, Omitted: c.surface.Omitted, Constants: c.surface.Constants(), Blocking: c.positions(), Stacks: c.stacks(), Final: c.finalErrors(), work: c.work}, nil
+	r := &Result{Program: c.IR, Omitted: c.surface.Omitted, Constants: c.surface.Constants(), Blocking: c.positions(), Stacks: c.stacks(), Final: c.finalErrors(), work: c.work}
+	l.Clients.Restore() // the guards need the syntax as it is written
+	if r.Source, err = c.guardedSource(o.Overlay); err != nil {
+		return nil, err
+	}
+	r.Warnings = c.Diags
+	return r, nil
 }
 
 // functionsWith returns the functions that contain the errors in a list, and reports whether all of them are in function bodies.

@@ -68,6 +68,9 @@ func (c *compilation) checkCopies() {
 			WithHelp("or choose a capacity that is enough: `make([]T, 0, n)`").AsWarning()
 	}
 	for _, found := range r.Stale(func(name string) bool { return c.calls.Waits(c.IR.Func(name)) }) {
+		if c.seemsToRead(found.Write.Step) {
+			continue
+		}
 		at := finding{found, c}.position
 		c.refuse("SF1607", c.IR.Func(found.At.Func), found.At.Step, "%s is a copy, which the process uses after it has waited, but %s may write to the entity's side meanwhile", found.What, inWords(found.Write.Func)).
 			WithRelated(at(found.Other), "the process waits here").

@@ -16,6 +16,7 @@ import (
 	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/internal/debug"
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/lower"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/callgraph"
@@ -34,7 +35,8 @@ type compilation struct {
 	// These facts decide how code is lowered, but only lowered code shows them. So do Clients, Inits and Waiting of the program.
 	callbacks map[lower.LibraryCall]bool // library calls whose callee is compiled from its source
 	plan      lower.Plan
-	settled   bool // decideSettings has nothing more to try
+	settled   bool               // decideSettings has nothing more to try
+	missing   missingSourceError // set by decideLibraries if the passes must begin again
 
 	// The results of the passes, in their order:
 	surface *source.Surface
@@ -90,6 +92,7 @@ func (c *compilation) learn(l level, what string) outcome {
 	}
 	if l < sharing {
 		c.plan.Chosen, c.plan.Omitted, c.plan.Marks = map[token.Pos]bool{}, map[*types.Func]bool{}, true
+		c.plan.Writes = pure.Writes{}
 		c.checked, c.omitted, c.guessed, c.locking = nil, nil, nil, locking{}
 	}
 	c.Result, c.facts, c.memory, c.calls = &lower.Result{}, nil, nil, nil
@@ -102,7 +105,7 @@ func (c *compilation) learn(l level, what string) outcome {
 // learns all that it can, so far fewer rounds than functions are needed. The bound on the rounds
 // turns a pass that breaks this rule into an internal error.
 func (c *compilation) run() bool {
-	passes := []func() outcome{c.checkSource, c.lowerSource, c.analyze, c.decideSharing, c.decideWaiting, c.decideSplits, c.decideInPlace, c.decideForms}
+	passes := []func() outcome{c.checkSource, c.lowerSource, c.analyze, c.decideSharing, c.decideWaiting, c.decideSplits, c.decideInPlace, c.decideWrites, c.decideForms}
 	c.learn(entityCode, "the source")
 	for i := 0; i < len(passes); {
 		if c.rounds > 100+len(c.loaded) {
@@ -281,10 +284,13 @@ func (c *compilation) decideSplits() outcome {
 }
 
 // omit leaves out the functions with the errors in a list, which it empties. The program is refused then. The passes only go on to find the errors
-// in its other functions. But first, decideSettings may remove the cause of the errors.
+// in its other functions. But first, decideSettings and decideLibraries may remove the cause of the errors.
 func (c *compilation) omit(list *diag.List) outcome {
 	if !c.settled {
 		return c.decideSettings()
+	}
+	if decided := c.decideLibraries(*list); decided != next {
+		return decided
 	}
 	known := len(c.omitted)
 	c.omitted, *list = further(c.omitted, *list), nil

@@ -81,7 +81,12 @@ func (c *compilation) concernsEntities(o types.Object) bool {
 // keepInits makes entity code of the init functions whose variables it uses, each only once, and reports whether there are any.
 func (c *compilation) keepInits() (kept bool) {
 	for _, decl := range c.checked.MissedInits() {
-		if c.Settings.Allowed && c.Settings.Kept[decl] == nil {
+		if i := slices.Index(c.Libraries.Deferred, decl); i >= 0 {
+			if c.Settings.Allowed && !c.IsProtobuf(decl.Pos()) { // Protobuf's need reflection
+				c.Libraries.Deferred, kept = slices.Delete(c.Libraries.Deferred, i, i+1), true
+				delete(c.Inits, decl)
+			}
+		} else if c.Settings.Allowed && c.Settings.Kept[decl] == nil {
 			c.Settings.Kept[decl], kept = c.Inits[decl], true
 			delete(c.Inits, decl)
 		}

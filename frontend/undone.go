@@ -208,7 +208,7 @@ func (u *undoneCheck) own(n *callgraph.Node, step ir.Step) (c changes) {
 	case *ir.CallFunc, *ir.CallInterface, *ir.Invoke, *ir.Append:
 		changed = false
 	case *ir.CallExtern: // the writes of its callbacks are in their summaries
-		c.wrote = strings.ContainsAny(u.IR.Extern(s.Extern).Effects, "wWbpsk") // see ir.Effect
+		c.wrote = !u.seemsToRead(s) && strings.ContainsAny(u.IR.Extern(s.Extern).Effects, "wWbpsk") // see ir.Effect
 		changed = changed && c.wrote
 	case *ir.Set:
 		_, isLocal := s.Place.(*ir.Name)

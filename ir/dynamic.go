@@ -72,7 +72,7 @@ func lentBoxes(p *Program, f *Func) map[*Box]bool {
 	lent := map[*Box]bool{}
 	for step := range f.Steps() {
 		call, ok := step.(*CallExtern)
-		if !ok || p.Extern(call.Extern) == nil {
+		if !ok || p.Extern(call.Extern) == nil || p.Extern(call.Extern).Link != "" {
 			continue
 		}
 		effects, err := ParseEffects(p.Extern(call.Extern).Effects, len(call.Args))
@@ -103,7 +103,7 @@ type typeSet struct {
 // newTypeSet returns a set with the types that the library puts into interfaces of p: those that package json decodes into a value of type any.
 func newTypeSet(p *Program) typeSet {
 	set := typeSet{p, map[string]*Type{}}
-	if slices.ContainsFunc(p.Externs, func(x *Extern) bool { return strings.HasPrefix(x.Name, "go:encoding/json.") }) {
+	if slices.ContainsFunc(p.Externs, func(x *Extern) bool { return x.Link != "" || strings.HasPrefix(x.Name, "go:encoding/json.") }) {
 		set.add(ListType(Basic(Any)))
 		set.add(MapType(Basic(String), Basic(Any)))
 	}

@@ -265,6 +265,10 @@ type Extern struct {
 	Steps       string  `ir:"steps,opt"`    // cost in steps; "": in proportion to the texts, lists and maps among the arguments
 	Bytes       string  `ir:"bytes,opt"`    // memory that it allocates
 	Replacement string  `ir:"twin,opt"`     // function of package runner that runs in its place
+	// Link is only set for a pure function, which is the user's own code and gets copies of its
+	// arguments. Link has the form of Func.Link, and Digest identifies the code behind it.
+	Link   string `ir:"link,opt"`
+	Digest string `ir:"digest,opt"`
 
 	// Twin is a copy of Replacement, which [Complete] makes.
 	//

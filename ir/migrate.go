@@ -182,7 +182,7 @@ var randomExtern = regexp.MustCompile(`^go:crypto/rand\.|uuid\.New(String|Random
 // asksRequest reports whether a step uses the time, the caller or the random numbers of its request, or other random numbers.
 func asksRequest(p *Program, step Step) bool {
 	if call, ok := step.(*CallExtern); ok {
-		if x := p.Extern(call.Extern); x != nil && (x.Replacement == "RandN" || strings.HasPrefix(x.Replacement, "t.") || randomExtern.MatchString(x.Name)) {
+		if x := p.Extern(call.Extern); x != nil && (x.Link != "" || x.Replacement == "RandN" || strings.HasPrefix(x.Replacement, "t.") || randomExtern.MatchString(x.Name)) {
 			return true
 		}
 	}

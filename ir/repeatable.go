@@ -32,7 +32,7 @@ func mayDraw(p *Program, step Step) bool {
 		return i.Method == "Read"
 	case *CallExtern:
 		x := p.Extern(i.Extern)
-		return x == nil || randomExtern.MatchString(x.Name) || slices.ContainsFunc(x.Params, func(t *Type) bool { return strings.HasSuffix(t.Name, "Reader") })
+		return x == nil || x.Link != "" || randomExtern.MatchString(x.Name) || slices.ContainsFunc(x.Params, func(t *Type) bool { return strings.HasSuffix(t.Name, "Reader") })
 	}
 	return false
 }

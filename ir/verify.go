@@ -386,6 +386,9 @@ func (v *verifier) extern(x *Extern) {
 		for _, t := range append(slices.Clone(x.Params), x.Results...) {
 			v.valueType(t)
 		}
+		if x.Link != "" && (x.Method || x.Variadic || x.Calls || x.Debug || x.Replacement != "") {
+			v.fail("an extern with a link has none of method, variadic, calls, debug and twin")
+		}
 		if x.Method && len(x.Params) == 0 {
 			v.fail("a method's first parameter is its receiver")
 		}

@@ -86,18 +86,22 @@ func (w *writeBack) encode(p *Program, whole bool) ([]byte, error) {
 
 // decodeAnswer decodes the answer to a call of fn. It stops the process on an error.
 func (t *Thread) decodeAnswer(fn *Func, answer []byte) (w writeBack) {
-	results := t.New(fn)
-	err := t.prog.Decode(answer, func(d *Dec) {
-		w = writeBack{results: results, call: w.call}
-		results.Dec(d)
+	w.results = t.New(fn)
+	if err := w.decode(t.prog, answer); err != nil {
+		t.stop(Stop{Code: "Unavailable", Message: fmt.Sprintf("frame of %s: %v", fn.Name, err)})
+	}
+	return w
+}
+
+// decode reads an answer. w.results must be a new frame.
+func (w *writeBack) decode(p *Program, answer []byte) error {
+	return p.Decode(answer, func(d *Dec) {
+		*w = writeBack{results: w.results, call: w.call}
+		w.results.Dec(d)
 		if d.i < len(d.b) {
 			w.decodeWrites(d)
 		}
 	})
-	if err != nil {
-		t.stop(Stop{Code: "Unavailable", Message: fmt.Sprintf("frame of %s: %v", fn.Name, err)})
-	}
-	return w
 }
 
 func (w *writeBack) decodeWrites(d *Dec) {

@@ -30,6 +30,9 @@ type Border struct {
 	lent map[any]reflect.Value
 	loan *loan // of the present call
 	last *lastStack
+	// placeholders maps references to their placeholders and back. It is nil unless the present
+	// call is that of a pure function.
+	placeholders map[any]reflect.Value
 }
 
 // NewBorder returns a Border for the package with the given import path. errs has its error variables, by the names that they have
@@ -219,6 +222,9 @@ func (c *copier) copy(to, from reflect.Value) {
 		}
 		return
 	}
+	if copied := c.reference(to, from); copied {
+		return
+	}
 	switch from.Kind() {
 	case reflect.Struct:
 		c.fields(to, from)
@@ -364,12 +370,21 @@ func (c *copier) slice(to, from reflect.Value) {
 	if !ok {
 		v = reflect.MakeSlice(reflect.SliceOf(key.to), all.Len(), all.Len())
 		c.made[made] = v
-		for i := range all.Len() {
-			c.copy(v.Index(i), all.Index(i))
-		}
+		c.elements(v, all)
 	}
 	first := all.Cap() - from.Cap()
 	to.Set(v.Slice(first, first+from.Len()).Convert(to.Type()))
+}
+
+// elements copies the elements of a slice.
+func (c *copier) elements(to, from reflect.Value) {
+	if t := to.Type().Elem(); t == from.Type().Elem() && t.Kind() <= reflect.Complex128 {
+		reflect.Copy(to, from)
+		return
+	}
+	for i := range from.Len() {
+		c.copy(to.Index(i), from.Index(i))
+	}
 }
 
 // all calls copy, which copies values that may share memory, until the copies share it too.

@@ -33,6 +33,9 @@ func (c *copier) boxed(to, from reflect.Value) {
 		return
 	}
 	v := reflect.New(c.dynamicType(t)).Elem()
+	if !v.Type().AssignableTo(to.Type()) {
+		panic(fmt.Sprintf("the type %s cannot pass in this interface: export it from the package of the interface", t))
+	}
 	c.copy(v, addressable(from.Elem()))
 	to.Set(v)
 }

@@ -33,7 +33,7 @@ type continuation struct {
 }
 
 func (ft *FrameType) link(codecs []Codec) {
-	ft.codecs = codecs
+	ft.codecs, ft.points = codecs, nil
 	t := reflect.TypeOf(ft.Type).Elem()
 	for text := range strings.SplitSeq(ft.Live, ";") {
 		words, unw := strings.Fields(text), 0

@@ -40,10 +40,17 @@ func (t *Thread) refill(steps, bytes int64) {
 		return
 	}
 	t.report(steps, bytes)
-	if (m.Steps < 0 || m.Bytes < 0) && !m.Refill() {
-		t.stop(Stop{Code: "Conflict", at: "?"}) // the outcome is discarded, and finding the position is slow
+	if m.Steps < 0 || m.Bytes < 0 {
+		t.askMeter()
 	}
 	t.report(steps, bytes)
+}
+
+// askMeter stops the request unless its meter lets it continue.
+func (t *Thread) askMeter() {
+	if !t.meter.Refill() {
+		t.stop(Stop{Code: "Conflict", at: "?"}) // the outcome is discarded, and finding the position is slow
+	}
 }
 
 // renewLimits resets the limits of a process for its next step.

@@ -21,7 +21,7 @@ func (t *Thread) receive(g suspended, answer []byte) (results Frame, undo func()
 	if w.call == nil {
 		return w.results, func() {}
 	}
-	r := &receiver{program: t.prog, seen: map[memoryOf]bool{}, room: map[memoryOf]bool{}, shared: map[memoryOf]stack.Label{}}
+	r := newReceiver(t.prog)
 	if rules, back := g.rules(); back { // otherwise the originals get the writes, because results may point to them
 		r.rules = rules
 		r.pair(&w, g)
@@ -29,19 +29,7 @@ func (t *Thread) receive(g suspended, answer []byte) (results Frame, undo func()
 			t.stop(Stop{Code: "Unavailable", Message: fmt.Sprintf("%s %s (SF1603)", g.outside.Func().Name, why), at: waitingPlace(g.stack)})
 		}
 	}
-	for _, p := range w.results.Results() {
-		r.rebind(reflect.ValueOf(p).Elem())
-	}
-	for _, x := range w.writes {
-		if live := r.find(x.target, x.target.Type()); live.IsValid() {
-			x.target = live
-		}
-		if !t.prog.isPackageMemory(x.target) {
-			r.rebind(x.image)
-			r.rebind(x.deleted)
-			r.inverses = append(r.inverses, t.prog.apply(x))
-		}
-	}
+	r.apply(&w)
 	return w.results, func() {
 		for _, x := range slices.Backward(r.inverses) {
 			t.prog.apply(x)
@@ -94,6 +82,27 @@ type receiver struct {
 	inverses []write
 }
 
+func newReceiver(p *Program) *receiver {
+	return &receiver{program: p, seen: map[memoryOf]bool{}, room: map[memoryOf]bool{}, shared: map[memoryOf]stack.Label{}}
+}
+
+// apply makes the writes of w in the paired memory, and lets the results of w refer to that memory.
+func (r *receiver) apply(w *writeBack) {
+	for _, p := range w.results.Results() {
+		r.rebind(reflect.ValueOf(p).Elem())
+	}
+	for _, x := range w.writes {
+		if live := r.find(x.target, x.target.Type()); live.IsValid() {
+			x.target = live
+		}
+		if !r.program.isPackageMemory(x.target) {
+			r.rebind(x.image)
+			r.rebind(x.deleted)
+			r.inverses = append(r.inverses, r.program.apply(x))
+		}
+	}
+}
+
 func (r *receiver) pair(w *writeBack, g suspended) {
 	live := g.outside.Args()
 	for i, p := range w.call.Args() {
@@ -101,6 +110,11 @@ func (r *receiver) pair(w *writeBack, g suspended) {
 	}
 	_, values := g.contextValues()
 	r.walkElements(reflect.ValueOf(w.values), reflect.ValueOf(values), stack.LabelOf(len(live)), "")
+	r.drain()
+}
+
+// drain pairs all memory that the pairs so far lead to.
+func (r *receiver) drain() {
 	for len(r.queue)+len(r.last) > 0 {
 		if len(r.queue) == 0 {
 			r.queue, r.last = r.last, nil

@@ -47,7 +47,11 @@ func (s *source) lower(target backends.Backend) (*backends.Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	return target.Lower(s.program, o)
+	bundle, err := target.Lower(s.program, o)
+	if err != nil {
+		return nil, err
+	}
+	return bundle, s.addSource(bundle)
 }
 
 // lowerLibrary generates the program for a target as a package that other code can import. dir is the folder for the

@@ -127,7 +127,7 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 	s := ts.Value(running).(*served)
 	*s = served{cmd: exec.Command("sfc", args...), stdout: &bytes.Buffer{}, stderr: &bytes.Buffer{}, read: make(chan struct{})}
 	s.cmd.Dir, s.cmd.Stderr = ts.MkAbs("."), s.stderr
-	for _, name := range []string{"PATH", "HOME", "GOCACHE", "GOMODCACHE", "GOPROXY", "GOFLAGS", "GOTOOLCHAIN", "TMPDIR", "SFC_MODULE", "SFC_TARGET", "SFC_PROGRESS", "MODEL_KEY", "APP_TOKEN", "APP_LIMIT", "APP_REGIONS"} {
+	for _, name := range []string{"PATH", "HOME", "GOCACHE", "GOMODCACHE", "GOPROXY", "GOFLAGS", "GOTOOLCHAIN", "TMPDIR", "SFC_MODULE", "SFC_TARGET", "SFC_ENGINES", "SFC_PROGRESS", "MODEL_KEY", "APP_TOKEN", "APP_LIMIT", "APP_REGIONS"} {
 		if value := ts.Getenv(name); value != "" {
 			s.cmd.Env = append(s.cmd.Env, name+"="+value)
 		}

@@ -35,8 +35,9 @@ type source struct {
 	stacks      map[token.Position][]string
 	final       map[token.Position][]string
 	blocking    map[token.Position]bool
-	consts      map[string]any // for typed clients; nil for an IR file
-	module      *module.Module // the user's; nil for an IR file outside a module
+	consts      map[string]any    // for typed clients; nil for an IR file
+	guarded     map[string][]byte // see frontend.Result.Source
+	module      *module.Module    // the user's; nil for an IR file outside a module
 	config      *module.Config
 	webhooks    []gateway.Webhook
 	arg         string // the argument
@@ -153,6 +154,7 @@ func (s *source) compile(ctx context.Context, before *ir.Program, retain ...stri
 	}
 	s.program, s.warnings, s.omitted = result.Program, result.Warnings, result.Omitted
 	s.consts, s.blocking, s.stacks, s.final = result.Constants, result.Blocking, result.Stacks, result.Final
+	s.guarded = result.Source
 	return nil
 }
 

@@ -94,6 +94,8 @@ type Place struct {
 	Line int
 	Func string  // the function's name in the IR
 	Step ir.Step // the step there; nil for the declaration of the function
+
+	Argument int // for a write by a pure function: the index of the argument that leads to the memory
 }
 
 func (p Place) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) }
@@ -129,6 +131,8 @@ const (
 
 // A Report is the result of an analysis.
 type Report struct {
+	excused func(write Place) bool // see Excuse; may be nil
+
 	Findings []Finding // sorted by place
 	Work     int       // units of work that all attempts took together
 

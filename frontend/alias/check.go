@@ -59,6 +59,9 @@ func (f *facts) crossing(e *edge) (found Finding, ok bool) {
 		if g.Kind != Room && isMove() {
 			return false
 		}
+		if f.excused != nil && f.excused(g.Write) {
+			return true
+		}
 		if !ok || g.Guess == "" {
 			found, ok = g, true
 		}
@@ -77,7 +80,7 @@ func (f *facts) eachFinding(e *edge, yield func(Finding) bool) {
 	}
 	taken := f.family(e.to)
 	if w := f.collides(e, taken); w != nil && !f.keepsCapacity(e) {
-		found := Finding{Kind: Room, At: e.x.in.place(e.x.at), What: e.what, Write: w.in.place(w.at), Guess: f.guess(e, w)}
+		found := Finding{Kind: Room, At: e.x.in.place(e.x.at), What: e.what, Write: w.place(), Guess: f.guess(e, w)}
 		if f.hasChosenRoom(e.from) {
 			found.Guess = guessCapacity
 		}
@@ -417,5 +420,5 @@ func (f *facts) finding(e *edge, w *event, l look, giver bool) Finding {
 		kind = Kept
 	}
 	in := e.x.in
-	return Finding{Kind: kind, At: in.place(e.x.at), What: e.what, Write: w.in.place(w.at), Giver: giver, Other: l.place, State: l.state, Start: e.x.at.starts, Guess: f.guess(e, w)}
+	return Finding{Kind: kind, At: in.place(e.x.at), What: e.what, Write: w.place(), Giver: giver, Other: l.place, State: l.state, Start: e.x.at.starts, Guess: f.guess(e, w)}
 }

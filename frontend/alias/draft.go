@@ -16,7 +16,7 @@ func (f *facts) drafts() (out []Finding) {
 			}
 			if w, path := f.writeAfterCreation(in, o); w != nil {
 				what := "the new " + o.name + "'s " + path[1:]
-				out = append(out, Finding{Kind: Kept, At: in.place(o), What: what, Write: w.in.place(w.at), Giver: true, State: true})
+				out = append(out, Finding{Kind: Kept, At: in.place(o), What: what, Write: w.place(), Giver: true, State: true})
 			}
 		}
 	}

@@ -21,6 +21,7 @@ type event struct {
 	mem          bool    // the pointer was loaded from memory
 	behindLength bool    // an append, which writes only behind the length of the slice
 	effect       byte    // the letter of the library's effect; 0 for a write of the program
+	argument     int     // see Place.Argument
 	through      *object // what val leads to: o, or for hidden memory the object that has it
 	by           *event  // for hidden memory: the write to that object
 }
@@ -53,6 +54,8 @@ type facts struct {
 	mixed      *objects // see isMixed; computed on demand
 	inChannels *objects // see isInChannel; computed on demand
 	forChecks  bool     // see neverRead; only for the checks, so that the go statements of released programs keep their meaning
+
+	excused func(write Place) bool // see Report.Excuse; may be nil
 
 	sharers   map[*object][]*goroutine // by the objects in goroutine.shared
 	startedAt map[site]*goroutine
@@ -128,12 +131,13 @@ func (f *facts) heldDuring(in *instance, o *op) *objects {
 // collect records the writes of an operation.
 func (f *facts) collect(in *instance, o *op) {
 	var effect byte
+	var argument int
 	add := func(v *value, s *set, spare, deep bool) {
 		for p := range s.all() {
 			if p.o.kind == function || p.o.kind == library || p.o.box && !deep || p.o.class.hidden != "" && deep && !f.refersTo(in, v, p.o) {
 				continue
 			}
-			e := &event{in: in, at: o, val: v, o: p.o, path: p.path, mem: p.mem || deep, behindLength: spare && !p.short, effect: effect, through: p.o}
+			e := &event{in: in, at: o, val: v, o: p.o, path: p.path, mem: p.mem || deep, behindLength: spare && !p.short, effect: effect, argument: argument, through: p.o}
 			in.events = append(in.events, e)
 			f.writes[p.o] = append(f.writes[p.o], e)
 		}
@@ -141,6 +145,9 @@ func (f *facts) collect(in *instance, o *op) {
 	apply := func(r *row) {
 		for _, e := range r.effects {
 			arg, s := o.args[e.Arg], f.a.argument(in, o, e.Arg)
+			if r.isPure {
+				argument = e.Arg
+			}
 			switch effect = e.Kind; effect {
 			case 'w', 'p':
 				add(arg, unboxed(s), false, false)

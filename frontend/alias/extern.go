@@ -16,6 +16,7 @@ import (
 type row struct {
 	effects []ir.Effect // ir.Effect explains the letters
 	uses    ir.HostUse  // which methods of its arguments it may call; if 0, it calls no func values either
+	isPure  bool        // it is a function with //sfc:pure
 }
 
 // row returns the description of the library function with the given name.
@@ -27,12 +28,16 @@ func (a *analysis) row(name string) *row {
 		if name == "go:errors.As" { // it sets its target, but decodes nothing
 			uses &^= ir.OnTargets
 		}
-		return &row{effects, uses}
+		return &row{effects: effects, uses: uses, isPure: e.Link != ""}
 	})
 }
 
 // libraryCall applies the call o to a library function, which r describes.
 func (a *analysis) libraryCall(in *instance, o *op, r *row) {
+	if r.isPure {
+		a.pureCall(in, o, r)
+		return
+	}
 	src := &set{}
 	for _, v := range o.args {
 		src.add(follow(a.all(in, v), func(x *object) bool { return wraps(o) && wraps(x.class.madeBy) }))

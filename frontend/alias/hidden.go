@@ -114,7 +114,7 @@ func (f *facts) parted() (out []Finding) {
 			if w.by == nil {
 				continue
 			}
-			found := Finding{Kind: Parted, At: w.in.place(w.at), Unsure: true}
+			found := Finding{Kind: Parted, At: w.place(), Unsure: true}
 			if inState && (f.state.has(w.through) || o.owner != w.through) {
 				// Unless the field is ever assigned to, it still has the digits that it has shared.
 				found.Unsure = w.through.kind != entity || strings.Contains(w.by.path, "[]") || o.owner != w.through ||

@@ -17,7 +17,7 @@ func (f *facts) keys() []Finding {
 		for _, w := range in.events {
 			for _, r := range read[w.o] {
 				if !w.behindLength && w.o.kind != summary && (within(w.path, r.path) || within(r.path, w.path)) {
-					out = append(out, Finding{Kind: Key, At: in.place(w.at), What: r.entity, Chain: in.chain(), Guess: f.guessOfWrite(w)})
+					out = append(out, Finding{Kind: Key, At: w.place(), What: r.entity, Chain: in.chain(), Guess: f.guessOfWrite(w)})
 					break
 				}
 			}

@@ -156,7 +156,7 @@ func (r *Report) check(precision precision, counts func(*object) bool) (*analysi
 		earlier:   cmp.Or(r.lists.solution, r.a),
 		needs:     func(f *facts) *objects { return f.neededForChecks().where(counts) },
 		answer: func(f *facts) {
-			f.forChecks = true
+			f.forChecks, f.excused = true, r.excused
 			r.Findings = slices.Concat(r.Findings, f.check(), f.comparedImmutables())
 			r.checked = append(r.checked, f.a)
 		},

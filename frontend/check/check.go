@@ -53,7 +53,10 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 		boxedOutside: map[*packages.Package][]types.Type{},
 		foreignSeen:  map[string]bool{}, filled: map[types.Object]map[int]bool{}, shown: map[*ast.CallExpr][]*source.Entity{},
 	}
-	c.Pending = pending.Work{Deferred: map[ir.Step]bool{}, Boxed: sync.OnceValue(c.boxedTypes), NoteRealTypes: c.noteRealTypes}
+	c.Pending = pending.Work{
+		Deferred: map[ir.Step]bool{}, Boxed: sync.OnceValue(c.boxedTypes), NoteRealTypes: c.noteRealTypes,
+		PureArguments: c.pureArguments, Variants: c.variantsIn, Unloaded: c.unloadedPackages, Entries: c.entries,
+	}
 	c.checkPlatform()
 	c.declare()
 	c.checkDirectives()
@@ -164,6 +167,9 @@ type Checker struct {
 	discarded map[resultOf]bool        // the results that are no data
 	real      *realTypes               // computed by expectedTypes
 
+	certain         *Checker // see certainWrites
+	trustsLibraries bool     // it is such a checker
+
 	returnedTypes typeutil.Map           // that outside calls have added to boxes
 	implements    map[[2]types.Type]bool // results of types.Implements
 	methodSets    typeutil.MethodSetCache
@@ -261,6 +267,9 @@ func (c *Checker) declareFunc(p *packages.Package, d *ast.FuncDecl) {
 		if b.entity = c.EntityOf(recv.Type()); b.entity != nil && len(d.Recv.List[0].Names) > 0 {
 			b.self = p.TypesInfo.Defs[d.Recv.List[0].Names[0]]
 		}
+	}
+	if c.Libraries.Linked[fn] {
+		b.node = &ast.FuncDecl{Recv: d.Recv, Name: d.Name, Type: d.Type, Body: &ast.BlockStmt{Lbrace: d.Body.Lbrace, Rbrace: d.Body.Rbrace}}
 	}
 	c.bodies[fn] = b
 	c.noteReceiver(fn)

@@ -15,7 +15,7 @@ import (
 )
 
 // directiveNames lists all directives.
-var directiveNames = []string{"entity", "internal", "copy", "index", "was", "drop", "migrate", "process", "outside", "rollback"}
+var directiveNames = []string{"entity", "internal", "copy", "index", "was", "drop", "migrate", "process", "outside", "rollback", "pure"}
 
 // checkDirectives refuses directives that are unknown, misspelt, or in a place where they have no meaning. If they were
 // ignored like ordinary comments, the program would silently mean something else.
@@ -62,6 +62,7 @@ var places = map[string]struct{ marks, help string }{
 	"migrate":  {"a function", "put it on the line above `func`, of a function that is no method"},
 	"process":  {"an exported function or method, or a go statement", "put it on the line above `func`, and begin the name with a capital letter; or behind `go f(x)`"},
 	"outside":  {"a function other than a method or init", "put it on the line above `func`; such a function may call methods"},
+	"pure":     {"a function other than a method or init", "put it on the line above `func`; a method can call such a function, and pass it its fields"},
 	"rollback": {"a function whose last result is an error", "put it on the line above `func`; for a literal, above the declared function around it"},
 	"drop":     {"a struct type", "put it on the line above `type T struct`"},
 }
@@ -74,7 +75,7 @@ func (c *Checker) checkDirective(line *ast.Comment, name, rest string, inPlace b
 	case "copy", "rollback", "drop", "migrate": // a reason may follow the first two; checkDrop and checkMigrations check the others
 	case "entity":
 		c.checkEntityOptions(line, rest)
-	case "internal", "index", "process":
+	case "internal", "index", "process", "pure":
 		if rest != "" {
 			c.declared("SF1005", line, "//sfc:%s has no option %q", name, rest).WithHelp("write //sfc:%s", name)
 		}
@@ -92,7 +93,7 @@ func (c *Checker) checkDirective(line *ast.Comment, name, rest string, inPlace b
 		if meant := near.Name(name, directiveNames); meant != "" {
 			d.WithHelp("did you mean //sfc:%s?", meant)
 		}
-		d.WithHelp("the directives are //sfc:entity, //sfc:internal, //sfc:copy, //sfc:index, //sfc:was, //sfc:drop, //sfc:migrate, //sfc:process, //sfc:outside and //sfc:rollback")
+		d.WithHelp("the directives are //sfc:entity, //sfc:internal, //sfc:copy, //sfc:index, //sfc:was, //sfc:drop, //sfc:migrate, //sfc:process, //sfc:outside, //sfc:pure and //sfc:rollback")
 	}
 }
 
@@ -131,7 +132,7 @@ func almostDirective(comment string) string {
 	meant := near.Name(words[0], directiveNames)
 	switch {
 	case (meant == "entity" || meant == "outside") && (len(words) == 1 || strings.Contains(words[1], "=")),
-		(meant == "copy" || meant == "internal" || meant == "index" || meant == "process" || meant == "rollback") && len(words) == 1,
+		(meant == "copy" || meant == "internal" || meant == "index" || meant == "process" || meant == "rollback" || meant == "pure") && len(words) == 1,
 		meant == "was" && len(words) == 2, meant == "drop" && len(words) == 2, meant == "migrate" && len(words) == 3:
 		return "//sfc:" + strings.Join(append([]string{meant}, words[1:]...), " ")
 	}
@@ -198,6 +199,7 @@ func directivesInPlace(f *ast.File, info *types.Info) map[*ast.Comment]bool {
 			}
 			if n.Recv == nil && n.Name.Name != "init" {
 				mark("outside", n.Doc)
+				mark("pure", n.Doc)
 			}
 			if n.Recv == nil {
 				mark("migrate", n.Doc)

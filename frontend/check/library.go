@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
@@ -23,6 +24,9 @@ import (
 func (c *Checker) checkLibrary(b *body) {
 	info := b.info()
 	ast.PreorderStack(b.node, nil, func(n ast.Node, above []ast.Node) bool {
+		if c.IsServerLogger(info, n) {
+			return false
+		}
 		if outside.UsesHeaderAsMap(info, n) {
 			c.refuseHostUse("SF1302", b, n, "uses an http.Header as a map", "programs only have its methods Get and Values").
 				WithHelp("convert it to or from `map[string][]string`")
@@ -150,11 +154,9 @@ func (c *Checker) allowed(b *body, n ast.Node, pkg *types.Package, does, name st
 			d.WithHelp("to configure the server, use another init function, which sets no variable that entity code uses")
 		}
 		d.WithHelp("%s", row.Instead)
-	case !c.foreignSeen[path]:
+	case !c.foreignSeen[path] || c.Settings.Allowed && c.isLibraryCode(b):
 		c.foreignSeen[path] = true
-		c.refuseHostUse("SF1001", b, n, does+" "+name, "package "+path+" is neither in the module nor declared pure").
-			WithHelp("use it in a function with //sfc:outside that a process calls, or copy the few functions that you need into the module").
-			WithHelp("or declare it in sfc.yaml, if it computes and does nothing else: `pure: [%s]`", path)
+		c.refuseHostUse("SF1001", b, n, does+" "+name, "package "+path+" cannot be compiled as entity code").WithHelp(pure.WayOut)
 	}
 	return false
 }
@@ -226,7 +228,7 @@ func isGenerator(t types.Type) bool {
 }
 
 func (c *Checker) checkLibraryType(b *body, id *ast.Ident, o *types.TypeName) {
-	if !c.foreign(o.Pkg()) || o.IsAlias() || source.StandIn(o.Type()) != "" || outside.IsResponse(o.Type()) {
+	if !c.foreign(o.Pkg()) || o.IsAlias() || source.StandIn(o.Type()) != "" || outside.IsResponse(o.Type()) || c.IsPlainStruct(o) {
 		return
 	}
 	if _, ok := o.Type().(*types.TypeParam); ok {

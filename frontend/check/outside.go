@@ -44,7 +44,9 @@ func (c *Checker) checkOutside(b *body, id *ast.Ident, above []ast.Node) {
 		return
 	}
 	c.checkPassedErrors(b, call)
-	c.checkNetworkErrors(b, c.OutsideFunc(b.info(), call.Fun))
+	if !c.IsPure(o) {
+		c.checkNetworkErrors(b, c.OutsideFunc(b.info(), call.Fun))
+	}
 	if len(c.WrittenArgs(b.info(), call)) > 0 {
 		c.Partial = append(c.Partial, call.Pos())
 	}
@@ -79,6 +81,9 @@ func (c *Checker) addOutsideCall(x outsideCall) {
 	if accepted := c.checkSignature(x); !accepted {
 		return
 	}
+	if c.IsPure(x.callee) {
+		c.checkPlaceholders(x)
+	}
 	boxed, bad := c.OutsideTypes(x.callee, c.Stored(x.callee, x.signature()))
 	if bad != nil {
 		c.refuseInside(x, x.at, bad, nil)
@@ -97,6 +102,11 @@ func (c *Checker) refuseInside(x outsideCall, n ast.Node, bad types.Type, field 
 	what := "a value of type " + types.TypeString(bad, types.RelativeTo(c.Main.Types))
 	if field != nil {
 		what += " in the field " + field.Name()
+	}
+	if c.IsPure(x.callee) {
+		c.refuse("SF1310", x.in, n, "calls "+x.name(), what+" is no data, so a pure function cannot take or return it").
+			WithHelp("make and use it within the function, or keep it in a package variable")
+		return
 	}
 	d := c.refuse("SF1603", x.in, n, "calls "+x.name(), what+" cannot leave the program")
 	if c.EntityOf(bad) != nil {
@@ -130,7 +140,7 @@ func (c *Checker) noData(result bool) func(types.Type) (found, inside bool) {
 			_, open := t.(*types.TypeParam) // package lower checks each instance
 			return !isError(t) && !isAny(t) && !open, false
 		}
-		if n, ok := t.(*types.Named); ok && n.Obj().Pkg() != nil && !c.ours(n.Obj().Pkg()) {
+		if n, ok := t.(*types.Named); ok && n.Obj().Pkg() != nil && !c.ours(n.Obj().Pkg()) && !c.IsPlainStruct(n.Obj()) {
 			return !library.CanStore(n.Obj().Pkg().Path() + "." + n.Obj().Name()), false
 		}
 		return false, true
@@ -317,7 +327,7 @@ func (c *Checker) writtenArgs(info *types.Info, call *ast.CallExpr) (written []a
 		}
 	}
 	for i, x := range args {
-		reads := !c.ours(fn.Pkg()) && readers.MatchString(fn.Name()) // into its arguments
+		reads := !c.trustsLibraries && !c.ours(fn.Pkg()) && readers.MatchString(fn.Name()) // into its arguments
 		if (writes[i] || reads) && (isReference(info, x) || isAny(info.TypeOf(x)) || isShared(info, x)) {
 			written = append(written, x)
 		}

@@ -25,7 +25,7 @@ func isAny(t types.Type) bool {
 func (c *Checker) OutsideTypes(o types.Object, sig *types.Signature) (boxed []types.Type, bad types.Type) {
 	params := crossing(sig)
 	for i, v := range slices.AppendSeq(params, sig.Results().Variables()) {
-		if bad, _ := c.obstacleIn(v.Type(), i >= len(params), c.mayOmit); bad != nil {
+		if bad, _ := c.obstacleFor(o, v.Type(), i >= len(params), c.mayOmit); bad != nil {
 			return nil, bad
 		}
 	}
@@ -44,6 +44,9 @@ func (c *Checker) OutsideTypes(o types.Object, sig *types.Signature) (boxed []ty
 		if bad := c.cannotCross(t, true); bad != nil {
 			return nil, t
 		}
+	}
+	if c.IsPure(o) {
+		boxed = append(boxed, c.variantsIn(o, sig)...)
 	}
 	if returns(isAny) {
 		return append(boxed, c.boxedIn(c.Package[o.Pkg()])...), nil
@@ -172,7 +175,7 @@ func (c *Checker) checkBoxedArguments(o outsideCall, call *ast.CallExpr, above [
 		if !isArgument || part != nil && types.IsInterface(part) || types.AssignableTo(x.typ, types.Universe.Lookup("error").Type()) {
 			continue
 		}
-		if bad, field := c.obstacleIn(x.typ, false, c.mayOmit); bad != nil {
+		if bad, field := c.obstacleFor(o.callee, x.typ, false, c.mayOmit); bad != nil {
 			c.refuseInside(o, x.at, bad, field)
 		} else {
 			passed = append(passed, x)

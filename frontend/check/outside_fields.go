@@ -26,6 +26,9 @@ type omission struct {
 // Omits reports whether the field f is omitted, and if so whether the program can have values of its type.
 func (c *Checker) Omits(f *types.Var) (omitted, isData bool) {
 	o := c.omitted[f.Origin()]
+	if source.IsMessageCache(f) {
+		return true, f.Name() == "sizeCache"
+	}
 	return o != nil, o != nil && o.isData
 }
 
@@ -33,6 +36,9 @@ func (c *Checker) Omits(f *types.Var) (omitted, isData bool) {
 func (c *Checker) declaredStruct(t types.Type) *types.Struct {
 	n, named := t.(*types.Named)
 	if !named || !c.ours(n.Obj().Pkg()) || c.LibraryBase(t) != nil || slices.Contains(library.Compiled, n.Obj().Pkg().Path()) {
+		return nil
+	}
+	if c.IsFound(n.Obj().Pkg()) { // without its fields that are no data, a handle would be useless
 		return nil
 	}
 	s, _ := t.Underlying().(*types.Struct)
@@ -50,6 +56,15 @@ func (c *Checker) directPart(t types.Type, look func(types.Type) (found, inside 
 // obstacleIn is like cannotCross, and also returns the field with that part, if any. It skips the fields that omit accepts. omit gets the part of
 // the field that is no data, or nil.
 func (c *Checker) obstacleIn(t types.Type, result bool, omit func(f *types.Var, bad types.Type) bool) (bad types.Type, field *types.Var) {
+	return c.obstacleFor(nil, t, result, omit)
+}
+
+// obstacleFor is like obstacleIn for a value of the given function, which may be nil.
+func (c *Checker) obstacleFor(callee types.Object, t types.Type, result bool, omit func(f *types.Var, bad types.Type) bool) (bad types.Type, field *types.Var) {
+	noData := c.noData(result)
+	if c.IsPure(callee) {
+		noData = c.noPureData(result)
+	}
 	seen := map[types.Type]bool{}
 	var visit func(t types.Type, in *types.Var)
 	visit = func(t types.Type, in *types.Var) {
@@ -57,14 +72,17 @@ func (c *Checker) obstacleIn(t types.Type, result bool, omit func(f *types.Var, 
 			if s := c.declaredStruct(t); s != nil && !seen[t] {
 				seen[t] = true
 				for f := range s.Fields() {
-					part := c.directPart(f.Origin().Type(), c.noData(result))
+					if source.IsMessageCache(f) {
+						continue
+					}
+					part := c.directPart(f.Origin().Type(), noData)
 					mustStay := part != nil && (f.Embedded() || c.RefTo(part) != nil)
 					if mustStay || !omit(f.Origin(), part) {
 						visit(f.Type(), f)
 					}
 				}
 			}
-			return c.noData(result)(t)
+			return noData(t)
 		})
 		if bad == nil && direct != nil {
 			bad, field = direct, in
@@ -147,7 +165,7 @@ func (c *Checker) checkSignature(x outsideCall) bool {
 		if x.at != nil && c.cannotCross(v.Type(), result >= 0) != nil {
 			c.Partial = append(c.Partial, x.at.Pos())
 		}
-		bad, field := c.obstacleIn(v.Type(), result >= 0, c.mayOmit)
+		bad, field := c.obstacleFor(x.callee, v.Type(), result >= 0, c.mayOmit)
 		switch {
 		case bad == nil:
 		case result >= 0 && x.discards(result):
@@ -197,7 +215,7 @@ func (c *Checker) checkFields() {
 // omitFields adds the omissions that x needs.
 func (c *Checker) omitFields(x outsideCall, clients clientParts) {
 	omit := func(t types.Type, result bool, note func(*omission)) {
-		c.obstacleIn(t, result, func(f *types.Var, bad types.Type) bool {
+		c.obstacleFor(x.callee, t, result, func(f *types.Var, bad types.Type) bool {
 			client := clients.in(f.Type(), !f.Exported())
 			if bad == nil && client == nil {
 				if result && note != nil {

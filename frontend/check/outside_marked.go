@@ -23,6 +23,9 @@ func (c *Checker) checkMarked() {
 		case generic && !o.Exported():
 			c.declared("SF1603", name, "a server cannot link with %s, which is generic and not exported", o.Name()).WithHelp("export it: clients still cannot call it")
 		}
+		if c.IsPure(o) {
+			c.checkPure(o)
+		}
 		c.checkNoEntities(o)
 		c.checkHiddenTypes(o)
 		c.checkHiddenPointers(o)
@@ -44,7 +47,11 @@ func (c *Checker) checkNoEntities(o types.Object) {
 			first = id
 		}
 	})
-	if first != nil {
+	if first != nil && c.IsPure(o) {
+		c.declared("SF1310", first, "the pure function %s uses %s, but it has no entities or requests", o.Name(), first.Name).
+			WithRelated(c.Position(source.Place(o)), "it has //sfc:pure").
+			WithHelp("let the caller pass the data, such as a key, and store the result")
+	} else if first != nil {
 		c.declared("SF1603", first, "%s uses %s, but runs outside of the program, where there are no entities or requests", o.Name(), first.Name).
 			WithRelated(c.Position(source.Place(o)), "it has //sfc:outside").
 			WithHelp("let the caller pass the data, such as a key, and store the result")

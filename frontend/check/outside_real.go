@@ -144,7 +144,11 @@ func (r *realTypes) add(t types.Type, converted bool) (added bool) {
 
 // fitsRealType reports whether the program's values of type t can be copied to the real type.
 func (r *realTypes) fitsRealType(t *types.Named) bool {
-	bad, _ := r.obstacleIn(t, true, r.mayOmit)
+	var callee types.Object // the one that takes the most types
+	if i := slices.IndexFunc(r.marked, r.IsPure); i >= 0 {
+		callee = r.marked[i]
+	}
+	bad, _ := r.obstacleFor(callee, t, true, r.mayOmit)
 	face, isNamed := bad.(*types.Named)
 	isOwnInterface := isNamed && types.IsInterface(face) && r.ours(face.Obj().Pkg())
 	return r.EntityOf(t) == nil && (bad == nil || isOwnInterface)

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
@@ -71,6 +72,9 @@ const (
 	binaryVerb   rune = '[' // the argument is given to encoding/binary
 	templateVerb rune = '.' // the argument is the data of a template
 )
+
+// protobufMessage is a value of shown.address.
+const protobufMessage = "a Protobuf message"
 
 // A printing is a library call that looks inside its arguments.
 type printing struct {
@@ -181,9 +185,11 @@ func (s *shown) report() {
 	case s.reference != nil:
 		d = p.refuseHostUse("SF1309", p.b, a, "gives "+p.name+" "+s.words("a reference to "+s.reference.Obj.Name()), "it would look inside an entity that may be elsewhere").
 			WithHelp("use its key (`.Key()`), or what its methods say")
+	case s.address == protobufMessage:
+		d = p.refuseHostUse("SF1302", p.b, a, "gives "+p.name+" "+s.words(s.address), "only plain Go has the inside of a message").WithHelp(pure.WayOut)
 	case s.method != "":
 		d = p.refuseHostUse("SF1302", p.b, a, "gives "+p.name+" "+s.words("the method "+s.method), "a template may call it, and templates can only call String and Error").
-			WithHelp("call the method before, and put its result into a field with another name")
+			WithHelp("execute the template in a function with //sfc:pure")
 	case s.address != "" && (s.verb == templateVerb || s.verb == binaryVerb):
 		d = p.refuseHostUse("SF1302", p.b, a, "gives "+p.name+" "+s.words(s.address), "it works on plain data only").
 			WithHelp("give it a struct with the values that it needs")
@@ -279,7 +285,7 @@ func (s *shown) showsName(t types.Type, path string) bool {
 	switch t := t.(type) {
 	case *types.Named:
 		o := t.Obj()
-		if o.Pkg() == nil || !s.ours(o.Pkg()) {
+		if o.Pkg() == nil || !s.ours(o.Pkg()) && !s.IsPlainStruct(o) {
 			return s.verb == 'T'
 		}
 		if o.Pkg() != s.Main.Types || o.Parent() != o.Pkg().Scope() || t.TypeArgs().Len() > 0 || o.Pkg().Name() == "main" || ir.TakenName(o.Name()) {
@@ -404,7 +410,11 @@ func (s *shown) mapping(u *types.Map, depth int, path string) {
 }
 
 func (s *shown) fields(t types.Type, u *types.Struct, depth int, path string) {
-	if n, ok := t.(*types.Named); ok && n.Obj().Pkg() != nil && !s.ours(n.Obj().Pkg()) {
+	if source.IsMessage(t) {
+		s.address, s.path = protobufMessage, path
+		return
+	}
+	if n, ok := t.(*types.Named); ok && n.Obj().Pkg() != nil && !s.ours(n.Obj().Pkg()) && !s.IsPlainStruct(n.Obj()) {
 		if s.verb != binaryVerb && s.verb != templateVerb { // what a template prints is checked when it runs
 			s.leak("the inside of a "+s.typeName(n), path)
 		}

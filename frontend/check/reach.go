@@ -297,7 +297,7 @@ func (c *Checker) libraryMethods(x box, use ir.HostUse, seen map[typeUse]bool, v
 		seen[typeUse{t, use}] = true
 		n, ok := source.Deref(t).(*types.Named)
 		if !ok || !c.ours(n.Obj().Pkg()) {
-			return false, !ok
+			return false, !ok || c.IsPlainStruct(n.Obj())
 		}
 		if source.IsPtr(t) && t != n { // n is next
 			return false, true
@@ -334,6 +334,9 @@ func (c *Checker) scan(b *body, visit func(to *body, at ast.Node)) {
 			}
 			c.instanceOf(b, n)
 		case *ast.CallExpr:
+			if c.IsServerLogger(info, n) {
+				return false
+			}
 			if b.callsEntity == nil && c.leaves(b, n) {
 				b.callsEntity = n
 			}

@@ -201,7 +201,8 @@ func (c *Checker) waitsIn(b *body, code ast.Node) (waits bool) {
 		case *ast.RangeStmt:
 			waits = waits || source.IsChan(b.info().TypeOf(n.X))
 		case *ast.CallExpr:
-			waits = waits || c.OutsideFunc(b.info(), n.Fun) != nil
+			callee := c.OutsideFunc(b.info(), n.Fun)
+			waits = waits || callee != nil && !c.IsPure(callee)
 			if fn := typeutil.StaticCallee(b.info(), n); fn != nil {
 				to := c.bodies[fn.Origin()]
 				waits = waits || to != nil && to.waits || slices.Contains(waitingFuncs, library.ShortName(library.NameOf(fn)))

@@ -64,10 +64,12 @@ func (w *stateWalk) fields(s *types.Struct) {
 	field, path := w.field, w.path
 	for f := range s.Fields() {
 		w.path = path + "." + f.Name()
-		if w.ours(f.Pkg()) {
+		if w.ours(f.Pkg()) && !w.IsFound(f.Pkg()) {
 			w.field = f
 		}
-		w.visit(f.Type())
+		if !source.IsMessageCache(f) {
+			w.visit(f.Type())
+		}
 	}
 	w.field, w.path = field, path
 }
@@ -77,7 +79,7 @@ func (w *stateWalk) named(t *types.Named) {
 	if pkg == nil || w.Entities[t.Origin().Obj()] != nil {
 		return // the type error, or an entity as a value, which checkTypeDeclarations reports
 	}
-	if w.ours(pkg) {
+	if w.ours(pkg) || w.IsPlainStruct(t.Obj()) {
 		if base := w.LibraryBase(t); base != nil {
 			w.visit(base)
 		} else {
@@ -169,6 +171,10 @@ func (c *Checker) checkKeyCall(b *body, call *ast.CallExpr, e *source.Entity, se
 	}
 	if c.leaves(b, call) {
 		c.keyDoes(b, call, "calls another entity")
+		return
+	}
+	if c.IsPure(fn.Origin()) {
+		c.keyDoes(b, call, "calls the pure function "+fn.Name()+", whose libraries may change")
 		return
 	}
 	if to := c.bodies[fn.Origin()]; to != nil {

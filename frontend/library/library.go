@@ -283,16 +283,19 @@ func (t *externTable) lookup(name string) Row {
 		return r
 	}
 	if !slices.Contains(t.order, pkg) {
-		return Row{Name: name, Code: "SF1301", Why: unbounded, Instead: "prepare the data outside and pass it as an argument"}
+		return Row{Name: name, Code: "SF1301", Why: unbounded, Instead: usePure}
 	}
 	if t.allVars[pkg] && !strings.Contains(rest, ".") {
 		return Row{Name: name, Allowed: true}
 	}
-	return Row{Name: name, Code: usualCode, Why: unbounded, Instead: "write the few lines that you need of it as a function of your own"}
+	return Row{Name: name, Code: usualCode, Why: unbounded, Instead: usePure}
 }
 
 // unbounded is why functions without a row are refused.
 const unbounded = "nothing is known about its time and memory, so the request would have no bounds"
+
+// usePure is the way out for such a function.
+const usePure = "move this into a function with //sfc:pure"
 
 // wholePackage returns the row that refuses all names of a package that have no rows of their own. It returns false if there is none. A
 // pattern with * does not hold for packages that are listed themselves.

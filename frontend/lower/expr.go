@@ -165,7 +165,7 @@ func (f *fn) address(e *ast.UnaryExpr) operand {
 
 // addressOf lowers the address of a place.
 func (f *fn) addressOf(x ast.Expr) operand {
-	if o, ok := f.named(x).(*types.Var); ok && f.Vars[o] != nil {
+	if o, ok := f.named(x).(*types.Var); ok && f.Vars[o] != nil && !f.mayAddress(o.Type()) {
 		return f.unsupported("SF1204", x, "copy the variable first: `x := variable; p := &x`", "the address of package variable %s would let it be written", o.Name())
 	}
 	f.addressed(x)

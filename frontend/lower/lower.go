@@ -29,6 +29,7 @@ import (
 	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/internal/blocking"
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/ir"
@@ -69,6 +70,7 @@ type compiler struct {
 	wantsContexts  bool                                   // see Result.Contexts
 	choices        map[ir.Step]token.Pos                  // see Result.Choices
 	written        map[ir.Step]map[string]ast.Expr        // see Result.Written
+	pureCalls      map[ir.Step][]pure.Argument            // see Result.PureCalls
 	undescribed    []func()                               // see Result.Describe
 	marks          map[ir.Step]*blocking.Site             // see Result.Marks
 	unbuffered     map[*types.Package]map[*types.Var]bool // results of madeUnbuffered
@@ -101,6 +103,8 @@ type Result struct {
 	Contexts bool                            // the program needs Plan.Contexts; all else in the result means nothing
 	Choices  map[ir.Step]token.Pos           // the steps that have an alternative, with their keys in Plan.Chosen
 	Written  map[ir.Step]map[string]ast.Expr // by outside call and label: the result of check.Checker.WrittenArgs
+
+	PureCalls map[ir.Step][]pure.Argument // the calls of pure functions, with their arguments
 
 	undescribed []func()
 	Marks       map[ir.Step]*blocking.Site // a step for each use of a mutex, and each send that cannot wait; see Plan.Marks
@@ -144,6 +148,7 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 		context:    types.NewContext(),
 
 		choices:        map[ir.Step]token.Pos{},
+		pureCalls:      map[ir.Step][]pure.Argument{},
 		written:        map[ir.Step]map[string]ast.Expr{},
 		unbuffered:     map[*types.Package]map[*types.Var]bool{},
 		withMethod:     map[string][]*source.Entity{},
@@ -176,7 +181,7 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 	c.handPanics()
 	return &Result{
 		IR: c.prog, Diags: c.diags, Nodes: c.nodes, PlainHost: c.plainHost, TypeName: func(t types.Type) string { return c.typ(t, nil).String() },
-		Contexts: c.wantsContexts, Choices: c.choices, Written: c.written, undescribed: c.undescribed, Marks: c.marks, Unsupported: c.obstacles,
+		Contexts: c.wantsContexts, Choices: c.choices, Written: c.written, PureCalls: c.pureCalls, undescribed: c.undescribed, Marks: c.marks, Unsupported: c.obstacles,
 	}
 }
 
@@ -238,12 +243,19 @@ func (c *compiler) requests() {
 		for _, sel := range c.surface.FormMethods(x) {
 			c.bindOnce(x.Type, sel, source.Place(x.At))
 		}
+		if source.IsMessage(x.Type) {
+			c.addMessageJSON(x.Type)
+		}
 	}
 }
 
 // retain adds a declaration to the program as if a process used it.
 func (c *compiler) retain(r source.Retained) {
 	at := source.Place(r.Obj)
+	if c.IsPure(r.Obj) {
+		newFn(c, c.Main, &ir.Func{}).declarePure(r.Obj, nil, r.Obj.Type().(*types.Signature), nil, at)
+		return
+	}
 	if r.Outside {
 		newFn(c, c.Main, &ir.Func{}).declareOutside(r.Obj, nil, c.checker.Stored(r.Obj, r.Obj.Type().Underlying().(*types.Signature)), at)
 		return
@@ -369,8 +381,13 @@ func (c *compiler) funcOrTwin(obj *types.Func, targs []types.Type, twin bool) st
 // never called. If such a function cannot be lowered, lower drops the findings and replaces the body by an unreachable
 // one.
 func (c *compiler) lower(d *source.Func, out *ir.Func, targs []types.Type, recv *source.Entity) {
+	if c.Libraries.Linked[d.Obj] {
+		c.lowerLinked(d, out)
+		return
+	}
 	before, obstacles, wantsContexts := len(c.diags), c.obstacles, c.wantsContexts
-	if !c.plan.Omitted[d.Obj] {
+	needsReflection := c.IsProtobuf(d.Obj.Pos()) && !c.reached[d.Obj] && !strings.HasPrefix(d.Obj.Name(), "Get")
+	if !c.plan.Omitted[d.Obj] && !needsReflection {
 		lowerDecl(c, d, out, targs, recv)
 		if len(c.diags) == before || c.reached[d.Obj] || c.starting || c.site != nil || c.isConcurrent(d.Obj.Pkg()) {
 			return

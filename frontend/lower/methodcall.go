@@ -265,7 +265,9 @@ func (f *fn) receiverArg(x operand, t types.Type, pointer bool, n ast.Node) (ope
 			case *ir.Deref:
 				return f.pointerTo(p)
 			case *ir.Global:
-				f.report("SF1204", n, "give the method a value receiver, or copy the variable first", "a method with a pointer receiver could write package variable %s", p.Name)
+				if !f.mayAddress(t) {
+					f.report("SF1204", n, "give the method a value receiver, or copy the variable first", "a method with a pointer receiver could write package variable %s", p.Name)
+				}
 			}
 			return &ir.Addr{X: p}
 		}, types.NewPointer(t)

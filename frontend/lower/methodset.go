@@ -36,7 +36,7 @@ func (c *compiler) boxParts(t types.Type, n ast.Node) {
 			c.names.declared(u, n)
 			c.bindAll(u, n)
 		}
-		if c.EntityOf(u) != nil || c.Package[u.Obj().Pkg()] == nil {
+		if c.EntityOf(u) != nil || c.Package[u.Obj().Pkg()] == nil && !c.IsPlainStruct(u.Obj()) {
 			return
 		}
 	}
@@ -58,7 +58,7 @@ func (c *compiler) bindAll(t types.Type, n ast.Node) {
 func (c *compiler) bindOnce(t types.Type, sel *types.Selection, n ast.Node) {
 	m := sel.Obj().(*types.Func)
 	def := c.names.definition(t, n)
-	if c.Funcs[m.Origin()] == nil && mentionsChan(m.Signature()) { // nothing can call it through an interface
+	if c.Funcs[m.Origin()] == nil && mentionsChan(m.Signature()) || c.isUncallable(m) { // nothing can call it through an interface
 		return
 	}
 	if m.Pkg() != nil && c.Package[m.Pkg()] == nil && c.Funcs[m.Origin()] == nil && !library.Lookup(library.NameOf(m)).Allowed {

@@ -33,6 +33,10 @@ func (f *fn) prepareOutside(o types.Object, sig *types.Signature, e *ast.CallExp
 	p.context = f.plan.Contexts && takesContext(sig) && !f.isRequestContext(e.Args[0])
 	f.args(p, sig, e, true)
 	_, targs := f.staticFunc(e.Fun)
+	if f.IsPure(o) {
+		p.emit = f.pureCall(o, targs, sig, e)
+		return p
+	}
 	name := f.declareOutside(o, targs, sig, e)
 	back, written := !f.Accepts(e) && (p.context || f.takesMemory(name)), f.writtenArgs(sig, e)
 	p.emit = func(args []ir.Expr, into []string) {
@@ -140,7 +144,9 @@ func (f *fn) linkOutside(o types.Object, targs []types.Type, at ast.Node) (name,
 	} else if f.Policy(o) != nil {
 		link, err = outside.LinkMarked(o)
 	}
-	if err != nil {
+	if err != nil && f.IsPure(o) && !o.Exported() {
+		f.report("SF1603", at, "export the function: clients still cannot call it", "a server cannot link with %s: %v", name, err)
+	} else if err != nil {
 		f.report("SF1603", at, "export it from a package that can be imported", "a server cannot link with %s: %v", name, err)
 	}
 	return name, link
@@ -169,6 +175,10 @@ func (c *compiler) linkProgram() {
 // outsideValue lowers the outside function o as a value, which e names.
 func (f *fn) outsideValue(o types.Object, targs []types.Type, sig *types.Signature, e ast.Expr) operand {
 	t, inner := f.irType(e), f.closure(e)
+	if f.IsPure(o) {
+		inner.forward(t, nil, inner.pureCall(o, targs, sig, e))
+		return f.makeClosure(inner, t)
+	}
 	name := f.declareOutside(o, targs, sig, e)
 	p := inner.newCall(sig, e)
 	p.emit = func(args []ir.Expr, into []string) {

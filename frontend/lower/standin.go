@@ -9,6 +9,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/internal/blocking"
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
@@ -26,6 +27,8 @@ type Plan struct {
 	// Blocking has the modes of sends and locks. If Marks is set, the program gets the steps in Result.Marks, and is only good for an analysis.
 	Blocking blocking.Plan
 	Marks    bool
+	// Writes limits what the calls of pure functions may write through their arguments.
+	Writes pure.Writes
 }
 
 // primitives lists the functions of package concurrent that the engine implements. Their names are the values of ir.Func.Outside.
@@ -112,6 +115,10 @@ func (f *fn) chosen(e *ast.CallExpr) (is bool, offer func()) {
 
 // prepareStandIn prepares the call e of a library function that has a stand-in. It returns nil if obj has none.
 func (f *fn) prepareStandIn(obj *types.Func, sig *types.Signature, e *ast.CallExpr) *prepared {
+	if f.IsServerLogger(f.pkg.TypesInfo, e) {
+		sig = types.NewSignatureType(nil, nil, nil, nil, sig.Results(), false)
+		return f.prepareConcurrent(f.newCall(sig, e), f.concurrent("Default").(*types.Func), nil, sig, e)
+	}
 	name := library.StandIn(library.NameOf(obj))
 	if name == "" {
 		return nil

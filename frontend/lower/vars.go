@@ -34,13 +34,22 @@ func (c *compiler) varName(o *types.Var, n ast.Node) string {
 	return name
 }
 
+// mayAddress reports whether the code that is being lowered may take the address of a package
+// variable of type t. Package alias refuses the writes through it after the initialization, except
+// for those of locks. Until the forms are decided, an address is an obstacle: it makes a method of
+// a client run outside.
+func (c *compiler) mayAddress(t types.Type) bool {
+	isLock := func(t types.Type) (found, inside bool) { return source.StandIn(t) != "", !source.IsPtr(t) }
+	return c.Settings.Allowed && (c.starting || source.FindPart(t, isLock) == nil)
+}
+
 // initialise lowers the initialisers of the package variables that the program uses. An initialiser may use further
 // variables. Then initialise starts again with these variables added, until there are no new ones.
 func (c *compiler) initialise() {
 	c.starting = true
 	defer func() { c.starting = false }()
 	defer c.linkErrors()
-	if c.Settings.Linkable && (len(c.Inits) > 0 || len(c.Settings.Kept) > 0 && len(c.prog.Outside) > 0) {
+	if c.Settings.Linkable && (len(c.Inits) > len(c.Libraries.Deferred) || len(c.Settings.Kept) > 0 && len(c.prog.Outside) > 0) {
 		c.linkProgram()
 	}
 	for {
@@ -125,7 +134,9 @@ func (c *compiler) usesVars(p *packages.Package) bool {
 func (f *fn) initPackage(p *packages.Package) {
 	defer func(file string) { f.out.File = file }(f.out.File) // meanwhile, literals take their file from it
 	for _, i := range p.TypesInfo.InitOrder {
-		used := f.setsVars(p, i.Rhs)
+		_, isCall := i.Rhs.(*ast.CallExpr)
+		hasNoValue := i.Lhs[0].Name() == "_" || i.Lhs[0].Type().String() == "error"
+		used := f.setsVars(p, i.Rhs, isCall && hasNoValue)
 		for _, v := range i.Lhs {
 			_, ok := f.varNames[v]
 			used = used || ok
@@ -151,7 +162,7 @@ func (f *fn) initPackage(p *packages.Package) {
 // needsInit reports whether the init function d of p may set a variable in use, or check a setting.
 func (c *compiler) needsInit(p *packages.Package, d *ast.FuncDecl) bool {
 	mayCheck := c.Settings.Kept[d] != nil || len(c.Settings.Kept) > 0 && c.Own(c.File(d.Pos()))
-	return mayCheck || c.usesVars(p) || c.setsVars(p, d.Body)
+	return mayCheck || c.usesVars(p) || c.setsVars(p, d.Body, true)
 }
 
 // cellsOf looks for the variables that are declared below the node n and must be cells, and records them.
@@ -188,19 +199,20 @@ func (f *fn) initVars(i *types.Initializer) {
 }
 
 // setsVars reports whether the code n changes a package variable that the program uses. The bodies of the functions that
-// n mentions count as parts of n.
-func (c *compiler) setsVars(p *packages.Package, n ast.Node) bool {
-	return c.setsVarsIn(p, n, map[*types.Func]bool{})
+// n mentions count as parts of n. If forEffects is set, n only runs for its effects,
+// so a pointer to such a variable counts as a change.
+func (c *compiler) setsVars(p *packages.Package, n ast.Node, forEffects bool) bool {
+	return c.setsVarsIn(p, n, forEffects, map[*types.Func]bool{})
 }
 
-func (c *compiler) setsVarsIn(p *packages.Package, n ast.Node, seen map[*types.Func]bool) bool {
+func (c *compiler) setsVarsIn(p *packages.Package, n ast.Node, forEffects bool, seen map[*types.Func]bool) bool {
 	found := false
 	written := func(place ast.Expr) {
 		_, used := c.varNames[source.RootVar(p.TypesInfo, place)]
 		found = found || used
 	}
 	source.EachWrite(n, func(place ast.Expr, at ast.Node) {
-		if _, address := at.(*ast.UnaryExpr); !address {
+		if _, address := at.(*ast.UnaryExpr); !address || forEffects {
 			written(place)
 		}
 	})
@@ -210,6 +222,11 @@ func (c *compiler) setsVarsIn(p *packages.Package, n ast.Node, seen map[*types.F
 			if b := source.Builtin(p.TypesInfo, n); b == "delete" || b == "clear" || b == "copy" {
 				written(n.Args[0])
 			}
+		case *ast.SelectorExpr:
+			s := p.TypesInfo.Selections[n]
+			if forEffects && s != nil && s.Kind() == types.MethodVal && source.IsPtr(s.Obj().(*types.Func).Signature().Recv().Type()) {
+				written(n.X)
+			}
 		case *ast.Ident:
 			f, ok := p.TypesInfo.Uses[n].(*types.Func)
 			if !ok || seen[f.Origin()] {
@@ -217,7 +234,7 @@ func (c *compiler) setsVarsIn(p *packages.Package, n ast.Node, seen map[*types.F
 			}
 			seen[f.Origin()] = true
 			if d := c.Funcs[f.Origin()]; d != nil {
-				found = found || c.setsVarsIn(d.Pkg, d.Decl.Body, seen)
+				found = found || c.setsVarsIn(d.Pkg, d.Decl.Body, forEffects, seen)
 			}
 		}
 		return !found

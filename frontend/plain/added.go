@@ -31,7 +31,7 @@ const (
 // wraps returns which kind of wrapper a function gets.
 func (s *source) wraps(p *packages.Package, fn *ast.FuncDecl) wrapping {
 	obj, ok := p.TypesInfo.Defs[fn.Name].(*types.Func)
-	if !ok || fn.Body == nil || fn.Name.Name == "_" || hasDirective(fn, "outside") {
+	if !ok || fn.Body == nil || fn.Name.Name == "_" || hasDirective(fn, "outside") || hasDirective(fn, "pure") {
 		return notWrapped
 	}
 	sig := obj.Signature()

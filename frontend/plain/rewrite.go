@@ -150,7 +150,7 @@ func (r *rewriter) decl(d ast.Decl) {
 		r.walk(d)
 		return
 	}
-	if hasDirective(fn, "outside") {
+	if hasDirective(fn, "outside") || hasDirective(fn, "pure") {
 		return
 	}
 	if r.wrapped(fn) {

@@ -159,7 +159,7 @@ func (r *rewriter) findCalls(n ast.Node, in any) {
 			if hasDirective(n, "outside") {
 				name := r.pkg.TypesInfo.Defs[n.Name].(*types.Func).FullName()
 				r.home[name], r.blocking[name] = r.pkg, always
-			} else if n.Body != nil {
+			} else if n.Body != nil && !hasDirective(n, "pure") {
 				fn := r.pkg.TypesInfo.Defs[n.Name].(*types.Func)
 				how := r.wraps(r.pkg, n)
 				if how == method {

@@ -25,6 +25,7 @@ import (
 	"golang.org/x/tools/go/packages"
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
@@ -49,12 +50,13 @@ type Program struct {
 	index      func() moduleIndex                // reads the module once
 	embedders  func() []*packages.Package        // calls loadEmbedders once
 
-	Public   []string        // import paths of packages besides Main whose functions clients may call
-	Outside  []string        // import paths of packages whose functions run outside of the program
-	Clients  outside.Methods // methods that do so too
-	Inits    outside.Inits   // init functions that do so too
-	Settings outside.Settings
-	code     *outside.Code // see OutsideCode
+	Public    []string        // import paths of packages besides Main whose functions clients may call
+	Outside   []string        // import paths of packages whose functions run outside of the program
+	Clients   outside.Methods // methods that do so too
+	Inits     outside.Inits   // init functions that do so too
+	Settings  outside.Settings
+	Libraries pure.Libraries
+	code      *outside.Code // see OutsideCode
 	// Bounded reports whether the attempts of a function in one of these packages are bounded. It may be nil.
 	Bounded func(path, function string) bool
 	// Waiting has the full names of the methods of entities that wait in a call of a func value, a send or a lock, as an earlier compilation has shown.

@@ -11,6 +11,7 @@ import (
 	"go/token"
 	"go/types"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"golang.org/x/tools/go/packages"
@@ -126,12 +127,35 @@ func (emptyPool) Put(any) {}`},
 	{"/version7.go", "package uuid", strings.NewReplacer(`"io"`, `"io"; "time"`, "timeNow()", "time.Now()", "timeMu.Lock()", "", "defer timeMu.Unlock()", "", "lastV7time = now", ""), ""},
 }
 
+// stacksOfErrors matches the file with which github.com/pkg/errors records stacks. Their addresses
+// mean nothing in another process, so emptyStacks replaces the file.
+var stacksOfErrors = regexp.MustCompile(`/github\.com/pkg/errors(@[^/]+)?/stack\.go$`)
+
+const emptyStacks = `package errors
+
+import "fmt"
+
+type Frame uint64
+type StackTrace []Frame
+type stack []uint64
+
+func (Frame) Format(fmt.State, rune)       {}
+func (Frame) MarshalText() ([]byte, error) { return nil, nil }
+func (StackTrace) Format(fmt.State, rune)  {}
+func (*stack) Format(fmt.State, rune)      {}
+func (*stack) StackTrace() StackTrace      { return nil }
+func callers() *stack                      { return new(stack) }
+`
+
 // ParseFile parses a source file. It changes the files in sourceChanges, and embeds files in variables.
 func ParseFile(fset *token.FileSet, name string, text []byte) (*ast.File, error) {
 	for _, c := range sourceChanges {
 		if strings.HasSuffix(filepath.ToSlash(name), c.file) && bytes.Contains(text, []byte(c.has)) {
 			text = []byte(c.change.Replace(string(text)) + c.end)
 		}
+	}
+	if stacksOfErrors.MatchString(filepath.ToSlash(name)) {
+		text = []byte(emptyStacks)
 	}
 	f, err := parser.ParseFile(fset, name, text, parser.AllErrors|parser.ParseComments)
 	if err == nil {

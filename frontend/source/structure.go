@@ -48,7 +48,9 @@ func EachPart(t types.Type, f func(types.Type)) {
 		f(u.Elem())
 	case *types.Struct:
 		for v := range u.Fields() {
-			f(v.Type())
+			if !IsMessageCache(v) {
+				f(v.Type())
+			}
 		}
 	}
 }

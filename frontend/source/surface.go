@@ -88,6 +88,8 @@ func (s *Surface) findFunctions(p *types.Package) {
 		}
 		switch {
 		case !ok || !f.Exported() || !s.requestable(name, f.Signature()):
+		case s.IsPure(f):
+			s.omit(name, "is a pure function")
 		case s.Policy(f) != nil:
 			s.omit(name, "is an outside function")
 		case s.isInternal(f):
@@ -217,7 +219,7 @@ func (s *Surface) visit(t types.Type, at *types.Var, by *request) {
 	s.seen.Set(t, by != nil)
 	if n, ok := t.(*types.Named); ok {
 		switch {
-		case s.EntityOf(n) != nil || s.Package[n.Obj().Pkg()] == nil && !types.IsInterface(n):
+		case s.EntityOf(n) != nil || s.Package[n.Obj().Pkg()] == nil && !types.IsInterface(n) && !s.IsPlainStruct(n.Obj()):
 			return
 		case !types.IsInterface(n):
 			s.show(n, at, false)

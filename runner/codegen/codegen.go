@@ -36,6 +36,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/stateful-entities/sfc/internal/compile/golink"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -76,7 +77,7 @@ func Check(p *ir.Program) error {
 
 func newGen(p *ir.Program, opts Options) *gen {
 	return &gen{
-		p: p, opts: opts,
+		p: p, opts: opts, pure: golink.Pure(p),
 		global:    newNames(nil),
 		files:     map[string]*file{},
 		imports:   map[string]string{},
@@ -122,6 +123,7 @@ type gen struct {
 	codecs  map[string]*codec  // by type and form
 	fnTypes map[string]*fnType // by func type
 
+	pure      []*ir.Extern // the pure functions
 	concrete  []*ir.Type
 	ofEntity  map[string][]*fun     // by entity type
 	shapes    map[*ir.Type]string   // results of shape

@@ -171,6 +171,9 @@ func isTypeArgument(x *ir.Extern, t *ir.Type) (is bool) {
 // hostCall returns the text of a call to the library function or method x, or to the function that replaces x in package
 // runner or in a package below it.
 func (w *body) hostCall(x *ir.Extern, args []string) string {
+	if x.Link != "" {
+		return w.pureCaller(x) + "(t, " + strings.Join(args, ", ") + ")"
+	}
 	if strings.HasPrefix(x.Replacement, "t.") {
 		return x.Replacement + "(" + strings.Join(args, ", ") + ")"
 	}

@@ -35,6 +35,9 @@ func (g *gen) findOverlaps() {
 		}
 	}
 	g.noteOverlaps(g.typesIn(dynamic, variables...))
+	for _, x := range g.pure {
+		g.noteOverlaps(g.typesIn(dynamic, slices.Concat(x.Params, x.Results)...))
+	}
 }
 
 // typesIn returns the given types, and those of all values that they can lead to. dynamic is the result of heldTypes.

@@ -195,8 +195,10 @@ func (g *gen) findFrames() {
 // nameImports chooses the identifiers of all packages that the program uses, so that local variables avoid them.
 func (g *gen) nameImports() {
 	for _, x := range g.p.Externs {
-		importPath, _, _ := hostName(x.Name, x.Method)
-		g.importID(importPath)
+		if x.Link == "" {
+			importPath, _, _ := hostName(x.Name, x.Method)
+			g.importID(importPath)
+		}
 	}
 	var visit func(t *ir.Type)
 	visit = func(t *ir.Type) {

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/compile/golink"
 	"github.com/stateful-entities/sfc/internal/workflow/callee"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -34,6 +35,12 @@ func (g *gen) writeProgram() {
 		f.linef("%s(runner.Callback())", g.funcs[g.p.Init].id)
 	}
 	g.writeFreeze(f)
+	end := "})\n"
+	if len(g.pure) > 0 { // a pure call needs a description, even during the initialization
+		f.linef("p := %s.Initialized()\np.Environment = %s\nreturn p\n})\n", golink.PureFuncs, cmp.Or(environment, "nil"))
+		f.linef("func %sDescribe() *runner.Program {", golink.PureFuncs)
+		environment, end = "", "}\n"
+	}
 	g.findOverlaps()
 	g.joinAlike()
 	funcs, dyn := g.global.pick("frameTypes"), g.global.pick("dynTypes")
@@ -57,7 +64,7 @@ func (g *gen) writeProgram() {
 		f.lines("}")
 	}
 	symbols := g.global.pick("sourceSymbols")
-	f.lines("p.Symbols = "+symbols, "return p", "})\n", "var "+symbols+" = []string{")
+	f.lines("p.Symbols = "+symbols, "return p", end, "var "+symbols+" = []string{")
 	for _, fn := range g.order {
 		if fn.f.File != "" {
 			f.linef("%q,", fn.id+"\t"+fn.f.Name+"\t"+fn.f.File)
@@ -74,6 +81,9 @@ func (g *gen) writeProgram() {
 	f.lines("}")
 	g.writeFuncs(f, funcs)
 	f.linef("\nvar %s = []*runner.DynType{\n%s\n}", dyn, strings.Join(dynTypes, "\n"))
+	if len(g.pure) > 0 {
+		g.writePure(f)
+	}
 }
 
 // isInitial reports whether x works only within runner.Initialize.
@@ -109,7 +119,7 @@ func (g *gen) writeVariables(f *file) {
 			f.linef("if %s != nil {\np.Sentinels = append(p.Sentinels, runner.Sentinel{Name: %q, Value: %s%s})\n}", id, v.Name, id, typed)
 		}
 	}
-	if len(all) > 0 && g.waits {
+	if len(all) > 0 && (g.waits || len(g.pure) > 0) {
 		f.linef("p.Variables = map[string]any{\n%s\n}", strings.Join(all, "\n"))
 	}
 }

@@ -3,6 +3,7 @@
 package outside
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/types"
@@ -224,4 +225,13 @@ func AssertedTypes(info *types.Info, n ast.Node, above []ast.Node) (list []types
 // OnlyHas reports whether each method of face has one of the names.
 func OnlyHas(face *types.Interface, names ...string) bool {
 	return !slices.ContainsFunc(slices.Collect(face.Methods()), func(m *types.Func) bool { return !slices.Contains(names, m.Name()) })
+}
+
+// VersionOf returns the version of the module of p, or "" if it has none.
+func (c *Code) VersionOf(p *types.Package) string {
+	m := c.moduleOf(p)
+	if m == nil {
+		return ""
+	}
+	return cmp.Or(m.Replace, m).Version
 }

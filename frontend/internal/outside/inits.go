@@ -8,6 +8,8 @@ import (
 	"go/types"
 	"slices"
 	"strings"
+
+	"golang.org/x/tools/go/types/typeutil"
 )
 
 // Inits has the init functions that are no part of the program, with the package variables that each may set or change.
@@ -37,19 +39,23 @@ func (all Inits) Move(c *Code, refused func(ast.Node) bool) (moved bool) {
 	return moved
 }
 
-// changedBy returns the result of [declaration.noteChanged] for the function fn and all that it needs.
+// changedBy returns the result of [code.noteChanged] for the function fn and all that it needs.
 func (c code) changedBy(fn types.Object) map[*types.Var]bool {
 	changed := map[*types.Var]bool{}
-	c.search(func(d *declaration) bool { d.noteChanged(changed); return false }, fn)
+	c.search(func(d *declaration) bool { c.noteChanged(d, changed, nil, 0); return false }, fn)
 	return changed
 }
 
 // noteChanged adds the package variables that d names, except for errors, numbers and strings that it only reads, also in fields.
 // The value is false for a variable of which it only takes the length, or a copy without references.
-func (d *declaration) noteChanged(changed map[*types.Var]bool) {
+// If param is not nil, noteChanged looks at that parameter instead, which is depth calls deep.
+func (c code) noteChanged(d *declaration, changed map[*types.Var]bool, param *types.Var, depth int) {
 	ast.PreorderStack(d.node, nil, func(n ast.Node, above []ast.Node) bool {
 		e, _ := n.(ast.Expr)
 		v, ok := packageLevel(d.info, e).(*types.Var)
+		if id, isName := e.(*ast.Ident); param != nil {
+			v, ok = param, isName && d.info.Uses[id] == param
+		}
 		if !ok {
 			return true
 		}
@@ -64,10 +70,14 @@ func (d *declaration) noteChanged(changed map[*types.Var]bool) {
 			reads = !slices.Contains(up.Lhs, e)
 		case *ast.UnaryExpr:
 			reads = up.Op != token.AND
+			if call, ok := above[len(above)-2].(*ast.CallExpr); ok {
+				byValue = c.onlyReads(typeutil.StaticCallee(d.info, call), slices.Index(call.Args, ast.Expr(up)), depth)
+			}
 		case *ast.IncDecStmt, *ast.RangeStmt:
 			reads = false
 		case *ast.CallExpr:
-			byValue = d.info.Uses[nameIn(d.info, up.Fun)] == types.Universe.Lookup("len")
+			byValue = d.info.Uses[nameIn(d.info, up.Fun)] == types.Universe.Lookup("len") ||
+				c.onlyReads(typeutil.StaticCallee(d.info, up), slices.Index(up.Args, e), depth)
 		case *ast.SelectorExpr:
 			method, ok := d.info.Uses[up.Sel].(*types.Func)
 			reads, byValue = false, ok && isFlat(method.Signature().Recv().Type())
@@ -78,6 +88,17 @@ func (d *declaration) noteChanged(changed map[*types.Var]bool) {
 		}
 		return false
 	})
+}
+
+// onlyReads reports whether the function fn, which may be nil, takes only copies without references
+// from the argument with the index i.
+func (c code) onlyReads(fn *types.Func, i, depth int) bool {
+	if fn == nil || c[fn] == nil || i < 0 || fn.Signature().Variadic() || i >= fn.Signature().Params().Len() || depth == 3 {
+		return false
+	}
+	param, changed := fn.Signature().Params().At(i), map[*types.Var]bool{}
+	c.noteChanged(c[fn], changed, param, depth+1)
+	return fn.Signature().Recv() == nil && !changed[param]
 }
 
 // isFlat reports whether t is a basic type, or a struct of flat types.

@@ -7,6 +7,7 @@ import (
 	"go/types"
 	"slices"
 
+	"golang.org/x/tools/go/packages"
 	"golang.org/x/tools/go/types/typeutil"
 )
 
@@ -24,6 +25,17 @@ func (c *Code) Using(refused func(ast.Node) bool) Inits {
 		decl, ok := d.node.(*ast.FuncDecl)
 		if ok && !runsLate(decl) && c.Inits[decl] == nil && c.all().reaches(refused, o) {
 			found[decl] = c.all().changedBy(o)
+		}
+	}
+	return found
+}
+
+// InitsIn returns the init functions in a file of the package p.
+func (c *Code) InitsIn(p *packages.Package, file *ast.File) Inits {
+	found := Inits{}
+	for _, d := range file.Decls {
+		if decl, ok := d.(*ast.FuncDecl); ok && !runsLate(decl) {
+			found[decl] = c.all().changedBy(p.TypesInfo.Defs[decl.Name])
 		}
 	}
 	return found

@@ -2,9 +2,11 @@
 package pending
 
 import (
+	"go/ast"
 	"go/token"
 	"go/types"
 
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -18,6 +20,15 @@ type Work struct {
 	Boxed func() []types.Type
 	// NoteRealTypes sets the fields RealTypes and Anchors of the program's IR.
 	NoteRealTypes func(*ir.Program)
+	// PureArguments describes the arguments of a call of the pure function fn.
+	PureArguments func(fn types.Object, call ast.Node) []pure.Argument
+	// Variants returns the types that the interfaces in the signature of such a function may hold.
+	Variants func(fn types.Object, sig *types.Signature) []types.Type
+	// Unloaded returns the import paths of the packages without source that entity code uses.
+	// It skips the other modules that have one of the given files.
+	Unloaded func(skipped []string) []string
+	// Entries returns a function that finds the user's calls that lead to a place in a library.
+	Entries func() func(diag.Position) []pure.Entry
 }
 
 // A Callback is an error about a method that Go's library cannot run. The error only counts if the

@@ -44,7 +44,7 @@ var codes = []Code{
 	{"SF0004", "package has nothing that clients can call", ""},
 	{"SF0005", "the platform has 32-bit integers", ""},
 
-	{"SF1001", "imported package is neither in the module nor declared pure", ""},
+	{"SF1001", "library code that cannot be compiled as entity code", ""},
 	{"SF1003", "error in sfc.yaml", "`sfc explain SF1003` lists what the file may hold"},
 	{"SF1004", "function without a Go body", ""},
 	{"SF1005", "unknown //sfc: directive", ""},
@@ -96,6 +96,7 @@ var codes = []Code{
 	{"SF1307", "randomness that cannot be repeated", ""},
 	{"SF1308", "address of a pointer leaks", ""},
 	{"SF1309", "library would look inside a reference", ""},
+	{"SF1310", "pure function does more than compute on data", ""},
 
 	{"SF1401", "callee writes to its copy of an argument", ""},
 	{"SF1402", "one side keeps what the other writes", ""},

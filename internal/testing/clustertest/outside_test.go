@@ -20,10 +20,10 @@ import (
 func runOutsideCases(t *testing.T, target conformance.Target) {
 	crashing := func(x conformance.Test) bool {
 		name := strings.TrimPrefix(x.Name, "plain_go/cases/outside/")
-		return name == "writes_come_back" || name == "data_and_contexts" || name == "tested_errors"
+		return name == "writes_come_back" || name == "data_and_contexts" || name == "tested_errors" || name == "pure_functions"
 	}
 	report := conformance.Run(t, target, conformancetest.Options(t, crashing, crashing))
-	require.Equal(t, 3, report.Extended.Passed)
+	require.Equal(t, 4, report.Extended.Passed)
 }
 
 func TestOutsideCases(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/internal/base/clone"
+	"github.com/stateful-entities/sfc/internal/compile/golink"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -140,11 +141,23 @@ func (k *copier) link(step ir.Step, n *node) {
 		}
 		slices.Sort(s.Instead)
 	case *ir.CallExtern:
-		if x := k.old.Extern(s.Extern); k.out.Extern(x.Name) == nil {
+		x := k.old.Extern(s.Extern)
+		if x.Link != "" && !k.new.declaresPure(x) { // the verifier then refuses the caller
+			k.want("func", golink.PureName(x))
+		} else if k.out.Extern(x.Name) == nil {
 			k.out.Externs, k.sources["extern "+x.Name] = append(k.out.Externs, clone.Of(x)), n.in.Func
 			eachType(reflect.ValueOf(x), k.typ)
 		}
 	}
+}
+
+// declaresPure reports whether v has the pure function x of another version, with the same types.
+// Old code always calls the new code of a pure function.
+func (v *version) declaresPure(x *ir.Extern) bool {
+	return slices.ContainsFunc(v.Externs, func(y *ir.Extern) bool {
+		same := func(a, b []*ir.Type) bool { return slices.EqualFunc(a, b, (*ir.Type).Equal) }
+		return y.Link == x.Link && same(x.Params, y.Params) && same(x.Results, y.Results)
+	})
 }
 
 // linkExpr must be called for x before it is for the operands of x, whose old types it needs.

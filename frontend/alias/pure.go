@@ -1,0 +1,96 @@
+// This file models the calls of pure functions, whose code is not analyzed.
+
+package alias
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// pureCall applies the call o of a pure function, which r describes. The function may store new
+// memory, and any memory of its arguments, in its results and wherever it may write.
+func (a *analysis) pureCall(in *instance, o *op, r *row) {
+	given := &set{}
+	for _, v := range o.args {
+		given.add(open(a.all(in, v)))
+	}
+	key := fmt.Sprintf("%s%d:%p", resultKey, in.id, o)
+	for _, e := range r.effects {
+		written := unboxed(a.argument(in, o, e.Arg))
+		switch e.Kind {
+		case 'W':
+			written = open(written)
+		case 'r':
+			continue
+		}
+		for p := range written.all() {
+			if !p.o.opaque && !p.o.box {
+				a.giveHidden(p)
+				a.decodeInto(p, key)
+				a.fillAt(p, a.othersThan(in, o, e.Arg))
+			}
+		}
+	}
+	// The runner copies the lists of package variables, so that the caller can change a result.
+	returned := given.filter(func(p pointer) bool { return !p.o.init || in.setup || a.types.shape(p.o.typ) != listShape })
+	old := a.objectsOf(given)
+	for _, v := range o.dsts {
+		if v == nil {
+			continue
+		}
+		for _, l := range a.types.leaves(v.typ) {
+			a.put(in, v, l.path, a.fitting(returned, l.typ))
+			if l.typ.Kind == ir.Error {
+				a.put(in, v, l.path, a.foreign())
+				continue
+			}
+			fresh := a.fromOutside(key, l.typ)
+			a.put(in, v, l.path, fresh)
+			for p := range reach(fresh).all() {
+				if p.o.kind == argument && !old.has(p.o) {
+					a.fill(p.o, returned)
+				}
+			}
+		}
+	}
+}
+
+// othersThan returns the memory that the arguments of o lead to, except for one argument.
+func (a *analysis) othersThan(in *instance, o *op, except int) *set {
+	others := &set{}
+	for i, v := range o.args {
+		if i != except {
+			others.add(open(a.all(in, v)))
+		}
+	}
+	return others
+}
+
+// place returns the place of the write w.
+func (w *event) place() Place {
+	at := w.in.place(w.at)
+	for w.by != nil {
+		w = w.by
+	}
+	at.Argument = w.argument
+	return at
+}
+
+// Excuse calls excused for each write that [Report.Check] would report. If that returns true, the
+// search goes on as if the write did not exist. Excuse does not change the findings of r.
+func (r *Report) Excuse(excused func(write Place) bool) {
+	trial := *r
+	trial.excused = excused
+	trial.Check()
+	for _, found := range slices.Concat(r.Findings, trial.Findings) {
+		switch found.Kind {
+		case Constant, Key, Parted:
+			excused(found.At)
+		case Writes, Kept, Room:
+			excused(found.Write)
+		default:
+		}
+	}
+}

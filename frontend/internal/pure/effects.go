@@ -1,0 +1,63 @@
+// This file recognizes the functions of the standard library that do more than compute.
+
+package pure
+
+import (
+	"go/types"
+	"regexp"
+	"strings"
+)
+
+// anyOf returns an expression that matches the names which one of the patterns matches in full.
+func anyOf(patterns ...string) *regexp.Regexp {
+	return regexp.MustCompile("^(" + strings.Join(patterns, "|") + ")$")
+}
+
+// These match names such as os.ReadFile and database/sql.DB.Query.
+var (
+	inputOutput = anyOf(
+		`(os|os/\w+|syscall|plugin|log/syslog|net/rpc|net/smtp)\.\w+`,
+		`os\.(File\.(Read|Seek|Truncate)|Root\.|Process\.).*`,
+		`io/ioutil\.(ReadDir|ReadFile|Temp\w+|WriteFile)`,
+		`path/filepath\.(Abs|EvalSymlinks|Glob|Walk\w*)`,
+		`(net|crypto/tls)\.(Dial|Listen|Lookup|Resolve|Interface|\w*Conn\.).*`,
+		`net/http\.(Client\..*|Get|Head|Post\w*|Listen\w+|Serve|Server\..*|\w+\.RoundTrip)`,
+		`database/sql\.(Open\w*|(DB|Tx|Conn|Stmt)\..*)`,
+		`(text|html)/template\.(Template\.)?Parse(Files|Glob)`,
+		`fmt\.Scan\w*`,
+	)
+	computing = anyOf(`os\.(Is\w+|Expand|NewSyscallError)`)
+	settings  = anyOf(`os\.(Getenv|LookupEnv|ExpandEnv|Environ|Exit)`, `log\.(Logger\.)?Fatal\w*`)
+	clock     = anyOf(`time\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|NewTimer|NewTicker)`)
+	random    = anyOf(`(crypto/rand|math/rand|math/rand/v2)\.\w+`, `hash/maphash\.MakeSeed`)
+	seeded    = anyOf(`math/rand(/v2)?\.New\w*`)
+)
+
+// IO is the result of [EffectOf] for the use of files, networks and other processes.
+const IO = "does I/O"
+
+// EffectOf returns what the use of the function or variable o evidently does beyond computing, as
+// the predicate of a sentence. It returns "" for all other objects.
+func EffectOf(o types.Object) string {
+	var name string
+	switch o := o.(type) {
+	case *types.Func:
+		name = strings.NewReplacer("(", "", "*", "", ")", "").Replace(o.FullName())
+	case *types.Var:
+		if o.Pkg() != nil && o.Pkg().Path() == "crypto/rand" {
+			name = "crypto/rand." + o.Name()
+		}
+	}
+	switch {
+	case name == "", computing.MatchString(name), seeded.MatchString(name):
+	case settings.MatchString(name):
+		return "depends on the server's process"
+	case inputOutput.MatchString(name):
+		return IO
+	case clock.MatchString(name):
+		return "uses the machine's clock"
+	case random.MatchString(name):
+		return "draws random numbers"
+	}
+	return ""
+}

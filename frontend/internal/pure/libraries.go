@@ -1,0 +1,46 @@
+// This file describes how a program gets the code of the libraries that its entity code uses.
+
+package pure
+
+import (
+	"go/ast"
+	"go/types"
+)
+
+// WayOut is the help for library code that is no entity code.
+const WayOut = "move this into a function with //sfc:pure, which is plain Go and can use any library that only computes"
+
+// Libraries has the facts about the libraries of a program.
+type Libraries struct {
+	// Listed has the import paths that sfc.yaml lists, and Found those that the compiler has added
+	// because entity code uses them. Each stands for the packages below it too.
+	Listed, Found []string
+	// Linked has the functions and methods of libraries that are no entity code, and that are
+	// called like pure functions without a directive.
+	Linked map[*types.Func]bool
+	// Deferred has the init functions of libraries that only count if their variables are used.
+	Deferred []*ast.FuncDecl
+}
+
+// An Entry is a way from the user's code to a place in a library.
+type Entry struct {
+	Link *types.Func // a function on the way that can be linked; then the other fields are empty
+
+	User     string   // the name of the user's function or variable
+	At       ast.Node // where it uses the library
+	Name     string   // of what it uses
+	Implicit bool     // it does not name that, but may call it through an interface
+}
+
+// WithReceiver returns the signature of fn, with the receiver of a method as the first parameter.
+func WithReceiver(fn *types.Func) *types.Signature {
+	sig := fn.Signature()
+	if sig.Recv() == nil {
+		return sig
+	}
+	params := []*types.Var{sig.Recv()}
+	for v := range sig.Params().Variables() {
+		params = append(params, v)
+	}
+	return types.NewSignatureType(nil, nil, nil, types.NewTuple(params...), sig.Results(), sig.Variadic())
+}

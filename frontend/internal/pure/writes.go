@@ -1,0 +1,44 @@
+// This file records how far each call of a pure function may write through its arguments.
+
+// Package pure has the facts about functions with the directive //sfc:pure that several passes of
+// the compiler share.
+package pure
+
+import "go/token"
+
+// A Reach says which memory a call may change through an argument.
+type Reach uint8
+
+// The values of Reach, in ascending order.
+const (
+	Nothing    Reach = iota
+	Direct           // the memory that the argument refers to
+	Everything       // all memory that the argument leads to
+)
+
+// Effect returns the letter of an ir.Effect for r, which must not be Nothing.
+func (r Reach) Effect() string {
+	if r == Direct {
+		return "w"
+	}
+	return "W"
+}
+
+// An Argument is an argument of one call in the source.
+type Argument struct {
+	Call  token.Pos // the end of the call
+	Index int
+	// Least is what the source of the function evidently writes to, and Most what it may write to.
+	Least, Most Reach
+}
+
+// Writes has the arguments whose reach is less than their field Most.
+type Writes map[Argument]Reach
+
+// Of returns the reach of a.
+func (w Writes) Of(a Argument) Reach {
+	if reach, ok := w[a]; ok {
+		return reach
+	}
+	return a.Most
+}

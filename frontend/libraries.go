@@ -1,0 +1,131 @@
+// This file lets entity code use libraries that sfc.yaml does not list. Their code is compiled from
+// its source where that works. A few kinds of functions are linked instead, and the rest is refused
+// with one message at the user's call.
+//
+// All of this only applies to a program that would otherwise be refused. Code that uses an unknown
+// library may run outside for that reason, and stored processes depend on its form.
+
+package frontend
+
+import (
+	"go/ast"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/tools/go/packages"
+
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
+)
+
+// A missingSourceError says that a program must be loaded again, with the source of the packages
+// that have these import paths or lie below them.
+type missingSourceError []string
+
+func (paths missingSourceError) Error() string {
+	return "the source of these packages is not loaded: " + strings.Join(paths, ", ")
+}
+
+// ofMissingSource has the codes of the refusals that the source of a library may remove.
+var ofMissingSource = []string{"SF1001", "SF1115", "SF1301", "SF1303", "SF1310", "SF1603"}
+
+// decideLibraries is the last pass for a program with the given errors. It returns next if they
+// have nothing to do with libraries.
+func (c *compilation) decideLibraries(list diag.List) outcome {
+	entriesOf, known := c.checked.Pending.Entries(), len(c.Libraries.Linked)
+	lacksSource := false
+	var refused []string // the files of libraries with errors that no further source removes
+	for _, d := range list {
+		if d.Warning {
+			continue
+		}
+		lacksSource = lacksSource || slices.Contains(ofMissingSource, d.Code)
+		for _, e := range entriesOf(d.Pos) {
+			if e.Link != nil {
+				c.Libraries.Linked[e.Link] = true
+			} else if d.Code != "SF1001" {
+				refused = append(refused, d.Pos.File)
+			}
+		}
+	}
+	if len(c.Libraries.Linked) > known {
+		return c.learn(entityCode, "library functions to link")
+	}
+	if lacksSource {
+		c.missing = c.missingSources(c.checked.Pending.Unloaded(refused))
+	}
+	if refused == nil && c.missing == nil {
+		return next
+	}
+	c.omitted, c.Diags = further(c.omitted, list), nil
+	return stop
+}
+
+// missingSources returns the modules of the unloaded packages that entity code uses. A whole module
+// is loaded, because the init function of one package may register something with another.
+func (c *compilation) missingSources(unloaded []string) (paths missingSourceError) {
+	for p := range packages.Postorder(c.Packages) {
+		path := p.PkgPath
+		if p.Module != nil && p.Module.Path != "google.golang.org/protobuf" {
+			path = p.Module.Path
+		}
+		if slices.Contains(unloaded, p.PkgPath) && !slices.Contains(c.Libraries.Found, path) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// deferLibraryInits leaves out the init functions of found libraries and of Protobuf's code.
+// keepInits brings back those that set a variable in use.
+func (c *compilation) deferLibraryInits() {
+	for _, p := range c.Packages {
+		for _, file := range p.Syntax {
+			if !c.IsFound(p.Types) && !c.IsProtobuf(file.Pos()) {
+				continue
+			}
+			inits := c.OutsideCode().InitsIn(p, file)
+			maps.Copy(c.Inits, inits)
+			c.Libraries.Deferred = slices.AppendSeq(c.Libraries.Deferred, maps.Keys(inits))
+		}
+	}
+}
+
+// atUsersCalls replaces the errors in the code of libraries by one error for each of the user's
+// calls that leads there. Findings about copies stay, since their cause is in the user's code.
+func (c *compilation) atUsersCalls(list diag.List) diag.List {
+	if c.checked == nil || !list.Refused() {
+		return list
+	}
+	entriesOf, reported := c.checked.Pending.Entries(), map[ast.Node]bool{nil: true}
+	var own, direct, implicit diag.List
+	for _, d := range list {
+		entries := slices.DeleteFunc(entriesOf(d.Pos), func(e pure.Entry) bool { return e.At == nil })
+		if len(entries) == 0 || strings.HasPrefix(d.Code, "SF14") || d.Code == "SF9001" {
+			own = append(own, d)
+			continue
+		}
+		for _, e := range entries {
+			if d.Warning || reported[e.At] {
+				continue
+			}
+			reported[e.At] = true
+			if e.Implicit {
+				implicit = append(implicit, c.refuseEntry(e, d))
+			} else {
+				direct = append(direct, c.refuseEntry(e, d))
+			}
+		}
+	}
+	if direct == nil { // otherwise the implicit calls are probably on the results of the direct ones
+		direct = implicit
+	}
+	return append(own, direct...)
+}
+
+func (c *compilation) refuseEntry(e pure.Entry, cause *diag.Diagnostic) *diag.Diagnostic {
+	return diag.New("SF1001", c.Position(e.At), "%s uses %s, whose code cannot be compiled as entity code", e.User, e.Name).
+		WithRelated(cause.Pos, "here it breaks the rule %s", cause.Code).
+		WithHelp(pure.WayOut)
+}

@@ -1,0 +1,104 @@
+// This file lowers the functions of libraries that are linked, and not compiled; see
+// pure.Libraries. The body of such a function is one pure call of the real function.
+
+package lower
+
+import (
+	"fmt"
+	"go/token"
+	"go/types"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
+	"github.com/stateful-entities/sfc/frontend/source"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// lowerLinked makes out the linked function d.
+func (c *compiler) lowerLinked(d *source.Func, out *ir.Func) {
+	sig, path := pure.WithReceiver(d.Obj), d.Obj.Pkg().Path()
+	link := fmt.Sprintf("%q.%s", path, d.Obj.Name())
+	writes := false
+	if recv := d.Obj.Signature().Recv(); recv != nil {
+		link = fmt.Sprintf("(%s).%s", spelled(recv.Type()), d.Obj.Name())
+		writes = source.IsPtr(recv.Type()) && setsReceiver(d.Obj)
+	}
+	c.callLink(out, d.Obj, sig, link, writes)
+}
+
+// spelled returns an exported type in the form of a link.
+func spelled(t types.Type) string {
+	return types.TypeString(types.Unalias(t), func(p *types.Package) string { return fmt.Sprintf("%q", p.Path()) })
+}
+
+// callLink gives out the signature sig, and a body that calls link. of is the declaration in the
+// library. writes says whether the call writes through its first argument.
+func (c *compiler) callLink(out *ir.Func, of types.Object, sig *types.Signature, link string, writes bool) {
+	f, at := newFn(c, c.Package[of.Pkg()], out), source.Place(of)
+	f.start(f.newBlock())
+	t := c.signature(sig, at)
+	x := &ir.Extern{
+		Name: "pure:" + out.Name, Link: link, Digest: c.outside.VersionOf(of.Pkg()),
+		Params: t.Params, Results: t.Results, Steps: "0",
+	}
+	reaches := make([]pure.Reach, len(t.Params))
+	if writes {
+		reaches[0] = pure.Everything
+	}
+	f.setEffects(x, reaches)
+	if strings.Contains(out.Name, ".Marshal") { // an encoding is new memory
+		x.Effects = ""
+	}
+	c.declareExtern(x)
+	c.outsidePackage(of.Pkg())
+	c.linkProgram() // its init functions may configure the library
+	f.forward(t, nil, func(args []ir.Expr, into []string) {
+		f.do(&ir.CallExtern{Extern: x.Name, Args: args, Into: into, At: out.At})
+		f.mayBox(c.boxedTypes(c.checker.Pending.Variants(of, sig), at))
+	})
+	delete(c.forwards, out)
+}
+
+// addMessageJSON gives a Protobuf message the methods MarshalJSON and UnmarshalJSON, so that clients
+// send and get Protobuf's JSON. Package check keeps such a message away from encoding/json, which
+// would not call these methods in plain Go.
+func (c *compiler) addMessageJSON(t *types.Named) {
+	const protojson = `"google.golang.org/protobuf/encoding/protojson"`
+	variable := func(t types.Type) *types.Var { return types.NewParam(token.NoPos, nil, "", t) }
+	message, text := variable(types.NewPointer(t)), variable(types.NewSlice(types.Typ[types.Byte]))
+	failure := variable(types.Universe.Lookup("error").Type())
+	def := c.names.declared(t, source.Place(t.Obj()))
+	add := func(name, form string, params, results *types.Tuple) {
+		if slices.ContainsFunc(def.Methods, func(m *ir.Method) bool { return m.Name == name }) {
+			return
+		}
+		out := &ir.Func{Name: def.Name + "." + name, File: c.File(t.Obj().Pos()), At: c.Line(t.Obj().Pos())}
+		c.add(out)
+		def.Methods = append(def.Methods, &ir.Method{Name: name, Func: out.Name, Pointer: true})
+		sig := types.NewSignatureType(nil, nil, nil, params, results, false)
+		c.callLink(out, t.Obj(), sig, fmt.Sprintf(form, spelled(t), protojson), name == "UnmarshalJSON")
+	}
+	add("MarshalJSON", "func(m *%s) ([]byte, error) { return %s.Marshal(m) }", types.NewTuple(message), types.NewTuple(text, failure))
+	add("UnmarshalJSON", "func(m *%s, text []byte) error { return %s.Unmarshal(text, m) }", types.NewTuple(message, text), types.NewTuple(failure))
+}
+
+// setsReceiver reports whether a linked method is one that decodes into its receiver or resets it.
+func setsReceiver(m *types.Func) bool {
+	return ir.UsedByHost(m.Name())&ir.OnTargets != 0 || slices.Contains([]string{"Reset", "GobDecode"}, m.Name())
+}
+
+// isUncallable reports whether m is a method of a library that nothing reaches, and whose signature
+// has a type of a module without source. A method set must not bring such types into the program.
+func (c *compiler) isUncallable(m *types.Func) bool {
+	if c.reached[m.Origin()] || !c.IsFound(m.Pkg()) && !c.IsProtobuf(m.Pos()) {
+		return false
+	}
+	isUnknown := func(t types.Type) (found, inside bool) {
+		n, isNamed := t.(*types.Named)
+		isUnloaded := isNamed && n.Obj().Pkg() != nil && c.Package[n.Obj().Pkg()] == nil
+		return isUnloaded && !c.outside.IsStandard(n.Obj().Pkg()), !isUnloaded
+	}
+	values := append(variables(m.Signature().Params()), variables(m.Signature().Results())...)
+	return slices.ContainsFunc(values, func(v *types.Var) bool { return source.FindPart(v.Type(), isUnknown) != nil })
+}

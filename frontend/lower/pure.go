@@ -1,0 +1,119 @@
+// This file lowers the calls of functions with the directive //sfc:pure. Each becomes the call of
+// an extern with a link, so it is no split point.
+
+package lower
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"go/ast"
+	"go/types"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// pureCall returns the function that emits a call of the pure function o. at is the call in the
+// source, or the use of o as a value.
+func (f *fn) pureCall(o types.Object, targs []types.Type, sig *types.Signature, at ast.Node) func([]ir.Expr, []string) {
+	arguments := f.checker.Pending.PureArguments(o, at)
+	reaches := make([]pure.Reach, len(arguments))
+	for i, a := range arguments {
+		reaches[i] = f.plan.Writes.Of(a)
+	}
+	name, boxed := f.declarePure(o, targs, sig, reaches, at)
+	return func(args []ir.Expr, into []string) {
+		call := &ir.CallExtern{Extern: name, Args: args, Into: into, At: f.line(at.Pos())}
+		f.pureCalls[call] = arguments
+		f.do(call)
+		f.mayBox(boxed)
+	}
+}
+
+// boxedTypes declares the types that plain Go may put into interfaces, with their methods.
+func (c *compiler) boxedTypes(list []types.Type, at ast.Node) (boxed []*ir.Type) {
+	for _, t := range list {
+		c.boxes(t, at)
+		boxed = append(boxed, c.typ(t, at))
+	}
+	return boxed
+}
+
+// mayBox emits steps without an effect that make the given types dynamic types of the program.
+func (f *fn) mayBox(list []*ir.Type) {
+	for _, t := range list {
+		f.do(&ir.Eval{X: &ir.Box{X: f.zero(t), To: ir.Basic(ir.Any)}})
+	}
+}
+
+// declarePure declares the extern for the calls of o that write through their arguments as far as
+// reaches says. It returns its name, and the types that it may put into interfaces.
+func (f *fn) declarePure(o types.Object, targs []types.Type, sig *types.Signature, reaches []pure.Reach, at ast.Node) (string, []*ir.Type) {
+	name, link := f.linkOutside(o, targs, at)
+	x := &ir.Extern{Name: "pure:" + name, Link: link, Steps: "0"}
+	for v := range sig.Params().Variables() {
+		x.Params = append(x.Params, f.typ(v.Type(), at))
+	}
+	for v := range sig.Results().Variables() {
+		x.Results = append(x.Results, f.typ(v.Type(), at))
+	}
+	f.setEffects(x, reaches)
+
+	dynamic, bad := f.checker.OutsideTypes(o, sig)
+	if bad != nil && targs != nil {
+		f.report("SF1310", at, "pass plain data", "a pure function cannot take or return a value of type %s", types.TypeString(bad, types.RelativeTo(f.Main.Types)))
+	}
+	boxed := f.boxedTypes(dynamic, at)
+	if f.externs[x.Name] {
+		return x.Name, boxed
+	}
+	for _, p := range f.outside.ErrorPackages(o) {
+		f.outsidePackage(p)
+	}
+	f.linkProgram()
+	for _, v := range f.checker.ReturnedErrors(o) { // so that responses can name them
+		f.varName(v, at)
+	}
+	f.declareExtern(x)
+	f.undescribed = append(f.undescribed, func() { x.Digest = f.pureDigest(o) })
+	return x.Name, boxed
+}
+
+// setEffects sets the effects of the pure function x, and appends its writes to its name.
+func (f *fn) setEffects(x *ir.Extern, reaches []pure.Reach) {
+	refers := func(t *ir.Type) bool { return ir.HasPointers(f.view(), t) }
+	returnsMemory := slices.ContainsFunc(x.Results, func(t *ir.Type) bool { return t.Kind != ir.Error && refers(t) })
+	var effects []string
+	for i, reach := range reaches {
+		if !refers(x.Params[i]) {
+			continue
+		}
+		if reach != pure.Nothing {
+			write := fmt.Sprint(reach.Effect(), i)
+			x.Name += "$" + write
+			effects = append(effects, write)
+		}
+		if returnsMemory {
+			effects = append(effects, fmt.Sprint("r", i))
+		}
+	}
+	x.Effects = strings.Join(effects, " ")
+}
+
+// pureDigest returns a hash of the user's code behind o, and of the versions of its libraries.
+func (c *compiler) pureDigest(o types.Object) string {
+	var parts []string
+	c.outside.Inspect(o, func(info *types.Info, n ast.Node) {
+		parts = append(parts, ownText(n))
+		id, _ := n.(*ast.Ident)
+		if constant, ok := info.Uses[id].(*types.Const); ok {
+			parts = append(parts, constant.Val().ExactString())
+		}
+	})
+	for _, p := range c.outside.ErrorPackages(o) {
+		parts = append(parts, c.outside.VersionOf(p))
+	}
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(parts, ""))))
+}

@@ -1,0 +1,110 @@
+// This file ends a child whose call exceeds its time or its memory.
+//
+// Invariant: the time of a call never includes a pause of the process. The time is the sum of the
+// processor time, and of one tick for each check that finds the call blocked. After a pause of an
+// hour, only one check is due, so the pause adds at most one tick.
+
+package isolate
+
+import (
+	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"sync"
+	"time"
+)
+
+// tick is the time between two checks of a running call.
+const tick = 10 * time.Millisecond
+
+// A watchdog checks the calls of a child.
+type watchdog struct {
+	wake chan struct{} // gets an element when a call begins
+	base int64         // the memory that the initialization has left
+
+	mu      sync.Mutex
+	running bool
+	call    Call
+	began   time.Duration // the processor time before the call
+	blocked time.Duration
+}
+
+func newWatchdog() *watchdog {
+	runtime.GOMAXPROCS(2) // one for the call, and one for the checks
+	w := &watchdog{wake: make(chan struct{}, 1), base: readUsage().memory}
+	go func() {
+		for range w.wake {
+			for running := true; running; running = w.check() {
+				time.Sleep(tick)
+			}
+		}
+	}()
+	return w
+}
+
+// begin must be called before a call.
+func (w *watchdog) begin(call Call) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if call.Memory != w.call.Memory {
+		debug.SetMemoryLimit(w.base + call.Memory)
+		debug.SetMaxStack(int(call.Memory / 4)) // a stack doubles, and is then copied
+	}
+	w.running, w.call, w.began, w.blocked = true, call, processorTime(), 0
+	select {
+	case w.wake <- struct{}{}:
+	default:
+	}
+}
+
+// end must be called after a call, and returns its time.
+func (w *watchdog) end() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.running = false
+	return w.used()
+}
+
+func (w *watchdog) used() time.Duration { return processorTime() - w.began + w.blocked }
+
+// check ends the process if a call has exceeded a limit, and reports whether a call is running.
+func (w *watchdog) check() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.running {
+		return false
+	}
+	now := readUsage()
+	if now.active <= 1 { // only this goroutine
+		w.blocked += tick
+	}
+	if w.used() > w.call.Time {
+		os.Exit(exitTime)
+	}
+	// Garbage is no fault of the call, but the collector keeps it far below a second limit.
+	if now.live-w.base > w.call.Memory || (now.memory-w.base)/2 > w.call.Memory {
+		os.Exit(exitMemory)
+	}
+	return true
+}
+
+// A usage is what the process uses at one moment.
+type usage struct {
+	memory int64 // bytes of objects and stacks, including garbage
+	live   int64 // bytes of the objects that have survived the last collection
+	active int64 // goroutines that run or could run
+}
+
+func readUsage() usage {
+	samples := []metrics.Sample{
+		{Name: "/memory/classes/heap/objects:bytes"},
+		{Name: "/memory/classes/heap/stacks:bytes"},
+		{Name: "/gc/heap/live:bytes"},
+		{Name: "/sched/goroutines/running:goroutines"},
+		{Name: "/sched/goroutines/runnable:goroutines"},
+	}
+	metrics.Read(samples)
+	value := func(i int) int64 { return int64(samples[i].Value.Uint64()) }
+	return usage{memory: value(0) + value(1), live: value(2), active: value(3) + value(4)}
+}

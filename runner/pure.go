@@ -1,0 +1,228 @@
+// This file calls the functions with the directive //sfc:pure, which are plain Go.
+//
+// Such a call has the encodings of an outside call: the arguments are a frame, and the answer has
+// the results and the writes; see answer.go. But the thread waits for the answer within its
+// transaction. The function shares no memory with the thread, so it can run in a child process,
+// and the thread can abandon it at any time. pure_serve.go is the other side.
+
+package runner
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"reflect"
+	"strings"
+	"sync/atomic"
+	"time"
+	"unsafe"
+
+	"github.com/stateful-entities/sfc/internal/base/isolate"
+)
+
+// PureFuncs are the pure functions of a generated package. The generated code sets all fields
+// before it calls [PureFuncs.Link].
+type PureFuncs struct {
+	Hash    string // as in Program
+	Calls   []PureCall
+	Program func() *Program // initializes the package variables once, and describes the program
+	// Describe returns a new description of the program, with the present values of its variables.
+	Describe func() *Program
+	Codecs   []Codec
+
+	links  PureLinks
+	pool   *isolate.Pool // nil if the functions run in this process
+	border atomic.Pointer[Border]
+}
+
+// A PureCall describes the calls of a pure function that may write through the same arguments.
+type PureCall struct {
+	Frame FrameType // without the function Step
+	// Writes has a letter for each argument: W if the function may write to all memory that the
+	// argument leads to, w if only to the memory that it refers to directly, and - if to none.
+	Writes string
+}
+
+// PureLinks connects [PureFuncs] with the user's packages.
+type PureLinks struct {
+	Funcs      []any            // for each of PureFuncs.Calls
+	Errors     map[string]error // as for NewBorder
+	Variables  map[string]any   // as for Border.Share
+	ErrorTypes map[string]error
+	Types      map[string]any // as for Border.ShareTypes
+	Anchors    []func()       // see ir.Program; nothing calls them
+	// Isolated says that the functions run in child processes. Otherwise a fatal error in one of
+	// them ends this process.
+	Isolated bool
+}
+
+const (
+	stepTime  = 50 * time.Nanosecond
+	pureSteps = 1000 // the cost of a call, without that of its data
+	// freePureTime is the time that pureSteps covers. It is generous, so that the steps of short
+	// calls do not depend on the machine, and a journal with such calls can be replayed.
+	freePureTime = time.Millisecond
+	// decodedPerByte estimates the memory that a byte of an answer becomes.
+	decodedPerByte = 4
+)
+
+// Call makes the call with the index i in f.Calls. args and results point to variables.
+func (f *PureFuncs) Call(t *Thread, i int, args, results []any) {
+	border := f.border.Load()
+	isInitial := border == nil
+	if isInitial {
+		partial := f.Describe()
+		partial.Variables = nil // they are no constants yet
+		border = f.newBorder(partial)
+	}
+	p, call := border.program, &f.Calls[i]
+	frame := call.Frame.Func.New()
+	assignAll(frame.Args(), args)
+	request, err := p.encodeWithConstants(!call.mayWrite(), func(e *Enc) {
+		e.Int(int64(i))
+		frame.Enc(e)
+	})
+	call.check(t, err)
+
+	var reply []byte
+	if isInitial { // no client has a part in it, and a child would have to be initialized first
+		reply = f.serve(border, request)
+	} else {
+		reply = f.exchange(t, call, request)
+	}
+	answer, panicked, err := call.decodeReply(p, reply)
+	call.check(t, err)
+	call.check(t, call.receive(p, frame, answer))
+	if panicked != nil {
+		panic(panicked)
+	}
+	assignAll(results, answer.results.Results())
+}
+
+// assignAll copies between the variables that two lists point to.
+func assignAll(to, from []any) {
+	for i := range to {
+		reflect.ValueOf(to[i]).Elem().Set(reflect.ValueOf(from[i]).Elem())
+	}
+}
+
+func (c *PureCall) mayWrite() bool { return strings.ContainsAny(c.Writes, "Ww") }
+
+// check stops the request if err is not nil.
+func (c *PureCall) check(t *Thread, err error) {
+	if err != nil {
+		c.stop(t, "Unimplemented", err)
+	}
+}
+
+func (c *PureCall) stop(t *Thread, code string, err error) {
+	t.stop(Stop{Code: code, Message: fmt.Sprintf("pure function %s: %v", c.Frame.Func.Name, err)})
+}
+
+// exchange returns the reply to a request, and charges t for it.
+func (f *PureFuncs) exchange(t *Thread, call *PureCall, request []byte) []byte {
+	t.Spend(pureSteps + int64(len(request))/encodedPerStep)
+	steps, memory := t.Budget, t.limits.Bytes
+	if t.callback { // its own limits are too small for the first use of a library
+		steps, memory = calledSteps, DefaultLimits().Bytes
+	}
+	steps = min(steps, math.MaxInt64/int64(2*stepTime))
+	limited := isolate.Call{Body: request, Time: time.Duration(steps)*stepTime + freePureTime, Memory: memory}
+
+	ctx, abandon := context.WithCancel(context.Background())
+	defer abandon()
+	var reply isolate.Reply
+	if f.pool != nil {
+		reply = t.awaitReply(f.pool.Start(ctx, limited))
+	} else {
+		reply = t.awaitReply(isolate.Here(ctx, limited, f.handle))
+	}
+	switch {
+	case errors.Is(reply.Err, isolate.ErrTime):
+		call.stop(t, "LimitExceeded", fmt.Errorf("steps: more than %d", t.limits.Steps))
+	case errors.Is(reply.Err, isolate.ErrMemory):
+		call.stop(t, "LimitExceeded", fmt.Errorf("bytes: more than %d", memory))
+	case errors.Is(reply.Err, isolate.ErrCrashed):
+		call.stop(t, "LimitExceeded", reply.Err)
+	case reply.Err != nil:
+		call.stop(t, "Unavailable", reply.Err)
+	}
+	used := int64(max(0, reply.Time-freePureTime) / stepTime)
+	if t.callback {
+		used = min(used, callbackSteps/2)
+	}
+	t.Spend(used + int64(len(reply.Body))/encodedPerStep)
+	t.Charge(decodedPerByte * int64(len(reply.Body)))
+	return reply.Body
+}
+
+// awaitReply waits for a reply. Meanwhile it lets the meter stop the request, so that a long call
+// does not hold up the executor.
+func (t *Thread) awaitReply(replies <-chan isolate.Reply) isolate.Reply {
+	if t.meter == nil {
+		return <-replies
+	}
+	for pause := time.Millisecond; ; pause = min(2*pause, 20*time.Millisecond) {
+		t.report(0, 0)
+		t.askMeter()
+		t.report(0, 0)
+		select {
+		case reply := <-replies:
+			return reply
+		case <-time.After(pause):
+		}
+	}
+}
+
+// decodeReply reads what [PureFuncs.serve] has written. panicked is nil if the function returned.
+func (c *PureCall) decodeReply(p *Program, reply []byte) (w *writeBack, panicked any, err error) {
+	var failure string
+	var answer []byte
+	err = p.Decode(reply, func(d *Dec) { failure, answer, panicked = d.String(), d.Bytes(), d.Any() })
+	if err != nil || failure != "" {
+		return nil, nil, cmp.Or(err, errors.New(failure))
+	}
+	w = &writeBack{results: c.Frame.Func.New()}
+	return w, panicked, w.decode(p, answer)
+}
+
+// receive applies the writes of an answer to the arguments in frame.
+func (c *PureCall) receive(p *Program, frame Frame, w *writeBack) error {
+	if w.call == nil {
+		return nil
+	}
+	if w.lost != "" {
+		return fmt.Errorf("it has written a value to its arguments that is no data of the program: %s: convert it", w.lost)
+	}
+	r := newReceiver(p)
+	was, is := w.call.Args(), frame.Args()
+	walk := func(letter byte) {
+		for i := range was {
+			if c.Writes[i] == letter {
+				r.walk(reflect.ValueOf(was[i]).Elem(), reflect.ValueOf(is[i]).Elem(), "", "")
+			}
+		}
+	}
+	// Memory is paired in the order of its permissions, so the first pairs are the writable ones.
+	walk('W')
+	r.drain()
+	walk('w')
+	writable := map[unsafe.Pointer]bool{}
+	for key := range r.exact {
+		writable[key.at] = true
+	}
+	walk('-')
+	r.drain()
+	for _, x := range w.writes {
+		if key, _ := identityOf(x.target); !writable[key.at] && !r.room[key] {
+			return errSharedWrite
+		}
+	}
+	r.apply(w)
+	return nil
+}
+
+var errSharedWrite = errors.New("it has written to an argument that plain Go would share with another entity, " +
+	"a process or a package variable: let it change a copy, and return that (SF1310)")
