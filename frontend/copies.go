@@ -14,6 +14,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/frontend/internal/debug"
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/internal/base/funcname"
 	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
@@ -37,6 +38,9 @@ func (c *compilation) checkCopies() {
 	l := c.guessed
 	for _, found := range r.Findings {
 		d := copyDiagnostic(finding{found, c})
+		if c.isLibraryCache(found) {
+			d.Help = []string{pure.WayOut}
+		}
 		if c.missesOwnEntity(found) {
 			d.WithHelp("or let the entity call %s by its name or through an interface, so that it works in place: a func value gets copies", inWords(found.At.Func))
 		}

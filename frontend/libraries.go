@@ -8,13 +8,16 @@
 package frontend
 
 import (
+	"bytes"
 	"go/ast"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
 	"golang.org/x/tools/go/packages"
 
+	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
@@ -70,11 +73,29 @@ func (c *compilation) missingSources(unloaded []string) (paths missingSourceErro
 		if p.Module != nil && p.Module.Path != "google.golang.org/protobuf" {
 			path = p.Module.Path
 		}
-		if slices.Contains(unloaded, p.PkgPath) && !slices.Contains(c.Libraries.Found, path) {
+		isNeeded := slices.Contains(unloaded, p.PkgPath) || mayRegister(p, paths)
+		if isNeeded && !slices.Contains(c.Libraries.Found, path) {
 			paths = append(paths, path)
 		}
 	}
 	return paths
+}
+
+// mayRegister reports whether p is a library with a file that has an init function and imports one
+// of the given modules, as a driver or a plugin has.
+func mayRegister(p *packages.Package, modules []string) bool {
+	for _, imported := range p.Imports {
+		if p.Module == nil || p.Module.Main || imported.Module == nil || !slices.Contains(modules, imported.Module.Path) {
+			continue
+		}
+		for _, name := range p.GoFiles {
+			text, err := os.ReadFile(name) // loading the package reports an error
+			if err != nil || bytes.Contains(text, []byte("func init()")) && bytes.Contains(text, []byte(imported.PkgPath)) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // deferLibraryInits leaves out the init functions of found libraries and of Protobuf's code.
@@ -126,6 +147,17 @@ func (c *compilation) atUsersCalls(list diag.List) diag.List {
 
 func (c *compilation) refuseEntry(e pure.Entry, cause *diag.Diagnostic) *diag.Diagnostic {
 	return diag.New("SF1001", c.Position(e.At), "%s uses %s, whose code cannot be compiled as entity code", e.User, e.Name).
-		WithRelated(cause.Pos, "here it breaks the rule %s", cause.Code).
+		WithRelated(cause.Pos, "here: %s", diag.Title(cause.Code)).
 		WithHelp(pure.WayOut)
+}
+
+// isLibraryCache reports whether a finding is about a found library that writes to, or locks, a
+// part of a package variable.
+func (c *compilation) isLibraryCache(found alias.Finding) bool {
+	inLibrary := func(at alias.Place) bool {
+		return slices.ContainsFunc(c.Packages, func(p *packages.Package) bool {
+			return c.IsFound(p.Types) && slices.Contains(p.Syntax, c.file(at.File))
+		})
+	}
+	return found.Kind == alias.Constant && (inLibrary(found.At) || slices.ContainsFunc(found.Chain, inLibrary))
 }

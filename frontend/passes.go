@@ -207,6 +207,7 @@ func (c *compilation) analyze() outcome {
 	c.asked.Plain, c.asked.Tentative = c.PlainHost, c.tentativeForms()
 	c.asked.Optional = func(step ir.Step) bool { _, ok := c.Choices[step]; return ok }
 	c.asked.Variables = len(c.Outside)+len(c.IR.Outside) > 0
+	c.asked.PureVariables = c.PureVariables
 	c.memory = alias.Decide(c.IR, &c.asked)
 	c.work += c.memory.Work
 	c.noteImprecision()

@@ -30,8 +30,8 @@ type Border struct {
 	lent map[any]reflect.Value
 	loan *loan // of the present call
 	last *lastStack
-	// placeholders maps references to their placeholders and back. It is nil unless the present
-	// call is that of a pure function.
+	// placeholders maps references and errors to what stands for them, and back. It is nil unless
+	// the present call is that of a pure function.
 	placeholders map[any]reflect.Value
 }
 
@@ -476,6 +476,9 @@ func (c *copier) error(err error) error {
 	if hostSentinels[name] != nil {
 		return err
 	}
+	if v := c.pairedError(err); v != nil {
+		return v
+	}
 	if v := c.heldConstant(err); v != nil {
 		return v
 	}
@@ -496,6 +499,7 @@ func (c *copier) error(err error) error {
 	if c.out && c.lent != nil && (name != "" || c.isConstant(err)) {
 		c.lent[twin] = reflect.ValueOf(err)
 	}
+	c.pairErrors(err, twin)
 	return twin
 }
 

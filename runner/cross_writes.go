@@ -102,7 +102,7 @@ func (p *Program) isPackageMemory(v reflect.Value) bool {
 func (b *Border) Answer(call Frame, results []reflect.Value) ([]byte, error) {
 	call = cmp.Or(b.loan.roomy, call)
 	w := &writeBack{results: returned(call.Func()), call: call}
-	if len(b.loan.all) > 0 {
+	if len(b.loan.all)+len(b.placeholders) > 0 {
 		answer, err := b.answerWithWrites(w, results)
 		if err == nil {
 			return answer, nil

@@ -14,7 +14,6 @@ import (
 	"fmt"
 	"math"
 	"reflect"
-	"strings"
 	"sync/atomic"
 	"time"
 	"unsafe"
@@ -80,7 +79,7 @@ func (f *PureFuncs) Call(t *Thread, i int, args, results []any) {
 	p, call := border.program, &f.Calls[i]
 	frame := call.Frame.Func.New()
 	assignAll(frame.Args(), args)
-	request, err := p.encodeWithConstants(!call.mayWrite(), func(e *Enc) {
+	request, err := p.encodeWithConstants(false, func(e *Enc) {
 		e.Int(int64(i))
 		frame.Enc(e)
 	})
@@ -107,8 +106,6 @@ func assignAll(to, from []any) {
 		reflect.ValueOf(to[i]).Elem().Set(reflect.ValueOf(from[i]).Elem())
 	}
 }
-
-func (c *PureCall) mayWrite() bool { return strings.ContainsAny(c.Writes, "Ww") }
 
 // check stops the request if err is not nil.
 func (c *PureCall) check(t *Thread, err error) {
@@ -216,12 +213,23 @@ func (c *PureCall) receive(p *Program, frame Frame, w *writeBack) error {
 	walk('-')
 	r.drain()
 	for _, x := range w.writes {
-		if key, _ := identityOf(x.target); !writable[key.at] && !r.room[key] {
+		key, _ := identityOf(x.target)
+		onlyAppends := r.room[key] && !p.overwrites(x)
+		if !writable[key.at] && !onlyAppends {
 			return errSharedWrite
 		}
 	}
 	r.apply(w)
 	return nil
+}
+
+// overwrites reports whether w changes a variable that is not zero. In spare capacity, such a
+// variable may be an element of a longer slice.
+func (p *Program) overwrites(w write) (found bool) {
+	p.eachLeaf(w.target, w.target, func(n int, was, _ reflect.Value) {
+		found = found || w.isMarked(n) && !was.IsZero()
+	})
+	return found
 }
 
 var errSharedWrite = errors.New("it has written to an argument that plain Go would share with another entity, " +

@@ -180,3 +180,20 @@ func (c *copier) reference(to, from reflect.Value) bool {
 	to.Set(other)
 	return true
 }
+
+// pairErrors records that a pure function gets theirs in place of the error ours. If it returns or
+// wraps that, errors.Is must find the original.
+func (c *copier) pairErrors(ours, theirs error) {
+	if c.out && c.placeholders != nil && reflect.TypeOf(ours).Kind() == reflect.Pointer && isComparable(theirs) {
+		c.placeholders[ours], c.placeholders[theirs] = reflect.ValueOf(theirs), reflect.ValueOf(ours)
+	}
+}
+
+// pairedError returns the counterpart that pairErrors has recorded for err, or nil.
+func (c *copier) pairedError(err error) error {
+	if c.placeholders == nil || !isComparable(err) || !c.placeholders[err].IsValid() {
+		return nil
+	}
+	c.returnsLoan = true
+	return c.placeholders[err].Interface().(error)
+}

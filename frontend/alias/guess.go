@@ -64,6 +64,8 @@ func (f *facts) hasChosenRoom(o *object) bool {
 // guessOfWrite returns why the analysis is not sure that w writes to its object, or "".
 func (f *facts) guessOfWrite(w *event) string {
 	switch {
+	case w.o.kind == global && w.path == "" && w.o.hostVar == "": // the program has taken its address
+		return ""
 	case w.effect == 'W' && !f.a.objectsOf(unboxed(f.a.all(w.in, w.val))).has(w.through):
 		return guessLibrary
 	case w.o.kind == entity, w.o.kind == global:

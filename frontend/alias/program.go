@@ -13,6 +13,8 @@ import (
 
 // A program has what all runs of the solver on one program share.
 type program struct {
+	pureVariables map[string][]string // see Options
+
 	meter
 	p      *ir.Program
 	types  *types
@@ -39,7 +41,8 @@ type program struct {
 // newProgram builds the forms of the functions of code.
 func newProgram(code *ir.Program, o *Options, models bool) *program {
 	p := &program{
-		p: code, meter: meter{limit: math.MaxInt}, models: models, budget: baseBudget, judgesCrossings: o.Tentative != nil,
+		pureVariables: o.PureVariables,
+		p:             code, meter: meter{limit: math.MaxInt}, models: models, budget: baseBudget, judgesCrossings: o.Tentative != nil,
 		types:  &types{p: code, leavesOf: map[*ir.Type][]leaf{}, names: map[*ir.Type]string{}, plain: o.Plain},
 		scopes: map[*ir.Func]*ir.Scope{}, forms: map[*ir.Func]*form{}, rows: map[string]*row{}, suspending: map[string]bool{},
 		deep: map[*ir.Func]bool{}, closed: map[*ir.Func]bool{}, detaches: map[*ir.Func]bool{}, mergeable: map[*ir.Func]bool{},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stateful-entities/sfc/internal/compile/golink"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -16,20 +17,24 @@ func (a *analysis) pureCall(in *instance, o *op, r *row) {
 	for _, v := range o.args {
 		given.add(open(a.all(in, v)))
 	}
+	isShared := func(v *ir.Var) bool {
+		return slices.Contains(a.pureVariables[o.name], v.Outside) && golink.Variable(a.p, v) != "" && v.Type.Kind != ir.Error
+	}
+	given.add(constantPointers(a.variablesWhere(isShared)))
 	key := fmt.Sprintf("%s%d:%p", resultKey, in.id, o)
 	for _, e := range r.effects {
 		written := unboxed(a.argument(in, o, e.Arg))
 		switch e.Kind {
 		case 'W':
 			written = open(written)
-		case 'r':
+		case 'r', 's':
 			continue
 		}
 		for p := range written.all() {
 			if !p.o.opaque && !p.o.box {
 				a.giveHidden(p)
 				a.decodeInto(p, key)
-				a.fillAt(p, a.othersThan(in, o, e.Arg))
+				a.fillAt(p, given)
 			}
 		}
 	}
@@ -42,7 +47,7 @@ func (a *analysis) pureCall(in *instance, o *op, r *row) {
 		}
 		for _, l := range a.types.leaves(v.typ) {
 			a.put(in, v, l.path, a.fitting(returned, l.typ))
-			if l.typ.Kind == ir.Error {
+			if l.typ.Kind == ir.Error && !a.errorsMayHold(given) {
 				a.put(in, v, l.path, a.foreign())
 				continue
 			}
@@ -55,17 +60,6 @@ func (a *analysis) pureCall(in *instance, o *op, r *row) {
 			}
 		}
 	}
-}
-
-// othersThan returns the memory that the arguments of o lead to, except for one argument.
-func (a *analysis) othersThan(in *instance, o *op, except int) *set {
-	others := &set{}
-	for i, v := range o.args {
-		if i != except {
-			others.add(open(a.all(in, v)))
-		}
-	}
-	return others
 }
 
 // place returns the place of the write w.

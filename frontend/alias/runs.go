@@ -22,6 +22,9 @@ type Options struct {
 	// Immutable has the types that the user has declared immutable, such as example.com/money.Amount.
 	Immutable []string
 
+	// PureVariables has the values of ir.Var.Outside for the variables that each pure extern uses.
+	PureVariables map[string][]string
+
 	// Optional reports whether a start can become a goroutine. It may be nil.
 	Optional func(ir.Step) bool
 	// Tentative reports whether a function gets another form if it has a finding. It may be nil.

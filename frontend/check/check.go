@@ -77,6 +77,7 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 	c.checkMigrations()
 	c.checkCalled()
 	c.checkPublic()
+	c.checkMessages()
 	for _, b := range c.reached {
 		c.checkReceiver(b)
 		c.checkEntityUse(b)

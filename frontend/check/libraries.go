@@ -142,3 +142,36 @@ func (c *Checker) canLink(fn *types.Func) bool {
 		return source.FindPart(v.Type(), c.noPureData(false)) != nil
 	})
 }
+
+// checkMessages refuses the places in the values of clients where a Protobuf message would not have
+// Protobuf's JSON, or would hide other fields.
+func (c *Checker) checkMessages() {
+	hasMessages := false
+	for _, v := range c.surface.Values {
+		hasMessages = hasMessages || source.IsMessage(v.Type)
+	}
+	if !hasMessages {
+		return
+	}
+	for _, r := range c.surface.Requests {
+		c.checkMessageIn(slices.Collect(r.Fn.Signature().Params().Variables())...)
+		c.checkMessageIn(slices.Collect(r.Fn.Signature().Results().Variables())...)
+	}
+	for _, e := range c.SortedEntities() {
+		c.checkMessageIn(fieldsOf(e.Obj.Type())...)
+	}
+}
+
+func (c *Checker) checkMessageIn(variables ...*types.Var) {
+	embeds := func(f *types.Var) bool { return f.Embedded() && source.IsMessage(source.Deref(f.Type())) }
+	for _, v := range variables {
+		misplaced := source.FindPart(v.Type(), func(t types.Type) (found, inside bool) {
+			isPointer := source.IsPtr(t) && source.IsMessage(source.Deref(t))
+			return source.IsMessage(t) || slices.ContainsFunc(fieldsOf(t), embeds), !isPointer && c.EntityOf(t) == nil
+		})
+		if misplaced != nil {
+			c.declared("SF1302", source.Place(v), "clients cannot get or send a %s: it has a Protobuf message that is embedded, or is no pointer", c.typeName(v.Type())).
+				WithHelp("use a pointer to the message, in a field with a name")
+		}
+	}
+}

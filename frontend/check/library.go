@@ -90,6 +90,11 @@ func (c *Checker) checkLibraryFunc(b *body, id *ast.Ident, fn *types.Func, above
 		return
 	}
 	row.Allowed = row.Allowed || c.isSetup(b, row)
+	if recv := fn.Signature().Recv(); recv != nil {
+		if t, ok := source.Deref(recv.Type()).(*types.Named); ok && c.IsPlainStruct(t.Obj()) {
+			row.Code, row.Why, row.Instead = "SF1302", "programs only have the fields of its type", pure.WayOut
+		}
+	}
 	if !c.allowed(b, id, fn.Pkg(), "calls", c.nameOf(fn), row) {
 		return
 	}

@@ -46,7 +46,7 @@ func (c *Checker) OutsideTypes(o types.Object, sig *types.Signature) (boxed []ty
 		}
 	}
 	if c.IsPure(o) {
-		boxed = append(boxed, c.variantsIn(o, sig)...)
+		boxed = slices.Concat(boxed, c.variantsIn(o, sig), c.panicTypes(o))
 	}
 	if returns(isAny) {
 		return append(boxed, c.boxedIn(c.Package[o.Pkg()])...), nil

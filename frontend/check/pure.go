@@ -13,9 +13,11 @@ import (
 
 	"golang.org/x/tools/go/types/typeutil"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
 // checkPure refuses what the pure function o evidently does beyond computing. It does not look
@@ -30,25 +32,70 @@ func (c *Checker) checkPure(o types.Object) {
 		c.declared("SF1310", declared.Name, "the pure function %s takes a context, which is no data", o.Name()).
 			WithHelp("pass the values that it needs, and give libraries `context.Background()`")
 	}
-	refuse := func(at ast.Node, does, help string) {
-		c.declared("SF1310", at, "the pure function %s %s", o.Name(), does).
-			WithRelated(c.Position(declared.Name), "it has //sfc:pure, so it must only compute").
-			WithHelp("%s", help)
-	}
 	c.eachRunPart(o, func(info *types.Info, code ast.Node) {
 		for n := range ast.Preorder(code) {
 			id, _ := n.(*ast.Ident)
 			used := info.Uses[id]
 			if effect := pure.EffectOf(used); effect != "" {
-				refuse(id, "uses "+used.Pkg().Name()+"."+id.Name+", which "+effect, "let the caller pass the value, or use //sfc:outside and a process")
+				c.refusePure(o, id, "uses "+used.Pkg().Name()+"."+id.Name+", which "+effect).
+					WithHelp("let the caller pass the value, or use //sfc:outside and a process")
 			} else if c.Policy(used) != nil && !c.IsPure(used) {
-				refuse(id, "calls the outside function "+id.Name, "call it in a process, and pass its result")
+				c.refusePure(o, id, "calls the outside function "+id.Name).WithHelp("call it in a process, and pass its result")
 			}
 		}
-		c.eachVariableWrite(info, code, func(v *types.Var, at ast.Node) {
-			refuse(at, "writes to the package variable "+v.Name(), "return the value, or set the variable during initialization or in a sync.Once")
-		})
 	})
+	c.checkPureVariables(o)
+	c.checkTestedErrors(o)
+}
+
+// refusePure reports what the pure function o does at a node.
+func (c *Checker) refusePure(o types.Object, at ast.Node, does string) *diag.Diagnostic {
+	return c.declared("SF1310", at, "the pure function %s %s", o.Name(), does).
+		WithRelated(c.Position(source.Place(o)), "it has //sfc:pure, so it must only compute")
+}
+
+// checkTestedErrors warns if the pure function o tests an error that it gets for one of a library.
+// The program may lack that error, and then only passes on its text.
+func (c *Checker) checkTestedErrors(o types.Object) {
+	c.eachErrorCode(o, map[types.Object]bool{}, func(info *types.Info, n ast.Node, _ []ast.Node) {
+		for _, test := range outside.ErrorTests(info, n) {
+			x := test.Target
+			if x == nil || c.Own(c.File(x.Pos())) || library.Lookup(qualifiedName(x)).Allowed || slices.Contains(keptErrors, qualifiedName(x)) {
+				continue
+			}
+			c.refusePure(o, n, "tests for "+x.Name()+", but an error may lose that identity in entity code").
+				WithHelp("test the error in the pure function that gets it first, and return an error of your own").Warning = true
+		}
+	})
+}
+
+// panicTypes returns the data types of the values with which the pure function o evidently panics.
+func (c *Checker) panicTypes(o types.Object) (list []types.Type) {
+	c.eachRunPart(o, func(info *types.Info, code ast.Node) {
+		for n := range ast.Preorder(code) {
+			call, ok := n.(*ast.CallExpr)
+			if !ok || !isBuiltin(info, call, "panic") {
+				continue
+			}
+			t := info.TypeOf(call.Args[0])
+			_, isBasic := t.(*types.Basic)
+			if !isBasic && !types.IsInterface(t) && c.staysInside(t) == nil && !hasTypeParam(t, map[types.Type]bool{}) {
+				list = append(list, t)
+			}
+		}
+	})
+	return list
+}
+
+// appendsTo reports whether the pure function o evidently appends to its parameter param.
+func (c *Checker) appendsTo(o types.Object, param *types.Var) bool {
+	b := c.bodies[o.(*types.Func)]
+	for n := range ast.Preorder(b.node) {
+		if call, ok := n.(*ast.CallExpr); ok && isBuiltin(b.info(), call, "append") && b.named(call.Args[0]) == param {
+			return true
+		}
+	}
+	return false
 }
 
 // eachRunPart calls visit for the code of the module that a call of fn evidently runs: the
@@ -108,49 +155,6 @@ func eachFuncValue(b *body, visit func(*types.Info, ast.Node)) {
 	})
 }
 
-var atomicWrite = regexp.MustCompile(`^sync/atomic\.(\w+\.)?(Add|And|Or|Store|Swap|CompareAndSwap)`)
-
-// eachVariableWrite calls visit for the evident writes to package variables in code. A literal that
-// a sync.Once runs counts as initialization.
-func (c *Checker) eachVariableWrite(info *types.Info, code ast.Node, visit func(*types.Var, ast.Node)) {
-	var once []ast.Node
-	write := func(place ast.Expr, at ast.Node) {
-		v := rootOf(info, place)
-		isInitial := slices.ContainsFunc(once, func(n ast.Node) bool { return n.Pos() <= at.Pos() && at.Pos() < n.End() })
-		if v != nil && v.Pkg() != nil && v.Parent() == v.Pkg().Scope() && !isInitial {
-			visit(v, at)
-		}
-	}
-	for n := range ast.Preorder(code) {
-		call, ok := n.(*ast.CallExpr)
-		if !ok {
-			continue
-		}
-		written := c.certainWrites().writtenArgs(info, call)
-		method, isSelector := ast.Unparen(call.Fun).(*ast.SelectorExpr)
-		switch fn := typeutil.StaticCallee(info, call); {
-		case fn == nil:
-		case library.NameOf(fn) == "sync.Once.Do":
-			once = append(once, call)
-		case fn.Signature().Recv() == nil && atomicWrite.MatchString(library.NameOf(fn)):
-			written = call.Args[:1]
-		case fn.Signature().Recv() == nil || !isSelector:
-		case atomicWrite.MatchString(library.NameOf(fn)), c.certainWrites().filledParams(fn.Origin())[0]:
-			written = append(written, method.X)
-		}
-		for _, x := range written {
-			if v := rootOf(info, x); v != nil && c.ours(v.Pkg()) { // os.Stderr is the log
-				write(x, call)
-			}
-		}
-	}
-	source.EachWrite(code, func(place ast.Expr, at ast.Node) {
-		if _, isAddress := at.(*ast.UnaryExpr); !isAddress {
-			write(place, at)
-		}
-	})
-}
-
 // certainWrites returns a checker whose method writtenArgs does not guess at other modules.
 func (c *Checker) certainWrites() *Checker {
 	if c.certain == nil {
@@ -161,10 +165,11 @@ func (c *Checker) certainWrites() *Checker {
 
 // pureArguments describes the arguments of a call of the pure function o.
 func (c *Checker) pureArguments(o types.Object, call ast.Node) []pure.Argument {
-	list := make([]pure.Argument, o.Type().(*types.Signature).Params().Len())
+	params := o.Type().(*types.Signature).Params()
+	list := make([]pure.Argument, params.Len())
 	mayWrite := c.mayWrite(o)
 	for i := range list {
-		list[i] = pure.Argument{Call: call.End(), Index: i}
+		list[i] = pure.Argument{Call: call.End(), Index: i, Appends: c.appendsTo(o, params.At(i))}
 		if c.certainWrites().filledParams(o)[i] {
 			list[i].Least, list[i].Most = pure.Direct, pure.Everything
 		} else if mayWrite {
@@ -200,7 +205,7 @@ func (c *Checker) calleeMayWrite(callee types.Object) bool {
 			return b.pkg.Module == nil || !b.pkg.Module.Main
 		}
 		row := library.Lookup(library.NameOf(fn))
-		return !row.Allowed || strings.ContainsAny(row.Effects, "wWbpsk")
+		return !row.Allowed || row.Calls || strings.ContainsAny(row.Effects, "wWbpsk")
 	}
 	return true
 }

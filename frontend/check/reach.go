@@ -70,6 +70,7 @@ func (c *Checker) reach() {
 		b.init = true
 	}
 	c.follow(append(slices.DeleteFunc(slices.Clone(c.starts), func(b *body) bool { return b.seen }), c.waiting...))
+	c.reachWriters()
 	for _, b := range c.reached {
 		b.late = !b.init
 	}

@@ -42,11 +42,11 @@ func (c *compiler) callLink(out *ir.Func, of types.Object, sig *types.Signature,
 		Name: "pure:" + out.Name, Link: link, Digest: c.outside.VersionOf(of.Pkg()),
 		Params: t.Params, Results: t.Results, Steps: "0",
 	}
-	reaches := make([]pure.Reach, len(t.Params))
+	arguments := make([]pure.Argument, len(t.Params))
 	if writes {
-		reaches[0] = pure.Everything
+		arguments[0].Most = pure.Everything
 	}
-	f.setEffects(x, reaches)
+	f.setEffects(x, arguments)
 	if strings.Contains(out.Name, ".Marshal") { // an encoding is new memory
 		x.Effects = ""
 	}

@@ -58,6 +58,7 @@ type compiler struct {
 	passed   map[ast.Node]bool           // calls whose result is an iterator that goes to the library; see libraryIterator
 	site     *librarySite                // the call whose callee is being compiled from its source, or nil
 	starting bool                        // what is lowered now is for the initialisation, and no request that was seen so far needs it
+	binding  bool                        // the functions that are declared now are only needed to complete a method set
 
 	plainHost map[string]bool // library types whose values contain no pointers, by their name in the program
 
@@ -71,6 +72,7 @@ type compiler struct {
 	choices        map[ir.Step]token.Pos                  // see Result.Choices
 	written        map[ir.Step]map[string]ast.Expr        // see Result.Written
 	pureCalls      map[ir.Step][]pure.Argument            // see Result.PureCalls
+	pureVariables  map[string][]string                    // see Result.PureVariables
 	undescribed    []func()                               // see Result.Describe
 	marks          map[ir.Step]*blocking.Site             // see Result.Marks
 	unbuffered     map[*types.Package]map[*types.Var]bool // results of madeUnbuffered
@@ -104,7 +106,8 @@ type Result struct {
 	Choices  map[ir.Step]token.Pos           // the steps that have an alternative, with their keys in Plan.Chosen
 	Written  map[ir.Step]map[string]ast.Expr // by outside call and label: the result of check.Checker.WrittenArgs
 
-	PureCalls map[ir.Step][]pure.Argument // the calls of pure functions, with their arguments
+	PureCalls     map[ir.Step][]pure.Argument // the calls of pure functions, with their arguments
+	PureVariables map[string][]string         // by extern: the qualified names of the variables that it uses
 
 	undescribed []func()
 	Marks       map[ir.Step]*blocking.Site // a step for each use of a mutex, and each send that cannot wait; see Plan.Marks
@@ -149,6 +152,7 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 
 		choices:        map[ir.Step]token.Pos{},
 		pureCalls:      map[ir.Step][]pure.Argument{},
+		pureVariables:  map[string][]string{},
 		written:        map[ir.Step]map[string]ast.Expr{},
 		unbuffered:     map[*types.Package]map[*types.Var]bool{},
 		withMethod:     map[string][]*source.Entity{},
@@ -181,7 +185,8 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 	c.handPanics()
 	return &Result{
 		IR: c.prog, Diags: c.diags, Nodes: c.nodes, PlainHost: c.plainHost, TypeName: func(t types.Type) string { return c.typ(t, nil).String() },
-		Contexts: c.wantsContexts, Choices: c.choices, Written: c.written, PureCalls: c.pureCalls, undescribed: c.undescribed, Marks: c.marks, Unsupported: c.obstacles,
+		PureCalls: c.pureCalls, PureVariables: c.pureVariables,
+		Contexts: c.wantsContexts, Choices: c.choices, Written: c.written, undescribed: c.undescribed, Marks: c.marks, Unsupported: c.obstacles,
 	}
 }
 
@@ -253,7 +258,7 @@ func (c *compiler) requests() {
 func (c *compiler) retain(r source.Retained) {
 	at := source.Place(r.Obj)
 	if c.IsPure(r.Obj) {
-		newFn(c, c.Main, &ir.Func{}).declarePure(r.Obj, nil, r.Obj.Type().(*types.Signature), nil, at)
+		newFn(c, c.Main, &ir.Func{}).declarePure(r.Obj, nil, r.Obj.Type().(*types.Signature), c.checker.Pending.PureArguments(r.Obj, at), at)
 		return
 	}
 	if r.Outside {
@@ -365,7 +370,12 @@ func (c *compiler) funcOrTwin(obj *types.Func, targs []types.Type, twin bool) st
 		c.report("SF1004", nil, "write it in Go", "function %s has no Go body", name)
 		return name
 	}
+	isUnused := c.binding && !c.reached[obj]
 	c.queue = append(c.queue, func() {
+		if isUnused && c.starting { // the initialization does not run it, or what it calls
+			c.starting, c.binding = false, true
+			defer func() { c.starting, c.binding = true, false }()
+		}
 		if site == nil && !c.starting && !c.reached[obj] && !c.isConcurrent(obj.Pkg()) && obj.Signature().Recv() != nil && (mentionsChan(obj.Signature()) || c.Waiting[obj.FullName()]) {
 			c.lowerEmpty(d, out, targs, recv) // it is only in a method set; its body might wait
 			return

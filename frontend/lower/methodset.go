@@ -48,6 +48,8 @@ func (c *compiler) boxParts(t types.Type, n ast.Node) {
 
 // bindAll adds all methods of t to its method set. t is a named type of the program, or a struct type without a name.
 func (c *compiler) bindAll(t types.Type, n ast.Node) {
+	defer func(was bool) { c.binding = was }(c.binding)
+	c.binding = true
 	for sel := range types.NewMethodSet(types.NewPointer(t)).Methods() {
 		c.bindOnce(t, sel, n)
 	}

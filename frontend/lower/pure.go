@@ -19,11 +19,7 @@ import (
 // source, or the use of o as a value.
 func (f *fn) pureCall(o types.Object, targs []types.Type, sig *types.Signature, at ast.Node) func([]ir.Expr, []string) {
 	arguments := f.checker.Pending.PureArguments(o, at)
-	reaches := make([]pure.Reach, len(arguments))
-	for i, a := range arguments {
-		reaches[i] = f.plan.Writes.Of(a)
-	}
-	name, boxed := f.declarePure(o, targs, sig, reaches, at)
+	name, boxed := f.declarePure(o, targs, sig, arguments, at)
 	return func(args []ir.Expr, into []string) {
 		call := &ir.CallExtern{Extern: name, Args: args, Into: into, At: f.line(at.Pos())}
 		f.pureCalls[call] = arguments
@@ -48,9 +44,9 @@ func (f *fn) mayBox(list []*ir.Type) {
 	}
 }
 
-// declarePure declares the extern for the calls of o that write through their arguments as far as
-// reaches says. It returns its name, and the types that it may put into interfaces.
-func (f *fn) declarePure(o types.Object, targs []types.Type, sig *types.Signature, reaches []pure.Reach, at ast.Node) (string, []*ir.Type) {
+// declarePure declares the extern for the calls of o with the given arguments.
+// It returns its name, and the types that it may put into interfaces.
+func (f *fn) declarePure(o types.Object, targs []types.Type, sig *types.Signature, arguments []pure.Argument, at ast.Node) (string, []*ir.Type) {
 	name, link := f.linkOutside(o, targs, at)
 	x := &ir.Extern{Name: "pure:" + name, Link: link, Steps: "0"}
 	for v := range sig.Params().Variables() {
@@ -59,7 +55,7 @@ func (f *fn) declarePure(o types.Object, targs []types.Type, sig *types.Signatur
 	for v := range sig.Results().Variables() {
 		x.Results = append(x.Results, f.typ(v.Type(), at))
 	}
-	f.setEffects(x, reaches)
+	f.setEffects(x, arguments)
 
 	dynamic, bad := f.checker.OutsideTypes(o, sig)
 	if bad != nil && targs != nil {
@@ -76,21 +72,30 @@ func (f *fn) declarePure(o types.Object, targs []types.Type, sig *types.Signatur
 	for _, v := range f.checker.ReturnedErrors(o) { // so that responses can name them
 		f.varName(v, at)
 	}
+	f.outside.Inspect(o, func(info *types.Info, n ast.Node) {
+		id, _ := n.(*ast.Ident)
+		if v, _ := info.Uses[id].(*types.Var); f.Vars[v] != nil {
+			f.pureVariables[x.Name] = append(f.pureVariables[x.Name], v.Pkg().Path()+"."+v.Name())
+		}
+	})
 	f.declareExtern(x)
 	f.undescribed = append(f.undescribed, func() { x.Digest = f.pureDigest(o) })
 	return x.Name, boxed
 }
 
 // setEffects sets the effects of the pure function x, and appends its writes to its name.
-func (f *fn) setEffects(x *ir.Extern, reaches []pure.Reach) {
+func (f *fn) setEffects(x *ir.Extern, arguments []pure.Argument) {
 	refers := func(t *ir.Type) bool { return ir.HasPointers(f.view(), t) }
-	returnsMemory := slices.ContainsFunc(x.Results, func(t *ir.Type) bool { return t.Kind != ir.Error && refers(t) })
+	returnsMemory := slices.ContainsFunc(x.Results, refers)
 	var effects []string
-	for i, reach := range reaches {
+	for i, a := range arguments {
 		if !refers(x.Params[i]) {
 			continue
 		}
-		if reach != pure.Nothing {
+		if a.Appends {
+			effects = append(effects, fmt.Sprint("s", i))
+		}
+		if reach := f.plan.Writes.Of(a); reach != pure.Nothing {
 			write := fmt.Sprint(reach.Effect(), i)
 			x.Name += "$" + write
 			effects = append(effects, write)

@@ -134,9 +134,8 @@ func (c *compiler) usesVars(p *packages.Package) bool {
 func (f *fn) initPackage(p *packages.Package) {
 	defer func(file string) { f.out.File = file }(f.out.File) // meanwhile, literals take their file from it
 	for _, i := range p.TypesInfo.InitOrder {
-		_, isCall := i.Rhs.(*ast.CallExpr)
-		hasNoValue := i.Lhs[0].Name() == "_" || i.Lhs[0].Type().String() == "error"
-		used := f.setsVars(p, i.Rhs, isCall && hasNoValue)
+		declares := func(spec ast.Node) bool { return spec.Pos() <= i.Rhs.Pos() && i.Rhs.Pos() < spec.End() }
+		used := f.setsVars(p, i.Rhs, false) || slices.ContainsFunc(f.checker.Pending.Writers, declares)
 		for _, v := range i.Lhs {
 			_, ok := f.varNames[v]
 			used = used || ok

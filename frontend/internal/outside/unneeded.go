@@ -126,13 +126,17 @@ func (n needs) isAffectedBy(o types.Object) bool {
 			return true
 		}
 	}
-	configures := false
+	configures, usesLibrary, mayConnect := false, false, false
+	isNeeded := func(x types.Object) bool { return n.libraryOf(x) != "" && n.libraries[n.libraryOf(x)] }
 	n.Inspect(o, func(info *types.Info, node ast.Node) {
-		for _, x := range configured(info, node) {
-			configures = configures || n.libraryOf(x) != "" && n.libraries[n.libraryOf(x)]
+		configures = configures || slices.ContainsFunc(configured(info, node), isNeeded)
+		if id, ok := node.(*ast.Ident); ok && info.Uses[id] != nil {
+			x := info.Uses[id]
+			usesLibrary = usesLibrary || isNeeded(x)
+			mayConnect = mayConnect || pure.EffectOf(x) != "" || n.libraryOf(x) != "" && !isNeeded(x)
 		}
 	})
-	return configures
+	return configures || usesLibrary && !mayConnect
 }
 
 // configured returns the package variables that n assigns to, or the function that n calls if that
@@ -149,6 +153,8 @@ func configured(info *types.Info, n ast.Node) (list []types.Object) {
 				list = append(list, v)
 			}
 		}
+	case *ast.IncDecStmt:
+		return configured(info, &ast.AssignStmt{Lhs: []ast.Expr{n.X}})
 	case *ast.ExprStmt:
 		call, _ = n.X.(*ast.CallExpr)
 	}
@@ -156,14 +162,22 @@ func configured(info *types.Info, n ast.Node) (list []types.Object) {
 		return list
 	}
 	fn := typeutil.StaticCallee(info, call)
-	if fn != nil && (n != call || registers.MatchString(fn.Name())) {
+	if fn == nil {
+		return list
+	}
+	isGlobal := fn.Signature().Recv() == nil
+	if method, ok := call.Fun.(*ast.SelectorExpr); ok && !isGlobal {
+		v, _ := Chain(info, method.X)
+		isGlobal = v != nil && v.Pkg() == fn.Pkg()
+	}
+	if n != call || isGlobal && registers.MatchString(fn.Name()) {
 		list = append(list, fn)
 	}
 	return list
 }
 
 // registers matches the names of the functions with which libraries are usually configured.
-var registers = regexp.MustCompile(`^(Must)?(Register|Add|Set|Use|Enable|Disable|Init|Configure|Build)`)
+var registers = regexp.MustCompile(`^(Must)?(Register|Load|Add|Set|Use|Enable|Disable|Init|Configure|Build)`)
 
 // firstIO returns a place at which the initializer of o evidently does I/O, or nil.
 func (c *Code) firstIO(o types.Object) (first *ast.Ident) {

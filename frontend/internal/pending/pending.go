@@ -22,6 +22,8 @@ type Work struct {
 	NoteRealTypes func(*ir.Program)
 	// PureArguments describes the arguments of a call of the pure function fn.
 	PureArguments func(fn types.Object, call ast.Node) []pure.Argument
+	// Writers has the declarations of the variables whose initializers only count for their writes.
+	Writers []ast.Node
 	// Variants returns the types that the interfaces in the signature of such a function may hold.
 	Variants func(fn types.Object, sig *types.Signature) []types.Type
 	// Unloaded returns the import paths of the packages without source that entity code uses.

@@ -33,8 +33,11 @@ var (
 	seeded    = anyOf(`math/rand(/v2)?\.New\w*`)
 )
 
-// IO is the result of [EffectOf] for the use of files, networks and other processes.
-const IO = "does I/O"
+// Two of the results of [EffectOf].
+const (
+	IO      = "does I/O"                        // it uses files, networks or other processes
+	Setting = "depends on the server's process" // it reads the environment, or ends the process
+)
 
 // EffectOf returns what the use of the function or variable o evidently does beyond computing, as
 // the predicate of a sentence. It returns "" for all other objects.
@@ -51,7 +54,7 @@ func EffectOf(o types.Object) string {
 	switch {
 	case name == "", computing.MatchString(name), seeded.MatchString(name):
 	case settings.MatchString(name):
-		return "depends on the server's process"
+		return Setting
 	case inputOutput.MatchString(name):
 		return IO
 	case clock.MatchString(name):

@@ -30,6 +30,7 @@ type Argument struct {
 	Index int
 	// Least is what the source of the function evidently writes to, and Most what it may write to.
 	Least, Most Reach
+	Appends     bool // the source of the function appends to it
 }
 
 // Writes has the arguments whose reach is less than their field Most.

@@ -49,7 +49,7 @@ func handle(body []byte) []byte {
 	case "block":
 		select {}
 	case "recurse":
-		recurse(0)
+		return make([]byte, recurse(0))
 	case "allocate":
 		for {
 			held = append(held, make([]byte, 1<<20))

@@ -152,11 +152,17 @@ func (k *copier) link(step ir.Step, n *node) {
 }
 
 // declaresPure reports whether v has the pure function x of another version, with the same types.
-// Old code always calls the new code of a pure function.
+// Old code always calls the new code of a pure function, so that must not write more than x may.
 func (v *version) declaresPure(x *ir.Extern) bool {
 	return slices.ContainsFunc(v.Externs, func(y *ir.Extern) bool {
 		same := func(a, b []*ir.Type) bool { return slices.EqualFunc(a, b, (*ir.Type).Equal) }
-		return y.Link == x.Link && same(x.Params, y.Params) && same(x.Results, y.Results)
+		isNewWrite := func(effect string) bool {
+			return !strings.HasPrefix(effect, "r") && !slices.ContainsFunc(strings.Fields(x.Effects), func(old string) bool {
+				return old == effect || old == strings.ToUpper(effect)
+			})
+		}
+		writesMore := y.Digest != x.Digest && slices.ContainsFunc(strings.Fields(y.Effects), isNewWrite)
+		return y.Link == x.Link && !writesMore && same(x.Params, y.Params) && same(x.Results, y.Results)
 	})
 }
 
