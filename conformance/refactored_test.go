@@ -203,9 +203,21 @@ func TestRefactoredProcessesEqualPlainGo(t *testing.T) {
 		verdicts := judgeAll(t, some)
 		for _, c := range some {
 			v := verdicts[c]
+			if v.kind == "direct" && losesTransaction(t, c) {
+				v.kind = "SF1611"
+			}
 			count[v.kind]++
 			assert.True(t, v.kind == "" || strings.HasPrefix(v.kind, "SF1"), "%s: %s\n%v", v.kind, v.text, c.files)
 		}
 	}
 	count.require(t, 0.8)
+}
+
+// losesTransaction reports whether the compiler warns that a call in c is no transaction. The
+// oracle still rolls such a call back.
+func losesTransaction(t *testing.T, c *testCase) bool {
+	dir := layOut(t, []*testCase{c})
+	r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./" + c.name, Outside: []string{outsidePath}})
+	require.NoError(t, err)
+	return slices.ContainsFunc(r.Warnings, func(d *diag.Diagnostic) bool { return d.Code == "SF1611" })
 }
