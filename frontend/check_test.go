@@ -96,7 +96,7 @@ func (m *testModule) plain(t *testing.T, folder string, l diag.List) string {
 	t.Helper()
 	var b bytes.Buffer
 	require.NoError(t, diag.Write(&b, l, diag.Options{Base: filepath.Join(m.dir, folder)}))
-	return strings.ReplaceAll(b.String(), m.dir, "..")
+	return strings.ReplaceAll(b.String(), m.dir, "DIR")
 }
 
 // diagCases reads the golden cases.
