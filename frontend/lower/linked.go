@@ -32,8 +32,9 @@ func spelled(t types.Type) string {
 	return types.TypeString(types.Unalias(t), func(p *types.Package) string { return fmt.Sprintf("%q", p.Path()) })
 }
 
-// callLink gives out the signature sig, and a body that calls link. of is the declaration in the
-// library. writes says whether the call writes through its first argument.
+// callLink sets the signature of out to sig, and its body to a call of link.
+// of is the declaration in the library. writes says whether the call writes through its first
+// argument.
 func (c *compiler) callLink(out *ir.Func, of types.Object, sig *types.Signature, link string, writes bool) {
 	f, at := newFn(c, c.Package[of.Pkg()], out), source.Place(of)
 	f.start(f.newBlock())
@@ -60,7 +61,7 @@ func (c *compiler) callLink(out *ir.Func, of types.Object, sig *types.Signature,
 	delete(c.forwards, out)
 }
 
-// addMessageJSON gives a Protobuf message the methods MarshalJSON and UnmarshalJSON, so that clients
+// addMessageJSON adds MarshalJSON and UnmarshalJSON to a Protobuf message, so that clients
 // send and get Protobuf's JSON. Package check keeps such a message away from encoding/json, which
 // would not call these methods in plain Go.
 func (c *compiler) addMessageJSON(t *types.Named) {
