@@ -45,7 +45,7 @@ func (c *child) start() error {
 	c.log = &crashLog{}
 	cmd := &exec.Cmd{
 		Path: path, Args: []string{os.Args[0], childFlag}, Stderr: c.log, WaitDelay: time.Second,
-		Env: append(os.Environ(), nameVariable+"="+c.name),
+		Env: append(os.Environ(), nameVariable+"="+c.name, "GODEBUG="+os.Getenv("GODEBUG")+","+exactCollections),
 	}
 	if c.calls, err = cmd.StdinPipe(); err != nil {
 		return err

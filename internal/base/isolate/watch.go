@@ -3,6 +3,10 @@
 // Invariant: the time of a call never includes a pause of the process. The time is the sum of the
 // processor time, and of one tick for each check that finds the call blocked. After a pause of an
 // hour, only one check is due, so the pause adds at most one tick.
+//
+// Invariant: the memory of a call never includes its garbage. A concurrent collection counts all
+// that is allocated meanwhile as live, and on a busy machine that can be hundreds of megabytes. So
+// the collector of a child stops the call; see exactCollections.
 
 package isolate
 
@@ -17,6 +21,9 @@ import (
 
 // tick is the time between two checks of a running call.
 const tick = 10 * time.Millisecond
+
+// exactCollections is the setting in GODEBUG with which no goroutine runs during a collection.
+const exactCollections = "gcstoptheworld=1"
 
 // A watchdog checks the calls of a child.
 type watchdog struct {
@@ -82,8 +89,7 @@ func (w *watchdog) check() bool {
 	if w.used() > w.call.Time {
 		os.Exit(exitTime)
 	}
-	// Garbage is no fault of the call, but the collector keeps it far below a second limit.
-	if now.live-w.base > w.call.Memory || (now.memory-w.base)/2 > w.call.Memory {
+	if now.live-w.base > w.call.Memory {
 		os.Exit(exitMemory)
 	}
 	return true
