@@ -59,10 +59,11 @@ type PureLinks struct {
 
 const (
 	stepTime  = 50 * time.Nanosecond
-	pureSteps = 1000 // the cost of a call, without that of its data
+	pureSteps = 2000 // the cost of a call, without that of its data
 	// freePureTime is the time that pureSteps covers. It is generous, so that the steps of short
-	// calls do not depend on the machine, and a journal with such calls can be replayed.
-	freePureTime = time.Millisecond
+	// calls do not depend on the machine, and a journal with such calls can be replayed. But many
+	// such calls must not take far longer than one call that uses up all steps.
+	freePureTime = 3 * pureSteps * stepTime
 	// decodedPerByte estimates the memory that a byte of an answer becomes.
 	decodedPerByte = 4
 )

@@ -30,12 +30,13 @@ type cluster struct {
 }
 
 // addFiles adds the files for a Flink cluster to the generated module b: settings, compose.yaml and a README.md.
-func addFiles(b *backends.Bundle, p *ir.Program, options map[string]string, webhooks bool) error {
+func addFiles(b *backends.Bundle, p *ir.Program, options map[string]string, steps int64, webhooks bool) error {
 	var types []string
 	for _, e := range p.Entities {
 		types = append(types, e.Name)
 	}
 	m, security := module.New(p.ID, types), engines.SecurityOf(options)
+	m.Steps = steps
 	c := cluster{
 		Program: p.Name, Brokers: cmp.Or(options["kafka"], module.Brokers), URL: cmp.Or(options["functions-url"], module.FunctionsURL),
 		JAAS: security.JAAS(), JAASPath: engines.JAASPath, OAuth: security.TokenURL != "",

@@ -55,7 +55,7 @@ func (Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error
 	if err != nil || o.Library != "" {
 		return b, err
 	}
-	return b, addFiles(b, p, o.Target, len(o.Webhooks) > 0)
+	return b, addFiles(b, p, o.Target, o.Limits.Steps, len(o.Webhooks) > 0)
 }
 
 // The highest values that a program may set for its limits State and Message, in bytes. StateFun accepts responses of

@@ -64,7 +64,7 @@ spec:
   maxNumBatchRequests: %[8]d
   transport:
     type: io.statefun.transports.v1/async
-    call: 10s # longer pauses between tries end in a restart of the job, which tries at once
+    call: %[11]ds # longer pauses between tries end in a restart of the job, which tries at once
     payload_max_bytes: 1073741824
 ---
 kind: io.statefun.kafka.v1/ingress
@@ -95,7 +95,7 @@ spec:
     - request.timeout.ms: "3000"
     - socket.connection.setup.timeout.ms: "1000"
     - max.request.size: "%[6]d"
-%[7]s`, m.Name, functionsURL, brokers, topics.String(), egress, MaxRecord, more.String(), MaxBatch, semantic, linger)
+%[7]s`, m.Name, functionsURL, brokers, topics.String(), egress, MaxRecord, more.String(), MaxBatch, semantic, linger, m.callSeconds())
 }
 
 // Configuration returns the settings of Flink on which the guarantees of the target depend. interval is the time
@@ -123,3 +123,10 @@ func Configuration(interval time.Duration, checkpoints string) map[string]string
 
 // FlinkConf returns the settings in the form of flink-conf.yaml.
 func FlinkConf(settings map[string]string) string { return engines.FlinkConf(settings) }
+
+// callSeconds returns how long the runtime waits for a response. It would repeat a slower request
+// for ever, so this is ten times as long as a pure function takes to use up its steps.
+func (m Module) callSeconds() int64 {
+	const stepsPerSecond, least, most = 20_000_000, 10, 24 * 60 * 60
+	return min(max(m.Steps/(stepsPerSecond/10), least), most)
+}

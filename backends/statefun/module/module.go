@@ -32,6 +32,8 @@ type Module struct {
 	Epoch int
 	// TransactionTimeout is the time after which Kafka aborts the transaction of a checkpoint; 0 means 15 minutes.
 	TransactionTimeout time.Duration
+	// Steps is the limit of an activation. Above its default, it extends the time for a response.
+	Steps int64
 }
 
 // New returns the module of the program with the given id. types are the names of its entity types, in the order of

@@ -48,7 +48,7 @@ type app struct {
 func open(p *runner.Program, text []byte, s settings, o gateway.Options) (_ gateway.Executor, err error) {
 	a := &app{settings: s, module: module.Of(p), machine: cluster.NewMachine(p, o), url: s.functionsURL}
 	a.Config, a.Options, a.Program, a.IR = &a.settings.Config, o, p, text
-	a.module.TransactionTimeout = s.transactions
+	a.module.TransactionTimeout, a.module.Steps = s.transactions, o.Limits.Steps
 	t := cluster.Target{FlinkSettings: a.flinkSettings, Prepare: a.prepare, Routes: a.routes, Run: a.run, Keys: a.keys, Lossy: s.OnFlink}
 	if s.Role != choice.Gateway {
 		if a.listener, err = net.Listen("tcp", s.functions); err != nil {
