@@ -34,6 +34,8 @@ type Runtime struct {
 	// Stages are further stages of the Dockerfile, with a line break at both ends. They can copy the executable from /out/app in the
 	// stage build.
 	Stages string
+	// Isolated says that a library runs its pure functions in child processes, as a server does.
+	Isolated bool
 }
 
 // LowerGo returns a bundle that contains the generated package, the program's IR, and a file that connects both to the
@@ -66,7 +68,7 @@ func LowerGo(p *ir.Program, o Options, r Runtime) (*Bundle, error) {
 		Runtime: r, Package: path.Base(r.Import), Defaults: o.Target, Traces: o.Traces, Links: &links{},
 		Webhooks: o.Webhooks, S3: o.S3,
 	}
-	if err := addPure(b, p, t, o.Library == ""); err != nil {
+	if err := addPure(b, p, t, o.Library == "" || r.Isolated); err != nil {
 		return nil, err
 	}
 	t.Outside = outsidePackages(p, o, t.Links)

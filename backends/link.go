@@ -60,7 +60,8 @@ func (l *links) Initialized() []string {
 		if slices.Contains(l.Anchors, i) { // another package imports its package
 			continue
 		}
-		path := strings.ReplaceAll(v[0][:strings.LastIndexByte(v[0], '.')], "%2e", ".")
+		last := strings.LastIndexByte(v[0], '/') + 1
+		path := strings.ReplaceAll(v[0][:last+strings.IndexByte(v[0][last:], '.')], "%2e", ".")
 		if !slices.Contains(paths, path) {
 			paths = append(paths, path)
 		}
@@ -71,6 +72,9 @@ func (l *links) Initialized() []string {
 // addAnchors adds the anchors of p. Nothing calls them, so their signatures do not matter.
 func (l *links) addAnchors(p *ir.Program) {
 	for _, symbol := range p.Anchors {
+		if slices.ContainsFunc(l.Hidden, func(v [2]string) bool { return v[0] == symbol }) {
+			continue // a pure method, which is linked already
+		}
 		l.Anchors = append(l.Anchors, len(l.Hidden))
 		l.Hidden = append(l.Hidden, [2]string{symbol, "func()"})
 	}

@@ -49,6 +49,9 @@ type Options struct {
 	// with its import path, such as "example.com/money.Amount". Their copies need no analysis.
 	Immutable []string
 
+	// Fields has the former fields of struct types, which are named as in Immutable.
+	Fields map[string]FormerFields
+
 	// Public has the import paths of further packages whose functions clients may call, by the import path of the program. They belong to the
 	// program even if it does not import them.
 	Public map[string][]string
@@ -165,7 +168,10 @@ func (o Options) retained() []string {
 func compile(o Options, l *source.Program, callees []string, callbacks map[lower.LibraryCall]bool) (_ *Result, err error) {
 	l.Outside, l.Bounded, l.Waiting, l.Inits = o.Outside, o.Bounded, map[string]bool{}, outside.Inits{}
 	l.Public, l.Settings = o.Public[l.Main.PkgPath], outside.Settings{}
-	l.Libraries = pure.Libraries{Listed: slices.Concat(o.Pure, library.Pure), Found: o.found, Linked: map[*types.Func]bool{}}
+	l.Libraries = pure.Libraries{
+		Module: l.Main.Module, Loaded: l.Package, Inits: outside.Inits{},
+		Listed: slices.Concat(o.Pure, library.Pure), Found: o.found, Linked: map[*types.Func]bool{},
+	}
 	defer l.Clients.Restore()
 	c := &compilation{Program: l, callees: callees, loaded: l.Funcs, previous: o.Previous, callbacks: callbacks}
 	c.asked.Immutable = o.Immutable
@@ -174,6 +180,9 @@ func compile(o Options, l *source.Program, callees []string, callbacks map[lower
 			err = further(c.omitted, diag.List{diag.New("SF9001", diag.Position{}, "completing the program: %v", r)}).Err()
 		}
 	}()
+	if err := c.declareFormerFields(o.Fields); err != nil {
+		return nil, err
+	}
 	c.offerCallees()
 	inherited, warnings := c.inheritedNames()
 	l.Retain(append(inherited, o.retained()...))

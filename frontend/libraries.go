@@ -9,7 +9,7 @@ package frontend
 
 import (
 	"bytes"
-	"go/ast"
+	"cmp"
 	"maps"
 	"os"
 	"slices"
@@ -103,52 +103,75 @@ func mayRegister(p *packages.Package, modules []string) bool {
 func (c *compilation) deferLibraryInits() {
 	for _, p := range c.Packages {
 		for _, file := range p.Syntax {
-			if !c.IsFound(p.Types) && !c.IsProtobuf(file.Pos()) {
+			if !c.Libraries.IsFound(p.Types) && !pure.IsProtobuf(c.Fset, file.Pos()) {
 				continue
 			}
 			inits := c.OutsideCode().InitsIn(p, file)
 			maps.Copy(c.Inits, inits)
-			c.Libraries.Deferred = slices.AppendSeq(c.Libraries.Deferred, maps.Keys(inits))
+			maps.Copy(c.Libraries.Inits, inits)
 		}
 	}
 }
 
-// atUsersCalls replaces the errors in the code of libraries by one error for each of the user's
-// calls that leads there. Findings about copies stay, since their cause is in the user's code.
-func (c *compilation) atUsersCalls(list diag.List) diag.List {
+// A refusedEntry is a use of a library, with an error in the code that it leads to.
+type refusedEntry struct {
+	pure.Entry
+	cause *diag.Diagnostic
+}
+
+// rank is lowest for the uses that the user must move into a pure function. Variables and implicit
+// calls of the same library usually leave entity code together with those uses.
+func (e refusedEntry) rank() int {
+	switch {
+	case e.Implicit:
+		return 2
+	case e.Initial:
+		return 1
+	}
+	return 0
+}
+
+// atUsersCalls replaces the errors in the code of a library by one error for each of the user's
+// functions that leads there. Findings about copies stay, since their cause is in the user's code.
+func (c *compilation) atUsersCalls(list diag.List) (own diag.List) {
 	if c.checked == nil || !list.Refused() {
 		return list
 	}
-	entriesOf, reported := c.checked.Pending.Entries(), map[ast.Node]bool{nil: true}
-	var own, direct, implicit diag.List
+	entriesOf := c.checked.Pending.Entries()
+	var refused []refusedEntry
 	for _, d := range list {
 		entries := slices.DeleteFunc(entriesOf(d.Pos), func(e pure.Entry) bool { return e.At == nil })
 		if len(entries) == 0 || strings.HasPrefix(d.Code, "SF14") || d.Code == "SF9001" {
 			own = append(own, d)
-			continue
-		}
-		for _, e := range entries {
-			if d.Warning || reported[e.At] {
-				continue
-			}
-			reported[e.At] = true
-			if e.Implicit {
-				implicit = append(implicit, c.refuseEntry(e, d))
-			} else {
-				direct = append(direct, c.refuseEntry(e, d))
+		} else if !d.Warning {
+			for _, e := range entries {
+				refused = append(refused, refusedEntry{e, d})
 			}
 		}
 	}
-	if direct == nil { // otherwise the implicit calls are probably on the results of the direct ones
-		direct = implicit
+	slices.SortStableFunc(refused, func(a, b refusedEntry) int { return cmp.Or(a.rank()-b.rank(), int(a.At.Pos()-b.At.Pos())) })
+	var reported []refusedEntry
+	for _, e := range refused {
+		covers := func(r refusedEntry) bool { return r.Module == e.Module && (r.User == e.User || r.rank() < e.rank()) }
+		if !slices.ContainsFunc(reported, covers) {
+			reported, own = append(reported, e), append(own, c.refuseEntry(e.Entry, e.cause))
+		}
 	}
-	return append(own, direct...)
+	return own
 }
 
 func (c *compilation) refuseEntry(e pure.Entry, cause *diag.Diagnostic) *diag.Diagnostic {
+	why := diag.Title(cause.Code)
+	if cause.Code == "SF1001" {
+		why = "a further library"
+	}
+	help := pure.WayOut
+	if e.Initial {
+		help = "use the variable only in functions with //sfc:pure, which are plain Go and can use any library that only computes; or let such a function compute it, if it is data"
+	}
 	return diag.New("SF1001", c.Position(e.At), "%s uses %s, whose code cannot be compiled as entity code", e.User, e.Name).
-		WithRelated(cause.Pos, "here: %s", diag.Title(cause.Code)).
-		WithHelp(pure.WayOut)
+		WithRelated(cause.Pos, "here: %s", why).
+		WithHelp("%s", help)
 }
 
 // isLibraryCache reports whether a finding is about a found library that writes to, or locks, a
@@ -156,7 +179,7 @@ func (c *compilation) refuseEntry(e pure.Entry, cause *diag.Diagnostic) *diag.Di
 func (c *compilation) isLibraryCache(found alias.Finding) bool {
 	inLibrary := func(at alias.Place) bool {
 		return slices.ContainsFunc(c.Packages, func(p *packages.Package) bool {
-			return c.IsFound(p.Types) && slices.Contains(p.Syntax, c.file(at.File))
+			return c.Libraries.IsFound(p.Types) && slices.Contains(p.Syntax, c.file(at.File))
 		})
 	}
 	return found.Kind == alias.Constant && (inLibrary(found.At) || slices.ContainsFunc(found.Chain, inLibrary))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/callgraph"
@@ -81,9 +82,9 @@ func (c *compilation) concernsEntities(o types.Object) bool {
 // keepInits makes entity code of the init functions whose variables it uses, each only once, and reports whether there are any.
 func (c *compilation) keepInits() (kept bool) {
 	for _, decl := range c.checked.MissedInits() {
-		if i := slices.Index(c.Libraries.Deferred, decl); i >= 0 {
-			if c.Settings.Allowed && !c.IsProtobuf(decl.Pos()) { // Protobuf's need reflection
-				c.Libraries.Deferred, kept = slices.Delete(c.Libraries.Deferred, i, i+1), true
+		if c.Libraries.Inits[decl] != nil {
+			if c.Settings.Allowed && !pure.IsProtobuf(c.Fset, decl.Pos()) { // Protobuf's need reflection
+				kept = true
 				delete(c.Inits, decl)
 			}
 		} else if c.Settings.Allowed && c.Settings.Kept[decl] == nil {

@@ -395,7 +395,7 @@ func (d *differ) gone(fd *FieldDef, from *TypeDef, m mode) bool {
 	case strings.Contains(from.Name[strings.LastIndexByte(from.Name, ']')+1:], "@"):
 		d.note(true, "is gone, and its values would be lost: keep the field, because //sfc:was and //sfc:drop do not apply to local types")
 	default:
-		d.note(true, "is gone, and its values would be lost: say //sfc:was %s above the field that takes them, or //sfc:drop %s above type %s", fd.Name, fd.Name, SourceName(d.new, from.Name))
+		d.note(true, "is gone, and its values would be lost: say //sfc:was %s above the field that takes them, or //sfc:drop %s above type %s%s", fd.Name, fd.Name, SourceName(d.new, from.Name), libraryAdvice(from, fd))
 	}
 	return true
 }

@@ -3,6 +3,8 @@
 package ir
 
 import (
+	"cmp"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -98,4 +100,15 @@ func (d *differ) passedNames() {
 		d.breaks("error variable "+x.Name, passedAdvice)
 	}
 	d.stored = ""
+}
+
+// libraryAdvice returns the end of the message about a field that t no longer has. It is "" for a
+// type of the program's own package.
+func libraryAdvice(t *TypeDef, gone *FieldDef) string {
+	if t.Package == "" {
+		return ""
+	}
+	name, _, _ := strings.Cut(cmp.Or(t.Local, t.Name), "[")
+	const form = "; if that is in a library, declare `was: {NewName: %s}` or `drop: [%[1]s]` for %s.%s under `fields` in sfc.yaml"
+	return fmt.Sprintf(form, gone.Name, t.Package, name[strings.LastIndexByte(name, '.')+1:])
 }

@@ -40,7 +40,7 @@ func (Transform) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, err
 	if _, err := group.In(o.Target).Rule(); err != nil {
 		return nil, err
 	}
-	b, err := backends.LowerGo(p, o, backends.Runtime{Target: "beam", Import: transformPackage, Options: options})
+	b, err := backends.LowerGo(p, o, backends.Runtime{Target: "beam", Import: transformPackage, Options: options, Isolated: true})
 	if err != nil {
 		return nil, err
 	}

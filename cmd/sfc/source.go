@@ -135,6 +135,10 @@ func (s *source) compile(ctx context.Context, before *ir.Program, retain ...stri
 	// The program uses the types of its outside packages, also if these are in other modules.
 	o := frontend.Options{Pattern: s.arg, Pure: slices.Concat(s.config.Pure, sortedNames(s.config.Outside)), Outside: sortedNames(s.config.Outside), Previous: before, Listed: s.listed, Retain: retain}
 	o.Public, o.Immutable = s.config.Public, s.config.Immutable
+	o.Fields = map[string]frontend.FormerFields{}
+	for name, former := range s.config.Fields {
+		o.Fields[name] = frontend.FormerFields(former)
+	}
 	o.Bounded = func(path, function string) bool {
 		return s.config.Outside[path].Attempts > 0 || s.config.Outside[path].Functions[function].Attempts > 0
 	}

@@ -18,7 +18,7 @@ func (f *facts) constants() []Finding {
 			continue
 		}
 		for _, w := range in.events {
-			if v := cmp.Or(holders[w.o], w.hostVariable()); v != "" && !w.behindLength { // runner.Writable diverts the appends
+			if v := cmp.Or(holders[w.o], w.o.pureVar, w.hostVariable()); v != "" && !w.behindLength { // runner.Writable diverts the appends
 				out = append(out, Finding{Kind: Constant, At: w.place(), What: v, Chain: in.chain(), State: f.state.has(w.o) && f.inEntity(w.o), Guess: f.guessOfWrite(w)})
 			}
 		}

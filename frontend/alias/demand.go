@@ -72,7 +72,13 @@ func (f *facts) crossed(counts func(*crossing) bool) *objects {
 
 // inVariables returns the objects that package variables lead to.
 func (f *facts) inVariables() *objects {
-	return f.a.objectsOf(reach(f.a.variablesWhere(func(*ir.Var) bool { return true })))
+	held := f.a.objectsOf(reach(f.a.variablesWhere(func(*ir.Var) bool { return true })))
+	for _, o := range f.a.objects {
+		if o.pureVar != "" {
+			held.put(o)
+		}
+	}
+	return held
 }
 
 func (a *analysis) variablesWhere(counts func(*ir.Var) bool) *set {

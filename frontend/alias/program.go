@@ -8,12 +8,13 @@ import (
 	"sync"
 
 	"github.com/stateful-entities/sfc/frontend/internal/debug"
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/ir"
 )
 
 // A program has what all runs of the solver on one program share.
 type program struct {
-	pureVariables map[string][]string // see Options
+	pureVariables map[string]pure.Variables // see Options
 
 	meter
 	p      *ir.Program

@@ -18,7 +18,7 @@ func (a *analysis) pureCall(in *instance, o *op, r *row) {
 		given.add(open(a.all(in, v)))
 	}
 	isShared := func(v *ir.Var) bool {
-		return slices.Contains(a.pureVariables[o.name], v.Outside) && golink.Variable(a.p, v) != "" && v.Type.Kind != ir.Error
+		return slices.Contains(a.pureVariables[o.name].Used, v.Outside) && golink.Variable(a.p, v) != "" && v.Type.Kind != ir.Error
 	}
 	given.add(constantPointers(a.variablesWhere(isShared)))
 	key := fmt.Sprintf("%s%d:%p", resultKey, in.id, o)
@@ -41,21 +41,26 @@ func (a *analysis) pureCall(in *instance, o *op, r *row) {
 	// The runner copies the lists of package variables, so that the caller can change a result.
 	returned := given.filter(func(p pointer) bool { return !p.o.init || in.setup || a.types.shape(p.o.typ) != listShape })
 	old := a.objectsOf(given)
-	for _, v := range o.dsts {
+	for i, v := range o.dsts {
 		if v == nil {
 			continue
 		}
+		variable := a.pureVariables[o.name].Returned[i]
 		for _, l := range a.types.leaves(v.typ) {
 			a.put(in, v, l.path, a.fitting(returned, l.typ))
 			if l.typ.Kind == ir.Error && !a.errorsMayHold(given) {
 				a.put(in, v, l.path, a.foreign())
 				continue
 			}
-			fresh := a.fromOutside(key, l.typ)
+			fresh := a.fromOutside(key+variable, l.typ)
 			a.put(in, v, l.path, fresh)
 			for p := range reach(fresh).all() {
 				if p.o.kind == argument && !old.has(p.o) {
 					a.fill(p.o, returned)
+				}
+				isCopy := p.o.kind == summary || p.o.kind == argument && !old.has(p.o)
+				if isCopy && variable != "" {
+					p.o.pureVar = variable // a summary that is written to is then followed
 				}
 			}
 		}

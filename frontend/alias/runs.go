@@ -12,6 +12,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -22,8 +23,8 @@ type Options struct {
 	// Immutable has the types that the user has declared immutable, such as example.com/money.Amount.
 	Immutable []string
 
-	// PureVariables has the values of ir.Var.Outside for the variables that each pure extern uses.
-	PureVariables map[string][]string
+	// PureVariables describes the variables of each pure extern.
+	PureVariables map[string]pure.Variables
 
 	// Optional reports whether a start can become a goroutine. It may be nil.
 	Optional func(ir.Step) bool

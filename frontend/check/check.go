@@ -56,6 +56,7 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 	c.Pending = pending.Work{
 		Deferred: map[ir.Step]bool{}, Boxed: sync.OnceValue(c.boxedTypes), NoteRealTypes: c.noteRealTypes,
 		PureArguments: c.pureArguments, Variants: c.variantsIn, Unloaded: c.unloadedPackages, Entries: c.entries,
+		ReturnedVariables: c.returnedVariables,
 	}
 	c.checkPlatform()
 	c.declare()
@@ -68,6 +69,9 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 	}
 	c.declaredInstances()
 	c.reach()
+	if c.lacksLibraryInits() {
+		return c
+	}
 	c.findInitial()
 	c.findRoles()
 	c.checkFields()
@@ -195,6 +199,7 @@ type body struct {
 	seen        bool           // has been reached
 	from        *body          // the body that reached it first; nil for a root, which clients or the initialisation run
 	at          ast.Node       // where from refers to it
+	boxed       *box           // the conversion of its receiver, if from calls it through an interface
 	callsEntity ast.Node       // the first call in it that reaches another entity (see leaves), or nil
 	usesContext ast.Node       // the first use in it of the time, the caller or random numbers, or nil
 	calls       []use          // the functions of the program that it names

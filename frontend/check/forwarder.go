@@ -35,7 +35,7 @@ func (p *printing) callers(args []ast.Expr) ([]site, bool) {
 		return nil, false
 	}
 	for _, call := range p.interfaceCalls {
-		if slices.ContainsFunc(p.boxes, func(x box) bool { return p.implementation(x.typ, call) == p.b.fn }) {
+		if call.method.Name() == p.b.fn.Name() && slices.ContainsFunc(p.boxes, func(x box) bool { return p.implementation(x.typ, call) == p.b.fn }) {
 			return nil, false
 		}
 	}

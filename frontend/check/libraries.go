@@ -3,12 +3,14 @@
 package check
 
 import (
+	"cmp"
 	"go/ast"
 	"go/types"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
@@ -33,6 +35,7 @@ func (c *Checker) unloadedPackages(skipped []string) (paths []string) {
 		seen[t] = true
 		return false, isNew && (!isNamed || c.ours(n.Obj().Pkg()) && !slices.Contains(c.Outside, n.Obj().Pkg().Path()))
 	}
+	skipped = slices.Compact(slices.Sorted(slices.Values(skipped)))
 	for _, b := range c.reached {
 		m := b.pkg.Module
 		inModule := func(file string) bool { return strings.HasPrefix(file, m.Dir+string(filepath.Separator)) }
@@ -65,46 +68,92 @@ func mayCompile(o types.Object) bool {
 	}
 }
 
-func (c *Checker) isLibraryCode(b *body) bool { return c.InLibrary(b.pkg, b.node.Pos()) }
+// isLibraryCode reports whether the user cannot edit b: it belongs to another module that has no
+// outside functions, or the Protobuf compiler has generated it.
+func (c *Checker) isLibraryCode(b *body) bool {
+	if c.Libraries.IsOwn(b.pkg) {
+		return pure.IsProtobuf(c.Fset, b.node.Pos())
+	}
+	return c.Libraries.IsFound(b.pkg.Types) || b.pkg.Module != nil && !pure.IsBelow(b.pkg.PkgPath, c.Outside)
+}
+
+// isPlainStruct reports whether o is a struct of the standard library that the program declares by
+// its fields, such as sql.NullString.
+func (c *Checker) isPlainStruct(o *types.TypeName) bool {
+	return c.Package[o.Pkg()] == nil && o.Exported() && c.Declares(o)
+}
 
 // entries returns a function that finds the ways from the user's code to a place in the reached
 // code of a library. It finds none for other places.
 func (c *Checker) entries() func(diag.Position) []pure.Entry {
-	users, byFile := c.usersOfBodies(), map[string][]*body{}
+	users, byFile := c.causesOfBodies(), map[string][]*body{}
 	for _, b := range c.reached {
 		if file := c.Position(b.node).File; c.isLibraryCode(b) {
 			byFile[file] = append(byFile[file], b)
 		}
 	}
-	for _, init := range c.starts { // whoever uses its package needs it
-		for _, b := range c.reached {
-			if b.pkg == init.pkg && b.fn == nil {
-				users[init] = append(users[init], b)
-			}
-		}
-	}
+	known := map[*body][]pure.Entry{}
 	return func(at diag.Position) (list []pure.Entry) {
-		queue := slices.DeleteFunc(slices.Clone(byFile[at.File]), func(b *body) bool {
-			return at.Line < c.Line(b.node.Pos()) || c.Line(b.node.End()) < at.Line
-		})
-		for seen := map[*body]bool{}; len(queue) > 0; queue = queue[1:] {
-			b := queue[0]
-			if c.canLink(b.fn) {
-				list = append(list, pure.Entry{Link: b.fn})
+		for _, b := range byFile[at.File] {
+			if at.Line < c.Line(b.node.Pos()) || c.Line(b.node.End()) < at.Line {
 				continue
 			}
-			for _, user := range users[b] {
-				switch {
-				case user == nil, seen[user]:
-				case c.isLibraryCode(user) || slices.Contains(library.Compiled, user.pkg.PkgPath):
-					seen[user], queue = true, append(queue, user)
-				default:
-					list = append(list, entryOf(user, b))
-				}
+			if known[b] == nil {
+				known[b] = c.entriesOf(b, users)
 			}
+			list = append(list, known[b]...)
 		}
 		return list
 	}
+}
+
+// causesOfBodies returns for each reached body the code that is to blame for it: the code that names
+// it, that converts its receiver to an interface, or that has a variable which it initializes.
+func (c *Checker) causesOfBodies() map[*body][]*body {
+	users := c.usersOfBodies()
+	for _, b := range c.reached {
+		if i := slices.Index(users[b], b.from); b.boxed != nil { // any library may call err.Error()
+			users[b][i] = b.boxed.in
+		}
+	}
+	for _, init := range c.starts {
+		changed := c.Libraries.Inits[init.node.(*ast.FuncDecl)]
+		for v, b := range c.inits {
+			if b.seen && (changed[v] || changed == nil && b.pkg == init.pkg) {
+				users[init] = append(users[init], b)
+			}
+		}
+		users[init] = slices.DeleteFunc(users[init], func(b *body) bool { return b == nil })
+		slices.SortFunc(users[init], func(a, b *body) int { return cmp.Compare(a.node.Pos(), b.node.Pos()) })
+	}
+	return users
+}
+
+// entriesOf returns the ways from the user's code to the body of a library.
+func (c *Checker) entriesOf(target *body, users map[*body][]*body) (list []pure.Entry) {
+	seen := map[*body]bool{nil: true}
+	for queue := []*body{target}; len(queue) > 0; queue = queue[1:] {
+		b := queue[0]
+		if c.canLink(b.fn) {
+			list = append(list, pure.Entry{Link: b.fn})
+			continue
+		}
+		for _, user := range users[b] {
+			switch {
+			case seen[user]:
+			case c.isLibraryCode(user) || slices.Contains(library.Compiled, user.pkg.PkgPath):
+				seen[user], queue = true, append(queue, user)
+			default:
+				e := entryOf(user, b)
+				e.Initial = user.init
+				if b.pkg.Module != nil {
+					e.Module = b.pkg.Module.Path
+				}
+				list = append(list, e)
+			}
+		}
+	}
+	return list
 }
 
 // entryOf describes how user reaches b.
@@ -115,6 +164,9 @@ func entryOf(user, b *body) pure.Entry {
 	if i := slices.IndexFunc(user.reads, func(r read) bool { return r.of == b }); i >= 0 {
 		id := user.reads[i].at.(*ast.Ident)
 		return pure.Entry{User: user.name, At: id, Name: b.pkg.Name + "." + id.Name}
+	}
+	if b.boxed != nil {
+		return pure.Entry{User: user.name, At: b.boxed.at, Name: b.name, Implicit: true}
 	}
 	return pure.Entry{User: user.name, At: b.at, Name: b.name, Implicit: true}
 }
@@ -129,7 +181,7 @@ func (c *Checker) canLink(fn *types.Func) bool {
 	sig, path := fn.Signature(), fn.Pkg().Path()
 	isHidden := strings.Contains(path+"/", "/internal/") && !c.Own(c.File(fn.Pos()))
 	isGeneric := sig.TypeParams().Len()+sig.RecvTypeParams().Len() > 0
-	computes := path == "github.com/shopspring/decimal" || c.IsProtobuf(fn.Pos())
+	computes := path == "github.com/shopspring/decimal" || pure.IsProtobuf(c.Fset, fn.Pos())
 	if recv := sig.Recv(); recv != nil {
 		isHidden = isHidden || !source.Deref(recv.Type()).(*types.Named).Obj().Exported()
 		computes = computes || ir.UsedByHost(fn.Name())&(ir.OnValues|ir.OnTargets) != 0
@@ -148,11 +200,12 @@ func (c *Checker) canLink(fn *types.Func) bool {
 func (c *Checker) checkMessages() {
 	hasMessages := false
 	for _, v := range c.surface.Values {
-		hasMessages = hasMessages || source.IsMessage(v.Type)
+		hasMessages = hasMessages || pure.IsMessage(v.Type)
 	}
 	if !hasMessages {
 		return
 	}
+	c.checkMessageTests()
 	for _, r := range c.surface.Requests {
 		c.checkMessageIn(slices.Collect(r.Fn.Signature().Params().Variables())...)
 		c.checkMessageIn(slices.Collect(r.Fn.Signature().Results().Variables())...)
@@ -163,15 +216,49 @@ func (c *Checker) checkMessages() {
 }
 
 func (c *Checker) checkMessageIn(variables ...*types.Var) {
-	embeds := func(f *types.Var) bool { return f.Embedded() && source.IsMessage(source.Deref(f.Type())) }
+	embeds := func(f *types.Var) bool { return f.Embedded() && pure.IsMessage(source.Deref(f.Type())) }
 	for _, v := range variables {
 		misplaced := source.FindPart(v.Type(), func(t types.Type) (found, inside bool) {
-			isPointer := source.IsPtr(t) && source.IsMessage(source.Deref(t))
-			return source.IsMessage(t) || slices.ContainsFunc(fieldsOf(t), embeds), !isPointer && c.EntityOf(t) == nil
+			isPointer := source.IsPtr(t) && pure.IsMessage(source.Deref(t))
+			return pure.IsMessage(t) || slices.ContainsFunc(fieldsOf(t), embeds), !isPointer && c.EntityOf(t) == nil
 		})
 		if misplaced != nil {
 			c.declared("SF1302", source.Place(v), "clients cannot get or send a %s: it has a Protobuf message that is embedded, or is no pointer", c.typeName(v.Type())).
 				WithHelp("use a pointer to the message, in a field with a name")
 		}
 	}
+}
+
+// checkMessageTests refuses the tests for the JSON methods that only the compiler gives to messages.
+func (c *Checker) checkMessageTests() {
+	isMessage := func(x box) bool { return !x.library && pure.IsMessage(source.Deref(x.typ)) }
+	if !slices.ContainsFunc(c.boxes, isMessage) {
+		return
+	}
+	isJSON := func(t types.Type) bool {
+		face, ok := t.Underlying().(*types.Interface)
+		return ok && !face.Empty() && outside.OnlyHas(face, "MarshalJSON", "UnmarshalJSON")
+	}
+	for _, b := range c.reached {
+		ast.PreorderStack(b.node, nil, func(n ast.Node, above []ast.Node) bool {
+			if slices.ContainsFunc(outside.AssertedTypes(b.info(), n, above), isJSON) {
+				c.refuse("SF1302", b, n, "tests a value for a JSON method", "a Protobuf message would pass the test, unlike in plain Go").WithHelp(pure.WayOut)
+			}
+			return true
+		})
+	}
+}
+
+// lacksLibraryInits adds the init functions of libraries that the reached code needs to
+// c.missedInits, and reports whether there are any. The check is then repeated with them.
+func (c *Checker) lacksLibraryInits() bool {
+	for init, changed := range c.Libraries.Inits {
+		canAdd := c.Settings.Allowed && c.Inits[init] != nil && !pure.IsProtobuf(c.Fset, init.Pos())
+		for v := range changed {
+			if canAdd && c.inits[v] != nil && c.inits[v].seen {
+				c.missedInits = append(c.missedInits, init)
+			}
+		}
+	}
+	return c.missedInits != nil
 }

@@ -24,7 +24,7 @@ import (
 func (c *Checker) checkLibrary(b *body) {
 	info := b.info()
 	ast.PreorderStack(b.node, nil, func(n ast.Node, above []ast.Node) bool {
-		if c.IsServerLogger(info, n) {
+		if c.Settings.IsServerLogger(info, n) {
 			return false
 		}
 		if outside.UsesHeaderAsMap(info, n) {
@@ -91,7 +91,7 @@ func (c *Checker) checkLibraryFunc(b *body, id *ast.Ident, fn *types.Func, above
 	}
 	row.Allowed = row.Allowed || c.isSetup(b, row)
 	if recv := fn.Signature().Recv(); recv != nil {
-		if t, ok := source.Deref(recv.Type()).(*types.Named); ok && c.IsPlainStruct(t.Obj()) {
+		if t, ok := source.Deref(recv.Type()).(*types.Named); ok && c.isPlainStruct(t.Obj()) {
 			row.Code, row.Why, row.Instead = "SF1302", "programs only have the fields of its type", pure.WayOut
 		}
 	}
@@ -233,7 +233,7 @@ func isGenerator(t types.Type) bool {
 }
 
 func (c *Checker) checkLibraryType(b *body, id *ast.Ident, o *types.TypeName) {
-	if !c.foreign(o.Pkg()) || o.IsAlias() || source.StandIn(o.Type()) != "" || outside.IsResponse(o.Type()) || c.IsPlainStruct(o) {
+	if !c.foreign(o.Pkg()) || o.IsAlias() || source.StandIn(o.Type()) != "" || outside.IsResponse(o.Type()) || c.isPlainStruct(o) {
 		return
 	}
 	if _, ok := o.Type().(*types.TypeParam); ok {

@@ -104,8 +104,11 @@ func (c *Checker) refuseInside(x outsideCall, n ast.Node, bad types.Type, field 
 		what += " in the field " + field.Name()
 	}
 	if c.IsPure(x.callee) {
-		c.refuse("SF1310", x.in, n, "calls "+x.name(), what+" is no data, so a pure function cannot take or return it").
+		d := c.refuse("SF1310", x.in, n, "calls "+x.name(), what+" is no data, so a pure function cannot take or return it").
 			WithHelp("make and use it within the function, or keep it in a package variable")
+		if types.IsInterface(bad) {
+			d.WithHelp("if the interface holds data, use the concrete type or `any` in its place")
+		}
 		return
 	}
 	d := c.refuse("SF1603", x.in, n, "calls "+x.name(), what+" cannot leave the program")
@@ -140,7 +143,7 @@ func (c *Checker) noData(result bool) func(types.Type) (found, inside bool) {
 			_, open := t.(*types.TypeParam) // package lower checks each instance
 			return !isError(t) && !isAny(t) && !open, false
 		}
-		if n, ok := t.(*types.Named); ok && n.Obj().Pkg() != nil && !c.ours(n.Obj().Pkg()) && !c.IsPlainStruct(n.Obj()) {
+		if n, ok := t.(*types.Named); ok && n.Obj().Pkg() != nil && !c.ours(n.Obj().Pkg()) && !c.isPlainStruct(n.Obj()) {
 			return !library.CanStore(n.Obj().Pkg().Path() + "." + n.Obj().Name()), false
 		}
 		return false, true

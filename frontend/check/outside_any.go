@@ -47,6 +47,9 @@ func (c *Checker) OutsideTypes(o types.Object, sig *types.Signature) (boxed []ty
 	}
 	if c.IsPure(o) {
 		boxed = slices.Concat(boxed, c.variantsIn(o, sig), c.panicTypes(o))
+		if returns(isAny) || hasPart(sig.Params(), isAny) {
+			boxed = append(boxed, decodedTypes()...)
+		}
 	}
 	if returns(isAny) {
 		return append(boxed, c.boxedIn(c.Package[o.Pkg()])...), nil

@@ -12,6 +12,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 )
@@ -26,7 +27,7 @@ type omission struct {
 // Omits reports whether the field f is omitted, and if so whether the program can have values of its type.
 func (c *Checker) Omits(f *types.Var) (omitted, isData bool) {
 	o := c.omitted[f.Origin()]
-	if source.IsMessageCache(f) {
+	if pure.IsMessageCache(f) {
 		return true, f.Name() == "sizeCache"
 	}
 	return o != nil, o != nil && o.isData
@@ -38,7 +39,7 @@ func (c *Checker) declaredStruct(t types.Type) *types.Struct {
 	if !named || !c.ours(n.Obj().Pkg()) || c.LibraryBase(t) != nil || slices.Contains(library.Compiled, n.Obj().Pkg().Path()) {
 		return nil
 	}
-	if c.IsFound(n.Obj().Pkg()) { // without its fields that are no data, a handle would be useless
+	if c.Libraries.IsFound(n.Obj().Pkg()) { // without its fields that are no data, a handle would be useless
 		return nil
 	}
 	s, _ := t.Underlying().(*types.Struct)
@@ -72,7 +73,7 @@ func (c *Checker) obstacleFor(callee types.Object, t types.Type, result bool, om
 			if s := c.declaredStruct(t); s != nil && !seen[t] {
 				seen[t] = true
 				for f := range s.Fields() {
-					if source.IsMessageCache(f) {
+					if pure.IsMessageCache(f) {
 						continue
 					}
 					part := c.directPart(f.Origin().Type(), noData)

@@ -285,7 +285,7 @@ func (s *shown) showsName(t types.Type, path string) bool {
 	switch t := t.(type) {
 	case *types.Named:
 		o := t.Obj()
-		if o.Pkg() == nil || !s.ours(o.Pkg()) && !s.IsPlainStruct(o) {
+		if o.Pkg() == nil || !s.ours(o.Pkg()) && !s.isPlainStruct(o) {
 			return s.verb == 'T'
 		}
 		if o.Pkg() != s.Main.Types || o.Parent() != o.Pkg().Scope() || t.TypeArgs().Len() > 0 || o.Pkg().Name() == "main" || ir.TakenName(o.Name()) {
@@ -410,11 +410,11 @@ func (s *shown) mapping(u *types.Map, depth int, path string) {
 }
 
 func (s *shown) fields(t types.Type, u *types.Struct, depth int, path string) {
-	if source.IsMessage(t) {
+	if pure.IsMessage(t) {
 		s.address, s.path = protobufMessage, path
 		return
 	}
-	if n, ok := t.(*types.Named); ok && n.Obj().Pkg() != nil && !s.ours(n.Obj().Pkg()) && !s.IsPlainStruct(n.Obj()) {
+	if n, ok := t.(*types.Named); ok && n.Obj().Pkg() != nil && !s.ours(n.Obj().Pkg()) && !s.isPlainStruct(n.Obj()) {
 		if s.verb != binaryVerb && s.verb != templateVerb { // what a template prints is checked when it runs
 			s.leak("the inside of a "+s.typeName(n), path)
 		}

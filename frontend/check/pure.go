@@ -340,3 +340,10 @@ func implementers(face types.Type, packages ...*types.Package) (list []types.Typ
 	}
 	return slices.DeleteFunc(list, func(t types.Type) bool { return !types.AssignableTo(t, face) })
 }
+
+// decodedTypes returns the types that parsers and interpreters commonly put into a value of type
+// any, besides those that every program can store there.
+func decodedTypes() []types.Type {
+	anything, text := types.Universe.Lookup("any").Type(), types.Typ[types.String]
+	return []types.Type{types.NewMap(anything, anything), types.NewMap(text, text), types.NewSlice(types.NewMap(text, anything))}
+}

@@ -151,23 +151,21 @@ var sharedWrite = regexp.MustCompile(`^(sync/atomic\.(\w+\.)?|sync\.Map\.)(Add|A
 
 // eachVariableWrite calls visit for the evident writes to package variables in code.
 func (c *Checker) eachVariableWrite(info *types.Info, code ast.Node, visit func(*types.Var, ast.Node)) {
+	locals := aliasesIn(info, code)
 	for n := range ast.Preorder(code) {
 		call, ok := n.(*ast.CallExpr)
 		if !ok {
 			continue
 		}
 		for _, x := range c.writtenOperands(info, call) {
-			if address, ok := ast.Unparen(x).(*ast.UnaryExpr); ok {
-				x = address.X
-			}
-			if v := rootOf(info, x); c.inits[v] != nil { // os.Stderr is the log
+			if v := locals.holder(x); c.inits[v] != nil { // os.Stderr is the log
 				visit(v, call)
 			}
 		}
 	}
 	source.EachWrite(code, func(place ast.Expr, at ast.Node) {
 		_, isAddress := at.(*ast.UnaryExpr)
-		if v := rootOf(info, place); !isAddress && isPackageVariable(v) {
+		if v := locals.holderOfPlace(place); !isAddress && v != nil {
 			visit(v, at)
 		}
 	})

@@ -188,8 +188,9 @@ func (c *Checker) follow(queue []*body) {
 				first = calls
 			}
 			for _, call := range c.interfaceCalls[first:] {
-				if m := c.implementation(x.typ, call); m != nil {
-					enter(c.bodies[m], call.at, call.in)
+				if to := c.bodies[c.implementation(x.typ, call)]; to != nil && !to.seen {
+					to.boxed = new(x)
+					enter(to, call.at, call.in)
 				}
 			}
 			if i >= boxes {
@@ -298,7 +299,7 @@ func (c *Checker) libraryMethods(x box, use ir.HostUse, seen map[typeUse]bool, v
 		seen[typeUse{t, use}] = true
 		n, ok := source.Deref(t).(*types.Named)
 		if !ok || !c.ours(n.Obj().Pkg()) {
-			return false, !ok || c.IsPlainStruct(n.Obj())
+			return false, !ok || c.isPlainStruct(n.Obj())
 		}
 		if source.IsPtr(t) && t != n { // n is next
 			return false, true
@@ -335,7 +336,7 @@ func (c *Checker) scan(b *body, visit func(to *body, at ast.Node)) {
 			}
 			c.instanceOf(b, n)
 		case *ast.CallExpr:
-			if c.IsServerLogger(info, n) {
+			if c.Settings.IsServerLogger(info, n) {
 				return false
 			}
 			if b.callsEntity == nil && c.leaves(b, n) {

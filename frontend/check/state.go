@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/tools/go/types/typeutil"
 
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
@@ -64,10 +65,10 @@ func (w *stateWalk) fields(s *types.Struct) {
 	field, path := w.field, w.path
 	for f := range s.Fields() {
 		w.path = path + "." + f.Name()
-		if w.ours(f.Pkg()) && !w.IsFound(f.Pkg()) {
+		if w.ours(f.Pkg()) && !w.Libraries.IsFound(f.Pkg()) {
 			w.field = f
 		}
-		if !source.IsMessageCache(f) {
+		if !pure.IsMessageCache(f) {
 			w.visit(f.Type())
 		}
 	}
@@ -79,7 +80,7 @@ func (w *stateWalk) named(t *types.Named) {
 	if pkg == nil || w.Entities[t.Origin().Obj()] != nil {
 		return // the type error, or an entity as a value, which checkTypeDeclarations reports
 	}
-	if w.ours(pkg) || w.IsPlainStruct(t.Obj()) {
+	if w.ours(pkg) || w.isPlainStruct(t.Obj()) {
 		if base := w.LibraryBase(t); base != nil {
 			w.visit(base)
 		} else {

@@ -92,7 +92,7 @@ func setsReceiver(m *types.Func) bool {
 // isUncallable reports whether m is a method of a library that nothing reaches, and whose signature
 // has a type of a module without source. A method set must not bring such types into the program.
 func (c *compiler) isUncallable(m *types.Func) bool {
-	if c.reached[m.Origin()] || !c.IsFound(m.Pkg()) && !c.IsProtobuf(m.Pos()) {
+	if c.reached[m.Origin()] || !c.Libraries.IsFound(m.Pkg()) && !pure.IsProtobuf(c.Fset, m.Pos()) {
 		return false
 	}
 	isUnknown := func(t types.Type) (found, inside bool) {

@@ -72,7 +72,7 @@ type compiler struct {
 	choices        map[ir.Step]token.Pos                  // see Result.Choices
 	written        map[ir.Step]map[string]ast.Expr        // see Result.Written
 	pureCalls      map[ir.Step][]pure.Argument            // see Result.PureCalls
-	pureVariables  map[string][]string                    // see Result.PureVariables
+	pureVariables  map[string]pure.Variables              // see Result.PureVariables
 	undescribed    []func()                               // see Result.Describe
 	marks          map[ir.Step]*blocking.Site             // see Result.Marks
 	unbuffered     map[*types.Package]map[*types.Var]bool // results of madeUnbuffered
@@ -107,7 +107,7 @@ type Result struct {
 	Written  map[ir.Step]map[string]ast.Expr // by outside call and label: the result of check.Checker.WrittenArgs
 
 	PureCalls     map[ir.Step][]pure.Argument // the calls of pure functions, with their arguments
-	PureVariables map[string][]string         // by extern: the qualified names of the variables that it uses
+	PureVariables map[string]pure.Variables   // by extern
 
 	undescribed []func()
 	Marks       map[ir.Step]*blocking.Site // a step for each use of a mutex, and each send that cannot wait; see Plan.Marks
@@ -152,7 +152,7 @@ func Planned(l *source.Program, clients *source.Surface, checked *check.Checker,
 
 		choices:        map[ir.Step]token.Pos{},
 		pureCalls:      map[ir.Step][]pure.Argument{},
-		pureVariables:  map[string][]string{},
+		pureVariables:  map[string]pure.Variables{},
 		written:        map[ir.Step]map[string]ast.Expr{},
 		unbuffered:     map[*types.Package]map[*types.Var]bool{},
 		withMethod:     map[string][]*source.Entity{},
@@ -248,7 +248,7 @@ func (c *compiler) requests() {
 		for _, sel := range c.surface.FormMethods(x) {
 			c.bindOnce(x.Type, sel, source.Place(x.At))
 		}
-		if source.IsMessage(x.Type) {
+		if pure.IsMessage(x.Type) {
 			c.addMessageJSON(x.Type)
 		}
 	}
@@ -396,7 +396,7 @@ func (c *compiler) lower(d *source.Func, out *ir.Func, targs []types.Type, recv 
 		return
 	}
 	before, obstacles, wantsContexts := len(c.diags), c.obstacles, c.wantsContexts
-	needsReflection := c.IsProtobuf(d.Obj.Pos()) && !c.reached[d.Obj] && !strings.HasPrefix(d.Obj.Name(), "Get")
+	needsReflection := pure.IsProtobuf(c.Fset, d.Obj.Pos()) && !c.reached[d.Obj] && !strings.HasPrefix(d.Obj.Name(), "Get")
 	if !c.plan.Omitted[d.Obj] && !needsReflection {
 		lowerDecl(c, d, out, targs, recv)
 		if len(c.diags) == before || c.reached[d.Obj] || c.starting || c.site != nil || c.isConcurrent(d.Obj.Pkg()) {

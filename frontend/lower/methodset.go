@@ -36,7 +36,8 @@ func (c *compiler) boxParts(t types.Type, n ast.Node) {
 			c.names.declared(u, n)
 			c.bindAll(u, n)
 		}
-		if c.EntityOf(u) != nil || c.Package[u.Obj().Pkg()] == nil && !c.IsPlainStruct(u.Obj()) {
+		isOpen := c.Package[u.Obj().Pkg()] != nil || u.Obj().Exported() && c.Declares(u.Obj())
+		if c.EntityOf(u) != nil || !isOpen {
 			return
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/workflow/stack"
 	"github.com/stateful-entities/sfc/ir"
@@ -144,7 +145,9 @@ func (f *fn) linkOutside(o types.Object, targs []types.Type, at ast.Node) (name,
 	} else if f.Policy(o) != nil {
 		link, err = outside.LinkMarked(o)
 	}
-	if err != nil && f.IsPure(o) && !o.Exported() {
+	if err != nil && f.IsPure(o) && pure.MethodOf(o) != "" {
+		f.report("SF1603", at, "export the method and its type", "a server cannot link with %s: %v", name, err)
+	} else if err != nil && f.IsPure(o) && !o.Exported() {
 		f.report("SF1603", at, "export the function: clients still cannot call it", "a server cannot link with %s: %v", name, err)
 	} else if err != nil {
 		f.report("SF1603", at, "export it from a package that can be imported", "a server cannot link with %s: %v", name, err)

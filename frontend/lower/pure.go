@@ -72,12 +72,14 @@ func (f *fn) declarePure(o types.Object, targs []types.Type, sig *types.Signatur
 	for _, v := range f.checker.ReturnedErrors(o) { // so that responses can name them
 		f.varName(v, at)
 	}
+	used := pure.Variables{Returned: f.checker.Pending.ReturnedVariables(o)}
 	f.outside.Inspect(o, func(info *types.Info, n ast.Node) {
 		id, _ := n.(*ast.Ident)
 		if v, _ := info.Uses[id].(*types.Var); f.Vars[v] != nil {
-			f.pureVariables[x.Name] = append(f.pureVariables[x.Name], v.Pkg().Path()+"."+v.Name())
+			used.Used = append(used.Used, v.Pkg().Path()+"."+v.Name())
 		}
 	})
+	f.pureVariables[x.Name] = used
 	f.declareExtern(x)
 	f.undescribed = append(f.undescribed, func() { x.Digest = f.pureDigest(o) })
 	return x.Name, boxed

@@ -49,7 +49,11 @@ func (c *compiler) initialise() {
 	c.starting = true
 	defer func() { c.starting = false }()
 	defer c.linkErrors()
-	if c.Settings.Linkable && (len(c.Inits) > len(c.Libraries.Deferred) || len(c.Settings.Kept) > 0 && len(c.prog.Outside) > 0) {
+	runOutside := false
+	for decl := range c.Inits {
+		runOutside = runOutside || c.Libraries.Inits[decl] == nil
+	}
+	if c.Settings.Linkable && (runOutside || len(c.Settings.Kept) > 0 && len(c.prog.Outside) > 0) {
 		c.linkProgram()
 	}
 	for {

@@ -60,7 +60,7 @@ func (l *Program) declareFunc(p *packages.Package, d *ast.FuncDecl) {
 // Declares reports whether the program declares the type obj, or a method of it. This also holds for unexported types of
 // library packages, since only functions that are compiled from their source use them.
 func (l *Program) Declares(obj *types.TypeName) bool {
-	return l.Package[obj.Pkg()] != nil || l.library[obj.Pkg()] && !obj.Exported() || l.IsPlainStruct(obj)
+	return l.Package[obj.Pkg()] != nil || l.library[obj.Pkg()] && !obj.Exported() || l.isPlainStruct(obj)
 }
 
 func (l *Program) declarePackage(p *packages.Package) {

@@ -15,6 +15,8 @@ import (
 	"strings"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 )
 
 // replacements maps packages to files that are added to them. The function Slice_ replaces Slice, and Regexp_String_ would
@@ -147,7 +149,8 @@ func (*stack) StackTrace() StackTrace      { return nil }
 func callers() *stack                      { return new(stack) }
 `
 
-// ParseFile parses a source file. It changes the files in sourceChanges, and embeds files in variables.
+// ParseFile parses a source file. It changes the files in sourceChanges, splits pure methods, and
+// embeds files in variables.
 func ParseFile(fset *token.FileSet, name string, text []byte) (*ast.File, error) {
 	for _, c := range sourceChanges {
 		if strings.HasSuffix(filepath.ToSlash(name), c.file) && bytes.Contains(text, []byte(c.has)) {
@@ -159,6 +162,7 @@ func ParseFile(fset *token.FileSet, name string, text []byte) (*ast.File, error)
 	}
 	f, err := parser.ParseFile(fset, name, text, parser.AllErrors|parser.ParseComments)
 	if err == nil {
+		pure.SplitMethods(f)
 		err = embed(fset, f)
 	}
 	return f, err

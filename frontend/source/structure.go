@@ -6,6 +6,8 @@ import (
 	"go/ast"
 	"go/types"
 	"slices"
+
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 )
 
 // Deref returns T for *T, and other types unchanged.
@@ -48,7 +50,7 @@ func EachPart(t types.Type, f func(types.Type)) {
 		f(u.Elem())
 	case *types.Struct:
 		for v := range u.Fields() {
-			if !IsMessageCache(v) {
+			if !pure.IsMessageCache(v) {
 				f(v.Type())
 			}
 		}

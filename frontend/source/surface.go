@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/tools/go/types/typeutil"
 
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
 )
 
@@ -87,7 +88,7 @@ func (s *Surface) findFunctions(p *types.Package) {
 			name = p.Name() + "." + name
 		}
 		switch {
-		case !ok || !f.Exported() || !s.requestable(name, f.Signature()):
+		case !ok || !f.Exported() || pure.MethodOf(f) != "" || !s.requestable(name, f.Signature()):
 		case s.IsPure(f):
 			s.omit(name, "is a pure function")
 		case s.Policy(f) != nil:
@@ -219,7 +220,7 @@ func (s *Surface) visit(t types.Type, at *types.Var, by *request) {
 	s.seen.Set(t, by != nil)
 	if n, ok := t.(*types.Named); ok {
 		switch {
-		case s.EntityOf(n) != nil || s.Package[n.Obj().Pkg()] == nil && !types.IsInterface(n) && !s.IsPlainStruct(n.Obj()):
+		case s.EntityOf(n) != nil || s.Package[n.Obj().Pkg()] == nil && !types.IsInterface(n) && !s.isPlainStruct(n.Obj()):
 			return
 		case !types.IsInterface(n):
 			s.show(n, at, false)

@@ -12,6 +12,9 @@ import (
 
 // Code is the source of a program.
 type Code struct {
+	// LibraryInits never run outside: entity code either has them, or does not need them.
+	LibraryInits Inits
+
 	Packages []*packages.Package
 	Outside  []string // the import paths of the outside packages
 	Inits    Inits

@@ -4,11 +4,13 @@ package outside
 
 import (
 	"fmt"
+	"go/token"
 	"go/types"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -48,7 +50,17 @@ func ParseOptions(text string) (*ir.Policy, error) {
 // imported is replaced by one with the same memory layout.
 func LinkMarked(fn types.Object) (string, error) {
 	name := fmt.Sprintf("%q.%s", fn.Pkg().Path(), fn.Name())
-	if fn.Exported() {
+	if method := pure.MethodOf(fn); method != "" {
+		recv := types.Unalias(fn.Type().(*types.Signature).Params().At(0).Type())
+		if text, err := spell(recv, maxDepth); err == nil && token.IsExported(method) {
+			return "(" + text + ")." + method, nil
+		}
+		owner := named(recv).Obj().Name()
+		if _, isPointer := recv.(*types.Pointer); isPointer {
+			owner = "(*" + owner + ")"
+		}
+		name = fmt.Sprintf("%q.[%s.%s]", fn.Pkg().Path(), owner, method)
+	} else if fn.Exported() {
 		return name, nil
 	}
 	sig, err := spell(layoutOf(fn.Type(), map[*types.Named]bool{}), maxDepth)

@@ -7,7 +7,6 @@ import (
 	"go/types"
 	"slices"
 
-	"golang.org/x/tools/go/packages"
 	"golang.org/x/tools/go/types/typeutil"
 )
 
@@ -23,19 +22,8 @@ func (c *Code) Using(refused func(ast.Node) bool) Inits {
 	found := Inits{}
 	for o, d := range c.all() {
 		decl, ok := d.node.(*ast.FuncDecl)
-		if ok && !runsLate(decl) && c.Inits[decl] == nil && c.all().reaches(refused, o) {
+		if ok && !runsLate(decl) && c.Inits[decl] == nil && c.LibraryInits[decl] == nil && c.all().reaches(refused, o) {
 			found[decl] = c.all().changedBy(o)
-		}
-	}
-	return found
-}
-
-// InitsIn returns the init functions in a file of the package p.
-func (c *Code) InitsIn(p *packages.Package, file *ast.File) Inits {
-	found := Inits{}
-	for _, d := range file.Decls {
-		if decl, ok := d.(*ast.FuncDecl); ok && !runsLate(decl) {
-			found[decl] = c.all().changedBy(p.TypesInfo.Defs[decl.Name])
 		}
 	}
 	return found

@@ -5,6 +5,10 @@ package pure
 import (
 	"go/ast"
 	"go/types"
+	"slices"
+	"strings"
+
+	"golang.org/x/tools/go/packages"
 )
 
 // WayOut is the help for library code that is no entity code.
@@ -12,14 +16,34 @@ const WayOut = "move this into a function with //sfc:pure, which is plain Go and
 
 // Libraries has the facts about the libraries of a program.
 type Libraries struct {
+	Module *packages.Module                     // the user's
+	Loaded map[*types.Package]*packages.Package // the packages of the program
 	// Listed has the import paths that sfc.yaml lists, and Found those that the compiler has added
 	// because entity code uses them. Each stands for the packages below it too.
 	Listed, Found []string
 	// Linked has the functions and methods of libraries that are no entity code, and that are
 	// called like pure functions without a directive.
 	Linked map[*types.Func]bool
-	// Deferred has the init functions of libraries that only count if their variables are used.
-	Deferred []*ast.FuncDecl
+	// Inits has the init functions of libraries, with the variables that each may set. Such a function
+	// only counts if entity code uses one of these variables.
+	Inits map[*ast.FuncDecl]map[*types.Var]bool
+}
+
+// IsFound reports whether p belongs to the program only because entity code uses it, and not
+// because the module or sfc.yaml has it.
+func (l *Libraries) IsFound(p *types.Package) bool {
+	loaded := l.Loaded[p]
+	return loaded != nil && !l.IsOwn(loaded) && IsBelow(p.Path(), l.Found) && !IsBelow(p.Path(), l.Listed)
+}
+
+// IsOwn reports whether p belongs to the user's module.
+func (l *Libraries) IsOwn(p *packages.Package) bool {
+	return p.Module != nil && l.Module != nil && p.Module.Path == l.Module.Path
+}
+
+// IsBelow reports whether an import path is one of the roots, or lies below one.
+func IsBelow(path string, roots []string) bool {
+	return slices.ContainsFunc(roots, func(root string) bool { return strings.HasPrefix(path+"/", root+"/") })
 }
 
 // An Entry is a way from the user's code to a place in a library.
@@ -29,6 +53,8 @@ type Entry struct {
 	User     string   // the name of the user's function or variable
 	At       ast.Node // where it uses the library
 	Name     string   // of what it uses
+	Module   string   // the path of the module that declares what it uses
+	Initial  bool     // only the initialization runs the user's code
 	Implicit bool     // it does not name that, but may call it through an interface
 }
 

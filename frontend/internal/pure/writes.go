@@ -43,3 +43,9 @@ func (w Writes) Of(a Argument) Reach {
 	}
 	return a.Most
 }
+
+// Variables describes the package variables of one pure function.
+type Variables struct {
+	Used     []string       // their values of ir.Var.Outside
+	Returned map[int]string // by the index of a result: the name of a variable that has its memory
+}

@@ -10,7 +10,7 @@ import (
 )
 
 // token matches a string with what may follow an import path, or a parenthesis.
-var token = regexp.MustCompile(`"((?:[^"\\]|\\.)*)"(\.(?:([\pL\pN_]+)\.\()?)?|[()]`)
+var token = regexp.MustCompile(`"((?:[^"\\]|\\.)*)"(\.(?:([\pL\pN_]+|\[[\pL\pN_(*).]+\])\.\()?)?|[()]`)
 
 // Expand returns link as Go. It replaces each quoted import path by the result of pkg, and each variable that is not exported by that of hidden.
 // The type that hidden gets is still in the form of a link.
@@ -27,7 +27,7 @@ func Expand(link string, pkg func(path string) string, hidden func(path, name, t
 		case m[3] != "":
 			var typ string
 			typ, link = cutAtClose(link)
-			out.WriteString(hidden(m[1], m[3], typ))
+			out.WriteString(hidden(m[1], strings.Trim(m[3], "[]"), typ))
 		case m[2] != "":
 			out.WriteString(pkg(m[1]) + ".")
 		default: // a parenthesis or a struct tag

@@ -36,6 +36,8 @@ type Config struct {
 
 	Immutable []string `yaml:"immutable"` // struct types, each with its import path
 
+	Fields map[string]FormerFields `yaml:"fields"` // by such types
+
 	places map[string]diag.Position // of keys, by their path; see Place
 }
 
@@ -49,6 +51,12 @@ type Outside struct {
 	Parallel  int           `yaml:"parallel"` // number of calls at a time
 	Retries   `yaml:",inline"`
 	Functions map[string]Retries `yaml:"functions"` // by their names in the package; they override the package's options
+}
+
+// FormerFields has the fields of frontend.FormerFields.
+type FormerFields struct {
+	Was  map[string]string `yaml:"was"`
+	Drop []string          `yaml:"drop"`
 }
 
 // Retries has the fields of execution.Retries.
@@ -69,14 +77,21 @@ type Limits struct {
 	Message     int   `yaml:"message"`
 }
 
-// CheckOutside returns an error if a package in c.Outside or c.Immutable belongs neither to the module nor to one that it requires.
+// CheckOutside returns an error if a package in c.Outside, c.Immutable or c.Fields belongs neither to the module nor to one that it requires.
 // path is the module's path, and dir its folder.
 func (c *Config) CheckOutside(path, dir string) error {
-	for _, name := range c.Immutable {
+	for _, name := range slices.Concat(c.Immutable, slices.Sorted(maps.Keys(c.Fields))) {
 		dot := strings.LastIndexByte(name, '.')
 		isQualified := dot > 0 && token.IsIdentifier(name[dot+1:])
 		if !isQualified || name[:dot] != path && !mentions(folderOf(name[:dot], path, dir), name[dot+1:]) {
-			return problem(c.Place("immutable"), "there is no type %q: want an import path and a name, such as %q", name, path+"/money.Amount")
+			at := cmp.Or(c.Place("fields", name), c.Place("immutable"))
+			return problem(at, "there is no type %q: want an import path and a name, such as %q", name, path+"/money.Amount")
+		}
+		former := slices.Concat(c.Fields[name].Drop, slices.Sorted(maps.Values(c.Fields[name].Was)))
+		for i, field := range former {
+			if !token.IsIdentifier(field) || slices.Contains(former[:i], field) {
+				return problem(c.Place("fields", name), "want each former field of %q once, by its name in Go, got %q", name, field)
+			}
 		}
 	}
 	for _, p := range slices.Sorted(maps.Keys(c.Outside)) {

@@ -1,0 +1,53 @@
+// This file finds the types of the standard library that are plain data.
+
+package source
+
+import (
+	"go/types"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/frontend/library"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// isPlainStruct reports whether obj is a struct of the standard library that the program declares
+// by its fields, such as sql.NullString. All of them must be exported data, which rules out
+// handles, and no method may decide how its values are printed or encoded.
+func (l *Program) isPlainStruct(obj *types.TypeName) bool {
+	if !l.Settings.Allowed || obj.Pkg() == nil || l.Package[obj.Pkg()] != nil || hasRow(obj) {
+		return false
+	}
+	first, _, _ := strings.Cut(obj.Pkg().Path(), "/")
+	if _, isStruct := obj.Type().Underlying().(*types.Struct); !isStruct || strings.Contains(first, ".") {
+		return false
+	}
+	return FindPart(obj.Type(), func(t types.Type) (found, inside bool) {
+		switch t := t.(type) {
+		case *types.TypeParam:
+			return false, false
+		case *types.Basic:
+			return t.Kind() == types.Uintptr || t.Kind() == types.UnsafePointer, false
+		case *types.Named:
+			if t.Obj().Pkg() != nil && hasRow(t.Obj()) {
+				return !library.CanStore(t.Obj().Pkg().Path() + "." + t.Obj().Name()), false
+			}
+			return !isOpenStruct(t), true
+		}
+		return IsCode(t) || types.IsInterface(t), true
+	}) == nil
+}
+
+// hasRow reports whether the table of the standard library allows a type.
+func hasRow(obj *types.TypeName) bool {
+	save, _ := library.LookupType(obj.Pkg().Path() + "." + obj.Name())
+	return save != library.SaveRefused
+}
+
+// isOpenStruct reports whether t is a struct whose exported fields are all that can be seen of it.
+func isOpenStruct(t *types.Named) bool {
+	s, isStruct := t.Underlying().(*types.Struct)
+	isHidden := func(f *types.Var) bool { return !f.Exported() }
+	shows := func(m *types.Func) bool { return ir.UsedByHost(m.Name()) != 0 && m.Name() != "Scan" }
+	return isStruct && !slices.ContainsFunc(slices.Collect(s.Fields()), isHidden) && !slices.ContainsFunc(slices.Collect(t.Methods()), shows)
+}
