@@ -130,7 +130,7 @@ func runAsGo(t *testing.T, rows []difference) []string {
 }
 
 // mustRun returns the output of a command that must succeed.
-func mustRun(t *testing.T, name string, args ...string) string {
+func mustRun(t testing.TB, name string, args ...string) string {
 	out, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	return string(out)

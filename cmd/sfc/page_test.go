@@ -90,7 +90,7 @@ func example(t *testing.T, name string, args ...string) string {
 }
 
 // serveFolder runs the program in a folder and returns its address.
-func serveFolder(t *testing.T, dir string, args ...string) string {
+func serveFolder(t testing.TB, dir string, args ...string) string {
 	args = append([]string{"run", "--listen", "127.0.0.1:0", "--data", t.TempDir(), dir}, args...)
 	cmd := exec.Command("sfc", args...)
 	var log strings.Builder

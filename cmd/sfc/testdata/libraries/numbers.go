@@ -1,0 +1,89 @@
+// This file uses libraries for money, units, statistics, collections, geometry and calendars.
+
+package libraries
+
+import (
+	"time"
+
+	"github.com/Rhymond/go-money"
+	"github.com/docker/go-units"
+	"github.com/dustin/go-humanize"
+	"github.com/golang-sql/civil"
+	"github.com/montanaflynn/stats"
+	"github.com/paulmach/orb"
+	"github.com/paulmach/orb/geo"
+	"github.com/paulmach/orb/planar"
+	"github.com/robfig/cron/v3"
+	"github.com/samber/lo"
+	"github.com/shopspring/decimal"
+)
+
+func (s *Shop) Sell(price decimal.Decimal, interest string, months int64) (decimal.Decimal, error) {
+	rate, err := decimal.NewFromString(interest)
+	if err != nil {
+		return decimal.Zero, err
+	}
+	n := decimal.NewFromInt(months)
+	installment := price.Mul(rate.Add(decimal.NewFromInt(1)).Pow(n)).Div(n).RoundBank(2)
+	s.Revenue = s.Revenue.Add(installment)
+	return installment, nil
+}
+
+func (s *Shop) Tip(tip *money.Money, staff int) ([]*money.Money, string, error) {
+	total, err := s.Tips.Add(tip)
+	if err != nil {
+		return nil, "", err
+	}
+	shares, err := total.Split(staff)
+	if err != nil {
+		return nil, "", err
+	}
+	s.Tips = total
+	return shares, total.Display(), nil
+}
+
+func (s *Shop) Memory(text string) (string, error) {
+	size, err := units.RAMInBytes(text)
+	return units.HumanSize(float64(size)), err
+}
+
+func (s *Shop) Humanize(text string) ([]string, error) {
+	n, err := humanize.ParseBytes(text)
+	return []string{humanize.IBytes(n), humanize.Comma(int64(n)), humanize.Ordinal(int(n))}, err
+}
+
+func (s *Shop) Spread(values stats.Float64Data) (median, deviation float64, err error) {
+	if median, err = stats.Median(values); err != nil {
+		return 0, 0, err
+	}
+	deviation, err = values.StandardDeviation()
+	return median, deviation, err
+}
+
+func (s *Shop) Pack(items []string, size int) ([][]string, map[int][]string) {
+	items = lo.Uniq(lo.Filter(items, func(item string, _ int) bool { return item != "" }))
+	return lo.Chunk(items, size), lo.GroupBy(items, func(item string) int { return len(item) })
+}
+
+func (s *Shop) Drive(to orb.Point, zone orb.Polygon) (meters float64, box orb.Bound, inside bool) {
+	inside = planar.PolygonContains(zone, to)
+	s.Route = append(s.Route, to)
+	return length(s.Route), s.Route.Bound(), inside
+}
+
+//sfc:pure
+func length(g orb.Geometry) float64 { return geo.Length(g) }
+
+func (s *Shop) Postpone(from civil.Date, days int) (due civil.Date, delay int) {
+	due = from.AddDays(days)
+	delay, s.Due = due.DaysSince(s.Due), due
+	return due, delay
+}
+
+func (s *Shop) NextOpening(spec string, after time.Time) (time.Time, error) {
+	schedule, err := cron.ParseStandard(spec)
+	if err != nil {
+		return time.Time{}, err
+	}
+	return schedule.Next(after), nil
+}
