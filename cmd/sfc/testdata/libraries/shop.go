@@ -15,6 +15,7 @@ import (
 	"github.com/oklog/ulid/v2"
 	"github.com/paulmach/orb"
 	"github.com/shopspring/decimal"
+	"golang.org/x/text/language"
 )
 
 //sfc:entity
@@ -27,6 +28,7 @@ type Shop struct {
 	LastOrder ulid.ULID
 	Route     orb.LineString
 	Due       civil.Date
+	Language  language.Tag
 	Settings  Settings
 }
 

@@ -17,14 +17,16 @@ import (
 
 var languages = language.NewMatcher([]language.Tag{language.English, language.German})
 
-// Localize takes a string, because sfc refuses a language.Tag in a program that imports lo.
-func (s *Shop) Localize(wanted string, n float64) (string, error) { return localize(wanted, n) }
+func (s *Shop) Localize(wanted language.Tag, n float64) (before language.Tag, text string) {
+	before = s.Language
+	s.Language, text = localize(wanted, n)
+	return before, text
+}
 
 //sfc:pure
-func localize(wanted string, n float64) (string, error) {
-	tag, err := language.Parse(wanted)
-	tag, _, _ = languages.Match(tag)
-	return message.NewPrinter(tag).Sprintf("%v: %.2f", tag, n), err
+func localize(wanted language.Tag, n float64) (language.Tag, string) {
+	tag, _, _ := languages.Match(wanted)
+	return tag, message.NewPrinter(tag).Sprintf("%.2f", n)
 }
 
 func (s *Shop) Slug(title, lang string) string { return slugOf(title, lang) }
