@@ -19,7 +19,7 @@ func (c *compilation) report() bool {
 	c.unmarked()
 	for _, rule := range []func(){
 		c.libraryCallbacks, c.storedFuncs, c.initialisation().reportErrors, c.lateAssignments().reportErrors, c.callable.reportErrors,
-		c.deferredInvocations, c.keys, c.entityValues, c.migrations, c.settings,
+		c.deferredInvocations, c.keys, c.entityValues, c.migrations, c.settings, c.checkPureKeys,
 	} {
 		rule()
 		if c.Diags.Refused() { // later errors might only be consequences

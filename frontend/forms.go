@@ -99,7 +99,7 @@ func (c *compilation) outsideCode() *outside.Code {
 		}
 	}
 	c.forms = &outside.Code{
-		Marked: marked, Packages: c.Packages, Outside: c.Outside, Inits: c.Inits, LibraryInits: c.Libraries.Inits,
+		Marked: marked, Packages: c.Packages, Outside: c.Outside, Inits: c.Inits, Staying: outside.Inits{},
 		Copies:  func(t types.Type) bool { return check.Copies(c.Program, t) },
 		Crosses: func(t types.Type) bool { return check.Crosses(c.Program, t) },
 	}

@@ -108,6 +108,7 @@ func (c *compilation) deferLibraryInits() {
 			}
 			inits := c.OutsideCode().InitsIn(p, file)
 			maps.Copy(c.Inits, inits)
+			maps.Copy(c.outsideCode().Staying, inits)
 			maps.Copy(c.Libraries.Inits, inits)
 		}
 	}
@@ -166,7 +167,7 @@ func (c *compilation) refuseEntry(e pure.Entry, cause *diag.Diagnostic) *diag.Di
 		why = "a further library"
 	}
 	help := pure.WayOut
-	if e.Initial {
+	if e.Variable {
 		help = "use the variable only in functions with //sfc:pure, which are plain Go and can use any library that only computes; or let such a function compute it, if it is data"
 	}
 	return diag.New("SF1001", c.Position(e.At), "%s uses %s, whose code cannot be compiled as entity code", e.User, e.Name).

@@ -26,6 +26,8 @@ func (c *compilation) migrations() {
 				c.refuse("SF1124", fn, step, "migration %s reaches another entity, or waits", name).WithHelp(help)
 			case starts:
 				c.refuse("SF1124", fn, step, "migration %s starts a process", name).WithHelp(help)
+			case c.PureCalls[step] != nil:
+				c.refuse("SF1124", fn, step, "migration %s calls a pure function, whose libraries may change", name).WithHelp(help)
 			case fn != nil:
 				c.refuse("SF1124", fn, step, "migration %s uses the time, the caller or random numbers", name).WithHelp(help)
 			}

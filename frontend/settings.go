@@ -89,6 +89,9 @@ func (c *compilation) keepInits() (kept bool) {
 			}
 		} else if c.Settings.Allowed && c.Settings.Kept[decl] == nil {
 			c.Settings.Kept[decl], kept = c.Inits[decl], true
+			if c.Libraries.Found != nil { // its use of a library then gets the one message
+				c.outsideCode().Staying[decl] = c.Inits[decl]
+			}
 			delete(c.Inits, decl)
 		}
 	}

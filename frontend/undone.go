@@ -158,8 +158,10 @@ func (u *undoneCheck) transfer(n *callgraph.Node, step ir.Step, c changes) (list
 	}
 	for _, callee := range n.Callees(step) {
 		to := callee.Func
+		_, isCallback := step.(*ir.CallExtern)
+		printsLibraryValue := isCallback && ir.UsedByHost(to.Name[strings.LastIndexByte(to.Name, '.')+1:])&ir.OnValues != 0 && !u.Own(to.File)
 		for _, o := range u.summaries[callee] {
-			if callee.Sealed && !callee.Works {
+			if callee.Sealed && !callee.Works || printsLibraryValue {
 				o.Property = changes{}
 			}
 			writesThroughArgument := o.Property.wrote && u.writes[step] && (to.Self == "" || u.takesMemory(to) && mayWriteState(callee))

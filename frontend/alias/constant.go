@@ -18,8 +18,11 @@ func (f *facts) constants() []Finding {
 			continue
 		}
 		for _, w := range in.events {
-			if v := cmp.Or(holders[w.o], w.o.pureVar, w.hostVariable()); v != "" && !w.behindLength { // runner.Writable diverts the appends
+			if v := cmp.Or(holders[w.o], w.hostVariable()); v != "" && !w.behindLength { // runner.Writable diverts the appends
 				out = append(out, Finding{Kind: Constant, At: w.place(), What: v, Chain: in.chain(), State: f.state.has(w.o) && f.inEntity(w.o), Guess: f.guessOfWrite(w)})
+			} else if w.o.pureVar != "" && !w.behindLength {
+				const guess = "a pure function may return a copy of that memory"
+				out = append(out, Finding{Kind: Constant, At: w.place(), What: w.o.pureVar, Chain: in.chain(), Unsure: true, Guess: guess})
 			}
 		}
 	}

@@ -61,7 +61,7 @@ type object struct {
 	owner    *object     // of hidden memory: the object that has it first, or nil
 
 	hostVar string // the variable of the library, such as unicode.Scripts, for all of whose memory the object stands
-	pureVar string // the package variable from which a pure function has copied the object
+	pureVar string // the package variable from which a pure function may have copied the object
 }
 
 // A memory tells what pointers to an object refer to if the type of its contents is that of a list or map.

@@ -39,29 +39,33 @@ func (a *analysis) pureCall(in *instance, o *op, r *row) {
 		}
 	}
 	// The runner copies the lists of package variables, so that the caller can change a result.
-	returned := given.filter(func(p pointer) bool { return !p.o.init || in.setup || a.types.shape(p.o.typ) != listShape })
+	// That is only right if the result is a new list in plain Go.
+	keepsLists := in.setup || a.pureVariables[o.name].ReturnsArgument
+	returned := given.filter(func(p pointer) bool { return !p.o.init || keepsLists || a.types.shape(p.o.typ) != listShape })
 	old := a.objectsOf(given)
-	for i, v := range o.dsts {
+	for _, v := range o.dsts {
 		if v == nil {
 			continue
 		}
-		variable := a.pureVariables[o.name].Returned[i]
 		for _, l := range a.types.leaves(v.typ) {
 			a.put(in, v, l.path, a.fitting(returned, l.typ))
 			if l.typ.Kind == ir.Error && !a.errorsMayHold(given) {
 				a.put(in, v, l.path, a.foreign())
 				continue
 			}
-			fresh := a.fromOutside(key+variable, l.typ)
+			fresh := a.fromOutside(key, l.typ)
 			a.put(in, v, l.path, fresh)
 			for p := range reach(fresh).all() {
 				if p.o.kind == argument && !old.has(p.o) {
 					a.fill(p.o, returned)
 				}
-				isCopy := p.o.kind == summary || p.o.kind == argument && !old.has(p.o)
-				if isCopy && variable != "" {
-					p.o.pureVar = variable // a summary that is written to is then followed
-				}
+			}
+		}
+	}
+	for contents, variable := range a.pureVariables[o.name].Returned {
+		for _, prefix := range []string{":", ":ptr "} { // of the keys that tree and decoded use
+			if copied := a.byKey[key+prefix+contents]; copied != nil {
+				copied.pureVar = variable
 			}
 		}
 	}

@@ -362,6 +362,9 @@ func (c *Checker) chain(b *body, what string) string {
 	if b == nil {
 		return what
 	}
+	if what == "calls "+b.name && b.from != nil && c.IsPure(b.pkg.Types.Scope().Lookup(b.name)) {
+		return c.chain(b.from, what) // a pure method calls the function with its own name
+	}
 	steps := c.steps(b)
 	root := b
 	if len(steps) > 0 {

@@ -145,7 +145,7 @@ func (c *Checker) entriesOf(target *body, users map[*body][]*body) (list []pure.
 				seen[user], queue = true, append(queue, user)
 			default:
 				e := entryOf(user, b)
-				e.Initial = user.init
+				e.Initial, e.Variable = user.init, user.fn == nil
 				if b.pkg.Module != nil {
 					e.Module = b.pkg.Module.Path
 				}

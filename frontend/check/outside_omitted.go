@@ -26,7 +26,13 @@ func (c *Checker) refuseOmitted(b *body, at ast.Node, does string, f *types.Var)
 	if calls := slices.Concat(o.returned, o.passed); len(calls) > 0 {
 		d = d.WithRelated(c.Position(calls[0].at), "this call has a struct with the field")
 	}
-	d.WithHelp(wayOut)
+	isPure := func(x outsideCall) bool { return c.IsPure(x.callee) }
+	if slices.ContainsFunc(slices.Concat(o.returned, o.passed), isPure) {
+		d.Message = strings.Replace(d.Message, "an outside call", "a pure call", 1)
+		d.WithHelp("keep the struct in a package variable, and use that only in functions with //sfc:pure")
+	} else {
+		d.WithHelp(wayOut)
+	}
 	if isImplicit(at) {
 		d.Warning = true
 	}

@@ -44,8 +44,22 @@ func (c *Checker) checkPure(o types.Object) {
 			}
 		}
 	})
+	c.checkPureRecover(o)
 	c.checkPureVariables(o)
 	c.checkTestedErrors(o)
+}
+
+// checkPureRecover refuses a pure function that is written to be deferred, and to stop a panic.
+func (c *Checker) checkPureRecover(o types.Object) {
+	b := c.bodies[o.(*types.Func)]
+	ast.Inspect(b.node, func(n ast.Node) bool {
+		if call, ok := n.(*ast.CallExpr); ok && isBuiltin(b.info(), call, "recover") {
+			c.refusePure(o, call, "calls recover, but it cannot see the panics of entity code").
+				WithHelp("recover in a function without the directive, and pass the value on")
+		}
+		_, isLiteral := n.(*ast.FuncLit)
+		return !isLiteral
+	})
 }
 
 // refusePure reports what the pure function o does at a node.

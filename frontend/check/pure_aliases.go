@@ -1,93 +1,93 @@
 // This file follows the memory of package variables through the locals and results of pure functions.
+// It ignores the order of statements, so its findings are warnings.
 
 package check
 
 import (
 	"go/ast"
 	"go/types"
+	"slices"
 
+	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// aliases has the local variables that keep their first value, each with the expression that the
-// value is taken from. After rate := rates[code], a write through rate is a write to rates.
-type aliases struct {
-	info *types.Info
-	from map[types.Object]ast.Expr
-}
-
-func aliasesIn(info *types.Info, code ast.Node) aliases {
-	a := aliases{info, map[types.Object]ast.Expr{}}
-	define := func(place, value ast.Expr) {
-		if id, _ := place.(*ast.Ident); info.Defs[id] != nil {
-			a.from[info.Defs[id]] = value
+// followVariables finds the aliases of package variables in the pure function o, and their writes.
+func (c *Checker) followVariables(o types.Object) *outsideCode {
+	code := c.newOutsideCode()
+	code.isPure = true
+	code.name(o, true)
+	for v := range code.used {
+		if b := c.inits[v]; !c.isLibraryCode(b) && b.pkg.Module != nil {
+			code.read[v] = place{b, b.node}
 		}
 	}
-	source.EachAssigned(code, define)
-	for n := range ast.Preorder(code) {
-		switch n := n.(type) {
-		case *ast.RangeStmt:
-			if !source.IsCode(info.TypeOf(n.X).Underlying()) {
-				define(n.Value, n.X)
+	for _, param := range crossing(o.Type().(*types.Signature)) {
+		code.read[param] = place{in: c.bodies[o.(*types.Func)]}
+	}
+	var running []ast.Node
+	c.eachRunPart(o, func(_ *types.Info, part ast.Node) { running = append(running, part) })
+	code.parts = slices.DeleteFunc(code.parts, func(p *visited) bool { return !slices.Contains(running, p.node) })
+	code.findWrites()
+	return code
+}
+
+// checkAliasedWrites warns if the pure function o may write to a package variable through another
+// variable or a result. once has the code that counts as initialization.
+func (c *Checker) checkAliasedWrites(o types.Object, used []*types.Var, once []ast.Node) {
+	changed := c.followVariables(o).changed
+	for _, v := range used {
+		at := changed[v].at
+		if at == nil || liesIn(at, once) || c.Accepts(at) {
+			continue
+		}
+		c.refusePure(o, at, "may write to the memory of the package variable "+v.Name()).
+			WithHelp("write to a copy; if this is one, put `//sfc:copy` on this line").Warning = true
+	}
+}
+
+func liesIn(n ast.Node, code []ast.Node) bool {
+	return slices.ContainsFunc(code, func(around ast.Node) bool { return around.Pos() <= n.Pos() && n.Pos() < around.End() })
+}
+
+// returnedVariables returns the memory of package variables that the pure function o may return, or
+// store in its arguments. The caller gets a copy, so a write there would be lost.
+func (c *Checker) returnedVariables(o types.Object) (list []pure.Memory) {
+	code, sig := c.followVariables(o), o.Type().(*types.Signature)
+	views := slices.Clone(code.aliases[o])
+	for _, v := range slices.AppendSeq(crossing(sig), sig.Results().Variables()) {
+		views = append(views, code.aliases[v]...)
+	}
+	for _, a := range views {
+		if !isPackageVariable(a.of) {
+			if _, isList := a.typ.Underlying().(*types.Slice); isList && slices.Contains(code.aliases[o], a) {
+				list = append(list, pure.Memory{})
 			}
-		case *ast.AssignStmt: // rate, ok := rates[code]
-			define(n.Lhs[0], n.Rhs[0])
-		case *ast.SelectorExpr: // a method may replace the fields of a struct
-			if s := info.Selections[n]; s != nil && s.Kind() == types.MethodVal && !source.IsPtr(s.Recv()) {
-				delete(a.from, rootOf(info, n.X))
-			}
+			continue
 		}
-	}
-	source.EachWrite(code, func(place ast.Expr, _ ast.Node) {
-		if v := rootOf(info, place); a.from[v] != nil && !isShared(info, place) {
-			delete(a.from, v)
-		}
-	})
-	return a
-}
-
-// holder returns the package variable that evidently has the memory which x refers to, or nil.
-func (a aliases) holder(x ast.Expr) *types.Var {
-	if address, ok := ast.Unparen(x).(*ast.UnaryExpr); ok && source.IsPtr(a.info.TypeOf(x)) {
-		return a.holderOfPlace(address.X)
-	}
-	if part, ok := ast.Unparen(x).(*ast.SliceExpr); ok && !isReference(a.info, part.X) { // of an array
-		return a.holderOfPlace(part.X)
-	}
-	v := rootOf(a.info, x)
-	switch {
-	case isPackageVariable(v):
-		return v
-	case a.from[v] != nil:
-		return a.holder(a.from[v])
-	}
-	return nil
-}
-
-// holderOfPlace returns the package variable that a write to place evidently changes, or nil.
-func (a aliases) holderOfPlace(place ast.Expr) *types.Var {
-	v := rootOf(a.info, place)
-	if isPackageVariable(v) || a.from[v] != nil && isShared(a.info, place) {
-		return a.holder(place)
-	}
-	return nil
-}
-
-// returnedVariables returns, by the index of a result, the name of a package variable whose memory
-// the pure function o evidently returns. The caller gets a copy, so it must not write to the result.
-func (c *Checker) returnedVariables(o types.Object) map[int]string {
-	b, names := c.bodies[o.(*types.Func)], map[int]string{}
-	locals := aliasesIn(b.info(), b.node)
-	ast.Inspect(b.node, func(n ast.Node) bool {
-		if end, ok := n.(*ast.ReturnStmt); ok {
-			for i, x := range end.Results {
-				if v := locals.holder(x); v != nil {
-					names[i] = v.Name()
+		source.FindPart(a.typ, func(t types.Type) (found, inside bool) {
+			same := func(part types.Type) bool { return types.Identical(part, t) }
+			crosses := hasPart(sig.Results(), same) || hasPart(sig.Params(), same)
+			n, isNamed := types.Unalias(source.Deref(t)).(*types.Named)
+			isOpen := !isNamed || c.ours(n.Obj().Pkg())
+			switch t.Underlying().(type) {
+			case *types.Pointer, *types.Slice, *types.Map:
+				if crosses && isOpen && c.staysInside(t) == nil {
+					list = append(list, pure.Memory{Variable: a.of.Name(), Contents: source.Deref(t)})
 				}
 			}
-		}
-		_, isLiteral := n.(*ast.FuncLit)
-		return !isLiteral
-	})
-	return names
+			return false, isOpen
+		})
+	}
+	return list
+}
+
+// iterated returns the aliases in the elements of an iterator such as maps.Values(m), or nil if fn
+// makes none.
+func (o *outsideCode) iterated(info *types.Info, fn *types.Func, call *ast.CallExpr) []view {
+	iterators := []string{"maps.All", "maps.Keys", "maps.Values", "slices.All", "slices.Backward", "slices.Values"}
+	if !o.isPure || !slices.Contains(iterators, fn.FullName()) {
+		return nil
+	}
+	return o.aliasesIn(info, call.Args[0])
 }

@@ -31,7 +31,7 @@ func (c *Checker) checkPureVariables(o types.Object) {
 			}
 		}
 		c.eachVariableWrite(info, part, func(v *types.Var, at ast.Node) {
-			if !slices.ContainsFunc(once, func(n ast.Node) bool { return n.Pos() <= at.Pos() && at.Pos() < n.End() }) {
+			if !liesIn(at, once) {
 				c.refusePure(o, at, "writes to the package variable "+v.Name()).
 					WithHelp("return the value, or set the variable during initialization or in a sync.Once")
 			}
@@ -53,6 +53,7 @@ func (c *Checker) checkPureVariables(o types.Object) {
 		}
 		c.checkComparedResults(o, v)
 	}
+	c.checkAliasedWrites(o, used, once)
 	c.checkIndirectEffects(o)
 }
 
@@ -147,25 +148,30 @@ func (c *Checker) checkComparedResults(o types.Object, v *types.Var) {
 	}
 }
 
+// receiverWrite matches the effects of a method that changes its receiver; see ir.Effect.
+var receiverWrite = regexp.MustCompile(`[wWb]0`)
+
 var sharedWrite = regexp.MustCompile(`^(sync/atomic\.(\w+\.)?|sync\.Map\.)(Add|And|Or|Store|Swap|CompareAnd|LoadOr|LoadAnd|Delete|Clear)`)
 
 // eachVariableWrite calls visit for the evident writes to package variables in code.
 func (c *Checker) eachVariableWrite(info *types.Info, code ast.Node, visit func(*types.Var, ast.Node)) {
-	locals := aliasesIn(info, code)
 	for n := range ast.Preorder(code) {
 		call, ok := n.(*ast.CallExpr)
 		if !ok {
 			continue
 		}
 		for _, x := range c.writtenOperands(info, call) {
-			if v := locals.holder(x); c.inits[v] != nil { // os.Stderr is the log
+			if address, ok := ast.Unparen(x).(*ast.UnaryExpr); ok {
+				x = address.X
+			}
+			if v := rootOf(info, x); c.inits[v] != nil { // os.Stderr is the log
 				visit(v, call)
 			}
 		}
 	}
 	source.EachWrite(code, func(place ast.Expr, at ast.Node) {
 		_, isAddress := at.(*ast.UnaryExpr)
-		if v := locals.holderOfPlace(place); !isAddress && v != nil {
+		if v := rootOf(info, place); !isAddress && isPackageVariable(v) {
 			visit(v, at)
 		}
 	})
@@ -182,7 +188,7 @@ func (c *Checker) writtenOperands(info *types.Info, call *ast.CallExpr) []ast.Ex
 	if fn.Signature().Recv() == nil && sharedWrite.MatchString(name) {
 		return call.Args[:1]
 	}
-	inTable := strings.Contains(strings.ToLower(library.Lookup(name).Effects), "w0")
+	inTable := receiverWrite.MatchString(library.Lookup(name).Effects)
 	setsReceiver := inTable || sharedWrite.MatchString(name) || c.certainWrites().filledParams(fn.Origin())[0]
 	if fn.Signature().Recv() != nil && isSelector && setsReceiver {
 		return append(written, method.X)

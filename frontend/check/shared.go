@@ -25,6 +25,7 @@ type outsideCode struct {
 	methods map[*types.Named]int        // how many of them have been added
 	aliases map[types.Object][]view     // by variable, and by function for its results
 	changed map[*types.Var]place        // package variables that it writes after initialisation, with the first write
+	isPure  bool                        // it is the code of a pure function
 }
 
 // A part is a piece of a body. late is set if it may run after initialisation.
@@ -279,8 +280,8 @@ func (o *outsideCode) findWrites() {
 // findAliases records the aliases that the assignments and return statements of p make. It reports whether some are new.
 func (o *outsideCode) findAliases(p part) (grown bool) {
 	info := p.in.info()
-	add := func(to types.Object, value ast.Expr) {
-		for _, a := range o.aliasesIn(info, value) {
+	addViews := func(to types.Object, views []view) {
+		for _, a := range views {
 			if !slices.ContainsFunc(o.aliases[to], func(b view) bool { return a.of == b.of && types.Identical(a.typ, b.typ) }) {
 				o.aliases[to], grown = append(o.aliases[to], a), true
 				for _, user := range o.users[to] {
@@ -289,6 +290,7 @@ func (o *outsideCode) findAliases(p part) (grown bool) {
 			}
 		}
 	}
+	add := func(to types.Object, value ast.Expr) { addViews(to, o.aliasesIn(info, value)) }
 	assign := func(to, value ast.Expr) {
 		if id, ok := to.(*ast.Ident); ok && info.ObjectOf(id) != nil {
 			add(info.ObjectOf(id), value)
@@ -310,6 +312,13 @@ func (o *outsideCode) findAliases(p part) (grown bool) {
 			}
 		case *ast.CallExpr:
 			o.eachBoxedArgument(info, n, add)
+		case *ast.TypeSwitchStmt:
+			if guard, ok := n.Assign.(*ast.AssignStmt); ok && o.isPure {
+				for _, clause := range n.Body.List {
+					v := info.Implicits[clause]
+					addViews(v, o.partOf(rootOf(info, guard.Rhs[0]), v.Type()))
+				}
+			}
 		case *ast.SendStmt:
 			assign(n.Chan, n.Value)
 		case *ast.ReturnStmt:
@@ -337,7 +346,7 @@ func (o *outsideCode) aliasesIn(info *types.Info, x ast.Expr) (list []view) {
 		return o.aliasesIn(info, x.Value)
 	case *ast.CallExpr:
 		if fn, ok := typeutil.Callee(info, x).(*types.Func); ok {
-			return o.aliases[fn.Origin()]
+			return slices.Concat(o.aliases[fn.Origin()], o.iterated(info, fn, x))
 		}
 		if isBuiltin(info, x, "append") || info.Types[x.Fun].IsType() {
 			for _, e := range x.Args {
@@ -351,6 +360,9 @@ func (o *outsideCode) aliasesIn(info *types.Info, x ast.Expr) (list []view) {
 			return o.partOf(v, info.TypeOf(x))
 		}
 		return o.aliasesIn(info, x.X)
+	}
+	if o.isPure {
+		return o.partOf(rootOf(info, x), info.TypeOf(x))
 	}
 	return o.partOf(source.RootVar(info, x), info.TypeOf(x))
 }

@@ -655,7 +655,7 @@ packages:
       - {names: Template.Execute, effects: b1, calls: true, shows: template, twin: templates.Execute, steps: "256", bytes: "4096"}
       - {names: Template.ExecuteTemplate, effects: b1, calls: true, shows: template, twin: templates.ExecuteTemplate, steps: len(2)/8+256, bytes: 4*len(2)+4096}
     refuse:
-      - {names: Template.Funcs FuncMap.*, why: 'templates cannot call functions of the program', instead: 'call the function before, and put its result into a field of the data'}
+      - {names: Template.Funcs FuncMap.*, why: 'templates cannot call functions of the program', instead: 'execute the template in a function with //sfc:pure'}
       - {names: ParseFiles ParseFS ParseGlob Template.ParseFiles Template.ParseFS Template.ParseGlob, code: SF1303, why: 'it reads files', instead: 'embed each file in a variable of type string by `//go:embed`, and call Parse'}
       - {names: Template.Templates Template.DefinedTemplates, why: 'the order of the templates differs from run to run', instead: 'Template.Lookup'}
       - {names: Template.AddParseTree, why: 'a parse tree can contain itself', instead: 'Template.New and Template.Parse'}
@@ -679,7 +679,7 @@ packages:
       - {names: Template.Execute, effects: b1, calls: true, shows: template, twin: templates.ExecuteHTML, steps: "512", bytes: "8192"}
       - {names: Template.ExecuteTemplate, effects: b1, calls: true, shows: template, twin: templates.ExecuteHTMLTemplate, steps: len(2)/8+512, bytes: 4*len(2)+8192}
     refuse:
-      - {names: Template.Funcs, why: 'templates cannot call functions of the program', instead: 'call the function before, and put its result into a field of the data'}
+      - {names: Template.Funcs, why: 'templates cannot call functions of the program', instead: 'execute the template in a function with //sfc:pure'}
       - {names: ParseFiles ParseFS ParseGlob Template.ParseFiles Template.ParseFS Template.ParseGlob, code: SF1303, why: 'it reads files', instead: 'embed each file in a variable of type string by `//go:embed`, and call Parse'}
       - {names: Template.Templates Template.DefinedTemplates, why: 'the order of the templates differs from run to run', instead: 'Template.Lookup'}
       - {names: Template.AddParseTree, why: 'a parse tree can contain itself', instead: 'Template.New and Template.Parse'}

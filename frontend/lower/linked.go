@@ -5,6 +5,7 @@ package lower
 
 import (
 	"fmt"
+	"go/ast"
 	"go/token"
 	"go/types"
 	"slices"
@@ -102,4 +103,13 @@ func (c *compiler) isUncallable(m *types.Func) bool {
 	}
 	values := append(variables(m.Signature().Params()), variables(m.Signature().Results())...)
 	return slices.ContainsFunc(values, func(v *types.Var) bool { return source.FindPart(v.Type(), isUnknown) != nil })
+}
+
+// blameLibraryType replaces the errors after the first known ones, which are about the parts of t,
+// by one error about t. It only does so for the type of a found library.
+func (c *compiler) blameLibraryType(t *types.Named, at ast.Node, known int) {
+	if len(c.diags) > known && c.Libraries.IsFound(t.Obj().Pkg()) {
+		c.diags = c.diags[:known]
+		c.report("SF1001", at, pure.WayOut, "the type %s cannot be compiled as entity code", types.TypeString(t, (*types.Package).Name))
+	}
 }

@@ -72,7 +72,14 @@ func (f *fn) declarePure(o types.Object, targs []types.Type, sig *types.Signatur
 	for _, v := range f.checker.ReturnedErrors(o) { // so that responses can name them
 		f.varName(v, at)
 	}
-	used := pure.Variables{Returned: f.checker.Pending.ReturnedVariables(o)}
+	used := pure.Variables{Returned: map[string]string{}}
+	for _, m := range f.checker.Pending.ReturnedVariables(o) {
+		if m.Variable == "" {
+			used.ReturnsArgument = true
+		} else {
+			used.Returned[f.typ(m.Contents, at).String()] = m.Variable
+		}
+	}
 	f.outside.Inspect(o, func(info *types.Info, n ast.Node) {
 		id, _ := n.(*ast.Ident)
 		if v, _ := info.Uses[id].(*types.Var); f.Vars[v] != nil {

@@ -92,7 +92,9 @@ func (n *typeNames) declared(t *types.Named, at ast.Node) *ir.TypeDef {
 		defer func(depth int) { n.c.depth = depth }(n.c.depth)
 		n.c.depth = 0
 	}
+	known := len(n.c.diags)
 	n.fill(def, t, at)
+	n.c.blameLibraryType(t, at, known)
 	def.Drop = n.c.Drops[t.Origin().Obj()]
 	return def
 }
@@ -241,7 +243,7 @@ func (n *typeNames) fields(t *ir.TypeDef, s *types.Struct, at ast.Node) []*ir.Fi
 		if omitted && !isData {
 			typ = types.NewStruct(nil, nil)
 		}
-		list = append(list, &ir.FieldDef{Name: f.Name(), Type: n.c.typ(typ, at), Tag: tag, Embedded: f.Embedded(), Was: n.c.Was[f], Index: n.c.Indexed[f]})
+		list = append(list, &ir.FieldDef{Name: f.Name(), Type: n.c.typ(typ, at), Tag: tag, Embedded: f.Embedded(), Was: n.c.Was[f.Origin()], Index: n.c.Indexed[f]})
 	}
 	return list
 }

@@ -124,6 +124,8 @@ func (defaultSetting) IncNonDefault() {}`},
 type emptyPool struct{ New func() any }
 func (p emptyPool) Get() any { return p.New() }
 func (emptyPool) Put(any) {}`},
+	// lo.Must only uses reflection for the text of a panic about its own misuse.
+	{"/errors.go", `"must: invalid err type '"`, strings.NewReplacer(` '" + reflect.TypeOf(err).Name() + "'`, ""), "\nconst _ = reflect.Invalid"},
 	// Requests neither share random numbers nor the time of the last UUID.
 	{"/version4.go", "package uuid", strings.NewReplacer("return newRandomFromPool()", "return Nil, nil"), ""},
 	{"/version7.go", "package uuid", strings.NewReplacer(`"io"`, `"io"; "time"`, "timeNow()", "time.Now()", "timeMu.Lock()", "", "defer timeMu.Unlock()", "", "lastV7time = now", ""), ""},

@@ -12,8 +12,8 @@ import (
 
 // Code is the source of a program.
 type Code struct {
-	// LibraryInits never run outside: entity code either has them, or does not need them.
-	LibraryInits Inits
+	// Staying has the init functions that never run outside: entity code either has them, or does not need them.
+	Staying Inits
 
 	Packages []*packages.Package
 	Outside  []string // the import paths of the outside packages

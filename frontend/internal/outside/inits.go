@@ -24,7 +24,7 @@ func (all Inits) Move(c *Code, refused func(ast.Node) bool) (moved bool) {
 	declared.search(func(d *declaration) bool { needed[d] = true; return false }, c.Marked...)
 	for o, d := range declared {
 		decl, ok := d.node.(*ast.FuncDecl)
-		if !ok || runsLate(decl) || all[decl] != nil || c.LibraryInits[decl] != nil || !declared.reaches(refused, o) {
+		if !ok || runsLate(decl) || all[decl] != nil || c.Staying[decl] != nil || !declared.reaches(refused, o) {
 			continue
 		}
 		changed := declared.changedBy(o)

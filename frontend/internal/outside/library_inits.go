@@ -8,8 +8,10 @@ import (
 	"go/types"
 	"maps"
 	"slices"
+	"strings"
 
 	"golang.org/x/tools/go/packages"
+	"golang.org/x/tools/go/types/typeutil"
 )
 
 // InitsIn returns the init functions in a file of the library package p.
@@ -28,7 +30,7 @@ func (c *Code) InitsIn(p *packages.Package, file *ast.File) Inits {
 			imported = c.importedBy(p)
 		}
 		changed := map[*types.Var]bool{}
-		note := func(d *declaration) bool { imported.noteChangedTables(d, p.Types, changed); return false }
+		note := func(d *declaration) bool { imported.noteChangedTables(d, changed); return false }
 		imported.search(note, p.TypesInfo.Defs[decl.Name])
 		found[decl] = changed
 	}
@@ -46,71 +48,116 @@ func (c *Code) importedBy(p *packages.Package) code {
 	return imported
 }
 
-// noteChangedTables is like [code.noteChanged], but leaves out the tables of which d only copies
-// elements without references. d runs for an init function of the package p. The parts of another
-// package's table that d passes on, as to a binary search, count as copies too.
-func (c code) noteChangedTables(d *declaration, p *types.Package, changed map[*types.Var]bool) {
+// noteChangedTables is like [code.noteChanged], but leaves out the variables that d certainly only
+// reads, such as the table of a binary search.
+func (c code) noteChangedTables(d *declaration, changed map[*types.Var]bool) {
 	suspected := map[*types.Var]bool{}
 	c.noteChanged(d, suspected, nil, 0)
 	ast.PreorderStack(d.node, nil, func(n ast.Node, above []ast.Node) bool {
 		e, _ := n.(ast.Expr)
 		v, isVariable := packageLevel(d.info, e).(*types.Var)
-		if suspected[v] && !(tableReader{d, v.Pkg() != p}).copiesElements(e, above) {
+		if suspected[v] && !(reader{c, d, map[types.Object]bool{}}).onlyReads(e, above) {
 			changed[v] = true
 		}
 		return !isVariable
 	})
 }
 
-// A tableReader is a declaration that names a table.
-type tableReader struct {
+// A reader follows a value through the expressions, local variables and calls of a declaration.
+// Each way must end in a copy without references. Any other use counts as a write.
+type reader struct {
+	all code
 	*declaration
-	trustsSlices bool
+	followed map[types.Object]bool
 }
 
-// copiesElements reports whether the nodes above e only take its length, or copy parts of it that
-// have no references.
-func (d tableReader) copiesElements(e ast.Expr, above []ast.Node) bool {
+// onlyReads reports whether the nodes above e neither change nor keep its memory.
+func (r reader) onlyReads(e ast.Expr, above []ast.Node) bool {
+	isPart := false // the node above e is e, a part of e, or its address
 	switch up := above[len(above)-1].(type) {
+	case *ast.ParenExpr, *ast.StarExpr:
+		isPart = true
 	case *ast.IndexExpr:
-		if up.X == e {
-			return d.copiesElements(up, above[:len(above)-1])
-		}
+		isPart = up.X == e
 	case *ast.SliceExpr:
-		if up.X == e {
-			return d.copiesElements(up, above[:len(above)-1])
-		}
-	case *ast.ParenExpr:
-		return d.copiesElements(up, above[:len(above)-1])
-	case *ast.SelectorExpr:
-		if method, ok := d.info.Uses[up.Sel].(*types.Func); ok {
-			return isFlat(method.Signature().Recv().Type())
-		}
-		return d.copiesElements(up, above[:len(above)-1])
-	case *ast.RangeStmt:
-		isCopy := func(x ast.Expr) bool { return x == nil || types.ExprString(x) == "_" || d.isFlatValue(x) }
-		return up.X == e && isCopy(up.Key) && isCopy(up.Value)
-	case *ast.AssignStmt:
-		return !slices.Contains(up.Lhs, e) && d.isFlatValue(e)
+		isPart = up.X == e
 	case *ast.UnaryExpr:
-		return up.Op != token.AND && d.isFlatValue(e)
+		isPart = up.Op == token.AND
+	case *ast.SelectorExpr:
+		if method, ok := r.info.Uses[up.Sel].(*types.Func); ok {
+			return r.readsParameter(method, method.Origin().Signature().Recv())
+		}
+		isPart = true
+	case *ast.RangeStmt:
+		_, isIterator := r.info.TypeOf(e).Underlying().(*types.Signature)
+		return up.X == e && !isIterator && r.readsCopy(up.Key) && r.readsCopy(up.Value)
+	case *ast.AssignStmt:
+		i := slices.Index(up.Rhs, e)
+		if i < 0 { // a local variable may get another value
+			return r.local(e) != nil
+		}
+		return r.readsCopy(up.Lhs[i])
 	case *ast.IncDecStmt:
 		return false
 	case *ast.CallExpr:
-		if builtin, ok := d.info.Uses[nameIn(d.info, up.Fun)].(*types.Builtin); ok && up.Args[0] == e {
-			return builtin.Name() == "len"
-		}
+		return isFlat(r.info.TypeOf(e)) || r.readsArgument(up, slices.Index(up.Args, e))
 	}
-	return d.isFlatValue(e)
+	if isPart {
+		return r.onlyReads(above[len(above)-1].(ast.Expr), above[:len(above)-1])
+	}
+	return isFlat(r.info.TypeOf(e))
 }
 
-func (d tableReader) isFlatValue(e ast.Expr) bool {
-	t := d.info.TypeOf(e)
-	if pair, ok := t.(*types.Tuple); ok { // v, ok := table[key]
-		t = pair.At(0).Type()
+// readsCopy reports whether a value that is assigned to place, which may be nil, is only read there.
+func (r reader) readsCopy(place ast.Expr) bool {
+	id, _ := place.(*ast.Ident)
+	if place == nil || id != nil && id.Name == "_" {
+		return true
 	}
-	if list, ok := t.Underlying().(*types.Slice); ok && d.trustsSlices {
-		t = list.Elem()
+	return isFlat(r.info.TypeOf(place)) || r.local(place) != nil && r.readsLocal(r.local(place))
+}
+
+// local returns the local variable or parameter that e names, or nil. A named result is neither.
+func (r reader) local(e ast.Expr) *types.Var {
+	id, _ := e.(*ast.Ident)
+	v, ok := r.info.ObjectOf(id).(*types.Var)
+	if !ok || v.Kind() != types.LocalVar && v.Kind() != types.ParamVar {
+		return nil
 	}
-	return isFlat(t)
+	return v
+}
+
+// readingLibrary has prefixes of the names of standard functions that return no part of a slice.
+var readingLibrary = []string{"bytes.Compare", "bytes.Contains", "bytes.Equal", "bytes.Has", "bytes.Index", "bytes.Join", "sort.Search", "strings.Join"}
+
+func (r reader) readsArgument(call *ast.CallExpr, i int) bool {
+	fn := typeutil.StaticCallee(r.info, call)
+	switch {
+	case fn == nil || i < 0:
+		return typeutil.Callee(r.info, call) == types.Universe.Lookup("len")
+	case r.all[fn.Origin()] == nil:
+		return slices.ContainsFunc(readingLibrary, func(name string) bool { return strings.HasPrefix(fn.FullName(), name) })
+	}
+	sig := fn.Origin().Signature()
+	return !sig.Variadic() && len(call.Args) == sig.Params().Len() && r.readsParameter(fn, sig.Params().At(i))
+}
+
+func (r reader) readsParameter(fn *types.Func, param *types.Var) bool {
+	d := r.all[fn.Origin()]
+	return isFlat(param.Type()) || d != nil && (reader{r.all, d, r.followed}).readsLocal(param)
+}
+
+func (r reader) readsLocal(v types.Object) bool {
+	if r.followed[v] {
+		return true
+	}
+	r.followed[v] = true
+	reads := true
+	ast.PreorderStack(r.node, nil, func(n ast.Node, above []ast.Node) bool {
+		if id, ok := n.(*ast.Ident); ok && r.info.Uses[id] == v {
+			reads = reads && r.onlyReads(id, above)
+		}
+		return reads
+	})
+	return reads
 }

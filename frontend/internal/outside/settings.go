@@ -22,7 +22,7 @@ func (c *Code) Using(refused func(ast.Node) bool) Inits {
 	found := Inits{}
 	for o, d := range c.all() {
 		decl, ok := d.node.(*ast.FuncDecl)
-		if ok && !runsLate(decl) && c.Inits[decl] == nil && c.LibraryInits[decl] == nil && c.all().reaches(refused, o) {
+		if ok && !runsLate(decl) && c.Inits[decl] == nil && c.Staying[decl] == nil && c.all().reaches(refused, o) {
 			found[decl] = c.all().changedBy(o)
 		}
 	}

@@ -22,8 +22,8 @@ type Work struct {
 	NoteRealTypes func(*ir.Program)
 	// PureArguments describes the arguments of a call of the pure function fn.
 	PureArguments func(fn types.Object, call ast.Node) []pure.Argument
-	// ReturnedVariables returns the value of pure.Variables.Returned for such a function.
-	ReturnedVariables func(fn types.Object) map[int]string
+	// ReturnedVariables returns the memory of package variables that such a function may return.
+	ReturnedVariables func(fn types.Object) []pure.Memory
 	// Writers has the declarations of the variables whose initializers only count for their writes.
 	Writers []ast.Node
 	// Variants returns the types that the interfaces in the signature of such a function may hold.

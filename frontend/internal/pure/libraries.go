@@ -55,6 +55,7 @@ type Entry struct {
 	Name     string   // of what it uses
 	Module   string   // the path of the module that declares what it uses
 	Initial  bool     // only the initialization runs the user's code
+	Variable bool     // the user's code is the declaration of a variable
 	Implicit bool     // it does not name that, but may call it through an interface
 }
 

@@ -4,7 +4,10 @@
 // the compiler share.
 package pure
 
-import "go/token"
+import (
+	"go/token"
+	"go/types"
+)
 
 // A Reach says which memory a call may change through an argument.
 type Reach uint8
@@ -46,6 +49,14 @@ func (w Writes) Of(a Argument) Reach {
 
 // Variables describes the package variables of one pure function.
 type Variables struct {
-	Used     []string       // their values of ir.Var.Outside
-	Returned map[int]string // by the index of a result: the name of a variable that has its memory
+	Used     []string          // their values of ir.Var.Outside
+	Returned map[string]string // the fields of each Memory that it may return: Variable by the IR of Contents
+	// ReturnsArgument says that its source returns memory of an argument, which may be such a variable.
+	ReturnsArgument bool
+}
+
+// A Memory is a variable, slice or map that a package variable leads to.
+type Memory struct {
+	Variable string // "" for a parameter
+	Contents types.Type
 }

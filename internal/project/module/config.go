@@ -36,7 +36,7 @@ type Config struct {
 
 	Immutable []string `yaml:"immutable"` // struct types, each with its import path
 
-	Fields map[string]FormerFields `yaml:"fields"` // by such types
+	Fields map[string]FormerFields `yaml:"fields"` // by struct types, which are named as in Immutable
 
 	places map[string]diag.Position // of keys, by their path; see Place
 }
@@ -53,7 +53,7 @@ type Outside struct {
 	Functions map[string]Retries `yaml:"functions"` // by their names in the package; they override the package's options
 }
 
-// FormerFields has the fields of frontend.FormerFields.
+// FormerFields says which fields of a struct type are renamed or dropped.
 type FormerFields struct {
 	Was  map[string]string `yaml:"was"`
 	Drop []string          `yaml:"drop"`
