@@ -96,6 +96,7 @@ type differ struct {
 	stored     string   // sets Change.Stored
 	brief      bool     // leaves out the compatible changes of made-up types, and repetitions
 	hidden     bool     // the current place is a part of a made-up type
+	inKey      bool     // the current place is a part of the key of a map, and not behind a pointer
 	changes    []Change
 	interfaces [][2]*Type              // interface types that occur in states: the old and the new one
 	seen       map[string]bool         // pairs of declared types that have been compared, or are being compared
@@ -252,6 +253,9 @@ func (d *differ) types(from, to *Type, m mode) {
 	}
 	if from.Kind == NamedKind && to.Kind == NamedKind {
 		pair := from.Name + "\x00" + to.Name
+		if d.inKey && m == inState && hasDrops(d.new, to) {
+			pair += "\x00key"
+		}
 		if d.seen[pair] {
 			return // recursive type
 		}
@@ -320,11 +324,14 @@ func widens(f, t Kind) bool {
 
 // parts compares the element and key types of two types of the same kind.
 func (d *differ) parts(f, t *Type, m mode) {
+	defer func(was bool) { d.inKey = was }(d.inKey)
+	d.inKey = f.Kind == MapKind || d.inKey && f.Kind == ArrayKind
 	switch f.Kind {
 	case ListKind, ArrayKind:
 		d.at("elements", func() { d.types(f.Elem, t.Elem, m) })
 	case MapKind:
 		d.at("keys", func() { d.types(f.Key, t.Key, m) })
+		d.inKey = false
 		d.at("values", func() { d.types(f.Elem, t.Elem, m) })
 	case PtrKind:
 		d.types(f.Elem, t.Elem, m)
@@ -380,11 +387,14 @@ func (d *differ) named(f, t *Type, m mode) {
 
 // gone reports the change that an old field, fd, is missing in the new version of its struct type. The change is
 // breaking, with one exception: a field of a stored state may be missing if the new version lists it in Drop. Without
-// this rule, a renamed field could lose its values without notice. gone reports whether the change is breaking.
+// this rule, a renamed field could lose its values without notice. gone reports whether the loss is undeclared.
 func (d *differ) gone(fd *FieldDef, from *TypeDef, m mode) bool {
 	switch {
 	case m != inState:
 		d.note(true, "is gone")
+	case d.inKey && slices.Contains(from.Drop, fd.Name):
+		d.note(true, "is dropped, so different keys may become equal, and their entries would be lost: convert the map with //sfc:migrate")
+		return false
 	case slices.Contains(from.Drop, fd.Name) || IsLock(fd.Type) || fd.Abandoned != "":
 		d.note(false, "is dropped")
 		return false

@@ -112,3 +112,10 @@ func libraryAdvice(t *TypeDef, gone *FieldDef) string {
 	const form = "; if that is in a library, declare `was: {NewName: %s}` or `drop: [%[1]s]` for %s.%s under `fields` in sfc.yaml"
 	return fmt.Sprintf(form, gone.Name, t.Package, name[strings.LastIndexByte(name, '.')+1:])
 }
+
+// hasDrops reports whether t, or a struct within it, declares dropped fields.
+func hasDrops(p *Program, t *Type) bool {
+	return FindType(p, t, false, func(t *Type) bool {
+		return t.Kind == NamedKind && p.Type(t.Name) != nil && len(p.Type(t.Name).Drop) > 0
+	}) != nil
+}

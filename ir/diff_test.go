@@ -114,3 +114,15 @@ func TestDiff(t *testing.T) {
 		assert.Equal(t, c.want, got, name)
 	}
 }
+
+func TestDropInKeyIsIncompatible(t *testing.T) {
+	drop := strings.NewReplacer("{size: i16}, ", "", "  Line: {", "  Line: {drop: [size], ")
+	for typ, want := range map[string]bool{"map Line int": true, "map ptr Line int": false, "map int Line": false} {
+		old := strings.Replace(before, "map string list f32", typ, 1)
+		refused := false
+		for _, change := range Diff(read(t, old), read(t, drop.Replace(old))) {
+			refused = refused || !change.Compatible && !change.Clients
+		}
+		assert.Equal(t, want, refused, typ)
+	}
+}

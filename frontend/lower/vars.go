@@ -165,7 +165,21 @@ func (f *fn) initPackage(p *packages.Package) {
 // needsInit reports whether the init function d of p may set a variable in use, or check a setting.
 func (c *compiler) needsInit(p *packages.Package, d *ast.FuncDecl) bool {
 	mayCheck := c.Settings.Kept[d] != nil || len(c.Settings.Kept) > 0 && c.Own(c.File(d.Pos()))
-	return mayCheck || c.usesVars(p) || c.setsVars(p, d.Body, true)
+	return mayCheck || c.usesVars(p) || c.setsVars(p, d.Body, true) || c.mayChangeVars(p, d)
+}
+
+// mayChangeVars reports whether the init function d of p may write to the memory of a variable in use
+// without an assignment to that variable, as sort.Ints(tables.Sizes) does.
+func (c *compiler) mayChangeVars(p *packages.Package, d *ast.FuncDecl) bool {
+	if p.Module == nil {
+		return false
+	}
+	for v := range c.OutsideCode().ChangedByInit(p, d) {
+		if _, used := c.varNames[v]; used && !c.outside.IsStandard(v.Pkg()) {
+			return true
+		}
+	}
+	return false
 }
 
 // cellsOf looks for the variables that are declared below the node n and must be cells, and records them.

@@ -13,7 +13,8 @@ import (
 // Code is the source of a program.
 type Code struct {
 	// Staying has the init functions that never run outside: entity code either has them, or does not need them.
-	Staying Inits
+	Staying       Inits
+	changedByInit Inits // the results of ChangedByInit
 
 	Packages []*packages.Package
 	Outside  []string // the import paths of the outside packages

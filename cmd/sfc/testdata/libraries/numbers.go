@@ -62,7 +62,7 @@ func (s *Shop) Spread(values stats.Float64Data) (median, deviation float64, err 
 
 func (s *Shop) Pack(items []string, size int) ([][]string, map[int][]string) {
 	items = lo.Uniq(lo.Filter(items, func(item string, _ int) bool { return item != "" }))
-	return lo.Chunk(items, size), lo.GroupBy(items, func(item string) int { return len(item) })
+	return lo.Must(lo.Chunk(items, size), size > 0), lo.GroupBy(items, func(item string) int { return len(item) })
 }
 
 func (s *Shop) Drive(to orb.Point, zone orb.Polygon) (meters float64, box orb.Bound, inside bool) {

@@ -1,4 +1,4 @@
-// This file finds the variables that the init functions of a library may set.
+// This file finds the variables that an init function may change.
 
 package outside
 
@@ -14,27 +14,32 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 )
 
-// InitsIn returns the init functions in a file of the library package p.
+// InitsIn returns the init functions in a file of the package p.
+func (c *Code) InitsIn(p *packages.Package, file *ast.File) Inits {
+	found := Inits{}
+	for _, d := range file.Decls {
+		if decl, ok := d.(*ast.FuncDecl); ok && !runsLate(decl) {
+			found[decl] = maps.Clone(c.ChangedByInit(p, decl))
+		}
+	}
+	return found
+}
+
+// ChangedByInit returns the package variables that an init function of p may set or change.
 //
 // Such a function only runs the code of p and of its imports. So whether one library compiles does
 // not depend on the other libraries of the program.
-func (c *Code) InitsIn(p *packages.Package, file *ast.File) Inits {
-	found := Inits{}
-	var imported code
-	for _, d := range file.Decls {
-		decl, ok := d.(*ast.FuncDecl)
-		if !ok || runsLate(decl) {
-			continue
-		}
-		if imported == nil {
-			imported = c.importedBy(p)
-		}
-		changed := map[*types.Var]bool{}
+func (c *Code) ChangedByInit(p *packages.Package, decl *ast.FuncDecl) map[*types.Var]bool {
+	if c.changedByInit == nil {
+		c.changedByInit = Inits{}
+	}
+	if c.changedByInit[decl] == nil {
+		imported, changed := c.importedBy(p), map[*types.Var]bool{}
 		note := func(d *declaration) bool { imported.noteChangedTables(d, changed); return false }
 		imported.search(note, p.TypesInfo.Defs[decl.Name])
-		found[decl] = changed
+		c.changedByInit[decl] = changed
 	}
-	return found
+	return c.changedByInit[decl]
 }
 
 // importedBy returns the declarations of p, and of the packages that it imports directly or not.
