@@ -392,7 +392,7 @@ func (d *differ) gone(fd *FieldDef, from *TypeDef, m mode) bool {
 	switch {
 	case m != inState:
 		d.note(true, "is gone")
-	case d.inKey && slices.Contains(from.Drop, fd.Name):
+	case d.inKey && d.brief && slices.Contains(from.Drop, fd.Name): // only in Diff: data with such a drop must still open
 		d.note(true, "is dropped, so different keys may become equal, and their entries would be lost: convert the map with //sfc:migrate")
 		return false
 	case slices.Contains(from.Drop, fd.Name) || IsLock(fd.Type) || fd.Abandoned != "":

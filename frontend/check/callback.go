@@ -150,6 +150,9 @@ func (c *Checker) leavingCallback(m *types.Func, leaves, at ast.Node) pending.Ca
 // the value if this itself is an argument of a library call, or if it implements the interface type of such an argument. As
 // an argument of type any, the value is not sorted or compared.
 func (c *Checker) usedByLibrary(x box) (use ir.HostUse) {
+	if x.library && x.toAny {
+		return ir.OnErrors | ir.OnValues | ir.OnTargets
+	}
 	if x.instance || x.library {
 		return ir.AnyUse
 	}

@@ -8,8 +8,10 @@ package check
 import (
 	"go/types"
 	"slices"
+	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/alias"
+	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
@@ -24,7 +26,7 @@ func (c *Checker) Confirm(r *alias.Report, typeName func(types.Type) string) dia
 		if known {
 			gets := func(t types.Type) bool {
 				_, ok := given[typeName(t)]
-				return ok || parametric(t)
+				return ok || parametric(t) && mayBeGiven(t, given)
 			}
 			s.gets = func(t types.Type) bool {
 				if p, ok := t.(*types.TypeParam); ok {
@@ -44,6 +46,20 @@ func (c *Checker) Confirm(r *alias.Report, typeName func(types.Type) string) dia
 	c.confirmAssertions(r)
 	c.Diags.Sort()
 	return c.Diags
+}
+
+// mayBeGiven reports whether an instance of t, which has type parameters, may be among the given types.
+func mayBeGiven(t types.Type, given map[string]alias.Place) bool {
+	n, isNamed := types.Unalias(source.Deref(t)).(*types.Named)
+	if !isNamed || n.TypeArgs().Len() == 0 {
+		return true
+	}
+	for name := range given { // //sfc:was may change the name of a generic type, so any instance counts
+		if strings.Contains(name, "[") {
+			return true
+		}
+	}
+	return false
 }
 
 // boxedAt looks for the place where the value that s has found is converted to an interface. The analysis knows only the

@@ -26,9 +26,13 @@ func (c *Checker) boxedForForms(b *body) func(types.Type) bool {
 		}
 		c.addUsed(caller, makers)
 	}
+	readsBoxes := false // that the initialization has made
+	for v, init := range c.inits {
+		readsBoxes = readsBoxes || makers[init] && c.leadsToBoxes(v.Type())
+	}
 	return func(t types.Type) bool {
-		return parametric(t) || slices.ContainsFunc(c.boxes, func(x box) bool {
-			return (makers[x.in] || c.initial[x.in]) && types.Identical(x.typ, t)
+		return slices.ContainsFunc(c.boxes, func(x box) bool {
+			return (makers[x.in] || readsBoxes && c.initial[x.in]) && types.Identical(x.typ, t)
 		})
 	}
 }
@@ -42,7 +46,12 @@ func (c *Checker) getsBoxes(b *body) bool {
 	if b.fn.Name() == "Is" || b.fn.Name() == "As" {
 		return true
 	}
-	return source.FindPart(source.Deref(b.fn.Signature().Recv().Type()), func(part types.Type) (found, inside bool) {
+	return c.leadsToBoxes(source.Deref(b.fn.Signature().Recv().Type()))
+}
+
+// leadsToBoxes reports whether a value of type t may lead to interface values.
+func (c *Checker) leadsToBoxes(t types.Type) bool {
+	return source.FindPart(t, func(part types.Type) (found, inside bool) {
 		return types.IsInterface(part) || source.IsCode(part), c.RefTo(part) == nil
 	}) != nil
 }

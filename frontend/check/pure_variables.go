@@ -33,7 +33,7 @@ func (c *Checker) checkPureVariables(o types.Object) {
 		c.eachVariableWrite(info, part, func(v *types.Var, at ast.Node) {
 			if !liesIn(at, once) {
 				c.refusePure(o, at, "writes to the package variable "+v.Name()).
-					WithHelp("return the value, or set the variable during initialization or in a sync.Once")
+					WithHelp("return the value, or set the variable during initialization or in a sync.Once; a cache would be another one in each child process")
 			}
 		})
 	})

@@ -12,14 +12,15 @@ import (
 )
 
 // isPlainStruct reports whether obj is a struct of the standard library that the program declares
-// by its fields, such as sql.NullString. All of them must be exported data, which rules out
+// by its fields, such as sql.NullString, or a slice such as ed25519.PublicKey.
+// All fields must be exported data, which rules out
 // handles, and no method may decide how its values are printed or encoded.
 func (l *Program) isPlainStruct(obj *types.TypeName) bool {
 	if !l.Settings.Allowed || obj.Pkg() == nil || l.Package[obj.Pkg()] != nil || hasRow(obj) {
 		return false
 	}
 	first, _, _ := strings.Cut(obj.Pkg().Path(), "/")
-	if _, isStruct := obj.Type().Underlying().(*types.Struct); !isStruct || strings.Contains(first, ".") {
+	if _, isNamed := types.Unalias(obj.Type()).(*types.Named); !isNamed || strings.Contains(first, ".") {
 		return false
 	}
 	return FindPart(obj.Type(), func(t types.Type) (found, inside bool) {
@@ -44,10 +45,15 @@ func hasRow(obj *types.TypeName) bool {
 	return save != library.SaveRefused
 }
 
-// isOpenStruct reports whether t is a struct whose exported fields are all that can be seen of it.
+// isOpenStruct reports whether t is a struct or slice whose exported fields or elements are all that
+// can be seen of it.
 func isOpenStruct(t *types.Named) bool {
 	s, isStruct := t.Underlying().(*types.Struct)
 	isHidden := func(f *types.Var) bool { return !f.Exported() }
-	shows := func(m *types.Func) bool { return ir.UsedByHost(m.Name()) != 0 && m.Name() != "Scan" }
-	return isStruct && !slices.ContainsFunc(slices.Collect(s.Fields()), isHidden) && !slices.ContainsFunc(slices.Collect(t.Methods()), shows)
+	shows := func(m *types.Func) bool {
+		return ir.UsedByHost(m.Name()) != 0 && m.Name() != "Scan" && m.Name() != "Seed" // of sql.Scanner, and of keys
+	}
+	_, isSlice := t.Underlying().(*types.Slice)
+	isOpen := isSlice || isStruct && !slices.ContainsFunc(slices.Collect(s.Fields()), isHidden)
+	return isOpen && !slices.ContainsFunc(slices.Collect(t.Methods()), shows)
 }
