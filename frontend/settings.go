@@ -45,7 +45,7 @@ func (c *compilation) decideSettings() outcome {
 			maps.DeleteFunc(changed, func(v *types.Var, _ bool) bool { return c.isLibrary(v.Pkg()) }) // such as os.Stderr
 		}
 	}
-	c.Settings.Allowed = true
+	c.Settings.Allowed, c.Settings.Loggers = true, c.OutsideCode().ServerLoggers()
 	return c.learn(entityCode, "that the initialization may read the environment")
 }
 

@@ -109,6 +109,9 @@ func (e *Enc) errorPart(v reflect.Value) {
 		e.Nil()
 	case v.Type() == reflect.TypeFor[reflect.Type]():
 		ty, _ := v.Interface().(reflect.Type)
+		if shown, ok := ty.(sourceType); ok {
+			ty = shown.Type
+		}
 		e.reflectType(ty)
 	case v.Kind() == reflect.Interface:
 		e.Any(v.Interface())
@@ -132,7 +135,7 @@ func (d *Dec) errorPart(v reflect.Value) {
 		}
 	case v.Type() == reflect.TypeFor[reflect.Type]():
 		if ty := d.reflectType(); ty != nil {
-			v.Set(reflect.ValueOf(ty))
+			v.Set(reflect.ValueOf(d.p.asSourceType(ty)))
 		}
 	case v.Kind() == reflect.Interface:
 		if err := d.error(); err != nil {

@@ -4,9 +4,11 @@
 package runner
 
 import (
+	"encoding/json"
 	"reflect"
 	"regexp"
 	"runtime"
+	"strings"
 )
 
 // qualified matches a qualified name such as main.User, which Go's run-time errors may contain.
@@ -70,4 +72,43 @@ func (p *Program) errorInSourceNames(r any) any {
 		return RuntimeText(text)
 	}
 	return RuntimeError{text}
+}
+
+// A sourceType is a generated type that prints as the type of the source program does.
+type sourceType struct {
+	reflect.Type
+	name string
+}
+
+func (t sourceType) String() string { return t.name }
+
+func (p *Program) asSourceType(t reflect.Type) reflect.Type {
+	if _, isDone := t.(sourceType); t == nil || isDone || p.inSourceNames(t.String()) == t.String() {
+		return t
+	}
+	return sourceType{t, p.inSourceNames(t.String())}
+}
+
+// jsonErrorInSourceNames returns a new error of encoding/json with the names of the source program.
+// It returns other errors as they are.
+func (p *Program) jsonErrorInSourceNames(err error) error {
+	if p == nil {
+		return err
+	}
+	switch e := any(err).(type) { // an error that wraps one has its text already
+	case *json.InvalidUnmarshalError:
+		return &json.InvalidUnmarshalError{Type: p.asSourceType(e.Type)}
+	case *json.UnmarshalTypeError:
+		renamed := *e
+		renamed.Type = p.asSourceType(e.Type)
+		for generated, own := range p.Names {
+			if strings.HasSuffix(generated, "."+e.Struct) {
+				_, renamed.Struct, _ = strings.Cut(own, ".")
+			}
+		}
+		if renamed != *e {
+			return &renamed
+		}
+	}
+	return err
 }

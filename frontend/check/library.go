@@ -24,7 +24,7 @@ import (
 func (c *Checker) checkLibrary(b *body) {
 	info := b.info()
 	ast.PreorderStack(b.node, nil, func(n ast.Node, above []ast.Node) bool {
-		if c.Settings.IsServerLogger(info, n) {
+		if c.Settings.Loggers[n] {
 			return false
 		}
 		if outside.UsesHeaderAsMap(info, n) {

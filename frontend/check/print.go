@@ -152,7 +152,7 @@ func (p *printing) argument(a ast.Expr, verb rune) {
 	if shares && s.found() {
 		p.decodable = nil
 	}
-	if _, told := source.ShownName(t); told && verb == 'T' && s.reference == nil {
+	if verb == 'T' && p.hasShownName(t) && s.reference == nil {
 		return // package lower replaces the argument by this name; see typename.go there
 	}
 	if isError(t) && (verb == 'T' || verb == '#') && !s.found() && p.b.role != InRequests && len(p.Outside)+len(p.marked) > 0 {
@@ -164,6 +164,16 @@ func (p *printing) argument(a ast.Expr, verb rune) {
 	} else { // Confirm decides
 		p.suspected = append(p.suspected, s)
 	}
+}
+
+// hasShownName reports whether the text of %T is known for t, or for each instance of a type parameter.
+func (p *printing) hasShownName(t types.Type) bool {
+	isUnknown := func(t types.Type) bool { _, told := source.ShownName(t); return !told }
+	param, isOpen := t.(*types.TypeParam)
+	if isOpen && p.call == p.shows {
+		return !slices.ContainsFunc(p.instancesOf(param), func(x instance) bool { return isUnknown(x.typ) })
+	}
+	return !isUnknown(t)
 }
 
 // report adds a diagnostic for the finding, if there is one.

@@ -319,6 +319,9 @@ func (c *Checker) libraryMethods(x box, use ir.HostUse, seen map[typeUse]bool, v
 func (c *Checker) scan(b *body, visit func(to *body, at ast.Node)) {
 	info := b.info()
 	ast.PreorderStack(b.node, nil, func(n ast.Node, above []ast.Node) bool {
+		if c.Settings.Loggers[n] {
+			return false
+		}
 		switch n := n.(type) {
 		case *ast.Ident:
 			if c.OutsideFunc(info, n) != nil {
@@ -336,9 +339,6 @@ func (c *Checker) scan(b *body, visit func(to *body, at ast.Node)) {
 			}
 			c.instanceOf(b, n)
 		case *ast.CallExpr:
-			if c.Settings.IsServerLogger(info, n) {
-				return false
-			}
 			if b.callsEntity == nil && c.leaves(b, n) {
 				b.callsEntity = n
 			}

@@ -23,7 +23,7 @@ func (c *compiler) lowerLinked(d *source.Func, out *ir.Func) {
 	writes := false
 	if recv := d.Obj.Signature().Recv(); recv != nil {
 		link = fmt.Sprintf("(%s).%s", spelled(recv.Type()), d.Obj.Name())
-		writes = source.IsPtr(recv.Type()) && setsReceiver(d.Obj)
+		writes = source.IsPtr(recv.Type()) && (setsReceiver(d.Obj) || assignsReceiver(d))
 	}
 	c.callLink(out, d.Obj, sig, link, writes)
 }
@@ -112,4 +112,12 @@ func (c *compiler) blameLibraryType(t *types.Named, at ast.Node, known int) {
 		c.diags = c.diags[:known]
 		c.report("SF1001", at, pure.WayOut, "the type %s cannot be compiled as entity code", types.TypeString(t, (*types.Package).Name))
 	}
+}
+
+// assignsReceiver reports whether the method d assigns to a part of its receiver, as one with a cache does.
+func assignsReceiver(d *source.Func) (assigns bool) {
+	source.EachAssigned(d.Decl.Body, func(place, _ ast.Expr) {
+		assigns = assigns || source.RootVar(d.Pkg.TypesInfo, place) == d.Obj.Signature().Recv()
+	})
+	return assigns
 }

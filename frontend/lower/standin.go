@@ -115,7 +115,7 @@ func (f *fn) chosen(e *ast.CallExpr) (is bool, offer func()) {
 
 // prepareStandIn prepares the call e of a library function that has a stand-in. It returns nil if obj has none.
 func (f *fn) prepareStandIn(obj *types.Func, sig *types.Signature, e *ast.CallExpr) *prepared {
-	if f.Settings.IsServerLogger(f.pkg.TypesInfo, e) {
+	if f.Settings.Loggers[e] {
 		sig = types.NewSignatureType(nil, nil, nil, nil, sig.Results(), false)
 		return f.prepareConcurrent(f.newCall(sig, e), f.concurrent("Default").(*types.Func), nil, sig, e)
 	}

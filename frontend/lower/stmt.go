@@ -29,7 +29,7 @@ func (f *fn) stmt(s ast.Stmt) {
 	f.at = f.line(s.Pos())
 	label := f.label
 	f.label = ""
-	if f.stmtElsewhere(s) {
+	if f.Settings.Loggers[s] || f.stmtElsewhere(s) {
 		return
 	}
 	switch s := s.(type) {

@@ -23,6 +23,9 @@ func (l *Program) isPlainStruct(obj *types.TypeName) bool {
 	if _, isNamed := types.Unalias(obj.Type()).(*types.Named); !isNamed || strings.Contains(first, ".") {
 		return false
 	}
+	if face, ok := obj.Type().Underlying().(*types.Interface); ok { // such as driver.Value
+		return face.Empty()
+	}
 	return FindPart(obj.Type(), func(t types.Type) (found, inside bool) {
 		switch t := t.(type) {
 		case *types.TypeParam:

@@ -8,29 +8,84 @@ import (
 	"slices"
 )
 
-// IsServerLogger reports whether n makes a logger that stands for the server's log, as
-// slog.New(slog.NewJSONHandler(os.Stderr, nil)) does. The server decides the format and the level.
+// ServerLoggers returns the calls that make a logger which stands for the server's log, as
+// slog.New(slog.NewJSONHandler(os.Stderr, nil)) does. It adds the statements that only declare the
+// handler or the options of such a call. The server decides the format and the level.
 // ReplaceAttr may remove secrets, so a handler with that option does not count.
-func (s *Settings) IsServerLogger(info *types.Info, n ast.Node) bool {
-	names := func(x ast.Expr, path string, names ...string) bool {
-		sel, ok := ast.Unparen(x).(*ast.SelectorExpr)
-		return ok && slices.Contains(names, sel.Sel.Name) && info.Selections[sel] == nil && info.Uses[sel.Sel].Pkg().Path() == path
+func (c *Code) ServerLoggers() map[ast.Node]bool {
+	found := map[ast.Node]bool{}
+	isSlog := func(p *types.Package) bool { return p.Path() == "log/slog" }
+	for o, d := range c.all() {
+		if o == nil || !slices.ContainsFunc(o.Pkg().Imports(), isSlog) {
+			continue
+		}
+		for n := range ast.Preorder(d.node) {
+			l := &logger{declaration: d}
+			if !l.isMadeBy(n) {
+				continue
+			}
+			for _, part := range append(l.statements, n) {
+				found[part] = true
+			}
+		}
 	}
+	return found
+}
+
+// A logger is the state of matching one call.
+type logger struct {
+	*declaration
+	statements []ast.Node // that declare the variables which valueOf has replaced
+}
+
+func (l *logger) isMadeBy(n ast.Node) bool {
 	call, ok := n.(*ast.CallExpr)
-	if !ok || !s.Allowed || !names(call.Fun, "log/slog", "New") {
+	if !ok || !l.names(call.Fun, "log/slog", "New") {
 		return false
 	}
-	handler, ok := ast.Unparen(call.Args[0]).(*ast.CallExpr)
-	if !ok || !names(handler.Fun, "log/slog", "NewJSONHandler", "NewTextHandler") || !names(handler.Args[0], "os", "Stdout", "Stderr") {
+	handler, ok := l.valueOf(call.Args[0]).(*ast.CallExpr)
+	if !ok || !l.names(handler.Fun, "log/slog", "NewJSONHandler", "NewTextHandler") || !l.names(handler.Args[0], "os", "Stdout", "Stderr") {
 		return false
 	}
-	address, ok := ast.Unparen(handler.Args[1]).(*ast.UnaryExpr)
+	address, ok := l.valueOf(handler.Args[1]).(*ast.UnaryExpr)
 	if !ok {
-		return info.Types[handler.Args[1]].IsNil()
+		return l.info.Types[handler.Args[1]].IsNil()
 	}
-	options, ok := address.X.(*ast.CompositeLit)
+	options, ok := l.valueOf(address.X).(*ast.CompositeLit)
 	return ok && !slices.ContainsFunc(options.Elts, func(x ast.Expr) bool {
 		option, isKeyed := x.(*ast.KeyValueExpr)
 		return !isKeyed || types.ExprString(option.Key) == "ReplaceAttr"
 	})
+}
+
+// names reports whether x is one of the given names in the package with the given path.
+func (l *logger) names(x ast.Expr, path string, names ...string) bool {
+	sel, ok := ast.Unparen(x).(*ast.SelectorExpr)
+	return ok && slices.Contains(names, sel.Sel.Name) && l.info.Selections[sel] == nil && l.info.Uses[sel.Sel].Pkg().Path() == path
+}
+
+// valueOf returns x, or the value of the local variable x if that has no other use.
+func (l *logger) valueOf(x ast.Expr) ast.Expr {
+	use, isName := ast.Unparen(x).(*ast.Ident)
+	if !isName {
+		return ast.Unparen(x)
+	}
+	var declared *ast.AssignStmt
+	for n := range ast.Preorder(l.node) {
+		switch n := n.(type) {
+		case *ast.Ident:
+			if n != use && l.info.Uses[n] == l.info.Uses[use] {
+				return x
+			}
+		case *ast.AssignStmt:
+			if name, _ := n.Lhs[0].(*ast.Ident); len(n.Lhs) == 1 && l.info.Defs[name] == l.info.Uses[use] {
+				declared = n
+			}
+		}
+	}
+	if declared == nil {
+		return x
+	}
+	l.statements = append(l.statements, declared)
+	return ast.Unparen(declared.Rhs[0])
 }

@@ -15,6 +15,8 @@ type Settings struct {
 	Allowed  bool  // it may read the environment, and end the process
 	Kept     Inits // the init functions that do so, or depend on it, and are entity code
 	Linkable bool  // a server can initialize the program's packages as plain Go
+
+	Loggers map[ast.Node]bool // the result of [Code.ServerLoggers], if Allowed is set
 }
 
 // Using returns the init functions of entity code that need a declaration for which refused is true.
