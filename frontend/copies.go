@@ -14,7 +14,6 @@ import (
 
 	"github.com/stateful-entities/sfc/frontend/alias"
 	"github.com/stateful-entities/sfc/frontend/internal/debug"
-	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/internal/base/funcname"
 	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
@@ -39,7 +38,7 @@ func (c *compilation) checkCopies() {
 	for _, found := range r.Findings {
 		d := copyDiagnostic(finding{found, c})
 		if c.isLibraryCache(found) {
-			d.Help = []string{pure.WayOut}
+			d.Help = []string{cacheHelp}
 		}
 		if c.missesOwnEntity(found) {
 			d.WithHelp("or let the entity call %s by its name or through an interface, so that it works in place: a func value gets copies", inWords(found.At.Func))

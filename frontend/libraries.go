@@ -175,6 +175,9 @@ func (c *compilation) refuseEntry(e pure.Entry, cause *diag.Diagnostic) *diag.Di
 		WithHelp("%s", help)
 }
 
+// cacheHelp is the help for the findings of isLibraryCache.
+const cacheHelp = "move every use of the variable into functions with //sfc:pure, which are plain Go and can use any library that only computes"
+
 // isLibraryCache reports whether a finding is about a found library that writes to, or locks, a
 // part of a package variable.
 func (c *compilation) isLibraryCache(found alias.Finding) bool {

@@ -89,15 +89,17 @@ func (p *Program) asSourceType(t reflect.Type) reflect.Type {
 	return sourceType{t, p.inSourceNames(t.String())}
 }
 
-// jsonErrorInSourceNames returns a new error of encoding/json with the names of the source program.
-// It returns other errors as they are.
+// jsonErrorInSourceNames gives an error of encoding/json the names of the source program, and
+// returns it. Like that package, it changes the error in place, so the error keeps its identity.
 func (p *Program) jsonErrorInSourceNames(err error) error {
 	if p == nil {
 		return err
 	}
 	switch e := any(err).(type) { // an error that wraps one has its text already
 	case *json.InvalidUnmarshalError:
-		return &json.InvalidUnmarshalError{Type: p.asSourceType(e.Type)}
+		if shown := p.asSourceType(e.Type); shown != e.Type {
+			e.Type = shown
+		}
 	case *json.UnmarshalTypeError:
 		renamed := *e
 		renamed.Type = p.asSourceType(e.Type)
@@ -107,7 +109,7 @@ func (p *Program) jsonErrorInSourceNames(err error) error {
 			}
 		}
 		if renamed != *e {
-			return &renamed
+			*e = renamed
 		}
 	}
 	return err

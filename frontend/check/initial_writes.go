@@ -87,3 +87,12 @@ func (c *Checker) isRefusedAtStart(o types.Object) bool {
 	}
 	return false
 }
+
+// initWrites returns the result of [pending.Work.InitWrites].
+func (c *Checker) initWrites(init types.Object, v *types.Var) bool {
+	code := c.newOutsideCode()
+	code.read[v] = place{in: c.inits[v]}
+	code.name(init, true)
+	code.findWrites()
+	return code.changed[v].in != nil
+}

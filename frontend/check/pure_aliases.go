@@ -72,7 +72,8 @@ func (c *Checker) returnedVariables(o types.Object) (list []pure.Memory) {
 			isOpen := !isNamed || c.ours(n.Obj().Pkg())
 			switch t.Underlying().(type) {
 			case *types.Pointer, *types.Slice, *types.Map:
-				if crosses && isOpen && c.staysInside(t) == nil {
+				isData := c.staysInside(t) == nil && !hasTypeParam(t, map[types.Type]bool{})
+				if crosses && isOpen && isData {
 					list = append(list, pure.Memory{Variable: a.of.Name(), Contents: source.Deref(t)})
 				}
 			}

@@ -160,6 +160,9 @@ func (c *Checker) eachVariableWrite(info *types.Info, code ast.Node, visit func(
 		if !ok {
 			continue
 		}
+		if fn := typeutil.StaticCallee(info, call); fn != nil && c.Libraries.IsFound(fn.Pkg()) {
+			continue // a library is trusted, whether or not its source is loaded
+		}
 		for _, x := range c.writtenOperands(info, call) {
 			if address, ok := ast.Unparen(x).(*ast.UnaryExpr); ok {
 				x = address.X

@@ -128,6 +128,9 @@ func (c *Checker) checkShared() {
 			write.in.name+does+" outside of the program, which would still see the initial value").
 			WithRelated(c.Position(write.at), "%s", label).
 			WithHelp("get the value from a function outside, in a process")
+		if c.IsPure(write.in.fn) {
+			d.Help = []string{"let the pure function change a copy; if only the cache of a library changes, use the variable in pure functions alone"}
+		}
 		d.Warning = !refused
 	}
 	c.checkSharedMemory(called, unreported)

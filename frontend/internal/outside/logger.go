@@ -20,7 +20,7 @@ func (c *Code) ServerLoggers() map[ast.Node]bool {
 			continue
 		}
 		for n := range ast.Preorder(d.node) {
-			l := &logger{declaration: d}
+			l := &logger{declaration: d, code: c}
 			if !l.isMadeBy(n) {
 				continue
 			}
@@ -35,6 +35,7 @@ func (c *Code) ServerLoggers() map[ast.Node]bool {
 // A logger is the state of matching one call.
 type logger struct {
 	*declaration
+	code       *Code
 	statements []ast.Node // that declare the variables which valueOf has replaced
 }
 
@@ -54,7 +55,7 @@ func (l *logger) isMadeBy(n ast.Node) bool {
 	options, ok := l.valueOf(address.X).(*ast.CompositeLit)
 	return ok && !slices.ContainsFunc(options.Elts, func(x ast.Expr) bool {
 		option, isKeyed := x.(*ast.KeyValueExpr)
-		return !isKeyed || types.ExprString(option.Key) == "ReplaceAttr"
+		return !isKeyed || types.ExprString(option.Key) == "ReplaceAttr" || l.changesVariables(option.Value)
 	})
 }
 
@@ -88,4 +89,22 @@ func (l *logger) valueOf(x ast.Expr) ast.Expr {
 	}
 	l.statements = append(l.statements, declared)
 	return ast.Unparen(declared.Rhs[0])
+}
+
+// changesVariables reports whether x calls a function of the module that may change one of the
+// module's package variables. The program does not evaluate the options, so it would lose that change.
+func (l *logger) changesVariables(x ast.Expr) bool {
+	all, changed := l.code.all(), map[*types.Var]bool{}
+	for n := range ast.Preorder(x) {
+		id, _ := n.(*ast.Ident)
+		if fn, ok := l.info.Uses[id].(*types.Func); ok {
+			all.search(func(d *declaration) bool { all.noteChangedTables(d, changed); return false }, fn)
+		}
+	}
+	for v := range changed {
+		if all[v] != nil && l.code.isOwn(v.Pkg()) {
+			return true
+		}
+	}
+	return false
 }

@@ -24,6 +24,8 @@ type Work struct {
 	PureArguments func(fn types.Object, call ast.Node) []pure.Argument
 	// ReturnedVariables returns the memory of package variables that such a function may return.
 	ReturnedVariables func(fn types.Object) []pure.Memory
+	// InitWrites reports whether the source of an init function shows a write to the memory of v.
+	InitWrites func(init types.Object, v *types.Var) bool
 	// Writers has the declarations of the variables whose initializers only count for their writes.
 	Writers []ast.Node
 	// Variants returns the types that the interfaces in the signature of such a function may hold.
