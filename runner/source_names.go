@@ -89,8 +89,8 @@ func (p *Program) asSourceType(t reflect.Type) reflect.Type {
 	return sourceType{t, p.inSourceNames(t.String())}
 }
 
-// jsonErrorInSourceNames gives an error of encoding/json the names of the source program, and
-// returns it. Like that package, it changes the error in place, so the error keeps its identity.
+// jsonErrorInSourceNames returns err, with the names of the source program if it is an error of
+// encoding/json. Like that package, it changes err in place, so err keeps its identity.
 func (p *Program) jsonErrorInSourceNames(err error) error {
 	if p == nil {
 		return err
