@@ -385,6 +385,8 @@ func (d *differ) named(f, t *Type, m mode) {
 	}
 }
 
+const droppedFromKey = "is dropped, so different keys may become equal, and their entries would be lost: convert the map with //sfc:migrate"
+
 // gone reports the change that an old field, fd, is missing in the new version of its struct type. The change is
 // breaking, with one exception: a field of a stored state may be missing if the new version lists it in Drop. Without
 // this rule, a renamed field could lose its values without notice. gone reports whether the loss is undeclared.
@@ -392,8 +394,8 @@ func (d *differ) gone(fd *FieldDef, from *TypeDef, m mode) bool {
 	switch {
 	case m != inState:
 		d.note(true, "is gone")
-	case d.inKey && d.brief && slices.Contains(from.Drop, fd.Name): // only in Diff: data with such a drop must still open
-		d.note(true, "is dropped, so different keys may become equal, and their entries would be lost: convert the map with //sfc:migrate")
+	case d.inKey && slices.Contains(from.Drop, fd.Name):
+		d.note(true, droppedFromKey)
 		return false
 	case slices.Contains(from.Drop, fd.Name) || IsLock(fd.Type) || fd.Abandoned != "":
 		d.note(false, "is dropped")

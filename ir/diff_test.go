@@ -124,5 +124,10 @@ func TestDropInKeyIsIncompatible(t *testing.T) {
 			refused = refused || !change.Compatible && !change.Clients
 		}
 		assert.Equal(t, want, refused, typ)
+
+		first, second := read(t, old), read(t, drop.Replace(old))
+		entities := []string{first.Entities[0].Name}
+		assert.Equal(t, want, CheckStates([]*Program{first, second}, entities, nil) != nil, typ)
+		assert.NoError(t, CheckStates([]*Program{first, second, second}, entities, nil), "a server has accepted it: %s", typ)
 	}
 }

@@ -23,6 +23,9 @@ func CheckStates(versions []*Program, entities []string, holds func(i int, text 
 			if c.Clients || !c.Compatible && c.Stored != "" && holds != nil && !holds(i, c.Stored) {
 				continue
 			}
+			if wasAccepted(c, old, versions[len(versions)-2]) {
+				continue
+			}
 			place, _, _ := strings.Cut(c.Where, ", ")
 			e := slices.IndexFunc(old.Entities, func(e *Entity) bool { return entityPlace(e.Name) == place })
 			if !c.Compatible && (e >= 0 && slices.Contains(entities, old.Entities[e].Name) || e < 0 && len(entities) > 0) {
@@ -43,6 +46,13 @@ func CheckStates(versions []*Program, entities []string, holds func(i int, text 
 	}
 	return fmt.Errorf("version %d of program %q cannot read the states in it: %s: nothing was changed: start a version that can, or edit this one%s",
 		now.Version, now.ID, strings.Join(slices.Compact(faults), "; "), advice)
+}
+
+// wasAccepted reports whether c drops a field from the keys of a map of old, and the version
+// previous has done so too. Releases up to 971087c0 accepted such upgrades, and their data must open.
+func wasAccepted(c Change, old, previous *Program) bool {
+	isSame := func(earlier Change) bool { return earlier.Where == c.Where && !earlier.Compatible }
+	return c.What == droppedFromKey && slices.ContainsFunc(diff(old, previous, false), isSame)
 }
 
 // misreadStored is like misread, but leaves out the versions in whose form an entity type has no states.

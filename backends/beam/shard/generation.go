@@ -260,7 +260,7 @@ func (s *submission) adopt(c *kafka.Client, n Names, text []byte, back rollback.
 	now := versions[len(versions)-1]
 	if before := len(versions) - 2; before >= 0 && !ir.StatesDiffer(versions[before], now) {
 		s.Programs = s.Programs[:before]
-		versions = slices.Delete(versions, before, before+1)
+		versions[before] = now // the check must see that this form of the states has been accepted
 	}
 	s.Programs = append(s.Programs, text)
 	for _, e := range now.Entities {
