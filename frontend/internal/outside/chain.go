@@ -14,7 +14,8 @@ import (
 type Code struct {
 	// Staying has the init functions that never run outside: entity code either has them, or does not need them.
 	Staying       Inits
-	changedByInit Inits // the results of ChangedByInit
+	changedByInit map[types.Object]map[*types.Var]bool // the results of ChangedByInit
+	imported      map[*packages.Package]code           // the results of importedBy
 
 	Packages []*packages.Package
 	Outside  []string // the import paths of the outside packages

@@ -19,27 +19,46 @@ func (c *Code) InitsIn(p *packages.Package, file *ast.File) Inits {
 	found := Inits{}
 	for _, d := range file.Decls {
 		if decl, ok := d.(*ast.FuncDecl); ok && !runsLate(decl) {
-			found[decl] = maps.Clone(c.ChangedByInit(p, decl))
+			found[decl] = maps.Clone(c.ChangedByInit(p, p.TypesInfo.Defs[decl.Name]))
 		}
 	}
 	return found
 }
 
-// ChangedByInit returns the package variables that an init function of p may set or change.
+// ChangedByInit returns the package variables that o may set or change. o is an init function of p,
+// or a variable of p that stands for its initializer.
 //
-// Such a function only runs the code of p and of its imports. So whether one library compiles does
+// Such code only runs the code of p and of its imports. So whether one library compiles does
 // not depend on the other libraries of the program.
-func (c *Code) ChangedByInit(p *packages.Package, decl *ast.FuncDecl) map[*types.Var]bool {
+func (c *Code) ChangedByInit(p *packages.Package, o types.Object) map[*types.Var]bool {
 	if c.changedByInit == nil {
-		c.changedByInit = Inits{}
+		c.changedByInit, c.imported = map[types.Object]map[*types.Var]bool{}, map[*packages.Package]code{}
 	}
-	if c.changedByInit[decl] == nil {
-		imported, changed := c.importedBy(p), map[*types.Var]bool{}
-		note := func(d *declaration) bool { imported.noteChangedTables(d, changed); return false }
-		imported.search(note, p.TypesInfo.Defs[decl.Name])
-		c.changedByInit[decl] = changed
+	if c.imported[p] == nil {
+		c.imported[p] = c.importedBy(p)
 	}
-	return c.changedByInit[decl]
+	if c.changedByInit[o] == nil {
+		imported, changed := c.imported[p], map[*types.Var]bool{}
+		imported.search(func(d *declaration) bool { imported.noteChangedTables(d, changed); return false }, o)
+		imported.addSiblings(changed)
+		c.changedByInit[o] = changed
+	}
+	return c.changedByInit[o]
+}
+
+// addSiblings adds the variables that are results of the same call as one in the set. They may share
+// memory, as in var Get, Set = newCell().
+func (c code) addSiblings(set map[*types.Var]bool) {
+	for v := range set {
+		if c[v] == nil {
+			continue
+		}
+		if spec, ok := c[v].node.(*ast.ValueSpec); ok && len(spec.Values) == 1 {
+			for _, name := range spec.Names {
+				set[c[v].info.Defs[name].(*types.Var)] = true
+			}
+		}
+	}
 }
 
 // importedBy returns the declarations of p, and of the packages that it imports directly or not.
