@@ -16,6 +16,7 @@ import (
 
 // report adds the diagnostics that need the IR, and reports whether the program is accepted. It learns no facts.
 func (c *compilation) report() bool {
+	c.checked.Pending.FormsDecided = true
 	c.unmarked()
 	for _, rule := range []func(){
 		c.libraryCallbacks, c.storedFuncs, c.initialisation().reportErrors, c.lateAssignments().reportErrors, c.callable.reportErrors,

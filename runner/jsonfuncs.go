@@ -42,7 +42,7 @@ func NewDecoder(t *Thread, r io.Reader) *json.Decoder {
 func Decode(t *Thread, d *json.Decoder, into any) error {
 	err := d.Decode(into)
 	InZones(t, into)
-	return t.prog.jsonErrorInSourceNames(err)
+	return t.jsonErrorInSourceNames(err)
 }
 
 // NewEncoder is like json.NewEncoder.

@@ -77,9 +77,7 @@ func (t *Thread) Caught(r any) *Panic {
 	case rethrown:
 		return r.p
 	}
-	if t.prog != nil {
-		r = t.prog.errorInSourceNames(r)
-	}
+	r = t.named().errorInSourceNames(r)
 	return &Panic{Val: r, At: findPlace(callerPackage(), true, userBase), traceback: t.raised()}
 }
 

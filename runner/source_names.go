@@ -5,11 +5,93 @@ package runner
 
 import (
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
+	"sync"
 )
+
+// sharedNames maps the import paths of generated packages to programs that only have Names.
+var sharedNames sync.Map
+
+// ShareNames returns names, the value of Program.Names, and keeps it for the threads that have no
+// program. Only generated code may call it, because the caller's package identifies the names.
+func ShareNames(names map[string]string) map[string]string {
+	sharedNames.Store(callerPackage(), &Program{Names: names})
+	return names
+}
+
+// named returns a program with the Names of the generated code that has called the runner, or nil.
+func (t *Thread) named() *Program {
+	if t.prog != nil {
+		return t.prog
+	}
+	shared, _ := sharedNames.Load(callerPackage())
+	p, _ := shared.(*Program)
+	return p
+}
+
+// formatVerb matches a verb of package fmt with its flags, or the beginning of one with an index.
+var formatVerb = regexp.MustCompile(`(?s)%[-+# 0-9.*]*.`)
+
+var typeVerb = regexp.MustCompile(`%[-+# 0-9.*]*T`)
+
+// FormatOf returns a format that shows args as format does in the source program. It writes the
+// names for %T into the format: "%T" becomes "money.Amount%.0T", whose verb prints nothing.
+func (t *Thread) FormatOf(format string, args []any) string {
+	if !strings.Contains(format, "T") || !typeVerb.MatchString(format) {
+		return format
+	}
+	p := t.named()
+	return formatVerb.ReplaceAllStringFunc(format, func(verb string) string {
+		stars := strings.Count(verb, "*")
+		if strings.HasSuffix(verb, "[") || stars >= len(args) { // the frontend checks indexed verbs
+			args = nil
+			return verb
+		}
+		widths, arg := args[:stars], args[stars]
+		args = args[stars:]
+		if !strings.HasSuffix(verb, "%") {
+			args = args[1:]
+		}
+		flags, showsType := strings.CutSuffix(verb, "T")
+		if !showsType || arg == nil || slices.Contains(widths, nil) {
+			return verb
+		}
+		shown := fmt.Sprintf(flags+"s", append(slices.Clip(widths), p.typeName(arg))...)
+		return strings.ReplaceAll(shown, "%", "%%") + strings.Repeat("%.0T", stars+1)
+	})
+}
+
+// typeName returns what %T shows for x in the source program.
+func (p *Program) typeName(x any) string {
+	switch x := x.(type) {
+	case RuntimeText:
+		if strings.HasPrefix(string(x), "runtime error: ") {
+			return "runtime.errorString"
+		}
+		return "runtime.plainError"
+	case RuntimeError:
+		for beginning, name := range runtimeErrorTypes {
+			if strings.HasPrefix(x.text, beginning) {
+				return name
+			}
+		}
+	}
+	return p.inSourceNames(reflect.TypeOf(x).String())
+}
+
+// runtimeErrorTypes has the types that a [RuntimeError] stands for, by the beginnings of its text.
+var runtimeErrorTypes = map[string]string{
+	"interface conversion":          "*runtime.TypeAssertionError",
+	"runtime error: index out":      "runtime.boundsError",
+	"runtime error: slice bounds":   "runtime.boundsError",
+	"runtime error: cannot convert": "runtime.boundsError",
+	"hash of unhashable type":       "maps.unhashableTypeError",
+}
 
 // qualified matches a qualified name such as main.User, which Go's run-time errors may contain.
 var qualified = regexp.MustCompile(`[\pL_][\pL\pN_]*\.[\pL_][\pL\pN_]*`)
@@ -39,7 +121,7 @@ var assertion = regexp.MustCompile(`^interface conversion: .* is (\S+), not (\S+
 func NeverHolds(t *Thread, x any, face, typ string) {
 	is := "nil"
 	if x != nil {
-		is = t.prog.inSourceNames(reflect.TypeOf(x).String())
+		is = t.named().typeName(x)
 	}
 	panic(RuntimeError{"interface conversion: " + face + " is " + is + ", not " + typ})
 }
@@ -56,7 +138,7 @@ func NotNil[T any](p *T, text RuntimeText) *T {
 // returns an error with the same message, but with the name that the type has in the source program.
 func (p *Program) errorInSourceNames(r any) any {
 	err, ok := r.(runtime.Error)
-	if !ok || len(p.Names) == 0 {
+	if !ok || p == nil || len(p.Names) == 0 {
 		return r
 	}
 	switch r.(type) {
@@ -91,7 +173,11 @@ func (p *Program) asSourceType(t reflect.Type) reflect.Type {
 
 // jsonErrorInSourceNames returns err, with the names of the source program if it is an error of
 // encoding/json. Like that package, it changes err in place, so err keeps its identity.
-func (p *Program) jsonErrorInSourceNames(err error) error {
+func (t *Thread) jsonErrorInSourceNames(err error) error {
+	if err == nil {
+		return nil
+	}
+	p := t.named()
 	if p == nil {
 		return err
 	}

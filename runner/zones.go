@@ -87,7 +87,7 @@ func ParseTimeIn(_ *Thread, layout, text string, loc *time.Location) (time.Time,
 func Unmarshal(t *Thread, text []byte, into any) error {
 	err := json.Unmarshal(text, into)
 	InZones(t, into)
-	return t.prog.jsonErrorInSourceNames(err)
+	return t.jsonErrorInSourceNames(err)
 }
 
 // UnmarshalJSON calls into.UnmarshalJSON, and then [InZones] for the result.

@@ -23,6 +23,7 @@ func (c *Checker) Confirm(r *alias.Report, typeName func(types.Type) string) dia
 		node := suspect.within.node
 		given, known := r.Given("go:"+suspect.extern, suspect.param, c.File(node.Pos()), c.Line(node.Pos()), c.Line(node.End()))
 		s := &shown{printing: suspect.printing, verb: suspect.verb, seen: map[shownType]bool{}, whole: suspect.whole, arg: suspect.arg}
+		s.renames = c.Pending.FormsDecided
 		if known {
 			gets := func(t types.Type) bool {
 				_, ok := given[typeName(t)]

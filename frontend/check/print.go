@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/tools/go/packages"
+
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
@@ -152,8 +154,9 @@ func (p *printing) argument(a ast.Expr, verb rune) {
 	if shares && s.found() {
 		p.decodable = nil
 	}
-	if verb == 'T' && p.hasShownName(t) && s.reference == nil {
-		return // package lower replaces the argument by this name; see typename.go there
+	isForwardedFunc := p.call != p.shows && s.name == "a func"
+	if verb == 'T' && !isForwardedFunc && p.hasShownName(t, map[*types.TypeParam]bool{}) && s.reference == nil {
+		return // package lower replaces the argument by this name, or else runner.Thread.FormatOf does
 	}
 	if isError(t) && (verb == 'T' || verb == '#') && !s.found() && p.b.role != InRequests && len(p.Outside)+len(p.marked) > 0 {
 		p.refuse("SF1510", p.b, a, "gives "+p.name+" an error to show its type", "the error of an outside call has another type in the generated program").
@@ -167,13 +170,17 @@ func (p *printing) argument(a ast.Expr, verb rune) {
 }
 
 // hasShownName reports whether the text of %T is known for t, or for each instance of a type parameter.
-func (p *printing) hasShownName(t types.Type) bool {
-	isUnknown := func(t types.Type) bool { _, told := source.ShownName(t); return !told }
+func (p *printing) hasShownName(t types.Type, seen map[*types.TypeParam]bool) bool {
 	param, isOpen := t.(*types.TypeParam)
-	if isOpen && p.call == p.shows {
-		return !slices.ContainsFunc(p.instancesOf(param), func(x instance) bool { return isUnknown(x.typ) })
+	if !isOpen {
+		_, told := source.ShownName(t)
+		return told
 	}
-	return !isUnknown(t)
+	if seen[param] {
+		return true
+	}
+	seen[param] = true
+	return !slices.ContainsFunc(p.instancesOf(param), func(x instance) bool { return !p.hasShownName(x.typ, seen) })
 }
 
 // report adds a diagnostic for the finding, if there is one.
@@ -240,6 +247,10 @@ type shownType struct {
 // A shown searches one argument of a library call for something that the call must not show. It stops at the first finding.
 type shown struct {
 	*printing
+	// renames accepts the types whose names the runner can supply for %T. Until the forms are
+	// decided, such a type is an obstacle: it makes the method of a client run outside.
+	renames bool
+
 	verb      rune
 	seen      map[shownType]bool
 	except    []types.Type // dynamic types that the argument does not have
@@ -298,6 +309,9 @@ func (s *shown) showsName(t types.Type, path string) bool {
 		if o.Pkg() == nil || !s.ours(o.Pkg()) && !s.isPlainStruct(o) {
 			return s.verb == 'T'
 		}
+		if s.verb == 'T' && s.renames && s.runnerKnowsName(t) {
+			return true
+		}
 		if o.Pkg() != s.Main.Types || o.Parent() != o.Pkg().Scope() || t.TypeArgs().Len() > 0 || o.Pkg().Name() == "main" || ir.TakenName(o.Name()) {
 			s.name, s.path = article(s.typeName(t)), path
 			return true
@@ -308,6 +322,15 @@ func (s *shown) showsName(t types.Type, path string) bool {
 		return true
 	}
 	return false
+}
+
+// runnerKnowsName reports whether runner.Program.Names has the exact name of t. For packages with the
+// same name, the IR only tells that name by the folder.
+func (c *Checker) runnerKnowsName(t *types.Named) bool {
+	own := t.Obj().Pkg()
+	isNamesake := func(p *packages.Package) bool { return p.Types != own && p.Name == own.Name() }
+	knowsPackage := strings.HasSuffix("/"+own.Path(), "/"+own.Name()) || !slices.ContainsFunc(c.Packages, isNamesake)
+	return knowsPackage && t.TypeArgs().Len() == 0 && !source.IsCode(t.Underlying()) && source.StandIn(t) == ""
 }
 
 // showsGivenName reports whether the call may show that t has a name in the generated program, but none in the source, and records this

@@ -78,7 +78,7 @@ func (c *compiler) bindOnce(t types.Type, sel *types.Selection, n ast.Node) {
 func (c *compiler) checkUnbound(def *ir.TypeDef) {
 	for _, sig := range def.Iface {
 		m := c.unbound[sig.Name]
-		if m == nil {
+		if m == nil || m.Signature().Params().Len() != len(sig.Type.Params) || m.Signature().Results().Len() != len(sig.Type.Results) {
 			continue
 		}
 		row := library.Lookup(library.NameOf(m))

@@ -107,6 +107,9 @@ func (w *body) externCall(in *ir.CallExtern, x *ir.Extern, args []string, steps,
 			hosted[e.Arg] = w.writable(x.Params[e.Arg], hosted[e.Arg])
 		}
 	}
+	if last := len(hosted) - 1; mayShowTypes(x, in.Args) {
+		hosted[last-1] = fmt.Sprintf("t.FormatOf(%s, %s)", hosted[last-1], hosted[last])
+	}
 	if x.Variadic && len(hosted) > 0 {
 		hosted[len(hosted)-1] += "..."
 	}

@@ -23,7 +23,7 @@ import (
 func (g *gen) writeProgram() {
 	f := g.file("program.go")
 	g.use(f, runnerPath)
-	sync := g.use(f, "sync")
+	sync, names := g.use(f, "sync"), g.writeTypeNames(f)
 	f.lines("// Program describes this package to the runner. Its first call sets the package variables.",
 		"func Program() *runner.Program { return program() }\n",
 		"var program = "+sync+".OnceValue(func() *runner.Program {")
@@ -53,7 +53,7 @@ func (g *gen) writeProgram() {
 	f.linef("for _, x := range %s {\n*x.variable = x.value\np.Types = append(p.Types, x.variable)\n}", entities)
 	dynTypes := g.dynDescriptors(f)
 	g.writeAlike(f)
-	g.writeTypeNames(f)
+	f.linef("p.Names = %s", names)
 	g.writeRealTypes(f)
 	g.writeVariables(f)
 	if len(g.p.Capacities) > 0 {

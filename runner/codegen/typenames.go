@@ -8,15 +8,17 @@ import (
 	"fmt"
 	"go/token"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// writeTypeNames writes Program.Names: for each generated type, the name that Go would print for the type in the source
-// program, such as shop.Box[example.com/money.Amount]. It omits types that have the same name in the generated package.
-func (g *gen) writeTypeNames(f *file) {
+// writeTypeNames declares a variable with Program.Names, and returns its name. It has the name that
+// Go would print for each generated type in the source program, such as
+// shop.Box[example.com/money.Amount]. It omits types that have the same name in the generated package.
+func (g *gen) writeTypeNames(f *file) string {
 	var lines []string
 	for _, d := range g.p.Types {
 		if isAlias(d) {
@@ -30,12 +32,24 @@ func (g *gen) writeTypeNames(f *file) {
 	for _, e := range g.p.Entities {
 		lines = append(lines, fmt.Sprintf("%q: %q,", PackageName(g.p)+"."+g.refID(e.Name), g.shownType(ir.RefType(e.Name))))
 	}
-	if len(lines) > 0 {
-		f.lines("p.Names = map[string]string{")
-		f.lines(lines...)
-		f.lines("}")
-	}
+	name := g.global.pick("sourceNames")
+	f.linef("var %s = runner.ShareNames(map[string]string{", name)
+	f.lines(lines...)
+	f.lines("})\n")
+	return name
 }
+
+// mayShowTypes reports whether a call of x formats its last argument with a format that may have %T.
+func mayShowTypes(x *ir.Extern, args []ir.Expr) bool {
+	formatting := []string{"go:fmt.Sprintf", "go:fmt.Errorf", "go:fmt.Fprintf", "go:fmt.Appendf", "go:log.Panicf"}
+	if !slices.Contains(formatting, x.Name) || len(args) < 2 {
+		return false
+	}
+	format, isConstant := args[len(args)-2].(*ir.Lit)
+	return !isConstant || typeVerb.MatchString(fmt.Sprint(format.Value))
+}
+
+var typeVerb = regexp.MustCompile(`%[-+# 0-9.*]*T`)
 
 // writeRealTypes writes Program.RealTypes and Program.Path.
 func (g *gen) writeRealTypes(f *file) {
@@ -145,6 +159,10 @@ func (g *gen) shownPackage(d *ir.TypeDef) string {
 		name = local
 	}
 	pkg, _, _ := strings.Cut(name, ".")
+	folder := path.Base(d.Package)
+	if number, ok := strings.CutPrefix(pkg, folder); ok && strings.Trim(number, "0123456789") == "" {
+		return folder // the frontend numbers the packages that have the same name
+	}
 	return pkg
 }
 

@@ -14,6 +14,8 @@ import (
 // Work is what is left of the checks of one program.
 type Work struct {
 	Callbacks []Callback
+	// FormsDecided says that a finding no longer moves code outside, and would be an error.
+	FormsDecided bool
 	// Deferred has the calls through interfaces that hand a panic to their callee.
 	Deferred map[ir.Step]bool
 	// Boxed returns the declared types, and pointers to them, that get into interfaces.
@@ -24,7 +26,7 @@ type Work struct {
 	PureArguments func(fn types.Object, call ast.Node) []pure.Argument
 	// ReturnedVariables returns the memory of package variables that such a function may return.
 	ReturnedVariables func(fn types.Object) []pure.Memory
-	// InitWrites reports whether the source of an init function shows a write to the memory of v.
+	// InitWrites reports whether the source of an init function suggests a write to the memory of v.
 	InitWrites func(init types.Object, v *types.Var) bool
 	// Writers has the declarations of the variables whose initializers only count for their writes.
 	Writers []ast.Node
