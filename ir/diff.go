@@ -99,6 +99,7 @@ type differ struct {
 	inKey      bool     // the current place is a part of the key of a map, and not behind a pointer
 	changes    []Change
 	interfaces [][2]*Type              // interface types that occur in states: the old and the new one
+	keyFaces   []*Type                 // the old interface types that occur in the keys of stored maps
 	seen       map[string]bool         // pairs of declared types that have been compared, or are being compared
 	carried    map[FieldRef][]FieldRef // result of Carried; nil in Diff
 	removed    []FieldRef              // result of Removed
@@ -330,6 +331,9 @@ func (d *differ) parts(f, t *Type, m mode) {
 	case ListKind, ArrayKind:
 		d.at("elements", func() { d.types(f.Elem, t.Elem, m) })
 	case MapKind:
+		if m == inState {
+			d.noteKeyFaces(f.Key)
+		}
 		d.at("keys", func() { d.types(f.Key, t.Key, m) })
 		d.inKey = false
 		d.at("values", func() { d.types(f.Elem, t.Elem, m) })

@@ -50,7 +50,9 @@ func (d *differ) dynamic(t *Type, storable, readable []*Type) {
 	}
 	faces := d.interfaces
 	d.seen = map[string]bool{}
+	d.inKey = slices.ContainsFunc(d.keyFaces, func(face *Type) bool { return Implements(d.old, t, face) })
 	d.types(t, t, inState)
+	d.inKey = false
 	for _, face := range faces {
 		if Implements(d.old, t, face[0]) && IsInterface(d.new, face[1]) && !Implements(d.new, t, face[1]) {
 			if d.hidden {
@@ -59,6 +61,22 @@ func (d *differ) dynamic(t *Type, storable, readable []*Type) {
 				d.note(true, "does not implement %s any more", Spelled(d.new, face[1]))
 			}
 			return
+		}
+	}
+}
+
+// noteKeyFaces adds the interfaces that decide whether two keys of the old type t are equal.
+func (d *differ) noteKeyFaces(t *Type) {
+	switch u := Underlying(d.old, t); {
+	case u == nil:
+	case IsInterface(d.old, u):
+		d.keyFaces = append(d.keyFaces, t)
+	case u.Kind == ArrayKind:
+		d.noteKeyFaces(u.Elem)
+	case u.Kind == NamedKind:
+		fields, _ := Fields(d.old, u)
+		for _, f := range fields {
+			d.noteKeyFaces(f.Type)
 		}
 	}
 }

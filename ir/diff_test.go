@@ -117,8 +117,8 @@ func TestDiff(t *testing.T) {
 
 func TestDropInKeyIsIncompatible(t *testing.T) {
 	drop := strings.NewReplacer("{size: i16}, ", "", "  Line: {", "  Line: {drop: [size], ")
-	for typ, want := range map[string]bool{"map Line int": true, "map ptr Line int": false, "map int Line": false} {
-		old := strings.Replace(before, "map string list f32", typ, 1)
+	for typ, want := range map[string]bool{"map Line int": true, "map ptr Line int": false, "map int Line": false, "map any int": true, "map Priced int": false} {
+		old := strings.NewReplacer("map string list f32", typ, "{zero: Money}", "{zero: Line}").Replace(before)
 		refused := false
 		for _, change := range Diff(read(t, old), read(t, drop.Replace(old))) {
 			refused = refused || !change.Compatible && !change.Clients

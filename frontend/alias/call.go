@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/base/funcname"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -173,7 +174,7 @@ func argumentOf(f *ir.Func, i int, starts bool) string {
 	case does != "" && does[0] > '9':
 		return "what is put into " + name
 	}
-	return fmt.Sprintf("argument %q of %s", f.Params[i].Name, name)
+	return fmt.Sprintf("argument %q of %s", f.Params[i].Name, funcname.Declared(name))
 }
 
 // resultOf describes the result of an invocation. The method Lot.words$get, for example, returns the field Lot.words.

@@ -10,6 +10,10 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
+var sourceNames = runner.ShareNames(map[string]string{
+	"wallets.WalletRef": "*wallets.Wallet",
+})
+
 // Program describes this package to the runner. Its first call sets the package variables.
 func Program() *runner.Program { return program() }
 
@@ -24,9 +28,7 @@ var program = sync.OnceValue(func() *runner.Program {
 		*x.variable = x.value
 		p.Types = append(p.Types, x.variable)
 	}
-	p.Names = map[string]string{
-		"wallets.WalletRef": "*wallets.Wallet",
-	}
+	p.Names = sourceNames
 	if ErrFunds != nil {
 		p.Sentinels = append(p.Sentinels, runner.Sentinel{Name: "ErrFunds", Value: ErrFunds})
 	}
