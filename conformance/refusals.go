@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
@@ -162,7 +163,14 @@ type aging struct {
 }
 
 func expired(t T, b *Bench) {
-	t = reportFew(t)
+	for next := horizon; next > 0; {
+		next = expiresAfter(reportFew(t), b, next)
+	}
+}
+
+// expiresAfter runs the test with the given horizon, and returns 0. A cluster may forget expired ids
+// during a slow restart. Then expiresAfter returns a longer horizon, with which the test must run again.
+func expiresAfter(t T, b *Bench, horizon time.Duration) time.Duration {
 	service := b.Own(t, Settings{Horizon: horizon})
 	defer stop(t, service)
 	s, name := service.Session(), b.Name("register")
@@ -191,14 +199,21 @@ func expired(t T, b *Bench) {
 	}
 	expectExpired(t, s, all)
 	if k, can := service.(Killer); can && b.Target().Features().Has(backends.Durable) {
+		stopped := time.Now()
 		if err := k.Terminate(); err != nil {
 			fatal(t, "the process does not stop: %v", err)
 		}
 		restart(t, k)
+		expectValue(t, s, On("Register", name, "Read"), 12)
+		const forRequests = 20 * time.Second
+		if time.Since(begin)+forRequests > horizon+option.Remembered(horizon) {
+			return max(horizon, time.Since(stopped)+forRequests) * 3 / 2
+		}
 		expectExpired(t, s, all)
 	}
 	expectValue(t, s, On("Register", name, "Read"), 12)
 	expectValue(t, s, On("Register", name, "Add", 1).With(b.Name("young")), 13)
+	return 0
 }
 
 // expectExpired repeats requests whose records must have expired.
