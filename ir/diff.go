@@ -254,7 +254,7 @@ func (d *differ) types(from, to *Type, m mode) {
 	}
 	if from.Kind == NamedKind && to.Kind == NamedKind {
 		pair := from.Name + "\x00" + to.Name
-		if d.inKey && m == inState && hasDrops(d.new, to) {
+		if d.inKey && m == inState && (hasDrops(d.new, to) || hasDrops(d.old, from)) {
 			pair += "\x00key"
 		}
 		if d.seen[pair] {
@@ -389,7 +389,7 @@ func (d *differ) named(f, t *Type, m mode) {
 	}
 }
 
-const droppedFromKey = "is dropped, so different keys may become equal, and their entries would be lost: convert the map with //sfc:migrate"
+const droppedFromKey = "is dropped, so different keys may become equal, and their entries would be lost: convert the map with //sfc:migrate, from a key type that still has the field"
 
 // gone reports the change that an old field, fd, is missing in the new version of its struct type. The change is
 // breaking, with one exception: a field of a stored state may be missing if the new version lists it in Drop. Without
@@ -398,7 +398,7 @@ func (d *differ) gone(fd *FieldDef, from *TypeDef, m mode) bool {
 	switch {
 	case m != inState:
 		d.note(true, "is gone")
-	case d.inKey && slices.Contains(from.Drop, fd.Name):
+	case d.inKey && (slices.Contains(from.Drop, fd.Name) || fd.Abandoned == AbandonedLost):
 		d.note(true, droppedFromKey)
 		return false
 	case slices.Contains(from.Drop, fd.Name) || IsLock(fd.Type) || fd.Abandoned != "":

@@ -113,9 +113,11 @@ func libraryAdvice(t *TypeDef, gone *FieldDef) string {
 	return fmt.Sprintf(form, gone.Name, t.Package, name[strings.LastIndexByte(name, '.')+1:])
 }
 
-// hasDrops reports whether t, or a struct within it, declares dropped fields.
+// hasDrops reports whether t, or a struct within it, has dropped fields, or ones whose loss is accepted.
 func hasDrops(p *Program, t *Type) bool {
+	isLost := func(f *FieldDef) bool { return f.Abandoned == AbandonedLost }
 	return FindType(p, t, false, func(t *Type) bool {
-		return t.Kind == NamedKind && p.Type(t.Name) != nil && len(p.Type(t.Name).Drop) > 0
+		def := p.Type(t.Name)
+		return t.Kind == NamedKind && def != nil && (len(def.Drop) > 0 || slices.ContainsFunc(def.Struct, isLost))
 	}) != nil
 }

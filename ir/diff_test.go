@@ -129,5 +129,8 @@ func TestDropInKeyIsIncompatible(t *testing.T) {
 		entities := []string{first.Entities[0].Name}
 		assert.Equal(t, want, CheckStates([]*Program{first, second}, entities, nil) != nil, typ)
 		assert.NoError(t, CheckStates([]*Program{first, second, second}, entities, nil), "a server has accepted it: %s", typ)
+
+		first.Type("Line").Struct[1].Abandoned, second.Type("Line").Drop = AbandonedLost, nil
+		assert.Equal(t, want, CheckStates([]*Program{first, second}, entities, nil) != nil, "an accepted loss: %s", typ)
 	}
 }
