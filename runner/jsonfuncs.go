@@ -15,11 +15,12 @@ import (
 )
 
 // Marshal is like json.Marshal, but refuses func values.
-func Marshal(_ *Thread, v any) ([]byte, error) {
+func Marshal(t *Thread, v any) ([]byte, error) {
 	if err := refusedFunc(v); err != nil {
 		return nil, err
 	}
-	return json.Marshal(v)
+	text, err := json.Marshal(v)
+	return text, t.jsonErrorInSourceNames(err)
 }
 
 // MarshalIndent is like json.MarshalIndent, but refuses func values.
@@ -51,11 +52,11 @@ func NewEncoder(t *Thread, w io.Writer) *json.Encoder {
 }
 
 // EncodeTo is like e.Encode(v), but refuses func values.
-func EncodeTo(_ *Thread, e *json.Encoder, v any) error {
+func EncodeTo(t *Thread, e *json.Encoder, v any) error {
 	if err := refusedFunc(v); err != nil {
 		return err
 	}
-	return e.Encode(v)
+	return t.jsonErrorInSourceNames(e.Encode(v))
 }
 
 // SetIndent is like e.SetIndent. It changes the writer of the encoder, which charges for the indentation.

@@ -5,6 +5,7 @@ package runner
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
 	"regexp"
@@ -81,8 +82,11 @@ func (p *Program) typeName(x any) string {
 			}
 		}
 	}
-	return p.inSourceNames(reflect.TypeOf(x).String())
+	return p.inSourceNames(packageTag.ReplaceAllString(reflect.TypeOf(x).String(), ""))
 }
+
+// packageTag matches the tag, or the end of a tag, that the frontend adds to some unexported fields.
+var packageTag = regexp.MustCompile(` "package:\\"[^"]*\\""| package:\\"[^"]*\\"`)
 
 // runtimeErrorTypes has the types that a [RuntimeError] stands for, by the beginnings of its text.
 var runtimeErrorTypes = map[string]string{
@@ -181,11 +185,18 @@ func (t *Thread) jsonErrorInSourceNames(err error) error {
 	if p == nil {
 		return err
 	}
+	rename := func(t *reflect.Type) {
+		if shown := p.asSourceType(*t); shown != *t {
+			*t = shown
+		}
+	}
 	switch e := any(err).(type) { // an error that wraps one has its text already
 	case *json.InvalidUnmarshalError:
-		if shown := p.asSourceType(e.Type); shown != e.Type {
-			e.Type = shown
-		}
+		rename(&e.Type)
+	case *json.MarshalerError:
+		rename(&e.Type)
+	case *json.UnsupportedTypeError:
+		rename(&e.Type)
 	case *json.UnmarshalTypeError:
 		renamed := *e
 		renamed.Type = p.asSourceType(e.Type)
@@ -198,5 +209,12 @@ func (t *Thread) jsonErrorInSourceNames(err error) error {
 			*e = renamed
 		}
 	}
+	if reflect.TypeOf(err) == reflect.TypeOf(errors.ErrUnsupported) { // its method Error is not the program's
+		if m := stringOptionError.FindStringSubmatch(err.Error()); m != nil && p.inSourceNames(m[2]) != m[2] {
+			return errors.New(m[1] + p.inSourceNames(m[2]))
+		}
+	}
 	return err
 }
+
+var stringOptionError = regexp.MustCompile(`^(json: invalid use of ,string struct tag, .* into )(.*)$`)

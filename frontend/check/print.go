@@ -330,7 +330,8 @@ func (c *Checker) runnerKnowsName(t *types.Named) bool {
 	own := t.Obj().Pkg()
 	isNamesake := func(p *packages.Package) bool { return p.Types != own && p.Name == own.Name() }
 	knowsPackage := strings.HasSuffix("/"+own.Path(), "/"+own.Name()) || !slices.ContainsFunc(c.Packages, isNamesake)
-	return knowsPackage && t.TypeArgs().Len() == 0 && !source.IsCode(t.Underlying()) && source.StandIn(t) == ""
+	mayBeGeneric := t.TypeArgs().Len() > 0 || t.Obj().Parent() != own.Scope()
+	return knowsPackage && !mayBeGeneric && !source.IsCode(t.Underlying()) && source.StandIn(t) == ""
 }
 
 // showsGivenName reports whether the call may show that t has a name in the generated program, but none in the source, and records this

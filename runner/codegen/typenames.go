@@ -160,10 +160,20 @@ func (g *gen) shownPackage(d *ir.TypeDef) string {
 	}
 	pkg, _, _ := strings.Cut(name, ".")
 	folder := path.Base(d.Package)
-	if number, ok := strings.CutPrefix(pkg, folder); ok && strings.Trim(number, "0123456789") == "" {
+	number, extends := strings.CutPrefix(pkg, folder)
+	isNumbered := extends && number != "" && strings.Trim(number, "0123456789") == ""
+	if isNumbered && g.hasPackage(folder) {
 		return folder // the frontend numbers the packages that have the same name
 	}
 	return pkg
+}
+
+// hasPackage reports whether the program has a package of the given name.
+func (g *gen) hasPackage(name string) bool {
+	return g.p.Name == name ||
+		slices.ContainsFunc(g.p.Types, func(d *ir.TypeDef) bool { return strings.HasPrefix(d.Name, name+".") }) ||
+		slices.ContainsFunc(g.p.Funcs, func(f *ir.Func) bool { return strings.HasPrefix(f.Name, name+".") }) ||
+		slices.ContainsFunc(g.p.Vars, func(v *ir.Var) bool { return strings.HasPrefix(v.Name, name+".") })
 }
 
 // shownName returns the name of a type without its package, but with type arguments, such as Box[int]. In the IR, some
