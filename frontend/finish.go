@@ -34,6 +34,7 @@ func (c *compilation) report() bool {
 	if c.Diags.Refused() || len(c.omitted) > 0 {
 		return false
 	}
+	c.warnOfSuspects()
 	c.undone()
 	c.polling()
 	c.clocks()

@@ -23,7 +23,7 @@ import (
 
 // decideForms learns from the obstacles that only the IR shows.
 func (c *compilation) decideForms() outcome {
-	if len(c.Outside)+len(c.IR.Outside)+len(c.plan.Blocking.Modes) == 0 {
+	if len(c.Outside)+len(c.IR.Outside)+len(c.plan.Blocking.Modes)+len(c.checked.Pending.Suspects) == 0 {
 		return next
 	}
 	obstacles := slices.Concat(c.callable.places, c.storable.places, c.confirmed().places)
@@ -63,6 +63,8 @@ func (c *compilation) learnForms(obstacles []token.Pos) bool {
 	switch {
 	case len(obstacles)+len(c.checked.Partial) == 0:
 		return false
+	case c.leaveOutSuspects(obstacles):
+		c.learn(leftOut, "initializers to leave out")
 	case c.moveOutside(containsAny(slices.Concat(obstacles, c.checked.Partial))):
 		c.learn(entityCode, "code that runs outside")
 	case len(obstacles) == 0 || !c.plan.Blocking.Exclude(containsAny(obstacles)):

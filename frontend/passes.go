@@ -72,6 +72,7 @@ type level uint8
 
 const (
 	entityCode  level = iota // which code is entity code, and which runs outside
+	leftOut                  // which initializers are left out, although they may change a variable
 	indivisible              // which functions stay one transaction
 	waiting                  // which methods, sends and locks wait
 	sharing                  // what is shared, and all else that only lowering needs
@@ -84,6 +85,9 @@ func (c *compilation) learn(l level, what string) outcome {
 		fmt.Fprintf(os.Stderr, "sfc: round %d has learned %s (%d units of work so far)\n", c.rounds, what, c.work)
 	}
 	c.rounds++
+	if l < leftOut {
+		c.Settings.LeftOut = nil
+	}
 	if l < indivisible {
 		c.plan = lower.Plan{}
 	}

@@ -65,10 +65,34 @@ func (c *Checker) mayWriteUsed(v *types.Var) bool {
 			lends = lends || source.IsPtr(fn.Signature().Recv().Type()) && isUsed(method.X)
 		}
 	})
-	if writes || !lends && c.changedByCallees(v) == nil {
-		return writes
+	if writes || lends && c.mayBeEntityCode(v) {
+		return true
 	}
-	return c.code.Needs(v, c.IsPure) || !c.code.Needs(v, c.isRefusedAtStart)
+	changed := c.changedByCallees(v)
+	if changed == nil || !c.mayBeEntityCode(v) {
+		return false
+	}
+	return slices.ContainsFunc(changed, func(x *types.Var) bool { return c.writesTo(x, b) }) || c.suspect(v)
+}
+
+func (c *Checker) mayBeEntityCode(initializer types.Object) bool {
+	return c.code.Needs(initializer, c.IsPure) || !c.code.Needs(initializer, c.isRefusedAtStart)
+}
+
+// suspect records an initializer that may change a used variable, although its source shows no
+// write. It reports whether the program should try to include the initializer.
+func (c *Checker) suspect(initializer types.Object) bool {
+	isOutside := func(o types.Object) bool {
+		v, _ := o.(*types.Var)
+		return c.Policy(o) != nil && !c.IsPure(o) || c.Inits.Setter(v) != nil
+	}
+	if slices.Contains(c.Settings.LeftOut, initializer) || c.code.Needs(initializer, isOutside) {
+		return false
+	}
+	if !slices.Contains(c.Pending.Suspects, initializer) {
+		c.Pending.Suspects = append(c.Pending.Suspects, initializer)
+	}
+	return true
 }
 
 // warnOfLeftOut warns if the initializer of v is no entity code, although its source shows a write
@@ -78,10 +102,11 @@ func (c *Checker) warnOfLeftOut(v *types.Var) {
 	if b.seen || c.Accepts(b.node) {
 		return
 	}
-	changed := c.changedByCallees(v)
-	if changed != nil && c.writesTo(changed, b) {
-		c.declared("SF1204", source.Place(v), "the initializer of %s may change %s, but it is no entity code, so entity code would not see that", v.Name(), changed.Name()).
-			WithHelp("make the change in an initializer of its own").Warning = true
+	for _, changed := range c.changedByCallees(v) {
+		if c.writesTo(changed, b) {
+			c.declared("SF1204", source.Place(v), "the initializer of %s may change %s, but it is no entity code, so entity code would not see that", v.Name(), changed.Name()).
+				WithHelp("make the change in an initializer of its own").Warning = true
+		}
 	}
 }
 
@@ -101,73 +126,42 @@ func (c *Checker) isRefusedAtStart(o types.Object) bool {
 	return false
 }
 
-// changedByCallees returns the first used variable that the initializer of v may change in the
-// functions that it calls, or nil.
-func (c *Checker) changedByCallees(v *types.Var) *types.Var {
-	b := c.inits[v]
-	run := c.runAtStart(b)
-	if len(run.bodies) == 1 && !run.callsValue {
+// changedByCallees returns the used variables that the initializer of v may change in the functions
+// that it calls.
+func (c *Checker) changedByCallees(v *types.Var) (used []*types.Var) {
+	b, mayWrite := c.inits[v], false
+	eachDirectCall(b.node, func(call *ast.CallExpr) {
+		callee := typeutil.Callee(b.info(), call)
+		fn, isFunc := callee.(*types.Func)
+		hasSource := isFunc && c.bodies[fn.Origin()] != nil
+		mayWrite = mayWrite || hasSource || !b.info().Types[call.Fun].IsType() && c.calleeMayWrite(callee)
+	})
+	if !mayWrite {
 		return nil
 	}
-	byPosition := func(a, b *types.Var) int { return cmp.Compare(a.Pos(), b.Pos()) }
-	for _, changed := range slices.SortedFunc(maps.Keys(c.code.ChangedByInit(b.pkg, v)), byPosition) {
-		init := c.inits[changed]
-		isUsed := init != nil && init.seen && init.pkg.Module != nil
-		if isUsed && (run.callsValue || c.writesTo(changed, b)) {
-			return changed
+	for changed := range c.code.ChangedByInit(b.pkg, v) {
+		if init := c.inits[changed]; init != nil && init.seen && init.pkg.Module != nil {
+			used = append(used, changed)
 		}
 	}
-	return nil
+	slices.SortFunc(used, func(a, b *types.Var) int { return cmp.Compare(a.Pos(), b.Pos()) })
+	return used
 }
 
 // initWrites returns the result of [pending.Work.InitWrites].
 func (c *Checker) initWrites(init types.Object, v *types.Var) bool {
 	b := c.bodies[init.(*types.Func)]
-	return b != nil && (c.runAtStart(b).callsValue || c.writesTo(v, b))
+	return b != nil && (c.writesTo(v, b) || c.suspect(init))
 }
 
 // writesTo reports whether the source of b, or of the code that it names, shows a write to the
 // memory of v.
 func (c *Checker) writesTo(v *types.Var, b *body) bool {
 	code := c.newOutsideCode()
-	code.isPure = true
-	code.visit(part{b, b.node, true})
 	code.read[v] = place{in: c.inits[v]}
-	for other := range code.used { // the results of one call may share memory
-		if spec, ok := c.inits[other].node.(*ast.ValueSpec); ok && len(spec.Values) == 1 && liesIn(source.Place(v), []ast.Node{spec}) {
-			code.read[other] = code.read[v]
-		}
-	}
+	code.visit(part{b, b.node, true})
 	code.findWrites()
-	for written := range code.changed {
-		if _, ok := code.read[written]; ok {
-			return true
-		}
-	}
-	return false
-}
-
-// A startRun is the code that an initializer runs itself, and does not only keep for later.
-type startRun struct {
-	bodies []*body // the initializer, and the functions of modules that it calls by their names
-	// callsValue says that this code calls a func value or an interface, which may write anywhere.
-	callsValue bool
-}
-
-func (c *Checker) runAtStart(initializer *body) startRun {
-	run := startRun{bodies: []*body{initializer}}
-	for i := 0; i < len(run.bodies); i++ {
-		info := run.bodies[i].info()
-		eachDirectCall(run.bodies[i].node, func(call *ast.CallExpr) {
-			fn, kind := typeutil.StaticCallee(info, call), info.Types[call.Fun]
-			if fn == nil {
-				run.callsValue = run.callsValue || !kind.IsType() && !kind.IsBuiltin()
-			} else if b := c.bodies[fn.Origin()]; b != nil && b.pkg.Module != nil && !slices.Contains(run.bodies, b) {
-				run.bodies = append(run.bodies, b)
-			}
-		})
-	}
-	return run
+	return code.changed[v].in != nil
 }
 
 // eachDirectCall calls visit for the calls in code, except for those in function literals that are

@@ -25,7 +25,7 @@ type outsideCode struct {
 	methods map[*types.Named]int        // how many of them have been added
 	aliases map[types.Object][]view     // by variable, and by function for its results
 	changed map[*types.Var]place        // package variables that it writes after initialisation, with the first write
-	isPure  bool                        // it is the code of a pure function, or of an initializer
+	isPure  bool                        // it is the code of a pure function
 }
 
 // A part is a piece of a body. late is set if it may run after initialisation.

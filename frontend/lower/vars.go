@@ -169,9 +169,7 @@ func (c *compiler) needsInit(p *packages.Package, d *ast.FuncDecl) bool {
 }
 
 // mayChangeVars reports whether the init function d of p may write to the memory of a variable in use
-// without an assignment to that variable, as sort.Ints(tables.Sizes) does. Outside of found
-// libraries the source must suggest the write, because an init function that is left out need not
-// be entity code.
+// without an assignment to that variable, as sort.Ints(tables.Sizes) does.
 func (c *compiler) mayChangeVars(p *packages.Package, d *ast.FuncDecl) bool {
 	if p.Module == nil {
 		return false

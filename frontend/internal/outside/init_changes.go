@@ -185,3 +185,23 @@ func (r reader) readsLocal(v types.Object) bool {
 	})
 	return reads
 }
+
+// Blocked returns those of the initializers whose code is refused, or that would bring a refused
+// init function into the program by using a variable of its package.
+func (c *Code) Blocked(initializers []types.Object, refused func(ast.Node) bool) []types.Object {
+	all, hasRefusedInit := c.all(), map[*types.Package]bool{}
+	isFree := func(o types.Object) bool { return !all.reaches(refused, o) }
+	if blocked := slices.DeleteFunc(slices.Clone(initializers), isFree); len(blocked) > 0 {
+		return blocked
+	}
+	for o, d := range all {
+		if decl, ok := d.node.(*ast.FuncDecl); ok && !runsLate(decl) && !isFree(o) {
+			hasRefusedInit[o.Pkg()] = true
+		}
+	}
+	bringsInit := func(o types.Object) bool {
+		_, isVariable := o.(*types.Var)
+		return isVariable && all[o] != nil && hasRefusedInit[o.Pkg()]
+	}
+	return slices.DeleteFunc(slices.Clone(initializers), func(o types.Object) bool { return !bringsInit(o) && !c.Needs(o, bringsInit) })
+}

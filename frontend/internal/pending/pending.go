@@ -26,8 +26,11 @@ type Work struct {
 	PureArguments func(fn types.Object, call ast.Node) []pure.Argument
 	// ReturnedVariables returns the memory of package variables that such a function may return.
 	ReturnedVariables func(fn types.Object) []pure.Memory
-	// InitWrites reports whether the source of an init function suggests a write to the memory of v.
+	// InitWrites reports whether the program includes an init function that may write to v.
 	InitWrites func(init types.Object, v *types.Var) bool
+	// Suspects has the init functions, and the variables with initializers, that are only included
+	// because they may change a used variable. Their source shows no such write.
+	Suspects []types.Object
 	// Writers has the declarations of the variables whose initializers only count for their writes.
 	Writers []ast.Node
 	// Variants returns the types that the interfaces in the signature of such a function may hold.
