@@ -27,7 +27,7 @@ func (c *Checker) Confirm(r *alias.Report, typeName func(types.Type) string) dia
 		if known {
 			gets := func(t types.Type) bool {
 				_, ok := given[typeName(t)]
-				return ok || parametric(t) && mayBeGiven(t, given)
+				return ok || parametric(t) && mayBeGiven(t, given) || mayBeLocalInstance(t, given)
 			}
 			s.gets = func(t types.Type) bool {
 				if p, ok := t.(*types.TypeParam); ok {
@@ -57,6 +57,28 @@ func mayBeGiven(t types.Type, given map[string]alias.Place) bool {
 	}
 	for name := range given { // //sfc:was may change the name of a generic type, so any instance counts
 		if strings.Contains(name, "[") {
+			return true
+		}
+	}
+	return false
+}
+
+// mayBeLocalInstance reports whether t is declared in a generic function, and the type that an
+// instance of the function has in its place may be among the given types.
+func mayBeLocalInstance(t types.Type, given map[string]alias.Place) bool {
+	n, isNamed := types.Unalias(source.Deref(t)).(*types.Named)
+	if !isNamed {
+		return false
+	}
+	isGeneric := false
+	for scope := n.Obj().Parent(); scope != nil && scope.Pos().IsValid(); scope = scope.Parent() {
+		for _, name := range scope.Names() {
+			_, isParam := scope.Lookup(name).Type().(*types.TypeParam)
+			isGeneric = isGeneric || isParam
+		}
+	}
+	for name := range given {
+		if isGeneric && strings.Contains(name, n.Obj().Name()) && strings.Contains(name, "@") {
 			return true
 		}
 	}
