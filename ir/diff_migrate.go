@@ -174,7 +174,11 @@ func (d *differ) formerType(t *Type, around []string) string {
 }
 
 // unchanged reports whether the new program has the declared type t, and reads all that the old one stores in it.
-func (d *differ) unchanged(t *Type) bool { return d.new.Type(t.Name) != nil && d.reads(t, t) }
+// A dropped field only counts as unread in the key of a map, so t is compared as such a key.
+func (d *differ) unchanged(t *Type) bool {
+	set := MapType(t, Basic(Bool))
+	return d.new.Type(t.Name) != nil && d.reads(set, set)
+}
 
 // reads reports whether the new type to reads all that the old type from stores.
 func (d *differ) reads(from, to *Type) bool {
