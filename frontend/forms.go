@@ -23,7 +23,7 @@ import (
 
 // decideForms learns from the obstacles that only the IR shows.
 func (c *compilation) decideForms() outcome {
-	if len(c.Outside)+len(c.IR.Outside)+len(c.plan.Blocking.Modes)+len(c.checked.Pending.Suspects) == 0 {
+	if len(c.Outside)+len(c.IR.Outside)+len(c.plan.Blocking.Modes)+len(c.suspects(true)) == 0 {
 		return next
 	}
 	obstacles := slices.Concat(c.callable.places, c.storable.places, c.confirmed().places)
@@ -60,11 +60,13 @@ func (c *compilation) tentativeForms() func(*ir.Func) bool {
 
 // learnForms reports whether the obstacles decide the form of any code. If so, it forgets the facts that depend on that.
 func (c *compilation) learnForms(obstacles []token.Pos) bool {
+	if hasLeftOut := c.leaveOutSuspects(obstacles); hasLeftOut {
+		c.learn(leftOut, "initializers to leave out")
+		return true
+	}
 	switch {
 	case len(obstacles)+len(c.checked.Partial) == 0:
 		return false
-	case c.leaveOutSuspects(obstacles):
-		c.learn(leftOut, "initializers to leave out")
 	case c.moveOutside(containsAny(slices.Concat(obstacles, c.checked.Partial))):
 		c.learn(entityCode, "code that runs outside")
 	case len(obstacles) == 0 || !c.plan.Blocking.Exclude(containsAny(obstacles)):

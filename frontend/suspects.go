@@ -11,27 +11,54 @@ package frontend
 
 import (
 	"go/token"
+	"go/types"
 
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
-// leaveOutSuspects leaves out those of these initializers that lead to one of the obstacles, and
-// reports whether there are any.
+// suspects returns those of these initializers that the program includes, or those that it does not.
+func (c *compilation) suspects(included bool) (list []types.Object) {
+	for o, is := range c.checked.Pending.Suspects {
+		if is == included {
+			list = append(list, o)
+		}
+	}
+	return list
+}
+
+// leaveOutSuspects leaves out the initializers that lead to one of the obstacles, and those that
+// would miss the changes of one that is left out. It reports whether there are any.
 func (c *compilation) leaveOutSuspects(obstacles []token.Pos) bool {
-	if len(c.checked.Pending.Suspects) == 0 {
+	included, code := c.suspects(true), c.OutsideCode()
+	if len(included) == 0 {
 		return false
 	}
-	blocked := c.OutsideCode().Blocked(c.checked.Pending.Suspects, containsAny(obstacles))
+	blocked := code.Blocked(included, containsAny(obstacles))
+	for _, absent := range c.suspects(false) {
+		changed := code.ChangedByInit(c.Package[absent.Pkg()], absent)
+		isChanged := func(o types.Object) bool {
+			v, _ := o.(*types.Var)
+			return changed[v] && !c.isLibrary(v.Pkg())
+		}
+		for _, o := range included {
+			if code.Needs(o, isChanged) {
+				blocked = append(blocked, o)
+			}
+		}
+	}
 	c.Settings.LeftOut = append(c.Settings.LeftOut, blocked...)
 	return len(blocked) > 0
 }
 
 func (c *compilation) warnOfSuspects() {
-	for _, o := range c.Settings.LeftOut {
-		if at := source.Place(o); !c.Accepts(at) {
-			c.Diags.Add(diag.New("SF1204", c.Position(at), "%s gets memory of a package variable, but is no entity code, so entity code would not see a change", o.Name()).
-				WithHelp("make changes in an initializer of their own; if it only reads, put `//sfc:copy` on this line").AsWarning())
+	for _, o := range c.suspects(false) {
+		name := "the initializer of " + o.Name()
+		if _, isFunc := o.(*types.Func); isFunc {
+			name = "this init function"
 		}
+		c.Diags.Add(diag.New("SF1204", c.Position(source.Place(o)), "%s may change a package variable, but cannot run as entity code, which would not see the change", name).
+			WithHelp("make the change in an initializer that only computes; if there is none, put `//sfc:copy` on this line").AsWarning())
 	}
+	c.Diags.Sort()
 }

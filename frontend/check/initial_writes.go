@@ -36,9 +36,6 @@ func (c *Checker) reachWriters() {
 			}
 		}
 	}
-	for _, v := range unused {
-		c.warnOfLeftOut(v)
-	}
 }
 
 // mayWriteUsed reports whether the initializer of v may write to a used variable through a pointer.
@@ -69,45 +66,34 @@ func (c *Checker) mayWriteUsed(v *types.Var) bool {
 		return true
 	}
 	changed := c.changedByCallees(v)
-	if changed == nil || !c.mayBeEntityCode(v) {
+	isEvident := slices.ContainsFunc(changed, func(x *types.Var) bool { return c.writesTo(x, b) })
+	if isEvident && c.mayBeEntityCode(v) {
+		return true
+	}
+	if changed == nil {
 		return false
 	}
-	return slices.ContainsFunc(changed, func(x *types.Var) bool { return c.writesTo(x, b) }) || c.suspect(v)
+	return c.suspect(v)
 }
 
 func (c *Checker) mayBeEntityCode(initializer types.Object) bool {
 	return c.code.Needs(initializer, c.IsPure) || !c.code.Needs(initializer, c.isRefusedAtStart)
 }
 
-// suspect records an initializer that may change a used variable, although its source shows no
-// write. It reports whether the program should try to include the initializer.
+// suspect records an initializer that may change a used variable, unless a directive says that it
+// only reads. It reports whether the program should try to include the initializer.
 func (c *Checker) suspect(initializer types.Object) bool {
+	if c.Accepts(source.Place(initializer)) {
+		return false
+	}
 	isOutside := func(o types.Object) bool {
 		v, _ := o.(*types.Var)
 		return c.Policy(o) != nil && !c.IsPure(o) || c.Inits.Setter(v) != nil
 	}
-	if slices.Contains(c.Settings.LeftOut, initializer) || c.code.Needs(initializer, isOutside) {
-		return false
-	}
-	if !slices.Contains(c.Pending.Suspects, initializer) {
-		c.Pending.Suspects = append(c.Pending.Suspects, initializer)
-	}
-	return true
-}
-
-// warnOfLeftOut warns if the initializer of v is no entity code, although its source shows a write
-// to a used variable.
-func (c *Checker) warnOfLeftOut(v *types.Var) {
-	b := c.inits[v]
-	if b.seen || c.Accepts(b.node) {
-		return
-	}
-	for _, changed := range c.changedByCallees(v) {
-		if c.writesTo(changed, b) {
-			c.declared("SF1204", source.Place(v), "the initializer of %s may change %s, but it is no entity code, so entity code would not see that", v.Name(), changed.Name()).
-				WithHelp("make the change in an initializer of its own").Warning = true
-		}
-	}
+	_, isChecked := initializer.(*types.Func) // all init functions are
+	mayCompile := (isChecked || c.mayBeEntityCode(initializer)) && !c.code.Needs(initializer, isOutside)
+	c.Pending.Suspects[initializer] = mayCompile && !slices.Contains(c.Settings.LeftOut, initializer)
+	return c.Pending.Suspects[initializer]
 }
 
 // isRefusedAtStart reports whether o is a function or type that not even an initializer can use.

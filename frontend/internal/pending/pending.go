@@ -28,9 +28,9 @@ type Work struct {
 	ReturnedVariables func(fn types.Object) []pure.Memory
 	// InitWrites reports whether the program includes an init function that may write to v.
 	InitWrites func(init types.Object, v *types.Var) bool
-	// Suspects has the init functions, and the variables with initializers, that are only included
-	// because they may change a used variable. Their source shows no such write.
-	Suspects []types.Object
+	// Suspects has the init functions, and the variables with initializers, that only matter because
+	// they may change a used variable. The value says whether the program includes one.
+	Suspects map[types.Object]bool
 	// Writers has the declarations of the variables whose initializers only count for their writes.
 	Writers []ast.Node
 	// Variants returns the types that the interfaces in the signature of such a function may hold.
