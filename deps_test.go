@@ -33,7 +33,7 @@ var rules = []rule{
 	{"frontend/check", []string{"ir", "internal/compile/diag", "internal/base/near", "frontend/library", "frontend/source", "frontend/alias", "frontend/internal"}},
 	{"frontend/lower", []string{"ir", "internal/workflow/stack", "internal/compile/diag", "frontend/library", "frontend/source", "frontend/check", "frontend/internal"}},
 	{"frontend/internal", []string{"ir", "internal/compile/diag", "internal/compile/golink", "internal/compile/callgraph", "frontend/internal"}},
-	{"frontend/alias", []string{"ir", "internal/workflow/stack", "internal/compile/callgraph", "internal/compile/golink", "frontend/library", "frontend/internal/debug", "frontend/internal/inplace", "frontend/internal/pure"}},
+	{"frontend/alias", []string{"ir", "internal/base/funcname", "internal/workflow/stack", "internal/compile/callgraph", "internal/compile/golink", "frontend/library", "frontend/internal/debug", "frontend/internal/inplace", "frontend/internal/pure"}},
 	{"frontend/plain", []string{"", "internal/project/cover", "internal/compile/diag", "frontend/internal/outside"}},
 	{"runner", []string{"", "runner", "internal/workflow/stack", "internal/workflow/track", "internal/workflow/called", "internal/base/meter", "internal/base/isolate", "internal/base/logging", "internal/base/funcname", "internal/base/textfile"}},
 	{"runner/execution", []string{"", "runner", "internal/http/api", "internal/workflow/stack", "internal/workflow/track", "internal/workflow/called", "internal/workflow/dump", "internal/base/logging"}},

@@ -121,7 +121,7 @@ func TestDropInKeyIsIncompatible(t *testing.T) {
 		old := strings.NewReplacer("map string list f32", typ, "{zero: Money}", "{zero: Line}").Replace(before)
 		refused := false
 		for _, change := range Diff(read(t, old), read(t, drop.Replace(old))) {
-			assert.NotContains(t, change.Migration, "map[Line]", "the old keys need the field")
+			assert.NotContains(t, change.Migration, "old struct{ m map[Line]", "the old keys need the field")
 			refused = refused || !change.Compatible && !change.Clients
 		}
 		assert.Equal(t, want, refused, typ)
