@@ -54,6 +54,10 @@ func on(program func() gateway.Target, target func(*runner.Program, []byte, runn
 }
 `
 
+// keepIDs lets no request id of a sample expire. The engines measure the age of their state by the
+// machine's clock, even if the clock of the program is virtual, and the samples get older each day.
+const keepIDs = "--horizon=" + century
+
 func TestProcessesOfClusters(t *testing.T) {
 	sample.Slow(t, "it links a program with both engines")
 	const path = "example.com/samples"
@@ -90,13 +94,14 @@ func TestProcessesOfClusters(t *testing.T) {
 			t.Parallel()
 			data := filepath.Join(t.TempDir(), "data")
 			c.fill(t, data)
-			var flags, edits []string
+			var edits []string
+			flags := []string{keepIDs}
 			target, edited := strings.CutPrefix(c.target, "edited ")
 			if edited {
 				edits = afterWaits
 			}
 			if target == "beam" {
-				flags = []string{"--kafka", c.broker(t, shard.NamesOf(r.Program.ID))}
+				flags = append(flags, "--kafka", c.broker(t, shard.NamesOf(r.Program.ID)))
 			}
 			require.NoError(t, c.tryServe(t, exe, c.target, data, func(client *calls.Client) {
 				checkEditedJobs(t, func(use func(*calls.Client)) { use(client) }, edits)
@@ -112,9 +117,9 @@ func TestProcessesOfClusters(t *testing.T) {
 				if !joins {
 					s.folder(t, data)
 				}
-				var flags []string
+				flags := []string{keepIDs}
 				if target != "statefun" {
-					flags = []string{"--kafka", s.broker(t, shard.NamesOf(path+"/"+of.program))}
+					flags = append(flags, "--kafka", s.broker(t, shard.NamesOf(path+"/"+of.program)))
 				}
 				if target == "replicated" {
 					flags = append(flags, "--replicate")
