@@ -56,7 +56,7 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 	c.Pending = pending.Work{
 		Deferred: map[ir.Step]bool{}, Boxed: sync.OnceValue(c.boxedTypes), NoteRealTypes: c.noteRealTypes,
 		PureArguments: c.pureArguments, Variants: c.variantsIn, Unloaded: c.unloadedPackages, Entries: c.entries,
-		ReturnedVariables: c.returnedVariables, InitWrites: c.initWrites, Suspects: map[types.Object]bool{},
+		ReturnedVariables: c.returnedVariables, DecideInit: c.decideInit, Suspects: map[types.Object]bool{},
 	}
 	c.checkPlatform()
 	c.declare()

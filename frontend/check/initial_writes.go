@@ -29,7 +29,12 @@ func (c *Checker) reachWriters() {
 	for grown := true; grown; {
 		grown = false
 		for _, v := range unused {
-			if b := c.inits[v]; !b.seen && c.mayWriteUsed(v) {
+			b := c.inits[v]
+			if b.seen {
+				continue
+			}
+			included := c.decideInitializer(v)
+			if included {
 				b.init, grown = true, true
 				c.Pending.Writers = append(c.Pending.Writers, b.node)
 				c.follow([]*body{b})
@@ -38,9 +43,9 @@ func (c *Checker) reachWriters() {
 	}
 }
 
-// mayWriteUsed reports whether the initializer of v may write to a used variable through a pointer.
-// If it cannot be entity code, as that of a client cannot, only an evident write counts.
-func (c *Checker) mayWriteUsed(v *types.Var) bool {
+// decideInitializer decides whether the program includes the initializer of v, because it may write
+// to a used variable through a pointer. If the write is not evident, it records v as a suspect.
+func (c *Checker) decideInitializer(v *types.Var) bool {
 	b := c.inits[v]
 	isUsed := func(x ast.Expr) bool {
 		if address, ok := ast.Unparen(x).(*ast.UnaryExpr); ok {
@@ -130,14 +135,19 @@ func (c *Checker) changedByCallees(v *types.Var) (used []*types.Var) {
 			used = append(used, changed)
 		}
 	}
-	slices.SortFunc(used, func(a, b *types.Var) int { return cmp.Compare(a.Pos(), b.Pos()) })
 	return used
 }
 
-// initWrites returns the result of [pending.Work.InitWrites].
-func (c *Checker) initWrites(init types.Object, v *types.Var) bool {
+// decideInit implements [pending.Work.DecideInit].
+func (c *Checker) decideInit(init types.Object, v *types.Var) bool {
 	b := c.bodies[init.(*types.Func)]
-	return b != nil && (c.writesTo(v, b) || c.suspect(init))
+	if b == nil {
+		return false
+	}
+	if c.writesTo(v, b) {
+		return true
+	}
+	return c.suspect(init)
 }
 
 // writesTo reports whether the source of b, or of the code that it names, shows a write to the

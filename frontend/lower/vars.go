@@ -178,7 +178,11 @@ func (c *compiler) mayChangeVars(p *packages.Package, d *ast.FuncDecl) bool {
 		if _, used := c.varNames[v]; !used || c.outside.IsStandard(v.Pkg()) {
 			continue
 		}
-		if c.Libraries.Inits[d] != nil || c.checker.Pending.InitWrites(p.TypesInfo.Defs[d.Name], v) {
+		if c.Libraries.Inits[d] != nil {
+			return true
+		}
+		included := c.checker.Pending.DecideInit(p.TypesInfo.Defs[d.Name], v)
+		if included {
 			return true
 		}
 	}

@@ -26,8 +26,9 @@ type Work struct {
 	PureArguments func(fn types.Object, call ast.Node) []pure.Argument
 	// ReturnedVariables returns the memory of package variables that such a function may return.
 	ReturnedVariables func(fn types.Object) []pure.Memory
-	// InitWrites reports whether the program includes an init function that may write to v.
-	InitWrites func(init types.Object, v *types.Var) bool
+	// DecideInit decides whether the program includes an init function that may write to v. If the
+	// write is not evident, it adds the function to Suspects.
+	DecideInit func(init types.Object, v *types.Var) bool
 	// Suspects has the init functions, and the variables with initializers, that only matter because
 	// they may change a used variable. The value says whether the program includes one.
 	Suspects map[types.Object]bool
