@@ -51,8 +51,8 @@ var called struct {
 	threads sync.Pool
 }
 
-// Callback returns a thread for a function that runs outside of a request: one that computes the key from a state, or
-// that initializes package variables.
+// Callback returns a thread for a function that runs outside of a request, such as one that
+// computes the key from a state.
 func Callback() *Thread {
 	t := new(Thread)
 	t.beCallback()

@@ -23,13 +23,17 @@ var setup struct {
 
 // Initialize runs the function that sets the package variables of a program, and returns the value for Program.Environment.
 // Only that function may call [Getenv], [Exit] and the like. Its output goes to the default logger.
+// As in Go, its time and memory have no limit: no client can make it run.
 func Initialize(set func(*Thread)) map[string]bool {
 	setup.Lock()
 	defer setup.Unlock()
 	read := map[string]bool{}
 	setup.read.Store(&read)
 	defer setup.read.Store(nil)
+	const unlimited = 1 << 60 // leaves room for sums
 	t := Callback()
+	t.limits = Limits{Steps: unlimited, Bytes: unlimited, Depth: DefaultLimits().Depth}
+	t.Budget, t.bytes = unlimited, unlimited
 	t.debug = debugLog{t: t, w: logging.Sink(func(e *logging.Entry) {
 		slog.LogAttrs(context.Background(), e.Level, e.Message, e.Attrs...)
 	})}

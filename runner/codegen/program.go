@@ -32,7 +32,7 @@ func (g *gen) writeProgram() {
 		environment = g.global.pick("environment")
 		f.linef("%s := runner.Initialize(%s)", environment, g.funcs[g.p.Init].id)
 	} else if g.p.Init != "" {
-		f.linef("%s(runner.Callback())", g.funcs[g.p.Init].id)
+		f.linef("runner.Initialize(%s)", g.funcs[g.p.Init].id)
 	}
 	g.writeFreeze(f)
 	end := "})\n"

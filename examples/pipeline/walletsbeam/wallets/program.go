@@ -18,7 +18,7 @@ var sourceNames = runner.ShareNames(map[string]string{
 func Program() *runner.Program { return program() }
 
 var program = sync.OnceValue(func() *runner.Program {
-	init_2(runner.Callback())
+	runner.Initialize(init_2)
 	runner.Freeze(
 		&ErrFunds,
 	)
