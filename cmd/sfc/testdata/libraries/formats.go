@@ -3,10 +3,14 @@
 package libraries
 
 import (
+	"bytes"
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/BurntSushi/toml"
 	"github.com/go-viper/mapstructure/v2"
+	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 	"github.com/tidwall/gjson"
 	"gopkg.in/yaml.v3"
@@ -17,7 +21,20 @@ type Settings struct {
 	Tills   []int          `yaml:",flow"`
 	Timeout time.Duration  `yaml:",omitempty"`
 	Other   map[string]any `yaml:",inline" mapstructure:",remain"`
+	Lease   struct {
+		Since time.Time `yaml:"from"`
+		Unit  code
+	}
 }
+
+type code struct{ Upper string }
+
+func (c *code) UnmarshalText(text []byte) error {
+	c.Upper = strings.ToUpper(string(text))
+	return nil
+}
+
+func (c code) MarshalText() ([]byte, error) { return []byte(c.Upper), nil }
 
 func (s *Shop) ReadYAML(text string) (string, error) {
 	var settings Settings
@@ -28,6 +45,20 @@ func (s *Shop) ReadYAML(text string) (string, error) {
 	normalized, err := toYAML(s.Settings)
 	return string(normalized), err
 }
+
+func (s *Shop) ReadAnyYAML(text string) (string, error) {
+	tree := map[any]any{}
+	if err := fromYAML(text, &tree); err != nil {
+		return "", err
+	}
+	normalized, err := toYAML(&tree)
+	return show(tree) + " is " + string(normalized), err
+}
+
+// show is pure because sfc cannot rule out that the tree holds a pointer (SF1308).
+//
+//sfc:pure
+func show(tree map[any]any) string { return fmt.Sprint(tree) }
 
 //sfc:pure
 func fromYAML(text string, into any) error { return yaml.Unmarshal([]byte(text), into) }
@@ -60,7 +91,7 @@ func find(document, path string) gjson.Result { return gjson.Get(document, path)
 
 var (
 	encoder, _ = zstd.NewWriter(nil)
-	decoder, _ = zstd.NewReader(nil)
+	decoder, _ = zstd.NewReader(nil, zstd.WithDecoderConcurrency(2))
 )
 
 // Compress packs a text, and unpacks all but the last lost bytes.
@@ -75,3 +106,16 @@ func compress(data []byte) []byte { return encoder.EncodeAll(data, nil) }
 
 //sfc:pure
 func decompress(data []byte) ([]byte, error) { return decoder.DecodeAll(data, nil) }
+
+func (s *Shop) Gzip(text string, level int) ([]byte, error) { return gzipped(text, level) }
+
+//sfc:pure
+func gzipped(text string, level int) ([]byte, error) {
+	var packed bytes.Buffer
+	stream, err := gzip.NewWriterLevel(&packed, level)
+	if err == nil {
+		fmt.Fprint(stream, text)
+		err = stream.Close()
+	}
+	return packed.Bytes(), err
+}

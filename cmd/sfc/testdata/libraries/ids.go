@@ -4,6 +4,8 @@ package libraries
 
 import (
 	"errors"
+	"math/rand"
+	"sort"
 	"strings"
 	"time"
 
@@ -29,6 +31,15 @@ func (s *Shop) Order(at time.Time, entropy string) (id ulid.ULID, newer bool, er
 	return id, newer, nil
 }
 
+// Tickets returns an id with seeded entropy, and whether two fresh ids differ.
+func (s *Shop) Tickets(at time.Time, seed int64) (ulid.ULID, bool, error) {
+	id, err := ulid.New(ulid.Timestamp(at), rand.New(rand.NewSource(seed)))
+	return id, freshID() != freshID(), err
+}
+
+//sfc:pure
+func freshID() ulid.ULID { return ulid.Make() }
+
 func (s *Shop) Upgrade(to *semver.Version, allowed string) (next *semver.Version, err error) {
 	if err := checkVersion(to, allowed); err != nil {
 		return nil, err
@@ -46,6 +57,20 @@ func checkVersion(v *semver.Version, allowed string) error {
 	}
 	_, reasons := constraint.Validate(v)
 	return errors.Join(reasons...)
+}
+
+var supported, _ = semver.NewConstraint("1.1 - 3")
+
+func (s *Shop) Releases(names []string) (releases []*semver.Version, err error) {
+	for _, name := range names {
+		if release, err := semver.NewVersion(name); err != nil {
+			return nil, err
+		} else if supported.Check(release) {
+			releases = append(releases, release)
+		}
+	}
+	sort.Sort(semver.Collection(releases))
+	return releases, nil
 }
 
 // Token signs claims with the shop's name, and verifies the token with key.
@@ -72,10 +97,15 @@ func verify(token, key string) (claims jwt.RegisteredClaims, err error) {
 	return claims, err
 }
 
-func (s *Shop) Checksum(text string) uint64 { return checksum(text) }
+func (s *Shop) Checksum(text string) []uint64 { return checksum(text) }
 
 //sfc:pure
-func checksum(text string) uint64 { return xxhash.Sum64String(text) }
+func checksum(text string) []uint64 {
+	twice := xxhash.New()
+	twice.WriteString(text)
+	twice.Write([]byte(text))
+	return []uint64{xxhash.Sum64String(text), xxhash.Sum64([]byte(text + text)), twice.Sum64()}
+}
 
 func (s *Shop) LogIn(password, attempt string) (bool, error) {
 	err := hashAndCompare(password, attempt)

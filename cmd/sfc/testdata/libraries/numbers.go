@@ -3,14 +3,17 @@
 package libraries
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/Rhymond/go-money"
 	"github.com/docker/go-units"
 	"github.com/dustin/go-humanize"
+	"github.com/dustin/go-humanize/english"
 	"github.com/golang-sql/civil"
 	"github.com/montanaflynn/stats"
 	"github.com/paulmach/orb"
+	"github.com/paulmach/orb/clip"
 	"github.com/paulmach/orb/geo"
 	"github.com/paulmach/orb/planar"
 	"github.com/robfig/cron/v3"
@@ -27,6 +30,12 @@ func (s *Shop) Sell(price decimal.Decimal, interest string, months int64) (decim
 	installment := price.Mul(rate.Add(decimal.NewFromInt(1)).Pow(n)).Div(n).RoundBank(2)
 	s.Revenue = s.Revenue.Add(installment)
 	return installment, nil
+}
+
+func init() { decimal.DivisionPrecision = 9 }
+
+func (s *Shop) Margin(price decimal.Decimal, cost float64) string {
+	return fmt.Sprint(price.Sub(decimal.NewFromFloat(cost)).Div(price))
 }
 
 func (s *Shop) Tip(tip *money.Money, staff int) ([]*money.Money, string, error) {
@@ -52,12 +61,27 @@ func (s *Shop) Humanize(text string) ([]string, error) {
 	return []string{humanize.IBytes(n), humanize.Comma(int64(n)), humanize.Ordinal(int(n))}, err
 }
 
+func (s *Shop) Describe(n int, grams float64) string {
+	return english.OxfordWordSeries([]string{
+		english.Plural(n, "box", ""), humanize.Bytes(uint64(n)), humanize.Ftoa(grams),
+		humanize.SI(grams, "g"), humanize.Time(time.Now().Add(-50 * time.Hour)),
+	}, "or")
+}
+
 func (s *Shop) Spread(values stats.Float64Data) (median, deviation float64, err error) {
 	if median, err = stats.Median(values); err != nil {
 		return 0, 0, err
 	}
 	deviation, err = values.StandardDeviation()
 	return median, deviation, err
+}
+
+func (s *Shop) Typical(readings []any) (float64, error) {
+	median, err := stats.Median(stats.LoadRawData(readings))
+	if err != nil {
+		return 0, err
+	}
+	return stats.Round(median, 1)
 }
 
 func (s *Shop) Pack(items []string, size int) ([][]string, map[int][]string) {
@@ -74,10 +98,21 @@ func (s *Shop) Drive(to orb.Point, zone orb.Polygon) (meters float64, box orb.Bo
 //sfc:pure
 func length(g orb.Geometry) float64 { return geo.Length(g) }
 
+func (s *Shop) Survey(zone orb.Polygon, box orb.Bound) (area, meters float64) {
+	center, area := planar.CentroidArea(clip.Geometry(box, zone))
+	return area, geo.Distance(center, box.Min)
+}
+
 func (s *Shop) Postpone(from civil.Date, days int) (due civil.Date, delay int) {
 	due = from.AddDays(days)
 	delay, s.Due = due.DaysSince(s.Due), due
 	return due, delay
+}
+
+var alarms = cron.NewParser(cron.SecondOptional | cron.Minute | cron.Hour | cron.Descriptor)
+
+func (s *Shop) NextAlarm(spec string, after time.Time) time.Time {
+	return lo.Must(alarms.Parse(spec)).Next(after)
 }
 
 func (s *Shop) NextOpening(spec string, after time.Time) (time.Time, error) {

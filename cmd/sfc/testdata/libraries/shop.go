@@ -1,6 +1,6 @@
 // This file has the entity, whose fields have the types of libraries.
 
-// Package libraries has one request for each direct requirement in go.mod. TestLibraries sends the
+// Package libraries has requests for each direct requirement in go.mod. TestLibraries sends the
 // calls of calls.txt to a server and to the command in the folder plain, and compares the answers.
 //
 // A function has //sfc:pure only if sfc refuses it otherwise. A request changes the entity only

@@ -4,6 +4,7 @@ package libraries
 
 import (
 	"strconv"
+	"strings"
 
 	"github.com/expr-lang/expr"
 	"github.com/go-playground/validator/v10"
@@ -53,10 +54,17 @@ func international(text, region string) (string, error) {
 
 var errTooMany = errors.New("too many")
 
+type shortage struct{ missing int }
+
+func (*shortage) Error() string { return "out of stock" }
+
 func (s *Shop) Quantity(text string) (int, error) {
 	n, err := parseQuantity(text)
 	if errors.Cause(err) == errTooMany {
 		return 99, nil
+	}
+	if cause, ok := errors.Cause(err).(*shortage); ok {
+		return 0, errors.Wrap(err, "order "+strconv.Itoa(cause.missing))
 	}
 	return n, errors.WithMessage(err, s.Name)
 }
@@ -65,17 +73,26 @@ func parseQuantity(text string) (int, error) {
 	n, err := strconv.Atoi(text)
 	if n > 99 {
 		err = errors.WithStack(errTooMany)
+	} else if n < 0 {
+		err = &shortage{-n}
 	}
 	return n, errors.Wrapf(err, "quantity %q", text)
 }
 
 func (s *Shop) Evaluate(rule string, c Customer) (any, error) { return evaluate(rule, c) }
 
+func (s *Shop) Formula(rule string, values map[string]any) (any, error) { return formula(rule, values) }
+
 //sfc:pure
-func evaluate(rule string, c Customer) (any, error) {
-	program, err := expr.Compile(rule, expr.Env(Customer{}))
+func formula(rule string, values map[string]any) (any, error) {
+	return evaluate(rule, map[string]any{"order": values, "words": strings.Fields})
+}
+
+//sfc:pure
+func evaluate(rule string, scope any) (any, error) {
+	program, err := expr.Compile(rule, expr.Env(scope))
 	if err != nil {
 		return nil, err
 	}
-	return expr.Run(program, c)
+	return expr.Run(program, scope)
 }
