@@ -232,6 +232,9 @@ func (s *shown) report() {
 		if s.boxed.client {
 			how = "clients can give one here"
 		}
+		if d.Code == "SF1308" && p.isPureArgument(s.boxed.at) { // the function is not analyzed
+			d.Warning, how = true, "only if this pure function stores or returns the argument"
+		}
 		d.WithRelated(p.Position(s.boxed.at), "%s", how)
 	}
 }

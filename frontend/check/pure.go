@@ -361,3 +361,12 @@ func decodedTypes() []types.Type {
 	anything, text := types.Universe.Lookup("any").Type(), types.Typ[types.String]
 	return []types.Type{types.NewMap(anything, anything), types.NewMap(text, text), types.NewSlice(types.NewMap(text, anything))}
 }
+
+// isPureArgument reports whether x is an argument in the call of a pure function.
+func (c *Checker) isPureArgument(x ast.Node) bool {
+	argument, _ := x.(ast.Expr)
+	return slices.ContainsFunc(c.outsideCalls, func(to outsideCall) bool {
+		call, isCall := to.at.(*ast.CallExpr)
+		return isCall && c.IsPure(to.callee) && slices.Contains(call.Args, argument)
+	})
+}

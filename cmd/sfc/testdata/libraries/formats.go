@@ -52,13 +52,8 @@ func (s *Shop) ReadAnyYAML(text string) (string, error) {
 		return "", err
 	}
 	normalized, err := toYAML(&tree)
-	return show(tree) + " is " + string(normalized), err
+	return fmt.Sprint(tree) + " is " + string(normalized), err
 }
-
-// show is pure because sfc cannot rule out that the tree holds a pointer (SF1308).
-//
-//sfc:pure
-func show(tree map[any]any) string { return fmt.Sprint(tree) }
 
 //sfc:pure
 func fromYAML(text string, into any) error { return yaml.Unmarshal([]byte(text), into) }
