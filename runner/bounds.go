@@ -46,10 +46,7 @@ const quantum = 4096
 //
 //go:noinline
 func (t *Thread) Take() int64 {
-	n := min(t.Budget, quantum)
-	if n <= 0 {
-		t.outOfSteps()
-	}
+	n := max(1, min(t.Budget, quantum))
 	t.Spend(n)
 	return n - 1
 }
@@ -91,6 +88,7 @@ func (t *Thread) refuse() {
 
 // checkSteps stops the request if it has too few steps left, or if its meter says so.
 func (t *Thread) checkSteps(steps int64) {
+	t.liftLimitsOfSetup()
 	if steps < 0 || steps > t.Budget {
 		t.outOfSteps()
 	}
@@ -99,6 +97,7 @@ func (t *Thread) checkSteps(steps int64) {
 
 // checkBytes is like checkSteps for memory.
 func (t *Thread) checkBytes(bytes int64) {
+	t.liftLimitsOfSetup()
 	if bytes < 0 || bytes > t.bytes {
 		t.outOfMemory()
 	}

@@ -139,7 +139,8 @@ func noteSpent(steps int64) {
 		return
 	}
 	all := sum.(*int64)
-	if *all += steps; *all > calledSteps {
+	*all += steps
+	if *all > calledSteps && !isSetup() {
 		abortCall(exceeded("steps of methods that the library calls", calledSteps))
 	}
 }

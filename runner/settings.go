@@ -19,6 +19,7 @@ import (
 var setup struct {
 	sync.Mutex
 	read atomic.Pointer[map[string]bool] // nil unless a program is being initialized
+	on   atomic.Uint64                   // the goroutine of that initialization, or 0
 }
 
 // Initialize runs the function that sets the package variables of a program, and returns the value for Program.Environment.
@@ -30,15 +31,33 @@ func Initialize(set func(*Thread)) map[string]bool {
 	read := map[string]bool{}
 	setup.read.Store(&read)
 	defer setup.read.Store(nil)
-	const unlimited = 1 << 60 // leaves room for sums
+	setup.on.Store(goroutine())
+	defer setup.on.Store(0)
+	defer takeSpent() // no request must pay for the methods that the library has called
 	t := Callback()
-	t.limits = Limits{Steps: unlimited, Bytes: unlimited, Depth: DefaultLimits().Depth}
-	t.Budget, t.bytes = unlimited, unlimited
+	t.liftLimitsOfSetup()
 	t.debug = debugLog{t: t, w: logging.Sink(func(e *logging.Entry) {
 		slog.LogAttrs(context.Background(), e.Level, e.Message, e.Attrs...)
 	})}
 	set(t)
 	return read
+}
+
+// isSetup reports whether [Initialize] runs on this goroutine. Meanwhile, other programs in the
+// process may serve requests, whose limits must stay.
+func isSetup() bool {
+	on := setup.on.Load()
+	return on != 0 && on == goroutine()
+}
+
+// liftLimitsOfSetup lifts the limits of t if it runs as a part of [Initialize]. A thread from
+// [Called] only asks when it reaches a limit, because the answer is slow.
+func (t *Thread) liftLimitsOfSetup() {
+	const unlimited = 1 << 60 // leaves room for sums
+	if t.callback && isSetup() {
+		t.limits = Limits{Steps: unlimited, Bytes: unlimited, Depth: DefaultLimits().Depth}
+		t.Budget, t.bytes = unlimited, unlimited
+	}
 }
 
 // initializing returns the variables that have been read so far. It panics unless t belongs to a call of [Initialize].
