@@ -22,6 +22,10 @@ import (
 // nameConstant is the name, in place of that of a type, under which an interface value with a constant pointer is encoded.
 const nameConstant = "constant"
 
+// elementName follows the name of a list. It has the digest of an element, and the number of
+// elements with that digest up to and including the element.
+const elementName = "[%x %d]"
+
 // constants finds places in the memory of a set of package variables.
 type constants struct {
 	variables map[string]any // pointers to them, by name
@@ -32,6 +36,7 @@ type constants struct {
 type places struct {
 	names map[unsafe.Pointer]string // the shortest name of each
 	named map[string]reflect.Value  // by all of their names: a slice of the array from the place on, or a pointer
+	long  []longList                // their elements are not in the maps
 }
 
 // heldPointers stands for the pointers in interface values where [constants.of] wants a type.
@@ -42,7 +47,7 @@ func (c *constants) of(t reflect.Type) *places {
 	if known, ok := c.byType.Load(t); ok {
 		return known.(*places)
 	}
-	w := &placeFinder{want: t, places: places{map[unsafe.Pointer]string{}, map[string]reflect.Value{}}, seen: map[memoryOf]bool{}, leads: map[reflect.Type]bool{}}
+	w := &placeFinder{want: t, places: places{names: map[unsafe.Pointer]string{}, named: map[string]reflect.Value{}}, seen: map[memoryOf]bool{}, leads: map[reflect.Type]bool{}}
 	for _, name := range slices.Sorted(maps.Keys(c.variables)) {
 		w.visit(name, reflect.ValueOf(c.variables[name]).Elem(), reflect.Value{})
 	}
@@ -60,12 +65,12 @@ func (c *constants) name(p reflect.Value) string {
 	if c == nil || len(c.variables) == 0 || p.Type().Elem().Size() == 0 {
 		return ""
 	}
-	return c.of(p.Type().Elem()).names[p.UnsafePointer()]
+	return c.of(p.Type().Elem()).nameOf(p.UnsafePointer())
 }
 
 // pointer returns a pointer of type t to the variable with the given name. It returns the zero Value if there is none.
 func (c *constants) pointer(name string, t reflect.Type) reflect.Value {
-	v, ok := c.of(t.Elem()).named[name]
+	v, ok := c.of(t.Elem()).find(name)
 	if !ok {
 		return v
 	}
@@ -159,13 +164,17 @@ func (w *placeFinder) elements(name string, v reflect.Value) {
 	if !w.mayLead(v.Type().Elem()) {
 		return
 	}
+	if isLongList(v) {
+		w.long = append(w.long, longList{name, v.Slice(0, v.Len())})
+		return
+	}
 	equal := map[uint64]int{}
 	for i := range v.Len() {
 		d, rest := digest(v.Index(i)), reflect.Value{}
 		if equal[d]++; v.Index(i).CanAddr() {
 			rest = v.Slice(i, v.Len())
 		}
-		w.visit(fmt.Sprintf("%s[%x %d]", name, d, equal[d]), v.Index(i), rest)
+		w.visit(fmt.Sprintf("%s"+elementName, name, d, equal[d]), v.Index(i), rest)
 	}
 }
 
@@ -312,7 +321,7 @@ func (d *Dec) constantSlice(read func() any) any {
 	d.ArrayOf(2)
 	name := d.constantName()
 	xs := reflect.ValueOf(read())
-	from, ok := d.p.tables().constants.of(xs.Type().Elem()).named[name]
+	from, ok := d.p.tables().constants.of(xs.Type().Elem()).find(name)
 	if !ok {
 		return xs.Interface()
 	}
