@@ -22,7 +22,7 @@ func (c *Checker) Confirm(r *alias.Report, typeName func(types.Type) string) dia
 	for _, suspect := range c.suspected {
 		node := suspect.within.node
 		given, known := r.Given("go:"+suspect.extern, suspect.param, c.File(node.Pos()), c.Line(node.Pos()), c.Line(node.End()))
-		s := &shown{printing: suspect.printing, verb: suspect.verb, seen: map[shownType]bool{}, whole: suspect.whole, arg: suspect.arg}
+		s := &shown{printing: suspect.printing, verb: suspect.verb, whole: suspect.whole, arg: suspect.arg}
 		s.renames = c.Pending.FormsDecided
 		if known {
 			gets := func(t types.Type) bool {
@@ -38,15 +38,33 @@ func (c *Checker) Confirm(r *alias.Report, typeName func(types.Type) string) dia
 		} else if !slices.Contains(c.Outside, suspect.within.pkg.PkgPath) { // There, it would decide what runs outside.
 			s.gets = c.boxedForForms(suspect.within)
 		}
-		s.argument(s.arg, s.whole)
-		if s.boxed != nil && !parametric(s.boxed.typ) {
-			s.boxed = c.boxedAt(s, given[typeName(s.boxed.typ)])
-		}
-		s.report()
+		placeOf := func(t types.Type) alias.Place { return given[typeName(t)] }
+		c.surestFinding(*s, placeOf).report()
 	}
 	c.confirmAssertions(r)
 	c.Diags.Sort()
 	return c.Diags
+}
+
+// surestFinding runs a search, and returns its result. A value that a pure function may have stored
+// is only the result if there is no other. placeOf tells where a type gets into an interface.
+func (c *Checker) surestFinding(search shown, placeOf func(types.Type) alias.Place) *shown {
+	s := new(search)
+	s.seen = map[shownType]bool{}
+	s.argument(s.arg, s.whole)
+	if s.boxed == nil || parametric(s.boxed.typ) {
+		return s
+	}
+	s.boxed = c.boxedAt(s, placeOf(s.boxed.typ))
+	canExclude := s.gets != nil && s.gets(s.boxed.typ)
+	if !canExclude || !c.isPureArgument(s.boxed.at) {
+		return s
+	}
+	search.gets = func(t types.Type) bool { return s.gets(t) && !types.Identical(t, s.boxed.typ) }
+	if other := c.surestFinding(search, placeOf); other.found() {
+		return other
+	}
+	return s
 }
 
 // mayBeGiven reports whether an instance of t, which has type parameters, may be among the given types.
