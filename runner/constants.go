@@ -165,7 +165,7 @@ func (w *placeFinder) elements(name string, v reflect.Value) {
 		return
 	}
 	if isLongList(v) {
-		w.long = append(w.long, longList{name, v.Slice(0, v.Len())})
+		w.long = append(w.long, newLongList(name, v))
 		return
 	}
 	equal := map[uint64]int{}

@@ -6,9 +6,10 @@ package runner
 
 import (
 	"fmt"
-	"math"
 	"reflect"
+	"slices"
 	"strings"
+	"sync"
 	"unsafe"
 )
 
@@ -16,8 +17,14 @@ const longListFrom = 1 << 14 // elements
 
 // A longList is a long slice of numbers or bools in the memory of package variables.
 type longList struct {
-	name string
-	all  reflect.Value
+	name     string
+	all      reflect.Value
+	byDigest func() map[uint64][]uint32 // computed when something first points into the list
+}
+
+func newLongList(name string, v reflect.Value) longList {
+	index := func() map[uint64][]uint32 { return indexesByDigest(v) }
+	return longList{name, v.Slice(0, v.Len()), sync.OnceValue(index)}
 }
 
 func isLongList(v reflect.Value) bool {
@@ -52,68 +59,40 @@ func (p *places) find(name string) (reflect.Value, bool) {
 }
 
 func (l longList) nameOf(i int) string {
-	wanted, count := l.bits(i), 1
-	for j := range i {
-		if l.bits(j) == wanted {
-			count++
-		}
-	}
-	return l.name + fmt.Sprintf(elementName, digest(l.all.Index(i)), count)
+	sum := digest(l.all.Index(i))
+	before, _ := slices.BinarySearch(l.byDigest()[sum], uint32(i))
+	return l.name + fmt.Sprintf(elementName, sum, before+1)
 }
 
 // indexOf returns the index of the element with the given name, or -1.
 func (l longList) indexOf(name string) int {
+	element, isInside := strings.CutPrefix(name, l.name)
+	if !isInside {
+		return -1
+	}
 	var sum uint64
 	var count int
-	element, isInside := strings.CutPrefix(name, l.name)
 	_, err := fmt.Sscanf(element, elementName+"\n", &sum, &count)
-	if !isInside || err != nil {
+	if err != nil || count < 1 || count > len(l.byDigest()[sum]) {
 		return -1
 	}
-	first := l.firstWith(sum)
-	if first < 0 {
-		return -1
-	}
-	wanted := l.bits(first)
-	for i := first; i < l.all.Len(); i++ {
-		if l.bits(i) == wanted {
-			count--
-		}
-		if count == 0 {
-			return i
-		}
-	}
-	return -1
+	return int(l.byDigest()[sum][count-1])
 }
 
-// firstWith returns the index of the first element with the given digest, or -1.
-func (l longList) firstWith(sum uint64) int {
-	var tried [256]bool // small numbers recur, and a digest is slow
-	for i := range l.all.Len() {
-		if bits := l.bits(i); bits < uint64(len(tried)) {
-			if tried[bits] {
-				continue
-			}
-			tried[bits] = true
+// indexesByDigest returns the ascending indexes of the elements with each digest.
+func indexesByDigest(list reflect.Value) map[uint64][]uint32 {
+	sum := digest
+	if list.Type().Elem().Kind() == reflect.Uint8 { // bytes recur, and a digest is slow
+		var sums [256]uint64
+		for b := range sums {
+			sums[b] = digest(reflect.ValueOf(byte(b)))
 		}
-		if digest(l.all.Index(i)) == sum {
-			return i
-		}
+		sum = func(v reflect.Value) uint64 { return sums[v.Uint()] }
 	}
-	return -1
-}
-
-// bits returns a number that is equal for elements with equal digests.
-func (l longList) bits(i int) uint64 {
-	switch v := l.all.Index(i); {
-	case v.CanUint():
-		return v.Uint()
-	case v.CanInt():
-		return uint64(v.Int())
-	case v.IsZero():
-		return 0
-	case v.CanFloat() && !math.IsNaN(v.Float()):
-		return math.Float64bits(v.Float())
+	indexes := map[uint64][]uint32{}
+	for i := range list.Len() {
+		d := sum(list.Index(i))
+		indexes[d] = append(indexes[d], uint32(i))
 	}
-	return math.MaxUint64 // true, or any NaN
+	return indexes
 }
