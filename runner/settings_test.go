@@ -22,13 +22,13 @@ func TestOnlyTheInitializationIsUnlimited(t *testing.T) {
 		}
 		var request sync.WaitGroup
 		request.Go(func() {
-			defer TakeStop()
+			defer func() { _, _ = TakeStop() }()
 			assert.Panics(t, func() { method(callbackSteps + 1) })
 		})
 		request.Wait()
 	})
 	assert.Zero(t, takeSpent())
 
-	defer TakeStop()
+	defer func() { _, _ = TakeStop() }()
 	assert.Panics(t, func() { method(callbackSteps + 1) })
 }
