@@ -53,6 +53,7 @@ func (c *Checker) checkPureVariables(o types.Object) {
 		}
 		c.checkComparedResults(o, v)
 	}
+	c.checkComparedElements(o, used)
 	c.checkAliasedWrites(o, used, once)
 	c.checkIndirectEffects(o)
 }
@@ -135,12 +136,49 @@ func (c *Checker) checkComparedResults(o types.Object, v *types.Var) {
 	if v.Exported() && c.inits[v] != nil && c.inits[v].seen || !hasPart(o.Type().(*types.Signature).Results(), isReturned) {
 		return
 	}
+	c.warnOfComparisons(o, v.Name(), isReturned)
+}
+
+// checkComparedElements warns where entity code compares pointers into a slice that the pure
+// function o may take from a package variable, by itself or as an argument. The result is a copy,
+// so that no caller can write to the variable.
+func (c *Checker) checkComparedElements(o types.Object, used []*types.Var) {
+	sig := o.Type().(*types.Signature)
+	if !hasPart(sig.Results(), isSliceType) {
+		return
+	}
+	c.warnOfComparisons(o, "a package variable", func(t types.Type) bool {
+		isList := func(part types.Type) bool {
+			list, ok := part.Underlying().(*types.Slice)
+			return ok && types.Identical(list.Elem(), source.Deref(t))
+		}
+		if !source.IsPtr(t) || !hasPart(sig.Results(), isList) {
+			return false
+		}
+		isPassed := hasPart(sig.Params(), isList)
+		for v, init := range c.inits {
+			isReached := isPassed && init.seen || slices.Contains(used, v)
+			if isReached && contains(v.Type(), source.Deref(t)) {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+func isSliceType(t types.Type) bool {
+	_, ok := t.Underlying().(*types.Slice)
+	return ok
+}
+
+// warnOfComparisons warns of the comparisons of pointers whose type o may return from a variable.
+func (c *Checker) warnOfComparisons(o types.Object, variable string, isReturned func(types.Type) bool) {
 	for _, b := range c.reached {
 		for n := range ast.Preorder(b.node) {
 			for _, pair := range outside.Comparisons(b.info(), n) {
 				withNil := b.info().Types[pair[0]].IsNil() || b.info().Types[pair[1]].IsNil()
 				if !withNil && !c.isLibraryCode(b) && isReturned(b.info().TypeOf(pair[0])) {
-					c.refuse("SF1404", b, n, "compares two pointers", o.Name()+" may return one of them as a copy of a part of "+v.Name()).
+					c.refuse("SF1404", b, n, "compares two pointers", o.Name()+" may return one of them as a copy of a part of "+variable).
 						WithHelp("compare a field that identifies the value").Warning = true
 				}
 			}
