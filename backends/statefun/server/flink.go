@@ -13,6 +13,7 @@ import (
 	gatewaykafka "github.com/stateful-entities/sfc/backends/gateway/kafka"
 	"github.com/stateful-entities/sfc/backends/internal/cluster"
 	"github.com/stateful-entities/sfc/backends/internal/cluster/flink"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
@@ -59,6 +60,14 @@ func (a *app) run() error {
 		}
 		return ""
 	}
+	app.Canceled = func(ctx context.Context, say flink.Progress) error {
+		if answering() == a.settings.Brokers {
+			return nil
+		}
+		say("waiting for the producers of the canceled job, because a broker is silent")
+		feed.Sleep(ctx, leakedProducerTime)
+		return context.Cause(ctx)
+	}
 	app.Submit = func(ctx context.Context, x flink.Submission) error {
 		brokers = answering()
 		jar, err := jarOf(a.yaml(x.Epoch, brokers))
@@ -70,6 +79,14 @@ func (a *app) run() error {
 	}
 	return a.Manage(app, a.version(), monitor)
 }
+
+// leakedProducerTime is how long a new job waits for the producers of a canceled one.
+//
+// If a task is canceled during initTransactions, FlinkKafkaProducer does not close that producer.
+// The producer waits for a silent broker, and then registers its transactional id with another one.
+// The new job has the same ids, so Kafka would abort its transaction, even after the checkpoint has
+// completed. The time covers three of the timeouts request.timeout.ms in module.yaml.
+const leakedProducerTime = 10 * time.Second
 
 // yaml returns the module.yaml of a job.
 func (a *app) yaml(epoch int, brokers string) string {

@@ -43,6 +43,9 @@ type Application struct {
 	Probe func(ctx context.Context, own bool) error
 	// Outdated, if not nil, says why Submit would now submit a better job than the one that runs, or returns "".
 	Outdated func() string
+	// Canceled, if not nil, is called when running jobs have been canceled. It returns once nothing
+	// that they have left behind can disturb a new job.
+	Canceled func(context.Context, Progress) error
 	// Grow starts workers until they have a number of slots. It is nil unless the cluster is private.
 	Grow    func(slots int) error
 	Private bool // the cluster belongs to this process
@@ -253,6 +256,15 @@ func (m *Manager) replace(ctx context.Context, c change, say Progress) error {
 	defer m.replacing.Store(false)
 	if jobs, err = m.cancel(ctx, live, say); err != nil {
 		return err
+	}
+	if len(live) > 0 && m.Canceled != nil {
+		if err := m.Canceled(ctx, say); err != nil {
+			return err
+		}
+		jobs, err = m.cancel(ctx, nil, say) // another server may have run a job meanwhile
+		if err != nil {
+			return err
+		}
 	}
 	s := Submission{Name: m.jobName(), Parallelism: parallelism}
 	previous := ""

@@ -281,3 +281,22 @@ func TestRestoreIsAnnouncedFirst(t *testing.T) {
 	require.ErrorIs(t, m.Restore(ctx, "/saved/savepoint-5fc002-0123", 0, quiet), context.Canceled)
 	require.Equal(t, before, c.only(t))
 }
+
+func TestNewJobWaitsForTheCanceledOne(t *testing.T) {
+	c, waits := newModel(t), 0
+	m := c.manager("1")
+	m.Canceled = func(ctx context.Context, _ Progress) error {
+		waits++
+		jobs, err := m.Flink.jobs(ctx, m.Name)
+		require.Len(t, jobs, 1)
+		require.Empty(t, liveJobs(jobs))
+		return err
+	}
+	require.NoError(t, m.Upgrade(t.Context(), quiet))
+	require.Zero(t, waits)
+
+	first := c.only(t)
+	require.NoError(t, m.Rescale(t.Context(), 2, quiet))
+	require.Equal(t, 1, waits)
+	require.Contains(t, c.only(t).From, first.ID)
+}
