@@ -17,6 +17,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -351,7 +352,12 @@ func (a *analysis) step(in *instance, o *op) {
 			a.move(in, o.dst, o.paths[i], x, "", o.argTypes[i])
 		}
 	case opUpdate:
-		a.move(in, o.dst, "", o.args[0], "", o.typ)
+		isOnePlace := !strings.Contains(o.path, "[]") // the elements of an array share their path
+		for _, l := range a.types.leaves(o.typ) {
+			if !isOnePlace || !within(l.path, o.path) {
+				a.put(in, o.dst, l.path, a.get(in, o.args[0], l.path))
+			}
+		}
 		a.move(in, o.dst, o.path, o.args[1], "", o.argTypes[1])
 	case opCopy, opPart:
 		a.move(in, o.dst, "", o.args[0], o.path, o.dst.typ)

@@ -10,7 +10,7 @@
 //	b.Put(xs)         // xs3 = phi(xs1, xs2); invoke B.Put(xs3)
 //
 // Some variables have no such form and stay in memory, where opLoad and opStore access them: those that closures capture
-// (cells), and those that may be used after a recovered panic.
+// (cells), and those that may be used after a recovered panic. escape.go delays that for cells.
 //
 // The algorithm is that of Braun et al., "Simple and Efficient Construction of Static Single Assignment Form" (2013). A
 // block is filled when its operations are translated. It is sealed, and its phis are complete, when all its predecessors
@@ -164,6 +164,9 @@ type builder struct {
 	cells  map[string]bool     // variables that stay in memory; their value is a pointer to them
 	byName map[string]*block
 
+	escapes   *escapes
+	unescaped map[string]bool // the cells that are still in SSA form at the present step
+
 	guards   map[[2]string]*op // by block and variable; see noteGuard
 	assigned map[string]int    // how often each variable has been assigned so far
 	means    map[string]string // the texts of variables, as far as the current block shows them; see text
@@ -187,6 +190,7 @@ func (p *program) build(fn *ir.Func) *form {
 		b.types[l.Name] = l.Type
 		if l.Cell {
 			b.cells[l.Name] = true
+			b.types["*"+l.Name] = l.Type // see variable
 		}
 	}
 	b.makeBlocks()
@@ -214,11 +218,10 @@ func (p *program) build(fn *ir.Func) *form {
 	b.writeReceiver()
 	b.from = nil
 	for _, name := range b.carried() {
-		init := entry.vars[name]
 		b.cells[name] = true
-		o := b.emit(&op{kind: opAlloc, typ: b.types[name], args: []*value{init}})
-		entry.vars[name] = b.result(o, ir.PtrType(b.types[name]))
+		b.allocateCell(name, entry.vars[name])
 	}
+	b.escapes = b.findEscapes()
 	b.fill()
 	return b.f
 }
@@ -303,7 +306,7 @@ func (b *builder) fill() {
 		if k.src == nil {
 			continue
 		}
-		b.cur = k
+		b.cur, b.unescaped = k, b.escapes.atStart(k, b.escapes.delayed)
 		clear(b.means)
 		for _, s := range k.src.Steps() {
 			b.step(s)
@@ -470,6 +473,7 @@ func (b *builder) assign(name string, v *value) {
 	if name == "_" || name == "" {
 		return
 	}
+	name = b.variable(name)
 	if b.cells[name] {
 		b.emit(&op{kind: opStore, args: []*value{b.read(name, b.cur), v}, typ: b.types[name]})
 		return

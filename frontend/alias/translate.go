@@ -16,6 +16,7 @@ func (b *builder) step(step ir.Step) {
 		delete(b.means, name)
 	}
 	b.from = step
+	b.allocateBefore(step)
 	switch i := step.(type) {
 	case *ir.Set:
 		means := b.text(i.To)
@@ -26,8 +27,7 @@ func (b *builder) step(step ir.Step) {
 			b.set(i.Place, b.expr(i.To))
 		}
 	case *ir.NewCell:
-		o := b.emit(&op{kind: opAlloc, typ: b.types[i.Local], args: []*value{b.expr(i.To)}})
-		b.cur.vars[i.Local] = b.result(o, ir.PtrType(b.types[i.Local]))
+		b.declareCell(i.Local, b.expr(i.To))
 	case *ir.Call:
 		o := &op{kind: opCall, fn: b.a.p.Func(i.Func), name: i.Func, guard: b.guardOf(i)}
 		if i.On != nil {
@@ -146,9 +146,9 @@ func (b *builder) set(place ir.Expr, v *value) {
 		if len(b.a.types.leaves(t)) == 0 {
 			return
 		}
-		o := &op{kind: opUpdate, typ: t, path: path, args: []*value{b.read(root, b.cur), v}}
+		o := &op{kind: opUpdate, typ: t, path: path, args: []*value{b.read(b.variable(root), b.cur), v}}
 		o.argTypes = []*ir.Type{t, b.a.typeOf(b.f.fn, place)}
-		b.cur.vars[root] = b.result(b.emit(o), t)
+		b.cur.vars[b.variable(root)] = b.result(b.emit(o), t)
 		return
 	}
 	t := b.a.typeOf(b.f.fn, place)
@@ -160,7 +160,7 @@ func (b *builder) set(place ir.Expr, v *value) {
 func (b *builder) inLocal(e ir.Expr) (root, path string, ok bool) {
 	switch e := e.(type) {
 	case *ir.Name:
-		return e.Name, "", !b.cells[e.Name] && e.Name != b.f.fn.Self
+		return e.Name, "", !b.cells[b.variable(e.Name)] && e.Name != b.f.fn.Self
 	case *ir.Field:
 		if b.a.types.shape(b.a.typeOf(b.f.fn, e.X)) != structShape || b.isSelf(e.X) {
 			return "", "", false
@@ -189,7 +189,7 @@ func (b *builder) place(e ir.Expr) *value {
 	t := b.a.typeOf(b.f.fn, e)
 	switch e := e.(type) {
 	case *ir.Name:
-		if b.cells[e.Name] {
+		if b.cells[b.variable(e.Name)] {
 			return b.read(e.Name, b.cur)
 		}
 		if b.isSelf(e) {
@@ -289,13 +289,13 @@ func (b *builder) expr(e ir.Expr) *value {
 		if b.isSelf(e) {
 			return nil // as a value it is a reference, which is only a key
 		}
-		if b.cells[e.Name] {
+		if b.cells[b.variable(e.Name)] {
 			return b.load(b.read(e.Name, b.cur), b.types[e.Name])
 		}
 		if len(b.a.types.leaves(b.types[e.Name])) == 0 {
 			return nil
 		}
-		return b.read(e.Name, b.cur)
+		return b.read(b.variable(e.Name), b.cur)
 	case *ir.Global:
 		t := b.a.typeOf(b.f.fn, e)
 		if ir.IsHostName(e.Name) {

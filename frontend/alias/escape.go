@@ -1,0 +1,228 @@
+// This file keeps a cell in SSA form until it escapes: until the function takes its address, or a
+// closure captures it. The analysis is not flow-sensitive for memory. So if out were in memory from
+// its declaration on, the result of
+//
+//	out := *c
+//	out.Fees = maps.Clone(c.Fees)
+//	return &out
+//
+// would seem to refer to both maps. Instead, the form allocates out at &out, with its value there.
+//
+// Invariant: while a cell is in SSA form, no pointer to it exists on any path to that point. So only
+// the function's own assignments change it. Where a path on which the cell has escaped joins one on
+// which it has not, the second path allocates the cell before the join.
+
+package alias
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// A cellAt is a cell at the start or at the end of a block.
+type cellAt struct {
+	block *block
+	name  string
+}
+
+// escapes says where the cells of a function are in SSA form.
+type escapes struct {
+	delayed   map[string]bool     // the cells that are assigned before they escape; no others gain
+	inSSA     map[cellAt]bool     // at the start of a block
+	live      map[string][]string // the result of ir.LiveVars
+	allocated map[cellAt]bool     // the cells that must be in memory at the end of a block
+}
+
+// findEscapes returns the escapes of the function, whose blocks must have been made.
+func (b *builder) findEscapes() *escapes {
+	e := &escapes{delayed: map[string]bool{}, inSSA: map[cellAt]bool{}, allocated: map[cellAt]bool{}}
+	candidates := b.assignedCells()
+	if len(candidates) == 0 {
+		return e
+	}
+	e.live = ir.LiveVars(b.a.scope(b.f.fn))
+	blocks := b.f.blocks[1:]
+	for _, k := range blocks {
+		if k.unwind != nil { // see carried
+			maps.DeleteFunc(candidates, func(name string, _ bool) bool { return slices.Contains(e.liveAt(k.unwind), name) })
+		}
+	}
+
+	// Each cell begins in SSA form wherever it is live. Its escapes then spread along the edges.
+	left := map[cellAt]bool{} // whether a block that declares a cell or lets it escape leaves it in SSA form
+	for _, k := range blocks {
+		for _, name := range e.liveAt(k) {
+			e.inSSA[cellAt{k, name}] = candidates[name]
+		}
+		eachEscape(k, func(name string, inSSA bool) { left[cellAt{k, name}] = inSSA }, func(ir.Step) {})
+	}
+	for at, inSSA := range left {
+		if !inSSA {
+			e.allocateAtEnd(at, left)
+		}
+	}
+
+	for _, k := range blocks {
+		inSSA := e.atStart(k, candidates)
+		eachEscape(k, func(name string, is bool) { inSSA[name] = is && candidates[name] }, func(step ir.Step) {
+			for _, name := range b.assignedBy(step) {
+				e.delayed[name] = e.delayed[name] || inSSA[name]
+			}
+		})
+	}
+	return e
+}
+
+func (e *escapes) liveAt(k *block) []string { return e.live[k.src.Name] }
+
+// atStart returns the cells among the given ones that are in SSA form at the start of k.
+func (e *escapes) atStart(k *block, among map[string]bool) map[string]bool {
+	inSSA := map[string]bool{}
+	for _, name := range e.liveAt(k) {
+		if among[name] && e.inSSA[cellAt{k, name}] {
+			inSSA[name] = true
+		}
+	}
+	return inSSA
+}
+
+// allocateAtEnd records that a cell is in memory at the end of a block, with all that follows: the
+// successors get it in memory, so their other predecessors must allocate it too.
+func (e *escapes) allocateAtEnd(first cellAt, left map[cellAt]bool) {
+	walk(first, e.allocated, func(end cellAt) (further []cellAt) {
+		for _, next := range end.block.succs {
+			start := cellAt{next, end.name}
+			if !e.inSSA[start] {
+				continue
+			}
+			delete(e.inSSA, start)
+			for _, other := range next.preds {
+				further = append(further, cellAt{other, end.name})
+			}
+			if _, decidesItself := left[start]; !decidesItself {
+				further = append(further, start)
+			}
+		}
+		return further
+	})
+}
+
+// eachEscape goes through the steps of k. It calls change with false before a step that lets a cell
+// escape, and with true after one that declares a cell. It calls visit for each step.
+func eachEscape(k *block, change func(name string, inSSA bool), visit func(ir.Step)) {
+	for _, step := range k.src.Steps() {
+		for _, name := range escaping(step) {
+			change(name, false)
+		}
+		visit(step)
+		if declared, ok := step.(*ir.NewCell); ok {
+			change(declared.Local, true)
+		}
+	}
+}
+
+// escaping returns the variables that a step captures, or that occur in an operand of &.
+func escaping(step ir.Step) (names []string) {
+	if closure, ok := step.(*ir.Closure); ok {
+		return closure.Cells
+	}
+	addName := func(e ir.Expr) bool {
+		if n, ok := e.(*ir.Name); ok {
+			names = append(names, n.Name)
+		}
+		return true
+	}
+	for _, operand := range ir.Operands(step) {
+		ir.WalkExpr(operand, func(e ir.Expr) bool {
+			address, isAddress := e.(*ir.Addr)
+			if isAddress {
+				ir.WalkExpr(address.X, addName)
+			}
+			return !isAddress
+		})
+	}
+	return names
+}
+
+// assignedCells returns the function's own cells to which, or to whose parts, it assigns pointers.
+// Report.Escaping identifies the variables of package concurrent by their declarations, so the
+// functions of that package have none.
+func (b *builder) assignedCells() map[string]bool {
+	cells := map[string]bool{}
+	if b.f.fn.File == "" || len(b.cells) == 0 {
+		return cells
+	}
+	assigned := map[string]bool{}
+	for step := range b.f.fn.Steps() {
+		for _, name := range b.assignedBy(step) {
+			assigned[name] = true
+		}
+	}
+	for _, l := range b.f.fn.Locals {
+		if l.Cell && assigned[l.Name] && len(b.a.types.leaves(l.Type)) > 0 {
+			cells[l.Name] = true
+		}
+	}
+	return cells
+}
+
+// assignedBy returns the variables that a step assigns to, or in whose parts it stores pointers.
+func (b *builder) assignedBy(step ir.Step) []string {
+	set, ok := step.(*ir.Set)
+	if !ok {
+		return ir.Targets(step)
+	}
+	if len(b.a.types.leaves(b.a.typeOf(b.f.fn, set.Place))) == 0 {
+		return nil
+	}
+	for place := set.Place; ; {
+		switch e := place.(type) {
+		case *ir.Name:
+			return []string{e.Name}
+		case *ir.Field:
+			place = e.X
+		default:
+			return nil
+		}
+	}
+}
+
+// variable returns the name under which the form has a variable at the present step. The name of a
+// cell stands for a pointer to it, so its value in SSA form needs another name.
+func (b *builder) variable(name string) string {
+	if b.unescaped[name] {
+		return "*" + name
+	}
+	return name
+}
+
+// declareCell translates the declaration of a cell with the initial value v.
+func (b *builder) declareCell(name string, v *value) {
+	if !b.escapes.delayed[name] {
+		b.allocateCell(name, v)
+		return
+	}
+	b.unescaped[name] = true
+	b.assign(name, v)
+}
+
+func (b *builder) allocateCell(name string, v *value) {
+	o := b.emit(&op{kind: opAlloc, typ: b.types[name], args: []*value{v}})
+	b.cur.vars[name] = b.result(o, ir.PtrType(b.types[name]))
+}
+
+// allocateBefore allocates the cells in SSA form that must be in memory at a step.
+func (b *builder) allocateBefore(step ir.Step) {
+	if len(b.unescaped) == 0 {
+		return
+	}
+	names, isLast := escaping(step), step == ir.Step(b.cur.src.End)
+	for _, name := range slices.Sorted(maps.Keys(b.unescaped)) {
+		if slices.Contains(names, name) || isLast && b.escapes.allocated[cellAt{b.cur, name}] {
+			b.allocateCell(name, b.read(b.variable(name), b.cur))
+			delete(b.unescaped, name)
+		}
+	}
+}
