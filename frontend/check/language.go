@@ -118,6 +118,7 @@ func (c *Checker) checkAppends(b *body) {
 			b.grown[call] = true
 		}
 	})
+	c.noteAppendsThroughVariables(b)
 }
 
 // unslice returns xs for xs[i:j].

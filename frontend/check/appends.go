@@ -1,0 +1,115 @@
+// This file finds the appends whose result is assigned back a few statements later:
+//
+//	lots := append(c.stock[drug], n)
+//	slices.Sort(lots)
+//	c.stock[drug] = lots
+//
+// If nothing can read the old slice in between, it does not matter whether the two share memory.
+
+package check
+
+import (
+	"go/ast"
+	"go/token"
+	"go/types"
+	"slices"
+
+	"github.com/stateful-entities/sfc/frontend/source"
+)
+
+// noteAppendsThroughVariables adds such appends to b.grown.
+func (c *Checker) noteAppendsThroughVariables(b *body) {
+	for n := range ast.Preorder(b.node) {
+		var list []ast.Stmt
+		switch n := n.(type) {
+		case *ast.BlockStmt:
+			list = n.List
+		case *ast.CaseClause:
+			list = n.Body
+		}
+		for i, s := range list {
+			declared, value := soleAssignment(s, token.DEFINE)
+			call, isCall := value.(*ast.CallExpr)
+			if isCall && isBuiltin(b.info(), call, "append") && c.assignsBack(b, declared, unslice(call.Args[0]), list[i+1:]) {
+				b.grown[call] = true
+			}
+		}
+	}
+}
+
+// soleAssignment returns the two sides of s if s assigns one value with the operator op.
+func soleAssignment(s ast.Stmt, op token.Token) (place, value ast.Expr) {
+	set, ok := s.(*ast.AssignStmt)
+	if !ok || set.Tok != op || len(set.Lhs) != 1 {
+		return nil, nil
+	}
+	return ast.Unparen(set.Lhs[0]), ast.Unparen(set.Rhs[0])
+}
+
+// assignsBack reports whether the statements assign the variable result to the place old, before
+// any of them can read the old slice.
+func (c *Checker) assignsBack(b *body, result, old ast.Expr, following []ast.Stmt) bool {
+	for _, s := range following {
+		place, value := soleAssignment(s, token.ASSIGN)
+		isSamePlace := place != nil && types.ExprString(place) == types.ExprString(old)
+		if isSamePlace && types.ExprString(unslice(value)) == types.ExprString(result) {
+			return true
+		}
+		if c.mayRevealOld(b, s, old) {
+			return false
+		}
+	}
+	return false
+}
+
+// mayRevealOld reports whether s may read the place old of the receiver, change which place that
+// is, or skip the statements after it.
+func (c *Checker) mayRevealOld(b *body, s ast.Stmt, old ast.Expr) (may bool) {
+	var operands []string // the variables in old, such as its keys
+	for n := range ast.Preorder(old) {
+		id, _ := n.(*ast.Ident)
+		if v, ok := b.info().Uses[id].(*types.Var); ok && !v.IsField() {
+			operands = append(operands, id.Name)
+		}
+	}
+	source.EachWrite(s, func(place ast.Expr, _ ast.Node) {
+		v := source.RootVar(b.info(), place)
+		may = may || v == nil || slices.Contains(operands, v.Name())
+	})
+	for n := range ast.Preorder(s) {
+		switch n := n.(type) {
+		case *ast.Ident:
+			isRedeclared := b.info().Defs[n] != nil && slices.Contains(operands, n.Name)
+			may = may || isRedeclared || c.mayReachState(b, b.info().Uses[n])
+		case *ast.ReturnStmt:
+			may = may || !inLiteral(n, s)
+		case *ast.BranchStmt, *ast.GoStmt, *ast.DeferStmt:
+			may = true
+		}
+	}
+	return may
+}
+
+// mayReachState reports whether the use of o, which may be nil, may run code that reads the state
+// of the receiver. After a panic, that is the code of deferred calls.
+func (c *Checker) mayReachState(b *body, o types.Object) bool {
+	switch o := o.(type) {
+	case *types.Var:
+		return o == b.self || hasCode(o.Type())
+	case *types.Func:
+		return o.Pkg() == nil || !c.code.IsStandard(o.Pkg())
+	case *types.Builtin:
+		return o.Name() == "panic"
+	}
+	return false
+}
+
+// inLiteral reports whether n is in a function literal within s.
+func inLiteral(n ast.Node, s ast.Stmt) bool {
+	for around := range ast.Preorder(s) {
+		if _, isLiteral := around.(*ast.FuncLit); isLiteral && liesIn(n, []ast.Node{around}) {
+			return true
+		}
+	}
+	return false
+}
