@@ -46,6 +46,18 @@ func (c *Checker) checkAliasedWrites(o types.Object, used []*types.Var, once []a
 	}
 }
 
+// belongsToLibrary reports whether t is a struct of another module without exported fields, or a
+// pointer to one, such as *zstd.Decoder. Only the library can write to such a struct, and pure
+// functions trust libraries.
+func (c *Checker) belongsToLibrary(t types.Type) bool {
+	n, isNamed := types.Unalias(source.Deref(t)).(*types.Named)
+	if !isNamed || n.Obj().Pkg() == nil || c.Own(c.File(n.Obj().Pos())) || c.code.IsStandard(n.Obj().Pkg()) {
+		return false
+	}
+	fields := fieldsOf(n)
+	return fields != nil && !slices.ContainsFunc(fields, (*types.Var).Exported)
+}
+
 func liesIn(n ast.Node, code []ast.Node) bool {
 	return slices.ContainsFunc(code, func(around ast.Node) bool { return around.Pos() <= n.Pos() && n.Pos() < around.End() })
 }
