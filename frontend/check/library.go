@@ -95,6 +95,9 @@ func (c *Checker) checkLibraryFunc(b *body, id *ast.Ident, fn *types.Func, above
 			row.Code, row.Why, row.Instead = "SF1302", "programs only have the fields of its type", pure.WayOut
 		}
 	}
+	if field := receiverField(b, above); field != nil && outside.IsOmitted(field) { // resp.Body.Close()
+		row.Instead = omittedHelp
+	}
 	if !c.allowed(b, id, fn.Pkg(), "calls", c.nameOf(fn), row) {
 		return
 	}
@@ -159,6 +162,9 @@ func (c *Checker) allowed(b *body, n ast.Node, pkg *types.Package, does, name st
 			d.WithHelp("to configure the server, use another init function, which sets no variable that entity code uses")
 		}
 		d.WithHelp("%s", row.Instead)
+		if p := c.clientPackage(b); p != nil && row.Code == "SF1303" {
+			d.WithHelp("or, if package %s only calls other services, list %s under `outside` in sfc.yaml", p.Name(), p.Path())
+		}
 	case !c.foreignSeen[path] || c.Settings.Allowed && c.isLibraryCode(b):
 		c.foreignSeen[path] = true
 		c.refuseHostUse("SF1001", b, n, does+" "+name, "package "+path+" cannot be compiled as entity code").WithHelp(pure.WayOut)
@@ -185,18 +191,49 @@ func (c *Checker) onBadField(b *body, above []ast.Node) bool {
 			t = u.Field(i).Type()
 		}
 	}
+	return c.badFields[receiverField(b, above)]
+}
+
+// receiverField returns the field on which a method is called, such as mu in u.mu.Lock(), or nil.
+// above holds the nodes around the name of the method.
+func receiverField(b *body, above []ast.Node) *types.Var {
+	sel, ok := parent(above).(*ast.SelectorExpr)
+	if !ok {
+		return nil
+	}
 	inner, ok := ast.Unparen(sel.X).(*ast.SelectorExpr)
 	if !ok {
-		return false
+		return nil
 	}
-	v, ok := b.info().ObjectOf(inner.Sel).(*types.Var)
-	return ok && c.badFields[v]
+	v, _ := b.info().ObjectOf(inner.Sel).(*types.Var)
+	return v
 }
+
+// clientPackage returns the first package on the way to b that has no entities, and that is entered
+// through a method or by an initializer. Neither can have //sfc:outside. It returns nil if there is
+// no such package, or if that is an outside package already.
+func (c *Checker) clientPackage(b *body) *types.Package {
+	for _, step := range c.steps(b) {
+		p := step.pkg
+		hasEntities := slices.ContainsFunc(c.SortedEntities(), func(e *source.Entity) bool { return e.Obj.Pkg() == p.Types })
+		isMethod := step.fn != nil && step.fn.Signature().Recv() != nil
+		switch {
+		case slices.Contains(c.Outside, p.PkgPath):
+			return nil
+		case p != c.Main && c.Libraries.IsOwn(p) && !hasEntities && (isMethod || step.from.fn == nil):
+			return p.Types
+		}
+	}
+	return nil
+}
+
+// omittedHelp is the help for the uses of a field that an http.Response loses in the program.
+const omittedHelp = "read it in a function with //sfc:outside, and return data"
 
 func (c *Checker) checkLibraryVar(b *body, id *ast.Ident, v *types.Var, above []ast.Node) {
 	if outside.IsOmitted(v) {
 		c.refuse("SF1603", b, id, "uses the field "+v.Name()+" of an http.Response", "only its status, protocol and header enter the program").
-			WithHelp("read it in a function with //sfc:outside, and return data")
+			WithHelp(omittedHelp)
 	}
 	if v.Pkg() == nil || v.IsField() || v.Parent() != v.Pkg().Scope() {
 		return

@@ -26,9 +26,22 @@ func (c *Checker) checkWrites(b *body) {
 			return // no package variable
 		}
 		seen[v] = true
-		c.refuse("SF1204", b, at, "writes to the package variable "+v.Name(), "it belongs to one process: it is not stored, not rolled back, and other machines have another one").
-			WithRelated(c.Position(source.Place(v)), "declared here").
-			WithHelp("keep what must be remembered in an entity: a field, or an entity of its own (`sfc.Get[Counter](\"visits\").Add(1)`)").
+		d := c.refuse("SF1204", b, at, "writes to the package variable "+v.Name(), "it belongs to one process: it is not stored, not rolled back, and other machines have another one").
+			WithRelated(c.Position(source.Place(v)), "declared here")
+		if c.isLazyInitialization(b, at) {
+			d.WithHelp("set the variable in its declaration or in an init function, and not in a sync.Once").
+				WithHelp("or use the variable and the sync.Once only in functions with //sfc:pure")
+			return
+		}
+		d.WithHelp("keep what must be remembered in an entity: a field, or an entity of its own (`sfc.Get[Counter](\"visits\").Add(1)`)").
 			WithHelp("variables that only initialisation sets are fine")
 	})
+}
+
+// isLazyInitialization reports whether a sync.Once runs the write in b.
+func (c *Checker) isLazyInitialization(b *body, write ast.Node) bool {
+	if b.from != nil && b.from.fn != nil { // it may pass b to the sync.Once
+		b = b.from
+	}
+	return b.fn != nil && liesIn(write, c.runOnce(b.fn))
 }

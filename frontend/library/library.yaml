@@ -728,7 +728,7 @@ refused:
   - {names: syscall syscall/* runtime/cgo, code: SF1303, why: 'it talks to the operating system', instead: 'take what you need as an argument of the method'}
   - {names: io/fs io/ioutil embed, code: SF1303, why: 'it reads files', instead: 'take the contents as an argument, or embed the file in a variable of type string by `//go:embed`'}
   - {names: database/sql database/*, code: SF1303, why: 'a database of its own does not commit and roll back with the request', instead: 'keep the data in entities: they are the database'}
-  - {names: sync/atomic sync, code: SF1305, why: 'it cannot be stored with a process that waits', instead: 'use plain variables and maps, since neither requests nor the goroutines of a process run at the same time; wait with a channel, sync.Mutex or sync.WaitGroup; keep a lazy package variable or a pool behind a function with //sfc:pure'}
+  - {names: sync/atomic sync, code: SF1305, why: 'its state can be neither stored nor rolled back', instead: 'use a lazy package variable or a pool only in functions with //sfc:pure; otherwise use plain variables and maps, since neither requests nor the goroutines of a process run at the same time, and wait with a channel, sync.Mutex or sync.WaitGroup'}
   - {names: reflect, code: SF1306, why: 'it can reach fields, types and addresses that sfc has to know about before it runs the program', instead: 'move this into a function with //sfc:pure'}
   - {names: unsafe, code: SF1206, why: 'it shows addresses of memory', instead: 'ordinary conversions, encoding/binary, math.Float64bits'}
   - {names: runtime runtime/* debug/* plugin weak unique, code: SF1306, why: 'it shows the process that happens to run the request, not the program', instead: 'nothing: a request has no process of its own'}
