@@ -21,7 +21,7 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// A cellAt is a cell at the start or at the end of a block.
+// A cellAt is a cell at the end of a block.
 type cellAt struct {
 	block *block
 	name  string
@@ -29,32 +29,35 @@ type cellAt struct {
 
 // escapes says where the cells of a function are in SSA form.
 type escapes struct {
-	delayed   map[string]bool     // the cells that are assigned before they escape; no others gain
-	inSSA     map[cellAt]bool     // at the start of a block
-	live      map[string][]string // the result of ir.LiveVars
-	allocated map[cellAt]bool     // the cells that must be in memory at the end of a block
+	delayed   map[string]bool            // the cells that are assigned before they escape; no others gain
+	inSSA     map[*block]map[string]bool // at the start of each block
+	allocated map[cellAt]bool            // the cells that must be in memory at the end of a block
 }
 
 // findEscapes returns the escapes of the function, whose blocks must have been made.
 func (b *builder) findEscapes() *escapes {
-	e := &escapes{delayed: map[string]bool{}, inSSA: map[cellAt]bool{}, allocated: map[cellAt]bool{}}
+	e := &escapes{delayed: map[string]bool{}, inSSA: map[*block]map[string]bool{}, allocated: map[cellAt]bool{}}
 	candidates := b.assignedCells()
 	if len(candidates) == 0 {
 		return e
 	}
-	e.live = ir.LiveVars(b.a.scope(b.f.fn))
 	blocks := b.f.blocks[1:]
 	for _, k := range blocks {
 		if k.unwind != nil { // see carried
-			maps.DeleteFunc(candidates, func(name string, _ bool) bool { return slices.Contains(e.liveAt(k.unwind), name) })
+			for _, name := range b.liveAt(k.unwind) {
+				delete(candidates, name)
+			}
 		}
 	}
 
 	// Each cell begins in SSA form wherever it is live. Its escapes then spread along the edges.
 	left := map[cellAt]bool{} // whether a block that declares a cell or lets it escape leaves it in SSA form
 	for _, k := range blocks {
-		for _, name := range e.liveAt(k) {
-			e.inSSA[cellAt{k, name}] = candidates[name]
+		e.inSSA[k] = map[string]bool{}
+		for _, name := range b.liveAt(k) {
+			if candidates[name] {
+				e.inSSA[k][name] = true
+			}
 		}
 		eachEscape(k, func(name string, inSSA bool) { left[cellAt{k, name}] = inSSA }, func(ir.Step) {})
 	}
@@ -75,13 +78,11 @@ func (b *builder) findEscapes() *escapes {
 	return e
 }
 
-func (e *escapes) liveAt(k *block) []string { return e.live[k.src.Name] }
-
 // atStart returns the cells among the given ones that are in SSA form at the start of k.
 func (e *escapes) atStart(k *block, among map[string]bool) map[string]bool {
 	inSSA := map[string]bool{}
-	for _, name := range e.liveAt(k) {
-		if among[name] && e.inSSA[cellAt{k, name}] {
+	for name := range e.inSSA[k] {
+		if among[name] {
 			inSSA[name] = true
 		}
 	}
@@ -93,16 +94,15 @@ func (e *escapes) atStart(k *block, among map[string]bool) map[string]bool {
 func (e *escapes) allocateAtEnd(first cellAt, left map[cellAt]bool) {
 	walk(first, e.allocated, func(end cellAt) (further []cellAt) {
 		for _, next := range end.block.succs {
-			start := cellAt{next, end.name}
-			if !e.inSSA[start] {
+			if !e.inSSA[next][end.name] {
 				continue
 			}
-			delete(e.inSSA, start)
+			delete(e.inSSA[next], end.name)
 			for _, other := range next.preds {
 				further = append(further, cellAt{other, end.name})
 			}
-			if _, decidesItself := left[start]; !decidesItself {
-				further = append(further, start)
+			if _, decidesItself := left[cellAt{next, end.name}]; !decidesItself {
+				further = append(further, cellAt{next, end.name})
 			}
 		}
 		return further

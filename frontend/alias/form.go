@@ -152,6 +152,7 @@ type form struct {
 	ways     map[way]*intsets.Sparse // results of entered, in live.go
 	spans    map[span]bool           // results of aliveSince, in live.go
 	appended map[*value][]operand    // result of appenders
+	nilTests []nilTest
 }
 
 // A builder builds the form of one function.
@@ -164,8 +165,13 @@ type builder struct {
 	cells  map[string]bool     // variables that stay in memory; their value is a pointer to them
 	byName map[string]*block
 
+	live      map[string][]string // see liveAt
 	escapes   *escapes
 	unescaped map[string]bool // the cells that are still in SSA form at the present step
+
+	copies  []structCopy
+	onEdges map[edgeValue]*value // the values that differ from those at the end of the block
+	places  map[selector]bool    // that the function assigns to; computed on demand
 
 	guards   map[[2]string]*op // by block and variable; see noteGuard
 	assigned map[string]int    // how often each variable has been assigned so far
@@ -193,6 +199,7 @@ func (p *program) build(fn *ir.Func) *form {
 			b.types["*"+l.Name] = l.Type // see variable
 		}
 	}
+	b.onEdges = map[edgeValue]*value{}
 	b.makeBlocks()
 	entry := b.f.blocks[0]
 	b.cur = entry
@@ -278,10 +285,9 @@ func (b *builder) carried() []string {
 		return nil
 	}
 	alive := map[string]bool{}
-	live := ir.LiveVars(b.a.scope(b.f.fn))
-	for _, k := range b.f.fn.Blocks {
-		if k.Unwind != nil {
-			for _, n := range live[k.Unwind.To] {
+	for _, k := range b.f.blocks {
+		if k.unwind != nil {
+			for _, n := range b.liveAt(k.unwind) {
 				alive[n] = true
 			}
 		}
@@ -293,6 +299,14 @@ func (b *builder) carried() []string {
 		}
 	}
 	return names
+}
+
+// liveAt returns the variables that are live at the start of k, which is not the entry block.
+func (b *builder) liveAt(k *block) []string {
+	if b.live == nil {
+		b.live = ir.LiveVars(b.a.scope(b.f.fn))
+	}
+	return b.live[k.src.Name]
 }
 
 // fill translates all blocks. A block is translated after its predecessors, except for the first block of a loop: the
@@ -364,7 +378,7 @@ func (b *builder) seal(k *block) {
 // complete adds the operands of a phi: the value of the variable at the end of each predecessor.
 func (b *builder) complete(k *block, name string, phi *op) {
 	for _, p := range k.preds {
-		phi.args = append(phi.args, b.read(name, p))
+		phi.args = append(phi.args, b.readOnEdge(edgeValue{p, k, name}))
 	}
 }
 
@@ -377,7 +391,7 @@ func (b *builder) read(name string, k *block) *value {
 		return nil // not assigned on this path: the zero value, which contains no pointers
 	}
 	if k.sealed && len(k.preds) == 1 {
-		v := b.read(name, k.preds[0])
+		v := b.readOnEdge(edgeValue{k.preds[0], k, name})
 		k.vars[name] = v
 		return v
 	}
@@ -449,6 +463,9 @@ func (o *op) mayStore() bool {
 	}
 	return false
 }
+
+// puts reports whether o assigns v, which may be nil, to a part of a variable in SSA form.
+func (o *op) puts(v *value) bool { return o.kind == opUpdate && v != nil && o.args[1] == v }
 
 // result creates a value of type t, stores it as the result of o, and returns it.
 func (b *builder) result(o *op, t *ir.Type) *value {

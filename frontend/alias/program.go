@@ -60,6 +60,11 @@ func newProgram(code *ir.Program, o *Options, models bool) *program {
 		p.budget += budgetForOp * len(ops)
 		p.judgesCrossings = p.judgesCrossings || slices.ContainsFunc(ops, writesBack)
 	}
+	for _, fn := range code.Funcs {
+		if fn.File != "" {
+			p.confirmNilTests(p.form(fn))
+		}
+	}
 	if debug.NoBudget.On() {
 		p.budget = 0
 	}

@@ -21,13 +21,17 @@ func (b *builder) step(step ir.Step) {
 	case *ir.Set:
 		means := b.text(i.To)
 		if n, ok := i.Place.(*ir.Name); ok {
-			b.set(n, b.partly(i.To, func() []string { return b.usedFields(n.Name) }))
+			v := b.partly(i.To, func() []string { return b.usedFields(n.Name) })
+			b.noteCopy(n.Name, i.To, v)
+			b.set(n, v)
 			b.means[n.Name] = means
 		} else {
 			b.set(i.Place, b.expr(i.To))
 		}
 	case *ir.NewCell:
-		b.declareCell(i.Local, b.expr(i.To))
+		v := b.expr(i.To)
+		b.noteCopy(i.Local, i.To, v)
+		b.declareCell(i.Local, v)
 	case *ir.Call:
 		o := &op{kind: opCall, fn: b.a.p.Func(i.Func), name: i.Func, guard: b.guardOf(i)}
 		if i.On != nil {
@@ -117,7 +121,10 @@ func (b *builder) step(step ir.Step) {
 		u, _ := b.a.types.under(b.a.typeOf(b.f.fn, i.Draft))
 		o.name = u.Elem.Name
 		b.emit(o)
-	case *ir.Eval, *ir.If, *ir.Switch, *ir.Destroy, *ir.Exists: // only read their operands
+	case *ir.If:
+		b.expr(i.Cond)
+		b.noteNilTest(i)
+	case *ir.Eval, *ir.Switch, *ir.Destroy, *ir.Exists: // only read their operands
 		b.exprs(ir.Operands(step))
 	case *ir.Start: // the process gets copies of the arguments, like a method of another entity
 		b.exprs([]ir.Expr{i.On, i.After})
