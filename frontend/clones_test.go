@@ -60,6 +60,7 @@ var writesToClones = []string{
 	"v := *c; out := v; if v.m != nil { out.m = own() }",
 	"out := T{}; for _, k := range []*T{c} { one := *k; if k.m != nil { one.m = own() }; out = one }",
 	"all := *c; if c.in.m != nil { all.in.m = own() }; out := all.in",
+	"out := *c; out.m = own(); if len(c.xs) > 0 { _ = count(&out) } else { _ = count(&out) }",
 }
 
 // In these, out.m is the package variable.

@@ -63,7 +63,7 @@ func (f *facts) changesBoth(w *event) bool {
 	}
 	here := site{w.in, w.at}
 	for _, o := range w.at.block.ops[w.at.index:] { // in r.xs = append(r.xs, v), the old struct r is in use until it is replaced
-		if o.puts(here.at.dst) {
+		if o.updatesWith(here.at.dst) {
 			here.at = o
 		}
 	}

@@ -172,7 +172,7 @@ func mayGrow(w *event) bool {
 func (f *facts) writeToEither(w *event) *event {
 	sites := []site{{w.in, w.at}}
 	for _, o := range w.at.block.ops[w.at.index:] { // in r.xs = append(r.xs, v), the old struct r is in use until it is replaced
-		if o.puts(sites[0].at.dst) {
+		if o.updatesWith(sites[0].at.dst) {
 			sites[0].at = o
 		}
 	}

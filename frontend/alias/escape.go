@@ -8,9 +8,11 @@
 //
 // would seem to refer to both maps. Instead, the form allocates out at &out, with its value there.
 //
-// Invariant: while a cell is in SSA form, no pointer to it exists on any path to that point. So only
-// the function's own assignments change it. Where a path on which the cell has escaped joins one on
-// which it has not, the second path allocates the cell before the join.
+// Invariant: while a cell is in SSA form, no pointer to it exists on any path to that point. So
+// only the function's own assignments change it.
+//
+// Invariant: one operation allocates the cell, so it is one object, as it would be without this
+// file. If it escapes in both branches of an if statement, it is allocated before the branch.
 
 package alias
 
@@ -29,14 +31,20 @@ type cellAt struct {
 
 // escapes says where the cells of a function are in SSA form.
 type escapes struct {
-	delayed   map[string]bool            // the cells that are assigned before they escape; no others gain
-	inSSA     map[*block]map[string]bool // at the start of each block
+	// delayed has the cells that are assigned before they escape. The others are allocated at their
+	// declarations, because SSA form would not make the analysis more precise for them.
+	delayed   map[string]bool
+	unescaped map[*block]map[string]bool // the cells in SSA form at the start of each block
+	declared  map[cellAt]bool            // the block declares the cell after its last escape there
 	allocated map[cellAt]bool            // the cells that must be in memory at the end of a block
 }
 
 // findEscapes returns the escapes of the function, whose blocks must have been made.
 func (b *builder) findEscapes() *escapes {
-	e := &escapes{delayed: map[string]bool{}, inSSA: map[*block]map[string]bool{}, allocated: map[cellAt]bool{}}
+	e := &escapes{
+		delayed: map[string]bool{}, unescaped: map[*block]map[string]bool{},
+		declared: map[cellAt]bool{}, allocated: map[cellAt]bool{},
+	}
 	candidates := b.assignedCells()
 	if len(candidates) == 0 {
 		return e
@@ -51,27 +59,29 @@ func (b *builder) findEscapes() *escapes {
 	}
 
 	// Each cell begins in SSA form wherever it is live. Its escapes then spread along the edges.
-	left := map[cellAt]bool{} // whether a block that declares a cell or lets it escape leaves it in SSA form
 	for _, k := range blocks {
-		e.inSSA[k] = map[string]bool{}
+		e.unescaped[k] = map[string]bool{}
 		for _, name := range b.liveAt(k) {
 			if candidates[name] {
-				e.inSSA[k][name] = true
+				e.unescaped[k][name] = true
 			}
 		}
-		eachEscape(k, func(name string, inSSA bool) { left[cellAt{k, name}] = inSSA }, func(ir.Step) {})
+		eachEscape(k, func(name string, isNew bool) { e.declared[cellAt{k, name}] = isNew }, func(ir.Step) {})
 	}
-	for at, inSSA := range left {
-		if !inSSA {
-			e.allocateAtEnd(at, left)
+	for at, isDeclared := range e.declared {
+		if !isDeclared {
+			e.allocateAtEnd(at)
 		}
+	}
+	for hoisted := true; hoisted; {
+		hoisted = e.hoistAllocations()
 	}
 
 	for _, k := range blocks {
-		inSSA := e.atStart(k, candidates)
-		eachEscape(k, func(name string, is bool) { inSSA[name] = is && candidates[name] }, func(step ir.Step) {
+		unescaped := e.atStart(k, candidates)
+		eachEscape(k, func(name string, isNew bool) { unescaped[name] = isNew && candidates[name] }, func(step ir.Step) {
 			for _, name := range b.assignedBy(step) {
-				e.delayed[name] = e.delayed[name] || inSSA[name]
+				e.delayed[name] = e.delayed[name] || unescaped[name]
 			}
 		})
 	}
@@ -80,38 +90,61 @@ func (b *builder) findEscapes() *escapes {
 
 // atStart returns the cells among the given ones that are in SSA form at the start of k.
 func (e *escapes) atStart(k *block, among map[string]bool) map[string]bool {
-	inSSA := map[string]bool{}
-	for name := range e.inSSA[k] {
+	unescaped := map[string]bool{}
+	for name := range e.unescaped[k] {
 		if among[name] {
-			inSSA[name] = true
+			unescaped[name] = true
 		}
 	}
-	return inSSA
+	return unescaped
 }
 
 // allocateAtEnd records that a cell is in memory at the end of a block, with all that follows: the
 // successors get it in memory, so their other predecessors must allocate it too.
-func (e *escapes) allocateAtEnd(first cellAt, left map[cellAt]bool) {
+func (e *escapes) allocateAtEnd(first cellAt) {
 	walk(first, e.allocated, func(end cellAt) (further []cellAt) {
 		for _, next := range end.block.succs {
-			if !e.inSSA[next][end.name] {
+			if !e.unescaped[next][end.name] {
 				continue
 			}
-			delete(e.inSSA[next], end.name)
+			delete(e.unescaped[next], end.name)
 			for _, other := range next.preds {
 				further = append(further, cellAt{other, end.name})
 			}
-			if _, decidesItself := left[cellAt{next, end.name}]; !decidesItself {
-				further = append(further, cellAt{next, end.name})
+			if nextEnd := (cellAt{next, end.name}); !e.declared[nextEnd] {
+				further = append(further, nextEnd)
 			}
 		}
 		return further
 	})
 }
 
+// hoistAllocations moves the allocations of each cell that has several into the blocks before them,
+// and reports whether there were any. Repeated, this ends at their nearest common dominator.
+func (e *escapes) hoistAllocations() (hoisted bool) {
+	sites := map[string][]*block{}
+	for at := range e.allocated {
+		if e.unescaped[at.block][at.name] {
+			sites[at.name] = append(sites[at.name], at.block)
+		}
+	}
+	for name, blocks := range sites {
+		if len(blocks) == 1 {
+			continue
+		}
+		for _, k := range blocks {
+			if e.unescaped[k][name] && len(k.preds) > 0 {
+				e.allocateAtEnd(cellAt{k.preds[0], name})
+				hoisted = true
+			}
+		}
+	}
+	return hoisted
+}
+
 // eachEscape goes through the steps of k. It calls change with false before a step that lets a cell
 // escape, and with true after one that declares a cell. It calls visit for each step.
-func eachEscape(k *block, change func(name string, inSSA bool), visit func(ir.Step)) {
+func eachEscape(k *block, change func(name string, isNew bool), visit func(ir.Step)) {
 	for _, step := range k.src.Steps() {
 		for _, name := range escaping(step) {
 			change(name, false)
@@ -147,8 +180,8 @@ func escaping(step ir.Step) (names []string) {
 }
 
 // assignedCells returns the function's own cells to which, or to whose parts, it assigns pointers.
-// Report.Escaping identifies the variables of package concurrent by their declarations, so the
-// functions of that package have none.
+// It returns none for the functions of package concurrent, which have no file, because
+// Report.Escaping identifies their variables by the declarations.
 func (b *builder) assignedCells() map[string]bool {
 	cells := map[string]bool{}
 	if b.f.fn.File == "" || len(b.cells) == 0 {

@@ -171,7 +171,7 @@ type builder struct {
 
 	copies  []structCopy
 	onEdges map[edgeValue]*value // the values that differ from those at the end of the block
-	places  map[selector]bool    // that the function assigns to; computed on demand
+	places  map[selector]bool    // the targets of all assignments; computed on demand
 
 	guards   map[[2]string]*op // by block and variable; see noteGuard
 	assigned map[string]int    // how often each variable has been assigned so far
@@ -464,8 +464,8 @@ func (o *op) mayStore() bool {
 	return false
 }
 
-// puts reports whether o assigns v, which may be nil, to a part of a variable in SSA form.
-func (o *op) puts(v *value) bool { return o.kind == opUpdate && v != nil && o.args[1] == v }
+// updatesWith reports whether o assigns v, which may be nil, to a part of a variable in SSA form.
+func (o *op) updatesWith(v *value) bool { return o.kind == opUpdate && v != nil && o.args[1] == v }
 
 // result creates a value of type t, stores it as the result of o, and returns it.
 func (b *builder) result(o *op, t *ir.Type) *value {

@@ -11,7 +11,8 @@
 // Invariant: a field is only cleared if it has the value that the test has found to be nil. That
 // holds if the test reads the field itself. If the test reads the original, as above, neither the
 // field of the copy, nor the variable c, nor the memory behind c may have changed since the copy.
-// Only the complete forms show that, so confirmNilTests takes the other cases back.
+// Only the complete forms show that, so the form clears the field in any case, and
+// confirmNilTests turns that operation into a plain copy if something may have changed.
 
 package alias
 
@@ -21,6 +22,9 @@ import (
 
 	"github.com/stateful-entities/sfc/ir"
 )
+
+// writingEffects has the kinds of ir.Effect that change memory.
+const writingEffects = "wWbpsk"
 
 // A selector is a variable with the fields that an expression selects, directly or through pointers.
 type selector struct {
@@ -34,15 +38,15 @@ type structCopy struct {
 	variable string
 	value    *value
 	from     selector
-	root     *value // that from.root had; nil for a package variable
+	root     *value // the value of from.root at the copy; nil for a package variable
 }
 
 // A nilTest is the test of an original, after which the form clears a field of its copy.
 type nilTest struct {
 	structCopy
 	tested  string // the path from the root of the original
-	rootNow *value
-	clears  *op
+	rootNow *value // the value of from.root at the test
+	clears  *op    // the opUpdate that sets the field of the copy to nil
 }
 
 // An edgeValue identifies the value that a variable has on one edge.
@@ -98,7 +102,7 @@ func (b *builder) noteCopy(name string, from ir.Expr, v *value) {
 // noteNilTest clears the fields that are nil if the branch is taken.
 func (b *builder) noteNilTest(branch *ir.If) {
 	test, isTest := branch.Cond.(*ir.IsNil)
-	if !isTest || branch.Then == branch.Else || b.f.fn.File == "" {
+	if !isTest || branch.Then == branch.Else || b.f.fn.File == "" { // package concurrent has no files
 		return
 	}
 	s, ok := b.selectorOf(test.X)
@@ -242,8 +246,8 @@ func (p *program) opMayAssign(o *op, path string) bool {
 		return list.Kind != ir.MapKind && hasField("", list.Elem)
 	case opExtern:
 		x := p.p.Extern(o.name)
-		return x.Calls || strings.ContainsAny(x.Effects, "wWbpsk") // see ir.Effect
-	case opCall: // other code may run while it waits
+		return x.Calls || strings.ContainsAny(x.Effects, writingEffects)
+	case opCall: // package concurrent and outside functions wait, and other code may run meanwhile
 		return o.fn.File == "" || o.fn.Outside != ""
 	case opCallFunc, opCallFace, opInvoke, opCreate:
 		return true
