@@ -20,6 +20,11 @@ import (
 // noteAppendsThroughVariables adds such appends to b.grown.
 func (c *Checker) noteAppendsThroughVariables(b *body) {
 	for n := range ast.Preorder(b.node) {
+		if call, ok := n.(*ast.CallExpr); ok && isBuiltin(b.info(), call, "recover") {
+			return // a panic may skip the assignment
+		}
+	}
+	for n := range ast.Preorder(b.node) {
 		var list []ast.Stmt
 		switch n := n.(type) {
 		case *ast.BlockStmt:
@@ -30,7 +35,7 @@ func (c *Checker) noteAppendsThroughVariables(b *body) {
 		for i, s := range list {
 			declared, value := soleAssignment(s, token.DEFINE)
 			call, isCall := value.(*ast.CallExpr)
-			if isCall && isBuiltin(b.info(), call, "append") && c.assignsBack(b, declared, unslice(call.Args[0]), list[i+1:]) {
+			if isCall && isBuiltin(b.info(), call, "append") && c.assignsBack(b, declared.(*ast.Ident), unslice(call.Args[0]), list[i+1:]) {
 				b.grown[call] = true
 			}
 		}
@@ -48,14 +53,14 @@ func soleAssignment(s ast.Stmt, op token.Token) (place, value ast.Expr) {
 
 // assignsBack reports whether the statements assign the variable result to the place old, before
 // any of them can read the old slice.
-func (c *Checker) assignsBack(b *body, result, old ast.Expr, following []ast.Stmt) bool {
+func (c *Checker) assignsBack(b *body, result *ast.Ident, old ast.Expr, following []ast.Stmt) bool {
 	for _, s := range following {
 		place, value := soleAssignment(s, token.ASSIGN)
 		isSamePlace := place != nil && types.ExprString(place) == types.ExprString(old)
-		if isSamePlace && types.ExprString(unslice(value)) == types.ExprString(result) {
+		if isSamePlace && types.ExprString(unslice(value)) == result.Name {
 			return true
 		}
-		if c.mayRevealOld(b, s, old) {
+		if c.mayRevealOld(b, s, b.info().ObjectOf(result), old) {
 			return false
 		}
 	}
@@ -63,8 +68,8 @@ func (c *Checker) assignsBack(b *body, result, old ast.Expr, following []ast.Stm
 }
 
 // mayRevealOld reports whether s may read the place old of the receiver, change which place that
-// is, or skip the statements after it.
-func (c *Checker) mayRevealOld(b *body, s ast.Stmt, old ast.Expr) (may bool) {
+// is, or skip the statements after it. s may use the result of the append, and its own variables.
+func (c *Checker) mayRevealOld(b *body, s ast.Stmt, result types.Object, old ast.Expr) (may bool) {
 	var operands []string // the variables in old, such as its keys
 	for n := range ast.Preorder(old) {
 		id, _ := n.(*ast.Ident)
@@ -80,7 +85,9 @@ func (c *Checker) mayRevealOld(b *body, s ast.Stmt, old ast.Expr) (may bool) {
 		switch n := n.(type) {
 		case *ast.Ident:
 			isRedeclared := b.info().Defs[n] != nil && slices.Contains(operands, n.Name)
-			may = may || isRedeclared || c.mayReachState(b, b.info().Uses[n])
+			used := b.info().Uses[n]
+			isOwn := used != nil && (used == result || liesIn(source.Place(used), []ast.Node{s}))
+			may = may || isRedeclared || !isOwn && c.mayReachState(used)
 		case *ast.ReturnStmt:
 			may = may || !inLiteral(n, s)
 		case *ast.BranchStmt, *ast.GoStmt, *ast.DeferStmt:
@@ -90,16 +97,15 @@ func (c *Checker) mayRevealOld(b *body, s ast.Stmt, old ast.Expr) (may bool) {
 	return may
 }
 
-// mayReachState reports whether the use of o, which may be nil, may run code that reads the state
-// of the receiver. After a panic, that is the code of deferred calls.
-func (c *Checker) mayReachState(b *body, o types.Object) bool {
+// mayReachState reports whether the object o, which may be nil, may lead to the state of the
+// receiver. That is so for the program's functions, and for variables with pointers.
+func (c *Checker) mayReachState(o types.Object) bool {
 	switch o := o.(type) {
 	case *types.Var:
-		return o == b.self || hasCode(o.Type())
+		_, isBasic := o.Type().Underlying().(*types.Basic)
+		return !isBasic && !o.IsField()
 	case *types.Func:
 		return o.Pkg() == nil || !c.code.IsStandard(o.Pkg())
-	case *types.Builtin:
-		return o.Name() == "panic"
 	}
 	return false
 }
