@@ -162,8 +162,8 @@ func (c *Checker) allowed(b *body, n ast.Node, pkg *types.Package, does, name st
 			d.WithHelp("to configure the server, use another init function, which sets no variable that entity code uses")
 		}
 		d.WithHelp("%s", row.Instead)
-		if p := c.clientPackage(b); p != nil && row.Code == "SF1303" {
-			d.WithHelp("or, if package %s only calls other services, list %s under `outside` in sfc.yaml", p.Name(), p.Path())
+		if row.Code == "SF1303" {
+			c.adviseClient(d, b)
 		}
 	case !c.foreignSeen[path] || c.Settings.Allowed && c.isLibraryCode(b):
 		c.foreignSeen[path] = true
@@ -209,22 +209,25 @@ func receiverField(b *body, above []ast.Node) *types.Var {
 	return v
 }
 
-// clientPackage returns the first package on the way to b that has no entities, and that is entered
-// through a method or by an initializer. Neither can have //sfc:outside. It returns nil if there is
-// no such package, or if that is an outside package already.
-func (c *Checker) clientPackage(b *body) *types.Package {
+// adviseClient adds help to d if the way to the I/O in b leads through a method of a type that is
+// no entity, because such a method cannot have //sfc:outside.
+func (c *Checker) adviseClient(d *diag.Diagnostic, b *body) {
 	for _, step := range c.steps(b) {
 		p := step.pkg
-		hasEntities := slices.ContainsFunc(c.SortedEntities(), func(e *source.Entity) bool { return e.Obj.Pkg() == p.Types })
-		isMethod := step.fn != nil && step.fn.Signature().Recv() != nil
-		switch {
-		case slices.Contains(c.Outside, p.PkgPath):
-			return nil
-		case p != c.Main && c.Libraries.IsOwn(p) && !hasEntities && (isMethod || step.from.fn == nil):
-			return p.Types
+		isMethod := step.fn != nil && step.fn.Signature().Recv() != nil && step.entity == nil
+		if slices.Contains(c.Outside, p.PkgPath) || !c.Libraries.IsOwn(p) {
+			return
 		}
+		if !isMethod {
+			continue
+		}
+		d.WithHelp("a method cannot have //sfc:outside, but a function that calls %s can", step.name)
+		hasEntities := slices.ContainsFunc(c.SortedEntities(), func(e *source.Entity) bool { return e.Obj.Pkg() == p.Types })
+		if p != c.Main && !hasEntities {
+			d.WithHelp("or, if package %s only calls other services, list %s under `outside` in sfc.yaml", p.Name, p.PkgPath)
+		}
+		return
 	}
-	return nil
 }
 
 // omittedHelp is the help for the uses of a field that an http.Response loses in the program.
