@@ -331,6 +331,9 @@ func (c *Checker) writtenArgs(info *types.Info, call *ast.CallExpr) (written []a
 	}
 	for i, x := range args {
 		reads := !c.trustsLibraries && !c.ours(fn.Pkg()) && readers.MatchString(fn.Name()) // into its arguments
+		if isDecoder := i == 0 && fn.Signature().Recv() != nil && strings.HasPrefix(fn.Name(), "Decode"); isDecoder {
+			reads = reads && !c.trustsDecoders
+		}
 		if (writes[i] || reads) && (isReference(info, x) || isAny(info.TypeOf(x)) || isShared(info, x)) {
 			written = append(written, x)
 		}

@@ -14,7 +14,9 @@ import (
 
 // followVariables finds the aliases of package variables in the pure function o, and their writes.
 func (c *Checker) followVariables(o types.Object) *outsideCode {
-	code := c.newOutsideCode()
+	trusting := *c
+	trusting.filled, trusting.trustsDecoders = map[types.Object]map[int]bool{}, true
+	code := trusting.newOutsideCode()
 	code.isPure = true
 	code.name(o, true)
 	for v := range code.used {
@@ -44,18 +46,6 @@ func (c *Checker) checkAliasedWrites(o types.Object, used []*types.Var, once []a
 		c.refusePure(o, at, "may write to the memory of the package variable "+v.Name()).
 			WithHelp("write to a copy; if this is one, put `//sfc:copy` on this line").Warning = true
 	}
-}
-
-// belongsToLibrary reports whether t is a struct of another module without exported fields, or a
-// pointer to one, such as *zstd.Decoder. Only the library can write to such a struct, and pure
-// functions trust libraries.
-func (c *Checker) belongsToLibrary(t types.Type) bool {
-	n, isNamed := types.Unalias(source.Deref(t)).(*types.Named)
-	if !isNamed || n.Obj().Pkg() == nil || c.Own(c.File(n.Obj().Pos())) || c.code.IsStandard(n.Obj().Pkg()) {
-		return false
-	}
-	fields := fieldsOf(n)
-	return fields != nil && !slices.ContainsFunc(fields, (*types.Var).Exported)
 }
 
 func liesIn(n ast.Node, code []ast.Node) bool {

@@ -426,9 +426,6 @@ func (o *outsideCode) write(p part, x ast.Expr, at ast.Node) {
 // writeThrough records that at writes to the memory that the pointer, slice or map x refers to.
 func (o *outsideCode) writeThrough(p part, x ast.Expr, at ast.Node) {
 	info := p.in.info()
-	if o.isPure && o.belongsToLibrary(info.TypeOf(x)) {
-		return
-	}
 	for _, a := range o.aliasesIn(info, x) {
 		if contains(a.typ, info.TypeOf(x)) {
 			o.change(a.of, p, at)
