@@ -47,7 +47,7 @@ func newTestModule(t *testing.T, files map[string]string) *testModule {
 
 		".decimal/go.mod":     "module example.org/decimal\n\ngo 1.26\n",
 		".decimal/decimal.go": "package decimal\n\nvar calls int\n\nfunc Half(n int) int { return n / 2 }\n\nfunc Counted(n int) int { calls++; return n }\n",
-		".decimal/parser.go":  "package decimal\n\ntype Parser struct{ calls int }\n\nfunc (p *Parser) Decode(text string) int { p.calls++; return len(text) }\n",
+		".decimal/parser.go":  "package decimal\n\ntype Parser struct{ calls int }\n\nfunc (p *Parser) Decode(text string) int { p.calls++; return len(text) }\n\nfunc (p *Parser) DecodeNext(into any) { p.calls++ }\n",
 	}
 	for name, text := range files {
 		all[name] = text

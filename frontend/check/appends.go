@@ -20,11 +20,6 @@ import (
 // noteAppendsThroughVariables adds such appends to b.grown.
 func (c *Checker) noteAppendsThroughVariables(b *body) {
 	for n := range ast.Preorder(b.node) {
-		if call, ok := n.(*ast.CallExpr); ok && isBuiltin(b.info(), call, "recover") {
-			return // a panic may skip the assignment
-		}
-	}
-	for n := range ast.Preorder(b.node) {
 		var list []ast.Stmt
 		switch n := n.(type) {
 		case *ast.BlockStmt:
@@ -35,11 +30,29 @@ func (c *Checker) noteAppendsThroughVariables(b *body) {
 		for i, s := range list {
 			declared, value := soleAssignment(s, token.DEFINE)
 			call, isCall := value.(*ast.CallExpr)
-			if isCall && isBuiltin(b.info(), call, "append") && c.assignsBack(b, declared.(*ast.Ident), unslice(call.Args[0]), list[i+1:]) {
-				b.grown[call] = true
+			if !isCall || !isBuiltin(b.info(), call, "append") || c.ownField(b, call.Args[0]) == nil {
+				continue
+			}
+			isAssignedBack := c.assignsBack(b, declared.(*ast.Ident), unslice(call.Args[0]), list[i+1:])
+			b.grown[call] = isAssignedBack && !c.mayRecover()
+		}
+	}
+}
+
+// mayRecover reports whether the user's code calls recover. A panic may then skip the assignment,
+// and the request still commits the old slice.
+func (c *Checker) mayRecover() bool {
+	for _, p := range c.Packages {
+		if !c.Libraries.IsOwn(p) {
+			continue
+		}
+		for _, used := range p.TypesInfo.Uses {
+			if used == types.Universe.Lookup("recover") {
+				return true
 			}
 		}
 	}
+	return false
 }
 
 // soleAssignment returns the two sides of s if s assigns one value with the operator op.

@@ -331,14 +331,28 @@ func (c *Checker) writtenArgs(info *types.Info, call *ast.CallExpr) (written []a
 	}
 	for i, x := range args {
 		reads := !c.trustsLibraries && !c.ours(fn.Pkg()) && readers.MatchString(fn.Name()) // into its arguments
-		if isDecoder := i == 0 && fn.Signature().Recv() != nil && strings.HasPrefix(fn.Name(), "Decode"); isDecoder {
-			reads = reads && !c.trustsDecoders
+		if i == 0 && c.trustsDecoders && decodesArgument(fn) {
+			reads = false
 		}
 		if (writes[i] || reads) && (isReference(info, x) || isAny(info.TypeOf(x)) || isShared(info, x)) {
 			written = append(written, x)
 		}
 	}
 	return written
+}
+
+// decodesArgument reports whether fn is a method such as DecodeAll that gets its input as an
+// argument. Unlike the Decode of a stream, it need not change its receiver.
+func decodesArgument(fn *types.Func) bool {
+	isInput := func(v *types.Var) bool {
+		switch v.Type().Underlying().(type) {
+		case *types.Basic, *types.Slice, *types.Map:
+			return true
+		}
+		return false
+	}
+	params := slices.Collect(fn.Signature().Params().Variables())
+	return fn.Signature().Recv() != nil && strings.HasPrefix(fn.Name(), "Decode") && slices.ContainsFunc(params, isInput)
 }
 
 // readers matches the names of functions in other modules that fill what they are given, as io.ReadFull and rows.Scan do.
