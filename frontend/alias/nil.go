@@ -26,7 +26,7 @@ import (
 // writingEffects has the kinds of ir.Effect that change memory.
 const writingEffects = "wWbpsk"
 
-// A selector is a variable with the fields that an expression selects, directly or through pointers.
+// A selector is a variable with the fields that an expression selects, also through pointers.
 type selector struct {
 	root   string
 	global bool   // root is a package variable

@@ -14,10 +14,9 @@ import (
 
 // followVariables finds the aliases of package variables in the pure function o, and their writes.
 func (c *Checker) followVariables(o types.Object) *outsideCode {
-	trusting := *c
-	trusting.filled, trusting.trustsDecoders = map[types.Object]map[int]bool{}, true
-	code := trusting.newOutsideCode()
+	code := c.newOutsideCode()
 	code.isPure = true
+	code.callees = &Checker{Program: c.Program, filled: map[types.Object]map[int]bool{}, trustsDecoders: true}
 	code.name(o, true)
 	for v := range code.used {
 		if b := c.inits[v]; !c.isLibraryCode(b) && b.pkg.Module != nil {

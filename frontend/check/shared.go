@@ -26,6 +26,7 @@ type outsideCode struct {
 	aliases map[types.Object][]view     // by variable, and by function for its results
 	changed map[*types.Var]place        // package variables that it writes after initialisation, with the first write
 	isPure  bool                        // it is the code of a pure function
+	callees *Checker                    // decides through which arguments a call writes
 }
 
 // A part is a piece of a body. late is set if it may run after initialisation.
@@ -55,7 +56,7 @@ type place struct {
 
 func (c *Checker) newOutsideCode() *outsideCode {
 	return &outsideCode{
-		Checker: c, seen: map[part]bool{}, used: map[*types.Var]bool{}, read: map[*types.Var]place{},
+		Checker: c, callees: c, seen: map[part]bool{}, used: map[*types.Var]bool{}, read: map[*types.Var]place{},
 		users: map[types.Object][]*visited{}, methods: map[*types.Named]int{},
 		aliases: map[types.Object][]view{}, changed: map[*types.Var]place{},
 	}
@@ -437,7 +438,7 @@ func (o *outsideCode) writeThrough(p part, x ast.Expr, at ast.Node) {
 // variable whose address it gets, as flag.StringVar does.
 func (o *outsideCode) writesOfCall(p part, call *ast.CallExpr) {
 	info := p.in.info()
-	for _, x := range o.writtenArgs(info, call) {
+	for _, x := range o.callees.writtenArgs(info, call) {
 		o.writeThrough(p, x, call)
 	}
 	fn, ok := typeutil.Callee(info, call).(*types.Func)
@@ -455,7 +456,7 @@ func (o *outsideCode) writesOfCall(p part, call *ast.CallExpr) {
 func (o *outsideCode) writesOfMethod(p part, sel *ast.SelectorExpr) {
 	info := p.in.info()
 	switch s := info.Selections[sel]; {
-	case s == nil || s.Kind() != types.MethodVal || !o.filledParams(s.Obj().(*types.Func).Origin())[0]:
+	case s == nil || s.Kind() != types.MethodVal || !o.callees.filledParams(s.Obj().(*types.Func).Origin())[0]:
 	case isReference(info, sel.X):
 		o.writeThrough(p, sel.X, sel)
 	default: // the method gets its address
