@@ -162,7 +162,7 @@ func (c *Checker) allowed(b *body, n ast.Node, pkg *types.Package, does, name st
 			d.WithHelp("to configure the server, use another init function, which sets no variable that entity code uses")
 		}
 		d.WithHelp("%s", row.Instead)
-		if row.Code == "SF1303" {
+		if row.Code == "SF1303" && strings.Contains(row.Instead, "//sfc:outside") {
 			c.adviseClient(d, b)
 		}
 	case !c.foreignSeen[path] || c.Settings.Allowed && c.isLibraryCode(b):
