@@ -125,6 +125,9 @@ func inMain(text []byte, folder, suffix string) []byte {
 	return append(out, text[copied:]...)
 }
 
+// caseVariable is the environment variable that names the case in the processes that its server starts.
+const caseVariable = "SFC_CASE"
+
 const casesMain = `// Command cases serves the language case that its first argument names.
 package main
 
@@ -138,7 +141,7 @@ var targets = map[string]func() gateway.Target{
 %s}
 
 func main() {
-	const name = "SFC_CASE" // for processes of this program that a target starts, with arguments of its own
+	const name = "` + caseVariable + `" // for processes of this program that a target starts, with arguments of its own
 	if os.Getenv(name) == "" {
 		os.Setenv(name, os.Args[1])
 		os.Args = append(os.Args[:1], os.Args[2:]...)

@@ -216,7 +216,11 @@ func playCase(t T, r *Bench, c *Case) {
 	if !ok || len(want.Requests) != len(c.Script) {
 		fatal(t, "%s has no entry of this case: run SFC_UPDATE=1 go test ./conformance -run TestGenerated", answersFile)
 	}
-	service, err := r.target.(Programs).StartProgram(t.Context(), c.Name, Settings{Virtual: c.startsProcesses()})
+	ctx := t.Context()
+	if !isCrashCase(c.Name) {
+		ctx = withSharing(ctx)
+	}
+	service, err := r.target.(Programs).StartProgram(ctx, c.Name, Settings{Virtual: c.startsProcesses()})
 	if err != nil {
 		fatal(t, "%v", err)
 	}

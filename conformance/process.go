@@ -43,6 +43,8 @@ type built struct {
 
 	replicated map[string]*executable // like programs, but linked with replication
 	kafka      *engines.Spawned       // their brokers; nil until they are needed
+
+	flink *sharedCluster // for language cases; nil until it is needed
 }
 
 // appProgram is the key of the suite's application in built.programs. No language case has this name.
@@ -105,9 +107,9 @@ func (p *Process) Close() error {
 	p.built.folder = nil
 	clear(p.built.programs)
 	clear(p.built.replicated)
-	var err error
+	err := p.built.closeCluster()
 	if p.built.kafka != nil {
-		err, p.built.kafka = p.built.kafka.Close(), nil
+		err, p.built.kafka = errors.Join(err, p.built.kafka.Close()), nil
 	}
 	return errors.Join(err, folder.Remove())
 }
@@ -158,6 +160,13 @@ func (p *Process) StartProgram(ctx context.Context, name string, s Settings) (Se
 	}
 	if hooks != nil {
 		args = append(args, "--"+option.WebhookSecrets.Name, secrets)
+	}
+	cluster, err := p.reserveCluster(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if cluster != nil {
+		return p.serveOnCluster(ctx, cluster, name, exe, args, data)
 	}
 	return p.serve(ctx, exe, args, data, "")
 }
