@@ -33,21 +33,23 @@ func (c *Checker) noteAppendsThroughVariables(b *body) {
 			if !isCall || !isBuiltin(b.info(), call, "append") || c.ownField(b, call.Args[0]) == nil {
 				continue
 			}
-			isAssignedBack := c.assignsBack(b, declared.(*ast.Ident), unslice(call.Args[0]), list[i+1:])
-			b.grown[call] = isAssignedBack && !c.mayRecover()
+			result, old, following := declared.(*ast.Ident), unslice(call.Args[0]), list[i+1:]
+			isAtOnce := c.assignsBack(b, result, old, following[:min(1, len(following))])
+			b.grown[call] = isAtOnce || c.assignsBack(b, result, old, following) && !c.mayRecover()
 		}
 	}
 }
 
-// mayRecover reports whether the user's code calls recover. A panic may then skip the assignment,
-// and the request still commits the old slice.
+// mayRecover reports whether entity code calls recover, also in a library. A panic may then skip
+// the assignment, and the request still commits the old slice.
 func (c *Checker) mayRecover() bool {
-	for _, p := range c.Packages {
-		if !c.Libraries.IsOwn(p) {
+	for _, b := range c.reached {
+		isLibrary := b.pkg.Module != nil && b.pkg.Module.Path != source.SfcPath
+		if !c.Libraries.IsOwn(b.pkg) && !isLibrary { // the stand-ins of package sync panic again
 			continue
 		}
-		for _, used := range p.TypesInfo.Uses {
-			if used == types.Universe.Lookup("recover") {
+		for n := range ast.Preorder(b.node) {
+			if call, ok := n.(*ast.CallExpr); ok && isBuiltin(b.info(), call, "recover") {
 				return true
 			}
 		}

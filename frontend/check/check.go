@@ -174,7 +174,7 @@ type Checker struct {
 
 	certain         *Checker // see certainWrites
 	trustsLibraries bool     // it is such a checker
-	trustsDecoders  bool     // the methods that decodesArgument reports do not write to their receivers
+	trustsDecoders  bool     // the methods of decodedInput only read their receivers and their inputs
 
 	returnedTypes typeutil.Map           // that outside calls have added to boxes
 	implements    map[[2]types.Type]bool // results of types.Implements

@@ -329,9 +329,10 @@ func (c *Checker) writtenArgs(info *types.Info, call *ast.CallExpr) (written []a
 			writes[e.Arg] = writes[e.Arg] || strings.ContainsRune("wWbp", rune(e.Kind))
 		}
 	}
+	input := decodedInput(fn)
 	for i, x := range args {
 		reads := !c.trustsLibraries && !c.ours(fn.Pkg()) && readers.MatchString(fn.Name()) // into its arguments
-		if i == 0 && c.trustsDecoders && decodesArgument(fn) {
+		if c.trustsDecoders && input > 0 && (i == 0 || i == input) {
 			reads = false
 		}
 		if (writes[i] || reads) && (isReference(info, x) || isAny(info.TypeOf(x)) || isShared(info, x)) {
@@ -341,18 +342,20 @@ func (c *Checker) writtenArgs(info *types.Info, call *ast.CallExpr) (written []a
 	return written
 }
 
-// decodesArgument reports whether fn is a method such as DecodeAll that gets its input as an
-// argument. Unlike the Decode of a stream, it need not change its receiver.
-func decodesArgument(fn *types.Func) bool {
-	isInput := func(v *types.Var) bool {
-		switch v.Type().Underlying().(type) {
-		case *types.Basic, *types.Slice, *types.Map:
-			return true
-		}
-		return false
+// decodedInput returns the index of the argument that a method such as DecodeAll decodes, or 0 if
+// fn is no such method. The receiver has the index 0. Such a method gets a text and returns a value,
+// so unlike the Decode of a stream, it need not change its receiver.
+func decodedInput(fn *types.Func) int {
+	sig := fn.Signature()
+	returnsValue := sig.Results().Len() > 0 && !isError(sig.Results().At(0).Type())
+	if sig.Recv() == nil || !strings.HasPrefix(fn.Name(), "Decode") || !returnsValue {
+		return 0
 	}
-	params := slices.Collect(fn.Signature().Params().Variables())
-	return fn.Signature().Recv() != nil && strings.HasPrefix(fn.Name(), "Decode") && slices.ContainsFunc(params, isInput)
+	isText := func(v *types.Var) bool {
+		t := v.Type().Underlying()
+		return t == types.Typ[types.String] || types.Identical(t, types.NewSlice(types.Typ[types.Byte]))
+	}
+	return 1 + slices.IndexFunc(slices.Collect(sig.Params().Variables()), isText)
 }
 
 // readers matches the names of functions in other modules that fill what they are given, as io.ReadFull and rows.Scan do.
