@@ -40,12 +40,13 @@ func (c *Checker) noteAppendsThroughVariables(b *body) {
 	}
 }
 
-// mayRecover reports whether entity code calls recover, also in a library. A panic may then skip
+// mayRecover reports whether requests may call recover, also in a library. A panic may then skip
 // the assignment, and the request still commits the old slice.
 func (c *Checker) mayRecover() bool {
 	for _, b := range c.reached {
 		isLibrary := b.pkg.Module != nil && b.pkg.Module.Path != source.SfcPath
-		if !c.Libraries.IsOwn(b.pkg) && !isLibrary { // the stand-ins of package sync panic again
+		isStandIn := !isLibrary && !c.Libraries.IsOwn(b.pkg) // those of package sync panic again
+		if b.init || isStandIn {
 			continue
 		}
 		for n := range ast.Preorder(b.node) {

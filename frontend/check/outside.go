@@ -351,11 +351,12 @@ func decodedInput(fn *types.Func) int {
 	if sig.Recv() == nil || !strings.HasPrefix(fn.Name(), "Decode") || !returnsValue {
 		return 0
 	}
-	isText := func(v *types.Var) bool {
+	isInput := func(v *types.Var) bool {
 		t := v.Type().Underlying()
-		return t == types.Typ[types.String] || types.Identical(t, types.NewSlice(types.Typ[types.Byte]))
+		isText := t == types.Typ[types.String] || types.Identical(t, types.NewSlice(types.Typ[types.Byte]))
+		return isText && !slices.Contains([]string{"buf", "dst", "out"}, v.Name())
 	}
-	return 1 + slices.IndexFunc(slices.Collect(sig.Params().Variables()), isText)
+	return 1 + slices.IndexFunc(slices.Collect(sig.Params().Variables()), isInput)
 }
 
 // readers matches the names of functions in other modules that fill what they are given, as io.ReadFull and rows.Scan do.
