@@ -222,7 +222,7 @@ func askFlink(ctx context.Context, method, url string, out any) error {
 	if err != nil {
 		return err
 	}
-	defer response.Body.Close()
+	defer func() { _ = response.Body.Close() }() // the body is only read
 	if response.StatusCode >= http.StatusMultipleChoices {
 		return fmt.Errorf("%s %s: %s", method, url, response.Status)
 	}
