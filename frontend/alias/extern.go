@@ -17,6 +17,25 @@ type row struct {
 	effects []ir.Effect // ir.Effect explains the letters
 	uses    ir.HostUse  // which methods of its arguments it may call; if 0, it calls no func values either
 	isPure  bool        // it is a function with //sfc:pure
+	methods []string    // if not nil, the only methods that it calls
+}
+
+// chainMethods has the methods that the functions which search a chain of errors call. None of
+// the functions calls Error. An outside function may return any error type of the program, so each
+// test of its error would otherwise cost an instance for each of those types.
+var chainMethods = map[string][]string{
+	"go:errors.As":     {"As", "Unwrap"},
+	"go:errors.AsType": {"As", "Unwrap"},
+	"go:errors.Is":     {"Is", "Unwrap"},
+	"go:errors.Unwrap": {"Unwrap"},
+}
+
+// calls reports whether the library function may call the method of an interface value.
+func (r *row) calls(method string) bool {
+	if r.methods != nil {
+		return slices.Contains(r.methods, method)
+	}
+	return ir.UsedByHost(method)&r.uses != 0
 }
 
 // row returns the description of the library function with the given name.
@@ -24,11 +43,12 @@ func (a *analysis) row(name string) *row {
 	return cached(a.rows, name, func() *row {
 		e := a.p.Extern(name)
 		effects, _ := ir.ParseEffects(e.Effects, len(e.Params)) // the verifier has refused invalid effects
-		uses := e.Uses(a.p)
-		if name == "go:errors.As" { // it sets its target, but decodes nothing
-			uses &^= ir.OnTargets
+		generic, _, _ := strings.Cut(name, "[")
+		r := &row{effects: effects, uses: e.Uses(a.p), isPure: e.Link != "", methods: chainMethods[generic]}
+		if r.methods != nil {
+			r.uses &= ir.OnErrors
 		}
-		return &row{effects: effects, uses: uses, isPure: e.Link != ""}
+		return r
 	})
 }
 
@@ -48,7 +68,7 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 		}
 		for p := range src.all() {
 			if p.o.box {
-				a.callMethods(in, o, p, src, r.uses)
+				a.callMethods(in, o, p, src, r)
 			}
 			if r.uses&ir.OnValues != 0 && p.o.kind != function && p.o.kind != library {
 				a.callInside(in, o, p, src)
@@ -358,9 +378,8 @@ func (a *analysis) putFitting(in *instance, v *value, src *set) {
 }
 
 // callMethods applies the calls that a library function makes to methods of an argument, such as Error or String. box is
-// an interface value that contains the receiver. src is as for callBack. uses says which kinds of methods the library
-// function calls.
-func (a *analysis) callMethods(in *instance, o *op, box pointer, src *set, uses ir.HostUse) {
+// an interface value that contains the receiver. src is as for callBack. r describes the library function.
+func (a *analysis) callMethods(in *instance, o *op, box pointer, src *set, r *row) {
 	t := box.o.typ
 	if t == nil || t.Kind == ir.RefKind {
 		return
@@ -373,7 +392,7 @@ func (a *analysis) callMethods(in *instance, o *op, box pointer, src *set, uses 
 		return
 	}
 	for _, m := range a.p.Type(n.Name).Methods {
-		if ir.UsedByHost(m.Name)&uses == 0 {
+		if !r.calls(m.Name) {
 			continue
 		}
 		f := a.method(t, m.Name)

@@ -1,0 +1,98 @@
+// This file tests which methods the analysis lets the functions of package errors call.
+
+package frontend
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// TestMethodsThatSearchesOfErrorsCall lets one method of an error write to a package variable. The
+// program must be refused exactly if package errors documents that the search calls the method.
+func TestMethodsThatSearchesOfErrorsCall(t *testing.T) {
+	t.Parallel()
+	methods := []struct{ name, code string }{
+		{"Error", `Error() string { %s; return "fault" }`},
+		{"Is", `Is(error) bool { %s; return false }`},
+		{"As", `As(any) bool { %s; return false }`},
+		{"Unwrap", `Unwrap() error { %s; return nil }`},
+	}
+	searches := []struct {
+		code  string
+		calls []string
+	}{
+		{`return errors.Is(err, other(1))`, []string{"Is", "Unwrap"}},
+		{`var o other; return errors.As(err, &o)`, []string{"As", "Unwrap"}},
+		{`_, ok := errors.AsType[other](err); return ok`, []string{"As", "Unwrap"}},
+		{`return errors.Unwrap(errors.Unwrap(err)) == nil`, []string{"Unwrap"}},
+	}
+	files, isRefused := map[string]string{}, map[string]bool{}
+	for _, search := range searches {
+		for _, writer := range methods {
+			for _, chain := range []string{"shared", "layer{shared}"} {
+				source := errorTypes
+				for _, method := range methods {
+					statement := "_ = f.n"
+					if method == writer {
+						statement = "f.n++"
+					}
+					source += "func (f *fault) " + fmt.Sprintf(method.code, statement) + "\n"
+				}
+				source += fmt.Sprintf("func Search() bool { var err error = %s; %s }\n", chain, search.code)
+				folder := fmt.Sprint("p", len(files))
+				files[folder+"/app.go"] = source
+				isRefused[folder] = slices.Contains(search.calls, writer.name)
+			}
+		}
+	}
+	m := newTestModule(t, files)
+	for folder, refused := range isRefused {
+		_, err := m.result(t, folder)
+		if refused {
+			require.ErrorContains(t, err, "shared", files[folder+"/app.go"])
+		} else {
+			require.NoError(t, err, files[folder+"/app.go"])
+		}
+	}
+}
+
+const errorTypes = `package app
+
+import "errors"
+
+type fault struct{ n int }
+
+var shared = &fault{}
+
+type other int
+
+func (other) Error() string { return "other" }
+
+type layer struct{ inner error }
+
+func (layer) Error() string   { return "layer" }
+func (l layer) Unwrap() error { return l.inner }
+`
+
+// TestSearchesOfErrorsAreCheap searches an error of 40 possible types 40 times. The work for their
+// methods Error must not count for each search.
+func TestSearchesOfErrorsAreCheap(t *testing.T) {
+	t.Parallel()
+	work := func(text string) int {
+		var b, all, searches strings.Builder
+		b.WriteString("package app\nimport (\"errors\"; \"fmt\")\n")
+		for i := range 40 {
+			fill(&b, "type e$0 struct{ n int }\nfunc (e *e$0) Error() string { return "+text+" }\n", i)
+			fill(&all, "&e$0{}, ", i)
+			fill(&searches, "errors.Is(err, errors.New(`$0`)), ", i)
+		}
+		fmt.Fprintf(&b, "func Kind(n int) string { err := []error{%s}[n]; return fmt.Sprint(%s) }", &all, &searches)
+		return accepted(t, b.String()).work
+	}
+	assert.Less(t, work("fmt.Sprint(`code `, e.n)"), 2*work("`constant`"))
+}
