@@ -174,3 +174,26 @@ func TestGeneratedCodeIsLinear(t *testing.T) {
 	assert.InDelta(t, b-a, c-b, 5)
 	assert.Less(t, c-b, 5*1400, "lines for five workflows")
 }
+
+// TestVerdictOfRecursiveCopiesNeedsNoLargerBudget compiles a program with thousands of copies below
+// hundreds of frames. Unrelated code raises the budget, which must not change the verdict.
+func TestVerdictOfRecursiveCopiesNeedsNoLargerBudget(t *testing.T) {
+	t.Parallel()
+	source, err := os.ReadFile("testdata/recursive/app.go")
+	require.NoError(t, err)
+	m := newTestModule(t, map[string]string{
+		"alone/app.go":     string(source),
+		"joined/app.go":    string(source),
+		"joined/others.go": ordinary(36),
+	})
+	verdict := func(folder string) string {
+		r, err := m.result(t, folder)
+		if err != nil {
+			return m.plain(t, folder, diag.Of(err))
+		}
+		return m.plain(t, folder, r.Warnings)
+	}
+	alone := verdict("alone")
+	require.Contains(t, alone, "SF1401")
+	assert.Equal(t, alone, verdict("joined"))
+}

@@ -51,6 +51,8 @@ type facts struct {
 	reads   map[*object][]*event  // computed on demand
 	fields  map[*object][]pointer // the fields of states that lead to an object
 
+	inFrames map[site]map[*object]bool // results of behindVariables
+
 	mixed      *objects // see isMixed; computed on demand
 	inChannels *objects // see isInChannel; computed on demand
 	forChecks  bool     // see neverRead; only for the checks, so that the go statements of released programs keep their meaning

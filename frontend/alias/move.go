@@ -39,6 +39,7 @@ func (f *facts) moved(e *edge) bool {
 // findWays sets f.fields and f.loose.
 func (f *facts) findWays() {
 	f.fields, f.loose = map[*object][]pointer{}, map[*object]bool{}
+	f.inFrames = map[site]map[*object]bool{}
 	for _, o := range f.a.objects {
 		if o.kind == global {
 			behindPointers(one(pointer{o: o}), f.loose)
@@ -59,22 +60,25 @@ func (f *facts) findWays() {
 // outsideFields reports whether the original of e can be reached after the crossing without reading a field of an entity: from a
 // variable of a frame, a package variable, a panic value, or a library function that calls the program back.
 func (f *facts) outsideFields(e *edge) bool {
-	roots := &set{}
-	live := func(s site) {
+	if f.loose[e.from] || f.behindVariables(site{e.x.in, e.x.at})[e.from] {
+		return true
+	}
+	return slices.ContainsFunc(f.holders[e.from], func(h site) bool {
+		isWaiting := during(h.in, h.at, e.x.giver())
+		return isWaiting && (h.in.back[h.at] || f.behindVariables(h)[e.from])
+	})
+}
+
+// behindVariables returns the objects that the variables which are live after s lead to, other than
+// through a field of an entity.
+func (f *facts) behindVariables(s site) map[*object]bool {
+	return cached(f.inFrames, s, func() map[*object]bool {
+		found := map[*object]bool{}
 		for v := range s.in.f.liveAfter(s.at) {
-			roots.add(f.a.all(s.in, v))
+			behindPointers(f.a.all(s.in, v), found)
 		}
-	}
-	live(site{e.x.in, e.x.at})
-	for _, h := range f.holders[e.from] {
-		if during(h.in, h.at, e.x.giver()) {
-			if h.in.back[h.at] {
-				return true
-			}
-			live(h)
-		}
-	}
-	return f.loose[e.from] || leadsTo(roots, e.from)
+		return found
+	})
 }
 
 // leadsTo reports whether o can be reached from the pointers in from, other than through a field of an entity.
