@@ -48,7 +48,7 @@ func newTestModule(t *testing.T, files map[string]string) *testModule {
 		".decimal/go.mod":     "module example.org/decimal\n\ngo 1.26\n",
 		".decimal/decimal.go": "package decimal\n\nvar calls int\n\nfunc Half(n int) int { return n / 2 }\n\nfunc Counted(n int) int { calls++; return n }\n",
 		".decimal/parser.go":  "package decimal\n\ntype Parser struct{ calls int }\n\nfunc (p *Parser) Decode(text string) int { p.calls++; return len(text) }\n\nfunc (p *Parser) DecodeNext(into any) { p.calls++ }\n",
-		".decimal/header.go":  "package decimal\n\ntype Header struct{ Size int }\n\nfunc (h *Header) Decode(b []byte) error { h.Size = len(b); return nil }\n\nfunc (h *Header) DecodeAll(b []byte) int { return len(b) }\n\nfunc (h *Header) DecodeSome(n int) int { h.Size -= n; return n }\n\nfunc (h *Header) DecodeTo(dst, src []byte) int { return copy(dst, src) }\n",
+		".decimal/header.go":  "package decimal\n\ntype Header struct{ Size int }\n\nfunc (h *Header) Decode(b []byte) error { h.Size = len(b); return nil }\n\nfunc (h *Header) DecodeAll(b []byte) int { return len(b) }\n\nfunc (h *Header) DecodeSome(n int) int { h.Size -= n; return n }\n\nfunc (h *Header) DecodeInto(buf, into []byte) int { return copy(into, buf) }\n\nfunc (h *Header) DecodeTo(dst, src []byte) int { return copy(dst, src) }\n",
 		".decimal/try/try.go": "package try\n\nfunc Do(f func()) {\n\tdefer func() { recover() }()\n\tf()\n}\n",
 	}
 	for name, text := range files {

@@ -43,16 +43,40 @@ func (c *Checker) noteAppendsThroughVariables(b *body) {
 // mayRecover reports whether requests may call recover, also in a library. A panic may then skip
 // the assignment, and the request still commits the old slice.
 func (c *Checker) mayRecover() bool {
+	// Initialization may store functions, which requests can only get as func values.
+	runsStored := slices.ContainsFunc(c.reached, func(b *body) bool { return !b.init && b.getsFuncValue() })
 	for _, b := range c.reached {
 		isLibrary := b.pkg.Module != nil && b.pkg.Module.Path != source.SfcPath
 		isStandIn := !isLibrary && !c.Libraries.IsOwn(b.pkg) // those of package sync panic again
-		if b.init || isStandIn {
+		if b.init && !runsStored || isStandIn {
 			continue
 		}
 		for n := range ast.Preorder(b.node) {
 			if call, ok := n.(*ast.CallExpr); ok && isBuiltin(b.info(), call, "recover") {
 				return true
 			}
+		}
+	}
+	return false
+}
+
+// getsFuncValue reports whether b may use a function that it neither names nor contains.
+func (b *body) getsFuncValue() bool {
+	for n := range ast.Preorder(b.node) {
+		var t types.Type
+		switch n := n.(type) {
+		case *ast.Ident:
+			if v, ok := b.info().Uses[n].(*types.Var); ok {
+				t = v.Type()
+			}
+		case *ast.CallExpr, *ast.IndexExpr, *ast.StarExpr, *ast.TypeAssertExpr:
+			t = b.info().TypeOf(n.(ast.Expr))
+		}
+		if t == nil {
+			continue
+		}
+		if _, isFunc := t.Underlying().(*types.Signature); isFunc {
+			return true
 		}
 	}
 	return false

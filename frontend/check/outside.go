@@ -351,12 +351,19 @@ func decodedInput(fn *types.Func) int {
 	if sig.Recv() == nil || !strings.HasPrefix(fn.Name(), "Decode") || !returnsValue {
 		return 0
 	}
-	isInput := func(v *types.Var) bool {
+	isText := func(v *types.Var) bool {
 		t := v.Type().Underlying()
-		isText := t == types.Typ[types.String] || types.Identical(t, types.NewSlice(types.Typ[types.Byte]))
-		return isText && !slices.Contains([]string{"buf", "dst", "out"}, v.Name())
+		return t == types.Typ[types.String] || types.Identical(t, types.NewSlice(types.Typ[types.Byte]))
 	}
-	return 1 + slices.IndexFunc(slices.Collect(sig.Params().Variables()), isInput)
+	params := slices.Collect(sig.Params().Variables())
+	hasSeveral := slices.ContainsFunc(params[1+slices.IndexFunc(params, isText):], isText)
+	isInput := func(v *types.Var) bool {
+		if hasSeveral { // one of them may be the output, so only a clear name counts
+			return isText(v) && slices.Contains([]string{"in", "input", "src"}, v.Name())
+		}
+		return isText(v) && !slices.Contains([]string{"buf", "dst", "out"}, v.Name())
+	}
+	return 1 + slices.IndexFunc(params, isInput)
 }
 
 // readers matches the names of functions in other modules that fill what they are given, as io.ReadFull and rows.Scan do.
