@@ -14,6 +14,7 @@ import (
 
 // TestMethodsThatSearchesOfErrorsCall lets one method of an error write to a package variable. The
 // program must be refused exactly if package errors documents that the search calls the method.
+// The runner may call Error in any program.
 func TestMethodsThatSearchesOfErrorsCall(t *testing.T) {
 	t.Parallel()
 	methods := []struct{ name, code string }{
@@ -34,7 +35,7 @@ func TestMethodsThatSearchesOfErrorsCall(t *testing.T) {
 	files, isRefused := map[string]string{}, map[string]bool{}
 	for _, search := range searches {
 		for _, writer := range methods {
-			for _, chain := range []string{"shared", "layer{shared}"} {
+			for _, chain := range []string{"shared", "layer{shared}", "typed{shared}", "fixed{}"} {
 				source := errorTypes
 				for _, method := range methods {
 					statement := "_ = f.n"
@@ -46,7 +47,7 @@ func TestMethodsThatSearchesOfErrorsCall(t *testing.T) {
 				source += fmt.Sprintf("func Search() bool { var err error = %s; %s }\n", chain, search.code)
 				folder := fmt.Sprint("p", len(files))
 				files[folder+"/app.go"] = source
-				isRefused[folder] = slices.Contains(search.calls, writer.name)
+				isRefused[folder] = writer.name == "Error" || slices.Contains(search.calls, writer.name)
 			}
 		}
 	}
@@ -77,7 +78,51 @@ type layer struct{ inner error }
 
 func (layer) Error() string   { return "layer" }
 func (l layer) Unwrap() error { return l.inner }
+
+type typed struct{ inner *fault }
+
+func (typed) Error() string   { return "typed" }
+func (t typed) Unwrap() error { return t.inner }
+
+type fixed struct{}
+
+func (fixed) Error() string { return "fixed" }
+func (fixed) Unwrap() error { return shared }
 `
+
+// TestResultsOfSearchesOfErrors writes to a package variable that a method of an error has supplied.
+func TestResultsOfSearchesOfErrors(t *testing.T) {
+	t.Parallel()
+	const methods = `
+func (*fault) Error() string { return "fault" }
+
+type custom struct{}
+
+func (custom) Error() string { return "custom" }
+func (custom) As(target any) bool { *target.(**fault) = shared; return true }
+`
+	searches := []string{
+		`errors.As(fixed{}, &f)`,
+		`errors.As(custom{}, &f)`,
+		`f, _ = errors.AsType[*fault](fixed{})`,
+		`f, _ = errors.AsType[*fault](layer{custom{}})`,
+		`f = errors.Unwrap(fixed{}).(*fault)`,
+		`f = errors.Unwrap(typed{shared}).(*fault)`,
+	}
+	files := map[string]string{}
+	for i, search := range searches {
+		source := errorTypes + methods + "func Search() int { var f *fault; " + search
+		files[fmt.Sprint("reads", i, "/app.go")] = source + "; return f.n }"
+		files[fmt.Sprint("writes", i, "/app.go")] = source + "; f.n++; return 0 }"
+	}
+	m := newTestModule(t, files)
+	for i, search := range searches {
+		_, err := m.result(t, fmt.Sprint("reads", i))
+		require.NoError(t, err, search)
+		_, err = m.result(t, fmt.Sprint("writes", i))
+		require.ErrorContains(t, err, "shared", search)
+	}
+}
 
 // TestSearchesOfErrorsAreCheap searches an error of 40 possible types 40 times. The work for their
 // methods Error must not count for each search.

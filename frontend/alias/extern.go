@@ -17,17 +17,7 @@ type row struct {
 	effects []ir.Effect // ir.Effect explains the letters
 	uses    ir.HostUse  // which methods of its arguments it may call; if 0, it calls no func values either
 	isPure  bool        // it is a function with //sfc:pure
-	methods []string    // if not nil, the only methods that it calls
-}
-
-// chainMethods has the methods that the functions which search a chain of errors call. None of
-// the functions calls Error. An outside function may return any error type of the program, so each
-// test of its error would otherwise cost an instance for each of those types.
-var chainMethods = map[string][]string{
-	"go:errors.As":     {"As", "Unwrap"},
-	"go:errors.AsType": {"As", "Unwrap"},
-	"go:errors.Is":     {"Is", "Unwrap"},
-	"go:errors.Unwrap": {"Unwrap"},
+	methods []string    // its entry in chainMethods, or nil
 }
 
 // calls reports whether the library function may call the method of an interface value.
@@ -44,11 +34,7 @@ func (a *analysis) row(name string) *row {
 		e := a.p.Extern(name)
 		effects, _ := ir.ParseEffects(e.Effects, len(e.Params)) // the verifier has refused invalid effects
 		generic, _, _ := strings.Cut(name, "[")
-		r := &row{effects: effects, uses: e.Uses(a.p), isPure: e.Link != "", methods: chainMethods[generic]}
-		if r.methods != nil {
-			r.uses &= ir.OnErrors
-		}
-		return r
+		return &row{effects: effects, uses: e.Uses(a.p), isPure: e.Link != "", methods: chainMethods[generic]}
 	})
 }
 
@@ -62,7 +48,9 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 	for _, v := range o.args {
 		src.add(follow(a.all(in, v), func(x *object) bool { return wraps(o) && wraps(x.class.madeBy) }))
 	}
-	if r.uses != 0 {
+	if r.methods != nil {
+		a.searchChain(in, o, r, src)
+	} else if r.uses != 0 {
 		for _, v := range o.args {
 			a.callBack(in, o, v, src)
 		}

@@ -156,6 +156,8 @@ func (a *analysis) run() {
 		a.settle()
 	}
 	a.settle() // the last round may have copied constants
+	a.askErrorsForTexts()
+	a.settle()
 }
 
 // object returns the object with the given key. If there is none, it creates one of the given kind, with contents of type
