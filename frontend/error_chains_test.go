@@ -14,7 +14,6 @@ import (
 
 // TestMethodsThatSearchesOfErrorsCall lets one method of an error write to a package variable. The
 // program must be refused exactly if package errors documents that the search calls the method.
-// The runner may call Error in any program.
 func TestMethodsThatSearchesOfErrorsCall(t *testing.T) {
 	t.Parallel()
 	methods := []struct{ name, code string }{
@@ -47,7 +46,7 @@ func TestMethodsThatSearchesOfErrorsCall(t *testing.T) {
 				source += fmt.Sprintf("func Search() bool { var err error = %s; %s }\n", chain, search.code)
 				folder := fmt.Sprint("p", len(files))
 				files[folder+"/app.go"] = source
-				isRefused[folder] = writer.name == "Error" || slices.Contains(search.calls, writer.name)
+				isRefused[folder] = slices.Contains(search.calls, writer.name)
 			}
 		}
 	}
@@ -90,6 +89,39 @@ func (fixed) Error() string { return "fixed" }
 func (fixed) Unwrap() error { return shared }
 `
 
+// TestWritesThatErrorsMayNotMake has programs that must be accepted.
+func TestWritesThatErrorsMayNotMake(t *testing.T) {
+	t.Parallel()
+	const reads = "func (*fault) Error() string { return `fault` }\n"
+	programs := []struct {
+		code     string
+		warnings []string
+	}{
+		{`func (f *fault) Error() string { f.n++; return "fault" }
+		func Run() error { return errors.Unwrap(fixed{}) }`, []string{"SF1204"}},
+
+		{reads + `type logger struct{ n int }
+		func (l *logger) Error() *logger { l.n++; return l }
+		var log any = &logger{}
+		func Run() bool { return log == errors.New("") }`, nil},
+
+		{reads + `func (*fault) Unwrap() error { return shared }
+		func Run() { errors.Unwrap(layer{&fault{}}).(*fault).n++ }`, nil},
+
+		{reads + `type mine struct{ f *fault }
+		func (mine) Error() string { return "mine" }
+		func (mine) Unwrap() error { return typed{shared} }
+		func Run() { m, _ := errors.AsType[mine](mine{&fault{}}); m.f.n++ }`, nil},
+	}
+	for _, p := range programs {
+		var codes []string
+		for _, d := range accepted(t, errorTypes+p.code).Warnings {
+			codes = append(codes, d.Code)
+		}
+		assert.Equal(t, p.warnings, codes, p.code)
+	}
+}
+
 // TestResultsOfSearchesOfErrors writes to a package variable that a method of an error has supplied.
 func TestResultsOfSearchesOfErrors(t *testing.T) {
 	t.Parallel()
@@ -106,6 +138,7 @@ func (custom) As(target any) bool { *target.(**fault) = shared; return true }
 		`errors.As(custom{}, &f)`,
 		`f, _ = errors.AsType[*fault](fixed{})`,
 		`f, _ = errors.AsType[*fault](layer{custom{}})`,
+		`e, _ := errors.AsType[error](fixed{}); f = errors.Unwrap(e).(*fault)`,
 		`f = errors.Unwrap(fixed{}).(*fault)`,
 		`f = errors.Unwrap(typed{shared}).(*fault)`,
 	}

@@ -47,6 +47,8 @@ type instance struct {
 type tree struct {
 	depth int // the number of invocations above it that have an instance for each caller
 	spent int // units of work that it has taken
+
+	assumed bool // only the runner calls the root, if at all; see askErrorsForTexts
 }
 
 // A nest is all that runs during an outermost call of a func value or interface. Its chains cannot be counted in advance.

@@ -4,7 +4,6 @@ package alias
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -27,21 +26,45 @@ func (a *analysis) searchChain(in *instance, o *op, r *row, src *set) {
 	if len(o.dsts) > 0 {
 		found = o.dsts[0]
 	}
-	if found != nil && strings.HasPrefix(o.name, "go:errors.AsType") {
+	if o.name == "go:errors.Unwrap" {
+		a.unwrapOnce(in, o, r, found)
+		return
+	}
+	if found != nil {
 		src.add(a.targetOf(in, o, found))
 	}
 	for known := 0; known < len(src.numbers); {
 		known = len(src.numbers)
-		for p := range src.all() {
-			if p.o.box {
-				a.callMethods(in, o, p, src, r)
-			}
+		for p := range src.filter(isBox).all() {
+			a.callMethods(in, o, p, src, r)
 		}
+	}
+	if found == nil {
+		return
+	}
+	for p := range src.filter(isBox).all() {
+		switch {
+		case p.o.opaque || p.o.typ == nil: // an error of the library, which may wrap those of the program
+			a.putFitting(in, found, one(p))
+		case p.o.typ.Equal(found.typ):
+			a.load(in, found, one(p), "", found.typ)
+		case ir.IsInterface(a.p, found.typ) && ir.Implements(a.p, p.o.typ, found.typ):
+			a.put(in, found, "", one(p))
+		}
+	}
+}
+
+func isBox(p pointer) bool { return p.o.box }
+
+// unwrapOnce applies the call o of errors.Unwrap, whose result is found.
+func (a *analysis) unwrapOnce(in *instance, o *op, r *row, found *value) {
+	for p := range a.all(in, o.args[0]).filter(isBox).all() {
+		a.callMethods(in, o, p, &set{}, r)
 	}
 	for _, callee := range in.called[o] {
 		for _, end := range callee.f.returns() {
 			for _, inner := range end.args {
-				a.putFitting(in, found, open(a.all(callee, inner)))
+				a.putFitting(in, found, fromMemory(a.all(callee, inner)))
 			}
 		}
 	}
@@ -70,12 +93,14 @@ func (a *analysis) askErrorsForTexts() {
 			continue
 		}
 		method := a.method(box.typ, "Error")
-		if method == nil || len(method.Params) != 1 {
+		if method == nil || !ir.Implements(a.p, box.typ, &ir.Type{Kind: ir.Error}) {
 			continue
 		}
 		for _, h := range box.mem {
 			if a.objectsOf(h.set).meets(constants) {
-				a.receive(a.root(method), pointer{o: box})
+				root := a.root(method)
+				root.tree.assumed = true
+				a.receive(root, pointer{o: box})
 			}
 		}
 	}

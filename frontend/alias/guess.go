@@ -15,6 +15,7 @@ const (
 	guessLibrary   = "the library may write to anything that its argument leads to"
 	guessMerged    = "it has analyzed several calls of a function as one"
 	guessRepeated  = "it depends on whether several calls get the same memory"
+	guessText      = "it depends on whether the error is returned or stored"
 )
 
 // guess returns why the analysis is not sure that the write w shows the copy e, or "".
@@ -64,6 +65,8 @@ func (f *facts) hasChosenRoom(o *object) bool {
 // guessOfWrite returns why the analysis is not sure that w writes to its object, or "".
 func (f *facts) guessOfWrite(w *event) string {
 	switch {
+	case w.in.tree.assumed:
+		return guessText
 	case w.o.kind == global && w.path == "" && w.o.hostVar == "": // the program has taken its address
 		return ""
 	case w.effect == 'W' && !f.a.objectsOf(unboxed(f.a.all(w.in, w.val))).has(w.through):
