@@ -127,12 +127,22 @@ func processesOnce(t T, b *Bench) {
 	rnd := b.Rand(t, "processes")
 	e := newErrands(t, b)
 	defer stop(t, e.service)
+	// On a busy machine, the short timers are due before a target that ignores their delay runs them.
+	// A timer for tomorrow shows that fault at any speed.
+	var distant string
+	e.work(rnd, 1, func(c *client) {
+		distant = c.id()
+		c.check(c.retry(To("Send", distant, "timer", (24 * time.Hour).Milliseconds()).With(distant)))
+	})
 	e.work(rnd, 8, func(c *client) {
 		for range b.Times(100) {
 			e.send(c)
 		}
 	})
 	e.judge(patience)
+	if _, fault := e.state(e.service.Session(), distant); fault != "" { // it has no kind, so no step is expected
+		t.Errorf("%s, whose timer is due tomorrow: %s", distant, fault)
+	}
 }
 
 func processesUnderKills(t T, b *Bench) {

@@ -39,7 +39,7 @@ var faultyStarts = map[string]func(*ir.Start) []ir.Instr{
 var symptoms = map[string]string{
 	"loses timers":  "of the kind timer: ",
 	"repeats calls": "its steps are [1 1",
-	"calls early":   "of the kind timer: a step came before its time",
+	"calls early":   "whose timer is due tomorrow: its steps are [1], not []",
 }
 
 func TestFaultsOfProcessesAreCaught(t *testing.T) {
