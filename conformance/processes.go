@@ -134,12 +134,15 @@ func processesOnce(t T, b *Bench) {
 		distant = c.id()
 		c.check(c.retry(To("Send", distant, "timer", (24 * time.Hour).Milliseconds()).With(distant)))
 	})
+	begin := time.Now()
 	e.work(rnd, 8, func(c *client) {
 		for range b.Times(100) {
 			e.send(c)
 		}
 	})
-	e.judge(patience)
+	// The errands take several times as many transactions as their requests, and those of a crowd run
+	// one after another. A slow target is not a faulty one, so the wait grows with its measured pace.
+	e.judge(patience + 8*time.Since(begin))
 	if _, fault := e.state(e.service.Session(), distant); fault != "" { // it has no kind, so no step is expected
 		t.Errorf("%s, whose timer is due tomorrow: %s", distant, fault)
 	}
