@@ -122,7 +122,7 @@ func TestWritesThatErrorsMayNotMake(t *testing.T) {
 	}
 }
 
-// TestResultsOfSearchesOfErrors writes to a package variable that a method of an error has supplied.
+// TestResultsOfSearchesOfErrors writes to a package variable that a method of an error supplies.
 func TestResultsOfSearchesOfErrors(t *testing.T) {
 	t.Parallel()
 	const methods = `

@@ -44,7 +44,7 @@ func (a *analysis) searchChain(in *instance, o *op, r *row, src *set) {
 	}
 	for p := range src.filter(isBox).all() {
 		switch {
-		case p.o.opaque || p.o.typ == nil: // an error of the library, which may wrap those of the program
+		case p.o.opaque || p.o.typ == nil: // an error of the library, which may wrap others
 			a.putFitting(in, found, one(p))
 		case p.o.typ.Equal(found.typ):
 			a.load(in, found, one(p), "", found.typ)

@@ -366,7 +366,8 @@ func (a *analysis) putFitting(in *instance, v *value, src *set) {
 }
 
 // callMethods applies the calls that a library function makes to methods of an argument, such as Error or String. box is
-// an interface value that contains the receiver. src is as for callBack. r describes the library function.
+// an interface value that contains the receiver. src is as for callBack. r describes the library
+// function.
 func (a *analysis) callMethods(in *instance, o *op, box pointer, src *set, r *row) {
 	t := box.o.typ
 	if t == nil || t.Kind == ir.RefKind {
