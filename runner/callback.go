@@ -20,6 +20,8 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"github.com/petermattis/goid"
 )
 
 // Limits for the code that runs on a thread from [Called] or [Callback].
@@ -235,8 +237,19 @@ func pendingStop() (Stop, bool) {
 	return s.(Stop), true
 }
 
-// goroutine returns the number of the current goroutine. The stack trace begins with it: "goroutine 7 [running]:".
+// goroutine returns the number of the current goroutine. No number is used twice.
 func goroutine() uint64 {
+	if goidIsRight() {
+		return uint64(goid.Get())
+	}
+	return tracedGoroutine()
+}
+
+// goidIsRight reports whether package goid, which reads the runtime's memory, knows this version of Go.
+var goidIsRight = sync.OnceValue(func() bool { return uint64(goid.Get()) == tracedGoroutine() })
+
+// tracedGoroutine is like goroutine, but slow. The stack trace begins with "goroutine 7 [running]:".
+func tracedGoroutine() uint64 {
 	var buf [64]byte
 	text := bytes.TrimPrefix(buf[:runtime.Stack(buf[:], false)], []byte("goroutine "))
 	digits, _, _ := bytes.Cut(text, []byte(" "))
