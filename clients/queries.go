@@ -19,7 +19,7 @@ type %[1]s struct {
 	After      string 'json:"after,omitempty"'      // Next of the previous page
 	Count      bool   'json:"count,omitempty"'      // a group with the number of entities, instead of them
 	Sum        string 'json:"sum,omitempty"'        // likewise, with the sum of this field
-	Group      string 'json:"group,omitempty"'      // likewise, with a group for each value of this field
+	Group      string 'json:"group,omitempty"'      // likewise, with a group for each value of this field or expression
 }
 
 // A %[2]s is the result of a query, from one snapshot.
@@ -40,7 +40,9 @@ type %[3]s[R, S any] struct {
 type %[4]s struct {
 	Value json.RawMessage // of the field that the query names as Group
 	Count int
-	Sum   json.Number
+	Sum   json.Number // empty if the sum is shown as no number, such as "$12.50"
+
+	SumJSON json.RawMessage 'json:"-"' // the sum as the type of its field shows it
 }
 
 // queryPage returns a page of entities. ref returns the reference for a key.
@@ -50,8 +52,11 @@ func queryPage[R, S any](ctx context.Context, t *transport, typ string, q %[1]s,
 			Key, Error string
 			State      json.RawMessage
 		}
-		Groups []%[4]s
-		Next   string
+		Groups []struct {
+			Value, Sum json.RawMessage
+			Count      int
+		}
+		Next string
 	}
 	err := t.query(ctx, struct {
 		Type string 'json:"type"'
@@ -60,7 +65,12 @@ func queryPage[R, S any](ctx context.Context, t *transport, typ string, q %[1]s,
 	if err != nil {
 		return nil, err
 	}
-	page := &%[2]s[R, S]{Groups: found.Groups, Next: found.Next}
+	page := &%[2]s[R, S]{Next: found.Next}
+	for _, g := range found.Groups {
+		var number json.Number
+		_ = json.Unmarshal(g.Sum, &number) // other JSON leaves it empty
+		page.Groups = append(page.Groups, %[4]s{Value: g.Value, Count: g.Count, Sum: number, SumJSON: g.Sum})
+	}
 	for _, e := range found.Entities {
 		m := %[3]s[R, S]{Ref: ref(e.Key), Error: e.Error}
 		if e.Error == "" {
@@ -134,14 +144,14 @@ export interface %[1]s {
   count?: boolean
   /** Likewise, with the sum of this field. */
   sum?: string
-  /** Likewise, with a group for each value of this field. */
+  /** Likewise, with a group for each value of this field or expression. */
   group?: string
 }
 
 /** The result of a query, from one snapshot. next is absent on the last page. */
 export interface %[2]s<R, S> {
   entities: %[3]s<R, S>[]
-  groups: { value?: any, count: number, sum?: number | bigint }[]
+  groups: { value?: any, count: number, sum?: any }[]
   next?: string
 }
 

@@ -64,6 +64,8 @@ type Dec struct {
 	pages  Pages     // nil if the state has none
 	entire bool      // read all pages at once
 	sets   []PageSet // that were read
+
+	projected bool // the input has only some fields of a state; see project.go
 }
 
 // place is a position in the input together with a type.

@@ -67,6 +67,9 @@ func (d *Dec) Migrate(run func(*Thread) error) {
 	if d.provisional || d.unknown != nil { // see the top of dec.go
 		return
 	}
+	if d.projected {
+		d.fail("a migration needs the whole state")
+	}
 	t := Callback()
 	t.limits, t.facts = DefaultLimits(), d.p.tables()
 	t.Budget, t.bytes = t.limits.Steps, t.limits.Bytes

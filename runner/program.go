@@ -72,8 +72,10 @@ type EntityType struct {
 
 // An Index is a field of an entity type by whose values queries find entities.
 type Index struct {
-	Field string              // its name in filters
-	Value func(state any) any // returns its value, as a string, int64, uint64, float32, float64, bool or time.Time
+	Field string // its name in filters; for a nested field, a path such as Terms.Rate
+	// Value returns its value, as a string, int64, uint64, float32, float64, bool or time.Time. Value
+	// is nil for pointers, types with a marshaler, and the fields of embedded and nested structs.
+	Value func(state any) any
 
 	Stored string // the name under which it was first stored, unless that is Field
 }

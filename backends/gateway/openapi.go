@@ -199,12 +199,13 @@ func (d *describer) fixed() {
 	selection := object{
 		"type": "object", "required": []string{"type"}, "additionalProperties": false,
 		"properties": object{"type": text, "key": text, "where": whereSchema(), "after": text, "limit": limitSchema(),
-			"order": field("by which the entities are ordered"), "descending": flag, "count": flag, "sum": field("that is added up"), "group": field("for each value of which there is a group"),
+			"order": field("by which the entities are ordered"), "descending": flag, "count": flag, "sum": field("that is added up"), "group": field("or expression for each value of which there is a group"),
+			"args": object{"type": "object", "description": "values that where and group can name"}, "keysOnly": flag,
 		},
 	}
 	found := foundSchema(object{}, object{})
 	found["properties"].(object)["groups"] = object{"type": "array", "description": "instead of entities, if the selection has count, sum or group", "items": object{
-		"type": "object", "required": []string{"count"}, "properties": object{"value": object{}, "count": number, "sum": object{"type": "number"}},
+		"type": "object", "required": []string{"count"}, "properties": object{"value": object{}, "count": number, "sum": object{"description": "as the type of the field shows it"}},
 	}}
 	found["properties"].(object)["type"] = text
 	selections := object{"type": "array", "items": selection, "minItems": 1, "maxItems": maxSelections}

@@ -5,12 +5,12 @@ package gateway
 import (
 	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/stateful-entities/sfc/internal/compile/irjson"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -53,7 +53,7 @@ func (d *describer) schema(t *ir.Type) (object, error) {
 		}
 		return key, nil
 	case ir.ListKind:
-		if ir.Underlying(d.p, t.Elem).Kind == ir.U8 && !d.marshals(t.Elem) {
+		if ir.Underlying(d.p, t.Elem).Kind == ir.U8 && !irjson.Marshals(d.p, t.Elem) {
 			return object{"type": "string", "format": "byte", "nullable": true}, nil
 		}
 		return d.list(t, object{"type": "array", "nullable": true})
@@ -115,7 +115,7 @@ func (d *describer) named(t *ir.Type) (object, error) {
 		}
 	default:
 		s, err := d.schema(u)
-		if err == nil && d.marshals(t) {
+		if err == nil && irjson.Marshals(d.p, t) {
 			s[customKey] = true
 		}
 		return s, err
@@ -123,18 +123,10 @@ func (d *describer) named(t *ir.Type) (object, error) {
 	// The suffix distinguishes the schema of values from that of states: values contain only exported fields.
 	return d.component(id, ".value", func() (object, error) {
 		s, err := describe(u)
-		if err == nil && d.marshals(t) {
+		if err == nil && irjson.Marshals(d.p, t) {
 			s[customKey] = true
 		}
 		return s, err
-	})
-}
-
-// marshals reports whether t, or a pointer to it, has a marshaler.
-func (d *describer) marshals(t *ir.Type) bool {
-	return slices.ContainsFunc([]string{"MarshalJSON", "MarshalText"}, func(name string) bool {
-		m, _ := ir.MethodOf(d.p, &ir.Type{Kind: ir.PtrKind, Elem: t}, name)
-		return m != nil
 	})
 }
 
@@ -156,9 +148,9 @@ func (d *describer) structSchema(t *ir.Type, all bool) (object, error) {
 		return nil, fmt.Errorf("%s is not a struct", t)
 	}
 	properties, hidden, omitted := object{}, object{}, []string{}
-	for _, f := range d.jsonFields(t) {
+	for _, f := range irjson.Fields(d.p, t) {
 		into := properties
-		if first, _ := utf8.DecodeRuneInString(f.Name); !all && !unicode.IsUpper(first) && d.embedded(f.FieldDef) == nil {
+		if first, _ := utf8.DecodeRuneInString(f.Name); !all && !unicode.IsUpper(first) && irjson.Embedded(d.p, f.FieldDef) == nil {
 			if into = hidden; !d.inState {
 				continue
 			}
@@ -167,15 +159,15 @@ func (d *describer) structSchema(t *ir.Type, all bool) (object, error) {
 		if err != nil {
 			return nil, err
 		}
-		if slices.Contains(f.options, "string") && d.isQuotable(f.Type) {
+		if irjson.IsQuoted(d.p, f) {
 			schema = object{"type": "string", "description": "a value of JSON within a text"}
 			if f.Type.Kind == ir.PtrKind {
 				schema["nullable"], schema["format"] = true, "json"
 			}
 		}
-		into[f.name] = schema
-		if f.behindPointer || slices.Contains(f.options, "omitempty") || slices.Contains(f.options, "omitzero") {
-			omitted = append(omitted, f.name)
+		into[f.Key] = schema
+		if f.BehindPointer || slices.Contains(f.Options, "omitempty") || slices.Contains(f.Options, "omitzero") {
+			omitted = append(omitted, f.Key)
 		}
 	}
 	s := object{"type": "object", "properties": properties}
@@ -186,69 +178,4 @@ func (d *describer) structSchema(t *ir.Type, all bool) (object, error) {
 		s[omittedKey] = omitted
 	}
 	return s, nil
-}
-
-// A jsonField is a field of a struct, or of a struct that is embedded in it.
-type jsonField struct {
-	*ir.FieldDef
-	name          string   // in JSON
-	tagged        bool     // whether the name is from the tag
-	options       []string // of the tag
-	behindPointer bool     // whether it is in a struct that is embedded by a pointer
-}
-
-// jsonFields returns the fields of a struct, unexported ones included. Like package encoding/json, it replaces an embedded struct with its
-// fields. Of several with one name the outermost counts, or among these the one with a tag; if that does not decide, none does.
-func (d *describer) jsonFields(t *ir.Type) (found []jsonField) {
-	taken, seen := map[string]bool{}, map[string]bool{} // names of fields and of structs, on the levels above
-	for level := []jsonField{{FieldDef: &ir.FieldDef{Type: t}}}; len(level) > 0; {
-		var here, next []jsonField
-		for _, outer := range level {
-			fields, _ := ir.Fields(d.p, outer.Type)
-			for _, f := range fields {
-				tag := reflect.StructTag(f.Tag).Get("json")
-				name, options, _ := strings.Cut(tag, ",")
-				if inner := d.embedded(f); inner != nil && name == "" {
-					next = append(next, jsonField{FieldDef: &ir.FieldDef{Type: inner}, behindPointer: outer.behindPointer || f.Type.Kind == ir.PtrKind})
-				} else if tag != "-" && f.Name != "_" && !taken[cmp.Or(name, f.Name)] {
-					here = append(here, jsonField{f, cmp.Or(name, f.Name), name != "", strings.Split(options, ","), outer.behindPointer})
-				}
-			}
-			seen[ir.Underlying(d.p, outer.Type).Name] = true
-		}
-		rivals := map[string][]jsonField{}
-		for _, f := range here {
-			rivals[f.name], taken[f.name] = append(rivals[f.name], f), true
-		}
-		for _, f := range here {
-			all := rivals[f.name]
-			if tagged := slices.DeleteFunc(slices.Clone(all), func(g jsonField) bool { return !g.tagged }); len(all) == 1 || f.tagged && len(tagged) == 1 {
-				found = append(found, f)
-			}
-		}
-		level = slices.DeleteFunc(next, func(f jsonField) bool { return seen[ir.Underlying(d.p, f.Type).Name] })
-	}
-	return found
-}
-
-// isQuotable reports whether the option "string" in the tag of a field applies to its type, as in encoding/json.
-func (d *describer) isQuotable(t *ir.Type) bool {
-	if t.Kind == ir.PtrKind {
-		t = t.Elem
-	}
-	k := ir.Underlying(d.p, t).Kind
-	_, integer := integers[k]
-	return (integer || k == ir.Bool || k == ir.String || k == ir.F32 || k == ir.F64) && !d.marshals(t)
-}
-
-// embedded returns the struct type that f embeds by value or by pointer, or nil.
-func (d *describer) embedded(f *ir.FieldDef) *ir.Type {
-	t := f.Type
-	if t.Kind == ir.PtrKind {
-		t = t.Elem
-	}
-	if _, ok := ir.Fields(d.p, t); !f.Embedded || !ok {
-		return nil
-	}
-	return t
 }

@@ -160,7 +160,7 @@ func (h *Handler) selections(w http.ResponseWriter, r *http.Request) ([]Selectio
 		err = errors.New("there is more behind the object")
 	}
 	if err != nil {
-		return nil, Errorf("InvalidArgument", `the body: %v (want {"select": [{"type", "key", "where", "after", "limit", "order", "descending", "count", "sum", "group"}]})`, err)
+		return nil, Errorf("InvalidArgument", `the body: %v (want {"select": [{"type", "key", "where", "after", "limit", "order", "descending", "count", "sum", "group", "args", "keysOnly"}]})`, err)
 	}
 	if len(q.Select) == 0 {
 		return nil, Errorf("InvalidArgument", "the body: want 1 to %d selections, got 0", maxSelections)

@@ -5,23 +5,18 @@ package storage
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
-	"math"
 	"slices"
-	"strconv"
-	"strings"
-	"time"
-	"unicode/utf8"
+	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/stateful-entities/sfc/backends/gateway/where"
 	"github.com/stateful-entities/sfc/backends/storage/internal/database"
+	"github.com/stateful-entities/sfc/internal/query"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -38,52 +33,16 @@ func unreadableKey(ty *runner.EntityType, at []byte) []byte {
 	return append(unreadablePrefix(ty), at[len(typePrefix(ty.Name)):]...)
 }
 
-// appendValue appends the value of an indexed field to a key, in such a way that the database orders the keys by value, and no value is the beginning
-// of another one. A string ends with 00 01, and its zero bytes become 00 ff. Filters see strings as JSON has them, with U+FFFD in place of each byte that is not
-// UTF-8, and so does the index. An integer begins with 0 if it is negative, and else with 1. Floats and times, too, have the values that JSON shows.
-func appendValue(k []byte, value any) []byte {
-	switch v := value.(type) {
-	case string:
-		if !utf8.ValidString(v) {
-			v = string([]rune(v))
-		}
-		return append(append(k, strings.ReplaceAll(v, "\x00", "\x00\xff")...), 0, 1)
-	case bool:
-		if v {
-			return append(k, 1)
-		}
-		return append(k, 0)
-	case int64:
-		if v < 0 {
-			return binary.BigEndian.AppendUint64(append(k, 0), uint64(v))
-		}
-		return binary.BigEndian.AppendUint64(append(k, 1), uint64(v))
-	case uint64:
-		return binary.BigEndian.AppendUint64(append(k, 1), v)
-	case float32:
-		shown, _ := strconv.ParseFloat(strconv.FormatFloat(float64(v), 'g', -1, 32), 64) // it parses what it has formatted
-		return appendValue(k, shown)
-	case float64: // nine bytes, like an integer
-		switch {
-		case math.IsNaN(v):
-			return binary.BigEndian.AppendUint64(append(k, floatNaN), 0)
-		case v < 0:
-			return binary.BigEndian.AppendUint64(append(k, floatNegative), ^math.Float64bits(v))
-		}
-		return binary.BigEndian.AppendUint64(append(k, floatOther), math.Float64bits(math.Abs(v))) // -0 equals 0
-	case time.Time:
-		_, offset := v.Zone() // JSON leaves out its seconds
-		return binary.BigEndian.AppendUint32(appendValue(k, v.Unix()+int64(offset%60)), uint32(v.Nanosecond()))
-	}
-	panic(fmt.Sprintf("a value of type %T cannot be indexed", value)) // a fault of the generated code
-}
+// indexes caches the result of query.Indexes for each entity type.
+var indexes sync.Map
 
-// The first bytes of floats in an index.
-const (
-	floatNaN = iota
-	floatNegative
-	floatOther
-)
+func indexesOf(ty *runner.EntityType) []*query.Index {
+	list, ok := indexes.Load(ty)
+	if !ok {
+		list, _ = indexes.LoadOrStore(ty, query.Indexes(ty))
+	}
+	return list.([]*query.Index)
+}
 
 // indexKeys returns the database keys for an entity in the indexes of its type. They end like the key of its state.
 func indexKeys(ty *runner.EntityType, key string, state any) (keys []string) {
@@ -94,8 +53,8 @@ func indexKeys(ty *runner.EntityType, key string, state any) (keys []string) {
 	if err != nil {
 		return nil // no entity of the type can have this key
 	}
-	for _, ix := range ty.Indexes {
-		keys = append(keys, string(append(appendValue(indexPrefix(ty, ix.Field), ix.Value(state)), at[len(typePrefix(ty.Name)):]...)))
+	for _, ix := range indexesOf(ty) {
+		keys = append(keys, string(append(ix.Append(indexPrefix(ty, ix.Field), state), at[len(typePrefix(ty.Name)):]...)))
 	}
 	return keys
 }
@@ -158,9 +117,9 @@ func buildIndexes(db *database.DB, commit commitFunc, p *runner.Program, log *sl
 	meanwhile := map[string]string{}
 	for _, ty := range p.Types {
 		unreadable := string(unreadablePrefix(ty))
-		for _, ix := range ty.Indexes {
+		for _, ix := range indexesOf(ty) {
 			prefix := string(indexPrefix(ty, ix.Field))
-			want[prefix] = fmt.Sprintf("%s%T %s %s", completeIndex, ix.Value(ty.New()), ix.Stored, ty.Migrated) // other migrations give other values
+			want[prefix] = fmt.Sprintf("%s%s %s %s", completeIndex, ix.Encoding, ix.Stored, ty.Migrated) // other migrations give other values
 			want[unreadable] = "unreadable"
 			meanwhile[prefix], meanwhile[unreadable] = partialIndex, cmp.Or(meanwhile[unreadable], partialIndex)
 			if have[prefix] == want[prefix] { // it stays, and so does the list of the entities that it lacks
@@ -175,7 +134,7 @@ func buildIndexes(db *database.DB, commit commitFunc, p *runner.Program, log *sl
 		return err
 	}
 	for _, ty := range p.Types {
-		for i, ix := range ty.Indexes {
+		for i, ix := range indexesOf(ty) {
 			if meanwhile[string(indexPrefix(ty, ix.Field))] != partialIndex {
 				continue
 			}
@@ -252,138 +211,4 @@ func after(prefix []byte) []byte {
 	k := bytes.Clone(prefix[:n])
 	k[n-1]++
 	return k
-}
-
-// candidates is like [view.indexed], and also takes the unreadable entities, which may satisfy any condition. listed is true for those.
-func (s *view) candidates(ty *runner.EntityType, conditions []where.Condition, from []byte, take func(key []byte, listed bool) (bool, error)) (done bool, err error) {
-	prefix := unreadablePrefix(ty)
-	next, none, more := slices.Concat(prefix, from), true, true
-	if err := s.scan(next, after(prefix), func(_, _ []byte) (bool, error) { none = false; return false, nil }); err != nil {
-		return false, err
-	}
-	takeUpTo := func(end []byte) error {
-		if none || !more {
-			return nil
-		}
-		return s.scan(next, end, func(k, _ []byte) (_ bool, err error) {
-			more, err = take(k[len(prefix):], true)
-			return more, err
-		})
-	}
-	done, err = s.indexed(ty, conditions, from, func(key []byte) (_ bool, err error) {
-		end := slices.Concat(prefix, key, []byte{0})
-		if err := takeUpTo(end[:len(end)-1]); err != nil || !more {
-			return false, err
-		}
-		next = end
-		more, err = take(key, false)
-		return more, err
-	})
-	if done && err == nil {
-		err = takeUpTo(after(prefix))
-	}
-	return done, err
-}
-
-// indexed looks for entities that satisfy the conditions of a filter in an index. It calls take with the key of each, without the prefix of the type, in the order of
-// keys and after the key from, until take returns false. It returns false if there is no index for any of the conditions, or if it has too many entities.
-func (s *view) indexed(ty *runner.EntityType, conditions []where.Condition, from []byte, take func(key []byte) (bool, error)) (done bool, err error) {
-	for _, ix := range ty.Indexes {
-		prefix := indexPrefix(ty, ix.Field)
-		low, end, exact := prefix, after(prefix), false
-		bounded := false
-		for _, c := range conditions {
-			if c.Field != ix.Field {
-				continue
-			}
-			at := appendValue(prefix[:len(prefix):len(prefix)], c.Value)
-			if _, isFloat := c.Value.(float64); isFloat { // NaN is in no range
-				low = greater(low, append(prefix[:len(prefix):len(prefix)], floatNegative))
-			}
-			switch c.Op {
-			case "==":
-				low, end, exact = at, after(at), true
-			case ">=":
-				low = greater(low, at)
-			case ">":
-				low = greater(low, after(at))
-			case "<":
-				end = lesser(end, at)
-			case "<=":
-				end = lesser(end, after(at))
-			}
-			if bounded = true; exact {
-				break
-			}
-		}
-		if !bounded {
-			continue
-		}
-		value := len(low) // where the key of the entity begins, if all have the same value
-		if exact {
-			low = append(low[:len(low):len(low)], from...)
-		}
-		if bytes.Compare(low, end) >= 0 {
-			return true, nil
-		}
-		if exact {
-			return true, s.scan(low, end, func(k, _ []byte) (bool, error) { return take(k[value:]) })
-		}
-		keys, err := s.sorted(low, end, len(prefix), ix.Value(ty.New()), from)
-		if err != nil || keys == nil {
-			return false, err
-		}
-		for _, k := range keys {
-			if more, err := take(k); !more || err != nil {
-				return true, err
-			}
-		}
-		return true, nil
-	}
-	return false, nil
-}
-
-// sorted returns the keys of the entities in a range of an index, from the key from on and in order. It returns nil if there are more than a query may examine. The value in
-// each key begins at the offset prefix and is of the same type as like.
-func (s *view) sorted(low, end []byte, prefix int, like any, from []byte) ([][]byte, error) {
-	keys := [][]byte{}
-	err := s.scan(low, end, func(k, _ []byte) (bool, error) {
-		if len(keys) == where.MaxLooked {
-			keys = nil
-			return false, nil
-		}
-		if k = k[prefix+valueLength(k[prefix:], like):]; bytes.Compare(k, from) >= 0 {
-			keys = append(keys, bytes.Clone(k))
-		}
-		return true, nil
-	})
-	slices.SortFunc(keys, bytes.Compare)
-	return keys, err
-}
-
-// valueLength returns the length of the value at the beginning of k, which appendValue has written for a value of the same type as like.
-func valueLength(k []byte, like any) int {
-	switch like.(type) {
-	case string:
-		return bytes.Index(k, []byte{0, 1}) + 2
-	case bool:
-		return 1
-	case time.Time:
-		return 13
-	}
-	return 9
-}
-
-func greater(a, b []byte) []byte {
-	if bytes.Compare(a, b) > 0 {
-		return a
-	}
-	return b
-}
-
-func lesser(a, b []byte) []byte {
-	if bytes.Compare(a, b) < 0 {
-		return a
-	}
-	return b
 }

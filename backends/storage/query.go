@@ -7,15 +7,14 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/backends/gateway/where"
 	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/internal/http/api"
+	"github.com/stateful-entities/sfc/internal/query"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -34,13 +33,13 @@ func (e *Engine) Query(ctx context.Context, selections ...execution.Selection) (
 			return ctx.Err()
 		}
 		cut = &execution.Snapshot{Position: s.position}
-		var work where.Work
+		var work query.Work
 		for _, sel := range selections {
-			picker, err := s.query(ctx, sel, &work)
+			found, err := s.query(ctx, sel, &work)
 			if err != nil {
 				return err
 			}
-			cut.Select = append(cut.Select, picker.Found)
+			cut.Select = append(cut.Select, found)
 		}
 		api.SetFormerFields(cut)
 		return nil
@@ -216,59 +215,6 @@ func (s *view) begin(ctx context.Context) (err error) {
 		return err
 	}
 	return s.e.wait(ctx, s.position)
-}
-
-func (s *view) query(ctx context.Context, sel execution.Selection, work *where.Work) (*where.Picker, error) {
-	ty := s.e.entityType(sel.Type)
-	if ty == nil {
-		return nil, execution.Errorf("NotFound", "no entity type %q", sel.Type)
-	}
-	from, end, fail := bounds(ty, sel)
-	if fail != nil {
-		return nil, fail
-	}
-	picker, fail := where.NewPicker(s.e.codec, ty, sel, work)
-	if fail != nil {
-		return nil, fail
-	}
-	prefix := typePrefix(ty.Name)
-	take := func(key, value []byte) (bool, error) {
-		if picker.Full() {
-			return false, nil
-		}
-		text, err := keyText(ty, key[len(prefix):])
-		if err != nil {
-			return false, err
-		}
-		if !picker.NeedsState() {
-			return true, picker.TakeKey(ctx, text)
-		}
-		state, _, err := decodeState(s.e.program, ty, text, value, viewPages{s, ty, text}, true)
-		if err != nil {
-			return true, picker.TakeUnreadable(ctx, text, err.Error())
-		}
-		return true, picker.Take(ctx, text, state)
-	}
-	if sel.Key == "" {
-		done, err := s.candidates(ty, picker.Conditions(), from[len(prefix):], func(key []byte, listed bool) (bool, error) {
-			k := append(prefix[:len(prefix):len(prefix)], key...)
-			value, err := get(s, k)
-			if value == nil && err == nil {
-				if listed { // a later program could read it, and has deleted it
-					return true, nil
-				}
-				err = fmt.Errorf("an index of %s has an entity that does not exist", ty.Name)
-			}
-			if err != nil {
-				return false, err
-			}
-			return take(k, value)
-		})
-		if done || err != nil {
-			return picker, err
-		}
-	}
-	return picker, s.scan(from, end, take)
 }
 
 // bounds returns the range [from, end) of database keys that a selection covers.

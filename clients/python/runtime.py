@@ -407,7 +407,7 @@ class Query(TypedDict, total=False):
     after: str | None  # next of the previous page
     count: bool  # asks for a group with the number of entities, instead of them
     sum: str  # likewise, with the sum of this field
-    group: str  # likewise, with a group for each value of this field
+    group: str  # likewise, with a group for each value of this field or expression
 
 
 @dataclasses.dataclass
@@ -425,7 +425,7 @@ class Group:
 
     value: Any
     count: int
-    sum: int | float | Decimal | None
+    sum: Any  # a number, None, or the text that the type of the field shows
 
 
 @dataclasses.dataclass

@@ -22,7 +22,7 @@ import (
 func queryCommand() *cli.Command {
 	return &cli.Command{
 		Name: "query", Usage: "query the states of entities from one snapshot",
-		ArgsUsage: "'[count | sum FIELD] TYPE [KEY] [where EXPR] [group FIELD] [order FIELD [desc]] [limit N] [after KEY]' …",
+		ArgsUsage: "'[count | sum FIELD] TYPE [KEY] [where EXPR] [group EXPR] [order FIELD [desc]] [limit N] [after KEY]' …",
 		Description: "Each argument is one selection, and all selections read the same snapshot.\n" +
 			"EXPR is a CEL expression over the fields of the state:\n\n" +
 			"    sfc query 'User where Balance > 10' 'Item where stock == 0 || price > 100 limit 5'\n" +

@@ -5,57 +5,109 @@ package check
 import (
 	"go/types"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// checkIndexes refuses the directive at fields of other structs than entities, and at fields whose values have no order that is the same in Go and in filters.
+// checkIndexes refuses the directive at fields that no filter can name by a path such as
+// Terms.Rate, and at fields whose values have no order.
 func (c *Checker) checkIndexes() {
-	in := map[*types.Var]bool{}
-	for _, e := range c.SortedEntities() {
-		s, ok := e.Obj.Type().Underlying().(*types.Struct)
-		if !ok {
-			continue
+	reached := map[*types.Var]bool{}
+	seen := map[*types.Struct]bool{}
+	var visit func(t types.Type, entity string)
+	visit = func(t types.Type, entity string) {
+		s, ok := t.Underlying().(*types.Struct)
+		if !ok || seen[s] {
+			return
 		}
+		seen[s] = true
 		for i := range s.NumFields() {
-			f := s.Field(i)
-			if in[f] = true; !c.Indexed[f] {
-				continue
+			f, tag := s.Field(i), reflect.StructTag(s.Tag(i)).Get("json")
+			reached[f.Origin()] = true
+			name, _, _ := strings.Cut(tag, ",")
+			inner := pointedTo(f.Type())
+			_, isStruct := inner.Underlying().(*types.Struct)
+			isData := isStruct && c.EntityOf(f.Type()) == nil
+			flattened := isData && f.Embedded() && name == ""
+			if c.Indexed[f.Origin()] {
+				c.checkIndex(f, tag, flattened, entity)
 			}
-			if why := c.unindexed(f, s.Tag(i)); why != "" {
-				c.declared("SF1122", source.Place(f), "field %s of %s cannot have an index: %s", f.Name(), e.Obj.Name(), why).
-					WithHelp("an index is for strings, integers, floats, booleans, times and references that states show as they are")
+			if flattened || isData && tag != "-" && !hasMarshaler(inner) {
+				visit(inner, entity)
 			}
 		}
 	}
+	for _, e := range c.SortedEntities() {
+		visit(e.Obj.Type(), e.Obj.Name())
+	}
 	for f := range c.Indexed {
-		if !in[f] {
+		if !reached[f] {
 			c.declared("SF1122", source.Place(f), "field %s cannot have an index: it is not a field of an entity", f.Name()).
-				WithHelp("mark a field of the struct that //sfc:entity marks")
+				WithHelp("mark a field of an entity, or of a struct in it that is in no slice or map and has no marshaler")
 		}
 	}
 }
 
-// unindexed returns why a field of an entity cannot have an index, or "".
-func (c *Checker) unindexed(f *types.Var, tag string) string {
-	name, options, _ := strings.Cut(reflect.StructTag(tag).Get("json"), ",")
-	switch {
-	case name == "-":
-		return "states do not show it"
-	case strings.Contains(options, "string"):
-		return "states show it as a text"
-	case c.EntityOf(f.Type()) != nil, types.TypeString(types.Unalias(f.Type()), nil) == "time.Time":
-		return ""
+// checkIndex checks one marked field. flattened says that JSON shows the fields of the embedded
+// struct in its place.
+func (c *Checker) checkIndex(f *types.Var, tag string, flattened bool, entity string) {
+	var why string
+	switch t := pointedTo(f.Type()); {
+	case tag == "-":
+		why = "states do not show it"
+	case flattened:
+		why = "it is embedded, so states show only its fields"
+	case slices.Contains(strings.Split(tag, ",")[1:], "string") && !hasMarshaler(t):
+		why = "states show it as a text"
+	case c.EntityOf(f.Type()) == nil && !hasIndexOrder(t):
+		why = "it is of type " + types.TypeString(f.Type(), types.RelativeTo(f.Pkg()))
+	default:
+		return
 	}
-	for _, marshals := range []string{"MarshalJSON", "MarshalText"} {
-		if m, _, _ := types.LookupFieldOrMethod(f.Type(), true, f.Pkg(), marshals); m != nil {
-			return "its type has a method " + marshals
+	c.declared("SF1122", source.Place(f), "field %s of %s cannot have an index: %s", f.Name(), entity, why).
+		WithHelp("an index is for strings, numbers, decimals, booleans, times and references")
+}
+
+// hasIndexOrder reports whether queries can order the values of a type.
+func hasIndexOrder(t types.Type) bool {
+	if b, ok := t.Underlying().(*types.Basic); ok {
+		return b.Info()&types.IsOrdered != 0 || b.Info()&types.IsBoolean != 0 && !hasMarshaler(t)
+	}
+	isTime := types.TypeString(types.Unalias(t), nil) == "time.Time"
+	return isTime || hasMarshaler(t) && decimalsIn(t) == 1
+}
+
+// decimalsIn returns 1 for a decimal, and else the number of decimals that a struct embeds by value.
+func decimalsIn(t types.Type) (n int) {
+	s, ok := t.Underlying().(*types.Struct)
+	if !ok || s.NumFields() == 0 {
+		return 0
+	}
+	switch first := s.Field(0); first.Pkg().Path() + "." + first.Name() {
+	case "github.com/shopspring/decimal.value", "github.com/shopspring/decimal.Decimal", "math/big.neg":
+		return 1 // Decimal, NullDecimal and big.Int, or a type that is declared as one of them
+	}
+	for f := range s.Fields() {
+		if f.Embedded() || s.NumFields() == 1 {
+			n += decimalsIn(f.Type())
 		}
 	}
-	b, ok := f.Type().Underlying().(*types.Basic)
-	if !ok || b.Info()&(types.IsString|types.IsInteger|types.IsFloat|types.IsBoolean) == 0 {
-		return "it is of type " + types.TypeString(f.Type(), types.RelativeTo(f.Pkg()))
+	return n
+}
+
+func hasMarshaler(t types.Type) bool {
+	return slices.ContainsFunc([]string{"MarshalJSON", "MarshalText"}, func(name string) bool {
+		m, _, _ := types.LookupFieldOrMethod(t, true, nil, name)
+		return m != nil
+	})
+}
+
+// pointedTo returns the type that t points to, or t if it is no pointer.
+func pointedTo(t types.Type) types.Type {
+	if p, ok := t.Underlying().(*types.Pointer); ok {
+		return p.Elem()
 	}
-	return ""
+	return t
 }

@@ -243,7 +243,7 @@ func (n *typeNames) fields(t *ir.TypeDef, s *types.Struct, at ast.Node) []*ir.Fi
 		if omitted && !isData {
 			typ = types.NewStruct(nil, nil)
 		}
-		list = append(list, &ir.FieldDef{Name: f.Name(), Type: n.c.typ(typ, at), Tag: tag, Embedded: f.Embedded(), Was: n.c.Was[f.Origin()], Index: n.c.Indexed[f]})
+		list = append(list, &ir.FieldDef{Name: f.Name(), Type: n.c.typ(typ, at), Tag: tag, Embedded: f.Embedded(), Was: n.c.Was[f.Origin()], Index: n.c.Indexed[f.Origin()]})
 	}
 	return list
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"go/token"
 	"maps"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -205,47 +204,13 @@ func (g *gen) writeEntity(f *file, i int, e *ir.Entity) {
 	if intKey {
 		f.linef("CheckInt: runner.CheckIntKey[%s],", g.goType(f, g.underlying(keyType)))
 	}
-	if indexes := g.indexes(f, e); len(indexes) > 0 {
+	if indexes := g.indexes(e); len(indexes) > 0 {
 		f.linef("Indexes: []runner.Index{\n%s\n},", strings.Join(indexes, "\n"))
 	}
 	f.linef("New: func() any { return new(%s) },", id)
 	f.linef("Key: func(state any) string { return %s },", call)
 	f.linef("Enc: func(e *runner.Enc, state any) { %s(e, %s.Pointer(state.(*%s))) },", g.putFunc(state, true), g.use(f, "unsafe"), id)
 	f.linef("Dec: func(d *runner.Dec) any {\nv := runner.New[%s](d)\n%s(d, %s.Pointer(v))\nreturn v\n},\n}},", id, g.fillFunc(state, true), g.use(f, "unsafe"))
-}
-
-// indexes returns the elements of the list EntityType.Indexes.
-func (g *gen) indexes(f *file, e *ir.Entity) (list []string) {
-	for _, fd := range g.p.Type(e.Name).Struct {
-		if !fd.Index {
-			continue
-		}
-		name, _, _ := strings.Cut(reflect.StructTag(fd.Tag).Get("json"), ",")
-		field := fmt.Sprintf("state.(*%s).%s", g.types[e.Name], fd.Name)
-		value := "string"
-		switch u := g.underlying(fd.Type); {
-		case u.Kind == ir.Bool:
-			value = "bool"
-		case u.Kind == ir.F32:
-			value = "float32"
-		case u.Kind == ir.F64:
-			value = "float64"
-		case u.Kind == ir.Time:
-			value = "any"
-		case u.Kind == ir.RefKind && g.underlying(g.funcs[g.p.Entity(u.Name).Key].f.Results[0].Type).Kind != ir.String:
-			value = "runner.IndexedKey"
-		case u.Kind == ir.Uint, u.Kind >= ir.U8 && u.Kind <= ir.U64:
-			value = "uint64"
-		case isInteger(u.Kind) || u.Kind == ir.Duration:
-			value = "int64"
-		}
-		source := ""
-		if stored := cmp.Or(fd.Was, fd.Name); stored != cmp.Or(name, fd.Name) {
-			source = fmt.Sprintf("Stored: %q, ", stored)
-		}
-		list = append(list, fmt.Sprintf("{Field: %q, %sValue: func(state any) any { return %s(%s) }},", cmp.Or(name, fd.Name), source, value, field))
-	}
-	return list
 }
 
 // writeFuncs writes the descriptors of the functions that have frames, and a variable with the given name that describes the frames.

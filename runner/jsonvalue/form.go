@@ -4,6 +4,7 @@ package jsonvalue
 
 import (
 	"reflect"
+	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc/runner"
@@ -18,13 +19,18 @@ type Form struct {
 	Fields []FormField // of an Object: the members, in order
 	Elem   *Form       // of a List or Map: the elements or values
 	Key    *Form       // of a Map: Int, Uint or Text, the form of the keys, which are written as names of members
+
+	// Type is the Go type, or the type that it points to. It is nil for the keys of maps, for pairs,
+	// and for fields with the option "string".
+	Type reflect.Type
 }
 
 // A FormField is a member of an object.
 type FormField struct {
 	Name string
 	Form *Form
-	Omit bool // may be absent: the value is zero, or the embedded pointer around the field is nil
+	Omit bool   // may be absent: the value is zero, or the embedded pointer around the field is nil
+	Path string // the Go names of the embedded fields around the field and its own, with dots between them
 }
 
 // A FormKind is a kind of JSON value.
@@ -47,7 +53,7 @@ const (
 // StateForm returns the form in which [Codec.State] writes the states of a struct type.
 func (c *Codec) StateForm(t reflect.Type) *Form {
 	m := &former{c: c, done: map[reflect.Type]*Form{}}
-	f := &Form{Is: Object, Name: t.String(), Fields: m.members(t)}
+	f := &Form{Is: Object, Name: t.String(), Fields: m.members(t), Type: t}
 	for _, p := range m.pointers {
 		*p.to = *p.from
 		p.to.Null = true
@@ -68,7 +74,7 @@ func (m *former) form(t reflect.Type) *Form {
 	if f := m.done[t]; f != nil {
 		return f
 	}
-	f := &Form{}
+	f := &Form{Type: t}
 	m.done[t] = f
 	m.fill(f, t)
 	return f
@@ -157,7 +163,11 @@ func (m *former) members(t reflect.Type) []FormField {
 		if f.quoted {
 			form = &Form{Is: Text, Null: form.Null, Coded: true}
 		}
-		fields = append(fields, FormField{f.name, form, f.omitEmpty || f.omitZero || len(f.index) > 1})
+		var path []string
+		for n := range f.index {
+			path = append(path, t.FieldByIndex(f.index[:n+1]).Name)
+		}
+		fields = append(fields, FormField{f.name, form, f.omitEmpty || f.omitZero || len(f.index) > 1, strings.Join(path, ".")})
 	}
 	return fields
 }

@@ -61,7 +61,6 @@ func TestSelectionsEnd(t *testing.T) {
 	p = pick(t, 1000, none, execution.Selection{Where: slow, Limit: 1000})
 	require.NotEmpty(t, p.Found.Next)
 	require.Less(t, len(p.Found.Entities), 1000)
-	t.Logf("%d entities of cost %d", len(p.Found.Entities), p.work.cost/uint64(len(p.Found.Entities)))
 
 	long := strings.Repeat("x", 1<<20)
 	p = pick(t, 20, func(int) string { return long }, execution.Selection{Limit: 20})

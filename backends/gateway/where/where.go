@@ -1,36 +1,19 @@
-// This file compiles and evaluates filters.
+// This file offers the evaluation of queries to backends outside this module.
 
-// Package where filters entities by CEL expressions over their fields (Common Expression Language, cel.dev):
+// Package where filters entities by CEL expressions over their fields (Common Expression Language,
+// cel.dev), and orders, groups and sums them:
 //
 //	Balance > 10 && owner.startsWith("a")
 //	lines.exists(l, l.item == "pen" && l.count >= 2)
 //
-// A field has the name and value that the API shows in states: a reference is the key of its entity, a time is a
-// timestamp, a duration an integer of nanoseconds, and a list of bytes its base64 text. Nil lists and maps are empty;
-// nil pointers and references are null; fields that JSON omits are zero. Values of interface types are dynamically
-// typed. Fields whose names are no CEL identifiers are accessible through the variable state, as in
-// state.`unit-price`, unless there is a field named state. Integer literals can be used with every numeric type.
-//
-// Values that are encoded as text (MarshalText) can be tested for equality, but not for order, since that would
-// compare the texts: Price > "1000.00" is refused. double(Price) > 1000 compares numbers, and string(Price) > "1"
-// explicitly compares texts.
-//
-// An expression cannot build large values: it cannot add lists, or put a list that it has built into another list (size.go).
-//
-// An expression is type-checked once, against the fields. If it then fails for an entity, the whole query fails;
-// examples are an index out of range, a division by zero, and null instead of a number.
+// The manual describes the language, in docs/guides/queries.md.
 package where
 
 import (
-	"errors"
-	"reflect"
-	"strings"
-
-	"cel.dev/cel-go/cel"
-	"cel.dev/cel-go/common/ast"
-	"cel.dev/cel-go/common/types"
+	"context"
 
 	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/query"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
@@ -38,98 +21,119 @@ import (
 
 // Limits of filters.
 const (
-	MaxLength = 4096      // of an expression, in bytes
-	MaxCost   = 1_000_000 // per entity, in CEL's units: about one per operation and per ten bytes of text
-	maxDepth  = 100       // of nested subexpressions
-	maxRegexp = 1000      // instructions of a compiled regular expression
+	MaxLength = query.MaxLength // of an expression, in bytes
+	MaxCost   = query.MaxCost   // per entity, in CEL's units: about one per operation
 )
 
-// A Filter is a compiled expression for the states of one entity type. It may be used concurrently.
-type Filter struct {
-	text    string
-	types   *schema
-	root    ast.Expr // the checked expression
-	program cel.Program
+// Limits on the work for one query. A selection with a limit ends after the entity with which its
+// query reaches one of these limits, but examines at least one entity.
+const (
+	MaxLooked = query.MaxLooked // entities examined
+	MaxWork   = query.MaxWork   // total cost of the filters in CEL's units
+	MaxFound  = query.MaxFound  // total length of the returned states, in bytes
+)
+
+// Memory answers a query from the entities in m. position is the position of the last request whose
+// effects are in m. The caller must not change m meanwhile. Errors are of type *sfc.Error, unless ctx
+// has ended.
+func Memory(ctx context.Context, p *runner.Program, m *runner.Memory, position uint64, selections []execution.Selection) (*execution.Snapshot, error) {
+	return query.Memory(ctx, p, m, position, selections)
 }
+
+// A Filter is a compiled expression for the states of one entity type. It may be used concurrently.
+type Filter struct{ compiled *query.Expression }
 
 // Compile compiles an expression. Errors have the code InvalidArgument and quote the expression.
-func Compile(c *jsonvalue.Codec, ty *runner.EntityType, text string) (*Filter, *sfc.Error) {
-	f := &Filter{text: text, types: newSchema(c.StateForm(reflect.TypeOf(ty.New()).Elem()), ty.Name)}
-	if len(text) > MaxLength {
-		return nil, execution.Errorf("InvalidArgument", "where %.60q…: it has %d bytes, more than %d", text, len(text), MaxLength)
+func Compile(_ *jsonvalue.Codec, ty *runner.EntityType, text string) (*Filter, *sfc.Error) {
+	compiled, fail := query.Compile(ty, text)
+	if fail != nil {
+		return nil, fail
 	}
-	if err := f.compile(); err != nil {
-		return nil, f.fail("%v", err)
-	}
-	return f, nil
+	return &Filter{compiled}, nil
 }
 
-func (f *Filter) fail(format string, args ...any) *sfc.Error {
-	return execution.Errorf("InvalidArgument", "where %q: "+format, append([]any{f.text}, args...)...)
+// Match reports whether the filter is true for a state, which is given as JSON. It also returns the
+// cost of the evaluation. An error has the code InvalidArgument and mentions name, the entity's name.
+func (f *Filter) Match(name string, state []byte) (ok bool, cost uint64, fail *sfc.Error) {
+	return f.compiled.Match(name, state)
 }
 
-func (f *Filter) compile() error {
-	options := []cel.EnvOption{
-		cel.CustomTypeProvider(f.types), cel.CustomTypeAdapter(f.types),
-		cel.CrossTypeNumericComparisons(true), cel.DefaultUTCTimeZone(true), cel.EnableIdentifierEscapeSyntax(),
-		cel.ParserRecursionLimit(maxDepth), cel.RegexProgramSizeLimit(maxRegexp),
+// A Condition compares a field with a value. It is true for all entities that match a filter.
+type Condition struct {
+	Field string
+	Op    string // ==, <, <=, > or >=
+	Value any    // int64, uint64, float64, string, bool or time.Time
+}
+
+// Conditions returns conditions of the filter that stand alone or are joined by &&. It leaves out
+// those at which a field that is null makes the query fail.
+func (f *Filter) Conditions() (list []Condition) {
+	f.compiled.Conditions(func(field, op string, value any) { list = append(list, Condition{field, op, value}) })
+	return list
+}
+
+// Work counts what the selections of one query have done so far.
+type Work struct{ work query.Work }
+
+// A Picker examines the entities of a type in the order of their keys, and keeps those that match a
+// selection.
+type Picker struct {
+	Found execution.Found
+	execution.Selection
+
+	picker *query.Picker
+}
+
+// NewPicker returns a picker for a selection. All selections of a query share their work. An error
+// concerns the selection and has the code InvalidArgument.
+func NewPicker(c *jsonvalue.Codec, ty *runner.EntityType, sel execution.Selection, work *Work) (*Picker, *sfc.Error) {
+	picker, fail := query.NewPicker(c, ty, sel, &work.work)
+	if fail != nil {
+		return nil, fail
 	}
-	for name, t := range f.types.variables() {
-		options = append(options, cel.Variable(name, t))
+	p := &Picker{Selection: sel, picker: picker}
+	if err := p.update(context.Background(), nil); err != nil {
+		return nil, execution.Errorf("InvalidArgument", "%v", err)
 	}
-	env, err := cel.NewEnv(options...)
-	if err != nil {
-		return err
+	return p, nil
+}
+
+// update brings Found up to date, unless the last step has failed with err.
+func (p *Picker) update(ctx context.Context, err error) error {
+	if err == nil {
+		p.Found, err = p.picker.Result(ctx)
 	}
-	checked, err := f.check(env)
-	if err != nil {
-		return err
-	}
-	f.root = checked.NativeRep().Expr()
-	if t := checked.OutputType(); !t.IsExactType(cel.BoolType) && !t.IsExactType(cel.DynType) {
-		return errors.New("it gives " + article(t.String()) + ", not true or false")
-	}
-	f.program, err = env.Program(checked, cel.CostLimit(MaxCost), cel.CostTracking(nil))
 	return err
 }
 
-// Match reports whether the filter's expression is true for a state, which is given as JSON. It also returns the cost
-// of the evaluation, in CEL's units. If the evaluation fails, the error has the code InvalidArgument and mentions name,
-// the name of the entity.
-func (f *Filter) Match(name string, state []byte) (ok bool, cost uint64, fail *sfc.Error) {
-	root, err := f.types.root(state)
-	if err != nil {
-		return false, 0, f.fail("%s: %v", name, err)
+// Conditions returns conditions that all entities of the selection satisfy; see [Filter.Conditions].
+func (p *Picker) Conditions() []Condition { return (&Filter{p.picker.Filter}).Conditions() }
+
+// Full reports whether the selection must end. If so, Full sets Found.Next to the key after which
+// the client can continue. So Full must only be called if there is at least one more entity.
+func (p *Picker) Full() bool {
+	full := p.picker.Full()
+	if full {
+		p.Found, _ = p.picker.Result(context.Background()) // only orders and sums can fail
 	}
-	out, details, err := f.program.Eval(root)
-	if details != nil && details.ActualCost() != nil {
-		cost = *details.ActualCost()
-	}
-	if err != nil {
-		return false, cost, f.fail("%s: %s", name, evaluation(err))
-	}
-	b, isBool := out.(types.Bool)
-	if !isBool {
-		return false, cost, f.fail("%s: it gives %s, not true or false", name, article(out.Type().TypeName()))
-	}
-	return bool(b), cost, nil
+	return full
 }
 
-// evaluation returns the message that users see for an error of CEL.
-func evaluation(err error) string {
-	text := err.Error()
-	if strings.Contains(text, "actual cost limit exceeded") {
-		return "it does more work than one entity may take"
-	}
-	if name, ok := strings.CutPrefix(text, "no such overload: "); ok {
-		return symbol(name) + " does not take what it is given here: is it null?"
-	}
-	return text
+// Take examines an entity, and adds it to Found if it matches. state is the decoded state. Errors
+// are of type *sfc.Error, unless ctx has ended.
+func (p *Picker) Take(ctx context.Context, key string, state any) error {
+	return p.update(ctx, p.picker.Take(ctx, key, state))
 }
 
-func article(noun string) string {
-	if strings.ContainsRune("aeio", rune(noun[0])) { // not "uint"
-		return "an " + noun
-	}
-	return "a " + noun
+// TakeUnreadable adds an entity whose state cannot be decoded or encoded. why is the reason. The
+// entity is added even if there is a filter, because the filter cannot be evaluated.
+func (p *Picker) TakeUnreadable(ctx context.Context, key, why string) error {
+	return p.update(ctx, p.picker.TakeUnreadable(ctx, key, why))
 }
+
+// NeedsState reports whether the selection depends on more than the number of entities. If not,
+// [Picker.TakeKey] replaces Take.
+func (p *Picker) NeedsState() bool { return p.Where != "" || p.Sum != "" || p.Group != "" || !p.Count }
+
+// TakeKey counts an entity.
+func (p *Picker) TakeKey(ctx context.Context, key string) error { return p.Take(ctx, key, nil) }

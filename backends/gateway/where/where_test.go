@@ -286,7 +286,7 @@ func TestTextIsNoOrder(t *testing.T) {
 		require.Contains(t, match(t, text, sample()), "would compare the text that "+operand+" is written as", text)
 	}
 	require.Equal(t, `where "Amount > \"1000.00\"": column 8: > would compare the text that Amount is written as, not its value: `+
-		`say double(Amount) for a number, string(Amount) for the text`, match(t, `Amount > "1000.00"`, sample()))
+		`say double(Amount) for a number, string(Amount) for the text, or give its type a method UnmarshalText`, match(t, `Amount > "1000.00"`, sample()))
 }
 
 // TestFilterIsShared uses one filter on many goroutines.

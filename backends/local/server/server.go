@@ -13,12 +13,12 @@ import (
 
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway"
-	"github.com/stateful-entities/sfc/backends/gateway/where"
 	"github.com/stateful-entities/sfc/backends/internal/collect"
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/deploy/option"
 	"github.com/stateful-entities/sfc/internal/http/api"
+	"github.com/stateful-entities/sfc/internal/query"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
@@ -304,7 +304,7 @@ func failure(e *sfc.Error) error {
 func (w *Engine) Query(ctx context.Context, selections ...gateway.Selection) (*gateway.Snapshot, error) {
 	var cut *gateway.Snapshot
 	var err error
-	if late := w.turn(ctx, func() { cut, err = where.Memory(ctx, w.program, w.memory.Memory, w.last, selections) }); late != nil {
+	if late := w.turn(ctx, func() { cut, err = query.Memory(ctx, w.program, w.memory.Memory, w.last, selections) }); late != nil {
 		return nil, late
 	}
 	return cut, err

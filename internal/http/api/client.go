@@ -3,6 +3,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -81,7 +82,22 @@ type Selection struct {
 	Descending bool   `json:"descending,omitempty"` // the greatest first
 	Count      bool   `json:"count,omitempty"`      // only the number of entities
 	Sum        string `json:"sum,omitempty"`        // only the number of entities and the sum of this field
-	Group      string `json:"group,omitempty"`      // number and sum for each value of this field
+	Group      string `json:"group,omitempty"`      // number and sum for each value of this field or expression
+
+	Args     Args `json:"args,omitempty"`     // values that Where and Group can name
+	KeysOnly bool `json:"keysOnly,omitempty"` // the entities of the result have no states
+}
+
+// Args is the text of a JSON object. It is a string so that selections can be compared.
+type Args string
+
+// MarshalJSON returns the object itself.
+func (a Args) MarshalJSON() ([]byte, error) { return []byte(cmp.Or(a, "null")), nil }
+
+// UnmarshalJSON stores the text.
+func (a *Args) UnmarshalJSON(text []byte) error {
+	*a = Args(text)
+	return nil
 }
 
 // A Snapshot is the response to a query. All entities in it have the state that they had directly after the request at

@@ -3,6 +3,7 @@
 package calls
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -13,7 +14,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
-// ParseSelection parses `[count | sum FIELD] TYPE [KEY] [where EXPR] [group FIELD] [order FIELD [desc]] [limit N] [after KEY]`. The clauses behind the type may be in
+// ParseSelection parses `[count | sum FIELD] TYPE [KEY] [where EXPR] [group EXPR] [order FIELD [desc]] [limit N] [after KEY]`. The clauses behind the type may be in
 // any order. `TYPE/KEY` means the same as `TYPE KEY`. A key must be in double quotes if it contains spaces or is the first word of a clause.
 func ParseSelection(text string) (api.Selection, error) {
 	s := &scanner{rest: text}
@@ -70,7 +71,9 @@ func (s *scanner) clause(sel *api.Selection) error {
 		sel.Key = word
 		return nil
 	case word == "where":
-		return s.where(sel)
+		return s.expression(word, &sel.Where)
+	case word == "group":
+		return s.expression(word, &sel.Group)
 	case word == "after":
 		if sel.After != "" {
 			return errors.New("a second after")
@@ -78,13 +81,12 @@ func (s *scanner) clause(sel *api.Selection) error {
 		sel.After, err = s.name("a key behind after")
 		return err
 	}
-	if word == "group" || word == "order" {
-		to := map[string]*string{"group": &sel.Group, "order": &sel.Order}[word]
-		if *to != "" {
-			return errors.New("a second " + word)
+	if word == "order" {
+		if sel.Order != "" {
+			return errors.New("a second order")
 		}
-		*to, err = s.name("a field behind " + word)
-		if way, rest, _ := strings.Cut(strings.TrimLeft(s.rest, " \t\n"), " "); word == "order" && (way == "asc" || way == "desc") {
+		sel.Order, err = s.name("a field behind order")
+		if way, rest, _ := strings.Cut(strings.TrimLeft(s.rest, " \t\n"), " "); way == "asc" || way == "desc" {
 			s.rest, sel.Descending = rest, way == "desc"
 		}
 		return err
@@ -105,24 +107,34 @@ func (s *scanner) clause(sel *api.Selection) error {
 // Clauses are the first words of the clauses behind the type.
 var Clauses = []string{"where", "group", "order", "limit", "after"}
 
-// lastClause matches a clause other than where at the end of a text. The end of a CEL expression does not match, because
-// two words never follow each other in CEL. There is one exception: a comparison of a field called after, if no space
-// follows the operator, as in `after <5`.
-var lastClause = regexp.MustCompile(`[\s)\]}"'](limit\s+[0-9]+|(?:group|order)\s+[A-Za-z_][A-Za-z0-9_]*(?:\s+(?:a|de)sc)?|after\s+("(?:[^"\\]|\\.)*"|[^\s"']+))\s*$`)
+// celToken matches a string, an escaped name, a word, or any other character of a CEL expression.
+var celToken = regexp.MustCompile(`(?s)[bB]?[rR](?:""".*?"""|'''.*?'''|"[^"]*"|'[^']*')|"""(?:[^\\]|\\.)*?"""|'''(?:[^\\]|\\.)*?'''|` +
+	`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|\x60[^\x60]*\x60|[\pL\w]+|\S`)
 
-// where consumes a CEL expression and stores it in sel. The expression ends before the last clauses of the text, such as
-// limit 10, or at the end of the text.
-func (s *scanner) where(sel *api.Selection) error {
-	if sel.Where != "" {
-		return errors.New("a second where")
+// onlyLimit matches what is taken for the expression in `where limit 5`.
+var onlyLimit = regexp.MustCompile(`^limit\s+[0-9]+$`)
+
+// expression consumes the CEL expression of a clause. The expression ends before the first word of a
+// clause that follows an operand. CEL has no name at such a place, so a field can be called limit.
+func (s *scanner) expression(clause string, to *string) error {
+	if *to != "" {
+		return errors.New("a second " + clause)
 	}
-	expression, clauses := s.rest, ""
-	for at := lastClause.FindStringSubmatchIndex(expression); at != nil; at = lastClause.FindStringSubmatchIndex(expression) {
-		expression, clauses = expression[:at[2]], expression[at[2]:]+" "+clauses
+	end, afterOperand := len(s.rest), false
+	for _, at := range celToken.FindAllStringIndex(s.rest, -1) {
+		token := s.rest[at[0]:at[1]]
+		if afterOperand && slices.Contains(Clauses, token) {
+			end = at[0]
+			break
+		}
+		afterOperand = token != "in" && !strings.Contains("([{.,?:!=<>&|+-*/%", token)
 	}
-	if sel.Where = strings.TrimSpace(expression); sel.Where == "" {
-		return errors.New("want an expression behind where")
+	*to, s.rest = strings.TrimSpace(s.rest[:end]), s.rest[end:]
+	if *to == "" || onlyLimit.MatchString(*to) {
+		return errors.New("want an expression behind " + clause)
 	}
-	s.rest = clauses
+	if clause == "group" {
+		_ = json.Unmarshal([]byte(*to), to) // the name of a field may be in quotes
+	}
 	return nil
 }

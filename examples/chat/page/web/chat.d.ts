@@ -90,14 +90,14 @@ export interface Query {
   count?: boolean
   /** Likewise, with the sum of this field. */
   sum?: string
-  /** Likewise, with a group for each value of this field. */
+  /** Likewise, with a group for each value of this field or expression. */
   group?: string
 }
 
 /** The result of a query, from one snapshot. next is absent on the last page. */
 export interface Page<R, S> {
   entities: Match<R, S>[]
-  groups: { value?: any, count: number, sum?: number | bigint }[]
+  groups: { value?: any, count: number, sum?: any }[]
   next?: string
 }
 

@@ -1,6 +1,6 @@
 // This file refuses expressions that build large values from small ones.
 
-package where
+package query
 
 import (
 	"fmt"

@@ -1,6 +1,6 @@
 // This file answers queries on a store in memory.
 
-package where
+package query
 
 import (
 	"context"
@@ -22,7 +22,11 @@ func Memory(ctx context.Context, p *runner.Program, m *runner.Memory, position u
 		if err != nil {
 			return nil, err
 		}
-		cut.Select = append(cut.Select, picker.Found)
+		found, err := picker.Result(ctx)
+		if err != nil {
+			return nil, err
+		}
+		cut.Select = append(cut.Select, found)
 	}
 	api.SetFormerFields(cut)
 	return cut, nil

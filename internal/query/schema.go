@@ -1,17 +1,21 @@
 // This file provides the types of fields to CEL.
 
-package where
+package query
 
 import (
 	"fmt"
 	"iter"
 	"maps"
+	"reflect"
 	"slices"
+	"strings"
+	"sync"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
+	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
@@ -24,9 +28,40 @@ type schema struct {
 	*types.Registry // provides the predefined types
 	form            *jsonvalue.Form
 	entity          string
-	structs         map[string]map[string]*jsonvalue.Form // forms of the fields of each struct type that JSON shows as an object
+	structs         map[string]map[string]*structField // of each type that JSON shows as an object
 	celTypes        map[*jsonvalue.Form]*cel.Type
-	missed          []missed // unknown fields that expressions have used, for errors
+	coded           map[*jsonvalue.Form]*coded // a type and the pointers to it have the same value
+	references      map[*jsonvalue.Form]bool
+	env             func() (*cel.Env, error)
+}
+
+// A structField is a field of a struct, or of a struct that is embedded in it.
+type structField struct {
+	jsonvalue.FormField
+	index         []int // as for reflect.Value.FieldByIndex
+	behindPointer bool  // one of the embedded structs around it is a pointer
+}
+
+// newField finds a field in its struct type t, which is nil at compile time.
+func newField(t reflect.Type, f jsonvalue.FormField) *structField {
+	m := &structField{FormField: f}
+	if t == nil {
+		return m
+	}
+	for name := range strings.SplitSeq(f.Path, ".") {
+		if t.Kind() == reflect.Pointer {
+			t, m.behindPointer = t.Elem(), true
+		}
+		inner, _ := t.FieldByName(name)
+		t, m.index = inner.Type, append(m.index, inner.Index...)
+	}
+	return m
+}
+
+// outermost returns the Go name of the field, or of the embedded field that contains it.
+func (m *structField) outermost() string {
+	name, _, _ := strings.Cut(m.Path, ".")
+	return name
 }
 
 // scalars contains the CEL types of values without parts, and the values of fields that JSON omits.
@@ -42,26 +77,42 @@ var scalars = map[jsonvalue.FormKind]struct {
 	jsonvalue.Time:  {cel.TimestampType, types.Timestamp{}},
 }
 
-type missed struct{ typ, field string }
+// schemas caches the schema of each type of state. A schema does not change once it is built.
+var schemas sync.Map
+
+func schemaOf(ty *runner.EntityType) *schema {
+	t := reflect.TypeOf(ty.New()).Elem()
+	s, ok := schemas.Load(t)
+	if !ok {
+		s, _ = schemas.LoadOrStore(t, newSchema(codec.StateForm(t), ty.Name))
+	}
+	return s.(*schema)
+}
 
 func newSchema(form *jsonvalue.Form, entity string) *schema {
 	registry, err := types.NewRegistry()
 	if err != nil {
 		panic(err) // cannot happen: there are no arguments
 	}
-	s := &schema{Registry: registry, form: form, entity: entity, structs: map[string]map[string]*jsonvalue.Form{}, celTypes: map[*jsonvalue.Form]*cel.Type{}}
-	s.celType(form)
-	return s
-}
-
-// variables returns the CEL types of the variables that an expression can use: the fields of the state, and the whole
-// state.
-func (s *schema) variables() map[string]*cel.Type {
-	vars := map[string]*cel.Type{rootName: s.celType(s.form)}
-	for _, f := range s.form.Fields {
-		vars[f.Name] = s.celType(f.Form)
+	s := &schema{
+		Registry: registry, form: form, entity: entity,
+		structs: map[string]map[string]*structField{}, celTypes: map[*jsonvalue.Form]*cel.Type{},
+		coded: map[*jsonvalue.Form]*coded{}, references: map[*jsonvalue.Form]bool{},
 	}
-	return vars
+	s.env = sync.OnceValues(s.newEnv)
+	s.celType(form)
+	byType := map[reflect.Type]*coded{}
+	for f := range s.celTypes {
+		if f.Type == nil || f == form {
+			continue
+		}
+		if byType[f.Type] == nil {
+			byType[f.Type] = codedOf(f.Type)
+		}
+		s.coded[f] = byType[f.Type]
+		s.references[f] = f.Type.Kind() != reflect.Interface && f.Type.Implements(refType)
+	}
+	return s
 }
 
 // celType returns the CEL type of a JSON form. A form may contain itself, for example that of type List []List. CEL
@@ -101,21 +152,17 @@ func (s *schema) object(f *jsonvalue.Form) *cel.Type {
 	if s.structs[f.Name] != nil {
 		return t
 	}
-	fields := map[string]*jsonvalue.Form{}
+	fields := map[string]*structField{}
 	s.structs[f.Name] = fields
 	for _, field := range f.Fields {
-		fields[field.Name] = field.Form
+		fields[field.Name] = newField(f.Type, field)
 		s.celType(field.Form)
 	}
 	return t
 }
 
-// names returns the names of the fields that the struct type typ has. If typ is "" or the name of the entity type,
-// these are the fields of the state.
+// names returns the names of the fields that the struct type typ has.
 func (s *schema) names(typ string) iter.Seq[string] {
-	if typ == "" || typ == s.entity {
-		typ = s.form.Name
-	}
 	return maps.Keys(s.structs[typ])
 }
 
@@ -141,22 +188,30 @@ func (s *schema) FindStructFieldType(name, field string) (*types.FieldType, bool
 	if fields == nil {
 		return s.Registry.FindStructFieldType(name, field)
 	}
-	form := fields[field]
-	if form == nil {
-		s.missed = append(s.missed, missed{s.shown(name), field})
+	as, plain := cutView(field)
+	if fields[plain] == nil {
 		return nil, false
 	}
+	t := cel.DynType
+	if as == shownView {
+		t = s.celType(fields[plain].Form)
+	}
 	return &types.FieldType{
-		Type: s.celType(form),
+		Type: t,
 		IsSet: func(target any) bool {
 			o, ok := target.(*object)
 			return ok && o.has(field)
 		},
 		GetFrom: func(target any) (any, error) {
-			if o, ok := target.(*object); ok {
-				return o.field(field)
+			o, ok := target.(*object)
+			if !ok {
+				return nil, fmt.Errorf("null has no field %q", plain)
 			}
-			return nil, fmt.Errorf("null has no field %q", field)
+			v := o.field(field)
+			if err, failed := v.(*types.Err); failed {
+				return nil, err
+			}
+			return v, nil
 		},
 	}, true
 }

@@ -1,6 +1,6 @@
 // This file type-checks expressions and formulates their errors.
 
-package where
+package query
 
 import (
 	"fmt"
@@ -15,16 +15,25 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/stateful-entities/sfc/internal/base/near"
+	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
 // check parses and type-checks the expression. In CEL, the literals 10, 10u and 10.0 have different types, and
 // operators need operands of the same type. But users should not have to know the type of a field. So if an operator
 // does not accept its operands, check converts the integer literals among them to the other numeric types and tries
 // again.
-func (f *Filter) check(env *cel.Env) (*cel.Ast, error) {
+func (f *Expression) check(env *cel.Env, args arguments) (*cel.Ast, error) {
 	parsed, issues := env.Parse(f.text)
 	if issues.Err() != nil {
-		return nil, f.word(nil, issues)
+		return nil, new(rewriter).word(issues)
+	}
+	r := &rewriter{
+		Expression: f, ast: parsed.NativeRep(), args: args, lastID: ast.MaxID(parsed.NativeRep()),
+		forms: map[int64]*jsonvalue.Form{}, loops: map[int64]*loop{}, literals: map[int64]literalInfo{},
+	}
+	r.walk(r.ast.Expr(), scope{})
+	if r.err != nil {
+		return nil, r.err
 	}
 	tried := map[int64]int{}
 	for {
@@ -33,12 +42,11 @@ func (f *Filter) check(env *cel.Env) (*cel.Ast, error) {
 			if err := checkSize(checked.NativeRep()); err != nil {
 				return nil, err
 			}
-			return checked, f.checkOrder(checked.NativeRep())
+			return checked, r.checkOrder(checked.NativeRep())
 		}
 		if !retype(parsed.NativeRep(), issues, tried) {
-			f.types.missed = nil
 			_, issues = env.Check(parsed)
-			return nil, f.word(parsed.NativeRep(), issues)
+			return nil, r.word(issues)
 		}
 	}
 }
@@ -102,17 +110,19 @@ func literals(c ast.CallExpr) []ast.Expr {
 }
 
 // word returns an error that describes the first issue in words that users understand without knowing CEL.
-func (f *Filter) word(a *ast.AST, issues *cel.Issues) error {
+func (r *rewriter) word(issues *cel.Issues) error {
 	e := issues.Errors()[0]
 	at := fmt.Sprintf("column %d: ", e.Location.Column()+1)
-	if a != nil {
-		x, ok := find(a, e.ExprID)
+	if r.ast != nil {
+		x, ok := find(r.ast, e.ExprID)
 		switch {
 		case ok && x.Kind() == ast.IdentKind:
-			return fmt.Errorf("%sunknown field %q%s", at, x.AsIdent(), near.HintOrList(x.AsIdent(), f.types.names("")))
-		case ok && x.Kind() == ast.SelectKind && len(f.types.missed) > 0:
-			m := f.types.missed[0]
-			return fmt.Errorf("%s%s has no field %q%s", at, m.typ, m.field, near.HintOrList(m.field, f.types.names(m.typ)))
+			return fmt.Errorf("%sunknown field %q%s", at, x.AsIdent(), near.HintOrList(x.AsIdent(), r.types.names(r.types.form.Name)))
+		case ok && x.Kind() == ast.SelectKind:
+			of, name := r.forms[x.AsSelect().Operand().ID()], x.AsSelect().FieldName()
+			if of != nil && of.Is == jsonvalue.Object {
+				return fmt.Errorf("%s%s has no field %q%s", at, r.types.shown(of.Name), name, near.HintOrList(name, r.types.names(of.Name)))
+			}
 		}
 	}
 	return fmt.Errorf("%s%s", at, plain(e.Message))

@@ -1,0 +1,103 @@
+// This file applies the rules of encoding/json to the types of the IR.
+
+// Package irjson tells how JSON shows the types of a program, without generating code for them.
+package irjson
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// A Field is a field of a struct, or of a struct that is embedded in it.
+type Field struct {
+	*ir.FieldDef
+	Key           string         // the name in JSON
+	Options       []string       // of the tag
+	Through       []*ir.FieldDef // the embedded fields that lead to the field, from the outermost
+	BehindPointer bool           // one of the embedded fields is a pointer
+
+	tagged bool // the name is from the tag
+}
+
+// Fields returns the fields of a struct, unexported ones included. Like package encoding/json, it
+// replaces an embedded struct with its fields. Of several fields with one name, the outermost field
+// counts, or among those the field with a tag. If that does not decide, none counts.
+func Fields(p *ir.Program, t *ir.Type) (found []Field) {
+	taken, seen := map[string]bool{}, map[string]bool{} // fields and structs on the levels above
+	for level := []Field{{FieldDef: &ir.FieldDef{Type: t}}}; len(level) > 0; {
+		var here, next []Field
+		for _, outer := range level {
+			fields, _ := ir.Fields(p, outer.Type)
+			for _, def := range fields {
+				tag := reflect.StructTag(def.Tag).Get("json")
+				name, options, _ := strings.Cut(tag, ",")
+				f := Field{def, cmp.Or(name, def.Name), strings.Split(options, ","), outer.Through, outer.BehindPointer, name != ""}
+				if inner := Embedded(p, def); inner != nil && name == "" {
+					f.FieldDef = &ir.FieldDef{Type: inner}
+					f.Through = append(slices.Clip(f.Through), def)
+					f.BehindPointer = f.BehindPointer || def.Type.Kind == ir.PtrKind
+					next = append(next, f)
+				} else if tag != "-" && def.Name != "_" && !taken[f.Key] {
+					here = append(here, f)
+				}
+			}
+			seen[ir.Underlying(p, outer.Type).Name] = true
+		}
+		rivals, tagged := map[string]int{}, map[string]int{}
+		for _, f := range here {
+			taken[f.Key] = true
+			rivals[f.Key]++
+			if f.tagged {
+				tagged[f.Key]++
+			}
+		}
+		for _, f := range here {
+			if rivals[f.Key] == 1 || f.tagged && tagged[f.Key] == 1 {
+				found = append(found, f)
+			}
+		}
+		level = slices.DeleteFunc(next, func(f Field) bool { return seen[ir.Underlying(p, f.Type).Name] })
+	}
+	return found
+}
+
+// Embedded returns the struct type that f embeds by value or by pointer, or nil.
+func Embedded(p *ir.Program, f *ir.FieldDef) *ir.Type {
+	t := f.Type
+	if t.Kind == ir.PtrKind {
+		t = t.Elem
+	}
+	if _, ok := ir.Fields(p, t); !f.Embedded || !ok {
+		return nil
+	}
+	return t
+}
+
+// HasMethod reports whether t has a method with one of the given names.
+func HasMethod(p *ir.Program, t *ir.Type, names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
+		m, _ := ir.MethodOf(p, t, name)
+		return m != nil
+	})
+}
+
+// Marshals reports whether t, or a pointer to t, has a marshaler.
+func Marshals(p *ir.Program, t *ir.Type) bool {
+	return HasMethod(p, ir.PtrType(t), "MarshalJSON", "MarshalText")
+}
+
+// IsQuoted reports whether the tag of a field has the option "string", and the option applies to
+// the field's type.
+func IsQuoted(p *ir.Program, f Field) bool {
+	t := f.Type
+	if t.Kind == ir.PtrKind {
+		t = t.Elem
+	}
+	k := ir.Underlying(p, t).Kind
+	basic := k >= ir.Bool && k <= ir.F64 || k == ir.String || k == ir.Duration
+	return basic && slices.Contains(f.Options, "string") && !Marshals(p, t)
+}

@@ -1,0 +1,170 @@
+// This file encodes the arguments of expressions, and puts them into syntax trees.
+//
+// Arguments are a JSON object. Each member acts like a literal: a string, a number, a boolean, null,
+// or a list of such values. Three objects stand for values that JSON lacks:
+//
+//	{"$time": "2027-01-02T03:04:05Z"}
+//	{"$float": "NaN"}
+//	{"$shown": "12.50", "$go": 1250}     both views of a coded type; for a decimal, $go is its text
+
+package query
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/overloads"
+	"cel.dev/cel-go/common/types"
+
+	"github.com/stateful-entities/sfc/internal/http/api"
+	"github.com/stateful-entities/sfc/runner/jsonvalue"
+)
+
+// maxArgs is the maximum length of the arguments of a query, in bytes.
+const maxArgs = 64 << 10
+
+// arguments has the decoded JSON of each argument.
+type arguments struct {
+	values map[string]any
+	more   bool // at compile time: any other name may be an argument too
+}
+
+// unknown is, at compile time, the value of an argument whose type is not known.
+type unknown struct{}
+
+var errNoLiteral = errors.New("want a string, a number, a boolean, a time, a reference, nil, or a list of such values")
+
+// Args encodes Go values as the arguments of a selection.
+func Args(c *jsonvalue.Codec, values map[string]any) (api.Args, error) {
+	if len(values) == 0 {
+		return "", nil
+	}
+	encoded := map[string]any{}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		x, err := encodeArg(c, reflect.ValueOf(values[name]), 0)
+		if err != nil {
+			return "", fmt.Errorf("argument %q: %w", name, err)
+		}
+		encoded[name] = x
+	}
+	text, err := json.Marshal(encoded)
+	return api.Args(text), err
+}
+
+func encodeArg(c *jsonvalue.Codec, v reflect.Value, depth int) (any, error) {
+	switch {
+	case !v.IsValid():
+		return nil, nil
+	case depth > maxDepth:
+		return nil, errNoLiteral
+	case v.Kind() == reflect.Interface, v.Kind() == reflect.Pointer && v.Type() != reflect.TypeFor[*time.Location]():
+		return encodeArg(c, v.Elem(), depth+1)
+	}
+	v = variable(v)
+	text, err := c.Result(v.Addr().Interface(), maxArgs)
+	if err != nil {
+		return nil, err
+	}
+	shown, of := json.RawMessage(text), codedOf(v.Type())
+	isList := v.Kind() == reflect.Slice || v.Kind() == reflect.Array
+	switch {
+	case v.Type() == reflect.TypeFor[time.Time]():
+		return map[string]any{"$time": shown}, nil
+	case of != nil:
+		return map[string]any{"$shown": shown, "$go": native(of.value(v))}, nil
+	case v.CanFloat():
+		return map[string]any{"$float": unquoted(text)}, nil
+	case isList && text[0] != '"':
+		list := make([]any, v.Len())
+		for i := range list {
+			list[i], err = encodeArg(c, v.Index(i), depth+1)
+			if err != nil {
+				return nil, err
+			}
+		}
+		return list, nil
+	case text[0] == '{':
+		return nil, errNoLiteral
+	}
+	return shown, nil
+}
+
+func parseArgs(text api.Args) (a arguments, err error) {
+	if text == "" {
+		return a, nil
+	}
+	d := json.NewDecoder(strings.NewReader(string(text)))
+	d.UseNumber()
+	if err := d.Decode(&a.values); err != nil {
+		return a, fmt.Errorf("want a JSON object, got %.60q", text)
+	}
+	return a, nil
+}
+
+// A literalInfo has what the literal of an argument cannot hold.
+type literalInfo struct {
+	digits  string // of a number
+	goValue any    // the member $go
+}
+
+// substitute replaces the name of an argument with the argument's value.
+func (r *rewriter) substitute(e ast.Expr, value any) {
+	name := e.AsIdent()
+	if err := r.setValue(e, value, 0); err != nil {
+		r.fail(e, "argument %q: %v", name, err)
+	}
+}
+
+// setValue makes e the literal for decoded JSON. depth is the number of lists and objects around it.
+func (r *rewriter) setValue(e ast.Expr, value any, depth int) error {
+	if depth > maxDepth || r.lastID > maxArgs/2 {
+		return errors.New("it has too many values")
+	}
+	switch v := value.(type) {
+	case unknown:
+		e.SetKindCase(factory.NewIdent(0, unknownName))
+	case []any:
+		list := make([]ast.Expr, len(v))
+		for i := range v {
+			list[i] = r.literal(types.NullValue)
+			if err := r.setValue(list[i], v[i], depth+1); err != nil {
+				return err
+			}
+		}
+		e.SetKindCase(factory.NewList(0, list, nil))
+	case map[string]any:
+		return r.setObject(e, v, depth)
+	default:
+		digits, _ := v.(json.Number)
+		r.literals[e.ID()] = literalInfo{digits: string(digits)}
+		setLiteral(e, r.types.NativeToValue(natural(v)))
+	}
+	return nil
+}
+
+func (r *rewriter) setObject(e ast.Expr, v map[string]any, depth int) error {
+	if text, ok := v["$time"].(string); ok {
+		e.SetKindCase(factory.NewCall(0, overloads.TypeConvertTimestamp, r.literal(types.String(text))))
+		return nil
+	}
+	if text, ok := v["$float"].(string); ok {
+		x, err := strconv.ParseFloat(text, 64)
+		setLiteral(e, types.Double(x))
+		return err
+	}
+	shown, ok := v["$shown"]
+	if !ok {
+		return errNoLiteral
+	}
+	err := r.setValue(e, shown, depth+1)
+	r.literals[e.ID()] = literalInfo{r.literals[e.ID()].digits, v["$go"]}
+	return err
+}

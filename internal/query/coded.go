@@ -1,0 +1,192 @@
+// This file describes the types that have both a marshaler and an order.
+
+package query
+
+import (
+	"encoding"
+	"encoding/json"
+	"fmt"
+	"math/big"
+	"reflect"
+	"sync"
+
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
+
+	"github.com/stateful-entities/sfc/runner/jsonvalue"
+)
+
+// A coded type is a number, string or decimal with a marshaler. Each of its values has two views:
+// Cents(1250) is shown as "12.50", and its Go value is 1250.
+type coded struct {
+	kind   jsonvalue.FormKind // of the Go value: Int, Uint, Float, Text or decimalKind
+	reads  bool               // the type has an unmarshaler
+	typ    reflect.Type       // nil at compile time
+	format func() format
+
+	// For decimals:
+	inner []int // the path to the decimal, if the type embeds one
+	valid []int // the path to the field Valid of a NullDecimal; nil for other types
+	mixed bool  // the type has further fields, such as a currency
+}
+
+// decimalKind is the kind of decimals, which JSON does not have.
+const decimalKind = jsonvalue.Map + 1
+
+// A format says what the marshaler of a coded type writes. It is found by marshaling a sample.
+type format struct {
+	number bool // a JSON number
+	text   bool // a JSON string
+	exact  bool // all digits of a decimal and nothing else, so both views are the same number
+}
+
+var (
+	bigIntType = reflect.TypeFor[big.Int]()
+	zeroUnits  = new(big.Int)
+)
+
+func implements[I any](t reflect.Type) bool {
+	return reflect.PointerTo(t).Implements(reflect.TypeFor[I]())
+}
+
+// codedOf returns the description of a type, or nil if the type is not coded.
+func codedOf(t reflect.Type) *coded {
+	if t == nil || t.Implements(refType) || !implements[json.Marshaler](t) && !implements[encoding.TextMarshaler](t) {
+		return nil
+	}
+	c := &coded{typ: t, reads: implements[json.Unmarshaler](t) || implements[encoding.TextUnmarshaler](t)}
+	switch zero := reflect.Zero(t); {
+	case zero.CanInt():
+		c.kind = jsonvalue.Int
+	case zero.CanUint():
+		c.kind = jsonvalue.Uint
+	case zero.CanFloat():
+		c.kind = jsonvalue.Float
+	case t.Kind() == reflect.String:
+		c.kind = jsonvalue.Text
+	case c.findDecimals(t, nil) == 1:
+		c.kind = decimalKind
+	default:
+		return nil
+	}
+	c.format = sync.OnceValue(c.sample)
+	return c
+}
+
+// findDecimals returns the number of decimals that t is, embeds, or has as its only field. The
+// library is compiled into the program, so its types are known by their fields.
+func (c *coded) findDecimals(t reflect.Type, at []int) (n int) {
+	if t.Kind() != reflect.Struct {
+		return 0
+	}
+	at = at[:len(at):len(at)]
+	has := func(first, second string, kind reflect.Kind) bool {
+		return t.NumField() == 2 && t.Field(0).Name == first && t.Field(1).Name == second && t.Field(1).Type.Kind() == kind
+	}
+	switch {
+	case t.ConvertibleTo(bigIntType), has("value", "exp", reflect.Int32) && t.Field(0).Type == reflect.PointerTo(bigIntType):
+		c.inner = at
+		return 1
+	case has("Decimal", "Valid", reflect.Bool):
+		c.valid = append(at, 1)
+		return c.findDecimals(t.Field(0).Type, append(at, 0))
+	}
+	c.mixed = c.mixed || t.NumField() > 1
+	for i := range t.NumField() {
+		if f := t.Field(i); f.Anonymous || f.Tag.Get("sfc") == "embedded" || t.NumField() == 1 {
+			n += c.findDecimals(f.Type, append(at, i))
+		}
+	}
+	return n
+}
+
+func (c *coded) sample() format {
+	samples := []ref.Val{types.IntOne, types.IntZero} // an enumeration may lack either
+	if c.kind == decimalKind {
+		samples = []ref.Val{types.String("-12345.0123456789012345678901234567890123456789"), types.String("-12345")}
+	}
+	for _, x := range samples {
+		if c.kind == decimalKind {
+			x, _ = toDecimal(x)
+		}
+		text, err := c.show(x)
+		if err != nil {
+			continue
+		}
+		_, isNumber := parseDecimal(string(text))
+		exact := c.kind == decimalKind && x.Equal(types.String(unquoted(text))) == types.True
+		return format{number: isNumber, text: text[0] == '"', exact: exact}
+	}
+	return format{}
+}
+
+// unquoted returns the content of a JSON string. It returns any other JSON as it is.
+func unquoted(text []byte) string {
+	var s string
+	if json.Unmarshal(text, &s) != nil {
+		return string(text)
+	}
+	return s
+}
+
+// value returns the Go value of v, which must be addressable.
+func (c *coded) value(v reflect.Value) ref.Val {
+	if c.kind != decimalKind {
+		return basic(v)
+	}
+	if c.valid != nil && !v.FieldByIndex(c.valid).Bool() {
+		return types.NullValue
+	}
+	v = v.FieldByIndex(c.inner)
+	switch units := v.Field(0); {
+	case units.Kind() != reflect.Pointer:
+		return decimal{units: (*big.Int)(v.Addr().UnsafePointer())}
+	case units.IsNil():
+		return decimal{units: zeroUnits}
+	default:
+		return decimal{(*big.Int)(units.UnsafePointer()), v.Field(1).Int()}
+	}
+}
+
+// show returns the JSON that the marshaler writes for a Go value.
+func (c *coded) show(x ref.Val) ([]byte, error) {
+	v := reflect.New(c.typ).Elem()
+	if !c.set(v, x) {
+		return nil, fmt.Errorf("%v does not fit into the type %s", x.Value(), c.typ.Name())
+	}
+	return marshal(v, true)
+}
+
+// set stores a Go value in v, and reports whether the value fits.
+func (c *coded) set(v reflect.Value, x ref.Val) bool {
+	d, isDecimal := x.(decimal)
+	if isDecimal != (c.kind == decimalKind) {
+		return false
+	}
+	if !isDecimal {
+		from := reflect.ValueOf(x.Value())
+		if !from.CanConvert(c.typ) {
+			return false
+		}
+		v.Set(from.Convert(c.typ))
+		return c.kind == jsonvalue.Float || basic(v).Equal(x) == types.True
+	}
+	if c.valid != nil {
+		reach(v, c.valid).SetBool(true)
+	}
+	v = reach(v, c.inner)
+	if v.Field(0).Kind() != reflect.Pointer {
+		(*big.Int)(v.Addr().UnsafePointer()).Set(d.units)
+		return d.exp == 0
+	}
+	reach(v, []int{0}).Set(reflect.ValueOf(new(big.Int).Set(d.units)))
+	reach(v, []int{1}).SetInt(d.exp)
+	return true
+}
+
+// read returns the value that the unmarshaler makes of a text.
+func (c *coded) read(text string) (reflect.Value, error) {
+	quoted, _ := json.Marshal(text) // a string always has a JSON form
+	p := reflect.New(c.typ)
+	return p.Elem(), codec.Decode(quoted, "", p.Interface())
+}

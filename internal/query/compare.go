@@ -1,0 +1,236 @@
+// This file rewrites comparisons of coded types.
+//
+// Order is that of the Go values: Price > "9.00" compares the field's Go value with 900, which the
+// unmarshaler reads from the text. Equality is that of the texts, so Status == "lost" needs no
+// unmarshaler, and is false even if an unmarshaler takes all unknown texts for its first status. A
+// decimal that is shown exactly is compared as a number in both cases.
+
+package query
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
+
+	"github.com/stateful-entities/sfc/runner/jsonvalue"
+)
+
+// codedType returns the coded type of an expression's value, or nil.
+func (r *rewriter) codedType(e ast.Expr) *coded { return r.types.coded[r.forms[e.ID()]] }
+
+// operands returns the operands of a comparison. If one has a coded type, then x has.
+func (r *rewriter) operands(call ast.Expr) (x, y ast.Expr) {
+	x, y = call.AsCall().Args()[0], call.AsCall().Args()[1]
+	if r.codedType(x) == nil {
+		return y, x
+	}
+	return x, y
+}
+
+func (c *coded) isExact() bool { return c != nil && c.kind == decimalKind && c.format().exact }
+
+func isBareNumber(e ast.Expr) bool {
+	return e.Kind() == ast.LiteralKind && slices.Contains(numeric, e.AsLiteral().Type())
+}
+
+// hasGoValue reports whether useGoValue can rewrite an expression of a coded type.
+func (r *rewriter) hasGoValue(e ast.Expr) bool { return r.hasViews(e) || r.codedType(e).isExact() }
+
+// useGoValue makes an expression of a coded type give its Go value, and any other give a decimal.
+func (r *rewriter) useGoValue(e ast.Expr) {
+	if r.codedType(e) != nil && r.hasViews(e) {
+		r.setView(e, goView)
+		return
+	}
+	if d, ok := r.numeral(e); ok {
+		setLiteral(e, types.String(d.scientific()))
+	}
+	r.wrap(e, decimalFunction)
+}
+
+// numeral returns the number that a literal is or spells, with more digits than a float has.
+func (r *rewriter) numeral(e ast.Expr) (decimal, bool) {
+	x, isFloat := e.AsLiteral().(types.Double)
+	if !isFloat {
+		return toDecimal(e.AsLiteral())
+	}
+	digits := r.literals[e.ID()].digits
+	text := []rune(r.text)
+	if at, ok := r.ast.SourceInfo().GetOffsetRange(e.ID()); ok && digits == "" && int(at.Stop) <= len(text) {
+		digits = string(text[at.Start:at.Stop])
+	}
+	if y, err := strconv.ParseFloat(digits, 64); err == nil && y == float64(x) {
+		return parseDecimal(digits)
+	}
+	return toDecimal(x)
+}
+
+// ordering rewrites a call of <, <=, > or >=, or else leaves it to checkOrder.
+func (r *rewriter) ordering(call ast.Expr) {
+	x, y := r.operands(call)
+	c, other := r.codedType(x), r.codedType(y)
+	_, isText := y.AsLiteral().(types.String)
+	isTyped := r.literals[y.ID()].goValue != nil
+	switch {
+	case x.AsIdent() == unknownName || y.AsIdent() == unknownName:
+		return
+	case c == nil || !r.hasGoValue(x):
+	case other != nil:
+		sameUnit := c == other || c.kind == decimalKind && other.kind == decimalKind
+		if sameUnit && r.hasGoValue(y) {
+			r.useGoValue(x)
+			r.useGoValue(y)
+			return
+		}
+	case isText || isTyped && y.Kind() == ast.LiteralKind:
+		value, err := r.readConstant(c, y)
+		if errors.Is(err, errNoUnmarshaler) {
+			r.refuseOrder(call, x, ", or give its type a method UnmarshalText")
+			return
+		}
+		if err != nil {
+			r.fail(call, "%s cannot be compared with %s: %v", r.name(x), r.name(y), err)
+			return
+		}
+		r.useGoValue(x)
+		setLiteral(y, value)
+		if c.kind == decimalKind {
+			r.useGoValue(y)
+		}
+		return
+	case c.isExact(), c.kind == decimalKind && !c.format().number:
+		r.useGoValue(x)
+		r.useGoValue(y)
+		return
+	default:
+		r.refuseBareNumber(call, x, y)
+	}
+	r.unordered = append(r.unordered, call)
+}
+
+var errNoUnmarshaler = errors.New("the type has no unmarshaler")
+
+// readConstant returns the Go value of type c that a literal stands for.
+func (r *rewriter) readConstant(c *coded, e ast.Expr) (ref.Val, error) {
+	text := fmt.Sprint(e.AsLiteral().Value())
+	number, isNumeral := r.numeral(e)
+	if given := r.literals[e.ID()].goValue; given != nil { // a text may be rounded, but this is exact
+		value := r.types.NativeToValue(natural(given))
+		digits, _ := given.(string)
+		if d, isDecimal := parseDecimal(digits); isDecimal && c.kind == decimalKind {
+			return d, nil
+		}
+		if c.typ == nil {
+			return value, nil
+		}
+		if shown, err := c.show(value); err == nil && r.isShownAs(shown, e) { // so it has the same unit
+			return value, nil
+		}
+	}
+	switch {
+	case isNumeral && c.kind == decimalKind && (c.isExact() || !c.reads):
+		return number, nil
+	case !c.reads:
+		return nil, errNoUnmarshaler
+	case c.typ == nil: // the compiler cannot run the method
+		return types.IntZero, nil
+	}
+	v, err := c.read(text)
+	if err != nil && isNumeral && c.kind == decimalKind { // the unmarshaler may want a currency
+		return number, nil
+	}
+	return c.value(v), err
+}
+
+// isShownAs reports whether JSON has the value of a literal.
+func (r *rewriter) isShownAs(text []byte, literal ast.Expr) bool {
+	v, err := r.types.anything(text)
+	return err == nil && v.Equal(literal.AsLiteral()) == types.True
+}
+
+// refuseBareNumber refuses to compare x, which has a coded type, with a number if x is shown as a text.
+func (r *rewriter) refuseBareNumber(call, x, y ast.Expr) {
+	// In a map, a marshaler with a pointer receiver is not called, and JSON shows the number.
+	isAlwaysText := r.forms[x.ID()].Is == jsonvalue.Text || r.types.pathOf(x) != nil && r.codedType(x).format().text
+	if isAlwaysText && isBareNumber(y) {
+		r.fail(call, "%s is shown as a text, so the unit of %s is unclear: compare it with a text in quotes, as states show it", r.name(x), r.name(y))
+	}
+}
+
+// equality rewrites a call of == or !=.
+func (r *rewriter) equality(call ast.Expr) {
+	x, y := r.operands(call)
+	c, other := r.codedType(x), r.codedType(y)
+	_, isNumeral := r.numeral(y)
+	var byValue bool
+	switch {
+	case c == nil:
+		return
+	case other != nil:
+		bothDecimals := c.kind == decimalKind && other.kind == decimalKind && !c.mixed && !other.mixed
+		byValue = bothDecimals && (c != other || c.isExact()) && r.hasGoValue(x) && r.hasGoValue(y)
+	default:
+		byValue = c.isExact() && (isNumeral || y.Kind() != ast.LiteralKind)
+	}
+	if byValue {
+		r.useGoValue(x)
+		r.useGoValue(y)
+		return
+	}
+	r.respell(c, y)
+	r.refuseBareNumber(call, x, y)
+}
+
+// respell replaces a numeral with the text that type c shows for the same number: "12.5" with "12.50".
+func (r *rewriter) respell(c *coded, e ast.Expr) {
+	number, isNumeral := r.numeral(e)
+	if !isNumeral || c.typ == nil || c.kind == jsonvalue.Text || !c.format().text {
+		return
+	}
+	var value ref.Val = number
+	if c.kind != decimalKind {
+		text, isText := e.AsLiteral().(types.String)
+		if !isText || !c.reads {
+			return
+		}
+		v, err := c.read(string(text))
+		if err != nil {
+			return
+		}
+		value = c.value(v)
+	}
+	shown, err := c.show(value)
+	if text := types.String(unquoted(shown)); err == nil && number.Equal(text) == types.True {
+		setLiteral(e, text)
+	}
+}
+
+// membership rewrites `x in list` as equality does for each element.
+func (r *rewriter) membership(call ast.Expr) {
+	x, list := call.AsCall().Args()[0], call.AsCall().Args()[1]
+	of := r.forms[list.ID()]
+	isList := list.Kind() == ast.ListKind || of != nil && of.Is == jsonvalue.List
+	c, elem := r.codedType(x), r.types.coded[member(of, "")]
+	switch {
+	case !isList:
+	case c.isExact() && !c.mixed, c == nil && elem.isExact():
+		r.useGoValue(x) // a decimal equals each text of its number
+		for _, e := range list.AsList().Elements() {
+			if d, ok := r.numeral(e); ok {
+				setLiteral(e, types.String(d.scientific()))
+			}
+		}
+	case c != nil:
+		for _, e := range list.AsList().Elements() {
+			r.respell(c, e)
+			r.refuseBareNumber(call, x, e)
+		}
+	case elem != nil:
+		r.respell(elem, x)
+	}
+}

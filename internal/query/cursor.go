@@ -1,0 +1,143 @@
+// This file orders entities by a field, and divides them into pages.
+
+package query
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"slices"
+
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
+	"cel.dev/cel-go/common/types/traits"
+
+	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/runner/execution"
+	"github.com/stateful-entities/sfc/runner/jsonvalue"
+)
+
+// A ranked is an entity of an ordered selection. Its JSON is only made if it stays on the page.
+type ranked struct {
+	value ref.Val
+	key   string
+	state any // nil if Picker.Load returns it
+	text  json.RawMessage
+}
+
+// A cursor is the place of an entity in an ordered selection. It has the Go value itself, so it stays
+// valid if the entity is changed or deleted. Clients see its JSON in base64.
+type cursor struct {
+	Order      string          `json:"o"`
+	Descending bool            `json:"d,omitempty"`
+	Value      json.RawMessage `json:"v"`
+	Key        string          `json:"k"`
+}
+
+// compare orders two values of a field. Null is the least value, and NaN is less than all numbers.
+func compare(a, b ref.Val) int {
+	if a == types.NullValue || b == types.NullValue {
+		return btoi(a != types.NullValue) - btoi(b != types.NullValue)
+	}
+	if x, ok := a.(types.Double); ok {
+		y, _ := b.(types.Double)
+		return cmp.Compare(x, y)
+	}
+	order, _ := a.(traits.Comparer).Compare(b).(types.Int)
+	return int(order)
+}
+
+// comparePlaces orders two entities. Those with equal values are in the order of their keys.
+func (p *Picker) comparePlaces(a, b ranked) int {
+	switch order := compare(a.value, b.value); {
+	case order == 0:
+		return execution.CompareKeys(p.ty, a.key, b.key)
+	case p.Descending:
+		return -order
+	default:
+		return order
+	}
+}
+
+// rank adds an entity at its place, and drops the last entity if the page has too many.
+func (p *Picker) rank(x ranked) {
+	if p.after != nil && p.comparePlaces(x, *p.after) <= 0 {
+		return
+	}
+	if p.more && p.comparePlaces(x, p.page[len(p.page)-1]) > 0 {
+		return
+	}
+	at, _ := slices.BinarySearchFunc(p.page, x, p.comparePlaces)
+	p.page = slices.Insert(p.page, at, x)
+	if p.Limit > 0 && len(p.page) > p.Limit {
+		p.work.bytes -= len(p.page[p.Limit].text)
+		p.page, p.more = p.page[:p.Limit], true
+	}
+}
+
+// HasNextPage reports whether an ordered selection has found more entities than its limit. A store
+// that passes the entities in their order can then stop.
+func (p *Picker) HasNextPage() bool { return p.more }
+
+// finishPage sets the entities and the cursor of an ordered selection.
+func (p *Picker) finishPage(ctx context.Context) error {
+	p.found.Entities = make([]execution.Entity, len(p.page))
+	for i := range p.page {
+		x := &p.page[i]
+		if x.text == nil {
+			entity, err := p.entity(ctx, x.key, x.state)
+			if err != nil {
+				return err
+			}
+			if entity.Error != "" {
+				return p.unreadable(x.key, entity.Error)
+			}
+			x.text, x.state = entity.State, nil
+		}
+		p.found.Entities[i] = execution.Entity{Key: x.key, State: x.text}
+	}
+	if !p.more {
+		return nil
+	}
+	last := p.page[len(p.page)-1]
+	value, err := json.Marshal(native(last.value))
+	if err != nil {
+		return err
+	}
+	text, err := json.Marshal(cursor{Order: p.Order, Descending: p.Descending, Value: value, Key: last.key})
+	p.found.Next = base64.RawURLEncoding.EncodeToString(text)
+	return err
+}
+
+// readCursor decodes Selection.After, if the selection has an order.
+func (p *Picker) readCursor() *sfc.Error {
+	if p.Order == "" || p.After == "" {
+		return nil
+	}
+	var c cursor
+	text, err := base64.RawURLEncoding.DecodeString(p.After)
+	if err == nil {
+		err = json.Unmarshal(text, &c)
+	}
+	value := p.cursorValue(c.Value)
+	sameOrder := c.Order == p.Order && c.Descending == p.Descending
+	if err != nil || value == nil || !sameOrder || p.ty.KeyFault(c.Key) != "" {
+		return execution.Errorf("InvalidArgument", "after: want the value of next from a result with the same order, got %.100q", p.After)
+	}
+	p.after = &ranked{value: value, key: c.Key}
+	return nil
+}
+
+// cursorValue decodes the value in a cursor. It returns nil if the field cannot have the value.
+func (p *Picker) cursorValue(text json.RawMessage) ref.Val {
+	kind := p.reader.kind(p.order)
+	if string(text) == "null" && slices.ContainsFunc(p.order, p.reader.isNullable) {
+		return types.NullValue
+	}
+	form := &jsonvalue.Form{} // JSON tells the type of all values but floats and times
+	if kind == jsonvalue.Float || kind == jsonvalue.Time {
+		form.Is = kind
+	}
+	return asKind(p.reader.value(form, text), kind)
+}

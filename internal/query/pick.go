@@ -1,0 +1,311 @@
+// This file selects entities one by one.
+
+package query
+
+import (
+	"context"
+	"go/token"
+	"math/big"
+	"reflect"
+	"slices"
+
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
+
+	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
+	"github.com/stateful-entities/sfc/runner/jsonvalue"
+)
+
+// Limits on the work for one query. A selection ends after the entity with which its query reaches one of these limits, but
+// examines at least one entity. They do not apply to a selection without a maximum number of entities.
+const (
+	MaxLooked = 100_000   // entities examined
+	MaxWork   = 2_000_000 // total cost of the filters in CEL's units, which takes about a second
+	MaxFound  = 16 << 20  // total length of the returned states, in bytes
+)
+
+// maxAnswer is the maximum length of all states that a query returns, in bytes. A query with many selections of large states
+// fails if it exceeds this limit.
+const maxAnswer = 128 << 20
+
+// maxExpressions is the maximum length of all expressions of a query, in bytes. Compiling that much takes about half a second.
+const maxExpressions = 16 * MaxLength
+
+// Work counts what the selections of one query have done so far.
+type Work struct {
+	length int // of the expressions, in bytes
+	args   int // the length of their arguments
+	looked int
+	cost   uint64
+	bytes  int
+}
+
+// maxSummed is the maximum number of entities that a query examines for results that depend on all
+// of them: orders, counts and sums.
+const maxSummed = 1_000_000
+
+// A Picker examines the entities of a type, and keeps those that match a selection. The entities must
+// come in the order of their keys, unless the selection has an order.
+type Picker struct {
+	execution.Selection
+	Filter *Expression // nil if all entities match
+	// Load returns the whole state of an entity that the picker has taken. If Load is set, the states
+	// for Take need only the [Picker.Fields]. If not, they must stay unchanged until [Picker.Result].
+	Load func(key string) (any, error)
+
+	codec  *jsonvalue.Codec
+	ty     *runner.EntityType
+	work   *Work
+	before Work // of the earlier selections
+	found  execution.Found
+	reader reader
+	root   object // the state of the entity that is examined
+	last   string // its key; empty before the first entity
+
+	order path
+	after *ranked // where the previous page has ended; nil for the first page
+	page  []ranked
+	more  bool // there are entities behind the page
+
+	sum, group path
+	groupBy    *Expression       // if the group is no path
+	groups     map[string]*group // by appendLabel
+	sorted     []*group
+	scratch    []byte
+	term       big.Int
+}
+
+// NewPicker returns a picker for a selection. All selections of a query share their work. An error
+// has the code InvalidArgument.
+func NewPicker(c *jsonvalue.Codec, ty *runner.EntityType, sel execution.Selection, work *Work) (_ *Picker, fail *sfc.Error) {
+	work.length += len(sel.Where) + len(sel.Group)
+	work.args += len(sel.Args)
+	if work.length > maxExpressions {
+		return nil, execution.Errorf("InvalidArgument", "the expressions of a query have more than %d bytes together", maxExpressions)
+	}
+	if work.args > maxArgs {
+		return nil, execution.Errorf("InvalidArgument", "the arguments of a query have more than %d bytes together", maxArgs)
+	}
+	p := &Picker{Selection: sel, codec: c, ty: ty, work: work, before: *work, groups: map[string]*group{}}
+	p.found = execution.Found{Type: sel.Type, Entities: []execution.Entity{}}
+	p.reader = reader{schema: schemaOf(ty), cache: map[cached]ref.Val{}}
+	if sel.Where != "" {
+		p.Filter, fail = compile(source{p.reader.schema, "where", sel.Where, sel.Args})
+	}
+	if fail == nil {
+		fail = p.resolve()
+	}
+	if fail == nil {
+		fail = p.readCursor()
+	}
+	if fail != nil {
+		return nil, fail
+	}
+	if p.isSum() && p.Group == "" { // there is a group even if no entity matches
+		p.sorted = []*group{{exact: decimal{units: new(big.Int)}, changed: p.sum != nil}}
+	}
+	return p, nil
+}
+
+// resolve finds the fields of the clauses order, sum and group.
+func (p *Picker) resolve() (fail *sfc.Error) {
+	s := p.reader.schema
+	for _, c := range []struct {
+		clause, text string
+		into         *path
+	}{{"order", p.Order, &p.order}, {"sum", p.Sum, &p.sum}, {"group", p.Group, &p.group}} {
+		if c.text == "" {
+			continue
+		}
+		field, err := s.parsePath(c.text)
+		if err != nil && c.clause == "group" && !token.IsIdentifier(c.text) {
+			p.groupBy, fail = compile(source{s, "group", p.Group, p.Args})
+			return fail
+		}
+		if err != nil {
+			return execution.Errorf("InvalidArgument", "%s: %v", c.clause, err)
+		}
+		kind, form := s.kind(field), field.last().Form
+		isNumber := kind == jsonvalue.Int || kind == jsonvalue.Uint || kind == jsonvalue.Float || kind == decimalKind
+		isLabel := c.clause == "group" && (form.Coded || form.Is == jsonvalue.Anything)
+		if c.clause == "sum" && !isNumber {
+			return execution.Errorf("InvalidArgument", "sum: the values of %s have no sum", c.text)
+		}
+		if kind == jsonvalue.Anything && !isLabel {
+			return execution.Errorf("InvalidArgument", "%s: the values of %s have no order", c.clause, c.text)
+		}
+		*c.into = field
+	}
+	return nil
+}
+
+// isSum reports whether the selection wants groups instead of entities.
+func (p *Picker) isSum() bool { return p.Count || p.Sum != "" || p.Group != "" }
+
+// needsAll reports whether the result depends on all entities of the selection.
+func (p *Picker) needsAll() bool { return p.isSum() || p.Order != "" }
+
+// Fields returns the Go names of the state's fields that the selection names.
+func (p *Picker) Fields() (names []string) {
+	for _, e := range []*Expression{p.Filter, p.groupBy} {
+		if e != nil {
+			names = append(names, e.fields...)
+		}
+	}
+	for _, field := range []path{p.order, p.sum, p.group} {
+		if field != nil {
+			names = append(names, field[0].outermost())
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Full reports whether the selection must end. If so, the result has the key after which the client
+// can continue. So Full must only be called if there is at least one more entity.
+func (p *Picker) Full() bool {
+	ends := len(p.found.Entities) == p.Limit || p.work.looked >= MaxLooked || p.work.cost >= MaxWork || p.work.bytes >= MaxFound
+	if p.Limit == 0 || p.last == "" || !ends || p.needsAll() {
+		return false
+	}
+	p.found.Next = p.last
+	return true
+}
+
+// Restart makes an ordered selection forget the entities that it has examined.
+func (p *Picker) Restart() { p.page, p.more, *p.work = nil, false, p.before }
+
+// Take examines an entity. state may be nil if the picker needs no fields, and Load is set or the
+// selection only counts. Errors are of type *sfc.Error, unless ctx has ended.
+func (p *Picker) Take(ctx context.Context, key string, state any) error {
+	if err := p.look(ctx, key); err != nil {
+		return err
+	}
+	p.reader.elements, p.reader.unreadable = 0, nil
+	p.root = object{reader: &p.reader, form: p.reader.form, state: reflect.Indirect(reflect.ValueOf(state)), byPointer: true, used: p.root.used[:0]}
+	err := p.examine(ctx, key, state)
+	if why := p.reader.unreadable; why != nil {
+		return p.unreadable(key, "the state has no JSON form: "+why.Error())
+	}
+	return err
+}
+
+func (p *Picker) examine(ctx context.Context, key string, state any) error {
+	if p.Filter != nil {
+		matches, err := p.eval(p.Filter)
+		if matches != types.True || p.reader.unreadable != nil {
+			return err
+		}
+	}
+	if p.Load != nil {
+		state = nil
+	}
+	switch {
+	case p.isSum():
+		return p.add(ctx)
+	case p.order != nil:
+		value, err := p.at(p.order, goView)
+		if err == nil {
+			p.rank(ranked{value: value, key: key, state: state})
+		}
+		return err
+	}
+	entity, err := p.entity(ctx, key, state)
+	p.found.Entities = append(p.found.Entities, entity)
+	return err
+}
+
+// eval returns the value of an expression for the current entity.
+func (p *Picker) eval(e *Expression) (ref.Val, error) {
+	v, cost, err := e.eval(&p.root)
+	p.work.cost += cost
+	if err != nil {
+		return nil, e.fail("%s/%s: %v", p.ty.Name, p.last, err)
+	}
+	return v, nil
+}
+
+// at returns the value of a field of the current entity.
+func (p *Picker) at(field path, as view) (ref.Val, error) {
+	v := p.reader.at(field, p.root.state, as)
+	if err, failed := v.(*types.Err); failed {
+		return nil, execution.Errorf("InvalidArgument", "%s/%s: %s: %v", p.ty.Name, p.last, field.last().Name, err)
+	}
+	return v, nil
+}
+
+// entity returns an entity as the result shows it. If state is nil, Load returns the state.
+func (p *Picker) entity(ctx context.Context, key string, state any) (x execution.Entity, err error) {
+	x.Key = key
+	if p.KeysOnly {
+		return x, nil
+	}
+	if state == nil {
+		state, err = p.Load(key)
+	}
+	if err != nil {
+		x.Error = err.Error()
+		return x, nil
+	}
+	text, fail := execution.StateOf(p.codec, state)
+	if fail != nil {
+		x.Error = fail.Message
+		return x, nil
+	}
+	x.State = text
+	return x, p.charge(ctx, len(text))
+}
+
+// charge counts bytes of the result.
+func (p *Picker) charge(ctx context.Context, bytes int) error {
+	p.work.bytes += bytes
+	if p.Limit > 0 && p.work.bytes > maxAnswer {
+		return execution.Errorf("LimitExceeded", "the states that were found take more than %d MiB: ask for fewer at once", maxAnswer>>20)
+	}
+	return execution.Take(ctx, 3*bytes) // the text, and a buffer for the whole response
+}
+
+// TakeUnreadable adds an entity whose state cannot be decoded. why is the reason. The entity is added
+// even if there is a filter, because the filter cannot be evaluated.
+func (p *Picker) TakeUnreadable(ctx context.Context, key, why string) error {
+	if err := p.look(ctx, key); err != nil {
+		return err
+	}
+	return p.unreadable(key, why)
+}
+
+func (p *Picker) unreadable(key, why string) error {
+	if p.needsAll() {
+		return execution.Errorf("Unavailable", "%s/%s: %s", p.ty.Name, key, why)
+	}
+	p.found.Entities = append(p.found.Entities, execution.Entity{Key: key, Error: why})
+	return nil
+}
+
+// look counts an entity as examined. It returns an error if ctx has ended.
+func (p *Picker) look(ctx context.Context, key string) error {
+	if p.IsExhausted() {
+		return execution.Errorf("LimitExceeded", "there are too many entities to order or add up: choose some with where, by a field with an index")
+	}
+	p.work.looked++
+	p.last = key
+	return ctx.Err()
+}
+
+// IsExhausted reports whether another entity would make an order, a count or a sum fail.
+func (p *Picker) IsExhausted() bool {
+	return p.needsAll() && (p.work.looked >= maxSummed || p.work.cost > MaxWork)
+}
+
+// Result returns the result for the entities that the picker has examined so far.
+func (p *Picker) Result(ctx context.Context) (found execution.Found, err error) {
+	switch {
+	case p.isSum():
+		err = p.finishGroups()
+	case p.order != nil:
+		err = p.finishPage(ctx)
+	}
+	return p.found, err
+}

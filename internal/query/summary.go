@@ -1,0 +1,195 @@
+// This file groups entities, counts them and adds them up.
+
+package query
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"math/big"
+	"slices"
+	"strings"
+	"time"
+
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
+	"cel.dev/cel-go/common/types/traits"
+
+	"github.com/stateful-entities/sfc/runner/execution"
+	"github.com/stateful-entities/sfc/runner/jsonvalue"
+)
+
+// maxGroups is the maximum number of groups of a selection.
+const maxGroups = 1000
+
+// A group is the summary of the entities with one label.
+type group struct {
+	execution.Group
+	place   string  // groups are ordered by it
+	exact   decimal // the sum of integers or decimals
+	float   float64
+	changed bool // the sum differs from Group.Sum
+}
+
+// groupKinds has the types of labels, in their order.
+var groupKinds = []ref.Type{
+	types.NullType, types.BoolType, types.IntType, types.UintType, types.DoubleType, decimalType,
+	types.StringType, types.TimestampType, types.DurationType, types.ListType,
+}
+
+// appendLabel is like appendKey, for values of different types and for lists.
+func appendLabel(k []byte, v ref.Val) (_ []byte, err error) {
+	kind := slices.Index(groupKinds, v.Type())
+	if kind < 0 {
+		return k, fmt.Errorf("it gives %s, which has no order", article(v.Type().TypeName()))
+	}
+	k = append(k, byte(1+kind))
+	list, isList := v.(traits.Lister)
+	if !isList {
+		return appendKey(k, v), nil
+	}
+	for it := list.Iterator(); err == nil && it.HasNext() == types.True; {
+		k, err = appendLabel(k, it.Next())
+	}
+	return append(k, 0), err
+}
+
+// label returns the value by which the current entity is grouped.
+func (p *Picker) label() (ref.Val, error) {
+	if p.groupBy != nil {
+		return p.eval(p.groupBy)
+	}
+	if c := p.reader.coded[p.group.last().Form]; c.isExact() && !c.mixed {
+		return p.at(p.group, goView)
+	}
+	return p.at(p.group, shownView)
+}
+
+// groupOf returns the group of the current entity, and adds the group if it is new.
+func (p *Picker) groupOf(ctx context.Context) (*group, error) {
+	if p.Group == "" {
+		return p.sorted[0], nil
+	}
+	label, err := p.label()
+	if err != nil {
+		return nil, err
+	}
+	p.scratch, err = appendLabel(p.scratch[:0], label)
+	if err != nil {
+		return nil, execution.Errorf("InvalidArgument", "group %q: %s/%s: %v", p.Group, p.ty.Name, p.last, err)
+	}
+	if g := p.groups[string(p.scratch)]; g != nil {
+		return g, nil
+	}
+	if len(p.groups) == maxGroups {
+		return nil, execution.Errorf("LimitExceeded", "group: there are more than %d values of %s", maxGroups, p.Group)
+	}
+	g := &group{place: string(p.scratch), exact: decimal{units: new(big.Int)}}
+	p.groups[g.place] = g
+	if p.group != nil && p.reader.kind(p.group) == decimalKind {
+		number, _ := appendLabel(nil, p.reader.at(p.group, p.root.state, goView)) // a decimal or null
+		g.place = string(number) + g.place
+	}
+	if _, isDecimal := label.(decimal); isDecimal {
+		g.Value, err = p.reader.coded[p.group.last().Form].show(label)
+	} else {
+		g.Value, err = json.Marshal(native(label))
+	}
+	if err != nil {
+		return nil, p.unreadable(p.last, err.Error())
+	}
+	at, _ := slices.BinarySearchFunc(p.sorted, g, func(a, b *group) int { return strings.Compare(a.place, b.place) })
+	p.sorted = slices.Insert(p.sorted, at, g)
+	return g, p.charge(ctx, len(g.Value))
+}
+
+// add adds the current entity to its group.
+func (p *Picker) add(ctx context.Context) error {
+	g, err := p.groupOf(ctx)
+	if err != nil {
+		return err
+	}
+	g.Count++
+	if p.sum == nil {
+		return nil
+	}
+	value, err := p.at(p.sum, goView)
+	if err != nil || value == types.NullValue {
+		return err
+	}
+	g.changed = true
+	switch v := value.(type) {
+	case types.Double:
+		g.float += float64(v)
+	case types.Int:
+		g.exact.units.Add(g.exact.units, p.term.SetInt64(int64(v)))
+	case types.Uint:
+		g.exact.units.Add(g.exact.units, p.term.SetUint64(uint64(v)))
+	case decimal:
+		if err := g.exact.add(v); err != nil {
+			return execution.Errorf("LimitExceeded", "sum: %s/%s: %v", p.ty.Name, p.last, err)
+		}
+	}
+	return nil
+}
+
+// finishGroups sets the groups of the result.
+func (p *Picker) finishGroups() (err error) {
+	p.found.Groups = nil
+	for _, g := range p.sorted {
+		if g.changed {
+			g.Sum, err = p.showSum(g)
+			g.changed = false
+		}
+		if err != nil {
+			return execution.Errorf("LimitExceeded", "sum: %v", err)
+		}
+		p.found.Groups = append(p.found.Groups, g.Group)
+	}
+	if p.Descending {
+		slices.Reverse(p.found.Groups)
+	}
+	return nil
+}
+
+func (p *Picker) showSum(g *group) ([]byte, error) {
+	var sum ref.Val
+	switch kind, units := p.reader.kind(p.sum), g.exact.units; {
+	case kind == jsonvalue.Float:
+		sum = types.Double(g.float)
+	case kind == decimalKind:
+		sum = g.exact
+	case kind == jsonvalue.Int && units.IsInt64():
+		sum = types.Int(units.Int64())
+	case kind == jsonvalue.Uint && units.IsUint64():
+		sum = types.Uint(units.Uint64())
+	default:
+		return nil, fmt.Errorf("integer overflow: %s has more than 64 bits", units)
+	}
+	if c := p.reader.coded[p.sum.last().Form]; c != nil && !c.mixed {
+		return c.show(sum)
+	}
+	return json.Marshal(native(sum))
+}
+
+// native returns a value for package json.
+func native(v ref.Val) any {
+	switch v := v.(type) {
+	case types.Null:
+		return nil
+	case types.Double:
+		if x := float64(v); math.IsNaN(x) || math.IsInf(x, 0) {
+			return fmt.Sprint(x) // as states show them
+		}
+	case types.Timestamp:
+		return v.Time.Format(time.RFC3339Nano)
+	case traits.Lister:
+		list := []any{}
+		for it := v.Iterator(); it.HasNext() == types.True; {
+			list = append(list, native(it.Next()))
+		}
+		return list
+	}
+	return v.Value()
+}

@@ -1,0 +1,118 @@
+// This file decodes some fields of a state, for queries.
+//
+// The wanted fields are copied into a smaller map, which the type's own decoder reads. A wanted
+// field may refer to memory that an unwanted field defines, as Balance does after
+// `l.Balance = l.Terms.Principal`. In such a case the smaller map stands behind a copy of the state,
+// in which all shareable values count as skipped, so the decoder reads them on demand.
+
+package runner
+
+import (
+	"reflect"
+	"slices"
+)
+
+// Projection returns a function that decodes the given fields of a state, and may leave the other
+// fields zero. The result is only for reading: its fields have their values, but need not share
+// memory as in the whole state. The function returns nil if the state must be decoded whole, because
+// it needs a migration or may be damaged, for example. It is not safe for concurrent use.
+func (p *Program) Projection(ty *EntityType, fields []string) func(root []byte, pages Pages) any {
+	x := &projection{p: p, ty: ty, wanted: fields}
+	for f := range reflect.TypeOf(ty.New()).Elem().Fields() {
+		if !slices.Contains(fields, f.Name) {
+			x.unwanted = append(x.unwanted, f.Name)
+		}
+	}
+	return x.decode
+}
+
+type projection struct {
+	p  *Program
+	ty *EntityType
+	// A stored field in neither list is kept, since it may have the earlier name of a wanted field.
+	wanted, unwanted []string
+
+	// Memory that is used again for each state.
+	dec       Dec
+	pairs     []byte
+	input     Enc
+	shareable []int // offsets of the shareable values
+}
+
+func (x *projection) decode(root []byte, pages Pages) (state any) {
+	x.dec = Dec{p: x.p, b: root, pages: pages, entire: true, projected: true}
+	err := x.dec.run(func(d *Dec) {
+		x.narrow(d)
+		state = x.ty.Dec(d)
+	})
+	if err != nil {
+		return nil
+	}
+	return state
+}
+
+// narrow replaces the input of d with the smaller map. It reads nothing behind the last wanted field.
+func (x *projection) narrow(d *Dec) {
+	x.pairs, x.shareable, x.input.buf = x.pairs[:0], x.shareable[:0], x.input.buf[:0]
+	kept, refers := 0, false
+	missing := len(x.wanted)
+	for n := d.Map(); n > 0 && missing > 0; n-- {
+		start := d.i
+		name := d.take(d.count(majorText, 1))
+		hasReference := x.skip(d)
+		isName := func(s string) bool { return s == string(name) }
+		if slices.ContainsFunc(x.wanted, isName) {
+			missing--
+		} else if slices.ContainsFunc(x.unwanted, isName) {
+			continue
+		}
+		x.pairs = append(x.pairs, d.b[start:d.i]...)
+		refers = refers || hasReference
+		kept++
+	}
+	if refers {
+		x.input.buf = append(x.input.buf, d.b[:d.i]...)
+		for _, start := range x.shareable {
+			d.i = start
+			d.skipTag(start)
+		}
+	}
+	d.i = len(x.input.buf)
+	x.input.Map(kept)
+	x.input.buf = append(x.input.buf, x.pairs...)
+	d.b = x.input.buf
+}
+
+// skip is like [Dec.Skip], but checks nothing, which makes it several times as fast. It reports
+// whether the value refers to a shareable value. [Dec.run] recovers an index beyond the input.
+func (x *projection) skip(d *Dec) (refers bool) {
+	b, i := d.b, d.i
+	for left := 1; left > 0; left-- {
+		start := i
+		major, n := b[i]&0xe0, uint64(b[i]&0x1f)
+		i++
+		if n >= 24 {
+			end := i + 1<<(n-24)
+			for n = 0; i < end; i++ {
+				n = n<<8 | uint64(b[i])
+			}
+		}
+		length := int(min(n, uint64(len(b))))
+		switch major {
+		case majorBytes, majorText:
+			i += length
+		case majorArray:
+			left += length
+		case majorMap:
+			left += 2 * length
+		case majorTag:
+			left++
+			refers = refers || n == tagShared
+			if n == tagShareable {
+				x.shareable = append(x.shareable, start)
+			}
+		}
+	}
+	d.take(i - d.i)
+	return refers
+}
