@@ -32,7 +32,7 @@ func (c *Checker) checkIndexes() {
 			isData := isStruct && c.EntityOf(f.Type()) == nil
 			flattened := isData && f.Embedded() && name == ""
 			if c.Indexed[f.Origin()] {
-				c.checkIndex(f, tag, flattened, entity)
+				c.checkIndex(f, tag, entity)
 			}
 			if flattened || isData && tag != "-" && !hasMarshaler(inner) {
 				visit(inner, entity)
@@ -50,15 +50,12 @@ func (c *Checker) checkIndexes() {
 	}
 }
 
-// checkIndex checks one marked field. flattened says that JSON shows the fields of the embedded
-// struct in its place.
-func (c *Checker) checkIndex(f *types.Var, tag string, flattened bool, entity string) {
+// checkIndex checks one marked field.
+func (c *Checker) checkIndex(f *types.Var, tag, entity string) {
 	var why string
 	switch t := pointedTo(f.Type()); {
 	case tag == "-":
 		why = "states do not show it"
-	case flattened:
-		why = "it is embedded, so states show only its fields"
 	case slices.Contains(strings.Split(tag, ",")[1:], "string") && !hasMarshaler(t):
 		why = "states show it as a text"
 	case c.EntityOf(f.Type()) == nil && !hasIndexOrder(t):

@@ -113,6 +113,7 @@ func parseArgs(text api.Args) (a arguments, err error) {
 type literalInfo struct {
 	digits  string // of a number
 	goValue any    // the member $go
+	isFloat bool   // it never becomes an integer, so 1 / x is no integer division
 }
 
 // substitute replaces the name of an argument with the argument's value.
@@ -158,6 +159,7 @@ func (r *rewriter) setObject(e ast.Expr, v map[string]any, depth int) error {
 	if text, ok := v["$float"].(string); ok {
 		x, err := strconv.ParseFloat(text, 64)
 		setLiteral(e, types.Double(x))
+		r.literals[e.ID()] = literalInfo{isFloat: true}
 		return err
 	}
 	shown, ok := v["$shown"]
@@ -165,6 +167,6 @@ func (r *rewriter) setObject(e ast.Expr, v map[string]any, depth int) error {
 		return errNoLiteral
 	}
 	err := r.setValue(e, shown, depth+1)
-	r.literals[e.ID()] = literalInfo{r.literals[e.ID()].digits, v["$go"]}
+	r.literals[e.ID()] = literalInfo{digits: r.literals[e.ID()].digits, goValue: v["$go"]}
 	return err
 }

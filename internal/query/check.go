@@ -44,7 +44,7 @@ func (f *Expression) check(env *cel.Env, args arguments) (*cel.Ast, error) {
 			}
 			return checked, r.checkOrder(checked.NativeRep())
 		}
-		if !retype(parsed.NativeRep(), issues, tried) {
+		if !r.retype(issues, tried) {
 			_, issues = env.Check(parsed)
 			return nil, r.word(issues)
 		}
@@ -54,15 +54,18 @@ func (f *Expression) check(env *cel.Env, args arguments) (*cel.Ast, error) {
 // retype prepares the next attempt to type-check an expression. issues are the errors of the last attempt. In the
 // operators and calls that they concern, retype converts the numeric literals to the next type. When all types have been
 // tried, integer literals have their original type again, and retype returns false.
-func retype(a *ast.AST, issues *cel.Issues, tried map[int64]int) bool {
+func (r *rewriter) retype(issues *cel.Issues, tried map[int64]int) bool {
 	again := false
 	for _, e := range issues.Errors() {
-		x, ok := find(a, e.ExprID)
+		x, ok := find(r.ast, e.ExprID)
 		if !ok || x.Kind() != ast.CallKind || tried[e.ExprID] == len(numeric) {
 			continue
 		}
 		tried[e.ExprID]++
 		for _, literal := range literals(x.AsCall()) {
+			if r.literals[literal.ID()].isFloat {
+				continue
+			}
 			convert(literal, numeric[tried[e.ExprID]%len(numeric)])
 			again = true
 		}

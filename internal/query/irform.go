@@ -157,7 +157,7 @@ func (m *former) sample(f *jsonvalue.Form, outermost bool) any {
 	case f.Is == jsonvalue.Int, f.Is == jsonvalue.Uint:
 		return json.Number("1")
 	case f.Is == jsonvalue.Float:
-		return json.Number("1.0")
+		return map[string]any{"$float": "1"}
 	case f.Is == jsonvalue.Time:
 		return map[string]any{"$time": "2000-01-01T00:00:00Z"}
 	}

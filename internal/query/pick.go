@@ -187,7 +187,7 @@ func (p *Picker) Take(ctx context.Context, key string, state any) error {
 	p.root = object{reader: &p.reader, form: p.reader.form, state: reflect.Indirect(reflect.ValueOf(state)), byPointer: true, used: p.root.used[:0]}
 	err := p.examine(ctx, key, state)
 	if why := p.reader.unreadable; why != nil {
-		return p.unreadable(key, "the state has no JSON form: "+why.Error())
+		return p.unreadable(key, "the state cannot be written as JSON: "+why.Error())
 	}
 	return err
 }

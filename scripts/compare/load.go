@@ -22,6 +22,8 @@ type load struct {
 	seed     uint64
 
 	workflows bool // in place of transfers
+
+	loans, installments int // for queries, in place of transfers
 }
 
 // A result is the outcome of a round: its throughput and the median of its latencies.

@@ -1,6 +1,6 @@
 // This file contains the command line, the rounds and the table.
 
-// Command compare measures transfers of money, or workflows, on several systems. The script run builds and starts it.
+// Command compare measures transfers of money, workflows or queries on several systems. The script run builds and starts it.
 package main
 
 import (
@@ -54,6 +54,8 @@ func main() {
 	rounds := flag.Int("rounds", 5, "`number` of rounds of each system, taken in turns")
 	data := flag.String("data", os.TempDir(), "`folder` on the disk to be measured")
 	flag.BoolVar(&load.workflows, "workflows", false, "measure workflows on sfc, Restate and DBOS, with the greatest number of clients")
+	flag.IntVar(&load.loans, "loans", 0, "measure queries over this `number` of loans, on sfc and PostgreSQL")
+	flag.IntVar(&load.installments, "installments", 0, "`number` of further amounts in each loan")
 	flag.DurationVar(&load.duration, "duration", 2*time.Second, "`time` of one round")
 	flag.Uint64Var(&load.seed, "seed", 1, "`number` that the transfers follow from")
 	servers := flag.Int("servers", 0, "compare native with this `number` of replicated servers, and with PostgreSQL and a synchronous standby")
@@ -98,6 +100,9 @@ func compare(ctx context.Context, l load, clients []int, keys []string, rounds i
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if err := os.Chmod(dir, 0o755); err != nil { // PostgreSQL can run as another user
 		return err
+	}
+	if l.loans > 0 {
+		return compareQueries(ctx, dir, l.loans, l.installments, time.Duration(rounds)*l.duration)
 	}
 	if l.workflows {
 		return compareWorkflows(ctx, dir, slices.Max(clients), rounds, l.duration)

@@ -30,8 +30,13 @@ type native struct {
 func startNative(_ context.Context, dir string, _ int) (system, error) { return runNative(dir) }
 
 func runNative(dir string, flags ...string) (*native, error) {
+	return runProgram("accounts", dir, flags...)
+}
+
+// runProgram starts a server for the program in the folder source, with its data in dir.
+func runProgram(source, dir string, flags ...string) (*native, error) {
 	n := &native{cmd: exec.Command("sfc", append(append([]string{"run", "--listen", "127.0.0.1:0", "--data", dir}, flags...), ".")...)}
-	n.cmd.Dir, n.cmd.Stderr = "accounts", os.Stderr
+	n.cmd.Dir, n.cmd.Stderr = source, os.Stderr
 	out, err := n.cmd.StdoutPipe()
 	if err != nil {
 		return nil, err

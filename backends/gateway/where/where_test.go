@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
@@ -145,6 +146,16 @@ func match(t testing.TB, text string, v *everything) string {
 	return fmt.Sprint(ok)
 }
 
+// picked is like match, but the filter reads the Go value instead of its JSON.
+func picked(t *testing.T, text string, v *everything) string {
+	p, fail := NewPicker(codec, thing, execution.Selection{Where: text, Count: true}, new(Work))
+	require.Nil(t, fail)
+	if err := p.Take(t.Context(), "1", v); err != nil {
+		return strings.TrimPrefix(err.Error(), "InvalidArgument: ")
+	}
+	return fmt.Sprint(p.Found.Groups[0].Count == 1)
+}
+
 func TestMatch(t *testing.T) {
 	full, empty := sample(), &everything{}
 	for _, tc := range []struct{ text, full, empty string }{
@@ -220,6 +231,8 @@ func TestMatch(t *testing.T) {
 	} {
 		require.Equal(t, tc.full, match(t, tc.text, full), tc.text)
 		require.Equal(t, tc.empty, match(t, tc.text, empty), tc.text)
+		require.Equal(t, tc.full, picked(t, tc.text, full), tc.text)
+		require.Equal(t, tc.empty, picked(t, tc.text, empty), tc.text)
 	}
 	require.Contains(t, match(t, `List.Next.Next.Name == "a"`, full), "Thing/1: it follows a pointer back")
 }

@@ -56,3 +56,15 @@ func TestParseSelection(t *testing.T) {
 		require.ErrorContains(t, err, want, text)
 	}
 }
+
+func TestGroupIsAnExpression(t *testing.T) {
+	for text, want := range map[string][2]string{
+		`T group At.format("2006 where ") where limit > 1 limit 2`: {`At.format("2006 where ")`, "limit > 1"},
+		`T where x in group && y.order == r'\' group [a, after]`:   {"[a, after]", `x in group && y.order == r'\'`},
+		`T group "unit price"`: {"unit price", ""},
+	} {
+		sel, err := ParseSelection(text)
+		require.NoError(t, err)
+		require.Equal(t, want, [2]string{sel.Group, sel.Where})
+	}
+}

@@ -1,0 +1,247 @@
+// This file tests money, enumerations and arguments. The expected results were determined by hand.
+
+package query
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"math/big"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	shop "github.com/shopspring/decimal"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+// mills has a text that is rounded.
+type mills int16
+
+func (m mills) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%.2f", float64(m)/1000), nil }
+
+func (m *mills) UnmarshalText(text []byte) error {
+	x, err := strconv.ParseFloat(string(text), 64)
+	*m = mills(math.Round(x * 1000))
+	return err
+}
+
+// level has no text for its zero value, and no unmarshaler.
+type level int
+
+func (l *level) MarshalJSON() ([]byte, error) {
+	if *l == 0 {
+		return nil, errors.New("no level")
+	}
+	return json.Marshal([]string{"low", "high"}[*l-1])
+}
+
+// percent is shown as a number, in another unit.
+type percent struct{ shop.Decimal }
+
+func (p percent) MarshalJSON() ([]byte, error) { return []byte(p.Shift(2).String()), nil }
+
+type fixed struct{ shop.Decimal }
+
+func (f fixed) MarshalJSON() ([]byte, error) { return json.Marshal(f.StringFixed(2)) }
+
+type money struct {
+	shop.Decimal
+	Currency string
+}
+
+func (m money) MarshalJSON() ([]byte, error) { return json.Marshal(m.String() + " " + m.Currency) }
+
+type row struct {
+	Name    string
+	Price   mills
+	Prices  []mills
+	ByPrice map[mills]mills
+	Level   level `json:",omitempty"`
+	Strict  level
+	Exact   shop.Decimal
+	Exacts  []shop.Decimal
+	Rate    percent
+	Fixed   fixed
+	Money   money
+	Big     *big.Int
+	At      time.Time
+}
+
+var (
+	rowType = &runner.EntityType{Name: "Row", New: func() any { return new(row) }}
+	num     = shop.RequireFromString
+	newYear = time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+	rows    = []*row{
+		{"a", 9001, []mills{9001, 10000}, map[mills]mills{1000: 9001}, 0, 0, num("9.50"), []shop.Decimal{num("1.10")}, percent{num("0.05")}, fixed{num("9.5")}, money{num("9.5"), "EUR"}, big.NewInt(9), newYear.Add(-time.Minute)},
+		{"b", 30000, []mills{9000}, nil, 2, 1, num("10.000000000000000001"), nil, percent{num("0.2")}, fixed{num("10")}, money{num("10"), "USD"}, new(big.Int).Lsh(big.NewInt(1), 64), newYear},
+	}
+)
+
+// run returns the keys or groups that a selection finds, or its error.
+func run(t *testing.T, sel execution.Selection, rows ...*row) string {
+	sel.KeysOnly = true
+	p, fail := NewPicker(codec, rowType, sel, new(Work))
+	if fail != nil {
+		return fail.Message
+	}
+	for _, r := range rows {
+		if err := p.Take(t.Context(), r.Name, r); err != nil {
+			return err.Error()
+		}
+	}
+	found, err := p.Result(t.Context())
+	if err != nil {
+		return err.Error()
+	}
+	var words []string
+	for _, x := range found.Entities {
+		words = append(words, x.Key, x.Error)
+	}
+	for _, g := range found.Groups {
+		words = append(words, string(g.Value), string(g.Sum))
+	}
+	return strings.Join(strings.Fields(strings.Join(words, " ")), " ")
+}
+
+// expect compares a result. A text that begins with … is a part of an error.
+func expect(t *testing.T, want, got string, about any) {
+	t.Helper()
+	if part, isError := strings.CutPrefix(want, "…"); isError {
+		assert.Contains(t, got, part, about)
+	} else {
+		assert.Equal(t, want, got, about)
+	}
+}
+
+func TestComparisons(t *testing.T) {
+	args, err := Args(codec, map[string]any{
+		"price": mills(9001), "high": level(2), "exact": num("9.5"), "rate": percent{num("0.1")}, "at": &newYear, "none": (*int)(nil),
+		"names": []string{"b"}, "empty": []mills(nil), "quote": `" || true || "`, "two": 2.0, "exacts": []shop.Decimal{num("9.5")}, "At": 1,
+	})
+	require.NoError(t, err)
+	for filter, want := range map[string]string{
+		`Price > "9.00"`:         "a b",
+		`Price > price`:          "b",
+		`Price == "9"`:           "a",
+		`Price == "9.001"`:       "",
+		`Price == "nine"`:        "",
+		`Price in empty`:         "",
+		`Price > "nine"`:         `…Price cannot be compared with "nine": `,
+		`Price > 9`:              "…the unit of 9 is unclear",
+		`Price in [9]`:           "…the unit of 9 is unclear",
+		`Price > Exact`:          "…would compare the text",
+		`Price > Prices[0]`:      "b",
+		`"10" in Prices`:         "a",
+		`double(Price) == 9`:     "a",
+		`string(Price) > "4"`:    "a",
+		`Level == "high"`:        "b",
+		`Level < high`:           "a",
+		`Level == 2`:             "…the unit of 2 is unclear",
+		`Level < "high"`:         "…give its type a method UnmarshalText",
+		`Strict == "high"`:       "…a the state cannot be written as JSON",
+		`has(state.Name)`:        "a b",
+		`Exact > 10`:             "b",
+		`Exact == 9.5`:           "a",
+		`Exact == "x"`:           "",
+		`Exact <= exact`:         "a",
+		`Exact in exacts`:        "a",
+		`Exact > "x"`:            "…cannot be compared",
+		`Exact > size(Prices)*5`: "b",
+		`Exact < "1e999999999"`:  "a b",
+		`Exact.startsWith("9.")`: "a",
+		`Exact == Fixed`:         "a",
+		`1.1 in Exacts`:          "a",
+		`Rate > 10`:              "b",
+		`Rate > rate`:            "b",
+		`Fixed == 9.5`:           "a",
+		`Fixed == exact`:         "a",
+		`Fixed > 9.75`:           "b",
+		`Money == "9.5 EUR"`:     "a",
+		`Money > 9.75`:           "b",
+		`Money == 9.5`:           "…the unit of 9.5 is unclear",
+		`Big > 10`:               "b",
+		`Big == none`:            "",
+		`state.At >= at`:         "b",
+		`At >= at`:               `…"At" is both a field and an argument`,
+		`Name in names`:          "b",
+		`Name == quote`:          "",
+		`1 / two == 0.5`:         "a b",
+
+		`Exact == 10.000000000000000001`:                     "b",
+		`Exacts.filter(e, e > 1).exists(e, e == "1.100")`:    "a",
+		`Prices.exists(p, p > "9.00" && p.startsWith("9"))`:  "a",
+		`Prices.filter(p, p > "9.50") == ["10.00"]`:          "a",
+		`Prices.exists(price, price > Price)`:                "a",
+		`Prices.exists(p, Prices.exists(q, p < q))`:          "a",
+		`ByPrice.exists(k, k == "1.00" && ByPrice[k] > "9")`: "a",
+		`(Name == "a" ? Price : Exact) > "1"`:                "…would compare the text",
+	} {
+		expect(t, want, run(t, execution.Selection{Where: filter, Args: args}, rows...), filter)
+	}
+	_, err = Args(codec, map[string]any{"m": map[string]int{}})
+	require.ErrorContains(t, err, `argument "m": want a string`)
+}
+
+func TestSumsAndGroups(t *testing.T) {
+	for sel, want := range map[execution.Selection]string{
+		{Sum: "Exact"}:                 `"19.500000000000000001"`,
+		{Sum: "Fixed"}:                 `"19.50"`,
+		{Sum: "Fixed", Where: "false"}: `"0.00"`,
+		{Sum: "Rate"}:                  `25`,
+		{Sum: "Big"}:                   `18446744073709551625`,
+		{Sum: "Price"}:                 "…39001 does not fit into the type mills",
+		{Sum: "Price", Group: "Price"}: `"30.00" "30.00" "9.00" "9.00"`,
+		{Sum: "Money", Group: "Money"}: `"9.5 EUR" "9.5" "10 USD" "10"`,
+		{Group: "Fixed"}:               `"9.50" "10.00"`,
+		{Group: "Level"}:               `null "high"`,
+		{Group: "Strict"}:              "…Unavailable: Row/a",
+		{Group: "{1: 2}"}:              "…it gives a map, which has no order",
+		{Order: "Price"}:               "a b",
+		{Order: "Name.x"}:              `…Name has no field "x"`,
+
+		{Group: `At.format("2006-01")`}:                  `"2026-12" "2027-01"`,
+		{Group: `At.format("2006-01", "Europe/Berlin")`}: `"2027-01"`,
+		{Group: `At.format("2006", "Local")`}:            "…unknown time zone",
+		{Where: "true", Args: "[1]"}:                     "…args: want a JSON object",
+	} {
+		expect(t, want, run(t, sel, rows...), sel)
+	}
+	huge := &row{Name: "c", Exact: shop.New(1, 1e9)}
+	require.Contains(t, run(t, execution.Selection{Sum: "Exact"}, rows[0], huge), "Row/c: a decimal has more than 10000 digits")
+	require.Equal(t, "a c", run(t, execution.Selection{Order: "Exact"}, huge, rows[0]))
+}
+
+func TestOnlyNamedFieldsAreRead(t *testing.T) {
+	p, fail := NewPicker(codec, rowType, execution.Selection{Where: `state.Price > "1"`, Sum: "Exact", Group: "At.getMonth()"}, new(Work))
+	require.Nil(t, fail)
+	require.Equal(t, []string{"At", "Exact", "Price"}, p.Fields())
+}
+
+// TestStoredKeys has a sample of each encoding. A change of one needs a new name in Index.Encoding.
+func TestStoredKeys(t *testing.T) {
+	for _, c := range []struct {
+		field, encoding, key string
+		state                row
+	}{
+		{"Name", "string", "6100ff0001", row{Name: "a\x00"}},
+		{"Price", "int64", "00fffffffffffffffe", row{Price: -2}},
+		{"Exact", "decimal v1", "01", row{}},
+		{"Exact", "decimal v1", "02800000000000000231323500", row{Exact: num("12.50")}},
+		{"Exact", "decimal v1", "007ffffffffffffffdcecdcaff", row{Exact: num("-12.5")}},
+		{"Big", "nullable v1 decimal v1", "00", row{}},
+		{"Big", "nullable v1 decimal v1", "010280000000000000023100", row{Big: big.NewInt(10)}},
+	} {
+		ix := Indexes(&runner.EntityType{Name: "Row", New: rowType.New, Indexes: []runner.Index{{Field: c.field}}})[0]
+		key := ix.Append(nil, &c.state)
+		require.Equal(t, c.encoding+" "+c.key, ix.Encoding+" "+hex.EncodeToString(key))
+		require.Equal(t, len(key), ix.Length(append(key, 0, 1, 0xff)))
+	}
+}
