@@ -6,6 +6,7 @@ import (
 	"encoding"
 	"encoding/json"
 	"log/slog"
+	"math/big"
 	"net/mail"
 	"reflect"
 	"regexp"
@@ -84,6 +85,11 @@ func (e *Enc) Host(p any) {
 func (d *Dec) Host(p any) {
 	if d.made != nil {
 		reflect.ValueOf(p).Elem().SetZero() // filled by an earlier reading
+	}
+	if n, ok := p.(*big.Int); ok {
+		if read := d.shortInteger(n); read {
+			return
+		}
 	}
 	if d.list(p) || d.stream(p) || d.generator(p) || d.kind(reflect.ValueOf(p).Elem()) {
 		return

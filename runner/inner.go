@@ -162,7 +162,7 @@ func (d *Dec) field() uint64 {
 // may have been written by an earlier program that took its address. renamed holds pairs of an earlier and the present name
 // of a field.
 func (d *Dec) Field(v any, renamed ...string) string {
-	name := d.String()
+	name := d.fieldName()
 	d.name = name
 	if name == "" {
 		d.had(0)

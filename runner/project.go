@@ -17,7 +17,7 @@ import (
 // memory as in the whole state. The function returns nil if the state must be decoded whole, because
 // it needs a migration or may be damaged, for example. It is not safe for concurrent use.
 func (p *Program) Projection(ty *EntityType, fields []string) func(root []byte, pages Pages) any {
-	x := &projection{p: p, ty: ty, wanted: fields}
+	x := &projection{p: p, ty: ty, wanted: fields, input: Enc{limit: maxEncoded}}
 	for f := range reflect.TypeOf(ty.New()).Elem().Fields() {
 		if !slices.Contains(fields, f.Name) {
 			x.unwanted = append(x.unwanted, f.Name)

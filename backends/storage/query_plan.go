@@ -225,6 +225,7 @@ func (q *search) choose(from []byte) (best, ordered *lookup) {
 // up if rival has no more entities than that. Thus the search costs at most a small multiple of the
 // better plan, without statistics.
 func (q *search) walk(l, rival *lookup) (done bool, err error) {
+	q.picker.InOrder = true
 	value, key := q.picker.Cursor(l.index)
 	var last []byte
 	if value != nil {

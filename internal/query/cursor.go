@@ -80,20 +80,26 @@ func (p *Picker) rank(x ranked) {
 // that passes the entities in their order can then stop.
 func (p *Picker) HasNextPage() bool { return p.more }
 
+// show makes sure that an entity of the page has its JSON.
+func (p *Picker) show(ctx context.Context, x *ranked) error {
+	if x.text != nil {
+		return nil
+	}
+	entity, err := p.entity(ctx, x.key, x.state)
+	if entity.Error != "" {
+		return p.unreadable(x.key, entity.Error)
+	}
+	x.text, x.state = entity.State, nil
+	return err
+}
+
 // finishPage sets the entities and the cursor of an ordered selection.
 func (p *Picker) finishPage(ctx context.Context) error {
 	p.found.Entities = make([]execution.Entity, len(p.page))
 	for i := range p.page {
 		x := &p.page[i]
-		if x.text == nil {
-			entity, err := p.entity(ctx, x.key, x.state)
-			if err != nil {
-				return err
-			}
-			if entity.Error != "" {
-				return p.unreadable(x.key, entity.Error)
-			}
-			x.text, x.state = entity.State, nil
+		if err := p.show(ctx, x); err != nil {
+			return err
 		}
 		p.found.Entities[i] = execution.Entity{Key: x.key, State: x.text}
 	}

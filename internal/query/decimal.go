@@ -76,15 +76,28 @@ func (d decimal) String() string {
 	return strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
 }
 
-func powerOfTen(n int64) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(n), nil) }
+// smallPowers has the powers of ten by which amounts of money differ.
+var smallPowers = func() (powers [19]*big.Int) {
+	for i, n := 0, uint64(1); i < len(powers); i, n = i+1, n*10 {
+		powers[i] = new(big.Int).SetUint64(n)
+	}
+	return powers
+}()
+
+// powerOfTen returns 10^n. The result must not be changed.
+func powerOfTen(n int64) *big.Int {
+	if n < int64(len(smallPowers)) {
+		return smallPowers[n]
+	}
+	return new(big.Int).Exp(big.NewInt(10), big.NewInt(n), nil)
+}
 
 // scaled returns the units of d for an exponent that is not greater than d.exp.
 func (d decimal) scaled(exp int64) *big.Int {
 	if exp == d.exp {
 		return d.units
 	}
-	factor := powerOfTen(d.exp - exp)
-	return factor.Mul(factor, d.units)
+	return new(big.Int).Mul(d.units, powerOfTen(d.exp-exp))
 }
 
 // add adds x to d, which must own its units.
@@ -140,11 +153,11 @@ func decimalKeyLength(k []byte) int {
 // Compare implements traits.Comparer.
 func (d decimal) Compare(other ref.Val) ref.Val {
 	x, ok := toDecimal(other)
-	switch {
+	switch exp := min(d.exp, x.exp); {
 	case !ok:
 		return types.NewErr("a decimal cannot be compared with %v", native(other))
-	case d.exp == x.exp:
-		return types.Int(d.units.Cmp(x.units))
+	case max(d.exp, x.exp)-exp < int64(len(smallPowers)):
+		return types.Int(d.scaled(exp).Cmp(x.scaled(exp)))
 	}
 	var a, b [32]byte
 	return types.Int(bytes.Compare(d.appendKey(a[:0]), x.appendKey(b[:0])))

@@ -54,6 +54,8 @@ type Picker struct {
 	// Load returns the whole state of an entity that the picker has taken. If Load is set, the states
 	// for Take need only the [Picker.Fields]. If not, they must stay unchanged until [Picker.Result].
 	Load func(key string) (any, error)
+	// InOrder says that the entities come in the order of the selection, so none will leave the page.
+	InOrder bool
 
 	codec  *jsonvalue.Codec
 	ty     *runner.EntityType
@@ -72,6 +74,7 @@ type Picker struct {
 	sum, group path
 	groupBy    *Expression       // if the group is no path
 	groups     map[string]*group // by appendLabel
+	numbered   [32]*group        // by the value of a small integer field, such as an enumeration
 	sorted     []*group
 	scratch    []byte
 	term       big.Int
@@ -175,7 +178,7 @@ func (p *Picker) Full() bool {
 }
 
 // Restart makes an ordered selection forget the entities that it has examined.
-func (p *Picker) Restart() { p.page, p.more, *p.work = nil, false, p.before }
+func (p *Picker) Restart() { p.page, p.more, p.InOrder, *p.work = nil, false, false, p.before }
 
 // Take examines an entity. state may be nil if the picker needs no fields, and Load is set or the
 // selection only counts. Errors are of type *sfc.Error, unless ctx has ended.
@@ -207,10 +210,14 @@ func (p *Picker) examine(ctx context.Context, key string, state any) error {
 		return p.add(ctx)
 	case p.order != nil:
 		value, err := p.at(p.order, goView)
-		if err == nil {
-			p.rank(ranked{value: value, key: key, state: state})
+		if err != nil {
+			return err
 		}
-		return err
+		p.rank(ranked{value: value, key: key, state: state})
+		if p.InOrder && len(p.page) > 0 { // the store has this state at hand
+			return p.show(ctx, &p.page[len(p.page)-1])
+		}
+		return nil
 	}
 	entity, err := p.entity(ctx, key, state)
 	p.found.Entities = append(p.found.Entities, entity)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"math/big"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -71,6 +72,21 @@ func (p *Picker) groupOf(ctx context.Context) (*group, error) {
 	if p.Group == "" {
 		return p.sorted[0], nil
 	}
+	var v reflect.Value
+	if p.group != nil {
+		v, _ = p.group.locate(p.root.state) // a nil pointer on the way is no integer
+	}
+	if !v.CanInt() || uint64(v.Int()) >= uint64(len(p.numbered)) {
+		return p.groupByLabel(ctx)
+	}
+	var err error
+	if p.numbered[v.Int()] == nil {
+		p.numbered[v.Int()], err = p.groupByLabel(ctx)
+	}
+	return p.numbered[v.Int()], err
+}
+
+func (p *Picker) groupByLabel(ctx context.Context) (*group, error) {
 	label, err := p.label()
 	if err != nil {
 		return nil, err

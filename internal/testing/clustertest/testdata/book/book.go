@@ -13,7 +13,7 @@ import (
 )
 
 // Status has several values with the text "other".
-type Status uint8
+type Status int8
 
 func (s Status) String() string               { return []string{"open", "late", "closed", "other"}[min(s, 3)] }
 func (s Status) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
