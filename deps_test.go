@@ -26,7 +26,7 @@ var rules = []rule{
 	{"ir", []string{"internal/base/textfile", "internal/base/near", "internal/base/funcname"}},
 	{"ir/graph", []string{"ir", "internal/base/funcname", "internal/workflow/callee"}},
 	{"internal/compile/diag", nil},
-	{"frontend", []string{"ir", "internal/workflow/stack", "internal/compile/diag", "internal/base/near", "internal/compile/callgraph", "internal/base/funcname", "frontend"}},
+	{"frontend", []string{"ir", "internal/query", "internal/workflow/stack", "internal/compile/diag", "internal/base/near", "internal/compile/callgraph", "internal/base/funcname", "frontend"}},
 	{"frontend/library", nil},                     // the steps, each of which knows those before it
 	{"frontend/library/concurrent", []string{""}}, // entity code
 	{"frontend/source", []string{"ir", "internal/compile/diag", "frontend/library", "frontend/internal/outside", "frontend/internal/pure"}},
@@ -35,12 +35,14 @@ var rules = []rule{
 	{"frontend/internal", []string{"ir", "internal/compile/diag", "internal/compile/golink", "internal/compile/callgraph", "frontend/internal"}},
 	{"frontend/alias", []string{"ir", "internal/base/funcname", "internal/workflow/stack", "internal/compile/callgraph", "internal/compile/golink", "frontend/library", "frontend/internal/debug", "frontend/internal/inplace", "frontend/internal/pure"}},
 	{"frontend/plain", []string{"", "internal/project/cover", "internal/compile/diag", "frontend/internal/outside"}},
+	{"frontend/plain/queries", []string{"runner", "internal/query", "internal/workflow/page"}},
+	{"runner/jsonvalue", []string{"runner", "internal/query/refs", "internal/base"}},
 	{"runner", []string{"", "runner", "internal/workflow/stack", "internal/workflow/track", "internal/workflow/called", "internal/base/meter", "internal/base/isolate", "internal/base/logging", "internal/base/funcname", "internal/base/textfile"}},
 	{"runner/execution", []string{"", "runner", "internal/http/api", "internal/workflow/stack", "internal/workflow/track", "internal/workflow/called", "internal/workflow/dump", "internal/base/logging"}},
 	{"runner/codegen", []string{"", "ir", "internal/compile/golink", "internal/compile/irjson", "internal/workflow/stack", "internal/workflow/callee"}},
 	{"internal/workflow/callee", []string{"ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
-	{"backends/process", []string{"", "ir", "runner", "internal/http/api", "internal/workflow/track", "internal/workflow/dump", "internal/deploy/option"}}, // what runs requests does not import the HTTP server
+	{"backends/process", []string{"", "ir", "runner", "internal/workflow/page", "internal/http/api", "internal/workflow/track", "internal/workflow/dump", "internal/deploy/option"}}, // what runs requests does not import the HTTP server
 	{"backends/storage", []string{"", "ir", "runner", "internal", "backends/process", "backends/internal/archiver", "backends/internal/collect", "backends/internal/rollback", "backends/internal/standby", "backends/internal/tracker"}},
 	{"backends/storage/internal/database", []string{"runner/execution", "internal/base/folder", "backends/internal/openfiles", "internal/base/scratch"}},
 	{"backends/gateway/where", []string{"", "runner", "internal/query"}},
@@ -69,7 +71,8 @@ var rules = []rule{
 	{"internal/workflow/called", []string{"", "runner", "internal/workflow/track"}},
 	{"internal/workflow/dump", []string{"runner", "internal/http/api", "internal/workflow/stack", "internal/base/funcname"}},
 	{"internal/http/webhook", []string{"ir", "runner", "internal/base/textfile"}},
-	{"internal/workflow/upgrade", []string{"ir", "runner", "internal/compile/golink", "internal/workflow/stack", "internal/base/clone", "internal/base/funcname"}},
+	{"internal/workflow/page", []string{"", "runner", "internal/query"}},
+	{"internal/workflow/upgrade", []string{"ir", "runner", "internal/query", "internal/compile/irjson", "internal/compile/golink", "internal/workflow/stack", "internal/base/clone", "internal/base/funcname"}},
 	{"conformance", []string{"", "ir", "runner", "frontend", "backends", "internal", "conformance"}},
 	{"clients", []string{"internal/http/api"}},
 	{"examples", []string{"", "examples"}},

@@ -1,14 +1,17 @@
 // This file defines the names that entity code can import.
 
 // Package sfc lets entity code get a reference by its key, check whether an entity exists, delete it, learn who
-// has sent a request, and inspect errors.
+// has sent a request, range over a query, and inspect errors.
 //
 // Entity code is plain Go, so ordinary calls between entities need nothing from this package. The functions work in programs
-// that sfc has compiled, and in tests that `sfc test` runs. In a plain `go test` Get, Exists and Delete panic, since there are no
+// that sfc has compiled, and in tests that `sfc test` runs. In a plain `go test` Get, Exists, Delete and Select panic, since there are no
 // entities.
 package sfc
 
-import "context"
+import (
+	"context"
+	"iter"
+)
 
 // Get returns a reference to the entity of type T with the given key. The key is a string or an integer, like the result of
 // T's Key method. The entity need not exist, but calling a method of a missing entity panics with an [*Error] of code NotFound.
@@ -26,6 +29,29 @@ func Exists(ref any) bool {
 // Methods of the entity that are still running continue with its state; new calls to it panic with NotFound.
 func Delete(ref any) {
 	panic(outside("sfc.Delete"))
+}
+
+// Args has the parameters of a filter, by their names. Their values never become text of the filter.
+type Args = map[string]any
+
+// Select returns references to the entities of type T that match a filter, in the order of their
+// keys. The filter is a CEL expression over the fields of T and the names in args, or "" for all
+// entities. Only a workflow can range over the result, because a query is no part of a transaction:
+//
+//	for loan, err := range sfc.Select[Loan](ctx, "Status == status", sfc.Args{"status": Late}) {
+//		if err != nil {
+//			return err
+//		}
+//		remind(loan) // checks again, in its transaction
+//	}
+//
+// The loop reads a page at a time, and survives crashes. It gets an entity that matches throughout
+// exactly once, but the entity may have been changed or deleted since its page was read.
+//
+// If the loop cannot get all entities, its last iteration has a nil reference and an error. That is
+// an [*Error], or the error of ctx if ctx has ended before a page was read.
+func Select[T any](ctx context.Context, filter string, args Args) iter.Seq2[*T, error] {
+	panic(outside("sfc.Select"))
 }
 
 // Caller returns who has sent the current request: the name of the client's token, or the subject of its JSON Web Token. It returns

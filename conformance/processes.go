@@ -36,6 +36,14 @@ func processes() []Test {
 			Name: "processes/results_through_kills", Promise: Processes, Set: Extended, Needs: append(needs, backends.Results, backends.Durable), Able: []Ability{CanPrograms, CanKill},
 			Run: resultsUnderKills, Says: "kills at any moment start no process twice, and lose neither its response nor its cancellation",
 		},
+		{
+			Name: "processes/select", Promise: Processes, Set: Extended, Needs: append(needs, backends.Results, backends.Queries), Able: []Ability{CanPrograms},
+			Run: selections, Says: "a loop over a query gets the matching entities in key order, and each page sees the workflow's earlier transactions",
+		},
+		{
+			Name: "processes/select_through_kills", Promise: Processes, Set: Extended, Needs: append(needs, backends.Results, backends.Queries, backends.Durable), Able: []Ability{CanPrograms, CanKill},
+			Run: selectionsUnderKills, Says: "kills at any moment make a loop over a query neither skip nor repeat an entity",
+		},
 	}
 }
 

@@ -28,6 +28,7 @@ func (c *compilation) report() bool {
 		}
 	}
 	c.waits()
+	c.checkFilters()
 	c.storable.reportErrors()
 	c.checkCopies()
 	c.Diags.Add(c.locking.diags...)

@@ -219,6 +219,7 @@ func (c *compilation) analyze() outcome {
 	if c.markStored() {
 		c.calls = c.memory.Calls(c.facts)
 	}
+	c.markQueryLoops()
 	return next
 }
 

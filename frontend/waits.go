@@ -35,13 +35,15 @@ func (c *compilation) waits() {
 	}
 }
 
-// waitingFuncs returns the functions of the program that wait in some context, without closures.
+// waitingFuncs returns the functions of the program that wait in some context. The only closures
+// among them are the bodies of loops over queries.
 func (c *compilation) waitingFuncs() []*ir.Func {
 	closures := map[string]bool{}
 	for _, fn := range c.IR.Funcs {
 		for step := range fn.Steps() {
 			if x, ok := step.(*ir.Closure); ok {
-				closures[x.Func] = true
+				body := c.IR.Func(x.Func)
+				closures[x.Func] = !body.Stepwise || callgraph.IsTransaction(body)
 			}
 		}
 	}
@@ -117,6 +119,10 @@ func (c *compilation) refuseWaiting(root *ir.Func) {
 		return
 	}
 	text, last := inWords(root.Name), way[len(way)-1]
+	if c.pageCall(last.From.Func) != nil {
+		c.refuseQuery(root, way)
+		return
+	}
 	for _, e := range way[:len(way)-1] {
 		text += fmt.Sprintf(" calls %s (%s:%d), which", inWords(e.To.Func.Name), path.Base(e.From.Func.File), ir.Line(e.Step))
 	}

@@ -513,7 +513,7 @@ func (g *callGraph) reach(f *Func, follow func(how) bool) []*Func {
 func (x *Facts) findSuspending(p *Program) {
 	for _, f := range p.Funcs {
 		facts := x.funcs[f.Name]
-		facts.Suspends = f.Outside != "" || f.Kept != nil && (f.Kept.Splits > 0 || f.Kept.Waits)
+		facts.Suspends = f.Outside != "" || f.Stepwise || f.Kept != nil && (f.Kept.Splits > 0 || f.Kept.Waits)
 		for _, b := range f.Blocks {
 			facts.Suspends = facts.Suspends || IsSplit(b.End)
 		}

@@ -26,7 +26,7 @@ func (x *Facts) sparedTransactions(p *Program) map[*Func]bool {
 	all, spared := callbacks{}, map[*Func]bool{}
 	for _, f := range p.Funcs {
 		if x.funcs[f.Name].WaitsByType {
-			all[f] = &callbackFacts{always: f.Outside != "", params: map[string]bool{}}
+			all[f] = &callbackFacts{always: f.Outside != "" || f.Stepwise, params: map[string]bool{}}
 			if !closures[f.Name] && !f.Process && (f.Exported || f.Self != "" || f.Creates != "") {
 				spared[f] = true
 			}

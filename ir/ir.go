@@ -307,12 +307,14 @@ type Func struct {
 	Outside  string   `ir:"outside,opt"`      // what the engine does in place of the body: Sleep, or call this function of the host
 	Link     string   `ir:"link,opt"`         // the Go expression for a function outside that is a method or an instance; see docs/ir.md
 	Policy   *Policy  `ir:"policy,opt"`       // of a function outside that has its own options
+	Query    *Query   `ir:"query,opt"`        // of a Select function whose filter is a constant
 	Final    []string `ir:"final,opt"`        // further final errors of a process that begins with it; see docs/internals/ir.md
 	Digest   string   `ir:"digest,opt"`       // of the source of a function outside; it has no effect
 	Kept     *Kept    `ir:"kept,opt"`         // set if it is code of an earlier version
 	Exported bool     `ir:"exported,opt"`     // may be requested by clients
 	Process  bool     `ir:"process,opt"`      // it only starts a process, whose results clients get in place of its own
 	Atomic   bool     `ir:"atomic,opt"`       // it does not wait, even if func values and interfaces of the types that it calls may
+	Stepwise bool     `ir:"stepwise,opt"`     // it counts as waiting unless it is Atomic, so a process makes each of its calls alone
 	Params   []*Local `ir:"params,opt,pairs"` // never cells; the first one is the receiver, if this is a method of a plain type
 	Variadic bool     `ir:"variadic,opt"`
 	Results  []*Local `ir:"results,opt,pairs"`  // the names are documentation only, "_" if there is none: Return has the values

@@ -57,6 +57,9 @@ func (v *verifier) signature(f *Func) {
 			v.fail("the final error %q is not of the form path.Name or path.Type=constant", name)
 		}
 	}
+	if f.Outside == Select || f.Query != nil {
+		v.query(f)
+	}
 	if f.Policy != nil {
 		v.policy(f)
 	}

@@ -14,7 +14,7 @@ func (x *Facts) findWaiting(p *Program) {
 		if f.Kept != nil {
 			x.funcs[f.Name].Waits = f.Kept.Waits || f.Outside != ""
 		}
-		if f.Outside != "" {
+		if f.Outside != "" || f.Stepwise {
 			outside = append(outside, f.Name)
 		}
 	}

@@ -125,6 +125,7 @@ type caller struct {
 // An outsidePackage is a package with the processes that wait for its functions.
 type outsidePackage struct {
 	execution.Outside
+	pager     *pager // set if its functions return the pages of queries; it then has no border
 	border    *runner.Border
 	final     finalErrors
 	mu        sync.Mutex
@@ -164,6 +165,9 @@ func newCaller(o Outside, store Store, held bool) *caller {
 		for name := range p.Functions() {
 			c.packages[name] = q
 		}
+	}
+	if s, ok := store.(QueryStore); ok {
+		c.addQueries(s, held)
 	}
 	return c
 }
@@ -254,9 +258,7 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 		call.Canceled = limited.Err() != nil
 		end()
 	}
-	if fail != nil {
-		a.failure = &sfc.Error{Code: "Unavailable", Message: fmt.Sprintf("%s: %v", call.Function, fail), Method: call.Function}
-	}
+	a.failure = unusableCall(call, fail)
 	if ctx.Err() != nil || unknown != nil && c.isGivenUp(call, time.Now()) { // the error may only say that the context has ended
 		return
 	}
@@ -269,6 +271,15 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 		a = answer{callID: id, failed: execution.FailedAttempts{Count: call.Failed.Count + 1, Last: fmt.Sprintf("%.200s", unknown.Error()), At: time.Now().UTC()}}
 	}
 	c.answer(a)
+}
+
+// unusableCall returns the failure of a process whose call cannot be made or answered for the
+// reason why. It returns nil if why is nil.
+func unusableCall(call execution.Call, why error) *sfc.Error {
+	if why == nil {
+		return nil
+	}
+	return &sfc.Error{Code: "Unavailable", Message: fmt.Sprintf("%s: %v", call.Function, why), Method: call.Function}
 }
 
 // repeat makes a further attempt of a call after a pause.
@@ -352,6 +363,9 @@ func (c *caller) note(p *outsidePackage, id callID, n int, why string) int {
 // make makes a call, and stores the results in a. x is its process. unknown is the reason why the call has no outcome. fail is why the
 // values cannot cross the border.
 func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Call, x *Process, a *answer) (unknown, fail error) {
+	if p.pager != nil {
+		return p.pager.answer(ctx, call, a)
+	}
 	fn := c.program.Func(call.Function)
 	frame, err := c.program.DecodeFrame(fn, call.Arguments)
 	if err != nil {

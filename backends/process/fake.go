@@ -40,7 +40,7 @@ func (s *Scheduler) Answer(ctx context.Context, function string, results []json.
 	return s.Do(ctx, func() error {
 		fail := NotCalled(function)
 		for _, name := range slices.Sorted(maps.Keys(s.calls.packages)) {
-			if fn := s.calls.program.Func(name); fn != nil && (name == function || strings.HasPrefix(name, function+"[@")) { // all compound calls of it
+			if fn := s.calls.program.Func(name); fn != nil && s.calls.packages[name].pager == nil && (name == function || strings.HasPrefix(name, function+"[@")) { // all compound calls of it
 				if fail = s.calls.setFake(fn, results, err); fail != nil {
 					break
 				}
@@ -160,7 +160,11 @@ func (s *Scheduler) answerHeld() (some bool, err error) {
 			c.delayed = append(c.delayed, delayed{d.callID, now.Add(pkg.Timeout), &f})
 			continue
 		}
-		if a.results, a.text = f.results, f.declared; !known {
+		a.results, a.text = f.results, f.declared
+		if pkg.pager != nil { // Tests run the real query.
+			f.unknown, err = pkg.pager.answer(c.ctx, call, &a)
+			a.failure = unusableCall(call, err)
+		} else if !known {
 			name, _, _ := strings.Cut(call.Function, "[@")
 			a.failure = &sfc.Error{Code: "Unavailable", Message: name + " has no answer in this test: add a line `outside " + name + " => …` before", Method: p.Function}
 		}

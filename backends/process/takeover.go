@@ -18,6 +18,9 @@ func (s *Scheduler) TakeOver(ctx context.Context, each func(context.Context, fun
 	delay := func(function string) time.Duration {
 		var timeout time.Duration
 		if p := c.packages[function]; p != nil {
+			if p.pager != nil { // A query has no effects, so its attempts may overlap.
+				return 0
+			}
 			timeout = p.Timeout
 		}
 		until := quiet(function, timeout)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -27,6 +28,8 @@ type testGroup struct {
 	program  *module.Package // nil for plain Go
 	source   *source         // of the program, once it is compiled
 	packages []string        // import paths
+
+	linksQueries bool // its overlay has the engine of queries
 }
 
 // groupTests groups packages by their programs. A package that the user has named is a program of its own if it can be one.
@@ -70,8 +73,28 @@ func (g *testGroup) goTest(c *cli.Context, r *gotest.Runner) (ok bool, err error
 		report(err, diag.Plain, c.App.Writer, c.App.ErrWriter)
 		return false, errors.Join(each(g.packages, func(path string) error { return r.Report(path, "FAIL\t"+path+" [build failed]\n", false) })...)
 	}
-	ok, err = r.Run(c.Context, dir, overlay, g.packages)
+	flags, err := g.moduleFlags(c, r, filepath.Dir(overlay))
+	if err == nil {
+		ok, err = r.Run(c.Context, dir, overlay, append(flags, g.packages...))
+	}
 	return ok, errors.Join(err, remove())
+}
+
+// moduleFlags returns the flags with which go test finds the libraries that queries need. It writes
+// the files for them to the folder temp, so the user's go.mod stays as it is.
+func (g *testGroup) moduleFlags(c *cli.Context, r *gotest.Runner, temp string) ([]string, error) {
+	if !g.linksQueries || r.Has("modfile") {
+		return nil, nil
+	}
+	work, err := exec.CommandContext(c.Context, "go", "-C", g.module, "env", "GOWORK").Output()
+	if err != nil || filepath.IsAbs(string(work)) { // A workspace finds them by itself.
+		return nil, err
+	}
+	own, err := module.Runtime(os.Getenv("SFC_MODULE"))
+	if err != nil {
+		return nil, err
+	}
+	return module.WriteTestFiles(temp, g.source.module, own)
 }
 
 // goTestEach is like goTest, with a run for each package.
@@ -105,6 +128,7 @@ func (g *testGroup) overlay(c *cli.Context) (file string, remove func() error, e
 	t := plain.Tests{
 		Dir: g.module, Packages: g.packages, Public: append([]string{path}, s.config.Public[path]...),
 		Outside: map[string]plain.Outside{}, Blocking: s.blocking, Stacks: s.stacks, Final: s.final,
+		LinksQueries: func() { g.linksQueries = true },
 	}
 	for path, x := range s.config.Outside {
 		exported := slices.ContainsFunc(s.program.Outside, func(x *ir.Outside) bool { return x.Path == path && x.Exported })

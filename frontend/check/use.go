@@ -92,9 +92,12 @@ func qualified(id *ast.Ident, above []ast.Node) (name, up ast.Node) {
 }
 
 // checkTypeMention checks a place that names the entity type T. It allows the reference type *T. It refuses T as the type
-// of a value, except where a constructor builds an entity, and in sfc.Get[T].
+// of a value, except where a constructor builds an entity, in sfc.Get[T], and in sfc.Select[T] and its helpers.
 func (c *Checker) checkTypeMention(b *body, id *ast.Ident, e *source.Entity, above []ast.Node) {
 	name, up := qualified(id, above)
+	if c.isOnlyReferredTo(b.info(), name, up) {
+		return
+	}
 	switch up := up.(type) {
 	case *ast.StarExpr:
 		return

@@ -163,6 +163,9 @@ func (f *fn) prepare(e *ast.CallExpr) *prepared {
 		if obj.Pkg().Path() == source.SfcPath {
 			return f.prepareSfc(obj.Name(), targs, e)
 		}
+		if f.isInConcurrent(obj, "nextPage") {
+			return f.preparePage(sig, e)
+		}
 		if p := f.prepareStandIn(obj, sig, e); p != nil {
 			return p
 		}

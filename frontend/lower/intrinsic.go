@@ -62,11 +62,13 @@ func (f *fn) exists(e *ast.CallExpr) operand {
 	return nameOf(into)
 }
 
-// prepareSfc prepares a call of the function of package sfc with the given name. Only sfc.Delete has an effect. The others come here
+// prepareSfc prepares a call of the function of package sfc with the given name. All but sfc.Delete and sfc.Select come here
 // from go and defer statements, which drop their results.
 func (f *fn) prepareSfc(name string, targs []types.Type, e *ast.CallExpr) *prepared {
 	p := &prepared{emit: func([]ir.Expr, []string) {}}
 	switch name {
+	case "Select":
+		return f.prepareSelect(targs, e)
 	case "Delete":
 		return f.prepareDelete(e)
 	case "Caller":

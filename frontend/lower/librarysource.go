@@ -27,6 +27,8 @@ type librarySite struct {
 	file string
 	at   int
 	name string // prefix of the names of these functions
+
+	query *ir.Query // for a call of sfc.Select with a constant filter
 }
 
 // fromSource reports whether a library function is compiled from its source where f uses it, which is at n. In code that

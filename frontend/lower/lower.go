@@ -347,7 +347,7 @@ func (c *compiler) funcOrTwin(obj *types.Func, targs []types.Type, twin bool) st
 		name += bodySuffix
 	}
 	site := c.site
-	if c.Package[obj.Pkg()] != nil {
+	if c.Package[obj.Pkg()] != nil && !c.isInConcurrent(obj, "selection") {
 		site = nil
 	} else {
 		name = site.name + "." + name
@@ -360,7 +360,7 @@ func (c *compiler) funcOrTwin(obj *types.Func, targs []types.Type, twin bool) st
 	if site != nil {
 		out.File, out.At = site.file, site.at
 	}
-	if c.isConcurrent(obj.Pkg()) {
+	if c.isConcurrent(obj.Pkg()) && site == nil {
 		if out.File, out.At = "", 0; primitives[obj.Name()] && obj.Signature().Recv() == nil {
 			out.Outside = obj.Name()
 		}

@@ -25,7 +25,7 @@ import (
 )
 
 //go:embed world/clock.go world/error.go world/fields.go world/input.go world/memory.go world/order.go world/output.go
-//go:embed world/panic.go world/process.go world/request.go world/serve.go world/turn.go world/wait.go world/world.go
+//go:embed world/panic.go world/process.go world/query.go world/request.go world/serve.go world/turn.go world/wait.go world/world.go
 //go:embed world/arguments.go world/called.go world/final.go world/lock.go world/outside.go world/signal.go world/stack.go world/tested.go world/timer.go
 var worldFiles embed.FS
 
@@ -65,6 +65,14 @@ func takeOutput() *os.File {
 	os.Stdout = os.Stderr
 	return out
 }
+`
+
+// ownQueries is a file of package world that links tests with the engine of queries.
+const ownQueries = `package world
+
+import "` + sfcPath + `/frontend/plain/queries"
+
+func init() { FindPage = queries.Page }
 `
 
 // Options are the arguments of Build.
@@ -171,7 +179,11 @@ func (s *source) testOverlay() (file string, remove func() error, err error) {
 	}
 	remove = func() error { return os.RemoveAll(temp) }
 	v := overlay{source: s, dir: temp, Replace: map[string]string{}}
-	if err = v.rewriteAll(); err == nil {
+	err = v.rewriteAll()
+	if err == nil && s.selects {
+		err = v.add(filepath.Join(s.module.Dir, worldDir, "engine.go"), []byte(language+ownQueries))
+	}
+	if err == nil {
 		file, err = v.write()
 	}
 	if err != nil {

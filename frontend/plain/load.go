@@ -45,6 +45,7 @@ type source struct {
 	entities map[string]*entity          // by import path and name, as in example.com/shop.User
 	hasSfc   bool                        // the packages can import package sfc
 	starts   bool                        // a rewritten file starts processes
+	selects  bool                        // a rewritten file uses sfc.Select
 	outside  []string                    // import paths of packages whose functions run outside of the program: they stay as they are
 	options  map[string]Outside          // how tests call these functions; nil for the oracle, which calls each once
 	decided  map[token.Position]bool     // see OverlayBlocking

@@ -406,6 +406,7 @@ func (r *rewriter) hostName(pkg *types.Package, x *ast.SelectorExpr) {
 	_, isFunc := r.pkg.TypesInfo.Uses[x.Sel].(*types.Func)
 	switch pkg.Path() {
 	case sfcPath:
+		r.selects = r.selects || name == "Select"
 		if isFunc && name != "Caller" && name != "WithCaller" { // these two work without entities
 			as = r.inWorld(name)
 		}

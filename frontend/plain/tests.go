@@ -21,6 +21,10 @@ type Tests struct {
 	Blocking map[token.Position]bool     // of the program's frontend.Result
 	Stacks   map[token.Position][]string // likewise
 	Final    map[token.Position][]string // likewise
+
+	// LinksQueries, if not nil, is called if the overlay imports package queries. The module must then
+	// require the libraries of that package.
+	LinksQueries func()
 }
 
 // Overlay is like the function [Overlay].
@@ -36,7 +40,11 @@ func (t Tests) Overlay() (file string, remove func() error, err error) {
 	s.options, s.decided, s.stacks, s.public = t.Outside, t.Blocking, t.Stacks, t.Public
 	s.final = t.Final
 	s.findStateful()
-	return s.testOverlay()
+	file, remove, err = s.testOverlay()
+	if s.selects && t.LinksQueries != nil {
+		t.LinksQueries()
+	}
+	return file, remove, err
 }
 
 // findStateful sets s.stateful.

@@ -25,6 +25,7 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/stateful-entities/sfc/internal/http/api"
+	"github.com/stateful-entities/sfc/internal/query/refs"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
@@ -65,6 +66,7 @@ func encodeArg(c *jsonvalue.Codec, v reflect.Value, depth int) (any, error) {
 		return nil, nil
 	case depth > maxDepth:
 		return nil, errNoLiteral
+	case refs.IsPlain(v.Type()): // It stands for its key, and not for the state that it points to.
 	case v.Kind() == reflect.Interface, v.Kind() == reflect.Pointer && v.Type() != reflect.TypeFor[*time.Location]():
 		return encodeArg(c, v.Elem(), depth+1)
 	}

@@ -14,6 +14,7 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
+	"github.com/stateful-entities/sfc/internal/query/refs"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
@@ -181,7 +182,7 @@ func (r *reader) convert(f *jsonvalue.Form, v reflect.Value, as view, byPointer 
 	case r.references[f] && k == reflect.Pointer && v.IsNil():
 		return types.NullValue
 	case r.references[f]:
-		return reference(v.Interface().(runner.Ref))
+		return reference(refs.Of(v))
 	case f.Coded, f.Is == jsonvalue.Anything, k == reflect.Map, k == reflect.Interface, f.Type == reflect.TypeFor[json.Number]():
 		return r.throughJSON(f, v, byPointer)
 	}
@@ -262,6 +263,8 @@ func (r *reader) entries(f *jsonvalue.Form, v reflect.Value, as view) ref.Val {
 
 func mapKey(f *jsonvalue.Form, k reflect.Value) (ref.Val, error) {
 	switch {
+	case refs.IsPlain(k.Type()):
+		return readKey(f, refs.Of(k).RefKey())
 	case k.Kind() == reflect.String && f.Is != jsonvalue.Text: // a reference
 		return readKey(f, k.String())
 	case !f.Coded:

@@ -15,6 +15,7 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
+	"github.com/stateful-entities/sfc/internal/query/refs"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
@@ -110,7 +111,7 @@ func newSchema(form *jsonvalue.Form, entity string) *schema {
 			byType[f.Type] = codedOf(f.Type)
 		}
 		s.coded[f] = byType[f.Type]
-		s.references[f] = f.Type.Kind() != reflect.Interface && f.Type.Implements(refType)
+		s.references[f] = f.Type.Kind() != reflect.Interface && refs.Is(f.Type)
 	}
 	return s
 }

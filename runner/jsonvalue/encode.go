@@ -16,6 +16,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/stateful-entities/sfc/internal/query/refs"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -150,7 +151,7 @@ func (e *encoder) write(v reflect.Value, addressable bool) {
 		e.inside(v)
 		return
 	case voice == speaksAsRef:
-		e.ref(v.Interface().(runner.Ref))
+		e.ref(refs.Of(v))
 		return
 	case (voice == speaks || voice == speaksByPointer && addressable) && e.marshalled(v, addressable):
 		return
@@ -236,7 +237,7 @@ func (c *Codec) voiceOf(t reflect.Type) voice {
 	v := silent
 	switch p := reflect.PointerTo(t); {
 	case t.Kind() == reflect.Interface:
-	case t.Implements(refType):
+	case refs.Is(t):
 		v = speaksAsRef
 	case t.Implements(jsonMarshaler) || t.Implements(textMarshaler) || t == locationType:
 		v = speaks
@@ -571,12 +572,15 @@ func textKey(t reflect.Type) bool {
 		return false
 	}
 	k := t.Kind()
-	return k == reflect.String || t.Implements(textMarshaler) || k >= reflect.Int && k <= reflect.Uintptr
+	return k == reflect.String || refs.IsPlain(t) || t.Implements(textMarshaler) || k >= reflect.Int && k <= reflect.Uintptr
 }
 
 func keyText(k reflect.Value) (string, error) {
 	if k.Kind() == reflect.String { // includes references
 		return k.String(), nil
+	}
+	if refs.IsPlain(k.Type()) {
+		return refs.Of(k).RefKey(), nil
 	}
 	if m, ok := k.Interface().(encoding.TextMarshaler); ok {
 		if k.Kind() == reflect.Pointer && k.IsNil() {

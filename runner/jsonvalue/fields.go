@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/stateful-entities/sfc/internal/query/refs"
 )
 
 // A field is a JSON field of a struct type.
@@ -90,7 +92,7 @@ func visible(t reflect.Type, sf reflect.StructField, all bool) bool {
 // field. Generated types mark some ordinary fields with the tag `sfc:"embedded"`; these count as embedded too.
 func embedded(sf reflect.StructField) reflect.Type {
 	t := sf.Type
-	if t.Kind() == reflect.Pointer {
+	if t.Kind() == reflect.Pointer && !refs.IsPlain(t) {
 		t = t.Elem()
 	}
 	if !sf.Anonymous && sf.Tag.Get("sfc") != "embedded" || t.Kind() != reflect.Struct {

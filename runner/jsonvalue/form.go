@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/internal/query/refs"
 )
 
 // A Form describes the JSON form that the values of a type have in states. The Form of a recursive type is cyclic.
@@ -86,7 +86,7 @@ func (m *former) fill(f *Form, t reflect.Type) {
 		if t.Implements(errorType) {
 			f.Is, f.Null = Text, true
 		}
-	case t.Implements(refType):
+	case refs.Is(t):
 		f.Is, f.Null = refKind(t), true
 	case t == reflect.TypeFor[time.Time]():
 		f.Is = Time
@@ -122,7 +122,7 @@ func (m *former) fill(f *Form, t reflect.Type) {
 }
 
 func refKind(t reflect.Type) FormKind {
-	if reflect.Zero(t).Interface().(runner.Ref).EntityType().IntKey {
+	if refs.Of(reflect.Zero(t)).EntityType().IntKey {
 		return Int
 	}
 	return Text
@@ -144,7 +144,7 @@ func marshalsItself(t reflect.Type) bool {
 // key returns the form of the keys of a map.
 func (m *former) key(t reflect.Type) *Form {
 	switch k := t.Kind(); {
-	case t.Implements(refType):
+	case refs.Is(t):
 		return &Form{Is: refKind(t)}
 	case k == reflect.String:
 		return &Form{Is: Text}

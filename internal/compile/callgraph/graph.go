@@ -106,11 +106,16 @@ func (g *Graph) Link(from *Node, step ir.Step, kind Kind, to *Node) {
 // Complete passes Waits and Works on to the callers. It must be called once, after the nodes of all code that requests lead to are linked.
 func (g *Graph) Complete() {
 	g.assumeRest()
-	for _, n := range Above(g.Where(func(n *Node) bool { return n.Waits }), Call) {
-		n.Waits, g.waiting[n.Func] = true, true
-	}
+	g.MarkWaiting(g.Where(func(n *Node) bool { return n.Waits }))
 	for _, n := range Above(g.Where(func(n *Node) bool { return n.Works }), Runs) {
 		n.Works = true
+	}
+}
+
+// MarkWaiting notes that the given nodes wait, and so do their callers.
+func (g *Graph) MarkWaiting(nodes []*Node) {
+	for _, n := range Above(nodes, Call) {
+		n.Waits, g.waiting[n.Func] = true, true
 	}
 }
 

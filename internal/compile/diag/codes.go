@@ -123,6 +123,8 @@ var codes = []Code{
 	{"SF1610", "change that an error undoes", ""},
 	{"SF1611", "call that is a transaction only for some callers", ""},
 	{"SF1612", "process points to an element of a setting", ""},
+	{"SF1613", "query in a request", ""},
+	{"SF1614", "filter that is not valid", ""},
 
 	{"SF2001", "IR file cannot be read", "`sfc schema` gives the JSON Schema of such files"},
 	{"SF2002", "invalid IR", "`sfc schema` gives the JSON Schema of such files; `sfc compile --emit=ir` shows one that is right"},

@@ -277,6 +277,8 @@ func (v *version) shows(name string) (found bool) {
 func inWords(f *ir.Func) string {
 	name := funcname.Declared(around(f))
 	switch {
+	case strings.HasPrefix(name, queryPrefix):
+		return "a query"
 	case strings.HasPrefix(name, "sfc.timer"):
 		return "a timer"
 	case strings.HasPrefix(name, libraryPrefix) || isLibraryType(f.Entity):

@@ -47,7 +47,9 @@ func (k *copier) function(f *ir.Func) string {
 		kept.Next = k.successor(f).Name
 	}
 	name := k.free(kept)
-	switch {
+	switch broken := k.brokenQuery(f); {
+	case broken != "":
+		name, kept.Missing = kept.Name+goneSuffix, broken
 	case isLibrary(f) && !isPart(f) && k.out.Func(kept.Name) == nil && !k.isTaken(kept.Name): // engines and stored calls know some by name
 		name = kept.Name
 	case strings.HasSuffix(f.Link, "]") && !k.isTaken(kept.Name): // an instance of a generic outside function, whose name is in stored calls
@@ -104,6 +106,7 @@ func (k *copier) copyFunc(f *ir.Func, name string, kept *ir.Kept) {
 	c.Name, c.Kept, c.Exported = name, kept, false
 	k.out.Funcs, k.sources["function "+name] = append(k.out.Funcs, c), f
 	if kept.Missing != "" {
+		c.Query = nil
 		c.Outside, c.Link, c.Policy, c.Locals, c.Blocks = "", "", nil, nil, []*ir.Block{{Name: "b0", End: &ir.Unreachable{Why: kept.Missing}}}
 	} else {
 		for i, step := range slices.Collect(c.Steps()) {

@@ -146,13 +146,17 @@ var edits = []edit{
 
 func compileEdits(t *testing.T, edits []edit) (programs []*ir.Program) {
 	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/p\n\ngo 1.26.0\n"), 0o600))
+	const sfc = "github.com/stateful-entities/sfc"
+	root, err := filepath.Abs("../../..")
+	require.NoError(t, err)
+	mod := fmt.Sprintf("module example.com/p\ngo 1.26.0\nrequire %s v0.0.0\nreplace %[1]s => %q\n", sfc, root)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte(mod), 0o600))
 	var folders []string
 	for _, e := range edits {
 		old := strings.Replace(program, "BODY", e.body, 1)
 		for _, text := range []string{old, strings.NewReplacer(e.replace...).Replace(old)} {
-			for _, path := range []string{"encoding/json", "sort", "sync"} {
-				if strings.Contains(text, filepath.Base(path)+".") {
+			for _, path := range []string{"context", "encoding/json", "sort", "sync", sfc} {
+				if strings.Contains(text, filepath.Base(path)+".") && !strings.Contains(text, `"`+path+`"`) {
 					text = strings.Replace(text, "import (", fmt.Sprintf("import (%q; ", path), 1)
 				}
 			}

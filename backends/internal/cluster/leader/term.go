@@ -137,6 +137,19 @@ func (t *term) Process(id uint64) (*process.Process, error) {
 	return p, nil
 }
 
+// Query implements [process.QueryStore]. Like the query of a client, it waits for the replica to
+// catch up, and discards what it has read if the replica has had a gap meanwhile.
+func (t *term) Query(ctx context.Context, selections ...execution.Selection) (*execution.Snapshot, error) {
+	if err := t.catchUp(); err != nil {
+		return nil, execution.Errorf("Unavailable", "the mirror has not caught up: %v", err)
+	}
+	found, err := t.db.Query(ctx, selections...)
+	if over := t.check(); over != nil {
+		return nil, over
+	}
+	return found, err
+}
+
 // Listener implements [process.ListenerStore].
 func (t *term) Listener(token string) (*process.Process, error) {
 	p, err := t.db.Listener(token)
