@@ -13,8 +13,8 @@ import (
 )
 
 // Projection returns a function that decodes the given fields of a state, and may leave the other
-// fields zero. The result is only for reading: its fields have their values, but need not share
-// memory as in the whole state. The function returns nil if the state must be decoded whole, because
+// fields zero. The result is only for reading.
+// The function returns nil if the state must be decoded whole, because
 // it needs a migration or may be damaged, for example. It is not safe for concurrent use.
 func (p *Program) Projection(ty *EntityType, fields []string) func(root []byte, pages Pages) any {
 	x := &projection{p: p, ty: ty, wanted: fields, input: Enc{limit: maxEncoded}}
@@ -36,7 +36,7 @@ type projection struct {
 	dec       Dec
 	pairs     []byte
 	input     Enc
-	shareable []int // offsets of the shareable values
+	shareable []int // the offset of each shareable value in the state, or ^n for the offset n in pairs
 }
 
 func (x *projection) decode(root []byte, pages Pages) (state any) {
@@ -57,7 +57,7 @@ func (x *projection) narrow(d *Dec) {
 	kept, refers := 0, false
 	missing := len(x.wanted)
 	for n := d.Map(); n > 0 && missing > 0; n-- {
-		start := d.i
+		start, known := d.i, len(x.shareable)
 		name := d.take(d.count(majorText, 1))
 		hasReference := x.skip(d)
 		isName := func(s string) bool { return s == string(name) }
@@ -66,21 +66,36 @@ func (x *projection) narrow(d *Dec) {
 		} else if slices.ContainsFunc(x.unwanted, isName) {
 			continue
 		}
+		for i := known; i < len(x.shareable); i++ {
+			x.shareable[i] = ^(x.shareable[i] - start + len(x.pairs))
+		}
 		x.pairs = append(x.pairs, d.b[start:d.i]...)
 		refers = refers || hasReference
 		kept++
 	}
 	if refers {
 		x.input.buf = append(x.input.buf, d.b[:d.i]...)
-		for _, start := range x.shareable {
-			d.i = start
-			d.skipTag(start)
-		}
 	}
-	d.i = len(x.input.buf)
+	head := len(x.input.buf)
 	x.input.Map(kept)
 	x.input.buf = append(x.input.buf, x.pairs...)
 	d.b = x.input.buf
+	if refers {
+		x.number(d)
+	}
+	d.i = head
+}
+
+// number gives each shareable value the number that it has in the whole state. A value in a kept field
+// counts only at its new place, so it is decoded once.
+func (x *projection) number(d *Dec) {
+	for _, start := range x.shareable {
+		if start < 0 {
+			start = len(d.b) - len(x.pairs) + ^start
+		}
+		d.i = start
+		d.skipTag(start)
+	}
 }
 
 // skip is like [Dec.Skip], but checks nothing, which makes it several times as fast. It reports

@@ -25,6 +25,8 @@ func TestProjection(t *testing.T) {
 		require.Equal(t, want, decode(root, nil))
 		require.Equal(t, want, decode(root, nil), "with the same buffers")
 	}
+	both := p.Projection(ty, []string{"A", "C"})(root, nil).(*state)
+	require.Same(t, both.A, both.C)
 	for n := range root {
 		require.Nil(t, p.Projection(ty, []string{"New"})(root[:n], nil))
 	}

@@ -186,7 +186,7 @@ func groupRows(f api.Found) [][]string {
 	for _, g := range f.Groups {
 		rows = append(rows, []string{plainText(g.Value), fmt.Sprint(g.Count), plainText(g.Sum)})
 	}
-	if f.Groups[0].Sum == nil {
+	if !slices.ContainsFunc(f.Groups, func(g api.Group) bool { return g.Sum != nil }) {
 		for i := range rows {
 			rows[i] = rows[i][:2]
 		}

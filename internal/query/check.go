@@ -32,6 +32,7 @@ func (f *Expression) check(env *cel.Env, args arguments) (*cel.Ast, error) {
 		forms: map[int64]*jsonvalue.Form{}, loops: map[int64]*loop{}, literals: map[int64]literalInfo{},
 	}
 	r.walk(r.ast.Expr(), scope{})
+	r.exactLabels()
 	if r.err != nil {
 		return nil, r.err
 	}

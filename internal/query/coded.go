@@ -33,7 +33,7 @@ type coded struct {
 // decimalKind is the kind of decimals, which JSON does not have.
 const decimalKind = jsonvalue.Map + 1
 
-// A format says what the marshaler of a coded type writes. It is found by marshaling a sample.
+// A format says what the marshaler of a coded type writes. It is found by marshaling samples.
 type format struct {
 	number bool // a JSON number
 	text   bool // a JSON string
@@ -100,25 +100,30 @@ func (c *coded) findDecimals(t reflect.Type, at []int) (n int) {
 	return n
 }
 
-func (c *coded) sample() format {
-	samples := []ref.Val{types.IntOne, types.IntZero} // an enumeration may lack either
+func (c *coded) sample() (f format) {
+	samples := []ref.Val{types.IntZero, types.IntOne} // an enumeration may lack either
 	if c.kind == decimalKind {
-		samples = []ref.Val{types.String("-12345.0123456789012345678901234567890123456789"), types.String("-12345")}
-	}
-	for _, x := range samples {
-		if c.kind == decimalKind {
-			x, _ = toDecimal(x)
+		samples = nil
+		for _, text := range []types.String{"0", "1", "-1", "-0.0123456789012345678901234567890123456789", "123456789012345678901234567890"} {
+			samples = append(samples, decimalOrSame(text))
 		}
+	}
+	f.exact = c.kind == decimalKind && !c.mixed
+	for _, x := range samples {
 		text, err := c.show(x)
-		if err != nil {
+		if err != nil { // as for a fraction in a big.Int
 			continue
 		}
-		_, isNumber := parseDecimal(string(text))
-		exact := c.kind == decimalKind && x.Equal(types.String(unquoted(text))) == types.True
-		return format{number: isNumber, text: text[0] == '"', exact: exact}
+		_, f.number = parseDecimal(string(text))
+		f.text = text[0] == '"'
+		f.exact = f.exact && x.Equal(types.String(unquoted(text))) == types.True
 	}
-	return format{}
+	return f
 }
+
+// isOrdered reports whether queries can order a type by its Go values. The marshaler of a string may
+// hide a secret, which an order would reveal. So its Go value only serves an index, for equality.
+func (c *coded) isOrdered() bool { return c != nil && c.kind != jsonvalue.Text }
 
 // unquoted returns the content of a JSON string. It returns any other JSON as it is.
 func unquoted(text []byte) string {

@@ -8,6 +8,7 @@
 package query
 
 import (
+	"encoding"
 	"errors"
 	"fmt"
 	"slices"
@@ -79,7 +80,7 @@ func (r *rewriter) ordering(call ast.Expr) {
 	switch {
 	case x.AsIdent() == unknownName || y.AsIdent() == unknownName:
 		return
-	case c == nil || !r.hasGoValue(x):
+	case !c.isOrdered() || !r.hasGoValue(x):
 	case other != nil:
 		sameUnit := c == other || c.kind == decimalKind && other.kind == decimalKind
 		if sameUnit && r.hasGoValue(y) {
@@ -135,6 +136,8 @@ func (r *rewriter) readConstant(c *coded, e ast.Expr) (ref.Val, error) {
 	switch {
 	case isNumeral && c.kind == decimalKind && (c.isExact() || !c.reads):
 		return number, nil
+	case c.mixed && !isNumeral:
+		return nil, errors.New("only the amounts would be compared: write the number alone")
 	case !c.reads:
 		return nil, errNoUnmarshaler
 	case c.typ == nil: // the compiler cannot run the method
@@ -156,7 +159,9 @@ func (r *rewriter) isShownAs(text []byte, literal ast.Expr) bool {
 // refuseBareNumber refuses to compare x, which has a coded type, with a number if x is shown as a text.
 func (r *rewriter) refuseBareNumber(call, x, y ast.Expr) {
 	// In a map, a marshaler with a pointer receiver is not called, and JSON shows the number.
-	isAlwaysText := r.forms[x.ID()].Is == jsonvalue.Text || r.types.pathOf(x) != nil && r.codedType(x).format().text
+	c := r.codedType(x)
+	hasText := c.format().text && implements[encoding.TextMarshaler](c.typ)
+	isAlwaysText := r.forms[x.ID()].Is == jsonvalue.Text || hasText && r.types.pathOf(x) != nil
 	if isAlwaysText && isBareNumber(y) {
 		r.fail(call, "%s is shown as a text, so the unit of %s is unclear: compare it with a text in quotes, as states show it", r.name(x), r.name(y))
 	}
@@ -218,7 +223,7 @@ func (r *rewriter) membership(call ast.Expr) {
 	c, elem := r.codedType(x), r.types.coded[member(of, "")]
 	switch {
 	case !isList:
-	case c.isExact() && !c.mixed, c == nil && elem.isExact():
+	case c.isExact(), c == nil && elem.isExact():
 		r.useGoValue(x) // a decimal equals each text of its number
 		for _, e := range list.AsList().Elements() {
 			if d, ok := r.numeral(e); ok {
@@ -232,5 +237,14 @@ func (r *rewriter) membership(call ast.Expr) {
 		}
 	case elem != nil:
 		r.respell(elem, x)
+	}
+}
+
+// exactLabels makes the decimals in a group such as [Tenant, Balance] keep all their digits.
+func (r *rewriter) exactLabels() {
+	for _, e := range r.ast.Expr().AsList().Elements() {
+		if r.codedType(e).isExact() && r.hasViews(e) {
+			r.setView(e, goView)
+		}
 	}
 }

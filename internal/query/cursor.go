@@ -107,6 +107,9 @@ func (p *Picker) finishPage(ctx context.Context) error {
 		return nil
 	}
 	last := p.page[len(p.page)-1]
+	if d, ok := last.value.(decimal); ok {
+		last.value = types.String(d.scientific())
+	}
 	value, err := json.Marshal(native(last.value))
 	if err != nil {
 		return err

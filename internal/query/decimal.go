@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"math"
 	"math/big"
 	"reflect"
 	"strconv"
@@ -152,10 +153,13 @@ func decimalKeyLength(k []byte) int {
 
 // Compare implements traits.Comparer.
 func (d decimal) Compare(other ref.Val) ref.Val {
+	if f, isFloat := other.(types.Double); isFloat && math.IsInf(float64(f), 0) {
+		return types.Double(0).Compare(f)
+	}
 	x, ok := toDecimal(other)
 	switch exp := min(d.exp, x.exp); {
 	case !ok:
-		return types.NewErr("a decimal cannot be compared with %v", native(other))
+		return types.NewErr("a decimal cannot be compared with this %s", strings.TrimSuffix(other.Type().TypeName(), "_type"))
 	case max(d.exp, x.exp)-exp < int64(len(smallPowers)):
 		return types.Int(d.scaled(exp).Cmp(x.scaled(exp)))
 	}

@@ -3,9 +3,11 @@
 package query
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/stateful-entities/sfc/internal/compile/irjson"
 	"github.com/stateful-entities/sfc/ir"
@@ -69,7 +71,7 @@ func (m *former) fill(f *jsonvalue.Form, t *ir.Type) {
 	u := ir.Underlying(m.p, t)
 	_, isStruct := ir.Fields(m.p, t)
 	switch {
-	case irjson.Marshals(m.p, t), u.Kind == ir.Host, u.Kind == ir.PtrKind:
+	case irjson.Marshals(m.p, t), u.Kind == ir.Host, u.Kind == ir.PtrKind, m.embedsHost(t, map[string]bool{}):
 		m.fillMarshaled(f, t)
 	case isStruct:
 		m.fillStruct(f, t)
@@ -90,6 +92,17 @@ func (m *former) fill(f *jsonvalue.Form, t *ir.Type) {
 	default:
 		f.Is = m.kind(t)
 	}
+}
+
+// embedsHost reports whether a struct embeds a type of the standard library, which may have a marshaler.
+func (m *former) embedsHost(t *ir.Type, seen map[string]bool) bool {
+	seen[t.Name] = true
+	fields, _ := ir.Fields(m.p, t)
+	return slices.ContainsFunc(fields, func(f *ir.FieldDef) bool {
+		inner := cmp.Or(f.Type.Elem, f.Type)
+		isHost := inner.Kind == ir.Host || inner.Kind == ir.Time
+		return f.Embedded && (isHost || !seen[inner.Name] && m.embedsHost(inner, seen))
+	})
 }
 
 // fillMarshaled describes a type whose JSON the IR does not show. A struct among these counts as a

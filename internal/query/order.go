@@ -21,8 +21,9 @@ func (r *rewriter) checkOrder(checked *ast.AST) error {
 		args := call.AsCall().Args()
 		for i, arg := range args {
 			f := r.forms[arg.ID()]
-			mayBeText := f != nil && f.Is == jsonvalue.Anything && !isNumber(checked.GetType(args[1-i].ID()))
-			if mayBeText || f != nil && f.Coded {
+			mayBeText := f != nil && f.Is == jsonvalue.Anything && !isNoText(checked.GetType(args[1-i].ID()))
+			atRunTime := r.types.form.Type != nil // the compiler does not know the forms of library types
+			if mayBeText && atRunTime || f != nil && f.Coded {
 				r.refuseOrder(call, arg, "")
 			}
 		}
@@ -36,9 +37,9 @@ func (r *rewriter) refuseOrder(call, operand ast.Expr, more string) {
 		symbol(call.AsCall().FunctionName()), r.name(operand), more)
 }
 
-// isNumber reports whether a type is a number, a bool, a timestamp or a duration. Comparing one of
+// isNoText reports whether a type is a number, a bool, a timestamp or a duration. Comparing one of
 // these with a text is an error in CEL.
-func isNumber(t *types.Type) bool {
+func isNoText(t *types.Type) bool {
 	switch t.Kind() {
 	case types.IntKind, types.UintKind, types.DoubleKind, types.BoolKind, types.TimestampKind, types.DurationKind:
 		return true

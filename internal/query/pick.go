@@ -46,6 +46,10 @@ type Work struct {
 // of them: orders, counts and sums.
 const maxSummed = 1_000_000
 
+// workPerSummed is the cost that each of these entities may have beyond MaxWork. It is enough for a few
+// comparisons and a group; CEL charges 10 for a list.
+const workPerSummed = 40
+
 // A Picker examines the entities of a type, and keeps those that match a selection. The entities must
 // come in the order of their keys, unless the selection has an order.
 type Picker struct {
@@ -136,7 +140,8 @@ func (p *Picker) resolve() (fail *sfc.Error) {
 		if c.clause == "sum" && !isNumber {
 			return execution.Errorf("InvalidArgument", "sum: the values of %s have no sum", c.text)
 		}
-		if kind == jsonvalue.Anything && !isLabel {
+		isOrdered := kind != jsonvalue.Anything && (s.coded[form] == nil || s.coded[form].isOrdered())
+		if !isOrdered && !isLabel {
 			return execution.Errorf("InvalidArgument", "%s: the values of %s have no order", c.clause, c.text)
 		}
 		*c.into = field
@@ -294,7 +299,7 @@ func (p *Picker) unreadable(key, why string) error {
 // look counts an entity as examined. It returns an error if ctx has ended.
 func (p *Picker) look(ctx context.Context, key string) error {
 	if p.IsExhausted() {
-		return execution.Errorf("LimitExceeded", "there are too many entities to order or add up: choose some with where, by a field with an index")
+		return execution.Errorf("LimitExceeded", "there are too many entities to order or add up: choose some with where, by a field with an index, or simplify the expressions")
 	}
 	p.work.looked++
 	p.last = key
@@ -303,7 +308,7 @@ func (p *Picker) look(ctx context.Context, key string) error {
 
 // IsExhausted reports whether another entity would make an order, a count or a sum fail.
 func (p *Picker) IsExhausted() bool {
-	return p.needsAll() && (p.work.looked >= maxSummed || p.work.cost > MaxWork)
+	return p.needsAll() && (p.work.looked >= maxSummed || p.work.cost > MaxWork+workPerSummed*uint64(p.work.looked))
 }
 
 // Result returns the result for the entities that the picker has examined so far.

@@ -144,7 +144,9 @@ func TestComparisons(t *testing.T) {
 		`string(Price) > "4"`:    "a",
 		`Level == "high"`:        "b",
 		`Level < high`:           "a",
-		`Level == 2`:             "…the unit of 2 is unclear",
+		`Level == 2`:             "",
+		`Money > "9 USD"`:        "…only the amounts would be compared",
+		`Big < double("Inf")`:    "a b",
 		`Level < "high"`:         "…give its type a method UnmarshalText",
 		`Strict == "high"`:       "…a the state cannot be written as JSON",
 		`has(state.Name)`:        "a b",
@@ -200,6 +202,7 @@ func TestSumsAndGroups(t *testing.T) {
 		{Sum: "Price"}:                 "…39001 does not fit into the type mills",
 		{Sum: "Price", Group: "Price"}: `"30.00" "30.00" "9.00" "9.00"`,
 		{Sum: "Money", Group: "Money"}: `"9.5 EUR" "9.5" "10 USD" "10"`,
+		{Group: "[Big]"}:               `["9"] ["18446744073709551616"]`,
 		{Group: "Fixed"}:               `"9.50" "10.00"`,
 		{Group: "Level"}:               `null "high"`,
 		{Group: "Strict"}:              "…Unavailable: Row/a",
@@ -244,4 +247,42 @@ func TestStoredKeys(t *testing.T) {
 		require.Equal(t, c.encoding+" "+c.key, ix.Encoding+" "+hex.EncodeToString(key))
 		require.Equal(t, len(key), ix.Length(append(key, 0, 1, 0xff)))
 	}
+}
+
+type secret string
+
+func (secret) MarshalText() ([]byte, error) { return []byte("***"), nil }
+
+type free struct{ shop.Decimal }
+
+func (f free) MarshalJSON() ([]byte, error) {
+	if f.IsZero() {
+		return []byte(`"free"`), nil
+	}
+	return f.Decimal.MarshalJSON()
+}
+
+func TestMarshalersThatHideValues(t *testing.T) {
+	type state struct {
+		Secret secret
+		Fee    free
+	}
+	ty := &runner.EntityType{Name: "T", New: func() any { return new(state) }}
+	for _, sel := range []execution.Selection{{Order: "Secret"}, {Where: "Secret > x", Args: `{"x": {"$shown": "***", "$go": "m"}}`}} {
+		_, fail := NewPicker(codec, ty, sel, new(Work))
+		require.NotNil(t, fail, sel)
+	}
+	p, fail := NewPicker(codec, ty, execution.Selection{Where: `Fee in ["free"]`}, new(Work))
+	require.Nil(t, fail)
+	require.NoError(t, p.Take(t.Context(), "a", &state{}))
+	require.Len(t, p.found.Entities, 1)
+}
+
+func TestOrdinaryReportsStayWithinTheWorkLimit(t *testing.T) {
+	work := new(Work)
+	p, fail := NewPicker(codec, rowType, execution.Selection{Where: `Name in ["a", "b"] && Exact > 1`, Group: `[Name, At.format("2006-01")]`}, work)
+	require.Nil(t, fail)
+	require.NoError(t, p.Take(t.Context(), "a", rows[0]))
+	work.looked, work.cost = maxSummed-1, work.cost*(maxSummed-1)
+	require.False(t, p.IsExhausted())
 }

@@ -61,7 +61,7 @@ func (p *Picker) label() (ref.Val, error) {
 	if p.groupBy != nil {
 		return p.eval(p.groupBy)
 	}
-	if c := p.reader.coded[p.group.last().Form]; c.isExact() && !c.mixed {
+	if p.reader.coded[p.group.last().Form].isExact() {
 		return p.at(p.group, goView)
 	}
 	return p.at(p.group, shownView)
@@ -103,10 +103,7 @@ func (p *Picker) groupByLabel(ctx context.Context) (*group, error) {
 	}
 	g := &group{place: string(p.scratch), exact: decimal{units: new(big.Int)}}
 	p.groups[g.place] = g
-	if p.group != nil && p.reader.kind(p.group) == decimalKind {
-		number, _ := appendLabel(nil, p.reader.at(p.group, p.root.state, goView)) // a decimal or null
-		g.place = string(number) + g.place
-	}
+	g.place = p.placeOf(label) + g.place
 	if _, isDecimal := label.(decimal); isDecimal {
 		g.Value, err = p.reader.coded[p.group.last().Form].show(label)
 	} else {
@@ -118,6 +115,19 @@ func (p *Picker) groupByLabel(ctx context.Context) (*group, error) {
 	at, _ := slices.BinarySearchFunc(p.sorted, g, func(a, b *group) int { return strings.Compare(a.place, b.place) })
 	p.sorted = slices.Insert(p.sorted, at, g)
 	return g, p.charge(ctx, len(g.Value))
+}
+
+// placeOf returns a key that orders numbers by their values, whatever their types and texts are.
+func (p *Picker) placeOf(label ref.Val) string {
+	switch {
+	case label == types.NullValue:
+	case p.group != nil && p.reader.kind(p.group) == decimalKind:
+		label = p.reader.at(p.group, p.root.state, goView)
+	case slices.Contains(numeric, label.Type()):
+		label = label.ConvertToType(types.DoubleType)
+	}
+	place, _ := appendLabel(nil, label) // the caller has seen that the label has an order
+	return string(place)
 }
 
 // add adds the current entity to its group.

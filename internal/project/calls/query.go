@@ -107,9 +107,12 @@ func (s *scanner) clause(sel *api.Selection) error {
 // Clauses are the first words of the clauses behind the type.
 var Clauses = []string{"where", "group", "order", "limit", "after"}
 
-// celToken matches a string, an escaped name, a word, or any other character of a CEL expression.
-var celToken = regexp.MustCompile(`(?s)[bB]?[rR](?:""".*?"""|'''.*?'''|"[^"]*"|'[^']*')|"""(?:[^\\]|\\.)*?"""|'''(?:[^\\]|\\.)*?'''|` +
+// celToken matches a comment, a string, an escaped name, a word, or any other character of CEL.
+var celToken = regexp.MustCompile(`(?s)//[^\n]*|[bB]?[rR](?:""".*?"""|'''.*?'''|"[^"]*"|'[^']*')|"""(?:[^\\]|\\.)*?"""|'''(?:[^\\]|\\.)*?'''|` +
 	`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|\x60[^\x60]*\x60|[\pL\w]+|\S`)
+
+// oneWord matches a word with spaces around it.
+var oneWord = regexp.MustCompile(`^\s*[^\s\[(]+\s+$`)
 
 // onlyLimit matches what is taken for the expression in `where limit 5`.
 var onlyLimit = regexp.MustCompile(`^limit\s+[0-9]+$`)
@@ -123,7 +126,11 @@ func (s *scanner) expression(clause string, to *string) error {
 	end, afterOperand := len(s.rest), false
 	for _, at := range celToken.FindAllStringIndex(s.rest, -1) {
 		token := s.rest[at[0]:at[1]]
-		if afterOperand && slices.Contains(Clauses, token) {
+		if strings.HasPrefix(token, "//") {
+			continue
+		}
+		afterName := clause == "group" && oneWord.MatchString(s.rest[:at[0]]) // a tag can give the name rate%
+		if (afterOperand || afterName) && slices.Contains(Clauses, token) {
 			end = at[0]
 			break
 		}

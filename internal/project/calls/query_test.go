@@ -61,7 +61,8 @@ func TestGroupIsAnExpression(t *testing.T) {
 	for text, want := range map[string][2]string{
 		`T group At.format("2006 where ") where limit > 1 limit 2`: {`At.format("2006 where ")`, "limit > 1"},
 		`T where x in group && y.order == r'\' group [a, after]`:   {"[a, after]", `x in group && y.order == r'\'`},
-		`T group "unit price"`: {"unit price", ""},
+		"T group rate% where a // the order\n&& b":                 {"rate%", "a // the order\n&& b"},
+		`T group "unit price"`:                                     {"unit price", ""},
 	} {
 		sel, err := ParseSelection(text)
 		require.NoError(t, err)
