@@ -228,7 +228,7 @@ var startBeam = sync.OnceFunc(func() {
 	registerAll()
 	own := logging.Default()
 	beam.Init() // it replaces the default logger, which outside functions use
-	slog.SetDefault(slog.New(quietBeam{cmp.Or(own, slog.Handler(slog.NewTextHandler(os.Stderr, nil)))}))
+	logQuietly(cmp.Or(own, slog.Handler(slog.NewTextHandler(os.Stderr, nil))))
 })
 
 // prismService starts Prism in this process at the first call, and returns its job service. All applications of the

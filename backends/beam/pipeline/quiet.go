@@ -4,9 +4,17 @@ package pipeline
 
 import (
 	"context"
+	"log"
 	"log/slog"
 	"strings"
 )
+
+// logQuietly makes h the default handler, without the records that quietBeam drops. A worker that
+// stops writes its last messages to package log, whose records have a source only with this flag.
+func logQuietly(h slog.Handler) {
+	log.SetFlags(log.Lshortfile)
+	slog.SetDefault(slog.New(quietBeam{h}))
+}
 
 // quietBeam drops the records of Beam's SDK, except errors.
 type quietBeam struct{ slog.Handler }
