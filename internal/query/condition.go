@@ -58,6 +58,13 @@ func (f *Expression) comparisonsIn(e ast.Expr) (found []condition) {
 		}
 		return found
 	}
+	flag := e // Paid means Paid == true, and !Paid means Paid == false
+	if name == operators.LogicalNot {
+		flag = args[0]
+	}
+	if p := f.types.pathOf(flag); len(p) > 0 && p.last().Form.Is == jsonvalue.Bool && !p.last().Form.Null {
+		return []condition{{path: p, op: "==", values: []ref.Val{types.Bool(name != operators.LogicalNot)}}}
+	}
 	for side, op := range comparisons[name] {
 		if op == "" {
 			continue

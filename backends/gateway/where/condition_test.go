@@ -11,7 +11,8 @@ import (
 func TestConditions(t *testing.T) {
 	for text, want := range map[string]string{
 		`Balance > 10`:                           `Balance > 10`,
-		`10 > Balance && (Open && name == "a")`:  `Balance < 10, name == a`,
+		`10 > Balance && (Open && name == "a")`:  `Balance < 10, Open == true, name == a`,
+		`!Open && !(Open && size == 1)`:          `Open == false`,
 		`Balance > 10 || Open == true`:           ``,
 		`!(Balance > 10) && Balance <= 1`:        `Balance <= 1`,
 		`Item == "pen" && Item > "a"`:            `Item == pen`, // a nil reference makes the second one fail

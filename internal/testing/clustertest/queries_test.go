@@ -221,6 +221,9 @@ func (p *portfolio) filter() (string, func(*book.Loan) bool) {
 		}
 	case n == 8:
 		return "Balance == Terms.Principal", func(l *book.Loan) bool { return l.Balance.Equal(l.Terms.Principal.Decimal) }
+	case n == 9:
+		paid := p.r.IntN(2) == 0
+		return map[bool]string{true: "Paid", false: "!Paid"}[paid], func(l *book.Loan) bool { return l.Paid == paid }
 	case n < 12 && c.guard != "":
 		return c.guard + " == null", func(l *book.Loan) bool { return c.value(l) == nil }
 	}

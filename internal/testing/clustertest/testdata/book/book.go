@@ -59,6 +59,7 @@ type Loan struct {
 	Score    *int                //sfc:index
 	Parent   *Loan               //sfc:index
 	Days     int                 //sfc:index
+	Paid     bool                //sfc:index
 	Payments []Cents
 	Offers   []Terms
 }
@@ -100,6 +101,7 @@ func (l *Loan) Draw(seed uint32) {
 	l.Audit = Audit{[]string{"", "a", "a\x00", "ab", "é"}[s.below(5)], time.Unix(int64(1.7e9+s.below(40)*500_000), 0).UTC()}
 	l.Terms, l.Status, l.Fee, l.Days = s.terms(), Status(s.below(6)), Cents(250*(s.below(9)-2)), s.below(20)
 	l.Balance, l.Limit = s.number(), decimal.NullDecimal{Decimal: s.number(), Valid: s.below(3) > 0}
+	l.Paid = s.below(2) == 0
 	l.Renewal, l.Score, l.Payments, l.Offers = nil, nil, nil, nil
 	for range []int{0, 1, 2, 3, 3, 3, 3, 3, 3, 9000}[s.below(10)] { // a long list is stored in pages
 		l.Payments = append(l.Payments, Cents(250*s.below(9)))
