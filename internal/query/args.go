@@ -21,8 +21,10 @@ import (
 	"time"
 
 	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/overloads"
 	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/stateful-entities/sfc/internal/http/api"
 	"github.com/stateful-entities/sfc/internal/query/refs"
@@ -121,6 +123,7 @@ type literalInfo struct {
 // substitute replaces the name of an argument with the argument's value.
 func (r *rewriter) substitute(e ast.Expr, value any) {
 	name := e.AsIdent()
+	r.names[e.ID()] = name
 	if err := r.setValue(e, value, 0); err != nil {
 		r.fail(e, "argument %q: %v", name, err)
 	}
@@ -171,4 +174,48 @@ func (r *rewriter) setObject(e ast.Expr, v map[string]any, depth int) error {
 	err := r.setValue(e, shown, depth+1)
 	r.literals[e.ID()] = literalInfo{digits: r.literals[e.ID()].digits, goValue: v["$go"]}
 	return err
+}
+
+// simplify removes the parts of e that tests of arguments for null decide. So an argument can be
+// optional: `city == null || City == city` becomes true, or a comparison that can use an index.
+func (r *rewriter) simplify(e ast.Expr, vars scope) {
+	if value := r.decided(e, vars); value != nil {
+		setLiteral(e, value)
+		return
+	}
+	op, args := e.AsCall().FunctionName(), e.AsCall().Args()
+	if op != operators.LogicalAnd && op != operators.LogicalOr {
+		return
+	}
+	for i, arg := range args {
+		if r.decided(arg, vars) != nil {
+			at, _ := r.ast.SourceInfo().GetOffsetRange(args[1-i].ID())
+			r.ast.SourceInfo().SetOffsetRange(e.ID(), at)
+			e.SetKindCase(args[1-i])
+			r.simplify(e, vars)
+			return
+		}
+	}
+}
+
+// decided returns the value of e if tests of arguments for null decide it, and else nil.
+func (r *rewriter) decided(e ast.Expr, vars scope) ref.Val {
+	switch op, args := e.AsCall().FunctionName(), e.AsCall().Args(); op {
+	case operators.Equals, operators.NotEquals:
+		name := args[0].AsIdent()
+		value, isArg := r.args.values[name]
+		isHidden := vars[name] != nil || member(r.types.form, name) != nil
+		if name != "" && isArg && !isHidden && args[1].AsLiteral() == types.NullValue {
+			return types.Bool((value == nil) == (op == operators.Equals))
+		}
+	case operators.LogicalAnd, operators.LogicalOr:
+		a, b := r.decided(args[0], vars), r.decided(args[1], vars)
+		if absorbing := types.Bool(op == operators.LogicalOr); a == absorbing || b == absorbing {
+			return absorbing
+		}
+		if a == b {
+			return a
+		}
+	}
+	return nil
 }

@@ -29,7 +29,7 @@ func (f *Expression) check(env *cel.Env, args arguments) (*cel.Ast, error) {
 	}
 	r := &rewriter{
 		Expression: f, ast: parsed.NativeRep(), args: args, lastID: ast.MaxID(parsed.NativeRep()),
-		forms: map[int64]*jsonvalue.Form{}, loops: map[int64]*loop{}, literals: map[int64]literalInfo{},
+		forms: map[int64]*jsonvalue.Form{}, loops: map[int64]*loop{}, literals: map[int64]literalInfo{}, names: map[int64]string{},
 	}
 	r.walk(r.ast.Expr(), scope{})
 	r.exactLabels()
@@ -141,7 +141,14 @@ func plain(message string) string {
 	if m == nil {
 		return strings.TrimPrefix(message, "Syntax error: ")
 	}
-	return fmt.Sprintf("%s does not take (%s)", symbol(m[1]), m[2])
+	return fmt.Sprintf("%s does not take (%s)%s", symbol(m[1]), m[2], conversions[m[2]])
+}
+
+// conversions has the ways out for operands that users often mix.
+var conversions = map[string]string{
+	"timestamp, string": `: say timestamp("2026-01-02T00:00:00Z")`,
+	"int, duration":     `: a field has nanoseconds, so say int(duration("24h"))`,
+	"duration, int":     ": a field has nanoseconds, so say int(end - start)",
 }
 
 // symbol returns an operator as users write it. CEL calls == for example _==_.

@@ -192,6 +192,9 @@ func (c *coded) set(v reflect.Value, x ref.Val) bool {
 // read returns the value that the unmarshaler makes of a text.
 func (c *coded) read(text string) (reflect.Value, error) {
 	quoted, _ := json.Marshal(text) // a string always has a JSON form
+	if _, isNumeral := parseDecimal(text); isNumeral && c.format().number {
+		quoted = []byte(text)
+	}
 	p := reflect.New(c.typ)
 	return p.Elem(), codec.Decode(quoted, "", p.Interface())
 }

@@ -9,12 +9,14 @@ package query
 
 import (
 	"encoding"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 
 	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/overloads"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
@@ -163,7 +165,21 @@ func (r *rewriter) refuseBareNumber(call, x, y ast.Expr) {
 	hasText := c.format().text && implements[encoding.TextMarshaler](c.typ)
 	isAlwaysText := r.forms[x.ID()].Is == jsonvalue.Text || hasText && r.types.pathOf(x) != nil
 	if isAlwaysText && isBareNumber(y) {
-		r.fail(call, "%s is shown as a text, so the unit of %s is unclear: compare it with a text in quotes, as states show it", r.name(x), r.name(y))
+		r.fail(call, "%s is shown as a text, so the unit of %s is unclear: compare it with a text in quotes, as states show it, or with an argument of its type", r.name(x), r.name(y))
+	}
+}
+
+// refuseTime refuses to compare a timestamp with what a marshaler has written, which is never one.
+func (r *rewriter) refuseTime(call ast.Expr) {
+	args := call.AsCall().Args()
+	for i, x := range args {
+		f, other := r.forms[x.ID()], r.forms[args[1-i].ID()]
+		isTime := other != nil && other.Is == jsonvalue.Time || args[1-i].AsCall().FunctionName() == overloads.TypeConvertTimestamp
+		// The compiler does not know the fields of library types, which may be times.
+		isKnown := r.types.form.Type != nil || r.codedType(x) != nil
+		if isTime && isKnown && f != nil && f.Is == jsonvalue.Anything {
+			r.fail(call, "%s is no timestamp in JSON: compare string(%[1]s) with a text, or say timestamp(%[1]s) if it has the form of RFC 3339", r.name(x))
+		}
 	}
 }
 
@@ -194,6 +210,9 @@ func (r *rewriter) equality(call ast.Expr) {
 // respell replaces a numeral with the text that type c shows for the same number: "12.5" with "12.50".
 func (r *rewriter) respell(c *coded, e ast.Expr) {
 	number, isNumeral := r.numeral(e)
+	if isNumeral && c.format().number && !isBareNumber(e) {
+		setLiteral(e, r.types.NativeToValue(natural(json.Number(number.String()))))
+	}
 	if !isNumeral || c.typ == nil || c.kind == jsonvalue.Text || !c.format().text {
 		return
 	}

@@ -180,6 +180,9 @@ func evaluation(err error) string {
 	if strings.Contains(text, "actual cost limit exceeded") {
 		return "it does more work than one entity may take"
 	}
+	if text == "no such overload" {
+		return "an operator does not take what it is given here: convert its operands, as in double(Price) * 2"
+	}
 	if name, ok := strings.CutPrefix(text, "no such overload: "); ok {
 		return symbol(name) + " does not take what it is given here: is it null?"
 	}

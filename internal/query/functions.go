@@ -14,8 +14,9 @@ import (
 
 // Only rewritten expressions have these names.
 const (
-	decimalFunction = "@decimal" // converts a number or its text, and returns other values unchanged
-	unknownName     = "@unknown" // at compile time, an argument of an unknown type
+	decimalFunction   = "@decimal"   // converts a number or its text, and returns other values unchanged
+	calculateFunction = "@calculate" // see calculate
+	unknownName       = "@unknown"   // at compile time, an argument of an unknown type
 )
 
 func (s *schema) newEnv() (*cel.Env, error) {
@@ -26,6 +27,7 @@ func (s *schema) newEnv() (*cel.Env, error) {
 		cel.ParserRecursionLimit(maxDepth), cel.RegexProgramSizeLimit(maxRegexp),
 		cel.Variable(unknownName, cel.DynType),
 		cel.Function(decimalFunction, cel.Overload("decimal", []*cel.Type{cel.DynType}, cel.DynType, cel.UnaryBinding(decimalOrSame))),
+		cel.Function(calculateFunction, cel.Overload("calculate", []*cel.Type{text, cel.DynType, cel.DynType}, cel.DynType, cel.FunctionBinding(calculate))),
 		cel.Function("format",
 			cel.MemberOverload("format_in_utc", []*cel.Type{at, text}, text, cel.FunctionBinding(formatTime)),
 			cel.MemberOverload("format_in_zone", []*cel.Type{at, text, text}, text, cel.FunctionBinding(formatTime))),
@@ -95,10 +97,10 @@ func (costs) CallCost(function, _ string, args []ref.Val, result ref.Val) *uint6
 	switch function {
 	case decimalFunction:
 		text, _ = args[0].(types.String)
-	case "format":
+	case "format", calculateFunction:
 		text, _ = result.(types.String)
 	default:
 		return nil
 	}
-	return new(uint64(len(text) / 10))
+	return new(uint64(1 + len(text)/10))
 }

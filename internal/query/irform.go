@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/stateful-entities/sfc/internal/compile/irjson"
@@ -35,7 +36,7 @@ func Check(p *ir.Program, entity, filter string, args map[string]*ir.Type, more 
 		}
 	}
 	s := newSchema(state, entity)
-	s.coded = m.coded
+	maps.Copy(s.coded, m.coded)
 	f := &Expression{clause: "where", text: filter, types: s}
 	if err := f.compile(samples); err != nil {
 		return errors.New(f.fail("%v", err).Message)

@@ -31,6 +31,7 @@ type rewriter struct {
 	forms    map[int64]*jsonvalue.Form // nil for a computed value
 	loops    map[int64]*loop           // of the uses of loop variables
 	literals map[int64]literalInfo
+	names    map[int64]string // of arguments
 
 	unordered []ast.Expr // the calls of <, <=, > and >= that still compare what JSON shows
 }
@@ -73,6 +74,7 @@ func (r *rewriter) wrap(e ast.Expr, function string, more ...ast.Expr) {
 
 // walk rewrites an expression and its subexpressions, and returns the form of its value.
 func (r *rewriter) walk(e ast.Expr, vars scope) (f *jsonvalue.Form) {
+	r.simplify(e, vars)
 	switch e.Kind() {
 	case ast.IdentKind:
 		f = r.ident(e, vars)
@@ -165,8 +167,10 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 	forms := r.walkAll(c.Args(), vars)
 	switch c.FunctionName() {
 	case operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals:
+		r.refuseTime(e)
 		r.ordering(e)
 	case operators.Equals, operators.NotEquals:
+		r.refuseTime(e)
 		r.equality(e)
 	case operators.In:
 		r.membership(e)
@@ -174,7 +178,11 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 		return member(forms[0], "")
 	case operators.Conditional:
 		return r.either(forms[1:])
-	case operators.Add: // a macro adds an element to its result
+	case operators.Add, operators.Subtract, operators.Multiply:
+		if rewritten := r.arithmetic(e); rewritten {
+			return resultForm
+		}
+		// A macro adds an element to its result.
 		if f := telling(slices.Concat(forms[1:], forms[:1])); f != nil && f.Is == jsonvalue.List {
 			return f
 		}
@@ -245,6 +253,9 @@ func (r *rewriter) setView(e ast.Expr, as view) {
 
 // name returns the text of a subexpression, for errors.
 func (r *rewriter) name(e ast.Expr) string {
+	if name := r.names[e.ID()]; name != "" {
+		return name
+	}
 	text, err := cel.ExprToString(e, r.ast.SourceInfo())
 	if err != nil { // the expression contains a macro
 		return "x"

@@ -59,6 +59,9 @@ func checkSize(a *ast.AST) error {
 
 // isSingle reports whether the value of an expression is known to have no parts, as a number or a text.
 func isSingle(a *ast.AST, e ast.Expr) bool {
+	if e.AsCall().FunctionName() == calculateFunction {
+		return true
+	}
 	switch a.GetType(e.ID()).Kind() {
 	case cel.DynKind, cel.AnyKind, cel.ListKind, cel.MapKind, cel.StructKind, types.UnspecifiedKind, types.TypeParamKind, cel.OpaqueKind:
 		return false

@@ -221,6 +221,11 @@ func (p *portfolio) filter() (string, func(*book.Loan) bool) {
 		}
 	case n == 8:
 		return "Balance == Terms.Principal", func(l *book.Loan) bool { return l.Balance.Equal(l.Terms.Principal.Decimal) }
+	case n == 19:
+		text, holds := p.comparison("Balance * Days - Terms.Principal", columns[0])
+		return text, func(l *book.Loan) bool {
+			return holds(l.Balance.Mul(decimal.New(int64(l.Days), 0)).Sub(l.Terms.Principal.Decimal))
+		}
 	case n == 9:
 		paid := p.r.IntN(2) == 0
 		return map[bool]string{true: "Paid", false: "!Paid"}[paid], func(l *book.Loan) bool { return l.Paid == paid }
