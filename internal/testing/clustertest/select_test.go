@@ -74,7 +74,7 @@ func TestNightlyJob(t *testing.T) {
 }
 
 // TestNightlyJobOnFlink gives the job one worker. With two, half of its calls pass through Kafka,
-// one after another, which takes hours.
+// one after another, which is much slower.
 func TestNightlyJobOnFlink(t *testing.T) {
 	sample.With(t, sample.Engines)
 	exe, d := newBuilder(t).nightly("beam"), newCluster(t, "beam", 1)

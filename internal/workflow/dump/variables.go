@@ -4,6 +4,7 @@ package dump
 
 import (
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -61,9 +62,13 @@ func tagged(v reflect.Value, pc int) (list []variable) {
 	return list
 }
 
+// numbered matches the names that the compiler makes up for the parameters of outside functions.
+var numbered = regexp.MustCompile(`^a(\d+)$`)
+
 func arguments(f runner.Frame) (list []variable) {
 	for i, x := range f.Args() {
-		list = append(list, variable{"argument " + strings.TrimPrefix(f.Func().Params[i], "a"), reflect.ValueOf(x).Elem()})
+		name := numbered.ReplaceAllString(f.Func().Params[i], "$1")
+		list = append(list, variable{"argument " + name, reflect.ValueOf(x).Elem()})
 	}
 	return list
 }
