@@ -20,6 +20,10 @@ type %[1]s struct {
 	Count      bool   'json:"count,omitempty"'      // a group with the number of entities, instead of them
 	Sum        string 'json:"sum,omitempty"'        // likewise, with the sum of this field
 	Group      string 'json:"group,omitempty"'      // likewise, with a group for each value of this field or expression
+
+	// Args is a map or struct with values that the expressions can name, as in "City == city". Use it
+	// for a user's text, which must not become a part of an expression.
+	Args any 'json:"args,omitempty"'
 }
 
 // A %[2]s is the result of a query, from one snapshot.
@@ -146,6 +150,8 @@ export interface %[1]s {
   sum?: string
   /** Likewise, with a group for each value of this field or expression. */
   group?: string
+  /** Values that the expressions can name, as in "City == city". Use them for a user's text. */
+  args?: Record<string, unknown>
 }
 
 /** The result of a query, from one snapshot. next is absent on the last page. */

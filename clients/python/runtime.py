@@ -408,6 +408,7 @@ class Query(TypedDict, total=False):
     count: bool  # asks for a group with the number of entities, instead of them
     sum: str  # likewise, with the sum of this field
     group: str  # likewise, with a group for each value of this field or expression
+    args: dict[str, Any]  # values that the expressions can name, such as a user's text
 
 
 @dataclasses.dataclass

@@ -15,6 +15,7 @@ page = c.query_bin(where=ours, order="Left", descending=True, limit=2, after=Non
 assert [m.ref for m in page.entities] == [bins[2], bins[1]]
 assert page.entities[0].state == s.BinState(id=2**62 + 2, left=2**60 + 2, level=2)
 assert c.query_bin(where=ours, sum="Left", group="Level").groups == [s.Group(2, 3, 3 * 2**60 + 3)]
+assert c.query_bin(where="Left == n", args={"n": 2**60 + 1}, count=True).groups[0].count == 1
 assert [m.ref.count() for m in c.list_bin(where=ours, limit=1)] == [2**60 + i for i in range(3)]
 with raises(s.ProgramError):
     c.query_bin(where="Missing > 1")

@@ -92,6 +92,8 @@ export interface Query {
   sum?: string
   /** Likewise, with a group for each value of this field or expression. */
   group?: string
+  /** Values that the expressions can name, as in "City == city". Use them for a user's text. */
+  args?: Record<string, unknown>
 }
 
 /** The result of a query, from one snapshot. next is absent on the last page. */
