@@ -3,6 +3,7 @@
 package codegen
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -72,7 +73,17 @@ func atoi(t *testing.T, s string) int {
 
 func TestGenerateRefuses(t *testing.T) {
 	const head = "ir: sfc/v1\nid: example.com/x\nname: x\nversion: 1\n"
+	doubling := "  T0: {struct: [{N: {type: int, index: true}}]}\n"
+	for i := range 40 {
+		doubling += fmt.Sprintf("  T%d: {struct: [{A: ptr T%d}, {B: ptr T%[2]d}]}\n", i+1, i)
+	}
 	for _, c := range []struct{ name, text, want string }{
+		{"indexes", head + "types:\n" + doubling + `  E: {struct: [{ID: int}, {Tree: ptr T40}]}
+entities:
+  E: {key: E.Key}
+funcs:
+  E.Key: {entity: E, self: e, results: [int], blocks: {b0: {end: {return: [{field: [e, ID]}]}}}}
+`, "entity E has more than 1000 nested structs with indexes"},
 		{"cost", head + `externs: {"go:strings.ToUpper": {params: [string], results: [string], steps: len(7)}}
 funcs:
   F: {file: x.go, params: [{s: string}], locals: {r: string}, blocks: {b0: {do: [{extern: "go:strings.ToUpper", args: [s], into: [r], at: 3}], end: {return: []}}}}

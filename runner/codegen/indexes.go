@@ -11,11 +11,20 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
+// maxIndexPaths limits the fields that lead to an entity's indexes. Structs that each have two fields
+// of the next struct type would otherwise give an exponential number of indexes.
+const maxIndexPaths = 1000
+
 // indexes returns the elements of the list EntityType.Indexes. There is one for each path of fields
 // that leads to a marked field, and passes no struct type twice.
 func (g *gen) indexes(e *ir.Entity) (list []string) {
+	paths := 0
 	var visit func(t *ir.Type, shownPrefix, storedPrefix string, passed map[string]bool)
 	visit = func(t *ir.Type, shownPrefix, storedPrefix string, passed map[string]bool) {
+		paths++
+		if paths > maxIndexPaths {
+			return
+		}
 		passed[t.Name] = true
 		defer delete(passed, t.Name)
 		for _, f := range irjson.Fields(g.p, t) {
@@ -35,6 +44,10 @@ func (g *gen) indexes(e *ir.Entity) (list []string) {
 		}
 	}
 	visit(ir.NamedType(e.Name), "", "", map[string]bool{})
+	if paths > maxIndexPaths {
+		const text = "entity %s has more than %d nested structs with indexes: remove //sfc:index from the struct that many fields lead to"
+		g.errs = append(g.errs, fmt.Errorf(text, e.Name, maxIndexPaths))
+	}
 	return list
 }
 
