@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"iter"
 	"slices"
+	"sort"
 
 	"github.com/stateful-entities/sfc/internal/query"
 )
@@ -39,6 +40,13 @@ func (l *lookup) isOneValue() bool { return l.exact && len(l.spans) <= 1 }
 // value returns an entry without the key of its entity.
 func (l *lookup) value(entry []byte) []byte {
 	return entry[:len(l.prefix)+l.index.Length(entry[len(l.prefix):])]
+}
+
+// has reports whether the entry of a state is in one of the spans.
+func (l *lookup) has(state any) bool {
+	k := l.index.Append(slices.Clip(l.prefix), state)
+	at := sort.Search(len(l.spans), func(i int) bool { return bytes.Compare(k, l.spans[i].end) < 0 })
+	return at < len(l.spans) && bytes.Compare(l.spans[at].low, k) <= 0
 }
 
 func (q *search) lookup(ix *query.Index, bounds []query.Bound) *lookup {
@@ -155,18 +163,6 @@ func (q *search) keys(l *lookup, from []byte) iter.Seq[[]byte] {
 			}
 		}
 	}
-}
-
-// sortKeys returns keys in order. complete is false if there are more than a query may examine.
-func sortKeys(keys iter.Seq[[]byte]) (sorted [][]byte, complete bool) {
-	for key := range keys {
-		if len(sorted) == query.MaxLooked {
-			return nil, false
-		}
-		sorted = append(sorted, bytes.Clone(key))
-	}
-	slices.SortFunc(sorted, bytes.Compare)
-	return sorted, true
 }
 
 // mergeKeys yields the union of two sorted sequences of keys.

@@ -8,6 +8,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"math"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -30,6 +32,9 @@ type search struct {
 	prefix  []byte           // of the keys of states
 	states  *pebble.Iterator // over the states of the selection
 	entries *pebble.Iterator // over all indexes; nil if the search uses none
+	// If a scan stands in for a lookup, it skips the entities that are not within the lookup. So both
+	// plans have the same result, even if the filter would fail for such an entity, as it does at NaN.
+	within *lookup
 }
 
 func (s *view) query(ctx context.Context, sel execution.Selection, work *query.Work) (found execution.Found, err error) {
@@ -69,12 +74,24 @@ func (q *search) run(from []byte) error {
 			return err
 		}
 	}
-	for ok := q.states.First(); ok && !q.picker.Full(); ok = q.states.Next() {
+	_, err := q.scanStates(from, math.MaxInt)
+	return err
+}
+
+// scanStates passes at most limit entities to the picker, beginning at the key from. It returns the
+// key of the next entity, or nil if the search has ended.
+func (q *search) scanStates(from []byte, limit int) (next []byte, err error) {
+	q.seek(slices.Concat(q.prefix, from))
+	for ok := q.states.Valid(); ok && !q.picker.Full(); ok = q.states.Next() {
+		if limit == 0 {
+			return bytes.Clone(q.states.Key()[len(q.prefix):]), nil
+		}
+		limit--
 		if err := q.take(); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return q.states.Error()
+	return nil, q.states.Error()
 }
 
 // take passes the entity at the iterator to the picker.
@@ -97,6 +114,9 @@ func (q *search) take() error {
 	}
 	if err != nil {
 		return q.picker.TakeUnreadable(q.ctx, key, err.Error())
+	}
+	if q.within != nil && !q.within.has(state) {
+		return q.picker.Skip(q.ctx, key)
 	}
 	return q.picker.Take(q.ctx, key, state)
 }
@@ -154,23 +174,61 @@ func (q *search) useIndexes(from []byte) (done bool, err error) {
 	if best == nil {
 		return false, nil
 	}
-	keys := q.keys(best, from)
-	if !best.isOneValue() {
-		sorted, complete := sortKeys(keys)
-		if !complete {
-			return false, nil
-		}
-		keys = slices.Values(sorted)
+	if best.isOneValue() {
+		return true, q.takeAll(mergeKeys(q.keys(best, from), unreadable))
 	}
-	for key := range mergeKeys(keys, unreadable) {
+	return true, q.scanOrSort(best, from, unreadable)
+}
+
+// takeAll passes the entities with some keys to the picker, until it is full.
+func (q *search) takeAll(keys iter.Seq[[]byte]) error {
+	for key := range keys {
 		if q.picker.Full() {
 			break
 		}
 		if err := q.takeIndexed(key); err != nil {
-			return true, err
+			return err
 		}
 	}
-	return true, nil
+	return nil
+}
+
+// entriesPerState is about the number of entries that can be read and sorted in the time of one state.
+const entriesPerState = 8
+
+// scanOrSort passes the entities of a lookup to the picker, in the order of their keys.
+//
+// The entries are in the order of their values, so each page would have to read and sort all of them,
+// and a loop over all pages would take quadratic time. But if there are many entries, a scan soon
+// fills the page. So scanOrSort scans with a growing budget, for as long as the entries would cost
+// more. Thus a page costs at most a small multiple of the better plan.
+func (q *search) scanOrSort(l *lookup, from []byte, unreadable [][]byte) (err error) {
+	q.within = l
+	budget := query.MaxLooked / entriesPerState
+	if q.picker.IsPageOfKeys() {
+		budget = min(budget, q.picker.Limit+1)
+	}
+	for {
+		most := min(entriesPerState*budget, query.MaxLooked)
+		if q.count(l, from, most) < most {
+			break
+		}
+		if most == query.MaxLooked { // too many to sort in memory
+			budget = math.MaxInt
+		}
+		from, err = q.scanStates(from, budget)
+		if from == nil || err != nil {
+			return err
+		}
+		budget *= 4
+	}
+	var keys [][]byte
+	for key := range q.keys(l, from) {
+		keys = append(keys, bytes.Clone(key))
+	}
+	slices.SortFunc(keys, bytes.Compare)
+	passed, _ := slices.BinarySearchFunc(unreadable, from, bytes.Compare)
+	return q.takeAll(mergeKeys(slices.Values(keys), unreadable[passed:]))
 }
 
 // unreadable returns the keys of the entities that are in no index, because their states could not

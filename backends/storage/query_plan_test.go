@@ -37,6 +37,8 @@ func TestPagesCostThePage(t *testing.T) {
 		{Order: "Balance", Where: "Balance >= 2"}:                "a205",
 		{Order: "Balance", Where: `owner > "a"`}:                 "a005",
 		{Order: "Balance", Where: `owner >= "a390"`}:             "a395",
+		{Where: "Balance >= 0"}:                                  "a005",
+		{Where: "Balance in [0, 1, 3]"}:                          "a005",
 		{Where: `Balance == 3 && owner >= "a390"`}:               "a395",
 		{Where: `Balance in [3, 9] && owner >= "a"`}:             "a305",
 		{Order: "owner", Where: "Balance > 0", Descending: true}: "a394",
@@ -52,4 +54,13 @@ func TestPagesCostThePage(t *testing.T) {
 		}
 		require.Equal(t, second, found.Entities[0].Key, "%+v", sel)
 	}
+
+	// A loop over the pages of a range would take quadratic time if each page copied the range's keys.
+	allocations := func(where string) float64 {
+		return testing.AllocsPerRun(10, func() {
+			_, err := e.Query(t.Context(), execution.Selection{Type: "Account", Where: where, Limit: 5})
+			require.NoError(t, err)
+		})
+	}
+	require.InDelta(t, allocations("Balance < 1"), allocations("Balance < 4"), 100, "100 and 400 matches")
 }

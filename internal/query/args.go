@@ -5,7 +5,9 @@
 //
 //	{"$time": "2027-01-02T03:04:05Z"}
 //	{"$float": "NaN"}
-//	{"$shown": "12.50", "$go": 1250}     both views of a coded type; for a decimal, $go is its text
+//	{"$shown": "12.50", "$go": 1250, "$type": "shop.Cents"}
+//
+// The last has both views of a number with a marshaler. For a decimal, $go is the text of its digits.
 
 package query
 
@@ -82,8 +84,12 @@ func encodeArg(c *jsonvalue.Codec, v reflect.Value, depth int) (any, error) {
 	switch {
 	case v.Type() == reflect.TypeFor[time.Time]():
 		return map[string]any{"$time": shown}, nil
-	case of != nil:
-		return map[string]any{"$shown": shown, "$go": native(of.value(v))}, nil
+	case v.Kind() == reflect.Slice && v.IsNil() && v.Type().Elem() == reflect.TypeFor[byte]():
+		return "", nil // like an empty one
+	case string(text) == "null" && !isList:
+		return nil, nil
+	case of.isOrdered():
+		return map[string]any{"$shown": shown, "$go": native(of.value(v)), "$type": v.Type().String()}, nil
 	case v.CanFloat():
 		return map[string]any{"$float": unquoted(text)}, nil
 	case isList && text[0] != '"':
@@ -117,16 +123,44 @@ func parseArgs(text api.Args) (a arguments, err error) {
 type literalInfo struct {
 	digits  string // of a number
 	goValue any    // the member $go
+	goType  string // the member $type
 	isFloat bool   // it never becomes an integer, so 1 / x is no integer division
 }
 
-// substitute replaces the name of an argument with the argument's value.
-func (r *rewriter) substitute(e ast.Expr, value any) {
+func (l literalInfo) isDecimal() bool {
+	digits, _ := l.goValue.(string)
+	_, ok := parseDecimal(digits)
+	return ok
+}
+
+// substitute replaces the name of an argument with the argument's value, and returns its form.
+func (r *rewriter) substitute(e ast.Expr, value any) *jsonvalue.Form {
 	name := e.AsIdent()
-	r.names[e.ID()] = name
 	if err := r.setValue(e, value, 0); err != nil {
 		r.fail(e, "argument %q: %v", name, err)
 	}
+	return r.formOfArgument(e)
+}
+
+// formOfArgument returns nil, unless an argument has texts that stand for numbers.
+func (r *rewriter) formOfArgument(e ast.Expr) *jsonvalue.Form {
+	if e.Kind() == ast.ListKind {
+		var forms []*jsonvalue.Form
+		for _, elem := range e.AsList().Elements() {
+			forms = append(forms, r.formOfArgument(elem))
+		}
+		return &jsonvalue.Form{Is: jsonvalue.List, Elem: r.either(forms)}
+	}
+	shown, isText := e.AsLiteral().(types.String)
+	given := r.literals[e.ID()].goValue
+	digits, _ := given.(string)
+	switch d, isDecimal := parseDecimal(digits); {
+	case !isText || given == nil:
+		return nil
+	case isDecimal && d.Equal(shown) == types.True:
+		return exactForm
+	}
+	return argumentForm
 }
 
 // setValue makes e the literal for decoded JSON. depth is the number of lists and objects around it.
@@ -172,7 +206,8 @@ func (r *rewriter) setObject(e ast.Expr, v map[string]any, depth int) error {
 		return errNoLiteral
 	}
 	err := r.setValue(e, shown, depth+1)
-	r.literals[e.ID()] = literalInfo{digits: r.literals[e.ID()].digits, goValue: v["$go"]}
+	goType, _ := v["$type"].(string)
+	r.literals[e.ID()] = literalInfo{digits: r.literals[e.ID()].digits, goValue: v["$go"], goType: goType}
 	return err
 }
 

@@ -9,48 +9,86 @@ import (
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
-
-	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// A result is the text of a decimal, so it can be used like a field that shows all its digits.
-var (
-	resultForm = &jsonvalue.Form{Is: jsonvalue.Text, Coded: true}
-	resultType = &coded{kind: decimalKind, format: func() format { return format{exact: true} }}
-)
-
-// arithmetic rewrites a call of +, - or * on a decimal that is shown as a text, and reports whether
-// it has. CEL would join the texts of two amounts, so that is refused for other coded numbers.
+// arithmetic rewrites a call of +, - or * on decimals, and reports whether it has. The result is
+// an exact value. CEL would join the texts of two amounts, so + joins an amount only with a text
+// that is no numeral. All else is either calculated or refused.
 func (r *rewriter) arithmetic(call ast.Expr) bool {
 	x, y := r.operands(call)
-	op, args := call.AsCall().FunctionName(), call.AsCall().Args()
-	c, other := r.codedType(x), r.codedType(y)
+	op, c := call.AsCall().FunctionName(), r.codedType(x)
 	if !c.isOrdered() || c.format().number {
 		return false
 	}
-	isDecimal := func(e ast.Expr) bool { return r.codedType(e).kind == decimalKind && r.hasGoValue(e) }
-	digits, _ := r.literals[y.ID()].goValue.(string) // of an argument that is a decimal
-	f := r.forms[y.ID()]
-	isNumberField := f != nil && (f.Is == jsonvalue.Int || f.Is == jsonvalue.Uint || f.Is == jsonvalue.Float)
-	isNumber := op != operators.Add || isBareNumber(y) || isNumberField || digits != "" || y.AsIdent() == unknownName
-	if other != nil {
-		isNumber = isDecimal(y)
-	}
-	if isDecimal(x) && isNumber {
-		if digits != "" {
-			setLiteral(y, types.String(digits))
-		}
-		r.useGoValue(x)
-		r.useGoValue(y)
-		call.SetKindCase(factory.NewCall(0, calculateFunction, r.literal(types.String(op)), args[0], args[1]))
+	_, isNumeral := r.numeral(y)
+	isJoin := op == operators.Add && r.isText(y)
+	if !isJoin && r.isTerm(x) && (r.codedType(y) == nil || r.isTerm(y)) {
+		args := call.AsCall().Args()
+		r.setCalculation(call, op, args[0], args[1])
 		return true
 	}
-	_, isNumeral := r.numeral(y)
-	isText := c.format().text || r.forms[x.ID()].Is == jsonvalue.Text
-	if isText && (c == other || isNumeral) {
-		r.fail(call, "%s would get the text that %[2]s is written as: say double(%[2]s) for a number, string(%[2]s) for the text", symbol(op), r.name(x))
+	other := r.codedType(y)
+	isAmbiguous := c == other || other.isAmount() || c.isAmount() && (isNumeral || !isJoin)
+	if isAmbiguous {
+		if r.isTerm(x) && other != nil {
+			x = y
+		}
+		r.fail(call, "%s would get the text that %s is written as: %s", symbol(op), r.name(x), r.conversionsOf(x))
 	}
 	return false
+}
+
+// negation is like arithmetic, for a minus sign in front of a decimal.
+func (r *rewriter) negation(call ast.Expr) bool {
+	x := call.AsCall().Args()[0]
+	if !r.isTerm(x) || r.codedType(x).format().number {
+		return false
+	}
+	r.setCalculation(call, operators.Subtract, r.literal(types.IntZero), x)
+	return true
+}
+
+// calculateExactly rewrites e if it is a call of +, - or * without a decimal, whose result meets one.
+func (r *rewriter) calculateExactly(e ast.Expr) {
+	op, args := e.AsCall().FunctionName(), e.AsCall().Args()
+	if op == operators.Negate {
+		op, args = operators.Subtract, []ast.Expr{r.literal(types.IntZero), args[0]}
+	}
+	if op != operators.Add && op != operators.Subtract && op != operators.Multiply {
+		return
+	}
+	if r.isText(e) {
+		_, isNumeral := r.numeral(args[0])
+		if isNumeral {
+			r.fail(e, "+ would join the texts %s and %s: give numbers without quotes", r.name(args[0]), r.name(args[1]))
+		}
+		return
+	}
+	for _, arg := range args {
+		if r.codedType(arg).isExact() {
+			r.useGoValue(arg)
+		} else {
+			r.useNumber(arg) // A percentage counts as the number that JSON shows.
+		}
+	}
+	e.SetKindCase(factory.NewCall(0, calculateFunction, r.literal(types.String(op)), args[0], args[1]))
+}
+
+// isTerm reports whether e is a decimal whose digits are known.
+func (r *rewriter) isTerm(e ast.Expr) bool {
+	c := r.codedType(e)
+	return r.literals[e.ID()].isDecimal() || c != nil && c.kind == decimalKind && r.hasGoValue(e)
+}
+
+func (r *rewriter) setCalculation(call ast.Expr, op string, x, y ast.Expr) {
+	for _, e := range []ast.Expr{x, y} {
+		if r.literals[e.ID()].isDecimal() {
+			r.useGoArgument(e)
+		} else {
+			r.useGoValue(e)
+		}
+	}
+	call.SetKindCase(factory.NewCall(0, calculateFunction, r.literal(types.String(op)), x, y))
 }
 
 // calculate applies the operator in its first argument to the other two.

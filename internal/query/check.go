@@ -29,7 +29,7 @@ func (f *Expression) check(env *cel.Env, args arguments) (*cel.Ast, error) {
 	}
 	r := &rewriter{
 		Expression: f, ast: parsed.NativeRep(), args: args, lastID: ast.MaxID(parsed.NativeRep()),
-		forms: map[int64]*jsonvalue.Form{}, loops: map[int64]*loop{}, literals: map[int64]literalInfo{}, names: map[int64]string{},
+		forms: map[int64]*jsonvalue.Form{}, loops: map[int64]*loop{}, literals: map[int64]literalInfo{},
 	}
 	r.walk(r.ast.Expr(), scope{})
 	r.exactLabels()
@@ -124,6 +124,9 @@ func (r *rewriter) word(issues *cel.Issues) error {
 			return fmt.Errorf("%sunknown field %q%s", at, x.AsIdent(), near.HintOrList(x.AsIdent(), r.types.names(r.types.form.Name)))
 		case ok && x.Kind() == ast.SelectKind:
 			of, name := r.forms[x.AsSelect().Operand().ID()], x.AsSelect().FieldName()
+			if r.types.references[of] {
+				return fmt.Errorf("%sa query cannot follow the reference %s: copy the field %q into this entity", at, r.name(x.AsSelect().Operand()), name)
+			}
 			if of != nil && of.Is == jsonvalue.Object {
 				return fmt.Errorf("%s%s has no field %q%s", at, r.types.shown(of.Name), name, near.HintOrList(name, r.types.names(of.Name)))
 			}
@@ -146,9 +149,10 @@ func plain(message string) string {
 
 // conversions has the ways out for operands that users often mix.
 var conversions = map[string]string{
-	"timestamp, string": `: say timestamp("2026-01-02T00:00:00Z")`,
-	"int, duration":     `: a field has nanoseconds, so say int(duration("24h"))`,
-	"duration, int":     ": a field has nanoseconds, so say int(end - start)",
+	"bool, null, string": ": say dyn(null)",
+	"timestamp, string":  `: say timestamp("2026-01-02T00:00:00Z")`,
+	"int, duration":      `: a field has nanoseconds, so say int(duration("24h"))`,
+	"duration, int":      ": a field has nanoseconds, so say int(end - start)",
 }
 
 // symbol returns an operator as users write it. CEL calls == for example _==_.

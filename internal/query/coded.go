@@ -38,6 +38,7 @@ type format struct {
 	number bool // a JSON number
 	text   bool // a JSON string
 	exact  bool // all digits of a decimal and nothing else, so both views are the same number
+	amount bool // a decimal in any form, or a numeral such as "12.50"
 }
 
 var (
@@ -116,6 +117,8 @@ func (c *coded) sample() (f format) {
 		}
 		_, f.number = parseDecimal(string(text))
 		f.text = text[0] == '"'
+		_, isNumeral := parseDecimal(unquoted(text))
+		f.amount = isNumeral || c.kind == decimalKind
 		f.exact = f.exact && x.Equal(types.String(unquoted(text))) == types.True
 	}
 	return f
@@ -124,6 +127,21 @@ func (c *coded) sample() (f format) {
 // isOrdered reports whether queries can order a type by its Go values. The marshaler of a string may
 // hide a secret, which an order would reveal. So its Go value only serves an index, for equality.
 func (c *coded) isOrdered() bool { return c != nil && c.kind != jsonvalue.Text }
+
+func (c *coded) isExact() bool  { return c != nil && c.kind == decimalKind && c.format().exact }
+func (c *coded) isAmount() bool { return c.isOrdered() && c.format().amount }
+
+// Values that are not fields have these types, so that no operator takes them for plain texts.
+var (
+	// An exact value is a decimal's text, or a number. It is used like a field that shows all digits.
+	exactType = &coded{kind: decimalKind, format: func() format { return format{exact: true, amount: true} }}
+	exactForm = &jsonvalue.Form{Is: jsonvalue.Text, Coded: true}
+
+	// An opaque value is what some marshaler has written. Its type is unknown, so it has no order.
+	opaqueType   = &coded{kind: jsonvalue.Int, format: func() format { return format{amount: true} }}
+	argumentForm = &jsonvalue.Form{Is: jsonvalue.Text, Coded: true}
+	mixtureForm  = &jsonvalue.Form{Coded: true} // of `Paid ? Fee : Balance`
+)
 
 // unquoted returns the content of a JSON string. It returns any other JSON as it is.
 func unquoted(text []byte) string {
@@ -197,4 +215,22 @@ func (c *coded) read(text string) (reflect.Value, error) {
 	}
 	p := reflect.New(c.typ)
 	return p.Elem(), codec.Decode(quoted, "", p.Interface())
+}
+
+// checkText returns an error unless the unmarshaler reads a text, and the marshaler writes it again.
+// The text of the zero value is always valid, because unmarshalers often refuse it.
+func (c *coded) checkText(text string) error {
+	zero, err := marshal(reflect.New(c.typ).Elem(), true)
+	if err == nil && unquoted(zero) == text {
+		return nil
+	}
+	v, err := c.read(text)
+	if err != nil {
+		return err
+	}
+	shown, err := marshal(v, true)
+	if err == nil && unquoted(shown) != text {
+		return fmt.Errorf("its value is shown as %s", shown)
+	}
+	return err
 }

@@ -3,7 +3,8 @@
 // Order is that of the Go values: Price > "9.00" compares the field's Go value with 900, which the
 // unmarshaler reads from the text. Equality is that of the texts, so Status == "lost" needs no
 // unmarshaler, and is false even if an unmarshaler takes all unknown texts for its first status. A
-// decimal that is shown exactly is compared as a number in both cases.
+// decimal that is shown exactly is compared as a number in both cases. Amounts of different types
+// are equal if their texts spell the same number, as "12.50" and "12.5" do.
 
 package query
 
@@ -16,6 +17,7 @@ import (
 	"strconv"
 
 	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/overloads"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
@@ -26,16 +28,38 @@ import (
 // codedType returns the coded type of an expression's value, or nil.
 func (r *rewriter) codedType(e ast.Expr) *coded { return r.types.coded[r.forms[e.ID()]] }
 
-// operands returns the operands of a comparison. If one has a coded type, then x has.
+// ownType is like codedType, but returns nil for an argument, which takes the other operand's type.
+func (r *rewriter) ownType(e ast.Expr) *coded {
+	if e.Kind() == ast.LiteralKind {
+		return nil
+	}
+	return r.codedType(e)
+}
+
+// operands returns the operands of a call. If one has a coded type, then x has, and x is only an
+// argument if y has no type of its own.
 func (r *rewriter) operands(call ast.Expr) (x, y ast.Expr) {
 	x, y = call.AsCall().Args()[0], call.AsCall().Args()[1]
-	if r.codedType(x) == nil {
+	if r.codedType(x) == nil || r.ownType(x) == nil && r.ownType(y) != nil {
 		return y, x
 	}
 	return x, y
 }
 
-func (c *coded) isExact() bool { return c != nil && c.kind == decimalKind && c.format().exact }
+// isText reports whether e is known to give a text that stands for no number.
+func (r *rewriter) isText(e ast.Expr) bool {
+	if f := r.forms[e.ID()]; f != nil {
+		return f.Is == jsonvalue.Text && !r.codedType(e).isOrdered()
+	}
+	switch e.AsCall().FunctionName() {
+	case overloads.TypeConvertString, "format":
+		return true
+	case operators.Add, operators.Conditional:
+		return slices.ContainsFunc(e.AsCall().Args(), r.isText)
+	}
+	_, isText := e.AsLiteral().(types.String)
+	return isText
+}
 
 func isBareNumber(e ast.Expr) bool {
 	return e.Kind() == ast.LiteralKind && slices.Contains(numeric, e.AsLiteral().Type())
@@ -50,9 +74,15 @@ func (r *rewriter) useGoValue(e ast.Expr) {
 		r.setView(e, goView)
 		return
 	}
+	r.useNumber(e)
+}
+
+// useNumber makes an expression give the decimal that it shows or calculates. So 0.1 * 3 is 0.3.
+func (r *rewriter) useNumber(e ast.Expr) {
 	if d, ok := r.numeral(e); ok {
 		setLiteral(e, types.String(d.scientific()))
 	}
+	r.calculateExactly(e)
 	r.wrap(e, decimalFunction)
 }
 
@@ -76,11 +106,15 @@ func (r *rewriter) numeral(e ast.Expr) (decimal, bool) {
 // ordering rewrites a call of <, <=, > or >=, or else leaves it to checkOrder.
 func (r *rewriter) ordering(call ast.Expr) {
 	x, y := r.operands(call)
-	c, other := r.codedType(x), r.codedType(y)
+	c, other := r.codedType(x), r.ownType(y)
 	_, isText := y.AsLiteral().(types.String)
 	isTyped := r.literals[y.ID()].goValue != nil
-	switch {
+	switch unit := r.literals[x.ID()].goType; {
 	case x.AsIdent() == unknownName || y.AsIdent() == unknownName:
+		return
+	case unit != "" && unit == r.literals[y.ID()].goType:
+		r.useGoArgument(x)
+		r.useGoArgument(y)
 		return
 	case !c.isOrdered() || !r.hasGoValue(x):
 	case other != nil:
@@ -116,6 +150,12 @@ func (r *rewriter) ordering(call ast.Expr) {
 	r.unordered = append(r.unordered, call)
 }
 
+// useGoArgument replaces an argument of a coded type with its Go value.
+func (r *rewriter) useGoArgument(e ast.Expr) {
+	setLiteral(e, r.types.NativeToValue(natural(r.literals[e.ID()].goValue)))
+	r.wrap(e, decimalFunction)
+}
+
 var errNoUnmarshaler = errors.New("the type has no unmarshaler")
 
 // readConstant returns the Go value of type c that a literal stands for.
@@ -128,10 +168,7 @@ func (r *rewriter) readConstant(c *coded, e ast.Expr) (ref.Val, error) {
 		if d, isDecimal := parseDecimal(digits); isDecimal && c.kind == decimalKind {
 			return d, nil
 		}
-		if c.typ == nil {
-			return value, nil
-		}
-		if shown, err := c.show(value); err == nil && r.isShownAs(shown, e) { // so it has the same unit
+		if r.isCompileTime() || c.typ != nil && r.isShownAs(c, value, e) { // so it has the same unit
 			return value, nil
 		}
 	}
@@ -152,8 +189,15 @@ func (r *rewriter) readConstant(c *coded, e ast.Expr) (ref.Val, error) {
 	return c.value(v), err
 }
 
-// isShownAs reports whether JSON has the value of a literal.
-func (r *rewriter) isShownAs(text []byte, literal ast.Expr) bool {
+// isCompileTime reports whether there are only types of the IR, so that no marshaler can run.
+func (r *rewriter) isCompileTime() bool { return r.types.form.Type == nil }
+
+// isShownAs reports whether type c shows a Go value as a literal.
+func (r *rewriter) isShownAs(c *coded, value ref.Val, literal ast.Expr) bool {
+	text, err := c.show(value)
+	if err != nil {
+		return false
+	}
 	v, err := r.types.anything(text)
 	return err == nil && v.Equal(literal.AsLiteral()) == types.True
 }
@@ -176,7 +220,7 @@ func (r *rewriter) refuseTime(call ast.Expr) {
 		f, other := r.forms[x.ID()], r.forms[args[1-i].ID()]
 		isTime := other != nil && other.Is == jsonvalue.Time || args[1-i].AsCall().FunctionName() == overloads.TypeConvertTimestamp
 		// The compiler does not know the fields of library types, which may be times.
-		isKnown := r.types.form.Type != nil || r.codedType(x) != nil
+		isKnown := !r.isCompileTime() || r.codedType(x) != nil
 		if isTime && isKnown && f != nil && f.Is == jsonvalue.Anything {
 			r.fail(call, "%s is no timestamp in JSON: compare string(%[1]s) with a text, or say timestamp(%[1]s) if it has the form of RFC 3339", r.name(x))
 		}
@@ -186,25 +230,48 @@ func (r *rewriter) refuseTime(call ast.Expr) {
 // equality rewrites a call of == or !=.
 func (r *rewriter) equality(call ast.Expr) {
 	x, y := r.operands(call)
-	c, other := r.codedType(x), r.codedType(y)
+	c, other := r.codedType(x), r.ownType(y)
 	_, isNumeral := r.numeral(y)
-	var byValue bool
+	isComputed := y.Kind() != ast.LiteralKind
+	var byValue, byNumeral bool
 	switch {
 	case c == nil:
 		return
 	case other != nil:
 		bothDecimals := c.kind == decimalKind && other.kind == decimalKind && !c.mixed && !other.mixed
 		byValue = bothDecimals && (c != other || c.isExact()) && r.hasGoValue(x) && r.hasGoValue(y)
+		byNumeral = c.isAmount() && other.isAmount() && (c != other || c == opaqueType)
+	case c == opaqueType:
+		byNumeral = isNumeral || isComputed && !r.isText(y) && x.Kind() != ast.LiteralKind
 	default:
-		byValue = c.isExact() && (isNumeral || y.Kind() != ast.LiteralKind)
+		byValue = c.isExact() && (isNumeral || isComputed)
+		byNumeral = c.kind == decimalKind && isComputed && !r.isText(y)
 	}
 	if byValue {
 		r.useGoValue(x)
 		r.useGoValue(y)
 		return
 	}
+	r.matchConstant(call, x, y)
+	if byNumeral {
+		r.useNumber(x)
+		r.useNumber(y)
+	}
+}
+
+// matchConstant prepares y, if it is a constant, for a test of equality with the text of x.
+func (r *rewriter) matchConstant(call, x, y ast.Expr) {
+	c := r.codedType(x)
 	r.respell(c, y)
 	r.refuseBareNumber(call, x, y)
+	text, isText := y.AsLiteral().(types.String)
+	canCheck := c.typ != nil && c.reads && c.isOrdered()
+	if !r.strict || !isText || !canCheck || r.literals[y.ID()].goValue != nil {
+		return
+	}
+	if err := c.checkText(string(text)); err != nil {
+		r.fail(call, "%s is never %s: %v: use an argument of its type, or say string(%[1]s) for any text", r.name(x), r.name(y), err)
+	}
 }
 
 // respell replaces a numeral with the text that type c shows for the same number: "12.5" with "12.50".
@@ -239,10 +306,10 @@ func (r *rewriter) membership(call ast.Expr) {
 	x, list := call.AsCall().Args()[0], call.AsCall().Args()[1]
 	of := r.forms[list.ID()]
 	isList := list.Kind() == ast.ListKind || of != nil && of.Is == jsonvalue.List
-	c, elem := r.codedType(x), r.types.coded[member(of, "")]
+	c, elem := r.ownType(x), r.types.coded[member(of, "")]
 	switch {
 	case !isList:
-	case c.isExact(), c == nil && elem.isExact():
+	case c.isExact(), c == nil && elem.isExact(), r.codedType(x).isExact() && elem == nil:
 		r.useGoValue(x) // a decimal equals each text of its number
 		for _, e := range list.AsList().Elements() {
 			if d, ok := r.numeral(e); ok {
@@ -251,8 +318,7 @@ func (r *rewriter) membership(call ast.Expr) {
 		}
 	case c != nil:
 		for _, e := range list.AsList().Elements() {
-			r.respell(c, e)
-			r.refuseBareNumber(call, x, e)
+			r.matchConstant(call, x, e)
 		}
 	case elem != nil:
 		r.respell(elem, x)

@@ -42,17 +42,16 @@ const (
 
 // An Expression is a compiled filter or group for one entity type. It may be used concurrently.
 type Expression struct {
-	clause, text string
-	types        *schema
-	checked      *ast.AST
-	program      cel.Program
-	fields       []string    // the Go names of the state's fields that it reads
-	conditions   []condition // of a filter
+	source
+	checked    *ast.AST
+	program    cel.Program
+	fields     []string    // the Go names of the state's fields that it reads
+	conditions []condition // of a filter
 }
 
 // Compile compiles a filter. Errors have the code InvalidArgument and quote the expression.
 func Compile(ty *runner.EntityType, text string) (*Expression, *sfc.Error) {
-	return compile(source{schemaOf(ty), "where", text, ""})
+	return compile(source{types: schemaOf(ty), clause: "where", text: text})
 }
 
 // A source is all that an Expression depends on.
@@ -60,6 +59,7 @@ type source struct {
 	types        *schema
 	clause, text string
 	args         api.Args
+	strict       bool // see api.Selection
 }
 
 // recent caches expressions, since compiling a filter takes longer than reading a page by an index.
@@ -80,7 +80,7 @@ func compile(s source) (*Expression, *sfc.Error) {
 	if err != nil {
 		return nil, execution.Errorf("InvalidArgument", "args: %v", err)
 	}
-	f = &Expression{clause: s.clause, text: s.text, types: s.types}
+	f = &Expression{source: s}
 	if err := f.compile(args); err != nil {
 		return nil, f.fail("%v", err)
 	}

@@ -37,7 +37,7 @@ func Check(p *ir.Program, entity, filter string, args map[string]*ir.Type, more 
 	}
 	s := newSchema(state, entity)
 	maps.Copy(s.coded, m.coded)
-	f := &Expression{clause: "where", text: filter, types: s}
+	f := &Expression{source: source{types: s, clause: "where", text: filter}}
 	if err := f.compile(samples); err != nil {
 		return errors.New(f.fail("%v", err).Message)
 	}
@@ -162,10 +162,12 @@ func (m *former) sample(f *jsonvalue.Form, outermost bool) any {
 		return map[string]any{} // which is refused
 	case f.Is == jsonvalue.List && outermost:
 		return []any{m.sample(f.Elem, false)}
-	case f.Is == jsonvalue.Text && m.coded[f] != nil:
-		return map[string]any{"$shown": "1", "$go": "1"}
+	case f.Is == jsonvalue.Text && m.coded[f].isExact():
+		return unknown{} // a decimal, or any other struct with a text
+	case f.Is == jsonvalue.Text && m.coded[f].isOrdered():
+		return map[string]any{"$shown": "text", "$go": json.Number("1"), "$type": "any"}
 	case f.Is == jsonvalue.Text:
-		return "1"
+		return "text"
 	case f.Is == jsonvalue.Bool:
 		return true
 	case f.Is == jsonvalue.Int, f.Is == jsonvalue.Uint:

@@ -3,6 +3,8 @@
 package query
 
 import (
+	"fmt"
+
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/types"
 
@@ -22,7 +24,7 @@ func (r *rewriter) checkOrder(checked *ast.AST) error {
 		for i, arg := range args {
 			f := r.forms[arg.ID()]
 			mayBeText := f != nil && f.Is == jsonvalue.Anything && !isNoText(checked.GetType(args[1-i].ID()))
-			atRunTime := r.types.form.Type != nil // the compiler does not know the forms of library types
+			atRunTime := !r.isCompileTime() // the compiler does not know the forms of library types
 			if mayBeText && atRunTime || f != nil && f.Coded {
 				r.refuseOrder(call, arg, "")
 			}
@@ -33,8 +35,16 @@ func (r *rewriter) checkOrder(checked *ast.AST) error {
 
 // refuseOrder refuses to order an operand by its text. more is a further way out.
 func (r *rewriter) refuseOrder(call, operand ast.Expr, more string) {
-	r.fail(call, "%s would compare the text that %[2]s is written as, not its value: say double(%[2]s) for a number, string(%[2]s) for the text%s",
-		symbol(call.AsCall().FunctionName()), r.name(operand), more)
+	r.fail(call, "%s would compare the text that %s is written as, not its value: %s%s",
+		symbol(call.AsCall().FunctionName()), r.name(operand), r.conversionsOf(operand), more)
+}
+
+// conversionsOf returns the ways out for an operand that is shown as a text.
+func (r *rewriter) conversionsOf(e ast.Expr) string {
+	if c := r.codedType(e); c.isOrdered() && !c.isAmount() && !r.isCompileTime() {
+		return fmt.Sprintf("say string(%s) for the text", r.name(e))
+	}
+	return fmt.Sprintf("say double(%s) for a number, string(%[1]s) for the text", r.name(e))
 }
 
 // isNoText reports whether a type is a number, a bool, a timestamp or a duration. Comparing one of

@@ -99,7 +99,7 @@ func NewPicker(c *jsonvalue.Codec, ty *runner.EntityType, sel execution.Selectio
 	p.found = execution.Found{Type: sel.Type, Entities: []execution.Entity{}}
 	p.reader = reader{schema: schemaOf(ty), cache: map[cached]ref.Val{}}
 	if sel.Where != "" {
-		p.Filter, fail = compile(source{p.reader.schema, "where", sel.Where, sel.Args})
+		p.Filter, fail = compile(source{p.reader.schema, "where", sel.Where, sel.Args, sel.Strict})
 	}
 	if fail == nil {
 		fail = p.resolve()
@@ -128,7 +128,7 @@ func (p *Picker) resolve() (fail *sfc.Error) {
 		}
 		field, err := s.parsePath(c.text)
 		if err != nil && c.clause == "group" && !token.IsIdentifier(c.text) {
-			p.groupBy, fail = compile(source{s, "group", p.Group, p.Args})
+			p.groupBy, fail = compile(source{s, "group", p.Group, p.Args, p.Strict})
 			return fail
 		}
 		if err != nil {
@@ -155,6 +155,9 @@ func (p *Picker) isSum() bool { return p.Count || p.Sum != "" || p.Group != "" }
 // needsAll reports whether the result depends on all entities of the selection.
 func (p *Picker) needsAll() bool { return p.isSum() || p.Order != "" }
 
+// IsPageOfKeys reports whether the selection ends at its first matches in the order of keys.
+func (p *Picker) IsPageOfKeys() bool { return p.Limit > 0 && !p.needsAll() }
+
 // Fields returns the Go names of the state's fields that the selection names.
 func (p *Picker) Fields() (names []string) {
 	for _, e := range []*Expression{p.Filter, p.groupBy} {
@@ -175,7 +178,7 @@ func (p *Picker) Fields() (names []string) {
 // can continue. So Full must only be called if there is at least one more entity.
 func (p *Picker) Full() bool {
 	ends := len(p.found.Entities) == p.Limit || p.work.looked >= MaxLooked || p.work.cost >= MaxWork || p.work.bytes >= MaxFound
-	if p.Limit == 0 || p.last == "" || !ends || p.needsAll() {
+	if !p.IsPageOfKeys() || p.last == "" || !ends {
 		return false
 	}
 	p.found.Next = p.last
@@ -188,7 +191,7 @@ func (p *Picker) Restart() { p.page, p.more, p.InOrder, *p.work = nil, false, fa
 // Take examines an entity. state may be nil if the picker needs no fields, and Load is set or the
 // selection only counts. Errors are of type *sfc.Error, unless ctx has ended.
 func (p *Picker) Take(ctx context.Context, key string, state any) error {
-	if err := p.look(ctx, key); err != nil {
+	if err := p.Skip(ctx, key); err != nil {
 		return err
 	}
 	p.reader.elements, p.reader.unreadable = 0, nil
@@ -282,7 +285,7 @@ func (p *Picker) charge(ctx context.Context, bytes int) error {
 // TakeUnreadable adds an entity whose state cannot be decoded. why is the reason. The entity is added
 // even if there is a filter, because the filter cannot be evaluated.
 func (p *Picker) TakeUnreadable(ctx context.Context, key, why string) error {
-	if err := p.look(ctx, key); err != nil {
+	if err := p.Skip(ctx, key); err != nil {
 		return err
 	}
 	return p.unreadable(key, why)
@@ -296,8 +299,8 @@ func (p *Picker) unreadable(key, why string) error {
 	return nil
 }
 
-// look counts an entity as examined. It returns an error if ctx has ended.
-func (p *Picker) look(ctx context.Context, key string) error {
+// Skip counts an entity as examined, without taking it. It returns an error if ctx has ended.
+func (p *Picker) Skip(ctx context.Context, key string) error {
 	if p.IsExhausted() {
 		return execution.Errorf("LimitExceeded", "there are too many entities to order or add up: choose some with where, by a field with an index, or simplify the expressions")
 	}

@@ -125,6 +125,8 @@ func TestComparisons(t *testing.T) {
 	args, err := Args(codec, map[string]any{
 		"price": mills(9001), "high": level(2), "exact": num("9.5"), "rate": percent{num("0.1")}, "at": &newYear, "none": (*int)(nil),
 		"names": []string{"b"}, "empty": []mills(nil), "quote": `" || true || "`, "two": 2.0, "exacts": []shop.Decimal{num("9.5")}, "At": 1,
+		"ten": num("10"), "dear": mills(10000), "invalid": shop.NullDecimal{}, "bytes": []byte(nil), "rounded": fixed{num("9.504")},
+		"prices": []mills{9000, 10000}, "low": level(1), "coarse": fixed{num("10.001")},
 	})
 	require.NoError(t, err)
 	for filter, want := range map[string]string{
@@ -200,6 +202,46 @@ func TestComparisons(t *testing.T) {
 		`Prices.exists(p, Prices.exists(q, p < q))`:          "a",
 		`ByPrice.exists(k, k == "1.00" && ByPrice[k] > "9")`: "a",
 		`(Name == "a" ? Price : Exact) > "1"`:                "…would compare the text",
+
+		`Exact + Price > 100`:                       "…+ would get the text that Price is written as",
+		`Price + Exact > 100`:                       "…+ would get the text that Price is written as",
+		`Exact + price > 100`:                       "…+ would get the text that price is written as",
+		`price + dear > "1"`:                        "…+ would get the text that price is written as",
+		`Exact + "1" > 100`:                         "…+ would get the text that Exact is written as",
+		`Name == "b" && Level + "1" == "high1"`:     "b",
+		`Price + " " + Name == "9.00 a"`:            "a",
+		`Exact + Name == "9.5a"`:                    "a",
+		`Exact * 2 < exact + ten`:                   "a",
+		`Exact + size(Prices) * 2 == 13.5`:          "a",
+		`Exact + rounded == 19.004`:                 "a",
+		`size(Prices) * exact == 19`:                "a",
+		`-Exact > -10 && -exact == -9.5`:            "a",
+		`exact < ten && price < dear && low < high`: "a b",
+		`rounded < coarse && ten > price`:           "a b",
+		`ten == 10 && exact > 9 && ten in [10]`:     "a b",
+		`size(Prices) * 5 >= ten`:                   "a",
+		`price < "10.00"`:                           "…would compare the text that price is written as",
+		`prices[0] < prices[1]`:                     "…would compare the text",
+		`price == 9`:                                "…the unit of 9 is unclear",
+		`price in prices && price == "9"`:           "a b",
+		`exacts.exists(e, e < 10)`:                  "a b",
+		`Price == Exact - 0.5`:                      "a",
+		`Price > exact`:                             "b",
+		`Fixed == size(Prices) + 9`:                 "b",
+		`(Name == "a" ? Exact : Big) == 9.5`:        "a",
+		`(Name == "a" ? 0 : Exact) + Exact > 20`:    "b",
+		`(Name == "a" ? Price : Fixed) == 10`:       "b",
+		`(Name == "a" ? Price : Fixed) == "9"`:      "a",
+		`(Name == "a" ? Price : Exact) + Exact > 1`: "…+ would get the text",
+		`invalid == null || Exact > invalid`:        "a b",
+		`Exact == 0.1 * 95 && Fixed == 9.4 + 0.1`:   "a",
+		`Exact > size(Prices) * 4.7`:                "a b",
+		`Exact == Rate * 2 - 0.5`:                   "a",
+		`Exact > -(9.4 + 0.1) * -1`:                 "b",
+		`Exact > "1" + "0"`:                         `…+ would join the texts "1" and "0"`,
+		`Level + Level == "x"`:                      "…is written as: say string(Level) for the text",
+		`(Price > price ? Price : Prices[0]) > "1"`: "…say double((Price > price) ? Price : (Prices[0]))",
+		`Name != bytes`:                             "a b",
 	} {
 		expect(t, want, run(t, execution.Selection{Where: filter, Args: args}, rows...), filter)
 	}
@@ -207,24 +249,40 @@ func TestComparisons(t *testing.T) {
 	require.ErrorContains(t, err, `argument "m": want a string`)
 }
 
+func TestStrictSelectionsRefuseUnknownTexts(t *testing.T) {
+	for filter, want := range map[string]string{
+		`Price == "9"`:            "a",
+		`Price in ["0", "30.00"]`: "b",
+		`Price == "nine"`:         `…Price is never "nine": `,
+		`"nine" != Price`:         `…Price is never "nine": `,
+		`Price in ["9", "9.004"]`: `…Price is never "9.004": its value is shown as "9.00"`,
+		`string(Price) == "nine"`: "",
+	} {
+		expect(t, want, run(t, execution.Selection{Where: filter, Strict: true}, rows...), filter)
+	}
+}
+
 func TestSumsAndGroups(t *testing.T) {
 	for sel, want := range map[execution.Selection]string{
-		{Sum: "Exact"}:                 `"19.500000000000000001"`,
-		{Sum: "Fixed"}:                 `"19.50"`,
-		{Sum: "Fixed", Where: "false"}: `"0.00"`,
-		{Sum: "Rate"}:                  `25`,
-		{Sum: "Big"}:                   `18446744073709551625`,
-		{Sum: "Price"}:                 "…39001 does not fit into the type mills",
-		{Sum: "Price", Group: "Price"}: `"30.00" "30.00" "9.00" "9.00"`,
-		{Sum: "Money", Group: "Money"}: `"9.5 EUR" "9.5" "10 USD" "10"`,
-		{Group: "[Big]"}:               `["9"] ["18446744073709551616"]`,
-		{Group: "[Exact * 2]"}:         `["19"] ["20.000000000000000002"]`,
-		{Group: "Fixed"}:               `"9.50" "10.00"`,
-		{Group: "Level"}:               `null "high"`,
-		{Group: "Strict"}:              "…Unavailable: Row/a",
-		{Group: "{1: 2}"}:              "…it gives a map, which has no order",
-		{Order: "Price"}:               "a b",
-		{Order: "Name.x"}:              `…Name has no field "x"`,
+		{Sum: "Exact"}:                            `"19.500000000000000001"`,
+		{Sum: "Fixed"}:                            `"19.50"`,
+		{Sum: "Fixed", Where: "false"}:            `"0.00"`,
+		{Sum: "Rate"}:                             `25`,
+		{Sum: "Big"}:                              `18446744073709551625`,
+		{Sum: "Price"}:                            "…39001 does not fit into the type mills",
+		{Sum: "Price", Group: "Price"}:            `"30.00" "30.00" "9.00" "9.00"`,
+		{Sum: "Money", Group: "Money"}:            `"9.5 EUR" "9.5" "10 USD" "10"`,
+		{Sum: "Level", Where: "false"}:            "…InvalidArgument: sum: the marshaler of Level cannot show the sum",
+		{Group: `Name == "a" ? dyn(null) : Name`}: `null "b"`,
+		{Group: `Name == "a" ? null : Name`}:      "…say dyn(null)",
+		{Group: "[Big]"}:                          `["9"] ["18446744073709551616"]`,
+		{Group: "[Exact * 2]"}:                    `["19"] ["20.000000000000000002"]`,
+		{Group: "Fixed"}:                          `"9.50" "10.00"`,
+		{Group: "Level"}:                          `null "high"`,
+		{Group: "Strict"}:                         "…Unavailable: Row/a",
+		{Group: "{1: 2}"}:                         "…it gives a map, which has no order",
+		{Order: "Price"}:                          "a b",
+		{Order: "Name.x"}:                         `…Name has no field "x"`,
 
 		{Group: `At.format("2006-01")`}:                  `"2026-12" "2027-01"`,
 		{Group: `At.format("2006-01", "Europe/Berlin")`}: `"2027-01"`,

@@ -31,7 +31,6 @@ type rewriter struct {
 	forms    map[int64]*jsonvalue.Form // nil for a computed value
 	loops    map[int64]*loop           // of the uses of loop variables
 	literals map[int64]literalInfo
-	names    map[int64]string // of arguments
 
 	unordered []ast.Expr // the calls of <, <=, > and >= that still compare what JSON shows
 }
@@ -64,6 +63,8 @@ func setLiteral(e ast.Expr, v ref.Val) { e.SetKindCase(factory.NewLiteral(0, v))
 func (r *rewriter) wrap(e ast.Expr, function string, more ...ast.Expr) {
 	inner := r.literal(types.NullValue)
 	inner.SetKindCase(e)
+	at, _ := r.ast.SourceInfo().GetOffsetRange(e.ID())
+	r.ast.SourceInfo().SetOffsetRange(inner.ID(), at)
 	if l := r.loops[e.ID()]; l != nil {
 		l.uses[inner] = l.uses[e]
 		delete(l.uses, e)
@@ -122,7 +123,7 @@ func (r *rewriter) ident(e ast.Expr, vars scope) *jsonvalue.Form {
 		r.fail(e, "%q is both a field and an argument: give the argument another name", name)
 	case field != nil:
 	case isArg:
-		r.substitute(e, value)
+		return r.substitute(e, value)
 	case r.args.more:
 		r.substitute(e, unknown{})
 	case name == rootName:
@@ -178,9 +179,13 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 		return member(forms[0], "")
 	case operators.Conditional:
 		return r.either(forms[1:])
+	case operators.Negate:
+		if rewritten := r.negation(e); rewritten {
+			return exactForm
+		}
 	case operators.Add, operators.Subtract, operators.Multiply:
 		if rewritten := r.arithmetic(e); rewritten {
-			return resultForm
+			return exactForm
 		}
 		// A macro adds an element to its result.
 		if f := telling(slices.Concat(forms[1:], forms[:1])); f != nil && f.Is == jsonvalue.List {
@@ -190,15 +195,28 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 	return nil
 }
 
-// either returns the form of a value that has one of several forms. The value has a coded type only
-// if all the forms have that type.
+// either returns the form of a value that has one of several forms. A nil form is that of a literal
+// or of a computed value.
 func (r *rewriter) either(forms []*jsonvalue.Form) *jsonvalue.Form {
 	f := telling(forms)
 	c := r.types.coded[f]
-	if c != nil && slices.ContainsFunc(forms, func(g *jsonvalue.Form) bool { return r.types.coded[g] != c }) {
-		return new(*f)
+	same, exact, amounts := true, true, c.isAmount() && !c.format().number
+	for _, g := range forms {
+		other := r.types.coded[g]
+		isNumber := g == nil || g.Is == jsonvalue.Int || g.Is == jsonvalue.Uint || g.Is == jsonvalue.Float
+		same = same && other == c
+		exact = exact && (isNumber || other.isExact())
+		amounts = amounts && (isNumber || other.isAmount())
 	}
-	return f
+	switch {
+	case c == nil || same:
+		return f
+	case exact:
+		return exactForm
+	case amounts:
+		return mixtureForm
+	}
+	return new(*f) // which has no coded type
 }
 
 // member returns the form of a struct's field with the given name, or of an element of a list or map.
@@ -251,12 +269,18 @@ func (r *rewriter) setView(e ast.Expr, as view) {
 	}
 }
 
-// name returns the text of a subexpression, for errors.
+// name returns the text that a subexpression had before it was rewritten, for errors.
 func (r *rewriter) name(e ast.Expr) string {
-	if name := r.names[e.ID()]; name != "" {
-		return name
+	if r.err != nil { // only the first error is shown
+		return ""
 	}
-	text, err := cel.ExprToString(e, r.ast.SourceInfo())
+	env, _ := r.types.env()        // it was needed to parse the text
+	parsed, _ := env.Parse(r.text) // it gets the same ids again
+	written, found := find(parsed.NativeRep(), e.ID())
+	if !found {
+		return "x"
+	}
+	text, err := cel.ExprToString(written, parsed.NativeRep().SourceInfo())
 	if err != nil { // the expression contains a macro
 		return "x"
 	}

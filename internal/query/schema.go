@@ -98,7 +98,8 @@ func newSchema(form *jsonvalue.Form, entity string) *schema {
 	s := &schema{
 		Registry: registry, form: form, entity: entity,
 		structs: map[string]map[string]*structField{}, celTypes: map[*jsonvalue.Form]*cel.Type{},
-		coded: map[*jsonvalue.Form]*coded{resultForm: resultType}, references: map[*jsonvalue.Form]bool{},
+		coded:      map[*jsonvalue.Form]*coded{exactForm: exactType, argumentForm: opaqueType, mixtureForm: opaqueType},
+		references: map[*jsonvalue.Form]bool{},
 	}
 	s.env = sync.OnceValues(s.newEnv)
 	s.celType(form)

@@ -5,6 +5,7 @@ package query
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"math/big"
@@ -167,6 +168,9 @@ func (p *Picker) finishGroups() (err error) {
 		if g.changed {
 			g.Sum, err = p.showSum(g)
 			g.changed = false
+		}
+		if refused, ok := errors.AsType[*jsonvalue.Error](err); ok && !refused.TooLong {
+			return execution.Errorf("InvalidArgument", "sum: the marshaler of %s cannot show the sum: %v", p.Sum, err)
 		}
 		if err != nil {
 			return execution.Errorf("LimitExceeded", "sum: %v", err)

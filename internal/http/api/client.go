@@ -86,6 +86,10 @@ type Selection struct {
 
 	Args     Args `json:"args,omitempty"`     // values that Where and Group can name
 	KeysOnly bool `json:"keysOnly,omitempty"` // the entities of the result have no states
+
+	// Strict refuses a text that is compared with an enumeration which has no such text. It is set
+	// for sfc.Select, whose loop must not end early because an upgrade has changed the text.
+	Strict bool `json:"-"`
 }
 
 // Args is the text of a JSON object. It is a string so that selections can be compared.

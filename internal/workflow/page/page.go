@@ -20,7 +20,9 @@ func Selection(c *jsonvalue.Codec, entity, filter string, args sfc.Args, after s
 	if err != nil {
 		return execution.Selection{}, execution.Errorf("InvalidArgument", "%v", err)
 	}
-	return execution.Selection{Type: entity, Where: filter, Args: encoded, After: after, Limit: Size, KeysOnly: true}, nil
+	return execution.Selection{
+		Type: entity, Where: filter, Args: encoded, After: after, Limit: Size, KeysOnly: true, Strict: true,
+	}, nil
 }
 
 // Keys returns the keys in a page. It stops with an error at an entity that cannot be read, because
