@@ -185,6 +185,10 @@ func (c *Codec) linkPointer(elem, list *Codec, inner, inherited bool) {
 		}
 	}
 	c.Fill = func(d *Dec, p unsafe.Pointer) {
+		if d.isPlainVariable() {
+			*(*unsafe.Pointer)(p) = d.plainVariable(t, elem)
+			return
+		}
 		if list == nil || !d.isTag(tagInner) {
 			d.assign(typed(c.Type, p), d.pointer(zero, func(to any) { elem.Fill(d, reflect.ValueOf(to).UnsafePointer()) }))
 			return

@@ -22,6 +22,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"math/bits"
 	"reflect"
 	"strings"
 	"time"
@@ -204,7 +205,7 @@ func (d *Dec) leave() { d.depth-- }
 // reserve subtracts the memory for n values of size bytes each from the memory that decoding may still allocate, and
 // returns n. It fails if too little memory is left.
 func (d *Dec) reserve(n int, size uintptr) int {
-	if size > 0 && n > d.budget/int(size) {
+	if high, low := bits.Mul(uint(max(n, 0)), uint(size)); high > 0 || low > uint(d.budget) { // a division is slow
 		d.fail("more than %d bytes of memory", maxDecoded)
 	}
 	d.budget -= n * int(size)
@@ -269,7 +270,7 @@ func (d *Dec) want(major byte) uint64 {
 // is too short for so many items of at least size bytes.
 func (d *Dec) count(major byte, size int) int {
 	n := d.want(major)
-	if n > uint64((len(d.b)-d.i)/size) {
+	if rest := uint64(len(d.b) - d.i); n > rest || n*uint64(size) > rest {
 		d.fail("%d items in %d bytes", n, len(d.b)-d.i)
 	}
 	return int(n)

@@ -1,11 +1,13 @@
-// This file has fast paths for the short texts of which states have many.
+// This file has fast paths for the small values of which states have many.
 
 package runner
 
 import (
 	"math/big"
+	"reflect"
 	"strconv"
 	"sync/atomic"
+	"unsafe"
 )
 
 // shortText returns the next value without reading it, if it is a text of 1 to 23 bytes. The head of
@@ -19,7 +21,7 @@ func (d *Dec) shortText() []byte {
 }
 
 // fieldNames caches the names of fields by a hash. A collision only costs an allocation.
-var fieldNames [1024]atomic.Pointer[string]
+var fieldNames [1 << 12]atomic.Pointer[string]
 
 // fieldName is like [Dec.String], but usually allocates nothing.
 func (d *Dec) fieldName() string {
@@ -27,14 +29,12 @@ func (d *Dec) fieldName() string {
 	if text == nil {
 		return d.String()
 	}
-	var hash uint
-	for _, b := range text {
-		hash = hash*31 + uint(b)
-	}
-	slot := &fieldNames[hash%uint(len(fieldNames))]
+	n := len(text)
+	hash := uint32(text[0]) | uint32(text[n/2])<<8 | uint32(text[n-1])<<16 | uint32(n)<<24
+	slot := &fieldNames[hash*0x9e3779b1>>20] // Fibonacci hashing
 	known := slot.Load()
 	if known != nil && *known == string(text) {
-		d.i += 1 + d.reserve(len(text), 1)
+		d.i += 1 + d.reserve(n, 1)
 		return *known
 	}
 	name := d.String()
@@ -55,4 +55,21 @@ func (d *Dec) shortInteger(into *big.Int) bool {
 	d.i += 1 + d.reserve(len(text), 1)
 	into.SetInt64(n)
 	return true
+}
+
+// isPlainVariable reports whether the next value is the target of a pointer that is neither nil nor
+// shared, and need not be remembered for another reading.
+func (d *Dec) isPlainVariable() bool {
+	next := d.peek()
+	return next != simpleNull && next&0xe0 != majorTag && d.made == nil
+}
+
+// plainVariable is like [Dec.pointer] for such a value, which has the type t.
+func (d *Dec) plainVariable(t reflect.Type, c *Codec) unsafe.Pointer {
+	d.enter()
+	d.reserve(1, t.Size())
+	p := reflect.New(t).UnsafePointer()
+	c.Fill(d, p)
+	d.leave()
+	return p
 }

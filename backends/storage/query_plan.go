@@ -50,7 +50,7 @@ func (s *view) query(ctx context.Context, sel execution.Selection, work *query.W
 	if fail != nil {
 		return found, fail
 	}
-	q := &search{ctx: ctx, view: s, ty: ty, picker: picker, prefix: typePrefix(ty.Name)}
+	q := &search{ctx: ctx, view: s, ty: ty, picker: picker, prefix: typePrefix(ty.Name), pages: viewPages{s, ty, ""}}
 	picker.Load = q.load
 	if fields := picker.Fields(); len(fields) > 0 {
 		q.project = s.e.program.Projection(ty, fields)
@@ -107,7 +107,7 @@ func (q *search) take() error {
 	if err != nil {
 		return err
 	}
-	q.pages = viewPages{q.view, q.ty, key}
+	q.pages.key = key
 	state := q.project(root, &q.pages)
 	if state == nil {
 		state, err = q.load(key)

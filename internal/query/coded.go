@@ -157,17 +157,25 @@ func (c *coded) value(v reflect.Value) ref.Val {
 	if c.kind != decimalKind {
 		return basic(v)
 	}
+	if d, isValid := c.decimal(v); isValid {
+		return d
+	}
+	return types.NullValue
+}
+
+// decimal is like value for a decimal type, but allocates nothing. It returns false for null.
+func (c *coded) decimal(v reflect.Value) (_ decimal, isValid bool) {
 	if c.valid != nil && !v.FieldByIndex(c.valid).Bool() {
-		return types.NullValue
+		return decimal{}, false
 	}
 	v = v.FieldByIndex(c.inner)
 	switch units := v.Field(0); {
 	case units.Kind() != reflect.Pointer:
-		return decimal{units: (*big.Int)(v.Addr().UnsafePointer())}
+		return decimal{units: (*big.Int)(v.Addr().UnsafePointer())}, true
 	case units.IsNil():
-		return decimal{units: zeroUnits}
+		return decimal{units: zeroUnits}, true
 	default:
-		return decimal{(*big.Int)(units.UnsafePointer()), v.Field(1).Int()}
+		return decimal{(*big.Int)(units.UnsafePointer()), v.Field(1).Int()}, true
 	}
 }
 

@@ -53,6 +53,12 @@ func (v *variables) ResolveName(name string) (any, bool) {
 // Parent returns nil: there is no outer scope.
 func (v *variables) Parent() interpreter.Activation { return nil }
 
+// reset makes the object stand for another state.
+func (o *object) reset(state any) {
+	o.state = reflect.Indirect(reflect.ValueOf(state))
+	o.text, o.fields, o.used = nil, nil, o.used[:0]
+}
+
 // encode makes sure that the object has its JSON.
 func (o *object) encode() (err error) {
 	switch {

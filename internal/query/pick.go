@@ -6,7 +6,6 @@ import (
 	"context"
 	"go/token"
 	"math/big"
-	"reflect"
 	"slices"
 
 	"cel.dev/cel-go/common/types"
@@ -76,6 +75,7 @@ type Picker struct {
 	more  bool // there are entities behind the page
 
 	sum, group path
+	summed     *coded            // the type of the field sum, if it is coded
 	groupBy    *Expression       // if the group is no path
 	groups     map[string]*group // by appendLabel
 	numbered   [32]*group        // by the value of a small integer field, such as an enumeration
@@ -98,6 +98,7 @@ func NewPicker(c *jsonvalue.Codec, ty *runner.EntityType, sel execution.Selectio
 	p := &Picker{Selection: sel, codec: c, ty: ty, work: work, before: *work, groups: map[string]*group{}}
 	p.found = execution.Found{Type: sel.Type, Entities: []execution.Entity{}}
 	p.reader = reader{schema: schemaOf(ty), cache: map[cached]ref.Val{}}
+	p.root = object{reader: &p.reader, form: p.reader.form, byPointer: true}
 	if sel.Where != "" {
 		p.Filter, fail = compile(source{p.reader.schema, "where", sel.Where, sel.Args, sel.Strict})
 	}
@@ -109,6 +110,9 @@ func NewPicker(c *jsonvalue.Codec, ty *runner.EntityType, sel execution.Selectio
 	}
 	if fail != nil {
 		return nil, fail
+	}
+	if p.sum != nil {
+		p.summed = p.reader.coded[p.sum.last().Form]
 	}
 	if p.isSum() && p.Group == "" { // there is a group even if no entity matches
 		p.sorted = []*group{{exact: decimal{units: new(big.Int)}, changed: p.sum != nil}}
@@ -195,7 +199,7 @@ func (p *Picker) Take(ctx context.Context, key string, state any) error {
 		return err
 	}
 	p.reader.elements, p.reader.unreadable = 0, nil
-	p.root = object{reader: &p.reader, form: p.reader.form, state: reflect.Indirect(reflect.ValueOf(state)), byPointer: true, used: p.root.used[:0]}
+	p.root.reset(state)
 	err := p.examine(ctx, key, state)
 	if why := p.reader.unreadable; why != nil {
 		return p.unreadable(key, "the state cannot be written as JSON: "+why.Error())

@@ -141,6 +141,9 @@ func (p *Picker) add(ctx context.Context) error {
 	if p.sum == nil {
 		return nil
 	}
+	if p.summed != nil && p.summed.kind == decimalKind {
+		return p.addDecimal(g)
+	}
 	value, err := p.at(p.sum, goView)
 	if err != nil || value == types.NullValue {
 		return err
@@ -153,10 +156,26 @@ func (p *Picker) add(ctx context.Context) error {
 		g.exact.units.Add(g.exact.units, p.term.SetInt64(int64(v)))
 	case types.Uint:
 		g.exact.units.Add(g.exact.units, p.term.SetUint64(uint64(v)))
-	case decimal:
-		if err := g.exact.add(v); err != nil {
-			return execution.Errorf("LimitExceeded", "sum: %s/%s: %v", p.ty.Name, p.last, err)
-		}
+	}
+	return nil
+}
+
+// addDecimal adds the current entity's decimal to the sum of a group, unless the decimal is null.
+func (p *Picker) addDecimal(g *group) error {
+	v, exists := p.sum.locate(p.root.state)
+	if exists {
+		v, exists = follow(p.sum.last().Form, v)
+	}
+	if !exists {
+		return nil
+	}
+	term, isValid := p.summed.decimal(v)
+	if !isValid {
+		return nil
+	}
+	g.changed = true
+	if err := g.exact.add(term); err != nil {
+		return execution.Errorf("LimitExceeded", "sum: %s/%s: %v", p.ty.Name, p.last, err)
 	}
 	return nil
 }
@@ -197,8 +216,8 @@ func (p *Picker) showSum(g *group) ([]byte, error) {
 	default:
 		return nil, fmt.Errorf("integer overflow: %s has more than 64 bits", units)
 	}
-	if c := p.reader.coded[p.sum.last().Form]; c != nil && !c.mixed {
-		return c.show(sum)
+	if p.summed != nil && !p.summed.mixed {
+		return p.summed.show(sum)
 	}
 	return json.Marshal(native(sum))
 }
