@@ -4,6 +4,7 @@ package query
 
 import (
 	"math/big"
+	"slices"
 
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/operators"
@@ -72,6 +73,18 @@ func (r *rewriter) calculateExactly(e ast.Expr) {
 		}
 	}
 	e.SetKindCase(factory.NewCall(0, calculateFunction, r.literal(types.String(op)), args[0], args[1]))
+}
+
+// isUnknownCalculation reports whether a call only calculates with literals and with arguments whose
+// types the compiler does not know. The arguments may be decimals, so the compiler must accept the call.
+func isUnknownCalculation(call ast.CallExpr) bool {
+	isUnknown := func(e ast.Expr) bool { return e.AsIdent() == unknownName }
+	isKnown := func(e ast.Expr) bool { return !isUnknown(e) && isNoLiteral(e) }
+	switch call.FunctionName() {
+	case operators.Add, operators.Subtract, operators.Multiply, operators.Negate:
+		return slices.ContainsFunc(call.Args(), isUnknown) && !slices.ContainsFunc(call.Args(), isKnown)
+	}
+	return false
 }
 
 // isTerm reports whether e is a decimal whose digits are known.

@@ -61,6 +61,8 @@ func (r *rewriter) isText(e ast.Expr) bool {
 	return isText
 }
 
+func isNoLiteral(e ast.Expr) bool { return e.Kind() != ast.LiteralKind }
+
 func isBareNumber(e ast.Expr) bool {
 	return e.Kind() == ast.LiteralKind && slices.Contains(numeric, e.AsLiteral().Type())
 }
@@ -232,7 +234,7 @@ func (r *rewriter) equality(call ast.Expr) {
 	x, y := r.operands(call)
 	c, other := r.codedType(x), r.ownType(y)
 	_, isNumeral := r.numeral(y)
-	isComputed := y.Kind() != ast.LiteralKind
+	isComputed := isNoLiteral(y)
 	var byValue, byNumeral bool
 	switch {
 	case c == nil:
@@ -242,7 +244,7 @@ func (r *rewriter) equality(call ast.Expr) {
 		byValue = bothDecimals && (c != other || c.isExact()) && r.hasGoValue(x) && r.hasGoValue(y)
 		byNumeral = c.isAmount() && other.isAmount() && (c != other || c == opaqueType)
 	case c == opaqueType:
-		byNumeral = isNumeral || isComputed && !r.isText(y) && x.Kind() != ast.LiteralKind
+		byNumeral = isNumeral || isComputed && !r.isText(y) && isNoLiteral(x)
 	default:
 		byValue = c.isExact() && (isNumeral || isComputed)
 		byNumeral = c.kind == decimalKind && isComputed && !r.isText(y)
@@ -307,6 +309,7 @@ func (r *rewriter) membership(call ast.Expr) {
 	of := r.forms[list.ID()]
 	isList := list.Kind() == ast.ListKind || of != nil && of.Is == jsonvalue.List
 	c, elem := r.ownType(x), r.types.coded[member(of, "")]
+	isComputed := list.Kind() != ast.ListKind || slices.ContainsFunc(list.AsList().Elements(), isNoLiteral)
 	switch {
 	case !isList:
 	case c.isExact(), c == nil && elem.isExact(), r.codedType(x).isExact() && elem == nil:
@@ -316,6 +319,8 @@ func (r *rewriter) membership(call ast.Expr) {
 				setLiteral(e, types.String(d.scientific()))
 			}
 		}
+	case c.isAmount() && elem.isAmount() && c != elem && isComputed:
+		r.useNumber(x)
 	case c != nil:
 		for _, e := range list.AsList().Elements() {
 			r.matchConstant(call, x, e)

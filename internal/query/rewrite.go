@@ -166,6 +166,10 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 		r.walk(c.Target(), vars)
 	}
 	forms := r.walkAll(c.Args(), vars)
+	if isUnknownCalculation(c) {
+		e.SetKindCase(factory.NewIdent(0, unknownName))
+		return nil
+	}
 	switch c.FunctionName() {
 	case operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals:
 		r.refuseTime(e)
