@@ -46,6 +46,10 @@ func TestLayersOfInternalHaveEachPackage(t *testing.T) {
 	require.NotEmpty(t, folders)
 	for _, folder := range folders {
 		layer, name := filepath.Base(filepath.Dir(folder)), filepath.Base(folder)
-		assert.Regexp(t, "(?m)^\\| `"+layer+"` .*`"+name+"`", section)
+		row := "(?m)^\\| `" + layer + "` "
+		if isFile := strings.HasSuffix(name, ".go"); !isFile { // a layer with files is a package itself
+			row += ".*`" + name + "`"
+		}
+		assert.Regexp(t, row, section)
 	}
 }
