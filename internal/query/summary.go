@@ -232,7 +232,7 @@ func native(v ref.Val) any {
 			return fmt.Sprint(x) // as states show them
 		}
 	case types.Timestamp:
-		return v.Time.Format(time.RFC3339Nano)
+		return v.Format(time.RFC3339Nano)
 	case traits.Lister:
 		list := []any{}
 		for it := v.Iterator(); it.HasNext() == types.True; {
