@@ -212,9 +212,12 @@ func (d *Dec) reserve(n int, size uintptr) int {
 	return n
 }
 
+// unexpectedEnd is an error for panic. A call of [Dec.fail] would prevent inlining.
+func (d *Dec) unexpectedEnd() error { return &DecodeError{At: d.i, Why: "unexpected end"} }
+
 func (d *Dec) peek() byte {
 	if d.i >= len(d.b) {
-		d.fail("unexpected end")
+		panic(d.unexpectedEnd())
 	}
 	return d.b[d.i]
 }
@@ -222,7 +225,7 @@ func (d *Dec) peek() byte {
 // take reads n bytes.
 func (d *Dec) take(n int) []byte {
 	if n > len(d.b)-d.i {
-		d.fail("unexpected end")
+		panic(d.unexpectedEnd())
 	}
 	b := d.b[d.i : d.i+n]
 	d.i += n
@@ -269,6 +272,10 @@ func (d *Dec) want(major byte) uint64 {
 // count reads the head of an array, map or string, and returns the number of its items. It fails if the rest of the input
 // is too short for so many items of at least size bytes.
 func (d *Dec) count(major byte, size int) int {
+	if n := int(d.peek() - major); n < 24 && n*size < len(d.b)-d.i { // the head is one byte
+		d.i++
+		return n
+	}
 	n := d.want(major)
 	if rest := uint64(len(d.b) - d.i); n > rest || n*uint64(size) > rest {
 		d.fail("%d items in %d bytes", n, len(d.b)-d.i)

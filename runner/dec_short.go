@@ -44,16 +44,16 @@ func (d *Dec) fieldName() string {
 	return name
 }
 
-// shortInteger reads a big.Int, such as the digits of a decimal, if it has at most 64 bits and is not
+// shortInteger reads a big.Int, such as the digits of a decimal, if it fits into an int and is not
 // zero. Otherwise it reads nothing and returns false.
 func (d *Dec) shortInteger(into *big.Int) bool {
 	text := d.shortText()
-	n, err := strconv.ParseInt(string(text), 10, 64)
+	n, err := strconv.Atoi(string(text))
 	if err != nil || n == 0 {
 		return false
 	}
 	d.i += 1 + d.reserve(len(text), 1)
-	into.SetInt64(n)
+	into.SetInt64(int64(n))
 	return true
 }
 

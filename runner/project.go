@@ -34,9 +34,27 @@ type projection struct {
 
 	// Memory that is used again for each state.
 	dec       Dec
+	stored    []storedField // of the previous state, in their order
 	pairs     []byte
 	input     Enc
 	shareable []int // the offset of each shareable value in the state, or ^n for the offset n in pairs
+}
+
+type storedField struct {
+	name                 string
+	isWanted, isUnwanted bool
+}
+
+// field describes the field with the index at in a state. Most states of a type have the same
+// fields in the same order, so field seldom has to search for the name.
+func (x *projection) field(at int, name []byte) storedField {
+	if at < len(x.stored) && x.stored[at].name == string(name) {
+		return x.stored[at]
+	}
+	f := storedField{name: string(name)}
+	f.isWanted, f.isUnwanted = slices.Contains(x.wanted, f.name), slices.Contains(x.unwanted, f.name)
+	x.stored = append(x.stored[:at], f)
+	return f
 }
 
 func (x *projection) decode(root []byte, pages Pages) (state any) {
@@ -56,15 +74,15 @@ func (x *projection) narrow(d *Dec) {
 	x.pairs, x.shareable, x.input.buf = x.pairs[:0], x.shareable[:0], x.input.buf[:0]
 	kept, refers := 0, false
 	missing := len(x.wanted)
-	for n := d.Map(); n > 0 && missing > 0; n-- {
+	for at, n := 0, d.Map(); at < n && missing > 0; at++ {
 		start, known := d.i, len(x.shareable)
-		name := d.take(d.count(majorText, 1))
+		field := x.field(at, d.take(d.count(majorText, 1)))
 		hasReference := x.skip(d)
-		isName := func(s string) bool { return s == string(name) }
-		if slices.ContainsFunc(x.wanted, isName) {
-			missing--
-		} else if slices.ContainsFunc(x.unwanted, isName) {
+		if field.isUnwanted {
 			continue
+		}
+		if field.isWanted {
+			missing--
 		}
 		for i := known; i < len(x.shareable); i++ {
 			x.shareable[i] = ^(x.shareable[i] - start + len(x.pairs))

@@ -282,8 +282,9 @@ func (e *encoder) marshalled(v reflect.Value, addressable bool) bool {
 		return false
 	}
 	if addressable && t.Kind() != reflect.Pointer && v.CanAddr() {
-		if p := reflect.PointerTo(t); p.Implements(jsonMarshaler) || p.Implements(textMarshaler) {
-			v = v.Addr()
+		switch p := v.Addr(); p.Interface().(type) { // Go caches this test, unlike Type.Implements
+		case json.Marshaler, encoding.TextMarshaler:
+			v = p
 		}
 	}
 	switch m := v.Interface().(type) {
