@@ -154,6 +154,9 @@ func unquoted(text []byte) string {
 
 // value returns the Go value of v, which must be addressable.
 func (c *coded) value(v reflect.Value) ref.Val {
+	if c.kind == jsonvalue.Text { // The marshaler sees all bytes, even if they are not UTF-8.
+		return types.String(v.String())
+	}
 	if c.kind != decimalKind {
 		return basic(v)
 	}
@@ -200,7 +203,7 @@ func (c *coded) set(v reflect.Value, x ref.Val) bool {
 			return false
 		}
 		v.Set(from.Convert(c.typ))
-		return c.kind == jsonvalue.Float || basic(v).Equal(x) == types.True
+		return c.kind == jsonvalue.Float || c.value(v).Equal(x) == types.True
 	}
 	if c.valid != nil {
 		reach(v, c.valid).SetBool(true)

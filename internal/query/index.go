@@ -45,6 +45,9 @@ func Indexes(ty *runner.EntityType) (list []*Index) {
 		if p.last().Form.Type.Kind() == reflect.Float32 {
 			ix.Encoding = "float32"
 		}
+		if ix.kind == jsonvalue.Text && s.coded[p.last().Form] != nil { // see coded.value
+			ix.Encoding = "bytes v1"
+		}
 		nullIsEmpty := s.references[p.last().Form] && ix.kind == jsonvalue.Text // no entity has the key ""
 		ix.tagged = slices.ContainsFunc(p, s.isNullable) && !nullIsEmpty
 		if ix.tagged {

@@ -353,6 +353,30 @@ func TestMarshalersThatHideValues(t *testing.T) {
 	require.Len(t, p.found.Entities, 1)
 }
 
+// digest is a string of any bytes.
+type digest string
+
+func (d digest) MarshalText() ([]byte, error) { return hex.AppendEncode(nil, []byte(d)), nil }
+
+func TestStringsThatAreNotUTF8KeepTheirTexts(t *testing.T) {
+	type state struct{ Digest digest }
+	ty := &runner.EntityType{Name: "T", New: func() any { return new(state) }, Indexes: []runner.Index{{Field: "Digest"}}}
+	ix := Indexes(ty)[0]
+	p, fail := NewPicker(codec, ty, execution.Selection{Where: `Digest == "ff"`, KeysOnly: true}, new(Work))
+	require.Nil(t, fail)
+	var inIndex []string
+	for _, d := range []digest{"\xfe", "\xff", "\ufffd"} {
+		name, key := hex.EncodeToString([]byte(d)), ix.Append(nil, &state{d})
+		require.Equal(t, "bytes v1 "+name+"0001", ix.Encoding+" "+hex.EncodeToString(key))
+		require.NoError(t, p.Take(t.Context(), name, &state{d}))
+		if p.Bounds(ix)[0].Accepts(key) {
+			inIndex = append(inIndex, name)
+		}
+	}
+	require.Equal(t, []execution.Entity{{Key: "ff"}}, p.found.Entities)
+	require.Equal(t, []string{"ff"}, inIndex)
+}
+
 func TestOrdinaryReportsStayWithinTheWorkLimit(t *testing.T) {
 	work := new(Work)
 	p, fail := NewPicker(codec, rowType, execution.Selection{Where: `Name in ["a", "b"] && Exact > 1`, Group: `[Name, At.format("2006-01")]`}, work)

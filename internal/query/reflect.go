@@ -194,7 +194,7 @@ func (c *coded) isDiscrete() bool { return c.kind != jsonvalue.Float && c.kind !
 
 // cachedJSON is like throughJSON, but calls the marshaler of an enumeration once for each value.
 func (r *reader) cachedJSON(f *jsonvalue.Form, v reflect.Value, c *coded) ref.Val {
-	key := cached{c, basic(v)}
+	key := cached{c, c.value(v)}
 	if x := r.cache[key]; x != nil {
 		return x
 	}
