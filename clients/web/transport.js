@@ -101,9 +101,9 @@ function wellFormed(json) {
 }
 
 /** Returns a request as JSON. Integers are written with all digits. NaN and infinities become the texts that the program expects. */
-function encode(value) {
+function encode(value, callee = value.method) {
   const refusal = (what, holder, key, advice = '') =>
-    new TypeError(`${what} in ${Array.isArray(holder) ? `element ${key}` : `field "${key}"`} of the arguments of ${value.method}${advice}`)
+    new TypeError(`${what} in ${Array.isArray(holder) ? `element ${key}` : `field "${key}"`} of the arguments of ${callee}${advice}`)
   const text = JSON.stringify(value, function (key, v) {
     const kind = typeof v === 'object' && Object.prototype.toString.call(v ?? this[key]).slice(8, -1)
     if (kind === 'Date' && v === null) throw refusal('invalid Date', this, key) // the program would take null for the year 1
@@ -435,7 +435,7 @@ class Transport {
 
   /** Returns a page of entities. Class is that of their references, and integer says whether their keys are integers. */
   async query(Class, type, integer, query, { signal } = {}) {
-    const body = wellFormed(JSON.stringify({ select: [{ ...query, type }] }))
+    const body = encode({ select: [{ ...query, type }] }, 'a query')
     const text = await repeat(signal, async () => textOf(await this.#fetch('/query', { method: 'POST', body, signal })))
     const { entities, groups = [], next } = decode(text).select[0]
     const match = ({ key, state, error }) => {
