@@ -29,6 +29,7 @@ func (c *compilation) report() bool {
 	}
 	c.waits()
 	c.checkFilters()
+	c.countIndexes()
 	c.storable.reportErrors()
 	c.checkCopies()
 	c.Diags.Add(c.locking.diags...)

@@ -1,4 +1,4 @@
-// This file checks the calls of sfc.Select, and decides how the loops over their results run.
+// This file checks indexes and the calls of sfc.Select, and decides how loops over queries run.
 
 package frontend
 
@@ -8,6 +8,7 @@ import (
 
 	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/internal/compile/irjson"
 	"github.com/stateful-entities/sfc/internal/query"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -63,6 +64,19 @@ func (c *compilation) checkFilters() {
 			filter := c.Nodes[call].(*ast.CallExpr).Args[1]
 			c.Diags.Add(diag.New("SF1614", c.Position(filter), "the query of %s is not valid: %v", entity, err).
 				WithHelp("a filter can name the fields of %s as its JSON has them, and the keys of its sfc.Args", entity))
+		}
+	}
+}
+
+// countIndexes refuses the entity types with too many indexes.
+func (c *compilation) countIndexes() {
+	for _, e := range c.SortedEntities() {
+		if len(c.Indexed) == 0 || c.IR.Entity(e.Name) == nil {
+			continue
+		}
+		if _, err := irjson.Indexes(c.IR, e.Name); err != nil {
+			c.Diags.Add(diag.New("SF1122", c.Position(e.Spec.Name), "%v", err).
+				WithHelp("remove //sfc:index from the struct that many fields lead to"))
 		}
 	}
 }

@@ -83,7 +83,7 @@ entities:
   E: {key: E.Key}
 funcs:
   E.Key: {entity: E, self: e, results: [int], blocks: {b0: {end: {return: [{field: [e, ID]}]}}}}
-`, "entity E has more than 1000 nested structs with indexes"},
+`, "entity E has more than 1000 indexes, or nested structs"},
 		{"cost", head + `externs: {"go:strings.ToUpper": {params: [string], results: [string], steps: len(7)}}
 funcs:
   F: {file: x.go, params: [{s: string}], locals: {r: string}, blocks: {b0: {do: [{extern: "go:strings.ToUpper", args: [s], into: [r], at: 3}], end: {return: []}}}}
