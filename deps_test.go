@@ -26,7 +26,7 @@ var rules = []rule{
 	{"ir", []string{"internal/base/textfile", "internal/base/near", "internal/base/funcname"}},
 	{"ir/graph", []string{"ir", "internal/base/funcname", "internal/workflow/callee"}},
 	{"internal/compile/diag", nil},
-	{"frontend", []string{"ir", "internal/query", "internal/workflow/stack", "internal/compile/diag", "internal/base/near", "internal/compile/callgraph", "internal/base/funcname", "frontend"}},
+	{"frontend", []string{"ir", "internal/query", "internal/compile/irjson", "internal/workflow/stack", "internal/compile/diag", "internal/base/near", "internal/compile/callgraph", "internal/base/funcname", "frontend"}},
 	{"frontend/library", nil},                     // the steps, each of which knows those before it
 	{"frontend/library/concurrent", []string{""}}, // entity code
 	{"frontend/source", []string{"ir", "internal/compile/diag", "frontend/library", "frontend/internal/outside", "frontend/internal/pure"}},
@@ -68,7 +68,7 @@ var rules = []rule{
 	{"internal/project", []string{"ir", "internal/base", "internal/compile", "internal/deploy", "internal/http"}},
 	{"internal/testing", []string{"internal"}},
 	{"internal/deploy/kafka/broker", nil},
-	{"internal/workflow/called", []string{"", "runner", "internal/workflow/track"}},
+	{"internal/workflow/called", []string{"", "runner", "internal/workflow/stack", "internal/workflow/track"}},
 	{"internal/workflow/dump", []string{"runner", "internal/http/api", "internal/workflow/stack", "internal/base/funcname"}},
 	{"internal/http/webhook", []string{"ir", "runner", "internal/base/textfile"}},
 	{"internal/workflow/page", []string{"", "runner", "internal/query"}},

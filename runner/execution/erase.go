@@ -77,7 +77,7 @@ func (r *Remains) AddProcess(program *runner.Program, p *Process) {
 		}
 	case owned && (p.Stack == nil || p.Idle), unreadable == nil && request.timerOwner() == r.Entity:
 		r.Processes = append(r.Processes, p.ID)
-	case concerned, unreadable != nil, p.Failure != nil && p.Failure.Entity == r.Entity:
+	case concerned, r.isInVariables(program, p), unreadable != nil, p.Failure != nil && p.Failure.Entity == r.Entity:
 		r.Kept = append(r.Kept, p.ID)
 	}
 }
@@ -98,6 +98,17 @@ func (r *Remains) isInArguments(program *runner.Program, p *Process, frame runne
 	m := called.InArguments(frame)
 	mayBeLost := p.Track.HasEnded() && !m.HasLabel(key) // in a field that the program no longer has
 	return m.HasEntity(r.Entity) || m.HasString(key) || mayBeLost && hasText(p.Arguments, key, false)
+}
+
+// isInVariables reports whether a process that waits has a reference to the entity, as it has if
+// the entity is in the rest of a query's page.
+func (r *Remains) isInVariables(program *runner.Program, p *Process) bool {
+	_, key, _ := strings.Cut(r.Entity, "/")
+	if !bytes.Contains(p.Stack, []byte(key)) { // decoding takes much longer
+		return false
+	}
+	m, unreadable := called.InVariables(program, p.Stack)
+	return unreadable != nil || m.HasEntity(r.Entity)
 }
 
 // isInResult is like isInArguments for the result of p.

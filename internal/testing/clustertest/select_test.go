@@ -173,4 +173,13 @@ func TestSelectAcrossVersions(t *testing.T) {
 			c.result("a", x.want)
 		})
 	}
+	t.Run("erasure", func(t *testing.T) {
+		c := start(t, b.single(source, "native", "// MIGRATION", "func (s *Seat) Leave() { sfc.Delete(s) }"), "--restore", stored)
+		for key, isInPage := range map[string]bool{"200": true, "290": false} {
+			c.call("Seat/" + key + "/Leave")
+			a, err := c.client.Erase(t.Context(), "Seat", key)
+			c.ok(a, err)
+			require.Equal(t, isInPage, strings.Contains(string(a.Value), `"kept"`), "seat %s", key)
+		}
+	})
 }

@@ -1,4 +1,4 @@
-// This file finds the entities and the texts in arguments and results.
+// This file finds the entities and the texts in arguments, results and variables.
 
 package called
 
@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stateful-entities/sfc/internal/workflow/stack"
 	"github.com/stateful-entities/sfc/internal/workflow/track"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -30,6 +31,22 @@ func InArguments(f runner.Frame) *Mentions { return mentionsIn(f.Args(), false) 
 
 // InResults returns the mentions in those parts of the results of f that a client gets.
 func InResults(f runner.Frame) *Mentions { return mentionsIn(f.Results(), true) }
+
+// InVariables returns the mentions in the stored frames of a process that waits.
+func InVariables(p *runner.Program, stored []byte) (*Mentions, error) {
+	goroutines, err := stack.Decode(p, stored)
+	m := mentionsIn(nil, false)
+	for _, g := range goroutines {
+		for _, frame := range g.Frames {
+			for f, variable := range stack.Fields(frame).Fields() {
+				if f.Type != reflect.TypeFor[runner.Head]() {
+					m.add(variable)
+				}
+			}
+		}
+	}
+	return m, err
+}
 
 func mentionsIn(values []any, exported bool) *Mentions {
 	m := &Mentions{texts: map[string]bool{}, exported: exported, seen: map[[3]any]bool{}}
