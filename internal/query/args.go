@@ -124,7 +124,9 @@ type literalInfo struct {
 	digits  string // of a number
 	goValue any    // the member $go
 	goType  string // the member $type
-	isFloat bool   // it never becomes an integer, so 1 / x is no integer division
+
+	isArgument bool
+	isFloat    bool // it never becomes an integer, so 1 / x is no integer division
 }
 
 func (l literalInfo) isDecimal() bool {
@@ -147,7 +149,8 @@ func (r *rewriter) formOfArgument(e ast.Expr) *jsonvalue.Form {
 	if e.Kind() == ast.ListKind {
 		var forms []*jsonvalue.Form
 		for _, elem := range e.AsList().Elements() {
-			forms = append(forms, r.formOfArgument(elem))
+			r.forms[elem.ID()] = r.formOfArgument(elem)
+			forms = append(forms, r.forms[elem.ID()])
 		}
 		return &jsonvalue.Form{Is: jsonvalue.List, Elem: r.either(forms)}
 	}
@@ -184,7 +187,7 @@ func (r *rewriter) setValue(e ast.Expr, value any, depth int) error {
 		return r.setObject(e, v, depth)
 	default:
 		digits, _ := v.(json.Number)
-		r.literals[e.ID()] = literalInfo{digits: string(digits)}
+		r.literals[e.ID()] = literalInfo{digits: string(digits), isArgument: true}
 		setLiteral(e, r.types.NativeToValue(natural(v)))
 	}
 	return nil

@@ -18,11 +18,14 @@ import (
 func (r *rewriter) arithmetic(call ast.Expr) bool {
 	x, y := r.operands(call)
 	op, c := call.AsCall().FunctionName(), r.codedType(x)
-	if !c.isOrdered() || c.format().number {
+	// CEL can calculate with what JSON shows as a number, but cannot add two values of unknown types.
+	meetsDecimal := r.isTerm(x) && r.isTerm(y) && (op == operators.Add || !r.isShownAsNumber(y))
+	if !c.isOrdered() || r.isShownAsNumber(x) && !meetsDecimal {
 		return false
 	}
 	_, isNumeral := r.numeral(y)
-	isJoin := op == operators.Add && r.isText(y)
+	isArgument := r.literals[y.ID()].isArgument
+	isJoin := op == operators.Add && r.isText(y) && (!isArgument || !isNumeral)
 	if !isJoin && r.isTerm(x) && (r.codedType(y) == nil || r.isTerm(y)) {
 		args := call.AsCall().Args()
 		r.setCalculation(call, op, args[0], args[1])
@@ -42,11 +45,28 @@ func (r *rewriter) arithmetic(call ast.Expr) bool {
 // negation is like arithmetic, for a minus sign in front of a decimal.
 func (r *rewriter) negation(call ast.Expr) bool {
 	x := call.AsCall().Args()[0]
-	if !r.isTerm(x) || r.codedType(x).format().number {
+	if !r.isTerm(x) || r.isShownAsNumber(x) && isNoLiteral(x) {
 		return false
 	}
 	r.setCalculation(call, operators.Subtract, r.literal(types.IntZero), x)
 	return true
+}
+
+func (r *rewriter) isShownAsNumber(e ast.Expr) bool {
+	c := r.codedType(e)
+	return c != nil && c.format().number
+}
+
+// calculateParts makes the calculations and literals exact whose values e can have or contain.
+func (r *rewriter) calculateParts(e ast.Expr) {
+	for _, part := range sources(e, false) {
+		d, isNumeral := r.numeral(part)
+		hasLostDigits := isNumeral && d.Equal(part.AsLiteral()) != types.True
+		if hasLostDigits { // unlike a text, a calculation can stand beside a float
+			r.setCalculation(part, operators.Add, r.literal(types.String(d.scientific())), r.literal(types.IntZero))
+		}
+		r.calculateExactly(part)
+	}
 }
 
 // calculateExactly rewrites e if it is a call of +, - or * without a decimal, whose result meets one.
@@ -59,8 +79,11 @@ func (r *rewriter) calculateExactly(e ast.Expr) {
 		return
 	}
 	if r.isText(e) {
-		_, isNumeral := r.numeral(args[0])
-		if isNumeral {
+		isNumeral := func(part ast.Expr) bool {
+			_, ok := r.numeral(part)
+			return ok
+		}
+		if slices.ContainsFunc(sources(args[0], false), isNumeral) {
 			r.fail(e, "+ would join the texts %s and %s: give numbers without quotes", r.name(args[0]), r.name(args[1]))
 		}
 		return

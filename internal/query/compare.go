@@ -1,16 +1,12 @@
-// This file rewrites comparisons of coded types.
+// This file rewrites comparisons of coded types by <, <=, > and >=.
 //
 // Order is that of the Go values: Price > "9.00" compares the field's Go value with 900, which the
-// unmarshaler reads from the text. Equality is that of the texts, so Status == "lost" needs no
-// unmarshaler, and is false even if an unmarshaler takes all unknown texts for its first status. A
-// decimal that is shown exactly is compared as a number in both cases. Amounts of different types
-// are equal if their texts spell the same number, as "12.50" and "12.5" do.
+// unmarshaler reads from the text.
 
 package query
 
 import (
 	"encoding"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -84,7 +80,7 @@ func (r *rewriter) useNumber(e ast.Expr) {
 	if d, ok := r.numeral(e); ok {
 		setLiteral(e, types.String(d.scientific()))
 	}
-	r.calculateExactly(e)
+	r.calculateParts(e)
 	r.wrap(e, decimalFunction)
 }
 
@@ -135,6 +131,9 @@ func (r *rewriter) ordering(call ast.Expr) {
 		if err != nil {
 			r.fail(call, "%s cannot be compared with %s: %v", r.name(x), r.name(y), err)
 			return
+		}
+		if isText && !isTyped && !c.isAmount() { // an unmarshaler may take any text for its zero value
+			r.requireText(call, x, c, y.AsLiteral())
 		}
 		r.useGoValue(x)
 		setLiteral(y, value)
@@ -207,9 +206,10 @@ func (r *rewriter) isShownAs(c *coded, value ref.Val, literal ast.Expr) bool {
 // refuseBareNumber refuses to compare x, which has a coded type, with a number if x is shown as a text.
 func (r *rewriter) refuseBareNumber(call, x, y ast.Expr) {
 	// In a map, a marshaler with a pointer receiver is not called, and JSON shows the number.
-	c := r.codedType(x)
+	f := innermost(r.forms[x.ID()])
+	c := r.types.coded[f]
 	hasText := c.format().text && implements[encoding.TextMarshaler](c.typ)
-	isAlwaysText := r.forms[x.ID()].Is == jsonvalue.Text || hasText && r.types.pathOf(x) != nil
+	isAlwaysText := f.Is == jsonvalue.Text || hasText && r.types.pathOf(x) != nil && f == r.forms[x.ID()]
 	if isAlwaysText && isBareNumber(y) {
 		r.fail(call, "%s is shown as a text, so the unit of %s is unclear: compare it with a text in quotes, as states show it, or with an argument of its type", r.name(x), r.name(y))
 	}
@@ -226,107 +226,6 @@ func (r *rewriter) refuseTime(call ast.Expr) {
 		if isTime && isKnown && f != nil && f.Is == jsonvalue.Anything {
 			r.fail(call, "%s is no timestamp in JSON: compare string(%[1]s) with a text, or say timestamp(%[1]s) if it has the form of RFC 3339", r.name(x))
 		}
-	}
-}
-
-// equality rewrites a call of == or !=.
-func (r *rewriter) equality(call ast.Expr) {
-	x, y := r.operands(call)
-	c, other := r.codedType(x), r.ownType(y)
-	_, isNumeral := r.numeral(y)
-	isComputed := isNoLiteral(y)
-	var byValue, byNumeral bool
-	switch {
-	case c == nil:
-		return
-	case other != nil:
-		bothDecimals := c.kind == decimalKind && other.kind == decimalKind && !c.mixed && !other.mixed
-		byValue = bothDecimals && (c != other || c.isExact()) && r.hasGoValue(x) && r.hasGoValue(y)
-		byNumeral = c.isAmount() && other.isAmount() && (c != other || c == opaqueType)
-	case c == opaqueType:
-		byNumeral = isNumeral || isComputed && !r.isText(y) && isNoLiteral(x)
-	default:
-		byValue = c.isExact() && (isNumeral || isComputed)
-		byNumeral = c.kind == decimalKind && isComputed && !r.isText(y)
-	}
-	if byValue {
-		r.useGoValue(x)
-		r.useGoValue(y)
-		return
-	}
-	r.matchConstant(call, x, y)
-	if byNumeral {
-		r.useNumber(x)
-		r.useNumber(y)
-	}
-}
-
-// matchConstant prepares y, if it is a constant, for a test of equality with the text of x.
-func (r *rewriter) matchConstant(call, x, y ast.Expr) {
-	c := r.codedType(x)
-	r.respell(c, y)
-	r.refuseBareNumber(call, x, y)
-	text, isText := y.AsLiteral().(types.String)
-	canCheck := c.typ != nil && c.reads && c.isOrdered()
-	if !r.strict || !isText || !canCheck || r.literals[y.ID()].goValue != nil {
-		return
-	}
-	if err := c.checkText(string(text)); err != nil {
-		r.fail(call, "%s is never %s: %v: use an argument of its type, or say string(%[1]s) for any text", r.name(x), r.name(y), err)
-	}
-}
-
-// respell replaces a numeral with the text that type c shows for the same number: "12.5" with "12.50".
-func (r *rewriter) respell(c *coded, e ast.Expr) {
-	number, isNumeral := r.numeral(e)
-	if isNumeral && c.format().number && !isBareNumber(e) {
-		setLiteral(e, r.types.NativeToValue(natural(json.Number(number.String()))))
-	}
-	if !isNumeral || c.typ == nil || c.kind == jsonvalue.Text || !c.format().text {
-		return
-	}
-	var value ref.Val = number
-	if c.kind != decimalKind {
-		text, isText := e.AsLiteral().(types.String)
-		if !isText || !c.reads {
-			return
-		}
-		v, err := c.read(string(text))
-		if err != nil {
-			return
-		}
-		value = c.value(v)
-	}
-	shown, err := c.show(value)
-	if text := types.String(unquoted(shown)); err == nil && number.Equal(text) == types.True {
-		setLiteral(e, text)
-	}
-}
-
-// membership rewrites `x in list` as equality does for each element.
-func (r *rewriter) membership(call ast.Expr) {
-	x, list := call.AsCall().Args()[0], call.AsCall().Args()[1]
-	of := r.forms[list.ID()]
-	isList := list.Kind() == ast.ListKind || of != nil && of.Is == jsonvalue.List
-	c, elem := r.ownType(x), r.types.coded[member(of, "")]
-	isComputed := list.Kind() != ast.ListKind || slices.ContainsFunc(list.AsList().Elements(), isNoLiteral)
-	switch {
-	case !isList:
-	case c.isExact(), c == nil && elem.isExact(), r.codedType(x).isExact() && elem == nil:
-		r.useGoValue(x) // a decimal equals each text of its number
-		for _, e := range list.AsList().Elements() {
-			if d, ok := r.numeral(e); ok {
-				setLiteral(e, types.String(d.scientific()))
-			}
-		}
-	case c.isAmount() && elem.isAmount() && c != elem && isComputed:
-		r.useNumber(x)
-	case c != nil:
-		for _, e := range list.AsList().Elements() {
-			r.matchConstant(call, x, e)
-		}
-	case elem != nil:
-		r.respell(elem, x)
 	}
 }
 

@@ -7,7 +7,7 @@
 // compiled in these steps:
 //
 //  1. Its arguments become literals of the syntax tree (args.go).
-//  2. Comparisons of money and enumerations are rewritten to use their Go values (compare.go).
+//  2. Comparisons of money and enumerations are rewritten (compare.go and equality.go).
 //  3. It is type-checked (check.go), and refused if it orders texts that stand for other values
 //     (order.go), or could build large values (size.go).
 //
@@ -104,7 +104,12 @@ func (f *Expression) fail(format string, args ...any) *sfc.Error {
 	return execution.Errorf("InvalidArgument", "%s %s: %s", f.clause, quoted, fmt.Sprintf(format, args...))
 }
 
-func (f *Expression) compile(args arguments) error {
+func (f *Expression) compile(args arguments) (err error) {
+	defer func() { // A process would run the filter again after each restart of the server.
+		if p := recover(); p != nil {
+			err = fmt.Errorf("a fault in sfc prevents compiling it, so write it in another way: %v", p)
+		}
+	}()
 	if len(f.text) > MaxLength {
 		return fmt.Errorf("it has %d bytes, more than %d", len(f.text), MaxLength)
 	}

@@ -16,11 +16,12 @@ import (
 const (
 	decimalFunction   = "@decimal"   // converts a number or its text, and returns other values unchanged
 	calculateFunction = "@calculate" // see calculate
+	numeralsFunction  = "@numerals"  // see normalNumerals
 	unknownName       = "@unknown"   // at compile time, an argument of an unknown type
 )
 
 func (s *schema) newEnv() (*cel.Env, error) {
-	text, at := cel.StringType, cel.TimestampType
+	text, at, same := cel.StringType, cel.TimestampType, cel.TypeParamType("T")
 	options := []cel.EnvOption{
 		cel.CustomTypeProvider(s), cel.CustomTypeAdapter(s),
 		cel.CrossTypeNumericComparisons(true), cel.DefaultUTCTimeZone(true), cel.EnableIdentifierEscapeSyntax(),
@@ -28,6 +29,7 @@ func (s *schema) newEnv() (*cel.Env, error) {
 		cel.Variable(unknownName, cel.DynType),
 		cel.Function(decimalFunction, cel.Overload("decimal", []*cel.Type{cel.DynType}, cel.DynType, cel.UnaryBinding(decimalOrSame))),
 		cel.Function(calculateFunction, cel.Overload("calculate", []*cel.Type{text, cel.DynType, cel.DynType}, cel.DynType, cel.FunctionBinding(calculate))),
+		cel.Function(numeralsFunction, cel.Overload("numerals", []*cel.Type{same}, same, cel.UnaryBinding(s.normalNumerals))),
 		cel.Function("format",
 			cel.MemberOverload("format_in_utc", []*cel.Type{at, text}, text, cel.FunctionBinding(formatTime)),
 			cel.MemberOverload("format_in_zone", []*cel.Type{at, text, text}, text, cel.FunctionBinding(formatTime))),
@@ -95,6 +97,8 @@ type costs struct{}
 func (costs) CallCost(function, _ string, args []ref.Val, result ref.Val) *uint64 {
 	var text types.String
 	switch function {
+	case numeralsFunction:
+		return new(costOfNumerals(args[0]))
 	case decimalFunction:
 		text, _ = args[0].(types.String)
 	case "format", calculateFunction:

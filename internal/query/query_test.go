@@ -43,6 +43,16 @@ func (l *level) MarshalJSON() ([]byte, error) {
 	return json.Marshal([]string{"low", "high"}[*l-1])
 }
 
+// mood takes all unknown texts for its zero value.
+type mood int
+
+func (m mood) MarshalText() ([]byte, error) { return []byte([]string{"sad", "glad"}[m]), nil }
+
+func (m *mood) UnmarshalText(text []byte) error {
+	*m = mood(btoi(string(text) == "glad"))
+	return nil
+}
+
 // percent is shown as a number, in another unit.
 type percent struct{ shop.Decimal }
 
@@ -73,6 +83,7 @@ type row struct {
 	Money   money
 	Big     *big.Int
 	At      time.Time
+	Mood    mood
 }
 
 var (
@@ -80,8 +91,8 @@ var (
 	num     = shop.RequireFromString
 	newYear = time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
 	rows    = []*row{
-		{"a", 9001, []mills{9001, 10000}, map[mills]mills{1000: 9001}, 0, 0, num("9.50"), []shop.Decimal{num("1.10")}, percent{num("0.05")}, fixed{num("9.5")}, money{num("9.5"), "EUR"}, big.NewInt(9), newYear.Add(-time.Minute)},
-		{"b", 30000, []mills{9000}, nil, 2, 1, num("10.000000000000000001"), nil, percent{num("0.2")}, fixed{num("10")}, money{num("10"), "USD"}, new(big.Int).Lsh(big.NewInt(1), 64), newYear},
+		{"a", 9001, []mills{9001, 10000}, map[mills]mills{1000: 9001}, 0, 0, num("9.50"), []shop.Decimal{num("1.10")}, percent{num("0.05")}, fixed{num("9.5")}, money{num("9.5"), "EUR"}, big.NewInt(9), newYear.Add(-time.Minute), 0},
+		{"b", 30000, []mills{9000}, nil, 2, 1, num("10.000000000000000001"), nil, percent{num("0.2")}, fixed{num("10")}, money{num("10"), "USD"}, new(big.Int).Lsh(big.NewInt(1), 64), newYear, 1},
 	}
 )
 
@@ -126,7 +137,7 @@ func TestComparisons(t *testing.T) {
 		"price": mills(9001), "high": level(2), "exact": num("9.5"), "rate": percent{num("0.1")}, "at": &newYear, "none": (*int)(nil),
 		"names": []string{"b"}, "empty": []mills(nil), "quote": `" || true || "`, "two": 2.0, "exacts": []shop.Decimal{num("9.5")}, "At": 1,
 		"ten": num("10"), "dear": mills(10000), "invalid": shop.NullDecimal{}, "bytes": []byte(nil), "rounded": fixed{num("9.504")},
-		"prices": []mills{9000, 10000}, "low": level(1), "coarse": fixed{num("10.001")},
+		"prices": []mills{9000, 10000}, "low": level(1), "coarse": fixed{num("10.001")}, "tolerance": "0.1",
 	})
 	require.NoError(t, err)
 	for filter, want := range map[string]string{
@@ -203,46 +214,52 @@ func TestComparisons(t *testing.T) {
 		`ByPrice.exists(k, k == "1.00" && ByPrice[k] > "9")`: "a",
 		`(Name == "a" ? Price : Exact) > "1"`:                "…would compare the text",
 
-		`Exact + Price > 100`:                        "…+ would get the text that Price is written as",
-		`Price + Exact > 100`:                        "…+ would get the text that Price is written as",
-		`Exact + price > 100`:                        "…+ would get the text that price is written as",
-		`price + dear > "1"`:                         "…+ would get the text that price is written as",
-		`Exact + "1" > 100`:                          "…+ would get the text that Exact is written as",
-		`Name == "b" && Level + "1" == "high1"`:      "b",
-		`Price + " " + Name == "9.00 a"`:             "a",
-		`Exact + Name == "9.5a"`:                     "a",
-		`Exact * 2 < exact + ten`:                    "a",
-		`Exact + size(Prices) * 2 == 13.5`:           "a",
-		`Exact + rounded == 19.004`:                  "a",
-		`size(Prices) * exact == 19`:                 "a",
-		`-Exact > -10 && -exact == -9.5`:             "a",
-		`exact < ten && price < dear && low < high`:  "a b",
-		`rounded < coarse && ten > price`:            "a b",
-		`ten == 10 && exact > 9 && ten in [10]`:      "a b",
-		`size(Prices) * 5 >= ten`:                    "a",
-		`price < "10.00"`:                            "…would compare the text that price is written as",
-		`prices[0] < prices[1]`:                      "…would compare the text",
-		`price == 9`:                                 "…the unit of 9 is unclear",
-		`price in prices && price == "9"`:            "a b",
-		`exacts.exists(e, e < 10)`:                   "a b",
-		`Price == Exact - 0.5`:                       "a",
-		`Price > exact`:                              "b",
-		`Fixed == size(Prices) + 9`:                  "b",
-		`(Name == "a" ? Exact : Big) == 9.5`:         "a",
-		`(Name == "a" ? 0 : Exact) + Exact > 20`:     "b",
-		`(Name == "a" ? Price : Fixed) == 10`:        "b",
-		`(Name == "a" ? Price : Fixed) == "9"`:       "a",
-		`(Name == "a" ? Price : Exact) + Exact > 1`:  "…+ would get the text",
-		`invalid == null || Exact > invalid`:         "a b",
-		`Exact == 0.1 * 95 && Fixed == 9.4 + 0.1`:    "a",
-		`Exact > size(Prices) * 4.7`:                 "a b",
-		`Exact == Rate * 2 - 0.5`:                    "a",
-		`Exact > -(9.4 + 0.1) * -1`:                  "b",
-		`Exact > "1" + "0"`:                          `…+ would join the texts "1" and "0"`,
-		`Level + Level == "x"`:                       "…is written as: say string(Level) for the text",
-		`(Price > price ? Price : Prices[0]) > "1"`:  "…say double((Price > price) ? Price : (Prices[0]))",
-		`Price in [Exact - 0.5] && Fixed in [Exact]`: "a",
-		`Name != bytes`:                              "a b",
+		`Exact + Price > 100`:                                  "…+ would get the text that Price is written as",
+		`Price + Exact > 100`:                                  "…+ would get the text that Price is written as",
+		`Exact + price > 100`:                                  "…+ would get the text that price is written as",
+		`price + dear > "1"`:                                   "…+ would get the text that price is written as",
+		`Exact + "1" > 100`:                                    "…+ would get the text that Exact is written as",
+		`Name == "b" && Level + "1" == "high1"`:                "b",
+		`Price + " " + Name == "9.00 a"`:                       "a",
+		`Exact + Name == "9.5a"`:                               "a",
+		`Exact * 2 < exact + ten`:                              "a",
+		`Exact + size(Prices) * 2 == 13.5`:                     "a",
+		`Exact + rounded == 19.004`:                            "a",
+		`size(Prices) * exact == 19`:                           "a",
+		`-Exact > -10 && -exact == -9.5`:                       "a",
+		`exact < ten && price < dear && low < high`:            "a b",
+		`rounded < coarse && ten > price`:                      "a b",
+		`ten == 10 && exact > 9 && ten in [10]`:                "a b",
+		`size(Prices) * 5 >= ten`:                              "a",
+		`price < "10.00"`:                                      "…would compare the text that price is written as",
+		`prices[0] < prices[1]`:                                "…would compare the text",
+		`price == 9`:                                           "…the unit of 9 is unclear",
+		`price in prices && price == "9"`:                      "a b",
+		`exacts.exists(e, e < 10)`:                             "a b",
+		`Price == Exact - 0.5`:                                 "a",
+		`Price > exact`:                                        "b",
+		`Fixed == size(Prices) + 9`:                            "b",
+		`(Name == "a" ? Exact : Big) == 9.5`:                   "a",
+		`(Name == "a" ? 0 : Exact) + Exact > 20`:               "b",
+		`(Name == "a" ? Price : Fixed) == 10`:                  "b",
+		`(Name == "a" ? Price : Fixed) == "9"`:                 "a",
+		`(Name == "a" ? Price : Exact) + Exact > 1`:            "…+ would get the text",
+		`invalid == null || Exact > invalid`:                   "a b",
+		`Exact == 0.1 * 95 && Fixed == 9.4 + 0.1`:              "a",
+		`Exact > size(Prices) * 4.7`:                           "a b",
+		`Exact == Rate * 2 - 0.5`:                              "a",
+		`Exact > -(9.4 + 0.1) * -1`:                            "b",
+		`Exact > "1" + "0"`:                                    `…+ would join the texts "1" and "0"`,
+		`Level + Level == "x"`:                                 "…is written as: say string(Level) for the text",
+		`(Price > price ? Price : Prices[0]) > "1"`:            "…say double((Price > price) ? Price : (Prices[0]))",
+		`Price in [Exact - 0.5] && Fixed in [Exact]`:           "a",
+		`Big + Big > 20 && Big * Exact > 100`:                  "b",
+		`Exact + tolerance == 9.6`:                             "a",
+		`Exact < (Name == "a" ? "9" : "1") + "0"`:              "…+ would join the texts",
+		`Exact > 19 / 2.0`:                                     "b",
+		`Exact == (Name == "a" ? 0.0 : 10.000000000000000001)`: "b",
+		`"1" in ByPrice && ByPrice == {"1.00": "9"}`:           "a",
+		`Name != bytes`:                                        "a b",
 	} {
 		expect(t, want, run(t, execution.Selection{Where: filter, Args: args}, rows...), filter)
 	}
@@ -258,6 +275,19 @@ func TestStrictSelectionsRefuseUnknownTexts(t *testing.T) {
 		`"nine" != Price`:         `…Price is never "nine": `,
 		`Price in ["9", "9.004"]`: `…Price is never "9.004": its value is shown as "9.00"`,
 		`string(Price) == "nine"`: "",
+
+		`"nine" in Prices`:                               `…Prices is never "nine": `,
+		`Prices == ["nine"]`:                             `…Prices is never "nine": `,
+		`"nine" in ByPrice`:                              `…ByPrice is never "nine": `,
+		`has(ByPrice.nine)`:                              `…ByPrice is never "nine": `,
+		`ByPrice.exists(k, k == "nine")`:                 `…k is never "nine": `,
+		`Price in {"nine": 1}`:                           `…Price is never "nine": `,
+		`Price == (Name == "a" ? "9" : "nine")`:          `…Price is never "nine": `,
+		`(Name == "a" ? Price : "none") == "none"`:       "b",
+		`"a" in [Price, Name]`:                           "a",
+		`Mood == "sad" || ["glad"].exists(m, m == Mood)`: "a b",
+		`["cross"].exists(m, m == Mood)`:                 `…Mood is never "cross": `,
+		`Mood >= "cross"`:                                `…Mood is never "cross": `,
 	} {
 		expect(t, want, run(t, execution.Selection{Where: filter, Strict: true}, rows...), filter)
 	}

@@ -11,6 +11,7 @@ import (
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/operators"
+	"cel.dev/cel-go/common/overloads"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
@@ -39,6 +40,7 @@ type rewriter struct {
 type loop struct {
 	form     *jsonvalue.Form
 	hasViews bool              // it ranges over a field's list of a coded type
+	sources  []ast.Expr        // of the values that it ranges over
 	uses     map[ast.Expr]view // the view that each use needs
 }
 
@@ -83,6 +85,8 @@ func (r *rewriter) walk(e ast.Expr, vars scope) (f *jsonvalue.Form) {
 		of := r.walk(e.AsSelect().Operand(), vars)
 		if !e.AsSelect().IsTestOnly() {
 			f = member(of, e.AsSelect().FieldName())
+		} else if of != nil && of.Is == jsonvalue.Map {
+			r.requireText(e, e.AsSelect().Operand(), r.types.coded[of.Key], types.String(e.AsSelect().FieldName()))
 		}
 	case ast.ListKind:
 		f = &jsonvalue.Form{Is: jsonvalue.List, Elem: r.either(r.walkAll(e.AsList().Elements(), vars))}
@@ -146,6 +150,7 @@ func (r *rewriter) comprehension(c ast.ComprehensionExpr, vars scope) *jsonvalue
 			each.form = of.Key
 		}
 	}
+	each.sources = sources(c.IterRange(), true)
 	result := &loop{form: r.walk(c.AccuInit(), vars), uses: map[ast.Expr]view{}}
 	inner := maps.Clone(vars)
 	inner[c.IterVar()], inner[c.AccuVar()] = each, result
@@ -181,6 +186,10 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 		r.membership(e)
 	case operators.Index:
 		return member(forms[0], "")
+	case overloads.TypeConvertDyn:
+		if isDyn(e) && r.types.coded[innermost(forms[0])] != nil {
+			return forms[0]
+		}
 	case operators.Conditional:
 		return r.either(forms[1:])
 	case operators.Negate:

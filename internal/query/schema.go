@@ -3,6 +3,7 @@
 package query
 
 import (
+	"encoding/json"
 	"fmt"
 	"iter"
 	"maps"
@@ -104,14 +105,21 @@ func newSchema(form *jsonvalue.Form, entity string) *schema {
 	s.env = sync.OnceValues(s.newEnv)
 	s.celType(form)
 	byType := map[reflect.Type]*coded{}
+	of := func(t reflect.Type) *coded {
+		if byType[t] == nil {
+			byType[t] = codedOf(t)
+		}
+		return byType[t]
+	}
 	for f := range s.celTypes {
 		if f.Type == nil || f == form {
 			continue
 		}
-		if byType[f.Type] == nil {
-			byType[f.Type] = codedOf(f.Type)
+		s.coded[f] = of(f.Type)
+		hasCodedKeys := f.Is == jsonvalue.Map && f.Key.Coded
+		if hasCodedKeys && !implements[json.Marshaler](f.Type.Key()) { // keys only use MarshalText
+			s.coded[f.Key] = of(f.Type.Key())
 		}
-		s.coded[f] = byType[f.Type]
 		s.references[f] = f.Type.Kind() != reflect.Interface && refs.Is(f.Type)
 	}
 	return s

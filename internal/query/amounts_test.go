@@ -1,0 +1,80 @@
+// This file tests each operator with each kind of amount, against arithmetic on integers.
+
+package query
+
+import (
+	"fmt"
+	"math/big"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+// tenths is an amount in another unit than that of all fields.
+type tenths int
+
+func (x tenths) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%.3f", float64(x)/10), nil }
+
+func TestAmountsGiveTheRightAnswerOrARefusal(t *testing.T) {
+	state := &row{
+		Name: "a", Price: 9500, Prices: []mills{10000}, Exact: num("9.5"), Fixed: fixed{num("10")}, Big: big.NewInt(10),
+	}
+	args, err := Args(codec, map[string]any{
+		"price": mills(10000), "exact": num("10.0"), "big": big.NewInt(10), "tenths": tenths(95), "text": "9.5",
+	})
+	require.NoError(t, err)
+	// The values are in tenths. Only the first two groups have types that make them amounts.
+	fields := map[string]int{"Price": 95, "Prices[0]": 100, "Exact": 95, "Fixed": 100, "Big": 100}
+	typed := map[string]int{"price": 100, "exact": 100, "tenths": 95}
+	plain := map[string]int{"big": 100, "text": 95, `"10.0"`: 100, "9.5": 95, "(0.1 * 3 + 9.2)": 95}
+
+	equal := func(a, b int) bool { return a == b }
+	less := func(a, b int) bool { return a < b }
+	forms := map[string]func(a, b int) bool{
+		`A == B`:                           equal,
+		`!(A != B)`:                        equal,
+		`A in [B]`:                         equal,
+		`A in [B, Exact * 7]`:              equal,
+		`A in [Fixed, B]`:                  func(a, b int) bool { return a == b || a == 100 },
+		`[A] == [B]`:                       equal,
+		`{"k": A} == {"k": B}`:             equal,
+		`A == (Name == "a" ? B : B)`:       equal,
+		`dyn(A) == dyn(B)`:                 equal,
+		`[A].exists(a, a == B)`:            equal,
+		`A < B`:                            less,
+		`dyn(A) < dyn(B)`:                  less,
+		`A < (Name == "a" ? B : B)`:        less,
+		`-A > -B`:                          less,
+		`Exact * 2 == A + B`:               func(a, b int) bool { return a+b == 190 },
+		`(Name == "a" ? A : B) == Fixed`:   func(a, _ int) bool { return a == 100 },
+		`Price in (Name == "" ? [] : [A])`: func(a, _ int) bool { return a == 95 },
+	}
+	check := func(a, b string, x, y int, mustRun bool) {
+		for form, want := range forms {
+			filter := strings.NewReplacer("A", a, "B", b).Replace(form)
+			got := run(t, execution.Selection{Where: filter, Args: args}, state)
+			isRefused := got != "a" && got != ""
+			isTestOfEquality := !strings.ContainsAny(form, "<>+")
+			assert.NotContains(t, got, "a fault in sfc")
+			assert.False(t, isRefused && mustRun && isTestOfEquality, "%s: %s", filter, got)
+			assert.True(t, isRefused || (got == "a") == want(x, y), "%s gives %q", filter, got)
+		}
+	}
+	for a, x := range fields {
+		for i, others := range []map[string]int{fields, typed, plain} {
+			for b, y := range others {
+				check(a, b, x, y, i < 2)
+				check(b, a, y, x, i < 2)
+			}
+		}
+	}
+	for a, x := range typed {
+		for b, y := range typed {
+			check(a, b, x, y, true)
+		}
+	}
+}
