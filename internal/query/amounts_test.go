@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
@@ -76,5 +77,36 @@ func TestAmountsGiveTheRightAnswerOrARefusal(t *testing.T) {
 		for b, y := range typed {
 			check(a, b, x, y, true)
 		}
+	}
+}
+
+// version is shown like a number, but 1.1 and 1.10 differ.
+type version int
+
+func (v version) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%d.%d", v/100, v%100), nil }
+
+type hexID int
+
+func (id hexID) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%x", int(id)), nil }
+
+func TestTextsThatOnlyLookLikeNumbers(t *testing.T) {
+	type state struct {
+		Version version
+		ID      hexID
+	}
+	ty := &runner.EntityType{Name: "T", New: func() any { return new(state) }}
+	args, err := Args(codec, map[string]any{"first": version(101), "tenth": version(110), "all": []version{110}})
+	require.NoError(t, err)
+	for filter, want := range map[string]int{
+		`["1.1"].exists(v, v == Version)`:  1,
+		`["1.10"].exists(v, v == Version)`: 0,
+		`["1e2"].exists(id, id == ID)`:     0,
+		`all.exists(v, v == Version)`:      0,
+		`first == tenth`:                   0,
+	} {
+		p, fail := NewPicker(codec, ty, execution.Selection{Where: filter, Args: args, KeysOnly: true}, new(Work))
+		require.Nil(t, fail)
+		require.NoError(t, p.Take(t.Context(), "a", &state{101, 0x100}))
+		assert.Len(t, p.found.Entities, want, filter)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/operators"
+	"cel.dev/cel-go/common/overloads"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 )
@@ -19,7 +20,8 @@ func (r *rewriter) arithmetic(call ast.Expr) bool {
 	x, y := r.operands(call)
 	op, c := call.AsCall().FunctionName(), r.codedType(x)
 	// CEL can calculate with what JSON shows as a number, but cannot add two values of unknown types.
-	meetsDecimal := r.isTerm(x) && r.isTerm(y) && (op == operators.Add || !r.isShownAsNumber(y))
+	areDecimals := r.isTerm(x) && r.isTerm(y) && !isBareNumber(y)
+	meetsDecimal := areDecimals && (op == operators.Add || !r.isShownAsNumber(y))
 	if !c.isOrdered() || r.isShownAsNumber(x) && !meetsDecimal {
 		return false
 	}
@@ -96,6 +98,46 @@ func (r *rewriter) calculateExactly(e ast.Expr) {
 		}
 	}
 	e.SetKindCase(factory.NewCall(0, calculateFunction, r.literal(types.String(op)), args[0], args[1]))
+}
+
+// divideConstants makes a division of constants keep its fraction if one of them is a float, as in
+// Go. [rewriter.retype] would otherwise make 1 / 2.0 a division of integers.
+func (r *rewriter) divideConstants(operands []ast.Expr) {
+	xs, isX := floatsIn(operands[0])
+	ys, isY := floatsIn(operands[1])
+	if !isX || !isY || len(xs)+len(ys) == 0 {
+		return
+	}
+	for i, floats := range [][]ast.Expr{xs, ys} {
+		if len(floats) == 0 {
+			r.wrap(operands[i], overloads.TypeConvertDouble)
+		}
+		for _, e := range floats {
+			info := r.literals[e.ID()]
+			info.isFloat = true
+			r.literals[e.ID()] = info
+		}
+	}
+}
+
+// floatsIn returns the floats in e, if e only calculates with numeric literals.
+func floatsIn(e ast.Expr) (floats []ast.Expr, isConstant bool) {
+	switch e.AsCall().FunctionName() {
+	case operators.Add, operators.Subtract, operators.Multiply, operators.Divide, operators.Modulo,
+		operators.Negate, overloads.TypeConvertDouble:
+		for _, arg := range e.AsCall().Args() {
+			more, ok := floatsIn(arg)
+			if !ok {
+				return nil, false
+			}
+			floats = append(floats, more...)
+		}
+		return floats, true
+	}
+	if _, isFloat := e.AsLiteral().(types.Double); isFloat {
+		return []ast.Expr{e}, true
+	}
+	return nil, isBareNumber(e)
 }
 
 // isUnknownCalculation reports whether a call only calculates with literals and with arguments whose

@@ -63,10 +63,8 @@ func (r *rewriter) retype(issues *cel.Issues, tried map[int64]int) bool {
 			continue
 		}
 		tried[e.ExprID]++
-		isConstant := !slices.ContainsFunc(x.AsCall().Args(), isNoLiteral)
 		for _, literal := range literals(x.AsCall()) {
-			isFloat := isConstant && literal.AsLiteral().Type() == types.DoubleType // 1 / 2.0 is 0.5
-			if isFloat && x.AsCall().FunctionName() == operators.Divide || r.literals[literal.ID()].isFloat {
+			if r.literals[literal.ID()].isFloat {
 				continue
 			}
 			convert(literal, numeric[tried[e.ExprID]%len(numeric)])

@@ -117,11 +117,38 @@ func (c *coded) sample() (f format) {
 		}
 		_, f.number = parseDecimal(string(text))
 		f.text = text[0] == '"'
-		_, isNumeral := parseDecimal(unquoted(text))
-		f.amount = isNumeral || c.kind == decimalKind
 		f.exact = f.exact && x.Equal(types.String(unquoted(text))) == types.True
 	}
+	f.amount = c.kind == decimalKind || c.showsNumerals()
 	return f
+}
+
+// showsNumerals reports whether the marshaler shows greater values as greater numbers. That is not
+// so for a hexadecimal id, or for a version that has both "0.1" and "0.10".
+func (c *coded) showsNumerals() bool {
+	var last decimal
+	var lastText string
+	for _, n := range []types.Int{0, 1, 10, 100, 1000} {
+		shown, err := c.show(n)
+		if err != nil || string(shown) == lastText { // it may not fit, or be rounded
+			continue
+		}
+		d, isNumeral := parseDecimal(unquoted(shown))
+		if !isNumeral || lastText != "" && d.Compare(last) != types.IntOne {
+			return false
+		}
+		last, lastText = d, string(shown)
+	}
+	return lastText != ""
+}
+
+// readsAnyText reports whether the unmarshaler takes an unknown text for a value, without an error.
+func (c *coded) readsAnyText() bool {
+	if c.typ == nil || !c.reads {
+		return false
+	}
+	_, err := c.read("no such text")
+	return err == nil
 }
 
 // isOrdered reports whether queries can order a type by its Go values. The marshaler of a string may

@@ -132,7 +132,7 @@ func (r *rewriter) ordering(call ast.Expr) {
 			r.fail(call, "%s cannot be compared with %s: %v", r.name(x), r.name(y), err)
 			return
 		}
-		if isText && !isTyped && !c.isAmount() { // an unmarshaler may take any text for its zero value
+		if !isTyped && r.strict && c.readsAnyText() {
 			r.requireText(call, x, c, y.AsLiteral())
 		}
 		r.useGoValue(x)

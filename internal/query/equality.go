@@ -77,8 +77,7 @@ func (t term) isConstant() bool { return t.Kind() == ast.LiteralKind }
 func (r *rewriter) terms(e ast.Expr, keys bool) (list []term) {
 	for _, source := range sources(e, keys) {
 		f := r.forms[source.ID()]
-		isKeyed := keys && f != nil && f.Is == jsonvalue.Map && r.forms[e.ID()].Is == jsonvalue.Map
-		if isKeyed {
+		if keys && f != nil && f.Is == jsonvalue.Map {
 			f = f.Key
 		}
 		f = innermost(f)
@@ -129,10 +128,22 @@ func (r *rewriter) membership(call ast.Expr) {
 // matchTexts rewrites a test of equality that compares what JSON shows. xs and ys are its operands.
 func (r *rewriter) matchTexts(call ast.Expr, xs, ys []term) {
 	all := slices.Concat(xs, ys)
-	byNumerals := r.respellOrNormalize(all)
-	r.checkConstants(call, xs, ys)
-	r.checkConstants(call, ys, xs)
-	if !byNumerals {
+	m := r.mixOf(all)
+	var respelled, normalize bool
+	switch {
+	case m.amount == nil || m.amount == opaqueType && m.hasText:
+		normalize = m.hasArgument && !m.hasText && !r.areArgumentsOfOneType(all)
+	case m.hasOtherNumber:
+		normalize = true
+	default:
+		respelled, normalize = r.respellAll(m.amount, all)
+	}
+	if m.hasText && (respelled || normalize) { // The text "1.1" must not equal "1.10".
+		r.fail(call, "%s would compare amounts and other texts at once: write a comparison for each", symbol(call.AsCall().FunctionName()))
+	}
+	r.checkConstants(call, xs, ys, normalize)
+	r.checkConstants(call, ys, xs, normalize)
+	if !normalize {
 		return
 	}
 	for _, operand := range call.AsCall().Args() {
@@ -141,46 +152,53 @@ func (r *rewriter) matchTexts(call ast.Expr, xs, ys []term) {
 	}
 }
 
-// respellOrNormalize respells the constants among some terms, if that makes equal amounts have equal
-// texts. If not, it reports that the numerals must be normalized at run time.
-func (r *rewriter) respellOrNormalize(all []term) (normalize bool) {
-	var only *coded // the type of the amounts that are no arguments
-	var hasArgument, hasText, hasOther bool
-	for _, t := range all {
-		isText := t.form != nil && t.form.Is == jsonvalue.Text || r.isText(t.Expr)
-		switch {
-		case t.isConstant():
-			hasArgument = hasArgument || t.coded != nil
-		case t.coded.isAmount():
-			isMixed := t.coded.typ == nil || only != nil && only != t.coded
-			hasOther = hasOther || isMixed
-			only = t.coded
-		case isText:
-			hasText = true
-		default:
-			hasOther = true
-		}
-	}
-	switch {
-	case only == nil: // a field with a plain text or an enumeration keeps its index
-		return hasArgument && !hasText && !slices.ContainsFunc(all, isOwnType)
-	case hasOther:
-		return true
-	}
-	for _, t := range all {
-		if !t.isConstant() {
-			continue
-		}
-		_, isNumeral := r.numeral(t.Expr)
-		goType := r.literals[t.ID()].goType
-		isForeign := isNumeral && goType != "" && goType != only.typ.String()
-		respelled := r.respell(only, t.Expr)
-		normalize = normalize || isForeign && !respelled
-	}
-	return normalize
+// A mix says what kinds of terms the operands of a comparison have.
+type mix struct {
+	amount         *coded // the type of an amount that is no constant
+	hasOtherNumber bool   // an amount of another or unknown type, or what may be a number
+	hasArgument    bool   // a constant of a coded type
+	hasText        bool   // a text that is neither an amount nor a constant
 }
 
-func isOwnType(t term) bool { return t.coded != nil && !t.isConstant() }
+func (r *rewriter) mixOf(all []term) (m mix) {
+	for _, t := range all {
+		switch {
+		case t.isConstant():
+			m.hasArgument = m.hasArgument || t.coded != nil
+		case t.coded.isAmount():
+			isOther := t.coded.typ == nil || m.amount != nil && m.amount != t.coded
+			m.hasOtherNumber = m.hasOtherNumber || isOther
+			m.amount = t.coded
+		case t.coded != nil, t.form != nil && t.form.Is == jsonvalue.Text, r.isText(t.Expr):
+			m.hasText = true
+		case t.form == nil || t.form.Is != jsonvalue.Bool:
+			m.hasOtherNumber = true
+		}
+	}
+	return m
+}
+
+func (r *rewriter) areArgumentsOfOneType(all []term) bool {
+	return !slices.ContainsFunc(all, func(t term) bool {
+		return r.literals[t.ID()].goType != r.literals[all[0].ID()].goType
+	})
+}
+
+// respellAll respells the constants among some terms for type c, and reports whether one has changed.
+// isLeft reports that c has no text for an amount of another type.
+func (r *rewriter) respellAll(c *coded, all []term) (hasChanged, isLeft bool) {
+	for _, t := range all {
+		before, goType := t.AsLiteral(), r.literals[t.ID()].goType
+		_, isNumeral := r.numeral(t.Expr)
+		if !isNumeral {
+			continue
+		}
+		found := r.respell(c, t.Expr)
+		hasChanged = hasChanged || t.AsLiteral() != before
+		isLeft = isLeft || !found && goType != "" && goType != c.typ.String()
+	}
+	return hasChanged, isLeft
+}
 
 // respell replaces a numeral with the text that type c shows for the same number: "12.5" with
 // "12.50". It returns false if it finds no such text.
@@ -217,31 +235,28 @@ func (r *rewriter) respell(c *coded, e ast.Expr) bool {
 }
 
 // checkConstants refuses the constants among ys that the coded values among xs can never equal.
-func (r *rewriter) checkConstants(call ast.Expr, xs, ys []term) {
+// normalized says that numerals need not be spelled as the type shows them.
+func (r *rewriter) checkConstants(call ast.Expr, xs, ys []term, normalized bool) {
 	at := slices.IndexFunc(xs, func(t term) bool { return t.coded != nil })
 	if at < 0 {
 		return
 	}
 	x := xs[at]
-	for _, t := range xs {
-		if !t.isConstant() && t.coded != x.coded {
-			return
-		}
+	hasOtherType := slices.ContainsFunc(xs, func(t term) bool { return !t.isConstant() && t.coded != x.coded })
+	if hasOtherType {
+		return
 	}
+	// As in `(Paid ? Status : "none") == "none"`, a constant may be meant for another constant.
+	hasPlaceholder := slices.ContainsFunc(xs, term.isConstant)
 	for _, y := range ys {
-		if x.form == innermost(r.forms[x.ID()]) && !x.coded.isExact() {
+		isKey := x.form != innermost(r.forms[x.ID()])
+		if !isKey && !x.coded.isExact() {
 			r.refuseBareNumber(call, x.Expr, y.Expr)
 		}
-		constants := []ast.Expr{y.Expr}
-		if l := r.loops[y.ID()]; l != nil {
-			constants = l.sources
-		}
-		for _, e := range constants {
-			isBeside := slices.ContainsFunc(xs, func(t term) bool { return t.AsLiteral() == e.AsLiteral() })
-			isUnspelled := e != y.Expr && x.coded.isAmount()
-			if !isBeside && !isUnspelled && r.literals[e.ID()].goValue == nil {
-				r.requireText(call, x.Expr, x.coded, e.AsLiteral())
-			}
+		_, isNumeral := r.numeral(y.Expr)
+		isValid := r.literals[y.ID()].goValue != nil || normalized && isNumeral
+		if !isValid && !hasPlaceholder {
+			r.requireText(call, x.Expr, x.coded, y.AsLiteral())
 		}
 	}
 }
@@ -250,7 +265,7 @@ func (r *rewriter) checkConstants(call ast.Expr, xs, ys []term) {
 // text is compared with x, or with a part of x.
 func (r *rewriter) requireText(at, x ast.Expr, c *coded, constant ref.Val) {
 	text, isText := constant.(types.String)
-	canCheck := c != nil && c.typ != nil && c.reads
+	canCheck := c.isOrdered() && c.typ != nil && c.reads // the unmarshaler of a string may refuse a mask
 	if !r.strict || !isText || !canCheck {
 		return
 	}

@@ -40,7 +40,6 @@ type rewriter struct {
 type loop struct {
 	form     *jsonvalue.Form
 	hasViews bool              // it ranges over a field's list of a coded type
-	sources  []ast.Expr        // of the values that it ranges over
 	uses     map[ast.Expr]view // the view that each use needs
 }
 
@@ -150,7 +149,6 @@ func (r *rewriter) comprehension(c ast.ComprehensionExpr, vars scope) *jsonvalue
 			each.form = of.Key
 		}
 	}
-	each.sources = sources(c.IterRange(), true)
 	result := &loop{form: r.walk(c.AccuInit(), vars), uses: map[ast.Expr]view{}}
 	inner := maps.Clone(vars)
 	inner[c.IterVar()], inner[c.AccuVar()] = each, result
@@ -192,6 +190,8 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 		}
 	case operators.Conditional:
 		return r.either(forms[1:])
+	case operators.Divide:
+		r.divideConstants(c.Args())
 	case operators.Negate:
 		if rewritten := r.negation(e); rewritten {
 			return exactForm
