@@ -89,10 +89,21 @@ type hexID int
 
 func (id hexID) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%x", int(id)), nil }
 
+// charge is an amount, although not all of its texts are numerals.
+type charge int
+
+func (c charge) MarshalText() ([]byte, error) {
+	if c == 0 || c > 999 {
+		return []byte("ask"), nil
+	}
+	return fmt.Appendf(nil, "%d.00", c), nil
+}
+
 func TestTextsThatOnlyLookLikeNumbers(t *testing.T) {
 	type state struct {
 		Version version
 		ID      hexID
+		Charge  charge
 	}
 	ty := &runner.EntityType{Name: "T", New: func() any { return new(state) }}
 	args, err := Args(codec, map[string]any{"first": version(101), "tenth": version(110), "all": []version{110}})
@@ -102,11 +113,12 @@ func TestTextsThatOnlyLookLikeNumbers(t *testing.T) {
 		`["1.10"].exists(v, v == Version)`: 0,
 		`["1e2"].exists(id, id == ID)`:     0,
 		`all.exists(v, v == Version)`:      0,
+		`["7"].exists(c, c == Charge)`:     1,
 		`first == tenth`:                   0,
 	} {
 		p, fail := NewPicker(codec, ty, execution.Selection{Where: filter, Args: args, KeysOnly: true}, new(Work))
 		require.Nil(t, fail)
-		require.NoError(t, p.Take(t.Context(), "a", &state{101, 0x100}))
+		require.NoError(t, p.Take(t.Context(), "a", &state{101, 0x100, 7}))
 		assert.Len(t, p.found.Entities, want, filter)
 	}
 }

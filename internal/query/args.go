@@ -125,6 +125,7 @@ type literalInfo struct {
 	goValue any    // the member $go
 	goType  string // the member $type
 
+	exact      *decimal // of a float that was calculated, if it is known
 	isArgument bool
 	isFloat    bool // it never becomes an integer, so 1 / x is no integer division
 }

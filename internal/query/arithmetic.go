@@ -8,7 +8,6 @@ import (
 
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/operators"
-	"cel.dev/cel-go/common/overloads"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 )
@@ -98,46 +97,6 @@ func (r *rewriter) calculateExactly(e ast.Expr) {
 		}
 	}
 	e.SetKindCase(factory.NewCall(0, calculateFunction, r.literal(types.String(op)), args[0], args[1]))
-}
-
-// divideConstants makes a division of constants keep its fraction if one of them is a float, as in
-// Go. [rewriter.retype] would otherwise make 1 / 2.0 a division of integers.
-func (r *rewriter) divideConstants(operands []ast.Expr) {
-	xs, isX := floatsIn(operands[0])
-	ys, isY := floatsIn(operands[1])
-	if !isX || !isY || len(xs)+len(ys) == 0 {
-		return
-	}
-	for i, floats := range [][]ast.Expr{xs, ys} {
-		if len(floats) == 0 {
-			r.wrap(operands[i], overloads.TypeConvertDouble)
-		}
-		for _, e := range floats {
-			info := r.literals[e.ID()]
-			info.isFloat = true
-			r.literals[e.ID()] = info
-		}
-	}
-}
-
-// floatsIn returns the floats in e, if e only calculates with numeric literals.
-func floatsIn(e ast.Expr) (floats []ast.Expr, isConstant bool) {
-	switch e.AsCall().FunctionName() {
-	case operators.Add, operators.Subtract, operators.Multiply, operators.Divide, operators.Modulo,
-		operators.Negate, overloads.TypeConvertDouble:
-		for _, arg := range e.AsCall().Args() {
-			more, ok := floatsIn(arg)
-			if !ok {
-				return nil, false
-			}
-			floats = append(floats, more...)
-		}
-		return floats, true
-	}
-	if _, isFloat := e.AsLiteral().(types.Double); isFloat {
-		return []ast.Expr{e}, true
-	}
-	return nil, isBareNumber(e)
 }
 
 // isUnknownCalculation reports whether a call only calculates with literals and with arguments whose

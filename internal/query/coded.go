@@ -117,29 +117,31 @@ func (c *coded) sample() (f format) {
 		}
 		_, f.number = parseDecimal(string(text))
 		f.text = text[0] == '"'
+		_, isNumeral := parseDecimal(unquoted(text))
+		f.amount = isNumeral || c.kind == decimalKind
 		f.exact = f.exact && x.Equal(types.String(unquoted(text))) == types.True
 	}
-	f.amount = c.kind == decimalKind || c.showsNumerals()
+	f.amount = f.amount && (c.kind == decimalKind || !c.spellsANumberTwice())
 	return f
 }
 
-// showsNumerals reports whether the marshaler shows greater values as greater numbers. That is not
-// so for a hexadecimal id, or for a version that has both "0.1" and "0.10".
-func (c *coded) showsNumerals() bool {
-	var last decimal
-	var lastText string
-	for _, n := range []types.Int{0, 1, 10, 100, 1000} {
+// spellsANumberTwice reports whether two texts of the type differ although their numbers do not, as
+// the versions "0.1" and "0.10" or the hexadecimal ids "100" and "1e2". Such a type is no amount.
+func (c *coded) spellsANumberTwice() bool {
+	texts := map[string]string{} // by their numbers
+	for _, n := range []types.Int{1, 10, 100, 1000, 0x100, 0x1e2, 0xa00, 0x10000, 0xa0000} {
 		shown, err := c.show(n)
-		if err != nil || string(shown) == lastText { // it may not fit, or be rounded
+		number, isNumeral := parseDecimal(unquoted(shown))
+		if err != nil || !isNumeral {
 			continue
 		}
-		d, isNumeral := parseDecimal(unquoted(shown))
-		if !isNumeral || lastText != "" && d.Compare(last) != types.IntOne {
-			return false
+		key := string(number.appendKey(nil))
+		if text, known := texts[key]; known && text != string(shown) {
+			return true
 		}
-		last, lastText = d, string(shown)
+		texts[key] = string(shown)
 	}
-	return lastText != ""
+	return false
 }
 
 // readsAnyText reports whether the unmarshaler takes an unknown text for a value, without an error.

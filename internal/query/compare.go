@@ -90,6 +90,9 @@ func (r *rewriter) numeral(e ast.Expr) (decimal, bool) {
 	if !isFloat {
 		return toDecimal(e.AsLiteral())
 	}
+	if exact := r.literals[e.ID()].exact; exact != nil {
+		return *exact, true
+	}
 	digits := r.literals[e.ID()].digits
 	text := []rune(r.text)
 	if at, ok := r.ast.SourceInfo().GetOffsetRange(e.ID()); ok && digits == "" && int(at.Stop) <= len(text) {
@@ -132,7 +135,7 @@ func (r *rewriter) ordering(call ast.Expr) {
 			r.fail(call, "%s cannot be compared with %s: %v", r.name(x), r.name(y), err)
 			return
 		}
-		if !isTyped && r.strict && c.readsAnyText() {
+		if r.strict && !isTyped && !c.isAmount() && c.readsAnyText() {
 			r.requireText(call, x, c, y.AsLiteral())
 		}
 		r.useGoValue(x)

@@ -260,10 +260,13 @@ func TestComparisons(t *testing.T) {
 		`[Name, Price] == ["a", "9.00"]`:                                        "a",
 		`[Name, Price] == ["1.1", "9.00"]`:                                      "…would compare amounts and other texts at once",
 		`Name in [Price, Exact]`:                                                "…would compare amounts and other texts at once",
+		`Exact == 0.95 / 0.1 && Exact > 1 / 3.0 && Exact < 1 / 0.0`:             "a",
+		`size(Prices) == 4 / 2.0 && size(Prices) > 1 - 2.0`:                     "a",
+		`double(Price) == 0.5 * (9 + 9)`:                                        "a",
 		`Exact > 19 / 2.0`:                                                      "b",
 		`Exact == (Name == "a" ? 0.0 : 10.000000000000000001)`:                  "b",
 		`"1" in ByPrice && ByPrice == {"1.00": "9"}`:                            "a",
-		`Name != bytes`:                                                         "a b",
+		`Name != bytes`: "a b",
 	} {
 		expect(t, want, run(t, execution.Selection{Where: filter, Args: args}, rows...), filter)
 	}

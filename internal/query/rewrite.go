@@ -173,6 +173,9 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 		e.SetKindCase(factory.NewIdent(0, unknownName))
 		return nil
 	}
+	if folded := r.fold(e); folded {
+		return nil
+	}
 	switch c.FunctionName() {
 	case operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals:
 		r.refuseTime(e)
@@ -190,8 +193,6 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 		}
 	case operators.Conditional:
 		return r.either(forms[1:])
-	case operators.Divide:
-		r.divideConstants(c.Args())
 	case operators.Negate:
 		if rewritten := r.negation(e); rewritten {
 			return exactForm
