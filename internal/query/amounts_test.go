@@ -5,6 +5,7 @@ package query
 import (
 	"fmt"
 	"math/big"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -99,26 +100,65 @@ func (c charge) MarshalText() ([]byte, error) {
 	return fmt.Appendf(nil, "%d.00", c), nil
 }
 
+// month is shown like a number, but 2024.1 and 2024.10 differ.
+type month int
+
+func (m month) MarshalText() ([]byte, error) {
+	return fmt.Appendf(nil, "%d.%d", 2024+m/12, m%12+1), nil
+}
+
+type shortID int
+
+func (id shortID) MarshalText() ([]byte, error) { return strconv.AppendInt(nil, int64(id), 36), nil }
+
+// micros is an amount, although its smallest values are no numerals.
+type micros int
+
+func (m micros) MarshalText() ([]byte, error) {
+	if m < 10_000 {
+		return []byte("<0.01"), nil
+	}
+	return fmt.Appendf(nil, "%.2f", float64(m)/1e6), nil
+}
+
+// stage is no amount, although it shows unknown values as numerals.
+type stage int
+
+func (s stage) MarshalText() ([]byte, error) {
+	if s <= 1 {
+		return []byte("new"), nil
+	}
+	return strconv.AppendInt(nil, int64(s), 10), nil
+}
+
 func TestTextsThatOnlyLookLikeNumbers(t *testing.T) {
 	type state struct {
 		Version version
 		ID      hexID
 		Charge  charge
+		Month   month
+		Short   shortID
+		Micros  micros
+		Stage   stage
 	}
 	ty := &runner.EntityType{Name: "T", New: func() any { return new(state) }}
 	args, err := Args(codec, map[string]any{"first": version(101), "tenth": version(110), "all": []version{110}})
 	require.NoError(t, err)
 	for filter, want := range map[string]int{
-		`["1.1"].exists(v, v == Version)`:  1,
-		`["1.10"].exists(v, v == Version)`: 0,
-		`["1e2"].exists(id, id == ID)`:     0,
-		`all.exists(v, v == Version)`:      0,
-		`["7"].exists(c, c == Charge)`:     1,
-		`first == tenth`:                   0,
+		`["1.1"].exists(v, v == Version)`:   1,
+		`["1.10"].exists(v, v == Version)`:  0,
+		`["1e2"].exists(id, id == ID)`:      0,
+		`all.exists(v, v == Version)`:       0,
+		`["7"].exists(c, c == Charge)`:      1,
+		`["2024.10"].exists(m, m == Month)`: 0,
+		`["1e2"].exists(id, id == Short)`:   0,
+		`Micros == Charge`:                  1,
+		`["7.0"].exists(s, s == Stage)`:     0,
+		`first == tenth`:                    0,
 	} {
 		p, fail := NewPicker(codec, ty, execution.Selection{Where: filter, Args: args, KeysOnly: true}, new(Work))
 		require.Nil(t, fail)
-		require.NoError(t, p.Take(t.Context(), "a", &state{101, 0x100, 7}))
+		require.NoError(t, p.Take(t.Context(), "a", &state{101, 0x100, 7, 0, 36 * 36, 7e6, 7}))
 		assert.Len(t, p.found.Entities, want, filter)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/big"
 	"reflect"
 	"slices"
 	"strconv"
@@ -125,7 +126,8 @@ type literalInfo struct {
 	goValue any    // the member $go
 	goType  string // the member $type
 
-	exact      *decimal // of a float that was calculated, if it is known
+	exact      *big.Rat // of a number that was calculated, if it is known
+	isInteger  bool     // also if it has more than 64 bits, so that the literal is a float
 	isArgument bool
 	isFloat    bool // it never becomes an integer, so 1 / x is no integer division
 }
@@ -188,7 +190,8 @@ func (r *rewriter) setValue(e ast.Expr, value any, depth int) error {
 		return r.setObject(e, v, depth)
 	default:
 		digits, _ := v.(json.Number)
-		r.literals[e.ID()] = literalInfo{digits: string(digits), isArgument: true}
+		isInteger := digits != "" && !strings.ContainsAny(string(digits), ".eE")
+		r.literals[e.ID()] = literalInfo{digits: string(digits), isInteger: isInteger, isArgument: true}
 		setLiteral(e, r.types.NativeToValue(natural(v)))
 	}
 	return nil

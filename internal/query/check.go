@@ -94,23 +94,20 @@ func find(a *ast.AST, id int64) (ast.Expr, bool) {
 	return found[0], true
 }
 
-// literals returns the operands of a call that are literals. If the call is a test such as `x in [1, 2]`, the result
-// also includes the elements of the list.
+// literals returns the operands of a call that are literals. For a test of equality, such as
+// `x in [1, 2]` or `x == (Paid ? 1 : 2)`, it also returns the literals that the operands yield.
 func literals(c ast.CallExpr) []ast.Expr {
+	op := c.FunctionName()
+	testsEquality := op == operators.Equals || op == operators.NotEquals || op == operators.In
 	var found []ast.Expr
 	for _, arg := range c.Args() {
-		switch {
-		case arg.Kind() == ast.LiteralKind:
+		if testsEquality {
+			found = append(found, sources(arg, op == operators.In)...)
+		} else {
 			found = append(found, arg)
-		case arg.Kind() == ast.ListKind && c.FunctionName() == operators.In:
-			for _, e := range arg.AsList().Elements() {
-				if e.Kind() == ast.LiteralKind {
-					found = append(found, e)
-				}
-			}
 		}
 	}
-	return found
+	return slices.DeleteFunc(found, isNoLiteral)
 }
 
 // word returns an error that describes the first issue in words that users understand without knowing CEL.

@@ -121,27 +121,45 @@ func (c *coded) sample() (f format) {
 		f.amount = isNumeral || c.kind == decimalKind
 		f.exact = f.exact && x.Equal(types.String(unquoted(text))) == types.True
 	}
-	f.amount = f.amount && (c.kind == decimalKind || !c.spellsANumberTwice())
+	if c.kind != decimalKind {
+		hasUnit, hasTwoSpellings := c.probeNumerals()
+		f.amount = (f.amount || hasUnit) && !hasTwoSpellings
+	}
 	return f
 }
 
-// spellsANumberTwice reports whether two texts of the type differ although their numbers do not, as
-// the versions "0.1" and "0.10" or the hexadecimal ids "100" and "1e2". Such a type is no amount.
-func (c *coded) spellsANumberTwice() bool {
+// probes are the values whose texts tell an amount from a version or an id. None is greater than
+// a million, because the text of a rating may have a star for each unit.
+var probes = sync.OnceValue(func() []types.Int {
+	values := []types.Int{0xa00, 0x10000, 0xa0000, 10_000, 100_000, 1_000_000}
+	for n := range types.Int(2000) { // which includes "1e2" in all bases up to 36
+		values = append(values, n+1)
+	}
+	return values
+})
+
+// probeNumerals looks at the texts of the [probes] that are numerals.
+//
+// hasUnit reports that one differs from its Go value, as "0.01" does for 10000. Then the type is an
+// amount even if it shows 1 as "<0.01", unlike an enumeration that shows unknown values as numbers.
+// hasTwoSpellings reports that two differ although their numbers do not, as the versions "0.1" and
+// "0.10" or the hexadecimal ids "100" and "1e2" do. Such a type is no amount.
+func (c *coded) probeNumerals() (hasUnit, hasTwoSpellings bool) {
 	texts := map[string]string{} // by their numbers
-	for _, n := range []types.Int{1, 10, 100, 1000, 0x100, 0x1e2, 0xa00, 0x10000, 0xa0000} {
+	for _, n := range probes() {
 		shown, err := c.show(n)
-		number, isNumeral := parseDecimal(unquoted(shown))
+		text := unquoted(shown)
+		number, isNumeral := parseDecimal(text)
 		if err != nil || !isNumeral {
 			continue
 		}
 		key := string(number.appendKey(nil))
-		if text, known := texts[key]; known && text != string(shown) {
-			return true
-		}
-		texts[key] = string(shown)
+		earlier, isKnown := texts[key]
+		texts[key] = text
+		hasUnit = hasUnit || text != fmt.Sprint(n)
+		hasTwoSpellings = hasTwoSpellings || isKnown && earlier != text
 	}
-	return false
+	return hasUnit, hasTwoSpellings
 }
 
 // readsAnyText reports whether the unmarshaler takes an unknown text for a value, without an error.

@@ -90,8 +90,8 @@ func (r *rewriter) numeral(e ast.Expr) (decimal, bool) {
 	if !isFloat {
 		return toDecimal(e.AsLiteral())
 	}
-	if exact := r.literals[e.ID()].exact; exact != nil {
-		return *exact, true
+	if exact, ok := decimalOf(r.literals[e.ID()].exact); ok {
+		return exact, true
 	}
 	digits := r.literals[e.ID()].digits
 	text := []rune(r.text)

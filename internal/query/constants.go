@@ -10,64 +10,124 @@ import (
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
-	"cel.dev/cel-go/common/types/traits"
 )
 
-var arithmeticOperators = map[string]func(a, b ref.Val) ref.Val{
-	operators.Add:      func(a, b ref.Val) ref.Val { return a.(traits.Adder).Add(b) },
-	operators.Subtract: func(a, b ref.Val) ref.Val { return a.(traits.Subtractor).Subtract(b) },
-	operators.Multiply: func(a, b ref.Val) ref.Val { return a.(traits.Multiplier).Multiply(b) },
-	operators.Divide:   func(a, b ref.Val) ref.Val { return a.(traits.Divider).Divide(b) },
+// maxConstantBits limits the numerator and the denominator of a constant. Beyond the limit, a
+// calculation uses floats, so that a short filter cannot take long.
+const maxConstantBits = 4096
+
+var floatOperators = map[string]func(a, b types.Double) types.Double{
+	operators.Add:      func(a, b types.Double) types.Double { return a + b },
+	operators.Subtract: func(a, b types.Double) types.Double { return a - b },
+	operators.Multiply: func(a, b types.Double) types.Double { return a * b },
+	operators.Divide:   func(a, b types.Double) types.Double { return a / b },
 }
 
-// fold replaces a calculation on literals with its result, and reports whether it has. As for the
-// constants of Go, the result is a float if an operand is, so 1 / 2.0 is 0.5. A float also keeps its
-// exact digits for the case that it meets a decimal, so `Balance == 0.1 * 3` finds 0.3.
+// fold replaces a calculation on literals with its result, and reports whether it has.
+//
+// Like the constants of Go, the result is exact, and is an integer if both operands are: 1 / 2 is
+// 0, and 1 / 2.0 is 0.5. The new literal is the nearest value that CEL has. The exact result stays
+// beside the literal, for the next calculation and for decimals, so 100 / 3.0 * 3 is 100.
 func (r *rewriter) fold(call ast.Expr) bool {
 	op, args := call.AsCall().FunctionName(), call.AsCall().Args()
 	if op == operators.Negate {
 		op, args = operators.Subtract, []ast.Expr{r.literal(types.IntZero), args[0]}
 	}
+	isArithmetic := floatOperators[op] != nil || op == operators.Modulo
 	isOther := func(e ast.Expr) bool { return !isBareNumber(e) || r.literals[e.ID()].goValue != nil }
-	if arithmeticOperators[op] == nil || slices.ContainsFunc(args, isOther) {
+	if !isArithmetic || slices.ContainsFunc(args, isOther) {
 		return false
 	}
-	a, b := args[0].AsLiteral(), args[1].AsLiteral()
-	info := literalInfo{isFloat: r.literals[args[0].ID()].isFloat || r.literals[args[1].ID()].isFloat}
-	if a.Type() == types.DoubleType || b.Type() == types.DoubleType {
-		a, b = a.ConvertToType(types.DoubleType), b.ConvertToType(types.DoubleType)
-		info.exact = r.exactResult(op, args[0], args[1])
+	a, b := args[0], args[1]
+	info := literalInfo{
+		isFloat:   r.literals[a.ID()].isFloat || r.literals[b.ID()].isFloat,
+		isInteger: r.isInteger(a) && r.isInteger(b),
 	}
-	result := arithmeticOperators[op](a, b)
-	if types.IsError(result) { // such as an overflow, which is no error beside a decimal
-		return false
+	info.exact = exactResult(op, r.fraction(a), r.fraction(b), info.isInteger)
+	switch {
+	case info.exact != nil && !info.isFloat:
+		setLiteral(call, nearest(info.exact, info.isInteger))
+	case info.isInteger || op == operators.Modulo:
+		return false // A division by zero fails only if it is reached: `n == 0 || Count > 100 / n`.
+	default: // As in Go, a calculation with a variable of type float64 is rounded at each step.
+		setLiteral(call, floatOperators[op](asFloat(a), asFloat(b)))
 	}
-	setLiteral(call, result)
 	r.literals[call.ID()] = info
 	return true
 }
 
-// exactResult applies an operator to two literals. It returns nil if no decimal equals the result.
-func (r *rewriter) exactResult(op string, a, b ast.Expr) *decimal {
-	x, isX := r.numeral(a)
-	y, isY := r.numeral(b)
-	if !isX || !isY {
+func asFloat(literal ast.Expr) types.Double {
+	return literal.AsLiteral().ConvertToType(types.DoubleType).(types.Double)
+}
+
+func (r *rewriter) isInteger(literal ast.Expr) bool {
+	return literal.AsLiteral().Type() != types.DoubleType || r.literals[literal.ID()].isInteger
+}
+
+// fraction returns the exact value of a numeric literal, or nil if that is infinite, NaN or too long.
+func (r *rewriter) fraction(literal ast.Expr) *big.Rat {
+	if exact := r.literals[literal.ID()].exact; exact != nil {
+		return exact
+	}
+	d, isFinite := r.numeral(literal)
+	if !isFinite || max(d.exp, -d.exp, int64(d.units.BitLen())) > maxConstantBits {
 		return nil
 	}
-	if op != operators.Divide {
-		result, ok := toDecimal(calculate(types.String(op), x, y))
-		if !ok {
-			return nil
-		}
-		return &result
-	}
-	digits := int64(y.units.BitLen()) // a fraction that ends has at most so many
-	if digits == 0 || digits > maxDigits {
+	exp := min(d.exp, 0)
+	return new(big.Rat).SetFrac(d.scaled(exp), powerOfTen(-exp))
+}
+
+// exactResult applies an operator. It returns nil if an operand is nil, or if the result does not
+// exist or is too long.
+func exactResult(op string, x, y *big.Rat, areIntegers bool) *big.Rat {
+	if x == nil || y == nil {
 		return nil
 	}
-	quotient, remainder := new(big.Int).QuoRem(x.scaled(x.exp-digits), y.units, new(big.Int))
-	if remainder.Sign() != 0 {
+	z := new(big.Rat)
+	switch {
+	case op == operators.Add:
+		z.Add(x, y)
+	case op == operators.Subtract:
+		z.Sub(x, y)
+	case op == operators.Multiply:
+		z.Mul(x, y)
+	case y.Sign() == 0:
+		return nil
+	case op == operators.Divide && areIntegers:
+		z.SetInt(new(big.Int).Quo(x.Num(), y.Num()))
+	case op == operators.Divide:
+		z.Quo(x, y)
+	case x.IsInt() && y.IsInt():
+		z.SetInt(new(big.Int).Rem(x.Num(), y.Num()))
+	default:
 		return nil
 	}
-	return &decimal{quotient, x.exp - digits - y.exp}
+	if max(z.Num().BitLen(), z.Denom().BitLen()) > maxConstantBits {
+		return nil
+	}
+	return z
+}
+
+// nearest returns the value of CEL that is nearest to x. An integer beyond 64 bits becomes a float.
+func nearest(x *big.Rat, isInteger bool) ref.Val {
+	switch {
+	case isInteger && x.Num().IsInt64():
+		return types.Int(x.Num().Int64())
+	case isInteger && x.Num().IsUint64():
+		return types.Uint(x.Num().Uint64())
+	}
+	rounded, _ := x.Float64()
+	return types.Double(rounded)
+}
+
+// decimalOf converts a fraction. It returns false if x is nil, or if its digits never end.
+func decimalOf(x *big.Rat) (decimal, bool) {
+	if x == nil {
+		return decimal{}, false
+	}
+	digits, ends := x.FloatPrec()
+	if !ends {
+		return decimal{}, false
+	}
+	return parseDecimal(x.FloatString(digits))
 }

@@ -1,0 +1,106 @@
+// This file tests calculations on literals, against the constants of Go.
+
+package query
+
+import (
+	"fmt"
+	goconstant "go/constant"
+	"go/token"
+	gotypes "go/types"
+	"math/big"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	shop "github.com/shopspring/decimal"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+// numbers has a field of each numeric type.
+type numbers struct {
+	Paid    bool
+	Count   int64
+	Size    uint64
+	Ratio   float64
+	Balance shop.Decimal
+	Big     *big.Int
+}
+
+func (n *numbers) satisfy(t *testing.T, sel execution.Selection) bool {
+	t.Helper()
+	sel.KeysOnly = true
+	ty := &runner.EntityType{Name: "T", New: func() any { return new(numbers) }}
+	p, fail := NewPicker(codec, ty, sel, new(Work))
+	require.Nil(t, fail, sel.Where)
+	require.NoError(t, p.Take(t.Context(), "a", n), sel.Where)
+	return len(p.found.Entities) == 1
+}
+
+// randomConstant returns an expression that is nested at most depth times.
+func randomConstant(random *rand.Rand, depth int) string {
+	literals := []string{"0", "1", "2", "3", "7", "100", "0.07", "0.1", "1.1", "2.0", "3.0", "1e3", "4294967296", "9223372036854775807"}
+	switch choice := random.IntN(7); {
+	case depth == 0 || choice == 6:
+		return literals[random.IntN(len(literals))]
+	case choice == 5:
+		return "(-" + randomConstant(random, depth-1) + ")"
+	default:
+		return fmt.Sprintf("(%s %c %s)", randomConstant(random, depth-1), "+-*/%"[choice], randomConstant(random, depth-1))
+	}
+}
+
+func TestConstantsEqualThoseOfGo(t *testing.T) {
+	const seed = 1
+	t.Log("seed", seed)
+	random := rand.New(rand.NewPCG(seed, 0))
+	for range 600 {
+		text := randomConstant(random, 3)
+		want, err := gotypes.Eval(token.NewFileSet(), nil, token.NoPos, text)
+		if err != nil { // such as a division by zero
+			continue
+		}
+		state, fields := new(numbers), []string{}
+		isInteger := want.Value.Kind() == goconstant.Int
+		if x, isExact := goconstant.Float64Val(want.Value); isExact || !isInteger {
+			state.Ratio, fields = x, append(fields, "Ratio")
+		}
+		if n, fits := goconstant.Int64Val(goconstant.ToInt(want.Value)); fits && (isInteger || max(n, -n) < 1<<53) {
+			state.Count, fields = n, append(fields, "Count")
+		}
+		if n, fits := goconstant.Uint64Val(goconstant.ToInt(want.Value)); fits && (isInteger || n < 1<<53) {
+			state.Size, fields = n, append(fields, "Size")
+		}
+		exact, _ := new(big.Rat).SetString(want.Value.ExactString())
+		if digits, ends := exact.FloatPrec(); ends {
+			state.Balance, fields = num(exact.FloatString(digits)), append(fields, "Balance")
+		}
+		for _, field := range fields {
+			filter := strings.NewReplacer("F", field, "C", text).Replace("F == C && F <= C && F >= C && F in [C]")
+			assert.True(t, state.satisfy(t, execution.Selection{Where: filter}), filter)
+		}
+	}
+}
+
+func TestConstantsInArgumentsAndConditionals(t *testing.T) {
+	state := &numbers{Paid: true, Count: 110, Size: 3, Ratio: 3, Balance: num("0.5"), Big: new(big.Int).Lsh(big.NewInt(1), 64)}
+	const args = `{"rate": 1.1, "typed": {"$float": "1.1"}, "five": 5, "zero": 0, "odd": 36893488147419103233, "tiny": 1e-999999999}`
+	for _, filter := range []string{
+		`Count == 100 * rate`,
+		`Count < 100 * typed`, // 110.00000000000001, as for a variable in Go
+		`Balance == five % 2 / 2.0`,
+		`zero == 0 || Count > 100 / zero`,
+		`Big == odd / 2`,
+		`Ratio == 3 + tiny * tiny`,
+		`Ratio < 1e300 * 1e300 * 1e300 * 1e300 * 1e300 * 1e300`,
+		`Ratio == (Paid ? 3.0 : 0)`,
+		`Ratio != (Paid ? 1 : 3)`,
+		`Count == (Paid ? 220 / 2.0 : 7)`,
+		`Size in (Paid ? [3] : [1, 2])`,
+	} {
+		assert.True(t, state.satisfy(t, execution.Selection{Where: filter, Args: args}), filter)
+	}
+}
