@@ -63,11 +63,8 @@ func (r *rewriter) retype(issues *cel.Issues, tried map[int64]int) bool {
 			continue
 		}
 		tried[e.ExprID]++
-		for _, literal := range literals(x.AsCall()) {
-			if r.literals[literal.ID()].isFloat {
-				continue
-			}
-			convert(literal, numeric[tried[e.ExprID]%len(numeric)])
+		for _, group := range literals(x.AsCall()) {
+			r.convert(group, numeric[tried[e.ExprID]%len(numeric)])
 			again = true
 		}
 	}
@@ -77,12 +74,21 @@ func (r *rewriter) retype(issues *cel.Issues, tried map[int64]int) bool {
 // numeric contains the types that a numeric literal can have. The first is the type of integer literals.
 var numeric = []ref.Type{types.IntType, types.UintType, types.DoubleType}
 
-// convert converts a numeric literal to another numeric type, unless that type does not have exactly the same value.
-func convert(literal ast.Expr, to ref.Type) {
-	v := literal.AsLiteral()
-	converted := v.ConvertToType(to)
-	if slices.Contains(numeric, v.Type()) && converted.ConvertToType(v.Type()) == v {
-		literal.SetKindCase(ast.NewExprFactory().NewLiteral(literal.ID(), converted))
+// convert converts some numeric literals to another numeric type. It converts none unless that type
+// has exactly the same value for each.
+func (r *rewriter) convert(group []ast.Expr, to ref.Type) {
+	isFixed := func(e ast.Expr) bool {
+		if !isBareNumber(e) || r.literals[e.ID()].isFloat {
+			return true
+		}
+		v := e.AsLiteral()
+		return v.ConvertToType(to).ConvertToType(v.Type()) != v
+	}
+	if slices.ContainsFunc(group, isFixed) {
+		return
+	}
+	for _, e := range group {
+		setLiteral(e, e.AsLiteral().ConvertToType(to))
 	}
 }
 
@@ -94,20 +100,23 @@ func find(a *ast.AST, id int64) (ast.Expr, bool) {
 	return found[0], true
 }
 
-// literals returns the operands of a call that are literals. For a test of equality, such as
-// `x in [1, 2]` or `x == (Paid ? 1 : 2)`, it also returns the literals that the operands yield.
-func literals(c ast.CallExpr) []ast.Expr {
+// literals returns the operands of a call that are literals, in groups that must keep one type. For
+// a test of equality, it also returns the elements in `x in [1, 2]`, and as one group the branches
+// in `x == (Paid ? 1 : 2)`.
+func literals(c ast.CallExpr) (groups [][]ast.Expr) {
 	op := c.FunctionName()
 	testsEquality := op == operators.Equals || op == operators.NotEquals || op == operators.In
-	var found []ast.Expr
 	for _, arg := range c.Args() {
-		if testsEquality {
-			found = append(found, sources(arg, op == operators.In)...)
-		} else {
-			found = append(found, arg)
+		switch {
+		case arg.Kind() == ast.ListKind && op == operators.In:
+			groups = slices.AppendSeq(groups, slices.Chunk(arg.AsList().Elements(), 1))
+		case arg.AsCall().FunctionName() == operators.Conditional && testsEquality:
+			groups = append(groups, sources(arg, op == operators.In))
+		default:
+			groups = append(groups, []ast.Expr{arg})
 		}
 	}
-	return slices.DeleteFunc(found, isNoLiteral)
+	return slices.DeleteFunc(groups, func(group []ast.Expr) bool { return slices.ContainsFunc(group, isNoLiteral) })
 }
 
 // word returns an error that describes the first issue in words that users understand without knowing CEL.

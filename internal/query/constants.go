@@ -12,9 +12,11 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 )
 
-// maxConstantBits limits the numerator and the denominator of a constant. Beyond the limit, a
-// calculation uses floats, so that a short filter cannot take long.
-const maxConstantBits = 4096
+// These limit the numerator and the denominator of a constant, so that no filter takes long.
+const (
+	maxConstantDigits = 1000
+	maxConstantBits   = maxConstantDigits * 10 / 3
+)
 
 var floatOperators = map[string]func(a, b types.Double) types.Double{
 	operators.Add:      func(a, b types.Double) types.Double { return a + b },
@@ -44,9 +46,13 @@ func (r *rewriter) fold(call ast.Expr) bool {
 		isInteger: r.isInteger(a) && r.isInteger(b),
 	}
 	info.exact = exactResult(op, r.fraction(a), r.fraction(b), info.isInteger)
+	isUnsigned := a.AsLiteral().Type() == types.UintType || b.AsLiteral().Type() == types.UintType
 	switch {
+	case info.exact != nil && max(info.exact.Num().BitLen(), info.exact.Denom().BitLen()) > maxConstantBits:
+		r.refuseLongConstant(call)
+		return false
 	case info.exact != nil && !info.isFloat:
-		setLiteral(call, nearest(info.exact, info.isInteger))
+		setLiteral(call, nearest(info.exact, info.isInteger, isUnsigned))
 	case info.isInteger || op == operators.Modulo:
 		return false // A division by zero fails only if it is reached: `n == 0 || Count > 100 / n`.
 	default: // As in Go, a calculation with a variable of type float64 is rounded at each step.
@@ -54,6 +60,10 @@ func (r *rewriter) fold(call ast.Expr) bool {
 	}
 	r.literals[call.ID()] = info
 	return true
+}
+
+func (r *rewriter) refuseLongConstant(e ast.Expr) {
+	r.fail(e, "a calculation with constants needs more than %d digits: round its numbers", maxConstantDigits)
 }
 
 func asFloat(literal ast.Expr) types.Double {
@@ -64,21 +74,24 @@ func (r *rewriter) isInteger(literal ast.Expr) bool {
 	return literal.AsLiteral().Type() != types.DoubleType || r.literals[literal.ID()].isInteger
 }
 
-// fraction returns the exact value of a numeric literal, or nil if that is infinite, NaN or too long.
+// fraction returns the exact value of a numeric literal, or nil if it is infinite, NaN or refused.
 func (r *rewriter) fraction(literal ast.Expr) *big.Rat {
 	if exact := r.literals[literal.ID()].exact; exact != nil {
 		return exact
 	}
 	d, isFinite := r.numeral(literal)
-	if !isFinite || max(d.exp, -d.exp, int64(d.units.BitLen())) > maxConstantBits {
+	if !isFinite {
+		return nil
+	}
+	if max(d.exp, -d.exp) > maxConstantDigits || d.units.BitLen() > maxConstantBits {
+		r.refuseLongConstant(literal)
 		return nil
 	}
 	exp := min(d.exp, 0)
 	return new(big.Rat).SetFrac(d.scaled(exp), powerOfTen(-exp))
 }
 
-// exactResult applies an operator. It returns nil if an operand is nil, or if the result does not
-// exist or is too long.
+// exactResult applies an operator. It returns nil if an operand is nil, or there is no result.
 func exactResult(op string, x, y *big.Rat, areIntegers bool) *big.Rat {
 	if x == nil || y == nil {
 		return nil
@@ -102,19 +115,16 @@ func exactResult(op string, x, y *big.Rat, areIntegers bool) *big.Rat {
 	default:
 		return nil
 	}
-	if max(z.Num().BitLen(), z.Denom().BitLen()) > maxConstantBits {
-		return nil
-	}
 	return z
 }
 
 // nearest returns the value of CEL that is nearest to x. An integer beyond 64 bits becomes a float.
-func nearest(x *big.Rat, isInteger bool) ref.Val {
-	switch {
-	case isInteger && x.Num().IsInt64():
-		return types.Int(x.Num().Int64())
-	case isInteger && x.Num().IsUint64():
-		return types.Uint(x.Num().Uint64())
+func nearest(x *big.Rat, isInteger, preferUnsigned bool) ref.Val {
+	switch n := x.Num(); {
+	case isInteger && n.IsUint64() && (preferUnsigned || !n.IsInt64()):
+		return types.Uint(n.Uint64())
+	case isInteger && n.IsInt64():
+		return types.Int(n.Int64())
 	}
 	rounded, _ := x.Float64()
 	return types.Double(rounded)

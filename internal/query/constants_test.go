@@ -87,20 +87,32 @@ func TestConstantsEqualThoseOfGo(t *testing.T) {
 
 func TestConstantsInArgumentsAndConditionals(t *testing.T) {
 	state := &numbers{Paid: true, Count: 110, Size: 3, Ratio: 3, Balance: num("0.5"), Big: new(big.Int).Lsh(big.NewInt(1), 64)}
-	const args = `{"rate": 1.1, "typed": {"$float": "1.1"}, "five": 5, "zero": 0, "odd": 36893488147419103233, "tiny": 1e-999999999}`
+	const args = `{"rate": 1.1, "typed": {"$float": "1.1"}, "five": 5, "zero": 0, "odd": 36893488147419103233}`
 	for _, filter := range []string{
 		`Count == 100 * rate`,
 		`Count < 100 * typed`, // 110.00000000000001, as for a variable in Go
 		`Balance == five % 2 / 2.0`,
 		`zero == 0 || Count > 100 / zero`,
 		`Big == odd / 2`,
-		`Ratio == 3 + tiny * tiny`,
-		`Ratio < 1e300 * 1e300 * 1e300 * 1e300 * 1e300 * 1e300`,
+		`Ratio < 1e300 * 1e300`,
+		`(Paid ? Ratio : 0) == 3`,
+		`(Paid ? 1 : 0.5) == 1`,
+		`(Paid ? Count : 0) == 110.0`,
+		`3 in (Paid ? [Ratio] : [0.0])`,
+		`Size * (Paid ? 1u + 1u : 2u * 2u) == 6u`,
+		`[1u + 2u].exists(x, x == Size)`,
 		`Ratio == (Paid ? 3.0 : 0)`,
 		`Ratio != (Paid ? 1 : 3)`,
 		`Count == (Paid ? 220 / 2.0 : 7)`,
 		`Size in (Paid ? [3] : [1, 2])`,
 	} {
 		assert.True(t, state.satisfy(t, execution.Selection{Where: filter, Args: args}), filter)
+	}
+}
+
+func TestLongConstantsAreRefused(t *testing.T) {
+	for _, filter := range []string{`Exact > tiny * 2`, `Exact > 1e-300 * 1e-300 * 1e-300 * 1e-300`} {
+		got := run(t, execution.Selection{Where: filter, Args: `{"tiny": 1e-999999999}`}, rows...)
+		assert.Contains(t, got, "needs more than 1000 digits", filter)
 	}
 }
