@@ -58,9 +58,13 @@ func (r *rewriter) isShownAsNumber(e ast.Expr) bool {
 	return c != nil && c.format().number
 }
 
-// calculateParts makes the calculations and literals exact whose values e can have or contain.
+// calculateParts makes the numbers exact whose values e can have or contain.
 func (r *rewriter) calculateParts(e ast.Expr) {
 	for _, part := range sources(e, false) {
+		if r.types.coded[innermost(r.forms[part.ID()])].mayBeRounded() && r.hasViews(part) {
+			r.setView(part, goView)
+			continue
+		}
 		d, isNumeral := r.numeral(part)
 		hasLostDigits := isNumeral && d.Equal(part.AsLiteral()) != types.True
 		if hasLostDigits { // unlike a text, a calculation can stand beside a float

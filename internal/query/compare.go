@@ -98,7 +98,9 @@ func (r *rewriter) numeral(e ast.Expr) (decimal, bool) {
 	if at, ok := r.ast.SourceInfo().GetOffsetRange(e.ID()); ok && digits == "" && int(at.Stop) <= len(text) {
 		digits = string(text[at.Start:at.Stop])
 	}
-	if y, err := strconv.ParseFloat(digits, 64); err == nil && y == float64(x) {
+	y, err := strconv.ParseFloat(digits, 64)
+	isNumber := err == nil || errors.Is(err, strconv.ErrRange)
+	if isNumber && y == float64(x) {
 		return parseDecimal(digits)
 	}
 	return toDecimal(x)

@@ -3,6 +3,7 @@
 package query
 
 import (
+	"math"
 	"math/big"
 	"slices"
 
@@ -51,10 +52,12 @@ func (r *rewriter) fold(call ast.Expr) bool {
 	case info.exact != nil && max(info.exact.Num().BitLen(), info.exact.Denom().BitLen()) > maxConstantBits:
 		r.refuseLongConstant(call)
 		return false
+	case info.isInteger && info.exact != nil && info.exact.Sign() < 0 && slices.ContainsFunc(args, hasSuffixU):
+		return false // An overflow fails only if it is reached: `n == 0u || Size > n - 1u`.
 	case info.exact != nil && !info.isFloat:
 		setLiteral(call, nearest(info.exact, info.isInteger, isUnsigned))
 	case info.isInteger || op == operators.Modulo:
-		return false // A division by zero fails only if it is reached: `n == 0 || Count > 100 / n`.
+		return false // So does a division by zero: `n == 0 || Count > 100 / n`.
 	default: // As in Go, a calculation with a variable of type float64 is rounded at each step.
 		setLiteral(call, floatOperators[op](asFloat(a), asFloat(b)))
 	}
@@ -64,6 +67,12 @@ func (r *rewriter) fold(call ast.Expr) bool {
 
 func (r *rewriter) refuseLongConstant(e ast.Expr) {
 	r.fail(e, "a calculation with constants needs more than %d digits: round its numbers", maxConstantDigits)
+}
+
+// hasSuffixU reports whether a literal is unsigned although it would fit into a signed integer.
+func hasSuffixU(literal ast.Expr) bool {
+	n, isUnsigned := literal.AsLiteral().(types.Uint)
+	return isUnsigned && n <= math.MaxInt64
 }
 
 func asFloat(literal ast.Expr) types.Double {
@@ -110,7 +119,7 @@ func exactResult(op string, x, y *big.Rat, areIntegers bool) *big.Rat {
 		z.SetInt(new(big.Int).Quo(x.Num(), y.Num()))
 	case op == operators.Divide:
 		z.Quo(x, y)
-	case x.IsInt() && y.IsInt():
+	case areIntegers:
 		z.SetInt(new(big.Int).Rem(x.Num(), y.Num()))
 	default:
 		return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/http/api"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -28,6 +29,7 @@ type numbers struct {
 	Ratio   float64
 	Balance shop.Decimal
 	Big     *big.Int
+	Bigs    []*big.Int
 }
 
 func (n *numbers) satisfy(t *testing.T, sel execution.Selection) bool {
@@ -87,7 +89,8 @@ func TestConstantsEqualThoseOfGo(t *testing.T) {
 
 func TestConstantsInArgumentsAndConditionals(t *testing.T) {
 	state := &numbers{Paid: true, Count: 110, Size: 3, Ratio: 3, Balance: num("0.5"), Big: new(big.Int).Lsh(big.NewInt(1), 64)}
-	const args = `{"rate": 1.1, "typed": {"$float": "1.1"}, "five": 5, "zero": 0, "odd": 36893488147419103233}`
+	state.Bigs = []*big.Int{new(big.Int).Add(state.Big, big.NewInt(1))}
+	args := `{"huge": 1` + strings.Repeat("0", 400) + `, "rate": 1.1, "typed": {"$float": "1.1"}, "five": 5, "zero": 0, "odd": 36893488147419103233}`
 	for _, filter := range []string{
 		`Count == 100 * rate`,
 		`Count < 100 * typed`, // 110.00000000000001, as for a variable in Go
@@ -95,6 +98,11 @@ func TestConstantsInArgumentsAndConditionals(t *testing.T) {
 		`zero == 0 || Count > 100 / zero`,
 		`Big == odd / 2`,
 		`Ratio < 1e300 * 1e300`,
+		`Balance < huge * 2 && Big > -huge`,
+		`zero == 0u || Size + (zero - 1u) > 2u`,
+		`[Big] != [18446744073709551615u] && [Big] == [odd / 2] && Bigs != [Big]`,
+		`(Paid ? Big : 0) != 18446744073709551615u && (Paid ? Big : Balance) < Bigs[0]`,
+		`Big in (Paid ? [Big] : []) && !(Big in Bigs) && Bigs.exists(b, [b] != [Big])`,
 		`(Paid ? Ratio : 0) == 3`,
 		`(Paid ? 1 : 0.5) == 1`,
 		`(Paid ? Count : 0) == 110.0`,
@@ -106,7 +114,7 @@ func TestConstantsInArgumentsAndConditionals(t *testing.T) {
 		`Count == (Paid ? 220 / 2.0 : 7)`,
 		`Size in (Paid ? [3] : [1, 2])`,
 	} {
-		assert.True(t, state.satisfy(t, execution.Selection{Where: filter, Args: args}), filter)
+		assert.True(t, state.satisfy(t, execution.Selection{Where: filter, Args: api.Args(args)}), filter)
 	}
 }
 

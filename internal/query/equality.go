@@ -133,7 +133,7 @@ func (r *rewriter) matchTexts(call ast.Expr, xs, ys []term) {
 	switch {
 	case m.amount == nil || m.amount == opaqueType && m.hasText:
 		normalize = m.hasArgument && !m.hasText && !r.areArgumentsOfOneType(all)
-	case m.hasOtherNumber:
+	case m.hasOtherNumber, m.amount.mayBeRounded():
 		normalize = true
 	default:
 		respelled, normalize = r.respellAll(m.amount, all)
