@@ -103,6 +103,11 @@ type checkpoints struct {
 			Path string `json:"external_path"`
 		}
 	}
+	History []struct { // the newest first
+		ID          int64
+		Status      string
+		IsSavepoint bool `json:"is_savepoint"`
+	}
 }
 
 func (c Client) checkpoints(ctx context.Context, id string) (s checkpoints, err error) {

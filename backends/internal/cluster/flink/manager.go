@@ -84,8 +84,9 @@ type Manager struct {
 	restarts  int        // of that job
 	orphans   orphans
 	refused   refusal
+	stall     stall
 	outdated  int       // number of checks in a row at which the job was outdated
-	renewing  string    // id of the job that was canceled for that reason
+	renewing  string    // id of the job that was canceled because it was outdated or stalled
 	nextSync  time.Time // when to look at the synced savepoint again
 	restored  bool      // the synced savepoint is from before a restore
 }

@@ -151,6 +151,12 @@ func (m *Manager) tend(ctx context.Context, down bool, say Progress) error {
 		m.outdated, m.renewing = 0, m.seen.ID
 		return m.replace(ctx, change{}, say)
 	}
+	if down && m.hasStalled(ctx) {
+		say("replacing the job, because its checkpoint does not end")
+		m.Restarts.Add(1)
+		m.stall.replaced, m.renewing = time.Now(), m.seen.ID
+		return m.replace(ctx, change{}, say)
+	}
 	// An open transaction may block only other gateways than this one.
 	if !down && len(m.orphans.open) == 0 && m.restarts == m.orphans.restarts && time.Since(m.orphans.since) < time.Minute {
 		return nil
