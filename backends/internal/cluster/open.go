@@ -212,6 +212,7 @@ func checkWritable(dir string, create bool) error {
 // connect starts Kafka and Flink unless they are remote, and connects to Kafka.
 func (s *Server) connect(t Target) (err error) {
 	c := s.Config
+	var patience time.Duration
 	switch c.Engine {
 	case option.Embedded:
 		if c.Brokers, err = s.StartBroker(); err != nil {
@@ -232,11 +233,22 @@ func (s *Server) connect(t Target) (err error) {
 		}
 		s.Started(s.Spawned.Close)
 		c.Brokers, c.Flink, c.Security = s.Spawned.Kafka, s.Spawned.Flink, kafka.Security{}
+		patience = c.StartTimeout // a broker listens before it has recovered and joined the cluster
 	}
-	if s.Client, err = c.Connect(); err == nil {
+	if s.Client, err = connectWithin(patience, c.Connect); err == nil {
 		s.Started(s.Client.Close)
 	}
 	return err
+}
+
+// connectWithin calls connect until it succeeds, or the time patience has passed.
+func connectWithin(patience time.Duration, connect func() (*kafka.Client, error)) (*kafka.Client, error) {
+	for end := time.Now().Add(patience); ; time.Sleep(time.Second) {
+		client, err := connect()
+		if err == nil || !time.Now().Before(end) {
+			return client, err
+		}
+	}
 }
 
 // Job returns the fields of the Flink job that do not depend on the target. Its field Flink is empty if this server manages no job.

@@ -117,7 +117,7 @@ var (
 	Brokers      = declare("brokers", number(9, ""), "1", "`number` of Kafka brokers to start, and to write to compose.yaml; makes spawn the default engine")
 	Flink        = declare("flink", optional(address("http://jobmanager:8081")), "", "`URL` of the remote engine's job manager; the server then starts the Flink job, and keeps it running")
 	Parallelism  = declare("parallelism", number(math.MaxInt16, ""), "1", "`number` of Flink tasks; if not set, the number of workers with spawn, and unchanged with remote")
-	StartTimeout = declare("start-timeout", duration(1, "10m"), "5m", "`time` within which a new Flink job must answer")
+	StartTimeout = declare("start-timeout", duration(1, "10m"), "5m", "`time` within which a new Flink job or a spawned broker must answer")
 
 	Cluster = Set{Workers.Option, Brokers.Option, Flink.Option, Parallelism.Option, StartTimeout.Option}
 )
