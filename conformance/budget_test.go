@@ -5,6 +5,7 @@ package conformance_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -39,5 +40,21 @@ func TestChecksDoNotChangeTheIR(t *testing.T) {
 func TestCasesWithoutBudgetEqualPlainGo(t *testing.T) {
 	sample.Slow(t, "it builds the language cases")
 	t.Setenv("SFC_DEBUG", "nobudget")
-	testCases(t, sample.Of(t, slices.DeleteFunc(allCases(t), (*testCase).hasSDK), 20), readExpected(t))
+	cases := slices.DeleteFunc(allCases(t), (*testCase).hasSDK)
+	for i, c := range cases {
+		cases[i] = withoutSharedHelper(c)
+	}
+	testCases(t, sample.Of(t, cases, 20), readExpected(t))
+}
+
+// withoutSharedHelper returns a case without the call in which a request uses a helper to which
+// workflows give a query. Only the analysis can tell that the request does not wait, so the compiler
+// refuses the call if the analysis has no budget.
+func withoutSharedHelper(c *testCase) *testCase {
+	changed := *c
+	changed.files = map[string]string{}
+	for name, text := range c.files {
+		changed.files[name] = strings.Replace(text, "return chargeAll(slices.Values(loans))", "return nil", 1)
+	}
+	return &changed
 }
