@@ -67,6 +67,10 @@ type entity struct {
 
 const sfcPath = "github.com/stateful-entities/sfc"
 
+// libraries are the packages of sfc that programs import. They and their imports are never
+// rewritten, even for a program in the module of sfc, because package world may import them.
+var libraries = []string{sfcPath, sfcPath + "/runner", sfcPath + "/backends/beam/transform"}
+
 // load loads the packages that match the patterns, and those of the same module that they import. The folder dir belongs to the
 // module. outside has the import paths of packages whose functions run outside of the program.
 func load(dir string, tests bool, patterns, outside []string) (*source, error) {
@@ -150,9 +154,13 @@ func loadTested(dir string, tested, others []string) ([]*packages.Package, error
 // imports. If a package was loaded both with and without its test files, s.all contains the one with them.
 func (s *source) reach(ps []*packages.Package) {
 	byPath := map[string]*packages.Package{}
-	packages.Visit(ps, nil, func(p *packages.Package) {
+	isOwn := func(p *packages.Package) bool {
+		return p.Module != nil && p.Module.Path == s.module.Path && !slices.Contains(libraries, p.PkgPath)
+	}
+	descends := func(p *packages.Package) bool { return s.module.Path != sfcPath || isOwn(p) }
+	packages.Visit(ps, descends, func(p *packages.Package) {
 		s.hasSfc = s.hasSfc || p.PkgPath == sfcPath
-		if p.Module == nil || p.Module.Path != s.module.Path || p.PkgPath == sfcPath || strings.HasSuffix(p.ID, ".test") || slices.Contains(s.outside, p.PkgPath) {
+		if !isOwn(p) || strings.HasSuffix(p.ID, ".test") || slices.Contains(s.outside, p.PkgPath) {
 			return
 		}
 		if q, known := byPath[p.PkgPath]; !known || len(p.Syntax) > len(q.Syntax) {
