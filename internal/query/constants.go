@@ -48,13 +48,17 @@ func (r *rewriter) fold(call ast.Expr) bool {
 	}
 	info.exact = exactResult(op, r.fraction(a), r.fraction(b), info.isInteger)
 	isUnsigned := a.AsLiteral().Type() == types.UintType || b.AsLiteral().Type() == types.UintType
+	isExact := info.exact != nil
+	isTooLong := isExact && max(info.exact.Num().BitLen(), info.exact.Denom().BitLen()) > maxConstantBits
+	isNegative := isExact && info.exact.Sign() < 0
+	overflows := info.isInteger && isNegative && slices.ContainsFunc(args, hasSuffixU)
 	switch {
-	case info.exact != nil && max(info.exact.Num().BitLen(), info.exact.Denom().BitLen()) > maxConstantBits:
+	case isTooLong:
 		r.refuseLongConstant(call)
 		return false
-	case info.isInteger && info.exact != nil && info.exact.Sign() < 0 && slices.ContainsFunc(args, hasSuffixU):
+	case overflows:
 		return false // An overflow fails only if it is reached: `n == 0u || Size > n - 1u`.
-	case info.exact != nil && !info.isFloat:
+	case isExact && !info.isFloat:
 		setLiteral(call, nearest(info.exact, info.isInteger, isUnsigned))
 	case info.isInteger || op == operators.Modulo:
 		return false // So does a division by zero: `n == 0 || Count > 100 / n`.
