@@ -178,8 +178,8 @@ func (c *coded) isOrdered() bool { return c != nil && c.kind != jsonvalue.Text }
 func (c *coded) isExact() bool  { return c != nil && c.kind == decimalKind && c.format().exact }
 func (c *coded) isAmount() bool { return c.isOrdered() && c.format().amount }
 
-// mayBeRounded reports whether JSON shows all digits of a decimal as a number, as for a big.Int. CEL
-// reads such a number as a float unless it is an integer of at most 64 bits.
+// mayBeRounded reports whether JSON shows all digits of a decimal as a number, as for a big.Int. No
+// numeric type of CEL may have room for such a number; see [unrounded].
 func (c *coded) mayBeRounded() bool { return c.isExact() && c.format().number }
 
 // Values that are not fields have these types, so that no operator takes them for plain texts.

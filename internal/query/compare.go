@@ -108,6 +108,9 @@ func (r *rewriter) numeral(e ast.Expr) (decimal, bool) {
 
 // ordering rewrites a call of <, <=, > or >=, or else leaves it to checkOrder.
 func (r *rewriter) ordering(call ast.Expr) {
+	if rewritten := r.compareConstants(call); rewritten {
+		return
+	}
 	x, y := r.operands(call)
 	c, other := r.codedType(x), r.ownType(y)
 	_, isText := y.AsLiteral().(types.String)

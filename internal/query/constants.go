@@ -37,7 +37,7 @@ func (r *rewriter) fold(call ast.Expr) bool {
 		op, args = operators.Subtract, []ast.Expr{r.literal(types.IntZero), args[0]}
 	}
 	isArithmetic := floatOperators[op] != nil || op == operators.Modulo
-	isOther := func(e ast.Expr) bool { return !isBareNumber(e) || r.literals[e.ID()].goValue != nil }
+	isOther := func(e ast.Expr) bool { return !r.isConstant(e) }
 	if !isArithmetic || slices.ContainsFunc(args, isOther) {
 		return false
 	}
@@ -47,11 +47,11 @@ func (r *rewriter) fold(call ast.Expr) bool {
 		isInteger: r.isInteger(a) && r.isInteger(b),
 	}
 	info.exact = exactResult(op, r.fraction(a), r.fraction(b), info.isInteger)
-	isUnsigned := a.AsLiteral().Type() == types.UintType || b.AsLiteral().Type() == types.UintType
+	isUnsigned := slices.ContainsFunc(args, hasSuffixU)
 	isExact := info.exact != nil
 	isTooLong := isExact && max(info.exact.Num().BitLen(), info.exact.Denom().BitLen()) > maxConstantBits
 	isNegative := isExact && info.exact.Sign() < 0
-	overflows := info.isInteger && isNegative && slices.ContainsFunc(args, hasSuffixU)
+	overflows := info.isInteger && isNegative && isUnsigned
 	switch {
 	case isTooLong:
 		r.refuseLongConstant(call)
@@ -67,6 +67,11 @@ func (r *rewriter) fold(call ast.Expr) bool {
 	}
 	r.literals[call.ID()] = info
 	return true
+}
+
+// isConstant reports whether e is a numeric literal or argument, but not of a coded type.
+func (r *rewriter) isConstant(e ast.Expr) bool {
+	return isBareNumber(e) && r.literals[e.ID()].goValue == nil
 }
 
 func (r *rewriter) refuseLongConstant(e ast.Expr) {

@@ -113,8 +113,37 @@ func TestConstantsInArgumentsAndConditionals(t *testing.T) {
 		`Ratio != (Paid ? 1 : 3)`,
 		`Count == (Paid ? 220 / 2.0 : 7)`,
 		`Size in (Paid ? [3] : [1, 2])`,
+		`Count > 5 - 10000000000 * 1000000000 / 1000000000`,
+		`odd + 1 > odd && odd + 1 != odd && huge + 1 > huge && !(odd in [odd + 1]) && odd in [1, odd]`,
 	} {
 		assert.True(t, state.satisfy(t, execution.Selection{Where: filter, Args: api.Args(args)}), filter)
+	}
+}
+
+// Each way to pass a value on must keep the digits that tell two neighbors apart.
+func TestLargeIntegersKeepTheirDigitsOnEachWay(t *testing.T) {
+	ways := []string{
+		`X`, `[X][0]`, `{"k": X}.k`, `{"k": X}["k"]`, `(Paid ? X : Big)`, `(Paid ? [X] : Bigs)[0]`,
+		`[X].filter(x, true)[0]`, `[X].map(x, x)[0]`,
+	}
+	for _, digits := range []string{"3", "9007199254740993", "18446744073709551616", "-9223372036854775809", "1000000000000000000000000000000"} {
+		n, _ := new(big.Int).SetString(digits, 10)
+		next := new(big.Int).Add(n, big.NewInt(1))
+		state := &numbers{Paid: true, Big: n, Bigs: []*big.Int{n, next}}
+		args := api.Args(fmt.Sprintf(`{"n": %s, "both": [%[1]s, %s]}`, n, next))
+		holds := func(filter string) {
+			assert.True(t, state.satisfy(t, execution.Selection{Where: filter, Args: args}), "%s for %s", filter, n)
+		}
+		for _, way := range ways {
+			for _, source := range []string{"Big", "Bigs[0]", "n", "both[0]"} {
+				value := strings.ReplaceAll(way, "X", source)
+				holds(strings.ReplaceAll(`V == Big && V != Bigs[1] && V < Bigs[1] && V in Bigs && [V] == [Big]`, "V", value))
+			}
+			holds(strings.ReplaceAll(`double(V) == double(Big) && type(V) == type(Big)`, "V", strings.ReplaceAll(way, "X", "Big")))
+		}
+		holds(`Bigs.filter(b, b > Big) == [Bigs[1]] && Bigs.map(b, b) == Bigs && Bigs == both`)
+		holds(`both.exists_one(x, x == Big) && Bigs.filter(b, true).exists_one(b, b == Big)`)
+		holds(fmt.Sprintf(`string(Bigs[1]) == "%s"`, next))
 	}
 }
 

@@ -88,6 +88,9 @@ func (r *rewriter) terms(e ast.Expr, keys bool) (list []term) {
 
 // equality rewrites a call of == or !=.
 func (r *rewriter) equality(call ast.Expr) {
+	if rewritten := r.compareConstants(call); rewritten {
+		return
+	}
 	x, y := r.operands(call)
 	c, other := r.codedType(x), r.ownType(y)
 	_, isNumeral := r.numeral(y)
@@ -106,6 +109,9 @@ func (r *rewriter) equality(call ast.Expr) {
 
 // membership rewrites a call of in.
 func (r *rewriter) membership(call ast.Expr) {
+	if rewritten := r.compareConstants(call); rewritten {
+		return
+	}
 	x, list := call.AsCall().Args()[0], call.AsCall().Args()[1]
 	of := r.forms[list.ID()]
 	isList := of != nil && of.Is == jsonvalue.List

@@ -4,10 +4,12 @@ package query
 
 import (
 	"fmt"
+	"strconv"
 	"sync"
 	"time"
 
 	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/overloads"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 )
@@ -17,6 +19,7 @@ const (
 	decimalFunction   = "@decimal"   // converts a number or its text, and returns other values unchanged
 	calculateFunction = "@calculate" // see calculate
 	numeralsFunction  = "@numerals"  // see normalNumerals
+	roundFunction     = "@round"     // converts a decimal to a float, and returns other values unchanged
 	unknownName       = "@unknown"   // at compile time, an argument of an unknown type
 )
 
@@ -30,6 +33,8 @@ func (s *schema) newEnv() (*cel.Env, error) {
 		cel.Function(decimalFunction, cel.Overload("decimal", []*cel.Type{cel.DynType}, cel.DynType, cel.UnaryBinding(decimalOrSame))),
 		cel.Function(calculateFunction, cel.Overload("calculate", []*cel.Type{text, cel.DynType, cel.DynType}, cel.DynType, cel.FunctionBinding(calculate))),
 		cel.Function(numeralsFunction, cel.Overload("numerals", []*cel.Type{same}, same, cel.UnaryBinding(s.normalNumerals))),
+		cel.Function(roundFunction, cel.Overload("round", []*cel.Type{same}, same, cel.UnaryBinding(round))),
+		cel.Function(overloads.TypeConvertString, cel.Overload("decimal_to_string", []*cel.Type{decimalType}, text, cel.UnaryBinding(digitsOf))),
 		cel.Function("format",
 			cel.MemberOverload("format_in_utc", []*cel.Type{at, text}, text, cel.FunctionBinding(formatTime)),
 			cel.MemberOverload("format_in_zone", []*cel.Type{at, text, text}, text, cel.FunctionBinding(formatTime))),
@@ -50,6 +55,17 @@ func decimalOrSame(v ref.Val) ref.Val {
 	}
 	return v
 }
+
+func round(v ref.Val) ref.Val {
+	d, isDecimal := v.(decimal)
+	if !isDecimal {
+		return v
+	}
+	x, _ := strconv.ParseFloat(d.scientific(), 64) // out of range: infinite
+	return types.Double(x)
+}
+
+func digitsOf(d ref.Val) ref.Val { return types.String(d.(decimal).String()) }
 
 // formatTime implements t.format(layout) and t.format(layout, zone), with the layouts of Go.
 func formatTime(args ...ref.Val) ref.Val {

@@ -313,6 +313,7 @@ func TestSumsAndGroups(t *testing.T) {
 		{Sum: "Level", Where: "false"}:            "…InvalidArgument: sum: the marshaler of Level cannot show the sum",
 		{Group: `Name == "a" ? dyn(null) : Name`}: `null "b"`,
 		{Group: `Name == "a" ? null : Name`}:      "…say dyn(null)",
+		{Group: `Name == "a" ? 1e20 : Big`}:       `18446744073709551616 100000000000000000000`,
 		{Group: "[Big]"}:                          `["9"] ["18446744073709551616"]`,
 		{Group: "[Exact * 2]"}:                    `["19"] ["20.000000000000000002"]`,
 		{Group: "Fixed"}:                          `"9.50" "10.00"`,

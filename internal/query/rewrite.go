@@ -33,7 +33,8 @@ type rewriter struct {
 	loops    map[int64]*loop           // of the uses of loop variables
 	literals map[int64]literalInfo
 
-	unordered []ast.Expr // the calls of <, <=, > and >= that still compare what JSON shows
+	unordered  []ast.Expr // the calls of <, <=, > and >= that still compare what JSON shows
+	containers []ast.Expr // the ranges of loops, and what is indexed or has a member selected
 }
 
 // A loop describes a variable of a macro such as exists.
@@ -82,6 +83,7 @@ func (r *rewriter) walk(e ast.Expr, vars scope) (f *jsonvalue.Form) {
 		f = r.ident(e, vars)
 	case ast.SelectKind:
 		of := r.walk(e.AsSelect().Operand(), vars)
+		r.containers = append(r.containers, e.AsSelect().Operand())
 		if !e.AsSelect().IsTestOnly() {
 			f = member(of, e.AsSelect().FieldName())
 		} else if of != nil && of.Is == jsonvalue.Map {
@@ -138,6 +140,7 @@ func (r *rewriter) ident(e ast.Expr, vars scope) *jsonvalue.Form {
 // comprehension walks a loop. CEL converts the macros exists, all, map and filter to such loops.
 func (r *rewriter) comprehension(c ast.ComprehensionExpr, vars scope) *jsonvalue.Form {
 	each := &loop{uses: map[ast.Expr]view{}}
+	r.containers = append(r.containers, c.IterRange())
 	if of := r.walk(c.IterRange(), vars); of != nil {
 		switch of.Is {
 		case jsonvalue.Anything:
@@ -186,6 +189,7 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 	case operators.In:
 		r.membership(e)
 	case operators.Index:
+		r.containers = append(r.containers, c.Args()[0])
 		return member(forms[0], "")
 	case overloads.TypeConvertDyn:
 		if isDyn(e) && r.types.coded[innermost(forms[0])] != nil {
@@ -197,6 +201,10 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 		if rewritten := r.negation(e); rewritten {
 			return exactForm
 		}
+		r.roundOperands(e)
+	case operators.Divide, operators.Modulo,
+		overloads.TypeConvertDouble, overloads.TypeConvertInt, overloads.TypeConvertUint, overloads.TypeConvertType:
+		r.roundOperands(e)
 	case operators.Add, operators.Subtract, operators.Multiply:
 		if rewritten := r.arithmetic(e); rewritten {
 			return exactForm
@@ -205,6 +213,7 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 		if f := telling(slices.Concat(forms[1:], forms[:1])); f != nil && f.Is == jsonvalue.List {
 			return f
 		}
+		r.roundOperands(e)
 	}
 	return nil
 }

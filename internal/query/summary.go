@@ -105,9 +105,12 @@ func (p *Picker) groupByLabel(ctx context.Context) (*group, error) {
 	g := &group{place: string(p.scratch), exact: decimal{units: new(big.Int)}}
 	p.groups[g.place] = g
 	g.place = p.placeOf(label) + g.place
-	if _, isDecimal := label.(decimal); isDecimal {
+	switch d, isDecimal := label.(decimal); {
+	case isDecimal && p.groupBy != nil: // see unrounded
+		g.Value = []byte(d.String())
+	case isDecimal:
 		g.Value, err = p.reader.coded[p.group.last().Form].show(label)
-	} else {
+	default:
 		g.Value, err = json.Marshal(native(label))
 	}
 	if err != nil {
@@ -126,6 +129,8 @@ func (p *Picker) placeOf(label ref.Val) string {
 		label = p.reader.at(p.group, p.root.state, goView)
 	case slices.Contains(numeric, label.Type()):
 		label = label.ConvertToType(types.DoubleType)
+	case label.Type() == decimalType:
+		label = round(label)
 	}
 	place, _ := appendLabel(nil, label) // the caller has seen that the label has an order
 	return string(place)
