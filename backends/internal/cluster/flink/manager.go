@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -86,7 +87,7 @@ type Manager struct {
 	refused   refusal
 	stall     stall
 	outdated  int       // number of checks in a row at which the job was outdated
-	renewing  string    // id of the job that was canceled because it was outdated or stalled
+	renewing  string    // id of the job that the supervisor has last begun to replace
 	nextSync  time.Time // when to look at the synced savepoint again
 	restored  bool      // the synced savepoint is from before a restore
 }
@@ -223,6 +224,10 @@ type change struct {
 	own         bool // wait until this version answers
 	restore     bool // start with the state in from
 	from        string
+
+	// faulty is the id of the job that the supervisor has judged. Another live job is from another
+	// server, which may have upgraded the application since, so replace then does nothing.
+	faulty string
 }
 
 // replace cancels the application's jobs, submits a new one, and waits until it answers. If Flink refuses a new job that differs in state or
@@ -237,6 +242,10 @@ func (m *Manager) replace(ctx context.Context, c change, say Progress) error {
 		return err
 	}
 	live, parallelism := liveJobs(jobs), cmp.Or(c.parallelism, before)
+	isOther := func(j Job) bool { return j.ID != c.faulty }
+	if c.faulty != "" && slices.ContainsFunc(live, isOther) {
+		return nil
+	}
 	if err := m.checkSlots(ctx, parallelism, len(live) > 0 && parallelism != before); err != nil {
 		return err
 	}
@@ -255,6 +264,7 @@ func (m *Manager) replace(ctx context.Context, c change, say Progress) error {
 	}
 	m.replacing.Store(true)
 	defer m.replacing.Store(false)
+	m.renewing = cmp.Or(c.faulty, m.renewing)
 	if jobs, err = m.cancel(ctx, live, say); err != nil {
 		return err
 	}

@@ -41,6 +41,7 @@ type modelJob struct {
 	Submission          Submission `json:"-"`
 	trace               string     // of its latest failure
 	completed, restored int
+	history             []map[string]any // of its checkpoints
 }
 
 func (c *model) checkpoint(j *modelJob) string { return "file:" + c.dir + "/" + j.ID + "/chk-1" }
@@ -70,7 +71,7 @@ func newModel(t *testing.T) *model {
 		return object{"state": j.State, "vertices": []object{{"parallelism": j.Submission.Parallelism}}}
 	})
 	handle("GET /jobs/{id}/checkpoints", func(j *modelJob) any {
-		return object{"latest": object{"completed": object{"external_path": c.checkpoint(j)}}, "counts": object{"completed": j.completed, "restored": j.restored}}
+		return object{"history": j.history, "latest": object{"completed": object{"external_path": c.checkpoint(j)}}, "counts": object{"completed": j.completed, "restored": j.restored}}
 	})
 	handle("GET /jobs/{id}/exceptions", func(j *modelJob) any {
 		return object{"exceptionHistory": object{"entries": []object{{"stacktrace": j.trace, "timestamp": time.Now().UnixMilli()}}}}

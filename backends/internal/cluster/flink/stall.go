@@ -59,6 +59,21 @@ func (m *Manager) hasStalled(ctx context.Context) bool {
 	if err != nil || !m.stall.lasts(m.seen.ID, all, time.Now()) {
 		return false
 	}
-	_, err = m.Kafka.OpenTransactions(m.Name + "-") // no job can complete a checkpoint without Kafka
-	return err == nil
+	if _, err := m.Kafka.OpenTransactions(m.Name + "-"); err != nil {
+		m.stall.since = time.Now() // No job can complete a checkpoint without Kafka.
+		return false
+	}
+	return true
+}
+
+// replaceStalled replaces the job that runs. An attempt that leaves the job running does not count.
+func (m *Manager) replaceStalled(ctx context.Context, say Progress) error {
+	say("replacing the job, because its checkpoint does not end")
+	id := m.seen.ID
+	err := m.replace(ctx, change{faulty: id}, say)
+	if m.renewing == id {
+		m.Restarts.Add(1)
+		m.stall.replaced = time.Now()
+	}
+	return err
 }

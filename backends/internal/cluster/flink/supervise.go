@@ -134,7 +134,7 @@ func (m *Manager) tend(ctx context.Context, down bool, say Progress) error {
 		return nil
 	case len(jobs) == 0 || job.ended():
 		m.Restarts.Add(1)
-		return m.replace(ctx, change{}, say)
+		return m.replace(ctx, change{faulty: job.ID}, say)
 	}
 	if d, err := m.Flink.details(ctx, m.seen.ID); err == nil && d.parallelism() > 0 {
 		m.submitted.Parallelism = d.parallelism() // another server may have rescaled it
@@ -148,14 +148,11 @@ func (m *Manager) tend(ctx context.Context, down bool, say Progress) error {
 	}
 	if why := m.staysOutdated(); why != "" && m.seen.running() && !down {
 		say("replacing the job, because " + why)
-		m.outdated, m.renewing = 0, m.seen.ID
-		return m.replace(ctx, change{}, say)
+		m.outdated = 0
+		return m.replace(ctx, change{faulty: m.seen.ID}, say)
 	}
 	if down && m.hasStalled(ctx) {
-		say("replacing the job, because its checkpoint does not end")
-		m.Restarts.Add(1)
-		m.stall.replaced, m.renewing = time.Now(), m.seen.ID
-		return m.replace(ctx, change{}, say)
+		return m.replaceStalled(ctx, say)
 	}
 	// An open transaction may block only other gateways than this one.
 	if !down && len(m.orphans.open) == 0 && m.restarts == m.orphans.restarts && time.Since(m.orphans.since) < time.Minute {
