@@ -83,6 +83,7 @@ func (o Options) Connect(brokers []string, s Security) (*Client, error) {
 	w.guard(conf)
 	client, err := sarama.NewClient(brokers, conf)
 	if err != nil {
+		err = addCause(err, brokers, conf)
 		w.stop()
 		return nil, fmt.Errorf("Kafka at %q: %w", brokers, err)
 	}
@@ -100,6 +101,24 @@ func (o Options) Connect(brokers []string, s Security) (*Client, error) {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
+}
+
+var errStarting = errors.New("the broker has not joined its cluster yet")
+
+// addCause adds what sarama leaves out of an error. It says only that it has run out of brokers, both
+// if a broker is starting and lists no broker yet, and if a broker refuses the mechanism of SASL.
+func addCause(err error, brokers []string, conf *sarama.Config) error {
+	hasNoCause := errors.Is(err, sarama.ErrOutOfBrokers) && errors.Unwrap(err) == nil
+	if !hasNoCause {
+		return err
+	}
+	broker := sarama.NewBroker(brokers[0])
+	cause := broker.Open(conf)
+	if cause == nil {
+		_, cause = broker.GetMetadata(sarama.NewMetadataRequest(conf.Version, nil))
+		_ = broker.Close() // it fails if there is no connection
+	}
+	return fmt.Errorf("%w: %w", err, cmp.Or(cause, errStarting))
 }
 
 const clientID = "sfc"

@@ -61,11 +61,6 @@ func IsUnreachable(err error) bool {
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		return op.Op != "remote error" // an alert of TLS
 	}
-	for cause := err; errors.Is(cause, sarama.ErrOutOfBrokers); cause = errors.Unwrap(cause) {
-		if errors.Unwrap(cause) == nil { // no error is behind it if the brokers are starting, and list no broker yet
-			return true
-		}
-	}
 	return errors.Is(err, io.EOF) || errors.Is(err, sarama.ErrLeaderNotAvailable) || errors.Is(err, sarama.ErrControllerNotAvailable) ||
-		errors.Is(err, sarama.ErrRequestTimedOut)
+		errors.Is(err, sarama.ErrRequestTimedOut) || errors.Is(err, errStarting)
 }
