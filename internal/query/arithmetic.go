@@ -3,7 +3,6 @@
 package query
 
 import (
-	"maps"
 	"math/big"
 	"slices"
 
@@ -11,8 +10,6 @@ import (
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
-
-	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
 // arithmetic rewrites a call of +, - or * on decimals, and reports whether it has. The result is
@@ -64,71 +61,12 @@ func (r *rewriter) isShownAsNumber(e ast.Expr) bool {
 // calculateParts makes the numbers exact whose values e can have or contain.
 func (r *rewriter) calculateParts(e ast.Expr) {
 	for _, part := range sources(e, false) {
-		r.restoreDigits(part)
+		if r.hasLostDigits(part) { // unlike a text, a calculation can stand beside a float
+			d, _ := r.numeral(part)
+			r.setCalculation(part, operators.Add, r.literal(types.String(d.scientific())), r.literal(types.IntZero))
+		}
+		r.refuseLostDigits(part)
 		r.calculateExactly(part)
-	}
-}
-
-// hasLostDigits reports whether e is a float literal that lacks digits of the number it stands for.
-func (r *rewriter) hasLostDigits(e ast.Expr) bool {
-	d, isNumeral := r.numeral(e)
-	return isNumeral && d.Equal(e.AsLiteral()) != types.True
-}
-
-// restoreDigits replaces a literal that has lost digits with a calculation. Unlike a text, a
-// calculation can stand beside a float.
-func (r *rewriter) restoreDigits(e ast.Expr) {
-	if r.hasLostDigits(e) {
-		d, _ := r.numeral(e)
-		r.setCalculation(e, operators.Add, r.literal(types.String(d.scientific())), r.literal(types.IntZero))
-	}
-}
-
-// restoreDigitsOfElements is for the lists and maps from which a loop or an index takes elements.
-// It is not known what an element will meet, so each keeps its digits if any value is a decimal.
-func (r *rewriter) restoreDigitsOfElements() {
-	isExact := func(f *jsonvalue.Form) bool { return r.types.coded[innermost(f)].isExact() }
-	if !slices.ContainsFunc(slices.Collect(maps.Values(r.forms)), isExact) {
-		return
-	}
-	for _, container := range r.containers {
-		for _, part := range sources(container, false) {
-			r.restoreDigits(part)
-		}
-	}
-}
-
-// compareConstants rewrites a comparison of constants of which one has lost digits, and reports
-// whether it has.
-func (r *rewriter) compareConstants(call ast.Expr) bool {
-	x, y := call.AsCall().Args()[0], call.AsCall().Args()[1]
-	isMembership := call.AsCall().FunctionName() == operators.In
-	all := []ast.Expr{x, y}
-	if isMembership {
-		all = append(all[:1], y.AsList().Elements()...)
-	}
-	isOther := func(e ast.Expr) bool { return !r.isConstant(e) || r.literals[e.ID()].isFloat }
-	if len(all) < 2 || slices.ContainsFunc(all, isOther) || !slices.ContainsFunc(all, r.hasLostDigits) {
-		return false
-	}
-	r.useNumber(x)
-	if isMembership {
-		r.calculateParts(y)
-	} else {
-		r.useNumber(y)
-	}
-	return true
-}
-
-// roundOperands is for a call that CEL calculates. It converts the decimals of [unrounded] among the
-// operands to floats.
-func (r *rewriter) roundOperands(call ast.Expr) {
-	for _, arg := range call.AsCall().Args() {
-		c := r.codedType(arg)
-		mayBeDecimal := c.mayBeRounded() || c == exactType
-		if mayBeDecimal && isNoLiteral(arg) {
-			r.wrap(arg, roundFunction)
-		}
 	}
 }
 

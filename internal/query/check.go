@@ -33,7 +33,7 @@ func (f *Expression) check(env *cel.Env, args arguments) (*cel.Ast, error) {
 	}
 	r.walk(r.ast.Expr(), scope{})
 	r.exactLabels()
-	r.restoreDigitsOfElements()
+	r.guardOperands()
 	if r.err != nil {
 		return nil, r.err
 	}

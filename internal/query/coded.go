@@ -182,6 +182,9 @@ func (c *coded) isAmount() bool { return c.isOrdered() && c.format().amount }
 // numeric type of CEL may have room for such a number; see [unrounded].
 func (c *coded) mayBeRounded() bool { return c.isExact() && c.format().number }
 
+// mayBeDecimal reports whether a value of the type may come from [unrounded].
+func (c *coded) mayBeDecimal() bool { return c.mayBeRounded() || c == exactType }
+
 // Values that are not fields have these types, so that no operator takes them for plain texts.
 var (
 	// An exact value is a decimal's text, or a number. It is used like a field that shows all digits.

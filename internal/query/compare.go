@@ -239,6 +239,9 @@ func (r *rewriter) refuseTime(call ast.Expr) {
 
 // exactLabels makes the decimals in a group such as [Tenant, Balance] keep all their digits.
 func (r *rewriter) exactLabels() {
+	if r.codedType(r.ast.Expr()).isExact() {
+		r.refuseLostDigits(r.ast.Expr())
+	}
 	for _, e := range r.ast.Expr().AsList().Elements() {
 		if r.codedType(e).isExact() && r.hasViews(e) {
 			r.setView(e, goView)

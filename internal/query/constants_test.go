@@ -130,20 +130,37 @@ func TestLargeIntegersKeepTheirDigitsOnEachWay(t *testing.T) {
 		n, _ := new(big.Int).SetString(digits, 10)
 		next := new(big.Int).Add(n, big.NewInt(1))
 		state := &numbers{Paid: true, Big: n, Bigs: []*big.Int{n, next}}
-		args := api.Args(fmt.Sprintf(`{"n": %s, "both": [%[1]s, %s]}`, n, next))
+		args := api.Args(fmt.Sprintf(`{"n": %s, "both": [%[1]s, %s], "texts": ["%[1]s", "%[2]s"]}`, n, next))
 		holds := func(filter string) {
 			assert.True(t, state.satisfy(t, execution.Selection{Where: filter, Args: args}), "%s for %s", filter, n)
 		}
 		for _, way := range ways {
-			for _, source := range []string{"Big", "Bigs[0]", "n", "both[0]"} {
+			for _, source := range []string{"Big", "Bigs[0]", "texts[0]"} {
 				value := strings.ReplaceAll(way, "X", source)
 				holds(strings.ReplaceAll(`V == Big && V != Bigs[1] && V < Bigs[1] && V in Bigs && [V] == [Big]`, "V", value))
 			}
 			holds(strings.ReplaceAll(`double(V) == double(Big) && type(V) == type(Big)`, "V", strings.ReplaceAll(way, "X", "Big")))
 		}
 		holds(`Bigs.filter(b, b > Big) == [Bigs[1]] && Bigs.map(b, b) == Bigs && Bigs == both`)
-		holds(`both.exists_one(x, x == Big) && Bigs.filter(b, true).exists_one(b, b == Big)`)
+		holds(`Big == n && Big in both && texts.exists_one(x, x == Big) && Bigs.filter(b, true).exists_one(b, b == Big)`)
 		holds(fmt.Sprintf(`string(Bigs[1]) == "%s"`, next))
+	}
+}
+
+func TestRoundedNumbersAreNotComparedWithDecimals(t *testing.T) {
+	const args = `{"g": 18446744073709551616, "gs": [18446744073709551617]}`
+	for filter, want := range map[string]string{
+		`Big == gs[0]`:                                   "…the number 18446744073709551617 would lose digits",
+		`gs.exists(x, x == Big)`:                         "…would lose digits",
+		`Exact < {"k": g}.k`:                             "…would lose digits",
+		`Big in [1].map(x, g)`:                           "…would lose digits",
+		`gs.exists(x, [x].exists(y, [y] == [Big]))`:      "…would lose digits",
+		`Big > 0 && gs.exists(x, x > double(Big) / 2.0)`: "a b",
+		`[Big, Name][0] == g`:                            "…18446744073709551616 has too many digits to stand beside",
+		`double([Big, Name][0]) > 10.0`:                  "b",
+		`[Big, Name][0] == Big`:                          "a b",
+	} {
+		expect(t, want, run(t, execution.Selection{Where: filter, Args: args}, rows...), filter)
 	}
 }
 

@@ -150,6 +150,7 @@ func (r *rewriter) matchTexts(call ast.Expr, xs, ys []term) {
 	r.checkConstants(call, xs, ys, normalize)
 	r.checkConstants(call, ys, xs, normalize)
 	if !normalize {
+		r.unnormalized = append(r.unnormalized, call)
 		return
 	}
 	for _, operand := range call.AsCall().Args() {

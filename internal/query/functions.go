@@ -4,7 +4,6 @@ package query
 
 import (
 	"fmt"
-	"strconv"
 	"sync"
 	"time"
 
@@ -16,11 +15,12 @@ import (
 
 // Only rewritten expressions have these names.
 const (
-	decimalFunction   = "@decimal"   // converts a number or its text, and returns other values unchanged
-	calculateFunction = "@calculate" // see calculate
-	numeralsFunction  = "@numerals"  // see normalNumerals
-	roundFunction     = "@round"     // converts a decimal to a float, and returns other values unchanged
-	unknownName       = "@unknown"   // at compile time, an argument of an unknown type
+	decimalFunction    = "@decimal"    // converts a number or its text, and returns other values unchanged
+	calculateFunction  = "@calculate"  // see calculate
+	numeralsFunction   = "@numerals"   // see normalNumerals
+	roundFunction      = "@round"      // converts a decimal to a float, and returns other values unchanged
+	noDecimalsFunction = "@nodecimals" // see refuseDecimals
+	unknownName        = "@unknown"    // at compile time, an argument of an unknown type
 )
 
 func (s *schema) newEnv() (*cel.Env, error) {
@@ -34,6 +34,7 @@ func (s *schema) newEnv() (*cel.Env, error) {
 		cel.Function(calculateFunction, cel.Overload("calculate", []*cel.Type{text, cel.DynType, cel.DynType}, cel.DynType, cel.FunctionBinding(calculate))),
 		cel.Function(numeralsFunction, cel.Overload("numerals", []*cel.Type{same}, same, cel.UnaryBinding(s.normalNumerals))),
 		cel.Function(roundFunction, cel.Overload("round", []*cel.Type{same}, same, cel.UnaryBinding(round))),
+		cel.Function(noDecimalsFunction, cel.Overload("nodecimals", []*cel.Type{same}, same, cel.UnaryBinding(refuseDecimals))),
 		cel.Function(overloads.TypeConvertString, cel.Overload("decimal_to_string", []*cel.Type{decimalType}, text, cel.UnaryBinding(digitsOf))),
 		cel.Function("format",
 			cel.MemberOverload("format_in_utc", []*cel.Type{at, text}, text, cel.FunctionBinding(formatTime)),
@@ -55,17 +56,6 @@ func decimalOrSame(v ref.Val) ref.Val {
 	}
 	return v
 }
-
-func round(v ref.Val) ref.Val {
-	d, isDecimal := v.(decimal)
-	if !isDecimal {
-		return v
-	}
-	x, _ := strconv.ParseFloat(d.scientific(), 64) // out of range: infinite
-	return types.Double(x)
-}
-
-func digitsOf(d ref.Val) ref.Val { return types.String(d.(decimal).String()) }
 
 // formatTime implements t.format(layout) and t.format(layout, zone), with the layouts of Go.
 func formatTime(args ...ref.Val) ref.Val {
@@ -113,7 +103,7 @@ type costs struct{}
 func (costs) CallCost(function, _ string, args []ref.Val, result ref.Val) *uint64 {
 	var text types.String
 	switch function {
-	case numeralsFunction:
+	case numeralsFunction, noDecimalsFunction:
 		return new(costOfNumerals(args[0]))
 	case decimalFunction:
 		text, _ = args[0].(types.String)

@@ -77,18 +77,6 @@ func (r *reader) read(f *jsonvalue.Form, text json.RawMessage) (ref.Val, error) 
 	return v, err
 }
 
-// unrounded returns a decimal in place of a float that lacks digits of the number in text.
-//
-// So lists, maps, conditionals and macros pass on all digits, however they are nested. CEL itself
-// cannot calculate with a decimal: it fails, unless [rewriter.roundOperands] has found the operand.
-func unrounded(float ref.Val, text string) ref.Val {
-	d, isNumeral := parseDecimal(text)
-	if isNumeral && d.Equal(float) != types.True {
-		return d
-	}
-	return float
-}
-
 func (r *reader) list(f *jsonvalue.Form, text json.RawMessage) (ref.Val, error) {
 	if text[0] == '{' {
 		return nil, errCycle

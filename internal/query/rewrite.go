@@ -33,8 +33,10 @@ type rewriter struct {
 	loops    map[int64]*loop           // of the uses of loop variables
 	literals map[int64]literalInfo
 
-	unordered  []ast.Expr // the calls of <, <=, > and >= that still compare what JSON shows
-	containers []ast.Expr // the ranges of loops, and what is indexed or has a member selected
+	unordered    []ast.Expr // the calls of <, <=, > and >= that still compare what JSON shows
+	unnormalized []ast.Expr // the calls of ==, != and in that do so
+	calculations []ast.Expr // the arithmetic and the conversions that CEL does itself
+	hasMixture   bool       // see noteMixture
 }
 
 // A loop describes a variable of a macro such as exists.
@@ -42,6 +44,8 @@ type loop struct {
 	form     *jsonvalue.Form
 	hasViews bool              // it ranges over a field's list of a coded type
 	uses     map[ast.Expr]view // the view that each use needs
+
+	lostDigits ast.Expr // the result of lostDigitsIn for its range
 }
 
 // A scope has the loop variables by name.
@@ -83,7 +87,6 @@ func (r *rewriter) walk(e ast.Expr, vars scope) (f *jsonvalue.Form) {
 		f = r.ident(e, vars)
 	case ast.SelectKind:
 		of := r.walk(e.AsSelect().Operand(), vars)
-		r.containers = append(r.containers, e.AsSelect().Operand())
 		if !e.AsSelect().IsTestOnly() {
 			f = member(of, e.AsSelect().FieldName())
 		} else if of != nil && of.Is == jsonvalue.Map {
@@ -140,7 +143,6 @@ func (r *rewriter) ident(e ast.Expr, vars scope) *jsonvalue.Form {
 // comprehension walks a loop. CEL converts the macros exists, all, map and filter to such loops.
 func (r *rewriter) comprehension(c ast.ComprehensionExpr, vars scope) *jsonvalue.Form {
 	each := &loop{uses: map[ast.Expr]view{}}
-	r.containers = append(r.containers, c.IterRange())
 	if of := r.walk(c.IterRange(), vars); of != nil {
 		switch of.Is {
 		case jsonvalue.Anything:
@@ -152,6 +154,7 @@ func (r *rewriter) comprehension(c ast.ComprehensionExpr, vars scope) *jsonvalue
 			each.form = of.Key
 		}
 	}
+	each.lostDigits = r.lostDigitsIn(c.IterRange())
 	result := &loop{form: r.walk(c.AccuInit(), vars), uses: map[ast.Expr]view{}}
 	inner := maps.Clone(vars)
 	inner[c.IterVar()], inner[c.AccuVar()] = each, result
@@ -189,7 +192,6 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 	case operators.In:
 		r.membership(e)
 	case operators.Index:
-		r.containers = append(r.containers, c.Args()[0])
 		return member(forms[0], "")
 	case overloads.TypeConvertDyn:
 		if isDyn(e) && r.types.coded[innermost(forms[0])] != nil {
@@ -201,10 +203,10 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 		if rewritten := r.negation(e); rewritten {
 			return exactForm
 		}
-		r.roundOperands(e)
+		r.calculations = append(r.calculations, e)
 	case operators.Divide, operators.Modulo,
 		overloads.TypeConvertDouble, overloads.TypeConvertInt, overloads.TypeConvertUint, overloads.TypeConvertType:
-		r.roundOperands(e)
+		r.calculations = append(r.calculations, e)
 	case operators.Add, operators.Subtract, operators.Multiply:
 		if rewritten := r.arithmetic(e); rewritten {
 			return exactForm
@@ -213,14 +215,15 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 		if f := telling(slices.Concat(forms[1:], forms[:1])); f != nil && f.Is == jsonvalue.List {
 			return f
 		}
-		r.roundOperands(e)
+		r.calculations = append(r.calculations, e)
 	}
 	return nil
 }
 
 // either returns the form of a value that has one of several forms. A nil form is that of a literal
 // or of a computed value.
-func (r *rewriter) either(forms []*jsonvalue.Form) *jsonvalue.Form {
+func (r *rewriter) either(forms []*jsonvalue.Form) (common *jsonvalue.Form) {
+	defer func() { r.noteMixture(common, forms) }()
 	f := telling(forms)
 	c := r.types.coded[f]
 	same, exact, amounts := true, true, c.isAmount() && !c.format().number
