@@ -239,7 +239,8 @@ func (r *rewriter) refuseTime(call ast.Expr) {
 
 // exactLabels makes the decimals in a group such as [Tenant, Balance] keep all their digits.
 func (r *rewriter) exactLabels() {
-	if r.codedType(r.ast.Expr()).isExact() {
+	isDecimal := func(t term) bool { return t.coded.isExact() }
+	if slices.ContainsFunc(r.terms(r.ast.Expr(), false), isDecimal) {
 		r.refuseLostDigits(r.ast.Expr())
 	}
 	for _, e := range r.ast.Expr().AsList().Elements() {

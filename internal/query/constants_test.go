@@ -148,7 +148,7 @@ func TestLargeIntegersKeepTheirDigitsOnEachWay(t *testing.T) {
 }
 
 func TestRoundedNumbersAreNotComparedWithDecimals(t *testing.T) {
-	const args = `{"g": 18446744073709551616, "gs": [18446744073709551617]}`
+	const args = `{"g": 18446744073709551616, "gs": [18446744073709551617], "rate": {"$float": "0.1"}}`
 	for filter, want := range map[string]string{
 		`Big == gs[0]`:                                   "…the number 18446744073709551617 would lose digits",
 		`gs.exists(x, x == Big)`:                         "…would lose digits",
@@ -156,12 +156,21 @@ func TestRoundedNumbersAreNotComparedWithDecimals(t *testing.T) {
 		`Big in [1].map(x, g)`:                           "…would lose digits",
 		`gs.exists(x, [x].exists(y, [y] == [Big]))`:      "…would lose digits",
 		`Big > 0 && gs.exists(x, x > double(Big) / 2.0)`: "a b",
-		`[Big, Name][0] == g`:                            "…18446744073709551616 has too many digits to stand beside",
+		`[Big, Name][0] == 9.0000000000000000001`:        "…would lose digits",
+		`[rate * 3].exists(x, Exact > x)`:                "a b",
+		`[Big, Name][0] == 1e20`:                         "…18446744073709551616 has too many digits to stand beside",
 		`double([Big, Name][0]) > 10.0`:                  "b",
 		`[Big, Name][0] == Big`:                          "a b",
 	} {
 		expect(t, want, run(t, execution.Selection{Where: filter, Args: args}, rows...), filter)
 	}
+	expect(t, "…would lose digits", run(t, execution.Selection{Group: `[Name, Name == "" ? g : Big]`, Args: args}, rows...), "group")
+}
+
+func TestMixturesKeepTheConditionsForIndexes(t *testing.T) {
+	f, fail := Compile(rowType, `Name == "a" && At > timestamp("2026-01-01T00:00:00Z") && [Name, Big][1] != 0`)
+	require.Nil(t, fail)
+	assert.Len(t, f.conditions, 2)
 }
 
 func TestLongConstantsAreRefused(t *testing.T) {

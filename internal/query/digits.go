@@ -72,26 +72,41 @@ func (r *rewriter) noteMixture(common *jsonvalue.Form, forms []*jsonvalue.Form) 
 	}
 }
 
-// guardOperands keeps decimals from the calls that CEL evaluates itself. If the expression has a
-// mixture, each operand may be a decimal.
+// guardOperands keeps decimals from the calls that CEL evaluates itself.
 func (r *rewriter) guardOperands() {
 	for _, call := range r.calculations {
 		for _, arg := range call.AsCall().Args() {
-			if isNoLiteral(arg) && (r.hasMixture || r.codedType(arg).mayBeDecimal()) {
+			mayBeDecimal := isNoLiteral(arg) && r.codedType(arg).mayBeDecimal()
+			if mayBeDecimal || r.mayComeFromMixture(arg) {
 				r.wrap(arg, roundFunction)
 			}
 		}
 	}
-	if !r.hasMixture {
-		return
-	}
 	for _, call := range slices.Concat(r.unordered, r.unnormalized) {
-		for _, arg := range call.AsCall().Args() {
-			if slices.ContainsFunc(sources(arg, false), isNoLiteral) {
+		args := call.AsCall().Args()
+		if !slices.ContainsFunc(args, r.mayComeFromMixture) {
+			continue
+		}
+		for _, arg := range args {
+			r.refuseLostDigits(arg)
+			if r.mayComeFromMixture(arg) {
 				r.wrap(arg, noDecimalsFunction)
 			}
 		}
 	}
+}
+
+// mayComeFromMixture reports whether the expression has a mixture whose values e may have or
+// contain. Literals, the results of functions, and fields that are no decimals never do.
+func (r *rewriter) mayComeFromMixture(e ast.Expr) bool {
+	return r.hasMixture && slices.ContainsFunc(sources(e, false), func(source ast.Expr) bool {
+		isResult := source.Kind() == ast.CallKind && source.AsCall().FunctionName() != operators.Index
+		if isResult || source.Kind() == ast.LiteralKind {
+			return false
+		}
+		isField := r.types.pathOf(source) != nil && r.loops[source.ID()] == nil
+		return !isField || r.codedType(source).mayBeDecimal()
+	})
 }
 
 // hasLostDigits reports whether e is a float literal that lacks digits of the number it stands for.
@@ -104,7 +119,7 @@ func (r *rewriter) hasLostDigits(e ast.Expr) bool {
 func (r *rewriter) lostDigitsIn(e ast.Expr) ast.Expr {
 	var origins []ast.Expr
 	switch op, args := e.AsCall().FunctionName(), e.AsCall().Args(); {
-	case r.hasLostDigits(e):
+	case r.hasLostDigits(e) && !r.literals[e.ID()].isFloat:
 		return e
 	case r.loops[e.ID()] != nil:
 		return r.loops[e.ID()].lostDigits
