@@ -212,6 +212,7 @@ func checkWritable(dir string, create bool) error {
 // connect starts Kafka and Flink unless they are remote, and connects to Kafka.
 func (s *Server) connect(t Target) (err error) {
 	c := s.Config
+	connect := c.Connect
 	var patience time.Duration
 	switch c.Engine {
 	case option.Embedded:
@@ -234,11 +235,29 @@ func (s *Server) connect(t Target) (err error) {
 		s.Started(s.Spawned.Close)
 		c.Brokers, c.Flink, c.Security = s.Spawned.Kafka, s.Spawned.Flink, kafka.Security{}
 		patience = c.StartTimeout // a broker listens before it has recovered and joined the cluster
+		connect = c.connectToSpawned
 	}
-	if s.Client, err = connectWithin(patience, c.Connect); err == nil {
+	if s.Client, err = connectWithin(patience, connect); err == nil {
 		s.Started(s.Client.Close)
 	}
 	return err
+}
+
+// connectToSpawned connects to brokers that this server has just started, and ends the transactions
+// that their last crash has left hanging. No job runs yet.
+func (c *Config) connectToSpawned() (*kafka.Client, error) {
+	client, err := c.Connect()
+	if err != nil {
+		return nil, err
+	}
+	settled, err := client.SettleHanging()
+	if len(settled) > 0 {
+		c.Log.Warn("a crash of Kafka had left transactions hanging, and the server has ended them", "ids", settled)
+	}
+	if err != nil {
+		return nil, errors.Join(err, client.Close())
+	}
+	return client, nil
 }
 
 // connectWithin calls connect until it succeeds, or the time patience has passed.
