@@ -250,11 +250,7 @@ func (c *Config) connectToSpawned() (*kafka.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	settled, err := client.SettleHanging()
-	if len(settled) > 0 {
-		c.Log.Warn("a crash of Kafka had left transactions hanging, and the server has ended them", "ids", settled)
-	}
-	if err != nil {
+	if err := client.SettleHanging(); err != nil {
 		return nil, errors.Join(err, client.Close())
 	}
 	return client, nil

@@ -3,26 +3,26 @@
 package kafka
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/IBM/sarama"
 )
 
 // SettleHanging ends each transaction that is open in a partition although its coordinator has
-// completed it; [settle] describes the cause. It returns the transactional ids. No producer may
-// run, because SettleHanging fences the producers of these ids.
-//
-// It leaves ongoing transactions alone: a restored Flink job may still have to commit them.
-func (c *Client) SettleHanging() (settled []string, _ error) {
-	open, err := c.topicsWithOpenTransactions()
+// completed it; [settle] describes the cause. No producer may run, because SettleHanging fences
+// producers. It leaves ongoing transactions alone: a restored Flink job may still have to commit them.
+func (c *Client) SettleHanging() error {
+	open, err := c.openByProducer()
 	if err != nil || len(open) == 0 {
-		return nil, err
+		return err
 	}
 	listed, err := c.admin.ListTransactions(nil, nil, -1)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	var ids []string
 	for _, l := range listed {
@@ -32,29 +32,53 @@ func (c *Client) SettleHanging() (settled []string, _ error) {
 	}
 	states, err := c.admin.DescribeTransactions(ids)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, id := range ids {
-		s := states[id]
-		isComplete := s.TransactionState == sarama.TransactionStateCompleteCommit ||
-			s.TransactionState == sarama.TransactionStateCompleteAbort
-		wasInterrupted := s.TransactionTimeout == committing || s.TransactionTimeout == aborting
-		if s.ErrorCode != sarama.ErrNoError {
-			return settled, fmt.Errorf("transaction %q: %w", id, s.ErrorCode)
+		if err := c.settleIfHanging(states[id], open[states[id].ProducerID]); err != nil {
+			return fmt.Errorf("transaction %q: %w", id, err)
 		}
-		if !isComplete && !wasInterrupted {
-			continue
-		}
-		if err := settle(c.client, id, open[s.ProducerID]); err != nil {
-			return settled, fmt.Errorf("ending the transaction %q: %w", id, err)
-		}
-		settled = append(settled, id)
 	}
-	return settled, nil
+	return nil
 }
 
-// topicsWithOpenTransactions returns, by producer, the topics in which it has an open transaction.
-func (c *Client) topicsWithOpenTransactions() (map[int64][]string, error) {
+// An openTransaction is what the partitions know of a producer's transaction without a marker.
+type openTransaction struct {
+	epoch  int32 // the lowest, if the partitions differ
+	topics []string
+}
+
+// settleIfHanging settles a transaction if the state s at its coordinator tells its outcome.
+//
+// The coordinator knows only the last transaction of each id. Flink raises the epoch for each
+// transaction, so the epoch tells whether the last one is the open one.
+func (c *Client) settleIfHanging(s sarama.TransactionState, t *openTransaction) error {
+	if s.ErrorCode != sarama.ErrNoError || t == nil {
+		return errors.Join(errors.New("its coordinator has not described it"), s.ErrorCode)
+	}
+	if strings.HasPrefix(s.TransactionState, "Prepare") {
+		return errors.New("its coordinator is still completing it")
+	}
+	raised := int32(s.ProducerEpoch) - t.epoch // by 1 for the abort of a fenced producer
+	isOngoing := s.TransactionState == sarama.TransactionStateOngoing && raised == 0
+	// A job may have the timeout by which settle remembers the other outcome.
+	hasCommitted := s.TransactionState == sarama.TransactionStateCompleteCommit && raised == 0 && s.TransactionTimeout != aborting
+	hasAborted := s.TransactionState == sarama.TransactionStateCompleteAbort && raised <= 1 && s.TransactionTimeout != committing
+	wasInterrupted := raised > 0 && (s.TransactionTimeout == committing || s.TransactionTimeout == aborting)
+	log := c.options.Log.With("id", s.TransactionalID, "topics", t.topics)
+	switch {
+	case isOngoing:
+	case hasCommitted, hasAborted, wasInterrupted:
+		log.Warn("ending a transaction that a crash of Kafka has left hanging; Flink may log that it cannot commit it")
+		return settle(c.client, s.TransactionalID, t.topics)
+	default:
+		log.Warn("Kafka has lost the outcome of a transaction, so readers wait at it until its producer writes there again")
+	}
+	return nil
+}
+
+// openByProducer returns the transactions that are open in any partition, by the ids of producers.
+func (c *Client) openByProducer() (map[int64]*openTransaction, error) {
 	err := c.client.RefreshMetadata()
 	topics, failed := c.client.Topics()
 	if err := errors.Join(err, failed); err != nil {
@@ -68,16 +92,19 @@ func (c *Client) topicsWithOpenTransactions() (map[int64][]string, error) {
 		}
 	}
 	described, err := c.admin.DescribeProducers(all)
-	open := map[int64][]string{}
+	open := map[int64]*openTransaction{}
 	for topic, partitions := range described {
 		for _, partition := range partitions {
 			if partition.ErrorCode != sarama.ErrNoError {
 				return nil, fmt.Errorf("the producers of topic %q: %w", topic, partition.ErrorCode)
 			}
 			for _, p := range partition.ActiveProducers {
-				if p.CurrentTxnStartOffset >= 0 && !slices.Contains(open[p.ProducerID], topic) {
-					open[p.ProducerID] = append(open[p.ProducerID], topic)
+				if p.CurrentTxnStartOffset < 0 {
+					continue
 				}
+				t := cmp.Or(open[p.ProducerID], &openTransaction{epoch: p.ProducerEpoch})
+				t.epoch, t.topics = min(t.epoch, p.ProducerEpoch), slices.Compact(append(t.topics, topic))
+				open[p.ProducerID] = t
 			}
 		}
 	}

@@ -3,7 +3,9 @@
 package kafka
 
 import (
+	"bytes"
 	"encoding/binary"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -75,13 +77,12 @@ func TestHangingTransactionsKeepTheirOutcomes(t *testing.T) {
 	release()
 
 	eventually(func(t *assert.CollectT, c *Client) {
-		open, err := c.topicsWithOpenTransactions()
+		open, err := c.openByProducer()
 		require.NoError(t, err)
 		require.Len(t, open, len(names))
 	})
 	eventually(func(t *assert.CollectT, c *Client) {
-		_, err := c.SettleHanging()
-		require.NoError(t, err)
+		require.NoError(t, c.SettleHanging())
 	})
 	eventually(func(t *assert.CollectT, c *Client) {
 		for _, name := range names[:2] {
@@ -97,4 +98,29 @@ func TestHangingTransactionsKeepTheirOutcomes(t *testing.T) {
 		require.Len(t, open, 1)
 		require.Equal(t, "ongoing", open[0].ID)
 	})
+}
+
+func TestUnknownOutcomesAreNotSettled(t *testing.T) {
+	const week = 7 * 24 * time.Hour
+	for name, c := range map[string]struct {
+		state   string
+		epoch   int16 // the open transaction has the epoch 5
+		timeout time.Duration
+		want    string // a part of the log or of the error
+	}{
+		"ongoing":                  {"Ongoing", 5, week, "^<nil>$"},
+		"ongoing, like a settle":   {"Ongoing", 5, committing, "^<nil>$"},
+		"committed, like an abort": {"CompleteCommit", 5, aborting, "lost the outcome"},
+		"aborted, like a commit":   {"CompleteAbort", 5, committing, "lost the outcome"},
+		"a later commit":           {"CompleteCommit", 6, week, "lost the outcome"},
+		"a later abort":            {"CompleteAbort", 7, week, "lost the outcome"},
+		"a later start":            {"Empty", 6, week, "lost the outcome"},
+		"not yet complete":         {"PrepareCommit", 5, week, "still completing"},
+	} {
+		var log bytes.Buffer
+		unconnected := &Client{options: Options{Log: slog.New(slog.NewTextHandler(&log, nil))}} // settle would panic
+		s := sarama.TransactionState{TransactionState: c.state, ProducerEpoch: c.epoch, TransactionTimeout: c.timeout}
+		err := unconnected.settleIfHanging(s, &openTransaction{epoch: 5})
+		assert.Regexp(t, c.want, fmt.Sprint(log.String(), err), name)
+	}
 }
