@@ -59,16 +59,14 @@ func (c *Client) settleIfHanging(s sarama.TransactionState, t *openTransaction) 
 	if strings.HasPrefix(s.TransactionState, "Prepare") {
 		return errors.New("its coordinator is still completing it")
 	}
-	raised := int32(s.ProducerEpoch) - t.epoch // by 1 for the abort of a fenced producer
-	isOngoing := s.TransactionState == sarama.TransactionStateOngoing && raised == 0
-	// A job may have the timeout by which settle remembers the other outcome.
-	hasCommitted := s.TransactionState == sarama.TransactionStateCompleteCommit && raised == 0 && s.TransactionTimeout != aborting
-	hasAborted := s.TransactionState == sarama.TransactionStateCompleteAbort && raised <= 1 && s.TransactionTimeout != committing
-	wasInterrupted := raised > 0 && (s.TransactionTimeout == committing || s.TransactionTimeout == aborting)
+	isLast := int32(s.ProducerEpoch) == t.epoch
+	// A job may happen to have the timeout by which settle remembers the other outcome.
+	hasCommitted := s.TransactionState == sarama.TransactionStateCompleteCommit && s.TransactionTimeout != aborting
+	hasAborted := s.TransactionState == sarama.TransactionStateCompleteAbort && s.TransactionTimeout != committing
 	log := c.options.Log.With("id", s.TransactionalID, "topics", t.topics)
 	switch {
-	case isOngoing:
-	case hasCommitted, hasAborted, wasInterrupted:
+	case isLast && s.TransactionState == sarama.TransactionStateOngoing:
+	case isLast && (hasCommitted || hasAborted):
 		log.Warn("ending a transaction that a crash of Kafka has left hanging; Flink may log that it cannot commit it")
 		return settle(c.client, s.TransactionalID, t.topics)
 	default:

@@ -113,8 +113,9 @@ func TestUnknownOutcomesAreNotSettled(t *testing.T) {
 		"committed, like an abort": {"CompleteCommit", 5, aborting, "lost the outcome"},
 		"aborted, like a commit":   {"CompleteAbort", 5, committing, "lost the outcome"},
 		"a later commit":           {"CompleteCommit", 6, week, "lost the outcome"},
-		"a later abort":            {"CompleteAbort", 7, week, "lost the outcome"},
+		"a later abort":            {"CompleteAbort", 6, week, "lost the outcome"},
 		"a later start":            {"Empty", 6, week, "lost the outcome"},
+		"later, like a settle":     {"Ongoing", 6, committing, "lost the outcome"},
 		"not yet complete":         {"PrepareCommit", 5, week, "still completing"},
 	} {
 		var log bytes.Buffer
