@@ -95,7 +95,7 @@ func verifyArchive(c *cli.Context, catalog *archive.Catalog) error {
 // isArchive reports whether the argument of the command restore is an archive.
 func isArchive(name string) bool {
 	info, err := os.Stat(name)
-	return strings.Contains(name, "://") || err == nil && info.IsDir()
+	return strings.Contains(name, "://") || err == nil && info.IsDir() || err != nil && archive.IsMistypedS3(name)
 }
 
 func restoreArchive(c *cli.Context, dir string) (err error) {
@@ -164,7 +164,9 @@ func withArchive(c *cli.Context, f func(*archive.Catalog) error) error {
 		return fmt.Errorf("archive: %w", err)
 	}
 	done := progress.IfSlow(c.App.ErrWriter, "sfc: listing "+location)
-	catalog, err := archive.Load(c.Context, store)
+	catalog, err := archive.Load(c.Context, archive.Patient(store, func(err error) {
+		fmt.Fprintf(c.App.ErrWriter, "sfc: trying again: %v\n", err)
+	}))
 	done()
 	if err == nil {
 		err = f(catalog)

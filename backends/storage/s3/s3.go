@@ -58,6 +58,7 @@ func open(bucket, prefix string) (archive.Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("AWS_ENDPOINT_URL: %w", err)
 	}
+	client.SetS3EnableDualstack(false) // The dual-stack names of Amazon bypass private endpoints.
 	return &store{*client, bucket, prefix}, nil
 }
 

@@ -139,9 +139,7 @@ func isFault(err error) bool { return errors.As(err, new(*Fault)) }
 
 // read returns the content of an object.
 func read(ctx context.Context, s Store, o Object) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout(o.Size))
-	defer cancel()
-	data, err := s.Get(ctx, o.Name())
+	data, err := get(ctx, s, o)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, missing(o)
 	}

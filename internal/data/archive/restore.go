@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // A Plan is the way to the state of one history at one time.
@@ -158,6 +159,12 @@ func (p *Plan) Doubts(reached Point) (doubts []error) {
 	t := p.Timeline
 	if p.overlaps {
 		doubts = append(doubts, errors.New("the server's clock was set back, so the archive has this time twice: check the data"))
+	}
+	const uploadInterval = time.Second
+	beyond := p.at.Sub(reached.Time)
+	if p.at != Latest && reached.Position >= t.last && beyond > uploadInterval {
+		doubts = append(doubts, fmt.Errorf("this history ends %v before %v: if its server was not idle or stopped then, requests are missing",
+			beyond.Round(time.Second), p.at))
 	}
 	if t.since <= p.at && !t.isHead(p.at) {
 		doubts = append(doubts, fmt.Errorf("later timelines continue %v, and are not restored: `sfc archive` lists them", t.ID))

@@ -38,8 +38,16 @@ const s3Scheme = "s3://"
 // IsS3 reports whether a location is in an S3-compatible store.
 func IsS3(location string) bool { return strings.HasPrefix(location, s3Scheme) }
 
+// IsMistypedS3 reports whether a location is like s3:BUCKET or s3:/BUCKET, as other tools write it.
+func IsMistypedS3(location string) bool {
+	return strings.HasPrefix(strings.ToLower(location), "s3:") && !IsS3(location)
+}
+
 // Open returns the store at a location, which is a folder or s3://BUCKET/PREFIX. It does not access the store.
 func Open(location string) (Store, error) {
+	if IsMistypedS3(location) {
+		return nil, errors.New(`want s3://BUCKET/PREFIX, with two slashes, or ./ in front of a folder whose name begins with "s3:"`)
+	}
 	if !strings.Contains(location, "://") {
 		return &folder{location, make(chan struct{}, 4*parallel)}, nil
 	}
