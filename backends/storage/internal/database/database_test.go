@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/base/folder"
 	"github.com/stateful-entities/sfc/internal/base/scratch"
 )
 
@@ -78,6 +79,10 @@ func TestFolderHasOneUser(t *testing.T) {
 	db := open(t, dir, Options{})
 	require.ErrorIs(t, With(dir, Options{}, nothing), ErrInUse)
 	require.ErrorIs(t, Read(dir, nil), ErrInUse)
+	if folder.Locks {
+		require.NoError(t, os.Remove(filepath.Join(dir, Folder, "LOCK")))
+		require.ErrorIs(t, With(dir, Options{}, nothing), ErrInUse)
+	}
 	require.ErrorIs(t, Remove(dir), ErrInUse)
 	require.NoError(t, db.Close())
 	require.NoError(t, Remove(dir))

@@ -39,9 +39,26 @@ func lockFolder(path string, on vfs.FS) (*pebble.Lock, error) {
 // same process from opening the folder again by another path.
 type fileLocks struct{ vfs.FS }
 
-// Lock locks a file until the result is closed.
+// Lock locks a file until the result is closed. It also locks the file's folder, because somebody
+// may delete the file as a leftover. Earlier releases lock only the file.
 func (fileLocks) Lock(name string) (io.Closer, error) {
-	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o644)
+	dir, err := openLocked(filepath.Dir(name), os.O_RDONLY)
+	if err != nil {
+		return nil, err
+	}
+	file, err := openLocked(name, os.O_RDWR|os.O_CREATE)
+	if err != nil {
+		return nil, errors.Join(err, dir.Close())
+	}
+	return bothLocks{dir, file}, nil
+}
+
+type bothLocks struct{ dir, file *os.File }
+
+func (l bothLocks) Close() error { return errors.Join(l.file.Close(), l.dir.Close()) }
+
+func openLocked(name string, flags int) (*os.File, error) {
+	f, err := os.OpenFile(name, flags, 0o644)
 	if err != nil {
 		return nil, err
 	}
