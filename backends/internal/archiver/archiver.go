@@ -54,6 +54,9 @@ func (s Settings) Open(p *runner.Program, log *slog.Logger, metrics prometheus.R
 		return nil, fmt.Errorf("--archive: %w", err)
 	}
 	a := &Archiver{Store: store, Program: p, Retention: s.Retention, Spool: s.Spool << 20, Interval: time.Second, Log: log.With("archive", s.Location)}
+	if !archive.IsS3(s.Location) {
+		a.folder = s.Location
+	}
 	a.register(promauto.With(metrics))
 	return a, nil
 }
@@ -66,6 +69,8 @@ type Archiver struct {
 	Spool     int64         // limit in bytes
 	Interval  time.Duration // between two uploads of commits
 	Log       *slog.Logger
+
+	folder string // the location, unless it is in S3
 
 	writer                  atomic.Pointer[Writer] // nil on a standby
 	spooled, failures, gaps atomic.Int64

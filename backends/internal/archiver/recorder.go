@@ -54,6 +54,9 @@ func (a *Archiver) Attach(db Database) (*Recorder, error) {
 		r.spool.recover(0) // deletes the files, which no erasure would reach
 		return r, nil
 	}
+	if a.folder != "" && isInside(a.folder, db.Dir()) {
+		a.Log.Warn("the archive is inside the data folder, so both are lost together: put it on another disk")
+	}
 	err := errors.Join(load(db, keyStamp, r.stamp.decode), load(db, keySeal, func(b []byte) error {
 		_, err := binary.Decode(b, binary.BigEndian, &r.seal)
 		return err
@@ -61,6 +64,14 @@ func (a *Archiver) Attach(db Database) (*Recorder, error) {
 	r.spool.limit, r.spool.size = a.Spool, &a.spooled
 	r.spool.recover(r.stamp.Position)
 	return r, err
+}
+
+// isInside reports whether a path is that of the folder dir, or below it.
+func isInside(path, dir string) bool {
+	path, _ = filepath.Abs(path) // without a working folder, the result is false
+	dir, _ = filepath.Abs(dir)
+	below, err := filepath.Rel(dir, path)
+	return err == nil && path != "" && filepath.IsLocal(below)
 }
 
 // isExact reports whether the database is in the state that its stamp names. The caller must hold r.mu.

@@ -195,7 +195,9 @@ func (u *upload) shipErasures(in *archive.Object) error {
 		w.mu.Lock()
 		w.sent = s.Position
 		w.mu.Unlock()
-		wake(u.changed)
+		if u.forced.Tokens() >= 1 { // otherwise no base may follow yet, and a listing costs money
+			wake(u.changed)
+		}
 	}
 	return it.Close()
 }

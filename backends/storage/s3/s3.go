@@ -51,8 +51,14 @@ func open(bucket, prefix string) (archive.Store, error) {
 	if hasRole() {
 		providers = append(providers, &credentials.IAM{Client: &http.Client{Timeout: 10 * time.Second}})
 	}
+	transport, err := minio.DefaultTransport(endpoint.Scheme == "https")
+	if err != nil {
+		return nil, err
+	}
+	transport.MaxIdleConnsPerHost = archive.ReadAhead
 	client, err := minio.NewCore(endpoint.Host, &minio.Options{
-		Creds: credentials.NewChainCredentials(providers), Secure: endpoint.Scheme == "https", MaxRetries: 4,
+		Transport: transport,
+		Creds:     credentials.NewChainCredentials(providers), Secure: endpoint.Scheme == "https", MaxRetries: 4,
 		Region: cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
 	})
 	if err != nil {

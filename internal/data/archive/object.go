@@ -161,8 +161,15 @@ func read(ctx context.Context, s Store, o Object) ([]byte, error) {
 	return content, nil
 }
 
-// parallel is the number of objects that are read or deleted at a time.
+// parallel is the number of objects that are deleted at a time, and of large ones that are read.
 const parallel = 8
+
+// ReadAhead is the number of small objects that are read at a time. Each second with a request is
+// an object, so the time of a restore is mostly that of waiting for the store.
+const ReadAhead = 64
+
+// isSmall reports whether an object may be read ahead beyond the first [parallel] ones.
+func isSmall(o Object) bool { return o.Size <= 64<<10 }
 
 // readEach calls f with the result of reading each object, in order, until f returns an error.
 func readEach(ctx context.Context, s Store, objects []Object, f func(o Object, content []byte, err error) error) error {
@@ -174,8 +181,11 @@ func readEach(ctx context.Context, s Store, objects []Object, f func(o Object, c
 	}
 	var ahead []chan result
 	for i, o := range objects {
-		for len(ahead) < min(parallel, len(objects)-i) {
+		for len(ahead) < min(ReadAhead, len(objects)-i) {
 			next, done := objects[i+len(ahead)], make(chan result, 1)
+			if len(ahead) >= parallel && !isSmall(next) {
+				break
+			}
 			ahead = append(ahead, done)
 			go func() {
 				content, err := read(ctx, s, next)

@@ -83,3 +83,21 @@ func TestMistypedS3IsNoFolder(t *testing.T) {
 	_, err := Open("./s3:bucket")
 	require.NoError(t, err)
 }
+
+func TestVerifyTellsExpiredObjectsFromLostOnes(t *testing.T) {
+	for lost, want := range map[Time]int{20: 0, 16: 1} { // the second base is at 15
+		s, err := Open(t.TempDir())
+		require.NoError(t, err)
+		l := plant(t, s, Lineage{}, 1, "", 0, 10, 20, 15, 16, 17)
+		c, err := Load(t.Context(), s)
+		require.NoError(t, err)
+		for _, o := range c.byID[l.ID()].objects {
+			if o.To == 10 || o.To == 20 || o.To == lost {
+				require.NoError(t, s.Delete(t.Context(), o.Name()))
+			}
+		}
+		faults, err := c.Verify(t.Context(), func(int64) {})
+		require.NoError(t, err)
+		require.Len(t, faults, want)
+	}
+}
