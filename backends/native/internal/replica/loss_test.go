@@ -85,7 +85,7 @@ func TestLostTail(t *testing.T) {
 
 func TestLostLog(t *testing.T) {
 	d := newDeployment(t)
-	d.timing.trimEvery = 200 * time.Millisecond
+	d.timing.trimEvery = time.Hour // only the first check of the term can leave the marker
 	m := d.start("")
 	require.Equal(t, "1", m.call(create))
 	d.eventually(func() bool { return len(d.read(m.topic("snapshots"))) > 0 })

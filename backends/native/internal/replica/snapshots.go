@@ -79,8 +79,8 @@ func (a announcement) id() string { return "snapshot " + a.Key }
 // isSnapshotLost reports whether the invariant is known to be broken. The caller is the loop, or holds n.mu.
 func (n *node) isSnapshotLost() bool { return n.lost == n.term.Snapshot.id() }
 
-// checkSnapshot returns errNoSnapshot if records that a join needs are missing. If a log has no snapshot after its first minute, it
-// leaves a record for [node.checkUnused] instead.
+// checkSnapshot returns errNoSnapshot if records that a join needs are missing. If the log has no
+// snapshot, checkSnapshot leaves the marker for [node.checkUnused] instead.
 func (n *node) checkSnapshot(a announcement) error {
 	topic := n.topic("snapshots")
 	partitions, err := n.client.Exists(topic)
@@ -95,7 +95,7 @@ func (n *node) checkSnapshot(a announcement) error {
 	found := true
 	if a.Key != "" {
 		found, err = snapshot.Exists(n.snapshots, a.Location)
-	} else if end == 0 && time.Since(a.Time).Abs() > n.trimEvery {
+	} else if end == 0 {
 		_, err = n.snapshots.Barrier()
 	}
 	if err == nil && (!found || first > a.Offset) {
