@@ -12,8 +12,10 @@ package chain
 
 // An ID identifies a record. The first valid record of a log follows the zero ID.
 type ID struct {
-	// Writer is random for each start of a server. A counter in the data folder would repeat after the loss of the folder.
-	Writer   [16]byte
+	// Writer is random for each claim, and the records of the claim's term share it. A counter in
+	// the data folder would repeat after the loss of the folder.
+	Writer [16]byte
+	// Sequence grows with each send, also if the send repeats a record; loss.go explains why.
 	Sequence uint64
 }
 
@@ -32,11 +34,17 @@ func (p Position) IsEmpty() bool { return p.Tip == ID{} }
 type State struct {
 	Position
 	Settled Position // the last position that is not within a batch; only there can a server resume
+	// Changed is the position of the last valid record that has changed data: a batch, or the first
+	// record of the log, which says with which data the log begins.
+	Changed Position
 	chunks  []byte
 }
 
-// Resume returns the state at a position that was [State.Settled].
-func Resume(p Position) State { return State{Position: p, Settled: p} }
+// Resume returns the state that had the given [State.Settled] and [State.Changed]. A caller that
+// does not know changed must pass settled for it.
+func Resume(settled, changed Position) State {
+	return State{Position: settled, Settled: settled, Changed: changed}
+}
 
 // Step takes the next record of the log, and reports whether it is valid. For a valid [Batch] it also returns the whole batch.
 func (s *State) Step(offset int64, r Record) (batch []byte, valid bool) {
@@ -55,6 +63,9 @@ func (s *State) Step(offset int64, r Record) (batch []byte, valid bool) {
 		batch = append(s.chunks, r.Data...)
 	}
 	s.Settled, s.chunks = s.Position, nil // a claim discards an unfinished batch
+	if r.Kind == Batch || s.Changed.IsEmpty() {
+		s.Changed = s.Position
+	}
 	return batch, true
 }
 
@@ -62,5 +73,8 @@ func (s *State) Step(offset int64, r Record) (batch []byte, valid bool) {
 // the writer must read the log, because a claim may precede the record.
 func (s *State) IsNext(offset int64) bool { return offset == s.Next }
 
-// Outcome reports whether the fate of a record is decided, and whether it is valid. Its writer must ask after each step.
-func (s *State) Outcome(r Record) (decided, valid bool) { return s.Tip != r.Follows, s.Tip == r.ID }
+// Outcome reports whether the fate of a record is decided, and whether the record or one of its
+// repetitions is valid. The writer must ask after each step, and must send no other record before.
+func (s *State) Outcome(r Record) (decided, valid bool) {
+	return s.Tip != r.Follows, s.Tip.Writer == r.ID.Writer && s.Tip.Sequence >= r.ID.Sequence
+}

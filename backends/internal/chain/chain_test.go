@@ -16,15 +16,18 @@ import (
 
 // A server of the model. Its data is the concatenation of the batches that it has applied.
 type server struct {
-	Position, Settled Position
-	chunks, data      string
-	last              ID
-	starts            byte
-	term              byte // counts the valid claims
-	cut               bool // its connection has broken, and it has not found its tip since
-	leads             bool
-	pending           message // zero if none
-	reads             int     // 1 + the length of the data that reads waiting for pending must see; 0 for none
+	Position, Settled, Changed Position
+	source                     ID // the last valid batch that it has read, or else the first valid record
+	sourceTerm                 byte
+	chunks, data               string
+	last                       ID
+	starts                     byte
+	term                       byte // counts the valid claims
+	cut                        bool // its connection has broken, and it has not found its tip since
+	objects                    bool
+	leads                      bool
+	pending                    message // zero if none
+	reads                      int     // 1 + the length of the data that reads waiting for pending must see; 0 for none
 }
 
 type message struct {
@@ -43,6 +46,7 @@ type world struct {
 	acknowledged   string
 	crashed, twice bool
 	shortened      bool
+	repeated       bool
 	violation      string
 }
 
@@ -55,13 +59,33 @@ type model struct {
 
 func (m message) record() Record { return Record{m.kind, m.id, m.follows, []byte(m.data)} }
 
+// repeats reports whether m is first, or a repetition of first.
+func (m message) repeats(first message) bool {
+	return m.id.Writer == first.id.Writer && m.id.Sequence >= first.id.Sequence
+}
+
+func (s *server) state() State { return State{s.Position, s.Settled, s.Changed, []byte(s.chunks)} }
+
+func (s *server) setState(state State) {
+	s.Position, s.Settled, s.Changed, s.chunks = state.Position, state.Settled, state.Changed, string(state.chunks)
+}
+
+func (w *world) send(m message) {
+	w.sent[w.nSent] = m
+	w.nSent++
+}
+
 func (w *world) step(s *server, offset int, m message) {
-	state := State{Position: s.Position, Settled: s.Settled, chunks: []byte(s.chunks)}
+	state := s.state()
 	batch, counts := state.Step(int64(offset), m.record())
 	if counts && m.kind == Term {
 		s.term++
 	}
-	s.Position, s.Settled, s.chunks, s.data = state.Position, state.Settled, string(state.chunks), s.data+string(batch)
+	if counts && (m.kind == Batch || m.follows == ID{}) {
+		s.source, s.sourceTerm = m.id, s.term
+	}
+	s.setState(state)
+	s.data += string(batch)
 	decided, valid := state.Outcome(s.pending.record())
 	if s.pending.kind == Notice || !decided {
 		return
@@ -96,6 +120,7 @@ func (w *world) truth() (data string) {
 }
 
 // judge returns a violation if s could serve what the log lacks, could replace that by a snapshot, or is kept from joining without a reason.
+// It is also a violation if s objects although the log has all its data.
 func (m *model) judge(w *world, s server) string {
 	var ends Ends
 	var tip ID
@@ -105,10 +130,10 @@ func (m *model) judge(w *world, s server) string {
 			if r.kind == Term {
 				ends, terms = ends.With(tip), terms+1
 			}
-			tip, onChain = r.id, onChain || r.id == s.Position.Tip
+			tip, onChain = r.id, onChain || r.id == s.source
 		}
 	}
-	joins, _ := ends.With(tip).Has(s.Position.Tip, terms-int(s.term))
+	joins, _ := ends.With(tip).Has(s.Changed.Tip, terms-int(s.sourceTerm))
 	switch isPrefix := strings.HasPrefix(w.truth(), s.data); {
 	case !isPrefix && !s.cut:
 		return "a folder has what the log lacks"
@@ -116,19 +141,35 @@ func (m *model) judge(w *world, s server) string {
 		return "a join deletes the last copy"
 	case onChain && !joins:
 		return "a prefix of the log cannot join"
+	case onChain && s.objects:
+		return "an objection without a loss of data"
 	}
 	return ""
 }
 
-// reconnect lets s go on if the log has its tip.
+// reconnect lets s go on if the log has its tip. Otherwise s falls back, or objects.
 func (m *model) reconnect(w *world, s *server) {
-	state := State{Position: s.Position, Settled: s.Settled}
+	state := s.state()
 	if m.flaw != "reading on after a broken connection" {
 		state.Rewind()
 	}
-	if state.IsEmpty() || int(state.Offset) < w.nLog && w.sent[w.log[state.Offset]].id == state.Tip {
-		s.Position, s.cut = state.Position, false
+	found := state.IsEmpty() || int(state.Offset) < w.nLog && w.sent[w.log[state.Offset]].id == state.Tip
+	if found {
+		s.setState(state)
+		s.cut = false
+		return
 	}
+	fell := state.FallBack()
+	if !fell || m.flaw == "objecting to any lost record" {
+		s.objects = true
+		return
+	}
+	s.setState(state)
+	decided, valid := state.Outcome(s.pending.record())
+	if waits := s.pending.kind != Notice; waits && (!decided || valid) {
+		w.violation = "a record outlives the record that it follows"
+	}
+	s.term, s.leads, s.pending, s.reads = s.sourceTerm, false, message{}, 0
 }
 
 // explore returns the first violation that can follow w.
@@ -161,7 +202,8 @@ func (m *model) explore(w world) (violation string) {
 	for length := range w.nLog { // the log loses its tail, which breaks all connections
 		try(!w.shortened && !w.crashed && m.sends <= 4, func(w *world) {
 			clear(w.log[length:])
-			w.nLog, w.shortened, w.twice = length, true, true
+			w.nLog, w.shortened = length, true
+			w.twice = w.twice || m.flaw != "repeating a record with its id"
 			w.acknowledged = min(w.acknowledged, w.truth())
 			for i, s := range w.servers {
 				w.servers[i].cut, w.servers[i].reads = true, min(s.reads, 1+len(w.acknowledged))
@@ -170,7 +212,7 @@ func (m *model) explore(w world) (violation string) {
 	}
 	for i, s := range w.servers {
 		if s.cut {
-			try(true, func(w *world) { m.reconnect(w, &w.servers[i]) })
+			try(!s.objects, func(w *world) { m.reconnect(w, &w.servers[i]) })
 			continue
 		}
 		waits := s.pending.kind != Notice
@@ -178,25 +220,37 @@ func (m *model) explore(w world) (violation string) {
 			try(!waits && w.nSent < m.sends && s.leads == (kind != Term) && (w.nSent > 0 || i == 0), func(w *world) {
 				s := &w.servers[i]
 				s.last.Sequence++
+				if kind == Term && m.flaw != "claiming again as the same writer" {
+					s.last.Writer[2] = byte(s.last.Sequence)
+				}
 				s.pending, s.reads = message{kind: kind, id: s.last, follows: s.Position.Tip}, 1+len(w.acknowledged)
 				if kind == Batch || kind == Chunk {
 					s.pending.data = fmt.Sprint(w.nSent)
 				}
-				w.sent[w.nSent] = s.pending
-				w.nSent++
+				w.send(s.pending)
 			})
 		}
+		try(waits && !w.repeated && !w.crashed && w.nSent < m.sends && m.sends <= 4, func(w *world) {
+			s := &w.servers[i]
+			s.last.Sequence++
+			again := s.pending
+			again.id = s.last
+			w.send(again)
+			w.repeated, w.twice = true, true
+		})
+		try(s.leads && !waits && w.nSent == 1, func(w *world) { w.servers[i].leads = false }) // it gives up
 		next := int(s.Position.Next)
 		try(next < w.nLog && (waits || !s.leads), func(w *world) { w.step(&w.servers[i], next, w.sent[w.log[next]]) })
 		for offset, n := range w.log[:w.nLog] { // an acknowledgement, which may also be lost
 			trusted := (&State{Position: s.Position}).IsNext(int64(offset)) || m.flaw == "trusting any acknowledgement"
-			try(waits && w.sent[n] == s.pending && trusted, func(w *world) { w.step(&w.servers[i], offset, s.pending) })
+			try(waits && w.sent[n].repeats(s.pending) && trusted, func(w *world) { w.step(&w.servers[i], offset, w.sent[n]) })
 		}
 		try(m.flaw == "reading without the log" && s.leads && len(s.data) < len(w.acknowledged), func(w *world) { w.violation = "stale read" })
 		try(m.flaw == "sharing a record in flight" && waits, func(w *world) { w.servers[i].reads = 1 + len(w.acknowledged) })
 		for _, wiped := range []bool{false, true} {
 			try(!w.crashed && !w.shortened && s.last.Sequence > 0, func(w *world) {
-				fresh := server{Position: s.Settled, Settled: s.Settled, data: s.data, term: s.term, starts: 1}
+				fresh := server{Position: s.Settled, Settled: s.Settled, Changed: s.Changed, data: s.data, term: s.term, starts: 1}
+				fresh.source, fresh.sourceTerm = s.source, s.sourceTerm
 				if wiped {
 					fresh = server{}
 				}
@@ -228,11 +282,23 @@ func TestAllOrders(t *testing.T) {
 }
 
 func TestFlawsAreCaught(t *testing.T) {
-	for _, flaw := range []string{
+	requireCaught(t,
 		"trusting any acknowledgement", "reading without the log", "sharing a record in flight", "counting starts in the folder",
 		"joining across any gap", "reading on after a broken connection",
-	} {
-		require.NotEmpty(t, check(t, flaw, 4), flaw)
+		"objecting to any lost record",
+	)
+}
+
+func TestFlawsOfIDsAreCaught(t *testing.T) {
+	sample.Slow(t, "it explores millions of states of the model")
+	requireCaught(t, "claiming again as the same writer", "repeating a record with its id")
+}
+
+func requireCaught(t *testing.T, flaws ...string) {
+	for _, flaw := range flaws {
+		violation := check(t, flaw, 4)
+		require.NotEmpty(t, violation, flaw)
+		t.Logf("%s: %s", flaw, violation)
 	}
 }
 

@@ -7,6 +7,19 @@
 //	log:     a1 a2 b1 b2
 //
 // While the log has the offset of a3, the server finds b1 there. Once that is trimmed, only [Ends] shows that the term of a has ended with a2.
+//
+// Invariant: a folder has the same data at all positions from [State.Changed] to its tip. So the
+// loss matters only if the log lacks the record at Changed. If a2 is a batch and a3 a heartbeat,
+// the server falls back to a2, and reads on with b1.
+//
+// A writer may thus outlive the loss of its own records. Two rules for ids keep such a writer from
+// hiding the loss of a batch from another server:
+//
+//   - No id is sent twice. Suppose that the log loses the heartbeat a3 and the batch a4, and that a
+//     repeats a4. The repetition is invalid, but may land at the former offset of a4. With the same
+//     id, it would convince a server that has applied a4.
+//   - Each claim has a new writer. Suppose that the log loses the claim b1 and the batch b2, and
+//     that b claims the same term again. With the id b3, Ends would say that the term includes b2.
 
 package chain
 
@@ -34,6 +47,17 @@ func (s *State) Rewind() {
 	default:
 		s.Next = s.Offset + 1
 	}
+}
+
+// FallBack forgets the records after [State.Changed], and reports whether any of them was valid.
+// A server calls it when the log lacks the tip, and must then find the new tip at its offset. The
+// result false means that the log has lost data.
+func (s *State) FallBack() bool {
+	if s.Tip == s.Changed.Tip {
+		return false
+	}
+	*s = Resume(s.Changed, s.Changed)
+	return true
 }
 
 // Ends has the encoded id of the last valid record of each of the latest terms, in their order. It is stored.

@@ -43,7 +43,7 @@ type Folder interface {
 // Detached describes a folder that has left its log.
 type Detached struct {
 	Position    uint64 // of the newest request
-	Offset      int64  // of the last record of the log that it has
+	Offset      int64  // in the log, of its last change of data or of a later record
 	Held        bool   // whether processes are held
 	Unpublished int    // messages in the outbox
 }

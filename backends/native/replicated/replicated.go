@@ -36,7 +36,7 @@ func detach(_ context.Context, t gateway.Target, args []string) error {
 		return err
 	}
 	fmt.Printf("the data folder %q has the requests up to position %d, and now runs alone or seeds an empty log\n", *dir, d.Position)
-	fmt.Printf("it has followed its log up to offset %d\n", d.Offset)
+	fmt.Printf("it has the changes of its log up to offset %d\n", d.Offset)
 	if d.Unpublished > 0 {
 		fmt.Printf("it has %d responses and changes that Kafka may lack: it publishes them if it seeds a log, and drops them if it runs alone\n", d.Unpublished)
 	}

@@ -40,6 +40,7 @@ func init() { time.Local = time.UTC } // gateway.Run would set it while other se
 type deployment struct {
 	*testing.T
 	broker string
+	halt   func() // stops the broker
 	client *kafka.Client
 	down   atomic.Bool                             // the broker drops all connections
 	ir     []byte                                  // of the servers that start from now on
@@ -116,15 +117,20 @@ func newDeployment(t *testing.T) *deployment {
 }
 
 func otherDeployment(t *testing.T) *deployment {
+	return deploymentAt(t, "127.0.0.1:0")
+}
+
+func deploymentAt(t *testing.T, address string) *deployment {
 	d := &deployment{T: t, ir: gatewaytest.Text(), timing: timing{heartbeat: 50 * time.Millisecond, vacancy: 600, patience: time.Minute, hold: time.Minute}}
-	d.timing.trimEvery = time.Minute
+	d.timing.trimEvery, d.timing.noteEvery = time.Minute, 10*time.Second
 	d.http.Transport = &http.Transport{DisableKeepAlives: true}
-	b, err := broker.Start(func(network, address string) (net.Listener, error) {
+	b, err := broker.Start(func(network, _ string) (net.Listener, error) {
 		l, err := net.Listen(network, address)
 		return cutListener{l, d}, err
 	})
 	require.NoError(t, err)
-	t.Cleanup(b.Close)
+	d.halt = sync.OnceFunc(b.Close)
+	t.Cleanup(d.halt)
 	d.broker = b.Addresses()[0]
 	d.client, err = kafka.Connect(b.Addresses(), kafka.Security{})
 	require.NoError(t, err)

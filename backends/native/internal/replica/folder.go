@@ -4,7 +4,6 @@ package replica
 
 import (
 	"crypto/rand"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -154,17 +153,19 @@ func (n *node) openFolder() (err error) {
 
 // resume continues at the position of the folder.
 func (n *node) resume() error {
-	var at chain.Position
 	var t term
 	position, text, err := n.folder.Position()
-	if err == nil && len(position) > 0 {
-		_, err = binary.Decode(position, binary.BigEndian, &at)
+	if err == nil {
+		n.state, n.earlier, err = decodePosition(position)
 	}
 	if err == nil && text != nil {
 		err = json.Unmarshal(text, &t)
 	}
-	n.state, n.verified, n.unstored = chain.Resume(at), false, unstored{}
-	n.publish(func() { n.term, n.next, n.valid, n.seeds = t, at.Next, at.Length(), at.IsEmpty() && t.Origin != "" })
+	n.verified, n.unstored = false, unstored{}
+	n.publish(func() {
+		n.term, n.next, n.needed = t, n.state.Next, n.state.Changed.Length()
+		n.seeds = n.state.IsEmpty() && t.Origin != ""
+	})
 	return n.inFolder(err)
 }
 
@@ -215,10 +216,9 @@ func Detach(dir string, p *runner.Program, text []byte) (d standby.Detached, err
 	if err != nil {
 		return d, err
 	}
-	var at chain.Position
-	position, _, _ := folder.Position()                   // a folder that cannot follow its log can still be detached
-	_, _ = binary.Decode(position, binary.BigEndian, &at) // it may have no position yet
+	position, _, _ := folder.Position() // a folder that cannot follow its log can still be detached
+	state, _, _ := decodePosition(position)
 	d, err = folder.Detach()
-	d.Offset = at.Offset
+	d.Offset = state.Changed.Offset
 	return d, errors.Join(err, folder.Close())
 }

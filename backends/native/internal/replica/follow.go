@@ -183,7 +183,7 @@ func (n *node) sendNotices() {
 	next := func() (value []byte, length int64, leads bool) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		return chain.Record{ID: chain.ID{Writer: n.writer}, Data: encode(n.notice())}.Encode(), n.valid, n.leader != nil
+		return chain.Record{ID: chain.ID{Writer: n.writer}, Data: encode(n.notice())}.Encode(), n.needed, n.leader != nil
 	}
 	for worked := time.Now(); n.ctx.Err() == nil; feed.Sleep(n.ctx, 2*n.heartbeat) {
 		var err error

@@ -30,6 +30,9 @@ func (n *node) join() error {
 	if err != nil {
 		return err
 	}
+	// A server that has not yet noticed a loss may announce a snapshot whose tip the log lacks. Such
+	// a snapshot can lead to the gap again, so the other snapshots then get their turn.
+	slices.SortStableFunc(list, func(a, b term) int { return n.loads[a.Snapshot.Key] - n.loads[b.Snapshot.Key] })
 	for _, t := range list {
 		var proven bool
 		if proven, err = n.checkAncestry(t); err != nil {
@@ -38,6 +41,9 @@ func (n *node) join() error {
 		err = n.load(t.Snapshot, proven)
 		if errors.As(err, new(*fs.PathError)) {
 			return n.halt(n.inFolder(fmt.Errorf("%w: a join needs room for a snapshot of %s beside the present database", err, progress.Bytes(t.Snapshot.Size))))
+		}
+		if err == nil {
+			n.loads[t.Snapshot.Key]++
 		}
 		if err == nil || n.ctx.Err() != nil {
 			return err

@@ -3,8 +3,8 @@
 package replica
 
 import (
+	"cmp"
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -29,28 +29,28 @@ type unstored struct {
 
 const fetchWait = 100 * time.Millisecond
 
-// storeEvery is how often a folder notes its position while only heartbeats arrive.
-const storeEvery = 10 * time.Second
-
 // append returns nil when a new record is valid and applied, and errDeposed if it can never be. After other errors, it may yet become valid.
+// Each repetition of the record gets a new id, as package chain requires.
 func (n *node) append(ctx context.Context, kind chain.Kind, data []byte) error {
-	n.sequence++
-	r := chain.Record{Kind: kind, ID: chain.ID{Writer: n.writer, Sequence: n.sequence}, Follows: n.state.Tip, Data: data}
-	value := r.Encode()
+	first := chain.Record{Kind: kind, ID: n.last, Follows: n.state.Tip, Data: data}
+	first.ID.Sequence++
+	r := first
 	for offset := int64(-1); ; {
 		var err error
 		switch {
 		case offset < n.state.Next:
-			offset, err = n.produce(ctx, value, n.state.Length())
+			n.last.Sequence++
+			r.ID = n.last
+			offset, err = n.send(ctx, r)
 			n.verified = n.verified && offset >= n.state.Next // otherwise the log has lost notices
-		case n.verified && n.state.IsNext(offset):
+		case n.trustsOffsets() && n.state.IsNext(offset):
 			if err = n.take(offset, r); err == nil {
 				err = n.store(false)
 			}
 		default:
 			err = n.read(ctx, &r)
 		}
-		switch decided, valid := n.state.Outcome(r); {
+		switch decided, valid := n.state.Outcome(first); {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case valid:
@@ -65,13 +65,27 @@ func (n *node) append(ctx context.Context, kind chain.Kind, data []byte) error {
 	}
 }
 
-// produce sends a record to a log that has had at least the given length. It returns -1 with an error. Any goroutine may call it.
+// trustsOffsets reports whether this server would have noticed a loss of its tip. A loss breaks all
+// connections. But a standby's notices may have reconnected the producer, so a claim is read back.
+func (n *node) trustsOffsets() bool { return n.verified && n.leader != nil }
+
+// send is like [node.produce], and falls back if the log has become too short to have the tip.
+func (n *node) send(ctx context.Context, r chain.Record) (int64, error) {
+	offset, err := n.produce(ctx, r.Encode(), n.needed)
+	if err == nil && offset < n.state.Length() {
+		err = n.fallBack(fmt.Sprintf("it ends at offset %d", offset))
+	}
+	return offset, err
+}
+
+// produce sends a record, and objects if the log is shorter than the given length. It returns -1
+// with an error. Any goroutine may call it.
 //
 // Only a write shows that the log has become shorter: a broker that has just lost the partition may tell readers a stale end.
 func (n *node) produce(ctx context.Context, value []byte, length int64) (int64, error) {
 	offset, err := await(ctx, n, func() (int64, error) { return n.producer.Produce(value) })
 	if err == nil && offset < length {
-		err = n.diverged(fmt.Sprintf("it ends at offset %d, and the folder has read it up to %d", offset, length))
+		err = n.diverged(fmt.Sprintf("it ends at offset %d, and the folder has data from offset %d", offset, length-1))
 	}
 	if err != nil {
 		return -1, err
@@ -96,9 +110,12 @@ func (n *node) read(ctx context.Context, own *chain.Record) error {
 	}
 	b, err := n.fetch(ctx, from)
 	if errors.Is(err, kafka.ErrDeleted) {
+		n.verified = false
 		if first, failed := await(ctx, n, n.reader.First); failed == nil && first > from {
-			err = errGap
+			return errGap
 		}
+		_, failed := n.send(ctx, chain.Record{}) // shows whether the log ends before the tip
+		return cmp.Or(failed, err)
 	}
 	if n.verified = err == nil && (!verifies || len(b.Records) > 0); !n.verified {
 		return err
@@ -109,7 +126,7 @@ func (n *node) read(ctx context.Context, own *chain.Record) error {
 		case err != nil:
 			err = n.halt(fmt.Errorf("record %d of topic %q: %w", stored.Offset, stored.Topic, err))
 		case verifies && i == 0 && r.ID != n.state.Tip:
-			err = n.diverged(fmt.Sprintf("it has another record at offset %d", from))
+			return n.fallBack(fmt.Sprintf("it has another record at offset %d", from))
 		case stored.Offset >= n.state.Next:
 			err = n.take(stored.Offset, r)
 		}
@@ -142,16 +159,20 @@ func (n *node) take(offset int64, r chain.Record) error {
 			return errGap
 		}
 		n.unstored.term = r.Data
+		n.earlier = cmp.Or(n.earlier, new(n.term))
 	}
 	batch, valid := n.state.Step(offset, r)
 	if batch != nil {
 		n.unstored.batches = append(n.unstored.batches, batch)
 	}
+	if n.state.Tip == n.state.Changed.Tip {
+		n.earlier = nil
+	}
 	n.publish(func() {
 		if n.term, n.next = next, n.state.Next; valid {
-			n.heard, n.seeds, n.valid = time.Now(), false, n.state.Length()
+			n.heard, n.seeds, n.needed = time.Now(), false, n.state.Changed.Length()
 		}
-		if r.ID.Writer == n.writer {
+		if r.ID.Writer == n.writer || r.ID.Writer == n.last.Writer {
 			n.trouble = nil
 		}
 		n.observe(r)
@@ -162,15 +183,12 @@ func (n *node) take(offset int64, r chain.Record) error {
 // store applies what was taken. If that changes only the position, it does so only from time to time, unless always is set.
 func (n *node) store(always bool) error {
 	u := n.unstored
-	if !always && u.batches == nil && u.term == nil && time.Since(u.since) < storeEvery {
+	if !always && u.batches == nil && u.term == nil && time.Since(u.since) < n.noteEvery {
 		return nil
 	}
 	n.unstored = unstored{since: time.Now()}
-	position, err := binary.Append(nil, binary.BigEndian, n.state.Settled)
-	if err == nil {
-		err = n.folder.Apply(position, u.term, u.batches...)
-	}
-	return n.halt(n.inFolder(err))
+	position := encodePosition(n.state, n.earlier)
+	return n.halt(n.inFolder(n.folder.Apply(position, u.term, u.batches...)))
 }
 
 // scan calls f for the records from an offset on, valid or not, until it returns false. It includes all that were written before the call.

@@ -1,11 +1,14 @@
-// This file stops a deployment whose log has lost acknowledged records.
+// This file stops a deployment whose log has lost acknowledged data. If the log has lost only
+// records that change no data, such as heartbeats and claims, each server falls back and continues.
 //
-// Only a folder that has these records can show the loss. Its server appends an objection and exits. No server reads past an objection, so
-// that log is never served again: an operator chooses a folder, which seeds a new one.
+// Only a folder that has the lost data can show the loss. Its server appends an objection and
+// exits. No server reads past an objection, so the log is never served again: an operator chooses a
+// folder, which seeds a new log.
 
 package replica
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -17,6 +20,27 @@ import (
 
 const wayBack = "run the server's command detach on each folder, and start the most complete one with a new --deployment; " +
 	"if a server has led since the loss, each may have requests that the other lacks (docs/operations/replication.md)"
+
+// fallBack returns to the folder's last change of data, because the log lacks the tip. The next
+// read looks for that change. If the tip is the change itself, fallBack stops the server.
+//
+// The new tip decides a pending record as invalid, so a leader's term ends.
+func (n *node) fallBack(how string) error {
+	fell := n.state.FallBack()
+	if !fell {
+		return n.diverged(how)
+	}
+	n.log.Warn("the log lacks the last records that this server has read: it returns to its last change of data",
+		"reason", how, "offset", n.state.Offset)
+	t := n.termAtChange()
+	n.earlier, n.unstored.term = nil, encode(t)
+	n.verified, n.election = false, election{}
+	n.publish(func() { n.term, n.next = t, n.state.Next })
+	return nil
+}
+
+// termAtChange returns the term at the folder's last change of data.
+func (n *node) termAtChange() term { return *cmp.Or(n.earlier, &n.term) }
 
 // diverged stops the server, because its folder is no prefix of the log. Any goroutine may call it.
 func (n *node) diverged(how string) error {
@@ -100,15 +124,16 @@ func (n *node) checkUnused() (unused bool, err error) {
 	return true, nil
 }
 
-// checkAncestry stops the server if its folder has records that the chain up to t lacks. t.Ends must include t itself. proven is false if
-// it does not go back to the folder's term.
+// checkAncestry stops the server if its folder has data that the chain up to t lacks. t.Ends must
+// include t itself. proven is false if t.Ends does not go back to the folder's last change of data.
 func (n *node) checkAncestry(t term) (proven bool, err error) {
 	if err := n.checkOrigin(t); err != nil || n.state.IsEmpty() {
 		return true, err
 	}
-	has, known := t.Ends.Has(n.state.Tip, int(t.Number)-int(n.term.Number))
+	number := n.termAtChange().Number
+	has, known := t.Ends.Has(n.state.Changed.Tip, int(t.Number)-int(number))
 	if known && !has {
-		return false, n.diverged(fmt.Sprintf("it has gone on without the folder's last records of term %d", n.term.Number))
+		return false, n.diverged(fmt.Sprintf("it has gone on without the folder's last records of term %d", number))
 	}
 	return known, nil
 }

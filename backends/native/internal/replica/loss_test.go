@@ -3,9 +3,13 @@
 package replica
 
 import (
+	"bytes"
+	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,20 +17,63 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/internal/chain"
+	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 // with returns a deployment whose broker has only the given records.
 func (d *deployment) with(records []kafka.Record) *deployment {
 	other := otherDeployment(d.T)
+	other.fill(records)
+	return other
+}
+
+// fill appends records. The first record of each topic keeps its offset.
+func (d *deployment) fill(records []kafka.Record) {
 	for i, r := range records {
 		if i == 0 || r.Topic != records[i-1].Topic {
-			require.NoError(d, other.client.CreateLogs(r.Topic))
+			require.NoError(d, d.client.CreateLogs(r.Topic))
+			for range r.Offset {
+				require.NoError(d, d.client.Send(kafka.Record{Topic: r.Topic}))
+			}
+			require.NoError(d, d.client.Delete(r.Topic, 0, r.Offset))
 		}
-		_, err := other.client.Append(r)
+		_, err := d.client.Append(r)
 		require.NoError(d, err)
 	}
-	return other
+}
+
+// cutPower replaces the broker of running servers by one that has only the given records.
+func (d *deployment) cutPower(records []kafka.Record, servers ...*machine) {
+	for _, m := range servers {
+		m.node.mu.Lock() // the server waits for the lock after its first error
+		defer m.node.mu.Unlock()
+	}
+	d.halt()
+	deploymentAt(d.T, d.broker).fill(records)
+	for _, m := range servers {
+		d.Cleanup(m.stop) // before the new broker stops
+	}
+}
+
+// succeed starts a server, and waits until it has replaced a dead leader.
+func (d *deployment) succeed(dir string) *machine {
+	vacancy := d.timing.vacancy
+	d.timing.vacancy = 3
+	m := d.start(dir)
+	d.timing.vacancy = vacancy
+	d.eventually(m.leads)
+	return m
+}
+
+// idle waits until the servers have read further heartbeats.
+func (d *deployment) idle(servers ...*machine) {
+	<-d.at(chain.Empty, 4, func(chain.Record) fate { return delivered })
+	end, err := d.client.End(servers[0].topic("log"), 0)
+	require.NoError(d, err)
+	for _, m := range servers {
+		d.eventually(func() bool { return m.view().next > end })
+	}
 }
 
 // trimPast has the leader m delete the log up to an offset. An erasure causes a snapshot.
@@ -76,11 +123,125 @@ func TestLostTail(t *testing.T) {
 			longer, err := Detach(ahead.dir, ahead.program, ahead.ir)
 			require.NoError(t, err)
 			require.Greater(t, longer.Position, shorter.Position)
-			require.Equal(t, ahead.node.state.Offset, longer.Offset)
+			require.Equal(t, ahead.node.state.Changed.Offset, longer.Offset)
 			d.start(ahead.dir, "--deployment=second").stop()
 			require.Equal(t, "4", d.start("", "--deployment=second").call(bump))
 		})
 	}
+}
+
+func TestLostHeartbeats(t *testing.T) {
+	for _, servers := range []string{"running", "killed", "after a failover"} {
+		t.Run(servers, func(t *testing.T) {
+			d := newDeployment(t)
+			d.timing.noteEvery = 0
+			a, b := d.start(""), d.start("")
+			require.Equal(t, "1", a.call(create))
+			require.Equal(t, "1", b.call(bump))
+			synced := d.read(a.topic("log"))
+			d.idle(a, b)
+			if servers == "running" {
+				d.cutPower(synced, a, b)
+			} else {
+				a.kill()
+				b.kill()
+				if servers == "after a failover" { // the log also loses a claim
+					d.succeed(b.dir).kill()
+				}
+				d = d.with(synced)
+				b = d.succeed(b.dir)
+				a = d.start(a.dir)
+			}
+			require.Equal(t, "2", a.call(bump))
+			require.Equal(t, "3", b.call(bump))
+			require.NotContains(t, a.log.String()+b.log.String(), "loading a snapshot")
+			d.equal(a, b, d.start(""))
+			require.EqualValues(t, 2, b.view().term.Number)
+		})
+	}
+}
+
+func TestRunningServersObjectToLostData(t *testing.T) {
+	d := newDeployment(t)
+	a, b := d.start(""), d.start("")
+	require.Equal(t, "1", a.call(create))
+	synced := d.read(a.topic("log"))
+	require.Equal(t, "1", a.call(bump))
+	d.idle(a, b)
+	d.cutPower(synced, a, b)
+	<-a.exited
+	<-b.exited
+	d.refused("has lost records", "")
+}
+
+func TestFolderReturnsWithLostHeartbeats(t *testing.T) {
+	for _, when := range []string{"overwritten", "trimmed", "of an earlier release"} {
+		t.Run(when, func(t *testing.T) {
+			d := newDeployment(t)
+			leader := d.start("")
+			require.Equal(t, "1", leader.call(create))
+			leader.stop()
+			synced := d.read(leader.topic("log"))
+			d.timing.noteEvery = 0
+			late := d.start("")
+			d.idle(late)
+			late.kill() // a leader that stops writes a batch
+
+			d = d.with(synced)
+			leader = d.start(leader.dir)
+			require.Equal(t, "1", leader.call(bump))
+			d.eventually(func() bool { return leader.view().next > late.node.state.Next })
+			switch when {
+			case "trimmed":
+				leader.trimPast(late.node.state.Next)
+			case "of an earlier release": // nothing shows that the lost records have changed no data
+				folder, err := storage.OpenStandby(late.dir, late.program, late.ir, storage.Options{})
+				require.NoError(t, err)
+				position, err := binary.Append(nil, binary.BigEndian, late.node.state.Settled)
+				require.NoError(t, errors.Join(err, folder.Apply(position, nil), folder.Close()))
+				d.refused("another record", late.dir)
+				<-leader.exited
+				return
+			}
+			late = d.start(late.dir)
+			require.Equal(t, "2", late.call(bump))
+			require.True(t, leader.leads())
+			kept, err := filepath.Glob(filepath.Join(late.dir, "replaced-*"))
+			require.NoError(t, err)
+			require.Empty(t, kept)
+			d.equal(leader, late)
+		})
+	}
+}
+
+// The folder's last change is trimmed, and the newest snapshot ends in a lost heartbeat.
+func TestJoinAfterLostHeartbeats(t *testing.T) {
+	d := newDeployment(t)
+	d.timing.trimEvery, d.timing.keep = 50*time.Millisecond, time.Hour
+	m := d.start("")
+	require.Equal(t, "1", m.call(create))
+	log := m.topic("log")
+	renewSnapshot := func() {
+		d.idle(m)
+		was := m.view()
+		require.NoError(t, d.client.Delete(log, 0, max(was.needed, was.term.Snapshot.Offset+1)))
+		d.eventually(func() bool { return m.view().term.Snapshot.Key != was.term.Snapshot.Key })
+	}
+	renewSnapshot()
+	synced := d.read(log)
+	m.kill()
+	m = d.succeed(m.dir) // the same leader would pause before another snapshot
+	renewSnapshot()
+	m.kill()
+	lost := d.read(log)
+	late := slices.IndexFunc(lost, func(r kafka.Record) bool {
+		return bytes.Contains(r.Value, []byte(m.view().term.Snapshot.Key))
+	})
+
+	d = d.with(slices.Concat(synced, lost[late:late+1], d.read(m.topic("snapshots"))))
+	m = d.succeed(m.dir)
+	require.Equal(t, "1", m.call(bump))
+	require.Equal(t, 2, strings.Count(m.log.String(), `"loading a snapshot" size`))
 }
 
 func TestLostLog(t *testing.T) {
@@ -172,6 +333,40 @@ func TestJoinNamesItsDisk(t *testing.T) {
 	full.cancel = func(err error) { cause = err }
 	require.Error(t, full.join())
 	require.ErrorContains(t, cause, "needs room")
+}
+
+func TestStoredPosition(t *testing.T) {
+	stored := func(writer string, numbers ...byte) string {
+		text := writer + strings.Repeat("\x00", 15)
+		for _, n := range numbers {
+			text += strings.Repeat("\x00", 7) + string(n)
+		}
+		return text
+	}
+	settled := chain.Position{Tip: chain.ID{Writer: [16]byte{'b'}, Sequence: 5}, Offset: 6, Next: 7, Bytes: 8}
+	changed := chain.Position{Tip: chain.ID{Writer: [16]byte{'a'}, Sequence: 1}, Offset: 2, Next: 3, Bytes: 4}
+	released := stored("b", 5, 6, 7, 8)
+	v1 := released + "changed v1" + stored("a", 1, 2, 3, 4)
+	require.Equal(t, v1, string(encodePosition(chain.Resume(settled, changed), nil)))
+
+	for value, want := range map[string]struct {
+		changed chain.Position
+		earlier *term
+	}{
+		released:                         {settled, nil},
+		released + "changed v2":          {settled, nil},
+		v1:                               {changed, nil},
+		v1 + `{"origin":"o","number":9}`: {changed, &term{Origin: "o", Number: 9}},
+	} {
+		state, earlier, err := decodePosition([]byte(value))
+		require.NoError(t, err)
+		require.Equal(t, chain.Resume(settled, want.changed), state)
+		require.Equal(t, want.earlier, earlier)
+	}
+	for _, damaged := range []string{released[:20], v1[:len(v1)-1], v1 + "{"} {
+		_, _, err := decodePosition([]byte(damaged))
+		require.Error(t, err)
+	}
 }
 
 func TestStoredObjectionAndEnds(t *testing.T) {

@@ -37,7 +37,7 @@ type node struct {
 	log     *slog.Logger
 	tls     *tls.Config
 	self    member
-	writer  [16]byte
+	writer  [16]byte // of notices
 
 	ctx      context.Context // its cause is errStopping, or why the server cannot continue
 	cancel   context.CancelCauseFunc
@@ -61,8 +61,10 @@ type node struct {
 	folder   standby.Folder
 	restore  restoring
 	state    chain.State
-	verified bool   // since the last error, the log has shown the record at the tip
-	sequence uint64 // of this server's last record
+	earlier  *term          // the term at state.Changed; nil if no record has replaced that term
+	verified bool           // since the last error, the log has shown the record at the tip
+	last     chain.ID       // of this server's last record, apart from notices
+	loads    map[string]int // how often each snapshot has replaced the database, by key
 	unstored unstored
 	election election
 
@@ -75,7 +77,7 @@ type published struct {
 	term      term
 	peers     map[string]notice // other standbys, by member.ID
 	next, end int64             // offsets: of the next record to read, and the end of the log
-	valid     int64             // the result of chain.Position.Length
+	needed    int64             // the length of state.Changed: a shorter log has lost data
 	heard     time.Time         // when the leader's last record was read
 	trouble   error             // with Kafka, until a record has been written and read
 	stalled   error             // of the bridge
@@ -107,6 +109,7 @@ func (s *Settings) Open(g gateway.Options, o storage.Options, restore string) (g
 		return nil, err
 	}
 	_, _ = rand.Read(n.writer[:]) // it never fails
+	n.last.Writer, n.loads = n.writer, map[string]int{}
 	program := sha256.Sum256(s.ir)
 	n.self, n.tls = member{hex.EncodeToString(n.writer[:]), url, hex.EncodeToString(program[:6]), s.program.Version}, config
 	n.peers, n.obstacle, n.onTerm = map[string]notice{}, errJoining, func() {}

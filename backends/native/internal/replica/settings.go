@@ -46,6 +46,7 @@ type timing struct {
 	keep      time.Duration // of what a snapshot replaces, for servers that are reading it
 	erasure   time.Duration // least time between snapshots that erasures cause
 	trimEvery time.Duration // of the topics requests and published
+	noteEvery time.Duration // of a folder's position, while only heartbeats arrive
 }
 
 // expiry returns the vacancy as a time.
@@ -55,7 +56,7 @@ func (t timing) expiry() time.Duration { return time.Duration(t.vacancy) * 2 * t
 func NewSettings(p *runner.Program, text []byte) *Settings {
 	return &Settings{program: p, ir: text, timing: timing{
 		heartbeat: 250 * time.Millisecond, vacancy: 5, patience: 15 * time.Second, hold: 10 * time.Second, keep: 10 * time.Minute, erasure: time.Hour,
-		trimEvery: time.Minute,
+		trimEvery: time.Minute, noteEvery: 10 * time.Second,
 	}}
 }
 
