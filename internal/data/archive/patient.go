@@ -3,50 +3,53 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
+	"net"
+	"os"
 	"sync/atomic"
 	"time"
 )
 
 const (
-	patience   = 5 * time.Minute // for which a failed read is repeated
+	patience   = 5 * time.Minute // for which a read is repeated after its first failure
+	maxSilence = time.Minute     // for which a listing may find no further object
 	firstPause = 100 * time.Millisecond
 	maxPause   = 10 * time.Second
 )
 
-// A patientStore repeats failed reads, but only after the store has answered once. Until then, an
-// error usually means a wrong address or wrong credentials, which the user should see at once.
-type patientStore struct {
-	Store
-	report      func(error)
-	hasAnswered atomic.Bool
+// ErrUnavailable is wrapped by the errors of a [Store] that has answered, but is overloaded, has
+// failed, or has not completed its answer.
+var ErrUnavailable = errors.New("the store is unavailable")
+
+var errSilent = fmt.Errorf("no progress for %v: %w", maxSilence, os.ErrDeadlineExceeded)
+
+// A retryable is an error after which [repeat] makes another attempt.
+type retryable struct {
+	error
+	report func(error)
 }
 
-// Patient returns a store that repeats the failed reads and listings of s for some minutes. It
-// passes the first error of each to report. It returns a folder as it is.
-func Patient(s Store, report func(error)) Store {
-	if _, isFolder := s.(*folder); isFolder {
-		return s
-	}
-	return &patientStore{Store: s, report: report}
-}
+func (r retryable) Unwrap() error { return r.error }
 
-// repeat calls attempt until it succeeds, finds no object, or has failed for too long.
-func (s *patientStore) repeat(ctx context.Context, attempt func() error) error {
-	end := time.Now().Add(patience)
+// repeat calls attempt until its result is not [retryable], or it has failed for too long.
+func repeat(ctx context.Context, attempt func() error) error {
+	var end time.Time
 	for pause := firstPause; ; pause = min(2*pause, maxPause) {
 		err := attempt()
-		if err == nil || errors.Is(err, fs.ErrNotExist) {
-			s.hasAnswered.Store(true)
+		failure, isRetryable := errors.AsType[retryable](err)
+		if !isRetryable || ctx.Err() != nil {
 			return err
 		}
-		if ctx.Err() != nil || !s.hasAnswered.Load() || time.Now().After(end) {
-			return err
+		if end.IsZero() {
+			end = time.Now().Add(patience)
+			failure.report(err)
 		}
-		if pause == firstPause {
-			s.report(err)
+		if time.Now().After(end) {
+			return err
 		}
 		select {
 		case <-time.After(pause):
@@ -56,34 +59,88 @@ func (s *patientStore) repeat(ctx context.Context, attempt func() error) error {
 	}
 }
 
-// List passes each object to f once, even if it has to begin again.
-func (s *patientStore) List(ctx context.Context, f func(name string, size int64)) error {
-	seen := map[string]bool{}
-	return s.repeat(ctx, func() error {
-		return s.Store.List(ctx, func(name string, size int64) {
-			s.hasAnswered.Store(true)
-			if !seen[name] {
-				seen[name] = true
-				f(name, size)
-			}
-		})
-	})
-}
-
 // get returns the data of an object. Each attempt has a time limit of its own, so that a connection
 // which hangs is replaced.
-func get(ctx context.Context, s Store, o Object) (data []byte, _ error) {
-	attempt := func() (err error) {
+func get(ctx context.Context, s Store, o Object) (data []byte, err error) {
+	err = repeat(ctx, func() (err error) {
 		limited, cancel := context.WithTimeout(ctx, timeout(o.Size))
 		defer cancel()
 		data, err = s.Get(limited, o.Name())
 		return err
-	}
-	var err error
-	if patient, isPatient := s.(*patientStore); isPatient {
-		err = patient.repeat(ctx, attempt)
-	} else {
-		err = attempt()
-	}
+	})
 	return data, err
+}
+
+// A patientStore makes the errors of reads [retryable], unless they may mean a wrong address,
+// bucket or key, which the user should see at once.
+type patientStore struct {
+	Store
+	report      func(error)
+	hasAnswered atomic.Bool // with ErrUnavailable, so the address is right
+	hasServed   atomic.Bool // so the bucket and the credentials are right too
+}
+
+// Patient returns a store whose failed reads and listings this package repeats for some minutes. It
+// passes the first error of each to report. It returns a folder as it is.
+func Patient(s Store, report func(error)) Store {
+	if _, isFolder := s.(*folder); isFolder {
+		return s
+	}
+	return &patientStore{Store: s, report: report}
+}
+
+// classify returns the result of an attempt, as a [retryable] if another attempt may succeed.
+func (s *patientStore) classify(err error) error {
+	if err == nil || errors.Is(err, fs.ErrNotExist) {
+		s.hasServed.Store(true)
+		return err
+	}
+	isUnavailable := errors.Is(err, ErrUnavailable)
+	if isUnavailable {
+		s.hasAnswered.Store(true)
+	}
+	isCutOff := s.hasAnswered.Load() && errors.As(err, new(net.Error))
+	if isUnavailable || isCutOff || s.hasServed.Load() {
+		return retryable{err, s.report}
+	}
+	return err
+}
+
+// Get makes one attempt. Only its caller, [get], knows how long an attempt may take.
+func (s *patientStore) Get(ctx context.Context, name string) ([]byte, error) {
+	data, err := s.Store.Get(ctx, name)
+	return data, s.classify(err)
+}
+
+// List passes only the objects of the successful attempt to f. Other objects may have expired.
+func (s *patientStore) List(ctx context.Context, f func(name string, size int64)) error {
+	return repeat(ctx, func() error { return s.classify(s.listOnce(ctx, f)) })
+}
+
+// listOnce lists the store, and calls f only if the listing is complete.
+func (s *patientStore) listOnce(ctx context.Context, f func(name string, size int64)) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	watchdog := time.AfterFunc(maxSilence, func() { cancel(errSilent) })
+	defer watchdog.Stop()
+	type entry struct {
+		name string
+		size int64
+	}
+	var entries []entry
+	err := s.Store.List(ctx, func(name string, size int64) {
+		watchdog.Reset(maxSilence)
+		s.hasServed.Store(true)
+		entries = append(entries, entry{name, size})
+	})
+	if errors.Is(err, context.Canceled) {
+		return cmp.Or(context.Cause(ctx), err)
+	}
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		f(e.name, e.size)
+	}
+	return nil
 }

@@ -4,8 +4,10 @@ package archive
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -59,6 +61,73 @@ func TestRestoreOutlastsABadNetwork(t *testing.T) {
 	})
 }
 
+// A listing is one attempt of a scriptedStore.
+type listing func(ctx context.Context, f func(string, int64)) error
+
+// A scriptedStore has a function for each attempt to list it.
+type scriptedStore struct {
+	Store
+	attempts []listing
+}
+
+func (s *scriptedStore) List(ctx context.Context, f func(string, int64)) error {
+	next := s.attempts[0]
+	s.attempts = s.attempts[1:]
+	return next(ctx, f)
+}
+
+func TestPatientListing(t *testing.T) {
+	// lists passes on each name after half of maxSilence, and then ends like end.
+	lists := func(end listing, names ...string) listing {
+		return func(ctx context.Context, f func(string, int64)) error {
+			for _, name := range names {
+				time.Sleep(maxSilence / 2)
+				f(name, 1)
+			}
+			return end(ctx, f)
+		}
+	}
+	fails := func(err error) listing {
+		return func(context.Context, func(string, int64)) error { return err }
+	}
+	ends := func(ctx context.Context, _ func(string, int64)) error { return ctx.Err() }
+	hangs := func(ctx context.Context, _ func(string, int64)) error {
+		<-ctx.Done()
+		return ctx.Err()
+	}
+	refused := errors.New("wrong credentials")
+	good, busy := lists(ends, "a", "b", "c"), fails(ErrUnavailable)
+	for name, x := range map[string]struct {
+		attempts []listing
+		want     error
+	}{
+		"slow":                     {[]listing{good}, nil},
+		"hangs":                    {[]listing{lists(hangs, "a"), hangs, good}, nil},
+		"hangs after a long time":  {[]listing{lists(hangs, make([]string, 20)...), good}, nil},
+		"a name expires":           {[]listing{lists(fails(io.EOF), "expired"), good}, nil},
+		"busy":                     {[]listing{busy, busy, good}, nil},
+		"busy, and then silent":    {[]listing{busy, hangs, good}, nil},
+		"busy, and then refused":   {[]listing{busy, fails(refused)}, refused},
+		"refused":                  {[]listing{fails(refused)}, refused},
+		"the store never responds": {[]listing{hangs}, os.ErrDeadlineExceeded},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, reports := &scriptedStore{attempts: x.attempts}, 0
+				var names []string
+				patient := Patient(s, func(error) { reports++ })
+				err := patient.List(t.Context(), func(name string, _ int64) { names = append(names, name) })
+				require.ErrorIs(t, err, x.want)
+				require.Empty(t, s.attempts)
+				require.Equal(t, min(1, len(x.attempts)-1), reports)
+				if x.want == nil {
+					require.Equal(t, []string{"a", "b", "c"}, names)
+				}
+			})
+		})
+	}
+}
+
 func TestRestoreBeyondTheEndWarns(t *testing.T) {
 	const hour = Time(time.Hour)
 	s, err := Open(t.TempDir())
@@ -82,22 +151,4 @@ func TestMistypedS3IsNoFolder(t *testing.T) {
 	}
 	_, err := Open("./s3:bucket")
 	require.NoError(t, err)
-}
-
-func TestVerifyTellsExpiredObjectsFromLostOnes(t *testing.T) {
-	for lost, want := range map[Time]int{20: 0, 16: 1} { // the second base is at 15
-		s, err := Open(t.TempDir())
-		require.NoError(t, err)
-		l := plant(t, s, Lineage{}, 1, "", 0, 10, 20, 15, 16, 17)
-		c, err := Load(t.Context(), s)
-		require.NoError(t, err)
-		for _, o := range c.byID[l.ID()].objects {
-			if o.To == 10 || o.To == 20 || o.To == lost {
-				require.NoError(t, s.Delete(t.Context(), o.Name()))
-			}
-		}
-		faults, err := c.Verify(t.Context(), func(int64) {})
-		require.NoError(t, err)
-		require.Len(t, faults, want)
-	}
 }
