@@ -4,7 +4,6 @@ package archive
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -125,69 +124,4 @@ func sizeOf(objects []Object) (size int64) {
 		size += o.Size
 	}
 	return size
-}
-
-// Verify reads all objects, and passes the size of each to done. It returns the faults that it has found.
-func (c *Catalog) Verify(ctx context.Context, done func(size int64)) (faults []error, _ error) {
-	seen := map[Fault]bool{}
-	note := func(err error) error {
-		var f *Fault
-		if !errors.As(err, &f) {
-			return err
-		}
-		if !seen[*f] {
-			seen[*f] = true
-			faults = append(faults, f)
-		}
-		return nil
-	}
-	var vanished []Object
-	for _, t := range c.Timelines {
-		err := readEach(ctx, c.store, t.objects, func(o Object, _ []byte, err error) error {
-			done(o.Size)
-			if f, ok := errors.AsType[*Fault](err); ok && f.State == "missing" {
-				vanished = append(vanished, o)
-				return nil
-			}
-			return note(err)
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	if len(vanished) > 0 { // A server may have deleted them as expired. A new listing shows what is needed.
-		again, err := Load(ctx, c.store)
-		if err != nil {
-			return nil, err
-		}
-		c = again
-	}
-	found := c.lacks()
-	for _, o := range vanished {
-		if t := c.byID[o.Timeline]; t != nil && slices.Contains(t.objects, o) {
-			found = append(found, missing(o))
-		}
-	}
-	for _, err := range found {
-		_ = note(err) // a declared gap is no fault
-	}
-	return faults, nil
-}
-
-// lacks returns the faults and gaps that the listing alone shows. Some of the errors are nil.
-func (c *Catalog) lacks() (found []error) {
-	for _, t := range c.Heads(Latest) {
-		spans, err := t.Spans()
-		found = append(found, err)
-		for _, s := range spans {
-			found = append(found, s.Next)
-			for _, b := range s.bases {
-				found = append(found, b.fault)
-			}
-		}
-	}
-	for _, t := range c.Timelines {
-		found = slices.Concat(found, []error{t.fault}, t.lostErasures(0))
-	}
-	return found
 }
