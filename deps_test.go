@@ -101,6 +101,7 @@ var only = map[string][]string{
 	"github.com/twmb/franz-go":                {"internal/deploy/kafka"},
 	"github.com/cockroachdb/pebble":           {"backends/beam/internal/store", "backends/bench", "backends/internal/archiver", "backends/storage", "backends/statefun/engine", "cmd/sfc/internal/bulk"},
 	"github.com/minio/minio-go":               {"backends/storage/s3"},
+	"gopkg.in/ini.v1":                         {"backends/storage/s3"},
 }
 
 func TestImportsPointOneWay(t *testing.T) {

@@ -21,10 +21,8 @@ import (
 	"net/url"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 
 	"github.com/stateful-entities/sfc/internal/data/archive"
@@ -35,6 +33,7 @@ func init() { archive.OpenS3 = open }
 // store implements [archive.Store].
 type store struct {
 	client         minio.Core
+	chain          chain
 	bucket, prefix string
 }
 
@@ -47,42 +46,60 @@ func open(bucket, prefix string) (archive.Store, error) {
 	if !isServer || endpoint.User != nil || strings.Trim(endpoint.Path, "/") != "" {
 		return nil, errors.New("AWS_ENDPOINT_URL: want a URL like https://s3.example.com, without a user or a path")
 	}
-	providers := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
-	if hasRole() {
-		providers = append(providers, &credentials.IAM{Client: &http.Client{Timeout: 10 * time.Second}})
-	}
 	transport, err := minio.DefaultTransport(endpoint.Scheme == "https")
 	if err != nil {
 		return nil, err
 	}
 	transport.MaxIdleConnsPerHost = archive.ReadAhead
+	chain := newChain()
 	client, err := minio.NewCore(endpoint.Host, &minio.Options{
-		Transport: transport,
-		Creds:     credentials.NewChainCredentials(providers), Secure: endpoint.Scheme == "https", MaxRetries: 4,
+		Transport: cutDetector{transport},
+		Creds:     chain.credentials(), Secure: endpoint.Scheme == "https", MaxRetries: 4,
 		Region: cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("AWS_ENDPOINT_URL: %w", err)
 	}
 	client.SetS3EnableDualstack(false) // The dual-stack names of Amazon bypass private endpoints.
-	return &store{*client, bucket, prefix}, nil
+	return &store{*client, chain, bucket, prefix}, nil
 }
 
-// hasRole reports whether to ask for the credentials of the pod, the container or the machine.
-func hasRole() bool {
-	named := cmp.Or(os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE"), os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"), os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI"))
-	return named != "" || !strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true")
+// A cutDetector marks the errors of reading a response's body with [archive.ErrUnavailable].
+type cutDetector struct{ http.RoundTripper }
+
+func (d cutDetector) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := d.RoundTripper.RoundTrip(request)
+	if err == nil {
+		response.Body = markingBody{response.Body}
+	}
+	return response, err
 }
 
-// explain adds the way out to the errors of a wrong configuration.
+type markingBody struct{ io.ReadCloser }
+
+func (b markingBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if err != nil && err != io.EOF {
+		err = unavailable(err)
+	}
+	return n, err
+}
+
+func unavailable(err error) error { return fmt.Errorf("%w (%w)", archive.ErrUnavailable, err) }
+
+// explain adds the way out to the errors of a wrong configuration, and marks those of an outage.
 func (s *store) explain(err error) error {
 	switch r := minio.ToErrorResponse(err); {
 	case r.Code == minio.NoSuchKey:
 		return fs.ErrNotExist
 	case r.Code == minio.NoSuchBucket:
 		return fmt.Errorf("bucket %q does not exist: create it", s.bucket)
+	case r.Code == minio.RequestTimeTooSkewed:
+		return fmt.Errorf("the store refuses (%w): set the clock of this machine, or of the store", err)
 	case r.StatusCode == http.StatusForbidden:
-		return fmt.Errorf("the store refuses (%w): check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and their rights to bucket %q", err, s.bucket)
+		return fmt.Errorf("the store refuses (%w): %s", err, s.chain.advice(s.bucket))
+	case r.StatusCode == http.StatusTooManyRequests || r.StatusCode >= http.StatusInternalServerError:
+		return unavailable(err)
 	}
 	return err
 }
