@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"os"
 	"os/exec"
@@ -16,8 +17,9 @@ import (
 )
 
 // BuildCommand builds sfc with a build tag, in the user's cache folder, and returns the path of the executable. override is as for [Runtime].
+// Without Go, it returns the last build if the same executable has made it with the same override.
 func BuildCommand(ctx context.Context, override, tag string) (string, error) {
-	own, err := Runtime(override)
+	builder, err := builderID(override)
 	if err != nil {
 		return "", err
 	}
@@ -31,10 +33,44 @@ func BuildCommand(ctx context.Context, override, tag string) (string, error) {
 		return "", err
 	}
 	defer func() { _ = lock.Close() }() // it is not written
+	exe, stamp := filepath.Join(dir, "sfc"), filepath.Join(dir, "builder")
+	lastBuilder, _ := os.ReadFile(stamp) // without a stamp, no build counts
+	_, noGo := exec.LookPath("go")
+	if noGo != nil && bytes.Equal(lastBuilder, builder) {
+		return exec.LookPath(exe)
+	}
+	if noGo != nil {
+		return "", noGo
+	}
+	own, err := Runtime(override)
+	if err != nil {
+		return "", err
+	}
+	// An interrupted build must not leave the new executable with the old stamp.
+	if err := os.RemoveAll(stamp); err != nil {
+		return "", err
+	}
 	cmd := goCommand(ctx, own.Dir, "install", "-tags="+tag, "-buildvcs=false", "-ldflags=-w", "./cmd/sfc")
 	cmd.Env = append(cmd.Env, "GOBIN="+dir, "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", cmp.Or(ctx.Err(), fmt.Errorf("%w\n%s", err, bytes.TrimSpace(out)))
 	}
-	return exec.LookPath(filepath.Join(dir, "sfc")) // it adds .exe on Windows
+	if err := os.WriteFile(stamp, builder, 0o644); err != nil {
+		return "", err
+	}
+	return exec.LookPath(exe) // it adds .exe on Windows
+}
+
+// builderID identifies the running executable and an override. A version would not tell apart the
+// builds of a checkout.
+func builderID(override string) ([]byte, error) {
+	name, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	content, err := os.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	return fmt.Appendf(nil, "%x %q\n", sha256.Sum256(content), override), nil
 }
