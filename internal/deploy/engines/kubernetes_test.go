@@ -42,6 +42,12 @@ func TestKubernetesFollowsTheOptions(t *testing.T) {
 	assert.NotContains(t, text, "HOME")
 }
 
+func TestKubernetesSpreadsPodsAndAllowsDrains(t *testing.T) {
+	text := manifestsOf("shop", nil, false)
+	assert.Regexp(t, `minDomains: 2\n +whenUnsatisfiable: DoNotSchedule\n`, text)
+	assert.Contains(t, text, "\n  unhealthyPodEvictionPolicy: AlwaysAllow\n")
+}
+
 func TestKubernetesTypes(t *testing.T) {
 	sample.With(t, sample.Engines)
 	const source = "../../../scripts/kubecheck"

@@ -29,6 +29,8 @@ spec:
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
+          # Otherwise all pods may share the only node. The field requires DoNotSchedule.
+          minDomains: 2
           whenUnsatisfiable: DoNotSchedule
           nodeTaintsPolicy: Honor
           labelSelector:
@@ -128,5 +130,7 @@ metadata:
   name: {{name}}
 spec:
   maxUnavailable: 1
+  # Otherwise pods that are not ready can block the drain of a node.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {app.kubernetes.io/name: {{name}}}
