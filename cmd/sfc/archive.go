@@ -95,7 +95,11 @@ func verifyArchive(c *cli.Context, catalog *archive.Catalog) error {
 // isArchive reports whether the argument of the command restore is an archive.
 func isArchive(name string) bool {
 	info, err := os.Stat(name)
-	return strings.Contains(name, "://") || err == nil && info.IsDir() || err != nil && archive.IsMistypedS3(name)
+	exists := err == nil
+	isURL := strings.Contains(name, "://")
+	isFolder := exists && info.IsDir()
+	isMistypedURL := !exists && archive.IsMistypedS3(name)
+	return isURL || isFolder || isMistypedURL
 }
 
 func restoreArchive(c *cli.Context, dir string) (err error) {
