@@ -5,6 +5,12 @@ package storage
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -12,6 +18,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/internal/archiver"
 	"github.com/stateful-entities/sfc/backends/storage/internal/database"
+	"github.com/stateful-entities/sfc/internal/base/folder"
 	"github.com/stateful-entities/sfc/internal/base/progress"
 	"github.com/stateful-entities/sfc/internal/data/archive"
 	"github.com/stateful-entities/sfc/internal/data/backup"
@@ -44,9 +51,46 @@ func RestoreArchive(ctx context.Context, plan *archive.Plan, dir string, work *p
 		if err := database.With(folder, database.Options{Blocks: 8 << 20}, fill); err != nil {
 			return err
 		}
+		if err := os.WriteFile(filepath.Join(folder, RestoredFile), []byte(fromArchive), 0o600); err != nil {
+			return err
+		}
 		return fileMarks{vfs.Default, folder}.setMark(HeldFile, true) // the original may still run, and a copy must not charge cards again
 	})
 	return r, err
+}
+
+// fromArchive is the content of the RestoredFile after the restore of an archive.
+const fromArchive = "archive"
+
+// beginFromArchive does nothing if the data folder dir has a database. Otherwise it restores the
+// archive there, or refuses the folder, as the options of the archive say.
+func beginFromArchive(dir string, o Options) error {
+	files, err := folder.Entries(filepath.Join(dir, Folder))
+	isEmpty := len(files) == 0 && (err == nil || errors.Is(err, fs.ErrNotExist))
+	if !isEmpty {
+		return nil
+	}
+	ctx := context.Background()
+	plan, err := o.Archiver.Begin(ctx)
+	if plan == nil {
+		return err
+	}
+	_ = os.Remove(filepath.Join(dir, Folder)) // It is empty, if it exists.
+	log := o.Archiver.Log
+	log.Info("the data folder is empty, so the archive is restored", "bytes", plan.Size())
+	return install(dir, fromArchive, func(whole string) (holds bool, _ error) {
+		work := progress.Start(io.Discard, "", nil)
+		defer work.Stop()
+		r, err := RestoreArchive(ctx, plan, whole, work)
+		if err != nil {
+			return false, fmt.Errorf("--restore-if-empty: archive %q: %w", o.Archiver.Location, err)
+		}
+		log.Info("the archive is restored", "to", r.Time.String(), "timeline", r.Timeline.String())
+		for _, doubt := range r.Doubts {
+			log.Warn(doubt.Error())
+		}
+		return !o.Archiver.Resumes, nil
+	})
 }
 
 // replay fills an empty database, and returns its last commit.

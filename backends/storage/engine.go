@@ -135,14 +135,27 @@ func Open(dir string, p *runner.Program, text []byte, o Options) (*Engine, error
 		return nil, inFolder(dir, err)
 	}
 	o = o.orDefault()
+	role := archiver.Mirror
+	if !o.Passive {
+		role = archiver.Alone
+		if err := beginFromArchive(dir, o); err != nil {
+			return nil, inFolder(dir, err)
+		}
+	}
 	var e *Engine
 	db, err := database.Open(dir, database.Options{FS: o.fs, Log: o.Log, Blocks: o.Blocks}, func(db *database.DB) error {
-		recorder, err := o.Archiver.Attach(db)
+		recorder, err := o.Archiver.Attach(db, role, isRestored(dir))
 		if err != nil {
 			return err
 		}
+		files := fileMarks{o.fs, db.Dir()}
+		if recorder.IsOutdated() {
+			if err := files.setMark(HeldFile, true); err != nil {
+				return err
+			}
+		}
 		e = newEngine(db.Context(), db, recorder, p, o)
-		owner := alone{e, fileMarks{o.fs, db.Dir()}}
+		owner := alone{e, files}
 		e.role = owner
 		if o.Passive {
 			e.role = passive{owner}

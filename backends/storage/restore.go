@@ -13,6 +13,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
 	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/internal/base/progress"
 	"github.com/stateful-entities/sfc/internal/base/scratch"
@@ -22,7 +23,7 @@ import (
 
 // Names of files in a data folder.
 const (
-	RestoredFile = "restored"    // has the checksum of the backup that the folder was made from
+	RestoredFile = "restored"    // has the checksum of the backup that the folder was made from, or "archive"
 	MirrorFile   = "is-a-mirror" // says that the folder only follows another engine, and may be out of date
 )
 
@@ -58,6 +59,15 @@ func Restore(name, dir string, p *runner.Program, text []byte, o Options, talk i
 	if err := removeIfEmpty(dir); err != nil {
 		return err
 	}
+	return install(dir, sum, func(whole string) (bool, error) {
+		found, err := extract(name, whole, p, text, o, talk)
+		return found.Processes, err // the original may still run, and a copy must not charge cards again
+	})
+}
+
+// install gives the data folder dir the database that create puts into a new data folder,
+// completely or not at all. source becomes the content of the RestoredFile.
+func install(dir, source string, create func(whole string) (holds bool, _ error)) error {
 	const prefix = ".restore-"
 	scratch.Clean(dir, prefix)
 	if err := os.MkdirAll(dir, 0o750); err != nil {
@@ -69,17 +79,28 @@ func Restore(name, dir string, p *runner.Program, text []byte, o Options, talk i
 	}
 	defer func() { _ = half.Remove() }() // the next restore removes what is left
 	whole := filepath.Join(half.Path, "data")
-	found, err := extract(name, whole, p, text, o, talk)
-	if err == nil && found.Processes { // the original may still run, and a copy must not charge cards again
+	holds, err := create(whole)
+	if err == nil && holds {
 		err = os.WriteFile(filepath.Join(dir, HeldFile), nil, 0o600)
 	}
 	if err == nil {
-		err = errors.Join(os.WriteFile(filepath.Join(dir, RestoredFile), []byte(sum), 0o600), database.SyncFolder(vfs.Default, dir))
+		err = os.RemoveAll(filepath.Join(dir, archiver.SpoolFolder)) // It is of a database that is gone.
+	}
+	if err == nil {
+		err = errors.Join(os.WriteFile(filepath.Join(dir, RestoredFile), []byte(source), 0o600), database.SyncFolder(vfs.Default, dir))
 	}
 	if err != nil {
 		return err
 	}
 	return errors.Join(os.Rename(filepath.Join(whole, Folder), filepath.Join(dir, Folder)), database.SyncFolder(vfs.Default, dir))
+}
+
+// isRestored reports whether a restore has made a data folder. In release 971087c0, the restore of
+// an archive leaves only the HeldFile.
+func isRestored(dir string) bool {
+	_, noMark := os.Stat(filepath.Join(dir, RestoredFile))
+	_, noHold := os.Stat(filepath.Join(dir, HeldFile))
+	return noMark == nil || noHold == nil
 }
 
 // removeIfEmpty removes the database in a data folder, if there is one. It returns an error unless that is empty.

@@ -22,14 +22,30 @@ import (
 
 func archiveCommand() *cli.Command {
 	return &cli.Command{
-		Name: "archive", Usage: "list the times that an archive can restore, and verify them", ArgsUsage: "ARCHIVE",
-		Description: "ARCHIVE is what a server has as its option archive: a folder or s3://BUCKET/PREFIX. The command changes nothing.",
-		Flags:       []cli.Flag{&cli.BoolFlag{Name: "verify", Usage: "read all objects, and fail if one is missing or damaged"}},
+		Name: "archive", Usage: "list the times that an archive can restore, verify them, and accept findings", ArgsUsage: "ARCHIVE",
+		Description: "ARCHIVE is what a server has as its option archive: a folder or s3://BUCKET/PREFIX. Only --accept changes it.",
+		Flags: []cli.Flag{
+			&cli.BoolFlag{Name: "verify", Usage: "read all objects, and fail if one is missing or damaged, or if a finding is open"},
+			&cli.StringFlag{Name: "accept", Usage: "comma-separated `findings` to accept, so that servers start, and delete what has expired"},
+		},
 		Action: func(c *cli.Context) error {
 			if c.NArg() != 1 || c.Args().First() == "" {
 				return usage("archive wants a folder or s3://BUCKET/PREFIX")
 			}
+			accepted, err := findingsToAccept(c)
+			if err != nil {
+				return err
+			}
 			return withArchive(c, func(catalog *archive.Catalog) error {
+				if err := acceptFindings(c, catalog, accepted); err != nil {
+					return err
+				}
+				if err := listFindings(c, catalog); err != nil {
+					return err
+				}
+				if len(accepted) > 0 && !c.Bool("verify") {
+					return nil
+				}
 				if err := listArchive(c.App.Writer, catalog); err != nil || !c.Bool("verify") {
 					return err
 				}
@@ -37,6 +53,52 @@ func archiveCommand() *cli.Command {
 			})
 		},
 	}
+}
+
+// findingsToAccept parses the flag --accept.
+func findingsToAccept(c *cli.Context) (ids []archive.ID, _ error) {
+	if !c.IsSet("accept") {
+		return nil, nil
+	}
+	for text := range strings.SplitSeq(c.String("accept"), ",") {
+		id, err := archive.ParseID(strings.TrimSpace(text))
+		if err != nil {
+			return nil, usage("--accept: %q is not the name of a finding, which has 16 hexadecimal digits", text)
+		}
+		ids = append(ids, id)
+	}
+	return ids, nil
+}
+
+// acceptFindings accepts findings, unless the archive lacks one of them.
+func acceptFindings(c *cli.Context, catalog *archive.Catalog, ids []archive.ID) error {
+	var findings []archive.Finding
+	for _, id := range ids {
+		f, err := catalog.Finding(c.Context, id)
+		if err != nil {
+			return err
+		}
+		findings = append(findings, f)
+	}
+	for _, f := range findings {
+		if err := catalog.Add(c.Context, archive.Accepted, f); err != nil {
+			return err
+		}
+		fmt.Fprintf(c.App.ErrWriter, "sfc: accepted finding %v: %s\n", f.ID, f.Text)
+	}
+	return nil
+}
+
+// listFindings prints the open findings.
+func listFindings(c *cli.Context, catalog *archive.Catalog) error {
+	for _, id := range catalog.OpenFindings() {
+		f, err := catalog.Finding(c.Context, id)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(c.App.Writer, "open finding: %s\n  nothing is deleted until: %s\n\n", f.Text, f.AcceptCommand(c.Args().First()))
+	}
+	return nil
 }
 
 func listArchive(to io.Writer, catalog *archive.Catalog) error {
@@ -87,6 +149,9 @@ func verifyArchive(c *cli.Context, catalog *archive.Catalog) error {
 	}
 	if len(faults) > 0 {
 		return errors.New("the times that need these objects cannot be restored: put back copies, or delete the damaged ones so that the server writes a new base")
+	}
+	if len(catalog.OpenFindings()) > 0 {
+		return errors.New("its objects are intact, but it has open findings: look into them, and accept them")
 	}
 	fmt.Fprintf(c.App.ErrWriter, "sfc: verified %s\n", progress.Bytes(catalog.Size))
 	return nil

@@ -98,7 +98,9 @@ func (s *source) options(target backends.Backend) backends.Options {
 	if option.Targets[target.Name()].Find(option.Archive.Name) != nil {
 		o.S3, o.Target = s.s3, maps.Clone(o.Target)
 		if !s.archives { // nor to the archive
-			delete(o.Target, option.Archive.Name)
+			for _, x := range append(option.Set{option.Archive.Option}, option.ArchiveStart...) {
+				delete(o.Target, x.Name)
+			}
 		}
 	}
 	for path, x := range s.config.Outside {

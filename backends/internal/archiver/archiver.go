@@ -6,19 +6,26 @@
 //	      │           (the replicated log, if any)
 //	Recorder.Commit   appends it to the spool, and commits it             recorder.go, spool.go
 //	upload.ship       sends the spool to the store, once a second         upload.go
-//	upload.maintain   lists the archive, prunes it, and writes bases      base.go
+//	upload.compare    lists the archive, and raises findings              compare.go, memory.go
+//	upload.maintain   prunes the archive, and writes bases                base.go
 //
 // Only the first two delay a commit, and neither uses the store. Standbys have a spool too, so that a new leader can upload what its
 // predecessor has not.
 //
 // Invariant: a batch leads from the state at the position before it to the state at its own. If anything else has changed the database,
 // such as a repair or an earlier release, the next batch skips a position. No restore passes a missing position, so a new base follows.
+//
+// Invariant: each listing is compared with what the folder remembers of the previous one. Whatever
+// the writer cannot explain is an [archive.Finding], and nothing is deleted while a finding is open.
+// A server without replication also compares before it serves (start.go).
 package archiver
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 
@@ -35,6 +42,33 @@ type Settings struct {
 	Location  string
 	Retention time.Duration
 	Spool     int64 // MiB
+
+	// Only the target native has the next flags.
+	check, restoreIfEmpty, resumes bool
+}
+
+// StartFlags defines the flags that decide how a server without replication starts.
+func (s *Settings) StartFlags(fs *flag.FlagSet) {
+	option.ArchiveCheck.Flag(fs, &s.check)
+	option.RestoreIfEmpty.Flag(fs, &s.restoreIfEmpty)
+	option.ResumeAfterRestore.Flag(fs, &s.resumes)
+}
+
+// CheckStart returns an error if the flags of [Settings.StartFlags] do not fit the other options.
+func (s Settings) CheckStart(replicates, restoresFile bool) error {
+	switch {
+	case s.resumes && !s.restoreIfEmpty:
+		return errors.New("--resume-after-restore only applies to --restore-if-empty: add that option, or run `sfc ps resume`")
+	case !s.restoreIfEmpty:
+		return nil
+	case s.Location == "":
+		return errors.New("--restore-if-empty needs an archive: add --archive")
+	case replicates:
+		return errors.New("--restore-if-empty is not for --replicate, where an empty folder gets its data from the log: leave it out")
+	case restoresFile:
+		return errors.New("--restore-if-empty and --restore name different data: leave out one of them")
+	}
+	return nil
 }
 
 // Flags defines the flags.
@@ -44,8 +78,9 @@ func (s *Settings) Flags(fs *flag.FlagSet) {
 	option.ArchiveSpool.Flag(fs, &s.Spool)
 }
 
-// Open returns the archiver of a server, or nil if the settings name no archive. It does not access the store.
-func (s Settings) Open(p *runner.Program, log *slog.Logger, metrics prometheus.Registerer) (*Archiver, error) {
+// Open returns the archiver of a server with the data folder data, or nil if the settings name no
+// archive. It does not access the store.
+func (s Settings) Open(p *runner.Program, data string, log *slog.Logger, metrics prometheus.Registerer) (*Archiver, error) {
 	if s.Location == "" {
 		return nil, nil
 	}
@@ -53,27 +88,58 @@ func (s Settings) Open(p *runner.Program, log *slog.Logger, metrics prometheus.R
 	if err != nil {
 		return nil, fmt.Errorf("--archive: %w", err)
 	}
-	a := &Archiver{Store: store, Program: p, Retention: s.Retention, Spool: s.Spool << 20, Interval: time.Second, Log: log.With("archive", s.Location)}
+	a := &Archiver{
+		Store: store, Location: s.Location, Program: p, Retention: s.Retention, Spool: s.Spool << 20, Interval: time.Second,
+		Log: log.With("archive", s.Location), Unchecked: !s.check, RestoreIfEmpty: s.restoreIfEmpty, Resumes: s.resumes,
+	}
 	if !archive.IsS3(s.Location) {
 		a.folder = s.Location
+	}
+	if a.folder != "" && data != "" && isInside(a.folder, data) {
+		a.Log.Warn("the archive is inside the data folder, so both are lost together: put it on another disk")
 	}
 	a.register(promauto.With(metrics))
 	return a, nil
 }
 
+// isInside reports whether a path is that of the folder dir, or below it.
+func isInside(path, dir string) bool {
+	below, err := filepath.Rel(resolve(dir), resolve(path))
+	return err == nil && filepath.IsLocal(below)
+}
+
+// resolve returns an absolute path without symbolic links. The path need not exist.
+func resolve(path string) string {
+	path, _ = filepath.Abs(path) // Without a working folder, only a warning is wrong.
+	resolved, err := filepath.EvalSymlinks(path)
+	if parent := filepath.Dir(path); err != nil && parent != path {
+		return filepath.Join(resolve(parent), filepath.Base(path))
+	}
+	return resolved
+}
+
 // An Archiver is the archive of a server. It serves one database at a time. A nil Archiver archives nothing.
 type Archiver struct {
 	Store     archive.Store
+	Location  string // for messages
 	Program   *runner.Program
 	Retention time.Duration
 	Spool     int64         // limit in bytes
 	Interval  time.Duration // between two uploads of commits
 	Log       *slog.Logger
 
+	Unchecked      bool // a folder serves even if it is behind the archive
+	RestoreIfEmpty bool
+	Resumes        bool // the processes are not held after that restore
+
 	folder string // the location, unless it is in S3
 
 	writer                  atomic.Pointer[Writer] // nil on a standby
 	spooled, failures, gaps atomic.Int64
+	findings                atomic.Int64  // the open ones
+	earliest                atomic.Int64  // time that can be restored
+	pruningFailed           atomic.Int64  // 1 if the last attempt has
+	isGapCounted            atomic.Bool   // since the last base
 	offset                  atomic.Uint64 // see Follow
 	unstamped               atomic.Int64  // the time since which the leader has stamped no batch, or 0
 }
@@ -130,5 +196,22 @@ func (a *Archiver) register(with promauto.Factory) {
 	})
 	with.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_archive_spool_bytes", Help: "Size of the spool. It keeps uploaded commits until the next commit."}, value(&a.spooled))
 	with.NewCounterFunc(prometheus.CounterOpts{Name: "sfc_archive_failures_total", Help: "Failed attempts to write, list or prune the archive."}, value(&a.failures))
-	with.NewCounterFunc(prometheus.CounterOpts{Name: "sfc_archive_gaps_total", Help: "Times that commits were dropped, because the spool was full or has failed."}, value(&a.gaps))
+	with.NewCounterFunc(prometheus.CounterOpts{Name: "sfc_archive_gaps_total", Help: "Times that the archive could only continue with a new base, as after a full spool."}, value(&a.gaps))
+	ofWriter := func(n *atomic.Int64) func() float64 {
+		return func() float64 {
+			if a.current() == nil {
+				return 0
+			}
+			return float64(n.Load())
+		}
+	}
+	with.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "sfc_archive_findings", Help: "Differences between the folder and the archive that no operator has accepted; 0 on a standby.",
+	}, ofWriter(&a.findings))
+	with.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "sfc_archive_earliest_timestamp_seconds", Help: "Earliest time that the archive could restore at its last listing; 0 if there is none, and on a standby.",
+	}, ofWriter(&a.earliest))
+	with.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "sfc_archive_pruning_failed", Help: "1 if the last attempt to delete expired objects has failed, and 0 if not.",
+	}, ofWriter(&a.pruningFailed))
 }

@@ -188,12 +188,12 @@ func TestChangesBehindTheArchiver(t *testing.T) {
 			s := start(t, dir, nil)
 			s.call("", "Account.Deposit", "ann", "[2]")
 			s.stop()
-			files, _ := os.ReadDir(spool(dir))
+			files, _ := filepath.Glob(filepath.Join(spool(dir), "0*"))
 			require.Empty(t, files)
 		}, "7"},
 		"a repair": {func(t *testing.T, dir string) { require.NoError(t, storage.WriteState(dir, "Account/ann", nil)) }, "NotFound"},
 		"a power failure": {func(t *testing.T, dir string) {
-			files, _ := filepath.Glob(filepath.Join(spool(dir), "*"))
+			files, _ := filepath.Glob(filepath.Join(spool(dir), "0*"))
 			require.NoError(t, os.Truncate(files[len(files)-1], 50))
 		}, "5"},
 		"a spool that cannot be written": {func(t *testing.T, dir string) {
@@ -322,9 +322,12 @@ func TestAnEmptyServerDeletesNoOtherData(t *testing.T) {
 	a, s := begin(t)
 	s.bump(2)
 	s.stop()
-	s = start(t, "", a.Archiver())
+	x := a.Archiver()
+	x.Unchecked = true
+	s = start(t, "", x)
 	a.Await(s.Archiver)
 	s.stop()
+	require.Contains(t, a.Findings(), "the data of another folder")
 	heads := a.Catalog().Heads(archive.Latest)
 	require.NoError(t, a.Catalog().Prune(t.Context(), heads[1].ID, archive.Now().Add(100*s.Retention)))
 	_ = refused(t, a, archive.Latest, "different histories")
@@ -340,7 +343,9 @@ func TestRetentionAndHealing(t *testing.T) {
 		return len(a.Files("*")) == 2 && len(a.Files("base-*")) == 1 && len(a.Files("timeline")) == 1
 	}
 	require.Eventually(t, minimal, time.Minute, time.Millisecond)
-	require.NoError(t, os.Rename(a.Dir, filepath.Join(t.TempDir(), "lost")))
+	require.NoError(t, os.RemoveAll(filepath.Dir(a.Files("timeline")[0])))
+	require.Eventually(t, func() bool { return a.Findings() != "" }, time.Minute, time.Millisecond)
+	a.Accept()
 	require.Eventually(t, minimal, time.Minute, time.Millisecond)
 	s.stop()
 	require.Equal(t, 5, count(t, a, archive.Latest, 0))
@@ -434,6 +439,7 @@ func TestADamagedBaseReplacesNoOther(t *testing.T) {
 	require.NoError(t, os.Truncate(a.Files("base-*")[1], 0))
 	c := a.Catalog()
 	require.ErrorContains(t, c.Prune(t.Context(), c.Timelines[0].ID, archive.Now().Add(s.Retention)), "is damaged")
+	require.NoError(t, os.Remove(a.Files("base-*")[1]))
 	require.Equal(t, 2, count(t, a, archive.Latest, 0))
 }
 

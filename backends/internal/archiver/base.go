@@ -4,9 +4,8 @@ package archiver
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
-	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -34,12 +33,17 @@ const (
 // partSize is the size of the parts of a base, in bytes before compression.
 const partSize = 4 << 20
 
+// readBackEvery is how often the newest base is read, to find damage before a restore does.
+const readBackEvery = 24 * time.Hour
+
 // maintain compares the archive with what was uploaded. It deletes what has expired, and writes a base if one is due.
 func (u *upload) maintain() error {
 	shipping := u.ship() // if the store is full, pruning may help
 	shipped := u.w.progress.get().shipped.Position
-	c, err := archive.Load(u.ctx, u.Store, u.header)
-	if err != nil {
+	before, _ := u.w.recall()
+	c, err := u.compare(shipped)
+	isStopped := errors.Is(err, errStopped)
+	if err != nil && !isStopped {
 		return err
 	}
 	v, now := c.Coverage(u.header.ID()), archive.Now()
@@ -50,36 +54,80 @@ func (u *upload) maintain() error {
 		u.announced.Store(false)
 	}
 	u.w.progress.update(func(s *positions) { s.verified = v.Last })
-	if len(v.Strangers) > 0 {
-		u.strangers.Do(func() {
-			u.Log.Warn("the archive also has other data, which is never deleted, so a restore needs --timeline: "+
-				"restore that data if this server should have it, or else give each its own archive", "timelines", fmt.Sprint(v.Strangers))
-		})
+	u.earliest.Store(int64(v.Earliest.Sub(0) / time.Second))
+	if v.Last == 0 && len(before.Bases) > 0 {
+		u.countGap()
 	}
-	pruning := u.prune(c, now) // a store that forbids deletions still gets bases
+	if !isStopped {
+		u.prune(c) // a store that forbids deletions still gets bases
+	}
 	if shipping != nil {
 		return shipping
 	}
+	err = u.renew(c, v, now)
+	if errors.Is(err, errStopped) {
+		return nil
+	}
+	return err
+}
+
+// renew writes a base if one is due, reads the newest base back, and shows rivals that the writer runs.
+func (u *upload) renew(c *archive.Catalog, v archive.Coverage, now archive.Time) error {
 	if reason := u.whyBase(v, now); reason != "" {
-		return cmp.Or(u.writeBase(reason), pruning)
+		parts, err := u.writeBase(reason)
+		if err == nil {
+			_, err = u.readBack(c, parts) // A store that damages each base gets one for each listing.
+		}
+		return err
 	}
 	last := u.last().Time
 	if v.Rival != 0 && (last < v.Rival || now.Sub(last) > u.Retention/signsPerRetention) {
 		u.w.mu.Lock()
-		defer u.w.mu.Unlock()
-		return cmp.Or(u.touch(), pruning)
+		err := u.touch()
+		u.w.mu.Unlock()
+		if err != nil {
+			return err
+		}
 	}
-	return pruning
-}
-
-// prune deletes what has expired. While that fails, it downloads each base only once.
-func (u *upload) prune(c *archive.Catalog, now archive.Time) error {
-	c.Intact, u.intact = u.intact, nil
-	err := c.Prune(u.ctx, u.header.ID(), now)
-	if err != nil {
-		u.intact = c.Intact
+	m, _ := u.w.recall()
+	if m.Base == v.Base.First && now.Sub(m.BaseRead).Abs() < readBackEvery {
+		return nil
+	}
+	isDamaged, err := u.readBack(c, v.Parts)
+	if isDamaged {
+		wake(u.changed)
 	}
 	return err
+}
+
+// countGap reports that only a new base can continue the archive, once until that base.
+func (u *upload) countGap() {
+	if wasCounted := u.isGapCounted.Swap(true); !wasCounted {
+		u.gaps.Add(1)
+		u.Log.Warn("the archive has a gap, and will continue with a new base: `sfc archive` lists the times")
+	}
+}
+
+// prune deletes what has expired, unless a finding is open. After a failure, the next listing tries
+// again, and downloads no base twice. An earlier attempt would cost a listing of all objects.
+func (u *upload) prune(c *archive.Catalog) {
+	if u.findings.Load() > 0 {
+		return
+	}
+	m, _ := u.w.recall()
+	c.Intact, u.intact = u.intact, nil
+	err := c.Prune(u.ctx, u.header.ID(), m.Clock.Trusted())
+	if f, ok := errors.AsType[archive.Finding](err); ok {
+		err = u.raise(c, f)
+	}
+	if err == nil {
+		u.pruningFailed.Store(0)
+		return
+	}
+	u.intact = c.Intact
+	u.pruningFailed.Store(1)
+	u.failures.Add(1)
+	u.warning.Do(func() { u.Log.Warn("the archive cannot be pruned, and the server will try again", "error", err) })
 }
 
 // touch makes a commit, unless the upload is stopping. The caller must hold u.w.mu.
@@ -129,19 +177,27 @@ func (u *upload) snapshot() (*pebble.Snapshot, archive.Point, error) {
 	return r.db.NewSnapshot(), p, nil
 }
 
-// writeBase uploads the database key by key. Unlike its files, that has no deleted values, and needs no room on the disk.
-func (u *upload) writeBase(reason string) (err error) {
+// writeBase uploads the database key by key, and returns the objects. Unlike its files, that has no deleted values, and needs no room on the disk.
+func (u *upload) writeBase(reason string) (parts []archive.Object, err error) {
 	snapshot, p, err := u.snapshot()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer func() { err = errors.Join(err, snapshot.Close()) }()
 	it, err := snapshot.NewIter(nil)
 	if err != nil {
+		return nil, err
+	}
+	o := archive.Object{Timeline: u.header.ID(), Kind: archive.Part, First: p.Position, Last: p.Position, From: p.Time, To: p.Time, Offset: p.Offset}
+	var b pebble.Batch
+	flush := func() error {
+		err := u.persist(func() error { return u.write(o, b.Repr()) })
+		o.Size = int64(b.Len()) // It is about that of the object, and sets the time limit of a read.
+		parts = append(parts, o)
+		o.Number++
+		b.Reset()
 		return err
 	}
-	o := archive.Object{Kind: archive.Part, First: p.Position, Last: p.Position, From: p.Time, To: p.Time, Offset: p.Offset}
-	var b pebble.Batch
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
 		if bytes.Equal(it.Key(), keySeal) || bytes.HasPrefix(it.Key(), prefixErasure) {
 			continue
@@ -149,24 +205,25 @@ func (u *upload) writeBase(reason string) (err error) {
 		value, failed := it.ValueAndErr()
 		err = errors.Join(failed, b.Set(it.Key(), value, nil))
 		if err == nil && b.Len() >= partSize {
-			err = u.persist(func() error { return u.write(o, b.Repr()) })
-			o.Number++
-			b.Reset()
+			err = flush()
 		}
 	}
 	if err := errors.Join(err, it.Close()); err != nil {
-		return err
+		return nil, err
 	}
 	if err := u.persist(u.ship); err != nil { // otherwise the commits before the base would look lost
-		return err
+		return nil, err
 	}
 	o.Kind = archive.Base
-	if err := u.persist(func() error { return u.write(o, b.Repr()) }); err != nil {
-		return err
+	if err := flush(); err != nil {
+		return nil, err
 	}
-	u.w.progress.update(func(s *positions) { s.verified = p.Position })
 	u.Log.Info("a base is archived", "reason", reason, "at", p.Time.String())
-	return nil
+	err = u.remember(func(m *memory) { m.Bases = append(slices.Clip(m.Bases), p.Position) })
+	u.w.progress.update(func(s *positions) { s.verified = p.Position })
+	u.earliest.CompareAndSwap(0, int64(p.Time.Sub(0)/time.Second))
+	u.isGapCounted.Store(false)
+	return parts, err
 }
 
 // persist repeats a failed step of a base, so that a short outage does not waste the earlier steps.

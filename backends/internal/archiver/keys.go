@@ -19,6 +19,7 @@ import (
 var (
 	keyStamp   = []byte("z stamp v1")   // a stamp, in big-endian
 	keyLineage = []byte("z lineage v1") // the lineage of the stamp's timeline, as JSON
+	keyMemory  = []byte("z memory v1")  // a memory, as JSON
 	// keySeal has the [Database.Sequence] at which the database was last known to be in the state of its stamp. It is not replicated.
 	keySeal = []byte("z seal v1")
 	// prefixErasure and a position lead to the stamp of that commit and its hashes, until they are uploaded. They outlast a full spool.

@@ -39,39 +39,45 @@ type Recorder struct {
 	shipped atomic.Uint64 // like stamp.Shipped, but possibly newer
 	warning rate.Sometimes
 
-	mu    sync.Mutex // held during a commit, so that its other holders see only durable states
-	stamp stamp
-	seal  uint64
-	spool spool
+	role       Role
+	isOutdated bool
+
+	mu        sync.Mutex // held during a commit, so that its other holders see only durable states
+	stamp     stamp
+	seal      uint64
+	spool     spool
+	origin    origin // the zero value after the first commit with a new position
+	isClaimed bool   // the spool has its identity
+	explained uint64 // the last position that was skipped, or dropped from the spool
 }
 
-// Attach returns the recorder of a database, which must be closed before that.
-func (a *Archiver) Attach(db Database) (*Recorder, error) {
-	r := &Recorder{a: a, db: db, warning: rate.Sometimes{Interval: time.Minute}}
+// Attach returns the recorder of a database, which must be closed before that. isRestored says that
+// a restore has once made its data folder. In the role Alone, Attach refuses a database that is
+// behind its archive.
+func (a *Archiver) Attach(db Database, role Role, isRestored bool) (*Recorder, error) {
+	r := &Recorder{a: a, db: db, role: role, warning: rate.Sometimes{Interval: time.Minute}}
 	r.spool.dir = filepath.Join(db.Dir(), SpoolFolder)
 	if a == nil {
 		r.spool.size = new(atomic.Int64)
 		r.spool.recover(0) // deletes the files, which no erasure would reach
 		return r, nil
 	}
-	if a.folder != "" && isInside(a.folder, db.Dir()) {
-		a.Log.Warn("the archive is inside the data folder, so both are lost together: put it on another disk")
-	}
 	err := errors.Join(load(db, keyStamp, r.stamp.decode), load(db, keySeal, func(b []byte) error {
 		_, err := binary.Decode(b, binary.BigEndian, &r.seal)
 		return err
 	}))
+	if err != nil {
+		return nil, err
+	}
+	r.origin = originOf(r.spool.dir, r.stamp.Position, isRestored)
+	if role == Alone && !a.Unchecked && !r.origin.isChosen {
+		if err := r.check(); err != nil {
+			return nil, err
+		}
+	}
 	r.spool.limit, r.spool.size = a.Spool, &a.spooled
 	r.spool.recover(r.stamp.Position)
-	return r, err
-}
-
-// isInside reports whether a path is that of the folder dir, or below it.
-func isInside(path, dir string) bool {
-	path, _ = filepath.Abs(path) // without a working folder, the result is false
-	dir, _ = filepath.Abs(dir)
-	below, err := filepath.Rel(dir, path)
-	return err == nil && path != "" && filepath.IsLocal(below)
+	return r, nil
 }
 
 // isExact reports whether the database is in the state that its stamp names. The caller must hold r.mu.
@@ -97,9 +103,11 @@ func (r *Recorder) Commit(b *pebble.Batch, o *pebble.WriteOptions, batches ...[]
 			r.warn("the leader does not archive its commits: give the option archive to all servers")
 			continue
 		}
-		r.spool.drop(s.Shipped)
 		if s.Point != last.Point {
-			r.record(s.Point, batch)
+			r.record(s, batch)
+		}
+		if s.Position > last.Position+1 {
+			r.explained = max(r.explained, s.Position-1)
 		}
 		last = s
 	}
@@ -114,22 +122,34 @@ func (r *Recorder) Commit(b *pebble.Batch, o *pebble.WriteOptions, batches ...[]
 	if err := r.db.Commit(b, pebble.Sync); err != nil {
 		return err
 	}
+	r.spool.drop(last.Shipped) // Until now, the next start would have uploaded these commits again.
+	if !r.isClaimed && last.Point != r.stamp.Point {
+		claim(r.spool.dir)
+		r.origin, r.isClaimed = origin{}, true
+	}
 	r.stamp, r.seal = last, sealed
 	return nil
 }
 
 // record appends a commit to the spool. No failure of the spool is one of the commit.
-func (r *Recorder) record(p archive.Point, batch []byte) {
+func (r *Recorder) record(s stamp, batch []byte) {
+	p := s.Point
 	if r.spool.isFull(batch) {
-		r.giveUp("it is full: repair the store, or raise the option archive-spool")
+		r.spool.drop(s.Shipped)
+	}
+	if r.spool.isFull(batch) {
+		r.giveUp(p, "it is full: repair the store, or raise the option archive-spool")
 	}
 	if err := r.spool.append(p, batch); err != nil {
-		r.giveUp(err.Error())
+		r.giveUp(p, err.Error())
 	}
 }
 
-func (r *Recorder) giveUp(reason string) {
+// giveUp drops the spool, whose last commit is at most p.
+func (r *Recorder) giveUp(p archive.Point, reason string) {
 	r.spool.drop(math.MaxUint64)
+	r.explained = p.Position
+	r.a.isGapCounted.Store(true)
 	r.a.gaps.Add(1)
 	r.warn("commits are dropped from the spool, so the archive will continue with a new base", "reason", reason)
 }

@@ -23,7 +23,7 @@ func TestArchiveInsideTheDataFolderWarns(t *testing.T) {
 		log, err := os.Create(filepath.Join(dir, "log"))
 		require.NoError(t, err)
 		settings := archiver.Settings{Location: filepath.Join(dir, place), Retention: time.Hour, Spool: 1}
-		a, err := settings.Open(gatewaytest.Program(), slog.New(slog.NewTextHandler(log, nil)), prometheus.NewRegistry())
+		a, err := settings.Open(gatewaytest.Program(), filepath.Join(dir, "data"), slog.New(slog.NewTextHandler(log, nil)), prometheus.NewRegistry())
 		require.NoError(t, err)
 		start(t, filepath.Join(dir, "data"), a).stop()
 		require.NoError(t, log.Close())

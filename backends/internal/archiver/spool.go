@@ -43,6 +43,12 @@ func (s *spool) path(first uint64) string {
 	return filepath.Join(s.dir, fmt.Sprintf("%020d.v1", first))
 }
 
+// firstOf returns the first position in a file, or 0 if its name is not that of a file with records.
+func firstOf(name string) uint64 {
+	first, _ := strconv.ParseUint(strings.TrimSuffix(name, ".v1"), 10, 64)
+	return first
+}
+
 // fileSize returns the size at which a file is complete. Each becomes one object.
 func (s *spool) fileSize() int64 { return min(4<<20, s.limit/8) }
 
@@ -51,7 +57,10 @@ func (s *spool) recover(position uint64) {
 	s.size.Store(0)
 	entries, _ := os.ReadDir(s.dir) // without them, there is a gap
 	for _, entry := range slices.Backward(entries) {
-		first, _ := strconv.ParseUint(strings.TrimSuffix(entry.Name(), ".v1"), 10, 64)
+		if entry.Name() == identityFile {
+			continue
+		}
+		first := firstOf(entry.Name())
 		info, err := entry.Info()
 		if err != nil || first == 0 || first > position {
 			_ = os.Remove(filepath.Join(s.dir, entry.Name()))

@@ -8,6 +8,8 @@ import (
 	"encoding/json"
 	"errors"
 	"math"
+	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -35,13 +37,24 @@ type upload struct {
 	changed   chan struct{} // has a token if a base may be due
 	room      atomic.Int64  // bytes of commits until one may be
 
-	forced    *rate.Limiter // of the bases that erasures force
-	intact    []archive.Object
-	strangers sync.Once
+	open atomic.Pointer[[]archive.ID] // the open findings at the last listing
+
+	forced *rate.Limiter // of the bases that erasures force
+
+	// Only maintain uses the next fields.
+	intact   []archive.Object
+	reported map[archive.ID]time.Time // when each finding was last logged
+	alarm    rate.Sometimes           // of a missing folder
+	warning  rate.Sometimes           // of failed pruning
+	// forks has the root and the finding of each fork whose finding was open at the last listing. A
+	// fork that grows gets no further finding until that one is accepted.
+	forks map[archive.ID]archive.ID
 }
 
 func startUpload(w *Writer, h archive.Header) *upload {
 	u := &upload{Archiver: w.r.a, w: w, header: h, stopping: make(chan struct{}), changed: make(chan struct{}, 1)}
+	u.reported, u.forks = map[archive.ID]time.Time{}, map[archive.ID]archive.ID{}
+	u.alarm.Interval, u.warning.Interval = time.Hour, time.Minute
 	u.forced = rate.NewLimiter(rate.Every(u.Retention/forcedPerRetention), forcedInARow)
 	u.ctx, u.cancel = context.WithCancel(w.r.db.Context())
 	u.end.Store(math.MaxUint64)
@@ -60,9 +73,8 @@ func (u *upload) stopAt(position uint64) {
 func (u *upload) run() {
 	defer u.cancel()
 	var maintaining sync.WaitGroup
-	maintaining.Go(func() {
-		u.repeat(u.maintain, min(time.Hour, u.Retention/checksPerRetention), 60*u.Interval, u.changed)
-	})
+	maintaining.Go(func() { u.repeat(u.maintain, u.period(), 60*u.Interval, u.changed) })
+	maintaining.Go(func() { u.repeat(u.awaitAcceptance, 10*u.Interval, 0, nil) })
 	u.repeat(u.ship, u.Interval, u.Interval, u.w.filled)
 	err := u.ship()
 	maintaining.Wait()
@@ -73,6 +85,9 @@ func (u *upload) run() {
 		u.Log.Warn("the archive may lack the last commits", "error", err)
 	}
 }
+
+// period returns the longest time between two listings.
+func (a *Archiver) period() time.Duration { return min(time.Hour, a.Retention/checksPerRetention) }
 
 // repeat calls f once in each period and for each token, until the stop. After errors, it backs off up to the given time.
 func (u *upload) repeat(f func() error, period, backoff time.Duration, tokens <-chan struct{}) {
@@ -121,6 +136,7 @@ func (u *upload) ship() error {
 	u.w.shipping.Lock()
 	defer u.w.shipping.Unlock()
 	if !u.announced.Load() {
+		u.createFolder()
 		text, _ := json.Marshal(u.header) // it has no type that fails
 		if err := u.write(archive.Object{Kind: archive.Start}, text); err != nil {
 			return err
@@ -150,6 +166,15 @@ func (u *upload) ship() error {
 	return nil
 }
 
+// createFolder creates the folder of the archive, unless the data folder has uploaded commits. Then
+// a missing folder usually means a disk that is not mounted.
+func (u *upload) createFolder() {
+	m, _ := u.w.recall()
+	if u.folder != "" && u.w.progress.get().shipped.Position < m.Origin {
+		_ = os.MkdirAll(u.folder, 0o750) // The next write reports a failure.
+	}
+}
+
 // next returns the next object with commits, or a gap if the spool lacks the next commit. No base can precede the present state, so
 // the gap covers the rest of the spool too, unless a base has begun in it.
 func (u *upload) next() (archive.Object, []byte) {
@@ -159,6 +184,7 @@ func (u *upload) next() (archive.Object, []byte) {
 	s, last := u.w.progress.get(), u.last()
 	first := s.shipped.Position + 1
 	f, found := r.spool.find(first)
+	isDropped, isRestored := first <= r.explained, first < u.w.memory.Origin
 	r.mu.Unlock()
 	u.w.mu.Unlock()
 	if found {
@@ -170,7 +196,12 @@ func (u *upload) next() (archive.Object, []byte) {
 	if s.base.Position >= first {
 		last = s.base
 	}
-	return archive.Object{Kind: archive.Gap, First: first, Last: last.Position, To: last.Time}, nil
+	gap := archive.Object{Kind: archive.Gap, First: first, Last: last.Position, To: last.Time}
+	isSkipped := slices.ContainsFunc(u.header.Branches, func(b archive.Branch) bool { return b.Changed && b.First == first })
+	if !isDropped && !isRestored && !isSkipped {
+		gap.From = max(1, last.Time)
+	}
+	return gap, nil
 }
 
 // shipErasures uploads the erasures up to the end of an object, and counts those in it, so that a restore notices if one is missing.

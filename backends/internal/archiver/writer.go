@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"os"
 	"sync"
 	"time"
 
@@ -28,7 +27,9 @@ type Writer struct {
 
 	mu        sync.Mutex // held during a commit; it is locked before r.mu
 	lineage   archive.Lineage
-	upload    *upload // nil unless the writer is started
+	memory    memory
+	listed    time.Time // when the writer has last read the clock for the memory, or has begun
+	upload    *upload   // nil unless the writer is started
 	suspended bool
 	skips     bool   // the next commit skips a position
 	unsent    int64  // bytes since the last token in filled
@@ -38,7 +39,7 @@ type Writer struct {
 
 // NewWriter returns the writer of an engine. The previous writer must be closed.
 func (r *Recorder) NewWriter(commit CommitFunc) *Writer {
-	w := &Writer{r: r, commit: commit, filled: make(chan struct{}, 1)}
+	w := &Writer{r: r, commit: commit, filled: make(chan struct{}, 1), listed: time.Now()}
 	if r.a != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -70,7 +71,7 @@ const maxSkew = time.Minute
 // stampAndCommit implements Commit. The caller must hold w.mu.
 func (w *Writer) stampAndCommit(b *pebble.Batch, note Note) error {
 	w.r.mu.Lock()
-	before, exact := w.r.stamp.Point, w.r.isExact()
+	before, exact, from := w.r.stamp.Point, w.r.isExact(), w.r.origin
 	w.r.mu.Unlock()
 	p, lineage := before, w.lineage
 	var err error
@@ -81,7 +82,7 @@ func (w *Writer) stampAndCommit(b *pebble.Batch, note Note) error {
 			p.Time = max(p.Time, before.Time+1)
 		}
 		if lineage.ID() == 0 {
-			lineage, err = w.fork(b, archive.Branch{First: before.Position + 1, Began: p.Time, After: before.Time, Changed: !exact})
+			lineage, err = w.fork(b, before, from, archive.Branch{First: before.Position + 1, Began: p.Time, After: before.Time, Changed: !exact})
 		}
 		p.Timeline, p.Position = lineage.ID(), before.Position+1
 		if !exact || setBack || w.skips {
@@ -106,16 +107,25 @@ func (w *Writer) stampAndCommit(b *pebble.Batch, note Note) error {
 	return nil
 }
 
-// fork adds the beginning of a new timeline to b.
-func (w *Writer) fork(b *pebble.Batch, child archive.Branch) (l archive.Lineage, err error) {
-	if err := load(w.r.db, keyLineage, func(text []byte) error { return json.Unmarshal(text, &l) }); err != nil {
+// fork adds the beginning of a new timeline to b, after the commit before. The caller must hold w.mu.
+func (w *Writer) fork(b *pebble.Batch, before archive.Point, from origin, child archive.Branch) (archive.Lineage, error) {
+	l, m, err := recall(w.r.db, before)
+	if err != nil {
 		return l, err
 	}
-	_, noSpool := os.Stat(w.r.spool.dir) // no backup has one
-	child.Copied = noSpool != nil
+	child.Copied = from.isNew || from.isCopy
 	l = l.Fork(child)
+	child.ID = l.ID()
+	w.memory = from.memoryAfter(m, child, w.r.role)
 	text, err := json.Marshal(l)
-	return l, errors.Join(err, b.Set(keyLineage, text, nil))
+	return l, errors.Join(err, b.Set(keyLineage, text, nil), w.memory.addTo(b))
+}
+
+// recall returns the memory, and when its clock was read.
+func (w *Writer) recall() (memory, time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.memory, w.listed
 }
 
 // noteErasures adds the erasures of the commit p to b, and deletes those that are uploaded.

@@ -130,6 +130,20 @@ func (s *store) List(ctx context.Context, f func(name string, size int64)) error
 	return ctx.Err() // the client ends a canceled listing without an error
 }
 
+func (s *store) Names(ctx context.Context, prefix, after string) (names []string, _ error) {
+	options := minio.ListObjectsOptions{Prefix: s.prefix + prefix}
+	if after != "" {
+		options.StartAfter = s.prefix + after
+	}
+	for o := range s.client.ListObjectsIter(ctx, s.bucket, options) {
+		if o.Err != nil {
+			return nil, s.explain(o.Err)
+		}
+		names = append(names, strings.TrimSuffix(strings.TrimPrefix(o.Key, s.prefix), "/"))
+	}
+	return names, ctx.Err() // as in List
+}
+
 func (s *store) Delete(ctx context.Context, name string) error {
 	err := s.explain(s.client.RemoveObject(ctx, s.bucket, s.prefix+name, minio.RemoveObjectOptions{}))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -18,8 +18,10 @@ type Catalog struct {
 	Size      int64       // of all objects, in bytes
 	Intact    []Object    // the bases that [Catalog.Prune] has read back, and need not read again when it is repeated
 
-	store Store
-	byID  map[ID]*Timeline
+	store    Store
+	byID     map[ID]*Timeline
+	findings map[Object]bool // without their sizes
+	packed   packed
 }
 
 // Latest is a time after all commits.
@@ -27,16 +29,28 @@ const Latest = Time(math.MaxInt64)
 
 const listTimeout = 30 * time.Minute
 
-// Load lists a store. A writer passes its own header, which may not be there.
+// Load lists a store. A writer passes its own header, which may not be there. The catalog of a
+// writer takes less memory, and cannot plan a restore.
 func Load(ctx context.Context, s Store, own ...Header) (*Catalog, error) {
-	c := &Catalog{store: s, byID: map[ID]*Timeline{}}
+	c := &Catalog{store: s, byID: map[ID]*Timeline{}, findings: map[Object]bool{}, packed: packed{}}
+	isWriter := len(own) > 0
 	listing, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	err := s.List(listing, func(name string, size int64) {
-		if o, ok := parseName(name); ok {
-			o.Size = size
-			c.Size += size
-			t := c.timeline(o.Timeline)
+		o, ok := parseName(name)
+		if !ok {
+			return
+		}
+		if o.Kind.isFinding() {
+			c.findings[o] = true
+			return
+		}
+		o.Size = size
+		c.Size += size
+		t := c.timeline(o.Timeline)
+		if isWriter && o.Kind == Commits && o.Number == 0 {
+			c.packed.add(o)
+		} else {
 			t.objects = append(t.objects, o)
 		}
 	})
@@ -52,6 +66,10 @@ func Load(ctx context.Context, s Store, own ...Header) (*Catalog, error) {
 	}
 	for _, h := range own {
 		c.add(h)
+	}
+	if isWriter {
+		c.mergePacked()
+		c.markDamaged()
 	}
 	c.findEnds()
 	slices.SortFunc(c.Timelines, func(a, b *Timeline) int { return cmp.Or(cmp.Compare(a.Began, b.Began), cmp.Compare(a.ID, b.ID)) })
@@ -87,6 +105,9 @@ func (c *Catalog) readHeader(o Object, content []byte, err error) error {
 
 // add adds what a header says. A parent begins before its child, so no header can make a cycle.
 func (c *Catalog) add(h Header) {
+	if len(h.Branches) == 0 { // of a folder without commits
+		return
+	}
 	var parent *Timeline
 	for _, b := range h.Branches {
 		t := c.timeline(b.ID)

@@ -44,9 +44,20 @@ const (
 	Gap                 // empty; the writer has not archived the commits from First to Last
 	Part                // an earlier part of a base
 	Start               // a [Header] as JSON
+
+	// The other kinds have the text of a [Finding], and its ID in place of a timeline. Releases up
+	// to 971087c0 ignore them.
+	Raised   // a running server has raised the finding
+	Refused  // a server has refused to start because of the finding
+	Accepted // an operator has accepted the finding
 )
 
-var kindNames = []string{"base", "commits", "erasure", "gap", "part", "timeline"}
+var kindNames = []string{"base", "commits", "erasure", "gap", "part", "timeline", "raised", "refused", "accepted"}
+
+// findingsFolder has the objects of findings.
+const findingsFolder = "findings"
+
+func (k Kind) isFinding() bool { return k >= Raised }
 
 // A Time is the time of a commit, in nanoseconds since 1970.
 type Time int64
@@ -66,15 +77,26 @@ func (t Time) String() string { return time.Unix(0, int64(t)).UTC().Format(time.
 type Object struct {
 	Timeline    ID
 	First, Last uint64 // positions
-	From, To    Time   // of the commits at these positions; a gap may have 0
+	From, To    Time   // of the commits at these positions; for a gap, see [Object.isExplainedGap]
 	Size        int64
 	Offset      uint64 // see [Point]; of the commit Last
 	Number      int32  // of the earlier parts of a base, or of the erasures that the same timeline has for these commits
 	Kind        Kind
+
+	// Only the catalog of a writer has the next fields.
+	isDamaged bool   // a finding says so
+	merged    uint16 // number of further objects that this one stands for; see packed.go
 }
+
+// isExplainedGap reports whether o is a gap whose writer knew the reason, such as a full spool.
+// Other gaps have a time From.
+func (o Object) isExplainedGap() bool { return o.Kind == Gap && o.From == 0 }
 
 // Name returns the path of the object in its store.
 func (o Object) Name() string {
+	if o.Kind.isFinding() {
+		return findingsFolder + "/" + kindNames[o.Kind] + "-" + o.Timeline.String()
+	}
 	name := o.Timeline.String() + "/" + kindNames[o.Kind]
 	if o.Kind == Start {
 		return name
@@ -87,6 +109,9 @@ func parseName(name string) (Object, bool) {
 	folder, file, _ := strings.Cut(name, "/")
 	fields := strings.Split(file, "-")
 	kind := slices.Index(kindNames, fields[0])
+	if folder == findingsFolder && len(fields) == 2 {
+		folder, fields = fields[1], fields[:1]
+	}
 	id, err := ParseID(folder)
 	var n [6]uint64
 	if err != nil || kind < 0 || len(fields) > 1+len(n) {

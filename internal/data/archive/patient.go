@@ -112,6 +112,14 @@ func (s *patientStore) Get(ctx context.Context, name string) ([]byte, error) {
 	return data, s.classify(err)
 }
 
+func (s *patientStore) Names(ctx context.Context, prefix, after string) (names []string, err error) {
+	err = repeat(ctx, func() (err error) {
+		names, err = s.Store.Names(ctx, prefix, after)
+		return s.classify(err)
+	})
+	return names, err
+}
+
 // List passes only the objects of the successful attempt to f. Other objects may have expired.
 func (s *patientStore) List(ctx context.Context, f func(name string, size int64)) error {
 	return repeat(ctx, func() error { return s.classify(s.listOnce(ctx, f)) })

@@ -80,7 +80,7 @@ func (c *Catalog) planNewest(at Time, mirrors []*Timeline) (*Plan, error) {
 }
 
 // ErrEmpty is the error for an archive without commits.
-var ErrEmpty = errors.New("it is empty, missing or no archive: name the place that a server has as its option archive")
+var ErrEmpty = errors.New("it is empty, or no archive: name the place that a server has as its option archive")
 
 func (c *Catalog) plan(at Time, t *Timeline) (*Plan, error) {
 	history, last := t.history(), t.last
@@ -180,6 +180,9 @@ func (p *Plan) Doubts(reached Point) (doubts []error) {
 		if u.last == 0 && len(u.objects) > 0 && reached.Time < u.Began && u.Began <= p.at {
 			doubts = append(doubts, fmt.Errorf("timeline %v began at %v, but the archive has none of its commits", u.ID, u.Began))
 		}
+	}
+	for _, id := range p.catalog.OpenFindings() {
+		doubts = append(doubts, fmt.Errorf("a server has raised the finding %v: `sfc archive` shows it", id))
 	}
 	return doubts
 }

@@ -5,7 +5,6 @@ package archive
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -17,53 +16,58 @@ import (
 
 // A Coverage describes the newest base of a history, and what follows it.
 type Coverage struct {
-	Base      Object // the zero value if there is none, or it lacks a part
-	Last      uint64 // position that can be restored from it
+	Base      Object   // the zero value if there is none, or it lacks a part
+	Parts     []Object // of the base, with Base itself
+	Last      uint64   // position that can be restored from it
+	Earliest  Time     // that can be restored, from any base
 	BaseSize  int64
-	LogSize   int64 // of the later commits
+	LogSize   int64 // of the later commits; each object counts with at least [minObjectSize]
 	Erased    bool  // an erasure follows the base
 	HasHeader bool
 
 	// Rival is when the newest timeline began that has data of the same origin, unless it is an ancestor that has stopped; 0 if there is none.
 	Rival Time
-	// Strangers are the heads whose data has another origin. The retention does not delete them.
-	Strangers []ID
 }
+
+// minObjectSize is about the number of bytes that a restore could read in place of one more object.
+const minObjectSize = 16 << 10
 
 // Coverage returns the coverage of the timeline whose header was passed to [Load].
 func (c *Catalog) Coverage(id ID) (v Coverage) {
 	t := c.byID[id]
 	v.HasHeader = t.fault == nil && len(t.objects) > 0
-	family, ancestry := c.family(t), maps.Collect(t.ancestry())
-	for _, u := range family {
-		last, isAncestor := ancestry[u]
-		if u.last > last && (!isAncestor || u.latest > t.parted(u)) {
-			v.Rival = max(v.Rival, u.since)
-		}
-	}
-	for _, u := range c.Heads(Latest) {
-		if !slices.Contains(family, u) {
-			v.Strangers = append(v.Strangers, u.ID)
-		}
-	}
+	v.Rival = c.rival(t)
 	history := t.history()
 	spans, err := spansOf(t, history, math.MaxUint64)
 	if err != nil {
 		return v
 	}
+	v.Earliest = spans[0].From
 	s := spans[len(spans)-1]
 	b := s.bases[len(s.bases)-1]
 	if b.fault != nil {
 		return v
 	}
-	v.Base, v.Last, v.BaseSize = b.Object, s.last, sizeOf(b.parts)
+	v.Base, v.Parts, v.Last, v.BaseSize = b.Object, b.parts, s.last, sizeOf(b.parts)
 	for _, p := range history {
 		if p.First > b.First {
-			v.LogSize += p.Size
+			v.LogSize += max(p.Size, minObjectSize*(1+int64(p.merged)))
 			v.Erased = v.Erased || p.Kind == Erasure
 		}
 	}
 	return v
+}
+
+// rival returns the field Rival of the coverage of t.
+func (c *Catalog) rival(t *Timeline) (began Time) {
+	ancestry := maps.Collect(t.ancestry())
+	for _, u := range c.family(t) {
+		last, isAncestor := ancestry[u]
+		if u.last > last && (!isAncestor || u.latest > t.parted(u)) {
+			began = max(began, u.since)
+		}
+	}
+	return began
 }
 
 // Prune deletes the objects that have expired, for the writer of a timeline, which must not be uploading a base.
@@ -71,6 +75,9 @@ func (c *Catalog) Coverage(id ID) (v Coverage) {
 // Each history keeps its newest whole base that is older than its own retention, and all that follows. So it never loses its last base.
 // Another history of the same origin is abandoned, and is deleted, if it has had no commit for both retentions since the two have parted.
 // A writer that has a rival therefore commits from time to time, even if it is idle.
+//
+// Prune first reads the bases that are about to replace earlier ones. If one is damaged, Prune
+// deletes nothing, and returns a [Finding].
 func (c *Catalog) Prune(ctx context.Context, id ID, now Time) error {
 	// An interrupted deletion must leave neither a base without its parts, nor commits without their erasures and their header.
 	var stages [4][]Object
@@ -87,47 +94,41 @@ func (c *Catalog) Prune(ctx context.Context, id ID, now Time) error {
 		}
 		stages[stage] = append(stages[stage], o)
 	}
-	if len(stages[0]) > 0 {
-		if err := c.checkBases(ctx, floors); err != nil {
+	for _, b := range floors {
+		if len(stages[0]) == 0 || slices.Contains(c.Intact, b.Object) {
+			continue
+		}
+		if err := ReadBack(ctx, c.store, b.parts); err != nil {
 			return err
 		}
+		c.Intact = append(c.Intact, b.Object)
 	}
 	for _, objects := range stages {
-		group, ctx := errgroup.WithContext(ctx)
-		group.SetLimit(parallel)
-		for _, o := range objects {
-			group.Go(func() error {
-				ctx, cancel := context.WithTimeout(ctx, timeout(0))
-				defer cancel()
-				if err := c.store.Delete(ctx, o.Name()); err != nil {
-					return fmt.Errorf("deleting object %q: %w", o.Name(), err)
-				}
-				return nil
-			})
-		}
-		if err := group.Wait(); err != nil {
+		if err := c.delete(ctx, objects); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// checkBases reads the bases that are about to replace earlier ones. It deletes one that is damaged, so that these stay.
-func (c *Catalog) checkBases(ctx context.Context, bases []base) error {
-	for _, b := range bases {
-		if slices.Contains(c.Intact, b.Object) {
-			continue
+// delete deletes objects, and stops at the first error.
+func (c *Catalog) delete(ctx context.Context, objects []Object) error {
+	group, running := errgroup.WithContext(ctx)
+	group.SetLimit(parallel)
+	for o := range c.packed.expand(objects) {
+		if running.Err() != nil {
+			break
 		}
-		err := readEach(ctx, c.store, b.parts, func(_ Object, _ []byte, err error) error { return err })
-		if isFault(err) {
-			return errors.Join(fmt.Errorf("%w, so its base is deleted in place of the earlier one", err), c.store.Delete(ctx, b.Name()))
-		}
-		if err != nil {
-			return err
-		}
-		c.Intact = append(c.Intact, b.Object)
+		group.Go(func() error {
+			limited, cancel := context.WithTimeout(running, timeout(0))
+			defer cancel()
+			if err := c.store.Delete(limited, o.Name()); err != nil {
+				return fmt.Errorf("deleting object %q: %w", o.Name(), err)
+			}
+			return nil
+		})
 	}
-	return nil
+	return cmp.Or(group.Wait(), ctx.Err())
 }
 
 // expired returns the objects that no history needs, and the oldest base that each keeps.

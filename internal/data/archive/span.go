@@ -108,6 +108,9 @@ func basesOf(history []piece) (bases []base) {
 			continue
 		}
 		b := base{Object: *p.Object, parts: parts}
+		if b.isDamaged {
+			b.fault = damaged(b.Object)
+		}
 		for i, o := range slices.Backward(parts) {
 			if int(o.Number) != i {
 				o.Kind, o.Number = Part, int32(i)

@@ -37,7 +37,7 @@ type Branch struct {
 	After Time   `json:"after"` // of the commit before First
 
 	Changed bool `json:"changed,omitempty"` // the data was changed in between, without the archive
-	Copied  bool `json:"copied,omitempty"`  // the data may come from a restore, so the parent may still run
+	Copied  bool `json:"copied,omitempty"`  // the data may be a copy, so the parent may still run
 }
 
 // A Lineage is a timeline with its ancestors. A data folder stores that of its last writer.
@@ -70,6 +70,11 @@ func (l Lineage) At(position uint64) ID {
 
 // ID returns the name of the timeline.
 func (l Lineage) ID() ID { return l.At(math.MaxUint64) }
+
+// has reports whether a timeline is in the lineage.
+func (l Lineage) has(id ID) bool {
+	return slices.ContainsFunc(l.Branches, func(b Branch) bool { return b.ID == id })
+}
 
 // A Header is the first object of a timeline.
 type Header struct {

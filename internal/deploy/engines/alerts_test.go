@@ -44,6 +44,7 @@ const (
 	repeated    = `sfc_outside_attempts_total,package="bank",outcome="unknown"`
 	snapshot    = "sfc_replica_snapshot_timestamp_seconds"
 	leads       = "sfc_replica_leader"
+	free        = "sfc_disk_free_bytes"
 )
 
 var (
@@ -51,10 +52,10 @@ var (
 		"up": "1x30", started: "0x30", succeeded: "0+600x30", unavailable: "0x30", `sfc_requests_total,code="Application"`: "0+100x30",
 		`sfc_processes,state="failed"`: "0x30", `sfc_processes,state="waiting"`: "9x30", "sfc_processes_oldest_due_seconds": "1x30",
 		repeated: "0x30", `sfc_outside_attempts_total,package="bank",outcome="ok"`: "0+9x30",
+		"sfc_archive_lag_seconds": "0x30", "sfc_archive_gaps_total": "0x30", "sfc_archive_findings": "0x30", free: "9000000000-1000000x30",
 	}
 	standby = single.with(series{
 		leads: "0x30", "sfc_replica_standbys": "1x30", snapshot: "-80000x30", "sfc_replica_topics_stalled": "0x30",
-		"sfc_archive_lag_seconds": "0x30", "sfc_archive_gaps_total": "0x30",
 	})
 	leader = standby.with(series{leads: "1x30", "sfc_replica_standbys": "2x30", "sfc_archive_lag_seconds": "1x30"})
 )
@@ -98,7 +99,13 @@ var alertCases = []struct {
 	{"stalled", trio(series{"sfc_replica_topics_stalled": "1x30"}), "TopicsStalled"},
 	{"store down", trio(series{"sfc_archive_lag_seconds": "0+60x30"}), "ArchiveBehind"},
 	{"spool full", trio(series{"sfc_archive_gaps_total": "0x9 1x20"}), "ArchiveGap"},
-	{"pruning fails", trio(series{"sfc_archive_failures_total": "0+1x30"}), "ArchiveFails"},
+	{"listing fails", trio(series{"sfc_archive_failures_total": "0+1x30"}), "ArchiveFails"},
+	{"pruning fails", trio(series{"sfc_archive_pruning_failed": "1x30"}), "ArchiveFails"},
+	{"pruning has failed once", trio(series{"sfc_archive_pruning_failed": "0x5 1x25"}), ""},
+	{"no archive", []series{{"up": "1x30"}}, "NoArchive"},
+	{"finding", trio(series{"sfc_archive_findings": "1x30"}), "ArchiveFinding"},
+	{"disk nearly full", trio(series{free: "500000000x30"}), "DiskFills"},
+	{"disk fills", trio(series{free: "9000000000-100000000x30"}), "DiskFills"},
 }
 
 func TestAlerts(t *testing.T) {

@@ -83,10 +83,16 @@ var (
 	NativeWorkers = declare(Workers.Name, optional(number(4096, "")), "", "`number` of long requests that run in parallel, at most 4096; by default one for each processor, and at least 2; with 1, all requests run serially")
 	ForceWorkers  = declare("force-workers", boolean, "false", "for tests: run even the shortest requests on workers")
 
+	ArchiveCheck       = declare("archive-check", boolean, "true", "without replication, refuse a data folder that is behind its archive, or is empty while the archive may have data")
+	RestoreIfEmpty     = declare("restore-if-empty", boolean, "false", "without replication, fill an empty data folder with the latest state in the archive, and hold its processes")
+	ResumeAfterRestore = declare("resume-after-restore", boolean, "false", "do not hold the processes after restore-if-empty; only safe if the previous server cannot still run")
+
+	ArchiveStart = Set{ArchiveCheck.Option, RestoreIfEmpty.Option, ResumeAfterRestore.Option}
+
 	Native = slices.Concat(Set{
 		Horizon.Option, ProcessHistory.Option, DrainTimeout.Option, History.Option, ForgetIDs.Option, Cache.Option, Queue.Option, PageSize.Option, NativeWorkers.Option,
 		Hold.Option, Restore.Option, AcceptLoss.Option, TryBackup.Option, Chaos.Option, ForceWorkers.Option,
-	}, Archiving, Replicated)
+	}, Archiving, ArchiveStart, Replicated)
 )
 
 // Options of the target native with replication.

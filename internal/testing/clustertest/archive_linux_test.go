@@ -3,10 +3,12 @@
 package clustertest
 
 import (
+	"context"
 	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -161,6 +163,64 @@ func TestArchiveInFolder(t *testing.T) {
 	l.advances(0, n)
 	a.judgeRestores(l, n, from, 10)
 	require.Len(t, a.objects("base-*"), 1, "a kill needs no new base")
+}
+
+// refuses returns the output of a server that must not start.
+func (a archive) refuses(flags ...string) string {
+	ctx, cancel := context.WithTimeout(a.t.Context(), time.Minute)
+	defer cancel()
+	out, err := exec.CommandContext(ctx, a.native, append(flags, "--listen=127.0.0.1:0", a.flag())...).CombinedOutput()
+	require.Error(a.t, err)
+	require.NoError(a.t, ctx.Err(), "%s", out)
+	return string(out)
+}
+
+// accept runs the command that a text proposes.
+func (a archive) accept(text string) {
+	command := regexp.MustCompile(`sfc archive --accept (\w+)`).FindStringSubmatch(text)
+	require.NotNil(a.t, command, text)
+	require.Contains(a.t, a.succeeds("archive", "--accept="+command[1]), "accepted finding")
+}
+
+func TestArchiveAtTheStart(t *testing.T) {
+	sample.Slow(t, "it builds a program")
+	b := newBuilder(t)
+	folderArchive(t, b, b.pay("native", withLists("")...)).testStart()
+}
+
+// testStart starts servers on empty and outdated folders. The archive must exist, and be empty.
+func (a archive) testStart() {
+	t, first, outdated := a.t, a.t.TempDir(), a.t.TempDir()
+	serve := func(dir string, use func(*node), flags ...string) {
+		n := startNode(t, a.native, append(flags, "--data="+dir, a.flag())...)
+		use(n)
+		n.awaitArchived()
+		require.NoError(t, n.Terminate())
+	}
+	serve(first, func(n *node) { n.call("NewTill", "a") }, "--restore-if-empty")
+	require.NoError(t, os.CopyFS(outdated, os.DirFS(first)))
+	serve(first, func(n *node) { n.call("Till/a/Remind", 1) }, "--restore-if-empty")
+
+	require.Contains(t, a.refuses("--data="+t.TempDir()), "--restore-if-empty")
+	require.Contains(t, a.refuses("--data="+t.TempDir(), "--resume-after-restore"), "only applies to")
+	serve(t.TempDir(), func(n *node) { require.True(t, n.processes("1 Till.remind").Held) }, "--restore-if-empty")
+	serve(t.TempDir(), func(n *node) { require.False(t, n.processes("1 Till.remind").Held) }, "--restore-if-empty", "--resume-after-restore")
+	a.succeeds("archive", "--verify")
+
+	require.Contains(t, a.fails("archive", "--accept=0123456789abcdef"), "it has no finding")
+	a.accept(a.refuses("--data=" + outdated))
+	serve(outdated, func(n *node) { n.call("NewTill", "b") })
+	a.succeeds("archive", "--verify")
+	require.Contains(t, a.refuses("--data="+t.TempDir(), "--restore-if-empty"), "different histories")
+
+	serve(first, func(n *node) {
+		n.awaitMetric("sfc_archive_findings", 2) // Two histories have gone on without this folder.
+		require.Contains(t, a.fails("archive", "--verify"), "open findings")
+		for range 2 {
+			a.accept(a.succeeds("archive"))
+		}
+		require.Eventually(t, func() bool { return n.metric("sfc_archive_findings") == 0 }, time.Minute, 50*time.Millisecond)
+	}, "--archive-check=false")
 }
 
 func TestArchiveOfMirror(t *testing.T) {

@@ -77,7 +77,8 @@ func TestArchiveInS3(t *testing.T) {
 		said := a.fails("restore", "--data="+t.TempDir())
 		require.Contains(t, said, "check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY")
 		require.NotContains(t, said, "wrong-secret")
-		n := startNode(t, exe, "--data="+t.TempDir(), a.flag())
+		require.Contains(t, a.refuses("--data="+t.TempDir()), "it is empty, and whether the archive")
+		n := startNode(t, exe, "--data="+t.TempDir(), a.flag(), "--archive-check=false")
 		n.awaitMetric("sfc_archive_failures_total", 1)
 		n.call("NewTill", "served")
 		require.NoError(t, n.Kill())
@@ -85,6 +86,7 @@ func TestArchiveInS3(t *testing.T) {
 	t.Run("retention", func(t *testing.T) { testRetention(t, m.archive(t, b, exe, "bank"), m.archive(t, b, exe, "bank2")) })
 	// So far, each command has asked the Go tool for the client of S3.
 	b.run(b.root, "go", "build", "-tags=s3", "-ldflags=-w", "-o", b.dir, "./cmd/sfc")
+	t.Run("start", func(t *testing.T) { m.archive(t, b, exe, "start").testStart() })
 	t.Run("faults", func(t *testing.T) { testArchiveFaults(t, m, m.archive(t, b, exe, "lists")) })
 }
 

@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -28,6 +29,10 @@ type Archive struct {
 	Dir  string
 	Down atomic.Bool  // nothing can be written
 	Puts atomic.Int64 // successful ones
+
+	Unreachable atomic.Bool  // nothing can be listed
+	Immutable   atomic.Bool  // nothing can be deleted
+	Listings    atomic.Int64 // of all objects
 
 	t *testing.T
 }
@@ -49,6 +54,31 @@ func (a *Archive) Put(ctx context.Context, name string, data []byte) error {
 	return a.Store.Put(ctx, name, data)
 }
 
+// List implements [archive.Store].
+func (a *Archive) List(ctx context.Context, f func(name string, size int64)) error {
+	if a.Unreachable.Load() {
+		return errors.New("the store is unreachable")
+	}
+	a.Listings.Add(1)
+	return a.Store.List(ctx, f)
+}
+
+// Names implements [archive.Store].
+func (a *Archive) Names(ctx context.Context, prefix, after string) ([]string, error) {
+	if a.Unreachable.Load() {
+		return nil, errors.New("the store is unreachable")
+	}
+	return a.Store.Names(ctx, prefix, after)
+}
+
+// Delete implements [archive.Store].
+func (a *Archive) Delete(ctx context.Context, name string) error {
+	if a.Immutable.Load() {
+		return errors.New("the store refuses deletions")
+	}
+	return a.Store.Delete(ctx, name)
+}
+
 // Archiver returns the archiver of a new server of the program in package gatewaytest.
 func (a *Archive) Archiver() *archiver.Archiver {
 	return &archiver.Archiver{
@@ -64,16 +94,40 @@ func (a *Archive) Await(x *archiver.Archiver) {
 
 // Files returns the paths of the objects whose names match a pattern.
 func (a *Archive) Files(pattern string) []string {
-	files, err := filepath.Glob(filepath.Join(a.Dir, "[^.]*", pattern))
+	files, err := filepath.Glob(filepath.Join(a.Dir, strings.Repeat("[0-9a-f]", 16), pattern))
 	require.NoError(a.t, err)
 	return files
 }
 
 // Catalog lists the archive.
 func (a *Archive) Catalog() *archive.Catalog {
-	c, err := archive.Load(context.Background(), a)
+	c, err := archive.Load(context.Background(), a.Store)
 	require.NoError(a.t, err)
 	return c
+}
+
+// Findings returns the texts of the open findings.
+func (a *Archive) Findings() string {
+	c := a.Catalog()
+	var texts []string
+	for _, id := range c.OpenFindings() {
+		f, err := c.Finding(context.Background(), id)
+		require.NoError(a.t, err)
+		texts = append(texts, f.Text)
+	}
+	return strings.Join(texts, "\n")
+}
+
+// Accept accepts all findings, also those for which a server has refused to start.
+func (a *Archive) Accept() {
+	files, err := filepath.Glob(filepath.Join(a.Dir, "findings", "r*"))
+	require.NoError(a.t, err)
+	for _, file := range files {
+		_, name, _ := strings.Cut(filepath.Base(file), "-")
+		id, err := archive.ParseID(name)
+		require.NoError(a.t, err)
+		require.NoError(a.t, archive.Write(context.Background(), a, archive.Object{Timeline: id, Kind: archive.Accepted}, nil))
+	}
 }
 
 // Faults verifies the archive.

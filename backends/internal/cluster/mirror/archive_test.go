@@ -46,6 +46,7 @@ func TestArchiveOfSeveralMirrors(t *testing.T) {
 	require.NoError(t, err)
 	await()
 	second.stop()
+	require.Empty(t, a.Findings())
 	require.Equal(t, "3", a.Call(early, 0, "", "Account.Balance", "ann"))
 	require.Equal(t, "7", a.Call(archive.Latest, 0, "", "Account.Balance", "ann"))
 	_, r, err := a.Restore(early, 0)
@@ -70,4 +71,5 @@ func TestArchiveStopsAtAGap(t *testing.T) {
 	_, _, err := a.Restore(during, 0)
 	require.ErrorContains(t, err, "were not archived")
 	require.NoError(t, a.Faults())
+	require.Empty(t, a.Findings())
 }

@@ -46,6 +46,7 @@ func TestArchiveAcrossFailovers(t *testing.T) {
 		m.stop()
 	}
 	require.NoError(t, a.Faults())
+	require.Empty(t, a.Findings())
 	require.Len(t, a.Files("base-*"), 1)
 	for _, m := range append(moments, moment{l.count(), archive.Latest, l.count()}) {
 		next, err := strconv.Atoi(a.Call(m.at, 0, "", "Counter.Bump", "1"))

@@ -50,6 +50,7 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 			option.NativeWorkers.Flag(fs, &o.Workers)
 			option.ForceWorkers.Flag(fs, &o.ForceWorkers)
 			archive.Flags(fs)
+			archive.StartFlags(fs)
 			if option.Replicate.Flag(fs, &replicate); replication != nil {
 				replication.Flags(fs)
 			}
@@ -76,8 +77,11 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 				os.Exit(0) // nothing has been started
 			}
 			o.Fatal = func(error) { g.Exit() } // the reason is logged
-			var err error
-			if o.Archiver, err = archive.Open(p, g.Log, g.Metrics); err != nil {
+			err := archive.CheckStart(replicate, restore != "")
+			if err != nil {
+				return nil, err
+			}
+			if o.Archiver, err = archive.Open(p, g.Data, g.Log, g.Metrics); err != nil {
 				return nil, err
 			}
 			switch {

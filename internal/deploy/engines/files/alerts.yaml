@@ -20,6 +20,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The server keeps restarting. Check its log, its disk and its memory.
+      - alert: SfcDiskFills
+        expr: sfc_disk_free_bytes{job="{{name}}"} < 2^30 or predict_linear(sfc_disk_free_bytes{job="{{name}}"}[1h], 4 * 3600) < 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The disk of the data folder has under 1 GiB left, or will be full in four hours. A full disk stops the server.
       - alert: SfcRequestsFail
         expr: |
           sum by (job, namespace) (rate(sfc_requests_total{job="{{name}}", code=~"Unavailable|Overloaded"}[2m]))
@@ -82,6 +88,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The leader cannot read requests from Kafka, or publish to it. Read its log.
+      - alert: SfcNoArchive
+        expr: max by (job, namespace) (up{job="{{name}}"}) == 1 unless on (job, namespace) sfc_archive_lag_seconds{job="{{name}}"}
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: No server has the option archive, so there is no continuous backup.
+      - alert: SfcArchiveFinding
+        expr: max by (job, namespace) (sfc_archive_findings{job="{{name}}"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The data folder and the archive differ, so history may be lost. Read the log, or run sfc archive.
       - alert: SfcArchiveBehind
         expr: max by (job, namespace) (sfc_archive_lag_seconds{job="{{name}}"}) > 60
         for: 5m
@@ -92,9 +109,11 @@ groups:
         expr: sum by (job, namespace) (increase(sfc_archive_gaps_total{job="{{name}}"}[1h])) > 0
         labels: {severity: critical}
         annotations:
-          summary: The spool of the archive was full or has failed, so the times until the next base cannot be restored.
+          summary: The archive has a gap, as after a full spool, so the times until the next base cannot be restored.
       - alert: SfcArchiveFails
-        expr: sum by (job, namespace) (rate(sfc_archive_failures_total{job="{{name}}"}[5m])) > 0
+        expr: |
+          sum by (job, namespace) (rate(sfc_archive_failures_total{job="{{name}}"}[5m])) > 0
+            or max by (job, namespace) (min_over_time(sfc_archive_pruning_failed{job="{{name}}"}[70m])) == 1
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -1,0 +1,153 @@
+// This file compares a data folder with its archive, and raises what the writer cannot explain.
+
+package archiver
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/stateful-entities/sfc/internal/data/archive"
+)
+
+// compare lists the archive, raises its findings, and then stores the memory of the listing. The
+// result has the commits up to shipped, unless they are lost.
+func (u *upload) compare(shipped uint64) (*archive.Catalog, error) {
+	m, began := u.w.recall()
+	now := time.Now()
+	// A kill hides up to one period since the last listing, and a restart may take as long again.
+	clock, own := m.Clock.Advance(archive.Now(), now.Sub(began), 2*u.period(), u.Retention)
+	if m.Copy != 0 {
+		text := fmt.Sprintf("timeline %v has begun in a copy of the data folder. If the folder was only moved, "+
+			"all is well. If the copy is for a test, stop it, and give it another archive", m.Copy)
+		own = append(own, archive.NewFinding(text, "copy", m.Copy))
+	}
+	view := archive.View{Lineage: u.header.Lineage, Shipped: shipped, Clock: clock}
+	l, err := u.list(view, m.Memory)
+	if len(l.found) > 0 { // The listing may have overlapped with the pruning of another writer.
+		l, err = u.list(view, m.Memory)
+	}
+	if errors.Is(err, archive.ErrNoFolder) {
+		u.findings.Store(1)
+		u.alarm.Do(func() { u.Log.Error("nothing is archived", "error", archive.ErrNoFolder) })
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := u.raise(l.Catalog, append(l.found, own...)...); err != nil {
+		return nil, err
+	}
+	maps.DeleteFunc(l.forks, func(_, finding archive.ID) bool { return l.Has(archive.Accepted, finding) })
+	u.forks = l.forks
+	return l.Catalog, u.remember(func(m *memory) { m.Memory, m.Copy, u.w.listed = l.memory, 0, now })
+}
+
+// A listing is a catalog that is compared with a memory.
+type listing struct {
+	*archive.Catalog
+	memory archive.Memory // for the next comparison
+	found  []archive.Finding
+	forks  map[archive.ID]archive.ID // see upload.forks
+}
+
+func (u *upload) list(v archive.View, m archive.Memory) (l listing, err error) {
+	if l.Catalog, err = archive.Load(u.ctx, u.Store, u.header); err != nil {
+		return l, err
+	}
+	l.memory, l.found = l.Compare(v, m)
+	l.forks = maps.Clone(u.forks)
+	for _, f := range l.Forks(v.ID(), math.MaxUint64, m) {
+		if u.forks[f.Root] == 0 {
+			l.found, l.forks[f.Root] = append(l.found, f.Finding), f.ID
+		}
+	}
+	return l, nil
+}
+
+// raise stores the new ones among some findings, and reports all open findings in the metric and
+// the log.
+func (u *upload) raise(c *archive.Catalog, found ...archive.Finding) (err error) {
+	var unstored []archive.Finding
+	for _, f := range slices.DeleteFunc(found, c.Knows) {
+		if failed := c.Add(u.ctx, archive.Raised, f); failed != nil {
+			unstored, err = append(unstored, f), failed
+		}
+	}
+	open := c.OpenFindings()
+	u.open.Store(&open)
+	before := u.findings.Swap(int64(len(open) + len(unstored)))
+	if before > 0 && len(open)+len(unstored) == 0 {
+		u.Log.Info("the archive has no open finding")
+	}
+	for _, f := range unstored {
+		u.report(f.ID, func() archive.Finding { return f })
+	}
+	for _, id := range open {
+		u.report(id, func() archive.Finding {
+			f, err := c.Finding(u.ctx, id)
+			if err != nil {
+				f = archive.Finding{ID: id, Text: err.Error()}
+			}
+			return f
+		})
+	}
+	return err
+}
+
+// report logs a finding, at most once an hour.
+func (u *upload) report(id archive.ID, read func() archive.Finding) {
+	if last, ok := u.reported[id]; ok && time.Since(last) < time.Hour {
+		return
+	}
+	u.reported[id] = time.Now()
+	f := read()
+	u.Log.Error("the archive has a finding, and nothing is deleted from it until an operator accepts the finding",
+		"finding", f.Text, "accept", f.AcceptCommand(u.Location))
+}
+
+// awaitAcceptance causes a listing once all open findings are accepted.
+func (u *upload) awaitAcceptance() error {
+	open := u.open.Load()
+	isOpen := func(id archive.ID) bool { return !archive.IsAccepted(u.ctx, u.Store, id) }
+	if open == nil || len(*open) == 0 || slices.ContainsFunc(*open, isOpen) {
+		return nil
+	}
+	wake(u.changed)
+	return nil
+}
+
+// errStopped is the error for a change of the memory after the writer's last commit.
+var errStopped = errors.New("the timeline has ended")
+
+// remember commits a change of the memory.
+func (u *upload) remember(change func(*memory)) error {
+	w := u.w
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.upload != u {
+		return errStopped
+	}
+	change(&w.memory)
+	b := w.r.db.NewBatch()
+	err := w.memory.addTo(b)
+	if err == nil {
+		err = w.stampAndCommit(b, Note{Idle: true})
+	}
+	return errors.Join(err, b.Close())
+}
+
+// readBack reads a base. If the base is damaged, readBack raises a finding.
+func (u *upload) readBack(c *archive.Catalog, parts []archive.Object) (isDamaged bool, _ error) {
+	err := archive.ReadBack(u.ctx, u.Store, parts)
+	if f, ok := errors.AsType[archive.Finding](err); ok {
+		u.w.progress.update(func(s *positions) { s.verified = 0 })
+		return true, u.raise(c, f)
+	}
+	if err != nil {
+		return false, err
+	}
+	return false, u.remember(func(m *memory) { m.Base, m.BaseRead = parts[0].First, archive.Now() })
+}

@@ -1,0 +1,267 @@
+// This file tests what a server does when its folder and its archive differ.
+
+package archiver_test
+
+import (
+	"flag"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
+	"github.com/stateful-entities/sfc/backends/internal/archiver/archivetest"
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/base/folder"
+	"github.com/stateful-entities/sfc/internal/data/archive"
+)
+
+// withFlags returns an archiver with the flags of a server, and its metrics. Without the flag
+// archive, it writes to a.
+func withFlags(t *testing.T, a *archivetest.Archive, args ...string) (*archiver.Archiver, *prometheus.Registry) {
+	var settings archiver.Settings
+	flags := flag.NewFlagSet("", flag.ContinueOnError)
+	settings.Flags(flags)
+	settings.StartFlags(flags)
+	require.NoError(t, flags.Parse(append([]string{"--archive", a.Dir}, args...)))
+	metrics := prometheus.NewRegistry()
+	x, err := settings.Open(gatewaytest.Program(), "", slog.New(slog.DiscardHandler), metrics)
+	require.NoError(t, err)
+	if settings.Location == a.Dir {
+		x.Store = a
+	}
+	x.Interval = time.Millisecond
+	return x, metrics
+}
+
+func awaitMetric(t *testing.T, metrics *prometheus.Registry, name string, want float64) {
+	t.Helper()
+	require.Eventually(t, func() bool { return metric(t, metrics, "sfc_archive_"+name) == want }, time.Minute, time.Millisecond, name)
+}
+
+func requireRefusal(t *testing.T, dir string, x *archiver.Archiver, why string) {
+	t.Helper()
+	_, err := storage.Open(dir, gatewaytest.Program(), gatewaytest.Text(), storage.Options{Archiver: x})
+	require.ErrorContains(t, err, why)
+}
+
+func copyOf(t *testing.T, dir string) string {
+	to := t.TempDir()
+	require.NoError(t, os.CopyFS(to, os.DirFS(dir)))
+	return to
+}
+
+// outdated returns a folder whose counter is 1, and its archive, whose counter is 3.
+func outdated(t *testing.T) (*archivetest.Archive, string) {
+	a, s := begin(t)
+	s.bump(1)
+	s.stop()
+	old := copyOf(t, s.dir)
+	require.NoError(t, os.Remove(filepath.Join(old, archiver.SpoolFolder, "identity.v1"))) // as in a snapshot of the disk
+	s = start(t, s.dir, a.Archiver())
+	s.bump(2)
+	s.stop()
+	return a, old
+}
+
+func TestAnOutdatedFolderWaitsForTheOperator(t *testing.T) {
+	a, dir := outdated(t)
+	for range 2 {
+		requireRefusal(t, dir, a.Archiver(), "but its archive has commits until")
+	}
+	require.Empty(t, a.Findings(), "a refused server has done no harm")
+	require.Equal(t, 3, count(t, a, archive.Latest, 0))
+	a.Accept()
+	s := start(t, dir, a.Archiver())
+	require.True(t, s.Held())
+	require.Equal(t, "2", s.call("", "Counter.Bump", "1", ""))
+	a.Await(s.Archiver)
+	s.stop()
+	start(t, dir, a.Archiver()).stop()
+	require.Empty(t, a.Findings())
+}
+
+func TestAnOutdatedFolderThatServesDeletesNothing(t *testing.T) {
+	for name, flags := range map[string][]string{"without the check": {"--archive-check=false"}, "without the store": nil} {
+		t.Run(name, func(t *testing.T) {
+			a, dir := outdated(t)
+			before := a.Files("*")
+			a.Unreachable.Store(flags == nil)
+			x, metrics := withFlags(t, a, flags...)
+			x.Retention = 50 * time.Millisecond
+			s := start(t, dir, x)
+			a.Unreachable.Store(false)
+			awaitMetric(t, metrics, "findings", 1)
+			require.Contains(t, a.Findings(), "another history")
+			for bases := len(a.Files("base-*")); len(a.Files("base-*")) < bases+20; { // Each takes a seventh of the retention.
+				s.bump(1)
+			}
+			require.Subset(t, a.Files("*"), before)
+			own := a.Files("base-*")
+			a.Accept()
+			awaitMetric(t, metrics, "findings", 0)
+			require.Eventually(t, func() bool { return len(a.Files("base-*")) < len(own) }, time.Minute, time.Millisecond)
+		})
+	}
+}
+
+func TestAStartListsNothingBeforeItServes(t *testing.T) {
+	a, s := begin(t)
+	s.bump(2)
+	s.stop()
+	before := a.Listings.Load()
+	s = start(t, s.dir, a.Archiver())
+	a.Await(s.Archiver)
+	require.Equal(t, before+1, a.Listings.Load(), "only the listing in the background")
+}
+
+func TestAnEmptyFolder(t *testing.T) {
+	a, s := begin(t)
+	s.bump(2)
+	s.stop()
+	dir := filepath.Join(t.TempDir(), "data")
+	refuses := func(why string, flags ...string) {
+		t.Helper()
+		x, _ := withFlags(t, a, flags...)
+		requireRefusal(t, dir, x, why)
+		require.NoDirExists(t, dir, "`sfc restore` needs a new folder")
+	}
+	refuses("it has none of the commits in its archive")
+	missing := filepath.Join(t.TempDir(), "disk")
+	refuses("the folder does not exist", "--restore-if-empty", "--archive", missing)
+	refuses("the folder does not exist", "--archive", filepath.Join(missing, "archive"))
+	require.NoDirExists(t, missing)
+	a.Unreachable.Store(true)
+	refuses("unreachable")
+	refuses("unreachable", "--restore-if-empty", "--archive-check=false")
+	a.Unreachable.Store(false)
+
+	for _, want := range []string{"3", "4"} { // The second start finds a folder with data.
+		x, _ := withFlags(t, a, "--restore-if-empty")
+		s = start(t, dir, x)
+		require.True(t, s.Held())
+		require.Equal(t, want, s.call("", "Counter.Bump", "1", ""))
+		s.stop()
+	}
+	x, _ := withFlags(t, a, "--restore-if-empty", "--resume-after-restore")
+	s = start(t, "", x)
+	require.False(t, s.Held())
+	require.Equal(t, "5", s.call("", "Counter.Bump", "1", ""))
+	a.Await(x)
+	s.stop()
+	require.Empty(t, a.Findings())
+}
+
+func TestAnEmptyArchiveBeginsADeployment(t *testing.T) {
+	t.Parallel()
+	a := archivetest.New(t)
+	x, _ := withFlags(t, a, "--restore-if-empty")
+	s := start(t, "", x)
+	require.False(t, s.Held())
+	require.Equal(t, "1", s.call("", "Counter.Bump", "1", ""))
+}
+
+func TestAMissingFolderIsNotCreatedAgain(t *testing.T) {
+	a, s := begin(t)
+	s.stop()
+	disk := filepath.Join(t.TempDir(), "disk")
+	require.NoError(t, os.Rename(a.Dir, disk))
+	x, metrics := withFlags(t, a)
+	s = start(t, s.dir, x)
+	s.bump(1)
+	awaitMetric(t, metrics, "findings", 1)
+	require.NoDirExists(t, a.Dir)
+	require.NoError(t, os.Rename(disk, a.Dir))
+	a.Await(x)
+	awaitMetric(t, metrics, "findings", 0)
+	require.Equal(t, 1, count(t, a, archive.Latest, 0))
+}
+
+func TestACopyOfTheFolderIsAFinding(t *testing.T) {
+	a, s := begin(t)
+	if folder.Identity(s.dir) == "" {
+		t.Skip("this system does not tell a folder from its copies")
+	}
+	s.stop()
+	moved := filepath.Join(t.TempDir(), "moved")
+	require.NoError(t, os.Rename(s.dir, moved))
+	s = start(t, moved, a.Archiver())
+	a.Await(s.Archiver)
+	s.stop()
+	require.Empty(t, a.Findings())
+
+	s = start(t, copyOf(t, moved), a.Archiver())
+	a.Await(s.Archiver)
+	s.stop()
+	require.Contains(t, a.Findings(), "in a copy of the data folder")
+	_, r, err := a.Restore(archive.Latest, 0)
+	require.NoError(t, err)
+	require.Len(t, r.Doubts, 2, "the copy, and its finding")
+	x, _ := withFlags(t, a, "--restore-if-empty")
+	requireRefusal(t, t.TempDir(), x, "it has the open finding")
+}
+
+func TestLossesAreFindings(t *testing.T) {
+	for name, c := range map[string]struct {
+		lose func(a *archivetest.Archive, dir string) error
+		says string
+	}{
+		"a power failure": {func(_ *archivetest.Archive, dir string) error {
+			files, _ := filepath.Glob(filepath.Join(dir, archiver.SpoolFolder, "0*"))
+			return os.Truncate(files[len(files)-1], 0)
+		}, "the spool lacked the commits"},
+		"the base": {func(a *archivetest.Archive, _ string) error { return os.Remove(a.Files("base-*")[0]) }, "/base-"},
+		"the newest commits": {func(a *archivetest.Archive, _ string) error {
+			files := a.Files("commits-*")
+			return os.Remove(files[len(files)-1])
+		}, "/commits-"},
+		"all objects": {func(a *archivetest.Archive, _ string) error {
+			return os.RemoveAll(filepath.Dir(a.Files("timeline")[0]))
+		}, "/base-"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, s := begin(t)
+			s.bump(1)
+			a.Await(s.Archiver)
+			a.Down.Store(true)
+			s.bump(1)
+			s.stop()
+			require.NoError(t, c.lose(a, s.dir))
+			a.Down.Store(false)
+			for _, gaps := range []float64{1, 0} { // The finding outlasts a restart.
+				x, metrics := withFlags(t, a)
+				s = start(t, s.dir, x)
+				a.Await(x)
+				require.Equal(t, 1.0, metric(t, metrics, "sfc_archive_findings"))
+				require.Equal(t, gaps, metric(t, metrics, "sfc_archive_gaps_total"))
+				require.Positive(t, metric(t, metrics, "sfc_archive_earliest_timestamp_seconds"))
+				s.stop()
+			}
+			require.Contains(t, a.Findings(), c.says)
+			require.Equal(t, 2, count(t, a, archive.Latest, 0))
+		})
+	}
+}
+
+func TestErasuresBeyondTheLimitCauseNoListing(t *testing.T) {
+	a, s := begin(t)
+	erase := func() {
+		_, err := s.Erase(t.Context(), gatewaytest.Program().Types[0], "nobody")
+		require.NoError(t, err)
+		a.Await(s.Archiver)
+	}
+	for bases := 2; bases <= 4; bases++ {
+		erase()
+		awaitBases(t, a, bases)
+	}
+	before := a.Listings.Load()
+	for range 10 {
+		erase()
+	}
+	require.LessOrEqual(t, a.Listings.Load()-before, int64(1), "the third erasure may have left one")
+}

@@ -1,0 +1,64 @@
+// This file keeps a wrong clock from deleting history.
+
+package archive
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// A Clock has the recent jumps of the clock of a folder's servers.
+//
+// A server cannot tell a month in which it was stopped from a clock that is a month ahead. So the
+// retention counts only the time that a server has seen pass. After a jump of three days, all
+// objects stay three days longer, until the jump itself is one retention old.
+type Clock struct {
+	Read    Time   `json:"read"`              // at the last listing
+	IsGuess bool   `json:"isGuess,omitempty"` // Read is only some earlier time
+	Jumps   []Jump `json:"jumps,omitempty"`
+}
+
+// A Jump is a time that has passed on the clock, but not in a running server.
+type Jump struct {
+	End    Time          `json:"end"`
+	Length time.Duration `json:"length"`
+}
+
+// minReportedJump keeps a short retention from making a finding of each stop.
+const minReportedJump = 24 * time.Hour
+
+// Advance returns the clock after a server has run for the time elapsed, and reads now. It believes
+// jumps up to the tolerance. A jump beyond the retention is also a finding.
+func (c Clock) Advance(now Time, elapsed, tolerance, retention time.Duration) (Clock, []Finding) {
+	length := now.Sub(c.Read) - elapsed
+	next := Clock{Read: now, Jumps: slices.Clone(c.Jumps)}
+	switch {
+	case c.Read == 0:
+		return next, nil
+	case length > tolerance:
+		next.Jumps = append(next.Jumps, Jump{now, length})
+	case length < -tolerance: // The clock is set back, which undoes the newest jumps.
+		rest := -length
+		for i, j := range slices.Backward(next.Jumps) {
+			undone := min(rest, j.Length)
+			next.Jumps[i] = Jump{j.End.Add(length), j.Length - undone}
+			rest -= undone
+		}
+	}
+	next.Jumps = slices.DeleteFunc(next.Jumps, func(j Jump) bool { return now.Sub(j.End) > retention })
+	if c.IsGuess || length <= max(retention, minReportedJump) {
+		return next, nil
+	}
+	text := fmt.Sprintf("the clock has jumped from %v to %v: set the clock, unless the server was stopped for so long", c.Read, now)
+	return next, []Finding{NewFinding(text, "clock", c.Read)}
+}
+
+// Trusted returns the time by which objects expire.
+func (c Clock) Trusted() Time {
+	trusted := c.Read
+	for _, j := range c.Jumps {
+		trusted = trusted.Add(-j.Length)
+	}
+	return trusted
+}

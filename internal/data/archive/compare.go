@@ -1,0 +1,259 @@
+// This file compares what a data folder remembers of its archive with a listing.
+
+package archive
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A Memory is what a data folder has seen in its archive. The archive alone cannot tell an expired
+// base from a lost one, nor an abandoned history from the future of an outdated folder.
+//
+// Invariant: a writer stores its findings before it stores the memory of a listing, and stores that
+// memory before it deletes anything. So no crash hides a loss, and no deletion looks like a loss.
+type Memory struct {
+	// Origin is the first position of the folder's own: after a restore, or in a new folder.
+	Origin uint64 `json:"origin"`
+	// ChosenAt is not 0 from a restore until the next listing. The operator has then preferred the
+	// folder to all other histories that end by this time.
+	ChosenAt Time `json:"chosenAt,omitempty"`
+	// Others has the timelines that the folder's lineage lacks, or has only in part, each with its
+	// last position. Their commits up to there are explained, or have had a finding.
+	Others map[ID]uint64 `json:"others,omitempty"`
+
+	Floor uint64   `json:"floor,omitempty"` // the earlier positions have expired
+	Bases []uint64 `json:"bases,omitempty"` // the positions of the whole bases from Floor on
+	Holes []uint64 `json:"holes,omitempty"` // where the reported losses from Floor on begin
+
+	Clock Clock `json:"clock"`
+}
+
+// A Fork is another history with commits that the memory of a folder does not explain.
+type Fork struct {
+	Finding
+	Root ID // the first timeline of that history with a commit that the folder lacks
+
+	head      *Timeline
+	continues bool // it has all commits of the folder, and more
+}
+
+// Forks returns the forks for a folder that has the history of a timeline up to a position.
+func (c *Catalog) Forks(id ID, position uint64, m Memory) (forks []Fork) {
+	own := cmp.Or(c.byID[id], &Timeline{})
+	ours := maps.Collect(own.ancestry())
+	ours[own] = position
+	for _, head := range c.Heads(Latest) {
+		root, shared := head.partFrom(ours)
+		isKnown := head.last <= max(ours[head], m.Others[head.ID])
+		// No restore explains a history that has parted from ours after that restore.
+		isAbandoned := m.ChosenAt != 0 && head.latest <= m.ChosenAt && shared < m.Origin
+		if isKnown || isAbandoned || head.leadsToMirrorOf(own) {
+			continue
+		}
+		what := "the data of another folder"
+		if shared > 0 {
+			what = fmt.Sprintf("another history, which continues commit %d", shared)
+		}
+		text := fmt.Sprintf("the archive also has %s: timeline %v, until %v. If this server has the wrong folder, "+
+			"stop it, and restore that timeline. If another server writes that timeline, give it another archive",
+			what, head.ID, max(head.Began, head.latest))
+		f := NewFinding(text, "fork", head.ID, head.last, m.Clock.Read)
+		forks = append(forks, Fork{f, root.ID, head, shared > 0 && shared == position})
+	}
+	return forks
+}
+
+// partFrom returns the first timeline of the history of t with a commit that another history lacks,
+// and the last position that both share. ours has the timelines of the other history, as
+// [Timeline.ancestry] returns them.
+func (t *Timeline) partFrom(ours map[*Timeline]uint64) (first *Timeline, shared uint64) {
+	for a, last := range t.ancestry() {
+		limit, isShared := ours[a]
+		switch {
+		case isShared && last > limit:
+			return a, limit
+		case isShared:
+			return first, last
+		}
+		first = a
+	}
+	return first, 0
+}
+
+// leadsToMirrorOf reports whether t or a descendant mirrors the same cluster as u. The header of t
+// itself may not be in the archive.
+func (t *Timeline) leadsToMirrorOf(u *Timeline) bool {
+	leads := func(child *Timeline) bool { return child.leadsToMirrorOf(u) }
+	return t.mirrors(u) || t.Header.Source == "" && slices.ContainsFunc(t.children, leads)
+}
+
+// Behind returns a finding if the archive has newer commits than a folder whose last commit is p.
+// The catalog must be loaded with the folder's lineage. A folder without commits has the zero Point.
+func (c *Catalog) Behind(p Point, m Memory) (_ Finding, isBehind bool) {
+	var heads []ID
+	newest := Time(0)
+	for _, f := range c.Forks(p.Timeline, p.Position, m) {
+		if f.continues || f.head.latest > p.Time {
+			heads, newest = append(heads, f.head.ID), max(newest, f.head.latest)
+		}
+	}
+	text := fmt.Sprintf("it ends at %v, but its archive has commits until %v", p.Time, newest)
+	if p.Position == 0 {
+		text = fmt.Sprintf("it has none of the commits in its archive, which go until %v", newest)
+	}
+	return NewFinding(text, "behind", p.Timeline, p.Position, heads), len(heads) > 0
+}
+
+// HasNews reports whether a store may have commits that a folder has not seen. The folder has the
+// given lineage, ends at the position last, and has uploaded its commits up to shipped. Unlike a
+// listing, HasNews takes a few requests for an archive of any size. Each may take the time limit.
+func HasNews(ctx context.Context, s Store, l Lineage, shipped, last uint64, m Memory, limit time.Duration) (bool, error) {
+	names := func(prefix, after string) ([]string, error) {
+		limited, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		return s.Names(limited, prefix, after)
+	}
+	folders, err := names("", "")
+	isNewTimeline := func(folder string) bool {
+		id, err := ParseID(folder)
+		_, isKnown := m.Others[id]
+		return err == nil && !isKnown && !l.has(id)
+	}
+	if err != nil || slices.ContainsFunc(folders, isNewTimeline) {
+		return err == nil, err
+	}
+	isNewObject := func(name string) bool {
+		o, ok := parseName(name)
+		return ok && o.Last > last
+	}
+	for _, kind := range []Kind{Commits, Base} {
+		prefix := l.ID().String() + "/" + kindNames[kind] + "-"
+		objects, err := names(prefix, fmt.Sprintf("%s%012d", prefix, shipped))
+		if err != nil || slices.ContainsFunc(objects, isNewObject) {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// A View is what the writer of a timeline knew when it began a listing.
+type View struct {
+	Lineage
+	Shipped uint64 // the commits up to this position were uploaded or given up
+	Clock   Clock
+}
+
+// Compare returns the memory of this listing. If objects are lost that the memory m does not
+// explain, it also returns a finding.
+func (c *Catalog) Compare(v View, m Memory) (Memory, []Finding) {
+	own := c.byID[v.ID()]
+	next := Memory{Origin: m.Origin, Others: map[ID]uint64{}, Clock: v.Clock}
+	ours := maps.Collect(own.ancestry())
+	for _, t := range c.Timelines {
+		if t.last > ours[t] || len(t.objects) > 0 && !v.has(t.ID) {
+			next.Others[t.ID] = max(t.last, m.Others[t.ID])
+		}
+	}
+
+	history := own.history()
+	floor := c.floor(own, history, m.Floor, v.Clock)
+	holes := own.holes(history, v.Shipped)
+	next.Floor = max(floor, own.markNeeded(map[*Object]bool{}, v.Clock.Trusted(), own.Header.Retention, false).First)
+	listed := map[uint64]bool{}
+	for _, b := range basesOf(history) {
+		listed[b.First] = true
+		if b.fault == nil && b.First >= next.Floor {
+			next.Bases = append(next.Bases, b.First)
+		}
+	}
+	hasOrigin := len(history) > 0 && history[0].First <= m.Origin
+	if m.Floor == 0 && len(listed) == 0 && v.Shipped >= m.Origin && !hasOrigin {
+		holes[m.Origin] = own.lacks(history, m.Origin)
+	}
+
+	lost := map[uint64]error{}
+	for position, why := range holes {
+		if position >= floor && !slices.Contains(m.Holes, position) {
+			lost[position] = why
+		}
+		if position >= next.Floor {
+			next.Holes = append(next.Holes, position)
+		}
+	}
+	slices.Sort(next.Holes)
+	for _, position := range m.Bases {
+		if position >= floor && !listed[position] {
+			lost[position] = &Fault{fmt.Sprintf("%v/base-%012d-*", cmp.Or(own.at(position), own).ID, position), "missing"}
+		}
+	}
+	if len(lost) == 0 {
+		return next, nil
+	}
+	return next, []Finding{lossOf(lost, m.Clock.Read)}
+}
+
+// floor returns the position before which the history of own may lack objects. That is the floor in
+// its memory, unless the writer of another history may have pruned it further.
+func (c *Catalog) floor(own *Timeline, history []piece, remembered uint64, clock Clock) uint64 {
+	if c.rival(own) == 0 {
+		return remembered
+	}
+	floor, from := remembered, clock.Trusted().Add(-own.Header.Retention)
+	if own.Header.Source != "" { // Other mirrors run while this one is stopped, and may abandon it.
+		from = clock.Read.Add(-own.Header.Retention)
+		if own.After <= from {
+			floor = max(floor, own.First+1)
+		}
+	}
+	for _, b := range basesOf(history) {
+		if b.fault == nil && b.To <= from {
+			floor = max(floor, b.First)
+		}
+	}
+	return floor
+}
+
+// holes returns the positions up to shipped at which the history of t cannot be restored any
+// further, each with the reason. It leaves out explained gaps, and bases that have a finding.
+func (t *Timeline) holes(history []piece, shipped uint64) map[uint64]error {
+	holes := map[uint64]error{}
+	spans, _ := spansOf(t, history, shipped)
+	for _, s := range spans {
+		end := s.last + 1
+		explains := func(p piece) bool { return p.isExplainedGap() && p.First <= end && end <= p.last }
+		if end <= shipped && !slices.ContainsFunc(history, explains) {
+			holes[end] = t.lacks(history, end)
+		}
+		if holes[end] == errNotArchived {
+			holes[end] = fmt.Errorf("the spool lacked the commits after %v, as after a power failure", s.To)
+		}
+		for _, b := range s.bases {
+			if b.fault != nil && !b.isDamaged {
+				holes[b.First] = b.fault
+			}
+		}
+	}
+	return holes
+}
+
+// lossOf returns one finding for all that is lost since the listing at the given time.
+func lossOf(lost map[uint64]error, since Time) Finding {
+	const maxReasons = 3
+	var reasons []string
+	for _, position := range slices.Sorted(maps.Keys(lost)) {
+		reasons = append(reasons, lost[position].Error())
+	}
+	text := strings.Join(reasons[:min(len(reasons), maxReasons)], "; ")
+	if len(reasons) > maxReasons {
+		text += fmt.Sprintf("; and %d more", len(reasons)-maxReasons)
+	}
+	text = "some times cannot be restored: " + text + ". Put back copies of missing objects if you " +
+		"have any, and check that the archive is the right one and has no expiry"
+	return NewFinding(text, "loss", since, reasons)
+}

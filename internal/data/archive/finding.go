@@ -1,0 +1,115 @@
+// This file stores what servers cannot explain in the archive itself, where it outlasts restarts
+// and failovers, and where an operator can accept it without a running server.
+
+package archive
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"regexp"
+	"slices"
+)
+
+// A Finding is a difference between a data folder and its archive that a server cannot explain.
+// While a finding is raised and not accepted, it is open, and no writer deletes anything.
+type Finding struct {
+	ID   ID // the same whenever the same difference is found
+	Text string
+}
+
+// NewFinding returns a finding whose ID depends only on the facts.
+func NewFinding(text string, facts ...any) Finding {
+	sum := sha256.Sum256(fmt.Appendln(nil, facts...))
+	return Finding{ID(max(1, binary.BigEndian.Uint64(sum[:]))), text}
+}
+
+func (f Finding) Error() string { return f.Text }
+
+// plainWord matches the arguments that need no quotes in any shell.
+var plainWord = regexp.MustCompile(`^[\w./][\w./:-]*$`)
+
+// AcceptCommand returns the command that accepts the finding in the archive at a location.
+func (f Finding) AcceptCommand(location string) string {
+	if !plainWord.MatchString(location) {
+		location = "ARCHIVE"
+	}
+	return fmt.Sprintf("sfc archive --accept %v %s", f.ID, location)
+}
+
+// Has reports whether the archive has a finding as an object of the given kind.
+func (c *Catalog) Has(kind Kind, id ID) bool { return c.findings[Object{Timeline: id, Kind: kind}] }
+
+// Knows reports whether a finding has been raised or accepted.
+func (c *Catalog) Knows(f Finding) bool { return c.Has(Raised, f.ID) || c.Has(Accepted, f.ID) }
+
+// Add stores a finding as an object of the given kind.
+func (c *Catalog) Add(ctx context.Context, kind Kind, f Finding) error {
+	o := Object{Timeline: f.ID, Kind: kind}
+	if err := Write(ctx, c.store, o, []byte(f.Text)); err != nil {
+		return err
+	}
+	c.findings[o] = true
+	return nil
+}
+
+// OpenFindings returns the findings that are raised and not accepted.
+func (c *Catalog) OpenFindings() (open []ID) {
+	for o := range c.findings {
+		if o.Kind == Raised && !c.Has(Accepted, o.Timeline) {
+			open = append(open, o.Timeline)
+		}
+	}
+	slices.Sort(open)
+	return open
+}
+
+// Finding reads a finding that a server has stored. If its object is damaged, its text says so.
+func (c *Catalog) Finding(ctx context.Context, id ID) (Finding, error) {
+	for _, kind := range []Kind{Raised, Refused} {
+		if !c.Has(kind, id) {
+			continue
+		}
+		text, err := read(ctx, c.store, Object{Timeline: id, Kind: kind})
+		if isFault(err) {
+			return Finding{id, err.Error()}, nil
+		}
+		return Finding{id, string(text)}, err
+	}
+	return Finding{}, fmt.Errorf("it has no finding %v: copy the command from the server's log", id)
+}
+
+// IsAccepted asks a store, without listing it, whether a finding is accepted.
+func IsAccepted(ctx context.Context, s Store, id ID) bool {
+	_, err := read(ctx, s, Object{Timeline: id, Kind: Accepted})
+	return err == nil
+}
+
+// ReadBack reads the parts of a base. The error is a [Finding] if one is missing or damaged twice:
+// a proxy may answer once that an object does not exist.
+func ReadBack(ctx context.Context, s Store, parts []Object) error {
+	err := readEach(ctx, s, parts, func(o Object, _ []byte, err error) error {
+		if isFault(err) {
+			_, err = read(ctx, s, o)
+		}
+		return err
+	})
+	if isFault(err) {
+		return damagedBase(parts[len(parts)-1], err)
+	}
+	return err
+}
+
+func damagedBase(b Object, cause error) Finding {
+	return NewFinding(fmt.Sprintf("the base of %v cannot be restored: %v", b.To, cause), "damaged", b.Name())
+}
+
+// markDamaged marks the bases for which [ReadBack] has once returned a finding.
+func (c *Catalog) markDamaged() {
+	for _, t := range c.Timelines {
+		for i, o := range t.objects {
+			t.objects[i].isDamaged = o.Kind == Base && c.Knows(damagedBase(o, nil))
+		}
+	}
+}
