@@ -91,7 +91,7 @@ func claim(spool string) {
 
 // memoryAfter returns the memory with which a timeline begins, given that of its parent.
 func (o origin) memoryAfter(m memory, child archive.Branch, role Role) memory {
-	fresh := archive.Memory{Origin: child.First, Holes: m.Holes, Clock: m.Clock}
+	fresh := archive.Memory{Origin: child.First, Floor: m.Floor, Holes: m.Holes, Clock: m.Clock}
 	fresh.Clock.IsGuess = true // A backup may be old.
 	switch {
 	case o.isChosen:

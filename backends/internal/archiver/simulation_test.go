@@ -109,6 +109,9 @@ func (w *world) note(format string, args ...any) {
 	w.diary = append(w.diary, w.now.Format(time.DateTime)+" "+fmt.Sprintf(format, args...))
 }
 
+// clock returns the time on the server's clock.
+func (w *world) clock() archive.Time { return archive.Time(w.now.Add(w.offset).UnixNano()) }
+
 func (w *world) newFolder() *dataFolder {
 	dir, err := os.MkdirTemp(w.root, "")
 	require.NoError(w.t, err)
@@ -199,8 +202,7 @@ func (w *world) restore() {
 	plan := w.plan(w.catalog(), r)
 	require.NotNil(w.t, plan)
 	w.folder = w.newFolder()
-	isFromTheFuture := r.at > archive.Time(w.now.Add(w.offset).UnixNano())
-	w.folder.isRestored, w.mayAlert = true, w.hasLost || isFromTheFuture
+	w.folder.isRestored, w.mayAlert = true, w.hasLost || r.at > w.clock() || w.offset < 0
 	m := boot(w.t, w.folder, w.store)
 	defer m.halt(w.t)
 	p, err := plan.Replay(w.t.Context(), func(data []byte) error {
@@ -415,8 +417,12 @@ func (w *world) judge() {
 
 // outlive checks that the server deletes what has expired, whatever has happened before.
 func (w *world) outlive() {
-	if w.offset < 0 || slices.ContainsFunc(w.requests, func(r *request) bool { return r.at.Sub(0) > w.now.Add(w.offset).Sub(time.Unix(0, 0)) }) {
+	isFromTheFuture := func(r *request) bool { return r.at > w.clock() }
+	if w.offset < 0 || slices.ContainsFunc(w.requests, isFromTheFuture) {
 		return // Objects with times in the future do not expire.
+	}
+	if w.hasLost {
+		return // Without its header, an abandoned timeline is the data of another folder.
 	}
 	old := w.past(w.folder.state())
 	w.isAlerted, w.mayAlert, w.mustAlert = false, false, false

@@ -126,7 +126,7 @@ func TestNightlyStopsDoNotPileUp(t *testing.T) {
 		s.serve(t, time.Duration(i)*day, time.Minute, func(x shift) {
 			x.work(8*time.Hour, time.Hour)
 			require.Zero(x.t, x.metric("findings"))
-			require.Less(x.t, x.reach(), 2*week)
+			require.Less(x.t, x.reach(), 2*week+2*day)
 		})
 	}
 }

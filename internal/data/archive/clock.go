@@ -46,12 +46,25 @@ func (c Clock) Advance(now Time, elapsed, tolerance, retention time.Duration) (C
 			rest -= undone
 		}
 	}
-	next.Jumps = slices.DeleteFunc(next.Jumps, func(j Jump) bool { return now.Sub(j.End) > retention })
+	next.forget(retention)
 	if c.IsGuess || length <= max(retention, minReportedJump) {
 		return next, nil
 	}
 	text := fmt.Sprintf("the clock has jumped from %v to %v: set the clock, unless the server was stopped for so long", c.Read, now)
 	return next, []Finding{NewFinding(text, "clock", c.Read)}
+}
+
+// forget drops the jumps that are one retention old. The longest later jump may be a wrong clock,
+// so it does not count. The others do, or else the nightly stops of a server would pile up.
+func (c *Clock) forget(retention time.Duration) {
+	var longest time.Duration
+	for i, j := range slices.Backward(c.Jumps) {
+		if c.Read.Sub(j.End)-longest > retention {
+			c.Jumps = c.Jumps[i+1:]
+			return
+		}
+		longest = max(longest, j.Length)
+	}
 }
 
 // Trusted returns the time by which objects expire.

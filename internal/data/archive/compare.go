@@ -167,28 +167,28 @@ func (c *Catalog) Compare(v View, m Memory) (Memory, []Finding) {
 	next.Floor = max(floor, own.markNeeded(map[*Object]bool{}, v.Clock.Trusted(), own.Header.Retention, false).First)
 	listed := map[uint64]bool{}
 	for _, b := range basesOf(history) {
-		listed[b.First] = true
+		listed[b.First] = b.fault == nil || b.isDamaged
 		if b.fault == nil && b.First >= next.Floor {
 			next.Bases = append(next.Bases, b.First)
 		}
 	}
 	hasOrigin := len(history) > 0 && history[0].First <= m.Origin
-	if m.Floor == 0 && len(listed) == 0 && v.Shipped >= m.Origin && !hasOrigin {
+	if m.Floor < m.Origin && len(listed) == 0 && v.Shipped >= m.Origin && !hasOrigin {
 		holes[m.Origin] = own.lacks(history, m.Origin)
 	}
 
 	lost := map[uint64]error{}
 	for position, why := range holes {
-		if position >= floor && !slices.Contains(m.Holes, position) {
+		if position > floor && !slices.Contains(m.Holes, position) {
 			lost[position] = why
 		}
-		if position >= next.Floor {
+		if position > next.Floor {
 			next.Holes = append(next.Holes, position)
 		}
 	}
 	slices.Sort(next.Holes)
 	for _, position := range m.Bases {
-		if position >= floor && !listed[position] {
+		if position >= floor && !listed[position] && lost[position] == nil {
 			lost[position] = &Fault{fmt.Sprintf("%v/base-%012d-*", cmp.Or(own.at(position), own).ID, position), "missing"}
 		}
 	}
