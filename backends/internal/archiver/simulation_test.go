@@ -73,6 +73,7 @@ type world struct {
 	requests []*request    // the first one stands for the empty state
 	snapshot func()        // puts an earlier state of the folder back
 	hasLost  bool          // objects, which a restored folder may report again
+	wasOff   bool          // the clock; a restored folder may then report a gap that has expired
 	diary    []string
 
 	isAlerted, mayAlert, mustAlert bool // in this episode
@@ -202,7 +203,7 @@ func (w *world) restore() {
 	plan := w.plan(w.catalog(), r)
 	require.NotNil(w.t, plan)
 	w.folder = w.newFolder()
-	w.folder.isRestored, w.mayAlert = true, w.hasLost || r.at > w.clock() || w.offset < 0
+	w.folder.isRestored, w.mayAlert = true, w.hasLost || w.wasOff
 	m := boot(w.t, w.folder, w.store)
 	defer m.halt(w.t)
 	p, err := plan.Replay(w.t.Context(), func(data []byte) error {
@@ -259,7 +260,7 @@ func (w *world) changeClock() {
 		w.offset = length
 	}
 	w.note("the clock is off by %v", w.offset)
-	w.mayAlert = true
+	w.mayAlert, w.wasOff = true, w.wasOff || w.offset != 0
 }
 
 // A run is the time from the start of a server to its end.
@@ -371,7 +372,11 @@ func (w *world) catalog() *archive.Catalog {
 
 // isPromised reports whether the archive must be able to restore a request.
 func (w *world) isPromised(r *request) bool {
-	return r.isArchived && !r.isGivenUp && w.now.Sub(r.real) < retention
+	age := w.now.Sub(r.real)
+	if !slices.Contains(w.past(w.folder.state()), r) { // Only its time tells the age of an abandoned request.
+		age = max(age, w.now.Sub(time.Unix(0, int64(r.at))))
+	}
+	return r.isArchived && !r.isGivenUp && age < retention
 }
 
 // plan returns a plan that restores the state after a request, or nil if there is none.
