@@ -51,16 +51,10 @@ func RestoreArchive(ctx context.Context, plan *archive.Plan, dir string, work *p
 		if err := database.With(folder, database.Options{Blocks: 8 << 20}, fill); err != nil {
 			return err
 		}
-		if err := os.WriteFile(filepath.Join(folder, RestoredFile), []byte(fromArchive), 0o600); err != nil {
-			return err
-		}
 		return fileMarks{vfs.Default, folder}.setMark(HeldFile, true) // the original may still run, and a copy must not charge cards again
 	})
 	return r, err
 }
-
-// fromArchive is the content of the RestoredFile after the restore of an archive.
-const fromArchive = "archive"
 
 // beginFromArchive does nothing if the data folder dir has a database. Otherwise it restores the
 // archive there, or refuses the folder, as the options of the archive say.
@@ -78,7 +72,7 @@ func beginFromArchive(dir string, o Options) error {
 	_ = os.Remove(filepath.Join(dir, Folder)) // It is empty, if it exists.
 	log := o.Archiver.Log
 	log.Info("the data folder is empty, so the archive is restored", "bytes", plan.Size())
-	return install(dir, fromArchive, func(whole string) (holds bool, _ error) {
+	return install(dir, "", func(whole string) (holds bool, _ error) {
 		work := progress.Start(io.Discard, "", nil)
 		defer work.Stop()
 		r, err := RestoreArchive(ctx, plan, whole, work)
@@ -105,7 +99,7 @@ func replay(ctx context.Context, plan *archive.Plan, db *database.DB, work *prog
 	if err != nil {
 		return reached, err
 	}
-	return reached, archiver.Restored(db, reached)
+	return reached, archiver.Restored(db, reached, plan.Ends())
 }
 
 // findErased returns the erased entities that a database has, or that its history names, each with the time of its erasure.

@@ -144,7 +144,7 @@ func Open(dir string, p *runner.Program, text []byte, o Options) (*Engine, error
 	}
 	var e *Engine
 	db, err := database.Open(dir, database.Options{FS: o.fs, Log: o.Log, Blocks: o.Blocks}, func(db *database.DB) error {
-		recorder, err := o.Archiver.Attach(db, role, isRestored(dir))
+		recorder, err := o.Archiver.Attach(db, role, marksOf(dir))
 		if err != nil {
 			return err
 		}

@@ -23,7 +23,7 @@ import (
 
 // Names of files in a data folder.
 const (
-	RestoredFile = "restored"    // has the checksum of the backup that the folder was made from, or "archive"
+	RestoredFile = "restored"    // has the checksum of the backup that the folder was made from
 	MirrorFile   = "is-a-mirror" // says that the folder only follows another engine, and may be out of date
 )
 
@@ -66,8 +66,8 @@ func Restore(name, dir string, p *runner.Program, text []byte, o Options, talk i
 }
 
 // install gives the data folder dir the database that create puts into a new data folder,
-// completely or not at all. source becomes the content of the RestoredFile.
-func install(dir, source string, create func(whole string) (holds bool, _ error)) error {
+// completely or not at all. sum is the checksum of the backup, or "" for an archive.
+func install(dir, sum string, create func(whole string) (holds bool, _ error)) error {
 	const prefix = ".restore-"
 	scratch.Clean(dir, prefix)
 	if err := os.MkdirAll(dir, 0o750); err != nil {
@@ -87,7 +87,7 @@ func install(dir, source string, create func(whole string) (holds bool, _ error)
 		err = os.RemoveAll(filepath.Join(dir, archiver.SpoolFolder)) // It is of a database that is gone.
 	}
 	if err == nil {
-		err = errors.Join(os.WriteFile(filepath.Join(dir, RestoredFile), []byte(source), 0o600), database.SyncFolder(vfs.Default, dir))
+		err = errors.Join(os.WriteFile(filepath.Join(dir, RestoredFile), []byte(sum), 0o600), database.SyncFolder(vfs.Default, dir))
 	}
 	if err != nil {
 		return err
@@ -95,12 +95,11 @@ func install(dir, source string, create func(whole string) (holds bool, _ error)
 	return errors.Join(os.Rename(filepath.Join(whole, Folder), filepath.Join(dir, Folder)), database.SyncFolder(vfs.Default, dir))
 }
 
-// isRestored reports whether a restore has made a data folder. In release 971087c0, the restore of
-// an archive leaves only the HeldFile.
-func isRestored(dir string) bool {
-	_, noMark := os.Stat(filepath.Join(dir, RestoredFile))
-	_, noHold := os.Stat(filepath.Join(dir, HeldFile))
-	return noMark == nil || noHold == nil
+// marksOf returns what a restore has left in a data folder.
+func marksOf(dir string) archiver.Marks {
+	sum, _ := os.ReadFile(filepath.Join(dir, RestoredFile)) // Most folders have no such file.
+	_, err := os.Stat(filepath.Join(dir, HeldFile))
+	return archiver.Marks{Backup: string(sum), IsHeld: err == nil}
 }
 
 // removeIfEmpty removes the database in a data folder, if there is one. It returns an error unless that is empty.

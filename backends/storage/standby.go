@@ -39,7 +39,7 @@ func OpenStandby(dir string, p *runner.Program, text []byte, o Options) (standby
 	f := &standbyFolder{files: fileMarks{o.fs, dir}, program: p, text: text, options: o}
 	db, err := database.Open(dir, database.Options{FS: o.fs, Log: o.Log, Blocks: o.Blocks, Replicated: true}, func(db *database.DB) (err error) {
 		f.db = db
-		if f.recorder, err = o.Archiver.Attach(db, archiver.Replica, isRestored(dir)); err != nil {
+		if f.recorder, err = o.Archiver.Attach(db, archiver.Replica, marksOf(dir)); err != nil {
 			return err
 		}
 		if some, err := hasKeys(db, nil, nil); some || err != nil {

@@ -183,6 +183,11 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 	if r.c.Bool("fresh") {
 		p.clear = func() error { return forget(to, data) }
 	}
+	if r.c.Bool("fresh") && to.Name() == nativeTarget { // The user has chosen to begin without data.
+		for _, x := range option.ArchiveStart {
+			p.args = append(p.args, "--"+x.Name+"=false")
+		}
+	}
 	for _, name := range []string{option.Hold.Name, option.Chaos.Name} { // false overrides the variable
 		if r.c.Bool(name) || r.c.IsSet(name) && option.Targets[to.Name()].Find(name) != nil {
 			p.args = append(p.args, fmt.Sprintf("--%s=%t", name, r.c.Bool(name)))

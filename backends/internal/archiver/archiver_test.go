@@ -327,7 +327,7 @@ func TestAnEmptyServerDeletesNoOtherData(t *testing.T) {
 	s = start(t, "", x)
 	a.Await(s.Archiver)
 	s.stop()
-	require.Contains(t, a.Findings(), "the data of another folder")
+	require.Contains(t, a.Findings(), "the data of different folders")
 	heads := a.Catalog().Heads(archive.Latest)
 	require.NoError(t, a.Catalog().Prune(t.Context(), heads[1].ID, archive.Now().Add(100*s.Retention)))
 	_ = refused(t, a, archive.Latest, "different histories")

@@ -143,6 +143,8 @@ func (u *upload) whyBase(v archive.Coverage, now archive.Time) string {
 	room := max(minLog, logPerBase*v.BaseSize) - v.LogSize
 	u.room.Store(max(minLog, room))
 	switch {
+	case v.Earliest == 0:
+		return "the archive has no base yet"
 	case v.Last == 0:
 		return "no base leads to the newest commit"
 	case room < 0:

@@ -17,18 +17,9 @@ import (
 // result has the commits up to shipped, unless they are lost.
 func (u *upload) compare(shipped uint64) (*archive.Catalog, error) {
 	m, began := u.w.recall()
-	now := time.Now()
-	// A kill hides up to one period since the last listing, and a restart may take as long again.
-	clock, own := m.Clock.Advance(archive.Now(), now.Sub(began), 2*u.period(), u.Retention)
-	if m.Copy != 0 {
-		text := fmt.Sprintf("timeline %v has begun in a copy of the data folder. If the folder was only moved, "+
-			"all is well. If the copy is for a test, stop it, and give it another archive", m.Copy)
-		own = append(own, archive.NewFinding(text, "copy", m.Copy))
-	}
-	view := archive.View{Lineage: u.header.Lineage, Shipped: shipped, Clock: clock}
-	l, err := u.list(view, m.Memory)
+	l, err := u.list(shipped, m, began)
 	if len(l.found) > 0 { // The listing may have overlapped with the pruning of another writer.
-		l, err = u.list(view, m.Memory)
+		l, err = u.list(shipped, m, began)
 	}
 	if errors.Is(err, archive.ErrNoFolder) {
 		u.findings.Store(1)
@@ -37,32 +28,53 @@ func (u *upload) compare(shipped uint64) (*archive.Catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := u.raise(l.Catalog, append(l.found, own...)...); err != nil {
+	if len(l.found) > 0 {
+		// To a leader whose term has ended, its successor looks like a fork. Such a leader cannot commit.
+		if err := u.remember(func(*memory) {}); err != nil {
+			return l.Catalog, err
+		}
+	}
+	if err := u.raise(l.Catalog, l.found...); err != nil {
 		return nil, err
 	}
 	maps.DeleteFunc(l.forks, func(_, finding archive.ID) bool { return l.Has(archive.Accepted, finding) })
 	u.forks = l.forks
-	return l.Catalog, u.remember(func(m *memory) { m.Memory, m.Copy, u.w.listed = l.memory, 0, now })
+	return l.Catalog, u.remember(func(m *memory) { m.Memory, m.Copy, u.w.listed = l.memory, 0, l.at })
 }
 
 // A listing is a catalog that is compared with a memory.
 type listing struct {
 	*archive.Catalog
+	at     time.Time
 	memory archive.Memory // for the next comparison
 	found  []archive.Finding
 	forks  map[archive.ID]archive.ID // see upload.forks
 }
 
-func (u *upload) list(v archive.View, m archive.Memory) (l listing, err error) {
+// list compares a listing with the memory m, whose clock was read at the time began.
+func (u *upload) list(shipped uint64, m memory, began time.Time) (l listing, err error) {
 	if l.Catalog, err = archive.Load(u.ctx, u.Store, u.header); err != nil {
 		return l, err
 	}
-	l.memory, l.found = l.Compare(v, m)
+	l.at = time.Now()
+	clock := m.Clock
+	if clock.Read == 0 { // A new mirror would otherwise prune the other mirrors by a wrong clock.
+		clock = archive.Clock{Read: l.Newest(u.header.Lineage), IsGuess: true}
+	}
+	// A kill hides up to one period since the last listing, and a restart may take as long again.
+	clock, jumps := clock.Advance(archive.Now(), l.at.Sub(began), 2*u.period(), u.Retention)
+	next, losses := l.Compare(archive.View{Lineage: u.header.Lineage, Shipped: shipped, Clock: clock}, m.Memory)
+	l.memory, l.found = next, append(losses, jumps...)
 	l.forks = maps.Clone(u.forks)
-	for _, f := range l.Forks(v.ID(), math.MaxUint64, m) {
+	for _, f := range l.Forks(u.header.ID(), math.MaxUint64, m.Memory) {
 		if u.forks[f.Root] == 0 {
 			l.found, l.forks[f.Root] = append(l.found, f.Finding), f.ID
 		}
+	}
+	if m.Copy != 0 {
+		text := fmt.Sprintf("timeline %v has begun in a copy of the data folder. If the folder was only moved, "+
+			"all is well. If the copy is for a test, stop it, and give it another archive", m.Copy)
+		l.found = append(l.found, archive.NewFinding(text, "copy", m.Copy))
 	}
 	return l, nil
 }

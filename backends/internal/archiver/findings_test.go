@@ -97,7 +97,7 @@ func TestAnOutdatedFolderThatServesDeletesNothing(t *testing.T) {
 			s := start(t, dir, x)
 			a.Unreachable.Store(false)
 			awaitMetric(t, metrics, "findings", 1)
-			require.Contains(t, a.Findings(), "another history")
+			require.Contains(t, a.Findings(), "different histories")
 			for bases := len(a.Files("base-*")); len(a.Files("base-*")) < bases+20; { // Each takes a seventh of the retention.
 				s.bump(1)
 			}
@@ -154,6 +154,37 @@ func TestAnEmptyFolder(t *testing.T) {
 	require.Equal(t, "5", s.call("", "Counter.Bump", "1", ""))
 	a.Await(x)
 	s.stop()
+	require.Empty(t, a.Findings())
+}
+
+func TestARestoreExplainsNoLaterCommit(t *testing.T) {
+	a, s := begin(t)
+	s.bump(1)
+	a.Await(s.Archiver)
+	dir, _, err := a.Restore(archive.Latest, 0)
+	require.NoError(t, err)
+	s.bump(1)
+	s.stop()
+	s = start(t, dir, a.Archiver())
+	a.Await(s.Archiver)
+	require.Contains(t, a.Findings(), "different histories")
+}
+
+func TestAnEmptyFolderGetsTheChosenHistory(t *testing.T) {
+	a, s := begin(t)
+	good := s.bump(1)
+	s.bump(10)
+	s.stop()
+	dir, _, err := a.Restore(good, 0)
+	require.NoError(t, err)
+	for _, want := range []string{"2", "3", "4"} {
+		x, _ := withFlags(t, a, "--restore-if-empty")
+		s = start(t, dir, x)
+		require.Equal(t, want, s.call("", "Counter.Bump", "1", ""))
+		a.Await(x)
+		s.stop()
+		dir = ""
+	}
 	require.Empty(t, a.Findings())
 }
 

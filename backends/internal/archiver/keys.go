@@ -92,7 +92,8 @@ func restamp(db Database, s stamp) error {
 }
 
 // Restored checks that a restored database is at the commit p, and lets a new timeline continue there.
-func Restored(db Database, p archive.Point) error {
+// ends is the result of [archive.Plan.Ends].
+func Restored(db Database, p archive.Point, ends map[archive.ID]uint64) error {
 	var s stamp
 	if err := load(db, keyStamp, s.decode); err != nil {
 		return err
@@ -100,5 +101,15 @@ func Restored(db Database, p archive.Point) error {
 	if s.Point != p {
 		return fmt.Errorf("the objects lead to position %d of timeline %v, not to %d of %v", s.Position, s.Timeline, p.Position, p.Timeline)
 	}
-	return restamp(db, stamp{p, p.Position})
+	var m memory
+	if err := load(db, keyMemory, m.decode); err != nil {
+		return err
+	}
+	m.Ends = ends
+	b := db.NewBatch()
+	err := m.addTo(b)
+	if err == nil {
+		err = db.Commit(b, pebble.NoSync)
+	}
+	return errors.Join(err, b.Close(), restamp(db, stamp{p, p.Position}))
 }

@@ -3,6 +3,7 @@
 package archiver
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"os"
@@ -21,9 +22,15 @@ type memory struct {
 	Copy     archive.ID   `json:"copy,omitempty"`     // began in a copy of the folder, and has no finding yet
 	Base     uint64       `json:"base,omitempty"`     // the position of the base that was last read back
 	BaseRead archive.Time `json:"baseRead,omitempty"` // and the time
+
+	// Ends is only set from the restore of an archive until the next commit. It has the last
+	// position of each timeline, so that the restore explains no commit that has come later.
+	Ends map[archive.ID]uint64 `json:"ends,omitempty"`
 }
 
-func (m memory) addTo(b *pebble.Batch) error {
+func (m *memory) decode(text []byte) error { return json.Unmarshal(text, m) }
+
+func (m *memory) addTo(b *pebble.Batch) error {
 	text, err := json.Marshal(m)
 	return errors.Join(err, b.Set(keyMemory, text, nil))
 }
@@ -32,13 +39,13 @@ func (m memory) addTo(b *pebble.Batch) error {
 func recall(db pebble.Reader, p archive.Point) (l archive.Lineage, m memory, err error) {
 	err = errors.Join(
 		load(db, keyLineage, func(text []byte) error { return json.Unmarshal(text, &l) }),
-		load(db, keyMemory, func(text []byte) error { return json.Unmarshal(text, &m) }))
+		load(db, keyMemory, m.decode))
 	if m.Timeline == l.ID() && l.ID() != 0 {
 		return l, m, err
 	}
 	// The folder is new, or its last writer was of release 971087c0. That release stores no memory,
 	// so each copy in the lineage counts as a restore.
-	m = memory{Memory: archive.Memory{Origin: 1, Others: m.Others, Clock: archive.Clock{Read: p.Time, IsGuess: true}}}
+	m = memory{Ends: m.Ends, Memory: archive.Memory{Origin: 1, Others: m.Others, Clock: archive.Clock{Read: p.Time, IsGuess: true}}}
 	for _, b := range l.Branches {
 		if b.Copied {
 			m.Origin, m.ChosenAt = b.First, b.Began
@@ -57,28 +64,33 @@ const (
 	Mirror              // from the feed of a cluster
 )
 
+// Marks are the files with which a restore marks a data folder. They stay when it serves.
+type Marks struct {
+	Backup string // the checksum of a backup file, or ""
+	IsHeld bool   // the only mark after the restore of an archive by release 971087c0
+}
+
 // An origin says what has happened to a data folder since its last commit.
 type origin struct {
-	isNew    bool // it has no spool, like a new folder, a backup and a snapshot
-	isChosen bool // an operator has restored it, or has accepted that it is behind
-	isCopy   bool // its files were copied
+	isNew  bool // it has no spool, like a new folder, a backup and a snapshot
+	isCopy bool // its files were copied
+	Marks       // only those that are newer than the last commit
+
+	accepted map[archive.ID]uint64 // like memory.Ends, if an operator has accepted that it is behind
 }
 
 // identityFile is in the spool folder, and has the [folder.Identity] of that folder.
 const identityFile = "identity.v1"
 
-// originOf inspects the spool of a database whose last commit has a position. isRestored says that a
-// restore has once made the data folder.
-func originOf(spool string, position uint64, isRestored bool) (o origin) {
-	// A server that is killed in its first commit leaves only the record of that commit.
-	if files, _ := os.ReadDir(spool); len(files) == 1 && firstOf(files[0].Name()) > position {
-		_ = os.RemoveAll(spool) // If the folder stays, the data folder only seems older.
-	}
-	_, err := os.Stat(spool)
+// findOrigin inspects the data folder, before the first commit.
+func (r *Recorder) findOrigin(marks Marks) (o origin) {
+	_, err := os.Stat(r.spool.dir)
 	o.isNew = err != nil
-	o.isChosen = o.isNew && isRestored
-	stored, _ := os.ReadFile(filepath.Join(spool, identityFile)) // Release 971087c0 writes none.
-	actual := folder.Identity(spool)
+	if o.isNew {
+		o.Marks = Marks{Backup: marks.Backup, IsHeld: marks.IsHeld && r.isExact()}
+	}
+	stored, _ := os.ReadFile(filepath.Join(r.spool.dir, identityFile)) // Release 971087c0 writes none.
+	actual := folder.Identity(r.spool.dir)
 	o.isCopy = len(stored) > 0 && actual != "" && string(stored) != actual
 	return o
 }
@@ -91,10 +103,16 @@ func claim(spool string) {
 
 // memoryAfter returns the memory with which a timeline begins, given that of its parent.
 func (o origin) memoryAfter(m memory, child archive.Branch, role Role) memory {
-	fresh := archive.Memory{Origin: child.First, Floor: m.Floor, Holes: m.Holes, Clock: m.Clock}
+	fresh := archive.Memory{Origin: child.First, Backup: cmp.Or(o.Backup, m.Backup), Floor: m.Floor, Holes: m.Holes, Clock: m.Clock}
 	fresh.Clock.IsGuess = true // A backup may be old.
 	switch {
-	case o.isChosen:
+	case o.accepted != nil:
+		fresh.Others = o.accepted
+		m = memory{Memory: fresh}
+	case m.Ends != nil:
+		fresh.Others = m.Ends
+		m = memory{Memory: fresh}
+	case o.Backup != "" || o.IsHeld:
 		fresh.ChosenAt = archive.Latest
 		m = memory{Memory: fresh}
 	case role == Mirror && o.isNew: // The gateway that wrote the snapshot may have another archive.

@@ -39,8 +39,7 @@ type Recorder struct {
 	shipped atomic.Uint64 // like stamp.Shipped, but possibly newer
 	warning rate.Sometimes
 
-	role       Role
-	isOutdated bool
+	role Role
 
 	mu        sync.Mutex // held during a commit, so that its other holders see only durable states
 	stamp     stamp
@@ -51,10 +50,9 @@ type Recorder struct {
 	explained uint64 // the last position that was skipped, or dropped from the spool
 }
 
-// Attach returns the recorder of a database, which must be closed before that. isRestored says that
-// a restore has once made its data folder. In the role Alone, Attach refuses a database that is
-// behind its archive.
-func (a *Archiver) Attach(db Database, role Role, isRestored bool) (*Recorder, error) {
+// Attach returns the recorder of a database, which must be closed before that. In the role Alone,
+// Attach refuses a database that is behind its archive.
+func (a *Archiver) Attach(db Database, role Role, marks Marks) (*Recorder, error) {
 	r := &Recorder{a: a, db: db, role: role, warning: rate.Sometimes{Interval: time.Minute}}
 	r.spool.dir = filepath.Join(db.Dir(), SpoolFolder)
 	if a == nil {
@@ -69,8 +67,9 @@ func (a *Archiver) Attach(db Database, role Role, isRestored bool) (*Recorder, e
 	if err != nil {
 		return nil, err
 	}
-	r.origin = originOf(r.spool.dir, r.stamp.Position, isRestored)
-	if role == Alone && !a.Unchecked && !r.origin.isChosen {
+	r.spool.undoCreation(r.stamp.Position)
+	r.origin = r.findOrigin(marks)
+	if role == Alone && !a.Unchecked {
 		if err := r.check(); err != nil {
 			return nil, err
 		}

@@ -79,10 +79,9 @@ func (s *memoryStore) Delete(_ context.Context, name string) error {
 
 // A dataFolder has its spool on the disk. Its database is in memory, and open while a server runs.
 type dataFolder struct {
-	dir        string
-	keys       map[string][]byte
-	sequence   uint64
-	isRestored bool
+	dir      string
+	keys     map[string][]byte
+	sequence uint64
 }
 
 // keyState has the number of the last request. A folder's state is nothing else.
@@ -232,7 +231,7 @@ func attach(a *archiver.Archiver, m *machine) (*archiver.Recorder, error) {
 			return nil, err
 		}
 	}
-	return a.Attach(m, archiver.Alone, m.folder.isRestored)
+	return a.Attach(m, archiver.Alone, archiver.Marks{})
 }
 
 // metric returns the value of a gauge or counter, or 0 if there is none.

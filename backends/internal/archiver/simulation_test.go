@@ -203,7 +203,7 @@ func (w *world) restore() {
 	plan := w.plan(w.catalog(), r)
 	require.NotNil(w.t, plan)
 	w.folder = w.newFolder()
-	w.folder.isRestored, w.mayAlert = true, w.hasLost || w.wasOff
+	w.mayAlert = w.hasLost || w.wasOff
 	m := boot(w.t, w.folder, w.store)
 	defer m.halt(w.t)
 	p, err := plan.Replay(w.t.Context(), func(data []byte) error {
@@ -212,7 +212,7 @@ func (w *world) restore() {
 		return m.Commit(&b, nil)
 	}, func(int64) {})
 	require.NoError(w.t, err)
-	require.NoError(w.t, archiver.Restored(m, p))
+	require.NoError(w.t, archiver.Restored(m, p, plan.Ends()))
 }
 
 func (w *world) loseObjects() {

@@ -5,6 +5,7 @@ package archiver
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -51,6 +52,15 @@ func firstOf(name string) uint64 {
 
 // fileSize returns the size at which a file is complete. Each becomes one object.
 func (s *spool) fileSize() int64 { return min(4<<20, s.limit/8) }
+
+// undoCreation deletes a spool that has only the record of a first commit, which a kill has
+// prevented. The data folder then counts as new again. The last commit has the given position.
+func (s *spool) undoCreation(position uint64) {
+	files, _ := os.ReadDir(s.dir)
+	if len(files) == 1 && firstOf(files[0].Name()) > position {
+		_ = os.RemoveAll(s.dir) // If the spool stays, the data folder only seems older.
+	}
+}
 
 // recover finds the files of an earlier process, whose last commit has the given position.
 func (s *spool) recover(position uint64) {
@@ -129,6 +139,16 @@ func (s *spool) find(position uint64) (spoolFile, bool) {
 		s.cut()
 	}
 	return s.files[i], true
+}
+
+// firstAfter returns where the first file after a position begins, or the largest number.
+func (s *spool) firstAfter(position uint64) uint64 {
+	for _, f := range s.files {
+		if f.first > position {
+			return f.first
+		}
+	}
+	return math.MaxUint64
 }
 
 // oldest returns about the time of the first commit after a position, or 0 if the spool has none.

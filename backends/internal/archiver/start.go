@@ -26,11 +26,11 @@ func (a *Archiver) Begin(ctx context.Context) (*archive.Plan, error) {
 	}
 	c, err := a.listForEmptyFolder(ctx)
 	if err != nil {
-		way := "repair the archive, or start without data with --archive-check=false"
-		if a.RestoreIfEmpty {
-			way = "repair the archive, which must exist even for a new deployment"
+		way := ""
+		if !a.RestoreIfEmpty {
+			way = "; to start without data anyway, add --archive-check=false"
 		}
-		return nil, fmt.Errorf("it is empty, and whether the archive %q has its data is unknown (%w): %s", a.Location, err, way)
+		return nil, fmt.Errorf("it is empty, and the archive %q, which may have its data, cannot be read: %w%s", a.Location, err, way)
 	}
 	if !a.RestoreIfEmpty {
 		_, err := a.admit(ctx, c, archive.Point{}, archive.Memory{})
@@ -47,7 +47,7 @@ func (a *Archiver) listForEmptyFolder(ctx context.Context) (*archive.Catalog, er
 	if a.folder != "" && !a.RestoreIfEmpty {
 		_ = os.Mkdir(a.folder, 0o750) // Not its parent, which may be on a disk that is not mounted.
 	}
-	store := archive.Patient(a.Store, func(err error) { a.Log.Warn("the archive cannot be read, and the server will try again", "error", err) })
+	store := a.patientStore()
 	limited, cancel := context.WithTimeout(ctx, patienceWhenEmpty)
 	defer cancel()
 	if _, err := store.Names(limited, "", ""); err != nil {
@@ -56,18 +56,28 @@ func (a *Archiver) listForEmptyFolder(ctx context.Context) (*archive.Catalog, er
 	return archive.Load(ctx, store)
 }
 
-// planLatest returns the plan for the latest state, or nil if the archive has no commits. It leaves
+func (a *Archiver) patientStore() archive.Store {
+	return archive.Patient(a.Store, func(err error) {
+		a.Log.Warn("the archive cannot be read, and the server will try again", "error", err)
+	})
+}
+
+// planLatest returns the plan for the latest state, or nil if the archive is empty. It leaves
 // each choice to an operator.
 func (a *Archiver) planLatest(c *archive.Catalog) (*archive.Plan, error) {
 	if open := c.OpenFindings(); len(open) > 0 {
 		return nil, fmt.Errorf("it has the open finding %v: read and accept it with `sfc archive`, or use `sfc restore`", open[0])
 	}
-	plan, err := c.Plan(archive.Latest, 0)
-	if errors.Is(err, archive.ErrEmpty) {
+	if len(c.Timelines) == 0 {
+		a.Log.Warn("the data folder and the archive are both empty, so a new deployment begins without data")
 		return nil, nil
 	}
+	plan, err := c.Plan(archive.Latest, c.Preferred())
+	if errors.Is(err, archive.ErrEmpty) {
+		return nil, errors.New("it has timelines, but none of their commits: put these back, or name another archive for a new deployment")
+	}
 	if err != nil {
-		return nil, fmt.Errorf("use `sfc restore` for this start, because %w", err)
+		return nil, fmt.Errorf("`sfc restore` must make the data folder, because %w", err)
 	}
 	if other := plan.Timeline.Header.Program; other != "" && other != a.Program.ID {
 		return nil, fmt.Errorf("it is of the program %q, not of %q", other, a.Program.ID)
@@ -75,25 +85,37 @@ func (a *Archiver) planLatest(c *archive.Catalog) (*archive.Plan, error) {
 	return plan, nil
 }
 
-// check returns an error if the database is behind its archive, unless an operator has accepted
-// that. If the store does not answer, the first listing compares the two.
+// check returns an error if the database is behind its archive. If an operator has accepted that,
+// check notes it in r.origin. If the store does not answer, the first listing compares the two.
 func (r *Recorder) check() error {
 	a, ctx := r.a, r.db.Context()
 	lineage, m, err := recall(r.db, r.stamp.Point)
 	if err != nil {
 		return err
 	}
-	hasNews, err := archive.HasNews(ctx, a.Store, lineage, r.stamp.Shipped, r.stamp.Position, m.Memory, patienceWithData)
-	if err != nil || !hasNews {
+	isFromArchive := m.Ends != nil && r.isExact() || r.origin.IsHeld
+	if isFromArchive && r.origin.Backup == "" {
 		return nil
 	}
-	own := archive.Header{Lineage: lineage}
-	c, err := archive.Load(ctx, a.Store, own)
-	if err != nil {
+	m = r.origin.memoryAfter(m, archive.Branch{First: r.stamp.Position + 1}, Alone)
+	store := a.patientStore()
+	hasNews, err := archive.HasNews(ctx, store, lineage, r.stamp.Shipped, r.stamp.Position, m.Memory, patienceWithData)
+	var c *archive.Catalog
+	if hasNews {
+		a.Log.Info("the archive may have newer commits than the data folder, so the server lists it before it starts")
+		c, err = archive.Load(ctx, store, archive.Header{Lineage: lineage})
+	}
+	isFirstUse := errors.Is(err, archive.ErrNoFolder) && r.stamp.Shipped < m.Origin
+	if err != nil && !isFirstUse {
+		a.Log.Warn("the server starts without knowing whether its data folder is behind the archive", "error", err)
+	}
+	if c == nil {
 		return nil
 	}
-	r.origin.isChosen, err = a.admit(ctx, c, r.stamp.Point, m.Memory)
-	r.isOutdated = r.origin.isChosen && r.stamp.Position > 0
+	isAccepted, err := a.admit(ctx, c, r.stamp.Point, m.Memory)
+	if isAccepted {
+		r.origin.accepted = c.Ends()
+	}
 	return err
 }
 
@@ -108,13 +130,11 @@ func (a *Archiver) admit(ctx context.Context, c *archive.Catalog, p archive.Poin
 	if err := c.Add(ctx, archive.Refused, f); err != nil {
 		accept = "start with --archive-check=false"
 	}
-	restore := "restore them to a new folder with `sfc restore`"
-	if p.Position == 0 {
-		restore += ", or start on an empty folder with --restore-if-empty"
-	}
+	restore := "to get them, use `sfc restore`, or start on an empty folder with --restore-if-empty"
 	return false, fmt.Errorf("%w: %s; to go on without them, %s", f, restore, accept)
 }
 
 // IsOutdated reports whether an operator has accepted that the database lacks newer commits. As
 // after a restore, its processes may have gone on in those commits.
-func (r *Recorder) IsOutdated() bool { return r.isOutdated }
+// It must be called before the first commit.
+func (r *Recorder) IsOutdated() bool { return r.origin.accepted != nil && r.stamp.Position > 0 }

@@ -74,6 +74,11 @@ func (u *upload) run() {
 	defer u.cancel()
 	var maintaining sync.WaitGroup
 	maintaining.Go(func() { u.repeat(u.maintain, u.period(), 60*u.Interval, u.changed) })
+	m, _ := u.w.recall()
+	followsRestore := m.Origin > 1 && u.header.At(m.Origin) == u.header.ID()
+	if followsRestore { // The previous server may still run, which only its next commits show.
+		defer time.AfterFunc(60*u.Interval, func() { wake(u.changed) }).Stop()
+	}
 	maintaining.Go(func() { u.repeat(u.awaitAcceptance, 10*u.Interval, 0, nil) })
 	u.repeat(u.ship, u.Interval, u.Interval, u.w.filled)
 	err := u.ship()
@@ -170,13 +175,18 @@ func (u *upload) ship() error {
 // a missing folder usually means a disk that is not mounted.
 func (u *upload) createFolder() {
 	m, _ := u.w.recall()
-	if u.folder != "" && u.w.progress.get().shipped.Position < m.Origin {
-		_ = os.MkdirAll(u.folder, 0o750) // The next write reports a failure.
+	if u.folder == "" || u.w.progress.get().shipped.Position >= m.Origin {
+		return
 	}
+	mkdir := os.MkdirAll
+	if u.w.r.role == Alone && !u.Unchecked { // as in Begin
+		mkdir = os.Mkdir
+	}
+	_ = mkdir(u.folder, 0o750) // The next write reports a failure.
 }
 
 // next returns the next object with commits, or a gap if the spool lacks the next commit. No base can precede the present state, so
-// the gap covers the rest of the spool too, unless a base has begun in it.
+// an explained gap covers the rest of the spool too, unless a base has begun in it.
 func (u *upload) next() (archive.Object, []byte) {
 	r := u.w.r
 	u.w.mu.Lock() // so the file has no commit after last
@@ -185,6 +195,7 @@ func (u *upload) next() (archive.Object, []byte) {
 	first := s.shipped.Position + 1
 	f, found := r.spool.find(first)
 	isDropped, isRestored := first <= r.explained, first < u.w.memory.Origin
+	resumes := r.spool.firstAfter(first)
 	r.mu.Unlock()
 	u.w.mu.Unlock()
 	if found {
@@ -198,10 +209,13 @@ func (u *upload) next() (archive.Object, []byte) {
 	}
 	gap := archive.Object{Kind: archive.Gap, First: first, Last: last.Position, To: last.Time}
 	isSkipped := slices.ContainsFunc(u.header.Branches, func(b archive.Branch) bool { return b.Changed && b.First == first })
-	if !isDropped && !isRestored && !isSkipped {
-		gap.From = max(1, last.Time)
+	if isDropped || isRestored || isSkipped {
+		return gap, nil
 	}
-	return gap, nil
+	// The stamp may be older than the last upload, so the archive may have the missing commits. Then
+	// the rest of the spool continues them.
+	gap.Last = min(gap.Last, resumes-1)
+	return gap.Unexplained(), nil
 }
 
 // shipErasures uploads the erasures up to the end of an object, and counts those in it, so that a restore notices if one is missing.

@@ -161,7 +161,10 @@ func (w *Writer) start(source string) error {
 		return err
 	}
 	a := w.r.a
-	w.upload = startUpload(w, archive.Header{Lineage: w.lineage, Program: a.Program.ID, Version: a.Program.Version, Retention: a.Retention, Source: source})
+	w.upload = startUpload(w, archive.Header{
+		Lineage: w.lineage, Program: a.Program.ID, Version: a.Program.Version, Retention: a.Retention,
+		Source: source, Backup: w.memory.Backup, Others: w.memory.Others,
+	})
 	return nil
 }
 

@@ -48,7 +48,8 @@ func Load(ctx context.Context, s Store, own ...Header) (*Catalog, error) {
 		o.Size = size
 		c.Size += size
 		t := c.timeline(o.Timeline)
-		if isWriter && o.Kind == Commits && o.Number == 0 {
+		o.isDamaged = isWriter && o.Kind == Commits && size < int64(len(format))
+		if isWriter && o.Kind == Commits && o.Number == 0 && !o.isDamaged {
 			c.packed.add(o)
 		} else {
 			t.objects = append(t.objects, o)

@@ -20,9 +20,11 @@ import (
 type Memory struct {
 	// Origin is the first position of the folder's own: after a restore, or in a new folder.
 	Origin uint64 `json:"origin"`
-	// ChosenAt is not 0 from a restore until the next listing. The operator has then preferred the
-	// folder to all other histories that end by this time.
+	// ChosenAt is not 0 from the restore of a backup file until the next listing. The operator has
+	// then preferred the folder to all other histories that end by this time.
 	ChosenAt Time `json:"chosenAt,omitempty"`
+	// Backup is the checksum of the last backup file that was restored in the folder's history.
+	Backup string `json:"backup,omitempty"`
 	// Others has the timelines that the folder's lineage lacks, or has only in part, each with its
 	// last position. Their commits up to there are explained, or have had a finding.
 	Others map[ID]uint64 `json:"others,omitempty"`
@@ -51,18 +53,20 @@ func (c *Catalog) Forks(id ID, position uint64, m Memory) (forks []Fork) {
 	for _, head := range c.Heads(Latest) {
 		root, shared := head.partFrom(ours)
 		isKnown := head.last <= max(ours[head], m.Others[head.ID])
-		// No restore explains a history that has parted from ours after that restore.
-		isAbandoned := m.ChosenAt != 0 && head.latest <= m.ChosenAt && shared < m.Origin
+		// A restore explains no history that has begun from the same restore. The option restore may
+		// have been left in place, for example, and then loads the old file on each new volume.
+		hasSameStart := shared >= m.Origin || m.Backup != "" && head.Header.Backup == m.Backup
+		isAbandoned := m.ChosenAt != 0 && head.latest <= m.ChosenAt && !hasSameStart
 		if isKnown || isAbandoned || head.leadsToMirrorOf(own) {
 			continue
 		}
-		what := "the data of another folder"
+		relation := "have the data of different folders"
 		if shared > 0 {
-			what = fmt.Sprintf("another history, which continues commit %d", shared)
+			relation = fmt.Sprintf("are different histories, which part after commit %d", shared)
 		}
-		text := fmt.Sprintf("the archive also has %s: timeline %v, until %v. If this server has the wrong folder, "+
-			"stop it, and restore that timeline. If another server writes that timeline, give it another archive",
-			what, head.ID, max(head.Began, head.latest))
+		text := fmt.Sprintf("timeline %v, whose server has found this, and timeline %v, which goes until %v, %s. "+
+			"Stop a server that has the wrong data, and restore the right timeline if no server has it",
+			id, head.ID, max(head.Began, head.latest), relation)
 		f := NewFinding(text, "fork", head.ID, head.last, m.Clock.Read)
 		forks = append(forks, Fork{f, root.ID, head, shared > 0 && shared == position})
 	}
@@ -97,17 +101,43 @@ func (t *Timeline) leadsToMirrorOf(u *Timeline) bool {
 // The catalog must be loaded with the folder's lineage. A folder without commits has the zero Point.
 func (c *Catalog) Behind(p Point, m Memory) (_ Finding, isBehind bool) {
 	var heads []ID
-	newest := Time(0)
+	newest, hasCopy := Time(0), false
 	for _, f := range c.Forks(p.Timeline, p.Position, m) {
 		if f.continues || f.head.latest > p.Time {
 			heads, newest = append(heads, f.head.ID), max(newest, f.head.latest)
+			hasCopy = hasCopy || c.byID[f.Root].Copied && c.byID[f.Root].Parent != nil
 		}
 	}
 	text := fmt.Sprintf("it ends at %v, but its archive has commits until %v", p.Time, newest)
+	if hasCopy {
+		text += ", from a copy or a restore of this folder, which may only be a test"
+	}
 	if p.Position == 0 {
 		text = fmt.Sprintf("it has none of the commits in its archive, which go until %v", newest)
 	}
 	return NewFinding(text, "behind", p.Timeline, p.Position, heads), len(heads) > 0
+}
+
+// Ends returns the last position of each timeline.
+func (c *Catalog) Ends() map[ID]uint64 {
+	ends := map[ID]uint64{}
+	for _, t := range c.Timelines {
+		ends[t.ID] = t.last
+	}
+	return ends
+}
+
+// Preferred returns the head of the history whose last writer knew all other histories to their
+// ends when it began, or 0 if there is none. Unless a finding is open, an operator has chosen it.
+func (c *Catalog) Preferred() ID {
+	heads := c.Heads(Latest)
+	for _, t := range heads {
+		isUnknown := func(u *Timeline) bool { return u != t && u.last > t.Header.Others[u.ID] }
+		if !slices.ContainsFunc(heads, isUnknown) {
+			return t.ID
+		}
+	}
+	return 0
 }
 
 // HasNews reports whether a store may have commits that a folder has not seen. The folder has the
@@ -142,10 +172,20 @@ func HasNews(ctx context.Context, s Store, l Lineage, shipped, last uint64, m Me
 	return false, nil
 }
 
-// A View is what the writer of a timeline knew when it began a listing.
+// Newest returns the time of the newest commit that is not of a lineage, or 0 if there is none.
+func (c *Catalog) Newest(except Lineage) (newest Time) {
+	for _, t := range c.Timelines {
+		if !except.has(t.ID) {
+			newest = max(newest, t.latest)
+		}
+	}
+	return newest
+}
+
+// A View is what the writer of a timeline knows at a listing.
 type View struct {
 	Lineage
-	Shipped uint64 // the commits up to this position were uploaded or given up
+	Shipped uint64 // the commits up to this position were uploaded or given up before the listing
 	Clock   Clock
 }
 
@@ -153,43 +193,47 @@ type View struct {
 // explain, it also returns a finding.
 func (c *Catalog) Compare(v View, m Memory) (Memory, []Finding) {
 	own := c.byID[v.ID()]
-	next := Memory{Origin: m.Origin, Others: map[ID]uint64{}, Clock: v.Clock}
+	history := own.history()
+	next := Memory{Origin: m.Origin, Backup: m.Backup, Others: map[ID]uint64{}, Clock: v.Clock}
 	ours := maps.Collect(own.ancestry())
 	for _, t := range c.Timelines {
 		if t.last > ours[t] || len(t.objects) > 0 && !v.has(t.ID) {
 			next.Others[t.ID] = max(t.last, m.Others[t.ID])
 		}
 	}
+	oldest := own.markNeeded(map[*Object]bool{}, v.Clock.Trusted(), own.Header.Retention, false)
+	floor := c.floor(own, history, m, v.Clock)
+	next.Floor = max(floor, oldest.First)
 
-	history := own.history()
-	floor := c.floor(own, history, m.Floor, v.Clock)
-	holes := own.holes(history, v.Shipped)
-	next.Floor = max(floor, own.markNeeded(map[*Object]bool{}, v.Clock.Trusted(), own.Header.Retention, false).First)
-	listed := map[uint64]bool{}
-	for _, b := range basesOf(history) {
-		listed[b.First] = b.fault == nil || b.isDamaged
+	lost := map[uint64]error{}
+	for _, position := range m.Bases {
+		if position >= floor {
+			lost[position] = &Fault{fmt.Sprintf("%v/base-%012d-*", cmp.Or(own.at(position), own).ID, position), "missing"}
+		}
+	}
+	bases := basesOf(history)
+	for _, b := range bases {
+		if b.fault == nil || b.isDamaged { // A damaged base has a finding of its own.
+			delete(lost, b.First)
+		}
 		if b.fault == nil && b.First >= next.Floor {
 			next.Bases = append(next.Bases, b.First)
 		}
 	}
-	hasOrigin := len(history) > 0 && history[0].First <= m.Origin
-	if m.Floor < m.Origin && len(listed) == 0 && v.Shipped >= m.Origin && !hasOrigin {
+
+	holes := own.holes(history, v.Shipped)
+	// Before its first base, only its first object shows that the archive has a history.
+	awaitsBase := m.Floor < m.Origin && len(bases) == 0 && v.Shipped >= m.Origin
+	hasFirstObject := len(history) > 0 && history[0].First <= m.Origin
+	if awaitsBase && !hasFirstObject {
 		holes[m.Origin] = own.lacks(history, m.Origin)
 	}
-
-	lost := map[uint64]error{}
-	for position, why := range holes {
+	for _, position := range slices.Sorted(maps.Keys(holes)) {
 		if position > floor && !slices.Contains(m.Holes, position) {
-			lost[position] = why
+			lost[position] = holes[position]
 		}
 		if position > next.Floor {
 			next.Holes = append(next.Holes, position)
-		}
-	}
-	slices.Sort(next.Holes)
-	for _, position := range m.Bases {
-		if position >= floor && !listed[position] && lost[position] == nil {
-			lost[position] = &Fault{fmt.Sprintf("%v/base-%012d-*", cmp.Or(own.at(position), own).ID, position), "missing"}
 		}
 	}
 	if len(lost) == 0 {
@@ -200,14 +244,14 @@ func (c *Catalog) Compare(v View, m Memory) (Memory, []Finding) {
 
 // floor returns the position before which the history of own may lack objects. That is the floor in
 // its memory, unless the writer of another history may have pruned it further.
-func (c *Catalog) floor(own *Timeline, history []piece, remembered uint64, clock Clock) uint64 {
+func (c *Catalog) floor(own *Timeline, history []piece, m Memory, clock Clock) uint64 {
 	if c.rival(own) == 0 {
-		return remembered
+		return m.Floor
 	}
-	floor, from := remembered, clock.Trusted().Add(-own.Header.Retention)
+	floor, from := m.Floor, clock.Trusted().Add(-own.Header.Retention)
 	if own.Header.Source != "" { // Other mirrors run while this one is stopped, and may abandon it.
 		from = clock.Read.Add(-own.Header.Retention)
-		if own.After <= from {
+		if m.Clock.Read <= from {
 			floor = max(floor, own.First+1)
 		}
 	}
@@ -219,8 +263,8 @@ func (c *Catalog) floor(own *Timeline, history []piece, remembered uint64, clock
 	return floor
 }
 
-// holes returns the positions up to shipped at which the history of t cannot be restored any
-// further, each with the reason. It leaves out explained gaps, and bases that have a finding.
+// holes returns the positions up to shipped at which the history of t lacks an object, each with
+// the reason. It leaves out explained gaps, and bases that have a finding.
 func (t *Timeline) holes(history []piece, shipped uint64) map[uint64]error {
 	holes := map[uint64]error{}
 	spans, _ := spansOf(t, history, shipped)
@@ -231,11 +275,18 @@ func (t *Timeline) holes(history []piece, shipped uint64) map[uint64]error {
 			holes[end] = t.lacks(history, end)
 		}
 		if holes[end] == errNotArchived {
-			holes[end] = fmt.Errorf("the spool lacked the commits after %v, as after a power failure", s.To)
+			holes[end] = fmt.Errorf("the spool lacked the commits after %v, as after a power failure or a full spool", s.To)
 		}
 		for _, b := range s.bases {
 			if b.fault != nil && !b.isDamaged {
 				holes[b.First] = b.fault
+			}
+		}
+	}
+	for a, last := range t.ancestry() {
+		for o, found := range a.erasures() {
+			if o.Last <= min(last, shipped) && len(found) < int(o.Number) {
+				holes[o.First] = lostErasure(*o)
 			}
 		}
 	}
@@ -253,7 +304,7 @@ func lossOf(lost map[uint64]error, since Time) Finding {
 	if len(reasons) > maxReasons {
 		text += fmt.Sprintf("; and %d more", len(reasons)-maxReasons)
 	}
-	text = "some times cannot be restored: " + text + ". Put back copies of missing objects if you " +
+	text = "the archive is incomplete: " + text + ". Put back copies of missing objects if you " +
 		"have any, and check that the archive is the right one and has no expiry"
 	return NewFinding(text, "loss", since, reasons)
 }

@@ -129,8 +129,13 @@ func (t *Timeline) erasures() iter.Seq2[*Object, []*Object] {
 func (t *Timeline) lostErasures(after uint64) (faults []error) {
 	for o, found := range t.erasures() {
 		if o.Last > after && len(found) < int(o.Number) {
-			faults = append(faults, &Fault{t.ID.String() + "/erasure-*", fmt.Sprintf("missing for a commit from %d to %d", o.First, o.Last)})
+			faults = append(faults, lostErasure(*o))
 		}
 	}
 	return faults
+}
+
+// lostErasure returns the fault for an object that announces more erasures than the archive has.
+func lostErasure(o Object) error {
+	return &Fault{o.Timeline.String() + "/erasure-*", fmt.Sprintf("missing for a commit from %d to %d", o.First, o.Last)}
 }

@@ -86,19 +86,23 @@ func IsAccepted(ctx context.Context, s Store, id ID) bool {
 	return err == nil
 }
 
-// ReadBack reads the parts of a base. The error is a [Finding] if one is missing or damaged twice:
-// a proxy may answer once that an object does not exist.
+// ReadBack reads the parts of a base. The error is a [Finding] if one is missing or damaged.
 func ReadBack(ctx context.Context, s Store, parts []Object) error {
-	err := readEach(ctx, s, parts, func(o Object, _ []byte, err error) error {
+	err := readTwice(ctx, s, parts)
+	if isFault(err) {
+		return damagedBase(parts[len(parts)-1], err)
+	}
+	return err
+}
+
+// readTwice reads objects, and each faulty one again: a proxy may once say that it does not exist.
+func readTwice(ctx context.Context, s Store, objects []Object) error {
+	return readEach(ctx, s, objects, func(o Object, _ []byte, err error) error {
 		if isFault(err) {
 			_, err = read(ctx, s, o)
 		}
 		return err
 	})
-	if isFault(err) {
-		return damagedBase(parts[len(parts)-1], err)
-	}
-	return err
 }
 
 func damagedBase(b Object, cause error) Finding {
@@ -109,7 +113,9 @@ func damagedBase(b Object, cause error) Finding {
 func (c *Catalog) markDamaged() {
 	for _, t := range c.Timelines {
 		for i, o := range t.objects {
-			t.objects[i].isDamaged = o.Kind == Base && c.Knows(damagedBase(o, nil))
+			if o.Kind == Base {
+				t.objects[i].isDamaged = c.Knows(damagedBase(o, nil))
+			}
 		}
 	}
 }

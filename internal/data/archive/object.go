@@ -84,12 +84,17 @@ type Object struct {
 	Kind        Kind
 
 	// Only the catalog of a writer has the next fields.
-	isDamaged bool   // a finding says so
+	isDamaged bool   // a finding says so, or the object is too short
 	merged    uint16 // number of further objects that this one stands for; see packed.go
 }
 
+// Unexplained returns the gap o, marked as one whose writer does not know the reason.
+func (o Object) Unexplained() Object {
+	o.From = max(1, o.To)
+	return o
+}
+
 // isExplainedGap reports whether o is a gap whose writer knew the reason, such as a full spool.
-// Other gaps have a time From.
 func (o Object) isExplainedGap() bool { return o.Kind == Gap && o.From == 0 }
 
 // Name returns the path of the object in its store.
@@ -157,6 +162,9 @@ func timeout(size int64) time.Duration {
 type Fault struct{ Name, State string }
 
 func (f *Fault) Error() string { return fmt.Sprintf("object %q is %s", f.Name, f.State) }
+
+// Is reports whether the object is missing, and target is [fs.ErrNotExist].
+func (f *Fault) Is(target error) bool { return target == fs.ErrNotExist && f.State == "missing" }
 
 func missing(o Object) error { return &Fault{o.Name(), "missing"} }
 func damaged(o Object) error { return &Fault{o.Name(), "damaged"} }

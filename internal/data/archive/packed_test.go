@@ -31,7 +31,7 @@ func TestMergedObjectsExpireLikeTheirMembers(t *testing.T) {
 			own = Header{Lineage: own.Fork(Branch{First: position + 1, Began: now}), Retention: 5 * time.Hour}
 			s.headers = append(s.headers, own)
 			for range random.IntN(100) {
-				o := Object{Timeline: own.ID(), Kind: Commits, First: position + 1, From: now + 1, Size: random.Int64N(99)}
+				o := Object{Timeline: own.ID(), Kind: Commits, First: position + 1, From: now + 1, Size: 50 + random.Int64N(99)}
 				position, now = position+1+random.Uint64N(3), now.Add(time.Duration(1+random.IntN(10))*time.Minute)
 				o.Last, o.To, o.Offset = position, now, random.Uint64N(1<<40)
 				if random.IntN(30) > 0 {

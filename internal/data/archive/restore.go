@@ -195,6 +195,9 @@ func (p *Plan) objects() []Object {
 	return objects
 }
 
+// Ends returns [Catalog.Ends] of the plan's catalog.
+func (p *Plan) Ends() map[ID]uint64 { return p.catalog.Ends() }
+
 // Size returns the number of bytes that [Plan.Replay] reads.
 func (p *Plan) Size() int64 { return sizeOf(p.objects()) }
 

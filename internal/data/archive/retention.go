@@ -5,7 +5,9 @@ package archive
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"math"
 	"slices"
@@ -98,7 +100,12 @@ func (c *Catalog) Prune(ctx context.Context, id ID, now Time) error {
 		if len(stages[0]) == 0 || slices.Contains(c.Intact, b.Object) {
 			continue
 		}
-		if err := ReadBack(ctx, c.store, b.parts); err != nil {
+		switch err := readTwice(ctx, c.store, b.parts); {
+		case errors.Is(err, fs.ErrNotExist): // Another writer has pruned it, or the next listing shows a loss.
+			return nil
+		case isFault(err):
+			return damagedBase(b.Object, err)
+		case err != nil:
 			return err
 		}
 		c.Intact = append(c.Intact, b.Object)
@@ -131,6 +138,22 @@ func (c *Catalog) delete(ctx context.Context, objects []Object) error {
 	return cmp.Or(group.Wait(), ctx.Err())
 }
 
+// handover is the time for which a leader may go on with a base after its successor has begun.
+const handover = time.Minute
+
+// challenged returns since when the writer of t, if it runs, has a rival, which makes it commit. The
+// rival is the history own, or an earlier mirror: gateways may get new volumes more often than once
+// in a retention.
+func (c *Catalog) challenged(t, own *Timeline) Time {
+	since := own.parted(t)
+	for _, u := range c.Timelines {
+		if u.mirrors(t) && u.last > 0 && u.since > max(t.since, t.latest) {
+			since = min(since, u.since)
+		}
+	}
+	return since
+}
+
 // expired returns the objects that no history needs, and the oldest base that each keeps.
 func (c *Catalog) expired(own *Timeline, now Time) (expired []Object, floors []base) {
 	family, needed := c.family(own), map[*Object]bool{}
@@ -145,7 +168,7 @@ func (c *Catalog) expired(own *Timeline, now Time) (expired []Object, floors []b
 		if t == own || hasEnded && !mayRun {
 			continue
 		}
-		quiet := now.Sub(max(t.since, t.latest, own.parted(t)))
+		quiet := now.Sub(max(t.since, t.latest, c.challenged(t, own)))
 		if !hasBase || quiet <= max(retention(own), retention(t)) {
 			floors = append(floors, t.markNeeded(needed, now, retention(t), true))
 		}
@@ -157,8 +180,9 @@ func (c *Catalog) expired(own *Timeline, now Time) (expired []Object, floors []b
 			}
 		}
 		keepsHeader := t == own || now.Sub(t.since) <= retention(t)
+		hasJustEnded := slices.ContainsFunc(t.children, func(child *Timeline) bool { return now.Sub(child.since).Abs() < handover })
 		for i, o := range t.objects {
-			if needed[&t.objects[i]] {
+			if needed[&t.objects[i]] || o.Kind == Part && hasJustEnded {
 				keepsHeader = true
 			} else if o.Kind != Start {
 				expired = append(expired, o)

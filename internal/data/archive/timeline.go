@@ -84,6 +84,9 @@ type Header struct {
 	Retention time.Duration `json:"retention"`
 	// Source identifies the cluster that a mirror follows. Its mirrors have different commits, but the same transactions.
 	Source string `json:"source,omitempty"`
+	// The next fields are those of the [Memory] with which the timeline has begun.
+	Backup string        `json:"backup,omitempty"`
+	Others map[ID]uint64 `json:"others,omitempty"`
 }
 
 // A Timeline is a timeline in a [Catalog].

@@ -211,7 +211,7 @@ func (a archive) testStart() {
 	a.accept(a.refuses("--data=" + outdated))
 	serve(outdated, func(n *node) { n.call("NewTill", "b") })
 	a.succeeds("archive", "--verify")
-	require.Contains(t, a.refuses("--data="+t.TempDir(), "--restore-if-empty"), "different histories")
+	serve(t.TempDir(), func(n *node) { n.call("Till/b/Remind", 1) }, "--restore-if-empty")
 
 	serve(first, func(n *node) {
 		n.awaitMetric("sfc_archive_findings", 2) // Two histories have gone on without this folder.

@@ -77,7 +77,7 @@ func TestArchiveInS3(t *testing.T) {
 		said := a.fails("restore", "--data="+t.TempDir())
 		require.Contains(t, said, "check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY")
 		require.NotContains(t, said, "wrong-secret")
-		require.Contains(t, a.refuses("--data="+t.TempDir()), "it is empty, and whether the archive")
+		require.Contains(t, a.refuses("--data="+t.TempDir()), "which may have its data, cannot be read")
 		n := startNode(t, exe, "--data="+t.TempDir(), a.flag(), "--archive-check=false")
 		n.awaitMetric("sfc_archive_failures_total", 1)
 		n.call("NewTill", "served")
