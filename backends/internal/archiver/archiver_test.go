@@ -235,7 +235,7 @@ func TestEachFaultIsNamed(t *testing.T) {
 	s.stop()
 	require.NotEmpty(t, a.Files("part-*"))
 	named := map[string]int{}
-	last := slices.MaxFunc(a.Files("commits-*"), func(a, b string) int { return strings.Compare(filepath.Base(a), filepath.Base(b)) })
+	last := slices.MaxFunc(a.Files("commits-*"), byName)
 	for _, file := range a.Files("*") {
 		whole, err := os.ReadFile(file)
 		require.NoError(t, err)
@@ -443,10 +443,9 @@ func TestADamagedBaseReplacesNoOther(t *testing.T) {
 	require.Equal(t, 2, count(t, a, archive.Latest, 0))
 }
 
-// The sample has an archive, and a data folder whose spool has two more commits. It must never change.
-func TestSampleOfVersion1(t *testing.T) {
-	t.Parallel()
-	z, err := zip.OpenReader("testdata/v1.zip")
+// unpack returns the archive and the data folder in a sample.
+func unpack(t *testing.T, sample string) (*archivetest.Archive, string) {
+	z, err := zip.OpenReader(sample)
 	require.NoError(t, err)
 	defer func() { _ = z.Close() }()
 	a, dir := archivetest.New(t), t.TempDir()
@@ -454,6 +453,13 @@ func TestSampleOfVersion1(t *testing.T) {
 		sub, err := fs.Sub(z, name)
 		require.NoError(t, errors.Join(err, os.CopyFS(to, sub)))
 	}
+	return a, dir
+}
+
+// The sample has an archive, and a data folder whose spool has two more commits. It must never change.
+func TestSampleOfVersion1(t *testing.T) {
+	t.Parallel()
+	a, dir := unpack(t, "testdata/v1.zip")
 	require.NoError(t, a.Faults())
 	require.Equal(t, 4, count(t, a, archive.Latest, 0))
 	second := a.Catalog().Timelines[1]
@@ -466,4 +472,5 @@ func TestSampleOfVersion1(t *testing.T) {
 	a.Await(x)
 	s.stop()
 	require.Equal(t, 6, count(t, a, archive.Latest, second.ID))
+	require.Empty(t, a.Findings())
 }

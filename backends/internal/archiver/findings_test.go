@@ -3,10 +3,14 @@
 package archiver_test
 
 import (
+	"bytes"
 	"flag"
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -19,6 +23,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/base/folder"
 	"github.com/stateful-entities/sfc/internal/data/archive"
+	"github.com/stateful-entities/sfc/internal/data/backup"
 )
 
 // withFlags returns an archiver with the flags of a server, and its metrics. Without the flag
@@ -188,6 +193,81 @@ func TestAnEmptyFolderGetsTheChosenHistory(t *testing.T) {
 	require.Empty(t, a.Findings())
 }
 
+func TestABackupFileIsChosenOnlyOnce(t *testing.T) {
+	a, s := begin(t)
+	s.bump(1)
+	dir, file := filepath.Join(t.TempDir(), "copy"), filepath.Join(t.TempDir(), "backup.tar")
+	require.NoError(t, s.Backup(dir))
+	s.bump(1)
+	s.stop()
+	list, err := backup.Of(dir, gatewaytest.Program().ID, 0, "native")
+	require.NoError(t, err)
+	var tar bytes.Buffer
+	require.NoError(t, list.Write(&tar, dir))
+	require.NoError(t, os.WriteFile(file, tar.Bytes(), 0o600))
+	newVolume := func() string {
+		dir := t.TempDir()
+		require.NoError(t, storage.Restore(file, dir, gatewaytest.Program(), gatewaytest.Text(), storage.Options{}, io.Discard))
+		return dir
+	}
+	s = start(t, newVolume(), a.Archiver())
+	a.Await(s.Archiver)
+	s.stop()
+	start(t, s.dir, a.Archiver()).stop()
+	require.Empty(t, a.Findings())
+	requireRefusal(t, newVolume(), a.Archiver(), "but its archive has commits until")
+}
+
+func TestALostSpoolOfUploadedCommitsIsNoFinding(t *testing.T) {
+	a, s := begin(t)
+	s.bump(2)
+	a.Await(s.Archiver)
+	dir := copyOf(t, s.dir) // Its stamp does not know of the last upload.
+	s.stop()
+	files, _ := filepath.Glob(filepath.Join(dir, archiver.SpoolFolder, "*"))
+	for _, file := range files {
+		require.NoError(t, os.Truncate(file, 0))
+	}
+	s = start(t, dir, a.Archiver())
+	a.Await(s.Archiver)
+	require.Empty(t, a.Findings())
+	require.Len(t, a.Files("base-*"), 1)
+}
+
+func TestALostErasureIsAFinding(t *testing.T) {
+	a, s := begin(t)
+	_, err := s.Erase(t.Context(), gatewaytest.Program().Types[0], "nobody")
+	require.NoError(t, err)
+	awaitBases(t, a, 2)
+	s.stop()
+	require.NoError(t, os.Remove(a.Files("erasure-*")[0]))
+	a.Await(start(t, s.dir, a.Archiver()).Archiver)
+	require.Contains(t, a.Findings(), "/erasure-")
+}
+
+// The sample has a data folder, and its archive with an accepted refusal and an open finding.
+// It must never change.
+func TestSampleOfFindings(t *testing.T) {
+	t.Parallel()
+	a, dir := unpack(t, "testdata/findings-v1.zip")
+	require.Contains(t, a.Findings(), "the spool lacked the commits")
+	require.Len(t, a.Catalog().OpenFindings(), 1)
+	a.Accept()
+	require.NoError(t, os.Remove(slices.MinFunc(a.Files("base-*"), byName)))
+	x := a.Archiver()
+	x.Retention = 200 * 365 * 24 * time.Hour
+	s := start(t, dir, x)
+	a.Await(x)
+	require.Equal(t, "4", s.call("", "Counter.Bump", "1", ""))
+	require.Contains(t, a.Findings(), "/base-", "the folder remembers its bases")
+	require.NotContains(t, a.Findings(), "different histories", "and the abandoned history")
+	if folder.Identity(dir) != "" {
+		require.Contains(t, a.Findings(), "in a copy of the data folder")
+	}
+}
+
+func byName(a, b string) int { return strings.Compare(filepath.Base(a), filepath.Base(b)) }
+
 func TestAnEmptyArchiveBeginsADeployment(t *testing.T) {
 	t.Parallel()
 	a := archivetest.New(t)
@@ -251,6 +331,9 @@ func TestLossesAreFindings(t *testing.T) {
 			files := a.Files("commits-*")
 			return os.Remove(files[len(files)-1])
 		}, "/commits-"},
+		"an emptied object": {func(a *archivetest.Archive, _ string) error {
+			return os.Truncate(slices.MaxFunc(a.Files("commits-*"), byName), 0)
+		}, "is damaged"},
 		"all objects": {func(a *archivetest.Archive, _ string) error {
 			return os.RemoveAll(filepath.Dir(a.Files("timeline")[0]))
 		}, "/base-"},

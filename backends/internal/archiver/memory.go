@@ -116,7 +116,7 @@ func (o origin) memoryAfter(m memory, child archive.Branch, role Role) memory {
 		fresh.ChosenAt = archive.Latest
 		m = memory{Memory: fresh}
 	case role == Mirror && o.isNew: // The gateway that wrote the snapshot may have another archive.
-		fresh.Others = m.Others
+		fresh.Others, fresh.Clock = m.Others, archive.Clock{}
 		m = memory{Memory: fresh}
 	case role != Mirror && o.isCopy: // All mirrors of a cluster have the same transactions.
 		m.Copy = child.ID

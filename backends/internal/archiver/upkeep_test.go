@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -29,6 +31,7 @@ const (
 type site struct {
 	*memoryStore
 	folder *dataFolder
+	source string // if its servers are mirrors
 
 	listings                   atomic.Int64
 	isImmutable, forgetsAtOnce atomic.Bool // the latter answers the next read of a base with "missing"
@@ -74,12 +77,16 @@ func (s *site) serve(t *testing.T, after, interval time.Duration, use func(shift
 		defer m.halt(t)
 		a, metrics := newArchiver(t, m, week)
 		a.Store, a.Interval = s, interval
-		recorder, err := attach(a, m)
+		role := archiver.Alone
+		if s.source != "" {
+			role = archiver.Mirror
+		}
+		recorder, err := a.Attach(m, role, archiver.Marks{})
 		require.NoError(t, err)
 		defer recorder.Close()
 		writer := recorder.NewWriter(func(b *pebble.Batch, o *pebble.WriteOptions) error { return recorder.Commit(b, o, b.Repr()) })
 		defer writer.Close()
-		require.NoError(t, a.Start(""))
+		require.NoError(t, a.Start(s.source))
 		use(shift{t, m, writer, metrics})
 	})
 }
@@ -118,6 +125,28 @@ func TestAClockThatIsAheadDeletesNothing(t *testing.T) {
 		x.work(9*day, time.Hour)
 		require.InDelta(x.t, 7.5, x.reach().Hours()/24, 0.7)
 	})
+}
+
+func TestANewMirrorWhoseClockIsAheadDeletesNothing(t *testing.T) {
+	s := newSite(t)
+	s.source = "cluster"
+	s.serve(t, 0, time.Minute, func(x shift) { x.work(6*day, time.Hour) })
+	before := slices.Collect(maps.Keys(s.objects))
+	s.folder = &dataFolder{dir: t.TempDir()}
+	s.serve(t, 36*day, time.Minute, func(x shift) { x.work(2*time.Hour, time.Hour) })
+	require.Subset(t, slices.Collect(maps.Keys(s.objects)), before)
+}
+
+func TestMirrorsOnNewVolumesDeleteTheirPredecessors(t *testing.T) {
+	s := newSite(t)
+	s.source = "cluster"
+	for i := range 20 {
+		s.folder = &dataFolder{dir: t.TempDir()}
+		s.serve(t, time.Duration(i)*day, time.Minute, func(x shift) { x.work(day, time.Hour) })
+	}
+	timelines, err := s.Names(t.Context(), "", "")
+	require.NoError(t, err)
+	require.InDelta(t, 8.5, len(timelines), 0.5, "a week's, and the present one")
 }
 
 func TestNightlyStopsDoNotPileUp(t *testing.T) {

@@ -34,6 +34,8 @@ type Archive struct {
 	Immutable   atomic.Bool  // nothing can be deleted
 	Listings    atomic.Int64 // of all objects
 
+	BeforeList atomic.Pointer[func()] // is called once, by the next listing
+
 	t *testing.T
 }
 
@@ -60,6 +62,9 @@ func (a *Archive) List(ctx context.Context, f func(name string, size int64)) err
 		return errors.New("the store is unreachable")
 	}
 	a.Listings.Add(1)
+	if before := a.BeforeList.Swap(nil); before != nil {
+		(*before)()
+	}
 	return a.Store.List(ctx, f)
 }
 

@@ -5,7 +5,9 @@ package replica
 import (
 	"slices"
 	"strconv"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -53,6 +55,30 @@ func TestArchiveAcrossFailovers(t *testing.T) {
 		require.NoError(t, err)
 		require.True(t, m.least < next && next <= m.most+1, "%d at %v", next-1, m)
 	}
+}
+
+func TestASuccessorIsNoFinding(t *testing.T) {
+	d, a := newDeployment(t), archivetest.New(t)
+	d.archive = a
+	old := d.start("")
+	old.call(create)
+	a.Await(old.archiver)
+	next := d.start("")
+	isListing, hasSuccessor := make(chan struct{}), make(chan struct{})
+	a.BeforeList.Store(new(func() {
+		close(isListing)
+		<-hasSuccessor
+	}))
+	require.Contains(t, old.send("POST", "/erase/Counter/9", ""), "200 ") // It causes a listing.
+	<-isListing
+	var stopping sync.WaitGroup
+	stopping.Go(old.stop)
+	require.Eventually(t, next.leads, time.Minute, time.Millisecond)
+	require.Equal(t, "1", next.call(bump))
+	a.Await(next.archiver)
+	close(hasSuccessor)
+	stopping.Wait()
+	require.Empty(t, a.Findings())
 }
 
 // A leader of an earlier release stamps no batches either.
