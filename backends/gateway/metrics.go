@@ -3,7 +3,6 @@
 package gateway
 
 import (
-	"math"
 	"net/http"
 	"strconv"
 	"time"
@@ -13,7 +12,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/stateful-entities/sfc"
-	"github.com/stateful-entities/sfc/internal/base/folder"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -47,22 +45,6 @@ func newMetrics() *metrics {
 	m.registry.MustRegister(m.requests, m.seconds, m.inFlight,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
-}
-
-// watchDisk adds a metric with the free space of a data folder, unless the server has none.
-func (m *metrics) watchDisk(data string) {
-	if data == "" {
-		return
-	}
-	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "sfc_disk_free_bytes", Help: "Room that is left on the disk of the data folder, if the server has one.",
-	}, func() float64 {
-		free, err := folder.Free(data)
-		if err != nil {
-			return math.NaN()
-		}
-		return float64(free)
-	}))
 }
 
 // describe adds a metric that names the program and the target.

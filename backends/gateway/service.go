@@ -97,7 +97,6 @@ func (s *service) open(ctx context.Context, o Options) error {
 		s.log.Warn(w)
 	}
 	m.registry.MustRegister(largeStates{t.Program})
-	m.watchDisk(f.data)
 	execution.LogLargeStates(t.Program, s.log)
 	o.Data, o.Limits, o.Metrics, o.Outside = f.data, t.Limits, m.registry, t.Outside
 	if f.virtual {

@@ -78,9 +78,8 @@ func (s *Settings) Flags(fs *flag.FlagSet) {
 	option.ArchiveSpool.Flag(fs, &s.Spool)
 }
 
-// Open returns the archiver of a server with the data folder data, or nil if the settings name no
-// archive. It does not access the store.
-func (s Settings) Open(p *runner.Program, data string, log *slog.Logger, metrics prometheus.Registerer) (*Archiver, error) {
+// Open returns the archiver of a server, or nil if the settings name no archive. It does not access the store.
+func (s Settings) Open(p *runner.Program, log *slog.Logger, metrics prometheus.Registerer) (*Archiver, error) {
 	if s.Location == "" {
 		return nil, nil
 	}
@@ -95,11 +94,18 @@ func (s Settings) Open(p *runner.Program, data string, log *slog.Logger, metrics
 	if !archive.IsS3(s.Location) {
 		a.folder = s.Location
 	}
-	if a.folder != "" && data != "" && isInside(a.folder, data) {
-		a.Log.Warn("the archive is inside the data folder, so both are lost together: put it on another disk")
-	}
 	a.register(promauto.With(metrics))
 	return a, nil
+}
+
+// warnIfInside warns if the archive is inside the server's data folder, given the database's.
+func (a *Archiver) warnIfInside(data string, role Role) {
+	if role == Mirror { // It has a subfolder.
+		data = filepath.Dir(data)
+	}
+	if a.folder != "" && isInside(a.folder, data) {
+		a.Log.Warn("the archive is inside the data folder, so both are lost together: put it on another disk")
+	}
 }
 
 // isInside reports whether a path is that of the folder dir, or below it.

@@ -35,7 +35,7 @@ func withFlags(t *testing.T, a *archivetest.Archive, args ...string) (*archiver.
 	settings.StartFlags(flags)
 	require.NoError(t, flags.Parse(append([]string{"--archive", a.Dir}, args...)))
 	metrics := prometheus.NewRegistry()
-	x, err := settings.Open(gatewaytest.Program(), "", slog.New(slog.DiscardHandler), metrics)
+	x, err := settings.Open(gatewaytest.Program(), slog.New(slog.DiscardHandler), metrics)
 	require.NoError(t, err)
 	if settings.Location == a.Dir {
 		x.Store = a

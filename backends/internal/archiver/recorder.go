@@ -60,6 +60,7 @@ func (a *Archiver) Attach(db Database, role Role, marks Marks) (*Recorder, error
 		r.spool.recover(0) // deletes the files, which no erasure would reach
 		return r, nil
 	}
+	a.warnIfInside(db.Dir(), role)
 	err := errors.Join(load(db, keyStamp, r.stamp.decode), load(db, keySeal, func(b []byte) error {
 		_, err := binary.Decode(b, binary.BigEndian, &r.seal)
 		return err

@@ -18,12 +18,13 @@ import (
 )
 
 func TestArchiveInsideTheDataFolderWarns(t *testing.T) {
-	for place, want := range map[string]bool{"data/archive": true, "data-archive": false} {
+	for place, want := range map[string]bool{"data/archive": true, "link/archive": true, "data-archive": false} {
 		dir := t.TempDir()
+		require.NoError(t, os.Symlink("data", filepath.Join(dir, "link")))
 		log, err := os.Create(filepath.Join(dir, "log"))
 		require.NoError(t, err)
 		settings := archiver.Settings{Location: filepath.Join(dir, place), Retention: time.Hour, Spool: 1}
-		a, err := settings.Open(gatewaytest.Program(), filepath.Join(dir, "data"), slog.New(slog.NewTextHandler(log, nil)), prometheus.NewRegistry())
+		a, err := settings.Open(gatewaytest.Program(), slog.New(slog.NewTextHandler(log, nil)), prometheus.NewRegistry())
 		require.NoError(t, err)
 		start(t, filepath.Join(dir, "data"), a).stop()
 		require.NoError(t, log.Close())

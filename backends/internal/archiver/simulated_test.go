@@ -218,7 +218,7 @@ func newArchiver(t *testing.T, m *machine, retention time.Duration) (*archiver.A
 	settings.StartFlags(flags)
 	settings.Location, settings.Retention = filepath.Dir(m.folder.dir), retention
 	metrics := prometheus.NewRegistry()
-	a, err := settings.Open(gatewaytest.Program(), m.folder.dir, slog.New(slog.DiscardHandler), metrics)
+	a, err := settings.Open(gatewaytest.Program(), slog.New(slog.DiscardHandler), metrics)
 	require.NoError(t, err)
 	a.Store, a.Interval = link{m}, uploadInterval
 	return a, metrics

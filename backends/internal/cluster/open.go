@@ -285,6 +285,6 @@ func (s *Server) openArchive() (err error) {
 	case !c.Feed:
 		return errors.New("--archive copies the mirror: leave out --feed=false, or archive on another gateway")
 	}
-	c.archiver, err = c.archive.Open(s.Program, s.Options.Data, c.Log, s.Options.Metrics)
+	c.archiver, err = c.archive.Open(s.Program, c.Log, s.Options.Metrics)
 	return err
 }

@@ -194,6 +194,7 @@ func (a archive) testStart() {
 	serve := func(dir string, use func(*node), flags ...string) {
 		n := startNode(t, a.native, append(flags, "--data="+dir, a.flag())...)
 		use(n)
+		require.Positive(t, n.metric("sfc_disk_free_bytes"))
 		n.awaitArchived()
 		require.NoError(t, n.Terminate())
 	}

@@ -77,11 +77,12 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 				os.Exit(0) // nothing has been started
 			}
 			o.Fatal = func(error) { g.Exit() } // the reason is logged
+			watchDisk(g.Data, g.Metrics)
 			err := archive.CheckStart(replicate, restore != "")
 			if err != nil {
 				return nil, err
 			}
-			if o.Archiver, err = archive.Open(p, g.Data, g.Log, g.Metrics); err != nil {
+			if o.Archiver, err = archive.Open(p, g.Log, g.Metrics); err != nil {
 				return nil, err
 			}
 			switch {
