@@ -17,6 +17,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/internal/base/progress"
 	"github.com/stateful-entities/sfc/internal/base/scratch"
+	"github.com/stateful-entities/sfc/internal/data/archive"
 	"github.com/stateful-entities/sfc/internal/data/backup"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -97,9 +98,15 @@ func install(dir, sum string, create func(whole string) (holds bool, _ error)) e
 
 // marksOf returns what a restore has left in a data folder.
 func marksOf(dir string) archiver.Marks {
-	sum, _ := os.ReadFile(filepath.Join(dir, RestoredFile)) // Most folders have no such file.
-	_, err := os.Stat(filepath.Join(dir, HeldFile))
-	return archiver.Marks{Backup: string(sum), IsHeld: err == nil}
+	var marks archiver.Marks
+	if info, err := os.Stat(filepath.Join(dir, HeldFile)); err == nil {
+		marks.IsHeld, marks.At = true, archive.Time(info.ModTime().UnixNano())
+	}
+	if info, err := os.Stat(filepath.Join(dir, RestoredFile)); err == nil {
+		sum, _ := os.ReadFile(filepath.Join(dir, RestoredFile)) // Without it, the folder only seems older.
+		marks.Backup, marks.At = string(sum), archive.Time(info.ModTime().UnixNano())
+	}
+	return marks
 }
 
 // removeIfEmpty removes the database in a data folder, if there is one. It returns an error unless that is empty.

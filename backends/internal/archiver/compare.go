@@ -57,12 +57,12 @@ func (u *upload) list(shipped uint64, m memory, began time.Time) (l listing, err
 		return l, err
 	}
 	l.at = time.Now()
-	clock := m.Clock
-	if clock.Read == 0 { // A new mirror would otherwise prune the other mirrors by a wrong clock.
-		clock = archive.Clock{Read: l.Newest(u.header.Lineage), IsGuess: true}
-	}
 	// A kill hides up to one period since the last listing, and a restart may take as long again.
-	clock, jumps := clock.Advance(archive.Now(), l.at.Sub(began), 2*u.period(), u.Retention)
+	clock, tolerance := m.Clock, 2*u.period()
+	if clock.Read == 0 { // A new mirror would otherwise prune the other mirrors by a wrong clock.
+		clock = l.GuessClock(u.header.ID(), tolerance)
+	}
+	clock, jumps := clock.Advance(archive.Now(), l.at.Sub(began), tolerance, u.Retention)
 	next, losses := l.Compare(archive.View{Lineage: u.header.Lineage, Shipped: shipped, Clock: clock}, m.Memory)
 	l.memory, l.found = next, append(losses, jumps...)
 	l.forks = maps.Clone(u.forks)

@@ -193,6 +193,19 @@ func TestAnEmptyFolderGetsTheChosenHistory(t *testing.T) {
 	require.Empty(t, a.Findings())
 }
 
+func TestAnAcceptedFindingChoosesNoHistory(t *testing.T) {
+	a, dir := outdated(t)
+	for range 2 {
+		x, _ := withFlags(t, a, "--archive-check=false")
+		s := start(t, dir, x)
+		a.Await(x)
+		s.stop()
+	}
+	a.Accept()
+	x, _ := withFlags(t, a, "--restore-if-empty")
+	requireRefusal(t, t.TempDir(), x, "different histories")
+}
+
 func TestABackupFileIsChosenOnlyOnce(t *testing.T) {
 	a, s := begin(t)
 	s.bump(1)
@@ -215,7 +228,9 @@ func TestABackupFileIsChosenOnlyOnce(t *testing.T) {
 	s.stop()
 	start(t, s.dir, a.Archiver()).stop()
 	require.Empty(t, a.Findings())
-	requireRefusal(t, newVolume(), a.Archiver(), "but its archive has commits until")
+	requireRefusal(t, newVolume(), a.Archiver(), "has been restored with this archive before")
+	x, _ := withFlags(t, a, "--restore-if-empty")
+	require.Equal(t, "2", start(t, "", x).call("", "Counter.Bump", "1", ""))
 }
 
 func TestALostSpoolOfUploadedCommitsIsNoFinding(t *testing.T) {
@@ -253,6 +268,8 @@ func TestSampleOfFindings(t *testing.T) {
 	require.Contains(t, a.Findings(), "the spool lacked the commits")
 	require.Len(t, a.Catalog().OpenFindings(), 1)
 	a.Accept()
+	_, err := a.Catalog().PlanUnattended()
+	require.NoError(t, err, "the headers have the choice")
 	require.NoError(t, os.Remove(slices.MinFunc(a.Files("base-*"), byName)))
 	x := a.Archiver()
 	x.Retention = 200 * 365 * 24 * time.Hour
@@ -333,7 +350,7 @@ func TestLossesAreFindings(t *testing.T) {
 		}, "/commits-"},
 		"an emptied object": {func(a *archivetest.Archive, _ string) error {
 			return os.Truncate(slices.MaxFunc(a.Files("commits-*"), byName), 0)
-		}, "is damaged"},
+		}, "/commits-"},
 		"all objects": {func(a *archivetest.Archive, _ string) error {
 			return os.RemoveAll(filepath.Dir(a.Files("timeline")[0]))
 		}, "/base-"},

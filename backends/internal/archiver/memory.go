@@ -45,10 +45,11 @@ func recall(db pebble.Reader, p archive.Point) (l archive.Lineage, m memory, err
 	}
 	// The folder is new, or its last writer was of release 971087c0. That release stores no memory,
 	// so each copy in the lineage counts as a restore.
-	m = memory{Ends: m.Ends, Memory: archive.Memory{Origin: 1, Others: m.Others, Clock: archive.Clock{Read: p.Time, IsGuess: true}}}
+	m = memory{Ends: m.Ends, Memory: archive.Memory{Origin: 1, Others: m.Others, Choice: archive.Choice{Backup: m.Choice.Backup, IsGuess: true},
+		Clock: archive.Clock{Read: p.Time, IsGuess: true}}}
 	for _, b := range l.Branches {
 		if b.Copied {
-			m.Origin, m.ChosenAt = b.First, b.Began
+			m.Origin, m.Choice.At = b.First, b.Began
 		}
 	}
 	return l, m, err
@@ -66,15 +67,17 @@ const (
 
 // Marks are the files with which a restore marks a data folder. They stay when it serves.
 type Marks struct {
-	Backup string // the checksum of a backup file, or ""
-	IsHeld bool   // the only mark after the restore of an archive by release 971087c0
+	Backup string       // the checksum of a backup file, or ""
+	IsHeld bool         // the only mark after the restore of an archive by release 971087c0
+	At     archive.Time // of the restore
 }
 
 // An origin says what has happened to a data folder since its last commit.
 type origin struct {
 	isNew  bool // it has no spool, like a new folder, a backup and a snapshot
 	isCopy bool // its files were copied
-	Marks       // only those that are newer than the last commit
+	Marks
+	isMarked bool // the marks are newer than the last commit
 
 	accepted map[archive.ID]uint64 // like memory.Ends, if an operator has accepted that it is behind
 }
@@ -86,9 +89,7 @@ const identityFile = "identity.v1"
 func (r *Recorder) findOrigin(marks Marks) (o origin) {
 	_, err := os.Stat(r.spool.dir)
 	o.isNew = err != nil
-	if o.isNew {
-		o.Marks = Marks{Backup: marks.Backup, IsHeld: marks.IsHeld && r.isExact()}
-	}
+	o.Marks, o.isMarked = marks, o.isNew && (marks.Backup != "" || marks.IsHeld && r.isExact())
 	stored, _ := os.ReadFile(filepath.Join(r.spool.dir, identityFile)) // Release 971087c0 writes none.
 	actual := folder.Identity(r.spool.dir)
 	o.isCopy = len(stored) > 0 && actual != "" && string(stored) != actual
@@ -103,24 +104,25 @@ func claim(spool string) {
 
 // memoryAfter returns the memory with which a timeline begins, given that of its parent.
 func (o origin) memoryAfter(m memory, child archive.Branch, role Role) memory {
-	fresh := archive.Memory{Origin: child.First, Backup: cmp.Or(o.Backup, m.Backup), Floor: m.Floor, Holes: m.Holes, Clock: m.Clock}
+	backup := cmp.Or(o.Backup, m.Choice.Backup)
+	fresh := archive.Memory{Origin: child.First, Floor: m.Floor, Holes: m.Holes, Clock: m.Clock}
 	fresh.Clock.IsGuess = true // A backup may be old.
 	switch {
 	case o.accepted != nil:
-		fresh.Others = o.accepted
+		fresh.Choice.Ends = o.accepted
 		m = memory{Memory: fresh}
 	case m.Ends != nil:
-		fresh.Others = m.Ends
+		fresh.Choice.Ends = m.Ends
 		m = memory{Memory: fresh}
-	case o.Backup != "" || o.IsHeld:
-		fresh.ChosenAt = archive.Latest
+	case o.isMarked:
+		fresh.Choice.At = o.At
 		m = memory{Memory: fresh}
 	case role == Mirror && o.isNew: // The gateway that wrote the snapshot may have another archive.
-		fresh.Others, fresh.Clock = m.Others, archive.Clock{}
+		fresh.Choice, fresh.Others, fresh.Clock = m.Choice, m.Others, archive.Clock{}
 		m = memory{Memory: fresh}
 	case role != Mirror && o.isCopy: // All mirrors of a cluster have the same transactions.
 		m.Copy = child.ID
 	}
-	m.Timeline = child.ID
+	m.Timeline, m.Choice.Backup = child.ID, backup
 	return m
 }

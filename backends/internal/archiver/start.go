@@ -72,10 +72,7 @@ func (a *Archiver) planLatest(c *archive.Catalog) (*archive.Plan, error) {
 		a.Log.Warn("the data folder and the archive are both empty, so a new deployment begins without data")
 		return nil, nil
 	}
-	plan, err := c.Plan(archive.Latest, c.Preferred())
-	if errors.Is(err, archive.ErrEmpty) {
-		return nil, errors.New("it has timelines, but none of their commits: put these back, or name another archive for a new deployment")
-	}
+	plan, err := c.PlanUnattended()
 	if err != nil {
 		return nil, fmt.Errorf("`sfc restore` must make the data folder, because %w", err)
 	}
@@ -93,11 +90,15 @@ func (r *Recorder) check() error {
 	if err != nil {
 		return err
 	}
-	isFromArchive := m.Ends != nil && r.isExact() || r.origin.IsHeld
-	if isFromArchive && r.origin.Backup == "" {
+	isFromArchive := m.Ends != nil && r.isExact() || r.origin.isMarked && r.origin.Backup == ""
+	isFromFile := r.origin.isMarked && r.origin.Backup != ""
+	if isFromArchive && !isFromFile {
 		return nil
 	}
 	m = r.origin.memoryAfter(m, archive.Branch{First: r.stamp.Position + 1}, Alone)
+	if isFromFile { // Commits since the restore are only a finding.
+		m.Choice.At = archive.Latest
+	}
 	store := a.patientStore()
 	hasNews, err := archive.HasNews(ctx, store, lineage, r.stamp.Shipped, r.stamp.Position, m.Memory, patienceWithData)
 	var c *archive.Catalog
@@ -113,6 +114,9 @@ func (r *Recorder) check() error {
 		return nil
 	}
 	isAccepted, err := a.admit(ctx, c, r.stamp.Point, m.Memory)
+	if err != nil && isFromFile {
+		return fmt.Errorf("its backup file has been restored with this archive before, so remove the option restore, and empty the folder: %w", err)
+	}
 	if isAccepted {
 		r.origin.accepted = c.Ends()
 	}

@@ -5,6 +5,7 @@ package archiver_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"slices"
@@ -132,21 +133,35 @@ func TestANewMirrorWhoseClockIsAheadDeletesNothing(t *testing.T) {
 	s.source = "cluster"
 	s.serve(t, 0, time.Minute, func(x shift) { x.work(6*day, time.Hour) })
 	before := slices.Collect(maps.Keys(s.objects))
-	s.folder = &dataFolder{dir: t.TempDir()}
-	s.serve(t, 36*day, time.Minute, func(x shift) { x.work(2*time.Hour, time.Hour) })
+	for _, start := range []time.Duration{36 * day, 36*day + 3*time.Hour} {
+		s.folder = &dataFolder{dir: t.TempDir()}
+		s.serve(t, start, time.Minute, func(x shift) { x.work(2*time.Hour, time.Hour) })
+	}
 	require.Subset(t, slices.Collect(maps.Keys(s.objects)), before)
 }
 
 func TestMirrorsOnNewVolumesDeleteTheirPredecessors(t *testing.T) {
-	s := newSite(t)
-	s.source = "cluster"
-	for i := range 20 {
-		s.folder = &dataFolder{dir: t.TempDir()}
-		s.serve(t, time.Duration(i)*day, time.Minute, func(x shift) { x.work(day, time.Hour) })
+	for _, loadsSnapshot := range []bool{false, true} {
+		t.Run(fmt.Sprint("snapshot=", loadsSnapshot), func(t *testing.T) {
+			s := newSite(t)
+			s.source = "cluster"
+			var snapshot dataFolder
+			for i := range 20 {
+				s.folder = &dataFolder{dir: t.TempDir(), keys: snapshot.keys, sequence: snapshot.sequence}
+				s.serve(t, time.Duration(i)*day, time.Minute, func(x shift) {
+					x.work(day, time.Hour)
+					require.Zero(x.t, x.metric("findings"))
+				})
+				if i == 0 && loadsSnapshot {
+					snapshot = *s.folder
+					delete(snapshot.keys, "z seal v1") // A mirror's first commits are no transactions.
+				}
+			}
+			timelines, err := s.Names(t.Context(), "", "")
+			require.NoError(t, err)
+			require.InDelta(t, 8.5, len(timelines), 0.5, "a week's, and the present one")
+		})
 	}
-	timelines, err := s.Names(t.Context(), "", "")
-	require.NoError(t, err)
-	require.InDelta(t, 8.5, len(timelines), 0.5, "a week's, and the present one")
 }
 
 func TestNightlyStopsDoNotPileUp(t *testing.T) {

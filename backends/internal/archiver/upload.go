@@ -74,9 +74,7 @@ func (u *upload) run() {
 	defer u.cancel()
 	var maintaining sync.WaitGroup
 	maintaining.Go(func() { u.repeat(u.maintain, u.period(), 60*u.Interval, u.changed) })
-	m, _ := u.w.recall()
-	followsRestore := m.Origin > 1 && u.header.At(m.Origin) == u.header.ID()
-	if followsRestore { // The previous server may still run, which only its next commits show.
+	if u.followsRestore() { // The previous server may still run, which only its next commits show.
 		defer time.AfterFunc(60*u.Interval, func() { wake(u.changed) }).Stop()
 	}
 	maintaining.Go(func() { u.repeat(u.awaitAcceptance, 10*u.Interval, 0, nil) })
@@ -89,6 +87,14 @@ func (u *upload) run() {
 	if err != nil {
 		u.Log.Warn("the archive may lack the last commits", "error", err)
 	}
+}
+
+// followsRestore reports whether the folder has been restored within the last period.
+func (u *upload) followsRestore() bool {
+	m, _ := u.w.recall()
+	return m.Origin > 1 && slices.ContainsFunc(u.header.Branches, func(b archive.Branch) bool {
+		return b.First == m.Origin && archive.Now().Sub(b.Began) < u.period()
+	})
 }
 
 // period returns the longest time between two listings.

@@ -163,7 +163,7 @@ func (w *Writer) start(source string) error {
 	a := w.r.a
 	w.upload = startUpload(w, archive.Header{
 		Lineage: w.lineage, Program: a.Program.ID, Version: a.Program.Version, Retention: a.Retention,
-		Source: source, Backup: w.memory.Backup, Others: w.memory.Others,
+		Source: source, Choice: w.memory.Choice,
 	})
 	return nil
 }

@@ -22,6 +22,8 @@ type Catalog struct {
 	byID     map[ID]*Timeline
 	findings map[Object]bool // without their sizes
 	packed   packed
+	emptied  []Object // To a writer, they count as missing.
+	began    Time     // the listing
 }
 
 // Latest is a time after all commits.
@@ -32,7 +34,7 @@ const listTimeout = 30 * time.Minute
 // Load lists a store. A writer passes its own header, which may not be there. The catalog of a
 // writer takes less memory, and cannot plan a restore.
 func Load(ctx context.Context, s Store, own ...Header) (*Catalog, error) {
-	c := &Catalog{store: s, byID: map[ID]*Timeline{}, findings: map[Object]bool{}, packed: packed{}}
+	c := &Catalog{store: s, byID: map[ID]*Timeline{}, findings: map[Object]bool{}, packed: packed{}, began: Now()}
 	isWriter := len(own) > 0
 	listing, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
@@ -48,10 +50,12 @@ func Load(ctx context.Context, s Store, own ...Header) (*Catalog, error) {
 		o.Size = size
 		c.Size += size
 		t := c.timeline(o.Timeline)
-		o.isDamaged = isWriter && o.Kind == Commits && size < int64(len(format))
-		if isWriter && o.Kind == Commits && o.Number == 0 && !o.isDamaged {
+		switch {
+		case isWriter && o.Kind != Start && size < int64(len(format)):
+			c.emptied = append(c.emptied, o)
+		case isWriter && o.Kind == Commits && o.Number == 0:
 			c.packed.add(o)
-		} else {
+		default:
 			t.objects = append(t.objects, o)
 		}
 	})

@@ -28,14 +28,27 @@ type Jump struct {
 // minReportedJump keeps a short retention from making a finding of each stop.
 const minReportedJump = 24 * time.Hour
 
+// GuessClock returns the clock for the first listing of a timeline whose folder has none. Each time
+// in which no timeline has had a commit before another one has begun counts as a jump.
+func (c *Catalog) GuessClock(id ID, tolerance time.Duration) Clock {
+	own := c.byID[id]
+	clock, newest := Clock{Read: own.Began, IsGuess: true}, Time(0)
+	for _, t := range c.Timelines {
+		newest = max(newest, t.After)
+		if pause := t.Began.Sub(newest); newest != 0 && pause > tolerance && t.Began <= own.Began {
+			clock.Jumps = append(clock.Jumps, Jump{t.Began, pause})
+		}
+		newest = max(newest, t.Began, t.latest)
+	}
+	return clock
+}
+
 // Advance returns the clock after a server has run for the time elapsed, and reads now. It believes
 // jumps up to the tolerance. A jump beyond the retention is also a finding.
 func (c Clock) Advance(now Time, elapsed, tolerance, retention time.Duration) (Clock, []Finding) {
 	length := now.Sub(c.Read) - elapsed
 	next := Clock{Read: now, Jumps: slices.Clone(c.Jumps)}
 	switch {
-	case c.Read == 0:
-		return next, nil
 	case length > tolerance:
 		next.Jumps = append(next.Jumps, Jump{now, length})
 	case length < -tolerance: // The clock is set back, which undoes the newest jumps.

@@ -20,11 +20,7 @@ import (
 type Memory struct {
 	// Origin is the first position of the folder's own: after a restore, or in a new folder.
 	Origin uint64 `json:"origin"`
-	// ChosenAt is not 0 from the restore of a backup file until the next listing. The operator has
-	// then preferred the folder to all other histories that end by this time.
-	ChosenAt Time `json:"chosenAt,omitempty"`
-	// Backup is the checksum of the last backup file that was restored in the folder's history.
-	Backup string `json:"backup,omitempty"`
+	Choice Choice `json:"choice,omitzero"`
 	// Others has the timelines that the folder's lineage lacks, or has only in part, each with its
 	// last position. Their commits up to there are explained, or have had a finding.
 	Others map[ID]uint64 `json:"others,omitempty"`
@@ -53,10 +49,7 @@ func (c *Catalog) Forks(id ID, position uint64, m Memory) (forks []Fork) {
 	for _, head := range c.Heads(Latest) {
 		root, shared := head.partFrom(ours)
 		isKnown := head.last <= max(ours[head], m.Others[head.ID])
-		// A restore explains no history that has begun from the same restore. The option restore may
-		// have been left in place, for example, and then loads the old file on each new volume.
-		hasSameStart := shared >= m.Origin || m.Backup != "" && head.Header.Backup == m.Backup
-		isAbandoned := m.ChosenAt != 0 && head.latest <= m.ChosenAt && !hasSameStart
+		isAbandoned := shared < m.Origin && m.Choice.abandons(head)
 		if isKnown || isAbandoned || head.leadsToMirrorOf(own) {
 			continue
 		}
@@ -105,7 +98,8 @@ func (c *Catalog) Behind(p Point, m Memory) (_ Finding, isBehind bool) {
 	for _, f := range c.Forks(p.Timeline, p.Position, m) {
 		if f.continues || f.head.latest > p.Time {
 			heads, newest = append(heads, f.head.ID), max(newest, f.head.latest)
-			hasCopy = hasCopy || c.byID[f.Root].Copied && c.byID[f.Root].Parent != nil
+			root := c.byID[f.Root]
+			hasCopy = hasCopy || root.Copied && root.Parent != nil && m.Origin <= p.Position
 		}
 	}
 	text := fmt.Sprintf("it ends at %v, but its archive has commits until %v", p.Time, newest)
@@ -116,28 +110,6 @@ func (c *Catalog) Behind(p Point, m Memory) (_ Finding, isBehind bool) {
 		text = fmt.Sprintf("it has none of the commits in its archive, which go until %v", newest)
 	}
 	return NewFinding(text, "behind", p.Timeline, p.Position, heads), len(heads) > 0
-}
-
-// Ends returns the last position of each timeline.
-func (c *Catalog) Ends() map[ID]uint64 {
-	ends := map[ID]uint64{}
-	for _, t := range c.Timelines {
-		ends[t.ID] = t.last
-	}
-	return ends
-}
-
-// Preferred returns the head of the history whose last writer knew all other histories to their
-// ends when it began, or 0 if there is none. Unless a finding is open, an operator has chosen it.
-func (c *Catalog) Preferred() ID {
-	heads := c.Heads(Latest)
-	for _, t := range heads {
-		isUnknown := func(u *Timeline) bool { return u != t && u.last > t.Header.Others[u.ID] }
-		if !slices.ContainsFunc(heads, isUnknown) {
-			return t.ID
-		}
-	}
-	return 0
 }
 
 // HasNews reports whether a store may have commits that a folder has not seen. The folder has the
@@ -172,16 +144,6 @@ func HasNews(ctx context.Context, s Store, l Lineage, shipped, last uint64, m Me
 	return false, nil
 }
 
-// Newest returns the time of the newest commit that is not of a lineage, or 0 if there is none.
-func (c *Catalog) Newest(except Lineage) (newest Time) {
-	for _, t := range c.Timelines {
-		if !except.has(t.ID) {
-			newest = max(newest, t.latest)
-		}
-	}
-	return newest
-}
-
 // A View is what the writer of a timeline knows at a listing.
 type View struct {
 	Lineage
@@ -194,7 +156,7 @@ type View struct {
 func (c *Catalog) Compare(v View, m Memory) (Memory, []Finding) {
 	own := c.byID[v.ID()]
 	history := own.history()
-	next := Memory{Origin: m.Origin, Backup: m.Backup, Others: map[ID]uint64{}, Clock: v.Clock}
+	next := Memory{Origin: m.Origin, Choice: m.Choice, Others: map[ID]uint64{}, Clock: v.Clock}
 	ours := maps.Collect(own.ancestry())
 	for _, t := range c.Timelines {
 		if t.last > ours[t] || len(t.objects) > 0 && !v.has(t.ID) {

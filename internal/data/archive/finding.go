@@ -113,9 +113,7 @@ func damagedBase(b Object, cause error) Finding {
 func (c *Catalog) markDamaged() {
 	for _, t := range c.Timelines {
 		for i, o := range t.objects {
-			if o.Kind == Base {
-				t.objects[i].isDamaged = c.Knows(damagedBase(o, nil))
-			}
+			t.objects[i].isDamaged = o.Kind == Base && c.Knows(damagedBase(o, nil))
 		}
 	}
 }

@@ -84,7 +84,7 @@ type Object struct {
 	Kind        Kind
 
 	// Only the catalog of a writer has the next fields.
-	isDamaged bool   // a finding says so, or the object is too short
+	isDamaged bool   // a finding says so
 	merged    uint16 // number of further objects that this one stands for; see packed.go
 }
 

@@ -38,7 +38,7 @@ func TestMergedObjectsExpireLikeTheirMembers(t *testing.T) {
 					s.objects = append(s.objects, o)
 				}
 				if random.IntN(15) == 0 {
-					s.objects = append(s.objects, Object{Timeline: own.ID(), Kind: Base, First: position, Last: position, From: now, To: now})
+					s.objects = append(s.objects, Object{Timeline: own.ID(), Kind: Base, First: position, Last: position, From: now, To: now, Size: 50})
 				}
 			}
 		}

@@ -180,7 +180,7 @@ func (c *Catalog) expired(own *Timeline, now Time) (expired []Object, floors []b
 			}
 		}
 		keepsHeader := t == own || now.Sub(t.since) <= retention(t)
-		hasJustEnded := slices.ContainsFunc(t.children, func(child *Timeline) bool { return now.Sub(child.since).Abs() < handover })
+		hasJustEnded := slices.ContainsFunc(t.children, func(child *Timeline) bool { return c.began.Sub(child.since).Abs() < handover })
 		for i, o := range t.objects {
 			if needed[&t.objects[i]] || o.Kind == Part && hasJustEnded {
 				keepsHeader = true
@@ -192,13 +192,18 @@ func (c *Catalog) expired(own *Timeline, now Time) (expired []Object, floors []b
 			expired = append(expired, Object{Timeline: t.ID, Kind: Start})
 		}
 	}
+	for _, o := range c.emptied {
+		if now.Sub(o.To) > retention(c.byID[o.Timeline]) {
+			expired = append(expired, o)
+		}
+	}
 	return expired, floors
 }
 
 // markNeeded marks the objects that restore the history of t for a retention, and returns the oldest whole base among them, if any. The
 // parts of an unfinished base are only needed if t may be uploading it.
 func (t *Timeline) markNeeded(needed map[*Object]bool, now Time, retention time.Duration, uploading bool) (oldest base) {
-	history, from := t.history(), now.Add(-retention)
+	history, from := t.withoutSnapshot(t.history()), now.Add(-retention)
 	recent := uint64(math.MaxUint64) // a later base is not old, whatever a wrong clock has said
 	for _, p := range history {
 		if from < p.From && p.From <= now {
@@ -227,6 +232,22 @@ func (t *Timeline) markNeeded(needed map[*Object]bool, now Time, retention time.
 		}
 	}
 	return oldest
+}
+
+// withoutSnapshot returns the history of a mirror from its last snapshot on, once that part has a
+// base. The earlier times belong to the mirror that has written the snapshot, and expire with that
+// mirror. Otherwise they would stay for as long as new gateways load the snapshot.
+func (t *Timeline) withoutSnapshot(history []piece) []piece {
+	for a := range t.ancestry() {
+		if !a.Copied || t.Header.Source == "" {
+			continue
+		}
+		own := slices.DeleteFunc(slices.Clone(history), func(p piece) bool { return p.last < a.First })
+		if slices.ContainsFunc(basesOf(own), func(b base) bool { return b.fault == nil }) {
+			return own
+		}
+	}
+	return history
 }
 
 // parted returns when the first timeline began that is in the history of t, and not in that of u.

@@ -32,7 +32,7 @@ func (t *Timeline) Spans() ([]Span, error) { return spansOf(t, t.history(), t.la
 
 // spansOf returns the spans of the history of t up to a position.
 func spansOf(t *Timeline, history []piece, last uint64) (spans []Span, _ error) {
-	commits := slices.DeleteFunc(slices.Clone(history), func(p piece) bool { return p.Kind != Commits || p.isDamaged })
+	commits := slices.DeleteFunc(slices.Clone(history), func(p piece) bool { return p.Kind != Commits })
 	for _, b := range basesOf(history) {
 		if b.First > last {
 			break
@@ -89,9 +89,6 @@ func (s Span) reach(at Time) Time {
 func (t *Timeline) lacks(history []piece, position uint64) error {
 	if slices.ContainsFunc(history, func(p piece) bool { return p.Kind == Gap && p.First <= position && position <= p.last }) {
 		return errNotArchived
-	}
-	if i := slices.IndexFunc(history, func(p piece) bool { return p.isDamaged && p.First == position }); i >= 0 {
-		return damaged(*history[i].Object)
 	}
 	return &Fault{fmt.Sprintf("%v/commits-%012d-*", cmp.Or(t.at(position), t).ID, position), "missing"}
 }

@@ -84,9 +84,8 @@ type Header struct {
 	Retention time.Duration `json:"retention"`
 	// Source identifies the cluster that a mirror follows. Its mirrors have different commits, but the same transactions.
 	Source string `json:"source,omitempty"`
-	// The next fields are those of the [Memory] with which the timeline has begun.
-	Backup string        `json:"backup,omitempty"`
-	Others map[ID]uint64 `json:"others,omitempty"`
+	// Choice is the last one in the history of the timeline.
+	Choice Choice `json:"choice,omitzero"`
 }
 
 // A Timeline is a timeline in a [Catalog].
