@@ -16,8 +16,8 @@
 // such as a repair or an earlier release, the next batch skips a position. No restore passes a missing position, so a new base follows.
 //
 // Invariant: each listing is compared with what the folder remembers of the previous one. Whatever
-// the writer cannot explain is an [archive.Finding], and nothing is deleted while a finding is open.
-// A server without replication also compares before it serves (start.go).
+// the writer cannot explain is an [archive.Finding], and nothing is deleted while a finding is
+// open. A server without replication also compares before it serves (start.go).
 package archiver
 
 import (

@@ -71,7 +71,8 @@ func (u *upload) maintain() error {
 	return err
 }
 
-// renew writes a base if one is due, reads the newest base back, and shows rivals that the writer runs.
+// renew writes a base if one is due, reads the newest base back, and shows rivals that the writer
+// runs.
 func (u *upload) renew(c *archive.Catalog, v archive.Coverage, now archive.Time) error {
 	if reason := u.whyBase(v, now); reason != "" {
 		parts, err := u.writeBase(reason)
@@ -179,7 +180,8 @@ func (u *upload) snapshot() (*pebble.Snapshot, archive.Point, error) {
 	return r.db.NewSnapshot(), p, nil
 }
 
-// writeBase uploads the database key by key, and returns the objects. Unlike its files, that has no deleted values, and needs no room on the disk.
+// writeBase uploads the database key by key, and returns the objects. Unlike its files, that has no
+// deleted values, and needs no room on the disk.
 func (u *upload) writeBase(reason string) (parts []archive.Object, err error) {
 	snapshot, p, err := u.snapshot()
 	if err != nil {

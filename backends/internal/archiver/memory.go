@@ -45,8 +45,12 @@ func recall(db pebble.Reader, p archive.Point) (l archive.Lineage, m memory, err
 	}
 	// The folder is new, or its last writer was of release 971087c0. That release stores no memory,
 	// so each copy in the lineage counts as a restore.
-	m = memory{Ends: m.Ends, Memory: archive.Memory{Origin: 1, Others: m.Others, Choice: archive.Choice{Backup: m.Choice.Backup, IsGuess: true},
-		Clock: archive.Clock{Read: p.Time, IsGuess: true}}}
+	m = memory{Ends: m.Ends, Memory: archive.Memory{
+		Origin: 1,
+		Choice: archive.Choice{Backup: m.Choice.Backup, IsGuess: true},
+		Others: m.Others,
+		Clock:  archive.Clock{Read: p.Time, IsGuess: true},
+	}}
 	for _, b := range l.Branches {
 		if b.Copied {
 			m.Origin, m.Choice.At = b.First, b.Began

@@ -5,7 +5,8 @@
 // server, and ends with a calm run. Each run has a fake clock of its own. After an episode:
 //
 //   - Each archived request within the retention can be restored, or the episode has had an alert.
-//   - A server that has gone on without an archived request has had an alert, except after a restore.
+//   - A server that has gone on without an archived request has had an alert, except after a
+//     restore.
 //   - An episode without an accident has had no alert.
 //
 // An operator then accepts the findings, and only the requests that are lost by then are given up.

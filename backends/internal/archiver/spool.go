@@ -44,7 +44,8 @@ func (s *spool) path(first uint64) string {
 	return filepath.Join(s.dir, fmt.Sprintf("%020d.v1", first))
 }
 
-// firstOf returns the first position in a file, or 0 if its name is not that of a file with records.
+// firstOf returns the first position in a file, or 0 if its name is not that of a file with
+// records.
 func firstOf(name string) uint64 {
 	first, _ := strconv.ParseUint(strings.TrimSuffix(name, ".v1"), 10, 64)
 	return first

@@ -90,9 +90,9 @@ func (r *Recorder) check() error {
 	if err != nil {
 		return err
 	}
-	isFromArchive := m.Ends != nil && r.isExact() || r.origin.isMarked && r.origin.Backup == ""
+	isRestored := r.origin.isMarked || m.Ends != nil && r.isExact()
 	isFromFile := r.origin.isMarked && r.origin.Backup != ""
-	if isFromArchive && !isFromFile {
+	if isRestored && !isFromFile {
 		return nil
 	}
 	m = r.origin.memoryAfter(m, archive.Branch{First: r.stamp.Position + 1}, Alone)
@@ -139,6 +139,6 @@ func (a *Archiver) admit(ctx context.Context, c *archive.Catalog, p archive.Poin
 }
 
 // IsOutdated reports whether an operator has accepted that the database lacks newer commits. As
-// after a restore, its processes may have gone on in those commits.
-// It must be called before the first commit.
+// after a restore, its processes may have gone on in those commits. It must be called before the
+// first commit.
 func (r *Recorder) IsOutdated() bool { return r.origin.accepted != nil && r.stamp.Position > 0 }

@@ -154,7 +154,7 @@ func TestMirrorsOnNewVolumesDeleteTheirPredecessors(t *testing.T) {
 				})
 				if i == 0 && loadsSnapshot {
 					snapshot = *s.folder
-					delete(snapshot.keys, "z seal v1") // A mirror's first commits are no transactions.
+					clear(snapshot.keys["z stamp v1"][32:]) // It does not know of the uploads, so a gap follows.
 				}
 			}
 			timelines, err := s.Names(t.Context(), "", "")
@@ -162,6 +162,20 @@ func TestMirrorsOnNewVolumesDeleteTheirPredecessors(t *testing.T) {
 			require.InDelta(t, 8.5, len(timelines), 0.5, "a week's, and the present one")
 		})
 	}
+}
+
+func TestAMovedMirrorKeepsTheWholeRetention(t *testing.T) {
+	s := newSite(t)
+	s.source = "cluster"
+	s.serve(t, 0, time.Minute, func(x shift) { x.work(3*day+time.Hour, time.Hour) })
+	s.folder.dir = t.TempDir()
+	s.serve(t, 3*day+time.Hour, time.Minute, func(x shift) {
+		x.work(5*day, time.Hour)
+		for range 30 {
+			x.work(4*time.Hour, time.Hour)
+			require.GreaterOrEqual(x.t, x.reach(), week)
+		}
+	})
 }
 
 func TestNightlyStopsDoNotPileUp(t *testing.T) {

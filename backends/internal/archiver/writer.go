@@ -107,7 +107,8 @@ func (w *Writer) stampAndCommit(b *pebble.Batch, note Note) error {
 	return nil
 }
 
-// fork adds the beginning of a new timeline to b, after the commit before. The caller must hold w.mu.
+// fork adds the beginning of a new timeline to b, after the commit before. The caller must hold
+// w.mu.
 func (w *Writer) fork(b *pebble.Batch, before archive.Point, from origin, child archive.Branch) (archive.Lineage, error) {
 	l, m, err := recall(w.r.db, before)
 	if err != nil {

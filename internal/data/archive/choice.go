@@ -5,6 +5,7 @@ package archive
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -57,8 +58,9 @@ func (c *Catalog) PlanUnattended() (*Plan, error) {
 		return nil, err
 	}
 	for _, t := range c.Timelines {
-		goesBack := t.First <= p.Timeline.last && !t.Header.Choice.IsGuess && t.Header.Choice.abandons(p.Timeline)
-		if t.last == 0 && goesBack {
+		continues := maps.Collect(t.ancestry())[p.Timeline] >= p.Timeline.last
+		abandons := !t.Header.Choice.IsGuess && t.Header.Choice.abandons(p.Timeline)
+		if t.last == 0 && abandons && !continues {
 			return nil, fmt.Errorf("timeline %v has abandoned the latest history, but none of its commits is archived", t.ID)
 		}
 	}

@@ -91,7 +91,8 @@ func (t *Timeline) leadsToMirrorOf(u *Timeline) bool {
 }
 
 // Behind returns a finding if the archive has newer commits than a folder whose last commit is p.
-// The catalog must be loaded with the folder's lineage. A folder without commits has the zero Point.
+// The catalog must be loaded with the folder's lineage. A folder without commits has the zero
+// Point.
 func (c *Catalog) Behind(p Point, m Memory) (_ Finding, isBehind bool) {
 	var heads []ID
 	newest, hasCopy := Time(0), false

@@ -135,7 +135,8 @@ func TestAWeekOfObjectsTakesLittleMemory(t *testing.T) {
 	require.Equal(t, uint64(s.seconds), c.Coverage(s.headers[0].ID()).Last)
 }
 
-// BenchmarkRestoreOfADay reads the commits of a whole day, although a server writes bases more often.
+// BenchmarkRestoreOfADay reads the commits of a whole day, although a server writes bases more
+// often.
 func BenchmarkRestoreOfADay(b *testing.B) {
 	s := newSteadyStore(24*time.Hour, 30*time.Millisecond)
 	for b.Loop() {

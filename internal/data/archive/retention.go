@@ -141,10 +141,13 @@ func (c *Catalog) delete(ctx context.Context, objects []Object) error {
 // handover is the time for which a leader may go on with a base after its successor has begun.
 const handover = time.Minute
 
-// challenged returns since when the writer of t, if it runs, has a rival, which makes it commit. The
-// rival is the history own, or an earlier mirror: gateways may get new volumes more often than once
-// in a retention.
+// challenged returns since when the writer of t, if it runs, has a rival, which makes it commit.
+// The rival is the history own, or an earlier mirror: gateways may get new volumes more often than
+// once in a retention.
 func (c *Catalog) challenged(t, own *Timeline) Time {
+	if t.last == 0 { // It has nothing to lose.
+		return t.since
+	}
 	since := own.parted(t)
 	for _, u := range c.Timelines {
 		if u.mirrors(t) && u.last > 0 && u.since > max(t.since, t.latest) {
@@ -165,7 +168,8 @@ func (c *Catalog) expired(own *Timeline, now Time) (expired []Object, floors []b
 		last, isAncestor := ancestry[t]
 		hasEnded := isAncestor && t.last <= last || t.last > 0 && !t.isHead(Latest)
 		mayRun := slices.ContainsFunc(t.children, func(child *Timeline) bool { return child.Copied })
-		if t == own || hasEnded && !mayRun {
+		isGone := len(t.objects) == 0 && !t.isHead(Latest)
+		if t == own || isGone || hasEnded && !mayRun {
 			continue
 		}
 		quiet := now.Sub(max(t.since, t.latest, c.challenged(t, own)))
@@ -203,7 +207,8 @@ func (c *Catalog) expired(own *Timeline, now Time) (expired []Object, floors []b
 // markNeeded marks the objects that restore the history of t for a retention, and returns the oldest whole base among them, if any. The
 // parts of an unfinished base are only needed if t may be uploading it.
 func (t *Timeline) markNeeded(needed map[*Object]bool, now Time, retention time.Duration, uploading bool) (oldest base) {
-	history, from := t.withoutSnapshot(t.history()), now.Add(-retention)
+	from := now.Add(-retention)
+	history := t.withoutOldSnapshot(t.history(), from)
 	recent := uint64(math.MaxUint64) // a later base is not old, whatever a wrong clock has said
 	for _, p := range history {
 		if from < p.From && p.From <= now {
@@ -234,16 +239,18 @@ func (t *Timeline) markNeeded(needed map[*Object]bool, now Time, retention time.
 	return oldest
 }
 
-// withoutSnapshot returns the history of a mirror from its last snapshot on, once that part has a
-// base. The earlier times belong to the mirror that has written the snapshot, and expire with that
-// mirror. Otherwise they would stay for as long as new gateways load the snapshot.
-func (t *Timeline) withoutSnapshot(history []piece) []piece {
+// withoutOldSnapshot returns the history of a mirror without the part up to a snapshot, if no restore
+// after the time from needs that part: the snapshot is older, a gap follows it, and then a base.
+// Otherwise that part would stay for as long as new gateways load the snapshot.
+func (t *Timeline) withoutOldSnapshot(history []piece, from Time) []piece {
 	for a := range t.ancestry() {
-		if !a.Copied || t.Header.Source == "" {
+		if t.Header.Source == "" || !a.Copied || a.After > from {
 			continue
 		}
 		own := slices.DeleteFunc(slices.Clone(history), func(p piece) bool { return p.last < a.First })
-		if slices.ContainsFunc(basesOf(own), func(b base) bool { return b.fault == nil }) {
+		hasGap := slices.ContainsFunc(own, func(p piece) bool { return p.Kind == Gap && p.First <= a.First })
+		hasBase := slices.ContainsFunc(basesOf(own), func(b base) bool { return b.fault == nil })
+		if hasGap && hasBase {
 			return own
 		}
 	}

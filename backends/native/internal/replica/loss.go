@@ -101,8 +101,9 @@ func (n *node) strangerError() error {
 	return fmt.Errorf("the server %q has data from an earlier topic %q: if Kafka has lost that, this deployment has begun without the data", n.stranger.URL, n.topic("log"))
 }
 
-// checkUnused reports whether this server may begin the log. It stops the server if the deployment has had another log: a leader
-// leaves a marker in the topic of snapshots as soon as its term begins.
+// checkUnused reports whether this server may begin the log. It stops the server if the deployment
+// has had another log: a leader leaves a marker in the topic of snapshots as soon as its term
+// begins.
 func (n *node) checkUnused() (unused bool, err error) {
 	end, err := await(n.ctx, n, func() (int64, error) { return n.client.End(n.topic("snapshots"), 0) })
 	if err != nil {
