@@ -145,7 +145,7 @@ const handover = time.Minute
 // The rival is the history own, or an earlier mirror: gateways may get new volumes more often than
 // once in a retention.
 func (c *Catalog) challenged(t, own *Timeline) Time {
-	if t.last == 0 { // It has nothing to lose.
+	if t.last == 0 { // A writer that runs uploads a commit before it begins a base.
 		return t.since
 	}
 	since := own.parted(t)
