@@ -57,8 +57,8 @@ func optionFlags() []cli.Flag {
 		}
 		const category = "Target options, also in sfc.yaml"
 		help += " (" + list + ")"
-		if o := option.Replication.Find(name); o != nil && o.IsSwitch {
-			return &cli.BoolFlag{Name: name, Usage: help, Category: category}
+		if o := slices.Concat(option.Replication, option.ArchiveStart).Find(name); o != nil && o.IsSwitch {
+			return &cli.BoolFlag{Name: name, Usage: help, Category: category, Value: o.Preset == "true"}
 		}
 		return &cli.StringFlag{Name: name, Usage: help, Category: category}
 	})

@@ -201,7 +201,7 @@ func (w *world) restore() {
 	}
 	r := candidates[w.random.IntN(len(candidates))]
 	w.note("request %d is restored", r.number)
-	plan := w.plan(w.catalog(), r)
+	plan, _ := w.plan(w.catalog(), r)
 	require.NotNil(w.t, plan)
 	w.folder = w.newFolder()
 	w.mayAlert = w.hasLost || w.wasOff
@@ -238,8 +238,9 @@ func (w *world) loseObjects() {
 	// No server watches the histories that an operator has abandoned.
 	own, c := w.past(w.folder.state()), w.catalog()
 	for _, r := range w.requests {
-		if w.isPromised(r) && !slices.Contains(own, r) && w.plan(c, r) == nil {
-			r.isGivenUp = true
+		if w.isPromised(r) && !slices.Contains(own, r) {
+			plan, _ := w.plan(c, r)
+			r.isGivenUp = plan == nil
 		}
 	}
 }
@@ -380,15 +381,16 @@ func (w *world) isPromised(r *request) bool {
 	return r.isArchived && !r.isGivenUp && age < retention
 }
 
-// plan returns a plan that restores the state after a request, or nil if there is none.
-func (w *world) plan(c *archive.Catalog, r *request) *archive.Plan {
+// plan returns a plan that restores the state after a request, or nil if there is none. After the
+// clock was set back, the time of the request may also name another state. The restore then warns.
+func (w *world) plan(c *archive.Catalog, r *request) (_ *archive.Plan, isAmbiguous bool) {
 	for _, head := range slices.Backward(c.Timelines) {
 		plan, err := c.Plan(r.at, head.ID)
 		if err != nil {
 			continue
 		}
 		var state string
-		_, err = plan.Replay(w.t.Context(), func(batch []byte) error {
+		reached, err := plan.Replay(w.t.Context(), func(batch []byte) error {
 			for reader := batchrepr.Read(batch); ; {
 				_, key, value, ok, err := reader.Next()
 				if !ok {
@@ -400,17 +402,22 @@ func (w *world) plan(c *archive.Catalog, r *request) *archive.Plan {
 			}
 		}, func(int64) {})
 		if err == nil && state == strconv.Itoa(r.number) {
-			return plan
+			return plan, false
 		}
+		isAmbiguous = isAmbiguous || err == nil && strings.Contains(fmt.Sprint(plan.Doubts(reached)), "this time twice")
 	}
-	return nil
+	return nil, isAmbiguous
 }
 
 func (w *world) judge() {
 	c := w.catalog()
 	for _, r := range w.requests {
-		if w.isPromised(r) && w.plan(c, r) == nil {
-			require.True(w.t, w.isAlerted, "request %d is lost silently", r.number)
+		if !w.isPromised(r) {
+			continue
+		}
+		plan, isAmbiguous := w.plan(c, r)
+		if plan == nil {
+			require.True(w.t, w.isAlerted || isAmbiguous, "request %d is lost silently", r.number)
 			r.isGivenUp = true
 		}
 	}
@@ -437,6 +444,7 @@ func (w *world) outlive() {
 	}
 	w.judge()
 	for _, r := range old {
-		require.Nil(w.t, w.plan(w.catalog(), r), "request %d has not expired", r.number)
+		plan, _ := w.plan(w.catalog(), r)
+		require.Nil(w.t, plan, "request %d has not expired", r.number)
 	}
 }
