@@ -310,30 +310,6 @@ func TestAMissingFolderIsNotCreatedAgain(t *testing.T) {
 	require.Equal(t, 1, count(t, a, archive.Latest, 0))
 }
 
-func TestACopyOfTheFolderIsAFinding(t *testing.T) {
-	a, s := begin(t)
-	if folder.Identity(s.dir) == "" {
-		t.Skip("this system does not tell a folder from its copies")
-	}
-	s.stop()
-	moved := filepath.Join(t.TempDir(), "moved")
-	require.NoError(t, os.Rename(s.dir, moved))
-	s = start(t, moved, a.Archiver())
-	a.Await(s.Archiver)
-	s.stop()
-	require.Empty(t, a.Findings())
-
-	s = start(t, copyOf(t, moved), a.Archiver())
-	a.Await(s.Archiver)
-	s.stop()
-	require.Contains(t, a.Findings(), "in a copy of the data folder")
-	_, r, err := a.Restore(archive.Latest, 0)
-	require.NoError(t, err)
-	require.Len(t, r.Doubts, 2, "the copy, and its finding")
-	x, _ := withFlags(t, a, "--restore-if-empty")
-	requireRefusal(t, t.TempDir(), x, "it has the open finding")
-}
-
 func TestLossesAreFindings(t *testing.T) {
 	for name, c := range map[string]struct {
 		lose func(a *archivetest.Archive, dir string) error

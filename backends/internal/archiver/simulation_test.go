@@ -112,7 +112,7 @@ func (w *world) note(format string, args ...any) {
 }
 
 // clock returns the time on the server's clock.
-func (w *world) clock() archive.Time { return archive.Time(w.now.Add(w.offset).UnixNano()) }
+func (w *world) clock() archive.Time { return archive.Time(w.now.Add(w.offset).Sub(time.Unix(0, 0))) }
 
 func (w *world) newFolder() *dataFolder {
 	dir, err := os.MkdirTemp(w.root, "")
