@@ -66,8 +66,9 @@ func Restore(name, dir string, p *runner.Program, text []byte, o Options, talk i
 	})
 }
 
-// install gives the data folder dir the database that create puts into a new data folder,
-// completely or not at all. sum is the checksum of the backup, or "" for an archive.
+// install calls create to fill a temporary data folder, and moves its database into the data folder
+// dir, completely or not at all. create reports whether the processes are to be held. sum is the
+// checksum of the backup, or "" for an archive.
 func install(dir, sum string, create func(whole string) (holds bool, _ error)) error {
 	const prefix = ".restore-"
 	scratch.Clean(dir, prefix)

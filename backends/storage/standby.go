@@ -1,6 +1,7 @@
 // This file lets a data folder follow a replicated log.
 //
 // Invariant: a replicated folder is a function of a prefix of its log. So [standbyFolder.Apply] is its only writer, even on the leader.
+// Only what the folder knows of its archive may come from a record that the log has lost.
 
 package storage
 

@@ -6,7 +6,7 @@
 //	      │           (the replicated log, if any)
 //	Recorder.Commit   appends it to the spool, and commits it             recorder.go, spool.go
 //	upload.ship       sends the spool to the store, once a second         upload.go
-//	upload.compare    lists the archive, and raises findings              compare.go, memory.go
+//	upload.compare    lists the archive, and raises findings              compare.go, memory.go, former.go
 //	upload.maintain   prunes the archive, and writes bases                base.go
 //
 // Only the first two delay a commit, and neither uses the store. Standbys have a spool too, so that a new leader can upload what its
@@ -139,6 +139,8 @@ type Archiver struct {
 	Resumes        bool // the processes are not held after that restore
 
 	folder string // the location, unless it is in S3
+
+	former atomic.Pointer[formerFolder] // nil once it has been compared
 
 	writer                  atomic.Pointer[Writer] // nil on a standby
 	spooled, failures, gaps atomic.Int64

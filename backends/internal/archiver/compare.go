@@ -17,7 +17,11 @@ import (
 // result has the commits up to shipped, unless they are lost.
 func (u *upload) compare(shipped uint64) (*archive.Catalog, error) {
 	m, began := u.w.recall()
-	l, err := u.list(shipped, m, began)
+	var l listing
+	err := u.compareFormer()
+	if err == nil {
+		l, err = u.list(shipped, m, began)
+	}
 	if len(l.found) > 0 { // The listing may have overlapped with the pruning of another writer.
 		l, err = u.list(shipped, m, began)
 	}
@@ -134,7 +138,7 @@ func (u *upload) awaitAcceptance() error {
 // errStopped is the error for a change of the memory after the writer's last commit.
 var errStopped = errors.New("the timeline has ended")
 
-// remember commits a change of the memory.
+// remember commits a change of the memory, in a batch for which [OnlyRemembers] is true.
 func (u *upload) remember(change func(*memory)) error {
 	w := u.w
 	w.mu.Lock()

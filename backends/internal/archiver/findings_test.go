@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,18 +27,23 @@ import (
 	"github.com/stateful-entities/sfc/internal/data/backup"
 )
 
-// withFlags returns an archiver with the flags of a server, and its metrics. Without the flag
-// archive, it writes to a.
-func withFlags(t *testing.T, a *archivetest.Archive, args ...string) (*archiver.Archiver, *prometheus.Registry) {
+// openArchiver returns an archiver with the flags of a server, and its metrics.
+func openArchiver(t *testing.T, args ...string) (*archiver.Archiver, *prometheus.Registry) {
 	var settings archiver.Settings
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	settings.Flags(flags)
 	settings.StartFlags(flags)
-	require.NoError(t, flags.Parse(append([]string{"--archive", a.Dir}, args...)))
+	require.NoError(t, flags.Parse(args))
 	metrics := prometheus.NewRegistry()
 	x, err := settings.Open(gatewaytest.Program(), slog.New(slog.DiscardHandler), metrics)
 	require.NoError(t, err)
-	if settings.Location == a.Dir {
+	return x, metrics
+}
+
+// withFlags is like [openArchiver]. Without the flag archive, the archiver writes to a.
+func withFlags(t *testing.T, a *archivetest.Archive, args ...string) (*archiver.Archiver, *prometheus.Registry) {
+	x, metrics := openArchiver(t, append([]string{"--archive", a.Dir}, args...)...)
+	if x.Location == a.Dir {
 		x.Store = a
 	}
 	x.Interval = time.Millisecond
@@ -173,6 +179,39 @@ func TestARestoreExplainsNoLaterCommit(t *testing.T) {
 	s = start(t, dir, a.Archiver())
 	a.Await(s.Archiver)
 	require.Contains(t, a.Findings(), "different histories")
+}
+
+func TestARestoredServerNoticesThatItsPredecessorRuns(t *testing.T) {
+	a, old := begin(t)
+	old.bump(1)
+	a.Await(old.Archiver)
+	dir, _, err := a.Restore(archive.Latest, 0)
+	require.NoError(t, err)
+	var listsAgain atomic.Bool
+	hasGoneOn := make(chan struct{})
+	a.BeforeList.Store(new(func() {
+		a.BeforeList.Store(new(func() {
+			listsAgain.Store(true)
+			<-hasGoneOn
+		}))
+	}))
+	start(t, dir, a.Archiver())
+	require.Eventually(t, listsAgain.Load, time.Minute, time.Millisecond)
+	old.bump(1)
+	a.Await(old.Archiver)
+	close(hasGoneOn)
+	require.Eventually(t, func() bool { return strings.Contains(a.Findings(), "different histories") }, time.Minute, time.Millisecond)
+}
+
+func TestAnArchiveWithOnlyAHeaderIsNotEmpty(t *testing.T) {
+	a, s := begin(t)
+	s.stop()
+	for _, file := range a.Files("*-*") {
+		require.NoError(t, os.Remove(file))
+	}
+	require.Len(t, a.Files("*"), 1)
+	x, _ := withFlags(t, a, "--restore-if-empty")
+	requireRefusal(t, t.TempDir(), x, "it has timelines, but none of their commits")
 }
 
 func TestAnEmptyFolderGetsTheChosenHistory(t *testing.T) {

@@ -60,6 +60,20 @@ func stampOf(batch []byte) (s stamp, err error) {
 	}
 }
 
+// OnlyRemembers reports whether an encoded batch changes nothing but the memory of the listings.
+// Such a batch keeps the position, and describes the archive, not the data. So a replicated log may
+// lose the batch: a folder that lacks it at worst takes an expired base for a lost one.
+func OnlyRemembers(batch []byte) bool {
+	r := batchrepr.Read(batch)
+	for _, want := range [][]byte{keyMemory, keyStamp} {
+		_, key, _, _, _ := r.Next() // A damaged batch has no key, and fails when it is applied.
+		if !bytes.Equal(key, want) {
+			return false
+		}
+	}
+	return len(r) == 0
+}
+
 // load passes the value of a key to decode, if there is one.
 func load(db pebble.Reader, key []byte, decode func([]byte) error) error {
 	value, closer, err := db.Get(key)

@@ -168,6 +168,7 @@ func (r *Recorder) Close() {
 			r.spool.drop(shipped)
 		}
 	}
+	r.leaveMemory()
 	r.spool.cut()
 	r.spool.removing.Wait()
 }

@@ -6,9 +6,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"flag"
 	"io/fs"
-	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -23,7 +21,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
 	"github.com/stateful-entities/sfc/backends/internal/archiver"
 	"github.com/stateful-entities/sfc/internal/data/archive"
 )
@@ -212,15 +209,8 @@ func (l link) Names(ctx context.Context, prefix, after string) ([]string, error)
 
 // newArchiver returns the archiver of a server without replication, and its metrics.
 func newArchiver(t *testing.T, m *machine, retention time.Duration) (*archiver.Archiver, *prometheus.Registry) {
-	var settings archiver.Settings
-	flags := flag.NewFlagSet("", flag.ContinueOnError)
-	settings.Flags(flags)
-	settings.StartFlags(flags)
-	settings.Location, settings.Retention = filepath.Dir(m.folder.dir), retention
-	metrics := prometheus.NewRegistry()
-	a, err := settings.Open(gatewaytest.Program(), slog.New(slog.DiscardHandler), metrics)
-	require.NoError(t, err)
-	a.Store, a.Interval = link{m}, uploadInterval
+	a, metrics := openArchiver(t, "--archive", filepath.Dir(m.folder.dir))
+	a.Store, a.Interval, a.Retention = link{m}, uploadInterval, retention
 	return a, metrics
 }
 

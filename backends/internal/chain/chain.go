@@ -34,8 +34,8 @@ func (p Position) IsEmpty() bool { return p.Tip == ID{} }
 type State struct {
 	Position
 	Settled Position // the last position that is not within a batch; only there can a server resume
-	// Changed is the position of the last valid record that has changed data: a batch, or the first
-	// record of the log, which says with which data the log begins.
+	// Changed is the position of the last valid record that has changed data: a batch with data, or
+	// the first record of the log, which says with which data the log begins.
 	Changed Position
 	chunks  []byte
 }
@@ -47,7 +47,8 @@ func Resume(settled, changed Position) State {
 }
 
 // Step takes the next record of the log, and reports whether it is valid. For a valid [Batch] it also returns the whole batch.
-func (s *State) Step(offset int64, r Record) (batch []byte, valid bool) {
+// isNoData reports whether a whole batch is, like a heartbeat, one that the log may lose.
+func (s *State) Step(offset int64, r Record, isNoData func(batch []byte) bool) (batch []byte, valid bool) {
 	s.Next, s.Bytes = offset+1, s.Bytes+int64(headerSize+len(r.Data))
 	if valid = r.Kind != Notice && r.Follows == s.Tip; !valid {
 		return nil, false
@@ -63,7 +64,8 @@ func (s *State) Step(offset int64, r Record) (batch []byte, valid bool) {
 		batch = append(s.chunks, r.Data...)
 	}
 	s.Settled, s.chunks = s.Position, nil // a claim discards an unfinished batch
-	if r.Kind == Batch || s.Changed.IsEmpty() {
+	hasData := r.Kind == Batch && !isNoData(batch)
+	if hasData || s.Changed.IsEmpty() {
 		s.Changed = s.Position
 	}
 	return batch, true

@@ -70,6 +70,8 @@ func (s *server) setState(state State) {
 	s.Position, s.Settled, s.Changed, s.chunks = state.Position, state.Settled, state.Changed, string(state.chunks)
 }
 
+func isEmpty(batch []byte) bool { return len(batch) == 0 }
+
 func (w *world) send(m message) {
 	w.sent[w.nSent] = m
 	w.nSent++
@@ -77,7 +79,7 @@ func (w *world) send(m message) {
 
 func (w *world) step(s *server, offset int, m message) {
 	state := s.state()
-	batch, counts := state.Step(int64(offset), m.record())
+	batch, counts := state.Step(int64(offset), m.record(), isEmpty)
 	if counts && m.kind == Term {
 		s.term++
 	}
@@ -302,6 +304,18 @@ func requireCaught(t *testing.T, flaws ...string) {
 	}
 }
 
+// The model needs no batches without data, because each has the effect of a heartbeat.
+func TestABatchWithoutDataIsLikeAHeartbeat(t *testing.T) {
+	id := func(n uint64) ID { return ID{Sequence: n} }
+	after := func(kind Kind) (s State) {
+		s.Step(0, Record{Batch, id(1), ID{}, []byte("data")}, isEmpty)
+		s.Step(1, Record{kind, id(2), id(1), nil}, isEmpty)
+		return s
+	}
+	require.Equal(t, after(Empty), after(Batch))
+	require.Equal(t, id(1), after(Batch).Changed.Tip)
+}
+
 func TestFormat(t *testing.T) {
 	zeros := strings.Repeat("\x00", 22)
 	stored := []byte("sfc-log\x01\x03" + "a" + zeros + "\x02" + "b" + zeros + "\x01" + "data")
@@ -314,7 +328,7 @@ func TestFormat(t *testing.T) {
 	for _, foreign := range [][]byte{nil, stored[:20], stored[1:]} {
 		got, err := Decode(foreign)
 		require.NoError(t, err)
-		_, valid := new(State).Step(0, got)
+		_, valid := new(State).Step(0, got, isEmpty)
 		require.False(t, valid)
 	}
 	_, err = Decode(slices.Replace(stored, 7, 8, 2))

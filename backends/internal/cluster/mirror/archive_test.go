@@ -3,6 +3,8 @@
 package mirror_test
 
 import (
+	"fmt"
+	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -11,6 +13,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/archiver/archivetest"
 	"github.com/stateful-entities/sfc/backends/internal/cluster/mirror"
 	"github.com/stateful-entities/sfc/internal/data/archive"
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
 // archiving starts a mirror with an archiver. await returns when the archive has all answered requests.
@@ -52,6 +55,30 @@ func TestArchiveOfSeveralMirrors(t *testing.T) {
 	_, r, err := a.Restore(early, 0)
 	require.NoError(t, err)
 	require.Contains(t, r.Undone, "Account/bob", "a third gateway has erased it")
+}
+
+func TestASnapshotHidesNoLossOfTheArchive(t *testing.T) {
+	sample.SlowAndConcurrent(t, "it waits for snapshots")
+	t.Parallel()
+	e := withFeed(t)
+	e.open("ann", 0)
+	dirs := map[*archivetest.Archive]string{}
+	intact, damaged := archivetest.New(t), archivetest.New(t)
+	for _, a := range []*archivetest.Archive{intact, damaged} {
+		dirs[a] = t.TempDir()
+		m, await := archiving(e, a, dirs[a])
+		await()
+		m.stop()
+	}
+	require.NoError(t, os.Remove(damaged.Files("base-*")[0]))
+	_, deposits := e.outrun()
+	for a, dir := range dirs {
+		_, await := archiving(e, a, dir)
+		await()
+		require.Equal(t, fmt.Sprint(deposits), a.Call(archive.Latest, 0, "", "Account.Balance", "ann"))
+	}
+	require.Empty(t, intact.Findings())
+	require.Contains(t, damaged.Findings(), "/base-")
 }
 
 func TestArchiveStopsAtAGap(t *testing.T) {

@@ -75,25 +75,31 @@ func TestStopAppliesAnsweredRequests(t *testing.T) {
 	}
 }
 
-func TestSnapshotsBoundTheFeed(t *testing.T) {
-	sample.SlowAndConcurrent(t, "it waits for snapshots")
-	t.Parallel()
-	often := func(o *mirror.Options) { o.SnapshotAfter = 1 }
-	e, dir := withFeed(t), t.TempDir()
-	e.open("ann", 0)
-	outrun := e.start(dir)
-	require.Equal(t, "1: ann=0", outrun.accounts())
-	outrun.stop()
-	m, deposits := e.start(t.TempDir(), often), 0
+// outrun starts a mirror, and makes deposits for ann until that mirror has deleted the beginning of
+// the feed.
+func (e *engine) outrun() (m running, deposits int) {
+	m = e.start(e.t.TempDir(), func(o *mirror.Options) { o.SnapshotAfter = 1 })
 	// Each snapshot needs several times as many deposits as the previous one, so they start slowly.
 	for ; e.oldest(names.Snapshots) == 0; time.Sleep(100 * time.Millisecond) {
-		require.Less(t, deposits, 50_000, "the first snapshot is never deleted")
+		require.Less(e.t, deposits, 50_000, "the first snapshot is never deleted")
 		for range 1 + deposits/10 {
 			e.deposit("ann", 1)
 			deposits++
 		}
 	}
-	require.Greater(t, e.oldest(names.Feed), int64(10))
+	require.Greater(e.t, e.oldest(names.Feed), int64(10))
+	return m, deposits
+}
+
+func TestSnapshotsBoundTheFeed(t *testing.T) {
+	sample.SlowAndConcurrent(t, "it waits for snapshots")
+	t.Parallel()
+	e, dir := withFeed(t), t.TempDir()
+	e.open("ann", 0)
+	outrun := e.start(dir)
+	require.Equal(t, "1: ann=0", outrun.accounts())
+	outrun.stop()
+	m, deposits := e.outrun()
 	want := fmt.Sprint(1+deposits, ": ann=", deposits)
 	require.Equal(t, want, m.accounts())
 	require.Equal(t, want, e.start(t.TempDir()).accounts(), "a new gateway")

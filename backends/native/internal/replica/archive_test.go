@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/internal/archiver/archivetest"
+	"github.com/stateful-entities/sfc/backends/internal/chain"
 	"github.com/stateful-entities/sfc/internal/data/archive"
 	"github.com/stateful-entities/sfc/internal/http/api"
 )
@@ -78,6 +79,45 @@ func TestASuccessorIsNoFinding(t *testing.T) {
 	a.Await(next.archiver)
 	close(hasSuccessor)
 	stopping.Wait()
+	require.Empty(t, a.Findings())
+}
+
+func TestTheLogMayLoseAListing(t *testing.T) {
+	d, a := newDeployment(t), archivetest.New(t)
+	d.archive, d.timing.noteEvery = a, 0
+	isListing, mayList := make(chan struct{}), make(chan struct{})
+	first, second := d.start(""), d.start("")
+	require.Equal(t, "1", first.call(create))
+	require.Equal(t, "1", first.call(bump))
+	a.Await(first.archiver)
+	first.kill()
+	second.kill()
+
+	a.BeforeList.Store(new(func() {
+		close(isListing)
+		<-mayList
+	}))
+	first = d.succeed(first.dir)
+	second = d.start(second.dir)
+	<-isListing
+	require.Equal(t, "2", first.call(bump))
+	synced := d.read(first.topic("log"))
+	remembered := d.at(chain.Batch, 1, func(chain.Record) fate { return delivered })
+	close(mayList)
+	<-remembered
+	d.idle(first, second)
+	first.kill()
+	second.kill()
+
+	d = d.with(synced)
+	d.archive = a
+	second = d.succeed(second.dir)
+	first = d.start(first.dir)
+	require.Equal(t, "3", first.call(bump))
+	require.Contains(t, first.log.String(), "it returns to its last change of data")
+	a.Await(second.archiver)
+	require.Equal(t, "4", a.Call(archive.Latest, 0, "", "Counter.Bump", "1"))
+	require.NoError(t, a.Faults())
 	require.Empty(t, a.Findings())
 }
 

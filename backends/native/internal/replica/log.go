@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
 	"github.com/stateful-entities/sfc/backends/internal/chain"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
@@ -161,7 +162,7 @@ func (n *node) take(offset int64, r chain.Record) error {
 		n.unstored.term = r.Data
 		n.earlier = cmp.Or(n.earlier, new(n.term))
 	}
-	batch, valid := n.state.Step(offset, r)
+	batch, valid := n.state.Step(offset, r, archiver.OnlyRemembers)
 	if batch != nil {
 		n.unstored.batches = append(n.unstored.batches, batch)
 	}
