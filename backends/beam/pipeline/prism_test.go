@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/time/rate"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
@@ -57,9 +58,11 @@ func TestSlowEntityLosesNoUpdate(t *testing.T) {
 	require.Equal(t, strconv.Itoa(n), string(ask("read", "Account.Balance", "a", "").Result))
 }
 
-var soak = flag.Duration("soak", 4*time.Minute, "how long TestMemoryStaysFlat works")
-
 // TestMemoryStaysFlat checks that the heap does not grow with the number of earlier requests.
+//
+// Most of the heap is the answers of the last one to two minutes, which app.forgetAnswers deletes at
+// each full minute. So both samples are taken half-way between two deletions, and the second one
+// follows requests that come no faster than before.
 func TestMemoryStaysFlat(t *testing.T) {
 	sample.Heavy(t)
 	ask := start(t, "--partitions=2", "--horizon=5s")
@@ -75,10 +78,12 @@ func TestMemoryStaysFlat(t *testing.T) {
 	}
 	var asked atomic.Int64
 	var asking sync.WaitGroup
-	end := time.Now().Add(*soak)
+	const first, second = 90 * time.Second, 210 * time.Second
+	end, pace := time.Now().Add(second), rate.NewLimiter(rate.Inf, clients)
 	for i := range clients {
 		asking.Go(func() {
 			for n := 0; time.Now().Before(end); n++ {
+				time.Sleep(pace.Reserve().Delay())
 				if r := ask(fmt.Sprint(i, "-", n), "Account.Deposit", fmt.Sprint("a", i), "[1]"); r.Err != nil && !strings.Contains(r.Err.Error(), "context") {
 					t.Errorf("%v", r.Err)
 					return
@@ -87,10 +92,11 @@ func TestMemoryStaysFlat(t *testing.T) {
 			}
 		})
 	}
-	time.Sleep(*soak / 2)
-	half, before := heap(), asked.Load()
+	time.Sleep(first)
+	early, before := heap(), asked.Load()
+	pace.SetLimit(rate.Limit(float64(before) / first.Seconds()))
 	asking.Wait()
-	full := heap()
-	t.Logf("%d bytes after %d requests, %d after %d", half, before, full, asked.Load())
-	require.Less(t, full, half+half/4+8<<20)
+	late := heap()
+	t.Logf("%d bytes after %d requests, %d after %d", early, before, late, asked.Load())
+	require.Less(t, late, early+early/4+8<<20)
 }
