@@ -140,7 +140,7 @@ type Archiver struct {
 
 	folder string // the location, unless it is in S3
 
-	former atomic.Pointer[formerFolder] // nil once it has been compared
+	closed atomic.Pointer[formerFolder] // the mirror's folder that was closed last
 
 	writer                  atomic.Pointer[Writer] // nil on a standby
 	spooled, failures, gaps atomic.Int64

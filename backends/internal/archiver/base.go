@@ -18,7 +18,6 @@ const (
 	basesPerRetention  = 7  // if there are commits
 	forcedPerRetention = 28 // bases after erasures, beyond the first forcedInARow
 	checksPerRetention = 28 // listings; at least one an hour
-	signsPerRetention  = 4  // commits of an idle writer that has a rival
 )
 
 const forcedInARow = 3
@@ -82,7 +81,7 @@ func (u *upload) renew(c *archive.Catalog, v archive.Coverage, now archive.Time)
 		return err
 	}
 	last := u.last().Time
-	if v.Rival != 0 && (last < v.Rival || now.Sub(last) > u.Retention/signsPerRetention) {
+	if v.Rival != 0 && (last < v.Rival || now.Sub(last) > u.Retention/archive.SignsPerRetention) {
 		u.w.mu.Lock()
 		err := u.touch()
 		u.w.mu.Unlock()

@@ -1,23 +1,40 @@
 // This file keeps a mirror from forgetting its archive when a snapshot replaces its data folder.
 //
-// The memory in a snapshot is that of another gateway, so the new folder begins without one. Suppose
-// that the archive is deleted just before. The new folder would write a base, and nobody would
-// learn that the last week is gone. So the next writer first makes the comparison that the former
-// folder would have made after a restart.
+// The memory in a snapshot is that of another gateway, so the new folder begins without one.
+// Suppose that the archive is deleted just before. The new folder would write a base, and nobody
+// would learn that the last week is gone. So the former folder leaves its memory in a file, and the
+// next writer first looks for the losses that the former folder would have found after a restart.
 
 package archiver
 
-import "github.com/stateful-entities/sfc/internal/data/archive"
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/internal/data/archive"
+)
+
+// formerFile is beside a mirror's data folder, and has a formerFolder as JSON.
+const formerFile = "archive-memory.v1"
 
 // A formerFolder is what a closed data folder would know at its next start.
 type formerFolder struct {
-	archive.View // without a clock
-	memory       archive.Memory
+	Lineage archive.Lineage `json:"lineage"`
+	Shipped uint64          `json:"shipped"`
+	Memory  archive.Memory  `json:"memory"`
+
+	path string // of its formerFile
 }
 
-// leaveMemory passes the memory of a mirror's folder to the next writer. The memory of an earlier
-// folder stays until it has been compared. The caller must hold r.mu.
-func (r *Recorder) leaveMemory() {
+func (r *Recorder) formerPath() string { return filepath.Join(filepath.Dir(r.db.Dir()), formerFile) }
+
+// noteClosed notes what a mirror's folder knows, for [Archiver.Abandon]. The caller must hold r.mu.
+func (r *Recorder) noteClosed() {
 	if r.a == nil || r.role != Mirror || r.db.Context().Err() != nil {
 		return
 	}
@@ -26,39 +43,110 @@ func (r *Recorder) leaveMemory() {
 		return
 	}
 	child := archive.Branch{First: r.stamp.Position + 1, Began: archive.Now(), After: r.stamp.Time}
-	r.a.former.CompareAndSwap(nil, &formerFolder{
-		View:   archive.View{Lineage: lineage.Fork(child), Shipped: max(r.stamp.Shipped, r.shipped.Load())},
-		memory: r.origin.memoryAfter(m, child, r.role).Memory,
+	r.a.closed.Store(&formerFolder{
+		Lineage: lineage.Fork(child),
+		Shipped: max(r.stamp.Shipped, r.shipped.Load()),
+		Memory:  r.origin.memoryAfter(m, child, r.role).Memory,
+		path:    r.formerPath(),
 	})
 }
 
-// compareFormer raises the losses that only a former folder can show.
+// Abandon must be called before a mirror removes the data folder that it has closed last. If the
+// memory of an earlier folder still waits for its comparison, Abandon keeps that memory.
+func (a *Archiver) Abandon() {
+	if a == nil {
+		return
+	}
+	f := a.closed.Swap(nil)
+	if f == nil {
+		return
+	}
+	if _, isWaiting := readFormer(f.path); isWaiting {
+		return
+	}
+	if err := f.write(); err != nil {
+		a.Log.Warn("the mirror forgets its archive, and may not notice objects that are lost by now", "error", err)
+	}
+}
+
+// write need not be atomic: after a crash within it, the data folder is still there.
+func (f *formerFolder) write() error {
+	file, err := os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	return errors.Join(json.NewEncoder(file).Encode(f), file.Sync(), file.Close())
+}
+
+// readFormer reads a formerFile, and reports whether it exists and is whole.
+func readFormer(path string) (f formerFolder, ok bool) {
+	text, _ := os.ReadFile(path) // An empty text is no JSON.
+	err := json.Unmarshal(text, &f)
+	f.path = path
+	return f, err == nil && f.Lineage.ID() != 0
+}
+
+// former returns the former folder whose memory waits for its comparison.
+func (u *upload) former() (_ formerFolder, ok bool) {
+	if u.w.r.role != Mirror {
+		return formerFolder{}, false
+	}
+	return readFormer(u.w.r.formerPath())
+}
+
+// compareFormer raises the losses that only a former folder can show, and then forgets that folder.
 func (u *upload) compareFormer() error {
-	former := u.former.Load()
-	if former == nil {
+	f, ok := u.former()
+	if !ok {
 		return nil
 	}
-	c, losses, err := u.listFormer(*former)
+	c, losses, err := u.listFormer(f)
 	if len(losses) > 0 { // The listing may have overlapped with the pruning of another writer.
-		c, losses, err = u.listFormer(*former)
+		c, losses, err = u.listFormer(f)
 	}
 	if err == nil {
 		err = u.raise(c, losses...)
 	}
-	if err == nil {
-		u.former.CompareAndSwap(former, nil)
+	if err != nil {
+		return err
 	}
-	return err
+	return os.RemoveAll(f.path)
 }
 
+// listFormer lists the archive without the timelines of the present folder. They have pruned
+// nothing yet, so they must not count as another mirror that explains a loss.
 func (u *upload) listFormer(f formerFolder) (*archive.Catalog, []archive.Finding, error) {
+	m, _ := u.w.recall()
+	isInherited := func(b archive.Branch) bool {
+		isFormer := f.Lineage.At(b.First) == b.ID // After a crash, the former folder may still be in use.
+		return b.First < m.Origin || isFormer
+	}
+	own := slices.DeleteFunc(slices.Clone(u.header.Branches), isInherited)
 	header := u.header
 	header.Lineage = f.Lineage
-	c, err := archive.Load(u.ctx, u.Store, header)
+	c, err := archive.Load(u.ctx, storeWithout{u.Store, own}, header)
 	if err != nil {
 		return nil, nil, err
 	}
-	f.Clock.Read = archive.Now()
-	_, losses := c.Compare(f.View, f.memory)
+	view := archive.View{Lineage: f.Lineage, Shipped: f.Shipped, Clock: archive.Clock{Read: archive.Now()}}
+	_, losses := c.Compare(view, f.Memory)
 	return c, losses, nil
+}
+
+// A storeWithout leaves the objects of some timelines out of its listings.
+type storeWithout struct {
+	archive.Store
+	timelines []archive.Branch
+}
+
+func (s storeWithout) List(ctx context.Context, f func(name string, size int64)) error {
+	hidden := map[string]bool{}
+	for _, b := range s.timelines {
+		hidden[b.ID.String()] = true
+	}
+	return s.Store.List(ctx, func(name string, size int64) {
+		if timeline, _, _ := strings.Cut(name, "/"); !hidden[timeline] {
+			f(name, size)
+		}
+	})
 }

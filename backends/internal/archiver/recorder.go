@@ -168,7 +168,7 @@ func (r *Recorder) Close() {
 			r.spool.drop(shipped)
 		}
 	}
-	r.leaveMemory()
+	r.noteClosed()
 	r.spool.cut()
 	r.spool.removing.Wait()
 }

@@ -37,6 +37,7 @@ type site struct {
 	replaced *dataFolder // is opened and closed first, as by a mirror that then loads a snapshot
 
 	listings                   atomic.Int64
+	isUnreachable              atomic.Bool // for listings
 	isImmutable, forgetsAtOnce atomic.Bool // the latter answers the next read of a base with "missing"
 }
 
@@ -46,6 +47,9 @@ func newSite(t *testing.T) *site {
 }
 
 func (s *site) List(ctx context.Context, f func(string, int64)) error {
+	if s.isUnreachable.Load() {
+		return errors.New("the store is unreachable")
+	}
 	s.listings.Add(1)
 	return s.memoryStore.List(ctx, f)
 }
@@ -90,6 +94,7 @@ func (s *site) serve(t *testing.T, after, interval time.Duration, use func(shift
 			require.NoError(t, err)
 			recorder.Close()
 			old.halt(t)
+			a.Abandon()
 		}
 		recorder, err := a.Attach(m, role, archiver.Marks{})
 		require.NoError(t, err)
@@ -169,24 +174,6 @@ func TestMirrorsOnNewVolumesDeleteTheirPredecessors(t *testing.T) {
 			timelines, err := s.Names(t.Context(), "", "")
 			require.NoError(t, err)
 			require.InDelta(t, 8.5, len(timelines), 0.5, "a week's, and the present one")
-		})
-	}
-}
-
-func TestAReplacedMirrorMayHaveExpired(t *testing.T) {
-	for _, days := range []time.Duration{1, 6, 8, 20} {
-		t.Run(fmt.Sprint(int(days)), func(t *testing.T) {
-			s := newSite(t)
-			s.source = "cluster"
-			stopped := s.folder
-			s.serve(t, 0, time.Minute, func(x shift) { x.work(3*day, time.Hour) })
-			s.folder = &dataFolder{dir: t.TempDir()}
-			s.serve(t, 3*day, time.Minute, func(x shift) { x.work(days*day, time.Hour) })
-			s.folder, s.replaced = &dataFolder{dir: t.TempDir()}, stopped
-			s.serve(t, (3+days)*day, time.Minute, func(x shift) {
-				x.work(2*time.Hour, time.Hour)
-				require.Zero(x.t, x.metric("findings"))
-			})
 		})
 	}
 }

@@ -177,11 +177,14 @@ func (u *upload) ship() error {
 	return nil
 }
 
-// createFolder creates the folder of the archive, unless the data folder has uploaded commits. Then
-// a missing folder usually means a disk that is not mounted.
+// createFolder creates the folder of the archive, unless the data folder or a former one has
+// uploaded commits. Then a missing folder usually means a disk that is not mounted.
 func (u *upload) createFolder() {
 	m, _ := u.w.recall()
-	if u.folder == "" || u.w.progress.get().shipped.Position >= m.Origin {
+	former, hasFormer := u.former()
+	hasShipped := u.w.progress.get().shipped.Position >= m.Origin
+	formerHasShipped := hasFormer && former.Shipped >= former.Memory.Origin
+	if u.folder == "" || hasShipped || formerHasShipped {
 		return
 	}
 	mkdir := os.MkdirAll

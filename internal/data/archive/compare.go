@@ -16,7 +16,8 @@ import (
 // base from a lost one, nor an abandoned history from the future of an outdated folder.
 //
 // Invariant: a writer stores its findings before it stores the memory of a listing, and stores that
-// memory before it deletes anything. So no crash hides a loss, and no deletion looks like a loss.
+// memory before it deletes anything. So no crash hides a loss, and no deletion looks like a loss
+// unless a replicated log loses the batch with the memory.
 type Memory struct {
 	// Origin is the first position of the folder's own: after a restore, or in a new folder.
 	Origin uint64 `json:"origin"`
@@ -214,7 +215,10 @@ func (c *Catalog) floor(own *Timeline, history []piece, m Memory, clock Clock) u
 	floor, from := m.Floor, clock.Trusted().Add(-own.Header.Retention)
 	if own.Header.Source != "" { // Other mirrors run while this one is stopped, and may abandon it.
 		from = clock.Read.Add(-own.Header.Retention)
-		if m.Clock.Read <= from {
+		// They count from its last commit, which may precede its last listing by up to a third
+		// of the retention: the time between two signs of life, and that between two listings.
+		lastCommit := m.Clock.Read.Add(-own.Header.Retention / (SignsPerRetention - 1))
+		if lastCommit <= from {
 			floor = max(floor, own.First+1)
 		}
 	}

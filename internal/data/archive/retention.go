@@ -72,6 +72,9 @@ func (c *Catalog) rival(t *Timeline) (began Time) {
 	return began
 }
 
+// SignsPerRetention is how often an idle writer that has a rival must commit, as a sign of life.
+const SignsPerRetention = 4
+
 // Prune deletes the objects that have expired, for the writer of a timeline, which must not be uploading a base.
 //
 // Each history keeps its newest whole base that is older than its own retention, and all that follows. So it never loses its last base.

@@ -49,6 +49,7 @@ func (m *Mirror) openFolder() (*replica, error) {
 
 // removeFolder removes the data folder, unless another process has it open.
 func (m *Mirror) removeFolder() error {
+	m.o.Archiver.Abandon()
 	if err := storage.Remove(m.folder()); err != nil {
 		return err
 	}
