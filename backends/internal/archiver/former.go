@@ -98,7 +98,7 @@ func (u *upload) former() (_ formerFolder, ok bool) {
 func (u *upload) compareFormer() error {
 	f, ok := u.former()
 	if !ok {
-		return nil
+		return u.dropDamaged(f.path)
 	}
 	c, losses, err := u.listFormer(f)
 	if len(losses) > 0 { // The listing may have overlapped with the pruning of another writer.
@@ -111,6 +111,15 @@ func (u *upload) compareFormer() error {
 		return err
 	}
 	return os.RemoveAll(f.path)
+}
+
+// dropDamaged removes a formerFile that cannot be read, if there is one.
+func (u *upload) dropDamaged(path string) error {
+	if _, err := os.Stat(path); err != nil {
+		return nil
+	}
+	u.Log.Warn("the memory of the mirror's former folder is damaged, so the mirror may not notice lost objects", "file", path)
+	return os.RemoveAll(path)
 }
 
 // listFormer lists the archive without the timelines of the present folder. They have pruned

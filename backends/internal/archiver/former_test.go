@@ -4,8 +4,10 @@ package archiver_test
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -44,6 +46,26 @@ func TestAReplacedMirrorNoticesALoss(t *testing.T) {
 			require.NoFileExists(t, filepath.Join(filepath.Dir(s.folder.dir), "archive-memory.v1"))
 		})
 	}
+}
+
+func TestADamagedMemoryIsRemoved(t *testing.T) {
+	s := newMirrorSite(t)
+	file := filepath.Join(filepath.Dir(s.folder.dir), "archive-memory.v1")
+	require.NoError(t, os.WriteFile(file, []byte("{"), 0o600))
+	s.requireFindings(t, 3*day, 0)
+	require.NoFileExists(t, file)
+}
+
+func TestAStopWithinTheRetentionExplainsNoLoss(t *testing.T) {
+	s := newMirrorSite(t)
+	lost, stopped := slices.Collect(maps.Keys(s.objects)), s.folder
+	s.folder = &dataFolder{dir: t.TempDir()}
+	s.serve(t, 3*day, time.Minute, func(x shift) { x.work(time.Hour, time.Hour) })
+	for _, name := range lost {
+		delete(s.objects, name)
+	}
+	s.folder = stopped
+	s.requireFindings(t, 9*day, 1)
 }
 
 func TestAnAbandonedFolderMayGoOn(t *testing.T) {

@@ -215,10 +215,7 @@ func (c *Catalog) floor(own *Timeline, history []piece, m Memory, clock Clock) u
 	floor, from := m.Floor, clock.Trusted().Add(-own.Header.Retention)
 	if own.Header.Source != "" { // Other mirrors run while this one is stopped, and may abandon it.
 		from = clock.Read.Add(-own.Header.Retention)
-		// They count from its last commit, which may precede its last listing by up to a third
-		// of the retention: the time between two signs of life, and that between two listings.
-		lastCommit := m.Clock.Read.Add(-own.Header.Retention / (SignsPerRetention - 1))
-		if lastCommit <= from {
+		if own.lastSign(m.Clock.Read) <= from {
 			floor = max(floor, own.First+1)
 		}
 	}
@@ -228,6 +225,19 @@ func (c *Catalog) floor(own *Timeline, history []piece, m Memory, clock Clock) u
 		}
 	}
 	return floor
+}
+
+// lastSign returns the time from which other mirrors count the silence of t, given that of its last
+// listing. That is the last commit before its stop. While a writer runs and has a rival, its last
+// commit is at most a third of the retention old: the time between two signs, and one more listing.
+func (t *Timeline) lastSign(listed Time) Time {
+	last := listed
+	for a := range t.ancestry() {
+		if a.Began > listed {
+			last = min(last, a.After)
+		}
+	}
+	return max(last, listed.Add(-t.Header.Retention/(SignsPerRetention-1)))
 }
 
 // holes returns the positions up to shipped at which the history of t lacks an object, each with
