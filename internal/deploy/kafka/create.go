@@ -202,16 +202,22 @@ func (c *Client) configOf(resource sarama.ConfigResourceType, name string) (prop
 	return s, err
 }
 
-// entriesOf is like configOf, with the sources of the settings.
+// entriesOf is like configOf, with the sources of the settings. A topic must exist. The broker that
+// answers may learn of a new topic later than other brokers, so entriesOf waits for that broker.
 func (c *Client) entriesOf(resource sarama.ConfigResourceType, name string) ([]sarama.ConfigEntry, error) {
-	results, err := c.admin.DescribeConfigs([]*sarama.ConfigResource{{Type: resource, Name: name}}, sarama.DescribeConfigsOptions{})
-	if err != nil || len(results) == 0 {
-		return nil, err
+	for end := time.Now().Add(newTopicDelay); ; time.Sleep(100 * time.Millisecond) {
+		results, err := c.admin.DescribeConfigs([]*sarama.ConfigResource{{Type: resource, Name: name}}, sarama.DescribeConfigsOptions{})
+		if err != nil || len(results) == 0 {
+			return nil, err
+		}
+		code := results[0].ErrorCode
+		if code == sarama.ErrNoError {
+			return results[0].Configs, nil
+		}
+		if code != sarama.ErrUnknownTopicOrPartition || time.Now().After(end) {
+			return nil, code
+		}
 	}
-	if code := results[0].ErrorCode; code != sarama.ErrNoError {
-		return nil, code
-	}
-	return results[0].Configs, nil
 }
 
 // number returns the value of a numeric setting, or otherwise if there is none.

@@ -200,3 +200,16 @@ func TestSegmentsAreBounded(t *testing.T) {
 	require.Contains(t, log.String(), `topic=managed want="segment.bytes=33554432"`)
 	require.Contains(t, log.String(), `topic=managed want="segment.ms=3600000"`)
 }
+
+func TestSettingsAreCheckedOnABrokerThatLags(t *testing.T) {
+	b, c, _ := cluster(t, 3, 0)
+	require.NoError(t, c.Create(1, "a"))
+	for range 3 { // Each control answers one request.
+		b.ControlKey(kmsg.DescribeConfigs.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) { //nolint:staticcheck // the library's signature
+			response := r.ResponseKind().(*kmsg.DescribeConfigsResponse)
+			response.Resources = []kmsg.DescribeConfigsResponseResource{{ErrorCode: int16(sarama.ErrUnknownTopicOrPartition), ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "a"}}
+			return response, nil, true
+		})
+	}
+	require.ErrorContains(t, c.CreateCompacted(1, "a"), `topic "a" has cleanup.policy=delete`)
+}

@@ -56,9 +56,12 @@ func (c *Client) CreateCompacted(partitions int, topics ...string) error {
 	return c.create(partitions, compacted, topics)
 }
 
+// newTopicDelay bounds the time until all brokers know a new topic.
+const newTopicDelay = 30 * time.Second
+
 // await waits until the brokers know topics that were just created. In a busy cluster this takes seconds.
 func (c *Client) await(topics []string) error {
-	for end := time.Now().Add(30 * time.Second); ; {
+	for end := time.Now().Add(newTopicDelay); ; {
 		err := c.client.RefreshMetadata(topics...) // pauses between its attempts
 		unknown := errors.Is(err, sarama.ErrUnknownTopicOrPartition) || errors.Is(err, sarama.ErrLeaderNotAvailable)
 		if !unknown || time.Now().After(end) {
