@@ -20,10 +20,7 @@ func (u *upload) compare(shipped uint64) (*archive.Catalog, error) {
 	var l listing
 	err := u.compareFormer()
 	if err == nil {
-		l, err = u.list(shipped, m, began)
-	}
-	if len(l.found) > 0 { // The listing may have overlapped with the pruning of another writer.
-		l, err = u.list(shipped, m, began)
+		l, err = confirmed(func() (listing, error) { return u.list(shipped, m, began) })
 	}
 	if errors.Is(err, archive.ErrNoFolder) {
 		u.findings.Store(1)
@@ -53,6 +50,16 @@ type listing struct {
 	memory archive.Memory // for the next comparison
 	found  []archive.Finding
 	forks  map[archive.ID]archive.ID // see upload.forks
+}
+
+// confirmed calls list, and calls it again if the listing has findings, because the listing may
+// have overlapped with the pruning of another writer.
+func confirmed(list func() (listing, error)) (listing, error) {
+	l, err := list()
+	if len(l.found) > 0 {
+		return list()
+	}
+	return l, err
 }
 
 // list compares a listing with the memory m, whose clock was read at the time began.

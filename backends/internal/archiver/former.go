@@ -11,6 +11,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -61,10 +63,11 @@ func (a *Archiver) Abandon() {
 	if f == nil {
 		return
 	}
-	if _, isWaiting := readFormer(f.path); isWaiting {
-		return
+	_, err := readFormer(f.path)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errDamaged) {
+		err = f.write()
 	}
-	if err := f.write(); err != nil {
+	if err != nil {
 		a.Log.Warn("the mirror forgets its archive, and may not notice objects that are lost by now", "error", err)
 	}
 }
@@ -78,53 +81,60 @@ func (f *formerFolder) write() error {
 	return errors.Join(json.NewEncoder(file).Encode(f), file.Sync(), file.Close())
 }
 
-// readFormer reads a formerFile, and reports whether it exists and is whole.
-func readFormer(path string) (f formerFolder, ok bool) {
-	text, _ := os.ReadFile(path) // An empty text is no JSON.
-	err := json.Unmarshal(text, &f)
+var errDamaged = errors.New("the file is damaged")
+
+// readFormer reads a formerFile. It returns errDamaged only for a text that it has read whole.
+func readFormer(path string) (f formerFolder, err error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return f, err
+	}
+	if json.Unmarshal(text, &f) != nil || f.Lineage.ID() == 0 {
+		return formerFolder{}, errDamaged
+	}
 	f.path = path
-	return f, err == nil && f.Lineage.ID() != 0
+	return f, nil
 }
 
-// former returns the former folder whose memory waits for its comparison.
-func (u *upload) former() (_ formerFolder, ok bool) {
+// former returns the former folder whose memory waits for its comparison, or nil if there is none.
+// It removes a damaged formerFile.
+func (u *upload) former() (*formerFolder, error) {
 	if u.w.r.role != Mirror {
-		return formerFolder{}, false
+		return nil, nil
 	}
-	return readFormer(u.w.r.formerPath())
+	path := u.w.r.formerPath()
+	f, err := readFormer(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, nil
+	case errors.Is(err, errDamaged):
+		u.Log.Warn("the memory of the mirror's former folder is damaged, so the mirror may not notice lost objects", "file", path)
+		return nil, os.Remove(path)
+	case err != nil:
+		return nil, fmt.Errorf("the memory of the mirror's former folder: %w", err)
+	}
+	return &f, nil
 }
 
 // compareFormer raises the losses that only a former folder can show, and then forgets that folder.
 func (u *upload) compareFormer() error {
-	f, ok := u.former()
-	if !ok {
-		return u.dropDamaged(f.path)
+	f, err := u.former()
+	if f == nil {
+		return err
 	}
-	c, losses, err := u.listFormer(f)
-	if len(losses) > 0 { // The listing may have overlapped with the pruning of another writer.
-		c, losses, err = u.listFormer(f)
-	}
-	if err == nil {
-		err = u.raise(c, losses...)
-	}
+	l, err := confirmed(func() (listing, error) { return u.listFormer(f) })
 	if err != nil {
+		return err
+	}
+	if err := u.raise(l.Catalog, l.found...); err != nil {
 		return err
 	}
 	return os.RemoveAll(f.path)
 }
 
-// dropDamaged removes a formerFile that cannot be read, if there is one.
-func (u *upload) dropDamaged(path string) error {
-	if _, err := os.Stat(path); err != nil {
-		return nil
-	}
-	u.Log.Warn("the memory of the mirror's former folder is damaged, so the mirror may not notice lost objects", "file", path)
-	return os.RemoveAll(path)
-}
-
 // listFormer lists the archive without the timelines of the present folder. They have pruned
 // nothing yet, so they must not count as another mirror that explains a loss.
-func (u *upload) listFormer(f formerFolder) (*archive.Catalog, []archive.Finding, error) {
+func (u *upload) listFormer(f *formerFolder) (listing, error) {
 	m, _ := u.w.recall()
 	isInherited := func(b archive.Branch) bool {
 		isFormer := f.Lineage.At(b.First) == b.ID // After a crash, the former folder may still be in use.
@@ -135,11 +145,11 @@ func (u *upload) listFormer(f formerFolder) (*archive.Catalog, []archive.Finding
 	header.Lineage = f.Lineage
 	c, err := archive.Load(u.ctx, storeWithout{u.Store, own}, header)
 	if err != nil {
-		return nil, nil, err
+		return listing{}, err
 	}
 	view := archive.View{Lineage: f.Lineage, Shipped: f.Shipped, Clock: archive.Clock{Read: archive.Now()}}
 	_, losses := c.Compare(view, f.Memory)
-	return c, losses, nil
+	return listing{Catalog: c, found: losses}, nil
 }
 
 // A storeWithout leaves the objects of some timelines out of its listings.

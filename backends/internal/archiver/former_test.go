@@ -56,6 +56,14 @@ func TestADamagedMemoryIsRemoved(t *testing.T) {
 	require.NoFileExists(t, file)
 }
 
+func TestAnUnreadableMemoryIsKept(t *testing.T) {
+	s := newMirrorSite(t)
+	file := filepath.Join(filepath.Dir(s.folder.dir), "archive-memory.v1")
+	require.NoError(t, os.Mkdir(file, 0o700)) // Reading a folder fails, also for root.
+	s.requireFindings(t, 3*day, 0)
+	require.DirExists(t, file)
+}
+
 func TestAStopWithinTheRetentionExplainsNoLoss(t *testing.T) {
 	s := newMirrorSite(t)
 	lost, stopped := slices.Collect(maps.Keys(s.objects)), s.folder

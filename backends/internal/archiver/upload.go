@@ -181,9 +181,12 @@ func (u *upload) ship() error {
 // uploaded commits. Then a missing folder usually means a disk that is not mounted.
 func (u *upload) createFolder() {
 	m, _ := u.w.recall()
-	former, hasFormer := u.former()
+	former, err := u.former()
+	if err != nil { // The next comparison reports the error.
+		return
+	}
 	hasShipped := u.w.progress.get().shipped.Position >= m.Origin
-	formerHasShipped := hasFormer && former.Shipped >= former.Memory.Origin
+	formerHasShipped := former != nil && former.Shipped >= former.Memory.Origin
 	if u.folder == "" || hasShipped || formerHasShipped {
 		return
 	}
