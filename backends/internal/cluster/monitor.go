@@ -152,16 +152,23 @@ func (m *monitor) outage() error {
 	return m.down
 }
 
-// recovered waits until the monitor has noticed that the engine answers, but at most for two probes: the first may be older than that.
+// recovered waits until the monitor has the result of a probe that has begun after the call. An
+// older probe may still be under way, and fail because a restore has skipped it.
 func (m *monitor) recovered() {
 	for range 2 {
 		m.mu.Lock()
-		down, next := m.down, m.next
+		next := m.next
 		m.mu.Unlock()
-		if down == nil {
-			return
-		}
+		m.ask()
 		wait(context.Background(), next, 2*probeTimeout)
+	}
+}
+
+// ask makes the next probe begin without its usual delay.
+func (m *monitor) ask() {
+	select {
+	case m.asked <- struct{}{}:
+	default:
 	}
 }
 
@@ -182,10 +189,7 @@ func (a *App) CheckEngine(ctx context.Context) error {
 			return errors.New(state.Refusal(false).Message)
 		}
 	}
-	select {
-	case m.asked <- struct{}{}:
-	default:
-	}
+	m.ask()
 	select {
 	case <-next:
 		return m.outage()
