@@ -40,6 +40,7 @@ func (u *upload) maintain() error {
 	shipping := u.ship() // if the store is full, pruning may help
 	shipped := u.w.progress.get().shipped.Position
 	before, _ := u.w.recall()
+	uncompared := u.compareFormer() // An error only stops the pruning.
 	c, err := u.compare(shipped)
 	isStopped := errors.Is(err, errStopped)
 	if err != nil && !isStopped {
@@ -57,7 +58,7 @@ func (u *upload) maintain() error {
 	if v.Last == 0 && len(before.Bases) > 0 {
 		u.countGap()
 	}
-	if !isStopped {
+	if !isStopped && uncompared == nil {
 		u.prune(c) // a store that forbids deletions still gets bases
 	}
 	if shipping != nil {
@@ -67,7 +68,7 @@ func (u *upload) maintain() error {
 	if errors.Is(err, errStopped) {
 		return nil
 	}
-	return err
+	return errors.Join(err, uncompared)
 }
 
 // renew writes a base if one is due, reads the newest base back, and shows rivals that the writer

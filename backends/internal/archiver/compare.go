@@ -17,11 +17,7 @@ import (
 // result has the commits up to shipped, unless they are lost.
 func (u *upload) compare(shipped uint64) (*archive.Catalog, error) {
 	m, began := u.w.recall()
-	var l listing
-	err := u.compareFormer()
-	if err == nil {
-		l, err = confirmed(func() (listing, error) { return u.list(shipped, m, began) })
-	}
+	l, err := confirmed(func() (listing, error) { return u.list(shipped, m, began) })
 	if errors.Is(err, archive.ErrNoFolder) {
 		u.findings.Store(1)
 		u.alarm.Do(func() { u.Log.Error("nothing is archived", "error", archive.ErrNoFolder) })

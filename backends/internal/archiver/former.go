@@ -29,6 +29,8 @@ type formerFolder struct {
 	Lineage archive.Lineage `json:"lineage"`
 	Shipped uint64          `json:"shipped"`
 	Memory  archive.Memory  `json:"memory"`
+	// Later has the timelines of the folders that were replaced while this one waited for its comparison.
+	Later []archive.Branch `json:"later,omitempty"`
 
 	path string // of its formerFile
 }
@@ -63,22 +65,39 @@ func (a *Archiver) Abandon() {
 	if f == nil {
 		return
 	}
-	_, err := readFormer(f.path)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errDamaged) {
+	earlier, err := readFormer(f.path)
+	switch {
+	case err == nil:
+		earlier.Later = append(earlier.Later, earlier.successors(f.Lineage, f.Memory.Origin)...)
+		err = earlier.write()
+	case errors.Is(err, fs.ErrNotExist) || errors.Is(err, errDamaged):
 		err = f.write()
 	}
 	if err != nil {
-		a.Log.Warn("the mirror forgets its archive, and may not notice objects that are lost by now", "error", err)
+		a.Log.Warn("the memory of the mirror's replaced folder cannot be kept, so the mirror may not notice objects that are lost by now", "error", err)
 	}
 }
 
-// write need not be atomic: after a crash within it, the data folder is still there.
+// write replaces the file atomically.
 func (f *formerFolder) write() error {
-	file, err := os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	file, err := os.OpenFile(f.path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
-	return errors.Join(json.NewEncoder(file).Encode(f), file.Sync(), file.Close())
+	if err := errors.Join(json.NewEncoder(file).Encode(f), file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	return os.Rename(file.Name(), f.path)
+}
+
+// successors returns the timelines of a later folder, given its lineage and its first own position.
+// They have pruned nothing while f has waited, so they must not count as another mirror that explains
+// a loss.
+func (f *formerFolder) successors(l archive.Lineage, origin uint64) []archive.Branch {
+	return slices.DeleteFunc(slices.Clone(l.Branches), func(b archive.Branch) bool {
+		isFormer := f.Lineage.At(b.First) == b.ID // After a crash, the former folder may still be in use.
+		return b.First < origin || isFormer
+	})
 }
 
 var errDamaged = errors.New("the file is damaged")
@@ -111,7 +130,7 @@ func (u *upload) former() (*formerFolder, error) {
 		u.Log.Warn("the memory of the mirror's former folder is damaged, so the mirror may not notice lost objects", "file", path)
 		return nil, os.Remove(path)
 	case err != nil:
-		return nil, fmt.Errorf("the memory of the mirror's former folder: %w", err)
+		return nil, fmt.Errorf("nothing is pruned until the memory of the mirror's former folder is read: make the file readable, or delete it (%w)", err)
 	}
 	return &f, nil
 }
@@ -132,15 +151,10 @@ func (u *upload) compareFormer() error {
 	return os.RemoveAll(f.path)
 }
 
-// listFormer lists the archive without the timelines of the present folder. They have pruned
-// nothing yet, so they must not count as another mirror that explains a loss.
+// listFormer lists the archive without the timelines of the folders after f.
 func (u *upload) listFormer(f *formerFolder) (listing, error) {
 	m, _ := u.w.recall()
-	isInherited := func(b archive.Branch) bool {
-		isFormer := f.Lineage.At(b.First) == b.ID // After a crash, the former folder may still be in use.
-		return b.First < m.Origin || isFormer
-	}
-	own := slices.DeleteFunc(slices.Clone(u.header.Branches), isInherited)
+	own := slices.Concat(f.Later, f.successors(u.header.Lineage, m.Origin))
 	header := u.header
 	header.Lineage = f.Lineage
 	c, err := archive.Load(u.ctx, storeWithout{u.Store, own}, header)

@@ -60,8 +60,30 @@ func TestAnUnreadableMemoryIsKept(t *testing.T) {
 	s := newMirrorSite(t)
 	file := filepath.Join(filepath.Dir(s.folder.dir), "archive-memory.v1")
 	require.NoError(t, os.Mkdir(file, 0o700)) // Reading a folder fails, also for root.
-	s.requireFindings(t, 3*day, 0)
+	s.folder = &dataFolder{dir: filepath.Join(filepath.Dir(file), "new")}
+	s.serve(t, 3*day, time.Minute, func(x shift) {
+		x.work(2*time.Hour, time.Hour)
+		require.Zero(x.t, x.metric("lag_seconds"), "the new folder has a base")
+		require.Positive(x.t, x.metric("failures_total"))
+	})
 	require.DirExists(t, file)
+}
+
+func TestTwoReplacementsHideNoLoss(t *testing.T) {
+	for name, want := range map[string]float64{"whole": 0, "lost": 1} {
+		t.Run(name, func(t *testing.T) {
+			s := newMirrorSite(t)
+			if want == 1 {
+				clear(s.objects)
+			}
+			s.folder, s.replaced = &dataFolder{dir: t.TempDir()}, s.folder
+			s.isUnreachable.Store(true)
+			s.requireFindings(t, 12*day, 0)
+			s.isUnreachable.Store(false)
+			s.folder, s.replaced = &dataFolder{dir: t.TempDir()}, s.folder
+			s.requireFindings(t, 13*day, want)
+		})
+	}
 }
 
 func TestAStopWithinTheRetentionExplainsNoLoss(t *testing.T) {

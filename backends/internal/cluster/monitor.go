@@ -160,7 +160,7 @@ func (m *monitor) recovered() {
 		next := m.next
 		m.mu.Unlock()
 		m.ask()
-		wait(context.Background(), next, 2*probeTimeout)
+		wait(context.Background(), next, 3*probeTimeout+2*m.Delay) // longer than a probe with its diagnosis
 	}
 }
 

@@ -16,13 +16,13 @@ import (
 func TestAProbeFromBeforeAnOperationDoesNotCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		isFirst := true
-		m := &monitor{MonitorOptions: MonitorOptions{Log: slog.New(slog.DiscardHandler)}, asked: make(chan struct{}, 1), next: make(chan struct{})}
+		m := &monitor{MonitorOptions: MonitorOptions{Delay: 10 * time.Second, Log: slog.New(slog.DiscardHandler)}, asked: make(chan struct{}, 1), next: make(chan struct{})}
 		m.probe = func(context.Context) error {
 			if !isFirst {
 				return nil
 			}
 			isFirst = false
-			time.Sleep(probeTimeout)
+			time.Sleep(2*probeTimeout + 2*m.Delay)
 			return errors.New("the operation has skipped the probe")
 		}
 		a := &App{monitor: m}

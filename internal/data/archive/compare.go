@@ -227,9 +227,10 @@ func (c *Catalog) floor(own *Timeline, history []piece, m Memory, clock Clock) u
 	return floor
 }
 
-// lastSign returns the time from which other mirrors count the silence of t, given that of its last
-// listing. That is the last commit before its stop. While a writer runs and has a rival, its last
-// commit is at most a third of the retention old: the time between two signs, and one more listing.
+// lastSign returns the time from which other mirrors count the silence of t: its last commit before
+// its stop, but not later than listed, the time of its last listing. While a writer runs and has a
+// rival, its last commit is at most a third of the retention old: the time between two signs, and one
+// more listing.
 func (t *Timeline) lastSign(listed Time) Time {
 	last := listed
 	for a := range t.ancestry() {

@@ -202,8 +202,8 @@ func (c *Client) configOf(resource sarama.ConfigResourceType, name string) (prop
 	return s, err
 }
 
-// entriesOf is like configOf, with the sources of the settings. A topic must exist. The broker that
-// answers may learn of a new topic later than other brokers, so entriesOf waits for that broker.
+// entriesOf is like configOf, with the sources of the settings. The broker that answers may learn
+// of a new topic later than other brokers. So for an unknown topic, entriesOf fails only after newTopicDelay.
 func (c *Client) entriesOf(resource sarama.ConfigResourceType, name string) ([]sarama.ConfigEntry, error) {
 	for end := time.Now().Add(newTopicDelay); ; time.Sleep(100 * time.Millisecond) {
 		results, err := c.admin.DescribeConfigs([]*sarama.ConfigResource{{Type: resource, Name: name}}, sarama.DescribeConfigsOptions{})
