@@ -13,6 +13,7 @@ import (
 
 	"github.com/IBM/sarama"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 	"github.com/stateful-entities/sfc/internal/testing/sample"
@@ -121,6 +122,33 @@ func TestCrashedHostDoesNotBlockTheLog(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, crashed.Close())
 	require.Empty(t, cellsOf(t, h.host(0).byNumber[0]))
+}
+
+func TestTwoHostsTakeOverFromOne(t *testing.T) {
+	h := withoutOwners(t, 2, nil)
+	defer h.close()
+	for range 5 {
+		old := h.host(0, 1)
+		c := sarama.NewConfig()
+		c.Producer.Idempotent, c.Producer.RequiredAcks, c.Producer.Return.Successes, c.Net.MaxOpenRequests = true, sarama.WaitForAll, true, 1
+		c.Version, c.Producer.Transaction.ID, c.Producer.Transaction.Timeout = sarama.V3_0_0_0, old.id, 15*time.Minute
+		open, err := sarama.NewSyncProducer(h.brokers, c)
+		require.NoError(t, err)
+		require.NoError(t, open.BeginTxn())
+		_, _, err = open.SendMessage(&sarama.ProducerMessage{Topic: h.options.Names.Log, Key: sarama.StringEncoder(keyValue + "Account/a"), Value: sarama.StringEncoder("x")})
+		require.NoError(t, err)
+		hosts := []*Host{h.host(), h.host()}
+		var opening errgroup.Group
+		for number, host := range hosts {
+			opening.Go(func() error { return host.Open(number, Progress{}) })
+		}
+		require.NoError(t, opening.Wait())
+		require.Error(t, open.CommitTxn())
+		_ = open.Close() // it may say that it was fenced
+		for number, host := range hosts {
+			require.Empty(t, cellsOf(t, host.byNumber[number]))
+		}
+	}
 }
 
 // A host learns that a shard has moved only from being fenced.

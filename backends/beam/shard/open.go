@@ -109,12 +109,15 @@ func (o Options) current() error {
 }
 
 // connect returns a producer with the given transactional id, and fences the previous one.
-func (o Options) connect(id string) (*kafka.Writer, error) {
+func (o Options) connect(id string) (*kafka.Writer, error) { return o.Kafka.Writer(id, o.written()...) }
+
+// written returns the topics to which producers write.
+func (o Options) written() []string {
 	written := o.Names.written()
 	if c := o.Topics.Control; c != nil && c.Epoch() != 0 {
 		written = append(written, o.Topics.Feed)
 	}
-	return o.Kafka.Writer(id, written...)
+	return written
 }
 
 func (s *Shard) isMark(r kafka.Record) bool {
@@ -215,12 +218,9 @@ func (f *fenced) add(o Options, id string) error {
 	if f.ids[id] {
 		return nil
 	}
-	w, err := o.connect(id)
-	if err != nil {
-		return err
-	}
-	f.ids[id] = true
-	return w.Close()
+	err := o.Kafka.Fence(id, o.written()...) // The host's other shards may have other new owners.
+	f.ids[id] = err == nil
+	return err
 }
 
 // add makes s take part in the turns of h. own is the producer with the shard's id.
