@@ -43,7 +43,7 @@ var rules = []rule{
 	{"internal/workflow/callee", []string{"ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
 	{"backends/process", []string{"", "ir", "runner", "internal/workflow/page", "internal/http/api", "internal/workflow/track", "internal/workflow/dump", "internal/deploy/option"}}, // what runs requests does not import the HTTP server
-	{"backends/storage", []string{"", "ir", "runner", "internal", "backends/process", "backends/internal/archiver", "backends/internal/collect", "backends/internal/rollback", "backends/internal/standby", "backends/internal/tracker"}},
+	{"backends/storage", []string{"", "ir", "runner", "internal", "backends/process", "backends/internal/archiver", "backends/internal/collect", "backends/internal/mirrordb", "backends/internal/rollback", "backends/internal/standby", "backends/internal/tracker"}},
 	{"backends/storage/internal/database", []string{"runner/execution", "internal/base/folder", "backends/internal/openfiles", "internal/base/scratch"}},
 	{"backends/gateway/where", []string{"", "runner", "internal/query"}},
 	{"internal/query", []string{"", "ir", "runner", "internal/http/api", "internal/base/near", "internal/compile/irjson"}},
@@ -55,7 +55,7 @@ var rules = []rule{
 	{"backends/gateway", []string{"", "ir", "runner", "internal/http/api", "internal/base/near", "internal/compile/irjson", "internal/data/backup", "internal/base/folder", "internal/base/scratch", "backends/internal/openfiles", "internal/base/textfile", "internal/deploy/option", "internal/workflow/upgrade", "internal/workflow/track", "internal/workflow/called", "internal/workflow/callee", "internal/base/logging", "internal/http/webhook", "backends/gateway", "backends/internal/standby", "backends/internal/tracker", "backends/internal/ballast"}},
 	{"backends/gateway/kafka", []string{"", "runner", "internal/http/api", "internal/deploy/kafka", "internal/deploy/topics", "internal/http/webhook", "backends/gateway", "backends/internal"}},
 	{"backends/internal/cluster/mirror", []string{"", "ir", "runner", "internal", "backends/internal", "backends/process", "backends/storage"}},
-	{"backends/internal/cluster/leader", []string{"", "runner", "internal", "backends/internal/feed", "backends/process", "backends/storage"}},
+	{"backends/internal/cluster/leader", []string{"", "runner", "internal", "backends/internal/feed", "backends/internal/mirrordb", "backends/process", "backends/storage"}},
 	{"backends/internal/cluster/flink", []string{"internal/deploy"}},
 	// The layers of internal, from the lowest. A folder directly in internal has no rule, so a new
 	// package must join a layer.

@@ -213,6 +213,11 @@ func (s *view) eachOutside(f func(*process.Process)) error {
 // Due returns the processes whose calls are due; see process.Store.
 func (e *Engine) Due(now time.Time, limit int) (list []*process.Process, next time.Time, err error) {
 	e.lagging.collect()
+	return e.dueExcept(now, func(id uint64) bool { return e.lagging.get(id) != nil }, func(length int) bool { return length == limit })
+}
+
+// dueExcept implements [mirrordb.DB].
+func (e *Engine) dueExcept(now time.Time, skip func(uint64) bool, isFull func(int) bool) (list []*process.Process, next time.Time, err error) {
 	from := e.firstDue.take()
 	err = e.view(context.Background(), func(s *view) error {
 		return s.scan(dueKey(from, 0), []byte{prefixDue + 1}, func(key, _ []byte) (bool, error) {
@@ -223,10 +228,10 @@ func (e *Engine) Due(now time.Time, limit int) (list []*process.Process, next ti
 			if len(list) == 0 {
 				e.firstDue.lower(due)
 			}
-			if e.lagging.get(id) != nil {
+			if skip(id) {
 				return true, nil
 			}
-			if next = due; due.After(now) || len(list) == limit {
+			if next = due; due.After(now) || isFull(len(list)) {
 				return false, nil
 			}
 			next = time.Time{}

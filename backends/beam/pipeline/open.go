@@ -111,6 +111,9 @@ func (a *app) createTopics() error {
 			s.Partitions = min((s.Partitions+tasks-1)/tasks*tasks, topics.MaxPartitions) // the same number for each task
 		}
 	}
+	if err := a.Client.Create(a.settings.ResponsePartitions(), a.names.Answers); err != nil {
+		return err
+	}
 	if err := a.names.Create(a.Client, a.settings.Partitions); err != nil {
 		return err
 	}

@@ -26,8 +26,8 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// Names are the names of a program's topics. The topic Generations has a single partition. Each other topic has one
-// partition for each shard.
+// Names are the names of a program's topics. The topic Generations has a single partition, and Answers has any
+// number. Each other topic has one partition for each shard.
 type Names struct {
 	Requests    string // requests, with the key of their address
 	Messages    string // messages between shards
@@ -59,7 +59,7 @@ func (n Names) Create(c *kafka.Client, shards int) error {
 	if err != nil {
 		return err
 	}
-	for _, topic := range []string{n.Requests, n.Messages, n.Answers, n.DeadLetters, n.Log, n.Changes} {
+	for _, topic := range []string{n.Requests, n.Messages, n.DeadLetters, n.Log, n.Changes} {
 		if there, e := c.Partitions(topic); err == nil && (e != nil || there != shards) {
 			err = errors.Join(e, fmt.Errorf("topic %q has %d partitions, and cannot have others: say --partitions=%d", topic, there, there))
 		}

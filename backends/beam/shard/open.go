@@ -54,12 +54,16 @@ func (h *Host) Open(number int, known Progress) (err error) {
 	if err := o.Topics.Ready(); err != nil {
 		return err
 	}
+	answerPartitions, err := o.Kafka.Partitions(o.Names.Answers)
+	if err != nil {
+		return err
+	}
 	own, err := o.connect(fmt.Sprintf("%s-%d", o.Names.Log, number))
 	if err != nil {
 		return err
 	}
 	s := &Shard{
-		Options: o, host: h, number: number, records: make(chan kafka.Record, 256), closed: make(chan struct{}),
+		Options: o, host: h, number: number, records: make(chan kafka.Record, 256), closed: make(chan struct{}), answerPartitions: answerPartitions,
 		mark: rand.Text(), position: position{Sent: make([]uint64, o.Shards), Received: make([]uint64, o.Shards)},
 	}
 	defer func() {

@@ -69,6 +69,8 @@ type Shard struct {
 	records chan kafka.Record // received, but not taken yet
 	closed  chan struct{}
 
+	answerPartitions int // of the topic Names.Answers
+
 	machine    *txn.Machine // reaches the cells of the host
 	position   position
 	sealed     sealed
@@ -247,7 +249,11 @@ func (s *Shard) postAs(last string, key []byte, m txn.Message) {
 // send adds records for gateways and other programs to those that the next commit writes.
 func (s *Shard) send(records ...kafka.Record) {
 	for _, r := range records {
-		if r.Topic != s.Topics.Feed {
+		switch r.Topic {
+		case s.Topics.Feed:
+		case s.Names.Answers:
+			r.Partition = kafka.PartitionOf(string(r.Key), s.answerPartitions)
+		default:
 			r.Partition = kafka.PartitionOf(string(r.Key), s.Shards)
 		}
 		s.out = append(s.out, r)

@@ -38,7 +38,7 @@ type MirrorOptions struct {
 // options returns the options of a mirror, without its connections.
 func (o MirrorOptions) options(s Settings) mirror.Options {
 	return mirror.Options{
-		Dir: o.Data, Program: o.Program, IR: o.IR, Limits: o.Limits, Horizon: s.Horizon, Timeout: s.Timeout, History: s.history,
+		Dir: o.Data, Program: o.Program, IR: o.IR, Limits: o.Limits, Horizon: s.Horizon, Timeout: s.Timeout, History: s.history, Turns: s.turns,
 		Processes: storage.StartsProcesses(o.IR), Outside: o.Outside, Clock: o.Clock, Lossy: o.Lossy, Log: o.Log, AcceptLoss: s.AcceptLoss,
 		Archiver: s.archiver,
 	}

@@ -78,6 +78,17 @@ func (c *Config) Choose(target string) (err error) {
 	return nil
 }
 
+// ResponsePartitions returns the number of partitions for a new topic of responses. A gateway reads
+// one random partition, with the responses of all gateways that have chosen it. An engine only
+// writes to the chosen partitions, so the others cost little.
+func (c *Config) ResponsePartitions() int {
+	const forManyGateways = 32
+	if c.Engine != option.Remote {
+		return c.Partitions
+	}
+	return max(c.Partitions, forManyGateways)
+}
+
 // A Server is the part of an application that runs in this process.
 type Server struct {
 	App

@@ -30,6 +30,7 @@ type Settings struct {
 	Replicas   int // of each topic that the program creates; 0 means that the number of brokers decides
 	Horizon    time.Duration
 	history    bool // of processes
+	turns      int  // of processes, at a time
 	Timeout    time.Duration
 	Queue      int
 	Changes    bool
@@ -50,6 +51,7 @@ func (s *Settings) Flags(fs *flag.FlagSet) {
 	option.Partitions.Flag(fs, &s.Partitions)
 	option.Horizon.Flag(fs, &s.Horizon)
 	option.ProcessHistory.Flag(fs, &s.history)
+	option.Turns.Flag(fs, &s.turns)
 	option.Timeout.Flag(fs, &s.Timeout)
 	option.Queue.Flag(fs, &s.Queue)
 	option.Changes.Flag(fs, &s.Changes)

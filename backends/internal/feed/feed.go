@@ -11,6 +11,7 @@ package feed
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -38,7 +39,7 @@ func NamesOf(prefix string) Names {
 
 // Create creates the topics that do not exist. The control topic is the last, because it says that there is a feed.
 func (n Names) Create(c *kafka.Client) error {
-	if err := c.CreateKept(1, n.Feed, n.Snapshots); err != nil {
+	if err := errors.Join(c.CreateCompressed(n.Feed), c.CreateKept(1, n.Snapshots)); err != nil {
 		return err
 	}
 	return c.CreateCompacted(1, n.Control)

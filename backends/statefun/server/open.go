@@ -141,7 +141,10 @@ func (a *app) createTopics() error {
 	if err := a.Client.CreateKeyed(a.settings.Partitions, a.ingress()...); err != nil {
 		return err
 	}
-	if err := a.Client.Create(a.settings.Partitions, a.module.Answers(), a.module.DeadLetters()); err != nil || !a.settings.Changes {
+	if err := a.Client.Create(a.settings.ResponsePartitions(), a.module.Answers()); err != nil {
+		return err
+	}
+	if err := a.Client.Create(a.settings.Partitions, a.module.DeadLetters()); err != nil || !a.settings.Changes {
 		return err
 	}
 	return a.Client.CreateCompacted(a.settings.Partitions, a.module.Changes())

@@ -26,7 +26,10 @@ type kind struct {
 // keyedPolicy is the cleanup.policy of the topics of [Client.CreateKeyed].
 const keyedPolicy = "compact,delete"
 
-const uncleanElection = "unclean.leader.election.enable"
+const (
+	uncleanElection = "unclean.leader.election.enable"
+	compression     = "compression.type"
+)
 
 var (
 	never = strconv.FormatInt(math.MaxInt64, 10)
@@ -96,7 +99,7 @@ func (c *Client) createMissing(topic string, k kind, partitions, least int) erro
 		replicas = defaultReplicas
 	}
 	// Managed services refuse some settings that an existing topic may lack too.
-	recommended := slices.DeleteFunc([]string{uncleanElection, "segment.bytes", "segment.ms"}, func(name string) bool { return k.settings[name] == "" })
+	recommended := slices.DeleteFunc([]string{uncleanElection, compression, "segment.bytes", "segment.ms"}, func(name string) bool { return k.settings[name] == "" })
 	recommended = append(recommended, "min.insync.replicas")
 	var omitted []string
 	for warned := false; ; {

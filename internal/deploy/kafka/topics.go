@@ -5,6 +5,7 @@ package kafka
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -25,10 +26,23 @@ func (c *Client) CreateKeyed(partitions int, topics ...string) error {
 // CreateKept is like Create, for topics whose records are kept until [Client.Delete] deletes them. It also bounds the segments of
 // existing ones.
 func (c *Client) CreateKept(partitions int, topics ...string) error {
-	if err := c.create(partitions, kept, topics); err != nil {
+	return c.createBounded(partitions, kept, topics)
+}
+
+// CreateCompressed is like CreateKept, for a topic with one partition and many readers. If the
+// topic is new, brokers compress it, whoever writes. They use Snappy, which shrinks nothing by more
+// than a factor of 22, so the limit on a fetch still bounds the memory of a reader.
+func (c *Client) CreateCompressed(topic string) error {
+	k := kind{settings: maps.Clone(kept.settings), kept: true}
+	k.settings[compression] = "snappy"
+	return c.createBounded(1, k, []string{topic})
+}
+
+func (c *Client) createBounded(partitions int, k kind, topics []string) error {
+	if err := c.create(partitions, k, topics); err != nil {
 		return err
 	}
-	c.boundSegments(kept, topics)
+	c.boundSegments(k, topics)
 	return nil
 }
 

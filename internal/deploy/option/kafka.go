@@ -28,12 +28,13 @@ var (
 	Timeout           = declare("timeout", duration(1, "30s"), "30s", "`time` for which the gateway waits for a response")
 	Changes           = declare("changes", boolean, "true", "publish each committed state to a topic; ignored with the in-memory broker")
 	Feed              = declare("feed", boolean, "true", "keep a feed of transactions and a mirror, which queries, backups and processes need")
+	Turns             = declare("turns", number(1<<16, ""), "1024", "`number` of turns of processes that a leader has in flight; more turns delay the requests to an entity that all of them call")
 
 	KafkaClient = Set{
 		KafkaSecurity.Option, KafkaCA.Option, KafkaCert.Option, KafkaKey.Option, KafkaMechanism.Option, KafkaUser.Option, KafkaPasswordFile.Option,
 		KafkaTokenURL.Option, KafkaScope.Option, KafkaExtensions.Option, Replicas.Option,
 	}
-	Kafka = slices.Concat(KafkaClient, Set{Partitions.Option, Horizon.Option, ProcessHistory.Option, DrainTimeout.Option, Queue.Option, Timeout.Option, Changes.Option, Feed.Option, Hold.Option, Restore.Option, AcceptLoss.Option}, Archiving)
+	Kafka = slices.Concat(KafkaClient, Set{Partitions.Option, Horizon.Option, ProcessHistory.Option, Turns.Option, DrainTimeout.Option, Queue.Option, Timeout.Option, Changes.Option, Feed.Option, Hold.Option, Restore.Option, AcceptLoss.Option}, Archiving)
 )
 
 // deployment is the type of a deployment's name, which is a part of the names of topics.

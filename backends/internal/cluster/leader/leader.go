@@ -5,6 +5,7 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
 	"github.com/stateful-entities/sfc/internal/http/api"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
@@ -28,14 +30,13 @@ type Replica interface {
 	Check(context.Context) error
 	// CatchUp waits until the folder has all requests that were answered before the call.
 	CatchUp(context.Context) error
-	// Advanced returns a channel that is closed after the next update.
-	Advanced() <-chan struct{}
 }
 
 // Options configure a [Leader].
 type Options struct {
 	Outside process.Outside
 	Limits  runner.Limits
+	Turns   int              // of due processes that run at a time; 0 for the default of the option
 	History bool             // whether processes record their steps
 	Clock   *execution.Clock // nil unless the clock is virtual
 	Timeout time.Duration    // for which a turn is awaited under a virtual clock
@@ -60,13 +61,14 @@ type Leader struct {
 // New returns a leader. It schedules during [Leader.Serve].
 func New(o Options) *Leader {
 	o.Outside.StoresAttempts, o.Outside.Limits = true, o.Limits
+	o.Turns = cmp.Or(o.Turns, option.Turns.Default)
 	return &Leader{o: o, often: rate.Sometimes{Interval: 10 * time.Second}, begun: make(chan struct{})}
 }
 
 // Serve runs a term on db, the database of r, until ctx ends or r fails its check. r must have caught up: an old copy would repeat calls
 // that have long had their outcomes. An outside call that is already waiting is not made until its timeout has passed since [Election.Fenced].
 func (l *Leader) Serve(ctx context.Context, db *storage.Engine, r Replica, fenced time.Time) {
-	t := &term{o: l.o, often: &l.often, db: db, replica: r, asked: map[uint64]int{}, calling: map[uint64]uint64{}}
+	t := &term{o: l.o, often: &l.often, db: db, replica: r, asked: map[uint64]*asked{}, calling: map[uint64]uint64{}}
 	t.ctx, t.end = context.WithCancel(ctx)
 	now := time.Now
 	if l.o.Clock != nil {

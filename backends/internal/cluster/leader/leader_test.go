@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -89,31 +90,59 @@ func (r *revocable) Check(context.Context) error {
 }
 
 func (*revocable) CatchUp(context.Context) error { return nil }
-func (*revocable) Advanced() <-chan struct{}     { return nil }
 
-func TestTermSchedulesUntilItsCheckFails(t *testing.T) {
+// hanging returns a leader whose turns never end, the addresses of these turns, and a function that
+// starts a process.
+func hanging(t *testing.T, turns int) (l *Leader, db *storage.Engine, asked chan string, start func(address string)) {
 	program, log := gatewaytest.Program(), slog.New(slog.DiscardHandler)
 	db, err := storage.Open(t.TempDir(), program, gatewaytest.Text(), storage.Options{Passive: true, Log: log})
 	require.NoError(t, err)
-	defer func() { require.NoError(t, db.Close()) }()
-	asked := make(chan string)
-	l := New(Options{
+	t.Cleanup(func() { require.NoError(t, db.Close()) })
+	asked = make(chan string, 2000)
+	l = New(Options{
 		Outside: process.Outside{Program: program, Log: log, Metrics: process.NewMetrics(db.CountProcesses, time.Now, nil)},
+		Turns:   turns,
 		Ask: func(ctx context.Context, r txn.Request) (txn.Answer, *sfc.Error) {
 			asked <- r.Key
 			<-ctx.Done()
 			return txn.Answer{}, nil
 		},
 	})
-	start := func(address string) {
+	return l, db, asked, func(address string) {
 		p := &process.Process{Address: address, Function: "NewCounter", Due: time.Unix(1, 0)}
 		require.NoError(t, l.Apply(db, storage.Update{Processes: []storage.ProcessWrite{{Address: address, Process: p}}}))
 	}
+}
+
+func TestTurnsFillTheirWindow(t *testing.T) {
+	const turns = 1100 // more than a scheduler takes at once
+	l, db, asked, _ := hanging(t, turns)
+	var u storage.Update
+	for i := range turns + 50 {
+		p := &process.Process{Function: "NewCounter", Due: time.Unix(1, 0)}
+		u.Processes = append(u.Processes, storage.ProcessWrite{Address: strconv.Itoa(i), Process: p})
+	}
+	require.NoError(t, l.Apply(db, u))
+	var replica revocable
+	var serving sync.WaitGroup
+	serving.Go(func() { l.Serve(t.Context(), db, &replica, time.Time{}) })
+	seen := map[string]bool{}
+	for range turns {
+		seen[<-asked] = true
+	}
+	replica.revoked.Store(true)
+	serving.Wait()
+	require.Len(t, seen, turns)
+	require.Empty(t, asked)
+}
+
+func TestTermSchedulesUntilItsCheckFails(t *testing.T) {
+	l, db, asked, start := hanging(t, 0)
 	start("before")
 	var replica revocable
 	var serving sync.WaitGroup
 	serving.Go(func() { l.Serve(t.Context(), db, &replica, time.Time{}) })
-	_, err = l.Scheduler(t.Context())
+	_, err := l.Scheduler(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, "before", <-asked)
 	start("during")

@@ -23,9 +23,6 @@ import (
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
-// maxTurns is the number of due processes whose turns run at a time. More would delay requests to an entity that all of them call.
-const maxTurns = 256
-
 // A term is a period in which this gateway schedules processes from one replica. It implements [process.Store].
 type term struct {
 	o         Options
@@ -40,7 +37,13 @@ type term struct {
 	calling   map[uint64]uint64 // by process: the CallTurn of the one whose outside call the scheduler knows; guarded by Leader.mu
 
 	mu    sync.Mutex
-	asked map[uint64]int // by process: number of turns that were asked for, and whose results the replica lacks
+	asked map[uint64]*asked // by process
+}
+
+// asked describes the turns of a process that were asked for, and whose results the replica lacks.
+type asked struct {
+	turns   int
+	changed chan struct{} // closed and replaced when the replica has stored the process
 }
 
 // takeOver passes the outside calls that are already waiting to the scheduler; see [Leader.Serve]. The caller must hold Leader.mu.
@@ -70,6 +73,7 @@ func (t *term) check() error {
 // stored tells the scheduler about writes that the replica has applied. The caller must hold Leader.mu.
 func (t *term) stored(writes []storage.ProcessWrite) {
 	for _, w := range writes {
+		t.announce(w.ID)
 		p := w.Process
 		if turns, ok := t.calling[w.ID]; ok && p != nil && turns == p.CallTurn() && (p.Call != nil || p.Moves == 0) {
 			continue // a report or a move; after a move, goroutines may need their turn again
@@ -85,7 +89,18 @@ func (t *term) stored(writes []storage.ProcessWrite) {
 	}
 }
 
-// Due implements [process.Store]. It leaves out the processes whose turns are running.
+// announce tells the running turns of a process that the replica has stored the process.
+func (t *term) announce(id uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if a := t.asked[id]; a != nil {
+		close(a.changed)
+		a.changed = make(chan struct{})
+	}
+}
+
+// Due implements [process.Store]. It leaves out the processes whose turns are running. Together
+// with those that it has passed, the result has at most Options.Turns.
 func (t *term) Due(now time.Time, limit int) (list []*process.Process, next time.Time, err error) {
 	if t.o.Clock != nil { // Advance must see all that has happened
 		if err := t.catchUp(); err != nil {
@@ -93,17 +108,21 @@ func (t *term) Due(now time.Time, limit int) (list []*process.Process, next time
 		}
 		return t.db.Due(now, limit)
 	}
-	due, next, err := t.db.Due(now, min(limit, maxTurns))
+	running := 0
+	isRunning := func(id uint64) bool {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if t.asked[id] == nil {
+			return false
+		}
+		running++
+		return true
+	}
+	isFull := func(length int) bool { return length == limit || running+length >= t.o.Turns }
+	list, next, err = storage.ForMirror(t.db).DueExcept(now, isRunning, isFull)
 	if err != nil {
 		t.end()
 		return nil, next, err
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, p := range due {
-		if t.asked[p.ID] == 0 {
-			list = append(list, p)
-		}
 	}
 	if !next.After(now) { // the end of a turn wakes the scheduler
 		next = time.Time{}
@@ -196,7 +215,12 @@ func (t *term) launch(p *process.Process) {
 	if t.ctx.Err() != nil {
 		return
 	}
-	t.asked[p.ID]++
+	a := t.asked[p.ID]
+	if a == nil {
+		a = &asked{changed: make(chan struct{})}
+		t.asked[p.ID] = a
+	}
+	a.turns++
 	if p.Call != nil {
 		t.storing.Add(1)
 	}
@@ -216,7 +240,7 @@ func (t *term) launch(p *process.Process) {
 					t.o.OtherVersion()
 				}
 			}
-			if !t.awaitChange(p, pause) {
+			if !t.awaitChange(a, p, pause) {
 				continue
 			}
 			moved := t.afterMove(p)
@@ -227,7 +251,7 @@ func (t *term) launch(p *process.Process) {
 		}
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if t.asked[p.ID]--; t.asked[p.ID] == 0 {
+		if a.turns--; a.turns == 0 {
 			delete(t.asked, p.ID)
 		}
 		t.scheduler.Wake()
@@ -295,14 +319,16 @@ func (t *term) hasChanged(p *process.Process) bool {
 }
 
 // awaitChange waits until p has changed, but at most for the given time. It reports whether p has.
-func (t *term) awaitChange(p *process.Process, d time.Duration) bool {
+func (t *term) awaitChange(a *asked, p *process.Process, d time.Duration) bool {
 	for late := time.After(d); ; {
-		advanced := t.replica.Advanced()
+		t.mu.Lock()
+		changed := a.changed
+		t.mu.Unlock()
 		if t.hasChanged(p) {
 			return true
 		}
 		select {
-		case <-advanced:
+		case <-changed:
 		case <-late:
 			return false
 		case <-t.ctx.Done():

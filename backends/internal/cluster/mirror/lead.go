@@ -18,7 +18,7 @@ func (m *Mirror) leaderOptions() leader.Options {
 	failing := func(a process.Attempts) { _ = feed.AppendAttempts(m.o.Feed, a) }
 	return leader.Options{
 		Outside: process.Outside{Program: m.o.Program, Packages: m.o.Outside, Log: m.o.Log, Metrics: m.metrics, Failing: failing, Folder: m.folder()},
-		Limits:  m.o.Limits, Clock: m.o.Clock, Timeout: m.o.Timeout, Ask: m.o.Ask, History: m.o.History,
+		Limits:  m.o.Limits, Clock: m.o.Clock, Timeout: m.o.Timeout, Ask: m.o.Ask, History: m.o.History, Turns: m.o.Turns,
 		OtherVersion: m.election.Abstain, // another gateway may have the engine's version
 	}
 }
@@ -151,10 +151,4 @@ func (s scheduled) Check(ctx context.Context) error {
 func (s scheduled) CatchUp(ctx context.Context) error {
 	_, err := s.m.caughtUp(ctx)
 	return err
-}
-
-func (s scheduled) Advanced() <-chan struct{} {
-	s.m.mu.Lock()
-	defer s.m.mu.Unlock()
-	return s.m.advanced
 }

@@ -58,6 +58,7 @@ type Options struct {
 
 	Processes bool // whether the program starts any
 	History   bool // whether they record their steps
+	Turns     int  // see [leader.Options]
 	Outside   []execution.Outside
 	Clock     *execution.Clock // nil unless the clock is virtual
 
