@@ -107,10 +107,7 @@ func (p *Picker) finishPage(ctx context.Context) error {
 		return nil
 	}
 	last := p.page[len(p.page)-1]
-	if d, ok := last.value.(decimal); ok {
-		last.value = types.String(d.scientific())
-	}
-	value, err := json.Marshal(native(last.value))
+	value, err := cursorText(last.value)
 	if err != nil {
 		return err
 	}
@@ -136,6 +133,14 @@ func (p *Picker) readCursor() *sfc.Error {
 	}
 	p.after = &ranked{value: value, key: c.Key}
 	return nil
+}
+
+// cursorText encodes the value in a cursor.
+func cursorText(value ref.Val) (json.RawMessage, error) {
+	if d, ok := value.(decimal); ok {
+		value = types.String(d.scientific())
+	}
+	return json.Marshal(native(value))
 }
 
 // cursorValue decodes the value in a cursor. It returns nil if the field cannot have the value.

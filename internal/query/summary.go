@@ -28,6 +28,8 @@ const maxGroups = 1000
 // A group is the summary of the entities with one label.
 type group struct {
 	execution.Group
+	label   string  // its key in Picker.groups
+	first   string  // the key of its first entity
 	place   string  // groups are ordered by it
 	exact   decimal // the sum of integers or decimals
 	float   float64
@@ -100,11 +102,11 @@ func (p *Picker) groupByLabel(ctx context.Context) (*group, error) {
 		return g, nil
 	}
 	if len(p.groups) == maxGroups {
-		return nil, execution.Errorf("LimitExceeded", "group: there are more than %d values of %s", maxGroups, p.Group)
+		return nil, p.tooManyGroups()
 	}
-	g := &group{place: string(p.scratch), exact: decimal{units: new(big.Int)}}
-	p.groups[g.place] = g
-	g.place = p.placeOf(label) + g.place
+	g := &group{label: string(p.scratch), first: p.last, exact: decimal{units: new(big.Int)}}
+	p.groups[g.label] = g
+	g.place = p.placeOf(label) + g.label
 	switch d, isDecimal := label.(decimal); {
 	case isDecimal && p.groupBy != nil: // see unrounded
 		g.Value = []byte(d.String())
@@ -119,6 +121,10 @@ func (p *Picker) groupByLabel(ctx context.Context) (*group, error) {
 	at, _ := slices.BinarySearchFunc(p.sorted, g, func(a, b *group) int { return strings.Compare(a.place, b.place) })
 	p.sorted = slices.Insert(p.sorted, at, g)
 	return g, p.charge(ctx, len(g.Value))
+}
+
+func (p *Picker) tooManyGroups() error {
+	return execution.Errorf("LimitExceeded", "group: there are more than %d values of %s", maxGroups, p.Group)
 }
 
 // placeOf returns a key that orders numbers by their values, whatever their types and texts are.
