@@ -18,6 +18,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage/internal/database"
+	"github.com/stateful-entities/sfc/internal/data/backup"
 	"github.com/stateful-entities/sfc/internal/http/api"
 	"github.com/stateful-entities/sfc/internal/workflow/upgrade"
 	"github.com/stateful-entities/sfc/ir"
@@ -99,6 +100,9 @@ func (e *Engine) Census(ctx context.Context) (c *upgrade.Census, err error) {
 // ReadCensus is like [Engine.Census] for the data folder of any target. It does not change the folder, which no server may have open. It returns nil if
 // there is no database. A mirror or replica may be out of date, so its census is not complete.
 func ReadCensus(dir string) (c *upgrade.Census, err error) {
+	if shards := shardsIn(dir); len(shards) > 0 {
+		return censusOfShards(shards)
+	}
 	has := func(names ...string) bool {
 		_, err := os.Stat(filepath.Join(dir, filepath.Join(names...)))
 		return err == nil
@@ -117,6 +121,26 @@ func ReadCensus(dir string) (c *upgrade.Census, err error) {
 		c.Complete = false
 	}
 	return c, err
+}
+
+// censusOfShards adds up the censuses of some shards of a mirror. Other servers may have the others.
+func censusOfShards(folders []string) (*upgrade.Census, error) {
+	var all []*upgrade.Census
+	for _, folder := range folders {
+		c, err := ReadCensus(folder)
+		if err != nil {
+			return nil, err
+		}
+		if c != nil {
+			all = append(all, c)
+		}
+	}
+	sum := upgrade.Sum(all)
+	_, n := backup.ParseShardName(filepath.Base(folders[0]))
+	if sum != nil && len(all) < n {
+		sum.Complete, sum.Empty = false, nil
+	}
+	return sum, nil
 }
 
 func censusOf(db pebble.Reader) (*upgrade.Census, error) {

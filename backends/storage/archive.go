@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -30,7 +31,10 @@ import (
 func RestoreArchive(ctx context.Context, plan *archive.Plan, dir string, work *progress.Work) (r archive.Restored, err error) {
 	work.Total(plan.Size())
 	fill := func(db *database.DB) (err error) {
-		if r.Point, err = replay(ctx, plan, db, work); err != nil {
+		if len(plan.Shards) == 0 {
+			r.Point, err = replay(ctx, plan, db, work)
+		}
+		if err != nil {
 			return err
 		}
 		work.Note("checking")
@@ -40,7 +44,7 @@ func RestoreArchive(ctx context.Context, plan *archive.Plan, dir string, work *p
 		}
 		r.Program, r.Version = found.Program, found.Version
 		undone, faults, err := plan.Undone(ctx, r.Point)
-		r.Doubts = append(plan.Doubts(r.Point), faults...)
+		r.Doubts = slices.Concat(r.Doubts, plan.Doubts(r.Point), faults)
 		if err == nil && len(undone) > 0 {
 			r.Undone, err = findErased(db, undone)
 			r.Unnamed = undone.Others(r.Undone, r.Time)
@@ -48,12 +52,36 @@ func RestoreArchive(ctx context.Context, plan *archive.Plan, dir string, work *p
 		return cmp.Or(err, ctx.Err())
 	}
 	err = backup.Create(dir, func(folder string) error {
+		if err := replayShards(ctx, plan.Shards, folder, work, &r); err != nil {
+			return err
+		}
 		if err := database.With(folder, database.Options{Blocks: 8 << 20}, fill); err != nil {
 			return err
 		}
 		return fileMarks{vfs.Default, folder}.setMark(HeldFile, true) // the original may still run, and a copy must not charge cards again
 	})
 	return r, err
+}
+
+// replayShards restores the shards of a mirror, if there are any, and joins them in the folder dir.
+// r gets the last commit of the first shard, which has seen all erasures, and the doubts of the others.
+func replayShards(ctx context.Context, plans []*archive.Plan, dir string, work *progress.Work, r *archive.Restored) error {
+	for shard, plan := range slices.Backward(plans) {
+		err := database.With(filepath.Join(dir, backup.ShardName(shard, len(plans))), database.Options{Blocks: 8 << 20}, func(db *database.DB) (err error) {
+			r.Point, err = replay(ctx, plan, db, work)
+			return err
+		})
+		if err != nil {
+			return fmt.Errorf("shard %d: %w", shard, err)
+		}
+		for _, doubt := range plan.Doubts(r.Point) {
+			if shard > 0 {
+				r.Doubts = append(r.Doubts, fmt.Errorf("shard %d: %w", shard, doubt))
+			}
+		}
+	}
+	work.Note("joining the shards")
+	return JoinShards(dir)
 }
 
 // beginFromArchive does nothing if the data folder dir has a database. Otherwise it restores the

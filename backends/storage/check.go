@@ -20,6 +20,8 @@ type Contents struct {
 	Version  int    // of the newest program that opened the folder
 	Position uint64 // of the newest request
 	Entities int
+
+	trimmed uint64 // number of requests that the history no longer has
 }
 
 // Check reads a whole data folder without changing it. It returns an error if a file is damaged, or if an engine has
@@ -97,6 +99,7 @@ func contentsOf(db pebble.Reader) (*Contents, error) {
 		return nil, err
 	}
 	next := max(first, 1)
+	found.trimmed = next - 1
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
 		var value []byte
 		if value, err = it.ValueAndErr(); err != nil {

@@ -114,6 +114,7 @@ type Engine struct {
 	durable durable
 	reading sync.RWMutex // read-locked by readers of db other than the executor; locked by Close
 	closed  bool
+	pins    sync.Map // its keys are the open values of *pin
 
 	querying chan struct{} // semaphore for queries, which run on at most half of the processors (rounded up)
 }
@@ -301,7 +302,7 @@ func (e *Engine) Close() error {
 			e.closed = true
 			e.writer.Close()
 			e.recorder.Close()
-			return e.db.Close()
+			return errors.Join(e.closePins(), e.db.Close())
 		})
 	})
 	return err

@@ -24,27 +24,45 @@ import (
 // selection is invalid: its type does not exist, its key is not valid for the type, or its expression is wrong. If a
 // selection names an entity that does not exist, its list in the result is empty.
 func (e *Engine) Query(ctx context.Context, selections ...execution.Selection) (*execution.Snapshot, error) {
-	var cut *execution.Snapshot
-	err := e.view(ctx, func(s *view) error {
+	cut := &execution.Snapshot{}
+	var err error
+	cut.Position, err = e.searchEach(ctx, selections, func(p *query.Picker, stopped error) error {
+		if stopped != nil {
+			return stopped
+		}
+		found, err := p.Result(ctx)
+		cut.Select = append(cut.Select, found)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	api.SetFormerFields(cut)
+	return cut, nil
+}
+
+// A searched takes the result of a search. stopped is the error that has ended the search, or nil.
+type searched func(p *query.Picker, stopped error) error
+
+// searchEach runs the selections on one snapshot, and returns its position.
+func (e *Engine) searchEach(ctx context.Context, selections []execution.Selection, done searched) (position uint64, err error) {
+	err = e.view(ctx, func(s *view) error {
 		select {
 		case e.querying <- struct{}{}:
 			defer func() { <-e.querying }()
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		cut = &execution.Snapshot{Position: s.position}
+		position = s.position
 		var work query.Work
 		for _, sel := range selections {
-			found, err := s.query(ctx, sel, &work)
-			if err != nil {
+			if err := s.search(ctx, sel, &work, done); err != nil {
 				return err
 			}
-			cut.Select = append(cut.Select, found)
 		}
-		api.SetFormerFields(cut)
 		return nil
 	})
-	return cut, err
+	return position, err
 }
 
 // History returns at most limit entries of the history, the oldest first. It begins at position from or, if that entry
@@ -181,6 +199,7 @@ type view struct {
 }
 
 // view takes a snapshot of the database, waits until everything in it is on disk, and calls f with it.
+// If ctx has a pin of the engine, view uses its snapshot instead.
 func (e *Engine) view(ctx context.Context, f func(*view) error) error {
 	var err error
 	if e.db.Do(func() error { err = e.viewHere(ctx, f); return nil }) != nil {
@@ -195,8 +214,13 @@ func (e *Engine) viewHere(ctx context.Context, f func(*view) error) error {
 	if e.closed || e.hasFailed() {
 		return e.gone()
 	}
-	s := &view{Snapshot: e.db.NewSnapshot(), e: e}
-	defer s.Close()
+	s := &view{e: e}
+	if p, isPinned := ctx.Value(pinKey{e}).(*pin); isPinned {
+		s.Snapshot = p.snapshot
+	} else {
+		s.Snapshot = e.db.NewSnapshot()
+		defer s.Close()
+	}
 	err := s.begin(ctx)
 	if err == nil {
 		err = f(s)

@@ -37,18 +37,18 @@ type search struct {
 	within *lookup
 }
 
-func (s *view) query(ctx context.Context, sel execution.Selection, work *query.Work) (found execution.Found, err error) {
+func (s *view) search(ctx context.Context, sel execution.Selection, work *query.Work, done searched) (err error) {
 	ty := s.e.entityType(sel.Type)
 	if ty == nil {
-		return found, execution.Errorf("NotFound", "no entity type %q", sel.Type)
+		return execution.Errorf("NotFound", "no entity type %q", sel.Type)
 	}
 	from, end, fail := bounds(ty, sel)
 	if fail != nil {
-		return found, fail
+		return fail
 	}
 	picker, fail := query.NewPicker(s.e.codec, ty, sel, work)
 	if fail != nil {
-		return found, fail
+		return fail
 	}
 	q := &search{ctx: ctx, view: s, ty: ty, picker: picker, prefix: typePrefix(ty.Name), pages: viewPages{s, ty, ""}}
 	picker.Load = q.load
@@ -57,13 +57,10 @@ func (s *view) query(ctx context.Context, sel execution.Selection, work *query.W
 	}
 	q.states, err = s.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: end})
 	if err != nil {
-		return found, err
+		return err
 	}
 	defer func() { err = cmp.Or(q.states.Close(), err) }()
-	if err := q.run(from[len(q.prefix):]); err != nil {
-		return found, err
-	}
-	return picker.Result(ctx)
+	return done(picker, q.run(from[len(q.prefix):]))
 }
 
 // run passes entities to the picker. from is the least key, without the prefix of the type.

@@ -25,6 +25,8 @@ type Update struct {
 	Records []Record
 	Erased  []string // ids of requests whose records are erased, even if they are in Records
 	Cursor  []byte   // for [Engine.Cursor]; nil keeps the stored one
+	// LastProcess, unless it is 0, is the id of the process that was started last, in any shard of a mirror.
+	LastProcess uint64
 }
 
 // A Record is the record of a request in an [Update].
@@ -57,6 +59,10 @@ func (e *Engine) Apply(u Update) error {
 		}
 		if err := x.writeProcesses(u.Processes); err != nil {
 			return err
+		}
+		if u.LastProcess > x.lastProcess {
+			x.lastProcess = u.LastProcess
+			g.puts = append(g.puts, keyValue{keyProcess, number(x.lastProcess)})
 		}
 		now := x.now()
 		for i := range u.Records {

@@ -20,6 +20,7 @@ type ProcessWrite struct {
 	Process *process.Process
 	Ended   *process.Process // what is kept of a process that has ended, or nil
 	ID      uint64           // set by Apply; 0 if there was no process and is none
+	NewID   uint64           // the id for a process that is new; 0 for the next one
 }
 
 func addressKey(address string) []byte { return append([]byte{prefixAddress}, address...) }
@@ -55,9 +56,13 @@ func (x *executor) writeProcesses(writes []ProcessWrite) error {
 		if err != nil {
 			return err
 		}
-		if before != nil {
+		switch {
+		case before != nil:
 			w.ID = before.ID
-		} else if w.Process != nil {
+		case w.Process == nil:
+		case w.NewID != 0:
+			w.ID = w.NewID
+		default:
 			x.lastProcess++
 			w.ID = x.lastProcess
 		}

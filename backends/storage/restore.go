@@ -34,10 +34,21 @@ func CheckOwner(dir string) error {
 		_, err := os.Stat(filepath.Join(dir, name))
 		return err == nil
 	}
-	if has(MirrorFile) || !has(Folder) && (has("mirror") || has("LOCK") || has("kafka")) {
+	if has(MirrorFile) || !has(Folder) && (has("mirror") || len(shardsIn(dir)) > 0 || has("LOCK") || has("kafka")) {
 		return fmt.Errorf("the data folder %q belongs to statefun or beam: to get its data, start its server and run `sfc backup` without --data", dir)
 	}
 	return nil
+}
+
+// shardsIn returns the folders of the shards of a mirror that a server has in its data folder.
+func shardsIn(dir string) (found []string) {
+	entries, _ := os.ReadDir(dir) // A missing folder has none.
+	for _, e := range entries {
+		if _, n := backup.ParseShardName(e.Name()); n > 0 {
+			found = append(found, filepath.Join(dir, e.Name()))
+		}
+	}
+	return found
 }
 
 // Restore creates the data folder dir from the backup in the file name, completely or not at all. It shows its progress on talk. text
@@ -46,6 +57,11 @@ func CheckOwner(dir string) error {
 // Restore returns an error if the folder has entities or requests, or if the program cannot use a state in the backup. It does nothing if
 // it has restored the same backup to the folder before, so a server can be restarted with the same arguments.
 func Restore(name, dir string, p *runner.Program, text []byte, o Options, talk io.Writer) error {
+	return RestoreShard(name, backup.AllShards, dir, p, text, o, talk)
+}
+
+// RestoreShard is like [Restore] for one shard of a backup. It is for the mirrors in the servers that sfc generates.
+func RestoreShard(name string, shard int, dir string, p *runner.Program, text []byte, o Options, talk io.Writer) error {
 	sum, err := backup.Sum(name)
 	if err != nil {
 		return err
@@ -61,7 +77,7 @@ func Restore(name, dir string, p *runner.Program, text []byte, o Options, talk i
 		return err
 	}
 	return install(dir, sum, func(whole string) (bool, error) {
-		found, err := extract(name, whole, p, text, o, talk)
+		found, err := extract(name, shard, whole, p, text, o, talk)
 		return found.Processes, err // the original may still run, and a copy must not charge cards again
 	})
 }
@@ -128,8 +144,8 @@ func removeIfEmpty(dir string) error {
 }
 
 // extract creates a data folder from the backup in the file name, and checks it.
-func extract(name, dir string, p *runner.Program, text []byte, o Options, talk io.Writer) (found Summary, err error) {
-	err = unpack(name, dir, p, talk, func(folder string) (err error) {
+func extract(name string, shard int, dir string, p *runner.Program, text []byte, o Options, talk io.Writer) (found Summary, err error) {
+	err = unpack(name, shard, dir, p, talk, func(folder string) (err error) {
 		found, err = checkBackup(folder, p, text, o)
 		return err
 	})
@@ -137,7 +153,7 @@ func extract(name, dir string, p *runner.Program, text []byte, o Options, talk i
 }
 
 // unpack creates a data folder from a backup of the program p in the file name, unless check returns an error for it.
-func unpack(name, dir string, p *runner.Program, talk io.Writer, check func(folder string) error) error {
+func unpack(name string, shard int, dir string, p *runner.Program, talk io.Writer, check func(folder string) error) error {
 	file, err := os.Open(name)
 	if err != nil {
 		return err
@@ -145,7 +161,12 @@ func unpack(name, dir string, p *runner.Program, talk io.Writer, check func(fold
 	defer func() { _ = file.Close() }() // it is only read
 	work := progress.Start(talk, "reading the backup "+name, progress.Bytes)
 	defer work.Stop()
-	return backup.Restore(io.TeeReader(file, work), dir, func(l *backup.List) { work.Total(l.Size()) }, func(folder string, l *backup.List) error {
+	seen := func(l *backup.List) { work.Total(l.Size()) }
+	from := io.TeeReader(file, work)
+	if shard != backup.AllShards { // The file itself can skip the other shards.
+		from = file
+	}
+	return backup.RestoreShard(from, shard, dir, seen, func(folder string, l *backup.List) error {
 		switch {
 		case !l.IsPortable():
 			return fmt.Errorf("the backup is of the target %q, which has its own format", l.Target)
@@ -153,6 +174,9 @@ func unpack(name, dir string, p *runner.Program, talk io.Writer, check func(fold
 			return fmt.Errorf("the backup is of the program %q, not of %q", l.Program, p.ID)
 		}
 		work.Note("checking")
+		if err := JoinShards(folder); err != nil {
+			return err
+		}
 		return check(folder)
 	})
 }

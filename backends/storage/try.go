@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/stateful-entities/sfc/internal/base/scratch"
+	"github.com/stateful-entities/sfc/internal/data/backup"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -26,7 +27,7 @@ func TryBackup(name, dir string, p *runner.Program, text []byte, o Options, out,
 		return err
 	}
 	all, failed := 0, 0
-	err = unpack(name, filepath.Join(temp.Path, "data"), p, talk, func(folder string) error {
+	err = unpack(name, backup.AllShards, filepath.Join(temp.Path, "data"), p, talk, func(folder string) error {
 		e, err := Open(folder, p, text, Options{Hold: true, Passive: true, AcceptLoss: o.AcceptLoss, Blocks: 1 << 20})
 		if err != nil {
 			return errors.Unwrap(err) // without the name of the temporary folder

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -36,23 +37,39 @@ func archiveCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return withArchive(c, func(catalog *archive.Catalog) error {
-				if err := acceptFindings(c, catalog, accepted); err != nil {
+			return withArchive(c, func(shards []*archive.Catalog) error {
+				if err := acceptFindings(c, shards, accepted); err != nil {
 					return err
 				}
-				if err := listFindings(c, catalog); err != nil {
-					return err
+				var faults []error
+				for shard, catalog := range shards {
+					if len(shards) > 1 {
+						fmt.Fprintf(c.App.Writer, "%sshard %d\n", strings.Repeat("\n", min(shard, 1)), shard)
+					}
+					err := describeArchive(c, catalog, len(accepted) > 0)
+					if err != nil && len(shards) > 1 {
+						err = fmt.Errorf("shard %d: %w", shard, err)
+					}
+					faults = append(faults, err)
 				}
-				if len(accepted) > 0 && !c.Bool("verify") {
-					return nil
-				}
-				if err := listArchive(c.App.Writer, catalog); err != nil || !c.Bool("verify") {
-					return err
-				}
-				return verifyArchive(c, catalog)
+				return errors.Join(faults...)
 			})
 		},
 	}
+}
+
+// describeArchive lists the archive of one shard, and verifies it if the flags say so.
+func describeArchive(c *cli.Context, catalog *archive.Catalog, hasAccepted bool) error {
+	if err := listFindings(c, catalog); err != nil {
+		return err
+	}
+	if hasAccepted && !c.Bool("verify") {
+		return nil
+	}
+	if err := listArchive(c.App.Writer, catalog); err != nil || !c.Bool("verify") {
+		return err
+	}
+	return verifyArchive(c, catalog)
 }
 
 // findingsToAccept parses the flag --accept.
@@ -71,17 +88,20 @@ func findingsToAccept(c *cli.Context) (ids []archive.ID, _ error) {
 }
 
 // acceptFindings accepts findings, unless the archive lacks one of them.
-func acceptFindings(c *cli.Context, catalog *archive.Catalog, ids []archive.ID) error {
+func acceptFindings(c *cli.Context, shards []*archive.Catalog, ids []archive.ID) error {
 	var findings []archive.Finding
+	var homes []*archive.Catalog // by finding
 	for _, id := range ids {
-		f, err := catalog.Finding(c.Context, id)
+		hasIt := func(x *archive.Catalog) bool { return x.Has(archive.Raised, id) }
+		home := shards[max(0, slices.IndexFunc(shards, hasIt))]
+		f, err := home.Finding(c.Context, id)
 		if err != nil {
 			return err
 		}
-		findings = append(findings, f)
+		findings, homes = append(findings, f), append(homes, home)
 	}
-	for _, f := range findings {
-		if err := catalog.Add(c.Context, archive.Accepted, f); err != nil {
+	for i, f := range findings {
+		if err := homes[i].Add(c.Context, archive.Accepted, f); err != nil {
 			return err
 		}
 		fmt.Fprintf(c.App.ErrWriter, "sfc: accepted finding %v: %s\n", f.ID, f.Text)
@@ -168,19 +188,24 @@ func isArchive(name string) bool {
 }
 
 func restoreArchive(c *cli.Context, dir string) (err error) {
-	at, timeline := archive.Latest, archive.ID(0)
+	at := archive.Latest
 	if c.IsSet("at") {
 		if at, err = parseMoment(c.String("at")); err != nil {
 			return err
 		}
 	}
+	var timelines []archive.ID
 	if c.IsSet("timeline") {
-		if timeline, err = archive.ParseID(c.String("timeline")); err != nil {
-			return usage("--timeline: %v", err)
+		for text := range strings.SplitSeq(c.String("timeline"), ",") {
+			id, err := archive.ParseID(strings.TrimSpace(text))
+			if err != nil {
+				return usage("--timeline: %v", err)
+			}
+			timelines = append(timelines, id)
 		}
 	}
-	return withArchive(c, func(catalog *archive.Catalog) error {
-		plan, err := catalog.Plan(at, timeline)
+	return withArchive(c, func(shards []*archive.Catalog) error {
+		plan, err := archive.PlanShards(c.Context, shards, at, timelines...)
 		if err != nil {
 			return err
 		}
@@ -222,8 +247,8 @@ func reportRestore(to io.Writer, r archive.Restored) {
 	fmt.Fprintln(to, "sfc: processes are held until `sfc ps resume`")
 }
 
-// withArchive calls f with the archive in the argument of a command.
-func withArchive(c *cli.Context, f func(*archive.Catalog) error) error {
+// withArchive calls f with the archive in the argument of a command: with that of each shard, if it has several.
+func withArchive(c *cli.Context, f func(shards []*archive.Catalog) error) error {
 	location := c.Args().First()
 	store, err := archive.Open(location)
 	if errors.Is(err, archive.ErrNoS3) {
@@ -233,12 +258,12 @@ func withArchive(c *cli.Context, f func(*archive.Catalog) error) error {
 		return fmt.Errorf("archive: %w", err)
 	}
 	done := progress.IfSlow(c.App.ErrWriter, "sfc: listing "+location)
-	catalog, err := archive.Load(c.Context, archive.Patient(store, func(err error) {
+	shards, err := archive.LoadShards(c.Context, store, location, func(err error) {
 		fmt.Fprintf(c.App.ErrWriter, "sfc: trying again: %v\n", err)
-	}))
+	})
 	done()
 	if err == nil {
-		err = f(catalog)
+		err = f(shards)
 	}
 	if err != nil {
 		return fmt.Errorf("archive %q: %w", location, err)

@@ -176,7 +176,7 @@ func restoreCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data", Usage: "new or empty `folder` to restore to"},
 			&cli.StringFlag{Name: "at", Usage: "`time` to which an archive is restored, such as 2027-01-05T09:30:00Z; by default the latest"},
-			&cli.StringFlag{Name: "timeline", Usage: "`name` of the timeline in an archive whose history is restored; see sfc archive"},
+			&cli.StringFlag{Name: "timeline", Usage: "`name` of the timeline in an archive whose history is restored, or of one for each shard with commas between them; see sfc archive"},
 		},
 		Action: func(c *cli.Context) error {
 			dir := c.String("data")
@@ -230,6 +230,9 @@ func restore(c *cli.Context, from io.Reader, dir string) (*backup.List, error) {
 func checkFolder(dir string, l *backup.List, work *progress.Work) error {
 	if !l.IsPortable() {
 		return nil
+	}
+	if err := storage.JoinShards(dir); err != nil {
+		return err
 	}
 	return storage.Check(dir, work.Add, func(found *storage.Contents) error {
 		if found.Program != l.Program {

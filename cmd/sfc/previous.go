@@ -149,7 +149,7 @@ func censusOfBackup(name string, talk io.Writer) (c *upgrade.Census, err error) 
 		if !l.IsPortable() {
 			return fmt.Errorf("the backup is of the target %q, which has its own format", l.Target)
 		}
-		if c, err = censusOfFolder(dir); err == nil {
+		if c, err = censusOfFolder(dir); err == nil { // It also reads the folders of shards.
 			c.Complete = false
 		}
 		return err

@@ -78,6 +78,14 @@ func (s *Settings) Flags(fs *flag.FlagSet) {
 	option.ArchiveSpool.Flag(fs, &s.Spool)
 }
 
+// OfShard returns the settings for one of n shards of a mirror.
+func (s Settings) OfShard(shard, n int) Settings {
+	if s.Location != "" {
+		s.Location = archive.ShardLocation(s.Location, shard, n)
+	}
+	return s
+}
+
 // Open returns the archiver of a server, or nil if the settings name no archive. It does not access the store.
 func (s Settings) Open(p *runner.Program, log *slog.Logger, metrics prometheus.Registerer) (*Archiver, error) {
 	if s.Location == "" {

@@ -50,8 +50,12 @@ func (a *Archiver) listForEmptyFolder(ctx context.Context) (*archive.Catalog, er
 	store := a.patientStore()
 	limited, cancel := context.WithTimeout(ctx, patienceWhenEmpty)
 	defer cancel()
-	if _, err := store.Names(limited, "", ""); err != nil {
+	shards, err := archive.CountShards(limited, store)
+	if err != nil {
 		return nil, err
+	}
+	if shards > 0 {
+		return nil, fmt.Errorf("it is that of a mirror with %d shards: restore it with `sfc restore`, and give this server another archive", shards)
 	}
 	return archive.Load(ctx, store)
 }

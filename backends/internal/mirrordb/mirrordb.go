@@ -4,14 +4,49 @@
 package mirrordb
 
 import (
+	"context"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/internal/query"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// A DB is the data folder of a mirror.
+// A DB is the data folder of a mirror, or of one of its shards.
 type DB interface {
 	// DueExcept is like Due of [process.Store], but leaves out the processes for which skip returns
 	// true, without decoding them. The list ends as soon as isFull returns true for its length.
 	DueExcept(now time.Time, skip func(id uint64) bool, isFull func(length int) bool) (list []*process.Process, next time.Time, err error)
+	// Listens reports whether a process has the given token.
+	Listens(token string) (bool, error)
+	// Counts returns the id of the process that was started last, and the number of requests that the
+	// history no longer has.
+	Counts() (lastProcess, trimmed uint64, err error)
+	// Pin takes a snapshot, which the caller must release.
+	Pin() (Pin, error)
+	// Select is like the engine's method Query, for results that are merged with those of other shards.
+	Select(ctx context.Context, selections []execution.Selection) (position uint64, _ []query.Partial, _ error)
+	// CopyTo adds a share of the data to the data folder dir, and creates that folder if it is
+	// missing. The shares that one folder gets must not overlap.
+	CopyTo(dir string, share Share) error
+}
+
+// A Pin is a snapshot of a [DB]. It does not keep the DB from being closed; then its reads fail.
+type Pin interface {
+	// In returns a context with which the engine's methods read the snapshot.
+	In(context.Context) context.Context
+	// Backup writes the snapshot to the new data folder dir.
+	Backup(dir string) error
+	Release()
+}
+
+// A Share is a part of the entities, requests and processes in a data folder.
+type Share struct {
+	// Has reports whether the share has an address. The type is empty for requests and processes.
+	Has func(ty, key string) bool
+	// HasProcess reports whether the share has a live or ended process, which may lack an address.
+	HasProcess func(*process.Process) bool
+	// Trimmed is the position after which the history of a new folder begins. It must not be 0 if a
+	// folder from which the new one gets a share has trimmed its history.
+	Trimmed uint64
 }

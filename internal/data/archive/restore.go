@@ -15,12 +15,16 @@ import (
 // A Plan is the way to the state of one history at one time.
 type Plan struct {
 	Timeline *Timeline
+	// Shards has a plan for each shard, if the archive is of several. Then the other fields are those
+	// of the first shard.
+	Shards []*Plan
 
 	catalog  *Catalog
 	at       Time
 	base     base
 	commits  []piece
 	overlaps bool // several spans have its time
+	cut      *Cut // at which the plan of a shard ends, in place of the time; nil for other plans
 }
 
 // Restored is the outcome of a plan.
@@ -199,7 +203,13 @@ func (p *Plan) objects() []Object {
 func (p *Plan) Ends() map[ID]uint64 { return p.catalog.Ends() }
 
 // Size returns the number of bytes that [Plan.Replay] reads.
-func (p *Plan) Size() int64 { return sizeOf(p.objects()) }
+func (p *Plan) Size() int64 {
+	size := sizeOf(p.objects())
+	for _, shard := range p.Shards[min(1, len(p.Shards)):] {
+		size += shard.Size()
+	}
+	return size
+}
 
 // Replay passes the write batches that lead from an empty database to the planned state to apply, and returns the last commit. It
 // passes the size of each object to done.
@@ -223,7 +233,7 @@ func (p *Plan) Replay(ctx context.Context, apply func(batch []byte) error, done 
 				return p.advise(o, damaged(o))
 			case position <= reached.Position:
 				continue
-			case next.Time > p.at:
+			case p.cut == nil && next.Time > p.at, p.cut != nil && Cut(next.Offset) > *p.cut:
 				return errReached
 			}
 			if err := apply(batch); err != nil {
@@ -235,6 +245,9 @@ func (p *Plan) Replay(ctx context.Context, apply func(batch []byte) error, done 
 	})
 	if err == errReached {
 		err = nil
+	}
+	if err == nil && p.cut != nil && Cut(reached.Offset) != *p.cut {
+		err = errNoCut
 	}
 	return reached, err
 }

@@ -62,19 +62,24 @@ func (l *List) IsPortable() bool {
 
 // Sum returns a checksum that identifies the backup in a file. It only reads the list.
 func Sum(name string) (string, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	if info, err := f.Stat(); err == nil && info.IsDir() {
-		return "", errors.New("it is a folder: name the file that `sfc backup` has written")
-	}
-	l, err := readList(unpack(f))
+	l, err := ListOf(name)
 	if err != nil {
 		return "", err
 	}
 	return l.Sum(), nil
+}
+
+// ListOf returns the list of the backup in a file.
+func ListOf(name string) (*List, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	if info, err := f.Stat(); err == nil && info.IsDir() {
+		return nil, errors.New("it is a folder: name the file that `sfc backup` has written")
+	}
+	return readList(unpack(f))
 }
 
 // Sum returns a checksum that identifies the backup.
@@ -86,6 +91,11 @@ func unpack(from io.Reader) *tar.Reader {
 	if magic, _ := r.Peek(2); string(magic) == "\x1f\x8b" {
 		if plain, err := gzip.NewReader(r); err == nil { // otherwise readList fails
 			return tar.NewReader(plain)
+		}
+	}
+	if file, ok := from.(*os.File); ok { // Package tar seeks past what it skips, unless this is a pipe.
+		if _, err := file.Seek(int64(-r.Buffered()), io.SeekCurrent); err == nil {
+			return tar.NewReader(file)
 		}
 	}
 	return tar.NewReader(r)
@@ -132,15 +142,8 @@ func fileOf(dir, path string) (File, error) {
 
 // Write writes a backup: the list, and the listed files in dir.
 func (l *List) Write(to io.Writer, dir string) error {
-	text, err := json.Marshal(l)
+	t, err := l.begin(to)
 	if err != nil {
-		return err
-	}
-	t := tar.NewWriter(to)
-	if err := t.WriteHeader(header(listName, int64(len(text)))); err != nil {
-		return err
-	}
-	if _, err := t.Write(text); err != nil {
 		return err
 	}
 	for _, f := range l.Files {
@@ -179,6 +182,14 @@ const maxList = 64 << 20
 // folder, compares their checksums, and passes the folder to the function check, which may add files. If check returns an
 // error, Restore fails; otherwise it moves the contents of the temporary folder to dir.
 func Restore(from io.Reader, dir string, seen func(*List), check func(folder string, l *List) error) error {
+	return RestoreShard(from, AllShards, dir, seen, check)
+}
+
+// AllShards stands for the whole of a backup.
+const AllShards = -1
+
+// RestoreShard is like [Restore] for one of several shards, whose data folder dir then is.
+func RestoreShard(from io.Reader, shard int, dir string, seen func(*List), check func(folder string, l *List) error) error {
 	if _, err := isFree(dir); err != nil {
 		return err
 	}
@@ -188,8 +199,12 @@ func Restore(from io.Reader, dir string, seen func(*List), check func(folder str
 		return err
 	}
 	seen(l)
+	prefix := ""
+	if shard != AllShards {
+		prefix = ShardName(shard, l.Shards()) + "/"
+	}
 	return Create(dir, func(folder string) error {
-		if err := l.read(t, folder); err != nil {
+		if err := l.read(t, prefix, folder); err != nil {
 			return err
 		}
 		return check(folder, l)
@@ -258,25 +273,32 @@ func readList(t *tar.Reader) (*List, error) {
 	if err := json.NewDecoder(t).Decode(l); err != nil {
 		return nil, damaged("its list cannot be read: %v", err)
 	}
-	if l.Format != format {
-		return nil, fmt.Errorf("the backup has format %q; this sfc knows %q", l.Format, format)
+	if l.Format != format && l.Format != shardsFormat {
+		return nil, fmt.Errorf("the backup has format %q; this sfc knows %q and %q", l.Format, format, shardsFormat)
+	}
+	if _, err := l.countShards(); err != nil {
+		return nil, damaged("%v", err)
 	}
 	return l, nil
 }
 
-// read extracts the files of the backup to dir. It returns an error unless they have the order, the sizes and the
-// checksums in the list.
-func (l *List) read(t *tar.Reader, dir string) error {
+// read extracts the files of the backup whose names begin with prefix to dir, without the prefix. It
+// returns an error unless they have the order, the sizes and the checksums in the list.
+func (l *List) read(t *tar.Reader, prefix, dir string) error {
 	folders := map[string]bool{dir: true}
 	for _, f := range l.Files {
 		h, err := t.Next()
 		if err != nil {
 			return damaged("file %q is not where its list says: %v", f.Name, err)
 		}
-		if h.Name != f.Name || h.Size != f.Size || h.Typeflag != tar.TypeReg || !filepath.IsLocal(filepath.FromSlash(h.Name)) {
+		name, isWanted := strings.CutPrefix(f.Name, prefix)
+		if h.Name != f.Name || h.Size != f.Size || h.Typeflag != tar.TypeReg || !filepath.IsLocal(filepath.FromSlash(name)) {
 			return damaged("it has %q with %d bytes where its list has %q with %d", h.Name, h.Size, f.Name, f.Size)
 		}
-		path := filepath.Join(dir, filepath.FromSlash(f.Name))
+		if !isWanted {
+			continue
+		}
+		path := filepath.Join(dir, filepath.FromSlash(name))
 		for above := filepath.Dir(path); !folders[above]; above = filepath.Dir(above) {
 			folders[above] = true
 		}

@@ -4,6 +4,7 @@ package upgrade
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -110,6 +111,58 @@ func (c *Census) Add(chain *Chain, p *execution.Process, writer int) {
 			v.Held = append(v.Held, r.Func)
 		}
 	}
+}
+
+// Sum returns the census of a deployment, given those of the shards of its mirror, or nil if there
+// are none. It may change its arguments.
+//
+// Each shard lists only the versions that matter to it, in their order. So Sum matches the lists
+// from their ends, and puts an unknown version before the one that follows it in its shard.
+func Sum(shards []*Census) *Census {
+	if len(shards) == 0 {
+		return nil
+	}
+	sum := slices.MaxFunc(shards, func(a, b *Census) int { return cmp.Compare(a.Latest().Version, b.Latest().Version) })
+	for _, c := range shards {
+		if c == sum {
+			continue
+		}
+		sum.Complete = sum.Complete && c.Complete
+		sum.Empty = slices.DeleteFunc(sum.Empty, func(name string) bool { return !slices.Contains(c.Empty, name) })
+		end := len(sum.Versions)
+		for _, v := range slices.Backward(c.Versions) {
+			end = sum.addBefore(end, v)
+		}
+	}
+	return sum
+}
+
+// addBefore adds the counts of v to the same version of c, and returns the index of that version.
+// If c lacks the version, it gets it before the index end.
+func (c *Census) addBefore(end int, v *Version) int {
+	hash, same := ir.Hash(v.Program), -1
+	for i, known := range c.Versions {
+		if (i < end || same < 0) && ir.Hash(known.Program) == hash {
+			same = i
+		}
+	}
+	if same < 0 {
+		end = min(end, len(c.Versions)-1)
+		c.Versions = slices.Insert(c.Versions, end, v)
+		return end
+	}
+	into := c.Versions[same]
+	into.hasRun = into.hasRun || v.hasRun
+	into.Held = slices.Compact(slices.Sorted(slices.Values(slices.Concat(into.Held, v.Held))))
+	for _, g := range v.Groups {
+		isSame := func(h *Group) bool { return fmt.Sprint(h.Outline, h.Failed) == fmt.Sprint(g.Outline, g.Failed) }
+		if i := slices.IndexFunc(into.Groups, isSame); i >= 0 {
+			into.Groups[i].Count += g.Count
+		} else {
+			into.Groups = append(into.Groups, g)
+		}
+	}
+	return same
 }
 
 // distinct returns one of each kind of goroutine, sorted. The number and order of equal goroutines do not matter.

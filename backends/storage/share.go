@@ -1,0 +1,280 @@
+// This file divides the data of a mirror among shards, and joins shards. It needs no generated code.
+//
+// Each shard has its own positions, and its own numbers for the versions of the program. So the
+// histories are appended to each other, without their common order, and a new folder takes the
+// programs of the first share. Indexes are left out: the engine builds them at its start.
+
+package storage
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/stateful-entities/sfc/backends/internal/mirrordb"
+	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/backends/storage/internal/database"
+	"github.com/stateful-entities/sfc/internal/data/backup"
+	"github.com/stateful-entities/sfc/internal/workflow/track"
+)
+
+// JoinShards is for the command sfc. If the folder dir has the shards of a backup, JoinShards
+// replaces them by one database.
+func JoinShards(dir string) error {
+	folders, err := backup.ShardFolders(dir)
+	if err != nil {
+		return err
+	}
+	all := mirrordb.Share{Has: func(string, string) bool { return true }, HasProcess: func(*process.Process) bool { return true }}
+	versions := map[string]int{}
+	for _, folder := range folders {
+		err := Check(folder, nil, func(c *Contents) error {
+			versions[folder] = c.Version
+			all.Trimmed += c.trimmed
+			return nil
+		})
+		if err != nil {
+			return fmt.Errorf("%s: %w", filepath.Base(folder), errors.Unwrap(err))
+		}
+	}
+	// The newest version reads the states of all others.
+	slices.SortStableFunc(folders, func(a, b string) int { return cmp.Compare(versions[b], versions[a]) })
+	for _, folder := range folders {
+		if err := database.Read(folder, func(db pebble.Reader) error { return copyShare(db, dir, all) }); err != nil {
+			return err
+		}
+		if err := os.RemoveAll(folder); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// maxima has the keys of the numbers of which a joined folder gets the greatest.
+var maxima = [...][]byte{keyClock, keyDeleted, keyProcess}
+
+// A copier copies a share.
+type copier struct {
+	mirrordb.Share
+	from  pebble.Reader
+	to    *database.DB
+	batch *pebble.Batch
+
+	// The next two fields have the newest program of each database.
+	source, target *stored
+	numbers        map[int]int         // of programs in the target, by those in the source
+	last           uint64              // position in the target
+	had            [len(maxima)]uint64 // before the share
+}
+
+// copyShare implements CopyTo of [mirrordb.DB].
+func copyShare(from pebble.Reader, dir string, share mirrordb.Share) error {
+	return database.With(dir, database.Options{Blocks: 1 << 20}, func(to *database.DB) error {
+		c := &copier{Share: share, from: from, to: to, batch: to.NewBatch(), numbers: map[int]int{}}
+		for _, step := range []func() error{c.programs, c.states, c.history, c.liveProcesses, c.endedProcesses, c.counters} {
+			if err := step(); err != nil {
+				return errors.Join(err, c.batch.Close())
+			}
+		}
+		return errors.Join(to.Commit(c.batch, pebble.Sync), c.batch.Close())
+	})
+}
+
+// each calls f for the keys of the source that begin with prefix, and commits the batch when it is full.
+func (c *copier) each(prefix []byte, f func(key, value []byte) error) error {
+	it, err := c.from.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: after(prefix)})
+	if err != nil {
+		return err
+	}
+	for ok := it.First(); ok && err == nil; ok = it.Next() {
+		err = f(it.Key(), it.Value())
+		if err == nil && c.batch.Len() >= maxBatch {
+			err = c.to.Commit(c.batch, pebble.NoSync)
+			c.batch.Reset()
+		}
+	}
+	return errors.Join(err, it.Close())
+}
+
+func (c *copier) set(key, value []byte) error { return c.batch.Set(key, value, nil) }
+
+// programs begins a new folder with the programs of the source. An existing folder gets those that
+// it lacks as writers.
+func (c *copier) programs() error {
+	given, err := programsOf(c.from)
+	if err != nil {
+		return err
+	}
+	c.source = given[len(given)-1]
+	if c.target, err = readStored(c.to, keyProgram); err != nil {
+		return err
+	}
+	if c.target == nil {
+		c.target, c.last = c.source, c.Trimmed
+		return errors.Join(c.each(keyProgram, c.set), c.each([]byte{prefixProgram}, c.set), c.each(writerKey(""), c.set), c.set(keyFirst, number(c.last+1)))
+	}
+	known, err := programsOf(c.to)
+	if err != nil {
+		return err
+	}
+	byHash := map[string]int{}
+	for _, s := range known {
+		byHash[s.hash()] = s.Number
+	}
+	for _, s := range given {
+		hash := s.hash()
+		if _, isKnown := byHash[hash]; !isKnown {
+			byHash[hash] = writerNumber(hash)
+			writer := &stored{Layout: layoutVersion, ID: s.ID, Version: s.Version, Number: byHash[hash], Hash: hash, Deployed: s.Deployed, IR: s.IR}
+			if err := put(c.batch, writerKey(hash), writer); err != nil {
+				return err
+			}
+		}
+		c.numbers[s.Number] = byHash[hash]
+	}
+	for i, key := range maxima {
+		if c.had[i], err = getNumber(c.to, key); err != nil {
+			return err
+		}
+	}
+	c.last, err = getNumber(c.to, keyLast)
+	return err
+}
+
+func (c *copier) states() error {
+	copyOwn := func(key, value []byte) error {
+		if ty, own := c.ownerOf(key); c.Has(ty, own) {
+			return c.set(key, value)
+		}
+		return nil
+	}
+	return errors.Join(c.each([]byte{prefixEntity}, copyOwn), c.each([]byte{prefixPage}, copyOwn))
+}
+
+// ownerOf returns the type and the key of the entity that a state or a page belongs to.
+func (c *copier) ownerOf(key []byte) (ty, own string) {
+	name, rest, _ := bytes.Cut(key[1:], []byte{0})
+	if key[0] == prefixPage {
+		rest, _, _ = bytes.Cut(rest, []byte{pageMark})
+		return string(name), string(rest)
+	}
+	ty, own = string(name), string(rest)
+	if len(rest) != len("\x0112345678") || rest[0] > 1 { // see orderedInt
+		return ty, own
+	}
+	if declared, _, err := typeAndKey([]*stored{c.source}, ty+"/?"); err == nil {
+		own, _ = keyText(declared, rest) // The key has the form of an integer.
+	}
+	return ty, own
+}
+
+// history appends the entries of the share, and copies the ids whose entries are deleted.
+func (c *copier) history() error {
+	first, err := getNumber(c.from, keyFirst)
+	if err != nil {
+		return err
+	}
+	err = c.each([]byte{prefixRequest}, func(key, value []byte) error {
+		position, err := parseNumber(key, value)
+		if err != nil || position >= first || !c.Has("", string(key[1:])) {
+			return err
+		}
+		return c.set(key, number(1)) // Share.Trimmed puts position 1 before the history.
+	})
+	if err != nil {
+		return err
+	}
+	return c.each([]byte{prefixHistory}, func(key, value []byte) error {
+		position, err := parseNumber(key, key[1:])
+		if err != nil || position < first {
+			return err
+		}
+		entry, err := decodeEntry(position, value)
+		if err != nil || !c.Has("", entry.ID) {
+			return err
+		}
+		hasSameForm := c.source.Params[entry.Function].Form == c.target.Params[entry.Function].Form
+		isReadable := hasSameForm && c.source.reads(entry)
+		entry.Program, entry.Unordered = 0, true
+		if isReadable {
+			entry.Program = c.target.Number
+		}
+		c.last++
+		return errors.Join(c.set(historyKey(c.last), entry.append(nil)), c.set(requestKey(entry.ID), number(c.last)))
+	})
+}
+
+// process decodes a process of the source, and returns it as the target must store it.
+func (c *copier) process(id uint64, text []byte) (*process.Process, error) {
+	p, err := decodeProcess(id, text)
+	if err == nil {
+		p.Program = cmp.Or(c.numbers[p.Program], p.Program)
+	}
+	return p, err
+}
+
+func (c *copier) liveProcesses() error {
+	return c.each([]byte{prefixProcess}, func(key, text []byte) error {
+		id, err := parseNumber(key, key[1:])
+		if err != nil {
+			return err
+		}
+		p, err := c.process(id, text)
+		if err != nil || !c.HasProcess(p) {
+			return err
+		}
+		return (&group{processes: []processChange{{after: p}}}).fillProcesses(c.batch)
+	})
+}
+
+// endedProcesses must follow history. Each process keeps its distance from the newest request.
+func (c *copier) endedProcesses() error {
+	last, err := getNumber(c.from, keyLast)
+	if err != nil {
+		return err
+	}
+	return c.each([]byte{prefixExpiry}, func(key, value []byte) error {
+		if len(key) != len(expiryKey(0, 0)) || len(value) < 8 {
+			return fmt.Errorf("the key %x of an ended process is damaged", key)
+		}
+		position, id := binary.BigEndian.Uint64(key[1:]), binary.BigEndian.Uint64(key[9:])
+		g := &group{last: c.last - min(last-position, c.last)}
+		text, err := get(c.from, endedKey(id))
+		if err != nil {
+			return err
+		}
+		if text != nil {
+			p, err := c.process(id, text)
+			if err != nil || !c.HasProcess(p) {
+				return err
+			}
+			return g.fillTrack(c.batch, processChange{ended: p})
+		}
+		request := string(value[8:]) // The process is erased, and only its request id stays.
+		if request == "" || !c.Has("", track.Address(request)) {
+			return nil
+		}
+		return errors.Join(c.set(expiryKey(g.last, id), value), c.set(calledKey(request), number(id)))
+	})
+}
+
+// counters must be the last step.
+func (c *copier) counters() error {
+	for i, key := range maxima {
+		given, err := getNumber(c.from, key)
+		if err != nil {
+			return err
+		}
+		if err := c.set(key, number(max(given, c.had[i]))); err != nil {
+			return err
+		}
+	}
+	return c.set(keyLast, number(c.last))
+}
