@@ -22,5 +22,6 @@ func addFiles(b *backends.Bundle, p *ir.Program, options map[string]string, webh
 	prefix := topics.Prefix(topics.Deployment(p.ID, options[option.Deployment.Name]))
 	b.Files["flink-conf.yaml"] = []byte(engines.FlinkConf(flink.Configuration()))
 	b.Files["compose.yaml"] = []byte(engines.Compose("beam", prefix, options, webhooks))
+	b.Files["alerts.yaml"] = []byte(engines.ClusterAlerts(prefix))
 	b.Files["README.md"] = []byte(strings.NewReplacer("PROGRAM", p.Name, "TOPICS", prefix).Replace(readme))
 }

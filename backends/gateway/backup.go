@@ -3,12 +3,15 @@
 package gateway
 
 import (
+	"context"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
 	"time"
 
+	"github.com/stateful-entities/sfc/backends/internal/standby"
 	"github.com/stateful-entities/sfc/internal/base/scratch"
 	"github.com/stateful-entities/sfc/internal/data/backup"
 	"github.com/stateful-entities/sfc/internal/http/api"
@@ -24,7 +27,7 @@ const maxBackups = 4
 const backupSpace = 256 << 20
 
 // backup serves GET /backup with a tar stream.
-func (h *Handler) backup(w http.ResponseWriter, _ *http.Request) {
+func (h *Handler) backup(w http.ResponseWriter, r *http.Request) {
 	from, ok := h.exec.(Backuper)
 	if !ok {
 		writeProblem(w, Errorf("Unimplemented", "this target keeps nothing that could be backed up"), "")
@@ -48,18 +51,18 @@ func (h *Handler) backup(w http.ResponseWriter, _ *http.Request) {
 	}
 	defer half.Remove()
 	dir := filepath.Join(half.Path, "copy")
-	list, err := h.copyTo(dir, from)
-	if err != nil {
-		writeProblem(w, asError(err), "")
-		return
+	send := func(list *backup.List, write func(io.Writer) error) {
+		sent := make(chan struct{})
+		defer close(sent)
+		go h.removeIfFull(dir, sent)
+		w.Header().Set("Content-Type", "application/x-tar")
+		w.Header().Set(api.HeaderSize, strconv.FormatInt(list.Size(), 10))
+		if err := write(w); err != nil {
+			panic(http.ErrAbortHandler) // breaks the connection: the client must notice the incomplete stream
+		}
 	}
-	sent := make(chan struct{})
-	defer close(sent)
-	go h.removeIfFull(dir, sent)
-	w.Header().Set("Content-Type", "application/x-tar")
-	w.Header().Set(api.HeaderSize, strconv.FormatInt(list.Size(), 10))
-	if err := list.Write(w, dir); err != nil {
-		panic(http.ErrAbortHandler) // breaks the connection: the client must notice the incomplete stream
+	if err := h.copyTo(r.Context(), dir, from, send); err != nil {
+		writeProblem(w, asError(err), "")
 	}
 }
 
@@ -76,14 +79,22 @@ func (h *Handler) setFinal(w http.ResponseWriter, r *http.Request) {
 	h.done(w, r, x.SetFinal(r.Context(), r.Method == http.MethodPut))
 }
 
-func (h *Handler) copyTo(dir string, from Backuper) (*backup.List, error) {
+// copyTo makes a backup in the new folder dir, and passes it to send.
+func (h *Handler) copyTo(ctx context.Context, dir string, from Backuper, send func(*backup.List, func(io.Writer) error)) error {
 	if err := h.checkSpace(dir); err != nil {
-		return nil, err
+		return err
+	}
+	if x, ok := from.(standby.Streamer); ok && x.StreamsBackups() {
+		return x.StreamBackup(ctx, dir, h.target, func(j *backup.Joined) { send(j.List, j.Write) })
 	}
 	if err := from.Backup(dir); err != nil {
-		return nil, err
+		return err
 	}
-	return backup.Of(dir, h.program.ID, h.program.Version, h.target)
+	list, err := backup.Of(dir, h.program.ID, h.program.Version, h.target)
+	if err == nil {
+		send(list, func(to io.Writer) error { return list.Write(to, dir) })
+	}
+	return err
 }
 
 // checkSpace returns an error if the disk is too full for a backup in the folder dir.

@@ -60,6 +60,7 @@ func addFiles(b *backends.Bundle, p *ir.Program, options map[string]string, step
 	}
 	b.Files["flink-conf.yaml"] = []byte(module.FlinkConf(settings))
 	b.Files["compose.yaml"] = []byte(engines.Compose("statefun", m.Name, options, webhooks))
+	b.Files["alerts.yaml"] = []byte(engines.ClusterAlerts(m.Name))
 	var text bytes.Buffer
 	if err := readme.Execute(&text, c); err != nil {
 		return err

@@ -28,7 +28,7 @@ type App struct {
 
 	feed    FeedOptions
 	control *feed.Control
-	mirror  *mirror.Mirror // nil if this server has none
+	mirror  *mirror.Mirror // nil unless this server is a gateway
 	keys    func(folder string, progress func(step string)) (mirror.Keys, error)
 	erased  atomic.Pointer[func()] // see OnErasure
 }

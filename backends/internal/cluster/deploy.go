@@ -71,7 +71,7 @@ func (s *Server) announceEnvironment() error {
 
 // checkUpgrade runs [mirror.Mirror.CheckUpgrade] in the data folder, or else in a temporary one.
 func (s *Server) checkUpgrade(ctx context.Context, o MirrorOptions, patience time.Duration) (err error) {
-	if o.Data == "" {
+	if o.Data == "" && s.feed.hasReplicas() {
 		temporary, failed := scratch.New("", "sfc-mirror-")
 		if failed != nil {
 			return failed
@@ -79,7 +79,5 @@ func (s *Server) checkUpgrade(ctx context.Context, o MirrorOptions, patience tim
 		defer func() { err = errors.Join(err, temporary.Remove()) }()
 		o.Data = temporary.Path
 	}
-	options := o.options(s.feed.Settings)
-	options.Control, options.Feed, options.Snapshots = s.control, s.feed.log(s.feed.Names.Feed), s.feed.log(s.feed.Names.Snapshots)
-	return mirror.New(options).CheckUpgrade(ctx, patience)
+	return mirror.New(s.connected(o)).CheckUpgrade(ctx, patience)
 }

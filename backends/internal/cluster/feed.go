@@ -37,7 +37,28 @@ func (o FeedOptions) create() error {
 	if o.Local != nil {
 		return nil
 	}
+	for shard := 1; shard < o.shards; shard++ {
+		if err := o.Client.CreateKept(1, o.Names.SnapshotsOf(shard)); err != nil {
+			return err
+		}
+	}
 	return o.Names.Create(o.Client)
+}
+
+// replyPartitions is the number of partitions of a new topic of replies. Each gateway reads one.
+const replyPartitions = 8
+
+// openReplies returns the partition of the replies with a key. It creates the topic if that is missing.
+func (o FeedOptions) openReplies(key string) (feed.Log, error) {
+	topic := o.Names.Replies()
+	if err := o.Client.CreateBrief(replyPartitions, topic); err != nil {
+		return nil, err
+	}
+	n, err := o.Client.Partitions(topic)
+	if err != nil {
+		return nil, err
+	}
+	return o.Client.Partition(topic, kafka.PartitionOf(key, n)), nil
 }
 
 // OpenFeed reads the state of the deployment, and returns its control. It must be called before the engine runs. A server that runs
@@ -51,8 +72,12 @@ func (a *App) OpenFeed(o FeedOptions) (*feed.Control, error) {
 	if o.HasRun != nil { // first: whoever has let the engine run has begun the feed before
 		ran, err = o.HasRun()
 	}
-	state, failed := a.control.Read(ctx)
-	switch err = cmp.Or(err, failed); {
+	_, failed := a.control.Read(ctx)
+	if err = cmp.Or(err, failed); err == nil {
+		err = a.settleShards(ctx)
+	}
+	o = a.feed
+	switch state := a.control.Last(); {
 	case err != nil || o.HasRun == nil:
 	case state.Epoch() != 0 && !o.Feed:
 		o.Log.Warn("the feed is turned off: queries and backups need `sfc cluster mirror` to work again")

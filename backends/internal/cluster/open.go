@@ -108,6 +108,7 @@ var _ interface {
 	gateway.ClusterExecutor
 	gateway.ProcessExecutor
 	standby.Upgrader
+	standby.Streamer
 	gateway.Backuper
 	gateway.Watcher
 	execution.Eraser
@@ -130,11 +131,11 @@ func (s *Server) open(t Target) error {
 	if c.Log = s.Options.Log; len(c.Ignored) > 0 {
 		c.Log.Warn("some options have no effect on this server: leave them out, or choose another --engine", "options", strings.Join(c.Ignored, ","), "engine", c.Engine)
 	}
-	if err := cmp.Or(c.CheckRestore(), s.openArchive(), s.prepareFolder()); err != nil {
+	if err := cmp.Or(c.CheckRestore(), s.checkShards(c.Settings), s.checkArchive(), s.prepareFolder()); err != nil {
 		return err
 	}
 	m := MirrorOptions{Options: s.Options, Program: s.Program, IR: s.IR, Keys: t.Keys, Lossy: t.Lossy}
-	if err := c.CheckProcesses(m, c.Role == choice.Gateway); err != nil {
+	if err := s.checkFolders(m); err != nil {
 		return err
 	}
 	if err := s.connect(t); err != nil {
@@ -147,6 +148,10 @@ func (s *Server) open(t Target) error {
 	f.Settings, f.Client, f.Private = c.Settings, s.Client, c.Engine == option.Embedded
 	control, err := s.OpenFeed(f)
 	if err != nil {
+		return err
+	}
+	s.warnOfAllShards()
+	if err := cmp.Or(s.checkShards(s.feed.Settings), s.openArchives(&s.feed.Settings, s.Options.Metrics)); err != nil {
 		return err
 	}
 	if err := s.announce(context.Background(), m, c.Hold || c.Restore != ""); err != nil {
@@ -194,7 +199,7 @@ func (s *Server) prepareFolder() error {
 		s.Started(temporary.Remove)
 		s.Options.Data = temporary.Path
 	}
-	if dir == "" || c.Engine != option.Remote || !c.Feed || c.Role == choice.Functions { // the other engines open the folder at once
+	if dir == "" || c.Engine != option.Remote || !c.hasReplicas() || c.Role == choice.Functions { // the other engines open the folder at once
 		return nil
 	}
 	for _, dir := range []string{dir, filepath.Join(dir, mirror.Folder)} {
@@ -287,8 +292,8 @@ func (s *Server) Job() flink.Application {
 	return job
 }
 
-// openArchive prepares the archive of the mirror. A function server has none, and may share its options with the gateways.
-func (s *Server) openArchive() (err error) {
+// checkArchive returns an error if the option archive is wrong, before anything has started.
+func (s *Server) checkArchive() error {
 	c := s.Config
 	switch {
 	case c.archive.Location == "" || c.Role == choice.Functions:
@@ -296,6 +301,6 @@ func (s *Server) openArchive() (err error) {
 	case !c.Feed:
 		return errors.New("--archive copies the mirror: leave out --feed=false, or archive on another gateway")
 	}
-	c.archiver, err = c.archive.Open(s.Program, c.Log, s.Options.Metrics)
+	_, err := c.archive.Open(s.Program, c.Log, nil)
 	return err
 }

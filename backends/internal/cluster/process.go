@@ -8,9 +8,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promauto"
-
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/internal/cluster/mirror"
 	"github.com/stateful-entities/sfc/backends/process"
@@ -25,10 +22,12 @@ var _ gateway.ProcessExecutor = (*App)(nil)
 // would remember the new program. onlyGateway says that the server runs no entities, so that other gateways may have the mirror.
 func (s *Settings) CheckProcesses(o MirrorOptions, onlyGateway bool) error {
 	switch {
-	case !s.Feed && s.Hold:
+	case !s.Feed && s.Hold && !onlyGateway:
 		return errors.New("--hold needs a server with a mirror: leave out --feed=false")
 	case !s.Feed && (!onlyGateway || o.Clock != nil) && storage.StartsProcesses(o.IR):
 		return errors.New("--feed=false: the program starts processes, which need the feed: leave out the option")
+	case !s.hasReplicas() && o.Clock != nil && storage.StartsProcesses(o.IR):
+		return errors.New("--virtual-clock needs the mirror on this server, which moves the clock of the processes: leave out --mirror-shard")
 	case !s.Feed || s.Hold || o.Data == "":
 		return nil
 	}
@@ -38,16 +37,6 @@ func (s *Settings) CheckProcesses(o MirrorOptions, onlyGateway bool) error {
 // schedule checks the waiting processes, unless they are held, and then lets the mirror schedule them.
 func (a *App) schedule(o MirrorOptions, starts bool) error {
 	m, ctx := a.mirror, context.Background()
-	if o.Metrics != nil {
-		o.Metrics.MustRegister(m.ProcessMetrics())
-		o.Metrics.MustRegister(m.SignalMetrics()...)
-	}
-	promauto.With(o.Metrics).NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_processes_leader", Help: "1 if this gateway is the leader, which schedules the processes, and 0 if not."}, func() float64 {
-		if m.IsLeader() {
-			return 1
-		}
-		return 0
-	})
 	switch {
 	case a.feed.Hold:
 		if err := errors.Join(a.feed.create(), m.Hold(ctx)); err != nil {
@@ -67,7 +56,7 @@ func (a *App) schedule(o MirrorOptions, starts bool) error {
 			}
 		})
 	}
-	if m.Held() && !a.control.Last().Final {
+	if a.feed.Feed && m.Held() && !a.control.Last().Final {
 		o.Log.Warn(process.HeldWarning)
 	}
 	a.background(m.Schedule)
@@ -75,85 +64,50 @@ func (a *App) schedule(o MirrorOptions, starts bool) error {
 }
 
 // Drain lets the running outside calls finish. The gateway calls it before Close, so the engine can still store their results.
-func (s *Server) Drain(ctx context.Context) {
-	if s.mirror != nil {
-		s.mirror.Drain(ctx)
-	}
-}
+func (s *Server) Drain(ctx context.Context) { s.mirror.Drain(ctx) }
 
 // Processes implements [gateway.ProcessExecutor].
 func (a *App) Processes(ctx context.Context, after uint64, limit int, failed bool) (list []api.Process, next uint64, err error) {
-	if a.mirror == nil {
-		return nil, 0, errNoMirror
-	}
 	return a.mirror.Processes(ctx, after, limit, failed)
 }
 
-// change calls a method of the mirror that changes a process.
-func (a *App) change(ctx context.Context, id uint64, method func(*mirror.Mirror, context.Context, uint64) error) error {
-	if a.mirror == nil {
-		return errNoMirror
-	}
-	return method(a.mirror, ctx, id)
-}
-
 // Retry implements [gateway.ProcessExecutor].
-func (a *App) Retry(ctx context.Context, id uint64) error {
-	return a.change(ctx, id, (*mirror.Mirror).Retry)
-}
+func (a *App) Retry(ctx context.Context, id uint64) error { return a.mirror.Retry(ctx, id) }
 
 // Restart implements [gateway.ProcessExecutor].
-func (a *App) Restart(ctx context.Context, id uint64) error {
-	return a.change(ctx, id, (*mirror.Mirror).Restart)
-}
+func (a *App) Restart(ctx context.Context, id uint64) error { return a.mirror.Restart(ctx, id) }
 
 // Drop implements [gateway.ProcessExecutor].
-func (a *App) Drop(ctx context.Context, id uint64) error {
-	return a.change(ctx, id, (*mirror.Mirror).Drop)
-}
+func (a *App) Drop(ctx context.Context, id uint64) error { return a.mirror.Drop(ctx, id) }
 
 // Move implements standby.Upgrader.
 func (a *App) Move(ctx context.Context, id uint64, dry bool) (api.Move, error) {
-	if a.mirror == nil {
-		return api.Move{}, errNoMirror
-	}
 	return a.mirror.Move(ctx, id, dry)
 }
 
 // Census implements standby.Upgrader.
-func (a *App) Census(ctx context.Context) (c *upgrade.Census, err error) {
-	if a.mirror != nil && a.hasFeed() {
-		c, err = a.mirror.Census(ctx)
+func (a *App) Census(ctx context.Context) (*upgrade.Census, error) {
+	if a.mirror == nil || !a.hasFeed() {
+		return nil, nil
 	}
-	return c, err
+	return a.mirror.Census(ctx)
 }
 
 // Held implements [gateway.ProcessExecutor].
-func (a *App) Held() bool { return a.mirror != nil && a.mirror.Held() }
+func (a *App) Held() bool { return a.mirror.Held() }
 
 // Resume implements [gateway.ProcessExecutor].
-func (a *App) Resume(ctx context.Context) error {
-	if a.mirror == nil {
-		return errNoMirror
-	}
-	return a.mirror.Resume(ctx)
-}
+func (a *App) Resume(ctx context.Context) error { return a.mirror.Resume(ctx) }
 
 // Advance implements [gateway.ProcessExecutor].
 func (a *App) Advance(ctx context.Context, d time.Duration) error {
-	if a.mirror != nil {
-		return a.mirror.Advance(ctx, d)
-	}
-	if a.gateway != nil {
+	if a.mirror == nil && a.gateway != nil {
 		a.gateway.options.Clock.Set(a.gateway.now().Add(d))
 	}
-	return nil
+	return a.mirror.Advance(ctx, d)
 }
 
 // Answer implements [gateway.ProcessExecutor].
 func (a *App) Answer(ctx context.Context, function string, results []json.RawMessage, err string) error {
-	if a.mirror == nil {
-		return process.NotCalled(function)
-	}
 	return a.mirror.Answer(ctx, function, results, err)
 }

@@ -40,8 +40,11 @@ type Settings struct {
 	AcceptLoss string       // fields whose stored values may be lost
 	Log        *slog.Logger `json:"-"` // receives the client's warnings and errors; may be nil
 
-	archive  archiver.Settings
-	archiver *archiver.Archiver // set by [Server.Open]
+	archive   archiver.Settings
+	archivers map[int]*archiver.Archiver // by shard; set by [Server.Open]
+
+	shards int           // of the mirror; 0 until [App.OpenFeed], unless the option sets it
+	own    option.Shards // of which this server has replicas
 }
 
 // Flags defines the flags for all settings except Brokers, whose flag depends on the target.
@@ -56,6 +59,8 @@ func (s *Settings) Flags(fs *flag.FlagSet) {
 	option.Queue.Flag(fs, &s.Queue)
 	option.Changes.Flag(fs, &s.Changes)
 	option.Feed.Flag(fs, &s.Feed)
+	option.MirrorShards.Flag(fs, &s.shards)
+	option.MirrorShard.Flag(fs, &s.own)
 	option.Hold.Flag(fs, &s.Hold)
 	option.Restore.Flag(fs, &s.Restore)
 	option.AcceptLoss.Flag(fs, &s.AcceptLoss)

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/stateful-entities/sfc/backends/internal/cluster/mirror"
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/http/api"
@@ -20,29 +21,21 @@ func (a *App) Tracker() tracker.Tracker { return tracked{a} }
 
 type tracked struct{ *App }
 
-func (a tracked) Waiters() *tracker.Waiters {
-	if a.mirror == nil {
-		return nil
-	}
-	return a.mirror.Waiters()
-}
+func (a tracked) Waiters() *tracker.Waiters { return a.mirror.Waiters() }
 
-func (a tracked) Attempts() []process.Attempts { return a.mirror.Attempts() } // only after Each
+func (a tracked) Attempts() []process.Attempts { return a.mirror.Attempts() }
 
-func (a tracked) Hasten(ctx context.Context, id uint64) error { return a.mirror.Hasten(ctx, id) } // likewise
+func (a tracked) Hasten(ctx context.Context, id uint64) error { return a.mirror.Hasten(ctx, id) } // only after Each
 
 func (a tracked) Each(ctx context.Context, ended bool, after uint64, f func(*process.Process, error) bool) error {
-	if a.mirror == nil {
-		return errNoMirror
-	}
 	return a.mirror.Each(ctx, ended, after, f)
 }
 
 func (a tracked) Called(ctx context.Context, request string) (p *process.Process, err error) {
 	if a.gateway == nil {
-		return nil, errNoMirror
+		return nil, mirror.ErrNoGateway
 	}
-	if a.mirror != nil && a.hasFeed() {
+	if a.Waiters() != nil && a.hasFeed() { // Callers that poll only ask the engine.
 		if p, err = a.mirror.Called(ctx, request); p != nil && err == nil {
 			return p, nil
 		}

@@ -49,10 +49,21 @@ type Record struct {
 	Checksum int64 // see txn.Checksum
 }
 
+const signalType = "SfcSignal"
+
+// GroupOf returns what the entities have in common that one store must have together: the id of the
+// signal for its records, and the key for any other entity.
+func GroupOf(ty, key string) string {
+	if ty == signalType {
+		return signalOf(key)
+	}
+	return key
+}
+
 // SignalType returns the entity type of the records of signals, or nil if the program has none.
 func SignalType(p *runner.Program) *runner.EntityType {
 	for _, ty := range p.Types {
-		if ty.Internal && ty.Name == "SfcSignal" {
+		if ty.Internal && ty.Name == signalType {
 			return ty
 		}
 	}
@@ -70,9 +81,10 @@ const (
 
 // A Collector collects the signals of a store. Its methods may be called concurrently. Those of a nil collector do nothing.
 type Collector struct {
-	Store Store
-	Batch int  // about how many signals are in memory at a time
-	Eager bool // for tests: collect without pauses, also in the background under a virtual clock
+	Store  Store
+	Batch  int  // about how many signals are in memory at a time
+	Stores int  // that have a share of the data each, and whose collectors all search this one
+	Eager  bool // for tests: collect without pauses, also in the background under a virtual clock
 
 	clock       *execution.Clock
 	log         *slog.Logger
@@ -96,7 +108,7 @@ func New(p *runner.Program, s Store, clock *execution.Clock, log *slog.Logger) *
 	if SignalType(p) == nil {
 		return nil
 	}
-	c := &Collector{Store: s, Batch: 1 << 18, clock: clock, log: log, busy: make(chan struct{}, 1)}
+	c := &Collector{Store: s, Batch: 1 << 18, Stores: 1, clock: clock, log: log, busy: make(chan struct{}, 1)}
 	c.deleted = prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "sfc_signal_records_deleted_total", Help: "Records of unreachable signals that this server has deleted.",
 	})

@@ -96,6 +96,18 @@ func (m *Marks) value(v reflect.Value) (size int) {
 	return size
 }
 
+// IDs returns the ids of the signals that are marked, or of the others.
+func (m *Marks) IDs(marked bool) (ids []string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for id, is := range m.marked {
+		if is == marked {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
 // lookup reports whether a signal is marked, and whether it is in the set.
 func (m *Marks) lookup(id string) (marked, member bool) {
 	m.mu.Lock()

@@ -67,7 +67,7 @@ func (c *Collector) collect(ctx context.Context) (r result, err error) {
 		r.garbage, records, roots, reached = r.garbage+len(b.garbage), records-n, b.roots, reached+b.reached
 	}
 	r.remaining = max(0, records)
-	r.pause = (roots + reached) * time.Duration(1+r.remaining/c.Batch)
+	r.pause = (roots*time.Duration(c.Stores) + reached) * time.Duration(1+r.remaining/c.Batch)
 	return r, nil
 }
 
@@ -91,10 +91,10 @@ type batch struct {
 	roots, reached time.Duration // costs of the states and processes, and of the batch's reachable signals
 }
 
-// examine finds the batch's garbage.
-func (b *batch) examine(s Snapshot) error {
+// markRoots marks the signals that the states, the processes and the other signals refer to.
+func (b *batch) markRoots(s Snapshot) error {
 	m := b.marks
-	err := errors.Join(
+	return errors.Join(
 		s.States(func(value []byte) { b.roots += cost(m.Bytes(value)) }),
 		s.Processes(func(p *execution.Process) { b.roots += cost(m.Process(p)) }),
 		s.Signals("", func(key string, value []byte, _ bool) {
@@ -103,6 +103,31 @@ func (b *batch) examine(s Snapshot) error {
 			}
 		}),
 	)
+}
+
+// Search returns those of the signals of another store that a snapshot refers to.
+func Search(s Snapshot, ids []string) ([]string, error) {
+	set := map[string]bool{}
+	for _, id := range ids {
+		if isRandom(id) {
+			set[id] = false
+		}
+	}
+	b := &batch{marks: newMarks(set)}
+	if err := b.markRoots(s); err != nil {
+		return nil, err
+	}
+	found := b.marks.IDs(true)
+	if len(found) == len(set) {
+		return found, nil
+	}
+	return found, s.Check() // see examine
+}
+
+// examine finds the batch's garbage.
+func (b *batch) examine(s Snapshot) error {
+	m := b.marks
+	err := b.markRoots(s)
 	if err == nil {
 		err = s.Settle()
 	}

@@ -3,11 +3,15 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"math"
 	"math/rand/v2"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -22,27 +26,64 @@ import (
 // A State is the state of a deployment. Each record of the control log is a JSON object with the version and one other field, whose
 // name is the record's key. A deployment without such records has no feed, and accepts all requests.
 type State struct {
-	Version  int      `json:"version"`
-	First    int64    `json:"first"` // epoch of a feed that began with the deployment; the first record that sets it wins
-	Later    int64    `json:"epoch"` // epoch that has replaced it; Off if the feed is turned off
-	Snapshot Snapshot `json:"snapshot"`
-	Final    bool     `json:"final"` // writes are refused
-	Restore  Restore  `json:"restore"`
-	Held     bool     `json:"held"`    // no process goes on
-	Leader   string   `json:"leader"`  // the gateway that schedules processes; see leader.go
-	Rewound  int64    `json:"rewound"` // the last epoch in which the engine was set back to a savepoint
+	Version int     `json:"version"`
+	First   int64   `json:"first"` // epoch of a feed that began with the deployment; the first record that sets it wins
+	Later   int64   `json:"epoch"` // epoch that has replaced it; Off if the feed is turned off
+	Final   bool    `json:"final"` // writes are refused
+	Restore Restore `json:"restore"`
+	Held    bool    `json:"held"`    // no process goes on
+	Rewound int64   `json:"rewound"` // the last epoch in which the engine was set back to a savepoint
+	Shards  int     `json:"shards"`  // of the mirror, or 0 for one; the first record that sets it wins
+	Shard           // the one with the number 0
 
 	// Environment has the names of the settings of the gateway that has started last, separated by spaces.
 	Environment string `json:"environment v1"`
 
-	programs []*Program // see programs.go
-	tenure   tenure
-	next     int64     // offset of the next record
-	read     time.Time // when the fetch began that found no further record
+	others   map[int]Shard // the other shards, by their numbers
+	programs []*Program    // see programs.go
+	next     int64         // offset of the next record
 }
 
-// version is the version of the control log's format.
-const version = 1
+// A Shard is the state of one shard of the mirror. The keys of the records of shard 2 begin with
+// "shard 2 ", and those of shard 0 have no such prefix.
+type Shard struct {
+	Snapshot Snapshot `json:"snapshot"`
+	Leader   string   `json:"leader"` // the gateway that schedules the shard's processes; see leader.go
+
+	tenure tenure
+	read   time.Time // when the fetch began that found no further record
+}
+
+// ShardCount returns the number of shards of the mirror.
+func (s *State) ShardCount() int { return max(s.Shards, 1) }
+
+// Of returns the state of a shard.
+func (s *State) Of(shard int) Shard {
+	if shard == 0 {
+		return s.Shard
+	}
+	other := s.others[shard]
+	other.read = s.read
+	return other
+}
+
+// Needed returns the offset of the first record in the feed that a shard other than the given one may need.
+func (s *State) Needed(except int) int64 {
+	needed := int64(math.MaxInt64)
+	for shard := range s.ShardCount() {
+		if shard != except {
+			needed = min(needed, s.Of(shard).Snapshot.Kept)
+		}
+	}
+	return needed
+}
+
+// The versions of the control log's format. Only a mirror with several shards has records of the
+// second one, which stop the servers of earlier releases from leading and from trimming the feed.
+const (
+	version       = 1
+	shardsVersion = 2
+)
 
 // Off is the value of State.Later while the feed is turned off.
 const Off = -1
@@ -63,6 +104,7 @@ type Snapshot struct {
 	Epoch    int64 `json:"epoch"`
 	Location       // empty if the only mirror is the original
 	Feed     int64 `json:"feed"` // offset of the first record in the feed that the copy needs
+	Kept     int64 `json:"kept"` // like Feed, for the previous copy too; earlier releases do not set it
 }
 
 // A Location says where a snapshot is in its log.
@@ -199,28 +241,88 @@ func (c *Control) refresh() (any, error) {
 		if err != nil {
 			return nil, err
 		}
+		if len(b.Records) > 0 {
+			s.others = maps.Clone(s.others)
+		}
 		for _, r := range b.Records {
-			first, leader := s.First, s.Leader
-			if err := json.Unmarshal(r.Value, &s); err != nil || s.Version != version {
+			if !s.observe(r) {
 				return nil, fmt.Errorf("record %d of %q is damaged, or of a newer release of sfc", r.Offset, r.Topic)
 			}
-			if first != 0 {
-				s.First = first
-			}
-			s.observeProgram(r.Value)
-			s.tenure.observe(r, s.next, leader, s.Leader)
-			s.next = r.Offset + 1
 		}
 		if s.next = b.Next; len(b.Records) == 0 || b.Next >= b.End {
-			s.tenure.abandoned = s.tenure.abandoned || shortened
+			if shortened {
+				s.changeShards(func(x *Shard) { x.tenure.abandoned = true })
+			}
 			c.state.Store(&s)
 			return nil, nil
 		}
 	}
 }
 
+// observe applies the next record of the log, and reports whether the record is valid.
+func (s *State) observe(r kafka.Record) bool {
+	before := *s
+	if json.Unmarshal(r.Value, s) != nil || s.Version != version && s.Version != shardsVersion {
+		return false
+	}
+	s.First, s.Shards, s.Shard = cmp.Or(before.First, s.First), cmp.Or(before.Shards, s.Shards), before.Shard
+	s.observeProgram(r.Value)
+
+	number, field := 0, string(r.Key)
+	if strings.HasPrefix(field, "shard ") {
+		if _, err := fmt.Sscanf(field, shardKey, &number, &field); err != nil {
+			return false
+		}
+	}
+	shard := s.Of(number)
+	leader := shard.Leader
+	_ = json.Unmarshal(r.Value, &shard) // A State has the same fields.
+	shard.tenure.observe(field, leader, shard.Leader)
+	s.setShard(number, shard)
+	if r.Offset > max(s.next, 0) { // The missing records may have named other leaders.
+		s.changeShards(func(x *Shard) { x.tenure.since, x.tenure.abandoned = time.Now(), true })
+	}
+	s.next = r.Offset + 1
+	return true
+}
+
+// shardKey is the format of the key for a field of a shard other than 0.
+const shardKey = "shard %d %s"
+
+func (s *State) setShard(number int, shard Shard) {
+	switch {
+	case number == 0:
+		s.Shard = shard
+	case s.others == nil:
+		s.others = map[int]Shard{number: shard}
+	default:
+		s.others[number] = shard
+	}
+}
+
+// changeShards calls change for each shard that has had a record.
+func (s *State) changeShards(change func(*Shard)) {
+	change(&s.Shard)
+	for number, shard := range s.others {
+		change(&shard)
+		s.others[number] = shard
+	}
+}
+
 // set changes one field of the state.
 func (c *Control) set(ctx context.Context, key, field string, value any) error {
+	return c.setIn(ctx, version, key, field, value)
+}
+
+// setOf changes one field of a shard.
+func (c *Control) setOf(ctx context.Context, shard int, field string, value any) error {
+	if shard == 0 {
+		return c.set(ctx, field, field, value)
+	}
+	return c.setIn(ctx, shardsVersion, fmt.Sprintf(shardKey, shard, field), field, value)
+}
+
+func (c *Control) setIn(ctx context.Context, version int, key, field string, value any) error {
 	text, err := json.Marshal(map[string]any{"version": version, field: value})
 	if err == nil {
 		_, err = c.log.Append([]byte(key), text)
@@ -238,9 +340,15 @@ func (c *Control) Begin(ctx context.Context) error {
 	return c.set(ctx, fmt.Sprint("first ", epoch), "first", epoch)
 }
 
-// SetSnapshot announces a snapshot.
-func (c *Control) SetSnapshot(ctx context.Context, s Snapshot) error {
-	return c.set(ctx, "snapshot", "snapshot", s)
+// SetShards sets the number of shards of a deployment that has no feed yet. If several servers call
+// it, one of them wins, as in [Control.Begin].
+func (c *Control) SetShards(ctx context.Context, n int) error {
+	return c.setIn(ctx, shardsVersion, fmt.Sprint("shards ", NewEpoch()), "shards", n)
+}
+
+// SetSnapshot announces a snapshot of a shard.
+func (c *Control) SetSnapshot(ctx context.Context, shard int, s Snapshot) error {
+	return c.setOf(ctx, shard, "snapshot", s)
 }
 
 // SetEpoch replaces the feed. Like the methods below, it returns when all servers obey.

@@ -29,7 +29,7 @@ func TestControlLogBecomesShorter(t *testing.T) {
 		defer cancel()
 		log := &bounded{}
 		c := NewControl(log)
-		require.NoError(t, c.SetLeader(ctx, "a"))
+		require.NoError(t, c.SetLeader(ctx, 0, "a"))
 		time.Sleep(Lease)
 		require.NoError(t, c.SetFinal(ctx, true))
 		require.True(t, c.Last().Final && c.Last().Leads("a"))

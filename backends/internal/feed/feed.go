@@ -1,12 +1,13 @@
 // This file defines the logs of a deployment, and the records of its feed.
 
-// Package feed is what the engines and gateways of a deployment with Kafka share besides requests and answers. There are three logs,
-// each with a single partition:
+// Package feed is what the engines and gateways of a deployment with Kafka share besides requests and answers. There are four kinds of logs.
+// All but the last have a single partition:
 //
 //	feed        the parts of decided transactions, which the engine writes (package txn) and mirrors read (package mirror)
-//	snapshots   copies of a mirror, from which new mirrors start, so that the beginning of the feed can be deleted
+//	snapshots   copies of a shard of the mirror, from which new replicas start, so that the beginning of the feed can be deleted
 //	control     the state of the deployment: which feed is kept, its newest snapshot, whether writes are refused (control.go),
 //	            which gateway schedules processes (leader.go), and the versions that may have written them (programs.go)
+//	replies     what shards reply to the questions that other gateways have put into the feed (question.go)
 package feed
 
 import (
@@ -14,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/process"
@@ -37,7 +39,19 @@ func NamesOf(prefix string) Names {
 	return Names{prefix + "feed", prefix + "snapshots", prefix + "control"}
 }
 
-// Create creates the topics that do not exist. The control topic is the last, because it says that there is a feed.
+// SnapshotsOf returns the name of the log for the snapshots of a shard.
+func (n Names) SnapshotsOf(shard int) string {
+	if shard == 0 {
+		return n.Snapshots
+	}
+	return fmt.Sprint(n.Snapshots, "-", shard)
+}
+
+// Replies returns the name of the topic for replies. The first gateway that needs it creates it.
+func (n Names) Replies() string { return strings.TrimSuffix(n.Feed, "feed") + "replies" }
+
+// Create creates the topics that do not exist, but only those of the first shard.
+// The control topic is the last, because it says that there is a feed.
 func (n Names) Create(c *kafka.Client) error {
 	if err := errors.Join(c.CreateCompressed(n.Feed), c.CreateKept(1, n.Snapshots)); err != nil {
 		return err
@@ -46,7 +60,7 @@ func (n Names) Create(c *kafka.Client) error {
 }
 
 // The first byte of a value in the feed is its kind. A new format needs a new kind. The key is the name of the part's address. A
-// record with an empty value is a barrier.
+// record with an empty value is a barrier, and its key may have questions.
 const (
 	kindPart     = 1 // an encoded [txn.Part], or the last chunk of one
 	kindMore     = 2 // a chunk of a part, which the next record with the same key continues

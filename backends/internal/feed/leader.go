@@ -1,4 +1,4 @@
-// This file decides which gateway is the leader.
+// This file decides which gateway is the leader of a shard.
 //
 // The last record with the key "leader" names it. Any gateway may write one at any time, so the rule is safe under compaction and needs no
 // conditional write. A gateway acts only while its lease on a state with its own name holds, and only once it has seen that name without
@@ -9,8 +9,6 @@ package feed
 import (
 	"context"
 	"time"
-
-	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 const (
@@ -28,34 +26,37 @@ type tenure struct {
 	abandoned bool      // the previous leader may not have resigned
 }
 
-// observe takes the next record r, which has changed the leader from before to after. expected is its offset unless records were compacted.
-func (t *tenure) observe(r kafka.Record, expected int64, before, after string) {
+// observe takes the next record of the shard, which has set a field, and has changed the leader from before to after.
+func (t *tenure) observe(field, before, after string) {
 	now := time.Now()
-	if string(r.Key) == keyLeader {
+	if field == keyLeader {
 		t.beat = now
 	}
-	if missed := r.Offset > max(expected, 0); missed || before != after {
-		t.since, t.abandoned = now, missed || before != ""
+	if before != after {
+		t.since, t.abandoned = now, before != ""
 	}
 }
 
 // Leads reports whether the gateway with the given name may act as the leader. The lease of s must hold.
-func (s *State) Leads(name string) bool {
+func (s Shard) Leads(name string) bool {
 	return s.Leader == name && time.Since(s.tenure.since) > Lease+Lease/10
 }
 
+// IsVacant reports whether no leader has shown lately that it is alive.
+func (s Shard) IsVacant() bool { return s.Leader == "" || s.read.Sub(s.tenure.beat) > Vacancy }
+
 // NeedsClaim reports whether the gateway with the given name should call [Control.SetLeader]: to take over, or as its heartbeat.
-func (s *State) NeedsClaim(name string) bool {
+func (s Shard) NeedsClaim(name string) bool {
 	if s.Leader == name {
 		return time.Since(s.tenure.beat) > heartbeat
 	}
-	return s.Leader == "" || s.read.Sub(s.tenure.beat) > Vacancy
+	return s.IsVacant()
 }
 
 // Tenure returns since when the leader has been named, and whether its predecessor may have left without resigning.
-func (s *State) Tenure() (since time.Time, abandoned bool) { return s.tenure.since, s.tenure.abandoned }
+func (s Shard) Tenure() (since time.Time, abandoned bool) { return s.tenure.since, s.tenure.abandoned }
 
-// SetLeader names the leader. The empty name means that it has resigned.
-func (c *Control) SetLeader(ctx context.Context, name string) error {
-	return c.set(ctx, keyLeader, "leader", name)
+// SetLeader names the leader of a shard. The empty name means that it has resigned.
+func (c *Control) SetLeader(ctx context.Context, shard int, name string) error {
+	return c.setOf(ctx, shard, keyLeader, name)
 }

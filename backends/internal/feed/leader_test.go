@@ -61,7 +61,7 @@ func TestOneLeaderAtATime(t *testing.T) {
 				for ; time.Now().Before(end); pause(Lease/4, 200) {
 					if state, err := c.Read(t.Context()); err == nil && state.NeedsClaim(name) {
 						pause(time.Millisecond, 20) // the claim may be long outdated when it is written
-						_ = c.SetLeader(t.Context(), name)
+						_ = c.SetLeader(t.Context(), 0, name)
 					}
 				}
 			})

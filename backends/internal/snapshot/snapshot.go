@@ -10,6 +10,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"io"
 	"path/filepath"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
@@ -43,4 +44,9 @@ func Load(ctx context.Context, log feed.Log, at feed.Location, dir string) error
 	from := &chunkReader{ctx: ctx, log: log, snapshot: at, next: at.Start}
 	err := backup.Restore(from, dir, func(*backup.List) {}, func(string, *backup.List) error { return nil })
 	return cmp.Or(from.err, err)
+}
+
+// Open returns a reader for the backup that a snapshot consists of.
+func Open(ctx context.Context, log feed.Log, at feed.Location) io.Reader {
+	return &chunkReader{ctx: ctx, log: log, snapshot: at, next: at.Start}
 }

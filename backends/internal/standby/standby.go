@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
+	"github.com/stateful-entities/sfc/internal/data/backup"
 	"github.com/stateful-entities/sfc/internal/http/api"
 	"github.com/stateful-entities/sfc/internal/workflow/upgrade"
 	"github.com/stateful-entities/sfc/runner/execution"
@@ -75,6 +76,14 @@ type Upgrader interface {
 	Census(ctx context.Context) (*upgrade.Census, error)
 	// Move takes a process from old code into new code, unless dry is set. The error is Conflict if its variables do not fit.
 	Move(ctx context.Context, id uint64, dry bool) (api.Move, error)
+}
+
+// A Streamer is an executor whose data may be on other servers, so that it cannot copy it to a folder.
+type Streamer interface {
+	// StreamsBackups reports whether StreamBackup must take the place of [execution.Backuper].
+	StreamsBackups() bool
+	// StreamBackup calls send with a backup for a target, and may create the folder dir for that.
+	StreamBackup(ctx context.Context, dir, target string, send func(*backup.Joined)) error
 }
 
 // An Engine is the storage engine during a term. Methods that read without running a request must follow [Log.Confirm].

@@ -51,6 +51,13 @@ func (w *Waiters) Stored(p *process.Process) {
 	}
 }
 
+// IsEmpty reports whether no caller waits.
+func (w *Waiters) IsEmpty() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return len(w.of) == 0
+}
+
 // subscribe returns a channel that receives the process of a request when it has a response or has failed. w may be nil.
 func (w *Waiters) subscribe(request string) (c chan *process.Process, stop func()) {
 	if w == nil {

@@ -1,4 +1,4 @@
-// This file generates the alerting rules of the target native for Prometheus.
+// This file generates the alerting rules for Prometheus.
 
 package engines
 
@@ -10,6 +10,14 @@ import (
 //go:embed files/alerts.yaml
 var alerts string
 
-// Alerts returns the alerts.yaml of a bundle. prefix is that of the program's topics. The rules select the job that has the name of the
+//go:embed files/cluster-alerts.yaml
+var clusterAlerts string
+
+// ClusterAlerts is like [Alerts] for the targets statefun and beam.
+func ClusterAlerts(prefix string) string {
+	return strings.ReplaceAll(clusterAlerts, "{{name}}", dnsLabel(prefix))
+}
+
+// Alerts returns the alerts.yaml of a bundle of native. prefix is that of the program's topics. The rules select the job that has the name of the
 // service in [Kubernetes].
 func Alerts(prefix string) string { return strings.ReplaceAll(alerts, "{{name}}", dnsLabel(prefix)) }

@@ -22,7 +22,7 @@ import (
 func TestAlertsUseDocumentedMetrics(t *testing.T) {
 	reference, err := os.ReadFile("../../../docs/reference/metrics.md")
 	require.NoError(t, err)
-	for _, name := range regexp.MustCompile(`sfc_\w+`).FindAllString(alerts, -1) {
+	for _, name := range regexp.MustCompile(`sfc_\w+`).FindAllString(alerts+clusterAlerts, -1) {
 		assert.True(t, strings.Contains(string(reference), "| `"+name+"` |"), name)
 	}
 }

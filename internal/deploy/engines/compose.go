@@ -235,12 +235,32 @@ func (f *composeFile) flinkService(n node, image string, secrets []string, argum
 func (f *composeFile) addServer(options map[string]string) {
 	f.service(server, "build: {context: ., target: "+server+"}", "user: "+quote(flinkUser), gracePeriod(options),
 		"depends_on: ["+strings.Join(f.nodes, ", ")+"]")
+	shards, gateway := option.MirrorShards.In(options), maps.Clone(f.flags)
+	if shards > 1 {
+		f.flags[option.MirrorShard.Name] = "none"
+		defer f.addShards(shards, gateway, options)
+	}
 	if f.Engine == "statefun" {
 		f.flags["functions"], f.flags["functions-url"] = "0.0.0.0:8000", "http://"+server+":8000/"
 		f.serve(8484, volumeAt(dataPath), volumeAt(CheckpointsPath)) // it looks for the newest checkpoint, and syncs savepoints
 	} else {
 		f.flags["runner"], f.flags["worker-path"], f.flags[option.WorkerData.Name] = "flink", "/app", cellsPath
 		f.serve(8484, volumeAt(dataPath))
+	}
+}
+
+// addShards adds a gateway for each shard of the mirror, at the ports after that of the server.
+// flags has those of the server that name the cluster.
+func (f *composeFile) addShards(shards int, flags, options map[string]string) {
+	for _, name := range []string{"flink", "job-server", "parallelism", option.TransactionTimeout.Name} {
+		delete(flags, name)
+	}
+	f.flags, flags["role"] = flags, "gateway"
+	for shard := range shards {
+		name := fmt.Sprint("mirror-", shard)
+		flags[option.MirrorShard.Name], flags["data"] = strconv.Itoa(shard), dataPath+"/"+name
+		f.service(name, "build: {context: ., target: "+server+"}", "user: "+quote(flinkUser), gracePeriod(options), "depends_on: ["+server+"]")
+		f.serve(8485+shard, volumeAt(dataPath))
 	}
 }
 

@@ -35,6 +35,7 @@ var (
 	never = strconv.FormatInt(math.MaxInt64, 10)
 
 	plain = kind{settings: properties{"cleanup.policy": "delete"}}
+	brief = kind{settings: properties{"cleanup.policy": "delete", "retention.ms": strconv.Itoa(600 * 1000), "segment.ms": strconv.Itoa(600 * 1000)}}
 	// Brokers require keys only in compacted topics. The lag keeps them from ever compacting these.
 	keyed = kind{settings: properties{"cleanup.policy": keyedPolicy, "min.compaction.lag.ms": never, "max.compaction.lag.ms": never}}
 	kept  = kind{settings: properties{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1", "segment.bytes": strconv.Itoa(64 << 20)}, kept: true}

@@ -23,6 +23,11 @@ func (c *Client) CreateKeyed(partitions int, topics ...string) error {
 	return c.create(partitions, keyed, topics)
 }
 
+// CreateBrief is like Create, for topics whose records are of no use after a few minutes.
+func (c *Client) CreateBrief(partitions int, topics ...string) error {
+	return c.create(partitions, brief, topics)
+}
+
 // CreateKept is like Create, for topics whose records are kept until [Client.Delete] deletes them. It also bounds the segments of
 // existing ones.
 func (c *Client) CreateKept(partitions int, topics ...string) error {

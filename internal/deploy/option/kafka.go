@@ -3,8 +3,10 @@
 package option
 
 import (
+	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -29,12 +31,14 @@ var (
 	Changes           = declare("changes", boolean, "true", "publish each committed state to a topic; ignored with the in-memory broker")
 	Feed              = declare("feed", boolean, "true", "keep a feed of transactions and a mirror, which queries, backups and processes need")
 	Turns             = declare("turns", number(1<<16, ""), "1024", "`number` of turns of processes that a leader has in flight; more turns delay the requests to an entity that all of them call")
+	MirrorShards      = declare("mirror-shards", optional(number(MaxShards, "")), "", "`number` of shards into which a new deployment divides its mirror; without it, one, or as many as the deployment has")
+	MirrorShard       = declare("mirror-shard", shards, "all", "`shards` of the mirror that this server stores: numbers from 0 with commas between them, all or none")
 
 	KafkaClient = Set{
 		KafkaSecurity.Option, KafkaCA.Option, KafkaCert.Option, KafkaKey.Option, KafkaMechanism.Option, KafkaUser.Option, KafkaPasswordFile.Option,
 		KafkaTokenURL.Option, KafkaScope.Option, KafkaExtensions.Option, Replicas.Option,
 	}
-	Kafka = slices.Concat(KafkaClient, Set{Partitions.Option, Horizon.Option, ProcessHistory.Option, Turns.Option, DrainTimeout.Option, Queue.Option, Timeout.Option, Changes.Option, Feed.Option, Hold.Option, Restore.Option, AcceptLoss.Option}, Archiving)
+	Kafka = slices.Concat(KafkaClient, Set{Partitions.Option, Horizon.Option, ProcessHistory.Option, Turns.Option, DrainTimeout.Option, Queue.Option, Timeout.Option, Changes.Option, Feed.Option, MirrorShards.Option, MirrorShard.Option, Hold.Option, Restore.Option, AcceptLoss.Option}, Archiving)
 )
 
 // deployment is the type of a deployment's name, which is a part of the names of topics.
@@ -43,6 +47,42 @@ func deployment(given string) (string, string) {
 		return "", "at most 40 ASCII letters, digits, underscores and dots"
 	}
 	return given, ""
+}
+
+// MaxShards is the greatest number of shards of a mirror. Each reads the whole feed.
+const MaxShards = 64
+
+// Shards is a choice among the shards of a mirror. The zero value has all.
+type Shards struct {
+	Numbers  []int
+	isChosen bool // it has only Numbers
+}
+
+// Has reports whether a shard is among s.
+func (s Shards) Has(shard int) bool { return s.IsAll() || slices.Contains(s.Numbers, shard) }
+
+// IsAll reports whether s has all shards, however many there are.
+func (s Shards) IsAll() bool { return !s.isChosen }
+
+// IsNone reports whether s has no shard.
+func (s Shards) IsNone() bool { return s.isChosen && len(s.Numbers) == 0 }
+
+// shards is the type of [Shards].
+func shards(given string) (s Shards, want string) {
+	switch strings.ToLower(given) {
+	case "", "all":
+		return s, ""
+	case "none":
+		return Shards{isChosen: true}, ""
+	}
+	for text := range strings.SplitSeq(given, ",") {
+		n, err := strconv.Atoi(strings.TrimSpace(text))
+		if err != nil || n < 0 || n >= MaxShards {
+			return s, fmt.Sprintf("all, none, or numbers from 0 to %d with commas between them", MaxShards-1)
+		}
+		s.Numbers, s.isChosen = append(s.Numbers, n), true
+	}
+	return s, ""
 }
 
 // ValueIn returns the value that command-line arguments give to an option, as --name=value or as two arguments. It returns "" if there is none.

@@ -17,18 +17,20 @@ import (
 // overlapping, and saves work.
 type Election struct {
 	control  *feed.Control
+	shard    int
 	name     string
 	attempt  time.Duration
 	abstains atomic.Int64 // until when, in nanoseconds since 1970
 }
 
-// NewElection returns an election under a new name. attempt is the longest time that an attempt of an outside call can take.
-func NewElection(control *feed.Control, attempt time.Duration) *Election {
-	return &Election{control: control, name: api.NewID(time.Now()), attempt: attempt}
+// NewElection returns an election for a shard, under a new name.
+// attempt is the longest time that an attempt of an outside call can take.
+func NewElection(control *feed.Control, shard int, attempt time.Duration) *Election {
+	return &Election{control: control, shard: shard, name: api.NewID(time.Now()), attempt: attempt}
 }
 
 // Leads reports whether this gateway is the leader. The lease of state must hold.
-func (e *Election) Leads(state *feed.State) bool { return state.Leads(e.name) }
+func (e *Election) Leads(state *feed.State) bool { return state.Of(e.shard).Leads(e.name) }
 
 // Campaign claims a vacant leadership, or sends the leader's heartbeat. A gateway calls it several times in each lease while it is fit to lead.
 func (e *Election) Campaign(ctx context.Context) error {
@@ -36,10 +38,10 @@ func (e *Election) Campaign(ctx context.Context) error {
 		return nil
 	}
 	state, err := e.control.Get(ctx)
-	if err != nil || !state.NeedsClaim(e.name) {
+	if err != nil || !state.Of(e.shard).NeedsClaim(e.name) {
 		return err
 	}
-	return e.control.SetLeader(ctx, e.name)
+	return e.control.SetLeader(ctx, e.shard, e.name)
 }
 
 // Abstain keeps this gateway out of the election for long enough that another one takes over.
@@ -47,7 +49,7 @@ func (e *Election) Abstain() { e.abstains.Store(time.Now().Add(2 * feed.Vacancy)
 
 // Fenced returns the time until which an earlier leader may begin attempts. It is zero if that leader has resigned.
 func (e *Election) Fenced() time.Time {
-	since, abandoned := e.control.Last().Tenure()
+	since, abandoned := e.control.Last().Of(e.shard).Tenure()
 	if !abandoned {
 		return time.Time{}
 	}
@@ -56,7 +58,7 @@ func (e *Election) Fenced() time.Time {
 
 // Resign lets another gateway take over at once. That one assumes that no attempt is running, so Resign does nothing while one of an earlier leader may be.
 func (e *Election) Resign() {
-	if e.control.Last().Leader != e.name || time.Now().Before(e.Fenced().Add(e.attempt)) {
+	if e.control.Last().Of(e.shard).Leader != e.name || time.Now().Before(e.Fenced().Add(e.attempt)) {
 		return
 	}
 	done := make(chan struct{})
@@ -64,8 +66,8 @@ func (e *Election) Resign() {
 	defer cancel()
 	go func() { // a write to a broker that is down may take much longer
 		defer close(done)
-		if state, err := e.control.Get(ctx); err == nil && state.Leader == e.name {
-			_ = e.control.SetLeader(ctx, "") // otherwise the leadership expires
+		if state, err := e.control.Get(ctx); err == nil && state.Of(e.shard).Leader == e.name {
+			_ = e.control.SetLeader(ctx, e.shard, "") // otherwise the leadership expires
 		}
 	}()
 	select {

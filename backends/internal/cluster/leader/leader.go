@@ -44,6 +44,9 @@ type Options struct {
 	Ask func(context.Context, txn.Request) (txn.Answer, *sfc.Error)
 	// OtherVersion is called while turns fail because the engine has another version of the program.
 	OtherVersion func()
+	// Query answers a query like that of a client.
+	Query func(context.Context, ...execution.Selection) (*execution.Snapshot, error)
+	Peers Peers
 }
 
 // A Leader schedules processes, in one term at a time. It is safe for concurrent use.
@@ -69,6 +72,7 @@ func New(o Options) *Leader {
 // that have long had their outcomes. An outside call that is already waiting is not made until its timeout has passed since [Election.Fenced].
 func (l *Leader) Serve(ctx context.Context, db *storage.Engine, r Replica, fenced time.Time) {
 	t := &term{o: l.o, often: &l.often, db: db, replica: r, asked: map[uint64]*asked{}, calling: map[uint64]uint64{}}
+	t.wakes = wakes{sent: map[uint64]*sentWake{}, arrived: make(chan struct{}, 1), taken: map[string]*process.Process{}}
 	t.ctx, t.end = context.WithCancel(ctx)
 	now := time.Now
 	if l.o.Clock != nil {
@@ -76,6 +80,7 @@ func (l *Leader) Serve(ctx context.Context, db *storage.Engine, r Replica, fence
 	}
 	t.mu.Lock() // the scheduler launches turns at once, and they use t.scheduler
 	t.scheduler = process.Start(t, now, l.o.Outside, l.o.Clock != nil)
+	t.turns.Go(t.offerWakes)
 	t.mu.Unlock()
 
 	l.mu.Lock()

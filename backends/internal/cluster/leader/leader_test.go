@@ -48,7 +48,7 @@ func (l *memoryLog) Fetch(from int64, _ time.Duration) (kafka.Batch, error) {
 func TestHandovers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := &memoryLog{}
-		a, b := NewElection(feed.NewControl(log), time.Hour), NewElection(feed.NewControl(log), time.Hour)
+		a, b := NewElection(feed.NewControl(log), 0, time.Hour), NewElection(feed.NewControl(log), 0, time.Hour)
 		expect := func(want *Election, after time.Duration, candidates ...*Election) {
 			t.Helper()
 			for range after / (feed.Lease / 4) {

@@ -38,6 +38,7 @@ type term struct {
 
 	mu    sync.Mutex
 	asked map[uint64]*asked // by process
+	wakes wakes
 }
 
 // asked describes the turns of a process that were asked for, and whose results the replica lacks.
@@ -93,6 +94,7 @@ func (t *term) stored(writes []storage.ProcessWrite) {
 func (t *term) announce(id uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	delete(t.wakes.sent, id)
 	if a := t.asked[id]; a != nil {
 		close(a.changed)
 		a.changed = make(chan struct{})
@@ -109,17 +111,20 @@ func (t *term) Due(now time.Time, limit int) (list []*process.Process, next time
 		return t.db.Due(now, limit)
 	}
 	running := 0
-	isRunning := func(id uint64) bool {
+	isBusy := func(id uint64) bool {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if t.asked[id] == nil {
-			return false
+			return t.isAway(id)
 		}
 		running++
 		return true
 	}
 	isFull := func(length int) bool { return length == limit || running+length >= t.o.Turns }
-	list, next, err = storage.ForMirror(t.db).DueExcept(now, isRunning, isFull)
+	list, next, err = storage.ForMirror(t.db).DueExcept(now, isBusy, isFull)
+	if err == nil {
+		list, err = t.exchangeWakes(list)
+	}
 	if err != nil {
 		t.end()
 		return nil, next, err
@@ -156,17 +161,9 @@ func (t *term) Process(id uint64) (*process.Process, error) {
 	return p, nil
 }
 
-// Query implements [process.QueryStore]. Like the query of a client, it waits for the replica to
-// catch up, and discards what it has read if the replica has had a gap meanwhile.
+// Query implements [process.QueryStore].
 func (t *term) Query(ctx context.Context, selections ...execution.Selection) (*execution.Snapshot, error) {
-	if err := t.catchUp(); err != nil {
-		return nil, execution.Errorf("Unavailable", "the mirror has not caught up: %v", err)
-	}
-	found, err := t.db.Query(ctx, selections...)
-	if over := t.check(); over != nil {
-		return nil, over
-	}
-	return found, err
+	return t.o.Query(ctx, selections...)
 }
 
 // Listener implements [process.ListenerStore].
@@ -182,7 +179,9 @@ func (t *term) Listener(token string) (*process.Process, error) {
 func (t *term) Run(list []*process.Process) error {
 	if t.o.Clock == nil {
 		for _, p := range list {
-			t.launch(p)
+			if !t.forgetTaken(p) {
+				t.launch(p)
+			}
 		}
 		return nil
 	}

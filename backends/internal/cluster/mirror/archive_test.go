@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
 	"github.com/stateful-entities/sfc/backends/internal/archiver/archivetest"
 	"github.com/stateful-entities/sfc/backends/internal/cluster/mirror"
 	"github.com/stateful-entities/sfc/internal/data/archive"
@@ -19,7 +20,7 @@ import (
 // archiving starts a mirror with an archiver. await returns when the archive has all answered requests.
 func archiving(e *engine, a *archivetest.Archive, dir string) (m running, await func()) {
 	x := a.Archiver()
-	m = e.start(dir, func(o *mirror.Options) { o.Archiver = x })
+	m = e.start(dir, func(o *mirror.Options) { o.Archivers = map[int]*archiver.Archiver{0: x} })
 	return m, func() {
 		require.NotContains(e.t, m.accounts(), "gap")
 		a.Await(x)

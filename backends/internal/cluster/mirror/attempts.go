@@ -32,11 +32,23 @@ func (x *attempts) update(id uint64, p *process.Process, told ...process.Attempt
 	}
 }
 
-func (x *attempts) all() (list []process.Attempts) {
+// addTo adds to a copy of a process what was told of its calls.
+func (x *attempts) addTo(p *process.Process) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	for _, some := range x.of {
-		list = append(list, some...)
+	add := func(failed *execution.FailedAttempts, a process.Attempts) {
+		if a.Count >= failed.Count {
+			*failed = execution.FailedAttempts{Count: a.Count, Last: a.Last}
+		}
 	}
-	return list
+	for _, a := range x.of[p.ID] {
+		if a.Call == 0 && a.Turns == p.CallTurn() && p.IsOutside() {
+			add(&p.Failed, a)
+		}
+		for i, c := range p.Calls {
+			if c.Number == a.Call && c.Turn == a.Turns {
+				add(&p.Calls[i].Failed, a)
+			}
+		}
+	}
 }

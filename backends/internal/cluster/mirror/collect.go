@@ -3,6 +3,10 @@
 // A snapshot of the mirror does not show all handles. A process is not stored after a leg that has only read, so it may hold a handle that its
 // entity has dropped since. The feed shows such legs. A collection therefore waits until these processes are stored, and treats all that is
 // written meanwhile as reachable.
+//
+// Each shard collects its own signals, and asks the others which of them they refer to. Their snapshots
+// need not fit its own, because it also sees their writes. Their signals all count as reachable, so
+// signals of different shards that only refer to each other are never collected.
 
 package mirror
 
@@ -17,31 +21,48 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/stateful-entities/sfc/backends/internal/collect"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
-// SignalMetrics returns the metrics of the garbage collection of signals.
-func (m *Mirror) SignalMetrics() []prometheus.Collector { return m.collector.Metrics() }
+// maxSearched is the size of a collector's batches if other shards search for them. Twice as many ids fit into a question.
+const maxSearched = 1 << 16
+
+func (s *shard) newCollector() *collect.Collector {
+	c := collect.New(s.o.Program, &signalStore{s: s}, s.o.Clock, s.log)
+	if c != nil && s.o.Shards > 1 {
+		c.Batch, c.Stores = min(c.Batch, maxSearched), s.o.Shards
+	}
+	return c
+}
+
+var searchOp = define(handler{name: "search for signals", isHeavy: true}, func(ctx context.Context, at site, ids []string) (found []string, err error) {
+	if collect.SignalType(at.o.Program) == nil {
+		return nil, declined{errOtherVersion}
+	}
+	err = storage.SignalStore(at.db).View(ctx, nil, func(v collect.Snapshot) (err error) {
+		found, err = collect.Search(v, ids)
+		return err
+	})
+	return found, err
+})
 
 // A writeBarrier passes the writes of a replica to a running collection.
 type writeBarrier struct {
 	marks *collect.Marks // nil unless one is running
-	// reading must be locked, in addition to Mirror.mu, to change cursor.Reading. The holder of a snapshot cannot lock Mirror.mu, whose holder
+	// reading must be locked, in addition to shard.mu, to change cursor.Reading. The holder of a snapshot cannot lock shard.mu, whose holder
 	// may be closing the folder.
 	reading sync.Mutex
 }
 
-// observe must be called with each transaction that the replica applies. The caller must hold Mirror.mu.
+// observe must be called with each transaction that the replica applies. The caller must hold shard.mu.
 func (r *replica) observe(t *txn.Transaction) {
-	r.barrier.reading.Lock()
-	defer r.barrier.reading.Unlock()
+	r.writes.reading.Lock()
+	defer r.writes.reading.Unlock()
 	for _, p := range t.Parts {
-		marks := r.barrier.marks
+		marks := r.writes.marks
 		switch {
 		case p.Type != "" || !txn.IsProcess(p.Key):
 			if marks != nil {
@@ -68,69 +89,89 @@ func (r *replica) observe(t *txn.Transaction) {
 
 // signalStore implements [collect.Store].
 type signalStore struct {
-	m     *Mirror
+	s     *shard
 	epoch int64 // of the last snapshot
 }
 
-func (s *signalStore) Revision() any {
-	m, r := s.m, s.m.current()
-	if r == nil || !m.IsLeader() || m.Held() || m.o.Control.Last().Refusal(true) != nil || m.Status().Problem != nil {
+func (x *signalStore) Revision() any {
+	s, r := x.s, x.s.current()
+	if r == nil || !s.isLeader() || s.m.Held() || s.o.Control.Last().Refusal(true) != nil || s.status().Problem != nil {
 		return nil
 	}
-	return [2]any{r, storage.SignalStore(r.db).Revision()}
+	return [3]any{r, storage.SignalStore(r.db).Revision(), s.foreign.Load()}
 }
 
 var errReplaced = errors.New("the mirror was replaced or rebuilt meanwhile")
 
-func (s *signalStore) View(ctx context.Context, marks *collect.Marks, f func(collect.Snapshot) error) error {
-	m, r := s.m, s.m.current()
+func (x *signalStore) View(ctx context.Context, marks *collect.Marks, f func(collect.Snapshot) error) error {
+	s, r := x.s, x.s.current()
 	if r == nil {
 		return errReplaced
 	}
 	if marks == nil { // the collector only chooses what to examine
 		return storage.SignalStore(r.db).View(ctx, nil, f)
 	}
-	m.mu.Lock()
-	r.barrier.marks, s.epoch = marks, r.Epoch
+	s.mu.Lock()
+	r.writes.marks, x.epoch = marks, r.Epoch
 	err := r.fault()
-	m.mu.Unlock()
+	s.mu.Unlock()
 	defer func() {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		r.barrier.marks = nil
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		r.writes.marks = nil
 	}()
 	if err == nil {
-		err = storage.SignalStore(r.db).View(ctx, nil, func(v collect.Snapshot) error { return f(signalView{v, r, m.o.Timeout}) })
+		err = s.searchOthers(ctx, marks)
+	}
+	if err == nil {
+		err = storage.SignalStore(r.db).View(ctx, nil, func(v collect.Snapshot) error { return f(signalView{v, r, s.o.Timeout}) })
 	}
 	if err != nil {
 		return err
 	}
-	return m.read(ctx, func(db *storage.Engine) error { // fails if the snapshot may have had a gap
-		if db != r.db || m.o.Control.Epoch() != s.epoch {
+	return s.read(ctx, func(db *storage.Engine) error { // fails if the snapshot may have had a gap
+		if db != r.db || s.o.Control.Epoch() != x.epoch {
 			return errReplaced
 		}
 		return nil
 	})
 }
 
-func (s *signalStore) Delete(ctx context.Context, records []collect.Record) (int, error) {
+// searchOthers marks the signals that other shards refer to, and waits until the replica has passed their snapshots.
+func (s *shard) searchOthers(ctx context.Context, marks *collect.Marks) error {
+	if s.o.Shards == 1 {
+		return nil
+	}
+	results, err := searchOp.ask(ctx, s.m, audience{shards: s.others()}, marks.IDs(false))
+	if err != nil {
+		return err
+	}
+	for _, r := range results {
+		for _, id := range r.value {
+			marks.Bytes([]byte(id))
+		}
+	}
+	return s.read(ctx, func(*storage.Engine) error { return nil })
+}
+
+func (x *signalStore) Delete(ctx context.Context, records []collect.Record) (int, error) {
 	if len(records) == 0 {
 		return 0, nil
 	}
 	var deleted atomic.Int64
 	var err error
-	w, ty := newWindow(ctx), collect.SignalType(s.m.o.Program)
+	w, ty := newWindow(ctx), collect.SignalType(x.s.o.Program)
 	for i := 0; i < len(records) && err == nil; i++ {
-		r := txn.Request{Kind: txn.Collect, Method: ty.Name, Key: records[i].Key, Arguments: fmt.Appendf(nil, "[%d,%d]", s.epoch, records[i].Checksum)}
+		r := txn.Request{Kind: txn.Collect, Method: ty.Name, Key: records[i].Key, Arguments: fmt.Appendf(nil, "[%d,%d]", x.epoch, records[i].Checksum)}
 		err = w.start(0, func(ctx context.Context) error {
-			r.Deadline = time.Now().Add(s.m.o.Timeout) // a job that is restored from a savepoint replays requests, with other outcomes
-			n, err := s.m.ask(ctx, r)
+			r.Deadline = time.Now().Add(x.s.o.Timeout) // a job that is restored from a savepoint replays requests, with other outcomes
+			n, err := x.s.m.askEngine(ctx, r)
 			deleted.Add(n)
 			return err
 		})
 	}
 	if err = w.wait(err); err == nil { // the next snapshot should not have these records
-		err = s.m.read(ctx, func(*storage.Engine) error { return nil })
+		err = x.s.read(ctx, func(*storage.Engine) error { return nil })
 	}
 	return int(deleted.Load()), err
 }
@@ -145,8 +186,8 @@ type signalView struct {
 // Settle waits until each process that has read since it was stored is stored again.
 func (v signalView) Settle() error {
 	reading := func() map[string]int64 {
-		v.r.barrier.reading.Lock()
-		defer v.r.barrier.reading.Unlock()
+		v.r.writes.reading.Lock()
+		defer v.r.writes.reading.Unlock()
 		return maps.Clone(v.r.Reading)
 	}
 	for waiting, end := reading(), time.Now().Add(v.timeout); len(waiting) > 0; {

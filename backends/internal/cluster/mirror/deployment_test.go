@@ -94,10 +94,16 @@ func (l *link) Fetch(from int64, wait time.Duration) (kafka.Batch, error) {
 // A deployment is an engine for [withProcesses], with its logs and its bank.
 type deployment struct {
 	*engine
-	feedLog, controlLog, snapshotLog *memoryLog
+	feedLog, controlLog, replyLog *memoryLog
+	snapshotLogs                  sync.Map // by shard
 
 	hangs   atomic.Bool // new attempts of bank.Fetch time out
 	calling sync.Map    // has the owners for which an attempt is running
+}
+
+func (d *deployment) snapshots(shard int) feed.Log {
+	log, _ := d.snapshotLogs.LoadOrStore(shard, newLog())
+	return log.(feed.Log)
 }
 
 // callTimeout ends an attempt of bank.Fetch. It is longer than a takeover.
@@ -109,7 +115,7 @@ func deploy(t *testing.T, test func(*testing.T, *deployment)) {
 	emptyPools()
 	defer emptyPools()
 	synctest.Test(t, func(t *testing.T) {
-		d := &deployment{feedLog: newLog(), controlLog: newLog(), snapshotLog: newLog()}
+		d := &deployment{feedLog: newLog(), controlLog: newLog(), replyLog: newLog()}
 		d.engine = &engine{t: t, cells: map[runner.Address]txn.Cell{}, control: feed.NewControl(d.controlLog)}
 		d.topics = gatewaykafka.Topics{Machine: gatewaykafka.NewMachine(withProcesses(), gateway.Options{})}.WithFeed(d.control, names.Feed)
 		d.divert = func(records []kafka.Record) {
@@ -178,8 +184,9 @@ func (d *deployment) join(change ...func(*mirror.Options)) *member {
 	}}
 	m.running = d.startWith(mirror.Options{
 		Dir: d.t.TempDir(), Program: withProcesses(), IR: gatewaytest.Text(), Horizon: time.Hour, Ask: d.ask, Processes: true,
-		Control: feed.NewControl(&m.link), Feed: d.feedLog, Snapshots: d.snapshotLog,
-		Outside: []execution.Outside{{Package: "bank", Timeout: callTimeout, Functions: func() map[string]any { return functions }}},
+		Control: feed.NewControl(&m.link), Feed: d.feedLog, Snapshots: d.snapshots, Replies: d.replyLog,
+		OpenReplies: func(string) (feed.Log, error) { return d.replyLog, nil },
+		Outside:     []execution.Outside{{Package: "bank", Timeout: callTimeout, Functions: func() map[string]any { return functions }}},
 	}, change...)
 	ctx, cancel := context.WithCancel(context.Background())
 	var scheduling sync.WaitGroup

@@ -204,7 +204,11 @@ type running struct {
 func (e *engine) start(dir string, change ...func(*mirror.Options)) running {
 	return e.startWith(mirror.Options{
 		Dir: dir, Program: gatewaytest.Program(), IR: gatewaytest.Text(), Horizon: time.Hour, Lossy: true, Ask: e.ask, Limits: runner.Limits{State: 16 << 20},
-		Control: feed.NewControl(e.client.Partition(names.Control, 0)), Feed: e.client.Partition(names.Feed, 0), Snapshots: e.client.Partition(names.Snapshots, 0),
+		Control: feed.NewControl(e.client.Partition(names.Control, 0)), Feed: e.client.Partition(names.Feed, 0),
+		Snapshots: func(shard int) feed.Log { return e.client.Partition(names.SnapshotsOf(shard), 0) }, Replies: e.client.Partition(names.Replies(), 0),
+		OpenReplies: func(string) (feed.Log, error) {
+			return e.client.Partition(names.Replies(), 0), e.client.CreateBrief(1, names.Replies())
+		},
 	}, change...)
 }
 
@@ -229,21 +233,15 @@ func (e *engine) startWith(o mirror.Options, change ...func(*mirror.Options)) ru
 func (m running) query(wait time.Duration, s api.Selection) (text string) {
 	ctx, cancel := context.WithTimeout(context.Background(), wait)
 	defer cancel()
-	err := m.Read(ctx, func(db *storage.Engine) error {
-		found, err := db.Query(ctx, s)
-		if err != nil {
-			return err
-		}
-		text = fmt.Sprint(found.Position, ":")
-		for _, e := range found.Select[0].Entities {
-			var state struct{ Balance int }
-			err = errors.Join(err, json.Unmarshal(e.State, &state))
-			text += fmt.Sprintf(" %s=%d", e.Key, state.Balance)
-		}
-		return err
-	})
+	found, err := m.Query(ctx, s)
 	if err != nil {
 		return err.Error()
+	}
+	text = fmt.Sprint(found.Position, ":")
+	for _, e := range found.Select[0].Entities {
+		var state struct{ Balance int }
+		require.NoError(m.t, json.Unmarshal(e.State, &state))
+		text += fmt.Sprintf(" %s=%d", e.Key, state.Balance)
 	}
 	return text
 }

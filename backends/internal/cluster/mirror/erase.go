@@ -1,38 +1,52 @@
-// This file erases what remains of a deleted entity. The mirror finds it, the engine erases it, and the feed tells all mirrors.
+// This file erases what remains of a deleted entity. The shards find it, the engine erases it, and the feed tells all replicas.
 
 package mirror
 
 import (
 	"context"
+	"slices"
 
-	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/data/archive"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
+// An entity is named by its type and its key.
+type entity struct {
+	Type string `json:"type"`
+	Key  string `json:"key"`
+}
+
+var remainsOp = define(handler{name: "remains"}, func(ctx context.Context, at site, x entity) (execution.Remains, error) {
+	r, ty := execution.Remains{Entity: x.Type + "/" + x.Key}, at.m.types[x.Type]
+	if ty == nil {
+		return r, declined{errOtherVersion}
+	}
+	err := at.db.FindRemains(ctx, ty, x.Key, &r)
+	return r, err
+})
+
 // Erase implements [execution.Eraser].
 func (m *Mirror) Erase(ctx context.Context, ty *runner.EntityType, key string) (execution.Erasure, error) {
 	find := func(r *execution.Remains) error {
-		var found error // not limited by the timeout, which is for catching up
-		err := m.read(ctx, func(db *storage.Engine) error {
-			found = db.FindRemains(ctx, ty, key, r)
-			return nil
-		})
-		if err != nil {
-			return err
+		shards, err := remainsOp.read(ctx, m, entity{ty.Name, key})
+		if m != nil {
+			if why := m.o.Control.Last().Refusal(true); why != nil {
+				return why
+			}
 		}
-		if why := m.o.Control.Last().Refusal(true); why != nil {
-			return why
+		for _, x := range shards {
+			r.Processes, r.Kept, r.Requests = append(r.Processes, x.Processes...), append(r.Kept, x.Kept...), append(r.Requests, x.Requests...)
 		}
-		return found
+		slices.Sort(r.Kept)
+		return err
 	}
 	return execution.Erase(ctx, ty.Name+"/"+key, m, find, func(ids []string) error {
 		w := newWindow(ctx)
 		for _, id := range ids {
 			err := w.start(0, func(ctx context.Context) error {
-				_, err := m.ask(ctx, txn.Request{Kind: txn.Erase, Key: id})
+				_, err := m.askEngine(ctx, txn.Request{Kind: txn.Erase, Key: id})
 				return err
 			})
 			if err != nil {
@@ -42,10 +56,10 @@ func (m *Mirror) Erase(ctx context.Context, ty *runner.EntityType, key string) (
 		if err := w.wait(nil); err != nil {
 			return err
 		}
-		// Even without records, the mirrors must learn that their files and archives may have old states.
-		if _, err := m.ask(ctx, txn.Request{Kind: txn.Erase, Key: archive.DigestOf(ty.Name + "/" + key).RequestID()}); err != nil {
+		// Even without records, the replicas must learn that their files and archives may have old states.
+		if _, err := m.askEngine(ctx, txn.Request{Kind: txn.Erase, Key: archive.DigestOf(ty.Name + "/" + key).RequestID()}); err != nil {
 			return err
 		}
-		return m.read(ctx, func(*storage.Engine) error { return nil })
+		return m.CatchUp(ctx)
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/data/archive"
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
@@ -38,6 +39,11 @@ type cursor struct {
 	Read     int64            `json:"read"` // bytes since the newest snapshot
 	// Reading has the addresses of the processes that have read entities since they were stored, with the offset of the first such read.
 	Reading map[string]int64 `json:"reading,omitempty"`
+
+	// The next fields are zero if the mirror has one shard.
+
+	Shard string      `json:"shard v1,omitempty"` // its name, from backup.ShardName
+	Cut   archive.Cut `json:"cut v1,omitempty"`
 }
 
 // cursorVersion is the version of the format of a cursor.
@@ -57,22 +63,31 @@ const maxPending = 256 << 20
 // maxChecksums bounds replica.checksums.
 const maxChecksums = 1 << 15
 
-// A replica is an open data folder. Mirror.mu guards its fields, except db.
+// A replica is an open data folder. shard.mu guards its fields, except db.
 type replica struct {
 	cursor
 	db         *storage.Engine
 	from       int64           // offset of the next record to read; below Next while the pending records are read again
 	end        int64           // of the feed
-	backlog    int64           // the end of the feed when the replica first read it
+	backlog    int64           // the end of the feed when the replica first read it; -1 until then
 	rebuilding bool            // transactions are ordered although there is a gap
 	local      bool            // the gap may be of this replica alone
 	snapshot   int64           // feed.Snapshot.Feed of the newest one that was seen
 	programs   []*feed.Program // that db has learned
 	decoder    feed.Decoder
 	order      txn.Order
-	barrier    writeBarrier
+	writes     writeBarrier
 	checksums  map[string]int64 // of recently written states, by name; they save reads of db
+
+	barriers    map[int64]barrier // that are in the order, by their offsets
+	isAsked     bool              // the last batch had a question for the shard
+	cutSeen     time.Time         // when the replica last read or appended a cut
+	lastProcess uint64            // see newID
+	reported    map[string]bool   // some of the addresses that have reported in a rebuild; nil unless it needs them
 }
+
+// isOrdered reports whether the replica applies whole transactions, in their order.
+func (r *replica) isOrdered() bool { return r.Gap == "" || r.rebuilding }
 
 // fault returns the error for reads of the replica, or nil.
 func (r *replica) fault() error {
@@ -112,72 +127,82 @@ const (
 )
 
 // step opens the right data folder, or applies the next batch of the feed.
-func (m *Mirror) step(ctx context.Context) error {
-	state, err := m.o.Control.Get(ctx)
+func (s *shard) step(ctx context.Context) error {
+	state, err := s.o.Control.Get(ctx)
 	if err == nil {
-		err = m.identify(ctx, state)
+		err = cmp.Or(s.checkCount(state), s.identify(ctx, state))
 	}
 	if err != nil {
 		return err
 	}
-	m.mu.Lock()
-	r, owned, from := m.copy, m.owned, int64(0)
+	s.mu.Lock()
+	r, owned, from := s.copy, s.owned, int64(0)
 	if r != nil {
-		if from = r.from; r.snapshot != state.Snapshot.Feed {
-			r.snapshot, r.Read = state.Snapshot.Feed, 0
+		from = r.from
+		if newest := state.Of(s.number).Snapshot.Feed; r.snapshot != newest {
+			r.snapshot, r.Read = newest, 0
 		}
 	}
-	stale := r == nil || r.Epoch != state.Epoch() && state.Snapshot.Epoch == state.Epoch()
-	m.mu.Unlock()
+	stale := r == nil || s.isOutdated(r, state)
+	s.mu.Unlock()
 	switch {
 	case r == nil && owned, state.Epoch() == 0:
-		m.pause(ctx, fetchWait)
+		s.pause(ctx, fetchWait)
 		return nil
 	case stale && !owned:
-		return m.open(ctx, r, false)
+		return s.open(ctx, r, false)
 	}
-	batch, err := m.o.Feed.Fetch(from, fetchWait)
+	batch, err := s.o.Feed.Fetch(from, fetchWait)
 	if errors.Is(err, kafka.ErrDeleted) && !owned {
-		return m.open(ctx, r, true)
+		return s.open(ctx, r, true)
 	}
 	if err == nil {
-		err = m.readPrograms(ctx, batch)
+		err = s.readPrograms(ctx, batch)
 	}
 	if err != nil {
 		return err
 	}
-	m.mu.Lock()
-	if m.copy == r && r.from == from {
-		if !m.owned && r.Epoch != m.o.Control.Epoch() {
-			m.setGap(r, elsewhere)
+	s.mu.Lock()
+	if s.copy == r && r.from == from {
+		if !s.owned && r.Epoch != s.o.Control.Epoch() {
+			s.setGap(r, elsewhere)
 		}
-		if err = m.apply(r, batch); err == nil {
-			err = m.archive(r)
+		if err = s.apply(r, batch); err == nil {
+			err = s.archive(r)
 		}
 		if err != nil { // the replica is ahead of its folder
-			err = errors.Join(err, m.replace(nil))
+			err = errors.Join(err, s.replace(nil))
 		}
-		m.problem = nil
-		m.announce()
+		s.problem = nil
+		s.announce()
 	}
-	m.mu.Unlock()
-	if len(batch.Records) > 0 && batch.Next >= batch.End {
-		m.pause(ctx, linger)
+	isAsked := r.isAsked || len(r.barriers) > 0 // More questions may follow.
+	s.mu.Unlock()
+	if len(batch.Records) > 0 && batch.Next >= batch.End && !isAsked {
+		s.pause(ctx, linger)
 	}
 	return err
 }
 
+// checkCount returns an error if this gateway has started with another number of shards than the deployment has.
+func (s *shard) checkCount(state *feed.State) error {
+	if n := state.ShardCount(); n != s.o.Shards && state.Epoch() != 0 {
+		return fmt.Errorf("the mirror has %d shards, and this server has started with %d: start it again", n, s.o.Shards)
+	}
+	return nil
+}
+
 // drain applies the transactions that the feed has begun, so that [Mirror.CheckFolder] sees every answered request at the next start. It takes no
 // barrier, which would block while Kafka is down, and gives up at the first error.
-func (m *Mirror) drain() {
+func (s *shard) drain() {
 	ctx, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
 	end := int64(math.MaxInt64)
-	for r := m.current(); r != nil && r == m.current() && ctx.Err() == nil && m.step(ctx) == nil; {
-		m.mu.Lock()
+	for r := s.current(); r != nil && r == s.current() && ctx.Err() == nil && s.step(ctx) == nil; {
+		s.mu.Lock()
 		end = min(end, r.end)
 		done := r.fault() != nil || r.waitsFor(end) == nil
-		m.mu.Unlock()
+		s.mu.Unlock()
 		if done {
 			return
 		}
@@ -185,9 +210,9 @@ func (m *Mirror) drain() {
 }
 
 // pause waits for a time, but not if a read waits.
-func (m *Mirror) pause(ctx context.Context, d time.Duration) {
+func (s *shard) pause(ctx context.Context, d time.Duration) {
 	select {
-	case <-m.hurry:
+	case <-s.hurry:
 	case <-time.After(d):
 	case <-ctx.Done():
 	}
@@ -197,9 +222,9 @@ func (m *Mirror) pause(ctx context.Context, d time.Duration) {
 const elsewhere = "another gateway is rebuilding it, or was interrupted"
 
 // setGap notes a gap, unless there is one.
-func (m *Mirror) setGap(r *replica, why string) {
+func (s *shard) setGap(r *replica, why string) {
 	if r.Gap == "" {
-		m.o.Log.Error("the mirror has a gap, so it answers no queries and schedules no processes: run `sfc cluster mirror`", "reason", why)
+		s.log.Error("the mirror has a gap, so it answers no queries and schedules no processes: run `sfc cluster mirror`", "reason", why)
 	}
 	if r.Gap == "" || r.rebuilding {
 		r.Gap, r.rebuilding = why, false
@@ -208,52 +233,86 @@ func (m *Mirror) setGap(r *replica, why string) {
 
 // An update collects the effects of a batch.
 type update struct {
-	storage.Update
-	*Mirror
-	r         *replica
-	writes    map[string]int   // index in Writes, by name
-	revisions map[string]int64 // of the processes in Processes, by address
-	told      []process.Attempts
-	err       error
+	*shard
+	r *replica
+	effects
+	told []process.Attempts
+	err  error
 }
 
-// apply applies a batch of the feed. The caller must hold m.mu.
-func (m *Mirror) apply(r *replica, b kafka.Batch) error {
-	if err := m.learn(r); err != nil {
+// effects are what the transactions since the last commit have done.
+type effects struct {
+	storage.Update
+	writes    map[string]int   // index in Writes, by name
+	revisions map[string]int64 // of the processes in Processes, by address
+
+	// The next two fields are of other shards.
+	changed []*txn.Part        // of entities with subscribers
+	awaited []*process.Process // for which callers may wait
+}
+
+func (s *shard) newUpdate(r *replica) *update {
+	return &update{shard: s, r: r, effects: effects{writes: map[string]int{}}}
+}
+
+// apply applies a batch of the feed. The caller must hold s.mu.
+func (s *shard) apply(r *replica, b kafka.Batch) error {
+	if err := s.learn(r); err != nil {
 		return err
 	}
 	if len(r.checksums) > maxChecksums { // only between updates, when db has all writes
 		clear(r.checksums)
 	}
-	u := &update{Mirror: m, r: r, writes: map[string]int{}}
+	if r.backlog < 0 {
+		r.backlog = b.End
+	}
+	r.isAsked = false
+	u := s.newUpdate(r)
 	for _, record := range b.Records {
 		if record.Offset >= r.Next {
 			r.Read += int64(len(record.Key) + len(record.Value) + 16)
 		} else if _, pending := slices.BinarySearch(r.Pending, record.Offset); !pending {
 			continue
 		}
+		r.from = record.Offset + 1
 		u.take(record)
+		if len(r.barriers) > 0 { // A commit at a barrier stores all pending offsets, so they should be few.
+			r.order.Drain(u.transaction)
+		}
 	}
 	r.from, r.end = b.Next, b.End
 	r.order.Drain(u.transaction)
 	if r.order.Size() > maxPending {
-		m.setGap(r, "a transaction at "+r.order.Oldest().Parts[0].Name()+" has lacked a part for too long")
+		s.setGap(r, "a transaction at "+r.order.Oldest().Parts[0].Name()+" has lacked a part for too long")
 	}
-	if r.Gap != "" && !r.rebuilding {
+	if !r.isOrdered() {
 		u.flush()
 	}
-	err := u.err
-	if len(u.Writes)+len(u.Records)+len(u.Update.Processes)+len(u.Erased) > 0 { // otherwise the batch is read again after a restart
-		err = u.store()
-	}
+	u.commit()
 	for _, a := range u.told {
 		if a.Count == hasten {
-			go func() { _ = m.leader.Hasten(m.left, a.Process) }() // it only fails when the term ends
+			go func() { _ = s.leader.Hasten(s.left, a.Process) }() // it only fails when the term ends
 		} else if p, err := r.db.Process(a.Process); err == nil {
-			m.attempts.update(p.ID, p, a)
+			s.attempts.update(p.ID, p, a)
 		}
 	}
-	return err
+	return u.err
+}
+
+// commit stores the effects so far. If the shard has none, the records are read again after a restart.
+func (u *update) commit() {
+	if len(u.Writes)+len(u.Records)+len(u.Update.Processes)+len(u.Erased) > 0 {
+		u.err = u.store()
+	}
+	for _, p := range u.changed {
+		u.Changed(u.m.types[p.Type], p.Key)
+	}
+	for _, p := range u.awaited {
+		if u.r.fault() == nil {
+			u.waiters.Stored(p)
+		}
+	}
+	u.effects = effects{writes: map[string]int{}}
 }
 
 // take processes a record of the feed.
@@ -261,11 +320,12 @@ func (u *update) take(record kafka.Record) {
 	r := u.r
 	if record.Aborted {
 		if u.o.Lossy {
-			u.suspect(string(record.Key), record.Offset)
-			if p, _, _ := new(feed.Decoder).Decode(record); p != nil && p.Record != nil && p.Record.Method != "" {
-				u.suspect("/"+p.ID, record.Offset)
-			}
+			u.suspectAborted(record)
 		}
+		return
+	}
+	if len(record.Value) == 0 {
+		u.takeBarrier(record)
 		return
 	}
 	if a, ok := feed.AttemptsIn(record); ok {
@@ -284,6 +344,20 @@ func (u *update) take(record kafka.Record) {
 		}
 		p.Of = 1
 		r.order.Add(p, offsets...)
+	}
+}
+
+// suspectAborted suspects the address of an aborted record, if the shard has that address. The id of
+// the record's request becomes a suspect here too, even if another shard has it: this shard learns
+// whether the engine has kept the step.
+func (u *update) suspectAborted(record kafka.Record) {
+	name := string(record.Key)
+	if ty, key, _ := strings.Cut(name, "/"); !u.has(ty, key) {
+		return
+	}
+	u.suspect(name, record.Offset)
+	if p, _, _ := new(feed.Decoder).Decode(record); p != nil && p.Record != nil && p.Record.Method != "" {
+		u.suspect("/"+p.ID, record.Offset)
 	}
 }
 
@@ -311,15 +385,28 @@ func (u *update) flush() {
 
 // transaction adds the effects of a transaction to the update. It gets a position in the history if it has written or is recorded.
 func (u *update) transaction(t *txn.Transaction) {
+	first := t.Parts[0]
+	if first.Key == barrierKey && first.Type == "" {
+		u.pass(t.Offsets[0][0])
+		return
+	}
+	if u.o.Shards > 1 {
+		u.r.Cut = u.r.Cut.Passed()
+	}
 	u.r.observe(t)
 	var record execution.Record
 	var written []string
-	var processes []*txn.Part
-	for _, p := range t.Parts {
-		if p.Access != txn.Read && p.Type != "" {
+	var processes []int // indexes of parts
+	for i, p := range t.Parts {
+		switch {
+		case p.Access == txn.Read:
+		case p.Type == "" && txn.IsProcess(p.Key):
+			processes = append(processes, i)
+		case p.Type == "":
+		case u.has(p.Type, p.Key):
 			u.write(p, t.Offsets[0][0])
-		} else if p.Access != txn.Read && txn.IsProcess(p.Key) {
-			processes = append(processes, p)
+		default:
+			u.passOver(p)
 		}
 		if p.Access == txn.Written && p.Type != "" {
 			written = append(written, p.Name())
@@ -333,14 +420,24 @@ func (u *update) transaction(t *txn.Transaction) {
 			record.ID, record.Time = p.ID, p.Time
 		}
 	}
-	slices.SortFunc(processes, func(a, b *txn.Part) int { return strings.Compare(a.Key, b.Key) }) // in the order in which they were started
-	for _, p := range processes {
-		u.writeProcess(p, t.Offsets[0][0])
+	slices.SortFunc(processes, func(a, b int) int { return strings.Compare(t.Parts[a].Key, t.Parts[b].Key) }) // in the order in which they were started
+	for _, i := range processes {
+		p := t.Parts[i]
+		id := u.newID(p, t.Offsets[i][0])
+		if u.has("", p.Key) {
+			u.writeProcess(p, id, t.Offsets[0][0])
+		} else {
+			u.passOver(p)
+		}
 	}
-	first := t.Parts[0]
+	if first.Access == txn.Reported && u.r.reported != nil && len(u.r.reported) < maxRemembered && u.has(first.Type, first.Key) {
+		u.r.reported[first.Name()] = true
+	}
 	switch {
-	case first.Access == txn.Erased:
+	case first.Access == txn.Erased: // Each shard may have old values in its files.
 		u.Erased = append(u.Erased, first.Key)
+		return
+	case !u.has("", record.ID):
 		return
 	case first.Access == txn.Reported:
 		if known, err := u.r.db.Used(record.ID); known || record.ID == "" {
@@ -353,7 +450,7 @@ func (u *update) transaction(t *txn.Transaction) {
 		record.Changed = written
 	}
 	u.applied.Add(1)
-	unordered := first.Access == txn.Reported || first.Epoch != u.r.Epoch || u.r.Gap != "" && !u.r.rebuilding
+	unordered := first.Access == txn.Reported || first.Epoch != u.r.Epoch || !u.r.isOrdered()
 	u.Records = append(u.Records, storage.Record{Record: record, Unordered: unordered})
 }
 
@@ -375,14 +472,14 @@ func (u *update) write(p *txn.Part, offset int64) {
 	u.compare(p, before, offset)
 }
 
-// writeProcess is like write, for the part of a process.
-func (u *update) writeProcess(p *txn.Part, offset int64) {
+// writeProcess is like write, for the part of a process. newID is from [update.newID].
+func (u *update) writeProcess(p *txn.Part, newID uint64, offset int64) {
 	before, ok := u.revisions[p.Key]
 	if !ok {
 		stored, err := u.r.db.ProcessAt(p.Key)
 		before, u.err = txn.Revision(stored), errors.Join(u.err, err)
 	}
-	w := storage.ProcessWrite{Address: p.Key}
+	w := storage.ProcessWrite{Address: p.Key, NewID: newID}
 	if p.Value != nil && json.Unmarshal(p.Value, &w.Process) != nil || p.Value == nil && p.Record != nil && json.Unmarshal(p.Record.Arguments, &w.Ended) != nil {
 		u.setGap(u.r, "the feed has a process that cannot be read")
 		return
@@ -403,7 +500,7 @@ func (u *update) compare(p *txn.Part, before, offset int64) {
 	if before != p.Before && r.Gap == "" && u.err == nil {
 		u.setGap(r, "the feed lacks a change of "+name)
 	}
-	if since, ok := r.Suspects[name]; ok && p.Access == txn.Reported && offset > since && (r.Gap == "" || r.rebuilding) {
+	if since, ok := r.Suspects[name]; ok && p.Access == txn.Reported && offset > since && r.isOrdered() {
 		delete(r.Suspects, name)
 	}
 }
@@ -425,11 +522,14 @@ func (u *update) store() error {
 	if u.Cursor, err = json.Marshal(r.cursor); err != nil || u.err != nil {
 		return errors.Join(err, u.err)
 	}
-	u.o.Archiver.Follow(r.Next)
+	if u.o.Shards > 1 {
+		u.LastProcess = r.lastProcess
+	}
+	u.archiver.Follow(u.progress(r))
 	if r.fault() == nil {
 		err = u.leader.Apply(r.db, u.Update)
 	} else { // neither a scheduler nor a restore must act on it
-		u.o.Archiver.Suspend()
+		u.archiver.Suspend()
 		err = r.db.Apply(u.Update)
 	}
 	if err != nil {
@@ -439,7 +539,7 @@ func (u *update) store() error {
 		u.o.Erased()
 	}
 	for _, w := range u.Writes {
-		u.Changed(u.types[w.Type.Name], w.Key)
+		u.Changed(u.m.types[w.Type.Name], w.Key)
 	}
 	for _, w := range u.Update.Processes {
 		u.attempts.update(w.ID, w.Process)
@@ -450,5 +550,5 @@ func (u *update) store() error {
 	return nil
 }
 
-// save stores the cursor of a replica. The caller must hold m.mu.
-func (m *Mirror) save(r *replica) error { return (&update{Mirror: m, r: r}).store() }
+// save stores the cursor of a replica. The caller must hold s.mu.
+func (s *shard) save(r *replica) error { return s.newUpdate(r).store() }

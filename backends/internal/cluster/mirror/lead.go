@@ -5,6 +5,7 @@ package mirror
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/cluster/leader"
@@ -13,24 +14,47 @@ import (
 )
 
 // leaderOptions returns the options for scheduling.
-func (m *Mirror) leaderOptions() leader.Options {
+func (s *shard) leaderOptions() leader.Options {
 	// All gateways list the outside calls that have no outcome. If the record is lost, the next attempt tells it again.
-	failing := func(a process.Attempts) { _ = feed.AppendAttempts(m.o.Feed, a) }
+	failing := func(a process.Attempts) { _ = feed.AppendAttempts(s.o.Feed, a) }
 	return leader.Options{
-		Outside: process.Outside{Program: m.o.Program, Packages: m.o.Outside, Log: m.o.Log, Metrics: m.metrics, Failing: failing, Folder: m.folder()},
-		Limits:  m.o.Limits, Clock: m.o.Clock, Timeout: m.o.Timeout, Ask: m.o.Ask, History: m.o.History, Turns: m.o.Turns,
-		OtherVersion: m.election.Abstain, // another gateway may have the engine's version
+		Outside: process.Outside{Program: s.o.Program, Packages: s.o.Outside, Log: s.log, Metrics: s.metrics, Failing: failing, Folder: s.folder()},
+		Limits:  s.o.Limits, Clock: s.o.Clock, Timeout: s.o.Timeout, Ask: s.o.Ask, History: s.o.History, Turns: s.o.Turns,
+		OtherVersion: s.election.Abstain, // another gateway may have the engine's version
+		Query:        s.m.Query, Peers: leader.Peers{Shards: s.others(), Offer: s.m.offer},
 	}
 }
 
-// isAlone reports whether no other gateway can have a mirror.
-func (m *Mirror) isAlone() bool { return m.o.Snapshots == nil }
+var offerOp = define(handler{name: "wake"}, func(_ context.Context, at site, offers []leader.Offer) ([]string, error) {
+	return at.leader.Take(at.db, offers)
+})
 
-// leads reports whether this gateway is the leader. The lease of state must hold.
-func (m *Mirror) leads(state *feed.State) bool { return m.isAlone() || m.election.Leads(state) }
+// offer implements [leader.Peers]. It does not wait for shards that have no leader to take the offers.
+func (m *Mirror) offer(ctx context.Context, shards []int, offers []leader.Offer) map[int][]string {
+	state := m.o.Control.Last()
+	shards = slices.DeleteFunc(shards, func(shard int) bool { return !m.isAlone() && state.Of(shard).IsVacant() })
+	if len(shards) == 0 {
+		return nil
+	}
+	results, _ := offerOp.ask(ctx, m, audience{shards: shards}, offers) // The other shards get the offers again.
+	tokens := map[int][]string{}
+	for _, r := range results {
+		tokens[r.shard] = r.value
+	}
+	return tokens
+}
+
+// isLeader reports whether this gateway is the leader, even if processes are held.
+func (s *shard) isLeader() bool {
+	state := s.o.Control.Leased()
+	return s.m.isAlone() || state != nil && s.election.Leads(state)
+}
 
 // Held reports whether processes are held, as far as this gateway knows.
 func (m *Mirror) Held() bool {
+	if m == nil {
+		return false
+	}
 	state := m.o.Control.Last()
 	return m.held.Load() || state.Held || state.Final
 }
@@ -44,111 +68,121 @@ func (m *Mirror) Hold(ctx context.Context) error {
 	return m.o.Control.SetHeld(ctx, true)
 }
 
+// leads reports whether this gateway is the leader. The lease of state must hold.
+func (s *shard) leads(state *feed.State) bool { return s.m.isAlone() || s.election.Leads(state) }
+
 // schedules reports whether this gateway may let processes go on. Under a virtual clock they only do so in Advance, held or not.
-func (m *Mirror) schedules(state *feed.State) bool {
-	return m.leads(state) && state.Refusal(true) == nil && (m.o.Clock != nil || !state.Held && !m.held.Load())
+func (s *shard) schedules(state *feed.State) bool {
+	return s.leads(state) && state.Refusal(true) == nil && (s.o.Clock != nil || !state.Held && !s.m.held.Load())
 }
 
 // hasProcesses reports whether the program starts processes, or an earlier version has left some.
-func (m *Mirror) hasProcesses(ctx context.Context) bool {
-	if r := m.current(); !m.o.Processes && r != nil {
+func (s *shard) hasProcesses(ctx context.Context) bool {
+	if r := s.current(); !s.o.Processes && r != nil {
 		found, err := r.db.Summary(ctx)
 		return err == nil && found.Processes
 	}
-	return m.o.Processes
+	return s.o.Processes
 }
 
-// Schedule takes part in the election, and schedules the processes while this gateway is the leader. It returns when ctx ends, or
-// when [Mirror.Drain] hands over.
-func (m *Mirror) Schedule(ctx context.Context) {
+// Schedule takes part in the elections, and schedules the processes of the shards that this gateway
+// leads. It returns when ctx ends, or when [Mirror.Drain] hands over.
+func (m *Mirror) Schedule(ctx context.Context) { m.forEach(func(s *shard) { s.schedule(ctx) }) }
+
+func (s *shard) schedule(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(m.left, cancel)()
-	m.collector.Start()
-	defer m.collector.Close()
+	defer context.AfterFunc(s.left, cancel)()
+	s.collector.Start()
+	defer s.collector.Close()
 	elected := make(chan struct{})
 	go func() {
 		defer close(elected)
-		if !m.isAlone() {
-			m.every(ctx, feed.Lease/4, m.elect)
+		if !s.m.isAlone() {
+			s.every(ctx, feed.Lease/4, s.elect)
 		}
 	}()
 	for ctx.Err() == nil {
 		pause := feed.Lease
-		if m.hasProcesses(ctx) {
+		if s.hasProcesses(ctx) {
 			pause = feed.Lease / 20
-			if state, err := m.o.Control.Get(ctx); err == nil && m.schedules(state) {
-				m.serve(ctx)
+			if state, err := s.o.Control.Get(ctx); err == nil && s.schedules(state) {
+				s.serve(ctx)
 			}
 		}
 		feed.Sleep(ctx, pause)
 	}
 	<-elected
-	m.election.Resign()
+	s.election.Resign()
 	last, cancel := context.WithTimeout(context.Background(), feed.Lease)
 	defer cancel()
-	if m.isAlone() && m.hasProcesses(last) {
-		_, _ = m.caughtUp(last) // CheckFolder should not find processes that have just ended
+	if s.m.isAlone() && s.hasProcesses(last) {
+		_, _ = s.caughtUp(last) // CheckFolder should not find processes that have just ended
 	}
 }
 
 // Drain lets the running outside calls finish, while the heartbeats continue. It then leaves the processes to other gateways, which need
 // not wait for the slow clients of this one.
 func (m *Mirror) Drain(ctx context.Context) {
-	if m.o.Clock != nil { // no call is real, and the last requests need the scheduler
+	if m == nil || m.o.Clock != nil { // no call is real, and the last requests need the scheduler
 		return
 	}
-	if m.leader.Drain(ctx); !m.isAlone() {
-		m.leave()
-	}
+	m.forEach(func(s *shard) {
+		s.leader.Drain(ctx)
+		if !m.isAlone() {
+			s.leave()
+		}
+	})
 }
 
 // elect claims a vacant leadership, or sends the leader's heartbeat. A gateway whose mirror has a problem does neither, so another takes over.
-func (m *Mirror) elect(ctx context.Context) error {
-	if m.Status().Problem != nil || m.collector == nil && !m.hasProcesses(ctx) {
+func (s *shard) elect(ctx context.Context) error {
+	// With several shards, the heartbeats also tell the other gateways that the shard is alive.
+	needsLeader := s.o.Shards > 1 || s.collector != nil || s.hasProcesses(ctx)
+	if s.status().Problem != nil || !needsLeader {
 		return nil
 	}
-	return m.election.Campaign(ctx)
+	return s.election.Campaign(ctx)
 }
 
 // serve runs a term. It returns when ctx ends, when this gateway may not schedule any more, or when the replica cannot be used.
-func (m *Mirror) serve(ctx context.Context) {
+func (s *shard) serve(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, 5*time.Second)
-	r, err := m.caughtUp(limited)
+	r, err := s.caughtUp(limited)
 	if cancel(); err != nil {
 		feed.Sleep(ctx, feed.Lease)
 		return
 	}
-	if m.isAlone() {
-		m.leader.Serve(ctx, r.db, scheduled{m, r}, time.Time{})
+	if s.m.isAlone() {
+		s.leader.Serve(ctx, r.db, scheduled{s, r}, time.Time{})
 		return
 	}
-	m.o.Log.Info("this gateway schedules the processes")
-	if m.leader.Serve(ctx, r.db, scheduled{m, r}, m.election.Fenced()); ctx.Err() == nil {
-		m.o.Log.Info("this gateway has stopped scheduling the processes")
+	s.log.Info("this gateway schedules the processes")
+	if s.leader.Serve(ctx, r.db, scheduled{s, r}, s.election.Fenced()); ctx.Err() == nil {
+		s.log.Info("this gateway has stopped scheduling the processes")
 	}
 }
 
 // scheduled is a replica whose processes are scheduled. It implements [leader.Replica].
 type scheduled struct {
-	m *Mirror
+	s *shard
 	r *replica
 }
 
-func (s scheduled) Check(ctx context.Context) error {
-	state, err := s.m.o.Control.Get(ctx)
+func (x scheduled) Check(ctx context.Context) error {
+	state, err := x.s.o.Control.Get(ctx)
 	if err != nil {
 		return err
 	}
-	s.m.mu.Lock()
-	defer s.m.mu.Unlock()
-	if s.m.copy != s.r || !s.m.schedules(state) {
+	x.s.mu.Lock()
+	defer x.s.mu.Unlock()
+	if x.s.copy != x.r || !x.s.schedules(state) {
 		return errors.New("the term is over")
 	}
-	return s.r.fault()
+	return x.r.fault()
 }
 
-func (s scheduled) CatchUp(ctx context.Context) error {
-	_, err := s.m.caughtUp(ctx)
+func (x scheduled) CatchUp(ctx context.Context) error {
+	_, err := x.s.caughtUp(ctx)
 	return err
 }

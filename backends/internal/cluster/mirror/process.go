@@ -5,15 +5,10 @@ package mirror
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"os"
 	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/stateful-entities/sfc/backends/internal/cluster/leader"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
-	"github.com/stateful-entities/sfc/backends/internal/rollback"
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
@@ -24,153 +19,159 @@ import (
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
-// now returns the time of requests.
-func (m *Mirror) now() time.Time {
-	if m.o.Clock != nil {
-		return m.o.Clock.Now()
-	}
-	return time.Now()
-}
-
-// ProcessMetrics returns the metrics of the processes.
-func (m *Mirror) ProcessMetrics() prometheus.Collector { return m.metrics }
-
-func (m *Mirror) countProcesses(now time.Time) (process.Counts, error) {
-	if r := m.current(); r != nil {
-		return r.db.CountProcesses(now)
-	}
-	return process.Counts{}, errors.New("the mirror is not open")
-}
-
-// IsLeader reports whether this gateway is the leader, even if processes are held.
-func (m *Mirror) IsLeader() bool {
-	state := m.o.Control.Leased()
-	return m.isAlone() || state != nil && m.election.Leads(state)
-}
-
-// CheckFolder returns a [storage.UnfitError] if the mirror's data folder, as it was left, has processes that the program cannot let go on, and
-// a [rollback.LossError] if it has values that the program would lose. The folder is then unchanged, so the previous program can go on.
-// CheckFolder must be called before [Mirror.Run], which deals with all other errors.
-func (m *Mirror) CheckFolder() error {
-	if _, err := os.Stat(m.folder()); err != nil {
-		return nil
-	}
-	o := m.storageOptions()
-	o.Hold, o.AcceptLoss, o.Archiver = false, m.o.AcceptLoss, m.o.Archiver
-	db, err := storage.Open(m.folder(), m.o.Program, m.o.IR, o)
-	if unfit := (storage.UnfitError{}); errors.As(err, &unfit) {
-		return unfit
-	}
-	if loss := new(rollback.LossError); errors.As(err, &loss) {
-		return loss
-	}
-	if err != nil {
-		return nil
-	}
-	return db.Close()
-}
-
-// CheckProcesses is like [Mirror.CheckFolder] for a mirror that has caught up. It also returns the errors of reads.
-func (m *Mirror) CheckProcesses(ctx context.Context) error {
-	return m.read(ctx, func(db *storage.Engine) error { return db.CheckProcesses(ctx) })
-}
-
-// read is like [Mirror.Read], but waits for at most Options.Timeout.
-func (m *Mirror) read(ctx context.Context, f func(*storage.Engine) error) error {
-	ctx, cancel := context.WithTimeout(ctx, m.o.Timeout)
-	defer cancel()
-	return m.Read(ctx, f)
-}
-
 // Processes returns a part of the list of processes.
 func (m *Mirror) Processes(ctx context.Context, after uint64, limit int, failed bool) (list []api.Process, next uint64, err error) {
+	if m == nil {
+		return nil, 0, ErrNoGateway
+	}
 	return tracker.NewDescriber(m, m.o.Program, jsonvalue.For(m.o.Program), m.now()).Page(ctx, after, limit, failed)
 }
 
 // Retry makes the failed call of a process again.
 func (m *Mirror) Retry(ctx context.Context, id uint64) error {
-	return m.change(ctx, id, func(p process.Process) (*process.Process, error) { return &p, p.Retry(m.now()) })
+	_, err := m.change(ctx, change{ID: id, Kind: retry})
+	return err
 }
 
 // Restart makes a process begin again.
-func (m *Mirror) Restart(ctx context.Context, id uint64) error { return m.abandon(ctx, id, true) }
-
-// Drop removes a process.
-func (m *Mirror) Drop(ctx context.Context, id uint64) error { return m.abandon(ctx, id, false) }
-
-func (m *Mirror) abandon(ctx context.Context, id uint64, restart bool) error {
-	return m.change(ctx, id, func(p process.Process) (*process.Process, error) {
-		return p.Abandon(m.o.Program, restart, m.now()), nil
-	})
+func (m *Mirror) Restart(ctx context.Context, id uint64) error {
+	_, err := m.change(ctx, change{ID: id, Kind: restart})
+	return err
 }
 
-// Census returns the versions of the program that matter for its processes, and where these are.
-func (m *Mirror) Census(ctx context.Context) (c *upgrade.Census, err error) {
-	err = m.read(ctx, func(db *storage.Engine) error { c, err = db.Census(ctx); return err })
-	return c, err
+// Drop removes a process.
+func (m *Mirror) Drop(ctx context.Context, id uint64) error {
+	_, err := m.change(ctx, change{ID: id, Kind: drop})
+	return err
 }
 
 // Move takes a process from old code into new code, unless dry is set.
-func (m *Mirror) Move(ctx context.Context, id uint64, dry bool) (move api.Move, err error) {
-	err = m.replaceProcess(ctx, id, func(db *storage.Engine, p *process.Process) (after *process.Process, err error) {
-		if after, move, err = db.Moved(p); dry || move.OldVersion == 0 {
-			after = p
-		}
-		return after, err
-	})
-	return move, err
+func (m *Mirror) Move(ctx context.Context, id uint64, dry bool) (api.Move, error) {
+	return m.change(ctx, change{ID: id, Kind: move, Dry: dry})
 }
 
-// change is like replaceProcess for a process that is retried, restarted or dropped.
-func (m *Mirror) change(ctx context.Context, id uint64, f func(process.Process) (*process.Process, error)) error {
-	return m.replaceProcess(ctx, id, func(db *storage.Engine, p *process.Process) (*process.Process, error) {
-		before := *p
-		if p.Failure != nil { // the rules for a failed process only apply while it is one
-			_ = db.Adopt(&before) // if it does not fit, it may after a restart
-		}
-		after, err := f(before)
-		if err != nil || after == nil || after.Track.HasEnded() {
-			return after, err
-		}
-		if err := db.Adopt(after); err != nil {
-			return nil, storage.OtherVersion(id, err)
-		}
-		if _, err := db.TakeNewCode(after, true); err != nil {
-			return nil, storage.OtherVersion(id, err)
-		}
+// A change is what an operator wants for a process.
+type change struct {
+	ID   uint64 `json:"id"`
+	Kind string `json:"kind"`
+	Dry  bool   `json:"dry,omitempty"`
+}
+
+// The kinds of changes.
+const (
+	retry   = "retry"
+	restart = "restart"
+	drop    = "drop"
+	move    = "move"
+)
+
+// A replacement is what a change makes of a process.
+type replacement struct {
+	Before *process.Process `json:"before"` // nil if the shard does not have the process
+	After  *process.Process `json:"after"`  // nil if it is removed
+	Stays  bool             `json:"stays"`  // nothing is to be done
+	Move   api.Move         `json:"move"`
+}
+
+// The shard only computes the replacement. The asker sends it to the engine.
+var changeOp = define(handler{
+	name: "change a process", versions: ownVersion, decides: func(x any) bool { return x.(replacement).Before != nil },
+}, func(_ context.Context, at site, c change) (x replacement, err error) {
+	x.Before, err = at.db.Process(c.ID)
+	switch {
+	case err != nil && coded(err).Code == "NotFound":
+		return replacement{}, nil
+	case err != nil:
+	case c.Kind == move:
+		x.After, x.Move, err = at.db.Moved(x.Before)
+		x.Stays = c.Dry || x.Move.OldVersion == 0
+	default:
+		x.After, err = at.changed(*x.Before, c.Kind)
+	}
+	return x, err
+})
+
+// changed returns what becomes of a process that is retried, restarted or dropped.
+func (at site) changed(p process.Process, kind string) (*process.Process, error) {
+	if p.Failure != nil { // the rules for a failed process only apply while it is one
+		_ = at.db.Adopt(&p) // if it does not fit, it may after a restart
+	}
+	after := &p
+	if kind != retry {
+		after = p.Abandon(at.o.Program, kind == restart, at.m.now())
+	} else if err := p.Retry(at.m.now()); err != nil {
+		return nil, err
+	}
+	if after == nil || after.Track.HasEnded() {
 		return after, nil
-	})
+	}
+	if err := at.db.Adopt(after); err != nil {
+		return nil, storage.OtherVersion(p.ID, err)
+	}
+	if _, err := at.db.TakeNewCode(after, true); err != nil {
+		return nil, storage.OtherVersion(p.ID, err)
+	}
+	return after, nil
 }
 
-// replaceProcess replaces a process by the result of f, or removes it if that is nil. It does nothing if f returns its argument. It only tries again if the
-// engine has certainly changed nothing.
-func (m *Mirror) replaceProcess(ctx context.Context, id uint64, f func(*storage.Engine, *process.Process) (*process.Process, error)) error {
-	for end := time.Now().Add(m.o.Timeout); time.Now().Before(end); feed.Sleep(ctx, feed.Lease/50) {
-		var before, after *process.Process
-		err := m.read(ctx, func(db *storage.Engine) (err error) {
-			if before, err = db.Process(id); err == nil {
-				after, err = f(db, before)
-			}
-			return err
-		})
-		if err != nil || after == before {
-			return err
+// change carries out a change. It only tries again if the engine has certainly changed nothing.
+func (m *Mirror) change(ctx context.Context, c change) (api.Move, error) {
+	for began := time.Now(); ; feed.Sleep(ctx, feed.Lease/50) {
+		shards, err := changeOp.read(ctx, m, c)
+		if err != nil {
+			return api.Move{}, err
+		}
+		x := shards[0] // If a shard has the process, there is no other result.
+		if x.Before == nil {
+			return api.Move{}, process.Unknown(c.ID)
+		}
+		if x.Stays {
+			return x.Move, nil
 		}
 		kind := txn.Replace
-		if after != nil && after.Abandoned != nil { // the process is replaced in the transaction that cleans up
+		if x.After != nil && x.After.Abandoned != nil { // the process is replaced in the transaction that cleans up
 			kind = txn.Turn
 		}
-		if _, fail := m.o.Ask(ctx, leader.Request(kind, before, after)); fail == nil {
-			return nil
-		} else if fail.Code != txn.Stale {
-			return fail
+		_, fail := m.o.Ask(ctx, leader.Request(kind, x.Before, x.After))
+		switch {
+		case fail == nil:
+			return x.Move, nil
+		case fail.Code != txn.Stale:
+			return x.Move, fail
+		case time.Since(began) > m.o.Timeout:
+			return x.Move, execution.Errorf("Conflict", "process %d has been running all the time: try again", c.ID)
 		}
 	}
-	return execution.Errorf("Conflict", "process %d has been running all the time: try again", id)
+}
+
+// A census is an [upgrade.Census] that decodes its programs from JSON.
+type census struct{ *upgrade.Census }
+
+func (c *census) UnmarshalJSON(text []byte) (err error) {
+	c.Census, err = upgrade.DecodeCensus(text, "the reply of a shard")
+	return err
+}
+
+var censusOp = define(handler{name: "census", versions: oneVersion, isHeavy: true}, func(ctx context.Context, at site, _ none) (census, error) {
+	c, err := at.db.Census(ctx)
+	return census{c}, err
+})
+
+// Census returns the versions of the program that matter for its processes, and where these are.
+func (m *Mirror) Census(ctx context.Context) (*upgrade.Census, error) {
+	shards, err := censusOp.read(ctx, m, none{})
+	var all []*upgrade.Census
+	for _, c := range shards {
+		all = append(all, c.Census)
+	}
+	return upgrade.Sum(all), err
 }
 
 // Resume lets the processes go on that are held. It returns an error if the program does not fit them.
 func (m *Mirror) Resume(ctx context.Context) error {
+	if m == nil {
+		return ErrNoGateway
+	}
 	state, err := m.o.Control.Read(ctx)
 	switch {
 	case err != nil:
@@ -180,7 +181,10 @@ func (m *Mirror) Resume(ctx context.Context) error {
 	case !m.Held():
 		return nil
 	}
-	if err := m.CheckProcesses(ctx); err != nil {
+	if err := m.admit(ctx); err != nil {
+		return err
+	}
+	if err := m.checkProcesses(ctx, nil); err != nil {
 		return err
 	}
 	if m.held.Store(false); !state.Held {
@@ -192,42 +196,49 @@ func (m *Mirror) Resume(ctx context.Context) error {
 // lastYear is the year in which the times of package txn, which are nanoseconds since 1970, overflow.
 const lastYear = 2262
 
-// Advance moves the virtual clock by d.
+// Advance moves the virtual clock by d. Such a clock needs a mirror with one shard.
 func (m *Mirror) Advance(ctx context.Context, d time.Duration) error {
+	if m == nil {
+		return nil
+	}
 	if m.now().Add(d).Year() >= lastYear {
 		return execution.Errorf("InvalidArgument", "the clock of this target ends with the year %d: advance it by less", lastYear-1)
 	}
-	defer m.collector.Poll(ctx)
-	if !m.hasProcesses(ctx) || m.o.Control.Last().Final {
+	s := m.whole()
+	if s != nil {
+		defer s.collector.Poll(ctx)
+	}
+	if s == nil || !s.hasProcesses(ctx) || m.o.Control.Last().Final {
 		m.o.Clock.Set(m.now().Add(d))
 		return nil
 	}
-	s, err := m.scheduler(ctx)
+	scheduler, err := s.scheduler(ctx)
 	if err != nil {
 		return err
 	}
-	return s.Advance(ctx, m.o.Clock, d)
+	return scheduler.Advance(ctx, m.o.Clock, d)
 }
 
 // Answer sets what a function outside of the program returns.
 func (m *Mirror) Answer(ctx context.Context, function string, results []json.RawMessage, name string) error {
-	if !m.hasProcesses(ctx) {
+	s := m.whole()
+	if s == nil || !s.hasProcesses(ctx) {
 		return process.NotCalled(function)
 	}
-	s, err := m.scheduler(ctx)
+	scheduler, err := s.scheduler(ctx)
 	if err != nil {
 		return err
 	}
-	return s.Answer(ctx, function, results, name)
+	return scheduler.Answer(ctx, function, results, name)
 }
 
 // scheduler waits until this gateway schedules processes.
-func (m *Mirror) scheduler(ctx context.Context) (*process.Scheduler, error) {
-	ctx, cancel := context.WithTimeout(ctx, m.o.Timeout)
+func (s *shard) scheduler(ctx context.Context) (*process.Scheduler, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	s, err := m.leader.Scheduler(ctx)
+	scheduler, err := s.leader.Scheduler(ctx)
 	if err != nil {
 		return nil, execution.Errorf("Unavailable", "this gateway does not schedule the processes: with --virtual-clock it must be the only one, and its mirror must work")
 	}
-	return s, nil
+	return scheduler, nil
 }

@@ -77,7 +77,7 @@ func TestCheckUpgradeWithoutAFolder(t *testing.T) {
 		check := func() error {
 			o := mirror.Options{
 				Dir: t.TempDir(), Program: gatewaytest.Program(), IR: gatewaytest.Text(), Horizon: time.Hour, Log: slog.New(slog.DiscardHandler),
-				Control: feed.NewControl(d.controlLog), Feed: d.feedLog, Snapshots: d.snapshotLog,
+				Control: feed.NewControl(d.controlLog), Feed: d.feedLog, Snapshots: d.snapshots,
 			}
 			version(2)(&o)
 			return mirror.New(o).CheckUpgrade(t.Context(), time.Second)

@@ -1,254 +1,324 @@
-// This file asks the engine to report states: to check addresses that may have lost a part, and to rebuild a mirror.
+// This file rebuilds a mirror that has a gap.
+//
+// The gateway that gets the command chooses one replica of each shard as its builder. The builders
+// begin a new epoch, in which every address reports its state. From its report on, the parts of an
+// address are complete, so a shard is whole once it has applied all reports. It then publishes a
+// snapshot, which its other replicas load.
+//
+// Invariant: all builders have begun the epoch, and have one count of processes, before the engine
+// writes the first part of the epoch. So they order and count all of its transactions alike.
 
 package mirror
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
-	"sync/atomic"
+	"sync"
 	"time"
-
-	"golang.org/x/sync/errgroup"
-	"golang.org/x/sync/semaphore"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/process"
-	"github.com/stateful-entities/sfc/internal/http/api"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
-	"github.com/stateful-entities/sfc/runner/txn"
 )
-
-// A window sends many requests to the engine at a time, with a bound on their number and memory.
-type window struct {
-	ctx   context.Context
-	group *errgroup.Group
-	room  *semaphore.Weighted
-	done  atomic.Int64
-}
-
-// A window has room for windowSize bytes, and a request takes at least leastSize.
-const (
-	windowSize = 32 << 20
-	leastSize  = windowSize / 2048
-)
-
-func newWindow(ctx context.Context) *window {
-	w := &window{room: semaphore.NewWeighted(windowSize)}
-	w.group, w.ctx = errgroup.WithContext(ctx)
-	return w
-}
-
-// start waits for room, and then calls f on a new goroutine. It returns an error if an earlier f has.
-func (w *window) start(size int, f func(context.Context) error) error {
-	n := int64(min(max(3*size, leastSize), windowSize))
-	if w.room.Acquire(w.ctx, n) != nil {
-		return context.Cause(w.ctx)
-	}
-	w.group.Go(func() error {
-		defer w.room.Release(n)
-		err := f(w.ctx)
-		if err == nil {
-			w.done.Add(1)
-		}
-		return err
-	})
-	return nil
-}
-
-// wait waits for all calls. err is the result of the code that has started them.
-func (w *window) wait(err error) error {
-	if failed := w.group.Wait(); failed != nil {
-		return failed
-	}
-	return err
-}
-
-// patience is how long a request of the mirror is repeated while the engine is unavailable or overloaded.
-const patience = 2 * time.Minute
-
-// ask sends a request that may be repeated, and returns its result, which is a number.
-func (m *Mirror) ask(ctx context.Context, r txn.Request) (int64, error) {
-	for end := time.Now().Add(patience); ; feed.Sleep(ctx, 250*time.Millisecond) {
-		r.ID = api.NewID(time.Now())
-		a, fail := m.o.Ask(ctx, r)
-		switch {
-		case fail == nil:
-			return strconv.ParseInt(string(a.Result), 10, 64)
-		case fail.Code == "NotFound":
-			return 0, fmt.Errorf("%s/%s: the engine runs another version of the program: upgrade all servers first (%w)", r.Method, r.Key, fail)
-		case fail.Code != "Unavailable" && fail.Code != "Overloaded" || time.Now().After(end) || ctx.Err() != nil:
-			return 0, fmt.Errorf("%s/%s: %w", r.Method, r.Key, fail)
-		}
-	}
-}
-
-// isAddress reports whether the program can have a state at the address with the given name.
-func (m *Mirror) isAddress(name string) bool {
-	ty, key, _ := strings.Cut(name, "/")
-	return ty == "" && key != "" || m.types[ty] != nil && m.types[ty].KeyFault(key) == ""
-}
-
-// report makes an address emit its state in the given epoch. It skips other names.
-func (m *Mirror) report(w *window, name string, epoch int64) error {
-	if !m.isAddress(name) {
-		return nil
-	}
-	ty, key, _ := strings.Cut(name, "/")
-	return w.start(0, func(ctx context.Context) error {
-		got, err := m.ask(ctx, txn.Request{Kind: txn.Report, Method: ty, Key: key})
-		if err == nil && got != epoch {
-			err = errors.New("the engine writes another feed, or none: start all servers without --feed=false, and run one `sfc cluster mirror` at a time")
-		}
-		return err
-	})
-}
-
-// check asks the suspect entities for reports.
-func (m *Mirror) check(ctx context.Context) error {
-	m.mu.Lock()
-	var names []string
-	var epoch int64
-	if r := m.copy; r != nil && (r.Gap == "" || r.rebuilding) {
-		maps.DeleteFunc(r.Suspects, func(name string, _ int64) bool { return !m.isAddress(name) })
-		names, epoch = slices.DeleteFunc(slices.Collect(maps.Keys(r.Suspects)), isID), r.Epoch
-	}
-	m.mu.Unlock()
-	if len(names) == 0 {
-		return nil
-	}
-	w := newWindow(ctx)
-	for _, name := range names {
-		if err := m.report(w, name, epoch); err != nil {
-			return w.wait(err)
-		}
-	}
-	if err := w.wait(nil); err != nil {
-		return err
-	}
-	// The reports need time to come back through the feed. If they do not, they are asked for again.
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	_, _ = m.await(ctx, func(r *replica) (bool, error) { return true, r.fault() })
-	return nil
-}
 
 // Keys calls f with the names of addresses in an engine: Type/key for entities, and /key for requests and processes. It must name every entity and
 // process that exists at the time of the call, and may name anything else, even twice.
 type Keys func(ctx context.Context, f func(name string) error) error
 
-// own reserves the mirror for a rebuild or a restore, until the result is called.
-func (m *Mirror) own() (release func()) {
-	m.working.Lock()
-	set := func(owned bool) {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if m.owned = owned; m.copy != nil {
-			m.copy.rebuilding = false
-		}
-	}
-	set(true)
-	return func() { set(false); m.working.Unlock() }
+// maxRemembered bounds the sets of addresses that keep a rebuild from asking an address twice. Asking twice only takes time.
+const maxRemembered = 1 << 20
+
+// A plan identifies a rebuild.
+type plan struct {
+	Epoch       int64  `json:"epoch"`
+	LastProcess uint64 `json:"lastProcess"` // the greatest count of the builders
 }
 
-// Rebuild starts a new epoch of the feed, and makes the mirror equal to the engine, while requests continue. Other mirrors then load its
-// snapshot. Rebuild returns the number of addresses that it has asked.
+// The commands of a rebuild, in their order.
+var (
+	volunteerOp = define(handler{name: "volunteer", isCommand: true}, volunteer)
+	beginOp     = define(handler{name: "begin a rebuild", isCommand: true}, beginBuild)
+	renewOp     = define(handler{name: "renew a rebuild", isCommand: true}, renewBuild)
+	finishOp    = define(handler{name: "finish a rebuild", isCommand: true}, finishBuild)
+	abandonOp   = define(handler{name: "abandon a rebuild", isCommand: true}, func(_ context.Context, at site, p plan) (none, error) {
+		at.builder.abandon(p.Epoch)
+		return none{}, nil
+	})
+)
+
+// Rebuild starts a new epoch of the feed, and makes all shards equal to the engine, while requests
+// continue. It returns the number of addresses that were asked.
 //
-// Every address that the mirror or keys know reports its state. From there on its parts are complete, so the mirror is whole once all reports
-// are applied. The mirror keeps its history: an engine cannot name the request ids whose answers have expired.
-func (m *Mirror) Rebuild(ctx context.Context, keys Keys, progress func(done int64)) (int64, error) {
-	defer m.own()()
-	epoch := feed.NewEpoch()
-	r, suspects, err := m.beginEpoch(epoch)
-	if err == nil {
-		err = m.o.Control.SetEpoch(ctx, epoch)
-	}
+// A shard keeps its history: an engine cannot name the request ids whose answers have expired.
+func (m *Mirror) Rebuild(ctx context.Context, keys Keys, progress func(done int64)) (asked int64, err error) {
+	m.rebuilding.Lock()
+	defer m.rebuilding.Unlock()
+	builders, err := m.chooseBuilders(ctx)
 	if err != nil {
 		return 0, err
 	}
+	p := plan{Epoch: feed.NewEpoch()}
+	defer func() {
+		if err != nil { // Builders that miss this give up by themselves.
+			limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), silence)
+			defer cancel()
+			_, _ = abandonOp.ask(limited, m, builders, p)
+		}
+	}()
+	counts, err := beginOp.ask(ctx, m, builders, p)
+	if err != nil {
+		return 0, err
+	}
+	for _, c := range counts {
+		p.LastProcess = max(p.LastProcess, c.value)
+	}
+	if _, err := renewOp.ask(ctx, m, builders, p); err != nil {
+		return 0, err
+	}
+	if err := m.o.Control.SetEpoch(ctx, p.Epoch); err != nil {
+		return 0, err
+	}
+	if asked, err = m.reportKeys(ctx, builders, p, keys, progress); err != nil {
+		return 0, err
+	}
+	more, err := finishOp.ask(ctx, m, builders, p)
+	for _, n := range more {
+		asked += n.value
+	}
+	return asked, err
+}
+
+// chooseBuilders returns a replica of each shard.
+func (m *Mirror) chooseBuilders(ctx context.Context) (audience, error) {
+	if m.o.Control.Epoch() == 0 && len(m.shards) < m.o.Shards { // Other gateways only read a feed with an epoch.
+		if err := m.o.Control.SetEpoch(ctx, feed.NewEpoch()); err != nil {
+			return audience{}, err
+		}
+	}
+	volunteers, err := volunteerOp.ask(ctx, m, audience{}, none{})
+	return repliers(volunteers), err
+}
+
+// volunteer lets a replica that may have lost its history reply after the others.
+func volunteer(ctx context.Context, at site, _ none) (none, error) {
+	at.mu.Lock()
+	mayLackHistory := at.copy == nil || at.copy.local
+	at.mu.Unlock()
+	if mayLackHistory && at.o.Shards > 1 && !at.m.isAlone() {
+		feed.Sleep(ctx, silence/2)
+	}
+	return none{}, nil
+}
+
+// reportKeys makes the addresses that keys names report, and keeps the builders meanwhile.
+func (m *Mirror) reportKeys(ctx context.Context, builders audience, p plan, keys Keys, progress func(done int64)) (int64, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var renewing sync.WaitGroup
+	defer renewing.Wait()
+	defer cancel(nil)
+	renewing.Go(func() {
+		for feed.Sleep(ctx, patience/4); ctx.Err() == nil; feed.Sleep(ctx, patience/4) {
+			// A builder that lags behind the reports is silent, but reads the renewals in time.
+			if _, err := renewOp.ask(ctx, m, builders, p); err != nil && coded(err).Code != "Unavailable" {
+				cancel(err)
+			}
+		}
+	})
 	w, asked := newWindow(ctx), map[string]bool{}
-	report := func(name string) error {
+	err := keys(w.ctx, func(name string) error {
 		if asked[name] {
 			return nil
 		}
+		if len(asked) == maxRemembered {
+			clear(asked)
+		}
 		asked[name] = true
 		progress(w.done.Load())
-		return m.report(w, name, epoch)
+		return m.report(w, name, p.Epoch)
+	})
+	err = w.wait(err)
+	if err != nil && ctx.Err() != nil {
+		err = context.Cause(ctx)
 	}
-	err = keys(w.ctx, report)
-	if err == nil { // entities that the engine no longer has
-		err = r.db.EachKey(w.ctx, func(ty *runner.EntityType, key string) error { return report(ty.Name + "/" + key) })
+	return w.done.Load(), err
+}
+
+// A builder has the rebuild for which a replica is reserved, between its commands.
+type builder struct {
+	mu    sync.Mutex
+	build *build // nil if there is none
+}
+
+// A build is one shard's part of a rebuild.
+type build struct {
+	r        *replica
+	epoch    int64
+	suspects []string
+	release  func()
+	expiry   *time.Timer // ends the build if its gateway is gone
+}
+
+// anyEpoch stands for the epoch of any build.
+const anyEpoch = 0
+
+// take removes the build for an epoch, and returns it. It returns nil if there is none.
+func (b *builder) take(epoch int64) *build {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	x := b.build
+	if x == nil || epoch != anyEpoch && epoch != x.epoch {
+		return nil
 	}
+	b.build = nil
+	x.expiry.Stop()
+	return x
+}
+
+// abandon ends the build for an epoch, if there is one. Its replica keeps its gap.
+func (b *builder) abandon(epoch int64) {
+	if x := b.take(epoch); x != nil {
+		x.release()
+	}
+}
+
+var errNoBuild = execution.Errorf("Conflict", "a replica has given the rebuild up, or another rebuild has begun: run the command again")
+
+// beginBuild reserves a shard for an epoch, and returns its count of processes.
+func beginBuild(ctx context.Context, at site, p plan) (uint64, error) {
+	at.builder.abandon(anyEpoch)
+	b := &build{epoch: p.Epoch, release: at.reserve()}
+	err := ctx.Err()
 	if err == nil {
-		err = r.db.EachProcess(w.ctx, 0, func(p *process.Process) (bool, error) { return true, report("/" + p.Address) })
+		b.r, b.suspects, err = at.beginEpoch(p.Epoch)
 	}
-	for i := 0; i < len(suspects) && err == nil; i++ {
-		err = report(suspects[i])
+	if err != nil {
+		b.release()
+		return 0, err
+	}
+	at.builder.mu.Lock()
+	b.expiry, at.builder.build = time.AfterFunc(patience, func() { at.builder.abandon(p.Epoch) }), b
+	at.builder.mu.Unlock()
+	at.mu.Lock()
+	defer at.mu.Unlock()
+	return b.r.lastProcess, nil
+}
+
+// renewBuild keeps a build from expiring. Its first call sets the count of processes.
+func renewBuild(_ context.Context, at site, p plan) (none, error) {
+	at.builder.mu.Lock()
+	defer at.builder.mu.Unlock()
+	b := at.builder.build
+	if b == nil || b.epoch != p.Epoch {
+		return none{}, errNoBuild
+	}
+	b.expiry.Reset(patience)
+	at.mu.Lock()
+	defer at.mu.Unlock()
+	b.r.lastProcess = max(b.r.lastProcess, p.LastProcess)
+	return none{}, nil
+}
+
+// finishBuild makes the addresses report that only the shard knows, such as entities that the engine
+// no longer has. It then publishes the shard, and returns the number of these addresses.
+func finishBuild(ctx context.Context, at site, p plan) (int64, error) {
+	b := at.builder.take(p.Epoch)
+	if b == nil {
+		return 0, errNoBuild
+	}
+	defer b.release()
+	if err := at.awaitReports(ctx, b.r); err != nil {
+		return 0, err
+	}
+	at.mu.Lock()
+	reported := b.r.reported
+	b.r.reported = nil
+	at.mu.Unlock()
+	w := newWindow(ctx)
+	report := func(name string) error {
+		if reported[name] {
+			return nil
+		}
+		return at.m.report(w, name, p.Epoch)
+	}
+	err := b.r.db.EachKey(w.ctx, func(ty *runner.EntityType, key string) error { return report(ty.Name + "/" + key) })
+	if err == nil {
+		err = b.r.db.EachProcess(w.ctx, 0, func(x *process.Process) (bool, error) { return true, report("/" + x.Address) })
+	}
+	for i := 0; i < len(b.suspects) && err == nil; i++ {
+		err = report(b.suspects[i])
 	}
 	if err := w.wait(err); err != nil {
 		return 0, err
 	}
-	return w.done.Load(), m.complete(ctx, r)
+	return w.done.Load(), at.complete(ctx, b.r)
 }
 
 // unfinished is the gap of a mirror whose rebuild has begun.
 const unfinished = "its rebuild was not finished"
 
 // beginEpoch prepares the data folder for the reports of a new epoch. It returns the suspect addresses, which the caller must ask.
-func (m *Mirror) beginEpoch(epoch int64) (r *replica, suspects []string, err error) {
-	end, err := m.o.Feed.Barrier()
+func (s *shard) beginEpoch(epoch int64) (r *replica, suspects []string, err error) {
+	end, err := s.o.Feed.Barrier()
 	if err != nil {
 		return nil, nil, err
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if r = m.copy; r == nil {
-		if r, err = m.openFolder(); err != nil {
-			if err := m.removeFolder(); err != nil {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r = s.copy; r == nil {
+		if r, err = s.openFolder(); err != nil {
+			if err := s.removeFolder(); err != nil {
 				return nil, nil, err
 			}
-			if r, err = m.openFolder(); err != nil {
+			if r, err = s.openFolder(); err != nil {
 				return nil, nil, err
 			}
 		}
-		m.copy, r.Next, r.from, r.Pending = r, end, end, nil // the feed may no longer reach back to the folder
+		s.copy, r.Next, r.from, r.Pending = r, end, end, nil // the feed may no longer reach back to the folder
 	}
 	r.Gap, r.rebuilding = unfinished, false
-	u := &update{Mirror: m, r: r, writes: map[string]int{}}
+	u := s.newUpdate(r)
 	u.flush()
 	suspects = slices.Collect(maps.Keys(r.Suspects))
 	r.Epoch, r.decoder = epoch, feed.Decoder{}
+	if s.o.Shards > 1 {
+		r.Cut = r.Cut.Passed()
+	}
 	err = u.store()
-	r.rebuilding = true
+	r.rebuilding, r.reported = true, map[string]bool{}
 	return r, suspects, err
 }
 
-// complete waits until a rebuilt replica has applied all reports, and publishes it.
-func (m *Mirror) complete(ctx context.Context, r *replica) error {
+// interrupted returns an error if a replica is no longer being rebuilt. The caller must hold s.mu.
+func (s *shard) interrupted(r *replica) error {
+	if s.copy != r || !r.rebuilding {
+		return execution.Errorf("Unavailable", "the feed had another gap meanwhile (%s): run the command again", r.Gap)
+	}
+	return nil
+}
+
+// awaitReports waits until a replica that is being rebuilt has applied the reports so far.
+func (s *shard) awaitReports(ctx context.Context, r *replica) error {
 	limited, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	interrupted := func() error {
-		if m.copy != r || !r.rebuilding {
-			return execution.Errorf("Unavailable", "the feed had another gap meanwhile (%s): run the command again", r.Gap)
-		}
-		return nil
-	}
-	if _, err := m.await(limited, func(*replica) (bool, error) { return true, interrupted() }); err != nil {
+	_, err := s.await(limited, func(*replica) (bool, error) { return true, s.interrupted(r) })
+	return err
+}
+
+// complete waits until a rebuilt replica has applied all reports, and publishes it.
+func (s *shard) complete(ctx context.Context, r *replica) error {
+	if err := s.awaitReports(ctx, r); err != nil {
 		return err
 	}
-	m.mu.Lock()
-	err := interrupted() // the replica has read on since
+	s.mu.Lock()
+	err := s.interrupted(r) // the replica has read on since
 	if err == nil {
 		r.Gap, r.rebuilding, r.local = "", false, false
 	}
-	m.mu.Unlock()
+	s.mu.Unlock()
 	if err != nil {
 		return err
 	}
-	return m.publish(ctx, r)
+	return s.publish(ctx, r)
 }

@@ -12,17 +12,17 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/snapshot"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/base/progress"
 	"github.com/stateful-entities/sfc/internal/base/scratch"
 	"github.com/stateful-entities/sfc/internal/data/backup"
 	"github.com/stateful-entities/sfc/internal/http/api"
-	"github.com/stateful-entities/sfc/internal/workflow/track"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -34,10 +34,11 @@ import (
 // Restore writes nothing if the deployment is not empty, or if the program cannot use the backup. Otherwise the deployment refuses requests
 // until a call with the same backup has succeeded. Further calls with that backup do nothing.
 func (m *Mirror) Restore(ctx context.Context, name string, keys Keys, keep bool, talk io.Writer) error {
-	sum, err := backup.Sum(name)
+	list, err := backup.ListOf(name)
 	if err != nil {
 		return err
 	}
+	sum := list.Sum()
 	state, err := m.o.Control.Read(ctx)
 	switch {
 	case err != nil:
@@ -55,25 +56,31 @@ func (m *Mirror) Restore(ctx context.Context, name string, keys Keys, keep bool,
 		return err
 	}
 	defer func() { _ = half.Remove() }() // the next restore removes what is left
-	dir := filepath.Join(half.Path, "data")
-	o := m.storageOptions()
-	o.AcceptLoss = m.o.AcceptLoss
-	if err := storage.Restore(name, dir, m.o.Program, m.o.IR, o, talk); err != nil {
-		return err
-	}
-	db, err := storage.Open(dir, m.o.Program, m.o.IR, m.storageOptions())
+	from := &source{m: m, name: name, sum: sum, shards: list.Shards(), dir: half.Path, talk: talk}
+	defer from.close()
+	found, err := from.check(ctx)
 	if err != nil {
 		return err
 	}
-	restore, err := m.admit(ctx, db, state.Restore, sum, keys, keep)
-	if err == nil {
-		err = m.loadAll(ctx, db, sum, restore.Time, talk)
-	}
-	if err := errors.Join(err, db.Close()); err != nil {
+	restore, err := m.admitRestore(ctx, found, state.Restore, sum, keys, keep)
+	if err != nil {
 		return err
 	}
+	m.o.Log.Info("loading the backup: if this is interrupted, requests are refused until you start the server with the same --restore again")
+	start := feed.Snapshot{Epoch: feed.NewEpoch()}
+	if keep { // The feed gets no parts until the restore is done.
+		if start.Feed, err = m.o.Feed.Barrier(); err != nil {
+			return err
+		}
+	}
+	snapshots := make([]feed.Snapshot, m.o.Shards)
+	for shard := range snapshots {
+		if snapshots[shard], err = m.restoreShard(ctx, from, shard, restore.Time, start, keep); err != nil {
+			return err
+		}
+	}
 	if keep {
-		if err := m.adopt(ctx, dir); err != nil {
+		if err := m.adopt(ctx, from, snapshots); err != nil {
 			return err
 		}
 	}
@@ -85,19 +92,13 @@ func notEmpty(why string) error {
 	return fmt.Errorf("the deployment is not empty (%s): restore to a new one, with a new data folder or new topics", why)
 }
 
-// admit checks that the backup in db may be loaded, and makes the deployment refuse requests. before describes an earlier attempt.
-func (m *Mirror) admit(ctx context.Context, db *storage.Engine, before feed.Restore, sum string, keys Keys, keep bool) (feed.Restore, error) {
-	found, err := db.Summary(ctx)
+// admitRestore checks that a backup may be loaded, and makes the deployment refuse requests. before describes an earlier attempt.
+func (m *Mirror) admitRestore(ctx context.Context, found storage.Summary, before feed.Restore, sum string, keys Keys, keep bool) (feed.Restore, error) {
 	switch {
-	case err != nil:
-		return before, err
 	case found.Processes && !keep:
 		return before, errors.New("the backup has processes, which need the feed: leave out --feed=false")
 	case before.Sum == sum && !before.Time.IsZero():
 		return before, nil
-	}
-	if err := eachProcess(ctx, db, sum, func(*process.Process, []byte) error { return nil }); err != nil {
-		return before, err
 	}
 	restore := feed.Restore{Sum: sum, Forgotten: found.Forgotten}
 	if err := m.checkEmpty(ctx, keys); err != nil {
@@ -119,17 +120,20 @@ func (m *Mirror) admit(ctx context.Context, db *storage.Engine, before feed.Rest
 	return restore, m.o.Control.SetRestore(ctx, restore)
 }
 
+var isEmptyOp = define(handler{name: "is empty"}, func(ctx context.Context, at site, _ none) (bool, error) {
+	found, err := at.db.Summary(ctx)
+	return !found.Entities && !found.Processes && found.Position == 0, err
+})
+
 // checkEmpty returns an error if the deployment has entities or recorded requests.
 func (m *Mirror) checkEmpty(ctx context.Context, keys Keys) error {
-	if state := m.o.Control.Last(); state.Epoch() != 0 {
-		limited, cancel := context.WithTimeout(ctx, patience)
-		defer cancel()
-		if r, err := m.await(limited, func(r *replica) (bool, error) { return true, r.fault() }); err == nil {
-			found, err := r.db.Summary(ctx)
-			if err == nil && (found.Entities || found.Processes || found.Position > 0) {
-				err = notEmpty("it has run requests")
-			}
-			return err
+	if m.o.Control.Epoch() != 0 {
+		shards, err := isEmptyOp.ask(ctx, m, audience{}, none{})
+		if slices.ContainsFunc(shards, func(r result[bool]) bool { return !r.value }) {
+			return notEmpty("it has run requests")
+		}
+		if err == nil {
+			return nil
 		}
 	}
 	return keys(ctx, func(name string) error {
@@ -140,9 +144,39 @@ func (m *Mirror) checkEmpty(ctx context.Context, keys Keys) error {
 	})
 }
 
-// loadAll loads the entities, request ids and processes in db, a backup with the given checksum. It also stores each state and process in db as the
+// restoreShard loads one shard's share of a backup into the engine. If keep is set, the share becomes
+// the snapshot start of that shard, whose location restoreShard adds.
+func (m *Mirror) restoreShard(ctx context.Context, from *source, shard int, at time.Time, start feed.Snapshot, keep bool) (_ feed.Snapshot, err error) {
+	dir, err := from.gather(shard)
+	if err != nil {
+		return start, err
+	}
+	db, err := storage.Open(dir, m.o.Program, m.o.IR, m.storageOptions())
+	if err != nil {
+		return start, err
+	}
+	c := m.newCursor(shard)
+	c.Epoch, c.Next = start.Epoch, start.Feed
+	text, err := json.Marshal(c)
+	if err == nil {
+		err = m.loadAll(ctx, db, from, at)
+	}
+	if err == nil {
+		err = db.Apply(storage.Update{Cursor: text})
+	}
+	if err == nil && keep && !m.isAlone() {
+		start.Location, err = snapshot.Write(ctx, m.o.Snapshots(shard), from.dir, m.o.Program.ID, db.Backup)
+	}
+	err = errors.Join(err, db.Close())
+	if m.own(shard) == nil {
+		err = errors.Join(err, os.RemoveAll(dir))
+	}
+	return start, err
+}
+
+// loadAll loads the entities, request ids and processes in db, a share of a backup. It also stores each state and process in db as the
 // engine has it, so that they can be compared.
-func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, sum string, at time.Time, talk io.Writer) error {
+func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, from *source, at time.Time) error {
 	var total int64
 	err := errors.Join(
 		db.EachKey(ctx, func(*runner.EntityType, string) error { total++; return nil }),
@@ -153,8 +187,7 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, sum string, at
 	if err != nil {
 		return err
 	}
-	m.o.Log.Info("loading the backup: if this is interrupted, requests are refused until you start the server with the same --restore again")
-	work := progress.StartCount(talk, "restoring entities and request ids", int(total))
+	work := progress.StartCount(from.talk, "restoring entities and request ids", int(total))
 	defer work.Stop()
 	w := newWindow(ctx)
 	load := func(ty, key string, value []byte) error {
@@ -193,7 +226,7 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, sum string, at
 		return rewrite(x.Type.Name, x.Key, x.State)
 	})
 	if err == nil {
-		err = eachProcess(w.ctx, db, sum, func(p *process.Process, text []byte) error {
+		err = from.eachProcess(w.ctx, db, func(p *process.Process, text []byte) error {
 			rewritten.Processes = append(rewritten.Processes, storage.ProcessWrite{Address: p.Address, Process: p})
 			return rewrite("", p.Address, text)
 		})
@@ -208,13 +241,11 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, sum string, at
 	return nil
 }
 
-// eachProcess calls f with each process in db, a backup with the given checksum, and with its JSON. It gives the process its new address.
-func eachProcess(ctx context.Context, db *storage.Engine, sum string, f func(p *process.Process, text []byte) error) error {
+// eachProcess calls f with each process in db, a part of the backup, and with its JSON. It gives the process its address.
+func (b *source) eachProcess(ctx context.Context, db *storage.Engine, f func(p *process.Process, text []byte) error) error {
 	return db.EachProcess(ctx, 0, func(p *process.Process) (bool, error) {
 		_ = db.Adopt(p) // one that does not fit keeps its form, and Resume reports it
-		if p.Address = txn.ProcessKey(fmt.Sprint(sum, " ", p.ID), 0); p.Track.Called != "" {
-			p.Address = track.Address(p.Track.Request)
-		}
+		p.Address = b.addressOf(p)
 		text, err := json.Marshal(p)
 		if err != nil {
 			return false, err
@@ -253,7 +284,7 @@ func (m *Mirror) loadOne(ctx context.Context, r txn.Request, value []byte) error
 	for offset := 0; ; offset += feed.ChunkSize {
 		end := min(len(value), offset+feed.ChunkSize)
 		r.Piece = &txn.Piece{Offset: offset, Data: value[offset:end], More: end < len(value)}
-		sum, err := m.ask(ctx, r)
+		sum, err := m.askEngine(ctx, r)
 		switch {
 		case err != nil:
 			return err
@@ -266,33 +297,40 @@ func (m *Mirror) loadOne(ctx context.Context, r txn.Request, value []byte) error
 	}
 }
 
-// adopt makes the data folder dir the mirror of a new epoch.
-func (m *Mirror) adopt(ctx context.Context, dir string) error {
-	defer m.own()()
-	epoch := feed.NewEpoch()
-	end, err := m.o.Feed.Barrier()
-	if err == nil {
-		err = m.o.Control.SetEpoch(ctx, epoch)
+// adopt begins the epoch of a snapshot of each shard. This gateway's shards get the folders of these snapshots.
+func (m *Mirror) adopt(ctx context.Context, from *source, snapshots []feed.Snapshot) error {
+	for _, s := range m.shards {
+		defer s.reserve()()
 	}
+	if err := m.o.Control.SetEpoch(ctx, snapshots[0].Epoch); err != nil {
+		return err
+	}
+	for shard, x := range snapshots {
+		if s := m.own(shard); s != nil {
+			if err := s.install(from.folderOf(shard)); err != nil {
+				return err
+			}
+		}
+		if err := m.o.Control.SetSnapshot(ctx, shard, x); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// install makes dir the data folder. The shard must be reserved.
+func (s *shard) install(dir string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := errors.Join(s.replace(nil), s.removeFolder(), os.MkdirAll(s.dir, 0o750)); err != nil {
+		return err
+	}
+	if err := os.Rename(dir, s.folder()); err != nil {
+		return err
+	}
+	r, err := s.openFolder()
 	if err != nil {
 		return err
 	}
-	m.mu.Lock()
-	err = errors.Join(m.replace(nil), m.removeFolder())
-	m.mu.Unlock()
-	if err == nil {
-		err = os.Rename(dir, m.folder())
-	}
-	if err != nil {
-		return err
-	}
-	r, err := m.openFolder()
-	if err != nil {
-		return err
-	}
-	r.cursor, r.from = cursor{Version: cursorVersion, Epoch: epoch, Next: end}, end
-	m.mu.Lock()
-	m.copy = r
-	m.mu.Unlock()
-	return m.publish(ctx, r)
+	return s.replace(r)
 }

@@ -14,31 +14,55 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/snapshot"
 	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/data/backup"
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
 // folder returns the path of the data folder.
-func (m *Mirror) folder() string { return filepath.Join(m.o.Dir, Folder) }
+func (s *shard) folder() string { return filepath.Join(s.dir, Folder) }
 
-// Folder is the name of the mirror's data folder in Options.Dir.
+// Folder is the name of the mirror's data folder in Options.Dir. If there are several shards,
+// each has a subfolder for it.
 const Folder = "mirror"
 
-// openFolder opens the data folder. A folder without a cursor gets the zero cursor.
-func (m *Mirror) openFolder() (*replica, error) {
-	o := m.storageOptions()
-	o.Archiver = m.o.Archiver
-	db, err := storage.Open(m.folder(), m.o.Program, m.o.IR, o)
+// newCursor returns the cursor of a shard that has read nothing.
+func (m *Mirror) newCursor(shard int) cursor {
+	c := cursor{Version: cursorVersion}
+	if m.o.Shards > 1 {
+		c.Shard, c.Cut = backup.ShardName(shard, m.o.Shards), c.Cut.Passed()
+	}
+	return c
+}
+
+// openFolder opens the data folder. A folder without a cursor gets a new one.
+func (s *shard) openFolder() (*replica, error) {
+	o := s.m.storageOptions()
+	o.Archiver, o.Log = s.archiver, s.log
+	s.archiver.Follow(0) // The commits of a start leave the folder as far as it was.
+	db, err := storage.Open(s.folder(), s.o.Program, s.o.IR, o)
 	if err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(filepath.Join(m.folder(), storage.MirrorFile), nil, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(s.folder(), storage.MirrorFile), nil, 0o600); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
-	_ = os.Remove(filepath.Join(m.folder(), storage.HeldFile)) // from a backup or snapshot; the deployment decides what is held
-	r := &replica{db: db, checksums: map[string]int64{}, cursor: cursor{Version: cursorVersion}, snapshot: m.o.Control.Last().Snapshot.Feed}
+	_ = os.Remove(filepath.Join(s.folder(), storage.HeldFile)) // from a backup or snapshot; the deployment decides what is held
+	r := &replica{
+		db: db, cursor: s.m.newCursor(s.number), backlog: -1, snapshot: s.o.Control.Last().Of(s.number).Snapshot.Feed,
+		checksums: map[string]int64{}, barriers: map[int64]barrier{},
+	}
 	text, err := db.Cursor()
-	if text != nil && (json.Unmarshal(text, &r.cursor) != nil || r.Version != cursorVersion) {
-		err = errors.New("the mirror's cursor is damaged, or of a newer release of sfc")
+	if text != nil {
+		name := r.Shard
+		r.cursor = cursor{}
+		if json.Unmarshal(text, &r.cursor) != nil || r.Version != cursorVersion {
+			err = errors.New("the mirror's cursor is damaged, or of a newer release of sfc")
+		} else if r.Shard != name {
+			err = errors.New("the mirror's folder is that of another shard")
+		}
+	}
+	if err == nil {
+		r.lastProcess, _, err = storage.ForMirror(db).Counts()
 	}
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
@@ -48,49 +72,49 @@ func (m *Mirror) openFolder() (*replica, error) {
 }
 
 // removeFolder removes the data folder, unless another process has it open.
-func (m *Mirror) removeFolder() error {
-	m.o.Archiver.Abandon()
-	if err := storage.Remove(m.folder()); err != nil {
+func (s *shard) removeFolder() error {
+	s.archiver.Abandon()
+	if err := storage.Remove(s.folder()); err != nil {
 		return err
 	}
-	return os.RemoveAll(m.folder())
+	return os.RemoveAll(s.folder())
 }
 
 // open replaces the replica old, which may be nil, by the best one for the current epoch. outrun says that the feed no longer has
 // the records that old needs.
-func (m *Mirror) open(ctx context.Context, old *replica, outrun bool) error {
-	if !m.working.TryLock() {
-		m.pause(ctx, fetchWait)
+func (s *shard) open(ctx context.Context, old *replica, outrun bool) error {
+	if !s.working.TryLock() {
+		s.pause(ctx, fetchWait)
 		return nil
 	}
-	defer m.working.Unlock()
-	state, err := m.o.Control.Read(ctx)
-	if err != nil || m.current() != old {
+	defer s.working.Unlock()
+	state, err := s.o.Control.Read(ctx)
+	if err != nil || s.current() != old {
 		return err
 	}
-	m.mu.Lock()
-	err = m.replace(nil)
-	m.mu.Unlock()
+	s.mu.Lock()
+	err = s.replace(nil)
+	s.mu.Unlock()
 	if err != nil {
-		m.o.Log.Warn("the mirror starts again", "error", err)
+		s.log.Warn("the mirror starts again", "error", err)
 	}
-	r, err := m.best(ctx, state, outrun)
+	r, err := s.best(ctx, state, outrun)
 	if err != nil {
 		return err
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.replace(r)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.replace(r)
 }
 
 // best returns the existing data folder if it can follow the feed, and otherwise one from the newest snapshot. If there is none, the result
 // has a gap.
-func (m *Mirror) best(ctx context.Context, state *feed.State, outrun bool) (*replica, error) {
-	epoch, s := state.Epoch(), state.Snapshot
+func (s *shard) best(ctx context.Context, state *feed.State, outrun bool) (*replica, error) {
+	epoch, newest := state.Epoch(), state.Of(s.number).Snapshot
 	var r *replica
-	_, why := os.Stat(m.folder())
+	_, why := os.Stat(s.folder())
 	if why == nil {
-		r, why = m.openFolder()
+		r, why = s.openFolder()
 	} else if errors.Is(why, fs.ErrNotExist) {
 		why = errors.New("the folder is missing")
 	}
@@ -101,46 +125,46 @@ func (m *Mirror) best(ctx context.Context, state *feed.State, outrun bool) (*rep
 		return r, nil
 	}
 	// The first epoch begins with an empty folder at offset 0.
-	fromStart := epoch == state.First && s.Epoch != epoch && !outrun
-	loadable := s.Epoch == epoch && s.Key != "" && (!outrun || why != nil || r.from < s.Feed)
+	fromStart := epoch == state.First && newest.Epoch != epoch && !outrun
+	loadable := newest.Epoch == epoch && newest.Key != "" && (!outrun || why != nil || r.from < newest.Feed)
 	if why == nil && !fromStart && !loadable { // its keys and request ids will serve the rebuild
-		return r, m.skip(r, epoch, "no snapshot reaches the oldest record of the feed")
+		return r, s.skip(r, epoch, "no snapshot reaches the oldest record of the feed")
 	}
 	if why == nil {
 		_ = r.db.Close() // it is removed
 	}
-	if err := m.removeFolder(); err != nil {
+	if err := s.removeFolder(); err != nil {
 		return nil, err
 	}
 	if loadable {
-		if r, why = m.load(ctx, s); !errors.As(why, new(unusable)) {
+		if r, why = s.load(ctx, newest); !errors.As(why, new(unusable)) {
 			return r, why
 		}
-		if err := m.removeFolder(); err != nil {
+		if err := s.removeFolder(); err != nil {
 			return nil, err
 		}
 	}
-	r, err := m.openFolder()
+	r, err := s.openFolder()
 	if err != nil {
 		return nil, err
 	}
 	if r.Epoch = epoch; fromStart {
 		return r, nil
 	}
-	return r, m.skip(r, epoch, fmt.Sprintf("it can use neither its folder nor a snapshot: %v", why))
+	return r, s.skip(r, epoch, fmt.Sprintf("it can use neither its folder nor a snapshot: %v", why))
 }
 
 // skip gives a replica a gap, and lets it continue at the end of the feed. Unless the deployment has a snapshot of the epoch, the replica
 // belongs to no epoch, so the next such snapshot replaces it. After an error the replica is closed.
-func (m *Mirror) skip(r *replica, epoch int64, why string) error {
-	end, err := m.o.Feed.Barrier()
+func (s *shard) skip(r *replica, epoch int64, why string) error {
+	end, err := s.o.Feed.Barrier()
 	if err != nil {
 		return errors.Join(err, r.db.Close())
 	}
-	if state := m.o.Control.Last(); state.Snapshot.Epoch != epoch && state.First != epoch {
+	if state := s.o.Control.Last(); state.Of(s.number).Snapshot.Epoch != epoch && state.First != epoch {
 		epoch, why = 0, elsewhere
 	}
-	m.setGap(r, why)
+	s.setGap(r, why)
 	r.Epoch, r.Next, r.from, r.Pending, r.local = epoch, end, end, nil, true
 	return nil
 }
@@ -149,18 +173,18 @@ func (m *Mirror) skip(r *replica, epoch int64, why string) error {
 type unusable struct{ error }
 
 // load creates the data folder from a snapshot, and opens it.
-func (m *Mirror) load(ctx context.Context, s feed.Snapshot) (*replica, error) {
-	m.o.Log.Info("the mirror is loading a snapshot", "bytes", s.Size)
-	err := snapshot.Load(ctx, m.o.Snapshots, s.Location, m.folder())
+func (s *shard) load(ctx context.Context, from feed.Snapshot) (*replica, error) {
+	s.log.Info("the mirror is loading a snapshot", "bytes", from.Size)
+	err := snapshot.Load(ctx, s.o.Snapshots(s.number), from.Location, s.folder())
 	if errors.Is(err, kafka.ErrDeleted) {
-		if state, _ := m.o.Control.Read(ctx); state != nil && state.Snapshot == s {
+		if state, _ := s.o.Control.Read(ctx); state != nil && state.Of(s.number).Snapshot == from {
 			return nil, unusable{err}
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	r, err := m.openFolder()
+	r, err := s.openFolder()
 	if err != nil {
 		return nil, unusable{err}
 	}
@@ -170,61 +194,83 @@ func (m *Mirror) load(ctx context.Context, s feed.Snapshot) (*replica, error) {
 
 // shorten writes a snapshot if the feed has grown by twice the size of the previous one. Gateways elect no leader for that. Their
 // thresholds differ, so usually one is first, and the others see its snapshot.
-func (m *Mirror) shorten(ctx context.Context) error {
-	if !m.working.TryLock() {
+func (s *shard) shorten(ctx context.Context) error {
+	if !s.working.TryLock() {
 		return nil
 	}
-	defer m.working.Unlock()
-	state := m.o.Control.Last()
-	threshold := max(m.o.SnapshotAfter, 2*state.Snapshot.Size)
-	threshold += int64(m.jitter * float64(threshold) / 4)
-	if m.o.Snapshots == nil {
-		threshold = m.o.SnapshotAfter / 16
+	defer s.working.Unlock()
+	state := s.o.Control.Last()
+	threshold := max(s.o.SnapshotAfter, 2*state.Of(s.number).Snapshot.Size)
+	threshold += int64(s.jitter * float64(threshold) / 4)
+	if s.m.isAlone() {
+		threshold = s.o.SnapshotAfter / 16
 	}
-	m.mu.Lock()
-	r := m.copy
+	s.mu.Lock()
+	r := s.copy
 	due := r != nil && r.Epoch == state.Epoch() && r.Read > threshold
-	if due && r.local && m.o.Snapshots != nil { // it must not replace the snapshots of healthy mirrors, which come earlier
+	if due && r.local && !s.m.isAlone() { // it must not replace the snapshots of healthy mirrors, which come earlier
 		due = r.Read > 4*threshold
 	}
-	m.mu.Unlock()
+	s.mu.Unlock()
 	if !due {
 		return nil
 	}
-	return m.publish(ctx, r)
+	return s.publish(ctx, r)
 }
 
-// publish writes a snapshot of a replica, and deletes what the previous snapshot does not need: mirrors that are a little behind, or are
-// loading that one, can continue. The caller must hold m.working.
-func (m *Mirror) publish(ctx context.Context, r *replica) error {
-	previous := m.o.Control.Last().Snapshot
-	m.mu.Lock()
+// publish writes a snapshot of a replica. The caller must hold s.working.
+func (s *shard) publish(ctx context.Context, r *replica) error {
+	s.mu.Lock()
 	r.Read = 0
-	err := m.save(r)
-	s := feed.Snapshot{Epoch: r.Epoch, Feed: r.first()} // the copy may be newer, and then needs less
-	m.mu.Unlock()
-	if err == nil && m.o.Snapshots != nil {
-		s.Location, err = snapshot.Write(ctx, m.o.Snapshots, m.o.Dir, m.o.Program.ID, r.db.Backup)
-	}
+	err := s.save(r)
+	next := feed.Snapshot{Epoch: r.Epoch, Feed: r.first()} // the copy may be newer, and then needs less
+	s.mu.Unlock()
 	if err != nil {
 		return fmt.Errorf("writing a snapshot: %w", err)
 	}
-	state, err := m.o.Control.Read(ctx)
-	switch {
-	case err != nil:
-		return err
-	case state.Epoch() != s.Epoch:
-		return errors.New("the feed was replaced while the mirror wrote a snapshot")
-	case state.Snapshot != previous && state.Snapshot.Epoch == s.Epoch:
-		return nil // another gateway was faster
-	}
-	if m.o.Snapshots != nil || previous.Epoch != s.Epoch {
-		if err := m.o.Control.SetSnapshot(ctx, s); err != nil {
-			return err
+	_, err = s.publishCopy(ctx, next, r.db.Backup)
+	return err
+}
+
+// publishCopy writes the snapshot next, which copyTo creates, and returns its location. It deletes
+// what the previous snapshot does not need: replicas that are a little behind, or are loading that
+// one, can continue. The caller must hold s.working.
+func (s *shard) publishCopy(ctx context.Context, next feed.Snapshot, copyTo func(dir string) error) (_ feed.Location, err error) {
+	previous := s.o.Control.Last().Of(s.number).Snapshot
+	if !s.m.isAlone() {
+		if next.Location, err = snapshot.Write(ctx, s.o.Snapshots(s.number), s.dir, s.o.Program.ID, copyTo); err != nil {
+			return next.Location, fmt.Errorf("writing a snapshot: %w", err)
 		}
 	}
-	if m.o.Snapshots == nil {
-		return m.o.Feed.Delete(s.Feed)
+	state, err := s.o.Control.Read(ctx)
+	if err != nil {
+		return next.Location, err
 	}
-	return errors.Join(m.o.Feed.Delete(min(previous.Feed, s.Feed)), m.o.Snapshots.Delete(previous.Start))
+	newest := state.Of(s.number).Snapshot
+	switch {
+	case state.Epoch() != next.Epoch:
+		return next.Location, errors.New("the feed was replaced while the mirror wrote a snapshot")
+	case newest.Epoch == next.Epoch && (newest != previous || newest.Feed > next.Feed):
+		return next.Location, nil // another gateway was faster
+	}
+	next.Kept = min(previous.Feed, next.Feed)
+	if !s.m.isAlone() || previous.Epoch != next.Epoch {
+		if err := s.o.Control.SetSnapshot(ctx, s.number, next); err != nil {
+			return next.Location, err
+		}
+	}
+	if s.m.isAlone() {
+		return next.Location, s.trimAlone(next.Feed)
+	}
+	needed := min(next.Kept, s.o.Control.Last().Needed(s.number))
+	return next.Location, errors.Join(s.o.Feed.Delete(needed), s.o.Snapshots(s.number).Delete(previous.Start))
+}
+
+// trimAlone notes the first record that the shard's folder needs, and deletes what no shard needs.
+func (s *shard) trimAlone(needed int64) error {
+	s.kept.Store(needed)
+	for _, other := range s.m.shards {
+		needed = min(needed, other.kept.Load())
+	}
+	return s.o.Feed.Delete(needed)
 }

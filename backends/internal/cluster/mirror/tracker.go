@@ -3,49 +3,151 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"math"
+	"slices"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/tracker"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/workflow/track"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// Waiters implements [tracker.Tracker].
-func (m *Mirror) Waiters() *tracker.Waiters { return &m.waiters }
+// Waiters implements [tracker.Tracker]. Callers poll on a gateway without replicas.
+func (m *Mirror) Waiters() *tracker.Waiters {
+	if s := m.first(); s != nil {
+		return &s.waiters
+	}
+	return nil
+}
+
+var calledOp = define(handler{name: "called"}, func(ctx context.Context, at site, request string) (*process.Process, error) {
+	return at.db.Tracker().Called(ctx, request)
+})
 
 // Called implements [tracker.Tracker].
-func (m *Mirror) Called(ctx context.Context, request string) (p *process.Process, err error) {
-	err = m.read(ctx, func(db *storage.Engine) error { p, err = db.Tracker().Called(ctx, request); return err })
-	return p, err
+func (m *Mirror) Called(ctx context.Context, request string) (*process.Process, error) {
+	if err := m.admit(ctx); err != nil {
+		return nil, err
+	}
+	owner := shardOf("", track.Address(request), m.o.Control.Last().ShardCount())
+	results, err := calledOp.ask(ctx, m, audience{shards: []int{owner}}, request)
+	if err != nil {
+		return nil, err
+	}
+	return results[0].value, nil
 }
 
-// Each implements [tracker.Tracker].
+// listing says which processes a shard lists.
+type listing struct {
+	Ended bool   `json:"ended"`
+	After uint64 `json:"after"`
+	Limit int    `json:"limit"`
+}
+
+// A listed is a process in a list.
+type listed struct {
+	Process *process.Process `json:"process"`
+	Unfit   string           `json:"unfit,omitempty"`
+}
+
+// A page is the beginning of a shard's list.
+type page struct {
+	List    []listed `json:"list"`
+	HasMore bool     `json:"more"`
+}
+
+// Callers often want only the first process, so the first page is short.
+const (
+	firstPage, laterPages = 8, 4096 // processes
+	maxPage               = 4 << 20 // bytes, roughly
+)
+
+var listOp = define(handler{name: "list processes", isHeavy: true}, func(ctx context.Context, at site, want listing) (x page, err error) {
+	size := 0
+	err = at.db.Tracker().Each(ctx, want.Ended, want.After, func(p *process.Process, unfit error) bool {
+		x.HasMore = len(x.List) == want.Limit || size > maxPage
+		if x.HasMore {
+			return false
+		}
+		at.attempts.addTo(p)
+		entry := listed{Process: p}
+		if unfit != nil {
+			entry.Unfit = unfit.Error()
+		}
+		x.List = append(x.List, entry)
+		size += len(p.Arguments) + len(p.Stack) + len(p.Call) + len(p.Track.History)
+		if p.Track.Response != nil {
+			size += len(p.Track.Response.Result)
+		}
+		return true
+	})
+	return x, err
+})
+
+// Each implements [tracker.Tracker]. It asks the shards for pages, each time at a new barrier.
 func (m *Mirror) Each(ctx context.Context, ended bool, after uint64, f func(*process.Process, error) bool) error {
-	return m.read(ctx, func(db *storage.Engine) error { return db.Tracker().Each(ctx, ended, after, f) })
+	ctx = context.WithValue(ctx, execution.BudgetKey{}, nil) // Only one page is kept at a time.
+	for want := (listing{ended, after, firstPage}); ; want.Limit = laterPages {
+		pages, err := listOp.read(ctx, m, want)
+		if err != nil {
+			return err
+		}
+		var all []listed
+		end := uint64(math.MaxUint64) // The list is complete up to this id.
+		for _, x := range pages {
+			all = append(all, x.List...)
+			if x.HasMore {
+				end = min(end, x.List[len(x.List)-1].Process.ID)
+			}
+		}
+		slices.SortFunc(all, func(a, b listed) int { return cmp.Compare(a.Process.ID, b.Process.ID) })
+		for _, x := range all {
+			if x.Process.ID <= end && !f(x.Process, m.unfit(x, ended)) {
+				return nil
+			}
+		}
+		if end == math.MaxUint64 {
+			return nil
+		}
+		want.After = end
+	}
 }
 
-// Attempts implements [tracker.Tracker]. It does not lock m.mu, because Each may call it while the replica waits to be closed.
-func (m *Mirror) Attempts() []process.Attempts { return m.attempts.all() }
+// unfit returns why a listed process is not in the form of this gateway's program, or nil.
+func (m *Mirror) unfit(x listed, ended bool) error {
+	switch {
+	case x.Unfit != "":
+		return errors.New(x.Unfit)
+	case !ended && x.Process.Hash != m.o.Program.Hash:
+		return errors.New("a replica with another version of the program has listed it: ask again after the upgrade")
+	}
+	return nil
+}
+
+// Attempts implements [tracker.Tracker]. The processes of [Mirror.Each] already have theirs.
+func (*Mirror) Attempts() []process.Attempts { return nil }
 
 // hasten is the value of Attempts.Count in a record of the feed that asks the leader for the next attempts of a process.
 const hasten = -1
 
 // Hasten implements [tracker.Tracker].
 func (m *Mirror) Hasten(ctx context.Context, id uint64) error {
-	if m.o.Clock != nil {
-		return m.leader.Hasten(ctx, id)
+	if s := m.whole(); s != nil && m.o.Clock != nil {
+		return s.leader.Hasten(ctx, id)
 	}
 	return feed.AppendAttempts(m.o.Feed, process.Attempts{Process: id, Count: hasten})
 }
 
 // sweep deletes the ended processes that have expired.
-func (m *Mirror) sweep(ctx context.Context) error {
-	if r := m.current(); r != nil {
-		if err := r.db.Tracker().(interface{ Sweep(context.Context) error }).Sweep(ctx); r == m.current() {
+func (s *shard) sweep(ctx context.Context) error {
+	if r := s.current(); r != nil {
+		if err := r.db.Tracker().(interface{ Sweep(context.Context) error }).Sweep(ctx); r == s.current() {
 			return err
 		}
 	}

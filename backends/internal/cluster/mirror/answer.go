@@ -1,0 +1,307 @@
+// This file answers the questions in the feed.
+
+package mirror
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/mirrordb"
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
+	"github.com/stateful-entities/sfc/runner/execution"
+	"github.com/stateful-entities/sfc/runner/txn"
+)
+
+// Bounds on the questions of other gateways that a shard answers at a time.
+const (
+	maxAnswers = 1024 // each keeps a snapshot
+	maxHeavy   = 4    // those with large results
+)
+
+// maxSkew is how far a gateway's clock may be ahead before it takes new questions for expired ones.
+const maxSkew = 30 * time.Second
+
+// answers has the answers that a shard is working on.
+type answers struct {
+	running sync.WaitGroup
+	foreign atomic.Int64  // number of those for other gateways
+	heavy   chan struct{} // has a token for each heavy one of these
+	warning rate.Sometimes
+}
+
+// A site is where an operation is carried out. A command only has the shard.
+type site struct {
+	*shard
+	db       *storage.Engine
+	pin      mirrordb.Pin
+	snapshot feed.Snapshot // describes pin, without a location
+}
+
+// A call is a question that a shard has accepted.
+type call struct {
+	feed.Question
+	*handler
+	site
+	own     *question // nil if another gateway has asked
+	r       *replica
+	offset  int64 // of the barrier
+	refusal error // why the replica cannot answer, as far as that was known at the barrier
+}
+
+func (s *shard) ownCall(x feed.Question, q *question) *call {
+	return &call{Question: x, handler: q.handler, site: site{shard: s}, own: q}
+}
+
+// accept returns the call for a question in the feed, or nil if the shard has nothing to do with it.
+func (s *shard) accept(r *replica, x feed.Question, offset int64) *call {
+	if x.Asker == s.m.name {
+		if q := s.m.asker.find(x.Number); q != nil && !q.isCommand && q.isFor(s) {
+			return s.ownCall(x, q)
+		}
+		return nil
+	}
+	// A replica may read a part of the feed twice, and a command must not run again. Askers repeat
+	// the questions that they still need.
+	isOld := offset < r.backlog || time.Since(x.Deadline) > maxSkew
+	if isOld || s.m.deploying || !(audience{x.Shards, x.Replicas}).isFor(s) {
+		return nil
+	}
+	c := &call{Question: x, handler: handlers[x.Operation], site: site{shard: s}}
+	switch {
+	case c.handler == nil:
+		c.handler, c.refusal = &handler{isCommand: true}, execution.Errorf("Unavailable", "its replica does not know the operation %q: upgrade sfc there", x.Operation)
+	case x.Hash != "" && x.Hash != s.o.Program.Hash:
+		c.refusal = errOtherVersion
+	}
+	return c
+}
+
+// barrierKey is the address of the part that stands for a barrier in the order. No request has such an id.
+const barrierKey = " barrier"
+
+// A barrier has what a replica must do when the order reaches a record of the feed.
+type barrier struct {
+	calls []*call
+	isCut bool
+}
+
+// takeBarrier processes a record without a value.
+func (u *update) takeBarrier(record kafka.Record) {
+	r, b := u.r, barrier{isCut: feed.IsCut(record)}
+	for _, x := range feed.QuestionsIn(record) {
+		c := u.accept(r, x, record.Offset)
+		switch {
+		case c == nil:
+		case c.isCommand || c.refusal != nil:
+			u.start(c)
+		default:
+			b.calls = append(b.calls, c)
+		}
+	}
+	if !b.isCut && len(b.calls) == 0 {
+		return
+	}
+	r.isAsked = r.isAsked || len(b.calls) > 0
+	r.barriers[record.Offset] = b
+	if r.fault() != nil { // The order may never reach it.
+		u.pass(record.Offset)
+		return
+	}
+	r.order.Add(&txn.Part{Key: barrierKey}, record.Offset)
+}
+
+// pass must be called when the order has reached the barrier at an offset. It stores the transactions
+// so far, and answers the barrier's questions in the background, from snapshots.
+func (u *update) pass(offset int64) {
+	r := u.r
+	b := r.barriers[offset]
+	delete(r.barriers, offset)
+	fault := r.fault()
+	if fault == nil {
+		u.commit()
+	}
+	if u.err != nil { // The replica is about to be opened again.
+		return
+	}
+	if b.isCut {
+		u.cut(offset)
+	}
+	for _, c := range b.calls {
+		c.r, c.offset, c.db, c.refusal = r, offset, r.db, fault
+		c.snapshot = feed.Snapshot{Epoch: r.Epoch, Feed: r.first()}
+		if c.own == nil && u.answers.foreign.Load() >= maxAnswers {
+			c.refusal = execution.Errorf("Unavailable", "its replica is answering %d other questions", maxAnswers)
+		}
+		if c.refusal == nil {
+			c.pin, c.refusal = storage.ForMirror(r.db).Pin()
+		}
+		u.start(c)
+	}
+}
+
+// start answers a call in the background.
+func (s *shard) start(c *call) {
+	if c.own != nil {
+		s.answers.running.Go(func() { s.answer(c) })
+		return
+	}
+	s.answers.foreign.Add(1)
+	s.answers.running.Go(func() {
+		defer s.answers.foreign.Add(-1)
+		s.answer(c)
+	})
+}
+
+// errSilent says that a replica does not reply, because it is replaced. The asker will ask again.
+var errSilent = errors.New("the replica is being replaced")
+
+// A declined is the error of an operation that another replica may be able to carry out.
+type declined struct{ error }
+
+// answer carries out a call, and replies.
+func (s *shard) answer(c *call) {
+	if c.pin != nil {
+		defer c.pin.Release()
+	}
+	ctx := s.m.life
+	if c.own != nil { // The question ends with m.life, too.
+		ctx = c.own.ctx
+	}
+	head := feed.Reply{Number: c.Number, Shard: s.number, Replica: s.m.name, Attempt: rand.Uint64(), Epoch: c.snapshot.Epoch, Hash: s.o.Program.Hash}
+	var value any
+	err := s.settle(ctx, c)
+	if err != nil {
+		err = declined{err}
+	} else {
+		defer s.tellWorking(c, head)()
+		defer s.awaitRoom(ctx, c)()
+		value, err = s.evaluate(ctx, c)
+	}
+	head.Kind = feed.Done
+	if d, ok := errors.AsType[declined](err); ok {
+		head.Kind, err = feed.Fault, d.error
+	}
+	if ctx.Err() == nil && !errors.Is(err, errSilent) {
+		s.reply(c, reply{head, value, err})
+	}
+}
+
+// settle returns nil once the snapshot of a call is known to be right. Until then, it may have an
+// address whose change was lost with an aborted Kafka transaction. Only a report behind the barrier
+// can clear such a suspect, so the replica reads on.
+func (s *shard) settle(ctx context.Context, c *call) error {
+	if c.r == nil {
+		return c.refusal
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	if c.refusal != nil {
+		_, _ = s.o.Control.Read(ctx) // Another gateway may just have repaired the shard.
+	}
+	_, err := s.reach(ctx, c.offset, func(*replica) (bool, error) { return true, s.faultOf(c) })
+	return err
+}
+
+// faultOf returns why the replica of a call cannot answer, or nil. The caller must hold s.mu.
+func (s *shard) faultOf(c *call) error {
+	isCurrent, fault := s.isCurrent(c.r)
+	switch {
+	case s.copy != c.r, fault == nil && !isCurrent:
+		return errSilent
+	case fault != nil:
+		return fault
+	case c.r.Epoch != c.snapshot.Epoch:
+		return errSilent
+	}
+	return c.refusal
+}
+
+// evaluate returns the result of a call.
+func (s *shard) evaluate(ctx context.Context, c *call) (value any, err error) {
+	var args any
+	if c.own != nil {
+		args = c.own.args
+	} else if args, err = c.decodeArgs(c.Arguments); err != nil {
+		return nil, declined{err}
+	}
+	if c.isCommand {
+		return c.handler.answer(ctx, c.site, args)
+	}
+	value, err = c.handler.answer(c.pin.In(ctx), c.site, args)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if fault := s.faultOf(c); fault != nil { // The gap may have begun before the barrier.
+		return nil, declined{fault}
+	}
+	return value, err
+}
+
+// awaitRoom waits until the memory allows another result of a call, and returns a function that frees
+// the room. The calls of this gateway have the budgets of their requests instead.
+func (s *shard) awaitRoom(ctx context.Context, c *call) (free func()) {
+	if c.own != nil || !c.isHeavy {
+		return func() {}
+	}
+	select {
+	case s.answers.heavy <- struct{}{}:
+		return func() { <-s.answers.heavy }
+	case <-ctx.Done():
+		return func() {}
+	}
+}
+
+// tellWorking tells the asker now and then that the result will follow, until stop is called.
+func (s *shard) tellWorking(c *call, head feed.Reply) (stop func()) {
+	head.Kind = feed.Working
+	if c.own != nil { // It costs nothing.
+		s.reply(c, reply{Reply: head})
+	}
+	var isStopped atomic.Bool
+	var tell func()
+	tell = func() {
+		if !isStopped.Load() {
+			s.reply(c, reply{Reply: head})
+			time.AfterFunc(silence/4, tell)
+		}
+	}
+	timer := time.AfterFunc(silence/4, tell)
+	return func() {
+		isStopped.Store(true)
+		timer.Stop()
+	}
+}
+
+// reply sends a reply to the asker of a call.
+func (s *shard) reply(c *call, r reply) {
+	if c.own != nil {
+		c.own.deliver(r)
+		return
+	}
+	err := r.err
+	if err == nil && r.Kind == feed.Done {
+		r.Chunk, err = feed.Marshal(r.value)
+	}
+	if err != nil {
+		r.Chunk, r.Error = nil, coded(err)
+	}
+	if err := feed.AppendReply(s.o.Replies, c.Asker, r.Reply); err != nil {
+		s.answers.warning.Do(func() { s.log.Warn("the mirror cannot reply to another gateway", "error", err) })
+	}
+}
+
+// coded returns an error as clients get it.
+func coded(err error) *sfc.Error {
+	if fail, ok := errors.AsType[*sfc.Error](err); ok {
+		return fail
+	}
+	return execution.Errorf("Unavailable", "%v", err)
+}

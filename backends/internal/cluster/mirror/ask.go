@@ -1,0 +1,463 @@
+// This file asks shards a question, through the feed, and receives their replies.
+
+package mirror
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+// A handler is an operation without the types of its arguments and its result.
+type handler struct {
+	name     string // in the feed; other arguments or another result need another name
+	versions versions
+	// isCommand says that a shard carries the operation out as soon as it learns of it, without a
+	// snapshot, and even if it has a gap.
+	isCommand bool
+	isHeavy   bool // the result may take much memory
+	// decides, unless it is nil, reports whether one shard's result makes those of the others
+	// unnecessary. An error then does so too.
+	decides func(result any) bool
+
+	answer                  func(context.Context, site, any) (any, error)
+	decodeArgs, decodeValue func([]byte) (any, error)
+}
+
+// versions says which versions of the program the replies may come from.
+type versions int
+
+const (
+	anyVersions versions = iota
+	oneVersion           // all from the same
+	ownVersion           // all from that of the asker
+)
+
+// handlers has all operations, by their names.
+var handlers = map[string]*handler{}
+
+// An operation is something that shards can be asked. Its arguments and its result must survive JSON.
+type operation[A, R any] struct{ *handler }
+
+// none is the type of the arguments or the result of an operation that has none.
+type none struct{}
+
+// define returns an operation. A shard calls answer with a context in which its data folder reads the snapshot.
+func define[A, R any](h handler, answer func(context.Context, site, A) (R, error)) operation[A, R] {
+	h.answer = func(ctx context.Context, at site, args any) (any, error) { return answer(ctx, at, args.(A)) }
+	h.decodeArgs, h.decodeValue = decode[A], decode[R]
+	handlers[h.name] = &h
+	return operation[A, R]{&h}
+}
+
+func decode[T any](text []byte) (any, error) {
+	var value T
+	err := json.Unmarshal(text, &value)
+	return value, err
+}
+
+// An audience says who is asked.
+type audience struct {
+	shards   []int          // nil for all
+	replicas map[int]string // by shard: the only gateway that is asked; nil for all
+}
+
+// A result is what one shard has replied.
+type result[R any] struct {
+	shard   int
+	replica string // the gateway
+	value   R
+}
+
+// ask returns the results of the shards, in their order and from one barrier. With an error, it
+// returns the results that have arrived.
+func (op operation[A, R]) ask(ctx context.Context, m *Mirror, to audience, args A) ([]result[R], error) {
+	replies, err := m.ask(ctx, op.handler, to, args)
+	var results []result[R]
+	var failed error
+	for _, shard := range slices.Sorted(maps.Keys(replies)) {
+		r := replies[shard]
+		if r.err == nil {
+			results = append(results, result[R]{shard, r.Replica, r.value.(R)})
+		} else if failed == nil {
+			failed = r.err
+		}
+	}
+	if err != nil {
+		return results, err
+	}
+	return results, failed
+}
+
+// read returns the results of all shards, unless the deployment answers no reads at present.
+func (op operation[A, R]) read(ctx context.Context, m *Mirror, args A) ([]R, error) {
+	if err := m.admit(ctx); err != nil {
+		return nil, err
+	}
+	results, err := op.ask(ctx, m, audience{}, args)
+	if err != nil {
+		return nil, err
+	}
+	values := make([]R, len(results))
+	for i, r := range results {
+		values[i] = r.value
+	}
+	return values, nil
+}
+
+// repliers returns the gateways that have given some results.
+func repliers[R any](results []result[R]) audience {
+	to := audience{replicas: map[int]string{}}
+	for _, r := range results {
+		to.replicas[r.shard] = r.replica
+	}
+	return to
+}
+
+// A question is a call of [Mirror.ask]. It may be sent several times, each time with a new barrier.
+type question struct {
+	*handler
+	audience
+	ctx  context.Context // for this gateway's shards; it ends when the call returns
+	args any
+	// text has the arguments as JSON. It is nil if only this gateway's shards are asked: then the
+	// arguments stay out of the feed, and the log of replies need not exist.
+	text    []byte
+	barrier atomic.Int64 // offset after the newest one
+
+	mu      sync.Mutex
+	inbox   []reply
+	chunks  map[uint64][]byte // by feed.Reply.Attempt
+	arrived chan struct{}     // has a token after inbox has grown
+}
+
+// A reply is a decoded [feed.Reply]. One without a kind says that the question has failed with err.
+type reply struct {
+	feed.Reply
+	value any
+	err   error
+}
+
+func (q *question) deliver(r reply) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.inbox = append(q.inbox, r)
+	select {
+	case q.arrived <- struct{}{}:
+	default:
+	}
+}
+
+func (q *question) takeReplies() []reply {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	inbox := q.inbox
+	q.inbox = nil
+	return inbox
+}
+
+// isFor reports whether a question with the given shards and replicas is meant for s.
+func (to audience) isFor(s *shard) bool {
+	return slices.Contains(to.shards, s.number) && (to.replicas == nil || to.replicas[s.number] == s.m.name)
+}
+
+// maxQuestions is the size of the arguments in one barrier, in bytes.
+const maxQuestions = kafka.MaxRecord - 1<<20
+
+// ask implements [operation.ask].
+func (m *Mirror) ask(ctx context.Context, h *handler, to audience, args any) (_ map[int]reply, err error) {
+	if to.shards == nil {
+		for shard := range m.o.Control.Last().ShardCount() {
+			to.shards = append(to.shards, shard)
+		}
+	}
+	q := &question{handler: h, audience: to, args: args, arrived: make(chan struct{}, 1)}
+	var end func()
+	q.ctx, end = untilReturn(ctx)
+	defer end()
+	if m.isPrivate(to) {
+		err = m.awaitOwn(ctx, q)
+	} else {
+		q.text, err = feed.Marshal(args)
+	}
+	if err == nil && len(q.text) > maxQuestions {
+		err = execution.Errorf("LimitExceeded", "the question for the mirror has %d bytes, more than %d: ask for less at once", len(q.text), maxQuestions)
+	}
+	if err != nil {
+		return nil, err
+	}
+	t := newTally(m, q)
+	defer func() { m.asker.forget(t.numbers) }()
+	return t.wait(ctx)
+}
+
+// isPrivate reports whether this gateway can answer for an audience by itself. If one of its several
+// shards has a problem, another replica may not have.
+func (m *Mirror) isPrivate(to audience) bool {
+	hasNoChoice := m.isAlone() || m.o.Shards == 1 || to.replicas != nil
+	return !slices.ContainsFunc(to.shards, func(number int) bool {
+		s := m.own(number)
+		return s == nil || !to.isFor(s) || !hasNoChoice && s.status().Problem != nil
+	})
+}
+
+// awaitOwn waits until this gateway's shards can take a private question.
+func (m *Mirror) awaitOwn(ctx context.Context, q *question) error {
+	ctx, cancel := context.WithTimeout(ctx, m.o.Timeout)
+	defer cancel()
+	for _, s := range m.shards {
+		if q.isCommand || !q.isFor(s) {
+			continue
+		}
+		if _, err := s.reach(ctx, 0, s.isCurrent); err != nil {
+			return m.blame(s.number, err)
+		}
+	}
+	return nil
+}
+
+// A lentBudget is the budget of a request, for goroutines that may outlive the request.
+type lentBudget struct {
+	mu     sync.Mutex
+	budget execution.Budget // nil once it is returned
+}
+
+func (b *lentBudget) Take(bytes int) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.budget == nil {
+		return context.Canceled
+	}
+	return b.budget.Take(bytes)
+}
+
+// untilReturn returns a context that ends with end, and takes no memory of the request afterwards.
+func untilReturn(ctx context.Context) (_ context.Context, end func()) {
+	lent := &lentBudget{}
+	if budget, ok := ctx.Value(execution.BudgetKey{}).(execution.Budget); ok {
+		lent.budget = budget
+		ctx = context.WithValue(ctx, execution.BudgetKey{}, lent)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	return ctx, func() {
+		cancel()
+		lent.mu.Lock()
+		defer lent.mu.Unlock()
+		lent.budget = nil
+	}
+}
+
+// An asker has the questions of a gateway that wait for replies.
+type asker struct {
+	mu          sync.Mutex
+	last        uint64               // number of the newest
+	open        map[uint64]*question // by number
+	unsent      []feed.Question
+	isSending   bool
+	isListening bool
+
+	replies   feed.Log // only used by the goroutine that sends
+	listening sync.WaitGroup
+}
+
+func (a *asker) find(number uint64) *question {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.open[number]
+}
+
+func (a *asker) forget(numbers []uint64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, number := range numbers {
+		delete(a.open, number)
+	}
+}
+
+// send begins to send a question with a new barrier, and returns its number. Each barrier costs the
+// shards a commit, so the questions that arrive while one barrier is written share the next one.
+func (m *Mirror) send(q *question) uint64 {
+	a := &m.asker
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.last++
+	a.open[a.last] = q
+	x := feed.Question{Asker: m.name, Number: a.last}
+	if q.isCommand {
+		for _, s := range m.shards {
+			if q.isFor(s) && m.own(s.number) == s {
+				go s.answer(s.ownCall(x, q))
+			}
+		}
+		if q.text == nil {
+			return a.last
+		}
+	}
+	if q.text != nil {
+		x.Operation, x.Arguments, x.Shards, x.Replicas, x.Deadline = q.name, q.text, q.shards, q.replicas, time.Now().Add(m.o.Timeout)
+	}
+	if q.text != nil && q.versions == ownVersion {
+		x.Hash = m.o.Program.Hash
+	}
+	a.unsent = append(a.unsent, x)
+	if !a.isSending {
+		a.isSending = true
+		go m.sendAll()
+	}
+	return a.last
+}
+
+// nextBarrier removes the questions for the next barrier from the unsent ones. If it returns none, the caller must stop sending.
+func (a *asker) nextBarrier() (list []feed.Question) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	const overhead = 4 << 10 // of a question, with the names of many replicas
+	for size := 0; len(a.unsent) > 0; a.unsent = a.unsent[1:] {
+		next := a.unsent[0]
+		if a.open[next.Number] == nil {
+			continue
+		}
+		size += len(next.Arguments) + overhead
+		if len(list) > 0 && size > maxQuestions {
+			break
+		}
+		list = append(list, next)
+	}
+	a.isSending = len(list) > 0
+	return list
+}
+
+func (m *Mirror) sendAll() {
+	for list := m.asker.nextBarrier(); len(list) > 0; list = m.asker.nextBarrier() {
+		var deaf error
+		if slices.ContainsFunc(list, isPublic) {
+			deaf = m.listen()
+		}
+		offset, failed := feed.AppendQuestions(m.o.Feed, list)
+		for _, x := range list {
+			q := m.asker.find(x.Number)
+			switch {
+			case q == nil:
+			case failed != nil:
+				q.deliver(reply{err: failed})
+			case deaf != nil && isPublic(x):
+				q.deliver(reply{err: execution.Errorf("Unavailable", "the replies of the mirror cannot be read: %v", deaf)})
+			default:
+				q.barrier.Store(offset + 1)
+			}
+		}
+		for _, s := range m.shards {
+			s.hasten()
+		}
+	}
+}
+
+func isPublic(x feed.Question) bool { return x.Operation != "" }
+
+// listen begins to read the replies of other gateways, unless this gateway does.
+func (m *Mirror) listen() (err error) {
+	a := &m.asker
+	a.mu.Lock()
+	isListening := a.isListening
+	a.mu.Unlock()
+	if isListening {
+		return nil
+	}
+	if a.replies == nil {
+		if a.replies, err = m.o.OpenReplies(m.name); err != nil {
+			return err
+		}
+	}
+	from, err := a.replies.Append([]byte(m.name), []byte{}) // Like a barrier, this finds the end.
+	if err != nil {
+		return err
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if m.life.Err() == nil {
+		a.isListening = true
+		log := a.replies
+		a.listening.Go(func() { m.readReplies(log, from) })
+	}
+	return nil
+}
+
+// stopAsking ends all questions and answers, and the reading of replies.
+func (m *Mirror) stopAsking() {
+	m.asker.mu.Lock()
+	m.end()
+	m.asker.mu.Unlock()
+	m.asker.listening.Wait()
+}
+
+// readReplies reads until the gateway stops, or until the next record has expired.
+func (m *Mirror) readReplies(log feed.Log, from int64) {
+	for m.life.Err() == nil {
+		batch, err := log.Fetch(from, 2*fetchWait)
+		if errors.Is(err, kafka.ErrDeleted) {
+			break
+		}
+		if err != nil { // The questions fail with their timeouts.
+			feed.Sleep(m.life, fetchWait)
+			continue
+		}
+		for _, record := range batch.Records {
+			if string(record.Key) != m.name {
+				continue
+			}
+			if r, ok := feed.ReplyIn(record); ok {
+				m.receive(r)
+			}
+		}
+		from = batch.Next
+	}
+	m.asker.mu.Lock()
+	defer m.asker.mu.Unlock()
+	m.asker.isListening = false
+}
+
+// receive passes another gateway's reply to its question, and joins the chunks of a result.
+func (m *Mirror) receive(record feed.Reply) {
+	q := m.asker.find(record.Number)
+	if q == nil {
+		return
+	}
+	if err := execution.Take(q.ctx, 2*len(record.Chunk)); err != nil { // for the text, and for its value
+		q.deliver(reply{err: err})
+		return
+	}
+	r := reply{Reply: record}
+	text := q.join(&r.Reply)
+	switch {
+	case r.Error != nil:
+		r.err = r.Error
+	case r.Kind == feed.Done:
+		r.value, r.err = q.decodeValue(text)
+	}
+	q.deliver(r)
+}
+
+// join takes the chunk out of a reply, and returns all chunks of its result so far.
+func (q *question) join(r *feed.Reply) []byte {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	text := append(q.chunks[r.Attempt], r.Chunk...)
+	r.Chunk = nil
+	delete(q.chunks, r.Attempt)
+	if r.Kind == feed.Working && len(text) > 0 {
+		if q.chunks == nil {
+			q.chunks = map[uint64][]byte{}
+		}
+		q.chunks[r.Attempt] = text
+	}
+	return text
+}

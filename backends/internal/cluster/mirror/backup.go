@@ -1,0 +1,99 @@
+// This file makes backups. One replica of each shard copies its snapshot at one barrier. The replicas
+// of other gateways publish their copies as snapshots, which the asker streams without storing them.
+
+package mirror
+
+import (
+	"context"
+	"errors"
+	"io"
+	"path/filepath"
+	"strconv"
+	"sync"
+
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/snapshot"
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/data/backup"
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+// IsWhole reports whether this gateway has all data in one folder, so that [Mirror.Backup] works.
+func (m *Mirror) IsWhole() bool { return m.whole() != nil }
+
+// Backup implements [execution.Backuper].
+func (m *Mirror) Backup(dir string) error {
+	if err := m.admit(context.Background()); err != nil {
+		return err
+	}
+	s := m.whole()
+	if s == nil {
+		return execution.Errorf("Unimplemented", "this gateway does not have the whole mirror in one folder: use GET /backup")
+	}
+	return s.read(context.Background(), func(db *storage.Engine) error { return db.Backup(dir) })
+}
+
+// copyTo is where a shard writes its copy.
+type copyTo struct {
+	dir string // for the asker's own shards; JSON leaves it out
+}
+
+func (c copyTo) of(shard int) string { return filepath.Join(c.dir, strconv.Itoa(shard)) }
+
+var (
+	// The shards of one backup have one version, whose restore can read all of them.
+	offerCopyOp = define(handler{name: "offer a copy", versions: oneVersion}, nothing)
+
+	copyOp = define(handler{name: "copy"}, func(ctx context.Context, at site, to copyTo) (feed.Location, error) {
+		if to.dir != "" {
+			return feed.Location{}, at.pin.Backup(to.of(at.number))
+		}
+		at.working.Lock()
+		defer at.working.Unlock()
+		return at.publishCopy(ctx, at.snapshot, at.pin.Backup)
+	})
+)
+
+// StreamBackup calls send with a backup of all shards. dir is a new folder for this gateway's shards.
+func (m *Mirror) StreamBackup(ctx context.Context, dir, target string, send func(*backup.Joined)) error {
+	if err := m.admit(ctx); err != nil {
+		return err
+	}
+	offers, err := offerCopyOp.ask(ctx, m, audience{}, none{})
+	if err != nil {
+		return err
+	}
+	to := copyTo{dir}
+	copies, err := copyOp.ask(ctx, m, repliers(offers), to)
+	if err != nil {
+		return err
+	}
+	var readers []io.Reader
+	var writing sync.WaitGroup
+	defer writing.Wait()
+	for _, c := range copies {
+		if c.replica != m.name {
+			readers = append(readers, snapshot.Open(ctx, m.o.Snapshots(c.shard), c.value))
+			continue
+		}
+		r, w := io.Pipe()
+		defer func() { _ = r.Close() }() // It ends the writer, and never fails.
+		writing.Go(func() { w.CloseWithError(m.writeCopy(w, to.of(c.shard))) })
+		readers = append(readers, r)
+	}
+	joined, err := backup.Join(readers, m.o.Program.Version, target)
+	if err != nil {
+		return errors.Join(err, ctx.Err())
+	}
+	send(joined)
+	return nil
+}
+
+// writeCopy writes the data folder dir as a backup.
+func (m *Mirror) writeCopy(to io.Writer, dir string) error {
+	list, err := backup.Of(dir, m.o.Program.ID, 0, "")
+	if err != nil {
+		return err
+	}
+	return list.Write(to, dir)
+}

@@ -1,0 +1,141 @@
+// This file asks the shards queries, and whether they can answer.
+
+package mirror
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/http/api"
+	"github.com/stateful-entities/sfc/internal/query"
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+// A selection is an [execution.Selection] whose JSON loses nothing.
+type selection struct {
+	execution.Selection
+	Args   string `json:"args,omitempty"`
+	Strict bool   `json:"strict,omitempty"`
+}
+
+// found is a shard's result of a query. It has Whole if there are no other shards, and otherwise the rest.
+type found struct {
+	Whole    *execution.Snapshot `json:"whole,omitempty"`
+	Position uint64              `json:"position,omitempty"`
+	Parts    []query.Partial     `json:"parts,omitempty"`
+}
+
+// Each version shows states in its own form, and after its own migrations. So a query must not mix versions.
+var queryOp = define(handler{name: "query", versions: oneVersion, isHeavy: true}, func(ctx context.Context, at site, given []selection) (f found, err error) {
+	var selections []execution.Selection
+	for _, x := range given {
+		x.Selection.Args, x.Selection.Strict = api.Args(x.Args), x.Strict
+		selections = append(selections, x.Selection)
+	}
+	if at.o.Shards == 1 {
+		f.Whole, err = at.db.Query(ctx, selections...)
+	} else {
+		f.Position, f.Parts, err = storage.ForMirror(at.db).Select(ctx, selections)
+	}
+	return f, err
+})
+
+// Query answers a query from all shards. Its position is the sum of theirs.
+func (m *Mirror) Query(ctx context.Context, selections ...execution.Selection) (*execution.Snapshot, error) {
+	var given []selection
+	for _, x := range selections {
+		given = append(given, selection{x, string(x.Args), x.Strict})
+	}
+	shards, err := queryOp.read(ctx, m, given)
+	if err != nil {
+		return nil, err
+	}
+	cut := shards[0].Whole
+	if cut == nil {
+		if cut, err = m.merge(ctx, selections, shards); err != nil {
+			return nil, err
+		}
+	}
+	api.SetFormerFields(cut)
+	return cut, nil
+}
+
+func (m *Mirror) merge(ctx context.Context, selections []execution.Selection, shards []found) (*execution.Snapshot, error) {
+	cut := &execution.Snapshot{}
+	for _, f := range shards {
+		cut.Position += f.Position
+	}
+	var work query.Work
+	for i, sel := range selections {
+		var parts []query.Partial
+		for _, f := range shards {
+			parts = append(parts, f.Parts[i])
+		}
+		merged, err := query.Merge(ctx, m.o.Program, sel, parts, &work)
+		if err != nil {
+			return nil, err
+		}
+		cut.Select = append(cut.Select, merged)
+	}
+	return cut, nil
+}
+
+// Position returns the position of a recorded request, or 0 unless this gateway can tell that in a
+// few seconds. Several shards have no common positions.
+func (m *Mirror) Position(ctx context.Context, id string) uint64 {
+	s := m.whole()
+	if s == nil {
+		return 0
+	}
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	var record *execution.Record
+	err := s.read(ctx, func(db *storage.Engine) (err error) {
+		record, err = db.Recorded(ctx, id)
+		return err
+	})
+	if err != nil {
+		return 0
+	}
+	return record.Position
+}
+
+func nothing(context.Context, site, none) (none, error) { return none{}, nil }
+
+var catchUpOp = define(handler{name: "catch up"}, nothing)
+
+// CatchUp waits until a replica of each shard has all requests that were answered before the call.
+func (m *Mirror) CatchUp(ctx context.Context) error {
+	_, err := catchUpOp.read(ctx, m, none{})
+	return err
+}
+
+var lagOp = define(handler{name: "lag", isCommand: true}, func(_ context.Context, at site, _ none) (int64, error) {
+	x := at.status()
+	if x.Problem != nil {
+		return 0, declined{x.Problem}
+	}
+	return x.Lag, nil
+})
+
+// IsSharded reports whether the mirror has several shards.
+func (m *Mirror) IsSharded() bool { return m != nil && m.o.Control.Last().ShardCount() > 1 }
+
+// Describe passes a line for each shard to say. It returns an error if one of them cannot answer.
+func (m *Mirror) Describe(ctx context.Context, say func(line string)) error {
+	if err := m.admit(ctx); err != nil {
+		return err
+	}
+	lags, err := lagOp.ask(ctx, m, audience{}, none{})
+	for shard := range m.o.Control.Last().ShardCount() {
+		if i := slices.IndexFunc(lags, func(r result[int64]) bool { return r.shard == shard }); i >= 0 {
+			say(fmt.Sprintf("shard %d of the mirror answers, and lags by %d records", shard, lags[i].value))
+		} else {
+			say(fmt.Sprintf("shard %d of the mirror does not answer", shard))
+		}
+	}
+	return err
+}

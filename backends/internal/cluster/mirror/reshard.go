@@ -1,0 +1,143 @@
+// This file divides a backup among the shards of a deployment, which may have another number of them.
+// The server has only one shard of each on its disk at a time, besides the shards that it keeps.
+
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/big"
+	"os"
+	"path/filepath"
+
+	"github.com/stateful-entities/sfc/backends/internal/mirrordb"
+	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/internal/data/backup"
+	"github.com/stateful-entities/sfc/internal/workflow/track"
+	"github.com/stateful-entities/sfc/runner/txn"
+)
+
+// A source is a backup that is being restored.
+type source struct {
+	m         *Mirror
+	name, sum string // of its file, and its checksum
+	shards    int
+	dir       string // for temporary folders
+	talk      io.Writer
+
+	trimmed uint64          // number of requests that its histories no longer have
+	db      *storage.Engine // the shard that was extracted last, or nil
+	number  int             // of that shard
+}
+
+func (b *source) extracted() string { return filepath.Join(b.dir, "extracted") }
+
+// open returns a shard of the backup, which is valid until the next call.
+func (b *source) open(shard int) (_ *storage.Engine, err error) {
+	if b.db != nil && b.number == shard {
+		return b.db, nil
+	}
+	b.close()
+	if err := os.RemoveAll(b.extracted()); err != nil {
+		return nil, err
+	}
+	o, which := b.m.storageOptions(), shard
+	o.AcceptLoss = b.m.o.AcceptLoss
+	if b.shards == 1 {
+		which = backup.AllShards
+	}
+	if err := storage.RestoreShard(b.name, which, b.extracted(), b.m.o.Program, b.m.o.IR, o, b.talk); err != nil {
+		return nil, err
+	}
+	b.number = shard
+	b.db, err = storage.Open(b.extracted(), b.m.o.Program, b.m.o.IR, b.m.storageOptions())
+	return b.db, err
+}
+
+func (b *source) close() {
+	if b.db != nil {
+		_ = b.db.Close() // If it has failed, so do all later uses of its folder.
+		b.db = nil
+	}
+}
+
+// check returns an error if the program cannot use the backup, and otherwise the summary of all shards.
+func (b *source) check(ctx context.Context) (all storage.Summary, _ error) {
+	for shard := b.shards - 1; shard >= 0; shard-- { // The first one is needed next.
+		db, err := b.open(shard)
+		if err != nil {
+			return all, err
+		}
+		found, unsummed := db.Summary(ctx)
+		_, trimmed, uncounted := storage.ForMirror(db).Counts()
+		unfit := b.eachProcess(ctx, db, func(*process.Process, []byte) error { return nil })
+		if err := errors.Join(unsummed, uncounted, unfit); err != nil {
+			return all, err
+		}
+		b.trimmed += trimmed
+		all.Processes = all.Processes || found.Processes
+		if found.Clock.After(all.Clock) {
+			all.Clock = found.Clock
+		}
+		if found.Forgotten.After(all.Forgotten) {
+			all.Forgotten = found.Forgotten
+		}
+	}
+	return all, nil
+}
+
+// addressOf returns the address that a process of the backup gets. In a backup of several shards it
+// keeps its address, and with that its shard.
+func (b *source) addressOf(p *process.Process) string {
+	switch {
+	case p.Track.Called != "":
+		return track.Address(p.Track.Request)
+	case b.shards > 1:
+		return p.Address
+	}
+	return txn.ProcessKey(fmt.Sprint(b.sum, " ", p.ID), 0)
+}
+
+// folderOf returns the result of gather.
+func (b *source) folderOf(shard int) string { return filepath.Join(b.dir, fmt.Sprint("share-", shard)) }
+
+// gather returns a new data folder with the share of one of the deployment's shards.
+func (b *source) gather(shard int) (dir string, _ error) {
+	dir, n := b.folderOf(shard), b.m.o.Shards
+	if n == b.shards {
+		if _, err := b.open(shard); err != nil {
+			return "", err
+		}
+		b.close()
+		return dir, os.Rename(b.extracted(), dir)
+	}
+	// Both shards of a key are remainders of its hash. So they are equal modulo each common divisor.
+	divisor := int(new(big.Int).GCD(nil, nil, big.NewInt(int64(n)), big.NewInt(int64(b.shards))).Int64())
+	for from := shard % divisor; from < b.shards; from += divisor {
+		db, err := b.open(from)
+		if err != nil {
+			return "", err
+		}
+		if err := storage.ForMirror(db).CopyTo(dir, b.share(from, shard)); err != nil {
+			return "", err
+		}
+	}
+	return dir, os.WriteFile(filepath.Join(dir, storage.RestoredFile), []byte(b.sum), 0o600)
+}
+
+// share returns what a shard of the deployment gets of the backup's shard from.
+func (b *source) share(from, shard int) mirrordb.Share {
+	n := b.m.o.Shards
+	x := mirrordb.Share{Trimmed: (b.trimmed + uint64(n) - 1) / uint64(n)} // The sum of the positions must not shrink.
+	x.Has = func(ty, key string) bool { return shardOf(ty, key, n) == shard }
+	x.HasProcess = func(p *process.Process) bool {
+		if address := b.addressOf(p); address != "" {
+			return x.Has("", address)
+		}
+		return from%n == shard // It has ended, and any one shard can keep it.
+	}
+	return x
+}

@@ -1,0 +1,80 @@
+// This file decides what belongs to a shard, and what a shard does with the parts of the others.
+
+package mirror
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"github.com/stateful-entities/sfc/backends/internal/collect"
+	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
+	"github.com/stateful-entities/sfc/runner/txn"
+)
+
+// shardOf returns which of n shards has an address. The type is empty for requests and processes.
+// Stored data depends on the result, so it must never change.
+func shardOf(ty, key string, n int) int {
+	if n == 1 {
+		return 0
+	}
+	return kafka.PartitionOf(collect.GroupOf(ty, key), n)
+}
+
+// has reports whether an address belongs to the shard.
+func (s *shard) has(ty, key string) bool { return shardOf(ty, key, s.o.Shards) == s.number }
+
+// others returns the numbers of the other shards.
+func (s *shard) others() (numbers []int) {
+	for number := range s.o.Shards {
+		if number != s.number {
+			numbers = append(numbers, number)
+		}
+	}
+	return numbers
+}
+
+// uncountedIDs is the least id of a process that the shards cannot count together. JavaScript still
+// has such numbers exactly.
+const uncountedIDs = 1_000_000_000_000_000
+
+// newID returns the id that the process in a part gets if its shard does not know it yet. It must be
+// called for the part of each process, in the serial order. offset is that of the part. The result is
+// 0 if there is only one shard, whose data folder counts by itself.
+//
+// Invariant: no two processes have one id, though the shards never compare their ids. All shards see
+// the same starts in the same order, so each counts all of them. But a shard with a gap has lost that
+// order, and only a shard itself knows whether a reported process is new to it. So these processes
+// take their ids from their offsets, and a rebuild gives all shards the same count again.
+func (u *update) newID(p *txn.Part, offset int64) uint64 {
+	r := u.r
+	isStart := p.Access == txn.Written && p.Before == 0 && p.Value != nil
+	switch {
+	case u.o.Shards == 1:
+		return 0
+	case isStart && p.Epoch == r.Epoch && r.isOrdered():
+		r.lastProcess++
+		return r.lastProcess
+	}
+	return uncountedIDs + uint64(offset)
+}
+
+// passOver takes a part of another shard that is no read. Subscribers and callers learn of it.
+func (u *update) passOver(p *txn.Part) {
+	u.foreign.Add(1)
+	if p.Type != "" {
+		if ty := u.m.types[p.Type]; u.IsWatched(ty, p.Key) {
+			u.changed = append(u.changed, p)
+		}
+		return
+	}
+	text := p.Value
+	if text == nil && p.Record != nil { // It has ended.
+		text = p.Record.Arguments
+	}
+	hasOutcome := bytes.Contains(text, []byte(`"Response":`)) || bytes.Contains(text, []byte(`"Failure":{`))
+	var awaited *process.Process
+	if hasOutcome && !u.waiters.IsEmpty() && json.Unmarshal(text, &awaited) == nil {
+		u.awaited = append(u.awaited, awaited)
+	}
+}

@@ -1,0 +1,215 @@
+// This file collects the replies to a question, repeats the question, and decides when it has failed.
+//
+// Invariant: the replies of a result are all to the same barrier. A replica that restarts has lost its
+// snapshots, so a question is repeated with a new barrier if a shard stays silent. The replies to the
+// first barrier are still collected, because the shard may only lag, but never mixed with later ones.
+
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+const (
+	// silence is the time after which a shard that says nothing no longer counts as working.
+	silence      = 2 * time.Second
+	longestRetry = 2 * silence // between two barriers of a question
+)
+
+// A tally has the replies to a question.
+type tally struct {
+	m       *Mirror
+	q       *question
+	numbers []uint64 // under which the question was sent
+	began   time.Time
+	retry   time.Time // when it may be sent again
+
+	sets    map[setKey]map[int]reply // the replies that fit together, by shard
+	best    setKey                   // of the largest set
+	working map[int]time.Time        // by shard: when it last said so
+	faults  map[int]fault            // by shard
+}
+
+type setKey struct {
+	number uint64
+	epoch  int64
+	hash   string
+}
+
+// A fault is the reason why a replica has not given a result.
+type fault struct {
+	err   error
+	since time.Time
+}
+
+func newTally(m *Mirror, q *question) *tally {
+	now := time.Now()
+	return &tally{
+		m: m, q: q, numbers: []uint64{m.send(q)}, began: now, retry: now.Add(silence),
+		sets: map[setKey]map[int]reply{}, working: map[int]time.Time{}, faults: map[int]fault{},
+	}
+}
+
+// wait returns a reply of each shard, or one that decides. With an error, it returns the largest set.
+func (t *tally) wait(ctx context.Context) (map[int]reply, error) {
+	ticker := time.NewTicker(silence / 8)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-t.q.arrived:
+		case <-ticker.C:
+		case <-ctx.Done():
+		case <-t.m.life.Done():
+			return nil, execution.Errorf("Unavailable", "the server is stopping")
+		}
+		for _, r := range t.q.takeReplies() {
+			if r.Kind == "" {
+				return t.sets[t.best], r.err
+			}
+			if t.decides(r) {
+				return map[int]reply{r.Shard: r}, nil
+			}
+			t.add(r)
+		}
+		if len(t.sets[t.best]) == len(t.q.shards) {
+			return t.sets[t.best], nil
+		}
+		if err := t.review(ctx); err != nil {
+			return t.sets[t.best], err
+		}
+	}
+}
+
+// isResult reports whether a reply has a result that may be used. A replica that was frozen during
+// a rebuild has none.
+func (t *tally) isResult(r reply) bool {
+	return r.Kind == feed.Done && (t.q.isCommand || r.Epoch == t.m.o.Control.Epoch())
+}
+
+func (t *tally) decides(r reply) bool {
+	return t.q.decides != nil && t.isResult(r) && (r.err != nil || t.q.decides(r.value))
+}
+
+func (t *tally) add(r reply) {
+	switch {
+	case r.Kind == feed.Working:
+		t.working[r.Shard] = time.Now()
+	case r.Kind == feed.Fault:
+		t.addFault(r.Shard, r.err)
+	case t.isResult(r):
+		t.addResult(r)
+	}
+}
+
+func (t *tally) addFault(shard int, err error) {
+	if _, isKnown := t.faults[shard]; !isKnown {
+		t.faults[shard] = fault{err, time.Now()}
+	}
+}
+
+func (t *tally) addResult(r reply) {
+	key := setKey{number: r.Number}
+	if !t.q.isCommand {
+		key.epoch = r.Epoch
+	}
+	if t.q.versions == oneVersion {
+		key.hash = r.Hash
+	}
+	if t.sets[key] == nil {
+		t.sets[key] = map[int]reply{}
+	}
+	if _, isKnown := t.sets[key][r.Shard]; !isKnown {
+		t.sets[key][r.Shard] = r
+	}
+	if len(t.sets[key]) > len(t.sets[t.best]) {
+		t.best = key
+	}
+}
+
+// errOtherVersion is the fault of a replica whose result does not fit because of its program.
+var errOtherVersion = execution.Errorf("Conflict", "its replicas run another version of the program: upgrade one replica of each shard, and then the others")
+
+// review returns an error if the question has failed, and sends it again if a shard is silent.
+func (t *tally) review(ctx context.Context) error {
+	now, hasSilent := time.Now(), false
+	for _, shard := range t.q.shards {
+		_, hasReplied := t.sets[t.best][shard]
+		isWorking := now.Sub(t.working[shard]) < silence
+		if hasReplied || isWorking {
+			continue
+		}
+		for key, set := range t.sets {
+			if _, ok := set[shard]; ok && key.number == t.best.number && key.hash != t.best.hash {
+				t.addFault(shard, errOtherVersion)
+			}
+		}
+		if err := t.failure(ctx, shard, now); err != nil {
+			return t.m.blame(shard, err)
+		}
+		hasSilent = true
+	}
+	// A chosen replica that has lost the question has also lost what it was chosen for.
+	if hasSilent && t.q.replicas == nil && now.After(t.retry) {
+		t.numbers, t.retry = append(t.numbers, t.m.send(t.q)), now.Add(longestRetry)
+	}
+	return ctx.Err()
+}
+
+// failure returns an error if a silent shard is not to be awaited any longer.
+func (t *tally) failure(ctx context.Context, shard int, now time.Time) error {
+	m, silent := t.m, min(now.Sub(t.began), now.Sub(t.working[shard]))
+	state := m.o.Control.Last()
+	m.o.Control.Leased() // keeps the state up to date on a gateway without replicas
+	own, isVacant := m.own(shard), state.Of(shard).IsVacant()
+	isLate := ctx.Err() != nil || silent >= m.o.Timeout
+
+	if f, ok := t.faults[shard]; ok {
+		fail, _ := errors.AsType[*sfc.Error](f.err)
+		isOfVersion := fail != nil && fail.Code == errOtherVersion.Code
+		// A leader has no gap. Without one, a healthy replica still gets a moment to reply.
+		hasNoBetter := now.Sub(f.since) >= silence && (isVacant || isOfVersion)
+		isOnlyReplica := t.q.text == nil || t.q.replicas != nil
+		if isLate || hasNoBetter || isOnlyReplica {
+			return f.err
+		}
+	}
+	switch {
+	case isLate && own != nil && !t.q.isCommand:
+		return own.delay(t.q.barrier.Load())
+	case state.ShardCount() > 1 && own == nil && isVacant && (isLate || silent >= feed.Vacancy):
+		return execution.Errorf("Unavailable", "it has no live replica: start a gateway with --mirror-shard=%d", shard)
+	case isLate:
+		return execution.Errorf("Unavailable", "no replica of the mirror has answered in time: see whether one runs this release of sfc, and see its metric sfc_mirror_lag")
+	}
+	return nil
+}
+
+// delay returns the error that says why the shard has not answered at a barrier.
+func (s *shard) delay(barrier int64) error {
+	ended, cancel := context.WithCancel(context.Background())
+	cancel()
+	_, err := s.reach(ended, barrier, s.isCurrent)
+	if barrier == 0 && err == nil {
+		return execution.Errorf("Unavailable", "the mirror has not caught up in time: Kafka has not acknowledged a barrier in the feed")
+	}
+	return cmp.Or[error](err, execution.Errorf("Unavailable", "the mirror has not caught up in time"))
+}
+
+// blame returns the error of a question that has failed because a shard cannot answer.
+func (m *Mirror) blame(shard int, err error) error {
+	message := err.Error()
+	if fail, ok := errors.AsType[*sfc.Error](err); ok {
+		message = fail.Message
+	}
+	if m.o.Control.Last().ShardCount() == 1 {
+		return execution.Errorf("Unavailable", "%s", message)
+	}
+	return execution.Errorf("Unavailable", "shard %d of the mirror: %s", shard, message)
+}

@@ -1,0 +1,151 @@
+// This file decides how many shards the mirror has, and which of them this server keeps.
+
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/stateful-entities/sfc/backends/internal/archiver"
+	"github.com/stateful-entities/sfc/backends/internal/cluster/mirror"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/internal/data/backup"
+	"github.com/stateful-entities/sfc/internal/deploy/choice"
+	"github.com/stateful-entities/sfc/internal/deploy/option"
+)
+
+// keeps reports whether this server has a replica of a shard.
+func (s Settings) keeps(shard int) bool { return s.Feed && s.own.Has(shard) }
+
+// hasReplicas reports whether this server has a replica of any shard.
+func (s Settings) hasReplicas() bool { return s.Feed && !s.own.IsNone() }
+
+// settleShards sets the number of shards: to that of the deployment, or else to that of the option.
+// A server that is about to begin the feed records its number for all others.
+func (a *App) settleShards(ctx context.Context) error {
+	o, state := &a.feed, a.control.Last()
+	isOpen := state.Epoch() == 0 && state.Shards == 0
+	if isOpen && o.shards > 1 && o.Feed && o.HasRun != nil {
+		if err := o.create(); err != nil {
+			return err
+		}
+		if err := a.control.SetShards(ctx, o.shards); err != nil {
+			return err
+		}
+		state, isOpen = a.control.Last(), false
+	}
+	has := state.ShardCount()
+	switch {
+	case isOpen:
+		o.shards = max(o.shards, 1)
+	case o.shards != 0 && o.shards != has:
+		return fmt.Errorf("--mirror-shards=%d: this deployment has %d, which cannot change in place: leave out the option, or move the data to a new deployment with `sfc backup --final` and --restore", o.shards, has)
+	default:
+		o.shards = has
+	}
+	if i := slices.IndexFunc(o.own.Numbers, func(shard int) bool { return shard >= o.shards }); i >= 0 {
+		return fmt.Errorf("--mirror-shard=%d: the mirror has the shards 0 to %d: choose one of these, or give a new deployment more with --mirror-shards", o.own.Numbers[i], o.shards-1)
+	}
+	return nil
+}
+
+// checkShards returns an error if the options for shards do not fit the engine or the clock.
+func (s *Server) checkShards(settings Settings) error {
+	c := s.Config
+	switch {
+	case settings.shards > 1 && s.Options.Clock != nil:
+		return errors.New("--virtual-clock needs a mirror with one shard, whose leader moves the clock: leave out --mirror-shards")
+	case !settings.own.IsAll() && c.Engine == option.Embedded:
+		return errors.New("--mirror-shard: no other gateway can reach an embedded engine, so this server must have all shards: leave out the option")
+	}
+	return nil
+}
+
+// warnOfAllShards warns if a server of a real cluster keeps several shards only because nobody has chosen.
+func (s *Server) warnOfAllShards() {
+	c, o := s.Config, s.feed
+	isChosen := c.Given(option.MirrorShard.Name)
+	if o.shards > 1 && o.Feed && !isChosen && c.Engine == option.Remote && c.Role != choice.Functions {
+		c.Log.Warn("this server stores all shards of the mirror: choose one with --mirror-shard, or none", "shards", o.shards)
+	}
+}
+
+// warnOfFolders warns of the folders of shards that this server no longer keeps. No erasure reaches them.
+func (s Settings) warnOfFolders(o MirrorOptions) {
+	entries, _ := os.ReadDir(o.Data) // A missing folder has none.
+	for _, e := range entries {
+		shard, n := backup.ParseShardName(e.Name())
+		if e.Name() == mirror.Folder {
+			n = 1
+		}
+		if n > 0 && s.Feed && (n != s.shards || !s.keeps(shard)) {
+			o.Log.Warn("the data folder has a replica of the mirror that this server does not use: delete it", "folder", e.Name())
+		}
+	}
+}
+
+// checkFolders calls [Settings.CheckProcesses] before Kafka is known. So the number of shards comes
+// from the folders that an earlier start has left.
+func (s *Server) checkFolders(o MirrorOptions) error {
+	settings := s.Config.Settings
+	settings.shards = 1
+	entries, _ := os.ReadDir(o.Data) // A missing folder has none.
+	for _, e := range entries {
+		if _, n := backup.ParseShardName(e.Name()); n > 0 {
+			settings.shards = cmp.Or(s.Config.shards, n)
+		}
+	}
+	if err := s.openArchives(&settings, nil); err != nil {
+		return err
+	}
+	return settings.CheckProcesses(o, s.Config.Role == choice.Gateway)
+}
+
+// openArchives prepares the archives of this server's shards. A function server has none, and may share its options with the gateways.
+func (s *Server) openArchives(settings *Settings, metrics prometheus.Registerer) error {
+	if settings.archive.Location == "" || s.Config.Role == choice.Functions {
+		return nil
+	}
+	settings.archivers = map[int]*archiver.Archiver{}
+	for shard := range settings.shards {
+		if !settings.keeps(shard) {
+			continue
+		}
+		own := settings.archive.OfShard(shard, settings.shards)
+		a, err := own.Open(s.Program, settings.Log, mirror.Labeled(metrics, shard, settings.shards))
+		if err != nil {
+			return err
+		}
+		settings.archivers[shard] = a
+	}
+	return nil
+}
+
+// snapshots returns a function that returns the log for the snapshots of a shard.
+func (o FeedOptions) snapshots() func(shard int) feed.Log {
+	var mu sync.Mutex
+	logs := map[int]feed.Log{} // Each has a connection.
+	return func(shard int) feed.Log {
+		mu.Lock()
+		defer mu.Unlock()
+		if logs[shard] == nil {
+			logs[shard] = o.log(o.Names.SnapshotsOf(shard))
+		}
+		return logs[shard]
+	}
+}
+
+// describeShards passes a line for each shard to say, if there are several.
+func (a *App) describeShards(ctx context.Context, say func(line string)) error {
+	if !a.mirror.IsSharded() {
+		return nil
+	}
+	return a.mirror.Describe(ctx, say)
+}
