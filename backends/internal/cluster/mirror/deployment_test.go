@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"runtime"
 	"slices"
 	"strings"
@@ -29,23 +30,38 @@ import (
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
-// A memoryLog is a [feed.Log] that keeps all records.
+// A memoryLog is a [feed.Log].
 type memoryLog struct {
+	// Tests may set the next two fields while nothing is appended.
+	before func(key, value []byte)
+	after  func(key []byte)
+
 	mu      sync.Mutex
 	records []kafka.Record
+	first   int64         // offset of the oldest record that is not deleted
 	grown   chan struct{} // closed and replaced by Append
 }
 
 func newLog() *memoryLog { return &memoryLog{grown: make(chan struct{})} }
 
 func (l *memoryLog) Append(key, value []byte) (int64, error) {
+	if l.before != nil {
+		l.before(key, value)
+	}
+	if l.after != nil {
+		defer l.after(key)
+	}
+	return l.add(kafka.Record{Key: slices.Clone(key), Value: slices.Clone(value)}), nil
+}
+
+func (l *memoryLog) add(r kafka.Record) int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	offset := int64(len(l.records))
-	l.records = append(l.records, kafka.Record{Key: slices.Clone(key), Value: slices.Clone(value), Offset: offset})
+	r.Offset = int64(len(l.records))
+	l.records = append(l.records, r)
 	close(l.grown)
 	l.grown = make(chan struct{})
-	return offset, nil
+	return r.Offset
 }
 
 func (l *memoryLog) Barrier() (int64, error) {
@@ -55,8 +71,16 @@ func (l *memoryLog) Barrier() (int64, error) {
 
 func (l *memoryLog) Fetch(from int64, wait time.Duration) (kafka.Batch, error) {
 	l.mu.Lock()
-	records, end, grown := slices.Clone(l.records[max(from, 0):]), int64(len(l.records)), l.grown
+	if from == kafka.Start {
+		from = l.first
+	}
+	const most = 10_000
+	end, grown, isDeleted := int64(len(l.records)), l.grown, from < l.first
+	records := slices.Clone(l.records[from:min(from+most, end)])
 	l.mu.Unlock()
+	if isDeleted {
+		return kafka.Batch{}, kafka.ErrDeleted
+	}
 	if len(records) == 0 && wait > 0 {
 		select {
 		case <-grown:
@@ -64,10 +88,24 @@ func (l *memoryLog) Fetch(from int64, wait time.Duration) (kafka.Batch, error) {
 		case <-time.After(wait):
 		}
 	}
-	return kafka.Batch{Records: records, Next: end, End: end}, nil
+	return kafka.Batch{Records: records, Next: from + int64(len(records)), End: end}, nil
 }
 
-func (*memoryLog) Delete(int64) error { return nil }
+func (l *memoryLog) Delete(below int64) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.first = min(max(l.first, below), int64(len(l.records)))
+	return nil
+}
+
+// trim deletes all records.
+func (l *memoryLog) trim() { _ = l.Delete(math.MaxInt64) }
+
+func (l *memoryLog) oldest() int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.first
+}
 
 // A link is a gateway's connection to the control log.
 type link struct {
@@ -109,21 +147,32 @@ func (d *deployment) snapshots(shard int) feed.Log {
 // callTimeout ends an attempt of bank.Fetch. It is longer than a takeover.
 const callTimeout = 3 * feed.Vacancy
 
-// deploy runs a test of a deployment with the empty account "ann". The test must not be parallel: Pebble keeps channels in pools, and a channel
-// must not enter or leave a bubble.
-func deploy(t *testing.T, test func(*testing.T, *deployment)) {
+// newDeployment returns a deployment without a feed.
+func newDeployment(t testing.TB) *deployment {
+	d := &deployment{feedLog: newLog(), controlLog: newLog(), replyLog: newLog()}
+	d.engine = &engine{t: t, cells: map[runner.Address]txn.Cell{}, control: feed.NewControl(d.controlLog)}
+	d.topics = gatewaykafka.Topics{Machine: gatewaykafka.NewMachine(withProcesses(), gateway.Options{})}.WithFeed(d.control, names.Feed)
+	d.divert = func(records []kafka.Record) {
+		for _, r := range records {
+			_, err := d.feedLog.Append(r.Key, r.Value)
+			assert.NoError(t, err)
+		}
+	}
+	return d
+}
+
+// inBubble runs a test with the clock of package synctest. The test must not be parallel: Pebble keeps
+// channels in pools, and a channel must not enter or leave a bubble.
+func inBubble(t *testing.T, test func(*testing.T)) {
 	emptyPools()
 	defer emptyPools()
-	synctest.Test(t, func(t *testing.T) {
-		d := &deployment{feedLog: newLog(), controlLog: newLog(), replyLog: newLog()}
-		d.engine = &engine{t: t, cells: map[runner.Address]txn.Cell{}, control: feed.NewControl(d.controlLog)}
-		d.topics = gatewaykafka.Topics{Machine: gatewaykafka.NewMachine(withProcesses(), gateway.Options{})}.WithFeed(d.control, names.Feed)
-		d.divert = func(records []kafka.Record) {
-			for _, r := range records {
-				_, err := d.feedLog.Append(r.Key, r.Value)
-				assert.NoError(t, err)
-			}
-		}
+	synctest.Test(t, test)
+}
+
+// deploy runs a test of a deployment with the empty account "ann", in a bubble.
+func deploy(t *testing.T, test func(*testing.T, *deployment)) {
+	inBubble(t, func(t *testing.T) {
+		d := newDeployment(t)
 		require.NoError(t, d.control.Begin(t.Context()))
 		d.open("ann", 0)
 		test(t, d)

@@ -26,3 +26,13 @@ func (m *Mirror) Status() (x struct {
 
 func (m *Mirror) IsLeader() bool                       { return m.first().isLeader() }
 func (m *Mirror) ProcessMetrics() prometheus.Collector { return m.first().metrics }
+
+// Rebuilt lets a mirror with one shard take part in the rebuild that another deployment makes in its feed.
+func (m *Mirror) Rebuilt(ctx context.Context, epoch int64) (finish func() error, _ error) {
+	at, p := site{shard: m.first()}, plan{Epoch: epoch}
+	_, err := beginBuild(ctx, at, p)
+	return func() error {
+		_, err := finishBuild(ctx, at, p)
+		return err
+	}, err
+}

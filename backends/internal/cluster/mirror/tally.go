@@ -173,8 +173,8 @@ func (t *tally) failure(ctx context.Context, shard int, now time.Time) error {
 	if f, ok := t.faults[shard]; ok {
 		fail, _ := errors.AsType[*sfc.Error](f.err)
 		isOfVersion := fail != nil && fail.Code == errOtherVersion.Code
-		// A leader has no gap. Without one, a healthy replica still gets a moment to reply.
-		hasNoBetter := now.Sub(f.since) >= silence && (isVacant || isOfVersion)
+		// A leader has no gap. Without one, a healthy replica still gets the first retry to reply.
+		hasNoBetter := now.Sub(f.since) >= silence+silence/2 && (isVacant || isOfVersion)
 		isOnlyReplica := t.q.text == nil || t.q.replicas != nil
 		if isLate || hasNoBetter || isOnlyReplica {
 			return f.err

@@ -1,0 +1,335 @@
+// This file tests processes, signals, rebuilds and snapshots across shards.
+
+package mirror_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
+	"github.com/stateful-entities/sfc/backends/internal/cluster/mirror"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
+	"github.com/stateful-entities/sfc/runner/txn"
+)
+
+// ids returns the ids of the live processes.
+func (m running) ids() (ids []uint64) {
+	require.NoError(m.t, m.Each(m.t.Context(), false, 0, func(p *process.Process, _ error) bool {
+		ids = append(ids, p.ID)
+		return true
+	}))
+	return ids
+}
+
+func upTo(n uint64) (ids []uint64) {
+	for id := range n {
+		ids = append(ids, id+1)
+	}
+	return ids
+}
+
+func TestEachShardSchedulesItsProcesses(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		const n = 30
+		for i := range n {
+			s.open(fmt.Sprint("a", i), 0)
+			s.collect(fmt.Sprint("a", i))
+			s.remind(fmt.Sprint("a", i), 3600)
+		}
+		pass(time.Minute)
+		var attempts int64
+		for _, r := range s.replicas {
+			require.Positive(t, r.attempts.Load())
+			attempts += r.attempts.Load()
+		}
+		require.EqualValues(t, n, attempts)
+		timers := s.asker.ids()
+		require.Len(t, timers, n)
+		require.EqualValues(t, 2*n, timers[n-1], "the ids count the processes of all shards")
+
+		require.NoError(t, s.asker.Drop(t.Context(), timers[0]))
+		require.ErrorContains(t, s.asker.Drop(t.Context(), timers[0]), "NotFound")
+		require.ErrorContains(t, s.asker.Retry(t.Context(), timers[1]), "Conflict")
+		s.replicas[2].close()
+		pass(time.Hour)
+		count := func() (done int) {
+			for i := range n {
+				done += strings.Count(s.balance(fmt.Sprint("a", i)), "101")
+			}
+			return done
+		}
+		require.InDelta(t, n/2, count(), n/2-2, "the other shards go on")
+		s.restart(2)
+		pass(time.Minute)
+		require.Equal(t, n-1, count())
+	})
+}
+
+// turns records the turns that leaders ask for, and gives them a wake function.
+type turns struct {
+	mu    sync.Mutex
+	woken map[string][]string // by address
+}
+
+func (x *turns) option(o *mirror.Options) {
+	fn := &runner.Func{Name: "wake", ID: len(o.Program.Funcs), Outside: runner.Wake, Params: []string{"token"}}
+	fn.New = func() runner.Frame { return &frame{fn: fn} }
+	o.Program.Funcs, o.Turns = append(o.Program.Funcs, fn), 2
+	o.Ask = func(_ context.Context, r txn.Request) (txn.Answer, *sfc.Error) {
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		x.woken[r.Key] = append([]string{}, r.Process.Woken...)
+		return txn.Answer{}, nil
+	}
+}
+
+// of returns the tokens with which a process has been asked for a turn, or nil if it has not been.
+func (x *turns) of(address string) []string {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.woken[address]
+}
+
+// start starts a process in a shard, and returns its address.
+func (s *sharded) start(shard int, p execution.Process) string {
+	address := s.key(fmt.Sprint(txn.ProcessKey("", 0), s.last, "-"), shard, 0)
+	s.append(s.decide(txn.Part{Key: "root"}, processPart(s.t, address, 0, &p))...)
+	return address
+}
+
+func (s *sharded) listener(shard int, token string) string {
+	return s.start(shard, execution.Process{Goroutines: true, Untimed: true, Stack: []byte{0}, Tokens: []string{token}})
+}
+
+func (s *sharded) wake(shard int, token string) string {
+	arguments, err := gatewaytest.Program().NewEncoder().Arguments(&frame{fn: &runner.Func{Params: []string{"token"}}, owner: token})
+	require.NoError(s.t, err)
+	return s.start(shard, execution.Process{Function: "wake", Arguments: arguments, Due: time.Now()})
+}
+
+func TestAWakeWaitsForTheShardOfItsListener(t *testing.T) {
+	x := &turns{woken: map[string][]string{}}
+	deployShards(t, func(t *testing.T, s *sharded) {
+		s.hold(1) // Without a barrier, this shard would say that nobody listens.
+		listener, wake := s.listener(1, "token"), s.wake(0, "token")
+		pass(time.Minute)
+		require.Nil(t, x.of(wake))
+		s.replicas[1].release()
+		pass(10 * time.Second)
+		require.Equal(t, []string{"token"}, x.of(listener))
+
+		s.restart(1) // The listener has not had its turn, and the new leader knows nothing of the wake.
+		clear(x.woken)
+		pass(20 * time.Second)
+		require.Equal(t, []string{"token"}, x.of(listener))
+		require.Nil(t, x.of(wake))
+
+		s.append(s.decide(txn.Part{Key: "root"}, processPart(t, listener, 1, nil))...)
+		pass(10 * time.Second)
+		require.NotNil(t, x.of(wake))
+	}, x.option)
+}
+
+func TestWakesForADeadShardTakeNoTurns(t *testing.T) {
+	x := &turns{woken: map[string][]string{}}
+	deployShards(t, func(t *testing.T, s *sharded) {
+		s.replicas[2].close()
+		var stuck []string
+		for i := range 10 {
+			stuck = append(stuck, s.wake(0, fmt.Sprint("lost", i)))
+		}
+		listener := s.listener(1, "token")
+		s.wake(0, "token")
+		due := s.start(0, execution.Process{Function: "Account.Deposit", Due: time.Now()})
+		pass(time.Minute)
+		require.NotNil(t, x.of(due))
+		require.Equal(t, []string{"token"}, x.of(listener))
+		require.False(t, slices.ContainsFunc(stuck, func(wake string) bool { return x.of(wake) != nil }))
+		s.restart(2)
+		pass(time.Minute)
+		require.NotNil(t, x.of(stuck[0]))
+	}, x.option)
+}
+
+func TestASignalThatAnotherShardHoldsIsKept(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		s := newSharded(t, 3)
+		s.options = append(s.options, s.withSignals())
+		home := mirror.ShardOf("SfcSignal", held, s.shards)
+		holder := s.start((home+1)%s.shards, execution.Process{Untimed: true, Stack: []byte(held)})
+		s.startAll()
+		pass(time.Minute)
+		s.hasSignals(held)
+
+		s.replicas[(home+2)%s.shards].close() // It might have a handle.
+		s.append(s.decide(txn.Part{Key: "root"}, processPart(t, holder, 1, nil))...)
+		pass(time.Minute)
+		s.hasSignals(held)
+		s.restart((home + 2) % s.shards)
+		pass(5 * time.Minute)
+		s.hasSignals()
+	})
+}
+
+func TestIDsStayUniqueThroughALostFolder(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		s.open("ann", 0)
+		remind := func(n int) {
+			for range n {
+				s.remind("ann", 3600)
+			}
+		}
+		remind(12)
+		require.Equal(t, upTo(12), s.asker.ids())
+		s.replicas[1].close()
+		s.feedLog.trim()
+		s.replicas[1] = s.startReplica(1, t.TempDir())
+		pass(time.Second)
+		remind(12)
+		require.Contains(t, s.asker.accounts(), "shard 1 of the mirror: the mirror has a gap")
+		spare := s.startReplica(0, t.TempDir()) // It has a gap too, and must not become the builder.
+		pass(time.Second)
+		spare.rebuild(func(ctx context.Context, f func(string) error) error {
+			s.mu.Lock()
+			var names []string
+			for at := range s.cells {
+				if txn.IsProcess(at.Key) {
+					names = append(names, "/"+at.Key)
+				}
+			}
+			s.mu.Unlock()
+			for _, name := range names {
+				require.NoError(t, f(name))
+			}
+			return s.keys(ctx, f)
+		})
+		remind(12)
+		pass(5 * time.Second)
+		ids := spare.ids()
+		require.Len(t, slices.Compact(ids), 36)
+		require.Subset(t, ids, upTo(36)[24:])
+		require.Equal(t, ids, s.asker.ids())
+		pass(time.Hour)
+		require.Equal(t, "36", s.balance("ann"))
+	})
+}
+
+func TestAnInterruptedRebuildIsRepeated(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		a, b := s.account(0, 0), s.account(1, 0)
+		dying := s.gateway(unchanged)
+		_, err := dying.Rebuild(t.Context(), func(context.Context, func(string) error) error {
+			dying.stop()
+			return nil
+		}, func(int64) {})
+		require.Error(t, err)
+		require.Contains(t, s.asker.asking(a, b)(), "the mirror is being rebuilt")
+		pass(5 * time.Minute)
+		require.Contains(t, s.asker.asking(a, b)(), "its rebuild was not finished")
+		s.asker.rebuild(noKeys)
+		require.Equal(t, "[100 100]", s.asker.asking(a, b)())
+	})
+}
+
+func TestShardsBeginALateFeed(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		s := &sharded{deployment: newDeployment(t), shards: 3}
+		for i := range 9 {
+			s.open(fmt.Sprint("a", i), i)
+		}
+		require.NoError(t, s.control.SetShards(t.Context(), s.shards))
+		s.startAll()
+		require.Contains(t, s.asker.accounts(), "keeps no feed")
+		s.replicas[0].rebuild(s.keys)
+		require.Equal(t, "9: a0=0 a1=1 a2=2 a3=3 a4=4 a5=5 a6=6 a7=7 a8=8", s.asker.accounts())
+	})
+}
+
+func TestTheFeedIsKeptForTheSlowestShard(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		a, b := s.account(0, 0), s.account(1, 0)
+		transfers := 0
+		work := func() {
+			for range 8 {
+				for range 200 {
+					s.append(s.transfer(a, b, 1)...)
+					transfers++
+				}
+				pass(2 * time.Second)
+			}
+		}
+		s.replicas[2].close()
+		work()
+		require.Zero(t, s.feedLog.oldest())
+		s.restart(2)
+		for i := 0; s.feedLog.oldest() == 0; i++ {
+			require.Less(t, i, 20, "the feed is never trimmed")
+			work()
+		}
+		for shard, r := range s.replicas {
+			r.close()
+			s.replicas[shard] = s.startReplica(shard, t.TempDir())
+		}
+		require.Equal(t, fmt.Sprint([]int{100 - transfers, 100 + transfers}), s.asker.asking(a, b)())
+	}, func(o *mirror.Options) { o.SnapshotAfter = 1 })
+}
+
+func TestErasureReachesAllShards(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		for i := range 20 {
+			require.Equal(t, "NotFound", s.call(fmt.Sprint("id-", i), "Account.Deposit", "bob", "[7]"))
+		}
+		s.open("ann", 1)
+		accounts := gatewaytest.Program().Types[0]
+		_, err := s.asker.Erase(t.Context(), accounts, "ann")
+		require.ErrorContains(t, err, "exists")
+		for _, want := range []int{20, 0} {
+			done, err := s.asker.Erase(t.Context(), accounts, "bob")
+			require.NoError(t, err)
+			require.Equal(t, want, done.Requests)
+		}
+	})
+}
+
+func TestTheControlLogHasAStoredForm(t *testing.T) {
+	log := newLog()
+	for _, record := range [][2]string{
+		{"shards 7", `{"shards":3,"version":2}`},
+		{"shards 8", `{"shards":4,"version":2}`},
+		{"shard 2 leader", `{"leader":"b","version":2}`},
+		{"leader", `{"leader":"a","version":1}`},
+		{"shard 1 snapshot", `{"snapshot":{"epoch":5,"key":"k","start":1,"end":2,"size":3,"feed":9,"kept":4},"version":2}`},
+	} {
+		_, err := log.Append([]byte(record[0]), []byte(record[1]))
+		require.NoError(t, err)
+	}
+	state, err := feed.NewControl(log).Read(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, "3 a  b 0 9", fmt.Sprint(state.ShardCount(), " ", state.Leader, " ", state.Of(1).Leader, " ", state.Of(2).Leader, " ", state.Snapshot.Feed, state.Of(1).Snapshot.Feed))
+}
+
+func TestQuestionsHaveAStoredForm(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		s.account(1, 0)
+		key := `questions v1 [{"asker":"x","number":7,"operation":"query","arguments":[{"type":"Account","count":true}],"shards":[1],"deadline":"2100-01-01T00:00:00Z"}]`
+		_, err := s.feedLog.Append([]byte(key), nil)
+		require.NoError(t, err)
+		pass(time.Second)
+		require.Len(t, s.replyLog.records, 1)
+		record := s.replyLog.records[0]
+		require.Equal(t, "x", string(record.Key))
+		require.Regexp(t, `^{"version":1,"number":7,"shard":1,"replica":"\w+","attempt":\d+,"epoch":\d+,"hash":"by hand","kind":"done"}\n`+
+			`{("position":1,)?"parts":\[{"groups":\[{"count":1,"label":"","place":"","first":"","units":"Ag==","exp":0,"float":0,"hasSum":false}\]}\]}$`, string(record.Value))
+	})
+}
