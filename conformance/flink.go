@@ -59,7 +59,7 @@ func (p *Process) sizeToShare() (clusterSize, bool) {
 		return clusterSize{}, false
 	}
 	// Any other option may change the cluster, as --interval does.
-	harmless := []string{"engine", option.Workers.Name, option.Brokers.Name, optionTimeout}
+	harmless := []string{"engine", option.Workers.Name, option.Brokers.Name, option.MirrorShards.Name, optionTimeout}
 	for _, argument := range p.args {
 		flag, _, _ := strings.Cut(strings.TrimPrefix(argument, "--"), "=")
 		if strings.HasPrefix(argument, "-") && !slices.Contains(harmless, flag) {

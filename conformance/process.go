@@ -152,6 +152,9 @@ func (p *Process) StartProgram(ctx context.Context, name string, s Settings) (Se
 	if s.Virtual {
 		args = append(args, "--virtual-clock")
 	}
+	if s.Virtual && option.ValueIn(args, option.MirrorShards.Name) != "" { // One leader must move the clock.
+		args = append(args, "--"+option.MirrorShards.Name+"=1")
+	}
 	hooks, secrets := p.webhooksOf(name), data+".secrets"
 	for _, hook := range hooks {
 		if err := writeFile(secrets, hook.Name, []byte(webhookSecret)); err != nil {

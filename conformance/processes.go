@@ -44,6 +44,18 @@ func processes() []Test {
 			Name: "processes/select_through_kills", Promise: Processes, Set: Extended, Needs: append(needs, backends.Results, backends.Queries, backends.Durable), Able: []Ability{CanPrograms, CanKill},
 			Run: selectionsUnderKills, Says: "kills at any moment make a loop over a query neither skip nor repeat an entity",
 		},
+		{
+			Name: "processes/spread_signals", Promise: Processes, Set: Extended, Needs: append(needs, backends.Results), Able: []Ability{CanPrograms},
+			Run: spreadSignals, Says: "on the real clock, each value and the close of a channel pass through a chain of processes exactly once",
+		},
+		{
+			Name: "processes/spread_timers", Promise: Processes, Set: Extended, Needs: append(needs, backends.Results), Able: []Ability{CanPrograms},
+			Run: spreadTimers, Says: "on the real clock, a timer that another process has reset fires once and not early, and a stopped one does not fire",
+		},
+		{
+			Name: "processes/spread_select", Promise: Processes, Set: Extended, Needs: append(needs, backends.Results, backends.Queries), Able: []Ability{CanPrograms},
+			Run: spreadSelections, Says: "a page of a workflow's query shows whole transactions, while other requests change the entities",
+		},
 	}
 }
 

@@ -10,10 +10,12 @@ import (
 // selectionProgram is the language case that these tests run.
 const selectionProgram = "processes/selections"
 
-// selectors returns the clients of a new service, and a function that calls one of its functions
-// and compares the result.
-func selectors(t T, b *Bench) (*clients, func(c *client, function, args, want string)) {
-	s, err := b.target.(Programs).StartProgram(t.Context(), selectionProgram, Settings{})
+// A caller calls a function of a program, and compares the result.
+type caller func(c *client, function, args, want string)
+
+// callers returns the clients of a new service with a language case, and a caller for them.
+func callers(t T, b *Bench, program string) (*clients, caller) {
+	s, err := b.target.(Programs).StartProgram(t.Context(), program, Settings{})
 	if err != nil {
 		fatal(t, "%v", err)
 	}
@@ -24,13 +26,13 @@ func selectors(t T, b *Bench) (*clients, func(c *client, function, args, want st
 }
 
 func selections(t T, b *Bench) {
-	all, call := selectors(t, b)
+	all, call := callers(t, b, selectionProgram)
 	defer stop(t, all.service)
 	all.work(b.Rand(t, "selections"), 1, func(c *client) { call(c, "Check", "[]", "null") })
 }
 
 func selectionsUnderKills(t T, b *Bench) {
-	all, call := selectors(t, b)
+	all, call := callers(t, b, selectionProgram)
 	defer stop(t, all.service)
 	rnd := b.Rand(t, "kills of selections")
 	all.work(rnd, 1, func(c *client) {

@@ -33,3 +33,13 @@ func TestConformanceOnFlink(t *testing.T) {
 	target := conformancetest.NewProcess(t, beam.Backend{}).With("beam-flink", workers)
 	conformancetest.RunOnCluster(t, target)
 }
+
+func TestConformanceOnShards(t *testing.T) {
+	sample.NotForRaces(t, "it sees nothing of the target's processes")
+	conformancetest.RunOnShards(t, conformancetest.NewProcess(t, beam.Backend{}))
+}
+
+func TestConformanceOnShardsAndFlink(t *testing.T) {
+	sample.With(t, sample.Engines)
+	conformancetest.RunOnShards(t, conformancetest.NewProcess(t, beam.Backend{}).With("beam-flink", "--workers=1"))
+}

@@ -28,3 +28,13 @@ func TestConformanceOnFlink(t *testing.T) {
 	target := conformancetest.NewProcess(t, statefun.Backend{}).With("statefun-flink", workers)
 	conformancetest.RunOnCluster(t, target)
 }
+
+func TestConformanceOnShards(t *testing.T) {
+	sample.NotForRaces(t, "it sees nothing of the target's processes")
+	conformancetest.RunOnShards(t, conformancetest.NewProcess(t, statefun.Backend{}))
+}
+
+func TestConformanceOnShardsAndFlink(t *testing.T) {
+	needEngines(t)
+	conformancetest.RunOnShards(t, conformancetest.NewProcess(t, statefun.Backend{}).With("statefun-flink", "--workers=1"))
+}

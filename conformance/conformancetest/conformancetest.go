@@ -62,7 +62,11 @@ func RunOnCluster(t *testing.T, target conformance.Target) {
 		}
 		return Essential(x) && (x.Name == "plain_go/bank" || !strings.HasPrefix(x.Name, "plain_go/"))
 	}
-	o := Options(t, short, Essential)
+	runByCluster(t, target, Options(t, short, Essential))
+}
+
+func runByCluster(t *testing.T, target conformance.Target, o conformance.Options) {
+	t.Helper()
 	selected := o.Only
 	// A test of durability or of another program starts its own cluster. It gets a separate run, because even an idle cluster keeps a processor busy.
 	for _, name := range []string{"shared cluster", "own clusters"} {
@@ -72,6 +76,19 @@ func RunOnCluster(t *testing.T, target conformance.Target) {
 		}
 		t.Run(name, func(t *testing.T) { conformance.Run(t, target, o) })
 	}
+}
+
+// RunOnShards runs a few tests of the mirror on a target whose mirror has three shards. If the
+// variable SFC_ALL is set, it also runs the [Essential] tests, and those of queries.
+func RunOnShards(t *testing.T, target *conformance.Process) {
+	t.Helper()
+	few := func(x conformance.Test) bool {
+		return strings.HasPrefix(x.Name, "processes/spread_") || x.Name == "queries/same_as_states" || x.Name == "strict/phantoms"
+	}
+	all := func(x conformance.Test) bool {
+		return few(x) || Essential(x) || x.Name == "processes/once" || strings.HasPrefix(x.Name, "queries/")
+	}
+	runByCluster(t, target.With(target.Name()+"-shards", "--mirror-shards=3"), Options(t, few, all))
 }
 
 // Usual reports whether a test is [Essential], or is [conformance.Quick] and takes no more than a few seconds on any target.

@@ -316,14 +316,19 @@ func (p *portfolio) checkPages(sel api.Selection, loans []*book.Loan) {
 // book compiles testdata/book in a module with the requirements of sfc itself.
 func (b builder) book(target string, edits ...string) string {
 	dir := b.editedSource("book", edits...)
+	b.requireSFC(dir)
+	return b.compile(target, dir, ".")
+}
+
+// requireSFC gives the module in a folder the requirements of sfc itself.
+func (b builder) requireSFC(dir string) {
 	for _, name := range []string{"go.mod", "go.sum"} {
 		text, err := os.ReadFile(filepath.Join(b.root, name))
 		require.NoError(b.t, err)
 		const own = "github.com/stateful-entities/sfc"
-		head := fmt.Sprintf("module example.com/book\nrequire %[1]s v0.0.0\nreplace %[1]s => %s", own, b.root)
+		head := fmt.Sprintf("module example.com/%s\nrequire %[2]s v0.0.0\nreplace %[2]s => %s", filepath.Base(dir), own, b.root)
 		require.NoError(b.t, os.WriteFile(filepath.Join(dir, name), []byte(strings.Replace(string(text), "module "+own, head, 1)), 0o600))
 	}
-	return b.compile(target, dir, ".")
 }
 
 // testQueries begins without indexes. The second version has indexes and a migration.
@@ -358,6 +363,9 @@ func TestQueriesEqualPlainGo(t *testing.T) {
 			testQueries(t, target, args, int(500*sample.Effort()))
 		})
 	}
+	t.Run("shards", func(t *testing.T) {
+		testQueries(t, "statefun", append(durable(t, "statefun"), "--mirror-shards=3"), int(500*sample.Effort()))
+	})
 }
 
 func TestQueriesOnFlink(t *testing.T) {

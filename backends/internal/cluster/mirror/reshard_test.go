@@ -228,10 +228,11 @@ func TestArchivesOfShardsRestoreWholeTransactions(t *testing.T) {
 	}, archivers(t, dir))
 }
 
-// sizeOf returns the size of the files below a folder.
+// sizeOf returns the size of the files below a folder. It leaves out write-ahead logs, whose size
+// depends on the moment of the last flush.
 func sizeOf(t testing.TB, dir string) (size int64) {
-	require.NoError(t, filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
+	require.NoError(t, filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || filepath.Ext(name) == ".log" {
 			return err
 		}
 		info, err := d.Info()
