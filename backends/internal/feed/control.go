@@ -38,6 +38,8 @@ type State struct {
 
 	// Environment has the names of the settings of the gateway that has started last, separated by spaces.
 	Environment string `json:"environment v1"`
+	// Erasure changes with each erasure. It tells the gateways that do not read the feed.
+	Erasure int64 `json:"erasure v1"`
 
 	others   map[int]Shard // the other shards, by their numbers
 	programs []*Program    // see programs.go
@@ -349,6 +351,11 @@ func (c *Control) SetShards(ctx context.Context, n int) error {
 // SetSnapshot announces a snapshot of a shard.
 func (c *Control) SetSnapshot(ctx context.Context, shard int, s Snapshot) error {
 	return c.setOf(ctx, shard, "snapshot", s)
+}
+
+// NoteErasure changes State.Erasure.
+func (c *Control) NoteErasure(ctx context.Context) error {
+	return c.set(ctx, "erasure v1", "erasure v1", NewEpoch())
 }
 
 // SetEpoch replaces the feed. Like the methods below, it returns when all servers obey.

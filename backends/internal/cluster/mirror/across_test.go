@@ -294,10 +294,17 @@ func TestErasureReachesAllShards(t *testing.T) {
 		accounts := gatewaytest.Program().Types[0]
 		_, err := s.asker.Erase(t.Context(), accounts, "ann")
 		require.ErrorContains(t, err, "exists")
+		told := make(chan bool, 10)
+		s.gateway(func(o *mirror.Options) { o.Erased = func() { told <- true } })
 		for _, want := range []int{20, 0} {
+			pass(3 * time.Second)
+			require.Empty(t, told)
 			done, err := s.asker.Erase(t.Context(), accounts, "bob")
 			require.NoError(t, err)
 			require.Equal(t, want, done.Requests)
+			pass(3 * time.Second)
+			require.Len(t, told, 1, "a gateway without replicas learns of the erasure")
+			<-told
 		}
 	})
 }
@@ -309,6 +316,7 @@ func TestTheControlLogHasAStoredForm(t *testing.T) {
 		{"shards 8", `{"shards":4,"version":2}`},
 		{"shard 2 leader", `{"leader":"b","version":2}`},
 		{"leader", `{"leader":"a","version":1}`},
+		{"erasure v1", `{"erasure v1":6,"version":1}`},
 		{"shard 1 snapshot", `{"snapshot":{"epoch":5,"key":"k","start":1,"end":2,"size":3,"feed":9,"kept":4},"version":2}`},
 	} {
 		_, err := log.Append([]byte(record[0]), []byte(record[1]))
@@ -316,6 +324,7 @@ func TestTheControlLogHasAStoredForm(t *testing.T) {
 	}
 	state, err := feed.NewControl(log).Read(t.Context())
 	require.NoError(t, err)
+	require.EqualValues(t, 6, state.Erasure)
 	require.Equal(t, "3 a  b 0 9", fmt.Sprint(state.ShardCount(), " ", state.Leader, " ", state.Of(1).Leader, " ", state.Of(2).Leader, " ", state.Snapshot.Feed, state.Of(1).Snapshot.Feed))
 }
 

@@ -6,6 +6,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/internal/data/archive"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
@@ -60,6 +61,23 @@ func (m *Mirror) Erase(ctx context.Context, ty *runner.EntityType, key string) (
 		if _, err := m.askEngine(ctx, txn.Request{Kind: txn.Erase, Key: archive.DigestOf(ty.Name + "/" + key).RequestID()}); err != nil {
 			return err
 		}
+		if !m.isAlone() {
+			if err := m.o.Control.NoteErasure(ctx); err != nil {
+				return err
+			}
+		}
 		return m.CatchUp(ctx)
 	})
+}
+
+// watchErasures calls Options.Erased after each erasure, until ctx ends. It is for a gateway
+// without replicas, which does not see the erasures in the feed.
+func (m *Mirror) watchErasures(ctx context.Context) {
+	for known := m.o.Control.Last().Erasure; ctx.Err() == nil; feed.Sleep(ctx, feed.Lease) {
+		state, err := m.o.Control.Get(ctx)
+		if err == nil && state.Erasure != known {
+			known = state.Erasure
+			m.o.Erased()
+		}
+	}
 }

@@ -33,7 +33,7 @@ func (m *Mirror) Register(r prometheus.Registerer) {
 		return
 	}
 	for shard := range m.o.Shards {
-		flag(Labeled(r, shard, m.o.Shards), "sfc_mirror_shard_up", "1 if the shard has a live replica without a gap, on any gateway, and 0 if not.", func() bool {
+		flags{Labeled(r, shard, m.o.Shards)}.gauge("sfc_mirror_shard_up", "1 if the shard has a live replica without a gap, on any gateway, and 0 if not. Only a mirror with several shards has this metric.", func() bool {
 			if s := m.own(shard); s != nil && s.status().Problem == nil {
 				return true
 			}
@@ -42,8 +42,10 @@ func (m *Mirror) Register(r prometheus.Registerer) {
 	}
 }
 
-// flag registers a gauge that is 1 or 0.
-func flag(r prometheus.Registerer, name, help string, isSet func() bool) {
+// flags registers gauges that are 1 or 0.
+type flags struct{ prometheus.Registerer }
+
+func (r flags) gauge(name, help string, isSet func() bool) {
 	promauto.With(r).NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 {
 		if isSet() {
 			return 1
@@ -53,8 +55,8 @@ func flag(r prometheus.Registerer, name, help string, isSet func() bool) {
 }
 
 func (s *shard) register(r prometheus.Registerer) {
-	flag(r, "sfc_mirror_up", "1 if the mirror follows the feed and has no gap, and 0 if not.", func() bool { return s.status().Problem == nil })
-	flag(r, "sfc_processes_leader", "1 if this gateway is the leader, which schedules the processes, and 0 if not.", s.isLeader)
+	flags{r}.gauge("sfc_mirror_up", "1 if the mirror follows the feed and has no gap, and 0 if not.", func() bool { return s.status().Problem == nil })
+	flags{r}.gauge("sfc_processes_leader", "1 if this gateway is the leader, which schedules the processes, and 0 if not.", s.isLeader)
 	with := promauto.With(r)
 	with.NewGaugeFunc(prometheus.GaugeOpts{Name: "sfc_mirror_lag", Help: "Records in the feed that the mirror has not read yet."}, func() float64 {
 		return float64(s.status().Lag)

@@ -89,7 +89,7 @@ type Options struct {
 	Lossy bool
 	// Ask sends a request to the engine, and returns its answer.
 	Ask func(context.Context, txn.Request) (txn.Answer, *sfc.Error)
-	// Erased, unless nil, is called when a replica has stored a part of an erasure. It must not block.
+	// Erased, unless nil, is called when this gateway has learned of an erasure. It must not block.
 	Erased    func()
 	Archivers map[int]*archiver.Archiver // by shard; may be nil
 	Log       *slog.Logger
@@ -135,6 +135,9 @@ func (m *Mirror) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	for i, s := range m.shards {
 		running.Go(func() { errs[i] = s.run(ctx) })
+	}
+	if len(m.shards) == 0 && m.o.Erased != nil {
+		m.watchErasures(ctx)
 	}
 	<-ctx.Done()
 	m.stopAsking()
