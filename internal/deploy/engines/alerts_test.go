@@ -71,11 +71,13 @@ func replaced(minute int, leadership string) series {
 	})
 }
 
-var alertCases = []struct {
+type alertCase struct {
 	name    string
 	servers []series
 	fire    string // the alerts that fire at some time
-}{
+}
+
+var alertCases = []alertCase{
 	{"single", []series{single}, ""},
 	{"pair", []series{leader, standby.with(series{"sfc_replica_standbys": "0x30"})}, ""},
 	{"trio", trio(nil), ""},
@@ -108,12 +110,33 @@ var alertCases = []struct {
 	{"disk fills", trio(series{free: "9000000000-100000000x30"}), "DiskFills"},
 }
 
+const shardUp, replicaUp = `sfc_mirror_shard_up,shard="1"`, `sfc_mirror_up,shard="1"`
+
+var (
+	asking    = series{"sfc_engine_up": "1x30", `sfc_mirror_shard_up,shard="0"`: "1x30", shardUp: "1x30"}
+	mirroring = asking.with(series{replicaUp: "1x30"})
+)
+
+var clusterAlertCases = []alertCase{
+	{"healthy", []series{asking, mirroring}, ""},
+	{"one gateway is cut off", []series{asking.with(series{"sfc_engine_up": "0x30", shardUp: "0x30"}), mirroring}, ""},
+	{"takeover", []series{asking.with(series{shardUp: "1x5 0 1x25"})}, ""},
+	{"engine down", []series{asking.with(series{"sfc_engine_up": "0x30"})}, "EngineDown"},
+	{"no replica", []series{asking.with(series{shardUp: "1x5 0x25"})}, "MirrorShardDown"},
+	{"one replica has a gap", []series{mirroring, mirroring.with(series{replicaUp: "0x30"})}, "MirrorDown"},
+}
+
 func TestAlerts(t *testing.T) {
 	sample.With(t, sample.Engines)
+	testAlerts(t, Alerts(alertJob), alertCases)
+	testAlerts(t, ClusterAlerts(alertJob), clusterAlertCases)
+}
+
+func testAlerts(t *testing.T, rules string, cases []alertCase) {
 	type object = map[string]any
 	var tests []object
 	fired := map[string]bool{}
-	for _, c := range alertCases {
+	for _, c := range cases {
 		input, want := []object{{"series": `up{job="other"}`, "values": "0x30"}}, []object{}
 		for i, server := range c.servers {
 			for metric, values := range server {
@@ -128,12 +151,12 @@ func TestAlerts(t *testing.T) {
 			{"expr": `max by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))`, "eval_time": "30m", "exp_samples": want},
 		}})
 	}
-	assert.Len(t, fired, strings.Count(alerts, "- alert:"), "each alert needs a case")
+	assert.Len(t, fired, strings.Count(rules, "- alert:"), "each alert needs a case")
 	text, err := yaml.Marshal(object{"rule_files": []string{"alerts.yaml"}, "tests": tests})
 	require.NoError(t, err)
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "tests.yaml"), text, 0o600))
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "alerts.yaml"), []byte(Alerts(alertJob)), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "alerts.yaml"), []byte(rules), 0o600))
 	for _, args := range []string{"check rules --lint-fatal alerts.yaml", "test rules tests.yaml"} {
 		cmd := exec.CommandContext(t.Context(), "promtool", strings.Fields(args)...)
 		cmd.Dir = dir

@@ -59,6 +59,21 @@ func TestCompose(t *testing.T) {
 		p.kill("server-1")
 		p.await("http://127.0.0.1:8485/v1/Order/o1", "mail of o1")
 	})
+	for _, target := range []string{"statefun", "beam"} {
+		t.Run(target+"-shards", func(t *testing.T) {
+			p := newProject(t, target, java, "--mirror-shards=3")
+			for shard := range 3 {
+				s := p.Services["mirror-"+strconv.Itoa(shard)]
+				s.Environment = append(s.Environment, "SFC_LISTEN=0.0.0.0:"+strconv.Itoa(8485+shard))
+			}
+			n := p.serve()
+			p.order(n, "o1")
+			p.await("http://127.0.0.1:8487/v1/Order", "mail of o1")
+			require.FileExists(t, n.backup())
+			require.Len(t, p.awaitFiles("*/mirror-?/shard-?-of-3"), 3)
+			require.Empty(t, p.matches("*/shard-?-of-3"), "the main server stores no shard")
+		})
+	}
 	t.Run("recovery", func(t *testing.T) { recoverProject(newProject(t, "statefun", java)) })
 }
 
@@ -148,9 +163,14 @@ func (p *project) await(url, pattern string) (match []string) {
 // awaitFiles waits until files in the volumes match a pattern, and returns them.
 func (p *project) awaitFiles(pattern string) (names []string) {
 	p.eventually(func(t *assert.CollectT) {
-		names, _ = filepath.Glob(filepath.Join(p.dir, pattern))
+		names = p.matches(pattern)
 		require.NotEmpty(t, names, pattern)
 	})
+	return names
+}
+
+func (p *project) matches(pattern string) []string {
+	names, _ := filepath.Glob(filepath.Join(p.dir, pattern)) // The patterns are valid.
 	return names
 }
 
