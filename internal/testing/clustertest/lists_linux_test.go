@@ -77,6 +77,11 @@ var allKinds = []string{"generated", "write", "read", "state", "query"}
 
 func startLists(t *testing.T, nodes []*node, kinds []string) *listLoad {
 	nodes[0].call("MakeLists", lists)
+	return useLists(t, nodes, kinds)
+}
+
+// useLists is like startLists, for lists that exist.
+func useLists(t *testing.T, nodes []*node, kinds []string) *listLoad {
 	l := &listLoad{t: t, begin: time.Now(), writes: map[*node]time.Duration{}}
 	ctx, cancel := context.WithCancel(t.Context())
 	var clients sync.WaitGroup

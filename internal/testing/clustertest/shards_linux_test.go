@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -31,7 +32,8 @@ func (b builder) postsSource() string {
 	dir := b.editedSource("pay", withLists("")...)
 	posts, err := txtar.ParseFile("../../../conformance/cases/processes/posts.txtar")
 	require.NoError(b.t, err)
-	source := strings.Replace(string(posts.Files[0].Data), "package posts", "package pay", 1)
+	const query = `sfc.Select[Post](ctx, "Coins > 0", nil)` // Earlier releases lack it.
+	source := strings.NewReplacer("package posts", "package pay", query, "[]error{}").Replace(string(posts.Files[0].Data))
 	source += "\nfunc (t *Till) Close() { sfc.Delete(t) }\n"
 	require.NoError(b.t, os.WriteFile(filepath.Join(dir, "posts.go"), []byte(source), 0o600))
 	b.requireSFC(dir)
@@ -45,8 +47,8 @@ type postLoad struct {
 	stop         func()
 }
 
+// startPosts starts the load. The posts must exist.
 func startPosts(t *testing.T, gateways ...*node) *postLoad {
-	gateways[0].call("Open")
 	l, seed := &postLoad{t: t}, sample.Seed(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var clients sync.WaitGroup
@@ -114,7 +116,18 @@ type mixedLoad struct {
 }
 
 func startMixed(t *testing.T, interval time.Duration, gateways ...*node) mixedLoad {
-	return mixedLoad{openShop(t, interval, gateways...), startLists(t, gateways, []string{"write", "query"}), startPosts(t, gateways...)}
+	s := openShop(t, interval, gateways...)
+	s.send("open", "Open")
+	var senders sync.WaitGroup
+	for first := range 50 { // One request for all lists would take minutes on two workers.
+		senders.Go(func() {
+			for i := first; i < lists; i += 50 {
+				s.send(fmt.Sprint("list-", i), "NewList", strconv.Itoa(i))
+			}
+		})
+	}
+	senders.Wait()
+	return mixedLoad{s, useLists(t, gateways, []string{"write", "query"}), startPosts(t, gateways...)}
 }
 
 func (l mixedLoad) advances(after string) {
@@ -163,6 +176,7 @@ func TestShardFaults(t *testing.T) {
 	b := newBuilder(t)
 	for _, target := range []string{"statefun", "beam"} {
 		t.Run(target, func(t *testing.T) {
+			b.t = t
 			exe, d := b.compile(target, b.postsSource(), "."), newCluster(t, target, 3)
 			start, functions := d.onCluster(), sample.Address(t)
 			if target == "statefun" {
@@ -211,6 +225,7 @@ func TestShardOfARelease(t *testing.T) {
 	release := today.released("971087c0")
 	for _, target := range []string{"statefun", "beam"} {
 		t.Run(target, func(t *testing.T) {
+			release.t, today.t = t, t
 			old, exe := release.compile(target, release.postsSource(), "."), today.compile(target, today.postsSource(), ".")
 			d := newCluster(t, target, 3)
 			start, functions := d.onCluster(), sample.Address(t)

@@ -234,9 +234,9 @@ func (s *shard) evaluate(ctx context.Context, c *call) (value any, err error) {
 		return nil, declined{err}
 	}
 	if c.isCommand {
-		return c.handler.answer(ctx, c.site, args)
+		return c.answer(ctx, c.site, args)
 	}
-	value, err = c.handler.answer(c.pin.In(ctx), c.site, args)
+	value, err = c.answer(c.pin.In(ctx), c.site, args)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if fault := s.faultOf(c); fault != nil { // The gap may have begun before the barrier.

@@ -301,7 +301,7 @@ func (s *shard) apply(r *replica, b kafka.Batch) error {
 
 // commit stores the effects so far. If the shard has none, the records are read again after a restart.
 func (u *update) commit() {
-	if len(u.Writes)+len(u.Records)+len(u.Update.Processes)+len(u.Erased) > 0 {
+	if len(u.Writes)+len(u.Records)+len(u.Processes)+len(u.Erased) > 0 {
 		u.err = u.store()
 	}
 	for _, p := range u.changed {
@@ -490,7 +490,7 @@ func (u *update) writeProcess(p *txn.Part, newID uint64, offset int64) {
 	if w.Process != nil {
 		w.Process.ID = 0 // a loaded process has the one from its backup
 	}
-	u.revisions[p.Key], u.Update.Processes = txn.Revision(w.Process), append(u.Update.Processes, w)
+	u.revisions[p.Key], u.Processes = txn.Revision(w.Process), append(u.Processes, w)
 	u.compare(p, before, offset)
 }
 
@@ -541,7 +541,7 @@ func (u *update) store() error {
 	for _, w := range u.Writes {
 		u.Changed(u.m.types[w.Type.Name], w.Key)
 	}
-	for _, w := range u.Update.Processes {
+	for _, w := range u.Processes {
 		u.attempts.update(w.ID, w.Process)
 		if r.fault() == nil {
 			u.waiters.Stored(cmp.Or(w.Process, w.Ended))
