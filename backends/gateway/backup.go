@@ -58,6 +58,9 @@ func (h *Handler) backup(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/x-tar")
 		w.Header().Set(api.HeaderSize, strconv.FormatInt(list.Size(), 10))
 		if err := write(w); err != nil {
+			if server, ok := r.Context().Value(http.ServerContextKey).(*http.Server); ok && server.ErrorLog != nil {
+				server.ErrorLog.Printf("a backup has broken off: %v", err)
+			}
 			panic(http.ErrAbortHandler) // breaks the connection: the client must notice the incomplete stream
 		}
 	}

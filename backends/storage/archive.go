@@ -32,10 +32,10 @@ func RestoreArchive(ctx context.Context, plan *archive.Plan, dir string, work *p
 	work.Total(plan.Size())
 	fill := func(db *database.DB) (err error) {
 		if len(plan.Shards) == 0 {
-			r.Point, err = replay(ctx, plan, db, work)
-		}
-		if err != nil {
-			return err
+			if r.Point, err = replay(ctx, plan, db, work); err != nil {
+				return err
+			}
+			r.Doubts = plan.Doubts(r.Point)
 		}
 		work.Note("checking")
 		found, err := contentsOf(db)
@@ -44,7 +44,7 @@ func RestoreArchive(ctx context.Context, plan *archive.Plan, dir string, work *p
 		}
 		r.Program, r.Version = found.Program, found.Version
 		undone, faults, err := plan.Undone(ctx, r.Point)
-		r.Doubts = slices.Concat(r.Doubts, plan.Doubts(r.Point), faults)
+		r.Doubts = append(r.Doubts, faults...)
 		if err == nil && len(undone) > 0 {
 			r.Undone, err = findErased(db, undone)
 			r.Unnamed = undone.Others(r.Undone, r.Time)
@@ -64,7 +64,7 @@ func RestoreArchive(ctx context.Context, plan *archive.Plan, dir string, work *p
 }
 
 // replayShards restores the shards of a mirror, if there are any, and joins them in the folder dir.
-// r gets the last commit of the first shard, which has seen all erasures, and the doubts of the others.
+// r gets the last commit of the first shard, which has seen all erasures, and the doubts of all.
 func replayShards(ctx context.Context, plans []*archive.Plan, dir string, work *progress.Work, r *archive.Restored) error {
 	for shard, plan := range slices.Backward(plans) {
 		err := database.With(filepath.Join(dir, backup.ShardName(shard, len(plans))), database.Options{Blocks: 8 << 20}, func(db *database.DB) (err error) {
@@ -75,9 +75,7 @@ func replayShards(ctx context.Context, plans []*archive.Plan, dir string, work *
 			return fmt.Errorf("shard %d: %w", shard, err)
 		}
 		for _, doubt := range plan.Doubts(r.Point) {
-			if shard > 0 {
-				r.Doubts = append(r.Doubts, fmt.Errorf("shard %d: %w", shard, doubt))
-			}
+			r.Doubts = append(r.Doubts, fmt.Errorf("shard %d: %w", shard, doubt))
 		}
 	}
 	work.Note("joining the shards")

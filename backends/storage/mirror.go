@@ -40,8 +40,8 @@ func (m mirrorDB) Counts() (lastProcess, trimmed uint64, err error) {
 	return lastProcess, trimmed, err
 }
 
-func (m mirrorDB) Select(ctx context.Context, selections []execution.Selection) (position uint64, parts []query.Partial, err error) {
-	position, err = m.e.searchEach(ctx, selections, func(p *query.Picker, stopped error) error {
+func (m mirrorDB) Select(ctx context.Context, selections []execution.Selection, work query.Work) (position uint64, parts []query.Partial, err error) {
+	position, err = m.e.searchEach(ctx, selections, work, func(p *query.Picker, stopped error) error {
 		part, err := p.Partial(ctx, stopped)
 		parts = append(parts, part)
 		return err

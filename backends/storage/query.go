@@ -26,7 +26,7 @@ import (
 func (e *Engine) Query(ctx context.Context, selections ...execution.Selection) (*execution.Snapshot, error) {
 	cut := &execution.Snapshot{}
 	var err error
-	cut.Position, err = e.searchEach(ctx, selections, func(p *query.Picker, stopped error) error {
+	cut.Position, err = e.searchEach(ctx, selections, query.Work{}, func(p *query.Picker, stopped error) error {
 		if stopped != nil {
 			return stopped
 		}
@@ -45,7 +45,7 @@ func (e *Engine) Query(ctx context.Context, selections ...execution.Selection) (
 type searched func(p *query.Picker, stopped error) error
 
 // searchEach runs the selections on one snapshot, and returns its position.
-func (e *Engine) searchEach(ctx context.Context, selections []execution.Selection, done searched) (position uint64, err error) {
+func (e *Engine) searchEach(ctx context.Context, selections []execution.Selection, work query.Work, done searched) (position uint64, err error) {
 	err = e.view(ctx, func(s *view) error {
 		select {
 		case e.querying <- struct{}{}:
@@ -54,7 +54,6 @@ func (e *Engine) searchEach(ctx context.Context, selections []execution.Selectio
 			return ctx.Err()
 		}
 		position = s.position
-		var work query.Work
 		for _, sel := range selections {
 			if err := s.search(ctx, sel, &work, done); err != nil {
 				return err

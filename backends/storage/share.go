@@ -1,7 +1,7 @@
 // This file divides the data of a mirror among shards, and joins shards. It needs no generated code.
 //
 // Each shard has its own positions, and its own numbers for the versions of the program. So the
-// histories are appended to each other, without their common order, and a new folder takes the
+// histories are merged by their times, which is nearly their common order, and a new folder takes the
 // programs of the first share. Indexes are left out: the engine builds them at its start.
 
 package storage
@@ -10,6 +10,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -46,7 +47,8 @@ func JoinShards(dir string) error {
 	}
 	// The newest version reads the states of all others.
 	slices.SortStableFunc(folders, func(a, b string) int { return cmp.Compare(versions[b], versions[a]) })
-	for _, folder := range folders {
+	for i, folder := range folders {
+		all.IsLast = i == len(folders)-1
 		if err := database.Read(folder, func(db pebble.Reader) error { return copyShare(db, dir, all) }); err != nil {
 			return err
 		}
@@ -70,7 +72,7 @@ type copier struct {
 	// The next two fields have the newest program of each database.
 	source, target *stored
 	numbers        map[int]int         // of programs in the target, by those in the source
-	last           uint64              // position in the target
+	last           uint64              // position in the target, once its history is merged
 	had            [len(maxima)]uint64 // before the share
 }
 
@@ -83,8 +85,50 @@ func copyShare(from pebble.Reader, dir string, share mirrordb.Share) error {
 				return errors.Join(err, c.batch.Close())
 			}
 		}
-		return errors.Join(to.Commit(c.batch, pebble.Sync), c.batch.Close())
+		err := errors.Join(to.Commit(c.batch, pebble.Sync), c.batch.Close())
+		if err != nil || !share.IsLast {
+			return err
+		}
+		return mergeHistories(to, share.Trimmed)
 	})
+}
+
+// Until the last share, the entries of the history and the expiries of ended processes wait under
+// keys that are ordered by time. The oldest ones must get the first positions, which expire first.
+const (
+	prefixWaiting = 'j'
+
+	waitingEntry  = 0
+	waitingExpiry = 1
+)
+
+// waitingKey returns such a key. n is the number of an entry, or the id of a process.
+func waitingKey(unixNano int64, kind byte, n uint64) []byte {
+	return slices.Concat([]byte{prefixWaiting}, number(uint64(max(unixNano, 0))), []byte{kind}, number(n))
+}
+
+// mergeHistories gives the waiting entries and expiries the positions after last.
+func mergeHistories(db *database.DB, last uint64) error {
+	c := &copier{from: db, to: db, batch: db.NewBatch()}
+	err := c.each([]byte{prefixWaiting}, func(key, value []byte) error {
+		kind, n := key[9], binary.BigEndian.Uint64(key[10:])
+		if kind == waitingExpiry {
+			return c.set(expiryKey(last, n), value)
+		}
+		last++
+		entry, err := decodeEntry(last, value)
+		if err != nil {
+			return err
+		}
+		return errors.Join(c.set(historyKey(last), value), c.set(requestKey(entry.ID), number(last)))
+	})
+	if err == nil {
+		err = c.batch.DeleteRange([]byte{prefixWaiting}, []byte{prefixWaiting + 1}, nil)
+	}
+	if err == nil {
+		err = db.Commit(c.batch, pebble.Sync)
+	}
+	return errors.Join(err, c.batch.Close())
 }
 
 // each calls f for the keys of the source that begin with prefix, and commits the batch when it is full.
@@ -175,7 +219,7 @@ func (c *copier) ownerOf(key []byte) (ty, own string) {
 	return ty, own
 }
 
-// history appends the entries of the share, and copies the ids whose entries are deleted.
+// history adds the entries of the share, and copies the ids whose entries are deleted.
 func (c *copier) history() error {
 	first, err := getNumber(c.from, keyFirst)
 	if err != nil {
@@ -207,17 +251,28 @@ func (c *copier) history() error {
 			entry.Program = c.target.Number
 		}
 		c.last++
-		return errors.Join(c.set(historyKey(c.last), entry.append(nil)), c.set(requestKey(entry.ID), number(c.last)))
+		return c.set(waitingKey(entry.Time.UnixNano(), waitingEntry, c.last), entry.append(nil))
 	})
 }
 
-// process decodes a process of the source, and returns it as the target must store it.
+// process decodes a process of the source, and returns it as the target must store it. It returns
+// nil if the share lacks the process.
 func (c *copier) process(id uint64, text []byte) (*process.Process, error) {
 	p, err := decodeProcess(id, text)
-	if err == nil {
-		p.Program = cmp.Or(c.numbers[p.Program], p.Program)
+	if err != nil || !c.HasProcess(p) {
+		return nil, err
 	}
-	return p, err
+	for _, key := range [][]byte{processKey(id), endedKey(id)} {
+		other, err := get(c.to, key)
+		if err != nil {
+			return nil, err
+		}
+		if other != nil {
+			return nil, fmt.Errorf("two shards have a process with the id %d, so they are not of one backup", id)
+		}
+	}
+	p.Program = cmp.Or(c.numbers[p.Program], p.Program)
+	return p, nil
 }
 
 func (c *copier) liveProcesses() error {
@@ -227,41 +282,41 @@ func (c *copier) liveProcesses() error {
 			return err
 		}
 		p, err := c.process(id, text)
-		if err != nil || !c.HasProcess(p) {
+		if p == nil {
 			return err
 		}
 		return (&group{processes: []processChange{{after: p}}}).fillProcesses(c.batch)
 	})
 }
 
-// endedProcesses must follow history. Each process keeps its distance from the newest request.
 func (c *copier) endedProcesses() error {
-	last, err := getNumber(c.from, keyLast)
-	if err != nil {
-		return err
-	}
 	return c.each([]byte{prefixExpiry}, func(key, value []byte) error {
 		if len(key) != len(expiryKey(0, 0)) || len(value) < 8 {
 			return fmt.Errorf("the key %x of an ended process is damaged", key)
 		}
-		position, id := binary.BigEndian.Uint64(key[1:]), binary.BigEndian.Uint64(key[9:])
-		g := &group{last: c.last - min(last-position, c.last)}
+		id, ended, request := binary.BigEndian.Uint64(key[9:]), int64(binary.BigEndian.Uint64(value)), string(value[8:])
 		text, err := get(c.from, endedKey(id))
 		if err != nil {
 			return err
 		}
-		if text != nil {
-			p, err := c.process(id, text)
-			if err != nil || !c.HasProcess(p) {
-				return err
-			}
-			return g.fillTrack(c.batch, processChange{ended: p})
-		}
-		request := string(value[8:]) // The process is erased, and only its request id stays.
-		if request == "" || !c.Has("", track.Address(request)) {
+		isErased := text == nil // Then only its request id stays.
+		if isErased && (request == "" || !c.Has("", track.Address(request))) {
 			return nil
 		}
-		return errors.Join(c.set(expiryKey(g.last, id), value), c.set(calledKey(request), number(id)))
+		if !isErased {
+			p, err := c.process(id, text)
+			if p == nil {
+				return err
+			}
+			text, err := json.Marshal(p)
+			if err := errors.Join(err, c.set(endedKey(id), text)); err != nil {
+				return err
+			}
+		}
+		if request != "" {
+			err = c.set(calledKey(request), number(id))
+		}
+		return errors.Join(err, c.set(waitingKey(ended, waitingExpiry, id), value))
 	})
 }
 

@@ -37,18 +37,23 @@ func archiveCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return withArchive(c, func(shards []*archive.Catalog) error {
+			return withArchive(c, func(shards []archive.Shard) error {
 				if err := acceptFindings(c, shards, accepted); err != nil {
 					return err
 				}
 				var faults []error
-				for shard, catalog := range shards {
-					if len(shards) > 1 {
-						fmt.Fprintf(c.App.Writer, "%sshard %d\n", strings.Repeat("\n", min(shard, 1)), shard)
+				for i, shard := range shards {
+					name := "without shards"
+					if shard.Of > 1 {
+						name = fmt.Sprintf("shard %d of %d", shard.Number, shard.Of)
 					}
-					err := describeArchive(c, catalog, len(accepted) > 0)
-					if err != nil && len(shards) > 1 {
-						err = fmt.Errorf("shard %d: %w", shard, err)
+					isNamed := len(shards) > 1 || shard.Of > 1
+					if isNamed {
+						fmt.Fprintf(c.App.Writer, "%s%s:\n", strings.Repeat("\n", min(i, 1)), name)
+					}
+					err := describeArchive(c, shard.Catalog, len(accepted) > 0)
+					if err != nil && isNamed {
+						err = fmt.Errorf("%s: %w", name, err)
 					}
 					faults = append(faults, err)
 				}
@@ -88,17 +93,22 @@ func findingsToAccept(c *cli.Context) (ids []archive.ID, _ error) {
 }
 
 // acceptFindings accepts findings, unless the archive lacks one of them.
-func acceptFindings(c *cli.Context, shards []*archive.Catalog, ids []archive.ID) error {
+func acceptFindings(c *cli.Context, shards []archive.Shard, ids []archive.ID) error {
 	var findings []archive.Finding
-	var homes []*archive.Catalog // by finding
+	var homes []archive.Shard // by finding
 	for _, id := range ids {
-		hasIt := func(x *archive.Catalog) bool { return x.Has(archive.Raised, id) }
-		home := shards[max(0, slices.IndexFunc(shards, hasIt))]
-		f, err := home.Finding(c.Context, id)
-		if err != nil {
-			return err
+		lacksIt := func(x archive.Shard) bool { return !x.Has(archive.Raised, id) }
+		raisers := slices.DeleteFunc(slices.Clone(shards), lacksIt)
+		if len(raisers) == 0 {
+			raisers = shards[:1] // for the error
 		}
-		findings, homes = append(findings, f), append(homes, home)
+		for _, home := range raisers {
+			f, err := home.Finding(c.Context, id)
+			if err != nil {
+				return err
+			}
+			findings, homes = append(findings, f), append(homes, home)
+		}
 	}
 	for i, f := range findings {
 		if err := homes[i].Add(c.Context, archive.Accepted, f); err != nil {
@@ -204,7 +214,7 @@ func restoreArchive(c *cli.Context, dir string) (err error) {
 			timelines = append(timelines, id)
 		}
 	}
-	return withArchive(c, func(shards []*archive.Catalog) error {
+	return withArchive(c, func(shards []archive.Shard) error {
 		plan, err := archive.PlanShards(c.Context, shards, at, timelines...)
 		if err != nil {
 			return err
@@ -248,7 +258,7 @@ func reportRestore(to io.Writer, r archive.Restored) {
 }
 
 // withArchive calls f with the archive in the argument of a command: with that of each shard, if it has several.
-func withArchive(c *cli.Context, f func(shards []*archive.Catalog) error) error {
+func withArchive(c *cli.Context, f func(shards []archive.Shard) error) error {
 	location := c.Args().First()
 	store, err := archive.Open(location)
 	if errors.Is(err, archive.ErrNoS3) {

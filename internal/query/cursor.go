@@ -8,6 +8,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"slices"
+	"time"
 
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
@@ -140,6 +141,9 @@ func cursorText(value ref.Val) (json.RawMessage, error) {
 	if d, ok := value.(decimal); ok {
 		value = types.String(d.scientific())
 	}
+	if t, ok := value.(types.Timestamp); ok && (t.Year() < 0 || t.Year() > 9999) { // RFC 3339 lacks these years.
+		return json.Marshal([2]int64{t.Unix(), int64(t.Nanosecond())})
+	}
 	return json.Marshal(native(value))
 }
 
@@ -148,6 +152,11 @@ func (p *Picker) cursorValue(text json.RawMessage) ref.Val {
 	kind := p.reader.kind(p.order)
 	if string(text) == "null" && slices.ContainsFunc(p.order, p.reader.isNullable) {
 		return types.NullValue
+	}
+	var unix []int64
+	_ = json.Unmarshal(text, &unix) // Other values leave it empty.
+	if kind == jsonvalue.Time && len(unix) == 2 {
+		return types.Timestamp{Time: time.Unix(unix[0], unix[1]).UTC()}
 	}
 	form := &jsonvalue.Form{} // JSON tells the type of all values but floats and times
 	if kind == jsonvalue.Float || kind == jsonvalue.Time {

@@ -20,14 +20,31 @@ import (
 // A Partial is the result of a selection in one of the stores. Its JSON loses nothing.
 type Partial struct {
 	Entities []execution.Entity `json:"entities,omitempty"`
-	Values   []json.RawMessage  `json:"values,omitempty"` // by which Entities are ordered, as in a cursor
-	Next     string             `json:"next,omitempty"`
+	Values   []json.RawMessage  `json:"values,omitempty"`  // by which Entities are ordered, as in a cursor
+	Next     string             `json:"next,omitempty"`    // the key at which the page has ended, if more entities may follow
+	IsShare  bool               `json:"isShare,omitempty"` // a page of keys has only ended because of [Work.Stores]
 	Groups   []partialGroup     `json:"groups,omitempty"`
 	SumKind  jsonvalue.FormKind `json:"sumKind,omitempty"`
 
 	// Err has ended the selection at the entity with the key At. The other fields have what precedes.
 	Err *sfc.Error `json:"error,omitempty"`
 	At  string     `json:"at,omitempty"`
+	// AtValue is that entity's value, like Values. It is nil unless Entities has all that precede it in the order.
+	AtValue json.RawMessage `json:"atValue,omitempty"`
+}
+
+// ErrShort is the error of [Merge] if a store has more than its share of a page. The stores must
+// then be asked again, without [Work.Stores].
+var ErrShort = errors.New("a store has more than its share of the page")
+
+// shareOf returns how many of n entities one of some stores has at most, in all but about one of a
+// thousand cases.
+func shareOf(n, stores int) int {
+	if stores <= 1 {
+		return n
+	}
+	mean := float64(n) / float64(stores)
+	return min(n, int(mean+3*math.Sqrt(mean))+3)
 }
 
 // A partialGroup is a group whose sum is not shown yet. The sum of one store may overflow although
@@ -46,20 +63,57 @@ type partialGroup struct {
 // Partial is like [Picker.Result] for one of several stores. stopped is the error with which the
 // store has stopped passing entities, or nil.
 func (p *Picker) Partial(ctx context.Context, stopped error) (Partial, error) {
-	if fail, ok := errors.AsType[*sfc.Error](stopped); ok && fail.Code == "InvalidArgument" {
+	fail, _ := errors.AsType[*sfc.Error](stopped)
+	if p.InOrder && isOfEntity(fail) {
+		if value, err := p.at(p.order, goView); err == nil {
+			return p.partialPage(ctx, fail, ranked{value: value, key: p.last})
+		}
+	}
+	switch {
+	case fail != nil && fail.Code == "InvalidArgument":
 		return Partial{Entities: p.found.Entities, Err: fail, At: p.last}, nil
-	}
-	if stopped != nil {
+	case stopped != nil:
 		return Partial{}, stopped
-	}
-	if p.isSum() {
+	case p.isSum():
 		return p.partialGroups(), nil
+	case p.order != nil:
+		return p.partialPage(ctx, nil, ranked{})
 	}
-	found, err := p.Result(ctx)
-	part := Partial{Entities: found.Entities, Next: found.Next}
-	for _, x := range p.page {
-		value, failed := cursorText(x.value)
-		part.Values, err = append(part.Values, value), errors.Join(err, failed)
+	return Partial{Entities: p.found.Entities, Next: p.found.Next, IsShare: p.isShare && p.found.Next != ""}, nil
+}
+
+// isOfEntity reports whether one entity can have caused an error.
+func isOfEntity(fail *sfc.Error) bool {
+	return fail != nil && (fail.Code == "InvalidArgument" || fail.Code == "Unavailable")
+}
+
+// partialPage returns an ordered page up to its first failure. fail, unless it is nil, has occurred at
+// the place at. Another store may fill the merged page before that place.
+func (p *Picker) partialPage(ctx context.Context, fail *sfc.Error, at ranked) (part Partial, err error) {
+	for i := range p.page {
+		x := &p.page[i]
+		if fail != nil && p.comparePlaces(*x, at) >= 0 {
+			break
+		}
+		err := p.show(ctx, x)
+		if unshown, _ := errors.AsType[*sfc.Error](err); isOfEntity(unshown) {
+			fail, at = unshown, *x
+			break
+		}
+		if err != nil {
+			return part, err
+		}
+		value, err := cursorText(x.value)
+		if err != nil {
+			return part, err
+		}
+		part.Entities, part.Values = append(part.Entities, execution.Entity{Key: x.key, State: x.text}), append(part.Values, value)
+	}
+	if fail != nil {
+		part.Err, part.At = fail, at.key
+		part.AtValue, err = cursorText(at.value)
+	} else if p.more {
+		part.Next = p.page[len(p.page)-1].key
 	}
 	return part, err
 }
@@ -93,7 +147,7 @@ func Merge(ctx context.Context, program *runner.Program, sel execution.Selection
 	}
 	var failed *Partial
 	for i, part := range parts {
-		if part.Err != nil && (failed == nil || p.compareKeys(part.At, failed.At) < 0) {
+		if part.Err != nil && part.AtValue == nil && (failed == nil || p.compareKeys(part.At, failed.At) < 0) {
 			failed = &parts[i]
 		}
 	}
@@ -126,10 +180,11 @@ func (p *Picker) compareKeys(a, b string) int { return execution.CompareKeys(p.t
 func (p *Picker) mergeByKeys(parts []Partial, failed *Partial) error {
 	var all []execution.Entity
 	var end string
+	isShort := false
 	for _, part := range parts {
 		all = append(all, part.Entities...)
 		if part.Next != "" && (end == "" || p.compareKeys(part.Next, end) < 0) {
-			end = part.Next
+			end, isShort = part.Next, part.IsShare
 		}
 	}
 	slices.SortFunc(all, func(a, b execution.Entity) int { return p.compareKeys(a.Key, b.Key) })
@@ -151,6 +206,9 @@ func (p *Picker) mergeByKeys(parts []Partial, failed *Partial) error {
 	if failed != nil && (end == "" || p.compareKeys(failed.At, end) < 0) {
 		return failed.Err
 	}
+	if isShort {
+		return ErrShort
+	}
 	p.found.Next = end
 	return nil
 }
@@ -158,24 +216,45 @@ func (p *Picker) mergeByKeys(parts []Partial, failed *Partial) error {
 // errOtherVersion is for results of stores that have another version of the program than the picker.
 var errOtherVersion = execution.Errorf("Unavailable", "the field has another type in the version of the program that has answered: ask again after the upgrade")
 
+// mergeByOrder merges ordered pages. As in mergeByKeys, the result is only complete up to the first
+// place at which a store has ended.
 func (p *Picker) mergeByOrder(parts []Partial) error {
-	hasMore := false
+	var end *ranked
+	var why error // the error for a merged page that is not full at end
 	for _, part := range parts {
-		hasMore = hasMore || part.Next != ""
 		for i, x := range part.Entities {
-			value := p.cursorValue(part.Values[i])
-			if value == nil {
-				return errOtherVersion
-			}
-			p.work.bytes += len(x.State)
-			p.page = append(p.page, ranked{value: value, key: x.Key, text: x.State})
+			p.page = append(p.page, ranked{value: p.cursorValue(part.Values[i]), key: x.Key, text: x.State})
+		}
+		last, reason := ranked{key: part.At}, ErrShort
+		switch {
+		case part.Err != nil:
+			last.value, reason = p.cursorValue(part.AtValue), part.Err
+		case part.Next != "":
+			last = p.page[len(p.page)-1]
+		default:
+			continue
+		}
+		if last.value == nil {
+			return errOtherVersion
+		}
+		if end == nil || p.comparePlaces(last, *end) < 0 {
+			end, why = &last, reason
 		}
 	}
+	if slices.ContainsFunc(p.page, func(x ranked) bool { return x.value == nil }) {
+		return errOtherVersion
+	}
+	p.page = slices.DeleteFunc(p.page, func(x ranked) bool { return end != nil && p.comparePlaces(x, *end) > 0 })
 	slices.SortFunc(p.page, p.comparePlaces)
-	for p.more = hasMore; p.Limit > 0 && len(p.page) > p.Limit; p.more = true {
-		last := len(p.page) - 1
-		p.work.bytes -= len(p.page[last].text)
-		p.page = p.page[:last]
+	isFull := p.Limit > 0 && len(p.page) >= p.Limit
+	if end != nil && !isFull {
+		return why
+	}
+	if isFull {
+		p.page, p.more = p.page[:p.Limit], end != nil || len(p.page) > p.Limit
+	}
+	for _, x := range p.page {
+		p.work.bytes += len(x.text)
 	}
 	return nil
 }
@@ -216,5 +295,8 @@ func (p *Picker) mergeGroup(x partialGroup) error {
 	if err := term.units.GobDecode(x.Units); err != nil {
 		return err
 	}
-	return g.exact.add(term)
+	if err := g.exact.add(term); err != nil {
+		return execution.Errorf("LimitExceeded", "sum: %v", err)
+	}
+	return nil
 }

@@ -34,6 +34,10 @@ const maxExpressions = 16 * MaxLength
 
 // Work counts what the selections of one query have done so far.
 type Work struct {
+	// Stores, unless it is 0, is the number of stores among which a hash has divided the entities.
+	// Each page then ends when it probably has this store's share. See [ErrShort].
+	Stores int
+
 	length int // of the expressions, in bytes
 	args   int // the length of their arguments
 	looked int
@@ -69,6 +73,8 @@ type Picker struct {
 	root   object // the state of the entity that is examined
 	last   string // its key; empty before the first entity
 
+	isShare bool // the page may end earlier because of Work.Stores
+
 	order path
 	after *ranked // where the previous page has ended; nil for the first page
 	page  []ranked
@@ -96,6 +102,8 @@ func NewPicker(c *jsonvalue.Codec, ty *runner.EntityType, sel execution.Selectio
 		return nil, execution.Errorf("InvalidArgument", "the arguments of a query have more than %d bytes together", maxArgs)
 	}
 	p := &Picker{Selection: sel, codec: c, ty: ty, work: work, before: *work, groups: map[string]*group{}}
+	p.Limit = shareOf(sel.Limit, work.Stores)
+	p.isShare = p.Limit < sel.Limit
 	p.found = execution.Found{Type: sel.Type, Entities: []execution.Entity{}}
 	p.reader = reader{schema: schemaOf(ty), cache: map[cached]ref.Val{}}
 	p.root = object{reader: &p.reader, form: p.reader.form, byPointer: true}
@@ -182,9 +190,11 @@ func (p *Picker) Fields() (names []string) {
 // can continue. So Full must only be called if there is at least one more entity.
 func (p *Picker) Full() bool {
 	ends := len(p.found.Entities) == p.Limit || p.work.looked >= MaxLooked || p.work.cost >= MaxWork || p.work.bytes >= MaxFound
-	if !p.IsPageOfKeys() || p.last == "" || !ends {
+	endsShare := p.work.bytes >= shareOf(MaxFound>>18, p.work.Stores)<<18 // as for states of 256 KiB
+	if !p.IsPageOfKeys() || p.last == "" || !ends && !endsShare {
 		return false
 	}
+	p.isShare = !ends || p.isShare && len(p.found.Entities) == p.Limit
 	p.found.Next = p.last
 	return true
 }

@@ -45,6 +45,10 @@ type Settings struct {
 
 	// Only the target native has the next flags.
 	check, restoreIfEmpty, resumes bool
+
+	// [Settings.OfShard] sets the next fields.
+	whole  string // the location that has the folders of all shards
+	shards int
 }
 
 // StartFlags defines the flags that decide how a server without replication starts.
@@ -80,8 +84,8 @@ func (s *Settings) Flags(fs *flag.FlagSet) {
 
 // OfShard returns the settings for one of n shards of a mirror.
 func (s Settings) OfShard(shard, n int) Settings {
-	if s.Location != "" {
-		s.Location = archive.ShardLocation(s.Location, shard, n)
+	if s.Location != "" && n > 1 {
+		s.Location, s.whole, s.shards = archive.ShardLocation(s.Location, shard, n), s.Location, n
 	}
 	return s
 }
@@ -98,6 +102,12 @@ func (s Settings) Open(p *runner.Program, log *slog.Logger, metrics prometheus.R
 	a := &Archiver{
 		Store: store, Location: s.Location, Program: p, Retention: s.Retention, Spool: s.Spool << 20, Interval: time.Second,
 		Log: log.With("archive", s.Location), Unchecked: !s.check, RestoreIfEmpty: s.restoreIfEmpty, Resumes: s.resumes,
+	}
+	if s.shards > 1 {
+		a.shards = s.shards
+		if a.whole, err = archive.Open(s.whole); err != nil {
+			return nil, fmt.Errorf("--archive: %w", err)
+		}
 	}
 	if !archive.IsS3(s.Location) {
 		a.folder = s.Location
@@ -147,6 +157,10 @@ type Archiver struct {
 	Resumes        bool // the processes are not held after that restore
 
 	folder string // the location, unless it is in S3
+
+	// The next two fields are zero unless the archive is that of one of several shards.
+	whole  archive.Store // has the folders of all shards
+	shards int
 
 	closed atomic.Pointer[formerFolder] // the mirror's folder that was closed last
 

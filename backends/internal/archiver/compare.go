@@ -3,6 +3,7 @@
 package archiver
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -83,7 +84,13 @@ func (u *upload) list(shipped uint64, m memory, began time.Time) (l listing, err
 			"all is well. If the copy is for a test, stop it, and give it another archive", m.Copy)
 		l.found = append(l.found, archive.NewFinding(text, "copy", m.Copy))
 	}
-	return l, nil
+	other, err := archive.OtherLayout(u.ctx, cmp.Or(u.whole, u.Store), max(u.shards, 1))
+	if other != 0 {
+		text := fmt.Sprintf("the archive also has the history of a deployment with another number of shards (%d), "+
+			"so `sfc restore` needs --timeline. Give each deployment an archive of its own", other)
+		l.found = append(l.found, archive.NewFinding(text, "shards", other))
+	}
+	return l, err
 }
 
 // raise stores the new ones among some findings, and reports all open findings in the metric and

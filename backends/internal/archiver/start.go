@@ -25,6 +25,9 @@ func (a *Archiver) Begin(ctx context.Context) (*archive.Plan, error) {
 		return nil, nil
 	}
 	c, err := a.listForEmptyFolder(ctx)
+	if errors.Is(err, errShards) {
+		return nil, fmt.Errorf("it is empty, and the archive %q %w", a.Location, err)
+	}
 	if err != nil {
 		way := ""
 		if !a.RestoreIfEmpty {
@@ -43,6 +46,8 @@ func (a *Archiver) Begin(ctx context.Context) (*archive.Plan, error) {
 	return plan, nil
 }
 
+var errShards = errors.New("has the shards of a mirror: restore them with `sfc restore`, and give this server another archive")
+
 func (a *Archiver) listForEmptyFolder(ctx context.Context) (*archive.Catalog, error) {
 	if a.folder != "" && !a.RestoreIfEmpty {
 		_ = os.Mkdir(a.folder, 0o750) // Not its parent, which may be on a disk that is not mounted.
@@ -50,12 +55,12 @@ func (a *Archiver) listForEmptyFolder(ctx context.Context) (*archive.Catalog, er
 	store := a.patientStore()
 	limited, cancel := context.WithTimeout(ctx, patienceWhenEmpty)
 	defer cancel()
-	shards, err := archive.CountShards(limited, store)
+	shards, err := archive.OtherLayout(limited, store, 1)
 	if err != nil {
 		return nil, err
 	}
 	if shards > 0 {
-		return nil, fmt.Errorf("it is that of a mirror with %d shards: restore it with `sfc restore`, and give this server another archive", shards)
+		return nil, errShards
 	}
 	return archive.Load(ctx, store)
 }

@@ -5,6 +5,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -35,9 +36,15 @@ func (s *Server) announce(ctx context.Context, o MirrorOptions, hold bool) error
 		if state.Newest().Hash != o.Program.Hash {
 			patience = stalledFeed
 		}
-		if err := s.checkUpgrade(ctx, o, patience); errors.As(err, new(storage.UnfitError)) {
+		err := s.checkUpgrade(ctx, o, patience)
+		// A replica with this version exits if it cannot continue its processes, so silence is no consent.
+		needsVerdicts := state.ShardCount() > 1 && len(state.Programs()) > 0
+		switch {
+		case errors.As(err, new(storage.UnfitError)):
 			return err
-		} else if err != nil && patience > 0 {
+		case errors.Is(err, mirror.ErrNoVerdict) && needsVerdicts:
+			return fmt.Errorf("%w; to go on without the check, add --hold", err)
+		case err != nil && patience > 0:
 			o.Log.Warn("not all waiting processes can be checked before this version runs", "reason", err)
 		}
 	}

@@ -105,8 +105,9 @@ func (s *State) Epoch() int64 {
 type Snapshot struct {
 	Epoch    int64 `json:"epoch"`
 	Location       // empty if the only mirror is the original
-	Feed     int64 `json:"feed"` // offset of the first record in the feed that the copy needs
-	Kept     int64 `json:"kept"` // like Feed, for the previous copy too; earlier releases do not set it
+	Feed     int64 `json:"feed"`              // offset of the first record in the feed that the copy needs
+	Kept     int64 `json:"kept"`              // like Feed, for the previous copy too; earlier releases do not set it
+	Made     int64 `json:"made v1,omitempty"` // in seconds since 1970; earlier releases do not set it
 }
 
 // A Location says where a snapshot is in its log.

@@ -92,6 +92,7 @@ const (
 	Working ReplyKind = "working" // the result will follow; the reply may have its next chunk
 	Done    ReplyKind = "done"    // the reply has the last chunk, or the operation's error
 	Fault   ReplyKind = "fault"   // this replica cannot answer, but another one may
+	Stalled ReplyKind = "stalled" // the serial order has not reached the barrier; the error says why
 )
 
 const replyVersion = 1

@@ -25,7 +25,8 @@ type DB interface {
 	// Pin takes a snapshot, which the caller must release.
 	Pin() (Pin, error)
 	// Select is like the engine's method Query, for results that are merged with those of other shards.
-	Select(ctx context.Context, selections []execution.Selection) (position uint64, _ []query.Partial, _ error)
+	// work is new, and may limit the pages to a share.
+	Select(ctx context.Context, selections []execution.Selection, work query.Work) (position uint64, _ []query.Partial, _ error)
 	// CopyTo adds a share of the data to the data folder dir, and creates that folder if it is
 	// missing. The shares that one folder gets must not overlap.
 	CopyTo(dir string, share Share) error
@@ -49,4 +50,6 @@ type Share struct {
 	// Trimmed is the position after which the history of a new folder begins. It must not be 0 if a
 	// folder from which the new one gets a share has trimmed its history.
 	Trimmed uint64
+	// IsLast says that the folder gets no further share. The folder cannot be used before that.
+	IsLast bool
 }

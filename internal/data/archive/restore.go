@@ -25,6 +25,8 @@ type Plan struct {
 	commits  []piece
 	overlaps bool // several spans have its time
 	cut      *Cut // at which the plan of a shard ends, in place of the time; nil for other plans
+
+	shortened error // the warning if this shard ends the plans of the others early
 }
 
 // Restored is the outcome of a plan.
@@ -166,7 +168,10 @@ func (p *Plan) Doubts(reached Point) (doubts []error) {
 	}
 	const uploadInterval = time.Second
 	beyond := p.at.Sub(reached.Time)
-	if p.at != Latest && reached.Position >= t.last && beyond > uploadInterval {
+	if p.shortened != nil {
+		doubts = append(doubts, p.shortened)
+	}
+	if p.at != Latest && p.endsAt(reached) && beyond > uploadInterval {
 		doubts = append(doubts, fmt.Errorf("this history ends %v before %v: if its server was not idle or stopped then, requests are missing",
 			beyond.Round(time.Second), p.at))
 	}
@@ -189,6 +194,14 @@ func (p *Plan) Doubts(reached Point) (doubts []error) {
 		doubts = append(doubts, fmt.Errorf("a server has raised the finding %v: `sfc archive` shows it", id))
 	}
 	return doubts
+}
+
+// endsAt reports whether the plan's history has no later state than that after a commit.
+func (p *Plan) endsAt(reached Point) bool {
+	if p.cut == nil {
+		return reached.Position >= p.Timeline.last
+	}
+	return !slices.ContainsFunc(p.Timeline.history(), func(next piece) bool { return Cut(next.Offset) > p.cut.Passed() })
 }
 
 func (p *Plan) objects() []Object {

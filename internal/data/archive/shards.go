@@ -13,13 +13,14 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/stateful-entities/sfc/internal/data/backup"
 )
@@ -55,32 +56,87 @@ func ShardSource(cluster string, shard, n int) string {
 	return cluster + " " + backup.ShardName(shard, n)
 }
 
-// CountShards returns the number of shards that have their archives in a store, or 0.
-func CountShards(ctx context.Context, s Store) (int, error) {
-	names, err := s.Names(ctx, backup.ShardPrefix, "")
-	if err != nil {
-		return 0, err
+// OtherLayout returns the number of shards of a deployment that has archived to a store, and does not
+// have n shards. It returns 0 if there is none. An undivided archive counts as one shard.
+func OtherLayout(ctx context.Context, s Store, n int) (int, error) {
+	shards, err := listShards(ctx, s)
+	for _, shard := range shards {
+		if shard.Of != n {
+			return shard.Of, nil
+		}
 	}
-	return backup.CountShards(names)
+	return 0, err
 }
 
-// LoadShards lists the store at a location, and returns the catalog of each shard. An archive without
-// shards has one catalog. retrying is as for [Patient].
-func LoadShards(ctx context.Context, s Store, location string, retrying func(error)) ([]*Catalog, error) {
-	n, err := CountShards(ctx, Patient(s, retrying))
+// A Shard is the archive of one shard of a deployment, or an undivided archive.
+type Shard struct {
+	*Catalog
+	Number, Of int
+}
+
+// listShards returns the shards that have a folder in a store, in order and without catalogs.
+func listShards(ctx context.Context, s Store) (shards []Shard, _ error) {
+	names, err := s.Names(ctx, "", "")
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		number, n := backup.ParseShardName(name)
+		if _, err := ParseID(name); err == nil {
+			n = 1
+		}
+		if n > 0 {
+			shards = append(shards, Shard{Number: number, Of: n})
+		}
+	}
+	slices.SortFunc(shards, func(a, b Shard) int { return cmp.Or(a.Of-b.Of, a.Number-b.Number) })
+	return slices.Compact(shards), nil
+}
+
+// LoadShards lists the store at a location, and returns at least one shard. If the store has been
+// given to several deployments, it returns the shards of all. retrying is as for [Patient].
+func LoadShards(ctx context.Context, s Store, location string, retrying func(error)) ([]Shard, error) {
+	shards, err := listShards(ctx, Patient(s, retrying))
 	if err != nil {
 		return nil, fmt.Errorf("listing the objects: %w", err)
 	}
-	catalogs := make([]*Catalog, max(n, 1))
-	for shard := range catalogs {
-		if n > 1 {
-			if s, err = Open(ShardLocation(location, shard, n)); err != nil {
+	if len(shards) == 0 {
+		shards = []Shard{{Of: 1}}
+	}
+	for i, shard := range shards {
+		own := s
+		if shard.Of > 1 {
+			if own, err = Open(ShardLocation(location, shard.Number, shard.Of)); err != nil {
 				return nil, err
 			}
 		}
-		if catalogs[shard], err = Load(ctx, Patient(s, retrying)); err != nil {
+		if shards[i].Catalog, err = Load(ctx, Patient(own, retrying)); err != nil {
 			return nil, err
 		}
+	}
+	return shards, nil
+}
+
+// chooseLayout returns the catalogs of one deployment's shards. If there are deployments with different
+// numbers of shards, the timelines ids must choose one.
+func chooseLayout(shards []Shard, ids []ID) (catalogs []*Catalog, _ error) {
+	var counts []int
+	for _, shard := range shards {
+		isChosen := len(ids) == 0 || shard.byID[ids[0]] != nil
+		if isChosen && len(shard.Timelines) > 0 && !slices.Contains(counts, shard.Of) {
+			counts = append(counts, shard.Of)
+		}
+	}
+	if len(counts) > 1 {
+		return nil, fmt.Errorf("it has different histories, of deployments with %d and with %d shards: compare them with `sfc archive`, and choose one with --timeline", counts[0], counts[1])
+	}
+	n := append(counts, shards[0].Of)[0]
+	for number := range n {
+		i := slices.IndexFunc(shards, func(s Shard) bool { return s.Number == number && s.Of == n })
+		if i < 0 {
+			return nil, fmt.Errorf("it lacks the folder %q", backup.ShardName(number, n))
+		}
+		catalogs = append(catalogs, shards[i].Catalog)
 	}
 	return catalogs, nil
 }
@@ -94,9 +150,13 @@ func (t *Timeline) source() (cluster, shard string) {
 	return cluster, shard
 }
 
-// PlanShards returns the plan for the state at a time, given the catalog of each shard. A single
-// catalog is that of a whole archive. ids has the chosen timelines, at most one for each shard.
-func PlanShards(ctx context.Context, catalogs []*Catalog, at Time, ids ...ID) (*Plan, error) {
+// PlanShards returns the plan for the state at a time, given the result of [LoadShards]. ids has the
+// chosen timelines, at most one for each shard.
+func PlanShards(ctx context.Context, shards []Shard, at Time, ids ...ID) (*Plan, error) {
+	catalogs, err := chooseLayout(shards, ids)
+	if err != nil {
+		return nil, err
+	}
 	if len(catalogs) == 1 {
 		return planWhole(catalogs[0], at, ids)
 	}
@@ -105,27 +165,46 @@ func PlanShards(ctx context.Context, catalogs []*Catalog, at Time, ids ...ID) (*
 			return nil, fmt.Errorf("it has no commits of a timeline %v: `sfc archive` lists the timelines", id)
 		}
 	}
-	plans, cut := make([]*Plan, len(catalogs)), Cut(math.MaxUint64)
+	plans, reached := make([]*Plan, len(catalogs)), make([]Point, len(catalogs))
+	slowest := 0
 	for shard, c := range catalogs {
-		p, reached, err := c.planShard(ctx, at, ids)
-		if err != nil {
+		if plans[shard], reached[shard], err = c.planShard(ctx, at, ids); err != nil {
 			return nil, fmt.Errorf("shard %d: %w", shard, err)
 		}
-		plans[shard], cut = p, min(cut, reached&^1)
+		if reached[shard].Offset < reached[slowest].Offset {
+			slowest = shard
+		}
 		cluster, _ := plans[0].Timeline.source()
-		if its, name := p.Timeline.source(); its != cluster || name != backup.ShardName(shard, len(catalogs)) {
+		if its, name := plans[shard].Timeline.source(); its != cluster || name != backup.ShardName(shard, len(catalogs)) {
 			return nil, fmt.Errorf("the folder of shard %d has the archive of another shard or deployment: choose a timeline of each shard with --timeline", shard)
 		}
 	}
+	cut, behind := Cut(reached[slowest].Offset)&^1, time.Duration(0)
 	for shard, p := range plans {
-		var err error
+		behind = max(behind, p.timeAfter(cut, reached[shard]))
 		if plans[shard], err = p.until(cut); err != nil {
 			return nil, fmt.Errorf("shard %d: %w", shard, err)
 		}
 	}
+	if behind > usualCutDistance {
+		plans[slowest].shortened = fmt.Errorf("its archive lags behind those of the other shards, so the restore lacks the requests of their last %v", behind.Round(time.Second))
+	}
 	whole := *plans[0]
 	whole.Shards = plans
 	return &whole, nil
+}
+
+// usualCutDistance is more than the time between two barriers, while there are transactions.
+const usualCutDistance = 3 * time.Second
+
+// timeAfter returns how long the history of p goes on after a barrier, until the commit end.
+func (p *Plan) timeAfter(cut Cut, end Point) time.Duration {
+	for _, next := range p.Timeline.history() {
+		if Cut(next.Offset) > cut && Cut(end.Offset) > cut {
+			return end.Time.Sub(next.From)
+		}
+	}
+	return 0
 }
 
 func planWhole(c *Catalog, at Time, ids []ID) (*Plan, error) {
@@ -137,29 +216,29 @@ func planWhole(c *Catalog, at Time, ids []ID) (*Plan, error) {
 		return nil, err
 	}
 	if _, shard := p.Timeline.source(); shard != "" {
-		return nil, fmt.Errorf("it only has the %s of a mirror: restore the folder above it, which has all shards", shard)
+		return nil, fmt.Errorf("it is the folder %q of a larger archive: restore the folder above it, which has all shards", shard)
 	}
 	return p, nil
 }
 
-// planShard returns the plan of one shard for a time, and the cut that the shard had reached.
-func (c *Catalog) planShard(ctx context.Context, at Time, ids []ID) (*Plan, Cut, error) {
+// planShard returns the plan of one shard for a time, and the commit that the shard had reached.
+func (c *Catalog) planShard(ctx context.Context, at Time, ids []ID) (*Plan, Point, error) {
 	var chosen ID
 	if i := slices.IndexFunc(ids, func(id ID) bool { return c.byID[id] != nil }); i >= 0 {
 		chosen = ids[i]
 	}
 	p, err := c.Plan(at, chosen)
 	if err != nil {
-		return nil, 0, err
+		return nil, Point{}, err
 	}
 	end := *p
 	end.base.parts, end.commits = nil, p.commits[max(0, len(p.commits)-1):]
 	reached, err := end.Replay(ctx, func([]byte) error { return nil }, func(int64) {})
-	return p, Cut(reached.Offset), err
+	return p, reached, err
 }
 
 // errNoCut is the error for a shard whose archive cannot restore a barrier that the others have.
-var errNoCut = errors.New("its archive does not have the last second that the other shards have: `sfc archive` lists the times of each shard, so choose one that all have with --at")
+var errNoCut = errors.New("its archive has no state that fits those of the other shards at that time: `sfc archive` lists the times of each shard, so give --at a time that all have had for some seconds")
 
 // until returns a plan that ends at a barrier which p has passed. It prefers the history of p, but
 // the replica that has written p may have begun after the barrier.

@@ -5,6 +5,7 @@ package backup
 
 import (
 	"archive/tar"
+	"bufio"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -17,9 +18,6 @@ import (
 const shardsFormat = "sfc-backup/v3"
 
 const shardPattern = "shard-%d-of-%d"
-
-// ShardPrefix begins each result of [ShardName].
-const ShardPrefix = "shard-"
 
 // ShardName returns the name of the folder of one of n shards: on a server, in a backup and in an archive.
 func ShardName(shard, n int) string { return fmt.Sprintf(shardPattern, shard, n) }
@@ -43,7 +41,7 @@ func CountShards(names []string) (int, error) {
 			continue
 		}
 		if count != 0 && n != count {
-			return 0, fmt.Errorf("it has the folders of one mirror with %d shards and of another with %d: move those of one away", min(n, count), max(n, count))
+			return 0, fmt.Errorf("it has the folders of one mirror with %d shards and of another with %d", min(n, count), max(n, count))
 		}
 		count, has[shard] = n, true
 	}
@@ -99,7 +97,11 @@ type Joined struct {
 func Join(shards []io.Reader, version int, target string) (*Joined, error) {
 	j := &Joined{List: &List{Format: format, Version: version, Target: target}}
 	for shard, from := range shards {
-		t := unpack(from)
+		r := bufio.NewReader(from)
+		if _, err := r.Peek(1); err != nil { // readList would blame the backup.
+			return nil, fmt.Errorf("shard %d: %w", shard, err)
+		}
+		t := unpack(r)
 		l, err := readList(t)
 		if err != nil {
 			return nil, fmt.Errorf("shard %d: %w", shard, err)

@@ -123,6 +123,8 @@ var clusterAlertCases = []alertCase{
 	{"takeover", []series{asking.with(series{shardUp: "1x5 0 1x25"})}, ""},
 	{"engine down", []series{asking.with(series{"sfc_engine_up": "0x30"})}, "EngineDown"},
 	{"no replica", []series{asking.with(series{shardUp: "1x5 0x25"})}, "MirrorShardDown"},
+	{"archived", []series{asking, {`sfc_archive_lag_seconds,shard="0"`: "0x30", `sfc_archive_lag_seconds,shard="1"`: "0x30"}}, ""},
+	{"half archived", []series{asking, {`sfc_archive_lag_seconds,shard="0"`: "0x30"}}, "MirrorShardNotArchived"},
 	{"one replica has a gap", []series{mirroring, mirroring.with(series{replicaUp: "0x30"})}, "MirrorDown"},
 }
 

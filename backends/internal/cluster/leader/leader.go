@@ -7,6 +7,7 @@ package leader
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"sync"
 	"time"
 
@@ -54,6 +55,8 @@ type Leader struct {
 	o     Options
 	often rate.Sometimes // limits warnings
 
+	wakeName []byte // of the function of wakes, as JSON; nil if the program has none
+
 	// mu orders updates and the beginning of a term. So a term learns of each write once: from the folder, or from Apply.
 	mu      sync.Mutex
 	term    *term         // nil between terms
@@ -65,7 +68,11 @@ type Leader struct {
 func New(o Options) *Leader {
 	o.Outside.StoresAttempts, o.Outside.Limits = true, o.Limits
 	o.Turns = cmp.Or(o.Turns, option.Turns.Default)
-	return &Leader{o: o, often: rate.Sometimes{Interval: 10 * time.Second}, begun: make(chan struct{})}
+	l := &Leader{o: o, often: rate.Sometimes{Interval: 10 * time.Second}, begun: make(chan struct{})}
+	if fn := wakeFunc(o.Outside.Program); fn != nil {
+		l.wakeName, _ = json.Marshal(fn.Name) // It never fails for a string.
+	}
+	return l
 }
 
 // Serve runs a term on db, the database of r, until ctx ends or r fails its check. r must have caught up: an old copy would repeat calls

@@ -11,7 +11,9 @@
 package leader
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"maps"
 	"slices"
 	"sync"
@@ -39,6 +41,10 @@ type Peers struct {
 const (
 	maxOffers = 1024 // in one question
 	maxRounds = 16   // questions in flight
+
+	// slowRound is the time after which a question no longer counts towards maxRounds. A shard that
+	// lags must not hold up the offers to the others.
+	slowRound = time.Second
 
 	firstOfferPause   = 100 * time.Millisecond
 	longestOfferPause = 5 * time.Second
@@ -135,8 +141,10 @@ func (t *term) offerWakes() {
 		room <- struct{}{}
 		batch := t.awaitReady()
 		rounds.Go(func() {
+			free := sync.OnceFunc(func() { <-room })
+			defer free()
+			defer time.AfterFunc(slowRound, free).Stop()
 			t.offer(batch)
-			<-room
 		})
 	}
 }
@@ -230,14 +238,41 @@ func (l *Leader) Take(db *storage.Engine, offers []Offer) (tokens []string, err 
 	return tokens, nil
 }
 
+// Notice is a shortcut for a process of another shard that the feed has shown, given its JSON. If
+// that is a due wake for a listener in db, Notice takes it like an offer. So the listener usually
+// need not wait for the wake's leader, which may be down.
+func (l *Leader) Notice(db *storage.Engine, text []byte) {
+	var p process.Process
+	if json.Unmarshal(text, &p) != nil || p.Due.After(time.Now()) {
+		return
+	}
+	if token, isWake := tokenOf(l.o.Outside.Program, &p); isWake {
+		_, _ = l.Take(db, []Offer{{token, p.Due}}) // After a failure, the offer follows.
+	}
+}
+
+// MayBeWake reports whether [Leader.Notice] may have a use for a process. It does not decode the JSON.
+func (l *Leader) MayBeWake(text []byte) bool {
+	return l.wakeName != nil && bytes.Contains(text, l.wakeName)
+}
+
+// wakeFunc returns the function of a program's wakes, or nil.
+func wakeFunc(program *runner.Program) *runner.Func {
+	i := slices.IndexFunc(program.Funcs, func(fn *runner.Func) bool { return fn.Outside == runner.Wake })
+	if i < 0 {
+		return nil
+	}
+	return program.Funcs[i]
+}
+
 // take shows the scheduler a wake for an offer. That wake has no address, and its key is the token.
 func (t *term) take(o Offer) error {
 	program := t.o.Outside.Program
-	i := slices.IndexFunc(program.Funcs, func(fn *runner.Func) bool { return fn.Outside == runner.Wake })
-	if i < 0 { // A gateway with another version of the program must lead.
+	fn := wakeFunc(program)
+	if fn == nil { // A gateway with another version of the program must lead.
 		return nil
 	}
-	frame := program.Funcs[i].New()
+	frame := fn.New()
 	*frame.Args()[0].(*string) = o.Token
 	arguments, err := program.NewEncoder().Arguments(frame)
 	if err != nil {
@@ -245,7 +280,7 @@ func (t *term) take(o Offer) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.wakes.taken[o.Token] = &process.Process{Function: program.Funcs[i].Name, Key: o.Token, Arguments: arguments, Due: o.Due}
+	t.wakes.taken[o.Token] = &process.Process{Function: fn.Name, Key: o.Token, Arguments: arguments, Due: o.Due}
 	t.scheduler.Wake()
 	return nil
 }

@@ -112,10 +112,12 @@ func (s *sharded) listener(shard int, token string) string {
 	return s.start(shard, execution.Process{Goroutines: true, Untimed: true, Stack: []byte{0}, Tokens: []string{token}})
 }
 
-func (s *sharded) wake(shard int, token string) string {
+func (s *sharded) wake(shard int, token string) string { return s.wakeAt(shard, token, time.Now()) }
+
+func (s *sharded) wakeAt(shard int, token string, due time.Time) string {
 	arguments, err := gatewaytest.Program().NewEncoder().Arguments(&frame{fn: &runner.Func{Params: []string{"token"}}, owner: token})
 	require.NoError(s.t, err)
-	return s.start(shard, execution.Process{Function: "wake", Arguments: arguments, Due: time.Now()})
+	return s.start(shard, execution.Process{Function: "wake", Arguments: arguments, Due: due})
 }
 
 func TestAWakeWaitsForTheShardOfItsListener(t *testing.T) {
@@ -160,6 +162,152 @@ func TestWakesForADeadShardTakeNoTurns(t *testing.T) {
 		pass(time.Minute)
 		require.NotNil(t, x.of(stuck[0]))
 	}, x.option)
+}
+
+// lateListeners starts a wake and its listener for each pair of shards. The wakes are due a second
+// later, so only an offer can deliver them.
+func (s *sharded) lateListeners() (listeners []string) {
+	for from := range s.shards {
+		for to := range s.shards {
+			token := fmt.Sprint("token", from, to)
+			s.wakeAt(from, token, time.Now().Add(time.Second))
+			listeners = append(listeners, s.listener(to, token))
+		}
+	}
+	return listeners
+}
+
+func TestOffersReachTheLeaderPastAFollower(t *testing.T) {
+	x := &turns{woken: map[string][]string{}}
+	inBubble(t, func(t *testing.T) {
+		s := newSharded(t, 3)
+		s.options = append(s.options, x.option, func(o *mirror.Options) { o.Turns = 100 })
+		s.gateway(unchanged, 1)
+		pass(10 * time.Second)
+		s.gateway(unchanged, 0, 1, 2)
+		pass(10 * time.Second)
+		listeners := s.lateListeners()
+		pass(time.Minute)
+		for _, listener := range listeners {
+			require.Len(t, x.of(listener), 1)
+		}
+	})
+}
+
+func TestALaggingShardDelaysNoOffersToOthers(t *testing.T) {
+	x := &turns{woken: map[string][]string{}}
+	deployShards(t, func(t *testing.T, s *sharded) {
+		pass(10 * time.Second)
+		s.hold(2)
+		defer s.replicas[2].release()
+		for i := range 20 {
+			s.wake(0, fmt.Sprint("unheard", i))
+			pass(100 * time.Millisecond)
+		}
+		listener := s.listener(1, "token")
+		s.wakeAt(0, "token", time.Now().Add(time.Second))
+		pass(3 * time.Second)
+		require.NotNil(t, x.of(listener))
+	}, x.option)
+}
+
+func TestAWakeInADeadShardReachesItsListener(t *testing.T) {
+	x := &turns{woken: map[string][]string{}}
+	deployShards(t, func(t *testing.T, s *sharded) {
+		pass(10 * time.Second)
+		s.replicas[2].close()
+		listener, early := s.listener(1, "token"), s.listener(1, "later")
+		s.wake(2, "token")
+		s.wakeAt(2, "later", time.Now().Add(time.Hour))
+		pass(time.Second)
+		require.Equal(t, []string{"token"}, x.of(listener))
+		require.Nil(t, x.of(early))
+	}, x.option)
+}
+
+func TestARebuildWaitsForBuildersThatLag(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		a, b := s.account(0, 0), s.account(1, 0)
+		s.asker.rebuild(func(ctx context.Context, f func(string) error) error {
+			time.Sleep(10 * time.Second) // The leaders' heartbeats have stopped.
+			s.hold(1)
+			time.AfterFunc(time.Minute, s.replicas[1].release)
+			return s.keys(ctx, f)
+		})
+		require.Equal(t, "[100 100]", s.asker.asking(a, b)())
+	})
+}
+
+func TestARebuildPrefersTheReplicaWithTheHistory(t *testing.T) {
+	for _, shards := range []int{1, 3} {
+		inBubble(t, func(t *testing.T) {
+			s := newSharded(t, shards)
+			s.startAll()
+			for i := range 12 {
+				s.account(0, i)
+			}
+			pass(5 * time.Second)
+			want := contents(t, s.replicas[0].member)
+			s.feedLog.trim()
+			s.startReplica(0, t.TempDir())
+			pass(5 * time.Second)
+			s.hold(0)
+			time.AfterFunc(3*time.Second, s.replicas[0].release)
+			s.asker.rebuild(s.keys)
+			pass(10 * time.Second)
+			require.Len(t, contents(t, s.replicas[0].member), len(want))
+		})
+	}
+}
+
+func TestAnUpgradeNeedsAVerdictOfEachShard(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		check := func() error {
+			var o mirror.Options
+			s.gateway(func(given *mirror.Options) { given.Program.Hash, o = "newer", *given }).stop()
+			_, err := o.Control.Read(t.Context())
+			require.NoError(t, err)
+			return mirror.New(o).CheckUpgrade(t.Context(), 5*time.Second)
+		}
+		newer := func(o *mirror.Options) { o.Program.Hash = "newer" }
+		s.gateway(newer, 0, 1)
+		require.ErrorIs(t, check(), mirror.ErrNoVerdict)
+		s.gateway(newer, 2)
+		require.NoError(t, check())
+	})
+}
+
+func TestSubscribersLearnOfOtherShards(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		a := s.account(1, 0)
+		pass(5 * time.Second)
+		m := s.replicas[0]
+		changed, stop := m.Watch(m.Program().Types[0], a)
+		defer stop()
+		pass(5 * time.Second)
+		require.Empty(t, changed)
+		s.append(s.decide(s.write(a, 1))...)
+		pass(time.Second)
+		require.Len(t, changed, 1)
+	})
+}
+
+func TestACollectionSeesTheWritesOfOtherShards(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		s := newSharded(t, 3)
+		s.options = append(s.options, s.withSignals())
+		home := mirror.ShardOf("SfcSignal", held, s.shards)
+		// The feed has shown that a process has read, so it may have a handle that no snapshot has.
+		reader := s.start((home+1)%s.shards, execution.Process{Untimed: true, Stack: []byte{0}})
+		s.last++
+		read := txn.Part{Epoch: s.control.Epoch(), Tx: s.last, Of: 1, Key: reader}
+		s.append(read)
+		s.startAll()
+		pass(20 * time.Second)
+		s.append(s.decide(txn.Part{Key: "root"}, processPart(t, reader, 1, &execution.Process{Untimed: true, Stack: []byte(held)}))...)
+		pass(5 * time.Minute)
+		s.hasSignals(held)
+	})
 }
 
 func TestASignalThatAnotherShardHoldsIsKept(t *testing.T) {
@@ -331,7 +479,7 @@ func TestTheControlLogHasAStoredForm(t *testing.T) {
 func TestQuestionsHaveAStoredForm(t *testing.T) {
 	deployShards(t, func(t *testing.T, s *sharded) {
 		s.account(1, 0)
-		key := `questions v1 [{"asker":"x","number":7,"operation":"query","arguments":[{"type":"Account","count":true}],"shards":[1],"deadline":"2100-01-01T00:00:00Z"}]`
+		key := `questions v1 [{"asker":"x","number":7,"operation":"query","arguments":{"selections":[{"type":"Account","count":true}],"stores":3},"shards":[1],"deadline":"2100-01-01T00:00:00Z"}]`
 		_, err := s.feedLog.Append([]byte(key), nil)
 		require.NoError(t, err)
 		pass(time.Second)

@@ -30,6 +30,9 @@ const (
 // maxSkew is how far a gateway's clock may be ahead before it takes new questions for expired ones.
 const maxSkew = 30 * time.Second
 
+// isExpired reports whether another gateway no longer waits for the first reply to a question.
+func isExpired(x feed.Question) bool { return time.Since(x.Deadline) > maxSkew }
+
 // answers has the answers that a shard is working on.
 type answers struct {
 	running sync.WaitGroup
@@ -71,14 +74,14 @@ func (s *shard) accept(r *replica, x feed.Question, offset int64) *call {
 	}
 	// A replica may read a part of the feed twice, and a command must not run again. Askers repeat
 	// the questions that they still need.
-	isOld := offset < r.backlog || time.Since(x.Deadline) > maxSkew
+	isOld := offset < r.backlog || isExpired(x)
 	if isOld || s.m.deploying || !(audience{x.Shards, x.Replicas}).isFor(s) {
 		return nil
 	}
 	c := &call{Question: x, handler: handlers[x.Operation], site: site{shard: s}}
 	switch {
 	case c.handler == nil:
-		c.handler, c.refusal = &handler{isCommand: true}, execution.Errorf("Unavailable", "its replica does not know the operation %q: upgrade sfc there", x.Operation)
+		c.handler, c.refusal = &handler{isCommand: true}, execution.Errorf("Unavailable", "a replica does not know the operation %q: upgrade sfc there", x.Operation)
 	case x.Hash != "" && x.Hash != s.o.Program.Hash:
 		c.refusal = errOtherVersion
 	}
@@ -92,11 +95,12 @@ const barrierKey = " barrier"
 type barrier struct {
 	calls []*call
 	isCut bool
+	read  time.Time
 }
 
 // takeBarrier processes a record without a value.
 func (u *update) takeBarrier(record kafka.Record) {
-	r, b := u.r, barrier{isCut: feed.IsCut(record)}
+	r, b := u.r, barrier{isCut: feed.IsCut(record), read: time.Now()}
 	for _, x := range feed.QuestionsIn(record) {
 		c := u.accept(r, x, record.Offset)
 		switch {
@@ -116,7 +120,26 @@ func (u *update) takeBarrier(record kafka.Record) {
 		u.pass(record.Offset)
 		return
 	}
-	r.order.Add(&txn.Part{Key: barrierKey}, record.Offset)
+	u.tellStalled(b.calls, record.Offset)
+	r.order.Add(&txn.Part{Key: barrierKey, Value: record.Key}, record.Offset) // The questions count towards maxPending.
+}
+
+// tellStalled tells other gateways why their calls must wait, if an earlier barrier has waited for long.
+func (u *update) tellStalled(calls []*call, offset int64) {
+	r := u.r
+	if r.watched == 0 || r.barriers[r.watched].read.IsZero() {
+		r.watched = offset
+	}
+	if time.Since(r.barriers[r.watched].read) < silence/2 {
+		return
+	}
+	why := r.waitsFor(offset)
+	for _, c := range calls {
+		if c.own == nil && why != nil {
+			head := feed.Reply{Number: c.Number, Shard: u.number, Kind: feed.Stalled}
+			u.answers.running.Go(func() { u.reply(c, reply{Reply: head, err: errBehind(why)}) })
+		}
+	}
 }
 
 // pass must be called when the order has reached the barrier at an offset. It stores the transactions
@@ -136,16 +159,27 @@ func (u *update) pass(offset int64) {
 		u.cut(offset)
 	}
 	for _, c := range b.calls {
+		if c.isAbandoned() {
+			continue
+		}
 		c.r, c.offset, c.db, c.refusal = r, offset, r.db, fault
 		c.snapshot = feed.Snapshot{Epoch: r.Epoch, Feed: r.first()}
 		if c.own == nil && u.answers.foreign.Load() >= maxAnswers {
-			c.refusal = execution.Errorf("Unavailable", "its replica is answering %d other questions", maxAnswers)
+			c.refusal = execution.Errorf("Unavailable", "a replica is answering %d other questions", maxAnswers)
 		}
 		if c.refusal == nil {
 			c.pin, c.refusal = storage.ForMirror(r.db).Pin()
 		}
 		u.start(c)
 	}
+}
+
+// isAbandoned reports whether nobody waits for a call that has not begun. Its asker may have asked again.
+func (c *call) isAbandoned() bool {
+	if c.own != nil {
+		return c.own.ctx.Err() != nil
+	}
+	return isExpired(c.Question)
 }
 
 // start answers a call in the background.
@@ -161,8 +195,8 @@ func (s *shard) start(c *call) {
 	})
 }
 
-// errSilent says that a replica does not reply, because it is replaced. The asker will ask again.
-var errSilent = errors.New("the replica is being replaced")
+// errSilent says that a replica does not reply, as when it is being replaced. An asker that still waits asks again.
+var errSilent = errors.New("the replica does not reply")
 
 // A declined is the error of an operation that another replica may be able to carry out.
 type declined struct{ error }
@@ -227,6 +261,9 @@ func (s *shard) faultOf(c *call) error {
 
 // evaluate returns the result of a call.
 func (s *shard) evaluate(ctx context.Context, c *call) (value any, err error) {
+	if c.isAbandoned() { // It has waited for room.
+		return nil, errSilent
+	}
 	var args any
 	if c.own != nil {
 		args = c.own.args

@@ -60,6 +60,24 @@ func (s *shard) requestCut(context.Context) error {
 	return feed.AppendCut(s.o.Feed)
 }
 
+// cutAtStop lets the archives of all shards have the transactions that the replica has drained.
+func (s *shard) cutAtStop() {
+	s.mu.Lock()
+	r := s.copy
+	isDue := s.archiver != nil && s.o.Shards > 1 && r != nil && r.fault() == nil && !r.Cut.IsExact()
+	s.mu.Unlock()
+	if !isDue {
+		return
+	}
+	appended := make(chan error, 1)
+	go func() { appended <- feed.AppendCut(s.o.Feed) }() // It blocks while Kafka is down.
+	select {
+	case <-appended:
+		s.drain()
+	case <-time.After(drainTime):
+	}
+}
+
 // cut notes that the replica has reached the cut at an offset. The transactions before it must be
 // stored: the folder also commits by itself, and every commit from here on counts as being at the cut.
 func (u *update) cut(offset int64) {

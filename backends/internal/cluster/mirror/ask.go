@@ -3,6 +3,7 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -25,6 +26,12 @@ type handler struct {
 	// snapshot, and even if it has a gap.
 	isCommand bool
 	isHeavy   bool // the result may take much memory
+	// isForAll says that all replicas of a shard must learn of the question, although one reply suffices.
+	isForAll bool
+	// patience, unless it is 0, is how long a silent shard is awaited, even if it has no leader.
+	patience time.Duration
+	// isSecondBest, unless it is nil, reports whether another replica may have a better result.
+	isSecondBest func(result any) bool
 	// decides, unless it is nil, reports whether one shard's result makes those of the others
 	// unnecessary. An error then does so too.
 	decides func(result any) bool
@@ -33,12 +40,15 @@ type handler struct {
 	decodeArgs, decodeValue func([]byte) (any, error)
 }
 
+// timeout returns how long a silent shard is awaited at most.
+func (h *handler) timeout(m *Mirror) time.Duration { return cmp.Or(h.patience, m.o.Timeout) }
+
 // versions says which versions of the program the replies may come from.
 type versions int
 
 const (
 	anyVersions versions = iota
-	oneVersion           // all from the same
+	oneVersion           // all from the same, and preferably from that of the asker
 	ownVersion           // all from that of the asker
 )
 
@@ -136,8 +146,9 @@ type question struct {
 
 	mu      sync.Mutex
 	inbox   []reply
-	chunks  map[uint64][]byte // by feed.Reply.Attempt
-	arrived chan struct{}     // has a token after inbox has grown
+	chunks  map[uint64][]byte  // by feed.Reply.Attempt
+	done    map[resultKey]bool // the results that other gateways have sent
+	arrived chan struct{}      // has a token after inbox has grown
 }
 
 // A reply is a decoded [feed.Reply]. One without a kind says that the question has failed with err.
@@ -180,11 +191,11 @@ func (m *Mirror) ask(ctx context.Context, h *handler, to audience, args any) (_ 
 			to.shards = append(to.shards, shard)
 		}
 	}
-	q := &question{handler: h, audience: to, args: args, arrived: make(chan struct{}, 1)}
+	q := &question{handler: h, audience: to, args: args, chunks: map[uint64][]byte{}, done: map[resultKey]bool{}, arrived: make(chan struct{}, 1)}
 	var end func()
 	q.ctx, end = untilReturn(ctx)
 	defer end()
-	if m.isPrivate(to) {
+	if m.isPrivate(to) && (!h.isForAll || m.isAlone()) {
 		err = m.awaitOwn(ctx, q)
 	} else {
 		q.text, err = feed.Marshal(args)
@@ -294,8 +305,8 @@ func (m *Mirror) send(q *question) uint64 {
 	x := feed.Question{Asker: m.name, Number: a.last}
 	if q.isCommand {
 		for _, s := range m.shards {
-			if q.isFor(s) && m.own(s.number) == s {
-				go s.answer(s.ownCall(x, q))
+			if q.isFor(s) && m.own(s.number) == s && m.life.Err() == nil {
+				s.start(s.ownCall(x, q))
 			}
 		}
 		if q.text == nil {
@@ -303,7 +314,7 @@ func (m *Mirror) send(q *question) uint64 {
 		}
 	}
 	if q.text != nil {
-		x.Operation, x.Arguments, x.Shards, x.Replicas, x.Deadline = q.name, q.text, q.shards, q.replicas, time.Now().Add(m.o.Timeout)
+		x.Operation, x.Arguments, x.Shards, x.Replicas, x.Deadline = q.name, q.text, q.shards, q.replicas, time.Now().Add(q.timeout(m))
 	}
 	if q.text != nil && q.versions == ownVersion {
 		x.Hash = m.o.Program.Hash
@@ -428,7 +439,7 @@ func (m *Mirror) readReplies(log feed.Log, from int64) {
 // receive passes another gateway's reply to its question, and joins the chunks of a result.
 func (m *Mirror) receive(record feed.Reply) {
 	q := m.asker.find(record.Number)
-	if q == nil {
+	if q == nil || q.isDuplicate(record) {
 		return
 	}
 	if err := execution.Take(q.ctx, 2*len(record.Chunk)); err != nil { // for the text, and for its value
@@ -446,6 +457,25 @@ func (m *Mirror) receive(record feed.Reply) {
 	q.deliver(r)
 }
 
+// A resultKey is the same for the results that the replicas of a shard compute alike.
+type resultKey struct {
+	setKey
+	shard int
+}
+
+// isDuplicate reports whether another replica has already sent the result to which a reply belongs.
+func (q *question) isDuplicate(r feed.Reply) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	key := resultKey{setKey{r.Number, r.Epoch, r.Hash}, r.Shard}
+	if q.done[key] {
+		delete(q.chunks, r.Attempt)
+		return true
+	}
+	q.done[key] = r.Kind == feed.Done && !q.isCommand
+	return false
+}
+
 // join takes the chunk out of a reply, and returns all chunks of its result so far.
 func (q *question) join(r *feed.Reply) []byte {
 	q.mu.Lock()
@@ -454,9 +484,6 @@ func (q *question) join(r *feed.Reply) []byte {
 	r.Chunk = nil
 	delete(q.chunks, r.Attempt)
 	if r.Kind == feed.Working && len(text) > 0 {
-		if q.chunks == nil {
-			q.chunks = map[uint64][]byte{}
-		}
 		q.chunks[r.Attempt] = text
 	}
 	return text

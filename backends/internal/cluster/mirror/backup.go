@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/snapshot"
@@ -40,6 +41,12 @@ type copyTo struct {
 
 func (c copyTo) of(shard int) string { return filepath.Join(c.dir, strconv.Itoa(shard)) }
 
+// keepCopies is how long the copy for a backup at least stays in the log, unless the feed grows by
+// several times the size of the shard. A copy only becomes the shard's snapshot if the last snapshot
+// is that old. Each new snapshot deletes the older copies, which slow clients may still read, and the
+// feed that a stopped replica needs.
+const keepCopies = time.Hour
+
 var (
 	// The shards of one backup have one version, whose restore can read all of them.
 	offerCopyOp = define(handler{name: "offer a copy", versions: oneVersion}, nothing)
@@ -50,6 +57,10 @@ var (
 		}
 		at.working.Lock()
 		defer at.working.Unlock()
+		made := time.Unix(at.o.Control.Last().Of(at.number).Snapshot.Made, 0)
+		if time.Since(made).Abs() < keepCopies {
+			return snapshot.Write(ctx, at.o.Snapshots(at.number), at.dir, at.o.Program.ID, at.pin.Backup)
+		}
 		return at.publishCopy(ctx, at.snapshot, at.pin.Backup)
 	})
 )

@@ -117,7 +117,7 @@ func TestAShardWithoutAReplicaFailsQueries(t *testing.T) {
 		spare := s.startReplica(1, t.TempDir())
 		s.replicas[1].close()
 		s.replicas[2].close()
-		const want = "Unavailable: shard 2 of the mirror: it has no live replica: start a gateway with --mirror-shard=2"
+		const want = "Unavailable: shard 2 of the mirror: it has no live replica that follows the feed: start a gateway with --mirror-shard=2"
 		require.Equal(t, want, s.asker.asking(a)())
 		require.Equal(t, want, spare.asking(a)())
 		var lines []string
@@ -137,9 +137,59 @@ func TestAQueryMixesNoVersions(t *testing.T) {
 		upgraded := s.gateway(newer, 0)
 		require.Equal(t, "[100]", upgraded.asking(a)(), "all shards still have the old version")
 		s.replicas[0].close()
-		require.Contains(t, s.asker.asking(a)(), "shard 0 of the mirror: its replicas run another version of the program")
+		require.Contains(t, s.asker.asking(a)(), "shard 0 of the mirror: no replica that runs this version of the program has answered")
 		s.gateway(newer, 1, 2)
 		require.Equal(t, "[100]", s.asker.asking(a)())
+	})
+}
+
+func TestAQueryPrefersTheVersionOfItsGateway(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		older := func(o *mirror.Options) { o.Program.Hash, o.Program.Types = "older", o.Program.Types[:1] }
+		s.gateway(older, 0, 1, 2)
+		pass(10 * time.Second)
+		counters := api.Selection{Type: "Counter", Count: true}
+		s.hold(1)
+		time.AfterFunc(4*time.Second, s.replicas[1].release)
+		require.Contains(t, s.asker.textOf(counters), `"count":0`)
+
+		s.replicas[1].close()
+		require.Contains(t, s.asker.textOf(counters), "Unavailable: shard 1 of the mirror: no replica that runs this version")
+		accounts := api.Selection{Type: "Account", Count: true}
+		require.Contains(t, s.asker.textOf(accounts), `"count":0`)
+		_, err := s.asker.SelectFor(t.Context(), accounts)
+		require.ErrorContains(t, err, "Unavailable: shard 1 of the mirror: no replica that runs this version")
+	})
+}
+
+func TestEachGatewayNamesALostPart(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		a, b := s.account(0, 0), s.account(1, 0)
+		parts := s.transfer(a, b, 1)
+		s.append(parts[0])
+		for _, m := range []*member{s.asker, s.replicas[0].member, s.replicas[1].member} {
+			require.Contains(t, m.asking(a)(), "a transaction at Account/"+a+" lacks a part")
+			require.ErrorContains(t, m.Describe(t.Context(), func(string) {}), "lacks a part")
+		}
+		pass(10 * time.Minute)
+		replies := len(s.replyLog.records)
+		s.append(parts[1])
+		pass(5 * time.Second)
+		require.Len(t, s.replyLog.records, replies, "nobody waits for the earlier questions")
+		require.Equal(t, "[99 101]", s.asker.asking(a, b)())
+	})
+}
+
+func TestTheErrorNamesTheShardThatIsDownNow(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		a := s.account(0, 0)
+		pass(5 * time.Second)
+		s.replicas[1].close()
+		answer := s.asker.asking(a)
+		pass(500 * time.Millisecond)
+		s.replicas[0].close()
+		s.replicas[1] = s.startReplica(1, s.replicas[1].dir)
+		require.Contains(t, answer(), "shard 0 of the mirror")
 	})
 }
 
@@ -331,12 +381,17 @@ func TestPagesAndErrorsEqualThoseOfAWholeMirror(t *testing.T) {
 			s.append(s.decide(s.write(fmt.Sprint("a", i), i%7))...)
 			s.call("", "NewCounter", "", fmt.Sprintf("[%d]", i-20))
 		}
+		for i := range 30 {
+			s.append(s.decide(s.write(s.key("s", 1, i), 100+i))...)
+		}
 		for _, first := range []api.Selection{
 			{Type: "Account", Limit: 7},
 			{Type: "Counter", Limit: 3},
 			{Type: "Account", Limit: 5, Order: "Balance"},
 			{Type: "Account", Limit: 5, Order: "owner", Descending: true, KeysOnly: true},
 			{Type: "Account", Limit: 2, Where: "60 / (Balance - 5) != 0"}, // It fails on a later page.
+			{Type: "Account", Limit: 20, Where: "owner >= 's'"},           // One shard has more than its share.
+			{Type: "Account", Limit: 20, Order: "Balance", Descending: true},
 			{Type: "Account", Count: true, Where: "60 / Balance > 0"},
 			{Type: "Account", Where: "Balanc > 1"},
 			{Type: "Account", Order: "Balance", After: "?"},

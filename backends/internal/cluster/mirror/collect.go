@@ -38,7 +38,7 @@ func (s *shard) newCollector() *collect.Collector {
 	return c
 }
 
-var searchOp = define(handler{name: "search for signals", isHeavy: true}, func(ctx context.Context, at site, ids []string) (found []string, err error) {
+var searchOp = define(handler{name: "search for signals"}, func(ctx context.Context, at site, ids []string) (found []string, err error) {
 	if collect.SignalType(at.o.Program) == nil {
 		return nil, declined{errOtherVersion}
 	}

@@ -1,4 +1,4 @@
-// This file shows tests the first of a gateway's shards.
+// This file gives the tests access to the first shard of a gateway.
 
 package mirror
 
@@ -8,6 +8,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 var ShardOf = shardOf
@@ -23,6 +25,12 @@ func (m *Mirror) Status() (x struct {
 ) {
 	return m.first().status()
 }
+
+func (m *Mirror) SelectFor(ctx context.Context, x execution.Selection) (*execution.Snapshot, error) {
+	return m.selectFor(ctx, x)
+}
+
+func (m *Mirror) Program() *runner.Program { return m.o.Program }
 
 func (m *Mirror) IsLeader() bool                       { return m.first().isLeader() }
 func (m *Mirror) ProcessMetrics() prometheus.Collector { return m.first().metrics }

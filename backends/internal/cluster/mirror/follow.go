@@ -80,6 +80,7 @@ type replica struct {
 	checksums  map[string]int64 // of recently written states, by name; they save reads of db
 
 	barriers    map[int64]barrier // that are in the order, by their offsets
+	watched     int64             // offset of the barrier whose age shows that the order is stalled
 	isAsked     bool              // the last batch had a question for the shard
 	cutSeen     time.Time         // when the replica last read or appended a cut
 	lastProcess uint64            // see newID
@@ -223,7 +224,8 @@ const elsewhere = "another gateway is rebuilding it, or was interrupted"
 
 // setGap notes a gap, unless there is one.
 func (s *shard) setGap(r *replica, why string) {
-	if r.Gap == "" {
+	isRestored := why == elsewhere && s.o.Control.Last().Loading() // The snapshot is about to follow.
+	if r.Gap == "" && !isRestored {
 		s.log.Error("the mirror has a gap, so it answers no queries and schedules no processes: run `sfc cluster mirror`", "reason", why)
 	}
 	if r.Gap == "" || r.rebuilding {
@@ -246,9 +248,10 @@ type effects struct {
 	writes    map[string]int   // index in Writes, by name
 	revisions map[string]int64 // of the processes in Processes, by address
 
-	// The next two fields are of other shards.
+	// The next fields are of other shards.
 	changed []*txn.Part        // of entities with subscribers
 	awaited []*process.Process // for which callers may wait
+	wakes   [][]byte           // processes that may be wakes, as JSON
 }
 
 func (s *shard) newUpdate(r *replica) *update {
@@ -311,6 +314,9 @@ func (u *update) commit() {
 		if u.r.fault() == nil {
 			u.waiters.Stored(p)
 		}
+	}
+	for _, text := range u.wakes {
+		u.leader.Notice(u.r.db, text)
 	}
 	u.effects = effects{writes: map[string]int{}}
 }

@@ -21,11 +21,12 @@ func (s *shard) leaderOptions() leader.Options {
 		Outside: process.Outside{Program: s.o.Program, Packages: s.o.Outside, Log: s.log, Metrics: s.metrics, Failing: failing, Folder: s.folder()},
 		Limits:  s.o.Limits, Clock: s.o.Clock, Timeout: s.o.Timeout, Ask: s.o.Ask, History: s.o.History, Turns: s.o.Turns,
 		OtherVersion: s.election.Abstain, // another gateway may have the engine's version
-		Query:        s.m.Query, Peers: leader.Peers{Shards: s.others(), Offer: s.m.offer},
+		Query:        s.m.selectFor, Peers: leader.Peers{Shards: s.others(), Offer: s.m.offer},
 	}
 }
 
-var offerOp = define(handler{name: "wake"}, func(_ context.Context, at site, offers []leader.Offer) ([]string, error) {
+// A follower can tell whether a process listens, but only the leader gives that process a turn.
+var offerOp = define(handler{name: "wake", isForAll: true}, func(_ context.Context, at site, offers []leader.Offer) ([]string, error) {
 	return at.leader.Take(at.db, offers)
 })
 

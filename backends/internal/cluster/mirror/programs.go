@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"slices"
@@ -189,6 +190,9 @@ func (s *shard) checkFolder() error {
 	return db.Close()
 }
 
+// ErrNoVerdict is in the error of [Mirror.CheckUpgrade] if the replica of another gateway has not answered.
+var ErrNoVerdict = errors.New("no other gateway has checked the waiting processes for this version")
+
 // CheckUpgrade catches up with the feed, and returns a [storage.UnfitError] if the program could not continue the processes. It needs no engine: if
 // the feed stalls for the time patience, it checks what has arrived. For the shards of other gateways, it asks a replica that already runs
 // the program, unless patience is 0. The mirror must not be used in any other way.
@@ -205,7 +209,11 @@ func (m *Mirror) CheckUpgrade(ctx context.Context, patience time.Duration) error
 		}
 	}
 	if len(others) > 0 {
-		errs = append(errs, m.checkProcesses(ctx, others))
+		err := m.checkProcesses(ctx, others)
+		if err != nil && !errors.As(err, new(storage.UnfitError)) {
+			err = fmt.Errorf("%w: %w", ErrNoVerdict, err)
+		}
+		errs = append(errs, err)
 	}
 	if i := slices.IndexFunc(errs, func(err error) bool { return errors.As(err, new(storage.UnfitError)) }); i >= 0 {
 		return errs[i]

@@ -4,6 +4,7 @@ package mirror
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -21,6 +22,12 @@ type selection struct {
 	Strict bool   `json:"strict,omitempty"`
 }
 
+// selecting has the arguments of a query.
+type selecting struct {
+	Selections []selection `json:"selections"`
+	Stores     int         `json:"stores,omitempty"` // as in [query.Work]
+}
+
 // found is a shard's result of a query. It has Whole if there are no other shards, and otherwise the rest.
 type found struct {
 	Whole    *execution.Snapshot `json:"whole,omitempty"`
@@ -28,28 +35,56 @@ type found struct {
 	Parts    []query.Partial     `json:"parts,omitempty"`
 }
 
-// Each version shows states in its own form, and after its own migrations. So a query must not mix versions.
-var queryOp = define(handler{name: "query", versions: oneVersion, isHeavy: true}, func(ctx context.Context, at site, given []selection) (f found, err error) {
+// Each version shows states in its own form, and after its own migrations. So a query must not mix
+// versions, and that of a process needs the version that runs the process.
+var (
+	queryOp  = define(handler{name: "query", versions: oneVersion, isHeavy: true}, search)
+	selectOp = define(handler{name: "select", versions: ownVersion, isHeavy: true}, search)
+)
+
+func search(ctx context.Context, at site, given selecting) (f found, err error) {
 	var selections []execution.Selection
-	for _, x := range given {
+	for _, x := range given.Selections {
 		x.Selection.Args, x.Selection.Strict = api.Args(x.Args), x.Strict
 		selections = append(selections, x.Selection)
 	}
 	if at.o.Shards == 1 {
 		f.Whole, err = at.db.Query(ctx, selections...)
 	} else {
-		f.Position, f.Parts, err = storage.ForMirror(at.db).Select(ctx, selections)
+		f.Position, f.Parts, err = storage.ForMirror(at.db).Select(ctx, selections, query.Work{Stores: given.Stores})
 	}
 	return f, err
-})
+}
 
 // Query answers a query from all shards. Its position is the sum of theirs.
 func (m *Mirror) Query(ctx context.Context, selections ...execution.Selection) (*execution.Snapshot, error) {
-	var given []selection
-	for _, x := range selections {
-		given = append(given, selection{x, string(x.Args), x.Strict})
+	if m == nil {
+		return nil, ErrNoGateway
 	}
-	shards, err := queryOp.read(ctx, m, given)
+	return m.query(ctx, queryOp, selections)
+}
+
+// selectFor is like Query, for a process.
+func (m *Mirror) selectFor(ctx context.Context, selections ...execution.Selection) (*execution.Snapshot, error) {
+	return m.query(ctx, selectOp, selections)
+}
+
+// query asks each shard for its share of each page, and for whole pages only if that is not enough.
+func (m *Mirror) query(ctx context.Context, op operation[selecting, found], selections []execution.Selection) (*execution.Snapshot, error) {
+	cut, err := m.queryOnce(ctx, op, selections, m.o.Control.Last().ShardCount())
+	if errors.Is(err, query.ErrShort) {
+		return m.queryOnce(ctx, op, selections, 0)
+	}
+	return cut, err
+}
+
+// queryOnce asks the shards. stores is as in [query.Work].
+func (m *Mirror) queryOnce(ctx context.Context, op operation[selecting, found], selections []execution.Selection, stores int) (*execution.Snapshot, error) {
+	given := selecting{Stores: stores}
+	for _, x := range selections {
+		given.Selections = append(given.Selections, selection{x, string(x.Args), x.Strict})
+	}
+	shards, err := op.read(ctx, m, given)
 	if err != nil {
 		return nil, err
 	}
@@ -137,5 +172,8 @@ func (m *Mirror) Describe(ctx context.Context, say func(line string)) error {
 			say(fmt.Sprintf("shard %d of the mirror does not answer", shard))
 		}
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return m.CatchUp(ctx) // A lost part stalls the order, although no shard lags.
 }

@@ -38,10 +38,10 @@ type plan struct {
 
 // The commands of a rebuild, in their order.
 var (
-	volunteerOp = define(handler{name: "volunteer", isCommand: true}, volunteer)
-	beginOp     = define(handler{name: "begin a rebuild", isCommand: true}, beginBuild)
-	renewOp     = define(handler{name: "renew a rebuild", isCommand: true}, renewBuild)
-	finishOp    = define(handler{name: "finish a rebuild", isCommand: true}, finishBuild)
+	volunteerOp = define(handler{name: "volunteer", isCommand: true, patience: patience / 4, isSecondBest: func(mayLack any) bool { return mayLack.(bool) }}, mayLackHistory)
+	beginOp     = define(handler{name: "begin a rebuild", isCommand: true, patience: patience}, beginBuild)
+	renewOp     = define(handler{name: "renew a rebuild", isCommand: true, patience: patience}, renewBuild)
+	finishOp    = define(handler{name: "finish a rebuild", isCommand: true, patience: patience}, finishBuild)
 	abandonOp   = define(handler{name: "abandon a rebuild", isCommand: true}, func(_ context.Context, at site, p plan) (none, error) {
 		at.builder.abandon(p.Epoch)
 		return none{}, nil
@@ -92,7 +92,11 @@ func (m *Mirror) Rebuild(ctx context.Context, keys Keys, progress func(done int6
 
 // chooseBuilders returns a replica of each shard.
 func (m *Mirror) chooseBuilders(ctx context.Context) (audience, error) {
-	if m.o.Control.Epoch() == 0 && len(m.shards) < m.o.Shards { // Other gateways only read a feed with an epoch.
+	state, err := m.o.Control.Read(ctx)
+	if err != nil {
+		return audience{}, err
+	}
+	if state.Epoch() == 0 && len(m.shards) < m.o.Shards { // Other gateways only read a feed with an epoch.
 		if err := m.o.Control.SetEpoch(ctx, feed.NewEpoch()); err != nil {
 			return audience{}, err
 		}
@@ -101,15 +105,11 @@ func (m *Mirror) chooseBuilders(ctx context.Context) (audience, error) {
 	return repliers(volunteers), err
 }
 
-// volunteer lets a replica that may have lost its history reply after the others.
-func volunteer(ctx context.Context, at site, _ none) (none, error) {
+// mayLackHistory reports whether a replica may have lost the request ids that other replicas still have.
+func mayLackHistory(_ context.Context, at site, _ none) (bool, error) {
 	at.mu.Lock()
-	mayLackHistory := at.copy == nil || at.copy.local
-	at.mu.Unlock()
-	if mayLackHistory && at.o.Shards > 1 && !at.m.isAlone() {
-		feed.Sleep(ctx, silence/2)
-	}
-	return none{}, nil
+	defer at.mu.Unlock()
+	return at.copy == nil || at.copy.local, nil
 }
 
 // reportKeys makes the addresses that keys names report, and keeps the builders meanwhile.
@@ -121,7 +121,10 @@ func (m *Mirror) reportKeys(ctx context.Context, builders audience, p plan, keys
 	renewing.Go(func() {
 		for feed.Sleep(ctx, patience/4); ctx.Err() == nil; feed.Sleep(ctx, patience/4) {
 			// A builder that lags behind the reports is silent, but reads the renewals in time.
-			if _, err := renewOp.ask(ctx, m, builders, p); err != nil && coded(err).Code != "Unavailable" {
+			limited, stop := context.WithTimeout(ctx, patience/4)
+			_, err := renewOp.ask(limited, m, builders, p)
+			stop()
+			if err != nil && coded(err).Code != "Unavailable" {
 				cancel(err)
 			}
 		}
@@ -147,6 +150,8 @@ func (m *Mirror) reportKeys(ctx context.Context, builders audience, p plan, keys
 
 // A builder has the rebuild for which a replica is reserved, between its commands.
 type builder struct {
+	beginning sync.Mutex // locked by beginBuild, so that a later build finds the earlier one
+
 	mu    sync.Mutex
 	build *build // nil if there is none
 }
@@ -187,6 +192,8 @@ var errNoBuild = execution.Errorf("Conflict", "a replica has given the rebuild u
 
 // beginBuild reserves a shard for an epoch, and returns its count of processes.
 func beginBuild(ctx context.Context, at site, p plan) (uint64, error) {
+	at.builder.beginning.Lock()
+	defer at.builder.beginning.Unlock()
 	at.builder.abandon(anyEpoch)
 	b := &build{epoch: p.Epoch, release: at.reserve()}
 	err := ctx.Err()

@@ -28,9 +28,12 @@ type source struct {
 	dir       string // for temporary folders
 	talk      io.Writer
 
-	trimmed uint64          // number of requests that its histories no longer have
-	db      *storage.Engine // the shard that was extracted last, or nil
-	number  int             // of that shard
+	trimmed uint64 // number of requests that its histories no longer have
+	// lastProcess is the greatest count of processes. A shard only stores its count with changes of its own.
+	lastProcess uint64
+
+	db     *storage.Engine // the shard that was extracted last, or nil
+	number int             // of that shard
 }
 
 func (b *source) extracted() string { return filepath.Join(b.dir, "extracted") }
@@ -72,12 +75,12 @@ func (b *source) check(ctx context.Context) (all storage.Summary, _ error) {
 			return all, err
 		}
 		found, unsummed := db.Summary(ctx)
-		_, trimmed, uncounted := storage.ForMirror(db).Counts()
+		lastProcess, trimmed, uncounted := storage.ForMirror(db).Counts()
 		unfit := b.eachProcess(ctx, db, func(*process.Process, []byte) error { return nil })
 		if err := errors.Join(unsummed, uncounted, unfit); err != nil {
 			return all, err
 		}
-		b.trimmed += trimmed
+		b.trimmed, b.lastProcess = b.trimmed+trimmed, max(b.lastProcess, lastProcess)
 		all.Processes = all.Processes || found.Processes
 		if found.Clock.After(all.Clock) {
 			all.Clock = found.Clock
@@ -121,7 +124,9 @@ func (b *source) gather(shard int) (dir string, _ error) {
 		if err != nil {
 			return "", err
 		}
-		if err := storage.ForMirror(db).CopyTo(dir, b.share(from, shard)); err != nil {
+		share := b.share(from, shard)
+		share.IsLast = from+divisor >= b.shards
+		if err := storage.ForMirror(db).CopyTo(dir, share); err != nil {
 			return "", err
 		}
 	}

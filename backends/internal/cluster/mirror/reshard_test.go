@@ -110,6 +110,68 @@ func TestBackupsMoveBetweenNumbersOfShards(t *testing.T) {
 	})
 }
 
+func TestRestoredShardsCountProcessesTogether(t *testing.T) {
+	for _, shards := range []int{3, 6, 2, 1} {
+		t.Run(strconv.Itoa(shards), func(t *testing.T) {
+			deployShards(t, func(t *testing.T, s *sharded) {
+				remind := func(n int) {
+					for range n {
+						s.remind("ann", 3600)
+						pass(time.Second)
+					}
+				}
+				s.open("ann", 0)
+				remind(5)
+				file := s.asker.streamBackup()
+				s.stopAll()
+				s = restoreInto(t, shards, file)
+				remind(12)
+				require.Equal(t, upTo(17), s.asker.ids())
+				list, _, err := restoreNative(t, s.asker.streamBackup()).Processes(t.Context(), 0, 100, false)
+				require.NoError(t, err)
+				require.Len(t, list, 17)
+			})
+		})
+	}
+}
+
+func TestTheOldestRecordsOfAllShardsExpireFirst(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		s.open("ann", 0)
+		for i := range 90 {
+			s.call(fmt.Sprint("r", i), "Account.Deposit", "ann", "[1]")
+			pass(time.Second)
+		}
+		file := s.asker.streamBackup()
+		s.stopAll()
+		for _, file := range []string{file, restoreInto(t, 1, file).asker.streamBackup()} {
+			history, err := restoreNative(t, file).History(t.Context(), 2, 100)
+			require.NoError(t, err)
+			require.Len(t, history, 90)
+			for i, entry := range history {
+				require.Equal(t, fmt.Sprint("r", i), entry.ID)
+			}
+		}
+	})
+}
+
+func TestLaterBackupsLeaveEarlierCopiesAndTheFeed(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		s.fill()
+		oldest := func() string { return fmt.Sprint(s.snapshots(2).(*memoryLog).oldest() > 0, s.feedLog.oldest() > 0) }
+		for range 4 {
+			s.asker.streamBackup()
+			pass(time.Minute)
+		}
+		require.Equal(t, "false false", oldest())
+		for range 2 {
+			pass(time.Hour)
+			s.asker.streamBackup()
+		}
+		require.Equal(t, "true true", oldest())
+	})
+}
+
 func (s *sharded) stopAll() {
 	for _, r := range s.replicas {
 		r.close()
@@ -137,36 +199,109 @@ func TestStoredBackupOfShards(t *testing.T) {
 }
 
 // archivers returns the option with which each shard has its folder of the archive dir.
-func archivers(t *testing.T, dir string) func(*mirror.Options) {
+func archivers(t *testing.T, dir string) func(*mirror.Options) { return archiversOf(t, dir, 3) }
+
+func archiversOf(t *testing.T, dir string, shards int) func(*mirror.Options) {
 	return func(o *mirror.Options) {
 		o.Archivers = map[int]*archiver.Archiver{}
-		for shard := range 3 {
-			location := archive.ShardLocation(dir, shard, 3)
-			store, err := archive.Open(location)
-			require.NoError(t, errors.Join(err, os.MkdirAll(location, 0o700)))
-			o.Archivers[shard] = &archiver.Archiver{Store: store, Program: o.Program, Retention: time.Hour, Spool: 1 << 30, Interval: time.Second, Log: o.Log}
+		for shard := range shards {
+			settings := archiver.Settings{Location: dir, Retention: time.Hour, Spool: 1 << 10}.OfShard(shard, shards)
+			var err error
+			o.Archivers[shard], err = settings.Open(o.Program, o.Log, nil)
+			require.NoError(t, err)
 		}
 	}
 }
 
 // restoreArchive returns the data of an archive at a time.
-func restoreArchive(t *testing.T, location string, at archive.Time) (n native, _ error) {
-	store, err := archive.Open(location)
-	require.NoError(t, err)
-	shards, err := archive.LoadShards(t.Context(), store, location, func(error) {})
-	if err != nil {
-		return n, err
-	}
-	plan, err := archive.PlanShards(t.Context(), shards, at)
-	if err != nil {
-		return n, err
-	}
-	work, dir := progress.Start(io.Discard, "", nil), t.TempDir()
-	defer work.Stop()
-	if _, err := storage.RestoreArchive(t.Context(), plan, dir, work); err != nil {
+func restoreArchive(t *testing.T, location string, at archive.Time, ids ...archive.ID) (n native, _ error) {
+	dir := t.TempDir()
+	if _, err := restoreArchiveTo(t, dir, location, at, ids...); err != nil {
 		return n, err
 	}
 	return openNative(t, dir, storage.Options{Log: slog.New(slog.DiscardHandler)}), nil
+}
+
+func loadShards(t *testing.T, location string) []archive.Shard {
+	store, err := archive.Open(location)
+	require.NoError(t, err)
+	shards, err := archive.LoadShards(t.Context(), store, location, func(error) {})
+	require.NoError(t, err)
+	return shards
+}
+
+func restoreArchiveTo(t *testing.T, dir, location string, at archive.Time, ids ...archive.ID) (r archive.Restored, _ error) {
+	plan, err := archive.PlanShards(t.Context(), loadShards(t, location), at, ids...)
+	if err != nil {
+		return r, err
+	}
+	work := progress.Start(io.Discard, "", nil)
+	defer work.Stop()
+	return storage.RestoreArchive(t.Context(), plan, dir, work)
+}
+
+func TestAnOrderlyStopArchivesAllRequests(t *testing.T) {
+	dir := t.TempDir()
+	deployShards(t, func(t *testing.T, s *sharded) {
+		s.open("ann", 1)
+		pass(5 * time.Second)
+		s.deposit("ann", 1)
+		pass(300 * time.Millisecond)
+		s.deposit("ann", 100)
+		s.stopAll()
+		n, err := restoreArchive(t, dir, archive.Latest)
+		require.NoError(t, err)
+		require.Equal(t, "102", n.call("x", "Account.Balance", "ann", "[]"))
+	}, archivers(t, dir))
+}
+
+func TestARestoreWarnsOfAShardThatEndsEarly(t *testing.T) {
+	dir := t.TempDir()
+	deployShards(t, func(t *testing.T, s *sharded) {
+		s.fill()
+		doubts := func(at archive.Time) string {
+			r, err := restoreArchiveTo(t, t.TempDir(), dir, at)
+			require.NoError(t, err)
+			return fmt.Sprint(r.Doubts)
+		}
+		work := func() {
+			for i := range 200 {
+				s.deposit(fmt.Sprint("a", i%40), 1)
+				pass(100 * time.Millisecond)
+			}
+		}
+		pass(time.Minute)
+		work()
+		before := archive.Now().Add(-5 * time.Second)
+		require.Equal(t, "[]", doubts(archive.Latest))
+		s.replicas[1].close()
+		work()
+		require.Equal(t, "[]", doubts(before))
+		require.Contains(t, doubts(archive.Latest), "shard 1: its archive lags behind those of the other shards, so the restore lacks the requests of their last ")
+		require.Contains(t, doubts(archive.Now().Add(-5*time.Second)), "shard 1: its archive lags")
+	}, archivers(t, dir))
+}
+
+func TestAnArchiveOfSeveralLayoutsNeedsAChoice(t *testing.T) {
+	dir := t.TempDir()
+	for _, shards := range []int{3, 1, 2} {
+		inBubble(t, func(t *testing.T) {
+			s := newSharded(t, shards)
+			s.options = append(s.options, archiversOf(t, dir, shards))
+			s.startAll()
+			s.open("ann", shards)
+			pass(5 * time.Second)
+			s.stopAll()
+		})
+	}
+	_, err := restoreArchive(t, dir, archive.Latest)
+	require.ErrorContains(t, err, "different histories, of deployments with 1 and with 2 shards")
+	for _, shard := range loadShards(t, dir) {
+		n, err := restoreArchive(t, dir, archive.Latest, shard.Timelines[0].ID)
+		require.NoError(t, err)
+		require.Equal(t, strconv.Itoa(shard.Of), n.call("x", "Account.Balance", "ann", "[]"))
+		require.Equal(t, shard.Of != 3, len(shard.OpenFindings()) == 1, "each later deployment has a finding")
+	}
 }
 
 func TestArchivesOfShardsRestoreWholeTransactions(t *testing.T) {
@@ -220,7 +355,7 @@ func TestArchivesOfShardsRestoreWholeTransactions(t *testing.T) {
 		require.Greater(t, len(slices.Compact(positions)), len(times)*2/3)
 
 		_, err := restoreArchive(t, archive.ShardLocation(dir, 1, 3), archive.Latest)
-		require.ErrorContains(t, err, "it only has the shard-1-of-3 of a mirror")
+		require.ErrorContains(t, err, `it is the folder "shard-1-of-3" of a larger archive`)
 		s.stopAll()
 		require.NoError(t, os.RemoveAll(archive.ShardLocation(dir, 1, 3)))
 		_, err = restoreArchive(t, dir, archive.Latest)

@@ -168,9 +168,13 @@ func (s *shard) reach(ctx context.Context, barrier int64, usable func(*replica) 
 			if why == nil {
 				why = errors.New("it is loading a snapshot")
 			}
-			return nil, execution.Errorf("Unavailable", "the mirror has not caught up in time: %v", why)
+			return nil, errBehind(why)
 		}
 	}
+}
+
+func errBehind(why error) error {
+	return execution.Errorf("Unavailable", "the mirror has not caught up in time: %v", why)
 }
 
 // A status describes a gateway's replica of a shard.
@@ -232,6 +236,8 @@ func (s *shard) run(ctx context.Context) error {
 	}
 	chores.Wait()
 	s.drain()
+	s.cutAtStop()
+	<-s.m.life.Done() // No further answer begins.
 	s.answers.running.Wait()
 	s.builder.abandon(anyEpoch)
 	s.mu.Lock()

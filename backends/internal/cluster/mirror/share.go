@@ -59,7 +59,7 @@ func (u *update) newID(p *txn.Part, offset int64) uint64 {
 	return uncountedIDs + uint64(offset)
 }
 
-// passOver takes a part of another shard that is no read. Subscribers and callers learn of it.
+// passOver takes a part of another shard that is no read. Subscribers, callers and listeners learn of it.
 func (u *update) passOver(p *txn.Part) {
 	u.foreign.Add(1)
 	if p.Type != "" {
@@ -67,6 +67,9 @@ func (u *update) passOver(p *txn.Part) {
 			u.changed = append(u.changed, p)
 		}
 		return
+	}
+	if u.leader.MayBeWake(p.Value) {
+		u.wakes = append(u.wakes, p.Value)
 	}
 	text := p.Value
 	if text == nil && p.Record != nil { // It has ended.

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/snapshot"
@@ -253,7 +254,7 @@ func (s *shard) publishCopy(ctx context.Context, next feed.Snapshot, copyTo func
 	case newest.Epoch == next.Epoch && (newest != previous || newest.Feed > next.Feed):
 		return next.Location, nil // another gateway was faster
 	}
-	next.Kept = min(previous.Feed, next.Feed)
+	next.Kept, next.Made = min(previous.Feed, next.Feed), time.Now().Unix()
 	if !s.m.isAlone() || previous.Epoch != next.Epoch {
 		if err := s.o.Control.SetSnapshot(ctx, s.number, next); err != nil {
 			return next.Location, err

@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/stateful-entities/sfc"
@@ -21,6 +22,8 @@ const (
 	// silence is the time after which a shard that says nothing no longer counts as working.
 	silence      = 2 * time.Second
 	longestRetry = 2 * silence // between two barriers of a question
+	// grace is how long a healthy replica is awaited after another one has declined, or has sent a second-best result.
+	grace = 3 * silence
 )
 
 // A tally has the replies to a question.
@@ -35,6 +38,8 @@ type tally struct {
 	best    setKey                   // of the largest set
 	working map[int]time.Time        // by shard: when it last said so
 	faults  map[int]fault            // by shard
+	stalls  map[int]error            // by shard: why it has not reached the barrier
+	reserve []reply                  // the second-best results, until their time has come
 }
 
 type setKey struct {
@@ -53,7 +58,7 @@ func newTally(m *Mirror, q *question) *tally {
 	now := time.Now()
 	return &tally{
 		m: m, q: q, numbers: []uint64{m.send(q)}, began: now, retry: now.Add(silence),
-		sets: map[setKey]map[int]reply{}, working: map[int]time.Time{}, faults: map[int]fault{},
+		sets: map[setKey]map[int]reply{}, working: map[int]time.Time{}, faults: map[int]fault{}, stalls: map[int]error{},
 	}
 }
 
@@ -78,13 +83,42 @@ func (t *tally) wait(ctx context.Context) (map[int]reply, error) {
 			}
 			t.add(r)
 		}
-		if len(t.sets[t.best]) == len(t.q.shards) {
+		if !t.isComplete() && time.Since(t.began) >= t.reserveTime() {
+			t.useReserve()
+		}
+		if t.isComplete() {
 			return t.sets[t.best], nil
 		}
 		if err := t.review(ctx); err != nil {
 			return t.sets[t.best], err
 		}
 	}
+}
+
+func (t *tally) isComplete() bool { return len(t.sets[t.best]) == len(t.q.shards) }
+
+// isOfOtherVersion reports whether a reply is of another version of the program, and that matters.
+func (t *tally) isOfOtherVersion(r reply) bool {
+	return t.q.versions == oneVersion && r.Hash != t.m.o.Program.Hash
+}
+
+// reserveTime returns how long a better replica is awaited. Queries cannot wait for long.
+func (t *tally) reserveTime() time.Duration {
+	switch {
+	case t.q.text == nil: // There is no other replica.
+		return 0
+	case t.q.versions == oneVersion:
+		return silence
+	}
+	return grace
+}
+
+// useReserve adds the second-best results.
+func (t *tally) useReserve() {
+	for _, r := range t.reserve {
+		t.addResult(r)
+	}
+	t.reserve = nil
 }
 
 // isResult reports whether a reply has a result that may be used. A replica that was frozen during
@@ -103,7 +137,14 @@ func (t *tally) add(r reply) {
 		t.working[r.Shard] = time.Now()
 	case r.Kind == feed.Fault:
 		t.addFault(r.Shard, r.err)
-	case t.isResult(r):
+	case r.Kind == feed.Stalled:
+		t.stalls[r.Shard] = r.err
+	case !t.isResult(r):
+	case t.isOfOtherVersion(r) && r.err != nil: // That version may only lack a type or a field.
+		t.addFault(r.Shard, errOtherVersion)
+	case t.isOfOtherVersion(r), r.err == nil && t.q.isSecondBest != nil && t.q.isSecondBest(r.value):
+		t.reserve = append(t.reserve, r)
+	default:
 		t.addResult(r)
 	}
 }
@@ -128,13 +169,14 @@ func (t *tally) addResult(r reply) {
 	if _, isKnown := t.sets[key][r.Shard]; !isKnown {
 		t.sets[key][r.Shard] = r
 	}
-	if len(t.sets[key]) > len(t.sets[t.best]) {
+	// Of two sets with the same size, the later one tells better which shards are silent.
+	if cmp.Or(cmp.Compare(len(t.sets[key]), len(t.sets[t.best])), cmp.Compare(key.number, t.best.number)) > 0 {
 		t.best = key
 	}
 }
 
 // errOtherVersion is the fault of a replica whose result does not fit because of its program.
-var errOtherVersion = execution.Errorf("Conflict", "its replicas run another version of the program: upgrade one replica of each shard, and then the others")
+var errOtherVersion = execution.Errorf("Conflict", "no replica that runs this version of the program has answered: upgrade one replica of each shard, and then the others")
 
 // review returns an error if the question has failed, and sends it again if a shard is silent.
 func (t *tally) review(ctx context.Context) error {
@@ -142,7 +184,8 @@ func (t *tally) review(ctx context.Context) error {
 	for _, shard := range t.q.shards {
 		_, hasReplied := t.sets[t.best][shard]
 		isWorking := now.Sub(t.working[shard]) < silence
-		if hasReplied || isWorking {
+		isInReserve := slices.ContainsFunc(t.reserve, func(r reply) bool { return r.Shard == shard })
+		if hasReplied || isWorking || isInReserve {
 			continue
 		}
 		for key, set := range t.sets {
@@ -168,23 +211,26 @@ func (t *tally) failure(ctx context.Context, shard int, now time.Time) error {
 	state := m.o.Control.Last()
 	m.o.Control.Leased() // keeps the state up to date on a gateway without replicas
 	own, isVacant := m.own(shard), state.Of(shard).IsVacant()
-	isLate := ctx.Err() != nil || silent >= m.o.Timeout
+	isLate := ctx.Err() != nil || silent >= t.q.timeout(m)
+	isDown := isVacant && (isLate || silent >= feed.Vacancy && t.q.patience == 0)
 
 	if f, ok := t.faults[shard]; ok {
 		fail, _ := errors.AsType[*sfc.Error](f.err)
 		isOfVersion := fail != nil && fail.Code == errOtherVersion.Code
-		// A leader has no gap. Without one, a healthy replica still gets the first retry to reply.
-		hasNoBetter := now.Sub(f.since) >= silence+silence/2 && (isVacant || isOfVersion)
+		// If the shard has a leader, that replica has no gap, and is awaited until the timeout.
+		hasNoBetter := now.Sub(f.since) >= grace && (isVacant || isOfVersion)
 		isOnlyReplica := t.q.text == nil || t.q.replicas != nil
-		if isLate || hasNoBetter || isOnlyReplica {
+		if isLate || isDown || hasNoBetter || isOnlyReplica {
 			return f.err
 		}
 	}
 	switch {
+	case isLate && t.stalls[shard] != nil:
+		return t.stalls[shard]
 	case isLate && own != nil && !t.q.isCommand:
 		return own.delay(t.q.barrier.Load())
-	case state.ShardCount() > 1 && own == nil && isVacant && (isLate || silent >= feed.Vacancy):
-		return execution.Errorf("Unavailable", "it has no live replica: start a gateway with --mirror-shard=%d", shard)
+	case state.ShardCount() > 1 && own == nil && isDown:
+		return execution.Errorf("Unavailable", "it has no live replica that follows the feed: start a gateway with --mirror-shard=%d", shard)
 	case isLate:
 		return execution.Errorf("Unavailable", "no replica of the mirror has answered in time: see whether one runs this release of sfc, and see its metric sfc_mirror_lag")
 	}

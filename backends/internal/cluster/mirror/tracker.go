@@ -64,8 +64,8 @@ type page struct {
 
 // Callers often want only the first process, so the first page is short.
 const (
-	firstPage, laterPages = 8, 4096 // processes
-	maxPage               = 4 << 20 // bytes, roughly
+	firstPage, laterPages = 128, 4096 // processes
+	maxPage               = 4 << 20   // bytes, roughly
 )
 
 var listOp = define(handler{name: "list processes", isHeavy: true}, func(ctx context.Context, at site, want listing) (x page, err error) {

@@ -21,3 +21,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: This replica of the mirror has a gap, or does not follow the feed. Read its log.
+      - alert: SfcMirrorShardNotArchived
+        expr: >-
+          (max by (job, namespace, shard) (sfc_mirror_shard_up{job="{{name}}"}) unless on (job, namespace, shard) sfc_archive_lag_seconds)
+          and on (job, namespace) sfc_archive_lag_seconds
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: Other shards are archived, but this one is not, so a restore ends where its archive ends. Give a replica the option archive.
