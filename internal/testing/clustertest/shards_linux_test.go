@@ -249,7 +249,8 @@ func TestShardOfARelease(t *testing.T) {
 			l := startMixed(t, time.Second, gateways...)
 			l.advances("the start")
 			before := d.topics()
-			for i, n := range slices.Backward(servers) {
+			for _, n := range slices.Concat(gateways[1:], servers[:len(servers)-2]) { // The managing server is the last.
+				i := slices.Index(servers, n)
 				require.NoError(t, n.Terminate())
 				link(i, exe)
 				require.NoError(t, n.Restart(t.Context()))
