@@ -57,6 +57,13 @@ func archiveCommand() *cli.Command {
 					}
 					faults = append(faults, err)
 				}
+				doubt, err := archive.CheckShards(c.Context, shards)
+				if c.Bool("verify") {
+					faults, err = append(faults, err), nil
+				}
+				if warning := errors.Join(doubt, err); warning != nil {
+					fmt.Fprintf(c.App.ErrWriter, "sfc: warning: %v\n", warning)
+				}
 				return errors.Join(faults...)
 			})
 		},
@@ -223,7 +230,7 @@ func restoreArchive(c *cli.Context, dir string) (err error) {
 		r, err := storage.RestoreArchive(c.Context, plan, dir, work)
 		work.Stop()
 		if err == nil {
-			reportRestore(c.App.ErrWriter, r)
+			reportRestore(c.App.ErrWriter, r, len(plan.Shards))
 		}
 		return err
 	})
@@ -243,8 +250,12 @@ func parseMoment(given string) (archive.Time, error) {
 	return 0, usage("--at: want a time with its zone, like 2027-01-05T09:30:00Z or 2027-01-05T10:30:00+01:00, got %q", given)
 }
 
-func reportRestore(to io.Writer, r archive.Restored) {
-	fmt.Fprintf(to, "sfc: restored %s version %d to %v, commit %d of timeline %v\n", r.Program, r.Version, r.Time, r.Position, r.Timeline)
+func reportRestore(to io.Writer, r archive.Restored, shards int) {
+	origin := fmt.Sprintf("commit %d of timeline %v", r.Position, r.Timeline)
+	if shards > 0 {
+		origin = fmt.Sprintf("from %d shards", shards)
+	}
+	fmt.Fprintf(to, "sfc: restored %s version %d to %v, %s\n", r.Program, r.Version, r.Time, origin)
 	for _, doubt := range r.Doubts {
 		fmt.Fprintf(to, "sfc: warning: %v\n", doubt)
 	}

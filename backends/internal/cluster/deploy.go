@@ -31,19 +31,19 @@ func (s *Server) announce(ctx context.Context, o MirrorOptions, hold bool) error
 	if !storage.StartsProcesses(o.IR) && len(state.Programs()) == 0 {
 		return nil
 	}
-	if s.Config.Role != choice.Functions && !hold && !state.Held && state.Refusal(true) == nil && state.Epoch() != 0 {
+	isHeld := hold || state.Held || state.Refusal(true) != nil
+	isFirst := state.Epoch() == 0 || state.ShardCount() > 1 && len(state.Programs()) == 0 // Nothing can wait yet.
+	if s.Config.Role != choice.Functions && !isHeld && !isFirst {
 		var patience time.Duration // a restart after a crash must not wait
 		if state.Newest().Hash != o.Program.Hash {
 			patience = stalledFeed
 		}
 		err := s.checkUpgrade(ctx, o, patience)
-		// A replica with this version exits if it cannot continue its processes, so silence is no consent.
-		needsVerdicts := state.ShardCount() > 1 && len(state.Programs()) > 0
 		switch {
 		case errors.As(err, new(storage.UnfitError)):
 			return err
-		case errors.Is(err, mirror.ErrNoVerdict) && needsVerdicts:
-			return fmt.Errorf("%w; to go on without the check, add --hold", err)
+		case errors.Is(err, mirror.ErrNoVerdict) && state.ShardCount() > 1:
+			return fmt.Errorf("%w. A replica exits if it cannot continue its processes, so read its log. To go on without the check, add --hold", err)
 		case err != nil && patience > 0:
 			o.Log.Warn("not all waiting processes can be checked before this version runs", "reason", err)
 		}

@@ -3,7 +3,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -98,7 +97,7 @@ func (a *App) Operate(ctx context.Context, o gateway.Operation, progress func(st
 	case o.Name == "mirror":
 		return a.rebuildMirror(ctx, o.Location, progress)
 	case m == nil && o.Name == "status" && a.mirror.IsSharded():
-		return "the engine answers requests", cmp.Or(a.CheckEngine(ctx), a.describeShards(ctx, progress))
+		return a.health(ctx, progress)
 	case m == nil:
 		return "", gateway.Errorf("Unimplemented", "this server manages no Flink job: send the command to the one that does; for the health of any engine, see /readyz?engine")
 	case !m.HoldsEntities() && (o.Name == "savepoint" || o.Name == "restore"):
@@ -122,7 +121,7 @@ func (a *App) Operate(ctx context.Context, o gateway.Operation, progress func(st
 	case "status":
 		if result, err = m.Status(ctx); err == nil {
 			progress(result)
-			result, err = "the engine answers requests", cmp.Or(a.CheckEngine(ctx), a.describeShards(ctx, progress))
+			result, err = a.health(ctx, progress)
 		}
 		return result, err
 	case "savepoint":

@@ -150,7 +150,7 @@ func (s *Server) open(t Target) error {
 	if err != nil {
 		return err
 	}
-	s.warnOfAllShards()
+	s.warnOfShards()
 	if err := cmp.Or(s.checkShards(s.feed.Settings), s.openArchives(&s.feed.Settings, s.Options.Metrics)); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/internal/cluster/mirror"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/http/api"
@@ -50,17 +51,27 @@ func (a *App) schedule(o MirrorOptions, starts bool) error {
 		}
 	}
 	if !a.feed.Private && a.hasFeed() && (starts || len(a.control.Last().Programs()) > 0) {
-		a.background(func(ctx context.Context) {
-			if err := m.TidyPrograms(ctx); err != nil && ctx.Err() == nil {
-				o.Log.Warn("the list of the program's versions is not updated until the next start", "reason", err)
-			}
-		})
+		a.background(a.tidyPrograms)
 	}
 	if a.feed.Feed && m.Held() && !a.control.Last().Final {
 		o.Log.Warn(process.HeldWarning)
 	}
 	a.background(m.Schedule)
 	return nil
+}
+
+// tidyPrograms calls [mirror.Mirror.TidyPrograms] until it succeeds. Other shards may start later than this server.
+func (a *App) tidyPrograms(ctx context.Context) {
+	for attempt := 1; ctx.Err() == nil; attempt++ {
+		err := a.mirror.TidyPrograms(ctx)
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		if attempt == 3 {
+			a.feed.Log.Warn("the list of the program's versions cannot be updated, and the server will try again", "reason", err)
+		}
+		feed.Sleep(ctx, time.Minute)
+	}
 }
 
 // Drain lets the running outside calls finish. The gateway calls it before Close, so the engine can still store their results.

@@ -51,7 +51,7 @@ func (a *App) settleShards(ctx context.Context) error {
 		o.shards = has
 	}
 	if i := slices.IndexFunc(o.own.Numbers, func(shard int) bool { return shard >= o.shards }); i >= 0 {
-		return fmt.Errorf("--mirror-shard=%d: the mirror has the shards 0 to %d: choose one of these, or give a new deployment more with --mirror-shards", o.own.Numbers[i], o.shards-1)
+		return fmt.Errorf("--mirror-shard=%d: the shards of this mirror are numbered from 0, and it has %d: choose a lower number, or give a new deployment more with --mirror-shards", o.own.Numbers[i], o.shards)
 	}
 	return nil
 }
@@ -62,18 +62,24 @@ func (s *Server) checkShards(settings Settings) error {
 	switch {
 	case settings.shards > 1 && s.Options.Clock != nil:
 		return errors.New("--virtual-clock needs a mirror with one shard, whose leader moves the clock: leave out --mirror-shards")
+	case !settings.Feed && len(settings.own.Numbers) > 0:
+		return errors.New("--mirror-shard names shards, but with --feed=false this server stores none: leave out one of the options")
 	case !settings.own.IsAll() && c.Engine == option.Embedded:
 		return errors.New("--mirror-shard: no other gateway can reach an embedded engine, so this server must have all shards: leave out the option")
 	}
 	return nil
 }
 
-// warnOfAllShards warns if a server of a real cluster keeps several shards only because nobody has chosen.
-func (s *Server) warnOfAllShards() {
+// warnOfShards warns if a gateway probably stores other shards than its operator thinks.
+func (s *Server) warnOfShards() {
 	c, o := s.Config, s.feed
 	isChosen := c.Given(option.MirrorShard.Name)
-	if o.shards > 1 && o.Feed && !isChosen && c.Engine == option.Remote && c.Role != choice.Functions {
+	switch {
+	case c.Role == choice.Functions:
+	case o.shards > 1 && o.Feed && !isChosen && c.Engine == option.Remote:
 		c.Log.Warn("this server stores all shards of the mirror: choose one with --mirror-shard, or none", "shards", o.shards)
+	case o.archive.Location != "" && !o.hasReplicas():
+		c.Log.Warn("this server stores no shard of the mirror, so it archives nothing: the replicas need the option archive")
 	}
 }
 
@@ -142,10 +148,16 @@ func (o FeedOptions) snapshots() func(shard int) feed.Log {
 	}
 }
 
-// describeShards passes a line for each shard to say, if there are several.
-func (a *App) describeShards(ctx context.Context, say func(line string)) error {
+// health is the end of `sfc cluster status`. It passes a line for each shard to say, if there are several.
+func (a *App) health(ctx context.Context, say func(line string)) (string, error) {
+	const answers = "the engine answers requests"
+	failed := a.CheckEngine(ctx)
 	if !a.mirror.IsSharded() {
-		return nil
+		return answers, failed
 	}
-	return a.mirror.Describe(ctx, say)
+	err := a.mirror.Describe(ctx, say)
+	if failed == nil && err != nil {
+		say(answers)
+	}
+	return answers, cmp.Or(failed, err)
 }

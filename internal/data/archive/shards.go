@@ -134,7 +134,7 @@ func chooseLayout(shards []Shard, ids []ID) (catalogs []*Catalog, _ error) {
 	for number := range n {
 		i := slices.IndexFunc(shards, func(s Shard) bool { return s.Number == number && s.Of == n })
 		if i < 0 {
-			return nil, fmt.Errorf("it lacks the folder %q", backup.ShardName(number, n))
+			return nil, fmt.Errorf("it lacks the folder %q: a replica of each shard needs the option archive", backup.ShardName(number, n))
 		}
 		catalogs = append(catalogs, shards[i].Catalog)
 	}
@@ -192,6 +192,27 @@ func PlanShards(ctx context.Context, shards []Shard, at Time, ids ...ID) (*Plan,
 	whole := *plans[0]
 	whole.Shards = plans
 	return &whole, nil
+}
+
+// CheckShards returns an error if the shards of a deployment have no common state. doubt says that
+// one shard ends much earlier than the others. The faults of single shards are left to [Catalog.Verify].
+func CheckShards(ctx context.Context, shards []Shard) (doubt, err error) {
+	for _, first := range shards {
+		group := slices.DeleteFunc(slices.Clone(shards), func(s Shard) bool { return s.Of != first.Of })
+		if first.Of == 1 || first != group[0] {
+			continue
+		}
+		p, failed := PlanShards(ctx, group, Latest)
+		if len(group) < first.Of || errors.Is(failed, ErrEmpty) || errors.Is(failed, errNoCut) {
+			err = errors.Join(err, fmt.Errorf("its shards cannot be restored together: %w", failed))
+		}
+		for i := 0; failed == nil && i < first.Of; i++ {
+			if why := p.Shards[i].shortened; why != nil {
+				doubt = fmt.Errorf("shard %d: %w", i, why)
+			}
+		}
+	}
+	return doubt, err
 }
 
 // usualCutDistance is more than the time between two barriers, while there are transactions.

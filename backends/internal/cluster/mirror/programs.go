@@ -95,9 +95,9 @@ func (m *Mirror) TidyPrograms(ctx context.Context) error {
 
 // tidyWriters does the part of TidyPrograms for one data folder. kept has the programs in the control log.
 func (s *shard) tidyWriters(ctx context.Context, used, kept map[string]bool) error {
-	r := s.current()
-	if r == nil {
-		return errReplaced
+	r, err := s.reach(ctx, 0, s.isCurrent)
+	if err != nil {
+		return err
 	}
 	known, _, err := r.db.Writers(ctx)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"math/big"
 	"os"
 	"path/filepath"
@@ -32,6 +33,9 @@ type source struct {
 	// lastProcess is the greatest count of processes. A shard only stores its count with changes of its own.
 	lastProcess uint64
 
+	isChecked bool  // so the operator has seen the messages about each shard
+	loaded    int64 // number of values that the engine has got
+
 	db     *storage.Engine // the shard that was extracted last, or nil
 	number int             // of that shard
 }
@@ -52,7 +56,11 @@ func (b *source) open(shard int) (_ *storage.Engine, err error) {
 	if b.shards == 1 {
 		which = backup.AllShards
 	}
-	if err := storage.RestoreShard(b.name, which, b.extracted(), b.m.o.Program, b.m.o.IR, o, b.talk); err != nil {
+	talk := b.talk
+	if b.isChecked {
+		o.Log, talk = slog.New(slog.DiscardHandler), io.Discard
+	}
+	if err := storage.RestoreShard(b.name, which, b.extracted(), b.m.o.Program, b.m.o.IR, o, talk); err != nil {
 		return nil, err
 	}
 	b.number = shard
@@ -89,6 +97,7 @@ func (b *source) check(ctx context.Context) (all storage.Summary, _ error) {
 			all.Forgotten = found.Forgotten
 		}
 	}
+	b.isChecked = true
 	return all, nil
 }
 

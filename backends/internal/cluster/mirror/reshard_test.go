@@ -279,6 +279,9 @@ func TestARestoreWarnsOfAShardThatEndsEarly(t *testing.T) {
 		require.Equal(t, "[]", doubts(before))
 		require.Contains(t, doubts(archive.Latest), "shard 1: its archive lags behind those of the other shards, so the restore lacks the requests of their last ")
 		require.Contains(t, doubts(archive.Now().Add(-5*time.Second)), "shard 1: its archive lags")
+		doubt, err := archive.CheckShards(t.Context(), loadShards(t, dir))
+		require.NoError(t, err)
+		require.ErrorContains(t, doubt, "shard 1: its archive lags")
 	}, archivers(t, dir))
 }
 
@@ -360,6 +363,8 @@ func TestArchivesOfShardsRestoreWholeTransactions(t *testing.T) {
 		require.NoError(t, os.RemoveAll(archive.ShardLocation(dir, 1, 3)))
 		_, err = restoreArchive(t, dir, archive.Latest)
 		require.ErrorContains(t, err, `it lacks the folder "shard-1-of-3"`)
+		_, err = archive.CheckShards(t.Context(), loadShards(t, dir))
+		require.ErrorContains(t, err, `its shards cannot be restored together: it lacks the folder "shard-1-of-3"`)
 	}, archivers(t, dir))
 }
 

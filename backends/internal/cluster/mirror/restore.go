@@ -79,6 +79,7 @@ func (m *Mirror) Restore(ctx context.Context, name string, keys Keys, keep bool,
 			return err
 		}
 	}
+	m.o.Log.Info("the backup is loaded", "entities_and_ids", from.loaded)
 	if keep {
 		if err := m.adopt(ctx, from, snapshots); err != nil {
 			return err
@@ -128,7 +129,13 @@ var isEmptyOp = define(handler{name: "is empty"}, func(ctx context.Context, at s
 // checkEmpty returns an error if the deployment has entities or recorded requests.
 func (m *Mirror) checkEmpty(ctx context.Context, keys Keys) error {
 	if m.o.Control.Epoch() != 0 {
-		shards, err := isEmptyOp.ask(ctx, m, audience{}, none{})
+		timeout := m.o.Timeout
+		if len(m.shards) < m.o.Shards { // The replicas of a new deployment may not run yet.
+			timeout = silence
+		}
+		limited, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		shards, err := isEmptyOp.ask(limited, m, audience{}, none{})
 		if slices.ContainsFunc(shards, func(r result[bool]) bool { return !r.value }) {
 			return notEmpty("it has run requests")
 		}
@@ -159,7 +166,7 @@ func (m *Mirror) restoreShard(ctx context.Context, from *source, shard int, at t
 	c.Epoch, c.Next = start.Epoch, start.Feed
 	text, err := json.Marshal(c)
 	if err == nil {
-		err = m.loadAll(ctx, db, from, at)
+		err = m.loadAll(ctx, db, from, shard, at)
 	}
 	if err == nil {
 		err = db.Apply(storage.Update{Cursor: text, LastProcess: from.lastProcess})
@@ -174,9 +181,17 @@ func (m *Mirror) restoreShard(ctx context.Context, from *source, shard int, at t
 	return start, err
 }
 
+// ofShard returns the words that name a shard in a message, if there are several.
+func (m *Mirror) ofShard(shard int) string {
+	if m.o.Shards == 1 {
+		return ""
+	}
+	return fmt.Sprint(" of shard ", shard)
+}
+
 // loadAll loads the entities, request ids and processes in db, a share of a backup. It also stores each state and process in db as the
 // engine has it, so that they can be compared.
-func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, from *source, at time.Time) error {
+func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, from *source, shard int, at time.Time) error {
 	var total int64
 	err := errors.Join(
 		db.EachKey(ctx, func(*runner.EntityType, string) error { total++; return nil }),
@@ -187,7 +202,7 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, from *source, 
 	if err != nil {
 		return err
 	}
-	work := progress.StartCount(from.talk, "restoring entities and request ids", int(total))
+	work := progress.StartCount(from.talk, "restoring entities and request ids"+m.ofShard(shard), int(total))
 	defer work.Stop()
 	w := newWindow(ctx)
 	load := func(ty, key string, value []byte) error {
@@ -237,7 +252,7 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, from *source, 
 	if err := w.wait(err); err != nil {
 		return err
 	}
-	m.o.Log.Info("the backup is loaded", "entities_and_ids", total)
+	from.loaded += total
 	return nil
 }
 

@@ -68,7 +68,8 @@ const (
 	maxPage               = 4 << 20   // bytes, roughly
 )
 
-var listOp = define(handler{name: "list processes", isHeavy: true}, func(ctx context.Context, at site, want listing) (x page, err error) {
+// A replica lists processes in the form of its own version.
+var listOp = define(handler{name: "list processes", versions: ownVersion, isHeavy: true}, func(ctx context.Context, at site, want listing) (x page, err error) {
 	size := 0
 	err = at.db.Tracker().Each(ctx, want.Ended, want.After, func(p *process.Process, unfit error) bool {
 		x.HasMore = len(x.List) == want.Limit || size > maxPage
@@ -108,7 +109,7 @@ func (m *Mirror) Each(ctx context.Context, ended bool, after uint64, f func(*pro
 		}
 		slices.SortFunc(all, func(a, b listed) int { return cmp.Compare(a.Process.ID, b.Process.ID) })
 		for _, x := range all {
-			if x.Process.ID <= end && !f(x.Process, m.unfit(x, ended)) {
+			if x.Process.ID <= end && !f(x.Process, x.unfit()) {
 				return nil
 			}
 		}
@@ -119,15 +120,12 @@ func (m *Mirror) Each(ctx context.Context, ended bool, after uint64, f func(*pro
 	}
 }
 
-// unfit returns why a listed process is not in the form of this gateway's program, or nil.
-func (m *Mirror) unfit(x listed, ended bool) error {
-	switch {
-	case x.Unfit != "":
-		return errors.New(x.Unfit)
-	case !ended && x.Process.Hash != m.o.Program.Hash:
-		return errors.New("a replica with another version of the program has listed it: ask again after the upgrade")
+// unfit returns why the program cannot continue the process, or nil.
+func (x listed) unfit() error {
+	if x.Unfit == "" {
+		return nil
 	}
-	return nil
+	return errors.New(x.Unfit)
 }
 
 // Attempts implements [tracker.Tracker]. The processes of [Mirror.Each] already have theirs.
