@@ -64,7 +64,7 @@ type partialGroup struct {
 // store has stopped passing entities, or nil.
 func (p *Picker) Partial(ctx context.Context, stopped error) (Partial, error) {
 	fail, _ := errors.AsType[*sfc.Error](stopped)
-	if p.InOrder && isOfEntity(fail) {
+	if p.InOrder && isOfEntity(fail) && p.rooted != "" && p.rooted == p.last {
 		if value, err := p.at(p.order, goView); err == nil {
 			return p.partialPage(ctx, fail, ranked{value: value, key: p.last})
 		}

@@ -113,3 +113,12 @@ func TestAStoreShowsItsShareOfLargeStates(t *testing.T) {
 	require.Len(t, part.Entities, 5, "an eighth of 16 MiB, and a margin")
 	require.True(t, part.IsShare)
 }
+
+func TestAnUnreadableStateHasNoPlace(t *testing.T) {
+	for _, rows := range [][]*row{nil, {{Name: "a", Strict: 1}}} {
+		p, err := scan(t, execution.Selection{Type: "Row", Limit: 5, Order: "At"}, rows, true, 0)
+		require.NoError(t, err)
+		_, err = p.Partial(t.Context(), p.TakeUnreadable(t.Context(), "b", "it is damaged"))
+		require.ErrorContains(t, err, "Row/b: it is damaged")
+	}
+}

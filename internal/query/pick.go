@@ -73,7 +73,8 @@ type Picker struct {
 	root   object // the state of the entity that is examined
 	last   string // its key; empty before the first entity
 
-	isShare bool // the page may end earlier because of Work.Stores
+	rooted  string // the key of the last entity whose state was read; root has that state
+	isShare bool   // the page may end earlier because of Work.Stores
 
 	order path
 	after *ranked // where the previous page has ended; nil for the first page
@@ -210,6 +211,7 @@ func (p *Picker) Take(ctx context.Context, key string, state any) error {
 	}
 	p.reader.elements, p.reader.unreadable = 0, nil
 	p.root.reset(state)
+	p.rooted = key
 	err := p.examine(ctx, key, state)
 	if why := p.reader.unreadable; why != nil {
 		return p.unreadable(key, "the state cannot be written as JSON: "+why.Error())

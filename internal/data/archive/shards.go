@@ -176,23 +176,25 @@ func PlanShards(ctx context.Context, shards []Shard, at Time, ids ...ID) (*Plan,
 		}
 		cluster, _ := plans[0].Timeline.source()
 		if its, name := plans[shard].Timeline.source(); its != cluster || name != backup.ShardName(shard, len(catalogs)) {
-			return nil, fmt.Errorf("the folder of shard %d has the archive of another shard or deployment: choose a timeline of each shard with --timeline", shard)
+			return nil, fmt.Errorf("shard %d: %w", shard, errForeign)
 		}
 	}
-	cut, behind := Cut(reached[slowest].Offset)&^1, time.Duration(0)
+	cut, isShortened := Cut(reached[slowest].Offset)&^1, false
 	for shard, p := range plans {
-		behind = max(behind, p.timeAfter(cut, reached[shard]))
+		isShortened = isShortened || p.goesOnAfter(cut)
 		if plans[shard], err = p.until(cut); err != nil {
 			return nil, fmt.Errorf("shard %d: %w", shard, err)
 		}
 	}
-	if behind > usualCutDistance {
-		plans[slowest].shortened = fmt.Errorf("its archive lags behind those of the other shards, so the restore lacks the requests of their last %v", behind.Round(time.Second))
+	if isShortened {
+		plans[slowest].shortened = errors.New("its archive lags behind those of the other shards, so the restore lacks their later requests")
 	}
 	whole := *plans[0]
 	whole.Shards = plans
 	return &whole, nil
 }
+
+var errForeign = errors.New("its folder has the archive of another shard or deployment: choose a timeline of each shard with --timeline")
 
 // CheckShards returns an error if the shards of a deployment have no common state. doubt says that
 // one shard ends much earlier than the others. The faults of single shards are left to [Catalog.Verify].
@@ -203,7 +205,8 @@ func CheckShards(ctx context.Context, shards []Shard) (doubt, err error) {
 			continue
 		}
 		p, failed := PlanShards(ctx, group, Latest)
-		if len(group) < first.Of || errors.Is(failed, ErrEmpty) || errors.Is(failed, errNoCut) {
+		isOfSeveral := errors.Is(failed, ErrEmpty) || errors.Is(failed, errNoCut) || errors.Is(failed, errForeign)
+		if len(group) < first.Of || isOfSeveral {
 			err = errors.Join(err, fmt.Errorf("its shards cannot be restored together: %w", failed))
 		}
 		for i := 0; failed == nil && i < first.Of; i++ {
@@ -215,17 +218,27 @@ func CheckShards(ctx context.Context, shards []Shard) (doubt, err error) {
 	return doubt, err
 }
 
-// usualCutDistance is more than the time between two barriers, while there are transactions.
-const usualCutDistance = 3 * time.Second
+// usualDelay is more than the time in which all shards reach a barrier and upload it. Barriers that
+// are closer together may also have no transaction between them.
+const usualDelay = 3 * time.Second
 
-// timeAfter returns how long the history of p goes on after a barrier, until the commit end.
-func (p *Plan) timeAfter(cut Cut, end Point) time.Duration {
+// goesOnAfter reports whether the history of p has transactions after a barrier, which the archives of
+// all shards should have had by the time of p.
+func (p *Plan) goesOnAfter(cut Cut) bool {
+	due := min(p.at, p.catalog.began).Add(-usualDelay)
+	previous, atCut := Cut(0), Latest
 	for _, next := range p.Timeline.history() {
-		if Cut(next.Offset) > cut && Cut(end.Offset) > cut {
-			return end.Time.Sub(next.From)
+		reached := Cut(next.Offset)
+		isNewState := reached > cut && reached != previous
+		if isNewState && next.To.Sub(atCut) > usualDelay && next.To < due {
+			return true
 		}
+		if reached >= cut {
+			atCut = min(atCut, next.To)
+		}
+		previous = reached
 	}
-	return 0
+	return false
 }
 
 func planWhole(c *Catalog, at Time, ids []ID) (*Plan, error) {

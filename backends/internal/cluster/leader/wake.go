@@ -56,7 +56,9 @@ type wakes struct {
 	ready   []*sentWake          // to be offered now
 	arrived chan struct{}        // has a token after ready has grown
 
-	taken map[string]*process.Process // the wakes of other shards with a listener here, by their tokens
+	// The next two fields have the wakes of other shards with a listener here, by their tokens.
+	taken    map[string]*process.Process // at most Options.Turns, which the scheduler sees
+	deferred map[string]*process.Process // the others
 }
 
 type sentWake struct {
@@ -280,7 +282,12 @@ func (t *term) take(o Offer) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.wakes.taken[o.Token] = &process.Process{Function: fn.Name, Key: o.Token, Arguments: arguments, Due: o.Due}
+	p := &process.Process{Function: fn.Name, Key: o.Token, Arguments: arguments, Due: o.Due}
+	if t.wakes.taken[o.Token] == nil && len(t.wakes.taken) >= t.o.Turns {
+		t.wakes.deferred[o.Token] = p
+		return nil
+	}
+	t.wakes.taken[o.Token] = p
 	t.scheduler.Wake()
 	return nil
 }
@@ -291,8 +298,15 @@ func (t *term) forgetTaken(p *process.Process) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	isTaken := p.ID == 0
-	if isTaken && t.wakes.taken[p.Key] == p {
-		delete(t.wakes.taken, p.Key)
+	if !isTaken || t.wakes.taken[p.Key] != p {
+		return isTaken
 	}
-	return isTaken
+	delete(t.wakes.taken, p.Key)
+	for token, next := range t.wakes.deferred { // Any one takes its place.
+		delete(t.wakes.deferred, token)
+		t.wakes.taken[token] = next
+		t.scheduler.Wake()
+		break
+	}
+	return true
 }

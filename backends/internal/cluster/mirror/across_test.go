@@ -18,6 +18,7 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/cluster/mirror"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/txn"
@@ -132,7 +133,9 @@ func TestAWakeWaitsForTheShardOfItsListener(t *testing.T) {
 		require.Equal(t, []string{"token"}, x.of(listener))
 
 		s.restart(1) // The listener has not had its turn, and the new leader knows nothing of the wake.
+		x.mu.Lock()
 		clear(x.woken)
+		x.mu.Unlock()
 		pass(20 * time.Second)
 		require.Equal(t, []string{"token"}, x.of(listener))
 		require.Nil(t, x.of(wake))
@@ -194,6 +197,51 @@ func TestOffersReachTheLeaderPastAFollower(t *testing.T) {
 	})
 }
 
+func TestOffersReachTheAskersOwnLeaderPastAFollower(t *testing.T) {
+	x := &turns{woken: map[string][]string{}}
+	inBubble(t, func(t *testing.T) {
+		s := newSharded(t, 2)
+		s.options = append(s.options, x.option)
+		s.gateway(func(o *mirror.Options) { o.Feed = lateLog{o.Feed} }, 0, 1)
+		pass(10 * time.Second)
+		s.gateway(unchanged, 1)
+		listener := s.listener(1, "token")
+		s.wakeAt(0, "token", time.Now().Add(5*time.Second))
+		pass(time.Minute)
+		require.NotNil(t, x.of(listener))
+	})
+}
+
+// A lateLog delivers its records late.
+type lateLog struct{ feed.Log }
+
+func (l lateLog) Fetch(from int64, wait time.Duration) (kafka.Batch, error) {
+	defer time.Sleep(300 * time.Millisecond)
+	return l.Log.Fetch(from, wait)
+}
+
+func TestWakesOfOtherShardsKeepTheLimitOfTurns(t *testing.T) {
+	x := &turns{woken: map[string][]string{}}
+	deployShards(t, func(t *testing.T, s *sharded) {
+		pass(10 * time.Second)
+		s.replicas[0].close() // No offer is repeated.
+		var waiting []string
+		for i := range 7 {
+			waiting = append(waiting, s.listener(1, fmt.Sprint("token", i)))
+			s.wake(0, fmt.Sprint("token", i))
+		}
+		for _, left := range []int{5, 3, 1, 0} {
+			pass(time.Second)
+			woken := slices.DeleteFunc(slices.Clone(waiting), func(listener string) bool { return x.of(listener) == nil })
+			for _, listener := range woken {
+				s.append(s.decide(txn.Part{Key: "root"}, processPart(t, listener, 1, nil))...)
+			}
+			waiting = slices.DeleteFunc(waiting, func(listener string) bool { return slices.Contains(woken, listener) })
+			require.Len(t, waiting, left)
+		}
+	}, x.option)
+}
+
 func TestALaggingShardDelaysNoOffersToOthers(t *testing.T) {
 	x := &turns{woken: map[string][]string{}}
 	deployShards(t, func(t *testing.T, s *sharded) {
@@ -239,23 +287,30 @@ func TestARebuildWaitsForBuildersThatLag(t *testing.T) {
 }
 
 func TestARebuildPrefersTheReplicaWithTheHistory(t *testing.T) {
-	for _, shards := range []int{1, 3} {
+	for round := range 4 {
 		inBubble(t, func(t *testing.T) {
-			s := newSharded(t, shards)
+			s, isOutrun := newSharded(t, 1+round%2*2), round >= 2
 			s.startAll()
 			for i := range 12 {
 				s.account(0, i)
 			}
 			pass(5 * time.Second)
 			want := contents(t, s.replicas[0].member)
+			if isOutrun { // Then the replica with the history has a gap too.
+				s.replicas[0].close()
+				s.append(s.decide(read("other"), read("another"))...)
+			}
 			s.feedLog.trim()
+			if isOutrun {
+				s.replicas[0] = s.startReplica(0, s.replicas[0].dir)
+			}
 			s.startReplica(0, t.TempDir())
 			pass(5 * time.Second)
 			s.hold(0)
-			time.AfterFunc(3*time.Second, s.replicas[0].release)
+			time.AfterFunc(20*time.Second, s.replicas[0].release)
 			s.asker.rebuild(s.keys)
 			pass(10 * time.Second)
-			require.Len(t, contents(t, s.replicas[0].member), len(want))
+			require.GreaterOrEqual(t, len(contents(t, s.replicas[0].member)), len(want))
 		})
 	}
 }

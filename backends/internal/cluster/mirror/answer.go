@@ -66,7 +66,9 @@ func (s *shard) ownCall(x feed.Question, q *question) *call {
 
 // accept returns the call for a question in the feed, or nil if the shard has nothing to do with it.
 func (s *shard) accept(r *replica, x feed.Question, offset int64) *call {
-	if x.Asker == s.m.name {
+	// The first reply ends a question, and then the asker forgets it.
+	outlivesAsker := handlers[x.Operation] != nil && handlers[x.Operation].isForAll
+	if x.Asker == s.m.name && !outlivesAsker {
 		if q := s.m.asker.find(x.Number); q != nil && !q.isCommand && q.isFor(s) {
 			return s.ownCall(x, q)
 		}

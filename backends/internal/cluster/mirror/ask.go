@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -30,8 +31,9 @@ type handler struct {
 	isForAll bool
 	// patience, unless it is 0, is how long a silent shard is awaited, even if it has no leader.
 	patience time.Duration
-	// isSecondBest, unless it is nil, reports whether another replica may have a better result.
-	isSecondBest func(result any) bool
+	// rank, unless it is nil, returns how good a result is. Unless that is [perfect], the other
+	// replicas are awaited.
+	rank func(result any) uint64
 	// decides, unless it is nil, reports whether one shard's result makes those of the others
 	// unnecessary. An error then does so too.
 	decides func(result any) bool
@@ -39,6 +41,9 @@ type handler struct {
 	answer                  func(context.Context, site, any) (any, error)
 	decodeArgs, decodeValue func([]byte) (any, error)
 }
+
+// perfect is the rank of a result that no other replica can beat.
+const perfect = math.MaxUint64
 
 // timeout returns how long a silent shard is awaited at most.
 func (h *handler) timeout(m *Mirror) time.Duration { return cmp.Or(h.patience, m.o.Timeout) }

@@ -38,7 +38,7 @@ type plan struct {
 
 // The commands of a rebuild, in their order.
 var (
-	volunteerOp = define(handler{name: "volunteer", isCommand: true, patience: patience / 4, isSecondBest: func(mayLack any) bool { return mayLack.(bool) }}, mayLackHistory)
+	volunteerOp = define(handler{name: "volunteer", isCommand: true, patience: patience / 4, rank: func(n any) uint64 { return n.(uint64) }}, rateHistory)
 	beginOp     = define(handler{name: "begin a rebuild", isCommand: true, patience: patience}, beginBuild)
 	renewOp     = define(handler{name: "renew a rebuild", isCommand: true, patience: patience}, renewBuild)
 	finishOp    = define(handler{name: "finish a rebuild", isCommand: true, patience: patience}, finishBuild)
@@ -101,15 +101,25 @@ func (m *Mirror) chooseBuilders(ctx context.Context) (audience, error) {
 			return audience{}, err
 		}
 	}
-	volunteers, err := volunteerOp.ask(ctx, m, audience{}, none{})
+	volunteers, err := volunteerOp.ask(ctx, m, audience{}, state.First != 0 || state.Epoch() != 0)
 	return repliers(volunteers), err
 }
 
-// mayLackHistory reports whether a replica may have lost the request ids that other replicas still have.
-func mayLackHistory(_ context.Context, at site, _ none) (bool, error) {
+// rateHistory returns [perfect] unless a replica may have lost request ids that other replicas still
+// have. It then returns the number of its requests. Without an earlier feed, no replica has any.
+func rateHistory(ctx context.Context, at site, hadFeed bool) (uint64, error) {
 	at.mu.Lock()
-	defer at.mu.Unlock()
-	return at.copy == nil || at.copy.local, nil
+	r := at.copy
+	isWhole := r != nil && !r.local
+	at.mu.Unlock()
+	switch {
+	case isWhole || !hadFeed:
+		return perfect, nil
+	case r == nil:
+		return 0, nil
+	}
+	found, _ := r.db.Summary(ctx) // A folder that cannot be read has none.
+	return found.Position, nil
 }
 
 // reportKeys makes the addresses that keys names report, and keeps the builders meanwhile.

@@ -277,11 +277,32 @@ func TestARestoreWarnsOfAShardThatEndsEarly(t *testing.T) {
 		s.replicas[1].close()
 		work()
 		require.Equal(t, "[]", doubts(before))
-		require.Contains(t, doubts(archive.Latest), "shard 1: its archive lags behind those of the other shards, so the restore lacks the requests of their last ")
+		require.Contains(t, doubts(archive.Latest), "shard 1: its archive lags behind those of the other shards, so the restore lacks their later requests")
 		require.Contains(t, doubts(archive.Now().Add(-5*time.Second)), "shard 1: its archive lags")
 		doubt, err := archive.CheckShards(t.Context(), loadShards(t, dir))
 		require.NoError(t, err)
 		require.ErrorContains(t, doubt, "shard 1: its archive lags")
+	}, archivers(t, dir))
+}
+
+func TestARestoreWarnsOfOneRequestAfterAShardHasStopped(t *testing.T) {
+	dir := t.TempDir()
+	deployShards(t, func(t *testing.T, s *sharded) {
+		s.open("ann", 0)
+		pass(5 * time.Second)
+		s.replicas[1].close()
+		for _, want := range []int{0, 1} {
+			pass(20 * time.Minute)
+			r, err := restoreArchiveTo(t, t.TempDir(), dir, archive.Latest)
+			require.NoError(t, err)
+			require.Len(t, r.Doubts, want)
+			s.deposit("ann", 1)
+		}
+		s.stopAll()
+		foreign := archive.ShardLocation(dir, 1, 3)
+		require.NoError(t, errors.Join(os.RemoveAll(foreign), os.CopyFS(foreign, os.DirFS(archive.ShardLocation(dir, 0, 3)))))
+		_, err := archive.CheckShards(t.Context(), loadShards(t, dir))
+		require.ErrorContains(t, err, "shard 1: its folder has the archive of another shard")
 	}, archivers(t, dir))
 }
 

@@ -22,7 +22,7 @@ const (
 	// silence is the time after which a shard that says nothing no longer counts as working.
 	silence      = 2 * time.Second
 	longestRetry = 2 * silence // between two barriers of a question
-	// grace is how long a healthy replica is awaited after another one has declined, or has sent a second-best result.
+	// grace is how long a healthy replica is awaited after another one has declined.
 	grace = 3 * silence
 )
 
@@ -110,11 +110,19 @@ func (t *tally) reserveTime() time.Duration {
 	case t.q.versions == oneVersion:
 		return silence
 	}
-	return grace
+	return t.q.timeout(t.m)
 }
 
-// useReserve adds the second-best results.
+func (t *tally) rankOf(r reply) uint64 {
+	if t.q.rank == nil || r.err != nil {
+		return perfect
+	}
+	return t.q.rank(r.value)
+}
+
+// useReserve adds the second-best results. Of those for one shard, the best one counts.
 func (t *tally) useReserve() {
+	slices.SortStableFunc(t.reserve, func(a, b reply) int { return cmp.Compare(t.rankOf(b), t.rankOf(a)) })
 	for _, r := range t.reserve {
 		t.addResult(r)
 	}
@@ -142,7 +150,7 @@ func (t *tally) add(r reply) {
 	case !t.isResult(r):
 	case t.isOfOtherVersion(r) && r.err != nil: // That version may only lack a type or a field.
 		t.addFault(r.Shard, errOtherVersion)
-	case t.isOfOtherVersion(r), r.err == nil && t.q.isSecondBest != nil && t.q.isSecondBest(r.value):
+	case t.isOfOtherVersion(r), t.rankOf(r) != perfect:
 		t.reserve = append(t.reserve, r)
 	default:
 		t.addResult(r)
@@ -156,9 +164,9 @@ func (t *tally) addFault(shard int, err error) {
 }
 
 func (t *tally) addResult(r reply) {
-	key := setKey{number: r.Number}
+	var key setKey // The result of a command depends on no barrier.
 	if !t.q.isCommand {
-		key.epoch = r.Epoch
+		key = setKey{number: r.Number, epoch: r.Epoch}
 	}
 	if t.q.versions == oneVersion {
 		key.hash = r.Hash
@@ -184,8 +192,11 @@ func (t *tally) review(ctx context.Context) error {
 	for _, shard := range t.q.shards {
 		_, hasReplied := t.sets[t.best][shard]
 		isWorking := now.Sub(t.working[shard]) < silence
-		isInReserve := slices.ContainsFunc(t.reserve, func(r reply) bool { return r.Shard == shard })
-		if hasReplied || isWorking || isInReserve {
+		if hasReplied || isWorking {
+			continue
+		}
+		hasSilent = true
+		if slices.ContainsFunc(t.reserve, func(r reply) bool { return r.Shard == shard }) {
 			continue
 		}
 		for key, set := range t.sets {
@@ -196,7 +207,6 @@ func (t *tally) review(ctx context.Context) error {
 		if err := t.failure(ctx, shard, now); err != nil {
 			return t.m.blame(shard, err)
 		}
-		hasSilent = true
 	}
 	// A chosen replica that has lost the question has also lost what it was chosen for.
 	if hasSilent && t.q.replicas == nil && now.After(t.retry) {
