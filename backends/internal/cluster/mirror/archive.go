@@ -72,8 +72,10 @@ func (s *shard) cutAtStop() {
 	appended := make(chan error, 1)
 	go func() { appended <- feed.AppendCut(s.o.Feed) }() // It blocks while Kafka is down.
 	select {
-	case <-appended:
-		s.drain()
+	case err := <-appended:
+		if err == nil {
+			s.drain()
+		}
 	case <-time.After(drainTime):
 	}
 }
