@@ -33,6 +33,16 @@ func (s *Server) URL() string {
 	return s.url
 }
 
+// Said returns the end of what the process has written to its standard error since its last start.
+func (s *Server) Said() string {
+	s.guard.Lock()
+	defer s.guard.Unlock()
+	if s.said == nil {
+		return ""
+	}
+	return s.said.String()
+}
+
 // Restart starts the process, and waits until it listens.
 func (s *Server) Restart(ctx context.Context) error {
 	s.guard.Lock()
