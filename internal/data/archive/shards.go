@@ -180,8 +180,12 @@ func PlanShards(ctx context.Context, shards []Shard, at Time, ids ...ID) (*Plan,
 		}
 	}
 	cut, isShortened := Cut(reached[slowest].Offset)&^1, false
+	atCut := Latest
+	for _, p := range plans {
+		atCut = min(atCut, p.timeAt(cut))
+	}
 	for shard, p := range plans {
-		isShortened = isShortened || p.goesOnAfter(cut)
+		isShortened = isShortened || p.goesOnAfter(cut, atCut)
 		if plans[shard], err = p.until(cut); err != nil {
 			return nil, fmt.Errorf("shard %d: %w", shard, err)
 		}
@@ -222,19 +226,27 @@ func CheckShards(ctx context.Context, shards []Shard) (doubt, err error) {
 // are closer together may also have no transaction between them.
 const usualDelay = 3 * time.Second
 
+// timeAt returns when the history of p has reached a barrier, or Latest if it has not. A shard that
+// was stopped reaches a barrier long after the others.
+func (p *Plan) timeAt(cut Cut) Time {
+	for _, next := range p.Timeline.history() {
+		if Cut(next.Offset) >= cut {
+			return next.To
+		}
+	}
+	return Latest
+}
+
 // goesOnAfter reports whether the history of p has transactions after a barrier, which the archives of
-// all shards should have had by the time of p.
-func (p *Plan) goesOnAfter(cut Cut) bool {
+// all shards should have had by the time of p. atCut is when the first shard has reached the barrier.
+func (p *Plan) goesOnAfter(cut Cut, atCut Time) bool {
 	due := min(p.at, p.catalog.began).Add(-usualDelay)
-	previous, atCut := Cut(0), Latest
+	var previous Cut
 	for _, next := range p.Timeline.history() {
 		reached := Cut(next.Offset)
 		isNewState := reached > cut && reached != previous
 		if isNewState && next.To.Sub(atCut) > usualDelay && next.To < due {
 			return true
-		}
-		if reached >= cut {
-			atCut = min(atCut, next.To)
 		}
 		previous = reached
 	}

@@ -285,6 +285,27 @@ func TestARestoreWarnsOfAShardThatEndsEarly(t *testing.T) {
 	}, archivers(t, dir))
 }
 
+func TestARestoreWarnsIfTheOtherShardsHaveCaughtUpAtOnce(t *testing.T) {
+	dir := t.TempDir()
+	deployShards(t, func(t *testing.T, s *sharded) {
+		s.open("ann", 0)
+		pass(5 * time.Second)
+		s.replicas[0].close()
+		s.replicas[2].close()
+		s.deposit("ann", 1)
+		pass(5 * time.Second)
+		s.replicas[1].close()
+		s.deposit("ann", 1)
+		pass(time.Minute)
+		s.restart(0)
+		s.restart(2)
+		pass(time.Minute)
+		r, err := restoreArchiveTo(t, t.TempDir(), dir, archive.Latest)
+		require.NoError(t, err)
+		require.Contains(t, fmt.Sprint(r.Doubts), "shard 1: its archive lags")
+	}, archivers(t, dir))
+}
+
 func TestARestoreWarnsOfOneRequestAfterAShardHasStopped(t *testing.T) {
 	dir := t.TempDir()
 	deployShards(t, func(t *testing.T, s *sharded) {
