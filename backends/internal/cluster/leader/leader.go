@@ -79,7 +79,7 @@ func New(o Options) *Leader {
 // that have long had their outcomes. An outside call that is already waiting is not made until its timeout has passed since [Election.Fenced].
 func (l *Leader) Serve(ctx context.Context, db *storage.Engine, r Replica, fenced time.Time) {
 	t := &term{o: l.o, often: &l.often, db: db, replica: r, asked: map[uint64]*asked{}, calling: map[uint64]uint64{}}
-	t.wakes = wakes{sent: map[uint64]*sentWake{}, arrived: make(chan struct{}, 1), taken: map[string]*process.Process{}, deferred: map[string]*process.Process{}}
+	t.wakes = wakes{sent: map[uint64]*sentWake{}, arrived: make(chan struct{}, 1), taken: map[string]*process.Process{}}
 	t.ctx, t.end = context.WithCancel(ctx)
 	now := time.Now
 	if l.o.Clock != nil {

@@ -121,7 +121,7 @@ func (t *term) Due(now time.Time, limit int) (list []*process.Process, next time
 		return true
 	}
 	isFull := func(length int) bool { return length == limit || running+length >= t.o.Turns }
-	list, next, err = storage.ForMirror(t.db).DueExcept(now, isBusy, isFull)
+	list, next, err = storage.ForMirror(t.db).DueExcept(t.dueUntil(now), isBusy, isFull)
 	if err == nil {
 		list, err = t.exchangeWakes(list)
 	}

@@ -14,7 +14,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -56,9 +55,8 @@ type wakes struct {
 	ready   []*sentWake          // to be offered now
 	arrived chan struct{}        // has a token after ready has grown
 
-	// The next two fields have the wakes of other shards with a listener here, by their tokens.
-	taken    map[string]*process.Process // at most Options.Turns, which the scheduler sees
-	deferred map[string]*process.Process // the others
+	taken  map[string]*process.Process // the wakes of other shards with a listener here, by their tokens
+	tokens []string                    // of taken, the oldest first; the scheduler sees Options.Turns of them
 }
 
 type sentWake struct {
@@ -72,6 +70,20 @@ type sentWake struct {
 func (t *term) isAway(id uint64) bool {
 	w := t.wakes.sent[id]
 	return w != nil && len(w.shards) > 0
+}
+
+// dueUntil returns the time up to which this shard's processes may have their turns. They must not
+// overtake a wake of another shard that the scheduler does not see yet.
+func (t *term) dueUntil(now time.Time) time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.wakes.tokens) <= t.o.Turns {
+		return now
+	}
+	if due := t.wakes.taken[t.wakes.tokens[t.o.Turns]].Due; due.Before(now) {
+		return due
+	}
+	return now
 }
 
 // exchangeWakes removes the wakes without a listener in this shard from a list of due processes,
@@ -97,7 +109,10 @@ func (t *term) exchangeWakes(due []*process.Process) (list []*process.Process, e
 	if len(list) < len(due) { // There is room for more.
 		t.scheduler.Wake()
 	}
-	return slices.AppendSeq(list, maps.Values(t.wakes.taken)), nil
+	for _, token := range t.wakes.tokens[:min(len(t.wakes.tokens), t.o.Turns)] {
+		list = append(list, t.wakes.taken[token])
+	}
+	return list, nil
 }
 
 // tokenOf returns the token of a wake. It returns false for other processes.
@@ -282,12 +297,10 @@ func (t *term) take(o Offer) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	p := &process.Process{Function: fn.Name, Key: o.Token, Arguments: arguments, Due: o.Due}
-	if t.wakes.taken[o.Token] == nil && len(t.wakes.taken) >= t.o.Turns {
-		t.wakes.deferred[o.Token] = p
-		return nil
+	if t.wakes.taken[o.Token] == nil {
+		t.wakes.tokens = append(t.wakes.tokens, o.Token)
 	}
-	t.wakes.taken[o.Token] = p
+	t.wakes.taken[o.Token] = &process.Process{Function: fn.Name, Key: o.Token, Arguments: arguments, Due: o.Due}
 	t.scheduler.Wake()
 	return nil
 }
@@ -302,11 +315,10 @@ func (t *term) forgetTaken(p *process.Process) bool {
 		return isTaken
 	}
 	delete(t.wakes.taken, p.Key)
-	for token, next := range t.wakes.deferred { // Any one takes its place.
-		delete(t.wakes.deferred, token)
-		t.wakes.taken[token] = next
+	i := slices.Index(t.wakes.tokens, p.Key)
+	t.wakes.tokens = slices.Delete(t.wakes.tokens, i, i+1)
+	if len(t.wakes.tokens) >= t.o.Turns { // The next one takes its place.
 		t.scheduler.Wake()
-		break
 	}
 	return true
 }

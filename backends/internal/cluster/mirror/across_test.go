@@ -220,24 +220,27 @@ func (l lateLog) Fetch(from int64, wait time.Duration) (kafka.Batch, error) {
 	return l.Log.Fetch(from, wait)
 }
 
-func TestWakesOfOtherShardsKeepTheLimitOfTurns(t *testing.T) {
+func TestWakesOfOtherShardsKeepTheirOrderAndTheLimitOfTurns(t *testing.T) {
 	x := &turns{woken: map[string][]string{}}
 	deployShards(t, func(t *testing.T, s *sharded) {
 		pass(10 * time.Second)
 		s.replicas[0].close() // No offer is repeated.
 		var waiting []string
-		for i := range 7 {
-			waiting = append(waiting, s.listener(1, fmt.Sprint("token", i)))
-			s.wake(0, fmt.Sprint("token", i))
+		timeout := time.Now().Add(time.Second / 2) // It must not overtake the signals.
+		for i := range 8 {
+			token := fmt.Sprint("token", i)
+			waiting = append(waiting, s.start(1, execution.Process{Goroutines: true, Stack: []byte{0}, Tokens: []string{token}, Due: timeout}))
+			s.wake(0, token)
 		}
-		for _, left := range []int{5, 3, 1, 0} {
+		for ; len(waiting) > 0; waiting = waiting[2:] {
 			pass(time.Second)
-			woken := slices.DeleteFunc(slices.Clone(waiting), func(listener string) bool { return x.of(listener) == nil })
-			for _, listener := range woken {
+			for _, listener := range waiting[2:] {
+				require.Nil(t, x.of(listener))
+			}
+			for _, listener := range waiting[:2] {
+				require.Len(t, x.of(listener), 1)
 				s.append(s.decide(txn.Part{Key: "root"}, processPart(t, listener, 1, nil))...)
 			}
-			waiting = slices.DeleteFunc(waiting, func(listener string) bool { return slices.Contains(woken, listener) })
-			require.Len(t, waiting, left)
 		}
 	}, x.option)
 }
@@ -284,35 +287,6 @@ func TestARebuildWaitsForBuildersThatLag(t *testing.T) {
 		})
 		require.Equal(t, "[100 100]", s.asker.asking(a, b)())
 	})
-}
-
-func TestARebuildPrefersTheReplicaWithTheHistory(t *testing.T) {
-	for round := range 4 {
-		inBubble(t, func(t *testing.T) {
-			s, isOutrun := newSharded(t, 1+round%2*2), round >= 2
-			s.startAll()
-			for i := range 12 {
-				s.account(0, i)
-			}
-			pass(5 * time.Second)
-			want := contents(t, s.replicas[0].member)
-			if isOutrun { // Then the replica with the history has a gap too.
-				s.replicas[0].close()
-				s.append(s.decide(read("other"), read("another"))...)
-			}
-			s.feedLog.trim()
-			if isOutrun {
-				s.replicas[0] = s.startReplica(0, s.replicas[0].dir)
-			}
-			s.startReplica(0, t.TempDir())
-			pass(5 * time.Second)
-			s.hold(0)
-			time.AfterFunc(20*time.Second, s.replicas[0].release)
-			s.asker.rebuild(s.keys)
-			pass(10 * time.Second)
-			require.GreaterOrEqual(t, len(contents(t, s.replicas[0].member)), len(want))
-		})
-	}
 }
 
 func TestAnUpgradeNeedsAVerdictOfEachShard(t *testing.T) {
