@@ -189,8 +189,13 @@ func (to audience) isFor(s *shard) bool {
 // maxQuestions is the size of the arguments in one barrier, in bytes.
 const maxQuestions = kafka.MaxRecord - 1<<20
 
+var errStopping = execution.Errorf("Unavailable", "the server is stopping")
+
 // ask implements [operation.ask].
 func (m *Mirror) ask(ctx context.Context, h *handler, to audience, args any) (_ map[int]reply, err error) {
+	if m.life.Err() != nil {
+		return nil, errStopping
+	}
 	if to.shards == nil {
 		for shard := range m.o.Control.Last().ShardCount() {
 			to.shards = append(to.shards, shard)

@@ -244,7 +244,7 @@ func (s *sharded) startWhole() (*member, *feed.Control) {
 }
 
 // contents returns the request ids and the processes that some replicas store.
-func contents(t *testing.T, replicas ...*member) (all []string) {
+func contents(t testing.TB, replicas ...*member) (all []string) {
 	for _, m := range replicas {
 		require.NoError(t, m.Read(t.Context(), func(db *storage.Engine) error {
 			require.NoError(t, db.EachID(t.Context(), func(id string, r *execution.Record) error {

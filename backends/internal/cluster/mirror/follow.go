@@ -39,11 +39,31 @@ type cursor struct {
 	Read     int64            `json:"read"` // bytes since the newest snapshot
 	// Reading has the addresses of the processes that have read entities since they were stored, with the offset of the first such read.
 	Reading map[string]int64 `json:"reading,omitempty"`
+	// Skipped is set while the folder has a gap that other replicas may not have.
+	Skipped skipped `json:"skipped v1,omitempty"`
 
 	// The next fields are zero if the mirror has one shard.
 
 	Shard string      `json:"shard v1,omitempty"` // its name, from backup.ShardName
 	Cut   archive.Cut `json:"cut v1,omitempty"`
+}
+
+// A skipped says how much of the feed a folder has never read. It lacks the request ids in that part.
+type skipped int
+
+const (
+	skippedNothing skipped = iota
+	skippedSome            // the feed was deleted before the folder could read it
+	skippedAll             // the folder was lost, and a new one has begun at the end of the feed
+)
+
+// skipTo makes a folder continue at an offset, without the records before it.
+func (c *cursor) skipTo(offset int64) {
+	c.Skipped = max(c.Skipped, skippedSome)
+	if c.Next == 0 {
+		c.Skipped = skippedAll
+	}
+	c.Next, c.Pending = offset, nil
 }
 
 // cursorVersion is the version of the format of a cursor.
@@ -71,7 +91,6 @@ type replica struct {
 	end        int64           // of the feed
 	backlog    int64           // the end of the feed when the replica first read it; -1 until then
 	rebuilding bool            // transactions are ordered although there is a gap
-	local      bool            // the gap may be of this replica alone
 	snapshot   int64           // feed.Snapshot.Feed of the newest one that was seen
 	programs   []*feed.Program // that db has learned
 	decoder    feed.Decoder

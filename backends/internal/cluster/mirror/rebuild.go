@@ -39,6 +39,7 @@ type plan struct {
 // The commands of a rebuild, in their order.
 var (
 	volunteerOp = define(handler{name: "volunteer", isCommand: true, patience: patience / 4, rank: func(n any) uint64 { return n.(uint64) }}, rateHistory)
+	confirmOp   = define(handler{name: "confirm", isCommand: true, patience: patience / 4}, nothing)
 	beginOp     = define(handler{name: "begin a rebuild", isCommand: true, patience: patience}, beginBuild)
 	renewOp     = define(handler{name: "renew a rebuild", isCommand: true, patience: patience}, renewBuild)
 	finishOp    = define(handler{name: "finish a rebuild", isCommand: true, patience: patience}, finishBuild)
@@ -96,29 +97,49 @@ func (m *Mirror) chooseBuilders(ctx context.Context) (audience, error) {
 	if err != nil {
 		return audience{}, err
 	}
-	if state.Epoch() == 0 && len(m.shards) < m.o.Shards { // Other gateways only read a feed with an epoch.
+	hadFeed := state.First != 0 || state.Later != 0
+	needsOthers := len(m.shards) < m.o.Shards || m.o.Shards > 1 && !m.isAlone()
+	if state.Epoch() == 0 && needsOthers { // Other gateways only read a feed with an epoch.
 		if err := m.o.Control.SetEpoch(ctx, feed.NewEpoch()); err != nil {
 			return audience{}, err
 		}
 	}
-	volunteers, err := volunteerOp.ask(ctx, m, audience{}, state.First != 0 || state.Epoch() != 0)
-	return repliers(volunteers), err
+	const attempts = 3
+	for attempt := 1; ; attempt++ {
+		volunteers, err := volunteerOp.ask(ctx, m, audience{}, hadFeed)
+		if err != nil {
+			return audience{}, err
+		}
+		// A volunteer may have stopped while another shard was awaited. If the others began without
+		// it, they would be left with a gap.
+		builders := repliers(volunteers)
+		_, err = confirmOp.ask(ctx, m, builders, none{})
+		if err == nil || attempt == attempts {
+			return builders, err
+		}
+	}
 }
 
-// rateHistory returns [perfect] unless a replica may have lost request ids that other replicas still
-// have. It then returns the number of its requests. Without an earlier feed, no replica has any.
+// rateHistory returns [perfect] unless a replica may lack request ids that other replicas still have.
+// A replica that has kept its folder has the oldest ids, so it beats any that has not. Among equals,
+// the number of requests decides. Without an earlier feed, no replica has any ids.
 func rateHistory(ctx context.Context, at site, hadFeed bool) (uint64, error) {
 	at.mu.Lock()
-	r := at.copy
-	isWhole := r != nil && !r.local
+	r, lacks := at.copy, skippedAll
+	if r != nil {
+		lacks = r.Skipped
+	}
 	at.mu.Unlock()
 	switch {
-	case isWhole || !hadFeed:
+	case lacks == skippedNothing || !hadFeed:
 		return perfect, nil
 	case r == nil:
 		return 0, nil
 	}
 	found, _ := r.db.Summary(ctx) // A folder that cannot be read has none.
+	if lacks == skippedSome {
+		return perfect/2 + found.Position, nil
+	}
 	return found.Position, nil
 }
 
@@ -292,7 +313,8 @@ func (s *shard) beginEpoch(epoch int64) (r *replica, suspects []string, err erro
 				return nil, nil, err
 			}
 		}
-		s.copy, r.Next, r.from, r.Pending = r, end, end, nil // the feed may no longer reach back to the folder
+		r.skipTo(end) // the feed may no longer reach back to the folder
+		s.copy, r.from = r, end
 	}
 	r.Gap, r.rebuilding = unfinished, false
 	u := s.newUpdate(r)
@@ -331,7 +353,7 @@ func (s *shard) complete(ctx context.Context, r *replica) error {
 	s.mu.Lock()
 	err := s.interrupted(r) // the replica has read on since
 	if err == nil {
-		r.Gap, r.rebuilding, r.local = "", false, false
+		r.Gap, r.rebuilding, r.Skipped = "", false, skippedNothing
 	}
 	s.mu.Unlock()
 	if err != nil {

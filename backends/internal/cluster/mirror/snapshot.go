@@ -166,7 +166,8 @@ func (s *shard) skip(r *replica, epoch int64, why string) error {
 		epoch, why = 0, elsewhere
 	}
 	s.setGap(r, why)
-	r.Epoch, r.Next, r.from, r.Pending, r.local = epoch, end, end, nil, true
+	r.skipTo(end)
+	r.Epoch, r.from = epoch, end
 	return nil
 }
 
@@ -209,7 +210,7 @@ func (s *shard) shorten(ctx context.Context) error {
 	s.mu.Lock()
 	r := s.copy
 	due := r != nil && r.Epoch == state.Epoch() && r.Read > threshold
-	if due && r.local && !s.m.isAlone() { // it must not replace the snapshots of healthy mirrors, which come earlier
+	if due && r.Skipped != skippedNothing && !s.m.isAlone() { // it must not replace the snapshots of healthy mirrors, which come earlier
 		due = r.Read > 4*threshold
 	}
 	s.mu.Unlock()

@@ -72,7 +72,7 @@ func (t *tally) wait(ctx context.Context) (map[int]reply, error) {
 		case <-ticker.C:
 		case <-ctx.Done():
 		case <-t.m.life.Done():
-			return nil, execution.Errorf("Unavailable", "the server is stopping")
+			return nil, errStopping
 		}
 		for _, r := range t.q.takeReplies() {
 			if r.Kind == "" {
@@ -123,8 +123,13 @@ func (t *tally) rankOf(r reply) uint64 {
 // useReserve adds the second-best results. Of those for one shard, the best one counts.
 func (t *tally) useReserve() {
 	slices.SortStableFunc(t.reserve, func(a, b reply) int { return cmp.Compare(t.rankOf(b), t.rankOf(a)) })
+	state := t.m.o.Control.Last()
 	for _, r := range t.reserve {
-		t.addResult(r)
+		// A leader has no gap, so its result would be perfect. It only lags.
+		hasBetter := t.q.rank != nil && t.q.text != nil && !state.Of(r.Shard).IsVacant()
+		if !hasBetter {
+			t.addResult(r)
+		}
 	}
 	t.reserve = nil
 }
@@ -188,6 +193,7 @@ var errOtherVersion = execution.Errorf("Conflict", "no replica that runs this ve
 
 // review returns an error if the question has failed, and sends it again if a shard is silent.
 func (t *tally) review(ctx context.Context) error {
+	t.m.o.Control.Leased() // keeps the state up to date on a gateway without replicas
 	now, hasSilent := time.Now(), false
 	for _, shard := range t.q.shards {
 		_, hasReplied := t.sets[t.best][shard]
@@ -219,7 +225,6 @@ func (t *tally) review(ctx context.Context) error {
 func (t *tally) failure(ctx context.Context, shard int, now time.Time) error {
 	m, silent := t.m, min(now.Sub(t.began), now.Sub(t.working[shard]))
 	state := m.o.Control.Last()
-	m.o.Control.Leased() // keeps the state up to date on a gateway without replicas
 	own, isVacant := m.own(shard), state.Of(shard).IsVacant()
 	isLate := ctx.Err() != nil || silent >= t.q.timeout(m)
 	isDown := isVacant && (isLate || silent >= feed.Vacancy && t.q.patience == 0)
