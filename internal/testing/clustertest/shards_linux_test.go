@@ -43,14 +43,13 @@ func (b builder) postsSource() string {
 // A postLoad moves a coin between the posts, adds up their coins, and runs workflows with signals.
 type postLoad struct {
 	t            *testing.T
-	gateways     []*node
 	sums, relays atomic.Int64 // that have succeeded
 	stop         func()
 }
 
 // startPosts starts the load. The posts must exist.
 func startPosts(t *testing.T, gateways ...*node) *postLoad {
-	l, seed := &postLoad{t: t, gateways: gateways}, sample.Seed(t)
+	l, seed := &postLoad{t: t}, sample.Seed(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var clients sync.WaitGroup
 	for client, send := range []func(context.Context, []*node, *rand.Rand){l.pass, l.pass, l.sum, l.sum, l.relay} {
@@ -105,13 +104,7 @@ func (l *postLoad) relay(_ context.Context, gateways []*node, rnd *rand.Rand) {
 func (l *postLoad) advances(after string) {
 	begin, sums, relays := time.Now(), l.sums.Load(), l.relays.Load()
 	hasAdvanced := func() bool { return l.sums.Load() > sums+4 && l.relays.Load() > relays }
-	if !assert.Eventually(l.t, hasAdvanced, 5*time.Minute, 50*time.Millisecond, after) {
-		for _, n := range l.gateways {
-			list, err := n.client.Processes(l.t.Context(), 0, false)
-			l.t.Logf("%s has the processes %s %v, and has logged:\n%s", n.URL(), list.Body, err, n.Said())
-		}
-		l.t.Fatalf("%d more sums and %d more workflows have succeeded", l.sums.Load()-sums, l.relays.Load()-relays)
-	}
+	require.Eventually(l.t, hasAdvanced, 5*time.Minute, 50*time.Millisecond, after)
 	l.t.Logf("sums and signals have worked %.0fs after: %s", time.Since(begin).Seconds(), after)
 }
 
@@ -164,8 +157,21 @@ func leaderOf(t *testing.T, shard int, gateways []*node) *node {
 // onCluster returns a function that starts a server on a cluster.
 func (d *deployment) onCluster() func(exe string, args ...string) *node {
 	return func(exe string, args ...string) *node {
-		return startNode(d.t, exe, append(args, "--engine=remote", "--kafka="+d.cluster.Kafka, "--timeout=15s")...)
+		n := startNode(d.t, exe, append(args, "--engine=remote", "--kafka="+d.cluster.Kafka, "--timeout=15s")...)
+		d.t.Cleanup(n.explainFailure)
+		return n
 	}
+}
+
+// explainFailure logs the processes and the log of a server if the test has failed.
+func (n *node) explainFailure() {
+	if !n.t.Failed() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	defer cancel()
+	list, err := n.client.Processes(ctx, 0, false)
+	n.t.Logf("%s has the processes %.2000s (error: %v), and its log ends with:\n%s", n.URL(), list.Body, err, n.Said())
 }
 
 // managerArgs returns the arguments of the server that manages the job. functions is the URL of the function servers of statefun.
