@@ -213,7 +213,7 @@ func (s *step) proceed(x message) error {
 		return err
 	}
 	if p.Hash != s.Program.Hash {
-		return s.giveUp(x, &Answer{Error: execution.Errorf(OtherVersion, "the engine runs another version of the program than the gateway")}, true)
+		return s.refuseTurn(x)
 	}
 	s.ran++
 	var leg runner.Leg
@@ -265,6 +265,12 @@ func (s *step) proceed(x message) error {
 	return s.send(leg.Next.To, x)
 }
 
+// refuseTurn ends the turn of a process that is in the form of another version. The process stays as it is stored.
+func (s *step) refuseTurn(x message) error {
+	why := execution.Errorf(OtherVersion, "the engine runs another version of the program than the gateway")
+	return s.giveUp(x, &Answer{Error: why}, true)
+}
+
 // decideLeg decides the transaction of a leg that has ended. p is the process during the turn.
 func (s *step) decideLeg(x message, p *execution.Process, leg runner.Leg) error {
 	running := s.cell.process.turn
@@ -305,6 +311,9 @@ func (s *step) stopRequest(x message, why sfc.Error) error {
 	p, err := s.during()
 	if err != nil {
 		return err
+	}
+	if p.Hash != s.Program.Hash {
+		return s.refuseTurn(x)
 	}
 	knowsFunc := x.kind != start && x.version == s.Program.Version // IDs differ between versions
 	isWorkflow := p.Stack != nil

@@ -495,6 +495,9 @@ func (s *step) store(value []byte) {
 func (s *step) serve() error {
 	for len(s.cell.queue) > 0 {
 		x := s.cell.queue[0]
+		if x.kind != ask && x.version > s.Program.Version { // Another server has queued it during an upgrade.
+			return ErrNewer
+		}
 		older := x.kind != ask && x.version < s.Program.Version
 		need := free
 		switch {
