@@ -54,6 +54,9 @@ func (s *Server) announce(ctx context.Context, o MirrorOptions, hold bool) error
 	if err != nil || state.Newest().Hash == o.Program.Hash {
 		return err
 	}
+	if s.Config.target == choice.StateFun && !state.Follows(o.Program.Hash, o.Program.Version) {
+		o.Log.Warn("this version was not compiled against the deployed one, so transactions that are running now may hang or go wrong: give `sfc compile` the flag --previous")
+	}
 	if state.Epoch() == 0 {
 		if err := s.feed.create(); err != nil {
 			return err

@@ -45,6 +45,13 @@ func (s *State) Newest() Program {
 	return *s.programs[len(s.programs)-1]
 }
 
+// Follows reports whether a program may have been compiled against the newest one, or has been
+// deployed before.
+func (s *State) Follows(hash string, version int) bool {
+	isKnown := slices.ContainsFunc(s.programs, func(p *Program) bool { return p.Hash == hash })
+	return len(s.programs) == 0 || isKnown || version > s.Newest().Version
+}
+
 // observeProgram applies a record of the control log, if it has a program.
 func (s *State) observeProgram(record []byte) {
 	var fields map[string]json.RawMessage

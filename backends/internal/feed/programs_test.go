@@ -28,4 +28,9 @@ func TestStoredPrograms(t *testing.T) {
 		got = append(got, fmt.Sprintf("%d %s %d %s", p.Number, p.Hash, p.Version, text))
 	}
 	require.Equal(t, []string{`0 a 1 "first"`, `2 c 3 "third"`, `3 d 4 "fourth"`}, got)
+
+	require.True(t, c.Last().Follows("next", 5))
+	require.True(t, c.Last().Follows("c", 3), "going back")
+	require.False(t, c.Last().Follows("unrelated", 4))
+	require.True(t, new(State).Follows("first", 0))
 }

@@ -239,7 +239,9 @@ func TestShardOfARelease(t *testing.T) {
 	for _, target := range []string{"statefun", "beam"} {
 		t.Run(target, func(t *testing.T) {
 			release.t, today.t = t, t
-			old, exe := release.compile(target, release.postsSource(), "."), today.compile(target, today.postsSource(), ".")
+			previous := release.lower(target, release.postsSource(), ".")
+			today.flags = []string{"--previous", previous}
+			old, exe := release.build(previous), today.compile(target, today.postsSource(), ".")
 			d := newCluster(t, target, 3)
 			start, functions := d.onCluster(), sample.Address(t)
 			roles := [][]string{d.managerArgs("http://" + functions), {"--role=gateway", "--data", t.TempDir()}, {"--role=gateway", "--data", t.TempDir()}}
