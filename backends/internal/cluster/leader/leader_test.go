@@ -127,7 +127,22 @@ func TestTurnsFillTheirWindow(t *testing.T) {
 	var serving sync.WaitGroup
 	serving.Go(func() { l.Serve(t.Context(), db, &replica, time.Time{}) })
 	seen := map[string]bool{}
-	for range turns {
+	for range leastWindow {
+		seen[<-asked] = true
+	}
+	scheduler, err := l.Scheduler(t.Context())
+	require.NoError(t, err)
+	require.Empty(t, asked, "no turn has ended")
+	require.Eventually(t, func() bool { // Other turns seem to end quickly.
+		l.term.mu.Lock()
+		defer l.term.mu.Unlock()
+		for range turns {
+			l.term.window.count(time.Now())
+		}
+		scheduler.Wake()
+		return len(seen)+len(asked) >= turns
+	}, time.Minute, 10*time.Millisecond)
+	for range turns - leastWindow {
 		seen[<-asked] = true
 	}
 	replica.revoked.Store(true)

@@ -36,9 +36,10 @@ type term struct {
 	storing   atomic.Int64      // see Storing
 	calling   map[uint64]uint64 // by process: the CallTurn of the one whose outside call the scheduler knows; guarded by Leader.mu
 
-	mu    sync.Mutex
-	asked map[uint64]*asked // by process
-	wakes wakes
+	mu     sync.Mutex
+	asked  map[uint64]*asked // by process
+	wakes  wakes
+	window window
 }
 
 // asked describes the turns of a process that were asked for, and whose results the replica lacks.
@@ -102,7 +103,7 @@ func (t *term) announce(id uint64) {
 }
 
 // Due implements [process.Store]. It leaves out the processes whose turns are running. Together
-// with those that it has passed, the result has at most Options.Turns.
+// with those that it has passed, the result fits the [window].
 func (t *term) Due(now time.Time, limit int) (list []*process.Process, next time.Time, err error) {
 	if t.o.Clock != nil { // Advance must see all that has happened
 		if err := t.catchUp(); err != nil {
@@ -110,7 +111,9 @@ func (t *term) Due(now time.Time, limit int) (list []*process.Process, next time
 		}
 		return t.db.Due(now, limit)
 	}
-	running := 0
+	t.mu.Lock()
+	running, most := 0, t.window.size(time.Now(), t.o.Turns)
+	t.mu.Unlock()
 	isBusy := func(id uint64) bool {
 		t.mu.Lock()
 		defer t.mu.Unlock()
@@ -120,7 +123,7 @@ func (t *term) Due(now time.Time, limit int) (list []*process.Process, next time
 		running++
 		return true
 	}
-	isFull := func(length int) bool { return length == limit || running+length >= t.o.Turns }
+	isFull := func(length int) bool { return length == limit || running+length >= most }
 	list, next, err = storage.ForMirror(t.db).DueExcept(t.dueUntil(now), isBusy, isFull)
 	if err == nil {
 		list, err = t.exchangeWakes(list)
@@ -250,6 +253,7 @@ func (t *term) launch(p *process.Process) {
 		}
 		t.mu.Lock()
 		defer t.mu.Unlock()
+		t.window.count(time.Now())
 		if a.turns--; a.turns == 0 {
 			delete(t.asked, p.ID)
 		}
