@@ -359,11 +359,19 @@ func TestArchivesOfShardsRestoreWholeTransactions(t *testing.T) {
 		l.queues = make([][]txn.Part, len(l.accounts)+1)
 		pass(5 * time.Second)
 		times := []archive.Time{archive.Latest}
+		// The replicas cut at random times, so a restore only has to have the transactions that
+		// were written three seconds earlier.
+		var due uint64
+		dueAt := map[archive.Time]uint64{}
 		for step := range 200 {
 			l.decideOne()
 			l.writeSome(l.random(6))
 			pass(time.Duration(l.random(200)) * time.Millisecond)
 			switch step {
+			case 20, 100, 130, 170:
+				l.writeSome(10_000)
+				pass(3 * time.Second)
+				due = uint64(s.last)
 			case 50:
 				s.hold(1)
 			case 80:
@@ -377,7 +385,8 @@ func TestArchivesOfShardsRestoreWholeTransactions(t *testing.T) {
 				old.close()
 			}
 			if step%15 == 0 {
-				times = append(times, archive.Now())
+				now := archive.Now()
+				times, dueAt[now] = append(times, now), due
 			}
 		}
 		l.writeSome(10_000)
@@ -393,11 +402,11 @@ func TestArchivesOfShardsRestoreWholeTransactions(t *testing.T) {
 			found, err := n.Query(t.Context(), api.Selection{Type: "Account", Sum: "Balance"})
 			require.NoError(t, err)
 			require.Equal(t, "600", string(found.Select[0].Groups[0].Sum), "at %v", at)
+			require.GreaterOrEqual(t, found.Position, dueAt[at], "at %v", at)
 			positions = append(positions, found.Position)
 		}
 		require.EqualValues(t, s.last, positions[0], "the latest state has all transactions")
 		require.True(t, slices.IsSorted(positions[1:]), "%v", positions)
-		require.Greater(t, len(slices.Compact(positions)), len(times)*2/3)
 
 		_, err := restoreArchive(t, archive.ShardLocation(dir, 1, 3), archive.Latest)
 		require.ErrorContains(t, err, `it is the folder "shard-1-of-3" of a larger archive`)
