@@ -60,9 +60,10 @@ func TestSlowEntityLosesNoUpdate(t *testing.T) {
 
 // TestMemoryStaysFlat checks that the heap does not grow with the number of earlier requests.
 //
-// Most of the heap is the answers of the last one to two minutes, which app.forgetAnswers deletes at
-// each full minute. So both samples are taken half-way between two deletions, and the second one
-// follows requests that come no faster than before.
+// Most of the heap is the records of the broker. The heap swings by a third around its mean,
+// because app.forgetAnswers deletes answers once a minute, and the shards shorten their logs at
+// other times. So the test compares the means of two periods, and the requests of each period come
+// no faster than those of the period before.
 func TestMemoryStaysFlat(t *testing.T) {
 	sample.Heavy(t)
 	ask := start(t, "--partitions=2", "--horizon=5s")
@@ -70,19 +71,13 @@ func TestMemoryStaysFlat(t *testing.T) {
 	for i := range clients {
 		require.Nil(t, ask(fmt.Sprint("open", i), "NewAccount", "", fmt.Sprintf(`["a%d", 0]`, i)).Err)
 	}
-	heap := func() uint64 {
-		runtime.GC()
-		var m runtime.MemStats
-		runtime.ReadMemStats(&m)
-		return m.HeapAlloc
-	}
 	var asked atomic.Int64
+	var isOver atomic.Bool
 	var asking sync.WaitGroup
-	const first, second = 90 * time.Second, 210 * time.Second
-	end, pace := time.Now().Add(second), rate.NewLimiter(rate.Inf, clients)
+	pace := rate.NewLimiter(rate.Inf, clients)
 	for i := range clients {
 		asking.Go(func() {
-			for n := 0; time.Now().Before(end); n++ {
+			for n := 0; !isOver.Load(); n++ {
 				time.Sleep(pace.Reserve().Delay())
 				if r := ask(fmt.Sprint(i, "-", n), "Account.Deposit", fmt.Sprint("a", i), "[1]"); r.Err != nil && !strings.Contains(r.Err.Error(), "context") {
 					t.Errorf("%v", r.Err)
@@ -92,11 +87,26 @@ func TestMemoryStaysFlat(t *testing.T) {
 			}
 		})
 	}
-	time.Sleep(first)
-	early, before := heap(), asked.Load()
-	pace.SetLimit(rate.Limit(float64(before) / first.Seconds()))
+	meanHeap := func(period time.Duration) uint64 {
+		var sum, samples uint64
+		begin, before := time.Now(), asked.Load()
+		for time.Since(begin) < period {
+			time.Sleep(5 * time.Second)
+			runtime.GC()
+			var m runtime.MemStats
+			runtime.ReadMemStats(&m)
+			sum += m.HeapAlloc
+			samples++
+		}
+		requests := asked.Load() - before
+		pace.SetLimit(rate.Limit(float64(requests) / time.Since(begin).Seconds()))
+		t.Logf("%d bytes on average during %d requests", sum/samples, requests)
+		return sum / samples
+	}
+	meanHeap(90 * time.Second) // The heap grows until answers and request ids begin to expire.
+	early := meanHeap(2 * time.Minute)
+	late := meanHeap(2 * time.Minute)
+	isOver.Store(true)
 	asking.Wait()
-	late := heap()
-	t.Logf("%d bytes after %d requests, %d after %d", early, before, late, asked.Load())
 	require.Less(t, late, early+early/4+8<<20)
 }
