@@ -360,9 +360,9 @@ func TestArchivesOfShardsRestoreWholeTransactions(t *testing.T) {
 		pass(5 * time.Second)
 		times := []archive.Time{archive.Latest}
 		// The replicas cut at random times, so a restore only has to have the transactions that
-		// were written three seconds earlier.
+		// were written three seconds earlier. It must have none that were decided after its time.
 		var due uint64
-		dueAt := map[archive.Time]uint64{}
+		dueAt, decidedAt := map[archive.Time]uint64{}, map[archive.Time]uint64{}
 		for step := range 200 {
 			l.decideOne()
 			l.writeSome(l.random(6))
@@ -386,7 +386,8 @@ func TestArchivesOfShardsRestoreWholeTransactions(t *testing.T) {
 			}
 			if step%15 == 0 {
 				now := archive.Now()
-				times, dueAt[now] = append(times, now), due
+				times = append(times, now)
+				dueAt[now], decidedAt[now] = due, uint64(s.last)
 			}
 		}
 		l.writeSome(10_000)
@@ -395,6 +396,7 @@ func TestArchivesOfShardsRestoreWholeTransactions(t *testing.T) {
 		pass(time.Minute)
 		require.Equal(t, objects, sizeOf(t, dir), "an idle deployment archives nothing")
 
+		decidedAt[archive.Latest] = uint64(s.last)
 		var positions []uint64
 		for _, at := range times {
 			n, err := restoreArchive(t, dir, at)
@@ -403,6 +405,7 @@ func TestArchivesOfShardsRestoreWholeTransactions(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, "600", string(found.Select[0].Groups[0].Sum), "at %v", at)
 			require.GreaterOrEqual(t, found.Position, dueAt[at], "at %v", at)
+			require.LessOrEqual(t, found.Position, decidedAt[at], "at %v", at)
 			positions = append(positions, found.Position)
 		}
 		require.EqualValues(t, s.last, positions[0], "the latest state has all transactions")
