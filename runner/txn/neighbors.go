@@ -4,6 +4,7 @@ package txn
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -19,12 +20,19 @@ func (m *Machine) WithNeighbors(neighbor func(runner.Address) *Cell) *Machine {
 }
 
 // open returns a step that works on a copy of c.
+//
+// It refuses a cell in which a token of a newer version waits. This version could neither run the
+// token nor write it back, because the token may name entity types that this version lacks.
 func (m *Machine) open(at runner.Address, c *Cell) (*step, error) {
 	s := &step{Machine: m, at: at, stored: c, next: *c}
 	if s.c = &s.next; c.Log != nil {
 		if err := decodeVersioned(m.Program, c.Log, func(c coder) { c.cell(&s.cell) }); err != nil {
 			return nil, fmt.Errorf("cell of %v: %w", at, err)
 		}
+	}
+	isNewerToken := func(x message) bool { return x.kind != ask && x.version > m.Program.Version }
+	if slices.ContainsFunc(s.cell.queue, isNewerToken) {
+		return nil, ErrNewer
 	}
 	return s, nil
 }

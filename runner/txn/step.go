@@ -51,8 +51,9 @@ import (
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// ErrNewer is returned for a message from a newer version of the program. The engine must deliver the message again,
-// to a server with that version.
+// ErrNewer is returned for a message from a newer version of the program, and for a cell in which a
+// token of a newer version waits. The engine must deliver the message again, to a server with that
+// version.
 var ErrNewer = errors.New("the message comes from a newer version of the program")
 
 // Limits of what waits at one address.
@@ -495,9 +496,6 @@ func (s *step) store(value []byte) {
 func (s *step) serve() error {
 	for len(s.cell.queue) > 0 {
 		x := s.cell.queue[0]
-		if x.kind != ask && x.version > s.Program.Version { // Another server has queued it during an upgrade.
-			return ErrNewer
-		}
 		older := x.kind != ask && x.version < s.Program.Version
 		need := free
 		switch {
@@ -527,7 +525,7 @@ func (s *step) serve() error {
 			err = s.post(s.at, x)
 		default:
 			s.ran++
-			err = s.runAlone(x.request)
+			err = s.begin(x.request) // In this version of the program, it may touch other entities.
 		}
 		if err != nil {
 			return err

@@ -3,13 +3,17 @@
 package txn
 
 import (
+	"errors"
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/testing/sample"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -90,5 +94,88 @@ func TestAStoppedTurnReachesANewerVersion(t *testing.T) {
 		drain(t, w, newer.machine(), nil)
 		require.Len(t, w.seen, 2, "after %d steps", steps)
 		require.Equal(t, "e0=0 e1=0 e2=0", w.values(older))
+	}
+}
+
+// A request waits as one that touches only its entity. In the newer version, it touches others.
+func TestAQueuedRequestTouchesMoreInANewerVersion(t *testing.T) {
+	for want, added := range map[string]op{
+		"e0=0ax e1=0bb":     call_(1),
+		"e0=0ax e1=0b e2=b": create(2),
+		"e0=0ax":            remove(1),
+	} {
+		holder := []method{m(0, put('a'), call_(1)), m(1, put('b'))}
+		older := newModel(3, nil, append(slices.Clone(holder), m(0, put('x'))))
+		newer := newModel(3, nil, append(slices.Clone(holder), m(0, put('x'), added)))
+		newer.prog.Version = 2
+		a, w := older.machine(), newWorld(older, 3, []int{2})
+		w.ask(&w.items, older.request(0, 0, transaction{root: 0}))
+		require.NoError(t, w.deliver(a, 0)) // locks e0
+		w.ask(&w.items, older.request(1, 0, transaction{root: 2}))
+		require.NoError(t, w.deliver(a, 1)) // waits at e0
+		require.NoError(t, w.deliver(a, 0)) // decides at e1
+		drain(t, w, newer.machine(), nil)
+		require.Equal(t, want, w.values(older))
+		require.Empty(t, w.left())
+	}
+}
+
+// Old and new servers take steps at random. The newer version has a further entity type and other
+// function ids, and a method that touched one entity now calls another.
+func TestMixedVersions(t *testing.T) {
+	older := newModel(2, nil, []method{
+		m(0, write(), call_(3)), m(1, write(), call_(2)), m(0, write()), m(1, write()), m(0, write()),
+	})
+	newer := newModel(3, nil, []method{
+		m(2, write(), call_(3)),
+		m(0, write(), call_(4)), m(1, write(), call_(3)), m(0, write()), m(1, write()), m(0, write(), call_(4)),
+	})
+	newer.prog.Version, newer.prog.Funcs[0].Name = 2, "added"
+	for i, fn := range older.prog.Funcs[:5] {
+		newer.prog.Funcs[i+1].Name = fn.Name
+	}
+	writes := [][]int{{2}, {2}, {1}, {1}, {1, 2}, {2}} // possible numbers, by function; the added one is last
+
+	r := rand.New(rand.NewPCG(sample.Seed(t), 0))
+	for round := range 2000 {
+		for _, fn := range slices.Concat(older.prog.Funcs, newer.prog.Funcs) {
+			fn.Repeatable = round%2 == 0
+		}
+		a, b, w := older.machine(), newer.machine(), newWorld(newer, 3, nil)
+		roots := make([]int, 6)
+		for i := range roots {
+			roots[i] = r.IntN(len(writes))
+			request := older.request(i, 0, transaction{root: roots[i] % 5, copies: r.IntN(2)})
+			if roots[i] == 5 {
+				request = newer.request(i, 0, transaction{})
+				request.Method = "added"
+			}
+			w.ask(&w.items, request)
+		}
+		for step := 0; len(w.items) > 0; step++ {
+			require.Less(t, step, 5000, "round %d", round)
+			i := r.IntN(len(w.items))
+			next, server := w.items[i], b
+			require.NotEqual(t, Unknown, next.To.Type, "round %d", round)
+			if next.To.Type != 2 && r.IntN(40) > step/2 {
+				server = a
+			}
+			if err := w.deliver(server, i); errors.Is(err, ErrNewer) {
+				w.items = append(w.items, next)
+			} else {
+				require.NoError(t, err, "round %d", round)
+			}
+		}
+		require.Empty(t, w.left(), "round %d", round)
+		values := strings.NewReplacer("e0=", "", "e1=", "", "e2=", "").Replace(w.values(newer))
+		for i, root := range roots {
+			name := string(rune('a' + i))
+			if root == 5 && slices.Contains(w.seen, name+"0=NotFound") { // An old server has got it.
+				require.NotContains(t, values, name, "round %d", round)
+				continue
+			}
+			require.Contains(t, w.seen, name+`0=""`, "round %d", round)
+			require.Contains(t, writes[root], strings.Count(values, name), "round %d: %s", round, values)
+		}
 	}
 }
