@@ -108,6 +108,10 @@ type Snapshot struct {
 	Feed     int64 `json:"feed"`              // offset of the first record in the feed that the copy needs
 	Kept     int64 `json:"kept"`              // like Feed, for the previous copy too; earlier releases do not set it
 	Made     int64 `json:"made v1,omitempty"` // in seconds since 1970; earlier releases do not set it
+
+	// IsLate says that the copy is of a folder that has begun at the end of the feed, in place of a
+	// lost one. It has a gap, and lacks all earlier requests. Earlier releases do not set it.
+	IsLate bool `json:"late v1,omitempty"`
 }
 
 // A Location says where a snapshot is in its log.

@@ -56,6 +56,7 @@ type Leader struct {
 	often rate.Sometimes // limits warnings
 
 	wakeName []byte // of the function of wakes, as JSON; nil if the program has none
+	taken    takenWakes
 
 	// mu orders updates and the beginning of a term. So a term learns of each write once: from the folder, or from Apply.
 	mu      sync.Mutex
@@ -79,7 +80,8 @@ func New(o Options) *Leader {
 // that have long had their outcomes. An outside call that is already waiting is not made until its timeout has passed since [Election.Fenced].
 func (l *Leader) Serve(ctx context.Context, db *storage.Engine, r Replica, fenced time.Time) {
 	t := &term{o: l.o, often: &l.often, db: db, replica: r, asked: map[uint64]*asked{}, calling: map[uint64]uint64{}}
-	t.wakes = wakes{sent: map[uint64]*sentWake{}, arrived: make(chan struct{}, 1), taken: map[string]*process.Process{}}
+	t.wakes = wakes{sent: map[uint64]*sentWake{}, arrived: make(chan struct{}, 1)}
+	t.taken = &l.taken
 	t.ctx, t.end = context.WithCancel(ctx)
 	now := time.Now
 	if l.o.Clock != nil {

@@ -115,7 +115,7 @@ func hanging(t *testing.T, turns int) (l *Leader, db *storage.Engine, asked chan
 }
 
 func TestTurnsFillTheirWindow(t *testing.T) {
-	const turns = 1100 // more than a scheduler takes at once
+	const turns = 4*leastWindow + 1 // more than a scheduler takes at once
 	l, db, asked, _ := hanging(t, turns)
 	var u storage.Update
 	for i := range turns + 50 {
@@ -148,6 +148,27 @@ func TestTurnsFillTheirWindow(t *testing.T) {
 	replica.revoked.Store(true)
 	serving.Wait()
 	require.Len(t, seen, turns)
+	require.Empty(t, asked)
+}
+
+// A stored leg makes its process due later than all that wait, but its turn still runs.
+func TestATurnKeepsItsPlaceBetweenItsLegs(t *testing.T) {
+	l, db, asked, start := hanging(t, 1)
+	start("first")
+	start("second")
+	var replica revocable
+	var serving sync.WaitGroup
+	serving.Go(func() { l.Serve(t.Context(), db, &replica, time.Time{}) })
+	require.Equal(t, "first", <-asked)
+	_, err := l.Scheduler(t.Context())
+	require.NoError(t, err)
+	p := &process.Process{Function: "NewCounter", Turns: 1, Due: time.Unix(2, 0)}
+	require.NoError(t, l.Apply(db, storage.Update{Processes: []storage.ProcessWrite{{Address: "first", Process: p}}}))
+	due, _, err := l.term.Due(time.Now(), 10)
+	require.NoError(t, err)
+	require.Empty(t, due)
+	replica.revoked.Store(true)
+	serving.Wait()
 	require.Empty(t, asked)
 }
 

@@ -40,6 +40,9 @@ type term struct {
 	asked  map[uint64]*asked // by process
 	wakes  wakes
 	window window
+	due    int // running turns of processes that were due; they count towards the window
+
+	taken *takenWakes
 }
 
 // asked describes the turns of a process that were asked for, and whose results the replica lacks.
@@ -103,7 +106,7 @@ func (t *term) announce(id uint64) {
 }
 
 // Due implements [process.Store]. It leaves out the processes whose turns are running. Together
-// with those that it has passed, the result fits the [window].
+// with the running turns of due processes, the result fits the [window].
 func (t *term) Due(now time.Time, limit int) (list []*process.Process, next time.Time, err error) {
 	if t.o.Clock != nil { // Advance must see all that has happened
 		if err := t.catchUp(); err != nil {
@@ -112,21 +115,18 @@ func (t *term) Due(now time.Time, limit int) (list []*process.Process, next time
 		return t.db.Due(now, limit)
 	}
 	t.mu.Lock()
-	running, most := 0, t.window.size(time.Now(), t.o.Turns)
+	running, most := t.due, t.window.size(time.Now(), t.o.Turns)
 	t.mu.Unlock()
 	isBusy := func(id uint64) bool {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if t.asked[id] == nil {
-			return t.isAway(id)
-		}
-		running++
-		return true
+		return t.asked[id] != nil || t.isAway(id)
 	}
 	isFull := func(length int) bool { return length == limit || running+length >= most }
-	list, next, err = storage.ForMirror(t.db).DueExcept(t.dueUntil(now), isBusy, isFull)
+	taken, until := t.taken.first(t.db, most, now)
+	list, next, err = storage.ForMirror(t.db).DueExcept(until, isBusy, isFull)
 	if err == nil {
-		list, err = t.exchangeWakes(list)
+		list, err = t.sendWakes(list)
 	}
 	if err != nil {
 		t.end()
@@ -135,7 +135,7 @@ func (t *term) Due(now time.Time, limit int) (list []*process.Process, next time
 	if !next.After(now) { // the end of a turn wakes the scheduler
 		next = time.Time{}
 	}
-	return list, next, nil
+	return append(list, taken...), next, nil
 }
 
 // catchUp waits until the replica has all turns that were answered.
@@ -182,7 +182,9 @@ func (t *term) Listener(token string) (*process.Process, error) {
 func (t *term) Run(list []*process.Process) error {
 	if t.o.Clock == nil {
 		for _, p := range list {
-			if !t.forgetTaken(p) {
+			if isTaken(p) { // The scheduler only runs a wake when nobody listens any more.
+				t.taken.forget(p)
+			} else {
 				t.launch(p)
 			}
 		}
@@ -223,6 +225,10 @@ func (t *term) launch(p *process.Process) {
 		t.asked[p.ID] = a
 	}
 	a.turns++
+	isDue := p.IsDue() && !p.Due.After(time.Now())
+	if isDue {
+		t.due++
+	}
 	if p.Call != nil {
 		t.storing.Add(1)
 	}
@@ -254,6 +260,9 @@ func (t *term) launch(p *process.Process) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.window.count(time.Now())
+		if isDue {
+			t.due--
+		}
 		if a.turns--; a.turns == 0 {
 			delete(t.asked, p.ID)
 		}

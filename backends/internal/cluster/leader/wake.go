@@ -1,8 +1,8 @@
-// This file delivers wakes to listeners in other shards.
+// This file offers wakes to listeners in other shards.
 //
 // A wake is a process with a token, and at most one process listens for that token. The two are
 // usually in different shards. So the wake's leader offers the token to the other shards, at a
-// barrier. The listener's leader then treats the token like a wake of its own.
+// barrier. The listener's leader then treats the token like a wake of its own (taken.go).
 //
 // Invariant: a wake ends only when each shard has lacked its token at some barrier after the wake's
 // start. A listener never changes its shard, so the barriers may differ, and once a shard has had the
@@ -11,9 +11,7 @@
 package leader
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"slices"
 	"sync"
 	"time"
@@ -49,14 +47,11 @@ const (
 	longestOfferPause = 5 * time.Second
 )
 
-// wakes has the wakes that cross between shards. term.mu guards its fields, except arrived.
+// wakes has the wakes that this shard offers to others. term.mu guards its fields, except arrived.
 type wakes struct {
 	sent    map[uint64]*sentWake // this shard's wakes without a listener here, by their ids
 	ready   []*sentWake          // to be offered now
 	arrived chan struct{}        // has a token after ready has grown
-
-	taken  map[string]*process.Process // the wakes of other shards with a listener here, by their tokens
-	tokens []string                    // of taken, the oldest first; the scheduler sees Options.Turns of them
 }
 
 type sentWake struct {
@@ -72,23 +67,9 @@ func (t *term) isAway(id uint64) bool {
 	return w != nil && len(w.shards) > 0
 }
 
-// dueUntil returns the time up to which this shard's processes may have their turns. They must not
-// overtake a wake of another shard that the scheduler does not see yet.
-func (t *term) dueUntil(now time.Time) time.Time {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if len(t.wakes.tokens) <= t.o.Turns {
-		return now
-	}
-	if due := t.wakes.taken[t.wakes.tokens[t.o.Turns]].Due; due.Before(now) {
-		return due
-	}
-	return now
-}
-
-// exchangeWakes removes the wakes without a listener in this shard from a list of due processes,
-// and begins to offer them. It adds the wakes that other shards have offered.
-func (t *term) exchangeWakes(due []*process.Process) (list []*process.Process, err error) {
+// sendWakes removes the wakes without a listener in this shard from a list of due processes, and
+// begins to offer them.
+func (t *term) sendWakes(due []*process.Process) (list []*process.Process, err error) {
 	if len(t.o.Peers.Shards) == 0 {
 		return due, nil
 	}
@@ -108,9 +89,6 @@ func (t *term) exchangeWakes(due []*process.Process) (list []*process.Process, e
 	defer t.mu.Unlock()
 	if len(list) < len(due) { // There is room for more.
 		t.scheduler.Wake()
-	}
-	for _, token := range t.wakes.tokens[:min(len(t.wakes.tokens), t.o.Turns)] {
-		list = append(list, t.wakes.taken[token])
 	}
 	return list, nil
 }
@@ -232,93 +210,4 @@ func (t *term) offerLater(w *sentWake) {
 		}
 	})
 	w.pause = min(2*w.pause, longestOfferPause)
-}
-
-// Take returns the tokens of those offers for which a process in db listens. If there is a term on
-// db, it gives these processes a turn.
-func (l *Leader) Take(db *storage.Engine, offers []Offer) (tokens []string, err error) {
-	l.mu.Lock()
-	t := l.term
-	l.mu.Unlock()
-	for _, o := range offers {
-		listens, err := storage.ForMirror(db).Listens(o.Token)
-		if err == nil && listens && t != nil && t.db == db {
-			err = t.take(o)
-		}
-		if err != nil {
-			return nil, err
-		}
-		if listens {
-			tokens = append(tokens, o.Token)
-		}
-	}
-	return tokens, nil
-}
-
-// Notice is a shortcut for a process of another shard that the feed has shown, given its JSON. If
-// that is a due wake for a listener in db, Notice takes it like an offer. So the listener usually
-// need not wait for the wake's leader, which may be down.
-func (l *Leader) Notice(db *storage.Engine, text []byte) {
-	var p process.Process
-	if json.Unmarshal(text, &p) != nil || p.Due.After(time.Now()) {
-		return
-	}
-	if token, isWake := tokenOf(l.o.Outside.Program, &p); isWake {
-		_, _ = l.Take(db, []Offer{{token, p.Due}}) // After a failure, the offer follows.
-	}
-}
-
-// MayBeWake reports whether [Leader.Notice] may have a use for a process. It does not decode the JSON.
-func (l *Leader) MayBeWake(text []byte) bool {
-	return l.wakeName != nil && bytes.Contains(text, l.wakeName)
-}
-
-// wakeFunc returns the function of a program's wakes, or nil.
-func wakeFunc(program *runner.Program) *runner.Func {
-	i := slices.IndexFunc(program.Funcs, func(fn *runner.Func) bool { return fn.Outside == runner.Wake })
-	if i < 0 {
-		return nil
-	}
-	return program.Funcs[i]
-}
-
-// take shows the scheduler a wake for an offer. That wake has no address, and its key is the token.
-func (t *term) take(o Offer) error {
-	program := t.o.Outside.Program
-	fn := wakeFunc(program)
-	if fn == nil { // A gateway with another version of the program must lead.
-		return nil
-	}
-	frame := fn.New()
-	*frame.Args()[0].(*string) = o.Token
-	arguments, err := program.NewEncoder().Arguments(frame)
-	if err != nil {
-		return err
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.wakes.taken[o.Token] == nil {
-		t.wakes.tokens = append(t.wakes.tokens, o.Token)
-	}
-	t.wakes.taken[o.Token] = &process.Process{Function: fn.Name, Key: o.Token, Arguments: arguments, Due: o.Due}
-	t.scheduler.Wake()
-	return nil
-}
-
-// forgetTaken forgets p if it is the wake for an offer, and reports whether it is. The scheduler
-// only runs a wake when nobody listens any more.
-func (t *term) forgetTaken(p *process.Process) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	isTaken := p.ID == 0
-	if !isTaken || t.wakes.taken[p.Key] != p {
-		return isTaken
-	}
-	delete(t.wakes.taken, p.Key)
-	i := slices.Index(t.wakes.tokens, p.Key)
-	t.wakes.tokens = slices.Delete(t.wakes.tokens, i, i+1)
-	if len(t.wakes.tokens) >= t.o.Turns { // The next one takes its place.
-		t.scheduler.Wake()
-	}
-	return true
 }

@@ -4,7 +4,8 @@ package leader
 
 import "time"
 
-// leastWindow is the number of turns that may always be in flight, unless Options.Turns is less.
+// leastWindow is the number of turns that may always be in flight, unless Options.Turns is less. If
+// a quarter of Options.Turns is more, that quarter may be.
 const leastWindow = 256
 
 // A window counts the turns that have ended lately.
@@ -38,5 +39,5 @@ func (w *window) count(now time.Time) {
 // size returns the number of turns that may be in flight, up to most.
 func (w *window) size(now time.Time, most int) int {
 	w.advance(now)
-	return min(most, leastWindow+max(w.present, w.previous))
+	return min(most, max(leastWindow, most/4)+max(w.present, w.previous))
 }

@@ -13,6 +13,7 @@ func TestTheWindowGrowsByTheTurnsOfASecond(t *testing.T) {
 	var w window
 	at := func(millis int64) time.Time { return time.UnixMilli(millis) }
 	require.Equal(t, 256, w.size(at(0), 1024))
+	require.Equal(t, 1024, w.size(at(0), 4096))
 	require.Equal(t, 4, w.size(at(0), 4))
 	for i := range int64(500) {
 		w.count(at(i))

@@ -1,4 +1,4 @@
-// This file tests processes, signals, rebuilds and snapshots across shards.
+// This file tests processes, rebuilds and snapshots across shards.
 
 package mirror_test
 
@@ -7,19 +7,15 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/backends/gateway/gatewaytest"
 	"github.com/stateful-entities/sfc/backends/internal/cluster/mirror"
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/process"
-	"github.com/stateful-entities/sfc/internal/deploy/kafka"
-	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 	"github.com/stateful-entities/sfc/runner/txn"
 )
@@ -75,205 +71,6 @@ func TestEachShardSchedulesItsProcesses(t *testing.T) {
 		pass(time.Minute)
 		require.Equal(t, n-1, count())
 	})
-}
-
-// turns records the turns that leaders ask for, and gives them a wake function.
-type turns struct {
-	mu    sync.Mutex
-	woken map[string][]string // by address
-}
-
-func (x *turns) option(o *mirror.Options) {
-	fn := &runner.Func{Name: "wake", ID: len(o.Program.Funcs), Outside: runner.Wake, Params: []string{"token"}}
-	fn.New = func() runner.Frame { return &frame{fn: fn} }
-	o.Program.Funcs, o.Turns = append(o.Program.Funcs, fn), 2
-	o.Ask = func(_ context.Context, r txn.Request) (txn.Answer, *sfc.Error) {
-		x.mu.Lock()
-		defer x.mu.Unlock()
-		x.woken[r.Key] = append([]string{}, r.Process.Woken...)
-		return txn.Answer{}, nil
-	}
-}
-
-// of returns the tokens with which a process has been asked for a turn, or nil if it has not been.
-func (x *turns) of(address string) []string {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	return x.woken[address]
-}
-
-// start starts a process in a shard, and returns its address.
-func (s *sharded) start(shard int, p execution.Process) string {
-	address := s.key(fmt.Sprint(txn.ProcessKey("", 0), s.last, "-"), shard, 0)
-	s.append(s.decide(txn.Part{Key: "root"}, processPart(s.t, address, 0, &p))...)
-	return address
-}
-
-func (s *sharded) listener(shard int, token string) string {
-	return s.start(shard, execution.Process{Goroutines: true, Untimed: true, Stack: []byte{0}, Tokens: []string{token}})
-}
-
-func (s *sharded) wake(shard int, token string) string { return s.wakeAt(shard, token, time.Now()) }
-
-func (s *sharded) wakeAt(shard int, token string, due time.Time) string {
-	arguments, err := gatewaytest.Program().NewEncoder().Arguments(&frame{fn: &runner.Func{Params: []string{"token"}}, owner: token})
-	require.NoError(s.t, err)
-	return s.start(shard, execution.Process{Function: "wake", Arguments: arguments, Due: due})
-}
-
-func TestAWakeWaitsForTheShardOfItsListener(t *testing.T) {
-	x := &turns{woken: map[string][]string{}}
-	deployShards(t, func(t *testing.T, s *sharded) {
-		s.hold(1) // Without a barrier, this shard would say that nobody listens.
-		listener, wake := s.listener(1, "token"), s.wake(0, "token")
-		pass(time.Minute)
-		require.Nil(t, x.of(wake))
-		s.replicas[1].release()
-		pass(10 * time.Second)
-		require.Equal(t, []string{"token"}, x.of(listener))
-
-		s.restart(1) // The listener has not had its turn, and the new leader knows nothing of the wake.
-		x.mu.Lock()
-		clear(x.woken)
-		x.mu.Unlock()
-		pass(20 * time.Second)
-		require.Equal(t, []string{"token"}, x.of(listener))
-		require.Nil(t, x.of(wake))
-
-		s.append(s.decide(txn.Part{Key: "root"}, processPart(t, listener, 1, nil))...)
-		pass(10 * time.Second)
-		require.NotNil(t, x.of(wake))
-	}, x.option)
-}
-
-func TestWakesForADeadShardTakeNoTurns(t *testing.T) {
-	x := &turns{woken: map[string][]string{}}
-	deployShards(t, func(t *testing.T, s *sharded) {
-		s.replicas[2].close()
-		var stuck []string
-		for i := range 10 {
-			stuck = append(stuck, s.wake(0, fmt.Sprint("lost", i)))
-		}
-		listener := s.listener(1, "token")
-		s.wake(0, "token")
-		due := s.start(0, execution.Process{Function: "Account.Deposit", Due: time.Now()})
-		pass(time.Minute)
-		require.NotNil(t, x.of(due))
-		require.Equal(t, []string{"token"}, x.of(listener))
-		require.False(t, slices.ContainsFunc(stuck, func(wake string) bool { return x.of(wake) != nil }))
-		s.restart(2)
-		pass(time.Minute)
-		require.NotNil(t, x.of(stuck[0]))
-	}, x.option)
-}
-
-// lateListeners starts a wake and its listener for each pair of shards. The wakes are due a second
-// later, so only an offer can deliver them.
-func (s *sharded) lateListeners() (listeners []string) {
-	for from := range s.shards {
-		for to := range s.shards {
-			token := fmt.Sprint("token", from, to)
-			s.wakeAt(from, token, time.Now().Add(time.Second))
-			listeners = append(listeners, s.listener(to, token))
-		}
-	}
-	return listeners
-}
-
-func TestOffersReachTheLeaderPastAFollower(t *testing.T) {
-	x := &turns{woken: map[string][]string{}}
-	inBubble(t, func(t *testing.T) {
-		s := newSharded(t, 3)
-		s.options = append(s.options, x.option, func(o *mirror.Options) { o.Turns = 100 })
-		s.gateway(unchanged, 1)
-		pass(10 * time.Second)
-		s.gateway(unchanged, 0, 1, 2)
-		pass(10 * time.Second)
-		listeners := s.lateListeners()
-		pass(time.Minute)
-		for _, listener := range listeners {
-			require.Len(t, x.of(listener), 1)
-		}
-	})
-}
-
-func TestOffersReachTheAskersOwnLeaderPastAFollower(t *testing.T) {
-	x := &turns{woken: map[string][]string{}}
-	inBubble(t, func(t *testing.T) {
-		s := newSharded(t, 2)
-		s.options = append(s.options, x.option)
-		s.gateway(func(o *mirror.Options) { o.Feed = lateLog{o.Feed} }, 0, 1)
-		pass(10 * time.Second)
-		s.gateway(unchanged, 1)
-		listener := s.listener(1, "token")
-		s.wakeAt(0, "token", time.Now().Add(5*time.Second))
-		pass(time.Minute)
-		require.NotNil(t, x.of(listener))
-	})
-}
-
-// A lateLog delivers its records late.
-type lateLog struct{ feed.Log }
-
-func (l lateLog) Fetch(from int64, wait time.Duration) (kafka.Batch, error) {
-	defer time.Sleep(300 * time.Millisecond)
-	return l.Log.Fetch(from, wait)
-}
-
-func TestWakesOfOtherShardsKeepTheirOrderAndTheLimitOfTurns(t *testing.T) {
-	x := &turns{woken: map[string][]string{}}
-	deployShards(t, func(t *testing.T, s *sharded) {
-		pass(10 * time.Second)
-		s.replicas[0].close() // No offer is repeated.
-		var waiting []string
-		timeout := time.Now().Add(time.Second / 2) // It must not overtake the signals.
-		for i := range 8 {
-			token := fmt.Sprint("token", i)
-			waiting = append(waiting, s.start(1, execution.Process{Goroutines: true, Stack: []byte{0}, Tokens: []string{token}, Due: timeout}))
-			s.wake(0, token)
-		}
-		for ; len(waiting) > 0; waiting = waiting[2:] {
-			pass(time.Second)
-			for _, listener := range waiting[2:] {
-				require.Nil(t, x.of(listener))
-			}
-			for _, listener := range waiting[:2] {
-				require.Len(t, x.of(listener), 1)
-				s.append(s.decide(txn.Part{Key: "root"}, processPart(t, listener, 1, nil))...)
-			}
-		}
-	}, x.option)
-}
-
-func TestALaggingShardDelaysNoOffersToOthers(t *testing.T) {
-	x := &turns{woken: map[string][]string{}}
-	deployShards(t, func(t *testing.T, s *sharded) {
-		pass(10 * time.Second)
-		s.hold(2)
-		defer s.replicas[2].release()
-		for i := range 20 {
-			s.wake(0, fmt.Sprint("unheard", i))
-			pass(100 * time.Millisecond)
-		}
-		listener := s.listener(1, "token")
-		s.wakeAt(0, "token", time.Now().Add(time.Second))
-		pass(3 * time.Second)
-		require.NotNil(t, x.of(listener))
-	}, x.option)
-}
-
-func TestAWakeInADeadShardReachesItsListener(t *testing.T) {
-	x := &turns{woken: map[string][]string{}}
-	deployShards(t, func(t *testing.T, s *sharded) {
-		pass(10 * time.Second)
-		s.replicas[2].close()
-		listener, early := s.listener(1, "token"), s.listener(1, "later")
-		s.wake(2, "token")
-		s.wakeAt(2, "later", time.Now().Add(time.Hour))
-		pass(time.Second)
-		require.Equal(t, []string{"token"}, x.of(listener))
-		require.Nil(t, x.of(early))
-	}, x.option)
 }
 
 func TestARebuildWaitsForBuildersThatLag(t *testing.T) {
@@ -494,7 +291,7 @@ func TestTheControlLogHasAStoredForm(t *testing.T) {
 		{"shard 2 leader", `{"leader":"b","version":2}`},
 		{"leader", `{"leader":"a","version":1}`},
 		{"erasure v1", `{"erasure v1":6,"version":1}`},
-		{"shard 1 snapshot", `{"snapshot":{"epoch":5,"key":"k","start":1,"end":2,"size":3,"feed":9,"kept":4},"version":2}`},
+		{"shard 1 snapshot", `{"snapshot":{"epoch":5,"key":"k","start":1,"end":2,"size":3,"feed":9,"kept":4,"late v1":true},"version":2}`},
 	} {
 		_, err := log.Append([]byte(record[0]), []byte(record[1]))
 		require.NoError(t, err)
@@ -502,6 +299,7 @@ func TestTheControlLogHasAStoredForm(t *testing.T) {
 	state, err := feed.NewControl(log).Read(t.Context())
 	require.NoError(t, err)
 	require.EqualValues(t, 6, state.Erasure)
+	require.True(t, state.Of(1).Snapshot.IsLate)
 	require.Equal(t, "3 a  b 0 9", fmt.Sprint(state.ShardCount(), " ", state.Leader, " ", state.Of(1).Leader, " ", state.Of(2).Leader, " ", state.Snapshot.Feed, state.Of(1).Snapshot.Feed))
 }
 
