@@ -152,3 +152,20 @@ func TestARebuildChoosesAgainIfAVolunteerHasStopped(t *testing.T) {
 		require.Contains(t, s.asker.accounts(), "ann=1")
 	})
 }
+
+func TestASnapshotWithoutTheHistoryReplacesNoFolder(t *testing.T) {
+	deployShards(t, func(t *testing.T, s *sharded) {
+		s.open("ann", 0)
+		s.record("old", 4)
+		s.replicas[0].close()
+		s.deposit("ann", 1)
+		pass(5 * time.Second)
+		s.feedLog.trim()
+		s.gateway(func(o *mirror.Options) { o.SnapshotAfter = 1 }, 0)
+		pass(5 * time.Second)
+		s.record("new", 8)
+		kept := s.startReplica(0, s.replicas[0].dir)
+		pass(5 * time.Second)
+		s.checkOldIDs(s.asker, kept.member, 4)
+	})
+}

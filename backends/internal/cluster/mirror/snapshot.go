@@ -128,6 +128,9 @@ func (s *shard) best(ctx context.Context, state *feed.State, outrun bool) (*repl
 	// The first epoch begins with an empty folder at offset 0.
 	fromStart := epoch == state.First && newest.Epoch != epoch && !outrun
 	loadable := newest.Epoch == epoch && newest.Key != "" && (!outrun || why != nil || r.from < newest.Feed)
+	if why == nil && newest.IsLate && r.Skipped != skippedAll { // Both have a gap, but only the folder has the history.
+		loadable = false
+	}
 	if why == nil && !fromStart && !loadable { // its keys and request ids will serve the rebuild
 		return r, s.skip(r, epoch, "no snapshot reaches the oldest record of the feed")
 	}
@@ -226,6 +229,7 @@ func (s *shard) publish(ctx context.Context, r *replica) error {
 	r.Read = 0
 	err := s.save(r)
 	next := feed.Snapshot{Epoch: r.Epoch, Feed: r.first()} // the copy may be newer, and then needs less
+	next.IsLate = r.Skipped == skippedAll
 	s.mu.Unlock()
 	if err != nil {
 		return fmt.Errorf("writing a snapshot: %w", err)
