@@ -191,7 +191,7 @@ func PlanShards(ctx context.Context, shards []Shard, at Time, ids ...ID) (*Plan,
 		}
 	}
 	if isShortened {
-		plans[slowest].shortened = errors.New("its archive lags behind those of the other shards, so the restore lacks their later requests")
+		plans[slowest].shortened = errors.New("its archive lags behind those of the other shards, so the restore may lack their later requests")
 	}
 	whole := *plans[0]
 	whole.Shards = plans

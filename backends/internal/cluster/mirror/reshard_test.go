@@ -277,7 +277,7 @@ func TestARestoreWarnsOfAShardThatEndsEarly(t *testing.T) {
 		s.replicas[1].close()
 		work()
 		require.Equal(t, "[]", doubts(before))
-		require.Contains(t, doubts(archive.Latest), "shard 1: its archive lags behind those of the other shards, so the restore lacks their later requests")
+		require.Contains(t, doubts(archive.Latest), "shard 1: its archive lags behind those of the other shards, so the restore may lack their later requests")
 		require.Contains(t, doubts(archive.Now().Add(-5*time.Second)), "shard 1: its archive lags")
 		doubt, err := archive.CheckShards(t.Context(), loadShards(t, dir))
 		require.NoError(t, err)
