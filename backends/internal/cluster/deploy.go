@@ -24,11 +24,15 @@ const stalledFeed = 5 * time.Second
 // announce checks that the program can continue the waiting processes, unless hold is set, and records it for all mirrors. It must precede anything
 // that lets the program run entities.
 func (s *Server) announce(ctx context.Context, o MirrorOptions, hold bool) error {
-	if s.Config.Role == choice.Gateway || s.feed.Private || !s.feed.Feed { // a private mirror is opened by every version
+	if s.feed.Private || !s.feed.Feed { // a private mirror is opened by every version
 		return nil
 	}
 	state := s.control.Last()
-	if !storage.StartsProcesses(o.IR) && len(state.Programs()) == 0 {
+	if s.Config.target == choice.StateFun && !state.Follows(o.Program.Hash, o.Program.Version) {
+		o.Log.Warn("this version was not compiled against the deployed one, so transactions that are running when it is deployed may hang or go wrong: give `sfc compile` the flag --previous")
+	}
+	needsNoRecord := !storage.StartsProcesses(o.IR) && len(state.Programs()) == 0
+	if s.Config.Role == choice.Gateway || needsNoRecord {
 		return nil
 	}
 	isHeld := hold || state.Held || state.Refusal(true) != nil
@@ -53,9 +57,6 @@ func (s *Server) announce(ctx context.Context, o MirrorOptions, hold bool) error
 	state, err := s.control.Read(ctx)
 	if err != nil || state.Newest().Hash == o.Program.Hash {
 		return err
-	}
-	if s.Config.target == choice.StateFun && !state.Follows(o.Program.Hash, o.Program.Version) {
-		o.Log.Warn("this version was not compiled against the deployed one, so transactions that are running now may hang or go wrong: give `sfc compile` the flag --previous")
 	}
 	if state.Epoch() == 0 {
 		if err := s.feed.create(); err != nil {

@@ -3,6 +3,8 @@
 package cluster
 
 import (
+	"log/slog"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -29,4 +31,30 @@ func TestOnlyGatewaysAnnounceTheirSettings(t *testing.T) {
 	c.Role = choice.Gateway
 	require.NoError(t, s.announceEnvironment())
 	require.Equal(t, "KEY LIMIT", control.Last().Environment)
+}
+
+// A gateway is how users check a version before they deploy it.
+func TestAServerWarnsOfABuildThatDoesNotFollow(t *testing.T) {
+	c := &Config{target: choice.StateFun, Choice: choice.Choice{Engine: option.Remote}}
+	s := &Server{Config: c, Program: &runner.Program{}}
+	defer func() { require.NoError(t, s.Close()) }()
+	var err error
+	c.Brokers, err = s.StartBroker()
+	require.NoError(t, err)
+	require.NoError(t, s.connect(Target{}))
+	control, err := s.OpenFeed(FeedOptions{Names: feed.NamesOf("shop"), Client: s.Client})
+	require.NoError(t, err)
+	s.feed.Feed = true
+	require.NoError(t, s.feed.create())
+	require.NoError(t, control.SetProgram(t.Context(), feed.Program{Number: 1, Hash: "a", Version: 3}, []byte("{}")))
+
+	for _, c.Role = range []string{choice.Gateway, choice.Functions} {
+		for version, warns := range map[int]bool{1: true, 3: false, 4: false} {
+			var log strings.Builder
+			o := MirrorOptions{Program: &runner.Program{Hash: "a", Version: version}, IR: []byte("{}")}
+			o.Log = slog.New(slog.NewTextHandler(&log, nil))
+			require.NoError(t, s.announce(t.Context(), o, false))
+			require.Equal(t, warns, strings.Contains(log.String(), "--previous"), "version %d", version)
+		}
+	}
 }

@@ -45,11 +45,12 @@ func (s *State) Newest() Program {
 	return *s.programs[len(s.programs)-1]
 }
 
-// Follows reports whether a program may have been compiled against the newest one, or has been
-// deployed before.
+// Follows reports whether a program is the newest one, or may have been compiled against the newest
+// one. The hash alone does not tell, because it leaves out the version.
 func (s *State) Follows(hash string, version int) bool {
-	isKnown := slices.ContainsFunc(s.programs, func(p *Program) bool { return p.Hash == hash })
-	return len(s.programs) == 0 || isKnown || version > s.Newest().Version
+	newest := s.Newest()
+	isNewest := hash == newest.Hash && version == newest.Version
+	return len(s.programs) == 0 || isNewest || version > newest.Version
 }
 
 // observeProgram applies a record of the control log, if it has a program.

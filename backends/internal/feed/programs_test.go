@@ -30,7 +30,9 @@ func TestStoredPrograms(t *testing.T) {
 	require.Equal(t, []string{`0 a 1 "first"`, `2 c 3 "third"`, `3 d 4 "fourth"`}, got)
 
 	require.True(t, c.Last().Follows("next", 5))
-	require.True(t, c.Last().Follows("c", 3), "going back")
+	require.True(t, c.Last().Follows("d", 4))
+	require.False(t, c.Last().Follows("d", 1), "the same source, compiled without the previous version")
+	require.False(t, c.Last().Follows("c", 3), "an old executable")
 	require.False(t, c.Last().Follows("unrelated", 4))
 	require.True(t, new(State).Follows("first", 0))
 }
