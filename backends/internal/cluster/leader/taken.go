@@ -23,10 +23,13 @@ import (
 // has no leader, and that the listener's timer is due a second later. If the next term had to wait
 // until the offer is repeated, the timer would overtake the signal.
 type takenWakes struct {
-	mu      sync.Mutex
-	db      *storage.Engine
-	list    []*process.Process // in the order of compareWakes
-	pruneAt int                // the length at which the wakes without a listener are removed
+	mu sync.Mutex
+	db *storage.Engine
+
+	// A wake is in one of two lists, which are in the order of compareWakes. It stays shown until it is
+	// forgotten, even if earlier wakes arrive, because the turn of its listener has a place in the window.
+	shown, hidden []*process.Process // whether the scheduler has seen them
+	pruneAt       int                // the length of hidden at which its wakes without a listener are removed
 }
 
 func isTaken(p *process.Process) bool { return p.ID == 0 }
@@ -40,45 +43,58 @@ func (w *takenWakes) add(db *storage.Engine, p *process.Process) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.db != db {
-		w.db, w.list, w.pruneAt = db, nil, 0
+		w.db, w.shown, w.hidden, w.pruneAt = db, nil, nil, 0
 	}
-	if len(w.list) >= w.pruneAt { // Outside of a term, nothing else removes wakes.
-		w.list = slices.DeleteFunc(w.list, func(old *process.Process) bool {
+	if i, isShown := slices.BinarySearchFunc(w.shown, p, compareWakes); isShown {
+		w.shown[i] = p
+		return
+	}
+	if len(w.hidden) >= w.pruneAt { // Outside of a term, nothing else removes wakes.
+		w.hidden = slices.DeleteFunc(w.hidden, func(old *process.Process) bool {
 			listens, err := storage.ForMirror(db).Listens(old.Key)
 			return err == nil && !listens
 		})
-		w.pruneAt = 2*len(w.list) + leastWindow
+		w.pruneAt = 2*len(w.hidden) + leastWindow
 	}
-	i, isKnown := slices.BinarySearchFunc(w.list, p, compareWakes)
-	if isKnown {
-		w.list[i] = p
-	} else {
-		w.list = slices.Insert(w.list, i, p)
+	if i, isHidden := slices.BinarySearchFunc(w.hidden, p, compareWakes); !isHidden {
+		w.hidden = slices.Insert(w.hidden, i, p)
 	}
 }
 
-// forget removes a wake, unless it has been taken again since [takenWakes.first] returned it.
+// forget removes a shown wake, unless it has been taken again since [takenWakes.show] returned it.
 func (w *takenWakes) forget(p *process.Process) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if i, isKnown := slices.BinarySearchFunc(w.list, p, compareWakes); isKnown && w.list[i] == p {
-		w.list = slices.Delete(w.list, i, i+1)
+	if i, isShown := slices.BinarySearchFunc(w.shown, p, compareWakes); isShown && w.shown[i] == p {
+		w.shown = slices.Delete(w.shown, i, i+1)
 	}
 }
 
-// first returns the n earliest wakes for db, and the time up to which the processes in db may have
-// their turns. That time is now, unless they would overtake one of the remaining wakes.
-func (w *takenWakes) first(db *storage.Engine, n int, now time.Time) ([]*process.Process, time.Time) {
+// show shows the earliest hidden wakes for db until n are shown, and returns all shown wakes. The
+// processes in db may have their turns up to the returned time, so they overtake no hidden wake.
+func (w *takenWakes) show(db *storage.Engine, n int, now time.Time) ([]*process.Process, time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.db != db {
 		return nil, now
 	}
-	until := now
-	if n < len(w.list) && w.list[n].Due.Before(now) {
-		until = w.list[n].Due
+	if more := min(n-len(w.shown), len(w.hidden)); more > 0 {
+		w.shown, w.hidden = append(w.shown, w.hidden[:more]...), w.hidden[more:]
+		slices.SortFunc(w.shown, compareWakes)
 	}
-	return slices.Clone(w.list[:min(n, len(w.list))]), until
+	until := now
+	if len(w.hidden) > 0 && w.hidden[0].Due.Before(now) {
+		until = w.hidden[0].Due
+	}
+	return slices.Clone(w.shown), until
+}
+
+// ForgetWakes forgets the wakes of other shards. It must be called when the processes may go back to
+// earlier states, in which they listen for tokens that they have already had.
+func (l *Leader) ForgetWakes() {
+	l.taken.mu.Lock()
+	defer l.taken.mu.Unlock()
+	l.taken.shown, l.taken.hidden = nil, nil
 }
 
 // Take returns the tokens of those offers for which a process in db listens. The present or next

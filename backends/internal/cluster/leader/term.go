@@ -123,7 +123,7 @@ func (t *term) Due(now time.Time, limit int) (list []*process.Process, next time
 		return t.asked[id] != nil || t.isAway(id)
 	}
 	isFull := func(length int) bool { return length == limit || running+length >= most }
-	taken, until := t.taken.first(t.db, most, now)
+	taken, until := t.taken.show(t.db, most, now)
 	list, next, err = storage.ForMirror(t.db).DueExcept(until, isBusy, isFull)
 	if err == nil {
 		list, err = t.sendWakes(list)

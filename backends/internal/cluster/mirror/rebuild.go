@@ -321,6 +321,7 @@ func (s *shard) beginEpoch(epoch int64) (r *replica, suspects []string, err erro
 	u.flush()
 	suspects = slices.Collect(maps.Keys(r.Suspects))
 	r.Epoch, r.decoder = epoch, feed.Decoder{}
+	s.leader.ForgetWakes() // The engine may have been restored from a savepoint.
 	if s.o.Shards > 1 {
 		r.Cut = r.Cut.Passed()
 	}

@@ -237,15 +237,41 @@ func TestATimerOvertakesNoWakeThatArrivesLate(t *testing.T) {
 		busy := execution.Process{Function: "Account.Deposit", Due: began}
 		first, second := s.start(1, busy), s.start(1, busy) // They take all turns.
 		pass(2 * time.Second)
+		var late []string
 		for i := range 3 {
-			s.listener(1, fmt.Sprint("late", i))
+			late = append(late, s.listener(1, fmt.Sprint("late", i)))
 			s.wake(0, fmt.Sprint("late", i))
 		}
+		pass(time.Second)
 		s.wakeAt(0, "early", began.Add(time.Second))
 		pass(time.Second)
 		s.append(s.decide(read("root"), processPart(t, first, 1, nil), processPart(t, second, 1, nil))...)
 		pass(time.Second)
+		require.Nil(t, x.of(listener), "two later wakes have the turns")
+		s.append(s.decide(read("root"), processPart(t, late[0], 1, nil))...)
+		pass(time.Second)
 		require.Equal(t, []string{"early"}, x.of(listener))
+	}, x.option)
+}
+
+// After a restored savepoint, a process can listen again for a token that it has had.
+func TestARebuildForgetsTheWakesOfOtherShards(t *testing.T) {
+	x := &turns{woken: map[string][]string{}}
+	deployShards(t, func(t *testing.T, s *sharded) {
+		require.NoError(t, s.control.SetHeld(t.Context(), true))
+		listener, wake := s.listener(1, "token"), s.wake(0, "token")
+		pass(5 * time.Second)
+		s.append(s.decide(read("root"), processPart(t, listener, 1, nil), processPart(t, wake, 1, nil))...)
+		s.asker.rebuild(noKeys)
+		_, err := s.control.Read(t.Context())
+		require.NoError(t, err)
+		again := s.listener(1, "token")
+		due := s.start(1, execution.Process{Function: "Account.Deposit", Due: time.Now()})
+		pass(5 * time.Second)
+		require.NoError(t, s.control.SetHeld(t.Context(), false))
+		pass(time.Minute)
+		require.NotNil(t, x.of(due))
+		require.Nil(t, x.of(again))
 	}, x.option)
 }
 
@@ -257,7 +283,6 @@ func TestWakesOfOtherShardsFitTheWindow(t *testing.T) {
 		for i := range 300 {
 			listeners = append(listeners, s.listener(1, fmt.Sprint("token", i)))
 			s.wake(0, fmt.Sprint("token", i))
-			pass(time.Millisecond)
 		}
 		pass(time.Second)
 		require.Len(t, slices.DeleteFunc(listeners, func(address string) bool { return x.of(address) == nil }), 256)
