@@ -55,8 +55,12 @@ func (s *Server) announce(ctx context.Context, o MirrorOptions, hold bool) error
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	state, err := s.control.Read(ctx)
-	if err != nil || state.Newest().Hash == o.Program.Hash {
+	if err != nil {
 		return err
+	}
+	isRenumbered := s.Config.target == choice.StateFun && state.Newest().Version != o.Program.Version
+	if state.Newest().Hash == o.Program.Hash && !isRenumbered {
+		return nil
 	}
 	if state.Epoch() == 0 {
 		if err := s.feed.create(); err != nil {

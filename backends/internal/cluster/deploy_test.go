@@ -49,12 +49,16 @@ func TestAServerWarnsOfABuildThatDoesNotFollow(t *testing.T) {
 	require.NoError(t, control.SetProgram(t.Context(), feed.Program{Number: 1, Hash: "a", Version: 3}, []byte("{}")))
 
 	for _, c.Role = range []string{choice.Gateway, choice.Functions} {
-		for version, warns := range map[int]bool{1: true, 3: false, 4: false} {
+		versions, warnings := []int{1, 3, 4}, []bool{true, false, false}
+		if c.Role == choice.Functions { // It records each version.
+			versions, warnings = []int{3, 1, 1, 2, 1}, []bool{false, true, false, false, true}
+		}
+		for i, version := range versions {
 			var log strings.Builder
 			o := MirrorOptions{Program: &runner.Program{Hash: "a", Version: version}, IR: []byte("{}")}
 			o.Log = slog.New(slog.NewTextHandler(&log, nil))
 			require.NoError(t, s.announce(t.Context(), o, false))
-			require.Equal(t, warns, strings.Contains(log.String(), "--previous"), "version %d", version)
+			require.Equal(t, warnings[i], strings.Contains(log.String(), "--previous"), "%s, start %d", c.Role, i)
 		}
 	}
 }
