@@ -43,6 +43,7 @@ func (b builder) postsSource() string {
 // A postLoad moves a coin between the posts, adds up their coins, and runs workflows with signals.
 type postLoad struct {
 	t            *testing.T
+	passes       atomic.Int64 // that have begun
 	sums, relays atomic.Int64 // that have succeeded
 	stop         func()
 }
@@ -65,10 +66,21 @@ func startPosts(t *testing.T, gateways ...*node) *postLoad {
 	return l
 }
 
+// pass moves the coin, and asks one gateway after another until the request has ended.
+//
+// A request goes on after its client has given up. If the client then sent a new one, a slow cluster
+// would get them faster than they end, and the workflows would wait ever longer for the first post.
 func (l *postLoad) pass(ctx context.Context, gateways []*node, rnd *rand.Rand) {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
-	defer cancel()
-	_, _ = pickOne(rnd, gateways...).client.Call(ctx, request("Pass", rnd.IntN(12))) // Each outcome keeps the sum.
+	r := request("Pass", rnd.IntN(12))
+	r.ID = fmt.Sprint("pass-", l.passes.Add(1))
+	for ; ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
+		limited, cancel := context.WithTimeout(ctx, 3*time.Second)
+		a, err := pickOne(rnd, gateways...).client.Call(limited, r)
+		cancel()
+		if err == nil && a.Code != "Unavailable" { // Each outcome keeps the sum.
+			return
+		}
+	}
 }
 
 func (l *postLoad) sum(ctx context.Context, gateways []*node, rnd *rand.Rand) {
