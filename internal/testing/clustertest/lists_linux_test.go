@@ -65,6 +65,8 @@ type listLoad struct {
 	numbers atomic.Int64
 	failed  atomic.Int64 // calls of generated clients
 
+	patience time.Duration // of the other clients, for one request
+
 	mu     sync.Mutex
 	ops    []history.AppendOp
 	writes map[*node]time.Duration // when the last acknowledged write was sent
@@ -82,7 +84,7 @@ func startLists(t *testing.T, nodes []*node, kinds []string) *listLoad {
 
 // useLists is like startLists, for lists that exist.
 func useLists(t *testing.T, nodes []*node, kinds []string) *listLoad {
-	l := &listLoad{t: t, begin: time.Now(), writes: map[*node]time.Duration{}}
+	l := &listLoad{t: t, begin: time.Now(), patience: 2 * time.Second, writes: map[*node]time.Duration{}}
 	ctx, cancel := context.WithCancel(t.Context())
 	var clients sync.WaitGroup
 	seed := sample.Seed(t)
@@ -111,7 +113,7 @@ func (l *listLoad) send(ctx context.Context, n *node, stream *api.Stream, kind s
 		steps = append(steps, history.Step{List: a, Append: number}, history.Step{List: b, Append: number + 1})
 	}
 	op := history.Op{Text: fmt.Sprint(kind, " ", a, " ", b, " ", number, " at ", n.client.Endpoint()), Call: time.Since(l.begin), Outcome: history.Unknown}
-	brief, cancel := context.WithTimeout(ctx, 2*time.Second)
+	brief, cancel := context.WithTimeout(ctx, l.patience)
 	defer cancel()
 	var answer api.Answer
 	var found api.Snapshot
@@ -185,8 +187,9 @@ func (l *listLoad) longestPause() (pause time.Duration) {
 // anomalies ends the load, reads all lists that it has used, and checks the history.
 func (l *listLoad) anomalies(n *node) []*history.Anomaly {
 	l.stop()
+	l.patience = time.Minute // The reads wait behind the requests whose clients have given up.
 	for i := 0; i < int(l.numbers.Load())/numbersPerList+3; i += 2 {
-		require.Eventually(l.t, func() bool { return l.send(l.t.Context(), n, nil, "read", i, i+1) }, time.Minute, 10*time.Millisecond)
+		require.Eventually(l.t, func() bool { return l.send(l.t.Context(), n, nil, "read", i, i+1) }, 5*time.Minute, 10*time.Millisecond)
 	}
 	unknown := slices.DeleteFunc(slices.Clone(l.ops), func(op history.AppendOp) bool { return op.Outcome == history.Done })
 	l.t.Logf("the history has %d requests, %d of them without a response", len(l.ops), len(unknown))
