@@ -21,7 +21,7 @@ var traps = []struct {
 }{
 	{"waiting without an order", "step.go", "outOfOrder := len(x.held) > 0 &&", "outOfOrder := false &&", "something is left"},
 	{"a request that touches one entity ignores locks", "request.go", "if alone && s.fits(s.alone(r)) {", "if alone {", "no serial order"},
-	{"one waiting request is served, then none", "step.go", "err = s.runAlone(x.request)", "return s.runAlone(x.request)", "something is left"},
+	{"one waiting request is served, then none", "step.go", "err = s.begin(x.request)", "return s.begin(x.request)", "something is left"},
 	{"a failed request leaves no time", "step.go", "s.cell.last = max(s.cell.last, floor)", "if commit {\n		s.cell.last = max(s.cell.last, floor)\n	}", "no serial order"},
 	{"the time of an address is not compared", "step.go", "if s.cell.last <= x.floor {", "if true {", "no serial order"},
 	{"a repeated id is dropped while it runs", "request.go", "a.waiting = append(a.waiting, waiter{r.Reply, r.Deadline})", "", "has no answer"},
