@@ -385,7 +385,8 @@ func TestLossesAreFindings(t *testing.T) {
 				a.Await(x)
 				require.Equal(t, 1.0, metric(t, metrics, "sfc_archive_findings"))
 				require.Equal(t, gaps, metric(t, metrics, "sfc_archive_gaps_total"))
-				require.Positive(t, metric(t, metrics, "sfc_archive_earliest_timestamp_seconds"))
+				hasEarliest := func() bool { return metric(t, metrics, "sfc_archive_earliest_timestamp_seconds") > 0 }
+				require.Eventually(t, hasEarliest, time.Minute, time.Millisecond) // It is set after the lag.
 				s.stop()
 			}
 			require.Contains(t, a.Findings(), c.says)
