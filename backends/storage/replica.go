@@ -27,6 +27,9 @@ type Update struct {
 	Cursor  []byte   // for [Engine.Cursor]; nil keeps the stored one
 	// LastProcess, unless it is 0, is the id of the process that was started last, in any shard of a mirror.
 	LastProcess uint64
+	// Wakes has the times of wakes in other shards of a mirror, by their tokens. The folder keeps the
+	// first wake of a token while one of its processes listens for that token.
+	Wakes map[string]time.Time
 }
 
 // A Record is the record of a request in an [Update].
@@ -58,6 +61,9 @@ func (e *Engine) Apply(u Update) error {
 			}
 		}
 		if err := x.writeProcesses(u.Processes); err != nil {
+			return err
+		}
+		if err := x.writeWakes(u.Wakes); err != nil {
 			return err
 		}
 		if u.LastProcess > x.lastProcess {

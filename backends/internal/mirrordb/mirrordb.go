@@ -19,6 +19,10 @@ type DB interface {
 	DueExcept(now time.Time, skip func(id uint64) bool, isFull func(length int) bool) (list []*process.Process, next time.Time, err error)
 	// Listens reports whether a process has the given token.
 	Listens(token string) (bool, error)
+	// Wakes returns the times of the stored wakes of other shards, by their tokens.
+	Wakes() (map[string]time.Time, error)
+	// ForgetWakes removes those wakes.
+	ForgetWakes() error
 	// Counts returns the id of the process that was started last, and the number of requests that the
 	// history no longer has.
 	Counts() (lastProcess, trimmed uint64, err error)

@@ -79,6 +79,10 @@ func New(o Options) *Leader {
 // Serve runs a term on db, the database of r, until ctx ends or r fails its check. r must have caught up: an old copy would repeat calls
 // that have long had their outcomes. An outside call that is already waiting is not made until its timeout has passed since [Election.Fenced].
 func (l *Leader) Serve(ctx context.Context, db *storage.Engine, r Replica, fenced time.Time) {
+	if err := l.takeStored(db); err != nil {
+		l.often.Do(func() { l.o.Outside.Log.Warn("the processes cannot be scheduled yet", "error", err) })
+		return
+	}
 	t := &term{o: l.o, often: &l.often, db: db, replica: r, asked: map[uint64]*asked{}, calling: map[uint64]uint64{}}
 	t.wakes = wakes{sent: map[uint64]*sentWake{}, arrived: make(chan struct{}, 1)}
 	t.taken = &l.taken

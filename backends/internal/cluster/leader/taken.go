@@ -21,7 +21,8 @@ import (
 //
 // A replica also takes wakes while it does not lead. Suppose that a signal is sent while the shard
 // has no leader, and that the listener's timer is due a second later. If the next term had to wait
-// until the offer is repeated, the timer would overtake the signal.
+// until the offer is repeated, the timer would overtake the signal. For the same reason, the folder
+// stores the wakes that the feed has shown, and each term begins by taking them.
 type takenWakes struct {
 	mu sync.Mutex
 	db *storage.Engine
@@ -91,10 +92,11 @@ func (w *takenWakes) show(db *storage.Engine, n int, now time.Time) ([]*process.
 
 // ForgetWakes forgets the wakes of other shards. It must be called when the processes may go back to
 // earlier states, in which they listen for tokens that they have already had.
-func (l *Leader) ForgetWakes() {
+func (l *Leader) ForgetWakes(db *storage.Engine) error {
 	l.taken.mu.Lock()
-	defer l.taken.mu.Unlock()
 	l.taken.shown, l.taken.hidden = nil, nil
+	l.taken.mu.Unlock()
+	return storage.ForMirror(db).ForgetWakes()
 }
 
 // Take returns the tokens of those offers for which a process in db listens. The present or next
@@ -138,22 +140,44 @@ func (l *Leader) take(db *storage.Engine, o Offer) error {
 	return nil
 }
 
-// Notice is a shortcut for a process of another shard that the feed has shown, given its JSON. If
-// that is a due wake for a listener in db, Notice takes it like an offer. So the listener usually
-// need not wait for the wake's leader, which may be down.
-func (l *Leader) Notice(db *storage.Engine, text []byte) {
+// WakeIn returns the offer for the process with the given JSON, if that process is a wake.
+func (l *Leader) WakeIn(text []byte) (Offer, bool) {
+	mayBeWake := l.wakeName != nil && bytes.Contains(text, l.wakeName) // saves decoding most others
 	var p process.Process
-	if json.Unmarshal(text, &p) != nil || p.Due.After(time.Now()) {
-		return
+	if !mayBeWake || json.Unmarshal(text, &p) != nil {
+		return Offer{}, false
 	}
-	if token, isWake := tokenOf(l.o.Outside.Program, &p); isWake {
-		_, _ = l.Take(db, []Offer{{token, p.Due}}) // After a failure, the offer follows.
-	}
+	token, isWake := tokenOf(l.o.Outside.Program, &p)
+	return Offer{token, p.Due}, isWake
 }
 
-// MayBeWake reports whether [Leader.Notice] may have a use for a process. It does not decode the JSON.
-func (l *Leader) MayBeWake(text []byte) bool {
-	return l.wakeName != nil && bytes.Contains(text, l.wakeName)
+// Notice takes the due wakes of other shards like offers, given their times by their tokens. The
+// feed shows these wakes, so a listener in db usually need not wait for a wake's leader, which may
+// be down.
+func (l *Leader) Notice(db *storage.Engine, wakes map[string]time.Time) error {
+	var offers []Offer
+	now := time.Now()
+	for token, due := range wakes {
+		if !due.After(now) {
+			offers = append(offers, Offer{token, due})
+		}
+	}
+	if len(offers) == 0 {
+		return nil
+	}
+	// In this order, each wake is added at the end of its list.
+	slices.SortFunc(offers, func(a, b Offer) int { return cmp.Or(a.Due.Compare(b.Due), strings.Compare(a.Token, b.Token)) })
+	_, err := l.Take(db, offers)
+	return err
+}
+
+// takeStored takes the wakes that db has stored.
+func (l *Leader) takeStored(db *storage.Engine) error {
+	wakes, err := storage.ForMirror(db).Wakes()
+	if err != nil {
+		return err
+	}
+	return l.Notice(db, wakes)
 }
 
 // wakeFunc returns the function of a program's wakes, or nil.

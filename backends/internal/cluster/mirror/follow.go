@@ -270,7 +270,6 @@ type effects struct {
 	// The next fields are of other shards.
 	changed []*txn.Part        // of entities with subscribers
 	awaited []*process.Process // for which callers may wait
-	wakes   [][]byte           // processes that may be wakes, as JSON
 }
 
 func (s *shard) newUpdate(r *replica) *update {
@@ -323,7 +322,7 @@ func (s *shard) apply(r *replica, b kafka.Batch) error {
 
 // commit stores the effects so far. If the shard has none, the records are read again after a restart.
 func (u *update) commit() {
-	if len(u.Writes)+len(u.Records)+len(u.Processes)+len(u.Erased) > 0 {
+	if len(u.Writes)+len(u.Records)+len(u.Processes)+len(u.Erased)+len(u.Wakes) > 0 {
 		u.err = u.store()
 	}
 	for _, p := range u.changed {
@@ -334,9 +333,7 @@ func (u *update) commit() {
 			u.waiters.Stored(p)
 		}
 	}
-	for _, text := range u.wakes {
-		u.leader.Notice(u.r.db, text)
-	}
+	_ = u.leader.Notice(u.r.db, u.Wakes) // After a failure, the offers follow.
 	u.effects = effects{writes: map[string]int{}}
 }
 

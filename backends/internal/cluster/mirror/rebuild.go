@@ -12,6 +12,7 @@ package mirror
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -321,11 +322,11 @@ func (s *shard) beginEpoch(epoch int64) (r *replica, suspects []string, err erro
 	u.flush()
 	suspects = slices.Collect(maps.Keys(r.Suspects))
 	r.Epoch, r.decoder = epoch, feed.Decoder{}
-	s.leader.ForgetWakes() // The engine may have been restored from a savepoint.
 	if s.o.Shards > 1 {
 		r.Cut = r.Cut.Passed()
 	}
 	err = u.store()
+	err = errors.Join(err, s.leader.ForgetWakes(r.db)) // The engine may have been restored from a savepoint.
 	r.rebuilding, r.reported = true, map[string]bool{}
 	return r, suspects, err
 }

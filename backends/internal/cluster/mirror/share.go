@@ -5,7 +5,9 @@ package mirror
 import (
 	"bytes"
 	"encoding/json"
+	"time"
 
+	"github.com/stateful-entities/sfc/backends/internal/cluster/leader"
 	"github.com/stateful-entities/sfc/backends/internal/collect"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
@@ -68,8 +70,8 @@ func (u *update) passOver(p *txn.Part) {
 		}
 		return
 	}
-	if u.leader.MayBeWake(p.Value) {
-		u.wakes = append(u.wakes, p.Value)
+	if wake, isWake := u.leader.WakeIn(p.Value); isWake {
+		u.addWake(wake)
 	}
 	text := p.Value
 	if text == nil && p.Record != nil { // It has ended.
@@ -79,5 +81,15 @@ func (u *update) passOver(p *txn.Part) {
 	var awaited *process.Process
 	if hasOutcome && !u.waiters.IsEmpty() && json.Unmarshal(text, &awaited) == nil {
 		u.awaited = append(u.awaited, awaited)
+	}
+}
+
+// addWake adds a wake of another shard to the update, unless an earlier wake has the same token.
+func (u *update) addWake(wake leader.Offer) {
+	if u.Wakes == nil {
+		u.Wakes = map[string]time.Time{}
+	}
+	if _, isKnown := u.Wakes[wake.Token]; !isKnown {
+		u.Wakes[wake.Token] = wake.Due
 	}
 }

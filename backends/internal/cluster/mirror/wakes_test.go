@@ -81,7 +81,7 @@ func TestAWakeWaitsForTheShardOfItsListener(t *testing.T) {
 		pass(10 * time.Second)
 		require.Equal(t, []string{"token"}, x.of(listener))
 
-		s.restart(1) // The listener has not had its turn, and the new leader knows nothing of the wake.
+		s.restart(1) // The listener has not had its turn.
 		x.mu.Lock()
 		clear(x.woken)
 		x.mu.Unlock()
@@ -217,6 +217,30 @@ func TestATimerOvertakesNoWakeInANewTerm(t *testing.T) {
 			} else {
 				s.replicas[1] = s.startReplica(1, s.replicas[1].dir)
 			}
+			for x.of(listener) == nil {
+				pass(50 * time.Millisecond)
+			}
+			require.Equal(t, []string{"token"}, x.of(listener))
+		}, x.option)
+	}
+}
+
+// The only replica of the listener's shard has read the wake, and stops before the listener's turn.
+// No offer is repeated, because the shard of the wake stays down.
+func TestATimerOvertakesNoWakeAfterARestart(t *testing.T) {
+	for _, pause := range []time.Duration{0, time.Second} { // whether the two are in one batch
+		x := &turns{woken: map[string][]string{}}
+		deployShards(t, func(t *testing.T, s *sharded) {
+			require.NoError(t, s.control.SetHeld(t.Context(), true))
+			s.replicas[0].close()
+			listener := s.timed(1, "token", time.Now().Add(5*time.Second))
+			pass(pause)
+			s.wake(0, "token")
+			pass(time.Second)
+			s.listener(1, "other") // The stored cursor passes the wake.
+			pass(10 * time.Second)
+			s.restart(1)
+			require.NoError(t, s.control.SetHeld(t.Context(), false))
 			for x.of(listener) == nil {
 				pass(50 * time.Millisecond)
 			}
