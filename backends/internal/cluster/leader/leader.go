@@ -56,7 +56,6 @@ type Leader struct {
 	often rate.Sometimes // limits warnings
 
 	wakeName []byte // of the function of wakes, as JSON; nil if the program has none
-	taken    takenWakes
 
 	// mu orders updates and the beginning of a term. So a term learns of each write once: from the folder, or from Apply.
 	mu      sync.Mutex
@@ -79,13 +78,14 @@ func New(o Options) *Leader {
 // Serve runs a term on db, the database of r, until ctx ends or r fails its check. r must have caught up: an old copy would repeat calls
 // that have long had their outcomes. An outside call that is already waiting is not made until its timeout has passed since [Election.Fenced].
 func (l *Leader) Serve(ctx context.Context, db *storage.Engine, r Replica, fenced time.Time) {
-	if err := l.takeStored(db); err != nil {
+	t := &term{o: l.o, often: &l.often, db: db, replica: r, asked: map[uint64]*asked{}, calling: map[uint64]uint64{}}
+	t.wakes = wakes{sent: map[uint64]*sentWake{}, arrived: make(chan struct{}, 1)}
+	l.mu.Lock()
+	if err := t.takeStored(); err != nil {
+		l.mu.Unlock()
 		l.often.Do(func() { l.o.Outside.Log.Warn("the processes cannot be scheduled yet", "error", err) })
 		return
 	}
-	t := &term{o: l.o, often: &l.often, db: db, replica: r, asked: map[uint64]*asked{}, calling: map[uint64]uint64{}}
-	t.wakes = wakes{sent: map[uint64]*sentWake{}, arrived: make(chan struct{}, 1)}
-	t.taken = &l.taken
 	t.ctx, t.end = context.WithCancel(ctx)
 	now := time.Now
 	if l.o.Clock != nil {
@@ -96,7 +96,6 @@ func (l *Leader) Serve(ctx context.Context, db *storage.Engine, r Replica, fence
 	t.turns.Go(t.offerWakes)
 	t.mu.Unlock()
 
-	l.mu.Lock()
 	if l.drained {
 		t.end()
 	}
@@ -144,8 +143,11 @@ func (l *Leader) Hasten(ctx context.Context, id uint64) error {
 func (l *Leader) Apply(db *storage.Engine, u storage.Update) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	err := db.Apply(u)
-	if err == nil && l.term != nil && l.term.db == db {
+	if l.term == nil || l.term.db != db {
+		return db.Apply(u)
+	}
+	err := l.term.apply(u)
+	if err == nil {
 		l.term.stored(u.Processes)
 	}
 	return err

@@ -42,7 +42,7 @@ type term struct {
 	window window
 	due    int // running turns of processes that were due; they count towards the window
 
-	taken *takenWakes
+	taken takenWakes
 }
 
 // asked describes the turns of a process that were asked for, and whose results the replica lacks.
@@ -123,8 +123,10 @@ func (t *term) Due(now time.Time, limit int) (list []*process.Process, next time
 		return t.asked[id] != nil || t.isAway(id)
 	}
 	isFull := func(length int) bool { return length == limit || running+length >= most }
-	taken, until := t.taken.show(t.db, most, now)
+	t.taken.arriving.Lock()
+	taken, until := t.taken.show(most, now)
 	list, next, err = storage.ForMirror(t.db).DueExcept(until, isBusy, isFull)
+	t.taken.arriving.Unlock()
 	if err == nil {
 		list, err = t.sendWakes(list)
 	}

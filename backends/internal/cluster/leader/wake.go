@@ -2,7 +2,8 @@
 //
 // A wake is a process with a token, and at most one process listens for that token. The two are
 // usually in different shards. So the wake's leader offers the token to the other shards, at a
-// barrier. The listener's leader then treats the token like a wake of its own (taken.go).
+// barrier. The listener's leader treats the token like a wake of its own (taken.go). It has usually
+// found the wake in the feed before, and then the offer only tells when the wake can end.
 //
 // Invariant: a wake ends only when each shard has lacked its token at some barrier after the wake's
 // start. A listener never changes its shard, so the barriers may differ, and once a shard has had the
@@ -74,14 +75,14 @@ func (t *term) sendWakes(due []*process.Process) (list []*process.Process, err e
 		return due, nil
 	}
 	for _, p := range due {
-		token, isWake := tokenOf(t.o.Outside.Program, p)
+		offer, isWake := WakeOf(t.o.Outside.Program, p)
 		staysHere := !isWake
 		if isWake {
-			if staysHere, err = storage.ForMirror(t.db).Listens(token); err != nil {
+			if staysHere, err = storage.ForMirror(t.db).Listens(offer.Token); err != nil {
 				return nil, err
 			}
 		}
-		if staysHere || !t.send(p, token) {
+		if staysHere || !t.send(p, offer) {
 			list = append(list, p)
 		}
 	}
@@ -93,27 +94,27 @@ func (t *term) sendWakes(due []*process.Process) (list []*process.Process, err e
 	return list, nil
 }
 
-// tokenOf returns the token of a wake. It returns false for other processes.
-func tokenOf(program *runner.Program, p *process.Process) (string, bool) {
+// WakeOf returns the offer for a wake. It returns false for other processes.
+func WakeOf(program *runner.Program, p *process.Process) (Offer, bool) {
 	fn := program.Func(p.Function)
 	if fn == nil || fn.Outside != runner.Wake {
-		return "", false
+		return Offer{}, false
 	}
 	frame, err := program.DecodeFrame(fn, p.Arguments)
 	if err != nil { // Its turn fails, and says why.
-		return "", false
+		return Offer{}, false
 	}
-	return *frame.Args()[0].(*string), true
+	return Offer{*frame.Args()[0].(*string), p.Due}, true
 }
 
 // send begins to offer a wake. It returns false if the offers are over, so that the wake can end.
-func (t *term) send(p *process.Process, token string) bool {
+func (t *term) send(p *process.Process, offer Offer) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.wakes.sent[p.ID] != nil {
 		return false
 	}
-	w := &sentWake{Offer: Offer{token, p.Due}, shards: t.o.Peers.Shards, pause: firstOfferPause}
+	w := &sentWake{Offer: offer, shards: t.o.Peers.Shards, pause: firstOfferPause}
 	t.wakes.sent[p.ID] = w
 	t.enqueue(w)
 	return true

@@ -104,6 +104,9 @@ type replica struct {
 	cutSeen     time.Time         // when the replica last read or appended a cut
 	lastProcess uint64            // see newID
 	reported    map[string]bool   // some of the addresses that have reported in a rebuild; nil unless it needs them
+	// wakes has the wakes of other shards in a rebuild. They are stored at its end, because their
+	// listeners may report later.
+	wakes map[string]time.Time
 }
 
 // isOrdered reports whether the replica applies whole transactions, in their order.
@@ -272,8 +275,12 @@ type effects struct {
 	awaited []*process.Process // for which callers may wait
 }
 
+func newEffects() effects {
+	return effects{Update: storage.Update{Wakes: map[string]time.Time{}}, writes: map[string]int{}}
+}
+
 func (s *shard) newUpdate(r *replica) *update {
-	return &update{shard: s, r: r, effects: effects{writes: map[string]int{}}}
+	return &update{shard: s, r: r, effects: newEffects()}
 }
 
 // apply applies a batch of the feed. The caller must hold s.mu.
@@ -333,8 +340,7 @@ func (u *update) commit() {
 			u.waiters.Stored(p)
 		}
 	}
-	_ = u.leader.Notice(u.r.db, u.Wakes) // After a failure, the offers follow.
-	u.effects = effects{writes: map[string]int{}}
+	u.effects = newEffects()
 }
 
 // take processes a record of the feed.

@@ -154,12 +154,15 @@ func (s *shard) serve(ctx context.Context) {
 		feed.Sleep(ctx, feed.Lease)
 		return
 	}
+	s.mu.Lock()
+	x := scheduled{s, r, r.Epoch}
+	s.mu.Unlock()
 	if s.m.isAlone() {
-		s.leader.Serve(ctx, r.db, scheduled{s, r}, time.Time{})
+		s.leader.Serve(ctx, r.db, x, time.Time{})
 		return
 	}
 	s.log.Info("this gateway schedules the processes")
-	if s.leader.Serve(ctx, r.db, scheduled{s, r}, s.election.Fenced()); ctx.Err() == nil {
+	if s.leader.Serve(ctx, r.db, x, s.election.Fenced()); ctx.Err() == nil {
 		s.log.Info("this gateway has stopped scheduling the processes")
 	}
 }
@@ -168,6 +171,8 @@ func (s *shard) serve(ctx context.Context) {
 type scheduled struct {
 	s *shard
 	r *replica
+	// epoch ends the term even if a rebuild passes between two checks. A term learns nothing of a rebuild.
+	epoch int64
 }
 
 func (x scheduled) Check(ctx context.Context) error {
@@ -177,7 +182,7 @@ func (x scheduled) Check(ctx context.Context) error {
 	}
 	x.s.mu.Lock()
 	defer x.s.mu.Unlock()
-	if x.s.copy != x.r || !x.s.schedules(state) {
+	if x.s.copy != x.r || x.r.Epoch != x.epoch || !x.s.schedules(state) {
 		return errors.New("the term is over")
 	}
 	return x.r.fault()

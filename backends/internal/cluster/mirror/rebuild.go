@@ -20,6 +20,7 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/process"
+	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/runner"
 	"github.com/stateful-entities/sfc/runner/execution"
 )
@@ -326,8 +327,8 @@ func (s *shard) beginEpoch(epoch int64) (r *replica, suspects []string, err erro
 		r.Cut = r.Cut.Passed()
 	}
 	err = u.store()
-	err = errors.Join(err, s.leader.ForgetWakes(r.db)) // The engine may have been restored from a savepoint.
-	r.rebuilding, r.reported = true, map[string]bool{}
+	err = errors.Join(err, storage.ForMirror(r.db).ForgetWakes()) // The engine may have been restored from a savepoint.
+	r.rebuilding, r.reported, r.wakes = true, map[string]bool{}, map[string]time.Time{}
 	return r, suspects, err
 }
 
@@ -354,6 +355,11 @@ func (s *shard) complete(ctx context.Context, r *replica) error {
 	}
 	s.mu.Lock()
 	err := s.interrupted(r) // the replica has read on since
+	if err == nil {
+		u := s.newUpdate(r)
+		u.Wakes = r.wakes
+		err = u.store()
+	}
 	if err == nil {
 		r.Gap, r.rebuilding, r.Skipped = "", false, skippedNothing
 	}

@@ -12,7 +12,9 @@ import (
 	"math/big"
 	"os"
 	"path/filepath"
+	"time"
 
+	"github.com/stateful-entities/sfc/backends/internal/cluster/leader"
 	"github.com/stateful-entities/sfc/backends/internal/mirrordb"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
@@ -32,12 +34,19 @@ type source struct {
 	trimmed uint64 // number of requests that its histories no longer have
 	// lastProcess is the greatest count of processes. A shard only stores its count with changes of its own.
 	lastProcess uint64
+	wakes       []wakeInShard
 
 	isChecked bool  // so the operator has seen the messages about each shard
 	loaded    int64 // number of values that the engine has got
 
 	db     *storage.Engine // the shard that was extracted last, or nil
 	number int             // of that shard
+}
+
+// A wakeInShard is a wake of a backup, with the deployment's shard that gets it.
+type wakeInShard struct {
+	leader.Offer
+	shard int
 }
 
 func (b *source) extracted() string { return filepath.Join(b.dir, "extracted") }
@@ -84,7 +93,12 @@ func (b *source) check(ctx context.Context) (all storage.Summary, _ error) {
 		}
 		found, unsummed := db.Summary(ctx)
 		lastProcess, trimmed, uncounted := storage.ForMirror(db).Counts()
-		unfit := b.eachProcess(ctx, db, func(*process.Process, []byte) error { return nil })
+		unfit := b.eachProcess(ctx, db, func(p *process.Process, _ []byte) error {
+			if wake, isWake := leader.WakeOf(b.m.o.Program, p); isWake {
+				b.wakes = append(b.wakes, wakeInShard{wake, shardOf("", p.Address, b.m.o.Shards)})
+			}
+			return nil
+		})
 		if err := errors.Join(unsummed, uncounted, unfit); err != nil {
 			return all, err
 		}
@@ -99,6 +113,18 @@ func (b *source) check(ctx context.Context) (all storage.Summary, _ error) {
 	}
 	b.isChecked = true
 	return all, nil
+}
+
+// wakesOutside returns the times of the wakes that the other shards of the deployment get, by their tokens.
+func (b *source) wakesOutside(shard int) map[string]time.Time {
+	wakes := map[string]time.Time{}
+	for _, w := range b.wakes {
+		first, isKnown := wakes[w.Token]
+		if w.shard != shard && (!isKnown || w.Due.Before(first)) {
+			wakes[w.Token] = w.Due
+		}
+	}
+	return wakes
 }
 
 // addressOf returns the address that a process of the backup gets. In a backup of several shards it

@@ -169,7 +169,7 @@ func (m *Mirror) restoreShard(ctx context.Context, from *source, shard int, at t
 		err = m.loadAll(ctx, db, from, shard, at)
 	}
 	if err == nil {
-		err = db.Apply(storage.Update{Cursor: text, LastProcess: from.lastProcess})
+		err = db.Apply(storage.Update{Cursor: text, LastProcess: from.lastProcess, Wakes: from.wakesOutside(shard)})
 	}
 	if err == nil && keep && !m.isAlone() {
 		start.Location, err = snapshot.Write(ctx, m.o.Snapshots(shard), from.dir, m.o.Program.ID, db.Backup)

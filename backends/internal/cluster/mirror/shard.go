@@ -282,7 +282,7 @@ func (s *shard) reserve() (release func()) {
 		defer s.mu.Unlock()
 		s.owned = owned
 		if s.copy != nil {
-			s.copy.rebuilding, s.copy.reported = false, nil
+			s.copy.rebuilding, s.copy.reported, s.copy.wakes = false, nil, nil
 		}
 	}
 	set(true)

@@ -5,9 +5,7 @@ package mirror
 import (
 	"bytes"
 	"encoding/json"
-	"time"
 
-	"github.com/stateful-entities/sfc/backends/internal/cluster/leader"
 	"github.com/stateful-entities/sfc/backends/internal/collect"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
@@ -70,9 +68,7 @@ func (u *update) passOver(p *txn.Part) {
 		}
 		return
 	}
-	if wake, isWake := u.leader.WakeIn(p.Value); isWake {
-		u.addWake(wake)
-	}
+	u.noteWake(p)
 	text := p.Value
 	if text == nil && p.Record != nil { // It has ended.
 		text = p.Record.Arguments
@@ -84,12 +80,17 @@ func (u *update) passOver(p *txn.Part) {
 	}
 }
 
-// addWake adds a wake of another shard to the update, unless an earlier wake has the same token.
-func (u *update) addWake(wake leader.Offer) {
-	if u.Wakes == nil {
-		u.Wakes = map[string]time.Time{}
+// noteWake adds a process of another shard to the update if it is the first wake of its token.
+func (u *update) noteWake(p *txn.Part) {
+	wake, isWake := u.leader.WakeIn(p.Value)
+	if !isWake || p.Epoch != u.r.Epoch { // A restored engine may lack a wake of an earlier epoch.
+		return
 	}
-	if _, isKnown := u.Wakes[wake.Token]; !isKnown {
-		u.Wakes[wake.Token] = wake.Due
+	wakes := u.Wakes
+	if u.r.rebuilding {
+		wakes = u.r.wakes
+	}
+	if _, isKnown := wakes[wake.Token]; !isKnown {
+		wakes[wake.Token] = wake.Due
 	}
 }

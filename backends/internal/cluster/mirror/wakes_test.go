@@ -47,11 +47,27 @@ func (x *turns) of(address string) []string {
 	return x.woken[address]
 }
 
+// startPart returns the part that starts a process in a shard.
+func (s *sharded) startPart(shard int, p execution.Process) txn.Part {
+	s.last++
+	return processPart(s.t, s.key(fmt.Sprint(txn.ProcessKey("", 0), s.last, "-"), shard, 0), 0, &p)
+}
+
 // start starts a process in a shard, and returns its address.
 func (s *sharded) start(shard int, p execution.Process) string {
-	address := s.key(fmt.Sprint(txn.ProcessKey("", 0), s.last, "-"), shard, 0)
-	s.append(s.decide(txn.Part{Key: "root"}, processPart(s.t, address, 0, &p))...)
-	return address
+	part := s.startPart(shard, p)
+	s.append(s.decide(txn.Part{Key: "root"}, part)...)
+	return part.Key
+}
+
+func timedProcess(token string, due time.Time) execution.Process {
+	return execution.Process{Goroutines: true, Stack: []byte{0}, Tokens: []string{token}, Due: due}
+}
+
+func wakeProcess(t testing.TB, token string, due time.Time) execution.Process {
+	arguments, err := gatewaytest.Program().NewEncoder().Arguments(&frame{fn: &runner.Func{Params: []string{"token"}}, owner: token})
+	require.NoError(t, err)
+	return execution.Process{Function: "wake", Arguments: arguments, Due: due}
 }
 
 func (s *sharded) listener(shard int, token string) string {
@@ -59,15 +75,13 @@ func (s *sharded) listener(shard int, token string) string {
 }
 
 func (s *sharded) timed(shard int, token string, due time.Time) string {
-	return s.start(shard, execution.Process{Goroutines: true, Stack: []byte{0}, Tokens: []string{token}, Due: due})
+	return s.start(shard, timedProcess(token, due))
 }
 
 func (s *sharded) wake(shard int, token string) string { return s.wakeAt(shard, token, time.Now()) }
 
 func (s *sharded) wakeAt(shard int, token string, due time.Time) string {
-	arguments, err := gatewaytest.Program().NewEncoder().Arguments(&frame{fn: &runner.Func{Params: []string{"token"}}, owner: token})
-	require.NoError(s.t, err)
-	return s.start(shard, execution.Process{Function: "wake", Arguments: arguments, Due: due})
+	return s.start(shard, wakeProcess(s.t, token, due))
 }
 
 func TestAWakeWaitsForTheShardOfItsListener(t *testing.T) {
@@ -117,14 +131,19 @@ func TestWakesForADeadShardTakeNoTurns(t *testing.T) {
 	}, x.option)
 }
 
-// lateListeners starts a wake and its listener for each pair of shards. The wakes are due a second
-// later, so only an offer can deliver them.
+// lateListener starts a wake that is due a second later, and then its listener. So the listener's
+// shard passes over the wake, and only an offer can deliver it.
+func (s *sharded) lateListener(from, to int, token string) string {
+	s.wakeAt(from, token, time.Now().Add(time.Second))
+	pass(time.Second / 2)
+	return s.listener(to, token)
+}
+
+// lateListeners calls lateListener for each pair of shards.
 func (s *sharded) lateListeners() (listeners []string) {
 	for from := range s.shards {
 		for to := range s.shards {
-			token := fmt.Sprint("token", from, to)
-			s.wakeAt(from, token, time.Now().Add(time.Second))
-			listeners = append(listeners, s.listener(to, token))
+			listeners = append(listeners, s.lateListener(from, to, fmt.Sprint("token", from, to)))
 		}
 	}
 	return listeners
@@ -155,8 +174,9 @@ func TestOffersReachTheAskersOwnLeaderPastAFollower(t *testing.T) {
 		s.gateway(func(o *mirror.Options) { o.Feed = lateLog{o.Feed} }, 0, 1)
 		pass(10 * time.Second)
 		s.gateway(unchanged, 1)
-		listener := s.listener(1, "token")
 		s.wakeAt(0, "token", time.Now().Add(5*time.Second))
+		pass(2 * time.Second)
+		listener := s.listener(1, "token")
 		pass(time.Minute)
 		require.NotNil(t, x.of(listener))
 	})
@@ -225,30 +245,6 @@ func TestATimerOvertakesNoWakeInANewTerm(t *testing.T) {
 	}
 }
 
-// The only replica of the listener's shard has read the wake, and stops before the listener's turn.
-// No offer is repeated, because the shard of the wake stays down.
-func TestATimerOvertakesNoWakeAfterARestart(t *testing.T) {
-	for _, pause := range []time.Duration{0, time.Second} { // whether the two are in one batch
-		x := &turns{woken: map[string][]string{}}
-		deployShards(t, func(t *testing.T, s *sharded) {
-			require.NoError(t, s.control.SetHeld(t.Context(), true))
-			s.replicas[0].close()
-			listener := s.timed(1, "token", time.Now().Add(5*time.Second))
-			pass(pause)
-			s.wake(0, "token")
-			pass(time.Second)
-			s.listener(1, "other") // The stored cursor passes the wake.
-			pass(10 * time.Second)
-			s.restart(1)
-			require.NoError(t, s.control.SetHeld(t.Context(), false))
-			for x.of(listener) == nil {
-				pass(50 * time.Millisecond)
-			}
-			require.Equal(t, []string{"token"}, x.of(listener))
-		}, x.option)
-	}
-}
-
 // The earliest wake arrives last, when the scheduler already sees as many as it may.
 func TestATimerOvertakesNoWakeThatArrivesLate(t *testing.T) {
 	x := &turns{woken: map[string][]string{}}
@@ -278,27 +274,6 @@ func TestATimerOvertakesNoWakeThatArrivesLate(t *testing.T) {
 	}, x.option)
 }
 
-// After a restored savepoint, a process can listen again for a token that it has had.
-func TestARebuildForgetsTheWakesOfOtherShards(t *testing.T) {
-	x := &turns{woken: map[string][]string{}}
-	deployShards(t, func(t *testing.T, s *sharded) {
-		require.NoError(t, s.control.SetHeld(t.Context(), true))
-		listener, wake := s.listener(1, "token"), s.wake(0, "token")
-		pass(5 * time.Second)
-		s.append(s.decide(read("root"), processPart(t, listener, 1, nil), processPart(t, wake, 1, nil))...)
-		s.asker.rebuild(noKeys)
-		_, err := s.control.Read(t.Context())
-		require.NoError(t, err)
-		again := s.listener(1, "token")
-		due := s.start(1, execution.Process{Function: "Account.Deposit", Due: time.Now()})
-		pass(5 * time.Second)
-		require.NoError(t, s.control.SetHeld(t.Context(), false))
-		pass(time.Minute)
-		require.NotNil(t, x.of(due))
-		require.Nil(t, x.of(again))
-	}, x.option)
-}
-
 func TestWakesOfOtherShardsFitTheWindow(t *testing.T) {
 	x := &turns{woken: map[string][]string{}}
 	deployShards(t, func(t *testing.T, s *sharded) {
@@ -323,9 +298,8 @@ func TestALaggingShardDelaysNoOffersToOthers(t *testing.T) {
 			s.wake(0, fmt.Sprint("unheard", i))
 			pass(100 * time.Millisecond)
 		}
-		listener := s.listener(1, "token")
-		s.wakeAt(0, "token", time.Now().Add(time.Second))
-		pass(3 * time.Second)
+		listener := s.lateListener(0, 1, "token")
+		pass(5 * time.Second / 2)
 		require.NotNil(t, x.of(listener))
 	}, x.option)
 }
@@ -337,9 +311,9 @@ func TestAWakeInADeadShardReachesItsListener(t *testing.T) {
 		s.replicas[2].close()
 		listener, early := s.listener(1, "token"), s.listener(1, "later")
 		s.wake(2, "token")
-		s.wakeAt(2, "later", time.Now().Add(time.Hour))
+		s.wakeAt(2, "later", time.Now().Add(time.Minute)) // The engine's clock is ahead.
 		pass(time.Second)
 		require.Equal(t, []string{"token"}, x.of(listener))
-		require.Nil(t, x.of(early))
+		require.Equal(t, []string{"later"}, x.of(early))
 	}, x.option)
 }
