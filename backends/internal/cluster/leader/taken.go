@@ -1,7 +1,9 @@
 // This file takes the wakes of other shards whose listeners are in this shard.
 //
-// Invariant: if the folder shows a process to the scheduler, the term has taken every wake for that
-// process that has come before in the feed. So a timer overtakes no signal, as with one shard.
+// Invariant: if the folder shows a listener to the scheduler, the term has taken every wake that the
+// replica has applied since the listener began to listen. So signals and timers keep the order that
+// they have with one shard.
+//
 // Suppose that a signal is sent while the shard has no leader, and that the listener's timer is due
 // a second later. If the next term had to wait for an offer, the timer would go first. So each
 // replica stores the wakes together with the transactions, and a term begins by taking those.

@@ -105,8 +105,9 @@ type replica struct {
 	lastProcess uint64            // see newID
 	reported    map[string]bool   // some of the addresses that have reported in a rebuild; nil unless it needs them
 	// wakes has the wakes of other shards in a rebuild. They are stored at its end, because their
-	// listeners may report later.
-	wakes map[string]time.Time
+	// listeners may report later. Beyond maxRemembered, such a listener must wait for an offer.
+	wakes       map[string]time.Time
+	rebuiltFrom int64 // the end of the feed when the replica last began a rebuild
 }
 
 // isOrdered reports whether the replica applies whole transactions, in their order.
@@ -456,6 +457,7 @@ func (u *update) transaction(t *txn.Transaction) {
 			u.writeProcess(p, id, t.Offsets[0][0])
 		} else {
 			u.passOver(p)
+			u.noteWake(p, t.Offsets[i][0])
 		}
 	}
 	if first.Access == txn.Reported && u.r.reported != nil && len(u.r.reported) < maxRemembered && u.has(first.Type, first.Key) {

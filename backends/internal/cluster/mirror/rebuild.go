@@ -322,7 +322,7 @@ func (s *shard) beginEpoch(epoch int64) (r *replica, suspects []string, err erro
 	u := s.newUpdate(r)
 	u.flush()
 	suspects = slices.Collect(maps.Keys(r.Suspects))
-	r.Epoch, r.decoder = epoch, feed.Decoder{}
+	r.Epoch, r.decoder, r.rebuiltFrom = epoch, feed.Decoder{}, end
 	if s.o.Shards > 1 {
 		r.Cut = r.Cut.Passed()
 	}

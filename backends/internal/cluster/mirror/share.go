@@ -68,7 +68,6 @@ func (u *update) passOver(p *txn.Part) {
 		}
 		return
 	}
-	u.noteWake(p)
 	text := p.Value
 	if text == nil && p.Record != nil { // It has ended.
 		text = p.Record.Arguments
@@ -81,13 +80,14 @@ func (u *update) passOver(p *txn.Part) {
 }
 
 // noteWake adds a process of another shard to the update if it is the first wake of its token.
-func (u *update) noteWake(p *txn.Part) {
+// offset is that of the part.
+func (u *update) noteWake(p *txn.Part, offset int64) {
 	wake, isWake := u.leader.WakeIn(p.Value)
-	if !isWake || p.Epoch != u.r.Epoch { // A restored engine may lack a wake of an earlier epoch.
+	if !isWake || offset < u.r.rebuiltFrom { // A restored engine may lack a wake from before a rebuild.
 		return
 	}
 	wakes := u.Wakes
-	if u.r.rebuilding {
+	if u.r.rebuilding && len(u.r.wakes) < maxRemembered {
 		wakes = u.r.wakes
 	}
 	if _, isKnown := wakes[wake.Token]; !isKnown {

@@ -193,3 +193,34 @@ func TestARebuildForgetsTheWakesOfOtherShards(t *testing.T) {
 		}, x.firstTurns)
 	}
 }
+
+// The engine has decided the wake in the old epoch, and writes it after it has listed its keys. So
+// the wake reports last, and the listener's shard may be whole before that.
+func TestARebuildKeepsAWakeInFlight(t *testing.T) {
+	x := &turns{woken: map[string][]string{}}
+	slowReports := func(o *mirror.Options) {
+		ask := o.Ask
+		o.Ask = func(ctx context.Context, r txn.Request) (txn.Answer, *sfc.Error) {
+			if r.Kind == txn.Report {
+				time.Sleep(2 * time.Second)
+			}
+			return ask(ctx, r)
+		}
+	}
+	deployShards(t, func(t *testing.T, s *sharded) {
+		pass(10 * time.Second)
+		listener := s.startPart(1, timedProcess("token", time.Now().Add(2*time.Second)))
+		s.report(listener)
+		s.append(s.decide(txn.Part{Key: "root"}, listener)...)
+		pass(time.Second)
+		wake := s.startPart(0, wakeProcess(t, "token", time.Now()))
+		s.report(wake)
+		parts := s.decide(txn.Part{Key: "root"}, wake)
+		s.asker.rebuild(func(_ context.Context, f func(string) error) error {
+			s.append(parts...)
+			return f("/" + listener.Key)
+		})
+		pass(30 * time.Second)
+		require.Equal(t, []string{"token"}, x.of(listener.Key))
+	}, x.firstTurns, slowReports)
+}
