@@ -79,7 +79,7 @@ func outside(name string) string {
 
 // Error is an error with a code. Entity code can recover it from a panic, with the code NotFound, AlreadyExists or
 // InvalidArgument. Clients can receive every code. The function of a webhook returns one with the code Unavailable to ask for
-// another delivery.
+// another delivery, and that of a topic to get its record again.
 type Error struct {
 	Code    string // NotFound, AlreadyExists, InvalidArgument, Application, Panic, LimitExceeded, …
 	Message string

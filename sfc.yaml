@@ -7,3 +7,6 @@ outside: # for the examples
 webhooks:
   github.com/stateful-entities/sfc/examples/booking:
     /webhooks/payments: {function: Paid, scheme: standard}
+topics:
+  github.com/stateful-entities/sfc/examples/meters:
+    readings: {function: OnReading}

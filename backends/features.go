@@ -26,6 +26,7 @@ const (
 	Durable  Feature = "durable"  // acknowledged requests survive crashes
 	Queries  Feature = "queries"  // GET /v1/{Type} lists entities
 	Webhooks Feature = "webhooks" // the program serves Options.Webhooks, and refuses unsigned calls of ir.Program.Webhooks
+	Topics   Feature = "topics"   // the program hides the functions of ir.Program.Topics from clients, and takes records
 )
 
 // Features is a set of features.
@@ -33,7 +34,7 @@ type Features []Feature
 
 // AllFeatures returns all features.
 func AllFeatures() Features {
-	return Features{Transactions, Recursion, Lifecycle, Processes, Recorded, Durable, Queries, Results, Webhooks}
+	return Features{Transactions, Recursion, Lifecycle, Processes, Recorded, Durable, Queries, Results, Webhooks, Topics}
 }
 
 // Has reports whether f is in the set.

@@ -70,6 +70,10 @@ type Options struct {
 	// Overlay maps the absolute paths of Go files to contents that replace them.
 	Overlay map[string][]byte
 
+	// Extend, if not nil, may add declarations to the program, after all checks and before the
+	// program gets its lock order and version. The command sfc adds the consumers of topics.
+	Extend func(*ir.Program) error
+
 	found []string // see pure.Libraries
 }
 
@@ -196,7 +200,9 @@ func compile(o Options, l *source.Program, callees []string, callbacks map[lower
 	c.surface = source.FindSurface(l)
 	c.deferLibraryInits()
 	if c.run() && c.report() {
-		c.finish()
+		if err := c.finish(o.Extend); err != nil {
+			return nil, err
+		}
 		c.Diags.Add(warnings...)
 	}
 	if c.missing != nil {

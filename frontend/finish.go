@@ -45,8 +45,9 @@ func (c *compilation) report() bool {
 	return true
 }
 
-// finish records the transactions in the IR, and completes and verifies it.
-func (c *compilation) finish() {
+// finish records the transactions in the IR, and completes and verifies it. extend is
+// Options.Extend, and the error is that of extend.
+func (c *compilation) finish(extend func(*ir.Program) error) error {
 	c.memory, c.calls.Values = nil, nil // so that it is free for the verifier
 	c.noteSources()
 	c.noteFinalErrors()
@@ -56,12 +57,18 @@ func (c *compilation) finish() {
 	for _, e := range c.calls.Record() {
 		c.warnOfLost(e)
 	}
+	if extend != nil {
+		if err := extend(c.IR); err != nil {
+			return err
+		}
+	}
 	if len(c.IR.Funcs) > known {
 		ir.Complete(c.IR)
 	}
 	c.rank(c.previous)
 	c.verify()
 	c.version(c.previous)
+	return nil
 }
 
 // entityCall returns a step that reaches another entity, in the function from or in one that it may call, and the function with that step.

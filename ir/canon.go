@@ -107,7 +107,7 @@ func Hash(p *Program) string {
 		e.Rank = ranks[e.Name]
 	}
 	c.Version = 0
-	c.Webhooks = nil // they say who may call the code, so stored data does not depend on them
+	c.Webhooks, c.Topics = nil, nil // they say who may call the code, so stored data does not depend on them
 
 	c.RealTypes, c.Anchors = nil, nil // they only say how a server is linked
 	for _, f := range c.Funcs {

@@ -66,12 +66,12 @@ func diff(old, new *Program, brief bool) []Change {
 		}
 	}
 	for _, f := range old.Funcs {
-		if f.Exported {
+		if old.Serves(f) {
 			d.at("function "+f.Name, func() { d.signature(f, new.Func(f.Name)) })
 		}
 	}
 	for _, f := range new.Funcs {
-		if g := old.Func(f.Name); f.Exported && (g == nil || !g.Exported) {
+		if new.Serves(f) && !old.Serves(old.Func(f.Name)) {
 			d.fine("function "+f.Name, "is new")
 		}
 	}
@@ -493,7 +493,7 @@ func (d *differ) field(from, to *FieldDef, m mode) {
 
 // signature compares the signatures of an exported function.
 func (d *differ) signature(f, g *Func) {
-	if g == nil || !g.Exported {
+	if !d.new.Serves(g) {
 		d.note(true, "is gone, or not exported any more")
 		return
 	}

@@ -12,7 +12,10 @@ import (
 )
 
 // hiddenEntities says what the made-up entity types keep.
-var hiddenEntities = map[string]string{"SfcSignal": "the storage of channels and locks", "SfcTimer": "the storage of timers"}
+var hiddenEntities = map[string]string{
+	"SfcSignal": "the storage of channels and locks", "SfcTimer": "the storage of timers",
+	"SfcLane": "the storage of positions in topics",
+}
 
 // standsFor has the Go types that made-up types stand for, or are parts of. Type arguments are left out.
 var standsFor = map[string]string{

@@ -147,6 +147,8 @@ type Program struct {
 	Roots      []*Root `ir:"roots,opt"`
 	// Webhooks names the functions that receive webhooks. A server must refuse the calls of them that it has not authenticated.
 	Webhooks []string `ir:"webhooks,opt"`
+	// Topics has the Kafka topics that the program consumes; see [Program.Serves].
+	Topics []*Topic `ir:"topics,opt,keyed"`
 	// RealTypes names the types of the host, such as example.com/shop.event, that a server may look
 	// up in its executable, to give outside functions values of these in place of generated types.
 	RealTypes []string `ir:"realtypes,opt"`

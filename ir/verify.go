@@ -107,6 +107,7 @@ func (v *verifier) program() {
 	unique(v, "function", v.p.Funcs, func(d *Func) string { return d.Name })
 	v.ranks()
 	v.roots()
+	v.topics()
 	for _, symbol := range v.p.Anchors {
 		if !anchorSymbol.MatchString(symbol) {
 			v.fail("anchors: %q must be the symbol of a function, such as example.com/shop.Buy", symbol)

@@ -30,10 +30,11 @@ type Outcome struct {
 // A Failure is the reason why a request was aborted. Its code is one of these:
 //
 //   - Application: the root function returned an error;
-//   - Unavailable: the function of a webhook returned an [*Error] with this code;
+//   - Unavailable: the function of a webhook or topic returned an [*Error] with this code;
 //   - Panic: a panic left the root function;
 //   - NotFound, AlreadyExists or InvalidArgument: a panic left the root function, and its value was an [*Error] with this
-//     code;
+//     code. For the consumer of a topic, the code is Panic instead, and the field Errors has this
+//     code. So the failure of a record differs from each refusal of an engine;
 //   - InvalidArgument or DeadlineExceeded: the request did not start, because its key is invalid or its deadline had
 //     passed;
 //   - the code of a [Stop], or of an error of Call.Answer.
@@ -85,7 +86,7 @@ func rootError(p *Program, c *Call, f Frame) *Failure {
 	}
 	fail := newFailure(c, "Application", "")
 	hostCall(fail, func() { fail.Message, fail.Errors = told(err, err.Error), strings.Join(p.errorNames(nil, err, 0), " ") })
-	if c.Func.Webhook {
+	if c.Func.Webhook || c.Func.Consumer {
 		hostCall(fail, func() {
 			if wraps(err, asksForRedelivery) {
 				fail.Code, fail.Errors = "Unavailable", ""
@@ -175,6 +176,9 @@ func panicFailure(prog *Program, c *Call, p *Panic) *Failure {
 			}
 			if e.Method != "" {
 				fail.Method = e.Method
+			}
+			if c.Func.Consumer {
+				fail.Code, fail.Errors = "Panic", e.Code
 			}
 			return fail
 		}

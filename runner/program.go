@@ -89,6 +89,7 @@ type Func struct {
 	Exported    bool        // can be requested by clients
 	Process     bool        // a request for it starts a process, whose result is the response; see ir.Func
 	Webhook     bool        // it receives a webhook, so only a gateway that has authenticated the caller may request it
+	Consumer    bool        // it runs the records of a topic, and only a gateway may request it
 	Params      []string    // names, without a context.Context
 	Variadic    bool
 	Results     int    // number of results, including an error
@@ -128,9 +129,10 @@ func (p *Program) Func(name string) *Func { return p.tables().byName[name] }
 // IsRecorded reports whether the outcome of a request for f is recorded, so that the request does not run again when its
 // client repeats it. err is the error with which the request ended, or nil. A read-only request may run again, and so may
 // one that failed because an entity could not be loaded or stored. The event of a webhook cannot be sent with a new id, so it may run
-// again after any failure except an error that f has returned.
+// again after any failure except an error that f has returned. The consumer of a topic stores its
+// own position, and needs no record.
 func (f *Func) IsRecorded(err *Error) bool {
-	if f.Webhook && err != nil && err.Code != "Application" {
+	if f.Consumer || f.Webhook && err != nil && err.Code != "Application" {
 		return false
 	}
 	return !f.ReadOnly && (err == nil || err.Code != "Unavailable")

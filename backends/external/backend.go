@@ -123,6 +123,10 @@ func (b *Backend) Options() []string { return b.about.Options }
 
 // Lower runs the executable to generate the bundle. If the target cannot run the program, the error says why.
 func (b *Backend) Lower(p *ir.Program, o backends.Options) (*backends.Bundle, error) {
+	if len(p.Topics) > 0 && !b.Features().Has(backends.Topics) {
+		return nil, diag.List{diag.New("SF3002", diag.Position{}, "target %s has no topics, so it would let clients call %q", b.Name(), p.Topics[0].Function).
+			WithHelp("choose another target, or a version of this one that promises the feature %q", backends.Topics)}
+	}
 	guarded := slices.Clone(p.Webhooks)
 	for _, h := range o.Webhooks {
 		guarded = append(guarded, h.Function)

@@ -55,6 +55,7 @@ type Handler struct {
 	started  time.Time
 	traces   Exporter
 	webhooks webhooks
+	topics   topics
 	stopping context.Context // ends when the program begins to stop
 
 	processes ProcessExecutor // exec, if it runs processes; nil otherwise
@@ -124,6 +125,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if rest, ok := strings.CutPrefix(path, "/erase/"); ok {
 		h.erase(w, r, strings.Split(rest, "/"))
+		return
+	}
+	if path == "/topics" || strings.HasPrefix(path, "/topics/") {
+		h.serveTopics(w, r, strings.TrimPrefix(path, "/topics"))
 		return
 	}
 	methods, serve, scope := []string{http.MethodGet, http.MethodHead}, http.HandlerFunc(nil), ""

@@ -59,7 +59,7 @@ func describeAPI(p *ir.Program, hooks []Webhook, prefix string) ([]byte, error) 
 	}
 	d.inState = false
 	for _, f := range p.Funcs {
-		if !f.Exported {
+		if !p.Serves(f) {
 			continue
 		}
 		if err := d.request(f); err != nil {

@@ -48,7 +48,7 @@ func (h *Handler) serveGraph(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	f := h.graph.Func(name)
-	if f == nil || !f.Exported {
+	if !h.graph.Serves(f) {
 		writeProblem(w, Errorf("NotFound", "no function %q can be requested", name), "")
 		return
 	}

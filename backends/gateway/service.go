@@ -119,6 +119,10 @@ func (s *service) open(ctx context.Context, o Options) error {
 	h.webhooks, h.webhooks.log = s.hooks, s.log
 	h.webhooks.warnOfRetention(exec)
 	m.describe(s.program, t.Name)
+	if err := h.openTopics(ctx, t, s.log); err != nil {
+		defer s.release()
+		return errors.Join(err, exec.Close())
+	}
 	s.handler, s.api = h, s.guard.protect(h)
 	if router, ok := exec.(standby.Router); ok {
 		s.routing = newRouting(h, router, s.certificate, s.log)
@@ -146,6 +150,7 @@ func (s *service) run(serve func(stopping context.Context) error) error {
 	})
 	defer context.AfterFunc(stopping, drain)() // while the last requests run
 	err := serve(stopping)
+	s.handler.closeTopics()
 	drain()
 	return errors.Join(err, exec.Close())
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/stateful-entities/sfc"
 	"github.com/stateful-entities/sfc/internal/base/near"
 	"github.com/stateful-entities/sfc/internal/base/textfile"
+	"github.com/stateful-entities/sfc/internal/compile/lanes"
 	"github.com/stateful-entities/sfc/internal/http/webhook"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -183,8 +184,8 @@ func newToken(words []string) (t Token, err error) {
 	if len(words) > 1 {
 		t.Name, t.Scope = words[1], words[2:]
 	}
-	if strings.HasPrefix(t.Name, webhook.Reserved) {
-		return t, fmt.Errorf("the name %q is reserved for webhooks: choose one that does not begin with %q", t.Name, webhook.Reserved)
+	if prefix, what := reservation(t.Name); prefix != "" {
+		return t, fmt.Errorf("the name %q is reserved for %s: choose one that does not begin with %q", t.Name, what, prefix)
 	}
 	for _, word := range t.Scope {
 		if !slices.Contains(scopeWords, word) && !unicode.IsUpper([]rune(word)[0]) { // clients can only request exported names
@@ -196,6 +197,18 @@ func newToken(words []string) (t Token, err error) {
 		t.Secret, t.Name = "", ""
 	}
 	return t, err
+}
+
+// reservation returns the prefix for which no client can have a name, and who has such names. Both
+// are empty if a client can.
+func reservation(name string) (prefix, what string) {
+	switch {
+	case strings.HasPrefix(name, webhook.Reserved):
+		return webhook.Reserved, "webhooks"
+	case strings.HasPrefix(name, lanes.Caller):
+		return lanes.Caller, "topics"
+	}
+	return "", ""
 }
 
 // tokenOf returns the token that a request contains. If it is none of those given, tokenOf returns an error. Clients learn nothing
@@ -226,8 +239,8 @@ func tokenOf(r *http.Request, tokens []Token) (*Token, *sfc.Error) {
 	if fail != nil {
 		return nil, fail
 	}
-	if strings.HasPrefix(name, webhook.Reserved) {
-		return nil, Errorf("Unauthenticated", "the name %q is reserved for webhooks, so no user can have it", name)
+	if prefix, what := reservation(name); prefix != "" {
+		return nil, Errorf("Unauthenticated", "the name %q is reserved for %s, so no user can have it", name, what)
 	}
 	if slices.ContainsFunc(tokens, func(t Token) bool { return t.Name == name }) {
 		return nil, Errorf("Unauthenticated", "the token file has a token with the name %q, so no user can have it", name)

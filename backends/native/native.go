@@ -27,7 +27,7 @@ func (Backend) Doc() string {
 
 // Features returns the features of the target: all that exist.
 func (Backend) Features() backends.Features {
-	return backends.Features{backends.Transactions, backends.Recursion, backends.Lifecycle, backends.Recorded, backends.Durable, backends.Queries, backends.Processes, backends.Results, backends.Webhooks}
+	return backends.Features{backends.Transactions, backends.Recursion, backends.Lifecycle, backends.Recorded, backends.Durable, backends.Queries, backends.Processes, backends.Results, backends.Webhooks, backends.Topics}
 }
 
 // Options returns the names of the target's options. Each but servers and brokers is also a flag of the generated program.

@@ -135,7 +135,7 @@ func compileBundle(c *cli.Context, arg string) error {
 	}
 	s.setOptions(to, options)
 	s.debug = c.Bool("debug")
-	s.traces, s.replication = true, !c.Bool("library") || option.Replicates(s.config.Targets[nativeTarget])
+	s.traces, s.replication = true, !c.Bool("library") || option.Replicates(s.config.Targets[nativeTarget]) || len(s.program.Topics) > 0
 	s.archives, s.s3 = true, !c.Bool("library") || archive.IsS3(option.Archive.In(s.config.Targets[to.Name()]))
 	dir, next := c.String("output"), "`go build` in %s makes the program, sfc.bundle"
 	var bundle *backends.Bundle

@@ -58,7 +58,7 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 		Name:  "sfc",
 		Usage: "compile stateful entities, written as plain Go structs, into transactional services",
 		Commands: []*cli.Command{
-			initCommand(), vetCommand(), testCommand(), compileCommand(), runCommand(), callCommand(), queryCommand(), importCommand(), backfillCommand(), clientCommand(), psCommand(), eraseCommand(), backupCommand(), restoreCommand(), archiveCommand(), repairCommand(), clusterCommand(), compatCommand(), graphCommand(),
+			initCommand(), vetCommand(), testCommand(), compileCommand(), runCommand(), callCommand(), queryCommand(), importCommand(), backfillCommand(), clientCommand(), psCommand(), eraseCommand(), topicsCommand(), backupCommand(), restoreCommand(), archiveCommand(), repairCommand(), clusterCommand(), compatCommand(), graphCommand(),
 			benchCommand(), conformanceCommand(), explainCommand(), schemaCommand(), targetsCommand(), enginesCommand(), completionCommand(), versionCommand(),
 		},
 		Reader: stdin, Writer: stdout, ErrWriter: stderr,

@@ -85,7 +85,7 @@ func load(ctx context.Context, arg string, before func(*source) (earlier, error)
 			return nil, err
 		}
 		if err := cmp.Or(s.config.CheckOutside(s.module.Path, s.module.Dir), s.config.CheckWebhooks(s.module.Path, s.module.Dir),
-			s.config.CheckPublic(s.module.Path, s.module.Dir), s.checkOptions()); err != nil {
+			s.config.CheckTopics(s.module.Path, s.module.Dir), s.config.CheckPublic(s.module.Path, s.module.Dir), s.checkOptions()); err != nil {
 			return nil, err
 		}
 	}
@@ -134,7 +134,7 @@ func isFolder(arg string) bool {
 func (s *source) compile(ctx context.Context, before *ir.Program, retain ...string) error {
 	// The program uses the types of its outside packages, also if these are in other modules.
 	o := frontend.Options{Pattern: s.arg, Pure: slices.Concat(s.config.Pure, sortedNames(s.config.Outside)), Outside: sortedNames(s.config.Outside), Previous: before, Listed: s.listed, Retain: retain}
-	o.Public, o.Immutable = s.config.Public, s.config.Immutable
+	o.Public, o.Immutable, o.Extend = s.config.Public, s.config.Immutable, s.config.AddTopics
 	o.Fields = map[string]frontend.FormerFields{}
 	for name, former := range s.config.Fields {
 		o.Fields[name] = frontend.FormerFields(former)
@@ -259,6 +259,9 @@ func readIR(file string) (*ir.Program, error) {
 func (s *source) verify() error {
 	if err := ir.Verify(s.program); err != nil {
 		return irProblems("SF2002", s.arg, err)
+	}
+	if err := s.config.AddTopics(s.program); err != nil {
+		return err
 	}
 	ir.Normalize(s.program)
 	ir.Complete(s.program)

@@ -181,7 +181,7 @@ type request struct {
 func requests(s *source) []request {
 	var list []request
 	for _, f := range s.program.Funcs {
-		if !f.Exported {
+		if !s.program.Serves(f) {
 			continue
 		}
 		path := "/v1/" + f.Name
@@ -193,6 +193,9 @@ func requests(s *source) []request {
 			signature += " //sfc:process"
 		}
 		list = append(list, request{Name: f.Name, Path: path, Signature: signature})
+	}
+	for _, t := range s.program.Topics {
+		list = append(list, request{Name: t.Function, Why: fmt.Sprintf("it receives the topic %q", t.Name)})
 	}
 	for _, o := range s.omitted {
 		list = append(list, request{Name: o.Name, Why: o.Why})

@@ -123,6 +123,8 @@ func (n *typeNames) name(def *ir.TypeDef, t *types.Named) {
 	def.Name = shown
 	if e := n.c.Entities[t.Origin().Obj()]; e != nil {
 		def.Name = e.Name
+	} else if source.IsRecordType(obj) { // the prefix "sfc." marks the types of package concurrent
+		def.Name, def.Local = "SfcTopic."+shown, "sfc."+shown
 	} else if n.c.TypeWas[t.Origin().Obj()] != "" {
 		if def.Name = n.c.StoredType(t.Origin().Obj()) + shown[len(obj.Name()):]; ir.ReservedTypeName(def.Name) {
 			def.Name = n.pkg(n.c.Main.Types) + "." + def.Name

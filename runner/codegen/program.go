@@ -255,10 +255,11 @@ func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int, runs map[string]
 		name string
 		set  bool
 	}{
-		{"Exported", fn.f.Exported}, {"Variadic", fn.f.Variadic}, {"HasError", hasError}, {"Writes", fn.facts.Effects == ir.Writes},
+		{"Exported", g.p.Serves(fn.f)}, {"Variadic", fn.f.Variadic}, {"HasError", hasError}, {"Writes", fn.facts.Effects == ir.Writes},
 		{"ReadOnly", fn.facts.ReadOnly}, {"Suspends", fn.facts.Suspends}, {"CopyArgs", copyArgs}, {"CopyResults", copyResults},
 		{"Process", fn.f.Process}, {"Waits", fn.facts.Waits}, {"Repeatable", fn.f.Exported && fn.facts.Suspends && fn.facts.Repeatable},
 		{"Webhook", slices.Contains(g.p.Webhooks, fn.f.Name)},
+		{"Consumer", slices.ContainsFunc(g.p.Topics, func(t *ir.Topic) bool { return t.Consumer == fn.f.Name })},
 	} {
 		if flag.set {
 			add("%s: true", flag.name)

@@ -101,6 +101,8 @@ type Error struct {
 	Path    string // place of the value, as in lines[2].price; "" for the whole value
 	Problem string
 	TooLong bool // encoding: the value exceeds a limit of length, depth or computation
+
+	Unavailable bool // decoding: the server has failed, so the same text may succeed later
 }
 
 func (e *Error) Error() string {

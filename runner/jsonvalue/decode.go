@@ -44,7 +44,7 @@ func (c *Codec) read(text []byte, body func(*decoder)) (err error) {
 		case d.memory.refused != nil:
 			err = d.memory.refused
 		case stopped: // even if the unmarshaler has recovered from the panic
-			err = &Error{Path: d.where(), Problem: "cannot be read: " + stop.Message}
+			err = &Error{Path: d.where(), Problem: "cannot be read: " + stop.Message, Unavailable: stop.Code == "Unavailable"}
 		case p != nil:
 			failed, ours := p.(*Error)
 			if !ours { // an unmarshaler of the program has panicked

@@ -49,7 +49,7 @@ func New(o Options) *Machine {
 	s := &statistics{counts: map[uint64]accesses{}, debts: map[string]int{}}
 	m := &Machine{o, map[string]*runner.Func{}, jsonvalue.For(o.Program), &recordCache{}, s, nil, nil, maxCarried, minJournaled, maxHeld, maxTrials, s.heat}
 	for _, f := range o.Program.Funcs {
-		if f.Exported || f.Name == called.CancelFunc {
+		if f.Exported || f.Consumer || f.Name == called.CancelFunc {
 			m.functions[f.Name] = f
 		}
 	}
@@ -116,7 +116,7 @@ type Request struct {
 	Trace     bool            `json:"trace,omitempty"`     // whether the answer contains a trace
 	Reply     string          `json:"reply"`               // where to send the answer; copied to Answer.Reply
 	Piece     *Piece          `json:"piece,omitempty"`     // for Load
-	Verified  bool            `json:"verified,omitempty"`  // a gateway has checked that the caller may act as a webhook
+	Verified  bool            `json:"verified,omitempty"`  // a gateway has checked that the caller may act as a webhook or topic
 
 	Process  *execution.Process `json:"process,omitempty"`  // for Turn and Replace
 	Revision int64              `json:"revision,omitempty"` // the Revision that the stored process must have

@@ -87,6 +87,8 @@ func (t Topics) admit(r *txn.Request) *sfc.Error {
 	f := t.Machine.Program.Func(r.Method)
 	switch {
 	case r.Kind != txn.Call || r.Verified:
+	case f != nil && f.Consumer:
+		return &sfc.Error{Code: "NotFound", Message: fmt.Sprintf("no function %q can be requested", f.Name)}
 	case f != nil && f.Webhook:
 		return webhook.Unsigned(f.Name)
 	case strings.HasPrefix(r.ID, webhook.Reserved):

@@ -30,7 +30,8 @@ type Record struct {
 	Time      time.Time // time at which the record was written; set when it is read
 	Key       []byte
 	Value     []byte
-	Aborted   bool // whether its transaction was aborted; only [Partition.Fetch] returns such records
+	Headers   []Header // only read by [Client.Foreign]
+	Aborted   bool     // whether its transaction was aborted; only [Partition.Fetch] returns such records
 }
 
 // A Client is a connection to a cluster. It is safe for concurrent use.

@@ -22,6 +22,11 @@ type Batch struct {
 	Records []Record // including those of aborted transactions
 	Next    int64    // offset at which the next batch begins
 	End     int64    // offset after the newest record of the partition
+
+	// These fields are only set for a partition of [Client.Foreign].
+
+	TopicID [16]byte // zero if Next is the offset that was fetched
+	stable  int64    // the last stable offset
 }
 
 // A Partition is a partition of a topic. It is safe for concurrent use.
@@ -29,6 +34,8 @@ type Partition struct {
 	client *Client
 	topic  string
 	number int32
+
+	foreign bool // see [Client.Foreign]
 
 	mu     sync.Mutex
 	leader *sarama.Broker // a connection of its own, because a fetch that waits blocks other requests; nil after an error
@@ -129,10 +136,14 @@ func (p *Partition) fetch(from int64, wait time.Duration) (b Batch, err error) {
 			return b, err
 		}
 	}
+	asked := from
 	// Callers take a batch without records for the end of the partition, so a response that says nothing about the end is not returned.
 	for patience := time.Now().Add(time.Minute); ; {
 		// A broker returns the first batch of records even if it is longer than the limits.
 		request := &sarama.FetchRequest{Version: 11, MaxWaitTime: int32(wait.Milliseconds()), MinBytes: 1, MaxBytes: 4 << 20, Isolation: sarama.ReadCommitted, SessionEpoch: -1}
+		if p.foreign {
+			request.MaxBytes = foreignFetch
+		}
 		request.AddBlock(p.topic, p.number, from, request.MaxBytes, -1)
 		response, err := p.leader.Fetch(request)
 		if err != nil {
@@ -151,6 +162,11 @@ func (p *Partition) fetch(from int64, wait time.Duration) (b Batch, err error) {
 			return b, block.Err
 		case afterEmpty(block) > from:
 			from = afterEmpty(block)
+		case p.foreign:
+			b = p.batchOf(block, from)
+			b.stable = block.LastStableOffset
+			err = p.identify(&b, block, asked)
+			return b, err
 		default:
 			return p.batchOf(block, from), nil
 		}
@@ -195,6 +211,9 @@ func (p *Partition) batchOf(block *sarama.FetchResponseBlock, from int64) Batch 
 			if offset := batch.FirstOffset + r.OffsetDelta; offset >= from {
 				aborted := batch.IsTransactional && aborting[batch.ProducerID]
 				b.Records = append(b.Records, Record{Topic: p.topic, Partition: int(p.number), Offset: offset, Key: r.Key, Value: r.Value, Aborted: aborted})
+				if p.foreign {
+					describeRecord(&b.Records[len(b.Records)-1], batch, r)
+				}
 			}
 		}
 	}

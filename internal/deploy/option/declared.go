@@ -98,7 +98,7 @@ var (
 // Options of the target native with replication.
 var (
 	Replicate        = declare("replicate", boolean, "false", "replicate the data folder through a log in Kafka")
-	LogKafka         = declare("kafka", text, "", "comma-separated `brokers` of the replicated log, as host:port")
+	LogKafka         = declare("kafka", text, "", "comma-separated `brokers` of the replicated log and of the program's topics, as host:port")
 	Advertise        = declare("advertise", optional(address("http://a:8484")), "", "`URL` at which the other servers reach this one; by default the address on which it listens").flagOnly()
 	PeerCA           = declare("peer-ca", text, "", "PEM `file` with the CA certificates of the other servers, if the system does not trust them")
 	LogDeployment    = declare("deployment", deployment, "", "`name` that sets this deployment's topics apart from others of the same program")
@@ -108,6 +108,9 @@ var (
 	SnapshotAfter    = declare("snapshot-after", mebibytes, "1024", "growth of the log after which the leader writes a snapshot, in `MiB`; at least the size of the last snapshot")
 
 	Replication = slices.Concat(Set{Replicate.Option, LogKafka.Option, Advertise.Option, PeerCA.Option, LogDeployment.Option, SnapshotAfter.Option, KafkaRequests.Option, KafkaChanges.Option, BridgePartitions.Option}, KafkaClient)
+
+	// Consuming has those that the topics of a program use, also without replication.
+	Consuming = slices.Concat(Set{LogKafka.Option, LogDeployment.Option}, KafkaClient)
 )
 
 // The values of the option engine.

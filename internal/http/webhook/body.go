@@ -30,23 +30,36 @@ func (h Hook) Arguments(t reflect.Type, header http.Header, body []byte) ([]byte
 			}
 			body = []byte(form.Get("payload"))
 		}
-		var text json.RawMessage
-		if err := json.Unmarshal(body, &text); err != nil {
+		var err error
+		if args[0], err = Fitted(t, body); err != nil {
 			return nil, err
 		}
-		if string(text) == "null" {
-			return nil, errors.New("want an object, got null")
-		}
-		textfile.ReplaceLoneSurrogates(text) // a refusal would lose the event for good
-		args[0] = known(t, text)
 	}
 	for _, name := range h.Headers {
 		args = append(args, strings.Join(header.Values(name), ", "))
 	}
+	return Marshal(args)
+}
+
+// Fitted returns what a parameter of type t gets of the JSON that another service has written.
+func Fitted(t reflect.Type, body []byte) (any, error) {
+	var text json.RawMessage
+	if err := json.Unmarshal(body, &text); err != nil {
+		return nil, err
+	}
+	if string(text) == "null" {
+		return nil, errors.New("want an object, got null")
+	}
+	textfile.ReplaceLoneSurrogates(text) // a refusal would lose the event for good
+	return known(t, text), nil
+}
+
+// Marshal returns v as JSON, without the escapes for HTML, which could make it six times as long.
+func Marshal(v any) ([]byte, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	err := e.Encode(args)
+	err := e.Encode(v)
 	return bytes.TrimSpace(b.Bytes()), err
 }
 

@@ -65,6 +65,9 @@ func (c *Client) do(ctx context.Context, r *Request) (api.Answer, error) {
 	if a, err := c.load(ctx); err != nil || a.Code != "" {
 		return a, err
 	}
+	if r.Record != nil {
+		return c.SendRecord(ctx, r.Topic, *r.Record)
+	}
 	if r.Type == "" && c.surface.types[r.Name] {
 		return api.Answer{Code: "InvalidArgument", Detail: keyMissing(r)}, nil
 	}

@@ -23,7 +23,9 @@
 //
 // The word start before a request for a process does not wait for its result. `attach ID` gets that, and `cancel ID` ends its context.
 //
-// In quotes, get, advance, outside, start, attach and cancel are names of functions.
+// `record TOPIC KEY VALUE` sends a record to the function of a topic.
+//
+// In quotes, get, advance, outside, record, start, attach and cancel are names of functions.
 //
 // [Parse] reads a script. [Run] runs it with any function that can do a request, such as [Client.Do].
 package calls
@@ -58,6 +60,9 @@ type Request struct {
 	Verb    string         // [Start], [Attach] or [Cancel]; "" for all other requests
 	Advance *time.Duration // moves the clock by this; nil for all other requests
 	Outside *api.Outside   // sets the results of a function outside of the program; nil for all other requests
+
+	Topic  string           // whose function receives Record
+	Record *api.TopicRecord // nil for all other requests
 }
 
 // A Word is an argument or an expected value. It is bare if it is not written as a JSON string, array or object.
@@ -179,6 +184,9 @@ func NewRequest(words []Word) (*Request, error) {
 	}
 	if target == "advance" && words[0].Bare {
 		return newAdvance(words[1:])
+	}
+	if target == "record" && words[0].Bare {
+		return newRecord(words[1:])
 	}
 	if words[0].Bare && (target == Start || target == Attach || target == Cancel) {
 		return newVerb(target, words[1:])

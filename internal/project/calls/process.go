@@ -38,6 +38,8 @@ func newVerb(verb string, words []Word) (*Request, error) {
 func (r *Request) SetID(id string) error {
 	switch {
 	case id == "":
+	case r.Record != nil:
+		return fmt.Errorf("a record has no id: remove %q", id)
 	case r.Verb == Attach || r.Verb == Cancel:
 		return fmt.Errorf("%s has no id of its own: remove %q", r.Verb, id)
 	default:

@@ -33,6 +33,7 @@ type Config struct {
 
 	Public   map[string][]string           `yaml:"public"`   // by the import path of a program: further packages whose functions clients may call
 	Webhooks map[string]map[string]Webhook `yaml:"webhooks"` // by the import path of a program, and the path of the URL
+	Topics   map[string]map[string]Topic   `yaml:"topics"`   // by the import path of a program, and the name in Kafka
 
 	Immutable []string `yaml:"immutable"` // struct types, each with its import path
 

@@ -200,7 +200,7 @@ func (s survey) assign(p *Package, programs []*Package) {
 func (s survey) isDeclared(p *Package) bool {
 	_, public := s.Public[p.ImportPath]
 	_, err := os.Stat(filepath.Join(p.Dir, "calls.txt"))
-	return public || s.Webhooks[p.ImportPath] != nil || err == nil && len(p.GoFiles) > 0
+	return public || s.Webhooks[p.ImportPath] != nil || s.Topics[p.ImportPath] != nil || err == nil && len(p.GoFiles) > 0
 }
 
 // runnerPath is the import path of the package that all generated code links with.

@@ -165,7 +165,7 @@ func around(f *ir.Func) string {
 }
 
 func isLibraryType(name string) bool {
-	return strings.HasPrefix(name, libraryPrefix) || name == "SfcSignal" || name == "SfcTimer"
+	return strings.HasPrefix(name, libraryPrefix) || name == "SfcSignal" || name == "SfcTimer" || name == "SfcLane"
 }
 
 func isLibrary(f *ir.Func) bool {

@@ -1,0 +1,38 @@
+// This file lets the gateways of a cluster consume the program's topics.
+
+package cluster
+
+import (
+	"context"
+
+	"github.com/stateful-entities/sfc/backends/internal/consumer"
+	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/lane"
+	"github.com/stateful-entities/sfc/internal/deploy/choice"
+)
+
+// Consume returns the consumer of a server, whose executor must contain a [Server]. The consumer
+// reads the Kafka of the engine. prefix is that of the deployment's topics.
+func Consume(gateway lane.Server, prefix string) lane.Consumer {
+	s := gateway.Executor.(interface{ server() *Server }).server()
+	held := gateway.Held
+	gateway.Held = func() string {
+		if s.Config.Role == choice.Functions {
+			return "this server only serves functions: ask one with --role=gateway"
+		}
+		if s.control != nil {
+			// An idle gateway would not learn that another has resumed the processes. If the control
+			// topic cannot be read, the last state holds, and the executor refuses what it must.
+			ctx, cancel := context.WithTimeout(context.Background(), feed.Lease)
+			defer cancel()
+			_, _ = s.control.Get(ctx)
+			if s.control.Last().Loading() {
+				return "a backup is being restored"
+			}
+		}
+		return held()
+	}
+	return consumer.New(consumer.Options{Server: gateway, Brokers: s.Config.Brokers, Connect: s.Config.Connect, Prefix: prefix})
+}
+
+func (s *Server) server() *Server { return s }

@@ -1,0 +1,269 @@
+// This file keeps a server in the consumer group of a topic, for as long as the topic's origin holds.
+
+package consumer
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/stateful-entities/sfc/backends/internal/lane"
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
+	"github.com/stateful-entities/sfc/runner/execution"
+)
+
+// A topic is the consumption of one topic by this server.
+type topic struct {
+	*lane.Topic
+	c           *consumer
+	group       string
+	deadLetters string // the name of that topic
+	status      *status
+	changed     chan struct{} // has a token if this server has changed the origin
+}
+
+func newTopic(c *consumer, t *lane.Topic) *topic {
+	return &topic{
+		Topic: t, c: c, group: c.Prefix + "." + t.Name, deadLetters: c.Prefix + ".-dead-letters." + t.Name,
+		status: newStatus(c.Log.With("topic", t.Name), c.Tick), changed: make(chan struct{}, 1),
+	}
+}
+
+func (t *topic) kafka() *kafka.Client { return t.c.client.Load() }
+
+// A view is what a server has read of a topic, in Kafka and in the data.
+type view struct {
+	origin
+	stored     string // the origin as its entity has it
+	id         string // of the topic that Kafka has now
+	partitions int
+}
+
+// look reads the topic and its origin.
+func (t *topic) look(ctx context.Context) (v view, err error) {
+	if v.stored, err = t.Position(ctx, t.Name); err != nil {
+		return v, fmt.Errorf("reading the position: %w", err)
+	}
+	if err := decode(v.stored, &v.origin); err != nil {
+		return v, err
+	}
+	// Kafka comes second. Otherwise an id from before a resume could stop the topic again.
+	return interruptible(ctx, func() (view, error) {
+		id, partitions, err := t.kafka().Describe(t.Name)
+		return view{v.origin, v.stored, hex.EncodeToString(id[:]), partitions}, err
+	})
+}
+
+// replace stores an origin in place of that of v. It does nothing if another server was first.
+func (t *topic) replace(ctx context.Context, v view, to origin) error {
+	to.Version = formatVersion
+	if _, fail := t.Commit(ctx, t.Name, v.stored, encode(to), nil); fail != nil {
+		return fmt.Errorf("storing the position: %w", fail)
+	}
+	notify(t.changed)
+	return nil
+}
+
+// run consumes the topic until ctx ends.
+func (t *topic) run(ctx context.Context) {
+	var joined view // under which the server is a member
+	leave := func() {}
+	defer func() { leave() }()
+	defer t.status.forget()
+	for ctx.Err() == nil {
+		v, err := t.check(ctx)
+		isSame := v.stored == joined.stored && v.partitions == joined.partitions
+		if err == nil && !isSame {
+			leave()
+			joined, leave = v, t.join(ctx, v)
+		}
+		pause := t.c.Tick
+		if err == nil {
+			t.measure(ctx)
+		} else if ctx.Err() == nil {
+			t.status.fail(err)
+			pause /= 5
+		}
+		waiting, stop := context.WithTimeout(ctx, pause)
+		select {
+		case <-waiting.Done():
+		case <-t.changed:
+		}
+		stop()
+	}
+}
+
+// check returns a view whose origin is stopped, or is that of the topic in Kafka.
+func (t *topic) check(ctx context.Context) (view, error) {
+	for {
+		v, err := t.look(ctx)
+		switch {
+		case err != nil:
+		case v.stored == "":
+			err = t.begin(ctx, v)
+		case v.Stopped == "" && v.id != v.TopicID:
+			err = t.stop(ctx, v, v.origin, "it was deleted and created again, so its offsets mean other records")
+		default:
+			t.status.setStopped(v.Stopped)
+			return v, nil
+		}
+		if err != nil {
+			return v, err
+		}
+	}
+}
+
+// bounds returns the offsets of all partitions.
+func (t *topic) bounds(ctx context.Context, v view) ([]kafka.Bounds, error) {
+	return interruptible(ctx, func() (list []kafka.Bounds, err error) {
+		list = make([]kafka.Bounds, v.partitions)
+		for p := 0; p < len(list) && err == nil; p++ {
+			list[p], err = t.kafka().Bounds(t.Name, p)
+		}
+		return list, err
+	})
+}
+
+// begin stores the first origin of the topic.
+func (t *topic) begin(ctx context.Context, v view) error {
+	bounds, err := t.bounds(ctx, v)
+	if err != nil {
+		return err
+	}
+	o := origin{TopicID: v.id}
+	for _, b := range bounds {
+		start := b.First
+		if t.Latest {
+			start = b.Stable
+		}
+		o.Starts = append(o.Starts, start)
+	}
+	return t.replace(ctx, v, o)
+}
+
+// stop stores the origin o with a reason, so that all servers stop consuming the topic.
+func (t *topic) stop(ctx context.Context, v view, o origin, why string) error {
+	o.Stopped = fmt.Sprintf("%s: to go on with the records that Kafka has, run `sfc topics resume %s`", why, t.Name)
+	return t.replace(ctx, v, o)
+}
+
+// stopAt stops the topic, because Kafka has said that a partition lacks an offset. If that turns out
+// to be wrong, stopAt returns an error.
+func (t *topic) stopAt(ctx context.Context, v view, partition int, offset int64) error {
+	b, err := interruptible(ctx, func() (kafka.Bounds, error) { return t.kafka().Bounds(t.Name, partition) })
+	if err != nil {
+		return err
+	}
+	now, err := t.check(ctx)
+	switch {
+	case err != nil || now.stored != v.stored:
+		return err
+	case offset < b.First:
+		why := fmt.Sprintf("partition %d has lost unread records, from offset %d to %d, probably to its retention", partition, offset, b.First-1)
+		return t.stop(ctx, v, v.origin, why)
+	case offset > b.End:
+		o := now.origin // its memory is not shared
+		if o.Truncations == nil {
+			o.Truncations = map[int][]int64{}
+		}
+		o.Truncations[partition] = append(o.Truncations[partition], b.End)
+		if partition < len(o.Starts) {
+			o.Starts[partition] = min(o.Starts[partition], b.End)
+		}
+		return t.stop(ctx, v, o, fmt.Sprintf("partition %d ends at offset %d, but was read up to %d, so Kafka has lost records", partition, b.End, offset))
+	}
+	return fmt.Errorf("partition %d has refused the offset %d", partition, offset)
+}
+
+// resume lets a stopped topic go on with the oldest records that Kafka has, and that have not run.
+func (t *topic) resume(ctx context.Context) error {
+	v, err := t.look(ctx)
+	if err != nil {
+		return err
+	}
+	if v.Stopped == "" {
+		return execution.Errorf("InvalidArgument", "topic %q is not stopped: `sfc topics` shows its state", t.Name)
+	}
+	bounds, err := t.bounds(ctx, v)
+	if err != nil {
+		return err
+	}
+	o := v.origin
+	if o.Stopped = ""; o.TopicID != v.id {
+		o = origin{TopicID: v.id}
+	}
+	starts := make([]int64, len(bounds))
+	copy(starts, o.Starts)
+	for p, b := range bounds {
+		starts[p] = max(starts[p], b.First)
+	}
+	o.Starts = starts
+	if err := t.replace(ctx, v, o); err != nil {
+		return err
+	}
+	t.status.setStopped("")
+	return nil
+}
+
+// join makes the server a member of the topic's group, unless the topic is stopped. It returns the
+// function that ends the membership.
+func (t *topic) join(ctx context.Context, v view) (leave func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		for v.Stopped == "" && ctx.Err() == nil {
+			err := t.createDeadLetters(ctx)
+			if err == nil {
+				err = t.kafka().Join(ctx, t.group, t.Name, func(ctx context.Context, a kafka.Assignment) { t.work(ctx, v, a) })
+			}
+			if ctx.Err() == nil {
+				t.status.fail(err)
+			}
+			sleep(ctx, t.c.Tick/5)
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// work consumes the partitions of an assignment until ctx ends.
+func (t *topic) work(ctx context.Context, v view, a kafka.Assignment) {
+	t.status.log.Info("consuming partitions", "partitions", fmt.Sprint(slices.Sorted(slices.Values(a.Partitions))), "group", t.group)
+	var running sync.WaitGroup
+	for _, number := range a.Partitions {
+		running.Go(func() {
+			for ; ctx.Err() == nil; sleep(ctx, t.c.Tick/5) {
+				err := newPartition(t, v, number, a.Commit).run(ctx)
+				if err != nil && ctx.Err() == nil && !errors.Is(err, errOutdated) {
+					t.status.fail(fmt.Errorf("partition %d: %w", number, err))
+				}
+			}
+		})
+	}
+	for t.c.Alone && len(a.Partitions) < v.partitions && ctx.Err() == nil {
+		t.status.fail(fmt.Errorf("another deployment in the consumer group %q has taken partitions: stop it, or give it another --deployment", t.group))
+		sleep(ctx, t.c.Tick)
+	}
+	<-ctx.Done()
+	running.Wait()
+}
+
+// measure asks Kafka for the lag, and for the number of dead letters.
+func (t *topic) measure(ctx context.Context) {
+	count := func(topic string) *int64 {
+		n, err := interruptible(ctx, func() (int64, error) {
+			lag, _, err := t.kafka().GroupLag(t.group, topic)
+			return lag, err
+		})
+		if err != nil {
+			return nil
+		}
+		return &n
+	}
+	t.status.setCounts(count(t.Name), count(t.deadLetters)) // the group has no offset in the second
+}

@@ -1,0 +1,128 @@
+// This file turns records into the arguments of a consumer, which every target can decode.
+
+package lane
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"reflect"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/stateful-entities/sfc"
+	"github.com/stateful-entities/sfc/internal/base/textfile"
+	"github.com/stateful-entities/sfc/internal/http/webhook"
+	"github.com/stateful-entities/sfc/runner"
+	"github.com/stateful-entities/sfc/runner/execution"
+	"github.com/stateful-entities/sfc/runner/jsonvalue"
+)
+
+// A Record is a record that the function of its topic can receive.
+type Record struct {
+	value, about []byte // the two arguments, in JSON
+}
+
+// Size returns the length of r in the arguments of a request, in bytes.
+func (r Record) Size() int { return len(r.value) + len(r.about) + 2 }
+
+// Room returns the greatest size of the records in a commit, in bytes.
+func (t *Topic) Room() int { return t.limits.Message - PositionRoom }
+
+// Decode checks that the function can receive a value, which is nil for a tombstone. An error is
+// the fault of the record, unless its code is Unavailable.
+func (t *Topic) Decode(value []byte, about sfc.Record) (Record, *sfc.Error) {
+	tooLong := func() *sfc.Error {
+		return execution.Errorf("LimitExceeded", "the record takes more than %d bytes as the arguments of %s: raise the limit message in sfc.yaml", t.Room(), t.Function)
+	}
+	const mostIgnored = 16 << 20 // bounds the work for a value of which the function takes little
+	if len(value) > t.Room()+mostIgnored {
+		return Record{}, tooLong()
+	}
+	var r Record
+	argument, err := t.argument(value)
+	if err == nil {
+		r.value, err = webhook.Marshal(argument)
+	}
+	if err == nil && t.takesRecord {
+		r.about, err = webhook.Marshal(about)
+	}
+	if err != nil {
+		return r, execution.Errorf("InvalidArgument", "%s cannot receive the record: %v", t.Function, err)
+	}
+	if r.Size() > t.Room() {
+		return r, tooLong()
+	}
+	_, fail := t.frame(t.arguments("", "", "", []Record{r}))
+	return r, fail
+}
+
+// argument returns a Go value whose JSON is the function's first argument.
+func (t *Topic) argument(value []byte) (any, error) {
+	const registryMagic = 0 // begins the wire format of schema registries, before an id of 4 bytes
+	switch {
+	case t.value == reflect.TypeFor[[]byte]():
+		return value, nil
+	case value == nil && t.value.Kind() == reflect.Pointer:
+		return nil, nil
+	case value == nil:
+		return nil, errors.New("it is a tombstone: take a pointer or a []byte, which is then nil")
+	case t.value == reflect.TypeFor[string]() && !utf8.Valid(value):
+		return nil, errors.New("its value is not valid UTF-8: take a []byte")
+	case t.value == reflect.TypeFor[string]():
+		return string(value), nil
+	case len(value) > 5 && value[0] == registryMagic && value[1] == 0:
+		return nil, errors.New("its value is no JSON, and seems to begin with the id of a schema: take a []byte, and decode it")
+	}
+	return webhook.Fitted(t.value, bytes.TrimPrefix(value, []byte(textfile.Mark)))
+}
+
+// arguments returns the arguments of the consumer as a JSON array.
+func (t *Topic) arguments(lane, from, to string, records []Record) []byte {
+	body, _ := webhook.Marshal([]string{lane, from, to}) // any string can be encoded
+	body = body[:len(body)-1]
+	addList := func(part func(Record) json.RawMessage) {
+		body = append(body, ",["...)
+		for i, r := range records {
+			if i > 0 {
+				body = append(body, ',')
+			}
+			body = append(body, part(r)...)
+		}
+		body = append(body, ']')
+	}
+	addList(func(r Record) json.RawMessage { return r.value })
+	if t.takesRecord {
+		addList(func(r Record) json.RawMessage { return r.about })
+	}
+	return append(body, ']')
+}
+
+// frame decodes the arguments of the consumer.
+func (t *Topic) frame(body []byte) (runner.Frame, *sfc.Error) {
+	left := t.limits.Bytes
+	frame, err := t.codec.FrameWithin(body, t.consumer, func(n int) error {
+		left -= int64(n)
+		if left < 0 {
+			return execution.Errorf("LimitExceeded", "the arguments of %s take more than %d bytes of memory", t.Function, t.limits.Bytes)
+		}
+		return nil
+	})
+	if err == nil {
+		return frame, nil
+	}
+	if fail, ok := errors.AsType[*sfc.Error](err); ok {
+		return nil, fail
+	}
+	code := "InvalidArgument"
+	if fault, ok := errors.AsType[*jsonvalue.Error](err); ok {
+		fault.Path = firstValue.Replace(fault.Path)
+		if fault.Unavailable {
+			code = "Unavailable"
+		}
+	}
+	return nil, execution.Errorf(code, "%s cannot receive the record: %v", t.Function, err)
+}
+
+// firstValue rewrites the place of an error in the arguments of a consumer with one record.
+var firstValue = strings.NewReplacer("values[0]", "value")
