@@ -66,7 +66,12 @@ func (m *member) run(ctx context.Context, c *Client, name string) error {
 	conf.Consumer.Group.Heartbeat.Interval = time.Second
 	conf.Consumer.Group.Rebalance.Timeout = 20 * time.Second // below the timeout of the request that waits for it
 	conf.Consumer.Group.Rebalance.GroupStrategies = []sarama.BalanceStrategy{sarama.NewBalanceStrategyRoundRobin()}
-	group, err := sarama.NewConsumerGroup(c.brokers, name, &conf) // with its own connections, which a request to join blocks
+	client, err := c.dialAs(&conf) // a request to join blocks its connection
+	if err != nil {
+		return fmt.Errorf("consumer group %q: %w", name, err)
+	}
+	defer func() { _ = client.Close() }() // it only fails if it is closed
+	group, err := sarama.NewConsumerGroupFromClient(name, client)
 	if err != nil {
 		return fmt.Errorf("consumer group %q: %w", name, err)
 	}

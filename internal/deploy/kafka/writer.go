@@ -53,6 +53,11 @@ func (c *Client) dial() (sarama.Client, error) {
 		return nil, err
 	}
 	c.watchdog.guard(conf)
+	return c.dialAs(conf)
+}
+
+// dialAs is like dial, with a complete configuration.
+func (c *Client) dialAs(conf *sarama.Config) (sarama.Client, error) {
 	addresses := slices.Clone(c.brokers)
 	for _, b := range c.client.Brokers() { // the bootstrap brokers may have failed since c connected
 		if !slices.Contains(addresses, b.Addr()) {
