@@ -84,6 +84,7 @@ package {{.Name}}
 
 import (
 	"context"
+	_ "embed"
 
 	"github.com/apache/beam/sdks/v2/go/pkg/beam"
 
@@ -103,6 +104,9 @@ type (
 	Outputs   = transform.Outputs
 )
 
+//go:embed program.ir.json
+var programIR []byte
+
 var registered = transform.Register(program.Program(), runner.Limits{
 	Steps:       {{.Limits.Steps}},
 	Depth:       {{.Limits.Depth}},
@@ -111,7 +115,7 @@ var registered = transform.Register(program.Program(), runner.Limits{
 	Entities:    {{.Limits.Entities}},
 	State:       {{.Limits.State}},
 	Message:     {{.Limits.Message}},
-}, {{printf "%#v" .Options}})
+}, {{printf "%#v" .Options}}).WithIR(programIR)
 
 // Apply applies requests to the program's entities. The elements have the type Request, or are its JSON form as a Line, a string or a []byte.
 func Apply(s beam.Scope, requests beam.PCollection, o Options) Outputs { return registered.Apply(s, requests, o) }

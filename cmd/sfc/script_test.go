@@ -38,7 +38,7 @@ func TestScripts(t *testing.T) {
 
 func TestScriptsThatBuild(t *testing.T) {
 	sample.Slow(t, "each script builds programs")
-	largest := []string{"batch", "bench", "bench_transform", "durable", "embedded", "outside_values", "pure_transform", "watch"}
+	largest := []string{"batch", "batch_states", "bench", "bench_transform", "durable", "embedded", "outside_values", "pure_transform", "watch"}
 	files := slices.DeleteFunc(scripts(t, "builds", "*.txtar"), func(f string) bool {
 		return !sample.All() && slices.Contains(largest, strings.TrimSuffix(filepath.Base(f), ".txtar"))
 	})

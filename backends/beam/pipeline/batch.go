@@ -27,8 +27,11 @@ import (
 	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
-// batchFiles are the files that the command batch writes.
-var batchFiles = []string{"responses.ndjson", "states.ndjson", "rejected.ndjson"}
+// batchFiles are the files that the command batch writes. The state file gets its name last.
+var batchFiles = []string{"responses.ndjson", "states.ndjson", "rejected.ndjson", stateFile}
+
+// stateFile is the file from which a later run can continue.
+const stateFile = "states.bin"
 
 // partial ends the names of these files until the pipeline has succeeded, so that a failure leaves earlier results alone.
 const partial = ".partial"
@@ -36,6 +39,7 @@ const partial = ".partial"
 // A batch holds the arguments of the command batch.
 type batch struct {
 	input, output string
+	states        string            // the state file of an earlier run, or ""
 	options       map[string]string // of the target
 }
 
@@ -50,6 +54,13 @@ func parseBatch(t gateway.Target, args []string) (b batch, err error) {
 		return nil
 	})
 	own.StringVar(&b.output, "output", "", "`folder` for "+strings.Join(batchFiles, ", "))
+	own.Func("states", "`file` "+stateFile+" of an earlier run, to start with its entities and request ids", func(name string) error {
+		if b.states != "" || name == "" { // an unset variable must not start a run without entities
+			return errors.New("want the name of one file")
+		}
+		b.states = name
+		return nil
+	})
 	var given group.Settings
 	given.Flags(own)
 	own.VisitAll(func(f *flag.Flag) { flag.Var(f.Value, f.Name, f.Usage) })
@@ -93,6 +104,9 @@ func runBatch(ctx context.Context, t gateway.Target, args []string) error {
 	if err != nil {
 		return fmt.Errorf("--input %q: %w", b.input, err)
 	}
+	if err := b.findStates(ctx); err != nil {
+		return fmt.Errorf("--states %q: %w", b.states, err)
+	}
 	return withFiles(ctx, &b.output, func(files filesystem.Interface) (err error) {
 		var outputs []string
 		defer func() {
@@ -105,6 +119,9 @@ func runBatch(ctx context.Context, t gateway.Target, args []string) error {
 		for _, name := range batchFiles {
 			if name = strings.TrimSuffix(b.output, "/") + "/" + name; slices.Contains(inputs, name) {
 				return fmt.Errorf("--output: %q is also an input: name another folder", name)
+			}
+			if b.isStates(name) || b.isStates(name+partial) {
+				return fmt.Errorf("--output: the run would overwrite --states %q, and could not be repeated: name another folder", b.states)
 			}
 			if err := filesystem.Write(ctx, files, name+partial, nil); err != nil { // Beam writes no file without lines
 				return fmt.Errorf("--output %q: %w", b.output, err)
@@ -127,10 +144,11 @@ func runBatch(ctx context.Context, t gateway.Target, args []string) error {
 
 // run runs the pipeline, and returns its counters.
 func (b batch) run(ctx context.Context, t gateway.Target, outputs []string) (map[string]int64, error) {
-	program := transform.Register(t.Program, t.Limits, b.options)
+	program := transform.Register(t.Program, t.Limits, b.options).WithIR(t.IR)
 	startBeam()
 	p, s := beam.NewPipelineWithRoot()
-	out := program.Apply(s, transform.ReadLines(s, b.input), transform.Options{NoChanges: true})
+	o := transform.Options{NoChanges: true, StatesFrom: b.states, StatesTo: outputs[len(outputs)-1] + partial}
+	out := program.Apply(s, transform.ReadLines(s, b.input), o)
 	for i, elements := range []beam.PCollection{out.Responses, out.States, out.Rejected} {
 		textio.Write(s, outputs[i]+partial, beam.ParDo(s, &asJSON{}, elements))
 	}
@@ -165,6 +183,27 @@ func (b *batch) findInputs(ctx context.Context) (found []string, err error) {
 		return err
 	})
 	return found, err
+}
+
+// findStates returns an error if the flag --states names no file.
+func (b *batch) findStates(ctx context.Context) error {
+	if b.states == "" {
+		return nil
+	}
+	return withFiles(ctx, &b.states, func(files filesystem.Interface) error {
+		if info, err := os.Stat(b.states); err == nil && info.IsDir() {
+			return fmt.Errorf("it is a folder: name the file %s in it", stateFile)
+		}
+		_, err := files.Size(ctx, b.states)
+		return err
+	})
+}
+
+// isStates reports whether a name leads to the file of the flag --states.
+func (b batch) isStates(name string) bool {
+	states, _ := os.Stat(b.states)
+	other, _ := os.Stat(name)
+	return name == b.states || os.SameFile(states, other) // false if one is missing
 }
 
 // withFiles calls f with the file system of a name. If that is the local one, it first makes the name absolute, for the sake of the workers.

@@ -18,7 +18,7 @@ func boot(t gateway.Target, args []string) func(context.Context) error {
 		here.Lock()
 		here.target, here.ballast = t, ballast.New()
 		here.Unlock()
-		transform.Register(t.Program, t.Limits, nil)
+		transform.Register(t.Program, t.Limits, nil).WithIR(t.IR)
 		startBeam()
 	})
 }

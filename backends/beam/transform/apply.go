@@ -38,7 +38,8 @@ type table interface {
 
 const idPrefix = "/"
 
-// A record is what is stored for a request id. Its fields are part of the format of the state; see [version].
+// A record is what is stored for a request id. Its fields are part of the format of the state; see [version]
+// and [stateFileFormat].
 type record struct {
 	Expires int64  // event time in Unix milliseconds
 	Hash    []byte // of the request
@@ -67,9 +68,14 @@ func newApplier(j job) (*applier, error) {
 	return &applier{job: j, program: p, transactor: execution.NewTransactor(p.code, p.limits, slog.Default())}, nil
 }
 
+// enter makes a group the current one.
+func (a *applier) enter(t table, group string) {
+	a.table, a.group, a.loaded, a.changes = t, group, false, nil
+}
+
 // apply runs a request that [route] has accepted, unless its id is recorded. A new record expires at the given time.
 func (a *applier) apply(ctx context.Context, t table, group string, r Request, expires int64) (out Response, changes []Change, err error) {
-	a.table, a.group, a.loaded, a.changes = t, group, false, nil
+	a.enter(t, group)
 	out = Response{ID: r.ID, Method: r.Method, Key: r.Key, Time: timeOf(r), Place: r.Place}
 	c, err := a.program.prepare(r)
 	if err != nil {

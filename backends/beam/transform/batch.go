@@ -20,11 +20,12 @@ import (
 )
 
 // batch is a stateful DoFn that collects the requests of a group. When the input has ended, it sorts them and applies them in memory: no
-// later element could read the entities, and a runner that repeats the timer begins again with an empty group.
+// later element could read the entities, and a runner that repeats the timer begins again from the start.
 //
 // A GroupByKey would be simpler, but lets the watermark pass the times of the requests. Later windows would then drop the outputs as late.
 type batch struct {
 	Job      job
+	Save     bool // emit the group for a state file
 	Requests state.Bag[[]byte]
 	End      timers.EventTime
 
@@ -37,8 +38,8 @@ type queued struct {
 	Request
 }
 
-func newBatch(j job) *batch {
-	return &batch{Job: j, Requests: state.MakeBagState[[]byte]("requests"), End: timers.InEventTime("end")}
+func newBatch(j job, save bool) *batch {
+	return &batch{Job: j, Save: save, Requests: state.MakeBagState[[]byte]("requests"), End: timers.InEventTime("end")}
 }
 
 func (f *batch) Setup() (err error) {
@@ -47,28 +48,23 @@ func (f *batch) Setup() (err error) {
 }
 
 func (f *batch) ProcessElement(at beam.EventTime, sp state.Provider, tp timers.Provider, _ string, r Request,
-	_ func(beam.EventTime, Response), _, _ func(beam.EventTime, Change),
+	_ func(beam.EventTime, Response), _, _ func(beam.EventTime, Change), _ func([]byte),
 ) error {
 	f.End.Set(tp, mtime.EndOfGlobalWindowTime.ToTime(), timers.WithOutputTimestamp(mtime.MinTimestamp.ToTime()))
 	return f.Requests.Add(sp, encode(queued{at, r}))
 }
 
 func (f *batch) OnTimer(ctx context.Context, sp state.Provider, _ timers.Provider, group string, _ timers.Context,
-	respond func(beam.EventTime, Response), change, final func(beam.EventTime, Change),
+	respond func(beam.EventTime, Response), change, final func(beam.EventTime, Change), save func([]byte),
 ) error {
-	stored, _, err := f.Requests.Read(sp)
-	requests := make([]queued, len(stored))
-	for i := range stored {
-		err = cmp.Or(err, decode(stored[i], &requests[i]))
-	}
-	if err := cmp.Or(err, f.Requests.Clear(sp)); err != nil {
+	t, requests, err := f.take(sp)
+	if err != nil {
 		return err
 	}
 	if slices.ContainsFunc(requests, func(r queued) bool { return r.Time.IsZero() && r.Line == 0 }) && len(requests) > 1 {
 		warnOfOrder()
 	}
 	order(requests)
-	t, last := &memory{values: map[string][]byte{}}, map[string]Change{}
 	for _, r := range requests {
 		response, changes, err := f.applier.apply(ctx, t, group, r.Request, 0)
 		if err != nil {
@@ -81,12 +77,13 @@ func (f *batch) OnTimer(ctx context.Context, sp state.Provider, _ timers.Provide
 				change(at, c)
 			}
 			c.State = nil
-			last[c.Type+"/"+c.Key] = c
+			t.last[c.Type+"/"+c.Key] = c
 		}
 	}
+	f.applier.enter(t, group) // it may have had no request
 	types := f.applier.program.code.Types
-	for _, name := range slices.Sorted(maps.Keys(last)) {
-		c := last[name]
+	for _, name := range slices.Sorted(maps.Keys(t.last)) {
+		c := t.last[name]
 		if c.Deleted {
 			continue
 		}
@@ -97,7 +94,33 @@ func (f *batch) OnTimer(ctx context.Context, sp state.Provider, _ timers.Provide
 		}
 		final(mtime.EndOfGlobalWindowTime, c)
 	}
+	if f.Save {
+		t.save(group, save)
+	}
 	return nil
+}
+
+// take empties the state, and returns the group as an earlier run has left it, and its requests.
+func (f *batch) take(sp state.Provider) (*memory, []queued, error) {
+	stored, _, err := f.Requests.Read(sp)
+	if err != nil {
+		return nil, nil, err
+	}
+	t, requests := newMemory(), make([]queued, 0, len(stored))
+	for _, encoded := range stored {
+		var r queued
+		if err := decode(encoded, &r); err != nil {
+			return nil, nil, err
+		}
+		if r.Kind != carried {
+			requests = append(requests, r)
+			continue
+		}
+		if err := t.load(r.Arguments); err != nil {
+			return nil, nil, err
+		}
+	}
+	return t, requests, f.Requests.Clear(sp)
 }
 
 var warnOfOrder = sync.OnceFunc(func() {
@@ -118,18 +141,4 @@ func order(requests []queued) {
 		}
 	}
 	slices.SortStableFunc(requests, func(a, b queued) int { return timeOf(a.Request).Compare(timeOf(b.Request)) })
-}
-
-// A memory is a [table] in memory.
-type memory struct {
-	values   map[string][]byte
-	sequence int64
-}
-
-func (m *memory) get(name string) []byte        { return m.values[name] }
-func (m *memory) put(name string, value []byte) { m.values[name] = value }
-
-func (m *memory) next() int64 {
-	m.sequence++
-	return m.sequence
 }

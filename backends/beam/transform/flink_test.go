@@ -252,6 +252,36 @@ func TestFlinkRunsBoundedInput(t *testing.T) {
 	require.Equal(t, []string{`"chess/ann"`, `"chess/ben"`, `"choir/eva"`, "null", "null", "null again", transform.OutsideGroup}, got.results())
 }
 
+func TestFlinkContinuesARun(t *testing.T) {
+	sample.Slow(t, "it starts a cluster")
+	onFlink(t, 2)
+	requests, want, _ := randomRequests(sample.Rand(t, 0), 20)
+	dir := t.TempDir()
+	file, from := filepath.Join(dir, "responses"), ""
+	for first := 0; first < len(requests); first += 200 {
+		var text string
+		for i := first; i < min(first+200, len(requests)); i++ {
+			text += lineOf(t, requests[i].At(time.Unix(int64(i), 0)), 0) + "\n"
+		}
+		to := filepath.Join(dir, fmt.Sprint("states", first))
+		p, s := beam.NewPipelineWithRoot()
+		out := wallets.Apply(s, fileOf(t, "requests", []byte(text))(s), wallets.Options{StatesFrom: from, StatesTo: to})
+		beam.ParDo0(s, &appendTo{file}, out.Responses)
+		_, err := wallets.Run(t.Context(), p)
+		require.NoError(t, err)
+		from = to
+	}
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	got := outputs{responses: make([]transform.Response, len(requests))}
+	for line := range bytes.Lines(text) {
+		var r transform.Response
+		require.NoError(t, json.Unmarshal(line, &r))
+		got.responses[r.Time.Unix()] = r
+	}
+	require.Equal(t, want, got.results())
+}
+
 // sameDeposit is a DoFn that emits the same requests for each element. Their group is too large for its head.
 type sameDeposit struct{}
 

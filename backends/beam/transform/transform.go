@@ -42,6 +42,13 @@ type Options struct {
 	Horizon time.Duration
 	// NoChanges leaves Outputs.Changes empty, which saves encoding each changed state as JSON.
 	NoChanges bool
+	// StatesFrom names a file that an earlier run has written with StatesTo. The run starts with
+	// its entities and request ids. The pipeline fails before any request runs if the file is
+	// damaged, has another program or grouping, or has states that this version cannot read.
+	StatesFrom string
+	// StatesTo names a file to which the run writes all entities and request ids at its end. It
+	// must differ from StatesFrom. Both options need bounded input.
+	StatesTo string
 }
 
 // Outputs are the results of the transform, in the global window.
@@ -59,6 +66,7 @@ type Program struct {
 	codec   *jsonvalue.Codec
 	limits  runner.Limits
 	options map[string]string
+	ir      []byte // as JSON; may be nil
 }
 
 // programs holds the registered programs by name. Beam creates the DoFns itself, and can only set their exported fields.
@@ -68,9 +76,19 @@ var programs sync.Map
 // those of the target beam, and must be valid.
 func Register(code *runner.Program, limits runner.Limits, options map[string]string) *Program {
 	limits = limits.OrDefault()
-	p := &Program{fmt.Sprint(code.ID, " ", code.Hash, " ", limits), code, jsonvalue.For(code), limits, options}
+	p := &Program{fmt.Sprint(code.ID, " ", code.Hash, " ", limits), code, jsonvalue.For(code), limits, options, nil}
 	programs.Store(p.name, p)
 	return p
+}
+
+// WithIR registers and returns a copy of the program that has its IR as JSON, which the options
+// StatesFrom and StatesTo need. Generated packages call it when they are initialized.
+func (p *Program) WithIR(text []byte) *Program {
+	with := *p
+	with.name += " with IR" // so that a later call of Register does not replace it
+	with.ir = text
+	programs.Store(with.name, &with)
+	return &with
 }
 
 // A job is what the DoFns of one use of the transform have in common. Beam sends it to the workers as JSON.
@@ -101,7 +119,7 @@ func (j job) groupOf(ty *runner.EntityType, key string) string {
 }
 
 func init() {
-	for _, f := range []any{route{}, stream{}, batch{}, readLines{}} {
+	for _, f := range []any{route{}, stream{}, batch{}, readLines{}, loadStates{}, saveStates{}} {
 		beam.RegisterDoFn(reflect.TypeOf(f))
 	}
 	beam.RegisterCoder(reflect.TypeFor[element](), encodeElement, decodeElement)
@@ -115,6 +133,10 @@ func (p *Program) Apply(s beam.Scope, requests beam.PCollection, o Options) Outp
 	if err == nil {
 		err = checkInput(requests)
 	}
+	bounded := !strings.HasSuffix(requests.String(), ":unbounded}") // the SDK has no method for this
+	if err == nil {
+		err = p.checkStateFiles(o, bounded)
+	}
 	if err != nil {
 		panic(fmt.Errorf("the transform of %s: %w", p.code.ID, err))
 	}
@@ -123,10 +145,9 @@ func (p *Program) Apply(s beam.Scope, requests beam.PCollection, o Options) Outp
 	}
 	protectState() // in case the pipeline is not run by Run
 	var out Outputs
-	bounded := !strings.HasSuffix(requests.String(), ":unbounded}") // the SDK has no method for this
 	keyed, rejected := beam.ParDo2(s, &route{Job: j, Bounded: bounded}, requests)
 	if out.Rejected = rejected; bounded {
-		out.Responses, out.Changes, out.States = beam.ParDo3(s, newBatch(j), keyed)
+		out.Responses, out.Changes, out.States = applyBounded(s, j, o, keyed)
 	} else {
 		out.Responses, out.Changes = beam.ParDo2(s, newStream(j), keyed)
 	}

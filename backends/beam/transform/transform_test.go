@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -84,8 +85,15 @@ type source = func(beam.Scope) beam.PCollection
 
 func run(t *testing.T, from source, o transform.Options) outputs {
 	t.Helper()
+	got, err := try(t, ungrouped, from, o)
+	require.NoError(t, err)
+	return got
+}
+
+// try is like run for any program, but returns the error of the pipeline.
+func try(t *testing.T, program *transform.Program, from source, o transform.Options) (outputs, error) {
 	p, s := beam.NewPipelineWithRoot()
-	out := ungrouped.Apply(s, from(s), o)
+	out := program.Apply(s, from(s), o)
 	for i, elements := range []beam.PCollection{out.Responses, out.Rejected, out.Changes, out.States} {
 		if elements.IsValid() {
 			beam.ParDo0(s, &collect{Final: i == 3}, elements)
@@ -93,8 +101,10 @@ func run(t *testing.T, from source, o transform.Options) outputs {
 	}
 	collected.outputs = outputs{counters: map[string]int64{}}
 	result, err := wallets.Run(t.Context(), p)
-	require.NoError(t, err)
 	got := collected.outputs
+	if err != nil {
+		return got, err
+	}
 	for _, c := range result.Metrics().AllMetrics().Counters() {
 		got.counters[c.Name()] += c.Result()
 	}
@@ -105,7 +115,7 @@ func run(t *testing.T, from source, o transform.Options) outputs {
 			return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Sequence, b.Sequence))
 		})
 	}
-	return got
+	return got, nil
 }
 
 // results returns the result or the code of each response.
@@ -226,13 +236,11 @@ func TestBoundedOrder(t *testing.T) {
 	require.Equal(t, time.Unix(0, 0).UTC(), got.responses[0].Time)
 }
 
-// TestRandomRequests has groups that outgrow their heads, and compares the balances with those of a map.
-func TestRandomRequests(t *testing.T) {
-	random, balances := sample.Rand(t, 0), map[string]int{}
-	var requests []transform.Request
-	var want []string
+// randomRequests returns requests in some clubs, with the results and balances that a map gives.
+func randomRequests(random *rand.Rand, clubs int) (requests []transform.Request, want []string, balances map[string]int) {
+	balances = map[string]int{}
 	for i := range 400 {
-		club := random.IntN(2)
+		club := random.IntN(clubs)
 		a, b := wallets.Wallet(fmt.Sprint(club, "/", random.IntN(8))), wallets.Wallet(fmt.Sprint(club, "/", random.IntN(8)))
 		_, hasA := balances[a.Key]
 		_, hasB := balances[b.Key]
@@ -263,6 +271,12 @@ func TestRandomRequests(t *testing.T) {
 			requests, want = append(requests, requests[j]), append(want, strings.TrimSuffix(want[j], " again")+" again")
 		}
 	}
+	return requests, want, balances
+}
+
+// TestRandomRequests has groups that outgrow their heads.
+func TestRandomRequests(t *testing.T) {
+	requests, want, balances := randomRequests(sample.Rand(t, 0), 2)
 	last := func(changes []transform.Change) map[string]int {
 		found := map[string]int{}
 		for _, c := range changes {

@@ -5,6 +5,7 @@ package walletsbeam
 
 import (
 	"context"
+	_ "embed"
 
 	"github.com/apache/beam/sdks/v2/go/pkg/beam"
 
@@ -24,6 +25,9 @@ type (
 	Outputs   = transform.Outputs
 )
 
+//go:embed program.ir.json
+var programIR []byte
+
 var registered = transform.Register(program.Program(), runner.Limits{
 	Steps:       200000000,
 	Depth:       10000,
@@ -32,7 +36,7 @@ var registered = transform.Register(program.Program(), runner.Limits{
 	Entities:    4096,
 	State:       4194304,
 	Message:     1048576,
-}, map[string]string{"group-separator": "/"})
+}, map[string]string{"group-separator": "/"}).WithIR(programIR)
 
 // Apply applies requests to the program's entities. The elements have the type Request, or are its JSON form as a Line, a string or a []byte.
 func Apply(s beam.Scope, requests beam.PCollection, o Options) Outputs {

@@ -1,0 +1,151 @@
+// This file defines the format of a state file, from which a bounded run continues an earlier one.
+//
+// The first line is stateFileFormat. One gzip stream follows, whose checksum and length reveal a
+// damaged or truncated file. It has a [header] and then parts in any order, each after its length.
+
+package transform
+
+import (
+	"bufio"
+	"compress/gzip"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"strings"
+	"time"
+)
+
+// stateFileFormat gives the format of the whole file: of [header], [part], [item] and [record].
+const (
+	stateFileKind   = "sfc-states/"
+	stateFileFormat = stateFileKind + "v1"
+)
+
+// A header says whose states a file has.
+type header struct {
+	Program  string // its ID
+	Grouping string // the flag that selects the rule for groups
+}
+
+// A part has either some of the data of a group, or Versions.
+type part struct {
+	Group    string
+	Sequence int64 // of the group's latest change
+	Items    []item
+
+	// Versions has the IR of the versions of the program that may have written the states, oldest
+	// first. One part of a file has them.
+	Versions [][]byte
+}
+
+// An item is an entity, or the [record] of a request id.
+type item struct {
+	Type  string // empty for a request id
+	Key   string // or the request id
+	Value []byte // as in a [table]
+
+	// These fields are those of the entity's last [Change].
+	Sequence int64
+	Time     time.Time
+	ID       string
+}
+
+// writeStateFile writes a state file with the encoded parts that next yields.
+func writeStateFile(w io.Writer, h header, next func(*[]byte) bool) error {
+	buffer := bufio.NewWriter(w) // it keeps the first error for Flush
+	fmt.Fprintln(buffer, stateFileFormat)
+	packed, _ := gzip.NewWriterLevel(buffer, gzip.BestSpeed) // the level is valid
+	encoded := encode(h)
+	for more := true; more; more = next(&encoded) {
+		framed := binary.BigEndian.AppendUint64(nil, uint64(len(encoded)))
+		if _, err := packed.Write(append(framed, encoded...)); err != nil {
+			return err
+		}
+	}
+	if err := packed.Close(); err != nil {
+		return err
+	}
+	return buffer.Flush()
+}
+
+// readStateFile returns the header and the parts of a state file. The parts can only be trusted if
+// the loop over them ends without an error.
+func readStateFile(r io.Reader) (h header, parts iter.Seq2[part, error], err error) {
+	buffer := bufio.NewReader(r)
+	if err := readFormat(buffer); err != nil {
+		return h, nil, err
+	}
+	packed, err := gzip.NewReader(buffer)
+	if err != nil {
+		return h, nil, damaged(err)
+	}
+	packed.Multistream(false)
+	if err := readValue(packed, &h); err != nil {
+		return h, nil, damaged(err)
+	}
+	parts = func(yield func(part, error) bool) {
+		for {
+			var p part
+			err := readValue(packed, &p)
+			if err == io.EOF {
+				break
+			}
+			if err != nil {
+				yield(p, damaged(err))
+				return
+			}
+			if !yield(p, nil) {
+				return
+			}
+		}
+		_, err := buffer.ReadByte()
+		if err == nil {
+			err = errors.New("data follows its end: name the file of one run, since files cannot be joined")
+		}
+		if err != io.EOF {
+			yield(part{}, err)
+		}
+	}
+	return h, parts, nil
+}
+
+// readFormat reads the first line of a state file.
+func readFormat(r *bufio.Reader) error {
+	line, err := r.ReadSlice('\n')
+	if err != nil && err != io.EOF && err != bufio.ErrBufferFull {
+		return err
+	}
+	switch format := strings.TrimSpace(string(line)); {
+	case len(line) == 0:
+		return errors.New("it is empty: name the state file of a run that has succeeded")
+	case format == stateFileFormat:
+		return nil
+	case strings.HasPrefix(stateFileFormat, format):
+		return damaged(io.ErrUnexpectedEOF)
+	case strings.HasPrefix(format, stateFileKind):
+		return fmt.Errorf("it has the format %.40q, and this release reads %q: run the release that wrote it",
+			format, stateFileFormat)
+	}
+	return fmt.Errorf("it begins with %.20q, and is no state file: "+
+		"name the states.bin of the command batch, or the file of the option StatesTo", line)
+}
+
+// readValue reads a length, and decodes as many bytes into the zero variable that p points to. It
+// returns io.EOF only if r has ended before the length.
+func readValue(r io.Reader, p any) error {
+	var length int64
+	if err := binary.Read(r, binary.BigEndian, &length); err != nil {
+		return err
+	}
+	encoded, err := io.ReadAll(io.LimitReader(r, length)) // a damaged length allocates nothing
+	if err != nil {
+		return err
+	}
+	return decode(encoded, p)
+}
+
+func damaged(cause error) error {
+	return fmt.Errorf("it is truncated or damaged (%w): copy it again, or repeat the run that wrote it", cause)
+}
