@@ -38,8 +38,8 @@ type table interface {
 
 const idPrefix = "/"
 
-// A record is what is stored for a request id. Its fields are part of the format of the state; see [version]
-// and [stateFileFormat].
+// A record is what is stored for a request id. Its fields are part of the format of the state;
+// see [version] and [stateFileFormat].
 type record struct {
 	Expires int64  // event time in Unix milliseconds
 	Hash    []byte // of the request

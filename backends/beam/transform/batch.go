@@ -20,7 +20,7 @@ import (
 )
 
 // batch is a stateful DoFn that collects the requests of a group. When the input has ended, it sorts them and applies them in memory: no
-// later element could read the entities, and a runner that repeats the timer begins again from the start.
+// later element could read the entities, and a runner that repeats the timer begins again.
 //
 // A GroupByKey would be simpler, but lets the watermark pass the times of the requests. Later windows would then drop the outputs as late.
 type batch struct {

@@ -42,7 +42,7 @@ func (m *memory) load(encoded []byte) error {
 	return nil
 }
 
-// maxPart is the approximate size at which a [part] ends, in bytes. Runners limit the size of elements.
+// maxPart is the size at which a [part] ends, in bytes. Runners limit the size of elements.
 const maxPart = 256 << 10
 
 // save emits the group as encoded parts. A group whose entities are all deleted keeps its sequence.
