@@ -43,7 +43,7 @@ var rules = []rule{
 	{"internal/workflow/callee", []string{"ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
 	{"backends/process", []string{"", "ir", "runner", "internal/workflow/page", "internal/http/api", "internal/workflow/track", "internal/workflow/dump", "internal/deploy/option"}}, // what runs requests does not import the HTTP server
-	{"backends/storage", []string{"", "ir", "runner", "internal", "backends/process", "backends/internal/archiver", "backends/internal/collect", "backends/internal/mirrordb", "backends/internal/rollback", "backends/internal/standby", "backends/internal/tracker"}},
+	{"backends/storage", []string{"", "ir", "runner", "internal", "backends/process", "backends/internal/archiver", "backends/internal/collect", "backends/internal/lane", "backends/internal/mirrordb", "backends/internal/rollback", "backends/internal/standby", "backends/internal/tracker"}},
 	{"backends/storage/internal/database", []string{"runner/execution", "internal/base/folder", "backends/internal/openfiles", "internal/base/scratch"}},
 	{"backends/gateway/where", []string{"", "runner", "internal/query"}},
 	{"internal/query", []string{"", "ir", "runner", "internal/http/api", "internal/base/near", "internal/compile/irjson"}},

@@ -19,6 +19,7 @@ func TestDocumentsShowTheExamples(t *testing.T) {
 		"docs/reference/processes.md": {"examples/booking/*.go", "examples/recipes/*.go", "cmd/sfc/testdata/script/builds/outside_*.txtar"},
 		"docs/guides/recipes.md":      {"examples/booking/*.go", "examples/recipes/*.go"},
 		"docs/guides/webhooks.md":     {"examples/booking/*.go"},
+		"docs/guides/consuming.md":    {"examples/meters/*.go"},
 		"docs/internals/ir.md":        {"examples/ir/*.yaml"},
 		"docs/guides/clients.md":      {"examples/client/*.go"},
 	} {

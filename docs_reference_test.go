@@ -23,7 +23,7 @@ func read(t *testing.T, file string) string {
 
 func TestReferenceHasTheMetrics(t *testing.T) {
 	metric := regexp.MustCompile(`prometheus\.(Counter|Gauge|Histogram)Opts\{\s*Name: "(\w+)", Help: "(.*?)"`)
-	short := regexp.MustCompile(`\b(gauge)\("(sfc_\w+)", "(.*?)"`)
+	short := regexp.MustCompile(`\b(gauge|counter)\("(sfc_\w+)", "(.*?)"`)
 	table := "| metric | type | target | meaning |\n|---|---|---|---|\n"
 	for _, file := range projectFiles(t, ".go") {
 		if strings.HasSuffix(file, "_test.go") {
@@ -38,6 +38,8 @@ func TestReferenceHasTheMetrics(t *testing.T) {
 				target = "`statefun`, `beam`"
 			} else if strings.HasPrefix(file, "backends/internal/archiver/") {
 				target = "all with an [archive](../operations/backups.md#continuous-backup)"
+			} else if strings.HasPrefix(file, "backends/internal/consumer/") {
+				target = "all that [consume topics](consumed-topics.md)"
 			} else if target == "`storage`" {
 				target = "`native`"
 			} else if target == "`gateway`" || target == "`process`" || strings.HasPrefix(file, "backends/internal/collect/") {

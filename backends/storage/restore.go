@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/stateful-entities/sfc/backends/internal/archiver"
+	"github.com/stateful-entities/sfc/backends/internal/lane"
 	"github.com/stateful-entities/sfc/backends/storage/internal/database"
 	"github.com/stateful-entities/sfc/internal/base/progress"
 	"github.com/stateful-entities/sfc/internal/base/scratch"
@@ -52,7 +53,7 @@ func shardsIn(dir string) (found []string) {
 }
 
 // Restore creates the data folder dir from the backup in the file name, completely or not at all. It shows its progress on talk. text
-// and o are as for [Open]. If the backup has processes, they are held.
+// and o are as for [Open]. If the backup has processes or the program has topics, they are held.
 //
 // Restore returns an error if the folder has entities or requests, or if the program cannot use a state in the backup. It does nothing if
 // it has restored the same backup to the folder before, so a server can be restarted with the same arguments.
@@ -78,7 +79,8 @@ func RestoreShard(name string, shard int, dir string, p *runner.Program, text []
 	}
 	return install(dir, sum, func(whole string) (bool, error) {
 		found, err := extract(name, shard, whole, p, text, o, talk)
-		return found.Processes, err // the original may still run, and a copy must not charge cards again
+		// The original may still run. A copy must neither charge cards again, nor take partitions from it.
+		return found.Processes || lane.Consumes(p), err
 	})
 }
 

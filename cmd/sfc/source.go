@@ -102,7 +102,7 @@ func load(ctx context.Context, arg string, before func(*source) (earlier, error)
 	}
 	defer progress.IfSlow(os.Stderr, "sfc: analyzing "+relative(arg))()
 	if s.isIR {
-		err = s.verify()
+		err = s.verifyWithTopics()
 	} else {
 		err = s.compile(ctx, old.program)
 	}
@@ -260,12 +260,21 @@ func (s *source) verify() error {
 	if err := ir.Verify(s.program); err != nil {
 		return irProblems("SF2002", s.arg, err)
 	}
-	if err := s.config.AddTopics(s.program); err != nil {
-		return err
-	}
 	ir.Normalize(s.program)
 	ir.Complete(s.program)
 	return nil
+}
+
+// verifyWithTopics is like verify, and adds the topics in sfc.yaml and the code that consumes them.
+func (s *source) verifyWithTopics() error {
+	if err := s.verify(); err != nil {
+		return err
+	}
+	if err := s.config.AddTopics(s.program); err != nil || len(s.program.Topics) == 0 {
+		return err
+	}
+	ir.Complete(s.program)
+	return s.verify()
 }
 
 // irProblems converts problems found by package ir to diagnostics.

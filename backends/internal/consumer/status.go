@@ -97,16 +97,19 @@ func (s *status) describe(d *api.Topic) {
 	}
 }
 
-func metric(name, help string, labels ...string) *prometheus.Desc {
+// gauge and counter describe a metric with the label topic, and further ones.
+func gauge(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc(name, help, append([]string{"topic"}, labels...), nil)
 }
 
+var counter = gauge
+
 var (
-	stateMetric   = metric("sfc_topic_state", "Always 1. The label state is consuming, failing, stopped or held.", "state")
-	lagMetric     = metric("sfc_topic_lag_records", "Records of a topic after the offsets that its consumer group has committed.")
-	recordsMetric = metric("sfc_topic_records_total", "Records of a topic that have taken effect through this server.")
-	deadMetric    = metric("sfc_topic_dead_letters_total", "Dead letters of a topic that this server has written.")
-	stalledMetric = metric("sfc_topic_stalled_lanes", "Lanes of a topic that wait to try a record again.")
+	stateMetric   = gauge("sfc_topic_state", "Always 1. The labels are topic and state, which is consuming, failing, stopped or held.", "state")
+	lagMetric     = gauge("sfc_topic_lag_records", "Records of a topic after the offsets that its consumer group has committed.")
+	recordsMetric = counter("sfc_topic_records_total", "Records of a topic that have taken effect through this server.")
+	deadMetric    = counter("sfc_topic_dead_letters_total", "Dead letters of a topic that this server has written.")
+	stalledMetric = gauge("sfc_topic_stalled_lanes", "Lanes of a topic that wait to try a record again.")
 )
 
 // metrics collects the metrics of a consumer.

@@ -84,6 +84,11 @@ func Topics(p *runner.Program, declared []*ir.Topic, exec execution.Executor, li
 	return list, nil
 }
 
+// Consumes reports whether a program has topics.
+func Consumes(p *runner.Program) bool {
+	return slices.ContainsFunc(p.Funcs, func(f *runner.Func) bool { return f.Consumer })
+}
+
 // Position returns the position of a lane, which is empty at first.
 func (t *Topic) Position(ctx context.Context, lane string) (string, error) {
 	text, err := t.exec.State(ctx, t.lanes, lane)

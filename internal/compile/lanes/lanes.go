@@ -132,6 +132,9 @@ func addConsumer(p *ir.Program, name string, f *ir.Func) error {
 	}
 	ir.Normalize(added)
 	if !hasLanes {
+		for _, e := range p.Entities { // the ranks of the others must not change
+			added.Entities[0].Rank = max(added.Entities[0].Rank, e.Rank+1)
+		}
 		p.Types, p.Entities = append(p.Types, added.Types...), append(p.Entities, added.Entities...)
 	}
 	for _, x := range added.Externs {

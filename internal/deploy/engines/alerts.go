@@ -13,11 +13,18 @@ var alerts string
 //go:embed files/cluster-alerts.yaml
 var clusterAlerts string
 
+// topicAlerts has further rules for the group of both files.
+//
+//go:embed files/topic-alerts.yaml
+var topicAlerts string
+
 // ClusterAlerts is like [Alerts] for the targets statefun and beam.
 func ClusterAlerts(prefix string) string {
-	return strings.ReplaceAll(clusterAlerts, "{{name}}", dnsLabel(prefix))
+	return strings.ReplaceAll(clusterAlerts+topicAlerts, "{{name}}", dnsLabel(prefix))
 }
 
 // Alerts returns the alerts.yaml of a bundle of native. prefix is that of the program's topics. The rules select the job that has the name of the
 // service in [Kubernetes].
-func Alerts(prefix string) string { return strings.ReplaceAll(alerts, "{{name}}", dnsLabel(prefix)) }
+func Alerts(prefix string) string {
+	return strings.ReplaceAll(alerts+topicAlerts, "{{name}}", dnsLabel(prefix))
+}

@@ -22,7 +22,7 @@ import (
 func TestAlertsUseDocumentedMetrics(t *testing.T) {
 	reference, err := os.ReadFile("../../../docs/reference/metrics.md")
 	require.NoError(t, err)
-	for _, name := range regexp.MustCompile(`sfc_\w+`).FindAllString(alerts+clusterAlerts, -1) {
+	for _, name := range regexp.MustCompile(`sfc_\w+`).FindAllString(alerts+clusterAlerts+topicAlerts, -1) {
 		assert.True(t, strings.Contains(string(reference), "| `"+name+"` |"), name)
 	}
 }
@@ -128,10 +128,27 @@ var clusterAlertCases = []alertCase{
 	{"one replica has a gap", []series{mirroring, mirroring.with(series{replicaUp: "0x30"})}, "MirrorDown"},
 }
 
+func topicIs(state string) series {
+	return series{`sfc_topic_state,topic="t",state="` + state + `"`: "1x30"}
+}
+
+// topicAlertCases returns cases for servers that are otherwise as healthy as the given one.
+func topicAlertCases(healthy series) []alertCase {
+	const lag, letters = `sfc_topic_lag_records,topic="t"`, `sfc_topic_dead_letters_total,topic="t"`
+	consuming, held := healthy.with(topicIs("consuming")), healthy.with(topicIs("held"))
+	return []alertCase{
+		{"consumed", []series{consuming.with(series{lag: "5000x30", letters: "3x30"}), held}, ""},
+		{"topic held", []series{held}, "TopicNotConsumed"},
+		{"lane waits", []series{consuming, healthy.with(topicIs("failing"))}, "TopicNotConsumed"},
+		{"lag grows", []series{consuming.with(series{lag: "0+600x30"})}, "TopicLagGrows"},
+		{"dead letter", []series{consuming.with(series{letters: "0x9 1x20"})}, "DeadLetters"},
+	}
+}
+
 func TestAlerts(t *testing.T) {
 	sample.With(t, sample.Engines)
-	testAlerts(t, Alerts(alertJob), alertCases)
-	testAlerts(t, ClusterAlerts(alertJob), clusterAlertCases)
+	testAlerts(t, Alerts(alertJob), append(topicAlertCases(single), alertCases...))
+	testAlerts(t, ClusterAlerts(alertJob), append(topicAlertCases(asking), clusterAlertCases...))
 }
 
 func testAlerts(t *testing.T, rules string, cases []alertCase) {

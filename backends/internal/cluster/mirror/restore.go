@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/stateful-entities/sfc/backends/internal/feed"
+	"github.com/stateful-entities/sfc/backends/internal/lane"
 	"github.com/stateful-entities/sfc/backends/internal/snapshot"
 	"github.com/stateful-entities/sfc/backends/process"
 	"github.com/stateful-entities/sfc/backends/storage"
@@ -111,7 +112,8 @@ func (m *Mirror) admitRestore(ctx context.Context, found storage.Summary, before
 	if err := m.checkEmpty(ctx, keys); err != nil { // another gateway may have accepted a request meanwhile
 		return restore, errors.Join(err, m.o.Control.SetRestore(ctx, feed.Restore{}))
 	}
-	if found.Processes { // the original may still run, and a copy must not charge cards again
+	// The original may still run. A copy must neither charge cards again, nor take partitions from it.
+	if found.Processes || lane.Consumes(m.o.Program) {
 		if err := m.o.Control.SetHeld(ctx, true); err != nil {
 			return restore, err
 		}

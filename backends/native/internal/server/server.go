@@ -8,10 +8,10 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"slices"
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/internal/archiver"
+	"github.com/stateful-entities/sfc/backends/internal/lane"
 	"github.com/stateful-entities/sfc/backends/storage"
 	"github.com/stateful-entities/sfc/internal/deploy/option"
 	"github.com/stateful-entities/sfc/runner"
@@ -92,9 +92,8 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 			case replicate:
 				return replication.Open(g, o, restore)
 			}
-			consumes := slices.ContainsFunc(p.Funcs, func(f *runner.Func) bool { return f.Consumer })
 			flags.Visit(func(f *flag.Flag) {
-				isForTopics := consumes && option.Consuming.Find(f.Name) != nil
+				isForTopics := lane.Consumes(p) && option.Consuming.Find(f.Name) != nil
 				if x := option.Replication.Find(f.Name); x != nil && f.Name != option.Replicate.Name && f.Value.String() != x.Preset && !isForTopics {
 					g.Log.Warn("the option "+f.Name+" has no effect without --replicate: the data is only in the folder", "folder", g.Data)
 				}

@@ -11,6 +11,7 @@ import { OneProcess } from './process.tsx'
 import { Processes } from './processes.jsx'
 import { program } from './program.js'
 import { Latest } from './requests.jsx'
+import { Topics } from './topics.tsx'
 
 const query = /(?<=^#\/processes)\?(.*)/
 const segments = () => location.hash.replace(query, '').slice(1).split('/').slice(1).map(s => { try { return decodeURIComponent(s) } catch { return s } }).filter((s, i) => i > 0 || s)
@@ -21,6 +22,7 @@ function View({ at, program }) {
     case 'requests': return <Latest />
     case 'processes': return name ? <OneProcess key={name} id={name} /> : <Processes query={location.hash.match(query)?.[1] ?? ''} />
     case 'health': return <Health />
+    case 'topics': return <Topics />
   }
   if (!program) return null
   switch (view) {
@@ -93,7 +95,7 @@ function Page() {
       {item('Program')}
       {value && <><span class="group">Entities</span>{[...value.types.keys()].map(name => item(name, 'type', name))}</>}
       <span class="group">Watch</span>
-      {item('Requests', 'requests')}{item('Processes', 'processes')}{item('Graph', 'graph')}{item('Health', 'health')}
+      {item('Requests', 'requests')}{item('Processes', 'processes')}{about?.has('sfc_topic_state') && item('Topics', 'topics')}{item('Graph', 'graph')}{item('Health', 'health')}
       {hasToken() && <button class="quiet" onClick={() => { setToken(''); setTurn(turn + 1) }}>Forget the token</button>}
     </nav>
     <main tabIndex="-1">
