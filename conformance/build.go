@@ -203,6 +203,9 @@ func (p *Process) lowerCases(ctx context.Context, cases map[string]*ir.Program, 
 			root = p.requirements(cases[name], o)
 		}
 		hooks := p.markWebhooks(name, cases[name])
+		if err := p.addTopic(name, cases[name]); err != nil {
+			return nil, nil, err
+		}
 		if one, err := p.backend.Lower(cases[name], backends.Options{Tool: o.Tool, Target: p.linked(), Library: module.BundlePath + "/" + name, Webhooks: hooks}); err != nil {
 			refused[name] = err
 		} else {

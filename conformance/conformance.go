@@ -86,7 +86,7 @@ type Options struct {
 // Tests returns all tests of the suite, in the order in which they run.
 func Tests() []Test {
 	return slices.Concat(plainGo(), atomicity(), strict(), exactlyOnce(), bounds(), refusals(), lifecycle(), reentrancy(), deadlines(), input(), hostile(), queries(), durability(), backups(), processes(),
-		webhooks(), languageCases())
+		webhooks(), topics(), languageCases())
 }
 
 // Run runs the tests on a target and returns the report. Failures, such as a target that does not start, are also

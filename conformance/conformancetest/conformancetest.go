@@ -44,7 +44,7 @@ var essential = []string{
 	"plain_go/bank", "plain_go/cells", "plain_go/language", "plain_go/lifecycle", "plain_go/peers", "plain_go/tree", "plain_go/values",
 	"atomicity/error", "atomicity/many_halfway", "strict/list_append", "strict/write_skew", "exactly_once/duplicates_at_once", "bounds/state",
 	"lifecycle/one_creator", "reentrancy/callback", "deadlines/passed", "input/malformed_json", "queries/same_as_states", "durability/kill",
-	"processes/kills", "webhooks/unsigned", "webhooks/redelivery",
+	"processes/kills", "webhooks/unsigned", "webhooks/redelivery", "topics/records",
 }
 
 // Essential reports whether a test is in a short, fixed list that covers every promise. The list includes a kill under load and a check of
@@ -57,7 +57,7 @@ func Essential(x conformance.Test) bool { return slices.Contains(essential, x.Na
 func RunOnCluster(t *testing.T, target conformance.Target) {
 	t.Helper()
 	short := func(x conformance.Test) bool {
-		if strings.HasPrefix(x.Name, "webhooks/") { // each would start another cluster
+		if strings.HasPrefix(x.Name, "webhooks/") || strings.HasPrefix(x.Name, "topics/") { // each would start another cluster
 			return false
 		}
 		return Essential(x) && (x.Name == "plain_go/bank" || !strings.HasPrefix(x.Name, "plain_go/"))
