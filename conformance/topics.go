@@ -1,4 +1,4 @@
-// This file tests that only records reach the function of a topic, and that one which fails has no effect.
+// This file tests that only records reach the function of a topic, and that failed ones roll back.
 
 package conformance
 

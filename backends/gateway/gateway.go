@@ -6,7 +6,8 @@
 //	POST /v1/{Type}/{key}/{Method}   POST /v1/{Function}   GET /v1/{Type}/{key}   GET /v1/{Type}
 //	POST /v1/requests   GET /v1/requests   GET /v1/requests/{id}   POST /query   GET /openapi.json   GET /graph   GET /program   GET /healthz   GET /readyz
 //	GET /metrics   GET /backup   PUT or DELETE /backup/final   GET /v1/processes   POST /v1/processes/{id}/{retry, restart or drop}   POST /v1/processes/resume
-//	POST /clock   POST /outside   POST /cluster   POST /webhooks/{name}   GET /topics   POST /topics/{name}/{resume or records}
+//	POST /clock   POST /outside   POST /cluster   POST /webhooks/{name}
+//	GET /topics   POST /topics/{name}/{resume or records}
 //
 // At / it serves a page for people (package page), which uses these resources.
 //

@@ -79,7 +79,8 @@ func RestoreShard(name string, shard int, dir string, p *runner.Program, text []
 	}
 	return install(dir, sum, func(whole string) (bool, error) {
 		found, err := extract(name, shard, whole, p, text, o, talk)
-		// The original may still run. A copy must neither charge cards again, nor take partitions from it.
+		// The original may still run. A copy must neither charge cards again, nor take partitions
+		// from it.
 		return found.Processes || lane.Consumes(p), err
 	})
 }

@@ -45,7 +45,8 @@ func (x *executor) writeWakes(wakes map[string]time.Time) error {
 	return nil
 }
 
-// changedTokens returns the tokens of the changed processes, and whether each has a listener afterwards.
+// changedTokens returns the tokens of the changed processes, and whether each has a listener
+// afterwards.
 func changedTokens(changes []processChange) map[string]bool {
 	listens := map[string]bool{}
 	for _, c := range changes {

@@ -49,7 +49,8 @@ func graphCommand() *cli.Command {
 	}
 }
 
-// isLibrary reports whether a function or entity type belongs to the implementation of channels, timers, contexts and topics.
+// isLibrary reports whether a function or entity type belongs to the implementation of channels,
+// timers, contexts and topics.
 func isLibrary(name string) bool {
 	first, _, _ := strings.Cut(name, ".")
 	return first == "sfc" || first == "SfcSignal" || first == "SfcTimer" || first == "SfcLane"

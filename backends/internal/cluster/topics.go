@@ -21,8 +21,9 @@ func Consume(gateway lane.Server, prefix string) lane.Consumer {
 			return "this server only serves functions: ask one with --role=gateway"
 		}
 		if s.control != nil {
-			// An idle gateway would not learn that another has resumed the processes. If the control
-			// topic cannot be read, the last state holds, and the executor refuses what it must.
+			// An idle gateway would not learn that another has resumed the processes. If the
+			// control topic cannot be read, the last state holds, and the executor refuses what it
+			// must.
 			ctx, cancel := context.WithTimeout(context.Background(), feed.Lease)
 			defer cancel()
 			_, _ = s.control.Get(ctx)

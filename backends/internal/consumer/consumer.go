@@ -15,9 +15,10 @@
 // Its successor runs the records 7 and 9, and sets the position to 10. When the first server wakes,
 // its transaction finds 10 instead of 7, and does nothing.
 //
-// A bad record takes three steps. A transaction adds it to position.Rejected, so that no server runs
-// it any more. Then it is written to the dead-letter topic. Then a transaction moves the position
-// past it. Without the first step, a record could become a dead letter, and succeed after a crash.
+// A bad record takes three steps. A transaction adds it to position.Rejected, so that no server
+// runs it any more. Then it is written to the dead-letter topic. Then a transaction moves the
+// position past it. Without the first step, a record could become a dead letter, and succeed after
+// a crash.
 package consumer
 
 import (
@@ -41,8 +42,8 @@ type Options struct {
 	Prefix  string                        // of the names of the deployment's groups and topics
 	Alone   bool                          // whether only one server of the deployment consumes at a time
 
-	// Tick is the period of the consumer's checks, and of the updates of idle lanes. Zero means five
-	// seconds. It decides when something is tried, and never what is safe.
+	// Tick is the period of the consumer's checks, and of the updates of idle lanes. Zero means
+	// five seconds. It decides when something is tried, and never what is safe.
 	Tick time.Duration
 }
 

@@ -31,11 +31,12 @@ func laneName(topic string, partition, lane int) string {
 type origin struct {
 	Version int    `json:"version"`
 	TopicID string `json:"topic"`
-	// Starts has the offset of each partition below which records are left out. Partitions that were
-	// added later begin at 0.
+	// Starts has the offset of each partition below which records are left out. Partitions that
+	// were added later begin at 0.
 	Starts []int64 `json:"starts"`
-	// Truncations has, by partition, the ends to which Kafka has cut it back. Kafka uses the offsets
-	// above such an end again, so a position that is older than the truncation counts as that end.
+	// Truncations has, by partition, the ends to which Kafka has cut it back. Kafka uses the
+	// offsets above such an end again, so a position that is older than the truncation counts as
+	// that end.
 	Truncations map[int][]int64 `json:"truncations,omitempty"`
 	Stopped     string          `json:"stopped,omitempty"` // why no server may go on
 }

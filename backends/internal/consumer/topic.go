@@ -1,4 +1,4 @@
-// This file keeps a server in the consumer group of a topic, for as long as the topic's origin holds.
+// This file keeps a server in the consumer group of a topic, while its origin holds.
 
 package consumer
 
@@ -150,8 +150,8 @@ func (t *topic) stop(ctx context.Context, v view, o origin, why string) error {
 	return t.replace(ctx, v, o)
 }
 
-// stopAt stops the topic, because Kafka has said that a partition lacks an offset. If that turns out
-// to be wrong, stopAt returns an error.
+// stopAt stops the topic, because Kafka has said that a partition lacks an offset. If that turns
+// out to be wrong, stopAt returns an error.
 func (t *topic) stopAt(ctx context.Context, v view, partition int, offset int64) error {
 	b, err := interruptible(ctx, func() (kafka.Bounds, error) { return t.kafka().Bounds(t.Name, partition) })
 	if err != nil {

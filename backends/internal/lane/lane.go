@@ -130,8 +130,8 @@ func (t *Topic) Commit(ctx context.Context, lane, from, to string, records []Rec
 // IsOfRecord reports whether fail, the failure of a commit with one record, is the fault of that
 // record. If so, it also returns the error that a client of the function would have got.
 //
-// No engine refuses a request with one of these codes, unless its size is the reason. Engines do use
-// NotFound and InvalidArgument, for example during an upgrade, so the runner reports those of a
+// No engine refuses a request with one of these codes, unless its size is the reason. Engines do
+// use NotFound and InvalidArgument, for example during an upgrade, so the runner reports those of a
 // record as Panic.
 func IsOfRecord(fail *sfc.Error) (*sfc.Error, bool) {
 	if !slices.Contains([]string{"Application", "Panic", "LimitExceeded", "Unimplemented"}, fail.Code) {

@@ -27,8 +27,8 @@ type Topic struct {
 	Brokers         string `json:"brokers,omitempty"`
 	Group           string `json:"group,omitempty"`
 	DeadLetterTopic string `json:"deadLetterTopic,omitempty"`
-	// Lag is the number of records after the committed offsets of the group, and DeadLetters that in
-	// the dead-letter topic. They are nil if they are not known.
+	// Lag is the number of records after the committed offsets of the group, and DeadLetters that
+	// in the dead-letter topic. They are nil if they are not known.
 	Lag         *int64 `json:"lag,omitempty"`
 	DeadLetters *int64 `json:"deadLetters,omitempty"`
 }

@@ -147,8 +147,8 @@ func isIn(state string) func(api.Topic) bool {
 
 func hasNoLag(x api.Topic) bool { return x.Lag != nil && *x.Lag == 0 }
 
-// judge waits until all events are consumed. Each good one must have taken effect once, in the order
-// of its key, and each bad one must be a dead letter.
+// judge waits until all events are consumed. Each good one must have taken effect once, in the
+// order of its key, and each bad one must be a dead letter.
 func (l *eventLoad) judge(n *node) {
 	l.t.Helper()
 	name := n.topic("events", func(x api.Topic) bool { return x.Group != "" }).DeadLetterTopic

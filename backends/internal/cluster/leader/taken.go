@@ -1,8 +1,8 @@
 // This file takes the wakes of other shards whose listeners are in this shard.
 //
-// Invariant: if the folder shows a listener to the scheduler, the term has taken every wake that the
-// replica has applied since the listener began to listen. So signals and timers keep the order that
-// they have with one shard.
+// Invariant: if the folder shows a listener to the scheduler, the term has taken every wake that
+// the replica has applied since the listener began to listen. So signals and timers keep the order
+// that they have with one shard.
 //
 // Suppose that a signal is sent while the shard has no leader, and that the listener's timer is due
 // a second later. If the next term had to wait for an offer, the timer would go first. So each
@@ -129,8 +129,9 @@ func (t *term) take(offers []Offer) error {
 	return nil
 }
 
-// takeHeard takes those wakes that have a listener, given their times by their tokens. A time may be
-// in the future if the engine's clock is ahead. The signal has been sent, so its wake does not wait.
+// takeHeard takes those wakes that have a listener, given their times by their tokens. A time may
+// be in the future if the engine's clock is ahead. The signal has been sent, so its wake does not
+// wait.
 func (t *term) takeHeard(wakes map[string]time.Time) error {
 	var offers []Offer
 	for token, due := range wakes {

@@ -171,7 +171,8 @@ func (s *shard) serve(ctx context.Context) {
 type scheduled struct {
 	s *shard
 	r *replica
-	// epoch ends the term even if a rebuild passes between two checks. A term learns nothing of a rebuild.
+	// epoch ends the term even if a rebuild passes between two checks. A term learns nothing of a
+	// rebuild.
 	epoch int64
 }
 

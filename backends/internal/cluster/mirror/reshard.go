@@ -115,7 +115,8 @@ func (b *source) check(ctx context.Context) (all storage.Summary, _ error) {
 	return all, nil
 }
 
-// wakesOutside returns the times of the wakes that the other shards of the deployment get, by their tokens.
+// wakesOutside returns the times of the wakes that the other shards of the deployment get, by their
+// tokens.
 func (b *source) wakesOutside(shard int) map[string]time.Time {
 	wakes := map[string]time.Time{}
 	for _, w := range b.wakes {

@@ -112,7 +112,8 @@ func (m *Mirror) admitRestore(ctx context.Context, found storage.Summary, before
 	if err := m.checkEmpty(ctx, keys); err != nil { // another gateway may have accepted a request meanwhile
 		return restore, errors.Join(err, m.o.Control.SetRestore(ctx, feed.Restore{}))
 	}
-	// The original may still run. A copy must neither charge cards again, nor take partitions from it.
+	// The original may still run. A copy must neither charge cards again, nor take partitions from
+	// it.
 	if found.Processes || lane.Consumes(m.o.Program) {
 		if err := m.o.Control.SetHeld(ctx, true); err != nil {
 			return restore, err

@@ -1,5 +1,6 @@
-// This file tests that a shard has the wakes of other shards whenever it has their listeners. In most
-// tests the listener's timer is overdue, so its first turn shows whether the timer has overtaken the wake.
+// This file tests that a shard has the wakes of other shards whenever it has their listeners. In
+// most tests the listener's timer is overdue, so its first turn shows whether the timer has
+// overtaken the wake.
 
 package mirror_test
 
