@@ -379,6 +379,19 @@ func TestLatestIsResolvedOnce(t *testing.T) {
 	s.awaitSeen("d", 2)
 }
 
+func TestLatestOfANewTopicIsItsStart(t *testing.T) {
+	s := newSite(t, 1)
+	s.latest = true
+	require.NoError(t, s.admin.DeleteTopic("t"))
+	x := s.start("a")
+	require.Contains(t, x.await(api.TopicFailing), `topic "t" does not exist`)
+	x.stop()
+	require.NoError(t, s.kafka.Create(1, "t"))
+	s.send(event{Key: "a"})
+	s.start("a")
+	s.awaitSeen("a", 0)
+}
+
 // A running server follows when the engine goes back to a savepoint.
 func TestEarlierData(t *testing.T) {
 	s := newSite(t, 1)

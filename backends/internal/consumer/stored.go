@@ -30,7 +30,7 @@ func laneName(topic string, partition, lane int) string {
 // An origin says what the offsets of a topic mean, and where its consumption has begun.
 type origin struct {
 	Version int    `json:"version"`
-	TopicID string `json:"topic"`
+	TopicID string `json:"topic"` // empty while the consumer waits for the topic to be created
 	// Starts has the offset of each partition below which records are left out. Partitions that
 	// were added later begin at 0.
 	Starts []int64 `json:"starts"`

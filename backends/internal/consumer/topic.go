@@ -102,7 +102,9 @@ func (t *topic) check(ctx context.Context) (view, error) {
 		v, err := t.look(ctx)
 		switch {
 		case err != nil:
-		case v.stored == "":
+		case v.partitions == 0:
+			return v, t.await(ctx, v)
+		case v.TopicID == "":
 			err = t.begin(ctx, v)
 		case v.Stopped == "" && v.id != v.TopicID:
 			err = t.stop(ctx, v, v.origin, "it was deleted and created again, so its offsets mean other records")
@@ -127,6 +129,16 @@ func (t *topic) bounds(ctx context.Context, v view) ([]kafka.Bounds, error) {
 	})
 }
 
+// await returns the error for a topic that does not exist. It also stores an origin without an id,
+// which says that all records of the topic will be newer than the consumer.
+func (t *topic) await(ctx context.Context, v view) error {
+	missing := fmt.Errorf("topic %q does not exist at %s: create it, or check its name in sfc.yaml", t.Name, t.c.Brokers)
+	if v.stored != "" || !t.Latest {
+		return missing
+	}
+	return errors.Join(missing, t.replace(ctx, v, origin{}))
+}
+
 // begin stores the first origin of the topic.
 func (t *topic) begin(ctx context.Context, v view) error {
 	bounds, err := t.bounds(ctx, v)
@@ -136,7 +148,7 @@ func (t *topic) begin(ctx context.Context, v view) error {
 	o := origin{TopicID: v.id}
 	for _, b := range bounds {
 		start := b.First
-		if t.Latest {
+		if t.Latest && v.stored == "" {
 			start = b.Stable
 		}
 		o.Starts = append(o.Starts, start)
@@ -183,6 +195,9 @@ func (t *topic) resume(ctx context.Context) error {
 	v, err := t.look(ctx)
 	if err != nil {
 		return err
+	}
+	if v.partitions == 0 {
+		return t.await(ctx, v)
 	}
 	if v.Stopped == "" {
 		return execution.Errorf("InvalidArgument", "topic %q is not stopped: `sfc topics` shows its state", t.Name)

@@ -110,13 +110,13 @@ func addConsumer(p *ir.Program, name string, f *ir.Func) error {
 	if p.Type(Entity) != nil && !hasLanes {
 		return fmt.Errorf("the name %s is reserved for the positions in topics: rename that type", Entity)
 	}
-	// The request for a workflow only starts its process. No client waits for the result, so the
-	// consumer calls the function like any other that has a go statement.
-	f.Process = false
+	if f.Process {
+		detach(p, f)
+	}
 
 	results := slices.Repeat([]string{"_"}, len(f.Results))
-	if last := len(results) - 1; last >= 0 && f.Results[last].Type.Kind == ir.Error {
-		results[last] = "err"
+	if returnsError(f) {
+		results[len(results)-1] = "err"
 	}
 	var text strings.Builder
 	err := consumerTemplate.Execute(&text, map[string]any{

@@ -84,11 +84,11 @@ func (c *Client) Bounds(topic string, number int) (b Bounds, err error) {
 }
 
 // Describe returns the id of a topic and the number of its partitions, and updates the client's
-// cache of them. If the topic does not exist, the error says so.
+// cache of them. A topic that does not exist has no partitions.
 func (c *Client) Describe(topic string) (id [16]byte, partitions int, err error) {
 	err = c.client.RefreshMetadata(topic)
 	if errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
-		return id, 0, fmt.Errorf("topic %q does not exist: create it, or check its name in sfc.yaml", topic)
+		return id, 0, nil
 	}
 	if err != nil {
 		return id, 0, fmt.Errorf("topic %q: %w", topic, err)

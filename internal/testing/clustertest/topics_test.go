@@ -234,12 +234,13 @@ func TestTopics(t *testing.T) {
 			n := startNode(t, b.streams(target), append(args, "--hold")...)
 			t.Cleanup(n.explainFailure)
 			l := newEventLoad(t, n.topic("events", isIn(api.TopicHeld)).Brokers)
-			l.produce([]kafka.Record{{Topic: "raw", Value: []byte("too early")}, {Topic: "jobs", Value: []byte("job")}})
+			l.produce([]kafka.Record{{Topic: "raw", Value: []byte("too early")}, {Topic: "jobs", Value: []byte("bad")}, {Topic: "jobs", Value: []byte("job")}})
 			l.send(2000)
 			require.Empty(t, n.streams(t))
 			n.ok(n.client.ResumeProcesses(t.Context()))
 			l.judge(n)
 			n.awaitNotes("job", "done")
+			require.Equal(t, "asked to fail", n.processes("1 OnJob Panic").Processes[0].Detail)
 
 			n.topic("raw", hasNoLag)
 			headers := []kafka.Header{{Name: "h", Value: []byte("1")}, {Name: "h"}}

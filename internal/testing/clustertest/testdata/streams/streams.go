@@ -75,6 +75,9 @@ func OnRaw(ctx context.Context, value []byte, r sfc.Record) {
 //sfc:process
 func OnJob(ctx context.Context, id string) error {
 	time.Sleep(10 * time.Millisecond)
+	if id == "bad" {
+		return errors.New("asked to fail")
+	}
 	stream(id).Note("done")
 	return ctx.Err()
 }
