@@ -39,6 +39,7 @@ type event struct {
 	N   int
 	Do  string // fail, wait, heavy, or flaky, which fails at random
 	Pad string
+	Raw json.RawMessage `json:",omitempty"`
 }
 
 // frame has the arguments of the consumer.
@@ -50,6 +51,8 @@ type frame struct {
 
 func (f *frame) Args() []any    { return []any{&f.lane, &f.from, &f.to, &f.values} }
 func (f *frame) Results() []any { return nil }
+
+func (f *frame) Enc(*runner.Enc) {}
 
 // An engine does what the code of package lanes does.
 type engine struct {
@@ -402,7 +405,11 @@ func TestEarlierData(t *testing.T) {
 	s.engine.locked(func() { earlier = s.engine.clone() })
 	s.send(event{Key: "a"})
 	s.awaitOffsets("a")
-	s.engine.locked(func() { s.engine.data = earlier })
+	s.engine.locked(func() { s.engine.data = earlier.clone() })
+	s.awaitSeen("a", 0, 1)
+
+	s.awaitOffsets("a")
+	s.engine.locked(func() { s.engine.data = earlier.clone() })
 	s.send(event{Key: "b"})
 	s.awaitSeen("a", 0, 1)
 	s.awaitSeen("b", 2)
@@ -426,7 +433,7 @@ func TestDeletedRecordsStopTheTopic(t *testing.T) {
 	s.send(event{Key: "a"})
 	require.NoError(t, s.kafka.Delete("t", 0, 3))
 	x = s.start("a")
-	require.Contains(t, x.await(api.TopicStopped), "partition 0 has lost unread records, from offset 2 to 2")
+	require.Contains(t, x.await(api.TopicStopped), "the offsets 2 to 2 of partition 0 are deleted")
 	x.stop()
 	x = s.start("a")
 	require.Contains(t, x.await(api.TopicStopped), "sfc topics resume t")
@@ -453,23 +460,37 @@ func TestRecreatedTopicStops(t *testing.T) {
 	s.awaitSeen("a", 0, 1, 2, 3, 4)
 }
 
-// The data is ahead of a partition that has lost its newest records.
-func TestTruncatedPartitionStops(t *testing.T) {
-	s := newSite(t, 1)
+// One lane in each of two partitions is ahead of its partition, which has lost its newest records.
+// Producers go on while the topic is stopped.
+func TestTruncatedPartitionsStop(t *testing.T) {
+	s := newSite(t, 2)
 	x := s.start("a")
-	s.send(event{Key: "a"})
+	s.send(event{Key: "a"}, event{Key: "d"})
 	s.awaitOffsets("a")
 	x.stop()
 	s.engine.locked(func() {
-		for name, text := range s.engine.positions {
-			s.engine.positions[name] = strings.Replace(text, `"next":1`, `"next":5`, 1)
+		for _, key := range []string{"a", "d"} {
+			name := laneName("t", kafka.PartitionOf(key, 2), laneOf([]byte(key)))
+			s.engine.positions[name] = strings.Replace(s.engine.positions[name], `"next":1`, `"next":3`, 1)
 		}
 	})
 	x = s.start("a")
-	require.Contains(t, x.await(api.TopicStopped), "partition 0 ends at offset 1, but was read up to 5")
-	s.send(event{Key: "a"})
+	require.Contains(t, x.await(api.TopicStopped), "ends at offset 1, but was read up to 3")
+	for range 3 {
+		s.send(event{Key: "a"}, event{Key: "d"})
+	}
 	require.NoError(t, x.Resume(t.Context(), "t"))
-	s.awaitSeen("a", 0, 1)
+	s.awaitSeen("a", 0, 2, 4, 6)
+	s.awaitSeen("d", 1, 3, 5, 7)
+}
+
+// The envelope of a request on a cluster would exceed the depth that package json reads.
+func TestDeepValueIsADeadLetter(t *testing.T) {
+	s := newSite(t, 1)
+	s.send(event{Key: "a", Raw: []byte(strings.Repeat("[", 9997) + strings.Repeat("]", 9997))}, event{Key: "a"})
+	s.start("a")
+	s.awaitSeen("a", 1)
+	require.Len(t, s.letters("a"), 1)
 }
 
 func TestHeldServerLeavesItsGroup(t *testing.T) {

@@ -9,8 +9,10 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -59,6 +61,9 @@ func (p *partition) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := p.probe(ctx); err != nil {
+		return p.explain(ctx, err)
+	}
 	p.commitOffset()
 	all, ctx := errgroup.WithContext(ctx)
 	all.Go(func() error { return p.fetchAll(ctx) })
@@ -89,6 +94,40 @@ func (p *partition) load(ctx context.Context) ([]*worker, error) {
 	return workers, err
 }
 
+// A span has the least and the greatest offset up to which the lanes of a partition have read.
+type span struct{ least, greatest int64 }
+
+func (p *partition) reach() span {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := span{least: math.MaxInt64}
+	for _, q := range p.queues {
+		s = span{min(s.least, q.filled), max(s.greatest, q.filled)}
+	}
+	return s
+}
+
+// probe returns [kafka.ErrDeleted] if the partition lacks the offset of its farthest lane. Fetches
+// begin at the least offset, so they would not show that the partition ends before that lane.
+func (p *partition) probe(ctx context.Context) error {
+	offset := p.reach().greatest
+	_, err := interruptible(ctx, func() (kafka.Batch, error) {
+		source := p.kafka().Foreign(p.Name, p.number)
+		defer func() { _ = source.Close() }() // it never fails
+		return source.Fetch(offset, time.Millisecond)
+	})
+	return err
+}
+
+// explain returns the error that ends the run, after a fetch has failed with err. If the partition
+// lacks an offset that a lane needs, explain stops the topic.
+func (p *partition) explain(ctx context.Context, err error) error {
+	if !errors.Is(err, kafka.ErrDeleted) {
+		return err
+	}
+	return cmp.Or(p.stopAt(ctx, p.view, p.number, p.reach()), errOutdated)
+}
+
 // fetchAll fills the queues until ctx ends or the topic stops.
 func (p *partition) fetchAll(ctx context.Context) error {
 	source := p.kafka().Foreign(p.Name, p.number)
@@ -106,10 +145,13 @@ func (p *partition) fetchAll(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil:
 		case errors.Is(err, kafka.ErrDeleted):
-			return cmp.Or(p.stopAt(ctx, p.view, p.number, from), errOutdated)
+			return p.explain(ctx, err)
 		case err != nil:
 			p.status.fail(fmt.Errorf("partition %d: %w", p.number, err))
 			sleep(ctx, p.c.Tick/10)
+			if err := p.probe(ctx); errors.Is(err, kafka.ErrDeleted) { // a new leader may have less
+				return p.explain(ctx, err)
+			}
 		case b.Next == from:
 		case hex.EncodeToString(b.TopicID[:]) != p.view.TopicID:
 			return errOutdated // the next check stops the topic

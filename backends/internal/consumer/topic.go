@@ -12,7 +12,6 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/internal/lane"
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
-	"github.com/stateful-entities/sfc/runner/execution"
 )
 
 // A topic is the consumption of one topic by this server.
@@ -107,7 +106,7 @@ func (t *topic) check(ctx context.Context) (view, error) {
 		case v.TopicID == "":
 			err = t.begin(ctx, v)
 		case v.Stopped == "" && v.id != v.TopicID:
-			err = t.stop(ctx, v, v.origin, "it was deleted and created again, so its offsets mean other records")
+			err = t.stop(ctx, v, "it was deleted and created again, so its offsets mean other records")
 		default:
 			t.status.setStopped(v.Stopped)
 			return v, nil
@@ -118,15 +117,17 @@ func (t *topic) check(ctx context.Context) (view, error) {
 	}
 }
 
+func (t *topic) boundsOf(ctx context.Context, partition int) (kafka.Bounds, error) {
+	return interruptible(ctx, func() (kafka.Bounds, error) { return t.kafka().Bounds(t.Name, partition) })
+}
+
 // bounds returns the offsets of all partitions.
-func (t *topic) bounds(ctx context.Context, v view) ([]kafka.Bounds, error) {
-	return interruptible(ctx, func() (list []kafka.Bounds, err error) {
-		list = make([]kafka.Bounds, v.partitions)
-		for p := 0; p < len(list) && err == nil; p++ {
-			list[p], err = t.kafka().Bounds(t.Name, p)
-		}
-		return list, err
-	})
+func (t *topic) bounds(ctx context.Context, v view) (list []kafka.Bounds, err error) {
+	list = make([]kafka.Bounds, v.partitions)
+	for p := 0; p < len(list) && err == nil; p++ {
+		list[p], err = t.boundsOf(ctx, p)
+	}
+	return list, err
 }
 
 // await returns the error for a topic that does not exist. It also stores an origin without an id,
@@ -154,73 +155,6 @@ func (t *topic) begin(ctx context.Context, v view) error {
 		o.Starts = append(o.Starts, start)
 	}
 	return t.replace(ctx, v, o)
-}
-
-// stop stores the origin o with a reason, so that all servers stop consuming the topic.
-func (t *topic) stop(ctx context.Context, v view, o origin, why string) error {
-	o.Stopped = fmt.Sprintf("%s: to go on with the records that Kafka has, run `sfc topics resume %s`", why, t.Name)
-	return t.replace(ctx, v, o)
-}
-
-// stopAt stops the topic, because Kafka has said that a partition lacks an offset. If that turns
-// out to be wrong, stopAt returns an error.
-func (t *topic) stopAt(ctx context.Context, v view, partition int, offset int64) error {
-	b, err := interruptible(ctx, func() (kafka.Bounds, error) { return t.kafka().Bounds(t.Name, partition) })
-	if err != nil {
-		return err
-	}
-	now, err := t.check(ctx)
-	switch {
-	case err != nil || now.stored != v.stored:
-		return err
-	case offset < b.First:
-		why := fmt.Sprintf("partition %d has lost unread records, from offset %d to %d, probably to its retention", partition, offset, b.First-1)
-		return t.stop(ctx, v, v.origin, why)
-	case offset > b.End:
-		o := now.origin // its memory is not shared
-		if o.Truncations == nil {
-			o.Truncations = map[int][]int64{}
-		}
-		o.Truncations[partition] = append(o.Truncations[partition], b.End)
-		if partition < len(o.Starts) {
-			o.Starts[partition] = min(o.Starts[partition], b.End)
-		}
-		return t.stop(ctx, v, o, fmt.Sprintf("partition %d ends at offset %d, but was read up to %d, so Kafka has lost records", partition, b.End, offset))
-	}
-	return fmt.Errorf("partition %d has refused the offset %d", partition, offset)
-}
-
-// resume lets a stopped topic go on with the oldest records that Kafka has, and that have not run.
-func (t *topic) resume(ctx context.Context) error {
-	v, err := t.look(ctx)
-	if err != nil {
-		return err
-	}
-	if v.partitions == 0 {
-		return t.await(ctx, v)
-	}
-	if v.Stopped == "" {
-		return execution.Errorf("InvalidArgument", "topic %q is not stopped: `sfc topics` shows its state", t.Name)
-	}
-	bounds, err := t.bounds(ctx, v)
-	if err != nil {
-		return err
-	}
-	o := v.origin
-	if o.Stopped = ""; o.TopicID != v.id {
-		o = origin{TopicID: v.id}
-	}
-	starts := make([]int64, len(bounds))
-	copy(starts, o.Starts)
-	for p, b := range bounds {
-		starts[p] = max(starts[p], b.First)
-	}
-	o.Starts = starts
-	if err := t.replace(ctx, v, o); err != nil {
-		return err
-	}
-	t.status.setStopped("")
-	return nil
 }
 
 // join makes the server a member of the topic's group, unless the topic is stopped. It returns the

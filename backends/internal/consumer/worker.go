@@ -59,7 +59,7 @@ func (w *worker) run(ctx context.Context) error {
 
 	tick := time.NewTicker(w.c.Tick)
 	defer tick.Stop()
-	isDue, backoff := false, time.Duration(0)
+	isDue, backoff, ticks := false, time.Duration(0), 0
 	for ctx.Err() == nil {
 		busy, err := w.step(grace, w.limit, isDue)
 		switch {
@@ -79,12 +79,33 @@ func (w *worker) run(ctx context.Context) error {
 			case <-w.queue.grown:
 			case <-tick.C:
 				isDue = true
+				ticks++
 			case <-ctx.Done():
+			}
+		}
+		if ticks == ticksPerCheck {
+			ticks = 0
+			if w.hasMoved(ctx) {
+				return errOutdated
 			}
 		}
 	}
 	_, _ = w.step(grace, 0, true) // the next owner begins at whatever is stored
 	return nil
+}
+
+// ticksPerCheck says how often an idle lane reads its position again.
+const ticksPerCheck = 12
+
+// hasMoved reports whether the stored position is known to differ from that of the worker. A lane
+// that commits nothing would not notice otherwise that the engine has gone back to a savepoint.
+func (w *worker) hasMoved(ctx context.Context) bool {
+	if w.c.enter(ctx) != nil {
+		return false
+	}
+	defer w.c.leave()
+	stored, err := w.Position(ctx, w.name)
+	return err == nil && stored != w.stored
 }
 
 // step takes the lane one step further, with at most limit records. It reports whether there was
@@ -177,7 +198,10 @@ func (w *worker) decode(r kafka.Record) (lane.Record, *rejection, *sfc.Error) {
 	if w.failed != nil && w.failed.Offset == r.Offset {
 		return lane.Record{}, w.failed, nil
 	}
-	about := sfc.Record{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Time: r.Time.UTC(), Key: r.Key}
+	about := sfc.Record{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Key: r.Key}
+	if r.Time.UTC().Year() <= 9999 { // JSON has no later times, which a producer of microseconds writes
+		about.Time = r.Time.UTC()
+	}
 	for _, h := range r.Headers {
 		about.Headers = append(about.Headers, sfc.Header(h))
 	}

@@ -49,6 +49,7 @@ type Consumer interface {
 type Topic struct {
 	ir.Topic
 	exec        execution.Executor
+	program     *runner.Program
 	consumer    *runner.Func
 	lanes       *runner.EntityType
 	codec       *jsonvalue.Codec
@@ -77,7 +78,7 @@ func Topics(p *runner.Program, declared []*ir.Topic, exec execution.Executor, li
 		const values = 3 // the index of that parameter
 		args := consumer.New().Args()
 		list = append(list, &Topic{
-			Topic: *d, exec: exec, consumer: consumer, lanes: p.Types[i], codec: jsonvalue.For(p), limits: limits,
+			Topic: *d, exec: exec, program: p, consumer: consumer, lanes: p.Types[i], codec: jsonvalue.For(p), limits: limits,
 			value: reflect.TypeOf(args[values]).Elem().Elem(), takesRecord: len(args) > values+1,
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"reflect"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -53,23 +54,45 @@ func (t *Topic) Decode(value []byte, about sfc.Record) (Record, *sfc.Error) {
 	if r.Size() > t.Room() {
 		return r, tooLong()
 	}
-	_, fail := t.frame(t.arguments("", "", "", []Record{r}))
-	return r, fail
+	frame, fail := t.frame(t.arguments("", "", "", []Record{r}))
+	if fail != nil {
+		return r, fail
+	}
+	// An engine refuses the next two kinds of arguments, and such a refusal is retried for ever.
+	if _, err := t.program.EncodeFrame(frame); err != nil {
+		return r, execution.Errorf("InvalidArgument", "%s cannot receive the record: %v", t.Function, err)
+	}
+	if isTooDeep(r.value) {
+		return r, execution.Errorf("LimitExceeded", "%s cannot receive the record: its JSON is nested too deeply", t.Function)
+	}
+	return r, nil
+}
+
+// isTooDeep reports whether package json would refuse a value within the envelope of a request.
+func isTooDeep(value []byte) bool {
+	const envelope, mostLevels = 16, 10_000
+	if len(value) < mostLevels {
+		return false
+	}
+	return !json.Valid(slices.Concat(bytes.Repeat([]byte("["), envelope), value, bytes.Repeat([]byte("]"), envelope)))
 }
 
 // argument returns a Go value whose JSON is the function's first argument.
 func (t *Topic) argument(value []byte) (any, error) {
 	const registryMagic = 0 // begins the wire format of schema registries, before an id of 4 bytes
+	isPlain := !webhook.Unmarshals(t.value)
+	isBytes := isPlain && t.value.Kind() == reflect.Slice && t.value.Elem() == reflect.TypeFor[byte]()
+	isText := isPlain && t.value.Kind() == reflect.String && t.value != reflect.TypeFor[json.Number]()
 	switch {
-	case t.value == reflect.TypeFor[[]byte]():
+	case isBytes:
 		return value, nil
 	case value == nil && t.value.Kind() == reflect.Pointer:
 		return nil, nil
 	case value == nil:
 		return nil, errors.New("it is a tombstone: take a pointer or a []byte, which is then nil")
-	case t.value == reflect.TypeFor[string]() && !utf8.Valid(value):
+	case isText && !utf8.Valid(value):
 		return nil, errors.New("its value is not valid UTF-8: take a []byte")
-	case t.value == reflect.TypeFor[string]():
+	case isText:
 		return string(value), nil
 	case len(value) > 5 && value[0] == registryMagic && value[1] == 0:
 		return nil, errors.New("its value is no JSON, and seems to begin with the id of a schema: take a []byte, and decode it")

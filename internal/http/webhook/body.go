@@ -76,7 +76,7 @@ func known(t reflect.Type, text json.RawMessage) any {
 	var members map[string]json.RawMessage
 	out := map[string]any{}
 	switch k := t.Kind(); {
-	case unmarshals(t):
+	case Unmarshals(t):
 		return text
 	case k == reflect.Interface && t.NumMethod() == 0: // with an escape, the decoder takes the member for data, and not for a type of the program
 		return json.RawMessage(bytes.ReplaceAll(text, []byte(`"$type"`), []byte(`"\u0024type"`)))
@@ -109,7 +109,8 @@ func known(t reflect.Type, text json.RawMessage) any {
 	return out
 }
 
-func unmarshals(t reflect.Type) bool {
+// Unmarshals reports whether a type reads its JSON with a method of its own.
+func Unmarshals(t reflect.Type) bool {
 	p := reflect.PointerTo(t)
 	return p.Implements(reflect.TypeFor[json.Unmarshaler]()) || p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]())
 }
@@ -117,7 +118,7 @@ func unmarshals(t reflect.Type) bool {
 // zero returns what stands for an element that is null. It runs no marshaler of the program.
 func zero(t reflect.Type) any {
 	switch k := t.Kind(); {
-	case unmarshals(t), t.Implements(reflect.TypeFor[runner.Ref]()):
+	case Unmarshals(t), t.Implements(reflect.TypeFor[runner.Ref]()):
 	case k == reflect.Bool:
 		return false
 	case k >= reflect.Int && k <= reflect.Float64, t == reflect.TypeFor[json.Number]():

@@ -291,6 +291,19 @@ func TestTopicsMove(t *testing.T) {
 	}
 }
 
+// A deployment without a feed has no processes, but a restore holds its topics.
+func TestTopicsResumeWithoutAFeed(t *testing.T) {
+	sample.Slow(t, "it builds a program for two targets")
+	b := newBuilder(t)
+	n := startNode(t, b.compile("native", b.root, "./examples/meters"), "--data", t.TempDir())
+	n.topic("readings", isIn(api.TopicOff))
+	n.call("NewMeter", "m")
+	n = startNode(t, b.compile("statefun", b.root, "./examples/meters"), "--data", t.TempDir(), "--feed=false", "--restore", n.backup())
+	n.topic("readings", isIn(api.TopicHeld))
+	n.ok(n.client.ResumeProcesses(t.Context()))
+	require.Contains(t, n.topic("readings", isIn(api.TopicFailing)).Detail, "does not exist")
+}
+
 // TestTopicIsRemoved removes all topics from a program, and adds them again.
 func TestTopicIsRemoved(t *testing.T) {
 	sample.Slow(t, "it builds three versions of a program")

@@ -181,11 +181,14 @@ func (m *Mirror) Resume(ctx context.Context) error {
 	case !m.Held():
 		return nil
 	}
-	if err := m.admit(ctx); err != nil {
-		return err
-	}
-	if err := m.checkProcesses(ctx, nil); err != nil {
-		return err
+	holdsOnlyTopics := state.Epoch() == 0 && !m.o.Processes // without a feed, there are no processes
+	if !holdsOnlyTopics {
+		if err := m.admit(ctx); err != nil {
+			return err
+		}
+		if err := m.checkProcesses(ctx, nil); err != nil {
+			return err
+		}
 	}
 	if m.held.Store(false); !state.Held {
 		return nil

@@ -61,8 +61,10 @@ func OnEvent(e Event, r sfc.Record) error {
 	return nil
 }
 
+type Payload []byte
+
 // OnRaw notes all that it gets.
-func OnRaw(ctx context.Context, value []byte, r sfc.Record) {
+func OnRaw(ctx context.Context, value Payload, r sfc.Record) {
 	text := fmt.Sprintf("%s %s/%d@%d %q=%q %t", sfc.Caller(ctx), r.Topic, r.Partition, r.Offset, r.Key, value, value == nil)
 	for _, h := range r.Headers {
 		text += fmt.Sprintf(" %s:%s", h.Name, h.Value)
