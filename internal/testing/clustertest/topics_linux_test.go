@@ -5,7 +5,6 @@ package clustertest
 import (
 	"bufio"
 	"fmt"
-	"os"
 	"slices"
 	"syscall"
 	"testing"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/stateful-entities/sfc/internal/deploy/child"
 	"github.com/stateful-entities/sfc/internal/deploy/engines"
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 	"github.com/stateful-entities/sfc/internal/http/api"
@@ -25,7 +25,8 @@ func (l *eventLoad) produceWithJava(brokers string) {
 	libraries, err := engines.Libraries("kafka")
 	require.NoError(l.t, err)
 	cmd := engines.Java("256m", libraries, "testdata/Produce.java", brokers)
-	cmd.Stderr = os.Stderr
+	said := &child.Tail{}
+	cmd.Stderr = said
 	input, err := cmd.StdinPipe()
 	require.NoError(l.t, err)
 	output, err := cmd.StdoutPipe()
@@ -41,7 +42,7 @@ func (l *eventLoad) produceWithJava(brokers string) {
 			}
 			_, err := fmt.Fprintln(input, end)
 			require.NoError(l.t, err)
-			require.True(l.t, answers.Scan(), "the producer has ended")
+			require.True(l.t, answers.Scan(), "the producer has ended: %s", said)
 		}
 	}
 }
