@@ -202,7 +202,7 @@ func (h *Handler) cancel(r *http.Request, p *execution.Process) *sfc.Error {
 	case p.Track.HasEnded():
 		return nil
 	case p.Track.Signal == "" || f == nil:
-		return Errorf("InvalidArgument", "the process has no context to cancel: that needs a function with //sfc:process whose first parameter is a context.Context")
+		return Errorf("InvalidArgument", "the process has no context to cancel: that needs a function with //sfc:process whose first parameter is a context.Context, and which a client has called")
 	}
 	x := &exchange{ctx: r.Context(), req: Request{ID: api.NewID(time.Now()), Func: f, Caller: callerOf(r)}}
 	body, _ := json.Marshal([]string{p.Track.Signal}) // any string can be encoded

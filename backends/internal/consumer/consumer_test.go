@@ -484,6 +484,20 @@ func TestTruncatedPartitionsStop(t *testing.T) {
 	s.awaitSeen("d", 1, 3, 5, 7)
 }
 
+func TestUnreadablePartitionDelaysNoStop(t *testing.T) {
+	s := newSite(t, 2)
+	x := s.start("a")
+	s.send(event{Key: "a"})
+	s.awaitOffsets("a")
+	x.stop()
+	s.engine.locked(func() {
+		name := laneName("t", 0, laneOf([]byte("a")))
+		s.engine.positions[name] = strings.Replace(s.engine.positions[name], `"next":1`, `"next":3`, 1)
+		s.engine.positions[laneName("t", 1, 0)] = "unreadable"
+	})
+	require.Contains(t, s.start("a").await(api.TopicStopped), "partition 0 ends at offset 1")
+}
+
 // The envelope of a request on a cluster would exceed the depth that package json reads.
 func TestDeepValueIsADeadLetter(t *testing.T) {
 	s := newSite(t, 1)

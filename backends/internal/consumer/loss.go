@@ -42,10 +42,11 @@ func (t *topic) stopAt(ctx context.Context, v view, partition int, read span) er
 	default:
 		return fmt.Errorf("partition %d has refused an offset from %d to %d", partition, read.least, read.greatest)
 	}
-	// One broker loses the ends of many partitions, and producers soon hide that.
-	if now.origin, err = t.withTruncations(ctx, now); err != nil {
-		return err
-	}
+	// One broker loses the ends of many partitions, and producers soon hide that. So the stop must
+	// not wait for partitions that cannot be read now. A resume looks at them again.
+	briefly, cancel := context.WithTimeout(ctx, 4*t.c.Tick)
+	defer cancel()
+	now.origin, _ = t.withTruncations(briefly, now)
 	return t.stop(ctx, now, why)
 }
 
@@ -62,10 +63,10 @@ func (o origin) truncated(partition int, end int64) origin {
 }
 
 // withTruncations returns the origin of v with a truncation of each partition that ends before one
-// of its stored positions.
+// of its stored positions. With an error, it still returns those that it has found.
 func (t *topic) withTruncations(ctx context.Context, v view) (origin, error) {
 	ends := make([]int64, v.partitions) // -1 for a partition that is whole
-	all, ctx := errgroup.WithContext(ctx)
+	var all errgroup.Group
 	all.SetLimit(maxRequests / laneCount)
 	for number := range ends {
 		all.Go(func() error {
