@@ -42,7 +42,8 @@ func (c *Client) Join(ctx context.Context, group, topic string, work func(contex
 	m.hasLeft = true
 	m.working.Unlock()
 	select {
-	case <-ended:
+	case err := <-ended:
+		return err
 	case <-time.After(leavePatience):
 	}
 	return nil

@@ -1,6 +1,6 @@
 // This file shows the Kafka topics that the program consumes.
-import { get } from './api.js'
-import { Trouble, useLive } from './parts.jsx'
+import { Trouble } from './parts.jsx'
+import { useResource } from './process-api.ts'
 
 interface Topic {
   name: string
@@ -26,8 +26,8 @@ function Row({ topic }: { topic: Topic }) {
 }
 
 export function Topics() {
-  const { value, problem } = useLive(() => get('/topics'), 2, [])
-  const topics: Topic[] | undefined = value?.result
+  const { value, problem } = useResource<{ result: Topic[] }>('/topics', 2)
+  const topics = value?.result
   return <>
     <header><h1>Topics</h1></header>
     <Trouble problem={problem} />
