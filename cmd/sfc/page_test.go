@@ -183,6 +183,7 @@ func TestPage(t *testing.T) {
 	t.Run("workflows", visitWorkflows)
 	t.Run("replicated", visitReplicated)
 	t.Run("statefun", visitStatefun)
+	t.Run("topics", visitTopics)
 }
 
 func visitNative(t *testing.T) {
