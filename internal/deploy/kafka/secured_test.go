@@ -205,6 +205,7 @@ func TestSecuredBroker(t *testing.T) {
 	t.Run("documented ACLs", b.testDocumentedACLs)
 	t.Run("missing ACLs", b.testMissingACLs)
 	t.Run("keyed topics", b.testKeyed)
+	t.Run("foreign topic", b.testForeignTopic)
 	t.Run("existing topics", func(t *testing.T) { kafka.CheckExistingTopics(t, b.root, "existing") })
 }
 

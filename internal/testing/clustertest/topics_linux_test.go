@@ -137,7 +137,8 @@ func TestTopicFaultsOnNative(t *testing.T) {
 		l.judge(n)
 	})
 	t.Run("replicated", func(t *testing.T) {
-		brokers := spawnBrokers(t, 3).Kafka
+		cluster := spawnBrokers(t, 3)
+		brokers := cluster.Kafka
 		l := javaLoad(t, brokers)
 		var servers []*node
 		for range 3 {
@@ -146,6 +147,15 @@ func TestTopicFaultsOnNative(t *testing.T) {
 			servers = append(servers, n)
 		}
 		l.survive(servers...)
+
+		for _, name := range []string{"kafka-1", "kafka-2", "kafka-3"} { // one is the group's coordinator
+			pid := cluster.Node(name).PID()
+			l.busyAmong(2000, servers...)
+			require.NoError(t, syscall.Kill(pid, syscall.SIGSTOP))
+			time.Sleep(20 * time.Second) // for the others to replace it
+			require.NoError(t, syscall.Kill(pid, syscall.SIGCONT))
+			l.judge(servers[0])
+		}
 	})
 }
 
