@@ -53,7 +53,7 @@ func allCases(t testing.TB) []*testCase {
 	require.NoError(t, err)
 	for _, script := range examples {
 		c := readExample(t, filepath.Dir(script))
-		if !slices.ContainsFunc(c.script, func(r *calls.Request) bool { return r.Outside != nil }) { // the oracle cannot replace these functions
+		if !slices.ContainsFunc(c.script, func(r *calls.Request) bool { return r.Outside != nil || r.Record != nil }) { // the oracle cannot replace these functions, and has no topics
 			cases = append(cases, c)
 		}
 	}

@@ -162,7 +162,7 @@ func TestConfig(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, &Config{}, c)
 	for text, want := range map[string]string{
-		"sfc: v1\ncolour: red\n": `:2:1: there is no key "colour" here: there are fields, immutable, limits, outside, public, pure, sfc, targets, webhooks (SF1003)`, "sfc: v2\n": ":1:1: want `sfc: v1`, got \"v2\"", "": ":1:1: want `sfc: v1`",
+		"sfc: v1\ncolour: red\n": `:2:1: there is no key "colour" here: there are fields, immutable, limits, outside, public, pure, sfc, targets, topics, webhooks (SF1003)`, "sfc: v2\n": ":1:1: want `sfc: v1`, got \"v2\"", "": ":1:1: want `sfc: v1`",
 		"sfc: v1\noutsid: {}\n":                                `:2:1: there is no key "outsid" here: did you mean "outside"?`,
 		"sfc: v1\npure: 5\n":                                   `:2:7: pure: want a list, such as [5], got "5"`,
 		"sfc: v1\npure: {a: b}\n":                              `:2:7: pure: want a list, got keys with values`,

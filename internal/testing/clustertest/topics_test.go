@@ -203,6 +203,7 @@ func (n *node) awaitNotes(key string, want ...string) {
 
 func TestMetersConsumeReadings(t *testing.T) {
 	b, brokers := newBuilder(t), startBroker(t)
+	b.run(b.root, filepath.Join(b.dir, "sfc"), "test", "./examples/meters")
 	client, err := kafka.Connect([]string{brokers}, kafka.Security{})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, client.Close()) }()
