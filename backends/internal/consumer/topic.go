@@ -42,17 +42,19 @@ type view struct {
 }
 
 // look reads the topic and its origin.
-func (t *topic) look(ctx context.Context) (v view, err error) {
-	if v.stored, err = t.Position(ctx, t.Name); err != nil {
-		return v, fmt.Errorf("reading the position: %w", err)
+func (t *topic) look(ctx context.Context) (view, error) {
+	stored, err := t.Position(ctx, t.Name)
+	if err != nil {
+		return view{}, fmt.Errorf("reading the position: %w", err)
 	}
-	if err := decode(v.stored, &v.origin); err != nil {
-		return v, err
+	var o origin
+	if err := decode(stored, &o); err != nil {
+		return view{}, err
 	}
 	// Kafka comes second. Otherwise an id from before a resume could stop the topic again.
 	return interruptible(ctx, func() (view, error) {
 		id, partitions, err := t.kafka().Describe(t.Name)
-		return view{v.origin, v.stored, hex.EncodeToString(id[:]), partitions}, err
+		return view{o, stored, hex.EncodeToString(id[:]), partitions}, err
 	})
 }
 
