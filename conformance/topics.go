@@ -22,7 +22,8 @@ func topics() []Test {
 	}}
 }
 
-// addTopic gives the program of the webhooks a topic, if the target has topics.
+// addTopic declares the topic "payments" in the program that tests webhooks, so that the same
+// program tests topics. It leaves other programs alone, and targets that consume no topics.
 func (p *Process) addTopic(name string, program *ir.Program) error {
 	if name != webhookProgram || !p.backend.Features().Has(backends.Topics) {
 		return nil

@@ -72,7 +72,7 @@ func diff(old, new *Program, brief bool) []Change {
 	}
 	for _, f := range new.Funcs {
 		if new.Serves(f) && !old.Serves(old.Func(f.Name)) {
-			d.fine("function "+f.Name, "is new")
+			d.fine("function "+f.Name, "%s", old.newlyServed(f.Name))
 		}
 	}
 	return d.changes

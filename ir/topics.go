@@ -22,6 +22,15 @@ func (p *Program) Serves(f *Func) bool {
 	return f != nil && f.Exported && !slices.ContainsFunc(p.Topics, belongsTo)
 }
 
+// newlyServed describes the change when clients of a later version can request a function, and
+// clients of p cannot.
+func (p *Program) newlyServed(function string) string {
+	if slices.ContainsFunc(p.Topics, func(t *Topic) bool { return t.Function == function }) {
+		return "has no topic any more, so clients can call it: if they must not, delete it or mark it //sfc:internal"
+	}
+	return "is new"
+}
+
 // topics checks that the functions of the topics exist.
 func (v *verifier) topics() {
 	unique(v, "topic", v.p.Topics, func(t *Topic) string { return t.Name })

@@ -27,7 +27,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/stateful-entities/sfc/backends/internal/ballast"
-	"github.com/stateful-entities/sfc/backends/internal/lane"
 	"github.com/stateful-entities/sfc/internal/base/logging"
 	"github.com/stateful-entities/sfc/internal/deploy/option"
 	"github.com/stateful-entities/sfc/runner"
@@ -46,9 +45,6 @@ type Target struct {
 	Open     func(Options) (Executor, error)
 	// Traces returns an exporter of traces, as tracing.New does. If it is nil, the program refuses to start when [TracesWanted] returns true.
 	Traces func(program, target string) (Exporter, error)
-	// Consume returns the consumer of the program's Kafka topics, or nil if the server has no
-	// Kafka. Only the built-in targets can set it. It is called after Open, and may be nil.
-	Consume func(lane.Server) (lane.Consumer, error)
 	// Wrap returns a handler that may change the requests to the API, which the handler api serves, and the responses. The
 	// conformance suite uses it to create faulty targets. Wrap may be nil.
 	Wrap func(api http.Handler) http.Handler

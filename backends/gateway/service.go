@@ -119,7 +119,7 @@ func (s *service) open(ctx context.Context, o Options) error {
 	h.webhooks, h.webhooks.log = s.hooks, s.log
 	h.webhooks.warnOfRetention(exec)
 	m.describe(s.program, t.Name)
-	if err := h.openTopics(ctx, t, s.log); err != nil {
+	if err := h.openTopics(ctx, s.log); err != nil {
 		defer s.release()
 		return errors.Join(err, exec.Close())
 	}

@@ -23,28 +23,32 @@ import (
 type topics struct {
 	list     []*lane.Topic
 	consumer lane.Consumer // nil if the server has no Kafka
+	whyOff   string        // why the consumer is nil
 	running  sync.WaitGroup
 	stop     context.CancelFunc
 	testing  sync.Mutex // orders the records that tests send
 }
 
-const noKafka = "this server reads no Kafka: add --kafka HOST:PORT on the target native"
-
 // openTopics begins to consume the program's topics, until ctx ends or closeTopics is called.
-func (h *Handler) openTopics(ctx context.Context, t Target, log *slog.Logger) (err error) {
+func (h *Handler) openTopics(ctx context.Context, log *slog.Logger) (err error) {
 	x := &h.topics
 	x.list, err = lane.Topics(h.program, h.graph.Topics, h.exec, h.limits)
-	if err != nil || len(x.list) == 0 || h.clock != nil {
+	if err != nil || len(x.list) == 0 {
 		return err
 	}
-	if t.Consume != nil {
+	if h.clock != nil {
+		x.whyOff = "a server with --virtual-clock reads no Kafka: send records with `sfc test`, or leave out that flag"
+		return nil
+	}
+	if source, ok := h.exec.(lane.Source); ok {
 		server := lane.Server{Executor: h.exec, Topics: x.list, Held: h.whyHeld, Log: log, Metrics: h.metrics.registry}
-		if x.consumer, err = t.Consume(server); err != nil {
+		if x.consumer, err = source.Consumer(server); err != nil {
 			return err
 		}
 	}
 	if x.consumer == nil {
-		log.Warn("no topic is consumed, because " + noKafka)
+		x.whyOff = "this server reads no Kafka: add --kafka HOST:PORT on the target native"
+		log.Warn("no topic is consumed, because " + x.whyOff)
 		return nil
 	}
 	ctx, x.stop = context.WithCancel(ctx)
@@ -96,7 +100,7 @@ func (h *Handler) serveTopics(w http.ResponseWriter, r *http.Request, rest strin
 	case verb == "records":
 		h.done(w, r, h.receiveRecord(w, r, h.topics.list[i]))
 	case h.topics.consumer == nil:
-		writeProblem(w, Errorf("Unimplemented", noKafka), "")
+		writeProblem(w, Errorf("Unimplemented", "%s", h.topics.whyOff), "")
 	default:
 		h.done(w, r, h.topics.consumer.Resume(r.Context(), name))
 	}
@@ -105,7 +109,7 @@ func (h *Handler) serveTopics(w http.ResponseWriter, r *http.Request, rest strin
 func (x *topics) describe() []api.Topic {
 	list := make([]api.Topic, len(x.list))
 	for i, t := range x.list {
-		list[i] = api.Topic{Name: t.Name, Function: t.Function, State: api.TopicOff, Detail: noKafka}
+		list[i] = api.Topic{Name: t.Name, Function: t.Function, State: api.TopicOff, Detail: x.whyOff}
 		if x.consumer != nil {
 			x.consumer.Describe(&list[i])
 		}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
+	"github.com/stateful-entities/sfc/frontend/internal/record"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/workflow/stack"
@@ -123,7 +124,7 @@ func (n *typeNames) name(def *ir.TypeDef, t *types.Named) {
 	def.Name = shown
 	if e := n.c.Entities[t.Origin().Obj()]; e != nil {
 		def.Name = e.Name
-	} else if source.IsRecordType(obj) { // the prefix "sfc." marks the types of package concurrent
+	} else if record.IsType(obj) { // the prefix "sfc." marks the types of package concurrent
 		def.Name, def.Local = "SfcTopic."+shown, "sfc."+shown
 	} else if n.c.TypeWas[t.Origin().Obj()] != "" {
 		if def.Name = n.c.StoredType(t.Origin().Obj()) + shown[len(obj.Name()):]; ir.ReservedTypeName(def.Name) {

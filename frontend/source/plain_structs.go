@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/frontend/internal/record"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -16,7 +17,7 @@ import (
 // All fields must be exported data, which rules out
 // handles, and no method may decide how its values are printed or encoded.
 func (l *Program) isPlainStruct(obj *types.TypeName) bool {
-	if IsRecordType(obj) {
+	if record.IsType(obj) {
 		return true
 	}
 	if !l.Settings.Allowed || obj.Pkg() == nil || l.Package[obj.Pkg()] != nil || hasRow(obj) {
@@ -43,12 +44,6 @@ func (l *Program) isPlainStruct(obj *types.TypeName) bool {
 		}
 		return IsCode(t) || types.IsInterface(t), true
 	}) == nil
-}
-
-// IsRecordType reports whether obj is sfc.Record or sfc.Header, which are plain data too.
-func IsRecordType(obj *types.TypeName) bool {
-	isOurs := obj.Pkg() != nil && obj.Pkg().Path() == SfcPath
-	return isOurs && (obj.Name() == "Record" || obj.Name() == "Header")
 }
 
 // hasRow reports whether the table of the standard library allows a type.

@@ -27,10 +27,8 @@ import (
 	"github.com/stateful-entities/sfc/backends/beam/internal/group"
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/internal/cluster"
-	"github.com/stateful-entities/sfc/backends/internal/lane"
 	"github.com/stateful-entities/sfc/internal/deploy/choice"
 	"github.com/stateful-entities/sfc/internal/deploy/option"
-	"github.com/stateful-entities/sfc/internal/deploy/topics"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -79,9 +77,6 @@ func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target
 				return nil, err
 			}
 			return open(p, text, *s, o)
-		},
-		Consume: func(server lane.Server) (lane.Consumer, error) {
-			return cluster.Consume(server, topics.Prefix(topics.Deployment(p.ID, s.deployment))), nil
 		},
 	}
 	t.Commands = map[string]func(context.Context, gateway.Target, []string) error{"batch": runBatch}

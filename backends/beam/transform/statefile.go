@@ -17,7 +17,8 @@ import (
 	"time"
 )
 
-// stateFileFormat gives the format of the whole file: of [header], [part], [item] and [record].
+// The version in stateFileFormat must change whenever the encoding of a [header], a [part], an
+// [item] or a [record] changes.
 const (
 	stateFileKind   = "sfc-states/"
 	stateFileFormat = stateFileKind + "v1"

@@ -9,12 +9,13 @@ import (
 	"github.com/stateful-entities/sfc/backends/internal/feed"
 	"github.com/stateful-entities/sfc/backends/internal/lane"
 	"github.com/stateful-entities/sfc/internal/deploy/choice"
+	"github.com/stateful-entities/sfc/internal/deploy/topics"
 )
 
-// Consume returns the consumer of a server, whose executor must contain a [Server]. The consumer
-// reads the Kafka of the engine. prefix is that of the deployment's topics.
-func Consume(gateway lane.Server, prefix string) lane.Consumer {
-	s := gateway.Executor.(interface{ server() *Server }).server()
+var _ lane.Source = (*Server)(nil)
+
+// Consumer implements [lane.Source]. The consumer reads the Kafka of the engine.
+func (s *Server) Consumer(gateway lane.Server) (lane.Consumer, error) {
 	held := gateway.Held
 	gateway.Held = func() string {
 		if s.Config.Role == choice.Functions {
@@ -33,7 +34,6 @@ func Consume(gateway lane.Server, prefix string) lane.Consumer {
 		}
 		return held()
 	}
-	return consumer.New(consumer.Options{Server: gateway, Brokers: s.Config.Brokers, Connect: s.Config.Connect, Prefix: prefix})
+	prefix := topics.PrefixOf(s.feed.Names.Feed)
+	return consumer.New(consumer.Options{Server: gateway, Brokers: s.Config.Brokers, Connect: s.Config.Connect, Prefix: prefix}), nil
 }
-
-func (s *Server) server() *Server { return s }

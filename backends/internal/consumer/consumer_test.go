@@ -142,6 +142,7 @@ func (e *engine) run(f *frame) (string, *sfc.Error) {
 // A site is a broker with the topic t, and an engine.
 type site struct {
 	t       *testing.T
+	broker  *broker.Broker // nil for a real one
 	brokers []string
 	kafka   *kafka.Client
 	admin   sarama.ClusterAdmin
@@ -155,7 +156,14 @@ func newSite(t *testing.T, partitions int) *site {
 	b, err := broker.Start(nil)
 	require.NoError(t, err)
 	t.Cleanup(b.Close)
-	s := &site{t: t, brokers: b.Addresses(), engine: &engine{rnd: sample.Rand(t, 0), data: data{map[string]string{}, map[string][]int{}}}}
+	s := siteAt(t, b.Addresses(), partitions)
+	s.broker = b
+	return s
+}
+
+func siteAt(t *testing.T, brokers []string, partitions int) *site {
+	var err error
+	s := &site{t: t, brokers: brokers, engine: &engine{rnd: sample.Rand(t, 0), data: data{map[string]string{}, map[string][]int{}}}}
 	s.kafka, err = kafka.Connect(s.brokers, kafka.Security{})
 	require.NoError(t, err)
 	s.admin, err = sarama.NewClusterAdmin(s.brokers, nil)
@@ -281,6 +289,9 @@ func TestRandomFaults(t *testing.T) {
 			events = append(events, e)
 		}
 		s.send(events...)
+		if rnd.IntN(2) == 0 {
+			s.broker.Elect()
+		}
 		i := rnd.IntN(2)
 		done := servers[i].topics[0].status.records.Load()
 		for end := time.Now().Add(time.Second); servers[i].topics[0].status.records.Load() == done && time.Now().Before(end); {
@@ -460,44 +471,6 @@ func TestRecreatedTopicStops(t *testing.T) {
 	s.awaitSeen("a", 0, 1, 2, 3, 4)
 }
 
-// One lane in each of two partitions is ahead of its partition, which has lost its newest records.
-// Producers go on while the topic is stopped.
-func TestTruncatedPartitionsStop(t *testing.T) {
-	s := newSite(t, 2)
-	x := s.start("a")
-	s.send(event{Key: "a"}, event{Key: "d"})
-	s.awaitOffsets("a")
-	x.stop()
-	s.engine.locked(func() {
-		for _, key := range []string{"a", "d"} {
-			name := laneName("t", kafka.PartitionOf(key, 2), laneOf([]byte(key)))
-			s.engine.positions[name] = strings.Replace(s.engine.positions[name], `"next":1`, `"next":3`, 1)
-		}
-	})
-	x = s.start("a")
-	require.Contains(t, x.await(api.TopicStopped), "ends at offset 1, but was read up to 3")
-	for range 3 {
-		s.send(event{Key: "a"}, event{Key: "d"})
-	}
-	require.NoError(t, x.Resume(t.Context(), "t"))
-	s.awaitSeen("a", 0, 2, 4, 6)
-	s.awaitSeen("d", 1, 3, 5, 7)
-}
-
-func TestUnreadablePartitionDelaysNoStop(t *testing.T) {
-	s := newSite(t, 2)
-	x := s.start("a")
-	s.send(event{Key: "a"})
-	s.awaitOffsets("a")
-	x.stop()
-	s.engine.locked(func() {
-		name := laneName("t", 0, laneOf([]byte("a")))
-		s.engine.positions[name] = strings.Replace(s.engine.positions[name], `"next":1`, `"next":3`, 1)
-		s.engine.positions[laneName("t", 1, 0)] = "unreadable"
-	})
-	require.Contains(t, s.start("a").await(api.TopicStopped), "partition 0 ends at offset 1")
-}
-
 // The envelope of a request on a cluster would exceed the depth that package json reads.
 func TestDeepValueIsADeadLetter(t *testing.T) {
 	s := newSite(t, 1)
@@ -522,18 +495,21 @@ func TestHeldServerLeavesItsGroup(t *testing.T) {
 // The texts are samples of the format "lanes v1", and must not change.
 func TestStoredFormat(t *testing.T) {
 	const (
-		storedOrigin = `{"version":1,"topic":"0a","starts":[4,0],"truncations":{"1":[9,20]},"stopped":"why"}`
-		storedLane   = `{"version":1,"topic":"0a","truncations":1,"next":17,"rejected":[{"offset":17,"reason":"r"},{"offset":21,"reason":"s"}]}`
+		storedOrigin = `{"version":1,"topic":"0a","starts":[{"offset":4,"epoch":1},{"offset":0,"epoch":0}],"stopped":"why"}`
+		storedLane   = `{"version":1,"topic":"0a","epoch":2,"next":17,"rejected":[{"offset":17,"reason":"r"},{"offset":21,"reason":"s"}]}`
 	)
 	var o origin
 	require.NoError(t, decode(storedOrigin, &o))
 	require.Equal(t, storedOrigin, encode(o))
 	p, err := o.positionOf(1, storedLane)
 	require.NoError(t, err)
-	require.Equal(t, `{"version":1,"topic":"0a","truncations":2,"next":17,"rejected":[{"offset":17,"reason":"r"}]}`, encode(p))
+	require.Equal(t, storedLane, encode(p))
+	require.Equal(t, kafka.Mark{Offset: 22, Epoch: 2}, p.mark())
+	require.Equal(t, `{"version":1,"topic":"0a","epoch":2,"next":17,"rejected":[{"offset":17,"reason":"r"}]}`, encode(p.alignedTo(kafka.Mark{Offset: 20, Epoch: 3})))
+	require.Equal(t, `{"version":1,"topic":"0a","epoch":3,"next":17}`, encode(p.alignedTo(kafka.Mark{Offset: 17, Epoch: 3})))
 	p, err = o.positionOf(0, `{"version":1,"topic":"older","next":99}`)
 	require.NoError(t, err)
-	require.EqualValues(t, 4, p.Next)
+	require.Equal(t, kafka.Mark{Offset: 4, Epoch: 1}, p.mark())
 	_, err = o.positionOf(0, `{"version":2}`)
 	require.ErrorContains(t, err, "is not of version 1")
 	require.Equal(t, "t/2/3", laneName("t", 2, laneOf([]byte("123456789")))) // its CRC-32C is e3069283

@@ -3,10 +3,9 @@
 package consumer
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -21,80 +20,87 @@ func (t *topic) stop(ctx context.Context, v view, why string) error {
 	return t.replace(ctx, v, v.origin)
 }
 
-// stopAt stops the topic, because Kafka has said that a partition lacks an offset of its lanes. It
-// returns an error if that turns out to be wrong.
-func (t *topic) stopAt(ctx context.Context, v view, partition int, read span) error {
-	b, err := t.boundsOf(ctx, partition)
+// align returns the aligned marks of lanes; see [kafka.Leader.Align].
+func align(leader *kafka.Leader, workers []*worker) (map[kafka.Mark]kafka.Mark, error) {
+	aligned := map[kafka.Mark]kafka.Mark{} // most lanes have the same mark
+	for _, w := range workers {
+		m := w.at.mark()
+		if _, isKnown := aligned[m]; isKnown {
+			continue
+		}
+		to, err := leader.Align(m)
+		if err != nil {
+			return nil, err
+		}
+		aligned[m] = to
+	}
+	return aligned, nil
+}
+
+// verify returns nil if Kafka has all that the lanes have read, and all that they have not. If
+// records are gone, it stops the topic.
+func (p *partition) verify(ctx context.Context, leader *kafka.Leader, workers []*worker) error {
+	aligned, err := interruptible(ctx, func() (map[kafka.Mark]kafka.Mark, error) { return align(leader, workers) })
 	if err != nil {
 		return err
 	}
-	now, err := t.check(ctx)
-	if err != nil || now.stored != v.stored {
-		return err
-	}
-	var why string
-	switch {
-	case read.greatest > b.End:
-		why = fmt.Sprintf("partition %d ends at offset %d, but was read up to %d, so Kafka has lost records", partition, b.End, read.greatest)
-		now.origin = now.truncated(partition, b.End)
-	case read.least < b.First:
-		why = fmt.Sprintf("the offsets %d to %d of partition %d are deleted, probably by the retention, and may have had unread records", read.least, b.First-1, partition)
-	default:
-		return fmt.Errorf("partition %d has refused an offset from %d to %d", partition, read.least, read.greatest)
-	}
-	// One broker loses the ends of many partitions, and producers soon hide that. So the stop must
-	// not wait for partitions that cannot be read now. A resume looks at them again.
-	briefly, cancel := context.WithTimeout(ctx, 4*t.c.Tick)
-	defer cancel()
-	now.origin, _ = t.withTruncations(briefly, now)
-	return t.stop(ctx, now, why)
-}
-
-// truncated returns o with a further truncation of a partition.
-func (o origin) truncated(partition int, end int64) origin {
-	all := map[int][]int64{}
-	maps.Copy(all, o.Truncations)
-	all[partition] = append(slices.Clone(all[partition]), end)
-	o.Truncations, o.Starts = all, slices.Clone(o.Starts)
-	if partition < len(o.Starts) {
-		o.Starts[partition] = min(o.Starts[partition], end)
-	}
-	return o
-}
-
-// withTruncations returns the origin of v with a truncation of each partition that ends before one
-// of its stored positions. With an error, it still returns those that it has found.
-func (t *topic) withTruncations(ctx context.Context, v view) (origin, error) {
-	ends := make([]int64, v.partitions) // -1 for a partition that is whole
-	var all errgroup.Group
-	all.SetLimit(maxRequests / laneCount)
-	for number := range ends {
-		all.Go(func() error {
-			ends[number] = -1
-			p := newPartition(t, v, number, nil)
-			if _, err := p.load(ctx); err != nil {
-				return err
-			}
-			if err := p.probe(ctx); !errors.Is(err, kafka.ErrDeleted) {
-				return err
-			}
-			b, err := t.boundsOf(ctx, number)
-			if err == nil && b.End < p.reach().greatest {
-				ends[number] = b.End
-			}
-			return err
-		})
-	}
-	err := all.Wait()
-	for number, end := range ends {
-		if end >= 0 {
-			v.origin = v.truncated(number, end)
+	for _, w := range workers {
+		if m := w.at.mark(); aligned[m] != m {
+			return w.giveUp(ctx, fmt.Sprintf("Kafka has lost records of partition %d, which was read up to offset %d, and has newer ones from offset %d on", p.number, m.Offset, aligned[m].Offset))
 		}
 	}
-	return v.origin, err
+	last := slices.MinFunc(workers, func(a, b *worker) int { return cmp.Compare(a.at.Next, b.at.Next) })
+	if last.at.Next < leader.First {
+		return last.giveUp(ctx, fmt.Sprintf("the offsets %d to %d of partition %d are deleted, probably by the retention, and may have had unread records", last.at.Next, leader.First-1, p.number))
+	}
+	return nil
+}
+
+// giveUp stops the topic because of the worker's position, unless that position or the origin is
+// outdated, as it is on a server that was frozen. It always returns an error.
+func (w *worker) giveUp(ctx context.Context, why string) error {
+	now, err := w.check(ctx)
+	if err != nil {
+		return err
+	}
+	stored, err := w.Position(ctx, w.name)
+	if err == nil && stored == w.stored && now.stored == w.view.stored {
+		err = w.stop(ctx, now, why)
+	}
+	return cmp.Or(err, errOutdated)
+}
+
+// realign moves each lane that has read records which Kafka has lost, so that it goes on with the
+// first record that was written after the loss.
+func (p *partition) realign(ctx context.Context) error {
+	// The start is aligned by itself. Here it would hide the positions that an earlier attempt has
+	// moved before it.
+	p.view.Starts = nil
+	workers, err := p.load(ctx)
+	if err != nil {
+		return err
+	}
+	aligned, err := withLeader(ctx, p.topic, p.number, func(leader *kafka.Leader) (map[kafka.Mark]kafka.Mark, error) {
+		return align(leader, workers)
+	})
+	if err != nil {
+		return err
+	}
+	for _, w := range workers {
+		m := w.at.mark()
+		if aligned[m] == m {
+			continue
+		}
+		// If a server moves the lane first, the topic stops again.
+		if _, fail := p.Commit(ctx, w.name, w.stored, encode(w.at.alignedTo(aligned[m])), nil); fail != nil {
+			return fmt.Errorf("storing the position: %w", fail)
+		}
+	}
+	return nil
 }
 
 // resume lets a stopped topic go on with the oldest records that Kafka has, and that have not run.
+// It can be repeated after a failure, because the topic stays stopped until the last step.
 func (t *topic) resume(ctx context.Context) error {
 	v, err := t.look(ctx)
 	switch {
@@ -105,25 +111,38 @@ func (t *topic) resume(ctx context.Context) error {
 	case v.Stopped == "":
 		return execution.Errorf("InvalidArgument", "topic %q is not stopped: `sfc topics` shows its state", t.Name)
 	}
-	o := origin{TopicID: v.id}
-	if v.TopicID == v.id {
-		if o, err = t.withTruncations(ctx, v); err != nil {
+	o := origin{TopicID: v.id, Starts: make([]kafka.Mark, v.partitions)}
+	var all errgroup.Group
+	all.SetLimit(maxRequests / laneCount)
+	for number := range o.Starts {
+		all.Go(func() (err error) {
+			o.Starts[number], err = t.restart(ctx, v, number)
 			return err
-		}
+		})
 	}
-	bounds, err := t.bounds(ctx, v)
-	if err != nil {
+	if err := all.Wait(); err != nil {
 		return err
 	}
-	starts := make([]int64, len(bounds))
-	copy(starts, o.Starts)
-	for p, b := range bounds {
-		starts[p] = max(starts[p], b.First)
-	}
-	o.Starts, o.Stopped = starts, ""
 	if err := t.replace(ctx, v, o); err != nil {
 		return err
 	}
 	t.status.setStopped("")
 	return nil
+}
+
+// restart prepares a partition for a resume, and returns its new start.
+func (t *topic) restart(ctx context.Context, v view, number int) (kafka.Mark, error) {
+	var start kafka.Mark // of a topic that was created again
+	if v.TopicID == v.id {
+		if err := newPartition(t, v, number, nil).realign(ctx); err != nil {
+			return start, err
+		}
+		start = v.startOf(number)
+	}
+	return withLeader(ctx, t, number, func(leader *kafka.Leader) (kafka.Mark, error) {
+		if start.Offset < leader.First {
+			return leader.MarkAt(leader.First)
+		}
+		return leader.Align(start)
+	})
 }

@@ -4,15 +4,12 @@ package consumer
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"sync"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -29,9 +26,9 @@ const queueBytes = 128 << 10
 type queue struct {
 	records []kafka.Record
 	bytes   int
-	filled  int64 // all records of the lane below this offset are finished or in the queue
-	stalled bool  // the lane waits to try again
-	stored  int64 // the next offset in its stored position
+	filled  kafka.Mark // all records of the lane before this mark are finished or in the queue
+	stalled bool       // the lane waits to try again
+	stored  int64      // the next offset in its stored position
 
 	grown chan struct{} // has a token if records were added
 }
@@ -55,20 +52,33 @@ func newPartition(t *topic, v view, number int, commit func(int, int64)) *partit
 	return &partition{topic: t, view: v, number: number, commit: commit, shrunk: make(chan struct{}, 1)}
 }
 
-// run consumes the partition until ctx ends or a position is outdated.
+// run consumes the partition until ctx ends, a position is outdated, or Kafka elects a leader.
+//
+// A run checks the stored positions against one leader, and only reads from that leader. So no lane
+// that has read a record which Kafka has lost ever gets a record that was written after the loss.
 func (p *partition) run(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	workers, err := p.load(ctx)
 	if err != nil {
 		return err
 	}
-	if err := p.probe(ctx); err != nil {
-		return p.explain(ctx, err)
+	leader, err := interruptible(ctx, func() (*kafka.Leader, error) {
+		leader, err := p.kafka().Leader(p.Name, p.number)
+		context.AfterFunc(ctx, func() { _ = leader.Close() }) // it never fails, but waits for the last fetch
+		return leader, err
+	})
+	if err != nil {
+		return err
+	}
+	if err := p.verify(ctx, leader, workers); err != nil {
+		return err
 	}
 	p.commitOffset()
-	all, ctx := errgroup.WithContext(ctx)
-	all.Go(func() error { return p.fetchAll(ctx) })
+	all, working := errgroup.WithContext(ctx)
+	all.Go(func() error { return p.fetchAll(working, leader) })
 	for _, w := range workers {
-		all.Go(func() error { return w.run(ctx) })
+		all.Go(func() error { return w.run(working) })
 	}
 	return all.Wait()
 }
@@ -94,44 +104,8 @@ func (p *partition) load(ctx context.Context) ([]*worker, error) {
 	return workers, err
 }
 
-// A span has the least and the greatest offset up to which the lanes of a partition have read.
-type span struct{ least, greatest int64 }
-
-func (p *partition) reach() span {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := span{least: math.MaxInt64}
-	for _, q := range p.queues {
-		s = span{min(s.least, q.filled), max(s.greatest, q.filled)}
-	}
-	return s
-}
-
-// probe returns [kafka.ErrDeleted] if the partition lacks the offset of its farthest lane. Fetches
-// begin at the least offset, so they would not show that the partition ends before that lane.
-func (p *partition) probe(ctx context.Context) error {
-	offset := p.reach().greatest
-	_, err := interruptible(ctx, func() (kafka.Batch, error) {
-		source := p.kafka().Foreign(p.Name, p.number)
-		defer func() { _ = source.Close() }() // it never fails
-		return source.Fetch(offset, time.Millisecond)
-	})
-	return err
-}
-
-// explain returns the error that ends the run, after a fetch has failed with err. If the partition
-// lacks an offset that a lane needs, explain stops the topic.
-func (p *partition) explain(ctx context.Context, err error) error {
-	if !errors.Is(err, kafka.ErrDeleted) {
-		return err
-	}
-	return cmp.Or(p.stopAt(ctx, p.view, p.number, p.reach()), errOutdated)
-}
-
-// fetchAll fills the queues until ctx ends or the topic stops.
-func (p *partition) fetchAll(ctx context.Context) error {
-	source := p.kafka().Foreign(p.Name, p.number)
-	defer func() { go source.Close() }() //nolint:errcheck // it never fails, but waits for the last fetch
+// fetchAll fills the queues until ctx ends, or the leader has no more records for them.
+func (p *partition) fetchAll(ctx context.Context, leader *kafka.Leader) error {
 	for ctx.Err() == nil {
 		from, wanted := p.nextFetch()
 		if !wanted {
@@ -141,17 +115,14 @@ func (p *partition) fetchAll(ctx context.Context) error {
 			}
 			continue
 		}
-		b, err := interruptible(ctx, func() (kafka.Batch, error) { return source.Fetch(from, p.c.Tick/20) })
+		b, err := interruptible(ctx, func() (kafka.Batch, error) { return leader.Fetch(from, p.c.Tick/20) })
 		switch {
 		case ctx.Err() != nil:
-		case errors.Is(err, kafka.ErrDeleted):
-			return p.explain(ctx, err)
+		case errors.Is(err, kafka.ErrDeleted), errors.Is(err, kafka.ErrNewLeader):
+			return err // the next run finds out whether records are lost
 		case err != nil:
 			p.status.fail(fmt.Errorf("partition %d: %w", p.number, err))
 			sleep(ctx, p.c.Tick/10)
-			if err := p.probe(ctx); errors.Is(err, kafka.ErrDeleted) { // a new leader may have less
-				return p.explain(ctx, err)
-			}
 		case b.Next == from:
 		case hex.EncodeToString(b.TopicID[:]) != p.view.TopicID:
 			return errOutdated // the next check stops the topic
@@ -172,9 +143,11 @@ func (p *partition) nextFetch() (from int64, wanted bool) {
 	defer p.mu.Unlock()
 	for i := range p.queues {
 		q := &p.queues[i]
-		blocks := func(other queue) bool { return other.filled == q.filled && !other.isRoomy() && !other.stalled }
-		if q.isRoomy() && !slices.ContainsFunc(p.queues[:], blocks) && (!wanted || q.filled < from) {
-			from, wanted = q.filled, true
+		blocks := func(other queue) bool {
+			return other.filled.Offset == q.filled.Offset && !other.isRoomy() && !other.stalled
+		}
+		if q.isRoomy() && !slices.ContainsFunc(p.queues[:], blocks) && (!wanted || q.filled.Offset < from) {
+			from, wanted = q.filled.Offset, true
 		}
 	}
 	return from, wanted
@@ -187,18 +160,18 @@ func (p *partition) divide(from int64, b kafka.Batch) {
 	defer p.mu.Unlock()
 	var takes [laneCount]bool
 	for i, q := range p.queues {
-		takes[i] = from <= q.filled && q.filled < b.Next && q.bytes < queueBytes
+		takes[i] = from <= q.filled.Offset && q.filled.Offset < b.Next && q.bytes < queueBytes
 	}
 	for _, r := range b.Records {
 		i := laneOf(r.Key)
-		if q := &p.queues[i]; takes[i] && r.Offset >= q.filled && !r.Aborted {
+		if q := &p.queues[i]; takes[i] && r.Offset >= q.filled.Offset && !r.Aborted {
 			q.records = append(q.records, detached(r))
 			q.bytes += sizeOf(r)
 		}
 	}
 	for i := range p.queues {
 		if q := &p.queues[i]; takes[i] {
-			q.filled = b.Next
+			q.filled = kafka.Mark{Offset: b.Next, Epoch: b.Epoch}
 			notify(q.grown)
 		}
 	}
@@ -222,15 +195,24 @@ func sizeOf(r kafka.Record) int {
 	return size
 }
 
-// peek returns the first records of a queue, at most limit, and the offset below which the lane has
+// peek returns the first records of a queue, at most limit, and the mark before which the lane has
 // no others.
-func (p *partition) peek(q *queue, limit int) (records []kafka.Record, end int64) {
+func (p *partition) peek(q *queue, limit int) (records []kafka.Record, end kafka.Mark) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(q.records) > limit {
-		return slices.Clone(q.records[:limit]), q.records[limit].Offset
+		return slices.Clone(q.records[:limit]), markBefore(q.records[limit])
 	}
 	return slices.Clone(q.records), q.filled
+}
+
+func markBefore(r kafka.Record) kafka.Mark { return kafka.Mark{Offset: r.Offset, Epoch: r.Epoch} }
+
+// covers reports whether a queue has been filled past m, with records of the same epoch.
+func (p *partition) covers(q *queue, m kafka.Mark) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return m.Epoch == q.filled.Epoch && m.Offset <= q.filled.Offset
 }
 
 // finish removes the records below an offset from a queue.
@@ -242,7 +224,6 @@ func (p *partition) finish(q *queue, below int64) {
 		q.records[0] = kafka.Record{}
 		q.records = q.records[1:]
 	}
-	q.filled = max(q.filled, below)
 	notify(p.shrunk)
 }
 

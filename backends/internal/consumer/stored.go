@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"slices"
 
+	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 	"github.com/stateful-entities/sfc/internal/http/webhook"
 )
 
@@ -33,21 +34,18 @@ type origin struct {
 	TopicID string `json:"topic"` // empty while the consumer waits for the topic to be created
 	// Starts has the offset of each partition below which records are left out. Partitions that
 	// were added later begin at 0.
-	Starts []int64 `json:"starts"`
-	// Truncations has, by partition, the ends to which Kafka has cut it back. Kafka uses the
-	// offsets above such an end again, so a position that is older than the truncation counts as
-	// that end.
-	Truncations map[int][]int64 `json:"truncations,omitempty"`
-	Stopped     string          `json:"stopped,omitempty"` // why no server may go on
+	Starts  []kafka.Mark `json:"starts"`
+	Stopped string       `json:"stopped,omitempty"` // why no server may go on
 }
 
 // A position is the progress of a lane; see the package comment.
 type position struct {
-	Version     int    `json:"version"`
-	TopicID     string `json:"topic"`
-	Truncations int    `json:"truncations,omitempty"` // how many of the partition it has seen
-	Next        int64  `json:"next"`
-	// Rejected has the first records from Next on, if they are bad. They never run.
+	Version int    `json:"version"`
+	TopicID string `json:"topic"`
+	Epoch   int32  `json:"epoch"` // says which records the offsets mean; see [kafka.Mark]
+	Next    int64  `json:"next"`
+	// Rejected has the first records from Next on, if they are bad. They never run. All of them
+	// have the epoch of the position.
 	Rejected []rejection `json:"rejected,omitempty"`
 }
 
@@ -91,21 +89,47 @@ func (o *origin) positionOf(partition int, stored string) (position, error) {
 	if p.TopicID != o.TopicID { // the lane is new, or the topic is
 		p = position{}
 	}
-	ends := o.Truncations[partition]
-	for _, end := range ends[min(p.Truncations, len(ends)):] {
-		p.Next = min(p.Next, end)
-		p.Rejected = slices.DeleteFunc(p.Rejected, func(r rejection) bool { return r.Offset >= end })
+	if start := o.startOf(partition); p.Next < start.Offset {
+		p = p.at(kafka.Mark{Offset: start.Offset, Epoch: max(p.Epoch, start.Epoch)})
 	}
-	if partition < len(o.Starts) {
-		p.Next = max(p.Next, o.Starts[partition])
-	}
-	p.Version, p.TopicID, p.Truncations = formatVersion, o.TopicID, len(ends)
-	return p.at(p.Next), nil
+	p.Version, p.TopicID = formatVersion, o.TopicID
+	return p, nil
 }
 
-// at returns p with the next offset that is given, and without the rejections below it.
-func (p position) at(next int64) position {
-	p.Next = next
-	p.Rejected = slices.DeleteFunc(slices.Clone(p.Rejected), func(r rejection) bool { return r.Offset < next })
+// startOf returns the mark below which the records of a partition are left out.
+func (o *origin) startOf(partition int) kafka.Mark {
+	if partition < len(o.Starts) {
+		return o.Starts[partition]
+	}
+	return kafka.Mark{}
+}
+
+// mark returns how far a lane has read. The rejected records count as read.
+func (p position) mark() kafka.Mark {
+	m := kafka.Mark{Offset: p.Next, Epoch: p.Epoch}
+	for _, r := range p.Rejected {
+		m.Offset = max(m.Offset, r.Offset+1)
+	}
+	return m
+}
+
+// alignedTo returns p after Kafka has lost records that the lane has read. m is the mark before the
+// first record that was written after the loss.
+//
+// The epoch of m is later than that of p. So the result differs from all earlier positions, and a
+// delayed commit that expects one of them does nothing.
+func (p position) alignedTo(m kafka.Mark) position {
+	keepsRejected := p.Next < m.Offset && m.Offset < p.mark().Offset
+	if !keepsRejected {
+		p.Next, p.Epoch, p.Rejected = m.Offset, m.Epoch, nil
+	}
+	p.Rejected = slices.DeleteFunc(slices.Clone(p.Rejected), func(r rejection) bool { return r.Offset >= m.Offset })
+	return p
+}
+
+// at returns p at the given mark, without the rejections before it.
+func (p position) at(m kafka.Mark) position {
+	p.Next, p.Epoch = m.Offset, m.Epoch
+	p.Rejected = slices.DeleteFunc(slices.Clone(p.Rejected), func(r rejection) bool { return r.Offset < m.Offset })
 	return p
 }

@@ -119,17 +119,16 @@ func (t *topic) check(ctx context.Context) (view, error) {
 	}
 }
 
-func (t *topic) boundsOf(ctx context.Context, partition int) (kafka.Bounds, error) {
-	return interruptible(ctx, func() (kafka.Bounds, error) { return t.kafka().Bounds(t.Name, partition) })
-}
-
-// bounds returns the offsets of all partitions.
-func (t *topic) bounds(ctx context.Context, v view) (list []kafka.Bounds, err error) {
-	list = make([]kafka.Bounds, v.partitions)
-	for p := 0; p < len(list) && err == nil; p++ {
-		list[p], err = t.boundsOf(ctx, p)
-	}
-	return list, err
+// withLeader calls f with the leader of a partition, and does not wait for f when ctx has ended.
+func withLeader[T any](ctx context.Context, t *topic, partition int, f func(*kafka.Leader) (T, error)) (T, error) {
+	return interruptible(ctx, func() (value T, err error) {
+		leader, err := t.kafka().Leader(t.Name, partition)
+		if err != nil {
+			return value, err
+		}
+		defer func() { _ = leader.Close() }() // it never fails
+		return f(leader)
+	})
 }
 
 // await returns the error for a topic that does not exist. It also stores an origin without an id,
@@ -144,15 +143,20 @@ func (t *topic) await(ctx context.Context, v view) error {
 
 // begin stores the first origin of the topic.
 func (t *topic) begin(ctx context.Context, v view) error {
-	bounds, err := t.bounds(ctx, v)
-	if err != nil {
-		return err
-	}
 	o := origin{TopicID: v.id}
-	for _, b := range bounds {
-		start := b.First
-		if t.Latest && v.stored == "" {
-			start = b.Stable
+	for number := range v.partitions {
+		start, err := withLeader(ctx, t, number, func(leader *kafka.Leader) (kafka.Mark, error) {
+			if !t.Latest || v.stored != "" {
+				return leader.MarkAt(leader.First)
+			}
+			stable, err := leader.Stable()
+			if err != nil {
+				return kafka.Mark{}, err
+			}
+			return leader.MarkAt(stable)
+		})
+		if err != nil {
+			return err
 		}
 		o.Starts = append(o.Starts, start)
 	}
@@ -190,7 +194,8 @@ func (t *topic) work(ctx context.Context, v view, a kafka.Assignment) {
 		running.Go(func() {
 			for ; ctx.Err() == nil; sleep(ctx, t.c.Tick/5) {
 				err := newPartition(t, v, number, a.Commit).run(ctx)
-				if err != nil && ctx.Err() == nil && !errors.Is(err, errOutdated) {
+				isRoutine := errors.Is(err, errOutdated) || errors.Is(err, kafka.ErrNewLeader)
+				if err != nil && ctx.Err() == nil && !isRoutine {
 					t.status.fail(fmt.Errorf("partition %d: %w", number, err))
 				}
 			}

@@ -45,7 +45,7 @@ func (w *worker) load(ctx context.Context) (err error) {
 		return err
 	}
 	w.at, err = w.view.positionOf(w.number, w.stored)
-	*w.queue = queue{filled: w.at.Next, stored: w.at.Next, grown: make(chan struct{}, 1)}
+	*w.queue = queue{filled: kafka.Mark{Offset: w.at.Next, Epoch: w.at.Epoch}, stored: w.at.Next, grown: make(chan struct{}, 1)}
 	return err
 }
 
@@ -123,7 +123,7 @@ func (w *worker) step(ctx context.Context, limit int, isDue bool) (busy bool, er
 		return true, nil
 	}
 	hasPassedRejected := len(w.at.Rejected) > len(w.at.at(end).Rejected)
-	if len(records) == 0 && !hasPassedRejected && (!isDue || end == w.at.Next) {
+	if len(records) == 0 && !hasPassedRejected && (!isDue || end.Offset == w.at.Next) {
 		return false, nil
 	}
 	if err := w.c.enter(ctx); err != nil {
@@ -139,11 +139,13 @@ func (w *worker) step(ctx context.Context, limit int, isDue bool) (busy bool, er
 	if fail != nil {
 		return true, w.learn(fail, records[:len(batch)])
 	}
-	if stored == wanted {
-		w.status.records.Add(int64(len(batch)))
-		w.limit = min(w.limit+1, maxBatch)
+	if stored != wanted {
+		return true, w.adopt(stored)
 	}
-	return true, w.adopt(stored)
+	w.status.records.Add(int64(len(batch)))
+	w.limit = min(w.limit+1, maxBatch)
+	w.advance(stored, to)
+	return true, nil
 }
 
 // rejectedAmong returns the dead letters for the first records, as far as these are rejected.
@@ -160,7 +162,7 @@ func (w *worker) rejectedAmong(records []kafka.Record) (letters []deadLetter) {
 
 // plan returns the first of the given records that can run together, and the position after them.
 // That position rejects the bad records that follow. end is as for [partition.peek].
-func (w *worker) plan(records []kafka.Record, end int64) (batch []lane.Record, to position, _ *sfc.Error) {
+func (w *worker) plan(records []kafka.Record, end kafka.Mark) (batch []lane.Record, to position, _ *sfc.Error) {
 	var rejected []rejection
 	room := min(w.Room(), maxBatchBytes)
 	for _, r := range records {
@@ -169,7 +171,8 @@ func (w *worker) plan(records []kafka.Record, end int64) (batch []lane.Record, t
 			return nil, to, fail
 		}
 		if bad != nil {
-			if len(encode(append(rejected, *bad))) > maxRejected {
+			isOtherEpoch := r.Epoch != records[len(batch)].Epoch
+			if isOtherEpoch || len(encode(append(rejected, *bad))) > maxRejected {
 				break
 			}
 			rejected = append(rejected, *bad)
@@ -183,7 +186,7 @@ func (w *worker) plan(records []kafka.Record, end int64) (batch []lane.Record, t
 		batch = append(batch, decoded)
 	}
 	if len(batch) < len(records) {
-		end = records[len(batch)].Offset
+		end = markBefore(records[len(batch)])
 	}
 	to = w.at.at(end)
 	if len(rejected) > 0 {
@@ -243,14 +246,19 @@ func (w *worker) adopt(stored string) error {
 	if err := decode(stored, &raw); err != nil {
 		return err
 	}
-	isComparable := raw.TopicID == w.at.TopicID && raw.Truncations == w.at.Truncations
-	if !isComparable || raw.Next < w.at.Next { // the engine may have gone back to a savepoint
+	meansSameRecords := raw.TopicID == w.at.TopicID && w.covers(w.queue, raw.mark())
+	if !meansSameRecords || raw.Next < w.at.Next { // the engine may have gone back to a savepoint
 		return errOutdated
 	}
-	w.stored, w.at = stored, raw
-	w.finish(w.queue, raw.Next)
-	w.setStored(w.queue, raw.Next)
+	w.advance(stored, raw)
 	return nil
+}
+
+// advance notes the lane's new position, and drops the records before it.
+func (w *worker) advance(stored string, to position) {
+	w.stored, w.at = stored, to
+	w.finish(w.queue, to.Next)
+	w.setStored(w.queue, to.Next)
 }
 
 // rejectionOf returns the rejection of a record that has failed.

@@ -35,6 +35,12 @@ type Server struct {
 	Metrics prometheus.Registerer
 }
 
+// A Source is an executor whose server can reach Kafka.
+type Source interface {
+	// Consumer returns the consumer of the server, or nil if no flag names the brokers.
+	Consumer(Server) (Consumer, error)
+}
+
 // A Consumer passes the records in Kafka to the topics of a [Server].
 type Consumer interface {
 	// Run consumes until ctx ends. When it returns, it uses the executor no more.

@@ -20,9 +20,7 @@ import (
 
 // Target is like the function Target of package engine. Generated programs call it.
 func Target(p *runner.Program, text []byte, limits runner.Limits) gateway.Target {
-	settings := replica.NewSettings(p, text)
-	t := server.Target(p, text, limits, settings)
-	t.Consume = settings.Consume
+	t := server.Target(p, text, limits, replica.NewSettings(p, text))
 	t.Commands = map[string]func(context.Context, gateway.Target, []string) error{"detach": detach}
 	return t
 }

@@ -12,11 +12,9 @@ import (
 
 	"github.com/stateful-entities/sfc/backends/gateway"
 	"github.com/stateful-entities/sfc/backends/internal/cluster"
-	"github.com/stateful-entities/sfc/backends/internal/lane"
 	"github.com/stateful-entities/sfc/internal/deploy/choice"
 	"github.com/stateful-entities/sfc/internal/deploy/engines"
 	"github.com/stateful-entities/sfc/internal/deploy/option"
-	"github.com/stateful-entities/sfc/internal/deploy/topics"
 	"github.com/stateful-entities/sfc/runner"
 )
 
@@ -76,9 +74,6 @@ func Around(p *runner.Program, text []byte, limits runner.Limits, wrap func(func
 				return nil, err
 			}
 			return open(p, text, s, o)
-		},
-		Consume: func(server lane.Server) (lane.Consumer, error) {
-			return cluster.Consume(server, topics.Prefix(p.ID)), nil
 		},
 	}
 }

@@ -25,8 +25,9 @@ func (c *Client) Foreign(topic string, number int) *Partition {
 	return &Partition{client: c, topic: topic, number: int32(number), exists: true, foreign: true}
 }
 
-// describeRecord adds the time and the headers of r, which is in the given batch, to a record.
+// describeRecord adds the epoch, time and headers of r, which is in the given batch, to a record.
 func describeRecord(to *Record, batch *sarama.RecordBatch, r *sarama.Record) {
+	to.Epoch = epochOf(batch)
 	switch {
 	case batch.LogAppendTime:
 		to.Time = batch.MaxTimestamp
@@ -36,6 +37,18 @@ func describeRecord(to *Record, batch *sarama.RecordBatch, r *sarama.Record) {
 	for _, h := range r.Headers {
 		to.Headers = append(to.Headers, Header{string(h.Key), h.Value})
 	}
+}
+
+// lastEpoch returns the epoch of the last complete batch in a response. A response without one is
+// at the end of the partition, where the next batch will have at least the epoch of the leader.
+func (p *Partition) lastEpoch(block *sarama.FetchResponseBlock) int32 {
+	epoch := max(p.epoch, 0)
+	for _, set := range block.RecordsSet {
+		if batch := set.RecordBatch; batch != nil && !batch.PartialTrailingRecord {
+			epoch = epochOf(batch)
+		}
+	}
+	return epoch
 }
 
 // identify sets the topic id of a batch that was read from block at the offset from. A fetch only
@@ -61,26 +74,10 @@ func (p *Partition) identify(b *Batch, block *sarama.FetchResponseBlock, from in
 	return nil
 }
 
-// Bounds are the offsets of a partition.
-type Bounds struct {
-	First  int64 // of the oldest record that is not deleted
-	Stable int64 // of the first record of the oldest open transaction, or else End
-	End    int64 // after the newest record
-}
-
-// Bounds returns the present offsets of a partition.
-func (c *Client) Bounds(topic string, number int) (b Bounds, err error) {
-	if b.First, err = c.client.GetOffset(topic, int32(number), Start); err != nil {
-		return b, fmt.Errorf("topic %q, partition %d: %w", topic, number, err)
-	}
-	if b.End, err = c.End(topic, number); err != nil {
-		return b, err
-	}
-	p := c.Foreign(topic, number)
-	defer func() { _ = p.Close() }() // it never fails
-	batch, err := p.Fetch(b.End, time.Millisecond)
-	b.Stable = max(b.First, min(b.End, batch.stable))
-	return b, err
+// Stable returns the offset of the first record of the oldest open transaction, or else the end.
+func (l *Leader) Stable() (int64, error) {
+	batch, err := l.Fetch(l.end, time.Millisecond)
+	return max(l.First, min(l.end, batch.stable)), err
 }
 
 // Describe returns the id of a topic and the number of its partitions, and updates the client's

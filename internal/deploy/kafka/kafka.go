@@ -31,6 +31,7 @@ type Record struct {
 	Key       []byte
 	Value     []byte
 	Headers   []Header // only read by [Client.Foreign]
+	Epoch     int32    // the leader epoch in which it was written; only read by [Client.Foreign]
 	Aborted   bool     // whether its transaction was aborted; only [Partition.Fetch] returns such records
 }
 

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net"
 	"reflect"
 	"slices"
 	"sync"
@@ -26,6 +27,7 @@ type Batch struct {
 	// These fields are only set for a partition of [Client.Foreign].
 
 	TopicID [16]byte // zero if Next is the offset that was fetched
+	Epoch   int32    // of the [Mark] at Next, unless Next is the offset that was fetched
 	stable  int64    // the last stable offset
 }
 
@@ -39,7 +41,11 @@ type Partition struct {
 
 	mu     sync.Mutex
 	leader *sarama.Broker // a connection of its own, because a fetch that waits blocks other requests; nil after an error
+	epoch  int32          // of that leader when the connection was made; -1 if it is not known
 	exists bool
+
+	isPinned bool // the epoch must not change; see [Leader]
+	isClosed bool // for good, so that a call which its caller has abandoned opens no connection
 }
 
 // Partition returns a partition of a topic, which need not exist yet. It is closed with the client.
@@ -55,6 +61,7 @@ func (c *Client) Partition(topic string, number int) *Partition {
 func (p *Partition) Close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.isClosed = p.isPinned
 	p.disconnect()
 	return nil
 }
@@ -113,15 +120,21 @@ func (p *Partition) connect() error {
 	if p.leader != nil {
 		return nil
 	}
+	if p.isClosed {
+		return net.ErrClosed
+	}
 	c := p.client.client
 	if err := c.RefreshMetadata(p.topic); err != nil {
 		return err
 	}
-	shared, err := c.Leader(p.topic, p.number)
+	shared, epoch, err := c.LeaderAndEpoch(p.topic, p.number)
 	if err != nil {
 		return err
 	}
-	p.leader = sarama.NewBroker(shared.Addr())
+	if p.isPinned && epoch != p.epoch {
+		return ErrNewLeader
+	}
+	p.leader, p.epoch = sarama.NewBroker(shared.Addr()), epoch
 	conf := *c.Config() // requests wait for this partition, so a dead broker must be noticed soon
 	conf.Net.ReadTimeout = 10 * time.Second
 	return p.leader.Open(&conf)
@@ -136,39 +149,60 @@ func (p *Partition) fetch(from int64, wait time.Duration) (b Batch, err error) {
 			return b, err
 		}
 	}
-	asked := from
+	request := sarama.FetchRequest{MaxWaitTime: int32(wait.Milliseconds()), MinBytes: 1, MaxBytes: 4 << 20, Isolation: sarama.ReadCommitted}
+	if p.foreign {
+		request.MaxBytes = foreignFetch
+	}
+	block, start, err := p.request(request, from)
+	switch {
+	case errors.Is(err, sarama.ErrOffsetOutOfRange):
+		return b, ErrDeleted
+	case err != nil:
+		return b, err
+	}
+	if p.foreign && len(block.RecordsSet) == 0 && start < block.HighWaterMarkOffset {
+		start = from // an open transaction follows the empty batches, so the epoch at start is unknown
+	}
+	b = p.batchOf(block, start)
+	if p.foreign {
+		b.stable, b.Epoch = block.LastStableOffset, p.lastEpoch(block)
+		err = p.identify(&b, block, from)
+	}
+	return b, err
+}
+
+// request fetches from an offset, with the limits of the given request. A broker returns the first
+// batch of records even if it is longer than the limits. request skips empty batches, and also
+// returns the offset after them.
+func (p *Partition) request(limits sarama.FetchRequest, from int64) (*sarama.FetchResponseBlock, int64, error) {
+	epoch := int32(-1)
+	if p.isPinned {
+		epoch = p.epoch // the broker refuses if its own differs
+	}
 	// Callers take a batch without records for the end of the partition, so a response that says nothing about the end is not returned.
 	for patience := time.Now().Add(time.Minute); ; {
-		// A broker returns the first batch of records even if it is longer than the limits.
-		request := &sarama.FetchRequest{Version: 11, MaxWaitTime: int32(wait.Milliseconds()), MinBytes: 1, MaxBytes: 4 << 20, Isolation: sarama.ReadCommitted, SessionEpoch: -1}
-		if p.foreign {
-			request.MaxBytes = foreignFetch
-		}
-		request.AddBlock(p.topic, p.number, from, request.MaxBytes, -1)
-		response, err := p.leader.Fetch(request)
+		request := limits
+		request.Version, request.SessionEpoch = 11, -1
+		request.AddBlock(p.topic, p.number, from, request.MaxBytes, epoch)
+		response, err := p.leader.Fetch(&request)
 		if err != nil {
-			return b, err
+			return nil, from, err
 		}
 		switch block := response.GetBlock(p.topic, p.number); {
 		case block == nil && response.ThrottleTime > 0: // the client library delays the next request on this connection
 			if time.Now().After(patience) {
-				return b, errors.New("the broker has throttled each fetch for a minute: raise the quota of the client sfc")
+				return nil, from, errors.New("the broker has throttled each fetch for a minute: raise the quota of the client sfc")
 			}
 		case block == nil:
-			return b, sarama.ErrIncompleteResponse
-		case block.Err == sarama.ErrOffsetOutOfRange:
-			return b, ErrDeleted
+			return nil, from, sarama.ErrIncompleteResponse
+		case block.Err == sarama.ErrFencedLeaderEpoch:
+			return nil, from, ErrNewLeader
 		case block.Err != sarama.ErrNoError:
-			return b, block.Err
+			return nil, from, block.Err
 		case afterEmpty(block) > from:
 			from = afterEmpty(block)
-		case p.foreign:
-			b = p.batchOf(block, from)
-			b.stable = block.LastStableOffset
-			err = p.identify(&b, block, asked)
-			return b, err
 		default:
-			return p.batchOf(block, from), nil
+			return block, from, nil
 		}
 	}
 }

@@ -22,6 +22,12 @@ func Prefix(programID string) string {
 	return Escape(base) + "-" + hex.EncodeToString(sum[:4])
 }
 
+// PrefixOf returns the [Prefix] of one of sfc's own topics, such as shop-1a2b3c4d for
+// shop-1a2b3c4d.-beam-feed. The last ".-" ends the prefix, which can itself contain ".-".
+func PrefixOf(topic string) string {
+	return topic[:max(strings.LastIndex(topic, ".-"), 0)]
+}
+
 // Deployment returns the id that names the topics and the job of one deployment of a program. The default deployment has the empty name.
 func Deployment(programID, name string) string {
 	if name == "" {

@@ -37,7 +37,7 @@ func (l *eventLoad) produceWithJava(brokers string) {
 	l.produce = func(records []kafka.Record) {
 		for _, end := range []string{"abort", "commit"} {
 			for _, r := range records {
-				_, err := fmt.Fprintf(input, "%s\t%s\t%s\n", r.Topic, r.Key, r.Value)
+				_, err := fmt.Fprintf(input, "%s\t%s\t%s\t%s\n", r.Topic, r.Headers[0].Value, r.Key, r.Value)
 				require.NoError(l.t, err)
 			}
 			_, err := fmt.Fprintln(input, end)
@@ -67,6 +67,7 @@ func (l *eventLoad) busyAmong(count int, servers ...*node) *node {
 // survive sends 20 000 events, while servers are killed and frozen, and partitions are added.
 func (l *eventLoad) survive(servers ...*node) {
 	const round = 2500
+	last := l.count + 20_000
 	others := func(n *node) []*node {
 		return slices.DeleteFunc(slices.Clone(servers), func(x *node) bool { return x == n })
 	}
@@ -95,7 +96,7 @@ func (l *eventLoad) survive(servers ...*node) {
 	require.NoError(l.t, l.admin.CreatePartitions("events", 6, nil, false))
 	time.Sleep(2 * time.Second) // for the producer to notice
 	l.keys = "b"                // the earlier keys would change their partitions, and lose their order
-	l.send(20_000 - l.count)
+	l.send(last - l.count)
 	l.judge(servers[0])
 	require.NotZero(l.t, len(l.bad))
 	servers[0].topic("events", func(x api.Topic) bool { return hasNoLag(x) && x.State == api.TopicConsuming })
@@ -159,7 +160,21 @@ func TestTopicFaultsOnNative(t *testing.T) {
 	})
 }
 
-// TestTopicFaultsOnFlink has three gateways, two workers and three brokers.
+// earlierBackup consumes events on native, and returns a backup that lacks the later ones.
+func (l *eventLoad) earlierBackup(native, brokers string) string {
+	n := startNode(l.t, native, "--data", l.t.TempDir(), "--kafka="+brokers)
+	l.send(300)
+	l.judge(n)
+	earlier := n.backup()
+	n.ok(n.client.SetFinal(l.t.Context(), false))
+	l.send(300)
+	l.judge(n)
+	require.NoError(l.t, n.Stop())
+	return earlier
+}
+
+// TestTopicFaultsOnFlink has three gateways, two workers and three brokers. They begin with a
+// backup that has seen fewer records than Kafka's committed offsets say.
 func TestTopicFaultsOnFlink(t *testing.T) {
 	sample.With(t, sample.Engines)
 	b := newBuilder(t)
@@ -171,9 +186,13 @@ func TestTopicFaultsOnFlink(t *testing.T) {
 			if target == "statefun" {
 				start(exe, "--role=functions", "--functions="+functions)
 			}
-			manager := start(exe, d.managerArgs("http://"+functions)...)
+			earlier := l.earlierBackup(b.streams("native"), d.cluster.Kafka)
+			manager := start(exe, append(d.managerArgs("http://"+functions), "--restore", earlier)...)
 			gateways := []*node{start(exe, "--role=gateway", "--data", t.TempDir()), start(exe, "--role=gateway", "--data", t.TempDir())}
 			require.NoError(t, d.await(manager.URL(), "/readyz?engine", "ready\n"))
+			gateways[0].topic("events", isIn(api.TopicHeld))
+			manager.ok(manager.client.ResumeProcesses(t.Context()))
+			l.judge(manager)
 			l.survive(gateways...)
 
 			l.busyAmong(1000, append(gateways, manager)...)

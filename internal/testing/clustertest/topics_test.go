@@ -53,7 +53,7 @@ type eventLoad struct {
 	count  int
 	seen   map[string][]int
 	shared int
-	bad    map[string]string // the beginnings of the reasons, by the key and the value
+	bad    map[string]string // the beginnings of the reasons, by the identities of the records
 }
 
 // newEventLoad creates the topics of testdata/streams.
@@ -74,6 +74,7 @@ func newEventLoad(t testing.TB, brokers string) *eventLoad {
 func (l *eventLoad) event(key, do, reason string) kafka.Record {
 	l.count++
 	r := kafka.Record{Topic: "events", Key: []byte(key), Value: fmt.Appendf(nil, `{"n":%d,"do":%q,"other":null}`, l.count, do)}
+	r.Headers = []kafka.Header{{Name: "n", Value: []byte(strconv.Itoa(l.count))}}
 	switch do {
 	case "cut":
 		r.Value = r.Value[:len(r.Value)-1]
@@ -85,9 +86,15 @@ func (l *eventLoad) event(key, do, reason string) kafka.Record {
 	if reason == "" {
 		l.seen[key] = append(l.seen[key], l.count)
 	} else {
-		l.bad[key+" "+string(r.Value)] = reason
+		l.bad[identity(r)] = reason
 	}
 	return r
+}
+
+// identity returns a text that only an event and its dead letter have in common. The header tells
+// two tombstones of one key apart.
+func identity(r kafka.Record) string {
+	return fmt.Sprintf("%s %s %s", r.Headers[0].Value, r.Key, r.Value)
 }
 
 // send writes events for 200 keys. One in a hundred is bad.
@@ -177,7 +184,7 @@ func (l *eventLoad) judge(n *node) {
 	}
 }
 
-// deadLetters returns the reasons in a dead-letter topic, by the key and the value.
+// deadLetters returns the reasons in a dead-letter topic, by the identities of the records.
 func (l *eventLoad) deadLetters(t require.TestingT, topic string) map[string]string {
 	p := l.kafka.Foreign(topic, 0)
 	defer func() { _ = p.Close() }()
@@ -189,7 +196,7 @@ func (l *eventLoad) deadLetters(t require.TestingT, topic string) map[string]str
 		for _, r := range b.Records {
 			last := r.Headers[len(r.Headers)-1]
 			require.Equal(t, "sfc-error", last.Name)
-			letters[string(r.Key)+" "+string(r.Value)] = string(last.Value)
+			letters[identity(r)] = string(last.Value)
 		}
 	}
 	return letters

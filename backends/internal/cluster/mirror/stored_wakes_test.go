@@ -77,7 +77,12 @@ func TestWakesArriveWithTheirListeners(t *testing.T) {
 			parts = append(parts, s.decide(txn.Part{Key: "root"}, listener)...)
 			parts = append(parts, s.decide(txn.Part{Key: "root"}, s.startPart(0, wakeProcess(t, token, time.Now())))...)
 		}
-		s.append(parts...) // The leader reads them in one batch.
+		// The listeners' shard must store the parts in one update. So shard 0 must not offer a wake
+		// before all parts are in the feed: the barrier of an offer could come between a listener
+		// and its wake.
+		s.hold(0)
+		s.append(parts...)
+		s.replicas[0].release()
 		pass(2 * time.Second)
 		s.replicas[1].release()
 		pass(5 * time.Second)

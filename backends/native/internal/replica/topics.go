@@ -9,8 +9,10 @@ import (
 	"github.com/stateful-entities/sfc/internal/deploy/topics"
 )
 
-// Consume returns the consumer of a server, or nil if no flag names the brokers.
-func (s *Settings) Consume(server lane.Server) (lane.Consumer, error) {
+var _ lane.Source = (*node)(nil)
+
+// Consumer implements [lane.Source].
+func (s *Settings) Consumer(server lane.Server) (lane.Consumer, error) {
 	if s.brokers == "" {
 		return nil, nil
 	}

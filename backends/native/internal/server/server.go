@@ -19,6 +19,7 @@ import (
 
 // Replication is the part of a server that links Kafka.
 type Replication interface {
+	lane.Source
 	// Flags defines the flags of option.Replication, except replicate.
 	Flags(*flag.FlagSet)
 	Open(g gateway.Options, o storage.Options, restore string) (gateway.Executor, error)
@@ -103,7 +104,21 @@ func Target(p *runner.Program, text []byte, limits runner.Limits, replication Re
 					return nil, fmt.Errorf("--restore %q: %w", restore, err)
 				}
 			}
-			return storage.Open(g.Data, p, text, o)
+			engine, err := storage.Open(g.Data, p, text, o)
+			if err != nil || replication == nil || !lane.Consumes(p) {
+				return engine, err
+			}
+			return consuming{engine, replication}, nil
 		},
 	}
 }
+
+// consuming is the executor of a server that consumes topics without replication.
+type consuming struct {
+	*storage.Engine
+	lane.Source
+}
+
+// CanEnqueue lets streams queue their requests directly. The engine refuses that for a wrapper,
+// which might want to see each call, but this one does not.
+func (c consuming) CanEnqueue(gateway.Executor) bool { return c.Engine.CanEnqueue(c.Engine) }

@@ -1,6 +1,6 @@
 // This program writes the lines of its input to Kafka, with Kafka's own producer. Its argument has
-// the brokers. A line is "commit", "abort", or a topic, a key and a value with tabs between them.
-// It answers each commit and each abort with a line.
+// the brokers. A line is "commit", "abort", or four parts with tabs between them: a topic, the
+// header "n", a key and a value. The program answers each commit and each abort with a line.
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -20,7 +20,9 @@ public class Produce {
       for (String line = input.readLine(); line != null; line = input.readLine()) {
         String[] parts = line.split("\t");
         if (parts.length > 1) {
-          producer.send(new ProducerRecord<>(parts[0], parts[1], parts.length > 2 ? parts[2] : null));
+          var record = new ProducerRecord<>(parts[0], parts[2], parts.length > 3 ? parts[3] : null);
+          record.headers().add("n", parts[1].getBytes());
+          producer.send(record);
           continue;
         }
         producer.flush();
