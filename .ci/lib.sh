@@ -123,7 +123,7 @@ need() {
 need_python() {
   local bin
   python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv
-  bin=$(scripts/python-tools) || die "the stage $current needs Python 3.11 or later with venv: install it, or pass --skip $current"
+  bin=$(scripts/python-tools) || die "the stage $current needs Python 3.15 or later with venv: install it, or pass --skip $current"
   [ "$(command -v python3)" = "$bin/python3" ] || PATH=$bin:$PATH
 }
 

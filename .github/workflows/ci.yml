@@ -39,10 +39,13 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: "17"
+          java-version: "25"
       - uses: actions/setup-node@v5
         with:
-          node-version: "20"
+          node-version: "26"
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - uses: actions/cache@v5
         with:
           path: ~/.cache/sfc

@@ -1,5 +1,3 @@
-# Later versions of Python than 3.11 have shorter forms for generic types.
-# ruff: noqa: RUF100, UP040, UP043, UP046
 """The part of a client that is the same for all programs: values, errors and requests.
 
 The rules for requests are generators, called plans, that do no I/O. They yield steps,
@@ -27,16 +25,11 @@ import urllib.parse
 from collections.abc import AsyncGenerator, Callable, Generator, Mapping, Sequence
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
-from typing import Any, ClassVar, Generic, Self, TypeAlias, TypedDict, TypeVar
+from typing import Any, ClassVar, Self, TypedDict
 
 import httpx
 
-T = TypeVar("T")
-K = TypeVar("K", bound=str | int)
-R = TypeVar("R")
-S = TypeVar("S")
-
-Timeout: TypeAlias = float | timedelta | None  # a number counts seconds
+type Timeout = float | timedelta | None  # a number counts seconds
 
 # Values
 
@@ -104,7 +97,7 @@ class Time:
 #   a class in STRUCTS
 #   a class of references
 #   ("key", class of references), for a reference that arrives as its key
-Shape: TypeAlias = Any
+type Shape = Any
 
 # The fields of structs: attribute, name in JSON, shape, and when the field is sent.
 # That is "always", "set" (unless it is None) or "never".
@@ -326,7 +319,7 @@ class ProgramError(Error):
     def __reduce__(self) -> tuple[Any, ...]:
         return error_of, self.args, vars(self)  # pickle cannot find a class with several bases
 
-    def find(self, cls: type[T]) -> T | None:
+    def find[T](self, cls: type[T]) -> T | None:
         """Returns the value of an error type of the program that the error is or wraps."""
         for name, value in (self.args[0].get("fields") or {}).items():
             if ERROR_TYPES.get(name) is cls:
@@ -412,7 +405,7 @@ class Query(TypedDict, total=False):
 
 
 @dataclasses.dataclass
-class Match(Generic[R, S]):
+class Match[R, S]:
     """An entity that a query has found. If its state is unreadable, error says why."""
 
     ref: R
@@ -430,7 +423,7 @@ class Group:
 
 
 @dataclasses.dataclass
-class Page(Generic[R, S]):
+class Page[R, S]:
     """The result of a query, from one snapshot. next is None on the last page."""
 
     entities: list[Match[R, S]]
@@ -478,7 +471,7 @@ class Emit:
     value: Any
 
 
-Plan: TypeAlias = Generator[Open | Read | Sleep | Emit, Any, T]
+type Plan[T] = Generator[Open | Read | Sleep | Emit, Any, T]
 
 
 def emit(plan: Plan[Any]) -> Plan[None]:
@@ -815,7 +808,7 @@ class Rules:
 # Transports
 
 
-class Pool(Generic[T]):
+class Pool[T]:
     """Lends clients of httpx, each to one request at a time. If requests share one, its work
     for each of them grows with the square of the number of connections."""
 
@@ -865,7 +858,7 @@ class Transport(Rules):
         (result,) = self.stream(emit(plan))
         return result
 
-    def stream(self, plan: Plan[None]) -> Generator[Any, None, None]:
+    def stream(self, plan: Plan[None]) -> Generator[Any]:
         """Yields what a plan emits."""
         resume: Callable[[Any], Open | Read | Sleep | Emit] = plan.send
         reply: Any = None
@@ -916,7 +909,7 @@ class AsyncTransport(Rules):
         (result,) = [value async for value in self.stream(emit(plan))]
         return result
 
-    async def stream(self, plan: Plan[None]) -> AsyncGenerator[Any, None]:
+    async def stream(self, plan: Plan[None]) -> AsyncGenerator[Any]:
         """Yields what a plan emits."""
         resume: Callable[[Any], Open | Read | Sleep | Emit] = plan.send
         reply: Any = None
@@ -994,7 +987,7 @@ class AsyncClient:
         await self.close()
 
 
-class Reference(Generic[K]):
+class Reference[K: str | int]:
     _type: ClassVar[str]
     _key: ClassVar[str]  # the shape of keys
     _state: ClassVar[Shape]
@@ -1025,7 +1018,7 @@ class Reference(Generic[K]):
         return isinstance(other, Reference) and (self._type, self.key) == (other._type, other.key)
 
 
-class Ref(Reference[K], Generic[K, S]):
+class Ref[K: str | int, S](Reference[K]):
     _t: Transport
 
     def state(self, *, timeout: Timeout = None) -> S:
@@ -1033,12 +1026,12 @@ class Ref(Reference[K], Generic[K, S]):
         state: S = self._t.run(self._t.state(self, timeout))
         return state
 
-    def watch(self, *, timeout: Timeout = None) -> Generator[S | None, None, None]:
+    def watch(self, *, timeout: Timeout = None) -> Generator[S | None]:
         """Yields the present state and later ones, or None while the entity does not exist."""
         return self._t.stream(self._t.watch(self, timeout))
 
 
-class AsyncRef(Reference[K], Generic[K, S]):
+class AsyncRef[K: str | int, S](Reference[K]):
     _t: AsyncTransport
 
     async def state(self, *, timeout: Timeout = None) -> S:
@@ -1046,7 +1039,7 @@ class AsyncRef(Reference[K], Generic[K, S]):
         state: S = await self._t.run(self._t.state(self, timeout))
         return state
 
-    def watch(self, *, timeout: Timeout = None) -> AsyncGenerator[S | None, None]:
+    def watch(self, *, timeout: Timeout = None) -> AsyncGenerator[S | None]:
         """Yields the present state and later ones, or None while the entity does not exist."""
         return self._t.stream(self._t.watch(self, timeout))
 
@@ -1058,7 +1051,7 @@ class Process:
         self.id = request_id
 
 
-class Handle(Process, Generic[T]):
+class Handle[T](Process):
     """Stands for a process. id is that of the request which has started it."""
 
     _t: Transport
@@ -1069,7 +1062,7 @@ class Handle(Process, Generic[T]):
         return result
 
 
-class CancelableHandle(Handle[T]):
+class CancelableHandle[T](Handle[T]):
     """Stands for a process that takes a context."""
 
     def cancel(self, *, timeout: Timeout = None) -> None:
@@ -1077,7 +1070,7 @@ class CancelableHandle(Handle[T]):
         self._t.run(self._t.cancel(self._method, self.id, timeout))
 
 
-class AsyncHandle(Process, Generic[T]):
+class AsyncHandle[T](Process):
     """Stands for a process. id is that of the request which has started it."""
 
     _t: AsyncTransport
@@ -1088,7 +1081,7 @@ class AsyncHandle(Process, Generic[T]):
         return result
 
 
-class AsyncCancelableHandle(AsyncHandle[T]):
+class AsyncCancelableHandle[T](AsyncHandle[T]):
     """Stands for a process that takes a context."""
 
     async def cancel(self, *, timeout: Timeout = None) -> None:

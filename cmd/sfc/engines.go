@@ -15,7 +15,7 @@ func enginesCommand() *cli.Command {
 	return &cli.Command{
 		Name: "engines", Usage: "download Apache Kafka and Flink for local runs", ArgsUsage: "fetch",
 		Description: "Downloads the Java libraries of Kafka, Flink StateFun and Beam's Flink runner. They go to sfc/engines in your\n" +
-			"user cache folder, or to the folder in SFC_ENGINES. The download needs Maven, and the engines need Java 17.",
+			"user cache folder, or to the folder in SFC_ENGINES. The download needs Maven, and the engines need Java 25.",
 		Action: func(c *cli.Context) error {
 			switch name := c.Args().First(); {
 			case c.NArg() == 0:
