@@ -297,7 +297,7 @@ func TestExamplesInDocumentsCompile(t *testing.T) {
 		}
 		found++
 		dir := t.TempDir()
-		require.NoError(t, os.WriteFile(dir+"/go.mod", []byte("module example.com/example\n\ngo 1.26\n"), 0o600))
+		require.NoError(t, os.WriteFile(dir+"/go.mod", []byte("module example.com/example\n\ngo 1.27\n"), 0o600))
 		require.NoError(t, os.WriteFile(dir+"/example.go", []byte(source), 0o600))
 		_, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "."})
 		require.NoError(t, err, source)

@@ -55,7 +55,7 @@ func TestDescriptionOfOtherAPIs(t *testing.T) {
 func TestAwkwardNames(t *testing.T) {
 	sample.Slow(t, "it vets a generated client")
 	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/odd\n\ngo 1.26\n"), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/odd\n\ngo 1.27\n"), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "odd.go"), []byte(`package odd
 
 import (

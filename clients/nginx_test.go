@@ -123,7 +123,7 @@ func buildUsers(t *testing.T) map[string][]string {
 	require.NoError(t, err)
 	files, err = TypeScript(description, "bank")
 	require.NoError(t, err)
-	files["go.mod"], files["package.json"] = []byte("module example.com/user\n\ngo 1.26\n"), []byte(`{"type":"module"}`)
+	files["go.mod"], files["package.json"] = []byte("module example.com/user\n\ngo 1.27\n"), []byte(`{"type":"module"}`)
 	_, err = Write(dir, files)
 	require.NoError(t, err)
 	out, err := exec.Command("go", "build", "-C", dir, "-o", "user.exe").CombinedOutput()

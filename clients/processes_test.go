@@ -22,7 +22,7 @@ func TestProcessesAreDescribed(t *testing.T) {
 	forms, err := txtar.ParseFile(filepath.Join("..", "conformance", "cases", "processes", "called_in_every_form.txtar"))
 	require.NoError(t, err)
 	require.NoError(t, txtar.Write(forms, dir))
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/p\n\ngo 1.26\n"), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/p\n\ngo 1.27\n"), 0o600))
 	r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "."})
 	require.NoError(t, err)
 	text, err := gateway.OpenAPI(r.Program)

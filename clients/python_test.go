@@ -31,7 +31,7 @@ func TestPythonClient(t *testing.T) {
 	sample.With(t, sample.Python)
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, os.DirFS(filepath.Join("testdata", "python"))))
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/m\n\ngo 1.26\n"), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/m\n\ngo 1.27\n"), 0o600))
 	r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./odd"})
 	require.NoError(t, err)
 	api, err := gateway.OpenAPI(r.Program)

@@ -51,7 +51,7 @@ func (m *mainEntity) rewrite(importer types.Importer, text string) (string, erro
 		Types: map[ast.Expr]types.TypeAndValue{}, Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{},
 		Selections: map[*ast.SelectorExpr]*types.Selection{}, Instances: map[*ast.Ident]types.Instance{},
 	}
-	config := types.Config{Importer: importer, GoVersion: "go1.26"}
+	config := types.Config{Importer: importer, GoVersion: "go1.27"}
 	if m.pkg, err = config.Check("main", fset, []*ast.File{file}, m.info); err != nil {
 		return "", err
 	}

@@ -70,7 +70,7 @@ func withSources(root files, cases []source) files {
 		}
 	}
 	if len(all) > len(root) {
-		all["source/go.mod"] = []byte("module " + CasesModule + "\n\ngo 1.26\n")
+		all["source/go.mod"] = []byte("module " + CasesModule + "\n\ngo 1.27\n")
 		all["go.mod"] = slices.Concat(root["go.mod"], []byte("\nrequire "+CasesModule+" v0.0.0\n\nreplace "+CasesModule+" => ./source\n"))
 	}
 	return all

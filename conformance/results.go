@@ -46,7 +46,7 @@ func (x trip) ask(method, path, prefer, body, want string) (location string) {
 		if got = fmt.Sprint(err); err != nil || json.Unmarshal(text, &a) != nil {
 			continue
 		}
-		got, location = fmt.Sprintf("%d %s%s", resp.StatusCode, a.Result, a.Detail), resp.Header.Get("Location")
+		got, location = fmt.Sprintf("%d %s%s", resp.StatusCode, string(a.Result), a.Detail), resp.Header.Get("Location")
 		if a.Code != "Unavailable" && a.Code != "Overloaded" && a.Code != "Conflict" {
 			break
 		}

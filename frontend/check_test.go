@@ -41,11 +41,11 @@ func newTestModule(t *testing.T, files map[string]string) *testModule {
 	own, err := os.ReadFile("../sfc.go")
 	require.NoError(t, err)
 	all := map[string]string{
-		"go.mod":      "module example.com/app\n\ngo 1.26\n\nrequire (\n\t" + source.SfcPath + " v0.0.0\n\texample.org/decimal v0.0.0\n)\n\nreplace (\n\t" + source.SfcPath + " => ./.sfc\n\texample.org/decimal => ./.decimal\n)\n",
-		".sfc/go.mod": "module " + source.SfcPath + "\n\ngo 1.26\n",
+		"go.mod":      "module example.com/app\n\ngo 1.27\n\nrequire (\n\t" + source.SfcPath + " v0.0.0\n\texample.org/decimal v0.0.0\n)\n\nreplace (\n\t" + source.SfcPath + " => ./.sfc\n\texample.org/decimal => ./.decimal\n)\n",
+		".sfc/go.mod": "module " + source.SfcPath + "\n\ngo 1.27\n",
 		".sfc/sfc.go": string(own),
 
-		".decimal/go.mod":     "module example.org/decimal\n\ngo 1.26\n",
+		".decimal/go.mod":     "module example.org/decimal\n\ngo 1.27\n",
 		".decimal/decimal.go": "package decimal\n\nvar calls int\n\nfunc Half(n int) int { return n / 2 }\n\nfunc Counted(n int) int { calls++; return n }\n",
 		".decimal/parser.go":  "package decimal\n\ntype Parser struct{ calls int }\n\nfunc (p *Parser) Decode(text string) int { p.calls++; return len(text) }\n\nfunc (p *Parser) DecodeNext(into any) { p.calls++ }\n",
 		".decimal/header.go":  "package decimal\n\ntype Header struct{ Size int }\n\nfunc (h *Header) Decode(b []byte) error { h.Size = len(b); return nil }\n\nfunc (h *Header) DecodeAll(b []byte) int { return len(b) }\n\nfunc (h *Header) DecodeSome(n int) int { h.Size -= n; return n }\n\nfunc (h *Header) DecodeInto(buf, into []byte) int { return copy(into, buf) }\n\nfunc (h *Header) DecodeTo(dst, src []byte) int { return copy(dst, src) }\n",
@@ -196,7 +196,7 @@ func (m *testModule) findings(t *testing.T, folder string) diag.List {
 // compileAlone compiles a case in a module of its own. Unlike the cases in a testModule, it may fail to load.
 func compileAlone(t *testing.T, a *txtar.Archive) string {
 	t.Helper()
-	files := map[string]string{"go.mod": "module example.com/app\n\ngo 1.26\n"}
+	files := map[string]string{"go.mod": "module example.com/app\n\ngo 1.27\n"}
 	addFiles(files, "", a)
 	m := &testModule{dir: t.TempDir()}
 	m.write(t, files)

@@ -64,7 +64,7 @@ func TestEmbeddingCommandChangesVariables(t *testing.T) {
 	const importsConfig = "\nimport \"example.com/app/config\"\n"
 	m := &testModule{dir: t.TempDir()}
 	m.write(t, map[string]string{
-		"go.mod":           "module example.com/app\n\ngo 1.26\n",
+		"go.mod":           "module example.com/app\n\ngo 1.27\n",
 		"config/config.go": embeddedConfig,
 		"shop/shop.go":     embeddedShop,
 		"main.go":          embeddingCommand,

@@ -66,7 +66,7 @@ func TestOnlyTargetsOfTestsAreFinal(t *testing.T) {
 		source += fmt.Sprintf("func run%d() { err, ok := call(), false; %s; _ = ok }\n", i, c.body)
 	}
 	m := &testModule{dir: t.TempDir()}
-	m.write(t, map[string]string{"go.mod": "module example.com/app\n\ngo 1.26\n", "app.go": source})
+	m.write(t, map[string]string{"go.mod": "module example.com/app\n\ngo 1.27\n", "app.go": source})
 	r, err := Compile(Options{Dir: m.dir})
 	require.NoError(t, err)
 	for i, c := range cases {

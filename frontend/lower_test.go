@@ -44,7 +44,7 @@ func compileArchive(t *testing.T, archive *txtar.Archive) string {
 	dir := t.TempDir()
 	root, err := filepath.Abs("..")
 	require.NoError(t, err)
-	mod := "module example.com/m\n\ngo 1.26\n"
+	mod := "module example.com/m\n\ngo 1.27\n"
 	for _, f := range archive.Files[:len(archive.Files)-1] {
 		if f.Name == "go.mod" {
 			mod = ""

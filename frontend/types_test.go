@@ -21,7 +21,7 @@ func TestChainsOfTypesAreNotNesting(t *testing.T) {
 		fmt.Fprintf(&b, "\ntype part%d struct{ more map[string][]*part%d }\n", i, (i+1)%n)
 	}
 	m := &testModule{dir: t.TempDir()}
-	m.write(t, map[string]string{"go.mod": "module example.com/app\n\ngo 1.26\n", "app.go": b.String()})
+	m.write(t, map[string]string{"go.mod": "module example.com/app\n\ngo 1.27\n", "app.go": b.String()})
 	r, err := Compile(Options{Dir: m.dir, Pattern: "."})
 	require.NoError(t, err)
 	require.Len(t, r.Program.Entities, n)

@@ -30,6 +30,7 @@ var hostMethods = map[string]HostUse{
 	"String": OnValues, "GoString": OnValues, "Format": OnValues, "LogValue": OnValues, "IsZero": OnValues,
 	"MarshalJSON": OnValues, "MarshalText": OnValues, "MarshalBinary": OnValues, "AppendText": OnValues, "AppendBinary": OnValues,
 	"UnmarshalJSON": OnTargets, "UnmarshalText": OnTargets, "UnmarshalBinary": OnTargets, "Scan": OnTargets,
+	"MarshalJSONTo": OnValues, "UnmarshalJSONFrom": OnTargets,
 	"Len": OnOthers, "Less": OnOthers, "Swap": OnOthers,
 	"Write": OnWriters, "WriteString": OnWriters, "WriteByte": OnWriters, "Read": OnOthers,
 	"Width": OnOthers, "Precision": OnOthers, "Flag": OnOthers, "Token": OnOthers, "SkipSpace": OnOthers, "ReadRune": OnOthers, "UnreadRune": OnOthers, "ReadByte": OnOthers,

@@ -182,7 +182,7 @@ func (r *jsonReader) token() (json.Token, position, *Problem) {
 		start++
 	}
 	r.advance(start)
-	if errors.Is(err, io.EOF) {
+	if err != nil && start == len(r.data) {
 		return nil, r.pos, r.problem("the text ends too early")
 	}
 	if err != nil {

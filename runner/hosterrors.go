@@ -15,6 +15,8 @@ import (
 	"regexp/syntax"
 	"strconv"
 	"time"
+
+	"github.com/stateful-entities/sfc/internal/base/stdname"
 )
 
 // hostErrors holds the error types that the runner knows itself, so that Program.Dyn need not list them. The keys are their
@@ -260,7 +262,7 @@ func typeName(ty reflect.Type) string {
 	if ty.Name() == "" || ty.PkgPath() == "" {
 		return ty.String()
 	}
-	return ty.PkgPath() + "." + ty.Name()
+	return stdname.Stored(ty.PkgPath() + "." + ty.Name())
 }
 
 // namedTypes returns a map from type names to types. It contains the basic types, the types of the given declarations,

@@ -138,10 +138,26 @@ type jsonWalk struct {
 	open map[target]bool // pointers, maps and slices around the current value
 }
 
-var (
-	jsonMarshaler = reflect.TypeFor[json.Marshaler]()
-	textMarshaler = reflect.TypeFor[encoding.TextMarshaler]()
-)
+// marshalsItself reports whether package json calls a method for the values of a type.
+func marshalsItself(ty reflect.Type) bool {
+	return ty.Implements(reflect.TypeFor[json.Marshaler]()) ||
+		ty.Implements(reflect.TypeFor[encoding.TextMarshaler]()) ||
+		ty.Implements(reflect.TypeFor[encoding.TextAppender]())
+}
+
+// hasJSONKeys reports whether package json can write all keys of the map m. It assumes that of
+// keys with a method, which must not run twice.
+func hasJSONKeys(m reflect.Value) bool {
+	if marshalsItself(m.Type().Key()) || !m.CanInterface() {
+		return true
+	}
+	keys := reflect.MakeMap(reflect.MapOf(m.Type().Key(), reflect.TypeFor[bool]()))
+	for key := range m.Seq() {
+		keys.SetMapIndex(key, reflect.ValueOf(true))
+	}
+	_, err := json.Marshal(keys.Interface())
+	return err == nil
+}
 
 // first looks for the first value in v without a JSON form. If that is a func, first returns its type; otherwise it
 // returns notFunc. It returns nil if there is no such value.
@@ -150,7 +166,7 @@ func (w *jsonWalk) first(v reflect.Value) reflect.Type {
 	if f := funcType(ty); f != nil {
 		return f
 	}
-	if ty.Implements(jsonMarshaler) || ty.Implements(textMarshaler) || w.pass && !mayHoldFunc(ty) {
+	if marshalsItself(ty) || w.pass && !mayHoldFunc(ty) {
 		return nil
 	}
 	switch ty.Kind() {
@@ -173,8 +189,8 @@ func (w *jsonWalk) first(v reflect.Value) reflect.Type {
 	case reflect.Array:
 		return w.elements(v)
 	case reflect.Map:
-		if k := ty.Key(); k.Kind() != reflect.String && !k.Implements(textMarshaler) && (k.Kind() < reflect.Int || k.Kind() > reflect.Uintptr) {
-			return w.other()
+		if !w.pass && !hasJSONKeys(v) {
+			return notFunc
 		}
 		return w.inside(v, func() reflect.Type { return w.entries(v) })
 	case reflect.Struct:

@@ -5,7 +5,6 @@ package runner
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"reflect"
 	"regexp"
@@ -209,12 +208,5 @@ func (t *Thread) jsonErrorInSourceNames(err error) error {
 			*e = renamed
 		}
 	}
-	if reflect.TypeOf(err) == reflect.TypeOf(errors.ErrUnsupported) { // its method Error is not the program's
-		if m := stringOptionError.FindStringSubmatch(err.Error()); m != nil && p.inSourceNames(m[2]) != m[2] {
-			return errors.New(m[1] + p.inSourceNames(m[2]))
-		}
-	}
 	return err
 }
-
-var stringOptionError = regexp.MustCompile(`^(json: invalid use of ,string struct tag, .* into )(.*)$`)

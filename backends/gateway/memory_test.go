@@ -68,7 +68,7 @@ func TestSlowClients(t *testing.T) {
 	}{
 		{"response", 1, 1 << 20, "GET /v1/Account/ann HTTP/1.1\r\nHost: x\r\n\r\n"},
 		{"request", 1, 3<<20 - 4, fmt.Sprintf("POST /v1/Account/ann/Deposit HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", 1<<20, strings.Repeat(" ", 1<<20-1))},
-		{"header", 4, 4 * headerCopies * 16000, "GET /v1/Account/ann HTTP/1.1\r\nHost: x\r\n" + strings.Repeat("a:\r\n", 4000)},
+		{"header", 4, 4 * headerCopies * 16000, "GET /v1/Account/ann HTTP/1.1\r\nHost: x\r\n" + strings.Repeat("a:"+strings.Repeat("b", 36)+"\r\n", 400)},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			h := NewHandler(gatewaytest.Program(), nil, large{size: size})

@@ -107,7 +107,7 @@ func note(line string) {
 // buildShop builds the program and returns its path.
 func buildShop(t *testing.T) string {
 	dir := t.TempDir()
-	for name, text := range map[string]string{"go.mod": "module example.com/shop\n\ngo 1.26.0\n", "go.sum": "", "shop.go": shop, "internal/bank/bank.go": bank} {
+	for name, text := range map[string]string{"go.mod": "module example.com/shop\n\ngo 1.27.0\n", "go.sum": "", "shop.go": shop, "internal/bank/bank.go": bank} {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}

@@ -170,7 +170,7 @@ func upgrades(t *testing.T, versions map[string]string) string {
 	put("go.sum", string(sum))
 	var imports, entries strings.Builder
 	for name, text := range versions {
-		put("source/"+name+"/go.mod", "module example.com/app\n\ngo 1.26\n")
+		put("source/"+name+"/go.mod", "module example.com/app\n\ngo 1.27\n")
 		put("source/"+name+"/app.go", text)
 		r, err := frontend.Compile(frontend.Options{Dir: filepath.Join(dir, "source", name)})
 		require.NoError(t, err, name)

@@ -301,7 +301,7 @@ func loadBench(ctx context.Context, dir string, files fs.FS, pkg string) (*sourc
 	if err := os.CopyFS(app, files); err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(filepath.Join(app, "go.mod"), []byte("module sfc.bench\n\ngo 1.26\n"), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(app, "go.mod"), []byte("module sfc.bench\n\ngo 1.27\n"), 0o644); err != nil {
 		return nil, err
 	}
 	return load(ctx, filepath.Join(app, pkg), nil)

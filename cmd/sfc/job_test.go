@@ -62,7 +62,7 @@ func killJobs(t testing.TB, target string, n int, report func(command string, to
 	for _, name := range tests {
 		require.NoError(t, os.Remove(name))
 	}
-	require.NoError(t, os.WriteFile(filepath.Join(cmd.Dir, "go.mod"), []byte("module example.com/shop\n\ngo 1.26\n"), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(cmd.Dir, "go.mod"), []byte("module example.com/shop\n\ngo 1.27\n"), 0o600))
 	server, err := child.Serve(t.Context(), cmd)
 	require.NoError(t, err, "%s", said)
 	defer func() { require.NoError(t, server.End(os.Interrupt), "%s", said) }()

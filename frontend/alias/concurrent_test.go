@@ -64,7 +64,7 @@ func TestModelsAgreeWithTheSource(t *testing.T) {
 		"a.cancel(x); y = context.Cause(a.ctx).(*item)":                                                   true,
 	}
 	dir, texts := t.TempDir(), slices.Sorted(maps.Keys(ways))
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module p\n\ngo 1.26\n"), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module p\n\ngo 1.27\n"), 0o600))
 	for _, text := range texts {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "p.go"), []byte(modelHeader+text+"\nz.n = 1\nreturn x.n + y.n\n}\n"), 0o600))
 		r, err := frontend.Compile(frontend.Options{Dir: dir})

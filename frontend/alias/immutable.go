@@ -15,7 +15,7 @@ import (
 )
 
 // knownImmutable has the immutable types that need no declaration.
-var knownImmutable = []string{"github.com/google/uuid.UUID", "github.com/shopspring/decimal.Decimal"}
+var knownImmutable = []string{"github.com/google/uuid.UUID", "uuid.UUID", "github.com/shopspring/decimal.Decimal"}
 
 // findImmutable notes the known and the declared immutable types, except those that have no
 // pointers anyway.

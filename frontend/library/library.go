@@ -22,6 +22,8 @@ import (
 	"sync"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/stateful-entities/sfc/internal/base/stdname"
 )
 
 // A Row describes one function, method, variable or type of the standard library.
@@ -74,7 +76,7 @@ func (r Row) OfRequest() bool {
 // Variables of these packages that the table allows are those of the library: its functions return errors such as io.EOF.
 var Compiled = []string{
 	"bufio", "container/heap", "container/list", "container/ring", "encoding/ascii85", "encoding/base32", "encoding/base64", "encoding/csv",
-	"encoding/hex", "encoding/pem", "image/color", "internal/byteorder", "io", "math/cmplx", "net/url", "text/tabwriter",
+	"encoding/hex", "encoding/pem", "image/color", "internal/byteorder", "io", "math/cmplx", "net/url", "text/tabwriter", "uuid",
 }
 
 // Pure lists modules that belong to a program like its own packages, without a line in sfc.yaml. What a program uses of them
@@ -107,7 +109,7 @@ const (
 
 // Lookup returns the row of a function, method or variable, such as "strings.Fields", "strings.Builder.WriteString" or
 // "io.EOF". If the table has no row for it, Lookup returns one that refuses it, with a reason.
-func Lookup(name string) Row { return table().lookup(name) }
+func Lookup(name string) Row { return table().lookup(stdname.Stored(name)) }
 
 // Methods returns the rows of the allowed methods with the given name, of all types, in the order of their full names.
 func Methods(name string) []Row {
@@ -124,7 +126,7 @@ func Methods(name string) []Row {
 // LookupType returns how values of a type of the standard library, such as "strings.Builder", are stored. If the result is
 // SaveRefused, the row contains the reason.
 func LookupType(name string) (Save, Row) {
-	t := table()
+	t, name := table(), stdname.Stored(name)
 	if s, ok := t.types[name]; ok && s != SaveRefused {
 		return s, Row{Name: name, Allowed: true}
 	}
@@ -157,7 +159,7 @@ func NameOf(f *types.Func) string {
 		t = types.Unalias(p.Elem())
 	}
 	if n, ok := t.(*types.Named); ok {
-		return pkg + n.Obj().Name() + "." + f.Name()
+		return stdname.Stored(pkg + n.Obj().Name() + "." + f.Name())
 	}
 	return pkg + f.Name()
 }

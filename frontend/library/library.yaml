@@ -41,7 +41,7 @@ packages:
   - path: strings
     allow:
       - {names: HasPrefix HasSuffix TrimPrefix TrimSuffix CutPrefix CutSuffix Compare, steps: len(1)/16}
-      - {names: Contains ContainsRune Count Index IndexByte IndexRune LastIndex LastIndexByte Cut EqualFold TrimSpace, steps: len(0)/16}
+      - {names: Contains ContainsRune Count Index IndexByte IndexRune LastIndex LastIndexByte Cut CutLast EqualFold TrimSpace, steps: len(0)/16}
       - {names: ContainsAny IndexAny LastIndexAny Trim TrimLeft TrimRight, steps: len(0)*len(1)/8}
       - {names: ContainsFunc IndexFunc LastIndexFunc TrimFunc TrimLeftFunc TrimRightFunc, calls: true}
       - {names: Clone ToLower ToUpper ToTitle, bytes: 4*len(0)}
@@ -217,7 +217,7 @@ packages:
       - {names: New, effects: k0>0 r0, calls: true, bytes: "64"}
       - {names: NewPCG, bytes: "64"}
       - {names: NewChaCha8, steps: "16", bytes: "512"}
-      - {names: Rand.Int Rand.IntN Rand.Int32 Rand.Int32N Rand.Int64 Rand.Int64N Rand.Uint Rand.UintN Rand.Uint32 Rand.Uint32N Rand.Uint64 Rand.Uint64N Rand.Float32 Rand.Float64 Rand.ExpFloat64 Rand.NormFloat64, effects: W0}
+      - {names: Rand.N Rand.Int Rand.IntN Rand.Int32 Rand.Int32N Rand.Int64 Rand.Int64N Rand.Uint Rand.UintN Rand.Uint32 Rand.Uint32N Rand.Uint64 Rand.Uint64N Rand.Float32 Rand.Float64 Rand.ExpFloat64 Rand.NormFloat64, effects: W0}
       - {names: Rand.Perm, effects: W0, steps: arg(1), bytes: 8*arg(1)}
       - {names: Rand.Shuffle, effects: W0, calls: true, steps: arg(1)}
       - {names: PCG.Uint64 PCG.Seed ChaCha8.Uint64 ChaCha8.Seed, effects: W0, steps: "4"}
@@ -293,7 +293,7 @@ packages:
   - path: bytes
     allow:
       - {names: Equal Compare HasPrefix HasSuffix EqualFold Contains ContainsRune Count Index IndexByte IndexRune LastIndex LastIndexByte, steps: len(0)/16}
-      - {names: TrimPrefix TrimSuffix CutPrefix CutSuffix Cut TrimSpace, effects: r0, steps: len(0)/16}
+      - {names: TrimPrefix TrimSuffix CutPrefix CutSuffix Cut CutLast TrimSpace, effects: r0, steps: len(0)/16}
       - {names: ContainsAny IndexAny LastIndexAny, steps: len(0)*len(1)/8}
       - {names: Trim TrimLeft TrimRight, effects: r0, steps: len(0)*len(1)/8}
       - {names: ContainsFunc IndexFunc LastIndexFunc, calls: true}
@@ -399,15 +399,18 @@ packages:
       - {names: Number.String, steps: "0"}
       - {names: Number.Float64 Number.Int64, bytes: len(0)+64}
       - {names: RawMessage.MarshalJSON, effects: r0, steps: "0"}
+      - {names: RawMessage.String RawMessage.Clone, bytes: 2*len(0)+8}
       - {names: RawMessage.UnmarshalJSON, effects: W0, bytes: 2*len(1)}
       - {names: Marshaler.MarshalJSON, effects: r0, calls: true}
       - {names: Unmarshaler.UnmarshalJSON, effects: W0, calls: true, twin: UnmarshalJSON}
       - {names: Compact HTMLEscape, effects: b0, steps: len(1)/2, bytes: 8*len(1)}
       - {names: Indent, effects: b0, steps: len(1)/2, bytes: 8*len(1), twin: Indent}
       - {names: SyntaxError.Error UnmarshalTypeError.Error UnsupportedTypeError.Error UnsupportedValueError.Error InvalidUnmarshalError.Error MarshalerError.Error, calls: true, steps: size(0)/8, bytes: 2*size(0)+64}
-      - {names: MarshalerError.Unwrap, effects: r0}
+      - {names: MarshalerError.Unwrap UnmarshalTypeError.Unwrap, effects: r0}
     refuse:
       - {names: InvalidUTF8Error.* UnmarshalFieldError.*, why: 'it is deprecated', instead: 'use the errors that json returns today'}
+      - {names: RawMessage.Compact RawMessage.Indent RawMessage.IsValid RawMessage.Format RawMessage.Canonicalize RawMessage.Kind, why: 'its options or results belong to package jsontext, whose costs are not known', instead: 'use json.Compact, json.Indent or json.Valid, or move this into a function with //sfc:pure'}
+      - {names: Number.MarshalJSONTo Number.UnmarshalJSONFrom DefaultOptionsV1 CallMethodsWithLegacySemantics FormatByteArrayAsArray FormatBytesWithLegacySemantics FormatDurationAsNano MatchCaseSensitiveDelimiter MergeWithLegacySemantics OmitEmptyWithLegacySemantics ParseBytesWithLooseRFC4648 ParseTimeWithLooseRFC3339 ReportErrorsWithLegacySemantics StringifyWithLegacySemantics UnmarshalArrayFromAnyLength, why: 'it serves encoding/json/v2, whose costs are not known', instead: 'move this into a function with //sfc:pure'}
     types: {Number: value, RawMessage: value, Marshaler: iface, Unmarshaler: iface, SyntaxError: boxed, UnmarshalTypeError: boxed, UnsupportedTypeError: boxed, UnsupportedValueError: boxed, InvalidUnmarshalError: boxed, MarshalerError: boxed, Decoder: local, Encoder: local, Token: iface, Delim: value, InvalidUTF8Error: refused, UnmarshalFieldError: refused}
 
   - path: encoding
@@ -517,7 +520,7 @@ packages:
       - {names: Int.SetInt64 Int.SetUint64 Rat.Num Rat.Denom, effects: w0 r0, bytes: "64"}
       - {names: Int.Add Int.Sub Int.And Int.AndNot Int.Or Int.Xor, effects: w0 r0, steps: len(1)/32+len(2)/32, bytes: 2*len(1)+2*len(2)}
       - {names: Int.Mul Int.Div Int.Mod Int.Quo Int.Rem, effects: w0 r0, steps: len(1)*len(2)/512+2, bytes: 4*len(1)+4*len(2)}
-      - {names: Int.DivMod Int.QuoRem, effects: w0 w3 r0 r3, steps: len(1)*len(2)/512+2, bytes: 4*len(1)+4*len(2)}
+      - {names: Int.DivMod Int.QuoRem Int.Divide, effects: w0 w3 r0 r3, steps: len(1)*len(2)/512+2, bytes: 4*len(1)+4*len(2)}
       - {names: Int.GCD, effects: w0 w1 w2 r0, steps: len(3)*len(4)/16+8, bytes: 8*len(3)+8*len(4)}
       - {names: Int.ModInverse, effects: w0 r0, steps: len(1)*len(2)/16+len(2)*len(2)/16, bytes: 8*len(1)+8*len(2)}
       - {names: Int.Exp, effects: w0 r0, twin: IntExp}

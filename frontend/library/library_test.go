@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/tools/go/packages"
 
+	"github.com/stateful-entities/sfc/internal/base/stdname"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/ir"
 	"github.com/stateful-entities/sfc/runner"
@@ -52,8 +53,8 @@ func exported(p *types.Package, f func(name string, o types.Object)) {
 			continue
 		}
 		f(p.Path()+"."+n, o)
-		named, ok := o.Type().(*types.Named)
-		if _, isType := o.(*types.TypeName); !isType || !ok {
+		named, ok := types.Unalias(o.Type()).(*types.Named)
+		if _, isType := o.(*types.TypeName); !isType || !ok || stdname.Stored(named.String()) != p.Path()+"."+n && named.Obj() != o {
 			continue
 		}
 		for m := range named.Methods() {

@@ -41,7 +41,7 @@ func (c *compiler) concurrent(name string) types.Object {
 		if err != nil {
 			internal("package concurrent: %v", err)
 		}
-		c.standIns, c.names.pkgs[p.Types] = p.Types, "sfc"
+		c.standIns, c.names.pkgs[p.PkgPath] = p.Types, "sfc"
 	}
 	return c.standIns.Scope().Lookup(name)
 }

@@ -7,6 +7,7 @@ import (
 	"go/ast"
 	"go/types"
 	"hash/crc32"
+	"path"
 	"slices"
 	"strings"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/stateful-entities/sfc/frontend/internal/record"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
+	"github.com/stateful-entities/sfc/internal/base/stdname"
 	"github.com/stateful-entities/sfc/internal/workflow/stack"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -26,10 +28,10 @@ import (
 // order: after an edit, it would mean another type.
 type typeNames struct {
 	c     *compiler
-	known typeutil.Map              // *named, by type
-	order []*named                  // in the order of their declaration
-	pkgs  map[*types.Package]string // names of the packages
-	taken map[string]bool           // names in use; those of packages have the prefix "package "
+	known typeutil.Map      // *named, by type
+	order []*named          // in the order of their declaration
+	pkgs  map[string]string // names of the packages, by import path
+	taken map[string]bool   // names in use; those of packages have the prefix "package "
 
 	concurrent map[string]*ir.TypeDef // the types of package concurrent, by name
 
@@ -43,7 +45,7 @@ type named struct {
 }
 
 func newTypeNames(c *compiler) *typeNames {
-	n := &typeNames{c: c, pkgs: map[*types.Package]string{}, taken: map[string]bool{}, instance: map[*types.TypeName][]types.Type{}}
+	n := &typeNames{c: c, pkgs: map[string]string{}, taken: map[string]bool{}, instance: map[*types.TypeName][]types.Type{}}
 	n.concurrent = map[string]*ir.TypeDef{}
 	for _, p := range c.Packages {
 		n.pkg(p.Types)
@@ -53,15 +55,23 @@ func newTypeNames(c *compiler) *typeNames {
 
 // pkg returns a name for a package. No other package of the program gets the same name.
 func (n *typeNames) pkg(p *types.Package) string {
-	if s, ok := n.pkgs[p]; ok {
+	if s, ok := n.pkgs[p.Path()]; ok {
 		return s
 	}
-	name := n.c.StoredName(p)
+	return n.pkgNamed(p.Path(), n.c.StoredName(p))
+}
+
+// pkgNamed is like pkg for the package with an import path, which prefers the name wanted.
+func (n *typeNames) pkgNamed(importPath, wanted string) string {
+	if s, ok := n.pkgs[importPath]; ok {
+		return s
+	}
+	name := wanted
 	for i := 2; n.taken["package "+name]; i++ {
-		name = fmt.Sprintf("%s%d", n.c.StoredName(p), i)
+		name = fmt.Sprintf("%s%d", wanted, i)
 	}
 	n.taken["package "+name] = true
-	n.pkgs[p] = name
+	n.pkgs[importPath] = name
 	return name
 }
 
@@ -122,6 +132,11 @@ func (n *typeNames) name(def *ir.TypeDef, t *types.Named) {
 	obj := t.Obj()
 	shown := obj.Name() + n.arguments(source.TypeArgs(t))
 	def.Name = shown
+	if full := obj.Pkg().Path() + "." + shown; stdname.Stored(full) != full {
+		def.Package, _, _ = strings.CutLast(stdname.Stored(full), ".")
+		def.Name = n.take(n.pkgNamed(def.Package, path.Base(def.Package)) + "." + shown)
+		return
+	}
 	if e := n.c.Entities[t.Origin().Obj()]; e != nil {
 		def.Name = e.Name
 	} else if record.IsType(obj) { // the prefix "sfc." marks the types of package concurrent
@@ -377,7 +392,7 @@ func (c *compiler) namedType(t *types.Named, at ast.Node) *ir.Type {
 // hostType returns the type of the IR for a type that the library declares.
 func (c *compiler) hostType(t *types.Named) *ir.Type {
 	obj := t.Obj()
-	host := ir.HostType("go:" + obj.Pkg().Path() + "." + obj.Name() + c.names.arguments(source.TypeArgs(t)))
+	host := ir.HostType("go:" + stdname.Stored(obj.Pkg().Path()+"."+obj.Name()) + c.names.arguments(source.TypeArgs(t)))
 	c.plainHost[host.Name] = isPlain(t)
 	return host
 }
@@ -426,6 +441,19 @@ func instantiate(c *compiler, t *types.Named, targs []types.Type) *types.Named {
 		internal("instance of %s: %v", t, err)
 	}
 	return inst.(*types.Named)
+}
+
+// instanceOf returns the signature of a method with the given type arguments, which do not include
+// those of its receiver.
+func (c *compiler) instanceOf(m *types.Func, targs []types.Type) *types.Signature {
+	if len(targs) == 0 {
+		return m.Signature()
+	}
+	inst, err := types.Instantiate(c.context, m.Signature(), targs, false)
+	if err != nil {
+		internal("instance of %s: %v", m, err)
+	}
+	return inst.(*types.Signature)
 }
 
 // A substitution replaces type parameters by type arguments. It belongs to the instance of a generic function that is

@@ -37,7 +37,7 @@ const (
 )
 
 // language is the first line of the added files. It lets them use newer constructs of Go than the go.mod of the module.
-const language = "//go:build go1.26\n\n"
+const language = "//go:build go1.27\n\n"
 
 // ownError replaces world/error.go in a module that does not depend on package sfc.
 const ownError = `package world

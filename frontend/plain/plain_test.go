@@ -26,7 +26,7 @@ const lonely = `
 -- go.mod --
 module lonely
 
-go 1.26
+go 1.27
 -- deep/internal/notes/notes.go --
 package main // a program too
 
@@ -173,7 +173,7 @@ func TestOutputOfProgramsIsNoAnswer(t *testing.T) {
 	dir := unpack(t, `-- go.mod --
 module loud
 
-go 1.26
+go 1.27
 -- loud.go --
 package loud
 
@@ -235,7 +235,7 @@ const shop = `
 -- go.mod --
 module shop
 
-go 1.26
+go 1.27
 -- shop.go --
 package shop
 
@@ -435,7 +435,7 @@ func TestProcessesInTests(t *testing.T) {
 }
 
 func TestErrorsOfPackagesAreGosOwn(t *testing.T) {
-	dir := unpack(t, "-- go.mod --\nmodule broken\n\ngo 1.26\n-- a.go --\npackage broken\n\nvar x int = \"text\"\n")
+	dir := unpack(t, "-- go.mod --\nmodule broken\n\ngo 1.27\n-- a.go --\npackage broken\n\nvar x int = \"text\"\n")
 	err := Build(context.Background(), Options{Dir: dir, Patterns: []string{"."}, Out: filepath.Join(t.TempDir(), "out")})
 	require.ErrorContains(t, err, `a.go:3:13: cannot use "text"`)
 	_, _, err = Overlay(dir, []string{"./nowhere"}, nil)
@@ -510,7 +510,7 @@ outer:
 		Own(a) //sfc:copy
 }
 `
-	dir := unpack(t, "-- go.mod --\nmodule lines\n\ngo 1.26\n-- lines.go --\n"+text)
+	dir := unpack(t, "-- go.mod --\nmodule lines\n\ngo 1.27\n-- lines.go --\n"+text)
 	s, err := load(dir, false, []string{"."}, nil)
 	require.NoError(t, err)
 	wanted := map[string]bool{}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/base/stdname"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -196,7 +197,7 @@ func (g *gen) shownArgument(t *ir.Type) string {
 	case ir.Duration:
 		return "time.Duration"
 	case ir.Host: // go:math/big.Int
-		return strings.TrimPrefix(t.Name, "go:")
+		return stdname.Present(strings.TrimPrefix(t.Name, "go:"))
 	case ir.RefKind:
 		return "*" + g.shownArgument(ir.NamedType(t.Name))
 	case ir.NamedKind:

@@ -78,7 +78,6 @@ type Tagged struct {
 	QuotedT  *string        `json:",string"`
 	QuotedN  json.Number    `json:",string"`
 	OwnText  word           `json:",string"`
-	Odd      int            `json:"a\"b"`
 	Map      map[string]int `json:"map"`
 	private  int
 	Embedded struct{ A, B int }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"text/template"
 	"text/template/parse"
 
 	"github.com/stateful-entities/sfc/runner"
@@ -199,8 +200,14 @@ func (h copyHook) Copy() parse.Node {
 func silent(function string, args ...parse.Node) parse.Node {
 	v := &parse.VariableNode{NodeType: parse.NodeVariable, Ident: []string{"$ "}} // no template can have this name
 	p := &parse.PipeNode{NodeType: parse.NodePipe, Decl: []*parse.VariableNode{v}, Cmds: []*parse.CommandNode{command(function, args...)}}
-	return &parse.ActionNode{NodeType: parse.NodeAction, Pipe: p}
+	a := *parsedAction
+	a.Pipe = p
+	return &a
 }
+
+// parsedAction is the model of the actions that are added. An action can only be printed if it
+// belongs to a tree, and only the parser can make such an action.
+var parsedAction = template.Must(template.New("").Parse("{{0}}")).Root.Nodes[0].(*parse.ActionNode)
 
 func command(function string, args ...parse.Node) *parse.CommandNode {
 	return &parse.CommandNode{NodeType: parse.NodeCommand, Args: append([]parse.Node{parse.NewIdentifier(function)}, args...)}

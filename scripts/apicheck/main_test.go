@@ -16,7 +16,7 @@ import (
 // checkout writes a module with the given files, and returns its folder.
 func checkout(t *testing.T, files map[string]string) string {
 	dir := t.TempDir()
-	files["go.mod"] = "module " + module + "\n\ngo 1.26\n"
+	files["go.mod"] = "module " + module + "\n\ngo 1.27\n"
 	for name, text := range files {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))

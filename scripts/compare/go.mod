@@ -1,11 +1,11 @@
 module github.com/stateful-entities/sfc/scripts/compare
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/dbos-inc/dbos-transact-golang v1.9.0
 	github.com/google/uuid v1.6.0
-	github.com/jackc/pgx/v5 v5.13.0
+	github.com/jackc/pgx/v5 v5.14.1
 	github.com/redis/go-redis/v9 v9.24.1
 	github.com/restatedev/sdk-go v1.2.0
 	golang.org/x/sync v0.25.0

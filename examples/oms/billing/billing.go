@@ -8,7 +8,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/stripe/stripe-go/v82"
+	"github.com/stripe/stripe-go/v87"
 
 	"example.com/oms/customers"
 	"example.com/oms/internal/money"
@@ -141,7 +141,7 @@ func Reconcile(ctx context.Context) (money.Cents, error) {
 
 //sfc:outside timeout=5m
 func sumPayments(ctx context.Context) (sum int64, _ error) {
-	for pi, err := range sc.V1PaymentIntents.List(ctx, &stripe.PaymentIntentListParams{}) {
+	for pi, err := range sc.V1PaymentIntents.List(ctx, &stripe.PaymentIntentListParams{}).All(ctx) {
 		if err != nil {
 			return 0, err
 		}

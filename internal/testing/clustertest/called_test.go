@@ -86,7 +86,7 @@ func (c callers) send(method, path, id, prefer, body, want string) {
 		Code, Detail string
 	}
 	require.NoError(c.t, json.Unmarshal(text, &a))
-	got := fmt.Sprintf("%d %s%s %s", resp.StatusCode, a.Result, a.Code, a.Detail)
+	got := fmt.Sprintf("%d %s%s %s", resp.StatusCode, string(a.Result), a.Code, a.Detail)
 	require.True(c.t, strings.HasPrefix(got, want), "%s %s: want %s, got %s", method, path, want, got)
 }
 

@@ -52,7 +52,7 @@ func (b builder) delivery(target string, version int) string {
 		source = strings.NewReplacer(edits...).Replace(source)
 	}
 	for name, text := range map[string]string{
-		"delivery.go": source, "go.mod": "module example.com/delivery\n\ngo 1.26\n", "sfc.yaml": "sfc: v1\noutside: {example.com/delivery/courier: {timeout: 1s}}\n",
+		"delivery.go": source, "go.mod": "module example.com/delivery\n\ngo 1.27\n", "sfc.yaml": "sfc: v1\noutside: {example.com/delivery/courier: {timeout: 1s}}\n",
 	} {
 		require.NoError(b.t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}

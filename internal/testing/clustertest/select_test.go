@@ -25,7 +25,7 @@ func (b builder) single(file, target string, edits ...string) string {
 	dir := filepath.Join(b.t.TempDir(), "single")
 	require.NoError(b.t, os.Mkdir(dir, 0o700))
 	for name, text := range map[string]string{
-		"go.mod":    fmt.Sprintf("module example.com/single\ngo 1.26.0\nrequire %s v0.0.0\nreplace %[1]s => %q\n", module.Path, b.root),
+		"go.mod":    fmt.Sprintf("module example.com/single\ngo 1.27.0\nrequire %s v0.0.0\nreplace %[1]s => %q\n", module.Path, b.root),
 		"sfc.yaml":  "sfc: v1\n" + b.config,
 		"single.go": strings.NewReplacer(edits...).Replace(string(source)),
 	} {

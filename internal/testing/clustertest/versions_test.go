@@ -73,7 +73,7 @@ func split(old struct{ Name, Phone string }) (now struct{ First, Last, Phone str
 func (b builder) crm(version int) string {
 	text, err := os.ReadFile("testdata/crm/crm.go")
 	require.NoError(b.t, err)
-	source, dir, module := string(text), filepath.Join(b.t.TempDir(), "crm"), "module example.com/crm\n\ngo 1.26\n"
+	source, dir, module := string(text), filepath.Join(b.t.TempDir(), "crm"), "module example.com/crm\n\ngo 1.27\n"
 	for _, edits := range crmEdits[1 : version+1] {
 		source = strings.NewReplacer(edits...).Replace(source)
 	}

@@ -18,7 +18,7 @@ func TestChangedCalls(t *testing.T) {
 	compile := func(replace ...string) *ir.Program {
 		dir, files := t.TempDir(), fstest.MapFS{}
 		for name, text := range map[string]string{
-			"go.mod":       "module example.com/p\n\ngo 1.26.0\n",
+			"go.mod":       "module example.com/p\n\ngo 1.27.0\n",
 			"bank/bank.go": "package bank\nimport `log`\ntype _ log.Logger\nfunc Charge() int { return t.fee() }\nvar t interface{ fee() int } = flat{}\ntype flat struct{}\nfunc (flat) fee() int { return 11 }\n// Refund is old.\nfunc Refund() { n := 1; _ = n }",
 			"p.go": "package p\nimport `example.com/p/bank`\n//sfc:entity\ntype J struct{ K, n int }\nfunc (j *J) Key() int { return j.K }\n" +
 				"func (j *J) add() { j.n += step() }\nfunc step() int { return 22 }\nfunc (j *J) clear() { j.n = 0 }\n" +

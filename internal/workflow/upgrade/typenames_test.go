@@ -26,7 +26,7 @@ func (b *Box) Start() { go run(b) }
 func newBoxModule(t *testing.T) *randomFolder {
 	sample.Slow(t, "it compiles several versions of a program")
 	m := &randomFolder{t, t.TempDir()}
-	m.write("go.mod", "module example.com/p\n\ngo 1.26.0\n")
+	m.write("go.mod", "module example.com/p\n\ngo 1.27.0\n")
 	return m
 }
 

@@ -149,7 +149,7 @@ func compileEdits(t *testing.T, edits []edit) (programs []*ir.Program) {
 	const sfc = "github.com/stateful-entities/sfc"
 	root, err := filepath.Abs("../../..")
 	require.NoError(t, err)
-	mod := fmt.Sprintf("module example.com/p\ngo 1.26.0\nrequire %s v0.0.0\nreplace %[1]s => %q\n", sfc, root)
+	mod := fmt.Sprintf("module example.com/p\ngo 1.27.0\nrequire %s v0.0.0\nreplace %[1]s => %q\n", sfc, root)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte(mod), 0o600))
 	var folders []string
 	for _, e := range edits {
