@@ -6,6 +6,7 @@ import (
 	"go/ast"
 	"go/types"
 
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
@@ -58,6 +59,12 @@ func (c *Checker) noteInstance(info *types.Info, id *ast.Ident) {
 	for i := range min(params.Len(), inst.TypeArgs.Len()) {
 		p := params.At(i)
 		c.instances[p] = append(c.instances[p], instance{inst.TypeArgs.At(i), id})
+	}
+	for _, t := range generic.HiddenTypes(info, id) {
+		for i, arg := range source.TypeArgs(t) {
+			p := t.Origin().TypeParams().At(i)
+			c.instances[p] = append(c.instances[p], instance{arg, id})
+		}
 	}
 }
 

@@ -95,7 +95,10 @@ func eachLiteralField(info *types.Info, node ast.Node, visit func(field types.Ob
 			continue
 		}
 		fields := fieldsOf(info.TypeOf(lit))
-		for i, x := range lit.Elts[:min(len(fields), len(lit.Elts))] {
+		if len(fields) == 0 {
+			continue
+		}
+		for i, x := range lit.Elts {
 			if pair, keyed := x.(*ast.KeyValueExpr); keyed {
 				visit(info.Uses[pair.Key.(*ast.Ident)], pair.Value)
 			} else {

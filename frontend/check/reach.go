@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/tools/go/types/typeutil"
 
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
@@ -306,7 +307,7 @@ func (c *Checker) libraryMethods(x box, use ir.HostUse, seen map[typeUse]bool, v
 		}
 		for m := range n.Origin().Methods() {
 			ofSQL := m.Name() == "Scan" && m.Signature().Params().Len() == 1 // databases call it, and package fmt does not
-			if ir.UsedByHost(m.Name())&use != 0 && !ofSQL && c.EntityOf(n) == nil {
+			if ir.UsedByHost(m.Name())&use != 0 && !ofSQL && !generic.IsMethod(m) && c.EntityOf(n) == nil {
 				visit(c.bodies[m.Origin()])
 			}
 		}
@@ -356,7 +357,11 @@ func (c *Checker) instanceOf(b *body, id *ast.Ident) {
 	if o := b.info().Uses[id]; !ok || o == nil || !c.ours(o.Pkg()) {
 		return
 	}
-	for t := range inst.TypeArgs.Types() {
+	targs := slices.Collect(inst.TypeArgs.Types())
+	for _, t := range generic.HiddenTypes(b.info(), id) {
+		targs = append(targs, source.TypeArgs(t)...)
+	}
+	for _, t := range targs {
 		if _, open := t.(*types.TypeParam); !open && !types.IsInterface(t) {
 			c.boxes = append(c.boxes, box{typ: t, at: id, in: b, instance: true})
 		}
@@ -481,11 +486,11 @@ func (c *Checker) boxElements(b *body, lit *ast.CompositeLit) {
 		}
 		switch u := source.Deref(t).Underlying().(type) {
 		case *types.Struct:
-			field := types.Object(u.Field(i))
 			if key != nil {
-				field = b.named(key)
+				c.box(b, b.named(key).Type(), value, false)
+			} else {
+				c.box(b, u.Field(i).Type(), value, false)
 			}
-			c.box(b, field.Type(), value, false)
 		case *types.Map:
 			c.box(b, u.Key(), key, false)
 			c.box(b, u.Elem(), value, false)

@@ -137,13 +137,23 @@ func (f *fn) staticFunc(e ast.Expr) (*types.Func, []types.Type) {
 	if !ok {
 		return nil, nil
 	}
-	var targs []types.Type
-	if inst, ok := f.pkg.TypesInfo.Instances[id]; ok {
-		for a := range inst.TypeArgs.Types() {
-			targs = append(targs, f.sub.apply(a))
-		}
+	return obj, f.typeArgs(id)
+}
+
+// typeArgs returns the type arguments of the generic function or method that id names, or nil.
+func (f *fn) typeArgs(id *ast.Ident) (targs []types.Type) {
+	for a := range f.pkg.TypesInfo.Instances[id].TypeArgs.Types() {
+		targs = append(targs, f.sub.apply(a))
 	}
-	return obj, targs
+	return targs
+}
+
+// methodArgs returns the type arguments of the method that e calls, without those of its receiver.
+func (f *fn) methodArgs(e *ast.CallExpr) []types.Type {
+	if sel, ok := ast.Unparen(e.Fun).(*ast.SelectorExpr); ok {
+		return f.typeArgs(sel.Sel)
+	}
+	return f.promotedArgs
 }
 
 // prepare resolves the callee of e and lowers its operands.

@@ -30,7 +30,7 @@ func (c *compiler) starter(obj *types.Func, e *source.Entity) {
 	}
 	out.Was = c.FormerName(obj, out.Name)
 	if c.checker.Waits(obj) {
-		start.Func, start.Args, start.On = c.runsHere(obj, d.Decl.Name, twin), []ir.Expr{start.On}, nil
+		start.Func, start.Args, start.On = c.runsHere(obj, nil, d.Decl.Name, twin), []ir.Expr{start.On}, nil
 	} else {
 		start.Func = c.funcOrTwin(obj, nil, twin)
 	}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/go/packages"
 	"golang.org/x/tools/go/types/typeutil"
 
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -184,6 +185,10 @@ func essenceOf(info *types.Info, declaration ast.Node) (list []phrase) {
 			v, isVar := info.Defs[n].(*types.Var)
 			list = append(list, phrase{string(text), n.Name, info.ObjectOf(n), info.Defs[n] != nil && (!isVar || !v.IsField())})
 			text = text[:0]
+		case *ast.SelectorExpr:
+			if generic.IsMethod(info.Uses[n.Sel]) {
+				text = fmt.Append(text, info.Instances[n.Sel].TypeArgs)
+			}
 		case *ast.BinaryExpr:
 			text = fmt.Append(text, n.Op)
 		case *ast.UnaryExpr:

@@ -14,7 +14,7 @@ import (
 // promoted returns the name of a wrapper for m, a method that the type recv has from an embedded field. The wrapper has
 // the receiver recv, and calls m on the field. path leads from recv to m. en is the entity type that recv points to, or
 // nil if recv is another type. The first time, promoted declares the wrapper and queues its body.
-func (c *compiler) promoted(recv types.Type, en *source.Entity, m *types.Func, path []int, twin bool) string {
+func (c *compiler) promoted(recv types.Type, en *source.Entity, m *types.Func, targs []types.Type, path []int, twin bool) string {
 	base, home := c.names.definition(source.Deref(recv), nil).Name, c.Main.Types
 	if t, ok := source.Deref(recv).(*types.Named); ok {
 		home = t.Obj().Pkg()
@@ -23,10 +23,10 @@ func (c *compiler) promoted(recv types.Type, en *source.Entity, m *types.Func, p
 	if !m.Exported() && m.Pkg() != home {
 		name = base + "." + c.names.pkg(m.Pkg()) + "." + m.Name()
 	}
-	if name += suffixIf(twin); c.funcs[name] != nil {
+	if name += c.names.arguments(targs) + suffixIf(twin); c.funcs[name] != nil {
 		return name
 	}
-	sig := m.Signature()
+	sig := c.instanceOf(m, targs)
 	out := &ir.Func{Name: name, File: c.File(m.Pos()), At: c.Line(m.Pos())}
 	c.add(out)
 	t := c.signature(sig, nil)
@@ -38,7 +38,7 @@ func (c *compiler) promoted(recv types.Type, en *source.Entity, m *types.Func, p
 		defer f.guard(nil)
 		f.start(f.newBlock())
 		f.at = out.At
-		f.implicit = !twin
+		f.implicit, f.promotedArgs = !twin, targs
 		names := f.parameterNames(sig)
 		var x operand
 		if en != nil {

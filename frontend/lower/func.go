@@ -14,6 +14,7 @@ import (
 	"golang.org/x/tools/go/packages"
 
 	"github.com/stateful-entities/sfc/frontend/check"
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -53,14 +54,16 @@ type fn struct {
 	detached    ast.Expr // the function that the last go statement or timer has started
 	inInit      bool     // this is the initialisation, which cannot call entities
 
-	scope  *scope
-	ranged *rangeBody // the loop over a function whose body this is, or nil
-	loops  []*loop    // innermost last
-	label  string     // label of the statement that follows
-	next   *ir.Block  // where fallthrough goes
-	at     int        // line of the current statement
-	node   ast.Node   // the innermost statement or expression that is being lowered, or nil
-	handed string     // the panic slot of a function that recovers, and may be deferred; see recover.go
+	scope        *scope
+	ranged       *rangeBody   // the loop over a function whose body this is, or nil
+	loops        []*loop      // innermost last
+	label        string       // label of the statement that follows
+	next         *ir.Block    // where fallthrough goes
+	at           int          // line of the current statement
+	node         ast.Node     // the innermost statement or expression that is being lowered, or nil
+	promotedArgs []types.Type // in the wrapper of a promoted generic method, its type arguments
+
+	handed string // the panic slot of a function that recovers, and may be deferred; see recover.go
 }
 
 // A scope is a body with its own results, deferred calls and return statements. It is the body of a function, or of a
@@ -121,17 +124,13 @@ func newFn(c *compiler, p *packages.Package, out *ir.Func) *fn {
 	}
 }
 
-// substitute returns the substitution that replaces the type parameters of a function, or those of its receiver, by targs.
+// substitute returns the substitution that replaces the type parameters of a function by targs.
+// For a method, those of its receiver come first.
 func (c *compiler) substitute(sig *types.Signature, targs []types.Type) substitution {
 	s := substitution{c: c, targs: targs, args: map[*types.TypeParam]types.Type{}, local: map[*types.TypeName]*types.Named{}, known: map[*types.Named]*types.Named{}}
-	params := sig.TypeParams()
-	if sig.RecvTypeParams().Len() > 0 {
-		params = sig.RecvTypeParams()
-	}
-	for i := range params.Len() {
-		if i < len(targs) {
-			s.args[params.At(i)] = targs[i]
-		}
+	params := slices.AppendSeq(slices.Collect(sig.RecvTypeParams().TypeParams()), sig.TypeParams().TypeParams())
+	for i := range min(len(params), len(targs)) {
+		s.args[params[i]] = targs[i]
 	}
 	return s
 }
@@ -326,7 +325,7 @@ func built(ops []operand) []ir.Expr {
 
 func nameOf(name string) operand { return func() ir.Expr { return &ir.Name{Name: name} } }
 
-func (f *fn) typeOf(e ast.Expr) types.Type { return f.sub.apply(f.pkg.TypesInfo.TypeOf(e)) }
+func (f *fn) typeOf(e ast.Expr) types.Type { return f.sub.apply(generic.TypeOf(f.pkg.TypesInfo, e)) }
 
 func (f *fn) irType(e ast.Expr) *ir.Type { return f.typ(f.typeOf(e), e) }
 

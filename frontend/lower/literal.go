@@ -6,6 +6,7 @@ import (
 	"go/ast"
 	"go/constant"
 	"go/types"
+	"slices"
 
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -60,53 +61,84 @@ func (f *fn) alloc(t *ir.Type, op operand) operand {
 	}
 }
 
+// A fieldValue is an element of a struct literal.
+type fieldValue struct {
+	path []int // of the field, through embedded structs if the field is promoted
+	op   operand
+}
+
 func (f *fn) structLit(e *ast.CompositeLit, t types.Type, u *types.Struct) operand {
 	it := f.typ(t, e)
 	if en := f.EntityOf(t); en != nil {
 		it = ir.NamedType(en.Name)
 	}
-	type field struct {
-		*types.Var
-		op operand
-	}
-	var fields []field
-	for i, x := range e.Elts {
-		v := u.Field(i % max(u.NumFields(), 1))
-		if kv, ok := x.(*ast.KeyValueExpr); ok {
-			name := kv.Key.(*ast.Ident).Name
-			for j := range u.NumFields() {
-				if u.Field(j).Name() == name {
-					v = u.Field(j)
-				}
-			}
-			x = kv.Value
-		}
-		if omitted, _ := f.checker.Omits(v); omitted { // x is nil
-			continue
-		}
-		op := f.exprTo(x, v.Type())
-		if v.Name() != "_" {
-			fields = append(fields, field{v, op})
-		}
-	}
+	values := f.fieldValues(e, u)
 	return func() ir.Expr {
 		if it.Kind != ir.NamedKind { // a library type, whose fields the program does not declare
-			if len(fields) == 0 {
+			if len(values) == 0 {
 				return &ir.Zero{Type: it}
 			}
-			into := &ir.Name{Name: f.temp(it)}
-			f.do(&ir.Set{Place: into, To: &ir.Zero{Type: it}, At: f.at})
-			for _, fd := range fields {
-				f.do(&ir.Set{Place: &ir.Field{X: into, Name: fd.Name(), Type: f.typ(fd.Type(), e)}, To: fd.op(), At: f.at})
+			into := f.zeroed(it)
+			for _, x := range values {
+				f.setField(into, t, x, e)
 			}
 			return into
 		}
-		lit := &ir.StructLit{Type: it}
-		for _, fd := range fields {
-			lit.Fields = append(lit.Fields, &ir.FieldTo{Name: fd.Name(), To: fd.op()})
+		// If a field is promoted, variables keep the order in which the elements may panic.
+		hasPromoted := slices.ContainsFunc(values, func(x fieldValue) bool { return len(x.path) > 1 })
+		lit, variables := &ir.StructLit{Type: it}, map[int]ir.Expr{}
+		for _, x := range values {
+			i, field := x.path[0], u.Field(x.path[0])
+			if !hasPromoted {
+				lit.Fields = append(lit.Fields, &ir.FieldTo{Name: field.Name(), To: x.op()})
+				continue
+			}
+			if variables[i] == nil {
+				variables[i] = f.zeroed(f.typ(field.Type(), e))
+				lit.Fields = append(lit.Fields, &ir.FieldTo{Name: field.Name(), To: variables[i]})
+			}
+			f.setField(variables[i], field.Type(), fieldValue{x.path[1:], x.op}, e)
 		}
 		return lit
 	}
+}
+
+// fieldValues lowers the elements of a literal of the struct u, and returns those that it stores.
+func (f *fn) fieldValues(e *ast.CompositeLit, u *types.Struct) (values []fieldValue) {
+	for i, x := range e.Elts {
+		var field types.Object
+		path := []int{i}
+		if kv, ok := x.(*ast.KeyValueExpr); ok {
+			field, path, _ = types.LookupFieldOrMethod(u, false, f.pkg.Types, kv.Key.(*ast.Ident).Name)
+			x = kv.Value
+		} else {
+			field = u.Field(i)
+		}
+		if omitted, _ := f.checker.Omits(field.(*types.Var)); omitted { // x is nil
+			continue
+		}
+		op := f.exprTo(x, field.Type())
+		if field.Name() != "_" {
+			values = append(values, fieldValue{path, op})
+		}
+	}
+	return values
+}
+
+// zeroed returns a new variable that has the zero value of t.
+func (f *fn) zeroed(t *ir.Type) ir.Expr {
+	v := &ir.Name{Name: f.temp(t)}
+	f.do(&ir.Set{Place: v, To: f.zero(t), At: f.at})
+	return v
+}
+
+// setField stores a value in the place v, which has the type t, or in a field of that place.
+func (f *fn) setField(v ir.Expr, t types.Type, x fieldValue, at ast.Node) {
+	place := func() ir.Expr { return v }
+	for _, i := range x.path {
+		place, t = f.field(place, t, i, at)
+	}
+	f.do(&ir.Set{Place: place(), To: x.op(), At: f.at})
 }
 
 // elements lowers the elements of an array or slice literal. It returns them with their indices, and the length of the

@@ -235,7 +235,7 @@ func (c *compiler) requests() {
 	for _, fn := range c.Kept() {
 		for _, twin := range []bool{false, c.hasTwin(fn)} {
 			if c.checker.Waits(fn) {
-				c.runsHere(fn, c.Funcs[fn].Decl, twin)
+				c.runsHere(fn, nil, c.Funcs[fn].Decl, twin)
 			} else {
 				c.funcOrTwin(fn, nil, twin)
 			}
@@ -279,9 +279,9 @@ func (c *compiler) retain(r source.Retained) {
 		case r.Recv == nil:
 			c.funcOrTwin(o, nil, twin)
 		case c.EntityOf(o.Signature().Recv().Type()) != nil && c.checker.RunsAtCaller(o):
-			c.runsHere(o, at, twin)
+			c.runsHere(o, nil, at, twin)
 		case c.EntityOf(r.Recv) != nil:
-			c.methodOrTwin(c.EntityOf(r.Recv), o, at, twin)
+			c.methodOrTwin(c.EntityOf(r.Recv), o, nil, at, twin)
 		case types.Identical(source.Deref(o.Signature().Recv().Type()), r.Recv):
 			c.funcOrTwin(o, nil, twin)
 		default: // promoted
@@ -331,12 +331,12 @@ func (c *compiler) declaredName(obj *types.Func, targs []types.Type) (name strin
 		if recv = c.EntityOf(named); recv != nil {
 			name = recv.Name + "." + obj.Name()
 		} else {
-			name = c.names.nameOf(instantiate(c, named, targs)) + "." + obj.Name()
+			ofType := min(named.TypeParams().Len(), len(targs))
+			name = c.names.nameOf(instantiate(c, named, targs[:ofType])) + "." + obj.Name()
+			targs = targs[ofType:]
 		}
-	} else if len(targs) > 0 {
-		name += c.names.arguments(targs)
 	}
-	return name, recv
+	return name + c.names.arguments(targs), recv
 }
 
 // funcOrTwin is like funcName. If twin is set, it returns the name of the function's twin; see context.go.
@@ -440,11 +440,11 @@ func (c *compiler) qualified(p *types.Package, name string) string {
 // entityMethod returns the name that a method of an entity type has in the program. The method may be promoted from an
 // embedded field. The first call for a method also declares it and queues its body.
 func (c *compiler) entityMethod(e *source.Entity, method *types.Func, n ast.Node) string {
-	return c.methodOrTwin(e, method, n, false)
+	return c.methodOrTwin(e, method, nil, n, false)
 }
 
 // methodOrTwin is to entityMethod what funcOrTwin is to funcName.
-func (c *compiler) methodOrTwin(e *source.Entity, method *types.Func, n ast.Node, twin bool) string {
+func (c *compiler) methodOrTwin(e *source.Entity, method *types.Func, targs []types.Type, n ast.Node, twin bool) string {
 	obj, path, _ := types.LookupFieldOrMethod(types.NewPointer(e.Obj.Type()), true, method.Pkg(), method.Name())
 	m, ok := obj.(*types.Func)
 	if !ok {
@@ -452,9 +452,9 @@ func (c *compiler) methodOrTwin(e *source.Entity, method *types.Func, n ast.Node
 		return e.Name + "." + method.Name()
 	}
 	if len(path) == 1 {
-		return c.funcOrTwin(m, nil, twin)
+		return c.funcOrTwin(m, targs, twin)
 	}
-	return c.promoted(types.NewPointer(e.Obj.Type()), e, m, path, twin)
+	return c.promoted(types.NewPointer(e.Obj.Type()), e, m, targs, path, twin)
 }
 
 // internal panics because an invariant of the compiler is broken. fn.guard turns the panic into a finding.

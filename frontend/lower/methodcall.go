@@ -99,7 +99,7 @@ func (f *fn) promoting(x operand, t types.Type, path []int, m *types.Func, at as
 // prepareOwn prepares a call to the method m that an entity method makes on its own receiver. If draft is not nil, the call
 // is on this draft instead. Such a call is an ordinary call, not an invocation of another entity.
 func (f *fn) prepareOwn(p *prepared, m *types.Func, draft *variable, sig *types.Signature, e *ast.CallExpr) *prepared {
-	name := f.funcOrTwin(m, nil, f.callsTwin(p, m, e))
+	name := f.funcOrTwin(m, f.methodArgs(e), f.callsTwin(p, m, e))
 	f.args(p, sig, e, true)
 	p.emit = func(args []ir.Expr, into []string) {
 		call := &ir.Call{Func: name, Args: args, Into: into, At: f.at}
@@ -119,20 +119,20 @@ func (f *fn) prepareInvoke(p *prepared, on operand, t types.Type, en *source.Ent
 		f.report("SF1511", e, "call it in a method or function that is requested", "initialisation cannot call an entity: there are none yet")
 	}
 	p.arg(on, f.typ(t, e))
-	if f.checker.RunsAtCaller(m) && f.prepareInPlace(p, m, nil, sig, e) {
+	if f.checker.RunsAtCaller(m) && f.prepareInPlace(p, m, f.methodArgs(e), sig, e) {
 		return p
 	}
 	twin := f.callsTwin(p, m, e)
 	f.args(p, sig, e, true)
 	if f.checker.RunsAtCaller(m) {
-		name := f.runsHere(m, e, twin)
+		name := f.runsHere(m, f.methodArgs(e), e, twin)
 		p.emit = func(args []ir.Expr, into []string) {
 			f.do(&ir.Call{Func: name, Args: args, Into: into, At: f.at})
 		}
 		p.recover = f.recovers(m)
 		return p
 	}
-	name := f.methodOrTwin(en, m, e, twin)
+	name := f.methodOrTwin(en, m, f.methodArgs(e), e, twin)
 	accept := f.Accepts(e)
 	p.emit = func(args []ir.Expr, into []string) {
 		f.split(func(then string) ir.Term {
@@ -146,9 +146,9 @@ func (f *fn) prepareInvoke(p *prepared, on operand, t types.Type, en *source.Ent
 // runsHere returns the name of a function that does what the entity method m does, with a reference as the first parameter. It stands
 // for m in calls to other entities with functions among their arguments or results: functions cannot go there, so m runs where they
 // are. The first time, runsHere declares the function and queues its body. e is the call.
-func (c *compiler) runsHere(m *types.Func, e ast.Node, twin bool) string {
+func (c *compiler) runsHere(m *types.Func, targs []types.Type, e ast.Node, twin bool) string {
 	d := c.Funcs[m]
-	name := fmt.Sprintf("(*%s)", c.EntityOf(source.Deref(m.Signature().Recv().Type())).Name) + "." + m.Name() + suffixIf(twin)
+	name := fmt.Sprintf("(*%s)", c.EntityOf(source.Deref(m.Signature().Recv().Type())).Name) + "." + m.Name() + c.names.arguments(targs) + suffixIf(twin)
 	if c.funcs[name] != nil {
 		return name
 	}
@@ -160,7 +160,7 @@ func (c *compiler) runsHere(m *types.Func, e ast.Node, twin bool) string {
 	}
 	c.queue = append(c.queue, func() {
 		before := len(c.diags)
-		c.lower(d, out, nil, nil)
+		c.lower(d, out, targs, nil)
 		for _, found := range c.diags[before:] {
 			found.WithRelated(c.Position(e), "%s runs here, outside of its entity, because %s", m.Name(), why)
 		}
@@ -247,7 +247,7 @@ func (f *fn) preparePlain(p *prepared, x operand, t types.Type, m *types.Func, s
 	if !ok {
 		internal("method of %s", t)
 	}
-	targs := source.TypeArgs(named)
+	targs := append(source.TypeArgs(named), f.methodArgs(e)...)
 	return f.prepareStatic(p, m, targs, f.Declares(named.Obj()) || f.fromSource(m, targs, e), sig, rt, e)
 }
 

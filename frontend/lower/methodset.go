@@ -9,9 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/internal/inplace"
 	"github.com/stateful-entities/sfc/frontend/library"
 	"github.com/stateful-entities/sfc/frontend/source"
+	"github.com/stateful-entities/sfc/internal/base/funcname"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -61,7 +63,7 @@ func (c *compiler) bindAll(t types.Type, n ast.Node) {
 func (c *compiler) bindOnce(t types.Type, sel *types.Selection, n ast.Node) {
 	m := sel.Obj().(*types.Func)
 	def := c.names.definition(t, n)
-	if c.Funcs[m.Origin()] == nil && mentionsChan(m.Signature()) || c.isUncallable(m) { // nothing can call it through an interface
+	if c.Funcs[m.Origin()] == nil && mentionsChan(m.Signature()) || c.isUncallable(m) || generic.IsMethod(m) { // nothing can call it through an interface
 		return
 	}
 	if m.Pkg() != nil && c.Package[m.Pkg()] == nil && c.Funcs[m.Origin()] == nil && !library.Lookup(library.NameOf(m)).Allowed {
@@ -138,7 +140,7 @@ func (c *compiler) bind(t types.Type, m *types.Func, path []int, n ast.Node) *ir
 		out.Pointer, out.Func = true, empty.Name
 	case e != nil:
 		out.Pointer = true
-		out.Func = c.methodOrTwin(e, m, n, c.hasTwin(m))
+		out.Func = c.methodOrTwin(e, m, nil, n, c.hasTwin(m))
 	case len(path) == 1:
 		out.Func = c.funcOrTwin(m, source.TypeArgs(t.(*types.Named)), c.hasTwin(m))
 	default:
@@ -146,10 +148,14 @@ func (c *compiler) bind(t types.Type, m *types.Func, path []int, n ast.Node) *ir
 		if viaPtr {
 			recv = types.NewPointer(t)
 		}
-		out.Func, out.Promoted = c.promoted(recv, nil, m, path, c.hasTwin(m)), true
+		out.Func, out.Promoted = c.promoted(recv, nil, m, nil, path, c.hasTwin(m)), true
 	}
 	return out
 }
+
+// isInstance reports whether the name of a method has type arguments. No method set has such a
+// method, because no interface can.
+func isInstance(name string) bool { return strings.Contains(funcname.Declared(name), "[") }
 
 // methodSets completes the method sets, and adds the types to the program. It sorts all declarations by name.
 func (c *compiler) methodSets() {
@@ -161,7 +167,7 @@ func (c *compiler) methodSets() {
 		def := c.names.declared(e.Obj.Type().(*types.Named), e.Spec)
 		for _, f := range ofEntity[e.Name] {
 			name, ok := strings.CutPrefix(f.Name, e.Name+".")
-			if !ok || strings.Contains(name, "$") || inplace.Is(f) ||
+			if !ok || strings.Contains(name, "$") || inplace.Is(f) || isInstance(name) ||
 				slices.ContainsFunc(def.Methods, func(m *ir.Method) bool { return m.Func == f.Name }) {
 				continue
 			}

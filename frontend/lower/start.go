@@ -37,10 +37,12 @@ func (f *fn) started(call *ast.CallExpr, after operand) *ir.Start {
 	if lit, ok := fun.(*ast.FuncLit); ok {
 		f.startLiteral(start, lit, sig, call)
 	} else if m, own := f.ownMethod(fun, call); m != nil && !f.checker.Waits(m) {
-		p := f.newCall(m.Signature(), own)
+		targs := f.methodArgs(own)
+		sig := f.instanceOf(m, targs)
+		p := f.newCall(sig, own)
 		twin := f.callsTwin(p, m, own)
-		f.args(p, m.Signature(), own, true)
-		start.Func, start.On, start.Args = f.methodOrTwin(f.entity, m, call, twin), &ir.Name{Name: f.out.Self}, built(p.args)
+		f.args(p, sig, own, true)
+		start.Func, start.On, start.Args = f.methodOrTwin(f.entity, m, targs, call, twin), &ir.Name{Name: f.out.Self}, built(p.args)
 		f.startedResults[start] = len(p.results)
 	} else {
 		f.startCall(start, sig, call)

@@ -16,6 +16,8 @@ import (
 	"strings"
 
 	"golang.org/x/tools/go/packages"
+
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 )
 
 // A wrapping is a kind of wrapper. The kinds differ in what the wrapper does besides calling the function.
@@ -232,7 +234,7 @@ func (a *addition) promoted(n *types.Named, e *entity) {
 		}
 		s := a.signature(m.Signature())
 		fmt.Fprintf(&a.code, "func (sfcR *%s) %s%s(%s) %s { %s%s.%s(%s) }\n\n",
-			e.typ, ownPrefix, m.Name(), s.params, s.results, s.returns, path, m.Name(), s.args)
+			e.typ, ownPrefix, m.Name()+s.typeParams, s.params, s.results, s.returns, path, m.Name()+s.typeArgs, s.args)
 		a.method(e, m, false)
 	}
 }
@@ -318,6 +320,8 @@ func (a *addition) list(name, expr string, fn *types.Func) {
 // A callText holds the parts of a signature that the source of a wrapper needs.
 type callText struct {
 	params, results string // declarations
+	typeParams      string // `[K comparable, V any]`, for a generic method
+	typeArgs        string // `[K, V]`
 	args            string // as passed to the wrapped function
 	argPtrs         string // `, &sfcP0, &sfcP1`
 	resultPtrs      string // `&sfcO0, &sfcO1`
@@ -343,6 +347,14 @@ func (a *addition) signature(sig *types.Signature) callText {
 	for i, v := range slices.Collect(sig.Results().Variables()) {
 		name := fmt.Sprintf("sfcO%d", i)
 		results, outs, ptrs = append(results, name+" "+a.typeText(v.Type())), append(outs, name), append(ptrs, "&"+name)
+	}
+	var typeParams, typeArgs []string
+	for p := range sig.TypeParams().TypeParams() {
+		typeArgs = append(typeArgs, p.Obj().Name())
+		typeParams = append(typeParams, p.Obj().Name()+" "+a.typeText(p.Constraint()))
+	}
+	if typeParams != nil {
+		c.typeParams, c.typeArgs = "["+strings.Join(typeParams, ", ")+"]", "["+strings.Join(typeArgs, ", ")+"]"
 	}
 	c.params, c.args, c.resultPtrs = strings.Join(params, ", "), strings.Join(args, ", "), strings.Join(ptrs, ", ")
 	if len(outs) > 0 {
@@ -385,11 +397,12 @@ func (c callText) unless(cond, fn string) string {
 // wrapper calls the user's method directly. Otherwise it calls the method on the entity that the receiver refers to. If copies is
 // set, arguments and results are copied. A method that runs in the process is always called directly.
 func (a *addition) method(e *entity, m *types.Func, copies bool) {
-	s, name, own := a.signature(m.Signature()), m.Name(), "."+ownPrefix+m.Name()
+	s := a.signature(m.Signature())
+	name, own := m.Name()+s.typeParams, "."+ownPrefix+m.Name()+s.typeArgs
 	isLocal := "Local(sfcR)"
 	if copies {
 		name, isLocal = copyPrefix+name, "IsDraft(sfcR)"
-	} else {
+	} else if !generic.IsMethod(m) {
 		a.list(e.name+"."+name, fmt.Sprintf("(*%s).%s", e.typ, name), m)
 	}
 	if a.inProcess[m.FullName()] {

@@ -8,6 +8,8 @@ import (
 	"go/types"
 	"slices"
 	"strings"
+
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 )
 
 // started returns the function that a process calls, if n starts one, and nil otherwise.
@@ -77,6 +79,9 @@ func (r *rewriter) timerOwner(f ast.Expr) string {
 		face, isInterface := t.Underlying().(*types.Interface)
 		return r.entityOf(t) != nil || isInterface && face.NumMethods() > 0
 	}
+	if method := generic.Method(info, ast.Unparen(f)); method != nil {
+		f = method
+	}
 	if method, ok := ast.Unparen(f).(*ast.SelectorExpr); ok && info.Selections[method] != nil {
 		receiver := types.ExprString(method.X)
 		if !mayOwn(info.TypeOf(method.X)) || strings.ContainsAny(receiver, "(<") {
@@ -122,6 +127,13 @@ func (r *rewriter) copyVariables(start ast.Node, f ast.Expr) bool {
 func (r *rewriter) process(f ast.Expr, copies bool) {
 	r.starts = true
 	if r.outsideFunc(f, copies) {
+		return
+	}
+	if method := generic.Method(r.pkg.TypesInfo, ast.Unparen(f)); method != nil {
+		if !r.isSelf(method.X) {
+			r.walk(f)
+		}
+		r.inferred(f)
 		return
 	}
 	switch x := ast.Unparen(f).(type) {

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/internal/project/cover"
 )
 
@@ -450,7 +451,11 @@ func (r *rewriter) call(c *ast.CallExpr) {
 	if r.test {
 		r.testCall(c)
 	}
-	if x, ok := ast.Unparen(c.Fun).(*ast.SelectorExpr); ok && len(c.Args) > 0 && r.isSelf(c.Args[0]) {
+	fun := ast.Unparen(c.Fun)
+	if method := generic.Method(r.pkg.TypesInfo, fun); method != nil {
+		fun = method
+	}
+	if x, ok := fun.(*ast.SelectorExpr); ok && len(c.Args) > 0 && r.isSelf(c.Args[0]) {
 		if sel := r.pkg.TypesInfo.Selections[x]; sel != nil && sel.Kind() == types.MethodExpr && r.entityOf(sel.Recv()) != nil && !r.throughRef(sel) {
 			r.replace(x.Sel, ownPrefix+x.Sel.Name)
 		}
@@ -458,7 +463,7 @@ func (r *rewriter) call(c *ast.CallExpr) {
 	if !r.accepts(c) {
 		return
 	}
-	switch fn := ast.Unparen(c.Fun).(type) {
+	switch fn := fun.(type) {
 	case *ast.SelectorExpr:
 		sel := r.pkg.TypesInfo.Selections[fn]
 		if sel == nil || sel.Kind() != types.MethodVal {

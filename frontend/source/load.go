@@ -24,6 +24,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
@@ -208,6 +209,7 @@ func Arrange(root *packages.Package, full []*packages.Package, pure ...string) (
 		}
 		if l.Package[p.Types] == nil {
 			l.Packages = append(l.Packages, p)
+			generic.HideArguments(p.TypesInfo, p.Syntax)
 		}
 		l.Package[p.Types] = p
 	}

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 )
 
@@ -164,7 +165,9 @@ func (l *Program) offer(o types.Object, prefix string, visit func(string, Retain
 		for _, name := range names {
 			visit("type "+name, Retained{Obj: o})
 			for sel := range types.NewMethodSet(types.NewPointer(t)).Methods() {
-				visit("func "+name+"."+sel.Obj().Name(), Retained{Obj: sel.Obj(), Recv: t})
+				if !generic.IsMethod(sel.Obj()) {
+					visit("func "+name+"."+sel.Obj().Name(), Retained{Obj: sel.Obj(), Recv: t})
+				}
 			}
 		}
 	}

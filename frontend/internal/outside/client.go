@@ -17,6 +17,8 @@ import (
 
 	"golang.org/x/tools/go/packages"
 	"golang.org/x/tools/go/types/typeutil"
+
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 )
 
 // A Method is a method of a client, or of a field of one, as in llm.Default.Chat.Send. Or it stands for a compound call.
@@ -33,6 +35,7 @@ type Method struct {
 type Methods map[types.Object]*Method
 
 // Select returns the method that the selectors in path lead to from v. It returns nil unless v is a client, and all of them are exported.
+// A generic method is only called in a compound call, which spells its type arguments.
 func (c *Code) Select(v *types.Var, path []string) *Method {
 	m, t := &Method{Var: v, Path: path, Owner: c.ownerOf(v, path)}, v.Type()
 	for _, name := range path {
@@ -43,7 +46,7 @@ func (c *Code) Select(v *types.Var, path []string) *Method {
 		m.Func, _ = o.(*types.Func)
 		t = o.Type()
 	}
-	if m.Func == nil || m.Owner == nil {
+	if m.Func == nil || m.Owner == nil || generic.IsMethod(m.Func) {
 		return nil
 	}
 	return m
@@ -139,7 +142,7 @@ func (x mover) method(info *types.Info, call *ast.CallExpr, up ast.Node) (m *Met
 	}
 	if sel, ok := ast.Unparen(call.Fun).(*ast.SelectorExpr); ok && path != nil && m == nil {
 		ofHandle := isVar && (fn.Signature().Results().Len() == 0 || x.usesClient(fn, v)) // on a copy, it would have no effect
-		compound = compound || ofHandle || !x.Copies(info.TypeOf(sel.X)) || x.declared.reaches(x.refused, fn)
+		compound = compound || isVar && generic.IsMethod(fn) || ofHandle || !x.Copies(info.TypeOf(sel.X)) || x.declared.reaches(x.refused, fn)
 		if !compound {
 			return nil // a method of the data that an outside call returns
 		}

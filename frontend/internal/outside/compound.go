@@ -186,7 +186,7 @@ func (w *composer) made(e ast.Expr) string {
 	case *ast.SelectorExpr:
 		if e.Sel.IsExported() {
 			w.Uses = append(w.Uses, w.info.Uses[e.Sel])
-			return w.made(e.X) + "." + e.Sel.Name
+			return w.made(e.X) + "." + e.Sel.Name + w.typeArguments(e.Sel)
 		}
 	case *ast.CallExpr:
 		if w.info.Types[e.Fun].IsType() && w.hasSetting(w.info, e, w.inCalls) {
@@ -220,11 +220,19 @@ func (w *composer) object(o types.Object, e ast.Expr) string {
 	if _, ok := o.(*types.Func); !ok || !slices.Contains(w.Outside, o.Pkg().Path()) && !slices.Contains(wrappers, o.Pkg().Path()+"."+o.Name()) {
 		return w.fail()
 	}
+	return fmt.Sprintf("%q.%s%s", o.Pkg().Path(), o.Name(), w.typeArguments(nameIn(w.info, e)))
+}
+
+// typeArguments returns the text for the type arguments of what id names, if it has any.
+func (w *composer) typeArguments(id *ast.Ident) string {
 	var args []string
-	for t := range w.info.Instances[nameIn(w.info, e)].TypeArgs.Types() {
+	for t := range w.info.Instances[id].TypeArgs.Types() {
 		args = append(args, w.spell(t))
 	}
-	return strings.TrimSuffix(fmt.Sprintf("%q.%s[%s]", o.Pkg().Path(), o.Name(), strings.Join(args, ", ")), "[]")
+	if args == nil {
+		return ""
+	}
+	return "[" + strings.Join(args, ", ") + "]"
 }
 
 func (w *composer) call(e *ast.CallExpr) string {

@@ -24,7 +24,7 @@ import (
 	"strings"
 )
 
-// SplitMethods replaces the pure methods of a file, except for those of generic types.
+// SplitMethods replaces the pure methods of a file, except for those with type parameters.
 func SplitMethods(file *ast.File) {
 	var all []ast.Decl
 	for _, d := range file.Decls {
@@ -46,7 +46,8 @@ func MethodOf(o types.Object) string {
 
 func canSplit(m *ast.FuncDecl) bool {
 	isMarked := m.Doc != nil && slices.ContainsFunc(m.Doc.List, isDirective)
-	return isMarked && m.Body != nil && m.Recv.NumFields() == 1 && token.IsIdentifier(ownerOf(m))
+	isPlainMethod := m.Recv.NumFields() == 1 && m.Type.TypeParams == nil && token.IsIdentifier(ownerOf(m))
+	return isMarked && m.Body != nil && isPlainMethod
 }
 
 func isDirective(line *ast.Comment) bool { return strings.Fields(line.Text)[0] == "//sfc:pure" }
