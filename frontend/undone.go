@@ -71,10 +71,19 @@ func (c *compilation) undone() {
 }
 
 // undoneIn returns a change of n that an error may undo without the consent of the source, or nil.
+// Of several changes it returns the first in the function, because the order of the outcomes
+// depends on the rest of the program.
 func (u *undoneCheck) undoneIn(n *callgraph.Node) ir.Step {
+	if !paths.ReturnsError(n.Func) || u.wantsRollback(n.Func) {
+		return nil
+	}
+	undone := map[ir.Step]bool{}
 	for _, o := range u.summaries[n] {
-		if paths.ReturnsError(n.Func) && o.Last != paths.No && o.Property.first != nil && !u.wantsRollback(n.Func) {
-			return o.Property.first
+		undone[o.Property.first] = undone[o.Property.first] || o.Last != paths.No
+	}
+	for step := range n.Func.Steps() {
+		if undone[step] {
+			return step
 		}
 	}
 	return nil
@@ -164,7 +173,7 @@ func (u *undoneCheck) transfer(n *callgraph.Node, step ir.Step, c changes) (list
 			if callee.Sealed && !callee.Works || printsLibraryValue {
 				o.Property = changes{}
 			}
-			writesThroughArgument := o.Property.wrote && u.writes[step] && (to.Self == "" || u.takesMemory(to) && mayWriteState(callee))
+			writesThroughArgument := o.Property.wrote && u.writes[step] && u.mayWriteToCaller(callee)
 			if o.Property.first != nil || writesThroughArgument {
 				o.Property.first = step
 			}
@@ -191,9 +200,18 @@ func (u *undoneCheck) takesMemory(fn *ir.Func) bool {
 	})
 }
 
-// mayWriteState reports whether n or one of its callees may change an entity.
-func mayWriteState(n *callgraph.Node) bool {
-	return slices.ContainsFunc(callgraph.Below([]*callgraph.Node{n}, callgraph.Runs), func(n *callgraph.Node) bool { return n.Writes })
+// mayWriteToCaller reports whether a call of n may change the state of the calling entity.
+//
+// The types alone cannot tell that. By them, a call of a func() error writes to a state as soon as
+// any func() error in the program does.
+func (u *undoneCheck) mayWriteToCaller(n *callgraph.Node) bool {
+	isMethod := n.Func.Self != ""
+	if isMethod && !u.takesMemory(n.Func) {
+		return false
+	}
+	return slices.ContainsFunc(callgraph.Below([]*callgraph.Node{n}, callgraph.Runs), func(n *callgraph.Node) bool {
+		return n.Writes || n.WritesUnknown && !isMethod
+	})
 }
 
 // own returns what a step changes apart from the functions of the program that it calls.

@@ -41,6 +41,8 @@ type instance struct {
 	setup    bool          // runs only while package variables are initialized
 	merged   bool          // it or a caller stands for several chains of calls
 	task
+
+	writesUnknown bool // one of its writes has no event, because its memory is not followed
 }
 
 // A tree is a root with the instances that it calls directly. A root is an instance that requests or other entities call, or that has no context.

@@ -80,7 +80,7 @@ func (a *analysis) facts() *facts {
 		}
 	}
 	for _, in := range a.insts {
-		a.payer, in.events = in.tree, nil
+		a.payer, in.events, in.writesUnknown = in.tree, nil, false
 		for o := range in.f.ops() {
 			f.collect(in, o)
 		}
@@ -135,6 +135,7 @@ func (f *facts) collect(in *instance, o *op) {
 	var effect byte
 	var argument int
 	add := func(v *value, s *set, spare, deep bool) {
+		in.writesUnknown = in.writesUnknown || s.empty() && !spare
 		for p := range s.all() {
 			if p.o.kind == function || p.o.kind == library || p.o.box && !deep || p.o.class.hidden != "" && deep && !f.refersTo(in, v, p.o) {
 				continue

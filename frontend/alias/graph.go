@@ -22,6 +22,7 @@ func (r *Report) Calls(facts *ir.Facts) *callgraph.Graph {
 		n.Sealed = !hasPointers && in.f.self == nil && len(in.f.captures) == 0
 		n.Works = n.Works || in.f.modeled && in.f.fn.Suspends
 		n.Writes = n.Writes || slices.ContainsFunc(in.events, func(w *event) bool { return a.known.heldByEntity(w.o) })
+		n.WritesUnknown = in.writesUnknown
 	}
 	for _, in := range a.insts {
 		n := g.Nodes[in.id]

@@ -30,6 +30,9 @@ type Node struct {
 	OnStored []*ir.CallInterface // its calls whose receiver may come from a state
 	assumed  bool                // see assumeRest
 	id       int
+
+	// WritesUnknown says that its own code writes to memory which the analysis has not followed.
+	WritesUnknown bool
 }
 
 // Callees returns the nodes that a step of n may call, also on other entities. Starting a process is no call.
@@ -135,6 +138,7 @@ func (g *Graph) assumeRest() {
 		assumed[fn], n.assumed = n, true
 		n.Waits, n.Works = g.Facts.Func(fn.Name).Waits, fn.Suspends
 		n.Writes = n.Writes || fn.Effects == ir.Writes
+		n.WritesUnknown = true
 		if fn.File == "" {
 			return n
 		}
