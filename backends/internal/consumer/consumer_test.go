@@ -495,7 +495,7 @@ func TestHeldServerLeavesItsGroup(t *testing.T) {
 // The texts are samples of the format "lanes v1", and must not change.
 func TestStoredFormat(t *testing.T) {
 	const (
-		storedOrigin = `{"version":1,"topic":"0a","starts":[{"offset":4,"epoch":1},{"offset":0,"epoch":0}],"stopped":"why"}`
+		storedOrigin = `{"version":1,"topic":"0a","starts":[{"offset":4,"epoch":1},{"offset":0,"epoch":0}],"stopped":"why","resumes":2}`
 		storedLane   = `{"version":1,"topic":"0a","epoch":2,"next":17,"rejected":[{"offset":17,"reason":"r"},{"offset":21,"reason":"s"}]}`
 	)
 	var o origin
@@ -504,12 +504,12 @@ func TestStoredFormat(t *testing.T) {
 	p, err := o.positionOf(1, storedLane)
 	require.NoError(t, err)
 	require.Equal(t, storedLane, encode(p))
-	require.Equal(t, kafka.Mark{Offset: 22, Epoch: 2}, p.mark())
-	require.Equal(t, `{"version":1,"topic":"0a","epoch":2,"next":17,"rejected":[{"offset":17,"reason":"r"}]}`, encode(p.alignedTo(kafka.Mark{Offset: 20, Epoch: 3})))
-	require.Equal(t, `{"version":1,"topic":"0a","epoch":3,"next":17}`, encode(p.alignedTo(kafka.Mark{Offset: 17, Epoch: 3})))
+	require.Equal(t, kafka.Mark{Offset: 22, Epoch: 2}, p.marks()[1])
+	require.Equal(t, `{"version":1,"topic":"0a","epoch":2,"next":17,"rejected":[{"offset":17,"reason":"r"}]}`, encode(p.realigned(p.marks()[1], kafka.Mark{Offset: 20, Epoch: 3})))
+	require.Equal(t, `{"version":1,"topic":"0a","epoch":3,"next":17}`, encode(p.realigned(p.marks()[1], kafka.Mark{Offset: 17, Epoch: 3})))
 	p, err = o.positionOf(0, `{"version":1,"topic":"older","next":99}`)
 	require.NoError(t, err)
-	require.Equal(t, kafka.Mark{Offset: 4, Epoch: 1}, p.mark())
+	require.Equal(t, kafka.Mark{Offset: 4, Epoch: 1}, p.marks()[1])
 	_, err = o.positionOf(0, `{"version":2}`)
 	require.ErrorContains(t, err, "is not of version 1")
 	require.Equal(t, "t/2/3", laneName("t", 2, laneOf([]byte("123456789")))) // its CRC-32C is e3069283

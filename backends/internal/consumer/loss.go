@@ -20,33 +20,46 @@ func (t *topic) stop(ctx context.Context, v view, why string) error {
 	return t.replace(ctx, v, v.origin)
 }
 
-// align returns the aligned marks of lanes; see [kafka.Leader.Align].
-func align(leader *kafka.Leader, workers []*worker) (map[kafka.Mark]kafka.Mark, error) {
-	aligned := map[kafka.Mark]kafka.Mark{} // most lanes have the same mark
+// An alignment has the result of [kafka.Leader.Align] for each mark of some lanes.
+type alignment map[kafka.Mark]kafka.Mark
+
+func align(leader *kafka.Leader, workers []*worker) (alignment, error) {
+	aligned := alignment{} // most lanes have the same marks
 	for _, w := range workers {
-		m := w.at.mark()
-		if _, isKnown := aligned[m]; isKnown {
-			continue
+		for _, m := range w.at.marks() {
+			if _, isKnown := aligned[m]; isKnown {
+				continue
+			}
+			to, err := leader.Align(m)
+			if err != nil {
+				return nil, err
+			}
+			aligned[m] = to
 		}
-		to, err := leader.Align(m)
-		if err != nil {
-			return nil, err
-		}
-		aligned[m] = to
 	}
 	return aligned, nil
+}
+
+// broken returns the first mark of p that does not hold any more.
+func (a alignment) broken(p position) (_ kafka.Mark, found bool) {
+	for _, m := range p.marks() {
+		if a[m] != m {
+			return m, true
+		}
+	}
+	return kafka.Mark{}, false
 }
 
 // verify returns nil if Kafka has all that the lanes have read, and all that they have not. If
 // records are gone, it stops the topic.
 func (p *partition) verify(ctx context.Context, leader *kafka.Leader, workers []*worker) error {
-	aligned, err := interruptible(ctx, func() (map[kafka.Mark]kafka.Mark, error) { return align(leader, workers) })
+	aligned, err := interruptible(ctx, func() (alignment, error) { return align(leader, workers) })
 	if err != nil {
 		return err
 	}
 	for _, w := range workers {
-		if m := w.at.mark(); aligned[m] != m {
-			return w.giveUp(ctx, fmt.Sprintf("Kafka has lost records of partition %d, which was read up to offset %d, and has newer ones from offset %d on", p.number, m.Offset, aligned[m].Offset))
+		if m, isBroken := aligned.broken(w.at); isBroken {
+			return w.giveUp(ctx, fmt.Sprintf("Kafka has lost records of partition %d, which was read up to offset %d, and newer ones begin at offset %d", p.number, m.Offset, aligned[m].Offset))
 		}
 	}
 	last := slices.MinFunc(workers, func(a, b *worker) int { return cmp.Compare(a.at.Next, b.at.Next) })
@@ -73,26 +86,26 @@ func (w *worker) giveUp(ctx context.Context, why string) error {
 // realign moves each lane that has read records which Kafka has lost, so that it goes on with the
 // first record that was written after the loss.
 func (p *partition) realign(ctx context.Context) error {
-	// The start is aligned by itself. Here it would hide the positions that an earlier attempt has
-	// moved before it.
+	// The caller aligns the start. Here the start would hide the positions that an earlier attempt
+	// has moved before it.
 	p.view.Starts = nil
 	workers, err := p.load(ctx)
 	if err != nil {
 		return err
 	}
-	aligned, err := withLeader(ctx, p.topic, p.number, func(leader *kafka.Leader) (map[kafka.Mark]kafka.Mark, error) {
+	aligned, err := withLeader(ctx, p.topic, p.number, func(leader *kafka.Leader) (alignment, error) {
 		return align(leader, workers)
 	})
 	if err != nil {
 		return err
 	}
 	for _, w := range workers {
-		m := w.at.mark()
-		if aligned[m] == m {
+		m, isBroken := aligned.broken(w.at)
+		if !isBroken {
 			continue
 		}
 		// If a server moves the lane first, the topic stops again.
-		if _, fail := p.Commit(ctx, w.name, w.stored, encode(w.at.alignedTo(aligned[m])), nil); fail != nil {
+		if _, fail := p.Commit(ctx, w.name, w.stored, encode(w.at.realigned(m, aligned[m])), nil); fail != nil {
 			return fmt.Errorf("storing the position: %w", fail)
 		}
 	}
@@ -111,7 +124,7 @@ func (t *topic) resume(ctx context.Context) error {
 	case v.Stopped == "":
 		return execution.Errorf("InvalidArgument", "topic %q is not stopped: `sfc topics` shows its state", t.Name)
 	}
-	o := origin{TopicID: v.id, Starts: make([]kafka.Mark, v.partitions)}
+	o := origin{TopicID: v.id, Starts: make([]kafka.Mark, v.partitions), Resumes: v.Resumes + 1}
 	var all errgroup.Group
 	all.SetLimit(maxRequests / laneCount)
 	for number := range o.Starts {

@@ -48,7 +48,7 @@ func TestTruncatedPartitionsStop(t *testing.T) {
 				s.send(event{Key: "a"}, event{Key: "d"})
 			}
 			x = s.start("a")
-			require.Contains(t, x.await(api.TopicStopped), "read up to offset 3, and has newer ones from offset 1 on")
+			require.Contains(t, x.await(api.TopicStopped), "read up to offset 3, and newer ones begin at offset 1")
 			for range 3 - before {
 				s.send(event{Key: "a"}, event{Key: "d"})
 			}
@@ -184,7 +184,7 @@ func TestReturnedRecordsDoNotRunAgain(t *testing.T) {
 	s.broker.Elect()
 	s.send(event{Key: "a"})
 	x := s.start("a")
-	require.Contains(t, x.await(api.TopicStopped), "read up to offset 2, and has newer ones from offset 3 on")
+	require.Contains(t, x.await(api.TopicStopped), "read up to offset 2, and newer ones begin at offset 3")
 	require.NoError(t, x.Resume(t.Context(), "t"))
 	s.awaitSeen("a", 0, 3)
 }
@@ -254,7 +254,7 @@ func TestLostWritesOnKafka(t *testing.T) {
 	s.awaitSeen("a", 0, 1, 2, 3)
 
 	crash(2)
-	require.Contains(t, x.await(api.TopicStopped), "read up to offset 4, and has newer ones from offset 2 on")
+	require.Contains(t, x.await(api.TopicStopped), "read up to offset 4, and newer ones begin at offset 2")
 	send(3)
 	require.NoError(t, x.Resume(t.Context(), "t"))
 	s.awaitSeen("a", 0, 1, 2, 3, 4, 5, 6)
@@ -263,7 +263,7 @@ func TestLostWritesOnKafka(t *testing.T) {
 	crash(3)
 	send(3)
 	x = s.start("a")
-	require.Contains(t, x.await(api.TopicStopped), "read up to offset 5, and has newer ones from offset 3 on")
+	require.Contains(t, x.await(api.TopicStopped), "read up to offset 5, and newer ones begin at offset 3")
 	require.NoError(t, x.Resume(t.Context(), "t"))
 	s.awaitSeen("a", 0, 1, 2, 3, 4, 5, 6, 7, 8, 9)
 }

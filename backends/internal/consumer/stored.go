@@ -32,10 +32,13 @@ func laneName(topic string, partition, lane int) string {
 type origin struct {
 	Version int    `json:"version"`
 	TopicID string `json:"topic"` // empty while the consumer waits for the topic to be created
-	// Starts has the offset of each partition below which records are left out. Partitions that
+	// Starts has the mark of each partition below which records are left out. Partitions that
 	// were added later begin at 0.
 	Starts  []kafka.Mark `json:"starts"`
 	Stopped string       `json:"stopped,omitempty"` // why no server may go on
+	// Resumes makes the origin after a resume differ from all earlier ones. Otherwise a delayed
+	// commit of the stop would find the origin that it expects, and stop the topic again.
+	Resumes int `json:"resumes,omitempty"`
 }
 
 // A position is the progress of a lane; see the package comment.
@@ -74,10 +77,14 @@ func decode(text string, v any) error {
 		return nil
 	}
 	var head struct{ Version int }
-	if err := json.Unmarshal([]byte(text), &head); err != nil || head.Version != formatVersion {
+	err := json.Unmarshal([]byte(text), &head)
+	if err == nil && head.Version == formatVersion {
+		err = json.Unmarshal([]byte(text), v)
+	}
+	if err != nil || head.Version != formatVersion {
 		return fmt.Errorf("the stored position %.100q is not of version %d: run the release of sfc that has written it", text, formatVersion)
 	}
-	return json.Unmarshal([]byte(text), v)
+	return nil
 }
 
 // positionOf returns what the stored text of a lane means under the origin o.
@@ -104,23 +111,23 @@ func (o *origin) startOf(partition int) kafka.Mark {
 	return kafka.Mark{}
 }
 
-// mark returns how far a lane has read. The rejected records count as read.
-func (p position) mark() kafka.Mark {
-	m := kafka.Mark{Offset: p.Next, Epoch: p.Epoch}
+// marks returns where a lane reads on, and how far it has read. They differ by the rejected records.
+func (p position) marks() [2]kafka.Mark {
+	read := p.Next
 	for _, r := range p.Rejected {
-		m.Offset = max(m.Offset, r.Offset+1)
+		read = max(read, r.Offset+1)
 	}
-	return m
+	return [2]kafka.Mark{{Offset: p.Next, Epoch: p.Epoch}, {Offset: read, Epoch: p.Epoch}}
 }
 
-// alignedTo returns p after Kafka has lost records that the lane has read. m is the mark before the
-// first record that was written after the loss.
+// realigned returns p after Kafka has lost records that the lane has read. broken is the first mark
+// of p that does not hold, and m is the mark before the first record that was written after the loss.
 //
-// The epoch of m is later than that of p. So the result differs from all earlier positions, and a
-// delayed commit that expects one of them does nothing.
-func (p position) alignedTo(m kafka.Mark) position {
-	keepsRejected := p.Next < m.Offset && m.Offset < p.mark().Offset
-	if !keepsRejected {
+// The result has a later epoch than p, or else fewer rejections. So a delayed commit that expects
+// p does nothing.
+func (p position) realigned(broken, m kafka.Mark) position {
+	losesOnlyRejected := p.Next < m.Offset && m.Offset < broken.Offset
+	if !losesOnlyRejected {
 		p.Next, p.Epoch, p.Rejected = m.Offset, m.Epoch, nil
 	}
 	p.Rejected = slices.DeleteFunc(slices.Clone(p.Rejected), func(r rejection) bool { return r.Offset >= m.Offset })

@@ -246,7 +246,7 @@ func (w *worker) adopt(stored string) error {
 	if err := decode(stored, &raw); err != nil {
 		return err
 	}
-	meansSameRecords := raw.TopicID == w.at.TopicID && w.covers(w.queue, raw.mark())
+	meansSameRecords := raw.TopicID == w.at.TopicID && w.covers(w.queue, raw.marks()[1])
 	if !meansSameRecords || raw.Next < w.at.Next { // the engine may have gone back to a savepoint
 		return errOutdated
 	}

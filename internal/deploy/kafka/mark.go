@@ -26,7 +26,7 @@ import (
 // offset 7 has epoch 4. So the reader has not seen the records from offset 7 on.
 type Mark struct {
 	Offset int64 `json:"offset"` // of the first record that the reader has not seen
-	Epoch  int32 `json:"epoch"`  // of the batch before that offset, or of the batch at it
+	Epoch  int32 `json:"epoch"`  // of a batch next to that offset; at the end, also of the leader
 }
 
 // A Leader reads a foreign partition in a single leader epoch. Kafka loses records only between
@@ -108,17 +108,22 @@ func (p *Partition) align(m Mark) (Mark, error) {
 	if err != nil || holds {
 		return m, err
 	}
+	return p.firstAfter(m.Epoch, first, end)
+}
 
-	aligned := Mark{end, max(p.epoch, m.Epoch)}
+// firstAfter returns the mark before the first batch that is later than an epoch, or else the mark
+// at the end. The partition has the offsets from first to end.
+func (p *Partition) firstAfter(epoch int32, first, end int64) (found Mark, err error) {
+	found = Mark{end, max(p.epoch, epoch)}
 	sort.Search(int(end-first), func(i int) bool {
 		start, failed := p.batchAt(first + int64(i))
 		err = cmp.Or(err, failed)
-		if start.Epoch > m.Epoch && start.Offset <= aligned.Offset {
-			aligned = Mark{max(start.Offset, first), start.Epoch}
+		if start.Epoch > epoch && start.Offset <= found.Offset {
+			found = Mark{max(start.Offset, first), start.Epoch}
 		}
-		return err != nil || start.Epoch > m.Epoch
+		return err != nil || start.Epoch > epoch
 	})
-	return aligned, err
+	return found, err
 }
 
 // holds reports whether the invariant of [Mark] holds in a partition with the given offsets.
@@ -129,7 +134,7 @@ func (p *Partition) holds(m Mark, first, end int64) (bool, error) {
 		return false, nil
 	case err != nil:
 		return false, err
-	case m.Offset > end: // the leader has the records, but does not know yet that they are committed
+	case m.Offset > end: // the leader has the records, but does not know yet that they are replicated
 		return false, fmt.Errorf("its leader has not reached offset %d yet", m.Offset)
 	case after.Epoch < m.Epoch:
 		return false, nil
@@ -137,12 +142,16 @@ func (p *Partition) holds(m Mark, first, end int64) (bool, error) {
 		return true, nil
 	}
 	before, err := p.batchAt(m.Offset - 1)
-	isCompacted := before.Offset >= m.Offset
-	return isCompacted || before.Epoch <= m.Epoch, err
+	if err != nil || before.Epoch <= m.Epoch {
+		return err == nil, err
+	}
+	// If compaction has removed the batch before m, batchAt has returned one after m.
+	later, err := p.firstAfter(m.Epoch, first, end)
+	return later.Offset >= m.Offset, err
 }
 
-// bounds returns the offset of the oldest record, and the offset after the newest committed one.
-// A new leader refuses until all its records of earlier epochs are committed.
+// bounds returns the offset of the oldest record, and the offset after the newest replicated one.
+// A new leader refuses until all its records of earlier epochs are replicated.
 func (p *Partition) bounds() (first, end int64, err error) {
 	if first, err = p.offsetAt(sarama.OffsetOldest); err == nil {
 		end, err = p.offsetAt(sarama.OffsetNewest)
