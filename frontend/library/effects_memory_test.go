@@ -49,7 +49,7 @@ func (b block) isPermuted(size uintptr) bool {
 }
 
 // immutable has the types of the library whose memory nothing changes, so that it does not matter who shares it. Strings are such, too.
-var immutable = []string{"*time.Location", "*reflect.rtype", "*netip.addrDetail", "slog.stringptr", "slog.timeLocation"}
+var immutable = []string{"*time.Location", "*reflect.rtype", "*netip.addrDetail", "slog.stringptr", "slog.timeLocation", "*jsonopts.Struct"}
 
 // A walker collects blocks.
 //

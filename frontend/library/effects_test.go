@@ -29,6 +29,8 @@ var notCalled = map[string]string{
 	"time.AfterFunc": "it is compiled to the start of a process, so the library's function never runs",
 	"time.Sleep":     "it is compiled to the wait of a process, so the library's function never runs",
 
+	"math/rand/v2.Rand.N": "reflection cannot call a generic method; it shares its row with IntN",
+
 	"text/template.Must": must, "html/template.Must": must,
 }
 
@@ -39,6 +41,8 @@ var undeclared = map[string]string{
 	"hash.Cloner.Clone r0":      "the clone of an HMAC shares the padded keys, which never change",
 	"math/big.Int.SetBits k1>0": literal, "math/big.Int.SetBits r1": literal,
 	"hash/crc32.New r0": "the hash only reads its table, but b0 and W0 would count it as written, and refuse a table in a package variable",
+
+	"encoding/json.Decoder.Decode r0": sticky, "encoding/json.Decoder.Token r0": sticky,
 
 	"html/template.Template.Execute w0": escapes, "html/template.Template.ExecuteTemplate w0": escapes,
 	"text/template.Template.Clone e0": trees, "html/template.Template.Clone r0": trees,
@@ -52,6 +56,7 @@ const (
 	escapes    = "the replacement escapes a copy"
 	trees      = "the clone shares parse trees, which programs cannot reach and no replacement changes"
 	interfaces = "other implementations of the interface may write"
+	sticky     = "a decoder returns its first error again, which has no memory of the input"
 	lends      = "it returns a pointer into the number, through which that can be written"
 )
 
@@ -67,6 +72,7 @@ var unobserved = map[string]string{
 // unshared has the types with hidden memory that the table does not declare, with the reasons.
 var unshared = map[string]string{
 	"strings.Builder":        "it only appends, and a write to a copy panics",
+	"encoding/json.Decoder":  local,
 	"html/template.Template": local, "text/template.Template": local,
 }
 
