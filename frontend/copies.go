@@ -65,6 +65,10 @@ func (c *compilation) checkCopies() {
 			WithHelp("or keep pointers in the list: `[]*Player`").AsWarning()
 	}
 	for _, found := range r.Reallocated() {
+		isOwn := func(at alias.Place) bool { return c.Own(c.IR.Func(at.Func).File) }
+		if !isOwn(found.At) && !isOwn(found.Write) { // a library must be right for every capacity
+			continue
+		}
 		c.refuse("SF1208", c.IR.Func(found.At.Func), found.At.Step, "%s appends to a list while a variable refers to its elements: whether a later write reaches both depends on a capacity that Go does not specify", inWords(found.At.Func)).
 			WithRelated(finding{found, c}.position(found.Write), "an element is written here").
 			WithHelp("take the pointer or the slice after the append, or keep the position instead").

@@ -178,8 +178,7 @@ type Checker struct {
 
 	returnedTypes typeutil.Map           // that outside calls have added to boxes
 	implements    map[[2]types.Type]bool // results of types.Implements
-	methodSets    typeutil.MethodSetCache
-	decodable     map[shownType]bool // types in which decoding JSON has no finding
+	decodable     map[shownType]bool     // types in which decoding JSON has no finding
 
 	instances      map[*types.TypeParam][]instance       // type arguments, by type parameter
 	receiverParams map[*types.TypeParam]*types.TypeParam // from the type parameters of method receivers to those of their types

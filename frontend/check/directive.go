@@ -62,7 +62,7 @@ var places = map[string]struct{ marks, help string }{
 	"migrate":  {"a function", "put it on the line above `func`, of a function that is no method"},
 	"process":  {"an exported function or method, or a go statement", "put it on the line above `func`, and begin the name with a capital letter; or behind `go f(x)`"},
 	"outside":  {"a function other than a method or init", "put it above a function, which may call the method; or remove it, keep the receiver in a package variable, and list its package under `outside` in sfc.yaml"},
-	"pure":     {"a function other than init, or a method if neither it nor its type is generic", "put it on the line above `func`; any method may call a pure function"},
+	"pure":     {"a function other than init, or a method without type parameters", "put it on the line above `func`; any method may call a pure function"},
 	"rollback": {"a function whose last result is an error", "put it on the line above `func`; for a literal, above the declared function around it"},
 	"drop":     {"a struct type", "put it on the line above `type T struct`"},
 }

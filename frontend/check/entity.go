@@ -12,6 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
@@ -55,9 +56,8 @@ func (c *Checker) checkEntityForm(e *source.Entity) bool {
 
 // checkJSONMethods warns of a method that would define the JSON form of e in plain Go.
 func (c *Checker) checkJSONMethods(e *source.Entity) {
-	methods := types.NewMethodSet(types.NewPointer(e.Obj.Type()))
 	for _, name := range []string{"MarshalJSON", "MarshalText", "UnmarshalJSON", "UnmarshalText"} {
-		if methods.Lookup(nil, name) != nil {
+		if generic.Visible(types.NewPointer(e.Obj.Type()), name) != nil {
 			c.declared("SF1125", e.Spec.Name, "the server does not use the method %s of entity type %s: it shows a state with its fields, and a reference as its key", name, e.Obj.Name()).
 				WithHelp("hide a field with the tag `json:\"-\"`, or return a struct with the form that clients should see").Warning = true
 			return
@@ -125,7 +125,7 @@ func (c *Checker) checkKeyMethod(e *source.Entity) {
 		return
 	}
 	sig := m.Signature()
-	if sig.Params().Len() == 0 && sig.Results().Len() == 1 && isKey(sig.Results().At(0).Type()) {
+	if sig.TypeParams().Len()+sig.Params().Len() == 0 && sig.Results().Len() == 1 && isKey(sig.Results().At(0).Type()) {
 		return
 	}
 	n := source.Place(m)

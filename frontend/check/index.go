@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
@@ -97,7 +98,7 @@ func decimalsIn(t types.Type) (n int) {
 func hasMarshaler(t types.Type) bool {
 	return slices.ContainsFunc([]string{"MarshalJSON", "MarshalText"}, func(name string) bool {
 		m, _, _ := types.LookupFieldOrMethod(t, true, nil, name)
-		return m != nil
+		return m != nil && !generic.IsMethod(m)
 	})
 }
 

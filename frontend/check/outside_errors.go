@@ -15,6 +15,7 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 
 	"github.com/stateful-entities/sfc/frontend/alias"
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/source"
 )
@@ -124,7 +125,7 @@ func (c *Checker) assertedErrors(o types.Object) []types.Type {
 			}
 		}
 		passed := slices.ContainsFunc(c.askedOutside, func(asked types.Type) bool { return types.AssignableTo(t, asked) }) && c.keepsType(t)
-		return !passed && (!c.usesAs || types.NewMethodSet(t).Lookup(nil, "As") == nil || c.cannotCross(t, true) != nil)
+		return !passed && (!c.usesAs || generic.Visible(t, "As") == nil || c.cannotCross(t, true) != nil)
 	})
 }
 
@@ -194,7 +195,7 @@ func (c *Checker) checkPassedErrors(b *body, call *ast.CallExpr) {
 // checkNetworkErrors warns of assertions that the errors of package net would pass, if these can arrive from o: after its last attempt, or inside a
 // final error. The program cannot have their types.
 func (c *Checker) checkNetworkErrors(b *body, o types.Object) {
-	wraps := func(t types.Type) bool { return types.NewMethodSet(t).Lookup(nil, "Unwrap") != nil }
+	wraps := func(t types.Type) bool { return generic.Visible(t, "Unwrap") != nil }
 	for _, a := range c.errorAssertions() {
 		if !a.ofSDK && outside.OnlyHas(a.face, "Error", "Unwrap", "Timeout", "Temporary") && (c.isBounded(o) || slices.ContainsFunc(c.errorTypes(o), wraps)) {
 			c.note("SF1608", a.at, "this does not match the network errors of package "+o.Pkg().Name(), "only their text, and what they wrap, enter the program", b).

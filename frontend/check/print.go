@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
@@ -530,13 +531,13 @@ func (s *shown) speaks(t types.Type) bool {
 	if n, ok := t.(*types.Named); ok && n.Obj().Name() == "Token" && n.Obj().Pkg().Path() == "encoding/json" {
 		return true
 	}
-	if f := s.methodSets.MethodSet(t).Lookup(nil, "Format"); f != nil && !strings.ContainsRune("Tp{[.", s.verb) && f.Type().(*types.Signature).Params().Len() == 2 {
+	if f := generic.Visible(t, "Format"); f != nil && !strings.ContainsRune("Tp{[.", s.verb) && f.Signature().Params().Len() == 2 {
 		return true // by its method of fmt.Formatter
 	}
 	names := []string{"Error", "String"}
 	switch s.verb {
 	case jsonVerb:
-		names = []string{"MarshalJSON", "MarshalText"}
+		names = []string{"MarshalJSON", "MarshalText", "AppendText"}
 	case '#':
 		names = []string{"GoString"}
 	case 'v', 's', 'q', 'x', 'X', 'w':
@@ -547,10 +548,10 @@ func (s *shown) speaks(t types.Type) bool {
 		return false
 	}
 	for _, name := range names {
-		if sel := s.methodSets.MethodSet(t).Lookup(nil, name); sel != nil {
+		if generic.Visible(t, name) != nil {
 			return true
 		}
-		if _, basic := t.(*types.Basic); !basic && s.verb == jsonVerb && s.methodSets.MethodSet(types.NewPointer(t)).Lookup(nil, name) != nil {
+		if _, basic := t.(*types.Basic); !basic && s.verb == jsonVerb && generic.Visible(types.NewPointer(t), name) != nil {
 			return true
 		}
 	}

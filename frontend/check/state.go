@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"go/ast"
 	"go/types"
+	"strings"
 
 	"golang.org/x/tools/go/types/typeutil"
 
@@ -182,7 +183,7 @@ func (c *Checker) checkKeyCall(b *body, call *ast.CallExpr, e *source.Entity, se
 		c.keyFields(to, e, seen)
 		return
 	}
-	if row := library.Lookup(library.NameOf(fn)); row.OfRequest() {
+	if row := library.Lookup(library.NameOf(fn)); row.OfRequest() || strings.HasPrefix(row.Name, "crypto/rand.") {
 		c.keyDoes(b, call, "calls "+row.Name+", which differs from request to request")
 	}
 }

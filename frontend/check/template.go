@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
@@ -91,7 +92,8 @@ func (s *shown) calledByTemplate(t types.Type, path string) bool {
 		return false
 	}
 	for sel := range types.NewMethodSet(types.NewPointer(t)).Methods() {
-		if name := sel.Obj().Name(); sel.Obj().Exported() && name != "String" && name != "Error" && s.selects[name] {
+		isVisible := sel.Obj().Exported() && !generic.IsMethod(sel.Obj())
+		if name := sel.Obj().Name(); isVisible && name != "String" && name != "Error" && s.selects[name] {
 			s.method, s.path = s.typeName(t)+"."+name, path
 			return true
 		}

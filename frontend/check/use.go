@@ -29,7 +29,7 @@ func (c *Checker) checkEntityUse(b *body) {
 		case *ast.SelectorExpr:
 			c.checkEarlyCopy(b, n, above)
 		case *ast.CompositeLit:
-			if e := c.EntityOf(info.TypeOf(n)); n.Type == nil && e != nil && !c.hasKey(n, e) {
+			if e := c.EntityOf(info.TypeOf(n)); n.Type == nil && e != nil && !c.hasKey(info, n, e) {
 				c.refuseBuild(b, n, e)
 			}
 		case *ast.CallExpr:
@@ -159,7 +159,7 @@ func (c *Checker) checkBuild(b *body, built ast.Node, e *source.Entity, above []
 		return
 	}
 	if c.Creates(b.fn) != e || insideLiteral(above) {
-		if !c.setsKey(built, e) {
+		if !c.setsKey(b, built, e) {
 			c.refuseBuild(b, built, e)
 		}
 		return
@@ -168,16 +168,16 @@ func (c *Checker) checkBuild(b *body, built ast.Node, e *source.Entity, above []
 		c.refuseEscape(b, built, "hands a new "+e.Obj.Name()+" on before returning it")
 		return
 	}
-	if f := c.unsetKey(e); f != nil && !c.setsKey(built, e) {
+	if f := c.unsetKey(e); f != nil && !c.setsKey(b, built, e) {
 		c.refuse("SF1108", b, built, "builds "+article(e.Obj.Name())+" whose key is always empty", "the key is the field "+f.Name()+", which nothing sets").
 			WithHelp("set it in the literal: `&%s{%s: …}`", e.Obj.Name(), f.Name())
 	}
 }
 
 // setsKey reports whether &T{…} sets all fields from which the key of the entity type e is computed. new(T) sets none.
-func (c *Checker) setsKey(built ast.Node, e *source.Entity) bool {
+func (c *Checker) setsKey(b *body, built ast.Node, e *source.Entity) bool {
 	u, ok := built.(*ast.UnaryExpr)
-	return ok && c.hasKey(ast.Unparen(u.X).(*ast.CompositeLit), e)
+	return ok && c.hasKey(b.info(), ast.Unparen(u.X).(*ast.CompositeLit), e)
 }
 
 // unsetKey returns the field that the Key method of e returns, if this is a string that the program sets in literals only. Otherwise it returns
@@ -216,21 +216,31 @@ func (c *Checker) unsetKey(e *source.Entity) *types.Var {
 }
 
 // hasKey reports whether the literal lit sets all fields from which the key of the entity type e is computed.
-func (c *Checker) hasKey(lit *ast.CompositeLit, e *source.Entity) bool {
-	set := map[string]bool{}
+func (c *Checker) hasKey(info *types.Info, lit *ast.CompositeLit, e *source.Entity) bool {
+	var set []*types.Var
 	for _, x := range lit.Elts {
 		kv, ok := x.(*ast.KeyValueExpr)
 		if !ok {
 			return true // it sets all fields
 		}
-		set[kv.Key.(*ast.Ident).Name] = true
+		set = append(set, info.Uses[kv.Key.(*ast.Ident)].(*types.Var))
 	}
 	for f := range c.keysOf(e) {
-		if !set[f.Name()] {
+		if !slices.ContainsFunc(set, func(v *types.Var) bool { return includes(v, f) || includes(f, v) }) {
 			return false
 		}
 	}
 	return true
+}
+
+// includes reports whether the field inner is the field outer, or is promoted from it.
+func includes(outer, inner *types.Var) bool {
+	if outer.Origin() == inner.Origin() {
+		return true
+	}
+	promoted, _, _ := types.LookupFieldOrMethod(outer.Type(), false, inner.Pkg(), inner.Name())
+	field, isField := promoted.(*types.Var)
+	return outer.Embedded() && isField && field.Origin() == inner.Origin()
 }
 
 func insideLiteral(above []ast.Node) bool {
@@ -400,7 +410,13 @@ func (c *Checker) typeName(t types.Type) string {
 }
 
 // TakesFunc reports whether the arguments or results of the method m contain functions.
+// For a generic method, it is enough that one of its type arguments in the program does.
 func (c *Checker) TakesFunc(m *types.Func) bool {
+	for p := range m.Origin().Signature().TypeParams().TypeParams() {
+		if m.Signature().Recv() != nil && c.standsForCode(p, map[*types.TypeParam]bool{}) {
+			return true
+		}
+	}
 	for _, tuple := range []*types.Tuple{m.Signature().Params(), m.Signature().Results()} {
 		for v := range tuple.Variables() {
 			if c.codeIn(v.Type()) != nil {
@@ -409,6 +425,20 @@ func (c *Checker) TakesFunc(m *types.Func) bool {
 		}
 	}
 	return false
+}
+
+// standsForCode reports whether one of the types that p stands for contains a func.
+func (c *Checker) standsForCode(p *types.TypeParam, seen map[*types.TypeParam]bool) bool {
+	if seen[p] {
+		return false
+	}
+	seen[p] = true
+	return slices.ContainsFunc(c.instancesOf(p), func(x instance) bool {
+		return c.codeIn(x.typ) != nil || source.FindPart(x.typ, func(t types.Type) (found, inside bool) {
+			outer, isParam := t.(*types.TypeParam)
+			return isParam && c.standsForCode(outer, seen), c.RefTo(t) == nil
+		}) != nil
+	})
 }
 
 // codeIn returns the type of a func that a value of type t contains, or nil.

@@ -6,6 +6,7 @@ import (
 	"go/ast"
 	"go/types"
 
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -229,8 +230,8 @@ func (f *fn) prepareStatic(p *prepared, obj *types.Func, targs []types.Type, our
 			p.results[i] = f.libraryType(v.Type(), e)
 		}
 		f.args(p, sig, e, false)
-		if len(targs) == 0 {
-			sig = obj.Signature() // sig lacks the parameters if forward adds the arguments
+		if len(targs) == 0 || generic.IsMethod(obj) {
+			sig = f.instanceOf(obj, targs) // sig lacks the parameters if forward adds the arguments
 		}
 		name := f.extern(obj, targs, sig, recv, e)
 		p.emit = func(args []ir.Expr, into []string) {

@@ -84,7 +84,8 @@ func (f *fn) structLit(e *ast.CompositeLit, t types.Type, u *types.Struct) opera
 			}
 			return into
 		}
-		// If a field is promoted, variables keep the order in which the elements may panic.
+		// Promoted fields are grouped by their embedded structs. That must not change which of two
+		// elements panics first, so all elements are then assigned to variables, in their order.
 		hasPromoted := slices.ContainsFunc(values, func(x fieldValue) bool { return len(x.path) > 1 })
 		lit, variables := &ir.StructLit{Type: it}, map[int]ir.Expr{}
 		for _, x := range values {

@@ -8,6 +8,8 @@ import (
 	"math"
 	"strconv"
 	"unicode/utf8"
+
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 )
 
 // Constants returns the exported constants of the program's package, and those of other packages whose types clients send or receive. The
@@ -42,7 +44,7 @@ func (s *Surface) Constants() map[string]any {
 // constantValue returns the value that a constant has in JSON, or nil.
 func constantValue(c *types.Const) any {
 	for _, marshals := range []string{"MarshalJSON", "MarshalText", "UnmarshalJSON", "UnmarshalText"} {
-		if m, _, _ := types.LookupFieldOrMethod(c.Type(), true, c.Pkg(), marshals); m != nil {
+		if generic.Visible(types.NewPointer(c.Type()), marshals) != nil {
 			return nil
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"go/types"
 	"strings"
+
+	"github.com/stateful-entities/sfc/frontend/internal/generic"
 )
 
 // ShownName returns the text that %T shows for values of type t. It returns false if the text depends on the value, or
@@ -148,8 +150,7 @@ func (l *Program) TextMethod(t types.Type, verb rune) *types.Func {
 		return nil
 	}
 	for _, name := range []string{"Error", "String"} {
-		m, _, _ := types.LookupFieldOrMethod(t, true, e.Obj.Pkg(), name)
-		if fn, ok := m.(*types.Func); ok && fn.Signature().Params().Len() == 0 && fn.Signature().Results().Len() == 1 && types.Identical(fn.Signature().Results().At(0).Type(), types.Typ[types.String]) {
+		if fn := generic.Visible(t, name); fn != nil && fn.Signature().Params().Len() == 0 && fn.Signature().Results().Len() == 1 && types.Identical(fn.Signature().Results().At(0).Type(), types.Typ[types.String]) {
 			return fn
 		}
 	}

@@ -17,6 +17,16 @@ func IsMethod(o types.Object) bool {
 	return ok && fn.Signature().Recv() != nil && fn.Signature().TypeParams().Len() > 0
 }
 
+// Visible returns the method of t with a name, as reflection and interfaces see it, or nil. So the
+// result is no generic method.
+func Visible(t types.Type, name string) *types.Func {
+	o, _, _ := types.LookupFieldOrMethod(t, false, nil, name)
+	if fn, ok := o.(*types.Func); ok && !IsMethod(fn) {
+		return fn
+	}
+	return nil
+}
+
 // Method returns x.M if e is the generic method x.M with its type arguments, and otherwise nil.
 func Method(info *types.Info, e ast.Node) *ast.SelectorExpr {
 	var indexed ast.Expr
@@ -54,6 +64,11 @@ func HideArguments(info *types.Info, files []*ast.File) {
 			}
 			return true
 		})
+	}
+	for _, i := range info.InitOrder {
+		if method := Method(info, i.Rhs); method != nil {
+			i.Rhs = method
+		}
 	}
 }
 

@@ -35,7 +35,7 @@ type Method struct {
 type Methods map[types.Object]*Method
 
 // Select returns the method that the selectors in path lead to from v. It returns nil unless v is a client, and all of them are exported.
-// A generic method is only called in a compound call, which spells its type arguments.
+// It also returns nil for a generic method: only a compound call can spell its type arguments.
 func (c *Code) Select(v *types.Var, path []string) *Method {
 	m, t := &Method{Var: v, Path: path, Owner: c.ownerOf(v, path)}, v.Type()
 	for _, name := range path {

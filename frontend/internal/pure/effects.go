@@ -29,7 +29,7 @@ var (
 	computing = anyOf(`os\.(Is\w+|Expand|NewSyscallError)`)
 	settings  = anyOf(`os\.(Getenv|LookupEnv|ExpandEnv|Environ|Exit)`, `log\.(Logger\.)?Fatal\w*`)
 	clock     = anyOf(`time\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|NewTimer|NewTicker)`)
-	random    = anyOf(`(crypto/rand|math/rand|math/rand/v2)\.\w+`, `hash/maphash\.MakeSeed`)
+	random    = anyOf(`(crypto/rand|math/rand|math/rand/v2)\.\w+`, `hash/maphash\.MakeSeed`, `uuid\.New\w*`)
 	seeded    = anyOf(`math/rand(/v2)?\.New\w*`)
 )
 
