@@ -38,13 +38,15 @@ type delayed struct {
 // "DeadlineExceeded", the function hangs until its context ends. Answer is for schedulers that are held.
 func (s *Scheduler) Answer(ctx context.Context, function string, results []json.RawMessage, err string) error {
 	return s.Do(ctx, func() error {
-		fail := NotCalled(function)
+		fail, isSet := NotCalled(function), false
 		for _, name := range slices.Sorted(maps.Keys(s.calls.packages)) {
 			if fn := s.calls.program.Func(name); fn != nil && s.calls.packages[name].pager == nil && (name == function || strings.HasPrefix(name, function+"[@")) { // all compound calls of it
-				if fail = s.calls.setFake(fn, results, err); fail != nil {
-					break
-				}
+				fail = s.calls.setFake(fn, results, err)
+				isSet = isSet || fail == nil
 			}
+		}
+		if isSet { // the instances of a generic method differ in the results that they can have
+			return nil
 		}
 		return fail
 	})

@@ -244,8 +244,9 @@ func (s *shown) report() {
 // pointers. If an argument is a pointer to a struct, fmt prints the struct. If the pointer is inside an argument, fmt
 // prints its address.
 type shownType struct {
-	typ  types.Type
-	deep bool
+	typ         types.Type
+	deep        bool
+	addressable bool // see shown.addressable
 }
 
 // A shown searches one argument of a library call for something that the call must not show. It stops at the first finding.
@@ -254,6 +255,10 @@ type shown struct {
 	// renames accepts the types whose names the runner can supply for %T. Until the forms are
 	// decided, such a type is an obstacle: it makes the method of a client run outside.
 	renames bool
+
+	// addressable says that the value in hand is behind a pointer or in a slice. Only then does
+	// encoding/json call its methods that have a pointer receiver.
+	addressable bool
 
 	verb      rune
 	seen      map[shownType]bool
@@ -356,10 +361,10 @@ func (s *shown) showsGivenName(t types.Type, path string) bool {
 // struct, slice, array or map points to; deeper, it prints the address.
 func (s *shown) look(t types.Type, depth int, path string) {
 	t = types.Unalias(t)
-	if s.found() || s.seen[shownType{t, depth > 0}] {
+	if s.found() || s.seen[shownType{t, depth > 0, s.addressable}] {
 		return
 	}
-	s.seen[shownType{t, depth > 0}] = true
+	s.seen[shownType{t, depth > 0, s.addressable}] = true
 	if e := s.RefTo(t); e != nil {
 		inList := (s.call != s.shows || s.call.Ellipsis.IsValid()) && !isImplicit(s.arg)
 		if depth > 0 || !inList || s.TextMethod(t, s.verb) == nil {
@@ -386,6 +391,13 @@ func (s *shown) look(t types.Type, depth int, path string) {
 	}
 	if s.calledByTemplate(t, path) || s.showsGivenName(t, path) || s.speaks(t) || s.showsName(t, path) {
 		return
+	}
+	defer func(was bool) { s.addressable = was }(s.addressable)
+	switch t.Underlying().(type) {
+	case *types.Pointer, *types.Slice:
+		s.addressable = true
+	case *types.Map, *types.Interface:
+		s.addressable = false
 	}
 	switch u := t.Underlying().(type) {
 	case *types.Pointer:
@@ -551,7 +563,7 @@ func (s *shown) speaks(t types.Type) bool {
 		if generic.Visible(t, name) != nil {
 			return true
 		}
-		if _, basic := t.(*types.Basic); !basic && s.verb == jsonVerb && generic.Visible(types.NewPointer(t), name) != nil {
+		if s.addressable && s.verb == jsonVerb && generic.Visible(types.NewPointer(t), name) != nil {
 			return true
 		}
 	}

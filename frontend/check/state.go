@@ -7,9 +7,7 @@ import (
 	"cmp"
 	"go/ast"
 	"go/types"
-	"strings"
-
-	"golang.org/x/tools/go/types/typeutil"
+	"slices"
 
 	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
@@ -154,7 +152,12 @@ func (c *Checker) keyFields(b *body, e *source.Entity, seen map[*body]bool) {
 				c.keys[e][s.Obj().(*types.Var)] = true
 			}
 		case *ast.CallExpr:
-			c.checkKeyCall(b, n, e, seen)
+			if c.leaves(b, n) {
+				c.keyDoes(b, n, "calls another entity")
+				return false
+			}
+		case *ast.Ident:
+			c.checkKeyUse(b, n, above, e, seen)
 		}
 		return true
 	})
@@ -166,26 +169,61 @@ func (c *Checker) keyFields(b *body, e *source.Entity, seen map[*body]bool) {
 	})
 }
 
-func (c *Checker) checkKeyCall(b *body, call *ast.CallExpr, e *source.Entity, seen map[*body]bool) {
-	fn, ok := typeutil.Callee(b.info(), call).(*types.Func)
-	if !ok {
-		return
+// checkKeyUse checks a function or variable that the method Key of e names, or a function b that Key
+// uses. A function that is only used as a value counts as called.
+func (c *Checker) checkKeyUse(b *body, id *ast.Ident, above []ast.Node, e *source.Entity, seen map[*body]bool) {
+	at := callAround(id, above)
+	o := b.info().Uses[id]
+	fn, isFunc := o.(*types.Func)
+	switch {
+	case isFunc && c.IsPure(fn.Origin()):
+		c.keyDoes(b, at, "calls the pure function "+fn.Name()+", whose libraries may change")
+	case o != nil && c.differsEachTime(o, map[*body]bool{}):
+		c.keyDoes(b, at, "calls "+library.ShortName(qualifiedName(o))+", which differs from request to request")
+	case isFunc && c.bodies[fn.Origin()] != nil:
+		c.keyFields(c.bodies[fn.Origin()], e, seen)
 	}
-	if c.leaves(b, call) {
-		c.keyDoes(b, call, "calls another entity")
-		return
+}
+
+// callAround returns the call of the function that id names, or id if that function is not called.
+func callAround(id *ast.Ident, above []ast.Node) ast.Node {
+	var fun ast.Node = id
+	for _, n := range slices.Backward(above) {
+		if call, ok := n.(*ast.CallExpr); ok && call.Fun == fun {
+			return call
+		}
+		if sel, ok := n.(*ast.SelectorExpr); !ok || sel.Sel != fun {
+			break
+		}
+		fun = n
 	}
-	if c.IsPure(fn.Origin()) {
-		c.keyDoes(b, call, "calls the pure function "+fn.Name()+", whose libraries may change")
-		return
+	return id
+}
+
+// differsEachTime reports whether o belongs to a library, and uses the time or random numbers.
+func (c *Checker) differsEachTime(o types.Object, seen map[*body]bool) bool {
+	if o.Pkg() != nil && o.Pkg().Path() == "crypto/rand" {
+		return true
 	}
-	if to := c.bodies[fn.Origin()]; to != nil {
-		c.keyFields(to, e, seen)
-		return
+	fn, isFunc := o.(*types.Func)
+	if !isFunc {
+		return false
 	}
-	if row := library.Lookup(library.NameOf(fn)); row.OfRequest() || strings.HasPrefix(row.Name, "crypto/rand.") {
-		c.keyDoes(b, call, "calls "+row.Name+", which differs from request to request")
+	b := c.bodies[fn.Origin()]
+	if b == nil {
+		return library.Lookup(library.NameOf(fn)).OfRequest()
 	}
+	if seen[b] || c.Libraries.IsOwn(b.pkg) {
+		return false
+	}
+	seen[b] = true
+	for n := range ast.Preorder(b.node) {
+		id, _ := n.(*ast.Ident)
+		if used := b.info().Uses[id]; used != nil && c.differsEachTime(used, seen) {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *Checker) keyDoes(b *body, n ast.Node, what string) {

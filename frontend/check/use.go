@@ -7,6 +7,7 @@ import (
 	"go/ast"
 	"go/token"
 	"go/types"
+	"maps"
 	"slices"
 	"strings"
 
@@ -217,13 +218,9 @@ func (c *Checker) unsetKey(e *source.Entity) *types.Var {
 
 // hasKey reports whether the literal lit sets all fields from which the key of the entity type e is computed.
 func (c *Checker) hasKey(info *types.Info, lit *ast.CompositeLit, e *source.Entity) bool {
-	var set []*types.Var
-	for _, x := range lit.Elts {
-		kv, ok := x.(*ast.KeyValueExpr)
-		if !ok {
-			return true // it sets all fields
-		}
-		set = append(set, info.Uses[kv.Key.(*ast.Ident)].(*types.Var))
+	set, setsAll := keyedFields(info, lit)
+	if setsAll {
+		return true
 	}
 	for f := range c.keysOf(e) {
 		if !slices.ContainsFunc(set, func(v *types.Var) bool { return includes(v, f) || includes(f, v) }) {
@@ -231,6 +228,26 @@ func (c *Checker) hasKey(info *types.Info, lit *ast.CompositeLit, e *source.Enti
 		}
 	}
 	return true
+}
+
+// keyedFields returns the fields that a struct literal names, or else reports that it sets all. For
+// an embedded struct, it returns the fields that the literal of that struct names, if there are any.
+func keyedFields(info *types.Info, lit *ast.CompositeLit) (set []*types.Var, setsAll bool) {
+	for _, x := range lit.Elts {
+		kv, ok := x.(*ast.KeyValueExpr)
+		if !ok {
+			return nil, true
+		}
+		field, inner := info.Uses[kv.Key.(*ast.Ident)].(*types.Var), []*types.Var(nil)
+		if value, ok := ast.Unparen(kv.Value).(*ast.CompositeLit); ok && field.Embedded() && fieldsOf(field.Type()) != nil {
+			inner, _ = keyedFields(info, value)
+		}
+		if inner == nil {
+			inner = append(inner, field)
+		}
+		set = append(set, inner...)
+	}
+	return set, false
 }
 
 // includes reports whether the field inner is the field outer, or is promoted from it.
@@ -275,7 +292,11 @@ func draftPlace(up, built ast.Node) bool {
 func (c *Checker) refuseBuild(b *body, n ast.Node, e *source.Entity) {
 	name := e.Obj.Name()
 	d := c.refuse("SF1108", b, n, "builds "+article(name), "it has no key there, and so no identity")
-	d.WithHelp("set the fields that its key is made of, in the literal: `&%s{%s: …}`", name, keyField(e))
+	field := keyField(e)
+	if keys := slices.Collect(maps.Keys(c.keysOf(e))); len(keys) == 1 {
+		field = keys[0].Name()
+	}
+	d.WithHelp("set the fields that its key is made of, in the literal: `&%s{%s: …}`", name, field)
 	if made := c.constructorOf(e); made != nil {
 		d.WithHelp("call the constructor %s", c.nameOf(made))
 	} else {

@@ -149,9 +149,13 @@ func (f *fn) typeArgs(id *ast.Ident) (targs []types.Type) {
 	return targs
 }
 
-// methodArgs returns the type arguments of the method that e calls, without those of its receiver.
-func (f *fn) methodArgs(e *ast.CallExpr) []types.Type {
-	if sel, ok := ast.Unparen(e.Fun).(*ast.SelectorExpr); ok {
+// methodArgs returns the type arguments of the method that a call or selector uses, without those
+// of its receiver.
+func (f *fn) methodArgs(use ast.Node) []types.Type {
+	if call, ok := use.(*ast.CallExpr); ok {
+		use = ast.Unparen(call.Fun)
+	}
+	if sel, ok := use.(*ast.SelectorExpr); ok {
 		return f.typeArgs(sel.Sel)
 	}
 	return f.promotedArgs

@@ -30,7 +30,7 @@ func (f *fn) prepareMethod(sel *ast.SelectorExpr, s *selection, sig *types.Signa
 		}
 	}
 	own := f.isSelf(sel.X) && !(f.checker.Waits(m) && f.detached == sel)
-	if own && f.worksInPlace() && len(s.path) == 1 && f.checker.RunsAtCaller(m) {
+	if own && f.worksInPlace() && len(s.path) == 1 && f.runsAtCaller(m, e) {
 		own = false // As a method, it would wait for all callers if it waited for this one.
 	}
 	draft := f.draftBase(sel.X)
@@ -85,7 +85,7 @@ func (f *fn) promoting(x operand, t types.Type, path []int, m *types.Func, at as
 			x, t = f.field(x, t, i, at)
 			continue
 		}
-		if f.checker.TakesFunc(m) {
+		if f.takesFunc(m, at) {
 			x, t = f.walkFields(at, x, false, t, path[n:len(path)-1])
 			if source.IsPtr(t) || !source.IsPtr(m.Signature().Recv().Type()) {
 				x = f.fetch(x, f.typ(t, at), at)
@@ -94,6 +94,16 @@ func (f *fn) promoting(x operand, t types.Type, path []int, m *types.Func, at as
 		break
 	}
 	return x, t
+}
+
+// runsAtCaller is like [check.Checker.RunsAtCaller] for the instance of m that e calls.
+func (f *fn) runsAtCaller(m *types.Func, e *ast.CallExpr) bool {
+	return f.checker.Waits(m) || f.takesFunc(m, e)
+}
+
+// takesFunc is like [check.Checker.TakesFunc] for the instance of m that a call or selector uses.
+func (f *fn) takesFunc(m *types.Func, use ast.Node) bool {
+	return f.checker.TakesFunc(types.NewFunc(m.Pos(), m.Pkg(), m.Name(), f.instanceOf(m, f.methodArgs(use))))
 }
 
 // prepareOwn prepares a call to the method m that an entity method makes on its own receiver. If draft is not nil, the call
@@ -119,12 +129,12 @@ func (f *fn) prepareInvoke(p *prepared, on operand, t types.Type, en *source.Ent
 		f.report("SF1511", e, "call it in a method or function that is requested", "initialisation cannot call an entity: there are none yet")
 	}
 	p.arg(on, f.typ(t, e))
-	if f.checker.RunsAtCaller(m) && f.prepareInPlace(p, m, f.methodArgs(e), sig, e) {
+	if f.runsAtCaller(m, e) && f.prepareInPlace(p, m, f.methodArgs(e), sig, e) {
 		return p
 	}
 	twin := f.callsTwin(p, m, e)
 	f.args(p, sig, e, true)
-	if f.checker.RunsAtCaller(m) {
+	if f.runsAtCaller(m, e) {
 		name := f.runsHere(m, f.methodArgs(e), e, twin)
 		p.emit = func(args []ir.Expr, into []string) {
 			f.do(&ir.Call{Func: name, Args: args, Into: into, At: f.at})
