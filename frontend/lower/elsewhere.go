@@ -230,7 +230,7 @@ func (c *compiler) isReplaced(field *types.Var) (replaced bool) {
 func (f *fn) appendElsewhere(l, r ast.Expr) bool {
 	call, ok := ast.Unparen(r).(*ast.CallExpr)
 	parts := f.elsewhere(l)
-	if !ok || parts == nil || f.builtinName(call) != "append" || exprText(call.Args[0]) != exprText(l) || f.plain(f.typeOf(l)) != f.typeOf(l) {
+	if !ok || parts == nil || f.builtinName(call) != "append" || exprText(call.Args[0]) != exprText(l) || !types.Identical(f.plain(f.typeOf(l)), f.typeOf(l)) {
 		return false
 	}
 	for _, p := range parts {
