@@ -508,6 +508,10 @@ func (s *shown) dynamic(face *types.Interface, depth int, path string) {
 		if x.library || x.instance || !types.Implements(x.typ, face) || s.panics && !s.panicked(x) || s.excluded(x.typ, depth) || s.gets != nil && !s.gets(x.typ) {
 			continue
 		}
+		mayBePointer := source.IsPtr(x.typ) || parametric(x.typ)
+		if s.decodes() && depth > 0 && !mayBePointer { // package json replaces it, unseen
+			continue
+		}
 		if s.look(x.typ, depth, path); s.found() {
 			if s.boxed == nil {
 				s.boxed = &x
@@ -563,7 +567,7 @@ func (s *shown) speaks(t types.Type) bool {
 		if generic.Visible(t, name) != nil {
 			return true
 		}
-		if s.addressable && s.verb == jsonVerb && generic.Visible(types.NewPointer(t), name) != nil {
+		if (s.addressable || s.decodes()) && s.verb == jsonVerb && generic.Visible(types.NewPointer(t), name) != nil {
 			return true
 		}
 	}

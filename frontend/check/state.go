@@ -169,8 +169,8 @@ func (c *Checker) keyFields(b *body, e *source.Entity, seen map[*body]bool) {
 	})
 }
 
-// checkKeyUse checks a function or variable that the method Key of e names, or a function b that Key
-// uses. A function that is only used as a value counts as called.
+// checkKeyUse checks a name in b, which is the method Key of e or a function that Key uses. A
+// function that is only used as a value counts as called.
 func (c *Checker) checkKeyUse(b *body, id *ast.Ident, above []ast.Node, e *source.Entity, seen map[*body]bool) {
 	at := callAround(id, above)
 	o := b.info().Uses[id]

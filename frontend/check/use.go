@@ -230,8 +230,8 @@ func (c *Checker) hasKey(info *types.Info, lit *ast.CompositeLit, e *source.Enti
 	return true
 }
 
-// keyedFields returns the fields that a struct literal names, or else reports that it sets all. For
-// an embedded struct, it returns the fields that the literal of that struct names, if there are any.
+// keyedFields returns the fields that a struct literal names, or else reports that it sets all.
+// For an embedded struct, it returns the fields that its own literal names, if there are any.
 func keyedFields(info *types.Info, lit *ast.CompositeLit) (set []*types.Var, setsAll bool) {
 	for _, x := range lit.Elts {
 		kv, ok := x.(*ast.KeyValueExpr)

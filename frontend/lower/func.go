@@ -54,16 +54,16 @@ type fn struct {
 	detached    ast.Expr // the function that the last go statement or timer has started
 	inInit      bool     // this is the initialisation, which cannot call entities
 
-	scope        *scope
-	ranged       *rangeBody   // the loop over a function whose body this is, or nil
-	loops        []*loop      // innermost last
-	label        string       // label of the statement that follows
-	next         *ir.Block    // where fallthrough goes
-	at           int          // line of the current statement
-	node         ast.Node     // the innermost statement or expression that is being lowered, or nil
-	promotedArgs []types.Type // in the wrapper of a promoted generic method, its type arguments
+	scope  *scope
+	ranged *rangeBody // the loop over a function whose body this is, or nil
+	loops  []*loop    // innermost last
+	label  string     // label of the statement that follows
+	next   *ir.Block  // where fallthrough goes
+	at     int        // line of the current statement
+	node   ast.Node   // the innermost statement or expression that is being lowered, or nil
+	handed string     // the panic slot of a function that recovers, and may be deferred; see recover.go
 
-	handed string // the panic slot of a function that recovers, and may be deferred; see recover.go
+	promotedArgs []types.Type // in the wrapper of a promoted generic method, its type arguments
 }
 
 // A scope is a body with its own results, deferred calls and return statements. It is the body of a function, or of a

@@ -111,7 +111,7 @@ func (o *origin) startOf(partition int) kafka.Mark {
 	return kafka.Mark{}
 }
 
-// marks returns where a lane reads on, and how far it has read. They differ by the rejected records.
+// marks returns where a lane reads on, and how far it has read with the rejected records.
 func (p position) marks() [2]kafka.Mark {
 	read := p.Next
 	for _, r := range p.Rejected {
@@ -120,8 +120,8 @@ func (p position) marks() [2]kafka.Mark {
 	return [2]kafka.Mark{{Offset: p.Next, Epoch: p.Epoch}, {Offset: read, Epoch: p.Epoch}}
 }
 
-// realigned returns p after Kafka has lost records that the lane has read. broken is the first mark
-// of p that does not hold, and m is the mark before the first record that was written after the loss.
+// realigned returns p after Kafka has lost records that the lane has read. broken is the first
+// mark of p that does not hold, and m is the mark before the first record written after the loss.
 //
 // The result has a later epoch than p, or else fewer rejections. So a delayed commit that expects
 // p does nothing.
