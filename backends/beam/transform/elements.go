@@ -67,7 +67,7 @@ func (r Request) At(t time.Time) Request {
 type Ref[K any] struct{ Key K }
 
 // MarshalJSON returns the key as JSON.
-func (r Ref[K]) MarshalJSON() ([]byte, error) { return json.Marshal(r.Key) }
+func (r Ref[K]) MarshalJSON() ([]byte, error) { return api.Marshal(r.Key) }
 
 // UnmarshalJSON reads a key.
 func (r *Ref[K]) UnmarshalJSON(text []byte) error { return json.Unmarshal(text, &r.Key) }

@@ -342,6 +342,7 @@ func TestRejected(t *testing.T) {
 	require.Contains(t, got.rejected[0].Reason, `no JSON form: "unsupported value: NaN"`)
 
 	binary := []transform.Request{wallets.NewWallet("a\xc8", 1), wallets.Wallet("a\xc8").Deposit(1)}
+	binary = append(binary, transform.NewRequest("NewWallet", "", transform.Ref[string]{Key: "a\xc8"}, 1))
 	got = run(t, bounded(t, binary), transform.Options{})
 	require.Len(t, got.rejected, len(binary))
 	for _, r := range got.rejected {

@@ -152,7 +152,7 @@ func (r reference) MarshalJSON() ([]byte, error) {
 	if r.integer {
 		return []byte(r.key), nil
 	}
-	return json.Marshal(r.key)
+	return marshalExact(r.key)
 }
 
 // UnmarshalJSON reads a key.
