@@ -77,7 +77,7 @@ var rules = []rule{
 	{"clients", []string{"internal/http/api"}},
 	{"examples", []string{"", "examples"}},
 	{"examples/pipeline", []string{"", "runner", "backends/beam/transform"}}, // it contains generated code
-	{"scripts", nil},
+	{"scripts", []string{"internal/base/stdname"}},
 	{"cmd/sfc/internal", []string{"internal"}},
 	{"cmd/sfc", []string{"", "ir", "runner", "frontend", "backends", "clients", "internal", "conformance", "examples"}},
 }

@@ -18,6 +18,7 @@ import (
 	"go/types"
 	"log"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -26,6 +27,8 @@ import (
 	"golang.org/x/exp/apidiff"
 	"golang.org/x/tools/go/gcexportdata"
 	"golang.org/x/tools/go/packages"
+
+	"github.com/stateful-entities/sfc/internal/base/stdname"
 )
 
 const (
@@ -217,5 +220,22 @@ func read(file string, folders map[string]string) (api []*types.Package, err err
 			*p = *types.NewPackage(module+"/"+present, p.Name())
 		}
 	}
+	for _, p := range imports {
+		renameMovedTypes(p)
+	}
 	return api, nil
+}
+
+// renameMovedTypes gives the types that Go has moved out of p their present names. Go has left
+// aliases, so programs do not notice the move.
+func renameMovedTypes(p *types.Package) {
+	for _, name := range p.Scope().Names() {
+		t, isType := p.Scope().Lookup(name).(*types.TypeName)
+		stored := p.Path() + "." + name
+		present := stdname.Present(stored)
+		if isType && !t.IsAlias() && present != stored {
+			folder, name, _ := strings.CutLast(present, ".")
+			*t = *types.NewTypeName(token.NoPos, types.NewPackage(folder, path.Base(folder)), name, t.Type())
+		}
+	}
 }

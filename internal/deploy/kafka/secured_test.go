@@ -243,7 +243,7 @@ func (b *secured) testSignIn(t *testing.T) {
 	require.NoError(t, err)
 	classes := strings.Join(append(jackson, filepath.Join(statefun, "*")), string(filepath.ListSeparator))
 	arguments := append([]string{"-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", classes, "testdata/Send.java", "in.a"}, files...)
-	out, err := exec.CommandContext(t.Context(), "java", arguments...).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), javaOfFlink(t), arguments...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 
 	oauth.User = "bob"
@@ -342,4 +342,13 @@ func (b *secured) testKeyed(t *testing.T) {
 		records, _, err := c.GroupLag("nobody", "keyed")
 		return err == nil && records == 0
 	})
+}
+
+// javaOfFlink returns a Java as old as that of Flink's images. StateFun's Kafka client cannot sign
+// in with SASL on Java 23 or later.
+func javaOfFlink(t *testing.T) string {
+	found, err := filepath.Glob("/usr/lib/jvm/*-1[17]-*/bin/java")
+	require.NoError(t, err)
+	require.NotEmpty(t, found, "install Java 11 or 17 in /usr/lib/jvm")
+	return found[0]
 }
