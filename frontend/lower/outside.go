@@ -130,6 +130,11 @@ func (f *fn) linkOutside(o types.Object, targs []types.Type, at ast.Node) (name,
 	if m := f.Clients[o]; m != nil {
 		link, err = m.Link()
 	} else if targs != nil {
+		link = fmt.Sprintf("%q.%s", o.Pkg().Path(), o.Name())
+	} else if f.Policy(o) != nil {
+		link, err = outside.LinkMarked(o)
+	}
+	if targs != nil && err == nil {
 		var texts []string
 		for _, t := range targs {
 			texts = append(texts, strings.ReplaceAll(f.typ(t, at).String(), " ", "_"))
@@ -141,9 +146,7 @@ func (f *fn) linkOutside(o types.Object, targs []types.Type, at ast.Node) (name,
 				return found, !types.IsInterface(t)
 			}) != nil
 		})
-		link, err = outside.Instance(o, targs, inInterface)
-	} else if f.Policy(o) != nil {
-		link, err = outside.LinkMarked(o)
+		link, err = outside.Instance(link, targs, inInterface)
 	}
 	if err != nil && f.IsPure(o) && pure.MethodOf(o) != "" {
 		f.report("SF1603", at, "export the method and its type", "a server cannot link with %s: %v", name, err)

@@ -35,7 +35,6 @@ type Method struct {
 type Methods map[types.Object]*Method
 
 // Select returns the method that the selectors in path lead to from v. It returns nil unless v is a client, and all of them are exported.
-// It also returns nil for a generic method: only a compound call can spell its type arguments.
 func (c *Code) Select(v *types.Var, path []string) *Method {
 	m, t := &Method{Var: v, Path: path, Owner: c.ownerOf(v, path)}, v.Type()
 	for _, name := range path {
@@ -46,7 +45,7 @@ func (c *Code) Select(v *types.Var, path []string) *Method {
 		m.Func, _ = o.(*types.Func)
 		t = o.Type()
 	}
-	if m.Func == nil || m.Owner == nil || generic.IsMethod(m.Func) {
+	if m.Func == nil || m.Owner == nil {
 		return nil
 	}
 	return m
@@ -142,7 +141,7 @@ func (x mover) method(info *types.Info, call *ast.CallExpr, up ast.Node) (m *Met
 	}
 	if sel, ok := ast.Unparen(call.Fun).(*ast.SelectorExpr); ok && path != nil && m == nil {
 		ofHandle := isVar && (fn.Signature().Results().Len() == 0 || x.usesClient(fn, v)) // on a copy, it would have no effect
-		compound = compound || isVar && generic.IsMethod(fn) || ofHandle || !x.Copies(info.TypeOf(sel.X)) || x.declared.reaches(x.refused, fn)
+		compound = compound || ofHandle || !x.Copies(info.TypeOf(sel.X)) || x.declared.reaches(x.refused, fn)
 		if !compound {
 			return nil // a method of the data that an outside call returns
 		}
@@ -181,6 +180,9 @@ func (ms Methods) replace(info *types.Info, call *ast.CallExpr, m *Method) {
 	}
 	_, path := Chain(info, call.Fun)
 	id := &ast.Ident{NamePos: call.Fun.Pos(), Name: strings.Join(append([]string{types.ExprString(links(info, call.Fun)[0])}, path...), ".")}
+	if sel, ok := ast.Unparen(call.Fun).(*ast.SelectorExpr); ok && m.Compound == nil && generic.IsMethod(m.Func) {
+		info.Instances[id] = info.Instances[sel.Sel]
+	}
 	info.Uses[id], info.Types[id], call.Fun = fn, typ, id
 }
 

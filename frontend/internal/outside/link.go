@@ -36,15 +36,16 @@ func variable(v *types.Var) (string, error) {
 	return name + ".(" + text + ")", err
 }
 
-// Instance returns the expression for an instance of a generic function. The error says why a server cannot link with it.
+// Instance returns the expression for an instance of a generic function or method, whose own
+// expression is link. The error says why a server cannot link with the instance.
 // If exact is set, no type is replaced by its underlying type.
-func Instance(fn types.Object, args []types.Type, exact bool) (string, error) {
+func Instance(link string, args []types.Type, exact bool) (string, error) {
 	depth := 0
 	if exact {
 		depth = maxDepth
 	}
 	list, err := spellAll(args, depth)
-	return fmt.Sprintf("%q.%s[%s]", fn.Pkg().Path(), fn.Name(), list), err
+	return link + "[" + list + "]", err
 }
 
 func isImportable(n *types.Named) bool {
