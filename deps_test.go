@@ -23,14 +23,14 @@ type rule struct {
 // The order of the rules does not matter.
 var rules = []rule{
 	{"", nil}, // package sfc
-	{"ir", []string{"internal/base/textfile", "internal/base/near", "internal/base/funcname"}},
+	{"ir", []string{"internal/base/textfile", "internal/base/jsontag", "internal/base/near", "internal/base/funcname"}},
 	{"ir/graph", []string{"ir", "internal/base/funcname", "internal/workflow/callee"}},
 	{"internal/compile/diag", nil},
 	{"frontend", []string{"ir", "internal/query", "internal/compile/irjson", "internal/workflow/stack", "internal/compile/diag", "internal/base/near", "internal/compile/callgraph", "internal/base/funcname", "frontend"}},
 	{"frontend/library", []string{"internal/base/stdname"}}, // the steps, each of which knows those before it
 	{"frontend/library/concurrent", []string{""}},           // entity code
 	{"frontend/source", []string{"ir", "internal/compile/diag", "frontend/library", "frontend/internal/outside", "frontend/internal/pure", "frontend/internal/record", "frontend/internal/generic"}},
-	{"frontend/check", []string{"ir", "internal/compile/diag", "internal/base/near", "frontend/library", "frontend/source", "frontend/alias", "frontend/internal"}},
+	{"frontend/check", []string{"ir", "internal/compile/diag", "internal/base/jsontag", "internal/base/near", "frontend/library", "frontend/source", "frontend/alias", "frontend/internal"}},
 	{"frontend/lower", []string{"ir", "internal/workflow/stack", "internal/compile/diag", "frontend/library", "frontend/source", "frontend/check", "frontend/internal", "internal/base/funcname", "internal/base/stdname"}},
 	{"frontend/internal", []string{"ir", "internal/compile/diag", "internal/compile/golink", "internal/compile/callgraph", "frontend/internal"}},
 	{"frontend/alias", []string{"ir", "internal/base/funcname", "internal/workflow/stack", "internal/compile/callgraph", "internal/compile/golink", "frontend/library", "frontend/internal/debug", "frontend/internal/inplace", "frontend/internal/pure"}},
@@ -39,7 +39,7 @@ var rules = []rule{
 	{"runner/jsonvalue", []string{"runner", "internal/query/refs", "internal/base"}},
 	{"runner", []string{"", "runner", "internal/workflow/stack", "internal/workflow/track", "internal/workflow/called", "internal/base/meter", "internal/base/isolate", "internal/base/logging", "internal/base/funcname", "internal/base/textfile", "internal/base/stdname"}},
 	{"runner/execution", []string{"", "runner", "internal/http/api", "internal/workflow/stack", "internal/workflow/track", "internal/workflow/called", "internal/workflow/dump", "internal/base/logging"}},
-	{"runner/codegen", []string{"", "ir", "internal/compile/golink", "internal/compile/irjson", "internal/workflow/stack", "internal/workflow/callee", "internal/base/stdname"}},
+	{"runner/codegen", []string{"", "ir", "internal/compile/golink", "internal/compile/irjson", "internal/workflow/stack", "internal/workflow/callee", "internal/base/funcname", "internal/base/stdname"}},
 	{"internal/workflow/callee", []string{"ir"}},
 	{"backends", []string{"", "ir", "runner", "internal", "backends"}},
 	{"backends/process", []string{"", "ir", "runner", "internal/workflow/page", "internal/http/api", "internal/workflow/track", "internal/workflow/dump", "internal/deploy/option"}}, // what runs requests does not import the HTTP server
@@ -68,9 +68,9 @@ var rules = []rule{
 	{"internal/project", []string{"ir", "internal/base", "internal/compile", "internal/deploy", "internal/http"}},
 	{"internal/testing", []string{"internal"}},
 	{"internal/deploy/kafka/broker", nil},
-	{"internal/workflow/called", []string{"", "runner", "internal/workflow/stack", "internal/workflow/track"}},
+	{"internal/workflow/called", []string{"", "runner", "internal/base/jsontag", "internal/workflow/stack", "internal/workflow/track"}},
 	{"internal/workflow/dump", []string{"runner", "internal/http/api", "internal/workflow/stack", "internal/base/funcname"}},
-	{"internal/http/webhook", []string{"ir", "runner", "internal/base/textfile"}},
+	{"internal/http/webhook", []string{"ir", "runner", "internal/base/jsontag", "internal/base/textfile"}},
 	{"internal/workflow/page", []string{"", "runner", "internal/query"}},
 	{"internal/workflow/upgrade", []string{"ir", "runner", "internal/query", "internal/compile/irjson", "internal/compile/golink", "internal/workflow/stack", "internal/base/clone", "internal/base/funcname"}},
 	{"conformance", []string{"", "ir", "runner", "frontend", "backends", "internal", "conformance"}},

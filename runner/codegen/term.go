@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/base/funcname"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -26,7 +27,8 @@ func (w *body) term(i int, b *ir.Block) {
 	case *ir.Return:
 		w.ret(t)
 	case *ir.Panic:
-		if callee := ir.CheckedCall(w.fn.f); callee != "" {
+		mayDrop := !strings.HasSuffix(w.fn.f.Name, funcname.OfRecord) // see package lanes
+		if callee := ir.CheckedCall(w.fn.f); callee != "" && mayDrop {
 			w.stmt(t.At, fmt.Sprintf("t.GoFailed(%q, %s)", callee, w.expr(t.X)))
 			w.ret(&ir.Return{At: t.At})
 			break

@@ -7,6 +7,9 @@ import (
 	"strings"
 )
 
+// OfRecord ends the name of the function that runs a workflow for the record of a topic.
+const OfRecord = "$record"
+
 var (
 	forms     = regexp.MustCompile(`\[(context|process|own\d+|variant\d+)\]`)
 	receivers = strings.NewReplacer("(*", "", ").", ".")

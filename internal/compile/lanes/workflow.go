@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/stateful-entities/sfc/internal/base/funcname"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -13,6 +14,8 @@ import (
 //
 // No client waits for the result of a record. So an error of the workflow must fail its process, as
 // it does after a go statement, where an operator finds it. Otherwise the record would vanish.
+// A go statement drops context.Canceled, because someone has asked the function to stop. Nobody can
+// cancel the context of a record, so the code generator lets that error fail the process too.
 func detach(p *ir.Program, f *ir.Func) {
 	f.Process = false
 	for step := range f.Steps() {
@@ -21,7 +24,7 @@ func detach(p *ir.Program, f *ir.Func) {
 			continue
 		}
 		if body := p.Func(start.Func); returnsError(body) {
-			start.Func = f.Name + "$record"
+			start.Func = f.Name + funcname.OfRecord
 			p.Funcs = append(p.Funcs, checkedCall(start.Func, body))
 		}
 	}

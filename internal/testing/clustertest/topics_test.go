@@ -64,7 +64,7 @@ func newEventLoad(t testing.TB, brokers string) *eventLoad {
 	require.NoError(t, err)
 	t.Cleanup(func() { _, _ = client.Close(), admin.Close() }) // the broker may have ended
 	require.NoError(t, client.Create(3, "events"))
-	require.NoError(t, client.Create(1, "raw", "jobs"))
+	require.NoError(t, client.Create(1, "raw", "jobs", "chores"))
 	l := &eventLoad{t: t, kafka: client, admin: admin, rnd: sample.Rand(t, 0), keys: "a", seen: map[string][]int{}, bad: map[string]string{}}
 	l.produce = func(records []kafka.Record) { require.NoError(t, client.Send(records...)) }
 	return l
@@ -249,6 +249,10 @@ func TestTopics(t *testing.T) {
 			l.judge(n)
 			n.awaitNotes("job", "done")
 			require.Equal(t, "asked to fail", n.processes("1 OnJob Panic").Processes[0].Detail)
+			l.produce([]kafka.Record{{Topic: "jobs", Value: []byte("canceled")}})
+			require.Equal(t, "gave up: context canceled", n.processes("1 OnJob Panic", "3 OnJob Panic").Processes[1].Detail)
+			l.produce([]kafka.Record{{Topic: "chores", Value: []byte("chore")}})
+			n.processes("1 OnJob Panic", "3 OnJob Panic", "4 OnChore Panic")
 
 			n.topic("raw", hasNoLag)
 			headers := []kafka.Header{{Name: "h", Value: []byte("1")}, {Name: "h"}}

@@ -5,3 +5,4 @@ topics:
     events: {function: OnEvent}
     raw: {function: OnRaw, start: latest}
     jobs: {function: OnJob}
+    chores: {function: OnChore}

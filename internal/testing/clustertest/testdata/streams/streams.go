@@ -80,8 +80,19 @@ func OnJob(ctx context.Context, id string) error {
 	if id == "bad" {
 		return errors.New("asked to fail")
 	}
+	if id == "canceled" {
+		return fmt.Errorf("gave up: %w", context.Canceled)
+	}
 	stream(id).Note("done")
 	return ctx.Err()
+}
+
+// OnChore is a workflow that never waits.
+//
+//sfc:process
+func OnChore(id string) error {
+	stream(id).Note("begun")
+	return context.Canceled
 }
 
 // Post is OnEvent for clients, to compare the speed.
