@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/stateful-entities/sfc/internal/base/jsontag"
 )
 
 // A Change is a difference between two versions of a program that affects stored states or clients.
@@ -454,12 +456,11 @@ func key(f *FieldDef, m mode) string {
 	if m == inState {
 		return f.Name
 	}
-	name, _, _ := strings.Cut(reflect.StructTag(f.Tag).Get("json"), ",")
-	switch {
-	case name == "-":
+	switch tag := jsontag.Of(reflect.StructTag(f.Tag)); {
+	case tag.Hidden:
 		return ""
-	case name != "":
-		return name
+	case tag.Name != "":
+		return tag.Name
 	}
 	return f.Name
 }

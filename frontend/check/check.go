@@ -82,6 +82,7 @@ func Check(l *source.Program, clients *source.Surface) *Checker {
 	c.checkCalled()
 	c.checkPublic()
 	c.checkMessages()
+	c.checkJSONForms()
 	for _, b := range c.reached {
 		c.checkReceiver(b)
 		c.checkEntityUse(b)

@@ -4,11 +4,11 @@
 package jsonvalue
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
-	"strings"
-	"unicode"
 
+	"github.com/stateful-entities/sfc/internal/base/jsontag"
 	"github.com/stateful-entities/sfc/internal/query/refs"
 )
 
@@ -102,32 +102,11 @@ func embedded(sf reflect.StructField) reflect.Type {
 }
 
 func newField(sf reflect.StructField, index []int) field {
-	name, options, _ := strings.Cut(sf.Tag.Get("json"), ",")
-	f := field{name: sf.Name, index: index, typ: sf.Type}
-	if validName(name) {
-		f.name, f.tagged = name, true
+	tag := jsontag.Of(sf.Tag)
+	return field{
+		name: cmp.Or(tag.Name, sf.Name), tagged: tag.Name != "", index: index, typ: sf.Type,
+		omitEmpty: tag.Has("omitempty"), omitZero: tag.Has("omitzero"), quoted: tag.Has("string") && quotable(sf.Type),
 	}
-	for _, o := range strings.Split(options, ",") {
-		switch o {
-		case "omitempty":
-			f.omitEmpty = true
-		case "omitzero":
-			f.omitZero = true
-		case "string":
-			f.quoted = quotable(sf.Type)
-		}
-	}
-	return f
-}
-
-// validName reports whether encoding/json accepts s as the name in a tag.
-func validName(s string) bool {
-	for _, r := range s {
-		if !strings.ContainsRune("!#$%&()*+-./:;<=>?@[]^_{|}~ ", r) && !unicode.IsLetter(r) && !unicode.IsDigit(r) {
-			return false
-		}
-	}
-	return s != ""
 }
 
 // quotable reports whether the tag option "string" applies to a field of type t.

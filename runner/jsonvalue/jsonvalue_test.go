@@ -78,6 +78,8 @@ type Tagged struct {
 	QuotedT  *string        `json:",string"`
 	QuotedN  json.Number    `json:",string"`
 	OwnText  word           `json:",string"`
+	Odd      int            `json:"a\"b"`
+	Symbol   int            `json:"€"`
 	Map      map[string]int `json:"map"`
 	private  int
 	Embedded struct{ A, B int }

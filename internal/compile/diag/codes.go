@@ -75,6 +75,7 @@ var codes = []Code{
 	{"SF1123", "migration is declared wrongly", ""},
 	{"SF1124", "migration depends on more than the stored state", ""},
 	{"SF1125", "JSON method of an entity type", ""},
+	{"SF1126", "JSON form that the server does not follow", ""},
 
 	{"SF1201", "process started before the first request", ""},
 	{"SF1202", "conversion of a channel or context", ""},

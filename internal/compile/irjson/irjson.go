@@ -7,8 +7,8 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
-	"strings"
 
+	"github.com/stateful-entities/sfc/internal/base/jsontag"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -33,15 +33,17 @@ func Fields(p *ir.Program, t *ir.Type) (found []Field) {
 		for _, outer := range level {
 			fields, _ := ir.Fields(p, outer.Type)
 			for _, def := range fields {
-				tag := reflect.StructTag(def.Tag).Get("json")
-				name, options, _ := strings.Cut(tag, ",")
-				f := Field{def, cmp.Or(name, def.Name), strings.Split(options, ","), outer.Through, outer.BehindPointer, name != ""}
-				if inner := Embedded(p, def); inner != nil && name == "" {
+				tag := jsontag.Of(reflect.StructTag(def.Tag))
+				if tag.Hidden {
+					continue
+				}
+				f := Field{def, cmp.Or(tag.Name, def.Name), tag.Options, outer.Through, outer.BehindPointer, tag.Name != ""}
+				if inner := Embedded(p, def); inner != nil && tag.Name == "" {
 					f.FieldDef = &ir.FieldDef{Type: inner}
 					f.Through = append(slices.Clip(f.Through), def)
 					f.BehindPointer = f.BehindPointer || def.Type.Kind == ir.PtrKind
 					next = append(next, f)
-				} else if tag != "-" && def.Name != "_" && !taken[f.Key] {
+				} else if def.Name != "_" && !taken[f.Key] {
 					here = append(here, f)
 				}
 			}

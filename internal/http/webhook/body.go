@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stateful-entities/sfc/internal/base/jsontag"
 	"github.com/stateful-entities/sfc/internal/base/textfile"
 	"github.com/stateful-entities/sfc/runner"
 )
@@ -98,12 +99,13 @@ func known(t reflect.Type, text json.RawMessage) any {
 	for field, of := range fields {
 		x := members[field]
 		for _, name := range names {
-			if x == nil && fields[name] == nil && strings.EqualFold(name, field) {
+			differsOnlyInCase := fields[name] == nil && strings.EqualFold(name, field)
+			if x == nil && differsOnlyInCase && !jsontag.Of(of.Tag).Has("case:strict") {
 				x = members[name]
 			}
 		}
 		if x != nil && string(x) != "null" {
-			out[field] = known(of, x)
+			out[field] = known(of.Type, x)
 		}
 	}
 	return out
@@ -133,25 +135,25 @@ func zero(t reflect.Type) any {
 	return nil
 }
 
-// fieldsOf returns the types of the fields of a struct, and of those that it embeds, by their names in JSON.
-func fieldsOf(t reflect.Type) map[string]reflect.Type {
-	fields := map[string]reflect.Type{}
+// fieldsOf returns the fields of a struct, and of those that it embeds, by their names in JSON.
+func fieldsOf(t reflect.Type) map[string]*reflect.StructField {
+	fields := map[string]*reflect.StructField{}
 	structs := []reflect.Type{t}
 	for i := 0; i < len(structs); i++ {
 		for f := range structs[i].Fields() {
-			tag, inner := f.Tag.Get("json"), f.Type
+			tag, inner := jsontag.Of(f.Tag), f.Type
 			if inner.Kind() == reflect.Pointer {
 				inner = inner.Elem()
 			}
 			embeds := (f.Anonymous || f.Tag.Get("sfc") == "embedded") && inner.Kind() == reflect.Struct
-			switch name, _, _ := strings.Cut(tag, ","); {
-			case tag == "-" || !f.IsExported() && !embeds:
-			case embeds && name == "":
+			switch name := cmp.Or(tag.Name, f.Name); {
+			case tag.Hidden || !f.IsExported() && !embeds:
+			case embeds && tag.Name == "":
 				if !slices.Contains(structs, inner) {
 					structs = append(structs, inner)
 				}
-			case fields[cmp.Or(name, f.Name)] == nil:
-				fields[cmp.Or(name, f.Name)] = f.Type
+			case fields[name] == nil:
+				fields[name] = &f
 			}
 		}
 	}

@@ -160,8 +160,11 @@ func TestBodiesAreReadAsByEncodingJSON(t *testing.T) {
 		Times []time.Time
 		Maybe []*int
 		Data  map[string]any
+		Exact int `json:"exact,case:strict"`
+		Loose int `json:"loose,case:ignore"`
+		Euros int `json:"€"`
 	}
-	text := []byte(`{"texts":{"a":null}, "flags":[true, null], "lines":[null], "pairs":[null,[1,null]], "times":[null], "maybe":[null],
+	text := []byte(`{"EXACT":1, "LOOSE":2, "€":3, "texts":{"a":null}, "flags":[true, null], "lines":[null], "pairs":[null,[1,null]], "times":[null], "maybe":[null],
 		"data":{"a":{"$type":"int","$value":1}, "b":[{"$value":"\"$type","$type":"Other"}], "c":null}}`)
 	var want, got [1]body
 	require.NoError(t, json.Unmarshal(text, &want[0]))

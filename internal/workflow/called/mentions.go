@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stateful-entities/sfc/internal/base/jsontag"
 	"github.com/stateful-entities/sfc/internal/workflow/stack"
 	"github.com/stateful-entities/sfc/internal/workflow/track"
 	"github.com/stateful-entities/sfc/runner"
@@ -129,7 +130,7 @@ func (m *Mentions) add(v reflect.Value) {
 
 // nameOf returns the name under which a field is encoded.
 func (m *Mentions) nameOf(f reflect.StructField) string {
-	if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "" && m.exported {
+	if name := jsontag.Of(f.Tag).Name; name != "" && m.exported {
 		return name
 	}
 	return f.Name
