@@ -489,7 +489,26 @@ func (d *differ) field(from, to *FieldDef, m mode) {
 	if from.Name != to.Name && m == inState {
 		d.note(false, "is now called %s", to.Name)
 	}
+	d.tags(from, to, m)
 	d.types(from.Type, to.Type, m)
+}
+
+// tags reports what clients notice of a changed JSON tag. In parameters and results, a field with
+// another name is another field, so only the option "string" is left to compare.
+func (d *differ) tags(from, to *FieldDef, m mode) {
+	before, after := jsontag.Of(reflect.StructTag(from.Tag)), jsontag.Of(reflect.StructTag(to.Tag))
+	isRequoted := before.Has("string") != after.Has("string")
+	isRenamed := before.Name != after.Name && key(from, inResult) != key(to, inResult) || before.Hidden != after.Hidden
+	switch {
+	case m != inState && isRequoted && after.Has("string"):
+		d.note(true, "has the option string, so its JSON is in quotes")
+	case m != inState && isRequoted:
+		d.note(true, "lacks the option string, so its JSON is not in quotes any more")
+	case m == inState && (isRequoted || isRenamed) && d.stored == "":
+		d.clients = true
+		d.note(false, "has another JSON tag, which clients see in states and use in queries")
+		d.clients = false
+	}
 }
 
 // signature compares the signatures of an exported function.

@@ -39,6 +39,9 @@ funcs:
 // goneN is the change that Diff reports for the removed field n.
 const goneN = "!entity type A, field n: is gone, and its values would be lost: say //sfc:was n above the field that takes them, or //sfc:drop n above type A"
 
+// retagged is the change that Diff reports for another tag of the stored field qty.
+const retagged = "entity type A, field line, field qty: has another JSON tag, which clients see in states and use in queries"
+
 func TestDiff(t *testing.T) {
 	for name, c := range map[string]struct {
 		change []string
@@ -93,7 +96,8 @@ func TestDiff(t *testing.T) {
 		"narrowed everywhere":     {[]string{"{size: i16}", "{size: i8}"}, []string{"!entity type A, field line, field size: is of type int8, was of type int16", "!function A.Put, parameter x, field size: is of type int8, was of type int16", "function free, result 0, field size: narrowed from int16 to int8"}},
 		"result added":            {[]string{"results: [int, error]", "results: [int, int, error]"}, []string{"!function A.Put: has 2 results, had 1"}},
 		"error dropped":           {[]string{"results: [int, error]", "results: [int]"}, nil},
-		"json name":               {[]string{`json:"q"`, `json:"qty"`}, []string{"!function A.Put, parameter x, field qty: is gone", "function A.Put, parameter x, field qty: is new: zero where it is absent", "!function free, result 0, field qty: is gone", "function free, result 0, field qty: is new: zero where it is absent"}},
+		"json name":               {[]string{`json:"q"`, `json:"qty"`}, []string{retagged, "!function A.Put, parameter x, field qty: is gone", "function A.Put, parameter x, field qty: is new: zero where it is absent", "!function free, result 0, field qty: is gone", "function free, result 0, field qty: is new: zero where it is absent"}},
+		"json quotes":             {[]string{`json:"q"`, `json:"q,string"`}, []string{retagged, "!function A.Put, parameter x, field qty: has the option string, so its JSON is in quotes", "!function free, result 0, field qty: has the option string, so its JSON is in quotes"}},
 		"another program":         {[]string{"id: p", "id: q"}, []string{`!program: is "q", was "p": another program`}},
 		"field that is not seen":  {[]string{"{_: int}", "{_: string}"}, nil},
 		"another order of fields": {[]string{"[{k: string}, {n: i32}", "[{n: i32}, {k: string}"}, nil},
