@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/check"
+	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 	"github.com/stateful-entities/sfc/ir"
 )
@@ -20,7 +21,7 @@ func (c *compilation) report() bool {
 	c.unmarked()
 	for _, rule := range []func(){
 		c.libraryCallbacks, c.storedFuncs, c.initialisation().reportErrors, c.lateAssignments().reportErrors, c.callable.reportErrors,
-		c.deferredInvocations, c.keys, c.entityValues, c.migrations, c.settings, c.checkPureKeys,
+		c.deferredInvocations, c.keys, c.entityValues, c.migrations, c.settings, c.keyCalls,
 	} {
 		rule()
 		if c.Diags.Refused() { // later errors might only be consequences
@@ -62,6 +63,7 @@ func (c *compilation) finish(extend func(*ir.Program) error) error {
 			return err
 		}
 	}
+	c.topicResults()
 	if len(c.IR.Funcs) > known {
 		ir.Complete(c.IR)
 	}
@@ -107,6 +109,25 @@ func (c *compilation) keys() {
 				WithHelp("or use the key of the other entity, which a pointer to its type knows: `other.Key()`"))
 		case facts.Effects == ir.Writes:
 			c.Diags.Add(check.KeyDoes(c.at(key, nil), inWords(key.Name), "may write to what the entity holds"))
+		}
+	}
+}
+
+// keyCalls refuses the keys that reach a pure function, the time or random numbers through an
+// interface, a func value or a method such as String. Package check finds the direct calls.
+func (c *compilation) keyCalls() {
+	for _, e := range c.IR.Entities {
+		key := c.IR.Func(e.Key)
+		for _, fn := range callgraph.Funcs(callgraph.Below(c.calls.Of(key), callgraph.Runs)) {
+			impure, step := c.facts.Impure(c.IR, fn)
+			if impure != fn { // Impure follows calls by their types alone, so only the steps of fn count
+				continue
+			}
+			what := "uses the time, the caller or random numbers in " + inWords(fn.Name)
+			if _, isPure := c.PureCalls[step]; isPure {
+				what = "makes a pure call in " + inWords(fn.Name) + ", whose libraries may change"
+			}
+			c.Diags.Add(check.KeyDoes(c.at(key, nil), inWords(key.Name), what))
 		}
 	}
 }

@@ -15,9 +15,7 @@ import (
 	"slices"
 
 	"github.com/stateful-entities/sfc/frontend/alias"
-	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/frontend/internal/pure"
-	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -59,22 +57,4 @@ func (c *compilation) assumesWrites(step ir.Step) bool {
 func (c *compilation) seemsToRead(step ir.Step) bool {
 	arguments, isPure := c.PureCalls[step]
 	return isPure && !slices.ContainsFunc(arguments, func(a pure.Argument) bool { return a.Least > pure.Nothing })
-}
-
-// checkPureKeys refuses the keys that reach a pure function through a method such as String.
-// Package check finds the direct calls.
-func (c *compilation) checkPureKeys() {
-	if len(c.PureCalls) == 0 {
-		return
-	}
-	for _, e := range c.IR.Entities {
-		key := c.IR.Func(e.Key)
-		for _, fn := range callgraph.Funcs(callgraph.Below(c.calls.Of(key), callgraph.Runs)) {
-			for step := range fn.Steps() {
-				if _, isPure := c.PureCalls[step]; isPure {
-					c.Diags.Add(check.KeyDoes(c.at(key, nil), inWords(key.Name), "makes a pure call in "+inWords(fn.Name)+", whose libraries may change"))
-				}
-			}
-		}
-	}
 }

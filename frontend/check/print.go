@@ -554,6 +554,9 @@ func (s *shown) speaks(t types.Type) bool {
 	switch s.verb {
 	case jsonVerb:
 		names = []string{"MarshalJSON", "MarshalText", "AppendText"}
+		if s.decodes() {
+			names = []string{"UnmarshalJSON", "UnmarshalText"}
+		}
 	case '#':
 		names = []string{"GoString"}
 	case 'v', 's', 'q', 'x', 'X', 'w':
