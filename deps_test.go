@@ -29,7 +29,7 @@ var rules = []rule{
 	{"frontend", []string{"ir", "internal/query", "internal/compile/irjson", "internal/workflow/stack", "internal/compile/diag", "internal/base/near", "internal/compile/callgraph", "internal/base/funcname", "frontend"}},
 	{"frontend/library", []string{"internal/base/stdname"}}, // the steps, each of which knows those before it
 	{"frontend/library/concurrent", []string{""}},           // entity code
-	{"frontend/source", []string{"ir", "internal/compile/diag", "frontend/library", "frontend/internal/outside", "frontend/internal/pure", "frontend/internal/record", "frontend/internal/generic"}},
+	{"frontend/source", []string{"ir", "internal/compile/diag", "internal/base/jsontag", "frontend/library", "frontend/internal/outside", "frontend/internal/pure", "frontend/internal/record", "frontend/internal/generic"}},
 	{"frontend/check", []string{"ir", "internal/compile/diag", "internal/base/jsontag", "internal/base/near", "frontend/library", "frontend/source", "frontend/alias", "frontend/internal"}},
 	{"frontend/lower", []string{"ir", "internal/workflow/stack", "internal/compile/diag", "frontend/library", "frontend/source", "frontend/check", "frontend/internal", "internal/base/funcname", "internal/base/stdname"}},
 	{"frontend/internal", []string{"ir", "internal/compile/diag", "internal/compile/golink", "internal/compile/callgraph", "frontend/internal"}},

@@ -6,10 +6,10 @@ import (
 	"go/types"
 	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/source"
+	"github.com/stateful-entities/sfc/internal/base/jsontag"
 )
 
 // checkIndexes refuses the directive at fields that no filter can name by a path such as
@@ -25,17 +25,16 @@ func (c *Checker) checkIndexes() {
 		}
 		seen[s] = true
 		for i := range s.NumFields() {
-			f, tag := s.Field(i), reflect.StructTag(s.Tag(i)).Get("json")
+			f, tag := s.Field(i), jsontag.Of(reflect.StructTag(s.Tag(i)))
 			reached[f.Origin()] = true
-			name, _, _ := strings.Cut(tag, ",")
 			inner := pointedTo(f.Type())
 			_, isStruct := inner.Underlying().(*types.Struct)
 			isData := isStruct && c.EntityOf(f.Type()) == nil
-			flattened := isData && f.Embedded() && name == ""
+			flattened := isData && f.Embedded() && tag.Name == "" && !tag.Hidden
 			if c.Indexed[f.Origin()] {
 				c.checkIndex(f, tag, entity)
 			}
-			if flattened || isData && tag != "-" && !hasMarshaler(inner) {
+			if flattened || isData && !tag.Hidden && !hasMarshaler(inner) {
 				visit(inner, entity)
 			}
 		}
@@ -52,12 +51,12 @@ func (c *Checker) checkIndexes() {
 }
 
 // checkIndex checks one marked field.
-func (c *Checker) checkIndex(f *types.Var, tag, entity string) {
+func (c *Checker) checkIndex(f *types.Var, tag jsontag.Tag, entity string) {
 	var why string
 	switch t := pointedTo(f.Type()); {
-	case tag == "-":
+	case tag.Hidden:
 		why = "states do not show it"
-	case slices.Contains(strings.Split(tag, ",")[1:], "string") && !hasMarshaler(t):
+	case tag.Has("string") && !hasMarshaler(t):
 		why = "states show it as a text"
 	case c.EntityOf(f.Type()) == nil && !hasIndexOrder(t):
 		why = "it is of type " + types.TypeString(f.Type(), types.RelativeTo(f.Pkg()))

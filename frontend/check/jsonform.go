@@ -1,4 +1,4 @@
-// This file warns where the server's JSON of a type is not what encoding/json would write.
+// This file warns where the server's JSON of a type is not that of encoding/json.
 
 package check
 
@@ -7,86 +7,132 @@ import (
 	"reflect"
 	"slices"
 
+	"golang.org/x/tools/go/types/typeutil"
+
 	"github.com/stateful-entities/sfc/frontend/internal/generic"
 	"github.com/stateful-entities/sfc/frontend/source"
 	"github.com/stateful-entities/sfc/internal/base/jsontag"
 )
 
-// unusedMethods lists the methods that encoding/json calls and the server does not. With one of
-// the methods in used, the type has a form of its own on the server too.
-var unusedMethods = []struct {
-	name string
-	used []string
-}{
-	{"MarshalJSONTo", []string{"MarshalJSON"}},
-	{"UnmarshalJSONFrom", []string{"UnmarshalJSON"}},
-	{"AppendText", []string{"MarshalText", "MarshalJSON"}},
+// A jsonWalk visits the types that the server converts in one direction.
+type jsonWalk struct {
+	*Checker
+	reads   bool // the server reads the values, and does not write them
+	isState bool // the JSON has unexported fields too
+	seen    typeutil.Map
+	warned  map[types.Object]bool // of all walks; the instances of a generic type share their objects
 }
 
 // checkJSONForms looks at the types that clients, webhooks and topics send or receive.
 func (c *Checker) checkJSONForms() {
-	warned := map[types.Object]bool{} // the instances of a generic type share their declarations
-	for _, v := range c.surface.Values {
-		c.checkUnusedMethods(v.Type, warned)
-		writesItself := hasMethod(v.Type, "MarshalJSON", "MarshalText")
-		readsItself := hasMethod(v.Type, "UnmarshalJSON", "UnmarshalText")
-		if !writesItself || !readsItself {
-			c.checkEmbedOptions(v.Type.Underlying(), warned)
+	warned := map[types.Object]bool{}
+	arguments := &jsonWalk{Checker: c, warned: warned, reads: true}
+	results := &jsonWalk{Checker: c, warned: warned}
+	states := &jsonWalk{Checker: c, warned: warned, isState: true}
+	for _, r := range c.surface.Requests {
+		for v := range r.Fn.Signature().Params().Variables() {
+			arguments.visit(v.Type())
+		}
+		for v := range r.Fn.Signature().Results().Variables() {
+			results.visit(v.Type())
 		}
 	}
 	for _, e := range c.SortedEntities() {
-		c.checkEmbedOptions(e.Obj.Type().Underlying(), warned)
+		if !e.Internal {
+			states.visit(e.Obj.Type().Underlying())
+		}
 	}
-	for _, r := range c.surface.Requests {
-		for _, list := range []*types.Tuple{r.Fn.Signature().Params(), r.Fn.Signature().Results()} {
-			for v := range list.Variables() {
-				c.checkEmbedOptions(v.Type(), warned)
+}
+
+func (w *jsonWalk) visit(t types.Type) {
+	t = types.Unalias(t)
+	if _, isParam := t.(*types.TypeParam); isParam || w.seen.At(t) != nil {
+		return
+	}
+	w.seen.Set(t, true)
+	if n, ok := t.(*types.Named); ok && !w.looksInto(n) {
+		return
+	}
+	switch u := t.Underlying().(type) {
+	case *types.Interface:
+		for _, x := range w.boxes {
+			mayBeHeld := !x.library && !x.instance && !x.panics && (x.client || !w.reads)
+			if mayBeHeld && types.Implements(x.typ, u) {
+				w.visit(x.typ)
 			}
 		}
-	}
-}
-
-// checkUnusedMethods warns if only a method that the server does not call gives t its form.
-func (c *Checker) checkUnusedMethods(t *types.Named, warned map[types.Object]bool) {
-	for _, m := range unusedMethods {
-		if warned[t.Obj()] || !hasMethod(t, m.name) || hasMethod(t, m.used...) {
-			continue
-		}
-		warned[t.Obj()] = true
-		c.declared("SF1126", source.Place(t.Obj()), "the server does not use the method %s of type %s, so its JSON differs from that of encoding/json", m.name, t.Obj().Name()).
-			WithHelp("add the method `%s`", m.used[0]).Warning = true
-	}
-}
-
-// checkEmbedOptions warns of the fields with the option embed in t. It does not look into named
-// types, because the surface lists each of them.
-func (c *Checker) checkEmbedOptions(t types.Type, warned map[types.Object]bool) {
-	switch t := types.Unalias(t).(type) {
-	case *types.Named:
 	case *types.Struct:
-		for i := range t.NumFields() {
-			f, tag := t.Field(i).Origin(), jsontag.Of(reflect.StructTag(t.Tag(i)))
-			if tag.Hidden {
-				continue
-			}
-			c.checkEmbedOptions(t.Field(i).Type(), warned)
-			_, isStruct := pointedTo(f.Type()).Underlying().(*types.Struct)
-			isEmbeddedAnyway := f.Embedded() && isStruct
-			if !tag.Has("embed") || tag.Name != "" || !f.Exported() || isEmbeddedAnyway || warned[f] {
-				continue
-			}
-			warned[f] = true
-			c.declared("SF1126", source.Place(f), "the server ignores the option embed of field %s, so its JSON differs from that of encoding/json", f.Name()).
-				WithHelp("embed a struct without a field name, or give the type around the field the methods `MarshalJSON` and `UnmarshalJSON`").Warning = true
+		for i := range u.NumFields() {
+			w.field(u.Field(i), jsontag.Of(reflect.StructTag(u.Tag(i))))
 		}
 	default:
-		source.EachPart(t, func(part types.Type) { c.checkEmbedOptions(part, warned) })
+		source.EachPart(t, w.visit)
 	}
 }
 
-// hasMethod reports whether a pointer to t has a method with one of the given names.
+// looksInto reports whether the JSON of t consists of the parts of t. It warns if only a method
+// that the server does not call gives t a form of its own.
+func (w *jsonWalk) looksInto(t *types.Named) bool {
+	if types.IsInterface(t) { // the JSON of an error is its message
+		return !hasMethod(t, "Error") && source.StandIn(t) == ""
+	}
+	isDeclared := w.ours(t.Obj().Pkg()) || w.isPlainStruct(t.Obj())
+	if !isDeclared || w.EntityOf(t) != nil || w.hasOwnForm(t) {
+		return false
+	}
+	unused := [][2]string{{"MarshalJSONTo", "MarshalJSON"}, {"AppendText", "MarshalText"}}
+	if w.reads {
+		unused = [][2]string{{"UnmarshalJSONFrom", "UnmarshalJSON"}}
+	}
+	for _, names := range unused {
+		if hasMethod(types.NewPointer(t), names[0]) {
+			w.warn(t.Obj(), "does not use the method "+names[0]+" of type", "add the method `"+names[1]+"`")
+			return false
+		}
+	}
+	return true
+}
+
+// hasOwnForm reports whether the server converts values of t with one of their methods.
+func (w *jsonWalk) hasOwnForm(t types.Type) bool {
+	if w.reads {
+		return hasMethod(types.NewPointer(t), "UnmarshalJSON", "UnmarshalText")
+	}
+	return hasMethod(types.NewPointer(t), "MarshalJSON", "MarshalText")
+}
+
+// field checks the options of a field, and visits its type.
+func (w *jsonWalk) field(f *types.Var, tag jsontag.Tag) {
+	if tag.Hidden || !f.Exported() && !f.Embedded() && !w.isState {
+		return
+	}
+	inner := pointedTo(f.Type())
+	_, isStruct := inner.Underlying().(*types.Struct)
+	_, isMap := inner.Underlying().(*types.Map)
+	_, isBasic := inner.Underlying().(*types.Basic)
+	isRaw := types.TypeString(types.Unalias(inner), nil) == "encoding/json/jsontext.Value"
+	canBeFlattened := f.Exported() && tag.Name == "" && (isStruct && !f.Embedded() || isMap || isRaw)
+	if tag.Has("embed") && canBeFlattened {
+		w.warn(f.Origin(), "ignores the option embed of field", "embed a struct without a field name, or give the type around the field the methods `MarshalJSON` and `UnmarshalJSON`")
+	}
+	// The server takes the quotes away before it calls the unmarshaler, and encoding/json does not.
+	if tag.Has("string") && isBasic && w.reads && w.hasOwnForm(inner) && !hasMarshaler(inner) {
+		w.warn(f.Origin(), "applies the option string before the unmarshaler of field", "remove the option, and let the unmarshaler read the string")
+	}
+	w.visit(f.Type())
+}
+
+// warn reports what the server does with a type or field. The name of o ends that phrase.
+func (w *jsonWalk) warn(o types.Object, what, help string) {
+	if w.warned[o] {
+		return
+	}
+	w.warned[o] = true
+	w.declared("SF1126", source.Place(o), "the server %s %s, so its JSON differs from that of encoding/json", what, o.Name()).
+		WithHelp("%s", help).Warning = true
+}
+
+// hasMethod reports whether t has a method with one of the given names.
 func hasMethod(t types.Type, names ...string) bool {
-	return slices.ContainsFunc(names, func(name string) bool {
-		return generic.Visible(types.NewPointer(t), name) != nil
-	})
+	return slices.ContainsFunc(names, func(name string) bool { return generic.Visible(t, name) != nil })
 }

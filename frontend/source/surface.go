@@ -9,12 +9,12 @@ import (
 	"go/types"
 	"reflect"
 	"slices"
-	"strings"
 
 	"golang.org/x/tools/go/types/typeutil"
 
 	"github.com/stateful-entities/sfc/frontend/internal/pure"
 	"github.com/stateful-entities/sfc/frontend/library"
+	"github.com/stateful-entities/sfc/internal/base/jsontag"
 )
 
 // A Surface describes what clients can reach in a program.
@@ -243,8 +243,7 @@ func (s *Surface) fields(t *types.Struct, by *request) {
 		f := t.Field(i)
 		s.visit(f.Type(), f, by)
 		n, ok := Deref(f.Type()).(*types.Named)
-		_, options, _ := strings.Cut(reflect.StructTag(t.Tag(i)).Get("json"), ",")
-		if ok && slices.Contains(strings.Split(options, ","), "omitzero") && s.EntityOf(n) == nil && s.Package[n.Obj().Pkg()] != nil {
+		if ok && jsontag.Of(reflect.StructTag(t.Tag(i))).Has("omitzero") && s.EntityOf(n) == nil && s.Package[n.Obj().Pkg()] != nil {
 			s.show(n, f, true)
 		}
 	}

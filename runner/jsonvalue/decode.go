@@ -466,7 +466,9 @@ func (d *decoder) open(token json.Token, want json.Delim, what string) {
 
 func (d *decoder) structure(v reflect.Value) {
 	d.open(d.token(), '{', "an object")
-	v.SetZero()
+	if v.CanSet() { // an unexported embedded struct is not, but it is zero like the struct around it
+		v.SetZero()
+	}
 	fields := d.c.fieldsOf(v.Type(), false)
 	given := make([]bool, len(fields))
 	for d.json.more() {

@@ -1,6 +1,7 @@
 // This file splits the tag of a field into its name and its options.
 
-// Package jsontag reads the key "json" in the tag of a struct field, as encoding/json does.
+// Package jsontag reads the tags of struct fields, and finds the fields of a struct, as
+// encoding/json does.
 package jsontag
 
 import (
@@ -24,23 +25,30 @@ func Of(whole reflect.StructTag) Tag {
 		return Tag{Hidden: true}
 	}
 	parts := strings.Split(text, ",")
-	return Tag{Name: usable(parts[0]), Options: parts[1:]}
+	tag := Tag{Name: string([]rune(parts[0]))}   // the conversion replaces invalid UTF-8
+	if strings.ContainsAny(tag.Name, "\\'\"`") { // these are reserved, so a"b means a
+		tag.Name = identifier(tag.Name)
+	}
+	for _, part := range parts[1:] {
+		option := identifier(part)
+		if value, hasValue := strings.CutPrefix(part, "case:"); hasValue {
+			option += ":" + identifier(value)
+		}
+		tag.Options = append(tag.Options, option)
+	}
+	return tag
 }
 
 // Has reports whether t has the given option.
 func (t Tag) Has(option string) bool { return slices.Contains(t.Options, option) }
 
-// usable returns the part of a name that counts. Quotes and backslashes are reserved. Of a name
-// with one of them, only the identifier at its start counts: a"b means a, and 'a' means no name.
-func usable(name string) string {
-	if !strings.ContainsAny(name, "\\'\"`") {
-		return string([]rune(name)) // replaces invalid UTF-8
-	}
-	for i, r := range name {
+// identifier returns the identifier at the start of text, which may be empty.
+func identifier(text string) string {
+	for i, r := range text {
 		isInIdentifier := r == '_' || unicode.IsLetter(r) || i > 0 && unicode.IsNumber(r)
 		if !isInIdentifier {
-			return name[:i]
+			return text[:i]
 		}
 	}
-	return name
+	return text
 }

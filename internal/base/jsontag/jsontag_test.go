@@ -17,7 +17,7 @@ func TestTagsAsEncodingJSON(t *testing.T) {
 	for _, first := range pieces {
 		for _, second := range pieces {
 			for _, third := range pieces {
-				for _, options := range []string{"", ",", ",string", ",omitempty,string", ",other"} {
+				for _, options := range []string{"", ",", ",string", ",omitempty,string", ",other", ",string ", ", string", ",string:x", ",strings"} {
 					checkTag(t, first+second+third+options)
 				}
 			}

@@ -1,0 +1,103 @@
+// This file finds the JSON fields of a struct type, by the rules for names and embedded structs.
+
+package jsontag
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+)
+
+// A Field is a member of the JSON object of a struct type.
+type Field struct {
+	Tag
+	Key   string // the name of the member
+	Index []int  // the path through the embedded structs
+	Type  reflect.Type
+}
+
+// A Finder finds the fields of struct types. Its zero value finds the same as encoding/json.
+type Finder struct {
+	// Unexported includes the unexported fields, unless they belong to another package than their
+	// struct. So `type stamp time.Time` does not show the fields of time.Time.
+	Unexported bool
+	// IsReference, if set, reports the pointer types that are not followed when they are embedded.
+	IsReference func(reflect.Type) bool
+}
+
+// Fields returns the JSON fields of a struct type, in order.
+func (r Finder) Fields(t reflect.Type) []Field { return dominant(r.collect(t)) }
+
+// collect returns the fields of a struct and its embedded structs, level by level. It skips a
+// struct type that it has found on a higher level. If a struct type is embedded twice on one level,
+// collect returns its fields twice, and dominant removes them.
+func (r Finder) collect(t reflect.Type) []Field {
+	var found []Field
+	seen := map[reflect.Type]bool{t: true}
+	for current := []Field{{Type: t}}; len(current) > 0; {
+		var next []Field
+		for _, outer := range current {
+			for sf := range outer.Type.Fields() {
+				tag := Of(sf.Tag)
+				f := Field{tag, cmp.Or(tag.Name, sf.Name), slices.Concat(outer.Index, sf.Index), sf.Type}
+				switch inner := r.embedded(sf); {
+				case tag.Hidden || !r.isVisible(outer.Type, sf):
+				case inner == nil || tag.Name != "":
+					found = append(found, f)
+				case !seen[inner]:
+					next = append(next, Field{Index: f.Index, Type: inner})
+				}
+			}
+		}
+		for _, f := range next {
+			seen[f.Type] = true
+		}
+		current = next
+	}
+	return found
+}
+
+// isVisible reports whether the JSON of the struct type t can contain the field sf, or fields
+// inside it. An embedded struct is visible even if it is unexported, for its exported fields.
+func (r Finder) isVisible(t reflect.Type, sf reflect.StructField) bool {
+	isOwn := t.PkgPath() == "" || sf.PkgPath == t.PkgPath()
+	return sf.Name != "_" && (r.Unexported && isOwn || sf.IsExported() || r.embedded(sf) != nil)
+}
+
+// embedded returns the struct type that the field sf embeds, by value or by pointer, or nil.
+// Generated types mark some ordinary fields with the tag `sfc:"embedded"`, which count too.
+func (r Finder) embedded(sf reflect.StructField) reflect.Type {
+	t := sf.Type
+	isReference := r.IsReference != nil && r.IsReference(t)
+	if t.Kind() == reflect.Pointer && !isReference {
+		t = t.Elem()
+	}
+	isEmbedded := sf.Anonymous || sf.Tag.Get("sfc") == "embedded"
+	if !isEmbedded || t.Kind() != reflect.Struct {
+		return nil
+	}
+	return t
+}
+
+// dominant keeps one field of each name: the field with the shortest path or, if several are
+// equally short, the field with a name in its tag. If no single field is left, it keeps none.
+func dominant(all []Field) (kept []Field) {
+	rank := func(f Field) int {
+		if f.Name != "" {
+			return 2 * len(f.Index)
+		}
+		return 2*len(f.Index) + 1
+	}
+	byKey := map[string][]Field{}
+	for _, f := range all {
+		byKey[f.Key] = append(byKey[f.Key], f)
+	}
+	for _, rivals := range byKey {
+		slices.SortFunc(rivals, func(a, b Field) int { return rank(a) - rank(b) })
+		if len(rivals) == 1 || rank(rivals[0]) < rank(rivals[1]) {
+			kept = append(kept, rivals[0])
+		}
+	}
+	slices.SortFunc(kept, func(a, b Field) int { return slices.Compare(a.Index, b.Index) })
+	return kept
+}
