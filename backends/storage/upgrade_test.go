@@ -249,7 +249,7 @@ func run(e *storage.Engine, line string) any {
 		list, _, err := e.Processes(context.Background(), 0, 100, false)
 		text := ""
 		for _, p := range list {
-			text += fmt.Sprintf("%d %s %s %s;", p.ID, p.Method, p.Arguments, p.Detail)
+			text += fmt.Sprintf("%d %s %s %s;", p.ID, p.Method, string(p.Arguments), p.Detail)
 		}
 		return fmt.Sprint(text, err)
 	case "restart":
@@ -273,7 +273,7 @@ func run(e *storage.Engine, line string) any {
 		if err != nil {
 			return err
 		}
-		return fmt.Sprintf("%d %s %s %s %s", r.Position, r.Method, r.Entity, r.Arguments, r.Result)
+		return fmt.Sprintf("%d %s %s %s %s", r.Position, r.Method, r.Entity, string(r.Arguments), string(r.Result))
 	}
 	r, err := e.NewRequest(f[0], f[1], f[2], []byte(f[3]))
 	if err != nil {
