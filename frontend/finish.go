@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"go/ast"
 	"go/token"
+	"go/types"
 	"slices"
 	"strings"
 
@@ -118,6 +119,10 @@ func (c *compilation) keys() {
 func (c *compilation) keyCalls() {
 	for _, e := range c.IR.Entities {
 		key := c.IR.Func(e.Key)
+		if c.readsRandomReader(key) {
+			c.Diags.Add(check.KeyDoes(c.at(key, nil), inWords(key.Name), "may read from rand.Reader"))
+			continue
+		}
 		for _, fn := range callgraph.Funcs(callgraph.Below(c.calls.Of(key), callgraph.Runs)) {
 			impure, step := c.facts.Impure(c.IR, fn)
 			if impure != fn { // Impure follows calls by their types alone, so only the steps of fn count
@@ -130,6 +135,17 @@ func (c *compilation) keyCalls() {
 			c.Diags.Add(check.KeyDoes(c.at(key, nil), inWords(key.Name), what))
 		}
 	}
+}
+
+// readsRandomReader reports whether fn reads from a reader, and may get that of crypto/rand from a
+// package variable.
+func (c *compilation) readsRandomReader(fn *ir.Func) bool {
+	if c.facts.Func(fn.Name).Repeatable {
+		return false
+	}
+	isReader := func(o types.Object) bool { return o.Pkg().Path() == "crypto/rand" && o.Name() == "Reader" }
+	decl := c.declaration(fn.File, fn.At)
+	return decl != nil && c.OutsideCode().Names(decl, c.setFrom(isReader))
 }
 
 // verify checks that the program follows the rules of the IR. If it does not, the compiler has a defect.

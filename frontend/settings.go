@@ -135,6 +135,12 @@ func (c *compilation) readsSetting(fn *ir.Func) bool {
 
 // fromEnvironment returns a predicate for one search. It holds for package os, and for the variables that init functions set from it.
 func (c *compilation) fromEnvironment() func(types.Object) bool {
+	return c.setFrom(func(o types.Object) bool { return o.Pkg().Path() == "os" })
+}
+
+// setFrom returns a predicate for one search. It holds for the sources, and for the variables that
+// init functions set from a source.
+func (c *compilation) setFrom(isSource func(types.Object) bool) func(types.Object) bool {
 	code := c.OutsideCode()
 	inits := code.Using(func(ast.Node) bool { return true })
 	var isSetting func(o types.Object) bool
@@ -146,7 +152,7 @@ func (c *compilation) fromEnvironment() func(types.Object) bool {
 				return true
 			}
 		}
-		return o.Pkg().Path() == "os"
+		return isSource(o)
 	}
 	return isSetting
 }

@@ -4,6 +4,7 @@ package ir
 
 import (
 	"fmt"
+	"go/token"
 	"reflect"
 	"slices"
 	"strings"
@@ -497,18 +498,33 @@ func (d *differ) field(from, to *FieldDef, m mode) {
 // another name is another field, so only the option "string" is left to compare.
 func (d *differ) tags(from, to *FieldDef, m mode) {
 	before, after := jsontag.Of(reflect.StructTag(from.Tag)), jsontag.Of(reflect.StructTag(to.Tag))
-	isRequoted := before.Has("string") != after.Has("string")
+	isRequoted := before.Has("string") != after.Has("string") && isQuotable(d.new, to.Type)
+	isSent := m != inState && token.IsExported(to.Name)
 	isRenamed := before.Name != after.Name && key(from, inResult) != key(to, inResult) || before.Hidden != after.Hidden
 	switch {
-	case m != inState && isRequoted && after.Has("string"):
+	case isSent && isRequoted && after.Has("string"):
 		d.note(true, "has the option string, so its JSON is in quotes")
-	case m != inState && isRequoted:
+	case isSent && isRequoted:
 		d.note(true, "lacks the option string, so its JSON is not in quotes any more")
 	case m == inState && (isRequoted || isRenamed) && d.stored == "":
 		d.clients = true
 		d.note(false, "has another JSON tag, which clients see in states and use in queries")
 		d.clients = false
 	}
+}
+
+// isQuotable reports whether the tag option "string" applies to a field of type t.
+func isQuotable(p *Program, t *Type) bool {
+	if t.Kind == PtrKind {
+		t = t.Elem
+	}
+	for _, name := range []string{"MarshalJSON", "MarshalText"} {
+		if m, _ := MethodOf(p, PtrType(t), name); m != nil {
+			return false
+		}
+	}
+	u := Underlying(p, t)
+	return u != nil && (u.Kind >= Bool && u.Kind <= F64 || u.Kind == String || u.Kind == Duration)
 }
 
 // signature compares the signatures of an exported function.

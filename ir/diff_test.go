@@ -97,7 +97,6 @@ func TestDiff(t *testing.T) {
 		"result added":            {[]string{"results: [int, error]", "results: [int, int, error]"}, []string{"!function A.Put: has 2 results, had 1"}},
 		"error dropped":           {[]string{"results: [int, error]", "results: [int]"}, nil},
 		"json name":               {[]string{`json:"q"`, `json:"qty"`}, []string{retagged, "!function A.Put, parameter x, field qty: is gone", "function A.Put, parameter x, field qty: is new: zero where it is absent", "!function free, result 0, field qty: is gone", "function free, result 0, field qty: is new: zero where it is absent"}},
-		"json quotes":             {[]string{`json:"q"`, `json:"q,string"`}, []string{retagged, "!function A.Put, parameter x, field qty: has the option string, so its JSON is in quotes", "!function free, result 0, field qty: has the option string, so its JSON is in quotes"}},
 		"another program":         {[]string{"id: p", "id: q"}, []string{`!program: is "q", was "p": another program`}},
 		"field that is not seen":  {[]string{"{_: int}", "{_: string}"}, nil},
 		"another order of fields": {[]string{"[{k: string}, {n: i32}", "[{n: i32}, {k: string}"}, nil},
@@ -137,5 +136,27 @@ func TestDropInKeyIsIncompatible(t *testing.T) {
 
 		first.Type("Line").Struct[1].Abandoned, second.Type("Line").Drop = AbandonedLost, nil
 		assert.Equal(t, want, CheckStates([]*Program{first, second}, entities, nil) != nil, "an accepted loss: %s", typ)
+	}
+}
+
+func TestDiffOfTheOptionString(t *testing.T) {
+	const quoted = "!function free, result 0, field N: has the option string, so its JSON is in quotes"
+	for field, want := range map[string][]string{
+		"N: {type: int":        {quoted},
+		"N: {type: ptr string": {quoted},
+		"N: {type: time":       nil,
+		"N: {type: list int":   nil,
+		"n: {type: int":        nil,
+	} {
+		program := func(tag string) *Program {
+			return read(t, `{ir: sfc/v1, id: p, name: p, version: 1, types: {T: {struct: [{`+field+`, tag: '`+tag+`'}}]}},
+funcs: {free: {exported: true, results: [T], blocks: {b0: {end: {return: [{zero: T}]}}}}}}`)
+		}
+		var got []string
+		for _, change := range Diff(program(`json:"x"`), program(`json:"x,string"`)) {
+			require.False(t, change.Compatible)
+			got = append(got, "!"+change.String())
+		}
+		assert.Equal(t, want, got, field)
 	}
 }

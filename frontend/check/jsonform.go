@@ -46,10 +46,16 @@ func (c *Checker) checkJSONForms() {
 
 func (w *jsonWalk) visit(t types.Type) {
 	t = types.Unalias(t)
-	if _, isParam := t.(*types.TypeParam); isParam || w.seen.At(t) != nil {
+	if w.seen.At(t) != nil {
 		return
 	}
 	w.seen.Set(t, true)
+	if p, ok := t.(*types.TypeParam); ok {
+		for _, x := range w.instancesOf(p) {
+			w.visit(x.typ)
+		}
+		return
+	}
 	if n, ok := t.(*types.Named); ok && !w.looksInto(n) {
 		return
 	}

@@ -30,13 +30,15 @@ func (r Finder) Fields(t reflect.Type) []Field { return dominant(r.collect(t)) }
 
 // collect returns the fields of a struct and its embedded structs, level by level. It skips a
 // struct type that it has found on a higher level. If a struct type is embedded twice on one level,
-// collect returns its fields twice, and dominant removes them.
+// collect returns its own fields twice, and dominant removes them. But as in encoding/json, the
+// structs that it embeds count once.
 func (r Finder) collect(t reflect.Type) []Field {
 	var found []Field
 	seen := map[reflect.Type]bool{t: true}
 	for current := []Field{{Type: t}}; len(current) > 0; {
 		var next []Field
-		for _, outer := range current {
+		for i, outer := range current {
+			isRepeated := slices.ContainsFunc(current[:i], func(f Field) bool { return f.Type == outer.Type })
 			for sf := range outer.Type.Fields() {
 				tag := Of(sf.Tag)
 				f := Field{tag, cmp.Or(tag.Name, sf.Name), slices.Concat(outer.Index, sf.Index), sf.Type}
@@ -44,7 +46,7 @@ func (r Finder) collect(t reflect.Type) []Field {
 				case tag.Hidden || !r.isVisible(outer.Type, sf):
 				case inner == nil || tag.Name != "":
 					found = append(found, f)
-				case !seen[inner]:
+				case !seen[inner] && !isRepeated:
 					next = append(next, Field{Index: f.Index, Type: inner})
 				}
 			}

@@ -32,6 +32,7 @@ func Fields(p *ir.Program, t *ir.Type) (found []Field) {
 		var here, next []Field
 		for _, outer := range level {
 			fields, _ := ir.Fields(p, outer.Type)
+			isRepeated := seen[ir.Underlying(p, outer.Type).Name] // the structs that it embeds count once
 			for _, def := range fields {
 				tag := jsontag.Of(reflect.StructTag(def.Tag))
 				if tag.Hidden {
@@ -42,7 +43,9 @@ func Fields(p *ir.Program, t *ir.Type) (found []Field) {
 					f.FieldDef = &ir.FieldDef{Type: inner}
 					f.Through = append(slices.Clip(f.Through), def)
 					f.BehindPointer = f.BehindPointer || def.Type.Kind == ir.PtrKind
-					next = append(next, f)
+					if !isRepeated {
+						next = append(next, f)
+					}
 				} else if def.Name != "_" && !taken[f.Key] {
 					here = append(here, f)
 				}

@@ -10,7 +10,9 @@ import (
 	"encoding/json/jsontext"
 	"errors"
 	"iter"
+	"math"
 	"reflect"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -66,18 +68,31 @@ func knownEntries(t reflect.Type, object json.RawMessage) any {
 		entries[name] = known(t.Elem(), value)
 	}
 	hasFloatKeys := t.Key().Kind() == reflect.Float32 || t.Key().Kind() == reflect.Float64
-	_, hasEmptyName := entries[""] // as a json.Number, it would mean 0
-	if !hasFloatKeys || hasEmptyName || Unmarshals(t.Key()) {
+	if !hasFloatKeys || Unmarshals(t.Key()) {
 		return entries
 	}
 	pairs := [][2]any{} // the decoder reads such a map only from pairs
 	for name := range members(object) {
 		if value, isNew := entries[name]; isNew {
-			pairs = append(pairs, [2]any{json.Number(name), value})
+			pairs = append(pairs, [2]any{floatKey(name, t.Key().Bits()), value})
 			delete(entries, name)
 		}
 	}
 	return pairs
+}
+
+// floatKey returns the argument for the key of a map that a name stands for. JSON has no number for
+// NaN and the infinities, so they are texts, as is a name that the decoder must refuse.
+func floatKey(name string, bits int) any {
+	f, err := strconv.ParseFloat(name, bits)
+	if err != nil {
+		return name
+	}
+	text := strconv.FormatFloat(f, 'g', -1, bits)
+	if math.IsNaN(f) || math.IsInf(f, 0) {
+		return text
+	}
+	return json.Number(text)
 }
 
 // knownFields is like known for a struct and an object.

@@ -20,14 +20,22 @@ type (
 		Addr struct{ A int }
 		Both int
 		Deep int
+		shared
 	}
 	tagged struct {
 		Where *rivals `json:"Addr"`
 		Both  int
+		shared
 	}
+	shared struct {
+		Twice int
+		below
+	}
+	below struct{ Once int }
 	named struct{ A int }
 
-	// In rivals, tagged.Where outranks untagged.Addr, and neither field Both counts.
+	// In rivals, tagged.Where outranks untagged.Addr, and neither field Both counts. Of the
+	// struct that both embed, Once counts and Twice does not.
 	rivals struct {
 		untagged
 		tagged
@@ -44,7 +52,7 @@ type (
 
 // randomObject returns an object whose names repeat, differ in case, or are unknown.
 func randomObject(r *rand.Rand, depth int) string {
-	numbers := []string{"A", "a", "Both", "Deep", "DEEP", "deep", "strict", "STRICT", "other"}
+	numbers := []string{"A", "a", "Both", "Deep", "DEEP", "deep", "strict", "STRICT", "Twice", "Once", "other"}
 	objects := []string{"Addr", "addr", "Value", "VALUE", "named"}
 	var list []string
 	for range r.IntN(6) {
@@ -53,7 +61,7 @@ func randomObject(r *rand.Rand, depth int) string {
 		case kind == 0:
 			name, value = "Counts", fmt.Sprintf(`{"%d":%s}`, r.IntN(3), value)
 		case kind == 1:
-			name, value = "Floats", fmt.Sprintf(`{"%d.5":%s}`, r.IntN(3), value)
+			name, value = "Floats", fmt.Sprintf(`{%q:%s}`, []string{"1.5", "+2", "1e30", "-Inf"}[r.IntN(4)], value)
 		case kind < 5 && depth > 0:
 			name, value = objects[r.IntN(len(objects))], randomObject(r, depth-1)
 		}
