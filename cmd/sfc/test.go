@@ -184,7 +184,7 @@ func playFresh(ctx context.Context, program *exec.Cmd, script []*calls.Request) 
 			if f.Entity != "" {
 				call = f.Entity + " " + call
 			}
-			failures = append(failures, fmt.Errorf("process %d, %s %s, has failed: %s: %s%s", f.ID, call, f.Arguments, f.Code, f.Detail, place(api.Answer{At: f.At})))
+			failures = append(failures, fmt.Errorf("process %d, %s %s, has failed: %s: %s%s", f.ID, call, string(f.Arguments), f.Code, f.Detail, place(api.Answer{At: f.At})))
 		}
 	}
 	return failures, errors.Join(err, p.End(syscall.SIGTERM))
