@@ -58,8 +58,11 @@ func TestCalledOnFlink(t *testing.T) {
 	b := newBuilder(t)
 	for _, target := range []string{"statefun", "beam"} {
 		t.Run(target, func(t *testing.T) {
-			c := callers{jobs{startNode(t, b.sampled("called", target), "--data", t.TempDir(), "--workers=2", "--horizon=10s")}}
-			testForgottenStart(c)
+			// The test reads responses that expire at the horizon, by the real clock. The horizon must
+			// therefore be longer than a request may take on a busy machine.
+			const horizon = time.Minute
+			n := startNode(t, b.sampled("called", target), "--data", t.TempDir(), "--workers=2", "--horizon="+horizon.String())
+			testForgottenStart(callers{jobs{n}}, horizon)
 		})
 	}
 }
@@ -263,7 +266,7 @@ func testHorizonOfCalls(c callers) {
 }
 
 // testForgottenStart repeats a request after the engine has forgotten its id, which takes a minute more than the horizon.
-func testForgottenStart(c callers) {
+func testForgottenStart(c callers, horizon time.Duration) {
 	c.call("NewJob", "j")
 	c.start("a", "Job/j/Await", `[1]`)
 	c.start("b", "Job/j/Await", `[1]`)
@@ -271,7 +274,7 @@ func testForgottenStart(c callers) {
 	c.post("b", "Job/j/Await", `[1]`, "422 Application context canceled")
 	c.post("g", "Flash", `[["a","old"]]`, "200 1")
 	testHasten(c)
-	time.Sleep(80 * time.Second)
+	time.Sleep(horizon + 70*time.Second)
 	c.start("a", "Job/j/Await", `[1]`)
 	c.call("Job/j/Approve", "")
 	c.post("a", "Job/j/Await", `[1]`, `200 ""`)
