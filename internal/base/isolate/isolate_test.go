@@ -58,6 +58,8 @@ func handle(body []byte) []byte {
 		for range 10_000 {
 			held = [][]byte{make([]byte, 32<<10)}
 		}
+	case "crowded":
+		return strconv.AppendUint(nil, collectionsNearTheLimit(), 10)
 	case "goexit":
 		runtime.Goexit()
 	case "goroutine":
@@ -71,6 +73,18 @@ func handle(body []byte) []byte {
 		time.Sleep(3 * tick)
 	}
 	return strconv.AppendInt(nil, int64(os.Getpid()), 10)
+}
+
+// collectionsNearTheLimit holds 63 MiB, makes 320 MiB of garbage, and counts the collections.
+func collectionsNearTheLimit() uint64 {
+	var before, after runtime.MemStats
+	held = [][]byte{make([]byte, 63<<20), nil}
+	runtime.ReadMemStats(&before)
+	for range 10 << 10 {
+		held[1] = make([]byte, 32<<10)
+	}
+	runtime.ReadMemStats(&after)
+	return uint64(after.NumGC - before.NumGC)
 }
 
 func callOf(body string, limit time.Duration) Call {
@@ -119,6 +133,16 @@ func TestHarmlessCallsKeepTheirChild(t *testing.T) {
 	pid := succeed(t, p, "print")
 	require.NoError(t, syscall.Kill(pid, syscall.SIGTERM))
 	require.Equal(t, pid, succeed(t, p, "garbage"))
+}
+
+func TestCallNearItsMemoryLimitCollectsRarely(t *testing.T) {
+	r := <-poolOf(1).Start(t.Context(), callOf("crowded", time.Minute))
+	require.NoError(t, r.Err)
+	collections, err := strconv.Atoi(string(r.Body))
+	require.NoError(t, err)
+	t.Logf("%d collections", collections)
+	// There is room for 16 MiB of garbage. Go's runtime needs less than half of that room itself.
+	require.LessOrEqual(t, collections, 320/8)
 }
 
 func TestKilledChildFailsNoCall(t *testing.T) {

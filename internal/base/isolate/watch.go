@@ -7,6 +7,11 @@
 // Invariant: the memory of a call never includes its garbage. A concurrent collection counts all
 // that is allocated meanwhile as live, and on a busy machine that can be hundreds of megabytes. So
 // the collector of a child stops the call; see exactCollections.
+//
+// Invariant: a call within its memory limit has room for garbage. Otherwise each allocation near
+// the limit would start a collection, and the collections would use up the time of the call. So
+// the limit of Go's runtime, which also counts the runtime's own memory, is a quarter higher than
+// the limit of the call. For example, a call that may hold 64 MiB is collected at about 80 MiB.
 
 package isolate
 
@@ -25,10 +30,13 @@ const tick = 10 * time.Millisecond
 // exactCollections is the setting in GODEBUG with which no goroutine runs during a collection.
 const exactCollections = "gcstoptheworld=1"
 
+// largestMemory is more than any machine has, and so small that sums with it do not overflow.
+const largestMemory = 1 << 60
+
 // A watchdog checks the calls of a child.
 type watchdog struct {
-	wake chan struct{} // gets an element when a call begins
-	base int64         // the memory that the initialization has left
+	wake    chan struct{} // gets an element when a call begins
+	initial usage         // what the initialization has left
 
 	mu      sync.Mutex
 	running bool
@@ -39,7 +47,7 @@ type watchdog struct {
 
 func newWatchdog() *watchdog {
 	runtime.GOMAXPROCS(2) // one for the call, and one for the checks
-	w := &watchdog{wake: make(chan struct{}, 1), base: readUsage().memory}
+	w := &watchdog{wake: make(chan struct{}, 1), initial: readUsage()}
 	go func() {
 		for range w.wake {
 			for running := true; running; running = w.check() {
@@ -55,7 +63,7 @@ func (w *watchdog) begin(call Call) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if call.Memory != w.call.Memory {
-		debug.SetMemoryLimit(w.base + call.Memory)
+		debug.SetMemoryLimit(w.initial.total + min(call.Memory, largestMemory)/4*5)
 		debug.SetMaxStack(int(call.Memory / 4)) // a stack doubles, and is then copied
 	}
 	w.running, w.call, w.began, w.blocked = true, call, processorTime(), 0
@@ -89,7 +97,7 @@ func (w *watchdog) check() bool {
 	if w.used() > w.call.Time {
 		os.Exit(exitTime)
 	}
-	if now.live-w.base > w.call.Memory {
+	if now.live-w.initial.memory > w.call.Memory {
 		os.Exit(exitMemory)
 	}
 	return true
@@ -97,6 +105,7 @@ func (w *watchdog) check() bool {
 
 // A usage is what the process uses at one moment.
 type usage struct {
+	total  int64 // bytes that count against the limit of Go's runtime
 	memory int64 // bytes of objects and stacks, including garbage
 	live   int64 // bytes of the objects that have survived the last collection
 	active int64 // goroutines that run or could run
@@ -109,8 +118,15 @@ func readUsage() usage {
 		{Name: "/gc/heap/live:bytes"},
 		{Name: "/sched/goroutines/running:goroutines"},
 		{Name: "/sched/goroutines/runnable:goroutines"},
+		{Name: "/memory/classes/total:bytes"},
+		{Name: "/memory/classes/heap/released:bytes"},
 	}
 	metrics.Read(samples)
 	value := func(i int) int64 { return int64(samples[i].Value.Uint64()) }
-	return usage{memory: value(0) + value(1), live: value(2), active: value(3) + value(4)}
+	return usage{
+		total:  value(5) - value(6),
+		memory: value(0) + value(1),
+		live:   value(2),
+		active: value(3) + value(4),
+	}
 }
