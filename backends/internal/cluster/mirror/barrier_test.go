@@ -358,7 +358,7 @@ func TestShardsEqualAWholeMirror(t *testing.T) {
 		s.append(s.transfer(l.accounts[0], l.accounts[1], 1)...)
 		require.Contains(t, s.asker.textOf(selections...), "shard 1 of the mirror: the mirror has a gap (the feed lacks a change")
 		var finish func() error
-		s.controlLog.before = func(key, value []byte) {
+		s.controlLog.before.Store(new(func(key, value []byte) {
 			var x struct{ Epoch int64 }
 			if string(key) == "epoch" && json.Unmarshal(value, &x) == nil {
 				var err error
@@ -366,7 +366,7 @@ func TestShardsEqualAWholeMirror(t *testing.T) {
 				require.NoError(t, err)
 				require.NoError(t, wholeControl.SetEpoch(t.Context(), x.Epoch))
 			}
-		}
+		}))
 		s.asker.rebuild(s.keys)
 		require.NoError(t, finish())
 		l.compare(whole, rounds)

@@ -32,9 +32,9 @@ import (
 
 // A memoryLog is a [feed.Log].
 type memoryLog struct {
-	// Tests may set the next two fields while nothing is appended.
-	before func(key, value []byte)
-	after  func(key []byte)
+	// Append calls these hooks. They are atomic, since an election may append at any time.
+	before atomic.Pointer[func(key, value []byte)]
+	after  atomic.Pointer[func(key []byte)]
 
 	mu      sync.Mutex
 	records []kafka.Record
@@ -45,11 +45,11 @@ type memoryLog struct {
 func newLog() *memoryLog { return &memoryLog{grown: make(chan struct{})} }
 
 func (l *memoryLog) Append(key, value []byte) (int64, error) {
-	if l.before != nil {
-		l.before(key, value)
+	if before := l.before.Load(); before != nil {
+		(*before)(key, value)
 	}
-	if l.after != nil {
-		defer l.after(key)
+	if after := l.after.Load(); after != nil {
+		defer (*after)(key)
 	}
 	return l.add(kafka.Record{Key: slices.Clone(key), Value: slices.Clone(value)}), nil
 }

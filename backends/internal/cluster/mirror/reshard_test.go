@@ -181,11 +181,11 @@ func (s *sharded) stopAll() {
 func TestABackupIsAtOneBarrier(t *testing.T) {
 	deployShards(t, func(t *testing.T, s *sharded) {
 		a, b := s.account(0, 0), s.account(1, 0)
-		s.feedLog.after = func(key []byte) { // A transfer follows each barrier at once.
+		s.feedLog.after.Store(new(func(key []byte) { // A transfer follows each barrier at once.
 			if key[0] == 'q' {
 				s.append(s.transfer(a, b, 1)...)
 			}
-		}
+		}))
 		n := restoreNative(t, s.asker.streamBackup())
 		require.Equal(t, "99 101", n.call("x", "Account.Balance", a, "[]")+" "+n.call("y", "Account.Balance", b, "[]"))
 	})
