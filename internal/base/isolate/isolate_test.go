@@ -54,6 +54,11 @@ func handle(body []byte) []byte {
 		for {
 			held = append(held, make([]byte, 1<<20))
 		}
+	case "hold": // 1.5 times the limit; the call then waits, so that a check sees its memory
+		for range 96 {
+			held = append(held, make([]byte, 1<<20))
+		}
+		select {}
 	case "garbage":
 		for range 10_000 {
 			held = [][]byte{make([]byte, 32<<10)}
@@ -119,6 +124,7 @@ func TestFatalCallsFailAlone(t *testing.T) {
 		{"block", 5 * tick, "it has exceeded its time"},
 		{"recurse", time.Minute, "it has crashed: stack overflow"},
 		{"allocate", time.Minute, "it has exceeded its memory"},
+		{"hold", time.Minute, "it has exceeded its memory"},
 		{"goexit", time.Minute, "it has crashed: exit status 0"},
 		{"goroutine", time.Minute, "it has crashed: in a goroutine"},
 	} {
