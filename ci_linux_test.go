@@ -44,7 +44,7 @@ var listed []byte
 func TestEveryTestIsRun(t *testing.T) {
 	out := listing(t)
 	jobs := regexp.MustCompile(`(?m) SFC_ALL=1 .* go test .* (\./\S*)(?: (-run|-skip) '(\S+)')?$`).FindAllStringSubmatch(out, -1)
-	harmless := []string{`"no program matches -cases"`, `"this Go distribution has no folder test"`}
+	harmless := []string{`"no program matches -cases"`, `"this Go distribution has no folder test: set SFC_GO_TESTS to the folder of another"`}
 	skips, tests := regexp.MustCompile(`\bt\.Skip\w*\((.*)\)`), regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Example)\w*)\(`)
 	for _, file := range projectFiles(t, "_test.go") {
 		dir, text := path.Dir(file), read(t, file)

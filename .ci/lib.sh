@@ -141,6 +141,19 @@ need_test_tools() {
   installed dlv || GOBIN=$bin go install -ldflags=-w "github.com/go-delve/delve/cmd/dlv@$delve"
 }
 
+# need_go_tests provides the tests of Go's compiler, which TestCorpus runs. A toolchain that the go
+# command has downloaded lacks them. They then come from conda-forge, whose Go may be older.
+need_go_tests() {
+  local version
+  [ -z "${SFC_GO_TESTS:-}" ] || return 0
+  [ ! -d "$(go env GOROOT)/test" ] || return 0
+  installed micromamba || die "the stage $current needs the folder test of a Go distribution: name it in SFC_GO_TESTS, or pass --skip $current"
+  echo "installing the tests of Go's compiler"
+  version=$(go env GOVERSION | grep -oE '^go[0-9.]+')
+  micromamba create --yes --quiet --no-deps --prefix "$work/go" --override-channels --channel conda-forge "go<=${version#go}"
+  export SFC_GO_TESTS=$work/go/go/test
+}
+
 need_engines() {
   need java default-jre-headless
   need mvn maven

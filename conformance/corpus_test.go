@@ -113,11 +113,7 @@ func readCorpusFile(t *testing.T, file string) (expected, comments map[string]st
 
 // corpus returns the programs below the folder test of the Go distribution whose texts suit.
 func corpus(t *testing.T, suits func(text string) bool) []corpusProgram {
-	dir := filepath.Join(runtime.GOROOT(), "test")
-	if _, err := os.Stat(dir); err != nil {
-		t.Skip("this Go distribution has no folder test")
-	}
-	tree := os.DirFS(dir)
+	tree := os.DirFS(goTests(t))
 	var programs []corpusProgram
 	require.NoError(t, fs.WalkDir(tree, ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") {
@@ -136,6 +132,20 @@ func corpus(t *testing.T, suits func(text string) bool) []corpusProgram {
 	}))
 	require.NotEmpty(t, programs)
 	return programs
+}
+
+// goTests returns the folder test of a Go distribution. A toolchain that the go command has
+// downloaded lacks the folder, so SFC_GO_TESTS may name the folder of another distribution.
+func goTests(t *testing.T) string {
+	if dir := os.Getenv("SFC_GO_TESTS"); dir != "" {
+		require.DirExists(t, dir, "SFC_GO_TESTS")
+		return dir
+	}
+	dir := filepath.Join(runtime.GOROOT(), "test")
+	if _, err := os.Stat(dir); err != nil {
+		t.Skip("this Go distribution has no folder test: set SFC_GO_TESTS to the folder of another")
+	}
+	return dir
 }
 
 // runsAlone matches the first line of a program that has one file, no arguments, and must succeed.
