@@ -64,6 +64,7 @@ func (r soakRepository) command(name string, args ...string) *exec.Cmd {
 	// Variables such as GIT_DIR, which a hook of Git has, would lead to another repository.
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GIT_") })
 	cmd.Env = append(cmd.Env, "PATH="+r.bin+":"+os.Getenv("PATH"), "RAN="+r.ran, "TMPDIR="+r.bin, "GIT_CONFIG_GLOBAL="+os.DevNull)
+	cmd.Env = append(cmd.Env, "SFC_GO_TESTS="+r.bin) // so that the soak installs nothing
 	cmd.Dir = r.dir
 	return cmd
 }
