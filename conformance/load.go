@@ -28,6 +28,9 @@ type clients struct {
 	gone     atomic.Bool // the service no longer answers, so requests are no longer sent
 	reported sync.Map    // codes and messages that were reported
 
+	// longWork is added to the time for which [trip.ask] waits, for processes with many steps.
+	longWork time.Duration
+
 	// upSince is the time at which the test last started the service again, as [clients.now] returns
 	// it. During a restart, it is the latest possible time.
 	upSince atomic.Int64

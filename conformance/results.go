@@ -36,8 +36,8 @@ type trip struct {
 // ask sends an HTTP request until its outcome is known, and compares that with want: a status, then the result or the error.
 func (x trip) ask(method, path, prefer, body, want string) (location string) {
 	header := http.Header{"Content-Type": {"application/json"}, "Prefer": {prefer}, api.HeaderID: {x.id}}
-	got := ""
-	for begin := x.now(); x.waited(begin) < 4*patience && x.t.Context().Err() == nil; time.Sleep(pause) {
+	got, limit := "", 4*patience+x.longWork
+	for begin := x.now(); x.waited(begin) < limit && x.t.Context().Err() == nil; time.Sleep(pause) {
 		resp, text, err := x.session.Raw(x.t.Context(), method, path, header, []byte(body))
 		var a struct {
 			Result       json.RawMessage

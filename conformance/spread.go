@@ -6,6 +6,7 @@ package conformance
 import (
 	"fmt"
 	"sync/atomic"
+	"time"
 )
 
 // postProgram is the language case that these tests run. It has twelve posts, with the numbers 0 to 11.
@@ -21,8 +22,12 @@ func withPosts(t T, b *Bench, test func(all *clients, call caller)) {
 
 func spreadSignals(t T, b *Bench) {
 	withPosts(t, b, func(all *clients, call caller) {
+		// A lap is twelve signals, one after the other, and all relays share the engine. So the
+		// clients wait longer for each lap that the longest relay may have.
+		mostLaps := b.Times(10)
+		all.longWork = time.Duration(mostLaps) * patience
 		all.work(b.Rand(t, "signals"), 4, func(c *client) {
-			laps := 1 + c.rnd.IntN(b.Times(10))
+			laps := 1 + c.rnd.IntN(mostLaps)
 			call(c, "Relay", fmt.Sprintf("[%d]", laps), fmt.Sprintf("[%d,false]", 66*laps))
 		})
 	})
