@@ -63,6 +63,7 @@ type schema struct {
 	Type       string
 	Format     string
 	Nullable   bool
+	Default    json.RawMessage // of a field or parameter
 	Items      *schema
 	MinItems   int
 	MaxItems   int
@@ -72,7 +73,7 @@ type schema struct {
 	OneOf      []*schema
 	Omitted    []string           `json:"x-sfc-omitted"` // properties that values may lack
 	Hidden     map[string]*schema `json:"x-sfc-hidden"`  // further properties, which values have only within states
-	Pair       []*schema          `json:"x-sfc-pair"`    // the value is an entry of a map, with these two items
+	Pair       []*schema          `json:"x-sfc-pair"`    // the value is a tuple, or an entry of a map, with these items
 	Custom     bool               `json:"x-sfc-custom"`  // a marshaler of the program may write the value instead
 }
 

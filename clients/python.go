@@ -5,6 +5,7 @@ package clients
 import (
 	"cmp"
 	_ "embed"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"path"
@@ -278,11 +279,15 @@ func (w *pyWriter) functions(members pyScope, key string, functions []*function)
 // call returns the parameters of a method that calls f, and a statement that sets the variable _call.
 func (w *pyWriter) call(f *function, key string) (params, statement string) {
 	locals, star := newPyScope("request_id", "timeout"), "*, "
+	lacksDefault := func(p *value) bool { return scalarDefault(p.Schema) == "" }
 	var args []string
 	for i, p := range f.params {
 		id := locals.take(snake(p.Name))
 		typ, shape := w.typeOf(p.Schema, inArgument)
 		declared, value := id+": "+typ, id
+		if !slices.ContainsFunc(f.params[i:], lacksDefault) {
+			declared += " = " + scalarDefault(p.Schema)
+		}
 		if last := f.isVariadic() && i == len(f.params)-1; last && p.Schema.Items == nil { // bytes
 			declared += " = None"
 		} else if last {
@@ -342,7 +347,9 @@ func (w *pyWriter) declare(name string, s *schema) {
 		switch {
 		case s.Hidden[field] != nil:
 			typ, zero, sent = orNone(typ), "None  # only within a state", "never"
-		case slices.Contains(s.Omitted, field):
+		case scalarDefault(fields[field]) != "":
+			zero = scalarDefault(fields[field])
+		case slices.Contains(s.Omitted, field), hasComplexDefault(fields[field]):
 			typ, zero, sent = orNone(typ), "None", "set"
 		case strings.HasSuffix(zero, "]") || strings.HasSuffix(zero, ")"):
 			zero = "_dataclasses.field(default_factory=lambda: " + zero + ")"
@@ -351,6 +358,33 @@ func (w *pyWriter) declare(name string, s *schema) {
 		fmt.Fprintf(&w.tables, "    (%q, %q, %s, %q),\n", id, field, shape, sent)
 	}
 	fmt.Fprint(&w.tables, "]\n")
+}
+
+// scalarDefault returns the default of a field or parameter as Python writes it. It returns "" if
+// there is no default, or if the default is an array or an object.
+func scalarDefault(s *schema) string {
+	var value any
+	if json.Unmarshal(s.Default, &value) != nil {
+		return ""
+	}
+	switch value := value.(type) {
+	case nil:
+		return "None"
+	case float64:
+		return string(s.Default) // with all digits of an integer
+	case bool:
+		return pyLiteral(value)
+	case string:
+		return pyLiteral(value)
+	}
+	return ""
+}
+
+// hasComplexDefault reports whether a field has a default that is neither a scalar nor empty. The
+// client then leaves the field out unless it is set.
+func hasComplexDefault(s *schema) bool {
+	isEmpty := string(s.Default) == "[]" || string(s.Default) == "{}"
+	return s.Default != nil && scalarDefault(s) == "" && (!isEmpty || s.Nullable)
 }
 
 // zero returns an expression for the zero value.
@@ -362,6 +396,14 @@ func (w *pyWriter) zero(s *schema) string {
 		return w.named(s.Ref) + "()"
 	case s.Ref != "":
 		return w.zero(w.types[s.Ref])
+	case s.values() != nil:
+		return "dict()"
+	case len(s.Pair) > 0:
+		items := ""
+		for _, item := range s.Pair {
+			items += w.zero(item) + ", "
+		}
+		return "(" + items + ")"
 	case s.Type == "array":
 		return fmt.Sprintf("[%s for _ in range(%d)]", w.zero(s.Items), s.MinItems)
 	}
@@ -417,7 +459,7 @@ func (w *pyWriter) required(s *schema, at pyPlace) (typ, shape string) {
 		return ref, ref
 	case len(s.AllOf) == 1:
 		return w.typeOf(s.AllOf[0], at)
-	case len(s.Pair) == 2:
+	case len(s.Pair) > 0:
 		return w.tuple(s.Pair, at)
 	case s.Type == "number": // a json.Number
 		return "_decimal.Decimal", `"decimal"`

@@ -358,8 +358,12 @@ func (w *tsWriter) typeOf(s *schema) string {
 	switch {
 	case s.Custom:
 		return "any"
-	case len(s.Pair) == 2:
-		return "[" + w.typeOf(s.Pair[0]) + ", " + w.typeOf(s.Pair[1]) + "]"
+	case len(s.Pair) > 0:
+		var items []string
+		for _, item := range s.Pair {
+			items = append(items, w.typeOf(item))
+		}
+		return "[" + strings.Join(items, ", ") + "]"
 	case s.Type == "integer" && strings.HasSuffix(s.Format, "64"):
 		return "number | bigint" + orNull(s)
 	case s.Ref != "":

@@ -3,7 +3,6 @@
 package frontend
 
 import (
-	"cmp"
 	"go/ast"
 	"go/token"
 	"go/types"
@@ -13,6 +12,7 @@ import (
 	"github.com/stateful-entities/sfc/frontend/check"
 	"github.com/stateful-entities/sfc/internal/compile/callgraph"
 	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/internal/compile/versions"
 	"github.com/stateful-entities/sfc/ir"
 )
 
@@ -68,9 +68,9 @@ func (c *compilation) finish(extend func(*ir.Program) error) error {
 	if len(c.IR.Funcs) > known {
 		ir.Complete(c.IR)
 	}
-	c.rank(c.previous)
+	versions.Rank(c.IR, c.facts.Ranks, c.previous)
 	c.verify()
-	c.version(c.previous)
+	versions.Number(c.IR, c.previous)
 	return nil
 }
 
@@ -224,44 +224,4 @@ func (c *compilation) file(name string) *ast.File {
 		}
 	}
 	return c.files[name]
-}
-
-// rank sets the rank of each entity type, its place in the lock order. Types of the previous program keep their ranks.
-// New types follow, callers before callees unless they call each other.
-func (c *compilation) rank(previous *ir.Program) {
-	ranks := c.facts.Ranks
-	old := map[string]int{}
-	next := 0
-	if previous != nil {
-		for _, e := range previous.Entities {
-			old[e.Name] = e.Rank
-			next = max(next, e.Rank)
-		}
-	}
-	var fresh []*ir.Entity
-	for _, e := range c.IR.Entities {
-		if r, ok := old[e.Name]; ok {
-			e.Rank = r
-		} else {
-			fresh = append(fresh, e)
-		}
-	}
-	slices.SortStableFunc(fresh, func(a, b *ir.Entity) int {
-		return cmp.Or(ranks[a.Name]-ranks[b.Name], strings.Compare(a.Name, b.Name))
-	})
-	for i, e := range fresh {
-		e.Rank = next + i + 1
-	}
-}
-
-// version sets the version number of the program: that of the previous program if both have the same meaning, else the next
-// one.
-func (c *compilation) version(previous *ir.Program) {
-	if previous == nil {
-		return
-	}
-	c.IR.Version = previous.Version
-	if ir.Hash(c.IR) != ir.Hash(previous) {
-		c.IR.Version++
-	}
 }

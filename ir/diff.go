@@ -52,6 +52,9 @@ func diff(old, new *Program, brief bool) []Change {
 	if old.ID != new.ID {
 		d.breaks("program", "is %q, was %q: another program", new.ID, old.ID)
 	}
+	if old.Strict != new.Strict {
+		d.breaks("program", "has another value of the key strict, which changes how states are stored")
+	}
 	for _, e := range old.Entities {
 		d.at(entityPlace(e.Name), func() { d.entity(e) })
 	}
@@ -255,6 +258,10 @@ func (d *differ) types(from, to *Type, m mode) {
 	if f == nil || t == nil {
 		return
 	}
+	if d.new.Strict && meaningOf(d.old, from) != meaningOf(d.new, to) {
+		d.change(from, to)
+		return
+	}
 	if from.Kind == NamedKind && to.Kind == NamedKind {
 		pair := from.Name + "\x00" + to.Name
 		if d.inKey && m == inState && (hasDrops(d.new, to) || hasDrops(d.old, from)) {
@@ -265,6 +272,7 @@ func (d *differ) types(from, to *Type, m mode) {
 		}
 		d.seen[pair] = true
 		defer d.enter(from)()
+		d.members(from, to, m)
 	}
 	if m == inState && IsInterface(d.old, f) {
 		d.interfaces = append(d.interfaces, [2]*Type{from, to})
@@ -294,7 +302,7 @@ func (d *differ) change(from, to *Type) {
 // of a declared type may differ only there. It does not do this for structs and interfaces.
 func spelledFor(p *Program, t *Type) string {
 	text := Spelled(p, t)
-	if u := Underlying(p, t); t.Kind == NamedKind && u != nil && u.Kind != NamedKind && hiddenName(p, t) == "" {
+	if u := Underlying(p, t); t.Kind == NamedKind && u != nil && u.Kind != NamedKind && hiddenName(p, t) == "" && !p.Strict {
 		return text + " (" + Spelled(p, u) + ")"
 	}
 	return text
@@ -371,7 +379,7 @@ func (d *differ) named(f, t *Type, m mode) {
 		if m == inState {
 			d.carry(FieldRef{f.Name, fd.Name}, t.Name, d.kept(t.Name, pending, to))
 		}
-		d.at("field "+fd.Name, func() {
+		d.atField(d.old.Type(f.Name), fd, func() {
 			if to == nil {
 				if !d.overwritten(fd, d.new.Type(t.Name), pending) && d.gone(fd, d.new.Type(t.Name), m) {
 					d.removed = append(d.removed, FieldRef{f.Name, fd.Name})
@@ -384,10 +392,10 @@ func (d *differ) named(f, t *Type, m mode) {
 	}
 	for _, fd := range after {
 		if key(fd, m) != "" && !taken[fd.Name] {
-			d.at("field "+fd.Name, func() { d.note(false, "is new: zero where it is absent") })
+			d.atField(d.new.Type(t.Name), fd, func() { d.added(fd, m) })
 		}
 		if m == inState && fd.Was != "" && fd.Was != fd.Name {
-			d.at("field "+fd.Name, func() { d.renamed(fd, before, after) })
+			d.atField(d.new.Type(t.Name), fd, func() { d.renamed(fd, before, after) })
 		}
 	}
 }
@@ -409,6 +417,8 @@ func (d *differ) gone(fd *FieldDef, from *TypeDef, m mode) bool {
 		return false
 	case d.hidden:
 		d.note(true, "was stored by a later release of sfc: compile with that release")
+	case d.new.Language == Python:
+		d.note(true, "is gone, and its values would be lost: %s", pythonRemovalAdvice(d.new, from, fd))
 	case from.Alias:
 		d.note(true, "is gone, and its values would be lost: give the struct type a name, and say //sfc:drop %s above it, or //sfc:was %s above the field that takes them", fd.Name, fd.Name)
 	case strings.Contains(from.Name[strings.LastIndexByte(from.Name, ']')+1:], "@"):
@@ -491,6 +501,9 @@ func (d *differ) field(from, to *FieldDef, m mode) {
 		d.note(false, "is now called %s", to.Name)
 	}
 	d.tags(from, to, m)
+	if m == inParam {
+		d.requires(from.Default, to.Default)
+	}
 	d.types(from.Type, to.Type, m)
 }
 
@@ -500,7 +513,7 @@ func (d *differ) tags(from, to *FieldDef, m mode) {
 	before, after := jsontag.Of(reflect.StructTag(from.Tag)), jsontag.Of(reflect.StructTag(to.Tag))
 	isRequoted := before.Has("string") != after.Has("string") && isQuotable(d.new, to.Type)
 	isSent := m != inState && token.IsExported(to.Name)
-	isRenamed := before.Name != after.Name && key(from, inResult) != key(to, inResult) || before.Hidden != after.Hidden
+	isRenamed := !d.new.Strict && before.Name != after.Name && key(from, inResult) != key(to, inResult) || before.Hidden != after.Hidden
 	switch {
 	case isSent && isRequoted && after.Has("string"):
 		d.note(true, "has the option string, so its JSON is in quotes")
@@ -540,7 +553,7 @@ func (d *differ) signature(f, g *Func) {
 	if f.Variadic && !g.Variadic {
 		d.note(true, "its last parameter is not variadic any more: requests may leave it out")
 	}
-	if len(f.Params) != len(g.Params) {
+	if len(f.Params) != len(g.Params) && !addsOptionalParams(f, g) {
 		d.note(true, "has %d parameters, had %d", len(g.Params), len(f.Params))
 		return
 	}
@@ -549,6 +562,7 @@ func (d *differ) signature(f, g *Func) {
 			if to := g.Params[i]; to.Name != from.Name {
 				d.note(true, "is called %s: requests name their arguments", to.Name)
 			}
+			d.requires(from.Default, g.Params[i].Default)
 			d.seen = map[string]bool{}
 			d.types(from.Type, g.Params[i].Type, inParam)
 		})

@@ -84,7 +84,7 @@ func (d *differ) overwritten(fd *FieldDef, def *TypeDef, pending []Migration) bo
 // renamedEntity returns advice for the old entity type e, which the new program lacks, if that has a new one.
 func (d *differ) renamedEntity(e *Entity) string {
 	isNew := func(to *Entity) bool { return d.old.Entity(to.Name) == nil && hiddenEntities[to.Name] == "" }
-	if hiddenEntities[e.Name] != "" || !slices.ContainsFunc(d.new.Entities, isNew) {
+	if hiddenEntities[e.Name] != "" || d.new.Language != "" || !slices.ContainsFunc(d.new.Entities, isNew) {
 		return ""
 	}
 	return fmt.Sprintf(": if it has another name now, say //sfc:was %s above the type", e.Name)
@@ -93,6 +93,9 @@ func (d *differ) renamedEntity(e *Entity) string {
 // outline sets Change.Migration in the incompatible changes of fields from the index first on, which belong to an entity type. It proposes a migration
 // that reads the changed fields, and sets these and the new ones.
 func (d *differ) outline(from, to *Entity, first int) {
+	if d.new.Language != "" { // the outline is Go
+		return
+	}
 	prefix := "entity type " + from.Name + ", field "
 	changed := map[string]bool{}
 	var indexes []int

@@ -61,7 +61,7 @@
 //	ListOf        listof       type into
 //	MakeMap       makemap      into
 //	Closure       closure      [cells] into
-//	Recover       recover      into
+//	Recover       recover      into [keep]
 //	HandPanic     handpanic
 //	Print         print        [ln]
 //	Start         start        [on] [args] [after] [accept]
@@ -157,6 +157,14 @@ type Program struct {
 	Anchors []string `ir:"anchors,opt"`
 	// Constants has the constants of the program's enumerations, and its other integer constants.
 	Constants []*Constant `ir:"constants,opt,keyed"`
+	// Language names the source language, such as [Python], if it is not Go. Messages use its terms.
+	Language string `ir:"language,opt"`
+	// Shares says that calls in the source language share their arguments and results. A program is
+	// then refused if it could notice that a call to another entity copies them.
+	Shares bool `ir:"shares,opt"`
+	// Strict says that the source language has no zero values. Only a declared pointer type can be
+	// nil, and the JSON of a struct has all its fields; see docs/internals/ir.md.
+	Strict bool `ir:"strict,opt"`
 
 	index     atomic.Pointer[index] // cache of the positions of declarations, see find
 	positions map[any]position      // set by Decode: positions of declarations, blocks, instructions and terminators
@@ -189,6 +197,8 @@ type TypeDef struct {
 	Kept    *Kept       `ir:"kept,opt"`            // set if only an earlier version declares it
 	// Stored says that a method of it waits, and that states may have its values in interfaces, although this version puts none there.
 	Stored bool `ir:"stored,opt"`
+	// Form is "", or gives the type a meaning beyond its definition, such as [TupleForm].
+	Form string `ir:"form,opt"`
 }
 
 // A FieldDef is a field of a struct type.
@@ -201,6 +211,10 @@ type FieldDef struct {
 	Index    bool   `ir:"index,opt"` // queries find entities by the field's values (//sfc:index)
 	// Abandoned is only set in the record of a replaced program, if its successor lacks the field: [AbandonedEmpty] or [AbandonedLost].
 	Abandoned string `ir:"abandoned,opt"`
+	// Default and Initial are JSON texts, or empty. In a strict program, Default is the value of the
+	// field in an argument that lacks the field, and Initial is its value in such a stored state.
+	Default string `ir:"default,opt"`
+	Initial string `ir:"initial,opt"`
 }
 
 // A Method says which function implements a method of a concrete type T. If Pointer is set, *T has the method, but T does
@@ -347,6 +361,8 @@ type Local struct {
 	Type *Type  `ir:"type,short"`
 	Cell bool   `ir:"cell,opt"`
 	Temp bool   `ir:"temp,opt"` // made by the frontend: the name has no meaning
+	// Default is the JSON text of a parameter's value in requests that leave it out, or empty.
+	Default string `ir:"default,opt"`
 }
 
 // A Block is a basic block: a list of instructions that run in order, and a terminator.
@@ -356,6 +372,9 @@ type Block struct {
 	Live   []string `ir:"live,opt"` // derived, for blocks that follow a split point: the variables that the frame keeps
 	Do     []Instr  `ir:"do,opt"`
 	End    Term     `ir:"end"`
+	// Columns is empty, or has the column in the source of each instruction, and then that of the
+	// terminator. Columns count bytes from 1. Only diagnostics use them.
+	Columns []int `ir:"columns,opt"`
 }
 
 // An Unwind says where execution continues after a panic in the block or its terminator. The local Into then holds the
@@ -539,6 +558,7 @@ type (
 	Recover struct {
 		Slot string `ir:"recover,op,local"`
 		Into string `ir:"into,local"`
+		Keep bool   `ir:"keep,opt"` // the slot is only read, so that [Repanic] can continue the panic
 		At   int    `ir:"at,opt"`
 	}
 	// HandPanic exchanges the content of a panic slot with a place that all functions of a request share. Around a deferred

@@ -63,6 +63,9 @@ func spellSignature(t *Type, named func(*Type) string) string {
 // Spelled returns a type in the form that it has in the source of the program: a reference is a pointer, a declared type
 // has its name, and an anonymous type is written out.
 func Spelled(p *Program, t *Type) string {
+	if p.Language == Python {
+		return spellPython(p, t, 0)
+	}
 	s := speller{p: p, open: map[string]bool{}}
 	return s.spell(t)
 }

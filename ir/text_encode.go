@@ -48,7 +48,7 @@ type encoder struct {
 }
 
 // withoutMeaning has the keys of positions and derived facts.
-var withoutMeaning = []string{"at", "file", "edges", "suspends", "recursive", "live", "digest", "source", "names", "constants", "past"}
+var withoutMeaning = []string{"at", "file", "edges", "suspends", "recursive", "live", "digest", "source", "names", "constants", "past", "columns"}
 
 // fail records a problem. It returns an empty node, so that the encoder can continue and find more problems.
 func (e *encoder) fail(format string, args ...any) *node {

@@ -274,6 +274,8 @@ func (v *verifier) typeDef(d *TypeDef) {
 		}
 		v.definition(d)
 		v.structFields(d)
+		v.form(d)
+		v.absentValues(d)
 		v.methods(d)
 		v.interfaceSigs(d)
 	})

@@ -103,6 +103,9 @@ func (v *verifier) parts(e Expr) {
 		}
 	case *Addr:
 		v.place(e.X, true)
+		if _, u := v.underlying(e.X); v.p.Strict && u != nil && u.Kind == ListKind {
+			v.fail("a strict program cannot take the address of a list: allocate the list with new")
+		}
 	case *Request, *Panicking:
 		if p, ok := e.(*Panicking); ok {
 			v.slot(p.Slot)

@@ -20,6 +20,7 @@ func (v *verifier) function(f *Func) {
 	}
 	v.signature(f)
 	v.variables(f)
+	v.defaults(f)
 	if !v.graph(f) {
 		return
 	}

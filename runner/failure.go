@@ -29,7 +29,8 @@ type Outcome struct {
 
 // A Failure is the reason why a request was aborted. Its code is one of these:
 //
-//   - Application: the root function returned an error;
+//   - Application: the root function returned an error, or a panic left it whose value has the
+//     form "failure" of the IR;
 //   - Unavailable: the function of a webhook or topic returned an [*Error] with this code;
 //   - Panic: a panic left the root function;
 //   - NotFound, AlreadyExists or InvalidArgument: a panic left the root function, and its value was an [*Error] with this
@@ -183,8 +184,13 @@ func panicFailure(prog *Program, c *Call, p *Panic) *Failure {
 			return fail
 		}
 	}
+	formed, hasForm := p.Val.(interface{ SfcForm() string })
+	isFailure := hasForm && formed.SfcForm() == "failure"
+	if isFailure {
+		fail.Code = "Application"
+	}
 	hostCall(fail, func() { fail.Message = told(p.Val, func() string { return panicText(p.Val, prog.inSourceNames) }) })
-	if !c.nested && p.returned == nil {
+	if !c.nested && p.returned == nil && !isFailure {
 		logPanic(c, fail, p)
 	}
 	return fail

@@ -135,17 +135,23 @@ func (d *Dec) described(tag uint64, numbers ...*int) (bytes int, ok bool) {
 
 // forget notes the pages of a field that the program no longer has, so that they are deleted when the state is written.
 func (d *Dec) forget() {
-	if d.pages == nil || d.peek() != majorTag|26 {
+	if d.pages == nil {
 		return
 	}
 	start := d.i
+	defer func() { d.i = start }()
+	if d.p.Strict && d.peek() == majorArray|1 { // it may be a pointer to a list; see EncPagedPointer
+		d.ArrayOf(1)
+	}
+	if d.peek() != majorTag|26 {
+		return
+	}
 	list, table := List[bool]{}, Table[bool, bool]{}
 	if bytes, ok := list.described(d); ok {
 		d.sets = append(d.sets, list.set(d.name, bytes))
 	} else if bytes, ok := d.described(tagTable, &table.length, &table.count, &table.each); ok {
 		d.sets = append(d.sets, table.set(d.name, bytes))
 	}
-	d.i = start
 }
 
 // A pageReader decodes the pages of one field.

@@ -44,6 +44,9 @@ type Program struct {
 	Path string
 	// Symbols has a line for each function of the user's source: its generated name, its own name and its file, separated by tabs.
 	Symbols []string
+	// Strict says that requests must give all values, and null only for declared pointer types; see
+	// ir.Program.
+	Strict bool
 
 	once  sync.Once
 	ready *tables // derived from the fields above
@@ -91,6 +94,7 @@ type Func struct {
 	Webhook     bool        // it receives a webhook, so only a gateway that has authenticated the caller may request it
 	Consumer    bool        // it runs the records of a topic, and only a gateway may request it
 	Params      []string    // names, without a context.Context
+	Defaults    []string    // nil, or for each parameter the JSON text of its default or ""
 	Variadic    bool
 	Results     int    // number of results, including an error
 	HasError    bool   // the last result is of type error

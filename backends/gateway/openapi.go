@@ -409,10 +409,10 @@ func (d *describer) arguments(f *ir.Func) (named object, ordered []any, needed i
 		if err != nil {
 			return nil, nil, 0, err
 		}
-		parameter := object{"name": p.Name, "schema": schema}
+		parameter := object{"name": p.Name, "schema": withDefault(schema, p.Default)}
 		if f.Variadic && i == len(f.Params)-1 {
 			parameter["optional"] = true
-		} else {
+		} else if p.Default == "" {
 			required = append(required, p.Name)
 		}
 		properties[p.Name] = schema

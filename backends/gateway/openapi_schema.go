@@ -22,6 +22,14 @@ var integers = map[ir.Kind]string{
 
 // schema returns the schema of a type's values in JSON (package jsonvalue).
 func (d *describer) schema(t *ir.Type) (object, error) {
+	if d.p.Strict {
+		return d.strictSchema(t)
+	}
+	return d.schemaWithZeros(t)
+}
+
+// schemaWithZeros is like schema for a program in which pointers, lists and maps may be nil.
+func (d *describer) schemaWithZeros(t *ir.Type) (object, error) {
 	if format, ok := integers[t.Kind]; ok {
 		return object{"type": "integer", "format": format}, nil
 	}
@@ -150,7 +158,7 @@ func (d *describer) structSchema(t *ir.Type, all bool) (object, error) {
 	properties, hidden, omitted := object{}, object{}, []string{}
 	for _, f := range irjson.Fields(d.p, t) {
 		into := properties
-		if first, _ := utf8.DecodeRuneInString(f.Name); !all && !unicode.IsUpper(first) && irjson.Embedded(d.p, f.FieldDef) == nil {
+		if first, _ := utf8.DecodeRuneInString(f.Name); !all && !d.p.Strict && !unicode.IsUpper(first) && irjson.Embedded(d.p, f.FieldDef) == nil {
 			if into = hidden; !d.inState {
 				continue
 			}
@@ -165,7 +173,7 @@ func (d *describer) structSchema(t *ir.Type, all bool) (object, error) {
 				schema["nullable"], schema["format"] = true, "json"
 			}
 		}
-		into[f.Key] = schema
+		into[f.Key] = withDefault(schema, f.Default)
 		if f.BehindPointer || slices.Contains(f.Options, "omitempty") || slices.Contains(f.Options, "omitzero") {
 			omitted = append(omitted, f.Key)
 		}

@@ -235,6 +235,7 @@ func (g *gen) stateStruct(f *file, d *ir.TypeDef) coding {
 	fields := slices.DeleteFunc(sortedFields(d), func(fd *ir.FieldDef) bool { return ir.IsLock(fd.Type) }) // requests skip its locks
 	enc, dec := []string{fmt.Sprintf("e.Map(%d)", len(fields))}, []string(nil)
 	renamed := ""
+	var before, after []string // the statements around the loop over the stored fields
 	for _, fd := range fields {
 		e, x := g.codecCall(f, fd.Type, "v."+fd.Name, true)
 		e, x = g.pagedCodec(f, d, fd, e, x)
@@ -249,13 +250,18 @@ func (g *gen) stateStruct(f *file, d *ir.TypeDef) coding {
 			renamed += fmt.Sprintf(", %q, %q", fd.Was, fd.Name)
 		}
 		dec = append(dec, "case "+key+":", x)
+		if fd.Initial != "" {
+			read := fmt.Sprint("read_", len(before))
+			before, dec = append(before, read+" := false"), append(dec, read+" = true")
+			after = append(after, "if !"+read+" {", g.setInitial(f, fd), "}")
+		}
 	}
 	dec = slices.Concat([]string{"switch d.Field(v" + renamed + ") {"}, dec, []string{"default:", "d.Skip()", "}"})
-	if e := g.p.Entity(d.Name); e.Migrations != "" {
+	if e := g.p.Entity(d.Name); e != nil && e.Migrations != "" {
 		head := []string{fmt.Sprintf("e.Map(%d)", len(fields)+1), fmt.Sprintf("e.Migrations(%d)", len(e.MigrationNames()))}
 		return coding{append(head, enc[1:]...), g.migrating(f, e, dec)}
 	}
-	return coding{enc, slices.Concat([]string{"for n := d.Map(); n > 0; n-- {"}, dec, []string{"}"})}
+	return coding{enc, slices.Concat(before, []string{"for n := d.Map(); n > 0; n-- {"}, dec, []string{"}"}, after)}
 }
 
 // keepsSharing reports whether several paths in an entity's state may lead to the same memory. This is possible if the

@@ -42,7 +42,7 @@ func (g *gen) entryOf(t *ir.Type, state bool) int {
 		switch u := g.underlying(t); {
 		case u.Kind == ir.Host: // a type declared as a library type does not have its methods
 			return described(g.goType(f, u), "host")
-		case u.Kind == ir.MapKind, u.Kind == ir.NamedKind && c.state && g.p.Entity(u.Name) != nil:
+		case u.Kind == ir.MapKind, u.Kind == ir.NamedKind && c.state && g.hasOwnDecoder(u.Name):
 			return fmt.Sprintf("Type: (*%s)(nil), Put: %s, Fill: %s", g.goType(f, t), g.putFunc(t, state), g.fillFunc(t, state))
 		}
 		return described(g.goType(f, t), g.formOf(c))

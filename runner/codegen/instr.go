@@ -84,7 +84,11 @@ func (w *body) instr(b *ir.Block, j int, in ir.Instr) {
 	case *ir.Closure:
 		w.makeClosure(in)
 	case *ir.Recover:
-		w.stmt(in.At, w.target(in.Into)+" = "+w.home(in.Slot)+".Recover()", w.home(in.Slot)+" = nil")
+		lines := []string{w.target(in.Into) + " = " + w.home(in.Slot) + ".Recover()"}
+		if !in.Keep {
+			lines = append(lines, w.home(in.Slot)+" = nil")
+		}
+		w.stmt(in.At, lines...)
 	case *ir.HandPanic:
 		w.stmt(in.At, "t.HandPanic(&"+w.home(in.Slot)+")")
 	case *ir.Start:

@@ -30,7 +30,7 @@ func (g *gen) findPaged() {
 			taken[fd.Name] = true
 		}
 		for _, fd := range d.Struct {
-			if fd.Name == "_" || fd.Embedded || pointedTo[e.Name+"."+fd.Name] || !g.canPage(fd.Type) {
+			if fd.Name == "_" || fd.Embedded || pointedTo[e.Name+"."+fd.Name] || !g.canPage(g.pagedValue(fd.Type)) {
 				continue
 			}
 			name := fd.Name + "_"
@@ -41,6 +41,15 @@ func (g *gen) findPaged() {
 			g.paged[e.Name+"."+fd.Name] = name
 		}
 	}
+}
+
+// pagedValue returns the type of the value that may be in pages for a field of type t. That is t
+// itself, except for the pointer to a list in a strict program, which is never nil.
+func (g *gen) pagedValue(t *ir.Type) *ir.Type {
+	if g.p.Strict && t.Kind == ir.PtrKind && t.Elem.Kind == ir.ListKind && t.Elem.Elem.Kind != ir.U8 {
+		return t.Elem
+	}
+	return t
 }
 
 // canPage reports whether the elements of a list or map may be in pages.
@@ -70,7 +79,7 @@ func (g *gen) canBePageKey(t *ir.Type) bool {
 
 // pagedType returns the type of the field beside a field that may be in pages.
 func (g *gen) pagedType(f *file, t *ir.Type) string {
-	u := g.underlying(t)
+	u := g.underlying(g.pagedValue(t))
 	if u.Kind == ir.MapKind {
 		return fmt.Sprintf("*%s.Table[%s, %s]", g.use(f, runnerPath), g.goType(f, u.Key), g.goType(f, u.Elem))
 	}
@@ -80,8 +89,14 @@ func (g *gen) pagedType(f *file, t *ir.Type) string {
 // pagedCodec returns the statements that write and read the field fd of the entity type d, given those for a field that is never in pages. An earlier
 // version of the program may have stored the field in pages even if this one does not, for example because the elements have got pointers.
 func (g *gen) pagedCodec(f *file, d *ir.TypeDef, fd *ir.FieldDef, enc, dec string) (string, string) {
-	u, name, key := g.underlying(fd.Type), "Paged", ""
+	if g.p.Entity(d.Name) == nil {
+		return enc, dec
+	}
+	value := g.pagedValue(fd.Type)
+	u, name, key := g.underlying(value), "Paged", ""
 	switch {
+	case value != fd.Type:
+		name = "PagedPointer"
 	case u.Kind == ir.MapKind && g.canBePageKey(u.Key):
 		name, key = "PagedMap", ", "+g.encFunc(u.Key, true)
 	case u.Kind != ir.ListKind || u.Elem.Kind == ir.U8:
@@ -90,10 +105,10 @@ func (g *gen) pagedCodec(f *file, d *ir.TypeDef, fd *ir.FieldDef, enc, dec strin
 	g.use(f, runnerPath)
 	beside := g.paged[d.Name+"."+fd.Name]
 	if beside == "" {
-		return enc, fmt.Sprintf("v.%s = runner.DecUn%s(d, %s%s)", fd.Name, strings.ToLower(name[:1])+name[1:], g.decFunc(fd.Type, true), key)
+		return enc, fmt.Sprintf("v.%s = runner.DecUn%s(d, %s%s)", fd.Name, strings.ToLower(name[:1])+name[1:], g.decFunc(value, true), key)
 	}
-	return fmt.Sprintf("runner.Enc%s(e, %q, &v.%s, &v.%s, %s%s)", name, fd.Name, fd.Name, beside, g.encFunc(fd.Type, true), key),
-		fmt.Sprintf("runner.Dec%s(d, &v.%s, &v.%s, %s%s)", name, fd.Name, beside, g.decFunc(fd.Type, true), key)
+	return fmt.Sprintf("runner.Enc%s(e, %q, &v.%s, &v.%s, %s%s)", name, fd.Name, fd.Name, beside, g.encFunc(value, true), key),
+		fmt.Sprintf("runner.Dec%s(d, &v.%s, &v.%s, %s%s)", name, fd.Name, beside, g.decFunc(value, true), key)
 }
 
 // holder returns the name of the type that has the field f if f is reached through the receiver or a pointer, as all fields of entities are. Otherwise it
@@ -108,8 +123,21 @@ func (g *gen) holder(fn *fun, f *ir.Field) string {
 	return ""
 }
 
-// pagedField returns the texts of a field that may be in pages, and of the field beside it. It returns false for all other expressions.
+// pagedField returns the texts of a list or map that may be in pages, and of the field beside it.
+// The list or map is a field, or the list that a field points to. pagedField returns false for all
+// other expressions.
 func (w *body) pagedField(e ir.Expr) (all, beside string, ok bool) {
+	if deref, isDeref := e.(*ir.Deref); isDeref {
+		pointer, beside, ok := w.withPages(deref.X)
+		return "(*" + pointer + ")", beside, ok
+	}
+	all, beside, ok = w.withPages(e)
+	return all, beside, ok && w.typeOf(w.fn, e).Kind != ir.PtrKind
+}
+
+// withPages returns the texts of a field that has another one for pages beside it, and of that
+// other field. It returns false for all other expressions.
+func (w *body) withPages(e ir.Expr) (field, beside string, ok bool) {
 	f, isField := e.(*ir.Field)
 	if !isField {
 		return "", "", false
@@ -124,12 +152,15 @@ func (w *body) pagedField(e ir.Expr) (all, beside string, ok bool) {
 
 // whole returns the text of a field that may be in pages, for uses that need all of it.
 func (w *body) whole(e *ir.Field) (code, bool) {
-	all, beside, ok := w.pagedField(e)
+	all, beside, ok := w.withPages(e)
 	if !ok {
 		return code{}, false
 	}
 	name := "Whole"
-	if w.underlying(w.typeOf(w.fn, e)).Kind == ir.MapKind {
+	switch w.underlying(w.typeOf(w.fn, e)).Kind {
+	case ir.PtrKind:
+		return operand(fmt.Sprintf("%s(%s, &%s)", w.runner(name), all, beside)), true
+	case ir.MapKind:
 		name = "WholeMap"
 	}
 	return operand(fmt.Sprintf("(*%s(&%s, &%s))", w.runner(name), all, beside)), true
@@ -291,6 +322,8 @@ func (w *body) panics(list ...ir.Expr) (items, others int, reordered bool) {
 			r = r || i+o > 0
 		case *ir.Field:
 			safe = w.fn.scope.IsSelf(e.X) || w.typeOf(w.fn, e.X).Kind != ir.PtrKind
+		case *ir.Deref:
+			_, _, safe = w.pagedField(e)
 		case *ir.Index:
 			_, _, safe = w.pagedField(e.X)
 			if w.underlying(w.typeOf(w.fn, e.X)).Kind == ir.MapKind {
@@ -356,7 +389,11 @@ func (w *body) extend(in *ir.Append) {
 
 // setPaged writes an assignment to a field that may be in pages, or to an element of one. It returns false for other assignments.
 func (w *body) setPaged(in *ir.Set) bool {
-	if all, beside, ok := w.pagedField(in.Place); ok {
+	all, beside, ok := w.pagedField(in.Place)
+	if !ok {
+		all, beside, ok = w.withPages(in.Place) // the pointer to a list
+	}
+	if ok {
 		if s, ok := in.To.(*ir.Slice); ok && reflect.DeepEqual(s.X, in.Place) {
 			low, high, ok := w.bounds(s, all, beside)
 			if ok {

@@ -53,6 +53,9 @@ func (g *gen) writeProgram() {
 	dynTypes := g.dynDescriptors(f)
 	g.writeAlike(f)
 	f.linef("p.Names = %s", names)
+	if g.p.Strict {
+		f.lines("p.Strict = true")
+	}
 	g.writeRealTypes(f)
 	g.writeVariables(f)
 	if len(g.p.Capacities) > 0 {
@@ -244,6 +247,9 @@ func (g *gen) writeFunc(f *file, id int, fn *fun, owners []int, runs map[string]
 	}
 	if len(params) > 0 {
 		add("Params: []string{%s}", strings.Join(params, ", "))
+	}
+	if defaults := defaultsOf(fn.f); defaults != nil {
+		add("Defaults: %#v", defaults)
 	}
 	hasError := false
 	for _, r := range fn.f.Results {

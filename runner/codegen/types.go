@@ -230,6 +230,9 @@ func methodName(name string) string {
 	if pkg, method, ok := strings.Cut(name, "."); ok {
 		return method + "_" + pkg
 	}
+	if token.IsKeyword(name) { // in another language, a method may be called select
+		return name + "_keyword"
+	}
 	return name
 }
 
@@ -291,6 +294,7 @@ func (g *gen) writeType(f *file, d *ir.TypeDef) {
 	}
 	if g.p.Entity(d.Name) == nil && !d.IsInterface() {
 		g.writeMethods(f, d)
+		g.writeForm(f, d)
 	}
 }
 
@@ -339,7 +343,7 @@ func quoteTag(tag string) string {
 func (g *gen) field(f *file, d *ir.TypeDef, fd *ir.FieldDef) (text, tag string) {
 	t := g.goType(f, fd.Type)
 	if !fd.Embedded || fd.Type.Kind == ir.RefKind {
-		return fd.Name + " " + t, fd.Tag
+		return fd.Name + " " + t, tagWithDefault(fd)
 	}
 	name := strings.TrimPrefix(t, "*")
 	if name[strings.LastIndexByte(name, '.')+1:] == fd.Name {

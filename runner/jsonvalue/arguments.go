@@ -33,8 +33,11 @@ func (c *Codec) FrameWithin(text []byte, fn *runner.Func, grow func(bytes int) e
 		if textfile.HasLoneSurrogate(text) { // replacing it would make different keys equal
 			d.fail("the text is not valid UTF-8: a string holds half a surrogate pair")
 		}
-		a := arguments{names: fn.Params, into: frame.Args(), needed: len(fn.Params)}
+		a := arguments{names: fn.Params, into: frame.Args(), needed: len(fn.Params), defaults: fn.Defaults}
 		if fn.Variadic {
+			a.needed--
+		}
+		for a.defaults != nil && a.needed > 0 && a.defaults[a.needed-1] != "" {
 			a.needed--
 		}
 		switch token := d.token(); token {
@@ -55,6 +58,8 @@ type arguments struct {
 	names  []string
 	into   []any
 	needed int // number of arguments that must be present
+
+	defaults []string // as in runner.Func
 }
 
 func (d *decoder) argumentList(to arguments) {
@@ -69,12 +74,19 @@ func (d *decoder) argumentList(to arguments) {
 	if n < to.needed || n > len(to.into) {
 		d.fail("want %s, got %d", to.wanted(), n)
 	}
+	for i := n; i < len(to.defaults); i++ {
+		d.absent(reflect.ValueOf(to.into[i]).Elem(), to.defaults[i], "argument", to.names[i])
+	}
 }
 
 // wanted returns the expected arguments, for messages.
 func (a arguments) wanted() string {
 	text := plural(len(a.names), "argument") + " (" + strings.Join(a.names, ", ") + ")"
-	if a.needed < len(a.names) {
+	switch {
+	case a.needed == len(a.names):
+	case a.defaults != nil:
+		text += ", of which those from " + a.names[a.needed] + " on may be left out"
+	default:
 		text += ", of which the last, an array, may be left out"
 	}
 	return text
@@ -93,6 +105,12 @@ func (d *decoder) argumentObject(to arguments) {
 		}
 		given[i] = true
 		d.within(variable(name), func() { d.value(reflect.ValueOf(to.into[i]).Elem()) })
+	}
+	for i, text := range to.defaults {
+		if !given[i] {
+			d.absent(reflect.ValueOf(to.into[i]).Elem(), text, "argument", to.names[i])
+			given[i] = true
+		}
 	}
 	if i := slices.Index(given[:to.needed], false); i >= 0 {
 		d.fail("argument %q is missing", to.names[i])

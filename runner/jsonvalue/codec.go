@@ -19,6 +19,8 @@
 //	cyclic pointer        written as {"$cycle": n}: it leads to the object or array that is n levels up, where 1 is the
 //	                      one that directly contains it
 //
+// Strict programs and types with a form have further rules, which docs/internals/ir.md gives.
+//
 // Start with [For].
 package jsonvalue
 
@@ -42,13 +44,14 @@ type Codec struct {
 	types  map[string]reflect.Type // by the names that "$type" may have
 	fields sync.Map                // cache: fieldsKey → []field
 	voices sync.Map                // cache: reflect.Type → voice
+	strict bool                    // as in runner.Program
 
 	encoders sync.Pool // of *encoder
 }
 
 // For returns the codec of a program. The program lists the types that interfaces may hold.
 func For(p *runner.Program) *Codec {
-	c := &Codec{types: basicTypes()}
+	c := &Codec{types: basicTypes(), strict: p.Strict}
 	for _, d := range p.Dyn {
 		if d.Zero == nil {
 			continue

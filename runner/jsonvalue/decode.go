@@ -187,6 +187,8 @@ func (d *decoder) value(v reflect.Value) {
 	case t.Kind() == reflect.Interface:
 		d.inside(v)
 		return
+	case d.c.strict && d.strictValue(v):
+		return
 	case t.Implements(refType):
 		d.ref(v)
 		return
@@ -484,6 +486,11 @@ func (d *decoder) structure(v reflect.Value) {
 		d.within(step{form: ".%s", name: name}, func() { d.fieldValue(d.settable(v, fields[i].index), fields[i].quoted) })
 	}
 	d.token()
+	for i, f := range fields {
+		if d.c.strict && !given[i] {
+			d.absent(d.settable(v, f.index), f.absent, "field", f.name)
+		}
+	}
 }
 
 func fieldNames(fs []field) []string {
@@ -508,6 +515,9 @@ func (d *decoder) settable(v reflect.Value, index []int) reflect.Value {
 			v = v.Elem()
 		}
 		v = v.Field(i)
+	}
+	if d.c.strict {
+		return accessible(v)
 	}
 	return v
 }

@@ -155,6 +155,9 @@ func (e *encoder) write(v reflect.Value, addressable bool) {
 		return
 	case (voice == speaks || voice == speaksByPointer && addressable) && e.marshalled(v, addressable):
 		return
+	case voice == formed:
+		e.container(v)
+		return
 	case voice == recursive && v.CanAddr():
 		e.enclose(place{v.Addr().UnsafePointer(), 0, t}, func() { e.plain(v, addressable) })
 		return
@@ -224,6 +227,7 @@ type voice uint8
 const (
 	silent          voice = iota // by this package
 	recursive                    // by this package, for structs and arrays that may contain pointers to themselves
+	formed                       // by this package, for tuples, sets and ordered maps
 	speaksAsRef                  // as a reference
 	speaks                       // by MarshalJSON or MarshalText
 	speaksByPointer              // by such a method of the pointer type, if the value is addressable
@@ -239,6 +243,8 @@ func (c *Codec) voiceOf(t reflect.Type) voice {
 	case t.Kind() == reflect.Interface:
 	case refs.Is(t):
 		v = speaksAsRef
+	case containerForm(t) != "":
+		v = formed
 	case t.Implements(jsonMarshaler) || t.Implements(textMarshaler) || t == locationType:
 		v = speaks
 	case t.Kind() != reflect.Pointer && (p.Implements(jsonMarshaler) || p.Implements(textMarshaler)):

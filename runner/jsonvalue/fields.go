@@ -18,7 +18,8 @@ type field struct {
 	typ       reflect.Type
 	omitEmpty bool
 	omitZero  bool
-	quoted    bool // tag option "string", on a bool, number or string
+	quoted    bool   // tag option "string", on a bool, number or string
+	absent    string // in a strict program, the JSON text of its default, or ""
 }
 
 type fieldsKey struct {
@@ -28,6 +29,7 @@ type fieldsKey struct {
 
 // fieldsOf returns the JSON fields of a struct type in order. If all is set, it includes unexported fields.
 func (c *Codec) fieldsOf(t reflect.Type, all bool) []field {
+	all = all || c.strict
 	key := fieldsKey{t, all}
 	if fs, ok := c.fields.Load(key); ok {
 		return fs.([]field)
@@ -37,6 +39,7 @@ func (c *Codec) fieldsOf(t reflect.Type, all bool) []field {
 		fields = append(fields, field{
 			name: f.Key, key: append(quote(f.Key), ':'), index: f.Index, typ: f.Type,
 			omitEmpty: f.Has("omitempty"), omitZero: f.Has("omitzero"), quoted: f.Has("string") && quotable(f.Type),
+			absent: t.FieldByIndex(f.Index).Tag.Get("default"),
 		})
 	}
 	fs, _ := c.fields.LoadOrStore(key, fields)

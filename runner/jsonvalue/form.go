@@ -92,7 +92,7 @@ func (m *former) fill(f *Form, t reflect.Type) {
 		f.Is = Time
 	case marshalsText(t):
 		f.Is, f.Coded = Text, true
-	case marshalsItself(t): // every value may have another form
+	case marshalsItself(t), containerForm(t) != "": // every value may have another form
 	case k == reflect.Bool:
 		f.Is = Bool
 	case k >= reflect.Int && k <= reflect.Int64:

@@ -33,7 +33,7 @@ func Bundle(user, own *Module, libraries bool) (mod, sum []byte, err error) {
 // below that of the user's, so that these packages may be internal. LinkedBundle returns it, too.
 func LinkedBundle(user, own *Module) (path string, mod, sum []byte, err error) {
 	if user == nil {
-		return "", nil, nil, errors.New("the program calls functions outside of it, which an IR file does not have: compile the Go package")
+		return "", nil, nil, errors.New("the program calls outside functions, whose Go code is not in its IR file: move the file into the Go module that has or requires their packages")
 	}
 	path = user.Path + "/" + BundlePath
 	mod, sum, err = compose(path, user, own, true, true)

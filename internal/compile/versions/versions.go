@@ -1,0 +1,80 @@
+// Package versions makes a program the successor of its previous version: it continues the version
+// number, the lock order and the initial values of fields.
+package versions
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/stateful-entities/sfc/ir"
+)
+
+// Rank sets the rank of each entity type of p, its place in the lock order. Types of the previous
+// program, which may be nil, keep their ranks. New types follow in the order of wanted.
+func Rank(p *ir.Program, wanted map[string]int, previous *ir.Program) {
+	old := map[string]int{}
+	next := 0
+	if previous != nil {
+		for _, e := range previous.Entities {
+			old[e.Name] = e.Rank
+			next = max(next, e.Rank)
+		}
+	}
+	var fresh []*ir.Entity
+	for _, e := range p.Entities {
+		if r, ok := old[e.Name]; ok {
+			e.Rank = r
+		} else {
+			fresh = append(fresh, e)
+		}
+	}
+	slices.SortStableFunc(fresh, func(a, b *ir.Entity) int {
+		return cmp.Or(wanted[a.Name]-wanted[b.Name], strings.Compare(a.Name, b.Name))
+	})
+	for i, e := range fresh {
+		e.Rank = next + i + 1
+	}
+}
+
+// Number sets the version number of p: that of the previous program if both have the same meaning,
+// and otherwise the next one. It does nothing if previous is nil.
+func Number(p, previous *ir.Program) {
+	if previous == nil {
+		return
+	}
+	p.Version = previous.Version
+	if ir.Hash(p) != ir.Hash(previous) {
+		p.Version++
+	}
+}
+
+// Follow makes p, which comes from an IR file, the successor of previous. Both must be complete. If
+// the file has chosen a higher version number than p would get, that number stays.
+func Follow(p, previous *ir.Program) {
+	chosen := p.Version
+	keepInitialValues(p, previous)
+	Rank(p, ir.Ranks(p), previous)
+	Number(p, previous)
+	p.Version = max(p.Version, chosen)
+}
+
+// keepInitialValues gives the fields of p the initial values that they have in previous.
+//
+// A state gets the initial value of a field each time that it is read, until it is written. Suppose
+// that version 2 adds the field limit with the value 5, and that version 3 begins new entities with
+// 7. An entity of version 1 has shown 5, so it must go on showing 5.
+func keepInitialValues(p, previous *ir.Program) {
+	for _, def := range p.Types {
+		before := previous.Type(def.Name)
+		if before == nil {
+			continue
+		}
+		for _, f := range def.Struct {
+			isFormer := func(old *ir.FieldDef) bool { return old.Name == f.Name || old.Name == f.Was }
+			if i := slices.IndexFunc(before.Struct, isFormer); i >= 0 && before.Struct[i].Initial != "" {
+				f.Initial = before.Struct[i].Initial
+			}
+		}
+	}
+}

@@ -1,0 +1,36 @@
+// This file holds lists in pages that the field of a state only points to. In a language such as
+// Python, all names for a list see an append, so a list is a pointer to a slice.
+//
+// While such a list is in pages, no other pointer leads to the slice: generated code calls [Whole]
+// before it copies the pointer, and a slice that two pointers lead to never moves to pages.
+
+package runner
+
+// EncPagedPointer is like [EncPaged] for a field that points to the list.
+func EncPagedPointer[T any](e *Enc, field string, p **[]T, l **List[T], whole func(*Enc, []T)) {
+	tagged := e.tagged
+	EncPtr(e, *p, func(e *Enc, all *[]T) {
+		isShared := e.tagged != tagged
+		e.Array(1) // as for every pointer to a value that may be nil
+		if isShared {
+			whole(e, *all)
+			return
+		}
+		encPaged(e, field, all, l, whole)
+	})
+}
+
+// DecPagedPointer reads a list that [EncPagedPointer] wrote.
+func DecPagedPointer[T any](d *Dec, p **[]T, l **List[T], whole func(*Dec) []T) {
+	*p = DecPtr(d, func(d *Dec, all *[]T) {
+		d.ArrayOf(1)
+		decPaged(d, all, l, whole)
+	})
+}
+
+// DecUnpagedPointer is like [DecUnpaged] for a list that [EncPagedPointer] wrote.
+func DecUnpagedPointer[T any](d *Dec, whole func(*Dec) []T) (p *[]T) {
+	var l *List[T]
+	DecPagedPointer(d, &p, &l, whole)
+	return Whole(p, &l)
+}
