@@ -26,9 +26,10 @@ var rules = []rule{
 	{"ir", []string{"internal/base/textfile", "internal/base/jsontag", "internal/base/near", "internal/base/funcname"}},
 	{"ir/graph", []string{"ir", "internal/base/funcname", "internal/workflow/callee"}},
 	{"internal/compile/diag", nil},
-	{"frontend", []string{"ir", "internal/query", "internal/compile/irjson", "internal/workflow/stack", "internal/compile/diag", "internal/base/near", "internal/compile/callgraph", "internal/base/funcname", "frontend"}},
-	{"frontend/library", []string{"internal/base/stdname"}}, // the steps, each of which knows those before it
-	{"frontend/library/concurrent", []string{""}},           // entity code
+	{"frontend", []string{"ir", "internal/query", "internal/compile/irjson", "internal/workflow/stack", "internal/compile/diag", "internal/base/near", "internal/compile/callgraph", "internal/compile/versions", "internal/base/funcname", "frontend"}},
+	{"frontend/python", []string{"internal/compile/diag", "internal/base/scratch"}}, // it does not know the IR
+	{"frontend/library", []string{"internal/base/stdname"}},                         // the steps, each of which knows those before it
+	{"frontend/library/concurrent", []string{""}},                                   // entity code
 	{"frontend/source", []string{"ir", "internal/compile/diag", "internal/base/jsontag", "frontend/library", "frontend/internal/outside", "frontend/internal/pure", "frontend/internal/record", "frontend/internal/generic"}},
 	{"frontend/check", []string{"ir", "internal/compile/diag", "internal/base/jsontag", "internal/base/near", "frontend/library", "frontend/source", "frontend/alias", "frontend/internal"}},
 	{"frontend/lower", []string{"ir", "internal/workflow/stack", "internal/compile/diag", "frontend/library", "frontend/source", "frontend/check", "frontend/internal", "internal/base/funcname", "internal/base/stdname"}},

@@ -15,7 +15,7 @@ import (
 
 func clientCommand() *cli.Command {
 	return &cli.Command{
-		Name: "client", Usage: "generate a typed client in Go, TypeScript or Python", ArgsUsage: "[package | file.yaml]",
+		Name: "client", Usage: "generate a typed client in Go, TypeScript or Python", ArgsUsage: "[package | file.py | file.yaml]",
 		Description: "--lang=go writes a Go package. --lang=ts writes a JavaScript module with TypeScript declarations.\n" +
 			"Neither has dependencies. --lang=python writes a Python package, which needs httpx.\n" +
 			"Run the command again when the program changes.",

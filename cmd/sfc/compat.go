@@ -26,7 +26,7 @@ func compatCommand() *cli.Command {
 	return &cli.Command{
 		Name: "compat", Usage: "check that a new version of a program is compatible with the old one's data and clients",
 		ArgsUsage: "OLD NEW | --backup FILE NEW",
-		Description: "NEW is a package or an IR file. OLD can also be a bundle, a data folder, a backup or the URL of a server.\n" +
+		Description: "NEW is a package, a Python file or an IR file. OLD can also be a bundle, a data folder, a backup or the URL of a server.\n" +
 			"For each wait, compat says whether a process continues in the new code, finishes in its old code, or is refused.\n" +
 			"With a data folder, backup or server, it counts the processes.\n" +
 			"The exit code is 1 if a change is incompatible, or if a counted process that has not failed is refused.\n" +
@@ -67,19 +67,24 @@ func compatCommand() *cli.Command {
 // loadAfter compiles a package as the version that follows old. It takes an IR file as it is.
 func loadAfter(ctx context.Context, old *upgrade.Census, arg string) (*source, error) {
 	s, err := load(ctx, arg, func(s *source) (earlier, error) {
-		if s.isIR {
+		if isIRFile(s.arg) {
 			return earlier{}, nil
 		}
 		return earlier{program: old.Latest(), census: old}, nil
 	})
 	if id := old.Latest().ID; err == nil && id != s.program.ID {
-		err = diag.List{diag.New("SF2005", diag.Position{}, "the old program is %q, the new one is %q", id, s.program.ID).WithHelp(movedHelp, id)}
+		err = diag.List{diag.New("SF2005", diag.Position{}, "the old program is %q, the new one is %q", id, s.program.ID).WithHelp("%s", movedHelp(old.Latest(), s.program))}
 	}
 	return s, err
 }
 
-// movedHelp is the advice for a program that has another id than the one before, which is its argument.
-const movedHelp = "if the package has only moved, say //sfc:was %s above its package clause"
+// movedHelp returns the advice for a program that has another id than the one before.
+func movedHelp(old, now *ir.Program) string {
+	if now.Language == ir.Python {
+		return fmt.Sprintf("if the file has only been renamed, write `__sfc_id__ = %q` in it", old.ID)
+	}
+	return fmt.Sprintf("if the package has only moved, say //sfc:was %s above its package clause", old.ID)
+}
 
 // tryBackup builds a program for the target native, and lets it read the states in a backup.
 func tryBackup(c *cli.Context) error {

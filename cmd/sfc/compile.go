@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -24,10 +25,10 @@ const emitTransform = "transform"
 
 func compileCommand() *cli.Command {
 	return &cli.Command{
-		Name: "compile", Usage: "compile a package to a bundle for a target, or to IR", ArgsUsage: "[package | file.yaml]",
+		Name: "compile", Usage: "compile a package to a bundle for a target, or to IR", ArgsUsage: "[package | file.py | file.yaml]",
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "target", Usage: "`name` of the target", EnvVars: []string{"SFC_TARGET"}},
-			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "output `folder`, which must be new, empty or an earlier bundle"},
+			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "output `folder`, which must be new, empty or an earlier bundle", DefaultText: "for a Python file, NAME-TARGET"},
 			&cli.BoolFlag{Name: "library", Usage: "write an importable package in your module instead of a server"},
 			debugFlag(),
 			&cli.StringFlag{Name: "emit", Usage: "another `form` than a server: ir (printed), or transform (a package for your own Beam pipeline)"},
@@ -41,6 +42,12 @@ func compileCommand() *cli.Command {
 			arg, err := onePackage(c)
 			if err != nil {
 				return err
+			}
+			if isPythonFile(arg) && !c.IsSet("output") && !c.IsSet("emit") { // shop.py becomes shop-beam
+				name := strings.TrimSuffix(filepath.Base(arg), filepath.Ext(arg))
+				if err := c.Set("output", name+"-"+c.String("target")); err != nil {
+					return err
+				}
 			}
 			switch emit := c.String("emit"); {
 			case emit != "" && emit != "ir" && emit != emitTransform:

@@ -16,7 +16,7 @@ import (
 
 func graphCommand() *cli.Command {
 	return &cli.Command{
-		Name: "graph", Usage: "draw the calls between entity types, or the state machine of a method", ArgsUsage: "[package | file.yaml]",
+		Name: "graph", Usage: "draw the calls between entity types, or the state machine of a method", ArgsUsage: "[package | file.py | file.yaml]",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "method", Usage: "draw the state machine of this `function`, such as User.BuyItem"},
 			&cli.StringFlag{Name: "format", Usage: "output `format`: mermaid or dot", Value: "mermaid", Action: oneOf("format", "mermaid", "dot")},

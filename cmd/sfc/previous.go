@@ -78,7 +78,7 @@ func readCensus(c *cli.Context, name string) (census *upgrade.Census, err error)
 		}
 	case isIRFile(name):
 		return censusOfIR(name)
-	case missing != nil || filepath.Ext(name) == ".go":
+	case missing != nil || filepath.Ext(name) == ".go" || isPythonFile(name):
 		err = errNoVersion
 	case info.Mode().IsRegular() && isBackup(name): // a pipe can be read only once
 		census, err = censusOfBackup(name, c.App.ErrWriter)

@@ -35,7 +35,7 @@ import (
 
 func runCommand() *cli.Command {
 	return &cli.Command{
-		Name: "run", Usage: "build and serve a package or an IR file", ArgsUsage: "[package | file.yaml]",
+		Name: "run", Usage: "build and serve a package, a Python file or an IR file", ArgsUsage: "[package | file.py | file.yaml]",
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "target", Usage: "`name` of the target", Value: defaultTarget, EnvVars: []string{"SFC_TARGET"}},
 			&cli.BoolFlag{Name: "fresh", Usage: "delete the program's data in .sfc first; with --watch, at each restart"},
@@ -154,7 +154,7 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 		}
 	}
 	data := r.dataFolder(s, to)
-	if r.c.String("data") == "" && durable && s.isIR && r.running.Load() == nil { // the folder is named after the program, and that of a package after its path
+	if r.c.String("data") == "" && durable && isIRFile(r.arg) && r.running.Load() == nil { // the folder is named after the program, and that of a package after its path
 		fmt.Fprintf(r.talk, "sfc: the data of %s is in %s; --data names another folder, such as that of its package\n", r.arg, relative(data))
 	}
 	all, err := s.effectiveOptions(r.c, to)
@@ -327,6 +327,10 @@ func (r *session) watch(ctx context.Context) error {
 		at := filepath.Dir(r.arg)
 		files[at] = append(files[at], filepath.Base(r.arg))
 	}
+	if isPythonFile(r.arg) { // its modules may be in two levels of packages
+		at := filepath.Dir(r.arg)
+		files[at] = append(files[at], "*.py", "*/*.py", "*/*/*.py")
+	}
 	r.listed = func(found map[string][]string) {
 		found[dir] = append(found[dir], module.ConfigName)
 		files, seen = found, module.Changed(found)
@@ -376,13 +380,13 @@ func (r *session) reserve() (release func() error, err error) {
 // root returns the folder of the module that the program belongs to. For an IR file outside a module, this is the folder of the file.
 func (r *session) root() (string, error) {
 	dir := "."
-	if isIRFile(r.arg) {
+	if isFile(r.arg) {
 		dir = filepath.Dir(r.arg)
 	} else if isFolder(r.arg) {
 		dir = r.arg
 	}
 	m, err := module.Find(dir)
-	if isIRFile(r.arg) && errors.Is(err, fs.ErrNotExist) {
+	if isFile(r.arg) && errors.Is(err, fs.ErrNotExist) {
 		return dir, nil
 	}
 	if errors.Is(err, fs.ErrNotExist) {

@@ -1,8 +1,9 @@
-// This file formats signatures as Go source.
+// This file formats signatures as in the program's source.
 
 package main
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/stateful-entities/sfc/ir"
@@ -15,6 +16,8 @@ type speller struct{ program *ir.Program }
 func (s speller) signature(f *ir.Func) string {
 	text := f.Name + "(" + s.list(f.Params, f.Variadic) + ")"
 	switch results := s.list(f.Results, false); {
+	case s.program.Language == ir.Python:
+		return text + " -> " + cmp.Or(results, "None")
 	case len(f.Results) > 1 || strings.Contains(results, " "): // several results, or a named one
 		return text + " (" + results + ")"
 	case results != "":
@@ -30,7 +33,11 @@ func (s speller) list(locals []*ir.Local, variadic bool) string {
 		if variadic && i == len(locals)-1 {
 			text = "..." + ir.Spelled(s.program, l.Type.Elem)
 		}
-		if l.Name != "_" && l.Name != "" {
+		switch {
+		case l.Name == "_" || l.Name == "":
+		case s.program.Language == ir.Python:
+			text = l.Name + ": " + text
+		default:
 			text = l.Name + " " + text
 		}
 		parts = append(parts, text)

@@ -42,13 +42,13 @@ type source struct {
 	webhooks    []gateway.Webhook
 	arg         string // the argument
 	dir         string // absolute path of the folder with the package or IR file
-	isIR        bool
-	quick       bool // build it quickly, because it changes again soon
-	debug       bool // build it for a debugger
-	traces      bool // the executable can send traces
-	replication bool // a program for native links replication
-	archives    bool // the program keeps the option archive
-	s3          bool // and can use an S3-compatible store for it
+	isIR        bool   // it is an IR file, or a Python file that has become one
+	quick       bool   // build it quickly, because it changes again soon
+	debug       bool   // build it for a debugger
+	traces      bool   // the executable can send traces
+	replication bool   // a program for native links replication
+	archives    bool   // the program keeps the option archive
+	s3          bool   // and can use an S3-compatible store for it
 
 	listed func(files map[string][]string) // as in [frontend.Options]
 }
@@ -62,10 +62,10 @@ func isIRFile(arg string) bool {
 	return false
 }
 
-// load compiles a package or reads an IR file. If before is not nil, load calls it to get the previous version of the
+// load compiles a package or a Python file, or reads an IR file. If before is not nil, load calls it to get the previous version of the
 // program. before can use the fields of the source that describe its location.
 func load(ctx context.Context, arg string, before func(*source) (earlier, error)) (*source, error) {
-	s := &source{isIR: isIRFile(arg), arg: arg, dir: arg}
+	s := &source{isIR: isFile(arg), arg: arg, dir: arg}
 	switch {
 	case s.isIR:
 		s.dir = filepath.Dir(arg)
@@ -90,7 +90,7 @@ func load(ctx context.Context, arg string, before func(*source) (earlier, error)
 		}
 	}
 	if s.isIR { // before may need the program's name
-		if s.program, err = readIR(arg); err != nil {
+		if err := s.readFile(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -102,7 +102,7 @@ func load(ctx context.Context, arg string, before func(*source) (earlier, error)
 	}
 	defer progress.IfSlow(os.Stderr, "sfc: analyzing "+relative(arg))()
 	if s.isIR {
-		err = s.verifyWithTopics()
+		err = s.checkFile(old.program)
 	} else {
 		err = s.compile(ctx, old.program)
 	}
@@ -200,7 +200,7 @@ func (s *source) follows(old earlier) error {
 			return nil // nothing is left of the old one
 		}
 		return diag.List{diag.New("SF2005", diag.Position{}, "the program before is %q, this one is %q", old.program.ID, s.program.ID).
-			WithHelp(movedHelp, old.program.ID)}
+			WithHelp("%s", movedHelp(old.program, s.program))}
 	}
 	var l diag.List
 	typenames.Upgrade(old.program, s.program)
@@ -212,6 +212,9 @@ func (s *source) follows(old earlier) error {
 	outlined := map[string]bool{"": true}
 	for _, c := range old.census.Diff(old.program, s.program) {
 		d := diag.New("SF2004", diag.Position{}, "%s", c)
+		if s.program.Language != "" { // the usual advice is about directives in Go
+			d.Help = nil
+		}
 		if !outlined[c.Migration] {
 			outlined[c.Migration] = true
 			d.WithHelp("to keep the stored values, complete this migration:\n%s", c.Migration)

@@ -11,7 +11,6 @@ import (
 	"maps"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -28,8 +27,9 @@ import (
 
 func testCommand() *cli.Command {
 	return &cli.Command{
-		Name: "test", Usage: "run the Go tests of packages with transactions, and then their calls.txt", ArgsUsage: "[packages] [flags of go test]",
-		Description: "It takes patterns such as ./..., and the flags of go test, such as -race, -count, -json and -coverprofile.",
+		Name: "test", Usage: "run the Go tests of packages with transactions, and then their calls.txt", ArgsUsage: "[packages | file.py | file.yaml] [flags of go test]",
+		Description: "It takes patterns such as ./..., and the flags of go test, such as -race, -count, -json and -coverprofile.\n" +
+			"For a Python file or an IR file NAME.EXT, it plays the script beside the file: NAME.txt, or else calls.txt.",
 		Flags: []cli.Flag{ // those of go test are here only for the help
 			&cli.StringFlag{Name: "run", Usage: "run only the tests that match this `pattern`"},
 			&cli.BoolFlag{Name: "v", Usage: "show each test"},
@@ -77,6 +77,21 @@ func runTests(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	r, passed := &gotest.Runner{Args: args, Stdout: c.App.Writer, Stderr: c.App.ErrWriter}, true
+	for _, file := range args.Packages {
+		if !isFile(file) {
+			continue
+		}
+		ok, err := testFile(c, r, file)
+		if err != nil {
+			return err
+		}
+		passed = passed && ok
+	}
+	args.Packages = slices.DeleteFunc(args.Packages, isFile)
+	if len(args.Packages) == 0 {
+		return failUnless(passed)
+	}
 	matched, err := module.Match(args.Packages)
 	if err != nil {
 		return err
@@ -90,7 +105,6 @@ func runTests(c *cli.Context) error {
 	if o := args.Value("o"); len(matched) > 1 && o != "" && o != os.DevNull && !isFolder(o) && !os.IsPathSeparator(o[len(o)-1]) {
 		return usage("-o: want a folder for several packages, got %q", o)
 	}
-	r, passed := &gotest.Runner{Args: args, Stdout: c.App.Writer, Stderr: c.App.ErrWriter}, true
 	all := func(test func(*testGroup, *cli.Context, *gotest.Runner) (bool, error)) error {
 		for _, g := range groups {
 			ok, err := test(g, c, r)
@@ -115,10 +129,9 @@ func failUnless(ok bool) error {
 	return errReported
 }
 
-// testCalls runs the requests of the package's calls.txt, if it exists, on a new instance of the program. It prints the
+// testCalls runs the requests of the script in a file, if the file exists, on a new instance of the program. It prints the
 // unexpected answers, and reports whether there were none.
-func testCalls(c *cli.Context, s *source, dir string, out io.Writer) (ok bool, err error) {
-	file := filepath.Join(dir, "calls.txt")
+func testCalls(c *cli.Context, s *source, file string, out io.Writer) (ok bool, err error) {
 	if _, err := os.Stat(file); os.IsNotExist(err) {
 		return true, nil
 	}

@@ -147,7 +147,7 @@ func (g *testGroup) testScript(c *cli.Context, r *gotest.Runner) (ok bool, err e
 		return true, nil
 	}
 	var output strings.Builder
-	ok, err = testCalls(c, g.source, relative(g.program.Dir), &output)
+	ok, err = testCalls(c, g.source, filepath.Join(relative(g.program.Dir), "calls.txt"), &output)
 	if ok && output.Len() == 0 { // there is no script
 		return true, nil
 	}

@@ -22,7 +22,7 @@ import (
 
 func vetCommand() *cli.Command {
 	return &cli.Command{
-		Name: "vet", Usage: "check packages or an IR file", ArgsUsage: "[packages | file.yaml]",
+		Name: "vet", Usage: "check packages, Python files or IR files", ArgsUsage: "[packages | file.py | file.yaml]",
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "v", Usage: "list the functions that clients can call, why they cannot call others, and the transactions of workflows"},
 			&cli.BoolFlag{Name: "strict", Usage: "fail if there is a warning"},
@@ -51,6 +51,7 @@ func vet(c *cli.Context) error {
 			found.Add(diag.New("SF1511", diag.Position{}, "%v", err))
 		}
 		found.Add(s.warnings...)
+		found.Add(s.vetFindings()...)
 		sources = append(sources, s)
 	}
 	if found.Refused() || c.Bool("strict") && len(found) > 0 {

@@ -14,6 +14,7 @@ import "slices"
 //	SF14  copies at calls
 //	SF15  what calls to other entities cannot carry
 //	SF16  processes
+//	SF17  the paper's Python subset
 //	SF2   IR
 //	SF3   targets
 //	SF9   internal errors
@@ -127,12 +128,22 @@ var codes = []Code{
 	{"SF1613", "query in a request", ""},
 	{"SF1614", "filter that is not valid", ""},
 
+	{"SF1700", "Python is missing or too old", "install Python 3.15 or later, or name its executable in the variable SFC_PYTHON"},
+	{"SF1701", "Python file cannot be read", ""},
+	{"SF1702", "construct outside the Python subset", ""},
+	{"SF1703", "import outside the Python subset", ""},
+	{"SF1704", "type in Python that is unknown or does not fit", ""},
+	{"SF1705", "Python class of the wrong form", ""},
+	{"SF1706", "Python function that clients cannot call", ""},
+
 	{"SF2001", "IR file cannot be read", "`sfc schema` gives the JSON Schema of such files"},
 	{"SF2002", "invalid IR", "`sfc schema` gives the JSON Schema of such files; `sfc compile --emit=ir` shows one that is right"},
 	{"SF2004", "change is not compatible with stored state", "convert the field with `//sfc:migrate`, name it with `//sfc:was old`, give it up with `//sfc:drop old`, or start from nothing (`--fresh`)"},
 	{"SF2005", "data folder belongs to another program", "choose another folder, or the program whose it is; `sfc run --fresh` deletes the states of the one before"},
 	{"SF2006", "waiting process cannot continue", "the server does not start while a process is there: keep what its old code needs, or let it finish first"},
 	{"SF2007", "process runs parts of two versions", "if an effect has moved between the two, keep the old function under its name, and give the new one another"},
+	{"SF2008", "extern that is missing or not allowed", "docs/reference/stdlib.md lists the functions that an extern may name"},
+	{"SF2009", "function with the name of an entity type", "rename the function: the constructor of User is usually NewUser"},
 
 	{"SF3001", "unknown target", "`sfc targets` lists the targets"},
 	{"SF3002", "target cannot do what the program needs", "`sfc targets` says what each target can do"},

@@ -1,0 +1,62 @@
+// This file loads a program from a single file: an IR file, or a Python file that becomes one.
+
+package main
+
+import (
+	"context"
+	"path/filepath"
+	"strings"
+
+	"github.com/stateful-entities/sfc/frontend"
+	"github.com/stateful-entities/sfc/frontend/python"
+	"github.com/stateful-entities/sfc/internal/compile/diag"
+	"github.com/stateful-entities/sfc/internal/compile/versions"
+	"github.com/stateful-entities/sfc/ir"
+)
+
+func isPythonFile(arg string) bool { return strings.EqualFold(filepath.Ext(arg), ".py") }
+
+// isFile reports whether an argument is an IR file or a Python file, and not a package.
+func isFile(arg string) bool { return isIRFile(arg) || isPythonFile(arg) }
+
+// readFile sets the program to that of the file s.arg.
+func (s *source) readFile(ctx context.Context) (err error) {
+	if !isPythonFile(s.arg) {
+		s.program, err = readIR(s.arg)
+		return err
+	}
+	text, warnings, err := python.Compile(ctx, s.arg)
+	if err != nil {
+		return err
+	}
+	s.warnings = warnings
+	s.program, err = ir.Decode(text, irOf(s.arg))
+	return irProblems("SF9001", s.arg, err)
+}
+
+// irOf returns the name under which messages give positions in the IR of a Python file.
+func irOf(file string) string { return "the IR of " + file }
+
+// checkFile checks the program of a file, and makes it the successor of previous, which may be nil.
+func (s *source) checkFile(previous *ir.Program) error {
+	if err := s.verifyWithTopics(); err != nil {
+		return err
+	}
+	s.warnings = append(s.warnings, frontend.CheckIR(s.program, s.arg, false)...)
+	if err := s.warnings.Err(); err != nil {
+		return err
+	}
+	if previous != nil && previous.ID == s.program.ID {
+		versions.Follow(s.program, previous)
+	}
+	return irProblems("SF2002", s.arg, ir.Verify(s.program)) // the table's costs must fit the externs
+}
+
+// vetFindings returns the warnings that only sfc vet gives: the copies in an IR file whose meaning
+// is to copy.
+func (s *source) vetFindings() diag.List {
+	if !s.isIR || s.program.Shares {
+		return nil
+	}
+	return frontend.CheckIR(s.program, s.arg, true)
+}

@@ -1,0 +1,1 @@
+"""Compiles the paper's Python subset to the IR of sfc. The module program has an overview."""

@@ -1,0 +1,90 @@
+"""Computes the JSON of constant expressions: the defaults in requests, and the initial values of fields."""
+
+import ast
+import json
+import math
+import operator
+from collections.abc import Callable
+from typing import Any
+
+from .classes import Class
+from .errors import Refusal
+from .modules import Constant, Module
+from .types import Type
+
+OPERATORS: dict[type, Callable[[Any, Any], object]] = {ast.Add: operator.add, ast.Sub: operator.sub, ast.Mult: operator.mul}
+EMPTY: dict[str, object] = {"builtins.list": [], "builtins.set": [], "builtins.dict": {}}
+
+
+def as_json(module: Module, node: ast.expr | None, t: Type, owner: Class | None = None) -> str:
+    """Returns the JSON of an expression of type t, or "" if it is no simple constant."""
+    try:
+        return json.dumps(_shaped(_evaluate(module, node, owner), t), separators=(",", ":"), allow_nan=False)
+    except (ValueError, TypeError, Refusal):
+        return ""
+
+
+def _evaluate(module: Module, node: ast.expr | None, owner: Class | None) -> Any:
+    def part(node: ast.expr | None) -> Any:
+        return _evaluate(module, node, owner)
+
+    match node:
+        case ast.Constant(value):
+            return value
+        case ast.UnaryOp(ast.USub(), operand):
+            return -part(operand)
+        case ast.BinOp(left, op, right) if type(op) in OPERATORS and all(isinstance(part(x), int | float) for x in (left, right)):
+            return OPERATORS[type(op)](part(left), part(right))
+        case ast.List(items) | ast.Tuple(items) | ast.Set(items):
+            return list(map(part, items))
+        case ast.Dict(keys, values):
+            return {part(key): part(value) for key, value in zip(keys, values)}
+        case ast.Call(_, [], []) if module.library_name(node) in EMPTY:
+            return EMPTY[module.library_name(node)]
+        case ast.Name(name) | ast.Attribute(ast.Name("self"), name) if owner and name in owner.constants and name not in owner.fields:
+            return part(owner.constants[name].node)
+        case ast.Attribute(head, name) if isinstance(cls := module.resolve(head), Class):
+            return cls.members[name] if name in cls.members else _evaluate(module, getattr(cls.constants.get(name), "node", None), cls)
+        case ast.Name() | ast.Attribute() if isinstance(constant := module.resolve(node), Constant):
+            return _evaluate(constant.module, constant.node, None)
+    raise ValueError("no constant")
+
+
+def _shaped(value: Any, t: Type) -> object:
+    """Returns a value in the shape that the JSON of its type has."""
+    t = t.present
+    if isinstance(value, dict) and t.kind == "dict":
+        pairs = [[_shaped(key, t.parts[0]), _shaped(item, t.parts[1])] for key, item in value.items()]
+        return pairs if t.parts[0].kind in ("bool", "tuple") else {str(key): item for key, item in pairs}
+    if isinstance(value, list):
+        return [_shaped(item, t.parts[i if t.kind == "tuple" else 0]) for i, item in enumerate(value)]
+    if isinstance(value, float) and math.isinf(value):
+        return "+Inf" if value > 0 else "-Inf"
+    return value
+
+
+def field_values(cls: Class, name: str) -> dict[str, str]:
+    """Returns the keys initial and default of a field, as far as it has such values.
+
+    The initial value is the constant that `__init__` gives the field, or the default of the
+    parameter that it gives the field. Nothing else in `__init__` may mention the field.
+    """
+    init = cls.methods["__init__"]
+    nodes = list(ast.walk(init.node))
+    mentions = [node for node in nodes if isinstance(node, ast.Attribute) and node.attr == name]
+    source: ast.expr | None = None
+    for statement in init.node.body:
+        match statement:
+            case ast.Assign([target], value) | ast.AnnAssign(target, _, value) if [target] == mentions:
+                source = value
+    uses_locals = source is not None and any(init.flow.is_local(node) for node in ast.walk(source) if getattr(node, "id", "self") != "self")
+    if isinstance(source, ast.Name) and uses_locals:
+        variable = init.flow.variable(source)
+        is_parameter = isinstance(variable, ast.arg) and variable not in init.flow.reassigned
+        source = init.defaults.get(source.id) if is_parameter else None
+    elif uses_locals:
+        source = None
+    text = as_json(init.module, source, cls.fields[name].type, cls)
+    if not text:
+        return {}
+    return {"initial": text, "default": text} if cls.options and cls.kind == "object" else {"initial": text}
