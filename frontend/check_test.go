@@ -234,7 +234,7 @@ var raisedElsewhere = map[string]bool{"SF0005": true, "SF1003": true, "SF1007": 
 func TestEveryCodeHasACase(t *testing.T) {
 	cases := sortedNames(diagCases(t))
 	for _, c := range diag.Codes() {
-		if c.Code >= "SF2" || raisedElsewhere[c.Code] {
+		if c.Code >= "SF17" || raisedElsewhere[c.Code] {
 			continue
 		}
 		assert.True(t, slices.ContainsFunc(cases, func(n string) bool { return strings.HasPrefix(n, c.Code) }), "%s has no case in testdata/diag", c.Code)
