@@ -23,7 +23,7 @@ jobs:
       matrix:
         script: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '["run format lint api", "run test", "run long", "run race engines"]'
+          && '["run format lint api", "run test", "run long python", "run race engines"]'
           || '["soak --time 4h tests", "soak --time 4h faults", "soak --time 4h suite", "soak --time 3h race cross oms compare fuzz seeds"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 330

@@ -30,13 +30,18 @@ func TestPureFailuresOnFlink(t *testing.T) {
 }
 
 func runPureFailures(t *testing.T, flags string) {
-	text, err := os.ReadFile(scripts(t, "targets", "pure_failures.txtar")[0])
+	runOnTarget(t, "pure_failures.txtar", flags, false)
+}
+
+// runOnTarget runs a script of the folder targets, with flags in place of the word TARGET.
+func runOnTarget(t *testing.T, name, flags string, python bool) {
+	text, err := os.ReadFile(scripts(t, "targets", name)[0])
 	require.NoError(t, err)
 	cache, err := os.UserCacheDir()
 	require.NoError(t, err)
 	engines := cmp.Or(os.Getenv("SFC_ENGINES"), filepath.Join(cache, "sfc", "engines"))
 	text = fmt.Appendf(nil, "env SFC_ENGINES='%s'\n%s", engines, strings.ReplaceAll(string(text), "TARGET", flags))
-	file := filepath.Join(t.TempDir(), "pure_failures.txtar")
+	file := filepath.Join(t.TempDir(), name)
 	require.NoError(t, os.WriteFile(file, text, 0o600))
-	runScripts(t, []string{file}, false, false)
+	runScripts(t, []string{file}, false, python)
 }

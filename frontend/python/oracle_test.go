@@ -177,20 +177,7 @@ func compare(t *testing.T, programs []*judged) {
 	t.Helper()
 	exe := build(t, programs)
 	for _, name := range []string{"direct", "chaos", "messages"} {
-		var requests bytes.Buffer
-		lines := json.NewEncoder(&requests)
-		for i, p := range programs {
-			id := fmt.Sprint("p", i)
-			require.NoError(t, lines.Encode(driver.Request{Op: "start", Program: id, Driver: name, Seed: sample.Seed(t)}))
-			for n, c := range p.Calls {
-				c.Op, c.Program, c.ID = "call", id, strconv.Itoa(n)
-				require.NoError(t, lines.Encode(c.Request))
-			}
-			require.NoError(t, lines.Encode(driver.Request{Op: "states", Program: id}))
-		}
-		cmd := exec.CommandContext(t.Context(), exe)
-		cmd.Stdin = &requests
-		answers := json.NewDecoder(output(t, cmd))
+		answers := run(t, exe, name, programs)
 		for _, p := range programs {
 			assert.Empty(t, strings.Join(differences(t, p, answers), "\n"), "driver %s: %s", name, source(t, p))
 		}
@@ -198,6 +185,25 @@ func compare(t *testing.T, programs []*judged) {
 			return
 		}
 	}
+}
+
+// run starts each program, sends its requests, and asks for its states. It returns the answers.
+func run(t *testing.T, exe, driverName string, programs []*judged) *json.Decoder {
+	t.Helper()
+	var requests bytes.Buffer
+	lines := json.NewEncoder(&requests)
+	for i, p := range programs {
+		id := fmt.Sprint("p", i)
+		require.NoError(t, lines.Encode(driver.Request{Op: "start", Program: id, Driver: driverName, Seed: sample.Seed(t)}))
+		for n, c := range p.Calls {
+			c.Op, c.Program, c.ID = "call", id, strconv.Itoa(n)
+			require.NoError(t, lines.Encode(c.Request))
+		}
+		require.NoError(t, lines.Encode(driver.Request{Op: "states", Program: id}))
+	}
+	cmd := exec.CommandContext(t.Context(), exe)
+	cmd.Stdin = &requests
+	return json.NewDecoder(output(t, cmd))
 }
 
 // differences reads the answers of a program, and describes the first wrong one of each function.

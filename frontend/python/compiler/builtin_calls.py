@@ -31,7 +31,7 @@ def call(body: Body, name: str, node: ast.Call) -> Value:
         raise unsupported(f"{short}() as a value", f"iterate over it at once, or write list({short}(...))")
     candidates = prelude_calls.overloads().get(name.replace(".", "_").lower())
     if not candidates:
-        raise unsupported(short, GUIDE)
+        raise unsupported(short, "use a list, or a dict with get or setdefault" if short.startswith("collections.") else GUIDE)
     return prelude_calls.call_node(body, candidates, node, short)
 
 

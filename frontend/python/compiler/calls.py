@@ -34,10 +34,11 @@ def call(body: Body, node: ast.Call) -> Value:
     owner, name = node.func.value, node.func.attr
     if isinstance(owner, ast.Call) and ast.unparse(owner) == "super()":
         return exceptions.call_super(body, name, node)
-    if isinstance(cls := expressions.symbol(body, owner), Class):
-        if _method(cls, name).kind not in ("staticmethod", "classmethod"):
-            raise unsupported(f"a call of {cls.name}.{name} without an instance", f"write `x.{name}(...)`")
-        return call_function(body, cls.methods[name], None, arguments(body, node))
+    holder = expressions.symbol(body, owner)
+    if isinstance(holder, Class):
+        if _method(holder, name).kind not in ("staticmethod", "classmethod"):
+            raise unsupported(f"a call of {holder.name}.{name} without an instance", f"write `x.{name}(...)`")
+        return call_function(body, holder.methods[name], None, arguments(body, node))
     receiver = values.present(body, objects.receiver(body, owner, name), name)
     is_own = receiver.type.cls and (name in receiver.type.of.methods or not receiver.type.of.mixin)
     if not is_own:

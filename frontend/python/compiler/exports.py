@@ -1,6 +1,7 @@
 """Translates what the engine calls: requests, keys, and the texts of exceptions and dates."""
 
 import ast
+from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from . import calls, constants, hints, objects, prelude_calls, values
@@ -23,7 +24,8 @@ def translate_all(program: Program) -> None:
     entities = [cls for cls in program.classes if cls.kind == "entity"]
     own = [f for f in program.loader.declarations if isinstance(f, Function) and f.module is program.main]
     methods = [method for cls in entities for method in cls.methods.values()]
-    steps = [(_constructor, cls.methods["__init__"]) for cls in entities]
+    steps: list[tuple[Callable[[Program, Function], None], Function]] = []
+    steps += [(_constructor, cls.methods["__init__"]) for cls in entities]
     steps += [(_fields, cls.methods["__init__"]) for cls in program.classes if "__init__" in cls.methods]
     steps += [(_key, cls.methods["__key__"]) for cls in entities]
     steps += [(_request, function) for function in methods + own if not function.node.name.startswith("_")]

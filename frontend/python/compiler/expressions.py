@@ -2,6 +2,7 @@
 
 import ast
 from collections.abc import Callable
+from typing import Any
 
 from . import builtin_calls, calls, loops, objects, operators, prelude_calls, statements, text, values
 from .body import Body, Given
@@ -179,7 +180,7 @@ def _tuple_item(body: Body, v: Value, node: ast.Subscript) -> Value:
     items = values.unpack(v)
     parts = [node.slice.lower, node.slice.upper, node.slice.step] if isinstance(node.slice, ast.Slice) else [node.slice]
     try:
-        numbers = [part and ast.literal_eval(part) for part in parts]
+        numbers: list[Any] = [part and ast.literal_eval(part) for part in parts]
         return values.pack(body, items[slice(*numbers)]) if isinstance(node.slice, ast.Slice) else items[numbers[0]]
     except (ValueError, TypeError, IndexError):
         if isinstance(node.slice, ast.Slice):

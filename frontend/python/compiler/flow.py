@@ -156,8 +156,8 @@ class Flow:
                 self.inner.update(ast.walk(clause.target))
                 for part in (clause.iter, clause.target, *clause.ifs):
                     self._expression(part)
-            for part in [node.key, node.value] if isinstance(node, ast.DictComp) else [node.elt]:
-                self._expression(part)
+            for result in [node.key, node.value] if isinstance(node, ast.DictComp) else [node.elt]:
+                self._expression(result)
         inner, self._state, self._tries = self._state or {}, outer, tries
         for name, assignments in inner.items():
             if name not in own and outer is not None and assignments != outer.get(name):

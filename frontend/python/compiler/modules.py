@@ -2,6 +2,7 @@
 
 import ast
 import builtins
+import sys
 import warnings
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -17,9 +18,8 @@ if TYPE_CHECKING:
 
 PRELUDE = Path(__file__).parent / "prelude"
 MAX_BYTES = 1 << 20
-LIBRARIES = ("__future__", "collections.abc", "dataclasses", "datetime", "enum", "math", "sfc", "stateflow", "typing", "uuid")
+USABLE = ("builtins", "collections", "dataclasses", "datetime", "enum", "math", "sfc", "stateflow", "typing", "uuid")
 IMPORT_ADVICE = {
-    "collections": "use a dict with get or setdefault, or a list",
     "decimal": "count in whole cents with int",
     "random": "let the client pass the number, or use uuid.uuid4()",
     "time": "use datetime.now()",
@@ -96,7 +96,10 @@ class Module:
     def lookup(self, name: str) -> Symbol:
         """Returns what a global name stands for."""
         if name in self.symbols:
-            return self.symbols[name]
+            found = self.symbols[name]
+            if isinstance(found, Library) and found.name.partition(".")[0] not in USABLE and not self.is_prelude:
+                raise _foreign_module(found.name.partition(".")[0])
+            return found
         if hasattr(builtins, name):
             return Library("builtins." + name)
         raise Refusal(CONSTRUCT, f'the name "{name}" is not defined', "define it or import it")
@@ -206,13 +209,20 @@ class Loader:
         self.declarations.append(symbol)
 
     def _import(self, name: str) -> Module | Library:
-        if name in LIBRARIES:
+        """Returns a module. One of the standard library is only refused where the program uses it."""
+        if name in USABLE:
             return Library(name)
-        found = self.find(name)
-        if found is None:
-            usual = "import only sfc, dataclasses, datetime, enum, math, typing, uuid and modules in the program's folder"
-            raise Refusal(IMPORT, f'the module "{name}" is not in the paper\'s Python subset', IMPORT_ADVICE.get(name, usual))
-        return found
+        parts, folders = name.split("."), self.root.absolute().parts
+        # If the main file is shop/app.py, then the module shop.models is the file beside it.
+        within = [".".join(parts[n:]) for n in range(1, len(parts)) if tuple(parts[:n]) == folders[-n:]]
+        for candidate in (name, *within):
+            found = self.find(candidate)
+            is_only_folder = found is not None and not found.path.exists()
+            if found and not (is_only_folder and parts[0] in sys.stdlib_module_names):
+                return found
+        if parts[0] in sys.stdlib_module_names:
+            return Library(name)
+        raise _foreign_module(name)
 
     def _import_names(self, module: Module, node: ast.ImportFrom) -> None:
         package = module.name.split(".") + [""] * (module.path.name == "__init__.py")
@@ -223,6 +233,11 @@ class Loader:
                 raise Refusal(IMPORT, "import * is not in the paper's Python subset", "list the names")
             symbol = source.member(alias.name) if isinstance(source, Module) else Library(f"{name}.{alias.name}")
             module.define(alias.asname or alias.name, symbol)
+
+
+def _foreign_module(name: str) -> Refusal:
+    usual = "use only sfc, dataclasses, datetime, enum, math, typing, uuid and the modules in the program's folder"
+    return Refusal(IMPORT, f'the module "{name}" is not in the paper\'s Python subset', IMPORT_ADVICE.get(name, usual))
 
 
 def _parse(path: Path, *, check: bool) -> ast.Module:

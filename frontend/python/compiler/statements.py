@@ -71,6 +71,9 @@ def _statement(body: Body, node: ast.stmt) -> None:
             pass
         case ast.Expr(value):
             expressions.evaluate(body, value)
+        case ast.Assign([ast.Tuple() | ast.List() as target], value):  # the value may be an iterator
+            items = loops.source(body, value)
+            assign(body, target, items if isinstance(items, Value) else loops.collect(body, value, items))
         case ast.Assign(targets, value):
             v = expressions.evaluate(body, value)
             for target in targets:
@@ -134,8 +137,10 @@ def _mark_assigned(body: Body, name: str) -> None:
 
 
 def _declare(body: Body, target: ast.Name, hint: ast.expr) -> None:
+    """Gives a variable the type of its hint. A hint such as int adds nothing to inference."""
     slot = body.slot(body.flow.variable(target))
-    if not slot.fixed and not hints.is_bare(body.module, hint):
+    is_simple = ast.unparse(hint) in ("bool", "int", "float", "str")
+    if not slot.fixed and not is_simple and not hints.is_bare(body.module, hint):
         slot.become(hints.resolve(body.module, hint, body.instance.variables))
         slot.fixed = True
 

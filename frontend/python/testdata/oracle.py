@@ -1,6 +1,6 @@
 """Compiles programs, and runs them under CPython for the answers that the compiled ones must give.
 
-usage: oracle.py SEED FILE...      or      oracle.py SEED --random FOLDER FIRST COUNT
+usage: oracle.py SEED [--compile] FILE...      or      oracle.py SEED --random FOLDER FIRST COUNT
 
 It writes a line of JSON for each program. Each constructor, method and function is called with
 sample values for the hints of its parameters, in a random order. The only changes to CPython are
@@ -272,7 +272,7 @@ def answers(rnd, path, ir):
 
 def main(seed, *args):
     sys.setrecursionlimit(20_000)
-    paths = list(map(Path, args))
+    paths = [Path(arg) for arg in args if arg != "--compile"]
     if args[0] == "--random":
         paths = [Path(args[1], f"random{n}.py") for n in range(int(args[2]), int(args[2]) + int(args[3]))]
         for path in paths:
@@ -280,7 +280,7 @@ def main(seed, *args):
     for path in paths:
         text, refusals = compile_file(path)
         out = {"file": str(path), "ir": text, "refusals": [refusal.as_json() for refusal in refusals]}
-        if text:
+        if text and args[0] != "--compile":
             out |= answers(random.Random(f"{seed} {path.stem}"), path, json.loads(text))
         print(json.dumps(out))
 

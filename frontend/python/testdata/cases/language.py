@@ -325,3 +325,10 @@ def swap(numbers: list[int], i: int):
     a = b = numbers
     a.append(1)
     return b, i
+
+
+def unpacked(x: float, text: str):
+    low, high = map(abs, [x, -1.5])
+    wrong: int = low + high
+    first, second = (c.upper() for c in text)
+    return wrong, first + second

@@ -1,0 +1,3 @@
+module example.com/ycsb
+
+go 1.27
