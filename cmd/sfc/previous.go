@@ -18,6 +18,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/stateful-entities/sfc/backends/storage"
+	"github.com/stateful-entities/sfc/frontend"
 	"github.com/stateful-entities/sfc/internal/base/funcname"
 	"github.com/stateful-entities/sfc/internal/base/progress"
 	"github.com/stateful-entities/sfc/internal/base/scratch"
@@ -101,7 +102,13 @@ func censusOfIR(file string) (*upgrade.Census, error) {
 	if err != nil {
 		return nil, err
 	}
-	return upgrade.Of(p), (&source{program: p, arg: file}).verify()
+	if err := (&source{program: p, arg: file}).verify(); err != nil {
+		return nil, err
+	}
+	if filepath.Base(file) != bundleIR { // it was deployed with the costs that sfc adds to its externs
+		frontend.CheckIR(p, file, false)
+	}
+	return upgrade.Of(p), nil
 }
 
 func censusOfServer(c *cli.Context, url string) (*upgrade.Census, error) {

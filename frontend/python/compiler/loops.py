@@ -108,10 +108,17 @@ def comprehension(body: Body, node: Comprehension) -> Value:
     return made
 
 
-def collect(body: Body, node: ast.expr, items: Source, kind: str = "list") -> Value:
-    """Returns a new list or set with the items of an evaluated expression."""
-    made = values.new_container(body, body.elements(node, kind, "collected"))
-    run(body, node, items, lambda item: add(body, made, item))
+def collect(body: Body, node: ast.expr, items: Source, kind: str = "list", limit: int | None = None) -> Value:
+    """Returns a new list or set with the items of an evaluated expression, or a list with its first ones."""
+    made, full = values.new_container(body, body.elements(node, kind, "collected")), body.b.label()
+
+    def step(item: Value) -> None:
+        add(body, made, item)
+        if limit:
+            body.b.unless(Value({"lt": [{"len": {"deref": made.expr}}, {"int": limit}]}, BOOL), full)
+
+    run(body, node, items, step)
+    body.b.start(full)
     return made
 
 

@@ -72,8 +72,7 @@ def _statement(body: Body, node: ast.stmt) -> None:
         case ast.Expr(value):
             expressions.evaluate(body, value)
         case ast.Assign([ast.Tuple() | ast.List() as target], value):  # the value may be an iterator
-            items = loops.source(body, value)
-            assign(body, target, items if isinstance(items, Value) else loops.collect(body, value, items))
+            _unpack(body, target, loops.source(body, value))
         case ast.Assign(targets, value):
             v = expressions.evaluate(body, value)
             for target in targets:
@@ -166,9 +165,8 @@ def assign(body: Body, target: ast.expr, v: Value) -> None:
             prelude_calls.call(body, "set_slice", *operands, what="an assignment to a slice")
         case ast.Subscript(owner, index):
             _set_item(body, expressions.evaluate(body, owner), expressions.evaluate(body, index), v)
-        case ast.Tuple(targets) | ast.List(targets):
-            for part, item in zip(targets, _items(body, target, targets, values.present(body, v))):
-                assign(body, part.value if isinstance(part, ast.Starred) else part, item)
+        case ast.Tuple() | ast.List():
+            _unpack(body, target, values.present(body, v))
         case _:
             raise unsupported("this target", "assign to a variable")
 
@@ -178,10 +176,15 @@ def _set_item(body: Body, owner: Value, index: Value, v: Value) -> None:
     prelude_calls.call(body, "set_element" if is_raw else "set_item", owner, index, v, what="an assignment to an item")
 
 
-def _items(body: Body, node: ast.expr, targets: list[ast.expr], v: Value) -> list[Value]:
+def _unpack(body: Body, node: ast.Tuple | ast.List, source: loops.Source) -> None:
+    for part, item in zip(node.elts, _items(body, node, node.elts, source)):
+        assign(body, part.value if isinstance(part, ast.Starred) else part, item)
+
+
+def _items(body: Body, node: ast.expr, targets: list[ast.expr], v: loops.Source) -> list[Value]:
     """Returns the values for the targets of an unpacking assignment."""
     star = next((i for i, target in enumerate(targets) if isinstance(target, ast.Starred)), None)
-    if v.type.kind == "tuple":
+    if isinstance(v, Value) and v.type.kind == "tuple":
         items = values.unpack(_held(body, v))
         if len(items) != len(targets) if star is None else len(items) < len(targets) - 1:
             raise Refusal(TYPE, f"{len(targets)} targets do not fit a value of type {v.type}", "give each item one target")
@@ -189,8 +192,10 @@ def _items(body: Body, node: ast.expr, targets: list[ast.expr], v: Value) -> lis
             end = len(items) - len(targets) + star + 1
             items[star:end] = [values.new_container(body, body.elements(node, "list"), items[star:end])]
         return items
-    v = v if v.type.kind == "list" else loops.collect(body, node, v)
-    prelude_calls.call(body, "check_unpacked", v, values.literal(len(targets)), values.literal(star is not None))
+    has_length = isinstance(v, Value) and v.type.kind in ("list", "dict")
+    if not isinstance(v, Value) or v.type.kind != "list":  # Python takes at most one item too many
+        v = loops.collect(body, node, v, limit=None if has_length or star is not None else len(targets) + 1)
+    prelude_calls.call(body, "check_unpacked", v, *map(values.literal, (len(targets), star is not None, has_length)))
     items = []
     for i in range(len(targets)):
         from_end = values.literal(i + 1 - len(targets) or None)

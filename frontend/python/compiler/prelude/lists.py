@@ -205,12 +205,13 @@ def any_true(tests: list[bool]) -> bool:
     return any(tests)
 
 
-def check_unpacked[T](xs: list[T], targets: int, has_star: bool) -> None:
+def check_unpacked[T](xs: list[T], targets: int, has_star: bool, has_length: bool) -> None:
     if count(xs) < targets - int(has_star):
         expected = f"at least {targets - 1}" if has_star else str(targets)
         raise ValueError(f"not enough values to unpack (expected {expected}, got {count(xs)})")
     if count(xs) > targets and not has_star:
-        raise ValueError(f"too many values to unpack (expected {targets}, got {count(xs)})")
+        got = f", got {count(xs)}" if has_length else ""
+        raise ValueError(f"too many values to unpack (expected {targets}{got})")
 
 
 def builtins_sum__ints(numbers: Items[int], /, start: int = 0) -> int:
