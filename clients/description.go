@@ -63,7 +63,8 @@ type schema struct {
 	Type       string
 	Format     string
 	Nullable   bool
-	Default    json.RawMessage // of a field or parameter
+	Enum       []json.RawMessage // of an enumeration in a strict program
+	Default    json.RawMessage   // of a field or parameter
 	Items      *schema
 	MinItems   int
 	MaxItems   int

@@ -396,6 +396,8 @@ func (w *pyWriter) zero(s *schema) string {
 		return w.named(s.Ref) + "()"
 	case s.Ref != "":
 		return w.zero(w.types[s.Ref])
+	case len(s.Enum) > 0:
+		return scalarDefault(&schema{Default: s.Enum[0]})
 	case s.values() != nil:
 		return "dict()"
 	case len(s.Pair) > 0:
@@ -461,6 +463,13 @@ func (w *pyWriter) required(s *schema, at pyPlace) (typ, shape string) {
 		return w.typeOf(s.AllOf[0], at)
 	case len(s.Pair) > 0:
 		return w.tuple(s.Pair, at)
+	case len(s.Enum) > 0 && (s.Type == "string" || s.Type == "integer"):
+		var values []string
+		for _, text := range s.Enum {
+			values = append(values, scalarDefault(&schema{Default: text}))
+		}
+		_, shape = w.required(&schema{Type: s.Type}, at)
+		return "_typing.Literal[" + strings.Join(values, ", ") + "]", shape
 	case s.Type == "number": // a json.Number
 		return "_decimal.Decimal", `"decimal"`
 	case s.isFloat():

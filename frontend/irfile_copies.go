@@ -18,7 +18,7 @@ import (
 // copyAdvice has the way out of a write to a copy, by source language.
 var copyAdvice = map[string]string{
 	"":        "or, only if the other side is not meant to see the write, give away a copy, or put `accept: true` on the call",
-	ir.Python: "or, only if the other side is not meant to see the write, give away a copy: `list(xs)`, `dict(d)` or `dataclasses.replace(x)`",
+	ir.Python: "or, only if the other side is not meant to see the write, give away a copy: `list(xs)`, `dict(d)`, or `dataclasses.replace(x, items=list(x.items))`, which copies the inner list too",
 }
 
 // copiesInFile returns the places where the program of an IR file could notice that calls to other

@@ -32,7 +32,14 @@ def call(body: Body, name: str, node: ast.Call) -> Value:
     candidates = prelude_calls.overloads().get(name.replace(".", "_").lower())
     if not candidates:
         raise unsupported(short, "use a list, or a dict with get or setdefault" if short.startswith("collections.") else GUIDE)
+    _check_format(name.rpartition(".")[2], node)
     return prelude_calls.call_node(body, candidates, node, short)
+
+
+def _check_format(function: str, node: ast.Call) -> None:
+    match function, node.args:
+        case "strftime" | "strptime", [*_, ast.Constant(str(template))]:
+            text.check_directives(function, template)
 
 
 def method(body: Body, v: Value, name: str, node: ast.Call) -> Value:
@@ -57,6 +64,7 @@ def method(body: Body, v: Value, name: str, node: ast.Call) -> Value:
     candidates = prelude_calls.overloads().get(f"{kind}_{name}")
     if not candidates or not hasattr(REAL_TYPES.get(kind), name):
         raise unsupported(f'the method "{name}" of {v.type}', GUIDE)
+    _check_format(name, node)
     return prelude_calls.call_node(body, candidates, node, f"{kind}.{name}", v)
 
 

@@ -174,7 +174,7 @@ def _declare_member(module: Module, cls: Class, node: ast.stmt) -> None:
             pass
         case ast.FunctionDef(name):
             is_special = name.startswith("__") and name.endswith("__")
-            is_allowed = {"exception": name == "__init__", "enum": name not in ("__init__", "_missing_")}.get(cls.kind, True)
+            is_allowed = {"exception": name in ("__init__", "__str__"), "enum": name not in ("__init__", "_missing_")}.get(cls.kind, True)
             if not is_allowed or is_special and name not in SPECIAL_METHODS or name in cls.methods:
                 raise unsupported(f"the method {name} of this class", "write a function, or a method with another name")
             cls.methods[name] = declare_function(module, node, cls)
@@ -186,7 +186,7 @@ def _declare_member(module: Module, cls: Class, node: ast.stmt) -> None:
             cls.constants[name] = Constant(module, f"{cls.name}.{name}", value, getattr(node, "annotation", None), cls)
             module.loader.declarations.append(cls.constants[name])
         case _:
-            raise unsupported("this statement in a class", "a class has methods and constants, and an exception only __init__")
+            raise unsupported("this statement in a class", "a class has methods and constants, and an exception only __init__ and __str__")
 
 
 def _is_data_field(cls: Class, hint: ast.expr) -> bool:

@@ -5,7 +5,9 @@ import json
 import math
 import operator
 from collections.abc import Callable
+from datetime import UTC, date, datetime, timedelta
 from typing import Any
+from uuid import UUID
 
 from .classes import Class
 from .errors import Refusal
@@ -14,13 +16,16 @@ from .types import Type
 
 OPERATORS: dict[type, Callable[[Any, Any], object]] = {ast.Add: operator.add, ast.Sub: operator.sub, ast.Mult: operator.mul}
 EMPTY: dict[str, object] = {"builtins.list": [], "builtins.set": [], "builtins.dict": {}}
+CONSTRUCTORS: dict[str, Callable[..., object]] = {"datetime.date": date, "datetime.datetime": datetime, "datetime.timedelta": timedelta, "uuid.UUID": UUID}
+LIBRARY: dict[str, object] = {"math.inf": math.inf, "datetime.UTC": UTC, "datetime.timezone.utc": UTC}
+LIBRARY |= {f"datetime.{cls.__name__}.{end}": getattr(cls, end) for cls in (date, datetime) for end in ("min", "max")}
 
 
 def as_json(module: Module, node: ast.expr | None, t: Type, owner: Class | None = None) -> str:
     """Returns the JSON of an expression of type t, or "" if it is no simple constant."""
     try:
         return json.dumps(_shaped(_evaluate(module, node, owner), t), separators=(",", ":"), allow_nan=False)
-    except (ValueError, TypeError, Refusal):
+    except (ValueError, TypeError, OverflowError, AttributeError, Refusal):
         return ""
 
 
@@ -41,12 +46,16 @@ def _evaluate(module: Module, node: ast.expr | None, owner: Class | None) -> Any
             return {part(key): part(value) for key, value in zip(keys, values)}
         case ast.Call(_, [], []) if module.library_name(node) in EMPTY:
             return EMPTY[module.library_name(node)]
+        case ast.Call(_, args, keywords) if module.library_name(node) in CONSTRUCTORS:
+            return CONSTRUCTORS[module.library_name(node)](*map(part, args), **{keyword.arg or "": part(keyword.value) for keyword in keywords})
         case ast.Name(name) | ast.Attribute(ast.Name("self"), name) if owner and name in owner.constants and name not in owner.fields:
             return part(owner.constants[name].node)
         case ast.Attribute(head, name) if isinstance(cls := module.resolve(head), Class):
             return cls.members[name] if name in cls.members else _evaluate(module, getattr(cls.constants.get(name), "node", None), cls)
         case ast.Name() | ast.Attribute() if isinstance(constant := module.resolve(node), Constant):
             return _evaluate(constant.module, constant.node, None)
+        case ast.Name() | ast.Attribute() if module.library_name(node) in LIBRARY:
+            return LIBRARY[module.library_name(node)]
     raise ValueError("no constant")
 
 
@@ -60,7 +69,9 @@ def _shaped(value: Any, t: Type) -> object:
         return [_shaped(item, t.parts[i if t.kind == "tuple" else 0]) for i, item in enumerate(value)]
     if isinstance(value, float) and math.isinf(value):
         return "+Inf" if value > 0 else "-Inf"
-    return value
+    if isinstance(value, timedelta):
+        return value // timedelta(microseconds=1)
+    return value.isoformat() if isinstance(value, date) else str(value) if isinstance(value, UUID) else value
 
 
 def field_values(cls: Class, name: str) -> dict[str, str]:

@@ -41,6 +41,10 @@ class Unknown(Refusal):
         super().__init__(TYPE, f"the type of {what} is not known", "add a type hint, as in `names: list[str] = []`")
 
 
+class Undefined(Refusal):
+    """A name that stands for nothing. Its declaration may have been refused."""
+
+
 def unsupported(what: str, advice: str) -> Refusal:
     """Returns the refusal of a construct."""
     return Refusal(CONSTRUCT, f"{what} is not in the paper's Python subset", advice)

@@ -41,7 +41,7 @@ def _calls_super(init: ast.FunctionDef) -> bool:
 
 def _always_calls_root(cls: Class) -> bool:
     """Reports whether the `__init__` methods of a class always pass on to that of BaseException."""
-    inits = [ancestor.methods["__init__"] for ancestor in cls.lineage() if ancestor.methods]
+    inits = [ancestor.methods["__init__"] for ancestor in cls.lineage() if "__init__" in ancestor.methods]
     for init, inherited in zip(inits, inits[1:]):
         if inherited.owner and inherited.owner.fields and not _calls_super(init.node):
             raise Refusal(CLASS, f"{init.name} may not assign the fields of its base class", "call super().__init__(...) in it")

@@ -28,6 +28,7 @@ def translate_all(program: Program) -> None:
     steps += [(_constructor, cls.methods["__init__"]) for cls in entities]
     steps += [(_fields, cls.methods["__init__"]) for cls in program.classes if "__init__" in cls.methods]
     steps += [(_key, cls.methods["__key__"]) for cls in entities]
+    steps += [(_message, cls.methods["__str__"]) for cls in program.classes if cls.kind == "exception" and "__str__" in cls.methods]
     steps += [(_request, function) for function in methods + own if not function.node.name.startswith("_")]
     for step, function in steps:
         try:
@@ -35,7 +36,8 @@ def translate_all(program: Program) -> None:
         except Refusal as refusal:
             program.refusals.append(refusal.place(function.module.file, function.node))
     _check_fields(program)
-    _error_methods(program)
+    if all(refusal.is_warning for refusal in program.refusals):
+        _error_methods(program)
     _marshalers(program)
 
 
@@ -120,6 +122,13 @@ def _key(program: Program, method: Function) -> None:
     writes = any(isinstance(node, ast.Attribute | ast.Subscript) and isinstance(node.ctx, ast.Store) for node in ast.walk(method.node))
     if made.builder.is_impure or writes:
         raise Refusal(CLASS, f"{method.name} does more than compute with the fields", "compute the key in __init__, and keep it in a field")
+
+
+def _message(program: Program, method: Function) -> None:
+    """Checks the `__str__` of an exception, which also runs after its request has ended."""
+    assert method.owner
+    if program.translate(program.instance_of(method, [method.owner.type])).builder.is_impure:
+        raise Refusal(CLASS, f"{method.name} uses an entity, the time or random numbers", "keep what it shows in a field")
 
 
 def _request(program: Program, function: Function) -> None:

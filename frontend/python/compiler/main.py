@@ -10,7 +10,7 @@ from . import calls
 from .builder import Deferred
 from .errors import CONSTRUCT, Refusal, Unknown
 from .layout import Layout
-from .modules import Constant
+from .modules import Constant, Loader
 from .program import Program, Translated
 from .types import NONE, Type
 
@@ -29,7 +29,11 @@ def main(file: str) -> int:
 def compile_file(path: Path) -> tuple[str, list[Refusal]]:
     """Returns the IR of a program, or "" if it is refused, and the diagnostics."""
     try:
-        program = Program(path)
+        loader = Loader(path.parent)
+        main_module = loader.load_main(path)
+        if loader.refusals:
+            return "", _worth_showing(loader.refusals)
+        program = Program(loader, main_module)
         program.run()
         refusals = _worth_showing(program.refusals)
         return ("" if any(not refusal.is_warning for refusal in refusals) else _text(program)), refusals

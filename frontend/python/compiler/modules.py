@@ -9,7 +9,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from .errors import CONSTRUCT, IMPORT, UNREADABLE, Refusal, at, unsupported
+from .errors import CONSTRUCT, IMPORT, UNREADABLE, Refusal, Undefined, at, unsupported
 from .flow import Flow, parameters
 from .types import Slot
 
@@ -102,7 +102,7 @@ class Module:
             return found
         if hasattr(builtins, name):
             return Library("builtins." + name)
-        raise Refusal(CONSTRUCT, f'the name "{name}" is not defined', "define it or import it")
+        raise Undefined(CONSTRUCT, f'the name "{name}" is not defined', "define it or import it")
 
     def resolve(self, node: ast.expr) -> Symbol | None:
         """Returns what a name with dots stands for, or None if it needs a value to be computed."""
@@ -127,7 +127,7 @@ class Module:
         found = self.symbols.get(name) or self.loader.find(f"{self.name}.{name}".lstrip("."))
         if found is None:
             advice = "define it there; if two modules import each other, import the module and not its names"
-            raise Refusal(IMPORT, f'the module "{self.name or self.path.stem}" has no "{name}" at this point', advice)
+            raise Undefined(IMPORT, f'the module "{self.name or self.path.stem}" has no "{name}" at this point', advice)
         return found
 
     def define(self, name: str, symbol: Symbol) -> None:
@@ -143,6 +143,7 @@ class Loader:
         self.root = root
         self.modules: dict[str, Module] = {}
         self.declarations: list[Constant | Function | Class] = []
+        self.refusals: list[Refusal] = []
         self._for_hints: list[tuple[Module, ast.stmt]] = []  # the imports under TYPE_CHECKING
 
     def load_main(self, path: Path) -> Module:
@@ -172,8 +173,11 @@ class Loader:
 
     def _read(self, module: Module) -> None:
         for node in _parse(module.path, check=not module.is_prelude).body:
-            with at(module.file, node):
+            try:
                 self._declare(module, node)
+            except Refusal as refusal:  # the other declarations may have further ones
+                is_consequence = self.refusals and isinstance(refusal, Undefined)
+                self.refusals += [] if is_consequence else [refusal.place(module.file, node)]
 
     def _declare(self, module: Module, node: ast.stmt) -> None:
         from .classes import declare_class, declare_function  # the module classes imports this one

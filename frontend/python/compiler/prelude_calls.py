@@ -27,6 +27,7 @@ def overloads() -> dict[str, list[Function]]:
     loader, found = Loader(PRELUDE), defaultdict(list)
     for name in MODULES:
         loader.find(name)
+    assert not loader.refusals, loader.refusals
     for function in loader.declarations:
         if isinstance(function, Function):
             found[function.node.name.partition("__")[0]].append(function)

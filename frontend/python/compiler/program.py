@@ -8,7 +8,6 @@ types that they infer stand still (see types), and only the last pass counts.
 
 import ast
 from dataclasses import dataclass, field
-from pathlib import Path
 
 from . import calls, exports, expressions, hints, statements, values
 from .body import Body, Instance
@@ -41,9 +40,9 @@ class Translated:
 class Program:
     """A program, and the state of the current pass."""
 
-    def __init__(self, path: Path) -> None:
-        self.loader = Loader(path.parent)
-        self.main = self.loader.load_main(path)
+    def __init__(self, loader: Loader, main: Module) -> None:
+        self.loader = loader
+        self.main = main
         self.classes = [cls for cls in self.loader.declarations if isinstance(cls, Class)]
         self.rebound = self._rebound_fields()
         self._instances: dict[tuple[Function, str], Instance] = {}

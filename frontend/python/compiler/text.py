@@ -7,6 +7,7 @@ import string
 from . import calls, expressions, objects, prelude_calls, values
 from .body import Body, Given
 from .builder import Value
+from .classes import Class
 from .errors import TYPE, Refusal, unsupported
 from .types import NONE, STR, Slot
 
@@ -16,6 +17,14 @@ SPECIFICATION = re.compile(
     r"(?:\.(?P<precision>[0-9]{1,3}|\0))?(?P<kind>[sdbxXofeg%]?)"
 )
 PERCENT = re.compile(r"%(?P<flags>-?[+ ]?0?)(?P<width>[0-9]*)(?P<precision>\.[0-9]+)?(?P<kind>.?)", re.DOTALL)
+
+
+def check_directives(function: str, template: str) -> None:
+    """Refuses a format of strftime or strptime with a directive that the prelude lacks."""
+    known = "YmdHMS" if function == "strptime" else "aAbBdfFHIjmMpSTuwyYzZ%"
+    for directive in re.findall("%(.?)", template):
+        if not directive or directive not in known:
+            raise unsupported(f"the directive %{directive} of {function}", "use only " + " ".join("%" + c for c in known))
 
 
 def concat(body: Body, *parts: Value | str) -> Value:
@@ -33,13 +42,28 @@ def to_str(body: Body, v: Value) -> Value:
     """Returns str(v)."""
     if v.type.kind == "optional":
         return values.either(body, values.is_none(v), lambda: values.literal("None"), lambda: to_str(body, values.inside(body, v)), Slot(STR))
+    if v.type.kind == "exception":
+        return _exception_text(body, v, [cls for cls in body.program.classes if cls.kind == "exception" and "__str__" in cls.methods])
     if method := objects.special_method(v, "__str__"):
         return values.coerce(body, calls.call_function(body, method, v, ([], {})), STR)
     if v.type.kind == "enum":
         return objects.member_text(body, v, "{value}" if v.type.of.prints_value else "{cls}.{name}")
-    if v.type.kind in ("exception", "date", "datetime", "timedelta", "uuid"):
+    if v.type.kind in ("date", "datetime", "timedelta", "uuid"):
         return prelude_calls.call(body, "as_text", v)
     return v if v.type.kind == "str" else to_repr(body, v)
+
+
+def _exception_text(body: Body, e: Value, classes: list[Class]) -> Value:
+    """Returns str(e). classes have `__str__`, and each comes after its base classes."""
+    if not classes:
+        return prelude_calls.call(body, "message_of", e)
+    cls = classes[-1]
+
+    def own() -> Value:
+        return calls.call_function(body, cls.methods["__str__"], Value(e.expr, cls.type), ([], {}))
+
+    is_instance = prelude_calls.call(body, "is_a", e, values.literal(f" {cls.name} "))
+    return values.either(body, is_instance, own, lambda: _exception_text(body, e, classes[:-1]), Slot(STR))
 
 
 def to_repr(body: Body, v: Value) -> Value:
@@ -58,6 +82,8 @@ def to_repr(body: Body, v: Value) -> Value:
         return concat(body, "(", *parts[1:], ",)" if len(t.items) == 1 else ")")
     if t.kind == "object" and t.of.options:
         return prelude_calls.call(body, "object_repr", v)
+    if t.kind == "entity" and body.function.name == "py.missing_key":  # CPython would add an address
+        return values.literal(f"<{t} object>")
     if t.kind in ("entity", "object", "exception", "class", "timezone"):
         raise Refusal(TYPE, f"a value of type {t} has no text that can be repeated", "print one of its fields, or write __repr__")
     return prelude_calls.call(body, "as_repr", v, what="repr")
@@ -100,6 +126,7 @@ def _formatted(body: Body, v: Value, specification: str, nested: list[Value]) ->
         return to_str(body, v)
     v = values.present(body, v)
     if v.type.kind in ("date", "datetime") and not nested:
+        check_directives("strftime", specification)
         return prelude_calls.call(body, v.type.kind + "_strftime", v, values.literal(specification))
     if v.type.kind == "enum":
         v = values.decayed(v) if v.type.of.prints_value and "__str__" not in v.type.of.methods else to_str(body, v)

@@ -6,13 +6,11 @@ from .primitives import (
     code_of,
     detail_of,
     implicit,
-    inline,
     is_coded,
     is_implicit,
     is_raised,
     kind_of,
     lineage_of,
-    message_of,
     offset,
     raised,
     unsupported,
@@ -20,12 +18,8 @@ from .primitives import (
 
 
 def error_text(e: BaseException) -> str:
-    return kind_of(e) + ": " + message_of(e) if message_of(e) else kind_of(e)
-
-
-@inline
-def as_text__exception(e: BaseException) -> str:
-    return message_of(e)
+    text = str(e)
+    return kind_of(e) + ": " + text if text else kind_of(e)
 
 
 def is_a(e: BaseException, name: str) -> bool:

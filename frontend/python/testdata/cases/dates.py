@@ -141,3 +141,16 @@ def f32():
 
 def f33():
     return datetime.now(UTC).tzinfo is None, date.today() >= date.min
+
+
+def iso_forms(i: int, j: int, k: int):
+    days = ["2027-01-05", "20270105", "2027-12-31", "2027-1-05", "2027-02-30", "2027/01/05", "9999-12-31"]
+    clocks = ["", "T09", " 09:30", "T0930", " 09:5", " 09:00 ", "T24:00", "T24:30", "T09.30", "é09:30:15,25", "T093015.1234567", "T", " 09:00pm"]
+    text = days[i % 7] + clocks[j % 13]
+    return datetime.fromisoformat(text + (["", "", "Z", "+00:00", "-0000", "Zx", "+0"][k % 7] if j % 13 else ""))
+
+
+def parsed_forms(i: int, j: int):
+    days = ["1/5/2027", "01/05/2027", "13/5/2027", "1/ 5/2027", "2/30/2027", " 1/5/2027", "1/5/27"]
+    clocks = [" 9:05", "  24:00", "\t23:59", "9:05", " 9:5 ", " 09:60", ""]
+    return datetime.strptime(days[i % 7] + clocks[j % 7], "%m/%d/%Y %H:%M"), datetime.strptime("20270105", "%Y%m%d")

@@ -332,3 +332,30 @@ def unpacked(x: float, text: str):
     wrong: int = low + high
     first, second = (c.upper() for c in text)
     return wrong, first + second
+
+
+class Worded(ShopError):
+    def __init__(self, n: int):
+        self.n = n
+
+    def __str__(self):
+        return f"worded {self.n}"
+
+
+class Heir(Worded):
+    pass
+
+
+def worded(n: int):
+    try:
+        raise Heir(n) if n > 1 else Short("a", n)
+    except ShopError as e:
+        if n > 3:
+            raise
+        return f"{e}"
+
+
+def by_entity(a: Clerk, b: Clerk):
+    votes = {a: 1}
+    votes[a] += 1
+    return votes.pop(b, None), votes
