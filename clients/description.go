@@ -16,6 +16,7 @@ import (
 // A program is what clients know of a program.
 type program struct {
 	name, id string
+	strict   bool               // values have no zero, and requests must give all fields without a default
 	errors   []string           // names of error variables
 	failures map[string]*schema // error types, by name
 	entities []*entity
@@ -119,6 +120,7 @@ func describe(openAPI []byte) (*program, error) {
 			Title  string
 			ID     string   `json:"x-sfc-program"`
 			Errors []string `json:"x-sfc-errors"`
+			Strict bool     `json:"x-sfc-strict"`
 		}
 		Paths      map[string]map[string]*operation
 		Components struct{ Schemas map[string]*schema }
@@ -130,6 +132,7 @@ func describe(openAPI []byte) (*program, error) {
 		return nil, errors.New("the description of the API is not one of a program that sfc has compiled")
 	}
 	p := &program{name: d.Info.Title, id: d.Info.ID, errors: d.Info.Errors, types: map[string]*schema{}, declared: map[string]bool{}}
+	p.strict = d.Info.Strict
 	if problem := d.Components.Schemas["sfc.Problem"]; problem != nil && problem.Properties["fields"] != nil {
 		p.failures = problem.Properties["fields"].Properties
 	}

@@ -76,6 +76,9 @@ import (
 		if err != nil {
 			return nil, err
 		}
+		if p.strict {
+			source = bytes.Replace(source, []byte("const nilIsNull = true"), []byte("const nilIsNull = false"), 1)
+		}
 		files[file] = append([]byte(marker+"\n"), bytes.Replace(source, []byte("\npackage api\n"), []byte("\npackage "+name+"\n"), 1)...)
 	}
 	return files, nil

@@ -351,10 +351,18 @@ func (w *pyWriter) declare(name string, s *schema) {
 			zero = scalarDefault(fields[field])
 		case slices.Contains(s.Omitted, field), hasComplexDefault(fields[field]):
 			typ, zero, sent = orNone(typ), "None", "set"
+		case w.strict && fields[field].Default == nil:
+			sent = "required"
+		case w.strict:
+			zero = "_dataclasses.field(default_factory=lambda: " + string(fields[field].Default) + ")" // [] or {}
 		case strings.HasSuffix(zero, "]") || strings.HasSuffix(zero, ")"):
 			zero = "_dataclasses.field(default_factory=lambda: " + zero + ")"
 		}
-		w.linef("    %s: %s = %s", id, typ, zero)
+		if sent == "required" {
+			w.linef("    %s: %s", id, typ)
+		} else {
+			w.linef("    %s: %s = %s", id, typ, zero)
+		}
 		fmt.Fprintf(&w.tables, "    (%q, %q, %s, %q),\n", id, field, shape, sent)
 	}
 	fmt.Fprint(&w.tables, "]\n")
@@ -396,16 +404,6 @@ func (w *pyWriter) zero(s *schema) string {
 		return w.named(s.Ref) + "()"
 	case s.Ref != "":
 		return w.zero(w.types[s.Ref])
-	case len(s.Enum) > 0:
-		return scalarDefault(&schema{Default: s.Enum[0]})
-	case s.values() != nil:
-		return "dict()"
-	case len(s.Pair) > 0:
-		items := ""
-		for _, item := range s.Pair {
-			items += w.zero(item) + ", "
-		}
-		return "(" + items + ")"
 	case s.Type == "array":
 		return fmt.Sprintf("[%s for _ in range(%d)]", w.zero(s.Items), s.MinItems)
 	}

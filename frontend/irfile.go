@@ -18,10 +18,11 @@ import (
 // CheckIR applies the rules that [ir.Verify] cannot, to a verified and complete program that comes
 // from the given file. It checks the externs against the table of the library, and adds the costs
 // and effects that their declarations leave out. If the program says that its source language
-// shares values, or if copies is set, CheckIR also looks for copies that the program could notice.
+// shares values, or if vet is set, CheckIR also looks for copies that the program could notice.
+// With vet, it compares the types of externs with those in Go's library, which takes some time.
 //
 // The positions of findings in the source are relative to the folder of the file.
-func CheckIR(p *ir.Program, file string, copies bool) diag.List {
+func CheckIR(p *ir.Program, file string, vet bool) diag.List {
 	var found diag.List
 	at := diag.Position{File: file}
 	for _, x := range p.Externs {
@@ -39,7 +40,10 @@ func CheckIR(p *ir.Program, file string, copies bool) diag.List {
 		return found
 	}
 	ir.Complete(p) // the effects of externs decide those of functions
-	if p.Shares || copies {
+	if vet {
+		found = append(found, checkSignatures(p, at)...)
+	}
+	if p.Shares || vet {
 		found = append(found, copiesInFile(p, file)...)
 	}
 	return found
@@ -77,19 +81,63 @@ func checkExtern(x *ir.Extern, at diag.Position) *diag.Diagnostic {
 // isMissing reports whether Go certainly has no function with a name such as strings.Fields or
 // strings.Builder.Len.
 func isMissing(name string) bool {
+	object, isKnown := standardLibrary{}.lookup(name)
+	return isKnown && object == nil
+}
+
+// A standardLibrary has the packages of Go that have been loaded, by their paths.
+type standardLibrary map[string][]*packages.Package
+
+// lookup returns the declaration of a function or method, or nil. isKnown is false if the name is
+// not of the standard library, or if its package cannot be loaded.
+func (s standardLibrary) lookup(name string) (object types.Object, isKnown bool) {
 	slash := strings.LastIndexByte(name, '/') + 1
 	parts := strings.Split(name[slash:], ".")
 	isStandard := !strings.Contains(name[:slash], ".")
 	if !isStandard || len(parts) < 2 {
-		return isStandard
+		return nil, isStandard
 	}
-	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes}, name[:slash]+parts[0])
-	if err != nil || len(loaded) != 1 {
-		return false
+	path := name[:slash] + parts[0]
+	if s[path] == nil {
+		s[path], _ = packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes}, path)
 	}
-	object := loaded[0].Types.Scope().Lookup(parts[1])
+	if len(s[path]) != 1 {
+		return nil, false
+	}
+	object = s[path][0].Types.Scope().Lookup(parts[1])
 	if object != nil && len(parts) > 2 {
 		object, _, _ = types.LookupFieldOrMethod(object.Type(), true, nil, parts[2])
 	}
-	return object == nil
+	return object, true
+}
+
+// checkSignatures warns of externs whose declarations contradict Go's library. It compares the
+// numbers of parameters and results, and the most usual types.
+func checkSignatures(p *ir.Program, at diag.Position) (found diag.List) {
+	usual := map[string]ir.Kind{"bool": ir.Bool, "int": ir.Int, "int64": ir.I64, "float64": ir.F64, "string": ir.String, "error": ir.Error}
+	fits := func(declared []*ir.Type, actual *types.Tuple) bool {
+		return slices.EqualFunc(declared, slices.Collect(actual.Variables()), func(t *ir.Type, v *types.Var) bool {
+			kind, isUsual := usual[v.Type().String()]
+			return !isUsual || t.Kind == kind
+		})
+	}
+	loaded := standardLibrary{}
+	for _, x := range p.Externs {
+		if x.Link != "" || x.Replacement != "" || strings.Contains(x.Name, "[") {
+			continue
+		}
+		object, _ := loaded.lookup(strings.TrimPrefix(x.Name, "go:"))
+		function, isFunction := object.(*types.Func)
+		if !isFunction {
+			continue
+		}
+		params, signature := x.Params, function.Signature()
+		if x.Method {
+			params = params[1:]
+		}
+		if !fits(params, signature.Params()) || !fits(x.Results, signature.Results()) {
+			found = append(found, diag.New("SF2008", at, "the extern %q has other types than Go's %s", x.Name, signature).AsWarning())
+		}
+	}
+	return found
 }

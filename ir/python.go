@@ -43,10 +43,12 @@ func spellPython(p *Program, t *Type, depth int) string {
 			items = append(items, spell(f.Type))
 		}
 		return "tuple[" + strings.Join(items, ", ") + "]"
+	case t.Name == "py.none":
+		return "None"
 	case def.Is != nil && def.Is.Kind == PtrKind:
 		return spell(def.Is) + " | None"
 	}
-	return t.Name
+	return strings.TrimPrefix(t.Name, "py.")
 }
 
 // pythonRemovalAdvice says how to declare that the field fd of the type def is renamed or removed.

@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 )
 
 // The values of TypeDef.Form.
@@ -72,8 +74,8 @@ func (v *verifier) absentValues(d *TypeDef) {
 	e := v.p.Entity(d.Name)
 	for _, f := range d.Struct {
 		v.in(f, func() {
-			v.jsonText("default", f.Default)
-			v.jsonText("initial", f.Initial)
+			v.jsonText("default", f.Default, f.Type)
+			v.jsonText("initial", f.Initial, f.Type)
 			if f.Initial != "" && e != nil && e.Migrations != "" {
 				v.fail("an entity type with migrations has no initial values: let a migration set the field")
 			}
@@ -84,21 +86,38 @@ func (v *verifier) absentValues(d *TypeDef) {
 // defaults checks the defaults of a function's parameters.
 func (v *verifier) defaults(f *Func) {
 	for _, p := range f.Params {
-		v.jsonText("default", p.Default)
+		v.jsonText("default", p.Default, p.Type)
 		if p.Default != "" && f.Variadic {
 			v.fail("parameter %q: a variadic function has no defaults", p.Name)
 		}
 	}
 }
 
-func (v *verifier) jsonText(key, text string) {
+func (v *verifier) jsonText(key, text string, t *Type) {
 	switch {
 	case text == "":
 	case !v.p.Strict:
 		v.fail("the key %s needs a strict program", key)
 	case !json.Valid([]byte(text)):
 		v.fail("%s: %q is not a JSON text", key, text)
+	case t != nil && !mayBeOfKind(strings.TrimSpace(text), t.Kind):
+		v.fail("%s: %s is no value of type %s", key, text, t)
 	}
+}
+
+// mayBeOfKind reports whether a JSON text fits a basic type. Other types may have marshalers, so
+// only the running program can check their values.
+func mayBeOfKind(text string, k Kind) bool {
+	switch k {
+	case Bool:
+		return text == "true" || text == "false"
+	case String:
+		return text[0] == '"'
+	case Int, I64:
+		_, err := strconv.ParseInt(text, 10, 64)
+		return err == nil
+	}
+	return true
 }
 
 // meaningOf returns what a type of a strict program stands for, apart from its parts. Stored values
@@ -130,7 +149,8 @@ func (d *differ) members(from, to *Type, m mode) {
 	}
 	after := Members(d.new, to.Name)
 	for _, c := range Members(d.old, from.Name) {
-		named := slices.IndexFunc(after, func(x *Constant) bool { return x.Name == c.Name })
+		name := to.Name + strings.TrimPrefix(c.Name, from.Name) // the enumeration may have been renamed
+		named := slices.IndexFunc(after, func(x *Constant) bool { return x.Name == c.Name || x.Name == name })
 		hasValue := slices.ContainsFunc(after, func(x *Constant) bool { return x.Value == c.Value })
 		switch {
 		case named >= 0 && after[named].Value != c.Value:

@@ -100,7 +100,8 @@ class Time:
 type Shape = Any
 
 # The fields of structs: attribute, name in JSON, shape, and when the field is sent.
-# That is "always", "set" (unless it is None) or "never".
+# That is "always", "required" (always, and the field has no default), "set" (unless it is None) or
+# "never".
 STRUCTS: dict[type, list[tuple[str, str, Shape, str]]] = {}
 ALIASES: dict[str, Shape] = {}
 SCALARS: dict[str, type] = {"bool": bool, "int": int, "str": str}
@@ -182,7 +183,7 @@ def encode(value: Any, shape: Shape, where: str) -> str:
             parts = [
                 quote(name) + ":" + encode(getattr(value, attribute), item, f"{where}.{attribute}")
                 for attribute, name, item, sent in STRUCTS[shape]
-                if sent == "always" or (sent == "set" and getattr(value, attribute) is not None)
+                if sent != "never" and (sent != "set" or getattr(value, attribute) is not None)
             ]
             return "{" + ",".join(parts) + "}"
         case type() if shape not in STRUCTS:
@@ -271,7 +272,8 @@ def decode(value: Any, shape: Shape, transport: Any, outer: list[Any]) -> Any:
         case type() if issubclass(shape, Reference):
             return shape(transport, decode(value, shape._key, transport, outer))
         case type() if isinstance(value, dict):
-            outer = [*outer, into := shape()]
+            required = {attribute: None for attribute, _, _, sent in STRUCTS[shape] if sent == "required"}
+            outer = [*outer, into := shape(**required)]
             for attribute, name, item, _ in STRUCTS[shape]:
                 if name in value:
                     setattr(into, attribute, decode(value[name], item, transport, outer))

@@ -52,10 +52,10 @@ func (s *source) checkFile(previous *ir.Program) error {
 	return irProblems("SF2002", s.arg, ir.Verify(s.program)) // the table's costs must fit the externs
 }
 
-// vetFindings returns the warnings that only sfc vet gives: the copies in an IR file whose meaning
-// is to copy.
+// vetFindings returns the warnings that only sfc vet gives for an IR file: the wrong types of
+// externs, and the copies in a file whose meaning is to copy.
 func (s *source) vetFindings() diag.List {
-	if !s.isIR || s.program.Shares {
+	if !isIRFile(s.arg) {
 		return nil
 	}
 	return frontend.CheckIR(s.program, s.arg, true)

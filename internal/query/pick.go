@@ -150,7 +150,8 @@ func (p *Picker) resolve() (fail *sfc.Error) {
 		kind, form := s.kind(field), field.last().Form
 		isNumber := kind == jsonvalue.Int || kind == jsonvalue.Uint || kind == jsonvalue.Float || kind == decimalKind
 		isLabel := c.clause == "group" && (form.Coded || form.Is == jsonvalue.Anything)
-		if c.clause == "sum" && !isNumber {
+		isDate := form.Coded && p.codec.IsStrict() // an integer whose JSON is a text
+		if c.clause == "sum" && (!isNumber || isDate) {
 			return execution.Errorf("InvalidArgument", "sum: the values of %s have no sum", c.text)
 		}
 		isOrdered := kind != jsonvalue.Anything && (s.coded[form] == nil || s.coded[form].isOrdered())

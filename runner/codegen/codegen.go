@@ -30,6 +30,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"go/token"
 	"maps"
 	"path"
 	"slices"
@@ -217,7 +218,7 @@ func (g *gen) header() string {
 // PackageName returns the name of the package that [Generate] generates for p. Package main cannot be imported, so it is
 // called app.
 func PackageName(p *ir.Program) string {
-	if p.Name == "main" {
+	if p.Name == "main" || p.Name == "init" || token.IsKeyword(p.Name) {
 		return "app"
 	}
 	return p.Name

@@ -80,3 +80,6 @@ func (d *decoder) from(text []byte) *decoder {
 func accessible(v reflect.Value) reflect.Value {
 	return reflect.NewAt(v.Type(), unsafe.Pointer(v.UnsafeAddr())).Elem()
 }
+
+// IsStrict reports whether the codec is that of a strict program.
+func (c *Codec) IsStrict() bool { return c.strict }

@@ -70,7 +70,7 @@ class Body:
         self.receiver = NOTHING  # self, in a method
         self.around: list[Loop | Cleanup] = []
         self.handling: list[str] = []  # the panic slots of the except clauses around the statement
-        self.scope: Class | None = None  # the class whose constants are in scope
+        self.is_message = False  # the code makes the message of an exception
         self.is_default = False  # the code is the default of a parameter, in the function of its caller
         self.inlined: tuple[str, str] | None = None  # the variable for the result, and the block after
 

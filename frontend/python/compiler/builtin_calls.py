@@ -12,7 +12,7 @@ from collections.abc import Callable
 
 from . import calls, exceptions, expressions, loops, objects, operators, prelude_calls, text, unicode_tables, values
 from .body import Body, Given
-from .builder import Value
+from .builder import NOTHING, Value
 from .classes import Class
 from .errors import TYPE, Refusal, unsupported
 from .types import BOOL, NONE, STR
@@ -48,6 +48,10 @@ def method(body: Body, v: Value, name: str, node: ast.Call) -> Value:
     if (kind, name) == ("list", "sort"):
         _arity(node, "sort", 0, 0, "key", "reverse")
         return prelude_calls.call(body, "replace_all", v, _sorted_list(body, prelude_calls.call(body, "list_copy", v), node))
+    if f"{kind}_{name}" in loops.FED:
+        _arity(node, name, 1, 1)
+        loops.feed(body, f"{kind}_{name}", v, node.args[0])
+        return NOTHING
     if (kind, name) == ("str", "format"):
         return text.format_method(body, node)
     if kind == "str" and name in ("startswith", "endswith") and len(node.args) == 1:
@@ -151,8 +155,8 @@ def _sorted_list(body: Body, items: Value, node: ast.Call) -> Value:
     reverse = expressions.condition(body, options["reverse"]) if "reverse" in options else values.literal(False)
     reverse, keys = body.b.value(reverse.expr), items
     if "key" in options:
-        keys = values.new_container(body, body.elements(node, "list", "keys"))
-        loops.run(body, node, items, lambda item: loops.add(body, keys, loops.apply(body, options["key"], item)))
+        function, keys = loops.callee(body, options["key"]), values.new_container(body, body.elements(node, "list", "keys"))
+        loops.run(body, node, items, lambda item: loops.add(body, keys, loops.apply(body, function, item)))
     return prelude_calls.call(body, "sorted_by", items, keys, reverse)
 
 
@@ -163,13 +167,14 @@ def _extreme(name: str) -> Callable[[Body, ast.Call], Value]:
         items: list[Value] | loops.Source
         items = [expressions.evaluate(body, arg) for arg in node.args] if node.args[1:] else loops.source(body, node.args[0])
         default = expressions.evaluate(body, options["default"]) if "default" in options else None
+        function = loops.callee(body, options.get("key", ast.Constant(None)))
         found, best, best_key = b.value(values.literal(False).expr), b.local(NONE), b.local(NONE)
         first: list[dict[str, object]] = [{"set": best}, {"set": best_key}]
         for step in first:
             b.emit(step)
 
         def consider(item: Value) -> None:
-            key = values.store(body, key_slot, loops.apply(body, options.get("key", ast.Constant(None)), item))
+            key = values.store(body, key_slot, loops.apply(body, function, item))
             item, skip = values.store(body, best_slot, item), b.label()
             with b.when(found):
                 b.unless(operators.order(body, "lt" if name == "min" else "gt", key, Value(best_key, key.type)), skip)

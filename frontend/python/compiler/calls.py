@@ -9,7 +9,7 @@ from .builder import Value
 from .classes import Class, as_class
 from .errors import CLASS, TYPE, Refusal, Unknown, at, unsupported
 from .modules import Constant, Function, Library
-from .types import CONTAINERS, Type, optional
+from .types import UNKNOWN, Type, is_mutable, makes_floats, optional
 
 type Arguments = tuple[list[Value], dict[str, Value]]
 
@@ -43,6 +43,7 @@ def call(body: Body, node: ast.Call) -> Value:
     is_own = receiver.type.cls and (name in receiver.type.of.methods or not receiver.type.of.mixin)
     if not is_own:
         return builtin_calls.method(body, values.decayed(receiver), name, node)
+    objects.check_private(body, receiver.type.of, name)
     if _method(receiver.type.of, name).kind == "property":
         raise Refusal(TYPE, f'"{name}" is a property', "leave out the parentheses")
     return call_function(body, receiver.type.of.methods[name], receiver, arguments(body, node))
@@ -62,8 +63,12 @@ def arguments(body: Body, node: ast.Call, iterated: Container[int] = ()) -> Argu
     """Evaluates the arguments of a call. Those at the positions in iterated become lists."""
     if any(isinstance(arg, ast.Starred) for arg in node.args) or any(not keyword.arg for keyword in node.keywords):
         raise unsupported("an argument with * or **", "write each argument")
-    args = [loops.as_list(body, arg) if i in iterated else expressions.evaluate(body, arg) for i, arg in enumerate(node.args)]
-    return args, {keyword.arg or "": expressions.evaluate(body, keyword.value) for keyword in node.keywords}
+    sources = [loops.source(body, arg) if i in iterated else expressions.evaluate(body, arg) for i, arg in enumerate(node.args)]
+    keywords = {keyword.arg or "": expressions.evaluate(body, keyword.value) for keyword in node.keywords}
+    args = []
+    for i, (arg, v) in enumerate(zip(node.args, sources)):  # an iterator only runs when the call has begun
+        args.append(v if isinstance(v, Value) and i not in iterated else loops.as_list(body, arg, v))
+    return args, keywords
 
 
 def match_parameters(function: Function, args: list[Value], keywords: dict[str, Value]) -> dict[str, Value] | None:
@@ -95,7 +100,9 @@ def bind(body: Body, function: Function, given: Arguments) -> list[Value]:
     for parameter in function.parameters:
         v = matched.get(parameter.arg) or default_value(body, function, parameter.arg)
         t = parameter_type(function, parameter)
-        bound.append(values.coerce(body, v, t) if t else v)
+        # Python ignores hints, so a list of ints stays what it is in a function for a list of floats.
+        keeps_ints = t and v.type.present.is_named and makes_floats(v.type, t) and function.node.name != "__init__"
+        bound.append(values.coerce(body, v, t) if t and not keeps_ints else v)
         if not bound[-1].type.known:
             raise Unknown(f'the argument "{parameter.arg}"')
     return bound
@@ -104,20 +111,15 @@ def bind(body: Body, function: Function, given: Arguments) -> list[Value]:
 def default_value(body: Body, function: Function, name: str) -> Value:
     """Evaluates the default of a parameter, which Python evaluates only once."""
     node, inner = function.defaults[name], Body(body.program, body.program.instance(function, [], None), body.b)
-    inner.scope, inner.is_default = function.owner, True
+    inner.is_default = True
     was_impure, body.b.is_impure = body.b.is_impure, False
     v = expressions.evaluate(inner, node)
-    is_constant = not body.b.is_impure and not _is_mutable(v.type)
+    is_constant = not body.b.is_impure and not is_mutable(v.type)
     body.b.is_impure = body.b.is_impure or was_impure
     if not is_constant and not (function.owner and node in function.owner.factories):
         advice = "use None as the default, or field(default_factory=...) in a dataclass"
         raise unsupported("a default that is mutable, or no constant,", advice).place(function.module.file, node)
     return v
-
-
-def _is_mutable(t: Type) -> bool:
-    is_mutable_object = t.kind == "object" and not t.of.options.get("frozen")
-    return t.kind in CONTAINERS or is_mutable_object or any(map(_is_mutable, t.items))
 
 
 def call_function(body: Body, function: Function, receiver: Value | None, given: Arguments) -> Value:
@@ -132,7 +134,9 @@ def emit_call(body: Body, instance: Instance, args: list[Value]) -> Value:
     """Adds the call of an instance. The method of another entity is invoked."""
     b, function = body.b, instance.function
     compiled = body.program.translate(instance)
-    result = instance.result.read(f"the result of {function.name}")
+    if instance.result.type is UNKNOWN:
+        raise Unknown(f"the result of {function.name}", "give the function a hint for its result, as in `-> int`")
+    result = instance.result.type
     b.is_impure = b.is_impure or compiled.builder.is_impure
     b.calls += not function.module.is_prelude
     operands = [v.expr for v in args]

@@ -2,6 +2,7 @@
 
 import ast
 import builtins
+from contextlib import suppress
 from functools import cache
 
 from .errors import CLASS, Refusal, at, unsupported
@@ -41,6 +42,25 @@ class Class:
     def lineage(self) -> list[Class]:
         """Returns the class and its ancestors."""
         return [self, *(self.base.lineage() if self.base else [])]
+
+    @property
+    def tag(self) -> str:
+        """The word for an exception class in a lineage. A program may have its own LookupError."""
+        return f" {self.name} " if self.position[0] else f" py.{self.name} "
+
+    def uses_of_self(self, method: str, seen: set[str] | None = None) -> list[ast.Attribute] | None:
+        """Returns the attributes of self in a method and those that it calls, or None if self is passed on."""
+        seen = set() if seen is None else seen
+        if method not in self.methods or method in seen or self.methods[method].kind in ("staticmethod", "classmethod"):
+            return []
+        seen.add(method)
+        nodes = list(ast.walk(self.methods[method].node))
+        receiver = parameters(self.methods[method].node.args)[0].arg
+        own = [node for node in nodes if isinstance(node, ast.Attribute) and getattr(node.value, "id", "") == receiver]
+        further = [self.uses_of_self(node.attr, seen) for node in own]
+        if None in further or sum(getattr(node, "id", "") == receiver for node in nodes) > len(own):
+            return None
+        return own + [node for uses in further for node in uses or []]
 
     def owner_of(self, name: str) -> Class | None:
         """Returns the oldest class of the lineage that has a field."""
@@ -101,6 +121,8 @@ def declare_function(module: Module, node: ast.FunctionDef, owner: Class | None)
             advice = "use only property, staticmethod and classmethod; write a method in place of a setter"
             raise unsupported(f"the decorator @{ast.unparse(decorator)}", advice)
         function.kind = kind
+    if node.name in SPECIAL_METHODS and function.kind != "method":
+        raise Refusal(CLASS, f"{node.name} must be a plain method", "put it in a class, without a decorator")
     if function.kind not in ("function", "staticmethod") and not node.args.posonlyargs + node.args.args:
         raise Refusal(CLASS, f'the method "{node.name}" has no parameter for self', "add self, or write @staticmethod")
     return function
@@ -114,8 +136,10 @@ def declare_class(module: Module, node: ast.ClassDef) -> Class:
         with at(module.file, decorator):
             _decorate(module, cls, decorator)
     declared = [statement for statement in node.body if isinstance(statement, ast.AnnAssign)]
+    scope: dict[str, ast.stmt] = {}
     for statement in node.body:
         with at(module.file, statement):
+            _bind_class_names(module, cls, statement, scope)
             _declare_member(module, cls, statement)
     if cls.options:
         if "__init__" in cls.methods:
@@ -168,6 +192,42 @@ def _decorate(module: Module, cls: Class, decorator: ast.expr) -> None:
         raise unsupported(f"the decorator @{ast.unparse(decorator)}", "use @entity, or @dataclass with frozen, order, eq, slots or kw_only")
 
 
+def _bind_class_names(module: Module, cls: Class, statement: ast.stmt, scope: dict[str, ast.stmt]) -> None:
+    """Finds the names in a statement of a class body that an earlier statement in scope has assigned.
+
+    Python looks there for the names in values and defaults, as in `size = 3` and `def f(n=size)`, but
+    not for those in the bodies of functions, lambdas and comprehensions.
+    """
+
+    def visit(node: ast.AST | None) -> None:
+        match node:
+            case None | ast.Lambda():
+                pass
+            case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.GeneratorExp():
+                visit(node.generators[0].iter)
+            case ast.Name(name) if name in cls.constants:
+                module.in_classes[node] = cls.constants[name]
+            case ast.Name(name) if name in scope:
+                earlier = scope[name]
+                value = earlier.value if isinstance(earlier, ast.AnnAssign) else None
+                if not value or isinstance(value, ast.Call):
+                    raise unsupported(f'the use of "{name}" in the body of its class', "use a constant of the module")
+                module.in_classes[node] = Constant(module, f"{cls.name}.{name}", value)  # the default of a field
+                module.loader.declarations.append(module.in_classes[node])
+            case _:
+                for child in ast.iter_child_nodes(node):
+                    visit(child)
+
+    match statement:
+        case ast.FunctionDef(name, args):
+            for default in (*args.defaults, *args.kw_defaults):
+                visit(default)
+            scope[name] = statement
+        case ast.Assign([ast.Name(name)], value) | ast.AnnAssign(ast.Name(name), _, ast.expr() as value):
+            visit(value)
+            scope[name] = statement
+
+
 def _declare_member(module: Module, cls: Class, node: ast.stmt) -> None:
     match node:
         case ast.Expr(ast.Constant()) | ast.Pass():
@@ -183,7 +243,7 @@ def _declare_member(module: Module, cls: Class, node: ast.stmt) -> None:
         case ast.AnnAssign(ast.Name(name), hint, value) if cls.kind != "enum" and (not value or _is_data_field(cls, hint)):
             cls.hints[name] = hint
         case ast.Assign([ast.Name(name)], value) | ast.AnnAssign(ast.Name(name), _, ast.expr() as value) if cls.kind in ("object", "entity"):
-            cls.constants[name] = Constant(module, f"{cls.name}.{name}", value, getattr(node, "annotation", None), cls)
+            cls.constants[name] = Constant(module, f"{cls.name}.{name}", value, getattr(node, "annotation", None))
             module.loader.declarations.append(cls.constants[name])
         case _:
             raise unsupported("this statement in a class", "a class has methods and constants, and an exception only __init__ and __str__")
@@ -198,7 +258,7 @@ def _member_value(module: Module, cls: Class, name: str, node: ast.expr) -> int 
     value: object = None
     if isinstance(node, ast.Call) and module.library_name(node) == "enum.auto":
         value = name.lower() if cls.mixin == "str" and cls.prints_value else max(numbers, default=0) + 1
-    elif isinstance(node, ast.Constant | ast.UnaryOp) and isinstance(getattr(node, "operand", node), ast.Constant):
+    with suppress(ValueError, TypeError):
         value = ast.literal_eval(node)
     kinds = {type(value).__name__, *(type(other).__name__ for other in cls.members.values()), *filter(None, [cls.mixin])}
     if not isinstance(value, int | str) or kinds not in ({"int"}, {"str"}) or name.startswith("_"):
@@ -226,6 +286,8 @@ def _dataclass_init(module: Module, cls: Class, node: ast.ClassDef, declared: li
                     raise Refusal(CLASS, f'the field "{name}" has no default, but an earlier one has', "move it up")
                 args.args.append(ast.copy_location(ast.arg(name, statement.annotation), statement))
                 args.defaults += [default] if default else []
+            elif default and any(getattr(part, "id", "") in cls.hints for part in ast.walk(default)):
+                raise unsupported("the name of a field in a default with init=False", "assign the field in __post_init__")
         value = ast.Name(name) if is_parameter else default
         if value:
             body.append(ast.copy_location(ast.Assign([ast.Attribute(ast.Name(receiver), name, ast.Store())], value), statement))

@@ -12,9 +12,10 @@ from uuid import UUID
 from .classes import Class
 from .errors import Refusal
 from .modules import Constant, Module
-from .types import Type
+from .types import Type, is_mutable
 
 OPERATORS: dict[type, Callable[[Any, Any], object]] = {ast.Add: operator.add, ast.Sub: operator.sub, ast.Mult: operator.mul}
+OPERATORS |= {ast.Div: operator.truediv, ast.FloorDiv: operator.floordiv, ast.Pow: lambda a, b: a**b if 0 <= b < 64 else None}
 EMPTY: dict[str, object] = {"builtins.list": [], "builtins.set": [], "builtins.dict": {}}
 CONSTRUCTORS: dict[str, Callable[..., object]] = {"datetime.date": date, "datetime.datetime": datetime, "datetime.timedelta": timedelta, "uuid.UUID": UUID}
 LIBRARY: dict[str, object] = {"math.inf": math.inf, "datetime.UTC": UTC, "datetime.timezone.utc": UTC}
@@ -25,7 +26,7 @@ def as_json(module: Module, node: ast.expr | None, t: Type, owner: Class | None 
     """Returns the JSON of an expression of type t, or "" if it is no simple constant."""
     try:
         return json.dumps(_shaped(_evaluate(module, node, owner), t), separators=(",", ":"), allow_nan=False)
-    except (ValueError, TypeError, OverflowError, AttributeError, Refusal):
+    except (ValueError, TypeError, ArithmeticError, AttributeError, Refusal):
         return ""
 
 
@@ -38,8 +39,8 @@ def _evaluate(module: Module, node: ast.expr | None, owner: Class | None) -> Any
             return value
         case ast.UnaryOp(ast.USub(), operand):
             return -part(operand)
-        case ast.BinOp(left, op, right) if type(op) in OPERATORS and all(isinstance(part(x), int | float) for x in (left, right)):
-            return OPERATORS[type(op)](part(left), part(right))
+        case ast.BinOp(left, op, right) if type(op) in OPERATORS:
+            return _number(OPERATORS[type(op)](_number(part(left)), _number(part(right))))
         case ast.List(items) | ast.Tuple(items) | ast.Set(items):
             return list(map(part, items))
         case ast.Dict(keys, values):
@@ -48,15 +49,24 @@ def _evaluate(module: Module, node: ast.expr | None, owner: Class | None) -> Any
             return EMPTY[module.library_name(node)]
         case ast.Call(_, args, keywords) if module.library_name(node) in CONSTRUCTORS:
             return CONSTRUCTORS[module.library_name(node)](*map(part, args), **{keyword.arg or "": part(keyword.value) for keyword in keywords})
-        case ast.Name(name) | ast.Attribute(ast.Name("self"), name) if owner and name in owner.constants and name not in owner.fields:
-            return part(owner.constants[name].node)
-        case ast.Attribute(head, name) if isinstance(cls := module.resolve(head), Class):
-            return cls.members[name] if name in cls.members else _evaluate(module, getattr(cls.constants.get(name), "node", None), cls)
+        case ast.Attribute(ast.Name("self"), name) if owner and name in owner.constants and name not in owner.fields:
+            return _evaluate(module, owner.constants[name].node, None)
+        case ast.Attribute(head, name) if isinstance(cls := module.resolve(head), Class) and name in cls.constants:
+            return _evaluate(cls.constants[name].module, cls.constants[name].node, None)
+        case ast.Attribute(head, name) if isinstance(cls := module.resolve(head), Class) and name in cls.members:
+            return cls.members[name]
         case ast.Name() | ast.Attribute() if isinstance(constant := module.resolve(node), Constant):
             return _evaluate(constant.module, constant.node, None)
         case ast.Name() | ast.Attribute() if module.library_name(node) in LIBRARY:
             return LIBRARY[module.library_name(node)]
     raise ValueError("no constant")
+
+
+def _number(value: object) -> int | float:
+    """Returns a value that must be a float, or an int of at most 64 bits."""
+    if isinstance(value, float) or isinstance(value, int) and -(2**63) <= value < 2**63:
+        return value
+    raise ValueError("no number")
 
 
 def _shaped(value: Any, t: Type) -> object:
@@ -70,7 +80,7 @@ def _shaped(value: Any, t: Type) -> object:
     if isinstance(value, float) and math.isinf(value):
         return "+Inf" if value > 0 else "-Inf"
     if isinstance(value, timedelta):
-        return value // timedelta(microseconds=1)
+        return _number(value // timedelta(microseconds=1))
     return value.isoformat() if isinstance(value, date) else str(value) if isinstance(value, UUID) else value
 
 
@@ -78,15 +88,15 @@ def field_values(cls: Class, name: str) -> dict[str, str]:
     """Returns the keys initial and default of a field, as far as it has such values.
 
     The initial value is the constant that `__init__` gives the field, or the default of the
-    parameter that it gives the field. Nothing else in `__init__` may mention the field.
+    parameter that it gives the field. Nothing else that `__init__` runs may change the field.
     """
-    init = cls.methods["__init__"]
-    nodes = list(ast.walk(init.node))
-    mentions = [node for node in nodes if isinstance(node, ast.Attribute) and node.attr == name]
+    init, t = cls.methods["__init__"], cls.fields[name].type
+    uses = cls.uses_of_self("__init__")
+    changes = [node for node in uses or [] if node.attr == name and (isinstance(node.ctx, ast.Store) or is_mutable(t))]
     source: ast.expr | None = None
     for statement in init.node.body:
         match statement:
-            case ast.Assign([target], value) | ast.AnnAssign(target, _, value) if [target] == mentions:
+            case ast.Assign([ast.Attribute(_, field)], value) | ast.AnnAssign(ast.Attribute(_, field), _, value) if field == name:
                 source = value
     uses_locals = source is not None and any(init.flow.is_local(node) for node in ast.walk(source) if getattr(node, "id", "self") != "self")
     if isinstance(source, ast.Name) and uses_locals:
@@ -95,7 +105,6 @@ def field_values(cls: Class, name: str) -> dict[str, str]:
         source = init.defaults.get(source.id) if is_parameter else None
     elif uses_locals:
         source = None
-    text = as_json(init.module, source, cls.fields[name].type, cls)
-    if not text:
-        return {}
-    return {"initial": text, "default": text} if cls.options and cls.kind == "object" else {"initial": text}
+    text = as_json(init.module, source, t, cls)
+    has = {"initial": len(changes) == 1, "default": cls.kind == "object" and bool(cls.options)}
+    return {key: text for key in has if text and has[key]}

@@ -37,8 +37,8 @@ class Refusal(Exception):
 class Unknown(Refusal):
     """A type that is not known yet. It may be the consequence of another refusal."""
 
-    def __init__(self, what: str) -> None:
-        super().__init__(TYPE, f"the type of {what} is not known", "add a type hint, as in `names: list[str] = []`")
+    def __init__(self, what: str, advice: str = "add a type hint, as in `names: list[str] = []`") -> None:
+        super().__init__(TYPE, f"the type of {what} is not known", advice)
 
 
 class Undefined(Refusal):

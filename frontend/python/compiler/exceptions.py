@@ -7,12 +7,14 @@ with Application. An exception from an operator or a built-in function fails it 
 
 import ast
 from collections.abc import Callable
+from itertools import pairwise
 
 from . import calls, expressions, hints, objects, prelude_calls, statements, text, values
 from .body import Body, Cleanup
 from .builder import NOTHING, Value
 from .classes import Class, as_class, builtin_exception
 from .errors import CLASS, TYPE, Refusal, unsupported
+from .modules import Function
 from .types import BOOL, Slot, Type, join, optional
 
 type Code = Callable[[], None]  # adds code to the function
@@ -25,7 +27,7 @@ def construct(body: Body, cls: Class, given: calls.Arguments) -> Value:
     init = cls.initializer()
     if given[1] and not init:
         raise Refusal(TYPE, f"{cls.name} takes no keyword arguments", "pass the message by position")
-    fields = {"kind": cls.name, "lineage": "".join(f" {ancestor.name} " for ancestor in cls.lineage())}
+    fields = {"kind": cls.name, "lineage": "".join(ancestor.tag for ancestor in cls.lineage())}
     struct = {"struct": "py.exception", "fields": {name: values.literal(value).expr for name, value in fields.items()}}
     new = body.b.into({"new": "py.exception", "to": struct}, cls.type)
     if not _always_calls_root(cls):
@@ -35,17 +37,26 @@ def construct(body: Body, cls: Class, given: calls.Arguments) -> Value:
     return new
 
 
-def _calls_super(init: ast.FunctionDef) -> bool:
-    return any(isinstance(statement, ast.Expr) and ast.unparse(statement).startswith("super().__init__(") for statement in init.body)
+def _calls_super(init: Function) -> bool:
+    """Reports whether an `__init__` calls that of its base before it returns or uses an inherited field."""
+    assert init.owner and init.owner.base
+    for statement in init.node.body:
+        for node in ast.walk(statement):
+            is_inherited = isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Load) and init.owner.base.owner_of(node.attr)
+            if isinstance(node, ast.Return) or is_inherited and getattr(getattr(node, "value", None), "id", "") == "self":
+                return False
+        if isinstance(statement, ast.Expr) and ast.unparse(statement).startswith("super().__init__("):
+            return True
+    return False
 
 
 def _always_calls_root(cls: Class) -> bool:
     """Reports whether the `__init__` methods of a class always pass on to that of BaseException."""
     inits = [ancestor.methods["__init__"] for ancestor in cls.lineage() if "__init__" in ancestor.methods]
-    for init, inherited in zip(inits, inits[1:]):
-        if inherited.owner and inherited.owner.fields and not _calls_super(init.node):
-            raise Refusal(CLASS, f"{init.name} may not assign the fields of its base class", "call super().__init__(...) in it")
-    return bool(inits) and all(_calls_super(init.node) for init in inits)
+    for init, inherited in pairwise(inits):
+        if inherited.owner and inherited.owner.fields and not _calls_super(init):
+            raise Refusal(CLASS, f"{init.name} may not assign the fields of its base class", "begin it with super().__init__(...)")
+    return bool(inits) and all(map(_calls_super, inits))
 
 
 def _set_message(body: Body, e: Value, args: list[Value]) -> None:
@@ -53,6 +64,7 @@ def _set_message(body: Body, e: Value, args: list[Value]) -> None:
     lineage = e.type.of.lineage()
     if args[1:] and builtin_exception("OSError") in lineage:
         raise unsupported("an OSError with several arguments", "pass only the message")
+    was_message, body.is_message = body.is_message, True
     if args[1:]:
         message = text.to_repr(body, values.pack(body, args))
     elif args:
@@ -60,6 +72,7 @@ def _set_message(body: Body, e: Value, args: list[Value]) -> None:
         message = text.to_repr(body, args[0]) if is_key else text.to_str(body, args[0])
     else:
         message = values.literal("")
+    body.is_message = was_message
     body.b.emit({"set": {"field": [e.expr, "message"]}, "to": message.expr})
 
 
@@ -112,7 +125,7 @@ def matches(body: Body, e: Value, node: ast.expr) -> tuple[Value, Type]:
         cls = as_class(expressions.symbol(body, part))
         if not cls or cls.kind != "exception":
             raise Refusal(TYPE, f"{ast.unparse(part)} is no class of exceptions in the paper's Python subset", "name an exception")
-        found = {"lor": [found, prelude_calls.call(body, "is_a", e, values.literal(f" {cls.name} ")).expr]}
+        found = {"lor": [found, prelude_calls.call(body, "is_a", e, values.literal(cls.tag)).expr]}
         common.type = join(common.type, cls.type)
     return Value(found, BOOL), common.read("the exception")
 
@@ -133,6 +146,16 @@ def _protect(body: Body, inside: Code, then: Code, handler: Callable[[str], None
     b.jump(after, handled)
     handler(slot)
     b.start(after)
+
+
+def _with_finally(body: Body, inside: Code, clean_up: Code) -> None:
+    """Adds inside, and clean_up on each way out of it."""
+
+    def clean_up_and_go_on(slot: str) -> None:
+        clean_up()
+        body.b.end({"repanic": slot})
+
+    _protect(body, inside, clean_up, clean_up_and_go_on, always=True)
 
 
 def _caught(body: Body, slot: str) -> Value:
@@ -166,24 +189,27 @@ def try_statement(body: Body, node: ast.Try) -> None:
         statements.block(body, node.finalbody)
         body.handling = handling
 
-    def clean_up_and_go_on(slot: str) -> None:
-        clean_up()
-        body.b.end({"repanic": slot})
-
     if node.finalbody:
-        _protect(body, without_finally, clean_up, clean_up_and_go_on, always=True)
+        _with_finally(body, without_finally, clean_up)
     else:
         without_finally()
 
 
 def _except_clause(body: Body, clause: ast.ExceptHandler, e: Value, slot: str) -> None:
+    def inside() -> None:
+        body.handling = [*body.handling, slot]
+        statements.block(body, clause.body)
+        body.handling = body.handling[:-1]
+
+    def delete_variable() -> None:
+        body.b.emit({"set": statements.flag(body, clause.name or ""), "to": values.literal(False).expr})
+
     if clause.name:
         statements.assign_variable(body, clause, clause.name, e)
-    body.handling = [*body.handling, slot]
-    statements.block(body, clause.body)
-    body.handling = body.handling[:-1]
-    if clause.name in body.flow.flagged:  # Python deletes the variable
-        body.b.emit({"set": statements.flag(body, clause.name), "to": values.literal(False).expr})
+    if clause.name in body.flow.flagged:
+        _with_finally(body, inside, delete_variable)
+    else:
+        inside()
 
 
 def with_statement(body: Body, items: list[ast.withitem], inside: list[ast.stmt]) -> None:

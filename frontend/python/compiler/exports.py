@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 
 BYTES = Type("raw", name="list u8")
 ERROR = Type("raw", name="error")
+MUTATORS = ("add", "append", "clear", "discard", "extend", "insert", "pop", "popitem", "remove", "reverse", "setdefault", "sort", "update")
 MARSHALED = (hints.DATE, hints.DATETIME, hints.UUID)  # the types whose JSON is a text
 
 
@@ -57,6 +58,8 @@ def _request_types(function: Function) -> list[Type]:
     """Returns the types of a request's parameters. JSON must be able to build their values."""
     types = calls.declared_types(function)
     for parameter, t in zip(function.parameters, types):
+        if parameter.arg == "_":
+            raise Refusal(CLASS, f'a parameter of {function.name} has the name "_"', "give the parameter a name")
         for part in reachable(t):
             init = part.of.methods.get("__init__") if part.kind == "object" else None
             is_data = init is not None and part.of.options and len(init.parameters) == len(part.of.fields)
@@ -70,7 +73,7 @@ def _export(program: Program, made: Translated, function: Function, body: Body) 
     """Makes a function a request with the parameters of function, and returns their values."""
     args = []
     for parameter, t in zip(function.parameters, _request_types(function)):
-        default = constants.as_json(function.module, function.defaults.get(parameter.arg), t, function.owner)
+        default = constants.as_json(function.module, function.defaults.get(parameter.arg), t)
         made.params[parameter.arg] = {"type": t, "default": default}
         args.append(Value(parameter.arg, t))
         if parameter.arg in function.defaults:  # only to check it
@@ -120,6 +123,7 @@ def _key(program: Program, method: Function) -> None:
     program.key_type(method.owner)
     made = program.translate(program.instance_of(method, [method.owner.type]))
     writes = any(isinstance(node, ast.Attribute | ast.Subscript) and isinstance(node.ctx, ast.Store) for node in ast.walk(method.node))
+    writes = writes or any(isinstance(node, ast.Call) and getattr(node.func, "attr", "") in MUTATORS for node in ast.walk(method.node))
     if made.builder.is_impure or writes:
         raise Refusal(CLASS, f"{method.name} does more than compute with the fields", "compute the key in __init__, and keep it in a field")
 

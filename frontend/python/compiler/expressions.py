@@ -4,13 +4,13 @@ import ast
 from collections.abc import Callable
 from typing import Any
 
-from . import builtin_calls, calls, loops, objects, operators, prelude_calls, statements, text, values
+from . import builtin_calls, calls, hints, loops, objects, operators, prelude_calls, statements, text, values
 from .body import Body, Given
 from .builder import NOTHING, Value
 from .classes import Class
 from .errors import CLASS, CONSTRUCT, TYPE, Refusal, unsupported
 from .modules import Constant, Library, Symbol
-from .types import BOOL, Slot
+from .types import BOOL, Slot, named
 
 OUTSIDE = {
     ast.Lambda: ("a lambda, except as key=,", "write a function, and call it by its name"),
@@ -30,7 +30,9 @@ def evaluate(body: Body, node: ast.expr) -> Value:
     if hasattr(node, "lineno") and not body.is_default:
         b.line, b.column = node.lineno, node.col_offset + 1
     try:
-        return _evaluate(body, node)
+        v = _evaluate(body, node)
+        is_read = isinstance(node, ast.Name | ast.Attribute | ast.Subscript) and bool(v.type.parts)
+        return Value(v.expr, named(v.type)) if is_read else v
     except Refusal as refusal:
         raise refusal.place(body.module.file, node) from None
     finally:
@@ -103,8 +105,6 @@ def symbol(body: Body, node: ast.expr) -> Symbol | None:
     if body.flow.is_local(head):
         bound = body.bound.get(body.flow.variable(head))
         return bound if isinstance(bound, Class) and head is node else None
-    if body.scope and head.id in body.scope.constants:
-        return body.scope.constants[head.id] if head is node else None
     return body.module.resolve(node)
 
 
@@ -139,6 +139,8 @@ def constant(body: Body, declared: Constant) -> Value:
     if declared.module.is_prelude:
         return values.literal(ast.literal_eval(declared.node))
     if declared not in body.program.initialized:
+        if hints.is_alias(declared):
+            raise unsupported(f'the alias "{declared.name}" outside of a hint', "use the name of the class")
         raise Refusal(CONSTRUCT, f'"{declared.name}" is used as a value before it has one', "move its assignment up")
     t = declared.slot.read(f'"{declared.name}"')
     if isinstance(declared.node, ast.Constant):

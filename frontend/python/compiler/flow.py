@@ -151,10 +151,13 @@ class Flow:
                 self._assign(parameter.arg, parameter)
             self._expression(node.body)
         else:
-            for clause in node.generators:
-                own |= _bound_names(clause.target)
+            self._expression(node.generators[0].iter)
+            own = own.union(*(_bound_names(clause.target) for clause in node.generators))
+            for name in own:
+                self._set(name, UNASSIGNED)
+            for i, clause in enumerate(node.generators):
                 self.inner.update(ast.walk(clause.target))
-                for part in (clause.iter, clause.target, *clause.ifs):
+                for part in (clause.iter if i else None, clause.target, *clause.ifs):
                     self._expression(part)
             for result in [node.key, node.value] if isinstance(node, ast.DictComp) else [node.elt]:
                 self._expression(result)
@@ -199,10 +202,12 @@ class Flow:
             case ast.Try():
                 self._try(node)
             case ast.With(items, body):  # the context manager may suppress an exception
-                for item in items:
+                self._expression(items[0])
+                self._tries.append([self._state])
+                for item in items[1:]:
                     self._expression(item)
-                raised = self._guarded(body)
-                self._state = _merge(self._state, raised)
+                self._block(body)
+                self._state = _merge(self._state, *self._tries.pop())
             case _:
                 self._expression(node)
 
@@ -249,16 +254,19 @@ class Flow:
             self._state = raised
             if handler.name:
                 self._assign(handler.name, handler)
+            jumps = [(states, len(states)) for loop in self._loops[-1:] for states in (loop.breaks, loop.continues)]
             self._block(handler.body)
-            if handler.name:
+            if handler.name:  # Python deletes the variable on each way out
                 self._set(handler.name, UNASSIGNED)
+                for states, earlier in jumps:
+                    states[earlier:] = [state and state | {handler.name: UNASSIGNED} for state in states[earlier:]]
             ends.append(self._state)
         anywhere = _merge(*self._tries.pop())
         if node.finalbody:
             self._state = anywhere
             self._block(node.finalbody)
-            jumps = [part for part in ast.walk(node) if isinstance(part, ast.Break | ast.Continue)]
-            for loop in self._loops[-1:] if jumps else []:  # they pass through the finally clause
+            has_jumps = any(isinstance(part, ast.Break | ast.Continue) for part in ast.walk(node))
+            for loop in self._loops[-1:] if has_jumps else []:  # they pass through the finally clause
                 loop.breaks += [self._state] * bool(loop.breaks)
                 loop.continues += [self._state] * bool(loop.continues)
         self._state = _merge(*ends)

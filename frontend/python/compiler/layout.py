@@ -1,8 +1,10 @@
 """Maps Python's types to those of the IR. docs/internals/python.md has a table."""
 
+from collections.abc import Iterable, Sequence
+
 from .classes import Class
 from .constants import field_values
-from .errors import Unknown
+from .errors import CLASS, Refusal, Unknown
 from .types import Type, check_key
 
 BASIC = {"bool": "bool", "int": "int", "float": "f64", "str": "string", "exception": "ptr py.exception"}
@@ -18,6 +20,14 @@ def field_name(cls: Class, name: str) -> str:
         name = f"{cls.name}_{name}"
     name = "".join(c if c.isalpha() or c.isdecimal() or c == "_" else f"_{ord(c):x}" for c in name)
     return name + "__" if name in GO_KEYWORDS else name
+
+
+def _check_names(fields: Sequence[Iterable[str]], cls: Class) -> None:
+    """Refuses a class if two fields, such as type and type__, have got the same name in the IR."""
+    names = [name for field in fields for name in field]
+    for name in names:
+        if names.count(name) > 1:
+            raise Refusal(CLASS, f'two fields would be stored as "{name}"', "rename one of them").place(*cls.position)
 
 
 class Layout:
@@ -79,6 +89,7 @@ class Layout:
             self.constants |= {f"{cls.name}.{name}": {"of": cls.name, "value": str(value)} for value, name in members.items()}
             return
         fields = [{field_name(cls, name): self._field(cls, name)} for name in cls.fields]
+        _check_names(fields, cls)
         definition |= {"struct": fields} if fields else {"empty": "struct"}
         definition["drop"] = [field_name(cls, name) for name in cls.drop]
 
@@ -92,8 +103,9 @@ class Layout:
 
     def declare_exceptions(self, classes: list[Class]) -> None:
         """Declares the struct of all exceptions, and the struct in which a raise statement wraps one."""
-        fields: list[object] = [{"kind": "string"}, {"lineage": "string"}, {"message": "string"}]
+        fields: list[dict[str, str]] = [{"kind": "string"}, {"lineage": "string"}, {"message": "string"}]
         for cls in classes:
             fields += [{field_name(cls, name): self.spell(slot.type)} for name, slot in cls.fields.items() if cls.owner_of(name) is cls and slot.type.known]
+            _check_names(fields, cls)
         self.types["py.exception"] = {"struct": fields, "methods": {"Error": {"func": "py.exception.Error", "pointer": True}}}
         self.types["py.raised"] = {"struct": [{"e": BASIC["exception"]}], "form": "failure", "methods": {"Error": "py.raised.Error"}}

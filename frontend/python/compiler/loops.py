@@ -4,7 +4,7 @@ import ast
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from . import expressions, prelude_calls, statements, values
+from . import expressions, objects, prelude_calls, statements, values
 from .body import Body, Given
 from .builder import Value
 from .classes import Class
@@ -17,6 +17,9 @@ from .types import BOOL, INT
 type Cursor = Callable[[str], Value]
 type Step = Callable[[Value], None]
 
+# The methods that change a container for each item of an iterable, and what they do for one item.
+FED = {"list_extend": "list_append", "set_update": "set_add", "set_difference_update": "set_discard"}
+
 
 @dataclass
 class View:
@@ -26,7 +29,15 @@ class View:
     part: str
 
 
-type Source = Value | View | Cursor | ast.GeneratorExp
+@dataclass
+class Generator:
+    """A generator expression. Python evaluates its first iterable at once, and the rest on demand."""
+
+    node: ast.GeneratorExp
+    first: Source
+
+
+type Source = Value | View | Cursor | Generator
 
 
 def builtin_name(body: Body, node: ast.expr) -> str:
@@ -38,8 +49,9 @@ def builtin_name(body: Body, node: ast.expr) -> str:
 def source(body: Body, node: ast.expr) -> Source:
     """Evaluates an expression over which code is going to iterate."""
     match node:
-        case ast.GeneratorExp():
-            return node
+        case ast.GeneratorExp(_, [clause, *_]):
+            first = source(body, clause.iter)
+            return Generator(node, first if isinstance(first, Generator) else _cursor(body, clause.iter, first))
         case ast.Call(function) if builtin_name(body, function) in _ITERATORS:
             return _ITERATORS[builtin_name(body, function)](body, node)
         case ast.Call(ast.Attribute(owner, "keys" | "values" | "items" as part), [], []) if not isinstance(expressions.symbol(body, owner), Class):
@@ -60,8 +72,8 @@ def each(body: Body, node: ast.expr, step: Step) -> None:
 
 def run(body: Body, node: ast.expr, items: Source, step: Step) -> None:
     """Is like each for an expression that has been evaluated."""
-    if isinstance(items, ast.GeneratorExp):
-        _clauses(body, items.generators, lambda: step(expressions.evaluate(body, items.elt)))
+    if isinstance(items, Generator):
+        _clauses(body, items.node.generators, lambda: step(expressions.evaluate(body, items.node.elt)), items.first)
         return
     b, take = body.b, _cursor(body, node, items)
     head, done = b.label(), b.label()
@@ -70,7 +82,7 @@ def run(body: Body, node: ast.expr, items: Source, step: Step) -> None:
     b.jump(head, done)
 
 
-def _clauses(body: Body, clauses: list[ast.comprehension], innermost: Callable[[], None]) -> None:
+def _clauses(body: Body, clauses: list[ast.comprehension], innermost: Callable[[], None], first: Source | None = None) -> None:
     if not clauses:
         innermost()
         return
@@ -83,7 +95,7 @@ def _clauses(body: Body, clauses: list[ast.comprehension], innermost: Callable[[
         _clauses(body, clauses[1:], innermost)
         body.b.start(skip)
 
-    each(body, clauses[0].iter, step)
+    run(body, clauses[0].iter, first or source(body, clauses[0].iter), step)
 
 
 def add(body: Body, made: Value, item: Value) -> None:
@@ -122,14 +134,29 @@ def collect(body: Body, node: ast.expr, items: Source, kind: str = "list", limit
     return made
 
 
-def as_list(body: Body, node: ast.expr) -> Value:
-    """Returns the items of an expression as a list, which is the expression's own if it is one."""
-    items = source(body, node)
+def as_list(body: Body, node: ast.expr, items: Source) -> Value:
+    """Returns the items of an evaluated expression as a list, which is the expression's own if it is one."""
     return items if isinstance(items, Value) and items.type.kind == "list" else collect(body, node, items)
 
 
+def feed(body: Body, method: str, target: Value, node: ast.expr) -> None:
+    """Calls one of the methods in FED, such as extend.
+
+    An iterator must see the effects of its earlier items, as in `xs.extend(x for x in ys if x not in xs)`.
+    """
+    items = source(body, node)
+    if isinstance(items, Value | View):
+        prelude_calls.call(body, method, target, as_list(body, node, items), what=method.replace("_", ".", 1))
+        return
+
+    def step(item: Value) -> None:
+        prelude_calls.call(body, FED[method], target, item)
+
+    run(body, node, items, step)
+
+
 def _cursor(body: Body, node: ast.expr, items: Source) -> Cursor:
-    if isinstance(items, ast.GeneratorExp):
+    if isinstance(items, Generator):
         raise unsupported("a generator in enumerate, zip or reversed", "write a list comprehension")
     if isinstance(items, View):
         return _dict_cursor(body, items)
@@ -179,14 +206,15 @@ def _dict_cursor(body: Body, view: View, *, backward: bool = False) -> Cursor:
     """Iterates over the keys that a dict or set has at first, and fails if they change."""
     v = body.b.value(view.of.expr, view.of.type)
     keys = prelude_calls.call(body, "keys_of", v)
+    last = prelude_calls.call(body, "last_position", v) if v.type.kind == "dict" else None
     next_key = _list_cursor(body, keys, backward=backward)
 
     def take(done: str) -> Value:
         prelude_calls.call(body, "check_size", v, keys)
         key = next_key(done)
-        if v.type.kind == "set":
+        if last is None:
             return key
-        value = prelude_calls.call(body, "iterated_value", v, key)
+        value = prelude_calls.call(body, "iterated_value", v, key, last)
         return key if view.part == "keys" else value if view.part == "values" else values.pack(body, [key, value])
 
     return take
@@ -269,23 +297,34 @@ def _reversed(body: Body, node: ast.Call) -> Cursor:
 def _map(body: Body, node: ast.Call) -> Cursor:
     if len(node.args) != 2 or node.keywords:
         raise unsupported("map with several lists", "write a comprehension with zip")
+    function = callee(body, node.args[0])
     take = _cursor(body, node.args[1], source(body, node.args[1]))
-    return lambda done: apply(body, node.args[0], take(done))
+    return lambda done: apply(body, function, take(done))
 
 
 def _filter(body: Body, node: ast.Call) -> Cursor:
     if len(node.args) != 2 or node.keywords:
         raise Refusal(TYPE, "filter takes two arguments", "write filter(function, items)")
+    function = callee(body, node.args[0])
     take = _cursor(body, node.args[1], source(body, node.args[1]))
 
     def filtered(done: str) -> Value:
         again = body.b.label()
         body.b.start(again)
         item = take(done)
-        body.b.unless(values.truth(body, apply(body, node.args[0], item)), again)
+        body.b.unless(values.truth(body, apply(body, function, item)), again)
         return item
 
     return filtered
+
+
+def callee(body: Body, function: ast.expr) -> ast.expr:
+    """Prepares a function for apply. The receiver of a method, as in `key=prices.get`, is evaluated once."""
+    if not isinstance(function, ast.Attribute) or isinstance(function.value, ast.Constant) or expressions.symbol(body, function.value):
+        return function
+    v = values.present(body, objects.receiver(body, function.value, function.attr), function.attr)
+    held = v if v.expr == body.receiver.expr else body.b.value(v.expr, v.type)
+    return ast.copy_location(ast.Attribute(Given(held), function.attr), function)
 
 
 def apply(body: Body, function: ast.expr, item: Value) -> Value:

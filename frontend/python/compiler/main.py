@@ -57,10 +57,15 @@ def _worth_showing(refusals: list[Refusal]) -> list[Refusal]:
 def _identity(program: Program) -> tuple[str, str]:
     """Returns the id and the name of a program."""
     stem = program.main.path.stem
-    declared = program.main.symbols.get("__sfc_id__")
-    chosen = declared.node.value if isinstance(declared, Constant) and isinstance(declared.node, ast.Constant) else None
     name = re.sub(r"[^A-Za-z0-9_]|^(?=[0-9_])", "x", stem.replace("-", "_"))
-    return str(chosen or "python/" + stem), name
+    declared = program.main.symbols.get("__sfc_id__")
+    match declared:
+        case None:
+            return "python/" + stem, name
+        case Constant(node=ast.Constant(str(chosen))) if chosen and chosen.isprintable():
+            return chosen, name
+    refusal = Refusal(CONSTRUCT, "__sfc_id__ is not a printable text in quotes", 'write `__sfc_id__ = "python/shop"`')
+    raise refusal.place(declared.module.file, declared.node) if isinstance(declared, Constant) else refusal
 
 
 def _function(made: Translated) -> dict[str, object]:

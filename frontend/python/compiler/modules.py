@@ -42,7 +42,6 @@ class Constant:
     name: str
     node: ast.expr
     hint: ast.expr | None = None
-    owner: Class | None = None
     slot: Slot = field(default_factory=Slot)
 
 
@@ -92,6 +91,7 @@ class Module:
         self.is_prelude = loader.root == PRELUDE
         self.prefix = "py." if self.is_prelude else name and name + "."
         self.symbols: dict[str, Symbol] = {}
+        self.in_classes: dict[ast.Name, Constant] = {}  # the names that stand for something in a class body
 
     def lookup(self, name: str) -> Symbol:
         """Returns what a global name stands for."""
@@ -108,7 +108,7 @@ class Module:
         """Returns what a name with dots stands for, or None if it needs a value to be computed."""
         match node:
             case ast.Name(name):
-                return self.lookup(name)
+                return self.in_classes.get(node) or self.lookup(name)
             case ast.Attribute(value, name):
                 owner = self.resolve(value)
                 if isinstance(owner, Module):
@@ -200,7 +200,9 @@ class Loader:
                 self._add(module, name, Constant(module, name, value))
             case ast.AnnAssign(ast.Name(name), hint, ast.expr() as value):
                 self._add(module, name, Constant(module, name, value, hint))
-            case ast.Expr(ast.Constant()) | ast.Pass() | ast.If(ast.Compare(ast.Name("__name__"), [ast.Eq()]), _, []):
+            case ast.Expr(ast.Constant()) | ast.Pass():
+                pass
+            case ast.If(ast.Compare(ast.Name("__name__"), [ast.Eq()], [ast.Constant("__main__")]), _, []):
                 pass
             case ast.If(test, body, []) if module.library_name(test) == "typing.TYPE_CHECKING":
                 self._for_hints += [(module, statement) for statement in body]

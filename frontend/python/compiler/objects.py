@@ -7,7 +7,6 @@ from .body import Body
 from .builder import NOTHING, Value
 from .classes import Class
 from .errors import CLASS, TYPE, Refusal, unsupported
-from .flow import parameters
 from .layout import field_name
 from .modules import Function
 from .types import CONTAINERS, INT, STR, Type, reachable
@@ -19,7 +18,7 @@ def receiver(body: Body, node: ast.expr, attribute: str) -> Value:
         return expressions.evaluate(body, node)
     v = expressions.variable(body, node)
     if node in body.flow.assigned_fields:
-        check_assigned(body, node, _needed_fields(v.type.of, attribute, set()))
+        check_assigned(body, node, _needed_fields(v.type.of, attribute))
     return v
 
 
@@ -32,18 +31,16 @@ def check_assigned(body: Body, node: ast.AST, needed: set[str]) -> None:
         raise Refusal(CLASS, f'the field "{missing[0]}" may not be assigned here', "assign it earlier in __init__, on every path")
 
 
-def _needed_fields(cls: Class, attribute: str, seen: set[str]) -> set[str]:
+def _needed_fields(cls: Class, attribute: str) -> set[str]:
     """Returns the fields that the use of an attribute may read."""
-    if attribute not in cls.methods or attribute in seen or cls.methods[attribute].kind in ("staticmethod", "classmethod"):
-        return {attribute}
-    seen.add(attribute)
-    method = cls.methods[attribute].node
-    name = parameters(method.args)[0].arg
-    attributes = [node for node in ast.walk(method) if isinstance(node, ast.Attribute) and getattr(node.value, "id", "") == name]
-    uses = [node for node in ast.walk(method) if isinstance(node, ast.Name) and node.id == name]
-    if len(uses) > len(attributes):
-        return set(cls.fields)
-    return set().union(*(_needed_fields(cls, node.attr, seen) for node in attributes))
+    uses = cls.uses_of_self(attribute)
+    return set(cls.fields) if uses is None else {attribute, *(node.attr for node in uses)}
+
+
+def check_private(body: Body, cls: Class, name: str) -> None:
+    """Refuses a name such as __x outside of its class, where Python would look for another name."""
+    if name.startswith("__") and not name.endswith("__") and body.function.owner is not cls and not body.is_prelude:
+        raise Refusal(CLASS, f'"{name}" is private to {cls.name}', "begin the name with a single underscore")
 
 
 def load(body: Body, v: Value, name: str) -> Value:
@@ -52,6 +49,7 @@ def load(body: Body, v: Value, name: str) -> Value:
     cls = v.type.cls
     if cls is None:
         return builtin_calls.attribute(body, v, name)
+    check_private(body, cls.owner_of(name) or cls, name)
     if cls.kind == "enum" and name in ("name", "value"):
         return values.member_value(v) if name == "value" else member_text(body, v, "{name}")
     if name in cls.methods and cls.methods[name].kind == "property":
@@ -85,10 +83,11 @@ def store(body: Body, v: Value, name: str, new: Value) -> None:
     owner = v.type.cls and v.type.of.owner_of(name)
     if owner is None:
         raise Refusal(CLASS, f'{v.type} has no field "{name}"', "assign every field in __init__")
+    check_private(body, owner, name)
     in_init = body.function.owner is owner and body.function.node.name == "__init__"
     if owner.options.get("frozen") and not in_init:
         raise Refusal(CLASS, f"the dataclass {owner.name} is frozen", "make a new value with dataclasses.replace")
-    if v.type.kind == "entity" and name in _needed_fields(owner, "__key__", set()):
+    if v.type.kind == "entity" and name in _needed_fields(owner, "__key__"):
         advice = "set it in __init__ only; what users may change is a field of its own"
         raise Refusal("SF1107", f'the field "{name}" is a part of the key of {owner.name}, which cannot change', advice)
     new = values.store(body, owner.fields[name], new)

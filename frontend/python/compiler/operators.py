@@ -26,6 +26,8 @@ BINARY: dict[type, tuple[str, str]] = {
 RAW = {"+": "add", "-": "sub", "*": "mul", "/": "div", "//": "div", "%": "rem", "<<": "shl", ">>": "shr", "&": "and", "|": "or", "^": "xor"}
 UNARY: dict[type, tuple[str, str]] = {ast.USub: ("negative", "-"), ast.UAdd: ("positive", "+"), ast.Invert: ("invert", "~")}
 ORDER: dict[type, str] = {ast.Lt: "lt", ast.LtE: "le", ast.Gt: "gt", ast.GtE: "ge"}
+# The operators that make a container whose elements have a type of their own, and how they fill it.
+MERGES = {("+", "list", "list"): "list_extend", ("|", "dict", "dict"): "dict_update"}
 NUMBERS = ("bool", "int", "float")
 
 
@@ -38,10 +40,17 @@ def binary(body: Body, op: ast.operator, a: Value, b: Value, right: ast.expr) ->
         t = a.type if same(a.type, b.type) else FLOAT
         result = {RAW[sign]: [values.coerce(body, v, t).expr for v in (a, b)]}
         return body.b.value({"convert": result, "as": t}, t)  # the conversion keeps Go from fusing * and +
+    if not body.is_prelude and (sign, a.type.kind, b.type.kind) in MERGES:
+        made = values.new_container(body, body.elements(right, a.type.kind, sign))
+        for operand in (a, b):
+            prelude_calls.call(body, MERGES[sign, a.type.kind, b.type.kind], made, operand, what=f'"{sign}"')
+        return made
     is_negative_literal = isinstance(right, ast.UnaryOp) and isinstance(right.op, ast.USub) and isinstance(right.operand, ast.Constant)
-    if name == "power" and is_negative_literal and a.type.present is INT:
+    if name == "power" and is_negative_literal and b.expr != {"int": 0} and a.type.present is INT:
         a = values.coerce(body, a, FLOAT)
-    return prelude_calls.call(body, name, a, b, what=f'"{sign}"')
+    result = prelude_calls.call(body, name, a, b, what=f'"{sign}"')
+    repeats_display = sign == "*" and a.type.kind == "list" and not a.type.is_named  # so `[None] * n` can widen
+    return Value(result.expr, a.type) if repeats_display else result
 
 
 def unary(body: Body, op: ast.unaryop, v: Value) -> Value:

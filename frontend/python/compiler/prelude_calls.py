@@ -184,7 +184,7 @@ def _primitive(body: Body, decorator: ast.Call, args: dict[str, Value], result: 
     description = _description(decorator)
     if kind == "go":
         return _extern(body, [str(part) for part in description], list(args.values()), result)
-    out = Value(NOTHING.expr, NONE) if result is NONE else Value(b.local(result), result)
+    out = Value(b.local(result), result) if result is not NONE or kind == "expression" else Value(NOTHING.expr, NONE)
     known = args | {"result": out}
     template = description[0]
     if isinstance(template, list):  # an instruction, the type of its variable $temp, and the result

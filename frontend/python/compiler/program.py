@@ -22,7 +22,8 @@ from .types import INT, NONE, STR, Slot, Type, check_key, frozen
 MAX_PASSES = 100
 MAX_VARIANTS = 100
 RESERVED_NAMES = {"any", "array", "bool", "duration", "error", "func", "int", "list", "map", "panic", "processes", "ptr", "ref"}
-RESERVED_NAMES |= {"requests", "string", "time", "uint"}
+RESERVED_NAMES |= {"requests", "string", "time", "uint", "date", "datetime", "float", "str", "timedelta", "timezone", "uuid"}
+RESERVED_NAMES |= {"i8", "i16", "i32", "i64", "u8", "u16", "u32", "u64", "f32", "f64", "c64", "c128"}
 
 
 @dataclass
@@ -101,16 +102,18 @@ class Program:
 
     def _initialize(self) -> None:
         """Translates the assignments of modules and classes into the function that sets the globals."""
-        init = self.functions["init"] = Translated("py.init")
+        init = self.functions["py.init"] = Translated("py.init")
         for constant in self.loader.declarations:
-            if not isinstance(constant, Constant) or constant.name.startswith("__") or hints.is_alias(constant):
+            if not isinstance(constant, Constant) or constant.name == "__all__" or hints.is_alias(constant):
                 continue
             if constant not in self._initializers:
                 node = ast.FunctionDef("<module>", ast.arguments(), [ast.Expr(constant.node)])
                 self._initializers[constant] = Instance(Function(constant.module, node), [], Slot(NONE))
             body = Body(self, self._initializers[constant], init.builder)
-            body.scope, body.is_default, init.builder.is_impure = constant.owner, True, False
+            body.is_default, init.builder.is_impure = True, False
             name = constant.module.prefix + constant.name
+            if name in self.initialized.values():  # a module and a class may have the same name
+                name += f".{len(self.initialized)}"
             try:
                 if constant.hint and not constant.slot.fixed and not hints.is_bare(constant.module, constant.hint):
                     constant.slot = Slot(hints.resolve(constant.module, constant.hint))
@@ -184,7 +187,7 @@ class Program:
         function = instance.function
         if function.module.is_prelude:
             return f"{function.name}[{','.join(map(str, instance.types))}]".replace(" ", "")
-        earlier = sum(isinstance(other, Instance) and other.function is function for other in self.functions)
+        earlier = sum(isinstance(other, Instance) and other.function.name == function.name for other in self.functions)
         if earlier > MAX_VARIANTS:
             raise Refusal(TYPE, f"{function.name} is called with too many types", "give its parameters hints")
         return f"{function.name}[variant{earlier + 1}]"

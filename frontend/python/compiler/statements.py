@@ -211,10 +211,12 @@ def _augmented(body: Body, node: ast.AugAssign) -> None:
         if old.type.present.kind not in CONTAINERS:
             return operators.binary(body, node.op, old, expressions.evaluate(body, node.value), node.value)
         name, sign = operators.BINARY.get(type(node.op), ("", "@"))
+        if sign == "+" and old.type.present.kind == "list":
+            loops.feed(body, "list_extend", values.present(body, old), node.value)
+            return old
         if name + "_in_place" not in prelude_calls.overloads():
             raise Refusal(TYPE, f'"{sign}=" cannot be applied to {old.type}', "check the operator")
-        operand = loops.as_list(body, node.value) if sign == "+" else expressions.evaluate(body, node.value)
-        prelude_calls.call(body, name + "_in_place", old, operand, what=f'"{sign}="')
+        prelude_calls.call(body, name + "_in_place", old, expressions.evaluate(body, node.value), what=f'"{sign}="')
         return old
 
     match node.target:

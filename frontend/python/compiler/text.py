@@ -62,7 +62,7 @@ def _exception_text(body: Body, e: Value, classes: list[Class]) -> Value:
     def own() -> Value:
         return calls.call_function(body, cls.methods["__str__"], Value(e.expr, cls.type), ([], {}))
 
-    is_instance = prelude_calls.call(body, "is_a", e, values.literal(f" {cls.name} "))
+    is_instance = prelude_calls.call(body, "is_a", e, values.literal(cls.tag))
     return values.either(body, is_instance, own, lambda: _exception_text(body, e, classes[:-1]), Slot(STR))
 
 
@@ -82,7 +82,7 @@ def to_repr(body: Body, v: Value) -> Value:
         return concat(body, "(", *parts[1:], ",)" if len(t.items) == 1 else ")")
     if t.kind == "object" and t.of.options:
         return prelude_calls.call(body, "object_repr", v)
-    if t.kind == "entity" and body.function.name == "py.missing_key":  # CPython would add an address
+    if t.kind in ("entity", "object") and body.is_message:  # CPython would add an address
         return values.literal(f"<{t} object>")
     if t.kind in ("entity", "object", "exception", "class", "timezone"):
         raise Refusal(TYPE, f"a value of type {t} has no text that can be repeated", "print one of its fields, or write __repr__")
@@ -175,6 +175,9 @@ def format_method(body: Body, node: ast.Call) -> Value:
     parts: list[ast.expr] = []
     try:
         pieces = list(string.Formatter().parse(template))
+        names = [name for _, name, _, _ in pieces if name is not None]
+        if "" in names and any(map(str.isdecimal, names)) or any(piece[3] not in (None, "r", "s") for piece in pieces):
+            raise ValueError(template)
         automatic = (str(i) for i in range(len(pieces)))
         for before, name, specification, conversion in pieces:
             parts.append(ast.Constant(before))

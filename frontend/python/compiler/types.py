@@ -5,7 +5,7 @@ A slot begins as unknown, and widens to hold all that is stored in it: int and f
 and None and str give `str | None`. The compiler translates the program again until no slot widens.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, ClassVar
 
 from .errors import TYPE, Refusal, Unknown
@@ -28,6 +28,7 @@ class Type:
     slots: tuple[Slot, ...] = ()
     cls: Class | None = None
     name: str = ""  # of a type variable in the prelude, or of a type of the IR
+    is_named: bool = False  # the container was read from a variable, a field or another container
 
     def __str__(self) -> str:
         if self.kind == "optional":
@@ -137,7 +138,9 @@ def mismatch(a: Type, b: Type) -> Refusal:
 def join(a: Type, b: Type) -> Type:
     """Returns the narrowest type that holds the values of two types.
 
-    A container is shared, so it cannot be converted. Instead, join widens the slots of both.
+    A container is shared, so it cannot be converted. Instead, join widens the slots of both. The ints
+    of a named container never become floats in this way: after `t = counts if c else [0.5]`, the
+    name counts would show floats.
     """
     if UNKNOWN in (a, b):
         Slot.unsure = Slot.unsure or a is b
@@ -155,11 +158,26 @@ def join(a: Type, b: Type) -> Type:
         raise mismatch(a, b)
     if a.items:
         return Type(a.kind, tuple(map(join, a.items, b.items)))
+    if a.is_named and makes_floats(a, b) or b.is_named and makes_floats(b, a):
+        raise Refusal(TYPE, f"values of the types {a} and {b} are mixed", "give both a hint with float, or convert each element")
     parts = list(map(join, a.parts, b.parts))
     for slot, part in zip(a.slots + b.slots, parts + parts):
         if not slot.fixed:
             slot.become(part)
     return a if all(map(same, a.parts, parts)) else b
+
+
+def makes_floats(have: Type, want: Type) -> bool:
+    """Reports whether a type has ints in a place where another type has floats."""
+    have, want = have.present, want.present
+    return (have.kind, want.kind) == ("int", "float") or any(map(makes_floats, have.parts, want.parts))
+
+
+def named(t: Type) -> Type:
+    """Returns the type with which a variable, a field or an item is read."""
+    if t.items:
+        return replace(t, items=tuple(map(named, t.items)))
+    return replace(t, is_named=True) if t.slots else t
 
 
 def fill(a: Type, b: Type) -> None:
@@ -195,3 +213,8 @@ def reachable(t: Type) -> list[Type]:
             classes.add(part.cls)
             found += [slot.type for slot in part.of.fields.values()]
     return found
+
+
+def is_mutable(t: Type) -> bool:
+    """Reports whether a value of a type, or something that the value contains, can change."""
+    return any(part.kind in CONTAINERS or part.kind == "object" and not part.of.options.get("frozen") for part in reachable(t))

@@ -65,15 +65,20 @@ func Follow(p, previous *ir.Program) {
 // that version 2 adds the field limit with the value 5, and that version 3 begins new entities with
 // 7. An entity of version 1 has shown 5, so it must go on showing 5.
 func keepInitialValues(p, previous *ir.Program) {
-	for _, def := range p.Types {
-		before := previous.Type(def.Name)
-		if before == nil {
-			continue
-		}
-		for _, f := range def.Struct {
-			isFormer := func(old *ir.FieldDef) bool { return old.Name == f.Name || old.Name == f.Was }
-			if i := slices.IndexFunc(before.Struct, isFormer); i >= 0 && before.Struct[i].Initial != "" {
-				f.Initial = before.Struct[i].Initial
+	if !p.Strict {
+		return
+	}
+	var entities []string
+	for _, e := range p.Entities {
+		entities = append(entities, e.Name)
+	}
+	successors := ir.Carried(previous, p, entities) // also through types that have been renamed
+	for _, before := range previous.Types {
+		for _, old := range before.Struct {
+			for _, to := range successors[ir.FieldRef{Type: before.Name, Field: old.Name}] {
+				fields := p.Type(to.Type).Struct
+				f := fields[slices.IndexFunc(fields, func(f *ir.FieldDef) bool { return f.Name == to.Field })]
+				f.Initial = cmp.Or(old.Initial, f.Initial)
 			}
 		}
 	}

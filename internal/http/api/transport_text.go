@@ -9,10 +9,14 @@ import (
 	"errors"
 )
 
+// nilIsNull is false in the client of a program without nil slices and maps, such as one in Python.
+const nilIsNull = true
+
 // marshalExact is like [json.Marshal], but refuses text that is not valid UTF-8. Package json
 // replaces each invalid byte, so that different keys would become one.
 func marshalExact(v any) ([]byte, error) {
-	text, err := jsonv2.Marshal(v, json.DefaultOptionsV1(), jsontext.AllowInvalidUTF8(false))
+	text, err := jsonv2.Marshal(v, json.DefaultOptionsV1(), jsontext.AllowInvalidUTF8(false),
+		jsonv2.FormatNilSliceAsNull(nilIsNull), jsonv2.FormatNilMapAsNull(nilIsNull))
 	if err == nil {
 		return text, nil
 	}

@@ -9,7 +9,7 @@ key, the entry has the position 0. So {"b": 7, "a": 8} is this map:
 
 from typing import Any
 
-from .failures import missing_key
+from .failures import missing_key, outside_subset
 from .primitives import (
     Entry,
     Items,
@@ -131,10 +131,15 @@ def check_size__dict[K, V](d: dict[K, V], keys: list[K]) -> None:
         raise RuntimeError("dictionary changed size during iteration")
 
 
-def iterated_value[K, V](d: dict[K, V], key: K) -> V:
+def last_position[K, V](d: dict[K, V]) -> int:
+    return last_of(entry_at(d, zero_key(d)))
+
+
+def iterated_value[K, V](d: dict[K, V], key: K, last: int) -> V:
+    """Returns the value of a key that the dict had when its last position was last."""
     entry = entry_at(d, key)
-    if position_of(entry) == 0:
-        raise RuntimeError("dictionary keys changed during iteration")
+    if position_of(entry) == 0 or position_of(entry) > last:
+        outside_subset("the removal of a key that a loop over its dict has yet to reach")
     return value_of(entry)
 
 
@@ -166,7 +171,11 @@ def bit_or_in_place__dict[K, V](d: dict[K, V], other: dict[Put[K], Put[V]]) -> N
     dict_update(d, other)
 
 
-def builtins_dict_fromkeys[K, V](keys: Items[K], value: V, /) -> dict[K, V]:
+def builtins_dict_fromkeys__none[K](keys: Items[K], /) -> dict[K, None]:
+    return builtins_dict_fromkeys__value(keys, None)
+
+
+def builtins_dict_fromkeys__value[K, V](keys: Items[K], value: V, /) -> dict[K, V]:
     return {key: value for key in keys}
 
 

@@ -122,11 +122,6 @@ def list_extend[T](xs: list[T], items: Items[Put[T]], /) -> None:
         xs.append(items[i])
 
 
-@inline
-def add_in_place[T](xs: list[T], items: Items[Put[T]]) -> None:
-    list_extend(xs, items)
-
-
 def replace_all[T](xs: list[T], items: list[T]) -> None:
     list_clear(xs)
     list_extend(xs, items)
@@ -268,7 +263,7 @@ def as_repr__list[T](xs: list[T]) -> str:
 
 # A dataclass may contain itself, so the code for its fields must be a function that can recur.
 def equal_objects[T](a: T, b: T) -> bool:
-    return fields_equal(a, b)
+    return a is b or fields_equal(a, b)
 
 
 def object_repr[T](x: T) -> str:

@@ -84,6 +84,12 @@ def set_symmetric_difference[T](s: set[T], items: Items[Like[T]], /) -> set[T]:
     return s.union(items).difference(s.intersection(items))
 
 
+def set_symmetric_difference_update[T](s: set[T], items: Items[Like[T]], /) -> None:
+    result = s.symmetric_difference(items)
+    s.clear()
+    s.update(result)
+
+
 def set_issuperset[T](s: set[T], items: Items[Like[T]], /) -> bool:
     return all(x in s for x in items)
 
@@ -118,6 +124,10 @@ def bit_or_in_place__set[T](s: set[T], other: set[T]) -> None:
 
 def bit_and_in_place[T](s: set[T], other: set[T]) -> None:
     s.intersection_update(other)
+
+
+def bit_xor_in_place[T](s: set[T], other: set[T]) -> None:
+    s.symmetric_difference_update(other)
 
 
 def sub_in_place[T](s: set[T], other: set[T]) -> None:
