@@ -74,12 +74,16 @@ func describeAPI(p *ir.Program, hooks []Webhook, prefix string) ([]byte, error) 
 	if err := d.errorTypes(); err != nil {
 		return nil, err
 	}
+	info := object{
+		"title": p.Name, "version": fmt.Sprint(p.Version), "x-sfc-program": p.ID, ErrorsKey: errorVars(p),
+		"description": "Each request is one transaction. A reference is the key of its entity; an integer may also be sent as a string.",
+	}
+	if p.Strict {
+		info["x-sfc-strict"] = true
+	}
 	document := object{
-		"openapi": "3.0.3",
-		"info": object{
-			"title": p.Name, "version": fmt.Sprint(p.Version), "x-sfc-program": p.ID, ErrorsKey: errorVars(p),
-			"description": "Each request is one transaction. A reference is the key of its entity; an integer may also be sent as a string.",
-		},
+		"openapi":    "3.0.3",
+		"info":       info,
 		"paths":      d.paths,
 		"components": object{"schemas": d.schemas, "securitySchemes": object{"token": object{"type": "http", "scheme": "bearer"}}},
 		"security":   []object{{}, {"token": []string{}}}, // without a token file no token is required

@@ -65,6 +65,8 @@ func TestDifferences(t *testing.T) {
 		"int_as_float":        {`"[1, 2.5]"`, `"[1.0, 2.5]"`},
 		"none_for_a_hint":     {"true", "Panic: TypeError: the value is None"},
 		"set_order":           {"[8,1]", "[1,8]"},
+		"key_of_sort":         {"[2,2,1]", "[1,2,2]"},
+		"text_of_exception":   {`"[1, 2]"`, `"[1]"`},
 		"nan_in_container":    {"true", "false"},
 		"last_digit":          {"true", "true"},
 		"time_of_request":     {"", "true"},

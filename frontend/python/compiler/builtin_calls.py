@@ -31,7 +31,9 @@ def call(body: Body, name: str, node: ast.Call) -> Value:
         raise unsupported(f"{short}() as a value", f"iterate over it at once, or write list({short}(...))")
     candidates = prelude_calls.overloads().get(name.replace(".", "_").lower())
     if not candidates:
-        raise unsupported(short, "use a list, or a dict with get or setdefault" if short.startswith("collections.") else GUIDE)
+        raise unsupported(
+            short, "use a list, or a dict with get or setdefault" if short.startswith("collections.") else GUIDE
+        )
     _check_format(name.rpartition(".")[2], node)
     return prelude_calls.call_node(body, candidates, node, short)
 
@@ -47,7 +49,9 @@ def method(body: Body, v: Value, name: str, node: ast.Call) -> Value:
     kind = v.type.kind
     if (kind, name) == ("list", "sort"):
         _arity(node, "sort", 0, 0, "key", "reverse")
-        return prelude_calls.call(body, "replace_all", v, _sorted_list(body, prelude_calls.call(body, "list_copy", v), node))
+        return prelude_calls.call(
+            body, "replace_all", v, _sorted_list(body, prelude_calls.call(body, "list_copy", v), node)
+        )
     if f"{kind}_{name}" in loops.FED:
         _arity(node, name, 1, 1)
         loops.feed(body, f"{kind}_{name}", v, node.args[0])
@@ -58,7 +62,11 @@ def method(body: Body, v: Value, name: str, node: ast.Call) -> Value:
         affix = expressions.evaluate(body, node.args[0])
         affixes = values.unpack(affix) if affix.type.kind == "tuple" else [affix]
         tests = [prelude_calls.call(body, f"str_{name}", v, part, what=name) for part in affixes]
-        return prelude_calls.call(body, "any_true", values.new_container(body, body.elements(node, "list"), tests)) if tests[1:] else tests[0]
+        return (
+            prelude_calls.call(body, "any_true", values.new_container(body, body.elements(node, "list"), tests))
+            if tests[1:]
+            else tests[0]
+        )
     if kind == "datetime" and name in ("date", "weekday", "isoweekday", "toordinal"):
         day = prelude_calls.call(body, "datetime_to_date", v)
         _arity(node, name, 0, 0)
@@ -97,7 +105,11 @@ def library_constant(body: Body, name: str) -> Value:
 def _arity(node: ast.Call, name: str, least: int, most: int, *keywords: str) -> dict[str, ast.expr]:
     """Checks the arguments of a call, and returns those with keywords."""
     options = {keyword.arg or "": keyword.value for keyword in node.keywords}
-    if not least <= len(node.args) <= most or options.keys() - keywords or any(isinstance(arg, ast.Starred) for arg in node.args):
+    if (
+        not least <= len(node.args) <= most
+        or options.keys() - keywords
+        or any(isinstance(arg, ast.Starred) for arg in node.args)
+    ):
         raise Refusal(TYPE, f"the arguments do not fit {name}", GUIDE)
     return options
 
@@ -131,7 +143,9 @@ def _dict(body: Body, node: ast.Call) -> Value:
         is_dict = isinstance(items, Value) and items.type.kind == "dict"
         loops.run(body, arg, loops.View(items, "items") if is_dict and isinstance(items, Value) else items, put)
     for keyword in node.keywords:
-        prelude_calls.call(body, "dict_put", made, values.literal(keyword.arg), expressions.evaluate(body, keyword.value))
+        prelude_calls.call(
+            body, "dict_put", made, values.literal(keyword.arg), expressions.evaluate(body, keyword.value)
+        )
     return made
 
 
@@ -141,7 +155,11 @@ def _len(body: Body, node: ast.Call) -> Value:
     items = items.of if isinstance(items, loops.View) else items
     if not isinstance(items, Value):
         raise unsupported("the length of an iterator", "make a list of it first")
-    return values.literal(len(items.type.items)) if items.type.kind == "tuple" else prelude_calls.call(body, "builtins_len", items, what="len")
+    return (
+        values.literal(len(items.type.items))
+        if items.type.kind == "tuple"
+        else prelude_calls.call(body, "builtins_len", items, what="len")
+    )
 
 
 def _sorted(body: Body, node: ast.Call) -> Value:
@@ -155,7 +173,10 @@ def _sorted_list(body: Body, items: Value, node: ast.Call) -> Value:
     reverse = expressions.condition(body, options["reverse"]) if "reverse" in options else values.literal(False)
     reverse, keys = body.b.value(reverse.expr), items
     if "key" in options:
-        function, keys = loops.callee(body, options["key"]), values.new_container(body, body.elements(node, "list", "keys"))
+        function, keys = (
+            loops.callee(body, options["key"]),
+            values.new_container(body, body.elements(node, "list", "keys")),
+        )
         loops.run(body, node, items, lambda item: loops.add(body, keys, loops.apply(body, function, item)))
     return prelude_calls.call(body, "sorted_by", items, keys, reverse)
 
@@ -165,7 +186,11 @@ def _extreme(name: str) -> Callable[[Body, ast.Call], Value]:
         options = _arity(node, name, 1, 1000, "key", *(["default"] if len(node.args) == 1 else []))
         b, best_slot, key_slot = body.b, body.slot((node, "best")), body.slot((node, "key"))
         items: list[Value] | loops.Source
-        items = [expressions.evaluate(body, arg) for arg in node.args] if node.args[1:] else loops.source(body, node.args[0])
+        items = (
+            [expressions.evaluate(body, arg) for arg in node.args]
+            if node.args[1:]
+            else loops.source(body, node.args[0])
+        )
         default = expressions.evaluate(body, options["default"]) if "default" in options else None
         function = loops.callee(body, options.get("key", ast.Constant(None)))
         found, best, best_key = b.value(values.literal(False).expr), b.local(NONE), b.local(NONE)
@@ -220,7 +245,9 @@ def _quantifier(name: str) -> Callable[[Body, ast.Call], Value]:
 def _next(body: Body, node: ast.Call) -> Value:
     _arity(node, "next", 1, 2)
     arg = node.args[0]
-    if not isinstance(arg, ast.GeneratorExp) and not (isinstance(arg, ast.Call) and loops.is_iterator(loops.builtin_name(body, arg.func))):
+    if not isinstance(arg, ast.GeneratorExp) and not (
+        isinstance(arg, ast.Call) and loops.is_iterator(loops.builtin_name(body, arg.func))
+    ):
         raise unsupported("next of a stored iterator", "write next(x for x in ...) or next(iter(...))")
     b, slot, after = body.b, body.slot(node), body.b.label()
     out, items = b.local(NONE), loops.source(body, arg)
@@ -303,8 +330,15 @@ def _isinstance(body: Body, node: ast.Call) -> Value:
     _arity(node, "isinstance", 2, 2)
     v = expressions.evaluate(body, node.args[0])
     if v.type.present.kind != "exception":
-        raise unsupported("isinstance, except of an exception,", "each value has one type that the compiler knows; test for None with `is`")
-    return values.both(body, values.negated(values.is_none(v)), lambda: exceptions.matches(body, values.inside(body, v), node.args[1])[0])
+        raise unsupported(
+            "isinstance, except of an exception,",
+            "each value has one type that the compiler knows; test for None with `is`",
+        )
+    return values.both(
+        body,
+        values.negated(values.is_none(v)),
+        lambda: exceptions.matches(body, values.inside(body, v), node.args[1])[0],
+    )
 
 
 def _str(body: Body, node: ast.Call) -> Value:
@@ -313,7 +347,9 @@ def _str(body: Body, node: ast.Call) -> Value:
 
 def _pow(body: Body, node: ast.Call) -> Value:
     _arity(node, "pow", 2, 2)
-    return expressions.evaluate(body, ast.BinOp(Given(expressions.evaluate(body, node.args[0])), ast.Pow(), node.args[1]))
+    return expressions.evaluate(
+        body, ast.BinOp(Given(expressions.evaluate(body, node.args[0])), ast.Pow(), node.args[1])
+    )
 
 
 _SPECIAL: dict[str, Callable[[Body, ast.Call], Value]] = {

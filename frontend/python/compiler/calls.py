@@ -63,7 +63,9 @@ def arguments(body: Body, node: ast.Call, iterated: Container[int] = ()) -> Argu
     """Evaluates the arguments of a call. Those at the positions in iterated become lists."""
     if any(isinstance(arg, ast.Starred) for arg in node.args) or any(not keyword.arg for keyword in node.keywords):
         raise unsupported("an argument with * or **", "write each argument")
-    sources = [loops.source(body, arg) if i in iterated else expressions.evaluate(body, arg) for i, arg in enumerate(node.args)]
+    sources = [
+        loops.source(body, arg) if i in iterated else expressions.evaluate(body, arg) for i, arg in enumerate(node.args)
+    ]
     keywords = {keyword.arg or "": expressions.evaluate(body, keyword.value) for keyword in node.keywords}
     args = []
     for i, (arg, v) in enumerate(zip(node.args, sources)):  # an iterator only runs when the call has begun
@@ -83,7 +85,11 @@ def match_parameters(function: Function, args: list[Value], keywords: dict[str, 
 
 def parameter_type(function: Function, parameter: ast.arg) -> Type | None:
     """Returns the declared type of a parameter, or None if each call decides it."""
-    if not parameter.annotation or hints.is_bare(function.module, parameter.annotation) or function.node.name == "__exit__":
+    if (
+        not parameter.annotation
+        or hints.is_bare(function.module, parameter.annotation)
+        or function.node.name == "__exit__"
+    ):
         return None
     t = hints.resolve(function.module, parameter.annotation)
     default = function.defaults.get(parameter.arg)
@@ -174,6 +180,10 @@ def declared_types(function: Function) -> list[Type]:
         t = parameter_type(function, parameter)
         with at(function.module.file, parameter):
             if t is None:
-                raise Refusal(CLASS, f'the parameter "{parameter.arg}" of {function.name} has no complete type hint', "add a hint, such as `list[str]`")
+                raise Refusal(
+                    CLASS,
+                    f'the parameter "{parameter.arg}" of {function.name} has no complete type hint',
+                    "add a hint, such as `list[str]`",
+                )
         types.append(t)
     return types

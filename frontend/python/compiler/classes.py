@@ -114,7 +114,9 @@ def declare_function(module: Module, node: ast.FunctionDef, owner: Class | None)
     if node.args.vararg or node.args.kwarg:
         raise unsupported("a parameter with * or **", "pass a list or a dict")
     if node.type_params:
-        raise unsupported("a type parameter", "leave out the hints: a function is compiled for each list of argument types")
+        raise unsupported(
+            "a type parameter", "leave out the hints: a function is compiled for each list of argument types"
+        )
     for decorator in node.decorator_list:
         kind = module.library_name(decorator).removeprefix("builtins.")
         if function.kind != "method" or kind not in ("property", "staticmethod", "classmethod"):
@@ -143,7 +145,9 @@ def declare_class(module: Module, node: ast.ClassDef) -> Class:
             _declare_member(module, cls, statement)
     if cls.options:
         if "__init__" in cls.methods:
-            raise Refusal(CLASS, f'the dataclass "{cls.name}" has its own __init__', "use __post_init__, or remove @dataclass")
+            raise Refusal(
+                CLASS, f'the dataclass "{cls.name}" has its own __init__', "use __post_init__, or remove @dataclass"
+            )
         cls.methods["__init__"] = Function(module, _dataclass_init(module, cls, node, declared), cls, "method")
     if "__init__" in cls.methods:
         _find_fields(cls, cls.methods["__init__"].node)
@@ -174,7 +178,7 @@ def _decorate(module: Module, cls: Class, decorator: ast.expr) -> None:
     call = decorator if isinstance(decorator, ast.Call) else ast.Call(decorator, [], [])
     try:
         options = {keyword.arg or "": ast.literal_eval(keyword.value) for keyword in call.keywords}
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         raise Refusal(CLASS, "the options of a decorator must be literals", "write the values in place") from None
     is_plain = cls.kind in ("object", "entity") and not call.args
     if is_plain and name == "dataclasses.dataclass" and options.keys() <= set(DATACLASS_OPTIONS):
@@ -185,11 +189,16 @@ def _decorate(module: Module, cls: Class, decorator: ast.expr) -> None:
         cls.was, cls.drop = options.get("was", {}), options.get("drop", [])
         is_typed = isinstance(cls.was, dict) and isinstance(cls.drop, list | tuple)
         if not is_typed or not all(isinstance(name, str) for name in (*cls.was, *cls.was.values(), *cls.drop)):
-            raise Refusal(CLASS, "was or drop has the wrong form", 'write was={"new_name": "old_name"} and drop=["old_name"]')
+            raise Refusal(
+                CLASS, "was or drop has the wrong form", 'write was={"new_name": "old_name"} and drop=["old_name"]'
+            )
         if name != "sfc.stored":
             cls.kind, cls.type = "entity", Type("entity", cls=cls)
     elif (cls.kind, name) != ("enum", "enum.unique"):
-        raise unsupported(f"the decorator @{ast.unparse(decorator)}", "use @entity, or @dataclass with frozen, order, eq, slots or kw_only")
+        raise unsupported(
+            f"the decorator @{ast.unparse(decorator)}",
+            "use @entity, or @dataclass with frozen, order, eq, slots or kw_only",
+        )
 
 
 def _bind_class_names(module: Module, cls: Class, statement: ast.stmt, scope: dict[str, ast.stmt]) -> None:
@@ -234,19 +243,29 @@ def _declare_member(module: Module, cls: Class, node: ast.stmt) -> None:
             pass
         case ast.FunctionDef(name):
             is_special = name.startswith("__") and name.endswith("__")
-            is_allowed = {"exception": name in ("__init__", "__str__"), "enum": name not in ("__init__", "_missing_")}.get(cls.kind, True)
+            is_allowed = {
+                "exception": name in ("__init__", "__str__"),
+                "enum": name not in ("__init__", "_missing_"),
+            }.get(cls.kind, True)
             if not is_allowed or is_special and name not in SPECIAL_METHODS or name in cls.methods:
                 raise unsupported(f"the method {name} of this class", "write a function, or a method with another name")
             cls.methods[name] = declare_function(module, node, cls)
         case ast.Assign([ast.Name(name)], value) if cls.kind == "enum":
             cls.members[name] = _member_value(module, cls, name, value)
-        case ast.AnnAssign(ast.Name(name), hint, value) if cls.kind != "enum" and (not value or _is_data_field(cls, hint)):
+        case ast.AnnAssign(ast.Name(name), hint, value) if cls.kind != "enum" and (
+            not value or _is_data_field(cls, hint)
+        ):
             cls.hints[name] = hint
-        case ast.Assign([ast.Name(name)], value) | ast.AnnAssign(ast.Name(name), _, ast.expr() as value) if cls.kind in ("object", "entity"):
+        case ast.Assign([ast.Name(name)], value) | ast.AnnAssign(ast.Name(name), _, ast.expr() as value) if (
+            cls.kind in ("object", "entity")
+        ):
             cls.constants[name] = Constant(module, f"{cls.name}.{name}", value, getattr(node, "annotation", None))
             module.loader.declarations.append(cls.constants[name])
         case _:
-            raise unsupported("this statement in a class", "a class has methods and constants, and an exception only __init__ and __str__")
+            raise unsupported(
+                "this statement in a class",
+                "a class has methods and constants, and an exception only __init__ and __str__",
+            )
 
 
 def _is_data_field(cls: Class, hint: ast.expr) -> bool:
@@ -260,7 +279,11 @@ def _member_value(module: Module, cls: Class, name: str, node: ast.expr) -> int 
         value = name.lower() if cls.mixin == "str" and cls.prints_value else max(numbers, default=0) + 1
     with suppress(ValueError, TypeError):
         value = ast.literal_eval(node)
-    kinds = {type(value).__name__, *(type(other).__name__ for other in cls.members.values()), *filter(None, [cls.mixin])}
+    kinds = {
+        type(value).__name__,
+        *(type(other).__name__ for other in cls.members.values()),
+        *filter(None, [cls.mixin]),
+    }
     if not isinstance(value, int | str) or kinds not in ({"int"}, {"str"}) or name.startswith("_"):
         raise unsupported(f'the member "{name}"', "give all members int literals, or all str literals, or auto()")
     return value
@@ -287,10 +310,14 @@ def _dataclass_init(module: Module, cls: Class, node: ast.ClassDef, declared: li
                 args.args.append(ast.copy_location(ast.arg(name, statement.annotation), statement))
                 args.defaults += [default] if default else []
             elif default and any(getattr(part, "id", "") in cls.hints for part in ast.walk(default)):
-                raise unsupported("the name of a field in a default with init=False", "assign the field in __post_init__")
+                raise unsupported(
+                    "the name of a field in a default with init=False", "assign the field in __post_init__"
+                )
         value = ast.Name(name) if is_parameter else default
         if value:
-            body.append(ast.copy_location(ast.Assign([ast.Attribute(ast.Name(receiver), name, ast.Store())], value), statement))
+            body.append(
+                ast.copy_location(ast.Assign([ast.Attribute(ast.Name(receiver), name, ast.Store())], value), statement)
+            )
     if "__post_init__" in cls.methods:
         body.append(ast.Expr(ast.Call(ast.Attribute(ast.Name(receiver), "__post_init__"))))
     return ast.fix_missing_locations(ast.copy_location(ast.FunctionDef("__init__", args, body), node))
@@ -331,7 +358,9 @@ def _check(cls: Class) -> None:
     if missing:
         raise Refusal(CLASS, f'the field "{missing[0]}" has init=False, but no default', "give it a default")
     if cls.kind == "entity" and (not cls.fields or "__key__" not in cls.methods):
-        advice = "write __init__, which assigns the fields, and `def __key__(self) -> str`, which returns the entity's key"
+        advice = (
+            "write __init__, which assigns the fields, and `def __key__(self) -> str`, which returns the entity's key"
+        )
         raise Refusal(CLASS, f'the entity "{cls.name}" needs fields and a method __key__', advice)
     if cls.kind == "enum" and not cls.members:
         raise Refusal(CLASS, f'the enumeration "{cls.name}" has no members', "add one")

@@ -14,10 +14,23 @@ from .errors import Refusal
 from .modules import Constant, Module
 from .types import Type, is_mutable
 
-OPERATORS: dict[type, Callable[[Any, Any], object]] = {ast.Add: operator.add, ast.Sub: operator.sub, ast.Mult: operator.mul}
-OPERATORS |= {ast.Div: operator.truediv, ast.FloorDiv: operator.floordiv, ast.Pow: lambda a, b: a**b if 0 <= b < 64 else None}
+OPERATORS: dict[type, Callable[[Any, Any], object]] = {
+    ast.Add: operator.add,
+    ast.Sub: operator.sub,
+    ast.Mult: operator.mul,
+}
+OPERATORS |= {
+    ast.Div: operator.truediv,
+    ast.FloorDiv: operator.floordiv,
+    ast.Pow: lambda a, b: a**b if 0 <= b < 64 else None,
+}
 EMPTY: dict[str, object] = {"builtins.list": [], "builtins.set": [], "builtins.dict": {}}
-CONSTRUCTORS: dict[str, Callable[..., object]] = {"datetime.date": date, "datetime.datetime": datetime, "datetime.timedelta": timedelta, "uuid.UUID": UUID}
+CONSTRUCTORS: dict[str, Callable[..., object]] = {
+    "datetime.date": date,
+    "datetime.datetime": datetime,
+    "datetime.timedelta": timedelta,
+    "uuid.UUID": UUID,
+}
 LIBRARY: dict[str, object] = {"math.inf": math.inf, "datetime.UTC": UTC, "datetime.timezone.utc": UTC}
 LIBRARY |= {f"datetime.{cls.__name__}.{end}": getattr(cls, end) for cls in (date, datetime) for end in ("min", "max")}
 
@@ -26,7 +39,7 @@ def as_json(module: Module, node: ast.expr | None, t: Type, owner: Class | None 
     """Returns the JSON of an expression of type t, or "" if it is no simple constant."""
     try:
         return json.dumps(_shaped(_evaluate(module, node, owner), t), separators=(",", ":"), allow_nan=False)
-    except (ValueError, TypeError, ArithmeticError, AttributeError, Refusal):
+    except ValueError, TypeError, ArithmeticError, AttributeError, Refusal:
         return ""
 
 
@@ -48,7 +61,9 @@ def _evaluate(module: Module, node: ast.expr | None, owner: Class | None) -> Any
         case ast.Call(_, [], []) if module.library_name(node) in EMPTY:
             return EMPTY[module.library_name(node)]
         case ast.Call(_, args, keywords) if module.library_name(node) in CONSTRUCTORS:
-            return CONSTRUCTORS[module.library_name(node)](*map(part, args), **{keyword.arg or "": part(keyword.value) for keyword in keywords})
+            return CONSTRUCTORS[module.library_name(node)](
+                *map(part, args), **{keyword.arg or "": part(keyword.value) for keyword in keywords}
+            )
         case ast.Attribute(ast.Name("self"), name) if owner and name in owner.constants and name not in owner.fields:
             return _evaluate(module, owner.constants[name].node, None)
         case ast.Attribute(head, name) if isinstance(cls := module.resolve(head), Class) and name in cls.constants:
@@ -96,9 +111,13 @@ def field_values(cls: Class, name: str) -> dict[str, str]:
     source: ast.expr | None = None
     for statement in init.node.body:
         match statement:
-            case ast.Assign([ast.Attribute(_, field)], value) | ast.AnnAssign(ast.Attribute(_, field), _, value) if field == name:
+            case ast.Assign([ast.Attribute(_, field)], value) | ast.AnnAssign(ast.Attribute(_, field), _, value) if (
+                field == name
+            ):
                 source = value
-    uses_locals = source is not None and any(init.flow.is_local(node) for node in ast.walk(source) if getattr(node, "id", "self") != "self")
+    uses_locals = source is not None and any(
+        init.flow.is_local(node) for node in ast.walk(source) if getattr(node, "id", "self") != "self"
+    )
     if isinstance(source, ast.Name) and uses_locals:
         variable = init.flow.variable(source)
         is_parameter = isinstance(variable, ast.arg) and variable not in init.flow.reassigned

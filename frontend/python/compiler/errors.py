@@ -31,7 +31,13 @@ class Refusal(Exception):
 
     def as_json(self) -> dict[str, object]:
         """Returns the diagnostic in the form of `sfc vet --format=json`."""
-        return {"code": self.code, "warning": self.is_warning, "pos": self.position, "message": str(self), "help": [self.advice]}
+        return {
+            "code": self.code,
+            "warning": self.is_warning,
+            "pos": self.position,
+            "message": str(self),
+            "help": [self.advice],
+        }
 
 
 class Unknown(Refusal):

@@ -42,8 +42,16 @@ def _calls_super(init: Function) -> bool:
     assert init.owner and init.owner.base
     for statement in init.node.body:
         for node in ast.walk(statement):
-            is_inherited = isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Load) and init.owner.base.owner_of(node.attr)
-            if isinstance(node, ast.Return) or is_inherited and getattr(getattr(node, "value", None), "id", "") == "self":
+            is_inherited = (
+                isinstance(node, ast.Attribute)
+                and isinstance(node.ctx, ast.Load)
+                and init.owner.base.owner_of(node.attr)
+            )
+            if (
+                isinstance(node, ast.Return)
+                or is_inherited
+                and getattr(getattr(node, "value", None), "id", "") == "self"
+            ):
                 return False
         if isinstance(statement, ast.Expr) and ast.unparse(statement).startswith("super().__init__("):
             return True
@@ -55,7 +63,9 @@ def _always_calls_root(cls: Class) -> bool:
     inits = [ancestor.methods["__init__"] for ancestor in cls.lineage() if "__init__" in ancestor.methods]
     for init, inherited in pairwise(inits):
         if inherited.owner and inherited.owner.fields and not _calls_super(init):
-            raise Refusal(CLASS, f"{init.name} may not assign the fields of its base class", "begin it with super().__init__(...)")
+            raise Refusal(
+                CLASS, f"{init.name} may not assign the fields of its base class", "begin it with super().__init__(...)"
+            )
     return bool(inits) and all(map(_calls_super, inits))
 
 
@@ -124,7 +134,9 @@ def matches(body: Body, e: Value, node: ast.expr) -> tuple[Value, Type]:
     for part in node.elts if isinstance(node, ast.Tuple) else [node]:
         cls = as_class(expressions.symbol(body, part))
         if not cls or cls.kind != "exception":
-            raise Refusal(TYPE, f"{ast.unparse(part)} is no class of exceptions in the paper's Python subset", "name an exception")
+            raise Refusal(
+                TYPE, f"{ast.unparse(part)} is no class of exceptions in the paper's Python subset", "name an exception"
+            )
         found = {"lor": [found, prelude_calls.call(body, "is_a", e, values.literal(cls.tag)).expr]}
         common.type = join(common.type, cls.type)
     return Value(found, BOOL), common.read("the exception")
@@ -180,7 +192,9 @@ def try_statement(body: Body, node: ast.Try) -> None:
 
     def without_finally() -> None:
         if node.handlers:
-            _protect(body, lambda: statements.block(body, node.body), lambda: statements.block(body, node.orelse), handle)
+            _protect(
+                body, lambda: statements.block(body, node.body), lambda: statements.block(body, node.orelse), handle
+            )
         else:
             statements.block(body, node.body)
 
@@ -221,11 +235,17 @@ def with_statement(body: Body, items: list[ast.withitem], inside: list[ast.stmt]
     manager = body.b.value(manager.expr, manager.type)
     enter, leave = objects.special_method(manager, "__enter__"), objects.special_method(manager, "__exit__")
     if not enter or not leave:
-        raise Refusal(TYPE, f"a value of type {manager.type} is no context manager", "give its class __enter__ and __exit__")
+        raise Refusal(
+            TYPE, f"a value of type {manager.type} is no context manager", "give its class __enter__ and __exit__"
+        )
     entered = calls.call_function(body, enter, manager, ([], {}))
 
     def call_exit(cls: Value = NOTHING, e: Value = NOTHING) -> Value:
-        args = [values.coerce(body, cls, optional(CLASS_TYPE)), values.coerce(body, e, optional(hints.any_exception())), NOTHING]
+        args = [
+            values.coerce(body, cls, optional(CLASS_TYPE)),
+            values.coerce(body, e, optional(hints.any_exception())),
+            NOTHING,
+        ]
         return calls.call_function(body, leave, manager, (args, {}))
 
     def clean_up() -> None:

@@ -16,7 +16,21 @@ if TYPE_CHECKING:
 
 BYTES = Type("raw", name="list u8")
 ERROR = Type("raw", name="error")
-MUTATORS = ("add", "append", "clear", "discard", "extend", "insert", "pop", "popitem", "remove", "reverse", "setdefault", "sort", "update")
+MUTATORS = (
+    "add",
+    "append",
+    "clear",
+    "discard",
+    "extend",
+    "insert",
+    "pop",
+    "popitem",
+    "remove",
+    "reverse",
+    "setdefault",
+    "sort",
+    "update",
+)
 MARSHALED = (hints.DATE, hints.DATETIME, hints.UUID)  # the types whose JSON is a text
 
 
@@ -29,7 +43,11 @@ def translate_all(program: Program) -> None:
     steps += [(_constructor, cls.methods["__init__"]) for cls in entities]
     steps += [(_fields, cls.methods["__init__"]) for cls in program.classes if "__init__" in cls.methods]
     steps += [(_key, cls.methods["__key__"]) for cls in entities]
-    steps += [(_message, cls.methods["__str__"]) for cls in program.classes if cls.kind == "exception" and "__str__" in cls.methods]
+    steps += [
+        (_message, cls.methods["__str__"])
+        for cls in program.classes
+        if cls.kind == "exception" and "__str__" in cls.methods
+    ]
     steps += [(_request, function) for function in methods + own if not function.node.name.startswith("_")]
     for step, function in steps:
         try:
@@ -122,17 +140,28 @@ def _key(program: Program, method: Function) -> None:
         raise Refusal(CLASS, "__key__ must be a plain method without parameters", "write `def __key__(self) -> str`")
     program.key_type(method.owner)
     made = program.translate(program.instance_of(method, [method.owner.type]))
-    writes = any(isinstance(node, ast.Attribute | ast.Subscript) and isinstance(node.ctx, ast.Store) for node in ast.walk(method.node))
-    writes = writes or any(isinstance(node, ast.Call) and getattr(node.func, "attr", "") in MUTATORS for node in ast.walk(method.node))
+    writes = any(
+        isinstance(node, ast.Attribute | ast.Subscript) and isinstance(node.ctx, ast.Store)
+        for node in ast.walk(method.node)
+    )
+    writes = writes or any(
+        isinstance(node, ast.Call) and getattr(node.func, "attr", "") in MUTATORS for node in ast.walk(method.node)
+    )
     if made.builder.is_impure or writes:
-        raise Refusal(CLASS, f"{method.name} does more than compute with the fields", "compute the key in __init__, and keep it in a field")
+        raise Refusal(
+            CLASS,
+            f"{method.name} does more than compute with the fields",
+            "compute the key in __init__, and keep it in a field",
+        )
 
 
 def _message(program: Program, method: Function) -> None:
     """Checks the `__str__` of an exception, which also runs after its request has ended."""
     assert method.owner
     if program.translate(program.instance_of(method, [method.owner.type])).builder.is_impure:
-        raise Refusal(CLASS, f"{method.name} uses an entity, the time or random numbers", "keep what it shows in a field")
+        raise Refusal(
+            CLASS, f"{method.name} uses an entity, the time or random numbers", "keep what it shows in a field"
+        )
 
 
 def _request(program: Program, function: Function) -> None:
@@ -195,13 +224,17 @@ def _marshalers(program: Program) -> None:
     shown = [slot.type for cls in program.classes for slot in cls.fields.values()]
     for made in program.functions.values():
         if made.keys.get("exported"):
-            shown += [slot.type for slot in made.results] + [t for p in made.params.values() if isinstance(t := p["type"], Type)]
+            shown += [slot.type for slot in made.results] + [
+                t for p in made.params.values() if isinstance(t := p["type"], Type)
+            ]
     program.marshaled = {part.kind for t in shown for part in reachable(t)} & {t.kind for t in MARSHALED}
     for t in (t for t in MARSHALED if t.kind in program.marshaled):
         body = _method_of_type(program, f"py.{t.kind}.MarshalText", [Value("x", t)], [BYTES, ERROR])
         text = prelude_calls.call(body, "as_json", Value("x", t))
         body.b.end({"return": [body.b.into({"listof": text.expr, "type": BYTES}, BYTES).expr, {"nil": ERROR}]})
-        body = _method_of_type(program, f"py.{t.kind}.UnmarshalText", [Value("x", Type("pointer", (t,))), Value("text", BYTES)], [ERROR])
+        body = _method_of_type(
+            program, f"py.{t.kind}.UnmarshalText", [Value("x", Type("pointer", (t,))), Value("text", BYTES)], [ERROR]
+        )
         parser = "uuid_uuid" if t.kind == "uuid" else f"datetime_{t.kind}_fromisoformat"
         parsed = prelude_calls.call(body, parser, body.b.value({"convert": "text", "as": STR}, STR))
         body.b.emit({"set": {"deref": "x"}, "to": parsed.expr})

@@ -68,7 +68,9 @@ def _evaluate(body: Body, node: ast.expr) -> Value:
         case ast.Compare(left):
             return _comparison(body, node, evaluate(body, left), 0)
         case ast.IfExp(test, yes, no):
-            return values.either(body, condition(body, test), lambda: evaluate(body, yes), lambda: evaluate(body, no), body.slot(node))
+            return values.either(
+                body, condition(body, test), lambda: evaluate(body, yes), lambda: evaluate(body, no), body.slot(node)
+            )
         case ast.NamedExpr(target, operand):
             v = evaluate(body, operand)
             statements.assign(body, target, v)
@@ -184,7 +186,7 @@ def _tuple_item(body: Body, v: Value, node: ast.Subscript) -> Value:
     try:
         numbers: list[Any] = [part and ast.literal_eval(part) for part in parts]
         return values.pack(body, items[slice(*numbers)]) if isinstance(node.slice, ast.Slice) else items[numbers[0]]
-    except (ValueError, TypeError, IndexError):
+    except ValueError, TypeError, IndexError:
         if isinstance(node.slice, ast.Slice):
             raise Refusal(TYPE, "the bounds of a tuple's slice must be literals", "use a list") from None
     as_list = values.new_container(body, body.elements(node, "list"), items)

@@ -192,7 +192,9 @@ class Flow:
             case ast.While() | ast.For():
                 self._loop(node)
             case ast.Break() | ast.Continue():
-                (self._loops[-1].breaks if isinstance(node, ast.Break) else self._loops[-1].continues).append(self._state)
+                (self._loops[-1].breaks if isinstance(node, ast.Break) else self._loops[-1].continues).append(
+                    self._state
+                )
                 self._state = None
             case ast.Return() | ast.Raise():
                 self._expression(node)

@@ -101,7 +101,7 @@ def _parse(text: str, node: ast.expr) -> ast.expr:
     """Returns the syntax tree of a hint in quotes, with the position of the quotes."""
     try:
         tree = ast.parse(text.strip(), mode="eval").body
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         raise Refusal(TYPE, f"the hint {text!r} is no type", ADVICE) from None
     for part in ast.walk(tree):
         ast.copy_location(part, node)

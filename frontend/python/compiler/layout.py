@@ -9,7 +9,14 @@ from .types import Type, check_key
 
 BASIC = {"bool": "bool", "int": "int", "float": "f64", "str": "string", "exception": "ptr py.exception"}
 # The declared types that stand for values of the library, with their underlying types.
-DECLARED = {"date": "int", "datetime": "int", "timedelta": "int", "uuid": "string", "timezone": "bool", "class": "string"}
+DECLARED = {
+    "date": "int",
+    "datetime": "int",
+    "timedelta": "int",
+    "uuid": "string",
+    "timezone": "bool",
+    "class": "string",
+}
 GO_KEYWORDS = {"case", "chan", "const", "default", "defer", "fallthrough", "func", "go", "goto", "interface"}
 GO_KEYWORDS |= {"map", "package", "range", "select", "struct", "switch", "type", "var", "_"}
 
@@ -65,7 +72,9 @@ class Layout:
             case "dict":
                 return f"map {parts[0]} {self.spell(Type('entry', t.parts[1:]))}"
             case "entry":  # each stored entry has the names of its fields, so they are short
-                return self._declare(f"py.entry[{parts[0]}]", {"struct": [{"p": "int"}, {"l": "int"}, {"v": parts[0]}], "form": "entry"})
+                return self._declare(
+                    f"py.entry[{parts[0]}]", {"struct": [{"p": "int"}, {"l": "int"}, {"v": parts[0]}], "form": "entry"}
+                )
             case "tuple":
                 fields = [{f"v{i}": part} for i, part in enumerate(parts)]
                 return self._declare(f"py.tuple[{','.join(parts)}]", {"struct": fields, "form": "tuple"})
@@ -86,7 +95,9 @@ class Layout:
         if cls.kind == "enum":
             members = cls.canonical_members()
             definition["is"] = "int" if isinstance(next(iter(members)), int) else "string"
-            self.constants |= {f"{cls.name}.{name}": {"of": cls.name, "value": str(value)} for value, name in members.items()}
+            self.constants |= {
+                f"{cls.name}.{name}": {"of": cls.name, "value": str(value)} for value, name in members.items()
+            }
             return
         fields = [{field_name(cls, name): self._field(cls, name)} for name in cls.fields]
         _check_names(fields, cls)
@@ -105,7 +116,18 @@ class Layout:
         """Declares the struct of all exceptions, and the struct in which a raise statement wraps one."""
         fields: list[dict[str, str]] = [{"kind": "string"}, {"lineage": "string"}, {"message": "string"}]
         for cls in classes:
-            fields += [{field_name(cls, name): self.spell(slot.type)} for name, slot in cls.fields.items() if cls.owner_of(name) is cls and slot.type.known]
+            fields += [
+                {field_name(cls, name): self.spell(slot.type)}
+                for name, slot in cls.fields.items()
+                if cls.owner_of(name) is cls and slot.type.known
+            ]
             _check_names(fields, cls)
-        self.types["py.exception"] = {"struct": fields, "methods": {"Error": {"func": "py.exception.Error", "pointer": True}}}
-        self.types["py.raised"] = {"struct": [{"e": BASIC["exception"]}], "form": "failure", "methods": {"Error": "py.raised.Error"}}
+        self.types["py.exception"] = {
+            "struct": fields,
+            "methods": {"Error": {"func": "py.exception.Error", "pointer": True}},
+        }
+        self.types["py.raised"] = {
+            "struct": [{"e": BASIC["exception"]}],
+            "form": "failure",
+            "methods": {"Error": "py.raised.Error"},
+        }

@@ -54,12 +54,16 @@ def source(body: Body, node: ast.expr) -> Source:
             return Generator(node, first if isinstance(first, Generator) else _cursor(body, clause.iter, first))
         case ast.Call(function) if builtin_name(body, function) in _ITERATORS:
             return _ITERATORS[builtin_name(body, function)](body, node)
-        case ast.Call(ast.Attribute(owner, "keys" | "values" | "items" as part), [], []) if not isinstance(expressions.symbol(body, owner), Class):
+        case ast.Call(ast.Attribute(owner, "keys" | "values" | "items" as part), [], []) if not isinstance(
+            expressions.symbol(body, owner), Class
+        ):
             v = values.present(body, expressions.evaluate(body, owner), part)
             if v.type.kind == "dict":
                 return View(v, part)
             node = ast.copy_location(ast.Call(ast.Attribute(Given(v), part)), node)
-        case ast.Name() | ast.Attribute() if isinstance(cls := expressions.symbol(body, node), Class) and cls.kind == "enum":
+        case ast.Name() | ast.Attribute() if (
+            isinstance(cls := expressions.symbol(body, node), Class) and cls.kind == "enum"
+        ):
             members = [values.member(cls.type, value) for value in cls.canonical_members()]
             return values.new_container(body, body.elements(node, "list"), members)
     return values.decayed(values.present(body, expressions.evaluate(body, node)))
@@ -82,7 +86,9 @@ def run(body: Body, node: ast.expr, items: Source, step: Step) -> None:
     b.jump(head, done)
 
 
-def _clauses(body: Body, clauses: list[ast.comprehension], innermost: Callable[[], None], first: Source | None = None) -> None:
+def _clauses(
+    body: Body, clauses: list[ast.comprehension], innermost: Callable[[], None], first: Source | None = None
+) -> None:
     if not clauses:
         innermost()
         return
@@ -112,7 +118,9 @@ def comprehension(body: Body, node: Comprehension) -> Value:
         if isinstance(node, ast.DictComp):
             if node.value is None:
                 raise unsupported("** in a comprehension", "write a second for clause")
-            prelude_calls.call(body, "dict_put", made, expressions.evaluate(body, node.key), expressions.evaluate(body, node.value))
+            prelude_calls.call(
+                body, "dict_put", made, expressions.evaluate(body, node.key), expressions.evaluate(body, node.value)
+            )
         else:
             add(body, made, expressions.evaluate(body, node.elt))
 
@@ -171,7 +179,9 @@ def _cursor(body: Body, node: ast.expr, items: Source) -> Cursor:
             return _list_cursor(body, values.new_container(body, body.elements(node, "list"), values.unpack(items)))
         case "dict" | "set":
             return _dict_cursor(body, View(items, "keys"))
-    raise Refusal(TYPE, f"a value of type {items.type} cannot be iterated", "iterate over a list, dict, set, str or range")
+    raise Refusal(
+        TYPE, f"a value of type {items.type} cannot be iterated", "iterate over a list, dict, set, str or range"
+    )
 
 
 def _counter(body: Body, start: Value, stride: int = 1) -> Callable[[], Value]:
@@ -191,7 +201,9 @@ def _list_cursor(body: Body, v: Value, *, backward: bool = False) -> Cursor:
     b = body.b
     v = b.value(v.expr, v.type)
     size = {"len": {"deref": v.expr}}
-    position = _counter(body, Value({"sub": [size, {"int": 1}]}, INT), -1) if backward else _counter(body, values.literal(0))
+    position = (
+        _counter(body, Value({"sub": [size, {"int": 1}]}, INT), -1) if backward else _counter(body, values.literal(0))
+    )
 
     def take(done: str) -> Value:
         i = position().expr
@@ -248,7 +260,9 @@ def _enumerate(body: Body, node: ast.Call) -> Cursor:
     if not node.args or len(args) > 2 or len(args) != len(node.args) + len(node.keywords):
         raise Refusal(TYPE, "the arguments do not fit enumerate", "write enumerate(items) or enumerate(items, start)")
     take = _cursor(body, args[0], source(body, args[0]))
-    start = prelude_calls.call(body, "as_int", expressions.evaluate(body, args[1]), what="enumerate") if args[1:] else None
+    start = (
+        prelude_calls.call(body, "as_int", expressions.evaluate(body, args[1]), what="enumerate") if args[1:] else None
+    )
     position = _counter(body, values.literal(0))
 
     def numbered(done: str) -> Value:
@@ -286,12 +300,20 @@ def _reversed(body: Body, node: ast.Call) -> Cursor:
     if len(node.args) != 1 or node.keywords:
         raise Refusal(TYPE, "reversed takes one argument", "write reversed(items)")
     arg, items = node.args[0], source(body, node.args[0])
-    kind = items.type.kind if isinstance(items, Value) else builtin_name(body, arg.func) if isinstance(arg, ast.Call) else ""
+    kind = (
+        items.type.kind
+        if isinstance(items, Value)
+        else builtin_name(body, arg.func)
+        if isinstance(arg, ast.Call)
+        else ""
+    )
     if isinstance(items, View) or isinstance(items, Value) and kind == "dict":
         return _dict_cursor(body, items if isinstance(items, View) else View(items, "keys"), backward=True)
     if kind not in ("list", "str", "tuple", "range"):
         raise Refusal(TYPE, "this value cannot be reversed", "make a list of it first")
-    return _list_cursor(body, items if isinstance(items, Value) and kind == "list" else collect(body, arg, items), backward=True)
+    return _list_cursor(
+        body, items if isinstance(items, Value) and kind == "list" else collect(body, arg, items), backward=True
+    )
 
 
 def _map(body: Body, node: ast.Call) -> Cursor:
@@ -320,7 +342,11 @@ def _filter(body: Body, node: ast.Call) -> Cursor:
 
 def callee(body: Body, function: ast.expr) -> ast.expr:
     """Prepares a function for apply. The receiver of a method, as in `key=prices.get`, is evaluated once."""
-    if not isinstance(function, ast.Attribute) or isinstance(function.value, ast.Constant) or expressions.symbol(body, function.value):
+    if (
+        not isinstance(function, ast.Attribute)
+        or isinstance(function.value, ast.Constant)
+        or expressions.symbol(body, function.value)
+    ):
         return function
     v = values.present(body, objects.receiver(body, function.value, function.attr), function.attr)
     held = v if v.expr == body.receiver.expr else body.b.value(v.expr, v.type)

@@ -71,7 +71,11 @@ def _identity(program: Program) -> tuple[str, str]:
 def _function(made: Translated) -> dict[str, object]:
     keys = made.keys | ({"entity": made.entity.name, "self": calls.SELF} if made.entity else {})
     params = [{name: described} for name, described in made.params.items()]
-    return keys | {"params": params, "results": [slot.type for slot in made.results if slot.type is not NONE]} | made.builder.finish()
+    return (
+        keys
+        | {"params": params, "results": [slot.type for slot in made.results if slot.type is not NONE]}
+        | made.builder.finish()
+    )
 
 
 def _text(program: Program) -> str:
@@ -87,13 +91,18 @@ def _text(program: Program) -> str:
             case list():
                 return list(map(plain, part))
             case dict():
-                return {key: names.get(x, x) if key in ("call", "invoke") and isinstance(x, str) else plain(x) for key, x in part.items()}
+                return {
+                    key: names.get(x, x) if key in ("call", "invoke") and isinstance(x, str) else plain(x)
+                    for key, x in part.items()
+                }
         return part
 
     names = program.public_names
     functions = {names.get(made.name, made.name): made for made in program.functions.values()}
     if not any(made.keys.get("exported") for made in functions.values()):
-        raise Refusal("SF0004", "the program has nothing that clients can call", "write @entity above a class, or add a function")
+        raise Refusal(
+            "SF0004", "the program has nothing that clients can call", "write @entity above a class, or add a function"
+        )
     entities = [cls for cls in program.classes if cls.kind == "entity"]
     for cls in entities:
         layout.declare_class(cls)
@@ -102,10 +111,29 @@ def _text(program: Program) -> str:
     variables = {name: layout.spell(constant.slot.type) for constant, name in program.initialized.items()}
     for kind in program.marshaled:
         layout.spell(Type(kind))
-        methods = {"MarshalText": f"py.{kind}.MarshalText", "UnmarshalText": {"func": f"py.{kind}.UnmarshalText", "pointer": True}}
+        methods = {
+            "MarshalText": f"py.{kind}.MarshalText",
+            "UnmarshalText": {"func": f"py.{kind}.UnmarshalText", "pointer": True},
+        }
         layout.types["py." + kind]["methods"] = methods
     identity, name = _identity(program)
-    keys = {cls.name: {"key": program.translate(program.instance_of(cls.methods["__key__"], [cls.type])).name} for cls in entities}
-    head = {"ir": "sfc/v1", "id": identity, "name": name, "version": 1, "language": "python", "shares": True, "strict": True}
-    declarations = {"types": dict(sorted(layout.types.items())), "constants": layout.constants, "entities": keys, "vars": variables}
+    keys = {
+        cls.name: {"key": program.translate(program.instance_of(cls.methods["__key__"], [cls.type])).name}
+        for cls in entities
+    }
+    head = {
+        "ir": "sfc/v1",
+        "id": identity,
+        "name": name,
+        "version": 1,
+        "language": "python",
+        "shares": True,
+        "strict": True,
+    }
+    declarations = {
+        "types": dict(sorted(layout.types.items())),
+        "constants": layout.constants,
+        "entities": keys,
+        "vars": variables,
+    }
     return json.dumps(head | declarations | {"init": "py.init", "externs": program.externs, "funcs": funcs})

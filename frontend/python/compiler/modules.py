@@ -68,7 +68,10 @@ class Function:
     def defaults(self) -> dict[str, ast.expr]:
         """The defaults by the names of their parameters."""
         args = self.node.args
-        pairs = [*zip(reversed(args.posonlyargs + args.args), reversed(args.defaults)), *zip(args.kwonlyargs, args.kw_defaults)]
+        pairs = [
+            *zip(reversed(args.posonlyargs + args.args), reversed(args.defaults)),
+            *zip(args.kwonlyargs, args.kw_defaults),
+        ]
         return {parameter.arg: default for parameter, default in pairs if default}
 
     @cached_property
@@ -133,7 +136,9 @@ class Module:
     def define(self, name: str, symbol: Symbol) -> None:
         """Adds a global name."""
         if self.symbols.setdefault(name, symbol) != symbol:
-            raise unsupported(f'a second definition of "{name}"', "keep what changes in an entity, or choose another name")
+            raise unsupported(
+                f'a second definition of "{name}"', "keep what changes in an entity, or choose another name"
+            )
 
 
 class Loader:
@@ -187,7 +192,9 @@ class Loader:
                 for alias in names:
                     imported, top = self._import(alias.name), alias.name.partition(".")[0]
                     is_own = isinstance(imported, Module)
-                    module.define(alias.asname or top, imported if alias.asname else self._import(top) if is_own else Library(top))
+                    module.define(
+                        alias.asname or top, imported if alias.asname else self._import(top) if is_own else Library(top)
+                    )
             case ast.ImportFrom():
                 self._import_names(module, node)
             case ast.FunctionDef(name):

@@ -28,7 +28,9 @@ def check_assigned(body: Body, node: ast.AST, needed: set[str]) -> None:
     cls = body.function.owner
     missing = [name for name in cls.fields if name in needed and name not in body.flow.assigned_fields[node]]
     if missing and cls.owner_of(missing[0]) is cls:
-        raise Refusal(CLASS, f'the field "{missing[0]}" may not be assigned here', "assign it earlier in __init__, on every path")
+        raise Refusal(
+            CLASS, f'the field "{missing[0]}" may not be assigned here', "assign it earlier in __init__, on every path"
+        )
 
 
 def _needed_fields(cls: Class, attribute: str) -> set[str]:
@@ -138,7 +140,9 @@ def special_method(v: Value, name: str) -> Function | None:
 def member_text(body: Body, v: Value, form: str) -> Value:
     """Returns a text about a member of an enumeration. form has the fields cls, name and value."""
     cls = v.type.of
-    texts = {value: form.format(cls=cls.name, name=name, value=value) for value, name in cls.canonical_members().items()}
+    texts = {
+        value: form.format(cls=cls.name, name=name, value=value) for value, name in cls.canonical_members().items()
+    }
     cases = [(values.member(cls.type, value), values.literal(shown)) for value, shown in texts.items()]
     return values.select(body, v, cases, lambda: body.b.end({"unreachable": "no member of " + cls.name}))
 
@@ -150,7 +154,9 @@ def member_with_value(body: Body, cls: Class, v: Value) -> Value:
         return v
     cases = [(values.literal(value), values.member(cls.type, value)) for value in cls.canonical_members()]
     v = values.coerce(body, v, INT if cases[0][0].type is INT else STR)
-    return values.select(body, v, cases, lambda: prelude_calls.call(body, "no_member", text.to_repr(body, v), values.literal(cls.name)))
+    return values.select(
+        body, v, cases, lambda: prelude_calls.call(body, "no_member", text.to_repr(body, v), values.literal(cls.name))
+    )
 
 
 def member_with_name(body: Body, cls: Class, v: Value) -> Value:

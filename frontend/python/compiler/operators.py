@@ -23,8 +23,24 @@ BINARY: dict[type, tuple[str, str]] = {
     ast.BitXor: ("bit_xor", "^"),
 }
 # In the prelude, the operators on numbers are those of the IR: integers wrap, and // truncates.
-RAW = {"+": "add", "-": "sub", "*": "mul", "/": "div", "//": "div", "%": "rem", "<<": "shl", ">>": "shr", "&": "and", "|": "or", "^": "xor"}
-UNARY: dict[type, tuple[str, str]] = {ast.USub: ("negative", "-"), ast.UAdd: ("positive", "+"), ast.Invert: ("invert", "~")}
+RAW = {
+    "+": "add",
+    "-": "sub",
+    "*": "mul",
+    "/": "div",
+    "//": "div",
+    "%": "rem",
+    "<<": "shl",
+    ">>": "shr",
+    "&": "and",
+    "|": "or",
+    "^": "xor",
+}
+UNARY: dict[type, tuple[str, str]] = {
+    ast.USub: ("negative", "-"),
+    ast.UAdd: ("positive", "+"),
+    ast.Invert: ("invert", "~"),
+}
 ORDER: dict[type, str] = {ast.Lt: "lt", ast.LtE: "le", ast.Gt: "gt", ast.GtE: "ge"}
 # The operators that make a container whose elements have a type of their own, and how they fill it.
 MERGES = {("+", "list", "list"): "list_extend", ("|", "dict", "dict"): "dict_update"}
@@ -38,14 +54,16 @@ def binary(body: Body, op: ast.operator, a: Value, b: Value, right: ast.expr) ->
     name, sign = BINARY[type(op)]
     if body.is_prelude and {a.type.kind, b.type.kind} <= {"int", "float"}:
         t = a.type if same(a.type, b.type) else FLOAT
-        result = {RAW[sign]: [values.coerce(body, v, t).expr for v in (a, b)]}
-        return body.b.value({"convert": result, "as": t}, t)  # the conversion keeps Go from fusing * and +
+        raw = {RAW[sign]: [values.coerce(body, v, t).expr for v in (a, b)]}
+        return body.b.value({"convert": raw, "as": t}, t)  # the conversion keeps Go from fusing * and +
     if not body.is_prelude and (sign, a.type.kind, b.type.kind) in MERGES:
         made = values.new_container(body, body.elements(right, a.type.kind, sign))
         for operand in (a, b):
             prelude_calls.call(body, MERGES[sign, a.type.kind, b.type.kind], made, operand, what=f'"{sign}"')
         return made
-    is_negative_literal = isinstance(right, ast.UnaryOp) and isinstance(right.op, ast.USub) and isinstance(right.operand, ast.Constant)
+    is_negative_literal = (
+        isinstance(right, ast.UnaryOp) and isinstance(right.op, ast.USub) and isinstance(right.operand, ast.Constant)
+    )
     if name == "power" and is_negative_literal and b.expr != {"int": 0} and a.type.present is INT:
         a = values.coerce(body, a, FLOAT)
     result = prelude_calls.call(body, name, a, b, what=f'"{sign}"')
@@ -86,7 +104,11 @@ def _equal(body: Body, a: Value, b: Value, *, identity: bool) -> Value:
         a, b = b, a
     if a.type.kind == "optional":
         return values.either(
-            body, values.is_none(a), lambda: values.is_none(b), lambda: _equal(body, values.inside(body, a), b, identity=identity), Slot(BOOL)
+            body,
+            values.is_none(a),
+            lambda: values.is_none(b),
+            lambda: _equal(body, values.inside(body, a), b, identity=identity),
+            Slot(BOOL),
         )
     fill(a.type, b.type)
     if identity:
@@ -106,7 +128,11 @@ def _equal(body: Body, a: Value, b: Value, *, identity: bool) -> Value:
         return prelude_calls.call(body, "equal_objects", a, b)
     if same(a.type, b.type) and kind in (*SCALARS, "object"):
         return body.b.value({"eq": [a.expr, b.expr]})
-    raise Refusal(TYPE, f"values of the types {a.type} and {b.type} are compared", "convert one of them, for example with .value or str()")
+    raise Refusal(
+        TYPE,
+        f"values of the types {a.type} and {b.type} are compared",
+        "convert one of them, for example with .value or str()",
+    )
 
 
 def all_equal(body: Body, xs: list[Value], ys: list[Value]) -> Value:
@@ -143,7 +169,11 @@ def order(body: Body, op: str, a: Value, b: Value) -> Value:
         smaller, larger = (a, b) if op in ("lt", "le") else (b, a)
         return prelude_calls.call(body, "less", smaller, larger, values.literal(op in ("le", "ge")))
     if kind != b.type.kind or kind not in ("str", "date", "datetime", "timedelta", "uuid"):
-        raise Refusal(TYPE, f"values of the types {a.type} and {b.type} have no order", "compare one of their fields, or sort with key=")
+        raise Refusal(
+            TYPE,
+            f"values of the types {a.type} and {b.type} have no order",
+            "compare one of their fields, or sort with key=",
+        )
     if kind == "datetime":
         prelude_calls.call(body, "check_zones", a, b, values.literal("compare"))
     return body.b.value({op: [a.expr, b.expr]})
@@ -153,13 +183,19 @@ def _order_items(body: Body, op: str, xs: list[Value], ys: list[Value]) -> Value
     if not xs or not ys:
         return body.b.value({op: [values.literal(len(xs)).expr, values.literal(len(ys)).expr]})
     return values.either(
-        body, equal(body, xs[0], ys[0]), lambda: _order_items(body, op, xs[1:], ys[1:]), lambda: _order_or_raise(body, op, xs[0], ys[0]), Slot(BOOL)
+        body,
+        equal(body, xs[0], ys[0]),
+        lambda: _order_items(body, op, xs[1:], ys[1:]),
+        lambda: _order_or_raise(body, op, xs[0], ys[0]),
+        Slot(BOOL),
     )
 
 
 def _order_or_raise(body: Body, op: str, a: Value, b: Value) -> Value:
     """Orders two items. Python only fails for items without an order if all earlier ones are equal."""
-    has_no_order = a.type.kind in ("entity", "object", "enum", "dict") and not (a.type.cls and (a.type.of.mixin or a.type.of.options.get("order")))
+    has_no_order = a.type.kind in ("entity", "object", "enum", "dict") and not (
+        a.type.cls and (a.type.of.mixin or a.type.of.options.get("order"))
+    )
     if has_no_order:
         return prelude_calls.call(body, "no_order", values.literal(str(a.type)))
     return order(body, op, a, b)

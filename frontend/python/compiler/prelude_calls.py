@@ -16,7 +16,19 @@ from .modules import PRELUDE, Function, Loader
 from .types import NONE, UNKNOWN, Slot, Type, check_key, fill, frozen, optional
 
 # An overload in an earlier module comes first, so that two ints are not added as floats.
-MODULES = ("integers", "floats", "lists", "dicts", "sets", "strings", "texts", "uuids", "durations", "dates", "date_texts")
+MODULES = (
+    "integers",
+    "floats",
+    "lists",
+    "dicts",
+    "sets",
+    "strings",
+    "texts",
+    "uuids",
+    "durations",
+    "dates",
+    "date_texts",
+)
 
 type Bindings = dict[str, Slot]  # of type parameters
 
@@ -38,7 +50,10 @@ def overloads() -> dict[str, list[Function]]:
 def _signature(function: Function) -> tuple[dict[str, Type], Type | None]:
     """Returns the patterns of the parameters, and that of the result unless it is inferred."""
     variables = {p.name: Type("variable", name=p.name) for p in function.node.type_params if isinstance(p, ast.TypeVar)}
-    patterns = {p.arg: hints.resolve(function.module, p.annotation or ast.Constant(None), variables) for p in function.parameters}
+    patterns = {
+        p.arg: hints.resolve(function.module, p.annotation or ast.Constant(None), variables)
+        for p in function.parameters
+    }
     result = function.node.returns or ast.Constant(None)
     return patterns, None if ast.unparse(result) == "Any" else hints.resolve(function.module, result, variables)
 
@@ -50,23 +65,38 @@ def call(body: Body, name: str, *args: Value, what: str = "") -> Value:
 
 def call_node(body: Body, candidates: list[Function], node: ast.Call, what: str, *receiver: Value) -> Value:
     """Evaluates the arguments of a call, and calls a function of the prelude with them."""
-    iterated = {i for function in candidates for i, pattern in enumerate(_signature(function)[0].values()) if pattern.kind == "items"}
+    iterated = {
+        i
+        for function in candidates
+        for i, pattern in enumerate(_signature(function)[0].values())
+        if pattern.kind == "items"
+    }
     args, keywords = calls.arguments(body, node, {i - len(receiver) for i in iterated})
     return _call_overload(body, candidates, [*receiver, *args], keywords, what)
 
 
-def _call_overload(body: Body, candidates: list[Function], args: list[Value], keywords: dict[str, Value], what: str) -> Value:
+def _call_overload(
+    body: Body, candidates: list[Function], args: list[Value], keywords: dict[str, Value], what: str
+) -> Value:
     for function in candidates:
         given = calls.match_parameters(function, args, keywords)
         if given is None:
             continue
         patterns, bindings = _signature(function)[0], dict[str, Slot]()
         if all(_fits(patterns[name], v.type, bindings) for name, v in given.items()):
-            defaults = {name: values.literal(ast.literal_eval(node)) for name, node in function.defaults.items() if name not in given}
-            converted = {name: _convert(body, pattern, (defaults | given)[name], bindings) for name, pattern in patterns.items()}
+            defaults = {
+                name: values.literal(ast.literal_eval(node))
+                for name, node in function.defaults.items()
+                if name not in given
+            }
+            converted = {
+                name: _convert(body, pattern, (defaults | given)[name], bindings) for name, pattern in patterns.items()
+            }
             return _call(body, function, converted, bindings)
     types = [str(v.type) for v in args] + [f"{name}={v.type}" for name, v in keywords.items()]
-    advice = "give the value that is always None a hint, such as `int | None`" if "None" in types else "convert the values"
+    advice = (
+        "give the value that is always None a hint, such as `int | None`" if "None" in types else "convert the values"
+    )
     raise Refusal(TYPE, f"{what} cannot be applied to ({', '.join(types)})", advice)
 
 
@@ -91,7 +121,11 @@ def _fits(pattern: Type, t: Type, bindings: Bindings) -> bool:
     for part, slot in zip(pattern.parts, t.slots if kind == pattern.kind else ()):
         if part.kind == "variable":
             bindings.setdefault(part.name, slot)
-        elif part.kind not in ("put", "like") and slot.type.present.kind not in _ELEMENTS.get(part.kind, (part.kind,)) and slot.type is not UNKNOWN:
+        elif (
+            part.kind not in ("put", "like")
+            and slot.type.present.kind not in _ELEMENTS.get(part.kind, (part.kind,))
+            and slot.type is not UNKNOWN
+        ):
             return False
     return kind == pattern.kind
 
@@ -139,7 +173,9 @@ def _substitute(pattern: Type, bindings: Bindings, *, share: bool = False) -> Ty
         return optional(parts[0])
     if pattern.items:
         return Type(pattern.kind, tuple(parts))
-    slots = [bindings[old.name] if share and old.kind == "variable" else Slot(new) for old, new in zip(pattern.parts, parts)]
+    slots = [
+        bindings[old.name] if share and old.kind == "variable" else Slot(new) for old, new in zip(pattern.parts, parts)
+    ]
     return Type(pattern.kind, slots=tuple(slots)) if slots else pattern
 
 

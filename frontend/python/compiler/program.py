@@ -21,8 +21,34 @@ from .types import INT, NONE, STR, Slot, Type, check_key, frozen
 
 MAX_PASSES = 100
 MAX_VARIANTS = 100
-RESERVED_NAMES = {"any", "array", "bool", "duration", "error", "func", "int", "list", "map", "panic", "processes", "ptr", "ref"}
-RESERVED_NAMES |= {"requests", "string", "time", "uint", "date", "datetime", "float", "str", "timedelta", "timezone", "uuid"}
+RESERVED_NAMES = {
+    "any",
+    "array",
+    "bool",
+    "duration",
+    "error",
+    "func",
+    "int",
+    "list",
+    "map",
+    "panic",
+    "processes",
+    "ptr",
+    "ref",
+}
+RESERVED_NAMES |= {
+    "requests",
+    "string",
+    "time",
+    "uint",
+    "date",
+    "datetime",
+    "float",
+    "str",
+    "timedelta",
+    "timezone",
+    "uuid",
+}
 RESERVED_NAMES |= {"i8", "i16", "i32", "i64", "u8", "u16", "u32", "u64", "f32", "f64", "c64", "c128"}
 
 
@@ -79,7 +105,11 @@ class Program:
         for cls in self.classes:
             with at(*cls.position):
                 if cls.name in seen:
-                    raise Refusal(CLASS, f'the name "{cls.name}" is reserved, or belongs to a class of another module', "rename the class")
+                    raise Refusal(
+                        CLASS,
+                        f'the name "{cls.name}" is reserved, or belongs to a class of another module',
+                        "rename the class",
+                    )
             seen.add(cls.name)
             for name in cls.fields.keys() & cls.hints.keys():
                 module = cls.methods["__init__"].module
@@ -120,7 +150,11 @@ class Program:
                 v = values.store(body, constant.slot, expressions.evaluate(body, constant.node))
                 init.builder.emit({"set": {"var": name}, "to": v.expr})
                 if init.builder.is_impure:
-                    raise Refusal(CONSTRUCT, f'"{constant.name}" depends on an entity, the time or random numbers', "compute it in a function")
+                    raise Refusal(
+                        CONSTRUCT,
+                        f'"{constant.name}" depends on an entity, the time or random numbers',
+                        "compute it in a function",
+                    )
             except Refusal as refusal:
                 body.refuse(refusal, constant.node)
             self.initialized[constant] = name
@@ -136,7 +170,9 @@ class Program:
             except Refusal as refusal:
                 self.refusals.append(refusal.place(module.file, node))
 
-    def instance(self, function: Function, types: list[Type], result: Type | None, variables: dict[str, Type] | None = None) -> Instance:
+    def instance(
+        self, function: Function, types: list[Type], result: Type | None, variables: dict[str, Type] | None = None
+    ) -> Instance:
         """Returns a function for a list of argument types. result is None if it is inferred."""
         key = function, ",".join(map(str, types))
         if key not in self._instances:

@@ -45,7 +45,10 @@ def function_body(body: Body, args: list[Value]) -> None:
 
 
 def _assigns(function: ast.FunctionDef, name: str) -> bool:
-    return any(isinstance(node, ast.Name) and node.id == name and isinstance(node.ctx, ast.Store) for node in ast.walk(function))
+    return any(
+        isinstance(node, ast.Name) and node.id == name and isinstance(node.ctx, ast.Store)
+        for node in ast.walk(function)
+    )
 
 
 def block(body: Body, statements: list[ast.stmt]) -> None:
@@ -71,8 +74,8 @@ def _statement(body: Body, node: ast.stmt) -> None:
             pass
         case ast.Expr(value):
             expressions.evaluate(body, value)
-        case ast.Assign([ast.Tuple() | ast.List() as target], value):  # the value may be an iterator
-            _unpack(body, target, loops.source(body, value))
+        case ast.Assign([ast.Tuple() | ast.List() as pattern], value):  # the value may be an iterator
+            _unpack(body, pattern, loops.source(body, value))
         case ast.Assign(targets, value):
             v = expressions.evaluate(body, value)
             for target in targets:
@@ -108,7 +111,9 @@ def _statement(body: Body, node: ast.stmt) -> None:
         case ast.With(items, inside):
             exceptions.with_statement(body, items, inside)
         case _:
-            raise unsupported(*OUTSIDE.get(type(node), (f"the statement {type(node).__name__}", "write it in another way")))
+            raise unsupported(
+                *OUTSIDE.get(type(node), (f"the statement {type(node).__name__}", "write it in another way"))
+            )
 
 
 def _held(body: Body, v: Value) -> Value:
@@ -187,7 +192,9 @@ def _items(body: Body, node: ast.expr, targets: list[ast.expr], v: loops.Source)
     if isinstance(v, Value) and v.type.kind == "tuple":
         items = values.unpack(_held(body, v))
         if len(items) != len(targets) if star is None else len(items) < len(targets) - 1:
-            raise Refusal(TYPE, f"{len(targets)} targets do not fit a value of type {v.type}", "give each item one target")
+            raise Refusal(
+                TYPE, f"{len(targets)} targets do not fit a value of type {v.type}", "give each item one target"
+            )
         if star is not None:
             end = len(items) - len(targets) + star + 1
             items[star:end] = [values.new_container(body, body.elements(node, "list"), items[star:end])]
@@ -202,7 +209,11 @@ def _items(body: Body, node: ast.expr, targets: list[ast.expr], v: loops.Source)
         if i == star:
             items.append(prelude_calls.call(body, "get_slice", v, values.literal(i), from_end, NOTHING))
         else:
-            items.append(prelude_calls.call(body, "get_item", v, values.literal(i if star is None or i < star else i - len(targets))))
+            items.append(
+                prelude_calls.call(
+                    body, "get_item", v, values.literal(i if star is None or i < star else i - len(targets))
+                )
+            )
     return items
 
 
@@ -226,7 +237,9 @@ def _augmented(body: Body, node: ast.AugAssign) -> None:
             v = values.present(body, objects.receiver(body, owner, name), name)
             old = objects.load(body, v, name)
             new = combined(old)
-            is_unchanged = new is old and v.expr == calls.SELF and name not in body.program.rebound and name in v.type.of.fields
+            is_unchanged = (
+                new is old and v.expr == calls.SELF and name not in body.program.rebound and name in v.type.of.fields
+            )
             if not is_unchanged:
                 objects.store(body, v, name, new)
         case ast.Subscript(owner, index) if not isinstance(index, ast.Slice):

@@ -24,7 +24,9 @@ def check_directives(function: str, template: str) -> None:
     known = "YmdHMS" if function == "strptime" else "aAbBdfFHIjmMpSTuwyYzZ%"
     for directive in re.findall("%(.?)", template):
         if not directive or directive not in known:
-            raise unsupported(f"the directive %{directive} of {function}", "use only " + " ".join("%" + c for c in known))
+            raise unsupported(
+                f"the directive %{directive} of {function}", "use only " + " ".join("%" + c for c in known)
+            )
 
 
 def concat(body: Body, *parts: Value | str) -> Value:
@@ -41,9 +43,17 @@ def concat(body: Body, *parts: Value | str) -> Value:
 def to_str(body: Body, v: Value) -> Value:
     """Returns str(v)."""
     if v.type.kind == "optional":
-        return values.either(body, values.is_none(v), lambda: values.literal("None"), lambda: to_str(body, values.inside(body, v)), Slot(STR))
+        return values.either(
+            body,
+            values.is_none(v),
+            lambda: values.literal("None"),
+            lambda: to_str(body, values.inside(body, v)),
+            Slot(STR),
+        )
     if v.type.kind == "exception":
-        return _exception_text(body, v, [cls for cls in body.program.classes if cls.kind == "exception" and "__str__" in cls.methods])
+        return _exception_text(
+            body, v, [cls for cls in body.program.classes if cls.kind == "exception" and "__str__" in cls.methods]
+        )
     if method := objects.special_method(v, "__str__"):
         return values.coerce(body, calls.call_function(body, method, v, ([], {})), STR)
     if v.type.kind == "enum":
@@ -72,7 +82,13 @@ def to_repr(body: Body, v: Value) -> Value:
     if t is NONE:
         return values.literal("None")
     if t.kind == "optional":
-        return values.either(body, values.is_none(v), lambda: values.literal("None"), lambda: to_repr(body, values.inside(body, v)), Slot(STR))
+        return values.either(
+            body,
+            values.is_none(v),
+            lambda: values.literal("None"),
+            lambda: to_repr(body, values.inside(body, v)),
+            Slot(STR),
+        )
     if method := objects.special_method(v, "__repr__"):
         return values.coerce(body, calls.call_function(body, method, v, ([], {})), STR)
     if t.kind == "enum":
@@ -85,7 +101,9 @@ def to_repr(body: Body, v: Value) -> Value:
     if t.kind in ("entity", "object") and body.is_message:  # CPython would add an address
         return values.literal(f"<{t} object>")
     if t.kind in ("entity", "object", "exception", "class", "timezone"):
-        raise Refusal(TYPE, f"a value of type {t} has no text that can be repeated", "print one of its fields, or write __repr__")
+        raise Refusal(
+            TYPE, f"a value of type {t} has no text that can be repeated", "print one of its fields, or write __repr__"
+        )
     return prelude_calls.call(body, "as_repr", v, what="repr")
 
 
@@ -98,7 +116,13 @@ def dataclass_repr(body: Body, v: Value) -> Value:
 
 def f_string(body: Body, node: ast.JoinedStr) -> Value:
     """Returns the text of an f-string."""
-    return concat(body, *(_field(body, part) if isinstance(part, ast.FormattedValue) else expressions.evaluate(body, part) for part in node.values))
+    return concat(
+        body,
+        *(
+            _field(body, part) if isinstance(part, ast.FormattedValue) else expressions.evaluate(body, part)
+            for part in node.values
+        ),
+    )
 
 
 def _field(body: Body, node: ast.FormattedValue) -> Value:
@@ -114,9 +138,13 @@ def _field(body: Body, node: ast.FormattedValue) -> Value:
                 specification += piece
             case ast.FormattedValue(number, -1, None):
                 specification += NESTED
-                nested.append(prelude_calls.call(body, "format_number", expressions.evaluate(body, number), what="a nested width"))
+                nested.append(
+                    prelude_calls.call(body, "format_number", expressions.evaluate(body, number), what="a nested width")
+                )
             case _:
-                raise unsupported("a format specification that is computed", "write it as a literal; a width may be a nested field")
+                raise unsupported(
+                    "a format specification that is computed", "write it as a literal; a width may be a nested field"
+                )
     return body.b.value(_formatted(body, v, specification, nested).expr, STR)
 
 
@@ -133,22 +161,32 @@ def _formatted(body: Body, v: Value, specification: str, nested: list[Value]) ->
     found = SPECIFICATION.fullmatch(specification)
     if not found or not _applies(found, v.type.kind):
         shown = specification.replace(NESTED, "{}")
-        raise unsupported(f'the format "{shown}" for {v.type}', "use fill, align, sign, width, comma, precision and one of s d b o x X f e g %")
+        raise unsupported(
+            f'the format "{shown}" for {v.type}',
+            "use fill, align, sign, width, comma, precision and one of s d b o x X f e g %",
+        )
     width, precision = (
-        nested.pop(0) if part == NESTED else values.literal(int(part) if part else -1) for part in (found["width"], found["precision"])
+        nested.pop(0) if part == NESTED else values.literal(int(part) if part else -1)
+        for part in (found["width"], found["precision"])
     )
     is_text = v.type.kind == "str"
     if is_text:
         digits = prelude_calls.call(body, "truncated", v, precision) if found["precision"] else v
     else:
         is_whole = v.type.kind != "float" and found["kind"] in "dbxXo"
-        digits = prelude_calls.call(body, "format_int" if is_whole else "format_float", v, values.literal(found["kind"]), precision)
+        digits = prelude_calls.call(
+            body, "format_int" if is_whole else "format_float", v, values.literal(found["kind"]), precision
+        )
         if found["group"] or found["sign"] in ("+", " "):
-            digits = prelude_calls.call(body, "decorated", digits, values.literal(found["sign"].strip("-")), values.literal(found["group"]))
+            digits = prelude_calls.call(
+                body, "decorated", digits, values.literal(found["sign"].strip("-")), values.literal(found["group"])
+            )
     if not found["width"]:
         return digits
     align = found["align"] or ("<" if is_text else "=" if found["zero"] else ">")
-    return prelude_calls.call(body, "padded", digits, width, values.literal(found["fill"] or found["zero"] or " "), values.literal(align))
+    return prelude_calls.call(
+        body, "padded", digits, width, values.literal(found["fill"] or found["zero"] or " "), values.literal(align)
+    )
 
 
 def _applies(found: re.Match[str], kind: str) -> bool:
@@ -156,7 +194,11 @@ def _applies(found: re.Match[str], kind: str) -> bool:
     if kind == "str":
         return found["kind"] in "s" and not found["sign"] and not found["group"] and found["align"] != "="
     pads_with_zeros = found["zero"] or (found["fill"], found["align"]) == ("0", "=")
-    if kind not in ("bool", "int", "float") or found["group"] and (pads_with_zeros or found["kind"] in ("b", "x", "X", "o")):
+    if (
+        kind not in ("bool", "int", "float")
+        or found["group"]
+        and (pads_with_zeros or found["kind"] in ("b", "x", "X", "o"))
+    ):
         return False
     if found["kind"] in ("f", "e", "g", "%"):
         return True
@@ -183,8 +225,12 @@ def format_method(body: Body, node: ast.Call) -> Value:
             parts.append(ast.Constant(before))
             if name is not None:
                 field = Given(known[name or next(automatic)])
-                parts.append(ast.FormattedValue(field, ord(conversion) if conversion else -1, ast.JoinedStr([ast.Constant(specification)])))
-    except (ValueError, KeyError):
+                parts.append(
+                    ast.FormattedValue(
+                        field, ord(conversion) if conversion else -1, ast.JoinedStr([ast.Constant(specification)])
+                    )
+                )
+    except ValueError, KeyError:
         raise unsupported(f"the template {template!r}", "write an f-string") from None
     return f_string(body, ast.JoinedStr(parts))
 
@@ -209,7 +255,9 @@ def percent_format(body: Body, template: str, operand: Value) -> Value:
         elif kind == "d" and v.type.present.kind == "float":
             v = prelude_calls.call(body, "builtins_int", v)
         align = "<" if "-" in flags else "" if "0" in flags else ">"
-        parts.append(_formatted(body, v, align + flags.strip("-") + found["width"] + (found["precision"] or "") + kind, []))
+        parts.append(
+            _formatted(body, v, align + flags.strip("-") + found["width"] + (found["precision"] or "") + kind, [])
+        )
     if args or operand.type.kind == "optional" and operand.type.present.kind == "tuple":
         raise refusal
     return concat(body, *parts, template[position:])

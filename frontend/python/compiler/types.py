@@ -87,7 +87,9 @@ class Slot:
         if same(t, self.type):
             return
         if _depth(t, self) > MAX_DEPTH:
-            raise Refusal(TYPE, "this value would contain values of its own type", "keep them in a field of a dataclass")
+            raise Refusal(
+                TYPE, "this value would contain values of its own type", "keep them in a field of a dataclass"
+            )
         Slot.learned = True
         Slot.widened = Slot.widened or self.type is not UNKNOWN
         self.type = t
@@ -159,7 +161,9 @@ def join(a: Type, b: Type) -> Type:
     if a.items:
         return Type(a.kind, tuple(map(join, a.items, b.items)))
     if a.is_named and makes_floats(a, b) or b.is_named and makes_floats(b, a):
-        raise Refusal(TYPE, f"values of the types {a} and {b} are mixed", "give both a hint with float, or convert each element")
+        raise Refusal(
+            TYPE, f"values of the types {a} and {b} are mixed", "give both a hint with float, or convert each element"
+        )
     parts = list(map(join, a.parts, b.parts))
     for slot, part in zip(a.slots + b.slots, parts + parts):
         if not slot.fixed:
@@ -217,4 +221,6 @@ def reachable(t: Type) -> list[Type]:
 
 def is_mutable(t: Type) -> bool:
     """Reports whether a value of a type, or something that the value contains, can change."""
-    return any(part.kind in CONTAINERS or part.kind == "object" and not part.of.options.get("frozen") for part in reachable(t))
+    return any(
+        part.kind in CONTAINERS or part.kind == "object" and not part.of.options.get("frozen") for part in reachable(t)
+    )

@@ -18,7 +18,18 @@ from contextlib import contextmanager
 from types import FunctionType
 from typing import Any, cast, overload
 
-__all__ = ["AlreadyExists", "InvalidArgument", "NotFound", "delete", "entity", "exists", "get", "reset", "stored", "transaction"]
+__all__ = [
+    "AlreadyExists",
+    "InvalidArgument",
+    "NotFound",
+    "delete",
+    "entity",
+    "exists",
+    "get",
+    "reset",
+    "stored",
+    "transaction",
+]
 
 _MAX_KEY_BYTES = 512
 

@@ -26,6 +26,19 @@ def set_order():
     return list({8, 1})
 
 
+def key_of_sort():
+    xs = [2, 2, 1]
+    xs.sort(key=xs.count)
+    return xs
+
+
+def text_of_exception():
+    xs = [1]
+    e = ValueError(xs)
+    xs.append(2)
+    return str(e)
+
+
 def nan_in_container():
     return [math.nan] == [math.nan]
 

@@ -6,7 +6,7 @@ list between entities, and then the compiler must refuse them or they must not n
 
 import re
 
-HEAD = '''from dataclasses import dataclass, replace
+HEAD = """from dataclasses import dataclass, replace
 from enum import Enum
 
 from sfc import AlreadyExists, NotFound, delete, entity, exists, get
@@ -29,7 +29,7 @@ class Refused(ValueError):
 class Line:
     count: int
     name: str = "x"
-'''
+"""
 HINTS = {
     "int": "int", "bool": "bool", "float": "float", "str": "str", "ints": "list[int]", "table": "dict[str, int]", "maybe": "int | None",
     "line": "Line", "lines": "list[Line]", "pair": "tuple[int, str]", "kind": "Kind", "set": "set[int]", "groups": "dict[int, list[int]]",
@@ -69,7 +69,15 @@ STATEMENTS = """<ints>.append(<int>); <ints>.append(<int>); <ints>[<small>] = <i
     del <table>[<str>]; del <ints>[<small>]; <ints>.extend(<ints>); <ints>.insert(<small>, <int>); <ints>.sort(); <ints>.remove(<int>); <ints>.clear();
     <line>.count += <int>; <line>.name = <str>; <lines>.append(<line>); <set>.add(<int>); <set>.discard(<int>); <table>.update(<table>);
     <groups>.setdefault(<small>, []).append(<int>); assert <bool>, <str>"""
-CAUGHT = ["Refused", "ValueError", "(KeyError, IndexError)", "ArithmeticError", "NotFound", "AlreadyExists", "Exception"]
+CAUGHT = [
+    "Refused",
+    "ValueError",
+    "(KeyError, IndexError)",
+    "ArithmeticError",
+    "NotFound",
+    "AlreadyExists",
+    "Exception",
+]
 MUTABLE = ("ints", "table", "line", "lines", "set", "groups")
 
 
@@ -81,7 +89,10 @@ class Generator:
     def __init__(self, rnd):
         self.rnd = rnd
         self.types = ["int", "int", "ints", *rnd.sample(sorted(HINTS), 3)]
-        self.entities = {name: {f"f{i}": rnd.choice(self.types) for i in range(rnd.randint(2, 3))} for name in "ABC"[: rnd.randint(2, 3)]}
+        self.entities = {
+            name: {f"f{i}": rnd.choice(self.types) for i in range(rnd.randint(2, 3))}
+            for name in "ABC"[: rnd.randint(2, 3)]
+        }
         self.methods = []  # the entity, the name, the parameters and the result of each
         self.shares = rnd.random() < 0.15  # whether mutable values pass between entities as they are
         self.lines, self.scope, self.own, self.count = [], {}, "", 0
@@ -98,10 +109,18 @@ class Generator:
 
     def entity(self, name=None):
         name = name or self.rnd.choice(sorted(self.entities))
-        return self.rnd.choice([v for v, t in self.scope.items() if t == name] + [f'get({name}, "{self.rnd.choice("abc")}")'])
+        return self.rnd.choice(
+            [v for v, t in self.scope.items() if t == name] + [f'get({name}, "{self.rnd.choice("abc")}")']
+        )
 
     def copied(self, t, text):
-        copies = {"ints": "list({})", "table": "dict({})", "set": "set({})", "line": "replace({})", "lines": "[replace(y) for y in {}]"}
+        copies = {
+            "ints": "list({})",
+            "table": "dict({})",
+            "set": "set({})",
+            "line": "replace({})",
+            "lines": "[replace(y) for y in {}]",
+        }
         copies["groups"] = "{{x: list(y) for x, y in {}.items()}}"
         return copies[t].format(text) if t in MUTABLE and not self.shares else text
 
@@ -118,7 +137,9 @@ class Generator:
         if t == "entity":
             return self.entity()
         roll, methods = rnd.random(), [method for method in self.methods if method[3] == t]
-        remote = [(entity, name) for entity, fields in self.entities.items() for name, other in fields.items() if other == t]
+        remote = [
+            (entity, name) for entity, fields in self.entities.items() for name, other in fields.items() if other == t
+        ]
         if depth > 0 and roll < 0.15 and methods:
             return self.call(rnd.choice(methods), depth)
         if depth > 0 and 0.15 <= roll < 0.22 and remote:
@@ -156,7 +177,10 @@ class Generator:
             self.scope = self.scope | {new: t}
         elif roll < 0.32 and variables:
             v, t = rnd.choice(variables)
-            self.emit(indent, f"{v} {'+=' if t in ('int', 'ints', 'str', 'float') and rnd.random() < 0.5 else '='} {self.expression(t, 2)}")
+            self.emit(
+                indent,
+                f"{v} {'+=' if t in ('int', 'ints', 'str', 'float') and rnd.random() < 0.5 else '='} {self.expression(t, 2)}",
+            )
         elif roll < 0.5:
             usable = [s for s in choices(STATEMENTS) if re.search("<([a-z]+)>", s)[1] in ("bool", *self.scope.values())]
             self.emit(indent, self.fill(rnd.choice(usable), 2))
@@ -165,7 +189,10 @@ class Generator:
         elif roll < 0.63:
             entity = rnd.choice(sorted(self.entities))
             name, t = rnd.choice(sorted(self.entities[entity].items()))
-            self.emit(indent, f"{self.entity(entity)}.{name} {'+=' if t == 'int' else '='} {self.copied(t, self.expression(t, 1))}")
+            self.emit(
+                indent,
+                f"{self.entity(entity)}.{name} {'+=' if t == 'int' else '='} {self.copied(t, self.expression(t, 1))}",
+            )
         elif roll < 0.66:
             entity = rnd.choice(sorted(self.entities))
             creation = f'{entity}("{rnd.choice("abc")}", {self.expression("int", 1)})'
@@ -190,7 +217,11 @@ class Generator:
                 if rnd.random() < 0.5:
                     part("else:")
             case "for":
-                part(self.fill(f"for {new} in " + rnd.choice(["<ints>:", "range(<small>, 3):", "reversed(<ints>):"]), 2), True, **{new: "int"})
+                part(
+                    self.fill(f"for {new} in " + rnd.choice(["<ints>:", "range(<small>, 3):", "reversed(<ints>):"]), 2),
+                    True,
+                    **{new: "int"},
+                )
                 if rnd.random() < 0.2:
                     part("else:")
             case "items":
@@ -218,7 +249,10 @@ class Generator:
 
     def function(self, entity, name):
         rnd, indent = self.rnd, 1 if entity else 0
-        params, result = [rnd.choice([*self.types, *self.entities]) for _ in range(rnd.randint(0, 2))], rnd.choice(self.types)
+        params, result = (
+            [rnd.choice([*self.types, *self.entities]) for _ in range(rnd.randint(0, 2))],
+            rnd.choice(self.types),
+        )
         self.own, self.scope = entity, {f"p{i}": t for i, t in enumerate(params)}
         declared = ["self"] * indent + [f"{v}: {HINTS.get(t, t)}" for v, t in self.scope.items()]
         self.scope |= {f"self.{field}": t for field, t in self.entities.get(entity, {}).items()}
@@ -232,7 +266,14 @@ class Generator:
 
     def program(self):
         for entity, fields in self.entities.items():
-            self.lines += ["", "", "@entity", f"class {entity}:", "    def __init__(self, key: str, n: int):", "        self.key = key"]
+            self.lines += [
+                "",
+                "",
+                "@entity",
+                f"class {entity}:",
+                "    def __init__(self, key: str, n: int):",
+                "        self.key = key",
+            ]
             for name, t in fields.items():
                 self.emit(2, f"self.{name}: {HINTS[t]} = " + ("n" if t == "int" else self.rnd.choice(LITERALS[t])))
             self.lines += ["", "    def __key__(self) -> str:", "        return self.key"]

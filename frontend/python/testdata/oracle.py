@@ -27,17 +27,64 @@ from pathlib import Path
 sys.path[:0] = [str(Path(__file__).parent.parent), str(Path(__file__).parent)]
 
 import generate
+
 import sfc
 from compiler.main import compile_file
 
 SAMPLES = {
     bool: [False, True],
     int: [0, 1, -1, 2, 3, -2, 5, -7, 10, 12, 63, 100, -1234567, 2**31, 2**53 + 1, 2**62 + 12345, 2**63 - 1, -(2**63)],
-    float: [0.0, -0.0, 1.0, -1.0, 0.5, -2.5, 0.1, 2.675, 3.0, 1e-5, 15.0, 1234567.891, 1e16, 2.0**53, 2.0**63, -1e300, math.inf],
-    str: ["", "a", "b", "ab", " a b  c ", "Hello, World", "a,b,,c", "x\ny\r\n", "it's", "é€😀", "Straße ΟΔΟΣ", "42", "-1_0", " +2.5e3", "0x1F"],
+    float: [
+        0.0,
+        -0.0,
+        1.0,
+        -1.0,
+        0.5,
+        -2.5,
+        0.1,
+        2.675,
+        3.0,
+        1e-5,
+        15.0,
+        1234567.891,
+        1e16,
+        2.0**53,
+        2.0**63,
+        -1e300,
+        math.inf,
+    ],
+    str: [
+        "",
+        "a",
+        "b",
+        "ab",
+        " a b  c ",
+        "Hello, World",
+        "a,b,,c",
+        "x\ny\r\n",
+        "it's",
+        "é€😀",
+        "Straße ΟΔΟΣ",
+        "42",
+        "-1_0",
+        " +2.5e3",
+        "0x1F",
+    ],
     date: [date.min, date(2024, 2, 29), date(2027, 1, 9), date(1999, 12, 31), date.max],
-    datetime: [datetime(2024, 2, 29), datetime(1969, 12, 31, 23, 59, 59, 5), datetime(2027, 1, 9, 12, 5, tzinfo=UTC), datetime.max],
-    timedelta: [timedelta(), timedelta(1), timedelta(-3, 70, 1), timedelta(hours=36), timedelta(microseconds=-1), timedelta(400)],
+    datetime: [
+        datetime(2024, 2, 29),
+        datetime(1969, 12, 31, 23, 59, 59, 5),
+        datetime(2027, 1, 9, 12, 5, tzinfo=UTC),
+        datetime.max,
+    ],
+    timedelta: [
+        timedelta(),
+        timedelta(1),
+        timedelta(-3, 70, 1),
+        timedelta(hours=36),
+        timedelta(microseconds=-1),
+        timedelta(400),
+    ],
     uuid.UUID: [uuid.UUID(int=5), uuid.UUID("c9bf9e57-1685-4c89-bafb-ff5af830be8a")],
 }
 KEYS = {str: ["a", "b", "c"], int: [0, 1, 2]}
@@ -56,7 +103,9 @@ class Checks(ast.NodeTransformer):
     def visit_BinOp(self, node):
         self.generic_visit(node)
         if isinstance(node.op, ast.Pow | ast.LShift | ast.Mult):
-            node = ast.copy_location(ast.Call(ast.Name("_grow"), [ast.Constant(type(node.op).__name__), node.left, node.right]), node)
+            node = ast.copy_location(
+                ast.Call(ast.Name("_grow"), [ast.Constant(type(node.op).__name__), node.left, node.right]), node
+            )
         return self.wrapped("_check", node)
 
     def visit_Call(self, node):
@@ -122,7 +171,10 @@ def check(x):
 
 def grow(op, a, b):
     if op == "Mult":
-        if isinstance(a, str | list) != isinstance(b, str | list) and max(abs(n) for n in (a, b) if isinstance(n, int)) > 1000:
+        if (
+            isinstance(a, str | list) != isinstance(b, str | list)
+            and max(abs(n) for n in (a, b) if isinstance(n, int)) > 1000
+        ):
             raise TooLong
         return a * b
     if isinstance(a, int) and isinstance(b, int) and b > 200:
@@ -204,7 +256,10 @@ def shown(x):
         case list() | tuple():
             return [shown(item) for item in x]
         case set():
-            return sorted(map(shown, x), key=lambda item: item if type(item) in (int, str) else json.dumps(item, ensure_ascii=False))
+            return sorted(
+                map(shown, x),
+                key=lambda item: item if type(item) in (int, str) else json.dumps(item, ensure_ascii=False),
+            )
         case dict() if any(isinstance(key, bool | tuple) for key in x):
             return [[shown(key), shown(value)] for key, value in x.items()]
         case dict():
@@ -240,7 +295,10 @@ def request(rnd, name, cls, function):
         out["error"] = {"code": type(e).__name__, "message": str(e)}
     except Exception as e:  # noqa: BLE001
         is_raised = hasattr(e, "is_raised") or isinstance(e, AssertionError)
-        out["error"] = {"code": "Application" if is_raised else "Panic", "message": type(e).__name__ + (f": {e}" if str(e) else "")}
+        out["error"] = {
+            "code": "Application" if is_raised else "Panic",
+            "message": type(e).__name__ + (f": {e}" if str(e) else ""),
+        }
     return out
 
 

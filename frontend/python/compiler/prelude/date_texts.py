@@ -22,7 +22,14 @@ def date_isoformat(d: date, /) -> str:
 
 def datetime_isoformat(t: datetime, /, sep: str = "T", timespec: str = "auto") -> str:
     clock = f"{two(t.hour)}:{two(t.minute)}:{two(t.second)}.{zeros(str(t.microsecond), 6)}"
-    lengths = {"hours": 2, "minutes": 5, "seconds": 8, "milliseconds": 12, "microseconds": 15, "auto": 15 if t.microsecond else 8}
+    lengths = {
+        "hours": 2,
+        "minutes": 5,
+        "seconds": 8,
+        "milliseconds": 12,
+        "microseconds": 15,
+        "auto": 15 if t.microsecond else 8,
+    }
     if len(sep) != 1:
         raise TypeError("isoformat() argument 1 must be a unicode character")
     if timespec not in lengths:
@@ -57,12 +64,32 @@ def as_repr__datetime(t: datetime) -> str:
 
 
 def directive(t: datetime, c: str) -> str:
-    numbers = {"m": t.month, "d": t.day, "y": t.year % 100, "H": t.hour, "I": (t.hour + 11) % 12 + 1, "M": t.minute, "S": t.second}
+    numbers = {
+        "m": t.month,
+        "d": t.day,
+        "y": t.year % 100,
+        "H": t.hour,
+        "I": (t.hour + 11) % 12 + 1,
+        "M": t.minute,
+        "S": t.second,
+    }
     if c in numbers:
         return two(numbers[c])
     month, weekday = MONTHS.split(" ")[t.month - 1], WEEKDAYS.split(" ")[t.weekday()]
-    texts = {"B": month, "b": cut(month, 0, 3), "A": weekday, "a": cut(weekday, 0, 3), "p": "AM" if t.hour < 12 else "PM", "%": "%"}
-    texts |= {"Y": zeros(str(t.year), 4), "f": zeros(str(t.microsecond), 6), "u": str(t.isoweekday()), "w": str(t.isoweekday() % 7)}
+    texts = {
+        "B": month,
+        "b": cut(month, 0, 3),
+        "A": weekday,
+        "a": cut(weekday, 0, 3),
+        "p": "AM" if t.hour < 12 else "PM",
+        "%": "%",
+    }
+    texts |= {
+        "Y": zeros(str(t.year), 4),
+        "f": zeros(str(t.microsecond), 6),
+        "u": str(t.isoweekday()),
+        "w": str(t.isoweekday() % 7),
+    }
     texts |= {"j": zeros(str(t.toordinal() - date(t.year, 1, 1).toordinal() + 1), 3), "F": t.date().isoformat()}
     texts |= {"z": "+0000" if is_aware(t) else "", "Z": "UTC" if is_aware(t) else "", "T": cut(t.isoformat(), 11, 19)}
     if c not in texts:
@@ -147,7 +174,9 @@ def field_length(rest: str, field: int) -> int:
 def datetime_datetime_strptime(text: str, format: str, /) -> datetime:
     """Reads %Y, %m, %d, %H, %M and %S. A space in the format stands for any spaces."""
     found, rest, previous = [1900, 1, 1, 0, 0, 0], text, ""
-    may_backtrack = any(size(c) > 1 and c.isdecimal() for c in text) or any(size(piece) == 1 for piece in format.split("%")[1:-1])
+    may_backtrack = any(size(c) > 1 and c.isdecimal() for c in text) or any(
+        size(piece) == 1 for piece in format.split("%")[1:-1]
+    )
     for c in format:
         length = 0
         if previous == "%":

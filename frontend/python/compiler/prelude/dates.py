@@ -5,7 +5,7 @@ day with the ordinal 0, plus 1 if it is in UTC. There are no other zones, and lo
 """
 
 import math
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta, timezone
 
 from .durations import DAY, SECOND
 from .integers import floordiv__ints, negative__int, truediv__ints
@@ -46,10 +46,19 @@ def datetime_date(year: int, month: int, day: int) -> date:
 
 
 def datetime_datetime(
-    year: int, month: int, day: int, hour: int = 0, minute: int = 0, second: int = 0, microsecond: int = 0, tzinfo: timezone | None = None
+    year: int,
+    month: int,
+    day: int,
+    hour: int = 0,
+    minute: int = 0,
+    second: int = 0,
+    microsecond: int = 0,
+    tzinfo: timezone | None = None,
 ) -> datetime:
     days = raw(date(year, month, day))
-    seconds = 3600 * within("hour", hour, 0, 23) + 60 * within("minute", minute, 0, 59) + within("second", second, 0, 59)
+    seconds = (
+        3600 * within("hour", hour, 0, 23) + 60 * within("minute", minute, 0, 59) + within("second", second, 0, 59)
+    )
     return moment(days * DAY + seconds * SECOND + within("microsecond", microsecond, 0, SECOND - 1), tzinfo is not None)
 
 
@@ -158,12 +167,16 @@ def datetime_get_microsecond(t: datetime) -> int:
 
 
 def datetime_get_tzinfo(t: datetime) -> timezone | None:
-    return timezone.utc if is_aware(t) else None
+    return UTC if is_aware(t) else None
 
 
 def datetime_timestamp(t: datetime, /) -> float:
     microseconds = (raw(t) >> 1) - EPOCH * DAY
-    return truediv__ints(microseconds, SECOND) if is_aware(t) else floordiv__ints(microseconds, SECOND) + t.microsecond / 1e6
+    return (
+        truediv__ints(microseconds, SECOND)
+        if is_aware(t)
+        else floordiv__ints(microseconds, SECOND) + t.microsecond / 1e6
+    )
 
 
 def datetime_replace__fields(
@@ -179,7 +192,9 @@ def datetime_replace__fields(
 ) -> datetime:
     d = date_replace(t.date(), year, month, day)
     hour, minute, second = chosen(hour, t.hour), chosen(minute, t.minute), chosen(second, t.second)
-    return datetime(d.year, d.month, d.day, hour, minute, second, chosen(microsecond, t.microsecond), datetime_get_tzinfo(t))
+    return datetime(
+        d.year, d.month, d.day, hour, minute, second, chosen(microsecond, t.microsecond), datetime_get_tzinfo(t)
+    )
 
 
 def datetime_replace__zone(t: datetime, /, *, tzinfo: timezone | None) -> datetime:

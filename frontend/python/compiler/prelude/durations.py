@@ -3,7 +3,16 @@
 from datetime import timedelta
 
 from .floats import builtins_int__float, builtins_round__float
-from .integers import add__ints, floordiv__ints, mod__ints, mul__ints, negative__int, rounded_quotient, sub__ints, truediv__ints
+from .integers import (
+    add__ints,
+    floordiv__ints,
+    mod__ints,
+    mul__ints,
+    negative__int,
+    rounded_quotient,
+    sub__ints,
+    truediv__ints,
+)
 from .primitives import Items, as_timedelta, go_floor, math_fabs, raw
 from .texts import zeros
 
@@ -12,18 +21,45 @@ DAY = 86_400_000_000
 
 
 def datetime_timedelta__ints(
-    days: int = 0, seconds: int = 0, microseconds: int = 0, milliseconds: int = 0, minutes: int = 0, hours: int = 0, weeks: int = 0
+    days: int = 0,
+    seconds: int = 0,
+    microseconds: int = 0,
+    milliseconds: int = 0,
+    minutes: int = 0,
+    hours: int = 0,
+    weeks: int = 0,
 ) -> timedelta:
-    parts = [(days, DAY), (seconds, SECOND), (milliseconds, 1000), (minutes, 60 * SECOND), (hours, 3600 * SECOND), (weeks, 7 * DAY)]
+    parts = [
+        (days, DAY),
+        (seconds, SECOND),
+        (milliseconds, 1000),
+        (minutes, 60 * SECOND),
+        (hours, 3600 * SECOND),
+        (weeks, 7 * DAY),
+    ]
     return as_timedelta(sum([mul__ints(n, unit) for n, unit in parts], microseconds))
 
 
 def datetime_timedelta__floats(
-    days: float = 0, seconds: float = 0, microseconds: float = 0, milliseconds: float = 0, minutes: float = 0, hours: float = 0, weeks: float = 0
+    days: float = 0,
+    seconds: float = 0,
+    microseconds: float = 0,
+    milliseconds: float = 0,
+    minutes: float = 0,
+    hours: float = 0,
+    weeks: float = 0,
 ) -> timedelta:
     """Adds the whole microseconds exactly, and rounds the sum of their fractions once."""
     total, left_over = 0, 0.0
-    parts = [(microseconds, 1), (milliseconds, 1000), (seconds, SECOND), (minutes, 60 * SECOND), (hours, 3600 * SECOND), (days, DAY), (weeks, 7 * DAY)]
+    parts = [
+        (microseconds, 1),
+        (milliseconds, 1000),
+        (seconds, SECOND),
+        (minutes, 60 * SECOND),
+        (hours, 3600 * SECOND),
+        (days, DAY),
+        (weeks, 7 * DAY),
+    ]
     for x, unit in parts:
         rest = (x - builtins_int__float(x)) * unit
         total = add__ints(total, add__ints(mul__ints(int(x), unit), int(rest)))
@@ -104,5 +140,7 @@ def as_text__timedelta(d: timedelta) -> str:
 
 
 def as_repr__timedelta(d: timedelta) -> str:
-    parts = [f"{name}={n}" for name, n in (("days", d.days), ("seconds", d.seconds), ("microseconds", d.microseconds)) if n]
+    parts = [
+        f"{name}={n}" for name, n in (("days", d.days), ("seconds", d.seconds), ("microseconds", d.microseconds)) if n
+    ]
     return "datetime.timedelta(" + (", ".join(parts) or "0") + ")"

@@ -70,7 +70,11 @@ def truediv__ints(a: int, b: int) -> float:
     quotient, rest = dividend // divisor, dividend % divisor
     while quotient < 1 << 55:
         fits = rest <= divisor - rest
-        quotient, rest, exponent = 2 * quotient + bool_to_int(fits), rest - (divisor - rest) if fits else 2 * rest, exponent - 1
+        quotient, rest, exponent = (
+            2 * quotient + bool_to_int(fits),
+            rest - (divisor - rest) if fits else 2 * rest,
+            exponent - 1,
+        )
     magnitude = go_ldexp((quotient | bool_to_int(rest != 0)) + 0.0, exponent)
     return -magnitude if (a < 0) != (b < 0) else magnitude
 
@@ -91,7 +95,7 @@ def power__ints(base: int, exponent: int) -> int:
 
 
 def lshift(n: int, bits: int) -> int:
-    if rshift(n << (bits if bits > 0 else 0), bits) != n:
+    if rshift(n << max(bits, 0), bits) != n:
         overflow()
     return n << bits
 
@@ -209,7 +213,7 @@ def math_factorial(n: int, /) -> int:
 def math_isqrt(n: int, /) -> int:
     if n < 0:
         raise ValueError("isqrt() argument must be nonnegative")
-    root = n if n < 3037000499 else 3037000499
+    root = min(n, 3037000499)
     while root * root > n:
         root = (root + n // root) // 2
     return root

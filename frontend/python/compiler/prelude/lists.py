@@ -4,7 +4,19 @@ import math
 from typing import Any
 
 from .integers import add__ints, as_int, mul__ints
-from .primitives import Items, Like, Put, appended, count, fields_equal, fields_text, inline, point_to, post_init, shorten
+from .primitives import (
+    Items,
+    Like,
+    Put,
+    appended,
+    count,
+    fields_equal,
+    fields_text,
+    inline,
+    point_to,
+    post_init,
+    shorten,
+)
 
 
 @inline
@@ -247,7 +259,11 @@ def sorted_by[T, K: Any](xs: list[T], keys: list[K], reverse: bool) -> list[T]:
             i, middle, high = low, min(low + width, length), min(low + 2 * width, length)
             j = middle
             while i < middle or j < high:
-                if i == middle or j < high and (keys[order[i]] < keys[order[j]] if reverse else keys[order[j]] < keys[order[i]]):
+                if (
+                    i == middle
+                    or j < high
+                    and (keys[order[i]] < keys[order[j]] if reverse else keys[order[j]] < keys[order[i]])
+                ):
                     merged.append(order[j])
                     j += 1
                 else:

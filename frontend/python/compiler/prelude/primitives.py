@@ -63,9 +63,21 @@ def is_coded(panic: object) -> bool: ...
 def implicit(panic: object) -> BaseException: ...
 @instruction([{"assert": "$panic", "type": "py.raised", "into": ["$temp"]}, "py.raised", {"field": ["$temp", "e"]}])
 def raised(panic: object) -> BaseException: ...
-@instruction([{"assert": "$panic", "type": "ptr go:github.com/stateful-entities/sfc.Error", "into": ["$temp"]}, "ptr go:github.com/stateful-entities/sfc.Error", {"field": ["$temp", "Code"], "as": "string"}])
+@instruction(
+    [
+        {"assert": "$panic", "type": "ptr go:github.com/stateful-entities/sfc.Error", "into": ["$temp"]},
+        "ptr go:github.com/stateful-entities/sfc.Error",
+        {"field": ["$temp", "Code"], "as": "string"},
+    ]
+)
 def code_of(panic: object) -> str: ...
-@instruction([{"assert": "$panic", "type": "ptr go:github.com/stateful-entities/sfc.Error", "into": ["$temp"]}, "ptr go:github.com/stateful-entities/sfc.Error", {"field": ["$temp", "Message"], "as": "string"}])
+@instruction(
+    [
+        {"assert": "$panic", "type": "ptr go:github.com/stateful-entities/sfc.Error", "into": ["$temp"]},
+        "ptr go:github.com/stateful-entities/sfc.Error",
+        {"field": ["$temp", "Message"], "as": "string"},
+    ]
+)
 def detail_of(panic: object) -> str: ...
 @expression({"field": ["$e", "kind"]})
 def kind_of(e: BaseException) -> str: ...
@@ -164,7 +176,13 @@ def as_text__uuid(u: UUID) -> str: ...
 def constant_datetime_utc() -> timezone: ...
 @expression({"zero": "$$result"})
 def constant_datetime_timezone_utc() -> timezone: ...
-@instruction([{"extern": "go:time.Time.UnixMicro", "args": [{"request": "now"}], "into": ["$temp"]}, "i64", {"convert": "$temp", "as": "int"}])
+@instruction(
+    [
+        {"extern": "go:time.Time.UnixMicro", "args": [{"request": "now"}], "into": ["$temp"]},
+        "i64",
+        {"convert": "$temp", "as": "int"},
+    ]
+)
 def request_microseconds() -> int: ...
 
 

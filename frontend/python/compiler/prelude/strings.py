@@ -289,7 +289,12 @@ def str_lower(s: str, /) -> str:
 def titled(s: str, each_word: bool) -> str:
     letters = characters(s)
     begins = [i == 0 or each_word and not is_cased(letters[i - 1]) for i in range(count(letters))]
-    return "".join([special(c, unicode_table("title"), go_title(c)) if begins[i] else lowered(letters, i) for i, c in enumerate(letters)])
+    return "".join(
+        [
+            special(c, unicode_table("title"), go_title(c)) if begins[i] else lowered(letters, i)
+            for i, c in enumerate(letters)
+        ]
+    )
 
 
 def str_title(s: str, /) -> str:

@@ -5,7 +5,20 @@ import math
 from .failures import outside_subset
 from .floats import FIXED, SCIENTIFIC
 from .integers import mul__ints, negative__int, sub__ints
-from .primitives import byte, code_point, cut, go_format, go_lower, go_parse, go_upper, in_base, offset, size, trim_left, unicode_table
+from .primitives import (
+    byte,
+    code_point,
+    cut,
+    go_format,
+    go_lower,
+    go_parse,
+    go_upper,
+    in_base,
+    offset,
+    size,
+    trim_left,
+    unicode_table,
+)
 from .strings import has_property
 
 DIGITS = "0123456789"
@@ -39,7 +52,13 @@ def escaped(c: str, quote: str) -> str:
     if has_property(c, unicode_table("isprintable")):
         return c
     digits = in_base(code, 16)
-    return "\\x" + zeros(digits, 2) if code < 0x100 else "\\u" + zeros(digits, 4) if code < 0x10000 else "\\U" + zeros(digits, 8)
+    return (
+        "\\x" + zeros(digits, 2)
+        if code < 0x100
+        else "\\u" + zeros(digits, 4)
+        if code < 0x10000
+        else "\\U" + zeros(digits, 8)
+    )
 
 
 def zeros(digits: str, width: int) -> str:

@@ -14,7 +14,9 @@ def uuid_uuid4() -> UUID:
     # Each letter of the text is one of A to Z and 2 to 7, and has five random bits.
     letters = random_text() + random_text()
     bits = [byte(letters, i) - (65 if byte(letters, i) >= 65 else 24) for i in range(32)]
-    return with_hyphens("".join([in_base(4 if i == 12 else 8 | n & 3 if i == 16 else n & 15, 16) for i, n in enumerate(bits)]))
+    return with_hyphens(
+        "".join([in_base(4 if i == 12 else 8 | n & 3 if i == 16 else n & 15, 16) for i, n in enumerate(bits)])
+    )
 
 
 def uuid_uuid(hex: str) -> UUID:

@@ -1,3 +1,4 @@
+# ruff: noqa: C408, SIM118
 """Lists, dicts, sets and tuples."""
 
 TIMES = 150

@@ -1,3 +1,4 @@
+# ruff: noqa: UP017
 """Dates, durations and UUIDs."""
 
 import uuid

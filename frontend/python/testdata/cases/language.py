@@ -1,3 +1,4 @@
+# ruff: noqa: UP006, UP035, UP037, UP045
 """Classes, inference, scopes and control flow."""
 
 from dataclasses import dataclass, field, replace

@@ -1,3 +1,4 @@
+# ruff: noqa: FURB163, RUF057
 """The operators and functions of numbers."""
 
 import math

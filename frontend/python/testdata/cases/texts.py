@@ -1,3 +1,4 @@
+# ruff: noqa: UP031, UP032
 """Strings and formatting."""
 
 TIMES = 150
