@@ -1,4 +1,4 @@
-// This file checks that the maps in ARCHITECTURE.md are complete.
+// This file checks that the maps of the code are complete, and that ARCHITECTURE.md stays short.
 
 package sfc_test
 
@@ -13,9 +13,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// architectureSection returns the text of ARCHITECTURE.md between a heading and the next one.
-func architectureSection(t *testing.T, heading string) string {
-	_, text, found := strings.Cut(read(t, "ARCHITECTURE.md"), "\n"+heading+"\n")
+func TestArchitectureIsShort(t *testing.T) {
+	require.LessOrEqual(t, len(strings.Fields(read(t, "ARCHITECTURE.md"))), 2500)
+}
+
+// sectionOf returns the text of a page between a heading and the next heading.
+func sectionOf(t *testing.T, page, heading string) string {
+	_, text, found := strings.Cut(read(t, page), "\n"+heading+"\n")
 	require.True(t, found, heading)
 	text, _, _ = strings.Cut(text, "\n#")
 	return text
@@ -23,7 +27,7 @@ func architectureSection(t *testing.T, heading string) string {
 
 func TestMapOfRunnerHasEachFileOnce(t *testing.T) {
 	var mapped []string
-	section := architectureSection(t, "### The files of `runner`")
+	section := sectionOf(t, "docs/internals/runner.md", "## The files of `runner`")
 	for _, name := range regexp.MustCompile("`([a-z_*]+\\.go)`").FindAllStringSubmatch(section, -1) {
 		files, err := filepath.Glob("runner/" + name[1])
 		require.NoError(t, err)
@@ -40,7 +44,7 @@ func withoutTests(files []string) []string {
 }
 
 func TestLayersOfInternalHaveEachPackage(t *testing.T) {
-	section := architectureSection(t, "### The layers of `internal`")
+	section := sectionOf(t, "ARCHITECTURE.md", "### The layers of `internal`")
 	folders, err := filepath.Glob("internal/*/*")
 	require.NoError(t, err)
 	require.NotEmpty(t, folders)

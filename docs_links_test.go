@@ -77,19 +77,19 @@ func TestMentionedDocumentsExist(t *testing.T) {
 	}
 }
 
-func TestReadmeListsAllDocuments(t *testing.T) {
+func TestIndexListsAllDocuments(t *testing.T) {
 	for _, file := range projectFiles(t, ".md") {
 		if strings.HasPrefix(file, "docs/") && path.Dir(file) != "docs" {
-			assert.Contains(t, read(t, "README.md"), "]("+file+")")
+			assert.Contains(t, read(t, "docs/README.md"), "]("+strings.TrimPrefix(file, "docs/")+")")
 		}
 	}
 }
 
-// The messages and Go documentation of releases name these files, which only lead to the pages. All pages are in subfolders.
+// The messages and Go documentation of releases name these files, which only lead to the pages. All pages but the index are in subfolders.
 func TestReleasedLinksLeadSomewhere(t *testing.T) {
 	files, err := filepath.Glob("docs/*.md")
 	require.NoError(t, err)
-	require.Equal(t, []string{"docs/backends.md", "docs/effects.md", "docs/ir.md", "docs/language.md", "docs/processes.md"}, files)
+	require.Equal(t, []string{"docs/README.md", "docs/backends.md", "docs/effects.md", "docs/ir.md", "docs/language.md", "docs/processes.md"}, files)
 	for _, file := range files {
 		assert.Regexp(t, link, read(t, file))
 	}

@@ -1,4 +1,5 @@
-// This file has the sequence of passes, and the facts that they hand to each other. ARCHITECTURE.md has a table of them.
+// This file has the sequence of passes, and the facts that they hand to each other.
+// docs/internals/compilation.md has a table of them.
 
 package frontend
 
