@@ -49,9 +49,14 @@ def method(body: Body, v: Value, name: str, node: ast.Call) -> Value:
     kind = v.type.kind
     if (kind, name) == ("list", "sort"):
         _arity(node, "sort", 0, 0, "key", "reverse")
-        return prelude_calls.call(
-            body, "replace_all", v, _sorted_list(body, prelude_calls.call(body, "list_copy", v), node)
-        )
+        ordered = _sorted_list(body, node, lambda: prelude_calls.call(body, "list_copy", v))
+        return prelude_calls.call(body, "replace_all", v, ordered)
+    if (kind, name) == ("dict", "update"):
+        _update(body, v, node)
+        return NOTHING
+    stops_early = kind == "set" and name in ("intersection", "isdisjoint", "issuperset")
+    if stops_early and any(loops.is_lazy(body, arg) for arg in node.args):
+        raise unsupported(f"an iterator as the argument of {name}", "write a list comprehension")
     if f"{kind}_{name}" in loops.FED:
         _arity(node, name, 1, 1)
         loops.feed(body, f"{kind}_{name}", v, node.args[0])
@@ -130,22 +135,41 @@ def _collection(kind: str) -> Callable[[Body, ast.Call], Value]:
 
 
 def _dict(body: Body, node: ast.Call) -> Value:
-    _arity(node, "dict", 0, 1, *(keyword.arg for keyword in node.keywords if keyword.arg))
     made = values.new_container(body, body.elements(node, "dict"))
+    _update(body, made, node)
+    return made
+
+
+def _update(body: Body, d: Value, node: ast.Call) -> None:
+    """Adds the arguments of a call of dict or update to a dict."""
+    _arity(node, "dict", 0, 1, *(keyword.arg for keyword in node.keywords if keyword.arg))
+    sources = [loops.source(body, arg) for arg in node.args]
+    keywords = [(values.literal(keyword.arg), expressions.evaluate(body, keyword.value)) for keyword in node.keywords]
 
     def put(pair: Value) -> None:
         if pair.type.kind != "tuple" or len(pair.type.items) != 2:
             raise Refusal(TYPE, f"dict takes pairs, not values of type {pair.type}", "write a dict comprehension")
-        prelude_calls.call(body, "dict_put", made, *values.unpack(pair))
+        prelude_calls.call(body, "dict_put", d, *values.unpack(pair))
 
-    for arg in node.args:
-        items = loops.source(body, arg)
-        is_dict = isinstance(items, Value) and items.type.kind == "dict"
-        loops.run(body, arg, loops.View(items, "items") if is_dict and isinstance(items, Value) else items, put)
-    for keyword in node.keywords:
-        prelude_calls.call(
-            body, "dict_put", made, values.literal(keyword.arg), expressions.evaluate(body, keyword.value)
-        )
+    for arg, items in zip(node.args, sources):
+        if isinstance(items, Value) and items.type.kind == "dict":
+            prelude_calls.call(body, "dict_update", d, items, what="dict.update")
+        else:
+            loops.run(body, arg, items, put)
+    for key, value in keywords:
+        prelude_calls.call(body, "dict_put", d, key, value)
+
+
+def _fromkeys(body: Body, node: ast.Call) -> Value:
+    _arity(node, "dict.fromkeys", 1, 2)
+    keys = loops.source(body, node.args[0])
+    value = expressions.evaluate(body, node.args[1]) if node.args[1:] else NOTHING
+    made = values.new_container(body, body.elements(node, "dict"))
+
+    def put(key: Value) -> None:
+        prelude_calls.call(body, "dict_put", made, key, value)
+
+    loops.run(body, node.args[0], keys, put)
     return made
 
 
@@ -164,19 +188,21 @@ def _len(body: Body, node: ast.Call) -> Value:
 
 def _sorted(body: Body, node: ast.Call) -> Value:
     _arity(node, "sorted", 1, 1, "key", "reverse")
-    return _sorted_list(body, loops.collect(body, node.args[0], loops.source(body, node.args[0])), node)
+    items = loops.source(body, node.args[0])
+    return _sorted_list(body, node, lambda: loops.collect(body, node.args[0], items))
 
 
-def _sorted_list(body: Body, items: Value, node: ast.Call) -> Value:
-    """Sorts a new list. The keys are computed in line, so that a key function can call entities."""
-    options = {keyword.arg: keyword.value for keyword in node.keywords}
-    reverse = expressions.condition(body, options["reverse"]) if "reverse" in options else values.literal(False)
-    reverse, keys = body.b.value(reverse.expr), items
-    if "key" in options:
-        function, keys = (
-            loops.callee(body, options["key"]),
-            values.new_container(body, body.elements(node, "list", "keys")),
-        )
+def _sorted_list(body: Body, node: ast.Call, copy: Callable[[], Value]) -> Value:
+    """Sorts the new list that copy makes. The keys are computed in line, so that a key function can call entities."""
+    reverse, function = values.literal(False), None
+    for keyword in node.keywords:
+        if keyword.arg == "reverse":
+            reverse = body.b.value(expressions.condition(body, keyword.value).expr)
+        else:
+            function = loops.callee(body, keyword.value)
+    items = keys = copy()
+    if function:
+        keys = values.new_container(body, body.elements(node, "list", "keys"))
         loops.run(body, node, items, lambda item: loops.add(body, keys, loops.apply(body, function, item)))
     return prelude_calls.call(body, "sorted_by", items, keys, reverse)
 
@@ -357,6 +383,7 @@ _SPECIAL: dict[str, Callable[[Body, ast.Call], Value]] = {
     "any": _quantifier("any"),
     "bool": lambda body, node: values.truth(body, _only(body, node, "bool")),
     "dict": _dict,
+    "dict.fromkeys": _fromkeys,
     "format": _format,
     "isinstance": _isinstance,
     "len": _len,

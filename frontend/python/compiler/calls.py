@@ -9,7 +9,7 @@ from .builder import Value
 from .classes import Class, as_class
 from .errors import CLASS, TYPE, Refusal, Unknown, at, unsupported
 from .modules import Constant, Function, Library
-from .types import UNKNOWN, Type, is_mutable, makes_floats, optional
+from .types import UNKNOWN, Type, is_mutable, makes_floats, named, optional
 
 type Arguments = tuple[list[Value], dict[str, Value]]
 
@@ -142,7 +142,7 @@ def emit_call(body: Body, instance: Instance, args: list[Value]) -> Value:
     compiled = body.program.translate(instance)
     if instance.result.type is UNKNOWN:
         raise Unknown(f"the result of {function.name}", "give the function a hint for its result, as in `-> int`")
-    result = instance.result.type
+    result = named(instance.result.type)
     b.is_impure = b.is_impure or compiled.builder.is_impure
     b.calls += not function.module.is_prelude
     operands = [v.expr for v in args]

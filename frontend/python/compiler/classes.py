@@ -300,6 +300,8 @@ def _dataclass_init(module: Module, cls: Class, node: ast.ClassDef, declared: li
             continue
         cls.data_fields.append(name)
         with at(module.file, statement):
+            if name.startswith("__"):
+                raise unsupported("a private field of a dataclass", "begin the name with a single underscore")
             default, is_parameter = _field_default(module, cls, statement.value)
             if is_parameter and cls.options.get("kw_only"):
                 args.kwonlyargs.append(ast.copy_location(ast.arg(name, statement.annotation), statement))

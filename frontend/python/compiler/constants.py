@@ -11,6 +11,7 @@ from uuid import UUID
 
 from .classes import Class
 from .errors import Refusal
+from .flow import parameters
 from .modules import Constant, Module
 from .types import Type, is_mutable
 
@@ -109,12 +110,13 @@ def field_values(cls: Class, name: str) -> dict[str, str]:
     uses = cls.uses_of_self("__init__")
     changes = [node for node in uses or [] if node.attr == name and (isinstance(node.ctx, ast.Store) or is_mutable(t))]
     source: ast.expr | None = None
+    own_field = f"{parameters(init.node.args)[0].arg}.{name}"
     for statement in init.node.body:
-        match statement:
-            case ast.Assign([ast.Attribute(_, field)], value) | ast.AnnAssign(ast.Attribute(_, field), _, value) if (
-                field == name
-            ):
-                source = value
+        if isinstance(statement, ast.Assign | ast.AnnAssign):
+            targets = statement.targets if isinstance(statement, ast.Assign) else [statement.target]
+            is_shared = len(targets) > 1 and is_mutable(t)
+            if own_field in map(ast.unparse, targets) and not is_shared:
+                source = statement.value
     uses_locals = source is not None and any(
         init.flow.is_local(node) for node in ast.walk(source) if getattr(node, "id", "self") != "self"
     )

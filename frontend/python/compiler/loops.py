@@ -11,7 +11,7 @@ from .classes import Class
 from .errors import TYPE, Refusal, unsupported
 from .flow import Comprehension
 from .modules import Library
-from .types import BOOL, INT
+from .types import BOOL, INT, named
 
 # A cursor adds the code that takes the next item, or else jumps to the block with the given name.
 type Cursor = Callable[[str], Value]
@@ -209,7 +209,7 @@ def _list_cursor(body: Body, v: Value, *, backward: bool = False) -> Cursor:
         i = position().expr
         is_inside = {"land": [{"ge": [i, {"int": 0}]}, {"lt": [i, size]}]} if backward else {"lt": [i, size]}
         b.unless(Value(is_inside, BOOL), done)
-        return b.value({"index": [{"deref": v.expr}, i]}, v.type.slots[0].read("the elements"))
+        return b.value({"index": [{"deref": v.expr}, i]}, named(v.type.slots[0].read("the elements")))
 
     return take
 
@@ -388,3 +388,10 @@ _ITERATORS: dict[str, Callable[[Body, ast.Call], Source]] = {
 def is_iterator(name: str) -> bool:
     """Reports whether a built-in function returns something that can only be iterated at once."""
     return name in _ITERATORS
+
+
+def is_lazy(body: Body, node: ast.expr) -> bool:
+    """Reports whether iterating over an expression may run code of the program."""
+    if isinstance(node, ast.Call) and is_iterator(name := builtin_name(body, node.func)):
+        return name in ("map", "filter") or any(is_lazy(body, arg) for arg in node.args)
+    return isinstance(node, ast.GeneratorExp)

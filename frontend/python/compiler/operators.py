@@ -67,8 +67,9 @@ def binary(body: Body, op: ast.operator, a: Value, b: Value, right: ast.expr) ->
     if name == "power" and is_negative_literal and b.expr != {"int": 0} and a.type.present is INT:
         a = values.coerce(body, a, FLOAT)
     result = prelude_calls.call(body, name, a, b, what=f'"{sign}"')
-    repeats_display = sign == "*" and a.type.kind == "list" and not a.type.is_named  # so `[None] * n` can widen
-    return Value(result.expr, a.type) if repeats_display else result
+    repeated = a.type if a.type.kind == "list" else b.type
+    repeats_display = sign == "*" and repeated.kind == "list" and not repeated.is_named  # so `[None] * n` can widen
+    return Value(result.expr, repeated) if repeats_display else result
 
 
 def unary(body: Body, op: ast.unaryop, v: Value) -> Value:

@@ -13,7 +13,7 @@ from .body import Body, Instance
 from .builder import NOTHING, Value
 from .errors import TYPE, Refusal, Unknown
 from .modules import PRELUDE, Function, Loader
-from .types import NONE, UNKNOWN, Slot, Type, check_key, fill, frozen, optional
+from .types import NONE, UNKNOWN, Slot, Type, check_key, fill, frozen, named, optional
 
 # An overload in an earlier module comes first, so that two ints are not added as floats.
 MODULES = (
@@ -143,6 +143,7 @@ def _convert(body: Body, pattern: Type, v: Value, bindings: Bindings) -> Value:
         if slot.type is UNKNOWN and v.type is not NONE:
             slot.accept(v.type.present)
         fill(slot.type, v.type)
+        values.share_elements(v.type, frozen(slot.type.present))  # as for the default in `rows.get(key, [0])`
         return v
     if pattern.kind != "variable" and v.type.kind == "optional" and pattern.kind != "optional":
         v = values.present(body, v)
@@ -197,10 +198,11 @@ def _call(body: Body, function: Function, args: dict[str, Value], bindings: Bind
     variables = {name: frozen(slot.type) for name, slot in bindings.items()}
     instance = body.program.instance(function, [v.type for v in args.values()], result and frozen(result), variables)
     if decorator:
-        out = _inline(body, instance, list(args.values()))
+        # All callers share the variables of the instance, so these must not get the slots of one caller.
+        out = _inline(body, instance, [Value(v.expr, t) for v, t in zip(args.values(), instance.types)])
     else:
         out = calls.emit_call(body, instance, list(args.values()))
-    return Value(out.expr, result or out.type)
+    return Value(out.expr, named(result or out.type))
 
 
 def _inline(body: Body, instance: Instance, args: list[Value]) -> Value:

@@ -28,7 +28,7 @@ class Type:
     slots: tuple[Slot, ...] = ()
     cls: Class | None = None
     name: str = ""  # of a type variable in the prelude, or of a type of the IR
-    is_named: bool = False  # the container was read from a variable, a field or another container
+    is_named: bool = False  # the container has not just been made, so a variable or field may also hold it
 
     def __str__(self) -> str:
         if self.kind == "optional":
@@ -42,7 +42,7 @@ class Type:
     @property
     def parts(self) -> tuple[Type, ...]:
         """The types of the items or elements."""
-        return self.items or tuple(slot.type for slot in self.slots)
+        return self.items or tuple(named(slot.type) if self.is_named else slot.type for slot in self.slots)
 
     @property
     def of(self) -> Class:
@@ -178,10 +178,10 @@ def makes_floats(have: Type, want: Type) -> bool:
 
 
 def named(t: Type) -> Type:
-    """Returns the type with which a variable, a field or an item is read."""
+    """Returns the type with which a variable, a field, an item or the result of a call is read."""
     if t.items:
         return replace(t, items=tuple(map(named, t.items)))
-    return replace(t, is_named=True) if t.slots else t
+    return replace(t, is_named=True) if t.slots and not t.is_named else t
 
 
 def fill(a: Type, b: Type) -> None:

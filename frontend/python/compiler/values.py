@@ -2,12 +2,13 @@
 
 import math
 from collections.abc import Callable
+from contextlib import suppress
 
 from . import prelude_calls
 from .body import Body
 from .builder import FALSE, NOTHING, TRUE, Value
 from .errors import TYPE, Refusal, unsupported
-from .types import BOOL, CONTAINERS, FLOAT, INT, NONE, STR, Slot, Type, join, optional, same
+from .types import BOOL, CONTAINERS, FLOAT, INT, NONE, STR, Slot, Type, join, makes_floats, optional, same
 
 
 def literal(constant: object) -> Value:
@@ -86,8 +87,7 @@ def unpack(v: Value) -> list[Value]:
 def coerce(body: Body, v: Value, t: Type) -> Value:
     """Converts a value to the type of the place that gets it."""
     have = v.type
-    if have.kind == t.kind and t.kind in CONTAINERS:
-        _share_elements(have, t)
+    share_elements(have, t)
     if t.kind == "optional" and have is NONE:
         return Value({"nil": t}, t)
     if t.kind == "optional" and have.kind == "optional" and not (same(have, t) and t.known):
@@ -105,15 +105,16 @@ def coerce(body: Body, v: Value, t: Type) -> Value:
     if (have.kind, t.kind) == ("int", "float"):
         return Value({"convert": v.expr, "as": t}, t)
     advice = "convert the value, or change the hint" if have is not NONE else f"write `{t} | None` in the hint"
+    if have.kind in CONTAINERS and makes_floats(have, t):
+        advice = f"give the {have.kind} the hint {t} where it is made, or convert each element"
     raise Refusal(TYPE, f"a value of type {have} is used where {t} is expected", advice)
 
 
-def _share_elements(have: Type, want: Type) -> None:
+def share_elements(have: Type, want: Type) -> None:
     """Widens the slots of two containers alike. If that fails, coerce refuses them in better words."""
-    try:
-        join(have, want)
-    except Refusal:
-        return
+    if have.kind == want.kind and want.kind in CONTAINERS:
+        with suppress(Refusal):
+            join(have, want)
 
 
 def store(body: Body, slot: Slot, v: Value) -> Value:

@@ -12,7 +12,6 @@ from typing import Any
 from .failures import missing_key, outside_subset
 from .primitives import (
     Entry,
-    Items,
     Like,
     Put,
     count,
@@ -169,14 +168,6 @@ def bit_or__dicts[K, V](a: dict[K, V], b: dict[K, V]) -> dict[K, V]:
 
 def bit_or_in_place__dict[K, V](d: dict[K, V], other: dict[Put[K], Put[V]]) -> None:
     dict_update(d, other)
-
-
-def builtins_dict_fromkeys__none[K](keys: Items[K], /) -> dict[K, None]:
-    return builtins_dict_fromkeys__value(keys, None)
-
-
-def builtins_dict_fromkeys__value[K, V](keys: Items[K], value: V, /) -> dict[K, V]:
-    return {key: value for key in keys}
 
 
 def equal__dicts[K, V, W](a: dict[K, V], b: dict[K, W]) -> bool:

@@ -207,3 +207,40 @@ def object_equals_itself():
 
 def init():
     return str((2**-0, 2**-1))
+
+
+def floats_in_one_function():
+    counts, rows = {"a": {"x": 0}}, {"a": [0]}
+    counts["a"]["x"] += 0.5
+    rows["a"].append(0.5)
+    return counts["a"]["x"], sum(rows.get("b", [0])) + 0.5
+
+
+def ints_in_another():
+    counts, rows = {"a": {"x": 0}}, {"a": [1]}
+    counts["a"]["x"] += 1
+    hinted: dict[str, list[int]] = {"a": [2]}
+    return f"{counts} {rows['a']} {hinted['a']}"
+
+
+def _doubled(xs: list[int]):
+    return [2 * x for x in xs]
+
+
+def inner_ints_stay_ints():
+    d, rows = {"a": [1, 2]}, [[1, 2], [3], [9007199254740993]]
+    means = [_mean(d.get("a", [])), _mean(rows.pop(1)), _mean(sorted(d["a"])), _mean(_doubled([1])), *map(_mean, rows)]
+    return f"{means} {max(rows, key=_mean)} {d} {rows}"
+
+
+def options_of_sorted_come_first():
+    ys = [1, 2]
+    return sorted((ys.pop(0) for _ in range(2)), reverse=len(ys) > 0)
+
+
+def dicts_from_pairs(keys: list[str]):
+    d: dict[str, int | None] = dict.fromkeys(keys)
+    d.update([("b", 2)], c=len(d))
+    d.update((key + "x", len(d)) for key in keys)
+    slots: list[int | None] = 2 * [None]
+    return d, slots
