@@ -32,7 +32,7 @@ type system interface {
 }
 
 // starts start the systems. clients is the largest number of clients; dir is a new folder.
-var starts = []func(ctx context.Context, dir string, clients int) (system, error){startNative, startPostgres, startRedis}
+var starts = []func(ctx context.Context, dir string, clients int) (system, error){startNative, startPlain, startPostgres, startRedis}
 
 const balance = 1000 // of each account at the beginning
 

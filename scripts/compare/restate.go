@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"iter"
 	"log/slog"
 	"net/http"
@@ -14,10 +13,8 @@ import (
 	"os"
 	"os/exec"
 	"strconv"
-	"strings"
 	"time"
 
-	"github.com/google/uuid"
 	restate "github.com/restatedev/sdk-go"
 	"github.com/restatedev/sdk-go/server"
 )
@@ -26,7 +23,9 @@ type restateServer struct {
 	cmd     *exec.Cmd
 	service *httptest.Server
 	ingress string // address
-	client  http.Client
+	client  *plainClient
+
+	partitions int
 }
 
 func restateOrder(ctx restate.ObjectContext, _ restate.Void) (int, error) {
@@ -45,9 +44,17 @@ func restateOrder(ctx restate.ObjectContext, _ restate.Void) (int, error) {
 	return c.Paid, nil
 }
 
-func startRestate(ctx context.Context, dir string, clients int) (orchestrator, error) {
+// restateWith returns a function that starts Restate. Its default of 24 partitions is meant for
+// larger machines: on two cores, two partitions are faster.
+func restateWith(partitions int) func(context.Context, string, int) (orchestrator, error) {
+	return func(ctx context.Context, dir string, clients int) (orchestrator, error) {
+		return startRestate(ctx, dir, clients, partitions)
+	}
+}
+
+func startRestate(ctx context.Context, dir string, clients, partitions int) (orchestrator, error) {
 	var node, admin string
-	r := &restateServer{client: http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: clients}}}
+	r := &restateServer{client: newPlainClient(clients), partitions: partitions}
 	for _, address := range []*string{&node, &admin, &r.ingress} {
 		port, err := freePort()
 		if err != nil {
@@ -61,7 +68,7 @@ func startRestate(ctx context.Context, dir string, clients int) (orchestrator, e
 		return nil, err
 	}
 	r.cmd = exec.Command("restate-server", "--base-dir", dir, "--listen-mode=tcp", "--bind-ip=127.0.0.1", "--advertised-host=127.0.0.1",
-		"--bind-address", node, "--advertised-address", "http://"+node)
+		"--bind-address", node, "--advertised-address", "http://"+node, "--default-num-partitions", strconv.Itoa(partitions))
 	r.cmd.Env = append(os.Environ(), "RESTATE_DISABLE_TELEMETRY=true", "DO_NOT_TRACK=1", "RESTATE_LOG_FILTER=error",
 		"RESTATE_ADMIN__BIND_ADDRESS="+admin, "RESTATE_INGRESS__BIND_ADDRESS="+r.ingress)
 	if err := r.cmd.Start(); err != nil {
@@ -85,25 +92,12 @@ func startRestate(ctx context.Context, dir string, clients int) (orchestrator, e
 }
 
 func (r *restateServer) post(ctx context.Context, to, body string) (string, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+to, strings.NewReader(body))
-	if err != nil {
-		return "", err
-	}
-	if request.Header.Set("Idempotency-Key", uuid.NewString()); body != "" {
-		request.Header.Set("Content-Type", "application/json")
-	}
-	response, err := r.client.Do(request)
-	if err != nil {
-		return "", err
-	}
-	text, err := io.ReadAll(response.Body)
-	if response.StatusCode >= http.StatusMultipleChoices {
-		err = fmt.Errorf("status %s: %q", response.Status, text)
-	}
-	return string(text), errors.Join(err, response.Body.Close())
+	return r.client.post(ctx, "http://"+to, body)
 }
 
-func (r *restateServer) name() string { return "Restate, one handler of a virtual object" }
+func (r *restateServer) name() string {
+	return fmt.Sprintf("Restate with %d partitions, plain HTTP", r.partitions)
+}
 
 func (r *restateServer) orders(ctx context.Context, customer string) iter.Seq2[int, error] {
 	return repeated(func() (int, error) {

@@ -43,7 +43,10 @@ func compareWorkflows(ctx context.Context, dir string, clients, rounds int, dura
 			err = errors.Join(err, s.close())
 		}
 	}()
-	for i, start := range []func(context.Context, string, int) (orchestrator, error){startWithoutHistory, startRestate, startDBOS} {
+	others := []func(context.Context, string, int) (orchestrator, error){
+		startWithoutHistory, startPlainWorkflows, restateWith(2), restateWith(24), startDBOS,
+	}
+	for i, start := range others {
 		if s, err := start(ctx, fmt.Sprint(dir, "/", i), clients); err != nil {
 			log.Print("left out: ", err)
 		} else {
