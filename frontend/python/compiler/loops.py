@@ -209,7 +209,8 @@ def _list_cursor(body: Body, v: Value, *, backward: bool = False) -> Cursor:
         i = position().expr
         is_inside = {"land": [{"ge": [i, {"int": 0}]}, {"lt": [i, size]}]} if backward else {"lt": [i, size]}
         b.unless(Value(is_inside, BOOL), done)
-        return b.value({"index": [{"deref": v.expr}, i]}, named(v.type.slots[0].read("the elements")))
+        t = v.type.slots[0].read("the elements")
+        return b.value({"index": [{"deref": v.expr}, i]}, named(t) if v.type.is_named else t)
 
     return take
 

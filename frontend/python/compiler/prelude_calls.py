@@ -150,7 +150,7 @@ def _convert(body: Body, pattern: Type, v: Value, bindings: Bindings) -> Value:
     if pattern.kind == "items" or any(part.kind in ("put", "like") for part in pattern.parts):
         for part, element in zip(pattern.parts, v.type.parts):
             if part.kind == "put" or part.kind == "like" and bindings[part.items[0].name].type is UNKNOWN:
-                bindings[part.items[0].name].accept(element)
+                values.share_elements(element, bindings[part.items[0].name].accept(element).present)
         for part, slot in zip(pattern.parts, v.type.slots):
             if slot.type is UNKNOWN and part.kind in ("put", "like", "str"):
                 slot.accept(_substitute(part, bindings))

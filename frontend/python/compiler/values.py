@@ -105,6 +105,8 @@ def coerce(body: Body, v: Value, t: Type) -> Value:
     if (have.kind, t.kind) == ("int", "float"):
         return Value({"convert": v.expr, "as": t}, t)
     advice = "convert the value, or change the hint" if have is not NONE else f"write `{t} | None` in the hint"
+    if (have.kind, t.kind) == ("float", "int"):
+        advice = "convert the value with int or round, or give its variable or container a hint with float"
     if have.kind in CONTAINERS and makes_floats(have, t):
         advice = f"give the {have.kind} the hint {t} where it is made, or convert each element"
     raise Refusal(TYPE, f"a value of type {have} is used where {t} is expected", advice)

@@ -244,3 +244,14 @@ def dicts_from_pairs(keys: list[str]):
     d.update((key + "x", len(d)) for key in keys)
     slots: list[int | None] = 2 * [None]
     return d, slots
+
+
+def new_inner_lists_take_the_hint():
+    m: list[list[float]] = []
+    m += [[2]]
+    m.extend([[0], [1]])
+    n: list[list[str | None]] = []
+    n += [["a"]]
+    g: dict[str, list[float]] = dict(zip("ab", [[0], [1]]))
+    g.update({"c": [3]})
+    return sum(row[0] + 0.5 for row in m), n, sum(row[0] + 0.5 for row in g.values())
