@@ -52,6 +52,9 @@ func allCases(t testing.TB) []*testCase {
 	examples, err := filepath.Glob("../examples/*/calls.txt")
 	require.NoError(t, err)
 	for _, script := range examples {
+		if filepath.Base(filepath.Dir(script)) == "python" { // its oracle is CPython; see frontend/python
+			continue
+		}
 		c := readExample(t, filepath.Dir(script))
 		if !slices.ContainsFunc(c.script, func(r *calls.Request) bool { return r.Outside != nil || r.Record != nil }) { // the oracle cannot replace these functions, and has no topics
 			cases = append(cases, c)
