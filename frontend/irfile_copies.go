@@ -68,7 +68,7 @@ func (f fileFinding) diagnostic() *diag.Diagnostic {
 		d := diag.New(code, at, text, f.What, inWords(f.Write.Func)).
 			WithRelated(write, "written here: a call to another entity copies, so the other side does not see this")
 		if f.Other.Func != "" {
-			d.WithRelated(f.position(f.Other), "still in use here")
+			d = d.WithRelated(f.position(f.Other), "still in use here")
 		}
 		return d.WithHelp("make the change in a method of the entity that has the original").
 			WithHelp("%s", cmp.Or(copyAdvice[f.p.Language], copyAdvice[""]))

@@ -106,7 +106,7 @@ func censusOfIR(file string) (*upgrade.Census, error) {
 		return nil, err
 	}
 	if filepath.Base(file) != bundleIR { // it was deployed with the costs that sfc adds to its externs
-		frontend.CheckIR(p, file, false)
+		_ = frontend.CheckIR(p, file, false) // its findings concern a version that is being replaced
 	}
 	return upgrade.Of(p), nil
 }
