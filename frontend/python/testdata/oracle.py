@@ -109,7 +109,10 @@ class Checks(ast.NodeTransformer):
         return self.wrapped("_check", node)
 
     def visit_Call(self, node):
-        return self.wrapped("_check", self.generic_visit(node))
+        self.generic_visit(node)
+        if isinstance(node, ast.Call) and getattr(node.func, "attr", "") == "extend":  # xs.extend(xs) doubles xs
+            node.args = [self.wrapped("_check", arg) for arg in node.args]
+        return self.wrapped("_check", node)
 
     visit_UnaryOp = visit_JoinedStr = visit_Call
 
