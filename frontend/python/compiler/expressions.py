@@ -121,7 +121,8 @@ def variable(body: Body, node: ast.Name) -> Value:
     t = body.slot(web).read(f'the variable "{node.id}"')
     if node in body.flow.unsure:
         with body.b.when(values.negated(Value(statements.flag(body, node.id), BOOL))):
-            prelude_calls.call(body, "unassigned", values.literal(node.id))
+            failure = "unassigned_free" if node in body.flow.free else "unassigned"
+            prelude_calls.call(body, failure, values.literal(node.id))
     local = statements.local(body, web, node.id)
     return body.b.value(local, t) if body.flow.has_walrus else Value(local, t)
 

@@ -62,10 +62,12 @@ class Flow:
     def __init__(self, function: ast.FunctionDef, receiver: str = "") -> None:
         self.reached: set[ast.stmt] = set()
         self.unsure: set[ast.Name] = set()  # the uses of variables that may be unassigned
+        self.free: set[ast.Name] = set()  # the uses in generator expressions and lambdas, which are closures
         self.inner: set[ast.AST] = set()  # the variables of comprehensions and lambdas
         self.assigned_fields: dict[ast.AST, set[str]] = {}  # at each use of self, and at each exit
         self._parents: dict[ast.AST, ast.AST] = {}  # a union-find forest of assignments and uses
         self._receiver = receiver
+        self._in_closure = False
         self._loops: list[_Loop] = []
         self._tries: list[list[State | None]] = []  # the states that an exception may leave
         self._state: State | None = dict.fromkeys(_bound_names(function), UNASSIGNED)
@@ -106,6 +108,8 @@ class Flow:
         if self._state is None or node.id not in self._state:
             return
         self.variable(node)
+        if self._in_closure:
+            self.free.add(node)
         for assignment in self._state[node.id]:
             if assignment is None:
                 self.unsure.add(node)
@@ -144,7 +148,9 @@ class Flow:
     def _inner_scope(self, node: Comprehension | ast.Lambda) -> None:
         outer, tries, self._tries = self._state, self._tries, []
         own: set[str] = set()
+        was_in_closure = self._in_closure
         if isinstance(node, ast.Lambda):
+            self._in_closure = True
             for parameter in parameters(node.args):
                 own.add(parameter.arg)
                 self.inner.add(parameter)
@@ -152,6 +158,7 @@ class Flow:
             self._expression(node.body)
         else:
             self._expression(node.generators[0].iter)
+            self._in_closure = was_in_closure or isinstance(node, ast.GeneratorExp)
             own = own.union(*(_bound_names(clause.target) for clause in node.generators))
             for name in own:
                 self._set(name, UNASSIGNED)
@@ -161,6 +168,7 @@ class Flow:
                     self._expression(part)
             for result in [node.key, node.value] if isinstance(node, ast.DictComp) else [node.elt]:
                 self._expression(result)
+        self._in_closure = was_in_closure
         inner, self._state, self._tries = self._state or {}, outer, tries
         for name, assignments in inner.items():
             if name not in own and outer is not None and assignments != outer.get(name):

@@ -60,6 +60,11 @@ def unassigned(name: str) -> None:
     raise UnboundLocalError("cannot access local variable '" + name + "' where it is not associated with a value")
 
 
+def unassigned_free(name: str) -> None:
+    where = "where it is not associated with a value in enclosing scope"
+    raise NameError("cannot access free variable '" + name + "' " + where)
+
+
 def missing_key[K](key: K) -> None:
     raise KeyError(key)
 

@@ -255,3 +255,13 @@ def new_inner_lists_take_the_hint():
     g: dict[str, list[float]] = dict(zip("ab", [[0], [1]]))
     g.update({"c": [3]})
     return sum(row[0] + 0.5 for row in m), n, sum(row[0] + 0.5 for row in g.values())
+
+
+def unassigned_in_a_closure(n: int):
+    if n == 1:
+        late = [1]
+    if n % 4 == 0:
+        return sum(late[0] for _ in range(2))
+    if n % 4 == 2:
+        return max([1, 2], key=lambda x: x + late[0])
+    return sum(x for x in late) if n < 0 else len([late[0] for _ in range(2)])
