@@ -16,7 +16,7 @@ import (
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// tenths is an amount in another unit than that of all fields.
+// tenths is an amount whose unit differs from the units of all fields of row.
 type tenths int
 
 func (x tenths) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%.3f", float64(x)/10), nil }
@@ -29,7 +29,8 @@ func TestAmountsGiveTheRightAnswerOrARefusal(t *testing.T) {
 		"price": mills(10000), "exact": num("10.0"), "big": big.NewInt(10), "tenths": tenths(95), "text": "9.5",
 	})
 	require.NoError(t, err)
-	// The values are in tenths. Only the first two groups have types that make them amounts.
+	// The maps give the value of each operand in tenths. Only the operands in fields and typed have
+	// types that make them amounts.
 	fields := map[string]int{"Price": 95, "Prices[0]": 100, "Exact": 95, "Fixed": 100, "Big": 100}
 	typed := map[string]int{"price": 100, "exact": 100, "tenths": 95}
 	plain := map[string]int{"big": 100, "text": 95, `"10.0"`: 100, "9.5": 95, "(0.1 * 3 + 9.2)": 95}
@@ -111,7 +112,7 @@ type shortID int
 
 func (id shortID) MarshalText() ([]byte, error) { return strconv.AppendInt(nil, int64(id), 36), nil }
 
-// micros is an amount, although its smallest values are no numerals.
+// micros is an amount, although its smallest values are shown as "<0.01", which is not a numeral.
 type micros int
 
 func (m micros) MarshalText() ([]byte, error) {
@@ -121,7 +122,7 @@ func (m micros) MarshalText() ([]byte, error) {
 	return fmt.Appendf(nil, "%.2f", float64(m)/1e6), nil
 }
 
-// stage is no amount, although it shows unknown values as numerals.
+// stage is not an amount, although it shows unknown values as numerals.
 type stage int
 
 func (s stage) MarshalText() ([]byte, error) {

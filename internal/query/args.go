@@ -1,13 +1,14 @@
 // This file encodes the arguments of expressions, and puts them into syntax trees.
 //
-// Arguments are a JSON object. Each member acts like a literal: a string, a number, a boolean, null,
-// or a list of such values. Three objects stand for values that JSON lacks:
+// The arguments are a JSON object. Each member acts like a literal: a string, a number, a boolean,
+// null, or a list of such values. Three kinds of objects stand for values that JSON lacks:
 //
 //	{"$time": "2027-01-02T03:04:05Z"}
 //	{"$float": "NaN"}
 //	{"$shown": "12.50", "$go": 1250, "$type": "shop.Cents"}
 //
-// The last has both views of a number with a marshaler. For a decimal, $go is the text of its digits.
+// The last object describes a number whose type has a marshaler: $shown is what the marshaler
+// writes, and $go is the underlying Go value. For a decimal, $go is a string with its digits.
 
 package query
 
@@ -86,7 +87,7 @@ func encodeArg(c *jsonvalue.Codec, v reflect.Value, depth int) (any, error) {
 	case v.Type() == reflect.TypeFor[time.Time]():
 		return map[string]any{"$time": shown}, nil
 	case v.Kind() == reflect.Slice && v.IsNil() && v.Type().Elem() == reflect.TypeFor[byte]():
-		return "", nil // like an empty one
+		return "", nil // Encode a nil []byte like an empty []byte.
 	case string(text) == "null" && !isList:
 		return nil, nil
 	case of.isOrdered():
@@ -120,16 +121,17 @@ func parseArgs(text api.Args) (a arguments, err error) {
 	return a, nil
 }
 
-// A literalInfo has what the literal of an argument cannot hold.
+// A literalInfo holds the facts about an argument or a folded constant that its CEL literal cannot
+// represent.
 type literalInfo struct {
-	digits  string // of a number
+	digits  string // a number as it was written in the JSON
 	goValue any    // the member $go
 	goType  string // the member $type
 
-	exact      *big.Rat // of a number that was calculated, if it is known
-	isInteger  bool     // also if it has more than 64 bits, so that the literal is a float
+	exact      *big.Rat // the exact result of constant folding, or nil
+	isInteger  bool     // also set beyond 64 bits, where the literal is a float
 	isArgument bool
-	isFloat    bool // it never becomes an integer, so 1 / x is no integer division
+	isFloat    bool // never converted to an integer, so 1 / x is not an integer division
 }
 
 func (l literalInfo) isDecimal() bool {
@@ -147,7 +149,9 @@ func (r *rewriter) substitute(e ast.Expr, value any) *jsonvalue.Form {
 	return r.formOfArgument(e)
 }
 
-// formOfArgument returns nil, unless an argument has texts that stand for numbers.
+// formOfArgument returns the form of the argument e. For a single value, the form is nil unless the
+// value is a string that a marshaler wrote for a number, such as "12.50". For a list, it is a list
+// form, and the forms of the elements are recorded in r.forms.
 func (r *rewriter) formOfArgument(e ast.Expr) *jsonvalue.Form {
 	if e.Kind() == ast.ListKind {
 		var forms []*jsonvalue.Form
@@ -169,7 +173,8 @@ func (r *rewriter) formOfArgument(e ast.Expr) *jsonvalue.Form {
 	return argumentForm
 }
 
-// setValue makes e the literal for decoded JSON. depth is the number of lists and objects around it.
+// setValue turns e into the literal for value, which is decoded JSON. depth is the number of lists
+// and objects that enclose value.
 func (r *rewriter) setValue(e ast.Expr, value any, depth int) error {
 	if depth > maxDepth || r.lastID > maxArgs/2 {
 		return errors.New("it has too many values")
@@ -218,8 +223,9 @@ func (r *rewriter) setObject(e ast.Expr, v map[string]any, depth int) error {
 	return err
 }
 
-// simplify removes the parts of e that tests of arguments for null decide. So an argument can be
-// optional: `city == null || City == city` becomes true, or a comparison that can use an index.
+// simplify removes the parts of e whose value follows from comparing an argument with null. This
+// lets an argument be optional: `city == null || City == city` becomes true if city is null, and
+// otherwise becomes `City == city`, which can use an index.
 func (r *rewriter) simplify(e ast.Expr, vars scope) {
 	if value := r.decided(e, vars); value != nil {
 		setLiteral(e, value)
@@ -240,7 +246,8 @@ func (r *rewriter) simplify(e ast.Expr, vars scope) {
 	}
 }
 
-// decided returns the value of e if tests of arguments for null decide it, and else nil.
+// decided returns the value of e if it follows from comparisons of arguments with null alone, as in
+// `city == null`. Otherwise it returns nil.
 func (r *rewriter) decided(e ast.Expr, vars scope) ref.Val {
 	switch op, args := e.AsCall().FunctionName(), e.AsCall().Args(); op {
 	case operators.Equals, operators.NotEquals:

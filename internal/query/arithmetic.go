@@ -12,13 +12,17 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 )
 
-// arithmetic rewrites a call of +, - or * on decimals, and reports whether it has. The result is
-// an exact value. CEL would join the texts of two amounts, so + joins an amount only with a text
-// that is no numeral. All else is either calculated or refused.
+// arithmetic rewrites a call of +, - or * on decimals into an exact calculation, and reports
+// whether it rewrote the call. The result of the calculation has the type exactType.
+//
+// Amounts are usually strings in JSON, so CEL's own + would concatenate them: "1.50" + "2.00" would
+// be "1.502.00". Therefore + concatenates an amount only with a string that is not a numeral. Every
+// other operation on such an amount is either calculated exactly or refused.
 func (r *rewriter) arithmetic(call ast.Expr) bool {
 	x, y := r.operands(call)
 	op, c := call.AsCall().FunctionName(), r.codedType(x)
-	// CEL can calculate with what JSON shows as a number, but cannot add two values of unknown types.
+	// A value that is a number in JSON can be left to CEL's own arithmetic, with exceptions if both
+	// operands are decimals. For example, CEL cannot add two values whose static types are unknown.
 	areDecimals := r.isTerm(x) && r.isTerm(y) && !isBareNumber(y)
 	meetsDecimal := areDecimals && (op == operators.Add || !r.isShownAsNumber(y))
 	if !c.isOrdered() || r.isShownAsNumber(x) && !meetsDecimal {
@@ -58,10 +62,13 @@ func (r *rewriter) isShownAsNumber(e ast.Expr) bool {
 	return c != nil && c.format().number
 }
 
-// calculateParts makes the numbers exact whose values e can have or contain.
+// calculateParts rewrites the numeric literals and the calculations among the [sources] of e, so
+// that they yield exact values instead of rounded floats.
 func (r *rewriter) calculateParts(e ast.Expr) {
 	for _, part := range sources(e, false) {
-		if r.hasLostDigits(part) { // unlike a text, a calculation can stand beside a float
+		if r.hasLostDigits(part) {
+			// Write the literal as the calculation "digits" + 0. Unlike a string literal, a calculation
+			// type-checks next to a float, for example in the other branch of a conditional.
 			d, _ := r.numeral(part)
 			r.setCalculation(part, operators.Add, r.literal(types.String(d.scientific())), r.literal(types.IntZero))
 		}
@@ -70,7 +77,9 @@ func (r *rewriter) calculateParts(e ast.Expr) {
 	}
 }
 
-// calculateExactly rewrites e if it is a call of +, - or * without a decimal, whose result meets one.
+// calculateExactly rewrites e into an exact calculation if e is a call of +, - or *. It is for
+// calls that have no decimal operand themselves, but whose result is used with a decimal, such as
+// `Count * 0.1` in `Balance > Count * 0.1`.
 func (r *rewriter) calculateExactly(e ast.Expr) {
 	op, args := e.AsCall().FunctionName(), e.AsCall().Args()
 	if op == operators.Negate {
@@ -99,8 +108,9 @@ func (r *rewriter) calculateExactly(e ast.Expr) {
 	e.SetKindCase(factory.NewCall(0, calculateFunction, r.literal(types.String(op)), args[0], args[1]))
 }
 
-// isUnknownCalculation reports whether a call only calculates with literals and with arguments whose
-// types the compiler does not know. The arguments may be decimals, so the compiler must accept the call.
+// isUnknownCalculation reports whether call is arithmetic on at least one argument whose type the
+// compiler does not know, and otherwise only on literals. Such an argument may turn out to be a
+// decimal, so the compiler must accept the call.
 func isUnknownCalculation(call ast.CallExpr) bool {
 	isUnknown := func(e ast.Expr) bool { return e.AsIdent() == unknownName }
 	isKnown := func(e ast.Expr) bool { return !isUnknown(e) && isNoLiteral(e) }
@@ -111,7 +121,8 @@ func isUnknownCalculation(call ast.CallExpr) bool {
 	return false
 }
 
-// isTerm reports whether e is a decimal whose digits are known.
+// isTerm reports whether e can be an operand of an exact calculation: e must be a decimal argument,
+// or a decimal expression whose Go value is available.
 func (r *rewriter) isTerm(e ast.Expr) bool {
 	c := r.codedType(e)
 	return r.literals[e.ID()].isDecimal() || c != nil && c.kind == decimalKind && r.hasGoValue(e)

@@ -18,10 +18,10 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// check parses and type-checks the expression. In CEL, the literals 10, 10u and 10.0 have different types, and
-// operators need operands of the same type. But users should not have to know the type of a field. So if an operator
-// does not accept its operands, check converts the integer literals among them to the other numeric types and tries
-// again.
+// check parses and type-checks the expression. In CEL, the literals 10, 10u and 10.0 have different
+// types, and operators need operands of the same type. But users should not have to know the type
+// of a field. So if an operator does not accept its operands, check converts the integer literals
+// among them to the other numeric types and tries again.
 func (f *Expression) check(env *cel.Env, args arguments) (*cel.Ast, error) {
 	parsed, issues := env.Parse(f.text)
 	if issues.Err() != nil {
@@ -53,9 +53,10 @@ func (f *Expression) check(env *cel.Env, args arguments) (*cel.Ast, error) {
 	}
 }
 
-// retype prepares the next attempt to type-check an expression. issues are the errors of the last attempt. In the
-// operators and calls that they concern, retype converts the numeric literals to the next type. When all types have been
-// tried, integer literals have their original type again, and retype returns false.
+// retype prepares the next attempt to type-check an expression. issues are the errors of the last
+// attempt. In each operator or call with an error, retype converts the numeric literals to the next
+// type in [numeric]. When all types have been tried, integer literals have their original type
+// again, and retype returns false.
 func (r *rewriter) retype(issues *cel.Issues, tried map[int64]int) bool {
 	again := false
 	for _, e := range issues.Errors() {
@@ -72,11 +73,12 @@ func (r *rewriter) retype(issues *cel.Issues, tried map[int64]int) bool {
 	return again
 }
 
-// numeric contains the types that a numeric literal can have. The first is the type of integer literals.
+// numeric contains the types that a numeric literal can have. The first is the type of integer
+// literals.
 var numeric = []ref.Type{types.IntType, types.UintType, types.DoubleType}
 
-// convert converts some numeric literals to another numeric type. It converts none unless that type
-// has exactly the same value for each.
+// convert converts all literals in group to the numeric type to. If that type cannot represent one
+// of the literals exactly, convert changes none of them.
 func (r *rewriter) convert(group []ast.Expr, to ref.Type) {
 	isFixed := func(e ast.Expr) bool {
 		if !isBareNumber(e) || r.literals[e.ID()].isFloat {
@@ -101,9 +103,10 @@ func find(a *ast.AST, id int64) (ast.Expr, bool) {
 	return found[0], true
 }
 
-// literals returns the operands of a call that are literals, in groups that must keep one type. For
-// a test of equality, it also returns the elements in `x in [1, 2]`, and as one group the branches
-// in `x == (Paid ? 1 : 2)`.
+// literals returns the operands of c that are literals. They are returned in groups, and the
+// literals of a group must be converted to the same type together. For ==, != and in, the result
+// also includes each list element in `x in [1, 2]` as a group of its own, and the two branches in
+// `x == (Paid ? 1 : 2)` as one group.
 func literals(c ast.CallExpr) (groups [][]ast.Expr) {
 	op := c.FunctionName()
 	testsEquality := op == operators.Equals || op == operators.NotEquals || op == operators.In
@@ -120,7 +123,8 @@ func literals(c ast.CallExpr) (groups [][]ast.Expr) {
 	return slices.DeleteFunc(groups, func(group []ast.Expr) bool { return slices.ContainsFunc(group, isNoLiteral) })
 }
 
-// word returns an error that describes the first issue in words that users understand without knowing CEL.
+// word returns an error that describes the first issue in words that users understand without
+// knowing CEL.
 func (r *rewriter) word(issues *cel.Issues) error {
 	e := issues.Errors()[0]
 	at := fmt.Sprintf("column %d: ", e.Location.Column()+1)
@@ -144,8 +148,8 @@ func (r *rewriter) word(issues *cel.Issues) error {
 
 var matching = regexp.MustCompile(`found no matching overload for '([^']*)' applied to '\(?([^']*?)\)?'$`)
 
-// plain rephrases CEL's message that an operator or a function does not accept its operands. It returns other messages
-// without the prefix "Syntax error: ".
+// plain rephrases CEL's message that an operator or a function does not accept its operands. It
+// returns other messages without the prefix "Syntax error: ".
 func plain(message string) string {
 	m := matching.FindStringSubmatch(strings.SplitN(message, "\n", 2)[0])
 	if m == nil {
@@ -154,7 +158,8 @@ func plain(message string) string {
 	return fmt.Sprintf("%s does not take (%s)%s", symbol(m[1]), m[2], conversions[m[2]])
 }
 
-// conversions has the ways out for operands that users often mix.
+// conversions maps combinations of operand types that users often get wrong to a hint for the error
+// message.
 var conversions = map[string]string{
 	"bool, null, string": ": say dyn(null)",
 	"timestamp, string":  `: say timestamp("2026-01-02T00:00:00Z")`,

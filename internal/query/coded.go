@@ -16,8 +16,9 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// A coded type is a number, string or decimal with a marshaler. Each of its values has two views:
-// Cents(1250) is shown as "12.50", and its Go value is 1250.
+// A coded describes a "coded type": a number, string or decimal type that has a marshaler. Each
+// value of such a type has two views. For Cents(1250), the shown view is "12.50", which the
+// marshaler writes, and the Go value is 1250.
 type coded struct {
 	kind   jsonvalue.FormKind // of the Go value: Int, Uint, Float, Text or decimalKind
 	reads  bool               // the type has an unmarshaler
@@ -30,7 +31,7 @@ type coded struct {
 	mixed bool  // the type has further fields, such as a currency
 }
 
-// decimalKind is the kind of decimals, which JSON does not have.
+// decimalKind extends jsonvalue.FormKind with a kind for decimals, which JSON does not have.
 const decimalKind = jsonvalue.Map + 1
 
 // A format says what the marshaler of a coded type writes. It is found by marshaling samples.
@@ -74,8 +75,11 @@ func codedOf(t reflect.Type) *coded {
 	return c
 }
 
-// findDecimals returns the number of decimals that t is, embeds, or has as its only field. The
-// library is compiled into the program, so its types are known by their fields.
+// findDecimals returns the number of decimals that t is, embeds, or has as its only field, and
+// records their location in c. at is the index path that leads to t.
+//
+// The decimal library is compiled into the generated program, so its types cannot be recognized by
+// their identity. They are recognized by their fields instead.
 func (c *coded) findDecimals(t reflect.Type, at []int) (n int) {
 	if t.Kind() != reflect.Struct {
 		return 0
@@ -102,7 +106,7 @@ func (c *coded) findDecimals(t reflect.Type, at []int) (n int) {
 }
 
 func (c *coded) sample() (f format) {
-	samples := []ref.Val{types.IntZero, types.IntOne} // an enumeration may lack either
+	samples := []ref.Val{types.IntZero, types.IntOne} // an enumeration may have no text for 0 or 1
 	if c.kind == decimalKind {
 		samples = nil
 		for _, text := range []types.String{"0", "1", "-1", "-0.0123456789012345678901234567890123456789", "123456789012345678901234567890"} {
@@ -112,7 +116,7 @@ func (c *coded) sample() (f format) {
 	f.exact = c.kind == decimalKind && !c.mixed
 	for _, x := range samples {
 		text, err := c.show(x)
-		if err != nil { // as for a fraction in a big.Int
+		if err != nil { // for example, a big.Int cannot hold a sample with a fraction
 			continue
 		}
 		_, f.number = parseDecimal(string(text))
@@ -128,24 +132,27 @@ func (c *coded) sample() (f format) {
 	return f
 }
 
-// probes are the values whose texts tell an amount from a version or an id. None is greater than
-// a million, because the text of a rating may have a star for each unit.
+// probes returns the values that probeNumerals marshals to distinguish an amount from a version or
+// an id. No value exceeds a million, because a text can grow with its value: the marshaler of a
+// rating may write one star per unit.
 var probes = sync.OnceValue(func() []types.Int {
 	values := []types.Int{0xa00, 0x10000, 0xa0000, 10_000, 100_000, 1_000_000}
-	for n := range types.Int(2000) { // which includes "1e2" in all bases up to 36
+	for n := range types.Int(2000) { // includes the value written as "1e2" in every base up to 36
 		values = append(values, n+1)
 	}
 	return values
 })
 
-// probeNumerals looks at the texts of the [probes] that are numerals.
+// probeNumerals marshals the [probes], and examines the resulting texts that are numerals.
 //
-// hasUnit reports that one differs from its Go value, as "0.01" does for 10000. Then the type is an
-// amount even if it shows 1 as "<0.01", unlike an enumeration that shows unknown values as numbers.
-// hasTwoSpellings reports that two differ although their numbers do not, as the versions "0.1" and
-// "0.10" or the hexadecimal ids "100" and "1e2" do. Such a type is no amount.
+// hasUnit reports that some numeral differs from its Go value, as when 10000 is shown as "0.01".
+// Such a type is an amount even if some of its texts are not numerals, such as "<0.01" for 1. In
+// contrast, an enumeration that shows unknown values as plain numbers has no unit.
+//
+// hasTwoSpellings reports that two different texts denote the same number, such as the versions
+// "0.1" and "0.10", or the hexadecimal ids "100" and "1e2". Such a type is not an amount.
 func (c *coded) probeNumerals() (hasUnit, hasTwoSpellings bool) {
-	texts := map[string]string{} // by their numbers
+	texts := map[string]string{} // keyed by the number that the text denotes
 	for _, n := range probes() {
 		shown, err := c.show(n)
 		text := unquoted(shown)
@@ -162,7 +169,8 @@ func (c *coded) probeNumerals() (hasUnit, hasTwoSpellings bool) {
 	return hasUnit, hasTwoSpellings
 }
 
-// readsAnyText reports whether the unmarshaler takes an unknown text for a value, without an error.
+// readsAnyText reports whether the unmarshaler accepts an unknown text instead of returning an
+// error.
 func (c *coded) readsAnyText() bool {
 	if c.typ == nil || !c.reads {
 		return false
@@ -171,30 +179,36 @@ func (c *coded) readsAnyText() bool {
 	return err == nil
 }
 
-// isOrdered reports whether queries can order a type by its Go values. The marshaler of a string may
-// hide a secret, which an order would reveal. So its Go value only serves an index, for equality.
+// isOrdered reports whether queries may order the type by its Go values. That is true for every
+// coded type except strings. The marshaler of a string may mask a secret, and comparisons with < or
+// > would reveal the secret. So the Go value of a string is only used in an index, to answer tests
+// for equality.
 func (c *coded) isOrdered() bool { return c != nil && c.kind != jsonvalue.Text }
 
 func (c *coded) isExact() bool  { return c != nil && c.kind == decimalKind && c.format().exact }
 func (c *coded) isAmount() bool { return c.isOrdered() && c.format().amount }
 
-// mayBeRounded reports whether JSON shows all digits of a decimal as a number, as for a big.Int. No
-// numeric type of CEL may have room for such a number; see [unrounded].
+// mayBeRounded reports whether the type is a decimal that is written as a JSON number with all its
+// digits, as a big.Int is. Such a number may not fit into any numeric type of CEL; see [unrounded].
 func (c *coded) mayBeRounded() bool { return c.isExact() && c.format().number }
 
-// mayBeDecimal reports whether a value of the type may come from [unrounded].
+// mayBeDecimal reports whether a CEL value of the type may be a [decimal] that [unrounded] returned
+// in place of a float.
 func (c *coded) mayBeDecimal() bool { return c.mayBeRounded() || c == exactType }
 
-// Values that are not fields have these types, so that no operator takes them for plain texts.
+// These coded types and forms describe values that are not fields, such as arguments and the
+// results of calculations. They keep operators from treating those values as plain strings.
 var (
-	// An exact value is a decimal's text, or a number. It is used like a field that shows all digits.
+	// An exact value is a number, or a string with the digits of a decimal. It is treated like a
+	// decimal field whose marshaler writes all digits.
 	exactType = &coded{kind: decimalKind, format: func() format { return format{exact: true, amount: true} }}
 	exactForm = &jsonvalue.Form{Is: jsonvalue.Text, Coded: true}
 
-	// An opaque value is what some marshaler has written. Its type is unknown, so it has no order.
+	// An opaque value is the output of a marshaler whose Go type is unknown, so the value cannot be
+	// ordered.
 	opaqueType   = &coded{kind: jsonvalue.Int, format: func() format { return format{amount: true} }}
 	argumentForm = &jsonvalue.Form{Is: jsonvalue.Text, Coded: true}
-	mixtureForm  = &jsonvalue.Form{Coded: true} // of `Paid ? Fee : Balance`
+	mixtureForm  = &jsonvalue.Form{Coded: true} // for example, the form of `Paid ? Fee : Balance`
 )
 
 // unquoted returns the content of a JSON string. It returns any other JSON as it is.
@@ -208,7 +222,8 @@ func unquoted(text []byte) string {
 
 // value returns the Go value of v, which must be addressable.
 func (c *coded) value(v reflect.Value) ref.Val {
-	if c.kind == jsonvalue.Text { // The marshaler sees all bytes, even if they are not UTF-8.
+	if c.kind == jsonvalue.Text {
+		// Keep bytes that are not valid UTF-8, which basic would replace: the marshaler sees them.
 		return types.String(v.String())
 	}
 	if c.kind != decimalKind {
@@ -282,8 +297,9 @@ func (c *coded) read(text string) (reflect.Value, error) {
 	return p.Elem(), codec.Decode(quoted, "", p.Interface())
 }
 
-// checkText returns an error unless the unmarshaler reads a text, and the marshaler writes it again.
-// The text of the zero value is always valid, because unmarshalers often refuse it.
+// checkText returns an error unless text survives a round trip through the unmarshaler and the
+// marshaler. The text of the zero value is always accepted, because unmarshalers often refuse it
+// although states can contain it.
 func (c *coded) checkText(text string) error {
 	zero, err := marshal(reflect.New(c.typ).Elem(), true)
 	if err == nil && unquoted(zero) == text {

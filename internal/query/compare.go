@@ -1,7 +1,7 @@
 // This file rewrites comparisons of coded types by <, <=, > and >=.
 //
-// Order is that of the Go values: Price > "9.00" compares the field's Go value with 900, which the
-// unmarshaler reads from the text.
+// Coded types are ordered by their Go values, not by their texts. For example, Price > "9.00"
+// unmarshals "9.00" to 900, and compares the Go value of the field with 900.
 
 package query
 
@@ -32,8 +32,8 @@ func (r *rewriter) ownType(e ast.Expr) *coded {
 	return r.codedType(e)
 }
 
-// operands returns the operands of a call. If one has a coded type, then x has, and x is only an
-// argument if y has no type of its own.
+// operands returns the two operands of call, possibly swapped. If only one operand has a coded
+// type, that operand is x. If both do, and only one of them is a query argument, the argument is y.
 func (r *rewriter) operands(call ast.Expr) (x, y ast.Expr) {
 	x, y = call.AsCall().Args()[0], call.AsCall().Args()[1]
 	if r.codedType(x) == nil || r.ownType(x) == nil && r.ownType(y) != nil {
@@ -42,7 +42,8 @@ func (r *rewriter) operands(call ast.Expr) (x, y ast.Expr) {
 	return x, y
 }
 
-// isText reports whether e is known to give a text that stands for no number.
+// isText reports whether e is known to yield an ordinary string, as opposed to the marshaled text
+// of a number.
 func (r *rewriter) isText(e ast.Expr) bool {
 	if f := r.forms[e.ID()]; f != nil {
 		return f.Is == jsonvalue.Text && !r.codedType(e).isOrdered()
@@ -66,7 +67,8 @@ func isBareNumber(e ast.Expr) bool {
 // hasGoValue reports whether useGoValue can rewrite an expression of a coded type.
 func (r *rewriter) hasGoValue(e ast.Expr) bool { return r.hasViews(e) || r.codedType(e).isExact() }
 
-// useGoValue makes an expression of a coded type give its Go value, and any other give a decimal.
+// useGoValue rewrites e to yield its Go value, if e has a coded type and its view can be changed.
+// It rewrites any other expression to yield a decimal, as useNumber does.
 func (r *rewriter) useGoValue(e ast.Expr) {
 	if r.codedType(e) != nil && r.hasViews(e) {
 		r.setView(e, goView)
@@ -75,7 +77,8 @@ func (r *rewriter) useGoValue(e ast.Expr) {
 	r.useNumber(e)
 }
 
-// useNumber makes an expression give the decimal that it shows or calculates. So 0.1 * 3 is 0.3.
+// useNumber rewrites e to yield a decimal: the number that e shows in JSON, or the exact result of
+// the calculation that e is. So 0.1 * 3 yields exactly 0.3.
 func (r *rewriter) useNumber(e ast.Expr) {
 	if d, ok := r.numeral(e); ok {
 		setLiteral(e, types.String(d.scientific()))
@@ -84,7 +87,8 @@ func (r *rewriter) useNumber(e ast.Expr) {
 	r.wrap(e, decimalFunction)
 }
 
-// numeral returns the number that a literal is or spells, with more digits than a float has.
+// numeral returns the number that the literal e denotes, where e is a number or a string such as
+// "12.50". For a float literal, it recovers the digits that were lost in rounding to float64.
 func (r *rewriter) numeral(e ast.Expr) (decimal, bool) {
 	x, isFloat := e.AsLiteral().(types.Double)
 	if !isFloat {
@@ -106,7 +110,8 @@ func (r *rewriter) numeral(e ast.Expr) (decimal, bool) {
 	return toDecimal(x)
 }
 
-// ordering rewrites a call of <, <=, > or >=, or else leaves it to checkOrder.
+// ordering rewrites a call of <, <=, > or >= to compare Go values. A call that it cannot rewrite is
+// added to r.unordered, which checkOrder examines after type checking.
 func (r *rewriter) ordering(call ast.Expr) {
 	if rewritten := r.compareConstants(call); rewritten {
 		return
@@ -171,13 +176,15 @@ var errNoUnmarshaler = errors.New("the type has no unmarshaler")
 func (r *rewriter) readConstant(c *coded, e ast.Expr) (ref.Val, error) {
 	text := fmt.Sprint(e.AsLiteral().Value())
 	number, isNumeral := r.numeral(e)
-	if given := r.literals[e.ID()].goValue; given != nil { // a text may be rounded, but this is exact
+	if given := r.literals[e.ID()].goValue; given != nil {
+		// Prefer the argument's Go value, which is exact, to its text, which may be rounded.
 		value := r.types.NativeToValue(natural(given))
 		digits, _ := given.(string)
 		if d, isDecimal := parseDecimal(digits); isDecimal && c.kind == decimalKind {
 			return d, nil
 		}
-		if r.isCompileTime() || c.typ != nil && r.isShownAs(c, value, e) { // so it has the same unit
+		if r.isCompileTime() || c.typ != nil && r.isShownAs(c, value, e) {
+			// If c shows the Go value as the argument's own type does, both types have the same unit.
 			return value, nil
 		}
 	}
@@ -188,7 +195,7 @@ func (r *rewriter) readConstant(c *coded, e ast.Expr) (ref.Val, error) {
 		return nil, errors.New("only the amounts would be compared: write the number alone")
 	case !c.reads:
 		return nil, errNoUnmarshaler
-	case c.typ == nil: // the compiler cannot run the method
+	case c.typ == nil: // at compile time, the unmarshaler cannot be run
 		return types.IntZero, nil
 	}
 	v, err := c.read(text)
@@ -198,10 +205,11 @@ func (r *rewriter) readConstant(c *coded, e ast.Expr) (ref.Val, error) {
 	return c.value(v), err
 }
 
-// isCompileTime reports whether there are only types of the IR, so that no marshaler can run.
+// isCompileTime reports whether the expression is being checked by the compiler. The compiler has
+// IR types but no Go types, so it cannot run marshalers.
 func (r *rewriter) isCompileTime() bool { return r.types.form.Type == nil }
 
-// isShownAs reports whether type c shows a Go value as a literal.
+// isShownAs reports whether the marshaler of c turns the Go value into JSON that equals literal.
 func (r *rewriter) isShownAs(c *coded, value ref.Val, literal ast.Expr) bool {
 	text, err := c.show(value)
 	if err != nil {
@@ -211,7 +219,8 @@ func (r *rewriter) isShownAs(c *coded, value ref.Val, literal ast.Expr) bool {
 	return err == nil && v.Equal(literal.AsLiteral()) == types.True
 }
 
-// refuseBareNumber refuses to compare x, which has a coded type, with a number if x is shown as a text.
+// refuseBareNumber records an error if x, which has a coded type, is shown as a string and y is a
+// numeric literal. In `Price > 9`, it would be unclear whether 9 means "9.00" or 9 cents.
 func (r *rewriter) refuseBareNumber(call, x, y ast.Expr) {
 	// In a map, a marshaler with a pointer receiver is not called, and JSON shows the number.
 	f := innermost(r.forms[x.ID()])
@@ -223,7 +232,8 @@ func (r *rewriter) refuseBareNumber(call, x, y ast.Expr) {
 	}
 }
 
-// refuseTime refuses to compare a timestamp with what a marshaler has written, which is never one.
+// refuseTime records an error if call compares a timestamp with the output of a marshaler, because
+// that output is never a CEL timestamp.
 func (r *rewriter) refuseTime(call ast.Expr) {
 	args := call.AsCall().Args()
 	for i, x := range args {
@@ -237,7 +247,8 @@ func (r *rewriter) refuseTime(call ast.Expr) {
 	}
 }
 
-// exactLabels makes the decimals in a group such as [Tenant, Balance] keep all their digits.
+// exactLabels rewrites a group expression such as [Tenant, Balance] so that the decimals in the
+// list keep all their digits.
 func (r *rewriter) exactLabels() {
 	isDecimal := func(t term) bool { return t.coded.isExact() }
 	if slices.ContainsFunc(r.terms(r.ast.Expr(), false), isDecimal) {

@@ -22,16 +22,20 @@ type condition struct {
 	values []ref.Val // for ==, any number of alternatives; else one
 }
 
-// comparisons has the operators of conditions, and their counterparts for exchanged operands.
+// comparisons maps a CEL operator to the operator of a condition. The first string applies if the
+// field is the left operand, and the second if it is the right operand: 5 < x means x > 5.
 var comparisons = map[string][2]string{
 	operators.Equals: {"==", "=="}, operators.NotEquals: {"!=", "!="}, operators.In: {"==", ""},
 	operators.Less: {"<", ">"}, operators.LessEquals: {"<=", ">="},
 	operators.Greater: {">", "<"}, operators.GreaterEquals: {">=", "<="},
 }
 
-// findConditions returns the comparisons that stand alone or are joined by &&. It leaves out those
-// at which null makes the query fail, since an index would skip the entity and hide the failure.
-// So `Due < t` is a condition for a pointer Due only beside `Due != null`.
+// findConditions returns the comparisons that make up the whole filter, or that are joined by && at
+// its top level.
+//
+// It omits a comparison that makes the query fail if a field is null, because an index would skip
+// such an entity and so hide the failure. For example, if Due is a pointer, `Due < t` is a
+// condition only if the filter also has `Due != null`.
 func (f *Expression) findConditions() []condition {
 	all := f.comparisonsIn(f.checked.Expr())
 	isGuarded := func(p path) bool {
@@ -85,7 +89,8 @@ func (f *Expression) comparisonsIn(e ast.Expr) (found []condition) {
 	return found
 }
 
-// constant returns the value of a literal, which may be converted to a time or a decimal, or nil.
+// constant returns the value of e if e is a literal, or the conversion of a literal to a timestamp
+// or a decimal. Otherwise it returns nil.
 func constant(e ast.Expr) ref.Val {
 	args := e.AsCall().Args()
 	if len(args) != 1 || args[0].Kind() != ast.LiteralKind {
@@ -118,8 +123,8 @@ func asKind(v ref.Val, kind jsonvalue.FormKind) ref.Val {
 	return nil
 }
 
-// Conditions calls found for each condition that compares a field of the state itself with one
-// value, as JSON shows the field. A nil filter has none.
+// Conditions calls found for each condition that compares a top-level field of the state, as JSON
+// shows it, with a single value. A nil filter has no conditions.
 func (f *Expression) Conditions(found func(field, op string, value any)) {
 	if f == nil {
 		return

@@ -13,7 +13,8 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 )
 
-// These limit the numerator and the denominator of a constant, so that no filter takes long.
+// These limits on the numerator and the denominator of a constant keep a filter from taking long to
+// compile.
 const (
 	maxConstantDigits = 1000
 	maxConstantBits   = maxConstantDigits * 10 / 3
@@ -26,11 +27,12 @@ var floatOperators = map[string]func(a, b types.Double) types.Double{
 	operators.Divide:   func(a, b types.Double) types.Double { return a / b },
 }
 
-// fold replaces a calculation on literals with its result, and reports whether it has.
+// fold replaces a calculation on literals with its result, and reports whether it did.
 //
-// Like the constants of Go, the result is exact, and is an integer if both operands are: 1 / 2 is
-// 0, and 1 / 2.0 is 0.5. The new literal is the nearest value that CEL has. The exact result stays
-// beside the literal, for the next calculation and for decimals, so 100 / 3.0 * 3 is 100.
+// As with Go's constants, the result is exact, and is an integer if both operands are integers: 1 /
+// 2 is 0, and 1 / 2.0 is 0.5. The new literal is the nearest value that CEL can represent. The
+// exact result is kept in r.literals, for further folding and for use with decimals, so 100 / 3.0 *
+// 3 is 100.
 func (r *rewriter) fold(call ast.Expr) bool {
 	op, args := call.AsCall().FunctionName(), call.AsCall().Args()
 	if op == operators.Negate {
@@ -57,11 +59,14 @@ func (r *rewriter) fold(call ast.Expr) bool {
 		r.refuseLongConstant(call)
 		return false
 	case overflows:
-		return false // An overflow fails only if it is reached: `n == 0u || Size > n - 1u`.
+		// Leave an overflow to run time, where it fails only if it is evaluated. It is not evaluated in
+		// `n == 0u || Size > n - 1u` if n is 0.
+		return false
 	case isExact && !info.isFloat:
 		setLiteral(call, nearest(info.exact, info.isInteger, isUnsigned))
 	case info.isInteger || op == operators.Modulo:
-		return false // So does a division by zero: `n == 0 || Count > 100 / n`.
+		// Likewise, leave a division by zero to run time: `n == 0 || Count > 100 / n`.
+		return false
 	default: // As in Go, a calculation with a variable of type float64 is rounded at each step.
 		setLiteral(call, floatOperators[op](asFloat(a), asFloat(b)))
 	}
@@ -78,7 +83,8 @@ func (r *rewriter) refuseLongConstant(e ast.Expr) {
 	r.fail(e, "a calculation with constants needs more than %d digits: round its numbers", maxConstantDigits)
 }
 
-// hasSuffixU reports whether a literal is unsigned although it would fit into a signed integer.
+// hasSuffixU reports whether a literal was written with the suffix u, judging by its value: it is
+// unsigned although it would fit into a signed integer.
 func hasSuffixU(literal ast.Expr) bool {
 	n, isUnsigned := literal.AsLiteral().(types.Uint)
 	return isUnsigned && n <= math.MaxInt64
@@ -92,7 +98,8 @@ func (r *rewriter) isInteger(literal ast.Expr) bool {
 	return literal.AsLiteral().Type() != types.DoubleType || r.literals[literal.ID()].isInteger
 }
 
-// fraction returns the exact value of a numeric literal, or nil if it is infinite, NaN or refused.
+// fraction returns the exact value of a numeric literal. It returns nil if the literal is infinite
+// or NaN. If the literal has too many digits, it records an error and returns nil.
 func (r *rewriter) fraction(literal ast.Expr) *big.Rat {
 	if exact := r.literals[literal.ID()].exact; exact != nil {
 		return exact
@@ -109,7 +116,8 @@ func (r *rewriter) fraction(literal ast.Expr) *big.Rat {
 	return new(big.Rat).SetFrac(d.scaled(exp), powerOfTen(-exp))
 }
 
-// exactResult applies an operator. It returns nil if an operand is nil, or there is no result.
+// exactResult returns x op y. It returns nil if an operand is nil or the result is undefined, as
+// for a division by zero.
 func exactResult(op string, x, y *big.Rat, areIntegers bool) *big.Rat {
 	if x == nil || y == nil {
 		return nil
@@ -148,7 +156,8 @@ func nearest(x *big.Rat, isInteger, preferUnsigned bool) ref.Val {
 	return types.Double(rounded)
 }
 
-// decimalOf converts a fraction. It returns false if x is nil, or if its digits never end.
+// decimalOf converts x to a decimal. It returns false if x is nil, or has no finite decimal
+// representation, like 1/3.
 func decimalOf(x *big.Rat) (decimal, bool) {
 	if x == nil {
 		return decimal{}, false

@@ -120,7 +120,8 @@ func TestConstantsInArgumentsAndConditionals(t *testing.T) {
 	}
 }
 
-// Each way to pass a value on must keep the digits that tell two neighbors apart.
+// However an expression passes on a large integer (through a list, a map, a conditional or a
+// macro), it must keep enough digits to distinguish n from n+1.
 func TestLargeIntegersKeepTheirDigitsOnEachWay(t *testing.T) {
 	ways := []string{
 		`X`, `[X][0]`, `{"k": X}.k`, `{"k": X}["k"]`, `(Paid ? X : Big)`, `(Paid ? [X] : Bigs)[0]`,

@@ -19,7 +19,8 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// A ranked is an entity of an ordered selection. Its JSON is only made if it stays on the page.
+// A ranked is an entity of an ordered selection, with the value by which it is ordered. Its state
+// is only encoded as JSON if the entity stays on the page.
 type ranked struct {
 	value ref.Val
 	key   string
@@ -27,8 +28,9 @@ type ranked struct {
 	text  json.RawMessage
 }
 
-// A cursor is the place of an entity in an ordered selection. It has the Go value itself, so it stays
-// valid if the entity is changed or deleted. Clients see its JSON in base64.
+// A cursor is the position of an entity in an ordered selection. It contains the Go value by which
+// the entity was ordered, so it stays valid if the entity is changed or deleted. Clients see the
+// cursor's JSON in base64.
 type cursor struct {
 	Order      string          `json:"o"`
 	Descending bool            `json:"d,omitempty"`
@@ -61,7 +63,8 @@ func (p *Picker) comparePlaces(a, b ranked) int {
 	}
 }
 
-// rank adds an entity at its place, and drops the last entity if the page has too many.
+// rank inserts x into the sorted page, and drops the last entity if the page then exceeds the
+// limit.
 func (p *Picker) rank(x ranked) {
 	if p.after != nil && p.comparePlaces(x, *p.after) <= 0 {
 		return
@@ -81,7 +84,7 @@ func (p *Picker) rank(x ranked) {
 // that passes the entities in their order can then stop.
 func (p *Picker) HasNextPage() bool { return p.more }
 
-// show makes sure that an entity of the page has its JSON.
+// show sets x.text to the JSON of the entity's state, unless it is already set.
 func (p *Picker) show(ctx context.Context, x *ranked) error {
 	if x.text != nil {
 		return nil
@@ -141,7 +144,8 @@ func cursorText(value ref.Val) (json.RawMessage, error) {
 	if d, ok := value.(decimal); ok {
 		value = types.String(d.scientific())
 	}
-	if t, ok := value.(types.Timestamp); ok && (t.Year() < 0 || t.Year() > 9999) { // RFC 3339 lacks these years.
+	if t, ok := value.(types.Timestamp); ok && (t.Year() < 0 || t.Year() > 9999) {
+		// RFC 3339 cannot represent these years.
 		return json.Marshal([2]int64{t.Unix(), int64(t.Nanosecond())})
 	}
 	return json.Marshal(native(value))
@@ -154,11 +158,11 @@ func (p *Picker) cursorValue(text json.RawMessage) ref.Val {
 		return types.NullValue
 	}
 	var unix []int64
-	_ = json.Unmarshal(text, &unix) // Other values leave it empty.
+	_ = json.Unmarshal(text, &unix) // If text is not an array, unix stays empty.
 	if kind == jsonvalue.Time && len(unix) == 2 {
 		return types.Timestamp{Time: time.Unix(unix[0], unix[1]).UTC()}
 	}
-	form := &jsonvalue.Form{} // JSON tells the type of all values but floats and times
+	form := &jsonvalue.Form{} // the JSON reveals the type, except for floats and times
 	if kind == jsonvalue.Float || kind == jsonvalue.Time {
 		form.Is = kind
 	}

@@ -17,8 +17,9 @@ import (
 	"cel.dev/cel-go/common/types/traits"
 )
 
-// maxDigits limits the length of a decimal's text, and the zeros that a sum may need. A client can
-// store 1e1000000000 in a few bytes, but adding 1 to that number would take gigabytes.
+// maxDigits limits the length of a decimal's text, and the number of zeros with which an addition
+// may pad an operand. A client can store 1e1000000000 in a few bytes, but adding 1 to that number
+// would take gigabytes.
 const maxDigits = 10_000
 
 // A decimal is the number units × 10^exp. units may belong to a state, and must not be changed.
@@ -62,7 +63,8 @@ func toDecimal(v ref.Val) (decimal, bool) {
 	return decimal{}, false
 }
 
-// scientific returns a text for parseDecimal, whose length does not depend on the exponent.
+// scientific returns d in a form such as 125e-1, which parseDecimal reads. Unlike String, it never
+// writes out the zeros that a large exponent stands for.
 func (d decimal) scientific() string { return fmt.Sprintf("%se%d", d.units, d.exp) }
 
 // String returns the number without trailing zeros in its fraction.
@@ -77,7 +79,8 @@ func (d decimal) String() string {
 	return strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
 }
 
-// smallPowers has the powers of ten by which amounts of money differ.
+// smallPowers caches 10^0 to 10^18, which are enough to scale ordinary amounts of money to a common
+// exponent.
 var smallPowers = func() (powers [19]*big.Int) {
 	for i, n := 0, uint64(1); i < len(powers); i, n = i+1, n*10 {
 		powers[i] = new(big.Int).SetUint64(n)
@@ -93,7 +96,7 @@ func powerOfTen(n int64) *big.Int {
 	return new(big.Int).Exp(big.NewInt(10), big.NewInt(n), nil)
 }
 
-// scaled returns the units of d for an exponent that is not greater than d.exp.
+// scaled returns the units that d would have with the exponent exp, which must not exceed d.exp.
 func (d decimal) scaled(exp int64) *big.Int {
 	if exp == d.exp {
 		return d.units
@@ -101,7 +104,7 @@ func (d decimal) scaled(exp int64) *big.Int {
 	return new(big.Int).Mul(d.units, powerOfTen(d.exp-exp))
 }
 
-// add adds x to d, which must own its units.
+// add adds x to d. It changes d.units in place, so d.units must not be shared.
 func (d *decimal) add(x decimal) error {
 	if x.exp > maxDigits || x.exp < -maxDigits {
 		return fmt.Errorf("a decimal has more than %d digits", maxDigits)
@@ -119,9 +122,9 @@ const (
 	decimalPositive
 )
 
-// appendKey appends the sign, the position of the decimal point, the digits without trailing zeros,
-// and a zero byte. So 12.5 and 12.50 have the same key. For a negative number, all bytes behind the
-// sign are inverted.
+// appendKey appends the index key of d to k. The key consists of the sign, the position of the
+// decimal point, the digits without trailing zeros, and a zero byte. So 12.5 and 12.50 have the
+// same key. For a negative number, all bytes after the sign are inverted, which reverses the order.
 func (d decimal) appendKey(k []byte) []byte {
 	k = append(k, byte(decimalZero+d.units.Sign()))
 	if d.units.Sign() == 0 {
@@ -167,7 +170,7 @@ func (d decimal) Compare(other ref.Val) ref.Val {
 	return types.Int(bytes.Compare(d.appendKey(a[:0]), x.appendKey(b[:0])))
 }
 
-// Equal reports whether other is the same number, or a text of that number.
+// Equal reports whether other is the same number as d, or a string that denotes that number.
 func (d decimal) Equal(other ref.Val) ref.Val { return types.Bool(d.Compare(other) == types.IntZero) }
 
 // ConvertToNative returns an error: decimals are only compared.

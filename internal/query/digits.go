@@ -1,11 +1,12 @@
-// This file handles the numbers for which no numeric type of CEL has room, such as 2^64 + 1.
+// This file handles numbers that no numeric type of CEL can represent exactly, such as 2^64 + 1.
 //
-// The invariant is that no comparison with a decimal sees such a number rounded:
+// The invariant is that such a number is never rounded before it is compared with a decimal:
 //
-//   - In a state, the number becomes a decimal, which lists, maps, conditionals and macros pass on.
-//     It is rounded only as an operand of CEL's own arithmetic.
-//   - A constant is a float, as in Go, unless it is compared with a decimal. The rewriting then puts
-//     its digits back. It refuses the comparison if a loop or an index is in the way.
+//   - If the number comes from a state, it becomes a decimal. Lists, maps, conditionals and macros
+//     pass the decimal on unchanged. It is rounded only as an operand of CEL's own arithmetic.
+//   - If the number is a constant, it is a float, as in Go. If the constant is compared with a
+//     decimal, the rewriter restores the lost digits. The rewriter cannot do so if the constant
+//     reaches the comparison through a loop or an index expression, and refuses the comparison.
 
 package query
 
@@ -22,7 +23,8 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// unrounded returns a decimal in place of a float that lacks digits of the number in text.
+// unrounded returns float if it equals the number in text. If digits were lost in rounding the
+// number to float, it returns the number as a decimal instead.
 func unrounded(float ref.Val, text string) ref.Val {
 	d, isNumeral := parseDecimal(text)
 	if isNumeral && d.Equal(float) != types.True {
@@ -36,7 +38,7 @@ func round(v ref.Val) ref.Val {
 	if !isDecimal {
 		return v
 	}
-	x, _ := strconv.ParseFloat(d.scientific(), 64) // out of range: infinite
+	x, _ := strconv.ParseFloat(d.scientific(), 64) // a number out of range becomes an infinity
 	return types.Double(x)
 }
 
@@ -63,8 +65,9 @@ func refuseDecimals(v ref.Val) ref.Val {
 	return v
 }
 
-// noteMixture notes if the values of some forms may be decimals, although their common form is no
-// decimal's, as in `Paid ? Big : Name`.
+// noteMixture sets r.hasMixture if a value with one of the given forms may be a decimal, although
+// common, the form that stands for all of them, does not say so. An example is `Paid ? Big : Name`,
+// where Big is a big.Int and Name is a string.
 func (r *rewriter) noteMixture(common *jsonvalue.Form, forms []*jsonvalue.Form) {
 	mayBeDecimal := func(f *jsonvalue.Form) bool { return r.types.coded[innermost(f)].mayBeDecimal() }
 	if !mayBeDecimal(common) && slices.ContainsFunc(forms, mayBeDecimal) {
@@ -72,7 +75,9 @@ func (r *rewriter) noteMixture(common *jsonvalue.Form, forms []*jsonvalue.Form) 
 	}
 }
 
-// guardOperands keeps decimals from the calls that CEL evaluates itself.
+// guardOperands keeps decimals out of the calls that CEL evaluates itself, since CEL does not know
+// the type. It wraps the operands that may be decimals: an operand of arithmetic or of a conversion
+// is rounded to a float, and an operand of a comparison fails if it is a decimal.
 func (r *rewriter) guardOperands() {
 	for _, call := range r.calculations {
 		for _, arg := range call.AsCall().Args() {
@@ -96,8 +101,9 @@ func (r *rewriter) guardOperands() {
 	}
 }
 
-// mayComeFromMixture reports whether the expression has a mixture whose values e may have or
-// contain. Literals, the results of functions, and fields that are no decimals never do.
+// mayComeFromMixture reports whether e may yield or contain a value of a mixture (see noteMixture)
+// somewhere in the whole expression. Literals, the results of functions, and fields that are not
+// decimals never do.
 func (r *rewriter) mayComeFromMixture(e ast.Expr) bool {
 	return r.hasMixture && slices.ContainsFunc(sources(e, false), func(source ast.Expr) bool {
 		isResult := source.Kind() == ast.CallKind && source.AsCall().FunctionName() != operators.Index
@@ -109,13 +115,15 @@ func (r *rewriter) mayComeFromMixture(e ast.Expr) bool {
 	})
 }
 
-// hasLostDigits reports whether e is a float literal that lacks digits of the number it stands for.
+// hasLostDigits reports whether e is a float literal whose value was rounded from a number with
+// more digits.
 func (r *rewriter) hasLostDigits(e ast.Expr) bool {
 	d, isNumeral := r.numeral(e)
 	return isNumeral && d.Equal(e.AsLiteral()) != types.True
 }
 
-// lostDigitsIn returns a literal that has lost digits and whose value e can have or contain, or nil.
+// lostDigitsIn returns a rounded literal (see hasLostDigits) whose value e may yield or contain. It
+// returns nil if there is no such literal.
 func (r *rewriter) lostDigitsIn(e ast.Expr) ast.Expr {
 	var origins []ast.Expr
 	switch op, args := e.AsCall().FunctionName(), e.AsCall().Args(); {
@@ -144,7 +152,8 @@ func (r *rewriter) lostDigitsIn(e ast.Expr) ast.Expr {
 	return nil
 }
 
-// refuseLostDigits refuses an operand that meets a decimal, and may be a rounded constant.
+// refuseLostDigits records an error if e may yield or contain a rounded constant. It is called for
+// operands that are used together with a decimal.
 func (r *rewriter) refuseLostDigits(e ast.Expr) {
 	if literal := r.lostDigitsIn(e); literal != nil {
 		d, _ := r.numeral(literal)
@@ -152,8 +161,8 @@ func (r *rewriter) refuseLostDigits(e ast.Expr) {
 	}
 }
 
-// compareConstants rewrites a comparison of constants of which one has lost digits, and reports
-// whether it has.
+// compareConstants rewrites call to compare exact decimals if all its operands are constants, and
+// at least one of them was rounded. It reports whether it rewrote the call.
 func (r *rewriter) compareConstants(call ast.Expr) bool {
 	x, y := call.AsCall().Args()[0], call.AsCall().Args()[1]
 	isMembership := call.AsCall().FunctionName() == operators.In

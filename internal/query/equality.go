@@ -1,13 +1,17 @@
 // This file rewrites ==, != and in for coded types.
 //
-// Equality is that of the texts, so Status == "lost" needs no unmarshaler, and is false even if an
-// unmarshaler takes all unknown texts for its first status. Amounts are also equal if their texts
-// spell the same number, as "12.50" and "12.5" do. That holds wherever they stand in the operands:
+// Values of coded types are equal if their marshaled texts are equal. So Status == "lost" needs no
+// unmarshaler. It is false for an unknown status "lost", even if the unmarshaler would map every
+// unknown text to the first status.
 //
-//   - A decimal that is shown exactly is compared by its Go value.
-//   - If one type meets only constants, each constant gets the text that the type shows for its
-//     number. The type's own methods decide, and an index can answer the comparison.
-//   - In all other cases, each numeral in both operands is brought into a normal form at run time.
+// Amounts are also equal if their texts denote the same number, as "12.50" and "12.5" do, even
+// inside lists, maps and conditionals. There are three cases:
+//
+//   - A decimal whose marshaler writes all its digits is compared by its Go value.
+//   - If amounts of a single type are compared only with constants, each constant is replaced with
+//     the text that the type writes for the same number: "12.5" becomes "12.50". So the type's own
+//     marshaler and unmarshaler decide what is equal, and an index can answer the comparison.
+//   - In all other cases, each numeral in both operands is normalized at run time.
 
 package query
 
@@ -25,8 +29,9 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// sources returns the subexpressions whose values e can have or contain. For `Paid ? [a, b] : c`
-// they are a, b and c. If keys is set, a map stands for its keys, and else for its values.
+// sources returns the subexpressions whose values e can yield or contain. For `Paid ? [a, b] : c`
+// they are a, b and c. For a map literal, they are its keys if keys is set, and otherwise its
+// values.
 func sources(e ast.Expr, keys bool) (found []ast.Expr) {
 	var inner []ast.Expr
 	switch call := e.AsCall(); {
@@ -68,7 +73,7 @@ func innermost(f *jsonvalue.Form) *jsonvalue.Form {
 // A term is one of the [sources] of an operand.
 type term struct {
 	ast.Expr
-	form  *jsonvalue.Form // of the single values in it
+	form  *jsonvalue.Form // the form of the value, or of its innermost elements
 	coded *coded          // the type of that form, or nil
 }
 
@@ -122,7 +127,7 @@ func (r *rewriter) membership(call ast.Expr) {
 		r.matchTexts(call, r.terms(x, false), r.terms(list, of != nil && of.Is == jsonvalue.Map))
 		return
 	}
-	r.useGoValue(x) // a decimal equals each text of its number
+	r.useGoValue(x) // a decimal equals every string that denotes its number
 	for _, e := range list.AsList().Elements() {
 		if d, ok := r.numeral(e); ok {
 			setLiteral(e, types.String(d.scientific()))
@@ -131,7 +136,8 @@ func (r *rewriter) membership(call ast.Expr) {
 	r.calculateParts(list)
 }
 
-// matchTexts rewrites a test of equality that compares what JSON shows. xs and ys are its operands.
+// matchTexts rewrites a call of ==, != or in that compares values as JSON shows them, rather than
+// their Go values. xs and ys are the terms of the two operands.
 func (r *rewriter) matchTexts(call ast.Expr, xs, ys []term) {
 	all := slices.Concat(xs, ys)
 	m := r.mixOf(all)
@@ -161,8 +167,8 @@ func (r *rewriter) matchTexts(call ast.Expr, xs, ys []term) {
 
 // A mix says what kinds of terms the operands of a comparison have.
 type mix struct {
-	amount         *coded // the type of an amount that is no constant
-	hasOtherNumber bool   // an amount of another or unknown type, or what may be a number
+	amount         *coded // the type of an amount that is not a constant
+	hasOtherNumber bool   // an amount of another or unknown type, or a possible number
 	hasArgument    bool   // a constant of a coded type
 	hasText        bool   // a text that is neither an amount nor a constant
 }
@@ -191,8 +197,9 @@ func (r *rewriter) areArgumentsOfOneType(all []term) bool {
 	})
 }
 
-// respellAll respells the constants among some terms for type c, and reports whether one has changed.
-// isLeft reports that c has no text for an amount of another type.
+// respellAll calls respell for each numeric constant in all. hasChanged reports whether any
+// constant changed. isLeft reports that some argument is an amount of another type for which c has
+// no text, so the caller must normalize the numerals at run time.
 func (r *rewriter) respellAll(c *coded, all []term) (hasChanged, isLeft bool) {
 	for _, t := range all {
 		before, goType := t.AsLiteral(), r.literals[t.ID()].goType
@@ -241,8 +248,9 @@ func (r *rewriter) respell(c *coded, e ast.Expr) bool {
 	return false
 }
 
-// checkConstants refuses the constants among ys that the coded values among xs can never equal.
-// normalized says that numerals need not be spelled as the type shows them.
+// checkConstants records an error if ys has a constant that the coded values among xs can never
+// equal. If normalized is set, numerals are normalized at run time, so they need not be spelled as
+// the type shows them.
 func (r *rewriter) checkConstants(call ast.Expr, xs, ys []term, normalized bool) {
 	at := slices.IndexFunc(xs, func(t term) bool { return t.coded != nil })
 	if at < 0 {
@@ -253,7 +261,8 @@ func (r *rewriter) checkConstants(call ast.Expr, xs, ys []term, normalized bool)
 	if hasOtherType {
 		return
 	}
-	// As in `(Paid ? Status : "none") == "none"`, a constant may be meant for another constant.
+	// If xs has a constant too, a constant in ys may be meant to match that constant rather than a
+	// coded value, as in `(Paid ? Status : "none") == "none"`.
 	hasPlaceholder := slices.ContainsFunc(xs, term.isConstant)
 	for _, y := range ys {
 		isKey := x.form != innermost(r.forms[x.ID()])
@@ -268,11 +277,14 @@ func (r *rewriter) checkConstants(call ast.Expr, xs, ys []term, normalized bool)
 	}
 }
 
-// requireText makes a strict selection fail if no value of type c is shown as a constant text. The
-// text is compared with x, or with a part of x.
+// requireText records an error at the expression at if the selection is strict, and constant is a
+// string that the marshaler of c never writes. x is the operand that is, or contains, the value
+// with which the constant is compared.
 func (r *rewriter) requireText(at, x ast.Expr, c *coded, constant ref.Val) {
 	text, isText := constant.(types.String)
-	canCheck := c.isOrdered() && c.typ != nil && c.reads // the unmarshaler of a string may refuse a mask
+	// Coded strings are not checked: their marshaler may write a masked text that their unmarshaler
+	// refuses.
+	canCheck := c.isOrdered() && c.typ != nil && c.reads
 	if !r.strict || !isText || !canCheck {
 		return
 	}
@@ -281,8 +293,9 @@ func (r *rewriter) requireText(at, x ast.Expr, c *coded, constant ref.Val) {
 	}
 }
 
-// normalNumerals replaces each number or numeral in a value with a text that depends only on the
-// number. The text is not UTF-8, so it equals no other text.
+// normalNumerals replaces each number or numeral in v with a string that depends only on the
+// number, so "12.50", "12.5" and 12.5 become equal. That string is not valid UTF-8, so it cannot
+// equal an ordinary string.
 func (s *schema) normalNumerals(v ref.Val) ref.Val {
 	if d, ok := toDecimal(v); ok {
 		return types.String(d.appendKey([]byte{0xff}))

@@ -1,7 +1,7 @@
 // This file compiles and evaluates expressions.
 
-// Package query filters, orders, groups and sums entities, for all targets. Package where has its
-// public part, and docs/guides/queries.md describes the language.
+// Package query filters, orders, groups and sums entities, for all targets. Package where exposes a
+// part of it to external backends, and docs/guides/queries.md describes the language.
 //
 // An expression is CEL over the fields of a state, with the names and values that JSON shows. It is
 // compiled in these steps:
@@ -35,7 +35,7 @@ import (
 // Limits of expressions.
 const (
 	MaxLength = 4096      // of an expression, in bytes
-	MaxCost   = 1_000_000 // per entity, in CEL's units: about one per operation and per ten bytes of text
+	MaxCost   = 1_000_000 // per entity, in CEL's units: about 1 per operation or 10 bytes of text
 	maxDepth  = 100       // of nested subexpressions
 	maxRegexp = 1000      // instructions of a compiled regular expression
 )
@@ -54,7 +54,7 @@ func Compile(ty *runner.EntityType, text string) (*Expression, *sfc.Error) {
 	return compile(source{types: schemaOf(ty), clause: "where", text: text})
 }
 
-// A source is all that an Expression depends on.
+// A source holds all inputs from which an Expression is compiled. It is the key of the cache.
 type source struct {
 	types        *schema
 	clause, text string
@@ -62,11 +62,12 @@ type source struct {
 	strict       bool // see api.Selection
 }
 
-// recent caches expressions, since compiling a filter takes longer than reading a page by an index.
+// recent caches compiled expressions, since compiling a filter takes longer than reading a page
+// through an index.
 var recent = struct {
 	sync.Mutex
 	compiled map[source]*Expression
-	length   int // of their texts and arguments
+	length   int // the total length of the cached expressions and their arguments
 }{compiled: map[source]*Expression{}}
 
 func compile(s source) (*Expression, *sfc.Error) {
@@ -105,7 +106,9 @@ func (f *Expression) fail(format string, args ...any) *sfc.Error {
 }
 
 func (f *Expression) compile(args arguments) (err error) {
-	defer func() { // A process would run the filter again after each restart of the server.
+	// Turn a panic into an error. Otherwise the server would crash, and if a process had sent the
+	// filter, the process would send it again after each restart.
+	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("a fault in sfc prevents compiling it, so write it in another way: %v", p)
 		}
@@ -165,8 +168,9 @@ func (f *Expression) eval(state *object) (out ref.Val, cost uint64, err error) {
 	return out, cost, nil
 }
 
-// Match reports whether a filter is true for a state, which is given as JSON. It also returns the
-// cost of the evaluation. An error has the code InvalidArgument and mentions name, the entity's name.
+// Match reports whether the filter is true for a state, which is given as JSON. It also returns the
+// cost of the evaluation. An error has the code InvalidArgument and mentions name, the entity's
+// name.
 func (f *Expression) Match(name string, state []byte) (ok bool, cost uint64, fail *sfc.Error) {
 	root := &object{reader: &reader{schema: f.types}, form: f.types.form, text: append([]byte{}, state...)}
 	if err := root.encode(); err != nil {
@@ -195,7 +199,7 @@ func evaluation(err error) string {
 }
 
 func article(noun string) string {
-	if strings.ContainsRune("aeio", rune(noun[0])) { // not "uint"
+	if strings.ContainsRune("aeio", rune(noun[0])) { // u is left out because of "a uint"
 		return "an " + noun
 	}
 	return "a " + noun

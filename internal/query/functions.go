@@ -13,12 +13,12 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 )
 
-// Only rewritten expressions have these names.
+// These names occur only in rewritten expressions; users cannot write them.
 const (
-	decimalFunction    = "@decimal"    // converts a number or its text, and returns other values unchanged
+	decimalFunction    = "@decimal"    // converts a number or numeral to a decimal; keeps the rest
 	calculateFunction  = "@calculate"  // see calculate
 	numeralsFunction   = "@numerals"   // see normalNumerals
-	roundFunction      = "@round"      // converts a decimal to a float, and returns other values unchanged
+	roundFunction      = "@round"      // converts a decimal to a float; keeps other values
 	noDecimalsFunction = "@nodecimals" // see refuseDecimals
 	unknownName        = "@unknown"    // at compile time, an argument of an unknown type
 )

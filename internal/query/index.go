@@ -16,8 +16,8 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// An Index orders entities by the Go value of a field. It calls no marshaler, so it stays valid when
-// a new version of the program changes one.
+// An Index orders entities by the Go value of a field. Its keys do not depend on marshalers, so the
+// index stays valid when a new version of the program changes a marshaler.
 type Index struct {
 	runner.Index
 	Encoding string // the name of the encoding of its keys
@@ -48,13 +48,15 @@ func Indexes(ty *runner.EntityType) (list []*Index) {
 		if ix.kind == jsonvalue.Text && s.coded[p.last().Form] != nil { // see coded.value
 			ix.Encoding = "bytes v1"
 		}
-		nullIsEmpty := s.references[p.last().Form] && ix.kind == jsonvalue.Text // no entity has the key ""
+		// A nil reference can be stored as "" without a tag, because no entity has the key "".
+		nullIsEmpty := s.references[p.last().Form] && ix.kind == jsonvalue.Text
 		ix.tagged = slices.ContainsFunc(p, s.isNullable) && !nullIsEmpty
 		if ix.tagged {
 			ix.Encoding = "nullable v1 " + ix.Encoding
 		}
 		if ix.Value != nil && fmt.Sprintf("%T", ix.Value(ty.New())) != ix.Encoding {
-			ix.Value = nil // it cannot tell a nil reference from the key 0
+			// Use reflection instead: ix.Value could not distinguish a nil reference from the key 0.
+			ix.Value = nil
 		}
 		list = append(list, ix)
 	}
@@ -97,16 +99,18 @@ func (ix *Index) Length(k []byte) int {
 	return 1 + keyLength(k[1:], ix.kind)
 }
 
-// A Bound says that the key of each matching entity compares with one of Keys as Op says.
+// A Bound restricts the index keys of the entities that can match a filter: `key Op k` holds for at
+// least one k in Keys.
 type Bound struct {
 	Op   string   // ==, <, <=, > or >=
-	Keys [][]byte // only == can have more or fewer than one
-	// Accepts replaces Keys if the filter compares the text of an enumeration. Several values may have
-	// one text, such as "unknown", so the store must ask for each key that the index has.
+	Keys [][]byte // exactly one key, unless Op is ==
+	// Accepts is set instead of Keys if the filter compares the text of an enumeration. Several values
+	// may have the same text, such as "unknown", so the keys cannot be derived from the text. The
+	// store must call Accepts for each key in the index.
 	Accepts func(key []byte) bool
 }
 
-// Bounds returns what the filter says about the keys of an index.
+// Bounds returns the restrictions that the filter places on the keys of ix.
 func (p *Picker) Bounds(ix *Index) (bounds []Bound) {
 	if p.Filter == nil {
 		return nil
@@ -136,7 +140,9 @@ func (ix *Index) bounds(c condition) []Bound {
 		}
 		b.Keys = append(b.Keys, ix.appendValue(nil, v))
 	}
-	var least ref.Val // neither null nor NaN is in a range
+	// Null and NaN sort before all other values, but match no range, so add a lower bound that
+	// excludes them.
+	var least ref.Val
 	switch {
 	case c.op != "==" && ix.kind == jsonvalue.Float:
 		least = types.Double(math.NaN())
@@ -148,7 +154,7 @@ func (ix *Index) bounds(c condition) []Bound {
 	return []Bound{b, {Op: ">", Keys: [][]byte{ix.appendValue(nil, least)}}}
 }
 
-// mayShow reports whether the value with a key may be shown as one of the given values.
+// mayShow reports whether the Go value that key encodes may be marshaled as one of values.
 func (ix *Index) mayShow(c *coded, key []byte, values []ref.Val) bool {
 	var shown ref.Val = types.NullValue
 	if !ix.tagged || key[0] != 0 {
@@ -157,7 +163,7 @@ func (ix *Index) mayShow(c *coded, key []byte, values []ref.Val) bool {
 			shown, err = ix.types.anything(text)
 		}
 		if err != nil {
-			return true // the picker reports the entity
+			return true // let the picker examine the entity and report the error
 		}
 	}
 	return slices.ContainsFunc(values, func(v ref.Val) bool { return types.Equal(shown, v) == types.True })
@@ -168,7 +174,8 @@ func (p *Picker) IsOrderedBy(ix *Index) bool {
 	return p.Limit > 0 && !p.isSum() && slices.Equal(p.order, ix.path)
 }
 
-// Cursor returns the index's key and the entity's key at which the previous page has ended, or nil.
+// Cursor returns the position at which the previous page ended: the key in ix, and the key of the
+// entity. For the first page, value is nil.
 func (p *Picker) Cursor(ix *Index) (value []byte, key string) {
 	if p.after == nil {
 		return nil, ""

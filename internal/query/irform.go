@@ -15,9 +15,10 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// Check type-checks a filter for an entity type of a program. args has the types of its arguments,
-// or nil for an unknown type. If more is set, any other name may be an argument too. Check runs no
-// marshaler, so the query can still refuse a text that an unmarshaler cannot read.
+// Check type-checks a filter for an entity type of a program. args maps the name of each argument
+// to its type, or to nil if the type is unknown. If more is set, any other name may be an argument
+// too. Check runs no marshalers, so the query can still fail at run time if it has a text that an
+// unmarshaler cannot read.
 func Check(p *ir.Program, entity, filter string, args map[string]*ir.Type, more bool) error {
 	if p.Entity(entity) == nil {
 		return fmt.Errorf("no entity type %q", entity)
@@ -95,7 +96,8 @@ func (m *former) fill(f *jsonvalue.Form, t *ir.Type) {
 	}
 }
 
-// embedsHost reports whether a struct embeds a type of the standard library, which may have a marshaler.
+// embedsHost reports whether a struct embeds a type of the standard library, which may have a
+// marshaler.
 func (m *former) embedsHost(t *ir.Type, seen map[string]bool) bool {
 	seen[t.Name] = true
 	fields, _ := ir.Fields(m.p, t)
@@ -106,8 +108,9 @@ func (m *former) embedsHost(t *ir.Type, seen map[string]bool) bool {
 	})
 }
 
-// fillMarshaled describes a type whose JSON the IR does not show. A struct among these counts as a
-// decimal, which can be compared with everything, so that no valid filter is refused.
+// fillMarshaled fills f for a type whose JSON cannot be derived from the IR, such as a type with a
+// marshaler. If the type is a struct, it is treated as a decimal. Decimals can be compared with
+// everything, so no valid filter is refused.
 func (m *former) fillMarshaled(f *jsonvalue.Form, t *ir.Type) {
 	if irjson.HasMethod(m.p, t, "MarshalText") && !irjson.HasMethod(m.p, ir.PtrType(t), "MarshalJSON") {
 		f.Is, f.Coded = jsonvalue.Text, true
@@ -131,7 +134,7 @@ func (m *former) fillStruct(f *jsonvalue.Form, t *ir.Type) {
 	}
 }
 
-// kind returns the kind of a type without parts, or Anything.
+// kind returns the kind of a scalar type, or Anything for any other type.
 func (m *former) kind(t *ir.Type) jsonvalue.FormKind {
 	switch u := ir.Underlying(m.p, t); u.Kind {
 	case ir.Bool:
@@ -155,11 +158,12 @@ func (m *former) kind(t *ir.Type) jsonvalue.FormKind {
 	return jsonvalue.Anything
 }
 
-// sample returns an argument of a form, as parseArgs would. outermost is false within a list.
+// sample returns a sample argument of the form f, represented as parseArgs would return it.
+// outermost is false for the elements of a list.
 func (m *former) sample(f *jsonvalue.Form, outermost bool) any {
 	switch {
 	case f.Is == jsonvalue.Object, f.Is == jsonvalue.Map:
-		return map[string]any{} // which is refused
+		return map[string]any{} // setValue refuses this argument
 	case f.Is == jsonvalue.List && outermost:
 		return []any{m.sample(f.Elem, false)}
 	case f.Is == jsonvalue.Text && m.coded[f].isExact():

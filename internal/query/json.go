@@ -29,7 +29,8 @@ func (r *reader) zero(f *jsonvalue.Form) ref.Val {
 	return types.NullValue
 }
 
-// value converts JSON text of the form f to a CEL value. If the conversion fails, it returns a CEL error value.
+// value converts JSON text of the form f to a CEL value. If the conversion fails, it returns a CEL
+// error value.
 func (r *reader) value(f *jsonvalue.Form, text json.RawMessage) ref.Val {
 	if string(text) == "null" {
 		return r.zero(f)
@@ -52,7 +53,8 @@ func (r *reader) read(f *jsonvalue.Form, text json.RawMessage) (ref.Val, error) 
 		n, err := strconv.ParseUint(string(text), 10, 64)
 		return types.Uint(n), err
 	case jsonvalue.Float:
-		x, err := strconv.ParseFloat(strings.Trim(string(text), `"`), 64) // NaN and infinities are strings
+		// NaN and the infinities are strings in JSON.
+		x, err := strconv.ParseFloat(strings.Trim(string(text), `"`), 64)
 		return types.Double(x), err
 	case jsonvalue.Text:
 		var t string
@@ -115,7 +117,8 @@ func (r *reader) mapping(f *jsonvalue.Form, text json.RawMessage) (ref.Val, erro
 	return types.NewRefValMap(r, values), nil
 }
 
-// readKey converts a member name of a JSON object to the key of a map. f is the form of the map's keys.
+// readKey converts a member name of a JSON object to the key of a map. f is the form of the map's
+// keys.
 func readKey(f *jsonvalue.Form, name string) (ref.Val, error) {
 	if f.Is == jsonvalue.Text {
 		return types.String(name), nil
@@ -130,7 +133,8 @@ func readKey(f *jsonvalue.Form, name string) (ref.Val, error) {
 	return types.Uint(n), err
 }
 
-// anything converts JSON of an unknown type to a CEL value. Numbers without a fraction become integers.
+// anything converts JSON of an unknown type to a CEL value. Numbers without a fraction become
+// integers.
 func (s *schema) anything(text json.RawMessage) (ref.Val, error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
@@ -150,7 +154,7 @@ func natural(v any) any {
 		if n, err := strconv.ParseUint(string(v), 10, 64); err == nil {
 			return n
 		}
-		x, _ := v.Float64() // out of range: infinite
+		x, _ := v.Float64() // a number out of range becomes an infinity
 		return x
 	case []any:
 		for i := range v {

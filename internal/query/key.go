@@ -1,6 +1,7 @@
 // This file encodes values as keys. Indexes store these keys, so the encoding must not change.
 //
-// The keys of one kind are in the order of their values, and no key is the beginning of another.
+// The keys of values of one kind sort in the same order as the values, and no key is a prefix of
+// another key.
 
 package query
 
@@ -23,8 +24,9 @@ const (
 	floatOther
 )
 
-// appendKey appends the key of a value. A string ends with 00 01, and its zero bytes become 00 ff. An
-// integer begins with 0 if it is negative, and else with 1.
+// appendKey appends the key of a value to k. The key of a string ends with the bytes 00 01, and
+// each zero byte in the string becomes 00 ff. The key of an integer begins with 0 if the integer is
+// negative, and otherwise with 1.
 func appendKey(k []byte, value ref.Val) []byte {
 	switch v := value.(type) {
 	case types.String:
@@ -49,7 +51,8 @@ func appendKey(k []byte, value ref.Val) []byte {
 			return binary.BigEndian.AppendUint64(append(k, floatOther), math.Float64bits(math.Abs(float64(v))))
 		}
 	}
-	return binary.BigEndian.AppendUint64(append(k, floatNaN), 0) // also a json.Number that is no number
+	// This is the key of NaN, and of a json.Number that is not a valid number.
+	return binary.BigEndian.AppendUint64(append(k, floatNaN), 0)
 }
 
 // keyLength returns the length of the key with which k begins.

@@ -18,7 +18,8 @@ func appendValue(k []byte, v any) []byte {
 	return (&Index{Index: runner.Index{Value: func(v any) any { return v }}}).Append(k, v)
 }
 
-// TestIndexedText checks that an index has strings as filters see them: JSON has U+FFFD in place of each byte that is not UTF-8.
+// TestIndexedText checks that an index has strings as filters see them: JSON has U+FFFD in place of
+// each byte that is not UTF-8.
 func TestIndexedText(t *testing.T) {
 	for _, text := range []string{"", "a\x00b", "\xff\xfeé", "é\xc3"} {
 		b, err := json.Marshal(text)
@@ -29,7 +30,8 @@ func TestIndexedText(t *testing.T) {
 	}
 }
 
-// TestIndexedFloatsAndTimes checks that an index has floats and times in order, and as filters see them.
+// TestIndexedFloatsAndTimes checks that an index has floats and times in order, and as filters see
+// them.
 func TestIndexedFloatsAndTimes(t *testing.T) {
 	for kind, values := range map[jsonvalue.FormKind][]any{
 		jsonvalue.Float: {math.NaN(), math.Inf(-1), -2.0, -5e-324, 0.0, 5e-324, 0.1, 2.0, math.Inf(1)},

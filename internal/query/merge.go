@@ -17,28 +17,35 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// A Partial is the result of a selection in one of the stores. Its JSON loses nothing.
+// A Partial is the result of a selection in one of the stores. It can be sent as JSON without loss.
 type Partial struct {
 	Entities []execution.Entity `json:"entities,omitempty"`
-	Values   []json.RawMessage  `json:"values,omitempty"`  // by which Entities are ordered, as in a cursor
-	Next     string             `json:"next,omitempty"`    // the key at which the page has ended, if more entities may follow
-	IsShare  bool               `json:"isShare,omitempty"` // a page of keys has only ended because of [Work.Stores]
-	Groups   []partialGroup     `json:"groups,omitempty"`
-	SumKind  jsonvalue.FormKind `json:"sumKind,omitempty"`
+	// Values has the value by which each of Entities is ordered, encoded as in a cursor.
+	Values []json.RawMessage `json:"values,omitempty"`
+	// Next is the key at which the page ended, if more entities may follow.
+	Next string `json:"next,omitempty"`
+	// IsShare reports that a page in key order ended only because of [Work.Stores].
+	IsShare bool               `json:"isShare,omitempty"`
+	Groups  []partialGroup     `json:"groups,omitempty"`
+	SumKind jsonvalue.FormKind `json:"sumKind,omitempty"`
 
-	// Err has ended the selection at the entity with the key At. The other fields have what precedes.
+	// Err is the error that ended the selection, at the entity with the key At. The other fields hold
+	// the results from before that entity.
 	Err *sfc.Error `json:"error,omitempty"`
 	At  string     `json:"at,omitempty"`
-	// AtValue is that entity's value, like Values. It is nil unless Entities has all that precede it in the order.
+	// AtValue is the value by which the entity At is ordered, encoded like Values. It is nil unless
+	// Entities has all entities that precede At in the order.
 	AtValue json.RawMessage `json:"atValue,omitempty"`
 }
 
-// ErrShort is the error of [Merge] if a store has more than its share of a page. The stores must
-// then be asked again, without [Work.Stores].
+// ErrShort is returned by [Merge] if it cannot fill the page, because a store stopped at its
+// expected share of the page although it has more entities. The caller must then ask the stores
+// again, with [Work.Stores] set to 0.
 var ErrShort = errors.New("a store has more than its share of the page")
 
-// shareOf returns how many of n entities one of some stores has at most, in all but about one of a
-// thousand cases.
+// shareOf returns an upper bound for how many of n entities fall into one store, if a hash divides
+// them among the given number of stores. The bound is about three standard deviations above the
+// mean, so it is exceeded in about one case in a thousand.
 func shareOf(n, stores int) int {
 	if stores <= 1 {
 		return n
@@ -47,16 +54,16 @@ func shareOf(n, stores int) int {
 	return min(n, int(mean+3*math.Sqrt(mean))+3)
 }
 
-// A partialGroup is a group whose sum is not shown yet. The sum of one store may overflow although
-// the total does not.
+// A partialGroup is one store's part of a group. Its sum is not yet converted to the field's type,
+// because the sum of one store may overflow that type although the total does not.
 type partialGroup struct {
 	execution.Group
 	Label  []byte `json:"label"`
 	Place  []byte `json:"place"`
 	First  string `json:"first"`
-	Units  []byte `json:"units"` // by big.Int.GobEncode
+	Units  []byte `json:"units"` // encoded by big.Int.GobEncode
 	Exp    int64  `json:"exp"`
-	Float  uint64 `json:"float"` // its bits
+	Float  uint64 `json:"float"` // the result of math.Float64bits
 	HasSum bool   `json:"hasSum"`
 }
 
@@ -82,13 +89,14 @@ func (p *Picker) Partial(ctx context.Context, stopped error) (Partial, error) {
 	return Partial{Entities: p.found.Entities, Next: p.found.Next, IsShare: p.isShare && p.found.Next != ""}, nil
 }
 
-// isOfEntity reports whether one entity can have caused an error.
+// isOfEntity reports whether fail is a kind of error that a single entity can cause.
 func isOfEntity(fail *sfc.Error) bool {
 	return fail != nil && (fail.Code == "InvalidArgument" || fail.Code == "Unavailable")
 }
 
-// partialPage returns an ordered page up to its first failure. fail, unless it is nil, has occurred at
-// the place at. Another store may fill the merged page before that place.
+// partialPage returns the entities of an ordered page that precede the first failure. fail, if not
+// nil, is a failure at the position at. A failure is returned in the Partial and not as an error,
+// because other stores may fill the merged page before that position.
 func (p *Picker) partialPage(ctx context.Context, fail *sfc.Error, at ranked) (part Partial, err error) {
 	for i := range p.page {
 		x := &p.page[i]
@@ -132,9 +140,12 @@ func (p *Picker) partialGroups() (part Partial) {
 	return part
 }
 
-// Merge returns the result of a selection, given that of each store. All selections of a query
-// share their work. The result is the one of a single store with all entities, except that sums of
-// floats are rounded in another order, and that a page may end at another limit on work.
+// Merge combines parts, the results of sel in each store, into one result. All selections of a
+// query must use the same work.
+//
+// The result equals that of a single store with all entities, with two exceptions: floats are added
+// in another order, so their sums may be rounded differently, and the limits on work may end a page
+// at another entity.
 func Merge(ctx context.Context, program *runner.Program, sel execution.Selection, parts []Partial, work *Work) (execution.Found, error) {
 	i := slices.IndexFunc(program.Types, func(ty *runner.EntityType) bool { return ty.Name == sel.Type })
 	if i < 0 {
@@ -173,10 +184,12 @@ func Merge(ctx context.Context, program *runner.Program, sel execution.Selection
 
 func (p *Picker) compareKeys(a, b string) int { return execution.CompareKeys(p.ty, a, b) }
 
-// mergeByKeys merges pages in the order of keys. failed is the part that has failed at the least key.
+// mergeByKeys merges pages that are in key order. failed is the part that failed at the smallest
+// key, or nil.
 //
-// Each store ends its page at its own limits, so the merged page is only complete up to the least
-// key at which one has ended. Likewise, a failure only counts if the page reaches its entity.
+// Each store ends its page at its own limits, so the merged page is only complete up to the
+// smallest key at which a store ended its page. Likewise, a failure only counts if the merged page
+// reaches the entity that caused it.
 func (p *Picker) mergeByKeys(parts []Partial, failed *Partial) error {
 	var all []execution.Entity
 	var end string
@@ -213,14 +226,15 @@ func (p *Picker) mergeByKeys(parts []Partial, failed *Partial) error {
 	return nil
 }
 
-// errOtherVersion is for results of stores that have another version of the program than the picker.
+// errOtherVersion reports that a store's result does not fit the field's type, because the store
+// runs another version of the program than the picker.
 var errOtherVersion = execution.Errorf("Unavailable", "the field has another type in the version of the program that has answered: ask again after the upgrade")
 
 // mergeByOrder merges ordered pages. As in mergeByKeys, the result is only complete up to the first
-// place at which a store has ended.
+// position at which a store ended its page.
 func (p *Picker) mergeByOrder(parts []Partial) error {
 	var end *ranked
-	var why error // the error for a merged page that is not full at end
+	var why error // the error to return if the merged page reaches end before it is full
 	for _, part := range parts {
 		for i, x := range part.Entities {
 			p.page = append(p.page, ranked{value: p.cursorValue(part.Values[i]), key: x.Key, text: x.State})
@@ -285,7 +299,9 @@ func (p *Picker) mergeGroup(x partialGroup) error {
 		g = &group{exact: decimal{units: new(big.Int)}}
 		p.groups[string(x.Label)], p.sorted = g, append(p.sorted, g)
 	}
-	if isNew || p.compareKeys(x.First, g.first) < 0 { // Equal labels may have different texts.
+	if isNew || p.compareKeys(x.First, g.first) < 0 {
+		// Equal labels may have different texts, so use the text of the entity with the smallest key, as
+		// a single store would.
 		g.Value, g.place, g.first = x.Value, string(x.Place), x.First
 	}
 	g.Count += x.Count

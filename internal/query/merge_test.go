@@ -21,7 +21,8 @@ import (
 
 var rowProgram = &runner.Program{Types: []*runner.EntityType{rowType}}
 
-// scan passes rows to a new picker as a store does: by their keys, or with an index by the field At.
+// scan passes rows to a new picker as a store does: in key order or, if there is an index and sel
+// has an order, in the order of the field At.
 func scan(t *testing.T, sel execution.Selection, rows []*row, hasIndex bool, stores int) (*Picker, error) {
 	p, fail := NewPicker(jsonvalue.For(rowProgram), rowType, sel, &Work{Stores: stores})
 	require.Nil(t, fail)
@@ -54,16 +55,17 @@ func TestMergedPagesEqualThoseOfOneStore(t *testing.T) {
 		var all []*row
 		stores, skew := make([][]*row, 2+r.IntN(6)), r.IntN(4)
 		for i := range r.IntN(60) {
-			// A row with the level 0 cannot be shown, and the filter fails for the mood 1.
+			// A row whose field Strict is 0 cannot be marshaled, and the filter fails if Mood is 1.
 			x := &row{Name: fmt.Sprintf("%02d", i), Strict: level(min(r.IntN(40), 1)), Level: 1, Big: new(big.Int), Mood: mood(btoi(r.IntN(40) == 0))}
 			x.At = time.Date(3000*r.IntN(6)-3000, 1, 1, 0, 0, 0, r.IntN(3), time.UTC)
-			store := r.IntN(len(stores)) * btoi(r.IntN(4) >= skew) // The first may have more than its share.
+			// With skew, the first store may get more than its share of the rows.
+			store := r.IntN(len(stores)) * btoi(r.IntN(4) >= skew)
 			all, stores[store] = append(all, x), append(stores[store], x)
 		}
 		sel := execution.Selection{Type: "Row", Limit: 1 + r.IntN(30), Order: strings.Repeat("At", r.IntN(2)), KeysOnly: r.IntN(2) == 0}
 		sel.Where = strings.Repeat(`Mood == "sad" || 1 / (size(Name) - 2) > 0`, r.IntN(2))
 		for _, x := range all {
-			if !sel.KeysOnly { // JSON lacks the other years.
+			if !sel.KeysOnly { // JSON can only represent the years 0 to 9999.
 				x.At = x.At.AddDate(x.At.Year()/3000+2000-x.At.Year(), 0, 0)
 			}
 		}
@@ -85,7 +87,8 @@ func TestMergedPagesEqualThoseOfOneStore(t *testing.T) {
 				got, failed = merge(0)
 			}
 			p, err := scan(t, sel, all, hasIndex, 0)
-			looksAhead := p.InOrder && len(p.page) == sel.Limit // It has failed at the search for a next page.
+			// With a full page, a failure occurred only while the store was looking for a next page.
+			looksAhead := p.InOrder && len(p.page) == sel.Limit
 			var want execution.Found
 			if err == nil || looksAhead && failed == nil {
 				p.more = p.more || err != nil

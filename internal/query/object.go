@@ -30,7 +30,8 @@ type object struct {
 	used []usedField
 }
 
-// A usedField is a field that an expression has used. Its name begins with the view.
+// A usedField caches the value of a field that an expression has read. name includes the prefix of
+// the [view].
 type usedField struct {
 	name  string
 	value ref.Val
@@ -59,7 +60,7 @@ func (o *object) reset(state any) {
 	o.text, o.fields, o.used = nil, nil, o.used[:0]
 }
 
-// encode makes sure that the object has its JSON.
+// encode sets o.text and o.fields to the JSON of the object, unless they are already set.
 func (o *object) encode() (err error) {
 	switch {
 	case o.fields != nil:
@@ -82,11 +83,11 @@ func (o *object) has(name string) bool {
 	if o.state.IsValid() && !o.reader.structs[o.form.Name][name].Omit {
 		return true
 	}
-	err := o.encode() // the reader has the error
+	err := o.encode() // encode records a marshaling error in o.reader
 	return err == nil && o.fields[name] != nil
 }
 
-// field returns the value of a field, or a CEL error. The name may begin with a view.
+// field returns the value of a field, or a CEL error. name may begin with the prefix of a [view].
 func (o *object) field(name string) ref.Val {
 	for _, u := range o.used {
 		if u.name == name {

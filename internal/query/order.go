@@ -11,10 +11,10 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// Some values are written to JSON as text although they are not text: a price with a MarshalText method may be
-// "300.00". Equal texts mean equal prices, but "300.00" > "1000.00" is true for the texts and false for the prices.
-// The same may hold for values of interface types and for types with MarshalJSON, so these can only be compared with
-// numbers and the like.
+// Some values are written to JSON as text although they are not text: a price with a MarshalText
+// method may be "300.00". Equal texts mean equal prices, but "300.00" > "1000.00" is true for the
+// texts and false for the prices. The same may hold for values of interface types and for types
+// with MarshalJSON, so these can only be compared with numbers and the like.
 
 // checkOrder returns an error if an operand of <, <=, > or >= is a text that stands for another
 // value, and compare.go has not replaced the text with the Go value.
@@ -33,13 +33,15 @@ func (r *rewriter) checkOrder(checked *ast.AST) error {
 	return r.err
 }
 
-// refuseOrder refuses to order an operand by its text. more is a further way out.
+// refuseOrder records the error that call would order operand by its text. more is an additional
+// hint for the end of the message.
 func (r *rewriter) refuseOrder(call, operand ast.Expr, more string) {
 	r.fail(call, "%s would compare the text that %s is written as, not its value: %s%s",
 		symbol(call.AsCall().FunctionName()), r.name(operand), r.conversionsOf(operand), more)
 }
 
-// conversionsOf returns the ways out for an operand that is shown as a text.
+// conversionsOf returns a hint for an error message. The hint names the conversions that users can
+// apply to e, an operand that is shown as a string.
 func (r *rewriter) conversionsOf(e ast.Expr) string {
 	if c := r.codedType(e); c.isOrdered() && !c.isAmount() && !r.isCompileTime() {
 		return fmt.Sprintf("say string(%s) for the text", r.name(e))
@@ -57,12 +59,14 @@ func isNoText(t *types.Type) bool {
 	return false
 }
 
-// telling chooses one of the forms that a value may have, such as the forms of a list's elements. It prefers a form whose
-// values must not be compared with < or >, so that such a comparison is refused.
+// telling chooses one of the forms that a value may have, such as the forms of a list's elements.
+// It prefers a form whose values must not be compared with < or >, so that such a comparison is
+// refused.
 func telling(forms []*jsonvalue.Form) *jsonvalue.Form {
 	var first *jsonvalue.Form
 	for _, f := range forms {
-		for inner, depth := f, 0; inner != nil && depth < maxDepth; inner, depth = inner.Elem, depth+1 { // limited, as a form may contain itself
+		// The depth is limited because a form may contain itself.
+		for inner, depth := f, 0; inner != nil && depth < maxDepth; inner, depth = inner.Elem, depth+1 {
 			if inner.Coded || inner.Is == jsonvalue.Anything {
 				return f
 			}

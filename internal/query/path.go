@@ -20,7 +20,8 @@ type path []*structField
 
 func (p path) last() *structField { return p[len(p)-1] }
 
-// parsePath resolves names with dots between them. A name from a tag may itself contain dots.
+// parsePath resolves a dotted path such as "Terms.Rate". A field name that comes from a JSON tag
+// may itself contain dots.
 func (s *schema) parsePath(text string) (p path, err error) {
 	for of := s.form.Name; ; {
 		if m := s.structs[of][text]; m != nil {
@@ -38,7 +39,8 @@ func (s *schema) parsePath(text string) (p path, err error) {
 	}
 }
 
-// pathOf returns the path that an expression is, or nil. The path of the whole state is empty.
+// pathOf returns the path of the field that e denotes, or nil if e is not a field. For the whole
+// state, it returns an empty path that is not nil.
 func (s *schema) pathOf(e ast.Expr) path {
 	outer, of := path{}, s.form
 	if e.Kind() == ast.SelectKind {
@@ -57,7 +59,8 @@ func (s *schema) pathOf(e ast.Expr) path {
 	return nil
 }
 
-// lastName returns the name of an identifier or of a selected field, with its view.
+// lastName returns the name of an identifier or of a selected field, including the prefix of its
+// [view].
 func lastName(e ast.Expr) string { return e.AsIdent() + e.AsSelect().FieldName() }
 
 // kind returns the kind of the Go values of a field, or Anything if they have no order.

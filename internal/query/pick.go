@@ -17,25 +17,28 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// Limits on the work for one query. A selection ends after the entity with which its query reaches one of these limits, but
-// examines at least one entity. They do not apply to a selection without a maximum number of entities.
+// Limits on the work for one query. When the query reaches one of these limits, the current
+// selection ends after the current entity. Every selection examines at least one entity. The limits
+// do not apply to a selection without a maximum number of entities.
 const (
 	MaxLooked = 100_000   // entities examined
 	MaxWork   = 2_000_000 // total cost of the filters in CEL's units, which takes about a second
 	MaxFound  = 16 << 20  // total length of the returned states, in bytes
 )
 
-// maxAnswer is the maximum length of all states that a query returns, in bytes. A query with many selections of large states
-// fails if it exceeds this limit.
+// maxAnswer is the maximum length of all states that a query returns, in bytes. A query with many
+// selections of large states fails if it exceeds this limit.
 const maxAnswer = 128 << 20
 
-// maxExpressions is the maximum length of all expressions of a query, in bytes. Compiling that much takes about half a second.
+// maxExpressions is the maximum length of all expressions of a query, in bytes. Compiling that much
+// takes about half a second.
 const maxExpressions = 16 * MaxLength
 
 // Work counts what the selections of one query have done so far.
 type Work struct {
-	// Stores, unless it is 0, is the number of stores among which a hash has divided the entities.
-	// Each page then ends when it probably has this store's share. See [ErrShort].
+	// Stores, if not 0, is the number of stores among which the entities are divided by a hash. Each
+	// page then ends early, as soon as it very likely contains all that this store contributes to the
+	// merged page. See [ErrShort].
 	Stores int
 
 	length int // of the expressions, in bytes
@@ -49,25 +52,28 @@ type Work struct {
 // of them: orders, counts and sums.
 const maxSummed = 1_000_000
 
-// workPerSummed is the cost that each of these entities may have beyond MaxWork. It is enough for a few
-// comparisons and a group; CEL charges 10 for a list.
+// workPerSummed is the cost that an order, count or sum may spend per examined entity, in addition
+// to MaxWork. It is enough for a few comparisons and a group expression; CEL charges 10 for
+// building a list.
 const workPerSummed = 40
 
-// A Picker examines the entities of a type, and keeps those that match a selection. The entities must
-// come in the order of their keys, unless the selection has an order.
+// A Picker examines the entities of a type, and keeps those that match a selection. The entities
+// must come in the order of their keys, unless the selection has an order.
 type Picker struct {
 	execution.Selection
 	Filter *Expression // nil if all entities match
-	// Load returns the whole state of an entity that the picker has taken. If Load is set, the states
-	// for Take need only the [Picker.Fields]. If not, they must stay unchanged until [Picker.Result].
+	// Load returns the whole state of an entity that was passed to [Picker.Take]. If Load is set, the
+	// states passed to Take need to contain only the fields listed by [Picker.Fields]. If Load is nil,
+	// those states must not change until [Picker.Result] is called.
 	Load func(key string) (any, error)
-	// InOrder says that the entities come in the order of the selection, so none will leave the page.
+	// InOrder says that the entities arrive in the order of the selection, so a later entity never
+	// displaces an earlier entity from the page.
 	InOrder bool
 
 	codec  *jsonvalue.Codec
 	ty     *runner.EntityType
 	work   *Work
-	before Work // of the earlier selections
+	before Work // the work of the query's earlier selections
 	found  execution.Found
 	reader reader
 	root   object // the state of the entity that is examined
@@ -79,19 +85,19 @@ type Picker struct {
 	order path
 	after *ranked // where the previous page has ended; nil for the first page
 	page  []ranked
-	more  bool // there are entities behind the page
+	more  bool // more entities follow the page
 
 	sum, group path
 	summed     *coded            // the type of the field sum, if it is coded
-	groupBy    *Expression       // if the group is no path
-	groups     map[string]*group // by appendLabel
+	groupBy    *Expression       // set if the group clause is not a field path
+	groups     map[string]*group // keyed by the result of appendLabel
 	numbered   [32]*group        // by the value of a small integer field, such as an enumeration
 	sorted     []*group
 	scratch    []byte
 	term       big.Int
 }
 
-// NewPicker returns a picker for a selection. All selections of a query share their work. An error
+// NewPicker returns a picker for sel. All selections of a query must use the same work. An error
 // has the code InvalidArgument.
 func NewPicker(c *jsonvalue.Codec, ty *runner.EntityType, sel execution.Selection, work *Work) (_ *Picker, fail *sfc.Error) {
 	work.length += len(sel.Where) + len(sel.Group)
@@ -169,7 +175,8 @@ func (p *Picker) isSum() bool { return p.Count || p.Sum != "" || p.Group != "" }
 // needsAll reports whether the result depends on all entities of the selection.
 func (p *Picker) needsAll() bool { return p.isSum() || p.Order != "" }
 
-// IsPageOfKeys reports whether the selection ends at its first matches in the order of keys.
+// IsPageOfKeys reports whether the selection asks for a limited number of entities in key order, so
+// that it can end after its first matches.
 func (p *Picker) IsPageOfKeys() bool { return p.Limit > 0 && !p.needsAll() }
 
 // Fields returns the Go names of the state's fields that the selection names.
@@ -188,11 +195,13 @@ func (p *Picker) Fields() (names []string) {
 	return slices.Compact(names)
 }
 
-// Full reports whether the selection must end. If so, the result has the key after which the client
-// can continue. So Full must only be called if there is at least one more entity.
+// Full reports whether the page is complete, so that the store must stop. If so, Full records in
+// the result the key after which the client can continue. Therefore Full must only be called if
+// there is at least one more entity.
 func (p *Picker) Full() bool {
 	ends := len(p.found.Entities) == p.Limit || p.work.looked >= MaxLooked || p.work.cost >= MaxWork || p.work.bytes >= MaxFound
-	endsShare := p.work.bytes >= shareOf(MaxFound>>18, p.work.Stores)<<18 // as for states of 256 KiB
+	// shareOf counts entities, so treat the limit on bytes as a number of states of 256 KiB each.
+	endsShare := p.work.bytes >= shareOf(MaxFound>>18, p.work.Stores)<<18
 	if !p.IsPageOfKeys() || p.last == "" || !ends && !endsShare {
 		return false
 	}
@@ -204,8 +213,8 @@ func (p *Picker) Full() bool {
 // Restart makes an ordered selection forget the entities that it has examined.
 func (p *Picker) Restart() { p.page, p.more, p.InOrder, *p.work = nil, false, false, p.before }
 
-// Take examines an entity. state may be nil if the picker needs no fields, and Load is set or the
-// selection only counts. Errors are of type *sfc.Error, unless ctx has ended.
+// Take examines an entity. state may be nil if [Picker.Fields] is empty and, in addition, either
+// Load is set or the selection only counts. Errors are of type *sfc.Error, unless ctx has ended.
 func (p *Picker) Take(ctx context.Context, key string, state any) error {
 	if err := p.Skip(ctx, key); err != nil {
 		return err
@@ -239,7 +248,8 @@ func (p *Picker) examine(ctx context.Context, key string, state any) error {
 			return err
 		}
 		p.rank(ranked{value: value, key: key, state: state})
-		if p.InOrder && len(p.page) > 0 { // the store has this state at hand
+		if p.InOrder && len(p.page) > 0 {
+			// Encode the state now, while the store still has it at hand.
 			return p.show(ctx, &p.page[len(p.page)-1])
 		}
 		return nil
@@ -290,7 +300,7 @@ func (p *Picker) entity(ctx context.Context, key string, state any) (x execution
 	return x, p.charge(ctx, len(text))
 }
 
-// charge counts bytes of the result.
+// charge adds bytes to the size of the result, and returns an error if the result exceeds a limit.
 func (p *Picker) charge(ctx context.Context, bytes int) error {
 	p.work.bytes += bytes
 	if p.Limit > 0 && p.work.bytes > maxAnswer {
@@ -299,8 +309,8 @@ func (p *Picker) charge(ctx context.Context, bytes int) error {
 	return execution.Take(ctx, 3*bytes) // the text, and a buffer for the whole response
 }
 
-// TakeUnreadable adds an entity whose state cannot be decoded. why is the reason. The entity is added
-// even if there is a filter, because the filter cannot be evaluated.
+// TakeUnreadable adds an entity whose state cannot be decoded. why is the reason. The entity is
+// added even if there is a filter, because the filter cannot be evaluated.
 func (p *Picker) TakeUnreadable(ctx context.Context, key, why string) error {
 	if err := p.Skip(ctx, key); err != nil {
 		return err
@@ -326,7 +336,8 @@ func (p *Picker) Skip(ctx context.Context, key string) error {
 	return ctx.Err()
 }
 
-// IsExhausted reports whether another entity would make an order, a count or a sum fail.
+// IsExhausted reports whether an order, count or sum has reached its limit on work, so that
+// examining another entity would make it fail.
 func (p *Picker) IsExhausted() bool {
 	return p.needsAll() && (p.work.looked >= maxSummed || p.work.cost > MaxWork+workPerSummed*uint64(p.work.looked))
 }

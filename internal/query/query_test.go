@@ -22,7 +22,7 @@ import (
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// mills has a text that is rounded.
+// mills is an amount in thousandths, whose text is rounded to two decimal places.
 type mills int16
 
 func (m mills) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%.2f", float64(m)/1000), nil }
@@ -43,7 +43,7 @@ func (l *level) MarshalJSON() ([]byte, error) {
 	return json.Marshal([]string{"low", "high"}[*l-1])
 }
 
-// mood takes all unknown texts for its zero value.
+// mood has an unmarshaler that maps every unknown text to the zero value.
 type mood int
 
 func (m mood) MarshalText() ([]byte, error) { return []byte([]string{"sad", "glad"}[m]), nil }
@@ -122,7 +122,8 @@ func run(t *testing.T, sel execution.Selection, rows ...*row) string {
 	return strings.Join(strings.Fields(strings.Join(words, " ")), " ")
 }
 
-// expect compares a result. A text that begins with … is a part of an error.
+// expect checks that got equals want. If want begins with …, got only has to contain the rest of
+// want, which is a part of an error message.
 func expect(t *testing.T, want, got string, about any) {
 	t.Helper()
 	if part, isError := strings.CutPrefix(want, "…"); isError {
@@ -341,7 +342,8 @@ func TestOnlyNamedFieldsAreRead(t *testing.T) {
 	require.Equal(t, []string{"At", "Exact", "Price"}, p.Fields())
 }
 
-// TestStoredKeys has a sample of each encoding. A change of one needs a new name in Index.Encoding.
+// TestStoredKeys checks a sample key of each encoding. Indexes store these keys, so an encoding
+// that changes needs a new name in Index.Encoding.
 func TestStoredKeys(t *testing.T) {
 	for _, c := range []struct {
 		field, encoding, key string

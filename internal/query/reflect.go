@@ -1,5 +1,6 @@
-// This file converts the Go values of states to CEL values. Each result is the value that json.go
-// would read from the state's JSON, but only marshalers and interfaces take that detour.
+// This file converts the Go values of states to CEL values. Each result equals the value that
+// json.go would read from the state's JSON, but only values with marshalers and values in
+// interfaces are actually encoded as JSON and read back.
 
 package query
 
@@ -19,8 +20,9 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// A view says what the values of coded types become. An expression chooses a view by putting it in
-// front of a field's name. Only the rewriting in compare.go can do so, since no name has quotes.
+// A view says how values of coded types are converted to CEL values. An expression selects a view
+// by using it as a prefix of a field's name. The prefixes are quotation marks, which no name
+// contains, so only the rewriting in compare.go can select a view, and users cannot.
 type view string
 
 const (
@@ -39,7 +41,7 @@ func cutView(name string) (view, string) {
 
 const (
 	maxJSON     = 64 << 20 // bytes of one value, as for a whole state
-	maxElements = 16 << 20 // per entity; lists that share their parts can have very many
+	maxElements = 16 << 20 // per entity; lists that share sublists can expand enormously
 	maxCached   = 4096     // results of marshalers
 )
 
@@ -86,7 +88,7 @@ func variable(v reflect.Value) reflect.Value {
 	return at
 }
 
-// follow follows the pointers from v to a value of the form's type. It returns false at nil.
+// follow dereferences v until it has the type of f. It returns false if it meets a nil pointer.
 func follow(f *jsonvalue.Form, v reflect.Value) (reflect.Value, bool) {
 	for v.Kind() == reflect.Pointer && v.Type() != f.Type {
 		if v.IsNil() {
@@ -97,8 +99,9 @@ func follow(f *jsonvalue.Form, v reflect.Value) (reflect.Value, bool) {
 	return v, true
 }
 
-// marshal returns the JSON of an addressable value. byPointer says whether a marshaler with a
-// pointer receiver counts. As in encoding/json, it does not count for the values of a map.
+// marshal returns the JSON of an addressable value. byPointer says whether to use a marshaler that
+// has a pointer receiver. As in encoding/json, such a marshaler is not used for the values of a
+// map.
 func marshal(v reflect.Value, byPointer bool) ([]byte, error) {
 	if byPointer {
 		v = variable(v.Addr())
@@ -120,13 +123,14 @@ func basic(v reflect.Value) ref.Val {
 		return types.Double(v.Float())
 	case v.Kind() == reflect.Bool:
 		return types.Bool(v.Bool())
-	case !utf8.ValidString(v.String()): // JSON has U+FFFD for each wrong byte
+	case !utf8.ValidString(v.String()): // JSON has U+FFFD for each invalid byte
 		return types.String([]rune(v.String()))
 	}
 	return types.String(v.String())
 }
 
-// timestamp converts a time. JSON leaves out the seconds of its zone's offset.
+// timestamp converts t to the CEL value that its JSON would give. JSON omits the seconds of the
+// zone's offset, so timestamp drops them too.
 func timestamp(t time.Time) ref.Val {
 	if _, offset := t.Zone(); offset%60 != 0 {
 		t = t.Add(time.Duration(offset%60) * time.Second).In(time.FixedZone("", offset-offset%60))
@@ -149,7 +153,8 @@ func reference(r runner.Ref) ref.Val {
 func (r *reader) field(m *structField, v reflect.Value, as view, byPointer bool) ref.Val {
 	before := r.unreadable
 	x := r.convert(m.Form, v, as, byPointer)
-	// JSON does not call the marshaler for an omitted value, which may have no text.
+	// JSON encoding does not call the marshaler for an omitted value, so ignore a marshaler that fails
+	// for such a value.
 	hasNoText := m.Omit && types.IsError(x) && v.IsZero()
 	if hasNoText || m.Omit && v.Kind() == reflect.Slice && v.Len() == 0 {
 		r.unreadable = before
@@ -189,7 +194,8 @@ func (r *reader) convert(f *jsonvalue.Form, v reflect.Value, as view, byPointer 
 	return basic(v)
 }
 
-// isDiscrete reports whether equal Go values are shown in the same way, unlike 0.0 and -0.0.
+// isDiscrete reports whether equal Go values of the type are always marshaled alike. That is not so
+// for floats and decimals: 0.0 equals -0.0, but their texts differ.
 func (c *coded) isDiscrete() bool { return c.kind != jsonvalue.Float && c.kind != decimalKind }
 
 // cachedJSON is like throughJSON, but calls the marshaler of an enumeration once for each value.
@@ -270,7 +276,8 @@ func mapKey(f *jsonvalue.Form, k reflect.Value) (ref.Val, error) {
 	case !f.Coded:
 		return basic(k), nil
 	}
-	// Keys have marshaling rules of their own, so the codec gets a map.
+	// Map keys have their own marshaling rules, so encode a map with only this key, and cut the key
+	// out of the JSON.
 	one := reflect.MakeMap(reflect.MapOf(k.Type(), reflect.TypeFor[int]()))
 	one.SetMapIndex(k, reflect.ValueOf(0))
 	text, err := codec.Result(one.Interface(), maxJSON)

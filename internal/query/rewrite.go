@@ -28,13 +28,13 @@ type rewriter struct {
 	lastID int64
 	err    error // the first error
 
-	// By the ids of subexpressions:
+	// These maps are keyed by the id of a subexpression.
 	forms    map[int64]*jsonvalue.Form // nil for a computed value
-	loops    map[int64]*loop           // of the uses of loop variables
+	loops    map[int64]*loop           // for each use of a loop variable, its loop
 	literals map[int64]literalInfo
 
 	unordered    []ast.Expr // the calls of <, <=, > and >= that still compare what JSON shows
-	unnormalized []ast.Expr // the calls of ==, != and in that do so
+	unnormalized []ast.Expr // the calls of ==, != and in that still compare what JSON shows
 	calculations []ast.Expr // the arithmetic and the conversions that CEL does itself
 	hasMixture   bool       // see noteMixture
 }
@@ -42,7 +42,7 @@ type rewriter struct {
 // A loop describes a variable of a macro such as exists.
 type loop struct {
 	form     *jsonvalue.Form
-	hasViews bool              // it ranges over a field's list of a coded type
+	hasViews bool              // it ranges over a list field with elements of a coded type
 	uses     map[ast.Expr]view // the view that each use needs
 
 	lostDigits ast.Expr // the result of lostDigitsIn for its range
@@ -211,7 +211,7 @@ func (r *rewriter) call(e ast.Expr, vars scope) *jsonvalue.Form {
 		if rewritten := r.arithmetic(e); rewritten {
 			return exactForm
 		}
-		// A macro adds an element to its result.
+		// Macros such as map and filter use + to append an element to their result list.
 		if f := telling(slices.Concat(forms[1:], forms[:1])); f != nil && f.Is == jsonvalue.List {
 			return f
 		}
@@ -242,10 +242,11 @@ func (r *rewriter) either(forms []*jsonvalue.Form) (common *jsonvalue.Form) {
 	case amounts:
 		return mixtureForm
 	}
-	return new(*f) // which has no coded type
+	return new(*f) // a copy of the form is not in r.types.coded, so it has no coded type
 }
 
-// member returns the form of a struct's field with the given name, or of an element of a list or map.
+// member returns the form of a struct's field with the given name, or of an element of a list or
+// map.
 func member(of *jsonvalue.Form, name string) *jsonvalue.Form {
 	switch {
 	case of == nil:
@@ -300,8 +301,8 @@ func (r *rewriter) name(e ast.Expr) string {
 	if r.err != nil { // only the first error is shown
 		return ""
 	}
-	env, _ := r.types.env()        // it was needed to parse the text
-	parsed, _ := env.Parse(r.text) // it gets the same ids again
+	env, _ := r.types.env()        // cannot fail: it succeeded before the text was parsed
+	parsed, _ := env.Parse(r.text) // parsing again assigns the same ids
 	written, found := find(parsed.NativeRep(), e.ID())
 	if !found {
 		return "x"

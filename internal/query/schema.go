@@ -32,9 +32,10 @@ type schema struct {
 	entity          string
 	structs         map[string]map[string]*structField // of each type that JSON shows as an object
 	celTypes        map[*jsonvalue.Form]*cel.Type
-	coded           map[*jsonvalue.Form]*coded // a type and the pointers to it have the same value
-	references      map[*jsonvalue.Form]bool
-	env             func() (*cel.Env, error)
+	// In coded, the forms of a type and of the pointers to that type map to the same *coded.
+	coded      map[*jsonvalue.Form]*coded
+	references map[*jsonvalue.Form]bool
+	env        func() (*cel.Env, error)
 }
 
 // A structField is a field of a struct, or of a struct that is embedded in it.

@@ -25,24 +25,26 @@ import (
 // maxGroups is the maximum number of groups of a selection.
 const maxGroups = 1000
 
-// A group is the summary of the entities with one label.
+// A group holds the count and the sum of the entities that have the same label. The label of an
+// entity is its value of the group clause.
 type group struct {
 	execution.Group
 	label   string  // its key in Picker.groups
 	first   string  // the key of its first entity
-	place   string  // groups are ordered by it
+	place   string  // the sort key of the group
 	exact   decimal // the sum of integers or decimals
 	float   float64
 	changed bool // the sum differs from Group.Sum
 }
 
-// groupKinds has the types of labels, in their order.
+// groupKinds lists the types that a label can have, in the order in which they are sorted.
 var groupKinds = []ref.Type{
 	types.NullType, types.BoolType, types.IntType, types.UintType, types.DoubleType, decimalType,
 	types.StringType, types.TimestampType, types.DurationType, types.ListType,
 }
 
-// appendLabel is like appendKey, for values of different types and for lists.
+// appendLabel is like appendKey, but also accepts lists, and begins each key with the value's type
+// so that values of different types can be mixed.
 func appendLabel(k []byte, v ref.Val) (_ []byte, err error) {
 	kind := slices.Index(groupKinds, v.Type())
 	if kind < 0 {
@@ -77,7 +79,7 @@ func (p *Picker) groupOf(ctx context.Context) (*group, error) {
 	}
 	var v reflect.Value
 	if p.group != nil {
-		v, _ = p.group.locate(p.root.state) // a nil pointer on the way is no integer
+		v, _ = p.group.locate(p.root.state) // after a nil pointer, v.CanInt is false
 	}
 	if !v.CanInt() || uint64(v.Int()) >= uint64(len(p.numbered)) {
 		return p.groupByLabel(ctx)
@@ -127,7 +129,8 @@ func (p *Picker) tooManyGroups() error {
 	return execution.Errorf("LimitExceeded", "group: there are more than %d values of %s", maxGroups, p.Group)
 }
 
-// placeOf returns a key that orders numbers by their values, whatever their types and texts are.
+// placeOf returns the sort key for a label. Numbers are sorted by their values, whatever their
+// types and texts are.
 func (p *Picker) placeOf(label ref.Val) string {
 	switch {
 	case label == types.NullValue:
@@ -138,7 +141,7 @@ func (p *Picker) placeOf(label ref.Val) string {
 	case label.Type() == decimalType:
 		label = round(label)
 	}
-	place, _ := appendLabel(nil, label) // the caller has seen that the label has an order
+	place, _ := appendLabel(nil, label) // the caller has checked that the label can be ordered
 	return string(place)
 }
 
@@ -233,14 +236,14 @@ func (p *Picker) showSum(g *group) ([]byte, error) {
 	return json.Marshal(native(sum))
 }
 
-// native returns a value for package json.
+// native converts a CEL value to a Go value that package json can marshal.
 func native(v ref.Val) any {
 	switch v := v.(type) {
 	case types.Null:
 		return nil
 	case types.Double:
 		if x := float64(v); math.IsNaN(x) || math.IsInf(x, 0) {
-			return fmt.Sprint(x) // as states show them
+			return fmt.Sprint(x) // NaN and infinities are strings, as in states
 		}
 	case types.Timestamp:
 		return v.Format(time.RFC3339Nano)

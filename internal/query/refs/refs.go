@@ -1,7 +1,7 @@
 // This file recognizes references by reflection.
 
-// Package refs tells queries and the JSON of states which values refer to entities. In generated
-// code, these implement runner.Ref. In a Go test, they are plain pointers.
+// Package refs recognizes references to entities, for queries and for the JSON encoding of states.
+// In generated code, references implement runner.Ref. In a Go test, they are plain pointers.
 package refs
 
 import (
@@ -10,8 +10,8 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// Plain returns the reference that a pointer stands for, or nil if its type is no reference. It is
-// only set in Go tests.
+// Plain returns the reference that pointer stands for, or nil if the pointer's type is not a
+// reference type. Plain is nil except in Go tests.
 var Plain func(pointer reflect.Value) runner.Ref
 
 // IsPlain reports whether t is the type of a reference in a Go test.
@@ -22,7 +22,7 @@ func IsPlain(t reflect.Type) bool {
 // Is reports whether t is the type of a reference.
 func Is(t reflect.Type) bool { return t.Implements(reflect.TypeFor[runner.Ref]()) || IsPlain(t) }
 
-// Of returns the reference in v, for whose type [Is] must be true.
+// Of returns the reference in v. [Is] must be true for the type of v.
 func Of(v reflect.Value) runner.Ref {
 	if IsPlain(v.Type()) {
 		return Plain(v)
