@@ -9,7 +9,8 @@ import (
 )
 
 // entityValues refuses a function that takes an entity by value if the entity may change during the
-// call. The function reads the entity itself, so it would see a change that Go's copy lacks.
+// call. The compiled function reads the entity itself instead of a copy, so it would see a change
+// that it does not see in plain Go.
 func (c *compilation) entityValues() {
 	byValue := map[any]bool{}
 	for fn, d := range c.Funcs {

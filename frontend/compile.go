@@ -37,19 +37,22 @@ import (
 
 // Options are the arguments of [Compile].
 type Options struct {
-	Dir      string      // working directory of the go command; "" means the current one
-	Pattern  string      // the package, as for go build; "" means "."
-	Previous *ir.Program // the program before this change, or nil; version number, lock order and package names continue from it
-	Pure     []string    // import paths of packages of other modules that are compiled like the program's own
-	Outside  []string    // import paths of packages whose functions processes call as they are
+	Dir     string // working directory of the go command; "" means the current one
+	Pattern string // the package, as for go build; "" means "."
+	// Previous is the previous version of the program, or nil. The version number, the lock order and
+	// the package names of the new version are derived from it.
+	Previous *ir.Program
+	Pure     []string // import paths of packages of other modules that are compiled like the program's own
+	Outside  []string // import paths of packages whose functions processes call as they are
 	// Bounded reports whether the attempts of a function in one of these packages are bounded. If it is nil, none are.
 	Bounded func(path, function string) bool
 
-	// Immutable has the struct types whose values never change the memory that they point to, each
-	// with its import path, such as "example.com/money.Amount". Their copies need no analysis.
+	// Immutable lists the struct types whose values never change the memory that they point to. Each
+	// name includes the import path, as in "example.com/money.Amount". Copies of such values need no
+	// analysis.
 	Immutable []string
 
-	// Fields has the former fields of struct types, which are named as in Immutable.
+	// Fields maps the names of struct types, written as in Immutable, to their former fields.
 	Fields map[string]FormerFields
 
 	// Public has the import paths of further packages whose functions clients may call, by the import path of the program. They belong to the
@@ -70,8 +73,9 @@ type Options struct {
 	// Overlay maps the absolute paths of Go files to contents that replace them.
 	Overlay map[string][]byte
 
-	// Extend, if not nil, may add declarations to the program, after all checks and before the
-	// program gets its lock order and version. The command sfc adds the consumers of topics.
+	// Extend, if not nil, may add declarations to the program. It is called after all checks, and
+	// before the program gets its lock order and version. The sfc command uses it to add the consumers
+	// of topics.
 	Extend func(*ir.Program) error
 
 	found []string // see pure.Libraries
@@ -91,11 +95,13 @@ type Result struct {
 	// Stacks has the ends of the functions and literals. The value is nil for one that never waits. Otherwise it has patterns for its
 	// calling contexts: a line that says "true" if it waits, and then one for each caller with its possible positions, such as "/a.go:7/".
 	Stacks map[token.Position][]string
-	// Final has the ends of the functions and literals with which processes begin, each with the
-	// errors of ir.Func.Final. It is nil if the program has no such errors.
+	// Final maps the end position of each function or function literal with which a workflow can begin
+	// to the final errors of that workflow, as in ir.Func.Final. It is nil if no workflow has such
+	// errors.
 	Final map[token.Position][]string
-	// Source is nil, or has the files with which a bundle must replace the user's module, by their
-	// paths in it. They skip the initializers that processes for pure functions do not need.
+	// Source, if not nil, holds the files that a bundle must use in place of the user's module, keyed
+	// by their paths within the module. In an operating-system process that only runs pure functions,
+	// these files skip the initializers that the pure functions do not need.
 	Source map[string][]byte
 	work   int // that package alias has done, for tests
 }
@@ -212,7 +218,7 @@ func compile(o Options, l *source.Program, callees []string, callbacks map[lower
 		return nil, err
 	}
 	r := &Result{Program: c.IR, Omitted: c.surface.Omitted, Constants: c.surface.Constants(), Blocking: c.positions(), Stacks: c.stacks(), Final: c.finalErrors(), work: c.work}
-	l.Clients.Restore() // the guards need the syntax as it is written
+	l.Clients.Restore() // guardedSource needs the original syntax trees
 	if r.Source, err = c.guardedSource(o.Overlay); err != nil {
 		return nil, err
 	}

@@ -66,7 +66,8 @@ func (c *compilation) checkCopies() {
 	}
 	for _, found := range r.Reallocated() {
 		isOwn := func(at alias.Place) bool { return c.Own(c.IR.Func(at.Func).File) }
-		if !isOwn(found.At) && !isOwn(found.Write) { // a library must be right for every capacity
+		// Skip library code, which has to be correct for every capacity anyway.
+		if !isOwn(found.At) && !isOwn(found.Write) {
 			continue
 		}
 		c.refuse("SF1208", c.IR.Func(found.At.Func), found.At.Step, "%s appends to a list while a variable refers to its elements: whether a later write reaches both depends on a capacity that Go does not specify", inWords(found.At.Func)).
@@ -87,8 +88,9 @@ func (c *compilation) checkCopies() {
 	}
 }
 
-// missesOwnEntity reports whether a finding is in a function that a method calls as a func value,
-// with an entity of the method's type.
+// missesOwnEntity reports whether a finding is about a write in a function that would work in place
+// if it were called directly. That is the case if a method of an entity calls the function through
+// a func value, and the function has a parameter that refers to the same entity type.
 func (c *compilation) missesOwnEntity(found alias.Finding) bool {
 	fn := c.IR.Func(found.At.Func)
 	passesEntity := func(e *callgraph.Edge) bool {
@@ -102,8 +104,9 @@ func (c *compilation) missesOwnEntity(found alias.Finding) bool {
 	})
 }
 
-// grade makes d, the diagnostic of a finding, a warning unless the analysis is sure. Only a warning
-// offers //sfc:copy, because the directive would turn an error into a wrong answer.
+// grade sets the severity of d, the diagnostic for found: d is an error if the analysis is sure,
+// and a warning otherwise. Only a warning suggests //sfc:copy. If the analysis is sure, the
+// directive would silence the error and let the program give a wrong answer.
 func grade(d *diag.Diagnostic, found alias.Finding) {
 	d.Warning = found.Unsure || found.Guess != ""
 	isAboutWrite := found.Kind == alias.Writes || found.Kind == alias.Kept || found.Kind == alias.Room
@@ -119,8 +122,10 @@ func grade(d *diag.Diagnostic, found alias.Finding) {
 
 const acceptHelp = "or, only if nothing reads that write on the other side: put `//sfc:copy` on this line"
 
-// checkWrites warns of the arguments that outside calls may hand back, and refuses the calls that
-// evidently write to memory which they must not write to.
+// checkWrites reports two kinds of writes. It warns of a write to an argument that an outside call
+// may hand back, because there are then two copies of the argument. It refuses an outside call that
+// evidently writes to memory which plain Go would share with an entity, another process or a
+// package variable.
 func (c *compilation) checkWrites(handedBack []alias.Finding) {
 	for _, found := range handedBack {
 		c.refuse("SF1401", c.IR.Func(found.At.Func), found.At.Step, "%s may hand back an argument of which there are two copies, and %s writes to one of them", found.What, inWords(found.Write.Func)).

@@ -1,5 +1,5 @@
-// This file applies what sfc.yaml says about the former fields of struct types. Users cannot put
-// //sfc:was and //sfc:drop into a library, or into generated code.
+// This file applies what sfc.yaml says about the former fields of struct types. That configuration
+// exists because users cannot put //sfc:was and //sfc:drop into a library or into generated code.
 
 package frontend
 
@@ -16,8 +16,8 @@ import (
 
 // FormerFields describes the fields that a struct type has had in earlier versions.
 type FormerFields struct {
-	Was  map[string]string // former names by present ones, as //sfc:was declares them
-	Drop []string          // as //sfc:drop declares them
+	Was  map[string]string // maps present names to former names, like //sfc:was
+	Drop []string          // the names of removed fields, like //sfc:drop
 }
 
 // declareFormerFields applies [Options.Fields] to the types of the program.
@@ -42,7 +42,8 @@ func (c *compilation) declareFormerFields(declared map[string]FormerFields) erro
 	return errors.Err()
 }
 
-// setFormerFields records the former fields of t. It returns why they do not fit t, or "".
+// setFormerFields records the former fields of t. If they do not fit t, it returns the reason.
+// Otherwise it returns "".
 func (c *compilation) setFormerFields(t *types.TypeName, former FormerFields) string {
 	s, isStruct := t.Type().Underlying().(*types.Struct)
 	if !isStruct || t.IsAlias() {

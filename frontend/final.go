@@ -1,4 +1,5 @@
-// This file makes the errors final that a workflow tests for.
+// This file marks the errors that a workflow tests for as final. When an outside call returns a
+// final error, the workflow gets the error and the call is not retried.
 
 package frontend
 
@@ -16,10 +17,11 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// noteFinalErrors sets ir.Func.Final of the functions with which processes begin.
+// noteFinalErrors sets ir.Func.Final for each function with which a workflow can begin.
 //
-// The list belongs to the workflow, and not to the outside function. If Pay tests for ErrBusy and
-// Refund does not, then a call by Refund is still repeated after ErrBusy.
+// The list belongs to the workflow, not to the outside function. If the workflow Pay tests for
+// ErrBusy and the workflow Refund does not, then an outside call by Refund is still retried after
+// ErrBusy.
 func (c *compilation) noteFinalErrors() {
 	if len(c.IR.Outside) == 0 {
 		return
@@ -47,16 +49,16 @@ func (c *compilation) noteFinalErrors() {
 	c.linkFinalErrors(linked)
 }
 
-// beginsWorkflow reports whether a process that waits can begin with n. A node without callers
-// stands for code that only stored processes run.
+// beginsWorkflow reports whether n can be the first function of a process that waits. A node
+// without callers counts too, because it represents code that only already stored processes run.
 func beginsWorkflow(n *callgraph.Node) bool {
 	isStarted := slices.ContainsFunc(n.In, func(e *callgraph.Edge) bool { return e.Kind == callgraph.Start })
 	return n.Waits && n.Func.Outside == "" && (isStarted || len(n.In) == 0)
 }
 
 // helpersOf returns the callees of n that can see the error of an outside call. A method of an
-// entity sees one only through its arguments or an error in its state. Without these, its tests
-// concern the errors of entities.
+// entity can only see such an error through its arguments or through an error in its state. If
+// neither can hold an error, the method is left out, because it can only test errors of entities.
 func (c *compilation) helpersOf(n *callgraph.Node) (helpers []*callgraph.Node) {
 	holdsError := func(l *ir.Local) bool {
 		return ir.FindType(c.IR, l.Type, true, func(t *ir.Type) bool { return ir.IsInterface(c.IR, t) }) != nil
@@ -74,7 +76,8 @@ func (c *compilation) helpersOf(n *callgraph.Node) (helpers []*callgraph.Node) {
 	return helpers
 }
 
-// repeatsAfter reports whether fn is an outside function that does not declare the error o.
+// repeatsAfter reports whether fn is an outside function that would be retried after the error o,
+// because o is not an exported error of a package that declares the final errors of fn.
 func repeatsAfter(fn *ir.Func, o types.Object) bool {
 	dot := strings.LastIndexByte(fn.Outside, '.')
 	if dot < 0 {
@@ -93,8 +96,9 @@ func packageOfFinal(name string) string {
 	return name[:strings.LastIndexByte(name, '.')]
 }
 
-// linkedPackages returns the import paths of the packages that a server has as plain Go, apart from
-// the standard library. No outside function can return an error of another package.
+// linkedPackages returns the import paths of the packages that a server links as plain Go, apart
+// from the standard library. An outside function cannot return an error of a package that the
+// server does not link.
 func (c *compilation) linkedPackages() map[string]bool {
 	var imported []*packages.Package
 	for p := range packages.Postorder(c.Packages) {
@@ -109,8 +113,9 @@ func (c *compilation) linkedPackages() map[string]bool {
 	return linked
 }
 
-// linkFinalErrors sets ir.Var.Outside for the variables in ir.Func.Final. The lists of the previous
-// version count too, because its workflows may continue in their old code.
+// linkFinalErrors sets ir.Var.Outside for the error variables that are listed in ir.Func.Final. It
+// also covers the lists of the previous version, because the workflows of that version may continue
+// in their old code.
 func (c *compilation) linkFinalErrors(linked map[string]bool) {
 	funcs, isFinal := c.IR.Funcs, map[string]bool{}
 	if c.previous != nil {
@@ -141,7 +146,8 @@ func (c *compilation) finalErrors() map[token.Position][]string {
 	if !slices.ContainsFunc(c.IR.Funcs, func(fn *ir.Func) bool { return fn.Final != nil }) {
 		return nil
 	}
-	throughAdded := func(n *callgraph.Node) []*callgraph.Node { // the compiler wraps some started calls
+	// The compiler wraps some started calls in functions that have no source. Look through them.
+	throughAdded := func(n *callgraph.Node) []*callgraph.Node {
 		if c.code(n.Func) != nil {
 			return nil
 		}

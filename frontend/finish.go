@@ -16,7 +16,8 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// report adds the diagnostics that need the IR, and reports whether the program is accepted. It learns no facts.
+// report adds the diagnostics that need the IR, and reports whether the program is accepted. It
+// learns no facts.
 func (c *compilation) report() bool {
 	c.checked.Pending.FormsDecided = true
 	c.unmarked()
@@ -47,10 +48,10 @@ func (c *compilation) report() bool {
 	return true
 }
 
-// finish records the transactions in the IR, and completes and verifies it. extend is
-// Options.Extend, and the error is that of extend.
+// finish records the transactions in the IR, and then completes and verifies the IR. The argument
+// extend is Options.Extend. The only error that finish returns is one from extend.
 func (c *compilation) finish(extend func(*ir.Program) error) error {
-	c.memory, c.calls.Values = nil, nil // so that it is free for the verifier
+	c.memory, c.calls.Values = nil, nil // free their memory before the verifier runs
 	c.noteSources()
 	c.noteFinalErrors()
 	c.Describe()
@@ -114,8 +115,9 @@ func (c *compilation) keys() {
 	}
 }
 
-// keyCalls refuses the keys that reach a pure function, the time or random numbers through an
-// interface, a func value or a method such as String. Package check finds the direct calls.
+// keyCalls refuses a key function that reaches a pure function, the time or random numbers
+// indirectly: through an interface, a func value or a method such as String. Package check finds
+// the direct calls.
 func (c *compilation) keyCalls() {
 	for _, e := range c.IR.Entities {
 		key := c.IR.Func(e.Key)
@@ -125,7 +127,9 @@ func (c *compilation) keyCalls() {
 		}
 		for _, fn := range callgraph.Funcs(callgraph.Below(c.calls.Of(key), callgraph.Runs)) {
 			impure, step := c.facts.Impure(c.IR, fn)
-			if impure != fn { // Impure follows calls by their types alone, so only the steps of fn count
+			// Impure follows calls by their types alone, which is less precise than the call graph. So use
+			// its result only if the impure step is in fn itself.
+			if impure != fn {
 				continue
 			}
 			what := "uses the time, the caller or random numbers in " + inWords(fn.Name)
@@ -137,8 +141,8 @@ func (c *compilation) keyCalls() {
 	}
 }
 
-// readsRandomReader reports whether fn reads from a reader, and may get that of crypto/rand from a
-// package variable.
+// readsRandomReader reports whether fn may read from crypto/rand.Reader, either directly or through
+// a package variable that is set to that reader.
 func (c *compilation) readsRandomReader(fn *ir.Func) bool {
 	if c.facts.Func(fn.Name).Repeatable {
 		return false

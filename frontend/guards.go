@@ -1,11 +1,13 @@
-// This file keeps connections and credentials out of the processes that only run pure functions.
+// This file keeps connections and credentials out of the operating-system processes that only run
+// pure functions.
 //
-// Workers and child processes link the user's packages, and Go would run all their initializers.
-// So a bundle gets a copy of these packages, in which
+// Workers and child processes link the user's packages, so Go would run all the initializers of
+// these packages. To prevent that, a bundle gets a copy of the packages in which the unneeded
+// initializers are guarded. For example,
 //
 //	var db = mustOpen(os.Getenv("DATABASE_URL"))
 //
-// becomes, on the same lines,
+// becomes, without any change to the line numbers,
 //
 //	var db = func() (sfc0 *sql.DB) { if !runner.OnlyPure() { sfc0 = mustOpen(…) }; return }()
 
@@ -61,7 +63,8 @@ func (c *compilation) guardedSource(overlay map[string][]byte) (map[string][]byt
 	return c.copyModule(guards, overlay)
 }
 
-// copyModule returns the files of the user's packages with the changes, by their relative paths.
+// copyModule returns the files of the user's packages with the guards inserted, keyed by their
+// paths relative to the module.
 func (c *compilation) copyModule(guards map[string]*guardedFile, overlay map[string][]byte) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	for _, p := range c.Packages {
@@ -86,8 +89,9 @@ func (c *compilation) copyModule(guards map[string]*guardedFile, overlay map[str
 	return files, nil
 }
 
-// pureRoots returns the declarations that a process for pure functions needs in any case: these
-// functions, the program's types and variables, and the variables that cannot get a guard.
+// pureRoots returns the declarations that a worker or child process always needs to run pure
+// functions: the pure functions themselves, the types and variables of the program, and the
+// variables that cannot be guarded because their package cannot name their type.
 func (c *compilation) pureRoots() (roots []types.Object) {
 	inProgram := map[string]bool{}
 	for _, d := range c.IR.Types {
@@ -117,11 +121,13 @@ func (c *compilation) pureRoots() (roots []types.Object) {
 func inputsOf(p *packages.Package) []string {
 	names := slices.Concat([]string{filepath.Join(p.Module.Dir, "go.mod")}, p.GoFiles, p.OtherFiles, p.IgnoredFiles)
 	for _, pattern := range p.EmbedPatterns {
-		relative, _ := filepath.Rel(p.Dir, pattern) // the go command has joined them, and checked the pattern
+		// Errors are ignored, because the go command has joined p.Dir with the pattern, and has checked
+		// the pattern.
+		relative, _ := filepath.Rel(p.Dir, pattern)
 		matches, _ := fs.Glob(os.DirFS(p.Dir), strings.TrimPrefix(filepath.ToSlash(relative), "all:"))
 		for _, match := range matches {
 			_ = filepath.WalkDir(filepath.Join(p.Dir, match), func(name string, d fs.DirEntry, err error) error {
-				if err != nil || d.Type().IsRegular() { // reading it reports the error
+				if err != nil || d.Type().IsRegular() { // copyModule reports the error when it reads the file
 					names = append(names, name)
 				}
 				return nil
@@ -134,7 +140,7 @@ func inputsOf(p *packages.Package) []string {
 // A guardedFile collects the changes to one Go file.
 type guardedFile struct {
 	edits   []insertion
-	imports []string // paths
+	imports []string // the import paths that the guards need
 }
 
 type insertion struct {
@@ -154,8 +160,9 @@ func (g *guardedFile) onlyPure() string {
 	return g.importName(source.SfcPath+"/runner") + ".OnlyPure()"
 }
 
-// forbidInlining keeps a pure function out of its anchors. Go's compiler could otherwise remove
-// their conversions to interfaces, and its linker the real types; see check/outside_real.go.
+// forbidInlining marks a pure function with //go:noinline, so that it is not inlined into its
+// anchors. After inlining, Go's compiler could remove the anchors' conversions to interfaces, and
+// the linker would then drop the real types. See check/outside_real.go for both terms.
 func (g *guardedFile) forbidInlining(fn *ast.FuncDecl) {
 	for _, line := range fn.Doc.List {
 		if name, _, _ := source.CutDirective(line.Text); name == "pure" {
@@ -192,7 +199,9 @@ func (g *guardedFile) guardValue(info *types.Info, names []*ast.Ident, value ast
 			}
 			return g.importName(p.Path())
 		}
-		typ := "any" // only for a blank variable, since other ones with such a type are needed
+		// If the package cannot name the type, fall back to any. That only happens for a blank variable:
+		// pureRoots keeps all other variables of such a type, so they get no guard.
+		typ := "any"
 		if canSpell(v.Type(), v.Pkg()) {
 			typ = types.TypeString(v.Type(), qualifier)
 		}
@@ -221,7 +230,7 @@ func mayRun(info *types.Info, x ast.Expr) (runs bool) {
 	return runs
 }
 
-// apply returns the text of file with the changes.
+// apply returns text, the source of file, with the edits and imports of g inserted.
 func (g *guardedFile) apply(fset *token.FileSet, file *ast.File, text []byte) []byte {
 	imports := ""
 	for _, path := range g.imports {

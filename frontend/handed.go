@@ -183,8 +183,8 @@ func (h *handOver) methods(t *ir.Type, use ir.HostUse) {
 	}
 }
 
-// method refuses m if it reaches another entity. It also refuses m if m may call a func value that uses the receiver of an
-// entity method. of is the name of its type.
+// method refuses m if it reaches another entity. It also refuses m if m may call a func value that
+// uses the receiver of an entity method. The argument of is the name of the type that has m.
 func (h *handOver) method(of string, m *ir.Method) {
 	f := h.IR.Func(m.Func)
 	if f == nil || h.seen["method "+f.Name] {

@@ -13,8 +13,10 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// checkImmutable returns an error for each declared type that evidently is not immutable, or that
-// has something whose flow decides what the program means. The rest of a declaration is trusted.
+// checkImmutable returns an error for each type that sfc.yaml declares immutable although it
+// evidently is not. It also refuses a type that leads to a function, an interface or a channel,
+// because the analysis must follow such values to know what the program does. Beyond these checks,
+// the declaration is trusted.
 func (c *compilation) checkImmutable() (errors diag.List) {
 	for _, p := range c.Packages {
 		for _, declared := range c.asked.Immutable {

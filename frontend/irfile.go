@@ -1,4 +1,4 @@
-// This file checks programs that come from IR files, and so from any frontend.
+// This file checks programs that are read from IR files, which any frontend may have written.
 
 package frontend
 
@@ -15,13 +15,16 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// CheckIR applies the rules that [ir.Verify] cannot, to a verified and complete program that comes
-// from the given file. It checks the externs against the table of the library, and adds the costs
-// and effects that their declarations leave out. If the program says that its source language
-// shares values, or if vet is set, CheckIR also looks for copies that the program could notice.
-// With vet, it compares the types of externs with those in Go's library, which takes some time.
+// CheckIR applies the rules that [ir.Verify] cannot check. The program p, which was read from the
+// given file, must be verified and complete.
 //
-// The positions of findings in the source are relative to the folder of the file.
+// CheckIR checks the externs against the table in package library, and adds the costs and effects
+// that their declarations leave out. If the program says that its source language shares values, or
+// if vet is set, CheckIR also looks for copies that the program could notice. If vet is set, it
+// also compares the types of externs with those in Go's standard library, which takes some time.
+//
+// The IR names its source files relative to the folder of the IR file, and the positions of the
+// diagnostics are resolved accordingly.
 func CheckIR(p *ir.Program, file string, vet bool) diag.List {
 	var found diag.List
 	at := diag.Position{File: file}
@@ -39,7 +42,7 @@ func CheckIR(p *ir.Program, file string, vet bool) diag.List {
 	if found.Refused() {
 		return found
 	}
-	ir.Complete(p) // the effects of externs decide those of functions
+	ir.Complete(p) // the effects of functions depend on those of externs
 	if vet {
 		found = append(found, checkSignatures(p, at)...)
 	}
@@ -49,7 +52,7 @@ func CheckIR(p *ir.Program, file string, vet bool) diag.List {
 	return found
 }
 
-// internalExterns are the beginnings of the names of externs that only the runner has.
+// internalExterns lists the name prefixes of the externs that exist only in the runner.
 var internalExterns = []string{"go:builtin.", "go:fmt.Shown", "go:iter.misused"}
 
 // checkExtern completes the declaration of an extern, or returns what is wrong with it.
@@ -78,18 +81,18 @@ func checkExtern(x *ir.Extern, at diag.Position) *diag.Diagnostic {
 	return diag.New("SF2008", at, "the extern %q is not in the table of the library: %s", x.Name, row.Why).AsWarning()
 }
 
-// isMissing reports whether Go certainly has no function with a name such as strings.Fields or
-// strings.Builder.Len.
+// isMissing reports whether Go's standard library certainly has no function or method with the
+// given name. The name has the form strings.Fields or strings.Builder.Len.
 func isMissing(name string) bool {
 	object, isKnown := standardLibrary{}.lookup(name)
 	return isKnown && object == nil
 }
 
-// A standardLibrary has the packages of Go that have been loaded, by their paths.
+// A standardLibrary caches the standard packages that have been loaded, by import path.
 type standardLibrary map[string][]*packages.Package
 
-// lookup returns the declaration of a function or method, or nil. isKnown is false if the name is
-// not of the standard library, or if its package cannot be loaded.
+// lookup returns the declaration of the named function or method, or nil if there is none. isKnown
+// is false if the name does not belong to the standard library, or if its package cannot be loaded.
 func (s standardLibrary) lookup(name string) (object types.Object, isKnown bool) {
 	slash := strings.LastIndexByte(name, '/') + 1
 	parts := strings.Split(name[slash:], ".")
@@ -111,8 +114,9 @@ func (s standardLibrary) lookup(name string) (object types.Object, isKnown bool)
 	return object, true
 }
 
-// checkSignatures warns of externs whose declarations contradict Go's library. It compares the
-// numbers of parameters and results, and the most usual types.
+// checkSignatures warns of externs whose declarations contradict Go's standard library. It compares
+// the numbers of parameters and results. It compares their types only where Go has one of the most
+// common types, such as int or string.
 func checkSignatures(p *ir.Program, at diag.Position) (found diag.List) {
 	usual := map[string]ir.Kind{"bool": ir.Bool, "int": ir.Int, "int64": ir.I64, "float64": ir.F64, "string": ir.String, "error": ir.Error}
 	fits := func(declared []*ir.Type, actual *types.Tuple) bool {

@@ -15,15 +15,16 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// copyAdvice has the way out of a write to a copy, by source language.
+// copyAdvice holds the help text for a write to a copy, by source language. The key "" is the
+// default.
 var copyAdvice = map[string]string{
 	"":        "or, only if the other side is not meant to see the write, give away a copy, or put `accept: true` on the call",
 	ir.Python: "or, only if the other side is not meant to see the write, give away a copy: `list(xs)`, `dict(d)`, or `dataclasses.replace(x, items=list(x.items))`, which copies the inner list too",
 }
 
 // copiesInFile returns the places where the program of an IR file could notice that calls to other
-// entities copy values. They are warnings unless the source language shares values: without the
-// key shares, copying is what the file means.
+// entities copy values. The findings are only warnings unless the file sets the key "shares". A
+// file without that key defines its calls as copying, so a copy is no mistake.
 func copiesInFile(p *ir.Program, file string) (found diag.List) {
 	plain := map[string]bool{}
 	for _, x := range p.Externs {
@@ -55,7 +56,8 @@ type fileFinding struct {
 	file string
 }
 
-// diagnostic returns the diagnostic for f, or nil if the source language cannot notice the difference.
+// diagnostic returns the diagnostic for f, or nil if the source language cannot notice the
+// difference.
 func (f fileFinding) diagnostic() *diag.Diagnostic {
 	at, write := f.position(f.At), f.position(f.Write)
 	f.What = funcname.Declared(f.What)
@@ -85,7 +87,8 @@ func (f fileFinding) diagnostic() *diag.Diagnostic {
 		return diag.New("SF1406", at, "copies, and writes to keys and globals, are not all checked: %s", heavyWork(f.Finding)).
 			WithHelp("hand other entities plain values: numbers, text and references").AsWarning()
 	case alias.Capacity, alias.StateCap, alias.Room:
-		if !f.p.Strict { // the lists of a strict program are behind pointers, and never share their spare capacity
+		// The lists of a strict program are behind pointers, and never share their spare capacity.
+		if !f.p.Strict {
 			return diag.New("SF1405", at, "%s depends on the capacity of a list that may be a copy", inWords(f.At.Func)).
 				WithHelp("use the length, and append to a list only once from the same length")
 		}

@@ -227,8 +227,8 @@ func (l *laterCheck) alive(f *ir.Func, v *ir.Local, at ir.Step) {
 	}
 }
 
-// storedPart is like ir.FindType, but skips omitted fields, which are always zero, and the named
-// types in seen.
+// storedPart is like ir.FindType, but skips omitted fields, because they are always zero. It also
+// skips the contents of the named types in seen.
 func (l *laterCheck) storedPart(t *ir.Type, is func(*ir.Type) bool, seen map[string]bool) *ir.Type {
 	if t == nil || is(t) {
 		return t

@@ -1,9 +1,10 @@
-// This file lets entity code use libraries that sfc.yaml does not list. Their code is compiled from
-// its source where that works. A few kinds of functions are linked instead, and the rest is refused
-// with one message at the user's call.
+// This file lets entity code use libraries that sfc.yaml does not list. Where possible, a library
+// is compiled from its source. A few kinds of functions are linked as plain Go instead. Any other
+// use is refused, with a single message at the user's call.
 //
-// All of this only applies to a program that would otherwise be refused. Code that uses an unknown
-// library may run outside for that reason, and stored processes depend on its form.
+// All of this only applies to a program that would otherwise be refused. In an accepted program,
+// code may run outside precisely because it uses an unlisted library. That must not change, because
+// stored processes depend on which code runs outside.
 
 package frontend
 
@@ -22,23 +23,24 @@ import (
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
-// A missingSourceError says that a program must be loaded again, with the source of the packages
-// that have these import paths or lie below them.
+// A missingSourceError is a list of import paths. It says that the program must be loaded again,
+// this time with the source of these packages and of the packages below them.
 type missingSourceError []string
 
 func (paths missingSourceError) Error() string {
 	return "the source of these packages is not loaded: " + strings.Join(paths, ", ")
 }
 
-// ofMissingSource has the codes of the refusals that the source of a library may remove.
+// ofMissingSource lists the codes of the errors that may go away once the source of a library is
+// loaded.
 var ofMissingSource = []string{"SF1001", "SF1115", "SF1301", "SF1303", "SF1310", "SF1603"}
 
-// decideLibraries is the last pass for a program with the given errors. It returns next if they
-// have nothing to do with libraries.
+// decideLibraries is the last pass for a program that has the errors in list. It returns next if
+// the errors have nothing to do with libraries.
 func (c *compilation) decideLibraries(list diag.List) outcome {
 	entriesOf, known := c.checked.Pending.Entries(), len(c.Libraries.Linked)
 	lacksSource := false
-	var refused []string // the files of libraries with errors that no further source removes
+	var refused []string // library files with errors that loading more source cannot fix
 	for _, d := range list {
 		if d.Warning {
 			continue
@@ -81,8 +83,9 @@ func (c *compilation) missingSources(unloaded []string) (paths missingSourceErro
 	return paths
 }
 
-// mayRegister reports whether p is a library with a file that has an init function and imports one
-// of the given modules, as a driver or a plugin has.
+// mayRegister reports whether p is a library that may register itself with one of the given
+// modules, as drivers and plugins do. The sign of that is a file in p that has an init function and
+// imports a package of such a module.
 func mayRegister(p *packages.Package, modules []string) bool {
 	for _, imported := range p.Imports {
 		if p.Module == nil || p.Module.Main || imported.Module == nil || !slices.Contains(modules, imported.Module.Path) {
@@ -98,8 +101,9 @@ func mayRegister(p *packages.Package, modules []string) bool {
 	return false
 }
 
-// deferLibraryInits leaves out the init functions of found libraries and of Protobuf's code.
-// keepInits brings back those that set a variable in use.
+// deferLibraryInits leaves out the init functions of generated Protobuf code, and of the libraries
+// that the compiler has found by itself (see [pure.Libraries.IsFound]). Later, keepInits brings
+// back the init functions that set a variable which entity code uses.
 func (c *compilation) deferLibraryInits() {
 	for _, p := range c.Packages {
 		for _, file := range p.Syntax {
@@ -120,8 +124,9 @@ type refusedEntry struct {
 	cause *diag.Diagnostic
 }
 
-// rank is lowest for the uses that the user must move into a pure function. Variables and implicit
-// calls of the same library usually leave entity code together with those uses.
+// rank orders the uses of a library for reporting. It is lowest for the uses that the user must
+// move into a pure function. Uses during initialization and implicit calls rank higher, because
+// they usually disappear from entity code once the other uses of the same library have moved.
 func (e refusedEntry) rank() int {
 	switch {
 	case e.Implicit:
@@ -132,8 +137,9 @@ func (e refusedEntry) rank() int {
 	return 0
 }
 
-// atUsersCalls replaces the errors in the code of a library by one error for each of the user's
-// functions that leads there. Findings about copies stay, since their cause is in the user's code.
+// atUsersCalls replaces the errors in the code of a library with one error for each of the user's
+// functions that leads to that code. Findings about copies stay as they are, since their cause is
+// in the user's code.
 func (c *compilation) atUsersCalls(list diag.List) (own diag.List) {
 	if c.checked == nil || !list.Refused() {
 		return list
@@ -178,8 +184,8 @@ func (c *compilation) refuseEntry(e pure.Entry, cause *diag.Diagnostic) *diag.Di
 // cacheHelp is the help for the findings of isLibraryCache.
 const cacheHelp = "move every use of the variable into functions with //sfc:pure, which are plain Go and can use any library that only computes"
 
-// isLibraryCache reports whether a finding is about a found library that writes to, or locks, a
-// part of a package variable.
+// isLibraryCache reports whether a finding is about library code that writes to, or locks, a part
+// of a package variable. Only the libraries that the compiler has found by itself count.
 func (c *compilation) isLibraryCache(found alias.Finding) bool {
 	inLibrary := func(at alias.Place) bool {
 		return slices.ContainsFunc(c.Packages, func(p *packages.Package) bool {

@@ -1,4 +1,5 @@
-// This file lets packages of the same name keep the numbers that the previous version gave them.
+// This file keeps the names of packages stable between versions. Packages of the same name are told
+// apart by numbers in the IR, and each keeps the number that the previous version gave it.
 
 package frontend
 
@@ -24,16 +25,18 @@ type packageNames map[*packages.Package]string
 // A qualifier is the part of a declaration's name that stands for its package.
 type qualifier struct {
 	name       string
-	file       string // of the declaration
-	importPath string // of the package, if the IR has it
+	file       string // the file of the declaration
+	importPath string // the import path of the package, if the IR records it
 }
 
-// inheritedNames returns the entries of [Options.Retain] that keep the names of packages, and a
-// warning for each package that would have another number without the previous version.
+// inheritedNames returns the entries for [Options.Retain] that preserve the names of packages. It
+// also returns a warning for each package that would get another number in a build without the
+// previous version.
 //
-// Packages of one name are numbered in the order of their imports. If accounts/events joins
-// billing/events, it would so take over the name events.Opened, which stored values and clients
-// use for the type of billing/events. It becomes events2 instead.
+// Packages of the same name are numbered in the order of their imports. Suppose that a program has
+// billing/events and then adds accounts/events. By import order, the new package would take over
+// the name events.Opened, which stored values and clients use for the type in billing/events. So
+// the new package is named events2 instead.
 func (c *compilation) inheritedNames() (entries []string, warnings diag.List) {
 	if c.previous == nil {
 		return nil, nil
@@ -60,7 +63,8 @@ func (c *compilation) inheritedNames() (entries []string, warnings diag.List) {
 	return entries, warnings
 }
 
-// numbered adds the first free name for each package that names lacks, and returns names.
+// numbered gives each package that is missing from names the first name that is not taken. It
+// updates both maps, and returns names.
 func (c *compilation) numbered(names packageNames, taken map[string]bool) packageNames {
 	for _, p := range c.Packages {
 		if names[p] != "" {
@@ -76,9 +80,9 @@ func (c *compilation) numbered(names packageNames, taken map[string]bool) packag
 	return names
 }
 
-// previousNames returns the names that //sfc:was and the previous version give to packages, and
-// all names that are not free. The name of a package whose files are gone is free, so that the
-// package can move to another folder.
+// previousNames returns the names that //sfc:was and the previous version give to packages, and the
+// set of all names that are taken. The name of a package whose files are gone is not taken, so that
+// the package can move to another folder and keep its name.
 func (c *compilation) previousNames() (names packageNames, taken map[string]bool) {
 	names, taken = packageNames{}, map[string]bool{}
 	byPath, byFolder := map[string]*packages.Package{}, map[string]*packages.Package{}
@@ -111,7 +115,7 @@ func (c *compilation) previousNames() (names packageNames, taken map[string]bool
 	return names, taken
 }
 
-// isNumbered reports whether name is base, with or without a number behind it.
+// isNumbered reports whether name is base, optionally followed by a number.
 func isNumbered(name, base string) bool {
 	number, ok := strings.CutPrefix(name, base)
 	return ok && strings.Trim(number, "0123456789") == ""
@@ -135,8 +139,8 @@ func (c *compilation) hasFile(name string) bool {
 	return err == nil
 }
 
-// qualifiersOf returns the qualifiers in the declarations of p. Those of old code and of renamed
-// types come last, because they may stand for an earlier place of the declaration.
+// qualifiersOf returns the qualifiers in the declarations of p. The qualifiers of old code and of
+// renamed types come last, because they may refer to a package that no longer has the declaration.
 func qualifiersOf(p *ir.Program) []qualifier {
 	byAge := map[bool][]qualifier{}
 	add := func(name, at, importPath string, isFormer bool) {

@@ -9,7 +9,8 @@ import (
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 )
 
-// isOwnProcess reports whether a finding is about memory that such a statement shares.
+// isOwnProcess reports whether a finding is about memory that a go statement with //sfc:process
+// shares with the process that it starts.
 func (c *compilation) isOwnProcess(found alias.Finding) bool {
 	s, isGo := c.Nodes[found.At.Step].(*ast.GoStmt)
 	file := c.file(found.At.File)

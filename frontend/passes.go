@@ -52,10 +52,10 @@ type compilation struct {
 
 	forms       *outside.Code // see outsideCode
 	imprecision string        // why the analysis is less precise, or ""
-	guessed     diag.List     // what a less precise analysis has decided
+	guessed     diag.List     // warnings about decisions of a less precise analysis
 	rounds      int
 	omitted     diag.List            // why the functions in plan.Omitted have no IR
-	work        int                  // that package alias has done
+	work        int                  // the units of work that package alias has done
 	files       map[string]*ast.File // by their names in the IR
 }
 
@@ -76,11 +76,12 @@ const (
 	leftOut                  // which initializers are left out, although they may change a variable
 	indivisible              // which functions stay one transaction
 	waiting                  // which methods, sends and locks wait
-	sharing                  // what is shared, and all else that only lowering needs
+	sharing                  // what is shared, and all other facts that only lowering needs
 )
 
-// learn must be called when a pass has added a fact of the level l. It is the only function that
-// discards facts: those of all later levels. what describes the new fact.
+// learn must be called when a pass has added a fact of the level l. It discards the facts of all
+// later levels, which may depend on the new fact. No other function discards facts. The argument
+// what describes the new fact for debugging.
 func (c *compilation) learn(l level, what string) outcome {
 	if debug.Rounds.On() {
 		fmt.Fprintf(os.Stderr, "sfc: round %d has learned %s (%d units of work so far)\n", c.rounds, what, c.work)
@@ -106,9 +107,10 @@ func (c *compilation) learn(l level, what string) outcome {
 
 // run runs the passes until none of them learns a fact, and reports whether all have run.
 //
-// That ends, because the facts of a level only grow until those of an earlier level do. A round
-// learns all that it can, so far fewer rounds than functions are needed. The bound on the rounds
-// turns a pass that breaks this rule into an internal error.
+// The loop terminates, because the facts of a level are only discarded when an earlier level gains
+// a fact, and otherwise only grow. Each round learns all that it can, so the number of rounds is
+// far below the number of functions. If a pass breaks these rules, the bound on the rounds turns
+// the endless loop into an internal error.
 func (c *compilation) run() bool {
 	passes := []func() outcome{c.checkSource, c.lowerSource, c.analyze, c.decideSharing, c.decideWaiting, c.decideSplits, c.decideInPlace, c.decideWrites, c.decideForms}
 	c.learn(entityCode, "the source")
@@ -290,8 +292,9 @@ func (c *compilation) decideSplits() outcome {
 	return next
 }
 
-// omit leaves out the functions with the errors in a list, which it empties. The program is refused then. The passes only go on to find the errors
-// in its other functions. But first, decideSettings and decideLibraries may remove the cause of the errors.
+// omit leaves out the functions that contain the errors in list, and empties list. The program is
+// then refused, and the passes only go on to find the errors in its other functions. Before that,
+// omit gives decideSettings and decideLibraries a chance to remove the cause of the errors.
 func (c *compilation) omit(list *diag.List) outcome {
 	if !c.settled {
 		return c.decideSettings()

@@ -1,4 +1,5 @@
-// This file warns of what the budgets of the points-to analysis have changed or left unchecked.
+// This file warns when the points-to analysis has exceeded a budget, and has therefore made a less
+// precise decision or skipped a check.
 
 package frontend
 
@@ -33,7 +34,8 @@ func uncheckedDiagnostic(f finding) *diag.Diagnostic {
 		WithHelp("or, if values of the type never change, list it under `immutable` in sfc.yaml")
 }
 
-// noteImprecision records why the run that decides the meaning had to be less precise, if it had to.
+// noteImprecision records in c.imprecision why the points-to analysis had to be less precise in the
+// run that decides how the program is lowered. It does nothing if that run was precise.
 func (c *compilation) noteImprecision() {
 	for _, found := range c.memory.Findings {
 		if found.Kind == alias.TooLarge {
@@ -42,8 +44,8 @@ func (c *compilation) noteImprecision() {
 	}
 }
 
-// unlessImprecise returns d, which is about the values that get to a place. It makes d a warning if
-// the analysis of these values is less precise.
+// unlessImprecise returns d, a diagnostic that depends on which values reach a place. If the
+// analysis of these values was less precise, it first turns d into a warning.
 func (c *compilation) unlessImprecise(d *diag.Diagnostic) *diag.Diagnostic {
 	if c.imprecision != "" && !d.Warning {
 		d.AsWarning().Message += " (the compiler is not sure, because " + c.imprecision + ")"
@@ -51,7 +53,8 @@ func (c *compilation) unlessImprecise(d *diag.Diagnostic) *diag.Diagnostic {
 	return d
 }
 
-// noteGuessedGoroutine prepares a warning if a start becomes a goroutine by a less precise run.
+// noteGuessedGoroutine prepares a warning if a go statement starts a goroutine, rather than a
+// process, because of a guess by a less precise analysis.
 func (c *compilation) noteGuessedGoroutine(found alias.Finding) {
 	if why := c.imprecision; why != "" && found.Guess != "" {
 		const text = "this starts a goroutine, although it might be a process of its own: the analysis is less precise, because %s"
@@ -60,8 +63,8 @@ func (c *compilation) noteGuessedGoroutine(found alias.Finding) {
 	}
 }
 
-// noteGuessedLabels prepares a warning for each outside call that a less precise run forbids to
-// write through some of its arguments.
+// noteGuessedLabels prepares a warning for each outside call that must not write through some of
+// its arguments, if a less precise analysis has decided that.
 func (c *compilation) noteGuessedLabels() {
 	why := c.imprecision
 	if why == "" {

@@ -1,12 +1,13 @@
 // This file decides through which arguments the calls of pure functions may write.
 //
-// The compiler cannot see what a library writes: validate.Struct(&x) only reads x, and
-// defaults.Set(&x) fills it. So a call may at first write to all that its arguments lead to. Where
-// such a write would not have the effect that it has in Go, the call loses that permission.
+// The compiler cannot see what a library writes: validate.Struct(&x) only reads x, whereas
+// defaults.Set(&x) fills it. So at first a call is permitted to write to all memory that its
+// arguments lead to. Where such a write would have another effect than in plain Go, the call loses
+// that permission.
 //
-// Invariant: the runner applies only the permitted writes, and fails the request after any other.
-// So the analysis knows of every write that takes effect, and a function that only reads can get
-// any argument.
+// Invariant: the runner applies only the permitted writes, and fails the request if the call makes
+// any other write. So the analysis knows of every write that takes effect, and a function that only
+// reads can be given any argument.
 
 package frontend
 
@@ -19,7 +20,8 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// decideWrites reduces the reach of the arguments whose assumed writes would be refused.
+// decideWrites finds the arguments of pure calls through which a write is only assumed, and would
+// get the program refused. It lowers the [pure.Reach] of each such argument by one level.
 func (c *compilation) decideWrites() outcome {
 	if !slices.ContainsFunc(slices.Collect(maps.Keys(c.PureCalls)), c.assumesWrites) {
 		return next
@@ -52,8 +54,8 @@ func (c *compilation) assumesWrites(step ir.Step) bool {
 	})
 }
 
-// seemsToRead reports whether a step is a pure call whose source shows no write through an
-// argument. Its assumed writes deserve no warnings.
+// seemsToRead reports whether a step calls a pure function whose source shows no write through an
+// argument. The writes of such a call are only assumed, so they should cause no warnings.
 func (c *compilation) seemsToRead(step ir.Step) bool {
 	arguments, isPure := c.PureCalls[step]
 	return isPure && !slices.ContainsFunc(arguments, func(a pure.Argument) bool { return a.Least > pure.Nothing })

@@ -13,10 +13,12 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// markQueryLoops lets the bodies of the loops over queries run in their process.
+// markQueryLoops makes the body of each loop over a query run as a part of its process, rather than
+// as one transaction.
 //
-// The body of a loop over a function is a closure, which would be one transaction unless it waits.
-// A call in it that returns an error would then not be undone, as it is in a loop over a slice.
+// The body of a range-over-func loop is a closure, and a closure that does not wait would be one
+// transaction. If a call in the body returned an error, the changes of that call would then not be
+// rolled back, although they are in a loop over a slice.
 func (c *compilation) markQueryLoops() {
 	pages := c.calls.Where(func(n *callgraph.Node) bool { return n.Func.Outside == ir.Select })
 	querying := callgraph.Above(pages, callgraph.Call)
@@ -81,7 +83,8 @@ func (c *compilation) countIndexes() {
 	}
 }
 
-// refuseQuery reports that the transaction root runs a query. The calls in way lead to it.
+// refuseQuery reports the error that root, which is a transaction, runs a query. The argument way
+// is the chain of calls from root to the query.
 func (c *compilation) refuseQuery(root *ir.Func, way []*callgraph.Edge) {
 	last := way[len(way)-1]
 	d := c.refuse("SF1613", last.From.Func, last.Step, "%s ranges over sfc.Select in a request: a query is no part of a transaction", inWords(root.Name)).

@@ -83,13 +83,16 @@ func (c *compilation) concernsEntities(o types.Object) bool {
 func (c *compilation) keepInits() (kept bool) {
 	for _, decl := range c.checked.MissedInits() {
 		if c.Libraries.Inits[decl] != nil {
-			if c.Settings.Allowed && !pure.IsProtobuf(c.Fset, decl.Pos()) { // Protobuf's need reflection
+			// The init functions of Protobuf code are never kept, because they need reflection.
+			if c.Settings.Allowed && !pure.IsProtobuf(c.Fset, decl.Pos()) {
 				kept = true
 				delete(c.Inits, decl)
 			}
 		} else if c.Settings.Allowed && c.Settings.Kept[decl] == nil {
 			c.Settings.Kept[decl], kept = c.Inits[decl], true
-			if c.Libraries.Found != nil { // its use of a library then gets the one message
+			// Keep the function from moving outside. If its use of a library is refused, the user then gets
+			// the single message of atUsersCalls.
+			if c.Libraries.Found != nil {
 				c.outsideCode().Staying[decl] = c.Inits[decl]
 			}
 			delete(c.Inits, decl)
@@ -138,8 +141,9 @@ func (c *compilation) fromEnvironment() func(types.Object) bool {
 	return c.setFrom(func(o types.Object) bool { return o.Pkg().Path() == "os" })
 }
 
-// setFrom returns a predicate for one search. It holds for the sources, and for the variables that
-// init functions set from a source.
+// setFrom returns a predicate that holds for the objects that satisfy isSource, and for the
+// variables that init functions set from such an object. The predicate examines each init function
+// only once, so it is good for only one search.
 func (c *compilation) setFrom(isSource func(types.Object) bool) func(types.Object) bool {
 	code := c.OutsideCode()
 	inits := code.Using(func(ast.Node) bool { return true })

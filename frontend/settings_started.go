@@ -1,7 +1,8 @@
 // This file warns of settings that are stored as the arguments of a process.
 //
-// Unlike a pointer that a process takes itself, its arguments are copies, which it may change. So
-// they are stored with their contents, and not by the name of the package variable.
+// If a process itself takes a pointer to a setting, only the name of the package variable is
+// stored. But the arguments of a process are copies, which the process may change. So their
+// contents are stored, including any secrets.
 
 package frontend
 
@@ -14,7 +15,7 @@ import (
 )
 
 // startedSettings warns of each process that is started with a struct, slice or map of settings.
-// Only those with text count, because numbers are no secrets.
+// Only settings that contain text count, because numbers are not secrets.
 func (c *compilation) startedSettings() {
 	if !c.Settings.Allowed {
 		return
@@ -43,8 +44,9 @@ func (c *compilation) hasText(t *ir.Type) bool {
 	}) != nil
 }
 
-// startsWithStruct returns the starts that pass a struct of v by value, in functions that use v.
-// The points-to analysis does not follow such values, so startsWithStruct judges by types.
+// startsWithStruct returns the steps that start a process and may pass it, by value, a struct that
+// is part of v. The points-to analysis does not follow such values. So startsWithStruct compares
+// types instead, and only looks in the functions that use v.
 func (c *compilation) startsWithStruct(v *ir.Var) (places []callgraph.Site) {
 	structs := map[string]bool{}
 	c.eachType(v.Type, func(t *ir.Type) {

@@ -1,11 +1,12 @@
-// This file decides about the initializers that may change a variable of entity code, although their
-// source shows no write, as in
+// This file handles the suspects: initializers that may change a variable of entity code, although
+// their source shows no write, as in
 //
 //	func init() { sort.Sort(byName(tables.Rows)) }
 //
-// Such an initializer runs if it can be entity code. Otherwise it is left out with a warning, because
-// it may as well only read. It is left out before any other fact is learned from its obstacles, so
-// it does not decide which code runs outside.
+// Such an initializer runs if it is valid entity code. Otherwise it is left out with a warning
+// rather than an error, because it may just as well only read. It is left out before any other fact
+// is learned from its obstacles (the constructs that entity code cannot have), so it has no
+// influence on which code runs outside.
 
 package frontend
 
@@ -17,7 +18,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
-// suspects returns those of these initializers that the program includes, or those that it does not.
+// suspects returns the suspect initializers that the program includes or, if included is false,
+// those that it leaves out.
 func (c *compilation) suspects(included bool) (list []types.Object) {
 	for o, is := range c.checked.Pending.Suspects {
 		if is == included {
@@ -27,8 +29,9 @@ func (c *compilation) suspects(included bool) (list []types.Object) {
 	return list
 }
 
-// leaveOutSuspects leaves out the initializers that lead to one of the obstacles, and those that
-// would miss the changes of one that is left out. It reports whether there are any.
+// leaveOutSuspects leaves out the suspect initializers that lead to one of the obstacles. It also
+// leaves out those that use a variable which an initializer that is already left out may change. It
+// reports whether it has left out any.
 func (c *compilation) leaveOutSuspects(obstacles []token.Pos) bool {
 	included, code := c.suspects(true), c.OutsideCode()
 	if len(included) == 0 {

@@ -1,4 +1,5 @@
-// This file checks what the IR cannot tell about the function of a topic.
+// This file checks the functions that consume topics, where the check needs the source because the
+// IR does not have the information.
 
 package frontend
 
@@ -9,8 +10,9 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// topicResults refuses the function of a topic if it returns an error that would be discarded. A
-// client would get such an error as an ordinary result, but nobody gets the results of a record.
+// topicResults refuses the function of a topic if it returns an error in any other way than as its
+// last result, of type error. A client would get such an error as an ordinary result. But nobody
+// gets the results of a call for a record, so the error would be lost.
 func (c *compilation) topicResults() {
 	errorType := types.Universe.Lookup("error").Type()
 	for _, t := range c.IR.Topics {
@@ -28,7 +30,8 @@ func (c *compilation) topicResults() {
 	}
 }
 
-// declaredResults returns the results that a function for clients has in the source.
+// declaredResults returns the results of fn as the source declares them. It returns nil if clients
+// cannot request fn.
 func (c *compilation) declaredResults(fn *ir.Func) []*types.Var {
 	decl := c.declaration(fn.File, fn.At)
 	for _, r := range c.surface.Requests {

@@ -71,8 +71,8 @@ func (c *compilation) undone() {
 }
 
 // undoneIn returns a change of n that an error may undo without the consent of the source, or nil.
-// Of several changes it returns the first in the function, because the order of the outcomes
-// depends on the rest of the program.
+// If there are several such changes, undoneIn returns the first one in the function. It does not
+// use the order of the outcomes, because that order depends on the rest of the program.
 func (u *undoneCheck) undoneIn(n *callgraph.Node) ir.Step {
 	if !paths.ReturnsError(n.Func) || u.wantsRollback(n.Func) {
 		return nil
@@ -202,8 +202,8 @@ func (u *undoneCheck) takesMemory(fn *ir.Func) bool {
 
 // mayWriteToCaller reports whether a call of n may change the state of the calling entity.
 //
-// The types alone cannot tell that. By them, a call of a func() error writes to a state as soon as
-// any func() error in the program does.
+// It uses the call graph, because types alone are too imprecise: judged by types, every call of a
+// func() error would write to a state as soon as any func() error in the program does.
 func (u *undoneCheck) mayWriteToCaller(n *callgraph.Node) bool {
 	isMethod := n.Func.Self != ""
 	if isMethod && !u.takesMemory(n.Func) {
@@ -228,7 +228,8 @@ func (u *undoneCheck) own(n *callgraph.Node, step ir.Step) (c changes) {
 	case *ir.CallFunc, *ir.CallInterface, *ir.Invoke, *ir.Append:
 		changed = false
 	case *ir.CallExtern: // the writes of its callbacks are in their summaries
-		c.wrote = !u.seemsToRead(s) && strings.ContainsAny(u.IR.Extern(s.Extern).Effects, "wWbpsk") // see ir.Effect
+		// See ir.Effect for the meaning of the letters.
+		c.wrote = !u.seemsToRead(s) && strings.ContainsAny(u.IR.Extern(s.Extern).Effects, "wWbpsk")
 		changed = changed && c.wrote
 	case *ir.Set:
 		_, isLocal := s.Place.(*ir.Name)

@@ -9,8 +9,9 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// writesOwnMemory reports whether a step of fn only writes to what that call of fn has allocated.
-// Such memory gets into a state only by another write.
+// writesOwnMemory reports whether a step of fn only writes to memory that the same call of fn has
+// allocated. Such a write can be ignored, because the memory can only become part of a state
+// through another write.
 func (c *compilation) writesOwnMemory(fn *ir.Func, step ir.Step) bool {
 	switch s := step.(type) {
 	case *ir.MapSet:
@@ -23,7 +24,8 @@ func (c *compilation) writesOwnMemory(fn *ir.Func, step ir.Step) bool {
 			return isAllocated(fn, place.X, 0)
 		}
 	case *ir.CallExtern:
-		effects, _ := ir.ParseEffects(c.IR.Extern(s.Extern).Effects, len(s.Args)) // the table is tested
+		// The effects come from the table in package library, which is tested, so they parse.
+		effects, _ := ir.ParseEffects(c.IR.Extern(s.Extern).Effects, len(s.Args))
 		return !slices.ContainsFunc(effects, func(e ir.Effect) bool {
 			writesArgument := strings.ContainsRune("wps", rune(e.Kind))
 			writesFurther := strings.ContainsRune("Wbk", rune(e.Kind))
@@ -33,8 +35,8 @@ func (c *compilation) writesOwnMemory(fn *ir.Func, step ir.Step) bool {
 	return false
 }
 
-// isAllocated reports whether x is a local variable of fn that only gets new memory. depth counts
-// the assignments that lead to x.
+// isAllocated reports whether x is a local variable of fn that is only ever assigned newly
+// allocated memory. depth is the number of assignments that the search has followed to reach x.
 func isAllocated(fn *ir.Func, x ir.Expr, depth int) bool {
 	name, ok := x.(*ir.Name)
 	isLocal := ok && slices.ContainsFunc(fn.Locals, func(l *ir.Local) bool { return l.Name == name.Name && !l.Cell })

@@ -1,5 +1,5 @@
-// This file decides the refusals for which types are only a suspicion, by the values that the
-// analysis has found.
+// This file handles the errors that the types of a program suggest but do not prove. Such an error
+// is only reported if the values that the points-to analysis has found confirm it.
 
 package frontend
 
@@ -23,8 +23,9 @@ type suspicion struct {
 	holds func() bool
 }
 
-// suspect is like refuse, but the error only counts if holds is true after the analysis. The place
-// is an obstacle in any case, so the form of the code depends on its types alone.
+// suspect is like refuse, but the error is only reported if holds returns true after the analysis.
+// The place is recorded as an obstacle either way, so the way in which the code is lowered depends
+// on its types alone.
 func (s *survey) suspect(holds func() bool, code string, at spot, format string, args ...any) *diag.Diagnostic {
 	d := diag.New(code, s.at(at.fn, at.step), format, args...)
 	s.places = append(s.places, s.pos(at.fn, at.step))
@@ -43,10 +44,10 @@ func (s *survey) reportErrors() {
 	s.Diags.Add(s.errors...)
 }
 
-// storedFuncs refuses the fields of entities into which a func gets inside of an interface value.
+// storedFuncs refuses each field of an entity that may hold a func inside an interface value.
 func (c *compilation) storedFuncs() {
 	isFunc := func(v callgraph.Value) bool {
-		if v.In == nil { // No func can be decoded.
+		if v.In == nil { // a decoded value is never a func
 			return false
 		}
 		u := ir.Underlying(c.IR, v.Type)
@@ -69,12 +70,13 @@ func (c *compilation) storedFuncs() {
 	}
 }
 
-// fitsField reports whether the type of a field of an entity leads to an interface, other than
-// error, that t implements. Releases accept the other ways in which a func may get into the field,
-// and fail the request that stores it.
+// fitsField reports whether the type of the named field of an entity leads to a channel, or to an
+// interface other than error that t implements. If a func may get into the field in any other way,
+// storedFuncs only warns: released versions of sfc accept such programs, and fail the request that
+// stores the func.
 func (c *compilation) fitsField(t *ir.Type, entity, name string) bool {
 	holds := func(face *ir.Type) bool {
-		isChannel := strings.HasPrefix(face.Name, "sfc.Chan[") // its fields do not show its elements
+		isChannel := strings.HasPrefix(face.Name, "sfc.Chan[") // its fields do not show its element type
 		return isChannel || face.Kind != ir.Error && ir.IsInterface(c.IR, face) && ir.Implements(c.IR, t, face)
 	}
 	return slices.ContainsFunc(c.IR.Type(entity).Struct, func(field *ir.FieldDef) bool {
@@ -87,16 +89,17 @@ func isUnkept(v callgraph.Value) bool {
 	return hides[v.Extern] != "" || v.In != nil && unkept(v.Type) != ""
 }
 
-// storesUnkept reports whether such a value may get into a state.
+// storesUnkept reports whether a value for which [isUnkept] holds may get into a state.
 func (c *compilation) storesUnkept() bool {
 	return slices.ContainsFunc(c.calls.Values.InStates(), isUnkept)
 }
 
-// usesUnkept returns a function that reports whether such a value may get into a variable of fn.
+// usesUnkept returns a function that reports whether a value for which [isUnkept] holds may get
+// into a variable of fn.
 func (c *compilation) usesUnkept(fn *ir.Func) func() bool {
 	return func() bool {
 		values, known := c.calls.Values.InFunc(fn)
-		if !known && fn.File == "" { // The analysis has a model in place of the code of signals.
+		if !known && fn.File == "" { // the analysis models signals, and skips their code
 			return c.storesUnkept()
 		}
 		return !known || slices.ContainsFunc(values, isUnkept)
@@ -122,7 +125,8 @@ func (c *compilation) libraryCallbacks() {
 	}
 }
 
-// confirmsCallback reports whether the library may call the method of x, and meet its fault.
+// confirmsCallback reports whether the library may call the method that x is about, and the method
+// really has the fault that x describes.
 func (c *compilation) confirmsCallback(x pending.Callback) bool {
 	h := &handOver{survey: &survey{compilation: c}}
 	isListed := false
@@ -157,7 +161,8 @@ func (c *compilation) deferredInvocations() {
 			}
 			method := e.Step.(*ir.CallInterface).Method
 			isOfEntity := func(fn *ir.Func) bool { return fn.Self != "" && strings.HasSuffix(fn.Name, "."+method) }
-			callees := callgraph.Funcs(callgraph.Below([]*callgraph.Node{e.To}, callgraph.Runs)) // it may be promoted
+			// Also search the callees of the method, because it may be promoted from an embedded field.
+			callees := callgraph.Funcs(callgraph.Below([]*callgraph.Node{e.To}, callgraph.Runs))
 			if i := slices.IndexFunc(callees, isOfEntity); i >= 0 {
 				c.refuse("SF1511", n.Func, e.Step, text, method, callees[i].Entity).
 					WithHelp("give the methods different names")
@@ -212,8 +217,9 @@ func (h *handOver) calledByHost() []*ir.Func {
 	})
 }
 
-// decideInPlace takes the functions with closures out of their entity if a method that the library
-// calls would be refused. Such a method can use a reference to an entity, but not a receiver.
+// decideInPlace stops functions that make closures from working in place (see package inplace) if a
+// method that the library calls would otherwise be refused. Such a method may call one of the
+// closures. It can use a reference to an entity, but not the receiver of an entity's method.
 func (c *compilation) decideInPlace() outcome {
 	var withClosures []token.Pos
 	for _, fn := range c.IR.Funcs {
