@@ -91,7 +91,8 @@ type form struct {
 	excluded map[ast.Node]bool
 }
 
-// Tentative returns the declarations in which an obstacle would change the plan.
+// Tentative returns the declarations for which the plan is provisional: if an obstacle is found in
+// one of them, the plan changes.
 func (p *Plan) Tentative() map[ast.Node]bool {
 	all := map[ast.Node]bool{}
 	for _, f := range []form{p.divided, p.checked} {

@@ -1,5 +1,5 @@
-// Package debug reads the switches with which tests and contributors look into the frontend. They
-// are a list with commas in the environment variable SFC_DEBUG.
+// Package debug reads the switches that tests and contributors use to debug the frontend. The
+// switches are set as a comma-separated list in the environment variable SFC_DEBUG.
 package debug
 
 import (

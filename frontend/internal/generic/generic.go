@@ -1,6 +1,8 @@
-// This file gives each use of a generic method the syntax of any other method.
+// This file rewrites each use of a generic method so that it looks like the use of any other
+// method.
 
-// Package generic has the facts about generic methods, which have type parameters of their own.
+// Package generic has helpers for generic methods, which are methods with type parameters of their
+// own.
 package generic
 
 import (
@@ -17,8 +19,8 @@ func IsMethod(o types.Object) bool {
 	return ok && fn.Signature().Recv() != nil && fn.Signature().TypeParams().Len() > 0
 }
 
-// Visible returns the method of t with a name, as reflection and interfaces see it, or nil. So the
-// result is no generic method.
+// Visible returns the method of t with the given name, or nil. Like reflection and interfaces, it
+// does not see generic methods.
 func Visible(t types.Type, name string) *types.Func {
 	o, _, _ := types.LookupFieldOrMethod(t, false, nil, name)
 	if fn, ok := o.(*types.Func); ok && !IsMethod(fn) {
@@ -27,7 +29,8 @@ func Visible(t types.Type, name string) *types.Func {
 	return nil
 }
 
-// Method returns x.M if e is the generic method x.M with its type arguments, and otherwise nil.
+// Method returns the selector x.M if e has the form x.M[T] and M is a generic method. Otherwise it
+// returns nil.
 func Method(info *types.Info, e ast.Node) *ast.SelectorExpr {
 	var indexed ast.Expr
 	switch e := e.(type) {
@@ -45,9 +48,9 @@ func Method(info *types.Info, e ast.Node) *ast.SelectorExpr {
 
 // HideArguments replaces each x.M[T] in the files by x.M, as if Go had inferred T.
 //
-// So every pass finds a selector wherever a method is used, and finds the type arguments in one
-// place, which is info.Instances. For example, the check for writes through a receiver needs no
-// case for cache.Put[int](k, v).
+// Afterwards, every pass finds a plain selector wherever a method is used, and finds the type
+// arguments only in info.Instances. For example, the check for writes through a receiver needs no
+// special case for cache.Put[int](k, v).
 func HideArguments(info *types.Info, files []*ast.File) {
 	isUsed := false
 	for id := range info.Instances {
@@ -72,8 +75,9 @@ func HideArguments(info *types.Info, files []*ast.File) {
 	}
 }
 
-// TypeOf is like info.TypeOf, but also has the inferred instance of a generic function that is an
-// element of a composite literal, as in []func(int){show}. There, info has the generic type.
+// TypeOf is like info.TypeOf, but also returns the instantiated type of a generic function that is
+// an element of a composite literal, such as show in []func(int){show}. For such an element,
+// info.TypeOf returns the generic type.
 func TypeOf(info *types.Info, e ast.Expr) types.Type {
 	t := info.TypeOf(e)
 	if sig, ok := t.(*types.Signature); !ok || sig.TypeParams().Len() == 0 {

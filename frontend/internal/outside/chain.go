@@ -12,7 +12,8 @@ import (
 
 // Code is the source of a program.
 type Code struct {
-	// Staying has the init functions that never run outside: entity code either has them, or does not need them.
+	// Staying holds the init functions that must never be moved outside. Each of them is either part
+	// of entity code, or not needed by it.
 	Staying       Inits
 	changedByInit map[types.Object]map[*types.Var]bool // the results of ChangedByInit
 	imported      map[*packages.Package]code           // the results of importedBy
@@ -25,9 +26,9 @@ type Code struct {
 	Marked   []types.Object        // the functions with //sfc:outside; only for [Inits.Move]
 
 	// Embedders returns the other packages of the module that import a package of the program, and
-	// that can be in one executable with a server. Only their imports of the program are resolved,
-	// since the others may have to be built or generated first. An expression that depends on these
-	// has the type [types.Invalid].
+	// that can be linked into the same executable as a server. Only their imports of the program's
+	// packages are resolved, since their other imports may have to be built or generated first. An
+	// expression that depends on an unresolved import has the type [types.Invalid].
 	Embedders func() []*packages.Package
 
 	// Boxed has the types that packages of other modules convert to any, as far as package check has needed them.

@@ -150,7 +150,8 @@ func (x mover) method(info *types.Info, call *ast.CallExpr, up ast.Node) (m *Met
 		compound = compound || !x.Copies(p.Type()) && (i > 0 || !isContext(p.Type()))
 	}
 	if compound {
-		return cmp.Or(x.compound(info, call, started || deferred, false), m) // the check of m says what cannot be copied
+		// If no compound call is possible, return m. Checking m then reports what cannot be copied.
+		return cmp.Or(x.compound(info, call, started || deferred, false), m)
 	}
 	return m
 }

@@ -96,8 +96,8 @@ func (x mover) compound(info *types.Info, call *ast.CallExpr, delayed, inCalls b
 
 // hasSetting reports whether e is a setting, or a literal or sum with one. A setting is a call of os.Getenv, or a package variable of a basic type
 // that only the server can initialize.
-// If inCalls is set, it also counts in conversions, and in calls of outside packages that only make
-// a value, such as pay.WithKey(os.Getenv("KEY")).
+// If inCalls is set, a setting also counts inside a conversion, and inside a call to an outside
+// package that only constructs a value, such as pay.WithKey(os.Getenv("KEY")).
 func (x mover) hasSetting(info *types.Info, e ast.Expr, inCalls bool) bool {
 	if v, ok := packageLevel(info, e).(*types.Var); ok {
 		_, basic := v.Type().Underlying().(*types.Basic)
@@ -223,7 +223,8 @@ func (w *composer) object(o types.Object, e ast.Expr) string {
 	return fmt.Sprintf("%q.%s%s", o.Pkg().Path(), o.Name(), w.typeArguments(nameIn(w.info, e)))
 }
 
-// typeArguments returns the text for the type arguments of what id names, if it has any.
+// typeArguments returns the source text of the type arguments, such as "[int, string]", of the
+// instance that id names. It returns "" if id has no type arguments.
 func (w *composer) typeArguments(id *ast.Ident) string {
 	var args []string
 	for t := range w.info.Instances[id].TypeArgs.Types() {

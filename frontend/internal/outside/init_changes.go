@@ -25,11 +25,11 @@ func (c *Code) InitsIn(p *packages.Package, file *ast.File) Inits {
 	return found
 }
 
-// ChangedByInit returns the package variables that o may set or change. o is an init function of p,
-// or a variable of p that stands for its initializer.
+// ChangedByInit returns the package variables that o may set or change. o is either an init
+// function of p, or a variable of p, in which case the variable's initializer is meant.
 //
-// Such code only runs the code of p and of its imports. So whether one library compiles does
-// not depend on the other libraries of the program.
+// Initialization code can only run the code of p and of its imports, so only that code is searched.
+// As a result, whether one library compiles does not depend on the other libraries of the program.
 func (c *Code) ChangedByInit(p *packages.Package, o types.Object) map[*types.Var]bool {
 	if c.changedByInit == nil {
 		c.changedByInit, c.imported = map[types.Object]map[*types.Var]bool{}, map[*packages.Package]code{}
@@ -46,8 +46,8 @@ func (c *Code) ChangedByInit(p *packages.Package, o types.Object) map[*types.Var
 	return c.changedByInit[o]
 }
 
-// addSiblings adds the variables that are results of the same call as one in the set. They may share
-// memory, as in var Get, Set = newCell().
+// addSiblings adds to set the variables that are initialized by the same call as a variable in set.
+// Such variables may share memory, as in var Get, Set = newCell().
 func (c code) addSiblings(set map[*types.Var]bool) {
 	for v := range set {
 		if c[v] == nil {
@@ -61,7 +61,8 @@ func (c code) addSiblings(set map[*types.Var]bool) {
 	}
 }
 
-// importedBy returns the declarations of p, and of the packages that it imports directly or not.
+// importedBy returns the declarations of p, and of the packages that p imports directly or
+// indirectly.
 func (c *Code) importedBy(p *packages.Package) code {
 	paths := map[string]bool{}
 	for q := range packages.Postorder([]*packages.Package{p}) {
@@ -87,17 +88,19 @@ func (c code) noteChangedTables(d *declaration, changed map[*types.Var]bool) {
 	})
 }
 
-// A reader follows a value through the expressions, local variables and calls of a declaration.
-// Each way must end in a copy without references. Any other use counts as a write.
+// A reader decides whether a value is only read. It follows the value through the expressions,
+// local variables and calls of a declaration. Each path must end in a copy that contains no
+// references, such as a number or a string. Any other use counts as a write.
 type reader struct {
 	all code
 	*declaration
 	followed map[types.Object]bool
 }
 
-// onlyReads reports whether the nodes above e neither change nor keep its memory.
+// onlyReads reports whether the syntax around e neither changes the memory of e nor keeps a
+// reference to it. above holds the ancestors of e, with the parent last.
 func (r reader) onlyReads(e ast.Expr, above []ast.Node) bool {
-	isPart := false // the node above e is e, a part of e, or its address
+	isPart := false // the parent denotes e itself, a part of e, or the address of e
 	switch up := above[len(above)-1].(type) {
 	case *ast.ParenExpr, *ast.StarExpr:
 		isPart = true
@@ -117,7 +120,7 @@ func (r reader) onlyReads(e ast.Expr, above []ast.Node) bool {
 		return up.X == e && !isIterator && r.readsCopy(up.Key) && r.readsCopy(up.Value)
 	case *ast.AssignStmt:
 		i := slices.Index(up.Rhs, e)
-		if i < 0 { // a local variable may get another value
+		if i < 0 { // e is assigned to, which is harmless only for a local variable
 			return r.local(e) != nil
 		}
 		return r.readsCopy(up.Lhs[i])
@@ -132,7 +135,8 @@ func (r reader) onlyReads(e ast.Expr, above []ast.Node) bool {
 	return isFlat(r.info.TypeOf(e))
 }
 
-// readsCopy reports whether a value that is assigned to place, which may be nil, is only read there.
+// readsCopy reports whether a value that is assigned to place is afterwards only read through
+// place. place may be nil.
 func (r reader) readsCopy(place ast.Expr) bool {
 	id, _ := place.(*ast.Ident)
 	if place == nil || id != nil && id.Name == "_" {
@@ -141,7 +145,8 @@ func (r reader) readsCopy(place ast.Expr) bool {
 	return isFlat(r.info.TypeOf(place)) || r.local(place) != nil && r.readsLocal(r.local(place))
 }
 
-// local returns the local variable or parameter that e names, or nil. A named result is neither.
+// local returns the local variable or parameter that e names, or nil. It returns nil for a named
+// result.
 func (r reader) local(e ast.Expr) *types.Var {
 	id, _ := e.(*ast.Ident)
 	v, ok := r.info.ObjectOf(id).(*types.Var)
@@ -151,7 +156,8 @@ func (r reader) local(e ast.Expr) *types.Var {
 	return v
 }
 
-// readingLibrary has prefixes of the names of standard functions that return no part of a slice.
+// readingLibrary lists name prefixes of standard functions that only read their slice arguments,
+// and return no part of them.
 var readingLibrary = []string{"bytes.Compare", "bytes.Contains", "bytes.Equal", "bytes.Has", "bytes.Index", "bytes.Join", "sort.Search", "strings.Join"}
 
 func (r reader) readsArgument(call *ast.CallExpr, i int) bool {
@@ -186,8 +192,9 @@ func (r reader) readsLocal(v types.Object) bool {
 	return reads
 }
 
-// Blocked returns those of the initializers whose code is refused, or that would bring a refused
-// init function into the program by using a variable of its package.
+// Blocked returns the initializers whose code is refused. If there are none, it returns the
+// initializers that use a variable of a package with a refused init function, because that use
+// would bring the init function into the program.
 func (c *Code) Blocked(initializers []types.Object, refused func(ast.Node) bool) []types.Object {
 	all, hasRefusedInit := c.all(), map[*types.Package]bool{}
 	isFree := func(o types.Object) bool { return !all.reaches(refused, o) }

@@ -48,7 +48,8 @@ func (c code) changedBy(fn types.Object) map[*types.Var]bool {
 
 // noteChanged adds the package variables that d names, except for errors, numbers and strings that it only reads, also in fields.
 // The value is false for a variable of which it only takes the length, or a copy without references.
-// If param is not nil, noteChanged looks at that parameter instead, which is depth calls deep.
+// If param is not nil, noteChanged examines the uses of that parameter instead of package
+// variables. depth is then the number of calls that were followed to reach d.
 func (c code) noteChanged(d *declaration, changed map[*types.Var]bool, param *types.Var, depth int) {
 	ast.PreorderStack(d.node, nil, func(n ast.Node, above []ast.Node) bool {
 		e, _ := n.(ast.Expr)
@@ -90,8 +91,8 @@ func (c code) noteChanged(d *declaration, changed map[*types.Var]bool, param *ty
 	})
 }
 
-// onlyReads reports whether the function fn, which may be nil, takes only copies without references
-// from the argument with the index i.
+// onlyReads reports whether the function fn uses its argument with the index i only to copy values
+// that contain no references. fn may be nil.
 func (c code) onlyReads(fn *types.Func, i, depth int) bool {
 	if fn == nil || c[fn] == nil || i < 0 || fn.Signature().Variadic() || i >= fn.Signature().Params().Len() || depth == 3 {
 		return false

@@ -15,8 +15,8 @@ func (c *Code) Inspect(fn types.Object, visit func(*types.Info, ast.Node)) {
 	c.inspectWithin(c.isOwn, fn, visit)
 }
 
-// inspectWithin is like [Code.Inspect], but enters the packages for which enters is true.
-// implicit names further methods that count as called through interfaces.
+// inspectWithin is like [Code.Inspect], but only enters the packages for which enters returns true.
+// The methods named in implicit are treated as if the code called them through an interface.
 func (c *Code) inspectWithin(enters func(*types.Package) bool, fn types.Object, visit func(*types.Info, ast.Node), implicit ...string) {
 	queue := []*declaration{c.all()[fn]}
 	seen, dynamic := map[types.Object]bool{fn: true}, map[string]bool{}

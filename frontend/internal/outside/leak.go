@@ -1,4 +1,5 @@
-// This file finds the compound calls that return a setting, which would then be stored:
+// This file finds the compound calls whose results contain a setting. Such a result would be
+// stored, and the setting with it, as in
 //
 //	option := pay.WithKey(os.Getenv("KEY"))
 
@@ -16,15 +17,16 @@ import (
 // converters matches the full names of library functions whose results reveal their arguments.
 var converters = regexp.MustCompile(`^[(*]*(strings\.|bytes\.|fmt\.Sprint|encoding/|net/url\.|cmp\.Or)`)
 
-// A leak follows settings through the variables and results of functions, regardless of the order
-// of statements. What a service answers to a request with a setting does not count as one.
+// A leak tracks where settings flow, through variables and the results of functions. It ignores the
+// order of statements. If a request to a service contains a setting, the service's response does
+// not count as containing that setting.
 type leak struct {
 	mover
-	holders map[types.Object]bool // variables, and functions for their results
-	entered map[*types.Func]bool  // in this round
+	holders map[types.Object]bool // variables that may hold a setting; functions that may return one
+	entered map[*types.Func]bool  // the functions that this round has visited
 }
 
-// returnsSetting reports whether a result of call may contain a setting that the call gets.
+// returnsSetting reports whether a result of call may contain a setting that is passed to the call.
 func (x mover) returnsSetting(info *types.Info, call *ast.CallExpr) bool {
 	if !x.getsSetting(info, call) {
 		return false
@@ -71,7 +73,7 @@ func mayHaveText(t types.Type) bool {
 	return t != errorType && (!isBasic || basic.Info()&types.IsString != 0)
 }
 
-// returns is like holds for a call.
+// returns reports whether a result of call may contain a setting.
 func (l leak) returns(info *types.Info, call *ast.CallExpr) bool {
 	holds := func(e ast.Expr) bool { return l.holds(info, e) }
 	fn := typeutil.StaticCallee(info, call)
@@ -98,7 +100,8 @@ func (l leak) returns(info *types.Info, call *ast.CallExpr) bool {
 	return gets && l.holders[fn]
 }
 
-// enter adds the holders in the body of fn.
+// enter adds to l.holders the variables in the body of fn that may hold a setting. It also adds fn
+// itself if fn may return a setting.
 func (l leak) enter(fn *types.Func) {
 	d := l.declared[fn]
 	assign := func(to types.Object, values []ast.Expr) {
@@ -125,7 +128,8 @@ func (l leak) enter(fn *types.Func) {
 	}
 }
 
-// firstObject returns what the first identifier in a place denotes, as o in o.headers[name].
+// firstObject returns the object that the first identifier in place denotes, such as o in
+// o.headers[name].
 func firstObject(info *types.Info, place ast.Expr) types.Object {
 	for n := range ast.Preorder(place) {
 		if id, ok := n.(*ast.Ident); ok {

@@ -36,8 +36,8 @@ func variable(v *types.Var) (string, error) {
 	return name + ".(" + text + ")", err
 }
 
-// Instance returns the expression for an instance of a generic function or method, whose own
-// expression is link. The error says why a server cannot link with the instance.
+// Instance returns the Go expression for an instance of a generic function or method. link is the
+// expression without type arguments. The error says why a server cannot link with the instance.
 // If exact is set, no type is replaced by its underlying type.
 func Instance(link string, args []types.Type, exact bool) (string, error) {
 	depth := 0

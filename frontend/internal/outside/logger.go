@@ -1,4 +1,4 @@
-// This file recognizes the loggers that stand for the server's log.
+// This file recognizes the loggers that can be replaced by the server's log.
 
 package outside
 
@@ -8,10 +8,12 @@ import (
 	"slices"
 )
 
-// ServerLoggers returns the calls that make a logger which stands for the server's log, as
-// slog.New(slog.NewJSONHandler(os.Stderr, nil)) does. It adds the statements that only declare the
-// handler or the options of such a call. The server decides the format and the level.
-// ReplaceAttr may remove secrets, so a handler with that option does not count.
+// ServerLoggers returns the calls that create a logger which can be replaced by the server's log,
+// such as slog.New(slog.NewJSONHandler(os.Stderr, nil)). The result also includes the statements
+// that only declare the handler or the options for such a call.
+//
+// The server decides the format and the level of its log. A handler with the option ReplaceAttr is
+// not replaced, because that option may remove secrets.
 func (c *Code) ServerLoggers() map[ast.Node]bool {
 	found := map[ast.Node]bool{}
 	isSlog := func(p *types.Package) bool { return p.Path() == "log/slog" }
@@ -32,11 +34,11 @@ func (c *Code) ServerLoggers() map[ast.Node]bool {
 	return found
 }
 
-// A logger is the state of matching one call.
+// A logger holds the state for deciding whether one call creates such a logger.
 type logger struct {
 	*declaration
 	code       *Code
-	statements []ast.Node // that declare the variables which valueOf has replaced
+	statements []ast.Node // the declarations of the variables that valueOf has resolved
 }
 
 func (l *logger) isMadeBy(n ast.Node) bool {
@@ -65,7 +67,8 @@ func (l *logger) names(x ast.Expr, path string, names ...string) bool {
 	return ok && slices.Contains(names, sel.Sel.Name) && l.info.Selections[sel] == nil && l.info.Uses[sel.Sel].Pkg().Path() == path
 }
 
-// valueOf returns x, or the value of the local variable x if that has no other use.
+// valueOf returns the initial value of x if x is a local variable that is used nowhere else.
+// Otherwise it returns x.
 func (l *logger) valueOf(x ast.Expr) ast.Expr {
 	use, isName := ast.Unparen(x).(*ast.Ident)
 	if !isName {
@@ -92,7 +95,8 @@ func (l *logger) valueOf(x ast.Expr) ast.Expr {
 }
 
 // changesVariables reports whether x calls a function of the module that may change one of the
-// module's package variables. The program does not evaluate the options, so it would lose that change.
+// module's package variables. The compiled program does not evaluate the options of a replaced
+// logger, so such a change would be lost.
 func (l *logger) changesVariables(x ast.Expr) bool {
 	all, changed := l.code.all(), map[*types.Var]bool{}
 	for n := range ast.Preorder(x) {

@@ -31,12 +31,13 @@ func (c *Code) MayReturn(fn types.Object, list []types.Object) []types.Object {
 	})
 }
 
-// UnexportedError returns an unexported error type of the package of the outside function fn, of
-// which fn makes a value that is not final. It returns nil if there is none. finals has the final
-// errors of the call.
+// UnexportedError looks for an error that the outside function fn creates, that is not final, and
+// whose type is an unexported type of fn's package. It returns that type, or nil if there is no
+// such error. finals lists the final errors of the call.
 //
-// A value counts as final if its statement or declaration also names a final error, because one
-// then wraps or initializes the other, or if the method Is or Unwrap of its type names one.
+// An error counts as final if the statement or declaration that creates it also names a final
+// error, because one of the two then wraps or initializes the other. It also counts as final if the
+// Is or Unwrap method of its type names a final error.
 func (c *Code) UnexportedError(fn types.Object, finals []types.Object) (found types.Object) {
 	isFinal := func(o types.Object) bool { return slices.Contains(finals, o) }
 	matchesFinal := func(typ types.Object, method string) bool {

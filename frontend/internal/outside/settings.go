@@ -16,7 +16,7 @@ type Settings struct {
 	Kept     Inits // the init functions that do so, or depend on it, and are entity code
 	Linkable bool  // a server can initialize the program's packages as plain Go
 
-	LeftOut []types.Object    // those of pending.Work.Suspects that cannot be entity code
+	LeftOut []types.Object    // the initializers in pending.Work.Suspects that cannot be entity code
 	Loggers map[ast.Node]bool // the result of [Code.ServerLoggers], if Allowed is set
 }
 

@@ -1,4 +1,5 @@
-// This file finds the go statements whose function must run outside of the process that starts it.
+// This file finds the go statements with //sfc:process, which start a separate process rather than
+// a goroutine of the current process.
 
 package outside
 
@@ -10,9 +11,10 @@ import (
 	"strings"
 )
 
-// OwnProcesses returns the calls of the go statements in a file that have the directive
-// //sfc:process, by directive. It stands behind the first or the last line of its statement, or
-// alone on the line above. Of nested statements on one line, it marks the outermost.
+// OwnProcesses finds the go statements in file that have the directive //sfc:process. It returns a
+// map from each directive to the call of its statement. The directive must be at the end of the
+// statement's first or last line, or alone on the line above the statement. If nested go statements
+// share a line, the directive marks the outermost.
 func OwnProcesses(fset *token.FileSet, file *ast.File) map[*ast.Comment]*ast.CallExpr {
 	marked := map[*ast.Comment]*ast.CallExpr{}
 	for _, group := range file.Comments {

@@ -1,8 +1,8 @@
-// This file follows the target of an error test back to the errors that it can be.
+// This file traces the target of an error test back to the errors that the target can be.
 //
-// For errors.Is(err, target), the target may be a parameter, whose argument is an element of a
-// table, which an init function fills. The search ignores the order of statements, and takes a
-// field for one variable in all values of its struct.
+// In errors.Is(err, target), for example, target may be a parameter, its argument may be an element
+// of a table, and an init function may fill that table. The search ignores the order of statements.
+// It treats each struct field as a single variable that all values of the struct share.
 
 package outside
 
@@ -18,7 +18,7 @@ import (
 type term struct {
 	ast.Expr
 	info *types.Info
-	keys bool // it stands for the keys of a map instead
+	keys bool // if set, the term stands for the keys of a map instead
 }
 
 // A holder is a variable, field, parameter or result.
@@ -27,7 +27,8 @@ type holder struct {
 	keys bool // as in term
 }
 
-// A flow has what the code of one workflow, and the initialization before it, give to holders.
+// A flow records which terms are assigned to each holder, by the code of one workflow and by the
+// package initialization that runs before it.
 type flow struct {
 	*Code
 	given     map[holder][]term
@@ -53,8 +54,9 @@ func (c *Code) newFlow(functions []ast.Node) *flow {
 	return f
 }
 
-// inspectRun visits the nodes of a function or declaration, with the nodes around each. Of the
-// function literals in it, it only enters those that are called or deferred where they stand.
+// inspectRun calls visit for each node of a function or declaration, with the ancestors of that
+// node. It only enters the function literals that are called or deferred immediately, as in func()
+// { … }().
 func inspectRun(root ast.Node, visit func(n ast.Node, above []ast.Node)) {
 	runs := map[ast.Node]bool{root: true}
 	ast.PreorderStack(root, nil, func(n ast.Node, above []ast.Node) bool {
@@ -72,8 +74,9 @@ func inspectRun(root ast.Node, visit func(n ast.Node, above []ast.Node)) {
 	})
 }
 
-// enter adds a function or declaration, and the initializers of the variables that it names. The
-// callees of the initialization are added too, whereas those of the workflow are already listed.
+// enter adds a function or declaration to f, together with the initializers of the variables that
+// it names. If initializes is set, root is initialization code, and its callees are added too. That
+// is not necessary for the code of the workflow, whose callees are already listed.
 func (f *flow) enter(info *types.Info, root ast.Node, initializes bool) {
 	if info == nil || f.entered[root] {
 		return
@@ -120,7 +123,7 @@ func signatureOf(info *types.Info, nodes ...ast.Node) (sig *types.Signature) {
 	return sig
 }
 
-// statement adds what n gives to variables and fields.
+// statement records the values that n assigns to variables and fields.
 func (f *flow) statement(info *types.Info, n ast.Node) {
 	assignNth := func(place ast.Expr, i int, values []ast.Expr) {
 		if len(values) > 0 {
@@ -151,7 +154,7 @@ func (f *flow) statement(info *types.Info, n ast.Node) {
 }
 
 // place returns the variable or field that an assignment to x changes, or nil. If x is an entry of
-// a map, place adds its key.
+// a map, place also records the entry's key as a key of that map.
 func (f *flow) place(info *types.Info, x ast.Expr) (v *types.Var) {
 	switch x := ast.Unparen(x).(type) {
 	case *ast.Ident:
@@ -179,7 +182,8 @@ func (f *flow) give(v *types.Var, info *types.Info, x ast.Expr) {
 	f.add(holder{v, true}, term{x, info, true})
 }
 
-// giveAll assigns values to parameters or results. The last variable gets all that are left over.
+// giveAll assigns values to parameters or results. If there are more values than variables, as in a
+// variadic call, the last variable gets the remaining values.
 func (f *flow) giveAll(to *types.Tuple, info *types.Info, values []ast.Expr) {
 	for i, x := range values {
 		if to.Len() > 0 {
@@ -188,7 +192,7 @@ func (f *flow) giveAll(to *types.Tuple, info *types.Info, values []ast.Expr) {
 	}
 }
 
-// callees returns the entered functions that a call may run.
+// callees returns the functions that a call may run, among those that [flow.enter] has added.
 func (f *flow) callees(info *types.Info, call *ast.CallExpr) []*types.Signature {
 	known := signatureOf(info, ast.Unparen(call.Fun))
 	if fn := typeutil.StaticCallee(info, call); fn != nil {
@@ -201,8 +205,9 @@ func (f *flow) callees(info *types.Info, call *ast.CallExpr) []*types.Signature 
 	})
 }
 
-// pass assigns the arguments of a call to its callees. A function of Go's library, such as
-// slices.ContainsFunc, passes the elements of its first argument to the literals that it gets.
+// pass assigns the arguments of a call to the parameters of its callees. A function of the standard
+// library, such as slices.ContainsFunc, is assumed to pass the elements of its first argument to
+// the functions among its arguments.
 func (f *flow) pass(info *types.Info, call *ast.CallExpr) {
 	callees := f.callees(info, call)
 	for _, sig := range callees {
@@ -225,11 +230,11 @@ type trace struct {
 	*flow
 	seen     map[term]bool
 	found    []types.Object
-	received bool // it can also be the error of other code, such as an outside function
+	received bool // the term can also be an error from other code, such as an outside function
 }
 
-// targets returns the errors for which a test without a named target asks. The result may have nil
-// elements.
+// targets returns the errors that a test may be looking for, if the test does not name its target
+// directly. The result may have nil elements.
 func (f *flow) targets(info *types.Info, test ErrorTest) []types.Object {
 	if _, isOpen := pointee(test.Type).(*types.TypeParam); isOpen && test.OfType {
 		return f.instances
@@ -296,8 +301,8 @@ func (t *trace) sources(x term) (list []term) {
 	return list
 }
 
-// results is like sources for a call. A conversion, or a function like append or slices.Concat,
-// returns its arguments.
+// results is like sources for a call. A conversion, or a function such as append or slices.Concat,
+// is treated as returning its arguments.
 func (t *trace) results(x term, call *ast.CallExpr) (list []term) {
 	callees := t.callees(x.info, call)
 	for _, sig := range callees {

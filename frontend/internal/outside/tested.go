@@ -22,13 +22,14 @@ type ErrorTest struct {
 	// an interface, and for a value that the code computes.
 	Target types.Object
 	OfType bool // the test asks for a type
-	// Outside says that an outside function makes the test, and not the workflow.
+	// Outside says that the test is in an outside function rather than in the workflow.
 	Outside bool
 
 	value ast.Expr // the target, or the map or slice that has it; nil if the test spells out a type
 }
 
-// ErrorTests returns the tests that the node n makes itself. A comparison with nil is no test.
+// ErrorTests returns the tests that the node n itself makes, without those of its children. A
+// comparison with nil does not count as a test.
 func ErrorTests(info *types.Info, n ast.Node) (tests []ErrorTest) {
 	forValue := func(err, value ast.Expr) {
 		t := info.TypeOf(value)
@@ -59,7 +60,7 @@ func ErrorTests(info *types.Info, n ast.Node) (tests []ErrorTest) {
 				}
 			}
 		}
-	case *ast.IndexExpr: // a map compares its keys
+	case *ast.IndexExpr: // a map lookup compares the index with the keys
 		tests = append(tests, lookup(info, n, n.X, n.Index)...)
 	case *ast.CallExpr:
 		switch name := calleeName(info, n); {
@@ -123,8 +124,9 @@ func NamedBy(info *types.Info, x ast.Expr) types.Object {
 }
 
 // Tested returns the error variables, constants and concrete types that the given functions test
-// for, apart from those of the standard library. A function literal only counts if it is listed,
-// or is called where it stands. A test can get its target from elsewhere, as in
+// for, apart from those of the standard library. A function literal only counts if it is in
+// functions, or is called immediately. If a test gets its target from elsewhere, Tested traces the
+// target back to its sources, for example through the parameter of a helper such as
 //
 //	func isAny(err error, targets ...error) bool
 func (c *Code) Tested(functions []ast.Node) []types.Object {
@@ -160,9 +162,9 @@ func (c *Code) Tested(functions []ast.Node) []types.Object {
 	return tested
 }
 
-// Unnamed returns the target of a test in function if it is a field or element of a variable, such
-// as Errs.Lost, that holds no error with a name of its own. Such a test makes nothing final.
-// Otherwise Unnamed returns nil.
+// Unnamed returns the target of a test in function if that target is a field or element of a
+// package variable, such as Errs.Lost, and cannot be traced to a named error. Such a test makes no
+// error final. For all other tests, Unnamed returns nil.
 func (c *Code) Unnamed(function ast.Node, test ErrorTest) ast.Expr {
 	info := c.infoOf(function)
 	if info == nil || test.Target != nil || test.OfType || test.value == nil {
@@ -182,7 +184,7 @@ func (c *Code) Unnamed(function ast.Node, test ErrorTest) ast.Expr {
 	return test.value
 }
 
-// Interface returns the interface with methods that the test asks for, or nil.
+// Interface returns the non-empty interface type that the test asks for, or nil.
 func (t ErrorTest) Interface() *types.Interface {
 	_, isOpen := t.Type.(*types.TypeParam)
 	face, ok := t.Type.Underlying().(*types.Interface)
@@ -220,7 +222,8 @@ func (c *Code) initializer(o types.Object) (ast.Expr, *types.Info) {
 	return nil, nil
 }
 
-// infoOf returns the types of the package that contains n, or nil for the standard library.
+// infoOf returns the type information of the package that contains n. It returns nil for the
+// standard library.
 func (c *Code) infoOf(n ast.Node) *types.Info {
 	contains := func(file *ast.File) bool { return file.FileStart <= n.Pos() && n.Pos() < file.FileEnd }
 	for _, p := range c.Packages {
@@ -231,8 +234,8 @@ func (c *Code) infoOf(n ast.Node) *types.Info {
 	return nil
 }
 
-// definesMatches reports whether function is the method Is or As of an error. Its comparisons
-// answer the tests of other code, and are no tests themselves.
+// definesMatches reports whether function is the Is or As method of an error type. The comparisons
+// in such a method answer the tests of other code, and do not count as tests themselves.
 func definesMatches(info *types.Info, function ast.Node) bool {
 	d, ok := function.(*ast.FuncDecl)
 	if !ok || d.Recv == nil || d.Name.Name != "Is" && d.Name.Name != "As" {
@@ -252,7 +255,7 @@ func FinalName(o types.Object) string {
 		}
 		return qualified(typ) + "=" + o.Val().ExactString()
 	case *types.Var:
-		if typ != nil && !o.Exported() { // a server cannot link with the variable
+		if typ != nil && !o.Exported() { // a server cannot refer to an unexported variable
 			return qualified(typ)
 		}
 	}

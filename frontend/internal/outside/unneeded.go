@@ -20,20 +20,22 @@ type Initializer struct {
 	Node   ast.Node // an *ast.FuncDecl or an *ast.ValueSpec
 	Info   *types.Info
 	Needed bool
-	IO     *ast.Ident // where it evidently does I/O, or nil; only set if it is needed
+	IO     *ast.Ident // where it evidently does I/O, or nil; only set if Needed is true
 }
 
-// needs is the code that some roots need.
+// needs collects the code that a set of root declarations needs.
 type needs struct {
 	*Code
 	declarations map[ast.Node]bool
 	libraries    map[string]bool // the results of libraryOf for all that the declarations name
 }
 
-// Initializers returns the initializers in the order of the source. One is needed if the roots name
-// its variables, directly or not, if it may change a needed variable, or if it configures a library
-// that the needed code uses. The methods of a needed type are needed, since a library may call them,
-// unless isEntity holds for the type.
+// Initializers returns the initializers of the user's module in source order. An initializer is
+// marked as needed in three cases: the roots refer to its variables, directly or indirectly; it may
+// change a needed variable; or it configures a library that the needed code uses.
+//
+// The methods of a needed type are needed too, since a library may call them. The exception is a
+// type for which isEntity returns true.
 func (c *Code) Initializers(roots []types.Object, isEntity func(types.Type) bool) (list []Initializer) {
 	own := map[ast.Node]types.Object{}
 	for o, d := range c.all() {
@@ -64,7 +66,8 @@ func (c *Code) Initializers(roots []types.Object, isEntity func(types.Type) bool
 	return list
 }
 
-// add adds the declarations of the objects, and all that these name.
+// add marks as needed the declarations of the objects, and everything that those declarations refer
+// to, directly or indirectly.
 func (n needs) add(objects []types.Object, isEntity func(types.Type) bool) {
 	for ; len(objects) > 0; objects = objects[1:] {
 		o := objects[0]
@@ -93,7 +96,7 @@ func (n needs) add(objects []types.Object, isEntity func(types.Type) bool) {
 	}
 }
 
-// isInInterface reports whether an interface of its package has a method with the name of m.
+// isInInterface reports whether an interface in the package of m has a method with the name of m.
 func (c *Code) isInInterface(m *types.Func) bool {
 	for _, o := range c.all()[m].info.Defs {
 		fn, ok := o.(*types.Func)
@@ -104,10 +107,13 @@ func (c *Code) isInInterface(m *types.Func) bool {
 	return false
 }
 
-// registries has the packages of the standard library whose global state changes what they compute.
+// registries lists the packages of the standard library whose results depend on global state, such
+// as the formats that are registered with package image.
 var registries = []string{"archive/zip", "crypto", "encoding/gob", "image", "mime"}
 
-// libraryOf returns the other module or the registry that o belongs to, or "".
+// libraryOf returns the path of the module that o belongs to, unless that is the user's module. For
+// an object of the standard library, it returns the path of the package if that is in registries.
+// In all other cases it returns "".
 func (c *Code) libraryOf(o types.Object) string {
 	switch {
 	case o.Pkg() == nil:
@@ -139,8 +145,9 @@ func (n needs) isAffectedBy(o types.Object) bool {
 	return configures || usesLibrary && !mayConnect
 }
 
-// configured returns the package variables that n assigns to, or the function that n calls if that
-// seems to be called for its effect: its result is not used, or its name says so.
+// configured returns the objects that n may configure: the package variables that n assigns to, or
+// the function that n calls if the call seems to be made for its side effect. That is assumed if
+// the result is not used, or if the function has a name such as Register.
 func configured(info *types.Info, n ast.Node) (list []types.Object) {
 	call, _ := n.(*ast.CallExpr)
 	switch n := n.(type) {

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// anyOf returns an expression that matches the names which one of the patterns matches in full.
+// anyOf returns a regular expression that matches a name if one of the patterns matches the whole
+// name.
 func anyOf(patterns ...string) *regexp.Regexp {
 	return regexp.MustCompile("^(" + strings.Join(patterns, "|") + ")$")
 }
@@ -39,8 +40,8 @@ const (
 	Setting = "depends on the server's process" // it reads the environment, or ends the process
 )
 
-// EffectOf returns what the use of the function or variable o evidently does beyond computing, as
-// the predicate of a sentence. It returns "" for all other objects.
+// EffectOf returns what a use of the function or variable o evidently does besides computing. The
+// result is a phrase for messages, such as "does I/O". It is "" if o has no such effect.
 func EffectOf(o types.Object) string {
 	var name string
 	switch o := o.(type) {

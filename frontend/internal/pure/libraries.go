@@ -11,26 +11,26 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// WayOut is the help for library code that is no entity code.
+// WayOut is the help text for a use of library code that cannot be compiled as entity code.
 const WayOut = "move this into a function with //sfc:pure, which is plain Go and can use any library that only computes"
 
 // Libraries has the facts about the libraries of a program.
 type Libraries struct {
-	Module *packages.Module                     // the user's
+	Module *packages.Module                     // the user's module
 	Loaded map[*types.Package]*packages.Package // the packages of the program
-	// Listed has the import paths that sfc.yaml lists, and Found those that the compiler has added
-	// because entity code uses them. Each stands for the packages below it too.
+	// Listed holds the import paths that sfc.yaml lists. Found holds the import paths that the
+	// compiler has added because entity code uses them. Each path also covers the packages below it.
 	Listed, Found []string
-	// Linked has the functions and methods of libraries that are no entity code, and that are
-	// called like pure functions without a directive.
+	// Linked holds the functions and methods of libraries that cannot be compiled as entity code. They
+	// are called like pure functions, although they have no directive.
 	Linked map[*types.Func]bool
 	// Inits has the init functions of libraries, with the variables that each may set. Such a function
 	// only counts if entity code uses one of these variables.
 	Inits map[*ast.FuncDecl]map[*types.Var]bool
 }
 
-// IsFound reports whether p belongs to the program only because entity code uses it, and not
-// because the module or sfc.yaml has it.
+// IsFound reports whether p belongs to the program only because entity code uses it. Such a package
+// is neither in the user's module nor listed in sfc.yaml.
 func (l *Libraries) IsFound(p *types.Package) bool {
 	loaded := l.Loaded[p]
 	return loaded != nil && !l.IsOwn(loaded) && IsBelow(p.Path(), l.Found) && !IsBelow(p.Path(), l.Listed)
@@ -46,17 +46,17 @@ func IsBelow(path string, roots []string) bool {
 	return slices.ContainsFunc(roots, func(root string) bool { return strings.HasPrefix(path+"/", root+"/") })
 }
 
-// An Entry is a way from the user's code to a place in a library.
+// An Entry describes how the user's code reaches a place in a library.
 type Entry struct {
-	Link *types.Func // a function on the way that can be linked; then the other fields are empty
+	Link *types.Func // a function on the way that can be linked; if set, the other fields are empty
 
 	User     string   // the name of the user's function or variable
-	At       ast.Node // where it uses the library
-	Name     string   // of what it uses
-	Module   string   // the path of the module that declares what it uses
+	At       ast.Node // where the user's code uses the library
+	Name     string   // the name of the library's declaration that is used
+	Module   string   // the path of the module with that declaration
 	Initial  bool     // only the initialization runs the user's code
 	Variable bool     // the user's code is the declaration of a variable
-	Implicit bool     // it does not name that, but may call it through an interface
+	Implicit bool     // the user's code does not name the declaration, but may call it via an interface
 }
 
 // WithReceiver returns the signature of fn, with the receiver of a method as the first parameter.

@@ -10,8 +10,8 @@
 //	//sfc:pure
 //	func Money.Add(m *Money, n int) error { … }
 //
-// So interfaces, method values and embedding need no rules of their own. A server links the function
-// with the real method, which gets its receiver like a first argument.
+// This way, interfaces, method values and embedding need no rules of their own. In a server, the
+// pure function is linked to the real method, and its first argument becomes the receiver.
 
 package pure
 
@@ -80,8 +80,9 @@ func namesOf(field *ast.Field) []*ast.Ident {
 	return field.Names
 }
 
-// forwarder returns a method like m that only calls the named function. Its body lies between the
-// name and the body of m, so that each position in the real body belongs to the function alone.
+// forwarder returns a method with the signature of m that only calls the named function. The
+// positions in the new body lie between the name of m and the body of m, so that each position in
+// the original body belongs only to the pure function.
 func forwarder(m *ast.FuncDecl, function string) *ast.FuncDecl {
 	from, to := m.Name.Pos(), m.Body.Lbrace-1
 	call := &ast.CallExpr{Fun: &ast.Ident{NamePos: from, Name: function}, Lparen: from, Rparen: to}

@@ -14,7 +14,8 @@ func IsProtobuf(fset *token.FileSet, pos token.Pos) bool {
 }
 
 // IsMessageCache reports whether f is one of the two fields in which a Protobuf message caches its
-// type and its size. Protobuf sets both again when it needs them, so programs omit them.
+// type and its size. Protobuf recomputes both fields when it needs them, so compiled programs omit
+// them.
 func IsMessageCache(f *types.Var) bool {
 	if f.Name() != "state" && f.Name() != "sizeCache" {
 		return false

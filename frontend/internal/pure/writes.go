@@ -15,8 +15,8 @@ type Reach uint8
 // The values of Reach, in ascending order.
 const (
 	Nothing    Reach = iota
-	Direct           // the memory that the argument refers to
-	Everything       // all memory that the argument leads to
+	Direct           // only the memory that the argument points to directly
+	Everything       // all memory that is reachable from the argument
 )
 
 // Effect returns the letter of an ir.Effect for r, which must not be Nothing.
@@ -31,12 +31,13 @@ func (r Reach) Effect() string {
 type Argument struct {
 	Call  token.Pos // the end of the call
 	Index int
-	// Least is what the source of the function evidently writes to, and Most what it may write to.
+	// Least is the reach of the writes that are evident in the source of the function. Most is the
+	// reach of all writes that the function may make.
 	Least, Most Reach
-	Appends     bool // the source of the function appends to it
+	Appends     bool // the source of the function appends to the argument
 }
 
-// Writes has the arguments whose reach is less than their field Most.
+// Writes holds the reach of each argument whose reach has been reduced below [Argument.Most].
 type Writes map[Argument]Reach
 
 // Of returns the reach of a.
@@ -49,14 +50,17 @@ func (w Writes) Of(a Argument) Reach {
 
 // Variables describes the package variables of one pure function.
 type Variables struct {
-	Used     []string          // their values of ir.Var.Outside
-	Returned map[string]string // the fields of each Memory that it may return: Variable by the IR of Contents
-	// ReturnsArgument says that its source returns memory of an argument, which may be such a variable.
+	Used []string // the ir.Var.Outside of each variable that the function uses
+	// Returned describes each [Memory] that the function may return. It maps the text of the IR type
+	// of Memory.Contents to Memory.Variable.
+	Returned map[string]string
+	// ReturnsArgument says that the source of the function returns memory of an argument. That
+	// argument may itself be a package variable.
 	ReturnsArgument bool
 }
 
-// A Memory is a variable, slice or map that a package variable leads to.
+// A Memory is a variable, slice or map that is reachable from a package variable.
 type Memory struct {
-	Variable string // "" for a parameter
+	Variable string // the package variable; "" if the memory is reachable from a parameter instead
 	Contents types.Type
 }
