@@ -1,4 +1,5 @@
-// This file marks the functions that may get the running entity, and then work in place.
+// This file instruments the functions that may get the running entity as an argument. Such a
+// function then works in place: it uses the entity as a method uses its receiver.
 
 package plain
 
@@ -8,8 +9,8 @@ import (
 	"go/types"
 )
 
-// inPlace makes fn tell package world about its parameters that refer to entities. It leaves out
-// the functions that have a wrapper of an entity.
+// inPlace inserts a call of world.InPlace into fn for each parameter that refers to an entity. It
+// skips the functions that already get the wrapper of an entity's method or constructor.
 func (r *rewriter) inPlace(fn *ast.FuncDecl) {
 	if how := r.wraps(r.pkg, fn); r.test || how != notWrapped && how != function {
 		return

@@ -81,7 +81,7 @@ func duration(text string) time.Duration {
 	return d
 }
 
-// workflows makes the file tell package world which errors each workflow tests for.
+// workflows adds calls to file that tell package world which errors each workflow tests for.
 func (r *rewriter) workflows(file *ast.File) {
 	if r.final == nil || r.test {
 		return

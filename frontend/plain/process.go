@@ -71,8 +71,9 @@ func (r *rewriter) afterFunc(c *ast.CallExpr) bool {
 	return false
 }
 
-// timerOwner lists the expressions that may have the entity to which a timer with the function f
-// belongs. It returns "" if there are none, or if one has a call, which must not run twice.
+// timerOwner returns a comma-separated list of expressions, one of which may be the entity that
+// owns a timer with the function f. It returns "" if there are no candidates, or if a candidate
+// contains a call, because the call must not be evaluated twice.
 func (r *rewriter) timerOwner(f ast.Expr) string {
 	info := r.pkg.TypesInfo
 	mayOwn := func(t types.Type) bool {

@@ -22,8 +22,8 @@ type Tests struct {
 	Stacks   map[token.Position][]string // likewise
 	Final    map[token.Position][]string // likewise
 
-	// LinksQueries, if not nil, is called if the overlay imports package queries. The module must then
-	// require the libraries of that package.
+	// LinksQueries, if not nil, is called if the overlay imports package queries. The user's module
+	// must then require the modules that package queries depends on.
 	LinksQueries func()
 }
 

@@ -1,4 +1,5 @@
-// This file lets the rewritten files of modules for old versions of Go use package world.
+// This file lets rewritten files use package world even if their module is written for an old
+// version of Go.
 
 package plain
 
@@ -10,14 +11,16 @@ import (
 	"go/version"
 )
 
-// oldestLanguage is the version of Go that rewritten files need. It is also the last one in which
-// the iterations of a loop share their variables, so it keeps the meaning of older code.
+// oldestLanguage is the oldest language version that rewritten files compile with. It is also the
+// last version in which all iterations of a loop share the loop variables, so raising an older file
+// to it does not change what the file means.
 const oldestLanguage = "go1.21"
 
-// allowGenerics raises the language version of a file that is older than oldestLanguage. The file
-// is part of the build, so its own build constraints hold and can be dropped.
+// allowGenerics raises the language version of a file that is older than oldestLanguage, by
+// replacing its build constraints. The original constraints can be dropped: the file is part of the
+// build, so they are known to hold.
 func (r *rewriter) allowGenerics(file *ast.File) {
-	own := cmp.Or(r.pkg.TypesInfo.FileVersions[file], "go1.16") // the default of a go.mod
+	own := cmp.Or(r.pkg.TypesInfo.FileVersions[file], "go1.16") // the default for a go.mod without a version
 	if version.Compare(own, oldestLanguage) >= 0 {
 		return
 	}

@@ -18,8 +18,9 @@ import (
 //go:embed compiler/*.py compiler/prelude/*.py
 var compiler embed.FS
 
-// start runs the compiler from the folder in its first argument. Every version of Python can read
-// it, so that an old one gets as far as saying its version.
+// start is the Python script that runs the compiler from the folder in its first argument. Every
+// version of Python can parse the script, so that an old interpreter reports its version instead of
+// a syntax error.
 const start = `import sys
 if sys.version_info < (3, 15):
     sys.stderr.write("it is version %d.%d" % sys.version_info[:2])
@@ -28,7 +29,7 @@ sys.path.insert(0, sys.argv[1])
 from compiler.main import main
 sys.exit(main(sys.argv[2]))`
 
-// tooOld is the exit code of start for an old Python.
+// tooOld is the exit code of the script start if the interpreter is too old.
 const tooOld = 3
 
 // Compile compiles the program whose main module is in the given file, and returns its IR in JSON.
@@ -66,7 +67,7 @@ func Compile(ctx context.Context, file string) (ir []byte, warnings diag.List, e
 	return stdout.Bytes(), found, nil
 }
 
-// join is like [errors.Join], but a single error keeps its type.
+// join is like [errors.Join], but returns err itself if other is nil, so that err keeps its type.
 func join(err, other error) error {
 	if other == nil {
 		return err

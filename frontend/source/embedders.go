@@ -1,5 +1,5 @@
-// This file loads the code that embeds a program. The program does not import that code, but runs
-// in one executable with it.
+// This file loads the user's packages that embed a program. The program does not import these
+// packages, but is linked into the same executable as they are.
 
 package source
 
@@ -23,8 +23,9 @@ type moduleIndex map[string]indexedPackage
 // An indexedPackage has the names of the files of a package, without tests, and their imports.
 type indexedPackage struct{ files, imports []string }
 
-// add adds the package in dir, which has the given import path, and those below it. It skips what
-// it cannot read, because errors in other packages must not refuse the program.
+// add adds the package in dir, which has the given import path, and the packages below it. It skips
+// whatever it cannot read, because errors in other packages must not cause the program to be
+// refused.
 func (m moduleIndex) add(dir, path string) {
 	entries, _ := os.ReadDir(dir)
 	var p indexedPackage
@@ -64,8 +65,9 @@ func (m moduleIndex) dependencies(path string) map[string]bool {
 	return found
 }
 
-// servers returns the packages that can be in one executable with a generated library. Every such
-// library imports the runner, and before it has been generated, its user imports the gateway.
+// servers returns the packages that can be linked into the same executable as a generated library.
+// It recognizes such an executable by its imports: every generated library imports the runner, and
+// if the library has not been generated yet, the code that uses it still imports the gateway.
 func (m moduleIndex) servers() []string {
 	all := map[string]bool{}
 	for path := range m {
@@ -103,7 +105,8 @@ func (l *Program) indexModule() moduleIndex {
 	return index
 }
 
-// checkPartly loads the files of a package that are not generated, with only the known imports.
+// checkPartly parses and type-checks the files of a package, except for generated files. It
+// resolves only the imports in known.
 func (l *Program) checkPartly(path string, files []string, known imports) *packages.Package {
 	p := &packages.Package{PkgPath: path, Fset: l.Fset, TypesInfo: newInfo()}
 	for _, name := range files {
@@ -113,7 +116,7 @@ func (l *Program) checkPartly(path string, files []string, known imports) *packa
 		}
 	}
 	config := types.Config{Importer: known, Error: func(error) {}}
-	p.Types, _ = config.Check(path, l.Fset, p.Syntax, p.TypesInfo) // the other imports fail
+	p.Types, _ = config.Check(path, l.Fset, p.Syntax, p.TypesInfo) // errors are expected for the other imports
 	for _, file := range p.Syntax {
 		for n := range ast.Preorder(file) {
 			if e, ok := n.(ast.Expr); ok && p.TypesInfo.TypeOf(e) == nil {

@@ -23,7 +23,8 @@ func (l *Program) inherit(entries []string) {
 	}
 }
 
-// inheritTypes gives types their former names, unless the source still declares types with these.
+// inheritTypes gives types their former names. former maps present names to former ones. A former
+// name is skipped if the source still declares a type with that name.
 func (l *Program) inheritTypes(former map[string]string) {
 	prefixes := l.packageNames()
 	declared := map[string]bool{}

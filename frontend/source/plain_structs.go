@@ -12,10 +12,10 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// isPlainStruct reports whether obj is a struct of the standard library that the program declares
-// by its fields, such as sql.NullString, or a slice such as ed25519.PublicKey.
-// All fields must be exported data, which rules out
-// handles, and no method may decide how its values are printed or encoded.
+// isPlainStruct reports whether obj is a type of the standard library that the program can declare
+// by its structure: a struct such as sql.NullString, or a slice such as ed25519.PublicKey. All
+// fields must be exported and must be data, which rules out handles. The type must have no method
+// that decides how its values are printed or encoded.
 func (l *Program) isPlainStruct(obj *types.TypeName) bool {
 	if record.IsType(obj) {
 		return true
@@ -46,19 +46,20 @@ func (l *Program) isPlainStruct(obj *types.TypeName) bool {
 	}) == nil
 }
 
-// hasRow reports whether the table of the standard library allows a type.
+// hasRow reports whether the table in package library allows the type obj.
 func hasRow(obj *types.TypeName) bool {
 	save, _ := library.LookupType(obj.Pkg().Path() + "." + obj.Name())
 	return save != library.SaveRefused
 }
 
-// isOpenStruct reports whether t is a struct or slice whose exported fields or elements are all that
-// can be seen of it.
+// isOpenStruct reports whether t is a struct or slice type that hides nothing: it has no unexported
+// fields, and no method that changes how its values are printed or encoded.
 func isOpenStruct(t *types.Named) bool {
 	s, isStruct := t.Underlying().(*types.Struct)
 	isHidden := func(f *types.Var) bool { return !f.Exported() }
 	shows := func(m *types.Func) bool {
-		return ir.UsedByHost(m.Name()) != 0 && m.Name() != "Scan" && m.Name() != "Seed" // of sql.Scanner, and of keys
+		// Scan (of sql.Scanner) and Seed (of cryptographic keys) do not change how a value is shown.
+		return ir.UsedByHost(m.Name()) != 0 && m.Name() != "Scan" && m.Name() != "Seed"
 	}
 	_, isSlice := t.Underlying().(*types.Slice)
 	isOpen := isSlice || isStruct && !slices.ContainsFunc(slices.Collect(s.Fields()), isHidden)

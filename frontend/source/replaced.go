@@ -131,8 +131,8 @@ func (emptyPool) Put(any) {}`},
 	{"/version7.go", "package uuid", strings.NewReplacer(`"io"`, `"io"; "time"`, "timeNow()", "time.Now()", "timeMu.Lock()", "", "defer timeMu.Unlock()", "", "lastV7time = now", ""), ""},
 }
 
-// stacksOfErrors matches the file with which github.com/pkg/errors records stacks. Their addresses
-// mean nothing in another process, so emptyStacks replaces the file.
+// stacksOfErrors matches the file with which github.com/pkg/errors records stack traces. The
+// addresses in a trace mean nothing in another process, so emptyStacks replaces the file.
 var stacksOfErrors = regexp.MustCompile(`/github\.com/pkg/errors(@[^/]+)?/stack\.go$`)
 
 const emptyStacks = `package errors
@@ -151,8 +151,8 @@ func (*stack) StackTrace() StackTrace      { return nil }
 func callers() *stack                      { return new(stack) }
 `
 
-// ParseFile parses a source file. It changes the files in sourceChanges, splits pure methods, and
-// embeds files in variables.
+// ParseFile parses a source file. It applies sourceChanges, splits each pure method into a method
+// and a pure function, and fills the variables that embed files.
 func ParseFile(fset *token.FileSet, name string, text []byte) (*ast.File, error) {
 	for _, c := range sourceChanges {
 		if strings.HasSuffix(filepath.ToSlash(name), c.file) && bytes.Contains(text, []byte(c.has)) {

@@ -1,4 +1,4 @@
-// This file runs the engine of queries on the entities of a Go test.
+// This file runs the query engine on the entities of a Go test.
 
 // Package queries is linked with the Go tests of programs that use sfc.Select. Only the code that
 // `sfc test` adds to them should import it.
@@ -18,7 +18,7 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// Entities has the entities of a test. Package world implements it.
+// Entities gives access to the entities of a test. Package world implements it.
 type Entities = interface {
 	Type(pointer reflect.Type) (name string, intKey bool)
 	Key(reference any) string
@@ -33,7 +33,8 @@ type reference struct {
 func (r reference) EntityType() *runner.EntityType { return r.ty }
 func (r reference) RefKey() string                 { return r.key }
 
-// referenceTo returns the reference that a pointer stands for, or nil if its type is no reference.
+// referenceTo returns the reference that a pointer stands for, or nil if the pointer does not point
+// to an entity type.
 func referenceTo(all Entities, pointer reflect.Value) runner.Ref {
 	name, intKey := all.Type(pointer.Type())
 	if name == "" {
@@ -43,8 +44,9 @@ func referenceTo(all Entities, pointer reflect.Value) runner.Ref {
 	return reference{&runner.EntityType{Name: name, IntKey: intKey, New: newState}, all.Key(pointer.Interface())}
 }
 
-// Page returns the keys in the page of a query that follows the key after, and the value of after
-// for the next page. of is the type of the references. Calls of Page must not overlap.
+// Page returns the page of a query that follows the key after. It returns the keys in the page, and
+// the value to pass as after for the next page. The argument of is the type of the pointers to the
+// entities. Page must not be called concurrently.
 func Page(all Entities, of reflect.Type, filter string, args map[string]any, after string) (keys []string, next string, err error) {
 	refs.Plain = func(pointer reflect.Value) runner.Ref { return referenceTo(all, pointer) }
 	if !refs.IsPlain(of) {
@@ -63,7 +65,8 @@ func Page(all Entities, of reflect.Type, filter string, args map[string]any, aft
 	return keys, found.Next, err
 }
 
-// find answers a selection from the states of its type, which are given by their keys.
+// find answers a selection from states, which maps the keys of the entities of type ty to their
+// states.
 func find(codec *jsonvalue.Codec, ty *runner.EntityType, sel execution.Selection, states map[string]any) (execution.Found, error) {
 	picker, fail := query.NewPicker(codec, ty, sel, &query.Work{})
 	if fail != nil {

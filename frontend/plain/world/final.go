@@ -31,8 +31,8 @@ func (f finalErrors) match(err error) bool {
 	return f.declares(err) || slices.ContainsFunc(f.values, is) || slices.ContainsFunc(f.types, hasType)
 }
 
-// declares reports whether err, or an error that it wraps, has a final type of the packages, or
-// one of the names.
+// declares reports whether err, or an error that it wraps, has a final type from one of f.packages,
+// or is a type or constant in f.names.
 func (f finalErrors) declares(err error) bool {
 	if err == nil {
 		return false

@@ -113,7 +113,7 @@ func (p Policy) call(fn reflect.Value, args []reflect.Value) ([]reflect.Value, e
 		case n == p.Attempts:
 			return nil, &Error{Code: "Unavailable", Message: fmt.Sprintf("%s: %v", p.Name, panicked), Method: p.Name}
 		}
-		if n == 1 { // go test shows this if the tests fail, which includes a timeout
+		if n == 1 { // go test shows this message if the tests fail or time out
 			fmt.Fprintf(os.Stderr, "sfc: the call of %s is repeated, because its error is not final: %v\n", p.Name, cmp.Or(panicked, lastError(results)))
 		}
 		select {

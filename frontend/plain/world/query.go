@@ -9,8 +9,8 @@ import (
 	"reflect"
 )
 
-// FindPage is queries.Page in the tests of a program that uses sfc.Select. It stays nil in other
-// executables, which so need not link the engine of queries.
+// FindPage is set to queries.Page in the tests of a program that uses sfc.Select. It stays nil in
+// other executables, so that they need not link the query engine.
 var FindPage func(entities interface {
 	Type(pointer reflect.Type) (name string, intKey bool)
 	Key(reference any) string
@@ -42,7 +42,8 @@ func Select[T any](ctx context.Context, filter string, args map[string]any) iter
 	}
 }
 
-// nextPage returns the page that follows the key after. It reads it between two requests.
+// nextPage returns the page that follows the key after. It reads the page while no request is
+// running.
 func nextPage[T any](ctx context.Context, filter string, args map[string]any, after string) (page []*T, next string, err error) {
 	if FindPage == nil || Inside() || inAttempt() {
 		panic("sfc.Select cannot run here: range over it in a workflow or a test, under `sfc test`")

@@ -33,9 +33,11 @@ type request struct {
 	copyOne bool                             // the next call to an entity does
 	started []process                        // they run if the request succeeds
 
-	method   *Invocation // the innermost call of an entity's method, or nil
-	methods  int         // number of the calls of entities' methods that are running
-	commits  []func()    // effects on channels, timers and contexts, which take place if the request succeeds
+	method  *Invocation // the innermost call of an entity's method, or nil
+	methods int         // number of the calls of entities' methods that are running
+	// commits holds the effects on channels, timers and contexts. They take place if the request
+	// succeeds.
+	commits  []func()
 	channels map[unsafe.Pointer]*changes
 	skipped  map[any]int // by mutex: number of skipped locks that have not been unlocked
 }
@@ -119,8 +121,9 @@ func Object[T any](c *Invocation, ref *T) *T {
 	return object.(*T)
 }
 
-// InPlace begins a function that has the parameter ref, and returns a function that ends it. If ref
-// is the running entity, the function uses it as a method uses its receiver.
+// InPlace is called at the start of a function that has the parameter ref. The function must call
+// end when it returns. If ref is the running entity, the function works in place: it uses ref as a
+// method uses its receiver.
 func InPlace(ref any) (end func()) {
 	if !Inside() || current.method == nil || current.method.object != ref {
 		return func() {}

@@ -13,15 +13,15 @@ var testable = map[string]finalErrors{}
 // TestedValue registers an error variable or constant that a workflow tests for.
 func TestedValue(name string, value error) { testable[name] = finalErrors{values: []error{value}} }
 
-// TestedType registers a type that a workflow tests for. For a type that is not generic, it also
-// takes a nil pointer to the type.
+// TestedType registers an error type that a workflow tests for. Unless the type is generic, the
+// caller also passes a nil pointer to the type.
 func TestedType(name string, pointer ...any) { testable[name] = finalErrors{types: pointer} }
 
-// Workflow is the first call in each function that waits. If a process can begin with the function,
-// names has the errors that this process tests for. Otherwise names is nil.
+// Workflow is called at the start of each function that waits. If a process can begin with the
+// function, names lists the errors that this process tests for. Otherwise names is nil.
 //
-// The first call in a goroutine decides. If its names are nil, the goroutine belongs to the
-// workflow that has started it.
+// Only the first call in each goroutine has an effect. If names is nil in that call, the goroutine
+// keeps the list of the workflow that has started it.
 func Workflow(names []string) {
 	t := self()
 	if t == nil || t.begun.Swap(true) || names == nil {
@@ -38,8 +38,8 @@ func testedNames() []string {
 	return nil
 }
 
-// isTested reports whether the calling workflow tests for err. If a Go test calls a helper
-// directly, the tests of all workflows count.
+// isTested reports whether the calling workflow tests for err. If there is no calling workflow,
+// because a Go test calls a helper directly, isTested reports whether any workflow tests for err.
 func isTested(err error) bool {
 	names := testedNames()
 	if names == nil {

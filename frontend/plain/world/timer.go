@@ -16,7 +16,7 @@ type timer struct {
 	pending bool      // such a timer starts when the request commits
 
 	owner    identity // the entity that it belongs to, or zero
-	orphaned bool     // its owner was deleted while it kept the running timer
+	orphaned bool     // the owner was deleted while its state held the running timer
 }
 
 // AfterFunc replaces time.AfterFunc. In a request or process, it starts a process, and the result only stands for it in calls of [Timer].
@@ -32,8 +32,8 @@ func AfterFunc(waits, copies bool, d time.Duration, f func(), captured ...any) *
 	return t
 }
 
-// Owned notes that the result t of [AfterFunc] belongs to the first candidate that is an entity,
-// and returns t.
+// Owned records that t, a timer from [AfterFunc], belongs to the first of the candidates that is an
+// entity. It returns t.
 func Owned(candidates []any, t *time.Timer) *time.Timer {
 	defer hold()()
 	state := w.timers[t]
@@ -45,8 +45,8 @@ func Owned(candidates []any, t *time.Timer) *time.Timer {
 	return t
 }
 
-// orphanTimers marks the running timers that an entity keeps and owns, before it is deleted. They
-// do not run on a later entity with the same key.
+// orphanTimers is called before an entity is deleted. It marks the running timers that the entity
+// owns and holds in its state, so that they do not fire on a later entity with the same key.
 func orphanTimers(object any) {
 	state := &snapshot{seen: map[place]bool{}}
 	state.target(reflect.ValueOf(object))

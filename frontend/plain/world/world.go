@@ -92,7 +92,7 @@ func Reset() {
 }
 
 // Local reports whether a method call on ref is an ordinary one, because ref is nil or its object is not an entity yet.
-// So is a call by a function that works in place on ref.
+// The call is also an ordinary one if it comes from a function that works in place on ref.
 func Local[T any](ref *T) bool {
 	if IsDraft(ref) {
 		return true
