@@ -10,8 +10,8 @@ import (
 	"github.com/stateful-entities/sfc/runner/jsonvalue"
 )
 
-// Size is the greatest number of entities in a page. A process stores the rest of its page with each
-// step, so larger pages would make each step slower.
+// Size is the maximum number of entities in a page. With each step, a process stores the part of
+// its page that it has not yet visited, so larger pages would make each step slower.
 const Size = 256
 
 // Selection returns the selection for the page that follows the key after.
@@ -25,8 +25,8 @@ func Selection(c *jsonvalue.Codec, entity, filter string, args sfc.Args, after s
 	}, nil
 }
 
-// Keys returns the keys in a page. It stops with an error at an entity that cannot be read, because
-// nobody knows whether that one matches.
+// Keys returns the keys in a page. If an entity cannot be read, it is unknown whether the entity
+// matches the query. Keys then returns the keys before that entity, and an error.
 func Keys(found execution.Found) (keys []string, err error) {
 	for _, e := range found.Entities {
 		if e.Error != "" {

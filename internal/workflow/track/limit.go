@@ -7,12 +7,14 @@ import (
 	"strings"
 )
 
-// divisible has the limits that several small transactions can keep where a large one cannot.
+// divisible lists the limits that a workflow can stay within by splitting a large transaction into
+// several small ones.
 var divisible = []string{"steps", "bytes allocated", "invocations", "entities", "started processes"}
 
-// InTransaction adds the name of a workflow's transaction to the message of a limit that it has
-// exceeded, and says how to split it if that helps. The source does not show which calls are
-// transactions: a helper becomes one when it loses its last wait.
+// InTransaction extends the message about a limit that a transaction of a workflow has exceeded. It
+// adds the name of the transaction's function and, if splitting the transaction would help, says
+// how to split it. Users need the name because the source does not show which calls are
+// transactions: a helper becomes a transaction as soon as its last wait is removed.
 func InTransaction(message, function string) string {
 	limit, _, _ := strings.Cut(message, ":")
 	if around, _, isPart := strings.Cut(function, "$"); isPart {

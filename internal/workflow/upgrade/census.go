@@ -23,7 +23,7 @@ type Census struct {
 	// Complete says that all processes are counted, so that old code which none of them needs can be dropped.
 	Complete bool `json:"complete"`
 	Drop     bool `json:"-"` // keep only the old code that states refer to
-	// Empty names the entity types that have no entities. Earlier releases report none.
+	// Empty names the entity types that have no entities. Servers of earlier releases leave it empty.
 	Empty []string `json:"empty,omitempty"`
 }
 
@@ -54,9 +54,11 @@ func Of(p *ir.Program) *Census { return &Census{Versions: []*Version{{Program: p
 // Latest returns the version that runs.
 func (c *Census) Latest() *ir.Program { return c.Versions[len(c.Versions)-1].Program }
 
-// Diff is like [ir.Diff], but accepts the removal of an entity type that has no entities, with the
-// functions of its timers. c may be nil. The server checks again at its start, because an entity
-// may be created until then, and only the stored states tell whether such a timer is left.
+// Diff is like [ir.Diff], but accepts the removal of an entity type that has no entities, and of
+// the functions of that type's timers. c may be nil.
+//
+// The server checks the removal again when it starts, for two reasons: an entity may have been
+// created in the meantime, and only the stored states show whether such a timer is left.
 func (c *Census) Diff(old, now *ir.Program) []ir.Change {
 	isRemoved := func(t *ir.Type) bool {
 		return c != nil && now.Entity(t.Name) == nil && slices.Contains(c.Empty, t.Name)
@@ -113,11 +115,12 @@ func (c *Census) Add(chain *Chain, p *execution.Process, writer int) {
 	}
 }
 
-// Sum returns the census of a deployment, given those of the shards of its mirror, or nil if there
-// are none. It may change its arguments.
+// Sum combines the censuses of the shards of a mirror into the census of the whole deployment. It
+// returns nil if shards is empty. It may modify the censuses in shards.
 //
-// Each shard lists only the versions that matter to it, in their order. So Sum matches the lists
-// from their ends, and puts an unknown version before the one that follows it in its shard.
+// Each shard lists only the versions that matter to it, oldest first. So Sum aligns the lists from
+// their ends. A version that the sum does not have yet is inserted before the version that follows
+// it in its shard.
 func Sum(shards []*Census) *Census {
 	if len(shards) == 0 {
 		return nil
@@ -137,8 +140,8 @@ func Sum(shards []*Census) *Census {
 	return sum
 }
 
-// addBefore adds the counts of v to the same version of c, and returns the index of that version.
-// If c lacks the version, it gets it before the index end.
+// addBefore adds the counts of v to the same version in c, and returns the index of that version.
+// If c lacks the version, addBefore inserts v before the index end.
 func (c *Census) addBefore(end int, v *Version) int {
 	hash, same := ir.Hash(v.Program), -1
 	for i, known := range c.Versions {

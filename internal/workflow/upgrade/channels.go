@@ -9,20 +9,23 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// channelOperations are the functions of sfc that make a channel, or use their first argument as
-// one, without passing it on.
+// channelOperations lists the functions of sfc that make a channel, or that operate on the channel
+// in their first argument without passing that channel on.
 var channelOperations = []string{
 	"sfc.Make", "sfc.MakeShared", "sfc.Send", "sfc.SendNow", "sfc.Sending", "sfc.Close",
 	"sfc.Receive", "sfc.Receiving", "sfc.Len", "sfc.Cap",
 }
 
-// anywhere stands for all places that are no variables or fields, such as the elements of maps.
+// anywhere stands for all places that are neither variables nor fields, such as the elements of
+// maps.
 type anywhere struct{}
 
-// channelFlow unifies the places between which one function copies channels.
+// channelFlow merges the places between which one function copies channels into the same set of a
+// partition.
 //
-// Invariant: two places that can hold the same channel end up in the same part. So every use of a
-// channel that is not known as a copy or a test joins its place with anywhere.
+// Invariant: two places that can hold the same channel end up in the same set. To guarantee that,
+// every use of a channel that is not recognized as a copy or a test merges the channel's place with
+// [anywhere].
 type channelFlow struct {
 	partition
 	in *graph
@@ -62,7 +65,8 @@ func (c channelFlow) function() {
 	}
 }
 
-// expose notes that f has callers which do not name it.
+// expose records that f can be called indirectly, so that the channels among its parameters and
+// results may come from anywhere, or go anywhere.
 func (c channelFlow) expose(f *ir.Func) {
 	for _, l := range slices.Concat(f.Params, f.Results) {
 		if c.isChannel(l.Type) {
@@ -125,7 +129,7 @@ func (c channelFlow) escape(operands []ir.Expr, targets []string) {
 	}
 }
 
-// copy notes that a place may have the value of x, which may be nil.
+// copy records that the value of x may be copied to place. x may be nil.
 func (c channelFlow) copy(place any, x ir.Expr) {
 	if x == nil {
 		return
@@ -136,7 +140,7 @@ func (c channelFlow) copy(place any, x ir.Expr) {
 	c.parts(x)
 }
 
-// parts notes the copies inside of x.
+// parts records the channels that the subexpressions of x copy.
 func (c channelFlow) parts(x ir.Expr) {
 	switch x := x.(type) {
 	case *ir.IsNil, *ir.Binary: // their values have no channels
@@ -172,5 +176,5 @@ func (c channelFlow) field(of *ir.Type, name string) any {
 	case c.in.of.Entity(of.Name) != nil:
 		return of.Name + "." + name
 	}
-	return name // other structs can be converted to each other
+	return name // omit the type, because other struct types can be converted to each other
 }

@@ -159,7 +159,8 @@ func (p *pair) latest(f *ir.Func) *ir.Func {
 // sameFunc returns nil if a call of f does what a call of g does.
 func (p *pair) sameFunc(f, g *ir.Func, m mode) error { return p.sameCall(f, g, m, outcome{}) }
 
-// sameCall is like sameFunc for the calls of f with the outcome o.
+// sameCall is like sameFunc, but only compares the paths that a call of f with the outcome o can
+// take.
 //
 // A comparison that is under way counts as successful, so that recursion ends. If it fails, the results that may rest on it are withdrawn.
 func (p *pair) sameCall(f, g *ir.Func, m mode, o outcome) error {

@@ -145,7 +145,7 @@ func (k *copier) link(step ir.Step, n *node) {
 		slices.Sort(s.Instead)
 	case *ir.CallExtern:
 		x := k.old.Extern(s.Extern)
-		if x.Link != "" && !k.new.declaresPure(x) { // the verifier then refuses the caller
+		if x.Link != "" && !k.new.declaresPure(x) { // if it stays missing, the verifier refuses the caller
 			k.want("func", golink.PureName(x))
 		} else if k.out.Extern(x.Name) == nil {
 			k.out.Externs, k.sources["extern "+x.Name] = append(k.out.Externs, clone.Of(x)), n.in.Func
@@ -154,8 +154,9 @@ func (k *copier) link(step ir.Step, n *node) {
 	}
 }
 
-// declaresPure reports whether v has the pure function x of another version, with the same types.
-// Old code always calls the new code of a pure function, so that must not write more than x may.
+// declaresPure reports whether v declares x, a pure function of another version, with the same
+// types. Old code always calls the new code of a pure function. So the function in v must also make
+// no writes that x was not permitted to make.
 func (v *version) declaresPure(x *ir.Extern) bool {
 	return slices.ContainsFunc(v.Externs, func(y *ir.Extern) bool {
 		same := func(a, b []*ir.Type) bool { return slices.EqualFunc(a, b, (*ir.Type).Equal) }

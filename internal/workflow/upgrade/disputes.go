@@ -103,7 +103,8 @@ func (p *pair) disputes() map[symbol]error {
 }
 
 // findContextTypes returns the types of the keys and values that the program puts into contexts.
-// Outside functions look for them in code that the IR does not have.
+// Outside functions may look up these types, and the IR does not show that, because it lacks their
+// code.
 func (v *version) findContextTypes() symbols {
 	found := symbols{}
 	for _, f := range v.Funcs {
@@ -124,7 +125,7 @@ func (v *version) findContextTypes() symbols {
 	return found
 }
 
-// getsContext reports whether f gets a context with its values.
+// getsContext reports whether f has a context parameter that carries the context's values.
 func getsContext(f *ir.Func) bool {
 	return slices.ContainsFunc(f.Params, func(l *ir.Local) bool { return l.Type.Name == "sfc.Context" })
 }

@@ -1,4 +1,5 @@
-// This file limits the effect of an edited enumeration to the constants that a process can meet.
+// This file decides whether an edit to an enumeration affects a process. Only the constants that
+// the process can encounter matter.
 
 package upgrade
 
@@ -13,7 +14,8 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// constantValue returns the value of c as an evaluator has it, or nil.
+// constantValue returns the value of c in the representation of an [evaluator], or nil if c is
+// neither an integer nor a string.
 func constantValue(c *ir.Constant) any {
 	if n, err := strconv.ParseInt(c.Value, 10, 64); err == nil {
 		return n
@@ -35,11 +37,13 @@ func (v *version) valuesOf(t *ir.Type) (values []any) {
 }
 
 // keepsNames reports whether the enumeration t has only gained constants, and each value that a
-// process can have met has the same text before and after. The results of these two functions are
-// those of [version.resultsFor].
+// process can have encountered has the same text in both versions. The functions before and after
+// give the text of a value in the old and the new version, in the form that [version.resultsFor]
+// returns.
 //
-// If only literals give values of t, a process has met no others. Otherwise a client may have sent
-// the value of a new constant, so the old code must have panicked at it, or given the same text.
+// If all values of t come from literals, a process cannot have encountered any other value.
+// Otherwise a client may already have sent the value of a new constant. For that value, the old
+// code must either have panicked or have given the same text as the new code.
 func (p *pair) keepsNames(t *ir.Type, before, after func(value any) []any) bool {
 	values := p.old.valuesOf(t)
 	hasGrown := len(values) > 0 && len(p.new.valuesOf(t)) > len(values)
@@ -101,7 +105,8 @@ func (v *version) inputsOf(f *ir.Func) []*ir.Local {
 	return filter(f.Params, hasUnit)
 }
 
-// refers reports whether a callee can write through a value of type t.
+// refers reports whether a callee that gets a value of type t can write to its caller's memory
+// through that value.
 func (v *version) refers(t *ir.Type) bool {
 	return ir.FindType(v.Program, t, false, func(t *ir.Type) bool {
 		return t.Elem != nil || ir.IsInterface(v.Program, t)
@@ -111,7 +116,7 @@ func (v *version) refers(t *ir.Type) bool {
 // decoders matches the functions of Go's library that fill variables of the program's types.
 var decoders = regexp.MustCompile(`Unmarshal|Decode|[sS]can|binary\.Read`)
 
-// computes reports whether n may make a value of type t that is no literal.
+// computes reports whether n may produce a value of type t that does not come from a literal.
 func (n *node) computes(t *ir.Type) bool {
 	if call, ok := n.step.(*ir.CallExtern); ok && decoders.MatchString(call.Extern) {
 		filled := typeSet{}
@@ -131,8 +136,8 @@ func (n *node) computes(t *ir.Type) bool {
 	})
 }
 
-// namesAlike reports whether f gives the texts for an enumeration, as a method String does, and g
-// only adds those of new constants.
+// namesAlike reports whether f maps the values of an enumeration to texts, as a String method does,
+// and its new version g only adds the texts of new constants.
 func (p *pair) namesAlike(f, g *ir.Func) bool {
 	if len(f.Params) != 1 || len(f.Results) == 0 || f.Outside != "" {
 		return false
@@ -145,7 +150,8 @@ func (p *pair) namesAlike(f, g *ir.Func) bool {
 		func(value any) []any { return p.new.resultsFor(g, value) })
 }
 
-// looksUpAlike is like namesAlike for a step that uses the table x only as in names[status].
+// looksUpAlike is like namesAlike for a table of texts, with x as its old and y as its new version.
+// The step n must use x only for lookups such as names[status].
 func (p *pair) looksUpAlike(n *node, x, y *ir.Var) bool {
 	lookUp := func(v *version, x *ir.Var) func(any) []any {
 		return func(key any) []any {
@@ -174,9 +180,10 @@ func (p *pair) looksUpAlike(n *node, x, y *ir.Var) bool {
 // mayUse reports whether a process may hold or still use the changed constant c, which the source
 // of g mentions.
 //
-// The IR has only values, and a literal may be the result of an expression such as c|other. So
-// each literal of the enumeration that lies ahead counts, unless it is another, unchanged constant.
-// So does a conversion, because the process may hold c as a plain number or text.
+// The IR has only the values of constants, and a literal may be the result of an expression such as
+// c|other. So each literal of the enumeration in the code that the process can still run counts as
+// a use, unless it equals another constant that has not changed. A conversion counts as a use too,
+// because the process may hold c as a plain number or string.
 func (p *pair) mayUse(o *outlook, g *graph, c *ir.Constant) bool {
 	hasNoType := p.old.Type(c.Of) == nil
 	if hasNoType || constantValue(c) == nil || o.held[c.Of] != nil || p.isFolded(g, c) {
@@ -204,8 +211,9 @@ func (p *pair) mayUse(o *outlook, g *graph, c *ir.Constant) bool {
 	})
 }
 
-// unwraps reports whether g may get a value of the enumeration t as one of its underlying type
-// plain, by a conversion of its own or as the result of a call.
+// unwraps reports whether g may get a value of the enumeration t that has been converted to plain,
+// the underlying type of t. The conversion may be in g itself, or in a callee that returns the
+// value.
 func (v *version) unwraps(g *graph, t, plain *ir.Type) bool {
 	steps := slices.Clone(g.nodes)
 	for _, n := range g.nodes {
@@ -230,8 +238,9 @@ func (v *version) unwraps(g *graph, t, plain *ir.Type) bool {
 
 func hasData(l *ir.Local) bool { return l.Type.Kind != ir.Error }
 
-// isFolded reports whether c may have become a value of another type in g, as in int(c)+1, or a
-// place in a table. For a number, that shows as a difference from the new version of g.
+// isFolded reports whether constant folding may have turned c into a value of another type in g, as
+// in int(c)+1, or into a position in a table. If c is a number, isFolded detects that by comparing
+// the tables and the other numbers of g with those in the new version of g.
 func (p *pair) isFolded(g *graph, c *ir.Constant) bool {
 	if text, isText := constantValue(c).(string); isText {
 		contains := func(x *ir.Lit) bool {

@@ -1,4 +1,5 @@
-// This file runs the small part of the IR in which the names of enumerations are written.
+// This file interprets the small subset of the IR that is needed to map the values of an
+// enumeration to their names, as String methods and tables of names do.
 
 package upgrade
 
@@ -20,24 +21,25 @@ type table struct {
 	length  int64 // negative for a map
 }
 
-// none is the value nil of the program.
+// none represents nil in the evaluated program.
 type none struct{}
 
-// outOfRange is the value of an expression that panics because of an index.
+// outOfRange is the value of an expression that panics because an index is out of range.
 type outOfRange struct{}
 
 // panics stands for the results of a call that panics.
 var panics = []any{outOfRange{}}
 
-// An evaluator has the variables of one call. A value is a bool, int64, string, *table or none.
-// All that the evaluator does not support gives nil.
+// An evaluator holds the variables of one call. A value is a bool, int64, string, *table or none.
+// Anything that the evaluator does not support evaluates to nil.
 type evaluator struct {
 	in      *graph
 	locals  map[string]any
 	globals map[string]any // nil unless the function is an initializer
 }
 
-// valueOf returns the value of a package variable, or nil. x may be nil.
+// valueOf returns the initial value of the package variable x, or nil if it cannot be evaluated. x
+// may be nil.
 func (v *version) valueOf(x *ir.Var) any {
 	if x == nil || v.initOf(x) == nil {
 		return nil
@@ -49,8 +51,9 @@ func (v *version) valueOf(x *ir.Var) any {
 	return e.globals[x.Name]
 }
 
-// resultsFor returns the results of a function with one parameter, or nil. If the call ends in
-// steps that the evaluator does not support, the result may be a description of these.
+// resultsFor evaluates a call of f, which has one parameter, and returns the results. It returns
+// nil if the call cannot be evaluated. If only the last steps of the call are unsupported, it may
+// return a description of those steps instead; see [evaluator.rest].
 func (v *version) resultsFor(f *ir.Func, argument any) []any {
 	return evaluator{in: v.graph(f), locals: map[string]any{f.Params[0].Name: argument}}.run()
 }
@@ -84,8 +87,9 @@ func (e evaluator) run() []any {
 	return nil
 }
 
-// rest describes the steps from n to the return, as those of fmt.Sprintf("Status(%d)", s). It
-// returns nil if they branch, or name other code or variables of the program.
+// rest describes the steps from n to the return without running them, so that two versions can be
+// compared. An example is the steps of fmt.Sprintf("Status(%d)", s). It returns nil if the steps
+// branch, or refer to other functions or package variables of the program.
 func (e evaluator) rest(n *node) (description []any) {
 	for range e.in.nodes {
 		if len(n.next) > 1 || len(n.funcs)+len(n.vars) > 0 {
@@ -152,7 +156,8 @@ func (e evaluator) step(n *node, values []any) *node {
 	return n.next[0]
 }
 
-// assign stores the last of the values. Those before it are the operands of the place.
+// assign stores the last element of values in place, and reports whether it supports that place.
+// The elements before the last are the operands of place.
 func (e evaluator) assign(place ir.Expr, values []any) bool {
 	switch x := place.(type) {
 	case *ir.Name:
@@ -163,7 +168,7 @@ func (e evaluator) assign(place ir.Expr, values []any) bool {
 			e.globals[x.Name] = values[0]
 			return true
 		}
-	case *ir.Index: // only in a literal, because the copies of an array share their table
+	case *ir.Index: // only while a literal is built, because copies of an array share one table
 		name, _ := x.X.(*ir.Name)
 		if t, ok := values[0].(*table); ok && name != nil && e.in.scope.Local(name.Name).Temp {
 			t.entries[values[1]] = values[2]
@@ -246,7 +251,7 @@ func (e evaluator) table(t *ir.Type, length int64, elements []any, places []int)
 	return &table{entries, length}
 }
 
-// at returns an element of t, which may be nil.
+// at returns the element of t with the given key. t may be nil.
 func (t *table) at(key any) any {
 	if t == nil {
 		return nil
@@ -274,7 +279,7 @@ func isInteger(t *ir.Type) bool {
 	return slices.Contains(kinds, t.Kind)
 }
 
-// small returns n if all integer types can hold it, and otherwise nil.
+// small returns n if every integer type can represent it, and otherwise nil.
 func small(n int64) any {
 	if n < 0 || n > math.MaxInt8 {
 		return nil

@@ -12,8 +12,8 @@ func returnsError(f *ir.Func) bool {
 	return len(f.Results) > 0 && f.Results[len(f.Results)-1].Type.Kind == ir.Error
 }
 
-// lastTarget returns the variable that gets the last result of n. It returns "" if there is none,
-// or if other code could change it.
+// lastTarget returns the variable that gets the last result of n. It returns "" if there is no such
+// variable, or if other code could change the variable.
 func (n *node) lastTarget() string {
 	targets := ir.Targets(n.step)
 	if len(targets) == 0 || !n.in.isValue(targets[len(targets)-1]) {
@@ -28,7 +28,7 @@ func (n *node) callsHost(names ...string) bool {
 	return ok && slices.Contains(names, call.Extern)
 }
 
-// newFailure returns the variable in which the step of p certainly leaves an error, or "".
+// newFailure returns the variable to which the step of p certainly assigns a non-nil error, or "".
 func (p point) newFailure() string {
 	switch {
 	case p.isPlainSet() && p.in.isValue(p.sets[0]) && p.isFailure(p.step.(*ir.Set).To):
@@ -39,7 +39,7 @@ func (p point) newFailure() string {
 	return ""
 }
 
-// isFailure reports whether x is certainly an error at p.
+// isFailure reports whether x is certainly a non-nil error at p.
 func (p point) isFailure(x ir.Expr) bool {
 	switch x := x.(type) {
 	case *ir.Name:
@@ -53,7 +53,7 @@ func (p point) isFailure(x ir.Expr) bool {
 	return false
 }
 
-// alwaysFails reports whether f, which may be nil, returns an error whenever it returns.
+// alwaysFails reports whether every return of f has a non-nil error. f may be nil.
 func (v *version) alwaysFails(f *ir.Func) bool {
 	if f == nil || !returnsError(f) || f.Outside != "" || v.facts.Func(f.Name).Recursive {
 		return false
@@ -73,7 +73,7 @@ func (v *version) isPlainError(x *ir.Var) bool {
 	return len(steps) == 3 && steps[0].callsHost("go:errors.New") && steps[1].assigned() == x
 }
 
-// onlyTests reports whether n can do no more with an error than to compare it.
+// onlyTests reports whether the most that n can do with an error is to compare it.
 func (n *node) onlyTests() bool {
 	_, branches := n.step.(*ir.If)
 	return branches || n.callsHost("go:errors.Is")

@@ -44,8 +44,8 @@ func Keep(c *Census, now *ir.Program, rebuild Builder) (*ir.Program, error) {
 	return kept, nil
 }
 
-// withFormerNames returns now with the former names of renamed types, and the entries for rebuild
-// that give them these names.
+// withFormerNames returns the program now, rebuilt so that its renamed types have their former
+// names. It also returns the entries that must be passed to rebuild to give the types these names.
 func (c *Census) withFormerNames(now *ir.Program, rebuild Builder) (*ir.Program, []string) {
 	isGone := func(d *ir.TypeDef) bool { return now.Type(d.Name) == nil }
 	if rebuild == nil || !slices.ContainsFunc(c.Latest().Types, isGone) {

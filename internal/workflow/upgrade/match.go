@@ -46,7 +46,8 @@ func (p *pair) newMatch(f, g *ir.Func, m mode) *match {
 	}
 }
 
-// along limits m to the paths of a call with the outcome o, if there are any, and returns m.
+// along restricts m to the paths that a call with the outcome o can take, and returns m. If there
+// are no such paths, m stays unrestricted.
 func (m *match) along(o outcome) *match {
 	if o != (outcome{}) && len(m.f.route(o).steps) > 0 {
 		m.route = m.f.route(o)
@@ -218,8 +219,8 @@ func (m *match) sameOperation(a, b *node) error {
 	return m.sameFuncs(a, b)
 }
 
-// ignoresEdit reports whether the past step n would have done the same with the package variable y
-// as with x, although the two differ.
+// ignoresEdit reports whether the step n, which has already run, would have behaved the same with
+// the new package variable y as with its old version x, although the two differ.
 func (m *match) ignoresEdit(n *node, x, y *ir.Var) bool {
 	if !m.mode.isForPast() || x.Name != y.Name {
 		return false

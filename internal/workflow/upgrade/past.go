@@ -14,9 +14,9 @@ import (
 
 // sameStarters returns nil if all that may have started a process of f does the same in the new version, where it starts g.
 //
-// A starter counts with all its paths through the start, and the other processes that it starts there.
-// Nothing tells how far these have come, so an effect that moves between
-// one of them and f could be lost or doubled.
+// The comparison covers all paths of a starter that lead through the start of f, and the other
+// processes that the starter starts on these paths. It is unknown how far those processes have
+// come, so an effect that an edit moves between one of them and f could be lost or happen twice.
 func (p *pair) sameStarters(f, g *ir.Func) error {
 	return cached(p.faults, any(comparison{f: f, g: g, mode: deep}), func() error {
 		starters := p.old.starters(f)
@@ -37,7 +37,7 @@ func (p *pair) sameStarters(f, g *ir.Func) error {
 				continue
 			}
 			known := committed(p.old.starting(f))
-			if before == f || p.old.waits(before) { // a process may fail after the start
+			if before == f || p.old.waits(before) { // a starter that is a process may fail after the start
 				known = outcome{caused: known.caused}
 			}
 			if err := apart.sameCall(before, after, deep, known); err != nil {
@@ -115,7 +115,8 @@ func (p *pair) sameType(d *ir.TypeDef, visible bool, called func(*ir.TypeDef) []
 	same := d.Is.String() == now.Is.String() && len(d.Struct) == len(now.Struct) && p.disputes()[symbol{enumeration, d.Name}] == nil
 	for i, f := range d.Struct {
 		k := slices.IndexFunc(now.Struct, func(g *ir.FieldDef) bool {
-			sameTag := f.Tag == g.Tag || isErrorType(d) && g.Tag == stack.OmittedTag // no code uses it
+			// A field of an error type may become omitted, since that means that no code uses it.
+			sameTag := f.Tag == g.Tag || isErrorType(d) && g.Tag == stack.OmittedTag
 			return sameField(f, g) && f.Type.Equal(g.Type) && sameTag && f.Embedded == g.Embedded
 		})
 		same = same && k >= 0 && (!visible || k == i && f.Name == now.Struct[k].Name)

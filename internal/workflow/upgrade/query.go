@@ -11,7 +11,7 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// queryPrefix begins the names of the functions that return the pages of queries.
+// queryPrefix is the name prefix of the functions that return the pages of queries.
 const queryPrefix = "sfc.query["
 
 // brokenQuery returns why the new version cannot run the query of the old function f. It returns ""
@@ -24,7 +24,7 @@ func (k *copier) brokenQuery(f *ir.Func) string {
 	if q == nil {
 		return ""
 	}
-	for _, arg := range q.Args { // Only old code may still have their types.
+	for _, arg := range q.Args { // copy their types, which only old code may still have
 		k.typ(arg.Type)
 	}
 	err := query.Check(k.out, entity, q.Filter, q.ArgTypes(), q.More)
@@ -37,8 +37,8 @@ func (k *copier) brokenQuery(f *ir.Func) string {
 	return fmt.Sprintf("its query no longer fits %s (%v): undo that change until its processes have ended", entity, err)
 }
 
-// goneField returns an error if q names a field that only the old version has. With unknown
-// arguments, the check of q would take that name for one of them.
+// goneField returns an error if q names a field that only the old version has. query.Check does not
+// notice that if q has unknown arguments, because it takes the name for such an argument.
 func (k *copier) goneField(entity string, q *ir.Query) error {
 	stays := map[string]bool{}
 	for _, field := range irjson.Fields(k.out, ir.NamedType(entity)) {
@@ -46,7 +46,9 @@ func (k *copier) goneField(entity string, q *ir.Query) error {
 	}
 	for _, field := range irjson.Fields(k.old.Program, ir.NamedType(entity)) {
 		args := q.ArgTypes()
-		args[field.Key] = ir.NamedType(entity) // No filter can use a struct as an argument.
+		// Declare an argument with the field's name and a struct type. No filter can use a struct, so the
+		// check fails if the filter uses the name.
+		args[field.Key] = ir.NamedType(entity)
 		if !stays[field.Key] && query.Check(k.out, entity, q.Filter, args, true) != nil {
 			return fmt.Errorf("where %q: the field %s is gone", q.Filter, field.Key)
 		}

@@ -1,8 +1,9 @@
 // This file finds the steps of a function that can have run, given how its call has ended.
 //
-// A request that has started a process has passed the go statement and returned no error. So it
-// has not taken the branch of `if err := check(n); err != nil { return err }`, and check has not
-// reached any of its own returns of an error. Edits there are not in the past of the process.
+// For example, a request that has started a process has passed the go statement and returned no
+// error. So it has not taken the branch of `if err := check(n); err != nil { return err }`, and
+// check has not reached any statement that returns an error. Edits to that code do not change the
+// past of the process.
 
 package upgrade
 
@@ -14,9 +15,9 @@ import (
 
 // An outcome is what is known about a past call. The zero value says nothing.
 type outcome struct {
-	returned  bool   // it has ended without a panic
-	succeeded bool   // and without an error
-	caused    *event // nil if none is known
+	returned  bool   // the call has ended without a panic
+	succeeded bool   // the call has ended without a panic or an error
+	caused    *event // an event that the call has caused, or nil if none is known
 	wait      *node  // if set, the call is still at this step, and the other fields are zero
 }
 
@@ -45,20 +46,22 @@ func (n *node) mayCause(e *event) bool {
 	return e.is(n) || e.follow(n) && slices.ContainsFunc(v.runs(n), causes)
 }
 
-// committed returns the outcome of a request that has caused e. One that fails causes nothing.
+// committed returns the outcome of a request that has caused e. Such a request must have succeeded,
+// because a failed request has no effects.
 func committed(e *event) outcome { return outcome{returned: true, succeeded: true, caused: e} }
 
-// A point is a step with what is known when a path arrives there.
+// A point is a step, together with what is known when a certain path arrives at that step.
 type point struct {
 	*node
 	failure  string // a variable that holds an error, or ""
 	panicked string // a variable that holds a panic, or ""
-	pending  *event // what the path has yet to cause
+	pending  *event // an event that the path has yet to cause, or nil
 }
 
-// A route has the paths through a function that end in an outcome.
+// A route holds the paths through a function that end in a given outcome.
 //
-// Invariant: it may have steps that no such call runs, but never lacks one that such a call runs.
+// Invariant: a route is an over-approximation. It may include steps that no call with that outcome
+// runs, but it never lacks a step that such a call runs.
 type route struct {
 	outcome
 	steps  map[*node]bool
@@ -132,7 +135,9 @@ func (r *route) outcomeOf(n *node) (o outcome) {
 	return o
 }
 
-// isOnlyCause reports whether the event of r must come from the single run of the function of n.
+// isOnlyCause reports whether the event of r must have been caused by the function that n calls or
+// starts. That requires that n has a single callee and runs only once, and that no other step of r
+// may cause the event.
 func (r *route) isOnlyCause(n *node) bool {
 	if r.caused == nil || r.caused.is(n) || len(n.in.of.runs(n)) != 1 || n.later()[n] {
 		return false
@@ -141,7 +146,8 @@ func (r *route) isOnlyCause(n *node) bool {
 	return slices.Equal(causes, []*node{n})
 }
 
-// done returns p without what its step may invalidate.
+// done returns what is still known after the step of p has run: it clears the facts that the step
+// may invalidate.
 func (p point) done() point {
 	if slices.Contains(p.sets, p.failure) {
 		p.failure = ""
@@ -155,7 +161,8 @@ func (p point) done() point {
 	return p
 }
 
-// unwound returns where a panic of p continues. Its step must have an unwind edge.
+// unwound returns the point at which execution continues if the step of p panics. The step must
+// have an unwind edge.
 func (p point) unwound() point {
 	next := p.done()
 	next.node, next.panicked = p.unwind, p.slot

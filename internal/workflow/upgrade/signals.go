@@ -1,4 +1,5 @@
-// This file finds the requests that send to the signals of a process. They belong to its past once it has received, and lie ahead of it until then.
+// This file finds the requests that send to the signals of a process. Once the process has received
+// from a signal, these requests belong to its past. Until then, they belong to its future.
 
 package upgrade
 
@@ -9,7 +10,8 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// elementOf returns the text of T if n calls one of the named functions for a chan T, and otherwise "".
+// elementOf returns the text of the type T if n calls one of the named functions for a chan T.
+// Otherwise it returns "".
 func (n *node) elementOf(functions ...string) string {
 	if n.callee() == nil {
 		return ""
@@ -21,8 +23,8 @@ func (n *node) elementOf(functions ...string) string {
 	return strings.TrimSuffix(argument, "]")
 }
 
-// receives returns the operations by which a step of the user's code may have received from a
-// signal. Of a select, only those cases count that are on the route r, unless that is nil.
+// receives returns the operations by which n, a step of the user's code, may have received from a
+// signal. If n is a select and r is not nil, only the cases on the route r count.
 func (n *node) receives(r *route) []*node {
 	if n.callee() == nil || isLibrary(n.in.Func) {
 		return nil
@@ -42,13 +44,14 @@ func (n *node) receives(r *route) []*node {
 // received returns the text of T if n is an operation that receives from a chan T, or else "".
 func (n *node) received() string { return n.elementOf("sfc.Receive", "sfc.Receiving") }
 
-// cases is like receives, for all operations of the select n. The step before n lists them, and
-// the one after it switches on the index of the chosen one; see frontend/lower/channel.go.
+// cases returns the operations, both sends and receives, of the select n. As in receives, r limits
+// the cases that count. The step before n lists the operations, and the step after n switches on
+// the index of the chosen operation; see frontend/lower/channel.go.
 func (n *node) cases(r *route) (list []*node) {
 	choice := n.next[0]
 	_, switches := choice.step.(*ir.Switch)
 	isDecided := switches && r != nil && r.steps[n] && !slices.ContainsFunc(r.points[n], r.endsAt)
-	if len(n.prev) != 1 || len(n.prev[0].boxes) == 0 { // it is empty, or has another form
+	if len(n.prev) != 1 || len(n.prev[0].boxes) == 0 { // the select is empty, or has another form
 		return n.in.nodes
 	}
 	for i, name := range n.prev[0].reads {
@@ -59,7 +62,8 @@ func (n *node) cases(r *route) (list []*node) {
 	return list
 }
 
-// sending returns the event that a request sends to the signal of a receive, or closes it.
+// sending returns the event in which a request sends to, or closes, the signal that the given
+// operation receives from.
 func (v *version) sending(receive *node) *event {
 	element, channel := receive.received(), receive.channelOf()
 	return cached(v.events, any([2]any{element, channel}), func() *event {

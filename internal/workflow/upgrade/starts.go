@@ -16,7 +16,7 @@ func (v *version) requests() []*ir.Func {
 	return filter(v.Funcs, func(f *ir.Func) bool { return f.Exported })
 }
 
-// starting returns the event that a process of f is started.
+// starting returns the event in which a process is started with the function f.
 func (v *version) starting(f *ir.Func) *event {
 	return cached(v.events, any(f), func() *event {
 		starts := func(n *node) bool { return n.isStart() && ir.StartedAs(v.Program, n.funcs[0].Name) == f }

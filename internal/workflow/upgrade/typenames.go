@@ -1,4 +1,5 @@
-// This file finds the types that an edit has renamed, and the names that have passed to others.
+// This file finds the types that an edit has renamed, and the names that now stand for a different
+// type.
 
 package upgrade
 
@@ -43,10 +44,11 @@ func (p *pair) sameNames(of stack.Outline) error {
 }
 
 // renamedTypes returns the entries for frontend.Options.Retain that give renamed types their former
-// names in the IR. Old and new code then agree on them, as they do after //sfc:was.
+// names in the IR. Old and new code then agree on these names, as they do after //sfc:was.
 //
-// It leaves out the types that interfaces may hold. So no stored value and no request has one of
-// these names, and the result is the same as if the type had been edited under its old name.
+// It leaves out the types that interfaces may hold, because stored values and requests may contain
+// their names. For the remaining types, the result is the same as if the type had been edited under
+// its old name.
 func (p *pair) renamedTypes() (entries []string) {
 	gone, added := p.old.typesBeyond(p.new), p.new.typesBeyond(p.old)
 	if len(gone) == 0 || len(added) == 0 {
@@ -79,7 +81,8 @@ func (p *pair) renamedTypes() (entries []string) {
 	return entries
 }
 
-// typesBeyond returns the types of v that other lacks, and that need no directive to be renamed.
+// typesBeyond returns the types that v has and other lacks. It only returns the kinds of types that
+// can be renamed without a directive.
 func (v *version) typesBeyond(other *version) []*ir.TypeDef {
 	return filter(v.Types, func(d *ir.TypeDef) bool {
 		isDeclared := d.At != "" && d.Kept == nil && !strings.ContainsAny(d.Name, "[@$")
@@ -87,8 +90,9 @@ func (v *version) typesBeyond(other *version) []*ir.TypeDef {
 	})
 }
 
-// structure describes d without the names of the types in blank. For an amount, that includes the
-// code which uses it, because a new name such as Cents for Euros may come with a new unit.
+// structure returns a description of d in which the type names in blank are replaced by "_". If d
+// is a numeric type without constants, the description includes the code that uses d, because a new
+// name, such as Cents for Euros, may come with a new unit.
 func (v *version) structure(d *ir.TypeDef, blank map[string]bool) string {
 	spell := func(text string) string {
 		return typeWord.ReplaceAllStringFunc(text, func(name string) string {
@@ -163,8 +167,8 @@ func (v *version) typesOfProcesses() map[string]bool {
 	return set.names()
 }
 
-// boxedNames returns the names of types that stored values and requests may contain: those of the
-// values in interfaces and signals.
+// boxedNames returns the type names that may occur in stored values and requests. These are the
+// names of the types that are put into interfaces or sent through signals.
 func (v *version) boxedNames() map[string]bool {
 	set, sent := typeSet{}, typeSet{}
 	for _, f := range filter(v.Funcs, func(f *ir.Func) bool { return !isLibrary(f) }) {
@@ -194,7 +198,7 @@ func (v *version) boxedNames() map[string]bool {
 	return set.names()
 }
 
-// onlyLends reports whether the operands of n only go to Go's library, as in fmt.Sprint(x).
+// onlyLends reports whether the operands of n are only passed to Go's library, as in fmt.Sprint(x).
 func (n *node) onlyLends() bool {
 	lends := func(m *node) bool {
 		_, byHost := m.step.(*ir.CallExtern)
