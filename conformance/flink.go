@@ -1,5 +1,5 @@
-// This file runs language cases one after another on the same Kafka and Flink. To start the engines
-// takes several times as long as to start a job.
+// This file runs language cases one after another on the same Kafka and Flink, because starting
+// these engines takes several times as long as starting a job.
 
 package conformance
 
@@ -23,8 +23,9 @@ import (
 	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
-// casesPerCluster is the number of cases after which the engines start anew. The topics of a case
-// stay in Kafka, and the broker has little memory.
+// casesPerCluster is the number of cases after which the shared cluster is replaced with a new one.
+// The limit is needed because the topics of each case stay in Kafka, and the broker has little
+// memory.
 const casesPerCluster = 40
 
 // A clusterSize has the numbers of Flink's task managers and of Kafka's brokers.
@@ -32,8 +33,8 @@ type clusterSize struct{ workers, brokers int }
 
 // A sharedCluster is a cluster that runs one language case at a time.
 //
-// A case never finds the data of an earlier one: its topics and its job are named after its program,
-// and no case runs twice on one cluster.
+// A case never sees the data of an earlier case: its topics and its job are named after its
+// program, and no case runs twice on one cluster.
 type sharedCluster struct {
 	*engines.Spawned
 	dir   string
@@ -45,14 +46,15 @@ type sharedCluster struct {
 // sharingKey is the context key that [withSharing] sets.
 type sharingKey struct{}
 
-// withSharing returns a context in which [Process.StartProgram] may use the shared cluster. The
-// service is then no [Killer], since a test that kills a server wants to kill its engines too.
+// withSharing returns a context in which [Process.StartProgram] may use the shared cluster. A
+// service on that cluster does not implement [Killer], since a test that kills a server expects to
+// kill its engines too.
 func withSharing(ctx context.Context) context.Context {
 	return context.WithValue(ctx, sharingKey{}, true)
 }
 
-// sizeToShare returns the size of the cluster that a server with the target's arguments would start.
-// It returns false if the server would start no Flink, or if it needs a cluster of its own.
+// sizeToShare returns the size of the cluster that a server with the target's arguments would
+// start. It returns false if the server would not start Flink, or if it needs a cluster of its own.
 func (p *Process) sizeToShare() (clusterSize, bool) {
 	target := p.backend.Name()
 	if target != choice.StateFun && target != choice.Beam {
@@ -79,8 +81,8 @@ func (p *Process) sizeToShare() (clusterSize, bool) {
 	return size, err == nil && chosen.Engine == option.Spawn && chosen.OnFlink
 }
 
-// reserveCluster returns the shared cluster for the named case, and starts the cluster if necessary.
-// It returns nil if the case cannot use the shared cluster.
+// reserveCluster reserves the shared cluster for the named case and returns it. It starts the
+// cluster if necessary. It returns nil if the case cannot use the shared cluster.
 func (p *Process) reserveCluster(ctx context.Context, name string) (*sharedCluster, error) {
 	size, canShare := p.sizeToShare()
 	if !canShare || ctx.Value(sharingKey{}) == nil {
@@ -109,7 +111,7 @@ func (p *Process) reserveCluster(ctx context.Context, name string) (*sharedClust
 	return b.flink, nil
 }
 
-// suits reports whether the named case can run next on c, if the case wants a cluster of that size.
+// suits reports whether the named case, which needs a cluster of the given size, can run next on c.
 func (c *sharedCluster) suits(name string, size clusterSize) bool {
 	return c.size == size && len(c.cases) < casesPerCluster && !slices.Contains(c.cases, name)
 }
@@ -156,7 +158,8 @@ func (b *built) releaseCluster(failure error) error {
 func (p *Process) serveOnCluster(ctx context.Context, c *sharedCluster, name, exe string, args []string, data string) (Service, error) {
 	args = append(args, "--engine="+option.Remote, "--kafka="+c.Kafka, "--flink="+c.Flink, fmt.Sprint("--parallelism=", c.size.workers))
 	if p.backend.Name() == choice.Beam {
-		// Flink starts the workers with its own environment, which does not name the case.
+		// Flink starts the workers with its own environment, which does not name the case. So a wrapper
+		// script sets the variable.
 		worker := data + ".worker"
 		script := fmt.Sprintf("#!/bin/sh\n%s=%s exec %s \"$@\"\n", caseVariable, shellQuoted(name), shellQuoted(exe))
 		if err := os.WriteFile(worker, []byte(script), 0o700); err != nil { //nolint:gosec // Flink runs the file

@@ -28,11 +28,12 @@ type clients struct {
 	gone     atomic.Bool // the service no longer answers, so requests are no longer sent
 	reported sync.Map    // codes and messages that were reported
 
-	// longWork is added to the time for which [trip.ask] waits, for processes with many steps.
+	// longWork extends the time for which [trip.ask] waits. Tests set it if their processes take many
+	// steps.
 	longWork time.Duration
 
-	// upSince is the time at which the test last started the service again, as [clients.now] returns
-	// it. During a restart, it is the latest possible time.
+	// upSince is the time, on the clock of [clients.now], at which the test finished its last restart
+	// of the service. During a restart, it is math.MaxInt64.
 	upSince atomic.Int64
 }
 
@@ -188,9 +189,9 @@ func (c *clients) restart(k Killer) error {
 	return k.Restart(c.t.Context())
 }
 
-// waited returns the time that the service has had to answer a request that began at the given
-// time. The time until the end of the test's own last restart does not count, because a cluster
-// can take longer than patience to start. So the result is negative during a restart.
+// waited returns how long the service has had to answer a request that began at the given time. It
+// only counts the time since the test finished its last restart of the service, because a cluster
+// can take longer to start than the timeout [patience]. During a restart, the result is negative.
 func (c *clients) waited(begin time.Duration) time.Duration {
 	return c.now() - max(begin, time.Duration(c.upSince.Load()))
 }

@@ -125,7 +125,8 @@ func inMain(text []byte, folder, suffix string) []byte {
 	return append(out, text[copied:]...)
 }
 
-// caseVariable is the environment variable that names the case in the processes that its server starts.
+// caseVariable is the environment variable through which a server passes the name of its case to
+// the child processes that it starts.
 const caseVariable = "SFC_CASE"
 
 const casesMain = `// Command cases serves the language case that its first argument names.

@@ -152,7 +152,8 @@ func (p *Process) StartProgram(ctx context.Context, name string, s Settings) (Se
 	if s.Virtual {
 		args = append(args, "--virtual-clock")
 	}
-	if s.Virtual && option.ValueIn(args, option.MirrorShards.Name) != "" { // One leader must move the clock.
+	// The virtual clock must be moved by a single leader, so the mirror gets a single shard.
+	if s.Virtual && option.ValueIn(args, option.MirrorShards.Name) != "" {
 		args = append(args, "--"+option.MirrorShards.Name+"=1")
 	}
 	hooks, secrets := p.webhooksOf(name), data+".secrets"

@@ -147,8 +147,8 @@ func processesOnce(t T, b *Bench) {
 	rnd := b.Rand(t, "processes")
 	e := newErrands(t, b)
 	defer stop(t, e.service)
-	// On a busy machine, the short timers are due before a target that ignores their delay runs them.
-	// A timer for tomorrow shows that fault at any speed.
+	// On a busy machine, the short timers are already due by the time they run, even on a target that
+	// ignores their delay. A timer for tomorrow reveals that fault at any speed.
 	var distant string
 	e.work(rnd, 1, func(c *client) {
 		distant = c.id()
@@ -160,10 +160,12 @@ func processesOnce(t T, b *Bench) {
 			e.send(c)
 		}
 	})
-	// The errands take several times as many transactions as their requests, and those of a crowd run
-	// one after another. A slow target is not a faulty one, so the wait grows with its measured pace.
+	// The errands take several times as many transactions as the requests that start them, and the
+	// transactions of a crowd run one after another. A slow target is not faulty, so the time limit
+	// grows with the time that the requests have taken.
 	e.judge(patience + 8*time.Since(begin))
-	if _, fault := e.state(e.service.Session(), distant); fault != "" { // it has no kind, so no step is expected
+	// This errand has no entry in e.kinds, so e.state expects it to have taken no step.
+	if _, fault := e.state(e.service.Session(), distant); fault != "" {
 		t.Errorf("%s, whose timer is due tomorrow: %s", distant, fault)
 	}
 }

@@ -168,8 +168,9 @@ func expired(t T, b *Bench) {
 	}
 }
 
-// expiresAfter runs the test with the given horizon, and returns 0. A cluster may forget expired ids
-// during a slow restart. Then expiresAfter returns a longer horizon, with which the test must run again.
+// expiresAfter runs the test of expiring request ids with the given horizon, and normally returns
+// 0. If a restart is so slow that a cluster may have forgotten the expired ids, expiresAfter
+// instead returns a longer horizon, with which the test must run again.
 func expiresAfter(t T, b *Bench, horizon time.Duration) time.Duration {
 	service := b.Own(t, Settings{Horizon: horizon})
 	defer stop(t, service)

@@ -10,10 +10,11 @@ import (
 // selectionProgram is the language case that these tests run.
 const selectionProgram = "processes/selections"
 
-// A caller calls a function of a program, and compares the result.
+// A caller calls a function of a program, and checks that the result is want.
 type caller func(c *client, function, args, want string)
 
-// callers returns the clients of a new service with a language case, and a caller for them.
+// callers starts a new service with the named language case. It returns the clients of that
+// service, and a caller for these clients.
 func callers(t T, b *Bench, program string) (*clients, caller) {
 	s, err := b.target.(Programs).StartProgram(t.Context(), program, Settings{})
 	if err != nil {

@@ -9,10 +9,11 @@ import (
 	"time"
 )
 
-// postProgram is the language case that these tests run. It has twelve posts, with the numbers 0 to 11.
+// postProgram is the language case that these tests run. It has twelve posts, numbered 0 to 11.
 const postProgram = "processes/posts"
 
-// withPosts calls test with the clients of a new service that has its posts.
+// withPosts starts a new service with postProgram, creates the posts, and calls test with the
+// clients of that service.
 func withPosts(t T, b *Bench, test func(all *clients, call caller)) {
 	all, call := callers(t, b, postProgram)
 	defer stop(t, all.service)
@@ -22,8 +23,8 @@ func withPosts(t T, b *Bench, test func(all *clients, call caller)) {
 
 func spreadSignals(t T, b *Bench) {
 	withPosts(t, b, func(all *clients, call caller) {
-		// A lap is twelve signals, one after the other, and all relays share the engine. So the
-		// clients wait longer for each lap that the longest relay may have.
+		// A lap consists of twelve signals, one after the other, and all relays share the engine. So the
+		// clients' time limit grows with the number of laps that the longest relay may have.
 		mostLaps := b.Times(10)
 		all.longWork = time.Duration(mostLaps) * patience
 		all.work(b.Rand(t, "signals"), 4, func(c *client) {

@@ -1,4 +1,5 @@
-// This file tests that only records reach the function of a topic, and that failed ones roll back.
+// This file tests that the function of a topic can only be called through records, and that the
+// changes of a failed record are rolled back.
 
 package conformance
 
@@ -23,7 +24,8 @@ func topics() []Test {
 }
 
 // addTopic declares the topic "payments" in the program that tests webhooks, so that the same
-// program tests topics. It leaves other programs alone, and targets that consume no topics.
+// program can test topics. It does nothing for other programs, or if the target cannot consume
+// topics.
 func (p *Process) addTopic(name string, program *ir.Program) error {
 	if name != webhookProgram || !p.backend.Features().Has(backends.Topics) {
 		return nil
@@ -39,7 +41,8 @@ func topicRecords(t T, b *Bench) {
 	defer stop(t, service)
 	s := service.Session()
 	send := func(account, part string) {
-		body, _ := json.Marshal(api.TopicRecord{Value: fmt.Appendf(nil, `{"to":%q}`, account)}) // bytes can be encoded
+		// Marshal cannot fail, because the record only holds bytes.
+		body, _ := json.Marshal(api.TopicRecord{Value: fmt.Appendf(nil, `{"to":%q}`, account)})
 		_, text, err := s.Raw(t.Context(), http.MethodPost, "/topics/payments/records", http.Header{}, body)
 		if err != nil {
 			fatal(t, "%v", err)

@@ -57,7 +57,8 @@ func Essential(x conformance.Test) bool { return slices.Contains(essential, x.Na
 func RunOnCluster(t *testing.T, target conformance.Target) {
 	t.Helper()
 	short := func(x conformance.Test) bool {
-		if strings.HasPrefix(x.Name, "webhooks/") || strings.HasPrefix(x.Name, "topics/") { // each would start another cluster
+		// Each of these tests would start another cluster.
+		if strings.HasPrefix(x.Name, "webhooks/") || strings.HasPrefix(x.Name, "topics/") {
 			return false
 		}
 		return Essential(x) && (x.Name == "plain_go/bank" || !strings.HasPrefix(x.Name, "plain_go/"))
@@ -79,7 +80,7 @@ func runByCluster(t *testing.T, target conformance.Target, o conformance.Options
 }
 
 // RunOnShards runs a few tests of the mirror on a target whose mirror has three shards. If the
-// variable SFC_ALL is set, it also runs the [Essential] tests, and those of queries.
+// environment variable SFC_ALL is set, it also runs the [Essential] tests and the tests of queries.
 func RunOnShards(t *testing.T, target *conformance.Process) {
 	t.Helper()
 	few := func(x conformance.Test) bool {
