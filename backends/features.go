@@ -26,7 +26,9 @@ const (
 	Durable  Feature = "durable"  // acknowledged requests survive crashes
 	Queries  Feature = "queries"  // GET /v1/{Type} lists entities
 	Webhooks Feature = "webhooks" // the program serves Options.Webhooks, and refuses unsigned calls of ir.Program.Webhooks
-	Topics   Feature = "topics"   // the program hides the functions of ir.Program.Topics from clients, and takes records
+	// Topics says that the program hides the functions of ir.Program.Topics from clients, and passes
+	// the records of the topics to those functions.
+	Topics Feature = "topics"
 )
 
 // Features is a set of features.

@@ -119,9 +119,11 @@ type tie struct {
 	Outside               []*outsidePackage
 	Webhooks              []gateway.Webhook
 	Links                 *links
-	Pure                  *pureLinks // for pureFile; for workerFile, it is not nil if there is such a file
-	Traces, S3            bool
-	Worker                bool // for workerFile
+	// Pure is the data for pureFile. workerFile only tests whether Pure is nil, to find out whether
+	// the bundle has a pureFile.
+	Pure       *pureLinks
+	Traces, S3 bool
+	Worker     bool // for workerFile
 }
 
 func (t tie) write(file *template.Template) ([]byte, error) {

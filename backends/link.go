@@ -18,12 +18,12 @@ type links struct {
 	Imports []string    // paths; the name of each is link and its index
 	Hidden  [][2]string // variables and functions that are not exported: the symbol and the type. The name of each is hidden and its index
 	blank   []string    // paths of packages that must be initialized
-	Anchors []int       // the indexes in Hidden of ir.Program.Anchors
+	Anchors []int       // the indexes in Hidden of the symbols in ir.Program.Anchors
 
 	Types, ErrorTypes, Variables [][2]string // names in the program, and in Go
 
 	Tested                    map[string][]string // see gateway.Outside
-	TestedValues, TestedTypes map[string]string   // Go expressions, by the names in Tested
+	TestedValues, TestedTypes map[string]string   // Go expressions, keyed by the names in Tested
 }
 
 func (l *links) qualifier(path string) string {
@@ -57,7 +57,7 @@ func (l *links) Declaration(i int) string {
 func (l *links) Initialized() []string {
 	paths := slices.DeleteFunc(slices.Clone(l.blank), func(path string) bool { return slices.Contains(l.Imports, path) })
 	for i, v := range l.Hidden {
-		if slices.Contains(l.Anchors, i) { // another package imports its package
+		if slices.Contains(l.Anchors, i) { // another package already imports the anchor's package
 			continue
 		}
 		last := strings.LastIndexByte(v[0], '/') + 1
@@ -69,11 +69,12 @@ func (l *links) Initialized() []string {
 	return paths
 }
 
-// addAnchors adds the anchors of p. Nothing calls them, so their signatures do not matter.
+// addAnchors adds the symbols in p.Anchors to the links, so that the linker keeps them. Nothing
+// calls these functions, so each is declared as func(), whatever its real signature is.
 func (l *links) addAnchors(p *ir.Program) {
 	for _, symbol := range p.Anchors {
 		if slices.ContainsFunc(l.Hidden, func(v [2]string) bool { return v[0] == symbol }) {
-			continue // a pure method, which is linked already
+			continue // the symbol is a pure method, which is linked already
 		}
 		l.Anchors = append(l.Anchors, len(l.Hidden))
 		l.Hidden = append(l.Hidden, [2]string{symbol, "func()"})

@@ -117,10 +117,13 @@ func (l *links) addShared(p *ir.Program) {
 	}
 }
 
-// addTested adds the errors that the workflows of p test for.
+// addTested adds the errors that the workflows of p test for, such as with errors.Is. Such an error
+// is final: it is returned to the workflow, and the outside call is not retried.
 func (l *links) addTested(p *ir.Program) {
 	l.Tested, l.TestedValues, l.TestedTypes = map[string][]string{}, map[string]string{}, map[string]string{}
-	nameable := map[string]string{} // the links of types, by import path and name
+	// nameable has the link of each type that the server can name, keyed by the type's import path and
+	// name.
+	nameable := map[string]string{}
 	for _, d := range p.Types {
 		if link, ok := goType(p, ir.NamedType(d.Name)); ok {
 			nameable[strings.ReplaceAll(link, `"`, "")] = link
@@ -134,7 +137,8 @@ func (l *links) addTested(p *ir.Program) {
 			case variable >= 0:
 				name = p.Vars[variable].Name
 				l.TestedValues[name] = l.expression(golink.Variable(p, p.Vars[variable]))
-			case link == "": // the server only compares the name with that of the error's type
+			// If the server cannot name the type, it only compares name with the name of the error's type.
+			case link == "":
 			case isConstant:
 				l.TestedValues[name] = l.expression(link) + "(" + value + ")"
 			default:

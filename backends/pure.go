@@ -1,7 +1,7 @@
 // This file links the generated package with the pure functions of its program.
 //
-// The links are a part of that package, and not of the main file. So servers, workers, libraries
-// and transforms all have them before the program is initialized.
+// The links are written into the generated package, and not into the main file. That way servers,
+// workers, libraries and transforms all have the links before the program is initialized.
 
 package backends
 
@@ -14,14 +14,15 @@ import (
 	"github.com/stateful-entities/sfc/runner/codegen"
 )
 
-// pureLinks has the Go expressions for runner.PureLinks that the type links lacks.
+// pureLinks holds the Go expressions for those fields of runner.PureLinks that [links] does not
+// provide.
 type pureLinks struct {
 	Funcs    []string
-	Errors   [][2]string // names in the program, and in Go
+	Errors   [][2]string // pairs of a name in the program and its Go expression
 	Isolated bool
 }
 
-// addPure adds the file with the links to b, if p has pure functions.
+// addPure adds the file links.go to the generated package in b, if p has pure functions.
 func addPure(b *Bundle, p *ir.Program, t tie, isolated bool) (err error) {
 	l, pure := &links{}, &pureLinks{Isolated: isolated}
 	for _, x := range golink.Pure(p) {
@@ -41,7 +42,8 @@ func addPure(b *Bundle, p *ir.Program, t tie, isolated bool) (err error) {
 	l.addDynamicTypes(p)
 	l.addShared(p)
 	l.addAnchors(p)
-	// In an interface, an error variable must be recognized before its type is.
+	// An error in an interface value must be recognized as an error variable before it is recognized
+	// by its type. So the error types are left out of the general list of types.
 	l.Types = slices.DeleteFunc(l.Types, func(pair [2]string) bool { return slices.Contains(l.ErrorTypes, pair) })
 	t.Name, t.Links, t.Pure = codegen.PackageName(p), l, pure
 	b.Files[t.Folder+"/links.go"], err = t.write(pureFile)
