@@ -27,7 +27,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/deploy/option"
 )
 
-// batchFiles are the files that the command batch writes. The state file gets its name last.
+// batchFiles are the files that the command batch writes, in the order in which they are renamed to
+// their final names. The state file comes last.
 var batchFiles = []string{"responses.ndjson", "states.ndjson", "rejected.ndjson", stateFile}
 
 // stateFile is the file from which a later run can continue.
@@ -55,7 +56,8 @@ func parseBatch(t gateway.Target, args []string) (b batch, err error) {
 	})
 	own.StringVar(&b.output, "output", "", "`folder` for "+strings.Join(batchFiles, ", "))
 	own.Func("states", "`file` "+stateFile+" of an earlier run, to start with its entities and request ids", func(name string) error {
-		if b.states != "" || name == "" { // an unset variable must not start a run without entities
+		// Refuse an empty name: --states=$UNSET must not silently start a run without entities.
+		if b.states != "" || name == "" {
 			return errors.New("want the name of one file")
 		}
 		b.states = name
@@ -185,7 +187,7 @@ func (b *batch) findInputs(ctx context.Context) (found []string, err error) {
 	return found, err
 }
 
-// findStates returns an error if the flag --states names no file.
+// findStates returns an error if the flag --states is set but does not name an existing file.
 func (b *batch) findStates(ctx context.Context) error {
 	if b.states == "" {
 		return nil
@@ -199,11 +201,11 @@ func (b *batch) findStates(ctx context.Context) error {
 	})
 }
 
-// isStates reports whether a name leads to the file of the flag --states.
+// isStates reports whether name refers to the same file as the flag --states.
 func (b batch) isStates(name string) bool {
 	states, _ := os.Stat(b.states)
 	other, _ := os.Stat(name)
-	return name == b.states || os.SameFile(states, other) // false if one is missing
+	return name == b.states || os.SameFile(states, other) // SameFile is false if a file is missing
 }
 
 // withFiles calls f with the file system of a name. If that is the local one, it first makes the name absolute, for the sake of the workers.

@@ -60,10 +60,10 @@ func TestSlowEntityLosesNoUpdate(t *testing.T) {
 
 // TestMemoryStaysFlat checks that the heap does not grow with the number of earlier requests.
 //
-// Most of the heap is the records of the broker. The heap swings by a third around its mean,
+// The broker's records make up most of the heap. The heap size swings by a third around its mean,
 // because app.forgetAnswers deletes answers once a minute, and the shards shorten their logs at
-// other times. So the test compares the means of two periods, and the requests of each period come
-// no faster than those of the period before.
+// other times. So the test compares the mean sizes of two periods. It also limits the request rate
+// of each period to the rate of the period before.
 func TestMemoryStaysFlat(t *testing.T) {
 	sample.Heavy(t)
 	ask := start(t, "--partitions=2", "--horizon=5s")

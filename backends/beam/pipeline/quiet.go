@@ -9,8 +9,10 @@ import (
 	"strings"
 )
 
-// logQuietly makes h the default handler, without the records that quietBeam drops. A worker that
-// stops writes its last messages to package log, whose records have a source only with this flag.
+// logQuietly makes h the default handler, and filters out the records that quietBeam drops.
+//
+// A worker that stops writes its last messages to package log. quietBeam needs the source location
+// of a record, which package log only provides if a flag such as log.Lshortfile is set.
 func logQuietly(h slog.Handler) {
 	log.SetFlags(log.Lshortfile)
 	slog.SetDefault(slog.New(quietBeam{h}))

@@ -26,8 +26,8 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// Names are the names of a program's topics. The topic Generations has a single partition, and Answers has any
-// number. Each other topic has one partition for each shard.
+// Names are the names of a program's topics. The topic Generations has a single partition, and
+// Answers has any number. Each other topic has one partition for each shard.
 type Names struct {
 	Requests    string // requests, with the key of their address
 	Messages    string // messages between shards
@@ -260,7 +260,9 @@ func (s *submission) adopt(c *kafka.Client, n Names, text []byte, back rollback.
 	now := versions[len(versions)-1]
 	if before := len(versions) - 2; before >= 0 && !ir.StatesDiffer(versions[before], now) {
 		s.Programs = s.Programs[:before]
-		versions[before] = now // the check must see that this form of the states has been accepted
+		// CheckStates takes the next-to-last version as the one whose changes have already been accepted.
+		// The running version stores states in the same form, so it takes that place.
+		versions[before] = now
 	}
 	s.Programs = append(s.Programs, text)
 	for _, e := range now.Entities {

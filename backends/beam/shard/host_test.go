@@ -144,7 +144,7 @@ func TestTwoHostsTakeOverFromOne(t *testing.T) {
 		}
 		require.NoError(t, opening.Wait())
 		require.Error(t, open.CommitTxn())
-		_ = open.Close() // it may say that it was fenced
+		_ = open.Close() // Close may report that the producer was fenced
 		for number, host := range hosts {
 			require.Empty(t, cellsOf(t, host.byNumber[number]))
 		}

@@ -222,7 +222,9 @@ func (f *fenced) add(o Options, id string) error {
 	if f.ids[id] {
 		return nil
 	}
-	err := o.Kafka.Fence(id, o.written()...) // The host's other shards may have other new owners.
+	// The host's other shards may have moved to other new owners, which fence the same id at the same
+	// time. Fence tolerates that.
+	err := o.Kafka.Fence(id, o.written()...)
 	f.ids[id] = err == nil
 	return err
 }

@@ -69,7 +69,7 @@ type Shard struct {
 	records chan kafka.Record // received, but not taken yet
 	closed  chan struct{}
 
-	answerPartitions int // of the topic Names.Answers
+	answerPartitions int // number of partitions of the topic Names.Answers
 
 	machine    *txn.Machine // reaches the cells of the host
 	position   position

@@ -68,7 +68,7 @@ func newApplier(j job) (*applier, error) {
 	return &applier{job: j, program: p, transactor: execution.NewTransactor(p.code, p.limits, slog.Default())}, nil
 }
 
-// enter makes a group the current one.
+// enter makes group, whose data is in t, the group on which the applier works.
 func (a *applier) enter(t table, group string) {
 	a.table, a.group, a.loaded, a.changes = t, group, false, nil
 }

@@ -19,13 +19,15 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// batch is a stateful DoFn that collects the requests of a group. When the input has ended, it sorts them and applies them in memory: no
-// later element could read the entities, and a runner that repeats the timer begins again.
+// batch is a stateful DoFn that collects the requests of a group. When the input has ended, batch
+// sorts the requests and applies them in memory. The entities need not be kept in Beam's state: no
+// later element could read them, and if the runner repeats the timer, batch starts over.
 //
-// A GroupByKey would be simpler, but lets the watermark pass the times of the requests. Later windows would then drop the outputs as late.
+// A GroupByKey would be simpler, but lets the watermark pass the times of the requests. Later
+// windows would then drop the outputs as late.
 type batch struct {
 	Job      job
-	Save     bool // emit the group for a state file
+	Save     bool // whether to emit the group's data for a state file
 	Requests state.Bag[[]byte]
 	End      timers.EventTime
 
@@ -80,7 +82,7 @@ func (f *batch) OnTimer(ctx context.Context, sp state.Provider, _ timers.Provide
 			t.last[c.Type+"/"+c.Key] = c
 		}
 	}
-	f.applier.enter(t, group) // it may have had no request
+	f.applier.enter(t, group) // apply has not entered the group if it had no request
 	types := f.applier.program.code.Types
 	for _, name := range slices.Sorted(maps.Keys(t.last)) {
 		c := t.last[name]
@@ -100,7 +102,8 @@ func (f *batch) OnTimer(ctx context.Context, sp state.Provider, _ timers.Provide
 	return nil
 }
 
-// take empties the state, and returns the group as an earlier run has left it, and its requests.
+// take reads and clears f.Requests. It returns the group's data as an earlier run has left it, and
+// the group's requests in this run.
 func (f *batch) take(sp state.Provider) (*memory, []queued, error) {
 	stored, _, err := f.Requests.Read(sp)
 	if err != nil {

@@ -316,7 +316,8 @@ func TestMoreStateThanMemory(t *testing.T) {
 	c := &clubs{Members: 300, Read: 30, AtOnce: 1, Note: 1_000_000}
 	await := c.start(t, count, wallets.Options{Separator: "#", NoChanges: true}) // each wallet is a group
 	require.Equal(t, c.balances(count), await(func(_ int, balances map[string]string) bool { return len(balances) == count*c.Read }))
-	// The responses do not wait for a checkpoint, so the last wallets reach the folder later.
+	// Responses do not wait for a checkpoint, so the last wallets reach the checkpoint folder only
+	// after their responses have arrived.
 	isCheckpointed := func() bool {
 		size, _ := checkpointed(dir)
 		return size > 2e9

@@ -1,4 +1,5 @@
-// This file keeps a group of a bounded run in memory, and converts it from and to parts of a file.
+// This file keeps a group of a bounded run in memory, and converts the group to and from the parts
+// of a state file.
 
 package transform
 
@@ -11,7 +12,7 @@ import (
 // A memory is a [table] in memory.
 type memory struct {
 	values   map[string][]byte
-	last     map[string]Change // of each entity, without its state
+	last     map[string]Change // the last change of each entity, without its State
 	sequence int64
 }
 
@@ -25,7 +26,7 @@ func (m *memory) next() int64 {
 	return m.sequence
 }
 
-// load adds an encoded [part] of the group.
+// load decodes a [part] of the group, and adds its items to m.
 func (m *memory) load(encoded []byte) error {
 	var p part
 	if err := decode(encoded, &p); err != nil {
@@ -33,7 +34,7 @@ func (m *memory) load(encoded []byte) error {
 	}
 	m.sequence = p.Sequence
 	for _, it := range p.Items {
-		name := it.Type + "/" + it.Key // for a request id, it begins with idPrefix
+		name := it.Type + "/" + it.Key // a request id has no type, so its name begins with idPrefix
 		m.values[name] = it.Value
 		if it.Type != "" {
 			m.last[name] = Change{Type: it.Type, Key: it.Key, Sequence: it.Sequence, Time: it.Time, ID: it.ID}
@@ -42,10 +43,12 @@ func (m *memory) load(encoded []byte) error {
 	return nil
 }
 
-// maxPart is the size at which a [part] ends, in bytes. Runners limit the size of elements.
+// maxPart is the size in bytes at which save starts a new [part]. A group is split into parts
+// because Beam's runners limit the size of an element.
 const maxPart = 256 << 10
 
-// save emits the group as encoded parts. A group whose entities are all deleted keeps its sequence.
+// save emits the group as encoded parts. If all entities of the group have been deleted, save still
+// emits a part, which preserves the group's sequence number.
 func (m *memory) save(group string, emit func([]byte)) {
 	p, size := part{Group: group, Sequence: m.sequence}, 0
 	for _, name := range slices.Sorted(maps.Keys(m.values)) {

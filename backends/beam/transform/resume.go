@@ -19,11 +19,11 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// carried is the kind of a request that brings a [part] to its group, in its Arguments. [route]
-// rejects this kind in the input.
+// carried is the Kind of an internal request that delivers a [part] to its group. The request's
+// Arguments hold the encoded part. [route] rejects requests of this kind in the input.
 const carried = "carried"
 
-// checkStateFiles returns an error unless the transform can use the state files in its options.
+// checkStateFiles returns an error unless the transform can use the state files that o names.
 func (p *Program) checkStateFiles(o Options, bounded bool) error {
 	switch {
 	case o.StatesFrom == "" && o.StatesTo == "":
@@ -44,10 +44,11 @@ func (p *Program) checkStateFiles(o Options, bounded bool) error {
 func isSameFile(a, b string) bool {
 	first, _ := os.Stat(a)
 	second, _ := os.Stat(b)
-	return os.SameFile(first, second) // false if one is missing
+	return os.SameFile(first, second) // false if either file is missing
 }
 
-// applyBounded adds a [batch] for routed requests, with the state files in the options.
+// applyBounded adds a [batch] to the pipeline for keyed, the requests keyed by their groups. It
+// also adds the steps that read and write the state files that o names.
 func applyBounded(s beam.Scope, j job, o Options, keyed beam.PCollection) (responses, changes, states beam.PCollection) {
 	var versions beam.PCollection
 	if o.StatesFrom != "" || o.StatesTo != "" {
@@ -57,7 +58,8 @@ func applyBounded(s beam.Scope, j job, o Options, keyed beam.PCollection) (respo
 	}
 	responses, changes, states, parts := beam.ParDo4(s, newBatch(j, o.StatesTo != ""), keyed)
 	if o.StatesTo != "" {
-		all := beam.AddFixedKey(s, beam.Flatten(s, versions, parts)) // never empty
+		// versions always has an element, so the state file is written even if there are no groups.
+		all := beam.AddFixedKey(s, beam.Flatten(s, versions, parts))
 		beam.ParDo0(s, &saveStates{j, o.StatesTo}, beam.GroupByKey(s, all))
 	}
 	return responses, changes, states
@@ -66,9 +68,10 @@ func applyBounded(s beam.Scope, j job, o Options, keyed beam.PCollection) (respo
 // header returns the header of the job's state files.
 func (j job) header(p *Program) header { return header{p.code.ID, j.Groups.String()} }
 
-// loadStates is a DoFn that emits the parts of a state file to their groups, and the encoded part
-// with the versions for the next file. A [batch] waits for the end of its input, so no request runs
-// unless the whole file has passed the checks.
+// loadStates is a DoFn that reads a state file, and emits each part to the part's group. On a
+// second output, it emits an encoded part that lists the program versions for the next state file.
+// A [batch] waits for the end of its input, so no request runs unless the whole file has passed the
+// checks.
 type loadStates struct {
 	Job  job
 	File string // empty in a first run
@@ -93,7 +96,8 @@ func (f *loadStates) ProcessElement(ctx context.Context, _ []byte, emit func(str
 	return nil
 }
 
-// load emits the groups in a state file, and returns the versions for the next one.
+// load emits the groups in a state file, and returns the program versions to record in the next
+// state file.
 func (f *loadStates) load(r io.Reader, p *Program, emit func(string, Request)) ([][]byte, error) {
 	got, parts, err := readStateFile(r)
 	switch want := f.Job.header(p); {
@@ -101,7 +105,7 @@ func (f *loadStates) load(r io.Reader, p *Program, emit func(string, Request)) (
 		return nil, err
 	case got.Program != want.Program:
 		return nil, fmt.Errorf("it belongs to the program %q: name a file of %q", got.Program, want.Program)
-	case got.Grouping != want.Grouping: // request ids and sequence numbers belong to groups
+	case got.Grouping != want.Grouping: // request ids and sequence numbers are kept per group
 		return nil, fmt.Errorf("it was written with %s, and this run has %s: keep the grouping",
 			got.Grouping, want.Grouping)
 	}
@@ -120,13 +124,14 @@ func (f *loadStates) load(r io.Reader, p *Program, emit func(string, Request)) (
 		}
 		emit(some.Group, Request{Kind: carried, Arguments: encode(some)})
 	}
-	delete(types, "") // request ids
+	delete(types, "") // the items without a type are request ids
 	return adopt(versions, p.ir, slices.Sorted(maps.Keys(types)))
 }
 
-// adopt appends the IR of the running program to that of earlier versions, and drops the last of
-// these if it stores states in the same form. It returns an error unless the program can read their
-// states of the given entity types.
+// adopt returns the IR of the earlier versions, followed by the IR of the running program. It drops
+// the last earlier version if that version stores states in the same form as the running program.
+// It returns an error unless the running program can read the states of the given entity types that
+// the earlier versions have stored.
 func adopt(earlier [][]byte, running []byte, types []string) ([][]byte, error) {
 	if len(earlier) == 0 {
 		return nil, damaged(errors.New("it has no program"))
@@ -141,7 +146,9 @@ func adopt(earlier [][]byte, running []byte, types []string) ([][]byte, error) {
 	}
 	if last := len(earlier) - 1; !ir.StatesDiffer(programs[last], programs[last+1]) {
 		earlier = earlier[:last]
-		programs[last] = programs[last+1] // the check must see that this form has been accepted
+		// CheckStates takes the next-to-last version as the one whose changes have already been accepted.
+		// The running version stores states in the same form, so it takes that place.
+		programs[last] = programs[last+1]
 	}
 	if err := ir.CheckStates(programs, types, nil); err != nil {
 		return nil, err

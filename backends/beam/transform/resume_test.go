@@ -22,8 +22,9 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// resumable returns the example's program without its option group-separator. edits are pairs of a
-// text in its IR and the replacement. The limits keep it apart from other registered programs.
+// resumable returns the example's program without its option group-separator. edits are pairs of
+// old and new text, which are replaced in the program's IR. The program has unusual limits, so that
+// it is registered under a name of its own.
 func resumable(t *testing.T, edits ...string) *transform.Program {
 	text, err := os.ReadFile("../../../examples/pipeline/walletsbeam/program.ir.json")
 	require.NoError(t, err)
@@ -31,7 +32,7 @@ func resumable(t *testing.T, edits ...string) *transform.Program {
 	return transform.Register(compiled.Program(), runner.Limits{Steps: 2e6}, nil).WithIR([]byte(edited))
 }
 
-// resume runs requests from one state file to another.
+// resume runs requests with the state files that o names, and returns the outputs.
 func resume(t *testing.T, requests []transform.Request, o transform.Options) outputs {
 	t.Helper()
 	got, err := try(t, resumable(t), func(s beam.Scope) beam.PCollection { return beam.CreateList(s, requests) }, o)
@@ -47,11 +48,12 @@ func TestSeveralRunsEqualOne(t *testing.T) {
 			requests[i].Line, requests[i].Time = int64(i+1), time.Unix(int64(i/3), 7)
 		}
 		one := resume(t, requests, o)
-		if o != (transform.Options{}) { // otherwise payments fail
+		if o != (transform.Options{}) { // without a grouping, payments between wallets fail
 			require.Equal(t, want, one.results())
 		}
 
-		// The first run and another one are empty, and the last one leaves most groups alone.
+		// Split the requests into several runs. The first run and one other run have no requests. The
+		// last run has at most one, so it leaves most groups untouched.
 		cut, end := random.IntN(len(requests)), len(requests)
 		cuts := []int{0, 0, cut, cut, random.IntN(end), random.IntN(end), end - 1, end}
 		slices.Sort(cuts)
@@ -85,7 +87,7 @@ func TestLargeAndEmptiedGroupsAreCarried(t *testing.T) {
 	require.EqualValues(t, 3, second.states[5].Sequence)
 }
 
-// TestStoredStateFile reads version 1 of the format. Do not write the sample anew.
+// TestStoredStateFile reads a sample file in version 1 of the format. Do not regenerate the sample.
 func TestStoredStateFile(t *testing.T) {
 	const file = "testdata/states-v1.bin"
 	day := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)

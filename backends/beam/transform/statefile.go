@@ -1,7 +1,8 @@
 // This file defines the format of a state file, from which a bounded run continues an earlier one.
 //
 // The first line is stateFileFormat. One gzip stream follows, whose checksum and length reveal a
-// damaged or truncated file. It has a [header] and then parts in any order, each after its length.
+// damaged or truncated file. The stream contains a [header] and then the parts, in any order. The
+// header and each part are preceded by their length.
 
 package transform
 
@@ -24,28 +25,29 @@ const (
 	stateFileFormat = stateFileKind + "v1"
 )
 
-// A header says whose states a file has.
+// A header identifies the program and the grouping to which the states in a file belong.
 type header struct {
-	Program  string // its ID
+	Program  string // the program's ID
 	Grouping string // the flag that selects the rule for groups
 }
 
-// A part has either some of the data of a group, or Versions.
+// A part is one element of a state file. It holds either some of the data of one group, or
+// Versions.
 type part struct {
 	Group    string
-	Sequence int64 // of the group's latest change
+	Sequence int64 // sequence number of the group's latest change
 	Items    []item
 
 	// Versions has the IR of the versions of the program that may have written the states, oldest
-	// first. One part of a file has them.
+	// first. It is set in only one part of a file.
 	Versions [][]byte
 }
 
 // An item is an entity, or the [record] of a request id.
 type item struct {
 	Type  string // empty for a request id
-	Key   string // or the request id
-	Value []byte // as in a [table]
+	Key   string // the entity's key, or the request id
+	Value []byte // the value as a [table] stores it
 
 	// These fields are those of the entity's last [Change].
 	Sequence int64
@@ -55,7 +57,7 @@ type item struct {
 
 // writeStateFile writes a state file with the encoded parts that next yields.
 func writeStateFile(w io.Writer, h header, next func(*[]byte) bool) error {
-	buffer := bufio.NewWriter(w) // it keeps the first error for Flush
+	buffer := bufio.NewWriter(w) // Flush returns the first error of any write
 	fmt.Fprintln(buffer, stateFileFormat)
 	packed, _ := gzip.NewWriterLevel(buffer, gzip.BestSpeed) // the level is valid
 	encoded := encode(h)
@@ -112,7 +114,7 @@ func readStateFile(r io.Reader) (h header, parts iter.Seq2[part, error], err err
 	return h, parts, nil
 }
 
-// readFormat reads the first line of a state file.
+// readFormat reads the first line of a state file, and checks that it is stateFileFormat.
 func readFormat(r *bufio.Reader) error {
 	line, err := r.ReadSlice('\n')
 	if err != nil && err != io.EOF && err != bufio.ErrBufferFull {
@@ -133,14 +135,15 @@ func readFormat(r *bufio.Reader) error {
 		"name the states.bin of the command batch, or the file of the option StatesTo", line)
 }
 
-// readValue reads a length, and decodes as many bytes into the zero variable that p points to. It
-// returns io.EOF only if r has ended before the length.
+// readValue reads a length, and then decodes that many bytes into *p, which must be the zero value.
+// It returns io.EOF only if r ends before the length.
 func readValue(r io.Reader, p any) error {
 	var length int64
 	if err := binary.Read(r, binary.BigEndian, &length); err != nil {
 		return err
 	}
-	encoded, err := io.ReadAll(io.LimitReader(r, length)) // a damaged length allocates nothing
+	// The buffer grows only as data arrives, so a damaged length cannot cause a huge allocation.
+	encoded, err := io.ReadAll(io.LimitReader(r, length))
 	if err != nil {
 		return err
 	}

@@ -63,7 +63,8 @@ func TestDamagedStateFiles(t *testing.T) {
 
 		flipped := slices.Clone(file)
 		flipped[n] ^= 1 << (n % 8)
-		if h, got, err := readAll(flipped); err == nil { // gzip has fields without meaning
+		// A flipped bit may go unnoticed in a gzip field that does not affect the contents.
+		if h, got, err := readAll(flipped); err == nil {
 			require.Equal(t, []any{wantHeader, want}, []any{h, got}, "byte %d", n)
 		}
 	}

@@ -42,9 +42,10 @@ type Options struct {
 	Horizon time.Duration
 	// NoChanges leaves Outputs.Changes empty, which saves encoding each changed state as JSON.
 	NoChanges bool
-	// StatesFrom names a file that an earlier run has written with StatesTo. The run starts with
-	// its entities and request ids. The pipeline fails before any request runs if the file is
-	// damaged, has another program or grouping, or has states that this version cannot read.
+	// StatesFrom names a file that an earlier run has written with StatesTo. The run starts with the
+	// entities and request ids in that file. The pipeline fails before any request runs if the file is
+	// damaged, was written by another program or with another grouping, or has states that this
+	// version of the program cannot read.
 	StatesFrom string
 	// StatesTo names a file to which the run writes all entities and request ids at its end. It
 	// must differ from StatesFrom. Both options need bounded input.
@@ -81,11 +82,12 @@ func Register(code *runner.Program, limits runner.Limits, options map[string]str
 	return p
 }
 
-// WithIR registers and returns a copy of the program that has its IR as JSON, which the options
-// StatesFrom and StatesTo need. Generated packages call it when they are initialized.
+// WithIR returns a copy of the program that also holds text, the program's IR as JSON, and
+// registers the copy. The options StatesFrom and StatesTo need the IR. Generated packages call
+// WithIR when they are initialized.
 func (p *Program) WithIR(text []byte) *Program {
 	with := *p
-	with.name += " with IR" // so that a later call of Register does not replace it
+	with.name += " with IR" // so that a later call of Register does not replace the copy
 	with.ir = text
 	programs.Store(with.name, &with)
 	return &with
@@ -133,7 +135,8 @@ func (p *Program) Apply(s beam.Scope, requests beam.PCollection, o Options) Outp
 	if err == nil {
 		err = checkInput(requests)
 	}
-	bounded := !strings.HasSuffix(requests.String(), ":unbounded}") // the SDK has no method for this
+	// Beam's SDK has no method that tells whether a PCollection is bounded.
+	bounded := !strings.HasSuffix(requests.String(), ":unbounded}")
 	if err == nil {
 		err = p.checkStateFiles(o, bounded)
 	}

@@ -90,7 +90,7 @@ func run(t *testing.T, from source, o transform.Options) outputs {
 	return got
 }
 
-// try is like run for any program, but returns the error of the pipeline.
+// try is like run, but takes any program, and returns the error of the pipeline.
 func try(t *testing.T, program *transform.Program, from source, o transform.Options) (outputs, error) {
 	p, s := beam.NewPipelineWithRoot()
 	out := program.Apply(s, from(s), o)
@@ -236,7 +236,8 @@ func TestBoundedOrder(t *testing.T) {
 	require.Equal(t, time.Unix(0, 0).UTC(), got.responses[0].Time)
 }
 
-// randomRequests returns requests in some clubs, with the results and balances that a map gives.
+// randomRequests returns random requests for the wallets of the given number of clubs. It also
+// returns the expected results and final balances, which it computes with a map as the model.
 func randomRequests(random *rand.Rand, clubs int) (requests []transform.Request, want []string, balances map[string]int) {
 	balances = map[string]int{}
 	for i := range 400 {
@@ -274,7 +275,7 @@ func randomRequests(random *rand.Rand, clubs int) (requests []transform.Request,
 	return requests, want, balances
 }
 
-// TestRandomRequests has groups that outgrow their heads.
+// TestRandomRequests uses groups that grow too large to fit into their heads (see stream.Head).
 func TestRandomRequests(t *testing.T) {
 	requests, want, balances := randomRequests(sample.Rand(t, 0), 2)
 	last := func(changes []transform.Change) map[string]int {
