@@ -9,9 +9,10 @@ import (
 	shared "github.com/stateful-entities/sfc/internal/base/progress"
 )
 
-// progress tells the user which step of the benchmark is running. It writes only between measurements. On a terminal
-// each message replaces the previous one; otherwise each is a line. Package internal/base/progress is not used because its
-// goroutine would run during measurements.
+// progress tells the user which step of the benchmark is running. It writes only between
+// measurements. On a terminal each message replaces the previous one; otherwise each message is a
+// line of its own. The display of package internal/base/progress is not used, because its goroutine
+// would run during measurements.
 type progress struct {
 	to       io.Writer
 	terminal bool
