@@ -61,7 +61,8 @@ func (h *Handler) backup(w http.ResponseWriter, r *http.Request) {
 			if server, ok := r.Context().Value(http.ServerContextKey).(*http.Server); ok && server.ErrorLog != nil {
 				server.ErrorLog.Printf("a backup has broken off: %v", err)
 			}
-			panic(http.ErrAbortHandler) // breaks the connection: the client must notice the incomplete stream
+			// Break the connection, so that the client notices that the stream is incomplete.
+			panic(http.ErrAbortHandler)
 		}
 	}
 	if err := h.copyTo(r.Context(), dir, from, send); err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// strictSchema returns the schema of a type's values in a strict program. Only a declared pointer
-// type may be null there.
+// strictSchema returns the schema of the values of t in a strict program. In such a program, only a
+// value of a declared (named) pointer type may be null.
 func (d *describer) strictSchema(t *ir.Type) (object, error) {
 	switch u := ir.Underlying(d.p, t); {
 	case t.Kind == ir.PtrKind:
@@ -43,10 +43,11 @@ func (d *describer) strictSchema(t *ir.Type) (object, error) {
 	return s, nil
 }
 
-// optional returns the schema of the values of t, and null.
+// optional returns a schema that allows the values of t, and also null.
 func (d *describer) optional(t *ir.Type) (object, error) {
 	s, err := d.schema(t)
-	if t.Kind == ir.RefKind && err == nil { // clients recognize a reference by its own schema
+	// Clients recognize a reference by its own schema, so that schema is not wrapped in allOf.
+	if t.Kind == ir.RefKind && err == nil {
 		s["nullable"] = true
 		return s, nil
 	}
@@ -62,7 +63,8 @@ func (d *describer) tuple(fields []*ir.FieldDef) (_ object, err error) {
 	return object{"type": "array", "items": object{}, "minItems": len(items), "maxItems": len(items), pairKey: items}, err
 }
 
-// withDefault adds the JSON text of a default to a schema, unless the text is empty.
+// withDefault sets the default value of the schema s to the JSON in text, unless text is empty. It
+// returns s.
 func withDefault(s object, text string) object {
 	if text != "" {
 		s["default"] = json.RawMessage(text)

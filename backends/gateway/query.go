@@ -138,7 +138,8 @@ func (h *Handler) query(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, r, cut)
 }
 
-// isUnicode reports whether package json can read the strings in text without repairing them.
+// isUnicode reports whether package json can decode the strings in text without replacing invalid
+// UTF-8 or lone surrogates by U+FFFD.
 func isUnicode(text []byte) bool { return utf8.Valid(text) && !textfile.HasLoneSurrogate(text) }
 
 // selections decodes and validates the body of POST /query.
@@ -147,7 +148,7 @@ func (h *Handler) selections(w http.ResponseWriter, r *http.Request) ([]Selectio
 	if fail != nil {
 		return nil, fail
 	}
-	if !isUnicode(body) { // package json would replace the bytes
+	if !isUnicode(body) { // package json would silently replace the invalid characters
 		return nil, errNotUTF8
 	}
 	var q struct {

@@ -276,7 +276,9 @@ func openTarget(ctx context.Context, t Target, o Options) (Executor, error) {
 	// memory.
 	usual := debug.SetGCPercent(openGCPercent)
 	defer debug.SetGCPercent(usual)
-	if usual > 100 { // the operator has memory to spare, and collections take up to half of a start
+	// A GOGC above 100 means that the operator has memory to spare. Scale the setting up in that case,
+	// because garbage collection takes up to half of the startup time.
+	if usual > 100 {
 		debug.SetGCPercent(usual * openGCPercent / 100)
 	}
 	opened := make(chan result, 1) // buffered: openTarget may have returned

@@ -259,7 +259,9 @@ func (s *stream) parse(w http.ResponseWriter, line *streamed) bool {
 		return true
 	}
 	f, fail := h.function(r, x.Method)
-	if strings.ContainsRune(x.Key, utf8.RuneError) && !isUnicode(text) { // package json has replaced bytes, so that different keys would be one
+	// Package json replaces invalid characters by U+FFFD, which would turn different keys into the
+	// same key.
+	if strings.ContainsRune(x.Key, utf8.RuneError) && !isUnicode(text) {
 		fail = errNotUTF8
 	}
 	if fail == nil && f.Entity != nil {

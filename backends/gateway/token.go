@@ -199,8 +199,8 @@ func newToken(words []string) (t Token, err error) {
 	return t, err
 }
 
-// reservation returns the prefix for which no client can have a name, and who has such names. Both
-// are empty if a client can.
+// reservation returns the reserved prefix with which name begins, and what the prefix is reserved
+// for. No client can have such a name. Both results are empty if name is not reserved.
 func reservation(name string) (prefix, what string) {
 	switch {
 	case strings.HasPrefix(name, webhook.Reserved):

@@ -19,7 +19,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
-// topics has the Kafka topics of a server. The zero value has none.
+// topics holds the Kafka topics that a server consumes. The zero value has no topics.
 type topics struct {
 	list     []*lane.Topic
 	consumer lane.Consumer // nil if the server has no Kafka
@@ -56,7 +56,7 @@ func (h *Handler) openTopics(ctx context.Context, log *slog.Logger) (err error) 
 	return nil
 }
 
-// closeTopics must precede the closing of the executor.
+// closeTopics stops the consumer and waits for it. Call it before closing the executor.
 func (h *Handler) closeTopics() {
 	if h.topics.stop != nil {
 		h.topics.stop()
@@ -64,7 +64,7 @@ func (h *Handler) closeTopics() {
 	h.topics.running.Wait()
 }
 
-// whyHeld returns why this server must not consume at present, or "".
+// whyHeld returns why this server must not consume topics at present, or "" if it may.
 func (h *Handler) whyHeld() string {
 	router, isReplicated := h.exec.(standby.Router)
 	switch {
@@ -117,8 +117,8 @@ func (x *topics) describe() []api.Topic {
 	return list
 }
 
-// receiveRecord runs a record that a test has sent. It returns the error for which a record in
-// Kafka would be retried, or would become a dead letter.
+// receiveRecord processes a record that a test has sent over HTTP. If the record fails, it returns
+// the error because of which a record from Kafka would be retried or become a dead letter.
 func (h *Handler) receiveRecord(w http.ResponseWriter, r *http.Request, t *lane.Topic) error {
 	if h.clock == nil {
 		return Errorf("PermissionDenied", "%s only receives the records of topic %q: write one to Kafka, or start a server for tests with --virtual-clock", t.Function, t.Name)
@@ -139,7 +139,8 @@ func (h *Handler) receiveRecord(w http.ResponseWriter, r *http.Request, t *lane.
 	return h.processes.Advance(r.Context(), 0)
 }
 
-// runTestRecord runs a record in a lane that no partition has. Its position is the next offset.
+// runTestRecord processes a record in a special lane for tests, which belongs to no partition. The
+// lane's stored position is the offset that the next record gets.
 func runTestRecord(ctx context.Context, t *lane.Topic, sent api.TopicRecord, now time.Time) error {
 	name := t.Name + "/test"
 	from, err := t.Position(ctx, name)
@@ -147,7 +148,7 @@ func runTestRecord(ctx context.Context, t *lane.Topic, sent api.TopicRecord, now
 		return err
 	}
 	about := sfc.Record{Topic: t.Name, Time: now.UTC().Truncate(time.Millisecond), Key: sent.Key}
-	about.Offset, _ = strconv.ParseInt(from, 10, 64) // the first position is empty
+	about.Offset, _ = strconv.ParseInt(from, 10, 64) // a new lane has the position "", so offset 0
 	for _, header := range sent.Headers {
 		about.Headers = append(about.Headers, sfc.Header(header))
 	}

@@ -1,4 +1,4 @@
-// This file has the engine's side of the protocol.
+// This file has the engine's side of the Kafka protocol between gateways and engines.
 
 package kafka
 

@@ -25,8 +25,8 @@ const (
 	MaxCost   = query.MaxCost   // per entity, in CEL's units: about one per operation
 )
 
-// Limits on the work for one query. A selection with a limit ends after the entity with which its
-// query reaches one of these limits, but examines at least one entity.
+// Limits on the work for one query. When a query reaches one of these limits, a selection that has
+// a Limit ends after the current entity. Such a selection always examines at least one entity.
 const (
 	MaxLooked = query.MaxLooked // entities examined
 	MaxWork   = query.MaxWork   // total cost of the filters in CEL's units
@@ -34,8 +34,8 @@ const (
 )
 
 // Memory answers a query from the entities in m. position is the position of the last request whose
-// effects are in m. The caller must not change m meanwhile. Errors are of type *sfc.Error, unless ctx
-// has ended.
+// effects are in m. The caller must not change m meanwhile. Errors are of type *sfc.Error, unless
+// ctx has ended.
 func Memory(ctx context.Context, p *runner.Program, m *runner.Memory, position uint64, selections []execution.Selection) (*execution.Snapshot, error) {
 	return query.Memory(ctx, p, m, position, selections)
 }
@@ -53,20 +53,22 @@ func Compile(_ *jsonvalue.Codec, ty *runner.EntityType, text string) (*Filter, *
 }
 
 // Match reports whether the filter is true for a state, which is given as JSON. It also returns the
-// cost of the evaluation. An error has the code InvalidArgument and mentions name, the entity's name.
+// cost of the evaluation. An error has the code InvalidArgument and mentions name, which is the
+// name of the entity.
 func (f *Filter) Match(name string, state []byte) (ok bool, cost uint64, fail *sfc.Error) {
 	return f.compiled.Match(name, state)
 }
 
-// A Condition compares a field with a value. It is true for all entities that match a filter.
+// A Condition compares a field with a value. A condition of a filter is true for every entity that
+// matches the filter.
 type Condition struct {
 	Field string
 	Op    string // ==, <, <=, > or >=
 	Value any    // int64, uint64, float64, string, bool or time.Time
 }
 
-// Conditions returns conditions of the filter that stand alone or are joined by &&. It leaves out
-// those at which a field that is null makes the query fail.
+// Conditions returns comparisons that make up the whole filter or are joined by && in it. It leaves
+// out a comparison if a null value of its field would make the query fail.
 func (f *Filter) Conditions() (list []Condition) {
 	f.compiled.Conditions(func(field, op string, value any) { list = append(list, Condition{field, op, value}) })
 	return list
@@ -84,8 +86,8 @@ type Picker struct {
 	picker *query.Picker
 }
 
-// NewPicker returns a picker for a selection. All selections of a query share their work. An error
-// concerns the selection and has the code InvalidArgument.
+// NewPicker returns a picker for a selection. Pass the same work for all selections of a query. An
+// error means that the selection is invalid, and has the code InvalidArgument.
 func NewPicker(c *jsonvalue.Codec, ty *runner.EntityType, sel execution.Selection, work *Work) (*Picker, *sfc.Error) {
 	picker, fail := query.NewPicker(c, ty, sel, &work.work)
 	if fail != nil {
@@ -98,7 +100,8 @@ func NewPicker(c *jsonvalue.Codec, ty *runner.EntityType, sel execution.Selectio
 	return p, nil
 }
 
-// update brings Found up to date, unless the last step has failed with err.
+// update brings p.Found up to date. If err, the error of the last step, is not nil, update only
+// returns err.
 func (p *Picker) update(ctx context.Context, err error) error {
 	if err == nil {
 		p.Found, err = p.picker.Result(ctx)
@@ -106,7 +109,8 @@ func (p *Picker) update(ctx context.Context, err error) error {
 	return err
 }
 
-// Conditions returns conditions that all entities of the selection satisfy; see [Filter.Conditions].
+// Conditions returns conditions that all entities of the selection satisfy; see
+// [Filter.Conditions].
 func (p *Picker) Conditions() []Condition { return (&Filter{p.picker.Filter}).Conditions() }
 
 // Full reports whether the selection must end. If so, Full sets Found.Next to the key after which
@@ -114,7 +118,7 @@ func (p *Picker) Conditions() []Condition { return (&Filter{p.picker.Filter}).Co
 func (p *Picker) Full() bool {
 	full := p.picker.Full()
 	if full {
-		p.Found, _ = p.picker.Result(context.Background()) // only orders and sums can fail
+		p.Found, _ = p.picker.Result(context.Background()) // only ordering and summing can fail
 	}
 	return full
 }
@@ -131,8 +135,8 @@ func (p *Picker) TakeUnreadable(ctx context.Context, key, why string) error {
 	return p.update(ctx, p.picker.TakeUnreadable(ctx, key, why))
 }
 
-// NeedsState reports whether the selection depends on more than the number of entities. If not,
-// [Picker.TakeKey] replaces Take.
+// NeedsState reports whether the selection depends on more than the number of entities. If it does
+// not, call [Picker.TakeKey] instead of Take.
 func (p *Picker) NeedsState() bool { return p.Where != "" || p.Sum != "" || p.Group != "" || !p.Count }
 
 // TakeKey counts an entity.
