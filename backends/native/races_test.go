@@ -13,8 +13,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
-// TestServerHasNoRaces runs the suite twice: with short requests on the executor, as by default,
-// and with all requests on workers.
+// TestServerHasNoRaces runs the suite twice. In the first run, short requests run on the executor,
+// as they do by default. In the second run, all requests run on workers.
 func TestServerHasNoRaces(t *testing.T) {
 	sample.Heavy(t)
 	sample.DetectRacesInPrograms(t)

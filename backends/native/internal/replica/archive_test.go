@@ -70,7 +70,8 @@ func TestASuccessorIsNoFinding(t *testing.T) {
 		close(isListing)
 		<-hasSuccessor
 	}))
-	require.Contains(t, old.send("POST", "/erase/Counter/9", ""), "200 ") // It causes a listing.
+	// An erasure makes the server list the archive.
+	require.Contains(t, old.send("POST", "/erase/Counter/9", ""), "200 ")
 	<-isListing
 	var stopping sync.WaitGroup
 	stopping.Go(old.stop)

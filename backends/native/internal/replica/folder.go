@@ -216,7 +216,8 @@ func Detach(dir string, p *runner.Program, text []byte) (d standby.Detached, err
 	if err != nil {
 		return d, err
 	}
-	position, _, _ := folder.Position() // a folder that cannot follow its log can still be detached
+	// Ignore the errors: a folder that cannot follow its log can still be detached.
+	position, _, _ := folder.Position()
 	state, _, _ := decodePosition(position)
 	d, err = folder.Detach()
 	d.Offset = state.Changed.Offset

@@ -30,8 +30,9 @@ func (n *node) join() error {
 	if err != nil {
 		return err
 	}
-	// A server that has not yet noticed a loss may announce a snapshot whose tip the log lacks. Such
-	// a snapshot can lead to the gap again, so the other snapshots then get their turn.
+	// A server that has not yet noticed that the log has lost records may announce a snapshot whose
+	// tip is one of the lost records. Loading such a snapshot can lead to the same gap again. So try
+	// first the snapshots that have been loaded least often.
 	slices.SortStableFunc(list, func(a, b term) int { return n.loads[a.Snapshot.Key] - n.loads[b.Snapshot.Key] })
 	for _, t := range list {
 		var proven bool

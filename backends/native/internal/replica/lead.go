@@ -52,7 +52,7 @@ func (n *node) lead() error {
 	if err != nil {
 		return err
 	}
-	// Each claim has a new writer, as package chain requires.
+	// Each claim gets a new random writer id, as package chain requires.
 	_, _ = rand.Read(n.last.Writer[:]) // it never fails
 	if l.append(chain.Term, encode(claim)) != nil {
 		return nil // another claim has won, or Kafka has failed

@@ -30,8 +30,9 @@ type unstored struct {
 
 const fetchWait = 100 * time.Millisecond
 
-// append returns nil when a new record is valid and applied, and errDeposed if it can never be. After other errors, it may yet become valid.
-// Each repetition of the record gets a new id, as package chain requires.
+// append writes a new record to the log. It returns nil once the record is valid and applied, and
+// errDeposed if the record can never be valid. After other errors, the record may yet become valid.
+// Each time append resends the record, the record gets a new id, as package chain requires.
 func (n *node) append(ctx context.Context, kind chain.Kind, data []byte) error {
 	first := chain.Record{Kind: kind, ID: n.last, Follows: n.state.Tip, Data: data}
 	first.ID.Sequence++
@@ -66,11 +67,14 @@ func (n *node) append(ctx context.Context, kind chain.Kind, data []byte) error {
 	}
 }
 
-// trustsOffsets reports whether this server would have noticed a loss of its tip. A loss breaks all
-// connections. But a standby's notices may have reconnected the producer, so a claim is read back.
+// trustsOffsets reports whether this server would have noticed if the log had lost the record at
+// its tip. Such a loss breaks all connections to the broker, so a leader notices it. A standby
+// might not, because sending its notices may have reconnected the producer. So a standby reads its
+// claim back, instead of trusting the offset that the broker has returned.
 func (n *node) trustsOffsets() bool { return n.verified && n.leader != nil }
 
-// send is like [node.produce], and falls back if the log has become too short to have the tip.
+// send is like [node.produce], but also calls [node.fallBack] if the record's offset shows that the
+// log has become too short to contain the tip.
 func (n *node) send(ctx context.Context, r chain.Record) (int64, error) {
 	offset, err := n.produce(ctx, r.Encode(), n.needed)
 	if err == nil && offset < n.state.Length() {
@@ -79,10 +83,12 @@ func (n *node) send(ctx context.Context, r chain.Record) (int64, error) {
 	return offset, err
 }
 
-// produce sends a record, and objects if the log is shorter than the given length. It returns -1
-// with an error. Any goroutine may call it.
+// produce sends a record, and returns its offset, or -1 and an error. If the offset shows that the
+// log is shorter than length, produce appends an objection and stops the server. Any goroutine may
+// call produce.
 //
-// Only a write shows that the log has become shorter: a broker that has just lost the partition may tell readers a stale end.
+// Only a write shows that the log has become shorter: a broker that has just lost the partition may
+// report a stale end offset to readers.
 func (n *node) produce(ctx context.Context, value []byte, length int64) (int64, error) {
 	offset, err := await(ctx, n, func() (int64, error) { return n.producer.Produce(value) })
 	if err == nil && offset < length {
@@ -115,7 +121,7 @@ func (n *node) read(ctx context.Context, own *chain.Record) error {
 		if first, failed := await(ctx, n, n.reader.First); failed == nil && first > from {
 			return errGap
 		}
-		_, failed := n.send(ctx, chain.Record{}) // shows whether the log ends before the tip
+		_, failed := n.send(ctx, chain.Record{}) // a write shows whether the log ends before the tip
 		return cmp.Or(failed, err)
 	}
 	if n.verified = err == nil && (!verifies || len(b.Records) > 0); !n.verified {

@@ -1,9 +1,10 @@
 // This file stops a deployment whose log has lost acknowledged data. If the log has lost only
-// records that change no data, such as heartbeats and claims, each server falls back and continues.
+// records that change no data, such as heartbeats and claims, each server falls back to its last
+// change of data and continues.
 //
-// Only a folder that has the lost data can show the loss. Its server appends an objection and
-// exits. No server reads past an objection, so the log is never served again: an operator chooses a
-// folder, which seeds a new log.
+// Only a server whose data folder has the lost data can detect the loss. That server appends an
+// objection and exits. No server reads past an objection, so the log is never served again. An
+// operator must then choose a data folder from which to seed a new log.
 
 package replica
 
@@ -21,10 +22,13 @@ import (
 const wayBack = "run the server's command detach on each folder, and start the most complete one with a new --deployment; " +
 	"if a server has led since the loss, each may have requests that the other lacks (docs/operations/replication.md)"
 
-// fallBack returns to the folder's last change of data, because the log lacks the tip. The next
-// read looks for that change. If the tip is the change itself, fallBack stops the server.
+// fallBack is called when the log lacks the record at the server's tip. It moves the tip back to
+// the last record that has changed the folder's data, and the next read checks that the log has
+// that record. If the tip already is that record, data has been lost, and fallBack stops the
+// server.
 //
-// The new tip decides a pending record as invalid, so a leader's term ends.
+// A record that is still being appended follows the old tip, so it becomes invalid. If this server
+// is the leader, its term therefore ends.
 func (n *node) fallBack(how string) error {
 	fell := n.state.FallBack()
 	if !fell {
@@ -101,9 +105,9 @@ func (n *node) strangerError() error {
 	return fmt.Errorf("the server %q has data from an earlier topic %q: if Kafka has lost that, this deployment has begun without the data", n.stranger.URL, n.topic("log"))
 }
 
-// checkUnused reports whether this server may begin the log. It stops the server if the deployment
-// has had another log: a leader leaves a marker in the topic of snapshots as soon as its term
-// begins.
+// checkUnused reports whether this server may write the first record of the log. It stops the
+// server if the deployment has had another log before. Such a log leaves a trace, because a leader
+// writes a marker to the topic of snapshots as soon as its term begins.
 func (n *node) checkUnused() (unused bool, err error) {
 	end, err := await(n.ctx, n, func() (int64, error) { return n.client.End(n.topic("snapshots"), 0) })
 	if err != nil {
@@ -125,8 +129,9 @@ func (n *node) checkUnused() (unused bool, err error) {
 	return true, nil
 }
 
-// checkAncestry stops the server if its folder has data that the chain up to t lacks. t.Ends must
-// include t itself. proven is false if t.Ends does not go back to the folder's last change of data.
+// checkAncestry stops the server if its folder has data that the chain of records up to the term t
+// lacks. t.Ends must include t itself. proven is false if t.Ends does not reach back to the
+// folder's last change of data, so that the check is inconclusive.
 func (n *node) checkAncestry(t term) (proven bool, err error) {
 	if err := n.checkOrigin(t); err != nil || n.state.IsEmpty() {
 		return true, err

@@ -28,7 +28,8 @@ func (d *deployment) with(records []kafka.Record) *deployment {
 	return other
 }
 
-// fill appends records. The first record of each topic keeps its offset.
+// fill appends records to their topics. It pads and trims each topic, so that the topic's first
+// record gets its original offset.
 func (d *deployment) fill(records []kafka.Record) {
 	for i, r := range records {
 		if i == 0 || r.Topic != records[i-1].Topic {
@@ -43,16 +44,17 @@ func (d *deployment) fill(records []kafka.Record) {
 	}
 }
 
-// cutPower replaces the broker of running servers by one that has only the given records.
+// cutPower simulates a power failure of the broker while the servers keep running. It replaces the
+// broker by a new one that has only the given records.
 func (d *deployment) cutPower(records []kafka.Record, servers ...*machine) {
 	for _, m := range servers {
-		m.node.mu.Lock() // the server waits for the lock after its first error
+		m.node.mu.Lock() // after its first error, the server blocks here until the new broker is ready
 		defer m.node.mu.Unlock()
 	}
 	d.halt()
 	deploymentAt(d.T, d.broker).fill(records)
 	for _, m := range servers {
-		d.Cleanup(m.stop) // before the new broker stops
+		d.Cleanup(m.stop) // stop the server before the new broker stops
 	}
 }
 
@@ -145,7 +147,7 @@ func TestLostHeartbeats(t *testing.T) {
 			} else {
 				a.kill()
 				b.kill()
-				if servers == "after a failover" { // the log also loses a claim
+				if servers == "after a failover" { // the log then also loses a claim
 					d.succeed(b.dir).kill()
 				}
 				d = d.with(synced)
@@ -185,7 +187,9 @@ func TestFolderReturnsWithLostHeartbeats(t *testing.T) {
 			d.timing.noteEvery = 0
 			late := d.start("")
 			d.idle(late)
-			late.kill() // a leader that stops writes a batch
+			// Kill only the standby, and do not stop the leader gracefully: a leader that stops writes a
+			// batch.
+			late.kill()
 
 			d = d.with(synced)
 			leader = d.start(leader.dir)
@@ -194,7 +198,9 @@ func TestFolderReturnsWithLostHeartbeats(t *testing.T) {
 			switch when {
 			case "trimmed":
 				leader.trimPast(late.node.state.Next)
-			case "of an earlier release": // nothing shows that the lost records have changed no data
+			// The position that an earlier release stores does not show that the lost records have changed
+			// no data.
+			case "of an earlier release":
 				folder, err := storage.OpenStandby(late.dir, late.program, late.ir, storage.Options{})
 				require.NoError(t, err)
 				position, err := binary.Append(nil, binary.BigEndian, late.node.state.Settled)
@@ -214,7 +220,8 @@ func TestFolderReturnsWithLostHeartbeats(t *testing.T) {
 	}
 }
 
-// The folder's last change is trimmed, and the newest snapshot ends in a lost heartbeat.
+// TestJoinAfterLostHeartbeats checks a join in which the folder's last change of data has been
+// trimmed from the log, and the newest snapshot ends at a heartbeat that the log has lost.
 func TestJoinAfterLostHeartbeats(t *testing.T) {
 	d := newDeployment(t)
 	d.timing.trimEvery, d.timing.keep = 50*time.Millisecond, time.Hour
@@ -230,7 +237,7 @@ func TestJoinAfterLostHeartbeats(t *testing.T) {
 	renewSnapshot()
 	synced := d.read(log)
 	m.kill()
-	m = d.succeed(m.dir) // the same leader would pause before another snapshot
+	m = d.succeed(m.dir) // the old leader would pause before it writes another snapshot
 	renewSnapshot()
 	m.kill()
 	lost := d.read(log)
@@ -246,7 +253,9 @@ func TestJoinAfterLostHeartbeats(t *testing.T) {
 
 func TestLostLog(t *testing.T) {
 	d := newDeployment(t)
-	d.timing.trimEvery = time.Hour // only the first check of the term can leave the marker
+	// With this interval, only the first check of the term can write the marker that checkUnused looks
+	// for.
+	d.timing.trimEvery = time.Hour
 	m := d.start("")
 	require.Equal(t, "1", m.call(create))
 	d.eventually(func() bool { return len(d.read(m.topic("snapshots"))) > 0 })

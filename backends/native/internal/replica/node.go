@@ -37,7 +37,7 @@ type node struct {
 	log     *slog.Logger
 	tls     *tls.Config
 	self    member
-	writer  [16]byte // of notices
+	writer  [16]byte // the writer id in this server's notices
 
 	ctx      context.Context // its cause is errStopping, or why the server cannot continue
 	cancel   context.CancelCauseFunc
@@ -61,10 +61,10 @@ type node struct {
 	folder   standby.Folder
 	restore  restoring
 	state    chain.State
-	earlier  *term          // the term at state.Changed; nil if no record has replaced that term
-	verified bool           // since the last error, the log has shown the record at the tip
-	last     chain.ID       // of this server's last record, apart from notices
-	loads    map[string]int // how often each snapshot has replaced the database, by key
+	earlier  *term          // the term at state.Changed, or nil if that is still the current term
+	verified bool           // the record at the tip has been seen in the log since the last error
+	last     chain.ID       // the id of the last record that this server has sent, apart from notices
+	loads    map[string]int // how often each snapshot has been loaded, by the snapshot's key
 	unstored unstored
 	election election
 
@@ -77,7 +77,7 @@ type published struct {
 	term      term
 	peers     map[string]notice // other standbys, by member.ID
 	next, end int64             // offsets: of the next record to read, and the end of the log
-	needed    int64             // the length of state.Changed: a shorter log has lost data
+	needed    int64             // state.Changed.Length(); a shorter log has lost data
 	heard     time.Time         // when the leader's last record was read
 	trouble   error             // with Kafka, until a record has been written and read
 	stalled   error             // of the bridge

@@ -4,8 +4,11 @@
 //
 //	State.Settled | changedVersion | State.Changed | the term at Changed, if another has replaced it
 //
-// Earlier releases read and write only the first part. So their writes remove the other parts, and
-// Changed is never stale. Without Changed, any record up to Settled may have changed data.
+// The last part is present only if a later term has replaced the term at Changed.
+//
+// Earlier releases read and write only the first part. A write by such a release thus removes the
+// other parts, so a stored Changed is never stale. If Changed is missing, any record up to Settled
+// may have changed data.
 
 package replica
 
@@ -30,7 +33,7 @@ func encodePosition(s chain.State, earlier *term) []byte {
 	return b
 }
 
-// decodePosition is the inverse of [encodePosition]. A new folder has an empty value.
+// decodePosition is the inverse of [encodePosition]. For a new folder, b is empty.
 func decodePosition(b []byte) (s chain.State, earlier *term, err error) {
 	if len(b) == 0 {
 		return s, nil, nil

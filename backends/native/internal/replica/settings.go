@@ -46,7 +46,7 @@ type timing struct {
 	keep      time.Duration // of what a snapshot replaces, for servers that are reading it
 	erasure   time.Duration // least time between snapshots that erasures cause
 	trimEvery time.Duration // of the topics requests and published
-	noteEvery time.Duration // of a folder's position, while only heartbeats arrive
+	noteEvery time.Duration // how often the folder's position is stored while only heartbeats arrive
 }
 
 // expiry returns the vacancy as a time.

@@ -79,8 +79,9 @@ func (a announcement) id() string { return "snapshot " + a.Key }
 // isSnapshotLost reports whether the invariant is known to be broken. The caller is the loop, or holds n.mu.
 func (n *node) isSnapshotLost() bool { return n.lost == n.term.Snapshot.id() }
 
-// checkSnapshot returns errNoSnapshot if records that a join needs are missing. If the log has no
-// snapshot, checkSnapshot leaves the marker for [node.checkUnused] instead.
+// checkSnapshot returns errNoSnapshot if records are missing that a joining server would need. If
+// the log has no snapshot yet, checkSnapshot makes sure that the topic of snapshots has a marker,
+// from which [node.checkUnused] learns that the deployment has had a log.
 func (n *node) checkSnapshot(a announcement) error {
 	topic := n.topic("snapshots")
 	partitions, err := n.client.Exists(topic)

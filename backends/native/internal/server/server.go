@@ -119,6 +119,7 @@ type consuming struct {
 	lane.Source
 }
 
-// CanEnqueue lets streams queue their requests directly. The engine refuses that for a wrapper,
-// which might want to see each call, but this one does not.
+// CanEnqueue lets streams queue their requests directly in the engine. The engine normally refuses
+// that if it is wrapped, because the wrapper might need to see each call. consuming does not need
+// to, so it passes the engine itself as the executor.
 func (c consuming) CanEnqueue(gateway.Executor) bool { return c.Engine.CanEnqueue(c.Engine) }
