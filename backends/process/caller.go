@@ -97,10 +97,12 @@ func LongestTimeout(packages []execution.Outside) (longest time.Duration) {
 	return longest
 }
 
-// A caller makes calls outside of the program. Each package has goroutines of its own, so none has to wait for another one.
+// A caller makes the calls of outside functions. Each package of such functions has its own
+// goroutines, so no package has to wait for another one.
 //
-// A call has an outcome if the function returns no error, or a final one. Otherwise nobody knows what has happened:
-// the caller then makes the same call again, until it has an outcome or its attempts are used up. The attempts of one call never overlap.
+// A call has an outcome if the function returns no error, or a final error. After any other error,
+// nobody knows whether the call has taken effect. The caller then makes the same call again, until
+// the call has an outcome or its attempts are used up. The attempts of one call never overlap.
 type caller struct {
 	program    *runner.Program
 	process    func(id uint64) (*Process, error)
@@ -125,7 +127,7 @@ type caller struct {
 // An outsidePackage is a package with the processes that wait for its functions.
 type outsidePackage struct {
 	execution.Outside
-	pager     *pager // set if its functions return the pages of queries; it then has no border
+	pager     *pager // set if the functions return pages of queries; border is then nil
 	border    *runner.Border
 	final     finalErrors
 	mu        sync.Mutex
@@ -273,8 +275,8 @@ func (c *caller) attempt(p *outsidePackage, id callID) {
 	c.answer(a)
 }
 
-// unusableCall returns the failure of a process whose call cannot be made or answered for the
-// reason why. It returns nil if why is nil.
+// unusableCall returns the error with which a process fails if its call cannot be made or answered.
+// why is the cause. If why is nil, unusableCall returns nil.
 func unusableCall(call execution.Call, why error) *sfc.Error {
 	if why == nil {
 		return nil
@@ -360,8 +362,9 @@ func (c *caller) note(p *outsidePackage, id callID, n int, why string) int {
 	return a.Count
 }
 
-// make makes a call, and stores the results in a. x is its process. unknown is the reason why the call has no outcome. fail is why the
-// values cannot cross the border.
+// make makes one attempt of a call of the process x, and stores the results in a. If the call has
+// no outcome, unknown is the reason. If the arguments or results cannot cross the border between
+// the program and the outside function, fail is the reason.
 func (c *caller) make(ctx context.Context, p *outsidePackage, call execution.Call, x *Process, a *answer) (unknown, fail error) {
 	if p.pager != nil {
 		return p.pager.answer(ctx, call, a)

@@ -40,12 +40,15 @@ func (s *Scheduler) Answer(ctx context.Context, function string, results []json.
 	return s.Do(ctx, func() error {
 		fail, isSet := NotCalled(function), false
 		for _, name := range slices.Sorted(maps.Keys(s.calls.packages)) {
-			if fn := s.calls.program.Func(name); fn != nil && s.calls.packages[name].pager == nil && (name == function || strings.HasPrefix(name, function+"[@")) { // all compound calls of it
+			// The names with the suffix "[@" belong to the compound calls of the function.
+			if fn := s.calls.program.Func(name); fn != nil && s.calls.packages[name].pager == nil && (name == function || strings.HasPrefix(name, function+"[@")) {
 				fail = s.calls.setFake(fn, results, err)
 				isSet = isSet || fail == nil
 			}
 		}
-		if isSet { // the instances of a generic method differ in the results that they can have
+		// One success is enough: the instances of a generic method have different result types, so the
+		// given results may fit only some of them.
+		if isSet {
 			return nil
 		}
 		return fail
@@ -163,7 +166,7 @@ func (s *Scheduler) answerHeld() (some bool, err error) {
 			continue
 		}
 		a.results, a.text = f.results, f.declared
-		if pkg.pager != nil { // Tests run the real query.
+		if pkg.pager != nil { // Queries are not faked: tests run the real query.
 			f.unknown, err = pkg.pager.answer(c.ctx, call, &a)
 			a.failure = unusableCall(call, err)
 		} else if !known {

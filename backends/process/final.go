@@ -16,8 +16,8 @@ type finalErrors struct {
 	packages     []string // import paths; their types are final, which includes instances of generic ones
 	onlyExported bool     // of these types
 	values       []error
-	types        []any    // pointers to variables
-	names        []string // of types and constants, as in ir.Func.Final
+	types        []any    // for each final type, a pointer to a variable of that type
+	names        []string // names of final types and constants, as in ir.Func.Final
 }
 
 // match reports whether err is final. It is not if one of its methods panics, as those of a nil pointer may.
@@ -31,8 +31,8 @@ func (f finalErrors) match(err error) bool {
 	return f.declares(err) || slices.ContainsFunc(f.values, is) || slices.ContainsFunc(f.types, hasType)
 }
 
-// declares reports whether err, or an error that it wraps, has a final type of the packages, or
-// one of the names.
+// declares reports whether err, or an error that it wraps, has a final type from f.packages, or is
+// of a type or equal to a constant that f.names lists.
 func (f finalErrors) declares(err error) bool {
 	if err == nil {
 		return false
@@ -55,7 +55,7 @@ func (f finalErrors) declares(err error) bool {
 	return f.declares(errors.Unwrap(err))
 }
 
-// constantText returns v as a constant of Go, or "" if it is neither an integer nor a string.
+// constantText formats v as a Go literal. It returns "" if v is neither an integer nor a string.
 func constantText(v reflect.Value) string {
 	switch {
 	case v.CanInt():

@@ -1,5 +1,5 @@
-// This file reads the pages of the queries that processes range over. To a process, a page is an
-// outside call, so it is stored, repeated and canceled like one.
+// This file reads the pages of the queries that processes range over. To a process, reading a page
+// is an outside call, so the read is stored, retried and canceled like any other outside call.
 
 package process
 
@@ -19,8 +19,8 @@ import (
 
 // A QueryStore is a [Store] whose processes can use sfc.Select.
 type QueryStore interface {
-	// Query returns a snapshot that has all transactions of the processes which [Store.Process] has
-	// returned. It may be called on any goroutine.
+	// Query returns a snapshot that includes all transactions of those processes that [Store.Process]
+	// has returned so far. It may be called on any goroutine.
 	Query(ctx context.Context, selections ...execution.Selection) (*execution.Snapshot, error)
 }
 
@@ -31,7 +31,8 @@ type pager struct {
 	store   QueryStore
 }
 
-// addQueries adds a package with the functions that return pages, if the program has any.
+// addQueries adds an outsidePackage for the functions that return the pages of queries, if the
+// program has such functions.
 func (c *caller) addQueries(store QueryStore, held bool) {
 	p := &outsidePackage{
 		Outside: execution.Outside{
@@ -97,8 +98,8 @@ func (p *pager) find(ctx context.Context, ty *runner.EntityType, params []any) (
 	return snapshot.Select[0], nil
 }
 
-// isUnavailable reports whether err says that the store cannot answer at present. As for the query
-// of a client, that includes every error without a code.
+// isUnavailable reports whether err says that the store cannot answer at present. Every error
+// without a code counts as such an error, as it does for a client's query.
 func isUnavailable(err error) bool {
 	coded, ok := errors.AsType[*sfc.Error](err)
 	if !ok {

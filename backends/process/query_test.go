@@ -36,7 +36,7 @@ func (f *pageFrame) Results() []any                { return []any{&f.page, &f.ne
 func (f *pageFrame) Enc(e *runner.Enc)             { e.Nil() }
 func (f *pageFrame) Dec(d *runner.Dec)             { d.Nil() }
 
-// A failingStore answers queries with its errors, and then with a page.
+// A failingStore answers successive queries with the errors in errs, and after that with found.
 type failingStore struct {
 	one
 	errs  []error

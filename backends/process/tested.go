@@ -1,4 +1,5 @@
-// This file adds the errors that a workflow tests for to those that a package declares.
+// This file decides which errors of outside calls are final. Besides the errors that the called
+// package declares, these are the errors that the calling workflow tests for.
 
 package process
 
@@ -8,8 +9,10 @@ import (
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// isFinal reports whether err completes a call of the function by the given workflow. A call with
-// a limit of attempts gets any error in the end, so the workflow's tests do not shorten its retries.
+// isFinal reports whether err is a final error when the given workflow calls function. The errors
+// that the workflow tests for count only if the call has no limit of attempts. A call with such a
+// limit returns any error to the workflow in the end, so a test for the error does not cut its
+// retries short.
 func (p *outsidePackage) isFinal(err error, function, workflow string) bool {
 	if p.final.match(err) {
 		return true
@@ -29,8 +32,9 @@ func (p *outsidePackage) isFinal(err error, function, workflow string) bool {
 	return tested.match(err)
 }
 
-// knownErrors returns the error values that keep their identity in the calls of p, by their names
-// in the program.
+// knownErrors returns the error values that keep their identity when a function of p returns them,
+// so that the program can compare them with its variables. The keys are the names of the errors in
+// the program.
 func knownErrors(p execution.Outside) map[string]error {
 	known := map[string]error{}
 	maps.Copy(known, p.TestedValues)
