@@ -21,7 +21,7 @@ func TestConformance(t *testing.T) {
 // TestConformanceOnFlink runs a short list of tests on Kafka and on Apache Flink with two workers.
 func TestConformanceOnFlink(t *testing.T) {
 	needEngines(t)
-	workers := "--workers=1" // a second worker competes for the processors
+	workers := "--workers=1" // a second worker would compete with the first for the CPUs
 	if sample.All() {
 		workers = "--workers=2"
 	}

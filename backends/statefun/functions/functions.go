@@ -53,7 +53,8 @@ const (
 	idleState  = "idle"
 )
 
-// Limits for one response. The runtime waits at least 10 seconds for a response, and accepts up to module.MaxPayload bytes.
+// Limits for one response. The runtime waits at least 10 seconds for a response, and accepts up to
+// module.MaxPayload bytes.
 const (
 	maxWait = 2 * time.Second              // for a slot; afterwards all messages are put off
 	maxWork = time.Second                  // duration after which the remaining messages are put off

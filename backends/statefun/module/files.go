@@ -124,8 +124,9 @@ func Configuration(interval time.Duration, checkpoints string) map[string]string
 // FlinkConf returns the settings in the form of flink-conf.yaml.
 func FlinkConf(settings map[string]string) string { return engines.FlinkConf(settings) }
 
-// callSeconds returns how long the runtime waits for a response. It would repeat a slower request
-// for ever, so this is ten times as long as a pure function takes to use up its steps.
+// callSeconds returns how many seconds the runtime waits for a response. The runtime would retry a
+// slower request forever. So the timeout is ten times as long as a pure function takes to reach the
+// limit m.Steps, but at least 10 seconds and at most a day.
 func (m Module) callSeconds() int64 {
 	const stepsPerSecond, least, most = 20_000_000, 10, 24 * 60 * 60
 	return min(max(m.Steps/(stepsPerSecond/10), least), most)

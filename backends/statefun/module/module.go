@@ -32,7 +32,8 @@ type Module struct {
 	Epoch int
 	// TransactionTimeout is the time after which Kafka aborts the transaction of a checkpoint; 0 means 15 minutes.
 	TransactionTimeout time.Duration
-	// Steps is the limit of an activation. Above its default, it extends the time for a response.
+	// Steps is the limit on the computation steps of an activation. A value above the default extends
+	// the time for which the runtime waits for a response.
 	Steps int64
 }
 

@@ -82,10 +82,11 @@ func (a *app) run() error {
 
 // leakedProducerTime is how long a new job waits for the producers of a canceled one.
 //
-// If a task is canceled during initTransactions, FlinkKafkaProducer does not close that producer.
-// The producer waits for a silent broker, and then registers its transactional id with another one.
-// The new job has the same ids, so Kafka would abort its transaction, even after the checkpoint has
-// completed. The time covers three of the timeouts request.timeout.ms in module.yaml.
+// If a task is canceled during initTransactions, FlinkKafkaProducer does not close the task's
+// producer. The leaked producer may wait for an unresponsive broker, and then register its
+// transactional id with another broker. The new job uses the same ids, so Kafka would then abort
+// the new job's transaction, even after the checkpoint has completed. The wait covers three times
+// the setting request.timeout.ms in module.yaml.
 const leakedProducerTime = 10 * time.Second
 
 // yaml returns the module.yaml of a job.

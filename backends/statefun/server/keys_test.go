@@ -1,4 +1,5 @@
-// This file tests how keys are found in savepoints. internal/testing/clustertest does that with one of Flink.
+// This file tests how keys are found in savepoints. Package internal/testing/clustertest tests the
+// same with a savepoint that Flink has written.
 
 package server
 
