@@ -123,7 +123,8 @@ func ReadCensus(dir string) (c *upgrade.Census, err error) {
 	return c, err
 }
 
-// censusOfShards adds up the censuses of some shards of a mirror. Other servers may have the others.
+// censusOfShards adds up the censuses of the mirror's shards in the given folders. The remaining
+// shards may be on other servers, in which case the sum is marked as incomplete.
 func censusOfShards(folders []string) (*upgrade.Census, error) {
 	var all []*upgrade.Census
 	for _, folder := range folders {

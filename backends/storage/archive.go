@@ -64,7 +64,8 @@ func RestoreArchive(ctx context.Context, plan *archive.Plan, dir string, work *p
 }
 
 // replayShards restores the shards of a mirror, if there are any, and joins them in the folder dir.
-// r gets the last commit of the first shard, which has seen all erasures, and the doubts of all.
+// It sets r.Point to the last commit of the first shard, because that shard has seen all erasures.
+// It adds the doubts of all shards to r.Doubts.
 func replayShards(ctx context.Context, plans []*archive.Plan, dir string, work *progress.Work, r *archive.Restored) error {
 	for shard, plan := range slices.Backward(plans) {
 		err := database.With(filepath.Join(dir, backup.ShardName(shard, len(plans))), database.Options{Blocks: 8 << 20}, func(db *database.DB) (err error) {
@@ -82,8 +83,8 @@ func replayShards(ctx context.Context, plans []*archive.Plan, dir string, work *
 	return JoinShards(dir)
 }
 
-// beginFromArchive does nothing if the data folder dir has a database. Otherwise it restores the
-// archive there, or refuses the folder, as the options of the archive say.
+// beginFromArchive does nothing if the data folder dir has a database. Otherwise, depending on the
+// options of the archive, it may restore the archive to dir or refuse to use the empty folder.
 func beginFromArchive(dir string, o Options) error {
 	files, err := folder.Entries(filepath.Join(dir, Folder))
 	isEmpty := len(files) == 0 && (err == nil || errors.Is(err, fs.ErrNotExist))
@@ -95,7 +96,7 @@ func beginFromArchive(dir string, o Options) error {
 	if plan == nil {
 		return err
 	}
-	_ = os.Remove(filepath.Join(dir, Folder)) // It is empty, if it exists.
+	_ = os.Remove(filepath.Join(dir, Folder)) // If the database's folder exists, it is empty.
 	log := o.Archiver.Log
 	log.Info("the data folder is empty, so the archive is restored", "bytes", plan.Size())
 	return install(dir, "", func(whole string) (holds bool, _ error) {

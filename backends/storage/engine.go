@@ -114,7 +114,7 @@ type Engine struct {
 	durable durable
 	reading sync.RWMutex // read-locked by readers of db other than the executor; locked by Close
 	closed  bool
-	pins    sync.Map // its keys are the open values of *pin
+	pins    sync.Map // the set of open pins, with keys of type *pin
 
 	querying chan struct{} // semaphore for queries, which run on at most half of the processors (rounded up)
 }

@@ -119,7 +119,9 @@ func buildIndexes(db *database.DB, commit commitFunc, p *runner.Program, log *sl
 		unreadable := string(unreadablePrefix(ty))
 		for _, ix := range indexesOf(ty) {
 			prefix := string(indexPrefix(ty, ix.Field))
-			want[prefix] = fmt.Sprintf("%s%s %s %s", completeIndex, ix.Encoding, ix.Stored, ty.Migrated) // other migrations give other values
+			// The description includes ty.Migrated, because different migrations may give the field
+			// different values, so that the index must be rebuilt.
+			want[prefix] = fmt.Sprintf("%s%s %s %s", completeIndex, ix.Encoding, ix.Stored, ty.Migrated)
 			want[unreadable] = "unreadable"
 			meanwhile[prefix], meanwhile[unreadable] = partialIndex, cmp.Or(meanwhile[unreadable], partialIndex)
 			if have[prefix] == want[prefix] { // it stays, and so does the list of the entities that it lacks

@@ -1,5 +1,6 @@
-// This file tests the migration of folders of the first release with crashes, and with versions that numbered types differently. Package
-// internal/testing/released opens a folder that this release has written.
+// This file tests the migration of data folders of the first release, with crashes during the
+// migration, and with program versions that numbered their types differently. Package
+// internal/testing/released opens a folder that the first release itself has written.
 
 package storage
 

@@ -17,7 +17,8 @@ import (
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// ForMirror is for the mirrors in the servers that sfc generates.
+// ForMirror returns e as the database of a mirror. It is meant only for the servers that sfc
+// generates.
 func ForMirror(e *Engine) mirrordb.DB { return mirrorDB{e} }
 
 type mirrorDB struct{ e *Engine }
@@ -65,7 +66,7 @@ func (m mirrorDB) Pin() (mirrordb.Pin, error) {
 	return p, nil
 }
 
-// A pin implements [mirrordb.Pin]. Its snapshot is only used under Engine.reading.
+// A pin implements [mirrordb.Pin]. Its snapshot is used only while Engine.reading is held.
 type pin struct {
 	e        *Engine
 	snapshot *pebble.Snapshot
@@ -84,7 +85,7 @@ func (p *pin) Backup(dir string) error {
 func (p *pin) Release() {
 	p.e.reading.RLock()
 	defer p.e.reading.RUnlock()
-	_ = p.close() // It only fails if the database has.
+	_ = p.close() // Closing fails only if the database has failed.
 }
 
 func (p *pin) close() (err error) {

@@ -216,7 +216,7 @@ func (e *Engine) Due(now time.Time, limit int) (list []*process.Process, next ti
 	return e.dueExcept(now, func(id uint64) bool { return e.lagging.get(id) != nil }, func(length int) bool { return length == limit })
 }
 
-// dueExcept implements [mirrordb.DB].
+// dueExcept implements the method DueExcept of [mirrordb.DB].
 func (e *Engine) dueExcept(now time.Time, skip func(uint64) bool, isFull func(int) bool) (list []*process.Process, next time.Time, err error) {
 	from := e.firstDue.take()
 	err = e.view(context.Background(), func(s *view) error {

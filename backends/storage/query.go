@@ -41,10 +41,12 @@ func (e *Engine) Query(ctx context.Context, selections ...execution.Selection) (
 	return cut, nil
 }
 
-// A searched takes the result of a search. stopped is the error that has ended the search, or nil.
+// A searched is a callback that receives the picker of a finished search. stopped is the error that
+// has ended the search, or nil.
 type searched func(p *query.Picker, stopped error) error
 
-// searchEach runs the selections on one snapshot, and returns its position.
+// searchEach runs the selections on one snapshot, and calls done after each selection. It returns
+// the position of the snapshot.
 func (e *Engine) searchEach(ctx context.Context, selections []execution.Selection, work query.Work, done searched) (position uint64, err error) {
 	err = e.view(ctx, func(s *view) error {
 		select {
@@ -197,8 +199,8 @@ type view struct {
 	first    uint64
 }
 
-// view takes a snapshot of the database, waits until everything in it is on disk, and calls f with it.
-// If ctx has a pin of the engine, view uses its snapshot instead.
+// view takes a snapshot of the database, waits until everything in the snapshot is on disk, and
+// calls f with it. If ctx carries a pin of this engine, view uses the pin's snapshot instead.
 func (e *Engine) view(ctx context.Context, f func(*view) error) error {
 	var err error
 	if e.db.Do(func() error { err = e.viewHere(ctx, f); return nil }) != nil {

@@ -1,5 +1,5 @@
-// This file reads the entries of an index. An entry is the prefix of the index, the key of a value,
-// and the key of an entity.
+// This file reads the entries of an index. An entry is a database key with three parts: the prefix
+// of the index, the encoded value of the indexed field, and the key of an entity.
 
 package storage
 
@@ -25,24 +25,25 @@ func (s span) intersect(t span) span {
 	return s
 }
 
-// A lookup has the parts of an index in which entities can match a filter.
+// A lookup describes the ranges of an index that contain the entities which may match a filter.
 type lookup struct {
 	index   *query.Index
 	prefix  []byte
 	spans   []span // in ascending order
-	exact   bool   // each span has one value
-	narrows bool   // the spans are less than the whole index
+	exact   bool   // each span covers exactly one value of the field
+	narrows bool   // the spans cover less than the whole index
 }
 
-// isOneValue reports whether all entries have one value, and so are in the order of their entities.
+// isOneValue reports whether all entries of the lookup have the same value of the field. If so, the
+// entries are sorted by the keys of their entities.
 func (l *lookup) isOneValue() bool { return l.exact && len(l.spans) <= 1 }
 
-// value returns an entry without the key of its entity.
+// value returns entry without its last part, the key of the entity.
 func (l *lookup) value(entry []byte) []byte {
 	return entry[:len(l.prefix)+l.index.Length(entry[len(l.prefix):])]
 }
 
-// has reports whether the entry of a state is in one of the spans.
+// has reports whether the index entry for state is in one of the lookup's spans.
 func (l *lookup) has(state any) bool {
 	k := l.index.Append(slices.Clip(l.prefix), state)
 	at := sort.Search(len(l.spans), func(i int) bool { return bytes.Compare(k, l.spans[i].end) < 0 })
@@ -93,8 +94,9 @@ func (q *search) lookup(ix *query.Index, bounds []query.Bound) *lookup {
 // maxDistinct is the maximum number of values that a skip scan visits.
 const maxDistinct = 10_000
 
-// accepted is a skip scan: it visits each value in the lookup's span once, and returns the accepted
-// values. complete is false if there are too many values to visit.
+// accepted performs a skip scan: it visits each distinct value in the lookup's span once, and
+// returns the values for which accepts returns true. complete is false if there are too many values
+// to visit.
 func (q *search) accepted(l *lookup, accepts func([]byte) bool) (keys [][]byte, complete bool) {
 	rest := l.spans[0]
 	for range maxDistinct {
@@ -110,8 +112,9 @@ func (q *search) accepted(l *lookup, accepts func([]byte) bool) (keys [][]byte, 
 	return nil, false
 }
 
-// enter limits the iterator over entries to a span, and calls move. It returns false if the span is
-// empty, or if the iterator has an error, which it then keeps until it is closed.
+// enter restricts q.entries to the span s, and positions the iterator by calling move. It returns
+// false if the span is empty or the iterator has an error. The iterator then keeps that error until
+// it is closed.
 func (q *search) enter(s span, move func() bool) bool {
 	if bytes.Compare(s.low, s.end) >= 0 || q.entries.Error() != nil {
 		return false
@@ -133,7 +136,8 @@ func (q *search) scan(spans ...span) iter.Seq[[]byte] {
 	}
 }
 
-// spansFrom returns the spans of a lookup. Where it can, it leaves out the entities before from.
+// spansFrom returns the spans of the lookup. If the lookup is exact, it narrows each span to leave
+// out the entities whose keys are less than from.
 func (l *lookup) spansFrom(from []byte) []span {
 	spans := slices.Clone(l.spans)
 	for i := 0; l.exact && i < len(spans); i++ {
@@ -142,7 +146,7 @@ func (l *lookup) spansFrom(from []byte) []span {
 	return spans
 }
 
-// count returns the number of entries that keys would read, but at most limit.
+// count returns the number of entries that [search.keys] would read, but at most limit.
 func (q *search) count(l *lookup, from []byte, limit int) (n int) {
 	for range q.scan(l.spansFrom(from)...) {
 		n++
@@ -153,7 +157,7 @@ func (q *search) count(l *lookup, from []byte, limit int) (n int) {
 	return n
 }
 
-// keys yields the keys of a lookup's entities that are not less than from.
+// keys yields the keys of the entities in the lookup l, skipping the keys that are less than from.
 func (q *search) keys(l *lookup, from []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for entry := range q.scan(l.spansFrom(from)...) {
@@ -182,11 +186,12 @@ func mergeKeys(keys iter.Seq[[]byte], more [][]byte) iter.Seq[[]byte] {
 	}
 }
 
-// inOrder yields the entries of a lookup in the order of the selection, behind the entry last, which
-// may be nil. Entities with equal values are in ascending order even if the values descend.
+// inOrder yields the entries of a lookup in the order of the selection. It starts after the entry
+// last, or at the beginning if last is nil. Entities with equal values are in ascending order of
+// their keys, even if the values are in descending order.
 func (q *search) inOrder(l *lookup, last []byte) iter.Seq[[]byte] {
-	rest := span{l.prefix, after(l.prefix)} // the values behind the value of last
-	var ties span                           // the entries behind last that have its value
+	rest := span{l.prefix, after(l.prefix)} // the entries whose values come after the value of last
+	var ties span                           // the entries after last that have the same value
 	if last != nil {
 		ties = span{slices.Concat(last, []byte{0}), after(l.value(last))}
 		if q.picker.Descending {
@@ -217,7 +222,8 @@ func (q *search) inOrder(l *lookup, last []byte) iter.Seq[[]byte] {
 	}
 }
 
-// greatestValue splits spans into the entries with the greatest value, if any, and the other entries.
+// greatestValue splits spans into the entries with the greatest value, if any, and the other
+// entries.
 func (q *search) greatestValue(l *lookup, spans []span) (greatest span, rest []span) {
 	for i, s := range slices.Backward(spans) {
 		if found := q.enter(s, q.entries.Last); found {

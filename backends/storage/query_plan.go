@@ -26,14 +26,15 @@ type search struct {
 	view    *view
 	ty      *runner.EntityType
 	picker  *query.Picker
-	project func(root []byte, pages runner.Pages) any // nil if the picker needs no field
+	project func(root []byte, pages runner.Pages) any // nil if the picker needs no field of the state
 	pages   viewPages
 
-	prefix  []byte           // of the keys of states
+	prefix  []byte           // the prefix of the database keys of the type's states
 	states  *pebble.Iterator // over the states of the selection
 	entries *pebble.Iterator // over all indexes; nil if the search uses none
-	// If a scan stands in for a lookup, it skips the entities that are not within the lookup. So both
-	// plans have the same result, even if the filter would fail for such an entity, as it does at NaN.
+	// within is set if a scan of the states replaces a lookup. The scan then skips the entities that
+	// are outside the lookup. That way both plans have the same result, even if the filter would fail
+	// for such an entity, as it does for a NaN.
 	within *lookup
 }
 
@@ -63,7 +64,8 @@ func (s *view) search(ctx context.Context, sel execution.Selection, work *query.
 	return done(picker, q.run(from[len(q.prefix):]))
 }
 
-// run passes entities to the picker. from is the least key, without the prefix of the type.
+// run passes entities to the picker. from is the smallest key to consider, without the prefix of
+// the type.
 func (q *search) run(from []byte) error {
 	if q.picker.Key == "" && q.project != nil && len(q.ty.Indexes) > 0 {
 		done, err := q.useIndexes(from)
@@ -118,8 +120,8 @@ func (q *search) take() error {
 	return q.picker.Take(q.ctx, key, state)
 }
 
-// seek moves the iterator to the state with a database key, and reports whether there is one. A
-// seek would clear an earlier error, so the iterator stays where an error has occurred.
+// seek moves q.states to the state with the database key k, and reports whether that state exists.
+// If the iterator has an error, seek does not move it, because moving would clear the error.
 func (q *search) seek(k []byte) bool {
 	isThere := func() bool { return q.states.Valid() && bytes.Equal(q.states.Key(), k) }
 	if !isThere() && q.states.Error() == nil {
@@ -141,7 +143,8 @@ func (q *search) load(key string) (any, error) {
 	return state, err
 }
 
-// takeIndexed passes an entity that an index has to the picker. key lacks the prefix of the type.
+// takeIndexed passes to the picker an entity that was found in an index. key is the entity's
+// database key without the prefix of the type.
 func (q *search) takeIndexed(key []byte) error {
 	if found := q.seek(slices.Concat(q.prefix, key)); !found {
 		return errors.Join(fmt.Errorf("an index of %s has an entity that does not exist", q.ty.Name), q.states.Error())
@@ -149,7 +152,8 @@ func (q *search) takeIndexed(key []byte) error {
 	return q.take()
 }
 
-// useIndexes runs the search if an index helps, and reports whether it has.
+// useIndexes runs the search with an index, if one helps. done reports whether it has run the
+// search.
 func (q *search) useIndexes(from []byte) (done bool, err error) {
 	q.entries, err = q.view.NewIter(&pebble.IterOptions{LowerBound: []byte{prefixIndex}, UpperBound: []byte{prefixIndex + 1}})
 	if err != nil {
@@ -177,7 +181,7 @@ func (q *search) useIndexes(from []byte) (done bool, err error) {
 	return true, q.scanOrSort(best, from, unreadable)
 }
 
-// takeAll passes the entities with some keys to the picker, until it is full.
+// takeAll passes the entities with the given keys to the picker, until the picker is full.
 func (q *search) takeAll(keys iter.Seq[[]byte]) error {
 	for key := range keys {
 		if q.picker.Full() {
@@ -190,15 +194,17 @@ func (q *search) takeAll(keys iter.Seq[[]byte]) error {
 	return nil
 }
 
-// entriesPerState is about the number of entries that can be read and sorted in the time of one state.
+// entriesPerState is roughly the number of index entries that can be read and sorted in the time
+// that it takes to read one state.
 const entriesPerState = 8
 
 // scanOrSort passes the entities of a lookup to the picker, in the order of their keys.
 //
-// The entries are in the order of their values, so each page would have to read and sort all of them,
-// and a loop over all pages would take quadratic time. But if there are many entries, a scan soon
-// fills the page. So scanOrSort scans with a growing budget, for as long as the entries would cost
-// more. Thus a page costs at most a small multiple of the better plan.
+// The index entries are sorted by value, not by key. To use the index, each page would have to read
+// and sort all entries, and a loop over all pages would take quadratic time. But if there are many
+// entries, many entities match, and a scan of the states soon fills the page. So scanOrSort scans
+// the states with a growing budget, for as long as reading the entries would cost more than that
+// budget. Thus a page costs at most a small multiple of the better plan.
 func (q *search) scanOrSort(l *lookup, from []byte, unreadable [][]byte) (err error) {
 	q.within = l
 	budget := query.MaxLooked / entriesPerState
@@ -229,14 +235,15 @@ func (q *search) scanOrSort(l *lookup, from []byte, unreadable [][]byte) (err er
 }
 
 // unreadable returns the keys of the entities that are in no index, because their states could not
-// be decoded. They may match any filter. complete is false if there are too many.
+// be decoded. These entities may match any filter. complete is false if there are too many of them.
 func (q *search) unreadable(from []byte) (keys [][]byte, complete bool) {
 	prefix := unreadablePrefix(q.ty)
 	for k := range q.scan(span{slices.Concat(prefix, from), after(prefix)}) {
 		if len(keys) == query.MaxLooked {
 			return nil, false
 		}
-		exists := q.seek(slices.Concat(q.prefix, k[len(prefix):])) // a later program may have deleted it
+		// A later version of the program may have deleted the entity.
+		exists := q.seek(slices.Concat(q.prefix, k[len(prefix):]))
 		if exists {
 			keys = append(keys, bytes.Clone(k[len(prefix):]))
 		}
@@ -244,14 +251,15 @@ func (q *search) unreadable(from []byte) (keys [][]byte, complete bool) {
 	return keys, true
 }
 
-// sampled is the number of entries up to which choose counts the matches of an index.
+// sampled is the maximum number of entries that choose counts to estimate how many entities an
+// index lookup matches.
 const sampled = 256
 
-// choose returns the lookup that narrows the search most, and the lookup that has the order of the
-// selection. Either may be nil.
+// choose returns the lookup that narrows the search most, and the lookup whose index is sorted in
+// the order that the selection asks for. Either may be nil.
 func (q *search) choose(from []byte) (best, ordered *lookup) {
 	weigh := func(l *lookup) int {
-		if l.isOneValue() { // its keys need no sorting
+		if l.isOneValue() { // wins a tie, because its keys need no sorting
 			return 2 * q.count(l, from, sampled)
 		}
 		return 2*q.count(l, from, sampled) + 1
@@ -275,10 +283,11 @@ func (q *search) choose(from []byte) (best, ordered *lookup) {
 
 // walk passes entities to the picker in the order of the selection, until the page is full.
 //
-// If few entities match the filter, it is cheaper to find them all through the lookup rival, and to
-// sort them. So whenever walk has examined four times as many entities as at its last check, it gives
-// up if rival has no more entities than that. Thus the search costs at most a small multiple of the
-// better plan, without statistics.
+// walk reads the index of l, which has that order. If few entities match the filter, it is cheaper
+// to find them all through the other lookup, rival, and to sort them. So walk proceeds in rounds,
+// each with a budget of four times as many entities as the round before. After each round, it gives
+// up if rival has no more entities than that budget. Thus the search costs at most a small multiple
+// of the better plan, and needs no statistics.
 func (q *search) walk(l, rival *lookup) (done bool, err error) {
 	q.picker.InOrder = true
 	value, key := q.picker.Cursor(l.index)

@@ -56,7 +56,8 @@ func contentOf(t *testing.T, name string) string {
 // replay runs the test, under the race detector if this one is.
 func replay(t *testing.T, dir string, rounds int, flags ...string) (string, error) {
 	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		flags = append(flags, "-race", "-gcflags=all=-dwarf=false") // as in .ci/lib.sh, to share its build cache
+		// Use the same flags as .ci/lib.sh, to share its build cache.
+		flags = append(flags, "-race", "-gcflags=all=-dwarf=false")
 	}
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-C", dir, "-v", "-vet=off"}, flags...)...)
 	cmd.Env = append(os.Environ(), fmt.Sprint("SEED=", sample.Seed(t)), fmt.Sprint("ROUNDS=", rounds))

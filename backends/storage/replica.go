@@ -25,10 +25,11 @@ type Update struct {
 	Records []Record
 	Erased  []string // ids of requests whose records are erased, even if they are in Records
 	Cursor  []byte   // for [Engine.Cursor]; nil keeps the stored one
-	// LastProcess, unless it is 0, is the id of the process that was started last, in any shard of a mirror.
+	// LastProcess, unless it is 0, is the id of the process that was started last, in any shard of a
+	// mirror.
 	LastProcess uint64
-	// Wakes has the times of wakes in other shards of a mirror, by their tokens. The folder keeps
-	// the first wake of a token while one of its processes listens for that token.
+	// Wakes has the due times of wakes in other shards of a mirror, keyed by token. The data folder
+	// keeps the first wake of a token for as long as one of its processes listens for that token.
 	Wakes map[string]time.Time
 }
 

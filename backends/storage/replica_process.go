@@ -20,7 +20,7 @@ type ProcessWrite struct {
 	Process *process.Process
 	Ended   *process.Process // what is kept of a process that has ended, or nil
 	ID      uint64           // set by Apply; 0 if there was no process and is none
-	NewID   uint64           // the id for a process that is new; 0 for the next one
+	NewID   uint64           // the id to give a new process; 0 means the next id
 }
 
 func addressKey(address string) []byte { return append([]byte{prefixAddress}, address...) }

@@ -43,7 +43,7 @@ func CheckOwner(dir string) error {
 
 // shardsIn returns the folders of the shards of a mirror that a server has in its data folder.
 func shardsIn(dir string) (found []string) {
-	entries, _ := os.ReadDir(dir) // A missing folder has none.
+	entries, _ := os.ReadDir(dir) // A missing folder has no shards.
 	for _, e := range entries {
 		if _, n := backup.ParseShardName(e.Name()); n > 0 {
 			found = append(found, filepath.Join(dir, e.Name()))
@@ -52,16 +52,19 @@ func shardsIn(dir string) (found []string) {
 	return found
 }
 
-// Restore creates the data folder dir from the backup in the file name, completely or not at all. It shows its progress on talk. text
-// and o are as for [Open]. If the backup has processes or the program has topics, they are held.
+// Restore creates the data folder dir from the backup in the file name, completely or not at all.
+// It shows its progress on talk. text and o are as for [Open]. If the backup has processes or the
+// program consumes topics, the processes and topics are held (paused) after the restore.
 //
-// Restore returns an error if the folder has entities or requests, or if the program cannot use a state in the backup. It does nothing if
-// it has restored the same backup to the folder before, so a server can be restarted with the same arguments.
+// Restore returns an error if the folder has entities or requests, or if the program cannot use a
+// state in the backup. It does nothing if it has restored the same backup to the folder before, so
+// a server can be restarted with the same arguments.
 func Restore(name, dir string, p *runner.Program, text []byte, o Options, talk io.Writer) error {
 	return RestoreShard(name, backup.AllShards, dir, p, text, o, talk)
 }
 
-// RestoreShard is like [Restore] for one shard of a backup. It is for the mirrors in the servers that sfc generates.
+// RestoreShard is like [Restore], but restores only one shard of a backup. It is meant only for the
+// mirrors in the servers that sfc generates.
 func RestoreShard(name string, shard int, dir string, p *runner.Program, text []byte, o Options, talk io.Writer) error {
 	sum, err := backup.Sum(name)
 	if err != nil {
@@ -79,8 +82,9 @@ func RestoreShard(name string, shard int, dir string, p *runner.Program, text []
 	}
 	return install(dir, sum, func(whole string) (bool, error) {
 		found, err := extract(name, shard, whole, p, text, o, talk)
-		// The original may still run. A copy must neither charge cards again, nor take partitions
-		// from it.
+		// Hold the processes and topics, because the original deployment may still be running. A copy
+		// must not repeat outside calls, such as charging a card, nor take Kafka partitions away from the
+		// original.
 		return found.Processes || lane.Consumes(p), err
 	})
 }
@@ -105,7 +109,8 @@ func install(dir, sum string, create func(whole string) (holds bool, _ error)) e
 		err = os.WriteFile(filepath.Join(dir, HeldFile), nil, 0o600)
 	}
 	if err == nil {
-		err = os.RemoveAll(filepath.Join(dir, archiver.SpoolFolder)) // It is of a database that is gone.
+		// An existing spool belongs to a database that is gone.
+		err = os.RemoveAll(filepath.Join(dir, archiver.SpoolFolder))
 	}
 	if err == nil {
 		err = errors.Join(os.WriteFile(filepath.Join(dir, RestoredFile), []byte(sum), 0o600), database.SyncFolder(vfs.Default, dir))
@@ -116,14 +121,15 @@ func install(dir, sum string, create func(whole string) (holds bool, _ error)) e
 	return errors.Join(os.Rename(filepath.Join(whole, Folder), filepath.Join(dir, Folder)), database.SyncFolder(vfs.Default, dir))
 }
 
-// marksOf returns what a restore has left in a data folder.
+// marksOf returns the marks that a restore has left in the data folder dir.
 func marksOf(dir string) archiver.Marks {
 	var marks archiver.Marks
 	if info, err := os.Stat(filepath.Join(dir, HeldFile)); err == nil {
 		marks.IsHeld, marks.At = true, archive.Time(info.ModTime().UnixNano())
 	}
 	if info, err := os.Stat(filepath.Join(dir, RestoredFile)); err == nil {
-		sum, _ := os.ReadFile(filepath.Join(dir, RestoredFile)) // Without it, the folder only seems older.
+		// If the checksum cannot be read, the only effect is that the folder seems older.
+		sum, _ := os.ReadFile(filepath.Join(dir, RestoredFile))
 		marks.Backup, marks.At = string(sum), archive.Time(info.ModTime().UnixNano())
 	}
 	return marks
@@ -166,7 +172,8 @@ func unpack(name string, shard int, dir string, p *runner.Program, talk io.Write
 	defer work.Stop()
 	seen := func(l *backup.List) { work.Total(l.Size()) }
 	from := io.TeeReader(file, work)
-	if shard != backup.AllShards { // The file itself can skip the other shards.
+	// Read the file directly, so that the other shards can be skipped by seeking.
+	if shard != backup.AllShards {
 		from = file
 	}
 	return backup.RestoreShard(from, shard, dir, seen, func(folder string, l *backup.List) error {

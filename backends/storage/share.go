@@ -1,8 +1,10 @@
-// This file divides the data of a mirror among shards, and joins shards. It needs no generated code.
+// This file divides the data of a mirror among shards, and joins shards. It needs no generated
+// code. A share is the part of one data folder that is copied to another; see [mirrordb.Share].
 //
 // Each shard has its own positions, and its own numbers for the versions of the program. So the
-// histories are merged by their times, which is nearly their common order, and a new folder takes the
-// programs of the first share. Indexes are left out: the engine builds them at its start.
+// histories are merged by the times of their entries, which comes close to the order in which the
+// requests ran. A new folder takes the program versions of the first share that it gets. Indexes
+// are not copied: the engine builds them when it starts.
 
 package storage
 
@@ -26,8 +28,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/workflow/track"
 )
 
-// JoinShards is for the command sfc. If the folder dir has the shards of a backup, JoinShards
-// replaces them by one database.
+// JoinShards replaces the shards of a backup in the folder dir by one database. It does nothing if
+// dir has no shards. It is meant only for the command sfc.
 func JoinShards(dir string) error {
 	folders, err := backup.ShardFolders(dir)
 	if err != nil {
@@ -45,7 +47,8 @@ func JoinShards(dir string) error {
 			return fmt.Errorf("%s: %w", filepath.Base(folder), errors.Unwrap(err))
 		}
 	}
-	// The newest version reads the states of all others.
+	// Copy the shard with the newest program version first, because that version can read the states
+	// of all other versions.
 	slices.SortStableFunc(folders, func(a, b string) int { return cmp.Compare(versions[b], versions[a]) })
 	for i, folder := range folders {
 		all.IsLast = i == len(folders)-1
@@ -59,21 +62,21 @@ func JoinShards(dir string) error {
 	return nil
 }
 
-// maxima has the keys of the numbers of which a joined folder gets the greatest.
+// maxima lists the keys of the counters for which a joined folder gets the maximum over all shares.
 var maxima = [...][]byte{keyClock, keyDeleted, keyProcess}
 
-// A copier copies a share.
+// A copier copies a share from a source database to a target database.
 type copier struct {
 	mirrordb.Share
 	from  pebble.Reader
 	to    *database.DB
 	batch *pebble.Batch
 
-	// The next two fields have the newest program of each database.
+	// source and target are the newest program versions of the two databases.
 	source, target *stored
-	numbers        map[int]int         // of programs in the target, by those in the source
-	last           uint64              // position in the target, once its history is merged
-	had            [len(maxima)]uint64 // before the share
+	numbers        map[int]int         // maps program numbers in the source to those in the target
+	last           uint64              // the target's last position, once its history is merged
+	had            [len(maxima)]uint64 // the target's values of maxima before this share
 }
 
 // copyShare implements CopyTo of [mirrordb.DB].
@@ -93,8 +96,9 @@ func copyShare(from pebble.Reader, dir string, share mirrordb.Share) error {
 	})
 }
 
-// Until the last share, the entries of the history and the expiries of ended processes wait under
-// keys that are ordered by time. The oldest ones must get the first positions, which expire first.
+// Until the last share has been copied, history entries and the expiries of ended processes are
+// kept under temporary keys that sort by time. They can get their positions only at the end: low
+// positions expire first, so they must go to the oldest entries of all shares.
 const (
 	prefixWaiting = 'j'
 
@@ -102,12 +106,14 @@ const (
 	waitingExpiry = 1
 )
 
-// waitingKey returns such a key. n is the number of an entry, or the id of a process.
+// waitingKey returns the temporary key of a history entry or an expiry. n is the number of the
+// entry, or the id of the process.
 func waitingKey(unixNano int64, kind byte, n uint64) []byte {
 	return slices.Concat([]byte{prefixWaiting}, number(uint64(max(unixNano, 0))), []byte{kind}, number(n))
 }
 
-// mergeHistories gives the waiting entries and expiries the positions after last.
+// mergeHistories moves the entries and expiries from their temporary keys to their final keys. It
+// assigns the positions after last, in the order of time.
 func mergeHistories(db *database.DB, last uint64) error {
 	c := &copier{from: db, to: db, batch: db.NewBatch()}
 	err := c.each([]byte{prefixWaiting}, func(key, value []byte) error {
@@ -131,7 +137,8 @@ func mergeHistories(db *database.DB, last uint64) error {
 	return errors.Join(err, c.batch.Close())
 }
 
-// each calls f for the keys of the source that begin with prefix, and commits the batch when it is full.
+// each calls f for the keys of the source that begin with prefix, and commits the batch when it is
+// full.
 func (c *copier) each(prefix []byte, f func(key, value []byte) error) error {
 	it, err := c.from.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: after(prefix)})
 	if err != nil {
@@ -149,8 +156,9 @@ func (c *copier) each(prefix []byte, f func(key, value []byte) error) error {
 
 func (c *copier) set(key, value []byte) error { return c.batch.Set(key, value, nil) }
 
-// programs begins a new folder with the programs of the source. An existing folder gets those that
-// it lacks as writers.
+// programs copies the program versions of the source. A new target folder gets all of them as they
+// are. An existing folder gets only the versions that it lacks, and stores them as writers (see
+// writers.go).
 func (c *copier) programs() error {
 	given, err := programsOf(c.from)
 	if err != nil {
@@ -210,7 +218,7 @@ func (c *copier) ownerOf(key []byte) (ty, own string) {
 		return string(name), string(rest)
 	}
 	ty, own = string(name), string(rest)
-	if len(rest) != len("\x0112345678") || rest[0] > 1 { // see orderedInt
+	if len(rest) != len("\x0112345678") || rest[0] > 1 { // not an integer key; see orderedInt
 		return ty, own
 	}
 	if declared, _, err := typeAndKey([]*stored{c.source}, ty+"/?"); err == nil {
@@ -219,7 +227,8 @@ func (c *copier) ownerOf(key []byte) (ty, own string) {
 	return ty, own
 }
 
-// history adds the entries of the share, and copies the ids whose entries are deleted.
+// history copies the history entries of the share. It also copies the request ids whose entries
+// have already been deleted.
 func (c *copier) history() error {
 	first, err := getNumber(c.from, keyFirst)
 	if err != nil {
@@ -230,7 +239,8 @@ func (c *copier) history() error {
 		if err != nil || position >= first || !c.Has("", string(key[1:])) {
 			return err
 		}
-		return c.set(key, number(1)) // Share.Trimmed puts position 1 before the history.
+		// Position 1 marks the entry as deleted, because the target's history begins after Share.Trimmed.
+		return c.set(key, number(1))
 	})
 	if err != nil {
 		return err
@@ -256,7 +266,7 @@ func (c *copier) history() error {
 }
 
 // process decodes a process of the source, and returns it as the target must store it. It returns
-// nil if the share lacks the process.
+// nil if the process does not belong to the share.
 func (c *copier) process(id uint64, text []byte) (*process.Process, error) {
 	p, err := decodeProcess(id, text)
 	if err != nil || !c.HasProcess(p) {
@@ -299,7 +309,7 @@ func (c *copier) endedProcesses() error {
 		if err != nil {
 			return err
 		}
-		isErased := text == nil // Then only its request id stays.
+		isErased := text == nil // Of an erased process, only the request id is kept.
 		if isErased && (request == "" || !c.Has("", track.Address(request))) {
 			return nil
 		}
@@ -320,7 +330,7 @@ func (c *copier) endedProcesses() error {
 	})
 }
 
-// counters must be the last step.
+// counters stores the target's counters and last position. It must be the last step of a copy.
 func (c *copier) counters() error {
 	for i, key := range maxima {
 		given, err := getNumber(c.from, key)

@@ -1,7 +1,8 @@
 // This file lets a data folder follow a replicated log.
 //
-// Invariant: a replicated folder is a function of a prefix of its log. So [standbyFolder.Apply] is its only writer, even on the leader.
-// Only what the folder knows of its archive may come from a record that the log has lost.
+// Invariant: the contents of a replicated folder are determined by a prefix of its log. So
+// [standbyFolder.Apply] is the folder's only writer, even on the leader. There is one exception:
+// what the folder remembers of its archive may come from a record that the log has since lost.
 
 package storage
 

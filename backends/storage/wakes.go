@@ -1,4 +1,5 @@
-// This file keeps the wakes of a mirror's other shards, so that they outlast a restart.
+// This file stores the wakes that belong to a mirror's other shards, so that they survive a
+// restart.
 //
 // Invariant: the folder has a wake only while a process in the folder listens for its token. So
 // there are never more wakes than tokens.
@@ -12,8 +13,9 @@ import (
 
 func wakeKey(token string) []byte { return append([]byte{prefixWake}, token...) }
 
-// writeWakes adds those wakes to the group that have a listener, and removes the stored wakes whose
-// listeners have stopped listening. The group must already have its changes of processes.
+// writeWakes adds to the commit group each of the given wakes for whose token a process listens. It
+// also deletes the stored wakes for whose tokens no process listens any more. The changes of
+// processes must already have been added to the group.
 func (x *executor) writeWakes(wakes map[string]time.Time) error {
 	g := x.group
 	listens := changedTokens(g.processes)
@@ -45,8 +47,8 @@ func (x *executor) writeWakes(wakes map[string]time.Time) error {
 	return nil
 }
 
-// changedTokens returns the tokens of the changed processes, and whether each has a listener
-// afterwards.
+// changedTokens returns the tokens of the changed processes. The value for each token says whether
+// a process listens for it after the changes.
 func changedTokens(changes []processChange) map[string]bool {
 	listens := map[string]bool{}
 	for _, c := range changes {

@@ -18,16 +18,18 @@ import (
 	"gopkg.in/ini.v1"
 )
 
-// A chain has the sources of credentials, in the order in which they are asked. If no source has
-// any, requests are anonymous. So the errors of the sources only matter if the store refuses.
+// A chain lists the sources of credentials, in the order in which they are tried. If no source has
+// credentials, requests are anonymous. So the errors of the sources matter only if the store
+// refuses a request.
 type chain []*source
 
-// A source is a provider that keeps its last outcome, because the client drops the errors.
+// A source is a provider of credentials that remembers its last outcome, because the S3 client
+// discards the errors of providers.
 type source struct {
 	credentials.Provider
 	name     string
 	diagnose func(error) error // returns the error to show, if any; may be nil
-	last     atomic.Value      // an outcome
+	last     atomic.Value      // holds a value of type outcome
 }
 
 type outcome struct {
@@ -72,8 +74,8 @@ func (c chain) credentials() *credentials.Credentials {
 	return credentials.NewChainCredentials(providers)
 }
 
-// advice says what to do about a refused request. It is a text and wraps no error, so that a
-// missing file of a source cannot pass for a missing object.
+// advice says what to do about a refused request. It returns a string and not a wrapped error.
+// Otherwise fs.ErrNotExist for a missing credentials file could be mistaken for a missing object.
 func (c chain) advice(bucket string) string {
 	var problems string
 	for _, s := range c {
@@ -106,7 +108,7 @@ func diagnoseProfile(profile string, err error) error {
 		text, readErr := os.ReadFile(file) // the provider reports the error
 		isUsed = isUsed || !errors.Is(readErr, fs.ErrNotExist)
 		config, syntaxErr := ini.Load(text)
-		if syntaxErr != nil { // It quotes the line, which may have a secret.
+		if syntaxErr != nil { // Do not show syntaxErr: it quotes the line, which may hold a secret.
 			return fmt.Errorf("file %q has a syntax error: want [PROFILE] and KEY = VALUE lines", file)
 		}
 		for _, section := range []string{profile, "profile " + profile} {

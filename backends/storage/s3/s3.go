@@ -60,11 +60,12 @@ func open(bucket, prefix string) (archive.Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("AWS_ENDPOINT_URL: %w", err)
 	}
-	client.SetS3EnableDualstack(false) // The dual-stack names of Amazon bypass private endpoints.
+	client.SetS3EnableDualstack(false) // Amazon's dual-stack host names bypass private endpoints.
 	return &store{*client, chain, bucket, prefix}, nil
 }
 
-// A cutDetector marks the errors of reading a response's body with [archive.ErrUnavailable].
+// A cutDetector is a RoundTripper that detects responses which are cut off. Any error from reading
+// a response's body then wraps [archive.ErrUnavailable].
 type cutDetector struct{ http.RoundTripper }
 
 func (d cutDetector) RoundTrip(request *http.Request) (*http.Response, error) {
@@ -87,7 +88,8 @@ func (b markingBody) Read(p []byte) (int, error) {
 
 func unavailable(err error) error { return fmt.Errorf("%w (%w)", archive.ErrUnavailable, err) }
 
-// explain adds the way out to the errors of a wrong configuration, and marks those of an outage.
+// explain adds advice to the errors that a wrong configuration causes, and makes the errors of an
+// outage wrap [archive.ErrUnavailable].
 func (s *store) explain(err error) error {
 	switch r := minio.ToErrorResponse(err); {
 	case r.Code == minio.NoSuchKey:

@@ -24,7 +24,8 @@ const secret = "QZJXKVW"
 
 type variables = map[string]string
 
-// openWith opens a store with the given variables, and without the credentials of the machine.
+// openWith opens a store with the given environment variables. It hides the machine's own
+// credentials from the store.
 func openWith(t *testing.T, endpoint string, env variables) archive.Store {
 	for _, variable := range os.Environ() {
 		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") {

@@ -96,14 +96,14 @@ func (db *DB) unreadable(err error) error {
 	return fmt.Errorf("a file is damaged or missing: %w (%q was read last): restore the data folder from a backup", err, *last)
 }
 
-// damagedOptions returns an error if the file that was read last has Pebble's options, and Pebble
-// refuses them. That file has no checksum, and Pebble's own errors do not name it.
+// damagedOptions returns an error if the file that was read last is Pebble's OPTIONS file, and
+// Pebble rejects its contents. That file has no checksum, and Pebble's own errors do not name it.
 func (w *watch) damagedOptions() error {
 	last := w.last.Load()
 	if last == nil || !strings.HasPrefix(filepath.Base(*last), "OPTIONS-") {
 		return nil
 	}
-	text, _ := os.ReadFile(*last) // empty options are compatible
+	text, _ := os.ReadFile(*last) // after an error, text is empty and passes the check
 	if err := pebble.DefaultOptions().CheckCompatibility(filepath.Dir(*last), string(text)); err != nil {
 		return fmt.Errorf("file %q is damaged: %w: restore the data folder from a backup", *last, err)
 	}

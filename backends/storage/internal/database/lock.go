@@ -39,8 +39,9 @@ func lockFolder(path string, on vfs.FS) (*pebble.Lock, error) {
 // same process from opening the folder again by another path.
 type fileLocks struct{ vfs.FS }
 
-// Lock locks a file until the result is closed. It also locks the file's folder, because somebody
-// may delete the file as a leftover. Earlier releases lock only the file.
+// Lock locks a file until the returned Closer is closed. It also locks the file's folder, because
+// somebody may mistake the lock file for a leftover and delete it. The file must be locked too,
+// because earlier releases lock only the file.
 func (fileLocks) Lock(name string) (io.Closer, error) {
 	dir, err := openLocked(filepath.Dir(name), os.O_RDONLY)
 	if err != nil {
