@@ -47,9 +47,9 @@ func TestCasesWithoutBudgetEqualPlainGo(t *testing.T) {
 	testCases(t, sample.Of(t, cases, 20), readExpected(t))
 }
 
-// withoutSharedHelper returns a case without the call in which a request uses a helper to which
-// workflows give a query. Only the analysis can tell that the request does not wait, so the compiler
-// refuses the call if the analysis has no budget.
+// withoutSharedHelper returns a copy of c without one call: that of a request to the helper
+// chargeAll, to which workflows pass a query. Only the points-to analysis can tell that the request
+// does not wait in the helper, so the compiler refuses the call if the analysis has no budget.
 func withoutSharedHelper(c *testCase) *testCase {
 	changed := *c
 	changed.files = map[string]string{}

@@ -1,5 +1,5 @@
-// This file compiles the programs of the corpus. It loads them in batches, because the runs of the
-// go command for one program take longer than its compilation.
+// This file compiles the programs of the corpus. It loads them in batches, because running the go
+// command for a single program takes longer than compiling that program.
 
 package conformance_test
 
@@ -23,20 +23,22 @@ const corpusBatch = 32
 type corpusUnit struct {
 	corpusProgram
 	module, folder string       // where its source is written; folder is relative to module
-	forms          []mainEntity // that have not been tried yet
+	forms          []mainEntity // the forms that have not been tried yet
 	code           variant
 	err            error // of the last form that was tried
 }
 
-// formsOf returns the forms in which a program is tried, until one is not refused. First the
-// program is an entity as it is. Then its package variables become fields of the entity, and last
-// they become variables of the method.
+// formsOf returns the forms in which a program is tried, in order, until the compiler accepts one.
+// The first form wraps the program in an entity as it is. The second turns its package variables
+// into fields of the entity, and the last turns them into local variables of the method.
 func formsOf(p corpusProgram, pauses bool) []mainEntity {
 	if p.process {
 		return []mainEntity{{process: true}, {process: true, state: true, local: true}}
 	}
 	return []mainEntity{
-		{pauses: pauses, state: p.want != ""}, // what the initialization of package variables prints is not seen
+		// Output from the initializers of package variables is not captured. So if the program has
+		// expected output, its variables become fields from the start.
+		{pauses: pauses, state: p.want != ""},
 		{pauses: pauses, state: true},
 		{pauses: pauses, state: true, local: true},
 	}
@@ -50,8 +52,9 @@ func compileCorpus(t *testing.T, programs []corpusProgram, pauses bool) (code []
 	for _, p := range programs {
 		u := &corpusUnit{corpusProgram: p, module: shared, folder: p.name() + "/program", forms: formsOf(p, pauses)}
 		units = append(units, u)
-		// The name of a type such as main.List[main.T] shows the import path, which for a package
-		// main equals its name. Only the root of a module has such a path.
+		// The name of a type such as main.List[main.T] shows the import path of its package, which for a
+		// package main equals the package's name. Only the root of a module can have such a path, so the
+		// program gets a module of its own.
 		if strings.Contains(p.text+p.want, "main.") {
 			u.module, u.folder = newModule(t, "program"), "."
 			batches = append(batches, []*corpusUnit{u})
@@ -73,7 +76,7 @@ func compileCorpus(t *testing.T, programs []corpusProgram, pauses bool) (code []
 }
 
 // compileNextForm compiles the next form of each unit. The units must be in one module. It returns
-// the units that are refused, and have a further form.
+// the units that are refused and still have another form to try.
 func compileNextForm(t *testing.T, imports types.Importer, batch []*corpusUnit) (refused []*corpusUnit) {
 	var written []*corpusUnit
 	var folders []string

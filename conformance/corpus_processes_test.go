@@ -111,8 +111,8 @@ func processCorpus(t *testing.T) []corpusProgram {
 	return programs
 }
 
-// substitutes declares what programs use in place of the packages runtime and testing. As in
-// Go, GC lets other goroutines run.
+// substitutes declares what programs use in place of the packages runtime and testing. Like
+// runtime.GC, the substitute for GC lets other goroutines run.
 const substitutes = `package main
 
 import "time"

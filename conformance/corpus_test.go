@@ -134,8 +134,9 @@ func corpus(t *testing.T, suits func(text string) bool) []corpusProgram {
 	return programs
 }
 
-// goTests returns the folder test of a Go distribution. A toolchain that the go command has
-// downloaded lacks the folder, so SFC_GO_TESTS may name the folder of another distribution.
+// goTests returns the path of the "test" folder of a Go distribution. A toolchain that the go
+// command has downloaded lacks that folder, so SFC_GO_TESTS may name the folder of another
+// distribution.
 func goTests(t *testing.T) string {
 	if dir := os.Getenv("SFC_GO_TESTS"); dir != "" {
 		require.DirExists(t, dir, "SFC_GO_TESTS")

@@ -37,7 +37,8 @@ var faultyStarts = map[string]func(*ir.Start) []ir.Instr{
 
 // symptoms has a text for each fault that the report must contain, whichever errands it names.
 var symptoms = map[string]string{
-	"loses timers":  "its steps are [], not [1", // an errand of any kind takes no step without its timer
+	// Whatever its kind, an errand takes no step without its timer.
+	"loses timers":  "its steps are [], not [1",
 	"repeats calls": "its steps are [1 1",
 	"calls early":   "whose timer is due tomorrow: its steps are [1], not []",
 }

@@ -213,8 +213,8 @@ func TestRefactoredProcessesEqualPlainGo(t *testing.T) {
 	count.require(t, 0.8)
 }
 
-// losesTransaction reports whether the compiler warns that a call in c is no transaction. The
-// oracle still rolls such a call back.
+// losesTransaction reports whether the compiler warns that a call in c does not run as a
+// transaction. The oracle still rolls such a call back, so its results may differ.
 func losesTransaction(t *testing.T, c *testCase) bool {
 	dir := layOut(t, []*testCase{c})
 	r, err := frontend.Compile(frontend.Options{Dir: dir, Pattern: "./" + c.name, Outside: []string{outsidePath}})

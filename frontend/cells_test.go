@@ -1,5 +1,5 @@
-// This file tests that the analysis follows a variable exactly until its address is taken, and
-// misses nothing afterwards.
+// This file tests that the analysis tracks a variable precisely until its address is taken, and
+// misses no write afterwards.
 
 package frontend
 
@@ -26,7 +26,8 @@ var table = map[int]int{0: 0}
 func fresh() map[int]int { return maps.Clone(table) }
 `
 
-// cellsFunction has the name and the statements of one function, on one line.
+// cellsFunction is the format of one generated function, on one line. Its operands are the
+// function's number and its statements.
 const cellsFunction = "func F%d(yes bool) { c, p, f := T{table}, &T{}, func() {}; _, _ = p, f; %s; q := &c; q.m[0]++ }\n"
 
 // A cellRun is the state of such a function when plain Go runs it.
@@ -37,7 +38,7 @@ type cellRun struct {
 	captures bool // f sets c.m
 }
 
-// A cellStatement has its text, and its effect.
+// A cellStatement is the text of a statement, together with its effect on a cellRun.
 type cellStatement struct {
 	text    string
 	escapes bool
@@ -88,8 +89,8 @@ func randomCellStatement(random *rand.Rand, depth int) cellStatement {
 }
 
 // TestCellsAreFollowedUntilTheyEscape compiles functions that may write to a package variable
-// through a local struct. Each that does so must be refused. One that replaces the map before the
-// struct escapes must be accepted.
+// through a map in a local struct. Each function that really does so must be refused. A function
+// that replaces the map before the struct escapes must be accepted.
 func TestCellsAreFollowedUntilTheyEscape(t *testing.T) {
 	t.Parallel()
 	random, files := sample.Rand(t, 0), map[string]string{}

@@ -44,10 +44,11 @@ func dropper(t *T) func()         { return func() { t.m = nil } }
 func dropAll(ts []T)              { clear(ts) }
 `
 
-// clonesUnlessNil is the usual statement.
+// clonesUnlessNil is the usual statement for cloning a field. The bodies below write CLONE for it.
 const clonesUnlessNil = "if c.m != nil { out.m = maps.Clone(c.m) }"
 
-// These bodies follow `c := full()`. Each ends with a write to out.m, which must be a clone or nil.
+// These function bodies follow `c := full()`. Each body is followed by a write to out.m, which at
+// that point must be a clone or nil.
 var writesToClones = []string{
 	"out := *c; CLONE",
 	"out := *c; _ = count(c); CLONE",
@@ -63,7 +64,7 @@ var writesToClones = []string{
 	"out := *c; out.m = own(); if len(c.xs) > 0 { _ = count(&out) } else { _ = count(&out) }",
 }
 
-// In these, out.m is the package variable.
+// After these function bodies, out.m is still the map in the package variable.
 var writesToTable = []string{
 	"out := *c; c.m = nil; CLONE",
 	"out := *c; drop(c); CLONE",

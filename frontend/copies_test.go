@@ -21,7 +21,7 @@ import (
 
 // Each program under alias/testdata/differ gives other answers, or other final states, when arguments and results are
 // copied: its calls.txt shows it. It must be refused, by the analysis or because a call cannot carry what it needs.
-// Only those that depend on a capacity which append has chosen get a warning instead.
+// Only the programs that depend on a capacity chosen by append get a warning instead.
 func TestProgramsThatDifferAreRefused(t *testing.T) {
 	t.Parallel()
 	caught := 0
@@ -61,7 +61,7 @@ func TestProgramsThatAgreeAreAccepted(t *testing.T) {
 }
 
 // compileAll compiles each archive of a folder. It returns the errors by the names of the archives, and nil for those that are accepted.
-// A warning about a guess counts as an error.
+// A warning in which the compiler says that it is not sure counts as an error.
 func compileAll(t *testing.T, folder string) map[string]error {
 	t.Helper()
 	archives, err := filepath.Glob(filepath.Join(folder, "*.txtar"))

@@ -12,8 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestMethodsThatSearchesOfErrorsCall lets one method of an error write to a package variable. The
-// program must be refused exactly if package errors documents that the search calls the method.
+// TestMethodsThatSearchesOfErrorsCall lets one method of an error write to a package variable, and
+// searches the error with a function such as errors.Is. The program must be refused if and only if
+// package errors documents that this function calls the method.
 func TestMethodsThatSearchesOfErrorsCall(t *testing.T) {
 	t.Parallel()
 	methods := []struct{ name, code string }{
@@ -89,7 +90,8 @@ func (fixed) Error() string { return "fixed" }
 func (fixed) Unwrap() error { return shared }
 `
 
-// TestWritesThatErrorsMayNotMake has programs that must be accepted.
+// TestWritesThatErrorsMayNotMake checks that programs are accepted, at most with a warning, if
+// their errors only seem to write to a package variable.
 func TestWritesThatErrorsMayNotMake(t *testing.T) {
 	t.Parallel()
 	const reads = "func (*fault) Error() string { return `fault` }\n"
@@ -122,7 +124,8 @@ func TestWritesThatErrorsMayNotMake(t *testing.T) {
 	}
 }
 
-// TestResultsOfSearchesOfErrors writes to a package variable that a method of an error supplies.
+// TestResultsOfSearchesOfErrors checks writes to a package variable that a function such as
+// errors.As has obtained from a method of an error.
 func TestResultsOfSearchesOfErrors(t *testing.T) {
 	t.Parallel()
 	const methods = `
@@ -157,8 +160,8 @@ func (custom) As(target any) bool { *target.(**fault) = shared; return true }
 	}
 }
 
-// TestSearchesOfErrorsAreCheap searches an error of 40 possible types 40 times. The work for their
-// methods Error must not count for each search.
+// TestSearchesOfErrorsAreCheap calls errors.Is 40 times on an error of 40 possible types. The
+// analysis must not repeat the work for the Error methods of these types at each call.
 func TestSearchesOfErrorsAreCheap(t *testing.T) {
 	t.Parallel()
 	work := func(text string) int {

@@ -1,4 +1,5 @@
-// This file tests which errors are final if a test gets its target from elsewhere.
+// This file tests which errors are final if a call such as errors.Is does not name its target, but
+// gets it from a parameter, a table or a function.
 
 package frontend
 

@@ -13,7 +13,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
-// Each line of these programs that gets a diagnostic ends with its code, and "?" for a warning.
+// In these programs, each line that must get a diagnostic ends with a comment that has the
+// diagnostic's code. A "?" after the code stands for a warning.
 const (
 	immutableHead = `package app
 

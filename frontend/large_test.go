@@ -175,8 +175,9 @@ func TestGeneratedCodeIsLinear(t *testing.T) {
 	assert.Less(t, c-b, 5*1400, "lines for five workflows")
 }
 
-// TestVerdictOfRecursiveCopiesNeedsNoLargerBudget compiles a program with thousands of copies below
-// hundreds of frames. Unrelated code raises the budget, which must not change the verdict.
+// TestVerdictOfRecursiveCopiesNeedsNoLargerBudget compiles a program that makes thousands of copies
+// in calls that are hundreds of frames deep. Adding unrelated code raises the budget of the
+// analysis, and that must not change the diagnostics.
 func TestVerdictOfRecursiveCopiesNeedsNoLargerBudget(t *testing.T) {
 	t.Parallel()
 	source, err := os.ReadFile("testdata/recursive/app.go")

@@ -1,4 +1,5 @@
-// This file tests the borders of the rules that judge by values, and of functions that work in place.
+// This file tests the edge cases of the rules that depend on the values of a program rather than on
+// its types, and of functions that work in place.
 
 package frontend
 

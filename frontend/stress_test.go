@@ -17,8 +17,9 @@ import (
 
 var stressLines = flag.Int("stress", 1500, "number of lines of each program that stresses the analysis")
 
-// A stressShape is a program with a part that is repeated. In the part, $0 is its number.
-// Each part adds its item to the line "//items" of the head.
+// A stressShape describes a program that consists of head and many copies of part. In each copy, $0
+// is replaced by the copy's number. For each copy, item is also inserted at the line "//items" of
+// head.
 type stressShape struct{ head, item, part string }
 
 const stressAccount = `
@@ -246,8 +247,8 @@ func (s stressShape) program(lines int) string {
 	return "package app\n" + strings.Replace(s.head, "//items", items.String(), 1) + stressAccount + parts.String()
 }
 
-// TestNoShapeIsRefused also checks that the work of all runs together is bounded by the size of the
-// program.
+// TestNoShapeIsRefused checks that each program in stressShapes is accepted. It also checks that
+// the total work of the analysis is bounded by the size of the program.
 func TestNoShapeIsRefused(t *testing.T) {
 	sample.Slow(t, "it takes the analysis to its budgets")
 	for _, name := range sortedNames(stressShapes) {
@@ -277,7 +278,8 @@ func Lose(a *Account) int            { m := map[int]int{}; a.set(m); return m[0]
 	assert.False(t, found[1].Warning)
 }
 
-// compileWithDecimals compiles a program in a module that requires what this project does.
+// compileWithDecimals compiles a program in a module that has the same requirements as this
+// project, so that the program can import package decimal.
 func compileWithDecimals(t *testing.T, source string, immutable ...string) (*Result, error) {
 	t.Helper()
 	mod, err := os.ReadFile("../go.mod")
@@ -290,8 +292,9 @@ func compileWithDecimals(t *testing.T, source string, immutable ...string) (*Res
 	return Compile(Options{Dir: m.dir, Immutable: immutable})
 }
 
-// TestLessPreciseRunSaysWhatItDecides has a go statement whose list nobody changes. Only its type
-// is changed elsewhere.
+// TestLessPreciseRunSaysWhatItDecides compiles a go statement that passes a slice which nobody
+// changes. Only another slice of the same type is changed. A less precise analysis cannot tell the
+// two apart, so it must start a goroutine instead of a process, and warn of that.
 func TestLessPreciseRunSaysWhatItDecides(t *testing.T) {
 	const source = `package app
 import "time"

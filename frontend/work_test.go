@@ -51,8 +51,8 @@ func TestLongFunctionsAreFollowed(t *testing.T) {
 	assert.Less(t, units, alias.PreciseWork)
 }
 
-// TestWhatIsTooTangledIsUnchecked checks that a program which exceeds all budgets is accepted, always
-// with the same warning.
+// TestWhatIsTooTangledIsUnchecked checks that a program which exceeds all budgets is accepted,
+// always with the same warning.
 func TestWhatIsTooTangledIsUnchecked(t *testing.T) {
 	t.Parallel()
 	sample.Slow(t, "it takes the analysis to its limits twice")

@@ -20,7 +20,7 @@ const oldestLanguage = "go1.21"
 // replacing its build constraints. The original constraints can be dropped: the file is part of the
 // build, so they are known to hold.
 func (r *rewriter) allowGenerics(file *ast.File) {
-	own := cmp.Or(r.pkg.TypesInfo.FileVersions[file], "go1.16") // the default for a go.mod without a version
+	own := cmp.Or(r.pkg.TypesInfo.FileVersions[file], "go1.16") // the default if go.mod has none
 	if version.Compare(own, oldestLanguage) >= 0 {
 		return
 	}

@@ -29,7 +29,7 @@ import (
 
 func TestMain(m *testing.M) { sample.Main(m) }
 
-// A judged is a program with CPython's answers.
+// A judged is a program, together with the answers that CPython gives to its calls.
 type judged struct {
 	File     string
 	IR       string
@@ -171,8 +171,9 @@ func main() {
 	}
 }`
 
-// compare runs the requests of programs with each driver of the runner. The drivers keep states in
-// tiny pages, encode all frames at each call, or pass messages as clusters do.
+// compare runs the requests of the programs with each driver of the runner, and compares the
+// answers with CPython's. One driver keeps states in tiny pages, one encodes all frames at each
+// call, and one passes messages as clusters do.
 func compare(t *testing.T, programs []*judged) {
 	t.Helper()
 	exe := build(t, programs)
@@ -245,8 +246,8 @@ func agree(want, got string) bool {
 	return want == got || strings.HasPrefix(want, typeError) && strings.HasPrefix(got, typeError)
 }
 
-// describe returns an answer as a text that has the members of objects in their order. It writes
-// 2.0 as 2, because JSON does not tell the two apart.
+// describe returns an answer as a text that preserves the order of the members of JSON objects. It
+// writes 2.0 as 2, because JSON does not tell the two apart.
 func describe(failure *driver.Failure, result json.RawMessage) string {
 	if failure != nil {
 		return failure.Code + ": " + failure.Message

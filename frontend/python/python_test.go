@@ -56,8 +56,9 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestDifferences checks each row of the table of differences. Where the oracle gives CPython's own
-// answer, the test checks that too.
+// TestDifferences checks each row of the table "Differences from CPython" in
+// docs/reference/python.md. Where the oracle gives CPython's own answer, the test checks that
+// answer too.
 func TestDifferences(t *testing.T) {
 	sample.With(t, sample.Python)
 	rows := map[string]struct{ cpython, sfc string }{
@@ -97,8 +98,9 @@ func TestDifferences(t *testing.T) {
 	}
 }
 
-// TestPagedOperations checks that the operations which the reference lists read no whole list, dict
-// or set. Generated code calls runner.Whole or runner.WholeMap for that.
+// TestPagedOperations checks that the operations listed in docs/reference/python.md do not read a
+// whole list, dict or set. Generated code that reads a whole collection calls runner.Whole or
+// runner.WholeMap.
 func TestPagedOperations(t *testing.T) {
 	sample.With(t, sample.Python)
 	const form = `@entity
@@ -110,7 +112,7 @@ class A:
     def f(self, i: int):
         %s
 `
-	operations := map[string]bool{ // whether they need all of it
+	operations := map[string]bool{ // whether the operation reads the whole collection
 		"return len(self.xs), self.xs[i], self.xs[-3:], bool(self.xs)":      false,
 		"self.xs[i] += 1; self.xs.append(i); self.xs.extend([i, i])":        false,
 		"return len(self.d), self.d[i], self.d.get(i), i in self.d":         false,

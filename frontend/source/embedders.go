@@ -116,7 +116,8 @@ func (l *Program) checkPartly(path string, files []string, known imports) *packa
 		}
 	}
 	config := types.Config{Importer: known, Error: func(error) {}}
-	p.Types, _ = config.Check(path, l.Fset, p.Syntax, p.TypesInfo) // errors are expected for the other imports
+	// Ignore the errors, which the unresolved imports are expected to cause.
+	p.Types, _ = config.Check(path, l.Fset, p.Syntax, p.TypesInfo)
 	for _, file := range p.Syntax {
 		for n := range ast.Preorder(file) {
 			if e, ok := n.(ast.Expr); ok && p.TypesInfo.TypeOf(e) == nil {

@@ -52,5 +52,5 @@ type Work struct {
 type Callback struct {
 	*diag.Diagnostic
 	Method token.Pos // the position of the method's name in its declaration
-	Leaves bool      // the method reaches another entity; if false, it needs the time or random numbers
+	Leaves bool      // it reaches another entity; if false, it needs the time or random numbers
 }

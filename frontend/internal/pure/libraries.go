@@ -56,7 +56,7 @@ type Entry struct {
 	Module   string   // the path of the module with that declaration
 	Initial  bool     // only the initialization runs the user's code
 	Variable bool     // the user's code is the declaration of a variable
-	Implicit bool     // the user's code does not name the declaration, but may call it via an interface
+	Implicit bool     // the declaration is not named, but may be called through an interface
 }
 
 // WithReceiver returns the signature of fn, with the receiver of a method as the first parameter.

@@ -145,7 +145,8 @@ func (k *copier) link(step ir.Step, n *node) {
 		slices.Sort(s.Instead)
 	case *ir.CallExtern:
 		x := k.old.Extern(s.Extern)
-		if x.Link != "" && !k.new.declaresPure(x) { // if it stays missing, the verifier refuses the caller
+		// If the pure function stays missing, the verifier refuses its caller.
+		if x.Link != "" && !k.new.declaresPure(x) {
 			k.want("func", golink.PureName(x))
 		} else if k.out.Extern(x.Name) == nil {
 			k.out.Externs, k.sources["extern "+x.Name] = append(k.out.Externs, clone.Of(x)), n.in.Func

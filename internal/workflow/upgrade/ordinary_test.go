@@ -1,4 +1,5 @@
-// This file tests that an edit affects only the processes that can have met it, or still can.
+// This file tests that an edit affects only the processes that may have run the edited code, or may
+// still run it.
 
 package upgrade
 
@@ -8,7 +9,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
-// These follow the body of a process.
+// These fragments of source are appended to the body of a process.
 const (
 	placing  = "}\nfunc check(n int) error { if n == 0 { return errors.New(`none`) }; return nil }\nfunc later(j *Job) { WAIT; j.ship(1) }\nfunc Place(j *Job, n int) error { "
 	reserves = " }\nfunc (j *Job) reserve() error { if j.N == 0 { return errors.New(`none`) }; if j.N == 1 { return errLate }; return nil"

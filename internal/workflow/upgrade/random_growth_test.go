@@ -1,4 +1,4 @@
-// This file makes the edits of random programs that cannot affect any process.
+// This file applies edits to random programs. None of these edits can affect a process.
 
 package upgrade
 
@@ -10,7 +10,7 @@ import (
 // A growth counts how often each kind of declaration has been added, reworded or renamed.
 type growth struct{ packages, fields, constants, texts, names int }
 
-// grown has the declarations that a growth edits, at the words in capitals.
+// grown holds the declarations that a growth edits. The words in capitals are placeholders.
 const grown = `
 type event interface{ Kind() int }
 func Kinds() (n int) { for _, e := range []event{EVENTS} { n += e.Kind() }; return n }
@@ -35,7 +35,7 @@ const (
 	holdsGrown = "r′.n += e′.Kind()\nj.record(l, r′)\n"
 )
 
-// growths returns one growth for each version. Each kind of edit is in at least one of them.
+// growths returns one growth for each version. Each kind of edit occurs in at least one version.
 func (g *generator) growths(versions int) []growth {
 	list := make([]growth, versions)
 	for kind := range 5 {
@@ -51,14 +51,15 @@ func (g *generator) growths(versions int) []growth {
 	return list
 }
 
-// eventsFolder returns the folder of the nth package events. Later ones are imported first.
+// eventsFolder returns the folder of the nth package named events. Packages with a higher n sort
+// first, and so are imported first.
 func eventsFolder(n int) string { return fmt.Sprintf("team%d/events", 9-n) }
 
 func eventsSource(n int) string {
 	return fmt.Sprintf("package events\ntype Opened struct{}\nfunc (Opened) Kind() int { return %d }\n", n)
 }
 
-// apply fills the words in capitals of a program.
+// apply appends grown to the source of a program, and fills in the placeholders.
 func (x growth) apply(source string) string {
 	each := func(n int, format string) (text string) {
 		for i := range n {

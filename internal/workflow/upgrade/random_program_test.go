@@ -213,8 +213,9 @@ func textOf(list []*statement) string {
 	return all.String()
 }
 
-// versions returns four versions of a program, of which the last has the processes of the first again. Every third process gets only harmless edits. Process 0 has
-// a charge that moves across a wait. The program around the processes grows; see growth.
+// versions returns four versions of a program. The last version has the same processes as the
+// first. Every third process gets only harmless edits. Process 0 has a charge that moves across a
+// wait. The code around the processes grows from version to version; see [growth].
 func (g *generator) versions(processes int) []string {
 	sources := slices.Repeat([]string{randomHeader}, 3)
 	for i := range processes {

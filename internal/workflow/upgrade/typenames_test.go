@@ -129,7 +129,8 @@ func run(b *Box) { ctx := context.WithValue(context.Background(), tenantKey{}, 1
 	require.Equal(t, "unchanged", atSleep(first, m.compileBox(first, directed)))
 }
 
-// Release 971087c0 has not marked the omitted fields of errors.
+// The IR of release 971087c0 does not mark the omitted fields of errors. Adding the mark must not
+// count as a change.
 func TestOmittedFieldOfErrorIsNoChange(t *testing.T) {
 	m := newBoxModule(t)
 	const source = `import "net/http"
