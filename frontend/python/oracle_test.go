@@ -172,8 +172,8 @@ func main() {
 }`
 
 // compare runs the requests of the programs with each driver of the runner, and compares the
-// answers with CPython's. One driver keeps states in tiny pages, one encodes all frames at each
-// call, and one passes messages as clusters do.
+// answers with CPython's. The drivers "direct" and "chaos" keep states in tiny pages, and "chaos"
+// also encodes all frames at each call. The driver "messages" passes messages as clusters do.
 func compare(t *testing.T, programs []*judged) {
 	t.Helper()
 	exe := build(t, programs)
