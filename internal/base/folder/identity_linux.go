@@ -1,4 +1,4 @@
-// This file tells a folder from its copies, on Linux.
+// This file distinguishes a folder from its copies, on Linux.
 
 package folder
 
@@ -8,9 +8,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Identity returns a text that a folder keeps when it is renamed or mounted elsewhere, and that a
-// copy of its files lacks. A clone of the whole disk has the same text. The result is empty if the
-// system does not tell.
+// Identity returns a string that identifies dir by its inode number and creation time. The string
+// stays the same when the folder is renamed or mounted elsewhere, but differs for a copy of its
+// files. In a clone of the whole disk, the folder has the same identity. The result is empty if the
+// system does not provide the information.
 func Identity(dir string) string {
 	var s unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, dir, 0, unix.STATX_INO|unix.STATX_BTIME, &s); err != nil {

@@ -1,8 +1,8 @@
-// This file is for systems on which a folder is not told from its copies.
+// This file is for systems on which a folder cannot be distinguished from its copies.
 
 //go:build !linux
 
 package folder
 
-// Identity returns the empty text: on this system, the identity of folders is not known.
+// Identity returns the empty string: on this system, the identity of folders is not known.
 func Identity(string) string { return "" }

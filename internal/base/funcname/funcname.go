@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// OfRecord ends the name of the function that runs a workflow for the record of a topic.
+// OfRecord is the suffix of the name of the generated function that runs a workflow for a record of
+// a Kafka topic.
 const OfRecord = "$record"
 
 var (

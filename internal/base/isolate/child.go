@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// A child is a process that runs [Serve]. One goroutine uses it.
+// A child is the parent's handle for a process that runs [Serve]. Only one goroutine may use it.
 type child struct {
 	name    string
 	cmd     *exec.Cmd // nil if there is no process
@@ -77,7 +77,7 @@ func (c *child) stop() *os.ProcessState {
 	}
 	c.cmd = nil
 	_ = cmd.Process.Kill() // it may have ended already
-	_ = cmd.Wait()         // the state says how
+	_ = cmd.Wait()         // ProcessState says how it ended
 	return cmd.ProcessState
 }
 
@@ -89,7 +89,8 @@ func (c *child) cause(state *os.ProcessState) string {
 	return state.String()
 }
 
-// call runs one call. If ctx ends and the call goes on for long, call kills the process.
+// call runs one call in the child. If ctx ends and the call does not finish within the grace
+// period, call kills the process.
 func (c *child) call(ctx context.Context, call Call) Reply {
 	if err := c.start(); err != nil {
 		return Reply{Err: fmt.Errorf("cannot start a child process: %w", err)}
@@ -123,7 +124,7 @@ func (c *child) call(ctx context.Context, call Call) Reply {
 // A crashLog passes the output of a child to the standard error of its parent.
 type crashLog struct {
 	tail  []byte // the end of the output, since Go's runtime writes a line in several parts
-	cause string // of a crash, as Go's runtime has reported it
+	cause string // the cause of a crash, as Go's runtime reported it
 }
 
 var crashLine = regexp.MustCompile(`(?m)^(?:fatal error|panic): (.{1,200}).*\n`)

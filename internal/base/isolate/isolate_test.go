@@ -54,7 +54,8 @@ func handle(body []byte) []byte {
 		for {
 			held = append(held, make([]byte, 1<<20))
 		}
-	case "hold": // 1.5 times the limit; the call then waits, so that a check sees its memory
+	case "hold":
+		// Hold 1.5 times the memory limit, and then block so that the watchdog sees the memory.
 		for range 96 {
 			held = append(held, make([]byte, 1<<20))
 		}

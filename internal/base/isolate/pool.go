@@ -2,14 +2,16 @@
 
 // Package isolate runs calls that may hang or crash in child processes of the same executable.
 //
-// Go can stop no goroutine, and cannot recover from a stack overflow or a lack of memory. So each
-// child runs one call at a time, and its death fails only that call. The child measures the time
-// of the call itself, so a pause of the machine does not count; see watch.go.
+// Go cannot stop a goroutine from the outside, and cannot recover from a stack overflow or from
+// running out of memory. So each child runs one call at a time, and its death fails only that call.
+// The child itself measures how long the call takes, in a way that excludes pauses of the machine;
+// see watch.go.
 //
 //	if isolate.ChildOf() == "shop" {
 //		isolate.Serve(handle) // never returns
 //	}
-//	reply := <-isolate.NewPool("shop").Start(ctx, isolate.Call{Body: b, Time: time.Second, Memory: 1 << 28})
+//	call := isolate.Call{Body: b, Time: time.Second, Memory: 1 << 28}
+//	reply := <-isolate.NewPool("shop").Start(ctx, call)
 package isolate
 
 import (
@@ -22,18 +24,18 @@ import (
 // A Call is a request with its limits.
 type Call struct {
 	Body   []byte
-	Time   time.Duration // for which it may compute or be blocked
+	Time   time.Duration // how long the call may compute or be blocked
 	Memory int64         // the bytes that it may hold
 }
 
 // A Reply is the outcome of a call.
 type Reply struct {
 	Body []byte
-	Time time.Duration // what the call has used of its limit
+	Time time.Duration // how much of Call.Time the call used
 	Err  error         // is or wraps one of the errors below, unless no child could be started
 }
 
-// The errors that a call itself has caused.
+// These errors are caused by the call itself, as opposed to a failure to start a child.
 var (
 	ErrTime    = errors.New("it has exceeded its time")
 	ErrMemory  = errors.New("it has exceeded its memory")
@@ -41,17 +43,19 @@ var (
 )
 
 const (
-	childrenPerProcessor = 4                      // more than one, so that calls pass those that hang
-	growthDelay          = 2 * time.Millisecond   // a call that has waited so long adds a child
-	idleTime             = 5 * time.Minute        // after which a child without calls ends
-	grace                = 200 * time.Millisecond // for an abandoned call: a new child costs more
+	childrenPerProcessor = 4                    // more than 1, so hanging calls block no others
+	growthDelay          = 2 * time.Millisecond // a call that waits this long adds a child
+	idleTime             = 5 * time.Minute      // a child ends after this long without calls
+	// grace is how long an abandoned call may go on before its child is killed. Starting a new child
+	// would cost more than this wait.
+	grace = 200 * time.Millisecond
 )
 
-// A Pool starts children on demand. They end with their parent at the latest.
+// A Pool starts child processes on demand. The children end when their parent ends, if not before.
 type Pool struct {
 	name  string
 	jobs  chan *job
-	slots chan struct{} // has an element for each goroutine that keeps a child
+	slots chan struct{} // a semaphore: one element for each goroutine that runs keep
 }
 
 type job struct {
@@ -60,13 +64,14 @@ type job struct {
 	reply chan Reply
 }
 
-// NewPool returns a pool in whose children [ChildOf] returns name.
+// NewPool returns a new pool. In the children of the pool, [ChildOf] returns name.
 func NewPool(name string) *Pool {
 	size := childrenPerProcessor * runtime.GOMAXPROCS(0)
 	return &Pool{name: name, jobs: make(chan *job), slots: make(chan struct{}, size)}
 }
 
-// Start begins a call without blocking. The channel gets the reply, unless ctx ends before.
+// Start begins a call without blocking. The returned channel receives the reply, unless ctx ends
+// first.
 func (p *Pool) Start(ctx context.Context, c Call) <-chan Reply {
 	j := &job{Call: c, ctx: ctx, reply: make(chan Reply, 1)}
 	select {
@@ -96,10 +101,11 @@ func (p *Pool) enqueue(j *job) {
 	}
 }
 
-// keep runs jobs on one child and its successors, until none arrives for idleTime.
+// keep runs jobs on one child, which is restarted whenever it dies. It returns when no job has
+// arrived for idleTime.
 func (p *Pool) keep() {
 	c := &child{name: p.name}
-	_ = c.start() // the first job tries again, and reports the error
+	_ = c.start() // on failure, the first job tries again and reports the error
 	idle := time.NewTimer(idleTime)
 	for {
 		select {
@@ -114,8 +120,9 @@ func (p *Pool) keep() {
 	}
 }
 
-// runOn runs j. A child may also die of what earlier calls have left behind, such as a cache or a
-// goroutine, or of a signal. So a death only counts if the call also kills a new child.
+// runOn runs j on the child c. If the child crashes or runs out of memory, j need not be the cause:
+// earlier calls may have left a cache or a goroutine behind, or the child may have received a
+// signal. So runOn runs j once more in a new child, and returns that reply.
 func (j *job) runOn(c *child) Reply {
 	r := c.call(j.ctx, j.Call)
 	hasDied := errors.Is(r.Err, ErrCrashed) || errors.Is(r.Err, ErrMemory)
@@ -130,12 +137,13 @@ func (j *job) runOn(c *child) Reply {
 func Here(ctx context.Context, c Call, handle Handler) <-chan Reply {
 	done, reply := make(chan Reply, 1), make(chan Reply, 1)
 	go func() {
-		r := Reply{Err: ErrCrashed} // for runtime.Goexit
+		r := Reply{Err: ErrCrashed} // the reply if handle calls runtime.Goexit
 		defer func() { done <- r }()
 		r = Reply{Body: handle(c.Body)}
 	}()
 	go func() {
-		for used := time.Duration(0); used <= c.Time; used += tick { // a pause counts as one tick
+		// Count ticks instead of reading the clock, so that a pause of the machine counts as one tick.
+		for used := time.Duration(0); used <= c.Time; used += tick {
 			select {
 			case r := <-done:
 				r.Time = used

@@ -15,8 +15,10 @@ import (
 
 const (
 	nameVariable = "SFC_CHILD_OF"
-	childFlag    = "--pure-functions" // for ps; another executable in the same place refuses it
-	greeting     = "sfc: the child is ready\n"
+	// childFlag labels the child in the output of ps. If a different executable has taken the place of
+	// this one, that executable refuses the flag instead of running.
+	childFlag = "--pure-functions"
+	greeting  = "sfc: the child is ready\n"
 )
 
 // The exit codes of a child whose call has exceeded a limit.
@@ -25,7 +27,7 @@ const (
 	exitMemory = 125
 )
 
-// A Handler returns the body of the reply to the body of a call.
+// A Handler takes the body of a call, and returns the body of the reply.
 type Handler func([]byte) []byte
 
 // ChildOf returns the name of the pool that has started this process, or "".
@@ -33,15 +35,18 @@ func ChildOf() string { return os.Getenv(nameVariable) }
 
 // Serve answers the calls of the parent process, and exits when the parent has ended.
 func Serve(handle Handler) {
-	signal.Ignore(os.Interrupt, syscall.SIGTERM) // the parent may still finish its requests
+	signal.Ignore(os.Interrupt, syscall.SIGTERM) // the parent may need us to finish its requests
 	// If Linux runs out of memory, it should kill this process and not its parent.
 	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0)
 
-	// Loggers may already hold these pointers, so the files behind the pointers are replaced.
+	// Reserve standard input and output for the protocol, and redirect the program's own output to
+	// standard error. Loggers may already hold the pointer os.Stdout, so overwrite the os.File values
+	// instead of the pointers.
 	calls, replies := *os.Stdin, *os.Stdout
 	*os.Stdin, *os.Stdout = *os.Stderr, *os.Stderr
 
-	// The initialization of packages is locked to a thread, which makes each switch slow.
+	// Serve may be called during package initialization, whose goroutine is locked to an OS thread.
+	// Switching to a locked goroutine is slow, so serve on a new goroutine.
 	go func() {
 		defer os.Exit(0) // also after runtime.Goexit
 		serve(bufio.NewReader(&calls), &replies, handle)

@@ -10,7 +10,7 @@ import (
 // processorTime returns the time for which the threads of this process have run.
 func processorTime() time.Duration {
 	var created, exited, kernel, user syscall.Filetime
-	self, _ := syscall.GetCurrentProcess() // neither call fails for the own process
+	self, _ := syscall.GetCurrentProcess() // neither call fails for the current process
 	_ = syscall.GetProcessTimes(self, &created, &exited, &kernel, &user)
 	duration := func(t syscall.Filetime) time.Duration {
 		return (time.Duration(t.HighDateTime)<<32 + time.Duration(t.LowDateTime)) * 100

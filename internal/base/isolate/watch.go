@@ -1,12 +1,14 @@
 // This file ends a child whose call exceeds its time or its memory.
 //
-// Invariant: the time of a call never includes a pause of the process. The time is the sum of the
-// processor time, and of one tick for each check that finds the call blocked. After a pause of an
-// hour, only one check is due, so the pause adds at most one tick.
+// Invariant: the time of a call never includes a pause of the process, as when the machine is
+// suspended. The time of a call is its processor time, plus one tick for each check that finds the
+// call blocked. Even after a pause of an hour, only one check is due, so a pause adds at most one
+// tick.
 //
-// Invariant: the memory of a call never includes its garbage. A concurrent collection counts all
-// that is allocated meanwhile as live, and on a busy machine that can be hundreds of megabytes. So
-// the collector of a child stops the call; see exactCollections.
+// Invariant: the memory of a call never includes its garbage. A concurrent garbage collection
+// counts everything that is allocated during the collection as live, and on a busy machine that can
+// be hundreds of megabytes. So the garbage collector of a child suspends the call while it runs;
+// see exactCollections.
 //
 // Invariant: a call within its memory limit has room for garbage. Otherwise each allocation near
 // the limit would start a collection, and the collections would use up the time of the call. So
@@ -27,16 +29,17 @@ import (
 // tick is the time between two checks of a running call.
 const tick = 10 * time.Millisecond
 
-// exactCollections is the setting in GODEBUG with which no goroutine runs during a collection.
+// exactCollections is the GODEBUG setting that stops all goroutines during a garbage collection.
 const exactCollections = "gcstoptheworld=1"
 
-// largestMemory is more than any machine has, and so small that sums with it do not overflow.
+// largestMemory caps a memory limit. It is more than any machine has, but small enough that adding
+// to it does not overflow.
 const largestMemory = 1 << 60
 
 // A watchdog checks the calls of a child.
 type watchdog struct {
 	wake    chan struct{} // gets an element when a call begins
-	initial usage         // what the initialization has left
+	initial usage         // the usage after initialization, before the first call
 
 	mu      sync.Mutex
 	running bool
@@ -64,7 +67,7 @@ func (w *watchdog) begin(call Call) {
 	defer w.mu.Unlock()
 	if call.Memory != w.call.Memory {
 		debug.SetMemoryLimit(w.initial.total + min(call.Memory, largestMemory)/4*5)
-		debug.SetMaxStack(int(call.Memory / 4)) // a stack doubles, and is then copied
+		debug.SetMaxStack(int(call.Memory / 4)) // a growing stack doubles, and needs room for the copy
 	}
 	w.running, w.call, w.began, w.blocked = true, call, processorTime(), 0
 	select {
@@ -91,7 +94,7 @@ func (w *watchdog) check() bool {
 		return false
 	}
 	now := readUsage()
-	if now.active <= 1 { // only this goroutine
+	if now.active <= 1 { // only this goroutine is active, so the call is blocked
 		w.blocked += tick
 	}
 	if w.used() > w.call.Time {

@@ -21,17 +21,20 @@ type Finder struct {
 	// Unexported includes the unexported fields, unless they belong to another package than their
 	// struct. So `type stamp time.Time` does not show the fields of time.Time.
 	Unexported bool
-	// IsReference, if set, reports the pointer types that are not followed when they are embedded.
+	// IsReference, if set, reports whether a pointer type is a reference to an entity. An embedded
+	// reference is treated as an ordinary field, so the fields of its struct are not promoted.
 	IsReference func(reflect.Type) bool
 }
 
 // Fields returns the JSON fields of a struct type, in order.
 func (r Finder) Fields(t reflect.Type) []Field { return dominant(r.collect(t)) }
 
-// collect returns the fields of a struct and its embedded structs, level by level. It skips a
-// struct type that it has found on a higher level. If a struct type is embedded twice on one level,
-// collect returns its own fields twice, and dominant removes them. But as in encoding/json, the
-// structs that it embeds count once.
+// collect returns the fields of a struct and of its embedded structs, in breadth-first order. It
+// skips a struct type that it has already found at a smaller depth.
+//
+// If a struct type T is embedded twice at the same depth, collect returns the direct fields of T
+// twice, and dominant then removes them as ambiguous. But as in encoding/json, the structs that T
+// embeds are visited only once, so their fields remain.
 func (r Finder) collect(t reflect.Type) []Field {
 	var found []Field
 	seen := map[reflect.Type]bool{t: true}
@@ -60,14 +63,15 @@ func (r Finder) collect(t reflect.Type) []Field {
 }
 
 // isVisible reports whether the JSON of the struct type t can contain the field sf, or fields
-// inside it. An embedded struct is visible even if it is unexported, for its exported fields.
+// inside sf. An embedded struct is visible even if it is unexported, because it may have exported
+// fields.
 func (r Finder) isVisible(t reflect.Type, sf reflect.StructField) bool {
 	isOwn := t.PkgPath() == "" || sf.PkgPath == t.PkgPath()
 	return sf.Name != "_" && (r.Unexported && isOwn || sf.IsExported() || r.embedded(sf) != nil)
 }
 
-// embedded returns the struct type that the field sf embeds, by value or by pointer, or nil.
-// Generated types mark some ordinary fields with the tag `sfc:"embedded"`, which count too.
+// embedded returns the struct type that the field sf embeds, by value or by pointer, or nil. A
+// named field with the tag `sfc:"embedded"`, which generated types use, also counts as embedded.
 func (r Finder) embedded(sf reflect.StructField) reflect.Type {
 	t := sf.Type
 	isReference := r.IsReference != nil && r.IsReference(t)

@@ -14,19 +14,21 @@ import (
 // A Tag is what the tag of a field says about JSON.
 type Tag struct {
 	Hidden  bool     // the tag is "-", so JSON never has the field
-	Name    string   // of the member, or "" if the tag gives none
+	Name    string   // the name of the JSON member, or "" if the tag gives none
 	Options []string // such as "omitempty" or "case:strict"
 }
 
-// Of returns the meaning of a whole tag, such as `json:"id,omitempty" db:"id"`.
+// Of parses the json key of a whole struct tag, such as `json:"id,omitempty" db:"id"`.
 func Of(whole reflect.StructTag) Tag {
 	text := whole.Get("json")
 	if text == "-" {
 		return Tag{Hidden: true}
 	}
 	parts := strings.Split(text, ",")
-	tag := Tag{Name: string([]rune(parts[0]))}   // the conversion replaces invalid UTF-8
-	if strings.ContainsAny(tag.Name, "\\'\"`") { // these are reserved, so a"b means a
+	tag := Tag{Name: string([]rune(parts[0]))} // the conversion replaces invalid UTF-8
+	if strings.ContainsAny(tag.Name, "\\'\"`") {
+		// Backslashes and quotes are reserved. Only the leading identifier of such a name counts, so a"b
+		// means a.
 		tag.Name = identifier(tag.Name)
 	}
 	for _, part := range parts[1:] {

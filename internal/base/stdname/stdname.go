@@ -27,7 +27,7 @@ func Stored(name string) string {
 	return name
 }
 
-// Present returns the name that Go gives to the type with a stored name.
+// Present returns the current name in Go of the type that sfc stores under name.
 func Present(name string) string {
 	for _, t := range types {
 		if name == t.stored {
