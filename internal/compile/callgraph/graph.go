@@ -24,14 +24,15 @@ type Node struct {
 	Waits    bool
 	Works    bool                // it may reach an entity or start a process, so it matters whether it is one transaction
 	Writes   bool                // its own code may change, create or delete an entity of the program
-	Sealed   bool                // it gets no memory from its caller
+	Sealed   bool                // it gets no pointers from its caller, so it shares no memory
 	Signal   bool                // it belongs to package concurrent, and its first argument may be a signal, a shared timer or the CancelFunc of a shared context
 	Merged   bool                // it stands for several contexts, because they are too many
 	OnStored []*ir.CallInterface // its calls whose receiver may come from a state
 	assumed  bool                // see assumeRest
 	id       int
 
-	// WritesUnknown says that its own code writes to memory which the analysis has not followed.
+	// WritesUnknown says that the function's own code writes to memory that the points-to analysis
+	// does not track.
 	WritesUnknown bool
 }
 
@@ -115,7 +116,7 @@ func (g *Graph) Complete() {
 	}
 }
 
-// MarkWaiting notes that the given nodes wait, and so do their callers.
+// MarkWaiting marks the given nodes, and all their direct and indirect callers, as waiting.
 func (g *Graph) MarkWaiting(nodes []*Node) {
 	for _, n := range Above(nodes, Call) {
 		n.Waits, g.waiting[n.Func] = true, true

@@ -9,7 +9,8 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// PureFuncs begins the identifiers that a generated package declares for its pure functions.
+// PureFuncs is the prefix of the identifiers that a generated package declares for its pure
+// functions.
 const PureFuncs = "sfcPure"
 
 // Pure returns the pure functions of p, in the order of runner.PureFuncs.Calls.

@@ -11,19 +11,21 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// MaxIndexes limits the indexes of an entity type, and the nested structs that lead to them. Structs
-// that each have two fields of the next struct type would otherwise give an exponential number.
+// MaxIndexes limits the number of indexes of an entity type, and the number of nested structs that
+// lead to indexes. Without a limit, a chain of struct types that each have two fields of the next
+// type would give exponentially many indexes.
 const MaxIndexes = 1000
 
-// An Index is a path from an entity type to a marked field.
+// An Index is a path from an entity type to a field that is marked with //sfc:index.
 type Index struct {
 	*ir.FieldDef
-	Shown, Stored string // the path with the names that JSON shows, and with those that are stored
+	Shown, Stored string // the path with the names in JSON, and with the stored names
 	Direct        bool   // the entity's own struct declares the field
 }
 
-// Indexes returns an index for each path that leads to a marked field, and passes no struct type
-// twice. It returns an error if the entity type exceeds [MaxIndexes].
+// Indexes returns an index for each path that leads from the entity type to a marked field without
+// passing through the same struct type twice. It returns an error if the entity type exceeds
+// [MaxIndexes].
 func Indexes(p *ir.Program, entity string) (list []Index, err error) {
 	nested := 0
 	passed := map[string]bool{}

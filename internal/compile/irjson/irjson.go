@@ -23,16 +23,19 @@ type Field struct {
 	tagged bool // the name is from the tag
 }
 
-// Fields returns the fields of a struct, unexported ones included. Like package encoding/json, it
-// replaces an embedded struct with its fields. Of several fields with one name, the outermost field
-// counts, or among those the field with a tag. If that does not decide, none counts.
+// Fields returns the fields of a struct, including unexported fields. Like package encoding/json,
+// it replaces an embedded struct with its fields. If several fields have the same name, the least
+// deeply embedded field wins. Among fields at the same depth, a field whose name comes from a tag
+// wins. If there is still no single winner, all fields of that name are omitted.
 func Fields(p *ir.Program, t *ir.Type) (found []Field) {
-	taken, seen := map[string]bool{}, map[string]bool{} // fields and structs on the levels above
+	// taken has the names of the fields at smaller depths, and seen the struct types visited so far.
+	taken, seen := map[string]bool{}, map[string]bool{}
 	for level := []Field{{FieldDef: &ir.FieldDef{Type: t}}}; len(level) > 0; {
 		var here, next []Field
 		for _, outer := range level {
 			fields, _ := ir.Fields(p, outer.Type)
-			isRepeated := seen[ir.Underlying(p, outer.Type).Name] // the structs that it embeds count once
+			// As in encoding/json, the structs that a repeated struct type embeds are visited only once.
+			isRepeated := seen[ir.Underlying(p, outer.Type).Name]
 			for _, def := range fields {
 				tag := jsontag.Of(reflect.StructTag(def.Tag))
 				if tag.Hidden {

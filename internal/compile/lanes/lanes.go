@@ -1,19 +1,20 @@
 // This file checks the topics of a program, and adds the code that consumes them.
 
 // Package lanes adds the code that consumes Kafka topics to the IR of a program, so that every
-// target runs it like the program's own.
+// target runs that code like the program's own code.
 //
-// A lane is an entity with a position, which is a text that only the server understands. A consumer
-// is a function with these parameters:
+// A lane is an entity that stores how far a part of a topic has been consumed. This position is a
+// string that only the server interprets. A consumer is a function with these parameters:
 //
 //	lane, from, to string, values []T, records []sfc.Record
 //
-// If the position of the lane is from, the consumer replaces it by to, and calls the function of
-// the topic for each value. Otherwise it does nothing. It returns the position that the lane has
-// afterwards. A lane that does not exist has the empty position.
+// If the position of the lane equals from, the consumer sets the position to the value of to, and
+// calls the function of the topic for each value. Otherwise it does nothing. It returns the
+// position that the lane has afterwards. A lane that does not exist has the empty position.
 //
-// If the only value fails, the consumer fails with the same error or panic. If one of several
-// fails, the consumer returns an error that [FailedAt] recognizes.
+// If there is a single value and its call fails, the consumer fails with the same error or panic.
+// If there are several values and a call fails, the consumer returns an error from which [FailedAt]
+// extracts the index of the value.
 package lanes
 
 import (
@@ -31,22 +32,24 @@ import (
 const (
 	// Entity is the entity type of lanes. Its state has the fields Name and Position.
 	Entity = "SfcLane"
-	// Caller begins what sfc.Caller returns to the function of a topic, and the name of no client.
+	// Caller is the prefix of the name that sfc.Caller returns to the function of a topic. The name of
+	// a client never has this prefix.
 	Caller = "sfc-topic:"
 
 	recordType = "SfcTopic.Record" // the name of sfc.Record in the IR
 	failedAt   = "a batch has failed at its record "
 )
 
-// FailedAt returns the index of the failed value, if message is that of a consumer with several.
+// FailedAt returns the index of the value that failed, if message is the error of a consumer that
+// was called with several values.
 func FailedAt(message string) (index int, ok bool) {
 	number, found := strings.CutPrefix(message, failedAt)
 	index, err := strconv.Atoi(number)
 	return index, found && err == nil
 }
 
-// nameForm matches the names that Kafka allows. They are shorter than Kafka's 249 characters,
-// because the name of the dead-letter topic contains them.
+// nameForm matches the topic names that sfc accepts. It allows the same characters as Kafka, but
+// fewer than Kafka's 249 of them, because the name is a part of the name of the dead-letter topic.
 var nameForm = regexp.MustCompile(`^[\w.-]{1,180}$`)
 
 // CheckName returns an error unless a topic can have the given name.
@@ -132,7 +135,8 @@ func addConsumer(p *ir.Program, name string, f *ir.Func) error {
 	}
 	ir.Normalize(added)
 	if !hasLanes {
-		for _, e := range p.Entities { // the ranks of the others must not change
+		// Put lanes last in the lock order, because the ranks of the other entity types must not change.
+		for _, e := range p.Entities {
 			added.Entities[0].Rank = max(added.Entities[0].Rank, e.Rank+1)
 		}
 		p.Types, p.Entities = append(p.Types, added.Types...), append(p.Entities, added.Entities...)

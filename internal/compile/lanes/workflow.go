@@ -10,12 +10,16 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// detach turns f, which starts a process for a client, into a function with a go statement.
+// detach turns f, which starts a process whose result a client awaits, into a function that starts
+// the process as a go statement does.
 //
-// No client waits for the result of a record. So an error of the workflow must fail its process, as
-// it does after a go statement, where an operator finds it. Otherwise the record would vanish.
-// A go statement drops context.Canceled, because someone has asked the function to stop. Nobody can
-// cancel the context of a record, so the code generator lets that error fail the process too.
+// No client waits for the result of a record. So an error that the workflow returns must make its
+// process fail, as it does after a go statement, so that an operator finds the error. Otherwise the
+// record would vanish without a trace.
+//
+// There is one difference. A go statement ignores context.Canceled, because that error means that
+// someone asked the function to stop. Nobody can cancel the context of a record, so the code
+// generator makes context.Canceled fail the process too.
 func detach(p *ir.Program, f *ir.Func) {
 	f.Process = false
 	for step := range f.Steps() {
@@ -34,7 +38,8 @@ func returnsError(f *ir.Func) bool {
 	return len(f.Results) > 0 && f.Results[len(f.Results)-1].Type.Kind == ir.Error
 }
 
-// checkedCall returns a function that calls body, and panics with its error; see [ir.CheckedCall].
+// checkedCall returns a function that calls body, and panics if body returns an error; see
+// [ir.CheckedCall].
 func checkedCall(name string, body *ir.Func) *ir.Func {
 	const result = "err"
 	f := &ir.Func{Name: name, File: body.File, At: body.At, Final: body.Final}

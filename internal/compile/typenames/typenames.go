@@ -52,9 +52,9 @@ func Upgrade(versions ...*ir.Program) []map[string]string {
 	return texts
 }
 
-// changesPackage reports whether a type of old would give up its name to one of another package.
-// That comes from an edit of the program, which [ir.Diff] must see: clients and stored processes
-// still use the name.
+// changesPackage reports whether some type of old would be renamed while a type of another package
+// has its former name in now. Such a change comes from an edit of the program, and must stay
+// visible to [ir.Diff], because clients and stored processes still use the name for the old type.
 func changesPackage(old, now *ir.Program, names map[string]string) bool {
 	return slices.ContainsFunc(old.Types, func(d *ir.TypeDef) bool {
 		heir := now.Type(d.Name)

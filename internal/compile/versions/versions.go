@@ -37,8 +37,8 @@ func Rank(p *ir.Program, wanted map[string]int, previous *ir.Program) {
 	}
 }
 
-// Number sets the version number of p: that of the previous program if both have the same meaning,
-// and otherwise the next one. It does nothing if previous is nil.
+// Number sets the version number of p. If p has the same [ir.Hash] as previous, it gets the same
+// number, and otherwise the next number. Number does nothing if previous is nil.
 func Number(p, previous *ir.Program) {
 	if previous == nil {
 		return
@@ -49,8 +49,9 @@ func Number(p, previous *ir.Program) {
 	}
 }
 
-// Follow makes p, which comes from an IR file, the successor of previous. Both must be complete. If
-// the file has chosen a higher version number than p would get, that number stays.
+// Follow makes p, which comes from an IR file, the successor of previous. Both programs must have
+// been passed to [ir.Complete]. If the file has a higher version number than p would get, p keeps
+// the higher number.
 func Follow(p, previous *ir.Program) {
 	chosen := p.Version
 	keepInitialValues(p, previous)
@@ -61,9 +62,10 @@ func Follow(p, previous *ir.Program) {
 
 // keepInitialValues gives the fields of p the initial values that they have in previous.
 //
-// A state gets the initial value of a field each time that it is read, until it is written. Suppose
-// that version 2 adds the field limit with the value 5, and that version 3 begins new entities with
-// 7. An entity of version 1 has shown 5, so it must go on showing 5.
+// If a stored state lacks a field, the field gets its initial value each time the state is read,
+// until the state is written again. Suppose that version 2 adds the field limit with the initial
+// value 5, and that version 3 changes the value to 7 for new entities. An entity stored by version
+// 1 has shown 5 under version 2, so it must still show 5 under version 3.
 func keepInitialValues(p, previous *ir.Program) {
 	if !p.Strict {
 		return
