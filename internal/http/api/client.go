@@ -82,17 +82,19 @@ type Selection struct {
 	Descending bool   `json:"descending,omitempty"` // the greatest first
 	Count      bool   `json:"count,omitempty"`      // only the number of entities
 	Sum        string `json:"sum,omitempty"`        // only the number of entities and the sum of this field
-	Group      string `json:"group,omitempty"`      // number and sum for each value of this field or expression
+	// Group asks for a count and a sum for each value of this field or expression.
+	Group string `json:"group,omitempty"`
 
 	Args     Args `json:"args,omitempty"`     // values that Where and Group can name
 	KeysOnly bool `json:"keysOnly,omitempty"` // the entities of the result have no states
 
-	// Strict refuses a text that is compared with an enumeration which has no such text. It is set
-	// for sfc.Select, whose loop must not end early because an upgrade has changed the text.
+	// Strict makes the query fail if it compares an enumeration with a string that is not the text of
+	// any of its values. It is set for sfc.Select: if an upgrade changes a text, the loop over the
+	// results must fail, rather than find no more matches and end early.
 	Strict bool `json:"-"`
 }
 
-// Args is the text of a JSON object. It is a string so that selections can be compared.
+// Args is the text of a JSON object. It is a string so that a Selection is comparable with ==.
 type Args string
 
 // MarshalJSON returns the object itself.

@@ -13,7 +13,7 @@ const (
 	TopicConsuming = "consuming"
 	TopicFailing   = "failing" // the server tries again by itself
 	TopicStopped   = "stopped" // until an operator resumes it
-	TopicHeld      = "held"    // with the processes, or because the server is a standby
+	TopicHeld      = "held"    // processes are on hold, or the server is a standby
 	TopicOff       = "off"     // the server has no Kafka
 )
 
@@ -27,8 +27,8 @@ type Topic struct {
 	Brokers         string `json:"brokers,omitempty"`
 	Group           string `json:"group,omitempty"`
 	DeadLetterTopic string `json:"deadLetterTopic,omitempty"`
-	// Lag is the number of records after the committed offsets of the group, and DeadLetters that
-	// in the dead-letter topic. They are nil if they are not known.
+	// Lag is the number of records after the committed offsets of the consumer group. DeadLetters is
+	// the number of records in the dead-letter topic. Each is nil if it is not known.
 	Lag         *int64 `json:"lag,omitempty"`
 	DeadLetters *int64 `json:"deadLetters,omitempty"`
 }
@@ -51,7 +51,7 @@ func (c *Client) SendRecord(ctx context.Context, topic string, r TopicRecord) (A
 	return c.post(ctx, "/topics/"+url.PathEscape(topic)+"/records", http.Header{}, r)
 }
 
-// ResumeTopic lets a stopped topic go on with the records that Kafka has.
+// ResumeTopic restarts the consumption of a stopped topic, with the records that Kafka still has.
 func (c *Client) ResumeTopic(ctx context.Context, topic string) (Answer, error) {
 	return c.answer(c.Raw(ctx, http.MethodPost, "/topics/"+url.PathEscape(topic)+"/resume", nil, nil))
 }

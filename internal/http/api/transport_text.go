@@ -1,4 +1,5 @@
-// This file writes JSON without repairing text. It is part of typed clients, as typed.go is.
+// This file writes JSON without replacing invalid UTF-8. Like typed.go, it is copied into generated
+// clients.
 
 package api
 
@@ -9,11 +10,12 @@ import (
 	"errors"
 )
 
-// nilIsNull is false in the client of a program without nil slices and maps, such as one in Python.
+// nilIsNull says whether nil slices and maps are written as null. It is false in the generated
+// client of a program whose language has no nil slices and maps, such as Python.
 const nilIsNull = true
 
-// marshalExact is like [json.Marshal], but refuses text that is not valid UTF-8. Package json
-// replaces each invalid byte, so that different keys would become one.
+// marshalExact is like [json.Marshal], but refuses strings that are not valid UTF-8. Package json
+// replaces each invalid byte with U+FFFD, so two different keys could become the same key.
 func marshalExact(v any) ([]byte, error) {
 	text, err := jsonv2.Marshal(v, json.DefaultOptionsV1(), jsontext.AllowInvalidUTF8(false),
 		jsonv2.FormatNilSliceAsNull(nilIsNull), jsonv2.FormatNilMapAsNull(nilIsNull))

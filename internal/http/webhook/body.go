@@ -1,4 +1,5 @@
-// This file turns a delivery into the arguments of an ordinary request, which every target can decode.
+// This file turns a delivery into the arguments of an ordinary request, which every target can
+// decode.
 
 package webhook
 
@@ -11,11 +12,13 @@ import (
 	"strings"
 )
 
-// Arguments returns the arguments of the function as a JSON array. t is the type of its first parameter.
+// Arguments returns the arguments of the function as a JSON array. t is the type of its first
+// parameter.
 func (h Hook) Arguments(t reflect.Type, header http.Header, body []byte) ([]byte, error) {
 	args := []any{body}
 	if t != reflect.TypeFor[[]byte]() {
-		if h.Scheme == GitHub && bytes.HasPrefix(body, []byte("payload=")) { // the body decides, because Content-Type is not signed
+		if h.Scheme == GitHub && bytes.HasPrefix(body, []byte("payload=")) {
+			// Detect a form by the body, because the signature does not cover Content-Type.
 			form, err := url.ParseQuery(string(body))
 			if err != nil {
 				return nil, err
@@ -33,7 +36,8 @@ func (h Hook) Arguments(t reflect.Type, header http.Header, body []byte) ([]byte
 	return Marshal(args)
 }
 
-// Marshal returns v as JSON, without the escapes for HTML, which could make it six times as long.
+// Marshal returns v as JSON. It does not escape HTML characters, since escapes such as \u003c could
+// make the text six times as long.
 func Marshal(v any) ([]byte, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)

@@ -1,5 +1,5 @@
-// This file rewrites the JSON of another service, so that the strict decoder of arguments reads
-// what encoding/json would read.
+// This file rewrites JSON from another service, so that the strict decoder for request arguments
+// accepts it and yields the same values as encoding/json would.
 
 package webhook
 
@@ -21,7 +21,8 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// Fitted returns what a parameter of type t gets of the JSON that another service has written.
+// Fitted adapts body, which is JSON from another service, to a parameter of type t. The result can
+// be marshaled as an argument that the strict decoder accepts.
 func Fitted(t reflect.Type, body []byte) (any, error) {
 	var text json.RawMessage
 	if err := json.Unmarshal(body, &text); err != nil {
@@ -30,12 +31,12 @@ func Fitted(t reflect.Type, body []byte) (any, error) {
 	if isNull(text) {
 		return nil, errors.New("want an object, got null")
 	}
-	textfile.ReplaceLoneSurrogates(text) // a refusal would lose the event for good
+	textfile.ReplaceLoneSurrogates(text) // refusing the event would lose it for good
 	return known(t, text), nil
 }
 
-// known returns the valid JSON text without the members that are null or have no field in t. What
-// does not fit t is left for the decoder to report.
+// known returns text, which must be valid JSON, without the object members that are null or have no
+// field in t. It keeps values that do not fit t, so that the decoder reports them.
 func known(t reflect.Type, text json.RawMessage) any {
 	if isNull(text) {
 		return zero(t)
@@ -45,7 +46,8 @@ func known(t reflect.Type, text json.RawMessage) any {
 	switch k := t.Kind(); {
 	case Unmarshals(t):
 	case k == reflect.Interface && t.NumMethod() == 0:
-		// With an escape, the decoder takes the member for data, and not for a type of the program.
+		// The decoder takes a member "$type" for the name of a type of the program. Escaping the $ makes
+		// the decoder treat the member as ordinary data.
 		return json.RawMessage(bytes.ReplaceAll(text, []byte(`"$type"`), []byte(`"\u0024type"`)))
 	case (k == reflect.Slice || k == reflect.Array) && json.Unmarshal(text, &list) == nil:
 		elements := make([]any, len(list))
@@ -71,7 +73,7 @@ func knownEntries(t reflect.Type, object json.RawMessage) any {
 	if !hasFloatKeys || Unmarshals(t.Key()) {
 		return entries
 	}
-	pairs := [][2]any{} // the decoder reads such a map only from pairs
+	pairs := [][2]any{} // the decoder reads a map with float keys only as [key, value] pairs
 	for name := range members(object) {
 		if value, isNew := entries[name]; isNew {
 			pairs = append(pairs, [2]any{floatKey(name, t.Key().Bits()), value})
@@ -81,8 +83,9 @@ func knownEntries(t reflect.Type, object json.RawMessage) any {
 	return pairs
 }
 
-// floatKey returns the argument for the key of a map that a name stands for. JSON has no number for
-// NaN and the infinities, so they are texts, as is a name that the decoder must refuse.
+// floatKey converts the name of an object member to the key of a map with float keys. The result is
+// normally a JSON number. It is a string for NaN and the infinities, for which JSON has no numbers,
+// and for a name that is not a float, which the decoder then refuses.
 func floatKey(name string, bits int) any {
 	f, err := strconv.ParseFloat(name, bits)
 	if err != nil {
@@ -113,8 +116,9 @@ func knownFields(t reflect.Type, object json.RawMessage) map[string]any {
 	return out
 }
 
-// fieldFor returns the field that receives the member with the given name, or nil. The name may
-// differ in case, unless another field has exactly that name. Then the outermost field counts.
+// fieldFor returns the field that receives the member with the given name, or nil. A field with
+// exactly that name wins. Otherwise names are compared without regard to case, and the least deeply
+// embedded of the matching fields wins.
 func fieldFor(fields []jsontag.Field, name string) (found *jsontag.Field) {
 	for i := range fields {
 		f := &fields[i]
@@ -129,9 +133,9 @@ func fieldFor(fields []jsontag.Field, name string) (found *jsontag.Field) {
 	return found
 }
 
-// overlaid returns one value with the effect of two values that a field of type t gets in turn.
-// For example, {"A":1} and {"B":2} give a struct both fields. It may change earlier, which is nil
-// for the first value.
+// overlaid merges two JSON values for the same field of type t. Decoding the result has the same
+// effect as decoding earlier and then later into the field. For example, {"A":1} and {"B":2} set
+// both fields of a struct. earlier is nil for the field's first value. overlaid may modify earlier.
 func overlaid(t reflect.Type, earlier, later json.RawMessage) json.RawMessage {
 	k, inner := t.Kind(), pointedTo(t)
 	canBeNil := k == reflect.Pointer || k == reflect.Map || k == reflect.Slice || k == reflect.Interface
@@ -173,7 +177,7 @@ func isEmptyObject(object json.RawMessage) bool {
 	return len(bytes.TrimSpace(object[1:len(object)-1])) == 0
 }
 
-// pointedTo returns the type behind all pointers of t.
+// pointedTo returns t with all levels of pointers removed.
 func pointedTo(t reflect.Type) reflect.Type {
 	for seen := map[reflect.Type]bool{}; t.Kind() == reflect.Pointer && !seen[t]; t = t.Elem() {
 		seen[t] = true
@@ -187,7 +191,8 @@ func Unmarshals(t reflect.Type) bool {
 	return p.Implements(reflect.TypeFor[json.Unmarshaler]()) || p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]())
 }
 
-// zero returns what stands for an element that is null. It runs no marshaler of the program.
+// zero returns the JSON value that replaces null as an element of type t. It runs no marshaler of
+// the program.
 func zero(t reflect.Type) any {
 	switch k := t.Kind(); {
 	case Unmarshals(t), t.Implements(reflect.TypeFor[runner.Ref]()):

@@ -34,8 +34,9 @@ type (
 	below struct{ Once int }
 	named struct{ A int }
 
-	// In rivals, tagged.Where outranks untagged.Addr, and neither field Both counts. Of the
-	// struct that both embed, Once counts and Twice does not.
+	// rivals has fields with conflicting names. tagged.Where wins over untagged.Addr, and the two
+	// fields named Both cancel each other. tagged and untagged also embed the same struct: its own
+	// field Twice is ambiguous and omitted, but the more deeply embedded field Once is kept.
 	rivals struct {
 		untagged
 		tagged
