@@ -61,7 +61,7 @@ type Request struct {
 	Advance *time.Duration // moves the clock by this; nil for all other requests
 	Outside *api.Outside   // sets the results of a function outside of the program; nil for all other requests
 
-	Topic  string           // whose function receives Record
+	Topic  string           // the topic whose function receives Record
 	Record *api.TopicRecord // nil for all other requests
 }
 
@@ -234,7 +234,8 @@ func newAdvance(words []Word) (*Request, error) {
 	return &Request{Advance: &d}, nil
 }
 
-// CheckText refuses words that JSON would repair, so that different keys would become one.
+// CheckText returns an error if a word is not valid Unicode. JSON encoding would replace the
+// invalid parts with U+FFFD, so two different keys could become the same key.
 func CheckText(words []Word) error {
 	for _, w := range words {
 		if !utf8.ValidString(w.Text) || !w.Bare && textfile.HasLoneSurrogate([]byte(w.Text)) {

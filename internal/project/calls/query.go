@@ -14,8 +14,13 @@ import (
 	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
-// ParseSelection parses `[count | sum FIELD] TYPE [KEY] [where EXPR] [group EXPR] [order FIELD [desc]] [limit N] [after KEY]`. The clauses behind the type may be in
-// any order. `TYPE/KEY` means the same as `TYPE KEY`. A key must be in double quotes if it contains spaces or is the first word of a clause.
+// ParseSelection parses a selection of this form:
+//
+//	[count | sum FIELD] TYPE [KEY] [where EXPR] [group EXPR]
+//		[order FIELD [desc]] [limit N] [after KEY]
+//
+// The clauses after the type may be in any order. `TYPE/KEY` means the same as `TYPE KEY`. A key
+// must be in double quotes if it contains spaces or is the first word of a clause.
 func ParseSelection(text string) (api.Selection, error) {
 	s := &scanner{rest: text}
 	var sel api.Selection
@@ -114,11 +119,13 @@ var celToken = regexp.MustCompile(`(?s)//[^\n]*|[bB]?[rR](?:""".*?"""|'''.*?'''|
 // oneWord matches a word with spaces around it.
 var oneWord = regexp.MustCompile(`^\s*[^\s\[(]+\s+$`)
 
-// onlyLimit matches what is taken for the expression in `where limit 5`.
+// onlyLimit matches a limit clause that was mistaken for the expression, as in `where limit 5`,
+// where the expression is missing.
 var onlyLimit = regexp.MustCompile(`^limit\s+[0-9]+$`)
 
-// expression consumes the CEL expression of a clause. The expression ends before the first word of a
-// clause that follows an operand. CEL has no name at such a place, so a field can be called limit.
+// expression consumes the CEL expression of a clause. The expression ends before the first clause
+// keyword, such as limit, that directly follows an operand. In CEL, a name cannot follow an
+// operand, so a field can still be called limit, as in `where limit > 1 limit 2`.
 func (s *scanner) expression(clause string, to *string) error {
 	if *to != "" {
 		return errors.New("a second " + clause)
@@ -129,7 +136,8 @@ func (s *scanner) expression(clause string, to *string) error {
 		if strings.HasPrefix(token, "//") {
 			continue
 		}
-		afterName := clause == "group" && oneWord.MatchString(s.rest[:at[0]]) // a tag can give the name rate%
+		// A field name from a JSON tag may end with an operator, as in `group rate% where ...`.
+		afterName := clause == "group" && oneWord.MatchString(s.rest[:at[0]])
 		if (afterOperand || afterName) && slices.Contains(Clauses, token) {
 			end = at[0]
 			break

@@ -35,8 +35,9 @@ func newRecord(words []Word) (*Request, error) {
 	return r, errors.Join(err1, err2, err3)
 }
 
-// bytes returns the word as the key or the value of a record. That is nil for null, the contents of
-// a string, the bytes after "base64:", and otherwise the word's own text.
+// bytes returns the word as the key or the value of a record. The result is nil for null, the
+// contents for a quoted string, the decoded bytes for a word that begins with "base64:", and
+// otherwise the word's own text.
 func (w Word) bytes() ([]byte, error) {
 	encoded, isBinary := strings.CutPrefix(w.Text, "base64:")
 	switch {

@@ -16,8 +16,9 @@ import (
 	"github.com/stateful-entities/sfc/internal/base/folder"
 )
 
-// BuildCommand builds sfc with a build tag, in the user's cache folder, and returns the path of the executable. override is as for [Runtime].
-// Without Go, it returns the last build if the same executable has made it with the same override.
+// BuildCommand builds sfc with a build tag, in the user's cache folder, and returns the path of the
+// executable. override is as for [Runtime]. If the go command is not installed, BuildCommand
+// returns the previous build, provided that the running executable made it with the same override.
 func BuildCommand(ctx context.Context, override, tag string) (string, error) {
 	builder, err := builderID(override)
 	if err != nil {
@@ -32,9 +33,9 @@ func BuildCommand(ctx context.Context, override, tag string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = lock.Close() }() // it is not written
+	defer func() { _ = lock.Close() }() // nothing was written to the file
 	exe, stamp := filepath.Join(dir, "sfc"), filepath.Join(dir, "builder")
-	lastBuilder, _ := os.ReadFile(stamp) // without a stamp, no build counts
+	lastBuilder, _ := os.ReadFile(stamp) // a missing stamp matches no builder
 	_, noGo := exec.LookPath("go")
 	if noGo != nil && bytes.Equal(lastBuilder, builder) {
 		return exec.LookPath(exe)
@@ -61,8 +62,8 @@ func BuildCommand(ctx context.Context, override, tag string) (string, error) {
 	return exec.LookPath(exe) // it adds .exe on Windows
 }
 
-// builderID identifies the running executable and an override. A version would not tell apart the
-// builds of a checkout.
+// builderID returns a string that identifies the running executable and the override. It uses a
+// hash of the executable, because different builds from a checkout can have the same version.
 func builderID(override string) ([]byte, error) {
 	name, err := os.Executable()
 	if err != nil {

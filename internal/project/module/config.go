@@ -33,11 +33,13 @@ type Config struct {
 
 	Public   map[string][]string           `yaml:"public"`   // by the import path of a program: further packages whose functions clients may call
 	Webhooks map[string]map[string]Webhook `yaml:"webhooks"` // by the import path of a program, and the path of the URL
-	Topics   map[string]map[string]Topic   `yaml:"topics"`   // by the import path of a program, and the name in Kafka
+	// Topics is keyed by the import path of a program, and then by the topic's name in Kafka.
+	Topics map[string]map[string]Topic `yaml:"topics"`
 
 	Immutable []string `yaml:"immutable"` // struct types, each with its import path
 
-	Fields map[string]FormerFields `yaml:"fields"` // by struct types, which are named as in Immutable
+	// Fields is keyed by struct types, which are named as in Immutable.
+	Fields map[string]FormerFields `yaml:"fields"`
 
 	places map[string]diag.Position // of keys, by their path; see Place
 }
@@ -78,8 +80,8 @@ type Limits struct {
 	Message     int   `yaml:"message"`
 }
 
-// CheckOutside returns an error if a package in c.Outside, c.Immutable or c.Fields belongs neither to the module nor to one that it requires.
-// path is the module's path, and dir its folder.
+// CheckOutside returns an error if a package in c.Outside, c.Immutable or c.Fields belongs neither
+// to the module nor to one that it requires. path is the module's path, and dir its folder.
 func (c *Config) CheckOutside(path, dir string) error {
 	for _, name := range slices.Concat(c.Immutable, slices.Sorted(maps.Keys(c.Fields))) {
 		dot := strings.LastIndexByte(name, '.')

@@ -57,8 +57,9 @@ func (c *Config) checkTopic(pkg, name string) error {
 	return nil
 }
 
-// AddTopics adds the topics of a program to it, with the code that consumes them. They replace
-// topics of the same names. It returns an error if the function of one does not fit.
+// AddTopics adds the topics that c declares for p to p, with the code that consumes them. They
+// replace any topics of p that have the same names. AddTopics returns an error if the function of a
+// topic cannot receive records.
 func (c *Config) AddTopics(p *ir.Program) error {
 	pkg := cmp.Or(p.Path, p.ID)
 	for _, name := range slices.Sorted(maps.Keys(c.Topics[pkg])) {

@@ -206,8 +206,9 @@ func (s survey) isDeclared(p *Package) bool {
 // runnerPath is the import path of the package that all generated code links with.
 const runnerPath = "github.com/stateful-entities/sfc/runner"
 
-// isEntityCode reports whether p is meant to be compiled by sfc. Commands and helpers of tests may use entities as plain Go.
-// So may a package that links a compiled program: a generated library, and the code that embeds it.
+// isEntityCode reports whether p is meant to be compiled by sfc. Commands and helpers of tests may
+// use entities as plain Go. So may a package that links a compiled program, that is, a library that
+// sfc has generated or the code that embeds such a library.
 func (s survey) isEntityCode(p *Package) bool {
 	plain := p.Name == "main" || slices.Contains(p.Imports, "testing") || slices.Contains(p.Deps, runnerPath)
 	return !p.Outside && (p.marked || s.isDeclared(p) || !plain && s.usesEntities(p.ImportPath))

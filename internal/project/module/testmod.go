@@ -1,4 +1,5 @@
-// This file lets Go tests link packages of sfc whose libraries the user's module does not list.
+// This file lets the user's Go tests link packages of sfc whose dependencies are missing from the
+// user's go.mod.
 
 package module
 
@@ -9,8 +10,9 @@ import (
 	"slices"
 )
 
-// WriteTestFiles copies the go.mod and go.sum of user to dir, and adds the checksums of own, sfc's
-// own module. It returns the flags with which the go command uses and completes these copies.
+// WriteTestFiles copies the go.mod and go.sum of the module user to dir, and adds the checksums of
+// own, which is sfc's own module. It returns the flags that make the go command use these copies
+// and add missing requirements to them.
 func WriteTestFiles(dir string, user, own *Module) (flags []string, err error) {
 	mod, err := user.File.Format()
 	if err != nil {
