@@ -107,7 +107,8 @@ func Hash(p *Program) string {
 		e.Rank = ranks[e.Name]
 	}
 	c.Version = 0
-	c.Webhooks, c.Topics = nil, nil // they say who may call the code, so stored data does not depend on them
+	// Webhooks and topics only say who may call the code, so stored data does not depend on them.
+	c.Webhooks, c.Topics = nil, nil
 
 	c.RealTypes, c.Anchors = nil, nil // they only say how a server is linked
 	for _, f := range c.Funcs {
@@ -136,7 +137,7 @@ func (x *Facts) BodyHash(f *Func) string {
 	}
 	c := clone(reflect.ValueOf(f)).Interface().(*Func)
 	canonicalize(c)
-	c.Final = nil // its helpers decide the list, and frames do not depend on it
+	c.Final = nil // other functions determine this list, and frames do not depend on it
 	for step := range c.Steps() {
 		if back, shared := Labels(step); back != nil { // other code decides these, and frames do not depend on them
 			*back, *shared = false, nil

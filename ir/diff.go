@@ -19,7 +19,8 @@ type Change struct {
 	Compatible bool   `json:"compatible"` // old states can be read, and requests are answered as before
 	Clients    bool   `json:"-"`          // it affects clients, and not stored states
 	// Stored is the text of a type, if the change matters only where a value of this type is stored in an interface. Otherwise it is empty.
-	// If Clients is set, it is a name that now stands for another type or error variable.
+	// If Clients is set, Stored is instead a name that now denotes a different type or error variable
+	// than before.
 	Stored string `json:"-"`
 	// Migration is Go source: the outline of a migration that would make this change and the others of its entity type compatible. It may be empty.
 	Migration string `json:"migration,omitempty"`
@@ -233,7 +234,9 @@ func keyText(p *Program, e *Entity) string {
 	}
 	c := clone(reflect.ValueOf(f)).Interface().(*Func)
 	c.Name, c.Exported = "", false
-	c.Kept = nil // the storage of timers outlives the last code that makes one
+	// Ignore Kept: the entity type that stores timers is kept after the last code that makes a timer
+	// has been removed, and its keys have not changed.
+	c.Kept = nil
 	canonicalize(c)
 	was := map[string]string{}
 	fields, _ := Fields(p, NamedType(e.Name))
@@ -404,7 +407,8 @@ const droppedFromKey = "is dropped, so different keys may become equal, and thei
 
 // gone reports the change that an old field, fd, is missing in the new version of its struct type. The change is
 // breaking, with one exception: a field of a stored state may be missing if the new version lists it in Drop. Without
-// this rule, a renamed field could lose its values without notice. gone reports whether the loss is undeclared.
+// this rule, a renamed field could lose its values without notice. gone returns true if the loss of
+// the field's values has not been declared.
 func (d *differ) gone(fd *FieldDef, from *TypeDef, m mode) bool {
 	switch {
 	case m != inState:
@@ -507,8 +511,9 @@ func (d *differ) field(from, to *FieldDef, m mode) {
 	d.types(from.Type, to.Type, m)
 }
 
-// tags reports what clients notice of a changed JSON tag. In parameters and results, a field with
-// another name is another field, so only the option "string" is left to compare.
+// tags reports the changes of a field's JSON tag that clients can notice. In parameters and
+// results, fields are matched by their JSON names, so a renamed field is reported elsewhere, and
+// only the option "string" is left to compare.
 func (d *differ) tags(from, to *FieldDef, m mode) {
 	before, after := jsontag.Of(reflect.StructTag(from.Tag)), jsontag.Of(reflect.StructTag(to.Tag))
 	isRequoted := before.Has("string") != after.Has("string") && isQuotable(d.new, to.Type)

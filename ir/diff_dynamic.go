@@ -65,7 +65,8 @@ func (d *differ) dynamic(t *Type, storable, readable []*Type) {
 	}
 }
 
-// noteKeyFaces adds the interfaces that decide whether two keys of the old type t are equal.
+// noteKeyFaces adds to d.keyFaces the interface types that are part of t, the old key type of a
+// map. Their dynamic values take part in deciding whether two keys are equal.
 func (d *differ) noteKeyFaces(t *Type) {
 	switch u := Underlying(d.old, t); {
 	case u == nil:

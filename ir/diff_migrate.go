@@ -93,7 +93,7 @@ func (d *differ) renamedEntity(e *Entity) string {
 // outline sets Change.Migration in the incompatible changes of fields from the index first on, which belong to an entity type. It proposes a migration
 // that reads the changed fields, and sets these and the new ones.
 func (d *differ) outline(from, to *Entity, first int) {
-	if d.new.Language != "" { // the outline is Go
+	if d.new.Language != "" { // the outline is Go source, so it is useless in other languages
 		return
 	}
 	prefix := "entity type " + from.Name + ", field "
@@ -176,8 +176,9 @@ func (d *differ) formerType(t *Type, around []string) string {
 	})
 }
 
-// unchanged reports whether the new program has the declared type t, and reads all that the old one stores in it.
-// A dropped field only counts as unread in the key of a map, so t is compared as such a key.
+// unchanged reports whether the new program has the declared type t, and can read everything that
+// the old program stores in t. Dropping a field is normally compatible, except in the key of a map.
+// So t is compared as a map key, which makes a dropped field count as a change.
 func (d *differ) unchanged(t *Type) bool {
 	set := MapType(t, Basic(Bool))
 	return d.new.Type(t.Name) != nil && d.reads(set, set)

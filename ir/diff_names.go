@@ -1,4 +1,5 @@
-// This file finds the names that stand for another type or error variable than before.
+// This file finds the names that denote a different type or error variable in the new version than
+// in the old version.
 
 package ir
 
@@ -13,9 +14,9 @@ import (
 const passedAdvice = "now stands for another declaration: compile with --previous, " +
 	"or say with //sfc:was which package or type has had this name"
 
-// hasPassed reports whether the name that old and now share has passed from one type to another.
-// That is so if one of the two versions has both types, or both of their packages. Otherwise the
-// type may only have been moved or renamed.
+// hasPassed reports whether old and now, which have the same name, are different types, so that the
+// name has passed from one type to another. That is certain if one of the two versions contains
+// both types, or the packages of both. Otherwise the type may only have been moved or renamed.
 func (d *differ) hasPassed(old, now *TypeDef) bool {
 	if old.Package == now.Package {
 		source := SourceName(d.old, old.Name)
@@ -40,8 +41,9 @@ func hasPackage(p *Program, importPath string) bool {
 // qualifierOf returns "events." for events.Opened, and "" for a name without a package.
 func qualifierOf(name string) string { return name[:strings.IndexByte(name, '.')+1] }
 
-// passedErrors is like [differ.hasPassed] for all error variables, whose packages are known only
-// by their folders.
+// passedErrors returns the old error variables whose names now denote different variables. It is
+// like [differ.hasPassed], except that the IR does not record the package of a variable, so
+// packages are identified by their folders.
 func (d *differ) passedErrors() (list []*Var) {
 	hasRenumbered := func(p *Program, x *Var) bool {
 		return slices.ContainsFunc(p.Vars, func(y *Var) bool {
@@ -63,10 +65,11 @@ func (d *differ) passedErrors() (list []*Var) {
 	return list
 }
 
-// storedErrors reports the error variables whose names have passed on, if states may hold them.
+// storedErrors reports a breaking change for each result of passedErrors. The change matters only
+// if stored states hold error variables.
 func (d *differ) storedErrors() {
 	for _, x := range d.passedErrors() {
-		d.stored = "sentinel" // the type under which package runner stores them
+		d.stored = "sentinel" // the type name under which package runner stores them
 		if x.Type.Kind == PtrKind {
 			d.stored = "typed sentinel"
 		}
@@ -75,15 +78,17 @@ func (d *differ) storedErrors() {
 	d.stored = ""
 }
 
-// isDynamic reports whether name may be a part of the name of a type that interfaces hold.
+// isDynamic reports whether name occurs in the name of a type whose values p may put into
+// interfaces.
 func isDynamic(p *Program, name string) bool {
 	return slices.ContainsFunc(DynamicTypes(p), func(t *Type) bool {
 		return strings.Contains(t.String(), name)
 	})
 }
 
-// passedNames reports each name that has passed on as a change for clients, with the name in
-// Change.Stored. Clients name types in their arguments, and get the names of errors.
+// passedNames reports a change for clients for each name that now denotes a different type or error
+// variable, with the name in Change.Stored. Clients are affected because they name types in their
+// arguments, and receive the names of errors.
 func (d *differ) passedNames() {
 	for _, old := range d.old.Types {
 		now := d.new.Type(old.Name)
@@ -113,7 +118,8 @@ func libraryAdvice(t *TypeDef, gone *FieldDef) string {
 	return fmt.Sprintf(form, gone.Name, t.Package, name[strings.LastIndexByte(name, '.')+1:])
 }
 
-// hasDrops reports whether t, or a struct within it, has dropped fields, or ones whose loss is accepted.
+// hasDrops reports whether t, or a struct within t, has fields that are dropped or marked
+// [AbandonedLost].
 func hasDrops(p *Program, t *Type) bool {
 	isLost := func(f *FieldDef) bool { return f.Abandoned == AbandonedLost }
 	return FindType(p, t, false, func(t *Type) bool {

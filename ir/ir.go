@@ -149,18 +149,21 @@ type Program struct {
 	Webhooks []string `ir:"webhooks,opt"`
 	// Topics has the Kafka topics that the program consumes; see [Program.Serves].
 	Topics []*Topic `ir:"topics,opt,keyed"`
-	// RealTypes names the types of the host, such as example.com/shop.event, that a server may look
-	// up in its executable, to give outside functions values of these in place of generated types.
+	// RealTypes names types of the host, such as example.com/shop.event, that a server may look up in
+	// its executable. The server then passes values of these types to outside functions, in place of
+	// values of the corresponding generated types.
 	RealTypes []string `ir:"realtypes,opt"`
-	// Anchors has the symbols of the host's functions that convert these types to interfaces. A
-	// server that uses RealTypes must link them, or the linker may remove methods of the types.
+	// Anchors has the linker symbols of the host's functions that convert the RealTypes to interfaces.
+	// A server that uses RealTypes must link these functions, or the linker may remove methods of the
+	// types.
 	Anchors []string `ir:"anchors,opt"`
 	// Constants has the constants of the program's enumerations, and its other integer constants.
 	Constants []*Constant `ir:"constants,opt,keyed"`
 	// Language names the source language, such as [Python], if it is not Go. Messages use its terms.
 	Language string `ir:"language,opt"`
-	// Shares says that calls in the source language share their arguments and results. A program is
-	// then refused if it could notice that a call to another entity copies them.
+	// Shares says that in the source language, caller and callee share the memory of arguments and
+	// results. Calls to other entities copy these values, so the program is refused if it could notice
+	// such a copy.
 	Shares bool `ir:"shares,opt"`
 	// Strict says that the source language has no zero values. Only a declared pointer type can be
 	// nil, and the JSON of a struct has all its fields; see docs/internals/ir.md.
@@ -211,8 +214,9 @@ type FieldDef struct {
 	Index    bool   `ir:"index,opt"` // queries find entities by the field's values (//sfc:index)
 	// Abandoned is only set in the record of a replaced program, if its successor lacks the field: [AbandonedEmpty] or [AbandonedLost].
 	Abandoned string `ir:"abandoned,opt"`
-	// Default and Initial are JSON texts, or empty. In a strict program, Default is the value of the
-	// field in an argument that lacks the field, and Initial is its value in such a stored state.
+	// Default and Initial are JSON texts, or empty. In a strict program, Default is the value that the
+	// field gets if an argument lacks it, and Initial is the value that it gets if a stored state
+	// lacks it.
 	Default string `ir:"default,opt"`
 	Initial string `ir:"initial,opt"`
 }
@@ -282,7 +286,8 @@ type Extern struct {
 	Bytes       string  `ir:"bytes,opt"`    // memory that it allocates
 	Replacement string  `ir:"twin,opt"`     // function of package runner that runs in its place
 	// Link is only set for a pure function, which is the user's own code and gets copies of its
-	// arguments. Link has the form of Func.Link, and Digest identifies the code behind it.
+	// arguments. Link has the same form as Func.Link, and Digest identifies the source code of the
+	// linked function.
 	Link   string `ir:"link,opt"`
 	Digest string `ir:"digest,opt"`
 
@@ -314,23 +319,28 @@ type Policy struct {
 
 // A Func is a function, a method, a constructor, or the body of a closure.
 type Func struct {
-	Name     string   `ir:"name,key"` // User.BuyItem, Transfer, money.Amount.Add, User.BuyItem$1 (closure), Sum[int]
-	File     string   `ir:"file,opt"`
-	At       int      `ir:"at,opt"`
-	Entity   string   `ir:"entity,opt"`       // entity type of the own receiver
-	Self     string   `ir:"self,opt"`         // name of the own receiver; closures inside a method have it too
-	Creates  string   `ir:"creates,opt"`      // constructor: the entity type that it creates
-	Outside  string   `ir:"outside,opt"`      // what the engine does in place of the body: Sleep, or call this function of the host
-	Link     string   `ir:"link,opt"`         // the Go expression for a function outside that is a method or an instance; see docs/ir.md
-	Policy   *Policy  `ir:"policy,opt"`       // of a function outside that has its own options
-	Query    *Query   `ir:"query,opt"`        // of a Select function whose filter is a constant
-	Final    []string `ir:"final,opt"`        // further final errors of a process that begins with it; see docs/internals/ir.md
-	Digest   string   `ir:"digest,opt"`       // of the source of a function outside; it has no effect
-	Kept     *Kept    `ir:"kept,opt"`         // set if it is code of an earlier version
-	Exported bool     `ir:"exported,opt"`     // may be requested by clients
-	Process  bool     `ir:"process,opt"`      // it only starts a process, whose results clients get in place of its own
-	Atomic   bool     `ir:"atomic,opt"`       // it does not wait, even if func values and interfaces of the types that it calls may
-	Stepwise bool     `ir:"stepwise,opt"`     // it counts as waiting unless it is Atomic, so a process makes each of its calls alone
+	Name    string  `ir:"name,key"` // User.BuyItem, Transfer, money.Amount.Add, User.BuyItem$1 (closure), Sum[int]
+	File    string  `ir:"file,opt"`
+	At      int     `ir:"at,opt"`
+	Entity  string  `ir:"entity,opt"`  // entity type of the own receiver
+	Self    string  `ir:"self,opt"`    // name of the own receiver; closures inside a method have it too
+	Creates string  `ir:"creates,opt"` // constructor: the entity type that it creates
+	Outside string  `ir:"outside,opt"` // what the engine does in place of the body: Sleep, or call this function of the host
+	Link    string  `ir:"link,opt"`    // the Go expression for a function outside that is a method or an instance; see docs/ir.md
+	Policy  *Policy `ir:"policy,opt"`  // of a function outside that has its own options
+	// Query is set for a Select function whose filter is a constant.
+	Query *Query `ir:"query,opt"`
+	// Final has additional final errors for a process that begins with this function; see
+	// docs/internals/ir.md.
+	Final    []string `ir:"final,opt"`
+	Digest   string   `ir:"digest,opt"`   // of the source of a function outside; it has no effect
+	Kept     *Kept    `ir:"kept,opt"`     // set if it is code of an earlier version
+	Exported bool     `ir:"exported,opt"` // may be requested by clients
+	Process  bool     `ir:"process,opt"`  // it only starts a process, whose results clients get in place of its own
+	Atomic   bool     `ir:"atomic,opt"`   // it does not wait, even if func values and interfaces of the types that it calls may
+	// Stepwise makes the function count as waiting, unless Atomic is set. A process then runs each
+	// call that the function makes as a separate transaction.
+	Stepwise bool     `ir:"stepwise,opt"`
 	Params   []*Local `ir:"params,opt,pairs"` // never cells; the first one is the receiver, if this is a method of a plain type
 	Variadic bool     `ir:"variadic,opt"`
 	Results  []*Local `ir:"results,opt,pairs"`  // the names are documentation only, "_" if there is none: Return has the values
@@ -372,8 +382,8 @@ type Block struct {
 	Live   []string `ir:"live,opt"` // derived, for blocks that follow a split point: the variables that the frame keeps
 	Do     []Instr  `ir:"do,opt"`
 	End    Term     `ir:"end"`
-	// Columns is empty, or has the column in the source of each instruction, and then that of the
-	// terminator. Columns count bytes from 1. Only diagnostics use them.
+	// Columns is either empty, or has the source column of each instruction, followed by the column of
+	// the terminator. Columns count bytes from 1. Only diagnostics use them.
 	Columns []int `ir:"columns,opt"`
 }
 
@@ -558,7 +568,7 @@ type (
 	Recover struct {
 		Slot string `ir:"recover,op,local"`
 		Into string `ir:"into,local"`
-		Keep bool   `ir:"keep,opt"` // the slot is only read, so that [Repanic] can continue the panic
+		Keep bool   `ir:"keep,opt"` // do not clear the slot, so [Repanic] can continue the panic
 		At   int    `ir:"at,opt"`
 	}
 	// HandPanic exchanges the content of a panic slot with a place that all functions of a request share. Around a deferred

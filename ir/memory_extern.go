@@ -30,7 +30,8 @@ func (m *memory) effects(x *Extern, exprs []Expr, args []*region, result *region
 	into := []*region{result}                        // where elements are stored: also in the arguments that earlier effects write
 	for _, e := range effects {
 		arg := args[e.Arg]
-		if x.Link != "" && (e.Kind == 'w' || e.Kind == 'W') { // a pure function may store its other arguments there
+		if x.Link != "" && (e.Kind == 'w' || e.Kind == 'W') {
+			// A pure function may store its other arguments in the argument that it writes.
 			for _, other := range args {
 				join(m.write(arg).load(), other.all())
 			}

@@ -14,9 +14,9 @@ var pythonNames = map[Kind]string{Bool: "bool", Int: "int", F64: "float", String
 
 const maxSpelledDepth = 12
 
-// spellPython returns a type as a hint in Python. Lists and objects are pointers in the IR, and a
-// declared pointer type is an optional value. depth counts the types around t, so that the text
-// ends even if a declared type contains itself.
+// spellPython returns t as a Python type hint. Python's lists and objects are pointers in the IR,
+// and a declared pointer type stands for an optional value. depth is the number of types that
+// enclose t. It ends the recursion if a declared type contains itself.
 func spellPython(p *Program, t *Type, depth int) string {
 	spell := func(t *Type) string { return spellPython(p, t, depth+1) }
 	def := p.Type(t.Name)

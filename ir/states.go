@@ -48,8 +48,9 @@ func CheckStates(versions []*Program, entities []string, holds func(i int, text 
 		now.Version, now.ID, strings.Join(slices.Compact(faults), "; "), advice)
 }
 
-// wasAccepted reports whether c drops a field from the keys of a map of old, and the version
-// previous has done so too. Releases up to 971087c0 accepted such upgrades, and their data must open.
+// wasAccepted reports whether c drops a field from the key type of a map in old, and the version
+// previous had already dropped that field. Releases up to 971087c0 accepted such upgrades, so the
+// data that they left must still open.
 func wasAccepted(c Change, old, previous *Program) bool {
 	isSame := func(earlier Change) bool { return earlier.Where == c.Where && !earlier.Compatible }
 	return c.What == droppedFromKey && slices.ContainsFunc(diff(old, previous, false), isSame)

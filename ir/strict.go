@@ -1,5 +1,5 @@
-// This file has what the IR offers to languages without zero values, and with tuples, sets and
-// ordered maps: the forms of types, and the values of absent fields and arguments.
+// This file supports source languages that have no zero values, and that have tuples, sets and
+// ordered maps. It defines the forms of types, and the values of absent fields and arguments.
 
 package ir
 
@@ -15,12 +15,14 @@ import (
 const (
 	// TupleForm marks a struct whose JSON is an array with its fields in order.
 	TupleForm = "tuple"
-	// MemberForm marks a bool. A map with such elements is a set, whose JSON is an array of its keys.
+	// MemberForm marks a bool type. A map with elements of this type is a set, whose JSON is an array
+	// of its keys.
 	MemberForm = "member"
-	// EntryForm marks a struct with the fields position, last position and value. A map with such
-	// elements keeps the order of its keys; see docs/internals/ir.md.
+	// EntryForm marks a struct with three fields: a position, the last position, and a value. A map
+	// with elements of this type keeps the insertion order of its keys; see docs/internals/ir.md.
 	EntryForm = "entry"
-	// FailureForm marks a struct. A panic with such a value fails its request with Application.
+	// FailureForm marks a struct. A panic with a value of this type fails its request with the code
+	// Application instead of Panic.
 	FailureForm = "failure"
 )
 
@@ -69,7 +71,7 @@ func (v *verifier) form(d *TypeDef) {
 	}
 }
 
-// absentValues checks the keys default and initial of the fields of a type.
+// absentValues checks Default and Initial in the fields of a type.
 func (v *verifier) absentValues(d *TypeDef) {
 	e := v.p.Entity(d.Name)
 	for _, f := range d.Struct {
@@ -105,8 +107,9 @@ func (v *verifier) jsonText(key, text string, t *Type) {
 	}
 }
 
-// mayBeOfKind reports whether a JSON text fits a basic type. Other types may have marshalers, so
-// only the running program can check their values.
+// mayBeOfKind reports whether a JSON text may be a value of the kind k. It only checks some basic
+// kinds, and returns true for the rest: other types may have marshalers, so only the running
+// program can check their values.
 func mayBeOfKind(text string, k Kind) bool {
 	switch k {
 	case Bool:
@@ -120,9 +123,9 @@ func mayBeOfKind(text string, k Kind) bool {
 	return true
 }
 
-// meaningOf returns what a type of a strict program stands for, apart from its parts. Stored values
-// can only pass between types with the same meaning: a date is no duration, although both are
-// declared as integers.
+// meaningOf returns a label for what a type of a strict program represents, ignoring the types of
+// its elements and fields. A stored value can only be read as a type with the same label. For
+// example, a date cannot be read as a duration, although both are declared as integers.
 func meaningOf(p *Program, t *Type) string {
 	u := Underlying(p, t)
 	switch {
@@ -161,8 +164,8 @@ func (d *differ) members(from, to *Type, m mode) {
 	}
 }
 
-// atField is like at for a field of the struct type def. The fields of an entry are not in the
-// source, so they are not named.
+// atField is like at, for the field fd of the struct type def. The fields of an [EntryForm] struct
+// do not appear in the user's source, so they are left out of the place that a change names.
 func (d *differ) atField(def *TypeDef, fd *FieldDef, compare func()) {
 	switch {
 	case def.Form == EntryForm:
@@ -204,7 +207,8 @@ func (d *differ) requires(before, after string) {
 	}
 }
 
-// addsOptionalParams reports whether g has more parameters than f, and all further ones have defaults.
+// addsOptionalParams reports whether g has more parameters than f, and all the additional
+// parameters have defaults.
 func addsOptionalParams(f, g *Func) bool {
 	isRequired := func(p *Local) bool { return p.Default == "" }
 	return len(g.Params) > len(f.Params) && !slices.ContainsFunc(g.Params[len(f.Params):], isRequired)

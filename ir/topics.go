@@ -10,20 +10,22 @@ type Topic struct {
 	Function string `ir:"function"`
 	// Latest says that a new consumer begins after the newest record, and not at the oldest.
 	Latest bool `ir:"latest,opt"`
-	// Consumer is the function that servers request. It calls Function for a batch of records, and
-	// stores their position. The command sfc adds it if the field is empty.
+	// Consumer is the function that a server requests to consume records. It calls Function for each
+	// record of a batch, and stores the new position in the topic. If the field is empty, the sfc
+	// command generates the function.
 	Consumer string `ir:"consumer,opt"`
 }
 
 // Serves reports whether clients may request f, which may be nil. The functions of topics are
-// exported, because requests begin with them, but only a server can make such a request.
+// marked as exported because they are the root functions of requests. But only a server may make
+// those requests, so Serves returns false for them.
 func (p *Program) Serves(f *Func) bool {
 	belongsTo := func(t *Topic) bool { return t.Function == f.Name || t.Consumer == f.Name }
 	return f != nil && f.Exported && !slices.ContainsFunc(p.Topics, belongsTo)
 }
 
-// newlyServed describes the change when clients of a later version can request a function, and
-// clients of p cannot.
+// newlyServed returns the description of a change in which clients of a later version can request
+// function, although clients of p cannot.
 func (p *Program) newlyServed(function string) string {
 	if slices.ContainsFunc(p.Topics, func(t *Topic) bool { return t.Function == function }) {
 		return "has no topic any more, so clients can call it: if they must not, delete it or mark it //sfc:internal"

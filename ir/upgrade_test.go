@@ -1,4 +1,5 @@
-// This file tests what Decode makes of the text of earlier releases. Package internal/testing/released runs programs that they have written.
+// This file tests what Decode makes of the text of earlier releases. Package
+// internal/testing/released runs programs that they have written.
 
 package ir
 
